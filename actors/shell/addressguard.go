@@ -20,14 +20,15 @@ type AddressGuard interface {
 	AddressChanged(sign wire.Sign, previous, holder ids.Endpoint, arrived time.Time)
 }
 
-// passToGuard offers an unencrypted request over UDP to the AddressGuard, and reports whether the guard has taken it. A
-// request needs no check if its device has just been heard from the same address.
+// passToGuard lets Options.AddressGuard hold back an unencrypted UDP request, whose destination address may now belong
+// to another device. It returns true if the guard has taken the request, in which case the caller must not send it.
 func (l *loop) passToGuard(g *group, out Out, expiry time.Time) bool {
 	isPlain := !out.Path.Secure() && !out.Path.IsStream() && !out.Path.Bootstrap()
 	isRequest := len(out.Payload) > 1 && coap.Code(out.Payload[1]).IsRequest()
 	if !isPlain || !isRequest || l.options.AddressGuard == nil || g.owner == nil {
 		return false
 	}
+	// A request needs no check if its device has just been heard from the same address.
 	isJustHeard := g.datagram != nil && g.datagram.Path.SamePeer(out.Path) && time.Since(g.arrival()) < wire.LateAfter
 	if guard, ok := l.options.AddressGuard.(expiringGuard); ok {
 		return !isJustHeard && guard.HoldExpiringRequest(g.owner.id, out.Path, out.Payload, expiry)
@@ -41,11 +42,11 @@ type expiringGuard interface {
 	HoldExpiringRequest(id ids.Endpoint, path wire.ReturnPath, datagram []byte, expiry time.Time) bool
 }
 
-// reportTakeover tells the AddressGuard that an address has passed from the endpoint previous to the endpoint holder.
-// It skips an address whose owner has already changed within the last second. Many clients may share one socket, and
-// each of their Updates would otherwise trigger a check.
+// reportTakeover tells Options.AddressGuard that a source address has passed from one device to another. It does
+// nothing if the address has already changed owners within the last second.
 func (l *loop) reportTakeover(s *shard, sign wire.Sign, previous, holder ids.Endpoint, arrived time.Time) {
 	last, hasChanged := s.takeovers.since[sign]
+	// Many clients may share one socket, and each of their Updates would otherwise trigger a check.
 	isShared := hasChanged && (l.claimTimeOf(time.Now())-last).duration() < time.Second
 	if l.options.AddressGuard != nil && !isShared {
 		l.options.AddressGuard.AddressChanged(sign, previous, holder, arrived)

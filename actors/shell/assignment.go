@@ -46,8 +46,8 @@ func (a *assignment) lead(id ids.Shard) {
 	a.loops[id].Store(int32(best))
 }
 
-// yield records that this node no longer leads the shard, so that it no longer counts towards the load of its event
-// loop. That loop must call closed once it has released the shard's state.
+// yield records that this node no longer leads the shard, and removes the shard from its event loop's load count. The
+// loop must call [assignment.closed] once it has released the shard's state.
 func (a *assignment) yield(id ids.Shard) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

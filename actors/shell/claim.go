@@ -22,8 +22,8 @@ import (
 // the new owner. That is not the default, because several clients may share one socket on purpose. In either case,
 // Options.AddressGuard keeps requests from reaching a device of another tenant.
 
-// claimTime is a compact timestamp for the arrival of a request that claims a source address for its device. It counts
-// milliseconds on an event loop's clock, and wraps around after 49 days. 0 means that the time is unknown.
+// claimTime is a 32-bit timestamp for the arrival of a request. It is used to decide which device used a source address
+// last. It counts milliseconds on an event loop's clock, and wraps around after 49 days. 0 means unknown.
 type claimTime uint32
 
 func (l *loop) claimTimeOf(t time.Time) claimTime {
@@ -32,14 +32,16 @@ func (l *loop) claimTimeOf(t time.Time) claimTime {
 
 func (t claimTime) duration() time.Duration { return time.Duration(t) * time.Millisecond }
 
-// isAfter reports whether t is known and later than other. It compares their ages at the time now, which stays correct
-// when the counter wraps around. Neither time may be later than now.
+// isAfter reports whether t is later than other. It returns false if t is 0 (unknown). Neither timestamp may be later
+// than now.
+//
+// The result is correct even if the counter has wrapped around, because isAfter compares the timestamps' ages.
 func (t claimTime) isAfter(other, now claimTime) bool { return t != 0 && now-t < now-other }
 
-// claim decides whether the routing entry of the address sign must be rewritten to point to the endpoint id, whose
-// request arrived at the given time. needsWrite is false if the entry already points to id, or if another device has
-// claimed the address more recently. at is the claim time to remember with the entry. If the address changes its owner,
-// claim also records that in s.takeovers and calls reportTakeover.
+// claim decides whether a source address should be routed to the device that has just sent a request from it. The
+// device whose request arrived last wins, and a change of owner is recorded and reported.
+//
+// If needsWrite is true, the caller must write the address's routing entry and remember the returned timestamp with it.
 func (l *loop) claim(s *shard, sign wire.Sign, id ids.Endpoint, arrived time.Time) (at claimTime, needsWrite bool) {
 	at = l.claimTimeOf(arrived)
 	holder, found, err := l.signpost(s, sign)
@@ -64,9 +66,9 @@ func (l *loop) claim(s *shard, sign wire.Sign, id ids.Endpoint, arrived time.Tim
 	return at, false
 }
 
-// loserOf returns the endpoint that must be notified before the address sign is reassigned to the endpoint id. It
-// returns 0 if Options.ExclusiveAddresses is off, if no other endpoint has the address, or if the address has been
-// claimed again since id's request arrived.
+// loserOf returns the device that would lose a source address if the address were reassigned to the given device. It
+// returns 0 if no device would, for example because a newer request has already claimed the address. It always returns
+// 0 unless Options.ExclusiveAddresses is set.
 func (l *loop) loserOf(s *shard, sign wire.Sign, id ids.Endpoint, arrived time.Time) ids.Endpoint {
 	if !l.options.ExclusiveAddresses {
 		return 0
@@ -79,13 +81,14 @@ func (l *loop) loserOf(s *shard, sign wire.Sign, id ids.Endpoint, arrived time.T
 	return holder
 }
 
-// displaceTimeout is how long the reassignment of an address waits for the previous owner's endpoint to confirm that it
-// has stopped using the address. After that, the reassignment fails, and the new device retransmits its request.
+// displaceTimeout is how long to wait for a device's actor to give up a source address that another device now uses.
+// After a timeout the address is not reassigned, and the other device retransmits its request.
 const displaceTimeout = 5 * time.Second
 
-// displace notifies the endpoint loser that another device has taken its address. It calls done on this event loop once
-// the endpoint has committed that, or with an error after a failure or displaceTimeout. The address's routing entry
-// must not change before then, because it is the only record of which endpoint must be notified.
+// displace tells a device's actor that another device has taken over its source address. It calls done on this event
+// loop when the actor has committed the change, or with an error after a failure or timeout.
+//
+// The caller must not change the address's routing entry before then, because it is the only record of the old owner.
 func (l *loop) displace(loser ids.Endpoint, sign wire.Sign, arrived time.Time, done func(error)) {
 	var once sync.Once
 	finish := func(err error) { once.Do(func() { l.inbox.post(func() { done(err) }) }) }
@@ -133,8 +136,8 @@ func (l *loop) precedesTakeover(s *shard, m *message) bool {
 	return found && isDatagram && since.isAfter(l.claimTimeOf(d.Arrived), l.claimTimeOf(time.Now()))
 }
 
-// newestClaim returns the arrival time of the newest request that has claimed the address sign, or 0 if that time is
-// not in memory.
+// newestClaim returns the arrival time of the latest request that bound the given source address to a device. It
+// returns 0 if that time is not cached.
 func (s *shard) newestClaim(sign wire.Sign) claimTime {
 	if p, found := s.posts[sign]; found {
 		return p.at
@@ -145,14 +148,15 @@ func (s *shard) newestClaim(sign wire.Sign) claimTime {
 	return 0
 }
 
-// isChanging reports whether the routing entry for sign has a write or a deletion that is not committed yet.
+// isChanging reports whether the routing entry with the given key has an uncommitted write or deletion.
 func (s *shard) isChanging(sign wire.Sign) bool {
 	wipes := func(p *proposal) bool { return p != nil && slices.Contains(p.wiped, sign) }
 	_, isBeingSet := s.posts[sign]
 	return isBeingSet || wipes(s.writes) || slices.ContainsFunc(s.flying, wipes)
 }
 
-// arrival returns when the last datagram of the group arrived, or the present time if the group has no datagram.
+// arrival returns when the last of g's incoming datagrams was received. It returns the current time if g has no
+// datagram or the time is unknown.
 func (g *group) arrival() time.Time {
 	d := g.datagram
 	for d != nil && d.Next != nil {

@@ -43,10 +43,9 @@ func (h *handOver) holdsBack(d *endpoint.Datagram, now int64) bool {
 	return h.holds()
 }
 
-// followLeaders adapts the overload queue to changes of shard leadership. It releases the datagrams that were
-// held back for a newly led shard, once the wait for the previous leader's datagrams has ended. If this event
-// loop has gained or lost shards, it also lists the devices whose queued datagrams must be forwarded to
-// another leader.
+// followLeaders updates the queue of waiting datagrams after shards have changed leaders. Datagrams for a shard that
+// this event loop has gained are released once the old leader has had time to forward its own. Datagrams for a shard
+// that it has lost are scheduled for forwarding.
 func (l *loop) followLeaders() {
 	n := &l.lines
 	shards := l.options.Env.Shards

@@ -23,9 +23,9 @@ const (
 	wasRead
 )
 
-// stepRecords describes the records to prefetch for one cache warm-up step: count records of class, starting at the key
-// from, and the records of the class second in the same key range. second is 0 if there is no such class.
+// stepRecords describes a range of stored records to prefetch from disk while a shard's caches are being filled.
 type stepRecords struct {
+	// class is the type of the records. Records of the type second are read in the same key range, unless it is 0.
 	class, second wire.Class
 	from          []byte
 	count         int
@@ -43,8 +43,8 @@ func (s *shard) nextStepRecords() stepRecords {
 	return stepRecords{wire.ClassContact, wire.ClassSecret, contact, contactcache.RecordsAhead}
 }
 
-// startLookaheads starts a goroutine to prefetch the records of the next cache warm-up step, for each shard that needs
-// such a step and has not prefetched it yet. It does nothing unless disk reads are slow.
+// startLookaheads prefetches the next batch of records for each shard whose caches are still being filled. The reads
+// run in background goroutines, so that the event loop does not block. It does nothing unless the disk is slow.
 func (l *loop) startLookaheads() {
 	if !l.options.ReadsAreSlow() {
 		return
@@ -69,13 +69,14 @@ func (l *loop) startLookaheads() {
 	}
 }
 
-// Prepare prefetches a shard's routing entries and device records into the caches of the store and the operating
-// system. It is called before this node becomes the shard's leader, so that the first messages need not wait for the
-// disk. Once reads turn out to be fast or ctx is done, it reads only the first batch of each remaining record class.
+// Prepare prefetches a shard's routing entries and device records from disk. It is called before this node becomes the
+// shard's leader, so that the first messages need not wait for the disk. It skips most records if reads turn out to be
+// fast or ctx is done.
 func (s *Shell) Prepare(ctx context.Context, id ids.Shard) {
 	for _, class := range []wire.Class{
 		wire.ClassCID, wire.ClassSecure, wire.ClassAddress, wire.ClassContact, wire.ClassSecret, wire.ClassRegistration, wire.ClassValue,
 	} {
+		// The first batch of each class is always read. Reading fills the store's and the operating system's caches.
 		next := skim(s.options.Env.State, id, class, nil, nil, signsAhead)
 		for next != nil && ctx.Err() == nil && s.options.ReadsAreSlow() {
 			next = skim(s.options.Env.State, id, class, next, nil, signsAhead)

@@ -24,8 +24,8 @@ const (
 	maxRecordsAhead = 4096
 )
 
-// WaitsForDisk reports whether at least maxReaders messages are waiting for their records to be read from disk. Any
-// other use of the disk would then delay devices.
+// WaitsForDisk reports whether so many messages are waiting for disk reads that any other use of the disk would delay
+// devices. The threshold is maxReaders messages.
 func (s *Shell) WaitsForDisk() bool {
 	var parked int64
 	for _, l := range s.loops {
@@ -34,10 +34,12 @@ func (s *Shell) WaitsForDisk() bool {
 	return parked >= maxReaders
 }
 
-// parkingKey identifies the records that a delayed message needs from disk. It is either the key of a routing entry
-// (sign), or a device's handle, which is the first 32 bits of its endpoint ID.
+// parkingKey identifies what a message is waiting to have read from disk: either a routing entry or a device's records.
+// Only one of its fields is set.
 type parkingKey struct {
-	sign   wire.Sign
+	// sign is the key of the routing entry.
+	sign wire.Sign
+	// handle is the first 32 bits of the device's endpoint ID.
 	handle uint32
 }
 
@@ -52,23 +54,24 @@ func (l *loop) parkForSign(s *shard, m *message) bool {
 	return l.park(s, parkingKey{sign: m.to.sign}, m, !isPosted && !isCached && !m.isSignRead)
 }
 
-// parkForDevice sets the message m aside while the records of the device id are prefetched from a slow disk, so that
-// the event loop does not block. It returns true if it has taken over m, and false if the caller should handle m now.
-// No prefetch is started for a device that is in memory, or for a datagram addressed to a device whose template is
-// cached.
+// parkForDevice sets m aside while a device's records are prefetched from a slow disk, so that the event loop does not
+// block. It returns true if it has taken over m, and false if the caller should handle m now.
 func (l *loop) parkForDevice(s *shard, id ids.Endpoint, m *message) bool {
 	if len(s.parked) == 0 && !l.options.ReadsAreSlow() {
 		return false
 	}
+	// No prefetch is needed for a device in memory, or for a datagram addressed to a device whose template is cached.
 	_, hasTemplate := s.RememberedTenant(id)
 	isWarm := s.cells.first(id.Handle()) != nil || hasTemplate && m.isDatagram() && m.to.kind == toEndpoint
 	return l.park(s, parkingKey{handle: id.Handle()}, m, !isWarm && !m.isDeviceRead)
 }
 
-// park queues m until the records for key have been prefetched, and reports whether it has taken over m. It does so if
-// earlier messages are waiting for the same key, or if the records are not cached (isCold) and the disk is slow. The
-// first message for a key starts the prefetch. If too many messages are waiting, m is discarded with ErrBusy.
+// park sets m aside while the records that it needs are read from disk in the background. Messages with the same key
+// stay in order. If too many messages are waiting, m is discarded with ErrBusy.
+//
+// It returns false if m need not wait, in which case the caller must handle it.
 func (l *loop) park(s *shard, key parkingKey, m *message, isCold bool) bool {
+	// m waits behind earlier messages for the same key, or if its records are not cached (isCold) and the disk is slow.
 	earlier := s.parked[key]
 	if earlier == nil && (!isCold || !l.options.ReadsAreSlow()) {
 		return false
@@ -92,8 +95,8 @@ func (l *loop) park(s *shard, key parkingKey, m *message, isCold bool) bool {
 	return true
 }
 
-// readAhead prefetches the records that a message for the destination to will need, by reading them into the store's
-// cache. It ignores errors, because the event loop reads the records again and handles any error then.
+// readAhead loads into the store's cache the records that are needed to handle a message for the given destination. It
+// ignores errors, because the event loop reads the records again and handles any error then.
 func readAhead(state endpoint.State, shard ids.Shard, to Destination) {
 	key := wire.EndpointKey(ids.Endpoint(to.value))
 	switch to.kind {
@@ -152,8 +155,8 @@ func (l *loop) handleUnparked() {
 	l.unparked = slices.Delete(l.unparked, 0, n)
 }
 
-// unpark resumes, in their original order, the messages that were waiting for the records of key to be prefetched. If
-// the event loop is overloaded, messages that waited only for a routing entry go to the overload queue first.
+// unpark resumes the messages that were waiting for the disk read identified by key. They keep their original order.
+// Under overload, they may be queued instead of being handled immediately.
 func (l *loop) unpark(s *shard, key parkingKey) {
 	messages := s.parked[key]
 	delete(s.parked, key)

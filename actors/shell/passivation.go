@@ -1,21 +1,18 @@
 package shell
 
-// These constants control the early unloading of "visitors", devices that were silent for longer than
-// Options.Idle. A visitor is unlikely to send again soon, and every device in memory adds work for the
-// garbage collector.
-//
-// Early unloading begins when the number of devices that an event loop has in memory reaches the constant
-// crowded. A visitor is then unloaded right after its first datagram, because most visitors send only one,
-// and unloading is cheapest right after use. If it sends more, it stays in memory for only
-// Options.Idle/visitShare.
+// These constants control how devices that rarely send are evicted from memory early, which saves garbage collection
+// work. They apply to devices that had been silent for longer than Options.Idle.
 const (
-	crowded    = 4096
+	// crowded is the number of devices in an event loop's memory at which early eviction begins. A device that rarely
+	// sends is then evicted right after its first datagram. Most send only one, and eviction is cheapest right after
+	// use.
+	crowded = 4096
+	// visitShare shortens the idle timeout to Options.Idle/visitShare for such a device that sends more datagrams.
 	visitShare = 20
 )
 
-// agesOf chooses the idle list for a device that has just been loaded into memory, which determines how soon
-// it is unloaded again. If many devices are loaded and this device sends only rarely, it returns l.visitors,
-// which has a short idle timeout. Otherwise it returns l.regulars.
+// agesOf returns the eviction list for a device that has just been loaded into memory. When many devices are loaded, a
+// device that rarely sends gets the list with the short idle timeout. All others get the list with the normal timeout.
 func (l *loop) agesOf(c *cell) *ages {
 	if l.awake() < crowded {
 		return &l.regulars
@@ -26,21 +23,19 @@ func (l *loop) agesOf(c *cell) *ages {
 	return &l.regulars
 }
 
-// beginsVisit reports whether a datagram is the first after a long silence (more than Options.Idle), from a
-// device that is on the list for early unloading (l.visitors). It must be called before the device's cell c
-// handles the datagram.
+// beginsVisit reports whether a device that is marked for early eviction has been silent for longer than Options.Idle.
+// It must be called before the device's new datagram is handled, because that ends the silence.
 func (l *loop) beginsVisit(c *cell) bool {
 	return c.ages == &l.visitors && l.now.Sub(c.state.LastHeard()) > l.options.Idle
 }
 
 func (l *loop) awake() int { return l.regulars.awake + l.visitors.awake }
 
-// bedtime returns when the cell (a device's in-memory state) will have been idle long enough to be unloaded.
-// The time is on the event loop's clock.
+// bedtime returns the time at which the device's idle timeout expires, so that it can be evicted from memory. The time
+// is in nanoseconds on the event loop's clock.
 func (c *cell) bedtime() int64 { return c.last + int64(c.ages.idle) }
 
-// nextToSleep returns the cell (a device's in-memory state) that is due to be unloaded first, or nil if no
-// cell is loaded.
+// nextToSleep returns the in-memory device whose idle timeout expires first, or nil if no device is in memory.
 func (l *loop) nextToSleep() *cell {
 	regular := l.regulars.oldest
 	visitor := l.visitors.oldest
@@ -50,9 +45,8 @@ func (l *loop) nextToSleep() *cell {
 	return visitor
 }
 
-// canUnload reports whether the cell (a device's in-memory state) may be unloaded. A cell that has no work but
-// is waiting for its device normally stays loaded. If the argument need is true, such a cell may be unloaded
-// too, which abandons the wait.
+// canUnload reports whether the device's state can be evicted from memory, which requires that it has no pending work.
+// Waiting for a message from the device also prevents eviction, unless the caller passes true to abandon that wait.
 func (c *cell) canUnload(need bool) bool {
 	return c.lane.empty() && !c.state.Busy() && (need || !c.state.Waiting())
 }
@@ -85,14 +79,12 @@ func (l *loop) makeRoom() bool {
 // limit.
 func (l *loop) quota() int { return max(1, int(l.shell.maxAwake.Load())/l.options.Loops) }
 
-// SetMaxAwake changes Options.MaxAwake, the maximum number of endpoints in memory, to n, which must be
-// at least 1. It may be called at any time. Excess endpoints are unloaded when other endpoints are
-// loaded, or when they become idle.
+// SetMaxAwake sets the maximum number of devices in memory to n, which must be at least 1. It may be called at any
+// time. Excess devices are evicted gradually, as they become idle or others are loaded.
 func (s *Shell) SetMaxAwake(n int) { s.maxAwake.Store(int64(n)) }
 
-// passivate unloads a device's in-memory state c. It caches the ID of the device's template (state shared by
-// similar devices), which makes reloading cheap. If c cannot be unloaded yet (see [cell.canUnload]), it stays in
-// memory and its idle time restarts with the normal timeout.
+// passivate evicts a device's state from memory. If the state is still in use, it restarts the idle timeout instead.
+// Passing true also evicts a state that is only waiting for a message from its device.
 func (l *loop) passivate(c *cell, need bool) {
 	if !c.canUnload(need) {
 		c.ages.delist(c)
@@ -104,6 +96,7 @@ func (l *loop) passivate(c *cell, need bool) {
 		return
 	}
 	l.stats.passivated.Add(1)
+	// Caching the ID of the template (state shared by similar devices) makes reloading cheap.
 	if state, ok := c.state.(interface{ Template() uint64 }); ok {
 		l.guard(c.id, func() { c.shard.contacts.SetTemplate(c.id, state.Template()) })
 	}

@@ -9,14 +9,12 @@ import (
 // confirmed that it still leads the shard. Further error responses are dropped.
 const maxRefusals = 1024
 
-// refusals delays a shard's rejections of device messages, such as 4.04 and Reset, until a Raft majority has
-// confirmed that this node still leads the shard. If the confirmation fails, the rejections are dropped and
-// the devices retransmit.
-//
-// A node that has lost the leadership without noticing has stale data, and could reject a valid message. A
-// wrong 4.04 would make a device register again, and a wrong Reset would end an observation. The explicit
-// confirmation is needed because a rejection writes nothing, so no commit proves the leadership.
+// refusals holds a shard's CoAP error responses until a Raft majority confirms that this node is still the leader. A
+// deposed leader has stale data, and could otherwise reject a valid message. If the confirmation fails, the responses
+// are dropped and the devices retransmit.
 type refusals struct {
+	// A wrong 4.04 would make a device register again, and a wrong Reset would end an observation. The confirmation
+	// must be explicit because a rejection writes nothing, so no commit proves the leadership.
 	waiting    []Out
 	confirming bool
 }
@@ -32,8 +30,8 @@ func isRefusal(payload []byte) bool {
 	return code>>5 == 4 || coap.Code(code) == relaysignal.CloseNow || code == 0 && messageType == coap.Reset
 }
 
-// sendRefusal sends a rejection once this node's leadership of the shard has been confirmed. It retains
-// the payload of out, and drops the rejection if maxRefusals are already waiting.
+// sendRefusal sends an error response to a device once Raft has confirmed that this node still leads the shard. The
+// response is dropped if too many are already waiting. The caller must not reuse out.Payload.
 func (l *loop) sendRefusal(s *shard, out Out) {
 	switch {
 	case l.options.ConfirmLead == nil:
@@ -44,8 +42,8 @@ func (l *loop) sendRefusal(s *shard, out Out) {
 	}
 }
 
-// confirmRefusals requests one leadership confirmation for all of the shard's waiting rejections, and
-// sends them if it succeeds. It does nothing while another confirmation is in progress.
+// confirmRefusals asks Raft to confirm that this node still leads the shard, and on success sends the error responses
+// that were waiting for that. It does nothing while another confirmation is in progress.
 func (l *loop) confirmRefusals(s *shard) {
 	outs := s.refusals.waiting
 	if s.refusals.confirming || len(outs) == 0 || s.gone {

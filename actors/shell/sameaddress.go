@@ -10,24 +10,26 @@ import (
 // the same route, so that they stay in order. Otherwise a De-register could overtake the last Send, or another device's
 // Register could take over the address first. The order is preserved only within one node.
 
-// firstLoop returns the event loop to which a newly received datagram must be posted, and sets m.followsSends. The
-// result is normally last, the loop of the datagram's destination. An unencrypted UDP datagram first goes to the loop
-// that routes its source address, if that is on this node, so that it cannot overtake earlier Sends from that address.
+// firstLoop returns the event loop that should receive an incoming datagram first. By default this is the given loop,
+// which serves the datagram's destination. An unencrypted UDP datagram instead starts at the loop for its source
+// address, so that datagrams from one address stay in order.
 func (s *Shell) firstLoop(m *message, d *endpoint.Datagram, last *loop) *loop {
+	// The flag tells the receiving loop to keep m behind earlier Sends from the same address.
 	m.followsSends = m.to.kind != toSign && !d.Sealed && d.Path.Peer.IsValid() && !d.Path.IsStream()
 	if !m.followsSends || len(s.loops) == 1 {
 		return last
 	}
 	shard := s.options.Env.SignShard(wire.AddressSign(d.Path.Peer))
+	// The order can be preserved only if this node routes the address.
 	if !s.Leads(shard) {
 		return last
 	}
 	return s.loopOf(shard)
 }
 
-// followSends keeps an unencrypted datagram from overtaking earlier Sends from the same address. If such Sends are
-// waiting for the disk, it queues m behind them. Otherwise it passes m to the event loop of its destination. It returns
-// true if the caller should go on to handle m on this loop.
+// followSends keeps an unencrypted datagram from overtaking earlier LwM2M Send requests from the same address. It
+// returns true if the caller should handle m now. Otherwise m has been queued behind those requests or passed on
+// towards its destination.
 func (l *loop) followSends(m *message) (isHere bool) {
 	if !m.followsSends {
 		return true

@@ -5,11 +5,12 @@ import (
 	"dormouse/codec/wire"
 )
 
-// WatchSigns is the first step of deleting a shard's stale routing entries, and ClearWatchedSigns is the second. Once
-// done has been called, the shard tracks which of the entries are set again, so that the second step can spare them.
+// WatchSigns marks routing entries of a shard as candidates for deletion by [Shell.ClearWatchedSigns]. An entry that is
+// written again after the callback has run is no longer a candidate. A later call or a change of leader discards all
+// candidates.
 //
-// signs maps the key of each entry to the endpoint that it points to. The shell takes ownership of the map. It replaces
-// that of an earlier call, and is discarded if the shard's leader changes. The errors are the same as for SetSign.
+// The map gives the device that each entry points to, and the caller must not use it afterwards. The errors are the
+// same as for [Shell.SetSign].
 func (s *Shell) WatchSigns(id ids.Shard, signs map[wire.Sign]ids.Endpoint, done func(error)) error {
 	return s.send(id, &errand{func(_ *loop, to *shard) {
 		to.watchedSigns = signs

@@ -5,15 +5,14 @@ import (
 	"dormouse/codec/wire"
 )
 
-// strayTaker is implemented by a Cell that wants to handle responses from its device even if they match
-// no outstanding request.
+// strayTaker is an optional interface for a device's state machine. It lets the state machine receive CoAP responses
+// that match no outstanding request.
 type strayTaker interface {
 	WantsStrays(from wire.ReturnPath) bool
 }
 
-// senderOf finds the recipient of m, a response that matches no outstanding request. It searches c and its
-// sibling cells (in-memory device states) for the one whose device sent m. It returns nil if no cell wants
-// the response.
+// senderOf returns the in-memory device that accepts m, a CoAP response that matches no outstanding request. It
+// searches the linked list that starts at c, and returns nil if no device accepts the response.
 func (l *loop) senderOf(c *cell, m *message) *cell {
 	d, isDatagram := m.event.(*endpoint.Datagram)
 	for ; c != nil && isDatagram; c = c.sibling {

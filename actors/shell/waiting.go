@@ -59,16 +59,14 @@ type waiter struct {
 
 func (n *lines) len() int { return len(n.commands) + len(n.strangers) + n.room.Datagrams() }
 
-// behind reports whether the event loop must queue incoming messages for fair scheduling instead of handling
-// them directly. That is the case while messages are already queued, while a shard is changing leaders, or
-// when the backlog reaches the threshold overload.ShareTurns.
+// behind reports whether the event loop must queue incoming messages instead of handling them immediately. This is the
+// case while it is overloaded, while earlier messages are still queued, or while a shard is changing leaders.
 func (l *loop) behind() bool {
 	return l.lines.len() > 0 || l.lines.holding || l.options.Tenant != nil && len(l.rest)+l.inFlight+l.parked >= overload.ShareTurns
 }
 
-// handleByTurns processes the event loop's messages fairly during overload, and is called instead of
-// handleRest. It moves all pending messages into the overload queues, drops expired datagrams, and then
-// serves a limited number of messages from each queue.
+// handleByTurns runs one iteration of an overloaded event loop. It sorts the new messages into queues and drops expired
+// datagrams. It then handles a limited number of messages from each queue, so that no queue starves.
 func (l *loop) handleByTurns() {
 	for i := range l.rest {
 		l.enqueue(&l.rest[i])
@@ -126,8 +124,8 @@ func (l *loop) linesReady() bool {
 	return len(l.lines.commands)+len(l.lines.strangers) > 0 && l.mayCommit() || l.roomReady()
 }
 
-// next returns when the event loop must wake up to serve the overload queue, in case no completed commit
-// wakes it earlier. The time is on the loop's clock. The queue must not be empty.
+// next returns the latest time at which the event loop must wake up to forward or expire queued datagrams. The time is
+// on the loop's clock. The queue must not be empty.
 func (n *lines) next(now int64) int64 {
 	if at := n.nextForward - int64(forwardBurst)/2; at > now {
 		return min(at, n.nextExpiry)
@@ -208,26 +206,24 @@ func (l *loop) enqueueStranger(_ *shard, m *message) {
 	l.discard(m, endpoint.ErrBusy)
 }
 
-// awaitsDevice reports whether the server is in the middle of an exchange with the device of c. The device's
-// datagrams then get priority in the overload queue, because the exchange would time out if they waited
-// behind those of many waking devices. The receiver c may be nil.
+// awaitsDevice reports whether the server is in the middle of an exchange with the device. Under overload, such a
+// device's datagrams get priority so that the exchange does not time out. It returns false if c is nil.
 func (c *cell) awaitsDevice() bool {
 	return c != nil && c.state != nil && (c.greeted || c.state.Busy() || c.state.Waiting())
 }
 
-// serveWaiting immediately processes a device's datagrams that are waiting in the overload queue. It is
-// called before any other event for that device, to preserve their order. Otherwise a timer could expire a
-// registration whose Update is still queued, or a new DTLS session could make the queued records
-// undecryptable.
+// serveWaiting immediately handles all queued datagrams of a device. It is called before any other event for that
+// device, so that events stay in order.
 func (l *loop) serveWaiting(id ids.Endpoint) {
+	// Without this, a timer could expire a registration whose Update is still queued, or a new DTLS session could make
+	// the queued records undecryptable.
 	if n := &l.lines; n.room.Has(id.Handle()) {
 		l.servePlace(n.room.Take(n.place[:0], id.Handle()))
 	}
 }
 
-// servePlace decodes one device's queued datagrams from records and dispatches them in order of
-// arrival. Consecutive datagrams with the same destination and return path are chained into one event
-// if Options.Chains is set.
+// servePlace decodes the datagrams that were queued for one device during overload, and dispatches them in order of
+// arrival.
 func (l *loop) servePlace(records []byte) {
 	l.lines.place = records
 	waiters := l.lines.waiters[:0]
@@ -245,6 +241,7 @@ func (l *loop) servePlace(records []byte) {
 		if l.shards[l.shell.shardOf(to)] == nil {
 			l.lines.nextForward = max(l.lines.nextForward, l.clock) + int64(forwardGap)
 		}
+		// Consecutive datagrams with the same destination and return path can be combined into one event.
 		if last != nil && l.options.Chains && to == m.to && d.Path == last.Path && !d.Path.Bootstrap() {
 			last.Next = d
 			last = d
@@ -269,7 +266,7 @@ func (l *loop) discardLines() {
 	l.stats.dropped.Add(uint64(l.lines.room.Datagrams()))
 }
 
-// Waiting holds statistics about the overload queues of all of a shell's loops.
+// Waiting holds statistics about the datagrams that are queued because the node is overloaded.
 type Waiting struct {
 	Devices, Datagrams int
 	Bytes, MaxBytes    int

@@ -32,8 +32,8 @@ func flagIf(set bool, flag byte) byte {
 	return 0
 }
 
-// appendWaiting appends the overload queue's encoding of datagram d to dst. The destination must be an
-// endpoint or a token. arrived is the arrival time on the loop's clock.
+// appendWaiting encodes a datagram for the overload queue, together with its destination and arrival time, and appends
+// the result to dst. The destination must be a device ID or a CoAP token. The time is on the event loop's clock.
 func appendWaiting(dst []byte, to Destination, d *endpoint.Datagram, arrived time.Duration) []byte {
 	dst = append(dst, d.Hops&waitingHops|flagIf(d.Sealed, waitingSealed)|flagIf(d.Late, waitingLate)|
 		flagIf(to.kind == toHandle, waitingToken)|flagIf(to.hint, waitingHint)|flagIf(to.signposted(), waitingSign)|flagIf(!d.Path.IsZero(), waitingPath))

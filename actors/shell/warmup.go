@@ -29,8 +29,9 @@ const (
 // which does not advance while the loop works and so would never end the slice.
 const maxWarmUpSteps = 256
 
-// warmUp records which of a shard's caches need filling. The cache of contact records keeps its own state.
+// warmUp tracks the progress of filling a shard's caches after this node has become its leader.
 type warmUp struct {
+	// The cache of contact records tracks its own progress.
 	templatesMissed bool
 	lookahead       lookahead
 
@@ -41,7 +42,7 @@ type warmUp struct {
 	hasCold bool // the overload queue may hold cold devices of the shard
 }
 
-// missSign records that a routing entry of the given class had to be read from the store.
+// missSign records a cache miss for a routing entry, so that the other entries of the same class will be preloaded.
 func (w *warmUp) missSign(class wire.Class) {
 	if !slices.Contains(w.missedSigns, class) {
 		w.missedSigns = append(w.missedSigns, class)
@@ -54,7 +55,7 @@ func (s *shard) needsTemplates() bool {
 	return s.warmUp.templatesMissed && s.contacts.HasTemplatesAhead()
 }
 
-// needsDevices reports whether the warm-up still has to read contact records or templates of the shard.
+// needsDevices reports whether the shard still has device records to preload into its caches.
 func (s *shard) needsDevices() bool { return s.contacts.ShouldReadAhead() || s.needsTemplates() }
 
 // warmUpShare returns the fraction of the event loop's time that may currently be spent on filling the caches. It is
@@ -71,13 +72,13 @@ func (l *loop) warmUpShare() float64 {
 	return 1. / 5
 }
 
-// favoursWarmUp reports whether filling the caches has priority over serving queued devices. That is the case during
-// headStart, and whenever no queued device is cached, because filling the caches first is then faster than reading each
-// device's records individually.
+// favoursWarmUp reports whether filling the caches has priority over serving queued devices. It has priority for a new
+// leader's first few seconds. It also has priority while no queued device is cached, because one scan is faster than
+// reading each device separately.
 func (l *loop) favoursWarmUp() bool { return !l.lines.room.HasWarm() || l.clock < l.headStartEnd }
 
-// warmUp fills the caches of newly led shards for one time slice, unless the previous slice ended less than warmUpPause
-// ago. The slice is sized so that the warm-up gets the fraction warmUpShare of the loop's time, up to maxWarmUpSlice.
+// warmUp spends one short time slice on filling the caches of shards that this node has just begun to lead. It does
+// nothing if the previous slice ended less than warmUpPause ago.
 func (l *loop) warmUp() {
 	if l.closing || l.clock < l.nextWarmUp {
 		return
@@ -86,6 +87,7 @@ func (l *loop) warmUp() {
 	steps := 0
 	share := l.warmUpShare()
 	served := warmUpPause + time.Duration(l.clockOf(began)-l.nextWarmUp)
+	// Size the slice so that the warm-up gets its share of the loop's time.
 	slice := min(time.Duration(float64(served)*share/(1-share)), maxWarmUpSlice)
 	for l.warming = l.warmUpStep(); l.warming; l.warming = l.warmUpStep() {
 		steps++
@@ -97,34 +99,34 @@ func (l *loop) warmUp() {
 	l.releaseWarmed()
 }
 
-// messageWeight returns how much one message counts towards maxTurn, the limit on the work in one pass of the event
-// loop. The weight is higher while the cache warm-up has priority. Uncached devices take several times longer to serve,
-// so a full pass of them would delay both the warm-up and all responses.
+// messageWeight returns how much of the event loop's budget per iteration one message uses. The weight is normally 1.
+// It is higher while filling the caches has priority, so that each iteration handles fewer messages.
 func (l *loop) messageWeight() int {
 	if l.warming && l.favoursWarmUp() {
+		// Uncached devices take several times longer to serve, so a full pass of them would delay both the warm-up and
+		// all responses.
 		return 16
 	}
 	return 1
 }
 
-// finishSigns completes the warm-up of a shard's cache of routing entries in one go. It is called before an entry is
-// looked up under overload, when datagrams must be queued much faster than the store can look up single entries. The
-// cache's size limits the delay to about a second for all shards together, once per leadership.
-//
-// On a slow disk it does nothing as long as there is room to park datagrams while their entries are prefetched.
+// finishSigns preloads the rest of a shard's routing entries into the cache, and blocks until that is done. It is used
+// under overload, when looking up entries one by one would be too slow. On a slow disk it does nothing until too many
+// messages are waiting for reads.
 func (l *loop) finishSigns(s *shard) {
 	if l.options.ReadsAreSlow() && l.parked < 2*l.options.Inbox {
 		return
 	}
+	// The cache's size limits the delay to about a second for all shards together, once per leadership.
 	for s.needsSigns() && l.guard(0, func() { l.readSignsAhead(s) }) {
 	}
 }
 
-// warmUpStep loads the next batch of records into the caches of one shard. It returns false if no shard has a step
-// ready, or if the step panics. The routing entries of all shards are loaded before any device records, because a
-// datagram needs its routing entry even to be queued.
+// warmUpStep preloads the next batch of records into the caches of one shard. It returns false if no shard has a batch
+// ready, or if loading panics.
 func (l *loop) warmUpStep() bool {
 	l.startLookaheads()
+	// The routing entries of all shards come first, because a datagram needs its routing entry even to be queued.
 	if s := l.firstReady((*shard).needsSigns); s != nil {
 		s.warmUp.lookahead = notRead
 		return l.guard(0, func() { l.readSignsAhead(s) })
@@ -136,8 +138,8 @@ func (l *loop) warmUpStep() bool {
 	return false
 }
 
-// firstReady returns the first of the loop's shards for which needs returns true and that has no prefetch in progress.
-// It returns nil if there is no such shard.
+// firstReady returns the event loop's first shard that satisfies the predicate and is not waiting for a disk prefetch.
+// It returns nil if there is none.
 func (l *loop) firstReady(needs func(*shard) bool) *shard {
 	for _, s := range l.led {
 		if s.warmUp.lookahead != beingRead && needs(s) {
@@ -147,9 +149,9 @@ func (l *loop) firstReady(needs func(*shard) bool) *shard {
 	return nil
 }
 
-// readDevicesAhead runs one step of a shard's warm-up. If some devices have a cached contact record but no template
-// yet, it builds their templates. Otherwise it reads the next contact records from the store.
+// readDevicesAhead preloads the next batch of a shard's device records into its caches.
 func (s *shard) readDevicesAhead() {
+	// Build the templates of the devices whose contact records are cached before reading further contact records.
 	if s.needsTemplates() {
 		s.contacts.ReadTemplatesAhead(s.ScanTemplates)
 	} else {
@@ -157,10 +159,10 @@ func (s *shard) readDevicesAhead() {
 	}
 }
 
-// queuesCold reports whether the shard's caches are still being filled, so that an uncached device should wait behind
-// cached devices in the overload queue. It also records a cache miss, which starts the warm-up at once. Waiting for a
-// real miss would take too long, because thousands of devices may be queued before the first is served.
+// queuesCold reports whether the shard's caches are still being filled, in which case uncached devices should be queued
+// behind cached ones. As a side effect, it triggers the filling if that has not begun.
 func (s *shard) queuesCold() bool {
+	// Waiting for a real miss would take too long: thousands of devices may be queued before the first is served.
 	s.contacts.ExpectMiss()
 	s.warmUp.templatesMissed = true
 	isCold := s.needsDevices()
@@ -182,8 +184,7 @@ func (l *loop) releaseWarmed() {
 // signsAhead is the number of routing entries that one step of the cache warm-up reads.
 const signsAhead = 2048
 
-// readSignsAhead loads the shard's next signsAhead routing entries into the cache. A class of entries counts as
-// finished when all have been read, or when the cache is three quarters full.
+// readSignsAhead preloads the shard's next batch of routing entries into the cache.
 func (l *loop) readSignsAhead(s *shard) {
 	var next []byte
 	w := &s.warmUp
@@ -206,6 +207,7 @@ func (l *loop) readSignsAhead(s *shard) {
 		return true
 	})
 	w.nextSign = next
+	// A class is finished when all its entries have been read, or when the cache is three quarters full.
 	if next == nil || s.hints.taken >= s.hints.limit*3/4 {
 		w.nextSign = nil
 		w.scannedSigns++

@@ -19,16 +19,17 @@ import (
 	"dormouse/node/peers"
 )
 
-// adjustment is a fix-up that is applied, while a backup is restored, to every record of one class (record
-// type).
+// adjustment is a function that a restore applies to every stored record of one type, for example to pause all
+// subscriptions.
 type adjustment struct {
 	class wire.Class
 	apply func(r *restore, shard ids.Shard, key, value []byte) error
 }
 
-// adjustments lists the fix-ups that are applied, in this order, to each shard after it has been copied into the new
-// store. The system group is restored first. Its fix-ups must be deterministic and independent of the time, because in
-// a restore onto several nodes, each node applies them and all must get the same result.
+// adjustments lists the changes that a restore makes, in this order, to each shard after copying it.
+//
+// Changes to the system shard, which is restored first, must not depend on time or randomness. Several nodes may each
+// restore that shard, and their copies must be identical.
 var adjustments = []adjustment{
 	{wire.ClassMeta, (*restore).forgetNodes},
 	{wire.ClassDefinition, (*restore).noteActionResources},
@@ -47,15 +48,15 @@ var adjustments = []adjustment{
 	{wire.ClassReader, (*restore).announceGap},
 }
 
-// finalAdjustments lists the fix-ups that access the records of other shards, and therefore run only after all shards
-// have been copied. In a restore onto several nodes, they are also applied to the shards that other nodes restore.
+// finalAdjustments lists the changes that a restore makes only after all shards have been copied, because they access
+// more than one shard. In a restore onto several nodes, every node runs them over all shards.
 var finalAdjustments = []adjustment{
 	{wire.ClassCredentials, (*restore).credentials},
 	{wire.ClassProvision, (*restore).provision},
 }
 
-// rebuiltClass is the class of the records that map DTLS Connection IDs to devices. A restore does not copy them from
-// the backup. continueSession recreates them for the sessions that remain usable.
+// rebuiltClass is the type of the records that map DTLS Connection IDs to devices. A restore rebuilds these records
+// from the sessions that remain usable, instead of copying them.
 const rebuiltClass = wire.ClassCID
 
 // drop returns an adjustment that deletes all restored records of a class.
@@ -66,9 +67,8 @@ func drop(class wire.Class) adjustment {
 	}}
 }
 
-// announceGap updates the restored read position of a consumer of the change log, such as a subscription, so
-// that the consumer is first told that it has missed changes. It has missed them because a backup does not
-// contain the change log's entries.
+// announceGap marks a restored consumer of the change log, such as a subscription, as having missed entries. This is
+// necessary because backups do not include the change log.
 func (r *restore) announceGap(shard ids.Shard, key, value []byte) error {
 	p, err := changelog.ParsePlace(key, value)
 	if err == nil && !r.keepsChanges {
@@ -77,9 +77,8 @@ func (r *restore) announceGap(shard ids.Shard, key, value []byte) error {
 	return err
 }
 
-// forgetNodes deletes a restored metadata record if it describes the old cluster's members or topology. A restore onto
-// several nodes keeps each member's record but marks it as removed, so that a new node with the same name can take over
-// sending to the old node's devices.
+// forgetNodes deletes a restored record if it describes the old cluster's members or topology. A restore onto several
+// nodes marks the members as removed instead.
 func (r *restore) forgetNodes(shard ids.Shard, key, value []byte) error {
 	if shard != ids.System || !peers.IsMembership(key) {
 		return nil
@@ -88,6 +87,7 @@ func (r *restore) forgetNodes(shard ids.Shard, key, value []byte) error {
 	if !r.IsPartial() {
 		return nil
 	}
+	// Keeping the record lets a new node with the same name take over sending to the old node's devices.
 	removed, err := peers.MarkRemoved(key, value)
 	if removed != nil {
 		r.batch(shard).Put(wire.ClassMeta, key, removed)
@@ -128,8 +128,8 @@ func (r *restore) adjustRealtimeSession(shard ids.Shard, key, value []byte) erro
 	return nil
 }
 
-// adjustAddress deletes the routing entry of an unencrypted device's address if the option DropAddresses is set. A Send
-// from that address then gets 4.04 (Not Found), which makes its sender register again.
+// adjustAddress deletes a restored mapping from a source address to a device if the option DropAddresses is set.
+// Unencrypted data from that address is then rejected with 4.04 (Not Found), which makes the device register again.
 func (r *restore) adjustAddress(shard ids.Shard, key, _ []byte) error {
 	if r.DropAddresses {
 		r.batch(shard).Delete(wire.ClassAddress, key)
@@ -137,9 +137,9 @@ func (r *restore) adjustAddress(shard ids.Shard, key, _ []byte) error {
 	return nil
 }
 
-// adjustContact adjusts a device's restored contact record, which holds its connection state, so that the device
-// can keep communicating with the new cluster. It updates the route for responses, the CoAP message ID, the
-// DTLS session and the flags that indicate pending work.
+// adjustContact updates a device's restored connection state so that the device can keep communicating with the new
+// cluster. For example, it skips the CoAP message IDs and DTLS sequence numbers that may have been used since the
+// backup.
 func (r *restore) adjustContact(shard ids.Shard, key, value []byte) error {
 	var c endpoint.Contact
 	if err := c.Parse(value); err != nil {
@@ -225,24 +225,25 @@ func (r *restore) adjustSession(shard ids.Shard, key []byte, c *endpoint.Contact
 	return nil
 }
 
-// continueSession decodes the DTLS session in the contact record c, and reports whether it can still be used after the
-// restore. If so, it advances the session past the sequence numbers that the old cluster may have used. It also writes
-// the routing entry for the session's Connection ID if that entry's shard is restored here. The backup may lack the
-// entry, because its shard may have been copied earlier.
+// continueSession decodes a device's stored DTLS session, and reports whether it is still usable after the restore. A
+// usable session is advanced past the sequence numbers that the old cluster may have used. Its Connection ID is also
+// mapped to the device again.
 func (r *restore) continueSession(key []byte, c *endpoint.Contact) (s *session.Session, continues bool) {
 	s, err := r.openSession(key, c)
 	if err != nil || r.DropSessions || s.IsTLS() || !s.SkipAhead(r.Now) {
 		return s, false
 	}
+	// The backup may lack the routing entry, because its shard may have been copied earlier. The node that restores
+	// that shard writes it.
 	if s.HasLocal && r.holds(s.Local.Shard()) {
 		r.batch(s.Local.Shard()).Put(wire.ClassCID, s.Local[:], key)
 	}
 	return s, true
 }
 
-// rememberProof saves the proof of identity of the discarded DTLS session s in the device's handshake history, so that
-// the server keeps monitoring the expiry of the device's certificate. It does nothing if s is nil or has no proof, or
-// below format level 5.
+// rememberProof copies the details of how a device authenticated from a discarded DTLS session to the device's
+// handshake history. This lets the server keep monitoring the expiry of the device's certificate. It does nothing if s
+// is nil or the backup's data format is too old.
 func (r *restore) rememberProof(shard ids.Shard, key []byte, s *session.Session) error {
 	if s == nil || len(s.Proof) == 0 || r.backup.Level < format.Fifth {
 		return nil
@@ -258,8 +259,7 @@ func (r *restore) rememberProof(shard ids.Shard, key []byte, s *session.Session)
 	return nil
 }
 
-// openSession decrypts and parses the DTLS session that is stored in c, a device's record of its connection
-// state.
+// openSession decrypts and parses the DTLS session in a device's stored connection state.
 func (r *restore) openSession(key []byte, c *endpoint.Contact) (*session.Session, error) {
 	secret, err := r.Ring.Open(nil, c.Secret, endpoint.SealPlace(wire.ClassContact, key))
 	if err != nil {
@@ -302,10 +302,8 @@ func (r *restore) provision(_ ids.Shard, _, value []byte) error {
 	return r.addMissingClaims(p.Device.Endpoint, endpoint.Identities(&p.Device))
 }
 
-// addMissingClaims makes sure that the restored data has a claim record, which maps a PSK identity to its device, for
-// each of the named device's identities. Shards are backed up at slightly different moments, so a backup can
-// contain a newly added device without its claim records. A DTLS handshake could then not find the device's
-// key.
+// addMissingClaims creates any missing records that map the given PSK identities to the named device. Without them, a
+// DTLS handshake could not find the device's key.
 func (r *restore) addMissingClaims(name string, identities []string) error {
 	for _, identity := range identities {
 		hash := r.store.Key().Identity([]byte(identity))
@@ -318,6 +316,7 @@ func (r *restore) addMissingClaims(name string, identities []string) error {
 		if err != nil {
 			return err
 		}
+		// Shards are backed up at slightly different moments, so a backup can contain a new device without its claims.
 		if !found {
 			r.batch(shard).Put(wire.ClassClaim, key, (&claim.Claim{Identity: identity, Endpoint: name}).Append(nil))
 		}

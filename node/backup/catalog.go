@@ -16,15 +16,17 @@ const (
 	pageBytes   = 128 << 10
 )
 
-// catalog caches the descriptions of a shard's chunks from one backup to the next, so that an incremental backup can
-// skip reading unchanged records. It is stored as pages in the shard's journal, which tracks the key ranges that change
-// in each epoch (the period from one backup to the next).
-//
-// Each entry describes the chunk that started at a position when the page's epoch began. A chunk depends only on the
-// encryption key and on the records from its position up to and including the first record of the next chunk, so the
-// entry is valid as long as those are unchanged. Entries do not depend on each other, or on the success of the backup
-// that wrote them.
+// catalog remembers the IDs and key ranges of a shard's backup chunks from one backup to the next. It lets an
+// incremental backup skip reading the chunks whose records have not changed.
 type catalog struct {
+	// The catalog is stored as pages in the shard's journal, which tracks the key ranges that change in each epoch (the
+	// period from one backup to the next). Each entry describes the chunk that started at a position when the page's
+	// epoch began.
+	//
+	// A chunk depends only on the encryption key and on the records from its position up to and including the first
+	// record of the next chunk. An entry is valid as long as those are unchanged. Entries do not depend on each other,
+	// or on the success of the backup that wrote them.
+
 	sealKey string                  // the fingerprint of the key for the chunks' IDs
 	known   map[string]catalogEntry // the stored entries that are true for the snapshot, by position
 
@@ -40,9 +42,8 @@ type catalogEntry struct {
 
 func (p position) mapKey() string { return string([]byte{byte(p.Class)}) + string(p.Key) }
 
-// readCatalog loads the chunk descriptions that earlier backups have cached for a shard, from the snapshot s. It keeps
-// only those whose records have not changed since, and that were computed with the encryption key whose fingerprint is
-// sealKey.
+// readCatalog loads the chunk descriptions that earlier backups have cached for a shard. It omits chunks whose records
+// have changed since. It also omits chunks that were not made with the encryption key whose fingerprint is sealKey.
 func readCatalog(s scanner, shard ids.Shard, sealKey string) (c *catalog, err error) {
 	c = &catalog{sealKey: sealKey, known: map[string]catalogEntry{}}
 	var epochs []journal.Epoch
@@ -66,8 +67,8 @@ func readCatalog(s scanner, shard ids.Shard, sealKey string) (c *catalog, err er
 
 func (c *catalog) pageHeader() []byte { return wire.AppendText([]byte{pageVersion}, c.sealKey) }
 
-// learn decodes a stored catalog page, and adds to c.known each chunk whose key range does not overlap changes. It
-// ignores a page that has another format version or was written for another encryption key.
+// learn decodes a stored page of chunk descriptions, and adds the unchanged chunks to the catalog. It ignores a page
+// that was written with another format version or encryption key.
 func (c *catalog) learn(page []byte, changes journal.Changes) {
 	entries, isUsable := bytes.CutPrefix(page, c.pageHeader())
 	for f := wire.NewFields(entries); isUsable && f.Len() > 0; {
@@ -84,9 +85,10 @@ func (c *catalog) learn(page []byte, changes journal.Changes) {
 	}
 }
 
-// add records the description of a chunk, so that the next backup can reuse it after save has stored it. It skips a
-// chunk whose records may have changed between the start of the journal's current epoch and the snapshot.
+// add buffers a chunk's description for reuse by the next backup. It skips a chunk whose records may have changed
+// shortly before the snapshot. Nothing is stored until [catalog.save] is called.
 func (c *catalog) add(e catalogEntry) {
+	// An entry must describe the chunk as it was when the journal's current epoch began.
 	if c.epoch == 0 || c.recent.Touch(e.From.Class, e.From.Key, e.next) {
 		return
 	}
@@ -98,9 +100,8 @@ func (c *catalog) add(e catalogEntry) {
 	c.pages[len(c.pages)-1] = binary.AppendUvarint(binary.AppendUvarint(page, uint64(e.Records)), uint64(e.Bytes))
 }
 
-// save writes the collected chunk descriptions to the shard's journal, calling commit once for each page. The last
-// commit also deletes the journal's earlier epochs, which the new pages supersede. It does nothing if the shard has no
-// journal.
+// save stores the buffered chunk descriptions for the next backup, replacing those of earlier backups. It calls commit
+// once for each page of descriptions. It does nothing if the shard does not track its changes.
 func (c *catalog) save(commit func(*wire.Batch) error) error {
 	if c.epoch == 0 {
 		return nil
@@ -115,6 +116,7 @@ func (c *catalog) save(commit func(*wire.Batch) error) error {
 		}
 		journal.PutPage(b, c.epoch, i, page)
 	}
+	// The new pages supersede the journal's earlier epochs.
 	journal.Trim(b, c.epoch)
 	return commit(b)
 }

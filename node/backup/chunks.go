@@ -31,8 +31,7 @@ type position struct {
 	Key   []byte     `json:"key,omitempty"`
 }
 
-// chunkInfo describes one chunk (a run of consecutive records) of a backup, without including the records: the
-// chunk's ID, start position, record count and size.
+// chunkInfo holds the ID, start position and size of a backup chunk, which is a run of consecutive records.
 type chunkInfo struct {
 	ID      archive.ID `json:"id"`
 	From    position   `json:"from"`
@@ -41,8 +40,8 @@ type chunkInfo struct {
 	Unread  bool       `json:"unread,omitempty"` // the description comes from the catalog
 }
 
-// listing is a node's response to the "list" step of a backup. It describes consecutive chunks of records in
-// one shard's snapshot.
+// listing is one page of the list of backup chunks in a shard's snapshot. The node that holds the snapshot sends it to
+// the node that runs the backup.
 type listing struct {
 	Chunks []chunkInfo `json:"chunks"`
 	Next   *position   `json:"next,omitempty"` // where to continue; nil at the end of the shard
@@ -55,10 +54,9 @@ type listing struct {
 	Estimate int64 `json:"estimate,omitempty"` // of the shard's bytes; only in the first listing of shard 0
 }
 
-// beginsChunk reports whether a record should start a new chunk of a backup. The argument size is the length
-// of the current chunk in bytes. Chunk boundaries are derived from each record's own key and length. As a
-// result, adding or removing a record changes only the chunk that contains it, and the following chunks stay
-// the same.
+// beginsChunk reports whether a record should start a new backup chunk, given the current chunk's size in bytes.
+// Boundaries are derived from each record's key and length, so adding or removing a record normally leaves the other
+// chunks unchanged.
 func beginsChunk(size int, key, value []byte) bool {
 	length := len(key) + len(value)
 	if size > 0 && size+length > maxChunk {
@@ -84,10 +82,10 @@ func readChunk(s scanner, shard ids.Shard, at position, records *wire.Batch) (ne
 	return next, err
 }
 
-// stateClasses lists the record classes that a backup contains. They are in ascending order, so that a position has the
-// same meaning in every release. The change log is excluded because it can hold gigabytes, all of which would be new in
-// each backup. The journal of changed key ranges is excluded because it would not reflect the changes that a restore
-// makes.
+// stateClasses lists the types of records that a backup contains. They are sorted, so that every release reads them in
+// the same order.
 var stateClasses = slices.DeleteFunc(slices.Sorted(slices.Values(wire.StateClasses)), func(c wire.Class) bool {
+	// The change log can hold gigabytes, all of which would be new in each backup. The journal of changed key ranges
+	// would not reflect the changes that a restore makes.
 	return c == wire.ClassChange || c == wire.ClassJournal
 })

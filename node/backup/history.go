@@ -9,18 +9,16 @@ import (
 	"dormouse/persistence/archive"
 )
 
-// History remembers in the cluster's own data which backups have been taken, by storing a numeric mark for
-// each one. If the mark of an existing backup is missing, the cluster's data does not include that backup's
-// state, for example because an older backup was restored.
+// History stores an identifying number, called a mark, in the cluster's data for each backup. It is used to detect
+// rollbacks: if a backup's mark is missing, that backup contains data that the cluster lacks.
 type History interface {
 	// Mark returns the mark for a backup that is starting, or 0 if the backup gets no mark.
 	Mark(ctx context.Context) (int64, error)
 	Has(mark int64) (bool, error)
 }
 
-// UseHistory makes the service store an identifying number (a mark) for each backup in h, so that it can
-// later tell whether the cluster's data includes that backup. It must be called before the first call of
-// Take. Without a History, backups have no marks.
+// UseHistory makes the service record each backup in h, so that it can detect when the cluster has been rolled back to
+// before a backup. It must be called before the first call of [Service.Take].
 func (s *Service) UseHistory(h History) { s.history = h }
 
 // Stored identifies the backup that a client already has when it requests a new one. The new backup would
@@ -30,16 +28,14 @@ type Stored struct {
 	Mark    int64  `json:"mark"`
 }
 
-// markManifest gives a new backup its mark, a number by which the cluster can later recognize the backup, and
-// stores the mark in the manifest.
-//
-// It first checks the backup that the client already has. If that backup is from this cluster but its mark is
-// unknown, the cluster lacks data that the backup contains, so markManifest returns backend.ErrConflict. A
-// backup from a different cluster is not checked, because the client rejects that case itself.
+// markManifest assigns a new backup its identifying number, and stores the number in m. It returns backend.ErrConflict
+// if the client's previous backup contains data that this cluster has lost. This keeps the client from replacing that
+// backup.
 func (r *run) markManifest(ctx context.Context, m *archive.Manifest) (err error) {
 	if r.history == nil {
 		return nil
 	}
+	// A backup from a different cluster is not checked, because the client rejects that case itself.
 	if r.follows.Mark != 0 && r.follows.Cluster == m.Cluster {
 		has, err := r.history.Has(r.follows.Mark)
 		if err != nil {

@@ -11,13 +11,12 @@ import (
 	"dormouse/internal/util/timing"
 )
 
-// epochLifetime is how long a shard keeps tracking changed key ranges after a backup. It removes the journal of a shard
-// that is no longer backed up. Expiring too early, for example because of a wrong clock, is safe: the next backup only
-// has to read more.
+// epochLifetime is how long a shard keeps tracking its changes for the next incremental backup. Expiring too early, for
+// example because of a wrong clock, is safe: the next backup only has to read more.
 const epochLifetime = 100 * 24 * time.Hour
 
-// commit proposes the journal writes in b to a shard that this node leads, and waits until they are committed or ctx is
-// done. It does nothing if journals are not in use, which is the case below format level 6 or without Options.Propose.
+// commit writes b through the Raft log of a shard that this node leads, and waits until it is committed or ctx is done.
+// It does nothing if Options.Propose is nil or the cluster's data format is older than version 6.
 func (s *Service) commit(ctx context.Context, shard ids.Shard, b *wire.Batch) error {
 	if s.o.Propose == nil || s.o.Level() < format.Sixth {
 		return nil
@@ -32,9 +31,9 @@ func (s *Service) commit(ctx context.Context, shard ids.Shard, b *wire.Batch) er
 	}
 }
 
-// beginEpoch starts a new period (epoch) in the shard's journal of changed key ranges, so that the next backup can tell
-// what has changed since this one. It also stores mark, the number that identifies this backup, unless it is 0. Errors
-// are ignored, because the backup works without a new epoch.
+// beginEpoch makes a shard start a new list of changed keys, so that the next backup can tell what has changed since
+// this one. It also stores the backup's identifying number in the shard, unless that is 0. It ignores errors, because
+// the backup works without either.
 func (s *Service) beginEpoch(ctx context.Context, shard ids.Shard, mark int64) {
 	b := new(wire.Batch)
 	if mark != 0 {
@@ -44,16 +43,16 @@ func (s *Service) beginEpoch(ctx context.Context, shard ids.Shard, mark int64) {
 	_ = s.commit(ctx, shard, b) // the backup then continues the previous epoch, if there is one
 }
 
-// dropEpochs deletes the oldest periods (epochs) of a shard's journal of changed key ranges, up to and including last.
-// The next backup must read the chunks that were cached in them again.
+// dropEpochs deletes a shard's change-tracking data up to and including the given epoch. An epoch is the period between
+// two backups. The next backup must read the affected records again.
 func (s *Service) dropEpochs(ctx context.Context, shard ids.Shard, last journal.Epoch) error {
 	b := new(wire.Batch)
 	journal.Trim(b, last+1)
 	return s.commit(ctx, shard, b)
 }
 
-// Run deletes, once an hour, the expired parts of the journals in which the shards led by this node track their changes
-// for incremental backups. It returns when ctx is done.
+// Run deletes the expired change-tracking data of incremental backups once an hour, until ctx is done. It covers only
+// the shards that this node leads.
 func (s *Service) Run(ctx context.Context) {
 	for timing.Sleep(ctx, time.Hour) {
 		for _, shard := range s.o.Store.Shards().All() {

@@ -58,11 +58,11 @@ const (
 	operationKey
 )
 
-// recordKind groups record classes under the name by which the salvage report describes them to users. controlsAccess
-// is true if losing such records could make revoked access valid again.
+// recordKind is a category of data, such as "measurements", in the report of what was lost from a damaged store.
 type recordKind struct {
-	name           string
-	form           keyForm
+	name string
+	form keyForm
+	// controlsAccess is true if losing such records could make revoked access valid again.
 	controlsAccess bool
 	classes        []wire.Class
 }
@@ -134,8 +134,8 @@ func describeLosses(s *store.Store, losses []store.Loss) ([]Loss, error) {
 // bytes, is tenant(2) bucket(2) device(8) offset(4) n(2).
 const seriesBucket, seriesDevice, seriesOffset, seriesEnd = 2, 4, 12, 16
 
-// describeRange derives from the lost key range r which devices and times may be affected, as far as the key layout of
-// its kind of records allows.
+// describeRange returns the devices and the time span that a lost key range may have covered. It leaves out whatever
+// cannot be derived from the keys.
 func describeRange(s *store.Store, r store.KeyRange, kind recordKind) (a Affected, err error) {
 	a = Affected{Kind: kind.name, Shard: backend.ShardName(r.Shard)}
 	// The ends of the range may be shortened keys.

@@ -12,9 +12,8 @@ import (
 	"dormouse/persistence/store"
 )
 
-// mendShard repairs the inconsistencies that lost records have left in a salvaged shard, so that its devices can be
-// served again. It makes each device's records agree with each other, removes references to lost operations, and
-// rebuilds indexes and other derived records.
+// mendShard makes a shard that was recovered from a damaged store consistent again. It reconciles each device's
+// records, removes references to lost operations, and rebuilds the indexes.
 func (s *salvage) mendShard(shard archive.Shard, losses []store.Loss) error {
 	tenants := map[ids.Endpoint]string{}
 	noteTenant := func(_ *restore, _ ids.Shard, key, _ []byte) error {
@@ -41,9 +40,8 @@ func (s *salvage) mendShard(shard archive.Shard, losses []store.Loss) error {
 	return s.rederive(shard, losses)
 }
 
-// dropLostOperations returns an adjustment that removes from the index class list the entries whose operation record
-// was lost. From the index of active operations, it also removes operations that have ended. Damage can bring such a
-// deleted entry back, and its command must not run again.
+// dropLostOperations returns a repair step that removes references to lost operations from the given index. The step
+// also removes finished operations from the index of active ones.
 func dropLostOperations(list wire.Class) adjustment {
 	return adjustment{list, func(r *restore, shard ids.Shard, key, _ []byte) error {
 		op, err := r.readOperation(shard, key[8:])
@@ -56,6 +54,7 @@ func dropLostOperations(list wire.Class) adjustment {
 			operations.Delete(r.batch(shard), tenant, device, ids.Operation(binary.BigEndian.Uint64(key[8:])))
 			return err
 		case list == wire.ClassActive && op.Status.Ended():
+			// Damage can bring a deleted entry back, and its command must not run again.
 			operations.Save(r.batch(shard), op)
 		}
 		return nil

@@ -50,10 +50,10 @@ func (r *restore) scan(ctx context.Context, shard archive.Shard, class wire.Clas
 	return err
 }
 
-// firstChunk returns the index of the first of a shard's chunks whose record class is at least class, or len(chunks) if
-// there is none. A chunk must be read to learn its class, but the chunks are sorted by class, so a binary search reads
-// only a few of them.
+// firstChunk returns the index of the first chunk whose record type is at least class, or len(chunks) if there is none.
+// The chunks must be sorted by record type.
 func (r *restore) firstChunk(chunks []archive.ID, class wire.Class) (index int, err error) {
+	// A chunk must be read to learn its class, and a binary search reads only a few of them.
 	index = sort.Search(len(chunks), func(i int) bool {
 		if _, isKnown := r.chunkClasses[chunks[i]]; !isKnown && err == nil {
 			r.chunkClasses[chunks[i]], err = r.readClass(chunks[i])
@@ -71,8 +71,8 @@ func (r *restore) readClass(id archive.ID) (class wire.Class, err error) {
 	return class, err
 }
 
-// routeSessionsOf reads the DTLS sessions of a shard that another node restores. For each session that remains usable,
-// it writes the Connection ID's routing entry if that entry belongs to a shard that this node restores.
+// routeSessionsOf rebuilds this node's mappings from DTLS Connection IDs to the devices of a shard that another node
+// restores. This is needed because a mapping can be stored in a different shard than its device.
 func (r *restore) routeSessionsOf(ctx context.Context, shard archive.Shard) error {
 	var secretsErr error
 	nextSecret, stop := iter.Pull2(func(yield func(key, value []byte) bool) {

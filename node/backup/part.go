@@ -50,9 +50,8 @@ func (o RestoreOptions) flags() string {
 	return strings.Join(flags, " ")
 }
 
-// describePart adds to b the records with which this node, in a restore onto several nodes, later finds the nodes that
-// have restored the other shards. The node gets a new random ID, so that it is never mistaken for an earlier restore of
-// the same shards. It is not marked as the cluster's founder, so it never creates an empty shard.
+// describePart adds to b a record of which part of the backup this node has restored, and a new node ID. The node later
+// uses them to form a cluster with the nodes that restored the other parts.
 func (r *restore) describePart(b *wire.Batch) (err error) {
 	record := restoreparts.Record{Part: r.Part, Cluster: r.backup.Cluster, Backup: r.backup.Time, Flags: r.flags(), MissingKey: r.counts.MissingKey}
 	if record.SystemDigest, err = digestSystemGroup(r.store); err != nil {
@@ -61,12 +60,14 @@ func (r *restore) describePart(b *wire.Batch) (err error) {
 	if record.Summary, err = json.Marshal(r.counts); err != nil {
 		return err
 	}
+	// With a random ID, the node is never mistaken for an earlier restore of the same shards. It is not marked as the
+	// cluster's founder, so it never creates an empty shard.
 	peers.PutSelf(b, wire.Node{ID: ids.Node(rand.Uint64() | 1)}, false)
 	return record.Put(b)
 }
 
-// digestSystemGroup returns a SHA-256 hash of the system group's replicated records, with which the nodes of a restore
-// can verify that their copies are identical.
+// digestSystemGroup returns a SHA-256 hash of the system shard, which holds the cluster-wide records. Nodes that
+// restore the same backup compare their hashes to verify that their copies are identical.
 func digestSystemGroup(s *store.Store) (string, error) {
 	hash := sha256.New()
 	record := new(wire.Batch)
@@ -84,8 +85,8 @@ func digestSystemGroup(s *store.Store) (string, error) {
 	return hex.EncodeToString(hash.Sum(nil)), nil
 }
 
-// AuditParts records the completion of a restore onto several nodes in b, a batch for the system group. It writes the
-// time of the restore, and one audit log entry with the combined counts of all parts. parts must not be empty.
+// AuditParts adds to b the audit log entry and the completion time of a restore onto several nodes. The entry sums up
+// the nodes' results, of which there must be at least one. The caller must commit b to the system shard.
 func AuditParts(s *store.Store, b *wire.Batch, now time.Time, parts []restoreparts.Record) error {
 	var sum Restored
 	for _, part := range parts {
@@ -99,9 +100,8 @@ func AuditParts(s *store.Store, b *wire.Batch, now time.Time, parts []restorepar
 	return audit(s, b, now, restoredEntry(parts[0].Backup, sum))
 }
 
-// withPart returns the combined counts of sum and part, the result of one more node in a restore onto several nodes.
-// Counts that concern the system group are taken from part instead of being added, because every node restores that
-// group.
+// withPart adds one node's restore counts to the running total, and returns the new total. Cluster-wide counts, such as
+// paused subscriptions, are copied instead of added, because every node reports the same ones.
 func (sum Restored) withPart(part Restored) Restored {
 	part.Sessions += sum.Sessions
 	part.SessionsDropped += sum.SessionsDropped

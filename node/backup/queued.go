@@ -23,9 +23,8 @@ import (
 // The adjustments in this file end queued work that is not safe to repeat after a restore. The rules
 // are in repeat.go.
 
-// adjustOperation adjusts a device operation that was still queued when the backup was taken. The old cluster may
-// have delivered the operation afterwards, so it is marked as failed unless it may run twice or the option
-// RerunOperations is set.
+// adjustOperation marks a restored, queued device operation as failed, because it may already have run since the
+// backup. The operation stays queued if it may run twice, or if the option RerunOperations is set.
 func (r *restore) adjustOperation(shard ids.Shard, key, _ []byte) error {
 	op, err := r.readOperation(shard, key[len(key)/2:]) // the operation's key follows the endpoint ID
 	if op == nil {
@@ -93,9 +92,8 @@ func (r *restore) mayContinue(shard ids.Shard, op *operations.Operation) (bool, 
 	return j.CanDetectRepeat(version) && r.actions.mayRepeatCommand(op.Text, op.Line+1), err
 }
 
-// firmwareVersion returns the last known version of the firmware that the update job j replaces, or "" if no
-// version is known. It also returns "" if the device has no Firmware Update object (object 5), because the
-// package would then be installed as a separate firmware component.
+// firmwareVersion returns the last known version of the firmware that the update j replaces. It returns "" if the
+// version is unknown or the device has no LwM2M Firmware Update object.
 func (r *restore) firmwareVersion(shard ids.Shard, j *firmware.Job) (string, error) {
 	raw, found, err := r.store.Get(shard, wire.ClassRegistration, wire.EndpointKey(j.Endpoint), nil)
 	if err != nil || !found {
@@ -105,6 +103,7 @@ func (r *restore) firmwareVersion(shard ids.Shard, j *firmware.Job) (string, err
 	if err != nil {
 		return "", err
 	}
+	// Without that object, the package would be installed as a separate firmware component.
 	if !slices.ContainsFunc(registration.Objects.Objects, func(o link.Object) bool { return o.Path.Object() == firmware.FirmwareObject }) {
 		return "", nil
 	}
@@ -126,9 +125,8 @@ func (r *restore) mayHaveRunReason() string {
 		r.backup.Time.Format(time.RFC3339))
 }
 
-// adjustFirmwareJob adjusts the restored state of a device's firmware update, because the old cluster may have
-// continued the update after the backup. It must run after [restore.adjustOperation]. If that method has marked the
-// update's operation as failed, the update sends no further requests to the device.
+// adjustFirmwareJob resumes or abandons a firmware update that was in progress when the backup was taken. It must run
+// after [restore.adjustOperation], which decides whether the update is safe to continue.
 func (r *restore) adjustFirmwareJob(shard ids.Shard, key, value []byte) error {
 	j, err := firmware.Parse(value)
 	if err != nil {
@@ -158,9 +156,8 @@ func (r *restore) adjustFirmwareJob(shard ids.Shard, key, value []byte) error {
 	return nil
 }
 
-// adjustConnectorJob marks a restored, unfinished device import or maintenance command as failed, unless it is safe
-// to run twice. Such jobs are operations of the connector device, the inventory entry that represents the
-// server.
+// adjustConnectorJob marks a restored, unfinished device import or maintenance job as failed, because it may have run
+// since the backup. The job stays queued if it may run twice, or if the option RerunOperations is set.
 func (r *restore) adjustConnectorJob(shard ids.Shard, key, value []byte) error {
 	j, err := connector.ParseJob(value)
 	if err != nil || j.State != connector.Waiting {

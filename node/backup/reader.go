@@ -10,16 +10,16 @@ import (
 	"dormouse/persistence/seal"
 )
 
-// These constants limit the work for one response to a backup's "list" step. The response ends as soon as one limit is
-// reached, and says where the next request should continue.
+// These constants limit the work for one page of a shard's list of backup chunks. The page ends as soon as any limit is
+// reached.
 const (
 	listBytes  = 4 << 20 // that were read
 	listChunks = 1024
 	listTime   = 5 * time.Second
 )
 
-// shardReader splits the snapshot of a shard into chunks for a backup, and encodes the chunks for the archive. It keeps
-// the records from the last call of list in memory, so that pack need not read them again.
+// shardReader splits a shard's snapshot into backup chunks, and encodes them for the archive. It caches the records of
+// the most recently listed chunks, so that encoding them needs no second read.
 type shardReader struct {
 	from    scanner
 	shard   ids.Shard
@@ -36,8 +36,8 @@ type listedChunk struct {
 	start, end int // in the buffer
 }
 
-// use points the reader at a shard's snapshot and an encryption key ring, and loads the shard's catalog of unchanged
-// chunks. It does nothing if the snapshot and the active key are the same as before.
+// use prepares the reader to read the given snapshot and to encrypt with the given keys. It loads the chunk
+// descriptions that earlier backups have cached. It does nothing if the snapshot and the active key are unchanged.
 func (r *shardReader) use(from scanner, shard ids.Shard, ring *seal.Ring) error {
 	if r.from == from && r.ring.First() == ring.First() {
 		return nil
@@ -53,15 +53,16 @@ func (r *shardReader) use(from scanner, shard ids.Shard, ring *seal.Ring) error 
 	return err
 }
 
-// list returns descriptions of the snapshot's chunks, starting at from, until the shard ends or listBytes, listChunks
-// or listTime is reached. It takes unchanged chunks from the catalog, and calls pause after each chunk that it has to
-// read. A chunk never mixes record classes, which keeps frequently changing records apart from those that never change.
+// list returns one page of the snapshot's chunk descriptions, starting at the given position. It reuses the cached
+// descriptions of unchanged chunks. It calls pause after each chunk that it has to read, so that the caller can
+// throttle it.
 func (r *shardReader) list(from position, pause func()) (l listing, err error) {
 	clear(r.listed)
 	r.buffer = r.buffer[:0]
 	began := time.Now()
 	keys := keySet{}
 	defer func() { l.ChunkKey, l.RecordKeys = r.ring.First(), keys.sorted() }()
+	// A chunk never mixes classes, which keeps frequently changing records apart from those that never change.
 	for _, class := range stateClasses {
 		at := position{Class: class}
 		if class == from.Class {

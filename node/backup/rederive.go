@@ -16,8 +16,8 @@ import (
 	"dormouse/persistence/store"
 )
 
-// rederive rebuilds a salvaged shard's indexes, measurement shapes and tenant records from the surviving data, as far
-// as they may have been lost. Without them, intact records would be invisible or misinterpreted.
+// rederive rebuilds the indexes and metadata that a damaged shard may have lost, using its surviving records. Without
+// them, intact records would be invisible or misinterpreted.
 func (s *salvage) rederive(shard archive.Shard, all []store.Loss) error {
 	losses := lossesIn(all, shard.ID)
 	keeper := &history.Keeper{State: s.store, Shard: shard.ID}
@@ -60,7 +60,7 @@ func lossesIn(all []store.Loss, shard ids.Shard) []store.Loss {
 	})
 }
 
-// ownerOf returns the stored name of the tenant of a device or another managed object.
+// ownerOf returns the name of the tenant that owns a device or another inventory entry, as stored in its records.
 func (r *restore) ownerOf(id ids.Object) (tenant string, found bool, err error) {
 	for _, class := range []wire.Class{wire.ClassRegistration, wire.ClassObject, wire.ClassCredentials} {
 		value, found, err := r.store.Get(r.store.Shards().OfObject(id), class, wire.ObjectKey(id), nil)
@@ -91,12 +91,13 @@ func tenantIn(class wire.Class, id ids.Object, value []byte) (string, error) {
 	return r.Tenant, nil
 }
 
-// indexOwner returns an adjustment that adds each record of class to the index of its tenant's records
-// (wire.ClassOwned), under the class listedAs. Records of the management tenant get no entry.
+// indexOwner returns a repair step that adds each record of the given class to its tenant's index. The index entries
+// get the record type listedAs.
 func indexOwner(class, listedAs wire.Class) adjustment {
 	return adjustment{class, func(r *restore, shard ids.Shard, key, _ []byte) error {
 		id := ids.Object(binary.BigEndian.Uint64(key))
 		tenant, _, err := r.ownerOf(id)
+		// Records of the management tenant get no entry.
 		if tenant != "" {
 			r.batch(shard).Put(wire.ClassOwned, id.Append(wire.OwnedPrefix(tenant, listedAs)), nil)
 		}
@@ -104,8 +105,8 @@ func indexOwner(class, listedAs wire.Class) adjustment {
 	}}
 }
 
-// indexOperation recreates the index entries of a salvaged operation. This may put an unfinished operation back into
-// its device's queue; adjustOperation later fails it unless it is safe to repeat.
+// indexOperation recreates the index entries of an operation that was recovered from a damaged store. This may put an
+// unfinished operation back into its device's queue.
 func (r *restore) indexOperation(shard ids.Shard, _, value []byte) error {
 	op, err := operations.Parse(value)
 	if err != nil {
@@ -115,6 +116,7 @@ func (r *restore) indexOperation(shard ids.Shard, _, value []byte) error {
 	if !found || op.Endpoint.Object() == r.store.Key().Connector(tenant) {
 		operations.CreateUnqueued(r.batch(shard), tenant, op)
 	} else {
+		// adjustOperation later fails a queued operation unless it is safe to repeat.
 		operations.Create(r.batch(shard), tenant, op)
 	}
 	return err

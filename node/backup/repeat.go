@@ -34,8 +34,8 @@ const binaryAppDataObject = 19
 // actionObjects lists the LwM2M objects in which a Write starts an action, such as a download.
 var actionObjects = []uint16{firmware.FirmwareObject, firmware.PackageObject, firmware.ComponentObject, binaryAppDataObject}
 
-// actionResources is the set of resources outside actionObjects for which a second Write is harmful. Each key
-// holds an object ID and a resource ID.
+// actionResources is a set of LwM2M resources that are unsafe to write twice, keyed by object ID and resource ID. It
+// need not include the objects in actionObjects, all of whose resources count as unsafe.
 type actionResources map[[2]uint16]bool
 
 // builtInActionResources returns the resources of the built-in LwM2M objects to which a Write must not be repeated
@@ -48,9 +48,8 @@ func builtInActionResources() actionResources {
 	return all
 }
 
-// add adds the resources of the object definition o for which a Write probably triggers an action instead of changing a
-// setting. These are the resources whose name ends in "package", "package URI" or "package URL", and all write-only
-// resources that are not secrets.
+// add adds to the set those resources of o for which a Write probably triggers an action, such as a download. It
+// recognizes them by a name like "Package URI", or by their being write-only without being secret.
 func (all actionResources) add(o *model.Object) {
 	for i := range o.Resources {
 		r := &o.Resources[i]
@@ -71,25 +70,24 @@ func (all actionResources) startsAction(p lwm2m.Path) bool {
 	return slices.Contains(actionObjects, p.Object()) || isResource && all[[2]uint16{p.Object(), p.Resource()}]
 }
 
-// noteActionResources examines an uploaded object definition, and adds to r.actions the resources to which a Write must
-// not be repeated. It changes no record. A definition affects the operations of all tenants, because failing a harmless
-// Write does less damage than repeating a harmful one.
+// noteActionResources records which resources of an uploaded LwM2M object definition are unsafe to write twice. The
+// restore uses this to decide which queued operations may still run. No stored record is changed.
 func (r *restore) noteActionResources(_ ids.Shard, key, value []byte) error {
 	o, err := protocols.ParseStoredDefinition(key, value)
 	if o != nil {
+		// A definition affects the operations of all tenants, because failing a harmless Write does less damage than
+		// repeating a harmful one.
 		r.actions.add(o)
 	}
 	return err
 }
 
-// repeatableConnectorVerbs lists the server's maintenance commands that are safe to run twice, because they
-// change nothing for any device. Such commands are sent to the connector device, the inventory entry that
-// represents the server.
+// repeatableConnectorVerbs lists the server's maintenance commands that are safe to run twice, because they change
+// nothing for any device.
 var repeatableConnectorVerbs = []connector.Verb{connector.Help, connector.Migrate}
 
-// mayRepeatCommand reports whether the remaining lines of an operation's command text are safe to run a
-// second time. The argument done is the number of leading lines to ignore. It returns false if the text
-// cannot be parsed.
+// mayRepeatCommand reports whether the device commands in text, one per line, are all safe to run twice. It skips the
+// given number of already completed commands. It returns false if text is empty or cannot be parsed.
 func (all actionResources) mayRepeatCommand(text string, done int) bool {
 	lines, err := command.Parse(text)
 	return err == nil && len(lines) > 0 && !slices.ContainsFunc(lines[min(done, len(lines)):], all.hasSideEffect)
@@ -102,16 +100,15 @@ func (all actionResources) hasSideEffect(l command.Line) bool {
 	return slices.ContainsFunc(l.Paths, all.startsAction) || slices.ContainsFunc(l.Values, func(v command.Value) bool { return all.startsAction(v.Path) })
 }
 
-// mayRepeatPrototype reports whether the operation that a bulk operation creates for each device is safe to
-// run twice on the same device. The argument prototype is the JSON template of that operation.
+// mayRepeatPrototype reports whether a bulk operation is safe to run twice on the same device, given the JSON template
+// of its per-device operations.
 func (all actionResources) mayRepeatPrototype(prototype json.RawMessage) bool {
 	op, err := platform.ParsePrototype(prototype)
 	return err == nil && (op.Retry || all.mayRepeatCommand(op.Text, 0))
 }
 
-// mayRepeatConnectorJob reports whether the remaining commands of the maintenance job j are safe to run a
-// second time. Such a job runs as an operation of the connector device, which represents the server. The
-// argument text is that operation's command text.
+// mayRepeatConnectorJob reports whether the commands that the maintenance job j has not finished are all safe to run
+// twice. The text must contain all of the job's commands. It returns false for other kinds of jobs, such as imports.
 func mayRepeatConnectorJob(j *connector.Job, text string) bool {
 	if j.Kind != connector.Shell {
 		return false

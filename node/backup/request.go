@@ -24,9 +24,8 @@ type Request struct {
 // MaxHave is the maximum length of Request.Have that releases before 0.5.0 accept.
 const MaxHave = 1 << 20
 
-// Body returns a reader of the request's JSON encoding. The JSON is generated as it is read, so a long list of chunks
-// need not fit in memory. It lists the chunk IDs in r.Have followed by those from have, which may be nil. The caller
-// must close the reader.
+// Body returns a reader that streams the request as JSON, so that a long list of chunk IDs need not fit in memory. The
+// IDs from the iterator, which may be nil, are listed after those in r.Have. The caller must close the reader.
 func (r Request) Body(have iter.Seq[archive.ID]) io.ReadCloser {
 	body, to := io.Pipe()
 	written := make(chan struct{})

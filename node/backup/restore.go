@@ -107,20 +107,20 @@ func DryRun(ctx context.Context, b *archive.Backup, o RestoreOptions) error {
 	return err
 }
 
-// eachChunk decrypts each chunk of a backup and calls f with the chunk's shard and records. It returns the
-// fingerprints of all encryption keys that the backup needs. It takes the fingerprints from the records as
-// well as from the manifest, because a manifest written by an earlier release may be incomplete.
+// eachChunk decrypts each chunk of a backup, and calls f with its shard and records. It returns the fingerprints of all
+// encryption keys that the backup needs.
 func eachChunk(ctx context.Context, b *archive.Backup, ring *seal.Ring, f func(ids.Shard, *wire.Batch) error) (keySet, error) {
 	needed := keySet{}
 	needed.add(b.Keys...)
 	return needed, b.Each(ctx, ring, b.Shards, func(shard ids.Shard, records *wire.Batch) error {
+		// The list of keys in a manifest written by an earlier release may be incomplete.
 		needed.addRecords(records)
 		return f(shard, records)
 	})
 }
 
-// progressCounter returns a function to call with the records of each chunk that has been read. That function adds up
-// their sizes, and reports the sum and total to o.Progress, if that is set.
+// progressCounter returns a function that adds a batch's size to a running byte count, and reports that count to
+// o.Progress if it is set.
 func (o RestoreOptions) progressCounter(total int64) func(*wire.Batch) {
 	var done int64
 	return func(records *wire.Batch) {
@@ -193,8 +193,7 @@ func (r *restore) openStore(shards ids.Shards, key ids.Key) (err error) {
 	return err
 }
 
-// fill copies the backup's records into the empty store, applies all adjustments, and syncs the store
-// to disk.
+// fill copies the backup's records into the empty store, adapts them to the new cluster, and syncs the store to disk.
 func (r *restore) fill(ctx context.Context) error {
 	r.neededKeys.add(r.backup.Keys...)
 	system := len(r.backup.Shards) - 1
@@ -217,8 +216,8 @@ func (r *restore) fill(ctx context.Context) error {
 	return r.finish()
 }
 
-// restoreShard copies a shard from the backup into the store, and applies the adjustments to it. If another node
-// restores the shard, it only writes the routing entries that this node needs for the shard's DTLS sessions.
+// restoreShard copies a shard from the backup into the store, and adapts its records to the new cluster. If another
+// node restores the shard, it only rebuilds this node's routing entries for the shard's DTLS sessions.
 func (r *restore) restoreShard(ctx context.Context, shard archive.Shard) error {
 	if !r.holds(shard.ID) {
 		return r.routeSessionsOf(ctx, shard)
@@ -239,8 +238,8 @@ func (r *restore) adjustShard(ctx context.Context, shard archive.Shard) error {
 	return nil
 }
 
-// adjustAcrossShards applies finalAdjustments, the fix-ups that access more than one shard, to each of the shards. It
-// must be called after all shards have been copied and adjusted individually.
+// adjustAcrossShards makes the repairs that involve more than one shard, such as indexing the devices' PSK identities.
+// It must be called after every shard has been restored.
 func (r *restore) adjustAcrossShards(ctx context.Context, shards []archive.Shard) error {
 	for _, a := range finalAdjustments {
 		for _, shard := range shards {
@@ -275,15 +274,15 @@ func (r *restore) copyShard(ctx context.Context, shard archive.Shard) error {
 	return loader.Flush()
 }
 
-// finish checks that all required encryption keys are available, writes the final records and syncs the store. These
-// records are the check value for the keys, and either the audit log entry or, in a restore onto several nodes, the
-// description of this node's part.
+// finish completes a restore by storing a summary of it and syncing the store to disk. It fails if a required
+// encryption key is missing, unless IgnoreMissingKeys is set.
 func (r *restore) finish() (err error) {
 	var sealCheck []byte
 	if sealCheck, r.counts.MissingKey, err = r.checkKeys(r.neededKeys); err != nil {
 		return err
 	}
 	var last wire.Batch
+	// The check value lets a node detect that it was started with the wrong keys.
 	last.Put(wire.ClassNode, []byte(SealCheckKey), sealCheck)
 	if r.IsPartial() {
 		err = r.describePart(&last)
@@ -340,7 +339,8 @@ func (r *restore) flush() error {
 	return nil
 }
 
-// adjust applies the fix-up a to every restored record in the shard that has the record class named by a.
+// adjust calls a.apply for each of the shard's records of the type a.class, and writes the resulting changes to the
+// store. It stops at the first error.
 func (r *restore) adjust(ctx context.Context, shard archive.Shard, a adjustment) (err error) {
 	scanErr := r.scan(ctx, shard, a.class, func(key, value []byte) bool {
 		if err = a.apply(r, shard.ID, key, value); err != nil {

@@ -32,9 +32,9 @@ type Salvaged struct {
 	AbsentShards []ids.Shard `json:"absentShards,omitempty"`
 }
 
-// Salvage copies everything that is readable in a stopped node's data directory into o.Dir, with the keys and
-// certificates in that directory. The copy may lack the newest writes, so it is adjusted like a restored backup, and
-// starts a new cluster. If Salvage fails, o.Dir is returned to its previous contents.
+// Salvage copies all readable records, keys and certificates from a stopped node's damaged data directory into o.Dir.
+// The copy may lack the newest writes, so it is treated like a restored backup and starts a new cluster. If Salvage
+// fails, o.Dir is returned to its previous contents.
 func Salvage(ctx context.Context, from string, o RestoreOptions) (Salvaged, error) {
 	written, err := lastModified(from)
 	if err != nil {
@@ -118,8 +118,8 @@ func (s *salvage) flushLoader() error {
 	return s.loader.Flush()
 }
 
-// fill copies the readable records of the damaged store in the directory from into the new store. It then removes the
-// Raft logs, repairs the inconsistencies that the losses have caused, and applies the same adjustments as a restore.
+// fill copies all readable records from the damaged store in the given directory into the new store. It then repairs
+// the inconsistencies that lost records have left, and prepares the data for a new cluster.
 func (s *salvage) fill(from string) error {
 	losses, err := store.Salvage(from, s)
 	if err != nil {
@@ -176,9 +176,8 @@ func mayLack(losses []store.Loss, classes ...wire.Class) bool {
 	})
 }
 
-// dissolveReplica converts a salvaged replica into plain shard data, like that in a backup. It applies the usable
-// remainder of the Raft log, and deletes the log, the Raft metadata and the routing entries for Connection IDs. It also
-// deletes the change log if that may be incomplete.
+// dissolveReplica turns a recovered Raft replica into plain shard data, like that in a backup. It applies the usable
+// remainder of the Raft log, and then deletes the log and the Raft metadata.
 func (s *salvage) dissolveReplica(shard ids.Shard, losses []store.Loss) error {
 	var before, after wire.Batch
 	for _, l := range losses {
@@ -197,6 +196,7 @@ func (s *salvage) dissolveReplica(shard ids.Shard, losses []store.Loss) error {
 	if err != nil {
 		return err
 	}
+	// The routing entries for Connection IDs are rebuilt later. The change log is kept only if it is complete.
 	after.DeleteRange(rebuiltClass, nil, nil)
 	if !s.keepsChanges {
 		after.DeleteRange(wire.ClassChange, nil, nil)
@@ -208,9 +208,9 @@ type replicaStorage struct{ *store.Store }
 
 func (r replicaStorage) Moment() (shards.Moment, error) { return r.Store.Moment() }
 
-// readLevel sets s.backup.Level to the format level of the salvaged data. It also turns on DropAddresses if routing
-// entries for addresses may have been lost. If the level's own record may have been lost, or the level is too old for
-// DropAddresses, it upgrades the data to the newest level, at which all older data is readable.
+// readLevel determines the format version of the recovered data, and stores it in s.backup.Level. It upgrades the data
+// to the newest version if the damage requires that. It also sets DropAddresses if mappings from addresses to devices
+// may have been lost.
 func (s *salvage) readLevel(losses []store.Loss) error {
 	f, err := formats.Open(format.Program(), s.store, 0)
 	if err != nil {
@@ -218,6 +218,8 @@ func (s *salvage) readLevel(losses []store.Loss) error {
 	}
 	s.backup.Level = f.Level()
 	s.DropAddresses = s.DropAddresses || mayLack(losses, wire.ClassAddress) // an older entry would give a Send to the wrong device
+	// Upgrade if the level's own record may have been lost, or if the level is too old for DropAddresses. All older
+	// data is readable at the newest level.
 	if f.Level() == format.First && mayLack(losses, wire.ClassMeta) || s.DropAddresses && f.Level() < format.Fifth {
 		s.backup.Level = format.Program().Newest
 		formats.Found(s.batch(ids.System), s.backup.Level)
@@ -237,7 +239,7 @@ func lastModified(dir string) (last time.Time, err error) {
 	return last, err
 }
 
-// copyKeyFiles copies the .key and .crt files in the directory from and its immediate subdirectories to the target
+// copyKeyFiles copies the .key and .crt files from a directory and its immediate subdirectories to the target
 // directory. It skips the files that the target already had.
 func copyKeyFiles(from string, to *target) error {
 	top, _ := fs.Glob(os.DirFS(from), "*") // the patterns are valid

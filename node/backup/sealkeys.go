@@ -43,10 +43,11 @@ func (s keySet) addRecord(w wire.Write) {
 
 func (s keySet) sorted() []string { return slices.Sorted(maps.Keys(s)) }
 
-// checkKeys checks that o.Ring contains all the encryption keys that a backup needs. A missing key is an
-// error unless o.IgnoreMissingKeys is set, and the result missing is that key's fingerprint. The result
-// record is to be stored with the restored data, so that a node can later detect that it was started without
-// one of the keys.
+// checkKeys verifies that o.Ring contains all the encryption keys that a backup needs. If one is missing, it returns
+// that key's fingerprint, and also an error unless o.IgnoreMissingKeys is set.
+//
+// The caller should store the returned record, with which a node can later detect that it was started with the wrong
+// keys.
 func (o RestoreOptions) checkKeys(needed keySet) (record []byte, missing string, err error) {
 	for _, key := range needed.sorted() {
 		if ring := o.Ring.WithFirst(key); ring != nil {

@@ -88,9 +88,8 @@ func (s *Service) ReadBytes() int64 { return s.read.Load() }
 // the records were unchanged and the client already had them.
 func (s *Service) ReusedBytes() int64 { return s.reused.Load() }
 
-// call is a request between nodes for one step of a backup, such as taking a shard's snapshot or reading a
-// chunk from it (docs/formats/backup.md). It is sent to the node that holds the snapshot, or that should take
-// it.
+// call is a request between nodes for one step of a backup, such as taking a shard's snapshot or reading a chunk from
+// it. The protocol is described in docs/formats/backup.md.
 type call struct {
 	Step   string     `json:"step"`
 	Backup uint64     `json:"backup"`
@@ -169,8 +168,8 @@ func (s *Service) serve(ctx context.Context, c call) (answer []byte, err error) 
 	return answer, err
 }
 
-// list handles the "list" step of a backup: it returns a JSON listing of the shard's chunks, starting at from. When it
-// reaches the end of the shard, it saves the chunks' descriptions, so that the next backup can skip unchanged chunks.
+// list returns one page of a shard's chunk descriptions as JSON, starting at the given position. On the last page it
+// also saves all descriptions, so that the next backup can skip unchanged chunks.
 func (s *Service) list(ctx context.Context, r *shardReader, from position) ([]byte, error) {
 	var l listing
 	err := s.o.Door.Pacer.Run(ctx, maintenance.Backup, func(ctx context.Context) (err error) {
@@ -192,9 +191,9 @@ func (s *Service) list(ctx context.Context, r *shardReader, from position) ([]by
 	return json.Marshal(l)
 }
 
-// pack handles the "read" step of a backup: it returns the encoded chunk that starts at the given position. If the
-// records do not match their cached description, it returns an error and deletes the shard's catalog, so that the next
-// attempt reads the whole shard.
+// pack returns the compressed and encrypted backup chunk that starts at the given position. It fails if the chunk does
+// not match its cached description. In that case it also clears the cache, so that the next attempt reads the whole
+// shard.
 func (s *Service) pack(ctx context.Context, r *shardReader, at position) ([]byte, error) {
 	var packed []byte
 	err := s.o.Door.Pacer.Run(ctx, maintenance.Backup, func(context.Context) (err error) {
@@ -209,11 +208,11 @@ func (s *Service) pack(ctx context.Context, r *shardReader, at position) ([]byte
 	return packed, err
 }
 
-// open takes the snapshot of a shard for a backup, with a Raft read barrier before and after. The first
-// barrier ensures that the local store contains everything that has been committed. The second confirms that
-// this node still leads the shard, so its replica cannot have been replaced or removed while the snapshot was
-// taken. From then on, the snapshot stays valid even if the leader changes.
+// open takes a backup snapshot of a shard that this node leads. The snapshot contains all writes committed before the
+// call, and stays valid if the leader changes later. The response says whether the shard has stored the backup's
+// identifying number.
 func (s *Service) open(ctx context.Context, c call) (answer []byte, err error) {
+	// The Raft read barrier ensures that the local store contains everything that has been committed.
 	if err := s.o.Door.Barrier(ctx, c.Shard); err != nil {
 		return nil, err
 	}
@@ -231,5 +230,7 @@ func (s *Service) open(ctx context.Context, c call) (answer []byte, err error) {
 	if isMarked {
 		answer = []byte(markedAnswer)
 	}
+	// The second barrier confirms that this node still leads the shard, so its replica cannot have been replaced or
+	// removed while the snapshot was taken.
 	return answer, s.o.Door.Barrier(ctx, c.Shard)
 }

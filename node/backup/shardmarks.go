@@ -13,15 +13,15 @@ import (
 // system group gets the mark last, and only if all other shards have it. If the system group has a mark that a shard
 // lacks, that shard must have lost data.
 
-// shardMarks holds the identifying numbers (marks) of the current and the previous backup, which accompany the request
-// for a shard's snapshot. They serve to detect a shard that was rolled back between the two. 0 means no mark.
+// shardMarks holds the numbers that identify the current and the previous backup, or 0 for none. Each backup stores its
+// number in every shard, so a shard that lacks the previous number has been rolled back.
 type shardMarks struct {
 	Own      int64 `json:"own,omitempty"`      // to store in the shard
 	Required int64 `json:"required,omitempty"` // which the shard must already have
 }
 
-// markedAnswer is the response to a backup's "open" step if the shard has stored the backup's mark (shardMarks.Own)
-// before the snapshot was taken.
+// markedAnswer is a node's response to a snapshot request if it has stored the backup's identifying number in the shard
+// before taking the snapshot.
 const markedAnswer = "marked"
 
 func shardMarkKey(mark int64) []byte {
@@ -33,8 +33,8 @@ func (s *Service) hasShardMark(shard ids.Shard, mark int64) (bool, error) {
 	return found, err
 }
 
-// requireShardMark checks that the shard still has the mark that an earlier backup stored in it. If not, the shard was
-// rolled back to a state before that backup, and the result is backend.ErrConflict. A mark of 0 is not required.
+// requireShardMark returns backend.ErrConflict if the shard has been rolled back to a state before an earlier backup.
+// The argument mark is the number that this backup stored in the shard, or 0 to skip the check.
 func (s *Service) requireShardMark(shard ids.Shard, mark int64) error {
 	if found, err := s.hasShardMark(shard, mark); mark == 0 || found || err != nil {
 		return err
@@ -43,11 +43,11 @@ func (s *Service) requireShardMark(shard ids.Shard, mark int64) error {
 		"was recovered. If data is missing, restore that backup. Otherwise specify another destination.", backend.ShardName(shard))
 }
 
-// marksFor returns the backup marks to send with the request for a shard's snapshot. The system group gets none if any
-// shard has failed to store this backup's mark, because the next backup would otherwise conclude that this shard has
-// lost data.
+// marksFor returns the numbers that identify the current and the previous backup, for use in a shard's snapshot
+// request. For the system shard, it returns zeros if any shard has failed to store the current number.
 func (r *run) marksFor(shard ids.Shard) shardMarks {
 	if shard == ids.System && r.hasUnmarkedShard.Load() {
+		// The next backup would otherwise conclude that the shard without the mark has lost data.
 		return shardMarks{}
 	}
 	return r.marks

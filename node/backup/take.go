@@ -47,10 +47,9 @@ type run struct {
 	hasUnmarkedShard atomic.Bool // a shard could not store marks.Own
 }
 
-// Take streams a backup of the cluster to the given writer. It reads the backup's parameters from the given
-// reader, as a JSON [Request]. If the request is rejected, Take returns the error before writing anything. A
-// later error is returned too, and is also written to the stream in place of the manifest that normally ends
-// it.
+// Take reads a JSON [Request] and streams a backup of the cluster to the writer. If the request is rejected, Take
+// returns an error without writing anything. An error during streaming is returned and also written to the end of the
+// stream.
 func (s *Service) Take(ctx context.Context, request io.Reader, to io.Writer) error {
 	select {
 	case s.running <- struct{}{}:
@@ -98,9 +97,8 @@ func (r *run) renewSnapshots(ctx context.Context) {
 	}
 }
 
-// broadcastStep asks every node that may hold snapshots for this backup to renew or to release them, as the
-// argument step specifies. It ignores errors, because the snapshots on an unreachable node expire by
-// themselves, and are taken again if needed.
+// broadcastStep sends a "renew" or "release" request to every node that may hold snapshots for this backup, and waits
+// for the responses. It ignores errors, because snapshots expire by themselves and are taken again if needed.
 func (r *run) broadcastStep(ctx context.Context, step string) {
 	ctx, cancel := context.WithTimeout(ctx, owner.Patience)
 	defer cancel()
@@ -111,9 +109,8 @@ func (r *run) broadcastStep(ctx context.Context, step string) {
 	calls.Wait()
 }
 
-// write streams the backup to the client. It takes the snapshots of all shards before copying any of them, so
-// that the snapshots are close together in time. The system shard, which stores the tenants, is snapshotted
-// last, so that it contains the tenant of every device in the other snapshots.
+// write streams all shards to the client, followed by the backup's manifest. It takes all snapshots before copying any
+// of them, so that they are close together in time.
 func (r *run) write(ctx context.Context, to io.Writer) error {
 	m, secrets, err := r.newManifest()
 	if err == nil {
@@ -150,10 +147,10 @@ func (r *run) write(ctx context.Context, to io.Writer) error {
 	return r.out.Finish(ring, m, secrets)
 }
 
-// addClusterKeys adds the encryption keys that any node uses to the backup's list of keys needed for a
-// restore. The keys found by inspecting the backed-up records are not enough, because some secrets, such as
-// those of subscriptions, are not inspected.
+// addClusterKeys adds the fingerprints of all nodes' encryption keys to the list of keys needed to restore the backup.
 func (r *run) addClusterKeys(ctx context.Context) {
+	// The keys found in the backed-up records are not enough, because some secrets, such as those of subscriptions, are
+	// not inspected.
 	if r.o.ClusterKeys != nil {
 		r.keys.add(r.o.ClusterKeys(ctx)...)
 	}
@@ -187,8 +184,7 @@ func (r *run) newManifest() (*archive.Manifest, archive.Secrets, error) {
 // concurrently because each has to wait for a Raft commit.
 const concurrentOpens = 16
 
-// openShards asks the leader of each shard to take a snapshot for this backup. The device shards are handled
-// concurrently. The system group comes last, so that its snapshot contains the tenant of every device in the others.
+// openShards asks the leader of each shard to take a snapshot for this backup, and waits for all of them.
 func (r *run) openShards(ctx context.Context) error {
 	opening, untilFailure := errgroup.WithContext(ctx)
 	opening.SetLimit(concurrentOpens)
@@ -203,6 +199,7 @@ func (r *run) openShards(ctx context.Context) error {
 	if err := opening.Wait(); err != nil {
 		return err
 	}
+	// The system shard comes last, so that its snapshot contains the tenant of every device in the others.
 	return r.openShard(ctx, ids.System)
 }
 
@@ -298,10 +295,9 @@ func (r *run) count(chunk chunkInfo) {
 	}
 }
 
-// copyChunk fetches one chunk of records from the node that holds the shard's snapshot, and writes it to the
-// backup stream unless the client already has it. The argument listedKey identifies the encryption key that
-// the node used when it listed the chunk. copyChunk fails if the node has changed keys since, because the
-// chunk's ID depends on the key.
+// copyChunk fetches a chunk from the node that holds the shard's snapshot, and writes it to the backup stream. It skips
+// a chunk that the client already has. It fails if the node no longer encrypts with listedKey, the key from which the
+// chunk's ID was computed.
 func (r *run) copyChunk(ctx context.Context, shard ids.Shard, chunk chunkInfo, listedKey string) error {
 	if r.have.Has(chunk.ID) {
 		return r.keepAlive()
@@ -322,9 +318,8 @@ func (r *run) copyChunk(ctx context.Context, shard ids.Shard, chunk chunkInfo, l
 	return r.keepAlive()
 }
 
-// keepAliveEvery is the interval between keep-alive messages in a backup stream, and reportEvery is the interval if the
-// client has asked for progress reports instead. Without these messages, the stream would be silent while the backup
-// skips chunks that the client already has.
+// keepAliveEvery and reportEvery are the intervals between keep-alive messages and between progress reports in a backup
+// stream. These messages keep the stream from going silent while the backup skips chunks that the client already has.
 const (
 	keepAliveEvery = 10 * time.Second
 	reportEvery    = time.Second

@@ -63,10 +63,9 @@ func Claim(dir string) (release func() error, err error) {
 	return t.undo, nil
 }
 
-// finish marks the restore as complete, which allows a node to start with the restored data. It renames the RESTORING
-// marker file to RESTORED. After a partial restore it deletes the marker instead, because a record in the store then
-// tells the node how to start.
+// finish durably marks the restore as complete, which allows a node to start in the directory.
 func (t *target) finish(isPartial bool) (err error) {
+	// A partial restore needs no RESTORED marker, because a record in the store tells the node how to start.
 	if marker := filepath.Join(t.dir, restoringFile); isPartial {
 		err = os.Remove(marker)
 	} else {
@@ -97,10 +96,9 @@ func (t *target) undo() error {
 	return os.Remove(filepath.Join(t.dir, restoringFile))
 }
 
-// CheckStart returns an error if a restore forbids starting a node in the data directory dir. A node must not
-// start if the restore is incomplete. A node with freshly restored data must not join an existing cluster,
-// because each restored copy must start a cluster of its own. The argument joins tells whether the node is
-// configured to join one.
+// CheckStart returns an error if a node must not start in dir because a restore into it is incomplete. It also returns
+// an error if dir was just restored and the node would join an existing cluster (joins is true). Restored data must
+// start a new cluster.
 func CheckStart(dir string, joins bool) error {
 	if _, err := os.Stat(filepath.Join(dir, restoringFile)); err == nil {
 		return fmt.Errorf("a restore into %s is running or was killed; if it was killed, remove everything except your keys "+
