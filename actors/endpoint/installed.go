@@ -18,7 +18,8 @@ const firmwareObject = firmware.FirmwareObject
 
 var firmwareVersionPath = installed.FirmwareVersionPath
 
-// installedHost implements installed.Host for an endpoint. The methods are documented on that interface.
+// installedHost gives package installed, which tracks a device's software, access to the device's state. It implements
+// installed.Host, where the methods are documented.
 type installedHost struct{ hostBase }
 
 func (e *Endpoint) installed() installed.Tracker {
@@ -103,8 +104,8 @@ func noteSoftware(e *Endpoint, arrival time.Time, nodes []lwm2m.Node, from *orig
 	}
 }
 
-// installedMessageHost is the installed.Host that is used while the values of a message are stored. The tracker works
-// with the message's arrival time, so this host also carries the current time, which it needs to record alarms.
+// installedMessageHost is an installedHost that also carries the current time, which is needed to record alarms. It is
+// used while a message is stored, because the software tracker then knows only the message's arrival time.
 type installedMessageHost struct {
 	installedHost
 	now time.Time // the time of the event

@@ -12,9 +12,11 @@ import (
 	"dormouse/codec/lwm2m"
 )
 
-// followInstances updates the object list and marks last values as outdated after a command line has changed the
-// device. If the effect of a Create is unknown, it sends a Discover. It reports whether the result of the line must
-// wait for the response to that Discover.
+// followInstances updates the server's view of a device after the device has responded to a command. It records created
+// and deleted object instances, and marks the stored values that may have changed as outdated.
+//
+// If the effect of a Create is unclear, it sends a Discover request to find out. It returns true if the command's
+// result must wait for that request.
 func (e *Endpoint) followInstances(
 	now time.Time, t *lineTask, m *coap.Message, result command.Result, fx *Effects,
 ) (waits bool) {
@@ -40,7 +42,8 @@ func (e *Endpoint) followInstances(
 	return !result.OK
 }
 
-// changeInstances adds and removes instances in the object list, with the same effects as a new list in an Update.
+// changeInstances adds and removes entries in the stored list of the device's object instances. The effect is the same
+// as if the device had reported the new list itself.
 func (e *Endpoint) changeInstances(now time.Time, change command.InstanceChange, fx *Effects) {
 	if len(change.Present)+len(change.Deleted) == 0 {
 		return
@@ -55,7 +58,8 @@ func (e *Endpoint) changeInstances(now time.Time, change command.InstanceChange,
 	e.setObjects(now, list, fx)
 }
 
-// instancesTask is the Discover that finds out which instances a Create has created.
+// instancesTask is a Discover request that finds out which object instances exist after a Create with an unclear
+// result.
 type instancesTask struct {
 	outgoing
 	path    lwm2m.Path

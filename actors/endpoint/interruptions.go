@@ -18,7 +18,8 @@ import (
 // The counts outlive an endpoint's time in memory, but are not stored. A new leader counts from the beginning.
 
 const (
-	// maxQuickInterruptions is the limit for interruptions that follow each other within quickInterruptionGap.
+	// maxQuickInterruptions is how often a request may be interrupted in quick succession before it fails. Quick means
+	// at most quickInterruptionGap apart.
 	maxQuickInterruptions = 4
 	quickInterruptionGap  = 10 * time.Minute
 	// maxInterruptions limits the interruptions of a request regardless of the time between them. It is higher than
@@ -65,9 +66,9 @@ type interruptions struct {
 	counts map[requestKey]interruptionCount
 }
 
-// noteEnd updates the interruption count of t's request when the request ends. It increments the count if the request
-// was transmitted and the device then registered, de-registered or disconnected. It deletes the count if the device has
-// responded.
+// noteEnd updates the count of how often t's request was interrupted, after an attempt has ended. A sent request counts
+// as interrupted if the device registered, de-registered or disconnected instead of responding. A response resets the
+// count.
 func (in *interruptions) noteEnd(now time.Time, device ids.Endpoint, t task, end agenda.End) {
 	isByDevice := end.Stop == agenda.Registered || end.Stop == agenda.SignedOff || end.Stop == agenda.Disconnected
 	switch {

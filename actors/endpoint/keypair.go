@@ -21,8 +21,8 @@ const (
 	WhyUntrusted = "the CA of its certificate is no longer trusted"
 )
 
-// KeyPairMode is a security mode that uses a key pair, as it is stored in the contact record. 0
-// stands for any other mode.
+// KeyPairMode is the compact, stored form of a security mode that uses a key pair: X.509, raw public key or EST. It is
+// 0 for a device that uses no key pair.
 type KeyPairMode uint8
 
 var keyPairModes = []provision.SecurityMode{"", provision.X509, provision.RPK, provision.EST}
@@ -38,8 +38,8 @@ func (c *Contact) SecurityMode() provision.SecurityMode {
 	return keyPairModes[c.KeyPair]
 }
 
-// secureByKeyPair writes the credentials for a device configuration that uses a key pair. old is the zero value if the
-// device had no credentials.
+// secureByKeyPair stores the credentials of a device that is configured to use a certificate or a raw public key. The
+// parameter old holds the previous credentials, or the zero value if there were none.
 func (e *Endpoint) secureByKeyPair(now time.Time, ev *Announce, old *Credentials, fx *Effects) {
 	d := &ev.Device
 	keepFormer := d.KeepFormerKey.Value
@@ -67,8 +67,8 @@ func (e *Endpoint) secureByKeyPair(now time.Time, ev *Announce, old *Credentials
 // were deleted, because a handshake with the deleted credentials may still be in progress.
 func nextSerial(now time.Time, before uint64) uint64 { return max(before+1, uint64(now.UnixMilli())) }
 
-// installCredentials writes new credentials. Unless the former credentials stay valid, it closes the session that they
-// authenticated, or ends the registration of a device that had no credentials.
+// installCredentials stores c as the device's credentials. Unless c keeps the previous credentials valid, it closes the
+// device's secure session. A device that had registered without credentials is de-registered.
 func (e *Endpoint) installCredentials(now time.Time, c *Credentials, fx *Effects) {
 	e.putCredentials(c, fx)
 	e.owned(c.Tenant, wire.ClassCredentials, uint64(e.id), true, fx)
@@ -89,9 +89,9 @@ func (e *Endpoint) installCredentials(now time.Time, c *Credentials, fx *Effects
 	}
 }
 
-// JudgeProof checks whether the certificate or public key that authenticated a session, as described by proof, is still
-// valid. It returns the reason why the session must end, or "" if it may continue. A session with a pre-shared key has
-// an empty proof and always passes.
+// JudgeProof checks whether the certificate or public key that authenticated a session is still valid. It returns the
+// reason why the session must end, or "" if it may continue. An empty proof stands for a pre-shared key and always
+// passes.
 func (e *Env) JudgeProof(now time.Time, proof []byte) (why string, err error) {
 	switch {
 	case len(proof) == 0:

@@ -16,13 +16,16 @@ import (
 // This file connects package keyring to a device's records. The newest key for the LwM2M server is Credentials.Key, and
 // the newest bootstrap key is in the device configuration. All other keys are in the ring of the Credentials.
 
-// ErrRotating rejects a change of the security mode that would end a bootstrap key which the device may still need.
+// ErrRotating is returned for an attempt to switch a device away from pre-shared keys while its bootstrap key is being
+// rotated. The switch would invalidate an older bootstrap key that the device may still need.
 var ErrRotating = errors.New("endpoint: the bootstrap key is being rotated")
 
-// ErrSupersededKey rejects a device configuration that would undo a rotation, as an import of the leaked list would.
+// ErrSupersededKey is returned when a device configuration contains a key that a key rotation has replaced. This keeps
+// an import of an old device list from making a leaked key valid again.
 var ErrSupersededKey = errors.New("endpoint: a rotation has replaced this key")
 
-// Ring returns the device's older keys, and the progress of its new ones.
+// Ring returns the state of the device's key rotation: its older keys, and how far the delivery of its new keys has
+// come.
 func (c *Credentials) Ring() keyring.Ring {
 	if !c.ring.IsZero() || c.Former == nil {
 		return c.ring
@@ -32,7 +35,8 @@ func (c *Credentials) Ring() keyring.Ring {
 	return keyring.Ring{Server: keyring.Account{Progress: keyring.Offered, Older: []keyring.Key{former}}}
 }
 
-// setRing keeps as much of a ring as the record can hold. Below format level 7, and for a key pair, that is the oldest key.
+// setRing stores the key rotation state r in the credentials. If the device uses a key pair, or the storage format is
+// older than level 7, only the oldest valid key is kept.
 func (c *Credentials) setRing(r keyring.Ring, level format.Level) {
 	c.Former = nil
 	if older := r.Server.Older; len(older) > 0 {
@@ -44,12 +48,13 @@ func (c *Credentials) setRing(r keyring.Ring, level format.Level) {
 	}
 }
 
-// IsKeyOf reports whether the credentials are a pre-shared key of the tenant.
+// IsKeyOf reports whether c holds a pre-shared key and belongs to the given tenant.
 func (c *Credentials) IsKeyOf(tenant string) bool {
 	return c.Endpoint != "" && c.Mode == "" && c.Tenant == tenant
 }
 
-// KeyState summarizes the ring.
+// KeyState returns the status of the device's key rotation as it is shown to users. It returns keyring.StateNone for a
+// device that uses a key pair.
 func (c *Credentials) KeyState() keyring.State {
 	if c.Mode != "" {
 		return keyring.StateNone
@@ -58,18 +63,21 @@ func (c *Credentials) KeyState() keyring.State {
 	return r.State()
 }
 
-// OpenKey decrypts a key of the ring. The argument place is the key of the record.
+// OpenKey decrypts k, one of the device's pre-shared keys. The parameter place is the database key under which the
+// credentials are stored.
 func (c *Credentials) OpenKey(s Sealer, place []byte, k keyring.Key) ([]byte, error) {
 	return c.open(s, place, k.Encrypted)
 }
 
-// Resumes reports whether a session that was made with the given key may be resumed. Once the device may have a newer
-// key, it must make a full handshake, which shows the key that it uses.
+// Resumes reports whether a session may be resumed, given the serial number of the key that established it. Sessions of
+// an older key cannot be resumed once the device may have received a newer one. This forces a full handshake, which
+// shows which key the device uses.
 func (c *Credentials) Resumes(serial uint64) bool {
 	return serial == c.Serial || c.ring.Server.Progress == keyring.Waiting && c.ring.Server.Accepts(serial)
 }
 
-// Restored adjusts credentials that come from a backup, and reports whether they may have changed.
+// Restored updates credentials that were read from a backup, and reports whether they may have changed. It marks
+// undelivered keys as possibly delivered, because the device may have received them after the backup was taken.
 func (c *Credentials) Restored() bool {
 	c.ring.Restored()
 	return !c.ring.IsZero()
@@ -79,13 +87,15 @@ func (c *Credentials) newestKey() keyring.Key {
 	return keyring.Key{Identity: c.Identity, Encrypted: c.Key, Serial: c.Serial}
 }
 
-// KeyRing returns the ring of the device, including changes that are not committed yet. It must be called inside Transact.
+// KeyRing returns the state of the device's key rotation, including uncommitted changes. It must be called inside
+// Endpoint.Transact.
 func (e *Endpoint) KeyRing() keyring.Ring {
 	c := e.mustReadCredentials()
 	return c.Ring()
 }
 
-// mustReadCredentials returns the zero value for a device without credentials, and aborts the event if the store fails.
+// mustReadCredentials returns the device's credentials, or the zero value if it has none. A read error aborts the
+// handling of the current event.
 func (e *Endpoint) mustReadCredentials() Credentials {
 	c, _, err := e.credentials()
 	if err != nil {
@@ -94,7 +104,8 @@ func (e *Endpoint) mustReadCredentials() Credentials {
 	return c
 }
 
-// ChangeKeyRing applies a change to the ring, and stores the result if it differs. It must be called inside Transact.
+// ChangeKeyRing lets the given function modify the state of the device's key rotation, and stores the result if it
+// differs. It does nothing for a device without credentials. It must be called inside Endpoint.Transact.
 func (e *Endpoint) ChangeKeyRing(change func(*keyring.Ring), fx *Effects) {
 	c := e.mustReadCredentials()
 	r := c.Ring()
@@ -114,13 +125,14 @@ func (e *Endpoint) ChangeKeyRing(change func(*keyring.Ring), fx *Effects) {
 	e.putCredentials(&c, fx)
 }
 
-// IsConfigurationOutdated reports whether the device configuration with the given serial number has been replaced by one
-// whose commit may still be under way.
+// IsConfigurationOutdated reports whether the device configuration with the given serial number has been replaced. It
+// compares with the configuration in memory, which may not be committed yet.
 func (e *Endpoint) IsConfigurationOutdated(serial uint64) bool {
 	return e.said != nil && e.said.Serial != serial
 }
 
-// ringAfter returns the ring for the credentials that an operator supplies in the place of old ones.
+// ringAfter returns the key rotation state that results when an operator gives a device a new pre-shared key. The keys
+// in the old credentials stay valid only if keepsOld is true.
 func ringAfter(old *Credentials, keepsOld bool) (r keyring.Ring, err error) {
 	if old.Endpoint == "" || old.Mode != "" {
 		return r, nil
@@ -136,7 +148,8 @@ func ringAfter(old *Credentials, keepsOld bool) (r keyring.Ring, err error) {
 	return r, err
 }
 
-// describeBootstrap sets the facts about the device's bootstrap after a change of its server key.
+// describeBootstrap records in r whether the device can fetch a new key by bootstrapping, and whether it keeps its
+// existing bootstrap key. It is called after the key for the LwM2M server has changed. The configuration may be nil.
 func describeBootstrap(r *keyring.Ring, configuration *Provision) {
 	r.LacksBootstrap = configuration == nil || !getsKeyByBootstrap(&configuration.Device)
 	hasBootstrapKey := configuration != nil && configuration.Device.BootstrapIdentity() != ""
@@ -150,14 +163,16 @@ func getsKeyByBootstrap(d *provision.Device) bool {
 	return d.HasBootstrap() || d.BootstrapIdentity() != "" || d.BootstrapMode != ""
 }
 
-// bootstrapKeyOf returns the bootstrap key of a decrypted device configuration as a key of the ring.
+// bootstrapKeyOf encrypts the bootstrap key in the device configuration d, and returns it with its identity and the
+// given serial number.
 func (e *Endpoint) bootstrapKeyOf(d *provision.Device, serial uint64) keyring.Key {
 	sealed := e.shard.Env.Seal.Seal(nil, d.BootstrapPSKKey.Bytes(), SealPlace(wire.ClassCredentials, wire.EndpointKey(e.id)))
 	return keyring.Key{Identity: d.BootstrapIdentity(), Encrypted: sealed, Serial: serial}
 }
 
-// planRingForEdit returns what an operator's edit of the device configuration does to the ring. The argument old is nil for a
-// new configuration.
+// planRingForEdit returns a function that updates the key rotation state to match an edited device configuration. It
+// returns an error if the edit would disrupt or undo a key rotation. The parameter old is nil if the device had no
+// configuration.
 func (e *Endpoint) planRingForEdit(old *Provision, edited *provision.Device) (change func(*keyring.Ring), err error) {
 	var previous provision.Device
 	if old != nil {
@@ -179,7 +194,8 @@ func (e *Endpoint) planRingForEdit(old *Provision, edited *provision.Device) (ch
 	}, err
 }
 
-// undoesRotation reports whether an edit goes back to a key that an operator has rotated or replaced.
+// undoesRotation reports whether changing the current key to the edited one would bring back a key that an operator has
+// already rotated out or replaced.
 func (e *Endpoint) undoesRotation(current, edited provision.Key) bool {
 	if current.IsZero() || bytes.Equal(current.Bytes(), edited.Bytes()) {
 		return false
@@ -188,7 +204,7 @@ func (e *Endpoint) undoesRotation(current, edited provision.Key) bool {
 	return c.ring.IsGuarded && e.isSuperseded(c, edited.Bytes())
 }
 
-// isSuperseded reports whether a key is one of the older or ended keys of the credentials.
+// isSuperseded reports whether key equals one of the previous keys that c remembers, whether still valid or not.
 func (e *Endpoint) isSuperseded(c Credentials, key []byte) bool {
 	return slices.ContainsFunc(c.ring.SealedKeys(), func(sealed *[]byte) bool {
 		known, err := c.open(e.shard.Env.Seal, wire.EndpointKey(e.id), *sealed)
@@ -196,7 +212,8 @@ func (e *Endpoint) isSuperseded(c Credentials, key []byte) bool {
 	})
 }
 
-// confirmKey handles an operator who supplies the key that is already the newest.
+// confirmKey marks the device's newest key as delivered, after an operator has entered that same key by hand. If
+// ev.Replace is set, it also invalidates the older keys.
 func (e *Endpoint) confirmKey(now time.Time, ev *SetCredentials, fx *Effects) {
 	e.ChangeKeyRing(func(r *keyring.Ring) {
 		if r.Server.Progress.IsPending() {
@@ -208,13 +225,14 @@ func (e *Endpoint) confirmKey(now time.Time, ev *SetCredentials, fx *Effects) {
 	}
 }
 
-// retireServerKeys ends the older keys for the LwM2M server. If there are any, the newest key has never been used, so all
-// sessions end with them.
+// retireServerKeys invalidates all of the device's keys for the LwM2M server except the newest, and closes its session.
+// It does nothing if there are no older keys.
 func (e *Endpoint) retireServerKeys(now time.Time, fx *Effects) {
 	if len(e.KeyRing().Server.Older) == 0 {
 		return
 	}
 	e.ChangeKeyRing(func(r *keyring.Ring) { r.Server.Retire() }, fx)
+	// Older keys exist only until the newest one is first used, so any session was established with one of them.
 	e.conn().Close(now, "its key was retired", fx)
 	e.saveContact = true
 }

@@ -14,13 +14,15 @@ import (
 	"dormouse/internal/domain/keyring"
 )
 
-// keyDelivery carries out the command deliverkeys. Its request is an ordinary Execute of the Bootstrap-Request Trigger, but
-// the operation then returns to the queue, and ends only when keyring.Ring.NextStep says so.
+// keyDelivery implements the "deliverkeys" command, which asks a device to bootstrap so that it receives its new keys.
+// The request is an Execute of the Bootstrap-Request Trigger resource. The operation then stays queued until the
+// delivery has succeeded or failed.
 type keyDelivery struct{ e *Endpoint }
 
 func deliversKeys(op *operations.Operation) bool { return command.IsKeyDelivery(op.Text) }
 
-// check returns an error if the command cannot work for the device.
+// check returns an error if no key can be delivered to the device. Delivery requires a new pre-shared key and a device
+// that is able to bootstrap.
 func (k keyDelivery) check() error {
 	r := k.e.KeyRing()
 	switch {
@@ -38,7 +40,8 @@ func (k keyDelivery) change(fx *Effects, change func(*keyring.Delivery)) {
 	k.e.ChangeKeyRing(func(r *keyring.Ring) { change(&r.Delivery) }, fx)
 }
 
-// created gives a new operation the full number of requests.
+// created resets the count of bootstrap requests if the new operation op is a key delivery, so that op gets the full
+// number of attempts.
 func (k keyDelivery) created(op *operations.Operation, fx *Effects) {
 	if deliversKeys(op) {
 		k.change(fx, func(d *keyring.Delivery) { *d = keyring.Delivery{HasBegun: d.HasBegun} })
@@ -50,18 +53,21 @@ func (k keyDelivery) nextStep() keyring.Step {
 	return r.NextStep(k.e.at.LastContact, k.e.at.Count)
 }
 
-// holds reports whether an operation must let the others pass, because the device may be bootstrapping.
+// holds reports whether op is a key delivery that must not send a request now, for example because the device may still
+// be bootstrapping. Later operations may run in the meantime.
 func (k keyDelivery) holds(op *operations.Operation) bool {
 	return deliversKeys(op) && k.nextStep() != keyring.Ask
 }
 
-// prepare is called before the line is sent.
+// prepare points the command at the device's Bootstrap-Request Trigger resource, and records that the key delivery has
+// begun. It must be called before the command is sent.
 func (k keyDelivery) prepare(line *command.Line, fx *Effects) {
 	line.Paths = []lwm2m.Path{command.BootstrapTrigger(k.serverInstance())}
 	k.change(fx, func(d *keyring.Delivery) { d.HasBegun = true })
 }
 
-// serverInstance returns the instance of object 1 with this server's short ID if that is known, and otherwise the first one.
+// serverInstance returns the ID of the instance of the LwM2M Server object that represents this server on the device.
+// If no instance is known to have this server's Short Server ID, it returns the first instance, or 0 if there is none.
 func (k keyDelivery) serverInstance() uint16 {
 	const serverObject, shortIDResource = 1, 0
 	var shortID uint16 = provision.DefaultShortServerID
@@ -86,7 +92,8 @@ func (k keyDelivery) serverInstance() uint16 {
 	return instances[0]
 }
 
-// answered takes the device's response to the request.
+// answered handles the device's response m to a request to bootstrap. If the device refuses, the operation fails.
+// Otherwise the operation returns to the queue to wait for the outcome of the bootstrap.
 func (k keyDelivery) answered(now time.Time, t *lineTask, m *coap.Message, fx *Effects) {
 	if !m.Code.IsSuccess() {
 		k.change(fx, func(d *keyring.Delivery) { d.IsRefused = true })
@@ -100,7 +107,8 @@ func (k keyDelivery) answered(now time.Time, t *lineTask, m *coap.Message, fx *E
 	k.e.putOperation(t.op, fx)
 }
 
-// follow ends the operations whose outcome is known. The device must have spoken in its current session.
+// follow completes the queued key delivery operations once the delivery has succeeded or failed. It may be called only
+// after the device has sent a message in its current session.
 func (k keyDelivery) follow(now time.Time, fx *Effects) {
 	e := k.e
 	for e.at.Registered && !e.at.Asleep && e.at.hasWayBack() {
@@ -134,7 +142,8 @@ func (k keyDelivery) result(line *command.Line, step keyring.Step) command.Resul
 	return line.Failed(fmt.Sprintf("the device has agreed to bootstrap %d times, but still needs an older key", keyring.MaxRequests))
 }
 
-// left is called when an operation has left the queue, for whatever reason.
+// left is called after op has been removed from the queue. If op was the last queued key delivery, it records that the
+// server has stopped asking the device to bootstrap.
 func (k keyDelivery) left(op *operations.Operation, fx *Effects) {
 	if deliversKeys(op) && !slices.ContainsFunc(k.e.queue, deliversKeys) {
 		k.change(fx, func(d *keyring.Delivery) { d.IsOver = true })

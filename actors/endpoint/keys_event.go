@@ -9,8 +9,9 @@ import (
 	"dormouse/internal/domain/keyring"
 )
 
-// RotateKeys gives the device generated keys, which wait for its next bootstrap. It needs format level 7. It fails with
-// ErrNotFound unless the device has a pre-shared key in the tenant.
+// RotateKeys is the event that assigns new pre-shared keys to a device. The device receives them at its next bootstrap.
+// The event fails with ErrNotFound unless the device belongs to Tenant and has a pre-shared key. It requires storage
+// format level 7.
 type RotateKeys struct {
 	Tenant       string
 	Key          []byte
@@ -60,7 +61,8 @@ func (ev *RotateKeys) apply(e *Endpoint, now time.Time, fx *Effects) (result Rot
 	return result, nil
 }
 
-// changeConfiguration writes the new keys to the device configuration, from which a bootstrap takes them.
+// changeConfiguration writes the new keys to the stored device configuration, so that the next bootstrap delivers them.
+// A replaced bootstrap key that the device may hold stays valid in r.
 func (ev *RotateKeys) changeConfiguration(e *Endpoint, now time.Time, old *Provision, r *keyring.Ring, fx *Effects) error {
 	d, err := old.Open(e.shard.Env.Seal, wire.EndpointKey(e.id))
 	if err != nil {
@@ -78,11 +80,13 @@ func (ev *RotateKeys) changeConfiguration(e *Endpoint, now time.Time, old *Provi
 	return nil
 }
 
-// ErrKeyNeeded rejects RetireKeys without AllowsLockout.
+// ErrKeyNeeded is returned when retiring a device's older keys could lock the device out. Set RetireKeys.AllowsLockout
+// to retire them anyway.
 var ErrKeyNeeded = errors.New("the device still needs an older key")
 
-// RetireKeys ends all pre-shared keys of the device but the newest of each account, together with their sessions. It
-// fails with ErrNotFound unless the device has a pre-shared key in the tenant.
+// RetireKeys is the event that invalidates a device's older pre-shared keys and ends their sessions. Only the newest
+// server key and the newest bootstrap key stay valid. It fails with ErrNotFound unless the device belongs to Tenant and
+// has a pre-shared key.
 type RetireKeys struct {
 	Tenant        string
 	AllowsLockout bool

@@ -7,15 +7,16 @@ import (
 	"dormouse/internal/reading"
 )
 
-// knownValue is the in-memory copy of a last value. Unlike the store, these copies include the values of messages
-// that are not committed yet.
+// knownValue caches the latest value that a device has reported for a resource. The value may not be committed to the
+// store yet.
 type knownValue struct {
 	reading.Last
 	value lwm2m.Value // the value, or its hash if long is set
 	long  bool
 }
 
-// maxKnownText is the length in bytes up to which a text is kept in memory.
+// maxKnownText is the length in bytes of the longest resource value that is cached in full. For a longer value, only a
+// hash is cached.
 const maxKnownText = 128
 
 var valueSeed = maphash.MakeSeed()

@@ -14,8 +14,8 @@ import (
 	"dormouse/internal/domain/replacement"
 )
 
-// learned is the part of a Registration that most devices do not have. It is held through a pointer to keep
-// Registration small, and is stored from format level 3 on.
+// learned holds the optional fields of a Registration, such as counts of rejected requests. Most devices need none of
+// them, so they are allocated separately to save memory. They are persisted from storage format level 3 on.
 type learned struct {
 	owners   *mapping.Owners // which instances keep the plain series names; may be nil
 	refusals backoff.Counts
@@ -31,7 +31,7 @@ type learned struct {
 	replacement *replacement.Record // from format level 6 on; may be nil
 }
 
-// learn returns r.learned for modification, and allocates it if necessary.
+// learn returns the registration's optional fields for modification. It allocates them on first use.
 func (r *Registration) learn() *learned {
 	if r.learned == nil {
 		r.learned = new(learned)
@@ -39,7 +39,8 @@ func (r *Registration) learn() *learned {
 	return r.learned
 }
 
-// IsFirstInstance reports whether the measurements of a path use the plain series name, without an instance suffix.
+// IsFirstInstance reports whether the measurements from path p are stored under a series name without an instance
+// suffix. The suffix tells apart several instances of an object, such as two temperature sensors.
 func (r *Registration) IsFirstInstance(p lwm2m.Path) bool {
 	return cmp.Or(r.owners(), new(mapping.Owners)).IsFirst(p)
 }

@@ -12,12 +12,11 @@ import (
 // list holds the single value 0 when there is no error (OMA Core, appendix E.4).
 var errorCodes = lwm2m.NewPath(3, 0, 11)
 
-// lists describes what one message reveals about the instances of multiple-instance resources.
+// lists records which resource instances one message contains, in order to detect instances that the device has
+// removed.
 //
-// A Read response or a notification for a resource, or for a path above it, contains all instances of the resource,
-// unless the instances have different timestamps (see findSnapshots). A Send may contain selected instances. It
-// therefore counts as complete only if it says that the resource is empty, or if it contains the error codes
-// starting with instance 0.
+// A missing instance counts as removed only if the message reports its resource completely. Read responses and
+// notifications normally do, whereas a Send may contain only selected instances.
 type lists struct {
 	e         *Endpoint
 	arrival   time.Time
@@ -54,9 +53,8 @@ func newerStamp(arrival time.Time, a, b lwm2m.Stamp) lwm2m.Stamp {
 	return a
 }
 
-// readLists determines which resource instances a message contains, so that the caller can delete the last known values
-// of instances that no longer exist. It returns nil if the message cannot show that an instance was removed, which is
-// true of most messages.
+// readLists determines which resource instances a message contains, so that the caller can delete the stored values of
+// removed instances. It returns nil if the message cannot reveal a removal, which is the usual case.
 func (e *Endpoint) readLists(arrival time.Time, nodes []lwm2m.Node, from *origin) *lists {
 	if len(nodes) == 0 || from.overtaken || !e.mayEndInstances(nodes, from.paths) {
 		return nil
@@ -86,6 +84,9 @@ func (e *Endpoint) readLists(arrival time.Time, nodes []lwm2m.Node, from *origin
 	}
 	snapshots := l.findSnapshots(nodes)
 	for p, r := range l.resources {
+		// A Read response or a notification for a resource, or for a path above it, contains all instances unless their
+		// timestamps differ (see findSnapshots). A Send counts as complete only if it says that the resource is empty,
+		// or if it contains the error codes starting with instance 0.
 		allErrors := p == errorCodes && l.has(p.Child(0), r.at) && (len(l.paths) == 0 || l.covers(p))
 		r.complete = l.has(p, r.at) || allErrors || !r.history && l.covers(p) || snapshots[p]
 		l.resources[p] = r
@@ -103,9 +104,8 @@ func (e *Endpoint) readLists(arrival time.Time, nodes []lwm2m.Node, from *origin
 	return l
 }
 
-// findSnapshots returns the multiple-instance resources that were read or observed and that the message contains
-// completely for each of several timestamps. It assumes this if the resource has several instances and one of them has
-// a value at all of those timestamps. Otherwise the message may be the history of individual instances.
+// findSnapshots returns the multiple-instance resources for which a message holds several complete snapshots, each with
+// its own timestamp. It considers only resources that were read or observed.
 func (l *lists) findSnapshots(nodes []lwm2m.Node) map[lwm2m.Path]bool {
 	if !l.whole.history {
 		return nil
@@ -128,6 +128,8 @@ func (l *lists) findSnapshots(nodes []lwm2m.Node) map[lwm2m.Path]bool {
 		instances[p.Parent()]++
 	}
 	for p, count := range times {
+		// Assume snapshots if the resource has several instances and one of them has a value at every timestamp.
+		// Otherwise the message may be the history of individual instances.
 		if p.Len() == 4 && instances[p.Parent()] > 1 && count > 1 && count == times[p.Parent()] {
 			snapshots[p.Parent()] = true
 		}
@@ -135,8 +137,9 @@ func (l *lists) findSnapshots(nodes []lwm2m.Node) map[lwm2m.Path]bool {
 	return snapshots
 }
 
-// mayEndInstances reports whether a message with the given values could show that an instance no longer exists. paths
-// are the paths that were read or observed. This cheap check lets most messages skip the analysis in readLists.
+// mayEndInstances reports whether a message could reveal that the device has removed an instance. It takes the
+// message's values and the paths that were read or observed. This cheap check lets most messages skip the full
+// analysis.
 func (e *Endpoint) mayEndInstances(nodes []lwm2m.Node, paths []lwm2m.Path) bool {
 	for i := range nodes {
 		n := &nodes[i]
@@ -167,20 +170,20 @@ func (l *lists) covers(p lwm2m.Path) bool {
 	return slices.ContainsFunc(l.paths, func(q lwm2m.Path) bool { return !q.IsRoot() && q.Contains(p) })
 }
 
-// ended reports whether the message shows that the value at p no longer exists: either a multiple-instance
-// resource has lost that instance, or the response to a Read is empty. SenML and TLV may omit an empty
-// multiple-instance resource altogether.
+// ended reports whether the message shows that the value at path p no longer exists on the device. For example, a
+// complete report of a multiple-instance resource may lack the instance p, or a Read response may be empty.
 func (l *lists) ended(p lwm2m.Path) bool {
 	if r, named := l.resources[p.Prefix(3)]; named {
 		return r.complete && !l.has(p, r.at) && !l.isNewer(p, r.at)
 	}
+	// SenML and TLV may omit an empty multiple-instance resource altogether.
 	return (p.Len() == 4 || l.empty[p.Prefix(1)] || l.empty[p.Prefix(2)]) && l.omits(p)
 }
 
-// omits reports whether the absence of p's resource from the message shows that the resource is gone. That requires a
-// complete report with a single timestamp, for a path that includes the resource, and no newer known value of p. The
-// caller must have checked that the resource is absent.
+// omits reports whether the resource at p can be considered removed because the message does not contain it. The caller
+// must already have checked that the resource is absent from the message.
 func (l *lists) omits(p lwm2m.Path) bool {
+	// Only a complete report with a single timestamp proves a removal, and only if no newer value of p is known.
 	return !l.whole.history && !l.partial && l.covers(p.Prefix(3)) && !l.isNewer(p, l.whole.at)
 }
 
@@ -197,8 +200,8 @@ func (l *lists) isNewer(p lwm2m.Path, than lwm2m.Stamp) bool {
 	return ok && known.Outdates(timeOf(l.arrival, than), l.message)
 }
 
-// restoresRemoved reports whether storing p would restore a removed instance: p has no last value, and the message's
-// complete list of the resource is older than the known values.
+// restoresRemoved reports whether storing the message's value for p would bring back a resource instance that the
+// device has since removed. This can happen when an old message arrives after a newer one.
 func (l *lists) restoresRemoved(p lwm2m.Path) bool {
 	if l == nil || !l.resources[p.Prefix(3)].old {
 		return false

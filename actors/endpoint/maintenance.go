@@ -14,9 +14,8 @@ import (
 	"dormouse/codec/series"
 )
 
-// followMaintenance tracks the alarms that are suppressed while a device is under maintenance, so that they can be
-// raised when the maintenance ends. It remembers x if x reports an ongoing condition, and forgets the alarm if x clears
-// it. Alarms for one-time occurrences are not remembered, because suppressing them is the purpose of maintenance.
+// followMaintenance remembers the alarm x while its device is under maintenance, so that it can be raised afterwards.
+// Only alarms about ongoing conditions are remembered. If x has the status cleared, the remembered alarm is dropped.
 func (e *Endpoint) followMaintenance(r *history.Recorder, x *mapping.Alarm) error {
 	if e.common().Settings.Interval >= 0 {
 		return nil
@@ -27,6 +26,7 @@ func (e *Endpoint) followMaintenance(r *history.Recorder, x *mapping.Alarm) erro
 		}
 		return nil
 	}
+	// Alarms for one-time occurrences are not remembered, because suppressing them is the purpose of maintenance.
 	isLasting := x.Lasting || strings.HasPrefix(x.Type, mapping.MappingFailed) ||
 		slices.ContainsFunc(e.common().Mapped.Raised, func(held mapping.Raised) bool { return held.Type == x.Type })
 	if !isLasting || e.shard.Env.level() < format.Fifth {
@@ -43,9 +43,8 @@ func (e *Endpoint) followMaintenance(r *history.Recorder, x *mapping.Alarm) erro
 	return nil
 }
 
-// holdDecoderAlarms remembers the alarms in an HTTP decoder's response while the device is under maintenance, so that
-// they can be raised when the maintenance ends. The server cannot tell which of them report ongoing conditions, so it
-// remembers each alarm until the decoder clears it.
+// holdDecoderAlarms remembers the alarms that an external payload decoder has returned for a device under maintenance.
+// They are raised when the maintenance ends, unless the decoder clears them first.
 func holdDecoderAlarms(e *Endpoint, r *history.Recorder, a *decoder.Answer) error {
 	for _, u := range a.AlarmUpdates {
 		if held := heldAlarm(e, u.Type); held != nil && u.Status == series.Cleared {
@@ -57,6 +56,7 @@ func holdDecoderAlarms(e *Endpoint, r *history.Recorder, a *decoder.Answer) erro
 	}
 	for i := range a.Alarms {
 		x := &a.Alarms[i]
+		// The server cannot tell which of a decoder's alarms report ongoing conditions, so it treats all as lasting.
 		alarm := mapping.Alarm{
 			Type: x.Type, Severity: x.Severity.String(), Status: x.Status.String(), Text: x.Text, Lasting: true,
 		}
@@ -70,12 +70,14 @@ func holdDecoderAlarms(e *Endpoint, r *history.Recorder, a *decoder.Answer) erro
 	return nil
 }
 
-// holdsAlarms reports whether any alarm waits for the end of the device's maintenance.
+// holdsAlarms reports whether the device is under maintenance and has alarms that are postponed until the maintenance
+// ends.
 func holdsAlarms(e *Endpoint) bool {
 	return e.common().Settings.Interval < 0 && e.reg().learned != nil && len(e.reg().learned.heldAlarms) > 0
 }
 
-// heldAlarm returns the alarm of the given type that waits for the end of the device's maintenance, or nil.
+// heldAlarm returns the alarm of the given type that is postponed until the device's maintenance ends, or nil if there
+// is none.
 func heldAlarm(e *Endpoint, alarmType string) *mapping.Alarm {
 	if !holdsAlarms(e) {
 		return nil

@@ -15,8 +15,9 @@ type Clock interface {
 	RecordTime(now time.Time) time.Time
 }
 
-// MaintenanceTime returns the time against which the age of a record is measured before the record is deleted.
-// It is never later than now, which is the wall clock's time.
+// MaintenanceTime returns the time to use when deciding whether a record is old enough to be deleted. This is normally
+// the given wall clock time. After the clock has jumped forward, it is an earlier time, so that nothing is deleted too
+// soon.
 func (e *Env) MaintenanceTime(now time.Time) time.Time {
 	if e.Clock == nil {
 		return now
@@ -24,8 +25,9 @@ func (e *Env) MaintenanceTime(now time.Time) time.Time {
 	return e.Clock.MaintenanceTime(now)
 }
 
-// RecordTime returns the time with which to stamp a record that will be deleted by age, so that the record does not
-// expire as soon as a slow wall clock is corrected. It is never earlier than now, which is the wall clock's time.
+// RecordTime returns the timestamp to give to a new record. This is normally the given wall clock time. After the clock
+// has jumped far back, it is an estimate of the true time, so that the record does not expire when the clock is
+// corrected.
 func (e *Env) RecordTime(now time.Time) time.Time {
 	if e.Clock == nil {
 		return now
@@ -37,9 +39,8 @@ func (e *Env) RecordTime(now time.Time) time.Time {
 // without an operator's confirmation.
 const maxIDJump = 35 * 24 * time.Hour
 
-// IDTime returns the time from which to derive an ascending ID, such as that of an operation or an audit entry. It
-// ignores an unconfirmed forward jump of the wall clock by more than maxIDJump. IDs never decrease, so a single ID from
-// a clock that is years ahead would force that date on all later IDs.
+// IDTime returns the time to embed in a new time-based ID. It ignores a large forward jump of the wall clock unless an
+// operator has confirmed it. IDs never decrease, so one wrong date would otherwise carry over to all later IDs.
 func (e *Env) IDTime(now time.Time) time.Time {
 	if trusted := e.MaintenanceTime(now); now.Sub(trusted) > maxIDJump {
 		return trusted
@@ -62,17 +63,18 @@ func (e *Env) estimatedTime(now time.Time) time.Time {
 	return now
 }
 
-// DistrustsClock reports whether the wall clock, which shows now, has jumped ahead by more than 35 days without a
-// confirmation. A shorter jump may be an ordinary outage.
+// DistrustsClock reports whether the wall clock has jumped ahead by more than 35 days and no operator has confirmed the
+// new time. Shorter jumps are trusted, because the node may simply have been switched off.
 func (e *Env) DistrustsClock(now time.Time) bool { return now.Sub(e.estimatedTime(now)) > maxIDJump }
 
-// WaitsForClock tells users why scheduled work has not begun while DistrustsClock is true.
+// WaitsForClock is the message that users see when scheduled work is on hold because the node's clock has jumped far
+// ahead.
 const WaitsForClock = "The node's clock has jumped ahead by more than 35 days, so the work that this has made due is waiting. " +
 	"An operator must correct the clock, or confirm it with dormouse clock confirm."
 
-// ScheduleTime returns the time to use when deciding whether irreversible scheduled work is due. It normally returns
-// now. If the wall clock has jumped far ahead (see DistrustsClock), it returns an estimate of the true time, so that
-// only the work that is really due runs.
+// ScheduleTime returns the time to use when deciding whether irreversible scheduled work is due. This is normally the
+// given wall clock time. After the clock has jumped far ahead, it is an estimate of the true time, so that no work
+// starts early.
 func (e *Env) ScheduleTime(now time.Time) time.Time {
 	if e.DistrustsClock(now) {
 		return e.estimatedTime(now)
@@ -80,8 +82,8 @@ func (e *Env) ScheduleTime(now time.Time) time.Time {
 	return now
 }
 
-// LatestPast returns the latest plausible timestamp of a past event. A later timestamp must come from a clock that was
-// ahead. The result is the later of now and the estimated true time, plus one minute for clock skew between nodes.
+// LatestPast returns the latest timestamp that a past event can plausibly have. It allows one minute for clock skew
+// between nodes. Any later timestamp must come from a clock that was ahead.
 func (e *Env) LatestPast(now time.Time) time.Time {
 	return timing.Max(now, e.estimatedTime(now)).Add(time.Minute)
 }

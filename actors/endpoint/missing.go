@@ -16,7 +16,8 @@ import (
 // UnavailabilityAlarm is the type of the alarm for an unavailable device.
 const UnavailabilityAlarm = alarmrule.UnavailabilityAlarm
 
-// intervalSlack is added to the registration lifetime to get the default required interval.
+// intervalSlack is how long a device may by default stay silent beyond its registration lifetime before it counts as
+// unavailable.
 const intervalSlack = 2 * time.Minute
 
 // RequiredMinutes returns how long the device may be silent: the configured interval, or by default the registration
@@ -28,7 +29,8 @@ func (r *Registration) RequiredMinutes() int64 {
 	return silentMinutes(r.Lifetime)
 }
 
-// silentMinutes returns the default required interval for a registration lifetime in seconds.
+// silentMinutes returns how many minutes a device may by default stay silent, given its registration lifetime in
+// seconds. It returns 0, meaning no limit, if the lifetime is not positive.
 func silentMinutes(lifetime int64) int64 {
 	if lifetime <= 0 {
 		return 0
@@ -46,15 +48,15 @@ func Unavailable(r *Registration, c *Contact, outages Outages) time.Time {
 	return outages.Defer(c.LastContact, c.LastContact.Add(time.Duration(minutes)*time.Minute))
 }
 
-// isAway reports whether a device is not registered, or has been silent for too long. The API shows such a
-// device as UNAVAILABLE unless it is in maintenance. The alarm may follow later, or not at all.
+// isAway reports whether the device is unregistered or has been silent for longer than allowed. The API shows such a
+// device as UNAVAILABLE unless it is under maintenance. The result does not depend on whether an alarm was raised.
 func isAway(e *Endpoint, now time.Time) bool {
 	at := Unavailable(e.reg(), &e.at, e.shard.Served.Outages)
 	return !e.reg().Registered || !at.IsZero() && !now.Before(at)
 }
 
-// missingAt returns when the unavailability alarm is due, or the zero time for never. A suspended device is silent only
-// because the server rejects it, so its check is postponed by another interval.
+// missingAt returns the time at which to raise the unavailability alarm if the device stays silent. The zero time means
+// never.
 func (e *Endpoint) missingAt(now time.Time) time.Time {
 	if e.shard.Env.level() < format.Second || e.reg().Released || isReplaced(e) {
 		return time.Time{}
@@ -63,13 +65,15 @@ func (e *Endpoint) missingAt(now time.Time) time.Time {
 	if !at.IsZero() && e.at.Gateway != 0 && !e.at.Missing {
 		at, _ = e.uplink().SilenceDeadline(e.at.LastContact, at)
 	}
+	// A suspended device is silent only because the server rejects it, so postpone the check by another interval.
 	if !at.IsZero() && e.Suspended() {
 		return now.Add(time.Duration(e.reg().RequiredMinutes()) * time.Minute)
 	}
 	return at
 }
 
-// raiseUnavailability raises the unavailability alarm if it is due.
+// raiseUnavailability raises the unavailability alarm if the device has been silent for longer than allowed. It raises
+// none for a device whose gateway is silent too.
 func (e *Endpoint) raiseUnavailability(now time.Time, fx *Effects) {
 	at := e.missingAt(now)
 	if e.at.Missing || at.IsZero() || at.After(now) {

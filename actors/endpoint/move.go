@@ -15,9 +15,10 @@ import (
 	"dormouse/internal/domain/participant"
 )
 
-// Move transfers the device and all its data to another tenant. Everything that the old tenant had set up for the
-// device ends: pending operations, the firmware update, the kept profile, groups and external IDs, values that are
-// waiting for decoders, and the message log. The old tenant's secrets are redacted.
+// Move is the event that transfers a device and its data to another tenant. The old tenant's secrets are redacted.
+//
+// Pending operations, firmware updates and payload decoding are cancelled. The device also loses its desired state,
+// groups, external IDs and message log.
 type Move struct {
 	Tenant string // "" is the management tenant
 	Reply  func(error)
@@ -31,12 +32,10 @@ func (ev *Move) handle(e *Endpoint, now time.Time, fx *Effects) {
 }
 func (ev *Move) refuse(err error) { ev.Reply(err) }
 
-// whyMoved is the failure reason of the operations that a move ends.
+// whyMoved is the failure reason given for operations that are cancelled because their device moves to another tenant.
 const whyMoved = "the device was moved to another tenant"
 
-// move transfers the device to the tenant ev.Tenant. It runs the steps that can return an error first and collects
-// their writes in a separate batch, so that an error leaves the device unchanged. The batch grows by 50 bytes for each
-// of the device's stored operations, because their index entries are rewritten.
+// move transfers the device to the tenant ev.Tenant. If it returns an error, the device is unchanged.
 func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	from, err := e.tenant()
 	switch {
@@ -63,6 +62,7 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	if err != nil {
 		return err
 	}
+	// The steps that can fail run first and write to a separate batch, which is discarded after an error.
 	var batch wire.Batch
 	recorder, err := e.writeAlso(now, ev.Tenant, ev.Also, &batch)
 	if err == nil {
@@ -98,6 +98,7 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 		}
 		fx.Batch.Put(wire.ClassProvision, wire.EndpointKey(e.id), e.said.Append(nil))
 	}
+	// Rewriting the index entries adds 50 bytes to the batch for each stored operation.
 	for _, id := range had {
 		operations.Move(&fx.Batch, from, ev.Tenant, id)
 	}
@@ -140,8 +141,9 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	return nil
 }
 
-// writeAlso creates a recorder for the tenant, passes it to the Also function of an event, and returns it. At format
-// level 1 there are no recorders, so it does nothing and returns nil.
+// writeAlso returns a new recorder that writes the device's history in the given tenant. It first runs the optional
+// callback, which can use the recorder to add writes to b. Storage format level 1 has no history, so there it does
+// nothing and returns nil.
 func (e *Endpoint) writeAlso(
 	now time.Time, tenant string, also func(time.Time, *history.Recorder, *wire.Batch) error, b *wire.Batch,
 ) (*history.Recorder, error) {
@@ -167,9 +169,9 @@ func detachOperation(op *operations.Operation, oldModel *model.Registry) (change
 	return blankOperation(op, oldModel) || changed
 }
 
-// endRequests fails the unfinished operations and drops the firmware job. oldModel, the old tenant's object
-// definitions, determines which values in the operations are secret. The failures are logged for leaving, which is the
-// device in the old tenant, because that tenant is waiting for the results.
+// endRequests fails the unfinished operations of a device that moves to another tenant, and drops its firmware job.
+// Values that oldModel marks as secret are redacted from the operations. The parameter leaving identifies the device in
+// the old tenant's change log.
 func (e *Endpoint) endRequests(now time.Time, oldModel *model.Registry, leaving *changelog.Subject, fx *Effects) {
 	update, aftermath := e.firmware().LeaveTenant(now, fx)
 	for _, op := range slices.Clone(e.queue) {
@@ -179,6 +181,7 @@ func (e *Endpoint) endRequests(now time.Time, oldModel *model.Registry, leaving 
 		if op.ID == update && aftermath != "" {
 			why += ". " + aftermath
 		}
+		// Log the failure in the old tenant, which is the one that waits for the result.
 		e.endFor(leaving, now, op, operations.Failed, why, fx)
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"dormouse/codec/series"
 )
 
-// Some limits reject a value no matter how often the device repeats it. The server then stores the rest of the message,
-// acknowledges it, and raises one of these alarms. An operator must clear the alarm.
+// These are the types of the alarms that report data which the server could not store. A retry by the device would not
+// help, so the server stores the rest of the message and acknowledges it. An operator must clear these alarms.
 const (
 	tooManyAlarms    = "dormouse_TooManyAlarms"
 	tooManyOfOneTime = "dormouse_TooManyOfOneTime"
@@ -21,10 +21,12 @@ const (
 	payloadLost      = "dormouse_PayloadLost"
 )
 
-// refusals counts the items of a message that were rejected because of a limit.
+// refusals counts the measurements, events and alarms of one message that were dropped because the device has reached a
+// storage limit.
 type refusals struct{ alarms, ofOneTime int }
 
-// count counts err and returns nil if err reports a limit. It returns any other error unchanged.
+// count increments the matching counter and returns nil if err says that a storage limit was reached. It returns any
+// other error unchanged.
 func (r *refusals) count(err error) error {
 	switch {
 	case errors.Is(err, history.ErrAlarms):
@@ -52,7 +54,8 @@ func (e *Endpoint) reportRefusals(now, at time.Time, r refusals, fx *Effects) (e
 	return err
 }
 
-// valueNotKept adds a notice and raises an alarm because the device has no room for the last value of another resource.
+// valueNotKept raises an alarm to report that the latest value of resource p was not stored. This happens when the
+// device has reached the limit on the number of resources with a stored value.
 func (e *Endpoint) valueNotKept(now, at time.Time, p lwm2m.Path, fx *Effects) {
 	fx.AddNotice(ValuesFull, e.name(), p.String())
 	if e.shard.Env.level() >= format.Second {
@@ -61,8 +64,9 @@ func (e *Endpoint) valueNotKept(now, at time.Time, p lwm2m.Path, fx *Effects) {
 	}
 }
 
-// raiseBoundAlarm raises an alarm about a limit, or adds count to the alarm if it is already open. The alarm gets
-// the time at, which is the arrival of the message that has caused it.
+// raiseBoundAlarm raises an alarm about dropped data, even if the device has reached its limit of open alarms. If the
+// alarm is already open, its counter grows by count. The parameter at gives the arrival time of the affected message,
+// which becomes the alarm's timestamp.
 func (e *Endpoint) raiseBoundAlarm(now, at time.Time, kind string, count int, text string, fx *Effects) error {
 	r, err := e.recorder(now, fx)
 	if err != nil {
@@ -80,12 +84,13 @@ func (e *Endpoint) raiseBoundAlarm(now, at time.Time, kind string, count int, te
 	}
 }
 
-// reportLostPayload raises an alarm because the remaining blocks of a notification could not be fetched. Of several
-// observed paths, it names one with a packed payload, because no later value repeats the readings in such a payload.
+// reportLostPayload raises an alarm because a block-wise notification for the given paths could not be received
+// completely.
 func (e *Endpoint) reportLostPayload(now time.Time, paths []lwm2m.Path, fx *Effects) {
 	if e.shard.Env.level() < format.Second {
 		return
 	}
+	// Prefer to name a path with a packed payload, because no later value repeats the readings in such a payload.
 	p := paths[max(slices.IndexFunc(paths, e.hasPayload), 0)]
 	fx.Fail(e.raiseBoundAlarm(now, now, payloadLost, 1, "A payload of "+resourceName(e, p)+
 		" was lost: the server received the first block of a notification, but could not fetch the remaining blocks.", fx))

@@ -20,7 +20,8 @@ import (
 	"dormouse/internal/util/timing"
 )
 
-// observeHost implements observework.Host for an endpoint. The methods are documented on that interface.
+// observeHost gives package observework, which manages a device's observations, access to the device's state. It
+// implements observework.Host, where the methods are documented.
 type observeHost struct{ hostBase }
 
 func (h observeHost) work() observework.Work { return observework.New(h, &h.e.own.observe) }
@@ -121,8 +122,8 @@ func (h observeHost) ValueRefused(paths []lwm2m.Path, code coap.Code, fx *Effect
 func (h observeHost) DropBlocks(now time.Time, i int) { h.e.rests().abandon(now, i) }
 func (h observeHost) Removed(i int)                   { h.e.rests().shiftIndexes(i) }
 
-// observeRequest is a request that package observework has sent through observeHost.Send, such as an Observe. It passes
-// the request's outcome to that package's task.
+// observeRequest is an outstanding CoAP request that manages an observation, such as an Observe. It forwards the
+// outcome to the task that asked for the request.
 type observeRequest struct {
 	outgoing
 	task observework.Task
@@ -149,8 +150,8 @@ func (t *observeRequest) reportLostResponse(e *Endpoint, now time.Time, end agen
 	}
 }
 
-// observeRead is a Read that package observework has sent through observeHost.Read. It passes the Read's outcome to
-// that package's task.
+// observeRead is an outstanding Read request that was sent to help manage a device's observations. It forwards the
+// outcome to the task that asked for the Read.
 type observeRead struct {
 	ownRead
 	task observework.Task
@@ -164,9 +165,9 @@ func (t *observeRead) stopped(e *Endpoint, now time.Time, end agenda.End) {
 	t.task.Stopped(e.observer(), now, end)
 }
 
-// noteHint records that the device and its end devices may have lost their observations, so that the server can renew
-// them. hint is the reason for the suspicion. Only observations that were last confirmed before the given time are
-// affected.
+// noteHint marks the device's observations as possibly lost for the reason in hint, so that the server can renew them.
+// It affects only observations that were last confirmed before the given cutoff. For a gateway, it also covers the
+// devices behind it.
 func noteHint(e *Endpoint, now time.Time, hint renewal.Hint, before time.Time, fx *Effects) {
 	if !e.known || !e.at.Registered {
 		return
@@ -176,25 +177,26 @@ func noteHint(e *Endpoint, now time.Time, hint renewal.Hint, before time.Time, f
 }
 
 // noteFullHandshake marks all of the device's observations as possibly lost, because a full handshake can mean that the
-// device has restarted. This includes observations that were confirmed at exactly the time now.
+// device has restarted.
 func noteFullHandshake(e *Endpoint, now time.Time, fx *Effects) {
+	// The extra nanosecond includes observations that were confirmed at this very instant.
 	noteHint(e, now, renewal.Handshake, now.Add(time.Nanosecond), fx)
 }
 
-// noteServerRestart marks the device's observations as possibly lost if this is its first contact after a server
-// restart. A restart here means that this node has begun to serve the shard, or that the node to which the device sends
-// has started. heard is the device's last contact before the current event.
-//
-// This applies only to a device that has resumed its session or has a Connection ID. Any other device reconnects with a
-// full handshake or a Register, which are handled elsewhere.
+// noteServerRestart marks the device's observations as possibly lost if this is its first contact since a server
+// restart or failover. The parameter heard is the time of the device's previous contact.
 func noteServerRestart(e *Endpoint, now, heard time.Time, fx *Effects) {
 	if len(e.at.Marks) == 0 || !e.at.Secured || !e.at.LastContact.After(heard) {
 		return
 	}
+	// A restart means that this node has begun to serve the shard, or that the node to which the device sends has
+	// started.
 	restarted := e.shard.resumed
 	if upSince := e.shard.Env.NodeUpSince; upSince != nil {
 		restarted = timing.Max(restarted, upSince(e.at.Path.Node))
 	}
+	// Only a device that has resumed its session or has a Connection ID is affected. Any other reconnects with a full
+	// handshake or a Register, which are handled elsewhere.
 	if heard.Before(restarted) && !restarted.After(now) && (e.isSilentSinceHandshake || e.conn().Peer().CanRoam) {
 		noteHint(e, now, renewal.Restart, restarted, fx)
 	}

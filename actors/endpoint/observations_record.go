@@ -17,7 +17,8 @@ const (
 	AttributesRefusedAlarm = observework.AttributesRefusedAlarm
 )
 
-// observeRecord returns the part of the registration that package observework may use.
+// observeRecord returns a view of the registration fields that are needed to manage observations. The view points into
+// r, so changes to its observations also change r.
 func (r *Registration) observeRecord() observework.Record {
 	view := observework.Record{
 		Observations: &r.Observations, Attributes: &r.Attributes, History: r.history(),
@@ -49,13 +50,13 @@ func configuredPeriods(configuration *Provision) observework.Periods {
 // AutoObserved describes how a resource that is marked for automatic observation is observed, or why it is not.
 type AutoObserved = autoobserve.Status
 
-// AutoObserved returns the observation status of each resource that the device types in protocols mark for automatic
-// observation. configuration is the device's configuration, or nil if it has none.
+// AutoObserved returns the status of each resource that the given device types want observed automatically. The
+// configuration may be nil if the device has none.
 func (r *Registration) AutoObserved(protocols *protocol.Set, configuration *Provision) []AutoObserved {
 	return r.ExplainMarked(protocols.Marked(r.Objects, r.Version), configuration)
 }
 
-// MarkedByTypes returns the resources that the tenant's device types want observed on the device.
+// MarkedByTypes returns the device's resources that the tenant's object definitions mark for automatic observation.
 func (r *Registration) MarkedByTypes(env *Env) []protocol.Marked {
 	marked := env.ProtocolsOf(r.Tenant).Marked(r.Objects, r.Version)
 	for i := range marked {
@@ -75,15 +76,15 @@ func (r *Registration) usesDeviceTime(env *Env) bool {
 	return d != nil && d.on[deviceTimeSetting]
 }
 
-// ExplainMarked returns, for each resource in marked, how the resource is observed or why it is not. Unlike with
-// AutoObserved, the caller chooses the resources, so they may include those that alarm rules need. configuration may be
-// nil.
+// ExplainMarked returns a status for each of the given resources, which says how the resource is observed or why it is
+// not. The configuration may be nil.
 func (r *Registration) ExplainMarked(marked []protocol.Marked, configuration *Provision) []AutoObserved {
 	return r.observeRecord().Explain(marked, configuredPeriods(configuration))
 }
 
-// ExplainCurrent is like ExplainMarked, but does not report a resource as observed if the device may have lost the
-// observation. quiet is the result of QuietObservations.
+// ExplainCurrent returns the observation status of each of the given resources. A resource does not count as observed
+// if the device may have lost the observation. The slice quiet flags those observations, and comes from
+// QuietObservations.
 func (r *Registration) ExplainCurrent(marked []protocol.Marked, configuration *Provision, quiet []bool) []AutoObserved {
 	all := r.ExplainMarked(marked, configuration)
 	if r.Registered {
@@ -92,29 +93,29 @@ func (r *Registration) ExplainCurrent(marked []protocol.Marked, configuration *P
 	return all
 }
 
-// LacksPlanned reports whether the resources in marked need an observation that is neither established nor waiting to
-// be requested.
+// LacksPlanned reports whether any of the given resources needs an observation that is neither established nor
+// scheduled.
 func (r *Registration) LacksPlanned(marked []protocol.Marked) bool {
 	return r.observeRecord().LacksPlanned(marked)
 }
 
-// QuietObservations reports for each observation of the registration whether the device may have lost
-// it: the device has confirmed it, but not since a handshake, or not for unusually long. c is the
-// device's contact record, and listens says whether the device is believed to be awake at now.
+// QuietObservations returns one flag per observation, which is true if the device may have lost that observation. This
+// is suspected if a once confirmed observation has been silent since a handshake, or for unusually long. The parameter
+// listens says whether the device is believed to be awake.
 func (r *Registration) QuietObservations(c *Contact, now time.Time, listens bool) []bool {
 	return r.observeRecord().Quiet(c.Marks, now, c.LastContact, listens, !c.Queue && c.Window == 0)
 }
 
-// DoubtObservations marks the observations in a contact record from a backup as possibly lost, so that they are renewed
-// after the device's next message. It requires format level 5.
+// DoubtObservations marks all of the device's observations as possibly lost, so that they are renewed after its next
+// message. It is used when restoring a backup, and requires storage format level 5.
 func (c *Contact) DoubtObservations(now time.Time) {
 	if c.Registered {
 		observework.DoubtMarks(now, c.Marks)
 	}
 }
 
-// isListening reports whether the device is always online, is not in queue mode, and uses either a secure session or a
-// TCP connection.
+// isListening reports whether the server can expect to reach the device at any time. This is true of an always-online
+// device that uses DTLS or TCP and does not use LwM2M queue mode.
 func (c *Contact) isListening(s *Config) bool {
 	return c.online(s) && !c.Queue && (c.Secured || c.Path.IsStream())
 }
@@ -130,8 +131,9 @@ func (c *Contact) LacksSilenceTimer(now time.Time, s *Config) bool {
 	return c.Registered && !c.Suspended && c.isListening(s) && observework.IsTimerLate(now, timer, c.Marks)
 }
 
-// MissesNotifications reports whether the device sends messages, but has not sent a notification for unusually
-// long, or has not confirmed a renewal. This information is available from format level 5 on.
+// MissesNotifications reports whether one of the device's observations seems broken although the device still sends
+// other messages. Either a notification is long overdue, or a repeated Observe was not confirmed. This is tracked from
+// storage format level 5 on.
 func (c *Contact) MissesNotifications() bool {
 	isFailing := func(m observe.Mark) bool {
 		return m.Renewal.IsFailing(&renewal.Facts{Heard: c.LastContact, Confirmed: m.At})
@@ -142,9 +144,9 @@ func (c *Contact) MissesNotifications() bool {
 // longestWakeUp is how long after a DTLS handshake the messages of a queue-mode device count as the same wake-up.
 const longestWakeUp = 2 * time.Minute
 
-// AwaitsRenewal reports whether the renewal of an observation that the device may have lost at a DTLS handshake is
-// being delayed by a backoff, although the device has since sent messages without another handshake. This information
-// is available from format level 5 on.
+// AwaitsRenewal reports whether a backoff is delaying the renewal of an observation that the device may have lost at a
+// DTLS handshake. It is true only if the device has since sent messages without another handshake. This is tracked from
+// storage format level 5 on.
 func (c *Contact) AwaitsRenewal() bool {
 	var wakeUp time.Duration
 	if c.Queue {

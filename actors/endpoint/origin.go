@@ -13,7 +13,8 @@ import (
 	"dormouse/internal/domain/changelog"
 )
 
-// origin describes how the values of a message reached the server. The zero origin is a Send.
+// origin describes how the values of a message reached the server: in a Read response, a notification or an LwM2M Send.
+// The zero value describes a Send.
 type origin struct {
 	source changelog.Source
 	cause  mapping.Cause
@@ -41,7 +42,7 @@ type origin struct {
 	readings readings // set by store
 }
 
-// readOf returns the origin of the response to a Read.
+// readOf returns an origin that marks values as the response to a Read of the given paths.
 func readOf(paths ...lwm2m.Path) origin {
 	from := origin{source: changelog.ReadResponse, cause: mapping.Surveyed, paths: paths, current: true}
 	if len(paths) > 0 && !slices.ContainsFunc(paths, func(p lwm2m.Path) bool { return p.Len() < 3 }) {
@@ -50,7 +51,7 @@ func readOf(paths ...lwm2m.Path) origin {
 	return from
 }
 
-// originOf returns the origin for values that arrive in a notification of the observation o.
+// originOf returns an origin that marks values as coming from a notification of the observation o.
 func originOf(o *observe.Observation) origin {
 	from := origin{source: changelog.Notification, cause: mapping.Observed, paths: o.Paths, current: true}
 	if o.Auto && o.Paths[0].Len() < 3 {
@@ -61,8 +62,8 @@ func originOf(o *observe.Observation) origin {
 	return from
 }
 
-// askedByServer adjusts the origin of values that the server requested itself. Resources that it needs for a software
-// update must not raise the alarm about resources that no device type defines.
+// askedByServer returns a copy of the origin for values that the server has requested on its own initiative. If they
+// are needed for a software update, the copy suppresses the alarm about undefined resources.
 func (from origin) askedByServer() origin {
 	if firmware.FollowsSoftware(from.paths[0]) {
 		from.cause = mapping.Surveyed
@@ -76,15 +77,18 @@ func (e *Endpoint) hasDeviceTimes(nodes []lwm2m.Node) bool {
 	return e.shard.Env.level() >= format.Second && slices.ContainsFunc(nodes, isTimed)
 }
 
-// applyTimes assigns the effective timestamps to the values of a message. If deviceTimeSetting is on, the device's
-// clock is trusted, so its notifications are as old as their timestamps say. Below format level 4, an overtaken
-// notification may be a duplicate, so only its values with a timestamp are kept for the history.
+// applyTimes returns the values of a message with the timestamps under which they will be stored. The parameter timed
+// says whether the message contains timestamps from the device. For a notification from a device whose clock is
+// trusted, it also clears from.current.
 func (e *Endpoint) applyTimes(arrival time.Time, nodes []lwm2m.Node, timed bool, from *origin) []lwm2m.Node {
 	if timed {
 		deviceTime := e.flag(deviceTimeSetting)
+		// If the device's clock is trusted, its notifications are as old as their timestamps say.
 		from.current = from.current && !(deviceTime && from.unprompted)
 		nodes = mapping.ApplyTimestamps(arrival, nodes, deviceTime || from.overtaken)
 	}
+	// Below format level 4, an overtaken notification may be a duplicate, so only its values with a timestamp are kept
+	// for the history.
 	if from.overtaken && e.shard.Env.level() < format.Fourth {
 		return slices.DeleteFunc(slices.Clone(nodes), func(n lwm2m.Node) bool { return timeOf(arrival, n.At).Stamp == 0 })
 	}

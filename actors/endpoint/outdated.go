@@ -9,10 +9,10 @@ import (
 	"dormouse/codec/wire"
 )
 
-// markOutdated marks the last values that a successful command line may have changed on the device. The next value of a
-// resource removes the mark. The server does not read the values back, because that would keep the device awake and
-// send requests that nobody asked for.
+// markOutdated flags the stored resource values that a successful command, such as a Write, may have changed on the
+// device. A flag stays until the device reports the resource again.
 func (e *Endpoint) markOutdated(t *lineTask, change command.InstanceChange, fx *Effects) {
+	// The values are not read back, because that would keep the device awake with requests that nobody asked for.
 	changed := changedPaths(&t.line, change)
 	if len(changed) == 0 || e.at.Values == 0 || e.shard.Env.FormatLevel() < format.Third || !e.readValues() {
 		return
@@ -40,7 +40,8 @@ func (e *Endpoint) markOutdated(t *lineTask, change command.InstanceChange, fx *
 	}
 }
 
-// changedPaths returns the paths at and below which a successful line may have changed values.
+// changedPaths returns the paths whose values a successful command may have changed on the device. Each path includes
+// everything below it.
 func changedPaths(line *command.Line, change command.InstanceChange) []lwm2m.Path {
 	switch line.Verb {
 	case command.Write, command.WriteComposite:

@@ -12,7 +12,8 @@ import (
 // such as overload.PostponeReads.
 func (e *Env) behind(step int) bool { return e.Backlog != nil && e.Backlog() >= step }
 
-// returnGap is the interval between the retry times that a shard assigns to the devices that it turns away.
+// returnGap is the spacing between the retry times given to devices that are rejected with 5.03 Service Unavailable. It
+// keeps them from all retrying at once.
 const returnGap = 5 * time.Millisecond
 
 // unavailable returns a 5.03 response whose Max-Age option tells the device when to retry.

@@ -32,9 +32,8 @@ func (t *ownRead) prepare(e *Endpoint, now time.Time, r agenda.Read) bool {
 	return t.prepareRequest(e, now, r.Path)
 }
 
-// prepareRequest sets t.request to a Read of p with a new token. p is the path of the whole Read or of one of its
-// parts. It returns false if the request cannot be built, or if a low-priority Read would have to use a content format
-// that the device has rejected.
+// prepareRequest sets t.request to a Read of path p with a new token, and reports whether it succeeded. For a
+// low-priority Read, it fails rather than use a content format that the device has rejected.
 func (t *ownRead) prepareRequest(e *Endpoint, now time.Time, p lwm2m.Path) bool {
 	request, err := e.readRequest(now, p)
 	if err != nil || t.Idle && slices.Contains(e.reg().Refused, request.Accept) {
@@ -45,9 +44,8 @@ func (t *ownRead) prepareRequest(e *Endpoint, now time.Time, p lwm2m.Path) bool 
 	return true
 }
 
-// take decodes the response to the Read and returns its values, omitting those that do not match their resource's type.
-// It also stores the values if t.Stores is set. otherFormat is true if the device has rejected the content format, so
-// that the Read should be retried in another one.
+// take returns the valid values in the response to the Read, and also stores them if t.Stores is set. The result
+// otherFormat is true if the device has rejected the content format and the Read should be retried in another one.
 func (t *ownRead) take(
 	e *Endpoint, now time.Time, end agenda.End, fx *Effects,
 ) (values []lwm2m.Node, otherFormat bool) {
@@ -84,8 +82,8 @@ func (t *ownRead) covered() []lwm2m.Path {
 	return []lwm2m.Path{t.Path}
 }
 
-// decodeLeniently decodes the response to a Read. It omits the values that do not match their resource's type, and
-// returns the error that they cause.
+// decodeLeniently decodes m, the response to a Read of p, and skips values of the wrong type. It can return both the
+// valid values and an error that describes an invalid one.
 func (t *ownRead) decodeLeniently(e *Endpoint, p lwm2m.Path, m *coap.Message) (values []lwm2m.Node, fault error) {
 	reader := e.reader(t.request.Accept)
 	paths := []lwm2m.Path{p}
@@ -97,15 +95,16 @@ func (t *ownRead) decodeLeniently(e *Endpoint, p lwm2m.Path, m *coap.Message) (v
 	return slices.DeleteFunc(values, isUnreadable), fault
 }
 
-// giveWayAfter is how long an operation waits for the response to an idle (low-priority) Read. Devices usually
-// respond within this time.
+// giveWayAfter is how long an unanswered low-priority Read may delay more urgent requests before it is cancelled.
+// Devices usually respond within this time.
 const giveWayAfter = exchange.DefaultAckTimeout
 
-// idlePatience is how long the server waits for the response to an idle Read that the device has acknowledged.
+// idlePatience is how long the server waits for the response to a low-priority Read after the device has acknowledged
+// the request.
 const idlePatience = 10 * time.Second
 
-// giveWay cancels the low-priority Read in flight if it has had no response for giveWayAfter and more urgent work is
-// waiting, such as an operation or the remaining blocks of a notification.
+// giveWay cancels an unanswered low-priority Read once it has delayed more urgent work, such as a user's command, for
+// too long.
 func (e *Endpoint) giveWay(now time.Time) {
 	switch at := e.givesWay(); {
 	case at.IsZero() || now.Before(at):

@@ -11,7 +11,7 @@ import (
 // Every task that embeds ownRead falls back to smaller Reads if the response is too large for the device
 // (agenda.Split). The task does not see the parts: it gets one End, and ownRead.decode returns all values.
 
-// readingTask is a task that embeds ownRead.
+// readingTask is a task that sends a Read on the server's own initiative. Types implement it by embedding ownRead.
 type readingTask interface {
 	task
 	reading() *ownRead
@@ -19,15 +19,16 @@ type readingTask interface {
 
 func (t *ownRead) reading() *ownRead { return t }
 
-// splitRead is an ownRead that is carried out in parts.
+// splitRead tracks a Read that was split into smaller Reads because the device could not send the whole response.
 type splitRead struct {
 	*agenda.Split
 	began time.Time // when the original Read was sent
 	fault error     // the first error in decoding a part
 }
 
-// continueRead handles the outcome of a task's request. If the task is a Read that needs another part, continueRead
-// sends that request and returns true. Otherwise it returns the outcome to pass to the task.
+// continueRead replaces a Read whose response is too large with a series of smaller Reads. It is called whenever a
+// request ends, and returns true if it has sent the next part. Otherwise it returns the final outcome, which is
+// unchanged for a request that was not split.
 func continueRead(e *Endpoint, now time.Time, of task, end agenda.End, fx *Effects) (whole agenda.End, continues bool) {
 	reader, reads := of.(readingTask)
 	if !reads {

@@ -11,8 +11,8 @@ import (
 	"dormouse/internal/reading"
 )
 
-// mappedDevice presents the endpoint to codec/mapping during one event. Each shard reuses a single mappedDevice, so
-// that its closures are not allocated for every message.
+// mappedDevice gives package mapping the device state that it needs to turn resource values into measurements, events
+// and alarms. Each shard reuses a single instance to avoid allocations for every message.
 type mappedDevice struct {
 	mapping.Device
 	e  *Endpoint
@@ -54,7 +54,8 @@ func (e *Endpoint) currentOwners() *mapping.Owners {
 
 func (e *Endpoint) endpointName() string { return e.reg().Name }
 
-// mappedDevice describes the device to codec/mapping. The result is valid until the next call in the same shard.
+// mappedDevice returns the device state that is needed to turn resource values into measurements, events and alarms.
+// The result is reused, so it is valid only until the next call in the same shard.
 func (e *Endpoint) mappedDevice(fx *Effects) *mapping.Device {
 	if e.shard.device == nil {
 		e.shard.device = newMappedDevice()
@@ -77,9 +78,9 @@ func (e *Endpoint) mappedDevice(fx *Effects) *mapping.Device {
 	return &d.Device
 }
 
-// reportingDevice returns the description of the device that package mapping needs to map the values of a message. It
-// adds to the result of mappedDevice when and how the values arrived. The result is valid until the next call of either
-// method in the same shard.
+// reportingDevice returns the context for turning one message into measurements, events and alarms: the device's state,
+// and when and how the message arrived. The next call of reportingDevice or mappedDevice in the same shard overwrites
+// the result.
 func (e *Endpoint) reportingDevice(arrival time.Time, from *origin, fx *Effects) *mapping.Device {
 	d := e.mappedDevice(fx)
 	e.shard.device.arrival, e.shard.device.from, e.shard.device.judged.path = arrival, *from, lwm2m.Path{}
@@ -126,15 +127,15 @@ func (d *mappedDevice) Shapes() []series.Shape {
 	return shapes
 }
 
-// saveOwners schedules a write of the registration record after its Owners have changed. Below format level 3 the
-// owners are only kept in memory.
+// saveOwners schedules a write of the registration after the assignment of series names to object instances has
+// changed. Below storage format level 3, the assignment is kept only in memory.
 func (e *Endpoint) saveOwners() {
 	e.reg() // loading the registration moves e.owners into it
 	e.saveRegistration = e.saveRegistration || e.shard.Env.level() >= format.Third
 }
 
-// keepOwners records which object instances use series names without an instance suffix, so that the names stay the
-// same after the last known values at the paths in removed are deleted. It must be called before the deletion.
+// keepOwners saves the assignment of series names to object instances, so that deleting the values at the given paths
+// does not rename any series. It must be called before the deletion.
 func (e *Endpoint) keepOwners(removed []lwm2m.Path, fx *Effects) {
 	if len(removed) > 0 && e.shard.Env.level() >= format.Third && mapping.KeepOwners(e.mappedDevice(fx), removed) {
 		e.saveOwners()

@@ -11,8 +11,8 @@ import (
 	"dormouse/internal/reading"
 )
 
-// readings holds, for each resource in a message with timestamps, a summary of its readings and the last value from
-// before the message. It is the input for reading.Judge, and is nil for a message without timestamps.
+// readings holds the data needed to classify a message's values as new, repeated or old. For each resource, it
+// summarizes the timestamps in the message and the previously stored value. It is nil for a message without timestamps.
 type readings map[lwm2m.Path]*resourceReadings
 
 type resourceReadings struct {
@@ -63,7 +63,7 @@ func (e *Endpoint) gatherReadings(arrival time.Time, nodes []lwm2m.Node) reading
 	return all
 }
 
-// absoluteStamp returns the time of s, or 0 if the timestamp is not trusted or is relative to the arrival.
+// absoluteStamp converts the device's timestamp s to Unix nanoseconds. It returns 0 if s is relative or is not trusted.
 func absoluteStamp(arrival time.Time, s lwm2m.Stamp) int64 {
 	if s < lwm2m.RelativeBelow {
 		return 0
@@ -78,7 +78,8 @@ func timeOf(arrival time.Time, s lwm2m.Stamp) reading.Time {
 	return reading.Time{Arrival: arrival.UnixNano()}
 }
 
-// timeOfReading is like timeOf, but treats an uptime as no timestamp, because an uptime restarts at every boot.
+// timeOfReading combines a value's arrival time and its device timestamp s into a reading.Time. It ignores a timestamp
+// that is only the device's uptime, because that restarts at every boot.
 func timeOfReading(arrival time.Time, s lwm2m.Stamp) reading.Time {
 	if s > 0 && s < lwm2m.RelativeBelow {
 		s = 0
@@ -86,8 +87,8 @@ func timeOfReading(arrival time.Time, s lwm2m.Stamp) reading.Time {
 	return timeOf(arrival, s)
 }
 
-// lastInstanceStamp returns the timestamp of p's object instance that arrived together with the last value of
-// p, or 0 if there was none.
+// lastInstanceStamp returns the stored value of the timestamp resource in p's object instance. It returns 0 unless that
+// value was received at the given arrival time, that is, in the same message as p's value.
 func (e *Endpoint) lastInstanceStamp(p lwm2m.Path, arrival int64) int64 {
 	at := mapping.InstanceTime(p, func(p lwm2m.Path) (lwm2m.Value, bool) {
 		last, known := e.values[p]
@@ -96,7 +97,8 @@ func (e *Endpoint) lastInstanceStamp(p lwm2m.Path, arrival int64) int64 {
 	return reading.TimeOf(at, time.Unix(0, arrival)).Stamp
 }
 
-// delivery describes to package reading how the values of a message were delivered.
+// delivery returns the facts about a message that help to decide whether its values are new, such as when it arrived
+// and whether it arrived out of order.
 func (e *Endpoint) delivery(arrival time.Time, from *origin) reading.Message {
 	asOf := arrival
 	if from.via.Late {
@@ -108,15 +110,15 @@ func (e *Endpoint) delivery(arrival time.Time, from *origin) reading.Message {
 	}
 }
 
-// judge classifies a reading of p that has the timestamp s, for example as new or old. The message does not
-// have to contain that reading.
+// judge classifies a value of resource p with the timestamp s as new, repeated or old, compared with the stored value.
+// The value does not have to be part of the current message.
 func (e *Endpoint) judge(arrival time.Time, p lwm2m.Path, s lwm2m.Stamp, from *origin) reading.Verdict {
 	return new(resourceJudge).judge(e, arrival, p, s, from)
 }
 
-// resourceJudge classifies readings as new, repeated or old, like Endpoint.judge. It caches the state of the most
-// recent resource, which speeds up consecutive readings of that resource. It may be used for only one message, and only
-// until a last known value changes.
+// resourceJudge classifies the values of one message as new, repeated or old. It caches its last lookup to speed up
+// consecutive values of the same resource. It must not be reused for another message, or after a stored value has
+// changed.
 type resourceJudge struct {
 	resourceReadings
 	path    lwm2m.Path

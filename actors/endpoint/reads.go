@@ -38,8 +38,8 @@ func (s *Shard) NoteReadError(err error) {
 	}
 }
 
-// readError is an error of the store during an event. It matches ErrBusy, because nothing was done
-// and the caller may try again.
+// readError wraps an error from reading the store. It matches ErrBusy in errors.Is, because the failed event has
+// changed nothing and can be retried.
 type readError struct{ cause error }
 
 func (e readError) Error() string   { return "endpoint: the store cannot be read: " + e.cause.Error() }

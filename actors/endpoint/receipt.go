@@ -5,8 +5,8 @@ import (
 	"dormouse/codec/wire"
 )
 
-// A Receipt lets a job create an operation exactly once. Both methods are called while the endpoint handles the event
-// that creates the operation, so no other leader of the shard can act between the two calls.
+// A Receipt lets a background job create a device operation exactly once, by committing the job's progress together
+// with the operation. Both methods are called within the same event, so no other Raft leader can act between them.
 type Receipt interface {
 	// Check fails if the committed state says that the operation is not wanted any more.
 	Check() error

@@ -14,8 +14,8 @@ import (
 	"dormouse/codec/wire"
 )
 
-// recorder returns the recorder that stores the device's measurements, events and alarms. It logs them as changes
-// made by the current event.
+// recorder returns the writer for the device's measurements, events and alarms. Its writes also appear in the change
+// log, from which data is forwarded to other systems.
 func (e *Endpoint) recorder(now time.Time, fx *Effects) (*history.Recorder, error) {
 	r, err := e.openRecorder(fx)
 	if err == nil {
@@ -50,21 +50,23 @@ func (e *Endpoint) openRecorder(fx *Effects) (*history.Recorder, error) {
 	return r, nil
 }
 
-// recorded saves the recorder's state in the contact record, so that it is available after the device has slept.
+// recorded saves the state of the device's history recorder, so that it survives when the endpoint is evicted from
+// memory. Call it after writing measurements, events or alarms.
 func (e *Endpoint) recorded() {
 	mark := e.recording.Mark()
 	e.at.Data = mark.Append(e.dataBuffer[:0])
 	e.saveContact = true
 }
 
-// record stores a mapping result. Items that exceed a limit are dropped, and an alarm reports that. After an error, the
-// batch must not be committed if the result has more than one item.
+// record adds the given measurements, events and alarms to fx.Batch. Items that exceed a storage limit are dropped and
+// reported in an alarm. If it fails with more than one item, the batch may be incomplete and must not be committed.
 func (e *Endpoint) record(now time.Time, out *mapping.Result, fx *Effects) error {
 	return e.recordAt(now, now, out, nil, fx)
 }
 
-// recordAt stores the measurements, events and alarms in out, which were mapped from a message that arrived at the time
-// at. If seen is not nil, it records there which items were already stored. See record for limits and errors.
+// recordAt stores the measurements, events and alarms that were derived from one message. The parameter at gives the
+// message's arrival time. Duplicates of stored items are noted in the optional map seen. Limits and errors are handled
+// as in Endpoint.record.
 func (e *Endpoint) recordAt(now, at time.Time, out *mapping.Result, seen recognized, fx *Effects) error {
 	if len(out.Measurements)+len(out.Events)+len(out.Alarms) == 0 {
 		return nil
@@ -129,8 +131,8 @@ func (e *Endpoint) recordAlarm(now time.Time, kind string, a mapping.Alarm, fx *
 	e.recordAlarmAt(now, now, kind, a, fx)
 }
 
-// recordAlarmAt raises or clears a server-generated alarm of the type kind. The alarm gets the time at, which is the
-// arrival of the message that caused it. An error is reported as a notice.
+// recordAlarmAt raises or clears an alarm that the server itself generates. The parameter at gives the alarm's
+// timestamp, normally the arrival time of the message that caused it. Errors are added to fx.Notices.
 func (e *Endpoint) recordAlarmAt(now, at time.Time, kind string, a mapping.Alarm, fx *Effects) {
 	at = e.shard.Env.RecordTime(at)
 	a.Type = kind
@@ -162,12 +164,14 @@ func openAlarms(e *Endpoint, fx *Effects) []*series.Alarm {
 	return alarms
 }
 
-// measurementBuffer holds the measurements of a message of the usual size.
+// measurementBuffer is pooled scratch space for the measurements of one message. It is large enough that typical
+// messages need no allocation.
 type measurementBuffer [128]history.Measurement
 
 var measurementBuffers = sync.Pool{New: func() any { return new(measurementBuffer) }}
 
-// appendMeasurements converts mapped measurements to the form that the recorder takes, and appends them to all.
+// appendMeasurements converts measurements to the form in which they are stored, appends them to the first slice, and
+// returns the extended slice.
 func (e *Endpoint) appendMeasurements(all []history.Measurement, mapped []mapping.Measurement) []history.Measurement {
 	all = slices.Grow(all, len(mapped))
 	var signal *mapping.Measurement // the latest one with additional fields, which depend only on the path

@@ -26,11 +26,11 @@ func (e *Endpoint) countRefusals(now time.Time, request string, n uint8) {
 	e.saveRegistration = e.saveRegistration || e.shard.Env.level() >= format.Third
 }
 
-// formatRefusals is the key under which all rejections of a content format are counted.
+// formatRefusals is the name of the counter that tracks how often a device has rejected any content format.
 const formatRefusals = "serialization"
 
-// retryFormats forgets the content formats that a device has rejected, because the device is registering again and may
-// have new firmware. It keeps them if the device registers so often that retrying would cause too many rejections.
+// retryFormats clears the list of content formats that a device has rejected. It is called when the device registers
+// again, because new firmware may support them. The list is kept if retries have already caused too many rejections.
 func (e *Endpoint) retryFormats(now time.Time, relisted bool) {
 	r := e.reg()
 	if len(r.Refused) == 0 {

@@ -22,9 +22,8 @@ const (
 	WhyNoSpace       = "no space for a new registration"
 )
 
-// Turned returns a description of the device whose message m was rejected for the reason why, for operators to
-// investigate. It includes the device's name and tenant if they are known. It is exported for code that rejects
-// messages on the endpoint's behalf.
+// Turned returns a troubleshooting record for the rejected message m. The record holds the sender's address and the
+// reason, and also the device's name and tenant if they are known.
 func (e *Endpoint) Turned(path wire.ReturnPath, m *coap.Message, why string) *Refused {
 	r := &Refused{Path: path, Name: e.name(), Why: why, Asked: Named(m)}
 	if e.known && !e.reg().Released {
@@ -52,7 +51,8 @@ func Named(m *coap.Message) string {
 	return ""
 }
 
-// describeRefusal attaches a description of the rejected sender to the notice that was just added for the rejection.
+// describeRefusal adds the identity of a rejected datagram's sender, and the reason for the rejection, to the last
+// entry of fx.Notices. The caller must have just added that entry.
 func (e *Endpoint) describeRefusal(d *Datagram, why string, fx *Effects) {
 	r := e.Turned(d.Path, &d.Message, why)
 	if d.received.Authenticated {

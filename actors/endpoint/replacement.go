@@ -17,7 +17,8 @@ import (
 	"dormouse/internal/domain/replacement"
 )
 
-// ReplacementStep carries out one step of replacing a device, or of undoing that. It needs format level 6.
+// ReplacementStep is the event that performs one step of replacing a device with another, or of undoing a replacement.
+// It requires storage format level 6.
 type ReplacementStep struct {
 	Step  replacement.Step
 	Reply func(error)
@@ -29,8 +30,8 @@ const whyReplaced = "the device was replaced"
 
 var errOtherReplacement = fmt.Errorf("%w: Another request has changed the replacement of this device. Try again", ErrStatus)
 
-// Replacement returns the record of which device this device has replaced, and which device has replaced it. It returns
-// the zero Record if there is neither.
+// Replacement returns the links to the device's predecessor, which it has replaced, and its successor, which has
+// replaced it. It returns the zero Record if there is neither.
 func (r *Registration) Replacement() replacement.Record {
 	if r.learned == nil || r.learned.replacement == nil {
 		return replacement.Record{}
@@ -46,8 +47,8 @@ func (r *Registration) setReplacement(record replacement.Record) {
 	}
 }
 
-// isReplaced reports whether another device has taken this device's place. A replaced device is always suspended, so
-// the check costs other devices no read.
+// isReplaced reports whether another device has replaced this one. It reads the registration only for suspended
+// devices, because a replaced device is always suspended.
 func isReplaced(e *Endpoint) bool { return e.at.Suspended && e.reg().Replacement().IsReplaced() }
 
 func (ev *ReplacementStep) refuse(err error) { ev.Reply(err) }
@@ -60,7 +61,8 @@ func (ev *ReplacementStep) handle(e *Endpoint, now time.Time, fx *Effects) {
 	replyError(ev.Reply, err, fx)
 }
 
-// replacer holds the state of one ReplacementStep. Its methods change nothing if they return an error.
+// replacer applies one step of a device replacement to the old or the new device. Its methods change nothing if they
+// return an error.
 type replacer struct {
 	e      *Endpoint
 	now    time.Time
@@ -148,9 +150,9 @@ func (r *replacer) reinstate() {
 	r.e.arm(r.now, r.fx)
 }
 
-// takeOver copies the details, such as the name and attributes, and the desired state of a replaced device to its
-// successor. It remembers the successor's previous values, so that giveBack can restore them. For the action
-// replacement.Check, it only validates the step.
+// takeOver copies the name, attributes and desired state of a replaced device to this device, its successor. It saves
+// the previous values so that the replacement can be undone. If s.Action is replacement.Check, it only validates the
+// step.
 func (r *replacer) takeOver(s *replacement.Step) error {
 	switch {
 	case r.record.Previous.Link == s.Other:
@@ -173,8 +175,8 @@ func (r *replacer) takeOver(s *replacement.Step) error {
 	return nil
 }
 
-// giveBack restores the details and the desired state that the device had before it replaced predecessor. Anything that
-// has been changed since the replacement keeps its current value.
+// giveBack undoes a replacement on the new device by restoring its previous name, attributes and desired state.
+// Anything that was edited after the replacement keeps its current value.
 func (r *replacer) giveBack(predecessor replacement.Link) error {
 	t := r.record.Previous
 	profile := r.e.profile()
@@ -215,7 +217,8 @@ func (r *replacer) settingsWith(change platform.Fragments) (Settings, error) {
 	return r.e.reg().Settings.With(change)
 }
 
-// encodedProfile returns the record of the device's kept profile, or nil if it has none.
+// encodedProfile returns the serialized desired state of the device, that is, the settings that the server maintains on
+// it. It returns nil if there are none.
 func (r *replacer) encodedProfile() []byte {
 	if k := r.e.profile().kept(); k != nil {
 		return k.Append(nil)
@@ -223,8 +226,8 @@ func (r *replacer) encodedProfile() []byte {
 	return nil
 }
 
-// admitProfile checks that this device can take over another device's desired state, given as the result of
-// encodedProfile. It returns the event that assigns the same profile revision, or nil if encoded is empty.
+// admitProfile checks that another device's serialized desired state can be applied to this device. It returns the
+// event that applies it, or nil if the input is empty.
 func (r *replacer) admitProfile(encoded []byte) (*KeepProfile, error) {
 	if len(encoded) == 0 {
 		return nil, nil
@@ -243,8 +246,8 @@ func (r *replacer) admitProfile(encoded []byte) (*KeepProfile, error) {
 	return keep, nil
 }
 
-// restoreProfile restores the device's desired state, including the exempt settings, from an earlier result of
-// encodedProfile. The device's values may have changed since, so all settings are read again.
+// restoreProfile restores the device's desired state from a serialized copy, unless the copy is empty. It schedules a
+// Read of all settings, because they may have changed since the copy was made.
 func (r *replacer) restoreProfile(encoded []byte) {
 	if len(encoded) == 0 {
 		return

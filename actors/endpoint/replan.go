@@ -2,7 +2,8 @@ package endpoint
 
 import "time"
 
-// Replan applies the current device types to a device at once if it is awake, instead of at its next check-in.
+// Replan is the event that updates a device's observations to match the current object definitions. It has no effect on
+// a sleeping device, which is updated when it wakes up.
 type Replan struct{}
 
 func (Replan) handle(e *Endpoint, now time.Time, fx *Effects) {
@@ -13,12 +14,12 @@ func (Replan) handle(e *Endpoint, now time.Time, fx *Effects) {
 
 func (Replan) refuse(error) {}
 
-// replan recomputes which observations and notification attributes the device should have, schedules the necessary
-// requests, and updates the alarms about resources that cannot be observed.
+// replan schedules the requests that bring the device's observations and notification attributes up to date. It also
+// updates the alarms about resources that cannot be observed.
 func (e *Endpoint) replan(now time.Time, fx *Effects) { e.observer().Replan(now, fx) }
 
-// followProtocols applies the tenant's device types at the device's first check-in after they have changed. heard is
-// the time of the device's last message before the current event.
+// followProtocols updates the device's observations and alarms if the tenant's object definitions have changed since
+// its previous message. The parameter heard is the time of that message.
 func followProtocols(e *Endpoint, now, heard time.Time, fx *Effects) {
 	changed := e.shard.Env.ProtocolsChanged
 	if changed != nil && e.at.Registered && e.at.LastContact.After(heard) && heard.Before(changed(now)) {

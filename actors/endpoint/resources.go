@@ -9,8 +9,8 @@ import (
 	"dormouse/codec/protocol"
 )
 
-// resource is a path that has a last value. To handle most messages, the server needs to know only
-// that such a value exists.
+// resource records that a value is stored for a path, which is all that is needed to handle most messages. It includes
+// the value itself only if that is empty or a sensor unit.
 type resource struct {
 	path  lwm2m.Path
 	given bool        // value holds the last value, which is empty or a unit and thus the same on many devices
@@ -26,15 +26,15 @@ func newResource(p lwm2m.Path, v knownValue) resource {
 
 func compareResource(r resource, p lwm2m.Path) int { return r.path.Compare(p) }
 
-// These constants limit the size of a listing.
+// These constants limit the size of a listing, the in-memory summary of a device's stored values.
 const (
 	maxListed = 512 // resources
 	maxRecent = 32  // values
 )
 
-// listing is a summary of a device's last known values that lets the endpoint handle most messages without loading the
-// values from the store. It lists the resources that have a value, and holds the values written since the endpoint was
-// loaded.
+// listing is an in-memory summary of a device's stored resource values. It knows which resources have a value, and
+// holds the values written since the endpoint was loaded. This is enough to handle most messages without reading the
+// store.
 type listing struct {
 	resources []resource    // sorted by path, or nil if unknown; shared with the template until one changes
 	recent    []recentValue // written since the endpoint was loaded, and possibly not committed yet
@@ -85,18 +85,19 @@ func (l *listing) lastValue(p lwm2m.Path) (v lwm2m.Value, found, certain bool) {
 	return v, false, l.resources != nil
 }
 
-// listingSuffices reports whether a message can be stored without loading the last values. A value without a timestamp
-// counts as current, so no last value can be newer.
+// listingSuffices reports whether a message can be processed without loading the device's previous values from the
+// store. This is typically true of a small message without timestamps.
 func (e *Endpoint) listingSuffices(nodes []lwm2m.Node, from *origin) bool {
 	l := &e.listed
+	// A value without a timestamp counts as current, so no stored value can be newer.
 	return l.resources != nil && len(l.recent)+len(nodes) <= maxRecent && len(l.resources) <= maxListed &&
 		!from.via.Late && !slices.ContainsFunc(nodes, isTimed) && !e.mayEndInstances(nodes, from.paths)
 }
 
 func isTimed(n lwm2m.Node) bool { return n.At != 0 || mapping.IsTimestamp(n.Path) }
 
-// resources yields each path that has a last value, and whether that value is empty. The last values must have been
-// loaded, or be known from the listing.
+// resources iterates over the device's resources that have a stored value. It yields each path and whether its value is
+// empty. It does not read the store, so the values or their summary must already be in memory.
 func (e *Endpoint) resources() iter.Seq2[lwm2m.Path, bool] {
 	return func(yield func(lwm2m.Path, bool) bool) {
 		for p, v := range e.values {
@@ -112,8 +113,8 @@ func (e *Endpoint) resources() iter.Seq2[lwm2m.Path, bool] {
 	}
 }
 
-// resourceList returns the resources that have a last known value, sorted by path, for use in a template. It returns
-// nil if they are unknown, or if more than maxListed values are loaded.
+// resourceList returns the device's resources that have a stored value, sorted by path. It returns nil if they are not
+// in memory, or are too many to cache.
 func (e *Endpoint) resourceList() []resource {
 	if e.values == nil && e.at.Values > 0 || len(e.values) > maxListed {
 		return e.listed.resources

@@ -13,8 +13,8 @@ import (
 	"dormouse/codec/lwm2m"
 )
 
-// restWork fetches the remaining blocks of notifications that use block-wise transfer. The first block has been
-// acknowledged, so each fetch ends either in storeRest or in abandon, which reports the loss.
+// restWork fetches the remaining blocks of block-wise CoAP notifications. The first block has already been
+// acknowledged, so every notification must be either stored or reported as lost.
 type restWork struct{ adapter }
 
 func (e *Endpoint) rests() restWork { return restWork{adapter{Endpoint: e}} }
@@ -31,7 +31,8 @@ func (e restWork) Due(time.Time) agenda.Due { return agenda.WhenAwake.If(e.any()
 func (e restWork) add(f fetch)              { e.own.rest = new(append(e.fetches(), f)) }
 func (e restWork) addFirst(f fetch)         { e.own.rest = new(slices.Insert(e.fetches(), 0, f)) }
 
-// begin schedules the fetch for a notification of observation i, of which m is the first block.
+// begin schedules a request for the remaining blocks of a notification whose first block is m. The index i identifies
+// the observation.
 func (e restWork) begin(i int, m *coap.Message) {
 	f := fetch{observation: i, digest: observe.DigestOf(m.Payload)}
 	if !e.reg().Restless {
@@ -50,9 +51,8 @@ func (e restWork) isInFlight(i int) bool {
 	return ok && t.token == e.reg().Observations[i].Token
 }
 
-// recall resumes an interrupted block-wise notification of observation i by scheduling a Read of the whole value. It
-// does so if the contact record marks the notification as incomplete, but no fetch is queued or in flight. That happens
-// after a restart or a change of the shard's leader.
+// recall schedules a Read of the whole value if observation i has an incomplete block-wise notification that is no
+// longer being fetched. This happens after a server restart or a change of the Raft leader.
 func (e restWork) recall(i int) {
 	if i < len(e.at.Marks) && e.at.Marks[i].Incomplete != 0 && e.backlog == nil && !e.isWaiting(i) && !e.isInFlight(i) {
 		e.add(fetch{observation: i, digest: e.at.Marks[i].Incomplete})
@@ -76,9 +76,8 @@ type restTask struct {
 	digest observe.BlockDigest
 }
 
-// Next requests the blocks that follow the first block of a notification, with a new token and without the Observe
-// option (RFC 7959 section 3.4). Some clients silently ignore such a request, so the server sends it only once and
-// then reads the whole value.
+// Next sends the request for the remaining blocks of the next incomplete notification. It returns false if no
+// notification is waiting.
 func (e restWork) Next(now time.Time, fx *Effects) bool {
 	if len(e.fetches()) == 0 {
 		return false
@@ -101,6 +100,8 @@ func (e restWork) Next(now time.Time, fx *Effects) bool {
 	if !e.reg().observeRecord().TakesObserveQuery() {
 		t.request.Queries = nil
 	}
+	// The request has a new token and no Observe option (RFC 7959 section 3.4). Some clients silently ignore such a
+	// request, so the server sends it only once and then reads the whole value.
 	t.request.Observe = exchange.NoObserve
 	t.request.Once = f.first != nil
 	t.request.Token = e.newToken()
@@ -146,7 +147,8 @@ func (e restWork) noteStored(token ids.Token) {
 	}
 }
 
-// addLost schedules another read of a notification that storeRest could not store.
+// addLost schedules a new Read if one of the device's block-wise notifications was received completely but could not be
+// stored.
 func (e restWork) addLost(fx *Effects) {
 	token, lost := e.shard.lostRests[e.id]
 	if !lost {
@@ -161,8 +163,8 @@ func (e restWork) addLost(fx *Effects) {
 	}
 }
 
-// abandon gives up the incomplete notification of observation i, if there is one, and reports its loss in the effects of
-// the current event.
+// abandon stops fetching the incomplete block-wise notification of observation i, and raises an alarm about the lost
+// data. It does nothing if there is no such notification.
 func (e restWork) abandon(now time.Time, i int) {
 	if e.isInFlight(i) {
 		e.stop(now, agenda.Withdrawn)

@@ -30,16 +30,18 @@ func meansValueUnavailable(code coap.Code) bool {
 	return false
 }
 
-// refusedValue removes the last values at and below a path after the device has rejected a request for it, unless old
-// values are retained. It ignores a request for several paths, because the rejection does not say which path is meant.
+// refusedValue deletes the stored values under a path after the device has responded that the path is unavailable, for
+// example with 4.04. It does nothing if the device is configured to keep old values, which is the default.
 func (e *Endpoint) refusedValue(paths []lwm2m.Path, code coap.Code, fx *Effects) {
+	// A request for several paths is ignored, because the rejection does not say which path is meant.
 	if meansValueUnavailable(code) && len(paths) == 1 && !e.settingsFor(retainOldValues).retains() {
 		e.dropValues(fx, paths[0].Contains)
 	}
 }
 
-// refusedLine handles the device's rejection of a command line that reads, observes or writes. Depending on the
-// response code and the device's settings, it removes the last known values at the line's path. See refusedValue.
+// refusedLine deletes the stored values under a command's path if the response code says that the path is unavailable.
+// It applies to reads, observes and writes. It does nothing if the device is configured to keep old values, which is
+// the default.
 func (e *Endpoint) refusedLine(line *command.Line, code coap.Code, fx *Effects) {
 	switch line.Verb {
 	case command.Read, command.ReadComposite, command.Observe, command.ObserveComposite,
@@ -48,9 +50,8 @@ func (e *Endpoint) refusedLine(line *command.Line, code coap.Code, fx *Effects) 
 	}
 }
 
-// discovered removes the last values that a Discover response does not list, unless old values are retained. It removes
-// a resource only if the response lists other resources of the same instance. It removes an instance only if the
-// response lists other instances, or if the Discover was deep enough to list them.
+// discovered deletes the stored values of resources that no longer exist according to the Discover response m. It does
+// nothing if the device is configured to keep old values, which is the default.
 func (e *Endpoint) discovered(line *command.Line, m *coap.Message, fx *Effects) {
 	if len(line.Paths) != 1 || line.Depth == 0 || e.at.Values == 0 || e.settingsFor(retainOldValues).retains() {
 		return
@@ -68,6 +69,8 @@ func (e *Endpoint) discovered(line *command.Line, m *coap.Message, fx *Effects) 
 			parts[f.Path.Prefix(n-1)] = true
 		}
 	}
+	// A resource is removed only if the response lists other resources of the same instance. An instance is removed
+	// only if the response lists other instances, or if the Discover was deep enough to list them.
 	e.dropValues(fx, func(p lwm2m.Path) bool {
 		if !line.Paths[0].Contains(p) {
 			return false
@@ -81,7 +84,7 @@ func (e *Endpoint) discovered(line *command.Line, m *coap.Message, fx *Effects) 
 	})
 }
 
-// dropValues removes the last values of the paths for which gone returns true.
+// dropValues deletes the last known value of every resource whose path satisfies the predicate gone.
 func (e *Endpoint) dropValues(fx *Effects, gone func(lwm2m.Path) bool) {
 	if e.at.Values == 0 || !e.readValues() {
 		return

@@ -7,7 +7,8 @@ import (
 	"dormouse/codec/rhythm"
 )
 
-// noteRhythm adds a message from the device to its check-in pattern. It must be called before LastContact is updated.
+// noteRhythm adds the arrival of a message to the statistics that predict when the device will next wake up. It must be
+// called before Contact.LastContact is updated.
 func (e *Endpoint) noteRhythm(now time.Time) {
 	if e.shard.Env.level() < format.Second {
 		return
@@ -19,10 +20,11 @@ func (e *Endpoint) noteRhythm(now time.Time) {
 	e.at.Beats.Heard(e.at.LastContact, now, e.at.awakeFor(e.shard.Env.Settings()), lost)
 }
 
-// Rhythm returns the facts from which rhythm.At determines whether the device is asleep, late or lost. outages are the
-// outages of the device's shard. The field Silence is derived from the registration lifetime. If the device has a
-// required interval configured, the caller must overwrite Silence, because the contact record does not have that
-// setting.
+// Rhythm returns the timing data needed to decide whether a silent device is asleep, late or lost. Pass the outages of
+// the device's shard.
+//
+// The result's Silence field is a default based on the registration lifetime. The caller must overwrite it if the
+// device has its own limit, because c does not hold that setting.
 func (c *Contact) Rhythm(node *Config, outages Outages) rhythm.Facts {
 	return rhythm.Facts{
 		Beats: c.Beats, Last: c.LastContact,

@@ -7,14 +7,14 @@ import (
 	"dormouse/codec/rule"
 )
 
-// versionOf is the version of an object on the device.
+// versionOf returns the version of the given LwM2M object that the device implements.
 func (e *Endpoint) versionOf(object uint16) lwm2m.Version {
 	r := e.common()
 	return link.VersionOf(object, r.Objects.Version(object), r.Version)
 }
 
-// obeysRules checks the values that the command lines write against the validation rules. It returns an error that
-// names the violated rule, or nil.
+// obeysRules checks the values that the given commands would write against the tenant's validation rules. It returns an
+// error that names the violated rule, or nil if all values are valid.
 func (e *Endpoint) obeysRules(lines []command.Line, d *command.Device) error {
 	set := e.protocols()
 	budget := new(rule.Budget)

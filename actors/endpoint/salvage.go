@@ -10,10 +10,10 @@ import (
 	"dormouse/codec/wire"
 )
 
-// MendRecords adds the writes that make a device usable again after some of its records were lost. A device that has
-// lost its contact record or its registration must register again. A device that has credentials stays protected.
+// MendRecords adds to b the writes that make a device usable again after some of its stored records were lost. The
+// device may have to register again. If it has credentials, it must still authenticate.
 //
-// The argument tenant is the device's tenant according to wire.ClassOwned.
+// The caller takes the tenant from the ownership index, wire.ClassOwned.
 func MendRecords(state State, shard ids.Shard, id ids.Endpoint, tenant string, level format.Level, b *wire.Batch) error {
 	key := wire.EndpointKey(id)
 	stored := map[wire.Class][]byte{}

@@ -32,9 +32,10 @@ func blankOperation(op *operations.Operation, registry *model.Registry) bool {
 	return *op != was
 }
 
-// blankStored redacts the finished operations and the last values of a device that leaves its tenant. They can contain
-// secrets if an older release stored them, or if the object definition was added after they were stored.
+// blankStored redacts the secrets in a device's finished operations and stored resource values before it moves to
+// another tenant. The writes are added to b.
 func (e *Endpoint) blankStored(all []ids.Operation, registry *model.Registry, b *wire.Batch) error {
+	// Records can contain secrets if an older release stored them, or if the object definition was added later.
 	for _, id := range all {
 		switch op, err := e.stored(id); {
 		case errors.Is(err, ErrNotFound):

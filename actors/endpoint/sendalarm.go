@@ -10,8 +10,8 @@ import (
 	"dormouse/internal/util/errortext"
 )
 
-// SendRejectedAlarm is the type of the alarm about a Send whose content the server cannot accept. Only a user clears it,
-// because a device's other Sends say nothing about the rejected one.
+// SendRejectedAlarm is the type of the alarm raised when the server rejects the content of an LwM2M Send request. A
+// user must clear it, because a later valid Send does not prove that the problem is solved.
 const SendRejectedAlarm = "c8y_LWM2MSendRejected"
 
 // repeatRejectedAfter is the minimum time between two updates of an open SendRejectedAlarm. It keeps a device that

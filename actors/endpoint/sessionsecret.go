@@ -10,8 +10,8 @@ import (
 // These functions serve code that reads stored contact records without loading their endpoints, such as backups and the
 // checks of certificates. conn.Record explains where the secret of a DTLS session is stored.
 
-// LoadSecret sets c.Secret from the store if the secret of the DTLS session has a record of its own. key is the
-// key of the contact record. Secret stays nil if the session has ended since c was read.
+// LoadSecret reads the device's encrypted DTLS session secret into c.Secret, if the secret is stored separately from c.
+// Pass the database key of c. The field stays nil if the session has ended since c was read.
 func (c *Contact) LoadSecret(state State, shard ids.Shard, key []byte) (err error) {
 	if c.SecretApart {
 		c.Secret, _, err = state.Get(shard, wire.ClassSecret, key, nil)
@@ -19,9 +19,10 @@ func (c *Contact) LoadSecret(state State, shard ids.Shard, key []byte) (err erro
 	return err
 }
 
-// OpenProof decrypts the session secret in the contact record, and returns the proof of identity with which the device
-// authenticated. place is the key of the contact record. The result is nil if there is no session, or if the device
-// uses a pre-shared key. The caller must have called LoadSecret.
+// OpenProof returns the decrypted description of the certificate or public key that authenticated the device's session.
+// It returns nil if there is no session or the device uses a pre-shared key.
+//
+// LoadSecret must be called first. The parameter place is the database key of c.
 func (c *Contact) OpenProof(s Sealer, place []byte) ([]byte, error) {
 	if c.KeyPair == 0 || c.Secret == nil {
 		return nil, nil
@@ -29,13 +30,13 @@ func (c *Contact) OpenProof(s Sealer, place []byte) ([]byte, error) {
 	return conn.OpenProof(s, c.Secret, SealPlace(wire.ClassContact, place))
 }
 
-// OpenResumption decrypts and parses an endpoint's record of wire.ClassResumption.
+// OpenResumption decrypts and parses the stored record that lets a device resume its DTLS session.
 func OpenResumption(s Sealer, id ids.Endpoint, record []byte) (*session.Resumption, error) {
 	return conn.OpenResumption(s, id, record)
 }
 
-// sealedPartsOfContact returns the encrypted parts of a stored contact record, which is the DTLS session secret if the
-// record contains one. See Sealed.
+// sealedPartsOfContact returns the encrypted fields of a serialized Contact. There is at most one: the DTLS session
+// secret.
 func sealedPartsOfContact(record []byte) (parts [][]byte, err error) {
 	var c Contact
 	err = c.Parse(record)

@@ -12,8 +12,9 @@ import (
 	"dormouse/codec/series"
 )
 
-// settleAlarms clears the alarms raised by mappings whose cause has disappeared without a new value: either the
-// mappings have changed, or gone reports that the device no longer has the instance. gone may be nil.
+// settleAlarms clears alarms that were raised by resource values and whose cause no longer exists. That happens when
+// the rule that raised them changes, or when the device removes the object instance. The optional predicate gone
+// identifies removed paths.
 func (e *Endpoint) settleAlarms(now time.Time, gone func(lwm2m.Path) bool, fx *Effects) {
 	if !e.hasMappedAlarms() {
 		return
@@ -28,11 +29,9 @@ func (e *Endpoint) settleAlarms(now time.Time, gone func(lwm2m.Path) bool, fx *E
 	fx.Fail(e.record(now, out, fx))
 }
 
-// adoptKeptAlarms takes over the open alarms that an earlier device with the same name has left in the tenant, so that
-// this device's values can clear them. isEarlier identifies these alarms by their creation time. It is unknown which
-// values raised them, so any value that does not meet an alarm's condition will clear it.
-//
-// The result is true only if the store could be read and has no open alarm for the device.
+// adoptKeptAlarms takes over the open alarms left by an earlier device with the same name, so that this device's values
+// can clear them. The predicate isEarlier selects them by creation time. The result is true only if the device
+// certainly has no open alarms.
 func (e *Endpoint) adoptKeptAlarms(tenant string, isEarlier func(created time.Time) bool) (none bool) {
 	number, found, err := history.TenantOf(e.shard.state(), e.shard.ID, tenant)
 	if err != nil || !found {
@@ -43,6 +42,7 @@ func (e *Endpoint) adoptKeptAlarms(tenant string, isEarlier func(created time.Ti
 	if err != nil || !slices.ContainsFunc(open, func(a *series.Alarm) bool { return isEarlier(a.Created) }) {
 		return err == nil && len(open) == 0
 	}
+	// It is unknown which values raised the alarms, so any value that does not meet an alarm's condition will clear it.
 	e.reg().Mapped.Lost = true
 	e.saveRegistration = true
 	if len(e.at.Data) == 0 { // the managed object counts alarms only if the history mark says that there are some
@@ -58,8 +58,8 @@ func (e *Endpoint) hasMappedAlarms() bool {
 	return len(s.Raised)+len(s.Problems) > 0 && e.shard.Env.level() >= format.Second
 }
 
-// settleRelisted handles a new object list. It clears the alarms of removed instances, and the alarms for which the new
-// version of an object has no rule.
+// settleRelisted cleans up after the device's list of objects has changed. It clears the alarms and deletes the stored
+// values of removed instances. It also clears alarms whose rule does not exist in an object's new version.
 func (e *Endpoint) settleRelisted(now time.Time, old link.ObjectList, fx *Effects) {
 	list := &e.reg().Objects
 	gone := func(p lwm2m.Path) bool { return listed(&old, p.Prefix(2)) && !listed(list, p.Prefix(2)) }

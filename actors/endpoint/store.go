@@ -20,8 +20,9 @@ import (
 // the values. The time of the event, which is called now or storedAt, is later if the message has waited: under
 // overload, in a backlog, or for a gateway's list of end devices.
 
-// store maps the values of a message, and keeps the newest value of each resource. Buffered values that arrive late
-// never overwrite a newer value. A backlog is stored in later events.
+// store saves the resource values of a message, and the measurements, events and alarms derived from them. A value that
+// arrives late never overwrites a newer one. A large upload of buffered values is only queued here, and is saved in
+// parts later.
 func (e *Endpoint) store(now time.Time, nodes []lwm2m.Node, from origin, fx *Effects) {
 	if e.isGateway() && showValuesToGateway(e, now, nodes, &from, fx) {
 		return
@@ -51,8 +52,8 @@ func (e *Endpoint) store(now time.Time, nodes []lwm2m.Node, from origin, fx *Eff
 	e.storePart(arrival, nodes, from, fx)
 }
 
-// storePart processes the values of a message, or of one part of a large message. It applies the mappings and alarm
-// rules, logs the values for data forwarding, passes them to a running firmware job, and updates the last known values.
+// storePart saves the resource values of a message, or of one part of a large message, and derives measurements, events
+// and alarms from them. It also passes the values to data forwarding and to a running firmware update.
 func (e *Endpoint) storePart(arrival time.Time, nodes []lwm2m.Node, from origin, fx *Effects) {
 	if fx.Failed != nil {
 		return
@@ -85,12 +86,12 @@ func (e *Endpoint) storePart(arrival time.Time, nodes []lwm2m.Node, from origin,
 	}
 }
 
-// newestValues returns one value for each resource in nodes, sorted by path. If a resource has several values, it picks
-// the newest, which is also the one that the resource's alarm rule has evaluated last.
+// newestValues returns the newest value of each resource in nodes, sorted by path.
 func (e *Endpoint) newestValues(arrival time.Time, nodes []lwm2m.Node, from *origin) []lwm2m.Node {
 	if areDistinctResources(nodes) {
 		return nodes
 	}
+	// The value that is picked is also the one that the resource's alarm rule has evaluated last.
 	var newest []lwm2m.Node
 	places := map[lwm2m.Path]int{}
 	var j resourceJudge
@@ -125,7 +126,8 @@ func areDistinctResources(nodes []lwm2m.Node) bool {
 	return true
 }
 
-// storeOne makes n the last known value of its resource, unless n is old or the device has no room for it.
+// storeOne saves n as the last known value of its resource. It skips n if a newer value is known, or if a new resource
+// would exceed the device's limit of stored values.
 func (e *Endpoint) storeOne(arrival time.Time, n lwm2m.Node, from *origin, fx *Effects) {
 	verdict := e.judge(arrival, n.Path, n.At, from)
 	v := LastValue{Value: n.Value, Received: arrival}

@@ -29,8 +29,8 @@ func (ev *Stray) handle(e *Endpoint, now time.Time, fx *Effects) {
 	}
 }
 
-// WantsStrays reports whether the device uses unencrypted CoAP from the given address. Its endpoint then accepts every
-// response whose token contains the endpoint's handle, whether or not the response is expected.
+// WantsStrays reports whether unexpected CoAP responses from the given address should be delivered to this endpoint if
+// their token refers to it. This is true if the device uses unencrypted CoAP from that address.
 func (e *Endpoint) WantsStrays(from wire.ReturnPath) bool {
 	return e.known && !e.at.Secured && !from.Bootstrap() && from.SamePeer(e.at.Path)
 }

@@ -33,9 +33,9 @@ func (e *Env) ProtocolsOf(tenant string) *protocol.Set {
 	return e.Protocols(tenant)
 }
 
-// report maps the values of one message to measurements, events, alarms and fragments, in the batch whose
-// commit acknowledges the message. It must run before the last values are updated, because rules compare
-// with the previous values.
+// report derives measurements, events, alarms and inventory changes from the values of one message. They are committed
+// before the message is acknowledged. It must run before the stored values are updated, because rules compare with the
+// previous values.
 func (e *Endpoint) report(arrival time.Time, nodes []lwm2m.Node, from *origin, fx *Effects) {
 	if len(nodes)+len(from.unreadable) == 0 || e.shard.Env.level() < format.Second {
 		return
@@ -68,7 +68,7 @@ func (e *Endpoint) report(arrival time.Time, nodes []lwm2m.Node, from *origin, f
 	fx.Fail(e.recordAt(from.storedAt, arrival, out, from.recognized, fx))
 }
 
-// flag reports whether the named fragment has the value true.
+// flag reports whether the named top-level field of the device's JSON settings has the value true.
 func (s *Settings) flag(name string) bool {
 	if !strings.Contains(s.Fragments, name) {
 		return false
@@ -77,15 +77,16 @@ func (s *Settings) flag(name string) bool {
 	return err == nil && on
 }
 
-// lastValue returns the last value of a resource, redacted if it is secret. A long value is read from the
-// store, so it is the committed one.
+// lastValue returns the last known value of resource p, and whether there is one. Secret values are redacted. Long
+// values come from the store, so they may not reflect uncommitted writes.
 func (e *Endpoint) lastValue(p lwm2m.Path) (lwm2m.Value, bool) {
 	v, ok := e.readLastValue(p, func(error) {})
 	// Without redaction, a validation rule could be used to confirm a guessed secret.
 	return e.shard.Env.ModelOf(e.common().Tenant).Blank(p, v), ok
 }
 
-// readLastValue is like lastValue, but does not redact, and passes any error of the store to failed.
+// readLastValue returns the last known value of resource p, and whether there is one. It does not redact secrets. If it
+// has to read the store, it passes the resulting error, which may be nil, to the callback.
 func (e *Endpoint) readLastValue(p lwm2m.Path, failed func(error)) (lwm2m.Value, bool) {
 	if known, ok := e.values[p]; e.values != nil && !known.long {
 		return known.value, ok
@@ -105,8 +106,8 @@ func (e *Endpoint) readLastValue(p lwm2m.Path, failed func(error)) (lwm2m.Value,
 	return v.Value, err == nil
 }
 
-// changeFragments applies changes to the managed object, and saves it if the result differs. It never overwrites a name
-// that a user gave the device.
+// changeFragments applies changes to the JSON fields of the device's inventory entry, and saves the entry if it
+// differs. It never overwrites a name that a user gave the device.
 func (e *Endpoint) changeFragments(changes []mapping.Change) {
 	if len(changes) == 0 {
 		return
@@ -152,8 +153,9 @@ func (e *Endpoint) hasSiblings(p lwm2m.Path) bool {
 	return p.Len() == 4 || p.Len() == 3 && (p.Instance() != 0 || slices.ContainsFunc(e.common().Objects.Objects, other))
 }
 
-// extraFields returns the additional JSON fields of an event or alarm, or nil if there are none. They include the path
-// p of the value that caused it if the device may have several instances of that resource.
+// extraFields returns the optional fields of an event or alarm as a JSON object, or nil if there are none. It adds the
+// position and the device's timestamp to the given members. It also adds the path p if the device may have several
+// instances of that resource.
 func (e *Endpoint) extraFields(t mapping.Time, p lwm2m.Path, position []byte, members ...platform.Fragment) []byte {
 	f := platform.Fragments(members)
 	if e.hasSiblings(p) {
@@ -209,8 +211,8 @@ func (e *Endpoint) alarm(arrival time.Time, r *history.Recorder, x *mapping.Alar
 	}, latest, &fx.Batch)
 }
 
-// isChosenName reports whether a user chose the device's name, that is, whether it is neither the endpoint name nor the
-// name that protocol.UpdateManufacturer derives from it.
+// isChosenName reports whether a device's display name was chosen by a user. It returns false for an empty name and for
+// the generated names "<endpoint>" and "LWM2M ... <endpoint>".
 func isChosenName(name, endpoint string) bool {
 	made := strings.HasPrefix(name, "LWM2M ") &&
 		strings.HasSuffix(name, " "+strings.Join(strings.Fields(endpoint), " "))

@@ -11,9 +11,8 @@ import (
 	"dormouse/codec/platform"
 )
 
-// template holds the data that similar devices share, as far as it is needed to handle a Send. An endpoint that is
-// loaded with a template reads neither its registration record nor its last values from the store. Templates are
-// immutable and exist only in memory.
+// template is an immutable cache entry for the state that similar devices share, such as their tenant and list of
+// objects. It lets the server handle an LwM2M Send without reading the device's registration or values from disk.
 type template struct {
 	id           uint64
 	size         int
@@ -22,17 +21,17 @@ type template struct {
 	observed     bool          // the registration has observations or attributes, or a history of them
 }
 
-// common returns the registration for callers that need only the fields that similar devices share. It avoids reading
-// the store by returning the partial registration of the endpoint's template, unless the full one is loaded or there is
-// no template. The caller must not modify the result.
+// common returns a read-only, possibly partial registration of the device. It avoids a disk read by using a cached copy
+// that similar devices share.
 //
-// The partial registration has only the tenant, version, objects, mapping state, owners, awake times and
-// mappingFragments. Its Settings.Interval is -1 under maintenance, and 0 otherwise.
+// Callers may rely only on the tenant, version, objects, awake times, and the state and settings for mapping values.
+// Settings.Interval tells only whether the device is under maintenance, by being negative.
 func (e *Endpoint) common() *Registration {
 	switch {
 	case e.whole != nil:
 		return e.whole
 	case e.template != nil:
+		// Shard.appendCommon selects the fields of this partial registration.
 		return e.template.registration
 	case e.shard.TemplateMissed != nil:
 		e.shard.TemplateMissed()
@@ -40,7 +39,7 @@ func (e *Endpoint) common() *Registration {
 	return e.reg()
 }
 
-// Settings that decide how values are mapped.
+// These are the names of the device settings that affect how resource values become measurements, events and alarms.
 const (
 	deviceTimeSetting = "enableResourceLevelTimestamp"
 	builtInOffSetting = "disableInternalObjectInstanceActions"
@@ -48,8 +47,9 @@ const (
 
 const positionFragment = "c8y_Position"
 
-// mappingFragments returns, as a JSON object, the fragments that affect how values are mapped: deviceTimeSetting,
-// builtInOffSetting, and an empty placeholder for the device's position. It returns "" if the device has none of them.
+// mappingFragments returns a JSON object with only those settings that affect how resource values become measurements,
+// events and alarms. The device's position is reduced to an empty placeholder. It returns "" if there are no such
+// settings.
 func (s *Settings) mappingFragments() string {
 	var kept platform.Fragments
 	for _, name := range [...]string{deviceTimeSetting, builtInOffSetting} {
@@ -66,12 +66,11 @@ func (s *Settings) mappingFragments() string {
 	return string(kept.Append(nil))
 }
 
-// Template returns the ID of a cached template that matches the endpoint's current state, so that the endpoint can
-// later be loaded with fewer disk reads. It returns 0 if it has no template to offer, for example because the
-// registration was never loaded.
+// Template caches the state that this device shares with similar devices, and returns the ID of the cache entry. It
+// returns 0 if nothing can be cached.
 //
-// The shell calls it when it evicts the endpoint from memory, after all writes are committed, and supplies the ID
-// through Shard.Template at the next load.
+// Call it when evicting the endpoint from memory, after all writes are committed. Supplying the ID through
+// Shard.Template saves disk reads at the next load.
 func (e *Endpoint) Template() uint64 {
 	switch {
 	case !e.known || e.failed || e.whole == nil && e.template == nil:
@@ -93,26 +92,27 @@ func (r *Registration) observed() bool {
 	return len(r.Observations)+len(r.Attributes) > 0 || r.history() != nil
 }
 
-// templateFollowsProtocols reports whether a change of the tenant's device types or defaults certainly requires no
-// action for this device: it has nothing to observe, and its awake time is unchanged. It decides from the cached
-// template, so that the caller can avoid loading the registration. A false result means that the full check is needed.
+// templateFollowsProtocols reports whether cached data proves that a change of the tenant's device types or defaults
+// does not affect this device. If it returns false, the caller must check the full registration.
 func (e *Endpoint) templateFollowsProtocols(now time.Time, fx *Effects) bool {
 	r := e.common()
 	if e.whole != nil || e.template.observed || e.at.Updating || e.at.Restore {
 		return false
 	}
 	window, given := r.window(e.defaults())
+	// The device is unaffected if its awake time is unchanged and it has nothing to observe.
 	return window == e.at.Window && given == e.at.HasWindow && len(markedResources(e, now, fx)) == 0
 }
 
-// templateOf returns the ID of the template for a registration and its resources, or 0 if the
-// template would be too large.
+// templateOf caches a list of resources and the parts of r that similar devices share. It returns the ID of the cache
+// entry, or 0 if the entry would be too large.
 func (s *Shard) templateOf(r *Registration, observed bool, resources []resource) uint64 {
 	s.templates.scratch = s.appendCommon(s.templates.scratch[:0], r)
 	return s.templates.add(s.templates.scratch, observed, resources)
 }
 
-// appendCommon appends the stored form of the part of a registration that belongs to its template.
+// appendCommon encodes the fields of r that similar devices share, such as the tenant and the list of objects, and
+// appends them to dst.
 func (s *Shard) appendCommon(dst []byte, r *Registration) []byte {
 	common := Registration{
 		Tenant: r.Tenant, Version: r.Version, Objects: r.Objects, Mapped: r.Mapped,
@@ -133,7 +133,8 @@ func (s *Shard) appendCommon(dst []byte, r *Registration) []byte {
 	return b
 }
 
-// RememberedTenant returns the tenant of an endpoint that has a template. It reads nothing from the store.
+// RememberedTenant looks up a device's tenant in the shard's cache, and reports whether it was found. It never reads
+// the store.
 func (s *Shard) RememberedTenant(id ids.Endpoint) (tenant string, found bool) {
 	if s.Template != nil {
 		if t := s.templates.find(s.Template(id)); t != nil {
@@ -143,11 +144,11 @@ func (s *Shard) RememberedTenant(id ids.Endpoint) (tenant string, found bool) {
 	return "", false
 }
 
-// maxTemplateBytes limits the size of each generation of a shard's templates.
+// maxTemplateBytes is the size limit for each of the two generations of a shard's cache of shared device state.
 const maxTemplateBytes = 256 << 10
 
-// templates is a shard's cache of templates, keyed by the hash of their content. A template that has not been used for
-// two generations is dropped.
+// templates caches the state that similar devices share, keyed by a hash of the content. New and used entries go into
+// the young generation. When that is full, it replaces the old generation, which evicts the unused entries.
 type templates struct {
 	young, old map[uint64]*template
 	bytes      int    // the total size of young

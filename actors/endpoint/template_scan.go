@@ -30,15 +30,16 @@ type scannedKind struct {
 	observed bool
 }
 
-// appendKindKey appends to dst a cache key for a stored registration record. Records with equal keys have the same
-// scannedKind. The key omits per-device data that templates do not use, such as the name. It includes all other
-// sections, so that adding a section cannot make different kinds look equal. ok is false if the record is malformed.
+// appendKindKey appends to dst a cache key that is equal for the stored registrations of similar devices. The key omits
+// per-device data, such as the name. It returns false if the record is malformed.
 func appendKindKey(dst, record []byte) (key []byte, ok bool) {
 	f := wire.NewFields(record)
 	if !isRegistration(&f, format.Program()) {
 		return dst, false
 	}
 	for tag, body, more := f.Section(); more; tag, body, more = f.Section() {
+		// Records with equal keys must have the same scannedKind. Sections are therefore included by default, so that
+		// adding one cannot make different kinds look equal.
 		dst = append(dst, tag)
 		switch tag {
 		case tagIdentity:
@@ -71,8 +72,8 @@ type scannedKinds struct {
 	key   []byte // buffer that kindOf reuses
 }
 
-// kindOf returns the part of a stored registration record that goes into a template, or nil if the record is malformed.
-// It parses the record only if the scan has not yet seen a similar one.
+// kindOf returns the part of a stored registration that similar devices share, or nil if the record is malformed.
+// Results are cached, so only the first of several similar records is parsed.
 func (all *scannedKinds) kindOf(s *Shard, record []byte) *scannedKind {
 	var ok bool
 	all.key, ok = appendKindKey(all.key[:0], record)
@@ -91,13 +92,15 @@ func (all *scannedKinds) kindOf(s *Shard, record []byte) *scannedKind {
 	return kind
 }
 
-// ScanTemplates builds templates from the stored records of a limited number of endpoints whose keys are at least
-// from and less than to. A nil to means no upper limit. The records are adjacent in the store, so a scan costs a
-// fraction of reading them one by one. It returns the key at which to continue, or nil if no endpoint is left.
-// Records that cannot be read are skipped.
+// ScanTemplates warms the cache of shared device state for a limited number of devices in the key range [from, to). A
+// nil upper bound means no limit. It calls note with each device and the ID of its cache entry, and skips unreadable
+// records.
+//
+// It returns the key at which to continue, or nil when the range is done.
 func (s *Shard) ScanTemplates(from, to []byte, note func(ids.Endpoint, uint64)) (next []byte) {
 	devices := make([]scannedDevice, 0, MaxScannedDevices)
 	kinds := scannedKinds{byKey: map[string]*scannedKind{}}
+	// The records are adjacent in the store, so a scan costs a fraction of reading them one by one.
 	_ = s.Env.State.Scan(s.ID, wire.ClassRegistration, from, to, false, func(key, value []byte) bool {
 		if len(devices) == MaxScannedDevices {
 			next = slices.Clone(key)
@@ -131,8 +134,9 @@ func (s *Shard) ScanTemplates(from, to []byte, note func(ids.Endpoint, uint64)) 
 	return next
 }
 
-// scanResources returns the resources of devices, which must be in ascending order, and sets each device's range
-// in that list. The result complete is the number of leading devices whose resources were all read.
+// scanResources reads the stored resources of the given devices into one list, and records each device's range in that
+// list. The devices must be sorted by ID. The scan has a size limit, so it also returns how many devices were read
+// completely.
 func (s *Shard) scanResources(devices []scannedDevice) (all []resource, complete int, err error) {
 	all = make([]resource, 0, len(devices))
 	from := wire.EndpointKey(devices[0].id)

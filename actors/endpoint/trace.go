@@ -25,15 +25,15 @@ type Tracer interface {
 	Of(of ids.Endpoint, era uint32, before uint64, most int) (since time.Time, found []trace.Exchange, more bool)
 }
 
-// TraceFor is how long messages are recorded, both for a new device and on request.
+// TraceFor is how long the server records a device's messages for troubleshooting once recording has started.
 const TraceFor = 24 * time.Hour
 
 // traceFirst is a special value of Contact.Traced for a device that has not connected yet. Recording starts with the
 // device's first message and lasts for a day.
 const traceFirst = 1
 
-// Trace turns the recording of the device's messages on for a day, or turns it off. With First, the day starts at the
-// device's first message, provided that the Tracer then has a free slot.
+// Trace is the event that turns the recording of a device's messages on for a day, or turns it off. If First is set,
+// recording starts with the device's first message, unless too many new devices are being recorded then.
 type Trace struct {
 	On, First bool
 	Reply     func(until time.Time, err error)
@@ -91,7 +91,8 @@ func (e *Endpoint) updateTracing(now time.Time) {
 	}
 }
 
-// traceReceived records a message from the device if recording is on, and reports whether it is.
+// traceReceived adds a received datagram to the device's message log. It returns false and does nothing if recording is
+// off.
 func (e *Endpoint) traceReceived(d *Datagram, fx *Effects) bool {
 	if e.at.Traced == 0 {
 		return false
@@ -104,8 +105,8 @@ func (e *Endpoint) traceReceived(d *Datagram, fx *Effects) bool {
 	return true
 }
 
-// traceSent records a message to the device if recording is on.
-// If recording has ended with the request of the current event, the response is still recorded.
+// traceSent adds an outgoing message to the device's message log if recording is on. The response to a recorded request
+// is logged even if recording has just ended.
 func (e *Endpoint) traceSent(path *wire.ReturnPath, raw []byte, fx *Effects) {
 	if e.at.Traced == 0 && (len(fx.Traced) == 0 || coap.Code(raw[1]).IsRequest()) {
 		return
@@ -132,8 +133,8 @@ func (e *Endpoint) Recorded(now time.Time) bool {
 	return waits || !until.IsZero()
 }
 
-// RecordBootstrap adds a message to or from the bootstrap server to the log of a device that
-// is Recorded. m.Raw belongs to the log from then on.
+// RecordBootstrap adds a message to or from the bootstrap server to the device's message log. The caller must have
+// checked that recording is on. The log takes ownership of m.Raw.
 func (e *Endpoint) RecordBootstrap(now time.Time, path *wire.ReturnPath, m trace.Message, fx *Effects) {
 	m.Bootstrap = true
 	e.note(path, m, fx)
@@ -167,8 +168,8 @@ func (e *Endpoint) pathsOfToken(token []byte) []lwm2m.Path {
 	return nil
 }
 
-// tellTracer passes the messages of the current event to the Tracer after the commit, because nothing is sent before
-// then. Messages from the device are passed on even if the commit fails.
+// tellTracer arranges for the messages in fx.Traced to be added to the device's message log after the commit. If the
+// commit fails, only the received messages are logged, because the outgoing ones are never sent.
 func (e *Endpoint) tellTracer(now time.Time, fx *Effects) {
 	said := fx.Traced
 	env := e.shard.Env
@@ -191,11 +192,11 @@ func (e *Endpoint) tellTracer(now time.Time, fx *Effects) {
 	})
 }
 
-// forgetMessages deletes the message log of a device that leaves its tenant. It does so immediately, so that the next
-// tenant can never read the log, and again after the commit, to remove the messages that were still being committed.
+// forgetMessages deletes the message log of a device that leaves its tenant, so that the next tenant cannot read it.
 func (e *Endpoint) forgetMessages(fx *Effects) {
 	log, forgets := e.shard.Env.Tracer.(interface{ Forget(ids.Endpoint) })
 	if id := e.id; forgets {
+		// Delete the log at once, and again after the commit to remove the messages that were still being committed.
 		log.Forget(id)
 		fx.Replies = append(fx.Replies, func(error) { log.Forget(id) })
 	}

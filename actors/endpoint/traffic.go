@@ -14,7 +14,7 @@ import (
 // An event collects its traffic in Shard.meter, and the counts enter the contact record when that is written for another
 // reason. An event that writes nothing, such as a duplicate, leaves its counts with the shard until the next write.
 
-// trafficMeter holds the traffic that is not yet part of a contact record.
+// trafficMeter holds the network traffic counts of a shard's devices until they are written to the store.
 type trafficMeter struct {
 	event   traffic.Counts                  // of the current event
 	sends   int                             // how many of that event's Effects.Sends have been dealt with
@@ -34,8 +34,8 @@ func (m *trafficMeter) begin(fx *Effects) {
 
 func (m *trafficMeter) count(c traffic.Counter) { m.event[c]++ }
 
-// lengthOnWire returns the size in bytes of a message as it is transmitted between the device and the server. Over TCP,
-// that is the size of its frame plus any TLS overhead, or 0 for an internal message that never crosses the connection.
+// lengthOnWire returns how many bytes a message takes between the device and the server. Over TCP, this includes the
+// framing and any TLS overhead. It returns 0 for an internal message that never crosses the TCP connection.
 func (e *Endpoint) lengthOnWire(path *wire.ReturnPath, datagram []byte) int {
 	if !path.IsStream() {
 		return len(datagram)
@@ -72,9 +72,9 @@ func (e *Endpoint) countReceived(d *Datagram) {
 	}
 }
 
-// bookTraffic adds the traffic of the current event, including the datagrams in fx.Sends, to the device's counts. If
-// isWriting is true, the caller is about to write the contact record, and the counts go into that record. Otherwise the
-// shard keeps them in memory until the next write, so that counting never causes a write of its own.
+// bookTraffic adds the traffic of the current event to the device's totals. Set isWriting if the device's Contact
+// record is about to be written, so that the counts are saved with it. Otherwise they wait in memory, so that counting
+// never causes an extra write.
 func (e *Endpoint) bookTraffic(now time.Time, isWriting bool, fx *Effects) {
 	hasRecord := e.known || e.at.Secured
 	if !hasRecord || e.at.Gateway != 0 || e.shard.Env.level() < format.Seventh {
@@ -110,21 +110,21 @@ func (e *Endpoint) bookTraffic(now time.Time, isWriting bool, fx *Effects) {
 	}
 }
 
-// forgetTraffic resets the counts of a device that leaves its tenant.
+// forgetTraffic resets the traffic counts of a device that leaves its tenant.
 func (e *Endpoint) forgetTraffic() {
 	delete(e.shard.meter.unsaved, e.id)
 	e.at.Traffic.This = traffic.Counts{}
 	e.at.Traffic.Last = traffic.Counts{}
 }
 
-// TrafficMonth returns the month to which current traffic is attributed. If the wall clock has jumped far forward or
-// back, it uses an estimate of the true time instead of now.
+// TrafficMonth returns the calendar month in which to count current traffic. If the wall clock has jumped far forward
+// or back, it uses an estimate of the true time.
 func (e *Env) TrafficMonth(now time.Time) traffic.Month {
 	return traffic.MonthOf(e.ScheduleTime(e.RecordTime(now)))
 }
 
-// CountTraffic is the event that adds datagrams that were handled outside the endpoint to the device's traffic counts.
-// It causes no write: the counts are saved with the next write of the contact record.
+// CountTraffic is the event that adds Counts to a device's traffic totals. It accounts for datagrams that were handled
+// outside the endpoint. The counts stay in memory until the device's Contact record is next written.
 type CountTraffic struct{ Counts traffic.Counts }
 
 func (ev *CountTraffic) handle(e *Endpoint, _ time.Time, _ *Effects) {

@@ -14,9 +14,9 @@ import (
 // unitChangeMissed is the type of the alarm about measurements that may have a wrong unit. Only a user clears it.
 const unitChangeMissed = "dormouse_UnitChangeMissed"
 
-// reportMissedUnit raises an alarm if the server learns of a changed sensor unit from a response, although it observes
-// the unit and should have been notified. The notification may have been lost, so recent measurements may have the
-// wrong unit. It must be called before the value n is stored.
+// reportMissedUnit raises an alarm if a response shows that a sensor's observed unit has changed without a
+// notification. Recent measurements may then have been stored with the wrong unit. It must be called before the value n
+// is stored.
 func reportMissedUnit(e *Endpoint, n *lwm2m.Node, from *origin, fx *Effects) {
 	isResponse := len(from.paths) > 0 && !from.unprompted
 	if n.Path.Resource() != protocol.SensorUnits || !isResponse || e.shard.Env.level() < format.Seventh {

@@ -13,8 +13,8 @@ import (
 // The last values and the software list show only the instances that a device has, as it has last
 // reported them in its object list or in the response to a Read. The history keeps all values.
 
-// followObjectList removes the last values and software entries of instances that are no longer listed. old is the
-// object list that a Register, an Update, a Create or a Delete has replaced.
+// followObjectList deletes the stored values and software entries of object instances that the device no longer has. It
+// finds them by comparing the old list of objects with the current one.
 func followObjectList(e *Endpoint, now time.Time, old *link.ObjectList, fx *Effects) {
 	stays := map[lwm2m.Path]bool{}
 	for _, o := range e.reg().Objects.Objects {
@@ -37,8 +37,8 @@ func followObjectList(e *Endpoint, now time.Time, old *link.ObjectList, fx *Effe
 	e.installed().FollowObjectList(now, isRemoved, fx)
 }
 
-// dropOmittedInstances removes the last values of the instances that are missing from the response to a
-// Read of their object, or of the instances themselves.
+// dropOmittedInstances deletes the stored values of object instances that a Read asked for but that are missing from
+// its response.
 func dropOmittedInstances(e *Endpoint, nodes []lwm2m.Node, from *origin, fx *Effects) {
 	if from.source != changelog.ReadResponse || len(nodes) == 0 {
 		return
@@ -62,8 +62,8 @@ func dropOmittedInstances(e *Endpoint, nodes []lwm2m.Node, from *origin, fx *Eff
 	e.dropValues(fx, func(p lwm2m.Path) bool { return (read[p.Prefix(1)] || read[p.Prefix(2)]) && !shown[p.Prefix(2)] })
 }
 
-// planNewSoftware schedules a Read of the packages or components after an Update has added one, unless a
-// running job reads them anyway.
+// planNewSoftware schedules a Read of the device's software packages or firmware components if it has one that is not
+// in the old object list. It skips the Read if a running update job reads them anyway.
 func (e basicsWork) planNewSoftware(old *link.ObjectList) {
 	for i, p := range basics {
 		isNew := func(o link.Object) bool { return o.Path.IsInstance() && p.Contains(o.Path) && !listed(old, o.Path) }

@@ -7,7 +7,8 @@ import (
 	"dormouse/internal/util/timing"
 )
 
-// setRetryTimer sets the timer for work that is still pending while no request is in flight.
+// setRetryTimer schedules the next attempt to send the device's pending requests. It is called when no request is in
+// flight. For an always-online device, the delay grows with the time that the device has been silent.
 func (e *Endpoint) setRetryTimer(now time.Time, fx *Effects) {
 	if e.at.Restore {
 		if at := e.observer().NextRequestAt(); at.After(now) {

@@ -12,9 +12,9 @@ import (
 	"dormouse/codec/nodes"
 )
 
-// storeNotification stores the values of a notification, and reports whether the notification could be decoded. The
-// server cannot tell a device that a notification is invalid. A value of the wrong type is therefore dropped without
-// affecting the others, and an alarm names what was dropped.
+// storeNotification stores the values of a notification, and returns false if its payload cannot be decoded. Values of
+// the wrong type are dropped and reported in an alarm, because the server cannot send the device an error for a
+// notification.
 func (e *Endpoint) storeNotification(
 	now time.Time, o *observe.Observation, m *coap.Message, from origin, fx *Effects,
 ) bool {
@@ -25,9 +25,9 @@ func (e *Endpoint) storeNotification(
 	return e.decodeNotification(now, o, m, from, fx)
 }
 
-// decodeNotification decodes a notification of the observation o and stores its values, dropping those of the wrong
-// type. It reports whether the payload could be decoded. For an end device, the caller must first make sure that the
-// notification really comes from this device.
+// decodeNotification decodes the notification m and stores its values, except those of the wrong type. It reports
+// whether the payload could be decoded. For a device behind a gateway, the caller must first verify that m belongs to
+// this device.
 func (e *Endpoint) decodeNotification(
 	now time.Time, o *observe.Observation, m *coap.Message, from origin, fx *Effects,
 ) bool {

@@ -13,12 +13,12 @@ const (
 	// maxUploads limits the total size, in bytes, of a shard's incomplete block-wise request bodies. Without it, an
 	// unauthenticated sender could exhaust the memory by starting uploads under invented endpoint names.
 	maxUploads = 4 << 20
-	// maxUploadsOfEndpoint is the maximum number of distinct uploadSlot keys for which one endpoint holds incomplete
-	// request bodies.
+	// maxUploadsOfEndpoint is the maximum number of distinguishable block-wise requests that the server reassembles for
+	// one device at a time.
 	maxUploadsOfEndpoint = 4
 )
 
-// uploads holds an endpoint's incomplete request bodies, oldest first.
+// uploads holds the partly received bodies of a device's block-wise CoAP requests, oldest first.
 type uploads struct{ list []upload }
 
 type upload struct {
@@ -37,8 +37,8 @@ type uploadSlot struct {
 	etag   string // of a Send; Zephyr puts a hash of the whole body into each block
 }
 
-// slotOf returns the key of the request body to which the block in d belongs. A later block without an ETag is matched
-// to a body that began with an ETag, provided that only one body fits. u may be nil.
+// slotOf returns the key that identifies the block-wise request to which the datagram d belongs. The receiver may be
+// nil.
 func (u *uploads) slotOf(d *Datagram) uploadSlot {
 	target, _ := intake.Sort(&d.Message)
 	tag, hasTag := d.Message.Option(coap.OptRequestTag)
@@ -124,8 +124,8 @@ func (e *Endpoint) unfinishedUpload(d *Datagram) exchange.UploadSet {
 	return exchange.UploadSet{}
 }
 
-// setUpload saves blocks as the reassembly state of the block-wise request to which d belongs. If that would exceed
-// maxUploadsOfEndpoint, it evicts the oldest upload, preferring those that are not on the device's current connection.
+// setUpload saves the blocks received so far for the block-wise request to which d belongs. If the device has too many
+// incomplete requests, an old one is evicted.
 func (e *Endpoint) setUpload(d *Datagram, blocks exchange.UploadSet) {
 	slot := e.uploads.slotOf(d)
 	e.changeUploads(func(u *uploads) {
@@ -134,6 +134,7 @@ func (e *Endpoint) setUpload(d *Datagram, blocks exchange.UploadSet) {
 			return
 		}
 		if len(u.list) == maxUploadsOfEndpoint && blocks.Len() > 0 {
+			// Evict the oldest upload, preferring those that are not on the device's current connection.
 			oldest := slices.IndexFunc(u.list, func(one upload) bool { return one.slot.stream != e.at.Path.Stream })
 			oldest = max(oldest, 0)
 			u.list = slices.Delete(u.list, oldest, oldest+1)
@@ -142,8 +143,8 @@ func (e *Endpoint) setUpload(d *Datagram, blocks exchange.UploadSet) {
 	})
 }
 
-// changeUploads calls change to modify the endpoint's incomplete request bodies. Afterwards it updates the shard's
-// total of buffered bytes, and removes the uploads that have completed or expired.
+// changeUploads lets the given function modify the device's incomplete block-wise requests. It then updates the shard's
+// count of buffered bytes, and removes the requests that have completed or expired.
 func (e *Endpoint) changeUploads(change func(*uploads)) {
 	if e.uploads == nil {
 		e.uploads = new(uploads)
@@ -157,7 +158,7 @@ func (e *Endpoint) changeUploads(change func(*uploads)) {
 	}
 }
 
-// expireUploads drops the bodies that have waited too long for their next block.
+// expireUploads discards the incomplete block-wise requests that have waited too long for their next block.
 func (e *Endpoint) expireUploads(now time.Time) {
 	if e.uploads == nil {
 		return

@@ -11,8 +11,8 @@ import (
 	"dormouse/codec/lwm2m"
 )
 
-// hostBase implements the methods that the Host interfaces of several work packages have in common. Types such as
-// ruleHost and firmwareHost embed it.
+// hostBase provides the methods shared by the adapters that give other packages access to an Endpoint. Adapters such as
+// firmwareHost embed it.
 type hostBase struct{ e *Endpoint }
 
 func (h hostBase) ID() ids.Endpoint                        { return h.e.id }
