@@ -19,17 +19,20 @@ import (
 // the device registers again, it is reused for the new registration. A device that registers in a loop therefore has
 // only one such operation, and the operation never runs twice for the same registration.
 
-// afterMark is the name of the fragment that identifies a post-registration operation.
+// afterMark is the name of the JSON field that marks an operation as created automatically after a device's
+// registration.
 const afterMark = "dormouse_PostOperations"
 
 const afterExtra = `{"description":"After registration: commands of the tenant","` + afterMark + `":{}}`
 
-// postOperationWork creates the post-registration operation. operationWork sends it.
+// postOperationWork queues the commands that a tenant has configured to run after each registration of a device. The
+// commands form one operation, which is then sent like any other.
 type postOperationWork struct{ adapter }
 
 func (e *Endpoint) postOperations() postOperationWork { return postOperationWork{adapter{Endpoint: e}} }
 
-// Registered creates the post-registration operation, in the same batch that responds to the Register.
+// Registered queues the commands that the tenant has configured to run after a device registers. If the operation from
+// the previous registration is unfinished, it is reused. The operation is committed together with the registration.
 func (e postOperationWork) Registered(now time.Time, _ firmware.Registered, fx *Effects) {
 	if e.shard.Env.After == nil || e.shard.Env.level() < format.Second {
 		return
@@ -74,21 +77,20 @@ func (e postOperationWork) unfinished() *operations.Operation {
 	return nil
 }
 
-// isAfter reports whether op is a post-registration operation. A copy that a user has submitted does not count; unlike
-// the original, it has a creator.
+// isAfter reports whether the server created op automatically to run the tenant's commands after a registration.
 func isAfter(op *operations.Operation) bool {
+	// A copy that a user has submitted does not count. Unlike the original, it has a creator.
 	return op.Creator == "" && strings.Contains(op.Extra, afterMark) && storedFragments(op.Extra).Get(afterMark) != nil
 }
 
-// countRefusal records that the device has rejected a command line of a post-registration operation, so that the server
-// stops sending the line if that happens too often. It does nothing for other operations, or if the request has
-// succeeded or got no response. If the request can still be tried in another content format, retryFormats counts the
-// rejection instead.
+// countRefusal records that the device rejected one of the commands that run after each registration. The server pauses
+// a command that is rejected too often. Other operations, successful requests and unanswered requests are not counted.
 func (e postOperationWork) countRefusal(now time.Time, t *lineTask, end agenda.End) {
 	code := end.Response.Code
 	if !isAfter(t.op) || end.Unheard() || end.Succeeded() {
 		return
 	}
+	// If the request can still be tried in another content format, retryFormats counts the rejection instead.
 	switch _, _, goesOn := t.line.Fallback(t.device, t.request, code); {
 	case goesOn:
 	case t.respelt, code == coap.NotAcceptable, code == coap.UnsupportedContentFormat:
@@ -98,7 +100,8 @@ func (e postOperationWork) countRefusal(now time.Time, t *lineTask, end agenda.E
 	}
 }
 
-// pausedText explains why a line of a post-registration operation was not sent.
+// pausedText returns the failure message for a command that was skipped because the device has repeatedly rejected it.
+// The message says when the command will be tried again.
 func (e postOperationWork) pausedText(now time.Time, line string) string {
 	until := e.refusalsOf(now, line).Last.Add(backoff.Pause).UTC().Format(time.RFC3339)
 	return fmt.Sprintf("not sent, because the device has repeatedly rejected this line; "+

@@ -11,7 +11,8 @@ import (
 	"dormouse/actors/internal/work/rulework"
 )
 
-// agenda returns all kinds of work, the most urgent first. ARCHITECTURE.md explains each row.
+// agenda returns the components that produce requests for the device, such as firmware updates and user operations.
+// They are ordered by priority, highest first. ARCHITECTURE.md describes each of them.
 func (e *Endpoint) agenda() [12]agenda.Work {
 	a := adapter{Endpoint: e}
 	return [...]agenda.Work{
@@ -30,8 +31,8 @@ func (e *Endpoint) agenda() [12]agenda.Work {
 	}
 }
 
-// ownWork is the in-memory state of the kinds of work. Each kind accesses only its own field: for example, only the
-// methods of restWork access the field rest.
+// ownWork holds the in-memory state of the components that produce requests for a device, such as firmware updates and
+// observations. Each component may access only its own field.
 type ownWork struct {
 	rest     *[]fetch // notifications whose remaining blocks must be fetched; nil for none
 	observe  observework.State
@@ -43,17 +44,16 @@ type ownWork struct {
 	basics   unread
 }
 
-// adapter is embedded by the kinds of work that this package implements itself, such as basicsWork. It gives them
-// access to the endpoint, and default implementations of the agenda.Work methods.
-//
-// Idle must be the first field. Go pads an empty last field, which would make the struct larger than a pointer, so that
-// converting it to an agenda.Work would allocate.
+// adapter is the embedded base of this package's agenda.Work implementations. It gives them access to the endpoint and
+// provides default methods that do nothing.
 type adapter struct {
+	// Idle must be the first field. Go pads an empty last field, which would make the struct larger than a pointer, so
+	// that converting it to an agenda.Work would allocate.
 	agenda.Idle
 	*Endpoint
 }
 
-// isDue reports whether any kind of work has at least the given urgency.
+// isDue reports whether the device has pending work of at least the given urgency.
 func (e *Endpoint) isDue(now time.Time, least agenda.Due) bool {
 	for _, w := range e.agenda() {
 		if w.Due(now) >= least {
@@ -97,15 +97,16 @@ func (e *Endpoint) mayAsk(now time.Time) bool {
 	return (e.awake(now) || e.retrying) && !e.isInReconnectPause(now) && !e.Suspended()
 }
 
-// isFree reports whether the device's connection is available for a new request, which means that no other request is
-// in flight. For an end device, it checks the gateway's connection, and also requires the gateway's list of end devices
-// to be up to date.
+// isFree reports whether the device's connection can take a new request, because no other request is in flight. A
+// device behind a gateway uses the gateway's connection. It must also wait until the gateway's device list is up to
+// date.
 func (e *Endpoint) isFree() bool {
 	c := e.connOwner()
 	return c.task == nil && (c == e || !e.uplink().IsOutdated())
 }
 
-// startNext lets the most urgent kind of work take its next step. It reports whether any work was started or ended.
+// startNext advances the device's highest-priority pending work by one step, usually by sending a request. It returns
+// false if nothing could be started or ended.
 func (e *Endpoint) startNext(now time.Time, fx *Effects) bool {
 	if e.firmware().IsPushing(now) {
 		return e.firmware().Next(now, fx)

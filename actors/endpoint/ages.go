@@ -7,8 +7,8 @@ import (
 	"dormouse/codec/series"
 )
 
-// Ages returns, for each kind of a device's data, the earliest device timestamp that the server accepts, in Unix
-// milliseconds.
+// Ages tells how old a device's measurements, events and alarms may be. Each method returns the earliest timestamp that
+// the server accepts, in Unix milliseconds.
 type Ages interface {
 	Measurement(shape *series.Shape) int64
 	Event(report *series.Report) int64
@@ -18,15 +18,13 @@ type Ages interface {
 // shortestAge is the shortest retention period that a tenant can configure.
 const shortestAge = 24 * time.Hour
 
-// restampOld replaces timestamps that are too old to be stored. Each measurement, event or alarm in out whose device
-// timestamp lies before the retention period for its kind of data gets the arrival time instead. Timestamps at or after
-// taken, in Unix milliseconds, are never changed.
-//
-// This step is needed because package mapping checks timestamps only against the tenant's longest retention period.
+// restampOld replaces timestamps that are older than the retention period with the arrival time. It updates the given
+// measurements, events and alarms in place. Timestamps at or after `taken`, in Unix milliseconds, are always kept.
 func (e *Endpoint) restampOld(arrival time.Time, taken int64, out *mapping.Result) {
 	if e.shard.Env.Ages == nil {
 		return
 	}
+	// Each kind of data has its own retention period, and package mapping checks only the tenant's longest one.
 	var ages Ages
 	isOld := func(t *mapping.Time) bool {
 		old := t.Stamped && arrival.Sub(t.At) > shortestAge

@@ -14,7 +14,7 @@ import (
 	"dormouse/internal/reading"
 )
 
-// ruleHost implements rulework.Host for an endpoint. The methods are documented on that interface.
+// ruleHost gives the alarm rule evaluator access to one device's state and alarms. It implements rulework.Host.
 type ruleHost struct{ hostBase }
 
 func (h ruleHost) work() rulework.Work { return rulework.New(h, &h.e.own.rule) }
@@ -62,8 +62,8 @@ func (h ruleHost) ChangeAlarms(now time.Time, changes []alarmrule.Change, fx *Ef
 	return h.e.reportRefusals(now, now, refused, fx)
 }
 
-// rulesInForce returns the alarm rules of the device's tenant. A device has none if its name has been released,
-// or if it has been replaced.
+// rulesInForce returns the tenant's alarm rules for evaluating the device. It returns nil for a retired device, which
+// is one that has been replaced or whose name has been freed for reuse.
 func rulesInForce(e *Endpoint, now time.Time) *alarmrule.Set {
 	if e.shard.Env.AlarmRules == nil || !e.at.Registered && e.reg().Released || isReplaced(e) {
 		return nil
@@ -71,7 +71,8 @@ func rulesInForce(e *Endpoint, now time.Time) *alarmrule.Set {
 	return e.shard.Env.AlarmRules(now, e.common().Tenant)
 }
 
-// markedResources returns the resources that device types and alarm rules want observed on the device.
+// markedResources returns the resources that the server should observe automatically, because a device type or an alarm
+// rule needs their values.
 func markedResources(e *Endpoint, now time.Time, fx *Effects) []protocol.Marked {
 	marked := e.common().MarkedByTypes(e.shard.Env)
 	if rules := rulesInForce(e, now); rules != nil {
@@ -80,7 +81,8 @@ func markedResources(e *Endpoint, now time.Time, fx *Effects) []protocol.Marked 
 	return marked
 }
 
-// evaluateRules gives the values of a message to the alarm rules, before they become the last known values.
+// evaluateRules checks newly received resource values against the tenant's alarm rules. It must be called before the
+// new values overwrite the previously stored ones.
 func evaluateRules(e *Endpoint, arrival time.Time, nodes []lwm2m.Node, from *origin, fx *Effects) {
 	readings := func() []alarmrule.Value {
 		values := make([]alarmrule.Value, len(nodes))
@@ -98,12 +100,12 @@ func evaluateRules(e *Endpoint, arrival time.Time, nodes []lwm2m.Node, from *ori
 	e.rules().EvaluateValues(from.storedAt, nodes, readings, fx)
 }
 
-// sameReading is the period during which an unchanged value does not count as a new reading, if the device sent it
-// only because the server requested it again.
+// sameReading is the window for detecting duplicate readings. If the server requests a value again within this time and
+// the value is unchanged, alarm rules do not count it as a new reading.
 const sameReading = 10 * time.Second
 
-// isAskedAgain reports whether n is an unchanged value that the server has requested again within sameReading. After a
-// Register, for example, an Observe and a Read of the instance both return the same value.
+// isAskedAgain reports whether n merely repeats a recent reading because the server requested the same resource twice.
+// For example, after a device registers, an Observe request and a Read request may both return the same value.
 func isAskedAgain(e *Endpoint, arrival time.Time, n *lwm2m.Node, from *origin) bool {
 	if n.At != 0 || from.source != changelog.ObserveResponse && from.cause != mapping.Surveyed || !e.readValues() {
 		return false
@@ -133,7 +135,8 @@ func (ev *ReviewRules) handle(e *Endpoint, now time.Time, fx *Effects) {
 	replyError(ev.Reply, nil, fx)
 }
 
-// LeaveRules clears the alarms of all rules, because the device is about to leave its tenant.
+// LeaveRules is the event that clears all alarms that alarm rules have raised for a device. It is sent before the
+// device leaves its tenant.
 type LeaveRules struct{ Reply func(error) }
 
 func (ev *LeaveRules) refuse(err error) { ev.Reply(err) }

@@ -12,7 +12,8 @@ import (
 	"dormouse/internal/util/timing"
 )
 
-// judgedDevice implements alarmrule.Device for an endpoint. An error from the store fails the current event.
+// judgedDevice exposes a device's properties and latest readings to the alarm rules. It implements alarmrule.Device.
+// Its methods report storage errors by failing the event that is being handled.
 type judgedDevice struct {
 	e      *Endpoint
 	now    time.Time // the time of the event, which only Rhythm needs

@@ -21,9 +21,11 @@ const (
 	earlierPeriod   = 90 * 24 * time.Hour
 )
 
-// ReadingsBefore returns the stored readings of a counter that precede its last known value, oldest first. The
-// arguments at and last are the time and the number of that value. The result isStored reports whether the stored
-// measurements include that value and are usable as the counter's history. It implements alarmrule.History.
+// ReadingsBefore returns the stored readings of a counter that precede its latest reading, oldest first. The latest
+// reading has the time `at` and the value `last`. isStored is false if the stored measurements lack that reading or
+// cannot serve as the counter's history.
+//
+// ReadingsBefore implements alarmrule.History.
 func (d judgedDevice) ReadingsBefore(r *alarmrule.Rule, path lwm2m.Path, at reading.Time, last float64,
 ) (earlier []counter.Reading, isStored bool) {
 	column := d.columnOf(r, path)
@@ -78,9 +80,9 @@ func (d judgedDevice) ReadingsBefore(r *alarmrule.Rule, path lwm2m.Path, at read
 	return earlier, isStored
 }
 
-// isShared reports whether the series c also receives values from a source other than the given decoded field of the
-// resource at path. An empty field stands for the resource itself. A measurement does not record its source, so the
-// values in a shared series cannot be told apart.
+// isShared reports whether the measurement series c also receives values from a source other than the given one. A
+// source is a resource path and, optionally, the name of a field decoded from that resource. Measurements do not record
+// their source, so the values in a shared series cannot be told apart.
 func (d judgedDevice) isShared(c decoded.Column, field string, path lwm2m.Path) bool {
 	isOtherField := func(f decoded.LastValue) bool { return f.Column == c && (f.Path != path || f.Name != field) }
 	if slices.ContainsFunc(d.LastFields(), isOtherField) {
@@ -113,7 +115,8 @@ func (d judgedDevice) columnOf(r *alarmrule.Rule, path lwm2m.Path) (c decoded.Co
 	return d.mappedColumn(path)
 }
 
-// mappedColumn returns the series to which a mapping writes the resource at path, or the zero Column if there is none.
+// mappedColumn returns the measurement series that stores the values of the resource at path. It returns the zero
+// Column if the resource is not configured to produce measurements.
 func (d judgedDevice) mappedColumn(path lwm2m.Path) (c decoded.Column) {
 	types := d.e.protocols()
 	reg := d.e.reg()

@@ -27,11 +27,10 @@ const (
 	partPause = time.Millisecond
 )
 
-// backlog is a message with more than maxPart values. The endpoint stores the values in parts, oldest first, and
-// starts each part only after the previous part has been committed. Other devices are served in between.
+// backlog is a device message with too many values to store in one commit. Its values are committed in parts, oldest
+// first, so that other devices can be served in between.
 //
-// Each part is stored like a separate message, together with its last known values and alarms. If the server crashes
-// and the device sends the backlog again, the parts that were already stored are therefore consistent.
+// Each part is stored like a separate message, so a crash between two parts leaves consistent data.
 type backlog struct {
 	nodes    []lwm2m.Node               // the values that have not been stored yet
 	counts   map[lwm2m.Path]int         // the number of values for each path in the whole message
@@ -89,22 +88,23 @@ func (e *Endpoint) dropBacklog() {
 	e.shard.mapped = mapping.Result{}
 }
 
-// takesBacklog reports whether the endpoint can accept a Send or notification that is so large that it must be stored
-// in parts. The endpoint must not be storing such a message already, and the shard must have fewer than maxBacklogs.
+// takesBacklog reports whether there is capacity for a message that is so large that it must be stored in parts. It
+// returns false if this device already has such a message pending, or if the shard has maxBacklogs of them.
 func (e *Endpoint) takesBacklog() bool { return e.backlog == nil && e.shard.backlogs < maxBacklogs }
 
-// mustWait reports whether the server leaves a Send without a response until the device retransmits it. This applies
-// to any block of a block-wise Send while this endpoint is storing a backlog, and to a large payload for which there
-// is no capacity.
+// mustWait reports whether the server must ignore the data upload m (an LwM2M Send) because it is still storing earlier
+// large messages. The device then gets no response and retransmits the upload later.
 func (e *Endpoint) mustWait(m *coap.Message) bool {
 	if e.takesBacklog() {
 		return false
 	}
 	block, blocked, _ := m.Block(coap.OptBlock1)
+	// Every block waits while this endpoint has a backlog. Otherwise only the end of a large payload waits.
 	return blocked && e.backlog != nil || !block.More && block.Offset()+len(m.Payload) > smallBody
 }
 
-// storeNextPart stores the next part of the oldest backlog, unless the previous part has not been committed yet.
+// storeNextPart stores the next group of values from the device's oldest pending large message. It stores nothing until
+// the previous group has been committed.
 func (e *Endpoint) storeNextPart(now time.Time, fx *Effects) {
 	b := e.backlog
 	b.wake = now.Add(partPause)
@@ -142,8 +142,8 @@ func (e *Endpoint) storeNextPart(now time.Time, fx *Effects) {
 	e.rules().TimerFired(now, fx) // the rules ignore their timer while there is a backlog
 }
 
-// partSize returns the number of nodes in the next part. It keeps values with the same timestamp together, or at least
-// the values of one object instance, because they form one measurement or position.
+// partSize returns how many of the leading values to store in the next commit, at most maxPart. It avoids splitting
+// values with the same timestamp or object instance, because they may form one measurement.
 func partSize(nodes []lwm2m.Node) int {
 	if len(nodes) <= maxPart {
 		return len(nodes)
@@ -193,7 +193,7 @@ func sortByTime(arrival time.Time, nodes []lwm2m.Node) []lwm2m.Node {
 	return sorted
 }
 
-// confirmSendWhenStored delays the response to a Send until the last part of its backlog is stored.
+// confirmSendWhenStored delays the response to a large data upload (an LwM2M Send) until all of its values are stored.
 func (e *Endpoint) confirmSendWhenStored(d *Datagram) {
 	request := &Datagram{Path: d.Path, Message: *d.Message.Clone(), received: d.received.ForLaterResponse()}
 	e.lastBacklog().stored = func(now time.Time, fx *Effects) {
@@ -204,8 +204,8 @@ func (e *Endpoint) confirmSendWhenStored(d *Datagram) {
 	}
 }
 
-// answerLineWhenStored completes a line of an operation when the last part of the device's response is stored,
-// provided that the operation is still active and at that line.
+// answerLineWhenStored delays the completion of a command until all values in the device's large response are stored.
+// The result is discarded if the command's operation has ended or moved on by then.
 func (e *Endpoint) answerLineWhenStored(t *lineTask, result command.Result) {
 	t.op.Attempt.Token = "" // so that a retransmitted response is not processed again
 	result.Nodes = nil

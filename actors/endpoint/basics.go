@@ -15,22 +15,19 @@ import (
 	"dormouse/codec/lwm2m"
 )
 
-// basics lists the paths of a device's basic information: manufacturer, serial number, firmware and battery; signal
-// and cell; position; software packages; and components. After a Register, the server reads those paths that the
-// device lists, as soon as no other work is waiting for the device.
-//
-// The pending Reads need no record of their own. The registration, which a Register writes anyway, stores when they
-// were planned, and a path counts as read once values have arrived after that time. A Read that the device rejects is
-// not repeated. basics_retry.go repeats a disturbed Read a few times.
+// basics lists the LwM2M paths that the server reads automatically after a device registers. They cover the device's
+// identity, connectivity, location, software packages and firmware components. A path is read only if the device
+// supports it, and only when no other request is waiting.
 var basics = [...]lwm2m.Path{
 	lwm2m.NewPath(3, 0), lwm2m.NewPath(4, 0), lwm2m.NewPath(6, 0),
 	lwm2m.NewPath(firmware.PackageObject), lwm2m.NewPath(firmware.ComponentObject),
 }
 
-// packagesIndex is the position of object 9 in basics.
+// packagesIndex is the index of the software packages path (LwM2M object 9) in the array basics.
 var packagesIndex = slices.Index(basics[:], lwm2m.NewPath(firmware.PackageObject))
 
-// basicRead returns the Read of basics[i]. Its Resources are the resources that the server uses.
+// basicRead returns the Read request for the path basics[i], including the list of resources that the server needs from
+// it.
 func basicRead(i int) agenda.Read {
 	r := agenda.Read{Path: basics[i], Idle: true, Stores: true}
 	if firmware.IsSoftware(r.Path) {
@@ -44,27 +41,29 @@ func basicRead(i int) agenda.Read {
 
 var basicResources = map[uint16][]uint16{3: {0, 1, 2, 3, 9, 18}, 4: {2, 8, 9, 10}, 6: {0, 1, 2, 5}}
 
-// basicsFor is how long the basic information stays valid for a device that registers repeatedly with the same
-// objects.
+// basicsFor is how long automatically read device information, such as the firmware version, counts as fresh. A device
+// that registers again with the same objects within this time is normally not read again.
 const basicsFor = time.Hour
 
-// basicsWork reads a device's basic information.
+// basicsWork reads a device's basic information, such as its model and firmware version, after the device registers. A
+// Read that fails temporarily is retried a few times, and a Read that the device rejects is not.
 type basicsWork struct{ adapter }
 
 func (e *Endpoint) basics() basicsWork { return basicsWork{adapter{Endpoint: e}} }
 
 func (e basicsWork) Due(time.Time) agenda.Due { return agenda.WhenAwake.If(e.at.Unread) }
 
-// unread tracks the pending Reads of basic information. Bit i of each mask stands for basics[i].
+// unread tracks which of the automatic Read requests after a registration are still pending. Bit i of each mask stands
+// for the path basics[i].
 type unread struct {
 	set     uint8 // the Reads that still have to be sent
 	yielded uint8 // the Reads that have already been abandoned once in favour of an operation
 	known   bool  // set is valid; otherwise it must be rebuilt if Contact.Unread is true
 }
 
-// planAll schedules the Reads of the device's basic information (see basics) after a Register. It keeps the previous
-// schedule if that is younger than basicsFor, unless the device's object list has changed (relisted is true) or the
-// device may just have been updated.
+// planAll schedules the Read requests that fetch a device's basic information after it registers. If they were
+// scheduled recently, it starts over only if the device may have been updated or its object list has changed (relisted
+// is true).
 func (e basicsWork) planAll(now time.Time, relisted bool, fx *Effects) {
 	r := e.reg()
 	if !e.readsBasics() {
@@ -81,6 +80,8 @@ func (e basicsWork) planAll(now time.Time, relisted bool, fx *Effects) {
 		}
 		return // the remaining Reads of the previous plan continue
 	}
+	// The pending Reads need no record of their own. The registration, which a Register writes anyway, stores when they
+	// were planned, and a path counts as read once values have arrived after that time.
 	r.Looked = now
 	e.own.basics = unread{known: true}
 	for i, p := range basics {
@@ -91,14 +92,14 @@ func (e basicsWork) planAll(now time.Time, relisted bool, fx *Effects) {
 	e.at.Unread = e.own.basics.set != 0
 }
 
-// readsBasics reports whether the server should read the device's basic information after a Register. The node's
-// settings and the device's settings can each turn that off, and it requires format level 2.
+// readsBasics reports whether the automatic reading of device information after a registration is enabled. It can be
+// turned off for the server or for the device, and it needs data format level 2.
 func (e basicsWork) readsBasics() bool {
 	return e.shard.Env.Settings().ReadAfterRegister && e.shard.Env.level() >= format.Second && !e.flag(builtInOffSetting)
 }
 
-// hasBasic reports whether the device lists p, which is an element of basics. A path to a whole object counts only if
-// the device lists an instance of the object, and only from format level 4 on.
+// hasBasic reports whether the device announced the path p in its registration. If p names a whole object, the device
+// must have announced an instance of it. Whole objects are ignored below data format level 4.
 func (e basicsWork) hasBasic(p lwm2m.Path) bool {
 	if p.Len() == 1 {
 		return e.shard.Env.level() >= format.Fourth && listsInstanceOf(&e.reg().Objects, p)
@@ -116,8 +117,8 @@ func listed(list *link.ObjectList, p lwm2m.Path) bool {
 	return slices.ContainsFunc(list.Objects, func(o link.Object) bool { return o.Path == p })
 }
 
-// unreadBasics returns the mask of the Reads that still have to be sent. After a restart, it rebuilds the mask from
-// the paths for which no value has arrived.
+// unreadBasics returns a bit mask in which bit i is set if the path basics[i] still has to be read from the device.
+// After a server restart, it rebuilds the mask by checking which values have not arrived yet.
 func (e basicsWork) unreadBasics() uint8 {
 	if e.own.basics.known || !e.at.Unread {
 		return e.own.basics.set
@@ -141,12 +142,11 @@ func (e basicsWork) unreadBasics() uint8 {
 	return e.own.basics.set
 }
 
-// isAlreadyRead reports whether the scheduled Read of p, an element of basics, can be skipped because its values have
-// already arrived. That is the case if a value below p has arrived since the Read was scheduled, and no firmware or
-// software version below p is older than that. After a restore from a backup, only versions must be read again, so a
-// value of any age suffices for the paths that contain no version.
+// isAlreadyRead reports whether the scheduled Read of the path p can be skipped, because its values have arrived in the
+// meantime. Any known firmware or software version under p must be among those new values.
 func (e basicsWork) isAlreadyRead(p lwm2m.Path) (came bool) {
 	since := e.reg().Looked.UnixNano()
+	// After a restore from a backup, only versions must be read again. For other paths, a value of any age suffices.
 	anyValueWillDo := e.isPlannedByRestore() && !firmware.IsSoftware(p) && !p.Contains(firmwareVersionPath)
 	for value, at := range e.values {
 		switch {
@@ -168,8 +168,8 @@ const (
 	spareEvery = time.Second
 )
 
-// spare reports whether the shard may start a background request now, and if so, counts the request against the shard's
-// rate limit. It returns false if the limit is reached or the node is overloaded.
+// spare takes one token from the shard's rate limiter for background requests. It returns false if no token is left or
+// the node is overloaded.
 func (s *Shard) spare(now time.Time) bool {
 	if s.Env.behind(overload.PostponeReads) {
 		return false
@@ -184,7 +184,7 @@ func (s *Shard) spare(now time.Time) bool {
 	return true
 }
 
-// basicTask is the Read of basics[index].
+// basicTask is an in-flight Read request for one part of a device's basic information, such as its location.
 type basicTask struct {
 	ownRead
 	index int
@@ -217,18 +217,21 @@ func (e basicsWork) Next(now time.Time, fx *Effects) bool {
 	return false
 }
 
-// onlySoftwareIsLeft reports whether only the Reads of packages and components remain, and overload does not postpone
-// them. These Reads are exempt from the rate limit, because the device's earlier Reads have used up the burst.
+// onlySoftwareIsLeft reports whether all remaining automatic Reads ask for the device's installed software. Such Reads
+// bypass the rate limit for background requests. It always returns false while the node is overloaded.
 func (e basicsWork) onlySoftwareIsLeft() bool {
+	// These Reads need the bypass because the device's earlier Reads have used up the burst.
 	set := e.own.basics.set
 	return set != 0 && firmware.IsSoftware(basics[bits.TrailingZeros8(set)]) &&
 		!e.shard.Env.behind(overload.PostponeReads)
 }
 
-// readText returns the key under which rejections of a Read of p are counted.
+// readText returns the command that reads p, such as "read /3/0". The text is the key for counting how often a device
+// has rejected that command.
 func readText(p lwm2m.Path) string { return "read " + p.String() }
 
-// readBasic sends the Read of basics[i], unless the device has rejected all content formats.
+// readBasic sends a Read request for the path basics[i]. It sends nothing and returns false if the device has already
+// rejected every content format.
 func (e basicsWork) readBasic(now time.Time, i int, fx *Effects) (sent bool) {
 	t := &basicTask{index: i}
 	if !t.prepare(e.Endpoint, now, basicRead(i)) {
@@ -249,7 +252,8 @@ func (e basicsWork) plan(i int, wanted bool) {
 	e.saveContact = true
 }
 
-// haveRead removes p from the pending Reads, because other work has just read it.
+// haveRead cancels the pending automatic Read of the path p. It is called when another request has just fetched the
+// same values.
 func (e basicsWork) haveRead(p lwm2m.Path) {
 	if i := slices.Index(basics[:], p); i >= 0 && e.unreadBasics() != 0 {
 		e.plan(i, false)
@@ -263,8 +267,8 @@ func (t *basicTask) stopped(e *Endpoint, now time.Time, end agenda.End) {
 	}
 }
 
-// planAgain reschedules the Read of basics[i] after it was cancelled to let an operation go first, and reports whether
-// it has done so. Each Read is rescheduled in this way only once.
+// planAgain reschedules the Read of the path basics[i] after it was cancelled in favour of a user's operation. This is
+// allowed once per Read, and further calls return false.
 func (e basicsWork) planAgain(i int) (planned bool) {
 	planned = e.own.basics.yielded&(1<<i) == 0
 	if planned {
@@ -279,9 +283,9 @@ func (t *basicTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Eff
 	e.basics().endWaitForPackages(now, t.index, fx)
 }
 
-// basicAnswered handles the outcome of a Read of basic information, and stores the values that it has returned. It
-// reschedules the Read after a temporary failure or a rejected content format. Other failures count as rejections, so
-// that the server pauses a Read that keeps failing.
+// basicAnswered handles the outcome of an automatic Read of device information, and stores the returned values. A
+// temporary failure or an unsupported content format leads to a retry. Other failures are counted, so that the server
+// pauses a Read that keeps failing.
 func (e basicsWork) basicAnswered(now time.Time, t *basicTask, end agenda.End, fx *Effects) {
 	if (end.Lost() || end.Busy() || t.split != nil && t.split.WasDisturbed()) && e.planRetry(now, t.index) {
 		if end.Succeeded() { // the earlier parts of a split Read have brought values

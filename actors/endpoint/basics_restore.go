@@ -14,16 +14,12 @@ import (
 // A device may have been updated after a backup was made, so a restore cannot trust the software list and
 // the firmware version in the backup.
 
-// RestoreVersions makes the server read the versions of a restored device again. It adds the changed
-// registration to b, and the caller writes the contact c. The argument level is the backup's format level,
-// and now is the time of the restore.
+// RestoreVersions schedules a new read of a device's firmware and software versions after a restore from a backup. The
+// device may have been updated since the backup was made. The changed registration is added to b, and the caller must
+// store c.
 //
-// A device that supports software packages or components is read at its next contact. A device that supports
-// only firmware updates costs no request until it registers, which it does after each installation. The
-// function does nothing for other devices, or if the server has never read the device's basic information.
-//
-// The argument endedUpdates holds the commands of the device's updates that the restore has marked as failed. From
-// format level 5 on, an alarm is raised if the Reads show that a package of such an update is missing.
+// `level` is the backup's data format level, and `now` is the time of the restore. endedUpdates lists the update
+// commands that the restore has marked as failed.
 func RestoreVersions(s State, shard ids.Shard, id ids.Endpoint, c *Contact, endedUpdates []string,
 	level format.Level, now time.Time, b *wire.Batch,
 ) error {
@@ -34,6 +30,7 @@ func RestoreVersions(s State, shard ids.Shard, id ids.Endpoint, c *Contact, ende
 	if err != nil || !found {
 		return err
 	}
+	// There is nothing to refresh if the server has never read the device's basic information.
 	r, err := ParseRegistration(raw)
 	if err != nil || r.Looked.IsZero() {
 		return nil // a damaged registration is reported when the device is used, and must not stop the restore
@@ -45,11 +42,14 @@ func RestoreVersions(s State, shard ids.Shard, id ids.Endpoint, c *Contact, ende
 	switch {
 	case hasSoftware && level >= format.Fourth:
 		r.Looked = now
+		// A device with software packages or components is read at its next contact.
 		c.Unread = true
 		if level >= format.Fifth {
+			// An alarm is raised if the Reads show that a package of one of these updates is missing.
 			r.doubtPackages(endedUpdates)
 		}
 	case hasFirmware && now.Sub(r.Looked) < basicsFor:
+		// A device with only firmware updates costs no request until it registers, as it does after each installation.
 		r.Looked = now.Add(-basicsFor) // so that the next Register triggers the Reads
 	default:
 		return nil
@@ -58,6 +58,6 @@ func RestoreVersions(s State, shard ids.Shard, id ids.Endpoint, c *Contact, ende
 	return nil
 }
 
-// isPlannedByRestore reports whether the pending Reads of basic information were planned by RestoreVersions
-// rather than by a Register.
+// isPlannedByRestore reports whether the automatic Reads of device information were scheduled by a restore from a
+// backup, rather than by the device's registration.
 func (e basicsWork) isPlannedByRestore() bool { return e.reg().Looked.After(e.reg().Since) }

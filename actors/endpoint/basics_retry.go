@@ -45,8 +45,7 @@ func (e basicsWork) setNextAttempt(i int, n uint8) {
 	}
 }
 
-// isRetryLeft reports whether the Read of basics[i] has failed temporarily and has not yet used up the maxBasicAttempts
-// that it gets between two Registers.
+// isRetryLeft reports whether the Read of the path basics[i] needs a retry and still has attempts left.
 func (e basicsWork) isRetryLeft(i int) bool {
 	return e.nextAttempt(i) > 0 && e.nextAttempt(i) <= maxBasicAttempts
 }
@@ -58,8 +57,8 @@ func (e basicsWork) isRetryDue(now time.Time, i int) bool {
 	return e.nextAttempt(i) == 1 || e.at.LastContact.Sub(disturbed) >= basicRetryPause
 }
 
-// planRetry records that the Read of basics[i] has failed temporarily, and schedules a retry if attempts remain. It
-// reports whether it has recorded the failure. Below format level 5, it does nothing and returns false.
+// planRetry records a temporary failure to read the path basics[i], and schedules a retry if attempts remain. It
+// returns false and does nothing if the cluster's data format is too old to store retries (below level 5).
 func (e basicsWork) planRetry(now time.Time, i int) (noted bool) {
 	if e.shard.Env.level() < format.Fifth {
 		return false
@@ -70,8 +69,8 @@ func (e basicsWork) planRetry(now time.Time, i int) (noted bool) {
 	return true
 }
 
-// planDisturbed reschedules the Reads of basic information that have failed temporarily, and resets their attempt
-// counts. It is called after a Register, and drops the Reads of paths that the device no longer lists.
+// planDisturbed gives the automatic Reads that failed temporarily a new set of attempts. It is called when the device
+// registers again. Reads of paths that the device no longer supports are dropped.
 func (e basicsWork) planDisturbed() {
 	for i, p := range basics {
 		switch {
@@ -87,8 +86,8 @@ func (e basicsWork) planDisturbed() {
 	}
 }
 
-// planPackages schedules a Read of the device's software packages, to check whether a package is really missing before
-// an alarm is raised for it. The attempt number is stored, so the Read stays scheduled after a server restart.
+// planPackages schedules a Read of the device's software packages. The server uses it to confirm that a package is
+// missing before raising an alarm. The scheduled Read survives a server restart.
 func (e basicsWork) planPackages() {
 	e.unreadBasics()
 	if !e.isRetryLeft(packagesIndex) {
@@ -97,8 +96,9 @@ func (e basicsWork) planPackages() {
 	e.plan(packagesIndex, true)
 }
 
-// endWaitForPackages is called when the Read of basics[i] has ended or was skipped. If that was the last attempt
-// to read the packages, the alarms that have waited for it are raised.
+// endWaitForPackages raises the postponed alarms about missing software packages, once no attempt to read the packages
+// remains. It must be called whenever the Read of a path basics[i] ends or is skipped. It ignores all paths except that
+// of the packages.
 func (e basicsWork) endWaitForPackages(now time.Time, i int, fx *Effects) {
 	if i == packagesIndex && e.own.basics.set&(1<<i) == 0 {
 		e.installed().ReportDoubtedPackages(now, fx)

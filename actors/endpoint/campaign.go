@@ -16,8 +16,8 @@ import (
 	"dormouse/internal/domain/participant"
 )
 
-// campaignHost implements campaignwork.Host for an endpoint. The methods are documented on that interface. The methods
-// that concern requests are in campaign_request.go.
+// campaignHost gives rollout campaigns access to one device's state and lets them send it requests. It implements
+// campaignwork.Host.
 type campaignHost struct{ hostBase }
 
 func (h campaignHost) work() campaignwork.Work { return campaignwork.New(h, &h.e.own.campaign) }
@@ -83,7 +83,8 @@ func (h campaignHost) TakeAlarmChanges() (opened []series.Alarm, escalated []*se
 	return h.e.recording.TakeOpened(), h.e.recording.TakeEscalations()
 }
 
-// campaignOperations implements campaignwork.Operations for an endpoint.
+// campaignOperations lets rollout campaigns create, extend and end the operations in a device's queue. It implements
+// campaignwork.Operations.
 type campaignOperations struct{ queueView }
 
 func (q campaignOperations) Admit(now time.Time, text string) error {
@@ -122,8 +123,8 @@ func (q campaignOperations) CouldStart(now time.Time, op *operations.Operation) 
 	return !op.Attempt.Delivered || e.at.Redelivered < uint32(e.shard.Env.Settings().MaxPending)
 }
 
-// campaignFirmware connects the campaigns to the device's firmware job, as campaignwork.Firmware. It is the counterpart
-// of jobCampaigns.
+// campaignFirmware lets rollout campaigns inspect and control a device's firmware update. It implements
+// campaignwork.Firmware.
 type campaignFirmware struct{ e *Endpoint }
 
 func (f campaignFirmware) Job() *firmware.Job { return f.e.firmware().Job() }
@@ -136,7 +137,8 @@ func (f campaignFirmware) Tell(now time.Time, ev firmware.Event, fx *Effects) {
 	f.e.firmware().Tell(now, ev, fx)
 }
 
-// campaignProfiles connects the campaigns to the device's desired state, as campaignwork.Profiles.
+// campaignProfiles lets rollout campaigns assign desired settings to a device and check whether the device deviates
+// from them. It implements campaignwork.Profiles.
 type campaignProfiles struct{ e *Endpoint }
 
 func (p campaignProfiles) Revision(number int64) (desired.Revision, bool, error) {

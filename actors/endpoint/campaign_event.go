@@ -10,8 +10,8 @@ import (
 	"dormouse/internal/domain/replacement"
 )
 
-// JoinCampaign is the event that adds the device to a campaign. If it succeeds, the endpoint writes a progress report
-// for the campaign. The event may be repeated: a device that already takes part does not get a second operation.
+// JoinCampaign is the event that adds a device to a rollout campaign and records the device's progress for it.
+// Repeating the event is safe: a device that already takes part does not get a second operation.
 type JoinCampaign struct {
 	Terms participant.Terms
 	// Operation holds the command and its fragments. In a campaign for a profile, the endpoint builds the command.
@@ -29,14 +29,15 @@ type DismissFromCampaign struct {
 	Reply     func(takesPart bool, err error)
 }
 
-// PermitAsk is an endpoint's request to a campaign for a permit to continue.
+// PermitAsk asks a rollout campaign for permission to take a device's next step, such as starting or installing an
+// update.
 type PermitAsk struct {
 	Endpoint ids.Endpoint
 	Asked    time.Time // by the endpoint's clock
 	participant.PermitRequest
 }
 
-// PermitAnswered delivers the campaign's response to a PermitAsk.
+// PermitAnswered is the event that delivers a rollout campaign's decision on whether a device may take its next step.
 type PermitAnswered struct {
 	PermitAsk
 	Permit participant.Permit

@@ -6,8 +6,8 @@ import (
 	"dormouse/codec/wire"
 )
 
-// CampaignHold returns the reason why a campaign is holding back an operation, or "" if no campaign is. It is meant
-// for devices whose Contact.Campaigns is set.
+// CampaignHold returns the reason why a rollout campaign is delaying the operation op, or "" if none is. Callers can
+// skip this lookup for a device that is in no campaign (Contact.Campaigns is false).
 func CampaignHold(s State, shards ids.Shards, id ids.Endpoint, op ids.Operation) (why string, err error) {
 	parts, err := loadParts(s, shards.Of(id), id)
 	for _, p := range parts {
@@ -18,8 +18,8 @@ func CampaignHold(s State, shards ids.Shards, id ids.Endpoint, op ids.Operation)
 	return why, err
 }
 
-// CampaignAwaited returns the campaign whose permit an operation needs before it can continue, or 0 if there is no
-// such campaign. It is meant for devices whose Contact.Campaigns is set.
+// CampaignAwaited returns the ID of the rollout campaign whose permission the operation op is waiting for, or 0 if
+// there is none. Callers can skip this lookup for a device that is in no campaign (Contact.Campaigns is false).
 func CampaignAwaited(s State, shards ids.Shards, id ids.Endpoint, op ids.Operation) (campaign int64, err error) {
 	parts, err := loadParts(s, shards.Of(id), id)
 	for _, p := range parts {

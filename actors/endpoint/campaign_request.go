@@ -30,7 +30,7 @@ func (h campaignHost) Resend(now time.Time, fx *Effects) {
 	}
 }
 
-// monitorTask is a Read with which a campaign monitors the device.
+// monitorTask is an in-flight Read request that a rollout campaign has sent to check on a device.
 type monitorTask struct {
 	ownRead
 	ended campaignwork.ReadEnded

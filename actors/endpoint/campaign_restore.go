@@ -7,9 +7,9 @@ import (
 	"dormouse/codec/wire"
 )
 
-// RestoreCampaigns adjusts the campaign records of a device that was restored from a backup at format level 5
-// or higher, and adds the changes to b. A firmware update that was waiting for an automatic retry may have been
-// retried after the backup, so its next attempt first checks whether the update has already run.
+// RestoreCampaigns keeps campaigns from repeating a device's firmware update after a restore from a backup. It marks
+// each pending retry so that the retry first checks whether the update has already run. The changed record is added to
+// b. The backup must have data format level 5 or higher.
 func RestoreCampaigns(s State, shard ids.Shard, id ids.Endpoint, b *wire.Batch) error {
 	record, _, err := s.Get(shard, wire.ClassCampaigns, wire.EndpointKey(id), nil)
 	if err != nil {

@@ -8,14 +8,14 @@ import (
 	"dormouse/internal/domain/changelog"
 )
 
-// wants reports whether the device's tenant has a change log reader for any of the given kinds of changes. If the
-// shard has no such readers, wants does not load the registration.
+// wants reports whether the device's tenant has a subscriber for any of the given kinds of changes.
 func (e *Endpoint) wants(kinds changelog.Kinds) bool {
+	// MayWant comes first, so that the registration is not loaded if the shard has no such readers.
 	return e.shard.Log.MayWant(kinds) && e.known && e.shard.Log.Wants(e.common().Tenant, kinds)
 }
 
-// subject describes the device for the change log. It returns nil if the shard has no change log readers. The complete
-// registration is loaded only when a change is actually logged.
+// subject returns the tenant, ID and name that identify the device in change log entries. It returns nil if nobody
+// reads the shard's change log.
 func (e *Endpoint) subject(now time.Time) *changelog.Subject {
 	if !e.shard.Log.HasReaders() {
 		return nil
@@ -26,17 +26,18 @@ func (e *Endpoint) subject(now time.Time) *changelog.Subject {
 		Time: now, Level: e.shard.Env.level(),
 		Name: r.objectName, Model: e.shard.Env.ModelOf(r.Tenant), Home: e.shard.logOf(r.Tenant),
 	}
+	// The complete registration is loaded only when a change is actually logged.
 	if e.whole == nil {
 		s.Named, s.Name = e.endpointName, func() string { return e.reg().objectName() }
 	}
 	return s
 }
 
-// objectName is the name of the device's managed object.
+// objectName returns the device's display name in the inventory, which defaults to its LwM2M endpoint name.
 func (r *Registration) objectName() string { return r.nameIn(storedFragments(r.Settings.Fragments)) }
 
-// nameIn returns the name of the device's managed object, given its parsed fragments. The result is the fragment
-// "name", or the endpoint name if that fragment is missing or empty.
+// nameIn returns the device's display name, which is the field "name" among the given JSON fields. If that field is
+// missing or empty, it returns the LwM2M endpoint name.
 func (r *Registration) nameIn(fragments platform.Fragments) string {
 	if name, _ := fragments.Text("name"); name != "" {
 		return name
@@ -44,8 +45,8 @@ func (r *Registration) nameIn(fragments platform.Fragments) string {
 	return r.Name
 }
 
-// SubjectOf describes a managed object that is not an LwM2M device for the change log. It returns nil if the shard has
-// no change log readers.
+// SubjectOf returns the details that identify an inventory object in change log entries. It is for objects other than
+// LwM2M devices. It returns nil if nobody reads the shard's change log.
 func (s *Shard) SubjectOf(tenant string, id ids.Object, name string, now time.Time) *changelog.Subject {
 	if !s.Log.HasReaders() {
 		return nil

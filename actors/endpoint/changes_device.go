@@ -13,15 +13,16 @@ import (
 	"dormouse/internal/domain/changelog"
 )
 
-// objectChanged marks the device's managed object as changed. However often it is called during an event, the method
-// save writes only one entry to the change log.
+// objectChanged marks the device's inventory entry as modified, so that it will be written to the change log. Several
+// calls during one event produce a single log entry.
 func (e *Endpoint) objectChanged() {
 	if e.objectChange == 0 {
 		e.objectChange = changelog.Updated
 	}
 }
 
-// flushObjectChange logs the managed object, if it is new or has changed.
+// flushObjectChange writes the device's inventory entry to the change log if the entry is marked as new or modified. It
+// then clears the mark.
 func (e *Endpoint) flushObjectChange(now time.Time, fx *Effects) {
 	action := e.objectChange
 	e.objectChange = 0
@@ -30,12 +31,13 @@ func (e *Endpoint) flushObjectChange(now time.Time, fx *Effects) {
 	}
 }
 
-// logObject writes the managed object to the change log. r is the recorder of the subject's tenant, or nil if no
-// recorder is open. Alarms or relations that cannot be read are omitted, because the change must not be lost.
+// logObject writes the device's inventory entry to the change log, including its relations and alarm counts. The counts
+// come from r, which must belong to the same tenant as s. If r is nil, they are read from the store.
 func (e *Endpoint) logObject(s *changelog.Subject, action changelog.Action, r *history.Recorder, b *wire.Batch) {
 	if !s.Wants(changelog.Devices) {
 		return
 	}
+	// Alarms or relations that cannot be read are omitted, because the change must not be lost.
 	o := changelog.Object{Form: changelog.OfDevice, Device: e.shownState(s.Time, true)}
 	if action != changelog.Created { // a device that is new to a tenant has no relations yet
 		o.Shown.References = e.readReferences()
@@ -49,7 +51,7 @@ func (e *Endpoint) logObject(s *changelog.Subject, action changelog.Action, r *h
 	s.LogObject(b, action, &o)
 }
 
-// logObjectDeleted logs that the device no longer belongs to the subject's tenant.
+// logObjectDeleted writes a deletion entry for the device to the change log of the tenant that the device is leaving.
 func logObjectDeleted(s *changelog.Subject, r *Registration, b *wire.Batch) {
 	if s.Wants(changelog.Devices) {
 		kind, _ := storedFragments(r.Settings.Fragments).Text("type")
@@ -60,12 +62,14 @@ func logObjectDeleted(s *changelog.Subject, r *Registration, b *wire.Batch) {
 // maxReferences is the maximum number of references that the API shows for each relation of an object.
 const maxReferences = 100
 
-// readReferences reads the device's committed relations (docs/formats/relations.md).
+// readReferences returns the stored links from the device to other inventory objects, such as its parents and children.
+// It returns at most maxReferences links of each kind.
 func (e *Endpoint) readReferences() (all platform.References) {
 	if some, err := e.hasAny(wire.ClassRelation); err != nil || !some {
 		return all
 	}
 	for relation := range all {
+		// docs/formats/relations.md describes the keys.
 		prefix := append(wire.EndpointKey(e.id), byte(relation))
 		visit := func(key, _ []byte) bool {
 			if len(key) == len(prefix)+8 {
@@ -79,7 +83,8 @@ func (e *Endpoint) readReferences() (all platform.References) {
 	return all
 }
 
-// logStep writes a lifecycle step of the device to the change log, regardless of the device's log level.
+// logStep writes a lifecycle event of the device, such as a registration, to the change log. The device's log level
+// does not affect it.
 func (e *Endpoint) logStep(now time.Time, step changelog.Step, text string, fx *Effects) {
 	if e.wants(changelog.Registrations) {
 		if e.objectChange == changelog.Created { // log the new device before its registration
@@ -90,14 +95,15 @@ func (e *Endpoint) logStep(now time.Time, step changelog.Step, text string, fx *
 	}
 }
 
-// LogBootstrap logs a step of the device's bootstrap for data forwarding. It does nothing for an unknown device.
+// LogBootstrap writes a step of the device's LwM2M bootstrap to the change log, from which it is forwarded to external
+// systems. It does nothing for an unknown device.
 func (e *Endpoint) LogBootstrap(now time.Time, step changelog.Step, text string, fx *Effects) {
 	e.objectChange = 0
 	e.logStep(now, step, text, fx)
 }
 
-// shownState returns a copy of the device's state for the change log. The copy has only the fields that the API shows,
-// so it contains no tokens, sessions or keys. Fragments and observations are included only if whole is true.
+// shownState returns a snapshot of the device's state for the change log. It contains only what the API shows, and no
+// tokens, sessions or keys. If `whole` is true, it also includes the device's JSON properties and observations.
 func (e *Endpoint) shownState(now time.Time, whole bool) changelog.DeviceState {
 	r := e.reg()
 	c := new(e.at) // a copy, because e.at follows the registration only when it is saved

@@ -9,7 +9,8 @@ import (
 	"dormouse/internal/reading"
 )
 
-// recognized records which values of a message are already in the history. A nil map records nothing.
+// recognized tracks which values of a message are duplicates of data that is already stored. A nil map turns the
+// tracking off.
 type recognized map[stampedPath]bool
 
 // stampedPath is a resource or an object instance together with a device timestamp in Unix milliseconds.
@@ -18,9 +19,8 @@ type stampedPath struct {
 	at   int64
 }
 
-// note records whether a measurement or event that was derived from the value at p was already stored (repeated is
-// true). A value counts as a duplicate only if everything derived from it was already stored. Values without a device
-// timestamp are ignored.
+// note records whether a measurement or event derived from the value at path p was a duplicate. The value itself counts
+// as a duplicate only if all calls for it say so. Values without a device timestamp are ignored.
 func (r recognized) note(p lwm2m.Path, when mapping.Time, repeated bool) {
 	at := when.Device
 	if when.Stamped {
@@ -35,8 +35,8 @@ func (r recognized) note(p lwm2m.Path, when mapping.Time, repeated bool) {
 	}
 }
 
-// noteEvent records whether the event x was already stored (repeated is true). For a position event, it records the
-// same for the latitude, longitude and altitude from which the event was derived.
+// noteEvent records whether the event x was a duplicate of a stored event. For a position event, the result also
+// applies to its latitude, longitude and altitude values.
 func (r recognized) noteEvent(x *mapping.Event, repeated bool) {
 	r.note(x.Path, x.Time, repeated)
 	if x.Position != nil {
@@ -53,9 +53,8 @@ func (r recognized) has(p lwm2m.Path, at time.Time) bool {
 	return r[stampedPath{p, at.UnixMilli()}]
 }
 
-// logValues logs the values of a message for data forwarding. It omits values that have arrived before with the same
-// timestamp. If a newer message has overtaken this one, it also omits values that have no earlier timestamp, because a
-// reader would mistake them for the newest values.
+// logValues writes the resource values of a message to the change log, from which they are forwarded to external
+// systems. It omits duplicates, and out-of-order values that could be mistaken for the newest ones.
 func (e *Endpoint) logValues(arrival time.Time, nodes []lwm2m.Node, from *origin, fx *Effects) {
 	set := changelog.ValueSet{
 		Source: from.source, Registration: e.reg().Location(e.id), Values: make([]changelog.Value, 0, len(nodes)),
@@ -69,6 +68,7 @@ func (e *Endpoint) logValues(arrival time.Time, nodes []lwm2m.Node, from *origin
 		}
 		repeated := stamp != 0 && from.source != changelog.ReadResponse &&
 			(kind == reading.Repeat || from.recognized.has(n.Path, at))
+		// If a newer message has overtaken this one, only a timestamp of its own shows a reader that a value is older.
 		misplaced := from.overtaken && (stamp == 0 || stamp == e.values[n.Path].Stamp)
 		if !repeated && !misplaced {
 			set.Values = append(set.Values, changelog.Value{Path: n.Path, Value: n.Value, Time: at})

@@ -9,9 +9,9 @@ import (
 	"dormouse/codec/wire"
 )
 
-// ClockCorrected is the event that tells an endpoint that the server's wall clock was wrong: all stored times at or
-// after From are too late by Ahead. The endpoint corrects the times from which it computes deadlines, and resets its
-// timer. The event may be delivered more than once.
+// ClockCorrected is the event that repairs a device's stored times and deadlines after the server's clock has run
+// ahead. The field From is the first wrong time, and the field Ahead is the size of the error. The event may be
+// delivered more than once.
 type ClockCorrected struct {
 	From  time.Time
 	Ahead time.Duration
@@ -48,8 +48,8 @@ func (ev *ClockCorrected) handle(e *Endpoint, now time.Time, fx *Effects) {
 	e.armFor(now, now, fx)
 }
 
-// covers reports whether t is at or after ev.From, and was therefore taken while the clock was wrong. It compares Unix
-// times, because time.Time.Before may use the monotonic clock, which does not reflect jumps of the wall clock.
+// covers reports whether t was recorded while the clock was wrong, that is, at or after ev.From. It compares wall clock
+// times, because the monotonic clock does not reflect clock jumps.
 func (ev *ClockCorrected) covers(t time.Time) bool { return t.UnixMilli() >= ev.From.UnixMilli() }
 
 // correct subtracts ev.Ahead from each of the given times that was taken while the clock was wrong.
@@ -61,8 +61,8 @@ func (ev *ClockCorrected) correct(times ...*time.Time) {
 	}
 }
 
-// correctValues rewrites the last known values that arrived while the clock was wrong, subtracting ev.Ahead from their
-// arrival times. If a value's own timestamp then lies more than MaxClockLead ahead, it is corrected too.
+// correctValues fixes the arrival times of the device's latest resource values if they were stored while the clock was
+// ahead. A value's own timestamp is corrected too if it would otherwise lie too far in the future.
 func (ev *ClockCorrected) correctValues(e *Endpoint, fx *Effects) {
 	if !e.readValues() {
 		fx.Fail(errValues)
@@ -87,8 +87,8 @@ func (ev *ClockCorrected) correctValues(e *Endpoint, fx *Effects) {
 	}
 }
 
-// forgetFuture removes the recorded outages that end more than MaxClockLead after now. They were recorded while the
-// wall clock was ahead. Outages extend the lifetime of registrations, so these would keep registrations from expiring.
+// forgetFuture removes the server outages that end more than MaxClockLead in the future, which were recorded by a wrong
+// clock. Outages extend the lifetime of registrations, so these entries would keep registrations from expiring.
 func (s *Served) forgetFuture(now time.Time) {
 	for n := len(s.Outages); n > 0 && s.Outages[n-1].End.Sub(now) > MaxClockLead; n-- {
 		s.Outages = s.Outages[: n-1 : n-1]

@@ -11,8 +11,8 @@ import (
 	"dormouse/codec/wire"
 )
 
-// conn returns the endpoint's connection, which owns the DTLS session, the message IDs and the stored responses. Its
-// durable state is part of the contact record. The result must not be kept, because it copies some flags of that record.
+// conn returns a handle to the device's connection, which manages the DTLS session, CoAP message IDs and cached
+// responses. Callers must not retain the handle, because it holds copies of flags that can change.
 func (e *Endpoint) conn() conn.Conn {
 	at := &e.at
 	return conn.Conn{
@@ -25,8 +25,8 @@ func (e *Endpoint) conn() conn.Conn {
 	}
 }
 
-// datagram passes a received datagram to the connection, which decrypts it if necessary and calls Endpoint.message for
-// each CoAP message in it. It reports whether the connection has accepted the datagram as coming from the device.
+// datagram decrypts a received datagram if necessary, and handles each CoAP message in it. It reports whether the
+// datagram was accepted as coming from the device.
 func (e *Endpoint) datagram(now time.Time, d *Datagram, fx *Effects) bool {
 	outcome := e.conn().Receive(now, conn.Datagram{
 		Bytes: d.Buffer, IsDTLS: d.Sealed, Path: &d.Path, Message: &d.Message, Plaintext: &d.decrypted, Event: d,
@@ -55,16 +55,18 @@ func (e *Endpoint) rejectUnprotected(d *Datagram, fx *Effects) {
 	e.describeRefusal(d, "", fx)
 }
 
-// transmit sends a message that is not a request. The messages of an end device use its gateway's connection.
+// transmit sends a CoAP message other than a request, such as an acknowledgement, to the device. For a device behind a
+// gateway, it uses the gateway's connection.
 func (e *Endpoint) transmit(path wire.ReturnPath, m *coap.Message, fx *Effects) {
 	e.connOwner().conn().Send(path, m, fx)
 }
 
-// Knows reports whether sign, the routing key of a datagram, belongs to this endpoint. That is the case if sign is the
-// DTLS Connection ID of one of the endpoint's sessions, or the network address of its device.
+// Knows reports whether the given routing key identifies this device. The key matches if it is the device's network
+// address or the Connection ID of one of its DTLS sessions.
 func (e *Endpoint) Knows(sign wire.Sign) bool { return e.conn().Knows(sign) }
 
-// connHost implements conn.Host. The methods that concern the beginning and end of a session are in establish.go.
+// connHost provides the callbacks through which a connection delivers messages to its endpoint and reads the endpoint's
+// state. It implements conn.Host.
 type connHost struct{ e *Endpoint }
 
 func (h connHost) Deliver(now time.Time, event any, r conn.Received, fx *Effects) {

@@ -8,14 +8,16 @@ import (
 	"dormouse/codec/wire"
 )
 
-// seenMarksTag tags a section of observation marks that include fingerprints. It is used from format level 4 on.
+// seenMarksTag identifies the encoding of stored observation state that includes fingerprints of received
+// notifications. It is used from data format level 4 on.
 const seenMarksTag = 1
 
-// renewalMarksTag tags a section of observation marks that include fingerprints and the state of renewals. It is used
-// from format level 5 on.
+// renewalMarksTag identifies the encoding of stored observation state that includes notification fingerprints and the
+// progress of renewing each observation. It is used from data format level 5 on.
 const renewalMarksTag = 2
 
-// learnedMarksTag tags a section of observation marks with all their fields. It is used from format level 6 on.
+// learnedMarksTag identifies the encoding of stored observation state that includes all fields. It is used from data
+// format level 6 on.
 const learnedMarksTag = 3
 
 // flagIf returns flag if set is true, and 0 otherwise.

@@ -27,9 +27,8 @@ const (
 	decodingFailed = "c8y_LWM2MDecodingFailed_" // plus the resource's path: its last value became a dead letter
 )
 
-// decode queues values for their decoders, in the same batch that acknowledges the values. If a value cannot be
-// queued, it raises an alarm, which is cleared when a later value is queued for that decoder.
-// storedAt is the time of the event.
+// decode queues the raw payloads in out.Jobs for their decoders. If a payload cannot be queued, it raises an alarm. The
+// alarm is cleared when a later payload is queued for the same decoder.
 func (e *Endpoint) decode(arrival, storedAt time.Time, out *mapping.Result, fx *Effects) {
 	if len(out.Jobs) == 0 {
 		return
@@ -46,6 +45,7 @@ func (e *Endpoint) decode(arrival, storedAt time.Time, out *mapping.Result, fx *
 			Device: e.id.Object(), Path: one.Path, At: one.At, Value: one.Bytes, Old: old,
 			Inside: e.decodesInside(one.Decoder),
 		}
+		// The job joins the batch that acknowledges the value. storedAt is the time of the current event.
 		err := room.AddDue(arrival, timing.Min(arrival, storedAt), q, &job, &fx.Batch)
 		shard.NoteDropped(arrival, dropped.Note{
 			Tenant: q.Tenant, Cause: dropped.DecoderFull, Decoder: q.Decoder,
@@ -111,8 +111,8 @@ func (e *Endpoint) hasAlarms() bool {
 	return len(e.at.Data) > 0 && (err != nil || mark.Alarms > 0)
 }
 
-// Decoded delivers the outcome of sending a value to its decoder. The decoder's results are stored in the same batch
-// that removes the value from the queue.
+// Decoded is the event that delivers a decoder's response, or its failure, for one queued payload. Storing the results
+// and removing the payload from the queue happen atomically.
 type Decoded struct {
 	At      decoding.Place
 	Answer  *decoder.Answer // nil if the decoder gave no response
@@ -127,8 +127,9 @@ func (ev *Decoded) handle(e *Endpoint, now time.Time, fx *Effects) {
 	fx.Replies = append(fx.Replies, e.shard.ForgetLost)
 }
 
-// removeJob removes a value from its decoder's queue. isOurs is false if the value has already been removed, or if the
-// device has been deleted or has moved to another tenant.
+// removeJob removes a payload from its decoder's queue and returns it. isOurs reports whether the caller should still
+// process the payload. It is false if the payload was already removed, or if the device was deleted or has changed
+// tenants.
 func (e *Endpoint) removeJob(at *decoding.Place, fx *Effects) (j decoding.Job, isOurs bool, err error) {
 	j, found, err := e.shard.Decoding().Get(at)
 	if found {
@@ -179,7 +180,8 @@ func (e *Endpoint) failJob(now time.Time, at *decoding.Place, j *decoding.Job, f
 	}
 }
 
-// decodingAlarm raises the decoding failure alarm for the path p, or clears that alarm if text is empty.
+// decodingAlarm raises an alarm that says that a payload of the resource p could not be decoded. An empty text clears
+// the alarm instead.
 func (e *Endpoint) decodingAlarm(now, at time.Time, p lwm2m.Path, text string, fx *Effects) {
 	a := mapping.Alarm{
 		Time: mapping.Time{At: at}, Path: p, Type: decodingFailed + p.Prefix(3).String(),
@@ -196,8 +198,8 @@ func (e *Endpoint) decodingAlarm(now, at time.Time, p lwm2m.Path, text string, f
 	}
 }
 
-// take stores the measurements, events, alarms, fragments and resource values in a decoder's response. If it returns an
-// error, it has stored none of them.
+// take stores all data in a decoder's response: measurements, events, alarms, device properties and resource values. If
+// it returns an error, nothing was stored.
 func (e *Endpoint) take(now time.Time, a *decoder.Answer, fx *Effects) error {
 	settings, err := e.reg().Settings.withNestedFields(a.Fragments)
 	if err == nil && e.shard.Env.level() >= format.Fifth {
@@ -301,7 +303,8 @@ func reportOf(now time.Time, kind, text string, other platform.Fragments) series
 	return r
 }
 
-// withNestedFields is like With, but a name such as "fragment/field" sets a single field inside the fragment.
+// withNestedFields returns a copy of s with the given JSON fields set. A name such as "a/b" sets the field b inside the
+// object a, and keeps that object's other fields.
 func (s Settings) withNestedFields(change platform.Fragments) (Settings, error) {
 	if len(change) == 0 {
 		return s, nil

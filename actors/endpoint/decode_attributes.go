@@ -7,8 +7,8 @@ import (
 	"dormouse/internal/attributes"
 )
 
-// withValidAttributes checks and normalizes the device's attributes after a decoder's response has changed the
-// settings. The argument before holds the settings without that change.
+// withValidAttributes returns a copy of s in which the device's attributes are normalized, or an error if they are
+// invalid. It is used after a decoder has changed the settings, and `before` holds the previous settings.
 func (s Settings) withValidAttributes(before *Settings) (Settings, error) {
 	if s.Fragments == before.Fragments || !strings.Contains(s.Fragments, attributes.Fragment) {
 		return s, nil

@@ -20,11 +20,10 @@ import (
 // notDecodedYet is the type of the event for a payload that arrives before the device's model is known.
 const notDecodedYet = "dormouse_NotDecodedYet"
 
-// decoderChoice decides which of a mapping's decoders get the payloads of one message.
+// decoderChoice decides which decoders receive the payloads of one device message.
 //
-// A new device often sends its first payload before the server has read its model. A filter that asks for the model
-// cannot be evaluated then. Such a payload is held (see decoding.Room.Hold) until the model arrives. If a limit makes
-// that impossible, the tenant is told of the loss. decode_skipped.go deals with devices that seem to have no model.
+// A decoder can be restricted to certain device models, but a new device often sends data before its model is known.
+// Such payloads are stored until the model arrives. If a limit prevents that, the loss is reported to the tenant.
 type decoderChoice struct {
 	e      *Endpoint
 	fx     *Effects
@@ -34,11 +33,9 @@ type decoderChoice struct {
 	holdsLonger bool // payloads are held even if the server is not trying to read the model
 }
 
-// chooseDecoders applies the decoders' device filters to the decoding jobs in out. It removes the jobs whose decoder
-// does not select this device, and sets aside the payloads whose filter needs the device's model while that is still
-// unknown. Once the model is known, it adds jobs for the payloads that were set aside earlier.
-//
-// fragmentsBefore holds the device's fragments from before the current message.
+// chooseDecoders removes from out.Jobs the payloads whose decoder does not apply to this device. If that depends on a
+// device model that is still unknown, the payload is stored, and a later call adds it back. fragmentsBefore holds the
+// device's JSON properties from before the current message.
 func chooseDecoders(
 	e *Endpoint, arrival time.Time, out *mapping.Result, fragmentsBefore string, from *origin, fx *Effects,
 ) {
@@ -96,10 +93,11 @@ func chooseDecoders(
 	}
 }
 
-// isUndecided reports whether a payload must wait because the filter of the decoder action a depends on the device's
-// model, which is still unknown. If the filter also matches a device without a model, as the negation -hw:A does, the
-// payload waits only while the server is still trying to read the model.
+// isUndecided reports whether a payload must wait because its decoder is restricted by device model, and this device's
+// model is still unknown.
 func (c *decoderChoice) isUndecided(m *protocol.Mapping, a *protocol.Action) bool {
+	// If the filter also matches a device without a model, as the negation -hw:A does, the payload waits only while the
+	// server is still trying to read the model.
 	return a.Filter != "" && lacksModel(m.FilterOf(a), c.describe(m)) &&
 		(c.e.at.Unread || c.holdsLonger && !c.selects(m, a))
 }
@@ -135,17 +133,16 @@ func (c *decoderChoice) hold(arrival time.Time, decoders []string, j *decoding.J
 	c.failOn(err)
 }
 
-// failOn fails the event if err is not nil. The shard then counts its jobs again, because the event's writes are
-// discarded.
+// failOn fails the current event if err is not nil. It also invalidates the cached sizes of the decoder queues, because
+// the event's writes will be discarded.
 func (c *decoderChoice) failOn(err error) {
 	c.fx.Fail(err)
 	c.e.shard.ForgetLost(err)
 }
 
-// releaseHeld evaluates the decoders' filters again for the payloads that are waiting for the device's model. It
-// returns a job for each payload and decoder whose filter now selects the device, oldest first. A payload keeps waiting
-// for the filters that still cannot be evaluated. paths lists the resources of all payloads that were waiting before
-// the call.
+// releaseHeld returns decoding jobs for the payloads that were waiting for the device's model and can now be decoded,
+// oldest first. Payloads whose decoder still cannot be chosen keep waiting. The second result lists the resource paths
+// of all payloads that were waiting before the call.
 func (c *decoderChoice) releaseHeld(arrival time.Time) (jobs []mapping.Job, paths []lwm2m.Path) {
 	room := c.e.shard.Decoding()
 	device := c.e.id.Object()
@@ -198,8 +195,8 @@ func (c *decoderChoice) releaseHeld(arrival time.Time) (jobs []mapping.Job, path
 	return jobs, paths
 }
 
-// lacksModel reports whether the filter s tests the hardware model, hardware revision or firmware version, and none of
-// the tested properties is known for the device d.
+// lacksModel reports whether the filter s needs model information that is entirely unknown for the device d. Model
+// information means the hardware model, the hardware revision or the firmware version.
 func lacksModel(s *words.Search, d *words.Device) (lacks bool) {
 	model := map[words.Key]string{words.Hardware: d.Hardware, words.Revision: d.Revision, words.Firmware: d.Firmware}
 	for key, text := range model {
@@ -222,8 +219,8 @@ func mappingAt(e *Endpoint, p lwm2m.Path) *protocol.Mapping {
 	return noMapping
 }
 
-// describe returns the properties of the device against which the decoder filters of m are evaluated. The result is
-// cached, and the device's groups are loaded only if m refers to groups.
+// describe returns the device properties, such as model and firmware version, that decide which decoders apply. The
+// result is cached. The device's groups are loaded only if the mapping m refers to groups.
 func (c *decoderChoice) describe(m *protocol.Mapping) *words.Device {
 	subject := judgedDevice{e: c.e, fx: c.fx}
 	if c.device == nil {
@@ -235,14 +232,14 @@ func (c *decoderChoice) describe(m *protocol.Mapping) *words.Device {
 	return c.device
 }
 
-// jobsOfLastValues returns decoding jobs for the last known values that were not decoded only because the device's
-// model was unknown. The argument before describes the device before the current message. Resources in heldPaths are
-// skipped, because their payloads were stored and releaseHeld creates their jobs.
+// jobsOfLastValues returns decoding jobs for stored resource values that were skipped only because the device's model
+// was unknown. `before` describes the device as it was before the current message. Resources in heldPaths are left out.
 func (c *decoderChoice) jobsOfLastValues(before *words.Device, heldPaths []lwm2m.Path) (jobs []mapping.Job) {
 	if !c.e.readValues() {
 		c.fx.Fail(errValues)
 	}
 	for _, p := range slices.SortedFunc(maps.Keys(c.e.values), lwm2m.Path.Compare) {
+		// The payloads of these resources were stored, and releaseHeld creates their jobs.
 		if slices.Contains(heldPaths, p) {
 			continue
 		}

@@ -27,13 +27,14 @@ func (e *Endpoint) decodesInside(decoder string) bool {
 	return decoder != "" && e.shard.Env.DecodesInside != nil && e.shard.Env.DecodesInside(e.common().Tenant, decoder)
 }
 
-// decodersAreBehind reports whether the queue for the decoders inside the node is full. While it is, the server does
-// not acknowledge further messages that have a payload for such a decoder.
+// decodersAreBehind reports whether the queue of the in-process decoders is full. While it is full, the server does not
+// acknowledge messages that need such a decoder.
 func (e *Endpoint) decodersAreBehind() bool {
 	return e.shard.room != nil && e.shard.room.IsFullInside(e.common().Tenant, e.id.Object())
 }
 
-// hasPayload reports whether a resource at or below p is mapped to a decoder that runs inside the node.
+// hasPayload reports whether any resource at or below the path p is configured to use an in-process decoder. It always
+// returns true for the root path.
 func (e *Endpoint) hasPayload(p lwm2m.Path) bool {
 	object := e.protocols().Protocol(p.Object(), e.versionOf(p.Object()))
 	for i := 0; object != nil && i < len(object.Object.Resources); i++ {
@@ -46,8 +47,8 @@ func (e *Endpoint) hasPayload(p lwm2m.Path) bool {
 	return p.IsRoot()
 }
 
-// DecodedInside delivers the outcome of decoding a payload inside the node. The result is stored in the same batch
-// that removes the payload from its queue.
+// DecodedInside is the event that delivers the result of an in-process decoder, such as a script, for one queued
+// payload. Storing the result and removing the payload from the queue happen atomically.
 type DecodedInside struct {
 	At      decoding.Place
 	Result  *decoded.Result // if nil, the payload becomes a dead letter
@@ -96,8 +97,8 @@ func (ev *DecodedInside) handle(e *Endpoint, now time.Time, fx *Effects) {
 	}
 }
 
-// withdrawStopped removes from s the last values of the fields that the decoder script no longer produces, and passes a
-// warning to ev.Warn after the commit. It does nothing if ev.Warn is nil.
+// withdrawStopped removes from s the fields that the decoder script no longer produces. The removal is reported to
+// ev.Warn after the commit. If ev.Warn is nil, nothing is removed.
 func (ev *DecodedInside) withdrawStopped(s *decoded.State, fx *Effects) {
 	if ev.Warn == nil {
 		return
@@ -111,9 +112,8 @@ func (ev *DecodedInside) withdrawStopped(s *decoded.State, fx *Effects) {
 	}
 }
 
-// clearDecodingAlarm clears the decoding failure alarm for p. It leaves the alarm open if the payload that failed was
-// queued at the same time as this one. That payload may come from another instance of the resource, or be the same
-// value queued for another decoder.
+// clearDecodingAlarm clears the decoding failure alarm of the resource p after a payload was decoded successfully. The
+// alarm stays open if the failed payload and the successful one were queued at the same time.
 func (e *Endpoint) clearDecodingAlarm(now, queued time.Time, p lwm2m.Path, fx *Effects) error {
 	if e.common().Settings.Interval < 0 { // under maintenance
 		held := heldAlarm(e, decodingFailed+p.Prefix(3).String())
@@ -130,14 +130,16 @@ func (e *Endpoint) clearDecodingAlarm(now, queued time.Time, p lwm2m.Path, fx *E
 	}
 	a, err := r.Alarm(decodingFailed + p.Prefix(3).String())
 	e.recorded()
+	// A payload that was queued at the same time may come from another instance of the resource, or be the same value
+	// queued for another decoder.
 	if a != nil && a.Time != queued.UnixMilli() {
 		e.decodingAlarm(now, now, p, "", fx)
 	}
 	return err
 }
 
-// DecodedAgain replaces the measurements and events of a stored payload with a new result, in one batch. It does
-// nothing if the payload is no longer stored.
+// DecodedAgain is the event that delivers the result of decoding a stored payload again. The result atomically replaces
+// the measurements and events from the earlier decoding. Nothing happens if the payload is no longer stored.
 type DecodedAgain struct {
 	Key    []byte // in wire.ClassPayload
 	Result *decoded.Result
@@ -183,9 +185,9 @@ func (ev *DecodedAgain) replace(e *Endpoint, now time.Time, fx *Effects) error {
 // These constants limit the number and total size of the payloads that receiptsAround reads in each direction.
 const maxNeighbours, maxNeighbourBytes = 2048, 1 << 20
 
-// receiptsAround iterates over the receipts of the stored payloads that precede k and, if withLater is true, of those
-// that follow k. A receipt lists the measurements and events that were decoded from a payload. Each direction starts
-// with the nearest payload, and is limited by maxNeighbours and maxNeighbourBytes.
+// receiptsAround iterates over the stored payloads near k, and yields for each the encoded list of measurements and
+// events decoded from it. It goes backwards from k and then, if withLater is true, forwards. Each direction is limited
+// by maxNeighbours and maxNeighbourBytes.
 func (e *Endpoint) receiptsAround(k *decoded.Kept, withLater bool, fx *Effects) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		goesOn := true
@@ -207,11 +209,12 @@ func (e *Endpoint) receiptsAround(k *decoded.Kept, withLater bool, fx *Effects) 
 	}
 }
 
-// historyOf returns the measurements and events of a result in the form in which they are stored, and the receipt that
-// lists them. Timestamps at or after taken are kept regardless of the current retention period, because they were
-// recent enough when the payload arrived.
+// historyOf converts a decoder's result into measurements and events that are ready to store. It also returns an
+// encoded list of them, which allows replacing them later. Timestamps older than the retention period become the
+// arrival time, unless they are at or after `taken` (Unix milliseconds).
 func (e *Endpoint) historyOf(r *decoded.Result, taken int64) (*mapping.Result, []byte) {
 	out := &mapping.Result{Measurements: slices.Clone(r.Measurements), Events: slices.Clone(r.Events)}
+	// Timestamps at or after taken were recent enough when the payload arrived.
 	e.restampOld(r.Arrival(), taken, out)
 	var receipt history.Receipt
 	for i := range out.Measurements {
@@ -226,8 +229,8 @@ func (e *Endpoint) historyOf(r *decoded.Result, taken int64) (*mapping.Result, [
 	return out, receipt.Bytes
 }
 
-// readFields returns the committed record of the device's decoded fields. A damaged record is replaced by an empty
-// one, so that it does not stop the decoding of payloads.
+// readFields loads the latest values that decoders have extracted from the device's payloads. A damaged record is
+// treated as empty, so that it does not block further decoding.
 func (e *Endpoint) readFields(fx *Effects) *decoded.State {
 	record, _, err := e.shard.state().Get(e.shard.ID, wire.ClassFields, wire.EndpointKey(e.id), nil)
 	fx.Fail(err)
@@ -241,7 +244,8 @@ func (e *Endpoint) changeFields(fx *Effects, change func(*decoded.State)) {
 	fx.Batch.Put(wire.ClassFields, wire.EndpointKey(e.id), s.Append(nil))
 }
 
-// followFixes processes decoded positions in the same way as values of the Location object.
+// followFixes records the geographic positions that a decoder has extracted from a payload. It adds an event for each
+// position, updates the device's current location and evaluates the alarm rules.
 func (e *Endpoint) followFixes(now time.Time, fixes []decoded.Fix, out *mapping.Result, fx *Effects) {
 	if len(fixes) == 0 {
 		return
@@ -273,8 +277,8 @@ func (e *Endpoint) followFixes(now time.Time, fixes []decoded.Fix, out *mapping.
 
 const refillExtra = `{"description":"Have the meter send missing readings again","dormouse_Refill":{}}`
 
-// askForRefill queues an operation that sets back a meter's last delivered interval, so that the meter sends the
-// missing readings again. It reports whether the operation was queued.
+// askForRefill queues a command that makes a meter resend its readings since the given time. The command writes that
+// time to the resource p, which holds the meter's last delivered interval. It reports whether the command was queued.
 func (e *Endpoint) askForRefill(now time.Time, p lwm2m.Path, since time.Time, fx *Effects) bool {
 	write := &Submit{Text: "write " + p.String() + " " + strconv.FormatInt(since.Unix(), 10), Extra: refillExtra}
 	if err := e.admit(now, write); err != nil {
@@ -300,8 +304,9 @@ func (e *Endpoint) dropFields(b *wire.Batch) error {
 	return err
 }
 
-// dropPayloads deletes the device's stored payloads. Only a device with decoded fields can have any.
+// dropPayloads adds to b the deletion of the raw payloads that were stored so that they could be decoded again.
 func (e *Endpoint) dropPayloads(b *wire.Batch) error {
+	// Only a device with decoded fields can have stored payloads.
 	found, err := e.hasFields()
 	if prefix := decoded.KeptPrefix(e.reg().Tenant, e.id.Object()); found {
 		b.DeleteRange(wire.ClassPayload, prefix, wire.PrefixEnd(prefix))

@@ -21,9 +21,9 @@ func (c *decoderChoice) skips() decoding.Skips {
 	return nil
 }
 
-// selectsOrSkips reports whether the filter of the decoder action a selects the device. If it does not, and the filter
-// depends on the device's model while that is still unknown, the payload from p is counted as skipped. It must be
-// called only for payloads that will not wait for the model any longer.
+// selectsOrSkips reports whether the given decoder applies to the device. If it does not, and its filter needs a device
+// model that is still unknown, the payload is counted as skipped. It must not be called for a payload that will keep
+// waiting for the model.
 func (c *decoderChoice) selectsOrSkips(m *protocol.Mapping, a *protocol.Action, p lwm2m.Path) bool {
 	if c.selects(m, a) {
 		return true
@@ -34,9 +34,9 @@ func (c *decoderChoice) selectsOrSkips(m *protocol.Mapping, a *protocol.Action, 
 	return false
 }
 
-// settleSkips accounts for the payloads that were skipped while the device's model was unknown. It removes the count of
-// each decoder whose filter can now be evaluated, and adds that count to c.lost if the filter selects the device. The
-// payloads in recovered will be decoded after all, so they do not count as lost.
+// settleSkips determines how many of the payloads that were skipped while the device's model was unknown should have
+// been decoded. It adds that number to c.lost, and removes the counters that it has resolved. The payloads in
+// `recovered` will still be decoded, so they do not count as lost.
 func (c *decoderChoice) settleSkips(recovered []mapping.Job) {
 	before := len(c.skips())
 	kept := slices.DeleteFunc(c.skips(), func(s decoding.Skip) bool {

@@ -7,7 +7,7 @@ import (
 	"dormouse/codec/platform"
 )
 
-// Defaultable are the settings for which a tenant may have a default.
+// Defaultable lists the names of the device settings for which a tenant can configure a default value.
 var Defaultable = []string{
 	"awakeTimeRegistrationParameter", "lwm2mRequestTimeout", "serializationFormat", "binaryDeliveryEncoding",
 	"enableResourceLevelTimestamp", retainOldValues, "disableInternalObjectInstanceActions",
@@ -23,7 +23,7 @@ type Defaults struct {
 	on       map[string]bool // the Boolean settings, parsed in advance because notifications need them
 }
 
-// NewDefaults parses values in the same way as the fragments of a managed object.
+// NewDefaults parses a tenant's default device settings from JSON fields. It returns an error if a value is invalid.
 func NewDefaults(values platform.Fragments) (d *Defaults, err error) {
 	d = &Defaults{values: values, on: map[string]bool{}}
 	d.settings, err = Settings{Format: lwm2m.FormatNone}.With(values)
@@ -50,8 +50,8 @@ func (s *Settings) has(name string) bool {
 	return raw != nil && string(raw) != `""`
 }
 
-// settingsFor returns the settings that determine the named element of Defaultable: those of the device, of its
-// gateway, or of its tenant.
+// settingsFor returns the Settings from which the named setting should be read. The device's own value takes
+// precedence, then its gateway's value, and then the tenant's default. The name must be listed in Defaultable.
 func (e *Endpoint) settingsFor(name string) *Settings {
 	own := &e.reg().Settings
 	if e.at.Gateway != 0 && !own.has(name) {
@@ -63,8 +63,8 @@ func (e *Endpoint) settingsFor(name string) *Settings {
 	return own
 }
 
-// flag returns the value of one of the Boolean settings in mappingFragments. The value is false unless the device or
-// its tenant sets it.
+// flag returns the value of the named Boolean device setting. It falls back to the tenant's default, and then to false.
+// The name must be listed in mappingFragments.
 func (e *Endpoint) flag(name string) bool {
 	if own := e.shard.flags.read(&e.common().Settings, name); own.given {
 		return own.on
@@ -73,8 +73,8 @@ func (e *Endpoint) flag(name string) bool {
 	return d != nil && d.on[name]
 }
 
-// flagCache caches the Boolean settings of the fragments that a shard parsed last. Handling one message needs them
-// several times, and devices with the same template have the same fragments.
+// flagCache caches the Boolean settings from the most recently parsed device settings JSON. It avoids repeated parsing,
+// because each message needs these settings several times and similar devices have identical JSON.
 type flagCache struct {
 	fragments string
 	flags     map[string]ownFlag
@@ -100,16 +100,18 @@ func (c *flagCache) read(s *Settings, name string) ownFlag {
 	return f
 }
 
-// preferredFormat returns the device's own content format, which the command `serialization` also sets, or otherwise
-// the default format.
+// preferredFormat returns the content format that is configured for the device. It falls back to the format of the
+// device's gateway or tenant.
 func (e *Endpoint) preferredFormat() lwm2m.Format {
+	// The command `serialization` also sets the device's own format.
 	if own := e.reg().Settings.Format; own != lwm2m.FormatNone {
 		return own
 	}
 	return e.settingsFor("serializationFormat").Format
 }
 
-// fill returns a device's fragments, with defaults added for the settings that the device lacks. d may be nil.
+// fill returns a device's settings as JSON fields, with defaults added for the settings that it lacks. A nil receiver
+// adds no defaults.
 func (d *Defaults) fill(own *Settings) platform.Fragments {
 	all := storedFragments(own.Fragments)
 	if d == nil {

@@ -26,23 +26,23 @@ import (
 // DriftAlarm is the type of the alarm that is raised when the server gives up correcting a device's settings.
 const DriftAlarm = "dormouse_DesiredStateAlarm"
 
-// profileWork keeps a device in its desired state. It reads the settings of the assigned profile from the device, and
-// writes those that differ.
+// profileWork keeps a device's settings equal to those of its assigned configuration profile. It reads the settings
+// from the device and rewrites those that differ.
 type profileWork struct{ adapter }
 
 func (e *Endpoint) profile() profileWork { return profileWork{adapter{Endpoint: e}} }
 
 func (e profileWork) Due(time.Time) agenda.Due { return agenda.WhenAwake.If(e.isConcerned()) }
 
-// keeping is the in-memory state of the profile that is assigned to a device as its desired state.
+// keeping holds a device's desired settings in memory, together with the progress of enforcing them.
 type keeping struct {
 	*desired.Kept
 	stored   []byte // the record as it was last read or written
 	admitted bool   // the requests that are due have passed the rate limit of Shard.spare
 }
 
-// kept returns the profile that is assigned to the device as its desired state, or nil if there is none. It loads the
-// record on first use, and aborts the event if the record cannot be read.
+// kept returns the device's desired settings, or nil if it has none. They are loaded from the store on first use. A
+// read error aborts the current event.
 func (e profileWork) kept() *keeping {
 	if e.own.profile != nil || e.at.Desired == desired.None {
 		return e.own.profile
@@ -59,27 +59,26 @@ func (e profileWork) kept() *keeping {
 	return e.own.profile
 }
 
-// isConcerned reports whether the current event must evaluate the device's desired state. That is the case if the
-// device has a profile assigned, and either the profile is loaded, it has pending work, or the registration has
-// changed.
+// isConcerned reports whether the device's desired settings must be checked during the current event. It lets most
+// events avoid loading them from the store.
 func (e profileWork) isConcerned() bool {
+	// An assigned profile is checked if it is loaded, if it has pending work, or if the registration has changed.
 	return e.own.profile != nil || e.at.Desired != desired.None && (e.at.DesiredDue || e.saveRegistration)
 }
 
-// RepairPace returns RepairEvery, or its default if it is not set.
+// RepairPace returns how often the server may rewrite device settings that differ from their desired values. It is
+// c.RepairEvery, or a default if that is zero.
 func (c *Config) RepairPace() desired.Pace {
 	return cmp.Or(desired.Pace(c.RepairEvery), desired.DefaultPace)
 }
 
-// judgeValues compares the device's known values with its desired state k, and reports whether it has done so. Before
-// comparing, it tells k about a changed object list and about a repair operation that has ended.
-//
-// While a write is in progress, it only updates the object list and returns false. The device may notify the new value
-// before it responds to the write, and that value must not be mistaken for drift.
+// judgeValues compares the device's reported values with its desired settings, and records the outcome in k. It skips
+// the comparison and returns false while a write to the device is in progress.
 func (e profileWork) judgeValues(now time.Time, k *keeping) (judged bool) {
 	if e.saveRegistration {
 		k.List(now, e.reg().Objects.Objects)
 	}
+	// The device may notify the new value before it responds to the write, and that must not be mistaken for drift.
 	if e.awaitsWrite() {
 		return false
 	}
@@ -90,7 +89,8 @@ func (e profileWork) judgeValues(now time.Time, k *keeping) (judged bool) {
 	return true
 }
 
-// Commit writes the profile's record if it has changed, and sets the timer.
+// Commit saves any change to the status of the device's desired settings at the end of an event. It also sets the timer
+// for the next check or correction.
 func (e profileWork) Commit(now time.Time, fx *Effects) {
 	if !e.isConcerned() {
 		return
@@ -105,7 +105,8 @@ func (e profileWork) Commit(now time.Time, fx *Effects) {
 	e.remindOfDesired(now, k, fx)
 }
 
-// setDesired stores the state in the contact record. It keeps DriftAlarm active while the state is GivenUp.
+// setDesired records whether the device matches its desired settings and whether work on them is pending. It raises
+// DriftAlarm when the server gives up correcting the settings, and clears the alarm when that state ends.
 func (e profileWork) setDesired(now time.Time, state desired.State, due bool, fx *Effects) {
 	switch was := e.at.Desired; {
 	case was == state:
@@ -121,7 +122,7 @@ func (e profileWork) setDesired(now time.Time, state desired.State, due bool, fx
 	e.at.DesiredDue = due
 }
 
-// maxAlarmPaths is the maximum number of paths that the alarm's text lists.
+// maxAlarmPaths is the maximum number of deviating settings that the text of a DriftAlarm lists.
 const maxAlarmPaths = 5
 
 func givenUpText(k *desired.Kept) string {
@@ -148,8 +149,8 @@ func (e profileWork) drop(now time.Time, fx *Effects) {
 	e.setDesired(now, desired.None, false, fx)
 }
 
-// dropOnMove deletes the kept profile of a device that moves to another tenant. An active DriftAlarm is cleared later,
-// by TimerFired, because the current batch is moving the device's alarms.
+// dropOnMove deletes the desired settings of a device that is moving to another tenant. An open alarm about those
+// settings is cleared shortly afterwards by a timer.
 func (e profileWork) dropOnMove(now time.Time, fx *Effects) {
 	if e.at.Desired != desired.GivenUp {
 		e.drop(now, fx)
@@ -158,12 +159,13 @@ func (e profileWork) dropOnMove(now time.Time, fx *Effects) {
 	fx.Batch.Delete(wire.ClassDesired, wire.EndpointKey(e.id))
 	e.own.profile = nil
 	e.at.Desired = desired.None
+	// The current batch is moving the device's alarms, so TimerFired has to clear the DriftAlarm.
 	e.at.DesiredDue = true
 	e.saveContact = true
 	e.armFor(now, now, fx)
 }
 
-// TimerFired clears a DriftAlarm that has moved to another tenant with the device. See dropOnMove.
+// TimerFired clears the alarm about deviating settings that is left over after a device has moved to another tenant.
 func (e profileWork) TimerFired(now time.Time, fx *Effects) {
 	if e.at.Desired == desired.None && e.at.DesiredDue {
 		e.at.DesiredDue = false

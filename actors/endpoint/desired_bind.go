@@ -12,9 +12,9 @@ import (
 	"dormouse/internal/domain/replacement"
 )
 
-// KeepProfile makes a revision of a profile the device's desired state, replacing any previous one. It resets the
-// failed repair attempts and the exemptions. The server reads and writes the settings as soon as the device is
-// reachable, and the device leaves older campaigns for profiles. KeepProfile needs format level 3.
+// KeepProfile is the event that assigns a device a profile, which is a named set of desired settings. Once the device
+// is reachable, the server reads those settings and, unless ReportOnly is set, corrects any that differ. The assignment
+// replaces any earlier one and needs data format level 3.
 type KeepProfile struct {
 	Revision   desired.Revision
 	ReportOnly bool
@@ -35,10 +35,12 @@ func (ev *KeepProfile) handle(e *Endpoint, now time.Time, fx *Effects) {
 	replyError(ev.Reply, err, fx)
 }
 
-// bind makes ev.Revision the device's desired state, and schedules the Reads that check its settings. The caller must
-// have validated the revision with admitRevision.
+// bind assigns the desired settings in ev to the device, and schedules Read requests to check them. The caller must
+// first validate ev with admitRevision.
 func (ev *KeepProfile) bind(e *Endpoint, now time.Time, fx *Effects) {
+	// The new state starts without failed repair attempts and without exempt settings.
 	k := desired.New(now, &ev.Revision, ev.ReportOnly)
+	// The device leaves older campaigns for profiles.
 	e.campaigns().ClaimForDesiredState(now, fx)
 	e.profile().bind(now, k, e.shard.lastOperation, fx)
 	e.profile().seedFromLastValues(k, fx)
@@ -55,9 +57,8 @@ func (ev *StopKeeping) handle(e *Endpoint, now time.Time, fx *Effects) {
 	replyError(ev.Reply, nil, fx)
 }
 
-// admitRevision returns an error if the profile in ev cannot become the device's desired state. The device must exist
-// and must not have been replaced. Unless ev.ReportOnly is set, the server must also accept a command that writes all
-// of the profile's settings, so the settings must pass the validation rules.
+// admitRevision returns an error if the desired settings in ev cannot be assigned to the device. The device must exist
+// and must not have been replaced. Unless ev.ReportOnly is set, the values must also be valid to write.
 func (e profileWork) admitRevision(now time.Time, ev *KeepProfile) error {
 	switch {
 	case !e.known:
@@ -70,9 +71,9 @@ func (e profileWork) admitRevision(now time.Time, ev *KeepProfile) error {
 	return e.admit(now, &Submit{Text: desired.New(now, &ev.Revision, false).FullCommand()})
 }
 
-// bind makes k the device's desired state, and cancels any repair operation for the previous one. A setting that a
-// later operation writes becomes exempt from the profile. Operations with IDs up to lastBefore predate the profile and
-// do not have that effect.
+// bind makes k the device's desired settings, and cancels any unfinished correction of the previous ones. lastBefore is
+// the ID of the last operation that predates k. If a newer operation overwrites a setting, the server stops enforcing
+// that setting.
 func (e profileWork) bind(now time.Time, k *desired.Kept, lastBefore ids.Operation, fx *Effects) {
 	e.cancelRepair(now, "a new profile was assigned to the device as its desired state", fx)
 	k.LastBefore = lastBefore
@@ -80,8 +81,8 @@ func (e profileWork) bind(now time.Time, k *desired.Kept, lastBefore ids.Operati
 	e.own.profile = &keeping{Kept: k}
 }
 
-// seedFromLastValues passes the last known values to a new profile, so that it has a status to show until the device
-// has been read.
+// seedFromLastValues initializes the newly assigned desired settings k with the values that the device last reported.
+// Users can then see whether the device matches before it has been read again.
 func (e profileWork) seedFromLastValues(k *desired.Kept, fx *Effects) {
 	stored, err := keptValues(e.shard.state(), e.shard.ID, e.id, k)
 	fx.Fail(err)
@@ -101,7 +102,7 @@ func (e profileWork) seedFromLastValues(k *desired.Kept, fx *Effects) {
 }
 
 // cancelRepair cancels the unfinished operation that is correcting the device's settings, if there is one. The
-// operation fails with the reason why.
+// operation is marked as failed with the given reason.
 func (e profileWork) cancelRepair(now time.Time, why string, fx *Effects) {
 	if k := e.kept(); k != nil && k.Repair != 0 {
 		if op := e.active(k.Repair); op != nil {
@@ -111,7 +112,7 @@ func (e profileWork) cancelRepair(now time.Time, why string, fx *Effects) {
 	}
 }
 
-// keptValues reads a device's stored last known values for the settings of a profile.
+// keptValues loads the value that the device last reported for each of the desired settings in k.
 func keptValues(state State, shard ids.Shard, id ids.Endpoint, k *desired.Kept) (map[lwm2m.Path]LastValue, error) {
 	values := map[lwm2m.Path]LastValue{}
 	prefix := wire.EndpointKey(id)

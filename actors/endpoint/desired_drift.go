@@ -13,17 +13,18 @@ import (
 	"dormouse/internal/domain/desired"
 )
 
-// saw compares the value v, received for the path p, with the device's desired state. Unless v is the response to a
-// request, it is ignored if it dates from before the server last wrote the settings. The time of that write is rounded
-// down, because devices use timestamps in whole seconds.
+// saw compares a value that the device reported for the path p with the desired value. An unsolicited value is ignored
+// if it dates from before the server last wrote the settings.
 func (e profileWork) saw(p lwm2m.Path, v *LastValue, from *origin) {
 	isAnswer := from.current && !from.unprompted
+	// The time of the write is rounded down, because devices use timestamps in whole seconds.
 	if k := e.kept(); k != nil && (isAnswer || !v.Time().Before(k.Written.Truncate(time.Second))) {
 		k.See(p, v.Value, isAnswer)
 	}
 }
 
-// Registered plans to read the settings after a Register: the device may have lost them.
+// Registered schedules a check of the device's desired settings after it registers, because a restart may have reset
+// them. It fails a pending correction if the device keeps registering instead of responding.
 func (e profileWork) Registered(now time.Time, ev firmware.Registered, fx *Effects) {
 	k := e.kept()
 	if k == nil {
@@ -36,10 +37,9 @@ func (e profileWork) Registered(now time.Time, ev firmware.Registered, fx *Effec
 	}
 }
 
-// recheckServerSettings plans a Read of the profile's lifetime or binding setting if an Update has changed that
-// parameter. It does so for every Server object instance, because the Update does not say which instance describes
-// this server. For the same reason, an unchanged lifetime that differs from the profile causes a Read only within an
-// hour of a write: the two values may never agree.
+// recheckServerSettings schedules a Read of the device's lifetime or binding setting if a registration update has
+// changed it. Only settings that have a desired value are read. The arguments describe the registration before and
+// after the update.
 func (e profileWork) recheckServerSettings(was, is outline) {
 	const server, lifetime, binding = 1, 1, 7
 	k := e.kept()
@@ -51,6 +51,9 @@ func (e profileWork) recheckServerSettings(was, is outline) {
 		binding:  was.binding != is.binding || was.queue != is.queue,
 	}
 	justWritten := e.at.LastUpdate.Before(k.Written.Add(time.Hour))
+	// The Update does not say which Server object instance describes this server, so all are checked. For the same
+	// reason, an unchanged lifetime that differs from the profile causes a Read only within an hour of a write: the two
+	// values may never agree.
 	for s := range k.At(lwm2m.NewPath(server)) {
 		contradicted := s.Path().Resource() == lifetime && s.Status == desired.Equal &&
 			s.Wanted[0].Value.Int() != is.lifetime
@@ -60,15 +63,16 @@ func (e profileWork) recheckServerSettings(was, is outline) {
 	}
 }
 
-// followLine updates the device's desired state after a command line of an operation has succeeded. Settings that the
-// line writes or deletes become exempt from the profile, so that the server does not undo a deliberate change. Other
-// settings that the line may have changed are read again. The profile's own repair operations have neither effect.
+// followLine updates the device's desired settings after a user's command has succeeded. The server stops enforcing
+// settings that the command overwrote or deleted, so that it does not undo a deliberate change. Other settings that the
+// command may have affected are read again.
 func (e profileWork) followLine(now time.Time, t *lineTask, change command.InstanceChange, fx *Effects) {
 	changed := changedPaths(&t.line, change)
 	written := writtenPaths(&t.line)
 	e.campaigns().SettingsChanged(changed, written, func(s *desired.Setting, p lwm2m.Path) {
 		overwrite(now, s, &t.line, p)
 	})
+	// The profile's own repair operations neither exempt settings nor cause Reads here.
 	if len(changed)+len(written) == 0 || e.kept() == nil || t.op.ID == e.own.profile.Repair {
 		return
 	}
@@ -90,8 +94,8 @@ func (e profileWork) followLine(now time.Time, t *lineTask, change command.Insta
 	}
 }
 
-// followUnansweredLine updates the device's desired state after a command line was sent but got no response. The device
-// may have executed the line, so it is treated like a successful one, and the settings that it writes are read again.
+// followUnansweredLine updates the device's desired settings after a command got no response. The device may have
+// executed the command, so it is treated as successful. The settings that it writes are read again to find out.
 func (e profileWork) followUnansweredLine(now time.Time, t *lineTask, fx *Effects) {
 	e.followLine(now, t, command.InstanceChange{}, fx)
 	for _, p := range writtenPaths(&t.line) {
@@ -101,8 +105,8 @@ func (e profileWork) followUnansweredLine(now time.Time, t *lineTask, fx *Effect
 	}
 }
 
-// awaitsWrite reports whether a line that writes or deletes has been sent and has no result yet. Until the result
-// arrives, the server cannot tell whether a value that differs from the profile is exempt.
+// awaitsWrite reports whether a write or delete command has been sent to the device and has no result yet. Until the
+// result arrives, the server cannot tell a deliberate change of a setting from an unwanted one.
 func (e *Endpoint) awaitsWrite() bool {
 	return slices.ContainsFunc(e.activeOperations(), func(op *operations.Operation) bool {
 		if op.Attempt.Sent.IsZero() {
@@ -113,9 +117,9 @@ func (e *Endpoint) awaitsWrite() bool {
 	})
 }
 
-// overwrite records in the profile setting s that a command line has written to p, which can make the setting exempt
-// from the profile. It returns true if the line has only changed individual resource instances in agreement with the
-// profile (see agreesInPart). Such a line does not make the setting exempt.
+// overwrite records that a command has changed the desired setting s, which can stop the server from enforcing that
+// setting. It returns true if the command only brought individual elements of a multi-value setting into their desired
+// state. In that case, the server keeps enforcing the setting.
 func overwrite(now time.Time, s *desired.Setting, line *command.Line, p lwm2m.Path) (inPart bool) {
 	values := writtenValues(line, s)
 	inPart = agreesInPart(line, p, values, s.Wanted)
@@ -125,8 +129,8 @@ func overwrite(now time.Time, s *desired.Setting, line *command.Line, p lwm2m.Pa
 	return inPart
 }
 
-// agreesInPart reports whether a line changes only individual instances of the multiple-instance resource at p, and
-// each change agrees with wanted. The argument values holds what the line has written.
+// agreesInPart reports whether a command changes only individual elements of a multi-value resource, and only towards
+// their desired state. `values` holds what the command wrote at path p, and `wanted` holds the desired values.
 func agreesInPart(line *command.Line, p lwm2m.Path, values, wanted compare.Values) bool {
 	if line.Verb == command.Delete {
 		return p.IsResourceInstance() && !slices.ContainsFunc(wanted, func(w compare.Setting) bool { return w.Path == p })
@@ -141,8 +145,8 @@ func agreesInPart(line *command.Line, p lwm2m.Path, values, wanted compare.Value
 		!slices.ContainsFunc(values, isUnwanted)
 }
 
-// writtenPaths returns the paths at and below which a line sets or deletes values. It does not inspect the payload of
-// a raw CoAP request.
+// writtenPaths returns the LwM2M paths that a command writes or deletes. For a raw CoAP request, it uses the request's
+// path and does not inspect the payload.
 func writtenPaths(line *command.Line) (paths []lwm2m.Path) {
 	switch line.Verb {
 	case command.Write, command.WriteComposite, command.WriteBinary, command.Delete:
@@ -163,7 +167,8 @@ func writtenPaths(line *command.Line) (paths []lwm2m.Path) {
 	return paths
 }
 
-// writtenValues returns the values that a line writes to a setting, as far as the line states them explicitly.
+// writtenValues returns the values that a command writes to the setting s, sorted by path. It returns nil if any of
+// them is empty or cannot be parsed.
 func writtenValues(line *command.Line, s *desired.Setting) (values compare.Values) {
 	var given []command.Value
 	for _, v := range line.Values {

@@ -15,8 +15,9 @@ import (
 	"dormouse/internal/util/timing"
 )
 
-// Next starts the next Read or the repair for the kept profile. It runs only while the device is reachable and no
-// operation can be sent. A repair is therefore never out of date, and never waits behind another operation.
+// Next starts the next request that checks or corrects the device's desired settings, and reports whether it made
+// progress. It runs only while the device is reachable and no other operation can be sent, so a correction never grows
+// stale in the queue.
 func (e profileWork) Next(now time.Time, fx *Effects) bool {
 	if !e.isConcerned() || e.silent {
 		return false
@@ -39,8 +40,8 @@ func (e profileWork) Next(now time.Time, fx *Effects) bool {
 	return e.repair(now, k.Kept, fx)
 }
 
-// remindOfDesired sets the timer for the next repair or postponed Read. It also sets the timer for requests that the
-// rate limit has held back while the device is reachable; the delay for these doubles each time.
+// remindOfDesired sets the timer for the next check or correction of the device's desired settings. Requests that the
+// rate limit has delayed are retried with exponential backoff.
 func (e profileWork) remindOfDesired(now time.Time, k *keeping, fx *Effects) {
 	if e.task != nil || k.Repair != 0 || !e.awake(now) || e.Suspended() {
 		return
@@ -92,9 +93,9 @@ func (t *desiredTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *E
 	}
 }
 
-// repair creates the operation that writes the settings which differ from the profile. If the server rejects the
-// command, the operation fails immediately, so that users can see the reason. repair returns false if the queue or the
-// disk is full.
+// repair queues an operation that resets the device's deviating settings to their desired values. It returns false if
+// the queue or the disk is full. An invalid command is recorded as a failed operation, so that users can see the
+// reason.
 func (e profileWork) repair(now time.Time, k *desired.Kept, fx *Effects) bool {
 	extra, _ := json.Marshal(map[string]any{ // encoding strings and numbers cannot fail
 		"description":     "Keep the profile " + k.Profile,
@@ -113,9 +114,9 @@ func (e profileWork) repair(now time.Time, k *desired.Kept, fx *Effects) bool {
 	return true
 }
 
-// Updated is called when the device sends an Update. If a request of the repair operation has gone unanswered, Updated
-// counts the miss, and fails the operation after too many misses. Otherwise a queue-mode device that ignores the
-// request would receive it at every check-in forever.
+// Updated fails a pending correction of the device's settings if the device has ignored it too often. It is called for
+// each registration update. Without this limit, a sleeping device could receive the same request at every wake-up
+// forever.
 func (e profileWork) Updated(now time.Time, fx *Effects) {
 	if !e.isConcerned() || e.kept().Repair == 0 {
 		return

@@ -9,10 +9,9 @@ import (
 	"dormouse/codec/wire"
 )
 
-// AddressTaken is the event that tells the endpoint of an unencrypted device that another device has sent a Register or
-// an Update from the same network address. A CoAP request does not name the device that it is meant for, so the other
-// device would execute it. The endpoint therefore sends no requests until its own device's next Register or Update. The
-// event has this effect from format level 5 on.
+// AddressTaken is the event that reports that another device now uses the network address of an unencrypted device. The
+// server stops sending requests to that address, because the wrong device would execute them. Sending resumes at the
+// original device's next Register or Update. The event needs data format level 5.
 type AddressTaken struct {
 	Sign wire.Sign // identifies the address
 	At   time.Time // when the other device's request arrived
@@ -54,10 +53,10 @@ func (ev *AddressTaken) handle(e *Endpoint, now time.Time, fx *Effects) {
 	e.saveContact = true
 }
 
-// forgetWithheldAttempt marks an operation's request as never sent if its only transmission was blocked because another
-// device has taken the address. The request may then be sent again even if it is not idempotent, such as an Execute.
-// token identifies the request, which an earlier AddressTaken event has already stopped.
+// forgetWithheldAttempt marks the request with the given CoAP token as never sent, if its only transmission was
+// blocked. This makes it safe to send the request again even if it is not idempotent.
 func (e *Endpoint) forgetWithheldAttempt(token []byte, fx *Effects) {
+	// The request was blocked because another device has the address. An earlier AddressTaken event has stopped it.
 	op := e.attempted(token)
 	if op == nil {
 		return

@@ -19,8 +19,8 @@ type DownloadClient struct {
 	MaxMessage int
 }
 
-// DownloadAnswer is an encoded response to a request for firmware. When the endpoint handles it as an event, it
-// encrypts and sends the response, provided that the request's session still exists.
+// DownloadAnswer is the event that sends an encoded firmware download response to a device over DTLS. The response is
+// dropped if the session of the request no longer exists.
 type DownloadAnswer struct {
 	Client  DownloadClient
 	Message []byte
@@ -37,8 +37,8 @@ func (ev *DownloadAnswer) handle(e *Endpoint, _ time.Time, fx *Effects) {
 
 func (*DownloadAnswer) refuse(error) {}
 
-// download passes a copy of a device's request for a firmware block to Env.Download, once the current event has been
-// committed.
+// download forwards a device's request for a firmware block to the download handler, Env.Download. The handler receives
+// a copy of the request after the current event has been committed.
 func (e *Endpoint) download(client DownloadClient, request *coap.Message, fx *Effects) {
 	serve := e.shard.Env.Download
 	if serve == nil {

@@ -8,9 +8,9 @@ import (
 	"dormouse/internal/domain/dropped"
 )
 
-// NoteDropped adds a record to b that tells a tenant which of its queued work was discarded, and why. All code that
-// discards unfinished operations or acknowledged data must call it with the batch that discards them. It writes nothing
-// if n.Work is empty, or below format level 5.
+// NoteDropped adds a record to b that tells a tenant which of its queued work was discarded, and why. Code that
+// discards unfinished operations or acknowledged data must call it with the same batch. Nothing is written if n.Work is
+// empty or the data format level is below 5.
 func (s *Shard) NoteDropped(now time.Time, n dropped.Note, b *wire.Batch) {
 	if n.Work != (dropped.Work{}) && s.Env.level() >= format.Fifth {
 		n.Time = now.UTC()
@@ -18,8 +18,7 @@ func (s *Shard) NoteDropped(now time.Time, n dropped.Note, b *wire.Batch) {
 	}
 }
 
-// noteDropped adds a record to b that tells the tenant that the work w, which was queued for the device e, was
-// discarded. See Shard.NoteDropped.
+// noteDropped adds a record to b that tells the tenant how much of a device's queued work was discarded, and why.
 func noteDropped(e *Endpoint, now time.Time, tenant string, cause dropped.Cause, w dropped.Work, b *wire.Batch) {
 	n := dropped.Note{Tenant: tenant, Cause: cause, Device: e.id.Object().String(), Work: w}
 	n.Name = n.Device
@@ -29,9 +28,8 @@ func noteDropped(e *Endpoint, now time.Time, tenant string, cause dropped.Cause,
 	e.shard.NoteDropped(now, n, b)
 }
 
-// noteLeaving counts the operations, payloads and other queued work that are lost when a device leaves its tenant, and
-// adds a record of the loss to b. The caller must discard that work in the same commit. If the device only moves to
-// another tenant, incomplete notifications and messages that wait at a gateway survive, and are not counted.
+// noteLeaving adds a record to b that counts the queued operations and data that are lost when a device leaves its
+// tenant. The caller must discard them in the same commit.
 func noteLeaving(e *Endpoint, now time.Time, cause dropped.Cause, b *wire.Batch) (err error) {
 	if e.shard.Env.level() < format.Fifth {
 		return nil
@@ -41,6 +39,7 @@ func noteLeaving(e *Endpoint, now time.Time, cause dropped.Cause, b *wire.Batch)
 	if err != nil {
 		return err
 	}
+	// Incomplete notifications and messages that wait at a gateway survive a move to another tenant.
 	if cause != dropped.Moved {
 		for part := e.backlog; part != nil; part = part.next {
 			w.Values += len(part.nodes)

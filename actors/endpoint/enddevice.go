@@ -11,7 +11,8 @@ import (
 // This file contains the behaviour that is specific to an end device behind a gateway. An end device is registered
 // while its gateway lists it, and its last contact is the arrival of its last value.
 
-// EndDeviceFragment is the fragment of an end device's managed object that names its gateway.
+// EndDeviceFragment is the name of the JSON field in a device's inventory entry that says which gateway the device is
+// behind.
 const EndDeviceFragment = "dormouse_EndDevice"
 
 // EndDevice holds what a gateway reports about a device behind it. It is zero for all other devices.
@@ -21,7 +22,8 @@ type EndDevice struct {
 	place    uint16 // the device's position in the gateway's directory
 }
 
-// EndDevice returns the part of the registration that describes an end device.
+// EndDevice returns the ID and path prefix under which a gateway exposes this device. It returns the zero value for a
+// directly connected device.
 func (r *Registration) EndDevice() (d EndDevice) {
 	if r.learned != nil {
 		d = r.learned.endDevice
@@ -36,8 +38,8 @@ func (d *EndDevice) append(b []byte) []byte {
 	return binary.BigEndian.AppendUint16(wire.AppendText(wire.AppendText(b, d.DeviceID), d.Prefix), d.place)
 }
 
-// root returns the URI path under which the device exposes its LwM2M objects. For an end device, the path includes the
-// prefix that its gateway has assigned to it.
+// root returns the URI path under which the device exposes its LwM2M objects. For a device behind a gateway, the path
+// ends with the prefix that the gateway has assigned to it.
 func (r *Registration) root() string {
 	if prefix := r.EndDevice().Prefix; prefix != "" {
 		return r.Objects.Root + "/" + prefix
@@ -45,17 +47,18 @@ func (r *Registration) root() string {
 	return r.Objects.Root
 }
 
-// gatewayOf returns the endpoint of the gateway that the end device e is behind. It must be called only for an end
-// device that its gateway has loaded.
+// gatewayOf returns the gateway through which the device e communicates. The device must be behind a gateway, and must
+// have been loaded through that gateway.
 func gatewayOf(e *Endpoint) *Endpoint { return gatewayHost{hostBase{e}}.loadedBy() }
 
-// uplink returns the handle through which an end device calls its gateway, for example to learn whether it may send a
-// request. It must be called only for an end device.
+// uplink returns a handle to the device's gateway, used for example to ask whether a request may be sent. It must be
+// called only for a device behind a gateway.
 func (e *Endpoint) uplink() gatewaywork.Uplink {
 	return gatewayOf(e).gateway().Uplink(e.id, endDeviceHost{e})
 }
 
-// connOwner returns the endpoint that has the connection: the gateway for an end device, and otherwise e itself.
+// connOwner returns the endpoint whose network connection carries this device's messages. That is the device's gateway
+// if it has one, and otherwise e itself.
 func (e *Endpoint) connOwner() *Endpoint {
 	if e.at.Gateway != 0 {
 		return gatewayOf(e)
@@ -63,8 +66,8 @@ func (e *Endpoint) connOwner() *Endpoint {
 	return e
 }
 
-// randomToken returns a new CoAP token. The token routes a response to the endpoint that owns the connection, and from
-// a gateway on to its end device.
+// randomToken returns a new CoAP token for a request to the device. The token encodes enough to route the response back
+// to this endpoint, even if the device is behind a gateway.
 func (e *Endpoint) randomToken() ids.Token {
 	random := e.shard.Env.Random()
 	if e.at.Gateway != 0 {
@@ -73,7 +76,7 @@ func (e *Endpoint) randomToken() ids.Token {
 	return ids.NewToken(e.connOwner().id, random)
 }
 
-// askAgain marks an end device as awake, so that the requests to which it has not responded are sent again.
+// askAgain marks a device behind a gateway as awake, so that its unanswered requests are sent again.
 func (e *Endpoint) askAgain() {
 	e.wakesUp()
 	e.at.Asleep = false

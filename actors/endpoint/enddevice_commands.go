@@ -10,14 +10,15 @@ import (
 	"dormouse/codec/ids"
 )
 
-// ForEndDevice wraps an event for an end device, for delivery to its gateway. See Shard.GatewayOf.
+// ForEndDevice wraps an event for a device behind a gateway. It is delivered to the gateway's endpoint, which passes
+// the inner event to the device with the given ID.
 type ForEndDevice struct {
 	ID ids.Endpoint
 	Event
 }
 
-// GatewayOf returns the ID of the gateway that the endpoint id is behind, or 0 if the endpoint is not an end device.
-// Events for an end device must be wrapped in a ForEndDevice and delivered to its gateway.
+// GatewayOf returns the ID of the gateway that the given device is behind, or 0 if there is none. Events for such a
+// device must be wrapped in a ForEndDevice and delivered to the gateway.
 func (s *Shard) GatewayOf(id ids.Endpoint) (gateway ids.Endpoint, err error) {
 	record, found, err := s.Contact(id)
 	if err != nil || !found || len(record) == 0 || record[0] != contactVersion5 {
@@ -49,7 +50,8 @@ func (ev *ForEndDevice) handle(e *Endpoint, now time.Time, fx *Effects) {
 	e.gateway().Visit(now, m, fx, func() { inner.handle(device, now, fx) })
 }
 
-// refusalForEndDevice returns an error if the event is not applicable to an end device, and nil otherwise.
+// refusalForEndDevice returns an error if ev is not supported for a device behind a gateway. For example, such a device
+// cannot be suspended, because it has no connection of its own.
 func refusalForEndDevice(ev Event) error {
 	switch ev := ev.(type) {
 	case *Suspend:
@@ -72,7 +74,8 @@ func refusalForEndDevice(ev Event) error {
 	return nil
 }
 
-// admitForEndDevice rejects command lines that a gateway cannot forward to an end device.
+// admitForEndDevice returns an error if any of the commands is not supported for a device behind a gateway. Firmware
+// and software updates, composite operations and raw CoAP requests are not supported.
 func admitForEndDevice(lines []command.Line) error {
 	for i := range lines {
 		switch l := &lines[i]; {
@@ -90,7 +93,8 @@ func admitForEndDevice(lines []command.Line) error {
 	return nil
 }
 
-// changesDevice reports whether the current line of an operation does more than read or observe.
+// changesDevice reports whether the current command of op may modify the device, as opposed to only reading or
+// observing it.
 func (e *Endpoint) changesDevice(op *operations.Operation) bool {
 	lines := e.lines(op)
 	if op.Line >= len(lines) {
@@ -103,8 +107,8 @@ func (e *Endpoint) changesDevice(op *operations.Operation) bool {
 	return true
 }
 
-// checksIdentity has the gateway confirm an end device's Device ID before a line that changes the end device is sent.
-// It reports whether the line must wait for that confirmation.
+// checksIdentity reports whether the current command of op must wait until a gateway confirms the identity of the
+// target device. It starts that check if necessary. Only commands that modify a device behind a gateway are checked.
 func (e *Endpoint) checksIdentity(now time.Time, op *operations.Operation, fx *Effects) bool {
 	return e.at.Gateway != 0 && e.changesDevice(op) && e.uplink().AwaitConfirmation(now, op, fx)
 }

@@ -13,8 +13,7 @@ import (
 	"dormouse/internal/domain/gateway"
 )
 
-// endDeviceHost implements gatewaywork.EndDevice for an endpoint. The methods are documented on that interface. The
-// methods that change the registration are in enddevice_lifecycle.go.
+// endDeviceHost lets a gateway read and update the state of one device behind it. It implements gatewaywork.EndDevice.
 type endDeviceHost struct{ e *Endpoint }
 
 // endpointOf returns the Endpoint that d wraps. d must have been returned by gatewayHost.LoadEndDevice.
@@ -46,7 +45,7 @@ func (h endDeviceHost) EndEvent(now, lastContact time.Time, fx *Effects) gateway
 	return gatewaywork.Outcome{Due: h.due(now), Recorder: e.recording}
 }
 
-// due returns the highest urgency among the end device's pending work. The gateway uses it to decide whether the end
+// due returns the urgency of the device's most urgent pending work. The device's gateway uses it to decide whether the
 // device needs the shared connection.
 func (h endDeviceHost) due(now time.Time) (due agenda.Due) {
 	if h.e.at.Registered {

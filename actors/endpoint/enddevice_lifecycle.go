@@ -35,7 +35,8 @@ func (h endDeviceHost) Create(now time.Time, deviceID string, fx *Effects) {
 	e.reg().Settings.Fragments = string(name.Append(nil))
 }
 
-// inheritRegistration returns the parameters and the object list with which an end device of the gateway g registers.
+// inheritRegistration builds the registration of a device behind the gateway g. It combines the given objects with the
+// gateway's own parameters, such as lifetime and binding.
 func inheritRegistration(g *Endpoint, objects []link.Object) (query.Registration, link.ObjectList) {
 	r := g.reg()
 	parameters := query.Registration{
@@ -71,8 +72,7 @@ func (h endDeviceHost) Update(now time.Time, objects []link.Object, fx *Effects)
 	h.e.setObjects(now, list, fx)
 }
 
-// Deregister ends the end device's registration, if it has one. It also gives the observations new tokens, because a
-// later notification with an old token may carry the values of a different end device.
+// Deregister ends the registration of a device behind a gateway. It does nothing if the device is not registered.
 func (h endDeviceHost) Deregister(now time.Time, why string, fx *Effects) {
 	e := h.e
 	if !e.reg().Registered {
@@ -80,6 +80,8 @@ func (h endDeviceHost) Deregister(now time.Time, why string, fx *Effects) {
 	}
 	e.unregister(now, changelog.Deregistered, why, fx)
 	e.tell(now, lifecycle.DeRegistration, why, fx)
+	// The observations get new tokens, because a later notification with an old token may carry the values of a
+	// different end device.
 	for i := range e.reg().Observations {
 		o := &e.reg().Observations[i]
 		o.Token = e.randomToken()

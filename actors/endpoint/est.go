@@ -10,8 +10,8 @@ import (
 	"dormouse/codec/provision"
 )
 
-// ESTRequest is an Enrollment over Secure Transport request (see intake.IsEST) that arrived in a DTLS session which
-// was authenticated with a key pair.
+// ESTRequest is a device's certificate enrollment request (EST, Enrollment over Secure Transport). It comes from a DTLS
+// session in which the device authenticated with a key pair.
 type ESTRequest struct {
 	Endpoint   ids.Endpoint
 	Name       string
@@ -23,9 +23,9 @@ type ESTRequest struct {
 	Message    *coap.Message
 }
 
-// ESTAnswer is the encoded response to an ESTRequest. When it is handled as an event, the response is encrypted and
-// sent, provided that the device still has a session with that server. This may be a newer session than that of the
-// request, because the response contains no secrets.
+// ESTAnswer is the event that sends the encoded response to a certificate enrollment request. It is dropped if the
+// device no longer has a DTLS session. The response contains no secrets, so it may use a newer session than the request
+// did.
 type ESTAnswer struct {
 	Bootstrap bool // if true, actors/client handles the event
 	Message   []byte
@@ -39,8 +39,8 @@ func (ev *ESTAnswer) handle(e *Endpoint, _ time.Time, fx *Effects) {
 
 func (*ESTAnswer) refuse(error) {}
 
-// serveEST passes a request to Env.EST after the current turn has been committed. The caller sets r.Mode and
-// r.Bootstrap, and serveEST fills in the other fields.
+// serveEST forwards a certificate enrollment request to the handler Env.EST after the current event has been committed.
+// The caller sets r.Mode and r.Bootstrap, and serveEST fills in the other fields.
 func (e *Endpoint) serveEST(r ESTRequest, from conn.Peer, m *coap.Message, fx *Effects) {
 	serve := e.shard.Env.EST
 	if serve == nil || !e.known {

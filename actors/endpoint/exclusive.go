@@ -1,8 +1,8 @@
 package endpoint
 
-// IsExclusive reports whether ev reads the device's records and rewrites them. An endpoint reads only committed data.
-// The code that runs the endpoint must therefore delay such an event until the endpoint's earlier writes are
-// committed, and must delay later events until this event's writes are committed.
+// IsExclusive reports whether ev must run alone, because it reads and then rewrites the device's stored records. Reads
+// see only committed data. The caller must therefore commit the device's earlier writes before handling ev, and commit
+// the writes of ev before handling the next event.
 func IsExclusive(ev Event) bool {
 	switch ev := ev.(type) {
 	case *Move, *Remove, *Release, *DecodedInside, *DecodedAgain, *Reseal:

@@ -24,8 +24,8 @@ func (e *Env) CanJudgeExpiry(now time.Time) bool {
 	return !e.DistrustsClock(now) && !e.RecordTime(now).After(now)
 }
 
-// expiryOf returns the time at which op expires. It returns the zero time if op is nil or has no expiry, and below
-// format level 7.
+// expiryOf returns the time at which op expires, or the zero time if op is nil or never expires. Operations never
+// expire while the cluster's data format level is below 7.
 func (e *Endpoint) expiryOf(op *operations.Operation) time.Time {
 	if op == nil || e.shard.Env.level() < format.Seventh {
 		return time.Time{}
@@ -33,7 +33,8 @@ func (e *Endpoint) expiryOf(op *operations.Operation) time.Time {
 	return op.ExpiresAt()
 }
 
-// isBeforeExpiry reports whether a request with the given expiry may be sent now.
+// isBeforeExpiry reports whether the given expiry time has certainly not been reached. A zero expiry is never reached.
+// For any other expiry, it returns false while the wall clock is unreliable.
 func (e *Endpoint) isBeforeExpiry(now, expiry time.Time) bool {
 	return expiry.IsZero() || now.Before(expiry) && e.shard.Env.CanJudgeExpiry(now)
 }

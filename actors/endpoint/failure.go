@@ -11,9 +11,9 @@ import (
 
 var errValues = errors.New("endpoint: the last values cannot be read")
 
-// Transact atomically runs handle, which adds the effects of ev to fx. If a read from the store fails meanwhile, or a
-// value cannot be stored, fx writes and sends nothing, and fx.Failed holds the reason. Handle uses Transact, as does
-// any caller that adds its own effects to an event. Calls may be nested.
+// Transact runs the callback `handle` so that the writes and messages that it adds to fx take effect together or not at
+// all. If the callback fails, for example on a storage error, they are discarded and fx.Failed holds the reason. Calls
+// may be nested.
 func (e *Endpoint) Transact(ev Event, fx *Effects, handle func()) {
 	if e.failed && !e.reload(ev, fx) {
 		return
@@ -36,9 +36,9 @@ func (e *Endpoint) Transact(ev Event, fx *Effects, handle func()) {
 	}
 }
 
-// discardEffects cancels all effects of a failed event, and passes the error to the event's callers. The device gets
-// no acknowledgement and nothing about its message is stored, so a retransmission is not mistaken for a duplicate or
-// for an outdated notification.
+// discardEffects drops the pending writes and outgoing messages of a failed event, and passes the error to the waiting
+// callers. The device's message is neither acknowledged nor remembered, so its retransmission is handled as a new
+// message.
 func (e *Endpoint) discardEffects(fx *Effects) {
 	failed := fx.Failed
 	replies := fx.Replies
@@ -52,8 +52,8 @@ func (e *Endpoint) discardEffects(fx *Effects) {
 	fx.AddNotice(ReportFailed, e.name(), failed.Error())
 }
 
-// reload loads a failed endpoint from the store again, for a caller that has kept it in memory. If that also fails,
-// reload rejects the event and returns false.
+// reload replaces the endpoint's in-memory state with its stored state, to recover from a failed event. If loading
+// fails, it rejects ev and returns false.
 func (e *Endpoint) reload(ev Event, fx *Effects) bool {
 	stored, err := LoadFrom(e.shard, e.id)
 	if err != nil {
@@ -70,12 +70,13 @@ func (e *Endpoint) reload(ev Event, fx *Effects) bool {
 // (Shard.lostRests).
 const maxLostRests = 4096
 
-// storeRest stores a notification that was transferred block-wise. Its first block has been acknowledged, so the
-// device will not send the notification again. The shard therefore remembers the observation until the values are
-// stored, even if the endpoint fails in the meantime.
+// storeRest stores the values of a block-wise notification once all of its blocks have arrived. i is the index of the
+// observation that the notification belongs to.
 func (e *Endpoint) storeRest(now time.Time, i int, end agenda.End, unprompted bool, fx *Effects) {
 	s := e.shard
 	backlogs := e.shard.backlogs
+	// The first block has been acknowledged, so the device will not send the notification again. The shard therefore
+	// remembers the observation until the values are stored, even if the endpoint fails in the meantime.
 	if s.lostRests == nil {
 		s.lostRests = map[ids.Endpoint]ids.Token{}
 	}
@@ -97,8 +98,8 @@ func (e *Endpoint) storeRest(now time.Time, i int, end agenda.End, unprompted bo
 	stored(now, fx)
 }
 
-// forgetLostRest removes the endpoint from Shard.lostRests, the set of block-wise notifications that were received but
-// not stored. The removal is undone if the current event fails.
+// forgetLostRest clears the shard's reminder that a block-wise notification of this device has not been stored yet. The
+// reminder is put back if the current event fails.
 func (e *Endpoint) forgetLostRest(fx *Effects) {
 	lostRests := e.shard.lostRests
 	id := e.id

@@ -14,7 +14,7 @@ import (
 // ErrNoFile means that a file does not exist or does not belong to the tenant.
 var ErrNoFile = errors.New("endpoint: the file does not exist")
 
-// FileRequest asks for the contents of a file that a command line writes to the device.
+// FileRequest asks the server to load a stored file, so that a command can write its contents to a device.
 type FileRequest struct {
 	Endpoint  ids.Endpoint
 	Operation ids.Operation
@@ -22,7 +22,7 @@ type FileRequest struct {
 	File      string // the file's name in the command line
 }
 
-// File delivers the result of a FileRequest.
+// File is the event that delivers the contents of a requested file, or the error from loading it.
 type File struct {
 	Operation ids.Operation
 	Name      string
@@ -41,8 +41,8 @@ type asking struct {
 	retrying bool // the request was to be sent even though the device seemed to be asleep
 }
 
-// handle continues the command line that is waiting for the file. If it is no longer that line's turn, or the device
-// is asleep, the contents are discarded, and are requested again when the line can be sent.
+// handle resumes the command that is waiting for this file. If the command cannot be sent now, for example because the
+// device is asleep, the contents are discarded and requested again later.
 func (ev *File) handle(e *Endpoint, now time.Time, fx *Effects) {
 	if e.asking != nil && e.asking.op == ev.Operation && e.asking.name == ev.Name {
 		e.retrying = e.retrying || e.asking.retrying
@@ -61,9 +61,9 @@ func (ev *File) offer(e *Endpoint, now time.Time, fx *Effects) {
 
 func (*File) refuse(error) {}
 
-// loaded inserts the contents of a line's file into the line. ready is true if the line can be sent. If over is true,
-// the line has failed or is postponed, and other operations may proceed. If both are false, the contents have been
-// requested, and no other request starts before they arrive.
+// loaded attaches a file's contents to the command that sends the file to the device. `ready` is true if the command
+// can be sent now. `over` is true if the command has failed or was postponed, so that other operations may proceed. If
+// both are false, the file is still loading and other requests must wait.
 func (e *Endpoint) loaded(now time.Time, op *operations.Operation, line *command.Line, fx *Effects) (ready, over bool) {
 	if line.File == "" {
 		return true, false
@@ -106,8 +106,8 @@ func (e *Endpoint) askFile(now time.Time, op *operations.Operation, line *comman
 	effects.CallAfterCommit(bring, request, fx)
 }
 
-// patience returns the total time allowed for the response to a line, given the time for one exchange. A block-wise
-// upload gets that time for each block. The CoAP client gives up earlier if the device stops responding.
+// patience returns the timeout for the whole command, given the timeout for a single CoAP exchange. A block-wise upload
+// gets that time for each block. The CoAP client gives up earlier if the device stops responding.
 func (t *lineTask) patience(one time.Duration) time.Duration {
 	const least = 16 // the smallest block size that a device may ask for, in bytes
 	if len(t.request.Payload) <= 1024 {
@@ -116,18 +116,19 @@ func (t *lineTask) patience(one time.Duration) time.Duration {
 	return one * time.Duration(1+min(len(t.request.Payload)/least, 10000))
 }
 
-// busyPause is how long the server waits before it sends a file again that the device had no capacity for. The device
-// may still be waiting for the next block of an upload that was interrupted when a node failed, and can do so for the
-// lifetime of a CoAP exchange. operations.MaxSilences pauses add up to more than that lifetime.
+// busyPause is how long the server waits before resending a file that the device was too busy to accept. An interrupted
+// upload can keep a device busy for the lifetime of a CoAP exchange. The pauses of all attempts
+// (operations.MaxSilences) add up to more than that lifetime.
 const busyPause = 150 * time.Second
 
-// busy reports whether the response code means that the device cannot accept the file now, and another attempt is
-// left.
+// busy reports whether sending a file should be retried later, because the device responded with 5.03 Service
+// Unavailable and attempts remain.
 func (t *lineTask) busy(code coap.Code) bool {
 	return code == coap.ServiceUnavailable && t.line.File != "" && t.op.Attempt.Silences+1 < operations.MaxSilences
 }
 
-// holdBack returns the operation to PENDING, and lets later operations proceed.
+// holdBack postpones an operation that the device was too busy to accept. It counts the attempt and returns the
+// operation to PENDING, so that later operations can proceed.
 func (e *Endpoint) holdBack(now time.Time, t *lineTask, fx *Effects) {
 	t.op.Attempt.Silences++
 	t.op.Attempt.Token = "" // the device would repeat its cached response to an identical message

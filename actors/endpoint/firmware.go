@@ -15,17 +15,16 @@ import (
 	"dormouse/internal/domain/participant"
 )
 
-// firmwareHost implements firmwarework.Host for an endpoint. The methods are documented on that interface, and those
-// that send requests are in firmware_request.go. It is unrelated to the exported FirmwareHost, which is the node's
-// side of a firmware job.
+// firmwareHost gives the firmware update logic access to one device's state and lets it send requests. It implements
+// firmwarework.Host, and is unrelated to the exported FirmwareHost.
 type firmwareHost struct{ hostBase }
 
 func (h firmwareHost) work() firmwarework.Work { return firmwarework.New(h, &h.e.own.firmware) }
 
 func (e *Endpoint) firmware() firmwarework.Work { return firmwareHost{hostBase{e}}.work() }
 
-// resumedJobHost connects firmwarework.Resumption to an endpoint. That agenda entry lets a firmware job continue right
-// after a Register, with a higher priority than the job normally has.
+// resumedJobHost lets a firmware update continue right after the device registers, with a higher priority than the
+// update normally has.
 type resumedJobHost struct{ e *Endpoint }
 
 func (h resumedJobHost) work() firmwarework.Resumption {
@@ -81,7 +80,8 @@ func (h firmwareHost) AddInstance(now time.Time, instance lwm2m.Path, fx *Effect
 
 func (h firmwareHost) RestartLifetime(now time.Time) { h.e.at.LastUpdate = now }
 
-// jobOperations implements firmwarework.Operations for an endpoint.
+// jobOperations lets a firmware update read the device's operations and record their status and results. It implements
+// firmwarework.Operations.
 type jobOperations struct{ queueView }
 
 func (q jobOperations) History() ([]ids.Operation, error) { return q.e.allOperations() }
@@ -96,9 +96,9 @@ func (q jobOperations) AnswerLine(
 	q.e.answerLine(now, &lineTask{op: op, line: l}, r, fx)
 }
 
-// slept returns how long the device has slept before the Register that is being handled, for firmware.Registered.Slept.
-// For an always-on device the result is 0, unless the device had de-registered. It must be called before the Register
-// changes the contact record.
+// slept returns how long the device was asleep or de-registered before its current Register request. It returns 0 for
+// an always-on device that had not de-registered. It must be called before the request updates the device's contact
+// times.
 func (e *Endpoint) slept(now time.Time) time.Duration {
 	switch {
 	case e.at.awakeFor(e.shard.Env.Settings()) > 0:
@@ -109,8 +109,8 @@ func (e *Endpoint) slept(now time.Time) time.Duration {
 	return 0
 }
 
-// jobCampaigns connects a firmware job to the device's campaigns, as firmwarework.Campaigns. It only forwards the calls,
-// but unlike a campaignwork.Work it can be stored in an interface without an allocation.
+// jobCampaigns lets a firmware update ask the device's rollout campaigns for permission and report progress to them. It
+// implements firmwarework.Campaigns. It holds a single pointer, so that storing it in an interface does not allocate.
 type jobCampaigns struct{ e *Endpoint }
 
 func (c jobCampaigns) Terms(op ids.Operation) *participant.Terms { return c.e.campaigns().Terms(op) }

@@ -51,7 +51,7 @@ func (h firmwareHost) DownloadURL(scheme string, t firmware.Token) string {
 	return h.e.shard.Env.Firmware.DownloadURL(scheme, h.e.at.Path, serverURI, t)
 }
 
-// ImageResolved is the node's response to FirmwareHost.ResolveImage.
+// ImageResolved is the event that delivers the result of looking up a firmware image with FirmwareHost.ResolveImage.
 type ImageResolved struct {
 	Operation ids.Operation
 	firmware.Resolved
@@ -63,7 +63,8 @@ func (ev *ImageResolved) handle(e *Endpoint, now time.Time, fx *Effects) {
 	e.firmware().ImageResolved(now, ev.Operation, ev.Resolved, fx)
 }
 
-// ImageChunk is a part of an image for a push. It is both the request to the node and the node's response.
+// ImageChunk is a piece of a firmware image that the server writes to a device. The endpoint passes it to
+// FirmwareHost.ReadImage, and gets it back as an event with Bytes or Err filled in.
 type ImageChunk struct {
 	firmware.Download
 	Offset int64
@@ -77,8 +78,8 @@ func (ev *ImageChunk) handle(e *Endpoint, now time.Time, fx *Effects) {
 	e.firmware().ChunkRead(now, (*firmwarework.Chunk)(ev), fx)
 }
 
-// DownloadProgress reports up to which byte a node has served the image that a download token refers to. Reply gets
-// ErrNotFound if the token is no longer valid.
+// DownloadProgress is the event that reports how many bytes of a firmware image have been served to a device. Token
+// identifies the download. Reply receives ErrNotFound if the token is no longer valid.
 type DownloadProgress struct {
 	Token firmware.Token
 	Bytes int64

@@ -14,7 +14,7 @@ import (
 	"dormouse/codec/lwm2m"
 )
 
-// firmwareTask is a request of the firmware job.
+// firmwareTask is an in-flight CoAP request that was sent to a device as part of a firmware update.
 type firmwareTask struct {
 	ownRead // its Read is zero unless the request is a Read
 	asked   firmwarework.Request
@@ -84,15 +84,16 @@ func (t *firmwareTask) storeValues(e *Endpoint, now time.Time, end agenda.End, f
 	return a
 }
 
-// cutsOffJobRead reports whether the Register that is being handled has arrived instead of the response to a Read of
-// the firmware job, which suggests that the Read made the device restart. It must be called before the request in
-// progress is stopped. The result is used for firmware.Registered.CutOffRead.
+// cutsOffJobRead reports whether the device has registered again instead of answering a Read request of a firmware
+// update. That suggests that the Read made the device restart. It must be called while handling the Register, before
+// the in-flight request is stopped.
 func cutsOffJobRead(e *Endpoint) bool {
 	t, isOfJob := e.task.(*firmwareTask)
 	return isOfJob && e.firmware().CountsAsCutOff(t.asked, t.prompt)
 }
 
-// takeLateJobResponse reports whether a datagram is the late response to a write of the firmware job, and handles it.
+// takeLateJobResponse handles a response to a firmware update's write request that arrives after the server has stopped
+// waiting for it. It returns false if d is not such a response.
 func takeLateJobResponse(e *Endpoint, now time.Time, d *Datagram, fx *Effects) bool {
 	return e.firmware().TakeLateResponse(now, &d.Message, func() { e.acknowledge(d, fx) }, fx)
 }

@@ -7,9 +7,9 @@ import (
 	"dormouse/codec/link"
 )
 
-// TakesNoFirmware reports whether a firmware update of the device is impossible, because the device has registered
-// with neither object 5 nor object 33629, or because its updates are disabled. d holds the defaults of the device's
-// tenant, and may be nil.
+// TakesNoFirmware reports whether the device cannot receive firmware updates. That is the case if updates are disabled
+// for it, or if it registered without a firmware object (5 or 33629). d holds the tenant's default settings and may be
+// nil.
 func (r *Registration) TakesNoFirmware(d *Defaults) bool {
 	const off = "disableFirmwareStateMachine"
 	objects := r.Objects.Objects
@@ -19,7 +19,8 @@ func (r *Registration) TakesNoFirmware(d *Defaults) bool {
 	return lacksObject || r.Settings.flag(off) || d != nil && d.on[off] && !r.Settings.has(off)
 }
 
-// TakesSoftware reports whether the device lists the object for software packages or the object for components.
+// TakesSoftware reports whether the device has announced support for installing software packages or individual
+// firmware components.
 func (r *Registration) TakesSoftware() bool {
 	return slices.ContainsFunc(r.Objects.Objects, func(o link.Object) bool { return firmware.IsSoftware(o.Path) })
 }

@@ -18,13 +18,12 @@ import (
 // Package gatewaywork runs the end devices of a gateway. This file connects it to the gateway's endpoint, and
 // enddevice_host.go connects it to the endpoints of the end devices.
 
-// GatewayRole says whether a device is a gateway and, if so, how urgent its pending gateway work is. It is part of the
-// contact record, so that the server need not look for gateway records when it loads an ordinary device. The numeric
-// values are stored and must not change.
+// GatewayRole says whether a device is a gateway and, if so, how urgent its pending work is. It is stored with every
+// device, so that loading an ordinary device needs no lookup of gateway records. The numeric values must not change.
 type GatewayRole uint8
 
-// NoGateway is the role of a device that is not a gateway. The role of a gateway is the urgency of its pending work, an
-// agenda.Due, plus 1.
+// NoGateway is the role of a device that is not a gateway. All other values denote a gateway, and equal the urgency of
+// its pending work (agenda.Due) plus 1.
 const NoGateway GatewayRole = 0
 
 func gatewayRole(due agenda.Due) GatewayRole { return GatewayRole(due) + 1 }
@@ -33,19 +32,20 @@ func (e *Endpoint) isGateway() bool { return e.at.AsGateway != NoGateway }
 
 func (e *Endpoint) gateway() gatewaywork.Work { return gatewayHost{hostBase{e}}.work() }
 
-// hasBusyEndDevice reports whether one of a gateway's end devices has state that exists only in memory.
+// hasBusyEndDevice reports whether any device behind the gateway e has state that would be lost if it were unloaded
+// from memory.
 func hasBusyEndDevice(e *Endpoint) (isBusy bool) {
 	e.gateway().EachLoaded(func(d gatewaywork.EndDevice) { isBusy = isBusy || endpointOf(d).Busy() })
 	return isBusy
 }
 
-// directoryHost connects gatewaywork.DirectoryWork to an endpoint. That agenda entry reads object /25, in which a
-// gateway lists its end devices.
+// directoryHost provides the work that reads a gateway's list of attached devices (LwM2M object 25).
 type directoryHost struct{ e *Endpoint }
 
 func (h directoryHost) work() gatewaywork.DirectoryWork { return h.e.gateway().Directory() }
 
-// gatewayHost implements gatewaywork.Host for an endpoint. The methods are documented on that interface.
+// gatewayHost exposes a gateway's state and connection to the code that manages the devices behind it. It implements
+// gatewaywork.Host.
 type gatewayHost struct{ hostBase }
 
 func (h gatewayHost) work() gatewaywork.Work { return gatewaywork.New(h, &h.e.own.gateway) }
@@ -104,7 +104,7 @@ func (h gatewayHost) LoadEndDevice(id ids.Endpoint, state gatewaywork.State) (ga
 	return endDeviceHost{device}, nil
 }
 
-// loadedBy returns the gateway whose LoadEndDevice has loaded this endpoint.
+// loadedBy returns the gateway that this device is behind. The device must have been loaded with LoadEndDevice.
 func (h gatewayHost) loadedBy() *Endpoint { return h.e.own.gateway.Gateway().(gatewayHost).e }
 
 func (h gatewayHost) CheckNewDevice(id ids.Endpoint) (obstacle string, err error) {
@@ -143,9 +143,8 @@ func (h gatewayHost) ReportLoss(now time.Time, alarmType, text string, fx *Effec
 	return h.e.raiseBoundAlarm(now, now, alarmType, 1, text, fx)
 }
 
-// showValuesToGateway passes values received from a gateway to the code that maintains its list of end devices. It
-// reports whether the caller must discard the values instead of storing them. That is the case for the automatic
-// observation of object /25, unless a device type or an alarm rule also needs that object.
+// showValuesToGateway updates a gateway's list of attached devices from values that the gateway has sent. It returns
+// true if the values served only that purpose, in which case the caller must not store them.
 func showValuesToGateway(e *Endpoint, now time.Time, values []lwm2m.Node, from *origin, fx *Effects) bool {
 	isSend := from.source == (origin{}).source // its values were compared when it was admitted
 	if !isSend && !from.overtaken {
@@ -153,6 +152,7 @@ func showValuesToGateway(e *Endpoint, now time.Time, values []lwm2m.Node, from *
 			Paths: from.paths, Delivery: from.via, Unprompted: from.unprompted, HasUnreadable: len(from.unreadable) > 0,
 		}, fx)
 	}
+	// Values from the automatic observation of object /25 are stored only if a device type or an alarm rule needs them.
 	if from.cause != mapping.AutoObserved || from.paths[0] != gateway.Path {
 		return false
 	}

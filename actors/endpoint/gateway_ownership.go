@@ -12,11 +12,11 @@ import (
 // End devices are moved and deleted with their gateway. Each of them has a history that other services manage, so the
 // node moves or deletes them one by one. The gateway rejects its own move or deletion until that is done.
 
-// errEndDevices is the result of a Move or a Remove that would leave an end device behind.
+// errEndDevices means that a gateway cannot be moved or deleted, because a device attached to it would be left behind.
 var errEndDevices = fmt.Errorf(
 	"%w: The gateway gained another end device while the request was running. Try again", ErrBusy)
 
-// checkEndDevicesMoved returns an error unless all of the device's end devices already belong to the tenant.
+// checkEndDevicesMoved returns an error unless all devices behind the gateway e already belong to the given tenant.
 func checkEndDevicesMoved(e *Endpoint, tenant string) error {
 	if e.gateway().HasEndDevicesOutside(tenant) {
 		return errEndDevices
@@ -24,7 +24,7 @@ func checkEndDevicesMoved(e *Endpoint, tenant string) error {
 	return nil
 }
 
-// checkEndDevicesRemoved returns an error if the device still has an end device.
+// checkEndDevicesRemoved returns an error if any device is still attached to the gateway e.
 func checkEndDevicesRemoved(e *Endpoint) error {
 	if e.gateway().HasEndDevices() {
 		return errEndDevices
@@ -32,8 +32,8 @@ func checkEndDevicesRemoved(e *Endpoint) error {
 	return nil
 }
 
-// RestoreGateway marks the directory of a gateway as outdated when the gateway is restored from a backup, because it
-// may have reported changes since. It does nothing for any other device. The caller must write the contact record.
+// RestoreGateway marks a gateway's list of attached devices as outdated after a restore, because the list may have
+// changed since the backup. It does nothing for other devices. It modifies c, which the caller must store.
 func RestoreGateway(s State, shard ids.Shard, id ids.Endpoint, c *Contact, b *wire.Batch) error {
 	if c.AsGateway == NoGateway {
 		return nil

@@ -9,8 +9,8 @@ import (
 	"dormouse/internal/domain/gateway"
 )
 
-// relayTask wraps a request for an end device, so that the gateway's endpoint can send it over the gateway's connection
-// and pass the outcome back to the end device.
+// relayTask is an in-flight request to a device behind a gateway. It is sent over the gateway's connection, and its
+// outcome is passed back to the device's endpoint.
 type relayTask struct {
 	task
 	of *gatewaywork.Member
@@ -24,14 +24,15 @@ func (t *relayTask) stopped(e *Endpoint, now time.Time, end agenda.End) {
 	e.gateway().RequestStopped(now, t.of, end)
 }
 
-// relayResponse passes a response or a notification to the end device that has its token, and reports whether there is
-// such an end device.
+// relayResponse routes a response or notification from the gateway e to the attached device that owns its CoAP token.
+// It returns false if no such device exists.
 func relayResponse(e *Endpoint, now time.Time, d *Datagram, fx *Effects) bool {
 	deliver := func(m *gatewaywork.Member) { endpointOf(m.Device()).takeResponse(now, d, fx) }
 	return e.gateway().RouteResponse(now, &d.Message, fx, deliver)
 }
 
-// gatewayRead is a Read of /25 or of one of its instances.
+// gatewayRead is an in-flight Read request for a gateway's list of attached devices (LwM2M object 25), or for one entry
+// of that list.
 type gatewayRead struct {
 	ownRead
 	done gatewaywork.ReadHandler
@@ -58,7 +59,7 @@ func (t *gatewayRead) answered(e *Endpoint, now time.Time, end agenda.End, fx *E
 	t.done(now, end, gatewayResponse{e, t, end}, fx)
 }
 
-// gatewayResponse presents the outcome of a gatewayRead as a gatewaywork.Response.
+// gatewayResponse is the outcome of reading a gateway's list of attached devices. It implements gatewaywork.Response.
 type gatewayResponse struct {
 	e    *Endpoint
 	read *gatewayRead

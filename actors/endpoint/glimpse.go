@@ -17,7 +17,8 @@ type Glimpse struct {
 	Replacement  []byte // the stored form of Registration.Replacement, or nil for none
 }
 
-// Parse reads the record as ParseRegistration does, but skips the sections that a Glimpse does not need.
+// Parse fills g from the encoded registration record b, skipping the sections that g does not need. It returns
+// ErrRecord if b is malformed.
 func (g *Glimpse) Parse(b []byte) error {
 	*g = Glimpse{}
 	f := wire.NewFields(b)

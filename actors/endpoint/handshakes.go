@@ -11,15 +11,14 @@ import (
 	"dormouse/internal/domain/handshakes"
 )
 
-// countHandshake adds the handshake of a new main session to the device's record of wire.ClassHandshakes. It must be
-// called before the handshake is counted as a contact.
-//
-// The record is not kept in memory. If a second handshake ends before the first one is committed, only the second is
-// counted, which does not matter for a statistic.
+// countHandshake adds a completed DTLS handshake to the device's stored handshake statistics. It must be called before
+// the handshake updates the device's last contact time.
 func (e *Endpoint) countHandshake(now time.Time, origin conn.Origin, fx *Effects) {
 	if e.shard.Env.level() < format.Fifth {
 		return
 	}
+	// The record is not kept in memory. If a second handshake ends before the first one is committed, only the second
+	// is counted, which does not matter for a statistic.
 	history := e.handshakeHistory()
 	history.Add(
 		handshakes.Handshake{
@@ -33,27 +32,27 @@ func (e *Endpoint) countHandshake(now time.Time, origin conn.Origin, fx *Effects
 	history.Write(&fx.Batch, wire.EndpointKey(e.id))
 }
 
-// rememberProof saves the proof of identity of a DTLS session that is ending in the device's handshake history, so that
-// the server keeps monitoring the expiry of the device's certificate. The history already has the proof unless the
-// handshake took place below format level 5.
+// rememberProof saves the certificate details of a DTLS session that is ending. They let the server keep monitoring the
+// certificate's expiry while the device has no session.
 func (e *Endpoint) rememberProof(proof []byte, fx *Effects) {
 	if len(proof) == 0 || e.shard.Env.level() < format.Fifth {
 		return
 	}
+	// The history already has the proof unless the handshake took place below format level 5.
 	if history := e.handshakeHistory(); history.SetProof(proof) {
 		history.Write(&fx.Batch, wire.EndpointKey(e.id))
 	}
 }
 
-// forgetProof removes the device's proof of identity from its handshake history, so that the device is no longer listed
-// as using its certificate. It must be called after the session has ended. It writes the record even if the committed
-// history has no proof, because an uncommitted write may have added one.
+// forgetProof removes the certificate details from the device's handshake history, so that the device is no longer
+// listed as using that certificate. It must be called after the DTLS session has ended.
 func (e *Endpoint) forgetProof(fx *Effects) {
 	if e.shard.Env.level() < format.Fifth {
 		return
 	}
 	history := e.handshakeHistory()
 	history.SetProof(nil)
+	// Write even if the committed history has no proof, because an uncommitted write may have added one.
 	history.Write(&fx.Batch, wire.EndpointKey(e.id))
 }
 
@@ -68,10 +67,11 @@ func (e *Endpoint) handshakeHistory() handshakes.History {
 	return history
 }
 
-// isAbandoned reports whether ev completes a full DTLS handshake that the device has already given up. It assumes so if
-// the handshake began more than handshakes.MinPatience before that of the device's newest session, which happens when
-// its final messages are delayed. Resumed handshakes are checked with session.Resumption.Turn instead.
+// isAbandoned reports whether ev completes a full DTLS handshake that the device has probably given up on. It assumes
+// so if the device's newest session began more than handshakes.MinPatience after this handshake did. This happens when
+// the final handshake messages are delayed.
 func (e *Endpoint) isAbandoned(now time.Time, ev *Establish) bool {
+	// Resumed handshakes are checked with session.Resumption.Turn instead.
 	if ev.Age < handshakes.MinPatience || ev.IsResumed || ev.Path.IsStream() || e.shard.Env.level() < format.Fifth {
 		return false
 	}
@@ -83,8 +83,8 @@ func (e *Endpoint) isAbandoned(now time.Time, ev *Establish) bool {
 	return current.Sub(now.Add(-ev.Age)) > handshakes.MinPatience && !current.After(now) // the clock may have been set back
 }
 
-// deleteHandshakes deletes the handshake history of a device that is removed or released. It must be called after the
-// session has ended.
+// deleteHandshakes deletes the device's DTLS handshake history when the device is removed or its name is freed for
+// reuse. It must be called after the session has ended.
 func (e *Endpoint) deleteHandshakes(fx *Effects) {
 	if e.shard.Env.level() >= format.Fifth {
 		fx.Batch.Delete(wire.ClassHandshakes, wire.EndpointKey(e.id))

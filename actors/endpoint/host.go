@@ -11,8 +11,9 @@ import (
 // needs of the endpoint, and a small type in this package implements that interface. The kind's state is a field of
 // ownWork, whose contents only the kind's package can access.
 
-// host connects a kind of work W, which lives in another package, to an endpoint. An implementation must contain only
-// the pointer to its endpoint, so that converting it to an interface does not allocate.
+// host creates the component W, such as the firmware update logic from another package, for one endpoint. An
+// implementation must contain only the pointer to its endpoint, so that converting it to an interface does not
+// allocate.
 type host[W agenda.Work] interface {
 	// work returns the kind of work, bound to this host and to the kind's state.
 	work() W
