@@ -60,9 +60,9 @@ func (j *Job) Summary() Summary {
 	return s
 }
 
-// WatchedPath returns the path of the version resource that a campaign monitors after the update.
-// Summary.NewVersion was read from this resource.
+// WatchedPath returns the path of the version resource that a rollout campaign should monitor after the update.
 func (j *Job) WatchedPath() lwm2m.Path {
+	// Summary.NewVersion was read from this resource.
 	if j.list != nil && j.Stage != Probation {
 		return j.list.watched
 	}
@@ -78,14 +78,18 @@ func (j *Job) DueStep(now time.Time) Step {
 	return j.step
 }
 
-// Permitted is the event that tells a firmware job that its campaign now allows it to install (step Execute)
-// or to uninstall the old version (step MakeWay). If the job waited long for this permission, it first reads
-// the device's state again, because the device may have lost or installed the package in the meantime.
+// Permitted is the event that tells an update job that its rollout campaign allows it to proceed. The permission covers
+// installing a package or uninstalling its old version.
+//
+// After a long wait, the job first reads the device's state again, because the device may have lost or installed the
+// package in the meantime.
 type Permitted struct{}
 
-// maxReadingAge is how recent the last Read of the device's update state must be for a job to act on a
-// campaign's permission without reading again. It is longer than a campaign takes to grant permission when it
-// has no reason to wait. Otherwise the job could alternate forever between reading and asking for permission.
+// maxReadingAge is how long a job trusts the state that it read from a device while it waits for permission to install.
+// After a longer wait, it reads the state again.
+//
+// The value must exceed the time that a campaign normally takes to grant permission. Otherwise the job could alternate
+// forever between reading and asking.
 const maxReadingAge = 5 * time.Second
 
 func (Permitted) apply(m machine) {
@@ -100,8 +104,8 @@ func (m machine) isOutOfTime() bool {
 	return m.Stage == Install && m.device.InstallWithin > 0 && m.now.Sub(m.began[installPhase]) >= m.device.InstallWithin
 }
 
-// usualCause returns the default cause of a failure, derived from the device's result code or else from
-// the job's stage.
+// usualCause returns the cause to report when the update fails without a more specific one. It uses the device's error
+// code if there is one, and otherwise the stage that the job has reached.
 func (j *Job) usualCause() participant.Cause {
 	switch {
 	case j.result > resultInstalled:

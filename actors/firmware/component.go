@@ -13,9 +13,9 @@ import (
 // The components (object 33629) in a list are downloaded one after another. A single Execute on the
 // last one installs all of them, and each must then report its new version.
 
-// surveyComponents prepares an update of firmware components (object 33629). It finds the object instance of
-// each requested component by name, and then starts the first download. A requested item that matches no
-// instance is treated as a software package instead, unless it is explicitly marked as a component.
+// surveyComponents matches the requested firmware components to those on the device by name, and starts the first
+// download. A name that matches no component may be treated as a software package instead, if the request leaves its
+// type open.
 func (m machine) surveyComponents(all readings) {
 	l := m.list
 	l.recheck = false
@@ -66,8 +66,8 @@ func (m machine) surveyComponents(all readings) {
 	}
 }
 
-// inventory returns a sentence for an error message that lists the names of the first maxLinks
-// components.
+// inventory returns a sentence that lists the device's firmware components by name, for use in an error message. It
+// names at most maxLinks components.
 func (all readings) inventory() string {
 	var names []string
 	for _, r := range all[:min(len(all), maxLinks)] {
@@ -93,12 +93,12 @@ func (m machine) beginComponent(all readings) bool {
 	return n >= 0
 }
 
-// otherDownloadedComponents returns the states of the other firmware components that this job has already downloaded, excluding
-// the current component. The states come from the same Read as r, and each is given the name of its item in
-// the job's list. The result wanted holds the version that each component should have after installation.
+// otherDownloadedComponents returns the state and the expected version of each firmware component that this job has
+// downloaded to the device, except the current one. The two slices are parallel.
 func (j *Job) otherDownloadedComponents(r reading) (others readings, wanted []string) {
 	for n := 0; j.kind == componentKind && n < len(j.list.items); n++ {
 		if i := &j.list.items[n]; i.progress == held && n != j.list.at {
+			// The state comes from the same Read as r, but is given the name of its item in the job's list.
 			other, _ := r.all.of(i.instance)
 			other.instance = i.instance
 			other.name = i.Name
@@ -110,9 +110,8 @@ func (j *Job) otherDownloadedComponents(r reading) (others readings, wanted []st
 	return others, wanted
 }
 
-// gatherComponents marks the current firmware component as downloaded, and reports whether all requested
-// components are now on the device and may be installed. If it returns false, it has started the next
-// download or failed the job.
+// gatherComponents reports whether all requested firmware components are on the device and ready to install. It first
+// marks the current component as downloaded. If it returns false, it has started the next download or failed the job.
 func (m machine) gatherComponents(r reading) bool {
 	l := m.list
 	m.current().progress = held
@@ -131,10 +130,9 @@ func (m machine) gatherComponents(r reading) bool {
 	return !m.beginComponent(r.all) && m.linkComponents(r)
 }
 
-// linkComponents sets the arguments of the Execute request so that the device installs the downloaded
-// firmware components together, and reports whether it succeeded. It fails the job if the device would also
-// install a package that was not requested. It also fails the job if another component has an unmet
-// dependency, because a device may check dependencies only for the component that receives the Execute.
+// linkComponents builds the arguments of the Execute request that installs all downloaded firmware components together.
+// It fails the job and returns false if a dependency is unmet, or if the device would also install an unrequested
+// package.
 func (m machine) linkComponents(r reading) bool {
 	others, _ := m.otherDownloadedComponents(r)
 	group := append(others, r)
@@ -146,6 +144,7 @@ func (m machine) linkComponents(r reading) bool {
 		}
 	}
 	for _, c := range group {
+		// A device may check dependencies only for the component that receives the Execute, so check the others here.
 		if c.instance != r.instance && slices.ContainsFunc(c.conflicts, isOutside) {
 			c.conflicts = slices.DeleteFunc(c.conflicts, func(instance uint16) bool { return !isOutside(instance) })
 			m.failItem(c.name, participant.Dependency, "The package depends on another component that is missing or incompatible."+c.conflictRemark())
@@ -171,8 +170,8 @@ func (m machine) linkComponents(r reading) bool {
 	return true
 }
 
-// conflictRemark returns a sentence that names the conflicting components that the device lists in
-// resource 17, or "" if it lists none.
+// conflictRemark returns a sentence that names the firmware components with which the device reports a conflict. It
+// returns "" if there are none.
 func (r reading) conflictRemark() string {
 	var names []string
 	for _, instance := range r.conflicts {
@@ -184,15 +183,15 @@ func (r reading) conflictRemark() string {
 	return " The device reports a conflict with " + strings.Join(names, ", ") + "."
 }
 
-// failedComponent returns a component, other than the current one, that is part of the same
-// installation and reports a failure. It returns false if there is no such component.
+// failedComponent looks for a failure among the firmware components that are installed together with the current one.
+// It returns the state of the first failed component, or false if none has failed.
 func (j *Job) failedComponent(r reading) (reading, bool) {
 	others, _ := j.otherDownloadedComponents(r)
 	return others.find(func(o reading) bool { return o.result > resultInstalled && o.result != resultDeferred })
 }
 
-// componentWithWrongVersion returns a component, other than the current one, that is part of the same installation
-// but does not report the expected version. It returns false if there is no such component.
+// componentWithWrongVersion checks the versions of the firmware components that are installed together with the current
+// one. It returns the state of the first component with an unexpected version, or false if there is none.
 func (j *Job) componentWithWrongVersion(r reading) (reading, bool) {
 	others, wanted := j.otherDownloadedComponents(r)
 	for n, other := range others {
@@ -203,9 +202,8 @@ func (j *Job) componentWithWrongVersion(r reading) (reading, bool) {
 	return reading{}, false
 }
 
-// componentsRun reports whether all firmware components of a joint installation show their expected versions.
-// It is called once the component that received the Execute has finished installing. If it returns false, it
-// has scheduled another Read or failed the job.
+// componentsRun reports whether all firmware components that were installed together have their expected versions. If
+// not, it schedules another check or fails the job. Call it once the current component has finished installing.
 func (m machine) componentsRun(r reading) bool {
 	other, strays := m.componentWithWrongVersion(r)
 	switch {

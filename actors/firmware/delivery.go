@@ -43,8 +43,8 @@ func (m machine) methods(r reading) (pushes, pulls bool) {
 	return r.pushes, r.pulls
 }
 
-// chooseDelivery returns the most preferred delivery method that has not failed yet, and the URI for a pull. It
-// returns noDelivery if no method is left.
+// chooseDelivery selects how to get the package to the device. It returns the most preferred method that has not failed
+// yet, or noDelivery if none is left. If the device is to download the package, it also returns the download URI.
 func (m machine) chooseDelivery(r reading) (delivery, string) {
 	pushes, pulls := m.methods(r)
 	for d := byForeignURL; pulls && d < byPush; d++ {
@@ -76,8 +76,8 @@ func (m machine) uriFor(d delivery, r reading) string {
 	return ""
 }
 
-// prepareDelivery chooses the delivery method and reports whether the transfer can begin. If ready is
-// false, the job has either failed or is waiting for the node to fetch the package.
+// prepareDelivery chooses how to deliver the package, and returns the method and any download URI. It returns
+// ready=false if the job has failed or must wait for the server to fetch the package.
 func (m machine) prepareDelivery(r reading) (d delivery, uri string, ready bool) {
 	d, uri = m.chooseDelivery(r)
 	switch {
@@ -104,8 +104,8 @@ func (m machine) beginTransfer(r reading) {
 	}
 }
 
-// startAttempt resets the per-attempt state and plans the first request of a transfer with method d:
-// the first block of a push, or the write of uri for a pull.
+// startAttempt starts a new attempt to transfer the package, using delivery method d. For a push, it schedules the
+// first block of the image. For a download, it schedules the request that gives the URI to the device.
 func (m machine) startAttempt(r reading, d delivery, uri string) {
 	m.accepted = false
 	m.transfer = transfer{delivery: d, uri: uri, rate: rate{at: m.now}}

@@ -70,9 +70,9 @@ const (
 	stateUpdating
 )
 
-// reading is the update state of one instance of a firmware, component or software object, as returned by one
-// LwM2M Read. States and result codes are translated to those of object 5. Only the fields state and result
-// are persisted.
+// reading is the update status that a device reported for its firmware, one firmware component or one software package.
+// It always uses the state and result codes of the LwM2M Firmware Update object (5). Only those two codes are
+// persisted.
 type reading struct {
 	state, result int
 	uri           string
@@ -94,8 +94,8 @@ type reading struct {
 	settled bool
 }
 
-// parseReadings converts the values from a Read into one reading for each object instance that reports
-// a state.
+// parseReadings extracts the update status of each object instance from the response to an LwM2M Read. It skips
+// instances that lack a state resource.
 func parseReadings(k kind, nodes []lwm2m.Node) (all readings) {
 	for _, nodes := range byInstance(layouts[k].object, nodes) {
 		if r, ok := parseReading(k, nodes); ok {
@@ -120,9 +120,8 @@ func byInstance(object uint16, nodes []lwm2m.Node) (groups [][]lwm2m.Node) {
 	return groups
 }
 
-// parseReading converts the resource values of one object instance into a reading. ok is false if they
-// include no state. A device that reports no delivery method is assumed to accept a push, and to
-// support a pull if it has a Package URI. Object 9 reports neither, so both methods are assumed for it.
+// parseReading extracts a device's update status from the resource values of one LwM2M object instance. It returns
+// false if the values do not include the update state.
 func parseReading(k kind, nodes []lwm2m.Node) (r reading, ok bool) {
 	l := &layouts[k]
 	method := -1
@@ -158,6 +157,8 @@ func parseReading(k kind, nodes []lwm2m.Node) (r reading, ok bool) {
 			r.maxDefer = time.Duration(v) * time.Second
 		}
 	}
+	// A device that reports no delivery method is assumed to accept a push, and to support a pull if it has a Package
+	// URI. Object 9 reports neither, so both methods are assumed for it.
 	r.pushes = method != 0
 	r.pulls = method == 0 || method == 2 || method != 1 && r.hasURI || k == packageKind
 	if k == packageKind && !r.installed {
@@ -166,8 +167,8 @@ func parseReading(k kind, nodes []lwm2m.Node) (r reading, ok bool) {
 	return r, ok
 }
 
-// appendLink appends the instance ID in v to instances if v is an object link to a component and
-// instances has fewer than maxLinks entries.
+// appendLink appends the instance ID of the firmware component that v links to. It returns the slice unchanged if v is
+// not such a link, or if the slice already has maxLinks entries.
 func appendLink(instances []uint16, v lwm2m.Value) []uint16 {
 	if v.Kind() != lwm2m.KindObjlnk || v.Link().Object != ComponentObject || len(instances) == maxLinks {
 		return instances
@@ -189,8 +190,8 @@ func number(v lwm2m.Value) (int, bool) {
 // maxText is the maximum length in bytes of a device-reported string that a job keeps.
 const maxText = 255
 
-// text returns v as a valid UTF-8 string, truncated to maxText bytes and without the surrounding white
-// space and zero bytes that some clients add.
+// text converts a resource value to a valid UTF-8 string of at most maxText bytes. It trims the white space and zero
+// bytes with which some devices pad their values.
 func text(v lwm2m.Value) string {
 	s := v.Text()
 	switch v.Kind() {

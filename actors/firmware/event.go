@@ -54,12 +54,13 @@ func (Start) apply(m machine) {
 	m.read(0)
 }
 
-// Cancel is the event that cancels an update job. If the device has not been told to install yet, the job
-// ends immediately, but its record is kept until the package has been cleared from the device. Otherwise the
-// job continues until its outcome is known, but does not repeat the Execute request.
+// Cancel is the event that cancels an update job. Its effect depends on how far the update has come.
 //
-// If the device has been told to uninstall the old version of a software package, the job completes the
-// update of that package as if it had not been cancelled, and only skips the remaining items of its list.
+// Before the device is told to install, the job ends at once. Its record is kept until the package has been cleared
+// from the device. Later, the job waits for the outcome, but does not repeat the request to install.
+//
+// If the device was told to uninstall a package's old version, the job still installs the new version. Only the
+// remaining packages are skipped.
 type Cancel struct{}
 
 func (Cancel) apply(m machine) {
@@ -94,14 +95,14 @@ type Withdrawn struct{}
 
 func (Withdrawn) apply(m machine) { Cancel{}.apply(m) }
 
-// PushBrokeOff is the event that tells the job that a push made outside the job may have been
-// interrupted, leaving a partial image on the device.
+// PushBrokeOff is the event that warns an update job that the device may hold a partial firmware image. It is sent when
+// an image write that the job did not make may have been interrupted.
 type PushBrokeOff struct{}
 
 func (PushBrokeOff) apply(m machine) { m.leftover = true }
 
-// PushCompleted is the event that tells the job that the device has received all of a push made outside
-// the job.
+// PushCompleted is the event that tells an update job that the device no longer holds a partial firmware image. It is
+// sent when an image write that the job did not make has completed.
 type PushCompleted struct{}
 
 func (PushCompleted) apply(m machine) {
@@ -111,7 +112,8 @@ func (PushCompleted) apply(m machine) {
 	}
 }
 
-// Resolved is the event that delivers the result of the ImageRequest that Job.WantsImage returned.
+// Resolved is the event that gives an update job the result of looking up its firmware image. The job asks for the
+// lookup through [Job.WantsImage].
 type Resolved struct {
 	Fetch bool   // copied from the request
 	Probe bool   // copied from the request
@@ -233,8 +235,8 @@ func (a Answer) apply(m machine) {
 	}
 }
 
-// NoAnswer is the event that reports that the device acknowledged the request but never responded, or
-// rejected it with a Reset. Complete silence causes no event; the job simply waits for the device.
+// NoAnswer is the event that reports that the device will not answer the job's request. The device either sent a CoAP
+// Reset, or acknowledged the request and never responded. Complete silence causes no event, and the job keeps waiting.
 type NoAnswer struct{}
 
 func (NoAnswer) apply(m machine) {
@@ -259,10 +261,11 @@ type Registered struct {
 // pattern nor a registration lifetime.
 const unknownGap = 5 * time.Minute
 
-// IsCheckIn reports whether the Register is a routine wake-up rather than a sign of a restart. Some
-// queue-mode devices register whenever they wake. The argument usualGap is the device's normal interval
-// between wake-ups (Device.UsualGap). It must have been measured before the update, because a boot loop also
-// produces Registers at regular intervals.
+// IsCheckIn reports whether the device registered because of a routine wake-up rather than a restart. Some sleeping
+// devices register every time they wake.
+//
+// usualGap is the device's normal interval between wake-ups. It must be measured before the update, because a device in
+// a boot loop also registers at regular intervals.
 func (ev Registered) IsCheckIn(usualGap time.Duration) bool {
 	gap := cmp.Or(usualGap, ev.Lifetime, unknownGap)
 	return ev.Slept >= min(gap, cmp.Or(ev.Lifetime, gap))/3
@@ -306,8 +309,8 @@ func (Updated) apply(m machine) {
 	m.readNow()
 }
 
-// Reported is the event that delivers resource values that the device sent other than in response to
-// the job's requests, for example in a notification.
+// Reported is the event that gives an update job resource values that it did not request, such as those in a
+// notification from the device.
 type Reported struct{ Nodes []lwm2m.Node }
 
 func (ev Reported) apply(m machine) {

@@ -29,8 +29,8 @@ const (
 	maxRegisters = 3
 )
 
-// execute plans the Execute request that installs or removes the package. For a component, it does so
-// only once all components of the list have been downloaded.
+// execute schedules the LwM2M Execute request that installs or removes the package. Firmware components are installed
+// together, so their request is held back until all of them have been downloaded.
 func (m machine) execute(r reading) {
 	if m.kind == componentKind && m.Stage != Install && !m.gatherComponents(r) {
 		return
@@ -41,8 +41,8 @@ func (m machine) execute(r reading) {
 	m.plan(Execute, 0)
 }
 
-// watchReady decides the job's next step from the device's update state r, when the package has been
-// downloaded but Execute has not been sent yet.
+// watchReady checks that the device still has the downloaded package, and then schedules its installation. A lost
+// package is sent again. If the device has begun installing on its own, the job checks the outcome instead.
 func (m machine) watchReady(r reading) {
 	nextTry := m.began[installPhase].Add(deferPause)
 	switch {
@@ -74,11 +74,12 @@ func (m machine) becomeInstall() {
 	m.began[installPhase] = m.now
 }
 
-// executeAnswered handles the device's response to the Execute request that installs or removes a package.
-// For a software package (object 9), the rejection of a repeated Execute may still count as acceptance. The
-// device may be carrying out the first Execute, and object 9 has no state that would show this.
+// executeAnswered handles the device's response to the Execute request that installs or removes a package. It records
+// whether the device accepted the request, and schedules a Read to learn the outcome.
 func (m machine) executeAnswered(a Answer) {
 	m.executes++
+	// For a software package, the rejection of a repeated Execute may still count as acceptance. The device may be
+	// carrying out the first Execute, and object 9 has no state that would show this.
 	mayHaveBegun := m.kind == packageKind && (m.accepted || a.Repeated && !isBusy(a.Code))
 	m.accepted = a.Code.IsSuccess() || mayHaveBegun
 	switch {
@@ -92,9 +93,10 @@ func (m machine) executeAnswered(a Answer) {
 	}
 }
 
-// verify determines the outcome of the installation from the version and the state that were read after
-// Execute. A result code that was already present before Execute is ignored.
+// verify decides whether an installation has succeeded, has failed or is still running, and advances the job
+// accordingly. It uses the device's version and its update status r.
 func (m machine) verify(r reading) {
+	// A result code that was already present before Execute is ignored.
 	result := r.result
 	if result == resultNone {
 		m.resultBefore = resultNone
@@ -135,27 +137,27 @@ func (m machine) verify(r reading) {
 	}
 }
 
-// mayReboot reports whether the device may still be about to reboot for the installation. That is the case if
-// it has not registered since Execute, and the given duration has not yet passed since Execute was sent.
+// mayReboot reports whether the device may still be about to reboot for the installation. It returns true if the
+// installation began less than the given duration ago and the device has not registered since.
 func (m machine) mayReboot(within time.Duration) bool {
 	return m.registers == 0 && m.now.Sub(m.began[installPhase]) < within
 }
 
-// RestartsUntil returns the time until which the device may be restarting because of this update, which could
-// disrupt other requests. It returns the zero time if the job has triggered no restart. It also returns the
-// zero time once the device has rejected Execute, registered again or reported the outcome.
+// RestartsUntil returns the time until which the device may be restarting because of this update. Other requests may be
+// disrupted until then. It returns the zero time if no restart is expected.
 func (j *Job) RestartsUntil() time.Time {
 	if j.waiting == rebootsText {
 		return j.due
 	}
+	// No restart is expected once the device has reported the outcome, registered again or rejected Execute.
 	if j.Stage != Install || j.registers > 0 || j.refusal != coap.Empty {
 		return time.Time{}
 	}
 	return j.began[installPhase].Add(rebootWithin)
 }
 
-// awaitInstallation plans another Read while the device installs, with pauses that grow over time. If
-// the job is already overdue, it fails the job instead.
+// awaitInstallation schedules another check of a device that is still installing. The delay grows as the installation
+// goes on. If the installation has already timed out, the job fails instead.
 func (m machine) awaitInstallation() {
 	if m.overdue {
 		m.fail("The device is stuck in state 3 (updating).%s", m.versionRemark())
@@ -164,10 +166,10 @@ func (m machine) awaitInstallation() {
 	m.read(min(max(m.now.Sub(m.began[installPhase])/2, installPoll), lateAfter))
 }
 
-// verifySameVersion handles a device that reports success (result 1) but still reports its old version.
-// Some clients report success before they reboot, and some always report a fixed string as their
-// version.
+// verifySameVersion decides the outcome when a device reports a successful installation but no new version. It first
+// gives the device time to reboot. After that, the update succeeds unless a new version is required as proof.
 func (m machine) verifySameVersion(r reading) {
+	// Some clients report success before they reboot, and some always report a fixed string as their version.
 	mustChange := m.mustShowVersion() && m.versionNow != "" && m.Package.Version != "" && !m.runsPackage()
 	hidden := m.device.InCampaign && m.mustShowVersion() && m.KnowsVersion() && m.versionNow == "" // the campaign's monitoring would have no version to compare
 	switch {
@@ -184,8 +186,9 @@ func (m machine) verifySameVersion(r reading) {
 	}
 }
 
-// verifyWithoutResult handles a device that, after Execute, does not hold the package any more but
-// reports neither a result nor a changed version.
+// verifyWithoutResult decides the outcome of an installation after which the device reports no result and no new
+// version. It first gives the device time to reboot. After that, the update succeeds only if the device runs the
+// requested version.
 func (m machine) verifyWithoutResult(r reading) {
 	switch {
 	case m.mayReboot(rebootWithin):
@@ -204,8 +207,8 @@ func (m machine) verifyWithoutResult(r reading) {
 	}
 }
 
-// notInstalled handles a device that still holds the uninstalled package after Execute. It waits,
-// repeats Execute or fails the job.
+// notInstalled handles a device that was told to install a package but still reports it as only downloaded. It waits if
+// the device may still be working. Otherwise it repeats the request, or fails the job if no attempt or time is left.
 func (m machine) notInstalled(r reading) {
 	switch {
 	case m.isOutOfTime():
@@ -224,8 +227,8 @@ func (m machine) notInstalled(r reading) {
 	}
 }
 
-// refusedWithoutPackage handles a device that has rejected Execute and is back in state 0 or 1, and so
-// has lost the package. It retries the transfer unless the job was cancelled.
+// refusedWithoutPackage restarts the transfer after the device refused to install a package that it no longer has. If
+// the job was cancelled, it ends the job instead.
 func (m machine) refusedWithoutPackage() {
 	if m.stopped {
 		m.failFor(participant.Withdrawn, "Cancelled. %s", msgcode.PackageLost.Text())
@@ -251,8 +254,9 @@ func (m machine) handleDeferral(r reading) {
 	m.watchReady(r)
 }
 
-// installed handles a device that reports a completed installation. The job either succeeds or, for
-// firmware and components, first enters the verification period (Probation).
+// installed handles a device that reports a completed installation. For firmware and firmware components, it normally
+// starts the period in which the job watches for a rollback. A software package succeeds as soon as it is active with
+// the expected version.
 func (m machine) installed(r reading) {
 	if m.kind == componentKind && !m.componentsRun(r) || m.kind == packageKind && !m.packageRuns(r) {
 		return
@@ -267,8 +271,8 @@ func (m machine) installed(r reading) {
 	m.read(m.device.Probation)
 }
 
-// watchProbation evaluates a reading during the verification period after an installation. It fails the
-// job on a rollback to the old image or a boot loop, and ends it successfully when the period is over.
+// watchProbation checks that newly installed firmware keeps running during the verification period. The update fails if
+// the device rolls back or keeps restarting. It succeeds when the period ends.
 func (m machine) watchProbation(r reading) {
 	left := m.began[reportPhase].Add(m.device.Probation).Sub(m.now)
 	switch other, strays := m.componentWithWrongVersion(r); {
@@ -310,16 +314,15 @@ func (j *Job) FailureCode() msgcode.Code {
 	return ""
 }
 
-// IsOverdue reports whether an update's failure message says that the device has been silent since the
-// installation began. Such a failure is provisional, and is corrected if the device contacts the server
-// again. IsOverdue is for callers that have only the message; the server decides by [Job.FailureCode].
+// IsOverdue reports whether an update's failure message says that the device went silent during the installation. Such
+// a failure is provisional, and is corrected if the device returns. Callers that have the job should use
+// [Job.FailureCode] instead.
 func IsOverdue(failure string) bool {
 	return msgcode.OfFailure("", failure) == msgcode.DeviceSilent || strings.HasPrefix(failure, msgcode.DeviceSilent.Text())
 }
 
-// endAfterSilence ends an update job whose deadline (see silenceLimit) has passed. The job succeeds if it was
-// already verifying a completed installation, and fails otherwise. If the device was silent, the job is
-// marked overdue, so that the outcome can be corrected when the device contacts the server again.
+// endAfterSilence ends an update that has timed out waiting for the device. The update succeeds if the device had
+// already confirmed the installation, and fails otherwise.
 func (m machine) endAfterSilence() {
 	if m.Stage == Probation {
 		m.end(Done, "%s The device has not responded since then.", m.successText(m.device))
@@ -330,6 +333,7 @@ func (m machine) endAfterSilence() {
 		return
 	}
 	m.failFor(participant.Silence, "%s at %s.", msgcode.DeviceSilent.TextAt(m.device.Level), formatTime(m.began[installPhase]))
+	// Mark the job so that the outcome can be corrected when the silent device contacts the server again.
 	m.overdue = true
 	m.errors = 0
 	m.read(0)

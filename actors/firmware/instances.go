@@ -12,10 +12,9 @@ import (
 // A device may renumber its object instances, for example when it restarts. Each reading therefore
 // identifies components and packages by name.
 
-// followInstances checks that the component or package being updated is still in the expected object
-// instance, and reports whether the job may act on the values just read. If the instance is gone or holds
-// something else, the job starts over by reading the whole object. If Execute has already been sent, the job
-// instead switches to the package's new instance.
+// followInstances keeps track of the package being updated when a device renumbers its LwM2M object instances. It
+// reports whether the update can continue with the values just read. If not, it has restarted the search for the
+// package or failed the job.
 func (m machine) followInstances(all readings) bool {
 	i := m.current()
 	if i == nil || i.standsIn || m.kind == firmwareKind || m.Stage == Cancelled {
@@ -33,6 +32,7 @@ func (m machine) followInstances(all readings) bool {
 	switch {
 	case here.name == i.Name:
 	case m.Stage >= Install && found && !i.remove:
+		// Execute has already been sent, so follow the package to its new instance.
 		m.instance = there.instance
 	case m.kind == packageKind && (m.Stage >= Install || !here.installed && (exists || i.remove)): // the instance is empty, or its package names itself differently
 	case m.kind == componentKind && here.name == "" && !found: // objectRead handles the missing instance
@@ -41,6 +41,7 @@ func (m machine) followInstances(all readings) bool {
 			"being updated, /%d/%d.", here.name, m.layout().object, m.instance)
 		return false
 	default:
+		// The instance is gone or holds something else, so start over by reading the whole object.
 		m.list.losses++
 		i.progress = open
 		m.beginSurvey(m.kind)
@@ -49,10 +50,8 @@ func (m machine) followInstances(all readings) bool {
 	return true
 }
 
-// mayHaveNoInstances reports whether a 4.04 response to a Read of the whole update object may simply mean
-// that the object has no instances. For components and software packages, this is plausible only if the
-// device's registration lists no instances. Packages that this job has removed are not counted, because the
-// registration may not reflect their removal yet.
+// mayHaveNoInstances reports whether the LwM2M object used for the update may be empty on the device. If so, a 4.04
+// (Not Found) response to a Read of that object can simply mean that it has no instances.
 func (m machine) mayHaveNoInstances() bool {
 	switch m.kind {
 	case firmwareKind:
@@ -60,6 +59,7 @@ func (m machine) mayHaveNoInstances() bool {
 	case componentKind:
 		return m.device.ListedComponents == 0
 	}
+	// Packages that this job has removed are not counted, because the registration may not reflect their removal yet.
 	return m.expectedPackages() <= 0
 }
 
@@ -75,23 +75,23 @@ func (m machine) expectedPackages() int {
 	return m.device.ListedPackages - removed
 }
 
-// HasUninstalled reports whether the job has told the device to uninstall the software package in the given instance of
-// object 9 (Software Management), and has not sent another package to that instance since.
+// HasUninstalled reports whether the job has told the device to uninstall the software package in the given object
+// instance. It returns false again once the job starts sending a replacement to that instance.
 func (j *Job) HasUninstalled(instance lwm2m.Path) bool {
 	return j.kind == packageKind && instance == lwm2m.NewPath(PackageObject, j.instance) &&
 		(j.removes() && !j.isBeforeInstall() || j.MadeWay() && j.attempts == 0)
 }
 
-// provesAbsence reports whether the response a is complete enough to conclude that the packages to remove are
-// already absent from the device. If a removal could be skipped by mistake, it fails the job and returns
-// false. A response that shows fewer instances than the registration lists is still trusted if it came in one
-// piece and is not empty, because it is newer than the registration.
+// provesAbsence reports whether the device's response lists its software packages completely enough to trust that an
+// unlisted package is absent. If not, it fails the job, so that a requested removal is never skipped by mistake.
 func (m machine) provesAbsence(a Answer, all readings) bool {
 	if m.kind != packageKind {
 		return true
 	}
 	shown := byInstance(PackageObject, a.Nodes)
 	var incomplete string
+	// A response with fewer instances than the registration lists is still trusted if it came in one piece and is not
+	// empty, because it is newer than the registration.
 	if len(shown) < m.expectedPackages() && (a.InParts || len(shown) == 0) {
 		incomplete = fmt.Sprintf("The device's registration lists more instances of /%d (%d) than "+
 			"a Read returns (%d).", PackageObject, m.device.ListedPackages, len(shown))
@@ -124,8 +124,8 @@ func (m machine) provesAbsence(a Answer, all readings) bool {
 	return true
 }
 
-// namelessIn returns an error message if one of the given instances of object 9 holds an installed package but lacks
-// the name resource. Otherwise it returns "".
+// namelessIn returns an error message if the device reports an installed software package without a name, and ""
+// otherwise. Each element of the slice holds the resource values of one package.
 func namelessIn(instances [][]lwm2m.Node) string {
 	name := layouts[packageKind].name
 	for _, values := range instances {
@@ -136,8 +136,8 @@ func namelessIn(instances [][]lwm2m.Node) string {
 	return ""
 }
 
-// versionlessIn returns an error message if one of the given instances of object 9 holds an installed package with the
-// item's name but lacks the version resource. Otherwise it returns "".
+// versionlessIn returns an error message if the device reports the item's software package as installed but omits its
+// version. Otherwise it returns "".
 func (i *item) versionlessIn(instances [][]lwm2m.Node) string {
 	version := layouts[packageKind].version
 	for _, values := range instances {
@@ -152,9 +152,8 @@ func hasResource(values []lwm2m.Node, resource uint16) bool {
 	return slices.ContainsFunc(values, func(n lwm2m.Node) bool { return n.Path.Resource() == resource })
 }
 
-// showsStates reports whether the device has returned an update state for every instance that is named like
-// one of the job's unfinished items. If a state is missing, it fails the job, because that component or
-// package would wrongly be treated as absent.
+// showsStates reports whether the device's response includes an update state for each listed package that the job has
+// yet to process. If a state is missing, it fails the job, because the package would be mistaken for absent.
 func (m machine) showsStates(nodes []lwm2m.Node) bool {
 	for _, values := range byInstance(m.layout().object, nodes) {
 		r, hasState := parseReading(m.kind, values)

@@ -7,17 +7,16 @@ import (
 
 // This file handles software package updates that were interrupted after they had begun to change the device.
 
-// activatedNote is the outcome text (item.note) for a software package that was already installed and only
-// needed an Activate request. On an unfinished item, it also marks that the job skips the download and the
-// installation.
+// activatedNote is the message shown for a software package that was already installed and only needed activating.
+// While the update runs, it also marks the package as needing no download or installation.
 const activatedNote = "The device has it already. It was told to activate it, because an earlier update did not finish."
 
-// beginActivation starts activating the already installed software package of list item n, and reports
-// whether it did. It does so if an earlier update of that package may have been interrupted between Install
-// and Activate, even though the device shows the package as active. Activation State (/9/x/12) is unreliable
-// here, because Zephyr leaves it true after an Uninstall.
+// beginActivation schedules an Activate request for a software package that an interrupted update installed but may not
+// have activated. n is the package's index in the job's list. It reports whether it scheduled the request.
 func (m machine) beginActivation(n int, all readings) bool {
 	i := &m.list.items[n]
+	// The package is activated although the device shows it as active. Activation State (/9/x/12) is unreliable here,
+	// because Zephyr leaves it true after an Uninstall.
 	r, runs := all.find(i.runsAt)
 	if !runs || i.remove || m.list.cut || !m.device.AtFifthLevel || m.device.WasInterrupted == nil || !m.device.WasInterrupted(i.Name, i.Version) {
 		return false
@@ -32,8 +31,7 @@ func (m machine) beginActivation(n int, all readings) bool {
 	return true
 }
 
-// onlyActivates reports whether the current software package is already installed, so that the job only
-// activates it (see beginActivation).
+// onlyActivates reports whether the current software package is already installed and only needs to be activated.
 func (j *Job) onlyActivates() bool {
 	i := j.current()
 	return i != nil && i.note == activatedNote
@@ -65,8 +63,8 @@ func (j *Job) Aftermath() string {
 	return remark
 }
 
-// UninstalledPackage returns the name of the software package whose old version the device was told to
-// uninstall, and whose new version the job has not installed. It returns "" if there is no such package.
+// UninstalledPackage returns the name of the software package that an unfinished upgrade may have left missing, or ""
+// if there is none. The device was told to uninstall the old version, and the new one is not installed yet.
 func (j *Job) UninstalledPackage() string {
 	if !j.MadeWay() {
 		return ""
@@ -80,9 +78,8 @@ func (j *Job) UninstalledPackage() string {
 	return ""
 }
 
-// NewFollowUp returns a read-only job to replace j when j is discarded while the device is still installing
-// or uninstalling a software package. The new job only reads object 9, so that the device's software list
-// shows the outcome. NewFollowUp returns nil if no such work is in progress.
+// NewFollowUp returns a read-only job that watches the device finish installing or uninstalling a software package. It
+// keeps the device's software list accurate when j is discarded midway. It returns nil if no such work is in progress.
 func (j *Job) NewFollowUp(now time.Time) *Job {
 	i := j.current()
 	if i == nil || j.kind != packageKind || j.Dormant() || !j.MadeWay() && j.Stage != Install && !j.isFollowUp() {
@@ -96,8 +93,8 @@ func (j *Job) NewFollowUp(now time.Time) *Job {
 
 func (j *Job) isFollowUp() bool { return j.Operation == 0 && j.list != nil }
 
-// followUp handles the package state r for a read-only job from NewFollowUp. It schedules another Read while
-// the device may still be installing or uninstalling the package, and otherwise stops.
+// followUp polls a device that may still be installing or uninstalling a package for a discarded job. Polling stops
+// when the reported status r shows that the work is done, or after a timeout.
 func (m machine) followUp(r reading) {
 	if (r.installed && r.version == m.versionBefore || r.state == stateDownloaded) && m.idle < stepPatience {
 		m.poll()

@@ -30,10 +30,9 @@ func FollowsSoftware(p lwm2m.Path) bool {
 	})
 }
 
-// HidesPackage reports whether the values of one instance of object 9 (Software Management) are too incomplete to tell
-// which package is installed there. That is the case if the name or the state is unusable, unless the state shows that
-// nothing is installed. An absent resource counts as unusable only if isWhole is true, which means that the whole
-// instance was read. values must not be empty.
+// HidesPackage reports whether the values of an LwM2M Software Management instance are too incomplete to tell which
+// package is installed in it. isWhole says that the entire instance was read, so that omitted resources count as
+// missing. The slice must not be empty.
 func HidesPackage(values []lwm2m.Node, isWhole bool) bool {
 	l := &layouts[packageKind]
 	r, hasState := parseReading(packageKind, values)
@@ -45,10 +44,11 @@ func HidesPackage(values []lwm2m.Node, isWhole bool) bool {
 	return lacksName || lacksState
 }
 
-// UpdateInventory merges the resource values in nodes into a device's stored list of installed software (the
-// c8y_SoftwareList fragment). It returns the new list, or nil if nothing has changed. An entry is dropped if
-// isGone returns true for its instance and nodes has no values for it. Any change also drops the entries that
-// API clients wrote.
+// UpdateInventory applies reported resource values to a device's stored JSON list of installed software
+// (c8y_SoftwareList). It returns the new list, or nil if nothing has changed.
+//
+// The callback isGone selects old entries to discard before the values are applied. Any change also discards the
+// entries that API clients wrote.
 func UpdateInventory(stored json.RawMessage, nodes []lwm2m.Node, isGone func(instance lwm2m.Path) bool) json.RawMessage {
 	list := platform.InstalledSoftwareOf(stored)
 	old := map[lwm2m.Path]platform.InstalledSoftware{}

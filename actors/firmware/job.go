@@ -129,9 +129,10 @@ func (j *Job) Ended() bool { return j.Stage >= Done }
 // Succeeded reports whether the job has ended with the device running the requested package.
 func (j *Job) Succeeded() bool { return j.Stage == Done || j.Stage == Already }
 
-// Over reports whether the update job is completely finished, so that its record may be deleted. A job can have a final
-// outcome and still not be over: it may have to clear a cancelled package from the device, wait for a silent device to
-// return, or remember an interrupted push for the next job.
+// Over reports whether the update job is completely finished, so that its stored record may be deleted.
+//
+// This can be later than the job's outcome. The job may still have to clear a cancelled package, wait for a silent
+// device, or remember a partial image for the next job.
 func (j *Job) Over() bool { return j.Dormant() && !j.HasLeftover() }
 
 // Dormant reports whether the job has ended and will send no more requests.
@@ -140,16 +141,16 @@ func (j *Job) Dormant() bool { return j.Ended() && j.step == None }
 // Begun reports whether the device has responded to at least one of the job's requests.
 func (j *Job) Begun() bool { return !j.began[preparePhase].IsZero() }
 
-// Cancellable reports whether the job can still be cancelled, which is the case until the device is
-// told to install, or to uninstall the old version of a software package.
+// Cancellable reports whether the job can still be cancelled. It is too late once the device has been told to install a
+// package or to uninstall its old version.
 func (j *Job) Cancellable() bool { return j.isBeforeInstall() && !j.MadeWay() }
 
 func (j *Job) isBeforeInstall() bool { return j.Stage < Install }
 
-// Resumes reports whether the update was interrupted by a new Register during the transfer or the
-// installation, and must now resume. The first Register after an accepted Execute does not count, because the
-// device is expected to restart then.
+// Resumes reports whether the device interrupted the transfer or the installation by registering again, so that the
+// update must now resume.
 func (j *Job) Resumes() bool {
+	// The first Register after an accepted Execute does not count, because the device is expected to restart then.
 	if j.Stage == Install && j.accepted {
 		return j.registers > 1
 	}
@@ -160,12 +161,12 @@ func (j *Job) Resumes() bool {
 // installation has finished.
 func (j *Job) NeedsImage() bool { return j.Stage <= Install }
 
-// Observes reports whether the state and result resources (/5/0/3 and /5/0/5) should be observed, which
-// is the case from the first transfer until the installation has finished.
+// Observes reports whether the server should subscribe to changes of the device's update state and result. This is
+// needed from the first transfer until the installation has finished.
 func (j *Job) Observes() bool { return j.attempts > 0 && j.Stage <= Install }
 
-// Exclusive reports whether a push is in progress, during which no other request should be sent to the
-// device. Some clients reject other requests during a push, or forget the transfer.
+// Exclusive reports whether the server is in the middle of writing an image to the device. No other request should be
+// sent meanwhile, because some devices would reject it or forget the transfer.
 func (j *Job) Exclusive() bool { return j.Stage == Push && j.offered > 0 && !j.delivered() }
 
 // ChangedVersion reports whether the device's version is known both before and after the update, and
@@ -174,9 +175,8 @@ func (j *Job) ChangedVersion() bool {
 	return j.versionBefore != "" && j.versionNow != "" && j.versionNow != j.versionBefore
 }
 
-// Replace lets the new job j take over from the device's previous job, which has ended but whose record is
-// still kept (see [Job.Over]). Job j becomes responsible for any package or partial image that the previous
-// job left on the device.
+// Replace makes j responsible for clearing any package or partial image that the device's previous update job left
+// behind. The previous job must have ended.
 func (j *Job) Replace(old *Job) {
 	j.touched, j.leftover = old.touched && old.step != None && old.kind == firmwareKind, old.HasLeftover()
 }
@@ -193,14 +193,15 @@ func NewClearing(h Holder, now time.Time) *Job {
 	return j
 }
 
-// OnlyClears reports whether the job was created by NewClearing, and so installs nothing.
+// OnlyClears reports whether the job's only purpose is to clear a partial firmware image from the device. [NewClearing]
+// creates such jobs.
 func (j *Job) OnlyClears() bool { return j.Operation == 0 && j.Begun() && !j.isFollowUp() }
 
 // delivered reports whether the whole image has been transferred to the device.
 func (j *Job) delivered() bool { return j.bytes > 0 && j.bytes == j.Image.Size }
 
-// Wake returns the next time at which the job needs a Tick event and a call of Next, or the zero time
-// if it needs no timer.
+// Wake returns when the job's timer should next fire, or the zero time if it needs no timer. At that time, the caller
+// delivers a [Tick] event and calls [Job.Next].
 func (j *Job) Wake(now time.Time) time.Time {
 	limit := j.silenceLimit()
 	if j.due.After(now) && (limit.IsZero() || j.due.Before(limit)) {
@@ -218,8 +219,8 @@ type failure struct {
 
 func failureOf(code msgcode.Code) failure { return failure{code, code.Text()} }
 
-// CorrectClock adjusts the job's timestamps after the server's wall clock was found to be ahead. It passes pointers to
-// the timestamps to correct, which changes the affected ones in place.
+// CorrectClock adjusts the job's timestamps after the server's clock was found to be ahead. The callback receives
+// pointers to the timestamps and changes the affected ones in place.
 func (j *Job) CorrectClock(correct func(...*time.Time)) {
 	correct(&j.due, &j.ended, &j.imageFailing, &j.lastRead, &j.deferred)
 	for i := range j.began {

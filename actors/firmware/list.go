@@ -75,9 +75,11 @@ var kindsByType = map[string]kind{
 	platform.SoftwareOfFirmware: firmwareKind, platform.SoftwareOfComponent: componentKind, platform.SoftwareOfPackage: packageKind,
 }
 
-// SetList makes a new job install or remove all items of the validated software update u, instead of a single
-// package. It requires format level 4. The caller should set j.Package to the first item that has a URL, so
-// that the node can prepare that package while the job waits to start.
+// SetList makes a new job install or remove all packages listed in u, instead of a single package. The update must have
+// been validated, and the cluster must use data format level 4 or later.
+//
+// The caller should set j.Package to the first item that has a URL, so that its file can be prepared before the job
+// starts.
 func (j *Job) SetList(u *platform.SoftwareUpdate) {
 	j.list = &list{only: u.Only, at: -1}
 	j.resolved = j.Package.URL == ""
@@ -94,9 +96,8 @@ func (j *Job) SetList(u *platform.SoftwareUpdate) {
 	}
 }
 
-// InstalledFirmware returns the job as it was when its update of the main firmware (object 5) succeeded, or
-// nil if there is no such success to report. A job that updates several items returns this snapshot only
-// once.
+// InstalledFirmware returns the job's state at the moment its main firmware update succeeded, or nil if none has
+// succeeded. A job that updates several packages returns this snapshot only once.
 func (j *Job) InstalledFirmware() (done *Job) {
 	if j.list != nil {
 		done = j.list.firmware
@@ -107,10 +108,11 @@ func (j *Job) InstalledFirmware() (done *Job) {
 	return done
 }
 
-// next returns the index of the next unfinished item of kind k, or -1 if there is none. Removals come first,
-// because they free space. A removal whose package the list installs again comes last among the removals, and
-// is followed immediately by that installation. This keeps the time without the package as short as possible.
+// next returns the index of the next unfinished item of kind k, or -1 if there is none. Removals generally come first,
+// because they free space on the device.
 func (l *list) next(k kind) int {
+	// A removal whose package the list installs again comes last among the removals, and is followed immediately by
+	// that installation. This keeps the time without the package as short as possible.
 	for _, hasTurn := range [...]func(*item) bool{
 		func(i *item) bool { return l.predecessor(i) != nil },
 		func(i *item) bool { return i.remove && !l.hasSuccessor(i) },
@@ -126,8 +128,7 @@ func (l *list) next(k kind) int {
 	return -1
 }
 
-// hasSuccessor reports whether the item is a removal and the list must still install a package with the
-// same name.
+// hasSuccessor reports whether the given item removes a software package that the same update will install again.
 func (l *list) hasSuccessor(removal *item) bool {
 	return removal.remove && slices.ContainsFunc(l.items, func(i item) bool {
 		return i.kind == packageKind && i.progress == open && !i.remove && i.Name == removal.Name
@@ -168,22 +169,21 @@ func (j *Job) current() *item {
 // installed. The device may be without that package until its update completes.
 func (j *Job) MadeWay() bool { return j.list != nil && j.list.madeWay }
 
-// MakesWay reports whether step s uninstalls a package whose new version the list installs afterwards.
+// MakesWay reports whether request s uninstalls the old version of a software package to make room for a new version.
 func (j *Job) MakesWay(s Step) bool {
 	return s == MakeWay || s == Execute && j.removes() && j.list.hasSuccessor(j.current())
 }
 
-// Surveyed reports whether the job has started and learns the device's state by reading the given LwM2M object as a
-// whole. The caller then need not read that object itself. object is the path of the object for firmware components or
-// for software packages.
+// Surveyed reports whether the job has started and reads the whole of the given LwM2M object from the device. If so,
+// the caller need not read it too. The path must name the object for firmware components or for software packages.
 func (j *Job) Surveyed(object lwm2m.Path) bool { return j.Stage != Planned && j.readPath() == object }
 
 func (j *Job) removes() bool { i := j.current(); return i != nil && i.remove }
 
 func (i *item) String() string { return strings.TrimSpace(i.Name + " " + i.Version) }
 
-// label returns the prefix "name version: " for a message about the current list item, or about the
-// package whose file is being checked. Otherwise it returns "".
+// label returns a prefix such as "app 1.2: " for messages about the package that a multi-package update is working on.
+// It returns "" if there is no such package.
 func (j *Job) label() string {
 	if i := j.current(); i != nil {
 		return i.String() + ": "
@@ -223,8 +223,8 @@ func (l *list) hasChanged() bool {
 	return slices.ContainsFunc(l.items, func(i item) bool { return i.progress == changed })
 }
 
-// switchToItem switches a multi-item update to the item with the given index, which is installed through the object
-// instance t. It resets the job's per-item state, but leaves Job.Package and Job.Image unchanged.
+// switchToItem makes the item with the given index the current one in a multi-package update. t is the object instance
+// through which it is installed. All per-item state is reset, except Job.Package and Job.Image.
 func (m machine) switchToItem(at int, t target) {
 	old := *m.Job
 	*m.Job = Job{
@@ -240,14 +240,15 @@ func (m machine) switchToItem(at int, t target) {
 	}
 }
 
-// beginSurvey schedules a Read of all firmware components or all software packages, depending on k, to find out what
-// the device has installed. It keeps the phase times and the delivery method of the last updated item, because the
-// job's final status shows them if nothing more needs to be done.
+// beginSurvey schedules a Read to find out what the device has installed. k selects firmware components or software
+// packages.
 func (m machine) beginSurvey(k kind) {
 	began := m.began
 	delivery := m.delivery
 	uri := m.uri
 	m.switchToItem(-1, target{k, absent})
+	// Keep the phase times and the delivery method of the last updated item. The job's final status shows them if
+	// nothing more needs to be done.
 	if m.list.hasChanged() {
 		m.began = began
 		m.delivery = delivery
@@ -275,8 +276,8 @@ func (m machine) begin(at int, t target) bool {
 	return !m.Ended()
 }
 
-// beginAt starts the list item with the given index, as [machine.begin] does, and schedules the item's first
-// request. The argument r is the freshly read state of the item's object instance.
+// beginAt starts installing or removing the list item with the given index, and schedules its first request. r is the
+// status just read from the object instance that the item will use.
 func (m machine) beginAt(at int, k kind, r reading) {
 	if !m.begin(at, target{k, r.instance}) {
 		return
@@ -306,8 +307,8 @@ func (m machine) survey(all readings) {
 	}
 }
 
-// convertToComponentUpdate converts the current firmware update into a component update, for a device that has
-// object 33629 but no object 5.
+// convertToComponentUpdate makes the job install its firmware through the LwM2M object for firmware components (33629).
+// It is used for devices that lack the standard Firmware Update object (5).
 func (m machine) convertToComponentUpdate() {
 	if m.list == nil {
 		m.list = &list{items: []item{{Package: m.Package, force: m.Force}}}
@@ -374,10 +375,11 @@ func (m machine) failItem(name string, cause participant.Cause, text string) {
 	m.failList(cause, name+": "+text)
 }
 
-// failList ends a multi-item update as Failed. The cause Unfit is replaced by NotReady if earlier items of
-// the update have already changed the device.
+// failList fails a multi-package update. It extends the given message with what the update has already changed on the
+// device.
 func (m machine) failList(cause participant.Cause, text string) {
 	m.cause = cause
+	// Unfit is reported only if no earlier item has changed the device.
 	if cause == participant.Unfit && m.list.hasChanged() {
 		m.cause = participant.NotReady
 	}
@@ -403,7 +405,8 @@ func (j *Job) mayLackOldVersion() bool {
 	return j.MadeWay() && !j.removes() && !j.surveys() && j.versionNow != j.Package.Version
 }
 
-// summary returns sentences that describe the outcomes of the list's completed items.
+// summary returns a message for users that says which packages the update has installed, removed or left unchanged. An
+// example is "Installed app 1.2. Removed logger."
 func (l *list) summary() string {
 	var notes, installed, removed, had, lacked []string
 	for _, i := range l.items {

@@ -26,12 +26,13 @@ const (
 	pollEvery = time.Minute
 )
 
-// errorPauses lists the delays before the successive retries of a request for which the device is too
-// busy. The last delay exceeds the 300 s that Anjay waits for an interrupted push to continue.
+// errorPauses lists the delays before successive retries of a request to a busy device. The last delay outlasts the 300
+// s for which the Anjay LwM2M client waits for an interrupted transfer to continue.
 var errorPauses = [...]time.Duration{5 * time.Second, 15 * time.Second, time.Minute, 310 * time.Second}
 
-// installErrorPauses replaces errorPauses after Execute, when the job waits for up to a day. With these
-// delays, at most five Reads are sent in an hour even if a Register triggers an extra one.
+// installErrorPauses lists the delays before successive retries of a failed Read while a device installs an update. The
+// job may wait for a day, so the delays are long enough to allow at most five Reads per hour. That includes an extra
+// Read when the device registers.
 var installErrorPauses = [len(errorPauses)]time.Duration{10 * time.Second, time.Minute, 10 * time.Minute, 50 * time.Minute}
 
 // plan schedules step s as the job's next request, to be sent once the given delay has passed.
@@ -45,9 +46,8 @@ func (m machine) plan(s Step, after time.Duration) {
 	}
 }
 
-// read schedules a Read of the target object after the given delay. If the firmware version may have
-// changed, it schedules a Read of the version first. Components and packages need no separate Read,
-// because their objects include their versions.
+// read schedules a Read of the device's update status after the given delay. If the firmware version may have changed,
+// the version is read first.
 func (m machine) read(after time.Duration) {
 	transfers := m.Stage == Push || m.Stage == Pull
 	switch {
@@ -56,6 +56,7 @@ func (m machine) read(after time.Duration) {
 	case m.kind != firmwareKind && m.Stage == Check && !m.surveys() && m.device.minBattery > 0:
 		m.plan(ReadBattery, after)
 	case m.kind != firmwareKind, m.Stage == Reset, m.Stage == Cancelled, transfers && m.registers == 0:
+		// Components and packages need no separate Read of the version, because their objects include it.
 		m.plan(ReadObject, after)
 	default:
 		m.plan(ReadVersion, after)
@@ -80,8 +81,8 @@ func (m machine) progress() {
 	m.lastRead = m.now
 }
 
-// waitFor sets the message that tells users why the job is pausing. It must be called after the next request has been
-// scheduled, because plan clears the message.
+// waitFor sets the message that tells users why the job is pausing. Call it after scheduling the next request, because
+// scheduling clears the message.
 func (m machine) waitFor(format string, args ...any) { m.waiting = fmt.Sprintf(format, args...) }
 
 // enter records the current time as the start of phase p, unless that phase has already begun.
@@ -91,8 +92,8 @@ func (m machine) enter(p phase) {
 	}
 }
 
-// end records the final outcome s for the current package, with a formatted message. A job with a list
-// continues with its next item after a success.
+// end records the outcome s for the current package, with a formatted message for users. After a success, a
+// multi-package update continues with its next package.
 func (m machine) end(s Stage, format string, args ...any) {
 	m.plan(None, 0)
 	switch text := strings.TrimSpace(fmt.Sprintf(format, args...)); {
@@ -105,8 +106,7 @@ func (m machine) end(s Stage, format string, args ...any) {
 	}
 }
 
-// conclude ends the whole job in the final stage s, with verdict as the message for users. Unlike end, it never
-// continues with the next item of a list.
+// conclude ends the whole job with outcome s and the given message for users. Any remaining packages are skipped.
 func (m machine) conclude(s Stage, verdict string) {
 	m.plan(None, 0)
 	m.Stage = s
@@ -139,9 +139,7 @@ func (m machine) versionRead(a Answer) {
 	}
 }
 
-// objectRead handles the response to a Read of the LwM2M update object. It passes the values to
-// [machine.survey] if the job is finding out what is installed, and otherwise to the handler of the job's
-// current stage.
+// objectRead parses the device's response to a Read of its update status, and decides the job's next step from it.
 func (m machine) objectRead(a Answer) {
 	all := parseReadings(m.kind, a.Nodes)
 	whole := a.Fault == "" && a.Code.IsSuccess() || a.Code == coap.NotFound && m.mayHaveNoInstances()
@@ -208,7 +206,7 @@ func (m machine) decide(r reading) {
 	}
 }
 
-// objectUnreadable handles a Read of the target object that yielded no usable state. It retries if the
+// objectUnreadable handles a response from which the device's update state cannot be determined. It retries if the
 // device is busy, and otherwise ends the job.
 func (m machine) objectUnreadable(a Answer) {
 	switch {
@@ -229,9 +227,9 @@ func (m machine) objectUnreadable(a Answer) {
 	}
 }
 
-// maxCutOffs is how many Reads may be interrupted by a new Register before further interruptions count as
-// failed Reads. The limit is high because interruptions are normal for a queue-mode device that registers at
-// each wake-up, and several can occur in a row on a poor link.
+// maxCutOffs is how many times a device may register again instead of answering a Read before this counts as a failure.
+// The limit is high because some sleeping devices register at every wake-up, and a poor link can cause several
+// interruptions in a row.
 const maxCutOffs = 15
 
 // readCutOff records that a Register arrived instead of the response to a Read. After maxCutOffs such
@@ -244,13 +242,14 @@ func (m machine) readCutOff() {
 	m.readFailed("the device registered again instead of responding")
 }
 
-// readFailed schedules a retry of a failed Read after a growing pause, and fails the job once the retries are
-// used up. After Execute, retries are limited by a deadline (see silenceLimit) instead, because a device may
-// take a long time to install.
+// readFailed schedules a retry of a failed Read, with a delay that grows on each failure. It fails the job when no
+// retries are left.
 func (m machine) readFailed(why string) {
 	path := m.request().Path
 	pauses := errorPauses
 	if !m.silenceLimit().IsZero() {
+		// After Execute, a deadline limits the retries instead of a count, because a device may take a long time to
+		// install.
 		pauses = installErrorPauses
 	} else if m.errors >= len(pauses) {
 		m.fail("The server could not read %s from the device: %s.", path, why)

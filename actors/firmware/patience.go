@@ -22,18 +22,18 @@ func isBusy(code coap.Code) bool {
 	return code == coap.ServiceUnavailable || code == coap.TooManyRequests
 }
 
-// maxTries returns how many times the current request may be sent. The result is usual, unless the device's last
-// response said that it is busy. The limit is then raised, if necessary, to allow one retry for each delay in
-// errorPauses.
+// maxTries returns how many times the current request may be sent. The argument is the normal limit, which may be
+// raised if the device last responded that it is busy.
 func (m machine) maxTries(usual int) int {
 	if isBusy(m.refusal) {
+		// Allow one retry for each delay in errorPauses.
 		return max(usual, len(errorPauses)+1)
 	}
 	return usual
 }
 
-// pauseAfter returns the delay before the next Read after the device has responded to a write for the
-// nth time with the given code. The delay grows if the device is busy.
+// pauseAfter returns how long to wait before reading a device's state after it answered a write with the given code. If
+// the code means that the device is busy, the delay grows with the attempt number n, which starts at 1.
 func pauseAfter(code coap.Code, n int) time.Duration {
 	if isBusy(code) && n <= len(errorPauses) {
 		return errorPauses[n-1]
@@ -41,9 +41,9 @@ func pauseAfter(code coap.Code, n int) time.Duration {
 	return settleTime
 }
 
-// packageStepAnswered handles the response to an auxiliary request to the Software Management object (9),
-// that is, any request that does not transfer, install or remove a package. It records no rejection in
-// Job.refusal if the device may still be carrying out the request.
+// packageStepAnswered handles the response to a request that prepares or activates a software package. It records
+// whether the device refused, and schedules a Read of the package's state. An error does not count as a refusal if the
+// device may be carrying out an earlier copy of the request.
 func (m machine) packageStepAnswered(a Answer) {
 	pause := pauseAfter(a.Code, m.resets)
 	isRepetition := !isBusy(a.Code) && (a.Repeated || m.resets > 1 && m.refusal == coap.Empty)
@@ -61,17 +61,17 @@ func (m machine) packageStepAnswered(a Answer) {
 	m.read(pause)
 }
 
-// mayBeWorking reports whether the device may still be carrying out a request to object 9: it has
-// accepted the request, and has since been awake for less than limit.
+// mayBeWorking reports whether the device may still be carrying out a software management request that it accepted. The
+// given time limit counts only the time that the device is awake.
 func (m machine) mayBeWorking(limit time.Duration) bool {
 	return m.kind == packageKind && m.resets > 0 && m.refusal == coap.Empty && m.idle < limit
 }
 
-// mayBeExecuting reports whether the device may still be carrying out an installation or a removal that it
-// has accepted. The argument within is the time allowed. A new Register normally ends the wait, because it
-// suggests that the device has restarted. Some devices register whenever they wake, however, so after the
-// last permitted Execute of a software package the job waits a while despite a Register.
+// mayBeExecuting reports whether the device may still be carrying out an installation or removal that it accepted. The
+// wait normally ends after the given duration, or when the device registers again.
 func (m machine) mayBeExecuting(within time.Duration) bool {
+	// A Register suggests that the device has restarted, but some devices register whenever they wake. After the last
+	// permitted Execute of a software package, the job therefore waits a while despite a Register.
 	isLastChance := m.kind == packageKind && m.executes >= maxExecutes && m.now.Sub(m.began[installPhase]) < stepPatience
 	return m.accepted && (m.mayReboot(within) || isLastChance)
 }

@@ -23,10 +23,10 @@ func (m machine) allowed() bool {
 	return !m.Ended()
 }
 
-// checkVersion records the device's version before the update, and ends the job as Already if the
-// device runs the requested version. Versions are compared as whole strings, so 1.1.1 does not match
-// 1.1.10.
+// checkVersion records the device's version before the update. If the device already runs the requested version and the
+// update is not forced, the update ends successfully.
 func (m machine) checkVersion() {
+	// Versions are compared as whole strings, so 1.1.1 does not match 1.1.10.
 	m.versionBefore = m.versionNow
 	switch {
 	case !m.allowed():
@@ -52,15 +52,16 @@ func (m machine) batteryRead(a Answer) {
 	}
 }
 
-// check prepares the device for a transfer: it resets the update object to state 0 (idle) if necessary, and
-// then begins the transfer. A device that is already idle is reset only if an earlier push was interrupted.
-// Needless resets are avoided because a reset writes a single zero byte, which Zephyr mistakes for an image.
+// check starts the transfer of the package if the device's update status r shows that it is ready. Otherwise it first
+// clears what an earlier update left on the device, or waits for a running installation.
 func (m machine) check(r reading) {
 	switch {
 	case m.kind == componentKind && (m.clearObstacle(r) || m.adoptSharedFile(r)):
 	case r.installed:
 		m.uninstallOldVersion(r)
 	case r.state == stateIdle && m.mayHoldPartialImage():
+		// An idle device is reset only after an interrupted push. A reset writes a single zero byte, which Zephyr
+		// mistakes for an image.
 		m.Stage = Reset
 		m.touched = true
 		m.reset(r)
@@ -81,12 +82,12 @@ func (m machine) check(r reading) {
 	}
 }
 
-// reset tries the next method of returning the device's update object to state 0 (idle), and fails the job
-// once all methods are used up. The first method is repeated after the second. Older Zephyr versions need
-// this: in state 1 (downloading) they ignore the first method, and mistake the zero byte that a reset writes
-// for the end of the image.
+// reset asks the device to discard its downloaded package and return to the idle state. Devices support different reset
+// requests, so successive calls try different ones. The job fails if none works.
 func (m machine) reset(r reading) {
 	first, second := m.resetSteps(r)
+	// Older Zephyr versions need the first method repeated after the second. In state 1 (downloading) they ignore the
+	// first method, and mistake the zero byte that a reset writes for the end of the image.
 	ways := [...]Step{first, second, first, ResetByCancel}
 	switch {
 	case m.mayBeWorking(resetPatience):
@@ -105,23 +106,24 @@ func (m machine) reset(r reading) {
 	}
 }
 
-// restartPush starts a new push to a software package instance (object 9) that is stuck in state 1 (download
-// started), and reports whether it did. An interrupted push leaves the instance in that state, where it
-// cannot be reset. Pushing again is safe, because a new block 0 replaces the earlier blocks and the device
-// verifies the package before it reaches state 3 (delivered). This is tried at most once per package.
+// restartPush sends a software package again from the start to a device that is stuck in an interrupted transfer. It
+// reports whether it started the new transfer. This is tried at most once per package.
 func (m machine) restartPush(r reading) bool {
 	const tried = 1 << resultNone // no result code uses this bit of Job.retried
 	pushes, _ := m.methods(r)
 	if m.kind != packageKind || r.state != stateDownloading || !pushes || m.Ended() || m.Image.IsZero() || m.retried&tried != 0 || !m.device.AtFifthLevel {
 		return false
 	}
+	// An interrupted push leaves the instance in state 1 (download started), where it cannot be reset. Pushing again is
+	// safe: a new block 0 replaces the earlier blocks, and the device verifies the package before it reaches state 3
+	// (delivered).
 	m.retried |= tried
 	m.startAttempt(r, byPush, "")
 	return true
 }
 
-// resetSteps returns the two reset methods to try, based on the device's settings and the delivery
-// methods that it supports.
+// resetSteps returns the preferred and the fallback request for making the device discard a downloaded package. The
+// choice depends on the device's settings and the delivery methods that it supports.
 func (m machine) resetSteps(r reading) (first, second Step) {
 	pushes, pulls := m.methods(r)
 	switch by := m.device.resetBy; {

@@ -14,15 +14,16 @@ const (
 	foreignLimit      = 6 * time.Hour // for an external host, where the server cannot see the progress
 )
 
-// uriAnswered handles the response to a write of the Package URI. It always reads the state back,
-// because some clients respond with 2.04 and do nothing, and others reject the retransmission of a URI
-// that they have accepted.
+// uriAnswered handles the device's response to the request that gave it the download URI. It schedules a Read to check
+// whether the download has started.
 func (m machine) uriAnswered(a Answer) {
 	m.uriTaken = true
 	if !a.Code.IsSuccess() {
 		m.refusal = a.Code
 	}
 	m.progress()
+	// The response proves little. Some clients respond with 2.04 and do nothing, and others reject the retransmission
+	// of a URI that they have accepted.
 	m.read(settleTime)
 }
 
@@ -48,8 +49,8 @@ func (m machine) recordServedBytes(bytes int64) {
 	}
 }
 
-// watchPull decides the next step while the device is downloading the image itself. It handles a device that
-// reports state 0 (idle) or 1 (downloading) and no failure.
+// watchPull monitors a device that is downloading the image and has reported no error. It keeps polling the device, and
+// abandons the attempt if the download never starts or stalls.
 func (m machine) watchPull(r reading) {
 	if r.state == stateIdle {
 		m.watchIdlePull(r)
@@ -70,9 +71,8 @@ func (m machine) watchPull(r reading) {
 	}
 }
 
-// watchIdlePull decides the next step of a pull when the device is in state 0 (idle). It waits before
-// it assumes that the download was abandoned, because Zephyr briefly shows state 0 and result 0 before
-// it reports a failure.
+// watchIdlePull handles a device that should be downloading the image but reports that it is idle. Depending on the
+// cause, it waits, retries the download or switches to another delivery method.
 func (m machine) watchIdlePull(r reading) {
 	switch began := m.started || m.bytes > 0; {
 	case m.refusal.Class() == 5:
@@ -85,6 +85,8 @@ func (m machine) watchIdlePull(r reading) {
 	case m.registers > 0:
 		m.retry(restartedText, 0)
 	case began && m.idle >= resultPatience:
+		// The job has waited before concluding this, because Zephyr briefly shows state 0 and result 0 before it
+		// reports a failure.
 		m.retry(fmt.Sprintf("The device aborted the download (state 0, result %d).", r.result), 0)
 	case m.idle >= firstRequestLimit:
 		m.neverFetched(r)

@@ -41,13 +41,8 @@ func (m machine) blockSent(token string) {
 	m.offered = max(m.offered, to)
 }
 
-// blockAnswered handles the device's response to one block of a firmware push. It continues with the next
-// block, or schedules a Read if the device's state is uncertain.
-//
-// The rejection of a retransmitted block is ambiguous, because a client that does not cache responses may
-// have accepted the original. (Anjay then responds with 5.03, and older Zephyr versions with 2.04 and no
-// Block1 option.) The job sends the next block to find out, since both clients reject a block that follows a
-// missing one.
+// blockAnswered handles the device's response to one block of a firmware image. It normally schedules the next block.
+// If it is unclear what the device has received, it reads the device's state instead.
 func (m machine) blockAnswered(a Answer) {
 	sent := m.block()
 	repeated := a.Repeated || m.repeated
@@ -55,6 +50,9 @@ func (m machine) blockAnswered(a Answer) {
 	early := sent.More && a.Code.IsSuccess() && a.Code != coap.Continue && a.Block == nil
 	switch {
 	case repeated && sent.More && m.ahead < maxAhead && (busy || early && m.bytes > 0):
+		// The rejection of a retransmitted block is ambiguous, because a client that does not cache responses may have
+		// accepted the original. (Anjay then responds with 5.03, and older Zephyr versions with 2.04 and no Block1
+		// option.) Send the next block to find out, since both clients reject a block that follows a missing one.
 		m.ahead++
 		m.nextBlock()
 	case early:
@@ -95,9 +93,8 @@ func (m machine) blockTaken(a Answer, repeated bool) {
 	m.nextBlock()
 }
 
-// blockRefused handles an error response to a block. It resends the block if the device is busy,
-// restarts the push with smaller blocks if the device asks for them, and otherwise reads the device's
-// state.
+// blockRefused handles an error response to a block of the firmware image. A busy device normally gets the block again
+// later. A request for smaller blocks restarts the transfer. After any other error, the job reads the device's state.
 func (m machine) blockRefused(a Answer, repeated bool) {
 	if !repeated {
 		m.offered, _ = m.blockRange() // the device certainly does not have this block
@@ -136,9 +133,8 @@ func (a Answer) wantedSize() int {
 	return size
 }
 
-// staleTransfer handles a device that mistakes the job's blocks for retransmissions from an earlier,
-// interrupted push. The device would mix the two images, and only a reboot clears its state, so the job
-// reboots the device or fails.
+// staleTransfer reboots a device that confuses the current image transfer with an earlier, interrupted one. Only a
+// reboot keeps the device from mixing the two images, so the job fails if no reboot is allowed.
 func (m machine) staleTransfer() {
 	m.lastFailure = failure{text: "The device responded to an intermediate block as if it were the last block. " +
 		"Either it still holds an earlier transfer, or it does not support block-wise transfers."}
@@ -147,8 +143,8 @@ func (m machine) staleTransfer() {
 	}
 }
 
-// watchPush decides the next step while the server is pushing the image. It handles a device that reports
-// state 0 (idle) or 1 (downloading) and no failure.
+// watchPush continues writing the image to a device whose status r shows no error. It schedules the next block, or
+// waits for the device to verify a complete image. If the device has lost the transfer, it starts over.
 func (m machine) watchPush(r reading) {
 	m.started = m.started || r.state == stateDownloading
 	switch {

@@ -23,8 +23,9 @@ const (
 	listVersion = 2
 )
 
-// Append encodes the job as it is stored at format level 5, without the code of its last failure, and appends it to
-// dst. See docs/formats/firmware-job.md for the format, and AppendAt for other levels.
+// Append appends the job's binary encoding to dst and returns the extended slice. It uses data format level 5, which
+// omits the code of the last failure; [Job.AppendAt] supports other levels. See docs/formats/firmware-job.md for the
+// format.
 func (j *Job) Append(dst []byte) []byte { return j.AppendAt(dst, format.Fifth) }
 
 // AppendAt encodes the job for the given format level, appends it to dst and returns the extended slice. The code of
@@ -169,8 +170,8 @@ func (j *Job) codeList(c *coder) {
 	})
 }
 
-// each encodes or decodes the slice *list: first its length, and then each element by calling the function
-// code. The argument most is the maximum length that decoding accepts.
+// each encodes or decodes a length-prefixed slice, using the callback for each element. Decoding fails if the length
+// exceeds the given maximum.
 func each[T any](c *coder, list *[]T, most uint64, code func(*T)) {
 	n := uint64(len(*list))
 	numbers(c, &n)
@@ -209,8 +210,8 @@ func doubtOf(low, high bool) (d doubt) {
 	return d
 }
 
-// coder lets one function both encode and decode a record. If its field in is set, it decodes values from
-// there. Otherwise it appends their encoding to its field out.
+// coder either encodes or decodes the fields of a record, so that one function can define both directions. It decodes
+// if it has an input, and encodes otherwise.
 type coder struct {
 	in  *wire.Fields
 	out []byte

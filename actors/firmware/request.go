@@ -85,8 +85,8 @@ type Request struct {
 	MessageID uint16
 }
 
-// maxUnanswered is the maximum number of consecutive writes that may go unanswered while the device
-// does respond to the Reads between them. One more fails the job.
+// maxUnanswered is how many writes in a row an update job lets go unanswered before the next such write fails the job.
+// It stops endless retries to a device that answers only Reads.
 const maxUnanswered = 8
 
 // Next returns the request that the job wants to send now. Its Step is None if the job is waiting. The
@@ -151,9 +151,8 @@ func (j *Job) request() Request {
 	return r
 }
 
-// giveUpWrite stops retransmitting a write that got no response, and schedules a Read of the device's state
-// instead. It is used when the device would no longer recognise a retransmission as a duplicate. The job
-// fails after more than maxUnanswered such writes in a row.
+// giveUpWrite stops retransmitting an unanswered write and schedules a Read of the device's state instead. It is used
+// once the device could mistake a retransmission for a new request. The job fails if this happens too often in a row.
 func (m machine) giveUpWrite() {
 	m.unanswered++
 	switch {

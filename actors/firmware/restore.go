@@ -39,21 +39,22 @@ func (Restored) apply(m machine) {
 	}
 }
 
-// CanDetectRepeat reports whether a job restored from a backup can avoid installing its update a second time.
-// This is possible only for an unfinished job with a single firmware package. Either the backup must show
-// that the device was already told to install, or an installation must be detectable by a change of the
-// device's version. The argument version is the last known value of the resource at [Job.VersionPath].
+// CanDetectRepeat reports whether a job restored from a backup can avoid installing its update a second time. Only an
+// unfinished job with a single firmware package can. The argument is the device's last known firmware version.
 func (j *Job) CanDetectRepeat(version string) bool {
 	if j.list != nil || j.Ended() {
 		return false
 	}
+	// Either the backup must show that the device was already told to install, or an installation must be detectable by
+	// a change of the value at Job.VersionPath.
 	return !j.isBeforeInstall() || !j.Force && j.Package.Version != "" && cmp.Or(j.versionBefore, version) != ""
 }
 
-// MayHaveRun is the event that makes a job restored from a backup check whether its update has already run.
-// The job continues only if the device shows no sign of an installation since the backup. Deliver it after
-// [Restored], if [Job.CanDetectRepeat] returns true, or after [Created], if the job belongs to a restored
-// campaign. It can be handled without a [Device].
+// MayHaveRun is the event that warns a job restored from a backup that its update may already be installed. The job
+// then continues only if the device shows no sign of an installation since the backup.
+//
+// Deliver it after [Restored] if [Job.CanDetectRepeat] returns true. For a new job of a restored campaign, deliver it
+// after [Created]. The event needs no [Device].
 type MayHaveRun struct {
 	Version string // the last known value of Job.VersionPath in the backup
 }
@@ -71,10 +72,10 @@ func (j *Job) mayHaveRun() bool {
 	return j.lastFailure.code == msgcode.MayHaveRun && j.isBeforeInstall()
 }
 
-// endIfVersionChanged ends a job that was restored from a backup if the device's firmware version has changed
-// since the backup, and reports whether it ended the job. A 5.03 response is not treated as a change: the
-// device is still busy receiving the image, so it has installed nothing.
+// endIfVersionChanged ends a job restored from a backup if the device's firmware version has changed since the backup.
+// This avoids installing an update twice. It reports whether it ended the job.
 func (m machine) endIfVersionChanged(a Answer) bool {
+	// A 5.03 response is not a change: the device is still busy receiving the image, so it has installed nothing.
 	if !m.mayHaveRun() || m.versionNow == m.versionBefore || a.Code == coap.ServiceUnavailable {
 		return false
 	}

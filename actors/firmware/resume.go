@@ -35,41 +35,42 @@ const (
 	needsState           // the device may have stored block 0 twice, which later blocks cannot reveal
 )
 
-// HasLeftover reports whether the device's Firmware Update object (5) may hold part of an image from an interrupted
-// push, although its State resource does not show that. The next update must then reset the object first.
+// HasLeftover reports whether an interrupted transfer may have left a partial firmware image on the device that its
+// reported state does not reveal. The next update must clear that image first.
 func (j *Job) HasLeftover() bool { return j.leftover || j.kind == firmwareKind && j.pushBrokeOff() }
 
-// pushBrokeOff reports whether the current attempt has pushed blocks that the device may hold without showing that in
-// its update state.
+// pushBrokeOff reports whether the device may hold image blocks from the current transfer attempt even though it
+// reports being idle.
 func (j *Job) pushBrokeOff() bool {
 	return j.delivery == byPush && j.offered > 0 && !j.started && !j.cleared
 }
 
-// mayHoldPartialImage reports whether the object instance being updated may hold part of an image from an interrupted
-// push, even though it reports state 0 (idle). Such an instance needs a reset. The result is always false for
-// software packages (object 9), because they cannot be reset in state 0.
+// mayHoldPartialImage reports whether a device that claims to be idle needs a reset, because it may hold part of an
+// image from an interrupted transfer.
 func (j *Job) mayHoldPartialImage() bool {
+	// Software packages (object 9) are excluded, because they cannot be reset in state 0.
 	return j.kind == firmwareKind && j.leftover || j.kind != packageKind && j.pushBrokeOff()
 }
 
-// noteCleared records that the job no longer suspects a hidden partial image from an interrupted push. Either
-// the device holds no image data, or its update state reveals the data that it holds.
+// noteCleared records that the device holds no hidden partial image from an interrupted transfer. From then on, the job
+// trusts an idle device to be empty.
 func (j *Job) noteCleared() {
 	j.leftover = j.leftover && j.kind != firmwareKind
 	j.cleared = true
 }
 
-// resetAnswered handles the response to a request that resets the update object or prepares a software
-// package. It reads the state back, because Zephyr mistakes the single zero byte that a reset writes for an
-// image. If a device permanently rejects that write, the job assumes that the device never keeps a partial
-// image in state 0 (idle).
+// resetAnswered handles the response to a request that resets the device's update state or prepares a software package.
+// It schedules a Read to check the effect.
 func (m machine) resetAnswered(a Answer) {
+	// A device that permanently rejects a reset through the Package resource is assumed never to keep a partial image
+	// in state 0 (idle).
 	clears := a.Code.IsSuccess() || m.step == ResetByPackage && a.Code.Class() == 4 && a.Code != coap.TooManyRequests
 	if clears && m.resetTarget() == m.target {
 		m.noteCleared()
 	}
 	m.resets++
 	m.progress()
+	// The state is always read back, because Zephyr mistakes the single zero byte that a reset writes for an image.
 	if m.kind == packageKind {
 		m.packageStepAnswered(a)
 	} else {
@@ -83,15 +84,15 @@ func (j *Job) HasGap(now time.Time) bool { return now.Sub(j.rate.at) >= pushGap 
 
 func (m machine) afterGap() bool { return m.HasGap(m.now) }
 
-// maySkipBlock reports whether the pushed image may have a hole. The job sometimes sends a block although
-// earlier blocks are unconfirmed, and the device may have accepted this block without having received those.
+// maySkipBlock reports whether the device's copy of the image may be missing a block. This can happen when the job
+// sends a block before the earlier ones are confirmed.
 func (m machine) maySkipBlock() bool {
 	return m.offered > m.bytes+int64(m.blockSize) && (m.bytes == 0 || m.afterGap())
 }
 
-// updateDoubt is called when the device has accepted a block of a push. It updates m.doubt, the suspicion
-// that the device has lost its position in the image, and reports whether a new suspicion has arisen. It must
-// be called before the block is added to m.bytes.
+// updateDoubt reassesses, after an accepted block, whether the device may have lost its position in the image. It
+// reports whether there is a new reason to suspect this, such as a long pause. Call it before adding the block to
+// m.bytes.
 func (m machine) updateDoubt(repeated bool) (raised bool) {
 	switch {
 	case m.started:
@@ -110,21 +111,24 @@ func (m machine) updateDoubt(repeated bool) (raised bool) {
 	return raised
 }
 
-// doubtPosition handles an ambiguous 5.03 response to a pushed block: the device may be busy, or may have lost
-// its position in the image. The job requires new evidence that the device still has its position. An earlier
-// report of state 1 (downloading) is disregarded, because the device may have forgotten the transfer since.
+// doubtPosition pauses an image transfer and schedules a Read to check that the device still knows its position in the
+// image. It is used when a 5.03 response could mean either that the device is busy or that it has forgotten the
+// transfer.
 func (m machine) doubtPosition() {
 	m.tookLate = false
+	// An earlier report of state 1 (downloading) no longer counts, because the device may have forgotten the transfer
+	// since.
 	m.started = false
 	m.doubt = needsTwoBlocks
 	m.read(errorPauses[0])
 	m.waitFor("The device responded to a block with 5.03. It is either busy or has lost track of the transfer.")
 }
 
-// FirstBlockAnswered is the event that reports a 2.31 (Continue) response to block 0 of a push. If later
-// blocks have already been confirmed, the response means that a delayed duplicate of block 0 has reached the
-// device. This corrupts the image on Wakaama, which restarts the transfer, acknowledges but discards all
-// further blocks, and treats block 0 alone as the image.
+// FirstBlockAnswered is the event that reports a 2.31 (Continue) response to the first block of a firmware image. Late
+// in a transfer, it reveals that a delayed duplicate of that block has reached the device.
+//
+// Such a duplicate corrupts the image on the Wakaama LwM2M client. That client keeps only the first block, although it
+// acknowledges the rest.
 type FirstBlockAnswered struct{}
 
 func (FirstBlockAnswered) apply(m machine) {
@@ -139,13 +143,13 @@ func (m machine) pushIsIntact() bool {
 	return m.offered == m.Image.Size && (m.started || m.doubt == noDoubt && !m.maySkipBlock())
 }
 
-// busyDuringPush handles a 5.03 response to a Read during a push. Both Anjay and Anjay Lite respond
-// that way while they wait for a block, so the push continues unless the device may have lost its
-// position.
+// busyDuringPush handles a device that answers a Read with 5.03 (Service Unavailable) while it receives an image. The
+// transfer continues, or restarts if the device may have lost its position in the image.
 func (m machine) busyDuringPush() {
 	if !m.started && (m.doubt == needsState || m.registers > 0) {
 		m.retry(lostPlaceText, 0)
 		return
 	}
+	// Both Anjay and Anjay Lite respond that way while they wait for a block.
 	m.plan(WriteBlock, 0)
 }

@@ -10,12 +10,12 @@ import (
 	"dormouse/codec/platform"
 )
 
-// VerifyVersionSetting is the name of the device fragment that specifies whether the version in /3/0/3
-// changes with the installed firmware.
+// VerifyVersionSetting is the name of the device setting that says whether a firmware update must change the version
+// that the device reports in /3/0/3.
 const VerifyVersionSetting = "fwUpdateVerifyVersion"
 
-// Settings holds a device's firmware update settings, which are read from the fragments of its managed
-// object (docs/firmware-reference.md).
+// Settings holds the firmware update options that are configured in a device's inventory entry. They are described in
+// docs/firmware-reference.md.
 type Settings struct {
 	disabled      bool
 	method        string // PUSH, PULL or BOTH; if "", /5/0/9 decides
@@ -37,8 +37,8 @@ type Settings struct {
 
 const defaultBlockSize = 512
 
-// ReadSettings parses the firmware update settings in the fragments of a device's managed object. A
-// malformed setting makes an update fail before its transfer, with a message that names the setting.
+// ReadSettings parses the firmware update settings from the JSON fields of a device's inventory entry. A malformed
+// setting is not reported here. It makes an update fail before the transfer, with a message that names the setting.
 func ReadSettings(f platform.Fragments) Settings {
 	r := settingsReader{fragments: f}
 	s := Settings{
@@ -70,8 +70,8 @@ type settingsReader struct {
 	fault     string
 }
 
-// text returns the trimmed value of the named fragment as text, whether or not it is a JSON string. It
-// returns "" if the fragment is missing.
+// text returns the named setting without surrounding white space, or "" if it is missing. A value that is not a JSON
+// string is returned as raw JSON.
 func (r *settingsReader) text(name string) (s string) {
 	raw := r.fragments.Get(name)
 	if json.Unmarshal(raw, &s) != nil {

@@ -6,9 +6,8 @@ import "slices"
 // component puts all of them into state 2, and reports result 12 if one of the others already holds an
 // image.
 
-// adoptSharedFile supports files that contain the images of several firmware components. It reports whether
-// the current component's image has already reached the device in the file of an earlier component. If so, it
-// continues the update without downloading that file again.
+// adoptSharedFile skips the download of a firmware component whose image has already reached the device in another
+// component's file. It reports whether it skipped the download.
 func (m machine) adoptSharedFile(r reading) bool {
 	sharesFile := func(i item) bool { return i.progress == held && i.instance != m.instance && m.hasSameFile(i) }
 	if m.attempts > 0 || m.resets > 0 || slices.Contains(m.list.strangers, r.instance) || !slices.ContainsFunc(m.list.items, sharesFile) {
@@ -32,14 +31,14 @@ func (m machine) adoptSharedFile(r reading) bool {
 	return true
 }
 
-// findObstacle looks for another firmware component whose leftover image from an older update may prevent the
-// device from accepting the current file. It considers only components that this job will replace anyway, and
-// components that the device names as the cause of result 12 (conflict). It returns false if there is no such
-// component.
+// findObstacle returns another firmware component whose leftover image may block the current download. It returns false
+// if there is none that the job may clear.
 func (m machine) findObstacle(r reading) (reading, bool) {
 	if !m.device.AtFifthLevel || m.device.keepOlder {
 		return reading{}, false
 	}
+	// Consider only components that this job will replace anyway, and those that the device names as the cause of
+	// result 12 (conflict).
 	return r.all.find(func(other reading) bool {
 		isListed := func(i item) bool {
 			return i.kind == componentKind && i.progress == open && i.instance == other.instance
@@ -50,8 +49,8 @@ func (m machine) findObstacle(r reading) (reading, bool) {
 	})
 }
 
-// clearObstacle resets the next firmware component whose leftover image blocks the current download (see
-// findObstacle), and reports whether there was such a component.
+// clearObstacle asks the device to discard another firmware component's old image that blocks the current download. It
+// reports whether there was such an image.
 func (m machine) clearObstacle(r reading) bool {
 	l := m.list
 	l.strangers = slices.DeleteFunc(l.strangers, func(instance uint16) bool {
@@ -71,9 +70,8 @@ func (m machine) clearObstacle(r reading) bool {
 	return found
 }
 
-// canClearConflict handles a device that reports result 12 (conflict with other firmware components) after a
-// download, and reports whether a retry may succeed. It assumes that the conflicting components hold leftover
-// images, which can be cleared, unless this job itself downloaded those images.
+// canClearConflict reports whether a conflict between firmware components may be resolved by clearing old images from
+// the device. It marks the conflicting images for clearing, except those that this job downloaded.
 func (m machine) canClearConflict(r reading) bool {
 	l := m.list
 	for _, instance := range r.conflicts {
@@ -87,9 +85,8 @@ func (m machine) canClearConflict(r reading) bool {
 	return found
 }
 
-// resetTarget returns the object instance to which the job sends reset requests. This is normally the
-// instance being updated. While the job clears another component's leftover image (see clearObstacle), it is
-// that component's instance.
+// resetTarget returns the object instance to which the job sends reset requests. This is the instance being updated,
+// unless the job is clearing an old image from another firmware component.
 func (j *Job) resetTarget() target {
 	if j.list != nil && j.list.clearsOther {
 		return target{j.kind, j.list.free}

@@ -10,7 +10,8 @@ import (
 	"dormouse/internal/domain/participant"
 )
 
-// maxItems is the maximum length of a job's list, including the removals that addRemovals adds.
+// maxItems is the maximum number of installations and removals in one update job. It includes the automatic removals of
+// packages that the request does not list.
 const maxItems = platform.MaxSoftwareItems + maxInventory
 
 // surveyPackages compares the requested software packages with those on the device. It skips the packages
@@ -73,8 +74,8 @@ func (m machine) filesAreReady(all readings) bool {
 	return true
 }
 
-// beginPackage starts the list item with index n in a suitable instance of object 9, or asks the device
-// to create an instance.
+// beginPackage starts installing or removing the software package at index n of the job's list. If the device has no
+// suitable object instance for the package, it asks the device to create one first.
 func (m machine) beginPackage(n int, all readings) {
 	l := m.list
 	r, found := l.findInstance(&l.items[n], all, !m.device.keepOlder)
@@ -99,13 +100,9 @@ func (m machine) beginPackage(n int, all readings) {
 	}
 }
 
-// findInstance returns the instance of object 9 to use for a package. It prefers the instance with the
-// package's name, then the instance from which the list removed the old version, and then an unnamed
-// instance. It returns false if no instance is suitable.
-//
-// If mayClear is true, an unnamed instance in which an interrupted update has left a download is preferred to
-// an empty one. The job then clears that download, which may occupy the device's only download buffer. The
-// instance is also likely to be the one that held the package before.
+// findInstance chooses the LwM2M Software Management instance to use for a package, or returns false if none is
+// suitable. It prefers the instance that holds or held the package, and otherwise takes a free one. If mayClear is
+// true, a free instance with an abandoned download is preferred to an empty one.
 func (l *list) findInstance(i *item, all readings, mayClear bool) (reading, bool) {
 	if i.remove {
 		return all.find(i.isRemovableAt)
@@ -118,6 +115,8 @@ func (l *list) findInstance(i *item, all readings, mayClear bool) (reading, bool
 			return r, true
 		}
 	}
+	// The job will clear an abandoned download, which may occupy the device's only download buffer. That instance is
+	// also likely to be the one that held the package before.
 	if r, found := all.find(func(r reading) bool { return r.isFree() && r.isEmpty() != mayClear }); found {
 		return r, true
 	}
@@ -132,8 +131,8 @@ func (r reading) isFree() bool { return r.name == "" && !r.installed }
 // no download.
 func (r reading) isEmpty() bool { return r.isFree() && r.state == stateIdle }
 
-// switchToEmptyInstance restarts the current package in an empty instance of object 9, because the download
-// in its instance r cannot be cleared. It reports whether it did.
+// switchToEmptyInstance restarts a software installation in an empty object instance, and reports whether it did. It is
+// the fallback when an old download cannot be cleared from the current instance.
 func (m machine) switchToEmptyInstance(r reading) bool {
 	empty, found := r.all.find(reading.isEmpty)
 	if !found || m.kind != packageKind || !r.isFree() || m.Ended() || m.MadeWay() || m.list.losses >= maxRetries {
@@ -170,8 +169,8 @@ func (m machine) uninstallOldVersion(r reading) {
 	}
 }
 
-// addRemovals adds a removal to the list for each installed package that the list does not name. If
-// that would exceed maxItems, it fails the job and returns false.
+// addRemovals extends the update to remove every installed software package that the request does not list. If there
+// are too many, it fails the job and returns false.
 func (m machine) addRemovals(all readings) bool {
 	l := m.list
 	for _, r := range all {
@@ -189,13 +188,14 @@ func (m machine) addRemovals(all readings) bool {
 	return true
 }
 
-// isMetBy reports whether the device's instances already satisfy the list item, so that no change is
-// needed. An inactive package does not satisfy an item that has a URL, and is reinstalled.
+// isMetBy reports whether the device's software is already as the item requests, so that nothing needs to be installed
+// or removed.
 func (i *item) isMetBy(all readings) bool {
 	if i.remove {
 		return !slices.ContainsFunc(all, i.isRemovableAt)
 	}
 	return !i.force && slices.ContainsFunc(all, func(r reading) bool {
+		// An inactive package does not satisfy an item that has a URL, and is reinstalled.
 		r.inactive = r.inactive && i.URL != ""
 		return i.runsAt(r)
 	})
@@ -212,15 +212,16 @@ func (i *item) runsAt(r reading) bool {
 	return r.name == i.Name && r.version == i.Version && !r.inactive
 }
 
-// packageRuns reports whether an installed software package (state 4) is active and has the expected version.
-// If it returns false, it has scheduled an Activate request or failed the job. Even a package with the wrong
-// version is activated first: the old version is already gone, so the device would otherwise run neither.
+// packageRuns reports whether an installed software package is active and has the expected version. If not, it tries to
+// activate the package or fails the job.
 func (m machine) packageRuns(r reading) bool {
 	isUndone := func(i item) bool {
 		return i.kind == packageKind && i.progress == changed && !i.remove && i.note == "" && !slices.ContainsFunc(r.all, i.runsAt)
 	}
 	switch undone := slices.IndexFunc(m.list.items, isUndone); {
 	case !m.isActivated(r):
+		// Even a package with the wrong version is activated. The old version is already gone, so the device would
+		// otherwise run neither.
 		m.activate()
 	case !m.showsVersion():
 	case undone >= 0:
@@ -237,11 +238,12 @@ func (m machine) packageRuns(r reading) bool {
 	return false
 }
 
-// isActivated reports whether a software package has been activated: the device has responded to Activate,
-// and shows the package as active. Activation State (/9/x/12) alone is not trusted, because Zephyr leaves it
-// true when the old version is uninstalled.
+// isActivated reports whether the device has answered the Activate request for a software package and shows the package
+// as active.
 func (m machine) isActivated(r reading) bool {
 	accepted := m.refusal == coap.Empty || slices.Contains(needsNoActivation, m.refusal)
+	// Activation State (/9/x/12) alone is not trusted, because Zephyr leaves it true when the old version is
+	// uninstalled.
 	return m.resets > 0 && accepted && !r.inactive
 }
 
@@ -249,8 +251,8 @@ func (m machine) isActivated(r reading) bool {
 // package automatically and do not implement the Activate resource, so they return one of these codes.
 var needsNoActivation = []coap.Code{coap.NotFound, coap.MethodNotAllowed, coap.NotImplemented}
 
-// activate schedules an Activate request for the installed package, waits while the device may be
-// working on it, or fails the job once the attempts are used up.
+// activate schedules an Activate request for the installed software package. It waits instead if the device may still
+// be working on the previous request. The job fails when no attempts are left.
 func (m machine) activate() {
 	switch {
 	case m.mayBeWorking(stepPatience):
@@ -268,8 +270,8 @@ func (m machine) activate() {
 
 const maxActivations = 3
 
-// watchRemoval decides the next step of a package removal from a reading that was taken before or after
-// Uninstall.
+// watchRemoval advances the removal of a software package, given the status r that the device reported. The removal
+// succeeds once the package is gone. Until then, the job sends Uninstall requests and waits, up to a limit.
 func (m machine) watchRemoval(r reading) {
 	isGone := r.state == stateIdle && !m.current().isRemovableAt(r) || r.name != m.current().Name
 	switch twin, hasTwin := r.all.find(m.current().isRemovableAt); {

@@ -15,9 +15,8 @@ import (
 // available. Job.Package is then the item being checked.
 func (j *Job) checksSource() bool { return j.surveys() && !j.resolved }
 
-// planChecks selects the items of a multi-item update whose files must be checked for availability: those for
-// which needsFile returns true and that have not been checked yet. It reports whether it selected any.
-// [machine.proceed] then checks them one after another.
+// planChecks marks the packages whose files must be checked for availability before the device is changed. It considers
+// the unchecked packages for which needsFile returns true, and reports whether it marked any.
 func (m machine) planChecks(needsFile func(*item) bool) (planned bool) {
 	if !m.device.AtFifthLevel {
 		return false
@@ -37,20 +36,21 @@ func (m machine) planChecks(needsFile func(*item) bool) (planned bool) {
 	return planned
 }
 
-// planFirstChecks schedules the file availability checks at the start of a multi-item update, before anything
-// is changed on the device. The job reads the installed packages only after it has replaced the firmware and
-// components, so this function uses the device's last reported software to decide which files are needed. The
-// firmware's own file needs no advance check, because it is used first.
+// planFirstChecks selects the files to check for availability at the start of a multi-package update. A missing file
+// then fails the update before anything has changed on the device.
 func (m machine) planFirstChecks() {
 	if len(m.list.items) > 1 {
 		m.planChecks(func(i *item) bool {
+			// The firmware's own file needs no advance check, because it is used first. The job reads the installed
+			// packages only after it has replaced the firmware and components, so the device's last reported software
+			// decides which other files are needed.
 			return i.kind != firmwareKind && (i.force || m.device.Runs == nil || !m.device.Runs(i.Name, i.Version))
 		})
 	}
 }
 
-// checkNextSource starts the availability check of the next marked item's file, and reports whether
-// there was such an item.
+// checkNextSource starts checking that the next package's file is available. It returns false if no file is left to
+// check.
 func (m machine) checkNextSource() bool {
 	n := slices.IndexFunc(m.list.items, func(i item) bool { return i.toCheck })
 	if n < 0 {

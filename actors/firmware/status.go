@@ -24,8 +24,8 @@ const (
 
 var phaseNames = [phases]string{"prepare", "download", "check", "install", "report"}
 
-// Status returns the job's progress in the form that the API shows. The argument away says why the device
-// cannot be reached at the moment, and is nil if the device is reachable.
+// Status returns the job's progress for display in the API. The second argument explains why the device is unreachable,
+// and is nil if the device is reachable.
 func (j *Job) Status(now time.Time, away *platform.Waiting) platform.FirmwareStatus {
 	s := platform.FirmwareStatus{
 		Phase: phaseNames[preparePhase], State: j.Stage.String(), Text: j.describe(now),
@@ -149,9 +149,9 @@ func (j *Job) timeLeft() (left time.Duration, known bool) {
 	return time.Duration(float64(j.Image.Size-j.bytes) / perSecond * float64(time.Second)), true
 }
 
-// estimatedEnd returns when the transfer or the verification period after the installation is expected to
-// end, or the zero time if that is unknown. The argument waits is true if the transfer is paused, and the
-// argument until is then the time at which it should resume.
+// estimatedEnd returns when the transfer, or the verification period after the installation, is expected to end. It
+// returns the zero time if that is unknown. The last two arguments say whether the job is paused and when the pause
+// ends.
 func (j *Job) estimatedEnd(now time.Time, waits bool, until time.Time) time.Time {
 	switch left, known := j.timeLeft(); {
 	case j.Stage == Probation:

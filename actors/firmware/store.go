@@ -8,8 +8,8 @@ import (
 	"dormouse/codec/wire"
 )
 
-// State provides read access to the committed records in the store. Keys do not include the class and
-// the shard.
+// State provides read access to the committed records of the key-value store. Keys are relative to a shard and a record
+// class, which are passed separately.
 type State interface {
 	Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error)
 	Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error

@@ -36,8 +36,8 @@ type layout struct {
 
 const absent = lwm2m.MaxID
 
-// layouts holds the resource IDs of each kind of object, according to OMA's definitions. For object 9,
-// cancel is the Uninstall resource, which also discards a delivered package.
+// layouts holds the standard resource IDs of the LwM2M objects for firmware, firmware components and software packages.
+// Software packages use Uninstall as their cancel resource, because it also discards a delivered package.
 var layouts = [anyKind]layout{
 	firmwareKind:  {FirmwareObject, 0, 1, 2, 10, 3, 5, absent, absent, 8, 9, 13, absent, absent, absent},
 	componentKind: {ComponentObject, 0, 1, 2, 10, 3, 5, 14, 15, 8, 9, 13, absent, 16, 17},
@@ -72,10 +72,11 @@ func (t target) readPath() lwm2m.Path {
 	return lwm2m.NewPath(t.layout().object)
 }
 
-// StatusResources returns the IDs of the resources that describe the update status of an instance of p's
-// object, as needed by update jobs and the device's software list. It returns nil if the object is not used
-// for updates. The state resource is listed first, so that a caller that reads the resources one by one never
-// gets a version or result that is older than the state.
+// StatusResources returns the IDs of the resources that describe the update status in p's LwM2M object. It returns nil
+// if the object is not used for updates.
+//
+// The state resource comes first. Reading in this order ensures that the version and result are never older than the
+// state.
 func StatusResources(p lwm2m.Path) []uint16 {
 	for k, l := range layouts {
 		if p.IsRoot() || p.Object() != l.object {
@@ -114,7 +115,8 @@ var packageResults = map[int]int{
 	50: resultNoRoom, 51: resultNoMemory, 52: resultConnectionLost, 53: resultDamaged, 54: resultBadType, 56: resultBadURI, 58: resultNotInstalled,
 }
 
-// stateOf converts the state v, reported by an object of kind k, to the equivalent state of object 5.
+// stateOf converts the update state v, reported by an object of kind k, to the equivalent state of the LwM2M Firmware
+// Update object.
 func (k kind) stateOf(v int) int {
 	if k == packageKind && v < len(packageStates) {
 		return packageStates[v]
@@ -122,8 +124,8 @@ func (k kind) stateOf(v int) int {
 	return v
 }
 
-// resultOf converts the result code v, reported by an object of kind k, to the equivalent result code
-// of object 5. A failure code without an equivalent is returned unchanged.
+// resultOf converts the result code v, reported by an object of kind k, to the equivalent code of the LwM2M Firmware
+// Update object. A failure code without an equivalent is returned unchanged.
 func (k kind) resultOf(v int) int {
 	switch result, known := packageResults[v]; {
 	case k != packageKind:
@@ -136,8 +138,8 @@ func (k kind) resultOf(v int) int {
 	return v
 }
 
-// reported is the inverse of resultOf for failures: it returns the result code as the device originally
-// reported it.
+// reported converts a normalized failure code back to the code that the device sent. The two differ only for software
+// packages.
 func (k kind) reported(result int) int {
 	for v, r := range packageResults {
 		if k == packageKind && r == result {

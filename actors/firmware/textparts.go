@@ -20,12 +20,13 @@ var (
 	settingName = regexp.MustCompile(`\bfw[A-Z]\w+`)
 )
 
-// SplitText splits a job's status or outcome message into parts, so that a user interface can format them individually.
-// Times, names of settings, and the verb that says which version the device runs each become a part of their own; the
-// verb comes with its past tense. Go package prefixes in embedded error messages are removed.
+// SplitText splits a job's status message into parts that a user interface can format individually, such as times and
+// names of settings.
 func SplitText(text string) []platform.TextPart {
+	// Remove Go package prefixes from embedded error messages.
 	text = errortext.Plain(text)
 	opening := outcomeOpening.FindString(text)
+	// The verb that says which version the device runs becomes a part of its own, and comes with its past tense.
 	parts := operationtext.Mark([]platform.TextPart{{Text: opening}}, versionVerb, func(verb *platform.TextPart) {
 		verb.Past = pastTenses[verb.Text]
 	})

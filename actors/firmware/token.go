@@ -7,8 +7,8 @@ import (
 	"dormouse/codec/ids"
 )
 
-// Token authorizes the download of one job's image. It consists of the endpoint's 32-bit handle, by
-// which any node can find the job, and 96 random bits.
+// Token is the secret that authorizes the download of one job's firmware image. Its first 32 bits identify the device,
+// so that any node can find the job. The other 96 bits are random.
 type Token [16]byte
 
 var tokenText = base64.RawURLEncoding.Strict()
@@ -34,5 +34,5 @@ func ParseToken(s string) (t Token, ok bool) {
 // String returns the token as 22 characters that need no escaping in a URL.
 func (t Token) String() string { return tokenText.EncodeToString(t[:]) }
 
-// Handle returns the handle (see ids.Endpoint.Handle) of the endpoint to which the token belongs.
+// Handle returns the 32-bit short ID of the device to which the token was issued (see [ids.Endpoint.Handle]).
 func (t Token) Handle() uint32 { return binary.BigEndian.Uint32(t[:]) }

@@ -52,13 +52,13 @@ func (m machine) watchTransfer(r reading) {
 	}
 }
 
-// mayHoldPackage reports whether a complete package on the device can be assumed to come from the
-// current attempt. For a pull it compares URIs, allowing for devices that report their URI truncated or
-// not at all.
+// mayHoldPackage reports whether the complete package on the device can be assumed to be the one from the current
+// transfer attempt.
 func (m machine) mayHoldPackage(r reading) bool {
 	if m.delivery == byPush {
 		return m.pushIsIntact()
 	}
+	// Some devices report their URI truncated or not at all.
 	return strings.HasPrefix(m.uri, r.uri)
 }
 
@@ -68,9 +68,8 @@ func (m machine) installsByItself(r reading) bool {
 	return r.state == stateUpdating || r.installed || r.state == stateIdle && m.ChangedVersion()
 }
 
-// transferFailed reports whether the device's result code in r means that the current transfer attempt has
-// failed. If the device showed the same failure code before the attempt, the code may be stale, so it counts
-// only once the attempt is clearly over.
+// transferFailed reports whether the result code in the device's status r means that the current transfer attempt has
+// failed.
 func (m machine) transferFailed(r reading) bool {
 	switch {
 	case r.result <= resultInstalled || r.result == resultDeferred:
@@ -80,6 +79,8 @@ func (m machine) transferFailed(r reading) bool {
 	case r.state != stateIdle || r.result == resultNotInstalled || r.result == resultCancelled:
 		return false
 	}
+	// The device showed the same code before the attempt. It may be stale, so it counts only once the attempt is
+	// clearly over.
 	return m.refusal != coap.Empty || m.started || m.delivered() || m.uriTaken && m.idle >= resultPatience
 }
 
@@ -116,8 +117,8 @@ func (m machine) handleResult(r reading) {
 	}
 }
 
-// avoidUnreachable excludes the current pull protocol if the device's requests never reached this
-// server, provided that another delivery method remains.
+// avoidUnreachable rules out the current download protocol if none of the device's requests reached this server. It
+// keeps the protocol if there is no other way to deliver the package.
 func (m machine) avoidUnreachable(r reading) {
 	if m.Stage != Pull || m.delivery == byForeignURL || m.bytes > 0 {
 		return
@@ -141,8 +142,8 @@ func (m machine) retryOnce(why string) {
 
 func (m machine) retryPause() time.Duration { return retryPauses[min(m.retries, maxRetries-1)] }
 
-// retry restarts the transfer after the given delay and records why as the last failure. It fails the
-// job instead if maxRetries retries have already been made.
+// retry restarts the transfer after the given delay, and records the given reason for the restart. It fails the job
+// instead if no retries are left.
 func (m machine) retry(why string, after time.Duration) {
 	if m.retries == maxRetries {
 		m.fail("%s The server gave up after %d attempts.", why, m.attempts)
@@ -175,9 +176,8 @@ func (m machine) beginAgain(why string, after time.Duration) {
 	}
 }
 
-// otherDelivery gives up the current delivery method (push, or download over one protocol) and restarts the
-// transfer with the next method. If no method is left, it fails the job, using the argument why as the
-// message.
+// otherDelivery restarts the transfer with the next delivery method, for example CoAP instead of HTTP. If no method is
+// left, it fails the job with the given message.
 func (m machine) otherDelivery(r reading, why string) {
 	m.excluded |= m.delivery.bit()
 	if d, _ := m.chooseDelivery(r); d == noDelivery {
@@ -187,9 +187,9 @@ func (m machine) otherDelivery(r reading, why string) {
 	m.beginAgain(why, 0)
 }
 
-// preferPush gives up the current download method after a failure that would affect the other download
-// protocols too. It switches directly to a push if the device accepts pushes, and otherwise acts like
-// otherDelivery.
+// preferPush restarts a failed download as a push, in which the server writes the image to the device. It is for
+// failures that would probably affect every download protocol. If the device accepts no push, the job tries the next
+// protocol, or fails if none is left.
 func (m machine) preferPush(r reading, why string) {
 	m.excludePulls(r)
 	m.otherDelivery(r, why)

@@ -28,39 +28,36 @@ func (j *Job) VersionPath() lwm2m.Path {
 	return cmp.Or(j.VersionResource, pathVersion)
 }
 
-// isOtherPackage reports whether the device's Firmware Version (/3/0/3) is unsuitable for verifying this
-// update. That is the case if the job reads that resource, but the device's firmware is known to have a
-// different name than the package being installed. The argument d may be nil.
+// isOtherPackage reports whether the version that the job reads from the device belongs to a different package than the
+// one being installed. For example, /3/0/3 may show the application's version during a modem update. d may be nil.
 func (j *Job) isOtherPackage(d *Device) bool {
 	named := d != nil && d.firmwareName != "" && j.Package.Name != ""
 	return named && j.VersionPath() == pathVersion && d.firmwareName != j.Package.Name
 }
 
-// mustShowVersion reports whether the device must report a new version for the update to count as successful,
-// regardless of its result code. That is always required if the job reads the version from a resource other than
-// /3/0/3. For /3/0/3, it is required if fwUpdateVerifyVersion is true, or by default in a campaign, unless that
-// resource shows the version of another package.
+// mustShowVersion reports whether the update counts as successful only if the device reports a new version. If so, a
+// success code from the device is not enough.
 func (m machine) mustShowVersion() bool {
+	// A resource other than /3/0/3 must always show the new version. /3/0/3 must show it if fwUpdateVerifyVersion is
+	// true, or by default in a campaign, unless it shows the version of another package.
 	follows := m.device.verifyVersion || m.device.InCampaign && !m.device.fixedVersion
 	return m.VersionPath() != pathVersion || follows && !m.isOtherPackage(m.device)
 }
 
-// bootedOtherImage reports whether a device in a campaign appears to have booted an unexpected firmware
-// image. The device must report a version that is neither its old version nor the package's version. That
-// alone proves little, because the package may name its version differently, so one of these must also hold:
-//
-//   - The device does not report success.
-//   - The version has gone down although the package is an upgrade.
+// bootedOtherImage reports whether the device appears to have booted firmware that is neither its old version nor the
+// requested one. The check applies only to updates that are part of a rollout campaign.
 func (m machine) bootedOtherImage(result int) bool {
 	if m.kind != firmwareKind || !m.device.InCampaign || m.device.fixedVersion || !m.ChangedVersion() || strings.Contains(m.versionNow, m.Package.Version) {
 		return false
 	}
+	// An unexpected version alone proves little, because the package may name its version differently. The version must
+	// also have gone down during an upgrade, or the device must not report success.
 	down := words.CompareVersions(m.versionNow, m.versionBefore) < 0 && words.CompareVersions(m.Package.Version, m.versionBefore) > 0
 	return down || result != resultInstalled
 }
 
-// RunningVersion returns the version that the device runs after a successful update. isFirmware is
-// false if the installed package is not the one whose version /3/0/3 shows.
+// RunningVersion returns the version that the device runs after a successful update. It also reports whether this is
+// the version of the main firmware (/3/0/3), rather than of another package such as modem firmware.
 func (j *Job) RunningVersion(d *Device) (version string, isFirmware bool) {
 	shown := j.ChangedVersion() || j.runsPackage() && !j.isOtherPackage(d)
 	return cmp.Or(j.versionNow, j.Package.Version), j.kind == firmwareKind && j.VersionPath() == pathVersion && (shown || j.versionNow == "")
