@@ -5,30 +5,29 @@ import (
 	"dormouse/codec/wire"
 )
 
-// reserveID reserves the storage key that equals the ID of the open alarm a. Events and cleared alarms share
-// one key space, and the alarm will need this key when it is cleared, so no event may take it.
+// reserveID keeps events from being stored under the key that is the given open alarm's ID. Events and cleared alarms
+// share one key space, and the alarm will need that key when it is cleared.
 func (r *Recorder) reserveID(a *series.Alarm) {
 	_, _ = r.reports.next(a.First.Time, int(a.First.N)) // fails only if all keys for that millisecond are in use
 }
 
-// hasEvent reports whether an event is stored at key k. Callers need this because, in data written by the
-// second dormouse release, an event may occupy the key that is also an open alarm's ID.
+// hasEvent reports whether an event is stored at key k.
 func (p *Place) hasEvent(k series.Key) (bool, error) {
+	// In data written by the second dormouse release, an event may occupy the key that is also an open alarm's ID, so
+	// callers have to check.
 	r, err := p.report(k)
 	return r != nil && r.Event != nil, err
 }
 
-// AlarmKey returns the key under which [Place.Report] and [Recorder.ChangeAlarm] find the alarm with the
-// given ID. Usually that is the ID itself, because a cleared alarm that is stored under another key leaves a
-// forwarding record at its ID.
+// AlarmKey returns the key with which to read or change the alarm that has the given ID. This is usually the ID itself.
 //
-// The forwarding record is missing if it has expired or an event occupies its key. AlarmKey then scans all of
-// the device's events and cleared alarms. This can be slow, so it must not be called on the shard's
-// goroutine.
+// It may have to scan all of the device's events and cleared alarms, so it must not be called on the shard's goroutine.
 func (p *Place) AlarmKey(id series.Key) (series.Key, error) {
 	if r, err := p.Report(id, true); r != nil || err != nil {
 		return id, err
 	}
+	// A cleared alarm that is stored under another key leaves a forwarding record at its ID. That record is missing if
+	// it has expired or an event occupies its key, so search for the alarm.
 	all := Everyone{State: p.State, Shard: p.Shard, Tenant: p.Tenant}
 	first, last, found, err := all.Span(wire.ClassReport)
 	if err != nil || !found {

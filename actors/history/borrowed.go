@@ -25,8 +25,8 @@ type ShapeTable struct {
 	borrowed map[shapeUse]*series.Shape
 }
 
-// shapeUse is what a stored measurement reveals about its shape (type and series names): the shape's number
-// and how many values it has.
+// shapeUse is the cache key for looking up a measurement's shape (type and series names). It consists of the shape's
+// number and the measurement's count of values.
 type shapeUse struct {
 	number uint32
 	values int
@@ -106,8 +106,8 @@ func (t *ShapeTable) find(use shapeUse) (*series.Shape, error) {
 	return t.place.borrow(use.number, fits)
 }
 
-// shape reads the device's shape with the given number from the store. It returns nil if there is no
-// such shape.
+// shape reads the device's measurement shape (type and series names) with the given number from the store. It returns
+// nil if there is none.
 func (p *Place) shape(number uint32) (*series.Shape, error) {
 	value, found, err := p.State.Get(p.Shard, wire.ClassShape, p.shapeKey(number), nil)
 	if err != nil || !found {
@@ -117,9 +117,8 @@ func (p *Place) shape(number uint32) (*series.Shape, error) {
 	return &s, err
 }
 
-// borrow looks for one of the device's measurement shapes (type and series names) under the shard's other
-// tenants, newest tenant first. A device that has changed tenants may still refer to such a shape. It returns
-// the first shape that has the given number and for which the function fits returns true, or nil.
+// borrow looks up a measurement shape (type and series names) that the device left behind in a previous tenant. It
+// returns the first shape with the given number that the callback accepts, or nil. The newest tenant is searched first.
 func (p *Place) borrow(number uint32, fits func(*series.Shape) bool) (*series.Shape, error) {
 	tenants, err := (&Keeper{State: p.State, Shard: p.Shard}).Tenants()
 	if err != nil {
@@ -134,9 +133,8 @@ func (p *Place) borrow(number uint32, fits func(*series.Shape) bool) (*series.Sh
 	return nil, nil
 }
 
-// BorrowedShapes returns, by number, the shapes (type and series names) that the device's measurements refer
-// to but that are stored under another tenant. It scans all of the device's measurements. Numbers that the
-// current tenant uses for its own shapes are omitted.
+// BorrowedShapes returns the shapes (type and series names) that the device's measurements use but that only another
+// tenant has stored. The map is keyed by shape number. Building it scans all of the device's measurements.
 func (p *Place) BorrowedShapes() (map[uint32]*series.Shape, error) {
 	table, err := p.ShapeTable()
 	if err != nil {
@@ -149,6 +147,7 @@ func (p *Place) BorrowedShapes() (map[uint32]*series.Shape, error) {
 	borrowed := map[uint32]*series.Shape{}
 	for point, err := range p.Points(first.Start(), last.End(), false, noColumns) {
 		var s *series.Shape
+		// Numbers that the current tenant uses for its own shapes are omitted.
 		if err == nil && point.Shape != 0 && !hasShape(table.Own, point.Shape) {
 			s, err = table.Of(&point.Row)
 		}
@@ -204,16 +203,16 @@ func (r *Recorder) AdoptShapes(shapes map[uint32]*series.Shape, b *wire.Batch) e
 	return nil
 }
 
-// reserve prevents all shape numbers up to number from being assigned to new shapes.
+// reserve marks the numbers up to and including the given one as taken, so that no new measurement shape (type and
+// series names) gets them.
 func (r *Recorder) reserve(number uint32) {
 	for len(r.shapes) < int(number) {
 		r.shapes = append(r.shapes, series.Shape{})
 	}
 }
 
-// Borrowers returns the shard's devices that have measurements under one tenant and measurement shapes (types
-// with their series names) under another. Their measurements may depend on the other tenant's shapes. The
-// result is keyed by the stored name of the tenant that has the measurements.
+// Borrowers returns the devices whose measurements may depend on shapes (type and series names) left behind in a
+// previous tenant. The map is keyed by the stored name of the tenant that has the measurements.
 func (k *Keeper) Borrowers() (map[string][]ids.Object, error) {
 	tenants, err := k.Tenants()
 	if err != nil || len(tenants) == 1 {
@@ -243,9 +242,8 @@ func (k *Keeper) Borrowers() (map[string][]ids.Object, error) {
 	return borrowers, nil
 }
 
-// eachDevice calls visit for each device that occurs in a tenant's keys of the given class, seeking
-// from one device to the next. offset is the position of the device ID in those keys. A device is
-// visited once for each time bucket in which it has records.
+// eachDevice calls visit for each device that has records of the given class in the tenant. A device is visited once
+// per time bucket that holds its records. The offset is the byte position of the device ID in the keys.
 func (k *Keeper) eachDevice(class wire.Class, tenant series.Tenant, offset int, visit func(ids.Object)) error {
 	from := tenantKey(tenant)
 	for end := wire.PrefixEnd(from); from != nil; {
@@ -263,9 +261,9 @@ func (k *Keeper) eachDevice(class wire.Class, tenant series.Tenant, offset int, 
 	return nil
 }
 
-// adoptedKey is the key of an empty wire.ClassMeta record that marks a finished migration: no measurement in
-// the shard depends any longer on a shape (type and series names) stored under another tenant. The record is
-// written from format level 3 on.
+// adoptedKey is the key of an empty record that marks a shard's migration of measurement shapes (type and series names)
+// as finished. From then on, no measurement depends on a shape stored under another tenant. The record is written from
+// data format level 3 on.
 var adoptedKey = []byte("shapes adopted")
 
 // ShapesAdopted reports whether the shard has finished copying measurement shapes (types with their series
@@ -275,5 +273,6 @@ func ShapesAdopted(s State, shard ids.Shard) (bool, error) {
 	return found, err
 }
 
-// PutShapesAdopted writes to b the marker record that makes [ShapesAdopted] return true for the shard.
+// PutShapesAdopted records in b that the shard has finished copying measurement shapes (type and series names) to the
+// tenants that use them.
 func PutShapesAdopted(b *wire.Batch) { b.Put(wire.ClassMeta, adoptedKey, nil) }

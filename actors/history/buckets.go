@@ -74,7 +74,7 @@ func (p *Place) firstBucket(classes ...wire.Class) (first series.Bucket, found b
 	return first, found, nil
 }
 
-// HasData reports whether the tenant has stored any measurement, event, alarm or shape for the device.
+// HasData reports whether the tenant has stored any measurement, event, alarm or series definition for the device.
 func (p *Place) HasData() (bool, error) {
 	for _, class := range []wire.Class{wire.ClassAlarm, wire.ClassShape} {
 		if key, err := firstKey(p.State, p.Shard, class, p.prefix(), wire.PrefixEnd(p.prefix())); err != nil || key != nil {

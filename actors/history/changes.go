@@ -8,13 +8,14 @@ import (
 	"dormouse/internal/domain/changelog"
 )
 
-// LogAs makes the recorder add its subsequent writes to the change log, which feeds data forwarding, as
-// changes of the subject s. A nil s turns logging off. Three kinds of write are never logged: compaction,
-// deletions by [Recorder.Remove], and history that is moved to another tenant.
+// LogAs turns on change logging, so that the recorder's later writes can be forwarded to subscribers. The changes are
+// attributed to s; nil turns logging off.
+//
+// Compaction, deletions by [Recorder.Remove] and moves to another tenant are never logged.
 func (r *Recorder) LogAs(s *changelog.Subject) { r.log = s }
 
-// RemoveOne deletes the measurement with key k and, unlike Remove, logs the deletion. found reports
-// whether the measurement existed.
+// RemoveOne deletes the measurement with key k and reports whether it existed. The deletion is added to the change log,
+// so that subscribers learn of it.
 func (r *Recorder) RemoveOne(k series.Key, b *wire.Batch) (found bool, err error) {
 	deleted := changelog.Deletion{ID: k.ID()}
 	_, err = r.Remove(k.Time, k.Time+1, func(p *series.Point, shape *series.Shape) bool {
@@ -62,8 +63,8 @@ func (p *Place) CountAlarms() (counts [4]int, err error) {
 	return counts, err
 }
 
-// CountAlarms counts the device's uncleared alarms like Place.CountAlarms, but includes the recorder's
-// uncommitted writes.
+// CountAlarms returns the number of the device's uncleared alarms for each severity, from critical to warning. It
+// includes the recorder's uncommitted writes.
 func (r *Recorder) CountAlarms() (counts [4]int, err error) {
 	if r.mark.Alarms == 0 {
 		return counts, nil

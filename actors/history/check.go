@@ -7,13 +7,11 @@ import (
 	"dormouse/codec/wire"
 )
 
-// checkMark corrects the recorder's [Mark], its summary of the device's history, to match the data that is
-// actually stored. The two can differ for two reasons:
-//
-//   - The device has no Mark, but the tenant kept its data when it released the endpoint name.
-//   - The second dormouse release moved the device to another tenant, and the Mark still describes the data
-//     in the old tenant.
+// checkMark corrects the recorder's summary of the device's history ([Mark]) to match the data that is actually stored.
 func (r *Recorder) checkMark(b *wire.Batch) error {
+	// The two can differ for two reasons. The device may have no Mark, although the tenant kept its data when it
+	// released the endpoint name. Or the second dormouse release moved the device to another tenant, and the Mark still
+	// describes the data in the old tenant.
 	if _, err := r.Shapes(); err != nil {
 		return err
 	}
@@ -55,9 +53,8 @@ func (r *Recorder) checkMark(b *wire.Batch) error {
 
 func (k Known) describes(s *series.Shape) bool { return shapeFingerprint(s.Append(nil)) == k.Print }
 
-// adoptKnown handles a measurement shape (type and series names) that the device's [Mark] lists but the
-// current tenant has not stored. It reserves the shape's number, so that no other shape gets it. If the
-// device has measurements, which might use the shape, it also copies the shape from the tenant that has it.
+// adoptKnown copies a recently used measurement shape (type and series names) from the device's previous tenant to its
+// current one. If the device has no measurements that could need the shape, it only reserves the shape's number.
 func (r *Recorder) adoptKnown(k Known, b *wire.Batch) error {
 	r.reserve(k.Number)
 	if _, measured, err := r.place.firstBucket(wire.ClassMeasurement, wire.ClassChunk); err != nil || !measured {

@@ -16,8 +16,8 @@ import (
 // is corrected. Decoding an old payload again stores its results last, and would thereby undo later corrections. This
 // file finds these corrections beforehand and restores them afterwards.
 
-// Corrections holds, by series and time, the measurement values that override the results of a decoded payload. They
-// must stay in effect when the payload is decoded again. See [Recorder.FindCorrections] and [Recorder.Uphold].
+// Corrections holds measurement values that were stored later to override values decoded from a device's payload. They
+// must stay in effect when the payload is decoded again. See [Recorder.FindCorrections].
 type Corrections map[seriesAt]storedValue
 
 // seriesAt identifies a series at one time.
@@ -65,13 +65,11 @@ func (r *Recorder) lastValues(times []int64) (map[seriesAt]storedValue, error) {
 	return last, nil
 }
 
-// FindCorrections returns the stored measurement values that must stay in effect when a payload is decoded again. These
-// are the values currently in effect at the times of the new results, unless they came from this payload or an earlier
-// one. After storing the new results, the caller passes them to [Recorder.Uphold].
+// FindCorrections returns the stored measurement values that decoding a payload again must not override. The caller
+// stores the new results, and then passes these values to [Recorder.Uphold] to restore them.
 //
-// The arguments are encoded Receipts: old and newer list the payload's previous and new results, and earlier yields
-// those of earlier payloads. FindCorrections writes nothing. It returns ErrPacking if a running compaction would make
-// Uphold fail.
+// The arguments are encoded [Receipt] values. They list the payload's previous results, its new results, and the
+// results of earlier payloads. The error is ErrPacking if a running compaction would make Uphold fail.
 func (r *Recorder) FindCorrections(old, newer []byte, earlier iter.Seq[[]byte]) (Corrections, error) {
 	var times []int64
 	for x := range entriesOf(newer) {
@@ -80,6 +78,8 @@ func (r *Recorder) FindCorrections(old, newer []byte, earlier iter.Seq[[]byte]) 
 		}
 	}
 	last, err := r.lastValues(times)
+	// Every value in effect at the time of a new result is a correction, unless it came from this payload or an earlier
+	// one.
 	foreign := map[receipted]bool{}
 	for _, v := range last {
 		foreign[v.entry] = true
@@ -100,9 +100,8 @@ func (r *Recorder) FindCorrections(old, newer []byte, earlier iter.Seq[[]byte]) 
 	return last, err
 }
 
-// Uphold puts the values from [Recorder.FindCorrections] back into effect after a payload has been decoded again. Among
-// values of a series with the same time, the one stored last wins, so Uphold deletes each overridden measurement and
-// stores it again. This gives the measurement a new ID. After an error, b must not be committed.
+// Uphold restores corrected measurement values that were overridden by decoding a payload again. Each restored
+// measurement gets a new ID. After an error, b must not be committed.
 func (r *Recorder) Uphold(corrections Corrections, b *wire.Batch) error {
 	if len(corrections) == 0 {
 		return nil
@@ -121,6 +120,8 @@ func (r *Recorder) Uphold(corrections Corrections, b *wire.Batch) error {
 	if err != nil || len(displaced) == 0 {
 		return err
 	}
+	// Among values of a series with the same time, the one stored last wins, so delete the overridden measurements and
+	// store them again.
 	return r.storeLast(slices.Sorted(maps.Keys(displaced)), b)
 }
 

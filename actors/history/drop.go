@@ -72,7 +72,7 @@ func (p *Place) dropRange(class wire.Class, from, to []byte, b *wire.Batch) erro
 // tenantClasses lists the record classes whose keys begin with the tenant's number.
 var tenantClasses = append([]wire.Class{wire.ClassAlarm, wire.ClassShape}, timeClasses...)
 
-// HasData reports whether the tenant has any measurement, event, alarm or shape in the shard.
+// HasData reports whether the tenant has any measurement, event, alarm or series definition in the shard.
 func (a *Everyone) HasData() (bool, error) {
 	from := tenantKey(a.Tenant)
 	for _, class := range tenantClasses {

@@ -7,8 +7,8 @@ import (
 	"dormouse/codec/series"
 )
 
-// noteSeverity records an escalation for [Recorder.TakeEscalations] if an open alarm has been raised again or
-// changed with a higher severity. The arguments are the alarm's previous version and its new version.
+// noteSeverity compares an open alarm's previous and new versions, and records an escalation if the alarm has become
+// more severe. [Recorder.TakeEscalations] returns the recorded escalations.
 func (r *Recorder) noteSeverity(old, a *series.Alarm) {
 	covers := func(other *series.Alarm) bool { return other.Type == a.Type && other.Severity <= a.Severity }
 	if a.Status != series.Cleared && a.Severity >= series.Critical && a.Severity < old.Severity && !slices.ContainsFunc(r.escalated, covers) {
@@ -16,9 +16,9 @@ func (r *Recorder) noteSeverity(old, a *series.Alarm) {
 	}
 }
 
-// TakeEscalations returns the open alarms that have escalated since the last call, most severe first. An
-// alarm escalates when it is raised again or changed with a higher severity. Callers cannot learn this from
-// the stored alarms, because [Recorder.Raise] leaves an open alarm's stored severity unchanged.
+// TakeEscalations returns the open alarms that were raised again or changed with a higher severity since the last call,
+// most severe first. The stored alarms may not show this, because raising an open alarm again keeps its stored
+// severity.
 func (r *Recorder) TakeEscalations() (list []*series.Alarm) {
 	list = r.escalated
 	r.escalated = nil
@@ -26,8 +26,8 @@ func (r *Recorder) TakeEscalations() (list []*series.Alarm) {
 	return list
 }
 
-// TakeEscalated calls TakeEscalations and returns only the most severe alarm, or nil if there is no
-// escalation.
+// TakeEscalated returns the most severe alarm whose severity has risen since the last call, or nil if there is none. It
+// discards all other pending escalations.
 func (r *Recorder) TakeEscalated() *series.Alarm { return append(r.TakeEscalations(), nil)[0] }
 
 // noteOpened records a newly opened alarm for TakeOpened. Only the newest alarm of each type and

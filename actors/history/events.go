@@ -25,16 +25,16 @@ type Event struct {
 	Fresh bool
 }
 
-// Happened writes an event with the given time to b and returns its key. The argument stamped is true if that
-// time is the device's own timestamp. If an equal event with the same device timestamp is already stored,
-// nothing is written and the result repeated is true.
+// Happened writes an event with the given time to b and returns its key. Set stamped to true if the time comes from the
+// device's clock, which enables duplicate detection. For a duplicate, it writes nothing and returns repeated=true.
 func (r *Recorder) Happened(at time.Time, stamped bool, e *series.Event, b *wire.Batch) (k series.Key, repeated bool, err error) {
 	return r.RecordEvent(&Message{}, &Event{Event: *e, Time: at, Stamped: stamped}, b)
 }
 
-// RecordEvent writes an event from the device message m to b and returns its key. If the event duplicates a
-// stored event, nothing is written and the result repeated is true. It returns ErrTime if the event's time is
-// out of range, and ErrMany if too many events have the same time.
+// RecordEvent writes an event from the device message m to b and returns its key. For a duplicate of a stored event, it
+// writes nothing and returns repeated=true.
+//
+// It returns ErrTime if the event's time is out of range, and ErrMany if too many events have the same time.
 func (r *Recorder) RecordEvent(m *Message, e *Event, b *wire.Batch) (k series.Key, repeated bool, err error) {
 	m.begin(&r.mark)
 	ms := e.Time.UnixMilli()
@@ -72,9 +72,8 @@ func (r *Recorder) RecordEvent(m *Message, e *Event, b *wire.Batch) (k series.Ke
 	return k, false, nil
 }
 
-// matchEvent reports whether an event with a device timestamp duplicates a stored event, and returns the
-// stored event's position. The result free is the first unused sequence number at the event's time, or -1 if
-// it was not determined.
+// matchEvent looks for a stored duplicate of e, and returns its position and whether one was found. The third result is
+// the next unused sequence number in the event's millisecond, or -1 if the search did not determine it.
 func (r *Recorder) matchEvent(m *Message, e *Event) (at position, repeated bool, free int, err error) {
 	ms := e.Time.UnixMilli()
 	free = -1
@@ -100,9 +99,8 @@ func (r *Recorder) matchEvent(m *Message, e *Event) (at position, repeated bool,
 	return at, repeated, free, err
 }
 
-// loadEventCandidates loads the device's events with the time ms (Unix milliseconds) into m, so that duplicates in
-// the message can be detected. It returns the first sequence number after those of the events and cleared
-// alarms with that time.
+// loadEventCandidates loads the device's stored events at Unix millisecond ms into m, for duplicate detection. It
+// returns the next unused sequence number in that millisecond.
 func (r *Recorder) loadEventCandidates(m *Message, ms int64) (free int, err error) {
 	for report, err := range r.view().Reports(ms, ms+1, false) {
 		if err != nil {
@@ -116,8 +114,8 @@ func (r *Recorder) loadEventCandidates(m *Message, ms int64) (free int, err erro
 	return free, nil
 }
 
-// freeReport returns the first sequence number after those of the device's events and cleared alarms at
-// time ms.
+// freeReport returns the next unused sequence number for an event or cleared alarm at Unix millisecond ms. Sequence
+// numbers distinguish a device's records that have the same time.
 func (p *Place) freeReport(ms int64) (free int, err error) {
 	scan := p.State.Scan(p.Shard, wire.ClassReport, p.key(ms, 0), p.end(ms+1), true, func(key, _ []byte) bool {
 		var k series.Key

@@ -54,7 +54,8 @@ func (a *Everyone) Points(b series.Bucket, wanted Wanted, visit func(ids.Object,
 	return a.PointsIn(b, &Window{To: math.MaxInt64}, wanted, visit)
 }
 
-// PointsIn is like Points, but visits only the measurements within the time window w.
+// PointsIn calls visit for each of the tenant's measurements in time bucket b and window w, until visit returns false.
+// A measurement that is being compacted may be visited twice. Each point is valid only until visit returns.
 func (a *Everyone) PointsIn(b series.Bucket, w *Window, wanted Wanted, visit func(ids.Object, *series.Point) bool) error {
 	leaving, err := a.leaving()
 	if err != nil {
@@ -69,7 +70,8 @@ func (a *Everyone) Reports(b series.Bucket, visit func(Report) bool) error {
 	return a.ReportsIn(b, &Window{To: math.MaxInt64}, visit)
 }
 
-// ReportsIn is like Reports, but visits only the events and cleared alarms within the time window w.
+// ReportsIn calls visit for each of the tenant's events and cleared alarms in time bucket b and window w, until visit
+// returns false.
 func (a *Everyone) ReportsIn(b series.Bucket, w *Window, visit func(Report) bool) error {
 	leaving, err := a.leaving()
 	if err != nil {

@@ -68,9 +68,8 @@ func (k *Keeper) Tenants() (map[string]series.Tenant, error) {
 	return all, err
 }
 
-// tenant returns the number that identifies the named tenant in this shard's keys, and assigns a number if
-// necessary. Every call writes a newly assigned number to b again until the store has it, because an earlier
-// batch may never be committed.
+// tenant returns the number that identifies the named tenant in this shard's keys. If the tenant has none yet, it
+// assigns one and writes it to b.
 func (k *Keeper) tenant(name string, b *wire.Batch) (series.Tenant, error) {
 	if t, ok := k.tenants[name]; ok || name == "" {
 		return t, nil
@@ -97,6 +96,7 @@ func (k *Keeper) tenant(name string, b *wire.Batch) (series.Tenant, error) {
 		}
 		k.given[name] = t
 	}
+	// Every call writes the number again until the store has it, because an earlier batch may never be committed.
 	b.Put(wire.ClassMeta, []byte(tenantPrefix+name), binary.BigEndian.AppendUint16(nil, uint16(t)))
 	return t, nil
 }
@@ -132,10 +132,11 @@ func (k *Keeper) Packer() (*Packer, error) {
 	return k.packer, nil
 }
 
-// Open returns a Recorder for a device that has no contact record, the per-message record that normally holds
-// its [Mark] (history summary). The caller must store the Mark with [Recorder.Save] instead, which keeps it
-// with the device's measurement shapes. All of the recorder's writes must be committed before Open is called
-// for the same device again.
+// Open returns a Recorder for a device whose history summary ([Mark]) is stored separately, because the device has no
+// record of connection state to hold it.
+//
+// The caller must call [Recorder.Save] after writing. Those writes must be committed before Open is called for the same
+// device again.
 func (k *Keeper) Open(tenant string, device ids.Object, b *wire.Batch) (*Recorder, error) {
 	t, err := k.tenant(tenant, b)
 	if err != nil {
@@ -158,9 +159,9 @@ func (r *Recorder) Save(b *wire.Batch) {
 	b.Put(wire.ClassShape, r.place.shapeKey(0), r.mark.Append(nil))
 }
 
-// Recorder returns a Recorder that continues writing a device's history from m, the summary that the previous
-// Recorder left. The argument tenant is the stored name of the device's tenant. The batch b must be the one
-// that will receive the recorder's first write.
+// Recorder returns a writer for a device's measurements, events and alarms. It continues from m, the summary that the
+// device's previous Recorder left. The tenant is given by its stored name, and b must be the batch that receives the
+// first write.
 func (k *Keeper) Recorder(tenant string, device ids.Object, m Mark, b *wire.Batch) (*Recorder, error) {
 	t, err := k.tenant(tenant, b)
 	if err != nil {

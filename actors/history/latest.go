@@ -15,24 +15,22 @@ import (
 	"dormouse/internal/domain/changelog"
 )
 
-// LatestFragment is the name of the field, in an alarm raised by a mapping, that holds the newest value
-// that raised the alarm.
+// LatestFragment is the name of the JSON field in which an alarm holds the most recent resource value that triggered
+// it.
 const LatestFragment = "dormouse_Latest"
 
 // maxLatestText is the maximum length in bytes of a string value in LatestFragment.
 const maxLatestText = 60
 
-// RaiseByReading raises an alarm that a resource mapping has triggered. It acts like [Recorder.Raise] with a
-// server timestamp. It also stores the triggering value, the argument latest, in the alarm's LatestFragment
-// field, unless that value is zero.
+// RaiseByReading raises an alarm that was triggered by a resource value, at the given server time. If the triggering
+// reading is set, it is stored in the alarm's [LatestFragment] field.
 func (r *Recorder) RaiseByReading(at time.Time, a *series.Alarm, latest mapping.Reading, b *wire.Batch) error {
 	_, _, err := r.raise(at, false, a, latest, MaxAlarms, b)
 	return err
 }
 
-// withLatest records the value that most recently raised an alarm. It takes the alarm's additional fields as
-// a JSON object, and returns them with LatestFragment set to that value. The object is returned unchanged if
-// it already holds a newer value of a different path, or if the result would exceed the size limits.
+// withLatest returns an alarm's JSON fields with [LatestFragment] set to the reading that triggered the alarm. It
+// returns them unchanged if they hold a newer reading of another resource, or if the result would be too large.
 func withLatest(other []byte, latest mapping.Reading) []byte {
 	if latest.At.IsZero() {
 		return other

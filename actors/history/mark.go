@@ -7,9 +7,10 @@ import (
 	"dormouse/codec/wire"
 )
 
-// Mark is the small summary of a device's history that a Recorder needs to continue writing after the
-// device has slept. It is stored in the device's contact record, which every message reads and writes
-// anyway. The zero Mark describes a device without data.
+// Mark is a small summary of a device's history, such as the time of its newest measurement. It lets a Recorder append
+// data without reading the history first. The zero Mark describes a device without data.
+//
+// It is stored with the device's connection state, which every message reads and writes anyway.
 type Mark struct {
 	Last   int64  // time of the newest measurement, Unix ms
 	N      uint16 // sequence number of the newest measurement
@@ -143,8 +144,8 @@ func ParseMark(b []byte) (m Mark, err error) {
 	return m, nil
 }
 
-// touch moves k to the front of the mark's recently used shapes, evicting the least recently used shape
-// if necessary.
+// touch moves k to the front of the cache of recently used measurement shapes (type and series names). If the cache is
+// full, a new shape evicts the least recently used one.
 func (m *Mark) touch(k Known) {
 	at := maxKnownShapes - 1
 	for i, old := range m.Shapes {

@@ -45,9 +45,8 @@ func (r *Recorder) Measure(m *Measurement, b *wire.Batch) (k series.Key, repeate
 	return o.Key, o.Repeated, cmp.Or(err, o.Refused)
 }
 
-// MeasureEvery writes all measurements to b and returns their keys. Unlike MeasureAll, it returns an
-// error if any measurement is rejected; the caller must then discard b. It is meant for measurements
-// that other systems supply, so it moves [Mark.OwnFrom] past them.
+// MeasureEvery writes measurements that an external system supplied to b, and returns their keys. It returns an error
+// if any measurement is rejected, and the caller must then discard b.
 func (r *Recorder) MeasureEvery(all []Measurement, b *wire.Batch) ([]series.Key, error) {
 	keys := make([]series.Key, len(all))
 	var refused error
@@ -55,6 +54,7 @@ func (r *Recorder) MeasureEvery(all []Measurement, b *wire.Batch) ([]series.Key,
 		keys[i] = o.Key
 		refused = cmp.Or(refused, o.Refused)
 	})
+	// These measurements are not from the device's own messages, so move Mark.OwnFrom past them.
 	for _, k := range keys {
 		if r.mark.OwnFrom != 0 {
 			r.mark.OwnFrom = max(r.mark.OwnFrom, k.Time+1)
@@ -63,9 +63,8 @@ func (r *Recorder) MeasureEvery(all []Measurement, b *wire.Batch) ([]series.Key,
 	return keys, cmp.Or(err, refused)
 }
 
-// MeasureAll writes the measurements of the device message m to b, and calls the callback done with the index
-// and outcome of each measurement. The measurements may be in any order; they are sorted and then merged with
-// the stored data in one pass. After an error, b must not be committed.
+// MeasureAll writes the measurements of one device message to b, skipping duplicates. The measurements may be in any
+// order. The callback receives the index and outcome of each. After an error, b must not be committed.
 func (r *Recorder) MeasureAll(m *Message, all []Measurement, b *wire.Batch, done func(int, Outcome)) error {
 	m.begin(&r.mark)
 	if len(all) == 1 && m.Values == 0 {
@@ -88,6 +87,7 @@ func (r *Recorder) MeasureAll(m *Message, all []Measurement, b *wire.Batch, done
 	if err != nil || len(sorted) == 0 {
 		return err
 	}
+	// Sort the measurements, so that they can be merged with the stored data in one pass.
 	isSorted := true
 	for i := range sorted {
 		m.measured += len(sorted[i].Values)
@@ -111,9 +111,8 @@ func (r *Recorder) MeasureAll(m *Message, all []Measurement, b *wire.Batch, done
 	return r.write(points, b)
 }
 
-// prepare appends a working entry for each measurement to entries, and assigns numbers to the measurements'
-// shapes (type and series names). A measurement whose time is out of range gets no entry, and is reported to
-// the callback done with ErrTime.
+// prepare converts measurements to their storage form, appends them to entries and returns the extended slice. A
+// measurement whose time is out of range is skipped and reported to the callback with ErrTime.
 func (r *Recorder) prepare(entries []entry, all []Measurement, b *wire.Batch, done func(int, Outcome)) ([]entry, error) {
 	entries = slices.Grow(entries, len(all))
 	var shape *series.Shape // of the previous entry
@@ -144,17 +143,17 @@ func (r *Recorder) prepare(entries []entry, all []Measurement, b *wire.Batch, do
 	return entries, nil
 }
 
-// canSkipDuplicateSearch reports whether the measurement e can skip the search for duplicates among measurements that are
-// stored under the server's time. That is safe, for example, if its timestamp is newer than every device
-// timestamp stored before this message.
+// canSkipDuplicateSearch reports whether there is no need to search for a copy of measurement e that was stored under
+// the server's time. For example, no copy can exist if e is newer than every device timestamp stored before this
+// message.
 func (m *Message) canSkipDuplicateSearch(e *entry) bool {
 	return !e.telling || e.Device == 0 && !m.Mixed || cmp.Or(e.Device, e.Time) > m.newest
 }
 
-// isNewest reports whether the device's history summary ([Mark]) proves, without a read of the store, that no
-// measurement exists at or after ms (Unix milliseconds). It always returns false for a time bucket that has
-// been closed for compaction, which may hold measurements that the summary does not reflect.
+// isNewest reports whether Unix millisecond ms is known to be later than all of the device's measurements. It does not
+// read the store, so false may also mean unknown.
 func (r *Recorder) isNewest(ms int64) bool {
+	// A time bucket that has been closed for compaction may hold measurements that the Mark does not reflect.
 	return ms > r.mark.Last && series.BucketOf(ms) >= r.packer.closed
 }
 
@@ -198,10 +197,10 @@ func (r *Recorder) lookUp(m *Message, sorted []entry) error {
 // seek.
 const maxSkipped = 256
 
-// scanLookups reads the stored measurements at the first few of the given times in a single scan, and returns how
-// many of the times it has covered, which is at least one. The scan stops at the end of the time bucket, or
-// when the next time is far ahead.
+// scanLookups reads the stored measurements at as many of the given times as one scan can cover cheaply. It returns how
+// many leading times it covered, which is at least one.
 func (r *Recorder) scanLookups(m *Message, times []lookup) (done int, err error) {
+	// The scan stops at the end of the time bucket, or when the next time is far ahead.
 	from := times[0].first.Time
 	inBucket, _ := slices.BinarySearchFunc(times, series.BucketOf(from).End(), func(l lookup, end int64) int { return cmp.Compare(l.first.Time, end) })
 	skipped := 0
@@ -246,8 +245,8 @@ func (r *Recorder) scanLookups(m *Message, times []lookup) (done int, err error)
 	return done + 1, nil
 }
 
-// assignKeys gives each new measurement a sequence number within its millisecond, and appends those to
-// write to points. Duplicates are left out. It reports the outcome of every entry to the callback done.
+// assignKeys gives each new measurement a sequence number within its millisecond. It returns the points slice extended
+// by those measurements, without duplicates. The callback receives the outcome of every measurement.
 func (r *Recorder) assignKeys(m *Message, sorted []entry, points []series.Point, done func(int, Outcome)) ([]series.Point, error) {
 	points = slices.Grow(points, len(sorted))
 	free := 0
@@ -296,17 +295,17 @@ func (r *Recorder) matchRow(m *Message, e *entry) (at position, repeated bool, e
 // (rows). Larger sets are written directly as chunks, which hold many measurements each.
 const maxRows = 256
 
-// minRun is the average number of measurements per shape (type and series names) from which one compacted chunk takes
-// less space than individual rows.
+// minRun is how many measurements of the same type and series it takes, on average, for one compacted record to be
+// smaller than individual records.
 const minRun = 16
 
-// fillsChunk reports whether the given measurements, which lie in one time bucket, should be written directly as
-// compacted chunks instead of individual rows. That is the case if there are more than maxRows, or at least minMerge
-// with an average of at least minRun per shape.
+// fillsChunk reports whether there are enough measurements to store them in compacted form right away, instead of one
+// by one. The measurements must lie in one time bucket.
 func fillsChunk(points []series.Point) bool {
 	if len(points) < minMerge || len(points) > maxRows {
 		return len(points) > maxRows
 	}
+	// A medium-sized set qualifies if it averages at least minRun measurements per shape.
 	shapes := make([]uint32, 0, maxRows/minRun+1)
 	for i := 0; i < len(points) && len(shapes)*minRun <= len(points); i++ {
 		if !slices.Contains(shapes, points[i].Shape) {
@@ -316,15 +315,14 @@ func fillsChunk(points []series.Point) bool {
 	return len(shapes)*minRun <= len(points)
 }
 
-// takesRows reports whether the device's measurements in time bucket b may be stored as individual records
-// (rows) rather than in chunks. That requires that the bucket has not been closed for compaction, and that
-// the device has no data in a later bucket.
+// takesRows reports whether the device's measurements in time bucket b may still be stored uncompacted. This ends when
+// the bucket is closed for compaction or the device has measurements in a later bucket.
 func (r *Recorder) takesRows(b series.Bucket) bool {
 	return b >= r.packer.closed && b >= series.BucketOf(r.mark.Last)
 }
 
-// write stores sorted measurements, one time bucket at a time. It either writes each as its own record (a
-// row) or merges them into chunks, the records that hold many measurements.
+// write adds the given measurements, which must be sorted, to batch b. Small sets of recent measurements are stored
+// individually. Large or old sets are stored in compacted form.
 func (r *Recorder) write(points []series.Point, b *wire.Batch) error {
 	merger := merger{recorder: r, batch: b}
 	for len(points) > 0 {

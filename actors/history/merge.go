@@ -19,10 +19,10 @@ const (
 	mergeBudget, singleCost = 1 << 16, 16
 )
 
-// merger inserts measurements into a device's chunks, the compacted records that hold runs of measurements.
-// It ensures that chunks with several measurements never overlap in time, and that chunks with only one
-// measurement remain few. Its work is linear in the number of inserted measurements, plus rewriting at most
-// about mergeBudget stored values.
+// merger inserts measurements into a device's chunks, the compacted records that hold many measurements each.
+//
+// Chunks with several measurements never overlap in time, and single-measurement chunks are kept few. The cost is
+// linear in the number of inserted measurements, plus rewriting up to about mergeBudget stored values.
 type merger struct {
 	recorder *Recorder
 	batch    *wire.Batch
@@ -32,9 +32,8 @@ type merger struct {
 	isThorough bool
 }
 
-// stretch holds the stored chunks (compacted measurement records) around the place where a measurement is to
-// be inserted. These are the preceding chunk with several measurements, and the single-measurement chunks
-// between that chunk and the next larger one.
+// stretch holds the adjacent chunks (compacted measurement records) with which a new measurement may be merged. It
+// consists of at most one large chunk, followed by single-measurement chunks.
 type stretch struct {
 	head    *storedChunk  // the multi-row chunk, or nil
 	singles []storedChunk // the single-row chunks nearest to the point
@@ -56,8 +55,8 @@ func countBefore(points []series.Point, k series.Key) int {
 	return n
 }
 
-// insert writes points as chunks, merging them with existing chunks where that is worthwhile. The
-// points must be sorted, lie in one time bucket, and have keys that no chunk contains yet.
+// insert stores measurements in compacted form, merging them into existing records where that is worthwhile. The
+// measurements must be sorted and lie in one time bucket. No compacted record may contain their keys yet.
 func (m *merger) insert(points []series.Point) error {
 	p := m.recorder.view()
 	for len(points) > 0 {
@@ -80,7 +79,8 @@ func (m *merger) insert(points []series.Point) error {
 	return nil
 }
 
-// stretchAt reads the device's chunks that surround point within its time bucket.
+// stretchAt returns the device's compacted records that surround the given measurement in time, within the same time
+// bucket.
 func (p *Place) stretchAt(point *series.Point) (s stretch, err error) {
 	bucket := series.BucketOf(point.Time)
 	behind := append(p.key(point.Time, point.N), 0)
@@ -119,9 +119,8 @@ func (p *Place) stretchAt(point *series.Point) (s stretch, err error) {
 	return s, err
 }
 
-// rewrite replaces the stored chunks (compacted measurement records) in s with new chunks that also contain
-// the given points. If the [Packer] is still compacting that time bucket, the chunks are left alone, and each
-// point is written as a chunk of its own.
+// rewrite merges the given measurements into the compacted records in s and writes the result. If background compaction
+// is still working on that time bucket, it stores the measurements separately instead.
 func (m *merger) rewrite(p *Place, s *stretch, points []series.Point) error {
 	if packing, err := m.isPacking(p, series.BucketOf(points[0].Time)); packing || err != nil {
 		m.putSingles(points)
@@ -158,9 +157,8 @@ func (m *merger) rewrite(p *Place, s *stretch, points []series.Point) error {
 	return nil
 }
 
-// isPacking reports whether the [Packer], which compacts measurements into chunks, may still write chunks for
-// the device in time bucket b. While it may, the existing chunks must not be replaced, because the Packer
-// sees only committed data and would miss the replacement.
+// isPacking reports whether background compaction still has work to do for the device in time bucket b. If so, the
+// bucket's compacted records must not be replaced, because compaction cannot see uncommitted changes.
 func (m *merger) isPacking(p *Place, b series.Bucket) (packing bool, err error) {
 	if b >= m.recorder.packer.closed {
 		return false, nil
@@ -184,7 +182,8 @@ func mergeSorted(a, b []series.Point) []series.Point {
 	return append(append(all, a...), b...)
 }
 
-// putChunks writes sorted points as chunks of about equal length.
+// putChunks splits sorted measurements into groups of about equal length, and writes each group as one compacted
+// record.
 func (m *merger) putChunks(points []series.Point) {
 	// A row that has already been packed occurs twice.
 	points = slices.CompactFunc(points, func(a, b series.Point) bool { return compare(&a, &b) == 0 })

@@ -26,8 +26,8 @@ type Packer struct {
 	busy map[ids.Object]series.Tenant // see TakeBusy
 }
 
-// packerKey is the key of the wire.ClassMeta record that holds the Packer's state: version(1) closed(2)
-// [key of the last packed row].
+// packerKey is the key of the metadata record that holds a shard's compaction progress. The record contains a version
+// byte, the first open time bucket (2 bytes), and optionally the key of the last compacted measurement.
 var packerKey = []byte("series")
 
 const packerVersion = 1
@@ -53,12 +53,11 @@ func (p *Packer) Load() error {
 // measurements (rows). All earlier buckets are closed and may be compacted.
 func (p *Packer) Closed() series.Bucket { return p.closed }
 
-// Close marks all time buckets before b as ready for compaction, and writes that to batch. Those buckets then
-// accept no more individually stored measurements. Recorders obey this immediately, without waiting for the
-// commit, because their writes are committed after batch. [Packer.Step] may be called once batch is
-// committed.
+// Close marks all time buckets before b as ready for compaction, so that they accept no more uncompacted measurements.
+// The batch must be committed before [Packer.Step] is called.
 func (p *Packer) Close(b series.Bucket, batch *wire.Batch) {
 	if b > p.closed {
+		// Recorders obey this without waiting for the commit, because their writes are committed after batch.
 		p.closed = b
 		p.save(batch)
 	}
@@ -69,8 +68,8 @@ func (p *Packer) save(batch *wire.Batch) {
 	batch.Put(wire.ClassMeta, packerKey, append(value, p.at...))
 }
 
-// Ended tells the packer whether the batch of the last Step was committed. If err is not nil, the
-// packer returns to its stored position.
+// Ended tells the Packer the result of committing its last compaction step. After an error, the Packer rewinds to its
+// stored progress, so that the step is repeated.
 func (p *Packer) Ended(err error) {
 	p.flying = false
 	p.step = nil
@@ -83,9 +82,8 @@ func (p *Packer) Ended(err error) {
 	}
 }
 
-// Step compacts more measurements into chunks, until batch has grown by about budget bytes. The result done
-// is true if nothing is left to compact. Step reads only committed data, so the previous step's batch must
-// have been committed first (see [Packer.Ended]).
+// Step compacts the next measurements, adding about budget bytes to the batch. It reports whether compaction is
+// finished. The previous step must have been committed (see [Packer.Ended]), because Step reads only committed data.
 func (p *Packer) Step(budget int, batch *wire.Batch) (done bool, err error) {
 	p.flying = true
 	tenant, bucket, first, err := p.next()
@@ -159,12 +157,13 @@ func (p *Packer) next() (t series.Tenant, b series.Bucket, first []byte, err err
 	}
 }
 
-// Expire writes to batch the deletion of the tenant's records of the given classes in all time buckets
-// that end by ms (Unix milliseconds). It writes nothing for a class that has no such records.
+// Expire adds the deletion of a tenant's expired records of the given classes to the batch. It deletes only whole time
+// buckets that end at or before Unix millisecond ms.
 func (p *Packer) Expire(t series.Tenant, ms int64, batch *wire.Batch, classes ...wire.Class) error {
 	from := series.Bucket(0).Append(nil, t)
 	to := series.BucketOf(ms).Append(nil, t)
 	for _, class := range classes {
+		// Write nothing for a class that has no expired records.
 		err := p.State.Scan(p.Shard, class, from, to, false, func([]byte, []byte) bool {
 			batch.DeleteRange(class, from, to)
 			return false

@@ -44,9 +44,9 @@ func (p *Packer) TakeBusy() map[series.Tenant][]ids.Object {
 	return busy
 }
 
-// PackOpen compacts the device's individually stored measurements (rows) in its newest time bucket into chunks, without
-// waiting for that bucket to close. It returns the number of rows compacted, which is at most about maxBusyRows. It
-// does nothing if the bucket has fewer than minBusyRows rows or is already closed.
+// PackOpen compacts a busy device's newest measurements without waiting for their time bucket to close. It returns how
+// many it compacted, which is at most about maxBusyRows. It does nothing if there are too few or the bucket is already
+// closed.
 func (r *Recorder) PackOpen(b *wire.Batch) (int, error) {
 	bucket := series.BucketOf(r.mark.Last)
 	if r.mark.Rows < minBusyRows || bucket < r.packer.closed {

@@ -18,9 +18,11 @@ const PackDelay = 48 * time.Hour
 // step of compaction reads.
 const maxStepRows, maxStepBytes = 48 * series.MaxChunk, 1 << 20
 
-// IsPackingDue reports whether the shard has measurement compaction to do, because a time bucket before firstOpen has
-// not been closed yet, or a closed bucket still has uncompacted measurements.
+// IsPackingDue reports whether measurement compaction has work to do in the shard. firstOpen is the oldest time bucket
+// that should stay uncompacted.
 func IsPackingDue(state State, shard ids.Shard, firstOpen series.Bucket) (bool, error) {
+	// There is work if a bucket before firstOpen is not closed yet, or if a closed bucket still has uncompacted
+	// measurements.
 	p := Packer{State: state, Shard: shard}
 	if err := p.Load(); err != nil || p.closed < firstOpen {
 		return err == nil, err
@@ -42,11 +44,11 @@ type PackStep struct {
 	isReleased atomic.Bool
 }
 
-// Begin starts a step of measurement compaction, and closes the time buckets before firstOpen to new rows. The caller
-// must commit batch before it calls [PackStep.Prepare]. Begin always writes to batch, so this commit guarantees that
-// all earlier writes to the shard are visible to the step.
+// Begin starts a compaction step for the measurements in time buckets before firstOpen. The caller must commit the
+// batch before calling [PackStep.Prepare].
 func (p *Packer) Begin(firstOpen series.Bucket, batch *wire.Batch) *PackStep {
 	p.closed = max(p.closed, firstOpen)
+	// Always write to the batch, so that its commit makes all earlier writes to the shard visible to the step.
 	p.save(batch)
 	p.step = &PackStep{packer: Packer{State: p.State, Shard: p.Shard, closed: p.closed, at: slices.Clone(p.at)}}
 	return p.step

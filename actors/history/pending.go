@@ -45,8 +45,8 @@ func (p *pending) deleteRange(b *wire.Batch, class wire.Class, from, to []byte) 
 	b.DeleteRange(class, from, to)
 }
 
-// note adds the newest writes in the batch b, those from byte offset start on, to the log of uncommitted
-// writes.
+// note copies the writes that follow the given byte offset in b to the log of uncommitted writes, so that reads can see
+// them.
 func (p *pending) note(b *wire.Batch, start int) {
 	if len(p.log) > maxPending {
 		p.committed(p.end())
@@ -175,7 +175,7 @@ func (p *pending) Scan(shard ids.Shard, class wire.Class, from, to []byte, rever
 	return err
 }
 
-// view returns a Place that reads the device's data including the recorder's uncommitted writes.
+// view returns a reader for the device's history that also sees the recorder's uncommitted writes.
 func (r *Recorder) view() *Place {
 	r.pending.base = r.place.State
 	return &Place{&r.pending, r.place.Shard, r.place.Tenant, r.place.Device}

@@ -8,8 +8,8 @@ import (
 	"dormouse/codec/wire"
 )
 
-// State provides read access to the committed records in the store. Keys do not include the class and
-// the shard. The key and value passed to f are valid only during that call.
+// State provides read access to the committed records of the key-value store. Keys are relative to a shard and a record
+// class, which are passed separately. The key and value given to a scan callback are valid only during that call.
 type State interface {
 	Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error)
 	Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error
@@ -29,8 +29,8 @@ func (p *Place) key(ms int64, n uint16) []byte {
 	return series.Key{Device: p.Device, Time: ms, N: n}.Append(nil, p.Tenant)
 }
 
-// prefix returns the common prefix of the keys of the device's shapes and open alarms: the tenant's
-// number followed by the device ID.
+// prefix returns the key prefix of the device's series definitions and open alarms. It consists of the tenant's number
+// and the device ID.
 func (p *Place) prefix() []byte { return p.appendPrefix(nil) }
 
 func (p *Place) appendPrefix(dst []byte) []byte {

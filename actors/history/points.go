@@ -16,13 +16,11 @@ import (
 // shape. A nil Wanted selects all series.
 type Wanted func(shape uint32, column int) bool
 
-// Points returns an iterator over the device's measurements in the time range [from, to), in Unix
-// milliseconds. They are yielded oldest first, or newest first if reverse is true. A measurement that
-// exists both as a row and in a chunk is yielded once. Each point is valid only until the next
-// iteration, and the iteration ends after an error.
+// Points returns an iterator over the device's measurements in the range [from, to) of Unix milliseconds. It yields
+// each measurement once, oldest first unless reverse is true, and stops after an error. A point is valid only until the
+// next iteration.
 //
-// Each time bucket in the range costs two lookups, so the caller should limit the range to the period
-// for which data exists.
+// Keep the range tight: every time bucket in it costs two lookups, even an empty one.
 func (p *Place) Points(from, to int64, reverse bool, wanted Wanted) iter.Seq2[*series.Point, error] {
 	from, to = max(from, 0), min(to, series.MaxTime+1)
 	return func(yield func(*series.Point, error) bool) {
@@ -122,14 +120,12 @@ func compare(a, b *series.Point) int {
 	return k.Compare(series.Key{Time: b.Time, N: b.N})
 }
 
-// packed returns an iterator over the device's compacted measurements in the time range [from, to), which
-// must lie within one time bucket.
-//
-// Compacted measurements are stored in chunks. Chunks with several measurements never overlap, but a
-// measurement that arrives late gets a chunk of its own, whose time may fall inside a larger chunk. The
-// iterator therefore merges each larger chunk with the single-measurement chunks that follow it. These groups
-// are in time order.
+// packed returns an iterator over the device's compacted measurements in the time range [from, to). The range must lie
+// within one time bucket.
 func (p *Place) packed(from, to int64, reverse bool, wanted Wanted) iter.Seq2[*series.Point, error] {
+	// Chunks with several measurements never overlap, but a late measurement gets a chunk of its own, whose time may
+	// fall inside a larger chunk. Each larger chunk is therefore merged with the single-measurement chunks that follow
+	// it. These groups are in time order.
 	return func(yield func(*series.Point, error) bool) {
 		var held []series.Point // read but not yet yielded, in scan order
 		going := true
@@ -192,15 +188,15 @@ func (p *Place) packed(from, to int64, reverse bool, wanted Wanted) iter.Seq2[*s
 	}
 }
 
-// groupStart returns the key at which a scan of chunks (compacted measurement records) must start to find all
-// measurements from the given time on. An earlier chunk may extend past that time, so this is the key of the
-// last preceding chunk with several measurements, or else the start of the time bucket. The key stays valid
-// during a concurrent merge, which always leaves a chunk there.
+// groupStart returns the key at which to start scanning compacted records for the measurements at or after a given
+// time. The key may lie before that time, because a record is keyed by its first measurement.
 func (p *Place) groupStart(bucket, from int64) (key []byte, err error) {
 	key = p.key(bucket, 0)
 	if from == bucket {
 		return key, nil
 	}
+	// Find the last preceding chunk with several measurements, or else use the start of the time bucket. The key stays
+	// valid during a concurrent merge, which always leaves a chunk there.
 	scan := p.State.Scan(p.Shard, wire.ClassChunk, key, p.key(from, 0), true, func(k, value []byte) bool {
 		if series.ChunkLen(value) == 1 {
 			return true
@@ -211,8 +207,8 @@ func (p *Place) groupStart(bucket, from int64) (key []byte, err error) {
 	return key, scan
 }
 
-// pointAt returns the measurement with the given key, whether it is stored as a row or in a chunk. It
-// returns nil if there is no such measurement.
+// pointAt returns the measurement with the given key, or nil if there is none. It searches both compacted and
+// uncompacted measurements.
 func (p *Place) pointAt(at series.Key) (point *series.Point, err error) {
 	key := p.key(at.Time, at.N)
 	point, err = p.rowAt(at)

@@ -36,8 +36,8 @@ func measurementEntry(ms int64, shape *series.Shape, values []series.Number) rec
 	return receipted{ms, false, crc32.ChecksumIEEE(b)}
 }
 
-// eventEntry returns the receipt entry for an event. The checksum excludes the event's additional
-// fields, because users may add to them.
+// eventEntry returns the time and checksum by which a [Receipt] identifies an event. The checksum excludes the event's
+// custom fields, because users may add to them.
 func eventEntry(ms int64, e *series.Event) receipted {
 	return receipted{ms, true, crc32.ChecksumIEEE(binary.BigEndian.AppendUint64(wire.AppendText(wire.AppendText(nil, e.Type), e.Text), e.Cause))}
 }
@@ -74,15 +74,15 @@ func entriesOf(receipt []byte) iter.Seq[receipted] {
 	}
 }
 
-// Outdated is a multiset of the measurements and events that Recorder.TakeBack should delete.
+// Outdated lists the measurements and events to delete because the payload that produced them was decoded again. It
+// maps each item to its number of copies.
 type Outdated map[receipted]int
 
-// OutdatedBy returns the measurements and events to delete when a payload is decoded again. The arguments old
-// and newer are the encoded [Receipt] values of the previous and the new decoding.
+// OutdatedBy returns the measurements and events to delete when a payload is decoded again. It compares the encoded
+// [Receipt] of the old decoding with those of the new decoding and of other payloads.
 //
-// Items that have their own timestamp are stored only once even if several payloads contain them. Such an
-// item is therefore kept if the new receipt, or one of the other payloads' receipts in others, still lists
-// it. The argument untimed is the time that was assigned to items without their own timestamp.
+// An item with its own timestamp is kept if another receipt still lists it. Items without one are always returned; the
+// third argument is the time that was assigned to them.
 func OutdatedBy(old, newer []byte, untimed int64, others iter.Seq[[]byte]) Outdated {
 	all := Outdated{}
 	timed := 0
@@ -92,6 +92,7 @@ func OutdatedBy(old, newer []byte, untimed int64, others iter.Seq[[]byte]) Outda
 			timed++
 		}
 	}
+	// Items with their own timestamp are stored only once, even if several payloads contain them.
 	spare := func(receipt []byte) (someLeft bool) {
 		for x := range entriesOf(receipt) {
 			if x.ms != untimed && all.removeOne(x) {
@@ -106,7 +107,7 @@ func OutdatedBy(old, newer []byte, untimed int64, others iter.Seq[[]byte]) Outda
 	return all
 }
 
-// EarliestOf returns the earliest time in a receipt, in Unix ms.
+// EarliestOf returns the time of the oldest measurement or event in an encoded [Receipt], in Unix milliseconds.
 func EarliestOf(receipt []byte) int64 {
 	earliest := int64(series.MaxTime)
 	for x := range entriesOf(receipt) {
@@ -127,9 +128,8 @@ func (o Outdated) removeOne(x receipted) bool {
 	return true
 }
 
-// TakeBack deletes the stored measurements and events that are listed in left, and adds the deletions to the change
-// log. It removes each deleted item from left, so that only the items that were not found remain. It may fail with
-// ErrPacking while measurements are being compacted.
+// TakeBack deletes the given measurements and events, and adds the deletions to the change log. On return, the map
+// holds only the items that were not found. It may fail with ErrPacking while measurements are being compacted.
 func (r *Recorder) TakeBack(left Outdated, b *wire.Batch) error {
 	spans := map[series.Bucket][2]int64{}
 	for x := range left {

@@ -68,15 +68,14 @@ type Recorder struct {
 // caller must store it in the same batch as the recorded data.
 func (r *Recorder) Mark() Mark { return r.mark }
 
-// assignedSequences tracks, for each millisecond, the sequence numbers that were given to records that may not be
-// committed yet, so that no key is used twice. To limit memory, it keeps only two maps of up to maxTaken
-// timestamps each. It therefore always remembers at least the latest maxTaken timestamps.
+// assignedSequences remembers the sequence numbers handed out for each millisecond, so that uncommitted records never
+// share a key. To bound its memory, it forgets old timestamps, but always keeps the latest maxTaken.
 type assignedSequences struct{ young, old map[int64]int }
 
 const maxTaken = 1 << 16
 
-// next reserves and returns the lowest unassigned sequence number for the millisecond ms. The argument least
-// is a lower bound for the result. It returns ErrMany if no number is left.
+// next reserves and returns the next sequence number for millisecond ms, no lower than the given minimum. It returns
+// ErrMany if no number is left.
 func (t *assignedSequences) next(ms int64, least int) (int, error) {
 	n := max(least, t.young[ms], t.old[ms])
 	if n > math.MaxUint16 {

@@ -6,15 +6,14 @@ import (
 	"dormouse/codec/series"
 )
 
-// alarmKey returns the same key as Place.alarmKey, but builds it in the recorder's scratch buffer to
-// avoid an allocation.
+// alarmKey returns the storage key of the device's open alarm of the given type. To avoid an allocation, the key uses
+// the recorder's scratch buffer and is valid only until that is reused.
 func (r *Recorder) alarmKey(kind string) []byte {
 	return append(r.place.appendPrefix(r.scratch[:0]), kind...)
 }
 
-// alarmToRecount returns the device's open alarm of the given type, for a caller that is about to raise it
-// again. Unlike [Recorder.Alarm], it avoids loading the device's other alarms if this alarm is cached. It
-// returns nil if there is no such alarm, and all open alarms have then been loaded.
+// alarmToRecount returns the device's open alarm of the given type, or nil, so that the caller can count another
+// occurrence. It tries the cache first, and loads all of the device's open alarms on a miss.
 func (r *Recorder) alarmToRecount(kind string) (*series.Alarm, error) {
 	if r.cachedAlarm == nil || r.mark.Alarms == 0 {
 		return r.Alarm(kind)

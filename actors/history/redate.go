@@ -5,13 +5,14 @@ import (
 	"dormouse/codec/wire"
 )
 
-// Redate corrects measurements that were stored while the server's clock was ahead: it subtracts by from the times of
-// the measurements in the range [from, to). All arguments are in milliseconds. began is the time at which the wrong
-// clock took effect. Measurements before it are moved only if they are known to come from the device itself (see
-// Mark.OwnFrom).
+// Redate moves measurements back in time that were stored while the server's clock was ahead. It shifts those in [from,
+// to) by the given offset. All times are in milliseconds.
 //
-// One call does a limited amount of work. If more is true, the caller must commit b and call Redate again. All earlier
-// writes of the recorder must be committed before each call.
+// The second argument is when the clock went wrong. Earlier measurements move only if they are known to come from the
+// device itself.
+//
+// If Redate returns true, work remains and it must be called again. All earlier writes, including b, must be committed
+// before each call.
 func (r *Recorder) Redate(from, began, to, by int64, b *wire.Batch) (more bool, err error) {
 	if by <= 0 {
 		return false, nil

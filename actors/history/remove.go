@@ -9,18 +9,18 @@ import (
 	"dormouse/codec/wire"
 )
 
-// ErrPacking is returned if measurements cannot be removed because the shard's measurements are being
-// packed. The condition lasts only a moment, so the caller should retry.
+// ErrPacking is returned if measurements cannot be removed because the shard is compacting its measurements. This lasts
+// only a moment, so the caller should retry.
 var ErrPacking = errors.New("history: measurements are being packed")
 
 // maxRead is the approximate number of values that one call of Remove reads. It keeps the batch small
 // and delays the shard's other devices by only a few milliseconds.
 const maxRead = 20 * series.MaxChunk
 
-// Remove deletes the measurements in the time range [from, to), in Unix milliseconds, that the given
-// predicate selects. Compacted records that are only partly deleted are rewritten. One call does a limited
-// amount of work. If the result behind is not 0, the caller must commit b and then call Remove again,
-// starting at that time.
+// Remove deletes the measurements that the predicate selects in the range [from, to) of Unix milliseconds.
+//
+// One call does a limited amount of work. It returns 0 when finished, and otherwise the time at which to resume. The
+// caller must commit b before resuming.
 func (r *Recorder) Remove(from, to int64, which func(*series.Point, *series.Shape) bool, b *wire.Batch) (behind int64, err error) {
 	p := r.view()
 	defer r.pending.note(b, len(b.Bytes()))
@@ -56,10 +56,9 @@ func (r *Recorder) Remove(from, to int64, which func(*series.Point, *series.Shap
 	return behind, nil
 }
 
-// removeFrom deletes the measurements that the given predicate selects in the time range [from, to), which
-// must lie within one time bucket. It adds the number of values that it reads to *read. If that count reaches
-// maxRead, it stops before the next compacted record (chunk) and returns that record's time, at which the
-// caller should resume. Otherwise it returns 0.
+// removeFrom deletes the measurements that the predicate selects in [from, to), which must lie within one time bucket.
+// It counts the values that it examines in *read, and stops early once that reaches maxRead. It returns the time at
+// which to resume, or 0 if it has finished.
 func (p *Place) removeFrom(from, to int64, goes func(*series.Point) bool, read *int, b *wire.Batch) (behind int64, err error) {
 	start, end := p.key(from, 0), p.end(to)
 	scan := p.State.Scan(p.Shard, wire.ClassMeasurement, start, end, false, func(key, value []byte) bool {
@@ -96,6 +95,7 @@ func (p *Place) removeFrom(from, to int64, goes func(*series.Point) bool, read *
 		}
 		if stay := remaining(points, goes, read); len(stay) < len(points) {
 			b.Delete(wire.ClassChunk, key)
+			// Rewrite a chunk that is only partly deleted.
 			if len(stay) > 0 {
 				b.Put(wire.ClassChunk, p.key(stay[0].Time, stay[0].N), series.AppendChunk(nil, stay))
 			}

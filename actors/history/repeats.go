@@ -55,7 +55,7 @@ func (p position) key(place *Place) series.Key {
 	return series.Key{Device: place.Device, Time: int64(p >> 16), N: uint16(p)}
 }
 
-// candidate represents a set of equal stored items that no item of the message has matched yet.
+// candidate counts identical stored measurements or events that an incoming message may still duplicate.
 type candidate struct {
 	at    position // position of one of the items
 	count int
@@ -65,9 +65,8 @@ type candidate struct {
 // identify an item.
 var seed = maphash.MakeSeed()
 
-// begin prepares duplicate detection, and is called before each part of a device's message is recorded. The
-// first call saves the newest device timestamp that was stored before the message, taken from the history
-// summary mark.
+// begin prepares duplicate detection for a message by saving the newest device timestamp stored so far. Call it before
+// recording each part of the message; only the first call has an effect.
 func (m *Message) begin(mark *Mark) {
 	if !m.begun {
 		m.begun = true
@@ -75,9 +74,8 @@ func (m *Message) begin(mark *Mark) {
 	}
 }
 
-// needsLoading reports whether the device's stored records of the given class and time (Unix milliseconds) still
-// have to be loaded into m.stored for duplicate detection. It returns true only once for each class and time,
-// and the caller must then load them.
+// needsLoading reports whether the stored records of the given class and Unix millisecond have yet to be loaded for
+// duplicate detection. It returns true only once for each pair, so the caller must then load them.
 func (m *Message) needsLoading(class wire.Class, ms int64) bool {
 	if m.known[moment{class, ms}] {
 		return false
@@ -101,9 +99,8 @@ func (m *Message) addStored(content uint64, at position) {
 	m.stored[content] = c
 }
 
-// match reports whether a measurement or event with the given content hash duplicates a stored item, and
-// returns the position of the first equal stored item. Each stored item can be matched only once per message,
-// so a successful match uses one up.
+// match looks for a stored measurement or event with the given content hash, and returns its position and whether it
+// found one. Each stored item can be matched only once per message.
 func (m *Message) match(content uint64) (at position, repeated bool) {
 	c := m.stored[content]
 	if c.count == 0 {
@@ -118,9 +115,8 @@ func (m *Message) match(content uint64) (at position, repeated bool) {
 	return c.at, true
 }
 
-// rowContent returns the hash by which duplicate measurements are detected. It covers the measurement's
-// content and its device timestamp. The hash is the same whether the measurement is stored under the device's
-// timestamp, or under the server's time with the device's timestamp attached.
+// rowContent returns a hash of a measurement's content and device timestamp, for detecting duplicates. The hash is the
+// same whether the measurement is stored under the device's time or the server's.
 func (r *Recorder) rowContent(p *series.Point) uint64 {
 	ms := cmp.Or(p.Device, p.Time)
 	row := p.Row
@@ -129,10 +125,10 @@ func (r *Recorder) rowContent(p *series.Point) uint64 {
 	return maphash.Bytes(seed, r.scratch)
 }
 
-// eventContent returns the hash by which duplicate events are detected. It always covers the event's type and
-// text. It also covers the field Cause if that is set, and otherwise the time ms and the event's additional
-// fields.
+// eventContent returns a hash of an event's content, for detecting duplicates.
 func (r *Recorder) eventContent(ms int64, e *series.Event) uint64 {
+	// The hash always covers the type and text. It also covers Cause if that is set, and otherwise the time and the
+	// additional fields.
 	r.scratch = wire.AppendText(wire.AppendText(append(r.scratch[:0], byte(wire.ClassReport)), e.Type), e.Text)
 	if e.Cause == 0 {
 		r.scratch = append(binary.AppendVarint(r.scratch, ms), e.Other...)
@@ -145,15 +141,15 @@ func (r *Recorder) eventContent(ms int64, e *series.Event) uint64 {
 // The constant glance is the size of a first, quick scan, and window is the minimum size of the full scan.
 const window, glance = 1000, 32
 
-// maxSought limits the cost of duplicate detection for measurements that are to be stored under the server's
-// time. A duplicate may be stored under the device's timestamp instead, and at most this many such timestamps
-// are looked up per message.
+// maxSought is the maximum number of device timestamps that are looked up per message to find duplicates. It bounds the
+// extra reads for measurements that are stored under the server's time.
 const maxSought = 256
 
-// matchByDeviceTime reports whether the measurement e duplicates a stored measurement, by comparing content
-// and device timestamps. It is used when a lookup by key is not enough, because either measurement may be
-// keyed by the server's time. It starts with a narrow search and widens it step by step.
+// matchByDeviceTime searches for a stored measurement with the same content and device timestamp as e. It returns the
+// match's position and whether it found one. Unlike a lookup by key, this also works for measurements stored under the
+// server's time.
 func (r *Recorder) matchByDeviceTime(m *Message, e *entry) (at position, repeated bool, err error) {
+	// Start with a narrow search and widen it step by step.
 	for {
 		at, repeated = m.match(e.content)
 		switch {
@@ -174,8 +170,8 @@ func (r *Recorder) matchByDeviceTime(m *Message, e *entry) (at position, repeate
 	}
 }
 
-// loadRowCandidates adds the measurements that are stored under the device timestamp ms to m's candidates for
-// duplicates.
+// loadRowCandidates loads the measurements stored under the device timestamp ms into m, so that duplicates in the
+// message can be detected.
 func (r *Recorder) loadRowCandidates(m *Message, ms int64) error {
 	m.soughtTimes++
 	for point, err := range r.view().Points(ms, ms+1, false, nil) {

@@ -26,7 +26,7 @@ const MaxAlarms = 1000
 // ErrAlarms is returned if a new alarm would exceed MaxAlarms.
 var ErrAlarms = errors.New("history: the device has reached the limit of 1000 uncleared alarms")
 
-// alarmKey returns the wire.ClassAlarm key of the device's open alarm of the given type.
+// alarmKey returns the storage key of the device's open alarm of the given type.
 func (p *Place) alarmKey(kind string) []byte { return append(p.prefix(), kind...) }
 
 // Alarms reads the device's uncleared alarms from the store, sorted by type.
@@ -87,26 +87,25 @@ func (r *Recorder) OpenAlarms() ([]*series.Alarm, error) {
 	return slices.SortedFunc(maps.Values(r.alarms), func(a, b *series.Alarm) int { return strings.Compare(a.Type, b.Type) }), nil
 }
 
-// Raise raises the alarm a at the given time, writes it to b and returns the alarm's resulting state. If the
-// device already has an uncleared alarm of that type, only that alarm's count and times change. Its count
-// increases by a's count, or at least by 1.
+// Raise records an occurrence of an alarm in b and returns the alarm's resulting state. If an alarm of that type is
+// already open, only its count and times change. The count grows by a.Count, or at least by 1.
 //
-// The argument stamped is true if the time is the device's own timestamp. If that timestamp is not newer than
-// the existing alarm's, the alarm is a duplicate: nothing changes, and the result again is true.
+// Set stamped to true if the time comes from the device's clock. An occurrence that is no newer than the open alarm is
+// then ignored as a duplicate, and Raise returns again=true.
 func (r *Recorder) Raise(at time.Time, stamped bool, a *series.Alarm, b *wire.Batch) (now *series.Alarm, again bool, err error) {
 	return r.raise(at, stamped, a, mapping.Reading{}, MaxAlarms, b)
 }
 
-// RaiseBeyondBound raises an alarm like Raise with the server's time, but is exempt from MaxAlarms. It
-// is for alarms that report an exceeded limit, and the caller must use only a few such alarm types.
+// RaiseBeyondBound raises an alarm at the given server time, even if the device already has [MaxAlarms] open alarms. It
+// is meant for alarms that report an exceeded limit. Callers must use only a few such alarm types.
 func (r *Recorder) RaiseBeyondBound(at time.Time, a *series.Alarm, b *wire.Batch) error {
 	_, _, err := r.raise(at, false, a, mapping.Reading{}, math.MaxInt, b)
 	return err
 }
 
-// raise implements [Recorder.Raise]. The argument latest is the value that triggered the alarm, and is stored
-// in the alarm's LatestFragment. The argument most is the maximum number of uncleared alarms that the device
-// may have.
+// raise opens an alarm, or counts another occurrence if one of that type is already open. It stores the triggering
+// reading with the alarm. It returns ErrAlarms if a new alarm would exceed the given maximum; see [Recorder.Raise] for
+// the other results.
 func (r *Recorder) raise(at time.Time, stamped bool, a *series.Alarm, latest mapping.Reading, most int, b *wire.Batch) (now *series.Alarm, again bool, err error) {
 	ms := at.UnixMilli()
 	if ms < 0 || ms > series.MaxTime {
@@ -161,9 +160,8 @@ func (r *Recorder) putOpenAlarm(a *series.Alarm, b *wire.Batch) {
 	}
 }
 
-// Change calls the function change on the device's uncleared alarm of the given type, writes the result to b
-// and returns it. It returns nil if there is no such alarm. An alarm that becomes cleared is moved to the
-// device's events and cleared alarms, where it is keyed by its latest time.
+// Change applies the callback to the device's open alarm of the given type, and writes the result to b. It returns the
+// changed alarm, or nil if no such alarm is open.
 func (r *Recorder) Change(kind string, change func(*series.Alarm), b *wire.Batch) (*series.Alarm, error) {
 	a, err := r.Alarm(kind)
 	if err != nil || a == nil {
@@ -180,6 +178,7 @@ func (r *Recorder) Change(kind string, change func(*series.Alarm), b *wire.Batch
 		r.putOpenAlarm(a, b)
 		return a, nil
 	}
+	// A cleared alarm moves to the device's events and cleared alarms, where it is keyed by its latest time.
 	at := changed.First
 	occupied, err := r.view().hasEvent(at)
 	if err == nil && (occupied || changed.Time != at.Time) {
@@ -289,9 +288,8 @@ func (p *Place) report(k series.Key) (*Report, error) {
 	return &r, err
 }
 
-// ChangeEvent calls the function change on the event with key k, and writes the result to b. If that function
-// returns false, the event is deleted instead. ChangeEvent returns the changed event, or nil if there is no
-// such event.
+// ChangeEvent applies the callback to the event with key k, and writes the result to b. If the callback returns false,
+// the event is deleted instead. It returns the event, or nil if there is none.
 func (r *Recorder) ChangeEvent(k series.Key, change func(*series.Event) (keep bool, err error), b *wire.Batch) (*series.Event, error) {
 	old, err := r.view().Report(k, false)
 	if err != nil || old == nil {
@@ -319,9 +317,10 @@ func (r *Recorder) ChangeEvent(k series.Key, change func(*series.Event) (keep bo
 // uncleared alarm of the same type or has reached MaxAlarms.
 var ErrReopened = errors.New("history: the device already has an uncleared alarm of this type, or too many uncleared alarms")
 
-// ChangeAlarm calls the function change on the open or cleared alarm with the ID k, and writes the result to
-// b. If that function returns false, the alarm is deleted instead. ChangeAlarm returns the alarm, or nil if
-// there is no such alarm. Reopening a cleared alarm may fail with ErrReopened or ErrOfRule.
+// ChangeAlarm applies the callback to the open or cleared alarm with ID k, and writes the result to b. If the callback
+// returns false, the alarm is deleted instead. It returns the alarm, or nil if there is none.
+//
+// Reopening a cleared alarm may fail with [ErrReopened] or [ErrOfRule].
 func (r *Recorder) ChangeAlarm(k series.Key, change func(*series.Alarm) (keep bool, err error), b *wire.Batch) (*series.Alarm, error) {
 	if _, err := r.Alarm(""); err != nil { // loads the open alarms
 		return nil, err

@@ -14,7 +14,7 @@ import (
 // time. The limit exists because reading one of them loads the whole record.
 const maxGroupValues = 256
 
-// putRows writes sorted measurements to b as rows, and updates the device's history summary ([Mark]).
+// putRows writes sorted measurements to b in uncompacted form, and updates the summary of the device's history.
 func (r *Recorder) putRows(points []series.Point, b *wire.Batch) {
 	for len(points) > 0 {
 		n := r.groupLength(points)
@@ -34,10 +34,10 @@ func (r *Recorder) putRows(points []series.Point, b *wire.Batch) {
 	r.noteIfBusy()
 }
 
-// groupLength returns how many measurements at the start of points can be stored together in one record, called a row
-// group. They must have the same time, consecutive sequence numbers, numbered shapes and no additional fields. The
-// result is at least 1, and always 1 below format level 6.
+// groupLength returns how many of the leading measurements can share one uncompacted record. The result is at least 1.
+// Only measurements with the same time can share a record.
 func (r *Recorder) groupLength(points []series.Point) int {
+	// Row groups exist from format level 6 on.
 	if len(points) == 1 || !r.writesLevel(format.Sixth) {
 		return 1
 	}
@@ -46,6 +46,7 @@ func (r *Recorder) groupLength(points []series.Point) int {
 	for ; n < min(len(points), series.MaxGroup); n++ {
 		p := &points[n]
 		values += len(p.Values)
+		// A group also needs consecutive sequence numbers, numbered shapes and no additional fields.
 		if p.Time != points[0].Time || int(p.N) != int(points[0].N)+n || values > maxGroupValues || p.Other != nil || p.Shape == 0 {
 			break
 		}
@@ -55,8 +56,8 @@ func (r *Recorder) groupLength(points []series.Point) int {
 
 func (r *Recorder) writesLevel(l format.Level) bool { return r.level != nil && r.level() >= l }
 
-// eachRow decodes each measurement of the uncompacted record with the key k into *point and calls visit, until visit
-// returns false. The point is overwritten each time, and refers to the memory of record.
+// eachRow decodes the measurements of an uncompacted record one at a time into *point, and calls visit after each. It
+// stops when visit returns false. The decoded point shares memory with the record.
 func eachRow(k series.Key, record []byte, reverse bool, point *series.Point, visit func() bool) error {
 	var few [8][]byte
 	rows := series.SplitRows(few[:0], record)
@@ -82,7 +83,8 @@ type rowBuffer struct {
 	next   series.Point
 }
 
-// add decodes the rows of a stored record. The buffer shares no memory with the record.
+// add decodes the measurements in an uncompacted record and appends them to the buffer. The buffer shares no memory
+// with the record.
 func (b *rowBuffer) add(key, record []byte) error {
 	k, _, err := series.ParseKey(key)
 	b.bytes += len(record)
@@ -101,7 +103,7 @@ func (b *rowBuffer) add(key, record []byte) error {
 	})
 }
 
-// parseRows decodes the rows of a stored record. The result shares no memory with the record.
+// parseRows returns the measurements in an uncompacted record. The result shares no memory with the record.
 func parseRows(key, record []byte) ([]series.Point, error) {
 	var b rowBuffer
 	err := b.add(key, record)

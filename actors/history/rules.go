@@ -13,9 +13,8 @@ import (
 // would never clear the reopened alarm.
 var ErrOfRule = errors.New("history: this alarm can only be raised again by its alarm rule")
 
-// ApplyRule writes to b the change that an alarm rule makes to its alarm. It never increments the
-// alarm's count. The change is logged for data forwarding only if it is a Raise or changes the alarm's
-// status or severity.
+// ApplyRule raises, updates or clears an alarm as an alarm rule has decided, and writes the result to b. It never
+// increments the alarm's count. Subscribers are told only when the alarm is raised or its status or severity changes.
 func (r *Recorder) ApplyRule(now time.Time, c *alarmrule.Change, b *wire.Batch) error {
 	open, err := r.Alarm(c.Type)
 	switch {

@@ -14,7 +14,8 @@ import (
 // Stored data refers to shapes and tenants by number. If the record of such a number is lost, the data is invisible,
 // and the number is assigned again. The data would then appear under another name and unit, or in another tenant.
 
-// salvagedType is the type and the fragment of the measurements whose shape was lost.
+// salvagedType is the placeholder type and fragment name for measurements whose real names were lost from a damaged
+// store.
 const salvagedType = "salvaged"
 
 // ShapeMender repairs a shard whose measurements refer to shapes (type and series names) that were lost from a damaged
@@ -80,16 +81,16 @@ func placeholder(row series.Row) *series.Shape {
 	return shape
 }
 
-// ForgetShapes returns an encoded Mark without its cached shape numbers.
+// ForgetShapes returns a copy of an encoded history summary ([Mark]) with its cache of measurement types and series
+// names cleared. The next Recorder then reads those from the store.
 func ForgetShapes(mark []byte) ([]byte, error) {
 	m, err := ParseMark(mark)
 	clear(m.Shapes[:])
 	return m.Append(nil), err
 }
 
-// MendTenants recreates the lost records that map tenant names to the numbers used in the shard's keys. For each number
-// that has data but no name, it asks ownerOf for the tenants of the devices with that data. If all known devices belong
-// to one tenant, and that tenant has no number yet, it gets this number. Otherwise the number is reserved under a
+// MendTenants recreates lost records that map tenant names to the numbers used in the shard's keys. It infers each name
+// by calling ownerOf for the devices that have data under the number. If the owner is unclear, the number gets a
 // placeholder name, so that it is never reused.
 func (k *Keeper) MendTenants(ownerOf func(ids.Object) (tenant string, found bool, err error), b *wire.Batch) error {
 	numbers, err := k.Tenants()
@@ -113,6 +114,7 @@ func (k *Keeper) MendTenants(ownerOf func(ids.Object) (tenant string, found bool
 				owners[owner] = true
 			}
 		}
+		// A tenant gets the number only if it owns all known devices and has no number yet.
 		if _, hasNumber := numbers[name]; hasNumber || len(owners) != 1 {
 			name = fmt.Sprintf("?%d", number) // no tenant can have this name
 		}
@@ -122,8 +124,8 @@ func (k *Keeper) MendTenants(ownerOf func(ids.Object) (tenant string, found bool
 	return nil
 }
 
-// devicesOfOtherTenants returns, for each tenant number that is not in known, the devices that have shapes, alarms or
-// events stored under that number.
+// devicesOfOtherTenants returns the devices that have data under tenant numbers missing from the given list, grouped by
+// number. It looks at series definitions, alarms and events.
 func (k *Keeper) devicesOfOtherTenants(known []series.Tenant) (map[series.Tenant]map[ids.Object]bool, error) {
 	devices := map[series.Tenant]map[ids.Object]bool{}
 	for class, offset := range map[wire.Class]int{wire.ClassShape: 2, wire.ClassAlarm: 2, wire.ClassReport: 4} {

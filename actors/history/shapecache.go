@@ -75,13 +75,13 @@ func (r *Recorder) knownNumber(fingerprint uint64) uint32 {
 	return 0
 }
 
-// remember records the measurement shape k in the device's [Mark], so that the next message can find its number without
-// reading the store. If the device has more shapes than a Mark can hold, it also records a reference to a cached list
-// of them where possible (see listNumber). r.shapes must have been loaded.
+// remember caches the number of a measurement shape (type and series names), so that the device's next message needs no
+// read to find it. r.shapes must have been loaded.
 func (r *Recorder) remember(k Known) {
 	if n := len(r.shapes); n <= maxKnownShapes || n > maxListLength || r.lists == nil || !r.writesLevel(format.Sixth) {
 		r.mark.touch(k)
 		return
 	}
+	// The device has more shapes than a Mark can hold, so also refer to a cached list of them (see listNumber).
 	r.mark.Shapes = [maxKnownShapes]Known{r.lists.add(r.place.Tenant, r.shapes), k}
 }

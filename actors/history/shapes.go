@@ -16,7 +16,7 @@ import (
 // the shape itself.
 const MaxShapes = 1000
 
-// shapeKey returns the wire.ClassShape key of the device's shape with the given number.
+// shapeKey returns the storage key of the device's measurement shape (type and series names) with the given number.
 func (p *Place) shapeKey(number uint32) []byte {
 	return binary.BigEndian.AppendUint32(p.prefix(), number)
 }
@@ -54,8 +54,8 @@ func shapeFingerprint(stored []byte) uint64 {
 	return h.Sum64() >> 16
 }
 
-// Shapes returns the device's shapes, including those that are not committed yet. The result belongs to
-// the recorder and must not be modified.
+// Shapes returns the device's measurement shapes (types with their series names), including uncommitted ones. The
+// caller must not modify the result.
 func (r *Recorder) Shapes() ([]series.Shape, error) {
 	if r.shapes == nil {
 		shapes, err := r.view().Shapes()
@@ -67,8 +67,8 @@ func (r *Recorder) Shapes() ([]series.Shape, error) {
 	return r.shapes, nil
 }
 
-// shapeNumber returns the number of the shape s, and assigns and writes a new number if necessary. It
-// returns 0 if the shape is new and the device already has MaxShapes shapes.
+// shapeNumber returns the number by which stored measurements refer to s, their type and series names. A new shape is
+// given a number and written to b. It returns 0 for a new shape if the device already has [MaxShapes] shapes.
 func (r *Recorder) shapeNumber(s *series.Shape, b *wire.Batch) (uint32, error) {
 	r.scratch = s.Append(r.scratch[:0])
 	fingerprint := shapeFingerprint(r.scratch)

@@ -10,9 +10,9 @@ import (
 	"dormouse/codec/wire"
 )
 
-// Sources returns the IDs of the devices and other managed objects that have records of any of the classes in the time
-// bucket b. It returns the first limit IDs that are greater than after, in ascending order, so that callers can page
-// through them. Each ID costs one seek per class.
+// Sources returns one page of the IDs of devices and other objects that have records of the given classes in time
+// bucket b. The page starts after the given ID and holds up to limit IDs in ascending order. Each ID costs one seek per
+// class.
 func (a *Everyone) Sources(b series.Bucket, after ids.Object, limit int, classes ...wire.Class) (sources []ids.Object, err error) {
 	end := wire.PrefixEnd(b.Append(nil, a.Tenant))
 	for _, class := range classes {

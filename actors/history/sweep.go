@@ -79,9 +79,8 @@ func (s *bucketScan) points(wanted Wanted, visit func(ids.Object, *series.Point)
 	})
 }
 
-// each calls visit for each record of the class that may overlap the scan's time window. The argument packed
-// is the key of the last record that has been compacted. If that key lies in the time bucket being scanned,
-// the records up to and including it are skipped.
+// each calls visit for each record of the class that may overlap the scan's time window. The second argument is the key
+// of the last compacted record, or nil. If it lies in the scanned time bucket, the scan starts after it.
 func (s *bucketScan) each(class wire.Class, packed []byte, visit func(k series.Key, value []byte) error) error {
 	from := s.bucket.Append(nil, s.Tenant)
 	to := wire.PrefixEnd(from)

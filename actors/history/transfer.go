@@ -12,9 +12,9 @@ import (
 	"dormouse/internal/domain/changelog"
 )
 
-// Transfer describes the step-by-step move of a device's history from one tenant to another. Its record
-// is stored in the shard from the batch that moves the device until the batch of the last step. While
-// the record exists, the old tenant sees none of the device's data. Transfers require format level 3.
+// Transfer describes an unfinished move of a device's history from one tenant to another. It is stored when the device
+// moves, and deleted with the last step. Meanwhile, the old tenant sees none of the device's data. Transfers require
+// data format level 3.
 type Transfer struct {
 	Device   ids.Object
 	From, To string // the tenants' names as they appear in stored records
@@ -38,7 +38,7 @@ func (t *Transfer) append(dst []byte) []byte {
 	return wire.AppendText(dst, t.Retention)
 }
 
-// Transfers returns the shard's unfinished transfers.
+// Transfers returns the shard's unfinished moves of device history between tenants.
 func Transfers(s State, shard ids.Shard) ([]Transfer, error) {
 	return scanTransfers(s, shard, []byte(transferPrefix))
 }
@@ -102,9 +102,8 @@ const (
 	stepBytes   = 1 << 20
 )
 
-// ContinueTransfer moves the next part of a device's history to its new tenant. The preconditions of
-// [Recorder.StartTransfer] apply. The result done is true once the transfer is complete. If it was already
-// complete, nothing is written.
+// ContinueTransfer moves the next part of a device's history to its new tenant, and reports whether the move is
+// complete. It writes nothing if the move was already complete. The preconditions of [Recorder.StartTransfer] apply.
 func (r *Recorder) ContinueTransfer(t Transfer, sieve Sieve, b *wire.Batch) (done bool, err error) {
 	all, err := Transfers(r.place.State, r.place.Shard)
 	if err != nil || !slices.Contains(all, t) {
@@ -113,12 +112,11 @@ func (r *Recorder) ContinueTransfer(t Transfer, sieve Sieve, b *wire.Batch) (don
 	return r.StartTransfer(t, sieve, b)
 }
 
-// StartTransfer performs the first step of moving a device's history from its old tenant to the recorder's
-// tenant. Open alarms move first, so that the device can clear them with its next message. IDs are preserved
-// unless the new tenant already uses them. The result done is true if the old tenant has no data left.
+// StartTransfer moves the first part of a device's history to the recorder's tenant, and reports whether the move is
+// complete. Records keep their IDs unless the new tenant already uses them.
 //
-// All earlier writes for the device, and all compaction steps of the [Packer], must have been committed. No
-// new ones may start until b is committed.
+// All earlier writes for the device and all compaction steps must be committed first. No new ones may start until b is
+// committed.
 func (r *Recorder) StartTransfer(t Transfer, sieve Sieve, b *wire.Batch) (done bool, err error) {
 	from := r.place
 	var found bool
@@ -127,6 +125,7 @@ func (r *Recorder) StartTransfer(t Transfer, sieve Sieve, b *wire.Batch) (done b
 		return err == nil, err
 	}
 	s := step{Recorder: r, from: &from, fromLog: r.log.In(t.From), sieve: sieve, batch: b, limit: len(b.Bytes()) + stepBytes, taken: map[series.Key]bool{}}
+	// Open alarms move first, so that the device can clear them with its next message.
 	for _, part := range []func() (bool, error){s.openAlarms, s.reports, s.measurements} {
 		if done, err = part(); err != nil {
 			return false, fmt.Errorf("history: cannot transfer the data of device %s to its new tenant: %w", t.Device, err)
@@ -140,8 +139,8 @@ func (r *Recorder) StartTransfer(t Transfer, sieve Sieve, b *wire.Batch) (done b
 	return true, from.dropRange(wire.ClassShape, from.prefix(), wire.PrefixEnd(from.prefix()), b)
 }
 
-// step holds the state of one step of a transfer. Its methods openAlarms, reports and measurements each
-// report whether they have moved all data of their kind.
+// step moves one batch's worth of a device's history to a new tenant. It tracks how much it has moved, so that it can
+// stop at the size limits.
 type step struct {
 	*Recorder
 	from    *Place

@@ -39,8 +39,8 @@ func (s *step) measurements() (done bool, err error) {
 	return true, nil
 }
 
-// takePoints reads, deletes and returns the device's measurements in one time bucket of the old tenant, until
-// this step of the transfer reaches its size limit. The result whole reports whether the bucket is now empty.
+// takePoints removes the device's measurements in one time bucket from the old tenant and returns them. It stops at the
+// step's size limit, and reports whether it emptied the bucket.
 func (s *step) takePoints(bucket series.Bucket) (points []series.Point, whole bool, err error) {
 	size := len(s.batch.Bytes())
 	for _, class := range []wire.Class{wire.ClassChunk, wire.ClassMeasurement} {
@@ -89,9 +89,8 @@ func (s *step) parsePoints(class wire.Class, key, value []byte) ([]series.Point,
 	return parseRows(key, value)
 }
 
-// putPoints writes the measurements of one time bucket to the device's new tenant, omitting those that the
-// transfer's [Sieve] rejects. It converts their shape numbers, which identify type and series names, to the
-// new tenant's numbering.
+// putPoints writes the measurements of one time bucket to the device's new tenant. It omits those that the transfer's
+// filter rejects.
 func (s *step) putPoints(points []series.Point, shapes *ShapeTable) error {
 	kept := points[:0]
 	for _, p := range points {
@@ -102,6 +101,7 @@ func (s *step) putPoints(points []series.Point, shapes *ShapeTable) error {
 		if shape == nil || !s.sieve.Measurement(&p, shape) {
 			continue
 		}
+		// Convert the shape number to the new tenant's numbering.
 		if p.Shape, err = s.shapeNumber(shape, s.batch); err != nil {
 			return err
 		}
@@ -123,8 +123,8 @@ func (s *step) putPoints(points []series.Point, shapes *ShapeTable) error {
 	return s.write(kept, s.batch)
 }
 
-// avoidOwnPoints sorts points, and assigns a new sequence number to each point whose key the device's
-// committed measurements already use.
+// avoidOwnPoints keeps the given measurements from overwriting the device's committed ones. Each measurement whose key
+// is taken gets a new sequence number. The slice is sorted in place.
 func (r *Recorder) avoidOwnPoints(points []series.Point) error {
 	byKey := func(a, b series.Point) int { return compare(&a, &b) }
 	slices.SortFunc(points, byKey)

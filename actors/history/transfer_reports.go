@@ -128,11 +128,10 @@ func (s *step) reports() (done bool, err error) {
 	return true, nil
 }
 
-// report writes one event or cleared alarm to the device's new tenant, unless the transfer's [Sieve] rejects
-// it. Forwarding records, which map an alarm's ID to its key, are skipped because they are recreated with
-// their alarm.
+// report writes one event or cleared alarm to the device's new tenant, unless the transfer's filter rejects it.
 func (s *step) report(r *Report) (err error) {
 	s.movedReports++
+	// Forwarding records, which map an alarm's ID to its key, are recreated with their alarm.
 	if r.Moved != nil {
 		return nil
 	}
