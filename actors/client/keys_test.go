@@ -154,6 +154,7 @@ func TestLeakedListCannotBringKeysBack(t *testing.T) {
 		}
 		replace(d, string(leaked.PSKKey.Bytes()))
 		d.check(importList())
+		d.wantState(keyring.StateReinstated)
 	}
 }
 

@@ -189,6 +189,7 @@ func (e *Endpoint) planRingForEdit(old *Provision, edited *provision.Device) (ch
 	return func(r *keyring.Ring) {
 		r.LacksBootstrap = !getsKeyByBootstrap(edited)
 		if !isSame && previous.BootstrapIdentity() != "" {
+			r.Bootstrap.IsReinstated = e.isSuperseded(e.mustReadCredentials(), edited.BootstrapPSKKey.Bytes())
 			r.ReplaceBootstrapKey(e.bootstrapKeyOf(&previous, old.Serial))
 		}
 	}, err

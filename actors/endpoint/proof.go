@@ -115,6 +115,7 @@ func (e *Endpoint) prove(now time.Time, ev *SetCredentials, old *Credentials, ri
 	if !ring.IsZero() {
 		configuration, _ := e.provisioned() // the caller has read it
 		describeBootstrap(&ring, configuration)
+		ring.Server.IsReinstated = e.isSuperseded(*old, ev.Key)
 		c.ring = old.ring
 		c.setRing(ring, e.shard.Env.level())
 	}

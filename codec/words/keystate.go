@@ -5,7 +5,7 @@ import "slices"
 // KeyStates lists the states of a device's pre-shared keys. The search key "key:" accepts each of them, and also "old",
 // which stands for "waiting" and all states after it.
 var KeyStates = [...]string{
-	"none", "unchanged", "inUse", "unused", "cutOff",
+	"none", "unchanged", "inUse", "unused", "cutOff", "reinstated",
 	"waiting", "delivered", "noBootstrap", "refused", "givenUp", "bootstrapRefused", "reverted", "oldBootstrap",
 }
 

@@ -186,7 +186,7 @@ func (k *keysCommand) rotate() error {
 	if err != nil {
 		return k.interrupted(outcome, err)
 	}
-	_ = k.say("New keys are waiting for %s. The old keys are still valid.", countOf(outcome.Changed, "device"))
+	_ = k.say("New keys are waiting for %s. No old key has been ended yet.", countOf(outcome.Changed, "device"))
 	k.printWarnings(outcome.Remarks())
 	if outcome.BootstrapKeyStaysValid > 0 {
 		_ = k.say("If the bootstrap keys have leaked too, repeat the command with --bootstrap-key.")

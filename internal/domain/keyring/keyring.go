@@ -58,6 +58,9 @@ type Account struct {
 	Progress Progress
 	Older    []Key // still valid
 	Ended    []Key // kept only to name the cause of a rejection
+
+	Overtaken    uint8 // how many keys at the end of Older the device had replaced before the last rotation
+	IsReinstated bool  // the newest key is one that the account had given up before
 }
 
 // Rotate makes room for a new key. The argument is the key that has been the newest so far.
@@ -68,6 +71,10 @@ func (a *Account) Rotate(previous Key) error {
 	if len(a.Older) == MaxOlder {
 		return ErrTooMany
 	}
+	if a.Progress >= Delivered {
+		a.Overtaken = uint8(len(a.Older))
+	}
+	a.IsReinstated = false
 	a.Older = append([]Key{previous}, a.Older...)
 	a.Progress = Waiting
 	return nil
@@ -90,6 +97,7 @@ func (a *Account) endFrom(i int) {
 	}
 	a.Older = a.Older[:i:i]
 	a.Ended = ended
+	a.Overtaken = 0
 }
 
 // Accepts reports whether an older key with the given serial number is valid.
@@ -140,10 +148,16 @@ func (r *Ring) UseServerKey(serial uint64) {
 func (r *Ring) UseBootstrapKey(serial uint64) {
 	r.IsCutOff = false
 	r.Bootstrap.use(serial)
-	if r.Bootstrap.Accepts(serial) && r.Bootstrap.Progress >= Delivered {
-		r.Bootstrap.Progress = Offered
+	if r.Bootstrap.wasReplacedOnDevice(serial) {
+		r.Bootstrap.Progress = min(r.Bootstrap.Progress, Offered)
 		r.HasReverted = true
 	}
+}
+
+// wasReplacedOnDevice reports whether the device has accepted a successor of a valid key.
+func (a *Account) wasReplacedOnDevice(serial uint64) bool {
+	i := a.indexOf(serial)
+	return i >= 0 && (a.Progress >= Delivered || i >= len(a.Older)-int(a.Overtaken))
 }
 
 // RetireBootstrapKeys ends all bootstrap keys but the newest.

@@ -41,12 +41,23 @@ func TestFirstEndedKeyIsNeverForgotten(t *testing.T) {
 	}
 }
 
+func TestSecondRotationDoesNotHideALostKey(t *testing.T) {
+	for used, want := range map[uint64]State{1: StateReverted, 2: StateWaiting} {
+		r := Ring{Bootstrap: Account{Progress: Delivered, Older: []Key{{Serial: 1}}}}
+		err := r.Bootstrap.Rotate(Key{Serial: 2})
+		r.UseBootstrapKey(used)
+		if err != nil || r.State() != want {
+			t.Errorf("after a use of key %d: %s, %v", used, r.State().Text(), err)
+		}
+	}
+}
+
 func FuzzRecord(f *testing.F) {
 	example := Ring{
 		Server:   Account{Progress: Offered, Older: []Key{{"a", []byte{0xbb}, 7}}},
 		Delivery: Delivery{HasBegun: true, Requests: 1, Registration: 3},
 	}
-	if got := hex.EncodeToString(example.Append(nil)); got != "02000401"+"000003"+"0107016101bb"+"000000" {
+	if got := hex.EncodeToString(example.Append(nil)); got != "02000000000401"+"000003"+"0107016101bb"+"000000" {
 		f.Fatal(got)
 	}
 	f.Add(example.Append(nil))

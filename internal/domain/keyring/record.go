@@ -6,22 +6,24 @@ import (
 	"dormouse/codec/wire"
 )
 
-func (r *Ring) flags() [8]*bool {
+func (r *Ring) flags() [10]*bool {
 	return [...]*bool{
 		&r.LacksBootstrap, &r.KeepsBootstrapKey, &r.Delivery.HasBegun, &r.Delivery.IsRefused, &r.Delivery.IsOver,
-		&r.IsGuarded, &r.HasReverted, &r.IsCutOff,
+		&r.IsGuarded, &r.HasReverted, &r.IsCutOff, &r.Server.IsReinstated, &r.Bootstrap.IsReinstated,
 	}
 }
 
 // Append appends the stored form (docs/formats/credentials.md).
 func (r *Ring) Append(dst []byte) []byte {
-	var flags byte
+	var flags uint16
 	for i, isSet := range r.flags() {
 		if *isSet {
 			flags |= 1 << i
 		}
 	}
-	dst = append(dst, byte(r.Server.Progress), byte(r.Bootstrap.Progress), flags, r.Delivery.Requests)
+	dst = append(dst, byte(r.Server.Progress), byte(r.Bootstrap.Progress), r.Server.Overtaken, r.Bootstrap.Overtaken)
+	dst = binary.BigEndian.AppendUint16(dst, flags)
+	dst = append(dst, r.Delivery.Requests)
 	dst = wire.AppendTime(dst, r.Delivery.AcceptedAt)
 	dst = binary.BigEndian.AppendUint16(dst, r.Delivery.Registration)
 	for _, list := range r.lists() {
@@ -40,14 +42,16 @@ func (r *Ring) Append(dst []byte) []byte {
 func Parse(f *wire.Fields) (r Ring) {
 	r.Server.Progress = Progress(f.Byte())
 	r.Bootstrap.Progress = Progress(f.Byte())
-	flags := f.Byte()
+	r.Server.Overtaken = f.Byte()
+	r.Bootstrap.Overtaken = f.Byte()
+	flags := f.Uint16()
 	for i, isSet := range r.flags() {
 		*isSet = flags&(1<<i) != 0
 	}
 	r.Delivery.Requests = f.Byte()
 	r.Delivery.AcceptedAt = f.Time()
 	r.Delivery.Registration = f.Uint16()
-	isValid := max(r.Server.Progress, r.Bootstrap.Progress) <= InUse && !r.IsZero()
+	isValid := max(r.Server.Progress, r.Bootstrap.Progress) <= InUse && flags>>len(r.flags()) == 0 && !r.IsZero()
 	for _, list := range r.lists() {
 		for range f.Byte() {
 			*list = append(*list, Key{Serial: f.Uvarint(), Identity: f.Text(), Encrypted: f.Bytes()})

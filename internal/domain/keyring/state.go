@@ -10,6 +10,7 @@ const (
 	StateInUse
 	StateUnused
 	StateCutOff
+	StateReinstated
 	StateWaiting
 	StateDelivered
 	StateNoBootstrap
@@ -33,6 +34,7 @@ func (s State) Text() string {
 		StateUnused:           "The older keys have been ended, and the device has not connected with its new key.",
 		StateCutOff:           "No older key is valid, but the device may lack its new bootstrap key, and would then be unable to bootstrap.",
 		StateReverted:         "The old bootstrap key was used again. Either the device does not store its keys, or somebody else has the new ones.",
+		StateReinstated:       "A key that had been replaced was set again. Rotate it if it has leaked.",
 		StateWaiting:          "A new key is waiting for the device's next bootstrap.",
 		StateDelivered:        "The new key was delivered or supplied, but the device has not used it yet.",
 		StateNoBootstrap:      "The device does not use bootstrap or has lost access to it, so you must install a new key on it yourself.",
@@ -59,6 +61,8 @@ func (r *Ring) State() State {
 		return r.stateOfDelivery()
 	case len(r.Bootstrap.Older) > 0:
 		return StateOldBootstrap
+	case r.Server.IsReinstated || r.Bootstrap.IsReinstated:
+		return StateReinstated
 	case r.Server.Progress == Unchanged:
 		return StateUnchanged
 	case r.Server.Progress == InUse && r.IsCutOff:

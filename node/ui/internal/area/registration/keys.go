@@ -112,7 +112,7 @@ func rotateKeys(v *web.Visit) (string, error) {
 		return p.Address(""), nil
 	}
 	id, err := p.client(v).Deliver(v.Context(), keyrotation.Plan(), outcome)
-	return fmt.Sprint(web.Root, "campaigns/", id), err
+	return fmt.Sprint(web.Root, "firmware/campaigns/", id), err
 }
 
 func showRetirement(v *web.Visit) (web.View, error) {
