@@ -11,6 +11,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -76,7 +77,13 @@ func runIn(ctx context.Context, program, folder string, out io.Writer) (err erro
 	}
 
 	say("Starting a temporary node in %s.", folder)
-	n, err := startNode(ctx, program, folder)
+	tiles, stopTiles, err := startTileServer()
+	if err != nil {
+		return err
+	}
+	defer stopTiles()
+	say("Serving the streets for its map on %s.", strings.TrimPrefix(tiles, "http://"))
+	n, err := startNode(ctx, program, folder, tileFlags(tiles))
 	if err != nil {
 		fail(err)
 		return context.Cause(ctx)

@@ -28,7 +28,7 @@ const (
 // nodeFlags make the node small, and turn off what the meters do not need.
 var nodeFlags = []string{
 	"--accept-unknown=false", "--firmware-http=off", "--firmware-https=off", "--firmware-probation=10s",
-	"--read-after-register=off", "--shards=4", "--cache=32MiB", "--low-space=32MiB", "--full-space=16MiB",
+	"--read-after-register=off", "--shards=4", "--cache=32MiB", "--low-space=32MiB", "--full-space=16MiB", "--node=demo",
 }
 
 // node is the demo's server.
@@ -38,11 +38,11 @@ type node struct {
 	password        string // of all users
 }
 
-// startNode starts a node that keeps all of its files in folder. The caller must call stop.
-func startNode(ctx context.Context, program, folder string) (n *node, err error) {
+// startNode starts a node with additional flags. The node keeps all of its files in folder. The caller must call stop.
+func startNode(ctx context.Context, program, folder string, flags []string) (n *node, err error) {
 	n = &node{program: program, folder: folder, password: strings.ToLower(rand.Text()[:16])}
 	n.Process, err = server.Start(ctx, server.Options{
-		Program: program, Flags: nodeFlags, Data: filepath.Join(folder, "data"),
+		Program: program, Flags: slices.Concat(nodeFlags, flags), Data: filepath.Join(folder, "data"),
 		Begin: func(c *exec.Cmd) error {
 			n.isolate(c, "DORMOUSE_ADMIN_PASSWORD="+n.password)
 			return c.Start()

@@ -20,9 +20,9 @@ type district struct {
 
 var districts = []district{
 	{"Old Town", 0, 0, 0.2, []string{"Market Street", "Church Lane", "Castle Street", "Bakers Row", "Bridge Street", "Well Lane", "Tower Walk"}},
-	{"Riverside", -700, 1500, -0.5, []string{"Mill Lane", "Ferry Road", "Willow Walk", "Quay Street", "Heron Way"}},
-	{"Hillside", 1200, 900, 0.7, []string{"Beacon Road", "Quarry Lane", "Ridge Way"}},
-	{"Orchards", 300, -1500, 1.2, []string{"Hazel Grove", "Cherry Lane", "Pear Tree Close", "Walnut Avenue", "Bramble Way"}},
+	{"Riverside", -230, 900, -0.4, []string{"Mill Lane", "Ferry Road", "Willow Walk", "Quay Street", "Heron Way"}},
+	{"Hillside", 520, 720, 0.4, []string{"Beacon Road", "Quarry Lane", "Ridge Way"}},
+	{"Orchards", 200, -880, 1.2, []string{"Hazel Grove", "Cherry Lane", "Pear Tree Close", "Walnut Avenue", "Bramble Way"}},
 }
 
 const (
@@ -62,14 +62,25 @@ func newTown(start time.Time) (t town) {
 	return t
 }
 
-// position returns where a house stands. Odd and even houses are on opposite sides of their street.
+// position returns where a house stands on the globe.
 func (d district) position(street, house int) (latitude, longitude float64) {
-	along := float64(house-housesPerStreet/2) * 60
-	across := float64(street-len(d.streets)/2)*130 + float64(house%2)*35
+	p := d.plot(street, house)
+	return centreLatitude + p.north/metresPerDegree, centreLongitude + p.east/metresPerDegree/math.Cos(centreLatitude*math.Pi/180)
+}
+
+// point is a place in metres from the centre of the town.
+type point struct{ east, north float64 }
+
+// plot returns the centre of a house. Odd and even houses are on opposite sides of their street.
+func (d district) plot(street, house int) point {
+	return d.beside(street, float64(house-housesPerStreet/2)*60+30, float64(house%2)*60-30)
+}
+
+// beside returns the place that is some metres along a street from its middle, and some metres to its left.
+func (d district) beside(street int, along, left float64) point {
+	across := float64(street-len(d.streets)/2)*130 + left
 	sin, cos := math.Sincos(d.bearing)
-	north := d.north + along*sin + across*cos
-	east := d.east + along*cos - across*sin
-	return centreLatitude + north/metresPerDegree, centreLongitude + east/metresPerDegree/math.Cos(centreLatitude*math.Pi/180)
+	return point{d.east + along*cos - across*sin, d.north + along*sin + across*cos}
 }
 
 // find returns the meter with an endpoint name, which must exist.
