@@ -73,9 +73,25 @@ func (a *App) openStore(o Options) error {
 		}
 		return err
 	}
-	a.logger.Info("opened the data directory", "dir", a.config.Data, "shards", int(a.store.Shards()), "cache", memory.Cache, "memtable", memory.MemTable,
-		"contacts", memory.Contacts)
+	a.logger.Info("opened the data directory", "dir", a.config.Data, "shards", int(a.store.Shards()))
+	a.logMemory()
 	return nil
+}
+
+// logMemory tells the operator how large the node's caches may become, and which memory limit applies.
+func (a *App) logMemory() {
+	limit := "none"
+	if a.memory.Limit > 0 {
+		limit = inMebibytes(a.memory.Limit)
+	}
+	a.logger.Info("the caches grow as needed, up to these sizes (see --cache)",
+		"stored_data", inMebibytes(a.memory.Cache), "sleeping_devices", inMebibytes(a.memory.Contacts), "memory_limit", limit)
+}
+
+// inMebibytes formats a number of bytes as the settings do, rounded up to whole MiB.
+func inMebibytes(bytes int64) string {
+	const mebibyte = 1 << 20
+	return config.Size((bytes + mebibyte - 1) / mebibyte * mebibyte).String()
 }
 
 // obeyed is what endpoints obey of a configuration.

@@ -24,7 +24,7 @@ func (a *App) openFormats(Options) (err error) {
 	if a.formats, err = formats.Open(format.Program(), a.store, told); err != nil {
 		return fmt.Errorf("app: cannot open %s: %w", a.config.Data, err)
 	}
-	a.logger.Info("format", "writes", int(a.formats.Level()), "reads", a.formats.Program().String())
+	a.logger.Info("this release supports the format level of the stored data", "format_level", int(a.formats.Level()), "supported", a.formats.Program().String())
 	return nil
 }
 

@@ -101,10 +101,11 @@ func applyLimit(limit uint64, cache Size, logger *slog.Logger) (Memory, error) {
 		return planUnlimited(cache), nil
 	}
 	m := Plan(int64(limit), cache)
-	set, err := memlimit.Set(memlimit.WithProvider(memlimit.Limit(uint64(m.GoLimit))), memlimit.WithRatio(1), memlimit.WithLogger(logger))
+	set, err := memlimit.Set(memlimit.WithProvider(memlimit.Limit(uint64(m.GoLimit))), memlimit.WithRatio(1))
 	if err != nil {
 		return m, fmt.Errorf("setting GOMEMLIMIT: %w", err)
 	}
 	m.GoLimit = set
+	logger.Debug("the memory limit of the Go runtime (GOMEMLIMIT) is in effect", "bytes", set)
 	return m, nil
 }

@@ -1,0 +1,23 @@
+package app
+
+import (
+	"log/slog"
+	"strings"
+	"testing"
+
+	"dormouse/node/config"
+)
+
+func TestStartLogGivesSizesWithUnits(t *testing.T) {
+	for want, memory := range map[string]config.Memory{
+		"stored_data=754MiB sleeping_devices=2260MiB memory_limit=none": config.Plan(0, 789_798_016),
+		"stored_data=128MiB sleeping_devices=256MiB memory_limit=1GiB":  config.Plan(1<<30, 0),
+	} {
+		var log strings.Builder
+		a := &App{logger: slog.New(slog.NewTextHandler(&log, nil)), memory: memory}
+		a.logMemory()
+		if !strings.Contains(log.String(), want) {
+			t.Errorf("the log lacks %q: %s", want, &log)
+		}
+	}
+}
