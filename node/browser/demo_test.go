@@ -72,6 +72,15 @@ func (d *demoProcess) await(text string) {
 	d.t.Fatalf("the demo has ended without printing %q", text)
 }
 
+// leave closes the page, which would otherwise report the loss of its connection when the demo stops.
+func (w *window) leave() {
+	w.base = "about:blank"
+	w.visit("")
+}
+
+// tilesLoaded is true if the map has tiles, and the browser could decode all of them.
+const tilesLoaded = `document.querySelector("img.leaflet-tile") && !document.querySelector("img.leaflet-tile:not(.leaflet-tile-loaded)")`
+
 // TestDemo follows the links that the demo prints. It spends most of its time waiting for the silent meter,
 // which counts as lost after one minute.
 func TestDemo(t *testing.T) {
@@ -103,7 +112,8 @@ func TestDemo(t *testing.T) {
 
 	w.signIn(d.printed["Name"], d.printed["Password"])
 	follow("Guided tour", "A tour of the demo")
-	follow("Map", "200 devices on the map")
+	follow("Map", "200 devices on the map", "Market Street 1", "Simulated streets")
+	w.until("the streets", tilesLoaded)
 	follow("Districts", "Old Town", "70 devices", "Riverside", "Hillside", "Orchards")
 	follow("Daily rhythm", "Average flow of 200 devices", "Simulated meter 076")
 	follow("Consumption", "Water total of 200 devices")
@@ -122,15 +132,39 @@ func TestDemo(t *testing.T) {
 
 	d.await("The demo is complete")
 	follow("Silent meter", "Market Street 4", "Lost since")
-	follow("Campaign", "paused automatically", "Resume without hardware SIM-C")
+	follow("Campaign", "paused automatically", "Resume without hardware SIM-C", "whose battery level is not below 20 %")
 	follow("Open", "1 of 200 devices needs attention", "3 major alarms are open", "Asleep")
+	for _, problem := range []string{"Show 1 device", "Possible leak", "Battery level is", "Show 6 alarms"} {
+		w.within("problems", problem)
+	}
+	w.until("one row for the silent meter", `!document.querySelector("#problems [href*=Unavailability]")`)
 	w.visit("/ui/alarms")
 	w.see("Possible leak")
+	w.lacks("c8y_")
+	w.lacks("dormouse_")
 	w.see("9 open alarms")                 // the leak, six batteries, the silent meter and the campaign
 	command(" 200 0 ", 2, "rules", "list") // both rules can evaluate all meters
 
-	w.base = "about:blank" // an open page would report the loss of its connection
-	w.visit("")
+	// On a phone, the first alarm begins in the upper part of the screen, and the controls are one tap away.
+	w.resize(phone)
+	w.until("room for the alarms", `document.querySelector(".alarms").getBoundingClientRect().top < 0.4 * innerHeight`)
+	w.press("Filter and actions")
+	w.fill("Type", "dormouse_Rule_leak")
+	w.press("Filter")
+	w.see("Filter and actions: Alarm rule “leak”")
+	w.lacks("Battery level")
+
+	// The technician's start page has the leak, and the only weak battery of Riverside.
+	technician := open(t, &node{}, desktop)
+	technician.base = w.base
+	technician.signIn("simulated/technician", d.printed["Password"])
+	technician.within("problems", "Possible leak")
+	technician.within("problems", "Battery level is 12 %")
+	technician.lacks("6 alarms")
+	technician.inspect("demo-technician")
+	technician.leave()
+
+	w.leave()
 	if err := d.Process.Signal(os.Interrupt); err != nil {
 		t.Fatal(err)
 	}

@@ -52,7 +52,7 @@ func TestListOfDevices(t *testing.T) {
 	w.fill("Find a device", "lamp 3")
 	w.until("a device below the search", `document.querySelector("#hits a b").innerText === "Lamp 3"`)
 	w.fill("Find a device", "wrong key")
-	w.within("hits", "Refused devices")
+	w.within("hits", "Rejected devices")
 	w.fill("Find a device", "gps")
 	w.within("hits", "Map")
 	w.fill("Find a device", "locat")

@@ -31,7 +31,7 @@ func TestAlarmsOfAllDevices(t *testing.T) {
 	w.see("101 open alarms, 1 critical")
 	w.see("Water runs for <b>six</b> hours")
 	w.inspect("alarms-many")
-	w.press("See 100")
+	w.press("Show 100 alarms")
 	w.see("Acknowledge all 100")
 
 	// An alarm that the person has not seen is not acknowledged with the others.
@@ -96,7 +96,7 @@ func TestOperationsOfAllDevices(t *testing.T) {
 	w.signIn("admin", apptest.AdminPassword)
 	w.press("Operations")
 	w.see("28 operations are waiting for their devices")
-	w.press("See 26")
+	w.press("Show 26 operations")
 	w.see("22 more in its queue")
 	w.inspect("operations-waiting")
 	w.until("the stream", `document.querySelector("tr[data-live]")`)

@@ -91,7 +91,7 @@ func TestGatewayAndItsEndDevices(t *testing.T) {
 	w.visit(endDevice + "/settings")
 	w.see("Changes take effect immediately.")
 	w.lacks("Bootstrap")
-	w.lacks("Register it")
+	w.lacks("Add the device")
 	shoot("settings")
 	w.visit(endDevice + "/delete")
 	w.see("If its gateway still lists it, it will reappear as a new device.")

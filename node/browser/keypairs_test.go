@@ -26,7 +26,7 @@ func TestADeviceWithAKeyPair(t *testing.T) {
 	w.until("no error", `!document.querySelector(".say.wrong")`)
 	w.until("no private key in the command", `/x509ClientPrivateKey/.test(slip.textContent) && !/PRIVATE KEY/.test(slip.textContent)`)
 	w.picture("register-x509")
-	w.press("Register")
+	w.press("Add device")
 	w.see("Waiting for its first check-in")
 	w.see("issued by a CA that this tenant trusts")
 

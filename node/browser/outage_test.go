@@ -179,7 +179,7 @@ func TestOutage(t *testing.T) {
 	w.see("admin dismissed this until tomorrow")
 	w.press("Restore")
 	w.until("no problem aside", `!document.querySelector("#problems .others")`)
-	w.press(fmt.Sprint("See ", o.locks))
+	w.press(fmt.Sprint("Show ", o.locks, " devices"))
 	w.see("lock-2")
 	w.lacks("meter-")
 	w.press("lock-2")
@@ -187,7 +187,7 @@ func TestOutage(t *testing.T) {
 	w.inspect("device-refused")
 
 	w.press("Overview")
-	w.press(fmt.Sprint("See ", o.perCell))
+	w.press(fmt.Sprint("Show ", o.perCell, " devices"))
 	w.see(fmt.Sprint(o.perCell, " devices ", state))
 	w.press("Run a command")
 	w.fill("Commands, one per line", "read /3/0/0")

@@ -32,7 +32,7 @@ func TestUsersAndWhoDeletedADevice(t *testing.T) {
 	n.store(t, http.MethodPut, kept, fields{"floor": 3})
 	w := open(t, n, desktop)
 	w.signIn("admin", apptest.AdminPassword)
-	w.press("People")
+	w.press("Users")
 	w.fill("User name", "fitter")
 	w.fill("First password", goodPassword)
 	if _, _, body := w.command("Add the user"); body != `{"accessRoles":["reader"],"password":"...","userName":"fitter"}` {
@@ -119,7 +119,7 @@ func TestTenantPages(t *testing.T) {
 	n := start(t)
 	w := open(t, n, desktop)
 	w.signIn("admin", apptest.AdminPassword)
-	w.press("People")
+	w.press("Users")
 	w.press("Tenants")
 	w.fill("ID", "acme")
 	w.fill("Name of its first admin", "owner")

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp"
@@ -22,6 +23,9 @@ import (
 
 // maxPicture is the maximum size of a screenshot in bytes. The screenshots of the manual are built into the program.
 const maxPicture = 80_000
+
+// maxDemoPicture is the maximum size of the README's picture of the demo, which is not built into the program.
+const maxDemoPicture = 160_000
 
 // TestPicture writes the screenshots of the README and the manual below the folder PICTURES.
 func TestPicture(t *testing.T) {
@@ -36,6 +40,19 @@ func TestPicture(t *testing.T) {
 		w.signIn("admin", apptest.AdminPassword)
 		return n, w
 	}
+	t.Run("demo", func(t *testing.T) {
+		w := open(t, &node{}, size{1600, 900})
+		d := startDemo(t, installPrograms(t))
+		d.await("The demo is complete")
+		w.base = strings.TrimSuffix(d.printed["Open"], "/ui/")
+		w.colours("light")
+		w.signIn(d.printed["Name"], d.printed["Password"])
+		w.visit("/ui/map")
+		w.until("the markers", mapDrawn)
+		w.until("the streets", tilesLoaded)
+		w.savePictureWithin(filepath.Join(docs, "demo.png"), maxDemoPicture)
+		w.leave()
+	})
 	t.Run("chart", func(t *testing.T) {
 		n, w := begin(t)
 		n.coldRooms(t)
@@ -61,10 +78,16 @@ func TestPicture(t *testing.T) {
 	})
 }
 
-// savePicture saves the window as a PNG file with 256 colours, which is much smaller than the browser's own file.
+// savePicture saves a screenshot that is small enough for the manual.
 func (w *window) savePicture(file string) {
 	w.t.Helper()
-	w.see("Live, n1")
+	w.savePictureWithin(file, maxPicture)
+}
+
+// savePictureWithin saves the window as a PNG file with 256 colours, which is much smaller than the browser's own file.
+func (w *window) savePictureWithin(file string, maxBytes int) {
+	w.t.Helper()
+	w.see("Live, ")
 	shot, err := chromedp.Run(w.ctx, chromedp.CaptureScreenshot())
 	if err != nil {
 		w.t.Fatal(err)
@@ -76,8 +99,8 @@ func (w *window) savePicture(file string) {
 	small := image.NewPaletted(picture.Bounds(), commonColours(picture))
 	draw.Draw(small, small.Rect, picture, image.Point{}, draw.Src)
 	var out bytes.Buffer
-	if err := (&png.Encoder{CompressionLevel: png.BestCompression}).Encode(&out, small); err != nil || out.Len() > maxPicture {
-		w.t.Fatalf("%s has %d bytes, and may have %d: %v", file, out.Len(), maxPicture, err)
+	if err := (&png.Encoder{CompressionLevel: png.BestCompression}).Encode(&out, small); err != nil || out.Len() > maxBytes {
+		w.t.Fatalf("%s has %d bytes, and may have %d: %v", file, out.Len(), maxBytes, err)
 	}
 	if err := os.WriteFile(file, out.Bytes(), 0o644); err != nil {
 		w.t.Fatal(err)

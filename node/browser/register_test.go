@@ -30,8 +30,8 @@ func TestRegisteringADevice(t *testing.T) {
 	w.press("Generate")
 	w.see("Copy the key now")
 	w.lacks("3 digits")
-	w.press("Register")
-	w.see("The device was not registered. Correct 1 field and try again.")
+	w.press("Add device")
+	w.see("The device was not added. Correct 1 field and try again.")
 	w.expected("422")
 	w.until("the field that is wrong", `document.activeElement.id === "lwm2mPskId"`)
 	ask[bool](w, `document.querySelector("[value=NO_SEC]").click(), true`)
@@ -86,10 +86,10 @@ func TestWhoKnocked(t *testing.T) {
 		t.Fatalf("a stranger registers: %v", err)
 	}
 	w.see("stranger")
-	w.press("Register it")
+	w.press("Add the device")
 	w.until("its name", `document.getElementById("endpointId").value === "stranger"`)
 	ask[bool](w, `document.querySelector("[value=NO_SEC]").click(), true`)
-	w.press("Register")
+	w.press("Add device")
 	w.see("Waiting for its first check-in")
 	if err := d.Register(); err != nil {
 		t.Fatal(err)

@@ -166,10 +166,10 @@ func TestBackAfterAForm(t *testing.T) {
 	for name, w := range map[string]*window{"with-scripts": open(t, n, desktop), "without-scripts": open(t, n, desktop).withoutScripts()} {
 		w.signIn("admin", apptest.AdminPassword)
 		w.visit("/ui/devices/new?securityMode=NO_SEC")
-		w.press("Register")
-		w.see("The device was not registered")
+		w.press("Add device")
+		w.see("The device was not added")
 		ask[bool](w, `document.getElementById("endpointId").value = `+quoted(name)+`, true`)
-		w.press("Register")
+		w.press("Add device")
 		w.until("the device", `!location.pathname.endsWith("/new")`)
 		ask[bool](w, `history.back(), true`)
 		w.see("Only the first step is required")

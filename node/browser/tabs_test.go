@@ -145,8 +145,8 @@ func TestMessagesOfADevice(t *testing.T) {
 	w.see("Not recorded")
 
 	w.visit("/ui/devices")
-	w.press("Refused devices")
-	w.press("Register it")
+	w.press("Rejected devices")
+	w.press("Add the device")
 	w.until("the wizard, filled in", `endpointId.value === "devkit7" && document.querySelector("[value=NO_SEC]").checked`)
 }
 

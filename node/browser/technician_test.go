@@ -88,8 +88,8 @@ func TestWorkbookOfDevices(t *testing.T) {
 		return input.dispatchEvent(new Event("change", {bubbles: true}))
 	})()`)
 	w.see("Is a number of more than 15 digits")
-	w.press("Register them")
-	w.see("3 of 6 devices registered")
+	w.press("Add the devices")
+	w.see("3 of 6 devices added")
 	w.see("Correct these rows in the workbook")
 	w.lacks("The bad lines as CSV")
 }

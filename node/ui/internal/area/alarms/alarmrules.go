@@ -160,25 +160,16 @@ func nameOrID(v *web.Visit, id string) string {
 	return "the device " + id
 }
 
-// ruleOfAlarm extracts the rule name and the instance from the type of an alarm that a rule raised on a device. For
-// any other alarm type, rule is "".
-func ruleOfAlarm(alarmType string) (rule, instance string) {
-	if rest, is := strings.CutPrefix(alarmType, alarmrule.TypePrefix); is {
-		rule, instance, _ = strings.Cut(rest, "_")
-	}
-	return rule, instance
-}
-
 func openAlarmLinks(rule string, groups []backend.AlarmGroup) (links []web.Link) {
 	counts := map[string]int64{}
 	for _, g := range groups {
-		if name, _ := ruleOfAlarm(g.Type); name == rule {
+		if name, _ := fleetsummary.RuleOfAlarm(g.Type); name == rule {
 			counts[g.Type] += g.Count
 		}
 	}
 	for _, alarmType := range slices.Sorted(maps.Keys(counts)) {
 		text := words.Count(counts[alarmType], "open alarm")
-		if _, instance := ruleOfAlarm(alarmType); instance != "" && len(counts) > 1 {
+		if _, instance := fleetsummary.RuleOfAlarm(alarmType); instance != "" && len(counts) > 1 {
 			text += " of instance " + instance
 		}
 		links = append(links, web.Link{Name: text, Address: fleetsummary.AlarmFilter{Type: alarmType}.Address("")})

@@ -42,6 +42,7 @@ type alarmsPage struct {
 // alarmRow is an alarm as a list shows it.
 type alarmRow struct {
 	ID, Text, Type string
+	TypeName       string
 	Severity       statelook.Look
 	Status         string
 	Count          int64
@@ -122,6 +123,7 @@ func newAlarmRow(v *web.Visit, a *fleetsummary.Alarm, shelves *shelfFinder) alar
 		ID: a.ID, Text: withInstance(a.Text, a.ResourcePath), Type: a.Type, Severity: statelook.Severities[a.Severity],
 		Status: a.Status, Count: a.Count, Last: c.Moment(a.Time),
 	}
+	r.TypeName = fleetsummary.AlarmTypeName(a.Type)
 	r.First = r.Last
 	r.ShelvedUntil = c.Moment(shelves.shelvedUntil(v, a))
 	if !a.FirstOccurrenceTime.IsZero() {
@@ -142,7 +144,7 @@ func newAlarmRow(v *web.Visit, a *fleetsummary.Alarm, shelves *shelfFinder) alar
 // ruleLinks returns the links to open or shelve the rule that raised an alarm. For an alarm that a mapping raised,
 // it returns a link to the form that creates a rule from it.
 func ruleLinks(v *web.Visit, a *fleetsummary.Alarm) (links []web.Link) {
-	rule, _ := ruleOfAlarm(a.Type)
+	rule, _ := fleetsummary.RuleOfAlarm(a.Type)
 	shelve := "/shelve?device=" + a.Source.ID
 	if name, isFlood := strings.CutPrefix(a.Type, alarmrule.FloodPrefix); isFlood {
 		rule = name

@@ -20,7 +20,7 @@ type shelfFinder struct {
 
 // shelvedUntil returns the end of the shelving period that covers an acknowledged alarm, or the zero time.
 func (f *shelfFinder) shelvedUntil(v *web.Visit, a *fleetsummary.Alarm) (end time.Time) {
-	name, _ := ruleOfAlarm(a.Type)
+	name, _ := fleetsummary.RuleOfAlarm(a.Type)
 	if flooded, isFlood := strings.CutPrefix(a.Type, alarmrule.FloodPrefix); isFlood {
 		name = flooded
 	}

@@ -1,7 +1,6 @@
 package alarms
 
 import (
-	"cmp"
 	"net/http"
 	"net/url"
 	"slices"
@@ -12,7 +11,6 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
-	"dormouse/node/internal/devicedata/suggest"
 	"dormouse/node/ui/internal/kit/devicepage"
 	"dormouse/node/ui/internal/kit/devicesearch"
 	"dormouse/node/ui/internal/kit/fleetsummary"
@@ -23,9 +21,6 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
-
-// maxAlarmGroups limits the groups of alarms above the list.
-const maxAlarmGroups = 6
 
 // parseAlarmFilter reads and checks the filter in a URL.
 func parseAlarmFilter(q url.Values) (fleetsummary.AlarmFilter, error) {
@@ -58,7 +53,8 @@ type fleetAlarmsPage struct {
 	Sentence, Detail string
 	Choice           fleetsummary.AlarmFilter
 	Severities       []forms.Choice
-	Types            []string
+	Types            []forms.Choice
+	HasAllTypes      bool // Types is complete, so the user need not type one
 	DeviceGroups     []forms.Choice
 	DeviceGroup      web.Link // the selected device group, if there is one
 	Groups           []fleetsummary.ProblemRow
@@ -138,44 +134,43 @@ func newFleetAlarmsPage(choice fleetsummary.AlarmFilter, all *backend.AlarmGroup
 		}
 		p.Tabs = append(p.Tabs, t)
 	}
+	p.addTypes(all)
 	for i := range all.Groups {
 		g := &all.Groups[i]
-		if len(p.Types) < web.RowsPerList && !slices.Contains(p.Types, g.Type) {
-			p.Types = append(p.Types, g.Type)
-		}
 		if all.Total >= devicesearch.FewDevices && choice.Matches(g) && choice.Type == "" &&
-			len(p.Groups) < maxAlarmGroups {
-			row := alarmGroupRow(g, c)
-			row.Address = fleetsummary.AlarmFilter{Severity: g.Severity, Type: g.Type, Group: choice.Group}.Address("")
-			p.Groups = append(p.Groups, row)
+			len(p.Groups) < fleetsummary.MaxAlarmGroups {
+			p.Groups = append(p.Groups, fleetsummary.AlarmGroupRow(g, choice.Group, c))
 		}
 	}
 	return p
 }
 
-// alarmGroupTitle returns a heading that applies to all alarms of a group. If the heading is not the alarms' own
-// text, example quotes the text of the newest alarm and ends with a space.
-func alarmGroupTitle(g *backend.AlarmGroup) (title, example string) {
-	text := prose.Clip(g.Text, 120)
-	example = "For example: “" + text + "” "
-	if rule, _ := ruleOfAlarm(g.Type); rule != "" && g.Count > 1 {
-		return "Alarm rule “" + rule + "”", example
+// addTypes adds the options for the type of alarm: the chosen type, and the types of the open alarms.
+func (p *fleetAlarmsPage) addTypes(all *backend.AlarmGroups) {
+	add := func(kind string) {
+		listed := slices.ContainsFunc(p.Types, func(c forms.Choice) bool { return c.Value == kind })
+		if kind != "" && !listed && len(p.Types) < web.RowsPerList {
+			p.Types = append(p.Types, forms.Choice{
+				Value: kind, Name: fleetsummary.AlarmTypeName(kind), Chosen: kind == p.Choice.Type,
+			})
+		}
 	}
-	if g.TextsDiffer {
-		kind, _, _ := strings.Cut(g.Type, "/") // some types end with a path
-		return prose.Clip(cmp.Or(suggest.Phrase(kind), g.Type), 120), example
+	add(p.Choice.Type)
+	for _, g := range all.Groups {
+		add(g.Type)
 	}
-	return text, ""
+	p.HasAllTypes = p.Choice.Status != "CLEARED" && len(all.Groups) < web.RowsPerList
 }
 
-func alarmGroupRow(g *backend.AlarmGroup, c words.Clock) fleetsummary.ProblemRow {
-	severity := statelook.Severities[g.Severity]
-	title, example := alarmGroupTitle(g)
-	return fleetsummary.ProblemRow{
-		State: severity, Count: words.Number(g.Count), Title: title, Button: "See " + words.Number(g.Count),
-		Text: example + severity.Word + ", type " + g.Type + ". First: " + c.At(g.First) + ". Last: " +
-			c.At(g.Last) + ".",
+// DescribeFilter names the chosen severity, device group and type. It returns "" if none is chosen.
+func (p *fleetAlarmsPage) DescribeFilter() string {
+	var names []string
+	for _, c := range slices.Concat(p.Severities, p.DeviceGroups, p.Types) {
+		if c.Chosen && c.Value != "" {
+			names = append(names, c.Name)
+		}
 	}
+	return strings.Join(names, ", ")
 }
 
 // addRows reads one page of alarms, newest first. Those created after the page was loaded are only

@@ -22,7 +22,7 @@ var auditTopics = []struct{ id, name, activities string }{
 			"server certificate.",
 	},
 	{"operations", "Operations", "operation.,operations.,bulkOperation.,campaign.,firmware"},
-	{"people", "People", "user.,token.,session.,tenant.,login"},
+	{"people", "Users", "user.,token.,session.,tenant.,login"},
 	{
 		"settings", "Settings",
 		"alarmRule,retention,deviceDefault.,deviceProtocol.,resourceMapping.,decoder.,postOperations.," +

@@ -114,11 +114,12 @@ func (p *page) addChoices(proposals *api.Proposals) {
 		return append(list, forms.Choice{Value: value, Name: name, Chosen: value == chosen})
 	}
 	for _, one := range append(proposals.Series, api.Proposal{Series: s.Series, Unit: s.Unit}) {
-		p.Series = add(p.Series, one.Series, fleetchart.SeriesTitle(one.Series)+" ("+one.Series+")", s.Series)
+		p.Series = add(p.Series, one.Series, "", s.Series)
 		if one.Series == s.Series {
 			p.Units = add(p.Units, one.Unit, words.Unit(one.Unit), s.Unit)
 		}
 	}
+	fleetchart.NameSeriesChoices(p.Series)
 }
 
 // schedulePage is the form for a new scheduled report.

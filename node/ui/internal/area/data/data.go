@@ -211,9 +211,8 @@ func seriesOptions(list []fleetseries.SeriesCount, chosen string) (options []for
 		sorted = append(sorted, fleetseries.SeriesCount{Series: chosen})
 	}
 	for _, s := range sorted {
-		options = append(options, forms.Choice{
-			Value: s.Series, Name: fleetchart.SeriesTitle(s.Series) + " (" + s.Series + ")", Chosen: s.Series == chosen,
-		})
+		options = append(options, forms.Choice{Value: s.Series, Chosen: s.Series == chosen})
 	}
+	fleetchart.NameSeriesChoices(options)
 	return options
 }

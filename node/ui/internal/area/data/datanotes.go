@@ -84,9 +84,9 @@ func noSeries(v *web.Visit, search filter.Search, devices int, q url.Values) *em
 // noValues offers longer ranges for a chart that has nothing to draw.
 func noValues(c *fleetseries.Chart, span timerange.Range, q url.Values) *emptyData {
 	empty := &emptyData{Title: "No values in this time range"}
-	empty.Text = "None of these devices measured " + c.Series + " in this time range."
+	empty.Text = "None of these devices measured “" + fleetchart.SeriesTitle(c.Series) + "” in this time range."
 	if len(c.OtherUnits) > 0 {
-		empty.Text = "In this time range, these devices measured " + c.Series + " only in other units."
+		empty.Text = "In this time range, these devices measured “" + fleetchart.SeriesTitle(c.Series) + "” only in other units."
 	}
 	for _, r := range timerange.Offered {
 		if r.Length > span.To.Sub(span.From) {

@@ -60,6 +60,9 @@ func groupSeries(origins *recording.SeriesSources, wanted []string, table *serie
 	for _, name := range wanted {
 		from := origins.SourceOf(name)
 		line := chartLine{Name: from.Name, Path: from.Path, series: name}
+		if from.Path == name { // no resource maps to the series, and the line is already named after the series
+			line.Path = ""
+		}
 		unit := ""
 		if column := slices.Index(table.names, name); column >= 0 {
 			unit = words.Unit(table.Series[column].Unit)
@@ -97,7 +100,7 @@ func (r *seriesRow) draw(s timerange.Range, sleepStart time.Time, c words.Clock)
 	for _, l := range r.Lines {
 		all = append(all, l.points...)
 	}
-	w := chart.Window{From: s.From, To: s.To, Scale: chart.ScaleOf(all)}
+	w := chart.Window{From: s.From, To: s.To, Scale: fleetchart.ScaleFor(r.Unit, all)}
 	tableRows := fleetchart.MaxSeriesRows
 	if r.AsBars {
 		w.Scale = chart.ScaleFromZero(all)

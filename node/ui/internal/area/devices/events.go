@@ -93,7 +93,7 @@ func showEvents(v *web.Visit, top *devicepage.Header) (web.View, error) {
 
 // newEventRow formats an event. The server's own events get their label in place of the type.
 func newEventRow(e *event, c words.Clock) eventRow {
-	r := eventRow{At: c.Moment(e.Time), What: prose.WithResource(e.Text, e.ResourcePath), Type: e.Type}
+	r := eventRow{At: c.Moment(e.Time), What: prose.WithResource(e.Text, e.ResourcePath), Type: prose.TypeName(e.Type)}
 	if label := lifecycleLabel(e.Type); label != "" {
 		r.What = label
 		r.More = e.Text
@@ -118,7 +118,7 @@ func eventTypes(list []event, chosen string) []forms.Choice {
 	types := slices.Clone(lifecycleEvents)
 	add := func(kind string) {
 		if kind != "" && !slices.ContainsFunc(types, func(t forms.Choice) bool { return t.Value == kind }) {
-			types = append(types, forms.Choice{Value: kind, Name: kind})
+			types = append(types, forms.Choice{Value: kind, Name: prose.TypeName(kind)})
 		}
 	}
 	add(chosen)

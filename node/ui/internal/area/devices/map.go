@@ -54,6 +54,7 @@ type clusterRow struct {
 
 type mapDeviceRow struct {
 	ID, Name, Address, Position string
+	StreetAddress               string // shown in place of the position, unless it is ""
 	State                       statelook.Look
 	Alarm                       devicerow.AlarmMark
 }
@@ -99,15 +100,7 @@ func showMap(v *web.Visit) (web.View, error) {
 	for _, c := range m.Clusters {
 		p.Clusters = append(p.Clusters, newClusterRow(&c, typed))
 	}
-	marks := devicerow.NewAlarmMarks(v, m.Devices)
-	for i, d := range m.Devices {
-		if d.Position != nil {
-			p.Devices = append(p.Devices, mapDeviceRow{
-				d.ID, d.Name, pageurl.Device(d.ID, "location"), devicepage.FormatPosition(d.Position.Lat, d.Position.Lng),
-				statelook.Devices[d.State], marks[i],
-			})
-		}
-	}
+	p.Devices = loadMapRows(v, &m)
 	if m.Cursor != "" {
 		p.Next = pageurl.Map("q", typed, "bbox", box, "after", m.Cursor)
 	}
@@ -118,6 +111,31 @@ func showMap(v *web.Visit) (web.View, error) {
 		err = completeMapFilter(v, &p.Filter, search)
 	}
 	return web.View{Template: "map", Title: "Map", Section: "map", HasMap: true, Data: p}, err
+}
+
+// loadMapRows returns the list beside the map, with the alarms and the street addresses of its devices.
+func loadMapRows(v *web.Visit, m *geo.Map) (rows []mapDeviceRow) {
+	var listed []string
+	for _, d := range m.Devices {
+		listed = append(listed, d.ID)
+	}
+	details, _ := devicepage.LoadDevices(v, listed) // a device that cannot be read shows its position
+	marks := devicerow.NewAlarmMarks(v, m.Devices)
+	for i, d := range m.Devices {
+		if d.Position == nil {
+			continue
+		}
+		row := mapDeviceRow{
+			ID: d.ID, Name: d.Name, Address: pageurl.Device(d.ID, "location"),
+			Position: devicepage.FormatPosition(d.Position.Lat, d.Position.Lng),
+			State:    statelook.Devices[d.State], Alarm: marks[i],
+		}
+		if device := details[d.ID]; device != nil {
+			row.StreetAddress = device.StreetAddress()
+		}
+		rows = append(rows, row)
+	}
+	return rows
 }
 
 // loadMap requests a map from the API. It omits unknown filter terms, which the page highlights. Unless the search

@@ -176,7 +176,7 @@ func newFleetOperationsPage(o *backend.Overview, show string, c words.Clock) *fl
 		if first, _, _ := strings.Cut(r.States, ","); n > 0 {
 			p.Reasons = append(p.Reasons, fleetsummary.ProblemRow{
 				State: statelook.Devices[first], Count: words.Number(n), Title: r.Title, Text: r.Text,
-				Address: address, Button: "See " + words.Number(n),
+				Address: address, Button: "Show " + words.Count(n, "operation"),
 			})
 		}
 	}

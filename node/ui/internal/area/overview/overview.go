@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/internal/domain/alarmrule"
 	"dormouse/node/backend"
 	"dormouse/node/ui/internal/kit/auditlog"
 	"dormouse/node/ui/internal/kit/campaignview"
@@ -34,6 +35,7 @@ type overviewPage struct {
 	CanAdd, CanPutAside bool
 
 	Problems, Aside []fleetsummary.ProblemRow
+	OpenAlarms      fleetsummary.AlarmSummary
 	UnknownDevices  string             // how many unknown devices were rejected, "" for none
 	FullHandshakes  *fullHandshakeList // nil if no device makes too many full handshakes
 	Pinned          pinnedList
@@ -49,6 +51,7 @@ type overviewPage struct {
 	WaitingRoom                *clusterview.WaitingRoomView // nil if the user may not see it
 
 	severeAlarms string // see describeSevereAlarms
+	listsLost    bool   // Problems or Aside has a row for lost devices
 }
 
 // onlyDevice is the single device of a tenant, with its last messages.
@@ -120,7 +123,7 @@ func (p *overviewPage) readSidebars(v *web.Visit, vocabulary auditlog.Vocabulary
 		{"The audit log", p.CanAudit, func(v *web.Visit) error { return p.readAudit(v, vocabulary) }},
 		{"The cluster", p.CanOperateCluster, p.readCluster},
 		{"The device", single, p.readOnlyDevice},
-		{"The list of refusals", true, p.readUnknownDevices},
+		{"The list of rejected devices", true, p.readUnknownDevices},
 		{"The alarms", v.Can(access.DataRead), p.readAlarms},
 		{"The campaigns", true, p.readCampaigns},
 	} {
@@ -209,13 +212,19 @@ func (p *overviewPage) readCampaigns(v *web.Visit) (err error) {
 	return err
 }
 
-// readAlarms adds the number of open alarms of each severity.
+// readAlarms adds the groups of open alarms, and their number for each severity.
 func (p *overviewPage) readAlarms(v *web.Visit) error {
 	var all backend.AlarmGroups
 	if err := v.Get(backend.AlarmGroupsPath, nil, &all); err != nil {
 		return err
 	}
 	p.severeAlarms = describeSevereAlarms(&all)
+	redundant := ""
+	if p.listsLost {
+		redundant = alarmrule.UnavailabilityAlarm
+	}
+	p.OpenAlarms = fleetsummary.SummarizeAlarms(&all, redundant, v.Clock)
+	p.Problems = append(p.Problems, p.OpenAlarms.Rows...)
 	for _, severity := range statelook.SeverityOrder {
 		one := fleetsummary.AlarmFilter{Severity: severity}
 		if n, _ := one.Count(&all); n > 0 {

@@ -51,6 +51,7 @@ func newOverviewPage(o *backend.Overview, c words.Clock) *overviewPage {
 			p.Problems = append(p.Problems, row)
 		}
 	}
+	p.listsLost = slices.ContainsFunc(o.Problems, func(one backend.Problem) bool { return one.Kind == triage.Lost })
 	stateOrder := []string{"asleep", "awake", "alwaysOn", "late", "lost", "neverSeen", "suspended", "signedOff"}
 	for _, name := range stateOrder {
 		if n := o.States[name]; n > 0 {
@@ -165,7 +166,7 @@ func overviewDetail(o *backend.Overview, c words.Clock) string {
 func newProblemRow(o *backend.Overview, p *backend.Problem, c words.Clock) fleetsummary.ProblemRow {
 	r := fleetsummary.ProblemRow{
 		ID: p.ID, State: statelook.Devices[string(p.Kind)], Count: words.Number(p.Count),
-		Address: pageurl.Devices(p.Filter), Button: "See " + words.Number(p.Count),
+		Address: pageurl.Devices(p.Filter), Button: "Show " + words.Count(p.Count, "device"),
 	}
 	switch {
 	case p.Cause != "":
@@ -182,11 +183,11 @@ func newProblemRow(o *backend.Overview, p *backend.Problem, c words.Clock) fleet
 	if p.Kind == triage.Unlisted {
 		r.Title += ", never connected"
 		r.Address = web.Root + "devices/refused"
-		r.Button = "Refused devices"
+		r.Button = "Rejected devices"
 	}
 	if o.Approximate && p.Cause == "" {
 		r.Text += " The count is approximate."
-		r.Button = "See them"
+		r.Button = "Show the devices"
 	}
 	if a := p.Aside; a != nil {
 		r.Aside = a.By + " dismissed this permanently."
@@ -236,7 +237,7 @@ func stateNote(o *backend.Overview, name string) string {
 		return words.Number(o.Problems[at].Count) + " of them " +
 			devicesearch.TraitLabels[o.Problems[at].Shared.Word].Title
 	case name == "neverSeen":
-		return "registered, no check-in yet"
+		return "added, no check-in yet"
 	}
 	return ""
 }

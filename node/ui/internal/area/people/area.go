@@ -48,14 +48,14 @@ func Area(vocabulary auditlog.Vocabulary) web.Area {
 		},
 		MainMenu: web.Menu{
 			{
-				Order: 70, Name: "People", Address: "people", Needs: access.UserRead, Icon: "people", Section: "people",
+				Order: 70, Name: "Users", Address: "people", Needs: access.UserRead, Icon: "people", Section: "people",
 				Gap: true,
 			},
 		},
 		SearchItems: web.Menu{
 			{
 				Order: 110, Name: "Users and roles", Address: "people", Needs: access.UserRead,
-				Keywords: "accounts rights permissions",
+				Keywords: "people accounts rights permissions",
 			},
 			{Order: 120, Name: "Tokens", Address: "people/tokens", Keywords: "api keys"},
 			{Order: 130, Name: "Tenants", Address: "tenants", Needs: access.PlatformAdmin, Keywords: "quotas limits"},

@@ -57,15 +57,15 @@ func Area() web.Area {
 		},
 		SearchItems: web.Menu{
 			{
-				Order: 10, Name: "Register a device", Address: "devices/new", Needs: access.DeviceAdmin,
-				Keywords: "add new",
+				Order: 10, Name: "Add a device", Address: "devices/new", Needs: access.DeviceAdmin,
+				Keywords: "register new",
 			},
 			{
-				Order: 20, Name: "Register a file of devices", Address: "devices/import", Needs: access.DeviceAdmin,
-				Keywords: "import upload csv xlsx excel",
+				Order: 20, Name: "Add devices from a file", Address: "devices/import", Needs: access.DeviceAdmin,
+				Keywords: "register import upload csv xlsx excel",
 			},
 			{
-				Order: 30, Name: "Refused devices", Address: "devices/refused", Needs: access.InventoryRead,
+				Order: 30, Name: "Rejected devices", Address: "devices/refused", Needs: access.InventoryRead,
 				Keywords: "knocked refused rejected unknown wrong key",
 			},
 			{Order: 38, Name: "Keys of devices", Address: "credentials", Needs: access.CredentialsRead, Keywords: "rotate retire leaked psk"},

@@ -49,7 +49,7 @@ func (f failedLine) Says() string {
 func showImport(v *web.Visit) (web.View, error) {
 	if !v.Can(access.DeviceAdmin) {
 		return web.View{}, &web.Error{
-			Status: http.StatusForbidden, Message: "You do not have permission to register devices. Ask a device admin.",
+			Status: http.StatusForbidden, Message: "You do not have permission to add devices. Ask a device admin.",
 		}
 	}
 	p := importPage{Format: v.PostFormValue("format"), Update: v.PostFormValue("update") != ""}
@@ -60,7 +60,7 @@ func showImport(v *web.Visit) (web.View, error) {
 			p.Wrong = web.AsError(err).Message
 		}
 	}
-	return web.View{Template: "import", Title: "Register a file of devices", Section: "devices", Data: p}, nil
+	return web.View{Template: "import", Title: "Add devices from a file", Section: "devices", Data: p}, nil
 }
 
 // importFile starts the import, and redirects to the page that shows its progress.

@@ -93,22 +93,22 @@ func newImportResultPage(
 			p.Sentence += ", " + words.Count(done.Error, "error") + " so far"
 		}
 	case done.Updated > 0:
-		p.Sentence = words.Count(done.Updated, "device") + " updated, " + words.Number(done.Created) + " registered"
+		p.Sentence = words.Count(done.Updated, "device") + " updated, " + words.Number(done.Created) + " added"
 		if done.Error > 0 {
 			p.Sentence += ", " + words.Count(done.Error, "line") + " to fix"
 		}
 	case done.Error > 0:
-		p.Sentence = words.Number(done.Created) + " of " + lines + " registered, " + words.Count(done.Error, "line") +
+		p.Sentence = words.Number(done.Created) + " of " + lines + " added, " + words.Count(done.Error, "line") +
 			" to fix"
 	case done.Lines == 0:
-		p.Sentence = "No device was registered"
+		p.Sentence = "No device was added"
 	case done.Created == done.Lines:
-		p.Sentence = "All " + lines + " registered"
+		p.Sentence = "All " + lines + " added"
 		if done.Lines == 1 {
-			p.Sentence = "1 device registered"
+			p.Sentence = "1 device added"
 		}
 	default:
-		p.Sentence = words.Number(done.Created) + " of " + lines + " registered"
+		p.Sentence = words.Number(done.Created) + " of " + lines + " added"
 	}
 	if p.Ended {
 		p.Below += ", took " + words.Duration(op.Updated.Sub(op.Created))
@@ -120,7 +120,7 @@ func newImportResultPage(
 		p.Below += ". " + words.Number(done.Duplicate) + " already existed and were not changed"
 	}
 	if done.Differing > 0 {
-		p.Differing = words.Count(done.Differing, "registered device")
+		p.Differing = words.Count(done.Differing, "existing device")
 	}
 	p.Bar = importBar(done.Created+done.Updated, done.Duplicate, done.Error, done.Progress)
 	p.Reasons = groupFailures(failed)

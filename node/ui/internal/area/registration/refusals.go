@@ -7,5 +7,5 @@ import (
 
 func showRefused(v *web.Visit) (web.View, error) {
 	list, err := rejections.LoadRecent(v, rejections.MaxRows)
-	return web.View{Template: "refusals", Title: "Refused devices", Section: "devices", Data: list}, err
+	return web.View{Template: "refusals", Title: "Rejected devices", Section: "devices", Data: list}, err
 }

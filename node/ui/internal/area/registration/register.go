@@ -51,7 +51,7 @@ type summaryLine struct {
 func showRegister(v *web.Visit) (web.View, error) {
 	if !v.Can(access.DeviceAdmin) {
 		return web.View{}, &web.Error{
-			Status: http.StatusForbidden, Message: "You do not have permission to register devices. Ask a device admin.",
+			Status: http.StatusForbidden, Message: "You do not have permission to add devices. Ask a device admin.",
 		}
 	}
 	formValue := registerInput(v)
@@ -107,13 +107,13 @@ func showRegister(v *web.Visit) (web.View, error) {
 			return web.View{}, err
 		}
 		if v.FormError != nil && invalid > 0 {
-			v.FormError.Message = "The device was not registered. Correct " + words.Count(int64(invalid), "field") +
+			v.FormError.Message = "The device was not added. Correct " + words.Count(int64(invalid), "field") +
 				" and try again."
 		}
 	}
 	p.Summary = deviceSummary(formValue, fields, addresses)
 	p.Command = registerCommand(v, withDetails(v, registrationBody(formValue, addresses.CoAPS)))
-	return web.View{Template: "register", Title: "Register a device", Section: "devices", Data: p}, nil
+	return web.View{Template: "register", Title: "Add a device", Section: "devices", Data: p}, nil
 }
 
 // registerCommand returns the curl command that adds the same device, without its keys.

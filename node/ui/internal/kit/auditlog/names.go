@@ -34,7 +34,7 @@ func (o *auditedObject) label() string {
 	case version != "":
 		return "version " + version
 	case o.Type != "":
-		return "an unnamed " + o.Type
+		return "an unnamed " + prose.TypeName(o.Type)
 	case o.ID != "":
 		return "an unnamed object"
 	}

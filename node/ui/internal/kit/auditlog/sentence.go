@@ -77,12 +77,12 @@ func (r *Record) rewordChild(line *Line, parent *auditedObject) {
 // auditPhrases holds the wording of activities for which the default, "VERB the NOUN", reads badly. A phrase that ends
 // with a full stop is a complete sentence, so the name of the subject is not appended.
 var auditPhrases = map[string]string{
-	"device.created": "registered the device", "device.invalidated": "ended the registration of",
+	"device.created": "added the device", "device.invalidated": "ended the registration of",
 	"device.released": "released the endpoint name of", "device.moved": "changed the tenant of the device",
 	"device.replacementUndone": "undid the replacement of",
 	"devices.deletedByCascade": "deleted devices together with their group or gateway.",
 	"devices.migrated":         "migrated device records.",
-	"devices.imported":         "registered the devices listed in", "devices.removed": "deleted the devices listed in",
+	"devices.imported":         "added the devices listed in", "devices.removed": "deleted the devices listed in",
 	"devices.exported": "exported the keys of all devices.", "child.added": "added a member to",
 	"child.removed":       "removed a member from",
 	"credentials.created": "added a key for", "credentials.changed": "replaced the key of",

@@ -1,6 +1,7 @@
 package devicepage
 
 import (
+	"maps"
 	"slices"
 
 	"dormouse/internal/attributes"
@@ -23,6 +24,17 @@ func (top *Header) Attributes() (list []Attribute) {
 
 // addressNames are the usual names of the attribute that says where a device is.
 var addressNames = []string{"address", "adresse", "street", "strasse", "location"}
+
+// StreetAddress returns the attribute that says where the device is, or "" if it has none.
+func (d *Device) StreetAddress() string {
+	values := maps.Collect(d.Attributes().All())
+	for _, name := range addressNames {
+		if values[name] != "" {
+			return values[name]
+		}
+	}
+	return ""
+}
 
 // MainAttributes returns up to limit attributes of the device for a row of a list, with its address first.
 func (d *Device) MainAttributes(limit int) []Attribute {

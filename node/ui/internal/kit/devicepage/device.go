@@ -14,6 +14,7 @@ import (
 	"dormouse/node/ui/internal/kit/desiredstate"
 	"dormouse/node/ui/internal/kit/devicesearch"
 	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
@@ -186,7 +187,7 @@ func describeDevice(d *Device) string {
 	what := strings.TrimSpace(d.Hardware.Manufacturer + " " +
 		strings.TrimPrefix(d.Hardware.Model, d.Hardware.Manufacturer+" "))
 	if d.Type != "" && d.Type != "c8y_lwm2m" {
-		parts = append(parts, d.Type)
+		parts = append(parts, prose.TypeName(d.Type))
 	}
 	if what != "" {
 		parts = append(parts, what)

@@ -94,7 +94,7 @@ func newDeviceStatus(r *Rhythm, c words.Clock) deviceStatus {
 }
 
 // showRejection replaces a state that suggests normal operation (awake, asleep or always on) with the state
-// "Refused" if the device cannot connect. That is the case if the certificate of its session has expired, is
+// "Rejected" if the device cannot connect. That is the case if the certificate of its session has expired, is
 // revoked or is no longer trusted, or if the device is asleep and its last connection attempt was rejected.
 // certificate may be nil.
 func (s *deviceStatus) showRejection(r *Rhythm, certificate *sessionCertificate, c words.Clock) {

@@ -13,8 +13,8 @@ import (
 func TestRefusedDeviceIsNotShownAsAsleep(t *testing.T) {
 	clock := words.Clock{Now: time.Unix(1e9, 0), Zone: time.UTC}
 	for _, c := range []struct{ state, cause, want string }{
-		{"asleep", "", "Asleep"}, {"asleep", "revoked", "Refused"}, {"asleep", "wrong_key", "Refused"},
-		{"alwaysOn", "revoked", "Refused"}, {"alwaysOn", "wrong_key", "Always on"}, {"lost", "revoked", "Lost"},
+		{"asleep", "", "Asleep"}, {"asleep", "revoked", "Rejected"}, {"asleep", "wrong_key", "Rejected"},
+		{"alwaysOn", "revoked", "Rejected"}, {"alwaysOn", "wrong_key", "Always on"}, {"lost", "revoked", "Lost"},
 	} {
 		r := &Rhythm{State: c.state}
 		page := newDeviceStatus(r, clock)

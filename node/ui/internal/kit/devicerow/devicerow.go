@@ -89,7 +89,7 @@ func NewStateCell(d *backend.FoundDevice, c words.Clock) StateCell {
 			says = []web.Phrase{{Before: "heard ", At: heard, As: web.AsTime}}
 		}
 	case "neverSeen":
-		says = []web.Phrase{{Before: "registered ", At: since, As: web.AsTime}}
+		says = []web.Phrase{{Before: "added ", At: since, As: web.AsTime}}
 	default:
 		says = []web.Phrase{{Before: "since ", At: since, As: web.AsTime}}
 	}
@@ -100,7 +100,7 @@ func NewStateCell(d *backend.FoundDevice, c words.Clock) StateCell {
 		}
 	}
 	if d.Refused != "" {
-		r.Says = []web.Phrase{{Before: "refused: " + rejections.Causes[d.Refused].Title}}
+		r.Says = []web.Phrase{{Before: "rejected: " + rejections.Causes[d.Refused].Title}}
 	}
 	if d.Refused != "" && d.State == "asleep" || d.Refused == "revoked" && statelook.IsInTime(d.State) {
 		r.State = statelook.Refused

@@ -33,7 +33,7 @@ func TestRhythmInWords(t *testing.T) {
 	at := c.Now.Add(18 * time.Minute)
 	for state, want := range map[string]string{
 		"asleep": "next about 14:32", "awake": "for another in 18 min", "late": "since 14:32, in 18 min",
-		"lost": "last heard 14:32", "neverSeen": "registered 14:32", "suspended": "since 14:32",
+		"lost": "last heard 14:32", "neverSeen": "added 14:32", "suspended": "since 14:32",
 	} {
 		r := NewStateCell(&backend.FoundDevice{State: state, Since: at, Next: at, AwakeUntil: at, LastContact: at}, c)
 		text := ""

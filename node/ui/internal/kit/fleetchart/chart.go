@@ -214,7 +214,7 @@ func (f *Chart) draw(span timerange.Range, clock words.Clock) {
 	for _, l := range f.Limits {
 		all = append(all, chart.Point{Low: l.Value, High: l.Value})
 	}
-	w := chart.Window{From: span.From, To: span.To, Scale: chart.ScaleOf(all)}
+	w := chart.Window{From: span.From, To: span.To, Scale: ScaleFor(f.Unit, all)}
 	for i, l := range f.Limits {
 		f.Limits[i].Y = w.Y(l.Value)
 		f.Limits[i].Text = f.withUnit(l.Value)

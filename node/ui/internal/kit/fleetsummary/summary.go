@@ -18,9 +18,9 @@ func Load(v *web.Visit) (o backend.Overview, err error) {
 	return o, err
 }
 
-// ProblemRow is a group of devices that need attention.
+// ProblemRow is a group of devices, alarms or operations that need attention.
 type ProblemRow struct {
-	ID                 string
+	ID                 string // "" if the row cannot be dismissed
 	State              statelook.Look
 	Count, Title, Text string
 	Address, Button    string

@@ -107,7 +107,7 @@ func newRejectedAttemptRow(f *backend.Refusal, c words.Clock) Row {
 	r := Row{
 		At: messageTime(f.Time, c), FromDevice: true, What: rejections.ListenerNames[f.Listener],
 		About: "from " + f.Address,
-		State: statelook.Operations["FAILED"], Answer: "refused", Cause: f.Reason, Order: f.Time.UnixMicro(),
+		State: statelook.Operations["FAILED"], Answer: "rejected", Cause: f.Reason, Order: f.Time.UnixMicro(),
 	}
 	if f.Identity != "" {
 		r.About = "key " + strconv.Quote(f.Identity) + ", " + r.About

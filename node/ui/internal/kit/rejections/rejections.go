@@ -104,7 +104,7 @@ var Causes = map[string]struct{ Title, Text string }{
 	},
 }
 
-// MaxRows limits the rows of the page "Refused devices".
+// MaxRows limits the rows of the page "Rejected devices".
 const MaxRows = 100
 
 // ListenerNames holds the labels of the listeners that devices connect to.

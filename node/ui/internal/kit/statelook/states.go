@@ -23,7 +23,7 @@ var Devices = map[string]Look{
 
 // Refused is shown for a device that the server rejects, in place of a state such as "Asleep" that would
 // suggest that the device will check in.
-var Refused = Look{"s-failed", "bad", "Refused", "The server rejects the device's attempts to connect"}
+var Refused = Look{"s-failed", "bad", "Rejected", "The server rejects the device's attempts to connect"}
 
 // Replaced is shown for a device that is suspended because another device has taken its place.
 var Replaced = Look{"s-held", "idle", "Replaced", "Another device has taken this device's place"}

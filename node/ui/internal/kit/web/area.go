@@ -23,7 +23,7 @@ type Area struct {
 	SearchItems  Menu // pages that the search field finds, besides those of the main menu
 	DeviceTabs   Menu // tabs of the page of a device
 	SettingsTabs Menu // tabs of the section "Settings"
-	PeopleTabs   Menu // tabs of the section "People"
+	PeopleTabs   Menu // tabs of the section "Users"
 
 	// FieldLabels holds the labels that the area's forms have for JSON fields of the API. The error
 	// message of a form shows the label in place of the field's name.

@@ -90,9 +90,13 @@ func (f *Frame) At(m words.Moment) template.HTML {
 		template.HTMLEscapeString(m.Text) + `</time>`)
 }
 
-// Left renders the time that is left until m. The browser counts it down.
+// Left renders the time that is left until m, to follow the words "for another". The browser counts it down.
+// Less than a second is rendered as "moment".
 func (f *Frame) Left(m words.Moment) template.HTML {
-	text := strings.TrimPrefix(m.Since, "in ")
+	text, ahead := strings.CutPrefix(m.Since, "in ")
+	if !ahead {
+		text = "moment"
+	}
 	if f.forStream {
 		text = ""
 	}

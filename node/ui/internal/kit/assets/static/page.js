@@ -33,7 +33,8 @@
       if (t.textContent !== text) t.textContent = text;
     }
     for (const t of document.querySelectorAll("time[data-left]")) {
-      const text = formatDuration(Math.max(0, (Date.parse(t.getAttribute("datetime") || "") - Date.now()) / 1000));
+      const s = (Date.parse(t.getAttribute("datetime") || "") - Date.now()) / 1000;
+      const text = s >= 1 ? formatDuration(s) : "moment"; // follows the words "for another"
       if (t.textContent !== text) t.textContent = text;
     }
   }

@@ -1,0 +1,97 @@
+package fleetsummary
+
+import (
+	"cmp"
+	"strings"
+
+	"dormouse/internal/domain/alarmrule"
+	"dormouse/node/backend"
+	"dormouse/node/internal/devicedata/suggest"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/words"
+)
+
+// MaxAlarmGroups limits the groups of alarms that a page shows.
+const MaxAlarmGroups = 6
+
+// AlarmSummary is the list of open alarms on a start page.
+type AlarmSummary struct {
+	Rows []ProblemRow // the most severe groups
+	More string       // the number of alarms in other groups, such as "3 more alarms", or ""
+}
+
+// SummarizeAlarms returns a row for each of the most severe groups. It leaves out the alarms of the type except,
+// which may be "".
+func SummarizeAlarms(all *backend.AlarmGroups, except string, c words.Clock) (s AlarmSummary) {
+	others := all.Total
+	for i := range all.Groups {
+		g := &all.Groups[i]
+		switch {
+		case g.Type == except:
+			others -= g.Count
+		case len(s.Rows) < MaxAlarmGroups:
+			others -= g.Count
+			s.Rows = append(s.Rows, AlarmGroupRow(g, "", c))
+		}
+	}
+	if others > 0 {
+		s.More = words.Count(others, "more alarm")
+	}
+	return s
+}
+
+// AlarmGroupRow describes the open alarms of one type and severity, and links to their list. deviceGroup is the ID
+// of the device group in which they were counted, or "".
+func AlarmGroupRow(g *backend.AlarmGroup, deviceGroup string, c words.Clock) ProblemRow {
+	severity := statelook.Severities[g.Severity]
+	title, example := alarmGroupTitle(g)
+	text := example + severity.Word + ", since " + c.At(g.First) + "."
+	if last := c.At(g.Last); last != c.At(g.First) {
+		text += " Last raised: " + last + "."
+	}
+	return ProblemRow{
+		State: severity, Count: words.Number(g.Count), Title: title, Text: text,
+		Button:  "Show " + words.Count(g.Count, "alarm"),
+		Address: AlarmFilter{Severity: g.Severity, Type: g.Type, Group: deviceGroup}.Address(""),
+	}
+}
+
+// alarmGroupTitle returns a heading that applies to all alarms of a group. If the heading is not the alarms' own
+// text, example quotes the text of the newest alarm and ends with a space.
+func alarmGroupTitle(g *backend.AlarmGroup) (title, example string) {
+	text := prose.Clip(g.Text, 120)
+	example = "For example: “" + text + "” "
+	if rule, _ := RuleOfAlarm(g.Type); rule != "" && g.Count > 1 {
+		return AlarmTypeName(g.Type), example
+	}
+	if !g.TextsDiffer {
+		return text, ""
+	}
+	title = AlarmTypeName(g.Type)
+	if title == g.Type {
+		title = cmp.Or(suggest.Phrase(g.Type), g.Type)
+	}
+	return prose.Clip(title, 120), example
+}
+
+// AlarmTypeName returns the name under which pages show a type of alarm.
+func AlarmTypeName(alarmType string) string {
+	rule, instance := RuleOfAlarm(alarmType)
+	switch {
+	case rule == "":
+		return prose.TypeName(alarmType)
+	case instance == "":
+		return "Alarm rule “" + rule + "”"
+	}
+	return "Alarm rule “" + rule + "”, instance " + instance
+}
+
+// RuleOfAlarm extracts the rule name and the instance from the type of an alarm that a rule raised on a device. For
+// any other alarm type, rule is "".
+func RuleOfAlarm(alarmType string) (rule, instance string) {
+	if rest, is := strings.CutPrefix(alarmType, alarmrule.TypePrefix); is {
+		rule, instance, _ = strings.Cut(rest, "_")
+	}
+	return rule, instance
+}

@@ -1,0 +1,48 @@
+package fleetsummary
+
+import (
+	"testing"
+
+	"dormouse/node/backend"
+	"dormouse/node/ui/words"
+)
+
+func TestTitleOfAlarmGroup(t *testing.T) {
+	for want, g := range map[string]backend.AlarmGroup{
+		"Hot":                           {Type: "too_hot", Text: "Hot", Count: 3},
+		"Too hot":                       {Type: "too_hot", Text: "It is 31", Count: 3, TextsDiffer: true},
+		"Mapping failed: /3/0/9":        {Type: "c8y_LWM2MMappingFailed_/3/0/9", Text: "x", Count: 3, TextsDiffer: true},
+		"Alarm rule “leak”, instance 1": {Type: "dormouse_Rule_leak_1", Text: "leak: Water use is 10 l.", Count: 2},
+		"leak: Water use is 9.":         {Type: "dormouse_Rule_leak", Text: "leak: Water use is 9.", Count: 1},
+	} {
+		if got, _ := alarmGroupTitle(&g); got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}
+
+func TestNamesOfAlarmTypes(t *testing.T) {
+	for kind, want := range map[string]string{
+		"c8y_UnavailabilityAlarm":   "Unavailability alarm",
+		"c8y_LWM2MSendRejected":     "Send rejected",
+		"dormouse_CampaignPaused_7": "Campaign paused: 7",
+		"dormouse_Rule_leak":        "Alarm rule “leak”",
+		"too_hot":                   "too_hot",
+		"c8y_":                      "c8y_",
+	} {
+		if got := AlarmTypeName(kind); got != want {
+			t.Errorf("%s: %q, want %q", kind, got, want)
+		}
+	}
+}
+
+func TestSummaryCountsTheAlarmsThatItDoesNotList(t *testing.T) {
+	all := backend.AlarmGroups{Total: 17} // one alarm is in a group that the API has not listed
+	for _, kind := range "abcdefgh" {
+		all.Groups = append(all.Groups, backend.AlarmGroup{Type: string(kind), Severity: "MAJOR", Count: 2})
+	}
+	s := SummarizeAlarms(&all, "a", words.Clock{})
+	if len(s.Rows) != MaxAlarmGroups || s.More != "3 more alarms" || s.Rows[0].Address != "/ui/alarms?severity=MAJOR&type=b" {
+		t.Errorf("%+v", s)
+	}
+}
