@@ -69,7 +69,7 @@ func TestCertificates(t *testing.T) {
 	w.visit(page)
 	set("prove-signature", root.SignCode(regexp.MustCompile(`printf %s (\w+)`).FindStringSubmatch(w.text())[1]))
 	w.press("Prove")
-	w.see("Proven. This CA can be used to register")
+	w.see("Proven. This CA can be used to add")
 
 	r, device := reader(t, n), n.handshake(t, root.Issue("meter-1", endingIn(10)))
 	r.await(t, device, "Certificate from")

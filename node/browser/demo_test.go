@@ -114,6 +114,7 @@ func TestDemo(t *testing.T) {
 	follow("Guided tour", "A tour of the demo")
 	follow("Map", "200 devices on the map", "Market Street 1", "Simulated streets")
 	w.until("the streets", tilesLoaded)
+	w.until("a placeholder that looks like a hint", `filter.placeholder.startsWith("Type") && getComputedStyle(filter, "::placeholder").fontStyle === "italic"`)
 	follow("Districts", "Old Town", "70 devices", "Riverside", "Hillside", "Orchards")
 	follow("Daily rhythm", "Average flow of 200 devices", "Simulated meter 076")
 	follow("Consumption", "Water total of 200 devices")
@@ -137,7 +138,7 @@ func TestDemo(t *testing.T) {
 	for _, problem := range []string{"Show 1 device", "Possible leak", "Battery level is", "Show 6 alarms"} {
 		w.within("problems", problem)
 	}
-	w.until("one row for the silent meter", `!document.querySelector("#problems [href*=Unavailability]")`)
+	w.until("no second row for the silent meter or the campaign", `document.querySelectorAll("#problems li").length === 3`)
 	w.visit("/ui/alarms")
 	w.see("Possible leak")
 	w.lacks("c8y_")
@@ -149,6 +150,7 @@ func TestDemo(t *testing.T) {
 	w.resize(phone)
 	w.until("room for the alarms", `document.querySelector(".alarms").getBoundingClientRect().top < 0.4 * innerHeight`)
 	w.press("Filter and actions")
+	w.picture("demo-alarm-filter")
 	w.fill("Type", "dormouse_Rule_leak")
 	w.press("Filter")
 	w.see("Filter and actions: Alarm rule “leak”")

@@ -24,7 +24,8 @@ const countryside = `<path style="fill: var(--wood)" d="M-520-760Q-380-560-60-64
 M1200-420Q1150-150 1480-90T2050-420 1750-900 1200-420ZM-1500 380Q-1250 200-900 330T-620 590-1150 640-1500 380Z
 M-200 1150Q150 900 520 1080T600 1600-100 1650-200 1150Z"/>
 <path style="fill: var(--water)" d="M-260-860Q-200-760-60-800T20-940-160-980-260-860Z"/>
-<path style="stroke: var(--water)" stroke-width="70" d="M-9000 1500Q-5000 200-2600 800T-1100 830-150 700 560 620 1250 850 2600 900 9000 1500"/>`
+<path style="stroke: var(--water)" stroke-width="70" d="M-9000 1500C-6000 200-3400 1100-2400 900S-1500 620-1100 690
+-600 640-300 660 150 590 400 600 800 760 1100 770 1700 500 2400 750 6000 400 9000 1500"/>`
 
 // String returns the point as SVG coordinates, whose y axis points south.
 func (p point) String() string { return fmt.Sprintf("%.1f %.1f", p.east, -p.north) }

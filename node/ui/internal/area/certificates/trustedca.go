@@ -96,10 +96,10 @@ func trustedCAForm(v *web.Visit, c *trust.Certificate) *forms.ChangeForm {
 		}},
 		forms.Input{Name: "registers", Label: "Auto-registration", Type: "radio",
 			Value: strconv.FormatBool(c.AutoRegistration), Options: []forms.InputOption{
-				{Value: "false", Label: "Off", Hint: "Only devices that you have registered can connect."},
+				{Value: "false", Label: "Off", Hint: "Only devices that you have added can connect."},
 				{
 					Value: "true", Label: "On",
-					Hint: "Unknown devices are registered automatically, once ownership of the CA is proven.",
+					Hint: "Unknown devices are added automatically, once ownership of the CA is proven.",
 				},
 			}})
 	// Hidden fields hold the values that the form showed initially. They are preserved when the form is shown again

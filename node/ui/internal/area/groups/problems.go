@@ -20,5 +20,5 @@ func loadProblems(v *web.Visit) *problemList {
 	if err := v.Get(backend.AlarmGroupsPath, nil, &all); err != nil {
 		return &problemList{Failure: "The alarms cannot be loaded at the moment. " + web.AsError(err).Message}
 	}
-	return &problemList{AlarmSummary: fleetsummary.SummarizeAlarms(&all, "", v.Clock)}
+	return &problemList{AlarmSummary: fleetsummary.SummarizeAlarms(&all, v.Clock)}
 }

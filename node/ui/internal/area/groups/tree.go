@@ -138,6 +138,7 @@ func showGroups(v *web.Visit) (web.View, error) {
 		}
 		p.Tree = newTree(v, &table)
 		if v.IsLimited() && v.CanInScope(access.DataRead) {
+			p.Tree.Heading = "Your groups"
 			p.Problems = loadProblems(v)
 			v.SetRefreshPause(pausePerLoad * time.Since(begun))
 		}

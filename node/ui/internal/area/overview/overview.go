@@ -12,6 +12,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/internal/domain/alarmrule"
 	"dormouse/node/backend"
+	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/ui/internal/kit/auditlog"
 	"dormouse/node/ui/internal/kit/campaignview"
 	"dormouse/node/ui/internal/kit/clusterview"
@@ -124,8 +125,8 @@ func (p *overviewPage) readSidebars(v *web.Visit, vocabulary auditlog.Vocabulary
 		{"The cluster", p.CanOperateCluster, p.readCluster},
 		{"The device", single, p.readOnlyDevice},
 		{"The list of rejected devices", true, p.readUnknownDevices},
+		{"The campaigns", true, p.readCampaigns}, // before the alarms; see redundantAlarmTypes
 		{"The alarms", v.Can(access.DataRead), p.readAlarms},
-		{"The campaigns", true, p.readCampaigns},
 	} {
 		if !side.wanted {
 			continue
@@ -219,11 +220,7 @@ func (p *overviewPage) readAlarms(v *web.Visit) error {
 		return err
 	}
 	p.severeAlarms = describeSevereAlarms(&all)
-	redundant := ""
-	if p.listsLost {
-		redundant = alarmrule.UnavailabilityAlarm
-	}
-	p.OpenAlarms = fleetsummary.SummarizeAlarms(&all, redundant, v.Clock)
+	p.OpenAlarms = fleetsummary.SummarizeAlarms(&all, v.Clock, p.redundantAlarmTypes()...)
 	p.Problems = append(p.Problems, p.OpenAlarms.Rows...)
 	for _, severity := range statelook.SeverityOrder {
 		one := fleetsummary.AlarmFilter{Severity: severity}
@@ -239,6 +236,17 @@ func (p *overviewPage) readAlarms(v *web.Visit) error {
 		}
 	}
 	return nil
+}
+
+// redundantAlarmTypes returns the type prefixes of the alarms whose cause the page already shows.
+func (p *overviewPage) redundantAlarmTypes() (prefixes []string) {
+	if p.listsLost {
+		prefixes = append(prefixes, alarmrule.UnavailabilityAlarm)
+	}
+	if p.Campaigns.DescribeWaiting() != "" {
+		prefixes = append(prefixes, campaign.AlarmType)
+	}
+	return prefixes
 }
 
 // setProblemAside dismisses a problem until tomorrow or permanently, or shows a dismissed problem again.

@@ -21,7 +21,7 @@ var roleOptions = []forms.InputOption{
 	{Value: "operator", Label: "Operator", Hint: "Can also send commands and clear alarms"},
 	{
 		Value: "device-admin", Label: "Device admin",
-		Hint: "Can also register and delete devices, and manage keys, types and firmware",
+		Hint: "Can also add and delete devices, and manage keys, types and firmware",
 	},
 	{Value: "tenant-admin", Label: "Tenant admin", Hint: "Can also manage users and settings, and read the audit log"},
 	{Value: "platform-admin", Label: "Platform admin", Hint: "Can also manage tenants and the cluster"},

@@ -2,10 +2,12 @@ package fleetsummary
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"dormouse/internal/domain/alarmrule"
 	"dormouse/node/backend"
+	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/internal/devicedata/suggest"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/statelook"
@@ -21,14 +23,14 @@ type AlarmSummary struct {
 	More string       // the number of alarms in other groups, such as "3 more alarms", or ""
 }
 
-// SummarizeAlarms returns a row for each of the most severe groups. It leaves out the alarms of the type except,
-// which may be "".
-func SummarizeAlarms(all *backend.AlarmGroups, except string, c words.Clock) (s AlarmSummary) {
+// SummarizeAlarms returns a row for each of the most severe groups. It leaves out the alarms whose type begins
+// with one of the prefixes in except.
+func SummarizeAlarms(all *backend.AlarmGroups, c words.Clock, except ...string) (s AlarmSummary) {
 	others := all.Total
 	for i := range all.Groups {
 		g := &all.Groups[i]
 		switch {
-		case g.Type == except:
+		case slices.ContainsFunc(except, func(prefix string) bool { return strings.HasPrefix(g.Type, prefix) }):
 			others -= g.Count
 		case len(s.Rows) < MaxAlarmGroups:
 			others -= g.Count
@@ -77,6 +79,9 @@ func alarmGroupTitle(g *backend.AlarmGroup) (title, example string) {
 
 // AlarmTypeName returns the name under which pages show a type of alarm.
 func AlarmTypeName(alarmType string) string {
+	if id, is := strings.CutPrefix(alarmType, campaign.AlarmType); is {
+		return "Campaign " + id + " paused"
+	}
 	rule, instance := RuleOfAlarm(alarmType)
 	switch {
 	case rule == "":

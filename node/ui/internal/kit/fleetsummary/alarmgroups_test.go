@@ -25,7 +25,7 @@ func TestNamesOfAlarmTypes(t *testing.T) {
 	for kind, want := range map[string]string{
 		"c8y_UnavailabilityAlarm":   "Unavailability alarm",
 		"c8y_LWM2MSendRejected":     "Send rejected",
-		"dormouse_CampaignPaused_7": "Campaign paused: 7",
+		"dormouse_CampaignPaused_7": "Campaign 7 paused",
 		"dormouse_Rule_leak":        "Alarm rule “leak”",
 		"too_hot":                   "too_hot",
 		"c8y_":                      "c8y_",
@@ -41,7 +41,7 @@ func TestSummaryCountsTheAlarmsThatItDoesNotList(t *testing.T) {
 	for _, kind := range "abcdefgh" {
 		all.Groups = append(all.Groups, backend.AlarmGroup{Type: string(kind), Severity: "MAJOR", Count: 2})
 	}
-	s := SummarizeAlarms(&all, "a", words.Clock{})
+	s := SummarizeAlarms(&all, words.Clock{}, "a")
 	if len(s.Rows) != MaxAlarmGroups || s.More != "3 more alarms" || s.Rows[0].Address != "/ui/alarms?severity=MAJOR&type=b" {
 		t.Errorf("%+v", s)
 	}
