@@ -306,6 +306,6 @@ shots:
 
 ## picture: Regenerates the screenshots of the README and the manual.
 picture:
-	PICTURES=$(abspath docs) $(GO) test -count=1 -run '^TestPicture$$' ./node/browser
+	PICTURES=$(abspath docs) $(GOTEST) -count=1 -run '^TestPicture$$' ./node/browser
 
 include bench/benchmarks.mk
