@@ -123,6 +123,7 @@ func (l *searcher) collectKeys(shard ids.Shard) error {
 		return nil // the page is full
 	}
 	collector := q.newCollector()
+	var withBothKeys []ids.Object
 	var malformed error
 	err := l.state.Scan(shard, wire.ClassCredentials, wire.EndpointKey(q.After.Endpoint()), nil, false, func(key, record []byte) bool {
 		id, _ := ids.ParseEndpoint(key) // every key of this class is an ID
@@ -135,18 +136,29 @@ func (l *searcher) collectKeys(shard ids.Shard) error {
 		if c.IsKeyOf(l.whose.tenant) && (isMatched || l.readsAllKeys() || l.matchesUnlisted(id, c.Endpoint)) {
 			collector.take(id.Object(), &c)
 		}
+		if r := c.Ring(); r.KeepsBootstrapKey || len(r.Bootstrap.Older) > 0 {
+			withBothKeys = append(withBothKeys, id.Object())
+		}
 		return malformed == nil && (q.Limit == 0 || len(collector.Devices) < q.Limit)
 	})
 	result.add(collector.keyResult)
 	result.keepFirst(q.Limit)
 	if err == nil && q.Limit == 0 && len(collector.terms.Words) == 0 {
-		err = l.countBootstraps(shard)
+		err = l.countBootstraps(shard, withBothKeys)
 	}
 	return errors.Join(err, malformed)
 }
 
-// countBootstraps adds the configurations of the matched devices to the status.
-func (l *searcher) countBootstraps(shard ids.Shard) error {
+// countBootstraps adds the configurations of the matched devices to the status. Decoding them is slow, so it skips
+// the devices that are known to have both pre-shared keys.
+func (l *searcher) countBootstraps(shard ids.Shard, withBothKeys []ids.Object) error {
+	l.matched = slices.DeleteFunc(l.matched, func(id ids.Object) bool {
+		_, isKnown := slices.BinarySearch(withBothKeys, id)
+		return isKnown
+	})
+	if len(l.matched) == 0 {
+		return nil
+	}
 	var malformed error
 	err := l.state.Scan(shard, wire.ClassProvision, nil, nil, false, func(key, record []byte) bool {
 		id, _ := ids.ParseEndpoint(key) // every key of this class is an ID
