@@ -25,7 +25,7 @@ func (d *Door) YieldToDevices(ctx context.Context, atMost time.Duration) bool {
 
 // pressureOfBacklog is the default for the Pressure of the Pacer.
 func (d *Door) pressureOfBacklog() maintenance.Pressure {
-	if d.Env.Backlog == nil {
+	if d.Env == nil || d.Env.Backlog == nil {
 		return maintenance.Calm
 	}
 	return maintenance.PressureOf(d.Env.Backlog())

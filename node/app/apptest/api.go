@@ -35,7 +35,8 @@ var PasswordCost = access.Cost{Memory: 64, Time: 1, Threads: 1}
 // NewAPI is a client with connections of its own. Close gives them back.
 func NewAPI(address string) *API {
 	return &API{Base: "http://" + address, User: "management/admin", Password: AdminPassword, Client: &http.Client{
-		Transport: &http.Transport{MaxIdleConnsPerHost: 32}, Timeout: 30 * time.Second,
+		// A node closes a connection that was never used after five seconds, which would fail a POST at that moment.
+		Transport: &http.Transport{MaxIdleConnsPerHost: 32, IdleConnTimeout: 2 * time.Second}, Timeout: 30 * time.Second,
 	}}
 }
 
