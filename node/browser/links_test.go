@@ -66,7 +66,8 @@ func TestLinks(t *testing.T) {
 
 // mayPost reports a page on which a reader may post: own settings, and trials that store nothing.
 func mayPost(page *url.URL) bool {
-	return page.Path == "/ui/me" || page.Path == "/ui/devices/columns" || strings.HasSuffix(page.Path, "/tokens") || strings.HasPrefix(page.Path, "/ui/types/3")
+	isOwnSetting := page.Path == "/ui/me" || page.Path == "/ui/me/second-factor" || page.Path == "/ui/devices/columns"
+	return isOwnSetting || strings.HasSuffix(page.Path, "/tokens") || strings.HasPrefix(page.Path, "/ui/types/3")
 }
 
 // Fragments of unexpected types, as programs may write them, break no page of a device.

@@ -25,7 +25,7 @@ func TestRecordingAMeter(t *testing.T) {
 	w.press("Open the device")
 	w.press("Measurements")
 	w.press("Record Water Flow Readings")
-	w.see("meter.10266_1")
+	w.see("meter, 10266_1")
 	w.see("Record Interval Data Delivery")
 	w.lacks("Record Water Flow Readings")
 	w.press("Daily sums")
