@@ -239,13 +239,7 @@ func (d *releaseData) storeDeviceType(t *testing.T, meter *apptest.Device, id id
 	d.do(http.MethodPut, backend.ProtocolsPath+"/3303/resources/5700", `{"measurement":{"type":"c8y_Temperature","series":"c8y_Temperature.T","unit":"C"},
 		"event":{"type":"heard","text":"A value"},"alarm":{"severity":"MAJOR","type":"hot","status":"ACTIVE","text":"Hot","when":{"type":"number","rule":"greater","value":50}}}`)
 	d.await(backend.ProtocolsPath+"/3303", `"hot"`)
-	check(t, apptest.Eventually(func() error { // the mapping reaches the device's owner a moment later
-		sendValue(t, meter, temperature, 21.5)
-		if events := d.do(http.MethodGet, "/event/events?type=heard", ""); !strings.Contains(string(events), "A value") {
-			return fmt.Errorf("the value makes no event: %s", events)
-		}
-		return nil
-	}))
+	d.sendUntilEvent("heard", func() { sendValue(t, meter, temperature, 21.5) })
 	for _, value := range []float64{60, 22, 61, 62} {
 		sendValue(t, meter, temperature, value)
 	}
@@ -260,6 +254,19 @@ func (d *releaseData) storeDeviceType(t *testing.T, meter *apptest.Device, id id
 		d.await(fmt.Sprintf("%s?source=%v&type=c8y_Temperature&pageSize=100", platform.MeasurementsPath, id), `"value":77`)
 		d.await(fmt.Sprintf("/alarm/alarms?source=%v&type=hot&resolved=false", id), `"count":3`)
 	})
+}
+
+// sendUntilEvent repeats a Send until an event of the given type exists, because a new mapping reaches the
+// device's node only after a moment.
+func (c caller) sendUntilEvent(eventType string, send func()) {
+	c.t.Helper()
+	check(c.t, apptest.Eventually(func() error {
+		send()
+		if len(c.list(platform.EventsPath, "&type="+eventType)) == 0 {
+			return fmt.Errorf("the value makes no event of type %s", eventType)
+		}
+		return nil
+	}))
 }
 
 // await waits until the answer to a GET contains a text.

@@ -42,6 +42,7 @@ func (d *releaseData) storeScriptAndGateway(t *testing.T) {
 	d.do(http.MethodPut, backend.ProtocolsPath+"/3303/resources/5701", `{"customActions":[{"decoder":"tank"}]}`)
 	gateway := d.post(registrations, `{"endpointId":"hall","securityMode":"NO_SEC"}`)
 	h := newGatewayAt(t, d.at.coap(), "hall", "s")
+	d.awaitDefinitions(h)
 	report := func(endDevice, hour, value int) (measurements string) {
 		id := d.awaitDevice(fmt.Sprint("hall/s", endDevice))
 		h.send(fmt.Sprintf(`[{"n":"/d%d/3303/0/5701","vs":%q}]`, endDevice, "{"+hourly(hour, value)+"}"))
@@ -58,6 +59,14 @@ func (d *releaseData) storeScriptAndGateway(t *testing.T) {
 			t.Errorf("three payloads have made %d events", len(events))
 		}
 	})
+}
+
+// awaitDefinitions waits until the gateway's node uses all definitions that have been stored so far. They reach
+// other nodes with a delay, but in order, so it stores one more mapping and sends values until that one applies.
+func (d *releaseData) awaitDefinitions(h *hall) {
+	d.do(http.MethodPut, backend.ProtocolsPath+"/3303/resources/5603", `{"event":{"type":"probe","text":"A value"}}`)
+	d.awaitDevice("hall/s0")
+	d.sendUntilEvent("probe", func() { h.send(`[{"n":"/d0/3303/0/5603","v":1}]`) })
 }
 
 // storeSoftwareUpdate stores a software package, and its installation on a device that has not connected yet.
