@@ -11,6 +11,9 @@ import (
 // yieldStep is the interval at which YieldToDevices checks whether messages are still waiting.
 const yieldStep = 100 * time.Millisecond
 
+// ShortYield is the longest pause between two steps of background work whose result a user is waiting for.
+const ShortYield = yieldStep
+
 // YieldToDevices pauses background work while messages from devices are waiting to be served. The pause lasts
 // at most for the given duration, so work that yields between its steps still finishes under lasting load.
 // It returns false if ctx has ended.

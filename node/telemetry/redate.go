@@ -51,7 +51,7 @@ func (s *Service) Redate(ctx context.Context, from, to time.Time, ahead time.Dur
 	}
 	for shard := range ids.Shard(s.Env.Shards) {
 		next := &redateArgs{shardArgs: shardArgs{shard}, From: min(unix(from, 0), series.MaxTime), Began: began, To: unix(to, 0), By: ahead.Milliseconds()}
-		for next != nil && s.Options.Door.YieldToDevices(ctx, 100*time.Millisecond) {
+		for next != nil && s.Options.Door.YieldToDevices(ctx, owner.ShortYield) {
 			var err error
 			next, err = redateMeasurements.Call(ctx, s, *next)
 			if err != nil {

@@ -12,6 +12,7 @@ import (
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/internal/campaigns/jobs"
+	"dormouse/node/owner"
 )
 
 // worker executes one campaign while this node leads the shard that stores the campaign.
@@ -202,6 +203,7 @@ func (w *chores) join(ctx context.Context, j *jobs.Job) error {
 	timing.Wake(w.Changed)
 	if len(w.joining) > 0 {
 		timing.Sleep(ctx, min(time.Since(began), time.Second))
+		w.door.YieldToDevices(ctx, owner.ShortYield)
 	}
 	return err
 }

@@ -189,6 +189,7 @@ func (p *sweepRun) run(ctx context.Context) error {
 		}
 		if all.next != nil {
 			timing.Sleep(ctx, min(time.Since(began), lookEvery)) // leave half of the core to the devices
+			p.door.YieldToDevices(ctx, owner.ShortYield)
 		}
 	}
 	p.schedule(worked)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"slices"
 	"sync"
-	"time"
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
@@ -38,7 +37,7 @@ func (s *Service) correctDevices(ctx context.Context, j Jump) (failed error) {
 	door, _ := s.Door()
 	for shard := range ids.Shard(door.Env.Shards) {
 		next := &correctArgs{In: shard, Jump: j}
-		for next != nil && door.YieldToDevices(ctx, 100*time.Millisecond) {
+		for next != nil && door.YieldToDevices(ctx, owner.ShortYield) {
 			var err error
 			next, err = correctDeadlines.Call(ctx, s, *next)
 			if err != nil {
