@@ -58,10 +58,13 @@ var (
 		"fullHandshakes.devices":         "Up to 20 of these devices, by descending percentage and then by name.",
 		"fullHandshakes.devices.percent": "The percentage of the device's recent wake-ups that had a full handshake.",
 	}).member("problems", problemSchema)
-	alarmGroupsSchema = schemaOf[backend.AlarmGroups]("AlarmGroups", notes{"groups.active": "The number of alarms in the group that are not acknowledged."})
-	sweepSchema       = schemaOf[backend.Sweep]("Sweep", notes{"starvedAfter": "The number of seconds after which an unchanged EXECUTING operation counts as stuck. 0 means never."}).require("enabled")
-	cancelledSchema   = schemaOf[cancelResponse]("Cancelled", notes{"warnings": warningsNote})
-	problemSchema     = schemaOf[backend.Problem]("Problem", notes{
+	alarmGroupsSchema = schemaOf[backend.AlarmGroups]("AlarmGroups", notes{
+		"groups.active": "The number of alarms in the group that are not acknowledged.",
+		"unlisted":      "The alarms that are in none of the groups because there are too many types, by severity.",
+	})
+	sweepSchema     = schemaOf[backend.Sweep]("Sweep", notes{"starvedAfter": "The number of seconds after which an unchanged EXECUTING operation counts as stuck. 0 means never."}).require("enabled")
+	cancelledSchema = schemaOf[cancelResponse]("Cancelled", notes{"warnings": warningsNote})
+	problemSchema   = schemaOf[backend.Problem]("Problem", notes{
 		"kind":   "The kind of problem. unlisted means that the devices were rejected and have never been registered.",
 		"cause":  "The cause of the rejection, if the devices were rejected.",
 		"among":  "The total number of devices that have the property which the affected devices share.",

@@ -85,7 +85,7 @@ func (a *App) logMemory() {
 		limit = inMebibytes(a.memory.Limit)
 	}
 	a.logger.Info("the caches grow as needed, up to these sizes (see --cache)",
-		"stored_data", inMebibytes(a.memory.Cache), "sleeping_devices", inMebibytes(a.memory.Contacts), "memory_limit", limit)
+		"database_cache", inMebibytes(a.memory.Cache), "device_cache", inMebibytes(a.memory.Contacts), "memory_limit", limit)
 }
 
 // inMebibytes formats a number of bytes as the settings do, rounded up to whole MiB.

@@ -72,6 +72,14 @@ type OperationCounts struct {
 type AlarmGroups struct {
 	Total  int64        `json:"total"`  // includes the alarms of groups that are not listed
 	Groups []AlarmGroup `json:"groups"` // ordered by descending severity, then by descending size
+	// Unlisted counts the alarms that are in none of the Groups, by severity.
+	Unlisted map[string]AlarmCount `json:"unlisted,omitempty"`
+}
+
+// AlarmCount is a number of open alarms.
+type AlarmCount struct {
+	Count  int64 `json:"count"`
+	Active int64 `json:"active"` // the number of unacknowledged alarms
 }
 
 // AlarmGroup summarizes the open alarms that have the same type and severity.

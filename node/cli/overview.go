@@ -114,6 +114,10 @@ func describeAlarmCounts(alarms *backend.AlarmGroups) string {
 		bySeverity[g.Severity] += g.Count
 		unlisted -= g.Count
 	}
+	for severity, n := range alarms.Unlisted { // earlier releases do not send these
+		bySeverity[severity] += n.Count
+		unlisted -= n.Count
+	}
 	var parts []string
 	for _, severity := range series.Severities {
 		if n := bySeverity[severity]; n > 0 {

@@ -17,11 +17,11 @@ import (
 )
 
 // maxAlarmGroups is the maximum number of alarm types per severity that are listed separately in a summary of
-// open alarms. Alarms of further types count only towards the total.
+// open alarms. Alarms of further types are counted only by severity.
 const maxAlarmGroups = 250
 
 // maxGroupText is the maximum length in bytes of an alarm's text and type in a summary of open alarms. A
-// longer text is truncated. An alarm with a longer type is not listed, and counts only towards the total.
+// longer text is truncated. An alarm with a longer type is not listed, and is counted only by severity.
 const maxGroupText = 1024
 
 var groupAlarms = owner.New("groupAlarms", owner.Again, (*Service).groupAlarms)
@@ -35,7 +35,7 @@ func (s *Service) AlarmGroups(ctx context.Context) (backend.AlarmGroups, error) 
 // AlarmGroupsIn is like AlarmGroups, but counts only the alarms of the given device groups (see
 // backend.ReportFilter.Groups). It implements backend.GroupAlarmCounter.
 func (s *Service) AlarmGroupsIn(ctx context.Context, groups []ids.Object) (backend.AlarmGroups, error) {
-	all := newAlarmTally()
+	all := newAlarmTally(maxAlarmGroups)
 	if err := s.checkGroupFilter(groups); err != nil || selectsNothing(groups) {
 		return all.AlarmGroups, err
 	}
@@ -56,6 +56,21 @@ func (s *Service) AlarmGroupsIn(ctx context.Context, groups []ids.Object) (backe
 	for _, part := range parts {
 		all.Total += part.Total
 		skipped += part.Skipped
+		for severity, n := range part.Unlisted {
+			all.addUnlisted(severity, n)
+		}
+	}
+	for _, g := range mergeAlarmGroups(parts) {
+		all.add(g)
+	}
+	s.alarmCounts.Put(key, all.AlarmGroups, all.Total+skipped)
+	return all.AlarmGroups, nil
+}
+
+// mergeAlarmGroups returns the groups of all shards, ordered by descending severity and size.
+func mergeAlarmGroups(parts []shardAlarms) []backend.AlarmGroup {
+	all := newAlarmTally(len(parts) * maxAlarmGroups)
+	for _, part := range parts {
 		for _, g := range part.Groups {
 			all.add(g)
 		}
@@ -65,8 +80,7 @@ func (s *Service) AlarmGroupsIn(ctx context.Context, groups []ids.Object) (backe
 		y, _ := series.ParseSeverity(b.Severity)
 		return cmp.Or(cmp.Compare(x, y), cmp.Compare(b.Count, a.Count), cmp.Compare(a.Type, b.Type))
 	})
-	s.alarmCounts.Put(key, all.AlarmGroups, all.Total+skipped)
-	return all.AlarmGroups, nil
+	return all.Groups
 }
 
 // alarmCountsKey returns the key under which the summary of a tenant's alarms in the given device groups is
@@ -102,7 +116,7 @@ func (s *Service) groupAlarms(ctx context.Context, _ owner.Here, args *groupAlar
 	if err != nil || !found {
 		return shardAlarms{}, err
 	}
-	tally := newAlarmTally()
+	tally := newAlarmTally(maxAlarmGroups)
 	everyone := history.Everyone{State: s.Env.State, Shard: args.In, Tenant: tenant}
 	members := newGroupMembers(s.Env.State, args.In, args.Groups)
 	skipped := int64(0)
@@ -131,29 +145,38 @@ type alarmTally struct {
 	backend.AlarmGroups
 	places     map[[2]string]int // index into Groups, by severity and type
 	bySeverity map[string]int    // number of groups with each severity
+	limit      int               // maximum number of groups with one severity
 }
 
-func newAlarmTally() *alarmTally {
-	return &alarmTally{backend.AlarmGroups{Groups: []backend.AlarmGroup{}}, map[[2]string]int{}, map[string]int{}}
+func newAlarmTally(limit int) *alarmTally {
+	return &alarmTally{backend.AlarmGroups{Groups: []backend.AlarmGroup{}}, map[[2]string]int{}, map[string]int{}, limit}
+}
+
+func (t *alarmTally) addUnlisted(severity string, n backend.AlarmCount) {
+	if t.Unlisted == nil {
+		t.Unlisted = map[string]backend.AlarmCount{}
+	}
+	n.Count += t.Unlisted[severity].Count
+	n.Active += t.Unlisted[severity].Active
+	t.Unlisted[severity] = n
 }
 
 // add merges g into the group with the same severity and type, or appends g as a new group if the
-// limits allow.
+// limits allow. Otherwise, it counts the alarms of g as unlisted.
 func (t *alarmTally) add(g backend.AlarmGroup) {
-	if len(g.Type) > maxGroupText {
+	key := [2]string{g.Severity, g.Type}
+	at, found := t.places[key]
+	if len(g.Type) > maxGroupText || !found && t.bySeverity[g.Severity] >= t.limit {
+		t.addUnlisted(g.Severity, backend.AlarmCount{Count: g.Count, Active: g.Active})
 		return
 	}
 	if len(g.Text) > maxGroupText {
 		g.Text = strings.ToValidUTF8(g.Text[:maxGroupText-len("…")], "") + "…"
 	}
-	key := [2]string{g.Severity, g.Type}
-	at, found := t.places[key]
 	if !found {
-		if t.bySeverity[g.Severity] < maxAlarmGroups {
-			t.bySeverity[g.Severity]++
-			t.places[key] = len(t.Groups)
-			t.Groups = append(t.Groups, g)
-		}
+		t.bySeverity[g.Severity]++
+		t.places[key] = len(t.Groups)
+		t.Groups = append(t.Groups, g)
 		return
 	}
 	sum := &t.Groups[at]

@@ -101,6 +101,9 @@ func (s Status) Rows() (rows []Row) {
 
 // Headline returns the most important count, without a full stop.
 func (s Status) Headline() string {
+	if s.Devices > 0 && s.States[words.KeyStates[keyring.StateUnchanged]] == s.Devices {
+		return "No key has been rotated"
+	}
 	return fmt.Sprintf("An older key is still valid for %d of %s with a pre-shared key", s.Old, devices(s.Devices))
 }
 

@@ -55,7 +55,7 @@ func Phrase(name string) string {
 
 var (
 	namespace = regexp.MustCompile(`^(c8y|dormouse)_(LWM2M)?`)
-	camelHump = regexp.MustCompile(`(\p{Ll}{2})(\p{Lu})`) // requires two lower-case letters, so that "pH" and "dBm" are not split
+	camelHump = regexp.MustCompile(`(\p{Ll}{2}|^No)(\p{Lu})`) // requires two lower-case letters or "No", so that "pH" and "dBm" are not split
 	titleWord = regexp.MustCompile(`^\p{Lu}\p{Ll}+$`)
 )
 

@@ -39,7 +39,7 @@ func parseAlarmFilter(q url.Values) (fleetsummary.AlarmFilter, error) {
 			Status:  http.StatusBadRequest,
 			Message: "The URL parameter “severity” must be one of " + strings.Join(statelook.SeverityOrder, ", ") + ".",
 		}
-	case strings.Contains(c.Type, ","): // the API would treat the comma as a separator
+	case !fleetsummary.CanSelectType(c.Type):
 		return c, &web.Error{
 			Status:  http.StatusBadRequest,
 			Message: "The filter accepts only one alarm type, so the type must not contain a comma.",
@@ -90,7 +90,11 @@ func showFleetAlarms(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	v.SetRefreshPause(2*time.Second + time.Duration(all.Total)*time.Millisecond) // each refresh reads all open alarms
-	p := newFleetAlarmsPage(choice, &all, v.Clock)
+	chosen, err := choice.CompleteCounts(v, &all)
+	if err != nil {
+		return web.View{}, err
+	}
+	p := newFleetAlarmsPage(choice, &all, chosen, v.Clock)
 	p.addDeviceGroups(v)
 	p.CanChange = v.CanInScope(access.DataWrite)
 	p.CanSeeRules = v.Can(pageurl.DataPermissions)
@@ -104,8 +108,8 @@ func showFleetAlarms(v *web.Visit) (web.View, error) {
 }
 
 // newFleetAlarmsPage builds the heading, the tabs and the groups from the counts of open alarms.
-// The caller adds the rows.
-func newFleetAlarmsPage(choice fleetsummary.AlarmFilter, all *backend.AlarmGroups, c words.Clock) *fleetAlarmsPage {
+// The counts in chosen are complete for the filter. The caller adds the rows.
+func newFleetAlarmsPage(choice fleetsummary.AlarmFilter, all, chosen *backend.AlarmGroups, c words.Clock) *fleetAlarmsPage {
 	p := &fleetAlarmsPage{
 		Choice: choice, Sentence: alarmSentence(int(all.Total), false), ClearAll: choice.Address("/clear"),
 		Severities: forms.NewChoices([]string{choice.Severity}, "", "Any severity",
@@ -117,7 +121,7 @@ func newFleetAlarmsPage(choice fleetsummary.AlarmFilter, all *backend.AlarmGroup
 	if _, n := (fleetsummary.AlarmFilter{}).Count(all); n > 0 {
 		p.Detail = words.Number(n) + prose.OneOrMany(n, " is", " are") + " not acknowledged yet."
 	}
-	found, active := choice.Count(all)
+	found, active := choice.Count(chosen)
 	if found > 0 {
 		p.Found = words.Number(found)
 	}
@@ -129,7 +133,7 @@ func newFleetAlarmsPage(choice fleetsummary.AlarmFilter, all *backend.AlarmGroup
 	for _, o := range statuses {
 		other := fleetsummary.AlarmFilter{Status: o.Value, Severity: choice.Severity, Type: choice.Type, Group: choice.Group}
 		t := web.Tab{ID: o.Name, Name: o.Name, Address: other.Address(""), Here: o.Chosen}
-		if n, _ := other.Count(all); o.Value != "CLEARED" {
+		if n, _ := other.Count(chosen); o.Value != "CLEARED" {
 			t.Count = words.Number(n)
 		}
 		p.Tabs = append(p.Tabs, t)
@@ -149,7 +153,7 @@ func newFleetAlarmsPage(choice fleetsummary.AlarmFilter, all *backend.AlarmGroup
 func (p *fleetAlarmsPage) addTypes(all *backend.AlarmGroups) {
 	add := func(kind string) {
 		listed := slices.ContainsFunc(p.Types, func(c forms.Choice) bool { return c.Value == kind })
-		if kind != "" && !listed && len(p.Types) < web.RowsPerList {
+		if kind != "" && fleetsummary.CanSelectType(kind) && !listed && len(p.Types) < web.RowsPerList {
 			p.Types = append(p.Types, forms.Choice{
 				Value: kind, Name: fleetsummary.AlarmTypeName(kind), Chosen: kind == p.Choice.Type,
 			})

@@ -5,8 +5,10 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
+	"dormouse/node/backend"
 	"dormouse/node/ui/internal/kit/rejections"
 	"dormouse/node/ui/internal/kit/web"
+	"dormouse/node/ui/words"
 )
 
 // gettingStartedPage replaces the overview while the tenant has no device.
@@ -15,6 +17,7 @@ type gettingStartedPage struct {
 	CanAdd         bool
 	Simulate       string // the command that starts a simulated device
 	AcceptsUnknown bool   // the node accepts that device without a device configuration
+	Alarms         string // the number of open alarms on other objects than LwM2M devices, or ""
 	rejections.List
 }
 
@@ -30,8 +33,21 @@ func showGettingStarted(v *web.Visit) (_ web.View, err error) {
 	p := gettingStartedPage{Addresses: v.Site.Devices(web.HostOf(v.Host)), CanAdd: v.Can(access.DeviceAdmin)}
 	p.Simulate = web.Program("dormouse-bench") + " device -n 1 --server '" + p.Addresses.CoAP + "'"
 	p.AcceptsUnknown = v.Site.AcceptsUnknown() && v.User.Tenant == access.Management
+	p.Alarms = describeOpenAlarms(v)
 	p.List, err = rejections.LoadRecent(v, 10)
 	return web.View{
 		Template: "getting-started", Title: "Waiting for your first device", Section: "overview", Data: p,
 	}, err
+}
+
+// describeOpenAlarms returns a text such as "2 open alarms", or "" if the user can see none.
+func describeOpenAlarms(v *web.Visit) string {
+	if !v.Can(access.DataRead) {
+		return ""
+	}
+	var all backend.AlarmGroups
+	if err := v.Get(backend.AlarmGroupsPath, nil, &all); err != nil || all.Total == 0 {
+		return ""
+	}
+	return words.Count(all.Total, "open alarm")
 }

@@ -63,7 +63,7 @@ func newDeviceStatus(r *Rhythm, c words.Clock) deviceStatus {
 		if r.Next.IsZero() {
 			s.Says = web.Phrase{Before: "Asleep. Its next check-in is not known"}
 			s.Below = web.Phrase{
-				Before: "The device has no regular check-in interval. Last heard ", At: heard, As: web.AsSince,
+				Before: "No regular check-in interval has been observed yet. Last heard ", At: heard, As: web.AsSince,
 				After: "." + waits,
 			}
 		}

@@ -2,6 +2,7 @@ package fleetsummary
 
 import (
 	"net/url"
+	"strings"
 
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
@@ -44,6 +45,12 @@ func (c AlarmFilter) Count(all *backend.AlarmGroups) (found, active int64) {
 			active += g.Active
 		}
 	}
+	for severity, n := range all.Unlisted {
+		if c.Matches(&backend.AlarmGroup{Severity: severity}) {
+			found += n.Count
+			active += n.Active
+		}
+	}
 	switch {
 	case c == AlarmFilter{Group: c.Group}:
 		return all.Total, active
@@ -55,6 +62,29 @@ func (c AlarmFilter) Count(all *backend.AlarmGroups) (found, active int64) {
 		return found - active, 0
 	}
 	return 0, 0
+}
+
+// CompleteCounts returns a summary for which Count is exact with this filter and any status. That is all itself,
+// unless alarms of the filter's type may be among the unlisted ones.
+func (c AlarmFilter) CompleteCounts(v *web.Visit, all *backend.AlarmGroups) (*backend.AlarmGroups, error) {
+	if c.Type == "" || len(all.Unlisted) == 0 {
+		return all, nil
+	}
+	g := backend.AlarmGroup{Type: c.Type, Severity: c.Severity}
+	for status, count := range map[string]*int64{"ACKNOWLEDGED": &g.Count, "ACTIVE": &g.Active} {
+		c.Status = status
+		if err := v.Get(platform.AlarmsPath+"/count", c.APIQuery(), count); err != nil {
+			return nil, err
+		}
+	}
+	g.Count += g.Active
+	return &backend.AlarmGroups{Total: g.Count, Groups: []backend.AlarmGroup{g}}, nil
+}
+
+// CanSelectType reports whether a filter can name a type of alarm. The API treats a comma as a separator, and
+// the page removes surrounding spaces.
+func CanSelectType(alarmType string) bool {
+	return !strings.Contains(alarmType, ",") && alarmType == strings.TrimSpace(alarmType)
 }
 
 // ChangePath returns the API path at which a PUT changes the status of all matching alarms. If the new status

@@ -52,22 +52,29 @@ func AlarmGroupRow(g *backend.AlarmGroup, deviceGroup string, c words.Clock) Pro
 	if last := c.At(g.Last); last != c.At(g.First) {
 		text += " Last raised: " + last + "."
 	}
+	list := AlarmFilter{Severity: g.Severity, Type: g.Type, Group: deviceGroup}
+	button := "Show " + words.Count(g.Count, "alarm")
+	if !CanSelectType(g.Type) {
+		list.Type = ""
+		button = "Show " + strings.ToLower(severity.Word) + " alarms"
+	}
 	return ProblemRow{
 		State: severity, Count: words.Number(g.Count), Title: title, Text: text,
-		Button:  "Show " + words.Count(g.Count, "alarm"),
-		Address: AlarmFilter{Severity: g.Severity, Type: g.Type, Group: deviceGroup}.Address(""),
+		Button: button, Address: list.Address(""),
 	}
 }
 
 // alarmGroupTitle returns a heading that applies to all alarms of a group. If the heading is not the alarms' own
 // text, example quotes the text of the newest alarm and ends with a space.
 func alarmGroupTitle(g *backend.AlarmGroup) (title, example string) {
-	text := prose.Clip(g.Text, 120)
-	example = "For example: “" + text + "” "
+	text := prose.Clip(strings.TrimSpace(g.Text), 120)
+	if text != "" {
+		example = "For example: “" + text + "” "
+	}
 	if rule, _ := RuleOfAlarm(g.Type); rule != "" && g.Count > 1 {
 		return AlarmTypeName(g.Type), example
 	}
-	if !g.TextsDiffer {
+	if !g.TextsDiffer && text != "" {
 		return text, ""
 	}
 	title = AlarmTypeName(g.Type)

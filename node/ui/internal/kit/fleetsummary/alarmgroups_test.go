@@ -10,6 +10,7 @@ import (
 func TestTitleOfAlarmGroup(t *testing.T) {
 	for want, g := range map[string]backend.AlarmGroup{
 		"Hot":                           {Type: "too_hot", Text: "Hot", Count: 3},
+		"Door open":                     {Type: "door_open", Text: " ", Count: 1},
 		"Too hot":                       {Type: "too_hot", Text: "It is 31", Count: 3, TextsDiffer: true},
 		"Mapping failed: /3/0/9":        {Type: "c8y_LWM2MMappingFailed_/3/0/9", Text: "x", Count: 3, TextsDiffer: true},
 		"Alarm rule “leak”, instance 1": {Type: "dormouse_Rule_leak_1", Text: "leak: Water use is 10 l.", Count: 2},
@@ -27,6 +28,7 @@ func TestNamesOfAlarmTypes(t *testing.T) {
 		"c8y_LWM2MSendRejected":     "Send rejected",
 		"dormouse_CampaignPaused_7": "Campaign 7 paused",
 		"dormouse_Rule_leak":        "Alarm rule “leak”",
+		"c8y_LWM2MNoMappingFound":   "No mapping found",
 		"too_hot":                   "too_hot",
 		"c8y_":                      "c8y_",
 	} {
@@ -44,5 +46,14 @@ func TestSummaryCountsTheAlarmsThatItDoesNotList(t *testing.T) {
 	s := SummarizeAlarms(&all, words.Clock{}, "a")
 	if len(s.Rows) != MaxAlarmGroups || s.More != "3 more alarms" || s.Rows[0].Address != "/ui/alarms?severity=MAJOR&type=b" {
 		t.Errorf("%+v", s)
+	}
+}
+
+func TestLinkOfATypeThatNoFilterCanName(t *testing.T) {
+	for _, kind := range []string{"a,b", " a"} {
+		row := AlarmGroupRow(&backend.AlarmGroup{Type: kind, Severity: "MAJOR", Count: 2}, "", words.Clock{})
+		if row.Address != "/ui/alarms?severity=MAJOR" || row.Button != "Show major alarms" {
+			t.Errorf("%q: %+v", kind, row)
+		}
 	}
 }
