@@ -60,6 +60,7 @@ func Start(o Options) (*Members, error) {
 		id: o.ID, listener: o.Listener, keys: keys, log: &logger{to: o.Log},
 		tracker: newTracker(o.Name), announcer: newAnnouncer(o.meta()),
 	}
+	m.tracker.life = o.Incarnation
 	if err := m.create(o); err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package members
 
 import (
+	"errors"
 	"fmt"
 	"net/netip"
 	"sync"
@@ -20,6 +21,7 @@ const MaxMembers = 1024
 // each name, so that it is bounded by MaxMembers whatever happens.
 type tracker struct {
 	self string
+	life uint64        // the Incarnation of this node
 	wake chan struct{} // there is something to take; one place
 	met  chan struct{} // closed with the first peer
 
@@ -60,12 +62,19 @@ func read(n *memberlist.Node) (Member, error) {
 // NotifyAlive refuses nodes that could not be listed, before they become
 // members of anything.
 func (t *tracker) NotifyAlive(n *memberlist.Node) error {
-	if _, err := read(n); err != nil {
+	m, err := read(n)
+	if err != nil {
 		return err
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if _, known := t.latest[n.Name]; !known && len(t.latest) >= MaxMembers {
+	_, known := t.latest[n.Name]
+	// memberlist receives gossip before it has listed this node. If it refutes a message about an earlier start at
+	// that moment, it can discard its own first announcement as outdated, and then regards itself as dead.
+	if !known && m.Name == t.self && m.Incarnation != t.life {
+		return errors.New("members: this node is still starting, and the message is about an earlier start")
+	}
+	if !known && len(t.latest) >= MaxMembers {
 		return fmt.Errorf("members: the cluster has reached its limit of %d nodes", MaxMembers)
 	}
 	return nil
