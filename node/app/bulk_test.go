@@ -142,6 +142,9 @@ func TestBulkRegistration(t *testing.T) {
 		}
 	}
 
+	if testing.Short() { // under the race detector, thousands of deletions can exceed the timeouts of calls
+		last = min(last, 200)
+	}
 	var names strings.Builder
 	names.WriteString("ID\r\nnobody\r\n")
 	for i := 3; i <= last; i++ {

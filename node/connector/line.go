@@ -153,6 +153,7 @@ func (g *groups) at(ctx context.Context, devices Devices, path string) (ids.Obje
 // remove deletes a device or, where an endpoint has nothing but credentials, those.
 func (w *worker) remove(ctx context.Context, line *provision.Line) connector.Outcome {
 	name := line.Device.Endpoint
+	mayBeDeleted := false // an earlier attempt may have succeeded although it returned an error
 	err := patiently(ctx, func() error {
 		e, err := w.devices.ExternalID(ctx, platform.Serial, name)
 		if errors.Is(err, backend.ErrNotFound) {
@@ -160,9 +161,13 @@ func (w *worker) remove(ctx context.Context, line *provision.Line) connector.Out
 		}
 		if err == nil {
 			err = w.watch.Remove(ctx, e.Object, func() error { return w.devices.DeleteObject(ctx, e.Object, backend.Cascade{}) })
+			mayBeDeleted = mayBeDeleted || !errors.Is(err, backend.ErrNotFound)
 		}
 		return err
 	})
+	if errors.Is(err, backend.ErrNotFound) && mayBeDeleted {
+		err = nil
+	}
 	if errors.Is(err, backend.ErrNotFound) {
 		return connector.Outcome{Line: line.Number, Name: name, Result: connector.Missing}
 	}
