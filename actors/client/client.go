@@ -83,6 +83,9 @@ func (c *Client) dispatch(now time.Time, ev endpoint.Event, fx *endpoint.Effects
 	case *endpoint.RetireKeys:
 		c.toEndpoint(now, ev, fx)
 		c.account().closeRetired(now, fx)
+	case *endpoint.Announce:
+		c.toEndpoint(now, ev, fx)
+		c.closeReplaced(now, ev, fx)
 	case *endpoint.Reseal:
 		c.account().reseal(now, fx)
 		c.toEndpoint(now, ev, fx)

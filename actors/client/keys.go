@@ -60,3 +60,15 @@ func (a *account) closeRetired(now time.Time, fx *endpoint.Effects) {
 		a.keep(now, fx)
 	}
 }
+
+// closeReplaced is closeRetired for an edit of the device configuration that has replaced the bootstrap key. Other edits
+// let a running bootstrap finish.
+func (c *Client) closeReplaced(now time.Time, edit *endpoint.Announce, fx *endpoint.Effects) {
+	if fx.Failed != nil {
+		return
+	}
+	ended := c.endpoint.KeyRing().Bootstrap.Ended
+	if len(ended) > 0 && ended[0].Serial == edit.Before {
+		c.account().closeRetired(now, fx)
+	}
+}

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
+	"dormouse/codec/provision"
 	"dormouse/internal/domain/keyring"
 )
 
@@ -142,18 +144,13 @@ func TestLeakedListCannotBringKeysBack(t *testing.T) {
 	} {
 		d := newKeyedDevice(t)
 		leaked := d.configuration()
-		importList := func() (failure error) {
-			serial := d.serials[bootstrapAccount][d.noteKeys()[bootstrapAccount]]
-			d.handle(&endpoint.Announce{Device: leaked, Before: serial, Serial: serial + 1, Reply: func(_ []string, err error) { failure = err }})
-			return failure
-		}
 		change(d)
-		err := importList()
+		err := d.edit(leaked)
 		if !errors.Is(err, endpoint.ErrSupersededKey) {
 			t.Errorf("%s: got %v", name, err)
 		}
 		replace(d, string(leaked.PSKKey.Bytes()))
-		d.check(importList())
+		d.check(d.edit(leaked))
 		d.wantState(keyring.StateReinstated)
 	}
 }
@@ -173,4 +170,88 @@ func TestDeviceThatLosesItsKeysIsNotRetiredSilently(t *testing.T) {
 	}
 	d.check(d.retire(true))
 	d.wantState(keyring.StateCutOff)
+}
+
+// edit replaces the device's configuration.
+func (d *keyedDevice) edit(configuration provision.Device) (failure error) {
+	serial := d.serials[bootstrapAccount][d.noteKeys()[bootstrapAccount]]
+	d.handle(&endpoint.Announce{Device: configuration, Before: serial, Serial: serial + 1, Reply: func(_ []string, err error) { failure = err }})
+	return failure
+}
+
+func TestLeakedListCannotBringBackTheKeyOfADeviceWithoutConfiguration(t *testing.T) {
+	w := newWorld(t)
+	w.env.Level = func() format.Level { return format.Seventh }
+	var failure error
+	reply := func(_ []string, err error) { failure = err }
+	const leaked, replacement = "a key from the factory", "a key from the operator"
+	for _, key := range []string{leaked, replacement} {
+		w.handle(&endpoint.SetCredentials{Endpoint: testName, Identity: "server", Key: []byte(key), Replace: true, Reply: reply})
+	}
+	for _, c := range []struct {
+		key  string
+		want error
+	}{{leaked, endpoint.ErrSupersededKey}, {replacement, nil}} {
+		row := provision.Device{Endpoint: testName, Mode: provision.PSK, PSKID: "server", PSKKey: provision.NewKey([]byte(c.key))}
+		w.handle(&endpoint.Announce{Device: row, Serial: 1, Reply: reply})
+		if !errors.Is(failure, c.want) {
+			t.Errorf("importing %q: got %v, want %v", c.key, failure, c.want)
+		}
+	}
+}
+
+func TestLeakedListCannotBringBackARemovedBootstrapKey(t *testing.T) {
+	d := newKeyedDevice(t)
+	leaked := d.configuration()
+	d.rotate(true)
+	d.powerOn()
+	d.check(d.retire(false))
+	edited := d.configuration()
+	edited.BootstrapMode = provision.X509
+	edited.BootstrapPSKID = ""
+	edited.BootstrapPSKKey = provision.Key{}
+	d.check(d.edit(edited))
+	leaked.PSKKey = edited.PSKKey
+	err := d.edit(leaked)
+	if !errors.Is(err, endpoint.ErrSupersededKey) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestNewIdentityDoesNotReplaceTheBootstrapKey(t *testing.T) {
+	d := newKeyedDevice(t)
+	d.rotate(false)
+	d.powerOn()
+	edited := d.configuration()
+	edited.BootstrapPSKID = "another identity"
+	d.check(d.edit(edited))
+	if !d.credentials().Ring().KeepsBootstrapKey {
+		t.Error("the status hides that the bootstrap key is the same")
+	}
+	edited.BootstrapPSKKey = provision.NewKey([]byte("a key from the operator"))
+	d.check(d.edit(edited))
+	if d.credentials().Ring().KeepsBootstrapKey {
+		t.Error("the status says that the replaced bootstrap key is valid")
+	}
+}
+
+func TestReplacingTheBootstrapKeyEndsItsSession(t *testing.T) {
+	d := newKeyedDevice(t)
+	d.working = d.stored
+	datagrams := 0
+	d.survives = func() bool {
+		datagrams++
+		return datagrams < 4
+	}
+	d.visit(bootstrapAccount)
+	edited := d.configuration()
+	d.check(d.edit(edited))
+	if d.c.account().r.State == nil {
+		t.Fatal("an edit that keeps the key has ended the session")
+	}
+	edited.BootstrapPSKKey = provision.NewKey([]byte("a key from the operator"))
+	d.check(d.edit(edited))
+	if d.c.account().r.State != nil {
+		t.Error("the session of the replaced key continues")
+	}
 }

@@ -178,31 +178,27 @@ func (e *Endpoint) planRingForEdit(old *Provision, edited *provision.Device) (ch
 	if old != nil {
 		previous, err = old.Open(e.shard.Env.Seal, wire.EndpointKey(e.id))
 	}
-	isSame := previous.BootstrapIdentity() == edited.BootstrapIdentity() &&
-		bytes.Equal(previous.BootstrapPSKKey.Bytes(), edited.BootstrapPSKKey.Bytes())
+	isSameKey := bytes.Equal(previous.BootstrapPSKKey.Bytes(), edited.BootstrapPSKKey.Bytes())
+	isSame := isSameKey && previous.BootstrapIdentity() == edited.BootstrapIdentity()
 	if isSame && edited.Identity() == "" && len(e.KeyRing().Bootstrap.Older) > 0 {
 		return nil, ErrRotating
 	}
-	if e.undoesRotation(previous.PSKKey, edited.PSKKey) || e.undoesRotation(previous.BootstrapPSKKey, edited.BootstrapPSKKey) {
+	c := e.mustReadCredentials()
+	revivesServerKey := e.isSuperseded(c, edited.PSKKey.Bytes()) && !c.HasKey(e.shard.Env.Seal, wire.EndpointKey(e.id), edited.PSKKey.Bytes())
+	revivesBootstrapKey := !isSameKey && e.isSuperseded(c, edited.BootstrapPSKKey.Bytes())
+	if c.ring.IsGuarded && (revivesServerKey || revivesBootstrapKey) {
 		return nil, ErrSupersededKey
 	}
 	return func(r *keyring.Ring) {
 		r.LacksBootstrap = !getsKeyByBootstrap(edited)
+		if !isSameKey {
+			r.Bootstrap.IsReinstated = revivesBootstrapKey
+		}
 		if !isSame && previous.BootstrapIdentity() != "" {
-			r.Bootstrap.IsReinstated = e.isSuperseded(e.mustReadCredentials(), edited.BootstrapPSKKey.Bytes())
+			r.KeepsBootstrapKey = r.KeepsBootstrapKey && isSameKey
 			r.ReplaceBootstrapKey(e.bootstrapKeyOf(&previous, old.Serial))
 		}
 	}, err
-}
-
-// undoesRotation reports whether changing the current key to the edited one would bring back a key that an operator has
-// already rotated out or replaced.
-func (e *Endpoint) undoesRotation(current, edited provision.Key) bool {
-	if current.IsZero() || bytes.Equal(current.Bytes(), edited.Bytes()) {
-		return false
-	}
-	c := e.mustReadCredentials()
-	return c.ring.IsGuarded && e.isSuperseded(c, edited.Bytes())
 }
 
 // isSuperseded reports whether key equals one of the previous keys that c remembers, whether still valid or not.

@@ -184,7 +184,7 @@ func (k *keysCommand) rotate() error {
 	}
 	outcome, err := c.Rotate(context.Background(), k.bootstrapKey)
 	if err != nil {
-		return k.interrupted(outcome, err)
+		return k.interrupted(outcome, err, c.HowToFinish())
 	}
 	_ = k.say("New keys are waiting for %s. No old key has been ended yet.", countOf(outcome.Changed, "device"))
 	k.printWarnings(outcome.Remarks())
@@ -195,12 +195,14 @@ func (k *keysCommand) rotate() error {
 	if len(outcome.Deliverable) == 0 {
 		return cmp.Or(rejected, errors.New("no campaign was started, because none of the devices uses bootstrap"))
 	}
-	id, err := c.Deliver(context.Background(), plan, outcome)
-	if err != nil {
-		return k.interrupted(outcome, err)
+	campaigns, err := c.Deliver(context.Background(), plan, outcome)
+	for _, id := range campaigns {
+		fmt.Fprintln(k.Out, id)
+		_ = k.say("Campaign %d delivers the keys. To see the progress, run: dormouse credentials status, or dormouse campaigns show %[1]d", id)
 	}
-	fmt.Fprintln(k.Out, id)
-	_ = k.say("Campaign %d delivers them. To see the progress, run: dormouse credentials status, or dormouse campaigns show %[1]d", id)
+	if err != nil {
+		return k.interrupted(outcome, err, c.HowToFinish())
+	}
 	return rejected
 }
 
@@ -221,15 +223,16 @@ func (k *keysCommand) retire() error {
 	}
 	outcome, err := c.Retire(context.Background(), k.yes)
 	if err != nil {
-		return k.interrupted(outcome, err)
+		return k.interrupted(outcome, err, "Repeat the command to finish.")
 	}
 	_ = k.say("The older keys of %s have been ended.", countOf(outcome.Changed, "device"))
 	return k.reportRejected(outcome)
 }
 
-func (k *keysCommand) interrupted(done keyrotation.Outcome, err error) error {
-	if done.Changed > 0 {
-		_ = k.say("The command stopped after it had changed at least %s. Repeat it to finish.", countOf(done.Changed, "device"))
+// interrupted prints advice on how to finish, unless it is certain that no key has changed.
+func (k *keysCommand) interrupted(done keyrotation.Outcome, err error, advice string) error {
+	if done.IsPartial(err) {
+		_ = k.say("The command has stopped, and may have changed the keys of some devices. %s", advice)
 	}
 	return k.api.explain(err)
 }

@@ -172,7 +172,6 @@ func (r *Ring) ReplaceBootstrapKey(previous Key) {
 	r.Bootstrap.Replace(previous)
 	r.IsCutOff = false
 	r.HasReverted = false
-	r.KeepsBootstrapKey = false
 }
 
 // CanDeliver reports whether the device can fetch a key by bootstrap.

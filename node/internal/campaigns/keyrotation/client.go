@@ -43,20 +43,41 @@ func (c Client) Status(ctx context.Context) (total Status, err error) {
 }
 
 // Rotate gives the devices new keys. After an error, the outcome is that of the completed pages.
+//
+// A request that fails may have changed some devices. It is repeated only for a stable selection, because the outcome
+// would otherwise lack the devices that the selection has lost in between, and no campaign would deliver their keys.
 func (c Client) Rotate(ctx context.Context, bootstrapKey bool) (Outcome, error) {
-	return c.changeAll(ctx, RotatePath, func(p Page) any { return Rotation{p, bootstrapKey} })
+	return c.changeAll(ctx, RotatePath, c.isStable(), func(p Page) any { return Rotation{p, bootstrapKey} })
+}
+
+// HowToFinish tells the user what to do after an error of Rotate or Deliver.
+func (c Client) HowToFinish() string {
+	if c.isStable() {
+		return "Repeat the rotation to finish it."
+	}
+	return "The filter may no longer select the devices that have a new key, and no campaign may be delivering it. " +
+		"Repeat the rotation with the term key:waiting, and then with the original filter."
+}
+
+// stableTerms are the kinds of search terms whose result changes only through an operator or a firmware update.
+var stableTerms = []words.Key{words.Free, words.Group, words.Type, words.Attribute, words.Firmware, words.Hardware, words.Revision}
+
+// isStable reports whether the selections name the same devices before and after a rotation.
+func (c Client) isStable() bool {
+	search, _ := words.ParseSelection(c.Selections[0].Filter) // the server rejects an invalid filter
+	return !slices.ContainsFunc(search.Words, func(w words.Word) bool { return !slices.Contains(stableTerms, w.Key) })
 }
 
 // Retire ends the older keys of the devices. After an error, the outcome is that of the completed pages.
 func (c Client) Retire(ctx context.Context, allowLockout bool) (Outcome, error) {
-	return c.changeAll(ctx, RetirePath, func(p Page) any { return Retirement{p, allowLockout} })
+	return c.changeAll(ctx, RetirePath, true, func(p Page) any { return Retirement{p, allowLockout} })
 }
 
-func (c Client) changeAll(ctx context.Context, path string, request func(Page) any) (total Outcome, err error) {
+func (c Client) changeAll(ctx context.Context, path string, mayRepeat bool, request func(Page) any) (total Outcome, err error) {
 	for _, s := range c.Selections {
 		page := Page{Selection: s}
 		for {
-			outcome, err := c.changePage(ctx, path, request(page))
+			outcome, err := c.changePage(ctx, path, request(page), mayRepeat)
 			if err != nil {
 				return total, err
 			}
@@ -70,10 +91,10 @@ func (c Client) changeAll(ctx context.Context, path string, request func(Page) a
 	return total, nil
 }
 
-func (c Client) changePage(ctx context.Context, path string, request any) (outcome Outcome, err error) {
+func (c Client) changePage(ctx context.Context, path string, request any, mayRepeat bool) (outcome Outcome, err error) {
 	for range maxTries {
 		err = c.API.Do(ctx, http.MethodPost, path, request, &outcome)
-		if client.StatusCode(err) != http.StatusServiceUnavailable {
+		if !mayRepeat || client.StatusCode(err) != http.StatusServiceUnavailable {
 			break
 		}
 		timing.Sleep(ctx, time.Second)
@@ -92,25 +113,38 @@ func Plan() map[string]any {
 	}
 }
 
-// Deliver starts a campaign for the devices of a rotation, and returns its ID. It sets the targets of the plan.
-func (c Client) Deliver(ctx context.Context, plan map[string]any, rotated Outcome) (int64, error) {
-	plan["targets"] = c.targets(rotated)
-	var made struct{ ID int64 }
-	err := c.API.Do(ctx, http.MethodPost, campaign.Path, plan, &made)
-	if err != nil {
-		return 0, err
+// Deliver starts the campaigns for the devices of a rotation, usually one, and returns their IDs. It sets the targets of
+// the plan. After an error, it returns the campaigns that it has started.
+func (c Client) Deliver(ctx context.Context, plan map[string]any, rotated Outcome) (started []int64, err error) {
+	for _, targets := range c.targets(rotated) {
+		plan["targets"] = targets
+		var made struct{ ID int64 }
+		err := c.API.Do(ctx, http.MethodPost, campaign.Path, plan, &made)
+		if err != nil {
+			return started, err
+		}
+		err = c.API.Do(ctx, http.MethodPost, fmt.Sprintf("%s/%d/start", campaign.Path, made.ID), struct{}{}, nil)
+		if err != nil {
+			return started, err
+		}
+		started = append(started, made.ID)
 	}
-	return made.ID, c.API.Do(ctx, http.MethodPost, fmt.Sprintf("%s/%d/start", campaign.Path, made.ID), struct{}{}, nil)
+	return started, nil
 }
 
-func (c Client) targets(rotated Outcome) map[string]any {
+// targets returns the targets of each campaign. A campaign can list only platform.MaxBulkDevices devices. For more, a
+// stable filter is used again, whereas the devices of any other selection are divided among several campaigns.
+func (c Client) targets(rotated Outcome) (list []map[string]any) {
 	filter := c.Selections[0].Filter
-	if len(rotated.Deliverable) <= platform.MaxBulkDevices || filter == "" {
-		return map[string]any{"deviceIds": rotated.Deliverable}
+	if len(rotated.Deliverable) > platform.MaxBulkDevices && filter != "" && c.isStable() {
+		search, _ := words.ParseSelection(filter) // the server has accepted it
+		search = search.Unsorted()
+		return []map[string]any{{"filter": "key:old -key:noBootstrap " + search.String()}}
 	}
-	search, _ := words.ParseSelection(filter) // the server has accepted it
-	_, others := SplitFilter(search)          // the rotation has changed the states of the keys
-	return map[string]any{"filter": "key:old -key:noBootstrap " + others.String()}
+	for devices := range slices.Chunk(rotated.Deliverable, platform.MaxBulkDevices) {
+		list = append(list, map[string]any{"deviceIds": devices})
+	}
+	return list
 }
 
 // SplitFilter separates the terms about keys from the other terms.
@@ -119,4 +153,11 @@ func SplitFilter(s words.Search) (aboutKeys, others words.Search) {
 	others.Words = slices.DeleteFunc(slices.Clone(s.Words), func(w words.Word) bool { return w.Key == words.PreSharedKey })
 	aboutKeys.Words = slices.DeleteFunc(slices.Clone(s.Words), func(w words.Word) bool { return w.Key != words.PreSharedKey })
 	return aboutKeys, others
+}
+
+// IsPartial reports whether keys may have changed although a Client has returned this outcome with the error err.
+func (o Outcome) IsPartial(err error) bool {
+	status := client.StatusCode(err)
+	isRejected := status >= http.StatusBadRequest && status < http.StatusInternalServerError
+	return o.Changed > 0 || !isRejected
 }

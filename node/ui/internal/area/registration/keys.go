@@ -103,16 +103,32 @@ func rotateKeys(v *web.Visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	outcome, err := p.client(v).Rotate(v.Context(), v.URL.Query().Has("bootstrap"))
+	c := p.client(v)
+	outcome, err := c.Rotate(v.Context(), v.URL.Query().Has("bootstrap"))
 	if err != nil {
-		return "", err
+		return "", interruption(c, outcome, err)
 	}
 	v.Warnings = slices.Concat(outcome.Remarks(), rejectionsOf(outcome))
 	if len(outcome.Deliverable) == 0 {
 		return p.Address(""), nil
 	}
-	id, err := p.client(v).Deliver(v.Context(), keyrotation.Plan(), outcome)
-	return fmt.Sprint(web.Root, "firmware/campaigns/", id), err
+	campaigns, err := c.Deliver(v.Context(), keyrotation.Plan(), outcome)
+	if err != nil {
+		return "", interruption(c, outcome, err)
+	}
+	if len(campaigns) > 1 {
+		return web.Root + "firmware/campaigns", nil
+	}
+	return fmt.Sprint(web.Root, "firmware/campaigns/", campaigns[0]), nil
+}
+
+// interruption adds advice to the error of a rotation that may have changed some keys.
+func interruption(c keyrotation.Client, done keyrotation.Outcome, err error) error {
+	if !done.IsPartial(err) {
+		return err
+	}
+	cause := web.AsError(err)
+	return &web.Error{Status: cause.Status, Message: cause.Message + " The keys of some devices may have changed. " + c.HowToFinish()}
 }
 
 func showRetirement(v *web.Visit) (web.View, error) {

@@ -1,0 +1,72 @@
+package keyrotation
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strconv"
+	"testing"
+	"testing/synctest"
+
+	"dormouse/codec/platform"
+	"dormouse/node/client"
+)
+
+func TestCampaignsReachExactlyTheRotatedDevices(t *testing.T) {
+	var rotated Outcome
+	for i := range platform.MaxBulkDevices + 1 {
+		rotated.Deliverable = append(rotated.Deliverable, strconv.Itoa(i))
+	}
+	for filter, want := range map[string]string{
+		"*":                      "key:old -key:noBootstrap *",
+		"group:North sort:name":  "key:old -key:noBootstrap group:North",
+		"key:unchanged":          "",
+		"group:North state:late": "",
+	} {
+		targets := Client{Selections: []Selection{{Filter: filter}}}.targets(rotated)
+		if want != "" {
+			if len(targets) != 1 || targets[0]["filter"] != want {
+				t.Errorf("%s: the filter is %q, want %q", filter, targets[0]["filter"], want)
+			}
+			continue
+		}
+		var listed []string
+		for _, one := range targets {
+			devices, _ := one["deviceIds"].([]string)
+			listed = append(listed, devices...)
+		}
+		if len(targets) != 2 || !slices.Equal(listed, rotated.Deliverable) {
+			t.Errorf("%s: %d campaigns list %d devices", filter, len(targets), len(listed))
+		}
+	}
+}
+
+// busyOnce answers its first request with 503.
+type busyOnce struct{ requests int }
+
+func (b *busyOnce) RoundTrip(*http.Request) (*http.Response, error) {
+	b.requests++
+	response := httptest.NewRecorder()
+	if b.requests == 1 {
+		response.WriteHeader(http.StatusServiceUnavailable)
+	}
+	response.WriteString(`{"changed":1}`)
+	return response.Result(), nil
+}
+
+func TestFailedRequestIsRepeatedOnlyIfItSelectsTheSameDevices(t *testing.T) {
+	for selection, wantSuccess := range map[Selection]bool{
+		{Endpoint: "meter"}: true, {Filter: "group:North"}: true, {Filter: "key:unchanged"}: false,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			api, err := client.New(client.Config{URL: "http://localhost", Transport: &busyOnce{}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			_, err = Client{API: api, Selections: []Selection{selection}}.Rotate(t.Context(), false)
+			if (err == nil) != wantSuccess {
+				t.Errorf("%+v: got %v", selection, err)
+			}
+		})
+	}
+}
