@@ -75,19 +75,29 @@ func TestPeriodicUnitIsSilenced(t *testing.T) {
 	}
 }
 
-func TestUnitThatChangesWithoutNotificationIsReported(t *testing.T) {
-	c := newDTLSClient(t, format.Seventh, `{`+valueAlone+`}`, "lwm2m=1.1")
-	isReported := func() bool {
+func TestUnitThatMayHaveComeTooLateIsReported(t *testing.T) {
+	notifyUnit := func(c *dtlsClient) {
+		c.say(`CON 2.05 mid=# token=%s observe=900 ct=110 payload=[{"n":"/40000/0/5701","vs":"K"}]`, c.observers["40000/0/5701"])
+	}
+	isReported := func(c *dtlsClient) bool {
 		alarms := openAlarms(c.e, &Effects{})
 		return len(alarms) == 1 && alarms[0].Type == unitChangeMissed
 	}
-	c.play("wait 1s; register; wait 1s")
-	c.say(`CON 2.05 mid=# token=%s observe=900 ct=110 payload=[{"n":"/40000/0/5701","vs":"K"}]`, c.observers["40000/0/5701"])
-	if isReported() {
-		t.Fatal("an unchanged or notified unit is reported")
+	c := newDTLSClient(t, format.Seventh, `{`+valueAlone+`}`, "lwm2m=1.1")
+	c.play("wait 1s; register; wait 2m")
+	notifyUnit(c)
+	if isReported(c) {
+		t.Fatal("an unchanged unit, or one that was notified in time, is reported")
 	}
 	c.play("wait 1s; register") // the response has the unit Cel again
-	if !isReported() {
-		t.Fatalf("the change is not reported:\n%s", c.out.String())
+	if !isReported(c) {
+		t.Fatalf("a change without a notification is not reported:\n%s", c.out.String())
+	}
+
+	c = newDTLSClient(t, format.Seventh, `{`+valueAlone+`}`, "lwm2m=1.1")
+	c.play("wait 2m; notify 40000/0/1; wait 1s")
+	notifyUnit(c)
+	if !isReported(c) {
+		t.Fatalf("a unit that follows its value is not reported:\n%s", c.out.String())
 	}
 }

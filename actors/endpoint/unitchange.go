@@ -3,6 +3,7 @@ package endpoint
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"dormouse/actors/observe"
 	"dormouse/codec/format"
@@ -14,20 +15,43 @@ import (
 // unitChangeMissed is the type of the alarm about measurements that may have a wrong unit. Only a user clears it.
 const unitChangeMissed = "dormouse_UnitChangeMissed"
 
-// reportMissedUnit raises an alarm if a response shows that a sensor's observed unit has changed without a
-// notification. Recent measurements may then have been stored with the wrong unit. It must be called before the value n
-// is stored.
+// unitDelay is how much later than a value the notification of its unit can arrive. It is CoAP's MAX_TRANSMIT_WAIT.
+const unitDelay = 93 * time.Second
+
+// reportMissedUnit raises an alarm if a sensor's separately observed unit has changed, and values may have been stored
+// with the old unit since. There is no alarm if the unit's own notification brings the change and no value has arrived
+// within unitDelay. The function must be called before the value n is stored.
 func reportMissedUnit(e *Endpoint, n *lwm2m.Node, from *origin, fx *Effects) {
-	isResponse := len(from.paths) > 0 && !from.unprompted
-	if n.Path.Resource() != protocol.SensorUnits || !isResponse || e.shard.Env.level() < format.Seventh {
+	if n.Path.Resource() != protocol.SensorUnits || e.shard.Env.level() < format.Seventh {
+		return
+	}
+	observesUnit := func(o observe.Observation) bool { return o.Auto && o.Paths[0] == n.Path }
+	if !slices.ContainsFunc(e.reg().Observations, observesUnit) {
 		return
 	}
 	previous, isKnown := e.lastValue(n.Path)
-	observesUnit := func(o observe.Observation) bool { return o.Auto && o.Paths[0] == n.Path }
-	if !isKnown || previous == n.Value || !slices.ContainsFunc(e.reg().Observations, observesUnit) {
+	if !isKnown || previous == n.Value {
 		return
 	}
-	text := fmt.Sprintf("The unit of %s has changed from %.40s to %.40s without a notification. "+
+	isNotified := from.unprompted && slices.Contains(from.paths, n.Path)
+	if isNotified && !hasValueSince(e, n.Path, from.storedAt.Add(-unitDelay)) {
+		return
+	}
+	text := fmt.Sprintf("The unit of %s has changed from %.40s to %.40s, and the server may have learned that too late. "+
 		"Measurements before this alarm may have the wrong unit. Check them, and then clear the alarm.", n.Path.Prefix(2), previous, n.Value)
 	e.recordAlarm(from.storedAt, unitChangeMissed, mapping.Alarm{Status: "ACTIVE", Severity: "WARNING", Text: text}, fx)
+}
+
+// hasValueSince reports whether a value of the sensor with the given unit resource may have arrived after a time.
+func hasValueSince(e *Endpoint, unit lwm2m.Path, since time.Time) bool {
+	isRead := e.readValues()
+	if !isRead {
+		return true
+	}
+	for p, known := range e.values {
+		if p != unit && unit.Prefix(2).Contains(p) && known.Arrival > since.UnixNano() {
+			return true
+		}
+	}
+	return false
 }

@@ -223,6 +223,9 @@ func (r *Refusal) isPersistent() bool {
 	return true
 }
 
+// willRetrySoon reports whether the request was only lost or postponed, and has attempts left before it counts as persistent.
+func (r *Refusal) willRetrySoon() bool { return r.Reason != Canceled && !r.isPersistent() }
+
 // Accepted records that the device accepted the request k. held is the number of observations that the
 // device has afterwards.
 func (h *History) Accepted(now time.Time, k Key, held int) {

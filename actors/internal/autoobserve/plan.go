@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/protocol"
 	"dormouse/codec/query"
 	"dormouse/internal/omameter"
+	"dormouse/internal/util/timing"
 )
 
 // Wanted describes the resources that the server wants to observe on a device. It is the input of Plan.
@@ -149,7 +150,7 @@ func (p planner) needsInstance(m *protocol.Marked, instance lwm2m.Path) (needs b
 			return false
 		case r != nil && !resource.Unit && r.Reason == Rejected && r.Code != coap.NotAcceptable:
 			needs = true
-		case r != nil && resource.Unit && m.ValuesAlone && r.Reason != Full && r.Code != coap.NotFound:
+		case r != nil && resource.Unit && m.ValuesAlone && !r.willRetrySoon() && r.Reason != Full && r.Code != coap.NotFound:
 			needs = true // the values would lack their unit
 		}
 	}
@@ -288,10 +289,23 @@ func (p planner) appendSteps(steps []Step, l *layout) []Step {
 				step.OnChangeOnly = true
 				step.Attributes = r.Attributes
 			}
+			if l.ValuesAlone {
+				step.NotBefore = timing.Max(step.NotBefore, p.unitExpectedAt(l.instance(i)))
+			}
 			steps = slices.Insert(steps, at, step)
 		}
 	}
 	return steps
+}
+
+// unitExpectedAt returns when the server will ask for the unit of an instance again after a passing failure, or else the
+// zero time. The observations of the values wait until then, so that the first value has its unit.
+func (p planner) unitExpectedAt(instance lwm2m.Path) time.Time {
+	r := p.refused[instance.Child(protocol.SensorUnits)]
+	if r == nil || !r.willRetrySoon() {
+		return time.Time{}
+	}
+	return r.Next
 }
 
 // weight returns the priority of a resource when the device lacks capacity for all observations. One resource

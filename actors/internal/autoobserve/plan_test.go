@@ -100,6 +100,25 @@ func TestPlan(t *testing.T) {
 	}
 }
 
+func TestValueWaitsForAUnitThatFailedOnlyBriefly(t *testing.T) {
+	sensor := protocol.Marked{Object: 3303, Instances: []uint16{0}, ValuesAlone: true}
+	sensor.Resources = []protocol.MarkedResource{{ID: 5700}, {ID: 5701, Unit: true}}
+	wanted := &Wanted{Marked: []protocol.Marked{sensor}}
+	for _, reason := range []Reason{Silent, Busy} {
+		var h History
+		for try := 1; try <= quickTries; try++ {
+			failure := h.Add(Refusal{Key: Key{Path: path("/3303/0/5701")}, Reason: reason, At: start}, time.Minute)
+			steps := Plan(wanted, &h)
+			if try < quickTries && (len(steps) != 2 || !steps[1].NotBefore.Equal(failure.Next)) {
+				t.Errorf("reason %d, attempt %d: the value does not wait for its unit: %+v", reason, try, steps)
+			}
+			if try == quickTries && (len(steps) != 1 || steps[0].Path != path("/3303/0")) {
+				t.Errorf("reason %d, last attempt: the instance is not observed: %+v", reason, steps)
+			}
+		}
+	}
+}
+
 func TestPausesGrow(t *testing.T) {
 	for code, want := range map[coap.Code][]time.Duration{
 		coap.ServiceUnavailable: {time.Minute, 4 * time.Minute, time.Hour, 6 * time.Hour, day, day},

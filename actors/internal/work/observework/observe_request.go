@@ -19,11 +19,28 @@ import (
 // Request builds the Observe or Observe-Composite request that makes the observation o in the content format f. The
 // request has no token yet.
 func Request(o *observe.Observation, f lwm2m.Format, d *command.Device) (exchange.Request, error) {
+	if f == lwm2m.FormatNone && o.Auto && o.Paths[0].IsResource() {
+		f = formatWithTimes(d)
+	}
 	line := &command.Line{Verb: command.Observe, Paths: o.Paths, Attributes: parseQuery(o.Query), Format: f, Depth: -1}
 	if o.Composite {
 		line.Verb = command.ObserveComposite
 	}
 	return line.Request(d)
+}
+
+// formatWithTimes returns the SenML format that replaces LwM2M CBOR, which cannot carry the times of stored
+// notifications. It returns lwm2m.FormatNone if the usual choice stands.
+func formatWithTimes(d *command.Device) lwm2m.Format {
+	if d.Preferred != lwm2m.FormatNone || !slices.Contains(d.Formats, lwm2m.FormatLwM2MCBOR) {
+		return lwm2m.FormatNone
+	}
+	for _, f := range []lwm2m.Format{lwm2m.FormatSenMLCBOR, lwm2m.FormatSenMLJSON} {
+		if slices.Contains(d.Formats, f) {
+			return f
+		}
+	}
+	return lwm2m.FormatNone
 }
 
 // observeTask is the request for a Pending observation.
