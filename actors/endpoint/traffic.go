@@ -99,10 +99,11 @@ func (e *Endpoint) bookTraffic(now time.Time, isWriting bool, fx *Effects) {
 	case counts == traffic.Counts{}:
 	case isWriting:
 		delete(m.unsaved, e.id)
-		if e.at.Traffic.Month != traffic.MonthOf(now) {
-			e.at.Traffic.Advance(e.shard.Env.TrafficMonth(now))
+		month := traffic.MonthOf(now)
+		if e.at.Traffic.Month != month {
+			month = e.shard.Env.TrafficMonth(now)
 		}
-		e.at.Traffic.This.Add(&counts)
+		e.at.Traffic.Add(month, &counts)
 	case m.unsaved == nil:
 		m.unsaved = map[ids.Endpoint]traffic.Counts{e.id: counts}
 	case isWaiting || len(m.unsaved) < maxUnsaved:

@@ -112,6 +112,17 @@ func (u *Usage) Advance(now Month) {
 	u.Month = now
 }
 
+// Add adds counts to the current month. After a clock that was ahead has been corrected, that can be the earlier of
+// the two stored months.
+func (u *Usage) Add(now Month, counts *Counts) {
+	u.Advance(now)
+	if now == u.Month {
+		u.This.Add(counts)
+	} else {
+		u.Last.Add(counts)
+	}
+}
+
 // In returns the counts of a month, which are zero unless it is one of the two stored months.
 func (u *Usage) In(m Month) Counts {
 	switch m {

@@ -23,6 +23,17 @@ func TestMonthsAdvance(t *testing.T) {
 	}
 }
 
+func TestCountsReturnToTheirMonthAfterAWrongClock(t *testing.T) {
+	const january, february Month = 685, 686
+	var u Usage
+	u.Add(january, &Counts{1})
+	u.Add(february, &Counts{10})
+	u.Add(january, &Counts{100})
+	if u.In(january)[0] != 101 || u.In(february)[0] != 10 {
+		t.Errorf("got %+v", u)
+	}
+}
+
 func TestFrameLength(t *testing.T) {
 	for body, want := range map[int]int{0: 4, 12: 16, 13: 18, 268: 273, 269: 275, 65805: 65813} {
 		if got := FrameLength(append([]byte{0x42, 0x45, 0, 1, 7, 7}, make([]byte, body)...)); got != want {
