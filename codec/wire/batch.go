@@ -122,6 +122,8 @@ type Write struct {
 type Batch struct {
 	buf   []byte
 	count int
+
+	isEssential bool
 }
 
 // ErrBatch is returned for bytes that are no batch.
@@ -161,7 +163,14 @@ func (b *Batch) Append(other *Batch) {
 }
 
 // Reset empties the batch and keeps its memory.
-func (b *Batch) Reset() { b.buf, b.count = b.buf[:0], 0 }
+func (b *Batch) Reset() { *b = Batch{buf: b.buf[:0]} }
+
+// MarkEssential lets a small batch use the space that a nearly full disk keeps for deletions, because an operator needs
+// the batch in order to free space. The mark is not part of the encoded batch.
+func (b *Batch) MarkEssential() { b.isEssential = true }
+
+// IsEssential reports whether MarkEssential has been called.
+func (b *Batch) IsEssential() bool { return b.isEssential }
 
 // Len is the number of writes.
 func (b *Batch) Len() int { return b.count }

@@ -88,7 +88,7 @@ func (s *Service) proveCode(ctx context.Context, r *access.Request, u *access.Us
 	isValid, err := s.useCode(ctx, r, u, f)
 	a.end(ctx, isValid, err)
 	if err == nil && !isValid {
-		s.failed(ctx, access.Source(r.Source))
+		s.failed(ctx, r.Source)
 		return logins.ErrWrongCode
 	}
 	if isValid {
@@ -152,6 +152,7 @@ func (s *Service) spendCode(ctx context.Context, at owner.Here, _ *access.Princi
 			return nil
 		}
 		c.putRecord(factorKey(use.Tenant, use.User), f)
+		c.Batch.MarkEssential() // the user may be logging in to free a full disk
 		if use.Recovery == "" {
 			return nil
 		}

@@ -246,3 +246,34 @@ func TestPasswordThatNoCodeFollowsIsCounted(t *testing.T) {
 		t.Errorf("got %+v", list)
 	}
 }
+
+func TestWrongTokensAndTheLockOfTheirNetworkAreCounted(t *testing.T) {
+	w := newWorld(t, 1, withFactors)
+	revoked := w.tokenOfAnn(true)
+	w.enrol(w.login(annLogin))
+	stranger := netip.MustParseAddr("198.51.100.1")
+	attempts := access.SourcePolicy.Free + 1
+	for range attempts {
+		_, err := w.try(w.node, revoked, stranger)
+		w.wantError(err, access.ErrUnauthorized)
+	}
+	list, _ := w.upkeep.takeReports()
+	if len(list) != 1 || list[0].WrongTokens != int64(attempts) || list[0].NetworkLocks == 0 || list[0].Sources[0] != stranger {
+		t.Errorf("got %+v", list)
+	}
+}
+
+func TestResetOfTheAdministratorEndsSessionsAndWarnsOfAWeakPassword(t *testing.T) {
+	w := newWorld(t, 1, withFactors)
+	admin := w.login("management/admin:" + adminPassword)
+	_, session, err := w.MakeToken(t.Context(), &admin, access.NewToken{Scope: admin.Permissions, Expires: w.now().Add(time.Hour), Session: true})
+	w.wantError(err, nil)
+	w.wantError(w.SetLoginPolicy(t.Context(), &admin, logins.PolicyChange{Policy: logins.Policy{MinPasswordLength: 30}}), nil)
+	_, err = w.Again(t.Context(), "shorter than the policy")
+	w.wantError(err, nil)
+	w.wantLogin(string(session), access.ErrUnauthorized)
+	w.wantLogin("management/admin:shorter than the policy", nil)
+	if !strings.Contains(fmt.Sprint(w.log), "login policy") {
+		t.Errorf("the log has no warning: %v", w.log)
+	}
+}

@@ -25,8 +25,10 @@ type account struct {
 type failures struct {
 	WrongPasswords int64        `json:"wrongPasswords,omitempty"`
 	WrongCodes     int64        `json:"wrongCodes,omitempty"`
+	WrongTokens    int64        `json:"wrongTokens,omitempty"`
 	MissingCodes   int64        `json:"missingCodes,omitempty"` // the password was right
 	Locks          int64        `json:"locks,omitempty"`
+	NetworkLocks   int64        `json:"networkLocks,omitempty"`
 	WhileLocked    int64        `json:"attemptsWhileLocked,omitempty"`
 	Sources        []netip.Addr `json:"sources,omitempty"`
 }
@@ -53,9 +55,29 @@ func (s *Service) noteFailure(login *access.Login, source netip.Addr, err error)
 		default:
 			f.WrongPasswords++
 		}
-		if len(f.Sources) < maxFailureSources && !slices.Contains(f.Sources, source) {
-			f.Sources = append(f.Sources, source)
-		}
+		f.addSource(source)
+	})
+}
+
+func (f *failures) addSource(source netip.Addr) {
+	if len(f.Sources) < maxFailureSources && !slices.Contains(f.Sources, source) {
+		f.Sources = append(f.Sources, source)
+	}
+}
+
+// noteWrongToken counts a token that is unknown or has been revoked. Such a token belongs to no account.
+func (s *Service) noteWrongToken(source netip.Addr) {
+	s.countFailure(access.Management, "", func(f *failures) {
+		f.WrongTokens++
+		f.addSource(source)
+	})
+}
+
+// noteNetworkLock counts a lock of the network that contains source. Such a lock applies to all tenants.
+func (s *Service) noteNetworkLock(source netip.Addr) {
+	s.countFailure(access.Management, "", func(f *failures) {
+		f.NetworkLocks++
+		f.addSource(source)
 	})
 }
 
@@ -76,7 +98,8 @@ func (s *Service) countFailure(tenant, user string, count func(*failures)) {
 func (s *Service) reportFailures(ctx context.Context, list []failureSummary) {
 	for _, f := range list {
 		s.o.Log.Warn("logins have failed", "tenant", f.Tenant, "user", f.User, "wrongPasswords", f.WrongPasswords,
-			"wrongCodes", f.WrongCodes, "missingCodes", f.MissingCodes, "locks", f.Locks, "attemptsWhileLocked", f.WhileLocked, "sources", f.Sources)
+			"wrongCodes", f.WrongCodes, "wrongTokens", f.WrongTokens, "missingCodes", f.MissingCodes, "locks", f.Locks,
+			"networkLocks", f.NetworkLocks, "attemptsWhileLocked", f.WhileLocked, "sources", f.Sources)
 	}
 	if s.level() < format.Seventh {
 		return
@@ -95,7 +118,7 @@ func (s *Service) recordFailures(ctx context.Context, at owner.Here, _ *access.P
 		for _, f := range *list {
 			activity := "login.failed"
 			subject := "user/" + f.User
-			if f.Locks+f.WhileLocked > 0 {
+			if f.Locks+f.NetworkLocks+f.WhileLocked > 0 {
 				activity = "login.locked"
 			}
 			_, isUser, _ := c.user(f.Tenant, f.User) // it may just have been deleted, even with its tenant

@@ -4,10 +4,12 @@ import (
 	"context"
 	"encoding/base32"
 	"errors"
+	"strings"
 
 	"dormouse/actors/access"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/internal/logins"
 )
 
 // AdminName is the user of Management whom the first start makes.
@@ -54,10 +56,26 @@ func (s *Service) admin(ctx context.Context, given access.Secret, again bool) (p
 		made = true
 		return c.makeAdmin(h)
 	})
+	if err == nil && made && given != "" {
+		s.warnOfWeakPassword(string(given))
+	}
 	if err != nil && !errors.Is(err, backend.ErrUnknown) || !made || given != "" {
 		return "", err
 	}
 	return password, err
+}
+
+// warnOfWeakPassword logs the objections to the administrator's configured password. The password is not rejected,
+// because a reset must work when nobody can log in to change the policy.
+func (s *Service) warnOfWeakPassword(password string) {
+	objections := logins.PasswordWarnings(password)
+	policy, _ := s.LoginPolicy(access.Management) // a policy that cannot be read has no objection
+	if policy.CheckPassword(password) != nil {
+		objections = append(objections, "The password does not satisfy the login policy.")
+	}
+	if len(objections) > 0 {
+		s.o.Log.Warn("management/admin has been given the configured password, which you should change", "reason", strings.Join(objections, " "))
+	}
 }
 
 // HasAdmin says that there is a platform-admin who can log in with a password, as far as
@@ -95,6 +113,10 @@ func (c *change) makeAdmin(h access.Secret) error {
 	u.Roles |= access.RolePlatformAdmin
 	u.Scope = access.DeviceScope{} // an administrator cannot be limited to device groups
 	if err := c.saveUser(&u, "user.created", nil); err != nil {
+		return err
+	}
+	err = c.endSessions(&u, 0)
+	if err != nil {
 		return err
 	}
 	_, err = c.dropFactor(&u, 0)

@@ -2,6 +2,7 @@ package access
 
 import (
 	"context"
+	"net/netip"
 	"time"
 
 	"dormouse/actors/access"
@@ -23,7 +24,8 @@ func (s *Service) open(subject access.Subject) (shared access.Count, err error) 
 }
 
 // failed counts a failure of a source.
-func (s *Service) failed(ctx context.Context, source access.Subject) {
+func (s *Service) failed(ctx context.Context, from netip.Addr) {
+	source := access.Source(from)
 	shared, _, err := s.shared(source)
 	if err != nil {
 		return // the login fails anyway
@@ -33,6 +35,7 @@ func (s *Service) failed(ctx context.Context, source access.Subject) {
 	c, locked := s.limiter.Fail(source, shared, now)
 	s.mu.Unlock()
 	if locked {
+		s.noteNetworkLock(from)
 		s.share(ctx, source, c, now)
 	}
 }

@@ -114,7 +114,10 @@ func (s *Service) prove(ctx context.Context, l *access.Login, from netip.Addr) (
 		s.remember(s.known, pair)
 	case errors.Is(err, access.ErrUnauthorized):
 		if err != errStale {
-			s.failed(ctx, source)
+			s.failed(ctx, from)
+		}
+		if err != errStale && l.Bearer != "" {
+			s.noteWrongToken(from)
 		}
 		err = access.ErrUnauthorized
 	}

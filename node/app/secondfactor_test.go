@@ -14,6 +14,7 @@ import (
 	"github.com/pquerna/otp/totp"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
@@ -55,12 +56,10 @@ func TestNoRouteAcceptsThePasswordOfAnEnrolledUser(t *testing.T) {
 	}
 }
 
-func TestEnrolledUserCreatesATokenAtTheCommandLine(t *testing.T) {
-	t.Parallel()
-	n := start(t, settings(t.TempDir()), app.Options{})
-	code := enrolAdmin(t, n)[0]
-	environment := map[string]string{"DORMOUSE_API": "http://" + n.HTTP().String(), "DORMOUSE_PASSWORD": apptest.AdminPassword}
-	run := func(want int, arguments ...string) string {
+// tokensCommand returns a function that runs `dormouse tokens` as admin, and the environment of that command.
+func tokensCommand(t *testing.T, n node) (run func(want int, arguments ...string) string, environment map[string]string) {
+	environment = map[string]string{"DORMOUSE_API": "http://" + n.HTTP().String(), "DORMOUSE_PASSWORD": apptest.AdminPassword}
+	run = func(want int, arguments ...string) string {
 		t.Helper()
 		var out, messages strings.Builder
 		system := cli.System{In: strings.NewReader(""), Out: &out, Err: &messages, Getenv: func(name string) string { return environment[name] }}
@@ -70,6 +69,26 @@ func TestEnrolledUserCreatesATokenAtTheCommandLine(t *testing.T) {
 		}
 		return strings.TrimSpace(out.String())
 	}
+	return run, environment
+}
+
+func TestEnrolledUserLogsInOnAFullDisk(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	n, disk := onDisk(t)
+	n.leave(t, disk, fullMark-1, http.StatusServiceUnavailable, "The disk is full")
+	code := enrolAdmin(t, n)[0]
+	run, environment := tokensCommand(t, n)
+	environment[cli.CodeVariable] = code
+	run(cli.Done, "list")
+	run(cli.Failed, "list")
+}
+
+func TestEnrolledUserCreatesATokenAtTheCommandLine(t *testing.T) {
+	t.Parallel()
+	n := start(t, settings(t.TempDir()), app.Options{})
+	code := enrolAdmin(t, n)[0]
+	run, environment := tokensCommand(t, n)
 	run(cli.Failed, "list")
 	environment[cli.CodeVariable] = code
 	token := run(cli.Done, "add", "scripts")

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"strings"
@@ -13,6 +14,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
+	"dormouse/node/client"
 	"dormouse/node/internal/logins"
 	"dormouse/node/signin"
 )
@@ -131,6 +133,11 @@ func (a *api) beginSession(ctx context.Context) error {
 	defer response.Body.Close()
 	if code == "" || response.Header.Get(logins.CodeHeader) != "" {
 		return errWrongCode()
+	}
+	if response.StatusCode >= http.StatusBadRequest && response.StatusCode < http.StatusInternalServerError {
+		// The code may be used up, so sending it again would hide this cause.
+		body, _ := io.ReadAll(io.LimitReader(response.Body, platform.MaxCollection)) // the status is enough if this fails
+		return a.explain(&client.Error{Status: response.StatusCode, Body: string(body)})
 	}
 	a.second.code = code // without a session, the response to the request itself names the cause
 	a.second.session = string(signin.InResponse(response))

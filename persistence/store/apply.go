@@ -92,7 +92,7 @@ func (s *Store) write(batches []wire.ShardBatch, how *pebble.WriteOptions) error
 }
 
 // writable answers what refuses the batches. On a disk that is nearly full those
-// that only delete pass: they are how it gets room again.
+// that only delete pass, and so do essential ones: they are how it gets room again.
 func (s *Store) writable(batches []wire.ShardBatch) error {
 	if err := s.broken(); err != nil {
 		return &FatalError{err}
@@ -103,16 +103,16 @@ func (s *Store) writable(batches []wire.ShardBatch) error {
 	if s.isClogged() {
 		return errClogged
 	}
-	if s.space.refuses() && (s.space.spent() || !onlyDeletes(batches)) {
+	if s.space.refuses() && (s.space.spent() || !mayUseReserve(batches)) {
 		s.refusals.Add(1)
 		return ErrFull
 	}
 	return nil
 }
 
-func onlyDeletes(batches []wire.ShardBatch) bool {
+func mayUseReserve(batches []wire.ShardBatch) bool {
 	for _, sb := range batches {
-		if sb.Batch == nil {
+		if sb.Batch == nil || sb.Batch.IsEssential() {
 			continue
 		}
 		// A malformed batch is no matter of space: add answers it.

@@ -188,11 +188,18 @@ func (s *Site) signInAgain(w http.ResponseWriter, r *http.Request, k *keptForm) 
 		refusal := AsError(err)
 		k.Refusal = refusal.Message
 		status = refusal.Status
-	} else if signin.Of(r) != "" {
-		// Delete the invalid session cookie, because each further use of it would count as a failed login.
-		signin.Keep(w, "", isEncrypted(r))
+	} else {
+		forgetInvalidSession(w, r)
 	}
 	return s.NewVisit(r, nil), status
+}
+
+// forgetInvalidSession deletes the cookie of a session that has been rejected, because each further use of it would count
+// as a failed login.
+func forgetInvalidSession(w http.ResponseWriter, r *http.Request) {
+	if signin.Of(r) != "" {
+		signin.Keep(w, "", isEncrypted(r))
+	}
 }
 
 // isFromOtherSession reports whether htmx sent the request from a page that was opened in a different

@@ -270,6 +270,7 @@ func (s *Site) handleLoginError(w http.ResponseWriter, r *http.Request, err erro
 		s.keepForm(w, s.NewVisit(r, nil), readFormToKeep(w, r))
 		return
 	}
+	forgetInvalidSession(w, r)
 	to := Root + "signin"
 	if r.URL.Path != Root && r.URL.Path != Root+"signout" {
 		to += "?to=" + url.QueryEscape(r.URL.RequestURI())

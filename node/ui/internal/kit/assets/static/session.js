@@ -102,7 +102,12 @@
   document.addEventListener("session:ended", () => ended || askForSignIn(false));
   document.addEventListener("submit", holdForm, true);
   document.addEventListener("click", handleDialogClick);
-  document.addEventListener("htmx:configRequest", (e) => { /** @type {CustomEvent} */ (e).detail.headers["X-XSRF-TOKEN"] = page.proof; });
+  document.addEventListener("htmx:configRequest", (e) => {
+    const request = /** @type {CustomEvent} */ (e).detail;
+    request.headers["X-XSRF-TOKEN"] = page.proof;
+    // A request that no event has triggered, such as a poll, does not keep an idle session alive.
+    if (!request.triggeringEvent) request.headers["X-Refresh"] = "yes";
+  });
   document.addEventListener("htmx:beforeOnLoad", (e) => {
     if (!/** @type {CustomEvent} */ (e).detail.xhr.getResponseHeader("Dormouse-Session-Ended")) return;
     e.preventDefault(); // the page stays as it is
