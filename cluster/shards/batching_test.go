@@ -87,7 +87,7 @@ func TestSyncsDoNotGrowWithTheCluster(t *testing.T) {
 					for range sends {
 						s := r.IntN(len(leaders))
 						answers.Add(1)
-						leaders[s].engine.ProposeRoutine(ids.Shard(s), put("k", strings.Repeat("v", 400)), func(err error) {
+						leaders[s].engine.ProposeRoutine(ids.Shard(s), 0, put("k", strings.Repeat("v", 400)), func(err error) {
 							if err != nil {
 								w.t.Error(err)
 							}
@@ -130,18 +130,19 @@ func TestOnlyOverlappingRoutineProposalsWaitForThePeriod(t *testing.T) {
 			}
 			return longest
 		}
-		if took := slowest(e.ProposeRoutine); took > 2*time.Millisecond {
+		routine := func(shard ids.Shard, b *wire.Batch, done func(error)) { e.ProposeRoutine(shard, 0, b, done) }
+		if took := slowest(routine); took > 2*time.Millisecond {
 			w.t.Errorf("a lone client waited for %v", took)
 		}
 		var others sync.WaitGroup
 		for range 2 {
 			others.Go(func() {
 				for range 3 {
-					slowest(e.ProposeRoutine)
+					slowest(routine)
 				}
 			})
 		}
-		if took := slowest(e.ProposeRoutine); took < period || took > period*5/4 {
+		if took := slowest(routine); took < period || took > period*5/4 {
 			w.t.Errorf("one of three clients waited for up to %v", took)
 		}
 		if took := slowest(e.Propose); took > period/3 {

@@ -300,6 +300,10 @@ func TestWhatWasDecidedInAnotherTermIsRefused(t *testing.T) {
 			want error
 		}{{st.Term + 1, shards.ErrNotLeader}, {st.Term, nil}, {st.Term - 1, shards.ErrNotLeader}, {0, nil}} {
 			done := make(chan error, 1)
+			m.engine.ProposeRoutine(0, c.term, put("b", "routine"), func(err error) { done <- err })
+			if err := <-done; !errors.Is(err, c.want) {
+				t.Errorf("a routine batch in term %d of %d: %v", c.term, st.Term, err)
+			}
 			m.engine.ProposeIn(0, c.term, put("a", fmt.Sprint(c.term)), func(err error) { done <- err })
 			if err := <-done; !errors.Is(err, c.want) || c.want == nil && m.get(0, "a") != fmt.Sprint(c.term) {
 				t.Errorf("term %d of %d: %v, and the value is %q", c.term, st.Term, err, m.get(0, "a"))

@@ -200,9 +200,9 @@ func (e *Engine) ProposeIn(shard ids.Shard, term uint64, b *wire.Batch, done fun
 	e.propose(proposal{shard: shard, batch: b, term: term, done: done})
 }
 
-// ProposeRoutine is like Propose, for a batch that may wait for Options.Period because no further step depends on it.
-func (e *Engine) ProposeRoutine(shard ids.Shard, b *wire.Batch, done func(error)) {
-	e.propose(proposal{shard: shard, batch: b, isRoutine: true, done: done})
+// ProposeRoutine is like ProposeIn, for a batch that may wait for Options.Period because no further step depends on it.
+func (e *Engine) ProposeRoutine(shard ids.Shard, term uint64, b *wire.Batch, done func(error)) {
+	e.propose(proposal{shard: shard, batch: b, term: term, isRoutine: true, done: done})
 }
 
 func (e *Engine) propose(p proposal) {

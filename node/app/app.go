@@ -127,6 +127,10 @@ type App struct {
 	lateTraffic fleet.LateTraffic
 	vitals      vitals.Recorder
 
+	// shellTerms holds the Raft term in which the shell opened each shard. A loop that stalls across an election
+	// proposes with that term, so Raft rejects what it has decided from an outdated state.
+	shellTerms [ids.MaxShards]atomic.Uint64
+
 	store         *store.Store
 	formats       *formats.Formats
 	clock         *clockguard.Guard

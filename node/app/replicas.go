@@ -77,6 +77,7 @@ func (a *App) ledShard(id ids.Shard, term uint64) {
 	a.shell.Lead(id, func(err error) {
 		switch {
 		case err == nil:
+			a.shellTerms[id].Store(term) // on the shard's loop, and so before its first proposal of this term
 			a.door.LeadGained(id)
 		case errors.Is(err, endpoint.ErrClosed):
 		case errors.Is(err, store.ErrDamaged), a.store.Health().Failure != "":
@@ -164,11 +165,11 @@ func (a *App) lead() error {
 
 // propose turns refusals into those that endpoints' callers know.
 func (a *App) propose(id ids.Shard, b *wire.Batch, done func(error)) {
-	a.engine.Propose(id, b, withEndpointErrors(done))
+	a.engine.ProposeIn(id, a.shellTerms[id].Load(), b, withEndpointErrors(done))
 }
 
 func (a *App) proposeRoutine(id ids.Shard, b *wire.Batch, done func(error)) {
-	a.engine.ProposeRoutine(id, b, withEndpointErrors(done))
+	a.engine.ProposeRoutine(id, a.shellTerms[id].Load(), b, withEndpointErrors(done))
 }
 
 func withEndpointErrors(done func(error)) func(error) {
