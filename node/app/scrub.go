@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"dormouse/codec/format"
+	"dormouse/codec/ids"
 	"dormouse/node/backend"
 	"dormouse/node/internal/maintenance"
 	"dormouse/node/internal/upkeep/scrub"
@@ -25,6 +26,8 @@ func (a *App) openScrub(Options) error {
 		Ask: func(ctx context.Context, to backend.Node, m scrub.Message) *scrub.Response {
 			return processes{a}.ask(ctx, to, processRequest{Scrub: &m}).Scrub
 		},
+		RereadInBackup: func(ctx context.Context, shard ids.Shard) error { return a.backups.Reread(ctx, shard) },
+		MendKeyFile:    a.keepSealFile,
 	})
 	return nil
 }

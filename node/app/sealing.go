@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -168,17 +169,42 @@ func (a *App) loadRing(known bool) (*seal.Ring, error) {
 	return ring, err
 }
 
-// keepSealFile writes seal.key again if it was deleted from the data directory, because nobody
-// could restore a backup without it.
-func (a *App) keepSealFile() {
+// keepSealFile writes seal.key again if it was deleted from the data directory or has lost a required key. The node
+// could not start without the key, and nobody could restore a backup. It returns a description of the damage, or "".
+func (a *App) keepSealFile() (damage string) {
 	a.sealKeys.mu.Lock()
 	defer a.sealKeys.mu.Unlock()
-	name := filepath.Join(a.config.Data, sealFile)
-	if _, err := os.Stat(name); a.sealKeys.file == nil || !errors.Is(err, os.ErrNotExist) {
-		return
+	if a.sealKeys.file == nil {
+		return ""
 	}
-	err := errors.Join(os.MkdirAll(a.config.Data, 0o700), keyfile.Write(name, a.sealKeys.file, 0o600))
-	a.logger.Warn("the seal key file was deleted; writing it again because the backup cannot be restored without it", "file", name, "error", err)
+	name := filepath.Join(a.config.Data, sealFile)
+	text, err := os.ReadFile(name)
+	if err == nil && hasSealKeys(string(text), a.sealKeys.now.Required) {
+		return ""
+	}
+	if errors.Is(err, os.ErrNotExist) {
+		damage = "the file " + sealFile + " was missing"
+		err = nil
+	} else {
+		// Keep the file instead of overwriting it, because an operator may have put a new key into it.
+		kept := fmt.Sprintf("%s.damaged-%d", sealFile, time.Now().UnixMilli())
+		damage = fmt.Sprintf("the file %s was unreadable or lacked a required key (its old content is in %s)", sealFile, kept)
+		err = os.Rename(name, filepath.Join(a.config.Data, kept))
+	}
+	if err == nil {
+		err = keyfile.Write(name, a.sealKeys.file, 0o600)
+	}
+	a.logger.Warn("the seal key file was deleted or damaged; writing it again because the backup cannot be restored without it", "file", name, "error", err)
+	if err != nil {
+		return fmt.Sprintf("%s, and cannot be written again (%v)", damage, err)
+	}
+	return damage + ", and has been written again from memory"
+}
+
+// hasSealKeys reports whether the text of a key file has the keys with the given fingerprints.
+func hasSealKeys(text string, fingerprints []string) bool {
+	ring, err := seal.Parse(text)
+	return err == nil && !slices.ContainsFunc(fingerprints, func(key string) bool { return ring.WithFirst(key) == nil })
 }
 
 func (a *App) readSealCheck() (checks [][]byte, err error) {

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"math"
 	"time"
 
 	"dormouse/codec/format"
@@ -49,6 +50,12 @@ func (s *Service) dropEpochs(ctx context.Context, shard ids.Shard, last journal.
 	b := new(wire.Batch)
 	journal.Trim(b, last+1)
 	return s.commit(ctx, shard, b)
+}
+
+// Reread makes the next backup read all records of a shard that this node leads, instead of trusting what earlier
+// backups have noted about them.
+func (s *Service) Reread(ctx context.Context, shard ids.Shard) error {
+	return s.dropEpochs(ctx, shard, math.MaxInt64)
 }
 
 // Run deletes the expired change-tracking data of incremental backups once an hour, until ctx is done. It covers only

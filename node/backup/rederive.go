@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"slices"
+	"time"
 
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
@@ -12,6 +13,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/internal/present"
+	"dormouse/node/names"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/store"
 )
@@ -29,6 +31,12 @@ func (s *salvage) rederive(shard archive.Shard, all []store.Loss) error {
 	if mayLack(losses, wire.ClassShape) {
 		steps = append(steps, mendShapes(keeper, wire.ClassMeasurement), mendShapes(keeper, wire.ClassChunk),
 			adjustment{wire.ClassContact, (*restore).forgetShapesOfDevice}, adjustment{wire.ClassShape, (*restore).forgetShapesOfObject})
+	}
+	if mayLack(losses, wire.ClassTimer, wire.ClassContact) {
+		steps = append(steps, adjustment{wire.ClassContact, (*restore).indexTimer})
+	}
+	if mayLack(all, wire.ClassName) { // the claim of an external ID can be in any shard
+		steps = append(steps, adjustment{wire.ClassExternal, (*restore).claimExternalID})
 	}
 	if mayLack(lossesIn(all, ids.System), wire.ClassTenant) {
 		steps = append(steps, adjustment{wire.ClassUser, (*restore).recreateTenant}, adjustment{wire.ClassOwned, (*restore).recreateTenant})
@@ -118,6 +126,33 @@ func (r *restore) indexOperation(shard ids.Shard, _, value []byte) error {
 	} else {
 		// adjustOperation later fails a queued operation unless it is safe to repeat.
 		operations.Create(r.batch(shard), tenant, op)
+	}
+	return err
+}
+
+// indexTimer recreates the timer that a device's contact record refers to. The device sets no later timer until that one
+// has fired, so its registration and its operations would otherwise never expire.
+func (r *restore) indexTimer(shard ids.Shard, key, value []byte) error {
+	var c endpoint.Contact
+	err := c.Parse(value)
+	if err == nil && c.Timer != 0 {
+		r.batch(shard).Put(wire.ClassTimer, wire.TimerKey(time.UnixMilli(c.Timer), ids.Endpoint(binary.BigEndian.Uint64(key))), nil)
+	}
+	return err
+}
+
+// claimExternalID recreates the record that leads from an external ID to its object, unless a newer one exists.
+func (r *restore) claimExternalID(_ ids.Shard, _, value []byte) error {
+	name, err := names.Parse(value)
+	if err != nil {
+		return err
+	}
+	identity := name.Identity(r.store.Key())
+	shard := r.store.Shards().OfIdentity(identity)
+	stored, _, err := r.store.Get(shard, wire.ClassName, names.ClaimKey(identity), nil)
+	claim, _ := names.Parse(stored) // a missing claim counts as the oldest
+	if err == nil && claim.Stamp < name.Stamp {
+		r.batch(shard).Put(wire.ClassName, names.ClaimKey(identity), value)
 	}
 	return err
 }

@@ -8,8 +8,10 @@ import (
 	"dormouse/actors/history"
 	"dormouse/actors/operations"
 	"dormouse/codec/ids"
+	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/node/names"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/store"
 )
@@ -21,7 +23,10 @@ func TestSalvageKeepsIntactRecordsVisible(t *testing.T) {
 	row := series.Row{Shape: 2, Values: []series.Number{series.Int(21)}}
 	op := operations.Operation{ID: 9, Endpoint: device, Status: operations.Pending, Text: "read /3/0/0"}
 	p.put(0, wire.ClassRegistration, deviceKey, (&endpoint.Registration{Name: "meter", Tenant: "acme"}).Append(nil))
-	p.put(0, wire.ClassContact, deviceKey, (&endpoint.Contact{Data: mark.Append(nil)}).Append(nil))
+	p.put(0, wire.ClassContact, deviceKey, (&endpoint.Contact{Data: mark.Append(nil), Timer: 5000}).Append(nil))
+	name := names.Name{Tenant: "acme", ExternalID: platform.ExternalID{Type: "imei", ID: "42", Object: device.Object()}, Stamp: 1}
+	identity := name.Identity(p.store.Key())
+	p.put(0, wire.ClassExternal, names.Key(name.Object, identity), name.Append(nil))
 	p.put(0, wire.ClassMeasurement, series.Key{Device: device.Object(), Time: 1000}.Append(nil, 3), row.Append(nil))
 	p.put(0, wire.ClassMeasurement, series.Key{Device: 6, Time: 1000}.Append(nil, 4), row.Append(nil))
 	p.put(0, wire.ClassOperation, wire.OperationKey(op.ID), op.Append(nil))
@@ -46,6 +51,8 @@ func TestSalvageKeepsIntactRecordsVisible(t *testing.T) {
 		{0, wire.ClassByDevice, wire.DeviceOperationKey(device, op.ID), true},
 		{0, wire.ClassActive, wire.DeviceOperationKey(device, op.ID), true},
 		{0, wire.ClassTimeline, []byte{0, byte(wire.ClassReport)}, false},
+		{0, wire.ClassTimer, wire.TimerKey(time.UnixMilli(5000), device), true},
+		{p.store.Shards().OfIdentity(identity), wire.ClassName, names.ClaimKey(identity), true},
 		{ids.System, wire.ClassTenant, []byte("acme"), true},
 	} {
 		if _, found := get(c.shard, c.class, c.key); found != c.want {

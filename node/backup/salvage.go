@@ -77,6 +77,8 @@ type salvage struct {
 	loader  *store.Loader
 	loading ids.Shard
 	held    map[ids.Shard]bool // the shards that have any record of their state or log
+	// requiredKeys are the seal keys that the damaged node has recorded as required, or nil if that record is lost.
+	requiredKeys []string
 }
 
 func (s *salvage) Begin(shards ids.Shards, key ids.Key) error {
@@ -86,6 +88,9 @@ func (s *salvage) Begin(shards ids.Shards, key ids.Key) error {
 
 func (s *salvage) Put(shard ids.Shard, w wire.Write) error {
 	if w.Class == wire.ClassNode {
+		if string(w.Key) == SealCheckKey {
+			s.requiredKeys = keysOfSealCheck(w.Value)
+		}
 		return nil
 	}
 	s.held[shard] = s.held[shard] || w.Class != wire.ClassRaft
@@ -164,7 +169,12 @@ func (s *salvage) fill(from string) error {
 	if err != nil {
 		return err
 	}
-	s.neededKeys.add(s.Ring.Keys()[0])
+	// The records of devices do not reveal which keys encrypt the other secrets, such as second factors.
+	if s.requiredKeys == nil {
+		s.requiredKeys = s.Ring.Keys()
+	}
+	s.neededKeys.add(s.requiredKeys...)
+	s.neededKeys.add(s.Ring.First())
 	return s.finish()
 }
 

@@ -61,3 +61,11 @@ func (o RestoreOptions) checkKeys(needed keySet) (record []byte, missing string,
 	}
 	return record, missing, err
 }
+
+// keysOfSealCheck returns the fingerprints in a record of the kind that checkKeys returns.
+func keysOfSealCheck(record []byte) (keys []string) {
+	for f := wire.NewFields(record); f.Len() > 0 && !f.CutOff(); {
+		keys = append(keys, seal.KeyOf(f.Bytes()))
+	}
+	return keys
+}

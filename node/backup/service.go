@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"math"
 	"sync/atomic"
 	"time"
 
@@ -203,7 +202,7 @@ func (s *Service) pack(ctx context.Context, r *shardReader, at position) ([]byte
 	if errors.Is(err, errStaleCatalog) {
 		s.o.Door.Logger.Error("a backup has found changes that earlier incremental backups may have missed, and will read the whole shard",
 			"shard", int(r.shard), "class", string(at.Class))
-		err = errors.Join(err, s.dropEpochs(ctx, r.shard, math.MaxInt64))
+		err = errors.Join(err, s.Reread(ctx, r.shard))
 	}
 	return packed, err
 }

@@ -89,6 +89,14 @@ func (s *Service) compare(ctx context.Context, group shards.Status) {
 			return
 		}
 	}
+	// Backups reuse what earlier ones have read, perhaps from the wrong replica. After a difference, that can go on
+	// until the next comparison, because the leader of a disputed shard keeps supplying backups.
+	if result.hasDifference() || s.State().Shards[group.Shard].hasDifference() {
+		err = s.o.RereadInBackup(ctx, group.Shard)
+		if err != nil {
+			s.o.Log.Error("backups may keep records of a replica that differs; run another scrub", "shard", int(group.Shard), "error", err)
+		}
+	}
 	for _, n := range replicas {
 		response := s.o.Ask(ctx, n, Message{Result: &result})
 		if response == nil && slices.Contains(result.Differing, n.Name) {
@@ -119,7 +127,7 @@ func (s *Service) collectDigests(ctx context.Context, replicas []backend.Node, r
 		return shards.ErrLeadershipLost // the next leader's comparison may have displaced this one
 	}
 	result.Differing, result.IsDisputed = findDiffering(all)
-	if len(result.Differing) > 0 || result.IsDisputed {
+	if result.hasDifference() {
 		s.o.Log.Error("the replicas of a shard differ", "shard", int(result.Shard), "differing", result.Differing, "digests", all)
 	}
 	return ctx.Err()

@@ -37,6 +37,10 @@ type Options struct {
 	Members func(context.Context) ([]backend.Node, error)
 	// Ask passes a message to Service.Serve at a node, which may be this one. It returns nil if there is no response.
 	Ask func(ctx context.Context, to backend.Node, m Message) *Response
+	// RereadInBackup makes the next backup read all records of a shard that this node leads.
+	RereadInBackup func(context.Context, ids.Shard) error
+	// MendKeyFile repairs the file of the seal keys, and returns a description of its damage or "".
+	MendKeyFile func() string
 }
 
 // Message is what one node asks of another's Service (docs/formats/calls.md). An empty one asks for the state.
@@ -191,6 +195,10 @@ func (s *Service) verifyFiles(ctx context.Context) {
 	}
 	if err != nil {
 		pass.Failure = err.Error()
+	}
+	keyDamage := s.o.MendKeyFile()
+	if keyDamage != "" {
+		pass.Found = append(pass.Found, keyDamage)
 	}
 	s.o.Log.Info("verified the files of the store", "bytes", pass.Total, "damaged", len(pass.Found), "error", err)
 	s.update(func(state *State) {

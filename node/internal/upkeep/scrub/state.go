@@ -55,6 +55,8 @@ type Result struct {
 	IsDisputed bool      `json:"disputed,omitempty"`  // the replicas differ, and there is no majority
 }
 
+func (r Result) hasDifference() bool { return len(r.Differing) > 0 || r.IsDisputed }
+
 func (s State) areFilesDue(now time.Time) bool {
 	return s.Running != nil || s.isDue(now, s.Files.Request, s.Files.Began, s.Files.Failure == "")
 }
