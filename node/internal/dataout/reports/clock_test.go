@@ -3,6 +3,10 @@ package reports
 import (
 	"testing"
 	"time"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/node/system"
 )
 
 func TestProgressOfAClockThatWasAhead(t *testing.T) {
@@ -25,4 +29,25 @@ func TestProgressOfAClockThatWasAhead(t *testing.T) {
 			t.Errorf("%s: the period %s is due at %v", name, next.period.label, next.due)
 		}
 	}
+}
+
+func TestEmailThatWasSentEarlyIsSentAgainOnTime(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.add(Day)
+		w.wait(soon)
+		w.stop()
+		d, err := findDefinition(w.group, "acme", "north")
+		w.check(err)
+		due := time.Date(2000, 1, 2, 1, 0, 0, 0, time.UTC)
+		early, err := encodeProgress(progress{ID: d.Record.ID, Previous: "1999-12-31", LastPeriod: "2000-01-01", LastSent: due.Add(time.Second)})
+		w.check(err)
+		at, _ := w.door.Led(ids.System)
+		w.check(w.group.Turn(w.t.Context(), at, nil, func(c *system.Change) error {
+			c.Batch.Put(wire.ClassDefinition, progressKey("acme", "north"), early)
+			return nil
+		}))
+		w.restart()
+		w.wait(time.Until(due) + soon)
+		w.expectMails("1999-12-31", "2000-01-01")
+	})
 }

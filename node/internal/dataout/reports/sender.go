@@ -80,7 +80,7 @@ func (s *Service) homeOf(d *definition) ids.Shard {
 
 // sendDue is the owner.Job of a home shard. It sends the one report that has been due for the longest time, so that
 // the reports of other shards get their turn in between.
-func (s *Service) sendDue(_ context.Context, at owner.Here) (next time.Time, failed error) {
+func (s *Service) sendDue(ctx context.Context, at owner.Here) (next time.Time, failed error) {
 	wall := time.Now()
 	now := s.door.Env.ScheduleTime(wall)
 	next = now.Add(checkEvery)
@@ -89,6 +89,7 @@ func (s *Service) sendDue(_ context.Context, at owner.Here) (next time.Time, fai
 		if s.homeOf(&d) != at.Shard() || d.Record.PauseReason != "" || s.isSuspended(&d) {
 			continue
 		}
+		failed = errors.Join(failed, s.storeCorrection(ctx, &d))
 		when, scheduleErr := d.Record.schedule()
 		p, err := loadProgress(s.o.Group, &d)
 		if err = errors.Join(scheduleErr, err); err != nil {

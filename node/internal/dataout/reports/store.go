@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"time"
 
 	"dormouse/actors/access"
@@ -30,19 +31,36 @@ func encodeProgress(p progress) ([]byte, error) {
 	return append([]byte{progressVersion, 0}, text...), err
 }
 
-// loadProgress reads the progress of a report from this node's replica. It ignores the progress of an earlier report
+// loadProgress is readProgress without what a clock that was ahead has recorded.
+func loadProgress(g *system.Group, d *definition) (progress, error) {
+	p, err := readProgress(g, d)
+	if when, invalid := d.Record.schedule(); invalid == nil {
+		door, _ := g.Door()
+		p = p.withoutFuture(when, door.Env.LatestPast(time.Now()))
+	}
+	return p, err
+}
+
+// storeCorrection removes a send time in the future from the stored progress. Otherwise the email would count as already
+// sent once that time arrives.
+func (s *Service) storeCorrection(ctx context.Context, d *definition) error {
+	stored, err := readProgress(s.o.Group, d)
+	if err != nil || !stored.LastSent.After(s.door.Env.LatestPast(time.Now())) {
+		return err
+	}
+	// The end of an attempt that never began changes nothing, but stores the progress as the leader has loaded it.
+	return finishReport.Do(ctx, s, nil, attemptArgs{Tenant: d.tenant, Name: d.Name, Claim: rand.Uint64() | 1, Outcome: &outcome{}})
+}
+
+// readProgress reads the progress of a report from this node's replica. It ignores the progress of an earlier report
 // with the same name.
-func loadProgress(g *system.Group, d *definition) (p progress, err error) {
+func readProgress(g *system.Group, d *definition) (p progress, err error) {
 	value, found, err := g.Get(wire.ClassDefinition, progressKey(d.tenant, d.Name))
 	if found && (len(value) < 2 || value[0] != progressVersion || json.Unmarshal(value[2:], &p) != nil) {
 		err = fmt.Errorf("cannot decode the stored progress of the report %q: %w", d.Name, wire.ErrFields)
 	}
 	if p.ID != d.Record.ID {
 		p = progress{ID: d.Record.ID}
-	}
-	if when, invalid := d.Record.schedule(); invalid == nil {
-		door, _ := g.Door()
-		p = p.withoutFuture(when, door.Env.LatestPast(time.Now()))
 	}
 	return p, err
 }
