@@ -55,7 +55,7 @@ You need the seal key to restore the backup, so keep a copy of the key in a sepa
 				"the seal key")
 			f.BoolVar(&verify, "verify", false, "list the existing backups and verify all their checksums; the exit status is 1 if a "+
 				"backup is damaged")
-			f.BoolVar(&choices.takesOver, "take-over", false, "let --keep also count and delete the backups of the cluster from which "+
+			f.BoolVar(&choices.takesOver, "take-over", false, "let --keep also delete the backups of the cluster from which "+
 				"this one was restored, and those of other copies")
 			f.BoolVar(&choices.startsOver, "start-over", false, "accept a destination that no longer holds the backups that were saved to it")
 			inv.storageFlags(f)

@@ -13,7 +13,7 @@ import (
 // each of the two follows, counts and deletes only the backups that it has made itself.
 type Author struct {
 	Restored  int64 // as in Manifest
-	TakesOver bool  // Repository.Retain also counts and deletes the backups of the other copies
+	TakesOver bool  // Repository.Retain deletes the backups of the other copies once the author's own have replaced them
 }
 
 // WithAuthor returns a location of Local or InStore that an author uses. Without one, all backups count as one series.
@@ -75,9 +75,9 @@ func (a *Author) predecessor(names []string, read manifestReader) (*Manifest, er
 	return other, nil
 }
 
-// own returns those of the backups that the author may delete.
+// own returns those of the backups that the author has made.
 func (a *Author) own(names []string, read manifestReader) (own []string, err error) {
-	if a == nil || a.TakesOver {
+	if a == nil {
 		return names, nil
 	}
 	for _, name := range names {
@@ -92,18 +92,33 @@ func (a *Author) own(names []string, read manifestReader) (own []string, err err
 	return own, nil
 }
 
-// divide splits the author's backups into the newest keep and the older ones. It returns nothing if keep is 0.
+// divide splits the author's backups into the newest keep and the older ones. It returns nothing if keep is 0. The older
+// ones include the backups of other copies that the author takes over.
 func (a *Author) divide(names []string, keep int, read manifestReader, o Observer) (old, kept []string, err error) {
 	if keep == 0 {
 		return nil, nil, nil
 	}
 	own, err := a.own(names, read)
-	if err == nil && len(own) < len(names) {
-		o.notice("Backups that another copy of this cluster has made here: %d. --keep neither counts nor deletes them. If both clusters "+
-			"are running, give each its own destination. If the other one is gone, run this command with --take-over.", len(names)-len(own))
+	if err != nil {
+		return nil, nil, err
 	}
 	first := max(0, len(own)-keep)
-	return slices.Clone(own[:first]), own[first:], err
+	old = slices.Clone(own[:first])
+	foreign := without(names, own)
+	// Two backups in a row show that no other copy follows the same schedule. The names sort by time.
+	needed := max(keep, 2)
+	switch {
+	case len(foreign) == 0:
+	case !a.TakesOver:
+		o.notice("Backups that another copy of this cluster has made here: %d. --keep neither counts nor deletes them. If both clusters "+
+			"are running, give each its own destination. If the other one is gone, run this command with --take-over.", len(foreign))
+	case len(own) >= needed && foreign[len(foreign)-1] < own[len(own)-needed]:
+		old = append(foreign, old...)
+	default:
+		o.notice("Backups that another copy of this cluster has made here: %d. --take-over deletes them only when the newest %d backups "+
+			"here are this cluster's.", len(foreign), needed)
+	}
+	return old, own[first:], nil
 }
 
 func without(names, unwanted []string) []string {

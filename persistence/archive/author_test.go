@@ -68,6 +68,22 @@ func TestCopiesKeepEachOthersBackups(t *testing.T) {
 	}
 }
 
+func TestTakeOverWaitsUntilTheOtherCopyIsSilent(t *testing.T) {
+	for _, l := range []Location{newBucket().location(), Local(t.TempDir(), Observer{})} {
+		origin := Author{}
+		rehearsal := Author{Restored: restoredAtThree, TakesOver: true}
+		backUpAs(l, origin, 1, "a")
+		backUpAs(l, origin, 2, "b")
+		backUpAs(l, rehearsal, 4, "x")
+		expect(t, "backups after the copy's first", marksAt(l), "[1 2 4]")
+		backUpAs(l, origin, 5, "c")
+		backUpAs(l, rehearsal, 6, "y")
+		expect(t, "backups while both are running", marksAt(l), "[2 4 5 6]")
+		backUpAs(l, rehearsal, 7, "z")
+		expect(t, "backups after the origin has ended", marksAt(l), "[6 7]")
+	}
+}
+
 func TestCopyWithAnEarlierClockRenamesNothing(t *testing.T) {
 	for _, l := range []Location{newBucket().location(), Local(t.TempDir(), Observer{})} {
 		backUpAs(l, Author{}, 500, "a")

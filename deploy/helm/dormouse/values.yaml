@@ -32,7 +32,7 @@ backup:
   keep: 14
   # A backup that has not finished after this time fails, so that the next one can start.
   deadlineSeconds: 82800
-  # Further flags of dormouse backup, such as --take-over.
+  # Further flags of dormouse backup, such as --s3-addressing.
   flags: []
   # The name of a Secret whose key "token" holds an API token with the permission backup:create.
   # If empty, it is the name of the StatefulSet followed by -backup.
