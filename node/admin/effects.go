@@ -140,3 +140,12 @@ func addWarningHeaders(w http.ResponseWriter, warnings []string) {
 		w.Header().Add("Warning", "299 - "+strconv.Quote(warning))
 	}
 }
+
+// reviewRetention warns about the data that is deleted because a retention rule no longer keeps it. The argument old is
+// nil for a new rule, and edited is nil for a removal.
+func (s *site) reviewRetention(r *http.Request, old, edited *platform.RetentionRule) []string {
+	if s.coverage == nil || old == nil {
+		return nil
+	}
+	return s.coverage.ReviewRetention(callerOf(r), *old, edited)
+}

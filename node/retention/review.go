@@ -154,3 +154,23 @@ func describeShortening(before, after policy, rule platform.RetentionRule, isRem
 	}
 	return ""
 }
+
+// ReviewRemoval says which data falls back to the shorter default period if a stored rule is removed, or returns "".
+// The argument successor is the edited form of the rule, or nil.
+func (s *Service) ReviewRemoval(by *access.Principal, rule platform.RetentionRule, successor *platform.RetentionRule) (loss string, err error) {
+	var before policy
+	before.defaults, err = s.Defaults()
+	if err != nil {
+		return "", err
+	}
+	before.rules, err = s.Rules(by)
+	if err != nil {
+		return "", err
+	}
+	after := policy{before.defaults, slices.Clone(before.rules)}
+	after.rules = slices.DeleteFunc(after.rules, func(r platform.RetentionRule) bool { return r.ID == rule.ID })
+	if successor != nil {
+		after.rules = append(after.rules, *successor)
+	}
+	return describeShortening(before, after, rule, true), nil
+}

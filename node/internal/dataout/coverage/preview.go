@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/ids"
+	"dormouse/codec/platform"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
 	"dormouse/node/internal/configcheck"
@@ -319,4 +320,17 @@ func (p *preview) reviewRemovedGroups() error {
 		}
 	}
 	return nil
+}
+
+// ReviewRetention returns a warning if data falls back to a shorter period when a stored retention rule is edited, or is
+// removed if edited is nil.
+func (s *Service) ReviewRetention(by *access.Principal, rule platform.RetentionRule, edited *platform.RetentionRule) (warnings []string) {
+	loss, err := s.Retention.ReviewRemoval(by, rule, edited)
+	if err != nil {
+		return []string{"The effect on stored data could not be checked."}
+	}
+	if loss == "" {
+		return nil
+	}
+	return []string{"From now on, " + loss + ". Older data is hidden, and will soon be deleted. To keep it, add a rule for it now."}
 }

@@ -50,6 +50,7 @@ type Store interface {
 // Retention holds the retention rules. Package node/retention documents the methods.
 type Retention interface {
 	Rules(*access.Principal) ([]platform.RetentionRule, error)
+	ReviewRemoval(by *access.Principal, rule platform.RetentionRule, successor *platform.RetentionRule) (string, error)
 	PutRule(context.Context, *access.Principal, platform.RetentionRule) (platform.RetentionRule, error)
 	Review(*access.Principal, []configcheck.Item) ([]configcheck.Effect, error)
 	ReviewMove(from, to string, devices []ids.Object) (string, error)
@@ -70,6 +71,7 @@ type API interface {
 	Follow(ctx context.Context, by *access.Principal, old, successor ids.Object) (followed, warnings []string, err error)
 	Watch(*access.Principal) *Watch
 	Move(ctx context.Context, id ids.Object, to string, move func() error) (warnings []string, err error)
+	ReviewRetention(by *access.Principal, rule platform.RetentionRule, edited *platform.RetentionRule) (warnings []string)
 }
 
 // kinds has the noun for each kind of item, and the permission that changing such an item needs.
