@@ -138,6 +138,7 @@ cover:
 
 ## race: Runs the quick tests of concurrent packages under the race detector, and the
 ##   integration tests of nodes and clusters in their short form. It needs gcc.
+##   RACE_PART=2/3 runs only the second third of those integration tests.
 # By default, the race detector lets each test program and each node sleep for a second before it exits.
 race:
 	@if command -v gcc >/dev/null 2>&1; then \
