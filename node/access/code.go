@@ -152,7 +152,6 @@ func (s *Service) spendCode(ctx context.Context, at owner.Here, _ *access.Princi
 			return nil
 		}
 		c.putRecord(factorKey(use.Tenant, use.User), f)
-		c.Batch.MarkEssential() // the user may be logging in to free a full disk
 		if use.Recovery == "" {
 			return nil
 		}

@@ -96,7 +96,6 @@ func (s *Service) beginEnrolment(ctx context.Context, at owner.Here, by *access.
 		}
 		key := factorKey(by.Home, by.User)
 		c.putRecord(key, logins.Factor{Secret: c.sealSecret(key, enrolment.Secret)})
-		c.Batch.MarkEssential() // a policy may require the factor for every login
 		return nil
 	})
 }
@@ -149,7 +148,6 @@ func (s *Service) confirmEnrolment(ctx context.Context, at owner.Here, by *acces
 		}
 		codes = f.Enrol(c.Now)
 		c.putRecord(key, f)
-		c.Batch.MarkEssential()
 		err = c.endSessions(&u, want.Session)
 		if err != nil {
 			return err

@@ -80,7 +80,6 @@ func (s *Service) extendSessions(ctx context.Context, at owner.Here, _ *access.P
 			}
 			t = policy.Limit(t, c.Now)
 			c.putToken(&t)
-			c.Batch.MarkEssential()
 		}
 		return nil
 	})

@@ -112,7 +112,6 @@ func (c *change) saveToken(t *access.Token) error {
 			return err
 		}
 		*t = policy.Limit(*t, c.Now)
-		c.Batch.MarkEssential() // the user may be logging in to free a full disk
 	}
 	c.putToken(t)
 	c.Batch.Put(wire.ClassToken, access.TokenIndexKey(t), nil)

@@ -72,15 +72,16 @@ func tokensCommand(t *testing.T, n node) (run func(want int, arguments ...string
 	return run, environment
 }
 
-func TestEnrolledUserLogsInOnAFullDisk(t *testing.T) {
+func TestEnrolledUserChangesSettingsOnAFullDisk(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	n, disk := onDisk(t)
-	n.leave(t, disk, fullMark-1, http.StatusServiceUnavailable, "The disk is full")
+	n.leave(t, disk, fullMark/4, http.StatusServiceUnavailable, "The disk is full")
+	typed(t, n)(cli.Done, "", "retention", "add", "MEASUREMENT", "30")
 	code := enrolAdmin(t, n)[0]
 	run, environment := tokensCommand(t, n)
 	environment[cli.CodeVariable] = code
-	run(cli.Done, "list")
+	run(cli.Done, "add", "scripts")
 	run(cli.Failed, "list")
 }
 

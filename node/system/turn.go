@@ -51,6 +51,9 @@ func (g *Group) Turn(ctx context.Context, at owner.Here, by *access.Principal, f
 		g.unlock()
 		return Refusal(err)
 	}
+	if len(c.Batch.Bytes()) <= maxEssentialBytes {
+		c.Batch.MarkEssential()
+	}
 	done := make(chan error, 1)
 	g.o.Store.Propose(term, &c.Batch, func(err error) {
 		g.unlock()
@@ -207,3 +210,7 @@ func (c *Change) prune(tenant string, oldest []byte, over int) error {
 	}
 	return err
 }
+
+// maxEssentialBytes is the size up to which a transaction is stored even on a full disk. An operator needs such
+// transactions to log in, to withdraw access, and to shorten a retention period.
+const maxEssentialBytes = 8 << 10
