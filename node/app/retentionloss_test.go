@@ -15,10 +15,10 @@ import (
 func TestRetentionRuleThatStopsKeepingDataSaysSo(t *testing.T) {
 	t.Parallel()
 	n := start(t, settings(t.TempDir()), app.Options{})
-	const loss = "kept for 400 instead of 3650 days"
+	const loss = "some events are kept for 400 instead of 3650 days"
 	add := func() string {
 		var rule struct{ ID string }
-		check(t, json.Unmarshal(caller{t, n.api}.do("POST", platform.RetentionPath, `{"dataType":"MEASUREMENT","maximumAge":3650}`), &rule))
+		check(t, json.Unmarshal(caller{t, n.api}.do("POST", platform.RetentionPath, `{"dataType":"*","maximumAge":3650}`), &rule))
 		return rule.ID
 	}
 	first := add()

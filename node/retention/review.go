@@ -135,21 +135,30 @@ func (p policy) days(d *sample) (days int64, byDefault bool) {
 // It is enough to try the data that matches only this rule, and the data that also matches one earlier rule, because
 // each further match can only shorten the earlier period.
 func describeShortening(before, after policy, rule platform.RetentionRule, isRemoved bool) string {
+	var losses []string
+	for _, dataType := range platform.RetainedData[1:] {
+		if loss := describeShorteningOf(dataType, before, after, rule, isRemoved); loss != "" {
+			losses = append(losses, loss)
+		}
+	}
+	return strings.Join(losses, ", and ")
+}
+
+// describeShorteningOf is describeShortening for one kind of data.
+func describeShorteningOf(dataType string, before, after policy, rule platform.RetentionRule, isRemoved bool) string {
 	narrower := func(a, b string) string { return cmp.Or(wildcardToEmpty(a), b) }
 	for _, other := range append([]platform.RetentionRule{rule}, before.rules...) {
-		for _, dataType := range platform.RetainedData[1:] {
-			d := &sample{dataType, narrower(rule.Type, other.Type), narrower(rule.Source, other.Source), [2]string{rule.Fragment, other.Fragment}}
-			if !d.matches(&rule) {
-				continue
-			}
-			old, _ := before.days(d)
-			switch now, byDefault := after.days(d); {
-			case now >= old, isRemoved && !byDefault, !isRemoved && now != rule.MaximumAge:
-			case old == forever:
-				return fmt.Sprintf("finished operations are kept for %d days instead of forever", now)
-			default:
-				return fmt.Sprintf("some %ss are kept for %d instead of %d days", strings.ToLower(dataType), now, old)
-			}
+		d := &sample{dataType, narrower(rule.Type, other.Type), narrower(rule.Source, other.Source), [2]string{rule.Fragment, other.Fragment}}
+		if !d.matches(&rule) {
+			continue
+		}
+		old, _ := before.days(d)
+		switch now, byDefault := after.days(d); {
+		case now >= old, isRemoved && !byDefault, !isRemoved && now != rule.MaximumAge:
+		case old == forever:
+			return fmt.Sprintf("finished operations are kept for %d days instead of forever", now)
+		default:
+			return fmt.Sprintf("some %ss are kept for %d instead of %d days", strings.ToLower(dataType), now, old)
 		}
 	}
 	return ""
