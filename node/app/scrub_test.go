@@ -19,7 +19,8 @@ func TestScrubRepairsTheSealKeyFile(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := settings(t.TempDir())
-	run := typed(t, start(t, c, app.Options{}))
+	n := start(t, c, app.Options{})
+	run := typed(t, n)
 	file := filepath.Join(c.Data, "seal.key")
 	intact := must[[]byte](t)(os.ReadFile(file))
 	for i, damaged := range []string{keyOf(1), string(intact[:20])} {
@@ -35,6 +36,12 @@ func TestScrubRepairsTheSealKeyFile(t *testing.T) {
 		}
 	}
 	run(cli.Done, "", "scrub")
+
+	check(t, os.Remove(file))
+	check(t, n.Stop())
+	if !bytes.Equal(must[[]byte](t)(os.ReadFile(file)), intact) {
+		t.Error("the stop has not written the file again")
+	}
 }
 
 func TestBackupTrustsNothingThatADifferingReplicaMayHaveSupplied(t *testing.T) {

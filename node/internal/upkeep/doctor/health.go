@@ -150,7 +150,7 @@ func (e *exam) cureOfDamage(r health.Report, d health.Damage) string {
 		return "The node cannot repair itself now, because " + r.Obstacle + ". If this persists and the other nodes are intact, " +
 			"stop the node, move its data directory away, and start it empty with --join and --replace. " +
 			"If no replica is intact, keep all files, and use dormouse salvage or restore a backup."
-	case d.AffectsNode:
+	case d.AffectsNode, r.Disk.LostFile != "":
 		return "The node may not start again. While it runs, try dormouse backup NEW_FILE, and restore that backup. If that fails: " + cureOfSingleNode
 	case r.Disk.IsClogged:
 		return "The node can store no more data. " + cureOfSingleNode
