@@ -105,20 +105,27 @@ func (a *Author) divide(names []string, keep int, read manifestReader, o Observe
 	first := max(0, len(own)-keep)
 	old = slices.Clone(own[:first])
 	foreign := without(names, own)
-	// Two backups in a row show that no other copy follows the same schedule. The names sort by time.
-	needed := max(keep, 2)
+	needed := max(keep, 2) // a single backup does not show that the other copies have stopped
 	switch {
 	case len(foreign) == 0:
 	case !a.TakesOver:
 		o.notice("Backups that another copy of this cluster has made here: %d. --keep neither counts nor deletes them. If both clusters "+
 			"are running, give each its own destination. If the other one is gone, run this command with --take-over.", len(foreign))
-	case len(own) >= needed && foreign[len(foreign)-1] < own[len(own)-needed]:
-		old = append(foreign, old...)
-	default:
+	case len(own) < needed || foreign[len(foreign)-1] > own[len(own)-needed]: // the names sort by time
 		o.notice("Backups that another copy of this cluster has made here: %d. --take-over deletes them only when the newest %d backups "+
 			"here are this cluster's.", len(foreign), needed)
+	case a.mayRunBeside(timeOf(foreign[len(foreign)-1]), timeOf(own[len(own)-1])):
+		o.notice("Backups that another copy of this cluster has made here: %d. That copy has run beside this one, so --take-over "+
+			"deletes them only when it has made no backup for eight days.", len(foreign))
+	default:
+		old = append(foreign, old...)
 	}
 	return old, own[first:], nil
+}
+
+// mayRunBeside reports whether another copy, which made its last backup at the given time, may still be running.
+func (a *Author) mayRunBeside(lastBackup, now time.Time) bool {
+	return lastBackup.UnixMilli() > a.Restored && now.Sub(lastBackup) <= stillRunningFor
 }
 
 func without(names, unwanted []string) []string {

@@ -80,7 +80,9 @@ func TestTakeOverWaitsUntilTheOtherCopyIsSilent(t *testing.T) {
 		backUpAs(l, rehearsal, 6, "y")
 		expect(t, "backups while both are running", marksAt(l), "[2 4 5 6]")
 		backUpAs(l, rehearsal, 7, "z")
-		expect(t, "backups after the origin has ended", marksAt(l), "[6 7]")
+		expect(t, "backups while the origin may be running", marksAt(l), "[2 5 6 7]")
+		backUpAs(l, rehearsal, 500, "z")
+		expect(t, "backups after the origin has ended", marksAt(l), "[7 500]")
 	}
 }
 
