@@ -189,7 +189,8 @@ func (k *keysCommand) rotate() error {
 	_ = k.say("New keys are waiting for %s. No old key has been ended yet.", countOf(outcome.Changed, "device"))
 	k.printWarnings(outcome.Remarks())
 	if outcome.BootstrapKeyStaysValid > 0 {
-		_ = k.say("If the bootstrap keys have leaked too, repeat the command with --bootstrap-key.")
+		_ = k.say("If the bootstrap keys have leaked too, rotate the same devices again with --bootstrap-key. " +
+			"Until their new keys are delivered, their state is key:waiting.")
 	}
 	rejected := k.reportRejected(outcome)
 	if len(outcome.Deliverable) == 0 {
