@@ -71,6 +71,8 @@ type window struct {
 	t    *testing.T
 	ctx  context.Context
 	base string
+	// close checks the console and closes the window. It runs once, at the end of the test at the latest.
+	close func()
 
 	mu     sync.Mutex
 	faults []string
@@ -86,10 +88,11 @@ func open(t *testing.T, n *node, s size) *window {
 	}
 	ctx, cancel := chromedp.NewContext(parent, chromedp.WithNewBrowserContext())
 	w := &window{t: t, ctx: ctx, base: "http://" + n.address}
-	t.Cleanup(func() {
+	w.close = sync.OnceFunc(func() {
 		w.well()
 		cancel()
 	})
+	t.Cleanup(w.close)
 	if err := chromedp.Listen(ctx, w.listen); err != nil {
 		t.Fatal(err)
 	}

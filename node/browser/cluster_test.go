@@ -63,4 +63,5 @@ func TestASignInOutlivesARestart(t *testing.T) {
 	for _, failure := range []string{"CONNECTION_REFUSED", "CONNECTION_RESET", "EMPTY_RESPONSE"} {
 		w.expected("net::ERR_" + failure + " http://" + n.address + "/ui/static/mark-")
 	}
+	w.close() // the cleanups would stop the second node first, while the page still makes requests
 }
