@@ -81,12 +81,15 @@ const (
 	credentialsVersion2 = 2
 	credentialsVersion3 = 3
 	credentialsVersion4 = 4 // a pre-shared key that has changed; from format level 7 on
+	credentialsVersion5 = 5 // a key pair whose pre-shared bootstrap key has changed; from format level 7 on
 )
 
 // Append appends the stored form (docs/formats/credentials.md). Key is sealed.
 func (c *Credentials) Append(dst []byte) []byte {
 	version := byte(credentialsVersion1)
-	if c.Mode != "" {
+	if c.Mode != "" && !c.ring.IsZero() {
+		version = credentialsVersion5
+	} else if c.Mode != "" {
 		version = credentialsVersion3
 	} else if !c.ring.IsZero() {
 		version = credentialsVersion4
@@ -99,8 +102,11 @@ func (c *Credentials) Append(dst []byte) []byte {
 	} else if version >= credentialsVersion2 {
 		dst = wire.AppendText(wire.AppendText(dst, c.Tenant), string(c.Former.append(nil)))
 	}
-	if version == credentialsVersion3 {
+	if c.Mode != "" {
 		dst = wire.AppendText(dst, string(c.Mode))
+	}
+	if version == credentialsVersion5 {
+		dst = c.ring.Append(dst)
 	}
 	dst = wire.AppendTime(binary.AppendUvarint(dst, c.Serial), c.Changed)
 	return append(dst, c.Key...)
@@ -136,16 +142,19 @@ func ParseCredentials(b []byte) (c Credentials, err error) {
 	} else if version >= credentialsVersion2 {
 		c.Tenant, former = f.Text(), f.Bytes()
 	}
-	if version == credentialsVersion3 {
+	if version == credentialsVersion3 || version == credentialsVersion5 {
 		c.Mode = provision.SecurityMode(f.Text())
 		if !c.Mode.UsesKeyPair() {
 			return Credentials{}, ErrRecord
 		}
 	}
+	if version == credentialsVersion5 {
+		c.ring = keyring.Parse(&f)
+	}
 	c.Serial, c.Changed = f.Uvarint(), f.Time()
 	c.Key = f.Rest()
 	c.Former, err = parseFormer(former)
-	if err != nil || f.Err() != nil || version < credentialsVersion1 || version > credentialsVersion4 {
+	if err != nil || f.Err() != nil || version < credentialsVersion1 || version > credentialsVersion5 {
 		return Credentials{}, ErrRecord
 	}
 	if version == credentialsVersion4 {

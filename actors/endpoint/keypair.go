@@ -7,6 +7,7 @@ import (
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
+	"dormouse/internal/domain/keyring"
 )
 
 // A device with a certificate or a raw public key also has a Credentials record, so every check that protects a PSK
@@ -46,6 +47,7 @@ func (e *Endpoint) secureByKeyPair(now time.Time, ev *Announce, old *Credentials
 	c := Credentials{
 		Endpoint: d.Endpoint, Mode: d.Mode, Identity: d.PinnedKey(), Tenant: ev.Tenant,
 		Changed: now, Serial: nextSerial(now, old.Serial),
+		ring: keyring.Ring{Bootstrap: old.ring.Bootstrap},
 	}
 	unchanged := old.Mode == c.Mode && old.Identity == c.Identity
 	if unchanged && (old.Former == nil || keepFormer) {

@@ -24,6 +24,20 @@ func TestGoldenCredentialsOfAKeyPair(t *testing.T) {
 	}
 }
 
+func TestGoldenCredentialsOfAKeyPairWithAReplacedBootstrapKey(t *testing.T) {
+	const ring = "0003" + "0000" + "0000" + "00" + "00" + "0000" + "00" + "00" + "00" + "01" + "05" + "0162" + "01cc"
+	const golden = "05" + "0161" + "02ff01" + "0174" + "0506" + "02ff02" + "dd" + "0352504b" + ring + "07" + "00" + "aabb"
+	raw, _ := hex.DecodeString(golden)
+	c, err := ParseCredentials(raw)
+	if err != nil || c.Mode != provision.RPK || c.Serial != 7 || hex.EncodeToString(c.Append(nil)) != golden {
+		t.Fatalf("%+v, %v", c, err)
+	}
+	r := c.Ring()
+	if !r.Server.Accepts(6) || len(r.Bootstrap.Ended) != 1 || r.Bootstrap.Ended[0].Identity != "b" {
+		t.Errorf("the former public key or the ended bootstrap key is missing: %+v", r)
+	}
+}
+
 func TestTheContactHasTheSecurityMode(t *testing.T) {
 	for i, want := range []provision.SecurityMode{provision.PSK, provision.X509, provision.RPK, provision.EST} {
 		var read Contact

@@ -27,23 +27,27 @@ var ErrSupersededKey = errors.New("endpoint: a rotation has replaced this key")
 // Ring returns the state of the device's key rotation: its older keys, and how far the delivery of its new keys has
 // come.
 func (c *Credentials) Ring() keyring.Ring {
-	if !c.ring.IsZero() || c.Former == nil {
-		return c.ring
+	r := c.ring
+	if c.Former != nil && len(r.Server.Older) == 0 {
+		// Such a record does not say whether the new key has left the server.
+		former := keyring.Key{Identity: c.Former.Identity, Encrypted: c.Former.Key, Serial: c.Former.Serial}
+		r.Server = keyring.Account{Progress: keyring.Offered, Older: []keyring.Key{former}}
 	}
-	// Such a record does not say whether the new key has left the server.
-	former := keyring.Key{Identity: c.Former.Identity, Encrypted: c.Former.Key, Serial: c.Former.Serial}
-	return keyring.Ring{Server: keyring.Account{Progress: keyring.Offered, Older: []keyring.Key{former}}}
+	return r
 }
 
-// setRing stores the key rotation state r in the credentials. If the device uses a key pair, or the storage format is
-// older than level 7, only the oldest valid key is kept.
+// setRing stores the key rotation state r in the credentials. If the storage format is older than level 7, only the
+// oldest valid key is kept. A device with a key pair keeps that key and its bootstrap keys.
 func (c *Credentials) setRing(r keyring.Ring, level format.Level) {
 	c.Former = nil
 	if older := r.Server.Older; len(older) > 0 {
 		oldest := older[len(older)-1]
 		c.Former = &FormerCredentials{Identity: oldest.Identity, Key: oldest.Encrypted, Serial: oldest.Serial}
 	}
-	if c.Mode == "" && (level >= format.Seventh || !c.ring.IsZero()) { // a new leader may not know the level yet
+	if c.Mode != "" {
+		r = keyring.Ring{Bootstrap: r.Bootstrap}
+	}
+	if level >= format.Seventh || !c.ring.IsZero() { // a new leader may not know the level yet
 		c.ring = r
 	}
 }
@@ -54,8 +58,11 @@ func (c *Credentials) IsKeyOf(tenant string) bool {
 }
 
 // KeyState returns the status of the device's key rotation as it is shown to users. It returns keyring.StateNone for a
-// device that uses a key pair.
+// device that uses a key pair, unless a bootstrap key that had been replaced is valid again.
 func (c *Credentials) KeyState() keyring.State {
+	if c.Mode != "" && c.ring.Bootstrap.IsReinstated {
+		return keyring.StateReinstated
+	}
 	if c.Mode != "" {
 		return keyring.StateNone
 	}
@@ -135,7 +142,7 @@ func (e *Endpoint) IsConfigurationOutdated(serial uint64) bool {
 // in the old credentials stay valid only if keepsOld is true.
 func ringAfter(old *Credentials, keepsOld bool) (r keyring.Ring, err error) {
 	if old.Endpoint == "" || old.Mode != "" {
-		return r, nil
+		return old.ring, nil
 	}
 	r = old.Ring()
 	r.Delivery = keyring.Delivery{}
@@ -201,10 +208,16 @@ func (e *Endpoint) planRingForEdit(old *Provision, edited *provision.Device) (ch
 	}, err
 }
 
-// isSuperseded reports whether key equals one of the previous keys that c remembers, whether still valid or not.
 func (e *Endpoint) isSuperseded(c Credentials, key []byte) bool {
-	return slices.ContainsFunc(c.ring.SealedKeys(), func(sealed *[]byte) bool {
-		known, err := c.open(e.shard.Env.Seal, wire.EndpointKey(e.id), *sealed)
+	return c.HasSuperseded(e.shard.Env.Seal, wire.EndpointKey(e.id), key)
+}
+
+// HasSuperseded reports whether key equals one of the previous keys that c remembers, whether still valid or not. The
+// parameter place is the database key under which the credentials are stored.
+func (c *Credentials) HasSuperseded(s Sealer, place, key []byte) bool {
+	r := c.ring
+	return len(key) > 0 && slices.ContainsFunc(r.SealedKeys(), func(sealed *[]byte) bool {
+		known, err := c.open(s, place, *sealed)
 		return err == nil && bytes.Equal(known, key)
 	})
 }

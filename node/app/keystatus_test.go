@@ -2,10 +2,14 @@ package app_test
 
 import (
 	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"dormouse/codec/platform"
 	"dormouse/node/app"
+	"dormouse/node/cli"
 	"dormouse/node/internal/campaigns/keyrotation"
 )
 
@@ -32,5 +36,40 @@ func TestKeyStatusOmitsNoKey(t *testing.T) {
 	run(0, "", "credentials", "retire", "--filter", "spa", "--yes")
 	if s := status(); s.States["waiting"] != 1 || s.States["unused"] != 1 {
 		t.Errorf("after the retirement: %+v", s)
+	}
+}
+
+func TestLeakedListCannotBringBackABootstrapKeyThatWasReplacedByHand(t *testing.T) {
+	t.Parallel()
+	n := start(t, settings(t.TempDir()), app.Options{})
+	api := caller{t, n.api}
+	run := typed(t, n)
+	const leaked, replacement = "00112233445566778899aabbccddeeff", "ffeeddccbbaa99887766554433221100"
+	list := filepath.Join(t.TempDir(), "list.csv")
+	check(t, os.WriteFile(list, []byte("ID,securityMode,lwm2mServerUri,bootstrapSecurityMode,bootstrapPskId,bootstrapPskKey\n"+
+		"with-key,PSK_GENERATED,coaps://h,PSK,with-key-b,"+leaked+"\n"+
+		"with-certificate,X509,coaps://h,PSK,with-certificate-b,"+leaked+"\n"), 0o600))
+	run(cli.Done, "", "devices", "import", list)
+	setBootstrapKeys := func(key string) {
+		var all struct{ DeviceRegistrations []struct{ ID string } }
+		check(t, json.Unmarshal(api.do("GET", registrations, ""), &all))
+		for _, r := range all.DeviceRegistrations {
+			api.do("PUT", registrations+"/"+r.ID, `{"bootstrapPskKey":"`+key+`"}`)
+		}
+	}
+	reinstated := func() int64 {
+		var s keyrotation.Status
+		out, _ := run(cli.Done, "", "credentials", "status", "--json")
+		check(t, json.Unmarshal([]byte(out), &s))
+		return s.States["reinstated"]
+	}
+	setBootstrapKeys(replacement)
+	out, complaints := run(cli.Failed, "", "devices", "import", "--update", list)
+	if strings.Count(out+complaints, "an import does not bring it back") != 2 || reinstated() != 0 {
+		t.Errorf("the import says: %s%s", out, complaints)
+	}
+	setBootstrapKeys(leaked)
+	if got := reinstated(); got != 2 {
+		t.Errorf("after the deliberate edits, %d devices count as reinstated", got)
 	}
 }

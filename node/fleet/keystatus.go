@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/codec/words"
+	"dormouse/internal/domain/keyring"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/keyrotation"
 	"dormouse/node/internal/groupnames"
@@ -71,13 +72,18 @@ func (f *Fleet) findKeys(ctx context.Context, s keyrotation.Selection, q keyQuer
 	return all.Keys, err
 }
 
-func (f *Fleet) findKeyOf(name string, q *keyQuery) (keyResult, error) {
+// readCredentials returns the credentials of an endpoint in any tenant, or the zero value if it has none.
+func (f *Fleet) readCredentials(name string) (endpoint.Credentials, error) {
 	id := f.env.Key.Endpoint(name)
 	record, found, err := f.request().get(f.env.Shards.Of(id), wire.ClassCredentials, wire.EndpointKey(id))
-	var c endpoint.Credentials
-	if found {
-		c, err = endpoint.ParseCredentials(record)
+	if !found {
+		return endpoint.Credentials{}, err
 	}
+	return endpoint.ParseCredentials(record)
+}
+
+func (f *Fleet) findKeyOf(name string, q *keyQuery) (keyResult, error) {
+	c, err := f.readCredentials(name)
 	if err != nil {
 		return keyResult{}, err
 	}
@@ -85,7 +91,7 @@ func (f *Fleet) findKeyOf(name string, q *keyQuery) (keyResult, error) {
 		return keyResult{}, backend.Refuse(backend.ErrNotFound, "endpointId %q has no pre-shared key.", name)
 	}
 	collector := q.newCollector()
-	collector.take(id.Object(), &c)
+	collector.take(f.env.Key.Endpoint(name).Object(), &c)
 	return collector.keyResult, nil
 }
 
@@ -103,6 +109,8 @@ func (q *keyQuery) newCollector() *keyCollector {
 func (k *keyCollector) take(id ids.Object, c *endpoint.Credentials) {
 	switch {
 	case !k.terms.Match(&words.Device{KeyState: int(c.KeyState())}, nil, c.Changed):
+	case c.Mode != "": // no rotation changes the keys of such a device
+		k.Status.CountKeyPair(c.KeyState())
 	case k.limit == 0:
 		k.Status.Count(c.Ring())
 	default:
@@ -133,7 +141,7 @@ func (l *searcher) collectKeys(shard ids.Shard) error {
 		}
 		var c endpoint.Credentials
 		c, malformed = endpoint.ParseCredentials(record)
-		if c.IsKeyOf(l.whose.tenant) && (isMatched || l.readsAllKeys() || l.matchesUnlisted(id, c.Endpoint)) {
+		if c.Tenant == l.whose.tenant && c.KeyState() != keyring.StateNone && (isMatched || l.readsAllKeys() || l.matchesUnlisted(id, c.Endpoint)) {
 			collector.take(id.Object(), &c)
 		}
 		if r := c.Ring(); r.KeepsBootstrapKey || len(r.Bootstrap.Older) > 0 {

@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -49,6 +50,10 @@ func (f *Fleet) UpdateFrom(ctx context.Context, line provision.Device, group ids
 	if err != nil {
 		return err
 	}
+	err = f.rejectReplacedBootstrapKey(&stored, &line)
+	if err != nil {
+		return err
+	}
 	path := line.Path
 	line.Path = ""
 	p, err := f.request().newGroupLocator().place(id, stored.Path)
@@ -69,6 +74,21 @@ func (f *Fleet) UpdateFrom(ctx context.Context, line provision.Device, group ids
 		from = p.shown
 	}
 	return f.moveToGroup(ctx, id, stored.Path, from, membership{group, path})
+}
+
+// rejectReplacedBootstrapKey keeps the import of an old list from making a leaked bootstrap key valid again. An edit of
+// one device may do that, because an operator must be able to undo a typing error.
+func (f *Fleet) rejectReplacedBootstrapKey(stored, line *provision.Device) error {
+	key := line.BootstrapPSKKey.Bytes()
+	if len(key) == 0 || bytes.Equal(key, stored.BootstrapPSKKey.Bytes()) {
+		return nil
+	}
+	c, err := f.readCredentials(line.Endpoint)
+	if err == nil && c.HasSuperseded(f.env.Seal, wire.EndpointKey(f.env.Key.Endpoint(line.Endpoint)), key) {
+		return backend.Refuse(backend.ErrConflict, "bootstrapPskKey has been rotated or replaced, so an import does not bring it back. "+
+			"Leave out the keys, or set this one deliberately by editing the device.")
+	}
+	return err
 }
 
 // readDeviceWithKeys returns the configuration that the operator has entered for a device, with its

@@ -56,7 +56,7 @@ func (c Client) HowToFinish() string {
 		return "Repeat the rotation to finish it."
 	}
 	return "The filter may no longer select the devices that have a new key, and no campaign may be delivering it. " +
-		"Repeat the rotation with the term key:waiting, and then with the original filter."
+		"Repeat the rotation with key:waiting in place of the terms about the devices' state, and then with the original filter."
 }
 
 // stableTerms are the kinds of search terms whose result changes only through an operator or a firmware update.

@@ -48,6 +48,9 @@ func (s *Status) Count(r keyring.Ring) {
 	}
 }
 
+// CountKeyPair adds the state of a device whose only pre-shared key is for bootstrap. It does not count as one of Devices.
+func (s *Status) CountKeyPair(state keyring.State) { s.addState(words.KeyStates[state], 1) }
+
 // CountBootstrap counts a device if its bootstrap has a weakness that no rotation removes.
 func (s *Status) CountBootstrap(d *provision.Device) {
 	switch {
