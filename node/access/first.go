@@ -106,13 +106,15 @@ func (c *change) makeAdmin(h access.Secret) error {
 	if err != nil {
 		return err
 	}
+	activity := "user.password"
 	if !found {
+		activity = "user.created"
 		u = access.User{Tenant: access.Management, Name: AdminName, Created: c.Now}
 	}
 	u.Enabled, u.Hash, u.PasswordChanged = true, h, c.Now
 	u.Roles |= access.RolePlatformAdmin
 	u.Scope = access.DeviceScope{} // an administrator cannot be limited to device groups
-	if err := c.saveUser(&u, "user.created", nil); err != nil {
+	if err := c.saveUser(&u, activity, nil); err != nil {
 		return err
 	}
 	err = c.endSessions(&u, 0)
