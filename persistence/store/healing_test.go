@@ -234,3 +234,17 @@ func FuzzRecordFile(f *testing.F) {
 		_, _ = parseHoles(data)
 	})
 }
+
+func TestScrubNamesADeletedMarker(t *testing.T) {
+	for _, marker := range []string{"marker.format-version", "marker.manifest"} {
+		o, _ := withDamagedBlock(t, func(first byte) []byte { return []byte{first} })
+		s := opened(t, o)
+		names, err := filepath.Glob(filepath.Join(o.Dir, marker+".*"))
+		noError(t, err)
+		noError(t, o.FS.Remove(names[0]))
+		found := scrub(t, s)
+		if len(found) != 1 || !strings.Contains(found[0], marker) {
+			t.Errorf("without %s, the scrub found %q", marker, found)
+		}
+	}
+}

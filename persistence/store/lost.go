@@ -50,7 +50,12 @@ func (s *Store) checkFiles(o Options) {
 	}
 	defer s.gate.leave()
 	s.repeatFailedRead()
-	defer s.updateFindings()
+	s.updateLost(o)
+	s.updateFindings()
+}
+
+// updateLost looks for missing files, and sets the result of Lost.
+func (s *Store) updateLost(o Options) {
 	// Check twice, because Pebble may delete an obsolete file during the first check. The second check
 	// no longer expects that file.
 	missing := s.missingFiles(o)

@@ -63,6 +63,11 @@ func (s *Store) VerifyFiles(position uint64, step func(ScrubProgress) error) err
 	for _, d := range found {
 		progress.Found = append(progress.Found, d.String())
 	}
+	s.updateLost(s.options)
+	path, isLost := s.Lost()
+	if isLost {
+		progress.Found = append(progress.Found, Damage{File: s.options.FS.PathBase(path), What: "was deleted or replaced"}.String())
+	}
 	s.updateFindings()
 	stepErr := step(progress)
 	return cmp.Or(firstErr, err, stepErr)
@@ -77,7 +82,8 @@ func (s *Store) verifyRecordFiles() (found []Damage, _ error) {
 			return nil, err
 		}
 		d, isDamaged := files.firstDamage()
-		if !isDamaged {
+		// Without the marker, it is unknown which logs are needed. Store.Lost reports the marker itself.
+		if !isDamaged || files.manifest == "" {
 			found = nil
 			break
 		}
