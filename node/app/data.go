@@ -43,7 +43,7 @@ func (a *App) openStore(o Options) error {
 	options := store.Options{
 		Dir: a.config.Data, CacheBytes: memory.Cache, MemTableBytes: memory.MemTable,
 		Shards: ids.Shards(a.config.Shards), LowSpace: int64(a.config.LowSpace), FullSpace: int64(a.config.FullSpace),
-		Logger: a.logger, Events: a.storeEvents(), Context: a.starts,
+		Logger: a.logger, Events: a.storeEvents(), Context: a.starts, Admit: a.checkSealKeys,
 	}
 	if a.config.Cache == 0 && memory.Limit == 0 { // nobody has set memory aside for the node
 		options.LeastCacheBytes = leastCache

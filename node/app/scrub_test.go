@@ -35,6 +35,11 @@ func TestScrubRepairsTheSealKeyFile(t *testing.T) {
 			t.Errorf("the file is not reported, repaired and kept: %s", out)
 		}
 	}
+	check(t, os.Chmod(file, 0o640))
+	out, _ := run(cli.Failed, "", "scrub")
+	if !strings.Contains(out, "accessible to other users") {
+		t.Errorf("a mode that prevents the next start is not reported: %s", out)
+	}
 	run(cli.Done, "", "scrub")
 
 	check(t, os.Remove(file))

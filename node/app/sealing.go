@@ -16,6 +16,7 @@ import (
 	"dormouse/node/internal/upkeep/rotation"
 	"dormouse/persistence/keyfile"
 	"dormouse/persistence/seal"
+	"dormouse/persistence/store"
 )
 
 // sealFile is the key file that is made in the data directory where the
@@ -46,6 +47,30 @@ func (k *sealKeys) state() rotation.Keys {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.now
+}
+
+// checkSealKeys rejects a start without the keys that the stored data needs, before the store changes any file.
+func (a *App) checkSealKeys(get store.Getter) error {
+	checks, err := readSealCheck(get)
+	if err != nil || len(checks) == 0 {
+		return err
+	}
+	given, err := a.loadRing(true)
+	if err != nil {
+		return err
+	}
+	_, err = requiredKeysIn(given, checks)
+	return err
+}
+
+// requiredKeysIn is keysOfChecks for this node's own record, with advice for the operator in its error.
+func requiredKeysIn(given *seal.Ring, checks [][]byte) ([]string, error) {
+	keys, err := keysOfChecks(given, checks)
+	if err != nil {
+		return nil, fmt.Errorf("%w: use the key file that belongs to this data; during a key rotation, keep the old key in the file, "+
+			"after the new key, until the log says that it may be removed", err)
+	}
+	return keys, nil
 }
 
 // openSeal takes the keys, and refuses those which the data was not sealed under.
@@ -81,9 +106,9 @@ func (a *App) takeSealKeysLocked(given *seal.Ring) error {
 		return err
 	}
 	next := rotation.Keys{Given: given.Keys(), First: given.First()}
-	if next.Required, err = keysOfChecks(given, checks); err != nil {
-		return fmt.Errorf("%w: use the key file that belongs to this data; during a key rotation, keep the old key in the file, "+
-			"after the new key, until the log says that it may be removed", err)
+	next.Required, err = requiredKeysIn(given, checks)
+	if err != nil {
+		return err
 	}
 	if len(checks) == 0 {
 		next.Required = []string{next.First}
@@ -180,7 +205,7 @@ func (a *App) keepSealFile() (damage string) {
 	name := filepath.Join(a.config.Data, sealFile)
 	text, err := os.ReadFile(name)
 	if err == nil && hasSealKeys(string(text), a.sealKeys.now.Required) {
-		return ""
+		return a.protectSealFile(name)
 	}
 	if errors.Is(err, os.ErrNotExist) {
 		damage = "the file " + sealFile + " was missing"
@@ -201,16 +226,34 @@ func (a *App) keepSealFile() (damage string) {
 	return damage + ", and has been written again from memory"
 }
 
+// protectSealFile corrects permissions with which the next start would reject seal.key. It returns a description of the
+// fault, or "".
+func (a *App) protectSealFile(name string) (damage string) {
+	_, err := keyfile.Read(name)
+	if !errors.Is(err, keyfile.ErrExposed) {
+		return ""
+	}
+	damage = "the file " + sealFile + " was accessible to other users"
+	err = os.Chmod(name, 0o600)
+	a.logger.Warn("the seal key file was accessible to other users; restricting it because the node would not start again", "file", name, "error", err)
+	if err != nil {
+		return fmt.Sprintf("%s, and its mode cannot be changed (%v)", damage, err)
+	}
+	return damage + ", and its mode has been changed to 0600"
+}
+
 // hasSealKeys reports whether the text of a key file has the keys with the given fingerprints.
 func hasSealKeys(text string, fingerprints []string) bool {
 	ring, err := seal.Parse(text)
 	return err == nil && !slices.ContainsFunc(fingerprints, func(key string) bool { return ring.WithFirst(key) == nil })
 }
 
-func (a *App) readSealCheck() (checks [][]byte, err error) {
-	value, found, err := a.store.Get(ids.System, wire.ClassNode, sealCheck, nil)
+func (a *App) readSealCheck() ([][]byte, error) { return readSealCheck(a.store.Get) }
+
+func readSealCheck(get store.Getter) (checks [][]byte, err error) {
+	value, found, err := get(ids.System, wire.ClassNode, sealCheck, nil)
 	if err == nil && !found {
-		value, found, err = a.store.Get(0, wire.ClassMeta, sealCheck, nil)
+		value, found, err = get(0, wire.ClassMeta, sealCheck, nil)
 	}
 	if err != nil || !found {
 		return nil, err

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -69,6 +70,7 @@ func TestSealKeyIsMadeOnce(t *testing.T) {
 	if log, err = once(sealed(t, data)); err != nil || strings.Contains(log, "generated a seal key") {
 		t.Errorf("%v; %s", err, log)
 	}
+	before := must[[]string](t)(filepath.Glob(filepath.Join(data, "[0-9M]*"))) // tables, logs and manifests
 	if _, err = once(sealed(t, data, keyOf(1))); !errors.Is(err, app.ErrSealKey) {
 		t.Errorf("with another key: %v", err)
 	}
@@ -78,6 +80,10 @@ func TestSealKeyIsMadeOnce(t *testing.T) {
 	}
 	if _, err := os.Stat(file); err == nil {
 		t.Error("a new key was made for data that it does not open")
+	}
+	after := must[[]string](t)(filepath.Glob(filepath.Join(data, "[0-9M]*")))
+	if !slices.Equal(before, after) {
+		t.Errorf("the failed starts have changed the files %v to %v", before, after)
 	}
 	check(t, os.Rename(file+".away", file))
 	check(t, os.Chmod(file, 0o644))

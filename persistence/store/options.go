@@ -70,6 +70,9 @@ type Options struct {
 	// table as a Damage instead of failing, and never continues without acknowledged writes.
 	HasReplicas bool
 
+	// Admit may read an existing store before Open changes any of its files. Its error makes Open fail.
+	Admit func(Getter) error
+
 	// Context ends the wait of Open for free space; default: it waits as long as it takes.
 	Context context.Context
 }

@@ -35,7 +35,13 @@ func (s *Store) preflight(o Options) error {
 			return err
 		}
 		tables = listedTables(db)
-		err = errors.Join(readStartRecords(db, o.HasReplicas), db.Close())
+		err = readStartRecords(db, o.HasReplicas)
+		if err == nil && o.Admit != nil {
+			err = o.Admit(func(shard ids.Shard, class wire.Class, key, dst []byte) ([]byte, bool, error) {
+				return getFrom(s.viewOf(db), shard, class, key, dst)
+			})
+		}
+		err = errors.Join(err, db.Close())
 		if err != nil {
 			return err
 		}

@@ -24,6 +24,9 @@ func (s *Store) Get(shard ids.Shard, class wire.Class, key, dst []byte) (value [
 	return getFrom(s.viewOf(s.db), shard, class, key, dst)
 }
 
+// Getter reads one record, like Store.Get.
+type Getter func(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error)
+
 func getFrom(r view, shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error) {
 	physical := appendKey(make([]byte, 0, prefixLen+len(key)+1), shard, class, key)
 	got, closer, err := r.Get(physical)
