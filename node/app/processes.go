@@ -234,9 +234,6 @@ func (p processes) answer(r processRequest) processAnswer {
 		status.Warnings = nil
 	}
 	answer := processAnswer{NodeStatus: status, SealKeys: new(p.a.sealKeys.state()), Stopping: p.a.isAskedToStop.Load()}
-	if p.a.serves.Load() {
-		answer.SealKeys.Undecryptable = p.a.credentials.Undecryptable()
-	}
 	if r.Progress != nil && p.a.serves.Load() {
 		answer.Progress = new(p.a.reportProgress(*r.Progress))
 	}

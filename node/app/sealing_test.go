@@ -10,10 +10,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
+	"dormouse/node/backup"
+	"dormouse/node/cli"
 	"dormouse/node/config"
+	"dormouse/persistence/seal"
 )
 
 // sealed is the configuration of a node whose keys are what the test says.
@@ -126,5 +130,44 @@ func TestSealKeyRotation(t *testing.T) {
 	c.SealKey = "nonsense"
 	if _, err := once(c); err == nil || strings.Contains(err.Error(), "nonsense") {
 		t.Errorf("with nonsense: %v", err)
+	}
+}
+
+func TestDevicesGetKeysAgainAfterTheSealKeyWasLost(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	const key = "00112233445566778899aabbccddeeff"
+	list := filepath.Join(t.TempDir(), "list.csv")
+	check(t, os.WriteFile(list, []byte("ID,securityMode,lwm2mPskId,lwm2mPskKey,lwm2mServerUri,bootstrapSecurityMode,bootstrapPskId,bootstrapPskKey\n"+
+		"both,PSK,both,"+key+",coaps://h,PSK,both-b,"+key+"\n"+
+		"certificate,X509,,,coaps://h,PSK,certificate-b,"+key+"\n"+
+		"plain,NO_SEC,,,,,,\n"), 0o600))
+	old := settings(t.TempDir())
+	n := start(t, old, app.Options{})
+	typed(t, n)(cli.Done, "", "devices", "import", list)
+	typed(t, n)(cli.Done, key+"\n", "credentials", "add", "spare", "spare")
+	check(t, n.Stop())
+
+	c := settings(filepath.Join(t.TempDir(), "copy"))
+	c.SealKey = config.Secret(keyOf(2))
+	ring := must[*seal.Ring](t)(seal.Parse(keyOf(2)))
+	done, err := backup.Salvage(t.Context(), old.Data, backup.RestoreOptions{Dir: c.Data, Ring: ring, Now: time.Now(), IgnoreMissingKeys: true})
+	if err != nil || done.DevicesWithLostKeys != 3 {
+		t.Fatalf("%+v, %v", done, err)
+	}
+	run := typed(t, start(t, c, app.Options{}))
+	_, said := run(cli.Done, "", "backup", filepath.Join(t.TempDir(), "backup"))
+	if strings.Contains(said, done.MissingKey) {
+		t.Errorf("a new backup needs the lost key: %s", said)
+	}
+	keysInExport := func() int {
+		out, _ := run(cli.Done, "", "devices", "export", "--keys")
+		return strings.Count(out, key)
+	}
+	before := keysInExport()
+	run(cli.Done, "", "devices", "import", "--update", list)
+	run(cli.Done, key+"\n", "credentials", "add", "spare", "spare", "--replace")
+	if after := keysInExport(); before != 0 || after < 3 {
+		t.Errorf("the export has the key %d times before the import, and %d times after it", before, after)
 	}
 }

@@ -46,6 +46,8 @@ var adjustments = []adjustment{
 	{wire.ClassContact, (*restore).adjustContact},
 	{wire.ClassBootstrap, (*restore).dropBootstrapSession},
 	{wire.ClassReader, (*restore).announceGap},
+	{wire.ClassCredentials, (*restore).discardLostKeys},
+	{wire.ClassProvision, (*restore).discardLostKeys},
 }
 
 // finalAdjustments lists the changes that a restore makes only after all shards have been copied, because they access

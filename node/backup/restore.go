@@ -54,6 +54,8 @@ type Restored struct {
 	// MissingKey is the fingerprint of an encryption key that the backup needs but the key ring lacks.
 	// It can be set only with IgnoreMissingKeys.
 	MissingKey string `json:"missingSealKey,omitempty"`
+	// DevicesWithLostKeys counts the devices whose pre-shared keys were encrypted with a missing key.
+	DevicesWithLostKeys int `json:"devicesWithLostKeys,omitempty"`
 }
 
 // SealCheckKey is the key of the wire.ClassNode record that lets a node detect that it was started with

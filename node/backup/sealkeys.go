@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"dormouse/actors/client"
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/seal"
@@ -60,6 +62,23 @@ func (o RestoreOptions) checkKeys(needed keySet) (record []byte, missing string,
 		err = fmt.Errorf("%w: the key with fingerprint %s is required, but the specified keys are %s", archive.ErrKey, missing, strings.Join(o.Ring.Keys(), ", "))
 	}
 	return record, missing, err
+}
+
+// discardLostKeys replaces a device's pre-shared keys by random ones if their encryption key is missing. It does so only
+// with the option IgnoreMissingKeys.
+func (r *restore) discardLostKeys(shard ids.Shard, key, _ []byte) error {
+	if !r.IgnoreMissingKeys {
+		return nil
+	}
+	lost := endpoint.LostKeys{
+		Seal: r.Ring, Level: r.backup.Level,
+		IsLost: func(sealed []byte) bool { return r.Ring.WithFirst(seal.KeyOf(sealed)) == nil },
+	}
+	hasLostKey, err := lost.Replace(r.store, shard, key, r.batch(shard))
+	if hasLostKey {
+		r.counts.DevicesWithLostKeys++
+	}
+	return err
 }
 
 // keysOfSealCheck returns the fingerprints in a record of the kind that checkKeys returns.

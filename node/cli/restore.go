@@ -56,8 +56,8 @@ additional free space for a temporary copy of that file.`,
 				"use this flag when you copy a cluster that is still running")
 			f.BoolVar(&o.DropAddresses, "drop-addresses", false, "do not trust the addresses of unencrypted devices until each device "+
 				"has sent a Register or Update; use this flag if addresses may have changed hands since the backup, as behind a NAT")
-			f.BoolVar(&o.IgnoreMissingKeys, "ignore-missing-keys", false, "restore although a seal key is lost; "+
-				"the secrets that were encrypted with it stay unusable, and the affected devices cannot connect until they get new keys")
+			f.BoolVar(&o.IgnoreMissingKeys, "ignore-missing-keys", false, "restore without the secrets that were encrypted with a lost "+
+				"seal key; the affected devices cannot connect until they get new keys")
 			f.BoolVar(&o.RerunOperations, "rerun-operations", false, "keep all queued operations and bulk operations, such as execute commands, software updates and imports. "+
 				"Without this flag, operations that have side effects are marked as failed, because they may already have run after "+
 				"the backup was made")
@@ -213,8 +213,9 @@ func (s System) printRestoreSummary(b *archive.Backup, o backup.RestoreOptions, 
 // printAdjustments prints what a restore or a salvage did to sessions and queued work.
 func (s System) printAdjustments(done backup.Restored, when string) {
 	if done.MissingKey != "" {
-		fmt.Fprintf(s.Err, "The seal key with the fingerprint %s is missing. Devices whose keys were encrypted with it cannot connect "+
-			"until they get new keys. Until then, restoring a new backup needs --ignore-missing-keys too.\n", done.MissingKey)
+		fmt.Fprintf(s.Err, "The seal key with the fingerprint %s is missing, so the pre-shared keys of %s were discarded. "+
+			"Set them again, for example with dormouse devices import --update. Also replace any server certificates, tenant CAs, "+
+			"passwords of targets and second factors that were encrypted with that key.\n", done.MissingKey, countOf(int64(done.DevicesWithLostKeys), "device"))
 	}
 	fmt.Fprintf(s.Out, "DTLS sessions: %d restored, %d dropped.\n", done.Sessions, done.SessionsDropped)
 	fmt.Fprintf(s.Out, "Queued operations: %d stay queued", done.Operations)

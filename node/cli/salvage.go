@@ -39,7 +39,7 @@ failed, and subscriptions, campaigns and reports are paused.`,
 			f.String("config", "", "read the data directory and the seal key from the node's YAML configuration `FILE`; the default is DORMOUSE_CONFIG")
 			f.BoolVar(&o.DropSessions, "drop-sessions", false, "do not copy DTLS sessions; use this flag for a member of a cluster that is still running")
 			f.BoolVar(&o.DropAddresses, "drop-addresses", false, "do not trust the addresses of unencrypted devices until each has sent a Register or Update")
-			f.BoolVar(&o.IgnoreMissingKeys, "ignore-missing-keys", false, "continue although a seal key is lost; the secrets that were encrypted with it stay unusable")
+			f.BoolVar(&o.IgnoreMissingKeys, "ignore-missing-keys", false, "continue without the secrets that were encrypted with a lost seal key")
 			f.BoolVar(&o.RerunOperations, "rerun-operations", false, "keep all queued operations, although some may already have run")
 			f.BoolVar(&asJSON, "json", false, "print the result as JSON")
 		},
@@ -61,7 +61,8 @@ func (inv *invocation) salvage(o backup.RestoreOptions, asJSON bool) error {
 	o.Now = time.Now()
 	o.Ring, err = configuredSealKeys(loaded.Config)
 	if err != nil {
-		return fmt.Errorf("cannot read the node's seal key; check --data, or specify the key with --seal-key-file: %w", err)
+		return fmt.Errorf("cannot read the node's seal key; check --data, or specify the key with --seal-key-file "+
+			"(if it is lost, specify a new one and add --ignore-missing-keys): %w", err)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()

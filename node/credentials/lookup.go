@@ -1,12 +1,6 @@
 package credentials
 
-import (
-	"errors"
-	"time"
-
-	"dormouse/codec/ids"
-	"dormouse/persistence/seal"
-)
+import "dormouse/codec/ids"
 
 // Lookup is one of Keys, for a caller that can try no more than one: see notice. Unknown are
 // also the identities whose records cannot be read.
@@ -48,25 +42,7 @@ func (s *Store) warn(err error) error {
 	if err != nil {
 		s.logger.Warn("cannot look up a pre-shared key", "error", err)
 	}
-	if errors.Is(err, seal.ErrKey) {
-		s.lastUndecryptable.Store(&failedLookup{time.Now(), err})
-	}
 	return err
-}
-
-type failedLookup struct {
-	at  time.Time
-	err error
-}
-
-// Undecryptable describes the last handshake of the past hour for which a device's key could not be decrypted, because
-// its seal key is missing. It returns "" if there was none.
-func (s *Store) Undecryptable() string {
-	last := s.lastUndecryptable.Load()
-	if last == nil || time.Since(last.at) > time.Hour {
-		return ""
-	}
-	return last.err.Error()
 }
 
 // claimant is the endpoint that claims an identity; else one by the name of the

@@ -69,25 +69,6 @@ func TestUnknownIdentityAfterARotation(t *testing.T) {
 	})
 }
 
-func TestKeyUnderALostSealKeyIsReportedForAnHour(t *testing.T) {
-	inTime(t, func(t *testing.T, n *node) {
-		n.add("meter", "known", "key", false)
-		n.env.Seal, _ = seal.New(bytes.Repeat([]byte{9}, seal.KeySize))
-		n.Lookup([]byte("unknown"))
-		if got := n.Undecryptable(); got != "" {
-			t.Errorf("after an unknown identity: %s", got)
-		}
-		n.Lookup([]byte("known"))
-		if got := n.Undecryptable(); !strings.Contains(got, `"meter"`) {
-			t.Errorf("the device is not named: %q", got)
-		}
-		time.Sleep(time.Hour + time.Second) // on the simulated clock
-		if got := n.Undecryptable(); got != "" {
-			t.Errorf("after an hour: %s", got)
-		}
-	})
-}
-
 // TestNoKeyIsTold: not by an error, not by the log, not by a list.
 func TestNoKeyIsTold(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {

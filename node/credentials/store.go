@@ -44,8 +44,6 @@ type common struct {
 
 	lastDecoy atomic.Pointer[decoy]
 
-	lastUndecryptable atomic.Pointer[failedLookup]
-
 	notice notice
 
 	mu     sync.Mutex // guards what follows; held for a look only

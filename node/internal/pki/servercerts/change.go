@@ -92,6 +92,10 @@ func (s *Service) obtain(n NewCertificate, now time.Time) ([]*x509.Certificate, 
 	} else if authority == nil {
 		return nil, nil, errors.New("servercerts: cannot generate a certificate because the cluster has server certificates but no CA")
 	}
+	if !authority.HasKey() {
+		return nil, nil, backend.Refuse(backend.ErrConflict, "No certificate can be generated, because the private key of the cluster's CA "+
+			"cannot be decrypted with this node's seal keys. Supply a certificate with its private key instead.")
+	}
 	return generate(authority, n.Hosts, now)
 }
 

@@ -232,12 +232,6 @@ func TestDiagnose(t *testing.T) {
 				f.Nodes[i].SealKeys = sealKeys(first, "new old", "old")
 			}
 		}, []string{"warning seal_keys_differ|nodes a and b have new; node c has old|Do not remove any key"}, "settings"},
-		"a device's key has lost its seal key": {func(f *Facts) {
-			for i := range f.Nodes {
-				f.Nodes[i].SealKeys = sealKeys("new", "new", "new")
-			}
-			f.Nodes[1].SealKeys.Undecryptable = "the key of meter-1"
-		}, []string{"fault device_key_undecryptable|Node b rejected a device|meter-1"}, "settings"},
 		"secrets are being sealed again": {func(f *Facts) {
 			for i, required := range []string{"new", "new old", "new"} {
 				f.Nodes[i].SealKeys = sealKeys("new", "new old", required)

@@ -57,10 +57,6 @@ func (e *exam) checkSealKeys() {
 		if !k.IsSettled() {
 			rotating = append(rotating, n.Name)
 		}
-		if k.Undecryptable != "" {
-			e.add(fault, "device_key_undecryptable", "{Nodes} rejected a device in the last hour, because the seal key of its stored key is missing ("+k.Undecryptable+").",
-				"Add the missing seal key to the key file of every node, and run dormouse reload. If it is lost, give each affected device a new key. The node's log names them.", n.Name)
-		}
 	}
 	const reload = "run dormouse reload. A node that runs an earlier release must be restarted instead."
 	for _, key := range slices.Sorted(maps.Keys(used)) {

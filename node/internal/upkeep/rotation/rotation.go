@@ -19,8 +19,6 @@ type Keys struct {
 	First    string   `json:"first"`              // the first key in the node's key file
 	Required []string `json:"required"`           // the keys needed to start; the node encrypts with the first
 	Resealed bool     `json:"resealed,omitempty"` // the node found no secret encrypted with a key other than First
-
-	Undecryptable string `json:"undecryptable,omitempty"` // a recent failure to decrypt a device's key, whose seal key is missing
 }
 
 // OfEarlierRelease returns the key rotation state of a node that runs an earlier release and reports only the
