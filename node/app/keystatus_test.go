@@ -73,3 +73,14 @@ func TestLeakedListCannotBringBackABootstrapKeyThatWasReplacedByHand(t *testing.
 		t.Errorf("after the deliberate edits, %d devices count as reinstated", got)
 	}
 }
+
+func TestUpdateOfAnotherTenantsDeviceFails(t *testing.T) {
+	t.Parallel()
+	n := start(t, settings(t.TempDir()), app.Options{})
+	run := typed(t, n)
+	const list = "ID,securityMode\nmoved,NO_SEC\n"
+	run(cli.Done, list, "devices", "import", "-")
+	caller{t, n.api}.do("POST", "/tenant/tenants", `{"id":"acme","company":"Acme"}`)
+	run(cli.Done, "", "devices", "move", "moved", "acme")
+	run(cli.Failed, list, "devices", "import", "--update", "-")
+}

@@ -116,7 +116,7 @@ func (s Status) Remarks() (list sentences) {
 	list.add(s.States[words.KeyStates[keyring.StateReinstated]], "A key that had been replaced is valid again for %s.")
 	list.addKeptBootstrapKeys(s.BootstrapKeyStaysValid)
 	list.add(s.PlainBootstrap, plainBootstrapRemark)
-	list.add(s.OnlyBootstrapKey, "The counts omit %s with a pre-shared key only for bootstrap. "+
+	list.add(s.OnlyBootstrapKey, "The total omits %s with a pre-shared key only for bootstrap. "+
 		"No rotation changes such a key, so replace it by setting bootstrapPskKey.")
 	return list
 }
