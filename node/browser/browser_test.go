@@ -30,12 +30,15 @@ const patience = 30 * time.Second
 
 // browser is one process of Chromium for all tests of the package.
 var browser = sync.OnceValues(func() (context.Context, error) {
-	path, err := exec.LookPath("chromium")
+	path, err := exec.LookPath("chromium-headless-shell") // the same engine, which starts and navigates much faster
+	if err != nil {
+		path, err = exec.LookPath("chromium")
+	}
 	if err != nil {
 		return nil, fmt.Errorf("chromium is not installed: %w", err)
 	}
 	options := append(chromedp.DefaultExecAllocatorOptions[:],
-		chromedp.ExecPath(path), chromedp.Flag("hide-scrollbars", true), chromedp.Flag("font-render-hinting", "none"))
+		chromedp.ExecPath(path), chromedp.Flag("hide-scrollbars", true), chromedp.Flag("font-render-hinting", "none"), chromedp.Flag("disable-gpu", true))
 	if os.Getuid() == 0 {
 		options = append(options, chromedp.NoSandbox) // it refuses to start with one
 	}
@@ -84,7 +87,7 @@ func open(t *testing.T, n *node, s size) *window {
 	started.Store(true)
 	parent, err := browser()
 	if err != nil {
-		missing(t, "%v (Debian: chromium)", err)
+		missing(t, "%v (Debian: chromium-headless-shell or chromium)", err)
 	}
 	ctx, cancel := chromedp.NewContext(parent, chromedp.WithNewBrowserContext())
 	w := &window{t: t, ctx: ctx, base: "http://" + n.address}
