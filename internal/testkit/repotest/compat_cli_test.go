@@ -87,10 +87,28 @@ func listCommands(t *testing.T, b, release build) surface {
 		for _, verb := range accepted(findNames(verbsInHelp, synopsis), "zzzzzz", func(verb string) string { return run(command, verb) }) {
 			found.add("verb dormouse", command, verb)
 		}
-		for _, flag := range accepted(findNames(flagInHelp, help), "--zzzzzz", func(flag string) string { return run(command, flag+"=1", "--help") }) {
+		ownHelp := run(command, "--help")
+		tryFlags := func(flags ...string) string {
+			args := []string{command}
+			for _, flag := range flags {
+				args = append(args, flag+"=1")
+			}
+			return run(append(args, "--help")...)
+		}
+		// Starting the program takes most of the time, so flags are first tried in groups.
+		var flags, doubtful []string
+		for group := range slices.Chunk(findNames(flagInHelp, help), 4) {
+			if tryFlags(group...) == ownHelp {
+				flags = append(flags, group...)
+			} else {
+				doubtful = append(doubtful, group...)
+			}
+		}
+		flags = append(flags, accepted(doubtful, "--zzzzzz", func(flag string) string { return tryFlags(flag) })...)
+		for _, flag := range flags {
 			found.add("flag dormouse", command, flag)
 		}
-		for _, variable := range findNames(variableInHelp, run(command, "--help")) {
+		for _, variable := range findNames(variableInHelp, ownHelp) {
 			found.add("variable", variable, "of the commands")
 		}
 	}
