@@ -30,7 +30,7 @@ select = $(GO) run ./internal/testkit/suite/selecttests $(1) $(ORDERED)
 TESTED = $(call select,$(if $(SHORT),quick,all))
 
 # The compiler, the linker and the tests are faster when they collect garbage less often.
-LESS_GC = GOGC=300
+LESS_GC ?= GOGC=300
 
 # Tests keep their files in memory where there is room. On a disk, the syncs of one test
 # wait behind the linker of the next, and its cluster loses a leader.
@@ -115,7 +115,7 @@ help:
 		/^##   / { printf "  %-19s %s\n", "", substr($$0, 6) }' $(MAKEFILE_LIST)
 
 ### Testing
-.PHONY: test integration cover race age browser dataout compat openapi upgrade lint vet vulncheck precompile
+.PHONY: test integration cover race age browser dataout compat openapi upgrade lint vet vulncheck compile precompile
 
 ## test: Runs the quick tests. PACKAGES="./node/..." selects packages, and
 ##   ARGS="-count=1" adds flags for `go test`. With SHORT= it also runs everything
@@ -233,10 +233,18 @@ vet:
 vulncheck:
 	$(GO) run golang.org/x/vuln/cmd/govulncheck@v1.11.0 $(ARGS) ./node/cmd/dormouse ./bench/cmd/dormouse-bench
 
-## precompile: Compiles what `make upgrade` and `make race` need, without running a test.
+# Compilers with one thread each, which rarely collect garbage, need the least processor time but much memory.
+IN_BULK = GOMAXPROCS=1 GOGC=1000 GOMEMLIMIT=3GiB GOFLAGS="$(GOFLAGS) -p=$$(getconf _NPROCESSORS_ONLN)"
+
+## compile: Compiles all packages and their tests, without running a test.
+compile:
+	@$(IN_BULK) $(GO) list -export -test ./... >/dev/null
+
+## precompile: Compiles what `make compat`, `make upgrade` and `make race` need, without
+##   running a test.
 precompile:
-	@CGO_ENABLED=1 $(GO) list -race -export -test $(RACE) >/dev/null
-	@echo $(RELEASES) | GO="$(GO)" xargs -n 1 .ci/build-release >/dev/null
+	@CGO_ENABLED=1 $(IN_BULK) $(GO) list -race -export -test $(RACE) >/dev/null
+	@echo $(RELEASES) | GO="$(GO)" $(IN_BULK) xargs -n 1 .ci/build-release >/dev/null
 
 ### Long-running and randomized tests
 .PHONY: fuzz soak sim model model-release chaos firmware-walk firmware-kill campaign-kill outage
