@@ -14,6 +14,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/internal/pemfile"
 	"dormouse/node/backend"
+	"dormouse/persistence/seal"
 )
 
 // KeyPair is the stored form of a certificate chain that the cluster owns, together with its encrypted
@@ -76,12 +77,16 @@ func (p *KeyPair) OpenKey(s endpoint.Sealer) (crypto.Signer, error) {
 }
 
 // Reseal re-encrypts the private key with the current seal key, the key that protects stored secrets. The
-// result changed is false if the private key was already encrypted with that seal key.
+// result changed is false if the private key was already encrypted with that seal key. It is also false if the
+// private key's own seal key is lost, so that an unusable key does not hold up a rotation of the seal keys.
 func (p *KeyPair) Reseal(s endpoint.Sealer) (changed bool, err error) {
 	if s.Current(p.Key) {
 		return false, nil
 	}
 	der, err := s.Open(nil, p.Key, p.associatedData())
+	if errors.Is(err, seal.ErrKey) {
+		return false, nil
+	}
 	if err != nil {
 		return false, errOtherSealKey
 	}
