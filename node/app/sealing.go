@@ -59,6 +59,7 @@ func (a *App) checkSealKeys(get store.Getter) error {
 	if err != nil {
 		return err
 	}
+	a.sealKeys.given = given // the key file may be a pipe, which can be read only once
 	_, err = requiredKeysIn(given, checks)
 	return err
 }
@@ -79,7 +80,10 @@ func (a *App) openSeal(Options) error {
 	if err != nil {
 		return err
 	}
-	given, err := a.loadRing(len(checks) > 0)
+	given := a.sealKeys.given // see checkSealKeys
+	if given == nil {
+		given, err = a.loadRing(len(checks) > 0)
+	}
 	if err != nil {
 		return err
 	}
