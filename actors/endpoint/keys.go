@@ -199,7 +199,7 @@ func (e *Endpoint) planRingForEdit(old *Provision, edited *provision.Device) (ch
 	return func(r *keyring.Ring) {
 		r.LacksBootstrap = !getsKeyByBootstrap(edited)
 		if !isSameKey {
-			r.Bootstrap.IsReinstated = revivesBootstrapKey
+			r.Bootstrap.NoteSupplied(revivesBootstrapKey)
 		}
 		if !isSame && previous.BootstrapIdentity() != "" {
 			r.KeepsBootstrapKey = r.KeepsBootstrapKey && isSameKey

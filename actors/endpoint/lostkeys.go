@@ -2,6 +2,7 @@ package endpoint
 
 import (
 	"crypto/rand"
+	"slices"
 
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
@@ -41,49 +42,59 @@ func (l LostKeys) Replace(state State, shard ids.Shard, place []byte, b *wire.Ba
 			return false, err
 		}
 	}
-	serverKey := l.serverKey(&c, &p, place)
+	serverKey, isKnown := l.serverKey(&c, &p, place)
+	hasLostKey = !isKnown && (hasCredentials && c.Mode == "" || p.Device.Identity() != "")
 	if isConfigured && l.IsLost(p.Keys) {
-		hasLostKey = l.replaceInConfiguration(&p, place, serverKey)
+		hasOtherKeys := l.replaceInConfiguration(&p, place, serverKey)
+		hasLostKey = hasLostKey || hasOtherKeys
 		b.Put(wire.ClassProvision, place, p.Append(nil))
 	}
-	if hasCredentials && l.replaceInCredentials(&c, place, serverKey) {
-		hasLostKey = hasLostKey || c.Mode == ""
+	sealed, _ := Sealed(wire.ClassCredentials, credentials) // the record is missing, or has been parsed above
+	if hasCredentials && slices.ContainsFunc(sealed, l.IsLost) {
+		l.replaceInCredentials(&c, place, serverKey)
 		b.Put(wire.ClassCredentials, place, c.Append(nil))
 	}
 	return hasLostKey, nil
 }
 
 // serverKey returns the key for the LwM2M server from whichever record is readable, or else a random key.
-func (l LostKeys) serverKey(c *Credentials, p *Provision, place []byte) []byte {
+func (l LostKeys) serverKey(c *Credentials, p *Provision, place []byte) (key []byte, isKnown bool) {
 	key, err := c.Open(l.Seal, place)
 	if err == nil {
-		return key
+		return key, true
 	}
 	d, err := p.Open(l.Seal, place)
 	if err == nil {
-		return d.PSKKey.Bytes()
+		return d.PSKKey.Bytes(), true
 	}
-	return randomKey()
+	return randomKey(), false
 }
 
-// replaceInConfiguration reports whether the device has any pre-shared key.
-func (l LostKeys) replaceInConfiguration(p *Provision, place, serverKey []byte) bool {
+// replaceInConfiguration reports whether the device has pre-shared keys besides the one for the LwM2M server.
+func (l LostKeys) replaceInConfiguration(p *Provision, place, serverKey []byte) (hasOtherKeys bool) {
 	d := p.Device
 	if d.Identity() != "" {
 		d.PSKKey = provision.NewKey(serverKey)
 	}
 	if d.BootstrapIdentity() != "" {
 		d.BootstrapPSKKey = provision.NewKey(randomKey())
+		hasOtherKeys = true
+	}
+	d.Servers = slices.Clone(d.Servers)
+	for i := range d.Servers {
+		if security := &d.Servers[i].Security; security.Mode == provision.PSK {
+			security.PSKKey = provision.NewKey(randomKey())
+			hasOtherKeys = true
+		}
 	}
 	p.SealKeys(l.Seal, place, &d)
-	return d.Identity() != "" || d.BootstrapIdentity() != ""
+	return hasOtherKeys
 }
 
-func (l LostKeys) replaceInCredentials(c *Credentials, place, serverKey []byte) (hasChanged bool) {
+func (l LostKeys) replaceInCredentials(c *Credentials, place, serverKey []byte) {
 	replace := func(sealed *[]byte, key []byte) {
 		if l.IsLost(*sealed) {
 			*sealed = l.Seal.Seal(nil, key, SealPlace(wire.ClassCredentials, place))
-			hasChanged = true
 		}
 	}
 	if c.Mode != "" {
@@ -91,11 +102,11 @@ func (l LostKeys) replaceInCredentials(c *Credentials, place, serverKey []byte) 
 	}
 	replace(&c.Key, serverKey)
 	ring := c.Ring()
+	ring.NoteLostKeys(l.IsLost)
 	for _, sealed := range ring.SealedKeys() {
 		replace(sealed, randomKey())
 	}
 	c.setRing(ring, l.Level)
-	return hasChanged
 }
 
 func randomKey() []byte {

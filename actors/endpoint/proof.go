@@ -115,7 +115,9 @@ func (e *Endpoint) prove(now time.Time, ev *SetCredentials, old *Credentials, ri
 	if !ring.IsZero() {
 		configuration, _ := e.provisioned() // the caller has read it
 		describeBootstrap(&ring, configuration)
-		ring.Server.IsReinstated = e.isSuperseded(*old, ev.Key)
+		if ring.Server.Progress != keyring.Waiting { // the server has not generated the key
+			ring.Server.NoteSupplied(e.isSuperseded(*old, ev.Key))
+		}
 		c.ring = old.ring
 		c.setRing(ring, e.shard.Env.level())
 	}

@@ -3,6 +3,7 @@ package app_test
 import (
 	"bytes"
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"log/slog"
 	"os"
@@ -17,6 +18,7 @@ import (
 	"dormouse/node/backup"
 	"dormouse/node/cli"
 	"dormouse/node/config"
+	"dormouse/node/internal/campaigns/keyrotation"
 	"dormouse/persistence/seal"
 )
 
@@ -146,6 +148,8 @@ func TestDevicesGetKeysAgainAfterTheSealKeyWasLost(t *testing.T) {
 	n := start(t, old, app.Options{})
 	typed(t, n)(cli.Done, "", "devices", "import", list)
 	typed(t, n)(cli.Done, key+"\n", "credentials", "add", "spare", "spare")
+	typed(t, n)(cli.Done, "ffeeddccbbaa99887766554433221100\n", "credentials", "add", "both", "both", "--replace")
+	typed(t, n)(cli.Done, "", "server-certificates", "list") // creates the cluster's CA
 	check(t, n.Stop())
 
 	c := settings(filepath.Join(t.TempDir(), "copy"))
@@ -155,7 +159,8 @@ func TestDevicesGetKeysAgainAfterTheSealKeyWasLost(t *testing.T) {
 	if err != nil || done.DevicesWithLostKeys != 3 {
 		t.Fatalf("%+v, %v", done, err)
 	}
-	run := typed(t, start(t, c, app.Options{}))
+	n = start(t, c, app.Options{})
+	run := typed(t, n)
 	_, said := run(cli.Done, "", "backup", filepath.Join(t.TempDir(), "backup"))
 	if strings.Contains(said, done.MissingKey) {
 		t.Errorf("a new backup needs the lost key: %s", said)
@@ -169,5 +174,18 @@ func TestDevicesGetKeysAgainAfterTheSealKeyWasLost(t *testing.T) {
 	run(cli.Done, key+"\n", "credentials", "add", "spare", "spare", "--replace")
 	if after := keysInExport(); before != 0 || after < 3 {
 		t.Errorf("the export has the key %d times before the import, and %d times after it", before, after)
+	}
+	out, _ := run(cli.Done, "", "credentials", "status", "--json")
+	var status keyrotation.Status
+	check(t, json.Unmarshal([]byte(out), &status))
+	if status.States["reinstated"] != 1 {
+		t.Errorf("the status hides that the list has brought back a replaced key: %s", out)
+	}
+
+	check(t, n.Stop())
+	c.SealKey = config.Secret(keyOf(3) + "," + keyOf(2))
+	log, err := runUntil(c, "the old key may be removed")
+	if err != nil || !strings.Contains(log, "the old key may be removed") {
+		t.Errorf("the next rotation of the seal key does not finish: %v; %s", err, log)
 	}
 }

@@ -109,5 +109,6 @@ func (sum Restored) withPart(part Restored) Restored {
 	part.OperationsFailed += sum.OperationsFailed
 	part.BulkStopped += sum.BulkStopped
 	part.CampaignsPaused += sum.CampaignsPaused
+	part.DevicesWithLostKeys += sum.DevicesWithLostKeys
 	return part
 }

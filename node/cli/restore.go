@@ -102,6 +102,11 @@ func (inv *invocation) restore(path string, settings config.Sources, o backup.Re
 		if err == nil {
 			fmt.Fprintf(inv.Out, "%s, and %s is intact. Nothing was written.\n", fits, describeBackup(b.Manifest))
 		}
+		for _, key := range b.Keys {
+			if err == nil && o.Ring.WithFirst(key) == nil {
+				fmt.Fprintf(inv.Err, "The seal key with the fingerprint %s is missing, so a restore would lose the secrets that were encrypted with it.\n", key)
+			}
+		}
 		return err
 	}
 	progress := inv.showProgress("Restoring")
@@ -213,9 +218,13 @@ func (s System) printRestoreSummary(b *archive.Backup, o backup.RestoreOptions, 
 // printAdjustments prints what a restore or a salvage did to sessions and queued work.
 func (s System) printAdjustments(done backup.Restored, when string) {
 	if done.MissingKey != "" {
-		fmt.Fprintf(s.Err, "The seal key with the fingerprint %s is missing, so the pre-shared keys of %s were discarded. "+
-			"Set them again, for example with dormouse devices import --update. Also replace any server certificates, tenant CAs, "+
-			"passwords of targets and second factors that were encrypted with that key.\n", done.MissingKey, countOf(int64(done.DevicesWithLostKeys), "device"))
+		fmt.Fprintf(s.Err, "The seal key with the fingerprint %s is missing. Replace the secrets that were encrypted with it, such as server "+
+			"certificates, tenant CAs, devices' private keys, passwords of targets and second factors.\n", done.MissingKey)
+	}
+	if done.DevicesWithLostKeys > 0 {
+		fmt.Fprintf(s.Err, "The pre-shared keys of %s were discarded. Set them again, for example with dormouse devices import --update. "+
+			"Use a list with the current keys, because the server no longer recognizes those that you had replaced.\n",
+			countOf(int64(done.DevicesWithLostKeys), "device"))
 	}
 	fmt.Fprintf(s.Out, "DTLS sessions: %d restored, %d dropped.\n", done.Sessions, done.SessionsDropped)
 	fmt.Fprintf(s.Out, "Queued operations: %d stay queued", done.Operations)

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -16,6 +17,7 @@ import (
 	"dormouse/node/backup"
 	"dormouse/node/config"
 	"dormouse/node/internal/front/cmdtree"
+	"dormouse/persistence/archive"
 )
 
 func init() { registerOffline(declareSalvage) }
@@ -67,6 +69,9 @@ func (inv *invocation) salvage(o backup.RestoreOptions, asJSON bool) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	done, err := backup.Salvage(ctx, from, o)
+	if errors.Is(err, archive.ErrKey) {
+		err = fmt.Errorf("%w; if the required key is lost, add --ignore-missing-keys", err)
+	}
 	if err != nil {
 		return fmt.Errorf("nothing was salvaged from %s: %w", from, err)
 	}

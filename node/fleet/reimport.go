@@ -86,7 +86,7 @@ func (f *Fleet) rejectReplacedBootstrapKey(stored, line *provision.Device) error
 	c, err := f.readCredentials(line.Endpoint)
 	if err == nil && c.HasSuperseded(f.env.Seal, wire.EndpointKey(f.env.Key.Endpoint(line.Endpoint)), key) {
 		return backend.Refuse(backend.ErrConflict, "bootstrapPskKey has been rotated or replaced, so an import does not bring it back. "+
-			"Leave out the keys, or set this one deliberately by editing the device.")
+			"Leave out the keys, or use a list with the current ones.")
 	}
 	return err
 }

@@ -60,7 +60,8 @@ type Account struct {
 	Ended    []Key // kept only to name the cause of a rejection
 
 	Overtaken    uint8 // how many keys at the end of Older the device had replaced before the last rotation
-	IsReinstated bool  // the newest key is one that the account had given up before
+	IsReinstated bool  // the newest key is, or may be, one that the account had given up before
+	HasLostKeys  bool  // earlier keys can no longer be recognized, because their seal key was lost
 }
 
 // Rotate makes room for a new key. The argument is the key that has been the newest so far.
@@ -85,6 +86,13 @@ func (a *Account) Replace(previous Key) {
 	a.Older = append([]Key{previous}, a.Older...)
 	a.Retire()
 	a.Progress = Delivered
+}
+
+// NoteSupplied records whether the key that an operator has just supplied is known to be an earlier one. After a loss of
+// the earlier keys, the first supplied key is suspect, because it may come from a leaked list.
+func (a *Account) NoteSupplied(isEarlierKey bool) {
+	a.IsReinstated = isEarlierKey || a.HasLostKeys
+	a.HasLostKeys = false
 }
 
 // Retire ends all keys but the newest.
@@ -179,6 +187,15 @@ func (r *Ring) CanDeliver() bool { return !r.LacksBootstrap && !r.IsCutOff }
 
 // Restored accounts for the time after a backup, in which the waiting keys may have been delivered.
 func (r *Ring) Restored() { r.Offer(true) }
+
+// NoteLostKeys marks the accounts that have an older or ended key for whose encrypted form isLost is true.
+func (r *Ring) NoteLostKeys(isLost func(encrypted []byte) bool) {
+	for _, a := range []*Account{&r.Server, &r.Bootstrap} {
+		for _, k := range slices.Concat(a.Older, a.Ended) {
+			a.HasLostKeys = a.HasLostKeys || isLost(k.Encrypted)
+		}
+	}
+}
 
 // SealedKeys gives the ring its own copy of all lists, and returns pointers to the encrypted keys in them.
 func (r *Ring) SealedKeys() (all []*[]byte) {

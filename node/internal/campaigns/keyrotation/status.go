@@ -113,7 +113,7 @@ func (s Status) Headline() string {
 // Remarks returns sentences about the keys that stay valid although they do not count as older keys.
 func (s Status) Remarks() (list sentences) {
 	list.add(s.States[words.KeyStates[keyring.StateUnchanged]], "The key of %s has not been rotated, and stays valid.")
-	list.add(s.States[words.KeyStates[keyring.StateReinstated]], "A key that had been replaced is valid again for %s.")
+	list.add(s.States[words.KeyStates[keyring.StateReinstated]], "A key that had been replaced may be valid again for %s.")
 	list.addKeptBootstrapKeys(s.BootstrapKeyStaysValid)
 	list.add(s.PlainBootstrap, plainBootstrapRemark)
 	list.add(s.OnlyBootstrapKey, "The total omits %s with a pre-shared key only for bootstrap. "+
