@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 )
@@ -96,6 +97,7 @@ func requests(t *testing.T, n node) float64 {
 // nothing gets the very same request again when another node leads it, by way of the
 // node that it uses.
 func TestARequestGoesOutAgainFromTheNextLeader(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	nodes := trio(t)
 	const name = "deaf"

@@ -30,6 +30,7 @@ func enrolAdmin(t *testing.T, n node) []string {
 }
 
 func TestNoRouteAcceptsThePasswordOfAnEnrolledUser(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	n := start(t, settings(t.TempDir()), app.Options{})
 	routes := (&proof{scopeWorld: &scopeWorld{t: t, admin: n.api}}).routes()

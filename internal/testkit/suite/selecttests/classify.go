@@ -20,7 +20,7 @@ var readersOfShort = []string{marker, "testing.Short", "rapid.Check", "rapid.Mak
 // with simulated devices, or start processes.
 var endToEnd = []string{
 	"bench/chaos", "bench/chaos/lab", "bench/chaos/syncs", "bench/cli", "bench/echo", "bench/report", "bench/server",
-	"node/client", "node/conformance", "node/updates", "node/internal/campaigns/campaignsim", "node/internal/devicedata/agedtest",
+	"node/client", "node/conformance", "node/interop", "node/updates", "node/internal/campaigns/campaignsim", "node/internal/devicedata/agedtest",
 }
 
 var testName = regexp.MustCompile(`^(Test|Fuzz|Example)`)
