@@ -183,6 +183,7 @@ func withHealth(m placement.Member, model health.Model) placement.Member {
 	m.Room = r.Room
 	m.CutOff = model.CutOff(m.ID)
 	m.Handicap = func(shard ids.Shard) int { return model.Handicap(r.Node, shard) }
+	m.Diverged = append(m.Diverged, model.Disputed()...)
 	for _, d := range r.Diverged {
 		m.Diverged = append(m.Diverged, d.Shard)
 	}

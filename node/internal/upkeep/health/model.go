@@ -44,6 +44,14 @@ func (m Model) HasDiverged(id ids.Node, shard ids.Shard) bool {
 	return m.Reports[id].HasDiverged(shard) || slices.ContainsFunc(m.Absent, func(r Report) bool { return r.Node == id && r.HasDiverged(shard) })
 }
 
+// Disputed returns the shards whose replicas differ without a majority. Each of their replicas may be the only right one.
+func (m Model) Disputed() (shards []ids.Shard) {
+	for _, r := range m.Reports {
+		shards = append(shards, r.Disputed...)
+	}
+	return shards
+}
+
 func (m Model) isRunning(id ids.Node) bool {
 	_, found := m.Reports[id]
 	return found

@@ -76,6 +76,9 @@ func (f Facts) isSafeWithoutNode(g shards.Status) bool {
 	if !slices.Contains(g.Voters, f.Node) && !slices.Contains(g.Learners, f.Node) {
 		return true
 	}
+	if slices.Contains(f.Health.Disputed(), g.Shard) {
+		return false
+	}
 	current := 0
 	for _, id := range g.Voters {
 		r := f.Health.Reports[id]

@@ -21,6 +21,9 @@ func TestDecide(t *testing.T) {
 			f.Health.Reports[id] = health.Report{Node: id, Sequence: 1, Condition: health.Condition{Damage: []health.Damage{d}}}
 		}
 	}
+	dispute := func(f *Facts) {
+		f.Health.Reports[1] = health.Report{Node: 1, Sequence: 1, Condition: health.Condition{Disputed: []ids.Shard{0}}}
+	}
 	const permitted, waits, refused = "permitted", "waits", "refused"
 	for name, c := range map[string]struct {
 		change func(*Facts)
@@ -35,6 +38,7 @@ func TestDecide(t *testing.T) {
 		"another is down":              {func(f *Facts) { delete(f.Health.Reports, 2) }, waits},
 		"another lags":                 {func(f *Facts) { f.Groups[0].Behind = []ids.Node{2} }, waits},
 		"a shard has no leader":        {func(f *Facts) { f.Groups = append(f.Groups, shards.Status{Shard: 1}) }, waits},
+		"no two replicas agree":        {dispute, waits},
 		"healing is off":               {func(f *Facts) { f.IsHealingOn = false }, refused},
 		"it was removed":               {func(f *Facts) { f.IsLeaving = true }, refused},
 	} {
