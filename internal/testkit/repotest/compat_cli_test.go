@@ -67,8 +67,9 @@ func listSettings(t *testing.T, b build) surface {
 }
 
 // listCommands lists the commands of dormouse, with those verbs and flags of the release's
-// help that the build accepts. People write those help texts, so each name is tried.
-func listCommands(t *testing.T, b, release build) surface {
+// help that the build accepts. People write those help texts, so each name is tried. Starting
+// the program takes most of the time, so the flags that are in known are listed without a try.
+func listCommands(t *testing.T, b, release build, known surface) surface {
 	run, explain, found := runnerOf(t, b, "dormouse"), runnerOf(t, release, "dormouse"), surface{}
 	// accepted returns the names that get another answer than a name which does not exist.
 	accepted := func(names []string, unknown string, try func(name string) string) []string {
@@ -87,28 +88,18 @@ func listCommands(t *testing.T, b, release build) surface {
 		for _, verb := range accepted(findNames(verbsInHelp, synopsis), "zzzzzz", func(verb string) string { return run(command, verb) }) {
 			found.add("verb dormouse", command, verb)
 		}
-		ownHelp := run(command, "--help")
-		tryFlags := func(flags ...string) string {
-			args := []string{command}
-			for _, flag := range flags {
-				args = append(args, flag+"=1")
-			}
-			return run(append(args, "--help")...)
-		}
-		// Starting the program takes most of the time, so flags are first tried in groups.
-		var flags, doubtful []string
-		for group := range slices.Chunk(findNames(flagInHelp, help), 4) {
-			if tryFlags(group...) == ownHelp {
-				flags = append(flags, group...)
+		var flags []string
+		for _, flag := range findNames(flagInHelp, help) {
+			if known["flag dormouse "+command+" "+flag] {
+				found.add("flag dormouse", command, flag)
 			} else {
-				doubtful = append(doubtful, group...)
+				flags = append(flags, flag)
 			}
 		}
-		flags = append(flags, accepted(doubtful, "--zzzzzz", func(flag string) string { return tryFlags(flag) })...)
-		for _, flag := range flags {
+		for _, flag := range accepted(flags, "--zzzzzz", func(flag string) string { return run(command, flag+"=1", "--help") }) {
 			found.add("flag dormouse", command, flag)
 		}
-		for _, variable := range findNames(variableInHelp, ownHelp) {
+		for _, variable := range findNames(variableInHelp, run(command, "--help")) {
 			found.add("variable", variable, "of the commands")
 		}
 	}

@@ -45,16 +45,25 @@ func TestCompatibleWithRelease(t *testing.T) {
 	})
 	t.Run("Go of the first release", checkFirstRelease)
 	t.Run("old program", checkOldProgram)
+	var currentCommands surface // a flag that this build accepts cannot be gone, so it need not be tried in the release
+	listCommandsOf := func(t *testing.T, b build) surface {
+		if b == current {
+			currentCommands = listCommands(t, b, release, nil)
+			return currentCommands
+		}
+		return listCommands(t, b, release, currentCommands)
+	}
 	for name, list := range map[string]func(*testing.T, build) surface{
 		"API":      listAPI,
 		"headers":  listHeaders,
 		"pages":    listPages,
 		"settings": listSettings,
-		"commands": func(t *testing.T, b build) surface { return listCommands(t, b, release) },
+		"commands": listCommandsOf,
 		"bench":    listBenchCommands,
 	} {
 		t.Run(name, func(t *testing.T) {
-			released, kept := list(t, release), list(t, current)
+			kept := list(t, current)
+			released := list(t, release)
 			if len(released) == 0 {
 				t.Fatal("nothing was found in the release, so nothing can be compared")
 			}
