@@ -243,8 +243,8 @@ compile:
 ## precompile: Compiles what `make compat`, `make upgrade` and `make race` need, without
 ##   running a test.
 precompile:
-	@CGO_ENABLED=1 $(IN_BULK) $(GO) list -race -export -test $(RACE) >/dev/null
 	@echo $(RELEASES) | GO="$(GO)" $(IN_BULK) xargs -n 1 .ci/build-release >/dev/null
+	@CGO_ENABLED=1 $(IN_BULK) $(GO) list -race -export -test $(RACE) >/dev/null
 
 ### Long-running and randomized tests
 .PHONY: fuzz soak sim model model-release chaos firmware-walk firmware-kill campaign-kill outage
