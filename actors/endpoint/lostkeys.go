@@ -1,7 +1,6 @@
 package endpoint
 
 import (
-	"crypto/rand"
 	"slices"
 
 	"dormouse/codec/format"
@@ -15,6 +14,7 @@ import (
 type LostKeys struct {
 	Seal   Sealer
 	IsLost func(sealed []byte) bool // reports whether the seal key of an encrypted text is missing
+	NewKey func() []byte            // returns a random pre-shared key
 	Level  format.Level
 }
 
@@ -67,7 +67,7 @@ func (l LostKeys) serverKey(c *Credentials, p *Provision, place []byte) (key []b
 	if err == nil {
 		return d.PSKKey.Bytes(), true
 	}
-	return randomKey(), false
+	return l.NewKey(), false
 }
 
 // replaceInConfiguration reports whether the device has pre-shared keys besides the one for the LwM2M server.
@@ -77,13 +77,13 @@ func (l LostKeys) replaceInConfiguration(p *Provision, place, serverKey []byte) 
 		d.PSKKey = provision.NewKey(serverKey)
 	}
 	if d.BootstrapIdentity() != "" {
-		d.BootstrapPSKKey = provision.NewKey(randomKey())
+		d.BootstrapPSKKey = provision.NewKey(l.NewKey())
 		hasOtherKeys = true
 	}
 	d.Servers = slices.Clone(d.Servers)
 	for i := range d.Servers {
 		if security := &d.Servers[i].Security; security.Mode == provision.PSK {
-			security.PSKKey = provision.NewKey(randomKey())
+			security.PSKKey = provision.NewKey(l.NewKey())
 			hasOtherKeys = true
 		}
 	}
@@ -104,13 +104,7 @@ func (l LostKeys) replaceInCredentials(c *Credentials, place, serverKey []byte) 
 	ring := c.Ring()
 	ring.NoteLostKeys(l.IsLost)
 	for _, sealed := range ring.SealedKeys() {
-		replace(sealed, randomKey())
+		replace(sealed, l.NewKey())
 	}
 	c.setRing(ring, l.Level)
-}
-
-func randomKey() []byte {
-	key := make([]byte, 16)
-	rand.Read(key) // never fails (crypto/rand)
-	return key
 }

@@ -99,15 +99,16 @@ func (inv *invocation) restore(path string, settings config.Sources, o backup.Re
 		}
 		err = backup.DryRun(ctx, b, o)
 		progress.end()
-		if err == nil {
-			fmt.Fprintf(inv.Out, "%s, and %s is intact. Nothing was written.\n", fits, describeBackup(b.Manifest))
+		if err != nil {
+			return err
 		}
+		fmt.Fprintf(inv.Out, "%s, and %s is intact. Nothing was written.\n", fits, describeBackup(b.Manifest))
 		for _, key := range b.Keys {
-			if err == nil && o.Ring.WithFirst(key) == nil {
+			if o.Ring.WithFirst(key) == nil {
 				fmt.Fprintf(inv.Err, "The seal key with the fingerprint %s is missing, so a restore would lose the secrets that were encrypted with it.\n", key)
 			}
 		}
-		return err
+		return nil
 	}
 	progress := inv.showProgress("Restoring")
 	o.Progress = restoreProgress{progress}
