@@ -75,7 +75,7 @@ func (e *exam) checkSealKeys() {
 	case len(rotating) > 0:
 		e.add(warning, "seal_key_rotating", "{Nodes} still need{s} the old seal key.",
 			"Keep the old key until this finding disappears. Secrets are re-encrypted only while all nodes are up, "+
-				"so start or remove any nodes that are down. The log names a secret that cannot be re-encrypted.", rotating...)
+				"so start or remove any nodes that are down. If a secret cannot be re-encrypted, the node's log names it.", rotating...)
 	case len(given) > 1:
 		e.add(warning, "seal_keys_differ", "The seal keys differ between nodes: "+given.describe("{has}")+".", "Install the same key file on all nodes, and "+reload, given.nodes()...)
 	}
