@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/format"
 	"dormouse/codec/provision"
+	"dormouse/codec/wire"
 	"dormouse/internal/domain/keyring"
 )
 
@@ -174,8 +175,9 @@ func TestDeviceThatLosesItsKeysIsNotRetiredSilently(t *testing.T) {
 
 // edit replaces the device's configuration.
 func (d *keyedDevice) edit(configuration provision.Device) (failure error) {
-	serial := d.serials[bootstrapAccount][d.noteKeys()[bootstrapAccount]]
-	d.handle(&endpoint.Announce{Device: configuration, Before: serial, Serial: serial + 1, Reply: func(_ []string, err error) { failure = err }})
+	p, err := endpoint.ParseProvision(d.record(wire.ClassProvision))
+	d.check(err)
+	d.handle(&endpoint.Announce{Device: configuration, Before: p.Serial, Serial: p.Serial + 1, Reply: func(_ []string, err error) { failure = err }})
 	return failure
 }
 
@@ -215,6 +217,84 @@ func TestLeakedListCannotBringBackARemovedBootstrapKey(t *testing.T) {
 	err := d.edit(leaked)
 	if !errors.Is(err, endpoint.ErrSupersededKey) {
 		t.Errorf("got %v", err)
+	}
+}
+
+// changeMode gives the device a security mode without a pre-shared key for the LwM2M server.
+func (d *keyedDevice) changeMode(configuration provision.Device, mode provision.SecurityMode) {
+	d.t.Helper()
+	configuration.Mode = mode
+	configuration.PSKID = ""
+	configuration.PSKKey = provision.Key{}
+	d.check(d.edit(configuration))
+}
+
+var modesWithoutKey = [][]provision.SecurityMode{
+	{provision.NoSec}, {provision.X509}, {provision.NoSec, provision.X509}, {provision.EST, provision.NoSec, provision.NoSec},
+}
+
+func TestRotatedKeysStayEndedThroughOtherSecurityModes(t *testing.T) {
+	for _, modes := range modesWithoutKey {
+		t.Run(fmt.Sprint(modes), func(t *testing.T) {
+			d := newKeyedDevice(t)
+			leaked := d.configuration()
+			d.rotate(true)
+			d.powerOn()
+			d.check(d.retire(false))
+			rotated := d.configuration()
+			withServerKey := rotated
+			withServerKey.PSKKey = leaked.PSKKey
+			withBootstrapKey := rotated
+			withBootstrapKey.BootstrapPSKKey = leaked.BootstrapPSKKey
+			wantRejections := func(when string) {
+				for _, edited := range []provision.Device{withServerKey, withBootstrapKey} {
+					err := d.edit(edited)
+					if !errors.Is(err, endpoint.ErrSupersededKey) {
+						t.Fatalf("%s: got %v", when, err)
+					}
+				}
+			}
+			for _, mode := range modes {
+				d.changeMode(rotated, mode)
+				wantRejections(string(mode))
+			}
+			d.check(d.edit(rotated))
+			wantRejections("after the return")
+		})
+	}
+}
+
+func TestKeyThatReturnsAfterAnotherSecurityModeIsReinstated(t *testing.T) {
+	for _, modes := range modesWithoutKey {
+		t.Run(fmt.Sprint(modes), func(t *testing.T) {
+			d := newKeyedDevice(t)
+			leaked := d.configuration()
+			for _, mode := range modes {
+				d.changeMode(leaked, mode)
+			}
+			replaced := leaked
+			replaced.PSKKey = provision.NewKey([]byte("a key from the operator"))
+			d.check(d.edit(replaced))
+			d.wantState(keyring.StateUnused)
+			d.check(d.edit(leaked))
+			d.wantState(keyring.StateReinstated)
+		})
+	}
+}
+
+func TestOtherSecurityModesStoreNoRingBelowLevel7(t *testing.T) {
+	for mode, want := range map[provision.SecurityMode]struct {
+		class   wire.Class
+		version byte
+	}{provision.NoSec: {wire.ClassProvision, 1}, provision.X509: {wire.ClassCredentials, 3}} {
+		d := newKeyedDevice(t)
+		d.env.Level = func() format.Level { return format.Sixth }
+		edited := d.configuration()
+		edited.BootstrapPSKKey = provision.NewKey([]byte("a key from the operator"))
+		d.changeMode(edited, mode)
+		if got := d.record(want.class)[0]; got != want.version {
+			t.Errorf("%s: the record has version %d", mode, got)
+		}
 	}
 }
 

@@ -77,7 +77,11 @@ func (e *Endpoint) putProvision(now time.Time, serial uint64, d *provision.Devic
 	key := wire.EndpointKey(e.id)
 	p := &Provision{Serial: serial, Changed: now, Device: d.WithoutKeys()}
 	p.SealKeys(e.shard.Env.Seal, key, d)
-	fx.Batch.Put(wire.ClassProvision, key, p.Append(nil))
+	e.storeProvision(p, fx)
+}
+
+func (e *Endpoint) storeProvision(p *Provision, fx *Effects) {
+	fx.Batch.Put(wire.ClassProvision, wire.EndpointKey(e.id), p.Append(nil))
 	e.said = p
 }
 
@@ -100,6 +104,7 @@ func (e *Endpoint) announced(now time.Time, ev *Announce, fx *Effects) (before [
 	if err != nil {
 		return nil, err
 	}
+	old.AdoptRing(said)
 	if before, err = e.identities(); err != nil {
 		return nil, err
 	}
@@ -115,7 +120,7 @@ func (e *Endpoint) announced(now time.Time, ev *Announce, fx *Effects) (before [
 	}
 	var changeRing func(*keyring.Ring)
 	if err == nil {
-		changeRing, err = e.planRingForEdit(said, d)
+		changeRing, err = e.planRingForEdit(&old, said, d)
 	}
 	if err == nil {
 		err = e.announceAs(now, ev, fx)
@@ -125,7 +130,11 @@ func (e *Endpoint) announced(now time.Time, ev *Announce, fx *Effects) (before [
 	}
 	e.putProvision(now, ev.Serial, d, fx)
 	e.secureAs(now, ev, &old, secured, fx)
-	e.ChangeKeyRing(changeRing, fx)
+	if e.at.Secured {
+		e.ChangeKeyRing(changeRing, fx)
+	} else {
+		e.keepRingInConfiguration(&old, changeRing, fx)
+	}
 	e.observer().ReplanWithoutAlarms(now, fx) // its default periods may have changed
 	return before, nil
 }

@@ -81,7 +81,7 @@ const (
 	credentialsVersion2 = 2
 	credentialsVersion3 = 3
 	credentialsVersion4 = 4 // a pre-shared key that has changed; from format level 7 on
-	credentialsVersion5 = 5 // a key pair whose pre-shared bootstrap key has changed; from format level 7 on
+	credentialsVersion5 = 5 // a key pair of a device that has ended pre-shared keys; from format level 7 on
 )
 
 // Append appends the stored form (docs/formats/credentials.md). Key is sealed.

@@ -70,11 +70,8 @@ func (e *Endpoint) establish(now time.Time, ev *Establish, fx *Effects) {
 		return
 	}
 	e.proof = &c // the Register that follows needs them
-	if ring := c.Ring(); !ring.IsZero() {
-		e.ChangeKeyRing(func(r *keyring.Ring) { r.UseServerKey(ev.Serial) }, fx)
-		hasEndedKeys := len(e.KeyRing().Server.Older) < len(ring.Server.Older)
-		isPulling = isPulling && !hasEndedKeys // no session of an ended key may stay beside this one
-	}
+	hasEndedKeys := e.useKey(&c, ev.Serial, fx)
+	isPulling = isPulling && !hasEndedKeys // no session of an ended key may stay beside this one
 	e.shard.meter.event.Add(&ev.Traffic.Counts)
 	e.shard.meter.count(traffic.Handshakes)
 	e.at.Traffic.RecordOverhead = ev.Traffic.RecordOverhead

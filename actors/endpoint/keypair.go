@@ -7,7 +7,6 @@ import (
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
-	"dormouse/internal/domain/keyring"
 )
 
 // A device with a certificate or a raw public key also has a Credentials record, so every check that protects a PSK
@@ -47,7 +46,7 @@ func (e *Endpoint) secureByKeyPair(now time.Time, ev *Announce, old *Credentials
 	c := Credentials{
 		Endpoint: d.Endpoint, Mode: d.Mode, Identity: d.PinnedKey(), Tenant: ev.Tenant,
 		Changed: now, Serial: nextSerial(now, old.Serial),
-		ring: keyring.Ring{Bootstrap: old.ring.Bootstrap},
+		ring: old.ringWithoutKey(e.shard.Env.level()),
 	}
 	unchanged := old.Mode == c.Mode && old.Identity == c.Identity
 	if unchanged && (old.Former == nil || keepFormer) {
@@ -63,6 +62,17 @@ func (e *Endpoint) secureByKeyPair(now time.Time, ev *Announce, old *Credentials
 		}
 	}
 	e.installCredentials(now, &c, fx)
+}
+
+// useKeyPair records a handshake with the credentials c, which have a key pair. The first use of a new key pair ends the
+// former one, and useKeyPair reports whether that has happened.
+func (e *Endpoint) useKeyPair(c Credentials, serial uint64, fx *Effects) (hasEndedKey bool) {
+	if c.Former == nil || serial != c.Serial {
+		return false
+	}
+	c.Former = nil
+	e.putCredentials(&c, fx)
+	return true
 }
 
 // nextSerial returns the serial number for credentials that replace others. It does not restart at 1 after credentials

@@ -2,10 +2,12 @@ package endpoint
 
 import (
 	"encoding/hex"
+	"fmt"
 	"slices"
 	"testing"
 
 	"dormouse/codec/provision"
+	"dormouse/codec/wire"
 )
 
 func TestGoldenCredentialsOfAKeyPair(t *testing.T) {
@@ -45,5 +47,19 @@ func TestTheContactHasTheSecurityMode(t *testing.T) {
 		if err := read.Parse(raw); err != nil || read.SecurityMode() != want || i > 0 && raw[3] != byte(i<<6) {
 			t.Errorf("%x is %s, %v", raw, read.SecurityMode(), err)
 		}
+	}
+}
+
+func TestGoldenConfigurationWithEndedKeys(t *testing.T) {
+	const ring = "0003" + "0000" + "0000" + "00" + "00" + "0000" + "00" + "00" + "00" + "01" + "05" + "0162" + "01cc"
+	golden := "02" + ring + provisionForm[2:]
+	raw, _ := hex.DecodeString(golden)
+	p, err := ParseProvision(raw)
+	if err != nil || p.Serial != 300 || hex.EncodeToString(p.Append(nil)) != golden {
+		t.Fatalf("%+v, %v", p, err)
+	}
+	sealed, err := Sealed(wire.ClassProvision, raw)
+	if got := fmt.Sprintf("%x", sealed); err != nil || got != "[aabb cc]" {
+		t.Errorf("the encrypted parts are %s, %v", got, err)
 	}
 }

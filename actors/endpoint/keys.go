@@ -2,7 +2,6 @@ package endpoint
 
 import (
 	"bytes"
-	"errors"
 	"slices"
 	"time"
 
@@ -14,15 +13,8 @@ import (
 )
 
 // This file connects package keyring to a device's records. The newest key for the LwM2M server is Credentials.Key, and
-// the newest bootstrap key is in the device configuration. All other keys are in the ring of the Credentials.
-
-// ErrRotating is returned for an attempt to switch a device away from pre-shared keys while its bootstrap key is being
-// rotated. The switch would invalidate an older bootstrap key that the device may still need.
-var ErrRotating = errors.New("endpoint: the bootstrap key is being rotated")
-
-// ErrSupersededKey is returned when a device configuration contains a key that a key rotation has replaced. This keeps
-// an import of an old device list from making a leaked key valid again.
-var ErrSupersededKey = errors.New("endpoint: a rotation has replaced this key")
+// the newest bootstrap key is in the device configuration. All other keys are in the ring of the Credentials. A device
+// with the security mode NO_SEC has no Credentials, so its configuration holds the ring.
 
 // Ring returns the state of the device's key rotation: its older keys, and how far the delivery of its new keys has
 // come.
@@ -31,13 +23,14 @@ func (c *Credentials) Ring() keyring.Ring {
 	if c.Former != nil && len(r.Server.Older) == 0 {
 		// Such a record does not say whether the new key has left the server.
 		former := keyring.Key{Identity: c.Former.Identity, Encrypted: c.Former.Key, Serial: c.Former.Serial}
-		r.Server = keyring.Account{Progress: keyring.Offered, Older: []keyring.Key{former}}
+		r.Server.Progress = keyring.Offered
+		r.Server.Older = []keyring.Key{former}
 	}
 	return r
 }
 
 // setRing stores the key rotation state r in the credentials. If the storage format is older than level 7, only the
-// oldest valid key is kept. A device with a key pair keeps that key and its bootstrap keys.
+// oldest valid key is kept. The former public key of a device with a key pair is stored only in Former.
 func (c *Credentials) setRing(r keyring.Ring, level format.Level) {
 	c.Former = nil
 	if older := r.Server.Older; len(older) > 0 {
@@ -45,16 +38,27 @@ func (c *Credentials) setRing(r keyring.Ring, level format.Level) {
 		c.Former = &FormerCredentials{Identity: oldest.Identity, Key: oldest.Encrypted, Serial: oldest.Serial}
 	}
 	if c.Mode != "" {
-		r = keyring.Ring{Bootstrap: r.Bootstrap}
+		r.Server.Progress = c.ring.Server.Progress
+		r.Server.Older = nil
+		r.Delivery = keyring.Delivery{}
 	}
-	if level >= format.Seventh || !c.ring.IsZero() { // a new leader may not know the level yet
-		c.ring = r
-	}
+	c.ring = c.storable(r, level)
 }
+
+// storable returns r, or the zero value if the format level does not allow r to take the place of the ring of c.
+func (c *Credentials) storable(r keyring.Ring, level format.Level) keyring.Ring {
+	if level >= format.Seventh || !c.ring.IsZero() { // a new leader may not know the level yet
+		return r
+	}
+	return keyring.Ring{}
+}
+
+// HasPreSharedKey reports whether c holds a pre-shared key for the LwM2M server. It is false for the zero value.
+func (c *Credentials) HasPreSharedKey() bool { return c.Endpoint != "" && c.Mode == "" }
 
 // IsKeyOf reports whether c holds a pre-shared key and belongs to the given tenant.
 func (c *Credentials) IsKeyOf(tenant string) bool {
-	return c.Endpoint != "" && c.Mode == "" && c.Tenant == tenant
+	return c.HasPreSharedKey() && c.Tenant == tenant
 }
 
 // KeyState returns the status of the device's key rotation as it is shown to users. It returns keyring.StateNone for a
@@ -141,7 +145,7 @@ func (e *Endpoint) IsConfigurationOutdated(serial uint64) bool {
 // ringAfter returns the key rotation state that results when an operator gives a device a new pre-shared key. The keys
 // in the old credentials stay valid only if keepsOld is true.
 func ringAfter(old *Credentials, keepsOld bool) (r keyring.Ring, err error) {
-	if old.Endpoint == "" || old.Mode != "" {
+	if !old.HasPreSharedKey() {
 		return old.ring, nil
 	}
 	r = old.Ring()
@@ -177,49 +181,17 @@ func (e *Endpoint) bootstrapKeyOf(d *provision.Device, serial uint64) keyring.Ke
 	return keyring.Key{Identity: d.BootstrapIdentity(), Encrypted: sealed, Serial: serial}
 }
 
-// planRingForEdit returns a function that updates the key rotation state to match an edited device configuration. It
-// returns an error if the edit would disrupt or undo a key rotation. The parameter old is nil if the device had no
-// configuration.
-func (e *Endpoint) planRingForEdit(old *Provision, edited *provision.Device) (change func(*keyring.Ring), err error) {
-	var previous provision.Device
-	if old != nil {
-		previous, err = old.Open(e.shard.Env.Seal, wire.EndpointKey(e.id))
+// useKey records a handshake with one of the keys of c, and reports whether that has ended older keys.
+func (e *Endpoint) useKey(c *Credentials, serial uint64, fx *Effects) (hasEndedKeys bool) {
+	if c.Mode != "" {
+		return e.useKeyPair(*c, serial, fx)
 	}
-	isSameKey := bytes.Equal(previous.BootstrapPSKKey.Bytes(), edited.BootstrapPSKKey.Bytes())
-	isSame := isSameKey && previous.BootstrapIdentity() == edited.BootstrapIdentity()
-	if isSame && edited.Identity() == "" && len(e.KeyRing().Bootstrap.Older) > 0 {
-		return nil, ErrRotating
+	before := c.Ring()
+	if before.IsZero() {
+		return false
 	}
-	c := e.mustReadCredentials()
-	revivesServerKey := e.isSuperseded(c, edited.PSKKey.Bytes()) && !c.HasKey(e.shard.Env.Seal, wire.EndpointKey(e.id), edited.PSKKey.Bytes())
-	revivesBootstrapKey := !isSameKey && e.isSuperseded(c, edited.BootstrapPSKKey.Bytes())
-	if c.ring.IsGuarded && (revivesServerKey || revivesBootstrapKey) {
-		return nil, ErrSupersededKey
-	}
-	return func(r *keyring.Ring) {
-		r.LacksBootstrap = !getsKeyByBootstrap(edited)
-		if !isSameKey {
-			r.Bootstrap.NoteSupplied(revivesBootstrapKey)
-		}
-		if !isSame && previous.BootstrapIdentity() != "" {
-			r.KeepsBootstrapKey = r.KeepsBootstrapKey && isSameKey
-			r.ReplaceBootstrapKey(e.bootstrapKeyOf(&previous, old.Serial))
-		}
-	}, err
-}
-
-func (e *Endpoint) isSuperseded(c Credentials, key []byte) bool {
-	return c.HasSuperseded(e.shard.Env.Seal, wire.EndpointKey(e.id), key)
-}
-
-// HasSuperseded reports whether key equals one of the previous keys that c remembers, whether still valid or not. The
-// parameter place is the database key under which the credentials are stored.
-func (c *Credentials) HasSuperseded(s Sealer, place, key []byte) bool {
-	r := c.ring
-	return len(key) > 0 && slices.ContainsFunc(r.SealedKeys(), func(sealed *[]byte) bool {
-		known, err := c.open(s, place, *sealed)
-		return err == nil && bytes.Equal(known, key)
-	})
+	e.ChangeKeyRing(func(r *keyring.Ring) { r.UseServerKey(serial) }, fx)
+	return len(e.KeyRing().Server.Older) < len(before.Server.Older)
 }
 
 // confirmKey marks the device's newest key as delivered, after an operator has entered that same key by hand. If

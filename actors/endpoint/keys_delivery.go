@@ -130,7 +130,7 @@ func (k keyDelivery) follow(now time.Time, fx *Effects) {
 func (k keyDelivery) result(line *command.Line, step keyring.Step) command.Result {
 	r := k.e.KeyRing()
 	switch {
-	case r.IsZero():
+	case r.IsZero(), k.e.at.SecurityMode() != provision.PSK:
 		return line.Failed("the device no longer has a new pre-shared key")
 	case step == keyring.Succeed:
 		return command.Result{Line: line.Text, OK: true, Text: "the device uses its new key"}

@@ -7,6 +7,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/keyring"
 )
 
 // LostKeys replaces the pre-shared keys that were encrypted with a lost seal key by random ones. The device then stays
@@ -47,14 +48,22 @@ func (l LostKeys) Replace(state State, shard ids.Shard, place []byte, b *wire.Ba
 	if isConfigured && l.IsLost(p.Keys) {
 		hasOtherKeys := l.replaceInConfiguration(&p, place, serverKey)
 		hasLostKey = hasLostKey || hasOtherKeys
+	}
+	if isConfigured && l.affects(wire.ClassProvision, configuration) {
+		l.replaceInRing(&p.ring, place)
 		b.Put(wire.ClassProvision, place, p.Append(nil))
 	}
-	sealed, _ := Sealed(wire.ClassCredentials, credentials) // the record is missing, or has been parsed above
-	if hasCredentials && slices.ContainsFunc(sealed, l.IsLost) {
+	if hasCredentials && l.affects(wire.ClassCredentials, credentials) {
 		l.replaceInCredentials(&c, place, serverKey)
 		b.Put(wire.ClassCredentials, place, c.Append(nil))
 	}
 	return hasLostKey, nil
+}
+
+// affects reports whether a well-formed record has a part whose seal key is lost.
+func (l LostKeys) affects(class wire.Class, record []byte) bool {
+	sealed, _ := Sealed(class, record)
+	return slices.ContainsFunc(sealed, l.IsLost)
 }
 
 // serverKey returns the key for the LwM2M server from whichever record is readable, or else a random key.
@@ -92,19 +101,25 @@ func (l LostKeys) replaceInConfiguration(p *Provision, place, serverKey []byte) 
 }
 
 func (l LostKeys) replaceInCredentials(c *Credentials, place, serverKey []byte) {
-	replace := func(sealed *[]byte, key []byte) {
-		if l.IsLost(*sealed) {
-			*sealed = l.Seal.Seal(nil, key, SealPlace(wire.ClassCredentials, place))
-		}
-	}
 	if c.Mode != "" {
 		serverKey = nil
 	}
-	replace(&c.Key, serverKey)
+	l.replaceKey(&c.Key, place, serverKey)
 	ring := c.Ring()
-	ring.NoteLostKeys(l.IsLost)
-	for _, sealed := range ring.SealedKeys() {
-		replace(sealed, l.NewKey())
-	}
+	l.replaceInRing(&ring, place)
 	c.setRing(ring, l.Level)
+}
+
+func (l LostKeys) replaceInRing(r *keyring.Ring, place []byte) {
+	r.NoteLostKeys(l.IsLost)
+	for _, sealed := range r.SealedKeys() {
+		l.replaceKey(sealed, place, l.NewKey())
+	}
+}
+
+// replaceKey stores key in the place of an encrypted key whose seal key is lost.
+func (l LostKeys) replaceKey(sealed *[]byte, place, key []byte) {
+	if l.IsLost(*sealed) {
+		*sealed = l.Seal.Seal(nil, key, SealPlace(wire.ClassCredentials, place))
+	}
 }

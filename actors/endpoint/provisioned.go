@@ -8,6 +8,7 @@ import (
 
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/keyring"
 )
 
 // Provision is the record of what an operator says of a device (wire.ClassProvision):
@@ -17,13 +18,23 @@ type Provision struct {
 	Changed time.Time
 	Device  provision.Device // without its keys; see Open
 	Keys    []byte           // sealed where they are stored
+
+	ring keyring.Ring // the ended keys of a device without Credentials, encrypted as they would be there
 }
 
-const provisionVersion = 1
+const (
+	provisionVersion         = 1
+	provisionVersionWithRing = 2 // from format level 7 on
+)
 
 // Append appends the stored form (docs/formats/provision.md). Keys are sealed.
 func (p *Provision) Append(dst []byte) []byte {
-	dst = wire.AppendTime(binary.AppendUvarint(append(dst, provisionVersion), p.Serial), p.Changed)
+	if p.ring.IsZero() {
+		dst = append(dst, provisionVersion)
+	} else {
+		dst = p.ring.Append(append(dst, provisionVersionWithRing))
+	}
+	dst = wire.AppendTime(binary.AppendUvarint(dst, p.Serial), p.Changed)
 	dst = wire.AppendText(dst, string(p.Device.AppendRecord(nil)))
 	return append(dst, p.Keys...)
 }
@@ -32,10 +43,13 @@ func (p *Provision) Append(dst []byte) []byte {
 func ParseProvision(b []byte) (p Provision, err error) {
 	f := wire.NewFields(b)
 	version := f.Byte()
+	if version == provisionVersionWithRing {
+		p.ring = keyring.Parse(&f)
+	}
 	p.Serial, p.Changed = f.Uvarint(), f.Time()
 	record := f.Bytes()
 	p.Keys = f.Rest()
-	if f.Err() != nil || version != provisionVersion {
+	if f.Err() != nil || version != provisionVersion && version != provisionVersionWithRing {
 		return Provision{}, ErrRecord
 	}
 	if p.Device, err = provision.ParseRecord(record); err != nil {

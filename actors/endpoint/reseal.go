@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/keyring"
 )
 
 // Reseal seals again what was sealed under a key that is to go.
@@ -34,6 +35,7 @@ var SealedClasses = []wire.Class{
 // Sealed are the parts of a stored record of one of SealedClasses that are sealed, none
 // for nothing. They alias value.
 func Sealed(class wire.Class, value []byte) (parts [][]byte, err error) {
+	var ring keyring.Ring
 	switch class {
 	case wire.ClassContact:
 		parts, err = sealedPartsOfContact(value)
@@ -43,14 +45,15 @@ func Sealed(class wire.Class, value []byte) (parts [][]byte, err error) {
 		var p Provision
 		p, err = ParseProvision(value)
 		parts = [][]byte{p.Keys}
+		ring = p.ring
 	default:
 		var c Credentials
 		c, err = ParseCredentials(value)
 		parts = [][]byte{c.Key}
-		ring := c.Ring()
-		for _, key := range ring.SealedKeys() {
-			parts = append(parts, *key)
-		}
+		ring = c.Ring()
+	}
+	for _, key := range ring.SealedKeys() {
+		parts = append(parts, *key)
 	}
 	return parts, err
 }
@@ -61,19 +64,24 @@ func (e *Endpoint) resealCredentials(fx *Effects) error {
 		return err
 	}
 	ring := c.Ring()
-	changed := false
-	for _, key := range append(ring.SealedKeys(), &c.Key) {
-		isNew, err := e.resealKey(key)
-		if err != nil {
-			return fmt.Errorf("endpoint %016x: cannot re-encrypt the credentials: %w", uint64(e.id), err)
-		}
-		changed = changed || isNew
-	}
+	changed, err := e.resealKeys(append(ring.SealedKeys(), &c.Key))
 	if changed {
 		c.setRing(ring, e.shard.Env.level())
 		e.putCredentials(&c, fx)
 	}
-	return nil
+	return err
+}
+
+// resealKeys calls resealKey for each key. After an error, changed is false.
+func (e *Endpoint) resealKeys(keys []*[]byte) (changed bool, err error) {
+	for _, key := range keys {
+		isNew, err := e.resealKey(key)
+		if err != nil {
+			return false, fmt.Errorf("endpoint %016x: cannot re-encrypt the credentials: %w", uint64(e.id), err)
+		}
+		changed = changed || isNew
+	}
+	return changed, nil
 }
 
 // resealKey seals a key of the credentials under the key that seals now.
@@ -91,14 +99,20 @@ func (e *Endpoint) resealKey(sealed *[]byte) (changed bool, err error) {
 
 // resealProvision leaves the serial as it is: nothing else changes.
 func (e *Endpoint) resealProvision(fx *Effects) error {
-	p, err := e.provisioned()
+	stored, err := e.provisioned()
+	if err != nil || stored == nil {
+		return err
+	}
+	p := *stored
 	seal := e.shard.Env.Seal
-	if err != nil || p == nil || seal.Current(p.Keys) {
+	changed, err := e.resealKeys(p.ring.SealedKeys())
+	if err != nil || !changed && seal.Current(p.Keys) {
 		return err
 	}
 	d, err := p.Open(seal, wire.EndpointKey(e.id))
 	if err == nil {
-		e.putProvision(p.Changed, p.Serial, &d, fx)
+		p.SealKeys(seal, wire.EndpointKey(e.id), &d)
+		e.storeProvision(&p, fx)
 	}
 	return err
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,7 +18,9 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/jsonobject"
+	"dormouse/node/backend"
 	"dormouse/node/internal/logins"
+	"dormouse/persistence/seal"
 )
 
 const annLogin = "acme/ann:" + annPassword
@@ -104,6 +107,30 @@ func (w *world) wantAudited(actor, activity string) {
 		}
 	}
 	w.Errorf("no audit entry has %s by %s", activity, actor)
+}
+
+type lostSeal struct{ noSeal }
+
+func (lostSeal) Open(_, _, _ []byte) ([]byte, error) { return nil, seal.ErrKey }
+
+func TestFactorWhoseSealKeyIsLostMustBeReset(t *testing.T) {
+	var isLost atomic.Bool
+	w := newWorld(t, 1, func(o *options) {
+		withFactors(o)
+		o.Sealer = func() endpoint.Sealer {
+			if isLost.Load() {
+				return lostSeal{}
+			}
+			return noSeal{}
+		}
+	})
+	nextCode, _ := w.enrol(w.login(annLogin))
+	isLost.Store(true)
+	w.wantError(w.tryCode(w.node, nextCode(), access.Request{}), backend.ErrConflict)
+	w.wantLogin(annLogin, logins.ErrCodeRequired)
+	admin := w.login("acme/management/admin:" + adminPassword)
+	w.wantError(w.ResetFactor(t.Context(), &admin, "ann"), nil)
+	w.wantLogin(annLogin, nil)
 }
 
 func TestCodeWorksOnceInTheCluster(t *testing.T) {

@@ -2,6 +2,7 @@ package access
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"dormouse/actors/access"
@@ -11,6 +12,7 @@ import (
 	"dormouse/node/backend"
 	"dormouse/node/internal/logins"
 	"dormouse/node/owner"
+	"dormouse/persistence/seal"
 )
 
 func (s *Service) factor(tenant, user string) (f logins.Factor, err error) {
@@ -24,6 +26,10 @@ func (s *Service) sealSecret(key []byte, secret string) []byte {
 
 func (s *Service) openSecret(key []byte, f *logins.Factor) (string, error) {
 	secret, err := s.o.Sealer().Open(nil, f.Secret, endpoint.SealPlace(wire.ClassDefinition, key))
+	if errors.Is(err, seal.ErrKey) {
+		return "", backend.Refuse(backend.ErrConflict, "The second factor cannot be checked, because its seal key is lost. "+
+			"An administrator must reset the factor.")
+	}
 	if err != nil {
 		return "", fmt.Errorf("access: cannot decrypt the record %q: %w", key, err)
 	}
@@ -247,7 +253,7 @@ func (s *Service) resealFactors(ctx context.Context, at owner.Here, _ *access.Pr
 		for key, f := range outdated {
 			secret, err := c.openSecret([]byte(key), &f)
 			if err != nil {
-				return err
+				return fmt.Errorf("access: cannot re-encrypt the record %q: %w", key, err)
 			}
 			f.Secret = c.sealSecret([]byte(key), secret)
 			c.putRecord([]byte(key), f)

@@ -33,6 +33,10 @@ func TestKeyStatusOmitsNoKey(t *testing.T) {
 	if s := status(); s.Old != 2 || s.States["noBootstrap"] != 1 || s.PlainBootstrap != 1 || s.OnlyBootstrapKey != 1 {
 		t.Errorf("after the rotation: %+v", s)
 	}
+	_, warning := run(0, "", "devices", "export", "--keys")
+	if !strings.Contains(warning, "2 devices may still need an older key") {
+		t.Errorf("the export during the rotation says: %s", warning)
+	}
 	run(0, "", "credentials", "retire", "--filter", "spa", "--yes")
 	if s := status(); s.States["waiting"] != 1 || s.States["unused"] != 1 {
 		t.Errorf("after the retirement: %+v", s)
@@ -48,6 +52,7 @@ func TestLeakedListCannotBringBackABootstrapKeyThatWasReplacedByHand(t *testing.
 	list := filepath.Join(t.TempDir(), "list.csv")
 	check(t, os.WriteFile(list, []byte("ID,securityMode,lwm2mServerUri,bootstrapSecurityMode,bootstrapPskId,bootstrapPskKey\n"+
 		"with-key,PSK_GENERATED,coaps://h,PSK,with-key-b,"+leaked+"\n"+
+		"without-security,NO_SEC,coap://h,PSK,without-security-b,"+leaked+"\n"+
 		"with-certificate,X509,coaps://h,PSK,with-certificate-b,"+leaked+"\n"), 0o600))
 	run(cli.Done, "", "devices", "import", list)
 	setBootstrapKeys := func(key string) {
@@ -65,11 +70,11 @@ func TestLeakedListCannotBringBackABootstrapKeyThatWasReplacedByHand(t *testing.
 	}
 	setBootstrapKeys(replacement)
 	out, complaints := run(cli.Failed, "", "devices", "import", "--update", list)
-	if strings.Count(out+complaints, "an import does not bring it back") != 2 || reinstated() != 0 {
+	if strings.Count(out+complaints, "an import does not bring it back") != 3 || reinstated() != 0 {
 		t.Errorf("the import says: %s%s", out, complaints)
 	}
 	setBootstrapKeys(leaked)
-	if got := reinstated(); got != 2 {
+	if got := reinstated(); got != 2 { // a device without security has no state
 		t.Errorf("after the deliberate edits, %d devices count as reinstated", got)
 	}
 }

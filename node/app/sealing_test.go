@@ -143,10 +143,14 @@ func TestDevicesGetKeysAgainAfterTheSealKeyWasLost(t *testing.T) {
 	check(t, os.WriteFile(list, []byte("ID,securityMode,lwm2mPskId,lwm2mPskKey,lwm2mServerUri,bootstrapSecurityMode,bootstrapPskId,bootstrapPskKey\n"+
 		"both,PSK,both,"+key+",coaps://h,PSK,both-b,"+key+"\n"+
 		"certificate,X509,,,coaps://h,PSK,certificate-b,"+key+"\n"+
+		"former,PSK,former,"+key+",coaps://h,,,\n"+
 		"plain,NO_SEC,,,,,,\n"), 0o600))
+	withoutSecurity := filepath.Join(t.TempDir(), "former.csv")
+	check(t, os.WriteFile(withoutSecurity, []byte("ID,securityMode,lwm2mServerUri\nformer,NO_SEC,coap://h\n"), 0o600))
 	old := settings(t.TempDir())
 	n := start(t, old, app.Options{})
 	typed(t, n)(cli.Done, "", "devices", "import", list)
+	typed(t, n)(cli.Done, "", "devices", "import", "--update", withoutSecurity)
 	typed(t, n)(cli.Done, key+"\n", "credentials", "add", "spare", "spare")
 	typed(t, n)(cli.Done, "ffeeddccbbaa99887766554433221100\n", "credentials", "add", "both", "both", "--replace")
 	typed(t, n)(cli.Done, "", "server-certificates", "list") // creates the cluster's CA
@@ -178,10 +182,11 @@ func TestDevicesGetKeysAgainAfterTheSealKeyWasLost(t *testing.T) {
 	out, _ := run(cli.Done, "", "credentials", "status", "--json")
 	var status keyrotation.Status
 	check(t, json.Unmarshal([]byte(out), &status))
-	if status.States["reinstated"] != 1 {
+	if status.States["reinstated"] != 2 {
 		t.Errorf("the status hides that the list has brought back a replaced key: %s", out)
 	}
 
+	run(cli.Done, "", "devices", "import", "--update", withoutSecurity)
 	check(t, n.Stop())
 	c.SealKey = config.Secret(keyOf(3) + "," + keyOf(2))
 	log, err := runUntil(c, "the old key may be removed")

@@ -79,6 +79,9 @@ func (s exportSelection) devices(inv *invocation) (ids, endpoints []string, err 
 
 // exportDevices prints the selected rows of the export of all devices.
 func (s exportSelection) exportDevices(inv *invocation, keys bool) error {
+	if keys {
+		s.warnOfMissingKeys(inv)
+	}
 	if !s.isSet() {
 		return inv.export(keys)
 	}

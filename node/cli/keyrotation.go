@@ -248,6 +248,21 @@ func (k *keysCommand) reportRejected(outcome keyrotation.Outcome) error {
 	return nil
 }
 
+// warnOfMissingKeys says how many of the selected devices may hold a key that an export of their newest keys lacks.
+func (s exportSelection) warnOfMissingKeys(inv *invocation) {
+	search, err := s.search(inv)
+	if err != nil { // the export reports it
+		return
+	}
+	selection := keyrotation.Selection{Filter: cmp.Or(search.String(), platform.AllDevices)}
+	c := keyrotation.Client{API: inv.api.client(), Selections: []keyrotation.Selection{selection}}
+	status, err := c.Status(context.Background())
+	if err == nil && status.Harms() > 0 { // below format level 7, there is no status
+		inv.printWarnings([]string{fmt.Sprintf("The export has only the newest keys, but %s may still need an older key. "+
+			"See dormouse credentials status.", countOf(status.Harms(), "device"))})
+	}
+}
+
 // printKeyState adds a line to `dormouse devices show` if a key has changed, and the user may know that.
 func (inv *invocation) printKeyState(endpoint string) {
 	var c listedCredentials

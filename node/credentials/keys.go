@@ -38,12 +38,12 @@ func (s *Store) KnownKeys(identity []byte) (valid, ended []Key, err error) {
 		return nil, nil, s.warn(cmp.Or(claimErr, err, openErr))
 	}
 	newest := keyring.Key{Identity: c.Identity, Encrypted: c.Key, Serial: c.Serial}
-	return s.openKeys(&c, string(identity), append([]keyring.Key{newest}, account.Older...), account.Ended)
+	return s.openKeys(&c, name, string(identity), append([]keyring.Key{newest}, account.Older...), account.Ended)
 }
 
 // openKeys decrypts those keys of two lists that belong to an identity.
-func (s *Store) openKeys(c *endpoint.Credentials, identity string, validKeys, endedKeys []keyring.Key) (valid, ended []Key, err error) {
-	place := wire.EndpointKey(s.env.Key.Endpoint(c.Endpoint))
+func (s *Store) openKeys(c *endpoint.Credentials, name, identity string, validKeys, endedKeys []keyring.Key) (valid, ended []Key, err error) {
+	place := wire.EndpointKey(s.env.Key.Endpoint(name))
 	for i, k := range slices.Concat(validKeys, endedKeys) {
 		if k.Identity != identity {
 			continue
@@ -53,9 +53,9 @@ func (s *Store) openKeys(c *endpoint.Credentials, identity string, validKeys, en
 		case err != nil:
 			return nil, nil, s.warn(err)
 		case i < len(validKeys):
-			valid = append(valid, Key{secret, c.Endpoint, k.Serial})
+			valid = append(valid, Key{secret, name, k.Serial})
 		default:
-			ended = append(ended, Key{secret, c.Endpoint, k.Serial})
+			ended = append(ended, Key{secret, name, k.Serial})
 		}
 	}
 	return valid, ended, nil
@@ -86,8 +86,9 @@ func (s *Store) KnownBootstrapKeys(identity []byte) (valid, ended []Key, err err
 	if err != nil || !known || device.BootstrapPSKKey.IsZero() {
 		return nil, nil, s.warn(err)
 	}
+	c.AdoptRing(&p)
 	account := c.Ring().Bootstrap
-	older, ended, err := s.openKeys(&c, string(identity), account.Older, account.Ended)
+	older, ended, err := s.openKeys(&c, name, string(identity), account.Older, account.Ended)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -165,7 +165,11 @@ func (s *Store) Describe(_ context.Context, name string) (keyrotation.Credential
 }
 
 func describe(c *endpoint.Credentials) keyrotation.Credentials {
-	return keyrotation.Credentials{Credentials: show(c), Rotation: keyrotation.Describe(c.Ring())}
+	described := keyrotation.Credentials{Credentials: show(c)}
+	if c.HasPreSharedKey() {
+		described.Rotation = keyrotation.Describe(c.Ring())
+	}
+	return described
 }
 
 func show(c *endpoint.Credentials) platform.Credentials {

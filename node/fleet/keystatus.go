@@ -88,7 +88,7 @@ func (f *Fleet) findKeyOf(name string, q *keyQuery) (keyResult, error) {
 		return keyResult{}, err
 	}
 	if c.Endpoint != name || !c.IsKeyOf(f.whose.tenant) {
-		return keyResult{}, backend.Refuse(backend.ErrNotFound, "endpointId %q has no pre-shared key.", name)
+		return keyResult{}, backend.Refuse(backend.ErrNotFound, "endpointId %q has no pre-shared key for the LwM2M server.", name)
 	}
 	collector := q.newCollector()
 	collector.take(f.env.Key.Endpoint(name).Object(), &c)
@@ -144,7 +144,7 @@ func (l *searcher) collectKeys(shard ids.Shard) error {
 		if c.Tenant == l.whose.tenant && c.KeyState() != keyring.StateNone && (isMatched || l.readsAllKeys() || l.matchesUnlisted(id, c.Endpoint)) {
 			collector.take(id.Object(), &c)
 		}
-		if r := c.Ring(); r.KeepsBootstrapKey || len(r.Bootstrap.Older) > 0 {
+		if r := c.Ring(); c.HasPreSharedKey() && (r.KeepsBootstrapKey || len(r.Bootstrap.Older) > 0) {
 			withBothKeys = append(withBothKeys, id.Object())
 		}
 		return malformed == nil && (q.Limit == 0 || len(collector.Devices) < q.Limit)

@@ -83,8 +83,14 @@ func (f *Fleet) rejectReplacedBootstrapKey(stored, line *provision.Device) error
 	if len(key) == 0 || bytes.Equal(key, stored.BootstrapPSKKey.Bytes()) {
 		return nil
 	}
+	id := f.env.Key.Endpoint(line.Endpoint)
+	p, _, err := f.request().requireProvisioned(id.Object())
+	if err != nil {
+		return err
+	}
 	c, err := f.readCredentials(line.Endpoint)
-	if err == nil && c.HasSuperseded(f.env.Seal, wire.EndpointKey(f.env.Key.Endpoint(line.Endpoint)), key) {
+	c.AdoptRing(&p)
+	if err == nil && c.HasSuperseded(f.env.Seal, wire.EndpointKey(id), key) {
 		return backend.Refuse(backend.ErrConflict, "bootstrapPskKey has been rotated or replaced, so an import does not bring it back. "+
 			"Leave out the keys, or use a list with the current ones.")
 	}

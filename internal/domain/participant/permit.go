@@ -39,6 +39,8 @@ type PermitRequest struct {
 	// Listens is how much longer the device will be listening. It is 0 if the device listens
 	// indefinitely.
 	Listens time.Duration `json:"listens,omitempty"`
+	// Quiet is the time since the last message of a device that sleeps between its messages. It is 0 for other devices.
+	Quiet time.Duration `json:"quiet,omitempty"`
 }
 
 // Permit is a campaign's response to a PermitRequest. It either grants the request, dismisses the

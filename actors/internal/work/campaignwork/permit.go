@@ -56,8 +56,10 @@ func (w Work) askPermit(now time.Time, p *participation.Part, r participant.Perm
 	case j.Summary().Lost: // outside the time window, the device would lose the package again and use up its retries
 		r.Install = true
 	}
-	if end := w.host.Contact(now).SleepsAt; !end.IsZero() {
-		r.Listens = max(end.Sub(now), time.Millisecond)
+	contact := w.host.Contact(now)
+	if !contact.SleepsAt.IsZero() {
+		r.Listens = max(contact.SleepsAt.Sub(now), time.Millisecond)
+		r.Quiet = max(now.Sub(contact.LastHeard), 0)
 	}
 	w.host.AskPermit(now, r, fx)
 }

@@ -38,6 +38,7 @@ type Ledger struct {
 	grants map[ids.Object]Grant
 	number uint64
 	pace   startLimiter
+	awake  awakeFirst
 	// nextAsk holds the next free retry time for rejected devices, to spread out their requests. Index
 	// 0 is for devices that want to start, and index 1 for devices that want to install.
 	nextAsk [2]time.Time
@@ -162,14 +163,17 @@ func (l *Ledger) refusal(now time.Time, c *Course, r *Request, u *usage, places 
 		return "Waiting for the campaign to update its device counts."
 	case r.Closed > 0:
 		return "Waiting for the campaign's maintenance window to open."
+	case l.awake.holdsBack(now, r):
+		return l.awake.why
 	case r.Place && u.places >= places:
-		return "Waiting for other devices to report back after installing: the campaign has reached its limit of unconfirmed installations."
+		return l.awake.note(now, r,
+			"Waiting for other devices to report back after installing: the campaign has reached its limit of unconfirmed installations.")
 	case r.Slot && u.slots >= limits.Running:
-		return "Waiting because the campaign has reached its limit of concurrent transfers."
+		return l.awake.note(now, r, "Waiting because the campaign has reached its limit of concurrent transfers.")
 	case r.Slot && r.Cell != "" && limits.PerCell > 0 && u.cells[r.Cell] >= limits.PerCell:
 		return "Waiting because the device's radio cell has reached the campaign's limit of concurrent transfers per cell."
 	case r.Start:
-		return l.pace.refusal(now, limits, r.Bytes)
+		return l.awake.note(now, r, l.pace.refusal(now, limits, r.Bytes))
 	}
 	return ""
 }

@@ -75,6 +75,40 @@ func TestLimits(t *testing.T) {
 	}
 }
 
+func TestDevicesThatAreSurelyAwakeBeginFirst(t *testing.T) {
+	alwaysOn := Request{PermitRequest: toBegin}
+	awake := alwaysOn
+	awake.Listens = time.Minute
+	quiet := awake
+	quiet.Quiet = surelyAwake + time.Second
+	installing := Request{PermitRequest: toInstall}
+	installing.Listens = quiet.Listens
+	installing.Quiet = quiet.Quiet
+	for name, c := range map[string]struct {
+		stopped, next Request
+		after         time.Duration
+		want          int
+	}{
+		"a quiet device waits":                  {awake, quiet, time.Second, 0},
+		"until no awake device has met a limit": {awake, quiet, precedenceTime, 1},
+		"an awake device begins":                {awake, awake, time.Second, 1},
+		"a device that never sleeps begins":     {awake, alwaysOn, time.Second, 1},
+		"a device that has begun continues":     {awake, installing, time.Second, 1},
+		"quiet devices hold back nobody":        {quiet, quiet, time.Second, 1},
+		"neither do those that never sleep":     {alwaysOn, quiet, time.Second, 1},
+	} {
+		course := runningCourse()
+		course.Plan.Limits.Running = 1
+		l := firstLedger(course, "")
+		first, _ := granted(l, evening, course, 1, 2, c.stopped)
+		l.Observe(evening, course.Revision, Tally{}, l.Grants()) // the first device has finished
+		got, why := granted(l, evening.Add(c.after), course, 3, 1, c.next)
+		if first != 1 || got != c.want || got == 0 && !strings.Contains(why, "concurrent transfers") {
+			t.Errorf("%s: %d and %d permits: %s", name, first, got, why)
+		}
+	}
+}
+
 func TestCellsAreSharedByCampaigns(t *testing.T) {
 	c, ask := runningCourse(), Request{PermitRequest: toBegin, Cell: "1"}
 	older, newer := firstLedger(c, ""), firstLedger(c, "")

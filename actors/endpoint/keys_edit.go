@@ -1,0 +1,105 @@
+package endpoint
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+
+	"dormouse/codec/format"
+	"dormouse/codec/provision"
+	"dormouse/codec/wire"
+	"dormouse/internal/domain/keyring"
+)
+
+// This file decides what an edit of the device configuration does to the key ring. The ring survives every change of the
+// security mode, so that no sequence of edits makes the server forget a leaked key.
+
+// ErrRotating is returned for an attempt to switch a device away from pre-shared keys while its bootstrap key is being
+// rotated. The switch would invalidate an older bootstrap key that the device may still need.
+var ErrRotating = errors.New("endpoint: the bootstrap key is being rotated")
+
+// ErrSupersededKey is returned when a device configuration contains a key that a key rotation has replaced. This keeps
+// an import of an old device list from making a leaked key valid again.
+var ErrSupersededKey = errors.New("endpoint: a rotation has replaced this key")
+
+// AdoptRing completes the credentials that were read for a device. If the device has none, c is the zero value, and
+// receives the ended keys that the configuration p remembers. The parameter p may be nil.
+func (c *Credentials) AdoptRing(p *Provision) {
+	if c.Endpoint == "" && p != nil {
+		c.ring = p.ring
+	}
+}
+
+// ringWithoutKey returns the ring of a device that gets a security mode without a pre-shared key, and had the credentials c.
+func (c *Credentials) ringWithoutKey(level format.Level) keyring.Ring {
+	r, _ := ringAfter(c, false) // a replacement cannot fail
+	return c.storable(r, level)
+}
+
+// planRingForEdit returns a function that updates the key rotation state to match an edited device configuration. It
+// returns an error if the edit would disrupt or undo a key rotation. The parameter old is nil if the device had no
+// configuration, and c holds the device's ring.
+func (e *Endpoint) planRingForEdit(c *Credentials, old *Provision, edited *provision.Device) (change func(*keyring.Ring), err error) {
+	var previous provision.Device
+	if old != nil {
+		previous, err = old.Open(e.shard.Env.Seal, wire.EndpointKey(e.id))
+	}
+	isSameKey := bytes.Equal(previous.BootstrapPSKKey.Bytes(), edited.BootstrapPSKKey.Bytes())
+	isSame := isSameKey && previous.BootstrapIdentity() == edited.BootstrapIdentity()
+	if isSame && edited.Identity() == "" && len(c.ring.Bootstrap.Older) > 0 {
+		return nil, ErrRotating
+	}
+	revivesServerKey := e.isSuperseded(*c, edited.PSKKey.Bytes()) && !e.isLatestServerKey(c, edited.PSKKey.Bytes())
+	revivesBootstrapKey := !isSameKey && e.isSuperseded(*c, edited.BootstrapPSKKey.Bytes())
+	if c.ring.IsGuarded && (revivesServerKey || revivesBootstrapKey) {
+		return nil, ErrSupersededKey
+	}
+	return func(r *keyring.Ring) {
+		r.LacksBootstrap = !getsKeyByBootstrap(edited)
+		if !isSameKey {
+			r.Bootstrap.NoteSupplied(revivesBootstrapKey)
+		}
+		if !isSame && previous.BootstrapIdentity() != "" {
+			r.KeepsBootstrapKey = r.KeepsBootstrapKey && isSameKey
+			r.ReplaceBootstrapKey(e.bootstrapKeyOf(&previous, old.Serial))
+		}
+	}, err
+}
+
+// isLatestServerKey reports whether key is the device's newest key for the LwM2M server. For a device that has changed to
+// another security mode, that is the key which the change has ended.
+func (e *Endpoint) isLatestServerKey(c *Credentials, key []byte) bool {
+	latest := c.newestKey()
+	if !c.HasPreSharedKey() && len(c.ring.Server.Ended) > 0 {
+		latest = c.ring.Server.Ended[0]
+	}
+	plain, err := c.OpenKey(e.shard.Env.Seal, wire.EndpointKey(e.id), latest)
+	return err == nil && bytes.Equal(plain, key)
+}
+
+func (e *Endpoint) isSuperseded(c Credentials, key []byte) bool {
+	return c.HasSuperseded(e.shard.Env.Seal, wire.EndpointKey(e.id), key)
+}
+
+// HasSuperseded reports whether key equals one of the previous keys that c remembers, whether still valid or not. The
+// parameter place is the database key under which the credentials are stored.
+func (c *Credentials) HasSuperseded(s Sealer, place, key []byte) bool {
+	r := c.ring
+	return len(key) > 0 && slices.ContainsFunc(r.SealedKeys(), func(sealed *[]byte) bool {
+		known, err := c.open(s, place, *sealed)
+		return err == nil && bytes.Equal(known, key)
+	})
+}
+
+// keepRingInConfiguration stores the ring of a device that an edit has left without credentials. The parameter old holds
+// the ring before the edit, and change is the result of planRingForEdit.
+func (e *Endpoint) keepRingInConfiguration(old *Credentials, change func(*keyring.Ring), fx *Effects) {
+	level := e.shard.Env.level()
+	r := old.ringWithoutKey(level)
+	change(&r)
+	p := *e.said
+	p.ring = old.storable(r, level)
+	if !p.ring.IsZero() {
+		e.storeProvision(&p, fx)
+	}
+}
