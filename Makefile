@@ -34,7 +34,10 @@ LESS_GC ?= GOGC=300
 
 # Tests keep their files in memory where there is room. On a disk, the syncs of one test
 # wait behind the linker of the next, and its cluster loses a leader.
-GOTEST = TMPDIR="$$(.ci/tmpdir)" $(GO) test -vet=off
+GOTEST = TMPDIR="$$(.ci/tmpdir)" $(GO) test -vet=off -toolexec="'$(CURDIR)/.ci/link-once'"
+
+# Unchanged test programs are copied from this folder instead of being linked again. An empty value turns that off.
+export TEST_PROGRAMS ?= $(if $(or $(XDG_CACHE_HOME),$(HOME)),$(or $(XDG_CACHE_HOME),$(HOME)/.cache)/dormouse-tests)
 
 # The race detector runs in the packages that start goroutines or use package sync. Those that
 # are left out look at nodes from outside, or run them by a clock of their own.
@@ -143,7 +146,7 @@ cover:
 race:
 	@if command -v gcc >/dev/null 2>&1; then \
 		echo "$(GO) test -race -short, where goroutines meet"; \
-		CGO_ENABLED=1 GORACE="atexit_sleep_ms=0 $$GORACE" $(LESS_GC) INTEGRATION="$(RACE_INTEGRATION)" \
+		CGO_ENABLED=1 GORACE="atexit_sleep_ms=0 $$GORACE" $(LESS_GC) INTEGRATION="$(RACE_INTEGRATION)" TEST_PROGRAMS= \
 			$(GOTEST) -race -short -timeout 45m $(RACE_INTEGRATION) $(RACE) $(ARGS); \
 	elif [ "$$CI" = true ]; then \
 		echo "race tests: there is no gcc, and CI must run them" >&2; exit 1; \
@@ -236,9 +239,9 @@ vulncheck:
 # Compilers with one thread each, which rarely collect garbage, need the least processor time but much memory.
 IN_BULK = GOMAXPROCS=1 GOGC=1000 GOMEMLIMIT=3GiB GOFLAGS="$(GOFLAGS) -p=$$(getconf _NPROCESSORS_ONLN)"
 
-## compile: Compiles all packages and their tests, without running a test.
+## compile: Compiles all packages and links their test programs, without running a test.
 compile:
-	@$(IN_BULK) $(GO) list -export -test ./... >/dev/null
+	@$(IN_BULK) $(GOTEST) -exec=true ./... >/dev/null
 
 ## precompile: Compiles what `make compat`, `make upgrade` and `make race` need, without
 ##   running a test.
