@@ -74,8 +74,7 @@ func (s *Service) proveCode(ctx context.Context, r *access.Request, u *access.Us
 		return nil
 	}
 	a := &attempt{Service: s, user: u, subject: codeSubject(u.Tenant, u.Name)}
-	var err error
-	a.shared, err = s.open(a.subject)
+	err := a.admit()
 	if err != nil {
 		return err
 	}

@@ -133,6 +133,45 @@ func TestFactorWhoseSealKeyIsLostMustBeReset(t *testing.T) {
 	w.wantLogin(annLogin, nil)
 }
 
+func TestUnlockWorksOnEveryNodeAndAtKnownAddresses(t *testing.T) {
+	w := newWorld(t, 3, withFactors)
+	admin := w.login("acme/management/admin:" + adminPassword)
+	other := w.nodes[2]
+	try := func(credentials string) error {
+		_, err := w.try(other, credentials, home)
+		return err
+	}
+	lock := func() {
+		for range access.UserPolicy.Free + 1 {
+			w.wantError(try("acme/ann:wrong"), access.ErrUnauthorized)
+		}
+		w.wantError(try(annLogin), access.ErrThrottled)
+	}
+	for range 2 { // the second lock is that of an address from which ann has logged in
+		lock()
+		w.pass(time.Millisecond)
+		w.wantError(w.UnlockUser(t.Context(), &admin, "ann"), nil)
+		w.wantError(try(annLogin), nil)
+	}
+	lock()
+}
+
+func TestRejectedSignOnsAreAudited(t *testing.T) {
+	w := newWorld(t, 1, withFactors)
+	in := access.ExternalSignIn{
+		Identity: access.Identity{Issuer: "https://id.example", Subject: "s"}, Tenant: "acme", Roles: access.RoleReader, Name: "sam", Life: time.Hour,
+	}
+	_, err := w.SignInExternal(t.Context(), in)
+	w.wantError(err, nil)
+	w.NoteRejectedSignOn(in)
+	w.NoteRejectedSignOn(access.ExternalSignIn{Tenant: "acme", Name: "planted-name"})
+	w.sendReports(t.Context(), time.Minute)
+	entries := fmt.Sprint(w.storedAudit(access.FailureLog))
+	if strings.Count(entries, `"rejectedSignOns":1`) != 2 || !strings.Contains(entries, "user/sam") || strings.Contains(entries, "planted") {
+		t.Errorf("the audit log has %q", entries)
+	}
+}
+
 func TestCodeWorksOnceInTheCluster(t *testing.T) {
 	w := newWorld(t, 3, withFactors)
 	nextCode, recovery := w.enrol(w.login(annLogin))

@@ -23,14 +23,15 @@ type account struct {
 
 // failures summarizes the failed logins of an account at one node.
 type failures struct {
-	WrongPasswords int64        `json:"wrongPasswords,omitempty"`
-	WrongCodes     int64        `json:"wrongCodes,omitempty"`
-	WrongTokens    int64        `json:"wrongTokens,omitempty"`
-	MissingCodes   int64        `json:"missingCodes,omitempty"` // the password was right
-	Locks          int64        `json:"locks,omitempty"`
-	NetworkLocks   int64        `json:"networkLocks,omitempty"`
-	WhileLocked    int64        `json:"attemptsWhileLocked,omitempty"`
-	Sources        []netip.Addr `json:"sources,omitempty"`
+	WrongPasswords  int64        `json:"wrongPasswords,omitempty"`
+	WrongCodes      int64        `json:"wrongCodes,omitempty"`
+	WrongTokens     int64        `json:"wrongTokens,omitempty"`
+	MissingCodes    int64        `json:"missingCodes,omitempty"` // the password was right
+	RejectedSignOns int64        `json:"rejectedSignOns,omitempty"`
+	Locks           int64        `json:"locks,omitempty"`
+	NetworkLocks    int64        `json:"networkLocks,omitempty"`
+	WhileLocked     int64        `json:"attemptsWhileLocked,omitempty"`
+	Sources         []netip.Addr `json:"sources,omitempty"`
 }
 
 type failureSummary struct {
@@ -73,6 +74,15 @@ func (s *Service) noteWrongToken(source netip.Addr) {
 	})
 }
 
+// NoteRejectedSignOn counts a single sign-on that was rejected. The argument has only what was known by then.
+func (s *Service) NoteRejectedSignOn(in access.ExternalSignIn) {
+	u, _, _ := s.externalUser(in.Tenant, in.Identity) // what cannot be read counts as unknown
+	s.countFailure(in.Tenant, u.Name, func(f *failures) {
+		f.RejectedSignOns++
+		f.addSource(in.Source)
+	})
+}
+
 // noteNetworkLock counts a lock of the network that contains source. Such a lock applies to all tenants.
 func (s *Service) noteNetworkLock(source netip.Addr) {
 	s.countFailure(access.Management, "", func(f *failures) {
@@ -99,7 +109,7 @@ func (s *Service) reportFailures(ctx context.Context, list []failureSummary) {
 	for _, f := range list {
 		s.o.Log.Warn("logins have failed", "tenant", f.Tenant, "user", f.User, "wrongPasswords", f.WrongPasswords,
 			"wrongCodes", f.WrongCodes, "wrongTokens", f.WrongTokens, "missingCodes", f.MissingCodes, "locks", f.Locks,
-			"networkLocks", f.NetworkLocks, "attemptsWhileLocked", f.WhileLocked, "sources", f.Sources)
+			"rejectedSignOns", f.RejectedSignOns, "networkLocks", f.NetworkLocks, "attemptsWhileLocked", f.WhileLocked, "sources", f.Sources)
 	}
 	if s.level() < format.Seventh {
 		return

@@ -17,10 +17,15 @@ func (s *Service) open(subject access.Subject) (shared access.Count, err error) 
 	now := s.o.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	return shared, s.checkLock(subject, shared, now)
+}
+
+// checkLock returns an error if a subject is locked. The caller holds s.mu.
+func (s *Service) checkLock(subject access.Subject, shared access.Count, now time.Time) error {
 	if wait := s.limiter.Check(subject, shared, now); wait > 0 {
-		return shared, &access.Throttled{After: wait, Locked: true}
+		return &access.Throttled{After: wait, Locked: true}
 	}
-	return shared, nil
+	return nil
 }
 
 // failed counts a failure of a source.

@@ -26,7 +26,7 @@ func (s *Service) proveUser(ctx context.Context, l *access.Login, from netip.Add
 	if a.subject = access.Name(l.Home, l.User); s.remembers(s.known, s.known.From(l.Home, l.User, from)) {
 		a.subject = access.Pair(l.Home, l.User, from)
 	}
-	if a.shared, err = s.open(a.subject); err != nil {
+	if err := a.admit(); err != nil {
 		return access.User{}, err
 	}
 	if s.remembers(s.verified, a.proof) {

@@ -63,7 +63,7 @@ func (u *loginUpkeep) forgetMissingCode(of account) {
 	f := u.failures[of]
 	f.MissingCodes = max(0, f.MissingCodes-1)
 	u.failures[of] = f
-	if f.MissingCodes+f.WrongCodes+f.WrongPasswords+f.Locks+f.WhileLocked == 0 {
+	if f.MissingCodes+f.WrongCodes+f.WrongPasswords+f.RejectedSignOns+f.Locks+f.WhileLocked == 0 {
 		delete(u.failures, of)
 	}
 }

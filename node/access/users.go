@@ -319,8 +319,8 @@ func (s *Service) changePassword(ctx context.Context, at owner.Here, by *access.
 	})
 }
 
-// UnlockUser lets a user try again who failed too often: everywhere, but for nodes
-// that counted failures of their own.
+// UnlockUser lets a user try again who failed too often, at every node and from
+// every address.
 func (s *Service) UnlockUser(ctx context.Context, by *access.Principal, name string) error {
 	err := unlockUser.Do(ctx, s, by, namedShape{Name: name})
 	if err == nil {
@@ -343,7 +343,10 @@ func (s *Service) unlockUser(ctx context.Context, at owner.Here, by *access.Prin
 			return fmt.Errorf("access: cannot unlock %s/%s: %w", u.Tenant, u.Name, err)
 		}
 	}
-	return s.turn(ctx, at, by, func(c *change) error { return c.Note(u.Tenant, "user.unlocked", "user/"+u.Name, nil, nil) })
+	return s.turn(ctx, at, by, func(c *change) error {
+		c.markUnlocked(&u)
+		return c.Note(u.Tenant, "user.unlocked", "user/"+u.Name, nil, nil)
+	})
 }
 
 // Forget ends what this node counted of a user's failures.

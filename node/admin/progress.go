@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 
+	"dormouse/actors/access"
 	"dormouse/node/internal/upkeep/redundancy"
 )
 
@@ -15,7 +16,7 @@ func ProgressRoutes(read func(context.Context) (redundancy.Progress, error)) Rou
 	}
 	return RouteSet{func(*site) []route {
 		return inArea("cluster", []route{
-			{id: "getClusterProgress", method: "GET", path: redundancy.ProgressPath, serve: operate(show), scope: denied,
+			{id: "getClusterProgress", method: "GET", path: redundancy.ProgressPath, serve: operate(show), purpose: access.ForRescue, scope: denied,
 				summary: "Show the progress of copying replicas for a join, a drain or a repair", answer: clusterProgressSchema},
 		})
 	}}

@@ -25,6 +25,7 @@ func (a *App) newSingleSignOn() *sso.Service {
 		Issuer: a.config.OIDCIssuer, ClientID: c.ClientID, ClientSecret: c.ClientSecret.Reveal(),
 		Scopes: strings.Fields(strings.ReplaceAll(c.Scopes, ",", " ")), GroupsClaim: c.GroupsClaim, Grants: grants, SessionLife: c.Session,
 		PreviousIssuers: strings.Fields(strings.ReplaceAll(c.PreviousIssuers, ",", " ")),
+		NoteRejection:   a.access.NoteRejectedSignOn,
 		SignIn:          a.access.SignInExternal, Level: a.formats.Level, Logger: a.logger,
 		LookUpGroup: func(ctx context.Context, tenant string, id ids.Object) (access.ScopeGroup, error) {
 			return scope.LookUpGroup(ctx, a.backend(tenant), id)

@@ -101,6 +101,9 @@ func (inv *invocation) listFactors() error {
 			return err
 		}
 		since := "none"
+		if u.SingleSignOn != nil {
+			since = "left to single sign-on"
+		}
 		if status.Enrolled {
 			since = "since " + status.Since.UTC().Format(time.DateOnly)
 		}

@@ -66,7 +66,8 @@ func (p *people) user() (string, error) {
 type listedUser struct {
 	UserName, Email string
 	Enabled         bool
-	DeviceGroups    []string // nil if the user is not limited to device groups
+	SingleSignOn    *struct{} // nil for a user with a password
+	DeviceGroups    []string  // nil if the user is not limited to device groups
 	Groups          struct {
 		References []struct{ Group struct{ Name string } }
 	}

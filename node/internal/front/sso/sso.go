@@ -11,6 +11,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
+	"errors"
 	"log/slog"
 	"net/http"
 	"net/netip"
@@ -46,10 +47,12 @@ type Options struct {
 	LookUpGroup func(ctx context.Context, tenant string, id ids.Object) (access.ScopeGroup, error)
 	// SignIn stores the outcome of a sign-in and starts the user's session, like SignInExternal in
 	// node/access.
-	SignIn    func(context.Context, access.ExternalSignIn) (access.Secret, error)
-	Level     func() format.Level
-	Logger    *slog.Logger
-	Transport http.RoundTripper
+	SignIn func(context.Context, access.ExternalSignIn) (access.Secret, error)
+	// NoteRejection records a rejected sign-in in the audit log. It may be nil.
+	NoteRejection func(access.ExternalSignIn)
+	Level         func() format.Level
+	Logger        *slog.Logger
+	Transport     http.RoundTripper
 }
 
 // Grant specifies the tenant and the roles that the members of one of the provider's groups receive.
@@ -144,6 +147,16 @@ func (s *Service) Begin(redirectURL string, askAgain bool) (address string, a At
 // query parameters with which the provider redirected the browser back. The argument browser is a label for
 // the session. Error messages are written for the user.
 func (s *Service) Finish(ctx context.Context, a Attempt, answer url.Values, source netip.Addr, browser string) (access.Secret, error) {
+	in := access.ExternalSignIn{Source: source, Browser: browser}
+	session, err := s.finish(ctx, a, answer, &in)
+	if errors.Is(err, backend.ErrForbidden) && s.o.NoteRejection != nil {
+		s.o.NoteRejection(in)
+	}
+	return session, err
+}
+
+// finish implements Finish, and adds what it learns about the person to in.
+func (s *Service) finish(ctx context.Context, a Attempt, answer url.Values, in *access.ExternalSignIn) (access.Secret, error) {
 	switch issuer := answer.Get("iss"); {
 	case a.State == "" || a.Nonce == "" || answer.Get("state") != a.State:
 		return "", backend.Refuse(backend.ErrBadRequest, "This sign-in is no longer valid: it took too long, was already completed, "+
@@ -160,9 +173,10 @@ func (s *Service) Finish(ctx context.Context, a Attempt, answer url.Values, sour
 	if err != nil {
 		return "", err
 	}
-	in := p.signIn()
-	in.Source = source
-	in.Browser = browser
+	known := *in
+	*in = p.signIn()
+	in.Source = known.Source
+	in.Browser = known.Browser
 	in.Life = s.o.SessionLife
 	in.PreviousIssuers = strings.Join(s.o.PreviousIssuers, " ")
 	granted, refusal := s.grantFor(p)
@@ -173,7 +187,7 @@ func (s *Service) Finish(ctx context.Context, a Attempt, answer url.Values, sour
 		in.Tenant = granted.tenant
 		in.Roles = granted.roles
 	}
-	session, err := s.o.SignIn(ctx, in) // also called for a rejected user, to revoke earlier grants
+	session, err := s.o.SignIn(ctx, *in) // also called for a rejected user, to revoke earlier grants
 	if refusal != nil {
 		return "", refusal
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 
 	"dormouse/actors/access"
+	"dormouse/node/backend"
 	"dormouse/codec/format"
 )
 
@@ -138,7 +139,13 @@ func TestFinish(t *testing.T) {
 		}
 		p.nonce = a.Nonce
 		answer, _ := url.ParseQuery(c.answer + "&code=c&state=" + a.State) // the first value counts
-		session, err := newService(p, c.groupsClaim).Finish(t.Context(), a, answer, netip.Addr{}, "")
+		service := newService(p, c.groupsClaim)
+		isNoted := false
+		service.o.NoteRejection = func(access.ExternalSignIn) { isNoted = true }
+		session, err := service.Finish(t.Context(), a, answer, netip.Addr{}, "")
+		if isNoted != errors.Is(err, backend.ErrForbidden) {
+			t.Errorf("%+v: the audit log disagrees with the result %v", c, err)
+		}
 		if got := string(session) + fmt.Sprint(err); !strings.Contains(got, c.want) || err != nil && session != "" {
 			t.Errorf("%+v: %s", c, got)
 		}

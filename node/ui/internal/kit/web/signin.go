@@ -119,7 +119,7 @@ func signInFailure(err error) (string, int) {
 	if errors.Is(err, logins.ErrCodeRequired) {
 		return "You have a second factor. Enter your password together with its code.", http.StatusUnauthorized
 	}
-	if errors.Is(err, logins.ErrWrongCode) {
+	if errors.Is(err, logins.ErrWrongCode) || errors.Is(err, backend.ErrConflict) {
 		_, sentence := backend.Judge(err)
 		return sentence, http.StatusUnauthorized
 	}
