@@ -258,6 +258,12 @@ func TestRotatedKeysStayEndedThroughOtherSecurityModes(t *testing.T) {
 				d.changeMode(rotated, mode)
 				wantRejections(string(mode))
 			}
+			withoutBootstrapKey := rotated
+			withoutBootstrapKey.BootstrapMode = provision.NoSec
+			withoutBootstrapKey.BootstrapPSKID = ""
+			withoutBootstrapKey.BootstrapPSKKey = provision.Key{}
+			d.changeMode(withoutBootstrapKey, provision.NoSec)
+			wantRejections("without any key")
 			d.check(d.edit(rotated))
 			wantRejections("after the return")
 		})
@@ -279,6 +285,56 @@ func TestKeyThatReturnsAfterAnotherSecurityModeIsReinstated(t *testing.T) {
 			d.check(d.edit(leaked))
 			d.wantState(keyring.StateReinstated)
 		})
+	}
+}
+
+func TestNewIdentityIsNoNewKey(t *testing.T) {
+	for name, rename := range map[string]func(*provision.Device){
+		"server":    func(c *provision.Device) { c.PSKID = "another identity" },
+		"bootstrap": func(c *provision.Device) { c.BootstrapPSKID = "another identity" },
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := newKeyedDevice(t)
+			edited := d.configuration()
+			rename(&edited)
+			d.check(d.edit(edited))
+			d.wantState(keyring.StateReinstated)
+		})
+	}
+}
+
+func TestNewBootstrapIdentityDuringARotationCutsTheDeviceOff(t *testing.T) {
+	d := newKeyedDevice(t)
+	d.rotate(true)
+	waiting := d.noteKeys()
+	edited := d.configuration()
+	edited.PSKKey = provision.NewKey([]byte(waiting[serverAccount]))
+	edited.BootstrapPSKKey = provision.NewKey([]byte(waiting[bootstrapAccount]))
+	edited.BootstrapPSKID = "another identity"
+	d.check(d.edit(edited))
+	d.wantState(keyring.StateNoBootstrap)
+}
+
+func TestRotationThatBeganBelowLevel7RemembersItsOlderKey(t *testing.T) {
+	for _, isRetired := range []bool{false, true} {
+		d := newKeyedDevice(t)
+		leaked := d.configuration()
+		d.env.Level = func() format.Level { return format.Sixth }
+		d.handle(&endpoint.SetCredentials{
+			Endpoint: testName, Identity: leaked.PSKID, Key: []byte("a key from the operator"), Beside: true,
+			Reply: func(_ []string, err error) { d.check(err) },
+		})
+		d.env.Level = func() format.Level { return format.Seventh }
+		if !isRetired {
+			d.check(d.edit(leaked))
+			d.wantState(keyring.StateReinstated)
+			continue
+		}
+		d.check(d.retire(true))
+		err := d.edit(leaked)
+		if !errors.Is(err, endpoint.ErrSupersededKey) {
+			t.Errorf("after the retirement: got %v", err)
+		}
 	}
 }
 

@@ -175,6 +175,7 @@ func (e *Endpoint) secureAs(now time.Time, ev *Announce, old *Credentials, secur
 	case set.Identity == "", secured && e.sameCredentials(old, set):
 	default:
 		ring, _ := ringAfter(old, false) // a replacement cannot fail
+		ring.IsFromEdit = ring.Server.Progress != keyring.Unchanged
 		e.prove(now, set, old, ring, fx)
 	}
 }

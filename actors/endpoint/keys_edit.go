@@ -49,9 +49,14 @@ func (e *Endpoint) planRingForEdit(c *Credentials, old *Provision, edited *provi
 	if isSame && edited.Identity() == "" && len(c.ring.Bootstrap.Older) > 0 {
 		return nil, ErrRotating
 	}
-	revivesServerKey := e.isSuperseded(*c, edited.PSKKey.Bytes()) && !e.isLatestServerKey(c, edited.PSKKey.Bytes())
-	revivesBootstrapKey := !isSameKey && e.isSuperseded(*c, edited.BootstrapPSKKey.Bytes())
-	if c.ring.IsGuarded && (revivesServerKey || revivesBootstrapKey) {
+	serverKey := edited.PSKKey.Bytes()
+	bootstrapKey := edited.BootstrapPSKKey.Bytes()
+	revivesServerKey := e.isSuperseded(*c, serverKey) && !c.HasKey(e.shard.Env.Seal, wire.EndpointKey(e.id), serverKey)
+	revivesBootstrapKey := !isSameKey && e.isSuperseded(*c, bootstrapKey)
+	// An account that an edit has left without a key may get back the one that it had last.
+	restoresServerKey := !c.HasPreSharedKey() && e.hasEndedLast(c, c.ring.Server, serverKey)
+	restoresBootstrapKey := previous.BootstrapIdentity() == "" && e.hasEndedLast(c, c.ring.Bootstrap, bootstrapKey)
+	if c.ring.IsGuarded && (revivesServerKey && !restoresServerKey || revivesBootstrapKey && !restoresBootstrapKey) {
 		return nil, ErrSupersededKey
 	}
 	return func(r *keyring.Ring) {
@@ -59,21 +64,23 @@ func (e *Endpoint) planRingForEdit(c *Credentials, old *Provision, edited *provi
 		if !isSameKey {
 			r.Bootstrap.NoteSupplied(revivesBootstrapKey)
 		}
-		if !isSame && previous.BootstrapIdentity() != "" {
-			r.KeepsBootstrapKey = r.KeepsBootstrapKey && isSameKey
+		switch {
+		case isSame || previous.BootstrapIdentity() == "":
+		case isSameKey:
+			r.RenameBootstrapKey(e.bootstrapKeyOf(&previous, old.Serial))
+		default:
+			r.KeepsBootstrapKey = false
 			r.ReplaceBootstrapKey(e.bootstrapKeyOf(&previous, old.Serial))
 		}
 	}, err
 }
 
-// isLatestServerKey reports whether key is the device's newest key for the LwM2M server. For a device that has changed to
-// another security mode, that is the key which the change has ended.
-func (e *Endpoint) isLatestServerKey(c *Credentials, key []byte) bool {
-	latest := c.newestKey()
-	if !c.HasPreSharedKey() && len(c.ring.Server.Ended) > 0 {
-		latest = c.ring.Server.Ended[0]
+// hasEndedLast reports whether key is the most recently ended key of an account in the ring of c.
+func (e *Endpoint) hasEndedLast(c *Credentials, a keyring.Account, key []byte) bool {
+	if len(a.Ended) == 0 {
+		return false
 	}
-	plain, err := c.OpenKey(e.shard.Env.Seal, wire.EndpointKey(e.id), latest)
+	plain, err := c.OpenKey(e.shard.Env.Seal, wire.EndpointKey(e.id), a.Ended[0])
 	return err == nil && bytes.Equal(plain, key)
 }
 
@@ -84,7 +91,7 @@ func (e *Endpoint) isSuperseded(c Credentials, key []byte) bool {
 // HasSuperseded reports whether key equals one of the previous keys that c remembers, whether still valid or not. The
 // parameter place is the database key under which the credentials are stored.
 func (c *Credentials) HasSuperseded(s Sealer, place, key []byte) bool {
-	r := c.ring
+	r := c.Ring()
 	return len(key) > 0 && slices.ContainsFunc(r.SealedKeys(), func(sealed *[]byte) bool {
 		known, err := c.open(s, place, *sealed)
 		return err == nil && bytes.Equal(known, key)

@@ -44,6 +44,7 @@ func (ev *RotateKeys) apply(e *Endpoint, now time.Time, fx *Effects) (result Rot
 	r := old.Ring()
 	r.Delivery = keyring.Delivery{}
 	r.IsGuarded = true
+	r.IsFromEdit = false
 	r.KeepsBootstrapKey = ev.BootstrapKey == nil && len(r.Bootstrap.Older) == 0 && !r.IsCutOff
 	err = r.Server.Rotate(old.newestKey())
 	if err != nil {
@@ -105,6 +106,7 @@ func (ev *RetireKeys) handle(e *Endpoint, now time.Time, fx *Effects) {
 	case ring.NeedsOlderKey() && !ev.AllowsLockout:
 		err = ErrKeyNeeded
 	default:
+		e.ChangeKeyRing(func(r *keyring.Ring) { r.IsGuarded = r.IsGuarded || r.State().HasOlderKey() }, fx)
 		e.retireServerKeys(now, fx)
 		e.ChangeKeyRing((*keyring.Ring).RetireBootstrapKeys, fx)
 	}

@@ -71,6 +71,7 @@ func (e *Endpoint) setCredentials(now time.Time, ev *SetCredentials, fx *Effects
 		err = errors.Join(e.vacate(now, ev.Tenant, fx), e.agree(now, said, ev, fx))
 	}
 	if err == nil && !same {
+		ring.IsFromEdit = false
 		ring.IsGuarded = !e.isSuperseded(old, ev.Key) // going back with this event is deliberate
 		e.prove(now, ev, &old, ring, fx)
 	}
@@ -116,7 +117,8 @@ func (e *Endpoint) prove(now time.Time, ev *SetCredentials, old *Credentials, ri
 		configuration, _ := e.provisioned() // the caller has read it
 		describeBootstrap(&ring, configuration)
 		if ring.Server.Progress != keyring.Waiting { // the server has not generated the key
-			ring.Server.NoteSupplied(e.isSuperseded(*old, ev.Key))
+			hasOnlyNewIdentity := old.HasKey(e.shard.Env.Seal, key, ev.Key)
+			ring.Server.NoteSupplied(hasOnlyNewIdentity || e.isSuperseded(*old, ev.Key))
 		}
 		c.ring = old.ring
 		c.setRing(ring, e.shard.Env.level())

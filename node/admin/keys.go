@@ -34,7 +34,9 @@ var (
 	keyStatusSchema = schemaOf[keyrotation.Status]("KeyStatus", notes{
 		"old":               "The number of devices for which an older key is still valid.",
 		"states":            "The number of devices for each value of the filter key:.",
-		"plainBootstrap":    "The devices that bootstrap without DTLS. A selection by key: or endpointId does not count them.",
+		"keyFromEdit":       "The devices whose key was changed by an import or an edit, so that it may be on a leaked list.",
+		"plainBootstrap":    "The devices that bootstrap without DTLS. A selection by key: does not count them.",
+		"keysInServers":     "Likewise, the devices whose field servers has pre-shared keys of its own, which no rotation changes.",
 		"onlyBootstrapKey":  "Likewise, the further devices whose only pre-shared key is their bootstrap key.",
 		"lockedOut":         "The devices that have not used their new key, and that a retirement would lock out.",
 		"losingBootstrap":   "The further devices that could no longer bootstrap after a retirement.",

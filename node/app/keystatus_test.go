@@ -79,6 +79,38 @@ func TestLeakedListCannotBringBackABootstrapKeyThatWasReplacedByHand(t *testing.
 	}
 }
 
+func TestStatusNamesWhatARotationHasNotAchieved(t *testing.T) {
+	t.Parallel()
+	n := start(t, settings(t.TempDir()), app.Options{})
+	api := caller{t, n.api}
+	run := typed(t, n)
+	const key = `"00112233445566778899aabbccddeeff"`
+	var made struct{ ID string }
+	check(t, json.Unmarshal(api.do("POST", registrations, `{"endpointId":"edited","securityMode":"PSK_GENERATED","lwm2mServerUri":"coaps://h",`+
+		`"bootstrapSecurityMode":"PSK","bootstrapPskId":"b","bootstrapPskKey":`+key+`}`), &made))
+	api.do("POST", registrations, `{"endpointId":"listed","securityMode":"PSK_GENERATED","bootstrapSecurityMode":"NO_SEC","servers":[`+
+		`{"uri":"coaps://h","shortServerId":1},`+
+		`{"uri":"coaps://g","shortServerId":2,"security":{"securityMode":"PSK","lwm2mPskId":"g","lwm2mPskKey":`+key+`}}]}`)
+	status := func(name string) (s keyrotation.Status) {
+		out, _ := run(cli.Done, "", "credentials", "status", name, "--json")
+		check(t, json.Unmarshal([]byte(out), &s))
+		return s
+	}
+	if s := status("listed"); s.PlainBootstrap != 1 || s.KeysInServers != 1 {
+		t.Errorf("the device with further servers: %+v", s)
+	}
+
+	run(cli.Done, "", "credentials", "rotate", "edited", "--bootstrap-key")
+	api.do("PUT", registrations+"/"+made.ID, `{"securityMode":"PSK","lwm2mPskId":"edited","lwm2mPskKey":"ffeeddccbbaa99887766554433221100"}`)
+	if s := status("edited"); s.KeyFromEdit != 1 || s.LockedOut != 1 || s.LosingBootstrap != 0 {
+		t.Errorf("the device that must bootstrap to get its edited key: %+v", s)
+	}
+	run(cli.Done, "", "credentials", "rotate", "edited")
+	if s := status("edited"); s.KeyFromEdit != 0 {
+		t.Errorf("after the next rotation: %+v", s)
+	}
+}
+
 func TestUpdateOfAnotherTenantsDeviceFails(t *testing.T) {
 	t.Parallel()
 	n := start(t, settings(t.TempDir()), app.Options{})

@@ -23,8 +23,8 @@ var everybodys = translator{
 	{keyring.ErrTooMany, backend.ErrConflict, "The key was not rotated, because " + keyring.ErrTooMany.Error() + "."},
 	{endpoint.ErrRotating, backend.ErrConflict, "securityMode cannot be changed while an older bootstrap key is valid. " +
 		"Finish the rotation with dormouse credentials retire first."},
-	{endpoint.ErrSupersededKey, backend.ErrConflict, "This key has been rotated or replaced, so it is not accepted again. " +
-		"Leave out the keys, or go back deliberately with dormouse credentials add --replace."},
+	{endpoint.ErrSupersededKey, backend.ErrConflict, "lwm2mPskKey or bootstrapPskKey has been rotated or replaced, so it is not accepted again. " +
+		"Leave out the keys, or first go back deliberately to an earlier lwm2mPskKey with dormouse credentials add --replace."},
 	{endpoint.ErrFull, backend.ErrFull, "The disk is full. New data is rejected until there is free space."},
 	{endpoint.ErrBusy, backend.ErrBusy, "The node is overloaded, or cannot use its data directory. Try again, and run dormouse doctor if the error persists."},
 	{endpoint.ErrClosed, backend.ErrBusy, "The node is shutting down. Try again."},

@@ -91,8 +91,13 @@ func (f *Fleet) findKeyOf(name string, q *keyQuery) (keyResult, error) {
 		return keyResult{}, backend.Refuse(backend.ErrNotFound, "endpointId %q has no pre-shared key for the LwM2M server.", name)
 	}
 	collector := q.newCollector()
-	collector.take(f.env.Key.Endpoint(name).Object(), &c)
-	return collector.keyResult, nil
+	id := f.env.Key.Endpoint(name).Object()
+	collector.take(id, &c)
+	configuration, _, isConfigured, err := f.request().provisioned(id)
+	if isConfigured && q.Terms == "" {
+		collector.Status.CountBootstrap(&configuration.Device)
+	}
+	return collector.keyResult, err
 }
 
 type keyCollector struct {

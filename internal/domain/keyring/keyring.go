@@ -60,7 +60,7 @@ type Account struct {
 	Ended    []Key // kept only to name the cause of a rejection
 
 	Overtaken    uint8 // how many keys at the end of Older the device had replaced before the last rotation
-	IsReinstated bool  // the newest key is, or may be, one that the account had given up before
+	IsReinstated bool  // the newest key is, or may be, one that the account had before
 	HasLostKeys  bool  // earlier keys can no longer be recognized, because their seal key was lost
 }
 
@@ -133,6 +133,7 @@ type Ring struct {
 	Server, Bootstrap Account
 	Delivery          Delivery
 
+	IsFromEdit        bool // the newest server key comes from an edit or an import, so it may be on a leaked list
 	IsGuarded         bool // an edit of the device configuration must not bring back an older or ended key
 	HasReverted       bool // an older bootstrap key was used after the device had accepted the newest one
 	IsCutOff          bool // the bootstrap key that the device holds was retired
@@ -180,6 +181,15 @@ func (r *Ring) ReplaceBootstrapKey(previous Key) {
 	r.Bootstrap.Replace(previous)
 	r.IsCutOff = false
 	r.HasReverted = false
+}
+
+// RenameBootstrapKey ends all bootstrap keys, because an operator has given the newest one another identity. A device that
+// has not received that key can no longer bootstrap.
+func (r *Ring) RenameBootstrapKey(previous Key) {
+	isCutOff := r.IsCutOff || r.needsOlderBootstrapKey()
+	r.ReplaceBootstrapKey(previous)
+	r.IsCutOff = isCutOff
+	r.Bootstrap.NoteSupplied(true)
 }
 
 // CanDeliver reports whether the device can fetch a key by bootstrap.

@@ -105,6 +105,9 @@ func Describe(r keyring.Ring) *Details {
 		State: words.KeyStates[r.State()], Text: r.State().Text(), Key: r.Server.Progress.String(),
 		OlderKeys: len(r.Server.Older) + len(r.Bootstrap.Older),
 	}
+	if r.IsFromEdit {
+		d.Text += " The key comes from an import or an edit."
+	}
 	if r.KeepsBootstrapKey {
 		d.BootstrapKey = keyring.Unchanged.String()
 		d.Text += " " + BootstrapRemark

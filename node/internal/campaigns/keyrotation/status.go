@@ -2,6 +2,7 @@ package keyrotation
 
 import (
 	"fmt"
+	"slices"
 
 	"dormouse/codec/provision"
 	"dormouse/codec/words"
@@ -15,9 +16,11 @@ type Status struct {
 	States  map[string]int64 `json:"states,omitempty"`
 
 	BootstrapKeyStaysValid int64 `json:"bootstrapKeyStaysValid"`
+	KeyFromEdit            int64 `json:"keyFromEdit"`
 
 	PlainBootstrap   int64 `json:"plainBootstrap"`
 	OnlyBootstrapKey int64 `json:"onlyBootstrapKey"` // not included in Devices
+	KeysInServers    int64 `json:"keysInServers"`
 
 	// These count the consequences of retiring the older keys now.
 	LockedOut         int64 `json:"lockedOut"`
@@ -34,12 +37,15 @@ func (s *Status) Count(r keyring.Ring) {
 	if r.KeepsBootstrapKey {
 		s.BootstrapKeyStaysValid++
 	}
+	if r.IsFromEdit {
+		s.KeyFromEdit++
+	}
 	if !r.State().HasOlderKey() {
 		return
 	}
 	s.Old++
 	switch {
-	case len(r.Server.Older) > 0, r.HasReverted:
+	case len(r.Server.Older) > 0, r.HasReverted, r.NeedsOlderKey() && r.Server.Progress != keyring.InUse:
 		s.LockedOut++
 	case r.NeedsOlderKey():
 		s.LosingBootstrap++
@@ -59,6 +65,9 @@ func (s *Status) CountBootstrap(d *provision.Device) {
 	case d.Identity() != "" && d.BootstrapSecurity() == provision.NoSec:
 		s.PlainBootstrap++
 	}
+	if slices.ContainsFunc(d.Servers, func(s provision.Server) bool { return s.Security.Mode == provision.PSK }) {
+		s.KeysInServers++
+	}
 }
 
 // Add adds the counts of other devices.
@@ -66,6 +75,8 @@ func (s *Status) Add(other Status) {
 	s.Devices += other.Devices
 	s.Old += other.Old
 	s.BootstrapKeyStaysValid += other.BootstrapKeyStaysValid
+	s.KeyFromEdit += other.KeyFromEdit
+	s.KeysInServers += other.KeysInServers
 	s.PlainBootstrap += other.PlainBootstrap
 	s.OnlyBootstrapKey += other.OnlyBootstrapKey
 	s.LockedOut += other.LockedOut
@@ -113,11 +124,14 @@ func (s Status) Headline() string {
 // Remarks returns sentences about the keys that stay valid although they do not count as older keys.
 func (s Status) Remarks() (list sentences) {
 	list.add(s.States[words.KeyStates[keyring.StateUnchanged]], "The key of %s has not been rotated, and stays valid.")
-	list.add(s.States[words.KeyStates[keyring.StateReinstated]], "A key that had been replaced may be valid again for %s.")
+	list.add(s.States[words.KeyStates[keyring.StateReinstated]], "An earlier key may be valid again for %s.")
+	list.add(s.KeyFromEdit, "The key of %s comes from an import or an edit. Rotate it unless you know that it is not on a leaked list.")
 	list.addKeptBootstrapKeys(s.BootstrapKeyStaysValid)
 	list.add(s.PlainBootstrap, plainBootstrapRemark)
 	list.add(s.OnlyBootstrapKey, "The total omits %s with a pre-shared key only for bootstrap. "+
 		"No rotation changes such a key, so replace it by setting bootstrapPskKey.")
+	list.add(s.KeysInServers, "The field servers of %s has keys of its own. "+
+		"Only an edit changes them, and each bootstrap writes them to the device.")
 	return list
 }
 
