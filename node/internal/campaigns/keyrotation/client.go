@@ -103,13 +103,14 @@ func (c Client) changePage(ctx context.Context, path string, request any, mayRep
 }
 
 // Plan returns the default plan of the campaign that delivers keys, without its targets. A device proves its success by
-// using the key, so the waves need no monitoring period and no approval.
+// using the key, so the waves need no monitoring period and no approval. A delivery takes a few kilobytes, so radio cells need
+// no limit of their own, which would make many sleeping devices keep a leaked key until a later contact.
 func Plan() map[string]any {
 	type object = map[string]any
 	return object{
 		"name": "Key rotation", "operationPrototype": object{"c8y_Command": object{"text": command.DeliverKeys.String()}},
 		"canary": object{"gate": campaign.Auto}, "waves": []any{object{"percent": 10}}, "soak": "0s", "watch": "0s",
-		"limits": object{"startsPerMinute": 12_000, "running": 2000, "perCell": 20},
+		"limits": object{"startsPerMinute": 12_000, "running": 2000, "perCell": 0},
 	}
 }
 
