@@ -143,7 +143,7 @@ func TestDevicesGetKeysAgainAfterTheSealKeyWasLost(t *testing.T) {
 	check(t, os.WriteFile(list, []byte("ID,securityMode,lwm2mPskId,lwm2mPskKey,lwm2mServerUri,bootstrapSecurityMode,bootstrapPskId,bootstrapPskKey\n"+
 		"both,PSK,both,"+key+",coaps://h,PSK,both-b,"+key+"\n"+
 		"certificate,X509,,,coaps://h,PSK,certificate-b,"+key+"\n"+
-		"former,PSK,former,"+key+",coaps://h,,,\n"+
+		"former,PSK,former,"+key+",coaps://h,NO_SEC,,\n"+
 		"plain,NO_SEC,,,,,,\n"), 0o600))
 	withoutSecurity := filepath.Join(t.TempDir(), "former.csv")
 	check(t, os.WriteFile(withoutSecurity, []byte("ID,securityMode,lwm2mServerUri\nformer,NO_SEC,coap://h\n"), 0o600))
