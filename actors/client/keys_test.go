@@ -391,3 +391,49 @@ func TestReplacingTheBootstrapKeyEndsItsSession(t *testing.T) {
 		t.Error("the session of the replaced key continues")
 	}
 }
+
+func TestANewBootstrapKeyCountsForOneChangeOfTheServerKey(t *testing.T) {
+	// The steps are: s supplies a server key, b edits the bootstrap key, c copies the server key to the bootstrap key,
+	// i imports both keys, and r rotates both keys and retires the older ones.
+	for steps, wantsRemark := range map[string]bool{
+		"s": true, "bs": false, "sb": false, "i": false, "r": false, "rbs": false,
+		"bss": true, "sbs": true, "is": true, "bis": true, "rs": true, "cs": true,
+	} {
+		d := newKeyedDevice(t)
+		for i, step := range steps {
+			d.changeKeys(step, fmt.Sprintf("key of step %d", i))
+		}
+		got := d.credentials().Ring().KeepsBootstrapKey
+		if got != wantsRemark {
+			t.Errorf("%s: the bootstrap key counts as kept: %v", steps, got)
+		}
+	}
+}
+
+// changeKeys makes one step of TestANewBootstrapKeyCountsForOneChangeOfTheServerKey. New keys contain the text name.
+func (d *keyedDevice) changeKeys(step rune, name string) {
+	stored, err := endpoint.ParseProvision(d.record(wire.ClassProvision))
+	d.check(err)
+	edited, err := stored.Open(d.env.Seal, wire.EndpointKey(d.id))
+	d.check(err)
+	serverKey := []byte("server " + name)
+	edited.BootstrapPSKKey = provision.NewKey([]byte("bootstrap " + name))
+	switch step {
+	case 's':
+		d.handle(&endpoint.SetCredentials{
+			Endpoint: testName, Identity: edited.PSKID, Key: serverKey, Replace: true,
+			Reply: func(_ []string, err error) { d.check(err) },
+		})
+		return
+	case 'r':
+		d.rotate(true)
+		d.powerOn()
+		d.check(d.retire(false))
+		return
+	case 'c':
+		edited.BootstrapPSKKey = edited.PSKKey
+	case 'i':
+		edited.PSKKey = provision.NewKey(serverKey)
+	}
+	d.check(d.edit(edited))
+}

@@ -128,7 +128,7 @@ func (e *Endpoint) ChangeKeyRing(change func(*keyring.Ring), fx *Effects) {
 	if r.IsZero() || bytes.Equal(before, r.Append(make([]byte, 0, 256))) {
 		return
 	}
-	if c.ring.IsZero() { // the rotation has begun below format level 7
+	if c.ring.IsZero() && r.Server.Progress != keyring.Unchanged { // the rotation has begun below format level 7
 		configuration, _ := e.provisioned() // a failed read fails the event
 		describeBootstrap(&r, configuration)
 	}
@@ -163,8 +163,7 @@ func ringAfter(old *Credentials, keepsOld bool) (r keyring.Ring, err error) {
 // existing bootstrap key. It is called after the key for the LwM2M server has changed. The configuration may be nil.
 func describeBootstrap(r *keyring.Ring, configuration *Provision) {
 	r.LacksBootstrap = configuration == nil || !getsKeyByBootstrap(&configuration.Device)
-	hasBootstrapKey := configuration != nil && configuration.Device.BootstrapIdentity() != ""
-	r.KeepsBootstrapKey = hasBootstrapKey && (r.KeepsBootstrapKey || r.Bootstrap.Progress == keyring.Unchanged)
+	r.PairServerKey(configuration != nil && configuration.Device.BootstrapIdentity() != "")
 }
 
 func getsKeyByBootstrap(d *provision.Device) bool {

@@ -51,7 +51,8 @@ func (e *Endpoint) planRingForEdit(c *Credentials, old *Provision, edited *provi
 	}
 	serverKey := edited.PSKKey.Bytes()
 	bootstrapKey := edited.BootstrapPSKKey.Bytes()
-	revivesServerKey := e.isSuperseded(*c, serverKey) && !c.HasKey(e.shard.Env.Seal, wire.EndpointKey(e.id), serverKey)
+	keepsServerKey := c.HasKey(e.shard.Env.Seal, wire.EndpointKey(e.id), serverKey)
+	revivesServerKey := e.isSuperseded(*c, serverKey) && !keepsServerKey
 	revivesBootstrapKey := !isSameKey && e.isSuperseded(*c, bootstrapKey)
 	// An account that an edit has left without a key may get back the one that it had last.
 	restoresServerKey := !c.HasPreSharedKey() && e.hasEndedLast(c, c.ring.Server, serverKey)
@@ -69,7 +70,7 @@ func (e *Endpoint) planRingForEdit(c *Credentials, old *Provision, edited *provi
 		case isSameKey:
 			r.RenameBootstrapKey(e.bootstrapKeyOf(&previous, old.Serial))
 		default:
-			r.KeepsBootstrapKey = false
+			r.PairBootstrapKey(keepsServerKey && !bytes.Equal(bootstrapKey, serverKey))
 			r.ReplaceBootstrapKey(e.bootstrapKeyOf(&previous, old.Serial))
 		}
 	}, err

@@ -45,7 +45,7 @@ func (ev *RotateKeys) apply(e *Endpoint, now time.Time, fx *Effects) (result Rot
 	r.Delivery = keyring.Delivery{}
 	r.IsGuarded = true
 	r.IsFromEdit = false
-	r.KeepsBootstrapKey = ev.BootstrapKey == nil && len(r.Bootstrap.Older) == 0 && !r.IsCutOff
+	r.IsBootstrapAhead = ev.BootstrapKey != nil
 	err = r.Server.Rotate(old.newestKey())
 	if err != nil {
 		return result, err

@@ -139,6 +139,7 @@ type Ring struct {
 	IsCutOff          bool // the bootstrap key that the device holds was retired
 	LacksBootstrap    bool // the server has no way to deliver a key
 	KeepsBootstrapKey bool // the last change of the server key has left the device's bootstrap key as it was
+	IsBootstrapAhead  bool // the bootstrap key was replaced first, and belongs to the next change of the server key
 }
 
 // IsZero reports whether no key has ever changed.
@@ -181,6 +182,21 @@ func (r *Ring) ReplaceBootstrapKey(previous Key) {
 	r.Bootstrap.Replace(previous)
 	r.IsCutOff = false
 	r.HasReverted = false
+}
+
+// PairBootstrapKey records which change of the server key a new bootstrap key belongs to. That is the last one if it has
+// kept the bootstrap key, and otherwise the next one, unless mayBeAhead is false.
+func (r *Ring) PairBootstrapKey(mayBeAhead bool) {
+	r.IsBootstrapAhead = mayBeAhead && !r.KeepsBootstrapKey
+	r.KeepsBootstrapKey = false
+}
+
+// PairServerKey records whether a change of the server key keeps the bootstrap key. A new bootstrap key counts for only one
+// such change, because it may have leaked before the next. A rotation of the bootstrap key counts until it is over.
+func (r *Ring) PairServerKey(hasBootstrapKey bool) {
+	isReplaced := r.IsBootstrapAhead || len(r.Bootstrap.Older) > 0 || r.IsCutOff
+	r.KeepsBootstrapKey = hasBootstrapKey && !isReplaced
+	r.IsBootstrapAhead = false
 }
 
 // RenameBootstrapKey ends all bootstrap keys, because an operator has given the newest one another identity. A device that
