@@ -394,10 +394,10 @@ func TestReplacingTheBootstrapKeyEndsItsSession(t *testing.T) {
 
 func TestANewBootstrapKeyCountsForOneChangeOfTheServerKey(t *testing.T) {
 	// The steps are: s supplies a server key, b edits the bootstrap key, c copies the server key to the bootstrap key,
-	// i imports both keys, and r rotates both keys and retires the older ones.
+	// i imports both keys, r rotates both keys, k rotates only the server key, and e ends the older keys.
 	for steps, wantsRemark := range map[string]bool{
-		"s": true, "bs": false, "sb": false, "i": false, "r": false, "rbs": false,
-		"bss": true, "sbs": true, "is": true, "bis": true, "rs": true, "cs": true,
+		"s": true, "bs": false, "sb": false, "i": false, "r": false, "re": false, "rbs": false, "kr": false,
+		"bss": true, "sbs": true, "is": true, "bis": true, "res": true, "rse": true, "rke": true, "bk": true, "cs": true,
 	} {
 		d := newKeyedDevice(t)
 		for i, step := range steps {
@@ -428,7 +428,12 @@ func (d *keyedDevice) changeKeys(step rune, name string) {
 	case 'r':
 		d.rotate(true)
 		d.powerOn()
-		d.check(d.retire(false))
+		return
+	case 'k':
+		d.rotate(false)
+		return
+	case 'e':
+		d.check(d.retire(true))
 		return
 	case 'c':
 		edited.BootstrapPSKKey = edited.PSKKey

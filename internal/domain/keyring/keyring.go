@@ -192,10 +192,9 @@ func (r *Ring) PairBootstrapKey(mayBeAhead bool) {
 }
 
 // PairServerKey records whether a change of the server key keeps the bootstrap key. A new bootstrap key counts for only one
-// such change, because it may have leaked before the next. A rotation of the bootstrap key counts until it is over.
+// such change, because it may have leaked before the next.
 func (r *Ring) PairServerKey(hasBootstrapKey bool) {
-	isReplaced := r.IsBootstrapAhead || len(r.Bootstrap.Older) > 0 || r.IsCutOff
-	r.KeepsBootstrapKey = hasBootstrapKey && !isReplaced
+	r.KeepsBootstrapKey = hasBootstrapKey && !r.IsBootstrapAhead
 	r.IsBootstrapAhead = false
 }
 

@@ -21,8 +21,8 @@ import (
 	"github.com/go-jose/go-jose/v4"
 
 	"dormouse/actors/access"
-	"dormouse/node/backend"
 	"dormouse/codec/format"
+	"dormouse/node/backend"
 )
 
 const issuer = "https://id.example"
