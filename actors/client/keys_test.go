@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"dormouse/actors/endpoint"
@@ -393,14 +394,27 @@ func TestReplacingTheBootstrapKeyEndsItsSession(t *testing.T) {
 }
 
 func TestANewBootstrapKeyCountsForOneChangeOfTheServerKey(t *testing.T) {
-	// The steps are: s supplies a server key, b edits the bootstrap key, c copies the server key to the bootstrap key,
-	// i imports both keys, r rotates both keys, k rotates only the server key, and e ends the older keys.
 	for steps, wantsRemark := range map[string]bool{
-		"s": true, "bs": false, "sb": false, "i": false, "r": false, "re": false, "rbs": false, "kr": false,
-		"bss": true, "sbs": true, "is": true, "bis": true, "res": true, "rse": true, "rke": true, "bk": true, "cs": true,
+		"set-server":                           true,
+		"set-bootstrap set-server":             false,
+		"set-server set-bootstrap":             false,
+		"import-both":                          false,
+		"rotate-both":                          false,
+		"rotate-both retire":                   false,
+		"rotate-both set-bootstrap set-server": false,
+		"rotate-server rotate-both":            false,
+		"set-bootstrap set-server set-server":  true,
+		"set-server set-bootstrap set-server":  true,
+		"import-both set-server":               true,
+		"set-bootstrap import-both set-server": true,
+		"rotate-both retire set-server":        true,
+		"rotate-both set-server retire":        true,
+		"rotate-both rotate-server retire":     true,
+		"set-bootstrap rotate-server":          true,
+		"copy-to-bootstrap set-server":         true,
 	} {
 		d := newKeyedDevice(t)
-		for i, step := range steps {
+		for i, step := range strings.Fields(steps) {
 			d.changeKeys(step, fmt.Sprintf("key of step %d", i))
 		}
 		got := d.credentials().Ring().KeepsBootstrapKey
@@ -411,7 +425,7 @@ func TestANewBootstrapKeyCountsForOneChangeOfTheServerKey(t *testing.T) {
 }
 
 // changeKeys makes one step of TestANewBootstrapKeyCountsForOneChangeOfTheServerKey. New keys contain the text name.
-func (d *keyedDevice) changeKeys(step rune, name string) {
+func (d *keyedDevice) changeKeys(step, name string) {
 	stored, err := endpoint.ParseProvision(d.record(wire.ClassProvision))
 	d.check(err)
 	edited, err := stored.Open(d.env.Seal, wire.EndpointKey(d.id))
@@ -419,26 +433,29 @@ func (d *keyedDevice) changeKeys(step rune, name string) {
 	serverKey := []byte("server " + name)
 	edited.BootstrapPSKKey = provision.NewKey([]byte("bootstrap " + name))
 	switch step {
-	case 's':
+	case "set-server":
 		d.handle(&endpoint.SetCredentials{
 			Endpoint: testName, Identity: edited.PSKID, Key: serverKey, Replace: true,
 			Reply: func(_ []string, err error) { d.check(err) },
 		})
 		return
-	case 'r':
+	case "rotate-both":
 		d.rotate(true)
 		d.powerOn()
 		return
-	case 'k':
+	case "rotate-server":
 		d.rotate(false)
 		return
-	case 'e':
+	case "retire":
 		d.check(d.retire(true))
 		return
-	case 'c':
+	case "copy-to-bootstrap":
 		edited.BootstrapPSKKey = edited.PSKKey
-	case 'i':
+	case "import-both":
 		edited.PSKKey = provision.NewKey(serverKey)
+	case "set-bootstrap":
+	default:
+		d.t.Fatalf("unknown step %q", step)
 	}
 	d.check(d.edit(edited))
 }

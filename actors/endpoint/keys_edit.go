@@ -70,7 +70,8 @@ func (e *Endpoint) planRingForEdit(c *Credentials, old *Provision, edited *provi
 		case isSameKey:
 			r.RenameBootstrapKey(e.bootstrapKeyOf(&previous, old.Serial))
 		default:
-			r.PairBootstrapKey(keepsServerKey && !bytes.Equal(bootstrapKey, serverKey))
+			isCopyOfServerKey := bytes.Equal(bootstrapKey, serverKey) // it has leaked if the server key has
+			r.PairBootstrapKey(keepsServerKey && !isCopyOfServerKey)
 			r.ReplaceBootstrapKey(e.bootstrapKeyOf(&previous, old.Serial))
 		}
 	}, err

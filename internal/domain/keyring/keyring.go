@@ -184,15 +184,16 @@ func (r *Ring) ReplaceBootstrapKey(previous Key) {
 	r.HasReverted = false
 }
 
-// PairBootstrapKey records which change of the server key a new bootstrap key belongs to. That is the last one if it has
-// kept the bootstrap key, and otherwise the next one, unless mayBeAhead is false.
+// PairBootstrapKey records that an edit has replaced the bootstrap key. An operator may replace the two keys in either
+// order. If the server key was replaced first, the pair is now complete. Otherwise, and only if mayBeAhead is true, the next
+// change of the server key completes the pair.
 func (r *Ring) PairBootstrapKey(mayBeAhead bool) {
 	r.IsBootstrapAhead = mayBeAhead && !r.KeepsBootstrapKey
 	r.KeepsBootstrapKey = false
 }
 
-// PairServerKey records whether a change of the server key keeps the bootstrap key. A new bootstrap key counts for only one
-// such change, because it may have leaked before the next.
+// PairServerKey records that the server key has changed. It sets KeepsBootstrapKey, which warns the operator, unless the
+// bootstrap key was replaced for this change. The next change warns again, because both keys may have leaked by then.
 func (r *Ring) PairServerKey(hasBootstrapKey bool) {
 	r.KeepsBootstrapKey = hasBootstrapKey && !r.IsBootstrapAhead
 	r.IsBootstrapAhead = false

@@ -166,7 +166,7 @@ func (s *sentences) add(n int64, format string) {
 }
 
 func (s *sentences) addKeptBootstrapKeys(n int64) {
-	s.add(n, "The bootstrap key of %s was not replaced with the last key change, and stays valid. Whoever has it can obtain the new key.")
+	s.add(n, "The bootstrap key of %s was not replaced during the last key change, and stays valid. Whoever has it can obtain the new key.")
 }
 
 func devices(n int64) string {
