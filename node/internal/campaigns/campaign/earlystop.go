@@ -140,7 +140,7 @@ func (c *Course) findEarlyPause() *Pause {
 	switch s := c.FailingHardware; {
 	case s != nil && all.Bad >= leastSharing:
 		p.Shared = s
-		p.Reason = fmt.Sprintf("%d of %s that failed or went silent match %s, and almost no device with that hardware succeeded. "+
+		p.Reason = fmt.Sprintf("%d of %s that failed or went silent match the filter %s, and almost no device with that hardware succeeded. "+
 			"To continue without that hardware, exclude it and resume the campaign.",
 			s.Count, devices(s.Of), s.Filter)
 	case rule.trips(all.Bad, all.installed()):

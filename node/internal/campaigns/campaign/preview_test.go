@@ -37,7 +37,7 @@ func TestPreviewCounts(t *testing.T) {
 	}
 	got := p.Preview(s)
 	want := Preview{
-		Plan: p, Total: 100, Fit: 96, Already: 1, Unfit: []UnfitCount{{"The device does not meet the requirement hw:A.", 2}, {"The device is not an LwM2M device.", 1}},
+		Plan: p, Total: 100, Fit: 96, Already: 1, Unfit: []UnfitCount{{"The device does not meet the requirement that its hardware is A.", 2}, {"The device is not an LwM2M device.", 1}},
 		Absent: 1, OutsideWindow: 73, SelfInstalls: 1, Waves: []int64{5, 2, 0, 90}, Forecast: got.Forecast,
 		Warnings: []string{
 			"Pausing the campaign or closing its maintenance window will not stop 1 device that is set to install automatically after the download (/5/0/14).",

@@ -61,7 +61,7 @@ func (p *Plan) Dismissal(f *Facts, exclusions []string) *participant.Dismissal {
 	case f.Lacks != "":
 		return skip(participant.Unfit, "The device does not have the object instance "+f.Lacks+", which the profile requires.")
 	case word != "" && !(f.Unread && basicResourceTerm.MatchString(word)):
-		return skip(participant.Unfit, "The device does not meet the requirement "+word+".")
+		return skip(participant.Unfit, describeUnmet(word))
 	}
 	return nil
 }

@@ -35,10 +35,10 @@ func TestDismissal(t *testing.T) {
 		reason string
 	}{
 		{Facts{LwM2M: true, Traits: Traits{Hardware: "A", Firmware: "1"}}, "", ""},
-		{Facts{LwM2M: true, Traits: Traits{Hardware: "A"}}, participant.Unfit, "The device does not meet the requirement fw:>=1."},
-		{Facts{LwM2M: true, Traits: Traits{Hardware: "B"}}, participant.Unfit, "The device does not meet the requirement hw:A,C."},
+		{Facts{LwM2M: true, Traits: Traits{Hardware: "A"}}, participant.Unfit, "The device does not meet the requirement that its firmware is at least 1."},
+		{Facts{LwM2M: true, Traits: Traits{Hardware: "B"}}, participant.Unfit, "The device does not meet the requirement that its hardware is A or C."},
 		{Facts{LwM2M: true, Traits: Traits{Hardware: "C"}}, participant.Excluded, "The device was excluded by the filter hw:C."},
-		{Facts{LwM2M: true}, participant.Unfit, "The device does not meet the requirement hw:A,C."},
+		{Facts{LwM2M: true}, participant.Unfit, "The device does not meet the requirement that its hardware is A or C."},
 		{Facts{LwM2M: true, Unread: true}, "", ""},
 		{Facts{}, participant.Unfit, "The device is not an LwM2M device."},
 		{Facts{LwM2M: true, EndDevice: true}, participant.Unfit, "The device is an end device behind a gateway. End devices support bulk operations, but not campaigns."},

@@ -39,7 +39,7 @@ func TestDefaultPlanPausesOnFailingHardware(t *testing.T) {
 
 		r.resume() // the evidence so far is set aside, so it takes two more failures
 		c = r.until(time.Hour, "a second pause", isPausedOrOver)
-		w.expect(strings.Contains(c.Text, "2 of 2 devices that failed or went silent match hw:C"), "it pauses again: %s", c.Text)
+		w.expect(strings.Contains(c.Text, "2 of 2 devices that failed or went silent match the filter hw:C"), "it pauses again: %s", c.Text)
 		w.wereTold(4, bad...)
 
 		r.exclude(campaign.Exclusion{Filter: c.Pause.Shared.Filter})

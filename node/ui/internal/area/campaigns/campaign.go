@@ -177,10 +177,10 @@ func planFacts(v *web.Visit, c *campaign.Campaign) (facts []planFact) {
 		add("New devices", "Devices that match the filter later are added until the campaign ends.", "")
 	}
 	if c.Requires != "" {
-		add("Only to", describeFilter(c.Requires), pageurl.Devices(c.Requires))
+		add("Only to", campaign.DescribeFilter(c.Requires), pageurl.Devices(c.Requires))
 	}
 	for _, filter := range c.Exclusions {
-		add("Not to", describeFilter(filter), pageurl.Devices(filter))
+		add("Not to", campaign.DescribeFilter(filter), pageurl.Devices(filter))
 	}
 	for _, fold := range campaignFolds {
 		add(fold.name, fold.describe(&c.Plan), "")
@@ -213,7 +213,7 @@ func describeTargets(v *web.Visit, t *campaign.Targets) web.Link {
 		return web.Link{Name: "individually selected devices"}
 	}
 	if t.Filter != "" && t.Filter != platform.AllDevices {
-		return web.Link{Name: describeFilter(t.Filter), Address: pageurl.Devices(t.Filter)}
+		return web.Link{Name: campaign.DescribeFilter(t.Filter), Address: pageurl.Devices(t.Filter)}
 	}
 	b := platform.BulkOperation{Filter: t.Filter}
 	if t.Group != 0 {

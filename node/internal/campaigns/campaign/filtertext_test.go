@@ -1,4 +1,4 @@
-package campaigns
+package campaign
 
 import "testing"
 
@@ -10,7 +10,7 @@ func TestFiltersInWords(t *testing.T) {
 		"hw:A seen:>2d":   "that match “hw:A seen:>2d”",
 		"hw:A battery:x":  "that match “hw:A battery:x”",
 	} {
-		if got := describeFilter(typed); got != "the devices "+want {
+		if got := DescribeFilter(typed); got != "the devices "+want {
 			t.Errorf("%s: %q, want %q", typed, got, want)
 		}
 	}

@@ -1,4 +1,4 @@
-package campaigns
+package campaign
 
 import (
 	"fmt"
@@ -17,26 +17,42 @@ var comparisonWords = map[filter.Op]string{
 	filter.Less: "below ", filter.LessEqual: "at most ", filter.Greater: "above ", filter.GreaterEqual: "at least ",
 }
 
-// describeFilter puts a search filter into words, such as "the devices whose battery level is not below 20 %".
+// DescribeFilter puts a search filter into words, such as "the devices whose battery level is not below 20 %".
 // It quotes the filter if one of its terms has no wording.
-func describeFilter(typed string) string {
-	quoted := "the devices that match “" + typed + "”"
-	search, err := filter.Parse(typed)
-	if err != nil || len(search.Unknown) > 0 || len(search.Words) == 0 {
-		return quoted
+func DescribeFilter(typed string) string {
+	clauses := describeTerms(typed)
+	if clauses == nil {
+		return "the devices that match “" + typed + "”"
 	}
-	var clauses []string
+	return "the devices whose " + strings.Join(clauses, ", and whose ")
+}
+
+// describeUnmet returns the reason for skipping a device that does not match one term of the plan's requirements.
+func describeUnmet(term string) string {
+	clauses := describeTerms(term)
+	if len(clauses) == 1 {
+		term = "that its " + clauses[0]
+	}
+	return "The device does not meet the requirement " + term + "."
+}
+
+// describeTerms returns a clause for each term of a search filter, or nil if one of the terms has no wording.
+func describeTerms(typed string) (clauses []string) {
+	search, err := filter.Parse(typed)
+	if err != nil || len(search.Unknown) > 0 {
+		return nil
+	}
 	for i := range search.Words {
 		clause := describeTerm(&search.Words[i])
 		if clause == "" {
-			return quoted
+			return nil
 		}
 		clauses = append(clauses, clause)
 	}
-	return "the devices " + strings.Join(clauses, ", and ")
+	return clauses
 }
 
-// describeTerm returns a clause such as "whose hardware is A or B", or "" if the term has no wording.
+// describeTerm returns a clause such as "hardware is A or B", or "" if the term has no wording.
 func describeTerm(term *filter.Word) string {
 	subject, known := termSubjects[term.Key]
 	if !known {
@@ -57,5 +73,5 @@ func describeTerm(term *filter.Word) string {
 	if term.Not {
 		verb = " is not "
 	}
-	return "whose " + subject + verb + strings.Join(values, " or ")
+	return subject + verb + strings.Join(values, " or ")
 }
