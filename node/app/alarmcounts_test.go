@@ -28,6 +28,6 @@ func TestPagesCountAlarmsOfUnlistedTypes(t *testing.T) {
 
 	f := newFormFiller(t, n, "admin", apptest.AdminPassword)
 	f.open("/ui/alarms?severity=CRITICAL", "301 open alarms, 301 critical", "300 are not acknowledged", "Acknowledge all 300", "Clear all 301…")
-	f.open("/ui/alarms?type=z", "Clear all 1…")
+	f.open("/ui/alarms?type=z", "1 of 301 open alarms", "Clear 1 alarm…")
 	f.open("/ui/", "Waiting for your first device", "301 open alarms")
 }

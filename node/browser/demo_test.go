@@ -123,7 +123,7 @@ func TestDemo(t *testing.T) {
 	w.press("Device")
 	w.see("Mill Lane 7")
 	w.see("Connects over DTLS")
-	follow("Weak batteries", "6 devices", "Battery level is 9 %")
+	follow("Weak batteries", "6 devices", "the level is 9 %")
 
 	// On each of the last 56 days, all 200 meters are complete, and none is incomplete or missing.
 	today := time.Now().UTC().Add(-2 * time.Hour)
@@ -135,10 +135,10 @@ func TestDemo(t *testing.T) {
 	follow("Silent meter", "Market Street 4", "Lost since")
 	follow("Campaign", "paused automatically", "Resume without hardware SIM-C", "whose battery level is not below 20 %")
 	follow("Open", "1 of 200 devices needs attention", "3 major alarms are open", "Asleep")
-	for _, problem := range []string{"Show 1 device", "Possible leak", "Battery level is", "Show 6 alarms"} {
+	for _, problem := range []string{"Show 1 device", "Possible leak", "Weak battery", "Show 6 alarms"} {
 		w.within("problems", problem)
 	}
-	w.until("no second row for the silent meter or the campaign", `document.querySelectorAll("#problems li").length === 3`)
+	w.until("a row for the lost meter and for each type of alarm", `document.querySelectorAll("#problems li").length === 5`)
 	w.visit("/ui/alarms")
 	w.see("Possible leak")
 	w.lacks("c8y_")
@@ -154,14 +154,14 @@ func TestDemo(t *testing.T) {
 	w.fill("Type", "dormouse_Rule_leak")
 	w.press("Filter")
 	w.see("Filter and actions: Alarm rule “leak”")
-	w.lacks("Battery level")
+	w.lacks("Weak battery")
 
 	// The technician's start page has the leak, and the only weak battery of Riverside.
 	technician := open(t, &node{}, desktop)
 	technician.base = w.base
 	technician.signIn("simulated/technician", d.printed["Password"])
 	technician.within("problems", "Possible leak")
-	technician.within("problems", "Battery level is 12 %")
+	technician.within("problems", "Weak battery: the level is 12 %")
 	technician.lacks("6 alarms")
 	technician.inspect("demo-technician")
 	technician.leave()

@@ -10,7 +10,11 @@ func ScaleFromZero(points []Point) Scale {
 	if !slices.ContainsFunc(points, func(p Point) bool { return p.Low != 0 || p.High != 0 }) {
 		return ScaleOf(nil)
 	}
-	return ScaleOf(append(slices.Clip(points), Point{}))
+	scale := ScaleOf(append(slices.Clip(points), Point{}))
+	if !slices.ContainsFunc(points, func(p Point) bool { return p.High > 0 }) {
+		scale.Low = -2 * scale.Step // zero is the highest label
+	}
+	return scale
 }
 
 // barShare is the part of an interval that its bars fill. The rest separates it from its neighbours.

@@ -4,3 +4,4 @@ path: /3/0/9
 levels:
   - {severity: WARNING, below: 20}
 hysteresis: 5
+text: "Weak battery: the level is {value} %."

@@ -66,7 +66,7 @@ type fleetAlarmsPage struct {
 	CanSeeRules      bool
 
 	Loaded               string // when the page was loaded; "acknowledge all" leaves newer alarms alone
-	Found, Active        string // counts of matching and of unacknowledged alarms, or "" for 0
+	Found, Active        string // the matching and the unacknowledged alarms; see describeAll
 	ClearAll, AckRequest string
 }
 
@@ -111,23 +111,14 @@ func showFleetAlarms(v *web.Visit) (web.View, error) {
 // The counts in chosen are complete for the filter. The caller adds the rows.
 func newFleetAlarmsPage(choice fleetsummary.AlarmFilter, all, chosen *backend.AlarmGroups, c words.Clock) *fleetAlarmsPage {
 	p := &fleetAlarmsPage{
-		Choice: choice, Sentence: alarmSentence(int(all.Total), false), ClearAll: choice.Address("/clear"),
+		Choice: choice, ClearAll: choice.Address("/clear"),
 		Severities: forms.NewChoices([]string{choice.Severity}, "", "Any severity",
 			"CRITICAL", "Critical", "MAJOR", "Major", "MINOR", "Minor", "WARNING", "Warning"),
 	}
-	if n, _ := (fleetsummary.AlarmFilter{Severity: "CRITICAL"}).Count(all); n > 0 {
-		p.Sentence += ", " + words.Number(n) + " critical"
-	}
-	if _, n := (fleetsummary.AlarmFilter{}).Count(all); n > 0 {
-		p.Detail = words.Number(n) + prose.OneOrMany(n, " is", " are") + " not acknowledged yet."
-	}
+	p.addHeading(all, chosen)
 	found, active := choice.Count(chosen)
-	if found > 0 {
-		p.Found = words.Number(found)
-	}
-	if active > 0 {
-		p.Active = words.Number(active)
-	}
+	p.Found = describeAll(found)
+	p.Active = describeAll(active)
 	statuses := forms.NewChoices([]string{choice.Status},
 		"", "Open", "ACTIVE", "New", "ACKNOWLEDGED", "Acknowledged", "CLEARED", "Cleared")
 	for _, o := range statuses {
@@ -147,6 +138,35 @@ func newFleetAlarmsPage(choice fleetsummary.AlarmFilter, all, chosen *backend.Al
 		}
 	}
 	return p
+}
+
+// addHeading counts the open alarms that match the chosen severity and type, whichever tab is shown.
+func (p *fleetAlarmsPage) addHeading(all, chosen *backend.AlarmGroups) {
+	open := p.Choice
+	open.Status = ""
+	found, active := open.Count(chosen)
+	critical, _ := fleetsummary.AlarmFilter{Severity: "CRITICAL"}.Count(all)
+	p.Sentence = alarmSentence(int(all.Total), false)
+	switch {
+	case found < all.Total:
+		p.Sentence = words.Number(found) + " of " + p.Sentence
+	case critical > 0:
+		p.Sentence += ", " + words.Number(critical) + " critical"
+	}
+	if active > 0 {
+		p.Detail = words.Number(active) + prose.OneOrMany(active, " is", " are") + " not acknowledged yet."
+	}
+}
+
+// describeAll returns the end of a button's label, such as "all 3" or "1 alarm". It returns "" for no alarms.
+func describeAll(alarms int64) string {
+	switch alarms {
+	case 0:
+		return ""
+	case 1:
+		return "1 alarm"
+	}
+	return "all " + words.Number(alarms)
 }
 
 // addTypes adds the options for the type of alarm: the chosen type, and the types of the open alarms.

@@ -1,24 +1,49 @@
 package groups
 
 import (
+	filter "dormouse/codec/words"
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/devicesearch"
 	"dormouse/node/ui/internal/kit/fleetsummary"
 	"dormouse/node/ui/internal/kit/web"
 )
 
 // problemList is the section "What is wrong" for limited users, who cannot open the overview.
 type problemList struct {
-	fleetsummary.AlarmSummary
-	Failure string // why the alarms could not be loaded, or ""
+	Rows    []fleetsummary.ProblemRow
+	More    string   // see fleetsummary.AlarmSummary
+	Missing []string // notes on what the rows leave out
 }
 
-// loadProblems groups the open alarms in the user's scope. A failure does not affect the rest of the page.
+// loadProblems lists the devices in the user's scope that need attention, and groups their open alarms. A failure
+// does not affect the rest of the page.
 func loadProblems(v *web.Visit) *problemList {
 	v, cancel := web.WithTimeout(v, web.SidebarTimeout)
 	defer cancel()
+	p := &problemList{}
+	p.addDevices(v)
+	p.addAlarms(v)
+	return p
+}
+
+func (p *problemList) addDevices(v *web.Visit) {
+	census, err := devicesearch.Count(v, filter.Search{})
+	switch {
+	case err != nil:
+		p.Missing = append(p.Missing, "The devices cannot be counted at the moment. "+web.AsError(err).Message)
+	case !census.Gaps.None():
+		p.Missing = append(p.Missing, "The state of some devices is currently unavailable.")
+	}
+	p.Rows = append(p.Rows, fleetsummary.DeviceProblemRows(&census)...)
+}
+
+func (p *problemList) addAlarms(v *web.Visit) {
 	var all backend.AlarmGroups
 	if err := v.Get(backend.AlarmGroupsPath, nil, &all); err != nil {
-		return &problemList{Failure: "The alarms cannot be loaded at the moment. " + web.AsError(err).Message}
+		p.Missing = append(p.Missing, "The alarms cannot be loaded at the moment. "+web.AsError(err).Message)
+		return
 	}
-	return &problemList{AlarmSummary: fleetsummary.SummarizeAlarms(&all, v.Clock)}
+	summary := fleetsummary.SummarizeAlarms(&all, v.Clock)
+	p.Rows = append(p.Rows, summary.Rows...)
+	p.More = summary.More
 }

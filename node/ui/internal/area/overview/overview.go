@@ -10,9 +10,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/internal/domain/alarmrule"
 	"dormouse/node/backend"
-	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/ui/internal/kit/auditlog"
 	"dormouse/node/ui/internal/kit/campaignview"
 	"dormouse/node/ui/internal/kit/clusterview"
@@ -52,7 +50,6 @@ type overviewPage struct {
 	WaitingRoom                *clusterview.WaitingRoomView // nil if the user may not see it
 
 	severeAlarms string // see describeSevereAlarms
-	listsLost    bool   // Problems or Aside has a row for lost devices
 }
 
 // onlyDevice is the single device of a tenant, with its last messages.
@@ -125,7 +122,7 @@ func (p *overviewPage) readSidebars(v *web.Visit, vocabulary auditlog.Vocabulary
 		{"The cluster", p.CanOperateCluster, p.readCluster},
 		{"The device", single, p.readOnlyDevice},
 		{"The list of rejected devices", true, p.readUnknownDevices},
-		{"The campaigns", true, p.readCampaigns}, // before the alarms; see redundantAlarmTypes
+		{"The campaigns", true, p.readCampaigns},
 		{"The alarms", v.Can(access.DataRead), p.readAlarms},
 	} {
 		if !side.wanted {
@@ -220,7 +217,7 @@ func (p *overviewPage) readAlarms(v *web.Visit) error {
 		return err
 	}
 	p.severeAlarms = describeSevereAlarms(&all)
-	p.OpenAlarms = fleetsummary.SummarizeAlarms(&all, v.Clock, p.redundantAlarmTypes()...)
+	p.OpenAlarms = fleetsummary.SummarizeAlarms(&all, v.Clock)
 	p.Problems = append(p.Problems, p.OpenAlarms.Rows...)
 	for _, severity := range statelook.SeverityOrder {
 		one := fleetsummary.AlarmFilter{Severity: severity}
@@ -236,17 +233,6 @@ func (p *overviewPage) readAlarms(v *web.Visit) error {
 		}
 	}
 	return nil
-}
-
-// redundantAlarmTypes returns the type prefixes of the alarms whose cause the page already shows.
-func (p *overviewPage) redundantAlarmTypes() (prefixes []string) {
-	if p.listsLost {
-		prefixes = append(prefixes, alarmrule.UnavailabilityAlarm)
-	}
-	if p.Campaigns.DescribeWaiting() != "" {
-		prefixes = append(prefixes, campaign.AlarmType)
-	}
-	return prefixes
 }
 
 // setProblemAside dismisses a problem until tomorrow or permanently, or shows a dismissed problem again.

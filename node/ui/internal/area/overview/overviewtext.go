@@ -1,7 +1,6 @@
 package overview
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,7 +11,6 @@ import (
 	"dormouse/node/ui/internal/kit/fleetsummary"
 	"dormouse/node/ui/internal/kit/pageurl"
 	"dormouse/node/ui/internal/kit/prose"
-	"dormouse/node/ui/internal/kit/rejections"
 	"dormouse/node/ui/internal/kit/statelook"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
@@ -51,7 +49,6 @@ func newOverviewPage(o *backend.Overview, c words.Clock) *overviewPage {
 			p.Problems = append(p.Problems, row)
 		}
 	}
-	p.listsLost = slices.ContainsFunc(o.Problems, func(one backend.Problem) bool { return one.Kind == triage.Lost })
 	stateOrder := []string{"asleep", "awake", "alwaysOn", "late", "lost", "neverSeen", "suspended", "signedOff"}
 	for _, name := range stateOrder {
 		if n := o.States[name]; n > 0 {
@@ -164,21 +161,13 @@ func overviewDetail(o *backend.Overview, c words.Clock) string {
 // newProblemRow describes a group of devices by the reason why they were rejected, by an attribute that they
 // share, or else by their state.
 func newProblemRow(o *backend.Overview, p *backend.Problem, c words.Clock) fleetsummary.ProblemRow {
-	r := fleetsummary.ProblemRow{
-		ID: p.ID, State: statelook.Devices[string(p.Kind)], Count: words.Number(p.Count),
-		Address: pageurl.Devices(p.Filter), Button: "Show " + words.Count(p.Count, "device"),
-	}
+	r := fleetsummary.DeviceProblemRow(p)
 	switch {
-	case p.Cause != "":
-		says := rejections.Causes[p.Cause]
-		r.State = statelook.Operations["FAILED"]
-		r.Title = "rejected: " + cmp.Or(says.Title, p.Cause)
-		r.Text = says.Text
 	case p.Shared.Word != "":
 		r.Title = string(p.Kind) + " " + devicesearch.TraitLabels[p.Shared.Word].Title
 		r.Text = describeTrait(p, c)
-	default:
-		r.Title, r.Text = describeUngrouped(o, p, c)
+	case p.Cause == "":
+		r.Text = describeUngrouped(o, p, c)
 	}
 	if p.Kind == triage.Unlisted {
 		r.Title += ", never connected"
@@ -209,14 +198,9 @@ func describeTrait(p *backend.Problem, c words.Clock) string {
 	return text
 }
 
-// describeUngrouped returns the title and the text for late or lost devices that have no common
-// trait.
-func describeUngrouped(o *backend.Overview, p *backend.Problem, c words.Clock) (title, text string) {
-	title = "late: missed a check-in"
-	if p.Kind == triage.Lost {
-		title = "lost: silent for longer than allowed"
-	}
-	text = prose.OneOrMany(p.Count, "Since ", "The earliest since ") + c.At(p.Since) + "."
+// describeUngrouped returns the text for late or lost devices that have no common trait.
+func describeUngrouped(o *backend.Overview, p *backend.Problem, c words.Clock) string {
+	text := prose.OneOrMany(p.Count, "Since ", "The earliest since ") + c.At(p.Since) + "."
 	switch {
 	case p.Count < triage.MinShared: // too few to look for a common trait
 	case p.Count*10 >= o.Total*9: // at least 90 % of all devices
@@ -224,7 +208,7 @@ func describeUngrouped(o *backend.Overview, p *backend.Problem, c words.Clock) (
 	default:
 		text += " They have no particular radio cell, firmware, hardware, group or node in common."
 	}
-	return title, text
+	return text
 }
 
 // stateNote returns the note below the count of a device state, or "".

@@ -2,7 +2,6 @@ package fleetsummary
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 
 	"dormouse/internal/domain/alarmrule"
@@ -23,19 +22,13 @@ type AlarmSummary struct {
 	More string       // the number of alarms in other groups, such as "3 more alarms", or ""
 }
 
-// SummarizeAlarms returns a row for each of the most severe groups. It leaves out the alarms whose type begins
-// with one of the prefixes in except.
-func SummarizeAlarms(all *backend.AlarmGroups, c words.Clock, except ...string) (s AlarmSummary) {
+// SummarizeAlarms returns a row for each of the most severe groups, and counts the alarms of all other groups.
+func SummarizeAlarms(all *backend.AlarmGroups, c words.Clock) (s AlarmSummary) {
 	others := all.Total
-	for i := range all.Groups {
+	for i := range min(len(all.Groups), MaxAlarmGroups) {
 		g := &all.Groups[i]
-		switch {
-		case slices.ContainsFunc(except, func(prefix string) bool { return strings.HasPrefix(g.Type, prefix) }):
-			others -= g.Count
-		case len(s.Rows) < MaxAlarmGroups:
-			others -= g.Count
-			s.Rows = append(s.Rows, AlarmGroupRow(g, "", c))
-		}
+		others -= g.Count
+		s.Rows = append(s.Rows, AlarmGroupRow(g, "", c))
 	}
 	if others > 0 {
 		s.More = words.Count(others, "more alarm")
@@ -52,6 +45,10 @@ func AlarmGroupRow(g *backend.AlarmGroup, deviceGroup string, c words.Clock) Pro
 	if last := c.At(g.Last); last != c.At(g.First) {
 		text += " Last raised: " + last + "."
 	}
+	acknowledged := g.Count - g.Active
+	if acknowledged > 0 {
+		text += " " + words.Number(acknowledged) + prose.OneOrMany(acknowledged, " is", " are") + " acknowledged."
+	}
 	list := AlarmFilter{Severity: g.Severity, Type: g.Type, Group: deviceGroup}
 	button := "Show " + words.Count(g.Count, "alarm")
 	if !CanSelectType(g.Type) {
@@ -67,6 +64,9 @@ func AlarmGroupRow(g *backend.AlarmGroup, deviceGroup string, c words.Clock) Pro
 // alarmGroupTitle returns a heading that applies to all alarms of a group. If the heading is not the alarms' own
 // text, example quotes the text of the newest alarm and ends with a space.
 func alarmGroupTitle(g *backend.AlarmGroup) (title, example string) {
+	if strings.HasPrefix(g.Type, campaign.AlarmType) { // its text is a whole paragraph
+		return AlarmTypeName(g.Type), ""
+	}
 	text := prose.Clip(strings.TrimSpace(g.Text), 120)
 	if text != "" {
 		example = "For example: “" + text + "” "

@@ -1,6 +1,7 @@
 package fleetsummary
 
 import (
+	"strings"
 	"testing"
 
 	"dormouse/node/backend"
@@ -15,6 +16,7 @@ func TestTitleOfAlarmGroup(t *testing.T) {
 		"Mapping failed: /3/0/9":        {Type: "c8y_LWM2MMappingFailed_/3/0/9", Text: "x", Count: 3, TextsDiffer: true},
 		"Alarm rule “leak”, instance 1": {Type: "dormouse_Rule_leak_1", Text: "leak: Water use is 10 l.", Count: 2},
 		"leak: Water use is 9.":         {Type: "dormouse_Rule_leak", Text: "leak: Water use is 9.", Count: 1},
+		"Campaign 7 paused":             {Type: "dormouse_CampaignPaused_7", Text: "Campaign 7, Spring: The campaign was paused.", Count: 1},
 	} {
 		if got, _ := alarmGroupTitle(&g); got != want {
 			t.Errorf("%q, want %q", got, want)
@@ -43,8 +45,8 @@ func TestSummaryCountsTheAlarmsThatItDoesNotList(t *testing.T) {
 	for _, kind := range "abcdefgh" {
 		all.Groups = append(all.Groups, backend.AlarmGroup{Type: string(kind), Severity: "MAJOR", Count: 2})
 	}
-	s := SummarizeAlarms(&all, words.Clock{}, "a")
-	if len(s.Rows) != MaxAlarmGroups || s.More != "3 more alarms" || s.Rows[0].Address != "/ui/alarms?severity=MAJOR&type=b" {
+	s := SummarizeAlarms(&all, words.Clock{})
+	if len(s.Rows) != MaxAlarmGroups || s.More != "5 more alarms" || s.Rows[0].Address != "/ui/alarms?severity=MAJOR&type=a" {
 		t.Errorf("%+v", s)
 	}
 }
@@ -54,6 +56,16 @@ func TestLinkOfATypeThatNoFilterCanName(t *testing.T) {
 		row := AlarmGroupRow(&backend.AlarmGroup{Type: kind, Severity: "MAJOR", Count: 2}, "", words.Clock{})
 		if row.Address != "/ui/alarms?severity=MAJOR" || row.Button != "Show major alarms" {
 			t.Errorf("%q: %+v", kind, row)
+		}
+	}
+}
+
+func TestRowCountsTheAcknowledgedAlarms(t *testing.T) {
+	for active, want := range []string{". 2 are acknowledged.", ". 1 is acknowledged.", "since 00:00."} {
+		group := backend.AlarmGroup{Type: "a", Severity: "MAJOR", Count: 2, Active: int64(active)}
+		row := AlarmGroupRow(&group, "", words.Clock{})
+		if !strings.HasSuffix(row.Text, want) {
+			t.Errorf("%d active: %q, want %q", active, row.Text, want)
 		}
 	}
 }
