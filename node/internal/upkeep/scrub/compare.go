@@ -3,6 +3,7 @@ package scrub
 import (
 	"cmp"
 	"context"
+	"errors"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/maintenance"
+	"dormouse/node/internal/upkeep/health"
 )
 
 // digest says how far a replica has come with a comparison. The zero value means that it has not begun.
@@ -72,9 +74,28 @@ func (s *Service) digestOf(id uint64) digest {
 	return digest{}
 }
 
-// compare compares the replicas of a group that this node leads, and tells them the result. If it cannot begin,
-// the group stays due.
+// isBeingCopied reports whether a replica of the group is behind while its node is receiving copies. Such a replica
+// has no state to compare until its copy is complete.
+func isBeingCopied(group shards.Status, nodes health.Model) bool {
+	return slices.ContainsFunc(group.Behind, func(id ids.Node) bool { return nodes.Reports[id].IsCopying })
+}
+
+// hasChanged reports whether a group has lost its leader, changed its members, or seen a replica catch up. Each of
+// these can make a healthy replica miss a comparison.
+func hasChanged(before, after shards.Status) bool {
+	hasCaughtUp := slices.ContainsFunc(before.Behind, func(id ids.Node) bool { return !slices.Contains(after.Behind, id) })
+	hasSameMembers := slices.Equal(before.Voters, after.Voters) && slices.Equal(before.Learners, after.Learners)
+	return !after.Leads || !hasSameMembers || hasCaughtUp
+}
+
+var errGroupChanged = errors.New("scrub: the group changed during the comparison")
+
+// compare compares the replicas of a group that this node leads, and tells them the result. The group stays due if
+// the comparison cannot begin, or if a transfer or an election has kept a replica from taking part.
 func (s *Service) compare(ctx context.Context, group shards.Status) {
+	if isBeingCopied(group, s.o.Health()) {
+		return
+	}
 	replicas, err := s.o.Members(ctx)
 	if err != nil {
 		return
@@ -84,7 +105,7 @@ func (s *Service) compare(ctx context.Context, group shards.Status) {
 	})
 	result := Result{Shard: group.Shard, Request: s.State().Request, Began: time.Now()}
 	if len(replicas) > 1 {
-		err = s.collectDigests(ctx, replicas, &result)
+		err = s.collectDigests(ctx, group, replicas, &result)
 		if err != nil {
 			return
 		}
@@ -106,7 +127,7 @@ func (s *Service) compare(ctx context.Context, group shards.Status) {
 	}
 }
 
-func (s *Service) collectDigests(ctx context.Context, replicas []backend.Node, result *Result) error {
+func (s *Service) collectDigests(ctx context.Context, group shards.Status, replicas []backend.Node, result *Result) error {
 	id := rand.Uint64() | 1
 	proposed := make(chan error, 1)
 	s.o.Engine.Compare(result.Shard, id, func(err error) { proposed <- err })
@@ -123,8 +144,9 @@ func (s *Service) collectDigests(ctx context.Context, replicas []backend.Node, r
 			result.Missing = append(result.Missing, n.Name)
 		}
 	}
-	if group, _ := s.o.Engine.Status(result.Shard); len(result.Missing) > 0 && !group.Leads {
-		return shards.ErrLeadershipLost // the next leader's comparison may have displaced this one
+	after, _ := s.o.Engine.Status(result.Shard)
+	if len(result.Missing) > 0 && (hasChanged(group, after) || isBeingCopied(after, s.o.Health())) {
+		return errGroupChanged
 	}
 	result.Differing, result.IsDisputed = findDiffering(all)
 	if result.hasDifference() {

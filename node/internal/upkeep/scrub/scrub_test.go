@@ -6,8 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/cluster/shards"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/node/internal/upkeep/health"
 )
 
 func TestFindDiffering(t *testing.T) {
@@ -72,6 +74,33 @@ func TestStatus(t *testing.T) {
 		}
 		if got != c.want {
 			t.Errorf("%s: %q", name, got)
+		}
+	}
+}
+
+// A replica that misses a comparison is reported only if neither a transfer nor an election explains that.
+func TestWhenAComparisonIsRepeated(t *testing.T) {
+	const dead, copying, idle = 2, 3, 4
+	nodes := health.NewModel(4, health.Report{Node: 1}, health.Report{Node: copying, Condition: health.Condition{IsCopying: true}}, health.Report{Node: idle})
+	type list = []ids.Node
+	for name, c := range map[string]struct {
+		change func(after *shards.Status)
+		want   bool
+	}{
+		"a node stays down":            {func(*shards.Status) {}, false},
+		"a replica falls behind":       {func(s *shards.Status) { s.Behind = list{dead, idle} }, false},
+		"a replica is being copied":    {func(s *shards.Status) { s.Behind = list{dead, copying} }, true},
+		"a replica has caught up":      {func(s *shards.Status) { s.Behind = nil }, true},
+		"a learner has been removed":   {func(s *shards.Status) { s.Learners = nil }, true},
+		"a voter has been removed":     {func(s *shards.Status) { s.Voters = list{1, dead} }, true},
+		"another node leads the group": {func(s *shards.Status) { s.Leads = false }, true},
+	} {
+		before := shards.Status{Leads: true, Voters: list{1, dead, idle}, Learners: list{copying}, Behind: list{dead}}
+		after := before
+		c.change(&after)
+		got := hasChanged(before, after) || isBeingCopied(after, nodes)
+		if got != c.want {
+			t.Errorf("%s: %v", name, got)
 		}
 	}
 }

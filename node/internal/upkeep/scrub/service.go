@@ -200,7 +200,7 @@ func (s *Service) verifyFiles(ctx context.Context) {
 	if keyDamage != "" {
 		pass.Found = append(pass.Found, keyDamage)
 	}
-	s.o.Log.Info("verified the files of the store", "bytes", pass.Total, "damaged", len(pass.Found), "error", err)
+	s.o.Log.Info("verified the files of the store", "bytes", pass.Total, "damaged_files", len(pass.Found), "error", err)
 	s.update(func(state *State) {
 		state.Files = pass
 		state.Running = nil

@@ -140,8 +140,12 @@ func (f facts) status() Status {
 	}
 	if len(incomplete) > 0 {
 		slices.Sort(missing)
-		s.add(backend.SeverityUnchecked, "not_compared", "Not all replicas of these shards have been compared: "+strings.Join(incomplete, ", ")+".",
-			scrubAgain, slices.Compact(missing)...)
+		missing = slices.Compact(missing)
+		sentence := "Not all replicas of these shards have been compared: " + strings.Join(incomplete, ", ") + "."
+		if len(missing) > 0 {
+			sentence += " These nodes did not take part: " + strings.Join(missing, ", ") + "."
+		}
+		s.add(backend.SeverityUnchecked, "not_compared", sentence, scrubAgain, missing...)
 	}
 	return s
 }
