@@ -28,6 +28,6 @@ var clusterProgressSchema = schemaOf[redundancy.Progress]("ClusterProgress", not
 	"bytesTotal":   "The estimated size of all finished, running and waiting copies.",
 	"secondsLeft":  "The estimated remaining time. It is omitted while it is unknown.",
 	"receivers":    "The nodes that still have replicas to receive.",
-	"waitsFor":     "The receivers that are not running, or whose disk is full.",
+	"waitsFor":     "The receivers that are not running, or that lack disk space.",
 	"partial":      "Some bytes are not counted, because a shard has no leader, or a node did not respond or runs an earlier release.",
 })

@@ -140,7 +140,14 @@ func (a *App) readProgress(ctx context.Context) (redundancy.Progress, error) {
 			reports[layout.Nodes[i].Name] = *report
 		}
 	}
-	return redundancy.SumProgress(&layout, reports), nil
+	var withoutRoom []string
+	nodes := a.health()
+	for id, report := range nodes.Reports {
+		if len(nodes.WithoutRoom(id)) > 0 {
+			withoutRoom = append(withoutRoom, report.Name)
+		}
+	}
+	return redundancy.SumProgress(&layout, reports, withoutRoom), nil
 }
 
 // readLayout returns the nodes, and the shards as their leaders describe them.

@@ -17,7 +17,7 @@ type Progress struct {
 	BytesTotal   int64    `json:"bytesTotal"`            // an estimate
 	SecondsLeft  int64    `json:"secondsLeft,omitempty"` // 0 if unknown
 	Receivers    []string `json:"receivers,omitempty"`   // the nodes that still have replicas to receive
-	WaitsFor     []string `json:"waitsFor,omitempty"`    // the receivers that are not running, or whose disk is full
+	WaitsFor     []string `json:"waitsFor,omitempty"`    // the receivers that are not running, or that lack disk space
 	Partial      bool     `json:"partial,omitempty"`     // a size or a receiver's report is missing
 }
 
@@ -37,7 +37,8 @@ func ListPendingShards(l *backend.Layout) (pending []string) {
 }
 
 // SumProgress combines the layout with the reports of the nodes that have responded, which are keyed by node name.
-func SumProgress(l *backend.Layout, reports map[string]Report) (p Progress) {
+// withoutRoom names the nodes that have too little disk space for their next replica.
+func SumProgress(l *backend.Layout, reports map[string]Report, withoutRoom []string) (p Progress) {
 	sizes := map[string]int64{}
 	for _, r := range reports {
 		p.BytesDone += r.Received
@@ -55,7 +56,7 @@ func SumProgress(l *backend.Layout, reports map[string]Report) (p Progress) {
 		p.ReplicasLeft += replicas
 		p.Receivers = append(p.Receivers, n.Name)
 		p.Partial = p.Partial || isPartial || !hasReported && l.Runs(n.Name)
-		if !l.Runs(n.Name) || n.State == "full" {
+		if !l.Runs(n.Name) || n.State == "full" || slices.Contains(withoutRoom, n.Name) {
 			p.WaitsFor = append(p.WaitsFor, n.Name)
 		}
 		bytesLeft += bytes

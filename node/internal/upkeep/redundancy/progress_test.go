@@ -33,9 +33,17 @@ func TestProgress(t *testing.T) {
 		"an old leader":              {up, join, reports{"d": halfway}, "do not report"},
 		"an old receiver":            {up, join, reports{"a": leader}, "do not report"},
 	} {
-		if got := SumProgress(layout(tc.nodes, tc.shards), tc.reports).Describe(); !strings.Contains(got, tc.want) || tc.want == "" && got != "" {
+		if got := SumProgress(layout(tc.nodes, tc.shards), tc.reports, nil).Describe(); !strings.Contains(got, tc.want) || tc.want == "" && got != "" {
 			t.Errorf("%s: got %q, want %q", name, got, tc.want)
 		}
+	}
+}
+
+func TestProgressNamesAReceiverWithoutRoom(t *testing.T) {
+	reports := map[string]Report{"a": {Sizes: map[string]int64{"0": 100}}, "d": {Rate: 10}}
+	got := SumProgress(layout("up up up up", "abc abc//abd"), reports, []string{"b", "d"}).Describe()
+	if !strings.HasSuffix(got, "This cannot finish while d is down or out of disk space.") {
+		t.Error(got)
 	}
 }
 
