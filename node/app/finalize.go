@@ -32,7 +32,7 @@ func (o alone) Format(context.Context) (backend.Format, error) {
 func (o alone) Finalize(ctx context.Context) (backend.Format, error) {
 	f, err := o.Format(ctx)
 	if err != nil || f.Next == 0 {
-		return f, errors.Join(err, backend.Refuse(backend.ErrConflict, "There is nothing to finalize: format level %d is active, and this release does not support a newer level.", f.Level))
+		return f, errors.Join(err, errNothingToFinalize(o.a.formats.Level()))
 	}
 	b := new(wire.Batch)
 	formats.Raise(b, format.Level(f.Next))
@@ -44,6 +44,10 @@ func (o alone) Finalize(ctx context.Context) (backend.Format, error) {
 		return f, fmt.Errorf("%w: %w", backend.ErrBusy, err)
 	}
 	return backend.Format{Level: int(o.a.formats.Level()), Waits: "This release does not support a newer format level."}, nil
+}
+
+func errNothingToFinalize(level format.Level) error {
+	return backend.Refuse(backend.ErrConflict, "There is nothing to finalize: format level %d is active, and this node's release does not support a newer level.", level)
 }
 
 // Format returns the cluster-wide data format version (format level), and the status of any unfinished
@@ -66,6 +70,8 @@ func (o among) Format(context.Context) (backend.Format, error) {
 func (o among) Finalize(ctx context.Context) (backend.Format, error) {
 	level, err := o.a.peers.Finalize(ctx)
 	switch {
+	case errors.Is(err, peers.ErrFormat) && o.a.formats.Level() == o.a.formats.Program().Newest:
+		return backend.Format{}, errNothingToFinalize(o.a.formats.Level())
 	case errors.Is(err, peers.ErrFormat):
 		return backend.Format{}, backend.Refuse(backend.ErrConflict, "The upgrade cannot be finalized yet: %s.", reason(err))
 	case err != nil:
@@ -109,7 +115,7 @@ func (a *App) addUpgradeStatus(f *backend.Format) error {
 	f.Upgrading = true
 	rise, byItself, err := a.formats.Rise()
 	if after := a.finalizeAfter(); byItself && after > 0 && rise.Level != 0 {
-		f.RisesAt = rise.Since.Add(after).UTC().Format(time.RFC3339)
+		f.RisesAt = a.clock.WhenReached(rise.Since.Add(after), time.Now()).UTC().Format(time.RFC3339)
 	}
 	return err
 }
@@ -168,7 +174,11 @@ func (a *App) logUpgradeReminder(ctx context.Context) bool {
 	if f.Next == 0 {
 		how = f.Waits
 	}
-	a.logger.Warn("the upgrade is not finished, so new features are not available yet", "level", f.Level, "how", how, "by itself", f.RisesAt)
+	fields := []any{"format_level", f.Level, "how", how}
+	if f.RisesAt != "" {
+		fields = append(fields, "automatically_at", f.RisesAt)
+	}
+	a.logger.Warn("the upgrade is not finished, so new features are not available yet", fields...)
 	return true
 }
 

@@ -125,6 +125,16 @@ func (g *Guard) MaintenanceTime(now time.Time) time.Time {
 	return timing.Min(now, s.Limit.Add(maxSpeed*(time.Since(g.started)-s.running)))
 }
 
+// WhenReached returns the time on the clock at which the maintenance time will reach t, if the node keeps running.
+// That is later than t while the maintenance time is catching up with the clock.
+func (g *Guard) WhenReached(t, now time.Time) time.Time {
+	remaining := t.Sub(g.MaintenanceTime(now))
+	if remaining <= 0 {
+		return t
+	}
+	return timing.Max(t, now.Add(remaining/maxSpeed))
+}
+
 // RecordTime implements endpoint.Clock.
 func (g *Guard) RecordTime(now time.Time) time.Time {
 	s := g.current.Load()
