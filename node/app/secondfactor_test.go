@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/csv"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -104,7 +105,14 @@ func TestAuditExportKeepsTextAsText(t *testing.T) {
 	n := start(t, settings(t.TempDir()), app.Options{})
 	const name = "=1+1,\n\"@Zähler\""
 	caller{t, n.api}.do("POST", platform.ObjectsPath, string(must[[]byte](t)(json.Marshal(map[string]string{"name": name}))))
-	out, _ := typed(t, n)(0, "", "audit", "export", "--from", "1h")
+	var out string
+	check(t, apptest.Eventually(func() error { // the entry is written after the response
+		out, _ = typed(t, n)(0, "", "audit", "export", "--from", "1h")
+		if !strings.Contains(out, "Zähler") {
+			return errors.New("the export lacks the new object:\n" + out)
+		}
+		return nil
+	}))
 	rows := must[[][]string](t)(csv.NewReader(strings.NewReader(out)).ReadAll())
 	var changes []struct{ Attribute, NewValue any }
 	check(t, json.Unmarshal([]byte(rows[1][7]), &changes))
