@@ -63,7 +63,11 @@ func (l *logger) log(level slog.Level, text string) {
 		return
 	}
 	if dropped, ok := l.allow(time.Now()); ok {
-		l.to.Log(context.Background(), level, "members: "+text, "dropped_before", dropped)
+		var fields []any
+		if dropped > 0 {
+			fields = []any{"lines_dropped_before", dropped}
+		}
+		l.to.Log(context.Background(), level, "members: "+text, fields...)
 	}
 }
 

@@ -83,7 +83,7 @@ func (e *Engine) fetched(g *group, msg pb.Message, a arrival, err error) {
 	_ = g.node.Step(msg) // raft says no where it has gone on meanwhile
 	g.touch()
 	e.kept.Add(int64(a.kept))
-	e.o.Log.Info("fetched a shard snapshot from another node", "shard", int(g.shard), "entry", a.as.index, "copied", a.copied, "kept", a.kept)
+	e.o.Log.Info("fetched a shard snapshot from another node", "shard", int(g.shard), "log_index", a.as.index, "copied_bytes", a.copied, "kept_bytes", a.kept)
 }
 
 // wait lets time pass, unless the engine ends.

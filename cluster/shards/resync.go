@@ -88,7 +88,7 @@ func (e *Engine) installResync(r resync, base uint64, a arrival, err error) {
 	}
 	g.partial = a.partial
 	e.replaceState(g, rd, r.written, func() error {
-		e.o.Log.Info("repaired the local replica of a shard from another node", "shard", int(g.shard), "copied", a.copied, "kept", a.kept)
+		e.o.Log.Info("repaired the local replica of a shard from another node", "shard", int(g.shard), "copied_bytes", a.copied, "kept_bytes", a.kept)
 		err := g.open()
 		r.done(err)
 		return err

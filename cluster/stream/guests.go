@@ -108,7 +108,7 @@ func (r *guests) refuse(c *pipe, p purpose, g *guest) string {
 	case known:
 		return ""
 	case p == forFrames:
-		return fmt.Sprintf("node %s is not a cluster member known to node %s", c.peer.ID, r.o.Self.ID)
+		return fmt.Sprintf("node %s is not a cluster member known to node %s, which is normal for a moment after either of them has started", c.peer.ID, r.o.Self.ID)
 	case g == nil && r.strangers() >= r.o.MaxStrangers:
 		return fmt.Sprintf("the limit of %d connected nodes that are not cluster members has been reached", r.o.MaxStrangers)
 	}

@@ -20,6 +20,7 @@ import (
 	"dormouse/internal/util/timing"
 	"dormouse/node/backup"
 	"dormouse/node/config"
+	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/internal/upkeep/datadir"
 	"dormouse/node/tracer"
 	"dormouse/persistence/store"
@@ -74,6 +75,10 @@ func (a *App) openStore(o Options) error {
 		return err
 	}
 	a.logger.Info("opened the data directory", "dir", a.config.Data, "shards", int(a.store.Shards()))
+	if a.store.Shards() > feed.MaxTextShards {
+		a.logger.Warn("the cluster has too many shards for clients to resume their event streams; only a new cluster can have fewer",
+			"shards", int(a.store.Shards()), "limit", feed.MaxTextShards)
+	}
 	a.logMemory()
 	return nil
 }

@@ -102,9 +102,6 @@ func (a *App) socketEvents() ingress.Events {
 
 func (a *App) storeEvents() store.Events {
 	return store.Events{
-		SpaceChanged: func(from, to store.Space, available int64) {
-			a.logger.Warn("the disk space status changed", "was", from.String(), "is", to.String(), "available", available)
-		},
 		Stuck: func(stuck bool, since time.Time) {
 			if stuck {
 				a.logger.Error("the disk is not responding; this node will not lead any shards until the disk responds again", "since", since)

@@ -84,7 +84,7 @@ func askToRebuild(ctx context.Context, c config.Config, request rebuild.Request)
 
 // stopForRebuild makes a running node fail with its damage, but only if the cluster can do without it.
 func (a *App) stopForRebuild(ctx context.Context, own health.Report) error {
-	damage := store.Damage{File: own.Disk.LostFile, What: "was deleted or replaced"}
+	damage := store.DamageOfLostFile(own.Disk.LostFile)
 	for _, d := range a.store.Health().Damage {
 		if d.AffectsNode {
 			damage = d

@@ -165,7 +165,7 @@ var settings = slices.Concat(
 	mailSettings,
 	under(clusterTopic,
 		numbers("shards", "number of shards (partitions) across which the devices are distributed; "+
-			"the number cannot be changed after the first start", func(c *Config) *int { return &c.Shards }),
+			"the number cannot be changed after the first start, and event streams cannot be resumed with more than 256", func(c *Config) *int { return &c.Shards }),
 		texts("cluster", "ADDR", "listen address for traffic between nodes; the node uses this port and the next two ports; "+
 			"if not set, the node runs standalone", func(c *Config) *string { return &c.Cluster }),
 		texts("node", "NAME", "name of this node, which must be unique in the cluster", func(c *Config) *string { return &c.Node }),

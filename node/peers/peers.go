@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"math/rand/v2"
 	"net"
 	"net/netip"
@@ -67,6 +68,10 @@ type Peers struct {
 	nonce uint64        // of this run (compare.go)
 	met   chan struct{} // gossip has told of a node
 	greet chan struct{} // a hello may succeed now
+
+	// The hello loop warns about each reason for a failure once, and not before warnAfter.
+	warnAfter   time.Time
+	warnedAbout string
 
 	toldLevel format.Level // by gossip; the placement loop changes it
 
@@ -211,6 +216,7 @@ func (p *Peers) Start(e Engine) error {
 	p.members = m
 	ctx, cancel := context.WithCancel(context.Background())
 	p.cancel = cancel
+	p.warnAfter = time.Now().Add(helloEvery) // the first hello usually comes before gossip has found another node
 	p.group.Go(func() { p.run(ctx, placeEvery, nil, p.placeOnce) })
 	p.group.Go(func() { p.run(ctx, leadsEvery, p.news, func(context.Context) { p.tellLeads() }) })
 	p.group.Go(func() { p.run(ctx, helloEvery, p.greet, p.hello) })
@@ -263,7 +269,11 @@ func (p *Peers) gossip(events []members.Event, _ []members.Member) {
 		if e.Member.ID == p.o.Self.ID {
 			continue
 		}
-		p.o.Log.Info("node "+e.Kind.String(), "name", e.Member.Name, "node", e.Member.ID.String(), "address", e.Member.Addr.String())
+		level := slog.LevelInfo
+		if e.Kind == members.Updated { // every node announces each new topology that it follows
+			level = slog.LevelDebug
+		}
+		p.o.Log.Log(context.Background(), level, "node "+e.Kind.String(), "name", e.Member.Name, "node", e.Member.ID.String(), "address", e.Member.Addr.String())
 		p.mu.Lock()
 		n := p.nodes[e.Member.ID]
 		if n == nil {

@@ -179,6 +179,15 @@ var changes = map[ring.MoveKind]shards.Change{
 	ring.Demote: shards.Demote, ring.Remove: shards.Remove,
 }
 
+// moveMessages has the log message for each kind of completed move.
+var moveMessages = map[ring.MoveKind]string{
+	ring.AddLearner: "gave a node a new replica of a shard, which does not vote yet",
+	ring.Promote:    "made a node's replica of a shard a voter",
+	ring.Transfer:   "handed the leadership of a shard to another node",
+	ring.Demote:     "made a node's replica of a shard a non-voter",
+	ring.Remove:     "removed a node's replica from a shard",
+}
+
 // move makes a change of a group that this node leads.
 func (p *Peers) move(ctx context.Context, m ring.Move) {
 	p.place.mu.Lock()
@@ -187,12 +196,13 @@ func (p *Peers) move(ctx context.Context, m ring.Move) {
 	}
 	p.place.moving[m.Shard] = m.Kind
 	p.place.mu.Unlock()
+	name, _ := p.nameOf(m.Node)
 	done := func(err error) {
 		p.place.mu.Lock()
 		delete(p.place.moving, m.Shard)
 		p.place.mu.Unlock()
 		if err == nil {
-			p.o.Log.Info("moved " + m.String())
+			p.o.Log.Info(moveMessages[m.Kind], "shard", int(m.Shard), "name", name, "node", m.Node.String())
 		} else if !errors.Is(err, shards.ErrMove) {
 			p.o.Log.Debug("could not move "+m.String(), "error", err)
 		}
@@ -213,9 +223,13 @@ func (p *Peers) hello(ctx context.Context) {
 	}
 	if err = p.sayHello(ctx, want); err == nil {
 		p.fault.Store(nil)
-	} else if text, last := err.Error(), p.fault.Load(); (last == nil || text != *last) && ctx.Err() == nil {
+		p.warnedAbout = ""
+	} else if text := err.Error(); ctx.Err() == nil {
 		p.fault.Store(&text)
-		p.o.Log.Warn("the cluster has not accepted this node yet", "reason", text)
+		if text != p.warnedAbout && time.Now().After(p.warnAfter) {
+			p.warnedAbout = text
+			p.o.Log.Warn("the cluster has not accepted this node yet", "reason", text)
+		}
 	}
 	if errors.Is(err, ErrFormat) {
 		p.o.Unfit(err)

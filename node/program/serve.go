@@ -20,7 +20,7 @@ import (
 // runNode reads the settings, and runs a node until it stops.
 func runNode(args []string, system cli.System) error {
 	level := new(slog.LevelVar)
-	logger := slog.New(slog.NewTextHandler(system.Err, &slog.HandlerOptions{Level: level}))
+	logger := newLogger(system.Err, level)
 	c, err := readSettings(args, logger)
 	switch {
 	case errors.Is(err, config.ErrHelp):
@@ -126,7 +126,7 @@ func runUntilStop(c config.Config, o app.Options, hangups <-chan os.Signal) erro
 		case <-hangups:
 			_ = node.Reload() // Reload logs its errors, and the node keeps running
 		case <-stopping.Done():
-			logger.Info("stopping", "signal", context.Cause(stopping).Error())
+			logger.Info("stopping", "reason", context.Cause(stopping).Error())
 			return node.Stop()
 		case err := <-node.Failed():
 			if errors.Is(err, app.ErrStopAsked) {

@@ -29,6 +29,11 @@ func (s *Store) Lost() (path string, lost bool) {
 	return "", false
 }
 
+// DamageOfLostFile describes a file that Store.Lost has reported.
+func DamageOfLostFile(file string) Damage {
+	return Damage{File: file, What: "was deleted or replaced"}
+}
+
 // watchFiles checks periodically that the store's files still exist. The check can block on Pebble, so it has
 // its own goroutine and does not hold up the store's other periodic checks (Store.watch).
 func (s *Store) watchFiles(o Options) {

@@ -66,7 +66,7 @@ func (s *Store) VerifyFiles(position uint64, step func(ScrubProgress) error) err
 	s.updateLost(s.options)
 	path, isLost := s.Lost()
 	if isLost {
-		progress.Found = append(progress.Found, Damage{File: s.options.FS.PathBase(path), What: "was deleted or replaced"}.String())
+		progress.Found = append(progress.Found, DamageOfLostFile(s.options.FS.PathBase(path)).String())
 	}
 	s.updateFindings()
 	stepErr := step(progress)

@@ -245,7 +245,7 @@ func (s *Store) watch(every time.Duration) {
 }
 
 func (s *Store) spaceChanged(from, to Space, available int64) {
-	s.log.Warn("store: the disk space status changed", "was", from.String(), "is", to.String(), "available", available)
+	s.log.Warn("store: the disk space status changed", "was", from.String(), "is", to.String(), "available", fmt.Sprintf("%dMiB", available>>20))
 	if s.events.SpaceChanged != nil {
 		s.events.SpaceChanged(from, to, available)
 	}
