@@ -176,7 +176,7 @@ func TestOutage(t *testing.T) {
 	w.press("Dismiss")
 	w.press("Dismiss until tomorrow")
 	w.press("Dismissed: 1")
-	w.see("admin dismissed this until tomorrow")
+	w.see("admin dismissed this group until tomorrow")
 	w.press("Restore")
 	w.until("no problem aside", `!document.querySelector("#problems .others")`)
 	w.press(fmt.Sprint("Show ", o.locks, " devices"))

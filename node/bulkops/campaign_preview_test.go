@@ -30,10 +30,10 @@ func TestPreviewExaminesEachKindOfTargets(t *testing.T) {
 		group := w.group(slices.Concat(north[:4], south, relays)...)
 		nested := w.group(group, north[0], north[7])
 		for targets, want := range map[string]string{
-			fmt.Sprintf(`{"groupId":%s}`, nested):             "8 = 5 + [{The device does not meet the requirement north. 2} {The device is not an LwM2M device. 1}]",
-			`{"filter":"*"}`:                                  "10 = 8 + [{The device does not meet the requirement north. 2}]",
+			fmt.Sprintf(`{"groupId":%s}`, nested):             "8 = 5 + [{The device does not meet the requirement “north”. 2} {The device is not an LwM2M device. 1}]",
+			`{"filter":"*"}`:                                  "10 = 8 + [{The device does not meet the requirement “north”. 2}]",
 			`{"filter":"west"}`:                               "0 = 0 + []",
-			fmt.Sprintf(`{"groupId":%s}`, group):              "7 = 4 + [{The device does not meet the requirement north. 2} {The device is not an LwM2M device. 1}]",
+			fmt.Sprintf(`{"groupId":%s}`, group):              "7 = 4 + [{The device does not meet the requirement “north”. 2} {The device is not an LwM2M device. 1}]",
 			fmt.Sprintf(`{"deviceIds":[%s,%[1]s]}`, north[0]): "1 = 1 + []",
 		} {
 			v, err := w.previewOf(targets, `,"requires":"north"`)
@@ -159,7 +159,7 @@ func TestWordsForValuesAreCheckedBeforeTheyAreStored(t *testing.T) {
 		pass(time.Minute)
 		w.Env.Level = func() format.Level { return format.Fourth }
 		refused("/0/0/5:*", "secret")
-		if v, err := w.previewOf(`{"filter":"-/3/0/9:*"}`, `,"requires":"/3/0/9>20"`); err != nil || fmt.Sprint(v.Unfit) != "[{The device does not meet the requirement /3/0/9:>20. 2}]" {
+		if v, err := w.previewOf(`{"filter":"-/3/0/9:*"}`, `,"requires":"/3/0/9>20"`); err != nil || fmt.Sprint(v.Unfit) != "[{The device does not meet the requirement “/3/0/9:>20”. 2}]" {
 			t.Errorf("%+v, %v", v, err)
 		}
 	})

@@ -176,7 +176,7 @@ func (f *Fleet) searchCluster(ctx context.Context, s words.Search, request searc
 			break
 		}
 		if lastTry {
-			gaps.Missing = append(gaps.Missing, newUnansweredShards(remaining, "", "The shards are moving to another node.").MissingShards)
+			gaps.Missing = append(gaps.Missing, newUnansweredShards(remaining, "", "The shards are changing their leader, or cannot elect one.").MissingShards)
 		}
 	}
 	all.trimToPage(request.Limit, ordering)

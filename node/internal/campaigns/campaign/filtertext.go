@@ -29,11 +29,15 @@ func DescribeFilter(typed string) string {
 
 // describeUnmet returns the reason for skipping a device that does not match one term of the plan's requirements.
 func describeUnmet(term string) string {
-	clauses := describeTerms(term)
-	if len(clauses) == 1 {
-		term = "that its " + clauses[0]
+	unwanted, isNegated := strings.CutPrefix(term, "-")
+	clauses := describeTerms(unwanted)
+	switch {
+	case len(clauses) != 1:
+		return "The device does not meet the requirement “" + term + "”."
+	case isNegated:
+		return "The device does not meet the requirements, because its " + clauses[0] + "."
 	}
-	return "The device does not meet the requirement " + term + "."
+	return "The device does not meet the requirement that its " + clauses[0] + "."
 }
 
 // describeTerms returns a clause for each term of a search filter, or nil if one of the terms has no wording.
@@ -69,9 +73,11 @@ func describeTerm(term *filter.Word) string {
 		}
 		values = append(values, comparisonWords[v.Op]+text)
 	}
-	verb := " is "
-	if term.Not {
-		verb = " is not "
+	switch {
+	case !term.Not:
+		return subject + " is " + strings.Join(values, " or ")
+	case len(values) == 1:
+		return subject + " is not " + values[0]
 	}
-	return subject + verb + strings.Join(values, " or ")
+	return subject + " is neither " + strings.Join(values, " nor ")
 }

@@ -57,7 +57,7 @@ type fleetAlarmsPage struct {
 	HasAllTypes      bool // Types is complete, so the user need not type one
 	DeviceGroups     []forms.Choice
 	DeviceGroup      web.Link // the selected device group, if there is one
-	Groups           []fleetsummary.ProblemRow
+	Groups           alarmGroups
 	Tabs             []web.Tab
 	Rows             []fleetAlarmRow
 	New              int // number of alarms raised since the page was loaded
@@ -68,6 +68,12 @@ type fleetAlarmsPage struct {
 	Loaded               string // when the page was loaded; "acknowledge all" leaves newer alarms alone
 	Found, Active        string // the matching and the unacknowledged alarms; see describeAll
 	ClearAll, AckRequest string
+}
+
+// alarmGroups is the section "By type".
+type alarmGroups struct {
+	Rows    []fleetsummary.ProblemRow
+	HasMore bool
 }
 
 type fleetAlarmRow struct {
@@ -130,14 +136,24 @@ func newFleetAlarmsPage(choice fleetsummary.AlarmFilter, all, chosen *backend.Al
 		p.Tabs = append(p.Tabs, t)
 	}
 	p.addTypes(all)
-	for i := range all.Groups {
-		g := &all.Groups[i]
-		if all.Total >= devicesearch.FewDevices && choice.Matches(g) && choice.Type == "" &&
-			len(p.Groups) < fleetsummary.MaxAlarmGroups {
-			p.Groups = append(p.Groups, fleetsummary.AlarmGroupRow(g, choice.Group, c))
-		}
+	if all.Total >= devicesearch.FewDevices && choice.Type == "" && choice.Status != "CLEARED" {
+		p.addGroups(all, c)
 	}
 	return p
+}
+
+// addGroups adds the most severe groups of open alarms that match the filter, and says whether there are more.
+func (p *fleetAlarmsPage) addGroups(all *backend.AlarmGroups, c words.Clock) {
+	for i := range all.Groups {
+		g := &all.Groups[i]
+		switch {
+		case !p.Choice.Matches(g):
+		case len(p.Groups.Rows) < fleetsummary.MaxAlarmGroups:
+			p.Groups.Rows = append(p.Groups.Rows, fleetsummary.AlarmGroupRow(g, p.Choice.Group, c))
+		default:
+			p.Groups.HasMore = true
+		}
+	}
 }
 
 // addHeading counts the open alarms that match the chosen severity and type, whichever tab is shown.

@@ -118,12 +118,12 @@ func (p *overviewPage) readSidebars(v *web.Visit, vocabulary auditlog.Vocabulary
 		wanted bool
 		read   func(*web.Visit) error
 	}{
-		{"The audit log", p.CanAudit, func(v *web.Visit) error { return p.readAudit(v, vocabulary) }},
 		{"The cluster", p.CanOperateCluster, p.readCluster},
 		{"The device", single, p.readOnlyDevice},
 		{"The list of rejected devices", true, p.readUnknownDevices},
 		{"The campaigns", true, p.readCampaigns},
 		{"The alarms", v.Can(access.DataRead), p.readAlarms},
+		{"The audit log", p.CanAudit, func(v *web.Visit) error { return p.readAudit(v, vocabulary) }},
 	} {
 		if !side.wanted {
 			continue

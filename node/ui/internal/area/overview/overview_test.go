@@ -16,13 +16,13 @@ func TestOverviewSentence(t *testing.T) {
 		return []backend.Problem{{Group: triage.Group{Kind: triage.Late, Count: n}, Aside: aside}}
 	}
 	for want, o := range map[string]backend.Overview{
-		"All 9 devices are on time":                          {Total: 9, States: states{"asleep": 8, "awake": 1}},
-		"9 devices have not checked in yet":                  {Total: 9, States: states{"neverSeen": 9}},
-		"1 of 9 devices needs attention":                     {Total: 9, Problems: late(1, nil)},
-		"None of 9 devices needs attention":                  {Total: 9, States: states{"asleep": 5, "late": 4}, Problems: late(4, &backend.Aside{})},
-		"Your first device needs attention":                  {Total: 1, Problems: late(1, nil)},
-		"The devices are being counted":                      {Total: 9, States: states{"asleep": 9}, Gaps: backend.Gaps{Counting: 1}},
-		"The state of some devices is currently unavailable": {Total: 9, States: states{"asleep": 9}, Gaps: backend.Gaps{Missing: make([]backend.MissingShards, 1)}},
+		"All 9 devices are on time":                                   {Total: 9, States: states{"asleep": 8, "awake": 1}},
+		"9 devices have not checked in yet":                           {Total: 9, States: states{"neverSeen": 9}},
+		"1 of 9 devices needs attention":                              {Total: 9, Problems: late(1, nil)},
+		"No device needs attention, apart from 4 in dismissed groups": {Total: 9, States: states{"asleep": 5, "late": 4}, Problems: late(4, &backend.Aside{})},
+		"Your first device needs attention":                           {Total: 1, Problems: late(1, nil)},
+		"The devices are being counted":                               {Total: 9, States: states{"asleep": 9}, Gaps: backend.Gaps{Counting: 1}},
+		"The state of some devices is currently unavailable":          {Total: 9, States: states{"asleep": 9}, Gaps: backend.Gaps{Missing: make([]backend.MissingShards, 1)}},
 	} {
 		if got := overviewSentence(&o); got != want {
 			t.Errorf("%q, want %q", got, want)

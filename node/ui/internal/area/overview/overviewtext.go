@@ -26,6 +26,17 @@ func countProblemDevices(o *backend.Overview) (n int64) {
 	return n
 }
 
+// countDismissedDevices counts the known devices whose problem somebody has dismissed. A device that joins a dismissed
+// group later is among them.
+func countDismissedDevices(o *backend.Overview) (n int64) {
+	for _, p := range o.Problems {
+		if p.Aside != nil && p.Kind != triage.Unlisted {
+			n += p.Count
+		}
+	}
+	return n
+}
+
 // newOverviewPage builds the parts of the page that the API's overview provides.
 func newOverviewPage(o *backend.Overview, c words.Clock) *overviewPage {
 	p := &overviewPage{
@@ -109,6 +120,7 @@ func describeFailedOperations(counts *backend.OperationCounts) string {
 // overviewSentence summarises the state of the devices in one sentence.
 func overviewSentence(o *backend.Overview) string {
 	bad := countProblemDevices(o)
+	dismissed := countDismissedDevices(o)
 	all := words.Count(o.Total, "device")
 	inTime := o.States["awake"] + o.States["asleep"] + o.States["alwaysOn"]
 	switch {
@@ -122,6 +134,8 @@ func overviewSentence(o *backend.Overview) string {
 		return "Your first device"
 	case bad > 0:
 		return fmt.Sprintf("%s of %s %s attention", words.Number(bad), all, prose.OneOrMany(bad, "needs", "need"))
+	case dismissed > 0:
+		return "No device needs attention, apart from " + words.Number(dismissed) + " in dismissed groups"
 	case inTime == o.Total:
 		return "All " + all + " are on time"
 	case o.States["neverSeen"] == o.Total:
@@ -151,6 +165,10 @@ func overviewDetail(o *backend.Overview, c words.Clock) string {
 		}
 		parts = append(parts, who+" fall into "+words.Count(groups, "group")+".")
 	}
+	dismissed := countDismissedDevices(o)
+	if dismissed > 0 && countProblemDevices(o) > 0 {
+		parts = append(parts, words.Number(dismissed)+prose.OneOrMany(dismissed, " more is", " more are")+" in dismissed groups.")
+	}
 	if n := o.States["asleep"]; n > 1 && !o.HalfAwakeBy.IsZero() {
 		parts = append(parts, words.Number(n)+" devices are asleep. "+
 			"Half of them are expected to check in by about "+c.At(o.HalfAwakeBy)+".")
@@ -179,9 +197,9 @@ func newProblemRow(o *backend.Overview, p *backend.Problem, c words.Clock) fleet
 		r.Button = "Show the devices"
 	}
 	if a := p.Aside; a != nil {
-		r.Aside = a.By + " dismissed this permanently."
+		r.Aside = a.By + " dismissed this group permanently."
 		if !a.Until.IsZero() {
-			r.Aside = a.By + " dismissed this until " + c.At(a.Until) + "."
+			r.Aside = a.By + " dismissed this group until " + c.At(a.Until) + "."
 		}
 	}
 	return r

@@ -3,11 +3,13 @@ package auditlog
 import (
 	"cmp"
 	"encoding/json"
+	"net/http"
 	"net/url"
 	"regexp"
 	"strings"
 
 	"dormouse/codec/platform"
+	"dormouse/node/client"
 	"dormouse/node/ui/internal/kit/prose"
 )
 
@@ -52,13 +54,36 @@ func (r *Record) object() auditedObject {
 // nameResolver finds the names for the sentences of one page. It caches its results, so that it requests each managed
 // object from the API only once.
 type nameResolver struct {
-	get     func(path string, query url.Values, result any) error
+	request func(path string, query url.Values, result any) error
+	outage  error                     // see get
 	current map[string]*auditedObject // by ID
 	former  map[string]string         // the labels of deleted objects, by ID
 }
 
 func newNameResolver(get func(path string, query url.Values, result any) error) *nameResolver {
-	return &nameResolver{get: get, current: map[string]*auditedObject{"": {}}, former: map[string]string{"": ""}}
+	return &nameResolver{request: get, current: map[string]*auditedObject{"": {}}, former: map[string]string{"": ""}}
+}
+
+// get reads from the API. After the cluster has once been unavailable, it makes no further requests, because each of
+// them could wait for seconds for a shard that has no leader.
+func (n *nameResolver) get(path string, query url.Values, result any) error {
+	if n.outage != nil {
+		return n.outage
+	}
+	err := n.request(path, query, result)
+	if client.StatusCode(err) == http.StatusServiceUnavailable {
+		n.outage = err
+	}
+	return err
+}
+
+// unlessOutage returns the description of something that was not found. After an outage, it may still exist, and the
+// result is instead.
+func (n *nameResolver) unlessOutage(description, instead string) string {
+	if n.outage != nil {
+		return instead
+	}
+	return description
 }
 
 // object returns a managed object as it is now. The result is empty if the object cannot be read.
@@ -101,9 +126,10 @@ func (n *nameResolver) formerLabel(id string) (label string) {
 	return label
 }
 
-// label returns the shortened label of a managed object, or "an unknown object" if no label can be found.
+// label returns the shortened label of a managed object, or a general description if no label can be found.
 func (n *nameResolver) label(id string) string {
-	return prose.ClipForSentence(cmp.Or(n.knownLabel(id), "an unknown object"))
+	label := n.knownLabel(id)
+	return prose.ClipForSentence(cmp.Or(label, n.unlessOutage("an unknown object", "the object "+id)))
 }
 
 // objectID matches a number that may be the ID of a managed object. IDs are random 64-bit numbers, so they practically
@@ -227,5 +253,5 @@ func (n *nameResolver) describeDeviceItem(text, device string) string {
 	if device != "" {
 		parts = append(parts, "of "+n.label(device))
 	}
-	return cmp.Or(strings.Join(parts, " "), "that has since been deleted")
+	return cmp.Or(strings.Join(parts, " "), n.unlessOutage("that has since been deleted", "that cannot be looked up at the moment"))
 }

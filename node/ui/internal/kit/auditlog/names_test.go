@@ -3,9 +3,13 @@ package auditlog
 import (
 	"encoding/json"
 	"errors"
+	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
+
+	"dormouse/node/client"
 )
 
 func TestAuditSentencesHaveNamesInPlaceOfIDs(t *testing.T) {
@@ -83,5 +87,18 @@ func TestAuditSentencesHaveNamesInPlaceOfIDs(t *testing.T) {
 		if got := strings.Join(strings.Fields(line.Did+" "+line.What+" "+line.Detail), " "); got != c.want {
 			t.Errorf("%s %s: %q, want %q", c.activity, c.what, got, c.want)
 		}
+	}
+}
+
+func TestNamesWaitOnlyOnceForAnUnavailableCluster(t *testing.T) {
+	requests := 0
+	names := newNameResolver(func(string, url.Values, any) error {
+		requests++
+		return &client.Error{Status: http.StatusServiceUnavailable}
+	})
+	got := []string{names.label("1"), names.label("2"), names.describeDeviceItem("", "")}
+	want := []string{"the object 1", "the object 2", "that cannot be looked up at the moment"}
+	if requests != 1 || !slices.Equal(got, want) {
+		t.Errorf("%d requests, and %q", requests, got)
 	}
 }
