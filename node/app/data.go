@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -52,8 +53,12 @@ func (a *App) openStore(o Options) error {
 	if a.config.Cluster != "" && options.Shards == defaultShards {
 		options.Shards = 0 // a node that has joined without --shards has the cluster's number
 	}
+	var joinErr error // store.Open would present it as a problem of the data directory
 	if a.config.Cluster != "" && len(a.config.Join) > 0 {
-		options.Create = a.join
+		options.Create = func() (shards ids.Shards, key ids.Key, _ error) {
+			shards, key, joinErr = a.join()
+			return shards, key, joinErr
+		}
 	}
 	if err := backup.CheckStart(a.config.Data, options.Create != nil && !a.mayFound()); err != nil {
 		return err
@@ -72,7 +77,7 @@ func (a *App) openStore(o Options) error {
 		if errors.Is(err, store.ErrFull) {
 			return errors.Join(a.interrupted(), err)
 		}
-		return err
+		return cmp.Or(joinErr, err)
 	}
 	a.logger.Info("opened the data directory", "dir", a.config.Data, "shards", int(a.store.Shards()))
 	if a.store.Shards() > feed.MaxTextShards {

@@ -46,9 +46,13 @@ func (p *Peers) missingMajority() (f backend.Finding, missing bool) {
 		names = append(names, name)
 	}
 	slices.Sort(names)
+	count := fmt.Sprintf("%d of %d", lost, len(all))
+	if lost < len(all) { // this node knows little about the shards of which it has no replica
+		count = "At least " + count
+	}
 	return backend.Finding{
 		Code:     backend.FindingNoMajority,
-		Sentence: fmt.Sprintf("%d of %d shards have lost their majority, because these nodes are down or unreachable: %s.", lost, len(all), strings.Join(names, ", ")),
+		Sentence: fmt.Sprintf("%s shards have lost their majority, because these nodes are down or unreachable: %s.", count, strings.Join(names, ", ")),
 		Cure:     "Start or reconnect these nodes. Only if their data is permanently lost, run: dormouse unsafe-recover all",
 	}, true
 }

@@ -126,13 +126,10 @@ func (g *Guard) MaintenanceTime(now time.Time) time.Time {
 }
 
 // WhenReached returns the time on the clock at which the maintenance time will reach t, if the node keeps running.
-// That is later than t while the maintenance time is catching up with the clock.
+// That is later than t while the maintenance time is catching up with the clock, and is never before now.
 func (g *Guard) WhenReached(t, now time.Time) time.Time {
 	remaining := t.Sub(g.MaintenanceTime(now))
-	if remaining <= 0 {
-		return t
-	}
-	return timing.Max(t, now.Add(remaining/maxSpeed))
+	return timing.Max(t, now.Add(max(0, remaining)/maxSpeed))
 }
 
 // RecordTime implements endpoint.Clock.

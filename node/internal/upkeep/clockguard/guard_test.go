@@ -176,7 +176,7 @@ func TestWhenTheMaintenanceTimeReachesADate(t *testing.T) {
 		now := time.Now()
 		g := &Guard{started: now}
 		g.current.Store(&sample{state: state{Limit: now.Add(-6 * day)}}) // the node was switched off for six days
-		for date, want := range map[time.Duration]time.Duration{-7 * day: -7 * day, -2 * day: 2 * day, 2 * day: 4 * day, 9 * day: 9 * day} {
+		for date, want := range map[time.Duration]time.Duration{-7 * day: 0, -2 * day: 2 * day, 2 * day: 4 * day, 9 * day: 9 * day} {
 			got := g.WhenReached(now.Add(date), now).Sub(now)
 			if got != want {
 				t.Errorf("%v is reached after %v, want %v", date, got, want)

@@ -13,7 +13,7 @@ func (p Progress) Describe() string {
 		return ""
 	}
 	text := fmt.Sprintf("Copying %s to %s", formatCount(p.ReplicasLeft, "more replica"), strings.Join(p.Receivers, ", "))
-	if p.BytesTotal > 0 {
+	if p.BytesTotal > 0 && !p.Partial { // a partial total would make the job look nearly done
 		text += fmt.Sprintf(": %s of about %s done", formatBytes(p.BytesDone), formatBytes(p.BytesTotal))
 	}
 	switch {

@@ -30,7 +30,7 @@ func TestProgress(t *testing.T) {
 		"a voter copies a snapshot":  {up, "abc abd//abd abd//abd/d", reports{"a": leader, "d": halfway}, "1 more replica to d: 150 B of about 300 B"},
 		"not started":                {up, join, reports{"a": leader, "d": {}}, "not known yet"},
 		"a dead receiver":            {"up up up down", join, reports{"a": leader}, "cannot finish while d is down"},
-		"an old leader":              {up, join, reports{"d": halfway}, "do not report"},
+		"an old leader":              {up, join, reports{"d": halfway}, "replicas to d. The time left is unknown"},
 		"an old receiver":            {up, join, reports{"a": leader}, "do not report"},
 	} {
 		if got := SumProgress(layout(tc.nodes, tc.shards), tc.reports, nil).Describe(); !strings.Contains(got, tc.want) || tc.want == "" && got != "" {
