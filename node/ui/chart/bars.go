@@ -1,6 +1,7 @@
 package chart
 
 import (
+	"math"
 	"slices"
 	"time"
 )
@@ -12,7 +13,7 @@ func ScaleFromZero(points []Point) Scale {
 	}
 	scale := ScaleOf(append(slices.Clip(points), Point{}))
 	if !slices.ContainsFunc(points, func(p Point) bool { return p.High > 0 }) {
-		scale.Low = -2 * scale.Step // zero is the highest label
+		scale.Low = max(-2*scale.Step, -math.MaxFloat64) // zero is the highest label
 	}
 	return scale
 }

@@ -18,8 +18,6 @@ type problemList struct {
 // loadProblems lists the devices in the user's scope that need attention, and groups their open alarms. A failure
 // does not affect the rest of the page.
 func loadProblems(v *web.Visit) *problemList {
-	v, cancel := web.WithTimeout(v, web.SidebarTimeout)
-	defer cancel()
 	p := &problemList{}
 	p.addDevices(v)
 	p.addAlarms(v)
@@ -27,6 +25,8 @@ func loadProblems(v *web.Visit) *problemList {
 }
 
 func (p *problemList) addDevices(v *web.Visit) {
+	v, cancel := web.WithTimeout(v, web.SidebarTimeout)
+	defer cancel()
 	census, err := devicesearch.Count(v, filter.Search{})
 	switch {
 	case err != nil:
@@ -38,6 +38,8 @@ func (p *problemList) addDevices(v *web.Visit) {
 }
 
 func (p *problemList) addAlarms(v *web.Visit) {
+	v, cancel := web.WithTimeout(v, web.SidebarTimeout)
+	defer cancel()
 	var all backend.AlarmGroups
 	if err := v.Get(backend.AlarmGroupsPath, nil, &all); err != nil {
 		p.Missing = append(p.Missing, "The alarms cannot be loaded at the moment. "+web.AsError(err).Message)

@@ -43,6 +43,10 @@ func TestHeadlineNamesSevereAlarms(t *testing.T) {
 	if got := headline(&o, describeSevereAlarms(&alarms)); got != "2 of 47 devices need attention, and 1 major alarm is open" {
 		t.Error(got)
 	}
+	o.Problems[0].Aside = &backend.Aside{}
+	if got := headline(&o, describeSevereAlarms(&alarms)); !strings.Contains(got, "2 in dismissed groups, and 1 major alarm") {
+		t.Error(got)
+	}
 }
 
 func TestRepeatedChangesReadAsSentences(t *testing.T) {

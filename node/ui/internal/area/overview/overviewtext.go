@@ -81,7 +81,7 @@ func headline(o *backend.Overview, urgent string) string {
 	switch {
 	case urgent == "":
 		return overviewSentence(o)
-	case countProblemDevices(o) > 0 || !o.Gaps.None():
+	case countProblemDevices(o)+countDismissedDevices(o) > 0 || !o.Gaps.None():
 		return overviewSentence(o) + ", and " + urgent
 	}
 	return urgent
