@@ -143,22 +143,27 @@ func midnight(c words.Clock, days int) time.Time {
 	return time.Date(year, month, day+days, 0, 0, 0, 0, web.ZoneOf(c))
 }
 
-// readAudit adds today's audit entries. It skips sign-ins, and merges a run of equal actions by one
-// user.
+// readAudit adds today's audit entries.
 func (p *overviewPage) readAudit(v *web.Visit, vocabulary auditlog.Vocabulary) error {
 	lines, err := auditlog.LoadLines(v, vocabulary, url.Values{
 		"dateFrom": {midnight(v.Clock, 0).Format(time.RFC3339)}, "pageSize": {"50"},
 	})
+	p.Changes = append(p.Changes, changesOf(lines, v.Clock)...)
+	return err
+}
+
+// changesOf turns audit entries into changes. It skips sign-ins, and merges a run of equal actions by one user.
+func changesOf(lines []auditlog.Line, c words.Clock) (changes []changeLine) {
 	for i, line := range lines {
-		switch last := len(p.Changes) - 1; {
+		switch last := len(changes) - 1; {
 		case strings.HasPrefix(line.Did, "signed "): // signing in or out changes nothing
-		case last >= 0 && p.Changes[last].Audit.IsLike(&line):
-			p.Changes[last].Repeated = true
+		case last >= 0 && changes[last].Audit.IsLike(&line):
+			changes[last].Repeated = true
 		default:
-			p.Changes = append(p.Changes, changeLine{At: v.Clock.Moment(line.At), Audit: &lines[i], time: line.At})
+			changes = append(changes, changeLine{At: c.Moment(line.At), Audit: &lines[i], time: line.At})
 		}
 	}
-	return err
+	return changes
 }
 
 func (p *overviewPage) readCluster(v *web.Visit) error {
