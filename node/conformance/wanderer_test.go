@@ -36,6 +36,8 @@ type wanderer struct {
 	events []device.Event
 	mute   string // the URI of a server that never answers, for which nobody need wait
 
+	bootstrapURI string
+
 	// lossy: each third datagram is lost, both ways, and time passes as it does.
 	lossy bool
 	count int
@@ -74,6 +76,7 @@ func announced(t *testing.T, n *node, o device.Options, a account, fields string
 		}
 		fields += fmt.Sprintf(`,"bootstrapSecurityMode":"PSK","bootstrapPskId":%q,"bootstrapPskKey":"%x"`, identityOf(w.name), pskKey)
 	}
+	w.bootstrapURI = o.Bootstrap
 	reply, err := n.api.Expect(http.StatusCreated, http.MethodPost, platform.RegistrationsPath, fmt.Sprintf(`{"endpointId":%q,%s}`, w.name, fields))
 	check(t, err)
 	f, err := platform.ParseFragments(reply.Body)
@@ -123,7 +126,11 @@ func (w *wanderer) step() {
 	}
 	buffer := make([]byte, 4096)
 	n, err := 0, os.ErrDeadlineExceeded
-	for i := 0; i < idleReads && (w.mute == "" || w.at.URI != w.mute) && errors.Is(err, os.ErrDeadlineExceeded); i++ {
+	reads := idleReads
+	if w.isBeingBootstrapped() { // the node may be waiting for its disk before it sends the next request
+		reads *= 20
+	}
+	for i := 0; i < reads && (w.mute == "" || w.at.URI != w.mute) && errors.Is(err, os.ErrDeadlineExceeded); i++ {
 		_ = w.conn.SetReadDeadline(time.Now().Add(idleRead))
 		n, err = w.conn.Read(buffer)
 	}
@@ -135,6 +142,15 @@ func (w *wanderer) step() {
 			w.gives(w.device.Handle(time.Now().Add(w.ahead), b))
 		}
 	}
+}
+
+// isBeingBootstrapped reports whether the last thing that the device did was to serve a request of the bootstrap server.
+func (w *wanderer) isBeingBootstrapped() bool {
+	if w.at.URI != w.bootstrapURI || len(w.events) == 0 {
+		return false
+	}
+	last := w.events[len(w.events)-1]
+	return last.Kind == device.Served && methods[last.Method] != "POST" // a POST is the Bootstrap-Finish
 }
 
 // gives sends what the device says to whom it speaks now.
