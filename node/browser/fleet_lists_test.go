@@ -31,6 +31,9 @@ func TestAlarmsOfAllDevices(t *testing.T) {
 	w.see("101 open alarms, 1 critical")
 	w.see("Water runs for <b>six</b> hours")
 	w.inspect("alarms-many")
+	w.resize(phone)
+	w.until("room for the alarms", `document.querySelector(".alarms").getBoundingClientRect().top < 0.4 * innerHeight`)
+	w.resize(desktop)
 	w.press("Show 100 alarms")
 	w.see("Acknowledge all 100")
 
@@ -38,7 +41,8 @@ func TestAlarmsOfAllDevices(t *testing.T) {
 	raise("newcomer", "leak", "MAJOR", "Water runs")
 	w.see("1 new")
 	w.press("Acknowledge all 100")
-	w.see("2 are not acknowledged yet.")
+	w.see("101 of 102 open alarms")
+	w.see("1 is not acknowledged yet.")
 
 	w.press("Clear all 101…")
 	w.fill("Type 101 to confirm", "100")
