@@ -21,6 +21,7 @@ import (
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/log"
+	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 )
@@ -198,6 +199,21 @@ func (w *window) text() string {
 func (w *window) visit(path string) {
 	w.t.Helper()
 	w.do(chromedp.Navigate(w.base + path))
+}
+
+// back presses the browser's Back button. A script cannot do this reliably, because the browser may leave the page
+// before the script's result arrives. chromedp.NavigateBack waits for a load event, which htmx's history does not cause.
+func (w *window) back() {
+	w.t.Helper()
+	w.do(chromedp.Func(func(ctx context.Context, at *chromedp.Target) error {
+		history, err := cdp.Call(ctx, at, page.GetNavigationHistory, cdp.Empty{})
+		if err != nil {
+			return err
+		}
+		previous := history.Entries[history.CurrentIndex-1]
+		_, err = cdp.Call(ctx, at, page.NavigateToHistoryEntry, page.NavigateToHistoryEntryParams{EntryID: previous.ID})
+		return err
+	}))
 }
 
 // ask evaluates an expression in the page.

@@ -126,7 +126,7 @@ func TestDataOfManyDevices(t *testing.T) {
 	})()`)
 	w.until("the part in the address", `location.search.includes("from=") && location.search.includes("Cold")`)
 	w.see("with 1 outlier")
-	ask[bool](w, `history.back(), true`)
+	w.back()
 	w.see("with 2 outliers")
 	w.until("the chart of the day", `!location.search.includes("from=") && document.querySelectorAll("#charts canvas").length === 1`)
 

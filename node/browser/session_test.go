@@ -171,7 +171,7 @@ func TestBackAfterAForm(t *testing.T) {
 		ask[bool](w, `document.getElementById("endpointId").value = `+quoted(name)+`, true`)
 		w.press("Add device")
 		w.until("the device", `!location.pathname.endsWith("/new")`)
-		ask[bool](w, `history.back(), true`)
+		w.back()
 		w.see("Only the first step is required")
 		w.expected("422")
 	}
