@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/maintenance"
 	"dormouse/node/owner"
@@ -46,6 +47,7 @@ type Service struct {
 	succeeded atomic.Int64  // the time of the last successful backup, in Unix seconds
 	alive     context.Context
 	stop      context.CancelFunc
+	sleep     func(context.Context, time.Duration) bool // timing.Sleep, except in tests
 
 	read, reused atomic.Int64 // see ReadBytes and ReusedBytes
 }
@@ -58,12 +60,16 @@ const (
 	callTimeout = 30 * time.Second
 )
 
-var errStopping = backend.Refuse(backend.ErrBusy, "A node is shutting down. Try again.")
+var (
+	errStopping = backend.Refuse(backend.ErrBusy, "A node is shutting down. Try again.")
+	errDamaged  = backend.Refuse(backend.ErrBusy, "The data on the shard's leader is damaged. Run dormouse doctor.")
+)
 
 // New creates the backup service, and registers it with the request router o.Door to handle backup requests
 // from other nodes.
 func New(o Options) *Service {
 	s := &Service{o: o, running: make(chan struct{}, maxRunning), snapshots: snapshots{held: map[uint64]*backupSnapshots{}}}
+	s.sleep = timing.Sleep
 	s.alive, s.stop = context.WithCancel(context.Background())
 	o.Door.Handle(owner.KindBackup, s.serveOther)
 	return s
@@ -138,6 +144,9 @@ func (s *Service) serveOther(ctx context.Context, request, dst []byte) (ids.Shar
 		return 0, nil, owner.RequestError("the backup request from another node is malformed")
 	}
 	answer, err := s.serve(ctx, c)
+	if errors.Is(err, store.ErrDamaged) { // the other node would only learn of an internal error
+		err = errDamaged
+	}
 	return c.Shard, append(dst, answer...), err
 }
 

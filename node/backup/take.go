@@ -28,9 +28,6 @@ import (
 	"dormouse/persistence/seal"
 )
 
-// shardTries is the maximum number of attempts to copy one shard before the backup fails.
-const shardTries = 4
-
 // run holds the state of one backup that is in progress.
 type run struct {
 	*Service
@@ -130,7 +127,7 @@ func (r *run) write(ctx context.Context, to io.Writer) error {
 	for _, shard := range shards {
 		copied, err := r.copyOrRetry(ctx, shard)
 		if err != nil {
-			return fmt.Errorf("cannot back up shard %s: %w", backend.ShardName(shard), err)
+			return shardError{shard, err}
 		}
 		m.Shards = append(m.Shards, copied)
 		r.tally.finishShard()
@@ -227,29 +224,6 @@ func (r *run) openShard(ctx context.Context, shard ids.Shard) error {
 		return backend.Refuse(backend.ErrBusy, "Shard %s cannot be backed up. %s", name, why)
 	}
 	return err
-}
-
-// errClient marks a failure to write to the client's stream. Retrying the shard on another node cannot
-// fix such an error.
-var errClient = errors.New("cannot send the backup to the client")
-
-// copyOrRetry copies one shard to the backup stream. If the node that holds the snapshot fails, it
-// starts the shard again from a new snapshot, for up to shardTries attempts. Chunks that are identical
-// in both snapshots are not sent twice.
-func (r *run) copyOrRetry(ctx context.Context, shard ids.Shard) (archive.Shard, error) {
-	before := r.tally
-	copied, err := r.copyShard(ctx, shard)
-	for try := 1; try < shardTries && err != nil && ctx.Err() == nil && !errors.Is(err, errClient); try++ {
-		err = r.openShard(ctx, shard)
-		if err == nil && shard != ids.System {
-			err = r.openShard(ctx, ids.System) // the system group's snapshot must remain the newest
-		}
-		if err == nil {
-			r.tally = before
-			copied, err = r.copyShard(ctx, shard)
-		}
-	}
-	return copied, err
 }
 
 // copyShard lists the chunks of a shard's snapshot, sends the chunks that the client lacks, and returns

@@ -50,6 +50,7 @@ type pair struct {
 	level         format.Level
 	onCall        func(call) error // before the leader gets it; an error stops it
 	calling       sync.Mutex
+	waited        time.Duration // the sum of the pauses between attempts, which take no real time
 }
 
 func newPair(t testing.TB) *pair {
@@ -64,6 +65,10 @@ func newPair(t testing.TB) *pair {
 		})
 	}
 	p.asked, p.leader = node(p), node(nil)
+	p.asked.sleep = func(_ context.Context, pause time.Duration) bool {
+		p.waited += pause
+		return true
+	}
 	t.Cleanup(func() {
 		p.leader.Close()
 		check(p.store.Close())
