@@ -3,9 +3,7 @@ package auditlog
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -245,28 +243,6 @@ func (r *Record) detail(all Vocabulary, kind, verb string) string {
 	}
 	return prose.ClipForSentence(cmp.Or(r.Value("lwm2mEndpoint"), r.Value("endpointId"), r.Value("roles"),
 		r.Value("value")))
-}
-
-// describeChanges lists the first changed fields with their old and new values.
-func (r *Record) describeChanges() string {
-	var list []string
-	for _, c := range r.Changes {
-		before := prose.ClipForSentence(prose.FormatJSON(c.PreviousValue))
-		after := prose.ClipForSentence(prose.FormatJSON(c.NewValue))
-		switch {
-		case slices.Contains(NoisyFields, c.Attribute):
-		case c.Attribute == "passwordChanged":
-			list = append(list, "a new password")
-		case strings.HasPrefix(before, "{") && strings.HasPrefix(after, "{"):
-			list = append(list, c.Attribute)
-		default:
-			list = append(list, c.Attribute+" from "+cmp.Or(before, "nothing")+" to "+cmp.Or(after, "nothing"))
-		}
-	}
-	if more := len(list) - maxAuditChanges; more > 0 {
-		list = append(list[:maxAuditChanges], fmt.Sprint("and ", more, " more"))
-	}
-	return strings.Join(list, "; ")
 }
 
 // IsLike reports whether two lines are similar enough to be shown as one. This is the case if the same user performed
