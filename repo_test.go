@@ -139,7 +139,7 @@ func TestImportDiamond(t *testing.T) {
 // sharedPackage reports that a file may import a package of the top folder "internal".
 func sharedPackage(pkg string, by source) bool {
 	name, isInternal := strings.CutPrefix(pkg, "internal/")
-	forAll := inside(name, "testkit", "util/arrival", "util/errortext", "util/journal", "util/localpath", "util/stage", "util/timing", "util/ports", "pemfile", "reading")
+	forAll := inside(name, "testkit", "util/arrival", "util/errortext", "util/journal", "util/localpath", "util/publicerror", "util/stage", "util/timing", "util/ports", "pemfile", "reading")
 	forServer := inside(name, "domain", "util")
 	forCodecToo := inside(name, "omameter", "attributes") && by.tree() != "bench" // simulated meters have their own encoder
 	forCluster := name == "placement" && inside(by.dir(), "cluster", "node", "internal/placement")

@@ -1,6 +1,7 @@
 package backend
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"dormouse/codec/words"
 	"dormouse/internal/util/errortext"
 	"dormouse/internal/util/msgcode"
+	"dormouse/internal/util/publicerror"
 )
 
 // The kinds of errors with which a Backend rejects a request. Each kind maps to an HTTP status code.
@@ -140,7 +142,7 @@ func Judge(err error) (Verdict, string) {
 		}
 		return v, v.sentence
 	}
-	return internalErrorVerdict, internalErrorVerdict.sentence
+	return internalErrorVerdict, cmp.Or(publicerror.Sentence(err), internalErrorVerdict.sentence)
 }
 
 // accessErrors are the kinds of errors whose text is a whole sentence, but lacks the capital letter and the full stop.

@@ -1,12 +1,14 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/util/publicerror"
 	"dormouse/node/backend"
 	"dormouse/persistence/archive"
 )
@@ -33,9 +35,9 @@ func (r *run) copyOrRetry(ctx context.Context, shard ids.Shard) (archive.Shard, 
 		if ctx.Err() != nil {
 			break
 		}
-		err = r.openShard(ctx, shard)
+		err = r.takeSnapshot(ctx, shard)
 		if err == nil && shard != ids.System {
-			err = r.openShard(ctx, ids.System) // the system group's snapshot must remain the newest
+			err = r.takeSnapshot(ctx, ids.System) // the system group's snapshot must remain the newest
 		}
 		if err == nil {
 			r.tally = before
@@ -45,18 +47,27 @@ func (r *run) copyOrRetry(ctx context.Context, shard ids.Shard) (archive.Shard, 
 	return copied, err
 }
 
-// shardError is the error of the last attempt to copy a shard.
+// explainFailure returns the error of a backup whose last attempt to copy a shard has failed with cause.
+func (r *run) explainFailure(shard ids.Shard, cause error) error {
+	e := shardError{shard: shard, cause: cause, why: cause.Error()}
+	if backend.Refused(cause) || publicerror.Sentence(cause) != "" {
+		_, e.why = backend.Describe(cause) // without the text of its kind, such as "the node is overloaded"
+	}
+	if errors.Is(cause, backend.ErrBusy) && r.o.Outage != nil {
+		e.why = cmp.Or(r.o.Outage(), e.why)
+	}
+	return e
+}
+
+// shardError is the error of a backup that could not copy a shard.
 type shardError struct {
 	shard ids.Shard
 	cause error
+	why   string // the cause in words for the operator
 }
 
 func (e shardError) Error() string {
-	text := e.cause.Error()
-	if backend.Refused(e.cause) {
-		_, text = backend.Describe(e.cause) // without the text of its kind, such as "the node is overloaded"
-	}
-	return fmt.Sprintf("cannot back up shard %s: %s", backend.ShardName(e.shard), text)
+	return fmt.Sprintf("cannot back up shard %s: %s", backend.ShardName(e.shard), e.why)
 }
 
 func (e shardError) Unwrap() error { return e.cause }

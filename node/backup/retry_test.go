@@ -3,6 +3,7 @@ package backup
 import (
 	"bytes"
 	"crypto/rand"
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"dormouse/codec/wire"
+	"dormouse/node/backend"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/store"
 )
@@ -66,10 +68,29 @@ func TestBackupWaitsForTheRepairOfDamage(t *testing.T) {
 }
 
 func TestBackupNamesLastingDamage(t *testing.T) {
-	const want = "cannot back up shard 1: The data on the shard's leader is damaged. Run dormouse doctor."
+	const want = "cannot back up shard 1: Some of the stored data is damaged."
 	stream, failed := newPairWithDamage(t, time.Hour).fetch(nil)
 	_, err := archive.Copy(io.Discard, stream)
 	if failed == nil || err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("the node has the error %v, and the client has %v", failed, err)
+	}
+}
+
+func TestCauseOfAFailedShard(t *testing.T) {
+	const lost = "3 of 3 shards have lost their majority."
+	unavailable := backend.Refuse(backend.ErrBusy, "Try again.")
+	for _, c := range []struct {
+		cause        error
+		outage, want string
+	}{
+		{unavailable, "", "Try again."},
+		{unavailable, lost, lost},
+		{errClient, lost, errClient.Error()},
+	} {
+		r := run{Service: &Service{o: Options{Outage: func() string { return c.outage }}}}
+		err := r.explainFailure(2, c.cause)
+		if err.Error() != "cannot back up shard 2: "+c.want || !errors.Is(err, c.cause) {
+			t.Errorf("%v with the outage %q became %v", c.cause, c.outage, err)
+		}
 	}
 }

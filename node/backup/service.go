@@ -33,6 +33,8 @@ type Options struct {
 	// Propose commits a batch to a shard that this node leads, as shards.Engine does. Without it, every backup reads
 	// all records.
 	Propose func(shard ids.Shard, b *wire.Batch, done func(error))
+	// Outage returns the description of a lost majority, or "" if this node knows of none. It may be nil.
+	Outage func() string
 	// Backlog is not used. Backups yield to devices through the Pacer of the Door.
 	Backlog func() int
 }
@@ -60,10 +62,7 @@ const (
 	callTimeout = 30 * time.Second
 )
 
-var (
-	errStopping = backend.Refuse(backend.ErrBusy, "A node is shutting down. Try again.")
-	errDamaged  = backend.Refuse(backend.ErrBusy, "The data on the shard's leader is damaged. Run dormouse doctor.")
-)
+var errStopping = backend.Refuse(backend.ErrBusy, "A node is shutting down. Try again.")
 
 // New creates the backup service, and registers it with the request router o.Door to handle backup requests
 // from other nodes.
@@ -144,9 +143,6 @@ func (s *Service) serveOther(ctx context.Context, request, dst []byte) (ids.Shar
 		return 0, nil, owner.RequestError("the backup request from another node is malformed")
 	}
 	answer, err := s.serve(ctx, c)
-	if errors.Is(err, store.ErrDamaged) { // the other node would only learn of an internal error
-		err = errDamaged
-	}
 	return c.Shard, append(dst, answer...), err
 }
 

@@ -127,7 +127,7 @@ func (r *run) write(ctx context.Context, to io.Writer) error {
 	for _, shard := range shards {
 		copied, err := r.copyOrRetry(ctx, shard)
 		if err != nil {
-			return shardError{shard, err}
+			return r.explainFailure(shard, err)
 		}
 		m.Shards = append(m.Shards, copied)
 		r.tally.finishShard()
@@ -200,9 +200,19 @@ func (r *run) openShards(ctx context.Context) error {
 	return r.openShard(ctx, ids.System)
 }
 
-// openShard asks the leader of a shard to take a snapshot for this backup, and records which node holds
-// the snapshot.
+// openShard takes the first snapshot of a shard. If the shard is unavailable, the error names it.
 func (r *run) openShard(ctx context.Context, shard ids.Shard) error {
+	err := r.takeSnapshot(ctx, shard)
+	if errors.Is(err, backend.ErrBusy) {
+		_, why := backend.Describe(err)
+		return backend.Refuse(backend.ErrBusy, "Shard %s cannot be backed up. %s", backend.ShardName(shard), why)
+	}
+	return err
+}
+
+// takeSnapshot asks the leader of a shard to take a snapshot for this backup, and records which node holds
+// the snapshot.
+func (r *run) takeSnapshot(ctx context.Context, shard ids.Shard) error {
 	at := func(ctx context.Context, node ids.Node) error {
 		r.asked.Store(node, nil)
 		r.holders[shard] = node
@@ -216,12 +226,8 @@ func (r *run) openShard(ctx context.Context, shard ids.Shard) error {
 		Repeat: true, There: at,
 		Here: func(ctx context.Context) error { return at(ctx, thisNode) },
 	})
-	switch name := backend.ShardName(shard); {
-	case errors.Is(err, backend.ErrUnknown): // ErrUnknown refers to a change, but a backup changes nothing
-		return backend.Refuse(backend.ErrBusy, "The leader of shard %s does not respond. Try again.", name)
-	case errors.Is(err, backend.ErrBusy):
-		_, why := backend.Describe(err)
-		return backend.Refuse(backend.ErrBusy, "Shard %s cannot be backed up. %s", name, why)
+	if errors.Is(err, backend.ErrUnknown) { // ErrUnknown refers to a change, but a backup changes nothing
+		return backend.Refuse(backend.ErrBusy, "The shard's leader does not respond. Try again.")
 	}
 	return err
 }

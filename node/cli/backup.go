@@ -369,6 +369,9 @@ func (d *backupDownload) Read(p []byte) (int, error) {
 	if errors.Is(err, context.Canceled) {
 		err = context.Cause(d.ctx)
 	}
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		err = fmt.Errorf("%w: the connection to the node was lost", archive.ErrIncomplete)
+	}
 	return n, err
 }
 

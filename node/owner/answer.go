@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/msgcode"
+	"dormouse/internal/util/publicerror"
 	"dormouse/node/backend"
 )
 
@@ -79,7 +80,11 @@ func decodeError(from ids.Node, kind, sentence string) error {
 	if err, ok := backend.Described(kind, sentence); ok {
 		return err
 	}
-	return fmt.Errorf("owner: node %s responded with the error %q: %s", from, kind, sentence)
+	err := fmt.Errorf("owner: node %s responded with the error %q: %s", from, kind, sentence)
+	if kind == "" { // the other node has failed, and the sentence is the one that it would show to its own clients
+		return publicerror.With(err, sentence)
+	}
+	return err
 }
 
 // IsElsewhere reports whether err means that a request was not carried out because another node leads

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/internal/util/msgcode"
+	"dormouse/internal/util/publicerror"
 	"dormouse/node/backend"
 )
 
@@ -66,6 +67,27 @@ func TestRejectedFieldsTravel(t *testing.T) {
 		_, err := parseAnswer(7, answer)
 		if got := backend.RejectedFields(err); string(answer) != want || !slices.Equal(got, cause.Fields) {
 			t.Errorf("level %d: %q names the fields %v", level, answer, got)
+		}
+	}
+}
+
+func TestOnlyThePublicCauseOfAFailureTravels(t *testing.T) {
+	const sentence = "The data is damaged."
+	d := NewDoor(Options{Logger: slog.New(slog.DiscardHandler)})
+	private := errors.New("cannot read /var/lib/dormouse/000012.sst")
+	for _, c := range []struct {
+		err  error
+		want string
+	}{
+		{private, "An internal error occurred. See the node's log for details."},
+		{fmt.Errorf("listing: %w", publicerror.With(private, sentence)), sentence},
+	} {
+		_, received := parseAnswer(7, d.appendErrorAnswer(nil, 3, c.err))
+		for _, err := range []error{c.err, received} {
+			kind, got := backend.Describe(err)
+			if kind != "" || got != c.want {
+				t.Errorf("%v is described as %q, %q", err, kind, got)
+			}
 		}
 	}
 }
