@@ -164,7 +164,11 @@ func TestDrainAndStop(t *testing.T) {
 	}
 
 	// It fails all the same: the overview still comes, and says what it cannot see.
+	operator.visit("/ui/alarms")
+	operator.see("Live, ")
 	nodes[1].stop()
+	operator.see("This page is out of date.")
+	operator.see("Not live since")
 	operator.visit("/ui/cluster")
 	operator.see("not served")
 	operator.see("because node b is missing")

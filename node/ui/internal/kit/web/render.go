@@ -150,8 +150,7 @@ func (s *Site) Render(w http.ResponseWriter, v *Visit, shown View) {
 		return
 	}
 	if live := StreamOf(v.Request); live != nil {
-		live.current = f.parts
-		live.unavailable = shown.Status == http.StatusNotFound || shown.Status == http.StatusForbidden
+		live.record(shown, f.parts)
 		return
 	}
 	status := shown.Status
@@ -201,8 +200,11 @@ func ShowNotFound(v *Visit) (View, error) {
 	return View{}, &Error{Status: http.StatusNotFound, Message: "There is no page at " + v.URL.Path + "."}
 }
 
+// errorTemplate is shown in place of a page that could not be loaded.
+const errorTemplate = "error"
+
 func errorView(f *Error) View {
-	return View{Template: "error", Title: http.StatusText(f.Status), Status: f.Status, Data: f}
+	return View{Template: errorTemplate, Title: http.StatusText(f.Status), Status: f.Status, Data: f}
 }
 
 // labelledFormError returns the error of the posted form, with the API's field names replaced by the form's labels.

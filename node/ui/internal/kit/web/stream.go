@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -45,11 +46,13 @@ type Stream struct {
 	sent    map[string]string // the live parts as last sent, by ID
 	current map[string]string
 
-	unavailable bool // the page's subject, such as a device, has been deleted, or the user may no longer see it
+	unavailable bool   // the page's subject, such as a device, has been deleted, or the user may no longer see it
+	failure     string // why the node could not load the page when it last tried, or "" if it could
 
 	pause time.Duration // shortest pause between two refreshes; see Visit.SetRefreshPause
 
 	pausedUntil time.Time // an expensive page renders no live part before this time; see IsDue
+	isPaused    bool      // IsDue has kept the page from being loaded
 
 	Initial map[string]string // the live parts when the stream began, which are those that the browser has
 }
@@ -95,13 +98,28 @@ func (p *Stream) IsDue(firstRest time.Duration) bool {
 	if p.pausedUntil.IsZero() {
 		p.pausedUntil = time.Now().Add(firstRest)
 	}
-	return !time.Now().Before(p.pausedUntil)
+	p.isPaused = time.Now().Before(p.pausedUntil)
+	return !p.isPaused
 }
 
 // RestAfter starts the next pause of an expensive page whose loading started at begun. The pause is 100
 // times as long as the loading took, but no shorter than least.
 func (p *Stream) RestAfter(begun time.Time, least time.Duration) {
 	p.pausedUntil = time.Now().Add(max(least, 100*time.Since(begun)))
+}
+
+// record stores the outcome of a rendering. A page that was not loaded keeps the outcome of its last loading.
+func (p *Stream) record(shown View, parts map[string]string) {
+	if p.isPaused {
+		return
+	}
+	p.current = parts
+	p.unavailable = shown.Status == http.StatusNotFound || shown.Status == http.StatusForbidden
+	p.failure = ""
+	cause, isError := shown.Data.(*Error)
+	if isError && shown.Template == errorTemplate && !p.unavailable {
+		p.failure = cmp.Or(cause.Message, http.StatusText(cause.Status))
+	}
 }
 
 // takeChanges returns the live parts that differ from those sent last, and records them as sent. It
@@ -161,7 +179,12 @@ func (s *Site) serveStream(w http.ResponseWriter, r *http.Request) {
 			pause := max(minRefreshPause, p.pause, pauseFactor*time.Since(start))
 			nextRefresh = time.Now().Add(min(pause, MaxRefreshPause))
 		}
-		if changes := p.takeChanges(); len(changes) > 0 || time.Since(lastEvent) >= heartbeatInterval {
+		changes := p.takeChanges()
+		if p.failure != "" { // the event "parts" would tell the browser that the page is up to date
+			if sendEvent(w, out, "failing", p.failure) != nil {
+				return
+			}
+		} else if len(changes) > 0 || time.Since(lastEvent) >= heartbeatInterval {
 			if sendEvent(w, out, "parts", changes) != nil {
 				return
 			}

@@ -130,7 +130,12 @@
     if (stream && stream.url.endsWith(to) && stream.readyState !== EventSource.CLOSED) return;
     closeStream();
     stream = new EventSource(to);
-    stream.addEventListener("parts", (e) => { lastEventTime = Date.now(); updateParts(JSON.parse(e.data)); showStreamStatus(); });
+    stream.addEventListener("parts", (e) => {
+      lastEventTime = Date.now();
+      showFailure("");
+      updateParts(JSON.parse(e.data));
+    });
+    stream.addEventListener("failing", (e) => showFailure(JSON.parse(e.data)));
     stream.addEventListener("open", () => showUnavailable(false));
     stream.addEventListener("unavailable", (e) => showUnavailable(JSON.parse(e.data)));
     stream.addEventListener("over", (e) => {
@@ -143,18 +148,41 @@
 
   /**
    * showUnavailable adds or removes the notice that the page's subject, such as a device, has been deleted or
-   * is hidden from the user. An error page needs no such notice.
+   * is hidden from the user.
    * @param {boolean} unavailable
    */
   function showUnavailable(unavailable) {
-    const main = byID("main"), shown = byID("unavailable");
-    if (shown) shown.remove();
-    if (!unavailable || !main || main.querySelector("[data-error-page]")) return;
+    const reason = "What it shows has been deleted, or you no longer have access to it.";
+    showNotice("unavailable", "This page is no longer updated.", unavailable ? reason : "");
+  }
+
+  /**
+   * showFailure shows why the node cannot refresh the page, or removes that notice if the reason is empty.
+   * @param {string} reason
+   */
+  function showFailure(reason) {
+    showNotice("failing", "This page is out of date.", reason);
+    showStreamStatus();
+  }
+
+  /**
+   * showNotice puts a notice above the page, or removes it if the text is empty. An error page needs no notice.
+   * @param {string} id
+   * @param {string} heading
+   * @param {string} text
+   */
+  function showNotice(id, heading, text) {
+    const main = byID("main"), shown = byID(id);
+    if (shown?.querySelector("p")?.textContent === text) return; // a screen reader would announce it again
+    shown?.remove();
+    if (!text || !main || main.querySelector("[data-error-page]")) return;
     const note = document.createElement("div");
-    note.id = "unavailable";
+    note.id = id;
     note.className = "note bad";
     note.setAttribute("role", "alert");
-    note.innerHTML = "<div><b>This page is no longer updated.</b><p>What it shows has been deleted, or you no longer have access to it.</p></div>";
+    const content = note.appendChild(document.createElement("div"));
+    content.appendChild(document.createElement("b")).textContent = heading;
+    content.appendChild(document.createElement("p")).textContent = text;
     main.prepend(note);
   }
 
@@ -167,7 +195,7 @@
   function showStreamStatus() {
     const at = byID("live");
     if (!at || !lastEventTime) return;
-    const late = streamEnded || Date.now() - lastEventTime > 5000;
+    const late = streamEnded || byID("failing") !== null || Date.now() - lastEventTime > 5000;
     const text = !late ? "Live, " + at.dataset.node : "Not live since " + new Date(lastEventTime).toLocaleTimeString("en-GB");
     const said = at.firstElementChild;
     at.classList.toggle("off", late);
