@@ -176,6 +176,9 @@ func (s *Site) serveStream(w http.ResponseWriter, r *http.Request) {
 				}
 				return
 			}
+			if ctx.Err() != nil { // the end of the stream has interrupted the rendering, which is no failure of the page
+				return
+			}
 			pause := max(minRefreshPause, p.pause, pauseFactor*time.Since(start))
 			nextRefresh = time.Now().Add(min(pause, MaxRefreshPause))
 		}
