@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,6 +11,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
+	"dormouse/internal/util/publicerror"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/geo"
 	"dormouse/node/internal/grouptable"
@@ -258,7 +260,7 @@ func explainNoAnswer(err error) string {
 	if errors.As(err, &refused) {
 		return "The node runs an older release, which does not support the device search."
 	}
-	return "The node does not respond."
+	return cmp.Or(publicerror.Sentence(err), "The node does not respond.")
 }
 
 // searchRemote sends a search request to another node and returns that node's result. It waits for at

@@ -3,6 +3,7 @@ package fleet
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"reflect"
@@ -16,6 +17,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/codec/words"
 	"dormouse/internal/testkit/suite"
+	"dormouse/internal/util/publicerror"
 	"dormouse/node/backend"
 	"dormouse/node/roster"
 )
@@ -289,6 +291,19 @@ func TestLookIsGolden(t *testing.T) {
 		}
 		if err := json.Unmarshal([]byte(want), again.Interface()); err != nil || !reflect.DeepEqual(again.Elem().Interface(), v) {
 			t.Errorf("came back as %+v, %v", again.Elem(), err)
+		}
+	}
+}
+
+func TestMissingPartOfASearchNamesItsCause(t *testing.T) {
+	const damaged = "The data is damaged."
+	for want, err := range map[string]error{
+		"The node does not respond.": context.DeadlineExceeded,
+		damaged:                      publicerror.With(errors.New("the other node has failed"), damaged),
+	} {
+		got := explainNoAnswer(err)
+		if got != want {
+			t.Errorf("%v is explained as %q", err, got)
 		}
 	}
 }

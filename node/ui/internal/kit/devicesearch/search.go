@@ -50,7 +50,7 @@ func DescribeGaps(g backend.Gaps) (list []string) {
 	for _, m := range g.Missing {
 		what := words.Count(int64(len(m.Shards)), "shard") + " did not respond, so some devices are missing here. "
 		if m.Node != "" {
-			what = "Node " + m.Node + " did not respond, so its devices are missing here. "
+			what = "The devices of node " + m.Node + " are missing here. "
 		}
 		list = append(list, what+m.Reason)
 	}
