@@ -150,7 +150,7 @@ func (s *Site) Render(w http.ResponseWriter, v *Visit, shown View) {
 		return
 	}
 	if live := StreamOf(v.Request); live != nil {
-		live.record(shown, f.parts)
+		live.record(shown, v.FormError, f.parts)
 		return
 	}
 	status := shown.Status

@@ -32,6 +32,9 @@ const (
 	MaxRefreshPause = 10 * time.Second
 	// pauseFactor is how many times longer a stream pauses than its last rendering took.
 	pauseFactor = 25
+	// maxRestAfterFailure limits the pause of an expensive page that could not be loaded. The attempt may have taken
+	// long only because it waited for an unavailable shard.
+	maxRestAfterFailure = 30 * time.Second
 	// heartbeatInterval is how often a stream sends an event even if nothing changed.
 	heartbeatInterval = 2 * time.Second
 	// maxStreamAge limits how long a stream lasts. The browser then reconnects, perhaps to another
@@ -109,17 +112,36 @@ func (p *Stream) RestAfter(begun time.Time, least time.Duration) {
 }
 
 // record stores the outcome of a rendering. A page that was not loaded keeps the outcome of its last loading.
-func (p *Stream) record(shown View, parts map[string]string) {
+func (p *Stream) record(shown View, formError *Error, parts map[string]string) {
 	if p.isPaused {
 		return
 	}
-	p.current = parts
 	p.unavailable = shown.Status == http.StatusNotFound || shown.Status == http.StatusForbidden
-	p.failure = ""
-	cause, isError := shown.Data.(*Error)
-	if isError && shown.Template == errorTemplate && !p.unavailable {
-		p.failure = cmp.Or(cause.Message, http.StatusText(cause.Status))
+	cause := failureOf(shown, formError)
+	if cause == nil || p.unavailable {
+		p.current = parts
+		p.failure = ""
+		return
 	}
+	p.current = nil
+	p.failure = cmp.Or(cause.Message, http.StatusText(cause.Status))
+	retry := time.Now().Add(maxRestAfterFailure)
+	if p.pausedUntil.After(retry) {
+		p.pausedUntil = retry
+	}
+}
+
+// failureOf returns the error that kept a page from loading, or nil. Such a page is either replaced by the error page,
+// or keeps its form and shows a server error above it.
+func failureOf(shown View, formError *Error) *Error {
+	cause, isError := shown.Data.(*Error)
+	switch {
+	case isError && shown.Template == errorTemplate:
+		return cause
+	case formError != nil && formError.Status >= http.StatusInternalServerError:
+		return formError
+	}
+	return nil
 }
 
 // takeChanges returns the live parts that differ from those sent last, and records them as sent. It

@@ -41,9 +41,14 @@
 
   // ---- live parts ----
 
+  const outOfDate = "This page is out of date.";
+  const maxSilence = 15000; // in milliseconds; the node normally sends an event every two seconds
+
   /** @type {EventSource | null} */
   let stream = null;
-  let lastEventTime = 0;
+  let lastEventTime = 0; // when the page was last known to be up to date
+  let waitingSince = Date.now(); // when the node last sent an event, or the page began to wait for one
+  let hasFailed = false; // the node has reported that it cannot load the page
   let streamEnded = false;
 
   /**
@@ -125,17 +130,18 @@
   function openStream() {
     const main = byID("main");
     const address = main && main.dataset.address;
-    if (!address || document.hidden || streamEnded) return;
+    if (!main || !address || document.hidden || streamEnded) return;
     const to = "/ui/events?for=" + encodeURIComponent(address);
     if (stream && stream.url.endsWith(to) && stream.readyState !== EventSource.CLOSED) return;
     closeStream();
     stream = new EventSource(to);
     stream.addEventListener("parts", (e) => {
+      if (hasFailed && main.querySelector("[data-error-page]")) location.replace(address); // the cause has gone
       lastEventTime = Date.now();
-      showFailure("");
       updateParts(JSON.parse(e.data));
+      noteEvent("");
     });
-    stream.addEventListener("failing", (e) => showFailure(JSON.parse(e.data)));
+    stream.addEventListener("failing", (e) => noteEvent(JSON.parse(e.data)));
     stream.addEventListener("open", () => showUnavailable(false));
     stream.addEventListener("unavailable", (e) => showUnavailable(JSON.parse(e.data)));
     stream.addEventListener("over", (e) => {
@@ -157,12 +163,33 @@
   }
 
   /**
-   * showFailure shows why the node cannot refresh the page, or removes that notice if the reason is empty.
-   * @param {string} reason
+   * noteEvent records an event of the stream.
+   * @param {string} failure why the node cannot refresh the page, or "" if it can
    */
-  function showFailure(reason) {
-    showNotice("failing", "This page is out of date.", reason);
+  function noteEvent(failure) {
+    waitingSince = Date.now();
+    hasFailed = failure !== "";
+    showNotice("failing", outOfDate, failure);
     showStreamStatus();
+  }
+
+  /** restartStream ends the subscription, and subscribes anew unless the tab is hidden. */
+  function restartStream() {
+    closeStream();
+    waitingSince = Date.now();
+    hasFailed = false;
+    openStream();
+  }
+
+  /** warnOfSilence shows a notice if the stream has been silent for long, for example because its node is down. */
+  function warnOfSilence() {
+    if (!stream || Date.now() - waitingSince < maxSilence) return;
+    showNotice("failing", outOfDate, "The node has sent no update since " + timeOfDay(waitingSince) + ".");
+  }
+
+  /** @param {number} time */
+  function timeOfDay(time) {
+    return new Date(time).toLocaleTimeString("en-GB");
   }
 
   /**
@@ -195,8 +222,9 @@
   function showStreamStatus() {
     const at = byID("live");
     if (!at || !lastEventTime) return;
-    const late = streamEnded || byID("failing") !== null || Date.now() - lastEventTime > 5000;
-    const text = !late ? "Live, " + at.dataset.node : "Not live since " + new Date(lastEventTime).toLocaleTimeString("en-GB");
+    const late = streamEnded || document.querySelector("#failing, #unavailable") !== null || Date.now() - lastEventTime > 5000;
+    const hasLiveParts = document.querySelector("main [data-live]") !== null;
+    const text = late ? "Not live since " + timeOfDay(lastEventTime) : (hasLiveParts ? "Live, " : "") + at.dataset.node;
     const said = at.firstElementChild;
     at.classList.toggle("off", late);
     if (said && said.textContent !== text) said.textContent = text;
@@ -416,9 +444,9 @@
   document.addEventListener("drop", handleFileDrop);
   document.addEventListener("change", keepXMLFiles, true);
   document.addEventListener("click", addPressedButton, true);
-  document.addEventListener("visibilitychange", () => (document.hidden ? closeStream() : openStream()));
+  document.addEventListener("visibilitychange", restartStream);
   // Content that htmx swapped in may be older than the stream's last update, so restart the stream.
-  document.addEventListener("htmx:afterSettle", () => { closeStream(); initPage(); });
+  document.addEventListener("htmx:afterSettle", () => { restartStream(); initPage(); });
   document.addEventListener("htmx:sendError", () => byID("unreached")?.removeAttribute("hidden"));
   // A proxy's error page has no #main, so swapping it in would leave the window empty.
   document.addEventListener("htmx:beforeSwap", (e) => {
@@ -427,9 +455,9 @@
     if (foreign) answer.shouldSwap = false;
     byID("unreached")?.toggleAttribute("hidden", !foreign);
   });
-  document.addEventListener("session:resumed", () => { streamEnded = false; closeStream(); openStream(); });
+  document.addEventListener("session:resumed", () => { streamEnded = false; restartStream(); });
   window.addEventListener("pagehide", closeStream);
-  setInterval(() => { updateTimes(); showStreamStatus(); openStream(); }, 1000);
+  setInterval(() => { updateTimes(); warnOfSilence(); showStreamStatus(); openStream(); }, 1000);
   if (document.readyState === "loading") document.addEventListener("DOMContentLoaded", initPage);
   else initPage();
 })();

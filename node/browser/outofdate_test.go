@@ -1,0 +1,24 @@
+package browser
+
+import (
+	"testing"
+
+	"dormouse/node/app/apptest"
+)
+
+// TestPageOfALostNode checks that a page admits its age on a phone, which does not show the state of the stream.
+func TestPageOfALostNode(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	w := open(t, n, desktop)
+	w.signIn("admin", apptest.AdminPassword)
+	w.visit("/ui/alarms")
+	w.see("Live, node")
+	w.resize(phone)
+	n.stop()
+	w.until("the page's clock to be a minute ahead", `Date.now = () => new Date().getTime() + 60000`)
+	w.see("This page is out of date.")
+	w.see("The node has sent no update since")
+	w.leave()
+	w.expected("/ui/events")
+}
