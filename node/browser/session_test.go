@@ -105,7 +105,7 @@ func TestEndedSessionAsksInPlace(t *testing.T) {
 	w.inspectInPlace("session-dialog-other")
 	w.signInAgain("admin", apptest.AdminPassword)
 	w.see("Your last action was not carried out")
-	w.see("Live, ")
+	w.awaitGone("Not live since")
 	n.expect(t, 404, "GET", "/tenant/tenants/kept", "")
 	w.press("Add the tenant")
 	waitFor(t, patience, func() error { _, err := n.Expect(200, "GET", "/tenant/tenants/kept", ""); return err })
