@@ -111,14 +111,12 @@ func versionOf(name string) handler {
 // explainOutage gives a 503 its cause where the cluster has lost its majority: trying again
 // does not help then. A client whose change may have been made must still read that.
 func (s *site) explainOutage(v backend.Verdict, sentence string) string {
-	for _, c := range s.ready() {
-		switch {
-		case c.Finding.Code != backend.FindingNoMajority:
-		case v.Kind == backend.ErrUnknown:
-			return sentence + " " + c.Finding.Error()
-		default:
-			return c.Finding.Error()
-		}
+	outage := backend.DescribeOutage(s.ready())
+	switch {
+	case outage == "":
+		return sentence
+	case v.Kind == backend.ErrUnknown:
+		return sentence + " " + outage
 	}
-	return sentence
+	return outage
 }

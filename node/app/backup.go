@@ -13,7 +13,7 @@ import (
 func (a *App) openBackups(Options) error {
 	a.backups = backup.New(backup.Options{
 		Door: a.door, Store: a.store, Ring: a.ring, Level: a.formats.Level, SealChecks: a.readSealCheck, ClusterKeys: a.requiredSealKeys,
-		Propose: a.engine.Propose, Outage: a.describeOutage,
+		Propose: a.engine.Propose, Outage: func() string { return backend.DescribeOutage(a.ready()) },
 	})
 	a.backups.UseHistory(backupHistory{a})
 	a.metrics.Counter("backup_read_bytes_total", "Uncompressed bytes of records that the backups requested from this node have read.",
@@ -25,16 +25,6 @@ func (a *App) openBackups(Options) error {
 		return float64(max(0, last.Unix()))
 	})
 	return backup.Started(a.config.Data)
-}
-
-// describeOutage names the missing nodes if shards have lost their majority, and returns "" otherwise.
-func (a *App) describeOutage() string {
-	for _, c := range a.ready() {
-		if c.Finding.Code == backend.FindingNoMajority {
-			return c.Finding.Error()
-		}
-	}
-	return ""
 }
 
 // backupHistory implements backup.History by delegating to App.lastBackup, which is created after the

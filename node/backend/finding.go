@@ -22,6 +22,17 @@ const (
 // explains why a node exits or is not ready.
 func (f Finding) Error() string { return f.Sentence + " " + f.Cure }
 
+// DescribeOutage returns the cause and the remedy if one of a node's conditions reports that shards have lost their
+// majority. Otherwise it returns "".
+func DescribeOutage(conditions []Condition) string {
+	for _, c := range conditions {
+		if c.Finding.Code == FindingNoMajority {
+			return c.Finding.Error()
+		}
+	}
+	return ""
+}
+
 // FindingLostFiles is the Finding.Code which reports that a node's data files were deleted while the node was
 // running.
 const FindingLostFiles = "lost_files"

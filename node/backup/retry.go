@@ -31,8 +31,8 @@ func (r *run) copyOrRetry(ctx context.Context, shard ids.Shard) (archive.Shard, 
 		if err == nil || errors.Is(err, errClient) {
 			break
 		}
-		r.sleep(ctx, pause)
-		if ctx.Err() != nil {
+		mayGoOn := r.sleep(ctx, pause)
+		if !mayGoOn { // the backup was cancelled
 			break
 		}
 		err = r.takeSnapshot(ctx, shard)

@@ -65,9 +65,9 @@ func newPair(t testing.TB) *pair {
 		})
 	}
 	p.asked, p.leader = node(p), node(nil)
-	p.asked.sleep = func(_ context.Context, pause time.Duration) bool {
+	p.asked.sleep = func(ctx context.Context, pause time.Duration) bool {
 		p.waited += pause
-		return true
+		return ctx.Err() == nil
 	}
 	t.Cleanup(func() {
 		p.leader.Close()

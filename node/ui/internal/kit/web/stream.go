@@ -111,7 +111,8 @@ func (p *Stream) RestAfter(begun time.Time, least time.Duration) {
 	p.pausedUntil = time.Now().Add(max(least, 100*time.Since(begun)))
 }
 
-// record stores the outcome of a rendering. A page that was not loaded keeps the outcome of its last loading.
+// record stores the result of a refresh, which is either the live parts or the reason why the page could not be loaded.
+// While IsDue pauses an expensive page, the previous result stays in place.
 func (p *Stream) record(shown View, formError *Error, parts map[string]string) {
 	if p.isPaused {
 		return
@@ -125,10 +126,7 @@ func (p *Stream) record(shown View, formError *Error, parts map[string]string) {
 	}
 	p.current = nil
 	p.failure = cmp.Or(cause.Message, http.StatusText(cause.Status))
-	retry := time.Now().Add(maxRestAfterFailure)
-	if p.pausedUntil.After(retry) {
-		p.pausedUntil = retry
-	}
+	p.pausedUntil = timing.Min(p.pausedUntil, time.Now().Add(maxRestAfterFailure))
 }
 
 // failureOf returns the error that kept a page from loading, or nil. Such a page is either replaced by the error page,
