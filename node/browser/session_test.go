@@ -106,6 +106,9 @@ func TestEndedSessionAsksInPlace(t *testing.T) {
 	w.signInAgain("admin", apptest.AdminPassword)
 	w.see("Your last action was not carried out")
 	w.awaitGone("Not live since")
+	n.endSessions(t, "admin") // the page notices this only if its event stream has resumed
+	w.signInAgain("admin", apptest.AdminPassword)
+	w.awaitGone("Your session has ended")
 	n.expect(t, 404, "GET", "/tenant/tenants/kept", "")
 	w.press("Add the tenant")
 	waitFor(t, patience, func() error { _, err := n.Expect(200, "GET", "/tenant/tenants/kept", ""); return err })
