@@ -6,7 +6,8 @@ import (
 	"dormouse/node/app/apptest"
 )
 
-// TestPageOfALostNode checks that a page admits its age on a phone, which does not show the state of the stream.
+// TestPageOfALostNode checks that a page warns when its node has stopped. On a phone, that warning is the only sign,
+// because the sidebar with the word "Live" is hidden.
 func TestPageOfALostNode(t *testing.T) {
 	t.Parallel()
 	n := start(t)

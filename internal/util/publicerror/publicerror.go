@@ -14,7 +14,8 @@ func (e *explained) Unwrap() error { return e.error }
 // With returns an error that has the text of err and wraps it, and that carries a sentence which any client may see.
 func With(err error, sentence string) error { return &explained{err, sentence} }
 
-// Sentence returns the sentence that [With] has attached to err or to an error that it wraps, or "" if there is none.
+// Sentence returns the message for clients that was attached with [With]. It also searches the errors that err wraps.
+// If no message was attached, it returns "".
 func Sentence(err error) string {
 	e, found := errors.AsType[*explained](err)
 	if !found {
