@@ -188,7 +188,7 @@ func (e *Endpoint) create(now time.Time, name, tenant string, fx *Effects) {
 	e.owned(tenant, wire.ClassObject, uint64(e.id), true, fx)
 	e.at = e.at.beforeRegistration()
 	e.conn().SeedIDs(e.shard.Env.Random())
-	e.reg().Count = uint16(e.shard.Env.Random()) // a device that was deleted does not get its old locations
+	e.reg().Count = uint16(e.shard.Env.Random()) // makes it unlikely (1 in 256) that a deleted device gets its last location back
 	e.queued, e.values, e.listed = true, map[lwm2m.Path]knownValue{}, listing{}
 }
 

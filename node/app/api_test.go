@@ -94,10 +94,10 @@ func TestDeleteDevice(t *testing.T) {
 	if a := ask(t, d.Client, message); a.Type != coap.Reset {
 		t.Errorf("its notification was answered %s %s", a.Type, a.Code)
 	}
-	before := d.Location
+	// Its new location is random, and may equal the old one. Package endpoint tests that choice.
 	check(t, d.Register())
-	if again := n.object(t, d); d.Location == before || again.Created.Equal(m.Created) || len(must[map[lwm2m.Path]lwm2m.Value](t)(n.values(m.ID, ""))) > 0 {
-		t.Errorf("it came back at %s, made %v, and was at %s, made %v", d.Location, again.Created, before, m.Created)
+	if again := n.object(t, d); again.Created.Equal(m.Created) || len(must[map[lwm2m.Path]lwm2m.Value](t)(n.values(m.ID, ""))) > 0 {
+		t.Errorf("it came back with its old values or creation time: made %v, and before %v", again.Created, m.Created)
 	}
 	if op := n.run(t, n.object(t, d).ID, "read /3/0/0"); op.Status != platform.Successful {
 		t.Errorf("%s %s", op.Status, op.Failure)
