@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"dormouse/actors/decoding"
-	"dormouse/codec/coap"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
@@ -71,11 +70,7 @@ func TestChoiceOfDecoders(t *testing.T) {
 		m.env.Protocols = func(string) *protocol.Set { return set }
 		m.env.Level = func() format.Level { return cmp.Or(c.level, format.Fifth) }
 		m.env.Groups = func(ids.Object) ([]ids.Object, error) { return []ids.Object{7}, nil }
-		register := m.post("rd", lwm2m.FormatLink, []byte("</3/0>,</3303/0>"))
-		register.Add(coap.OptUriQuery, []byte("ep="+testName))
-		register.Add(coap.OptUriQuery, []byte("lwm2m=1.1"))
-		register.Add(coap.OptUriQuery, []byte("lt=200000"))
-		m.receive(register)
+		m.register("</3/0>,</3303/0>", "lt=200000")
 		for _, records := range c.messages {
 			switch records {
 			case readsEnd:

@@ -16,9 +16,7 @@ func TestADeletedDeviceRegistersAtARandomLocation(t *testing.T) {
 		m.handle(&Remove{Reply: func([]string, error) {}})
 		m.restart()
 		m.env.Random = func() uint32 { return random }
-		register := m.post("rd", lwm2m.FormatLink, []byte("</3303/0>"))
-		register.Add(coap.OptUriQuery, []byte("ep="+testName))
-		m.receive(register)
+		m.register("</3303/0>")
 		answers := m.answers()
 		if answers != "2.01 " {
 			t.Fatalf("the Register is answered with %q", answers)

@@ -127,12 +127,17 @@ func newMeter(t testing.TB, mapping string) *meter {
 		Protocols: func(string) *protocol.Set { return set },
 	}
 	m.restart()
-	register := m.post("rd", lwm2m.FormatLink, []byte("</3303/0>"))
-	register.Add(coap.OptUriQuery, []byte("ep="+testName))
-	register.Add(coap.OptUriQuery, []byte("lwm2m=1.1"))
-	m.receive(register)
+	m.register("</3303/0>")
 	m.answers()
 	return m
+}
+
+func (m *meter) register(links string, queries ...string) {
+	request := m.post("rd", lwm2m.FormatLink, []byte(links))
+	for _, query := range append([]string{"ep=" + testName, "lwm2m=1.1"}, queries...) {
+		request.Add(coap.OptUriQuery, []byte(query))
+	}
+	m.receive(request)
 }
 
 func (m *meter) restart() {
