@@ -203,8 +203,7 @@ func newDeviceCell(
 }
 
 // fillTable adds the column headers and the rows to the page, and returns the columns that it shows. It omits
-// default columns that are empty. Plain cells in the sort column get no live updates, because rows are not
-// reordered and the column would then look unsorted.
+// default columns that are empty, except for a stream, whose browser may still show them.
 func (p *devicesPage) fillTable(
 	v *web.Visit, columns devicelist.Columns, s filter.Search, found *backend.Found,
 ) (shown devicelist.Columns) {
@@ -218,15 +217,12 @@ func (p *devicesPage) fillTable(
 		filled := false
 		for i := range cells {
 			cell, empty := newDeviceCell(c, &found.Devices[i], &p.Rows[i], v.Clock)
-			if c.Sorts(&s) && cell.Template == "plain-cell" {
-				cell.ID = ""
-			}
 			cell.Class = head.Class
 			cell.Label = head.Title
 			cells[i] = cell
 			filled = filled || !empty
 		}
-		if !filled && !p.Chosen && !c.Sorts(&s) {
+		if !filled && !p.Chosen && !c.Sorts(&s) && web.StreamOf(v.Request) == nil {
 			continue
 		}
 		p.Heads = append(p.Heads, head)

@@ -113,7 +113,7 @@ func showDevices(v *web.Visit) (web.View, error) {
 	v.PaceByDevices(all.Total)
 	p := devicesPage{
 		CanAdd: v.Can(access.DeviceAdmin), Filter: devicesearch.NewFilterField(typed, search.Unknown),
-		Tabs:     stateTabs(search, all),
+		Tabs:     stateTabs(search, all, web.StreamOf(v.Request) != nil),
 		Sentence: deviceListHeadline(devicesearch.WithGroupName(v, search), found.Count, all.By),
 		Missing:  devicesearch.DescribeGaps(found.Gaps), Counting: found.Counting > 0,
 		Columns: strings.Join(v.URL.Query()["columns"], ","), Chosen: chosen || len(shown) > len(columns),
@@ -200,8 +200,9 @@ func showDevices(v *web.Visit) (web.View, error) {
 // Link adds the page's columns to an address of the list.
 func (p devicesPage) Link(address string) string { return withColumns(address, p.Columns) }
 
-// stateTabs returns a tab for each state that has devices, and for the selected state.
-func stateTabs(s filter.Search, all backend.Census) []web.Tab {
+// stateTabs returns a tab for each state that has devices, and for the selected state. A stream sets withEmpty,
+// because its browser may still show the tab of a state that has no devices any more.
+func stateTabs(s filter.Search, all backend.Census, withEmpty bool) []web.Tab {
 	otherWords := devicesearch.WithoutKey(s, filter.State)
 	stateWords := slices.DeleteFunc(slices.Clone(s.Words), func(w filter.Word) bool { return w.Key != filter.State })
 	list := []web.Tab{
@@ -217,7 +218,7 @@ func stateTabs(s filter.Search, all backend.Census) []web.Tab {
 		here := len(stateWords) == 1 && !stateWords[0].Not && len(stateWords[0].Values) == 1 &&
 			stateWords[0].Values[0].Place == word.Values[0].Place
 		n := all.By[filter.State.String()][name]
-		if n == 0 && !here {
+		if n == 0 && !here && !withEmpty {
 			continue
 		}
 		narrowed := otherWords

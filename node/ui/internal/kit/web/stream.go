@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"time"
 
@@ -48,6 +49,7 @@ type Stream struct {
 	user    *access.Principal
 	sent    map[string]string // the live parts as last sent, by ID
 	current map[string]string
+	present []string // the IDs that takePresent returned last
 
 	unavailable bool   // the page's subject, such as a device, has been deleted, or the user may no longer see it
 	failure     string // why the node could not load the page when it last tried, or "" if it could
@@ -158,6 +160,17 @@ func (p *Stream) takeChanges() map[string]string {
 	return out
 }
 
+// takePresent returns the sorted IDs of the live parts that the page has now, and reports whether they differ from
+// those that it returned last. With them, the browser marks the rows that have left a list.
+func (p *Stream) takePresent() (ids []string, isChanged bool) {
+	ids = slices.Sorted(maps.Keys(p.current))
+	if len(ids) == 0 || p.unavailable || slices.Equal(ids, p.present) { // a page that did not load has no rows to compare
+		return nil, false
+	}
+	p.present = ids
+	return ids, true
+}
+
 // serveStream handles GET /ui/events?for=ADDRESS. It renders that page repeatedly, and sends the live parts
 // that changed as server-sent events.
 func (s *Site) serveStream(w http.ResponseWriter, r *http.Request) {
@@ -212,6 +225,13 @@ func (s *Site) serveStream(w http.ResponseWriter, r *http.Request) {
 				return
 			}
 			lastEvent = time.Now()
+		}
+		present, isChanged := p.takePresent()
+		if isChanged {
+			err := sendEvent(w, out, "present", present)
+			if err != nil {
+				return
+			}
 		}
 		if p.unavailable != sentUnavailable {
 			sentUnavailable = p.unavailable

@@ -141,6 +141,7 @@
       updateParts(JSON.parse(e.data));
       noteEvent("");
     });
+    stream.addEventListener("present", (e) => markDepartedRows(new Set(JSON.parse(e.data))));
     stream.addEventListener("failing", (e) => noteEvent(JSON.parse(e.data)));
     stream.addEventListener("open", () => showUnavailable(false));
     stream.addEventListener("unavailable", (e) => showUnavailable(JSON.parse(e.data)));
@@ -150,6 +151,25 @@
       showStreamStatus();
       if (e.data === '"session"') document.dispatchEvent(new Event("session:ended"));
     });
+  }
+
+  /**
+   * markDepartedRows puts a warning into each row that has left its list, and removes it if the row has returned.
+   * Such a row stays in place, so that the list does not move under the pointer. The cell for the warning names one
+   * of the row's live parts in the attribute data-row-of.
+   * @param {Set<string>} present the IDs of the live parts that the page has now
+   */
+  function markDepartedRows(present) {
+    for (const cell of document.querySelectorAll("[data-row-of]")) {
+      const warning = cell.querySelector(".departed");
+      if (present.has(cell.getAttribute("data-row-of") || "")) {
+        warning?.remove();
+      } else if (!warning) {
+        const note = cell.appendChild(document.createElement("span"));
+        note.className = "sub departed";
+        note.textContent = "This row may be out of date. Reload the page.";
+      }
+    }
   }
 
   /**
