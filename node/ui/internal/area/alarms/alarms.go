@@ -1,7 +1,6 @@
 package alarms
 
 import (
-	"net/http"
 	"net/url"
 	"strconv"
 	"strings"
@@ -34,7 +33,8 @@ type alarmsPage struct {
 	Next      string // link to older cleared alarms
 	New       int    // number of alarms raised since the page was loaded
 	CanChange bool
-	Active    bool // at least one alarm is not acknowledged
+	Active    bool   // at least one alarm is not acknowledged
+	Loaded    string // when the page was loaded; see setStatusOfKnownAlarms
 
 	shelves shelfFinder
 }
@@ -62,6 +62,7 @@ func showAlarms(v *web.Visit, top *devicepage.Header) (web.View, error) {
 	p := &alarmsPage{Top: top, CanChange: v.CanInScope(access.DataWrite)}
 	after := v.URL.Query().Get("after")
 	since := v.LoadTime()
+	p.Loaded = since.UTC().Format(time.RFC3339Nano)
 	open, more, err := web.GetListPage[fleetsummary.Alarm](v, platform.AlarmsPath, platform.AlarmsList, url.Values{
 		"source": {top.Device.ID}, "resolved": {"false"}, "pageSize": {"50"},
 	})
@@ -210,19 +211,4 @@ func typeOfObject(v *web.Visit, object string, d *devicepage.Device) (found type
 	}
 	err = v.Get(backend.ProtocolsPath+"/"+url.PathEscape(object), q, &found)
 	return found, err
-}
-
-// setAlarmStatus returns a form action that sets the status of one alarm.
-func setAlarmStatus(status string) web.FormAction {
-	return func(v *web.Visit) (string, error) {
-		return "", v.Do(http.MethodPut, platform.AlarmsPath+"/"+url.PathEscape(v.PostFormValue("id")),
-			map[string]string{"status": status}, nil)
-	}
-}
-
-// acknowledgeAll acknowledges all active alarms of the device.
-func acknowledgeAll(v *web.Visit) (string, error) {
-	q := url.Values{"source": {v.PathValue("id")}, "status": {"ACTIVE"}}
-	return "", v.Do(http.MethodPut, platform.AlarmsPath+"?"+q.Encode(),
-		map[string]string{"status": "ACKNOWLEDGED"}, nil)
 }

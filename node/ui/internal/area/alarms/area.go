@@ -39,7 +39,7 @@ func Area() web.Area {
 			"devices/{id}/alarms": {InScope: true, Show: devicepage.WithHeader("alarms", showAlarms),
 				Actions: map[string]web.FormAction{
 					"ack": setAlarmStatus("ACKNOWLEDGED"), "reopen": setAlarmStatus("ACTIVE"),
-					"clear": setAlarmStatus("CLEARED"), "ackall": acknowledgeAll,
+					"clear": setAlarmStatus("CLEARED"), "ackall": acknowledgeAlarmsOfDevice,
 				}},
 			"alarms": {InScope: true, Show: showFleetAlarms, Actions: map[string]web.FormAction{
 				"ack": setAlarmStatus("ACKNOWLEDGED"), "reopen": setAlarmStatus("ACTIVE"),

@@ -65,7 +65,7 @@ type fleetAlarmsPage struct {
 	CanChange        bool
 	CanSeeRules      bool
 
-	Loaded               string // when the page was loaded; "acknowledge all" leaves newer alarms alone
+	Loaded               string // when the page was loaded; see setStatusOfKnownAlarms
 	Found, Active        string // the matching and the unacknowledged alarms; see describeAll
 	ClearAll, AckRequest string
 }
@@ -250,47 +250,4 @@ func (p *fleetAlarmsPage) addRows(v *web.Visit) error {
 		p.Rows = append(p.Rows, row)
 	}
 	return err
-}
-
-// setStatusOfMatchingAlarms returns the action that changes all alarms that matched the filter when
-// the form was rendered.
-func setStatusOfMatchingAlarms(to string) web.FormAction {
-	return func(v *web.Visit) (string, error) {
-		choice, err := parseAlarmFilter(v.URL.Query())
-		if err != nil {
-			return "", err
-		}
-		limited, cancel := web.WithTimeout(v, web.PageTimeout*2/3) // leave time to render the page
-		defer cancel()
-		path := choice.ChangePath(to) + "&createdTo=" + url.QueryEscape(v.PostFormValue("before"))
-		err = limited.Do(http.MethodPut, path, map[string]string{"status": to}, nil)
-		if err != nil && limited.Context().Err() != nil {
-			err = &web.Error{
-				Status: http.StatusAccepted,
-				Message: "Only some of the alarms were changed, because there are too many for one request. " +
-					"The alarms shown here remain. Press the button again to continue.",
-			}
-		}
-		return choice.Address(""), err
-	}
-}
-
-// confirmClearAlarms counts the alarms that match the filter, and asks before it clears them.
-func confirmClearAlarms(v *web.Visit) (web.View, error) {
-	choice, err := parseAlarmFilter(v.URL.Query())
-	if err != nil {
-		return web.View{}, err
-	}
-	var n int64
-	if err := v.Get(platform.AlarmsPath+"/count", choice.APIQuery(), &n); err != nil {
-		return web.View{}, err
-	}
-	return forms.ConfirmationView(v, access.DataWrite, "alarms", forms.Confirmation{
-		Question: "Clear " + words.Count(n, "alarm") + "?", Button: "Clear " + words.Count(n, "alarm"), Count: n,
-		Effect: "The cleared alarms move to the alarm history of their devices. " +
-			"Alarms that are raised from now on stay open.",
-		Back: web.Link{Name: "Alarms", Address: choice.Address("")},
-		Command: forms.CurlCommand(v, http.MethodPut, choice.ChangePath("CLEARED"),
-			map[string]any{"status": "CLEARED"}),
-	})
 }

@@ -87,11 +87,16 @@ func CanSelectType(alarmType string) bool {
 	return !strings.Contains(alarmType, ",") && alarmType == strings.TrimSpace(alarmType)
 }
 
-// ChangePath returns the API path at which a PUT changes the status of all matching alarms. If the new status
-// is ACKNOWLEDGED, the path selects only active alarms.
-func (c AlarmFilter) ChangePath(to string) string {
+// ChangeQuery returns the API parameters that select the matching alarms for a change of their status. If the new
+// status is ACKNOWLEDGED, they select only active alarms.
+func (c AlarmFilter) ChangeQuery(to string) url.Values {
 	if to == "ACKNOWLEDGED" {
 		c.Status = "ACTIVE"
 	}
-	return platform.AlarmsPath + "?" + c.APIQuery().Encode()
+	return c.APIQuery()
+}
+
+// ChangePath returns the API path at which a PUT changes the status of the alarms that ChangeQuery selects.
+func (c AlarmFilter) ChangePath(to string) string {
+	return platform.AlarmsPath + "?" + c.ChangeQuery(to).Encode()
 }
