@@ -37,7 +37,7 @@ type Found struct {
 // FoundCount is the number of devices that match a search, across all pages.
 type FoundCount struct {
 	Total int64 `json:"total"`
-	Exact bool  `json:"exact"` // if false, more than Total devices match
+	Exact bool  `json:"exact"` // if false, some shards are missing, and more than Total devices may match
 }
 
 // Gaps describes the shards whose devices are missing from the result of a search or count.

@@ -42,7 +42,7 @@ func List(path string) ([]string, error) {
 	}
 	list, err := manifestsIn(path)
 	if err == nil && len(list) == 0 {
-		err = fmt.Errorf("%w: the directory has no manifest", ErrIncomplete)
+		err = fmt.Errorf("%w: no backup to this directory has finished yet", ErrIncomplete)
 	}
 	return list, err
 }

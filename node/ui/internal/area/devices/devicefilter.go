@@ -23,11 +23,14 @@ func deviceListHeadline(s filter.Search, count backend.FoundCount, by map[string
 	alarmed := devicerow.DescribeAlarmedDevices(by[backend.WorstAlarm], " of them")
 	devices := words.Count(count.Total, "device")
 	if !count.Exact {
-		devices = "More than " + devices
+		devices = "At least " + devices
 	}
 	where := ""
 	if g := devicesearch.SelectedGroup(s); g != "" {
 		where = " in " + g
+	}
+	if count.Total == 0 && !count.Exact {
+		return "No devices have been found so far"
 	}
 	if count.Total == 0 && len(s.Words) > 0 {
 		return "No matching devices"

@@ -153,6 +153,8 @@ func newFleetOperationsPage(o *backend.Overview, show string, c words.Clock) *fl
 	switch waiting, underWay := fleetsummary.CountOpenOperations(o.Operations); {
 	case o.Counting > 0:
 		p.Sentence = "The operations are being counted"
+	case len(o.Missing) > 0:
+		p.Sentence = "Some operations cannot be counted at the moment"
 	case waiting > 0:
 		p.Sentence = words.Count(waiting, "operation") +
 			prose.OneOrMany(waiting, " is waiting for its device", " are waiting for their devices")
@@ -161,7 +163,7 @@ func newFleetOperationsPage(o *backend.Overview, show string, c words.Clock) *fl
 	default:
 		p.Sentence = "No operations are waiting"
 	}
-	if by := o.Operations.HalfOutBy; !by.IsZero() {
+	if by := o.Operations.HalfOutBy; !by.IsZero() && o.Gaps.None() {
 		p.Detail = prose.OneOrMany(o.Operations.Open["asleep"], "The operation for a sleeping device",
 			"Half of the operations for sleeping devices") +
 			" should be sent by about " + c.At(by) + "."

@@ -30,6 +30,7 @@ type overviewPage struct {
 	Sentence, Detail    string
 	AsOf                words.Moment
 	Missing             []string // notes on what the figures leave out
+	HasGaps             bool     // the figures leave out the devices of some shards
 	Reload              bool     // the browser still shows the getting-started page, and must reload
 	CanAdd, CanPutAside bool
 
@@ -43,6 +44,7 @@ type overviewPage struct {
 	Only            *onlyDevice // set if the tenant has exactly one device
 	Changes         []changeLine
 	CanAudit        bool
+	HasAudit        bool // the audit log could be read
 
 	States, Alarms, Operations []fleetsummary.CountRow // nil if the user may not see them
 	Cluster                    string
@@ -96,7 +98,7 @@ func showOverview(v *web.Visit, vocabulary auditlog.Vocabulary) (web.View, error
 	p.CanAudit = v.Can(access.AuditRead)
 	p.CanOperateCluster = v.Can(access.PlatformAdmin)
 	p.Pinned = newPinnedList(v)
-	p.readSidebars(v, vocabulary, o.Total == 1 && o.Gaps.None())
+	p.readSidebars(v, vocabulary, o.Total == 1 && !p.HasGaps)
 	title := "Overview"
 	urgent := cmp.Or(p.severeAlarms, p.Campaigns.DescribeWaiting())
 	if n := countProblemDevices(&o); n > 0 {
@@ -149,6 +151,7 @@ func (p *overviewPage) readAudit(v *web.Visit, vocabulary auditlog.Vocabulary) e
 		"dateFrom": {midnight(v.Clock, 0).Format(time.RFC3339)}, "pageSize": {"50"},
 	})
 	p.Changes = append(p.Changes, changesOf(lines, v.Clock)...)
+	p.HasAudit = err == nil
 	return err
 }
 

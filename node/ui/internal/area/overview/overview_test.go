@@ -3,11 +3,13 @@ package overview
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"dormouse/codec/triage"
 	"dormouse/node/backend"
 	"dormouse/node/ui/internal/kit/auditlog"
 	"dormouse/node/ui/internal/kit/webtest"
+	"dormouse/node/ui/words"
 )
 
 func TestOverviewSentence(t *testing.T) {
@@ -21,6 +23,7 @@ func TestOverviewSentence(t *testing.T) {
 		"1 of 9 devices needs attention":                              {Total: 9, Problems: late(1, nil)},
 		"No device needs attention, apart from 4 in dismissed groups": {Total: 9, States: states{"asleep": 5, "late": 4}, Problems: late(4, &backend.Aside{})},
 		"Your first device needs attention":                           {Total: 1, Problems: late(1, nil)},
+		"At least 1 device needs attention":                           {Total: 1, Problems: late(1, nil), Gaps: backend.Gaps{Missing: make([]backend.MissingShards, 1)}},
 		"The devices are being counted":                               {Total: 9, States: states{"asleep": 9}, Gaps: backend.Gaps{Counting: 1}},
 		"The state of some devices is currently unavailable":          {Total: 9, States: states{"asleep": 9}, Gaps: backend.Gaps{Missing: make([]backend.MissingShards, 1)}},
 	} {
@@ -58,6 +61,27 @@ func TestRepeatedChangesReadAsSentences(t *testing.T) {
 		err := webtest.RenderPart(&b, "overview-changes", []changeLine{{Audit: &line, Repeated: true}})
 		if err != nil || !strings.Contains(b.String(), want) {
 			t.Errorf("%v: %s", err, &b)
+		}
+	}
+}
+
+func TestOverviewWithMissingShardsStatesNoTotals(t *testing.T) {
+	o := backend.Overview{
+		Total: 9, States: map[string]int64{"asleep": 9}, HalfAwakeBy: time.Now(), Operations: &backend.OperationCounts{Failed: 2},
+		Gaps: backend.Gaps{Missing: make([]backend.MissingShards, 1)},
+	}
+	p := newOverviewPage(&o, words.Clock{Now: time.Now()})
+	p.CanAudit = true
+	var b strings.Builder
+	if err := webtest.RenderPage(&b, "overview", p); err != nil {
+		t.Fatal(err)
+	}
+	for text, want := range map[string]bool{
+		"<b>at least 9</b>": true, "<b>unknown</b>": true, "At least 2 operations failed": true,
+		"<b>0</b>": false, "9 devices are asleep": false, "No device has checked in": false, "Nothing was changed today": false,
+	} {
+		if strings.Contains(b.String(), text) != want {
+			t.Errorf("the page contains %q: %t", text, !want)
 		}
 	}
 }

@@ -37,13 +37,16 @@ func countDismissedDevices(o *backend.Overview) (n int64) {
 	return n
 }
 
-// newOverviewPage builds the parts of the page that the API's overview provides.
+// newOverviewPage builds the parts of the page that the API's overview provides. If that leaves out some shards, the
+// page shows its counts as lower bounds, and omits what it would conclude from them.
 func newOverviewPage(o *backend.Overview, c words.Clock) *overviewPage {
+	hasGaps := !o.Gaps.None()
 	p := &overviewPage{
-		Detail:     strings.TrimSpace(overviewDetail(o, c) + describeFailedOperations(o.Operations)),
+		HasGaps:    hasGaps,
+		Detail:     strings.TrimSpace(overviewDetail(o, c) + describeFailedOperations(o.Operations, hasGaps)),
 		Missing:    devicesearch.DescribeGaps(o.Gaps),
 		CheckIns:   newCheckInChart(o.CheckIns, c),
-		Operations: fleetsummary.OperationCountRows(o.Operations),
+		Operations: fleetsummary.OperationCountRows(o.Operations, hasGaps),
 		Cluster:    "The cluster is serving all devices.",
 	}
 	p.FullHandshakes = newFullHandshakeList(o.FullHandshakes)
@@ -65,7 +68,7 @@ func newOverviewPage(o *backend.Overview, c words.Clock) *overviewPage {
 		if n := o.States[name]; n > 0 {
 			p.States = append(p.States, fleetsummary.CountRow{
 				State:   statelook.Devices[name],
-				Count:   words.Number(n),
+				Count:   fleetsummary.DescribeCount(n, hasGaps),
 				Address: pageurl.Devices("state:" + name),
 				Note:    stateNote(o, name),
 			})
@@ -106,12 +109,12 @@ func describeSevereAlarms(all *backend.AlarmGroups) string {
 }
 
 // describeFailedOperations returns a sentence with a leading space, or "" if no operation failed.
-func describeFailedOperations(counts *backend.OperationCounts) string {
+func describeFailedOperations(counts *backend.OperationCounts, hasGaps bool) string {
 	if counts == nil || counts.Failed == 0 {
 		return ""
 	}
 	text := words.Count(counts.Failed, "operation") + " failed in the last 24 hours."
-	if counts.More {
+	if counts.More || hasGaps {
 		return " At least " + text
 	}
 	return " " + text
@@ -128,6 +131,8 @@ func overviewSentence(o *backend.Overview) string {
 		return "The devices are being counted"
 	case len(o.Missing) > 0 && bad == 0:
 		return "The state of some devices is currently unavailable"
+	case len(o.Missing) > 0:
+		return "At least " + words.Count(bad, "device") + prose.OneOrMany(bad, " needs", " need") + " attention"
 	case o.Total == 1 && bad == 1:
 		return "Your first device needs attention"
 	case o.Total == 1:
@@ -147,7 +152,7 @@ func overviewSentence(o *backend.Overview) string {
 // overviewDetail returns the text below the heading: how the problems group, and when the sleeping
 // devices will wake.
 func overviewDetail(o *backend.Overview, c words.Clock) string {
-	if o.Total < 2 || o.Counting > 0 {
+	if o.Total < 2 || !o.Gaps.None() {
 		return ""
 	}
 	var parts []string
@@ -183,7 +188,7 @@ func newProblemRow(o *backend.Overview, p *backend.Problem, c words.Clock) fleet
 	switch {
 	case p.Shared.Word != "":
 		r.Title = string(p.Kind) + " " + devicesearch.TraitLabels[p.Shared.Word].Title
-		r.Text = describeTrait(p, c)
+		r.Text = describeTrait(o, p, c)
 	case p.Cause == "":
 		r.Text = describeUngrouped(o, p, c)
 	}
@@ -205,9 +210,10 @@ func newProblemRow(o *backend.Overview, p *backend.Problem, c words.Clock) fleet
 	return r
 }
 
-func describeTrait(p *backend.Problem, c words.Clock) string {
+func describeTrait(o *backend.Overview, p *backend.Problem, c words.Clock) string {
 	text := fmt.Sprintf("%s %s, since %s.", devicesearch.TraitLabels[p.Shared.Word].Name, p.Shared.Value, c.At(p.Since))
 	switch {
+	case !o.Gaps.None():
 	case p.Among == p.Count:
 		text += " All devices that share this value are affected."
 	case p.Among > 0:
@@ -220,7 +226,7 @@ func describeTrait(p *backend.Problem, c words.Clock) string {
 func describeUngrouped(o *backend.Overview, p *backend.Problem, c words.Clock) string {
 	text := prose.OneOrMany(p.Count, "Since ", "The earliest since ") + c.At(p.Since) + "."
 	switch {
-	case p.Count < triage.MinShared: // too few to look for a common trait
+	case p.Count < triage.MinShared, !o.Gaps.None(): // too little is known to look for a common trait
 	case p.Count*10 >= o.Total*9: // at least 90 % of all devices
 		text += " Almost all devices are affected, so check the network and the cluster first."
 	default:

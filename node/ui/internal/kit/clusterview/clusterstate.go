@@ -157,20 +157,27 @@ func (c *State) NodeState(n *backend.Node) statelook.Look {
 
 // Summary describes the cluster in one line, for the overview.
 func (c *State) Summary() string {
-	healthy := 0
+	var responding, troubled int64
 	messages := 0.0
 	for i, n := range c.Nodes {
-		if c.NodeState(&c.Nodes[i]).Kind == "ok" {
-			healthy++
+		status := c.Statuses[n.Name]
+		if status.Started.IsZero() {
+			continue
 		}
-		messages += c.Statuses[n.Name].Load.Messages
+		responding++
+		messages += status.Load.Messages
+		if kind := c.NodeState(&c.Nodes[i]).Kind; kind == "late" || kind == "bad" {
+			troubled++
+		}
 	}
-	nodes := fmt.Sprintf("%d of %d nodes %s healthy. ", healthy, len(c.Nodes),
-		prose.OneOrMany(int64(healthy), "is", "are"))
-	if len(c.Nodes) == 1 {
-		nodes = "The only node is " + strings.ToLower(c.NodeState(&c.Nodes[0]).Word) + ". "
+	nodes := fmt.Sprintf("%d of %d nodes %s responding", responding, len(c.Nodes), prose.OneOrMany(responding, "is", "are"))
+	switch {
+	case len(c.Nodes) == 1:
+		nodes = "The only node is " + strings.ToLower(c.NodeState(&c.Nodes[0]).Word)
+	case troubled > 0:
+		nodes += ", and " + words.Count(troubled, "node") + prose.OneOrMany(troubled, " reports", " report") + " a problem"
 	}
-	return nodes + words.Count(int64(math.Round(messages)), "message") + " a second."
+	return nodes + ". " + words.Count(int64(math.Round(messages)), "message") + " a second."
 }
 
 // Headline says whether all shards are served.

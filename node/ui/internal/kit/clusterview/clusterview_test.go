@@ -3,6 +3,7 @@ package clusterview
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"dormouse/node/backend"
 )
@@ -34,5 +35,18 @@ func TestClusterInWords(t *testing.T) {
 		if got := cluster.Headline() + ". " + cluster.Advice(); !strings.HasPrefix(got, c.says) {
 			t.Errorf("%s: %q, want %q", c.states, got, c.says)
 		}
+	}
+}
+
+func TestSummaryTellsTroubledNodesFromSilentOnes(t *testing.T) {
+	started := time.Now()
+	cluster := State{Statuses: map[string]backend.NodeStatus{
+		"a": {Started: started, Load: backend.NodeLoad{Messages: 5}},
+		"b": {Started: started, Conditions: []backend.Condition{{Name: "shards", Detail: "A shard has no leader."}}},
+		"c": {Missing: "The node does not respond."},
+	}}
+	cluster.Nodes = []backend.Node{{Name: "a", State: "up"}, {Name: "b", State: "up"}, {Name: "c", State: "down"}}
+	if got := cluster.Summary(); got != "2 of 3 nodes are responding, and 1 node reports a problem. 5 messages a second." {
+		t.Error(got)
 	}
 }

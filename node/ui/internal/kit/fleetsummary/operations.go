@@ -6,7 +6,6 @@ import (
 	"dormouse/node/backend"
 	"dormouse/node/ui/internal/kit/statelook"
 	"dormouse/node/ui/internal/kit/web"
-	"dormouse/node/ui/words"
 )
 
 // WaitReason groups unfinished operations by the state of their devices.
@@ -45,8 +44,8 @@ func CountOpenOperations(c *backend.OperationCounts) (waiting, underWay int64) {
 }
 
 // OperationCountRows returns the counts of operations for the overview, or nil if the user may not
-// see them.
-func OperationCountRows(c *backend.OperationCounts) []CountRow {
+// see them. hasGaps says that the counts leave out some shards.
+func OperationCountRows(c *backend.OperationCounts, hasGaps bool) []CountRow {
 	if c == nil {
 		return nil
 	}
@@ -57,15 +56,11 @@ func OperationCountRows(c *backend.OperationCounts) []CountRow {
 			}, Count: count, Address: OperationsAddress(show),
 		}
 	}
-	atLeast := ""
-	if c.More {
-		atLeast = "at least "
-	}
 	waiting, underWay := CountOpenOperations(c)
 	return []CountRow{
-		row("PENDING", "Waiting for their device", words.Number(waiting), ""),
-		row("EXECUTING", "Under way", words.Number(underWay), ListeningStates),
-		row("SUCCESSFUL", "Done, last 24 h", atLeast+words.Number(c.Done), ""),
-		row("FAILED", "Failed, last 24 h", atLeast+words.Number(c.Failed), "failed"),
+		row("PENDING", "Waiting for their device", DescribeCount(waiting, hasGaps), ""),
+		row("EXECUTING", "Under way", DescribeCount(underWay, hasGaps), ListeningStates),
+		row("SUCCESSFUL", "Done, last 24 h", DescribeCount(c.Done, hasGaps || c.More), ""),
+		row("FAILED", "Failed, last 24 h", DescribeCount(c.Failed, hasGaps || c.More), "failed"),
 	}
 }

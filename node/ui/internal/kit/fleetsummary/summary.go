@@ -4,12 +4,24 @@ import (
 	"dormouse/node/backend"
 	"dormouse/node/ui/internal/kit/statelook"
 	"dormouse/node/ui/internal/kit/web"
+	"dormouse/node/ui/words"
 )
 
 // CountRow is a count with a link to the list that it counts.
 type CountRow struct {
 	State                statelook.Look
 	Count, Address, Note string
+}
+
+// DescribeCount formats a count. A partial count, which may leave some items out, is a lower bound.
+func DescribeCount(n int64, isPartial bool) string {
+	switch {
+	case !isPartial:
+		return words.Number(n)
+	case n == 0:
+		return "unknown"
+	}
+	return "at least " + words.Number(n)
 }
 
 // Load reads the API's summary of the tenant's devices.
