@@ -240,7 +240,7 @@ var homes = []home{
 	{module: "golang.org/x/crypto", home: []string{"actors/access"}},
 	{module: "golang.org/x/sync", home: []string{"node", "bench/internal/faulttest", "bench/speed"}},
 	{module: "golang.org/x/text", home: []string{"codec/model", "codec/provision", "internal/attributes", "node/cli/internal/configfiles", "node/internal/exclusions", "node/internal/groupnames", "node/internal/upkeep/s3store"}},
-	{module: "golang.org/x/net", home: []string{"node/download"}},
+	{module: "golang.org/x/net", home: []string{"node/download", "node/ui/internal/kit/web"}},
 	{module: "golang.org/x/sys", home: []string{"node/ingress", "cluster/link", "cluster/stream", "internal/util/arrival", "persistence/store", "node/internal/devicedata/script", "bench"}},
 	{module: "modernc.org/quickjs", home: []string{"node/internal/devicedata/script"}},
 	{module: "github.com/chromedp/chromedp", tests: []string{"node/browser"}},

@@ -1,6 +1,7 @@
 package browser
 
 import (
+	"fmt"
 	"net/http"
 	"testing"
 	"time"
@@ -11,7 +12,7 @@ import (
 	"dormouse/node/app/apptest"
 )
 
-const departedWarning = "This row may be out of date."
+const departedWarning = "This row has left the list, and may be out of date."
 
 // TestPageOfALostNode checks that a page warns when its node has stopped. On a phone, that warning is the only sign,
 // because the sidebar with the word "Live" is hidden.
@@ -100,4 +101,45 @@ func TestOpenDevicePagesFollowTheirDevices(t *testing.T) {
 	send(first, firmware, lwm2m.String("2.0-new"))
 	w.until("the new firmware in the header", `document.querySelector(".dev-head")?.innerText.includes("2.0-new")`)
 	w.picture("device-header-phone")
+}
+
+const reloadOffer = "Parts of this page may be out of date."
+
+// TestOpenPageOffersAReload changes fixed content of a page: the list of cleared alarms, which no stream refreshes.
+func TestOpenPageOffersAReload(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	alarm := fields{"source": fields{"id": n.absentDevice(t, "pump")}, "type": "dry", "text": "dry", "severity": "MINOR", "time": time.Now()}
+	dry := platform.AlarmsPath + "/" + n.store(t, http.MethodPost, platform.AlarmsPath, alarm)
+	w := open(t, n, desktop)
+	w.signIn("admin", apptest.AdminPassword)
+	w.visit("/ui/alarms?status=CLEARED")
+	n.store(t, http.MethodPut, dry, fields{"status": "CLEARED"})
+	// A return to the tab starts a new stream, whose first check does not depend on the speed of the machine.
+	ask[bool](w, `document.dispatchEvent(new Event("visibilitychange"))`)
+	w.see(reloadOffer)
+	w.see("Partly live, node")
+	w.inspectInPlace("reload-offer")
+	w.press("Reload")
+	w.see("pump: dry")
+	w.lacks(reloadOffer)
+}
+
+func TestOpenPagesFollowTheNamesAndStatesOfDevices(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	pump := n.absentDevice(t, "pump")
+	for i := range 10 { // a shorter list has no tabs
+		n.absentDevice(t, fmt.Sprint("meter-", i))
+	}
+	w := open(t, n, desktop)
+	w.signIn("admin", apptest.AdminPassword)
+	w.visit("/ui/devices")
+	n.store(t, http.MethodPut, platform.ObjectsPath+"/"+pump, fields{"name": "Well pump"})
+	n.store(t, http.MethodPut, platform.DeviceAddress(pump, "suspension"), fields{"suspended": true})
+	w.until("a tab for the new state", `document.querySelector("#states").innerText.includes("Suspended")`)
+	w.press("Well pump")
+	w.until("the page of the device", `document.querySelector(".dev-head")`)
+	n.store(t, http.MethodPut, platform.ObjectsPath+"/"+pump, fields{"name": "Spare pump"})
+	w.until("the new name in the header", `document.querySelector(".dev-head h1").innerText === "Spare pump"`)
 }

@@ -43,6 +43,7 @@ type devicesPage struct {
 	Choose      string         // link to the form that chooses them
 	OrderAsOf   words.Moment   // set if the order is older than the rows
 	Counting    bool           // some devices are temporarily missing, so the page reloads itself
+	HasGaps     bool           // some devices are missing, temporarily or not
 	WordMatches []wordMatches  // what each filter word finds, if together they find nothing
 	Next        string         // link to the next page, or "" on the last one
 	First       string         // link to the first page, or "" on that page
@@ -113,9 +114,9 @@ func showDevices(v *web.Visit) (web.View, error) {
 	v.PaceByDevices(all.Total)
 	p := devicesPage{
 		CanAdd: v.Can(access.DeviceAdmin), Filter: devicesearch.NewFilterField(typed, search.Unknown),
-		Tabs:     stateTabs(search, all, web.StreamOf(v.Request) != nil),
+		Tabs:     stateTabs(search, all),
 		Sentence: deviceListHeadline(devicesearch.WithGroupName(v, search), found.Count, all.By),
-		Missing:  devicesearch.DescribeGaps(found.Gaps), Counting: found.Counting > 0,
+		Missing:  devicesearch.DescribeGaps(found.Gaps), Counting: found.Counting > 0, HasGaps: !found.None(),
 		Columns: strings.Join(v.URL.Query()["columns"], ","), Chosen: chosen || len(shown) > len(columns),
 		Choose: web.WithQuery(web.Root+"devices/columns", web.NonEmptyQuery("q", typed)),
 	}
@@ -189,7 +190,7 @@ func showDevices(v *web.Visit) (web.View, error) {
 	case inAttributes != nil:
 		p.Lacking = append(p.Lacking, *inAttributes)
 	}
-	if len(p.Rows) == 0 && len(search.Words) > 0 && after == "" {
+	if len(p.Rows) == 0 && len(search.Words) > 0 && after == "" && !p.HasGaps {
 		p.WordMatches, err = explainEmptyResult(v, search)
 	} else if !p.Few && after == "" {
 		p.Shared, err = loadCommonTrait(v, search, all)
@@ -200,9 +201,10 @@ func showDevices(v *web.Visit) (web.View, error) {
 // Link adds the page's columns to an address of the list.
 func (p devicesPage) Link(address string) string { return withColumns(address, p.Columns) }
 
-// stateTabs returns a tab for each state that has devices, and for the selected state. A stream sets withEmpty,
-// because its browser may still show the tab of a state that has no devices any more.
-func stateTabs(s filter.Search, all backend.Census, withEmpty bool) []web.Tab {
+// stateTabs returns a tab for each state that has devices, and for the selected state. The tab "Awake" is also there
+// while all devices sleep, so that the tabs of an open page do not move with every check-in.
+func stateTabs(s filter.Search, all backend.Census) []web.Tab {
+	byState := all.By[filter.State.String()]
 	otherWords := devicesearch.WithoutKey(s, filter.State)
 	stateWords := slices.DeleteFunc(slices.Clone(s.Words), func(w filter.Word) bool { return w.Key != filter.State })
 	list := []web.Tab{
@@ -217,8 +219,9 @@ func stateTabs(s filter.Search, all backend.Census, withEmpty bool) []web.Tab {
 		}
 		here := len(stateWords) == 1 && !stateWords[0].Not && len(stateWords[0].Values) == 1 &&
 			stateWords[0].Values[0].Place == word.Values[0].Place
-		n := all.By[filter.State.String()][name]
-		if n == 0 && !here && !withEmpty {
+		n := byState[name]
+		isExpected := name == "awake" && byState["asleep"] > 0
+		if n == 0 && !here && !isExpected {
 			continue
 		}
 		narrowed := otherWords

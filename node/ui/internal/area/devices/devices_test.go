@@ -43,14 +43,14 @@ func TestSentenceOfAList(t *testing.T) {
 func TestTabs(t *testing.T) {
 	all := backend.Census{Total: 9, By: map[string]map[string]int64{"state": {"late": 2, "asleep": 7}}}
 	var got []string
-	for _, tab := range stateTabs(parsed(t, "state:lost kiel sort:name"), all, false) {
+	for _, tab := range stateTabs(parsed(t, "state:lost kiel sort:name"), all) {
 		line := tab.Name + " " + tab.Count + " " + tab.Address
 		if tab.Here {
 			line = "*" + line
 		}
 		got = append(got, line)
 	}
-	want := "All 9 /ui/devices?q=kiel+sort%3Aname\nLate 2 /ui/devices?q=kiel+state%3Alate+sort%3Aname\n*Lost 0 /ui/devices?q=kiel+state%3Alost+sort%3Aname\nAsleep 7 /ui/devices?q=kiel+state%3Aasleep+sort%3Aname"
+	want := "All 9 /ui/devices?q=kiel+sort%3Aname\nLate 2 /ui/devices?q=kiel+state%3Alate+sort%3Aname\n*Lost 0 /ui/devices?q=kiel+state%3Alost+sort%3Aname\nAwake 0 /ui/devices?q=kiel+state%3Aawake+sort%3Aname\nAsleep 7 /ui/devices?q=kiel+state%3Aasleep+sort%3Aname"
 	if s := strings.Join(got, "\n"); s != want {
 		t.Errorf("%s\nwant\n%s", s, want)
 	}

@@ -146,8 +146,8 @@ func (s *Site) pageHandler(p Page) http.Handler {
 
 // authenticate checks the session cookie, and returns the visit of its user.
 func (s *Site) authenticate(r *http.Request) (*Visit, error) {
-	if live := StreamOf(r); live != nil {
-		return s.NewVisit(r, live.user), nil
+	if user, isForStream := r.Context().Value(streamUserKey{}).(*access.Principal); isForStream {
+		return s.NewVisit(r, user), nil
 	}
 	session := signin.Of(r)
 	if session == "" {

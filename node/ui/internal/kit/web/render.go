@@ -66,6 +66,9 @@ type Frame struct {
 	// forStream is true if the page is rendered for an event stream. Relative times are then left empty, so
 	// that the passing of time does not count as a change. The browser fills them in.
 	forStream bool
+
+	output      bytes.Buffer // the page as far as it has been rendered
+	fingerprint string       // the result of Fingerprint
 }
 
 // NewFrame returns the frame for a page's data, without a user or a menu. Its live parts are rendered
@@ -142,8 +145,7 @@ func (s *Site) Render(w http.ResponseWriter, v *Visit, shown View) {
 		f.Help = v.helpAddress()
 		f.Tenant, f.Person, f.Actor, f.Menu = v.User.Tenant, v.User.User, v.User.Actor(), menuLinks(v, shown.Section)
 	}
-	var b bytes.Buffer
-	if err := f.templates.ExecuteTemplate(&b, shown.Template, f); err != nil {
+	if err := f.templates.ExecuteTemplate(&f.output, shown.Template, f); err != nil {
 		s.Logger.Error("cannot render a page", "page", v.URL.Path, "err", err)
 		http.Error(w, "The page cannot be rendered. See the log of node "+s.Node+" for the reason.",
 			http.StatusInternalServerError)
@@ -160,7 +162,10 @@ func (s *Site) Render(w http.ResponseWriter, v *Visit, shown View) {
 	status = cmp.Or(status, http.StatusOK)
 	h := w.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
-	h.Set("Content-Length", strconv.Itoa(b.Len()))
+	h.Set("Content-Length", strconv.Itoa(f.output.Len()))
+	if f.fingerprint != "" {
+		h.Set(fingerprintHeader, f.fingerprint)
+	}
 	h.Set("Vary", "HX-Request")
 	if shown.HasMap {
 		s.allowMapImages(h)
@@ -171,7 +176,7 @@ func (s *Site) Render(w http.ResponseWriter, v *Visit, shown View) {
 	}
 	w.WriteHeader(status)
 	if v.Method != http.MethodHead {
-		w.Write(b.Bytes()) // an error means that the browser has disconnected
+		w.Write(f.output.Bytes()) // an error means that the browser has disconnected
 	}
 }
 

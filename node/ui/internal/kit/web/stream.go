@@ -33,6 +33,8 @@ const (
 	MaxRefreshPause = 10 * time.Second
 	// pauseFactor is how many times longer a stream pauses than its last rendering took.
 	pauseFactor = 25
+	// restFactor takes the place of pauseFactor for expensive work, whose pause has no upper limit.
+	restFactor = 100
 	// maxRestAfterFailure limits the pause of an expensive page that could not be loaded. The attempt may have taken
 	// long only because it waited for an unavailable shard.
 	maxRestAfterFailure = 30 * time.Second
@@ -59,12 +61,18 @@ type Stream struct {
 	pausedUntil time.Time // an expensive page renders no live part before this time; see IsDue
 	isPaused    bool      // IsDue has kept the page from being loaded
 
+	nextCheck time.Time // when checkFixedContent is due
+
 	Initial map[string]string // the live parts when the stream began, which are those that the browser has
 }
 
-type streamKey struct{}
+// The keys of the context values in a stream's requests for its page.
+type (
+	streamKey     struct{} // the *Stream, if it wants only the live parts
+	streamUserKey struct{} // the *access.Principal, whose session the stream has checked
+)
 
-// StreamOf returns the event stream that made the request, or nil if a browser made it.
+// StreamOf returns the event stream that asks for the live parts of a page, or nil if the whole page is requested.
 func StreamOf(r *http.Request) *Stream {
 	p, _ := r.Context().Value(streamKey{}).(*Stream)
 	return p
@@ -107,10 +115,10 @@ func (p *Stream) IsDue(firstRest time.Duration) bool {
 	return !p.isPaused
 }
 
-// RestAfter starts the next pause of an expensive page whose loading started at begun. The pause is 100
-// times as long as the loading took, but no shorter than least.
+// RestAfter starts the next pause of an expensive page whose loading started at begun. The pause is
+// restFactor times as long as the loading took, but no shorter than least.
 func (p *Stream) RestAfter(begun time.Time, least time.Duration) {
-	p.pausedUntil = time.Now().Add(max(least, 100*time.Since(begun)))
+	p.pausedUntil = time.Now().Add(max(least, restFactor*time.Since(begun)))
 }
 
 // record stores the result of a refresh, which is either the live parts or the reason why the page could not be loaded.
@@ -172,7 +180,7 @@ func (p *Stream) takePresent() (ids []string, isChanged bool) {
 }
 
 // serveStream handles GET /ui/events?for=ADDRESS. It renders that page repeatedly, and sends the live parts
-// that changed as server-sent events.
+// that changed as server-sent events. With the parameter "fingerprints", it also checks the page's fixed content.
 func (s *Site) serveStream(w http.ResponseWriter, r *http.Request) {
 	address := LocalAddress(r.URL.Query().Get("for"))
 	if address == "" {
@@ -193,10 +201,11 @@ func (s *Site) serveStream(w http.ResponseWriter, r *http.Request) {
 	defer context.AfterFunc(s.lifetime, cancel)()
 	out := http.NewResponseController(w)
 	w.Header().Set("Content-Type", "text/event-stream")
-	p := &Stream{site: s, sent: map[string]string{}}
+	p := &Stream{site: s, sent: map[string]string{}, nextCheck: time.Now().Add(firstCheckDelay)}
 	s.awaitNewSession(r)
 	var lastEvent, nextRefresh time.Time
 	sentUnavailable := false
+	wantsFingerprints := r.URL.Query().Has("fingerprints")
 	for {
 		if start := time.Now(); !start.Before(nextRefresh) {
 			if err := p.refresh(ctx, r, address); err != nil {
@@ -239,6 +248,12 @@ func (s *Site) serveStream(w http.ResponseWriter, r *http.Request) {
 				return
 			}
 		}
+		if wantsFingerprints && p.isCheckDue() {
+			fingerprint := p.checkFixedContent(ctx, r, address)
+			if ctx.Err() != nil || sendEvent(w, out, "fingerprint", fingerprint) != nil {
+				return
+			}
+		}
 		if !timing.Sleep(ctx, min(time.Until(nextRefresh), heartbeatInterval)) {
 			return
 		}
@@ -258,21 +273,28 @@ func (p *Stream) refresh(ctx context.Context, r *http.Request, address string) e
 		return err
 	}
 	p.user = &principal
-	ctx, cancel := context.WithTimeout(backend.As(context.WithValue(ctx, streamKey{}, p), &principal), PageTimeout)
+	_, err = p.requestPage(context.WithValue(ctx, streamKey{}, p), r, address)
+	return err
+}
+
+// requestPage requests a page as the stream's user, and returns the header of the response.
+func (p *Stream) requestPage(ctx context.Context, r *http.Request, address string) (http.Header, error) {
+	ctx, cancel := context.WithTimeout(backend.As(context.WithValue(ctx, streamUserKey{}, p.user), p.user), PageTimeout)
 	defer cancel()
 	pageRequest, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
-		return fmt.Errorf("ui: cannot create the page request for live updates: %w", err)
+		return nil, fmt.Errorf("ui: cannot create the page request for live updates: %w", err)
 	}
 	pageRequest.Host = r.Host
 	pageRequest.RemoteAddr = r.RemoteAddr
 	pageRequest.Header = r.Header
 	pageRequest.URL, err = url.ParseRequestURI(address)
 	if err != nil {
-		return fmt.Errorf("ui: cannot parse the page address for live updates: %w", err)
+		return nil, fmt.Errorf("ui: cannot parse the page address for live updates: %w", err)
 	}
-	p.site.mux.ServeHTTP(&responseBuffer{header: http.Header{}}, pageRequest)
-	return nil
+	response := &responseBuffer{header: http.Header{}}
+	p.site.mux.ServeHTTP(response, pageRequest)
+	return response.header, nil
 }
 
 // sendEvent writes one server-sent event. The browser has 30 s to accept it.

@@ -131,7 +131,7 @@
     const main = byID("main");
     const address = main && main.dataset.address;
     if (!main || !address || document.hidden || streamEnded) return;
-    const to = "/ui/events?for=" + encodeURIComponent(address);
+    const to = "/ui/events?for=" + encodeURIComponent(address) + (byID("changed-page") ? "&fingerprints" : "");
     if (stream && stream.url.endsWith(to) && stream.readyState !== EventSource.CLOSED) return;
     closeStream();
     stream = new EventSource(to);
@@ -142,6 +142,7 @@
       noteEvent("");
     });
     stream.addEventListener("present", (e) => markDepartedRows(new Set(JSON.parse(e.data))));
+    stream.addEventListener("fingerprint", (e) => compareFingerprint(JSON.parse(e.data)));
     stream.addEventListener("failing", (e) => noteEvent(JSON.parse(e.data)));
     stream.addEventListener("open", () => showUnavailable(false));
     stream.addEventListener("unavailable", (e) => showUnavailable(JSON.parse(e.data)));
@@ -167,9 +168,27 @@
       } else if (!warning) {
         const note = cell.appendChild(document.createElement("span"));
         note.className = "sub departed";
-        note.textContent = "This row may be out of date. Reload the page.";
+        note.textContent = "This row has left the list, and may be out of date.";
       }
     }
+  }
+
+  /**
+   * compareFingerprint offers a reload if the content outside the live parts has changed; see fingerprint.go.
+   * The offer floats above the page, so that nothing moves under the pointer.
+   * @param {string} current the fingerprint that the page would have now, or "" if the node cannot load all of it
+   */
+  function compareFingerprint(current) {
+    const offer = byID("changed-page");
+    if (!offer) return;
+    offer.dataset.fingerprint ||= current;
+    if (current && current === offer.dataset.fingerprint) {
+      offer.replaceChildren();
+    } else if (!offer.hasChildNodes()) {
+      const reload = Object.assign(document.createElement("a"), { href: "", textContent: "Reload" });
+      offer.append("Parts of this page may be out of date. ", reload);
+    }
+    showStreamStatus();
   }
 
   /**
@@ -244,9 +263,11 @@
     if (!at || !lastEventTime) return;
     const late = streamEnded || document.querySelector("#failing, #unavailable") !== null || Date.now() - lastEventTime > 5000;
     const hasLiveParts = document.querySelector("main [data-live]") !== null;
-    const text = late ? "Not live since " + timeOfDay(lastEventTime) : (hasLiveParts ? "Live, " : "") + at.dataset.node;
+    const hasChanged = byID("changed-page")?.hasChildNodes() ?? false;
+    const live = hasChanged ? "Partly live, " : "Live, ";
+    const text = late ? "Not live since " + timeOfDay(lastEventTime) : (hasLiveParts ? live : "") + at.dataset.node;
     const said = at.firstElementChild;
-    at.classList.toggle("off", late);
+    at.classList.toggle("off", late || hasChanged);
     if (said && said.textContent !== text) said.textContent = text;
   }
 
