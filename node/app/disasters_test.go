@@ -191,7 +191,7 @@ func TestDisasterMajorityLost(t *testing.T) {
 	c.kill()
 	c.startWith()
 	c.gaveUp("--cluster is missing")
-	const cause = "9 of 9 shards have lost their majority, because these nodes are down or unreachable: b, c."
+	const cause = "8 of 8 shards and the system group have lost their majority, because these nodes are down or unreachable: b, c."
 	a.answers("/readyz", http.StatusServiceUnavailable, cause)
 	a.refuses("members remove b", cause, "unsafe-recover all")
 	mentions(t, a.diagnosed(cli.Failed, "no_majority node_down not_asked"), "8 of 8 shards and the system group", "nodes b and c", "dormouse "+recoverAll)

@@ -15,10 +15,9 @@ import (
 // missingMajority reports whether any shard has no leader because at least half of its voters are down.
 // If so, it returns a finding that names the missing nodes.
 func (p *Peers) missingMajority() (f backend.Finding, missing bool) {
-	all := p.o.Shards.All()
-	lost := 0
+	var lost []ids.Shard
 	down := map[ids.Node]bool{}
-	for _, shard := range all {
+	for _, shard := range p.o.Shards.All() {
 		if p.hasLeader(shard) {
 			continue
 		}
@@ -28,13 +27,13 @@ func (p *Peers) missingMajority() (f backend.Finding, missing bool) {
 			return alive || n == p.o.Self.ID
 		})
 		if len(absent) > 0 && 2*len(absent) >= len(voters) {
-			lost++
+			lost = append(lost, shard)
 			for _, n := range absent {
 				down[n] = true
 			}
 		}
 	}
-	if lost == 0 {
+	if len(lost) == 0 {
 		return f, false
 	}
 	var names []string
@@ -46,15 +45,30 @@ func (p *Peers) missingMajority() (f backend.Finding, missing bool) {
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	count := fmt.Sprintf("%d of %d", lost, len(all))
-	if lost < len(all) { // this node knows little about the shards of which it has no replica
-		count = "At least " + count
-	}
 	return backend.Finding{
 		Code:     backend.FindingNoMajority,
-		Sentence: fmt.Sprintf("%s shards have lost their majority, because these nodes are down or unreachable: %s.", count, strings.Join(names, ", ")),
+		Sentence: fmt.Sprintf("%s, because these nodes are down or unreachable: %s.", describeLoss(lost, p.o.Shards), strings.Join(names, ", ")),
 		Cure:     "Start or reconnect these nodes. Only if their data is permanently lost, run: dormouse unsafe-recover all",
 	}, true
+}
+
+// describeLoss says how many shards have lost their majority. Like the cluster page and the doctor, it does not count
+// the system group as a shard.
+func describeLoss(lost []ids.Shard, all ids.Shards) string {
+	n := len(lost)
+	system := ""
+	if slices.Contains(lost, ids.System) {
+		n--
+		system = " and the system group"
+	}
+	if n == 0 {
+		return "The members of the system group have lost their majority"
+	}
+	count := fmt.Sprintf("%d of %d", n, all)
+	if n < int(all) { // this node knows little about the shards of which it has no replica
+		count = "At least " + count
+	}
+	return count + " shards" + system + " have lost their majority"
 }
 
 // leaderSilence is how long ForgetLostLeader waits to hear from a leader that is still alive. It is
