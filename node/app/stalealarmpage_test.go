@@ -2,8 +2,10 @@ package app_test
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 	"testing"
 	"time"
 
@@ -85,15 +87,55 @@ func TestAcknowledgeAllSparesAnAlarmThatBecameCriticalUnseen(t *testing.T) {
 	a.expectAlarmStatus("ACTIVE", escalated)
 }
 
-func TestClearAllSparesAnAlarmThatBecameCriticalUnseen(t *testing.T) {
+var clearAllLink = regexp.MustCompile(`href="(/ui/alarms/clear[^"]*)"`)
+
+func TestClearAllSparesAlarmsThatTheListNeverShowed(t *testing.T) {
 	a := newAlarmsOnAPage(t)
-	counted := a.raise("counted", "CRITICAL")
+	shown := a.raise("shown", "CRITICAL")
 	escalated := a.raise("escalated", "MAJOR")
-	post := a.openForLater("/ui/alarms/clear?severity=CRITICAL")
+	link := clearAllLink.FindStringSubmatch(a.open("/ui/alarms?severity=CRITICAL"))[1]
 	a.change(escalated, `{"severity":"CRITICAL"}`)
-	a.expect("the confirmation", post("do=confirm"), someAlarmsLeft)
-	a.expectAlarmStatus("CLEARED", counted)
+	unseen := a.raise("unseen", "CRITICAL")
+	a.open(link, "Clear 1 alarm?")
+	a.expect("the confirmation", a.openForLater(link)("do=confirm"), someAlarmsLeft)
+	a.expectAlarmStatus("CLEARED", shown)
+	a.expectAlarmStatus("ACTIVE", escalated, unseen)
+}
+
+func TestAcknowledgeAllOnSeveralPages(t *testing.T) {
+	a := newAlarmsOnAPage(t)
+	escalated := a.raise("escalated", "MAJOR")
+	var counted []string
+	for i := range 60 {
+		counted = append(counted, a.raise(fmt.Sprint("kind", i), "CRITICAL"))
+	}
+	a.open("/ui/devices/"+a.device+"/alarms", "More than 50 open alarms", "Older open alarms")
+	post := a.openForLater("/ui/alarms?severity=CRITICAL")
+	a.change(escalated, `{"severity":"CRITICAL"}`)
+	a.expect("the list", post("do=ackall"), someAlarmsLeft)
+	a.expectAlarmStatus("ACKNOWLEDGED", counted...)
 	a.expectAlarmStatus("ACTIVE", escalated)
+}
+
+func TestAcknowledgeAllSparesTheAlarmOfADeviceThatJoinedTheGroup(t *testing.T) {
+	for name, alarms := range map[string]int{"one page": 2, "two pages": 60} {
+		t.Run(name, func(t *testing.T) {
+			a := newAlarmsOnAPage(t)
+			newcomer := a.device
+			unseen := a.raise("fire", "CRITICAL")
+			a.device = a.caller.post(platform.RegistrationsPath, `{"endpointId":"valve","securityMode":"NO_SEC"}`)
+			for i := range alarms {
+				a.raise(fmt.Sprint("kind", i), "MINOR")
+			}
+			group := a.addGroup("North", a.device)
+			a.await(platform.AlarmsPath+"/count?resolved=false&group="+group, fmt.Sprint(alarms))
+			post := a.openForLater("/ui/alarms?group=" + group)
+			a.caller.post(platform.ObjectsPath+"/"+group+"/childAssets", `{"managedObject":{"id":%q}}`, newcomer)
+			a.await(platform.AlarmsPath+"/count?resolved=false&group="+group, fmt.Sprint(alarms+1))
+			a.expect("the list", post("do=ackall"), someAlarmsLeft)
+			a.expectAlarmStatus("ACTIVE", unseen)
+		})
+	}
 }
 
 func TestAcknowledgeAllOfADeviceSparesANewAlarm(t *testing.T) {

@@ -28,13 +28,13 @@ type alarmsPage struct {
 	Top       *devicepage.Header
 	Sentence  string
 	Open      []alarmRow
-	MoreOpen  bool // there are more open alarms than the page shows
+	NextOpen  string // link to older open alarms
 	Past      []alarmRow
 	Next      string // link to older cleared alarms
 	New       int    // number of alarms raised since the page was loaded
 	CanChange bool
-	Active    bool   // at least one alarm is not acknowledged
-	Loaded    string // when the page was loaded; see setStatusOfKnownAlarms
+	Active    bool // at least one alarm is not acknowledged
+	Known     knownAlarms
 
 	shelves shelfFinder
 }
@@ -62,19 +62,22 @@ func showAlarms(v *web.Visit, top *devicepage.Header) (web.View, error) {
 	p := &alarmsPage{Top: top, CanChange: v.CanInScope(access.DataWrite)}
 	after := v.URL.Query().Get("after")
 	since := v.LoadTime()
-	p.Loaded = since.UTC().Format(time.RFC3339Nano)
-	open, more, err := web.GetListPage[fleetsummary.Alarm](v, platform.AlarmsPath, platform.AlarmsList, url.Values{
-		"source": {top.Device.ID}, "resolved": {"false"}, "pageSize": {"50"},
-	})
+	afterOpen := v.URL.Query().Get("open")
+	q := web.NonEmptyQuery("source", top.Device.ID, "resolved", "false", "pageSize", "50", "cursor", afterOpen)
+	open, more, err := web.GetListPage[fleetsummary.Alarm](v, platform.AlarmsPath, platform.AlarmsList, q)
 	if err != nil {
 		return web.View{}, err
 	}
-	q := web.NonEmptyQuery("source", top.Device.ID, "resolved", "true", "pageSize", "50", "cursor", after)
+	q = web.NonEmptyQuery("source", top.Device.ID, "resolved", "true", "pageSize", "50", "cursor", after)
 	past, next, err := web.GetListPage[fleetsummary.Alarm](v, platform.AlarmsPath, platform.AlarmsList, q)
 	if err != nil {
 		return web.View{}, err
 	}
-	p.MoreOpen = more != ""
+	isComplete := more == "" && afterOpen == ""
+	p.Known = newKnownAlarms(since, open, isComplete)
+	if more != "" {
+		p.NextOpen = "?" + url.Values{"open": {more}}.Encode()
+	}
 	if next != "" {
 		p.Next = "?" + url.Values{"after": {next}}.Encode()
 	}
@@ -94,14 +97,14 @@ func showAlarms(v *web.Visit, top *devicepage.Header) (web.View, error) {
 		}
 		p.Past = append(p.Past, row)
 	}
-	p.Sentence = alarmSentence(len(open), p.MoreOpen)
+	p.Sentence = alarmSentence(len(open), !isComplete)
 	return web.View{Template: "alarms", Title: "Alarms, " + top.Device.Name, Section: "devices", Data: p}, nil
 }
 
 // alarmSentence says how many alarms are open. If more is set, there are more than n.
 func alarmSentence(n int, more bool) string {
 	switch {
-	case n == 0:
+	case n == 0 && !more:
 		return "No open alarms"
 	case more:
 		return "More than " + words.Count(int64(n), "open alarm")

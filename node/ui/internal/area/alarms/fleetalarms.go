@@ -1,6 +1,7 @@
 package alarms
 
 import (
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -65,9 +66,10 @@ type fleetAlarmsPage struct {
 	CanChange        bool
 	CanSeeRules      bool
 
-	Loaded               string // when the page was loaded; see setStatusOfKnownAlarms
-	Found, Active        string // the matching and the unacknowledged alarms; see describeAll
-	ClearAll, AckRequest string
+	Known         knownAlarms
+	ActiveLimit   string // the most alarms that "Acknowledge all" may change, or "" for no limit
+	Found, Active string // the matching and the unacknowledged alarms; see describeAll
+	AckRequest    string
 }
 
 // alarmGroups is the section "By type".
@@ -103,6 +105,12 @@ func showFleetAlarms(v *web.Visit) (web.View, error) {
 	p := newFleetAlarmsPage(choice, &all, chosen, v.Clock)
 	p.addDeviceGroups(v)
 	p.CanChange = v.CanInScope(access.DataWrite)
+	// Only a change of groups can add an unchanged alarm to the list. Other lists need no limit, which would refuse
+	// the button whenever the cached counts lag behind a burst of alarms.
+	if choice.Group != "" || v.IsLimited() {
+		_, active := choice.Count(chosen)
+		p.ActiveLimit = strconv.FormatInt(active, 10)
+	}
 	p.CanSeeRules = v.Can(pageurl.DataPermissions)
 	p.AckRequest = forms.CurlCommand(v, http.MethodPut, choice.ChangePath("ACKNOWLEDGED"),
 		map[string]any{"status": "ACKNOWLEDGED"})
@@ -117,7 +125,7 @@ func showFleetAlarms(v *web.Visit) (web.View, error) {
 // The counts in chosen are complete for the filter. The caller adds the rows.
 func newFleetAlarmsPage(choice fleetsummary.AlarmFilter, all, chosen *backend.AlarmGroups, c words.Clock) *fleetAlarmsPage {
 	p := &fleetAlarmsPage{
-		Choice: choice, ClearAll: choice.Address("/clear"),
+		Choice: choice,
 		Severities: forms.NewChoices([]string{choice.Severity}, "", "Any severity",
 			"CRITICAL", "Critical", "MAJOR", "Major", "MINOR", "Minor", "WARNING", "Warning"),
 	}
@@ -213,6 +221,13 @@ func (p *fleetAlarmsPage) DescribeFilter() string {
 	return strings.Join(names, ", ")
 }
 
+// ClearAll returns the address of the page that confirms "Clear all".
+func (p *fleetAlarmsPage) ClearAll() string {
+	q := p.Choice.Values()
+	maps.Copy(q, p.Known.Fields())
+	return web.WithQuery(web.Root+"alarms/clear", q)
+}
+
 // addRows reads one page of alarms, newest first. Those created after the page was loaded are only
 // counted.
 func (p *fleetAlarmsPage) addRows(v *web.Visit) error {
@@ -225,7 +240,7 @@ func (p *fleetAlarmsPage) addRows(v *web.Visit) error {
 	}
 	var shelves shelfFinder
 	loaded := v.LoadTime()
-	p.Loaded = loaded.UTC().Format(time.RFC3339Nano)
+	p.Known = newKnownAlarms(loaded, found, next == "" && q.Get("cursor") == "")
 	var sources []string
 	for _, a := range found {
 		sources = append(sources, a.Source.ID)

@@ -13,18 +13,19 @@ import (
 // cleared. Group is the ID of a device group, or "" for all devices.
 type AlarmFilter struct{ Status, Severity, Type, Group string }
 
-func (c AlarmFilter) values() url.Values {
+// Values returns the filter as parameters for the pages.
+func (c AlarmFilter) Values() url.Values {
 	return web.NonEmptyQuery("status", c.Status, "severity", c.Severity, "type", c.Type, "group", c.Group)
 }
 
 // Address returns the URL of the alarm list, or of a page below it, with this filter.
 func (c AlarmFilter) Address(below string) string {
-	return web.WithQuery(web.Root+"alarms"+below, c.values())
+	return web.WithQuery(web.Root+"alarms"+below, c.Values())
 }
 
 // APIQuery returns the filter as parameters for the API.
 func (c AlarmFilter) APIQuery() url.Values {
-	q := c.values()
+	q := c.Values()
 	if c.Status == "" {
 		q.Set("resolved", "false")
 	}
