@@ -16,15 +16,20 @@ import (
 	"dormouse/node/ui/words"
 )
 
+// describeDevices returns the start of a heading, such as "3 devices" or "At least 3 devices".
+func describeDevices(n int64, isExact bool) string {
+	if isExact {
+		return words.Count(n, "device")
+	}
+	return "At least " + words.Count(n, "device")
+}
+
 // deviceListHeadline returns the heading of the device list: how many devices match, in which
 // group, and how many are late or lost.
 func deviceListHeadline(s filter.Search, count backend.FoundCount, by map[string]map[string]int64) string {
 	byState := by[filter.State.String()]
 	alarmed := devicerow.DescribeAlarmedDevices(by[backend.WorstAlarm], " of them")
-	devices := words.Count(count.Total, "device")
-	if !count.Exact {
-		devices = "At least " + devices
-	}
+	devices := describeDevices(count.Total, count.Exact)
 	where := ""
 	if g := devicesearch.SelectedGroup(s); g != "" {
 		where = " in " + g

@@ -1,6 +1,7 @@
 package devices
 
 import (
+	"math"
 	"net/http"
 	"slices"
 	"strings"
@@ -15,6 +16,7 @@ import (
 	"dormouse/node/ui/internal/kit/devicepage"
 	"dormouse/node/ui/internal/kit/devicerow"
 	"dormouse/node/ui/internal/kit/devicesearch"
+	"dormouse/node/ui/internal/kit/fleetsummary"
 	"dormouse/node/ui/internal/kit/pageurl"
 	"dormouse/node/ui/internal/kit/statelook"
 	"dormouse/node/ui/internal/kit/web"
@@ -160,7 +162,11 @@ func showDevices(v *web.Visit) (web.View, error) {
 	}
 	p.File = withColumns(web.WithQuery(web.Root+"devices.csv", web.NonEmptyQuery("q", sorted.String())),
 		columnsParameter(inFile))
-	if totalAtLoad := v.ValueAtLoad(devicesearch.CountParameter, found.Count.Total); found.Count.Total > totalAtLoad {
+	baseline := found.Count.Total
+	if !found.Count.Exact { // devices that were missing when the page was loaded are not new
+		baseline = math.MaxInt64
+	}
+	if totalAtLoad := v.ValueAtLoad(devicesearch.CountParameter, baseline); found.Count.Total > totalAtLoad {
 		p.News = newDevicesNote{
 			Count: words.Count(found.Count.Total-totalAtLoad, "new device"), Address: p.Link(pageurl.Devices(typed)),
 			Reload: totalAtLoad == 0,
@@ -209,7 +215,7 @@ func stateTabs(s filter.Search, all backend.Census) []web.Tab {
 	stateWords := slices.DeleteFunc(slices.Clone(s.Words), func(w filter.Word) bool { return w.Key != filter.State })
 	list := []web.Tab{
 		{
-			ID: "all", Name: "All", Address: pageurl.Devices(otherWords.String()), Count: words.Number(all.Total),
+			ID: "all", Name: "All", Address: pageurl.Devices(otherWords.String()), Count: fleetsummary.DescribeCount(all.Total, !all.None()),
 			Here: len(stateWords) == 0,
 		},
 	}
@@ -228,7 +234,7 @@ func stateTabs(s filter.Search, all backend.Census) []web.Tab {
 		narrowed.Words = append(slices.Clone(otherWords.Words), word)
 		list = append(list, web.Tab{
 			ID: name, Name: statelook.Devices[name].Word, Address: pageurl.Devices(narrowed.String()),
-			Count: words.Number(n), Here: here,
+			Count: fleetsummary.DescribeCount(n, !all.None()), Here: here,
 		})
 	}
 	return list

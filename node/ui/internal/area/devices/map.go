@@ -79,7 +79,7 @@ func showMap(v *web.Visit) (web.View, error) {
 		Filter: devicesearch.NewFilterField(typed, search.Unknown), Address: v.URL.RequestURI(),
 		All: pageurl.Map("q", typed), List: pageurl.Devices(typed),
 		Placed: m.Count + m.Outside, Matching: m.Count + m.Outside + m.WithoutPosition,
-		InView:  words.Count(m.Count, "device"),
+		InView:  describeDevices(m.Count, m.Gaps.None()),
 		Missing: devicesearch.DescribeGaps(m.Gaps), Filtered: len(search.Words) > 0, CanAdd: v.Can(access.DeviceAdmin),
 	}
 	v.PaceByDevices(p.Matching)
@@ -169,7 +169,7 @@ func mapHeadline(m *geo.Map, filtered bool) string {
 	if m.Outside > 0 {
 		where = " in view"
 	}
-	onMap := words.Count(placed, "device") + " on the map"
+	onMap := describeDevices(placed, m.Gaps.None()) + " on the map"
 	if alarmed := devicerow.DescribeAlarmedDevices(m.Alarms, where); alarmed != "" {
 		onMap += ", " + alarmed
 	}

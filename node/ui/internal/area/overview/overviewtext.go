@@ -192,12 +192,15 @@ func newProblemRow(o *backend.Overview, p *backend.Problem, c words.Clock) fleet
 	case p.Cause == "":
 		r.Text = describeUngrouped(o, p, c)
 	}
-	if p.Kind == triage.Unlisted {
+	switch {
+	case p.Kind == triage.Unlisted:
 		r.Title += ", never connected"
 		r.Address = web.Root + "devices/refused"
 		r.Button = "Rejected devices"
-	}
-	if o.Approximate && p.Cause == "" {
+	case !o.Gaps.None():
+		r.Text += " More devices may be affected."
+		r.Button = "Show the devices"
+	case o.Approximate && p.Cause == "":
 		r.Text += " The count is approximate."
 		r.Button = "Show the devices"
 	}

@@ -31,8 +31,8 @@ const (
 func (f *Frame) HasLiveParts() bool { return len(f.parts) > 0 }
 
 // Fingerprint returns the fingerprint of the page as far as it has been rendered, so the layout calls it last. It
-// returns "" for the response to a form, which differs from the page that the stream loads. The browser then keeps the
-// stream's first fingerprint.
+// returns "" for the response to a form, which differs from the page that the stream loads. The browser then asks for
+// an immediate check, and keeps that fingerprint.
 func (f *Frame) Fingerprint() string {
 	if !f.Posted && !f.forStream {
 		f.fingerprint = fingerprintOf(f.output.Bytes(), f.parts)
@@ -41,7 +41,8 @@ func (f *Frame) Fingerprint() string {
 }
 
 // fingerprintOf hashes the text in the element "main" of a page. Of a live part, it includes only the ID. It leaves
-// out the text of times, which changes as time passes, and attributes, which hold tokens and the time of loading.
+// out the text of times, which changes as time passes, the suggestions of input fields, which count sleeping devices,
+// and attributes, which hold tokens and the time of loading.
 func fingerprintOf(page []byte, liveParts map[string]string) string {
 	sum := fnv.New64a()
 	tokens := html.NewTokenizer(bytes.NewReader(page))
@@ -54,7 +55,7 @@ func fingerprintOf(page []byte, liveParts map[string]string) string {
 		case token.Type != html.StartTagToken:
 		case token.Data == "main":
 			isInMain = true
-		case token.Data == "time":
+		case token.Data == "time", token.Data == "datalist":
 			skipElement(tokens, token.Data)
 		default:
 			id := idOf(token)

@@ -180,7 +180,7 @@ func (p *Stream) takePresent() (ids []string, isChanged bool) {
 }
 
 // serveStream handles GET /ui/events?for=ADDRESS. It renders that page repeatedly, and sends the live parts
-// that changed as server-sent events. With the parameter "fingerprints", it also checks the page's fixed content.
+// that changed as server-sent events. If the browser passes the page's "fingerprint", it also checks the fixed content.
 func (s *Site) serveStream(w http.ResponseWriter, r *http.Request) {
 	address := LocalAddress(r.URL.Query().Get("for"))
 	if address == "" {
@@ -201,11 +201,14 @@ func (s *Site) serveStream(w http.ResponseWriter, r *http.Request) {
 	defer context.AfterFunc(s.lifetime, cancel)()
 	out := http.NewResponseController(w)
 	w.Header().Set("Content-Type", "text/event-stream")
-	p := &Stream{site: s, sent: map[string]string{}, nextCheck: time.Now().Add(firstCheckDelay)}
+	p := &Stream{site: s, sent: map[string]string{}}
+	wantsFingerprints := r.URL.Query().Has("fingerprint")
+	if r.URL.Query().Get("fingerprint") != "" { // otherwise the browser needs its first one at once
+		p.nextCheck = time.Now().Add(firstCheckDelay)
+	}
 	s.awaitNewSession(r)
 	var lastEvent, nextRefresh time.Time
 	sentUnavailable := false
-	wantsFingerprints := r.URL.Query().Has("fingerprints")
 	for {
 		if start := time.Now(); !start.Before(nextRefresh) {
 			if err := p.refresh(ctx, r, address); err != nil {

@@ -131,7 +131,8 @@
     const main = byID("main");
     const address = main && main.dataset.address;
     if (!main || !address || document.hidden || streamEnded) return;
-    const to = "/ui/events?for=" + encodeURIComponent(address) + (byID("changed-page") ? "&fingerprints" : "");
+    const offer = byID("changed-page");
+    const to = "/ui/events?for=" + encodeURIComponent(address) + (offer ? "&fingerprint=" + offer.dataset.fingerprint : "");
     if (stream && stream.url.endsWith(to) && stream.readyState !== EventSource.CLOSED) return;
     closeStream();
     stream = new EventSource(to);
@@ -181,8 +182,8 @@
   function compareFingerprint(current) {
     const offer = byID("changed-page");
     if (!offer) return;
-    offer.dataset.fingerprint ||= current;
-    if (current && current === offer.dataset.fingerprint) {
+    offer.dataset.expected ||= offer.dataset.fingerprint || current;
+    if (current && current === offer.dataset.expected) {
       offer.replaceChildren();
     } else if (!offer.hasChildNodes()) {
       const reload = Object.assign(document.createElement("a"), { href: "", textContent: "Reload" });
