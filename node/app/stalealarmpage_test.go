@@ -69,7 +69,7 @@ func (a alarmsOnAPage) expectAlarmStatus(want string, alarms ...string) {
 	}
 }
 
-var someAlarmsLeft = []string{"Some alarms were left as they are"}
+var someAlarmsLeft = []string{"some alarms were left as they are"}
 
 func TestAcknowledgeAllSparesAnAlarmThatBecameCriticalUnseen(t *testing.T) {
 	a := newAlarmsOnAPage(t)
@@ -117,6 +117,17 @@ func TestAcknowledgeAllOnSeveralPages(t *testing.T) {
 	a.expectAlarmStatus("ACTIVE", escalated)
 }
 
+func TestAcknowledgeAllReportsAnAlarmThatLeftTheList(t *testing.T) {
+	a := newAlarmsOnAPage(t)
+	escalated := a.raise("escalated", "MAJOR")
+	a.raise("quiet", "MAJOR")
+	post := a.openForLater("/ui/alarms?severity=MAJOR")
+	a.change(escalated, `{"severity":"CRITICAL"}`)
+	a.expect("the first attempt", post("do=ackall"), []string{"This action acknowledged 1 alarm."})
+	a.expect("the second attempt", post("do=ackall"), []string{"no alarm was acknowledged"})
+	a.expectAlarmStatus("ACTIVE", escalated)
+}
+
 func TestAcknowledgeAllSparesTheAlarmOfADeviceThatJoinedTheGroup(t *testing.T) {
 	for name, alarms := range map[string]int{"one page": 2, "two pages": 60} {
 		t.Run(name, func(t *testing.T) {
@@ -124,16 +135,19 @@ func TestAcknowledgeAllSparesTheAlarmOfADeviceThatJoinedTheGroup(t *testing.T) {
 			newcomer := a.device
 			unseen := a.raise("fire", "CRITICAL")
 			a.device = a.caller.post(platform.RegistrationsPath, `{"endpointId":"valve","securityMode":"NO_SEC"}`)
+			var counted []string
 			for i := range alarms {
-				a.raise(fmt.Sprint("kind", i), "MINOR")
+				counted = append(counted, a.raise(fmt.Sprint("kind", i), "MINOR"))
 			}
 			group := a.addGroup("North", a.device)
 			a.await(platform.AlarmsPath+"/count?resolved=false&group="+group, fmt.Sprint(alarms))
 			post := a.openForLater("/ui/alarms?group=" + group)
 			a.caller.post(platform.ObjectsPath+"/"+group+"/childAssets", `{"managedObject":{"id":%q}}`, newcomer)
 			a.await(platform.AlarmsPath+"/count?resolved=false&group="+group, fmt.Sprint(alarms+1))
+			a.change(counted[0], `{"status":"CLEARED"}`) // the list has as many alarms as before
 			a.expect("the list", post("do=ackall"), someAlarmsLeft)
 			a.expectAlarmStatus("ACTIVE", unseen)
+			a.expectAlarmStatus("ACKNOWLEDGED", counted[1:]...)
 		})
 	}
 }

@@ -18,10 +18,15 @@ func setAlarmStatus(to string) web.FormAction {
 	return func(v *web.Visit) (string, error) {
 		path := alarmPath(v.PostFormValue("id"))
 		var current fleetsummary.Alarm
-		if err := v.Get(path, nil, &current); err != nil {
+		err := v.Get(path, nil, &current)
+		switch {
+		case web.IsNotFound(err):
+			return "", &web.Error{
+				Status: http.StatusNotFound, Message: "The alarm has been deleted, or you no longer have access to it.",
+			}
+		case err != nil:
 			return "", err
-		}
-		if current.Status == "CLEARED" && to != "CLEARED" {
+		case current.Status == "CLEARED" && to != "CLEARED":
 			return "", &web.Error{
 				Status: http.StatusConflict, Message: "The alarm has been cleared since the page was loaded. It stays cleared.",
 			}
@@ -55,14 +60,25 @@ func confirmClearAlarms(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	n, err := parseKnownAlarms(v).count(v, choice.APIQuery())
+	known := parseKnownAlarms(v)
+	n, err := known.count(v, choice.APIQuery())
 	if err != nil {
 		return web.View{}, err
 	}
+	var warnings []string
+	if !known.isComplete && len(known.limits) > 0 {
+		warnings = []string{"The list has several pages. If devices have moved between groups since you opened it, " +
+			"their alarms may be included in place of others of the same severity."}
+	}
+	obstacle := ""
+	if n == 0 {
+		obstacle = "None of the alarms that you saw is still in the list."
+	}
 	return forms.ConfirmationView(v, access.DataWrite, "alarms", forms.Confirmation{
+		Obstacle: obstacle, Warnings: warnings,
 		Question: "Clear " + words.Count(n, "alarm") + "?", Button: "Clear " + words.Count(n, "alarm"), Count: n,
 		Effect: "The cleared alarms move to the alarm history of their devices. " +
-			"Alarms that were raised or changed after you opened the list stay open.",
+			"Alarms that were raised, or whose severity changed, after you opened the list stay open.",
 		Back: web.Link{Name: "Alarms", Address: choice.Address("")},
 		Command: forms.CurlCommand(v, http.MethodPut, choice.ChangePath("CLEARED"),
 			map[string]any{"status": "CLEARED"}),

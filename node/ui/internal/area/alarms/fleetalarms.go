@@ -1,6 +1,7 @@
 package alarms
 
 import (
+	"cmp"
 	"maps"
 	"net/http"
 	"net/url"
@@ -66,10 +67,10 @@ type fleetAlarmsPage struct {
 	CanChange        bool
 	CanSeeRules      bool
 
-	Known         knownAlarms
-	ActiveLimit   string // the most alarms that "Acknowledge all" may change, or "" for no limit
-	Found, Active string // the matching and the unacknowledged alarms; see describeAll
-	AckRequest    string
+	ToAcknowledge, toClear knownAlarms
+	ActiveCount            int64  // the number on the button "Acknowledge all"
+	Found, Active          string // the matching and the unacknowledged alarms; see describeAll
+	AckRequest             string
 }
 
 // alarmGroups is the section "By type".
@@ -105,18 +106,15 @@ func showFleetAlarms(v *web.Visit) (web.View, error) {
 	p := newFleetAlarmsPage(choice, &all, chosen, v.Clock)
 	p.addDeviceGroups(v)
 	p.CanChange = v.CanInScope(access.DataWrite)
-	// Only a change of groups can add an unchanged alarm to the list. Other lists need no limit, which would refuse
-	// the button whenever the cached counts lag behind a burst of alarms.
-	if choice.Group != "" || v.IsLimited() {
-		_, active := choice.Count(chosen)
-		p.ActiveLimit = strconv.FormatInt(active, 10)
-	}
 	p.CanSeeRules = v.Can(pageurl.DataPermissions)
 	p.AckRequest = forms.CurlCommand(v, http.MethodPut, choice.ChangePath("ACKNOWLEDGED"),
 		map[string]any{"status": "ACKNOWLEDGED"})
 	// Cleared alarms are stored among the events, so that list is too costly to refresh.
 	if choice.Status != "CLEARED" || web.StreamOf(v.Request) == nil {
 		err = p.addRows(v)
+	}
+	if choice.Group != "" || v.IsLimited() {
+		p.addLimits(chosen)
 	}
 	return web.View{Template: "fleet-alarms", Title: p.Sentence, Section: "alarms", Data: p}, err
 }
@@ -133,6 +131,7 @@ func newFleetAlarmsPage(choice fleetsummary.AlarmFilter, all, chosen *backend.Al
 	found, active := choice.Count(chosen)
 	p.Found = describeAll(found)
 	p.Active = describeAll(active)
+	p.ActiveCount = active
 	statuses := forms.NewChoices([]string{choice.Status},
 		"", "Open", "ACTIVE", "New", "ACKNOWLEDGED", "Acknowledged", "CLEARED", "Cleared")
 	for _, o := range statuses {
@@ -221,10 +220,25 @@ func (p *fleetAlarmsPage) DescribeFilter() string {
 	return strings.Join(names, ", ")
 }
 
+// addLimits lets the buttons change at most as many alarms of each severity as the page has counted.
+func (p *fleetAlarmsPage) addLimits(chosen *backend.AlarmGroups) {
+	open := map[string]int64{}
+	active := map[string]int64{}
+	for _, severity := range statelook.SeverityOrder {
+		one := p.Choice
+		one.Severity = cmp.Or(one.Severity, severity)
+		open[one.Severity], active[one.Severity] = one.Count(chosen)
+	}
+	if found, _ := p.Choice.Count(chosen); found == sumOf(open) { // CompleteCounts may not know the severities
+		p.toClear.limits = open
+		p.ToAcknowledge.limits = active
+	}
+}
+
 // ClearAll returns the address of the page that confirms "Clear all".
 func (p *fleetAlarmsPage) ClearAll() string {
 	q := p.Choice.Values()
-	maps.Copy(q, p.Known.Fields())
+	maps.Copy(q, p.toClear.Fields())
 	return web.WithQuery(web.Root+"alarms/clear", q)
 }
 
@@ -240,7 +254,8 @@ func (p *fleetAlarmsPage) addRows(v *web.Visit) error {
 	}
 	var shelves shelfFinder
 	loaded := v.LoadTime()
-	p.Known = newKnownAlarms(loaded, found, next == "" && q.Get("cursor") == "")
+	p.toClear = newKnownAlarms(loaded, found, next == "" && q.Get("cursor") == "")
+	p.ToAcknowledge = p.toClear
 	var sources []string
 	for _, a := range found {
 		sources = append(sources, a.Source.ID)

@@ -137,7 +137,8 @@
     closeStream();
     stream = new EventSource(to);
     stream.addEventListener("parts", (e) => {
-      if (hasFailed && main.querySelector("[data-error-page]")) location.replace(address); // the cause has gone
+      // The cause of an error page has gone. The outcome of a form stays until the user has read it.
+      if (hasFailed && main.querySelector("[data-error-page]") && !main.querySelector("[data-form-error]")) location.replace(address);
       lastEventTime = Date.now();
       updateParts(JSON.parse(e.data));
       noteEvent("");
