@@ -129,8 +129,8 @@ func TestAcknowledgeAllReportsAnAlarmThatLeftTheList(t *testing.T) {
 }
 
 func TestAcknowledgeAllSparesTheAlarmOfADeviceThatJoinedTheGroup(t *testing.T) {
-	for name, alarms := range map[string]int{"one page": 2, "two pages": 60} {
-		t.Run(name, func(t *testing.T) {
+	for alarms, says := range map[int]string{2: "This action acknowledged 1 alarm.", 60: "devices may have joined or left"} {
+		t.Run(fmt.Sprint(alarms, " alarms"), func(t *testing.T) {
 			a := newAlarmsOnAPage(t)
 			newcomer := a.device
 			unseen := a.raise("fire", "CRITICAL")
@@ -145,9 +145,10 @@ func TestAcknowledgeAllSparesTheAlarmOfADeviceThatJoinedTheGroup(t *testing.T) {
 			a.caller.post(platform.ObjectsPath+"/"+group+"/childAssets", `{"managedObject":{"id":%q}}`, newcomer)
 			a.await(platform.AlarmsPath+"/count?resolved=false&group="+group, fmt.Sprint(alarms+1))
 			a.change(counted[0], `{"status":"CLEARED"}`) // the list has as many alarms as before
-			a.expect("the list", post("do=ackall"), someAlarmsLeft)
+			a.expect("the list", post("do=ackall"), []string{says})
 			a.expectAlarmStatus("ACTIVE", unseen)
-			a.expectAlarmStatus("ACKNOWLEDGED", counted[1:]...)
+			a.openForLater("/ui/alarms?group=" + group)("do=ackall")
+			a.expectAlarmStatus("ACKNOWLEDGED", append(counted[1:], unseen)...)
 		})
 	}
 }

@@ -50,7 +50,11 @@ func setStatusOfMatchingAlarms(to string) web.FormAction {
 		if err != nil {
 			return "", err
 		}
-		return choice.Address(""), parseKnownAlarms(v).setStatus(v, choice.ChangeQuery(to), to)
+		known := parseKnownAlarms(v)
+		if err := known.checkMembers(v, choice.Group); err != nil {
+			return "", err
+		}
+		return choice.Address(""), known.setStatus(v, choice.ChangeQuery(to), to)
 	}
 }
 
@@ -65,20 +69,17 @@ func confirmClearAlarms(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	var warnings []string
-	if !known.isComplete && len(known.limits) > 0 {
-		warnings = []string{"The list has several pages. If devices have moved between groups since you opened it, " +
-			"their alarms may be included in place of others of the same severity."}
-	}
 	obstacle := ""
-	if n == 0 {
+	if err := known.checkMembers(v, choice.Group); err != nil {
+		obstacle = web.AsError(err).Message
+	} else if n == 0 {
 		obstacle = "None of the alarms that you saw is still in the list."
 	}
 	return forms.ConfirmationView(v, access.DataWrite, "alarms", forms.Confirmation{
-		Obstacle: obstacle, Warnings: warnings,
+		Obstacle: obstacle,
 		Question: "Clear " + words.Count(n, "alarm") + "?", Button: "Clear " + words.Count(n, "alarm"), Count: n,
 		Effect: "The cleared alarms move to the alarm history of their devices. " +
-			"Alarms that were raised, or whose severity changed, after you opened the list stay open.",
+			"Alarms that were raised, or whose severity or status changed, after you opened the list stay open.",
 		Back: web.Link{Name: "Alarms", Address: choice.Address("")},
 		Command: forms.CurlCommand(v, http.MethodPut, choice.ChangePath("CLEARED"),
 			map[string]any{"status": "CLEARED"}),

@@ -33,7 +33,7 @@ type alarmsPage struct {
 	Next      string // link to older cleared alarms
 	New       int    // number of alarms raised since the page was loaded
 	CanChange bool
-	Active    bool // at least one alarm is not acknowledged
+	Active    bool // at least one alarm is not acknowledged, or other pages may have such an alarm
 	Known     knownAlarms
 
 	shelves shelfFinder
@@ -75,6 +75,7 @@ func showAlarms(v *web.Visit, top *devicepage.Header) (web.View, error) {
 	}
 	isComplete := more == "" && afterOpen == ""
 	p.Known = newKnownAlarms(since, open, isComplete)
+	p.Active = !isComplete
 	if more != "" {
 		p.NextOpen = "?" + url.Values{"open": {more}}.Encode()
 	}

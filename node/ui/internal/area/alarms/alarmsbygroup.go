@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"dormouse/codec/platform"
 	"dormouse/node/internal/grouptable"
 	"dormouse/node/ui/internal/kit/devicesearch"
 	"dormouse/node/ui/internal/kit/forms"
@@ -45,4 +46,32 @@ func (p *fleetAlarmsPage) addDeviceGroups(v *web.Visit) {
 	if len(choices) > 1 {
 		p.DeviceGroups = choices
 	}
+}
+
+// describeMembers returns a hash of a device group's subgroups and of their numbers of devices. Without a group, it
+// covers all groups that the user may see. The hash stays the same if one device takes the place of another.
+func describeMembers(v *web.Visit, group string) (string, error) {
+	var table grouptable.Table
+	query := web.NonEmptyQuery("parent", group, "depth", "all", "pageSize", strconv.Itoa(platform.MaxPageSize))
+	if err := v.Get(grouptable.Path, query, &table); err != nil {
+		return "", err
+	}
+	sizes := map[string]any{}
+	if table.Parent != nil {
+		sizes[table.Parent.ID] = table.Parent.Devices
+	}
+	for _, g := range table.Groups {
+		sizes[g.ID] = g.Devices
+	}
+	return forms.DigestOf(sizes), nil
+}
+
+// addMembers notes the members of the groups that a list with several pages depends on; see knownAlarms.
+func (p *fleetAlarmsPage) addMembers(v *web.Visit) (err error) {
+	dependsOnGroups := (p.Choice.Group != "" || v.IsLimited()) && devicesearch.CanSelectGroupsByID(v)
+	hasButtons := p.CanChange && p.Found != "" && web.StreamOf(v.Request) == nil
+	if dependsOnGroups && hasButtons && !p.Known.isComplete {
+		p.Known.members, err = describeMembers(v, p.Choice.Group)
+	}
+	return err
 }

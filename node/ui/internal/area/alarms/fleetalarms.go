@@ -1,7 +1,6 @@
 package alarms
 
 import (
-	"cmp"
 	"maps"
 	"net/http"
 	"net/url"
@@ -67,10 +66,10 @@ type fleetAlarmsPage struct {
 	CanChange        bool
 	CanSeeRules      bool
 
-	ToAcknowledge, toClear knownAlarms
-	ActiveCount            int64  // the number on the button "Acknowledge all"
-	Found, Active          string // the matching and the unacknowledged alarms; see describeAll
-	AckRequest             string
+	Known         knownAlarms
+	ActiveCount   int64  // the number on the button "Acknowledge all"
+	Found, Active string // the matching and the unacknowledged alarms; see describeAll
+	AckRequest    string
 }
 
 // alarmGroups is the section "By type".
@@ -113,8 +112,8 @@ func showFleetAlarms(v *web.Visit) (web.View, error) {
 	if choice.Status != "CLEARED" || web.StreamOf(v.Request) == nil {
 		err = p.addRows(v)
 	}
-	if choice.Group != "" || v.IsLimited() {
-		p.addLimits(chosen)
+	if err == nil {
+		err = p.addMembers(v)
 	}
 	return web.View{Template: "fleet-alarms", Title: p.Sentence, Section: "alarms", Data: p}, err
 }
@@ -220,25 +219,10 @@ func (p *fleetAlarmsPage) DescribeFilter() string {
 	return strings.Join(names, ", ")
 }
 
-// addLimits lets the buttons change at most as many alarms of each severity as the page has counted.
-func (p *fleetAlarmsPage) addLimits(chosen *backend.AlarmGroups) {
-	open := map[string]int64{}
-	active := map[string]int64{}
-	for _, severity := range statelook.SeverityOrder {
-		one := p.Choice
-		one.Severity = cmp.Or(one.Severity, severity)
-		open[one.Severity], active[one.Severity] = one.Count(chosen)
-	}
-	if found, _ := p.Choice.Count(chosen); found == sumOf(open) { // CompleteCounts may not know the severities
-		p.toClear.limits = open
-		p.ToAcknowledge.limits = active
-	}
-}
-
 // ClearAll returns the address of the page that confirms "Clear all".
 func (p *fleetAlarmsPage) ClearAll() string {
 	q := p.Choice.Values()
-	maps.Copy(q, p.toClear.Fields())
+	maps.Copy(q, p.Known.Fields())
 	return web.WithQuery(web.Root+"alarms/clear", q)
 }
 
@@ -254,8 +238,7 @@ func (p *fleetAlarmsPage) addRows(v *web.Visit) error {
 	}
 	var shelves shelfFinder
 	loaded := v.LoadTime()
-	p.toClear = newKnownAlarms(loaded, found, next == "" && q.Get("cursor") == "")
-	p.ToAcknowledge = p.toClear
+	p.Known = newKnownAlarms(loaded, found, next == "" && q.Get("cursor") == "")
 	var sources []string
 	for _, a := range found {
 		sources = append(sources, a.Source.ID)

@@ -11,7 +11,6 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/ui/internal/kit/fleetsummary"
-	"dormouse/node/ui/internal/kit/statelook"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
@@ -23,9 +22,9 @@ type knownAlarms struct {
 	rows       []string // the alarms that had a row; see describeRow
 	isComplete bool     // the list had no other pages
 
-	// limits holds the number of alarms on all pages, by severity. Only a list that depends on device groups has
-	// limits, because only there can an alarm enter the list without being changed.
-	limits map[string]int64
+	// members is the result of describeMembers when the list was loaded. It is set only for a list that has other
+	// pages and depends on device groups, because an alarm can enter such a list without being changed.
+	members string
 }
 
 // describeRow identifies an alarm together with the severity and the status that its row shows.
@@ -34,18 +33,17 @@ func describeRow(a *fleetsummary.Alarm) string { return a.ID + "." + a.Severity 
 func newKnownAlarms(loaded time.Time, rows []fleetsummary.Alarm, isComplete bool) knownAlarms {
 	k := knownAlarms{asOf: loaded.UTC().Format(time.RFC3339Nano), isComplete: isComplete}
 	for i := range rows {
-		k.rows = append(k.rows, describeRow(&rows[i]))
+		if !rows[i].CreationTime.After(loaded) { // a newer alarm gets no row
+			k.rows = append(k.rows, describeRow(&rows[i]))
+		}
 	}
 	return k
 }
 
 // Fields returns the form fields or URL parameters that parseKnownAlarms reads.
 func (k knownAlarms) Fields() url.Values {
-	fields := web.NonEmptyQuery("known", k.asOf, "rows", strings.Join(k.rows, " "), "complete", strconv.FormatBool(k.isComplete))
-	for severity, limit := range k.limits {
-		fields.Set(severity, strconv.FormatInt(limit, 10))
-	}
-	return fields
+	return web.NonEmptyQuery("known", k.asOf, "rows", strings.Join(k.rows, " "),
+		"complete", strconv.FormatBool(k.isComplete), "members", k.members)
 }
 
 // parseKnownAlarms reads the fields of a list. If a confirmation page was opened without a list, the alarms that it
@@ -53,14 +51,9 @@ func (k knownAlarms) Fields() url.Values {
 func parseKnownAlarms(v *web.Visit) knownAlarms {
 	k := knownAlarms{
 		asOf: cmp.Or(v.FormValue("known"), v.PostFormValue("before")), rows: strings.Fields(v.FormValue("rows")),
-		isComplete: v.FormValue("complete") == "true", limits: map[string]int64{},
+		isComplete: v.FormValue("complete") == "true", members: v.FormValue("members"),
 	}
 	k.rows = k.rows[:min(len(k.rows), web.RowsPerList)]
-	for _, severity := range statelook.SeverityOrder {
-		if limit, err := strconv.ParseInt(v.FormValue(severity), 10, 64); err == nil {
-			k.limits[severity] = limit
-		}
-	}
 	return k
 }
 
@@ -79,20 +72,26 @@ func countAlarms(v *web.Visit, selection url.Values) (n int64, err error) {
 // count returns the largest number of the selected alarms that setStatus could change now.
 func (k knownAlarms) count(v *web.Visit, selection url.Values) (int64, error) {
 	n, err := countAlarms(v, k.until("createdTo", selection))
-	switch {
-	case k.isComplete:
+	if k.isComplete {
 		n = min(n, int64(len(k.rows)))
-	case len(k.limits) > 0:
-		n = min(n, sumOf(k.limits))
 	}
 	return n, err
 }
 
-func sumOf(bySeverity map[string]int64) (sum int64) {
-	for _, n := range bySeverity {
-		sum += n
+// checkMembers returns an error if devices have joined or left the list's groups since it was loaded.
+func (k knownAlarms) checkMembers(v *web.Visit, group string) error {
+	if k.members == "" {
+		return nil
 	}
-	return sum
+	current, err := describeMembers(v, group)
+	if err != nil || current == k.members {
+		return err
+	}
+	return &web.Error{
+		Status: http.StatusConflict,
+		Message: "No alarm was changed, because devices may have joined or left the groups since the list was loaded. " +
+			"Check the current list, and press its button again.",
+	}
 }
 
 // setStatus changes the known alarms among the selected ones. It warns if it changes fewer than the number on the
@@ -101,9 +100,11 @@ func sumOf(bySeverity map[string]int64) (sum int64) {
 func (k knownAlarms) setStatus(v *web.Visit, selection url.Values, to string) error {
 	limited, cancel := web.WithTimeout(v, web.PageTimeout*2/3) // leave time to render the page
 	defer cancel()
-	bySeverity, err := k.changeRows(limited, to)
+	changed, err := k.changeRows(limited, to)
 	if err == nil && !k.isComplete {
-		err = k.changeOtherPages(limited, selection, to, bySeverity)
+		var others int64
+		others, err = k.changeOtherPages(limited, selection, to)
+		changed += others
 	}
 	var remaining int64
 	if err == nil {
@@ -112,7 +113,6 @@ func (k knownAlarms) setStatus(v *web.Visit, selection url.Values, to string) er
 	if err != nil {
 		return describeInterruption(err, limited.Context().Err() != nil)
 	}
-	changed := sumOf(bySeverity)
 	promised, _ := strconv.ParseInt(v.PostFormValue("count"), 10, 64) // 0 if the button shows no number
 	const reason = "The list changed after the page was loaded, so "
 	switch {
@@ -127,48 +127,31 @@ func (k knownAlarms) setStatus(v *web.Visit, selection url.Values, to string) er
 }
 
 // changeRows changes the alarms that still have the severity and the status of their rows, even if they have been
-// repeated. It returns their number by severity.
-func (k knownAlarms) changeRows(v *web.Visit, to string) (changed map[string]int64, err error) {
-	changed = map[string]int64{}
+// repeated. It returns their number.
+func (k knownAlarms) changeRows(v *web.Visit, to string) (changed int64, err error) {
 	for _, row := range k.rows {
 		id, _, _ := strings.Cut(row, ".")
 		var a fleetsummary.Alarm
 		err = v.Get(alarmPath(id), nil, &a)
 		if err == nil && describeRow(&a) == row && a.Status != to {
 			err = v.Do(http.MethodPut, alarmPath(id), map[string]string{"status": to}, nil)
-			changed[a.Severity]++
+			changed++
 		}
 		if err != nil && !web.IsNotFound(err) {
-			return nil, err
+			return 0, err
 		}
 	}
 	return changed, nil
 }
 
-// changeOtherPages changes the selected alarms that have not changed since the list was loaded, and adds their numbers
-// to changed. It leaves out a severity whose alarms would exceed their limit.
-func (k knownAlarms) changeOtherPages(v *web.Visit, selection url.Values, to string, changed map[string]int64) error {
-	for _, severity := range statelook.SeverityOrder {
-		if selection.Has("severity") && selection.Get("severity") != severity {
-			continue
-		}
-		unchanged := k.until("lastUpdatedTo", selection)
-		unchanged.Set("severity", severity)
-		n, err := countAlarms(v, unchanged)
-		if err != nil {
-			return err
-		}
-		limit, hasLimit := k.limits[severity]
-		if n == 0 || hasLimit && changed[severity]+n > limit {
-			continue
-		}
-		err = v.Do(http.MethodPut, web.WithQuery(platform.AlarmsPath, unchanged), map[string]string{"status": to}, nil)
-		if err != nil {
-			return err
-		}
-		changed[severity] += n
+// changeOtherPages changes the selected alarms that have not changed since the list was loaded, and returns their number.
+func (k knownAlarms) changeOtherPages(v *web.Visit, selection url.Values, to string) (int64, error) {
+	unchanged := k.until("lastUpdatedTo", selection)
+	n, err := countAlarms(v, unchanged)
+	if err != nil || n == 0 {
+		return 0, err
 	}
-	return nil
+	return n, v.Do(http.MethodPut, web.WithQuery(platform.AlarmsPath, unchanged), map[string]string{"status": to}, nil)
 }
 
 // describeInterruption replaces a server error, which a page would present with the words "Nothing was changed".
