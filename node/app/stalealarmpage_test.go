@@ -139,12 +139,15 @@ func TestAcknowledgeAllSparesTheAlarmOfADeviceThatJoinedTheGroup(t *testing.T) {
 			for i := range alarms {
 				counted = append(counted, a.raise(fmt.Sprint("kind", i), "MINOR"))
 			}
-			group := a.addGroup("North", a.device)
+			leaver := a.caller.post(platform.ObjectsPath, `{"name":"hydrant"}`)
+			group := a.addGroup("North", a.device, leaver)
 			a.await(platform.AlarmsPath+"/count?resolved=false&group="+group, fmt.Sprint(alarms))
 			post := a.openForLater("/ui/alarms?group=" + group)
 			a.caller.post(platform.ObjectsPath+"/"+group+"/childAssets", `{"managedObject":{"id":%q}}`, newcomer)
 			a.await(platform.AlarmsPath+"/count?resolved=false&group="+group, fmt.Sprint(alarms+1))
-			a.change(counted[0], `{"status":"CLEARED"}`) // the list has as many alarms as before
+			// The list has as many alarms as before, and the group as many members.
+			a.change(counted[0], `{"status":"CLEARED"}`)
+			a.do(http.MethodDelete, platform.ObjectsPath+"/"+group+"/childAssets/"+leaver, "")
 			a.expect("the list", post("do=ackall"), []string{says})
 			a.expectAlarmStatus("ACTIVE", unseen)
 			a.openForLater("/ui/alarms?group=" + group)("do=ackall")

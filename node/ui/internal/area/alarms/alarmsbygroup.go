@@ -5,7 +5,9 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 
+	"dormouse/codec/filter"
 	"dormouse/codec/platform"
 	"dormouse/node/internal/grouptable"
 	"dormouse/node/ui/internal/kit/devicesearch"
@@ -48,22 +50,44 @@ func (p *fleetAlarmsPage) addDeviceGroups(v *web.Visit) {
 	}
 }
 
-// describeMembers returns a hash of a device group's subgroups and of their numbers of devices. Without a group, it
-// covers all groups that the user may see. The hash stays the same if one device takes the place of another.
+// groupMembers is what the inventory says about the direct members of a group: their number, and the first 100 IDs.
+type groupMembers struct {
+	ID          string
+	ChildAssets struct {
+		Count      int64
+		References []struct{ ManagedObject struct{ ID string } }
+	}
+}
+
+// describeMembers returns a hash of the members of a device group and of its subgroups. Without a group, it covers all
+// groups that the user may see. In a large group, the hash can miss a device that has taken the place of another.
 func describeMembers(v *web.Visit, group string) (string, error) {
+	pageSize := strconv.Itoa(platform.MaxPageSize)
 	var table grouptable.Table
-	query := web.NonEmptyQuery("parent", group, "depth", "all", "pageSize", strconv.Itoa(platform.MaxPageSize))
+	query := web.NonEmptyQuery("parent", group, "depth", "all", "withCounts", "false", "pageSize", pageSize)
 	if err := v.Get(grouptable.Path, query, &table); err != nil {
 		return "", err
 	}
-	sizes := map[string]any{}
-	if table.Parent != nil {
-		sizes[table.Parent.ID] = table.Parent.Devices
+	var groups []string
+	if group != "" {
+		groups = append(groups, group)
 	}
 	for _, g := range table.Groups {
-		sizes[g.ID] = g.Devices
+		groups = append(groups, g.ID)
 	}
-	return forms.DigestOf(sizes), nil
+	members := map[string]any{}
+	for some := range slices.Chunk(groups, filter.MaxIDs) {
+		query = web.NonEmptyQuery("ids", strings.Join(some, ","), "pageSize", pageSize,
+			"withChildren", "true", "withChildrenCount", "true", "skipChildrenNames", "true")
+		found, _, err := web.GetListPage[groupMembers](v, platform.ObjectsPath, platform.ManagedObjects, query)
+		if err != nil {
+			return "", err
+		}
+		for _, g := range found {
+			members[g.ID] = g.ChildAssets
+		}
+	}
+	return forms.DigestOf(members), nil
 }
 
 // addMembers notes the members of the groups that a list with several pages depends on; see knownAlarms.

@@ -89,7 +89,7 @@ func (k knownAlarms) checkMembers(v *web.Visit, group string) error {
 	}
 	return &web.Error{
 		Status: http.StatusConflict,
-		Message: "No alarm was changed, because devices may have joined or left the groups since the list was loaded. " +
+		Message: "The alarms stay as they are, because devices may have joined or left the groups since the list was loaded. " +
 			"Check the current list, and press its button again.",
 	}
 }
