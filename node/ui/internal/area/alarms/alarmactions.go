@@ -3,6 +3,7 @@ package alarms
 import (
 	"net/http"
 	"net/url"
+	"strings"
 
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
@@ -54,7 +55,14 @@ func setStatusOfMatchingAlarms(to string) web.FormAction {
 		if err := known.checkMembers(v, choice.Group); err != nil {
 			return "", err
 		}
-		return choice.Address(""), known.setStatus(v, choice.ChangeQuery(to), to)
+		if err := known.setStatus(v, choice.ChangeQuery(to), to); err != nil {
+			return "", err
+		}
+		if known.checkMembers(v, choice.Group) != nil {
+			v.Warnings = append(v.Warnings, "A device may have joined the groups while this action was running. "+
+				"If so, its alarms may have been "+strings.ToLower(to)+" too.")
+		}
+		return choice.Address(""), nil
 	}
 }
 

@@ -100,16 +100,7 @@ func (k knownAlarms) checkMembers(v *web.Visit, group string) error {
 func (k knownAlarms) setStatus(v *web.Visit, selection url.Values, to string) error {
 	limited, cancel := web.WithTimeout(v, web.PageTimeout*2/3) // leave time to render the page
 	defer cancel()
-	changed, err := k.changeRows(limited, to)
-	if err == nil && !k.isComplete {
-		var others int64
-		others, err = k.changeOtherPages(limited, selection, to)
-		changed += others
-	}
-	var remaining int64
-	if err == nil {
-		remaining, err = countAlarms(limited, k.until("createdTo", selection))
-	}
+	changed, remaining, err := k.change(limited, selection, to)
 	if err != nil {
 		return describeInterruption(err, limited.Context().Err() != nil)
 	}
@@ -124,6 +115,21 @@ func (k knownAlarms) setStatus(v *web.Visit, selection url.Values, to string) er
 			words.Count(changed, "alarm")+". Check the others before you press the button again.")
 	}
 	return nil
+}
+
+// change changes the known alarms. It returns their number, and the number of selected alarms that remain although
+// they existed when the list was loaded.
+func (k knownAlarms) change(v *web.Visit, selection url.Values, to string) (changed, remaining int64, err error) {
+	inBulk, err := k.changeOtherPages(v, selection, to) // first, because the caller has just checked the members
+	if err != nil {
+		return 0, 0, err
+	}
+	listed, err := k.changeRows(v, to)
+	if err != nil {
+		return 0, 0, err
+	}
+	remaining, err = countAlarms(v, k.until("createdTo", selection))
+	return inBulk + listed, remaining, err
 }
 
 // changeRows changes the alarms that still have the severity and the status of their rows, even if they have been
@@ -144,8 +150,12 @@ func (k knownAlarms) changeRows(v *web.Visit, to string) (changed int64, err err
 	return changed, nil
 }
 
-// changeOtherPages changes the selected alarms that have not changed since the list was loaded, and returns their number.
+// changeOtherPages changes the selected alarms that have not changed since the list was loaded, and returns their
+// number. It does nothing if the list had only one page, because changeRows then covers all known alarms.
 func (k knownAlarms) changeOtherPages(v *web.Visit, selection url.Values, to string) (int64, error) {
+	if k.isComplete {
+		return 0, nil
+	}
 	unchanged := k.until("lastUpdatedTo", selection)
 	n, err := countAlarms(v, unchanged)
 	if err != nil || n == 0 {

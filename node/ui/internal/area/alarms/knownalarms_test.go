@@ -1,10 +1,18 @@
 package alarms
 
 import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
 	"testing"
 	"time"
 
+	"dormouse/codec/platform"
+	"dormouse/node/internal/grouptable"
 	"dormouse/node/ui/internal/kit/fleetsummary"
+	"dormouse/node/ui/internal/kit/web"
+	"dormouse/node/ui/internal/kit/webtest"
 )
 
 // During a burst, the API returns alarms that are newer than the page. The list shows no rows for them.
@@ -16,5 +24,36 @@ func TestAlarmThatIsNewerThanTheListIsNotKnown(t *testing.T) {
 	}, true)
 	if rows := known.Fields().Get("rows"); rows != "shown.MINOR.ACTIVE" {
 		t.Error(rows)
+	}
+}
+
+func TestDeviceThatJoinsDuringTheActionCausesAWarning(t *testing.T) {
+	members := 10
+	alarms := 120
+	api := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case grouptable.Path:
+			fmt.Fprint(w, `{}`)
+		case platform.ObjectsPath:
+			fmt.Fprintf(w, `{"managedObjects":[{"id":"7","childAssets":{"count":%d}}]}`, members)
+		case platform.AlarmsPath + "/count":
+			fmt.Fprint(w, alarms)
+		case platform.AlarmsPath: // the change of all alarms
+			members++
+			alarms = 0
+		}
+	})
+	site := webtest.NewSite(web.Options{API: api})
+	visit := func(query string) *web.Visit {
+		return &web.Visit{Site: site, Request: httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/ui/alarms?"+query, nil)}
+	}
+	atLoad, err := describeMembers(visit(""), "7")
+	if err != nil {
+		t.Fatal(err)
+	}
+	v := visit("group=7&members=" + atLoad)
+	_, err = setStatusOfMatchingAlarms("CLEARED")(v)
+	if err != nil || len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0], "may have been cleared too") {
+		t.Errorf("the error is %v, and the warnings are %q", err, v.Warnings)
 	}
 }
