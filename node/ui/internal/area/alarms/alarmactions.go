@@ -58,7 +58,8 @@ func setStatusOfMatchingAlarms(to string) web.FormAction {
 		if err := known.setStatus(v, choice.ChangeQuery(to), to); err != nil {
 			return "", err
 		}
-		if known.checkMembers(v, choice.Group) != nil {
+		err = known.checkMembers(v, choice.Group)
+		if err != nil { // the members have changed, or cannot be read
 			v.Warnings = append(v.Warnings, "A device may have joined the groups while this action was running. "+
 				"If so, its alarms may have been "+strings.ToLower(to)+" too.")
 		}

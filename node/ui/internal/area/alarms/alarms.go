@@ -63,7 +63,8 @@ func showAlarms(v *web.Visit, top *devicepage.Header) (web.View, error) {
 	after := v.URL.Query().Get("after")
 	since := v.LoadTime()
 	afterOpen := v.URL.Query().Get("open")
-	q := web.NonEmptyQuery("source", top.Device.ID, "resolved", "false", "pageSize", "50", "cursor", afterOpen)
+	q := web.NonEmptyQuery("source", top.Device.ID, "resolved", "false", "pageSize", strconv.Itoa(web.RowsPerList),
+		"cursor", afterOpen)
 	open, more, err := web.GetListPage[fleetsummary.Alarm](v, platform.AlarmsPath, platform.AlarmsList, q)
 	if err != nil {
 		return web.View{}, err

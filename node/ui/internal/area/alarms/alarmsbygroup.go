@@ -59,9 +59,9 @@ type groupMembers struct {
 	}
 }
 
-// describeMembers returns a hash of the members of a device group and of its subgroups. Without a group, it covers all
+// hashMembers returns a hash of the members of a device group and of its subgroups. Without a group, it covers all
 // groups that the user may see. In a large group, the hash can miss a device that has taken the place of another.
-func describeMembers(v *web.Visit, group string) (string, error) {
+func hashMembers(v *web.Visit, group string) (string, error) {
 	pageSize := strconv.Itoa(platform.MaxPageSize)
 	var table grouptable.Table
 	query := web.NonEmptyQuery("parent", group, "depth", "all", "withCounts", "false", "pageSize", pageSize)
@@ -95,7 +95,7 @@ func (p *fleetAlarmsPage) addMembers(v *web.Visit) (err error) {
 	dependsOnGroups := (p.Choice.Group != "" || v.IsLimited()) && devicesearch.CanSelectGroupsByID(v)
 	hasButtons := p.CanChange && p.Found != "" && web.StreamOf(v.Request) == nil
 	if dependsOnGroups && hasButtons && !p.Known.isComplete {
-		p.Known.members, err = describeMembers(v, p.Choice.Group)
+		p.Known.members, err = hashMembers(v, p.Choice.Group)
 	}
 	return err
 }

@@ -66,10 +66,10 @@ type fleetAlarmsPage struct {
 	CanChange        bool
 	CanSeeRules      bool
 
-	Known         knownAlarms
-	ActiveCount   int64  // the number on the button "Acknowledge all"
-	Found, Active string // the matching and the unacknowledged alarms; see describeAll
-	AckRequest    string
+	Known       knownAlarms
+	Found       string // the matching alarms; see describeAll
+	ActiveCount int64  // the number of those that are not acknowledged
+	AckRequest  string
 }
 
 // alarmGroups is the section "By type".
@@ -129,7 +129,6 @@ func newFleetAlarmsPage(choice fleetsummary.AlarmFilter, all, chosen *backend.Al
 	p.addHeading(all, chosen)
 	found, active := choice.Count(chosen)
 	p.Found = describeAll(found)
-	p.Active = describeAll(active)
 	p.ActiveCount = active
 	statuses := forms.NewChoices([]string{choice.Status},
 		"", "Open", "ACTIVE", "New", "ACKNOWLEDGED", "Acknowledged", "CLEARED", "Cleared")
@@ -179,6 +178,9 @@ func (p *fleetAlarmsPage) addHeading(all, chosen *backend.AlarmGroups) {
 		p.Detail = words.Number(active) + prose.OneOrMany(active, " is", " are") + " not acknowledged yet."
 	}
 }
+
+// Active describes the matching alarms that are not acknowledged; see describeAll.
+func (p *fleetAlarmsPage) Active() string { return describeAll(p.ActiveCount) }
 
 // describeAll returns the end of a button's label, such as "all 3" or "1 alarm". It returns "" for no alarms.
 func describeAll(alarms int64) string {

@@ -5,12 +5,14 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"dormouse/codec/platform"
 	"dormouse/node/ui/internal/kit/fleetsummary"
+	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
@@ -19,22 +21,22 @@ import (
 // these. Any other alarm that matches the list's filter may have entered it unseen, for example by becoming critical.
 type knownAlarms struct {
 	asOf       string   // when the list was loaded, in RFC 3339 format
-	rows       []string // the alarms that had a row; see describeRow
+	rows       []string // the alarms that had a row; see rowKey
 	isComplete bool     // the list had no other pages
 
-	// members is the result of describeMembers when the list was loaded. It is set only for a list that has other
+	// members is the result of hashMembers when the list was loaded. It is set only for a list that has other
 	// pages and depends on device groups, because an alarm can enter such a list without being changed.
 	members string
 }
 
-// describeRow identifies an alarm together with the severity and the status that its row shows.
-func describeRow(a *fleetsummary.Alarm) string { return a.ID + "." + a.Severity + "." + a.Status }
+// rowKey identifies an alarm together with the severity and the status that its row shows.
+func rowKey(a *fleetsummary.Alarm) string { return a.ID + "." + a.Severity + "." + a.Status }
 
 func newKnownAlarms(loaded time.Time, rows []fleetsummary.Alarm, isComplete bool) knownAlarms {
 	k := knownAlarms{asOf: loaded.UTC().Format(time.RFC3339Nano), isComplete: isComplete}
 	for i := range rows {
 		if !rows[i].CreationTime.After(loaded) { // a newer alarm gets no row
-			k.rows = append(k.rows, describeRow(&rows[i]))
+			k.rows = append(k.rows, rowKey(&rows[i]))
 		}
 	}
 	return k
@@ -44,6 +46,12 @@ func newKnownAlarms(loaded time.Time, rows []fleetsummary.Alarm, isComplete bool
 func (k knownAlarms) Fields() url.Values {
 	return web.NonEmptyQuery("known", k.asOf, "rows", strings.Join(k.rows, " "),
 		"complete", strconv.FormatBool(k.isComplete), "members", k.members)
+}
+
+// HiddenFields returns Fields for the template "hidden-fields".
+func (k knownAlarms) HiddenFields() []forms.Choice {
+	fields := k.Fields()
+	return forms.HiddenFields(fields, slices.Sorted(maps.Keys(fields))...)
 }
 
 // parseKnownAlarms reads the fields of a list. If a confirmation page was opened without a list, the alarms that it
@@ -83,7 +91,7 @@ func (k knownAlarms) checkMembers(v *web.Visit, group string) error {
 	if k.members == "" {
 		return nil
 	}
-	current, err := describeMembers(v, group)
+	current, err := hashMembers(v, group)
 	if err != nil || current == k.members {
 		return err
 	}
@@ -139,7 +147,7 @@ func (k knownAlarms) changeRows(v *web.Visit, to string) (changed int64, err err
 		id, _, _ := strings.Cut(row, ".")
 		var a fleetsummary.Alarm
 		err = v.Get(alarmPath(id), nil, &a)
-		if err == nil && describeRow(&a) == row && a.Status != to {
+		if err == nil && rowKey(&a) == row && a.Status != to {
 			err = v.Do(http.MethodPut, alarmPath(id), map[string]string{"status": to}, nil)
 			changed++
 		}

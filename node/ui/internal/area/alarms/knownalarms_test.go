@@ -47,7 +47,7 @@ func TestDeviceThatJoinsDuringTheActionCausesAWarning(t *testing.T) {
 	visit := func(query string) *web.Visit {
 		return &web.Visit{Site: site, Request: httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/ui/alarms?"+query, nil)}
 	}
-	atLoad, err := describeMembers(visit(""), "7")
+	atLoad, err := hashMembers(visit(""), "7")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -156,7 +156,7 @@ func hoursBetween(from, to time.Time) int {
 
 // Cell is a cell of the device list.
 type Cell struct {
-	ID       string // set if the event stream updates the cell
+	ID       string // the ID of the cell's live part
 	Class    string
 	Label    string // the column's title, for narrow screens
 	Template string

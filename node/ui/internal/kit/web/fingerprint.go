@@ -40,9 +40,11 @@ func (f *Frame) Fingerprint() string {
 	return f.fingerprint
 }
 
-// fingerprintOf hashes the text in the element "main" of a page. Of a live part, it includes only the ID. It leaves
-// out the text of times, which changes as time passes, the suggestions of input fields, which count sleeping devices,
-// and attributes, which hold tokens and the time of loading.
+// fingerprintOf hashes the text in the element "main" of a page. Of a live part, it includes only the ID. It leaves out
+// three things that differ between two loads of an unchanged page:
+//   - The text of times, such as "2 min ago".
+//   - The suggestions of input fields, whose device counts change with every check-in.
+//   - Attributes, which hold tokens and the time of loading.
 func fingerprintOf(page []byte, liveParts map[string]string) string {
 	sum := fnv.New64a()
 	tokens := html.NewTokenizer(bytes.NewReader(page))
