@@ -53,6 +53,8 @@ var (
 				"fit into one page. The default is 1."},
 		{name: "withCounts", schema: tree{"type": "boolean"},
 			description: "If false, devices and alarms are not counted, which is faster. The default is true."},
+		{name: "withDigest", schema: tree{"type": "boolean"},
+			description: "If true, the response has the field membersDigest. This reads the IDs of all members."},
 		{name: "pageSize", schema: tree{"type": "integer", "minimum": 1},
 			description: "The maximum number of groups in the page. The default is 200, and at most 2000 are returned."},
 	}
@@ -72,6 +74,8 @@ var (
 		"asOf":          "The time at which states and alarms were determined. Memberships are always current.",
 		"counting":      "The number of shards whose devices are still being loaded. Try again shortly for a complete result.",
 		"missing":       "Shards for which no node responded.",
+		"membersDigest": "A value that changes whenever a member joins or leaves the parent or any group below it. " +
+			"Without a parent, it covers all groups that the caller may see.",
 	})
 	newDeviceGroupSchema = schemaOf[newDeviceGroup]("NewDeviceGroup", notes{
 		"path":   "Up to 16 names, separated by slashes.",
@@ -128,6 +132,7 @@ func (of groupStore) list(_ http.ResponseWriter, r *http.Request) (answer, error
 		Parent: q.deviceGroupID("parent"), Depth: q.groupDepth(),
 		Size:       int(min(q.integer("pageSize", defaultGroupPageSize, 1, math.MaxInt64), platform.MaxPageSize)),
 		WithCounts: q.text("withCounts") == "" || q.bool("withCounts"),
+		WithDigest: q.bool("withDigest"),
 	}
 	if cursor := q.text("cursor"); cursor != "" {
 		offset, err := strconv.ParseUint(cursor, 10, 31)

@@ -45,6 +45,7 @@ func TestDeviceGroupParameters(t *testing.T) {
 	for query, cause := range map[string]string{
 		"parent=North": "the ID of a device group", "parent=0": "the ID of a device group", "depth=0": "all or auto",
 		"depth=-1": "all or auto", "cursor=-1": "paging cursor", "pageSize=0": "pageSize", "withCounts=maybe": "withCounts",
+		"withDigest=maybe": "withDigest",
 	} {
 		if r := w.want(400, "GET", grouptable.Path+"?"+query, ""); !strings.Contains(r.body, cause) {
 			t.Errorf("%s: %s", query, r.body)

@@ -36,7 +36,7 @@ var scopeFixtures = map[string][]string{
 	"chartDevices": {
 		"~/devices/measurements?series=W.use&RANGE", "~/devices/measurements?series=W.use&RANGE&format=csv", "~/devices/measurements?series=W.use&RANGE&q={endpoint}",
 	},
-	"listDeviceGroups":      {"~/groups", "~/groups?depth=all", "~/groups?parent={group}"},
+	"listDeviceGroups":      {"~/groups", "~/groups?depth=all", "~/groups?parent={group}", "~/groups?parent={group}&withDigest=true"},
 	"getConsumption":        consumptionRequests("~/consumption"),
 	"exportConsumption":     consumptionRequests("~/consumption/export"),
 	"listConsumptionSeries": {"~/consumption/series", "~/consumption/series?source={device}", "~/consumption/series?q=groupid:{group}"},

@@ -2,6 +2,8 @@ package fleet
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"strings"
 
 	"dormouse/codec/format"
@@ -29,6 +31,20 @@ func (f *Fleet) GroupTable(ctx context.Context, q grouptable.Query) (grouptable.
 	if q.Parent != 0 && !tree.Has(q.Parent) {
 		return grouptable.Table{}, grouptable.NoGroup(q.Parent.String())
 	}
+	table, err := f.tableWithCounts(ctx, q, groups, tree)
+	if err != nil || !q.WithDigest {
+		return table, err
+	}
+	covered := slices.Sorted(maps.Keys(groups))
+	if q.Parent != 0 {
+		covered = tree.WithSubgroups(q.Parent)
+	}
+	table.MembersDigest, err = f.request().digestMembers(ctx, covered)
+	return table, err
+}
+
+// tableWithCounts returns the page that a query selects, and counts its devices if the query asks for that.
+func (f *Fleet) tableWithCounts(ctx context.Context, q grouptable.Query, groups groupTree, tree *grouptable.Tree) (grouptable.Table, error) {
 	if !q.WithCounts || len(groups) == 0 {
 		return tree.Table(q, nil), nil
 	}

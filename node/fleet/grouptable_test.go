@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"testing"
 
@@ -67,6 +68,61 @@ func TestGroupsWithTheSameNameAreCountedApart(t *testing.T) {
 		query.Parent = all[0].Object()
 		if _, err := n.GroupTable(ctx, query); !errors.Is(err, backend.ErrNotFound) {
 			t.Errorf("the table below a device: %v", err)
+		}
+	})
+}
+
+func TestMembersDigestCoversEveryMemberOfEverySubgroup(t *testing.T) {
+	inTime(t, func(t *testing.T, n *node) {
+		n.env.Level = func() format.Level { return format.Fifth }
+		ctx := t.Context()
+		north := n.mustEnsureGroup(t, "North")
+		pier := n.mustEnsureGroup(t, "North/Harbour/Pier")
+		south := n.mustEnsureGroup(t, "South")
+		var things []ids.Object
+		for i := range relations.MaxShown + 52 {
+			things = append(things, thing(t, n.Fleet, fmt.Sprint("hydrant ", i)))
+		}
+		slices.Sort(things)
+		members := things[:len(things)-2]
+		for _, id := range members {
+			noFault(t, n.AddChild(ctx, pier, platform.ChildAssets, id))
+		}
+		leaver := members[len(members)-1]
+		newcomer := things[len(things)-2]
+		halfJoined := relations.Link{Object: pier, Relation: platform.ChildAssets, Other: things[len(things)-1]}
+		n.put(n.env.Shards.OfObject(pier), wire.ClassRelation, halfJoined.Key(), relations.Stamp(1).Append(nil))
+
+		digests := func() (byParent [3]string) {
+			for i, parent := range []ids.Object{0, north, south} {
+				table, err := n.GroupTable(ctx, grouptable.Query{Parent: parent, Depth: 1, Size: 1, WithDigest: true})
+				noFault(t, err)
+				byParent[i] = table.MembersDigest
+			}
+			return byParent
+		}
+		add := func(group, member ids.Object) { noFault(t, n.AddChild(ctx, group, platform.ChildAssets, member)) }
+		for _, step := range []struct {
+			name    string
+			do      func()
+			changes [3]bool // the digests of all groups, of North and of South
+		}{
+			{"a member is added again", func() { add(pier, leaver) }, [3]bool{}},
+			{"the last member is replaced", func() {
+				noFault(t, n.RemoveChild(ctx, pier, platform.ChildAssets, leaver))
+				add(pier, newcomer)
+			}, [3]bool{true, true, false}},
+			{"an interrupted addition is repeated", func() { add(pier, halfJoined.Other) }, [3]bool{true, true, false}},
+			{"a group gets a second parent", func() { add(south, pier) }, [3]bool{true, false, true}},
+			{"an empty group appears", func() { n.mustEnsureGroup(t, "West") }, [3]bool{true, false, false}},
+		} {
+			before := digests()
+			step.do()
+			for i, after := range digests() {
+				if (after != before[i]) != step.changes[i] {
+					t.Errorf("%s: digest %d was %q, and is now %q", step.name, i, before[i], after)
+				}
+			}
 		}
 	})
 }
@@ -172,6 +228,12 @@ func BenchmarkGroupTable(b *testing.B) {
 	b.Logf("the first district has %d of %d devices", read(b, limited, true).Groups[0].Devices, devices)
 	runWithCPUTime(b, "all", func(b *testing.B) { read(b, n.Fleet, true) })
 	runWithCPUTime(b, "without-counts", func(b *testing.B) { read(b, n.Fleet, false) })
+	runWithCPUTime(b, "digest", func(b *testing.B) {
+		_, err := n.GroupTable(ctx, grouptable.Query{Depth: 1, Size: 1, WithDigest: true})
+		if err != nil {
+			b.Fatal(err)
+		}
+	})
 	runWithCPUTime(b, "limited", func(b *testing.B) { n.groupTrees.trees = nil; read(b, limited, true) })
 }
 

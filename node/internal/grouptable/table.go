@@ -52,6 +52,7 @@ type Query struct {
 	Depth        int        // the number of levels to list, or AllLevels or AutoDepth
 	Offset, Size int        // the rows to skip, and the maximum number of rows
 	WithCounts   bool
+	WithDigest   bool // compute Table.MembersDigest
 }
 
 // Table is one page of the table of groups. Each group is followed by its subgroups, and siblings are sorted by
@@ -63,6 +64,10 @@ type Table struct {
 	Ancestors []Location `json:"ancestors,omitempty"` // the groups above Parent, beginning at the top
 	AsOf      time.Time  `json:"asOf,omitzero"`
 	backend.Gaps
+
+	// MembersDigest changes whenever a member joins or leaves Parent or any group below it, whichever page is
+	// requested. Without a parent, it covers all groups that the caller may see.
+	MembersDigest string `json:"membersDigest,omitempty"`
 }
 
 // Location identifies a group and its place in the tree.
