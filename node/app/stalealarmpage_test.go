@@ -6,13 +6,16 @@ import (
 	"net/http"
 	"net/url"
 	"regexp"
+	"slices"
 	"testing"
 	"time"
 
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
+	"dormouse/node/relations"
 )
 
 // openForLater opens a page, and returns a function that posts the page's hidden fields together with the given ones.
@@ -117,6 +120,16 @@ func TestAcknowledgeAllOnSeveralPages(t *testing.T) {
 	a.expectAlarmStatus("ACTIVE", escalated)
 }
 
+// The count on the button can be a few seconds old, because the counts of very long lists are cached.
+func TestAcknowledgeAllReportsThatItChangedMoreThanItsButtonCounted(t *testing.T) {
+	a := newAlarmsOnAPage(t)
+	for i := range 3 {
+		a.raise(fmt.Sprint("kind", i), "MINOR")
+	}
+	post := a.openForLater("/ui/alarms")
+	a.expect("the list", post("do=ackall&count=2"), []string{"acknowledged 3 alarms, although its button counted only 2"})
+}
+
 func TestAcknowledgeAllReportsAnAlarmThatLeftTheList(t *testing.T) {
 	a := newAlarmsOnAPage(t)
 	escalated := a.raise("escalated", "MAJOR")
@@ -154,6 +167,34 @@ func TestAcknowledgeAllSparesTheAlarmOfADeviceThatJoinedTheGroup(t *testing.T) {
 			a.expectAlarmStatus("ACKNOWLEDGED", append(counted[1:], unseen)...)
 		})
 	}
+}
+
+func TestClearAllSparesTheAlarmOfADeviceThatReplacedAnotherInALargeGroup(t *testing.T) {
+	a := newAlarmsOnAPage(t)
+	var hydrants []ids.Object
+	for i := range relations.MaxShown + 2 {
+		id := a.caller.post(platform.ObjectsPath, `{"name":"hydrant %d"}`, i)
+		hydrants = append(hydrants, must[ids.Object](t)(ids.ParseObject(id)))
+	}
+	// The two highest IDs are beyond the references that the inventory shows with a group.
+	slices.Sort(hydrants)
+	leaver := hydrants[relations.MaxShown].String()
+	newcomer := hydrants[relations.MaxShown+1].String()
+	members := []any{a.device, leaver}
+	for _, id := range hydrants[:relations.MaxShown] {
+		members = append(members, id)
+	}
+	unseen := a.caller.post(platform.AlarmsPath, `{%s,"type":"fire","text":"fire","severity":"CRITICAL"}`, sourceAndTime(newcomer, 0))
+	for i := range 60 {
+		a.raise(fmt.Sprint("kind", i), "MINOR")
+	}
+	group := a.addGroup("North", members...)
+	link := clearAllLink.FindStringSubmatch(a.open("/ui/alarms?group=" + group))[1]
+	confirm := a.openForLater(link)
+	a.do(http.MethodDelete, platform.ObjectsPath+"/"+group+"/childAssets/"+leaver, "")
+	a.caller.post(platform.ObjectsPath+"/"+group+"/childAssets", `{"managedObject":{"id":%q}}`, newcomer)
+	a.expect("the confirmation", confirm("do=confirm"), []string{"devices may have joined or left"})
+	a.expectAlarmStatus("ACTIVE", unseen)
 }
 
 func TestAcknowledgeAllOfADeviceSparesANewAlarm(t *testing.T) {

@@ -5,10 +5,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
-	"strings"
 
-	"dormouse/codec/filter"
-	"dormouse/codec/platform"
 	"dormouse/node/internal/grouptable"
 	"dormouse/node/ui/internal/kit/devicesearch"
 	"dormouse/node/ui/internal/kit/forms"
@@ -50,52 +47,21 @@ func (p *fleetAlarmsPage) addDeviceGroups(v *web.Visit) {
 	}
 }
 
-// groupMembers is what the inventory says about the direct members of a group: their number, and the first 100 IDs.
-type groupMembers struct {
-	ID          string
-	ChildAssets struct {
-		Count      int64
-		References []struct{ ManagedObject struct{ ID string } }
-	}
-}
-
-// hashMembers returns a hash of the members of a device group and of its subgroups. Without a group, it covers all
-// groups that the user may see. In a large group, the hash can miss a device that has taken the place of another.
-func hashMembers(v *web.Visit, group string) (string, error) {
-	pageSize := strconv.Itoa(platform.MaxPageSize)
+// readMembersDigest returns the digest of the members of a device group and of its subgroups. Without a group, it
+// covers all groups that the user may see.
+func readMembersDigest(v *web.Visit, group string) (string, error) {
 	var table grouptable.Table
-	query := web.NonEmptyQuery("parent", group, "depth", "all", "withCounts", "false", "pageSize", pageSize)
-	if err := v.Get(grouptable.Path, query, &table); err != nil {
-		return "", err
-	}
-	var groups []string
-	if group != "" {
-		groups = append(groups, group)
-	}
-	for _, g := range table.Groups {
-		groups = append(groups, g.ID)
-	}
-	members := map[string]any{}
-	for some := range slices.Chunk(groups, filter.MaxIDs) {
-		query = web.NonEmptyQuery("ids", strings.Join(some, ","), "pageSize", pageSize,
-			"withChildren", "true", "withChildrenCount", "true", "skipChildrenNames", "true")
-		found, _, err := web.GetListPage[groupMembers](v, platform.ObjectsPath, platform.ManagedObjects, query)
-		if err != nil {
-			return "", err
-		}
-		for _, g := range found {
-			members[g.ID] = g.ChildAssets
-		}
-	}
-	return forms.DigestOf(members), nil
+	query := web.NonEmptyQuery("parent", group, "withDigest", "true", "withCounts", "false", "pageSize", "1")
+	err := v.Get(grouptable.Path, query, &table)
+	return table.MembersDigest, err
 }
 
 // addMembers notes the members of the groups that a list with several pages depends on; see knownAlarms.
 func (p *fleetAlarmsPage) addMembers(v *web.Visit) (err error) {
 	dependsOnGroups := (p.Choice.Group != "" || v.IsLimited()) && devicesearch.CanSelectGroupsByID(v)
-	hasButtons := p.CanChange && p.Found != "" && web.StreamOf(v.Request) == nil
+	hasButtons := p.CanChange && p.Found != "" && !web.IsForStream(v.Request)
 	if dependsOnGroups && hasButtons && !p.Known.isComplete {
-		p.Known.members, err = hashMembers(v, p.Choice.Group)
+		p.Known.members, err = readMembersDigest(v, p.Choice.Group)
 	}
 	return err
 }

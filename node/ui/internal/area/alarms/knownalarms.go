@@ -24,7 +24,7 @@ type knownAlarms struct {
 	rows       []string // the alarms that had a row; see rowKey
 	isComplete bool     // the list had no other pages
 
-	// members is the result of hashMembers when the list was loaded. It is set only for a list that has other
+	// members is the result of readMembersDigest when the list was loaded. It is set only for a list that has other
 	// pages and depends on device groups, because an alarm can enter such a list without being changed.
 	members string
 }
@@ -91,7 +91,7 @@ func (k knownAlarms) checkMembers(v *web.Visit, group string) error {
 	if k.members == "" {
 		return nil
 	}
-	current, err := hashMembers(v, group)
+	current, err := readMembersDigest(v, group)
 	if err != nil || current == k.members {
 		return err
 	}
@@ -102,8 +102,8 @@ func (k knownAlarms) checkMembers(v *web.Visit, group string) error {
 	}
 }
 
-// setStatus changes the known alarms among the selected ones. It warns if it changes fewer than the number on the
-// button, which is in the form's field "count", or leaves out an alarm that existed when the list was loaded. Newer
+// setStatus changes the known alarms among the selected ones. It warns if it changes more or fewer than the number on
+// the button, which is in the form's field "count", or leaves out an alarm that existed when the list was loaded. Newer
 // alarms need no warning, because the list has announced them.
 func (k knownAlarms) setStatus(v *web.Visit, selection url.Values, to string) error {
 	limited, cancel := web.WithTimeout(v, web.PageTimeout*2/3) // leave time to render the page
@@ -114,6 +114,10 @@ func (k knownAlarms) setStatus(v *web.Visit, selection url.Values, to string) er
 	}
 	promised, _ := strconv.ParseInt(v.PostFormValue("count"), 10, 64) // 0 if the button shows no number
 	const reason = "The list changed after the page was loaded, so "
+	if promised > 0 && changed > promised { // the count was cached, or a device joined while the page was loading
+		v.Warnings = append(v.Warnings, "This action "+strings.ToLower(to)+" "+words.Count(changed, "alarm")+
+			", although its button counted only "+words.Number(promised)+". The others had only just entered the list.")
+	}
 	switch {
 	case changed >= promised && remaining == 0:
 	case changed == 0:

@@ -33,9 +33,7 @@ func TestDeviceThatJoinsDuringTheActionCausesAWarning(t *testing.T) {
 	api := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case grouptable.Path:
-			fmt.Fprint(w, `{}`)
-		case platform.ObjectsPath:
-			fmt.Fprintf(w, `{"managedObjects":[{"id":"7","childAssets":{"count":%d}}]}`, members)
+			fmt.Fprintf(w, `{"membersDigest":"%d"}`, members)
 		case platform.AlarmsPath + "/count":
 			fmt.Fprint(w, alarms)
 		case platform.AlarmsPath: // the change of all alarms
@@ -47,7 +45,7 @@ func TestDeviceThatJoinsDuringTheActionCausesAWarning(t *testing.T) {
 	visit := func(query string) *web.Visit {
 		return &web.Visit{Site: site, Request: httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/ui/alarms?"+query, nil)}
 	}
-	atLoad, err := hashMembers(visit(""), "7")
+	atLoad, err := readMembersDigest(visit(""), "7")
 	if err != nil {
 		t.Fatal(err)
 	}
