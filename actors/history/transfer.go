@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"slices"
+	"time"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
@@ -92,6 +93,9 @@ type Sieve struct {
 	// Report is called once for each event and cleared alarm, with its new key, and reports whether to
 	// keep it. It may add writes to b for related data that is stored elsewhere.
 	Report func(r *Report, b *wire.Batch) (bool, error)
+	// Now is the time of the step. Open alarms get it as their update time, so that a query of the new tenant for
+	// recently updated alarms finds them.
+	Now time.Time
 }
 
 // Limits on one step of a transfer, so that the shard's other devices are delayed by only a few

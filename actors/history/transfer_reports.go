@@ -8,6 +8,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
+	"dormouse/internal/util/timing"
 )
 
 // openAlarms moves the device's uncleared alarms to the new tenant, and reports whether all have been
@@ -30,6 +31,7 @@ func (s *step) openAlarms() (done bool, err error) {
 		s.batch.Delete(wire.ClassAlarm, s.from.alarmKey(a.Type))
 		s.fromLog.LogAlarm(s.batch, changelog.Deleted, a)
 		a.Announced = series.Announced{} // this state concerned only the old tenant's subscribers
+		a.Updated = timing.Max(a.Updated, s.sieve.Now)
 		if err := s.openAlarm(a); err != nil {
 			return false, err
 		}

@@ -47,8 +47,8 @@ func (s *Service) transfer(ctx context.Context, at owner.Here, t history.Transfe
 	t.Retention = string(retention)
 	release := s.holdPacker(at.Shard())
 	done := false
-	err = commit(func(_ time.Time, r *history.Recorder, b *wire.Batch) (err error) {
-		done, err = r.StartTransfer(t, s.sieve(&kept, t), b)
+	err = commit(func(now time.Time, r *history.Recorder, b *wire.Batch) (err error) {
+		done, err = r.StartTransfer(t, s.sieve(&kept, t, now), b)
 		return err
 	})
 	release()
@@ -94,8 +94,8 @@ func (s *Service) finishTransfer(ctx context.Context, at owner.Here, t history.T
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		err := s.In(t.To).write(ctx, at, t.Device, asRewrite, func(_ time.Time, r *history.Recorder, b *wire.Batch) (err error) {
-			done, err = r.ContinueTransfer(t, s.sieve(&kept, t), b)
+		err := s.In(t.To).write(ctx, at, t.Device, asRewrite, func(now time.Time, r *history.Recorder, b *wire.Batch) (err error) {
+			done, err = r.ContinueTransfer(t, s.sieve(&kept, t, now), b)
 			return err
 		})
 		if err != nil {
@@ -152,8 +152,9 @@ func (s *Service) awaitTransfers(ctx context.Context, sources ...ids.Object) err
 // sieve returns the filter that is applied to a device's data while the data is transferred to another
 // tenant. The filter excludes data that had expired under the old tenant's retention rules. It also reassigns
 // the files attached to the transferred events to the new tenant.
-func (s *Service) sieve(kept *Kept, t history.Transfer) history.Sieve {
+func (s *Service) sieve(kept *Kept, t history.Transfer, now time.Time) history.Sieve {
 	return history.Sieve{
+		Now: now,
 		Measurement: func(p *series.Point, shape *series.Shape) bool {
 			return p.Time >= kept.measurementCutoff(t.Device, shape, p.Other)
 		},
