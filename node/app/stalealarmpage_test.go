@@ -44,6 +44,7 @@ func (f *formFiller) openForLater(path string) (post func(fields string) string)
 type alarmsOnAPage struct {
 	caller
 	*formFiller
+	server node
 	device string
 }
 
@@ -53,12 +54,20 @@ func newAlarmsOnAPage(t *testing.T) alarmsOnAPage {
 	n := start(t, settings(t.TempDir()), app.Options{})
 	admin := caller{t, n.api}
 	device := admin.post(platform.RegistrationsPath, `{"endpointId":"pump","securityMode":"NO_SEC"}`)
-	return alarmsOnAPage{admin, newFormFiller(t, n, "admin", apptest.AdminPassword), device}
+	return alarmsOnAPage{admin, newFormFiller(t, n, "admin", apptest.AdminPassword), n, device}
 }
 
 // raise creates or repeats the alarm of a type, and returns its ID.
 func (a alarmsOnAPage) raise(kind, severity string) string {
 	return a.caller.post(platform.AlarmsPath, `{%s,"type":%q,"text":%[2]q,"severity":%q}`, sourceAndTime(a.device, 0), kind, severity)
+}
+
+// raiseSeveralPages creates more alarms than fit on one page of a list, and returns their IDs.
+func (a alarmsOnAPage) raiseSeveralPages(severity string) (alarms []string) {
+	for i := range 60 {
+		alarms = append(alarms, a.raise(fmt.Sprint("kind", i), severity))
+	}
+	return alarms
 }
 
 func (a alarmsOnAPage) change(id, body string) {
@@ -108,10 +117,7 @@ func TestClearAllSparesAlarmsThatTheListNeverShowed(t *testing.T) {
 func TestAcknowledgeAllOnSeveralPages(t *testing.T) {
 	a := newAlarmsOnAPage(t)
 	escalated := a.raise("escalated", "MAJOR")
-	var counted []string
-	for i := range 60 {
-		counted = append(counted, a.raise(fmt.Sprint("kind", i), "CRITICAL"))
-	}
+	counted := a.raiseSeveralPages("CRITICAL")
 	a.open("/ui/devices/"+a.device+"/alarms", "More than 50 open alarms", "Older open alarms")
 	post := a.openForLater("/ui/alarms?severity=CRITICAL")
 	a.change(escalated, `{"severity":"CRITICAL"}`)
@@ -185,15 +191,41 @@ func TestClearAllSparesTheAlarmOfADeviceThatReplacedAnotherInALargeGroup(t *test
 		members = append(members, id)
 	}
 	unseen := a.caller.post(platform.AlarmsPath, `{%s,"type":"fire","text":"fire","severity":"CRITICAL"}`, sourceAndTime(newcomer, 0))
-	for i := range 60 {
-		a.raise(fmt.Sprint("kind", i), "MINOR")
-	}
+	a.raiseSeveralPages("MINOR")
 	group := a.addGroup("North", members...)
 	link := clearAllLink.FindStringSubmatch(a.open("/ui/alarms?group=" + group))[1]
 	confirm := a.openForLater(link)
 	a.do(http.MethodDelete, platform.ObjectsPath+"/"+group+"/childAssets/"+leaver, "")
 	a.caller.post(platform.ObjectsPath+"/"+group+"/childAssets", `{"managedObject":{"id":%q}}`, newcomer)
 	a.expect("the confirmation", confirm("do=confirm"), []string{"devices may have joined or left"})
+	a.expectAlarmStatus("ACTIVE", unseen)
+}
+
+func TestAcknowledgeAllIsRefusedOnceTheUserIsNoLongerLimited(t *testing.T) {
+	a := newAlarmsOnAPage(t)
+	unseen := a.raise("fire", "CRITICAL")
+	a.device = a.caller.post(platform.ObjectsPath, `{"name":"hydrant"}`)
+	a.raiseSeveralPages("MINOR")
+	a.caller.post("/user/management/users", `{"userName":"ann","password":%q,"accessRoles":["operator"],"deviceGroups":[%q]}`,
+		apptest.AdminPassword, a.addGroup("North", a.device))
+	post := newFormFiller(t, a.server, "ann", apptest.AdminPassword).openForLater("/ui/alarms")
+	a.do(http.MethodPut, "/user/management/users/ann", `{"deviceGroups":null}`)
+	a.expect("the list", post("do=ackall"), []string{"devices may have joined or left"})
+	a.expectAlarmStatus("ACTIVE", unseen)
+}
+
+func TestAcknowledgeAllSparesTheAlarmOfADeviceFromAnotherTenant(t *testing.T) {
+	a := newAlarmsOnAPage(t)
+	a.caller.post("/tenant/tenants", `{"id":%q}`, seller)
+	other := caller{t, a.server.api.As(seller+"/"+boss, apptest.AdminPassword)}
+	newcomer := other.post(platform.RegistrationsPath, `{"endpointId":"valve","securityMode":"NO_SEC"}`)
+	unseen := other.post(platform.AlarmsPath, `{%s,"type":"fire","text":"fire","severity":"CRITICAL"}`, sourceAndTime(newcomer, 0))
+	counted := a.raiseSeveralPages("MINOR")
+	post := a.openForLater("/ui/alarms")
+	other.post(platform.DevicesPath+"/"+newcomer+"/move", `{"tenant":"management"}`)
+	a.change(counted[0], `{"status":"CLEARED"}`) // the list has as many alarms as before
+	a.expect("the list", post("do=ackall"), someAlarmsLeft)
+	a.expectAlarmStatus("ACKNOWLEDGED", counted[1:]...)
 	a.expectAlarmStatus("ACTIVE", unseen)
 }
 

@@ -60,7 +60,7 @@ func setStatusOfMatchingAlarms(to string) web.FormAction {
 		}
 		err = known.checkMembers(v, choice.Group)
 		if err != nil { // the members have changed, or cannot be read
-			v.Warnings = append(v.Warnings, "A device may have joined the groups while this action was running. "+
+			v.Warnings = append(v.Warnings, "A device may have joined the list while this action was running. "+
 				"If so, its alarms may have been "+strings.ToLower(to)+" too.")
 		}
 		return choice.Address(""), nil

@@ -48,19 +48,21 @@ func (p *fleetAlarmsPage) addDeviceGroups(v *web.Visit) {
 }
 
 // readMembersDigest returns the digest of the members of a device group and of its subgroups. Without a group, it
-// covers all groups that the user may see.
+// covers the groups of a limited user. For a list of the whole tenant, it returns a constant that equals no digest.
 func readMembersDigest(v *web.Visit, group string) (string, error) {
+	if group == "" && !v.IsLimited() {
+		return "all", nil
+	}
 	var table grouptable.Table
 	query := web.NonEmptyQuery("parent", group, "withDigest", "true", "withCounts", "false", "pageSize", "1")
 	err := v.Get(grouptable.Path, query, &table)
 	return table.MembersDigest, err
 }
 
-// addMembers notes the members of the groups that a list with several pages depends on; see knownAlarms.
+// addMembers notes which devices a list with several pages covers; see knownAlarms.
 func (p *fleetAlarmsPage) addMembers(v *web.Visit) (err error) {
-	dependsOnGroups := (p.Choice.Group != "" || v.IsLimited()) && devicesearch.CanSelectGroupsByID(v)
 	hasButtons := p.CanChange && p.Found != "" && !web.IsForStream(v.Request)
-	if dependsOnGroups && hasButtons && !p.Known.isComplete {
+	if hasButtons && !p.Known.isComplete {
 		p.Known.members, err = readMembersDigest(v, p.Choice.Group)
 	}
 	return err

@@ -24,8 +24,8 @@ type knownAlarms struct {
 	rows       []string // the alarms that had a row; see rowKey
 	isComplete bool     // the list had no other pages
 
-	// members is the result of readMembersDigest when the list was loaded. It is set only for a list that has other
-	// pages and depends on device groups, because an alarm can enter such a list without being changed.
+	// members is the result of readMembersDigest when the list was loaded. It is set only for a list that has
+	// other pages, which an alarm can enter without being changed if its device joins a group.
 	members string
 }
 
@@ -86,7 +86,7 @@ func (k knownAlarms) count(v *web.Visit, selection url.Values) (int64, error) {
 	return n, err
 }
 
-// checkMembers returns an error if devices have joined or left the list's groups since it was loaded.
+// checkMembers returns an error if the list covers other devices than when it was loaded.
 func (k knownAlarms) checkMembers(v *web.Visit, group string) error {
 	if k.members == "" {
 		return nil
@@ -97,7 +97,7 @@ func (k knownAlarms) checkMembers(v *web.Visit, group string) error {
 	}
 	return &web.Error{
 		Status: http.StatusConflict,
-		Message: "The alarms stay as they are, because devices may have joined or left the groups since the list was loaded. " +
+		Message: "The alarms stay as they are, because devices may have joined or left the list since it was loaded. " +
 			"Check the current list, and press its button again.",
 	}
 }
