@@ -126,14 +126,21 @@ func TestAcknowledgeAllOnSeveralPages(t *testing.T) {
 	a.expectAlarmStatus("ACTIVE", escalated)
 }
 
-// The count on the button can be a few seconds old, because the counts of very long lists are cached.
-func TestAcknowledgeAllReportsThatItChangedMoreThanItsButtonCounted(t *testing.T) {
+// A list can miss an alarm that is being committed while it loads. The test imitates that with the counts of an earlier
+// list and the time of a later one.
+func TestButtonsReportAnAlarmThatTheListDidNotCount(t *testing.T) {
 	a := newAlarmsOnAPage(t)
-	for i := range 3 {
-		a.raise(fmt.Sprint("kind", i), "MINOR")
+	minor := a.raiseSeveralPages("MINOR")
+	linkOfList := func() *url.URL {
+		return must[*url.URL](t)(url.Parse(clearAllLink.FindStringSubmatch(a.open("/ui/alarms"))[1]))
 	}
-	post := a.openForLater("/ui/alarms")
-	a.expect("the list", post("do=ackall&count=2"), []string{"acknowledged 3 alarms, although its button counted only 2"})
+	earlier := url.Values{"counted": linkOfList().Query()["counted"]}.Encode()
+	a.raise("fire", "CRITICAL")
+	a.change(minor[0], `{"status":"CLEARED"}`) // the list has as many alarms as before
+	const uncounted = " at least 1 critical alarm that the list had not counted."
+	later := linkOfList()
+	a.open(later.Path+"?"+earlier+"&"+later.RawQuery, "Clear 60 alarms?", "This includes"+uncounted)
+	a.expect("the list", a.openForLater("/ui/alarms")("do=ackall&"+earlier), []string{"This action also acknowledged" + uncounted})
 }
 
 func TestAcknowledgeAllReportsAnAlarmThatLeftTheList(t *testing.T) {
@@ -142,7 +149,7 @@ func TestAcknowledgeAllReportsAnAlarmThatLeftTheList(t *testing.T) {
 	a.raise("quiet", "MAJOR")
 	post := a.openForLater("/ui/alarms?severity=MAJOR")
 	a.change(escalated, `{"severity":"CRITICAL"}`)
-	a.expect("the first attempt", post("do=ackall"), []string{"This action acknowledged 1 alarm."})
+	a.expect("the first attempt", post("do=ackall"), []string{"This action acknowledged 1 alarm. The others had already been changed"})
 	a.expect("the second attempt", post("do=ackall"), []string{"no alarm was acknowledged"})
 	a.expectAlarmStatus("ACTIVE", escalated)
 }

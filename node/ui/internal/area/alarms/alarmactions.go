@@ -52,11 +52,18 @@ func setStatusOfMatchingAlarms(to string) web.FormAction {
 			return "", err
 		}
 		known := parseKnownAlarms(v)
+		uncounted, err := known.describeUncounted(v, choice, to)
+		if err != nil {
+			return "", err
+		}
 		if err := known.checkMembers(v, choice.Group); err != nil {
 			return "", err
 		}
 		if err := known.setStatus(v, choice.ChangeQuery(to), to); err != nil {
 			return "", err
+		}
+		if uncounted != "" {
+			v.Warnings = append(v.Warnings, "This action also "+strings.ToLower(to)+" "+uncounted+".")
 		}
 		err = known.checkMembers(v, choice.Group)
 		if err != nil { // the members have changed, or cannot be read
@@ -78,14 +85,21 @@ func confirmClearAlarms(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
+	uncounted, err := known.describeUncounted(v, choice, "CLEARED")
+	if err != nil {
+		return web.View{}, err
+	}
+	var warnings []string
 	obstacle := ""
 	if err := known.checkMembers(v, choice.Group); err != nil {
 		obstacle = web.AsError(err).Message
 	} else if n == 0 {
 		obstacle = "None of the alarms that you saw is still in the list."
+	} else if uncounted != "" {
+		warnings = append(warnings, "This includes "+uncounted+". Go back to see the current list.")
 	}
 	return forms.ConfirmationView(v, access.DataWrite, "alarms", forms.Confirmation{
-		Obstacle: obstacle,
+		Obstacle: obstacle, Warnings: warnings,
 		Question: "Clear " + words.Count(n, "alarm") + "?", Button: "Clear " + words.Count(n, "alarm"), Count: n,
 		Effect: "The cleared alarms move to the alarm history of their devices. " +
 			"Alarms that were raised, or whose severity or status changed, after you opened the list stay open.",

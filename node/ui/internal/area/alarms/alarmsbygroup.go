@@ -58,12 +58,3 @@ func readMembersDigest(v *web.Visit, group string) (string, error) {
 	err := v.Get(grouptable.Path, query, &table)
 	return table.MembersDigest, err
 }
-
-// addMembers notes which devices a list with several pages covers; see knownAlarms.
-func (p *fleetAlarmsPage) addMembers(v *web.Visit) (err error) {
-	hasButtons := p.CanChange && p.Found != "" && !web.IsForStream(v.Request)
-	if hasButtons && !p.Known.isComplete {
-		p.Known.members, err = readMembersDigest(v, p.Choice.Group)
-	}
-	return err
-}

@@ -93,6 +93,12 @@ func showFleetAlarms(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
+	// The members are read first, so that a device that joins while the page is loading counts as a change.
+	var members string
+	var membersErr error // matters only if the list turns out to have several pages
+	if v.CanInScope(access.DataWrite) && !web.IsForStream(v.Request) {
+		members, membersErr = readMembersDigest(v, choice.Group)
+	}
 	var all backend.AlarmGroups
 	if err := v.Get(backend.AlarmGroupsPath, web.NonEmptyQuery("group", choice.Group), &all); err != nil {
 		return web.View{}, err
@@ -112,8 +118,10 @@ func showFleetAlarms(v *web.Visit) (web.View, error) {
 	if choice.Status != "CLEARED" || web.StreamOf(v.Request) == nil {
 		err = p.addRows(v)
 	}
-	if err == nil {
-		err = p.addMembers(v)
+	if err == nil && !p.Known.isComplete {
+		p.Known.members = members
+		p.Known.counted = formatCounts(choice, chosen)
+		err = membersErr
 	}
 	return web.View{Template: "fleet-alarms", Title: p.Sentence, Section: "alarms", Data: p}, err
 }

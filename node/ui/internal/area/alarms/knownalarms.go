@@ -24,9 +24,10 @@ type knownAlarms struct {
 	rows       []string // the alarms that had a row; see rowKey
 	isComplete bool     // the list had no other pages
 
-	// members is the result of readMembersDigest when the list was loaded. It is set only for a list that has
-	// other pages, which an alarm can enter without being changed if its device joins a group.
-	members string
+	// The alarms on other pages are known only by the time of their last change. An alarm can also enter a list without
+	// a later change, so a list that has other pages has two more fields.
+	members string // the result of readMembersDigest; see checkMembers
+	counted string // the result of formatCounts; see describeUncounted
 }
 
 // rowKey identifies an alarm together with the severity and the status that its row shows.
@@ -45,7 +46,7 @@ func newKnownAlarms(loaded time.Time, rows []fleetsummary.Alarm, isComplete bool
 // Fields returns the form fields or URL parameters that parseKnownAlarms reads.
 func (k knownAlarms) Fields() url.Values {
 	return web.NonEmptyQuery("known", k.asOf, "rows", strings.Join(k.rows, " "),
-		"complete", strconv.FormatBool(k.isComplete), "members", k.members)
+		"complete", strconv.FormatBool(k.isComplete), "members", k.members, "counted", k.counted)
 }
 
 // HiddenFields returns Fields for the template "hidden-fields".
@@ -59,7 +60,7 @@ func (k knownAlarms) HiddenFields() []forms.Choice {
 func parseKnownAlarms(v *web.Visit) knownAlarms {
 	k := knownAlarms{
 		asOf: cmp.Or(v.FormValue("known"), v.PostFormValue("before")), rows: strings.Fields(v.FormValue("rows")),
-		isComplete: v.FormValue("complete") == "true", members: v.FormValue("members"),
+		isComplete: v.FormValue("complete") == "true", members: v.FormValue("members"), counted: v.FormValue("counted"),
 	}
 	k.rows = k.rows[:min(len(k.rows), web.RowsPerList)]
 	return k
@@ -102,9 +103,9 @@ func (k knownAlarms) checkMembers(v *web.Visit, group string) error {
 	}
 }
 
-// setStatus changes the known alarms among the selected ones. It warns if it changes more or fewer than the number on
-// the button, which is in the form's field "count", or leaves out an alarm that existed when the list was loaded. Newer
-// alarms need no warning, because the list has announced them.
+// setStatus changes the known alarms among the selected ones. It warns if it leaves out an alarm that existed when the
+// list was loaded, or changes fewer than the number on the button, which is in the form's field "count". Newer alarms
+// need no warning, because the list has announced them.
 func (k knownAlarms) setStatus(v *web.Visit, selection url.Values, to string) error {
 	limited, cancel := web.WithTimeout(v, web.PageTimeout*2/3) // leave time to render the page
 	defer cancel()
@@ -113,18 +114,17 @@ func (k knownAlarms) setStatus(v *web.Visit, selection url.Values, to string) er
 		return describeInterruption(err, limited.Context().Err() != nil)
 	}
 	promised, _ := strconv.ParseInt(v.PostFormValue("count"), 10, 64) // 0 if the button shows no number
-	const reason = "The list changed after the page was loaded, so "
-	if promised > 0 && changed > promised { // the count was cached, or a device joined while the page was loading
-		v.Warnings = append(v.Warnings, "This action "+strings.ToLower(to)+" "+words.Count(changed, "alarm")+
-			", although its button counted only "+words.Number(promised)+". The others had only just entered the list.")
-	}
+	const reason = "The list changed after the page was loaded"
+	result := "This action " + strings.ToLower(to) + " " + words.Count(changed, "alarm") + "."
 	switch {
 	case changed >= promised && remaining == 0:
 	case changed == 0:
-		return &web.Error{Status: http.StatusConflict, Message: reason + "no alarm was " + strings.ToLower(to) + "."}
+		return &web.Error{Status: http.StatusConflict, Message: reason + ", so no alarm was " + strings.ToLower(to) + "."}
+	case remaining == 0:
+		v.Warnings = append(v.Warnings, reason+". "+result+" The others had already been changed, or had left the list.")
 	default:
-		v.Warnings = append(v.Warnings, reason+"some alarms were left as they are. This action "+strings.ToLower(to)+" "+
-			words.Count(changed, "alarm")+". Check the others before you press the button again.")
+		v.Warnings = append(v.Warnings, reason+", so some alarms were left as they are. "+result+
+			" Check the others before you press the button again.")
 	}
 	return nil
 }

@@ -4,11 +4,14 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"dormouse/actors/access"
 	"dormouse/codec/platform"
+	"dormouse/node/backend"
 	"dormouse/node/internal/grouptable"
 	"dormouse/node/ui/internal/kit/fleetsummary"
 	"dormouse/node/ui/internal/kit/web"
@@ -24,6 +27,20 @@ func TestAlarmThatIsNewerThanTheListIsNotKnown(t *testing.T) {
 	}, true)
 	if rows := known.Fields().Get("rows"); rows != "shown.MINOR.ACTIVE" {
 		t.Error(rows)
+	}
+}
+
+func TestMembersAreReadBeforeTheAlarms(t *testing.T) {
+	var paths []string
+	site := webtest.NewSite(web.Options{API: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		paths = append(paths, r.URL.Path)
+		w.WriteHeader(http.StatusServiceUnavailable)
+	})})
+	v := &web.Visit{Site: site, Request: httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/ui/alarms?group=7", nil)}
+	v.User = &access.Principal{Permissions: access.DataRead | access.DataWrite}
+	_, err := showFleetAlarms(v)
+	if err == nil || !slices.Equal(paths, []string{grouptable.Path, backend.AlarmGroupsPath}) {
+		t.Errorf("the page requested %v, and the error is %v", paths, err)
 	}
 }
 

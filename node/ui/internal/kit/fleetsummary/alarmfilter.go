@@ -6,6 +6,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/statelook"
 	"dormouse/node/ui/internal/kit/web"
 )
 
@@ -71,15 +72,32 @@ func (c AlarmFilter) CompleteCounts(v *web.Visit, all *backend.AlarmGroups) (*ba
 	if c.Type == "" || len(all.Unlisted) == 0 {
 		return all, nil
 	}
-	g := backend.AlarmGroup{Type: c.Type, Severity: c.Severity}
-	for status, count := range map[string]*int64{"ACKNOWLEDGED": &g.Count, "ACTIVE": &g.Active} {
-		c.Status = status
-		if err := v.Get(platform.AlarmsPath+"/count", c.APIQuery(), count); err != nil {
-			return nil, err
+	complete := &backend.AlarmGroups{}
+	for _, part := range c.BySeverity() {
+		g := backend.AlarmGroup{Type: part.Type, Severity: part.Severity}
+		for status, count := range map[string]*int64{"ACKNOWLEDGED": &g.Count, "ACTIVE": &g.Active} {
+			part.Status = status
+			if err := v.Get(platform.AlarmsPath+"/count", part.APIQuery(), count); err != nil {
+				return nil, err
+			}
+		}
+		g.Count += g.Active
+		complete.Total += g.Count
+		complete.Groups = append(complete.Groups, g)
+	}
+	return complete, nil
+}
+
+// BySeverity splits the filter into one filter for each severity that it selects, beginning with the most severe.
+func (c AlarmFilter) BySeverity() (parts []AlarmFilter) {
+	for _, severity := range statelook.SeverityOrder {
+		if c.Severity == "" || c.Severity == severity {
+			part := c
+			part.Severity = severity
+			parts = append(parts, part)
 		}
 	}
-	g.Count += g.Active
-	return &backend.AlarmGroups{Total: g.Count, Groups: []backend.AlarmGroup{g}}, nil
+	return parts
 }
 
 // CanSelectType reports whether a filter can name a type of alarm. The API treats a comma as a separator, and
