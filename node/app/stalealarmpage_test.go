@@ -137,10 +137,39 @@ func TestButtonsReportAnAlarmThatTheListDidNotCount(t *testing.T) {
 	earlier := url.Values{"counted": linkOfList().Query()["counted"]}.Encode()
 	a.raise("fire", "CRITICAL")
 	a.change(minor[0], `{"status":"CLEARED"}`) // the list has as many alarms as before
-	const uncounted = " at least 1 critical alarm that the list had not counted."
+	const uncounted = " alarms that the list had not counted (at least 1 critical)."
 	later := linkOfList()
 	a.open(later.Path+"?"+earlier+"&"+later.RawQuery, "Clear 60 alarms?", "This includes"+uncounted)
 	a.expect("the list", a.openForLater("/ui/alarms")("do=ackall&"+earlier), []string{"This action also acknowledged" + uncounted})
+}
+
+func TestButtonOfADeviceReportsAnAlarmThatItsTabDidNotCount(t *testing.T) {
+	a := newAlarmsOnAPage(t)
+	a.raiseSeveralPages("MINOR")
+	tab := "/ui/devices/" + a.device + "/alarms"
+	counted := regexp.MustCompile(`name="counted" value="([^"]*)"`).FindStringSubmatch(a.open(tab))[1]
+	a.raise("fire", "CRITICAL")
+	a.expect("the tab", a.openForLater(tab)("do=ackall&counted="+url.QueryEscape(counted)), []string{"not counted (at least 1 critical)"})
+}
+
+func TestConfirmationCountsTheAlarmsThatWillBeCleared(t *testing.T) {
+	a := newAlarmsOnAPage(t)
+	raiseAt := func(kind string, ago time.Duration) string {
+		return a.caller.post(platform.AlarmsPath, `{%s,"type":%q,"text":%[2]q,"severity":"MINOR"}`, sourceAndTime(a.device, ago), kind)
+	}
+	raiseAt("old", time.Hour)
+	acknowledged := raiseAt("also old", time.Hour)
+	a.raiseSeveralPages("MINOR")
+	raiseAt("top", -time.Minute)
+	link := clearAllLink.FindStringSubmatch(a.open("/ui/alarms"))[1]
+	a.openForLater(link) // waits until a change is later than the list
+	a.change(acknowledged, `{"status":"ACKNOWLEDGED"}`)
+	repeatedOffPage := a.raise("old", "MINOR")
+	repeatedOnPage := a.raise("top", "MINOR")
+	a.open(link, "Clear 61 alarms?")
+	a.expect("the list", a.openForLater(link)("do=confirm"), []string{"This action cleared 61 alarms. It left 2 alarms"})
+	a.expectAlarmStatus("CLEARED", repeatedOnPage)
+	a.expectAlarmStatus("ACTIVE", repeatedOffPage)
 }
 
 func TestAcknowledgeAllReportsAnAlarmThatLeftTheList(t *testing.T) {

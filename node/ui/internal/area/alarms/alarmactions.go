@@ -52,18 +52,11 @@ func setStatusOfMatchingAlarms(to string) web.FormAction {
 			return "", err
 		}
 		known := parseKnownAlarms(v)
-		uncounted, err := known.describeUncounted(v, choice, to)
-		if err != nil {
-			return "", err
-		}
 		if err := known.checkMembers(v, choice.Group); err != nil {
 			return "", err
 		}
 		if err := known.setStatus(v, choice.ChangeQuery(to), to); err != nil {
 			return "", err
-		}
-		if uncounted != "" {
-			v.Warnings = append(v.Warnings, "This action also "+strings.ToLower(to)+" "+uncounted+".")
 		}
 		err = known.checkMembers(v, choice.Group)
 		if err != nil { // the members have changed, or cannot be read
@@ -85,7 +78,7 @@ func confirmClearAlarms(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	uncounted, err := known.describeUncounted(v, choice, "CLEARED")
+	uncounted, err := known.describeUncounted(v, choice.APIQuery(), "CLEARED")
 	if err != nil {
 		return web.View{}, err
 	}
@@ -94,15 +87,16 @@ func confirmClearAlarms(v *web.Visit) (web.View, error) {
 	if err := known.checkMembers(v, choice.Group); err != nil {
 		obstacle = web.AsError(err).Message
 	} else if n == 0 {
-		obstacle = "None of the alarms that you saw is still in the list."
+		obstacle = "All the alarms that you saw have been changed, or have left the list."
 	} else if uncounted != "" {
-		warnings = append(warnings, "This includes "+uncounted+". Go back to see the current list.")
+		warnings = append(warnings, "This includes "+uncounted+". Cancel to see the current list.")
 	}
 	return forms.ConfirmationView(v, access.DataWrite, "alarms", forms.Confirmation{
 		Obstacle: obstacle, Warnings: warnings,
 		Question: "Clear " + words.Count(n, "alarm") + "?", Button: "Clear " + words.Count(n, "alarm"), Count: n,
 		Effect: "The cleared alarms move to the alarm history of their devices. " +
-			"Alarms that were raised, or whose severity or status changed, after you opened the list stay open.",
+			"Alarms that were raised, or whose severity or status changed, after you opened the list stay open. " +
+			"So do alarms on its other pages that have been repeated or edited.",
 		Back: web.Link{Name: "Alarms", Address: choice.Address("")},
 		Command: forms.CurlCommand(v, http.MethodPut, choice.ChangePath("CLEARED"),
 			map[string]any{"status": "CLEARED"}),

@@ -63,6 +63,14 @@ func showAlarms(v *web.Visit, top *devicepage.Header) (web.View, error) {
 	after := v.URL.Query().Get("after")
 	since := v.LoadTime()
 	afterOpen := v.URL.Query().Get("open")
+	var counted string // read before the rows, so that it includes no alarm that they lack
+	var err error
+	if p.CanChange && !web.IsForStream(v.Request) {
+		counted, err = countActiveAlarmsOf(v, top.Device.ID)
+	}
+	if err != nil {
+		return web.View{}, err
+	}
 	q := web.NonEmptyQuery("source", top.Device.ID, "resolved", "false", "pageSize", strconv.Itoa(web.RowsPerList),
 		"cursor", afterOpen)
 	open, more, err := web.GetListPage[fleetsummary.Alarm](v, platform.AlarmsPath, platform.AlarmsList, q)
@@ -76,7 +84,10 @@ func showAlarms(v *web.Visit, top *devicepage.Header) (web.View, error) {
 	}
 	isComplete := more == "" && afterOpen == ""
 	p.Known = newKnownAlarms(since, open, isComplete)
-	p.Active = !isComplete
+	if !isComplete {
+		p.Known.counted = counted
+		p.Active = true
+	}
 	if more != "" {
 		p.NextOpen = "?" + url.Values{"open": {more}}.Encode()
 	}

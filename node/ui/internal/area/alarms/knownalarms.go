@@ -27,7 +27,7 @@ type knownAlarms struct {
 	// The alarms on other pages are known only by the time of their last change. An alarm can also enter a list without
 	// a later change, so a list that has other pages has two more fields.
 	members string // the result of readMembersDigest; see checkMembers
-	counted string // the result of formatCounts; see describeUncounted
+	counted string // the result of formatCounts or countActiveAlarmsOf; see describeUncounted
 }
 
 // rowKey identifies an alarm together with the severity and the status that its row shows.
@@ -78,13 +78,40 @@ func countAlarms(v *web.Visit, selection url.Values) (n int64, err error) {
 	return n, err
 }
 
-// count returns the largest number of the selected alarms that setStatus could change now.
-func (k knownAlarms) count(v *web.Visit, selection url.Values) (int64, error) {
-	n, err := countAlarms(v, k.until("createdTo", selection))
-	if k.isComplete {
-		n = min(n, int64(len(k.rows)))
+// count returns the number of the selected alarms that setStatus would clear now.
+func (k knownAlarms) count(v *web.Visit, selection url.Values) (n int64, err error) {
+	var countedUntil time.Time // rows that were last updated before this time are in the count of all pages
+	if !k.isComplete {
+		countedUntil, _ = time.Parse(time.RFC3339Nano, k.asOf)
+		n, err = countAlarms(v, k.until("lastUpdatedTo", selection))
 	}
+	if err != nil {
+		return 0, err
+	}
+	err = k.eachUnchangedRow(v, func(a *fleetsummary.Alarm) error {
+		if !a.LastUpdated.Before(countedUntil) {
+			n++
+		}
+		return nil
+	})
 	return n, err
+}
+
+// eachUnchangedRow calls visit for each alarm that still has the severity and the status of its row, even if it has
+// been repeated. It ignores alarms that have been deleted.
+func (k knownAlarms) eachUnchangedRow(v *web.Visit, visit func(*fleetsummary.Alarm) error) error {
+	for _, row := range k.rows {
+		id, _, _ := strings.Cut(row, ".")
+		var a fleetsummary.Alarm
+		err := v.Get(alarmPath(id), nil, &a)
+		if err == nil && rowKey(&a) == row {
+			err = visit(&a)
+		}
+		if err != nil && !web.IsNotFound(err) {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkMembers returns an error if the list covers other devices than when it was loaded.
@@ -109,9 +136,16 @@ func (k knownAlarms) checkMembers(v *web.Visit, group string) error {
 func (k knownAlarms) setStatus(v *web.Visit, selection url.Values, to string) error {
 	limited, cancel := web.WithTimeout(v, web.PageTimeout*2/3) // leave time to render the page
 	defer cancel()
+	uncounted, err := k.describeUncounted(limited, selection, to)
+	if err != nil {
+		return err
+	}
 	changed, remaining, err := k.change(limited, selection, to)
 	if err != nil {
 		return describeInterruption(err, limited.Context().Err() != nil)
+	}
+	if uncounted != "" {
+		v.Warnings = append(v.Warnings, "This action also "+strings.ToLower(to)+" "+uncounted+".")
 	}
 	promised, _ := strconv.ParseInt(v.PostFormValue("count"), 10, 64) // 0 if the button shows no number
 	const reason = "The list changed after the page was loaded"
@@ -124,7 +158,8 @@ func (k knownAlarms) setStatus(v *web.Visit, selection url.Values, to string) er
 		v.Warnings = append(v.Warnings, reason+". "+result+" The others had already been changed, or had left the list.")
 	default:
 		v.Warnings = append(v.Warnings, reason+", so some alarms were left as they are. "+result+
-			" Check the others before you press the button again.")
+			" It left "+words.Count(remaining, "alarm")+" that had been repeated, changed or added to the list. "+
+			"Check the list before you press the button again.")
 	}
 	return nil
 }
@@ -144,22 +179,16 @@ func (k knownAlarms) change(v *web.Visit, selection url.Values, to string) (chan
 	return inBulk + listed, remaining, err
 }
 
-// changeRows changes the alarms that still have the severity and the status of their rows, even if they have been
-// repeated. It returns their number.
+// changeRows changes the alarms whose rows are unchanged, and returns their number.
 func (k knownAlarms) changeRows(v *web.Visit, to string) (changed int64, err error) {
-	for _, row := range k.rows {
-		id, _, _ := strings.Cut(row, ".")
-		var a fleetsummary.Alarm
-		err = v.Get(alarmPath(id), nil, &a)
-		if err == nil && rowKey(&a) == row && a.Status != to {
-			err = v.Do(http.MethodPut, alarmPath(id), map[string]string{"status": to}, nil)
-			changed++
+	err = k.eachUnchangedRow(v, func(a *fleetsummary.Alarm) error {
+		if a.Status == to {
+			return nil
 		}
-		if err != nil && !web.IsNotFound(err) {
-			return 0, err
-		}
-	}
-	return changed, nil
+		changed++
+		return v.Do(http.MethodPut, alarmPath(a.ID), map[string]string{"status": to}, nil)
+	})
+	return changed, err
 }
 
 // changeOtherPages changes the selected alarms that have not changed since the list was loaded, and returns their

@@ -7,6 +7,7 @@ import (
 
 	"dormouse/node/backend"
 	"dormouse/node/ui/internal/kit/fleetsummary"
+	"dormouse/node/ui/internal/kit/statelook"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
@@ -26,30 +27,45 @@ func formatCounts(choice fleetsummary.AlarmFilter, summary *backend.AlarmGroups)
 	return counts.Encode()
 }
 
-// describeUncounted describes the alarms that a button would change although the list has not counted them, as in "at
-// least 1 critical alarm that the list had not counted". It returns "" if there are none.
+// countActiveAlarmsOf returns the numbers of a device's active alarms, in the format of formatCounts.
+func countActiveAlarmsOf(v *web.Visit, device string) (string, error) {
+	counts := url.Values{}
+	for _, severity := range statelook.SeverityOrder {
+		n, err := countAlarms(v, web.NonEmptyQuery("source", device, "status", "ACTIVE", "severity", severity))
+		if err != nil {
+			return "", err
+		}
+		counts.Set(countKey(severity, "ACKNOWLEDGED"), strconv.FormatInt(n, 10))
+	}
+	return counts.Encode(), nil
+}
+
+// describeUncounted describes the alarms that a button would change although the list has not counted them, as in
+// "alarms that the list had not counted (at least 1 critical)". It returns "" if there are none.
 //
 // Such an alarm was still being committed when the list was loaded, is missing from a cached count, or has come back
 // with a restored backup. The counts are compared by severity, so that a minor alarm that has ended cannot hide a
 // critical one.
-func (k knownAlarms) describeUncounted(v *web.Visit, choice fleetsummary.AlarmFilter, to string) (string, error) {
+func (k knownAlarms) describeUncounted(v *web.Visit, selection url.Values, to string) (string, error) {
 	counts, _ := url.ParseQuery(k.counted)
 	var surplus []string
-	for _, part := range choice.BySeverity() {
-		counted, err := strconv.ParseInt(counts.Get(countKey(part.Severity, to)), 10, 64)
-		if err != nil { // the list had only one page, or the confirmation was opened without a list
+	for _, severity := range statelook.SeverityOrder {
+		counted, err := strconv.ParseInt(counts.Get(countKey(severity, to)), 10, 64)
+		if err != nil { // the list did not select this severity, or had only one page
 			continue
 		}
-		n, err := countAlarms(v, k.until("lastUpdatedTo", part.ChangeQuery(to)))
+		unchanged := k.until("lastUpdatedTo", selection)
+		unchanged.Set("severity", severity)
+		n, err := countAlarms(v, unchanged)
 		if err != nil {
 			return "", err
 		}
 		if n > counted {
-			surplus = append(surplus, words.Count(n-counted, strings.ToLower(part.Severity)+" alarm"))
+			surplus = append(surplus, words.Number(n-counted)+" "+strings.ToLower(severity))
 		}
 	}
 	if len(surplus) == 0 {
 		return "", nil
 	}
-	return "at least " + strings.Join(surplus, " and ") + " that the list had not counted", nil
+	return "alarms that the list had not counted (at least " + strings.Join(surplus, ", ") + ")", nil
 }
