@@ -166,10 +166,21 @@ func TestConfirmationCountsTheAlarmsThatWillBeCleared(t *testing.T) {
 	a.change(acknowledged, `{"status":"ACKNOWLEDGED"}`)
 	repeatedOffPage := a.raise("old", "MINOR")
 	repeatedOnPage := a.raise("top", "MINOR")
-	a.open(link, "Clear 61 alarms?")
+	a.open(link, "Clear 61 alarms?", "The list had 63 alarms.")
 	a.expect("the list", a.openForLater(link)("do=confirm"), []string{"This action cleared 61 alarms. It left 2 alarms"})
 	a.expectAlarmStatus("CLEARED", repeatedOnPage)
 	a.expectAlarmStatus("ACTIVE", repeatedOffPage)
+}
+
+func TestClearAllReportsThatItClearedMoreThanWasConfirmed(t *testing.T) {
+	a := newAlarmsOnAPage(t)
+	a.raise("quiet", "MINOR")
+	id := a.raise("back and forth", "MINOR")
+	link := clearAllLink.FindStringSubmatch(a.open("/ui/alarms"))[1]
+	a.change(id, `{"status":"ACKNOWLEDGED"}`)
+	confirm := a.openForLater(link)
+	a.change(id, `{"status":"ACTIVE"}`)
+	a.expect("the list", confirm("do=confirm"), []string{"This action cleared 2 alarms. That is more than"})
 }
 
 func TestAcknowledgeAllReportsAnAlarmThatLeftTheList(t *testing.T) {

@@ -3,6 +3,7 @@ package alarms
 import (
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 
 	"dormouse/actors/access"
@@ -82,17 +83,7 @@ func confirmClearAlarms(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	var warnings []string
-	obstacle := ""
-	if err := known.checkMembers(v, choice.Group); err != nil {
-		obstacle = web.AsError(err).Message
-	} else if n == 0 {
-		obstacle = "All the alarms that you saw have been changed, or have left the list."
-	} else if uncounted != "" {
-		warnings = append(warnings, "This includes "+uncounted+". Cancel to see the current list.")
-	}
-	return forms.ConfirmationView(v, access.DataWrite, "alarms", forms.Confirmation{
-		Obstacle: obstacle, Warnings: warnings,
+	c := forms.Confirmation{
 		Question: "Clear " + words.Count(n, "alarm") + "?", Button: "Clear " + words.Count(n, "alarm"), Count: n,
 		Effect: "The cleared alarms move to the alarm history of their devices. " +
 			"Alarms that were raised, or whose severity or status changed, after you opened the list stay open. " +
@@ -100,5 +91,22 @@ func confirmClearAlarms(v *web.Visit) (web.View, error) {
 		Back: web.Link{Name: "Alarms", Address: choice.Address("")},
 		Command: forms.CurlCommand(v, http.MethodPut, choice.ChangePath("CLEARED"),
 			map[string]any{"status": "CLEARED"}),
-	})
+	}
+	if uncounted != "" {
+		c.Warnings = append(c.Warnings, "This includes "+uncounted+". Cancel to see the current list.")
+	}
+	listed, _ := strconv.ParseInt(v.FormValue("listed"), 10, 64) // 0 if the page was opened without a list
+	if n < listed {
+		c.Warnings = append(c.Warnings, "The list had "+words.Count(listed, "alarm")+". The others have changed since it "+
+			"was loaded, for example by becoming more severe, and this action leaves them as they are.")
+	}
+	if err := known.checkMembers(v, choice.Group); err != nil {
+		c.Obstacle = web.AsError(err).Message
+	} else if n == 0 {
+		c.Obstacle = "All the alarms that you saw have been changed, or have left the list."
+	}
+	if c.Obstacle != "" {
+		c.Question = "Clear alarms"
+	}
+	return forms.ConfirmationView(v, access.DataWrite, "alarms", c)
 }

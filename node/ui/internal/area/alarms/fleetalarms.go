@@ -67,8 +67,8 @@ type fleetAlarmsPage struct {
 	CanSeeRules      bool
 
 	Known       knownAlarms
-	Found       string // the matching alarms; see describeAll
-	ActiveCount int64  // the number of those that are not acknowledged
+	FoundCount  int64 // the number of matching alarms
+	ActiveCount int64 // the number of those that are not acknowledged
 	AckRequest  string
 }
 
@@ -136,7 +136,7 @@ func newFleetAlarmsPage(choice fleetsummary.AlarmFilter, all, chosen *backend.Al
 	}
 	p.addHeading(all, chosen)
 	found, active := choice.Count(chosen)
-	p.Found = describeAll(found)
+	p.FoundCount = found
 	p.ActiveCount = active
 	statuses := forms.NewChoices([]string{choice.Status},
 		"", "Open", "ACTIVE", "New", "ACKNOWLEDGED", "Acknowledged", "CLEARED", "Cleared")
@@ -187,6 +187,9 @@ func (p *fleetAlarmsPage) addHeading(all, chosen *backend.AlarmGroups) {
 	}
 }
 
+// Found describes the matching alarms; see describeAll.
+func (p *fleetAlarmsPage) Found() string { return describeAll(p.FoundCount) }
+
 // Active describes the matching alarms that are not acknowledged; see describeAll.
 func (p *fleetAlarmsPage) Active() string { return describeAll(p.ActiveCount) }
 
@@ -233,6 +236,7 @@ func (p *fleetAlarmsPage) DescribeFilter() string {
 func (p *fleetAlarmsPage) ClearAll() string {
 	q := p.Choice.Values()
 	maps.Copy(q, p.Known.Fields())
+	q.Set("listed", strconv.FormatInt(p.FoundCount, 10))
 	return web.WithQuery(web.Root+"alarms/clear", q)
 }
 

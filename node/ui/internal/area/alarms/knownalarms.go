@@ -131,8 +131,8 @@ func (k knownAlarms) checkMembers(v *web.Visit, group string) error {
 }
 
 // setStatus changes the known alarms among the selected ones. It warns if it leaves out an alarm that existed when the
-// list was loaded, or changes fewer than the number on the button, which is in the form's field "count". Newer alarms
-// need no warning, because the list has announced them.
+// list was loaded, or changes another number than that on the button, which is in the form's field "count". Newer
+// alarms need no warning, because the list has announced them.
 func (k knownAlarms) setStatus(v *web.Visit, selection url.Values, to string) error {
 	limited, cancel := web.WithTimeout(v, web.PageTimeout*2/3) // leave time to render the page
 	defer cancel()
@@ -151,6 +151,8 @@ func (k knownAlarms) setStatus(v *web.Visit, selection url.Values, to string) er
 	const reason = "The list changed after the page was loaded"
 	result := "This action " + strings.ToLower(to) + " " + words.Count(changed, "alarm") + "."
 	switch {
+	case changed > promised && promised > 0 && remaining == 0 && uncounted == "":
+		v.Warnings = append(v.Warnings, reason+". "+result+" That is more than the number on its button.")
 	case changed >= promised && remaining == 0:
 	case changed == 0:
 		return &web.Error{Status: http.StatusConflict, Message: reason + ", so no alarm was " + strings.ToLower(to) + "."}
@@ -167,7 +169,12 @@ func (k knownAlarms) setStatus(v *web.Visit, selection url.Values, to string) er
 // change changes the known alarms. It returns their number, and the number of selected alarms that remain although
 // they existed when the list was loaded.
 func (k knownAlarms) change(v *web.Visit, selection url.Values, to string) (changed, remaining int64, err error) {
-	inBulk, err := k.changeOtherPages(v, selection, to) // first, because the caller has just checked the members
+	existing := k.until("createdTo", selection)
+	before, err := countAlarms(v, existing)
+	if err != nil {
+		return 0, 0, err
+	}
+	inBulk, err := k.changeOtherPages(v, selection, to) // before the rows, to follow the check of the members closely
 	if err != nil {
 		return 0, 0, err
 	}
@@ -175,8 +182,12 @@ func (k knownAlarms) change(v *web.Visit, selection url.Values, to string) (chan
 	if err != nil {
 		return 0, 0, err
 	}
-	remaining, err = countAlarms(v, k.until("createdTo", selection))
-	return inBulk + listed, remaining, err
+	remaining, err = countAlarms(v, existing)
+	if k.isComplete {
+		return listed, remaining, err
+	}
+	// The bulk change skips an alarm that is repeated after it was counted, so inBulk can be too high.
+	return max(listed, min(inBulk+listed, before-remaining)), remaining, err
 }
 
 // changeRows changes the alarms whose rows are unchanged, and returns their number.

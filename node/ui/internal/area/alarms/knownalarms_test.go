@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"slices"
 	"strings"
 	"testing"
@@ -27,6 +28,27 @@ func TestAlarmThatIsNewerThanTheListIsNotKnown(t *testing.T) {
 	}, true)
 	if rows := known.Fields().Get("rows"); rows != "shown.MINOR.ACTIVE" {
 		t.Error(rows)
+	}
+}
+
+func TestAlarmThatIsRepeatedDuringTheActionIsCountedOnce(t *testing.T) {
+	open := 60
+	site := webtest.NewSite(web.Options{API: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.Method + " " + r.URL.Path {
+		case "GET " + platform.AlarmsPath + "/count":
+			fmt.Fprint(w, open)
+		case "PUT " + platform.AlarmsPath: // skips the alarm 1, which has just been repeated
+			open = 1
+		case "GET " + alarmPath("1"):
+			fmt.Fprint(w, `{"id":"1","severity":"MINOR","status":"ACTIVE"}`)
+		case "PUT " + alarmPath("1"):
+			open = 0
+		}
+	})})
+	v := &web.Visit{Site: site, Request: httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/ui/alarms", nil)}
+	changed, remaining, err := knownAlarms{rows: []string{"1.MINOR.ACTIVE"}}.change(v, url.Values{}, "CLEARED")
+	if changed != 60 || remaining != 0 || err != nil {
+		t.Errorf("%d alarms were changed, %d remain, and the error is %v", changed, remaining, err)
 	}
 }
 
