@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/node/backend"
@@ -48,4 +49,21 @@ func TestAlarmGroups(t *testing.T) {
 	want("6; CRITICAL frost1 1/1 in 0s; MAJOR leak5 0/5 in 4m0s")
 	change(series.Acknowledged, series.Cleared)
 	want("1; CRITICAL frost1 1/1 in 0s")
+}
+
+func TestChangeOfOneAlarmDiscardsTheCachedSummary(t *testing.T) {
+	n, ctx := newNode(), t.Context()
+	const alarms = 10_001 // the summary of fewer alarms is not cached
+	var last platform.Alarm
+	for i := range alarms {
+		last = must[platform.Alarm](t)(n.CreateAlarm(ctx, platform.Alarm{
+			Source: ids.Object(i<<8 | 1), Type: "leak", Text: "Leak", Severity: series.Major, Status: series.Active, Time: now,
+		}))
+	}
+	before := must[backend.AlarmGroups](t)(n.AlarmGroups(ctx))
+	must[platform.Alarm](t)(n.UpdateAlarm(ctx, last.ID, platform.AlarmChange{Status: series.Cleared}))
+	after := must[backend.AlarmGroups](t)(n.AlarmGroups(ctx))
+	if before.Total != alarms || after.Total != alarms-1 {
+		t.Errorf("the summary had %d alarms, and now has %d", before.Total, after.Total)
+	}
 }

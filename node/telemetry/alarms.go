@@ -137,6 +137,7 @@ func (s *Service) UpdateAlarm(ctx context.Context, id string, c platform.AlarmCh
 	if _, ok := series.ParseID(id); !ok {
 		return platform.Alarm{}, noAlarm(id)
 	}
+	defer s.forgetAlarmCounts(s.tenant)
 	made, err := changeAlarm.Call(ctx, s, alarmArgs{keyArgs{id}, c.Text, c.Severity, c.Status, c.Other, false})
 	if err != nil {
 		return platform.Alarm{}, err
