@@ -63,9 +63,10 @@ func showAlarms(v *web.Visit, top *devicepage.Header) (web.View, error) {
 	after := v.URL.Query().Get("after")
 	since := v.LoadTime()
 	afterOpen := v.URL.Query().Get("open")
-	var counted string // read before the rows, so that it includes no alarm that they lack
+	// The counts are read before the rows, so that an alarm that arrives in between is never counted without being listed.
+	var counted string
 	var err error
-	if p.CanChange && !web.IsForStream(v.Request) {
+	if p.CanChange && !web.IsBackgroundLoad(v.Request) {
 		counted, err = countActiveAlarmsOf(v, top.Device.ID)
 	}
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 )
 
 // setStatus changes the known alarms among the selected ones. It warns if it leaves out an alarm that existed when the
-// list was loaded, or changes another number than that on the button, which is in the form's field "count". Newer
-// alarms need no warning, because the list has announced them.
+// list was loaded, or if the number of changed alarms differs from the number on the button, which is in the form's
+// field "count". Newer alarms need no warning, because the list has announced them.
 func (k knownAlarms) setStatus(v *web.Visit, selection url.Values, to string) error {
 	limited, cancel := web.WithTimeout(v, web.PageTimeout*2/3) // leave time to render the page
 	defer cancel()
@@ -51,12 +51,26 @@ func (k knownAlarms) setStatus(v *web.Visit, selection url.Values, to string) er
 // change changes the known alarms. It returns their number, and the number of selected alarms that remain although
 // they existed when the list was loaded.
 func (k knownAlarms) change(v *web.Visit, selection url.Values, to string) (changed, remaining int64, err error) {
+	if !k.isComplete {
+		return k.changeAllPages(v, selection, to)
+	}
+	changed, err = k.changeRows(v, to)
+	if err != nil {
+		return 0, 0, err
+	}
+	remaining, err = countAlarms(v, k.until("createdTo", selection))
+	return changed, remaining, err
+}
+
+// changeAllPages implements change for a list that has several pages.
+func (k knownAlarms) changeAllPages(v *web.Visit, selection url.Values, to string) (changed, remaining int64, err error) {
 	existing := k.until("createdTo", selection)
 	before, err := countAlarms(v, existing)
 	if err != nil {
 		return 0, 0, err
 	}
-	inBulk, err := k.changeOtherPages(v, selection, to) // before the rows, to follow the check of the members closely
+	// The bulk change comes first, so that a device has little time to join after checkMembers.
+	inBulk, err := k.changeInBulk(v, selection, to)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -65,10 +79,8 @@ func (k knownAlarms) change(v *web.Visit, selection url.Values, to string) (chan
 		return 0, 0, err
 	}
 	remaining, err = countAlarms(v, existing)
-	if k.isComplete {
-		return listed, remaining, err
-	}
-	// The bulk change skips an alarm that is repeated after it was counted, so inBulk can be too high.
+	// The bulk change skips an alarm that is repeated after it was counted, so inBulk can be too high. The result is
+	// therefore limited to the number of alarms that have left the selection.
 	return max(listed, min(inBulk+listed, before-remaining)), remaining, err
 }
 
@@ -84,12 +96,9 @@ func (k knownAlarms) changeRows(v *web.Visit, to string) (changed int64, err err
 	return changed, err
 }
 
-// changeOtherPages changes the selected alarms that have not changed since the list was loaded, and returns their
-// number. It does nothing if the list had only one page, because changeRows then covers all known alarms.
-func (k knownAlarms) changeOtherPages(v *web.Visit, selection url.Values, to string) (int64, error) {
-	if k.isComplete {
-		return 0, nil
-	}
+// changeInBulk changes the selected alarms that have not been updated since the list was loaded, and returns their
+// number.
+func (k knownAlarms) changeInBulk(v *web.Visit, selection url.Values, to string) (int64, error) {
 	unchanged := k.until("lastUpdatedTo", selection)
 	n, err := countAlarms(v, unchanged)
 	if err != nil || n == 0 {

@@ -68,7 +68,7 @@ type fleetAlarmsPage struct {
 
 	Known       knownAlarms
 	FoundCount  int64 // the number of matching alarms
-	ActiveCount int64 // the number of those that are not acknowledged
+	ActiveCount int64 // the number of matching alarms that are not acknowledged
 	AckRequest  string
 }
 
@@ -96,7 +96,7 @@ func showFleetAlarms(v *web.Visit) (web.View, error) {
 	// The members are read first, so that a device that joins while the page is loading counts as a change.
 	var members string
 	var membersErr error // matters only if the list turns out to have several pages
-	if v.CanInScope(access.DataWrite) && !web.IsForStream(v.Request) {
+	if v.CanInScope(access.DataWrite) && !web.IsBackgroundLoad(v.Request) {
 		members, membersErr = readMembersDigest(v, choice.Group)
 	}
 	var all backend.AlarmGroups

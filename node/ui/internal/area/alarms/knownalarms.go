@@ -79,7 +79,7 @@ func countAlarms(v *web.Visit, selection url.Values) (n int64, err error) {
 
 // count returns the number of the selected alarms that setStatus would clear now.
 func (k knownAlarms) count(v *web.Visit, selection url.Values) (n int64, err error) {
-	var countedUntil time.Time // rows that were last updated before this time are in the count of all pages
+	var countedUntil time.Time // n already includes the rows whose alarms were last updated before this time
 	if !k.isComplete {
 		countedUntil, _ = time.Parse(time.RFC3339Nano, k.asOf)
 		n, err = countAlarms(v, k.until("lastUpdatedTo", selection))

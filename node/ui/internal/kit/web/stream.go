@@ -78,9 +78,9 @@ func StreamOf(r *http.Request) *Stream {
 	return p
 }
 
-// IsForStream reports whether an event stream requests a page, either for its live parts or for its fingerprint. No
-// browser receives the forms of such a page, so the page need not compute their hidden fields.
-func IsForStream(r *http.Request) bool { return r.Context().Value(streamUserKey{}) != nil }
+// IsBackgroundLoad reports whether an event stream requests a page, either for its live parts or for its fingerprint.
+// No browser receives the forms of such a page, so the page need not compute their hidden fields.
+func IsBackgroundLoad(r *http.Request) bool { return r.Context().Value(streamUserKey{}) != nil }
 
 // ValueAtLoad returns the value that a number, such as a device count, had when the browser loaded the page.
 // On that first load, it stores the current value under the given name in the URL of the page's event stream.
