@@ -2,6 +2,7 @@ package device
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -97,6 +98,22 @@ func TestDuplicates(t *testing.T) {
 	w.device.Handle(w.now, data) // a new exchange by now
 	if n := w.device.Executions(at("3/0/12")); n != 2 {
 		t.Errorf("executed %d times after the exchange's lifetime", n)
+	}
+}
+
+// A repeated answer may still be on the network when the device serves further requests.
+func TestRepeatedAnswersSurviveLaterRequests(t *testing.T) {
+	w := meet(t, Options{})
+	var want, got [][]byte
+	for id := range uint16(3 * exchange.MaxAnswers) {
+		m := coap.Message{Code: coap.POST, MessageID: id, Token: []byte{byte(id)}}
+		m.AddPath("3/0/12")
+		data := encode(t, m)
+		want = append(want, w.device.Handle(w.now, data)...)
+		got = append(got, w.device.Handle(w.now, data)...)
+	}
+	if len(want) != 3*exchange.MaxAnswers || !slices.EqualFunc(got, want, bytes.Equal) {
+		t.Errorf("the repeated answers are %x, want %x", got, want)
 	}
 }
 

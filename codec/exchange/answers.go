@@ -34,6 +34,7 @@ type answered struct {
 	long   []byte
 }
 
+// answer may return the entry's own memory, which Remember overwrites when it moves the entries.
 func (e *answered) answer() []byte {
 	if e.length == 0 {
 		return e.long
@@ -92,11 +93,11 @@ func (h fingerprint) bytes(b []byte) fingerprint {
 
 // Lookup reports whether a message was seen before; peer is its Fingerprint. The
 // answer is empty where none was given, or none yet: the repetition is ignored then.
-// The answer is valid until the next call of Remember.
+// The answer is a copy, so the caller may send it after further calls of Remember.
 func (a *Answers) Lookup(now time.Time, peer uint32, mid uint16) (answer []byte, dup bool) {
 	for i := range a.entries {
 		if e := &a.entries[i]; e.peer == peer && e.mid == mid && e.live(now) {
-			return e.answer(), true
+			return slices.Clone(e.answer()), true
 		}
 	}
 	return nil, false

@@ -1,6 +1,7 @@
 package exchange
 
 import (
+	"bytes"
 	"fmt"
 	"testing"
 	"time"
@@ -67,6 +68,20 @@ func TestAnswersKeepTheNewest(t *testing.T) {
 	a.Remember(t0.Add(time.Hour), 1, 99, true, nil)
 	if a.Len() != 1 {
 		t.Errorf("%d entries an hour later", a.Len())
+	}
+}
+
+// Callers send the answer later, and may remember other messages before they do.
+func TestAnswerThatWasLookedUpStaysTheSame(t *testing.T) {
+	for _, size := range []int{4, 20, 21, 200} {
+		var a Answers
+		want := bytes.Repeat([]byte{0xff}, size)
+		a.Remember(t0, 1, 0, true, want)
+		answer, _ := a.Lookup(t0, 1, 0)
+		a.Remember(t0.Add(time.Hour), 1, 1, true, make([]byte, size)) // takes the place of the expired entry
+		if !bytes.Equal(answer, want) {
+			t.Errorf("an answer of %d bytes has become %x", size, answer)
+		}
 	}
 }
 

@@ -9,12 +9,14 @@ import (
 	"crypto/x509"
 	"errors"
 	"log/slog"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/coap"
+	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 )
@@ -153,6 +155,21 @@ func TestAnswers(t *testing.T) {
 		}
 		if got := d.ask(m); got.Code != c.want || !strings.Contains(string(got.Payload), c.has) {
 			t.Errorf("%s %s: %s %q, want %s", c.code, c.path, got.Code, got.Payload, c.want)
+		}
+	}
+}
+
+// A repeated answer may still wait in the endpoint's mailbox when the server handles further requests.
+func TestRepeatedAnswersSurviveLaterRequests(t *testing.T) {
+	d := newTestDevice(new(echoIssuer))
+	for range 3 * exchange.MaxAnswers {
+		m := d.message(coap.GET, root+"sen", nil)
+		d.ask(m)
+		d.ask(m)
+	}
+	for pair := range slices.Chunk(d.answers, 2) {
+		if !bytes.Equal(pair[0], pair[1]) {
+			t.Fatalf("the repeated answer is %x, want %x", pair[1], pair[0])
 		}
 	}
 }
