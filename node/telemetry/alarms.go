@@ -5,10 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"sync/atomic"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
@@ -52,7 +49,7 @@ func (s *Service) alarm(r *report) (platform.Alarm, error) {
 // Alarms returns one page of the tenant's alarms that match the filter. It implements
 // backend.Telemetry.
 func (s *Service) Alarms(ctx context.Context, f backend.AlarmFilter, p backend.Page) (list backend.List[platform.Alarm], err error) {
-	return readPage(ctx, s, &f.ReportFilter, p, reportArgs{Alarms: true, Severities: f.Severities, Statuses: f.Statuses}, (*Service).alarm)
+	return readPage(ctx, s, &f.ReportFilter, p, alarmsOf(f), (*Service).alarm)
 }
 
 // Alarm returns the alarm with the given ID, or backend.ErrNotFound. It implements backend.Telemetry.
@@ -202,71 +199,6 @@ func (s *Service) changeAlarmAt(ctx context.Context, at owner.Here, k series.Key
 		err = noAlarm(a.ID)
 	}
 	return made, err
-}
-
-// changesAtOnce is the number of alarms that one request changes concurrently, so that the changes can
-// share commits.
-const changesAtOnce = 64
-
-// forEachAlarmID applies a bulk change by calling the function do with the ID of every alarm that matches the filter.
-//
-// If the filter matches only open alarms, they are changed page by page, so a request that times out has
-// still made progress.
-//
-// If cleared alarms can match too, all IDs are collected first, because a change moves an alarm to another
-// key and would disturb the paging. These alarms are changed one at a time, newest first, because only one
-// alarm of each type can be reopened.
-func (s *Service) forEachAlarmID(ctx context.Context, f backend.AlarmFilter, do func(id string) error) error {
-	defer s.forgetAlarmCounts(s.tenant)
-	var later []string
-	err := s.eachPageOfIDs(ctx, &f.ReportFilter, reportArgs{Alarms: true, Severities: f.Severities, Statuses: f.Statuses}, func(found []string) error {
-		if onlyOpen(f.Statuses) {
-			return changeAll(ctx, found, changesAtOnce, do)
-		}
-		later = append(later, found...)
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	return changeAll(ctx, later, 1, do)
-}
-
-// changeAll calls the function do for each ID, running up to atOnce calls concurrently. An item that no
-// longer exists is ignored. If a change is rejected, for example because an alarm cannot be reopened, the
-// other changes continue and the error is returned at the end. Any other error stops the work.
-func changeAll(ctx context.Context, all []string, atOnce int, do func(id string) error) error {
-	work, going := errgroup.WithContext(ctx)
-	work.SetLimit(atOnce)
-	var refused atomic.Pointer[error]
-	for _, id := range all {
-		work.Go(func() (err error) {
-			err = going.Err()
-			if err == nil {
-				err = do(id)
-			}
-			if errors.Is(err, backend.ErrUnprocessable) {
-				refused.Store(new(err))
-			} else if !isNotFound(err) {
-				return err
-			}
-			return nil
-		})
-	}
-	if err := work.Wait(); err != nil || refused.Load() == nil {
-		return err
-	}
-	return *refused.Load()
-}
-
-// UpdateAlarms sets the status of all alarms that match the filter. It implements backend.Telemetry.
-func (s *Service) UpdateAlarms(ctx context.Context, f backend.AlarmFilter, to series.Status) error {
-	return s.forEachAlarmID(ctx, f, func(id string) error { return changeAlarm.Do(ctx, s, alarmArgs{keyArgs: keyArgs{id}, Status: to}) })
-}
-
-// DeleteAlarms deletes all alarms that match the filter. It implements backend.Telemetry.
-func (s *Service) DeleteAlarms(ctx context.Context, f backend.AlarmFilter) error {
-	return s.forEachAlarmID(ctx, f, func(id string) error { return changeAlarm.Do(ctx, s, alarmArgs{keyArgs: keyArgs{id}, Delete: true}) })
 }
 
 // deviceArgs are the arguments of a call that concerns one device.

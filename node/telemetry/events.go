@@ -316,11 +316,3 @@ func (s *Service) changeable(ctx context.Context, id string) error {
 	}
 	return backend.Refuse(backend.ErrUnprocessable, "Registration and bootstrap events cannot be changed.")
 }
-
-// DeleteEvents deletes all events that match the filter, one page at a time. It implements
-// backend.Telemetry.
-func (s *Service) DeleteEvents(ctx context.Context, f backend.ReportFilter) error {
-	return s.eachPageOfIDs(ctx, &f, reportArgs{}, func(found []string) error {
-		return changeAll(ctx, found, 1, func(id string) error { return changeEvent.Do(ctx, s, changeArgs{keyArgs{id}, nil}) })
-	})
-}

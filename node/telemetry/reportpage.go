@@ -4,8 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"dormouse/codec/platform"
-	"dormouse/codec/series"
 	"dormouse/node/backend"
 	"dormouse/node/listing"
 )
@@ -59,28 +57,4 @@ func (s *Service) loadReports(ctx context.Context, all []report, alarms bool) er
 		}
 	}
 	return nil
-}
-
-// eachPageOfIDs calls the function do with the IDs of all events or alarms that match the filter, one page at
-// a time. It omits lifecycle events, such as registrations, because they cannot be changed.
-func (s *Service) eachPageOfIDs(ctx context.Context, f *backend.ReportFilter, a reportArgs, do func(ids []string) error) error {
-	if err := s.awaitTransfers(ctx, f.Sources...); err != nil {
-		return err
-	}
-	for p := (backend.Page{Size: platform.MaxPageSize}); ; {
-		all, _, err := s.list(ctx, f, p, a)
-		if err != nil {
-			return err
-		}
-		var found []string
-		for _, r := range all[:min(len(all), p.Size)] {
-			if _, stored := series.ParseID(r.ID); stored {
-				found = append(found, r.ID)
-			}
-		}
-		if err := do(found); err != nil || len(all) <= p.Size {
-			return err
-		}
-		p.Cursor = cursorBetween(&all[p.Size-1], &all[p.Size])
-	}
 }
