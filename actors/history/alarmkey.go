@@ -8,7 +8,7 @@ import (
 // reserveID keeps events from being stored under the key that is the given open alarm's ID. Events and cleared alarms
 // share one key space, and the alarm will need that key when it is cleared.
 func (r *Recorder) reserveID(a *series.Alarm) {
-	_, _ = r.reports.next(a.First.Time, int(a.First.N)) // fails only if all keys for that millisecond are in use
+	r.reports.reserve(a.First.Time, int(a.First.N))
 }
 
 // hasEvent reports whether an event is stored at key k.

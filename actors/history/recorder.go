@@ -81,9 +81,16 @@ func (t *assignedSequences) next(ms int64, least int) (int, error) {
 	if n > math.MaxUint16 {
 		return 0, ErrMany
 	}
+	t.reserve(ms, n)
+	return n, nil
+}
+
+// reserve makes sure that next returns only numbers above n for millisecond ms. Reserving a number again uses up no
+// further number.
+func (t *assignedSequences) reserve(ms int64, n int) {
+	free := max(n+1, t.young[ms], t.old[ms])
 	if t.young == nil || len(t.young) >= maxTaken {
 		t.young, t.old = map[int64]int{}, t.young
 	}
-	t.young[ms] = n + 1
-	return n, nil
+	t.young[ms] = free
 }

@@ -99,6 +99,17 @@ func TestAlarmsOfOneTimeAreAllListedAndChanged(t *testing.T) {
 	}
 }
 
+// Each change loads the open alarms in the order of their types, which here is the reverse of the order of their IDs.
+func TestAlarmsOfOneTimeUseOneNumberEach(t *testing.T) {
+	n := newNode()
+	for i := range 20 {
+		id, _ := series.ParseID(raise(t, n, 1, fmt.Sprint("type", 99-i), now).ID)
+		if int(id.N) != i {
+			t.Fatalf("alarm %d has the sequence number %d", i, id.N)
+		}
+	}
+}
+
 func TestAlarmAndEventOfOneTimeBothStay(t *testing.T) {
 	for _, released := range []bool{false, true} {
 		n, ctx := newNode(), context.Background()
