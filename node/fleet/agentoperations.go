@@ -115,7 +115,10 @@ func (f *Fleet) createAgentOperation(ctx context.Context, at owner.Here, n platf
 
 // updateAgentOperation stores the status and the results that an agent reports for an operation.
 func (f *Fleet) updateAgentOperation(ctx context.Context, at owner.Here, id ids.Operation, device ids.Object, c platform.OperationChange) (platform.Operation, error) {
-	ctx, unlock := f.objects.Lock(ctx, objectLock(device))
+	ctx, unlock, err := f.objects.Lock(ctx, objectLock(device))
+	if err != nil {
+		return platform.Operation{}, err
+	}
 	defer unlock()
 	op, err := f.stored(id)
 	if err != nil {

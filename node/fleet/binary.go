@@ -209,7 +209,10 @@ func (f *Fleet) write(ctx context.Context, at owner.Here, put func(*endpoint.Eff
 // dropUpload forgets an upload that nobody has.
 func (f *Fleet) dropUpload(ctx context.Context, at owner.Here, a *partArgs) error {
 	o, u := a.Object, a.Upload
-	ctx, unlock := f.objects.Lock(ctx, objectLock(o))
+	ctx, unlock, err := f.objects.Lock(ctx, objectLock(o))
+	if err != nil {
+		return err
+	}
 	defer unlock()
 	if owned, err := binaries.Owned(f.env.State, f.env.Shards.OfObject(o), o, u); err != nil || owned {
 		return err
@@ -221,7 +224,10 @@ func (f *Fleet) dropUpload(ctx context.Context, at owner.Here, a *partArgs) erro
 // changes it. The bytes that it has already are no change.
 func (f *Fleet) takeUpload(ctx context.Context, at owner.Here, a *uploadArgs) (m platform.ManagedObject, err error) {
 	o, fresh, h := a.Object, a.Fresh, a.Head
-	ctx, unlock := f.objects.Lock(ctx, objectLock(o))
+	ctx, unlock, err := f.objects.Lock(ctx, objectLock(o))
+	if err != nil {
+		return m, err
+	}
 	defer unlock()
 	before, has, err := f.Bytes(o)
 	if err != nil {

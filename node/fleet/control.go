@@ -86,7 +86,10 @@ func (f *Fleet) CreateOperation(ctx context.Context, n platform.NewOperation, on
 
 func (f *Fleet) createOperation(ctx context.Context, at owner.Here, a *createOperationArgs) (platform.Operation, error) {
 	n, key := a.Operation, a.Key
-	ctx, unlock := f.lockKey(ctx, key)
+	ctx, unlock, err := f.lockKey(ctx, key)
+	if err != nil {
+		return platform.Operation{}, err
+	}
 	defer unlock()
 	if !key.IsZero() {
 		if id, found, err := f.used(f.env.Shards.OfObject(n.Device), key); err != nil || found {

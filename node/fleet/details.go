@@ -86,7 +86,10 @@ func (a mergeDetailsArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards
 var mergeDetails = owner.NewVoid("mergeDetails", owner.Again, (*Fleet).mergeDetails)
 
 func (f *Fleet) mergeDetails(ctx context.Context, at owner.Here, a *mergeDetailsArgs) error {
-	ctx, unlock := f.objects.Lock(ctx, objectLock(a.ID)) // excludes updates through the API between reading and writing
+	ctx, unlock, err := f.objects.Lock(ctx, objectLock(a.ID)) // excludes updates through the API between reading and writing
+	if err != nil {
+		return err
+	}
 	defer unlock()
 	change, err := f.compareDetails(a.ID, a.Details)
 	switch {

@@ -67,7 +67,10 @@ func (f *Fleet) findPinned(o ids.Object, digest []byte) (image binaries.Image, e
 // holdFile is the part of [Fleet.HoldFile] that runs at the leader of the file's shard: it protects the
 // file's current content from deletion. It also computes the file's digest if none is stored yet.
 func (f *Fleet) holdFile(ctx context.Context, at owner.Here, a *objectArgs) (image binaries.Image, err error) {
-	ctx, unlock := f.objects.Lock(ctx, objectLock(a.ID))
+	ctx, unlock, err := f.objects.Lock(ctx, objectLock(a.ID))
+	if err != nil {
+		return image, err
+	}
 	defer unlock()
 	b, found, err := f.Bytes(a.ID)
 	if err == nil && !found {
@@ -115,7 +118,10 @@ func (f *Fleet) StoreCopy(ctx context.Context, at owner.Here, o ids.Object, from
 	if u.head.Length, err = u.Close(); err != nil {
 		return image, u.refusal(err)
 	}
-	ctx, unlock := f.objects.Lock(ctx, objectLock(o))
+	ctx, unlock, err := f.objects.Lock(ctx, objectLock(o))
+	if err != nil {
+		return image, err
+	}
 	defer unlock()
 	u.taken = true // even a failed write may have committed; if not, the sweep removes the parts
 	return f.holdImage(ctx, at, binaries.Image{Object: o, Head: u.head, SHA256: u.digest.Sum(nil), Detached: true})
@@ -124,7 +130,10 @@ func (f *Fleet) StoreCopy(ctx context.Context, at owner.Here, o ids.Object, from
 // HoldCopy extends the protection from deletion of a firmware image that [Fleet.StoreCopy] stored. The result
 // found is false if the image has already been deleted.
 func (f *Fleet) HoldCopy(ctx context.Context, at owner.Here, o ids.Object) (image binaries.Image, found bool, err error) {
-	ctx, unlock := f.objects.Lock(ctx, objectLock(o))
+	ctx, unlock, err := f.objects.Lock(ctx, objectLock(o))
+	if err != nil {
+		return image, found, err
+	}
 	defer unlock()
 	err = binaries.EachImage(f.request().state, at.Shard(), wire.ObjectKey(o), func(i binaries.Image) {
 		if f.whose.has(i.Tenant) {
@@ -141,7 +150,10 @@ func (f *Fleet) HoldCopy(ctx context.Context, at owner.Here, o ids.Object) (imag
 // EndHold ends a firmware image's protection from deletion. The argument read is the image's record as the
 // caller last read it. If an update has renewed the protection since then, EndHold does nothing.
 func (f *Fleet) EndHold(ctx context.Context, at owner.Here, read binaries.Image) error {
-	ctx, unlock := f.objects.Lock(ctx, objectLock(read.Object))
+	ctx, unlock, err := f.objects.Lock(ctx, objectLock(read.Object))
+	if err != nil {
+		return err
+	}
 	defer unlock()
 	image, found, err := binaries.FindImage(f.request().state, at.Shard(), read.Object, read.Upload)
 	if err != nil || !found || !image.Held.Equal(read.Held) {

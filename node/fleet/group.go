@@ -65,7 +65,10 @@ var makeObject = owner.New("makeObject", owner.Again, (*Fleet).makeObject)
 // makeObject makes an object of that ID, or shows the one that there is.
 func (f *Fleet) makeObject(ctx context.Context, at owner.Here, a *objectArgs) (platform.ManagedObject, error) {
 	o := a.ID
-	ctx, unlock := f.objects.Lock(ctx, objectLock(o))
+	ctx, unlock, err := f.objects.Lock(ctx, objectLock(o))
+	if err != nil {
+		return platform.ManagedObject{}, err
+	}
 	defer unlock()
 	m, found, err := f.object(o, time.Now())
 	if err != nil || found {

@@ -144,8 +144,10 @@ func (x *groupIndex) checkRoom(needed int) error {
 }
 
 // lockGroups waits for the turn to change the tenant's groups. Further calls of unlock do nothing.
+// It does not give up when ctx ends, because no unfinished write retains this lock, and a caller that has created a
+// group must update the index.
 func (f *Fleet) lockGroups(ctx context.Context) (unlock func()) {
-	_, unlock = f.groupIndexes.turns.Lock(ctx, f.whose.tenant)
+	_, unlock, _ = f.groupIndexes.turns.Lock(context.WithoutCancel(ctx), f.whose.tenant)
 	return unlock
 }
 

@@ -96,7 +96,10 @@ func (f *Fleet) home(once backend.IdempotencyKey) ids.Shard {
 
 func (f *Fleet) createObject(ctx context.Context, at owner.Here, a *createObjectArgs) (platform.ManagedObject, error) {
 	shard, once := a.In, a.Key
-	ctx, unlock := f.lockKey(ctx, once)
+	ctx, unlock, err := f.lockKey(ctx, once)
+	if err != nil {
+		return platform.ManagedObject{}, err
+	}
 	defer unlock()
 	if !once.IsZero() {
 		if id, found, err := f.used(shard, once); err != nil || found {
@@ -185,7 +188,10 @@ func (f *Fleet) UpdateObject(ctx context.Context, id ids.Object, c platform.Obje
 
 func (f *Fleet) updateObject(ctx context.Context, at owner.Here, a *objectArgs) (platform.ManagedObject, error) {
 	id, c := a.ID, a.Change
-	ctx, unlock := f.objects.Lock(ctx, objectLock(id))
+	ctx, unlock, err := f.objects.Lock(ctx, objectLock(id))
+	if err != nil {
+		return platform.ManagedObject{}, err
+	}
 	defer unlock()
 	m, found, err := f.other(id)
 	if err != nil {

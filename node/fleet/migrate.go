@@ -169,7 +169,10 @@ func (f *Fleet) migrateOther(ctx context.Context, at owner.Here, o MigratedObjec
 	if err != nil {
 		return o, err
 	}
-	ctx, unlock := f.objects.Lock(ctx, objectLock(o.ID))
+	ctx, unlock, err := f.objects.Lock(ctx, objectLock(o.ID))
+	if err != nil {
+		return o, err
+	}
 	defer unlock()
 	value, found, err := f.get(f.env.Shards.OfObject(o.ID), wire.ClassObject, wire.ObjectKey(o.ID))
 	if err != nil {

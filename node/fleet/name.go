@@ -45,7 +45,10 @@ func nameLock(i ids.Identity) (name [16]byte) {
 func (f *Fleet) claimName(ctx context.Context, at owner.Here, a *nameArgs) error {
 	n := a.Name
 	i := n.Identity(f.env.Key)
-	ctx, unlock := f.objects.Lock(ctx, nameLock(i))
+	ctx, unlock, err := f.objects.Lock(ctx, nameLock(i))
+	if err != nil {
+		return err
+	}
 	defer unlock()
 	before, err := f.claimed(i)
 	if err != nil || before == n {
@@ -72,7 +75,10 @@ func (f *Fleet) claimName(ctx context.Context, at owner.Here, a *nameArgs) error
 func (f *Fleet) freeName(ctx context.Context, at owner.Here, a *nameArgs) error {
 	n := a.Name
 	i := n.Identity(f.env.Key)
-	ctx, unlock := f.objects.Lock(ctx, nameLock(i))
+	ctx, unlock, err := f.objects.Lock(ctx, nameLock(i))
+	if err != nil {
+		return err
+	}
 	defer unlock()
 	before, err := f.claimed(i)
 	if err != nil || before != n {
@@ -87,7 +93,10 @@ func (f *Fleet) freeName(ctx context.Context, at owner.Here, a *nameArgs) error 
 // giveName gives an object a name that was claimed for it.
 func (f *Fleet) giveName(ctx context.Context, at owner.Here, a *namedArgs) error {
 	n := a.Name
-	ctx, unlock := f.objects.Lock(ctx, objectLock(n.Object))
+	ctx, unlock, err := f.objects.Lock(ctx, objectLock(n.Object))
+	if err != nil {
+		return err
+	}
 	defer unlock()
 	if _, found, err := f.object(n.Object, time.Now()); err != nil || !found {
 		return missing(err, found, n.Object)
@@ -112,7 +121,10 @@ func (f *Fleet) giveName(ctx context.Context, at owner.Here, a *namedArgs) error
 // takeName takes it away: ErrNotFound where the object does not have it.
 func (f *Fleet) takeName(ctx context.Context, at owner.Here, a *namedArgs) error {
 	n := a.Name
-	ctx, unlock := f.objects.Lock(ctx, objectLock(n.Object))
+	ctx, unlock, err := f.objects.Lock(ctx, objectLock(n.Object))
+	if err != nil {
+		return err
+	}
 	defer unlock()
 	has, err := f.named(&n)
 	if err == nil && !has {

@@ -69,9 +69,9 @@ func (f *Fleet) usedElsewhere(ctx context.Context, but ids.Shard, key backend.Id
 
 // lockKey makes other requests with the same Idempotency-Key wait until the outcome of this one is
 // known, even if its client stops waiting: a repeated request must find the key used.
-func (f *Fleet) lockKey(ctx context.Context, key backend.IdempotencyKey) (locked context.Context, unlock func()) {
+func (f *Fleet) lockKey(ctx context.Context, key backend.IdempotencyKey) (locked context.Context, unlock func(), err error) {
 	if key.IsZero() {
-		return ctx, func() {}
+		return ctx, func() {}, nil
 	}
 	return f.keys.Lock(ctx, key.Name)
 }

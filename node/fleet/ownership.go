@@ -37,7 +37,11 @@ func dropHistory(_ context.Context, _ owner.Here, c services.Change, commit func
 func (f *Fleet) withObjectLocked(ctx context.Context, id ids.Object, change func() error) error {
 	done := make(chan error, 1)
 	go func() {
-		_, unlock := f.objects.Lock(ctx, objectLock(id))
+		_, unlock, err := f.objects.Lock(ctx, objectLock(id))
+		if err != nil {
+			done <- err
+			return
+		}
 		defer unlock()
 		done <- change()
 	}()

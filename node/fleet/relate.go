@@ -126,7 +126,10 @@ var (
 // there is no such object.
 func (f *Fleet) relate(ctx context.Context, at owner.Here, a *linkArgs) (stampResult, error) {
 	l, s := a.Link, a.Stamp
-	ctx, unlock := f.objects.Lock(ctx, objectLock(l.Object))
+	ctx, unlock, err := f.objects.Lock(ctx, objectLock(l.Object))
+	if err != nil {
+		return stampResult{}, err
+	}
 	defer unlock()
 	if _, found, err := f.object(l.Object, time.Now()); err != nil || !found {
 		return stampResult{}, missing(err, found, l.Object)
@@ -163,7 +166,10 @@ func missing(err error, found bool, id ids.Object) error {
 // one that is given. ErrNotFound where there is none at the child's.
 func (f *Fleet) unrelate(ctx context.Context, at owner.Here, a *linkArgs) (stampResult, error) {
 	l, s := a.Link, a.Stamp
-	ctx, unlock := f.objects.Lock(ctx, objectLock(l.Object))
+	ctx, unlock, err := f.objects.Lock(ctx, objectLock(l.Object))
+	if err != nil {
+		return stampResult{}, err
+	}
 	defer unlock()
 	if !f.whose.all { // the sweep may remove what is left of an object
 		if _, found, err := f.object(l.Object, time.Now()); err != nil || !found {

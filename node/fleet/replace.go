@@ -41,7 +41,10 @@ type replacementStepArgs struct {
 func (a replacementStepArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.ID) }
 
 func (f *Fleet) replacementStep(ctx context.Context, at owner.Here, a *replacementStepArgs) error {
-	ctx, unlock := f.objects.Lock(ctx, objectLock(a.ID)) // an import reads the attributes before it writes them
+	ctx, unlock, err := f.objects.Lock(ctx, objectLock(a.ID)) // an import reads the attributes before it writes them
+	if err != nil {
+		return err
+	}
 	defer unlock()
 	return f.tell(ctx, at, a.ID, func(reply func(error)) endpoint.Event {
 		return &endpoint.ReplacementStep{Step: a.Step, Reply: reply}
@@ -62,7 +65,10 @@ func (f *Fleet) Replace(ctx context.Context, old, successor ids.Object, at time.
 }
 
 func (f *Fleet) replaceDevice(ctx context.Context, _ owner.Here, a *replaceArgs) (shown replacement.View, err error) {
-	ctx, unlock := f.replacing.Lock(ctx, f.whose.tenant)
+	ctx, unlock, err := f.replacing.Lock(ctx, f.whose.tenant)
+	if err != nil {
+		return shown, err
+	}
 	defer unlock()
 	p, err := f.request().planReplacement(a, time.Now())
 	if err != nil {
@@ -190,7 +196,10 @@ func (f *Fleet) UndoReplacement(ctx context.Context, device ids.Object, isNew bo
 }
 
 func (f *Fleet) undoReplacement(ctx context.Context, _ owner.Here, a *replaceArgs) error {
-	ctx, unlock := f.replacing.Lock(ctx, f.whose.tenant)
+	ctx, unlock, err := f.replacing.Lock(ctx, f.whose.tenant)
+	if err != nil {
+		return err
+	}
 	defer unlock()
 	p, err := f.request().planUndo(a)
 	if err == nil && p.old != nil {

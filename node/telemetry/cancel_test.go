@@ -21,22 +21,24 @@ func TestCancelledWritesCommitInOrder(t *testing.T) {
 		eventID := must[platform.Event](t)(n.CreateEvent(t.Context(), event)).ID
 		alarmID := must[platform.Alarm](t)(n.CreateAlarm(t.Context(), alarm)).ID
 
-		ctx, cancel := context.WithCancel(t.Context())
-		cancel()
-		var pause time.Duration
-		for name, write := range map[string]func() (any, error){
-			"CreateEvent": func() (any, error) { return n.CreateEvent(ctx, event) },
-			"UpdateEvent": func() (any, error) { return n.UpdateEvent(ctx, eventID, platform.EventChange{Text: &text}) },
-			"CreateAlarm": func() (any, error) { return n.CreateAlarm(ctx, alarm) },
-			"UpdateAlarm": func() (any, error) { return n.UpdateAlarm(ctx, alarmID, platform.AlarmChange{Text: &text}) },
-			"CreateMeasurements": func() (any, error) {
+		for name, write := range map[string]func(context.Context) (any, error){
+			"CreateEvent": func(ctx context.Context) (any, error) { return n.CreateEvent(ctx, event) },
+			"UpdateEvent": func(ctx context.Context) (any, error) {
+				return n.UpdateEvent(ctx, eventID, platform.EventChange{Text: &text})
+			},
+			"CreateAlarm": func(ctx context.Context) (any, error) { return n.CreateAlarm(ctx, alarm) },
+			"UpdateAlarm": func(ctx context.Context) (any, error) {
+				return n.UpdateAlarm(ctx, alarmID, platform.AlarmChange{Text: &text})
+			},
+			"CreateMeasurements": func(ctx context.Context) (any, error) {
 				return n.CreateMeasurements(ctx, []platform.Measurement{temperature(source, at, 20)})
 			},
 		} {
-			// A write waits for the lock until the previous pause ends, so its own pause must end later.
-			pause += time.Second
-			time.AfterFunc(pause, n.Pause())
-			if _, err := write(); !errors.Is(err, context.Canceled) {
+			// The previous pause ends after one second, which frees the lock. The write is then queued behind its own pause.
+			ctx, cancel := context.WithCancel(t.Context())
+			time.AfterFunc(2*time.Second, cancel)
+			time.AfterFunc(3*time.Second, n.Pause())
+			if _, err := write(ctx); !errors.Is(err, context.Canceled) {
 				t.Errorf("%s returned %v", name, err)
 			}
 		}

@@ -40,7 +40,10 @@ func (s *Service) ChangeOwner(ctx context.Context, at owner.Here, c services.Cha
 		return s.transfer(ctx, at, history.Transfer{Device: c.Object, From: c.From, To: c.To}, commit)
 	}
 	defer s.holdPacker(at.Shard())()
-	_, unlock := s.locks.sources.Lock(ctx, c.Object) // commit waits for the outcome even if ctx is canceled
+	_, unlock, err := s.locks.sources.Lock(ctx, c.Object) // commit waits for the outcome even if ctx is canceled
+	if err != nil {
+		return err
+	}
 	defer unlock()
 	return commit(func(_ time.Time, r *history.Recorder, b *wire.Batch) error {
 		if err := s.dropFiles(at.Shard(), wire.ObjectKey(c.Object), c.From, b); err != nil {

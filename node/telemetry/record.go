@@ -68,7 +68,10 @@ func (s *Service) write(ctx context.Context, at owner.Here, source ids.Object, m
 // writeOther commits a write for a source that is not one of the tenant's LwM2M devices. It keeps the
 // source locked until the outcome of the write is known, even if the client has disconnected.
 func (s *Service) writeOther(ctx context.Context, at owner.Here, source ids.Object, mode writeMode, do services.Write) error {
-	ctx, unlock := s.locks.sources.Lock(ctx, source)
+	ctx, unlock, err := s.locks.sources.Lock(ctx, source)
+	if err != nil {
+		return err
+	}
 	defer unlock()
 	name, _, owned, err := s.Sources.Source(s.tenant, source)
 	switch {

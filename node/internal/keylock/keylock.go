@@ -31,7 +31,10 @@ type entry struct {
 // Lock waits until the key is free, and locks it. The caller must make all writes with the returned context,
 // which keeps the key locked until those writes have finished. The caller must call unlock when it is done,
 // or when it stops waiting for its writes. Further calls of unlock do nothing.
-func (s *Set[K]) Lock(ctx context.Context, key K) (locked context.Context, unlock func()) {
+//
+// A key can stay locked for as long as its shard has no majority. If ctx ends while Lock is waiting, it
+// returns the error of ctx, and the key is not locked for the caller.
+func (s *Set[K]) Lock(ctx context.Context, key K) (locked context.Context, unlock func(), err error) {
 	s.mu.Lock()
 	if s.entries == nil {
 		s.entries = map[K]*entry{}
@@ -44,13 +47,36 @@ func (s *Set[K]) Lock(ctx context.Context, key K) (locked context.Context, unloc
 	e.users++
 	s.mu.Unlock()
 
-	e.taken <- struct{}{}
-	h := &hold{references: 1, free: func() { s.free(key, e) }}
-	return owner.Retaining(ctx, h), sync.OnceFunc(h.release)
+	err = e.take(ctx)
+	if err != nil {
+		s.leave(key, e)
+		return ctx, nil, err
+	}
+	h := &hold{references: 1, free: func() {
+		<-e.taken
+		s.leave(key, e)
+	}}
+	return owner.Retaining(ctx, h), sync.OnceFunc(h.release), nil
 }
 
-func (s *Set[K]) free(key K, e *entry) {
-	<-e.taken
+// take acquires the lock. It takes a free lock even if ctx has ended, so that the clean-up after a cancelled
+// request does not depend on the random choice of a select statement.
+func (e *entry) take(ctx context.Context) error {
+	select {
+	case e.taken <- struct{}{}:
+		return nil
+	default:
+	}
+	select {
+	case e.taken <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// leave notes that a goroutine no longer holds or awaits the key's lock.
+func (s *Set[K]) leave(key K, e *entry) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	e.users--

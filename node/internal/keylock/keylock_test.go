@@ -2,6 +2,7 @@ package keylock
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -39,13 +40,13 @@ func abandonWrite(ctx context.Context) (finish func()) {
 func TestLockIsHeldUntilCallerAndWritesHaveFinished(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var locks Set[string]
-		ctx, unlockOuter := locks.Lock(t.Context(), "outer")
-		ctx, unlockInner := locks.Lock(ctx, "inner")
+		ctx, unlockOuter, _ := locks.Lock(t.Context(), "outer")
+		ctx, unlockInner, _ := locks.Lock(ctx, "inner")
 		firstWrite, secondWrite := abandonWrite(ctx), abandonWrite(ctx)
 		acquired := make(chan string, 2)
 		for _, key := range []string{"outer", "inner"} {
 			go func() {
-				_, unlock := locks.Lock(t.Context(), key)
+				_, unlock, _ := locks.Lock(t.Context(), key)
 				unlock()
 				acquired <- key
 			}()
@@ -63,11 +64,39 @@ func TestLockIsHeldUntilCallerAndWritesHaveFinished(t *testing.T) {
 	})
 }
 
+func TestWaiterGivesUpWhileAWriteHasNoOutcome(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var locks Set[int]
+		locked, unlock, _ := locks.Lock(t.Context(), 1)
+		finishWrite := abandonWrite(locked)
+		unlock()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		for range 2 { // the first waiter must not have freed the key
+			_, _, err := locks.Lock(ctx, 1)
+			if !errors.Is(err, context.DeadlineExceeded) {
+				t.Fatalf("the waiter got %v", err)
+			}
+		}
+		finishWrite()
+		if locks.Len() != 0 {
+			t.Error("the key still uses memory")
+		}
+		for range 100 {
+			_, unlock, err := locks.Lock(ctx, 1)
+			if err != nil {
+				t.Fatalf("a free key was refused with %v", err)
+			}
+			unlock()
+		}
+	})
+}
+
 func TestLateWriteDoesNotFreeTheNextHolder(t *testing.T) {
 	var locks Set[int]
-	stale, unlock := locks.Lock(t.Context(), 1)
+	stale, unlock, _ := locks.Lock(t.Context(), 1)
 	unlock()
-	_, unlock = locks.Lock(t.Context(), 1)
+	_, unlock, _ = locks.Lock(t.Context(), 1)
 	defer unlock()
 	abandonWrite(stale)()
 	if locks.Len() != 1 {
