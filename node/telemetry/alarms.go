@@ -52,6 +52,11 @@ func (s *Service) Alarms(ctx context.Context, f backend.AlarmFilter, p backend.P
 	return readPage(ctx, s, &f.ReportFilter, p, alarmsOf(f), (*Service).alarm)
 }
 
+// alarmsOf returns the arguments that list the alarms with the filter's severities and statuses.
+func alarmsOf(f backend.AlarmFilter) reportArgs {
+	return reportArgs{Alarms: true, Severities: f.Severities, Statuses: f.Statuses}
+}
+
 // Alarm returns the alarm with the given ID, or backend.ErrNotFound. It implements backend.Telemetry.
 func (s *Service) Alarm(ctx context.Context, id string) (platform.Alarm, error) {
 	k, ok := series.ParseID(id)

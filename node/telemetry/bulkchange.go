@@ -3,7 +3,10 @@ package telemetry
 import (
 	"context"
 	"errors"
-	"sync/atomic"
+	"maps"
+	"slices"
+	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -19,82 +22,149 @@ const changesAtOnce = 64
 // UpdateAlarms sets the status of all alarms that match the filter. It implements backend.Telemetry.
 func (s *Service) UpdateAlarms(ctx context.Context, f backend.AlarmFilter, to series.Status) error {
 	defer s.forgetAlarmCounts(s.tenant)
-	update := func(id string) error { return changeAlarm.Do(ctx, s, alarmArgs{keyArgs: keyArgs{id}, Status: to}) }
-	mayReopen := to != series.Cleared && !onlyOpen(f.Statuses)
-	if mayReopen {
-		return s.changeInOrder(ctx, &f.ReportFilter, alarmsOf(f), update)
+	c := bulkChange{service: s, change: func(id string) error {
+		return changeAlarm.Do(ctx, s, alarmArgs{keyArgs: keyArgs{id}, Status: to})
+	}}
+	// Alarms that already have the status are left out, so that a repeated request continues where the last one ended.
+	open, found := needingChange(f, to, series.Active, series.Acknowledged)
+	if found {
+		if err := c.applyToAlarms(ctx, open); err != nil {
+			return err
+		}
 	}
-	return s.changeByPage(ctx, &f.ReportFilter, alarmsOf(f), update)
+	cleared, found := needingChange(f, to, series.Cleared)
+	if found {
+		if err := c.reopen(ctx, cleared); err != nil {
+			return err
+		}
+	}
+	return c.result()
+}
+
+// needingChange narrows a filter to those of the given statuses that it matches and that differ from the target
+// status. The result found is false if no status is left.
+func needingChange(f backend.AlarmFilter, target series.Status, statuses ...series.Status) (narrowed backend.AlarmFilter, found bool) {
+	narrowed = f
+	narrowed.Statuses = slices.DeleteFunc(statuses, func(status series.Status) bool {
+		return status == target || len(f.Statuses) > 0 && !slices.Contains(f.Statuses, status)
+	})
+	return narrowed, len(narrowed.Statuses) > 0
 }
 
 // DeleteAlarms deletes all alarms that match the filter. It implements backend.Telemetry.
 func (s *Service) DeleteAlarms(ctx context.Context, f backend.AlarmFilter) error {
 	defer s.forgetAlarmCounts(s.tenant)
-	return s.changeByPage(ctx, &f.ReportFilter, alarmsOf(f), func(id string) error {
+	c := bulkChange{service: s, change: func(id string) error {
 		return changeAlarm.Do(ctx, s, alarmArgs{keyArgs: keyArgs{id}, Delete: true})
-	})
+	}}
+	if err := c.applyToAlarms(ctx, f); err != nil {
+		return err
+	}
+	return c.result()
 }
 
 // DeleteEvents deletes all events that match the filter. It implements backend.Telemetry.
 func (s *Service) DeleteEvents(ctx context.Context, f backend.ReportFilter) error {
-	return s.changeByPage(ctx, &f, reportArgs{}, func(id string) error {
+	c := bulkChange{service: s, change: func(id string) error {
 		return changeEvent.Do(ctx, s, changeArgs{keyArgs{id}, nil})
-	})
-}
-
-// alarmsOf returns the arguments that list the alarms with the filter's severities and statuses.
-func alarmsOf(f backend.AlarmFilter) reportArgs {
-	return reportArgs{Alarms: true, Severities: f.Severities, Statuses: f.Statuses}
-}
-
-// changeByPage calls the function do concurrently for the IDs of one page of matches, and then reads the next
-// page. A request that times out has therefore still made progress.
-func (s *Service) changeByPage(ctx context.Context, f *backend.ReportFilter, a reportArgs, do func(id string) error) error {
-	return s.eachPageOfIDs(ctx, f, a, func(found []string) error {
-		return changeAll(ctx, found, changesAtOnce, do)
-	})
-}
-
-// changeInOrder collects the IDs of all matches, and then calls the function do for one at a time, newest first.
-// Reopening needs this order, because a source can have only one open alarm of each type. It also moves an alarm to
-// another key, which would disturb the paging.
-func (s *Service) changeInOrder(ctx context.Context, f *backend.ReportFilter, a reportArgs, do func(id string) error) error {
-	var all []string
-	err := s.eachPageOfIDs(ctx, f, a, func(found []string) error {
-		all = append(all, found...)
-		return nil
-	})
-	if err != nil {
+	}}
+	if _, err := c.applyByPage(ctx, &f, reportArgs{}); err != nil {
 		return err
 	}
-	return changeAll(ctx, all, 1, do)
+	return c.result()
 }
 
-// changeAll calls the function do for each ID, running up to atOnce calls concurrently. An item that no
-// longer exists is ignored. If a change is rejected, for example because an alarm cannot be reopened, the
-// other changes continue and the error is returned at the end. Any other error stops the work.
-func changeAll(ctx context.Context, all []string, atOnce int, do func(id string) error) error {
+// bulkChange applies one change to many alarms or events. It ignores an item that no longer exists. If the change of an
+// item is rejected, for example because an alarm cannot be reopened, it continues with the others, and the method result
+// reports the rejection. Any other error stops the work.
+type bulkChange struct {
+	service *Service
+	change  func(id string) error
+
+	mu       sync.Mutex
+	rejected map[string]error // by the item's ID
+}
+
+// applyToAlarms changes every alarm that matches the filter from the start of the call to its end. The change must take
+// the alarm out of the filter.
+//
+// The first pass runs from the newest alarm to the oldest, so it does not reach the alarms that are raised meanwhile.
+// However, repeating an alarm makes it the newest, which moves it to the pages that this pass has finished. A second
+// pass therefore runs in the direction in which alarms move. It tells repeated alarms from new ones by their creation
+// time. That time comes from the clock of another node, which is why the first pass does not rely on it.
+func (c *bulkChange) applyToAlarms(ctx context.Context, f backend.AlarmFilter) error {
+	began := time.Now()
+	f.Revert = false
+	pages, err := c.applyByPage(ctx, &f.ReportFilter, alarmsOf(f))
+	if err != nil || pages == 1 {
+		return err
+	}
+	f.Revert = true
+	if f.Created.To.IsZero() || began.Before(f.Created.To) {
+		f.Created.To = began
+	}
+	_, err = c.applyByPage(ctx, &f.ReportFilter, alarmsOf(f))
+	return err
+}
+
+// applyByPage changes the items of one page concurrently, and then reads the next page. A request that times out has
+// therefore still made progress. It returns the number of pages.
+func (c *bulkChange) applyByPage(ctx context.Context, f *backend.ReportFilter, a reportArgs) (pages int, err error) {
+	err = c.service.eachPageOfIDs(ctx, f, a, func(found []string) error {
+		pages++
+		return c.apply(ctx, found, changesAtOnce)
+	})
+	return pages, err
+}
+
+// reopen changes the cleared alarms that match the filter. It changes one at a time, newest first, because a source can
+// have only one open alarm of each type.
+func (c *bulkChange) reopen(ctx context.Context, f backend.AlarmFilter) error {
+	f.Revert = false
+	return c.service.eachPageOfIDs(ctx, &f.ReportFilter, alarmsOf(f), func(found []string) error {
+		return c.apply(ctx, found, 1)
+	})
+}
+
+// apply changes the items with the given IDs, up to atOnce of them concurrently.
+func (c *bulkChange) apply(ctx context.Context, items []string, atOnce int) error {
 	work, going := errgroup.WithContext(ctx)
 	work.SetLimit(atOnce)
-	var refused atomic.Pointer[error]
-	for _, id := range all {
-		work.Go(func() (err error) {
-			err = going.Err()
-			if err == nil {
-				err = do(id)
+	for _, id := range items {
+		work.Go(func() error {
+			if err := going.Err(); err != nil {
+				return err
 			}
+			err := c.change(id)
 			if errors.Is(err, backend.ErrUnprocessable) {
-				refused.Store(new(err))
+				c.reject(id, err)
 			} else if !isNotFound(err) {
 				return err
 			}
 			return nil
 		})
 	}
-	if err := work.Wait(); err != nil || refused.Load() == nil {
-		return err
+	return work.Wait()
+}
+
+func (c *bulkChange) reject(id string, err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.rejected == nil {
+		c.rejected = map[string]error{}
 	}
-	return *refused.Load()
+	c.rejected[id] = err
+}
+
+// result returns the error for the rejected changes, or nil if there were none. The work must have finished.
+func (c *bulkChange) result() error {
+	if len(c.rejected) == 0 {
+		return nil
+	}
+	example := slices.Min(slices.Collect(maps.Keys(c.rejected)))
+	_, reason := backend.Judge(c.rejected[example])
+	return backend.Refuse(backend.ErrUnprocessable, "The request was applied to all matching items except %d. It was rejected for the ID %s: %s",
+		len(c.rejected), example, reason)
 }
 
 // eachPageOfIDs calls the function do with the IDs of all events or alarms that match the filter, one page at

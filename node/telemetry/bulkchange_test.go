@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -88,20 +90,110 @@ func TestBulkChangesReachAllPages(t *testing.T) {
 	for name, change := range bulkChanges {
 		t.Run(name, func(t *testing.T) {
 			n := newNode()
-			const items = platform.MaxPageSize + 200
-			for i := range items {
+			for i := range platform.MaxPageSize + 400 {
 				at := now.Add(-time.Duration(i%7) * time.Minute)
-				alarm := raiseWithEvent(t, n, spread(i%9+1), fmt.Sprint("type", i), at)
-				if i%3 == 0 {
+				alarm := raiseWithEvent(t, n, spread(i%4+1), fmt.Sprint("type", i), at)
+				if i%11 == 0 {
 					must[platform.Alarm](t)(n.UpdateAlarm(t.Context(), alarm.ID, platform.AlarmChange{Status: series.Cleared}))
 				}
 			}
 			before := change.left(t, n)
 			err := change.run(t.Context(), n)
 			left := change.left(t, n)
-			if err != nil || before < items/2 || left != 0 {
+			if err != nil || before <= platform.MaxPageSize || left != 0 {
 				t.Errorf("the request ended with %v, and left %d of %d items", err, left, before)
 			}
 		})
+	}
+}
+
+func TestBulkChangesReachRepeatedAlarmsAndSpareNewOnes(t *testing.T) {
+	for _, name := range []string{"clear alarms", "delete alarms"} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				n := newNode()
+				repeating := spread(5)
+				raise(t, n, repeating, "oldest", time.Now().Add(-time.Hour))
+				for i := range platform.MaxPageSize + 10 {
+					raise(t, n, spread(i%4+1), fmt.Sprint("type", i), time.Now())
+				}
+				if before := countAlarms(t, n); before <= platform.MaxPageSize {
+					t.Fatalf("the %d alarms fit on one page", before)
+				}
+				<-time.After(time.Second)
+				resume := n.Pause()
+				done := make(chan error)
+				go func() { done <- bulkChanges[name].run(t.Context(), n) }()
+				<-time.After(time.Second) // the first page has been read, and its changes are waiting
+				time.AfterFunc(time.Second, resume)
+				raise(t, n, repeating, "oldest", time.Now())
+				fresh := raise(t, n, repeating, "new", time.Now())
+				err := <-done
+				left := alarmIDs(t, n, backend.AlarmFilter{Statuses: []series.Status{series.Active}}, 10)
+				if err != nil || !slices.Equal(left, []string{fresh.ID}) {
+					t.Errorf("the request ended with %v and left %q, want only %q", err, left, fresh.ID)
+				}
+			})
+		})
+	}
+}
+
+// Nothing can be committed, so the request succeeds only if it writes nothing.
+func TestRepeatedBulkUpdateSkipsWhatIsDone(t *testing.T) {
+	for _, to := range []series.Status{series.Active, series.Acknowledged, series.Cleared} {
+		synctest.Test(t, func(t *testing.T) {
+			n := newNode()
+			raise(t, n, spread(1), "leak", time.Now())
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			first := n.UpdateAlarms(ctx, backend.AlarmFilter{}, to)
+			defer n.Pause()()
+			second := n.UpdateAlarms(ctx, backend.AlarmFilter{}, to)
+			if first != nil || second != nil || countAlarms(t, n, to) != 1 {
+				t.Errorf("the change to %s ended with %v, and then with %v", to, first, second)
+			}
+		})
+	}
+}
+
+func TestBulkChangeEndsInTimeIfNothingIsCommitted(t *testing.T) {
+	for name, change := range bulkChanges {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				n := newNode()
+				raiseWithEvent(t, n, spread(1), "leak", time.Now())
+				raiseWithEvent(t, n, spread(1), "smoke", time.Now())
+				defer n.Pause()()
+				ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+				defer cancel()
+				err := change.run(ctx, n)
+				if !errors.Is(err, context.DeadlineExceeded) {
+					t.Errorf("the request ended with %v", err)
+				}
+			})
+		})
+	}
+}
+
+func TestBulkReopeningTakesTheNewestAndReportsTheRest(t *testing.T) {
+	n := newNode()
+	var alarms []string
+	for i := range platform.MaxPageSize + 10 {
+		a := platform.Alarm{Source: spread(1), Type: "leak", Text: "x", Severity: series.Major, Status: series.Cleared, Time: now.Add(time.Duration(i) * time.Second)}
+		alarms = append(alarms, must[platform.Alarm](t)(n.CreateAlarm(t.Context(), a)).ID)
+	}
+	older := raise(t, n, spread(2), "smoke", now.Add(-time.Hour))
+	must[platform.Alarm](t)(n.UpdateAlarm(t.Context(), older.ID, platform.AlarmChange{Status: series.Cleared}))
+
+	err := n.UpdateAlarms(t.Context(), backend.AlarmFilter{}, series.Acknowledged)
+	open := alarmIDs(t, n, backend.AlarmFilter{Statuses: []series.Status{series.Acknowledged}}, 10)
+	if want := []string{alarms[len(alarms)-1], older.ID}; !slices.Equal(open, want) {
+		t.Errorf("%q were reopened, want %q", open, want)
+	}
+	_, message := backend.Judge(err)
+	rejected := alarms[:len(alarms)-1]
+	want := fmt.Sprintf("except %d. It was rejected for the ID %s: This alarm must stay CLEARED", len(rejected), slices.Min(rejected))
+	if !errors.Is(err, backend.ErrUnprocessable) || !strings.Contains(message, want) {
+		t.Errorf("the request ended with %v, want %q", err, want)
 	}
 }
