@@ -55,17 +55,19 @@ func (f *Fleet) deleteTree(ctx context.Context, id ids.Object, c backend.Cascade
 	if err != nil {
 		return err
 	}
-	if err := removeObject.Do(ctx, f, objectArgs{ID: id}); err != nil {
-		return err
-	}
-	if name, _ := m.Fragments.Text("lwm2mEndpoint"); depth < maxDepth && (name != "" || m.Has("c8y_IsDevice")) {
-		services.NoteDeletion(ctx, cmp.Or(name, m.Name))
-	}
-	f.removeReferences(ctx, lost)
-	if m.Has(isGroup) {
-		f.reportGroup(ctx, id)
-	}
-	return nil
+	return runToEnd(ctx, func(ctx context.Context) error {
+		if err := removeObject.Do(ctx, f, objectArgs{ID: id}); err != nil {
+			return err
+		}
+		if name, _ := m.Fragments.Text("lwm2mEndpoint"); depth < maxDepth && (name != "" || m.Has("c8y_IsDevice")) {
+			services.NoteDeletion(ctx, cmp.Or(name, m.Name))
+		}
+		f.removeReferences(ctx, lost)
+		if m.Has(isGroup) {
+			f.reportGroup(ctx, id)
+		}
+		return nil
+	})
 }
 
 // deleteChildren deletes the children of a kind, or lets go of them: without a cascade, and

@@ -102,14 +102,17 @@ func (f *Fleet) AddExternalID(ctx context.Context, e platform.ExternalID) error 
 		return err
 	}
 	n := names.Name{Tenant: f.whose.tenant, ExternalID: e, Stamp: relations.NewStamp(time.Now(), f.env.Random())}
-	if err := claimName.Do(ctx, f, nameArgs{n}); err != nil {
+	return runToEnd(ctx, func(ctx context.Context) error {
+		if err := claimName.Do(ctx, f, nameArgs{n}); err != nil {
+			return err
+		}
+		// Only these errors prove that the object's record was not written. After a timeout, it may still be committed.
+		err := giveName.Do(ctx, f, namedArgs{n})
+		if errors.Is(err, backend.ErrNotFound) || errors.Is(err, backend.ErrLimit) {
+			f.free(ctx, n)
+		}
 		return err
-	}
-	err := giveName.Do(ctx, f, namedArgs{n})
-	if err != nil && !errors.Is(err, backend.ErrUnknown) {
-		f.free(ctx, n)
-	}
-	return err
+	})
 }
 
 func taken(e platform.ExternalID) error {
@@ -137,9 +140,11 @@ func (f *Fleet) RemoveExternalID(ctx context.Context, kind, id string) error {
 	if !claim.Same(&n) || claim.Object != e.Object {
 		return backend.Refuse(backend.ErrConflict, "The external ID %q of type %s cannot be deleted separately from its device, the managed object %s.", id, kind, e.Object)
 	}
-	if err := takeName.Do(ctx, f, namedArgs{claim}); err != nil {
-		return err
-	}
-	f.free(ctx, claim)
-	return nil
+	return runToEnd(ctx, func(ctx context.Context) error {
+		if err := takeName.Do(ctx, f, namedArgs{claim}); err != nil {
+			return err
+		}
+		f.free(ctx, claim)
+		return nil
+	})
 }

@@ -101,15 +101,17 @@ func (f *Fleet) moveDevice(ctx context.Context, at owner.Here, a *moveArgs) erro
 // moveOne moves one device to the given tenant. It then deletes the records that other shards hold for the
 // device's relations and external IDs in the old tenant.
 func (f *Fleet) moveOne(ctx context.Context, at owner.Here, id ids.Object, to string) error {
-	var old references
-	err := f.withObjectLocked(ctx, id, func() (err error) {
-		old, err = f.moveLocked(ctx, at, id, to)
+	return runToEnd(ctx, func(ctx context.Context) error {
+		var old references
+		err := f.withObjectLocked(ctx, id, func() (err error) {
+			old, err = f.moveLocked(ctx, at, id, to)
+			return err
+		})
+		if err == nil {
+			f.removeReferences(ctx, old)
+		}
 		return err
 	})
-	if err == nil {
-		f.removeReferences(ctx, old)
-	}
-	return err
 }
 
 // moveLocked commits the move of a device to the given tenant. It returns the relations and external IDs that

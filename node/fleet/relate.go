@@ -19,7 +19,9 @@ import (
 // look whether that closed a circle or the parent went meanwhile. Of two calls that
 // close one together at least one sees what the other wrote.
 func (f *Fleet) AddChild(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object) error {
-	return f.changeParent(ctx, parent, r, child, true, func() error { return f.addChild(ctx, parent, r, child) })
+	return runToEnd(ctx, func(ctx context.Context) error {
+		return f.changeParent(ctx, parent, r, child, true, func() error { return f.addChild(ctx, parent, r, child) })
+	})
 }
 
 func (f *Fleet) addChild(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object) error {
@@ -71,7 +73,9 @@ func (f *Fleet) noCircle(parent, child ids.Object) error {
 
 // RemoveChild implements backend.Relations.
 func (f *Fleet) RemoveChild(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object) error {
-	return f.changeParent(ctx, parent, r, child, false, func() error { return f.removeChild(ctx, parent, r, child) })
+	return runToEnd(ctx, func(ctx context.Context) error {
+		return f.changeParent(ctx, parent, r, child, false, func() error { return f.removeChild(ctx, parent, r, child) })
+	})
 }
 
 func (f *Fleet) removeChild(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object) error {
