@@ -314,7 +314,7 @@ func (r *Recorder) ChangeEvent(k series.Key, change func(*series.Event) (keep bo
 }
 
 // ErrReopened is returned if a cleared alarm cannot be reopened, because the device already has an
-// uncleared alarm of the same type or has reached MaxAlarms.
+// uncleared alarm of the same type or has reached MaxAlarms. In the second case, the error is also [ErrAlarms].
 var ErrReopened = errors.New("history: the device already has an uncleared alarm of this type, or too many uncleared alarms")
 
 // ChangeAlarm applies the callback to the open or cleared alarm with ID k, and writes the result to b. If the callback
@@ -362,8 +362,11 @@ func (r *Recorder) ChangeAlarm(k series.Key, change func(*series.Alarm) (keep bo
 	if keep && strings.HasPrefix(a.Type, alarmrule.TypePrefix) {
 		return nil, ErrOfRule
 	}
-	if keep && (r.alarms[a.Type] != nil || len(r.alarms) >= MaxAlarms) {
+	if keep && r.alarms[a.Type] != nil {
 		return nil, ErrReopened
+	}
+	if keep && len(r.alarms) >= MaxAlarms {
+		return nil, errors.Join(ErrReopened, ErrAlarms)
 	}
 	occupied, err := r.view().hasEvent(a.First)
 	if err != nil {

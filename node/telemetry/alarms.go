@@ -129,6 +129,7 @@ type alarmArgs struct {
 	Status   series.Status      `json:"status,omitempty"`
 	Other    platform.Fragments `json:"other,omitempty"`
 	Delete   bool               `json:"delete,omitempty"`
+	If       *reportArgs        `json:"if,omitempty"` // if set, an alarm that does not match is treated as missing
 }
 
 var changeAlarm = owner.New("changeAlarm", owner.Again, (*Service).changeAlarm)
@@ -140,7 +141,7 @@ func (s *Service) UpdateAlarm(ctx context.Context, id string, c platform.AlarmCh
 		return platform.Alarm{}, noAlarm(id)
 	}
 	defer s.forgetAlarmCounts(s.tenant)
-	made, err := changeAlarm.Call(ctx, s, alarmArgs{keyArgs{id}, c.Text, c.Severity, c.Status, c.Other, false})
+	made, err := changeAlarm.Call(ctx, s, alarmArgs{keyArgs: keyArgs{id}, Text: c.Text, Severity: c.Severity, Status: c.Status, Other: c.Other})
 	if err != nil {
 		return platform.Alarm{}, err
 	}
@@ -172,6 +173,9 @@ func (s *Service) changeAlarmAt(ctx context.Context, at owner.Here, k series.Key
 	made, err = owner.Result(func(made *report) error {
 		return s.write(ctx, at, k.Device, asChange, func(now time.Time, r *history.Recorder, b *wire.Batch) error {
 			changed, err := r.ChangeAlarm(k, func(old *series.Alarm) (keep bool, err error) {
+				if a.If != nil && !(a.If.coversTime(old.Time) && a.If.matchesAlarm(old)) {
+					return true, noAlarm(a.ID)
+				}
 				if a.Delete {
 					return false, nil
 				}
@@ -197,9 +201,6 @@ func (s *Service) changeAlarmAt(ctx context.Context, at owner.Here, k series.Key
 			return err
 		})
 	})
-	if errors.Is(err, history.ErrReopened) {
-		err = backend.Refuse(backend.ErrUnprocessable, "This alarm must stay CLEARED, because its source has another open alarm of the same type.")
-	}
 	if err == nil && made.Stored == nil {
 		err = noAlarm(a.ID)
 	}

@@ -22,8 +22,8 @@ const changesAtOnce = 64
 // UpdateAlarms sets the status of all alarms that match the filter. It implements backend.Telemetry.
 func (s *Service) UpdateAlarms(ctx context.Context, f backend.AlarmFilter, to series.Status) error {
 	defer s.forgetAlarmCounts(s.tenant)
-	c := bulkChange{service: s, change: func(id string) error {
-		return changeAlarm.Do(ctx, s, alarmArgs{keyArgs: keyArgs{id}, Status: to})
+	c := bulkChange{service: s, change: func(id string, condition *reportArgs) error {
+		return changeAlarm.Do(ctx, s, alarmArgs{keyArgs: keyArgs{id}, Status: to, If: condition})
 	}}
 	// Alarms that already have the status are left out, so that a repeated request continues where the last one ended.
 	open, found := needingChange(f, to, series.Active, series.Acknowledged)
@@ -54,8 +54,8 @@ func needingChange(f backend.AlarmFilter, target series.Status, statuses ...seri
 // DeleteAlarms deletes all alarms that match the filter. It implements backend.Telemetry.
 func (s *Service) DeleteAlarms(ctx context.Context, f backend.AlarmFilter) error {
 	defer s.forgetAlarmCounts(s.tenant)
-	c := bulkChange{service: s, change: func(id string) error {
-		return changeAlarm.Do(ctx, s, alarmArgs{keyArgs: keyArgs{id}, Delete: true})
+	c := bulkChange{service: s, change: func(id string, condition *reportArgs) error {
+		return changeAlarm.Do(ctx, s, alarmArgs{keyArgs: keyArgs{id}, Delete: true, If: condition})
 	}}
 	if err := c.applyToAlarms(ctx, f); err != nil {
 		return err
@@ -65,21 +65,23 @@ func (s *Service) DeleteAlarms(ctx context.Context, f backend.AlarmFilter) error
 
 // DeleteEvents deletes all events that match the filter. It implements backend.Telemetry.
 func (s *Service) DeleteEvents(ctx context.Context, f backend.ReportFilter) error {
-	c := bulkChange{service: s, change: func(id string) error {
-		return changeEvent.Do(ctx, s, changeArgs{keyArgs{id}, nil})
+	c := bulkChange{service: s, change: func(id string, condition *reportArgs) error {
+		return changeEvent.Do(ctx, s, changeArgs{keyArgs: keyArgs{id}, If: condition})
 	}}
-	if _, err := c.applyByPage(ctx, &f, reportArgs{}); err != nil {
+	if _, err := c.applyByPage(ctx, &f, reportArgs{}, changesAtOnce); err != nil {
 		return err
 	}
 	return c.result()
 }
 
-// bulkChange applies one change to many alarms or events. It ignores an item that no longer exists. If the change of an
+// bulkChange applies one change to many alarms or events. It ignores an item that no longer exists or matches. If the change of an
 // item is rejected, for example because an alarm cannot be reopened, it continues with the others, and the method result
 // reports the rejection. Any other error stops the work.
 type bulkChange struct {
 	service *Service
-	change  func(id string) error
+	// change changes one item if it still meets the condition. The item may have changed since it was listed, and its ID
+	// may even belong to a new item, so the shard must check the condition in the same turn as it writes.
+	change func(id string, condition *reportArgs) error
 
 	mu       sync.Mutex
 	rejected map[string]error // by the item's ID
@@ -95,7 +97,7 @@ type bulkChange struct {
 func (c *bulkChange) applyToAlarms(ctx context.Context, f backend.AlarmFilter) error {
 	began := time.Now()
 	f.Revert = false
-	pages, err := c.applyByPage(ctx, &f.ReportFilter, alarmsOf(f))
+	pages, err := c.applyByPage(ctx, &f.ReportFilter, alarmsOf(f), changesAtOnce)
 	if err != nil || pages == 1 {
 		return err
 	}
@@ -103,16 +105,17 @@ func (c *bulkChange) applyToAlarms(ctx context.Context, f backend.AlarmFilter) e
 	if f.Created.To.IsZero() || began.Before(f.Created.To) {
 		f.Created.To = began
 	}
-	_, err = c.applyByPage(ctx, &f.ReportFilter, alarmsOf(f))
+	_, err = c.applyByPage(ctx, &f.ReportFilter, alarmsOf(f), changesAtOnce)
 	return err
 }
 
-// applyByPage changes the items of one page concurrently, and then reads the next page. A request that times out has
+// applyByPage changes the items of one page, up to atOnce of them concurrently, and then reads the next page. A request that times out has
 // therefore still made progress. It returns the number of pages.
-func (c *bulkChange) applyByPage(ctx context.Context, f *backend.ReportFilter, a reportArgs) (pages int, err error) {
+func (c *bulkChange) applyByPage(ctx context.Context, f *backend.ReportFilter, a reportArgs, atOnce int) (pages int, err error) {
+	condition := a.matching(f)
 	err = c.service.eachPageOfIDs(ctx, f, a, func(found []string) error {
 		pages++
-		return c.apply(ctx, found, changesAtOnce)
+		return c.apply(ctx, found, &condition, atOnce)
 	})
 	return pages, err
 }
@@ -121,13 +124,12 @@ func (c *bulkChange) applyByPage(ctx context.Context, f *backend.ReportFilter, a
 // have only one open alarm of each type.
 func (c *bulkChange) reopen(ctx context.Context, f backend.AlarmFilter) error {
 	f.Revert = false
-	return c.service.eachPageOfIDs(ctx, &f.ReportFilter, alarmsOf(f), func(found []string) error {
-		return c.apply(ctx, found, 1)
-	})
+	_, err := c.applyByPage(ctx, &f.ReportFilter, alarmsOf(f), 1)
+	return err
 }
 
 // apply changes the items with the given IDs, up to atOnce of them concurrently.
-func (c *bulkChange) apply(ctx context.Context, items []string, atOnce int) error {
+func (c *bulkChange) apply(ctx context.Context, items []string, condition *reportArgs, atOnce int) error {
 	work, going := errgroup.WithContext(ctx)
 	work.SetLimit(atOnce)
 	for _, id := range items {
@@ -135,7 +137,7 @@ func (c *bulkChange) apply(ctx context.Context, items []string, atOnce int) erro
 			if err := going.Err(); err != nil {
 				return err
 			}
-			err := c.change(id)
+			err := c.change(id, condition)
 			if errors.Is(err, backend.ErrUnprocessable) {
 				c.reject(id, err)
 			} else if !isNotFound(err) {

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
@@ -195,5 +196,93 @@ func TestBulkReopeningTakesTheNewestAndReportsTheRest(t *testing.T) {
 	want := fmt.Sprintf("except %d. It was rejected for the ID %s: This alarm must stay CLEARED", len(rejected), slices.Min(rejected))
 	if !errors.Is(err, backend.ErrUnprocessable) || !strings.Contains(message, want) {
 		t.Errorf("the request ended with %v, want %q", err, want)
+	}
+}
+
+// Each case changes an item after the bulk request has listed it, but before the request writes to it.
+func TestBulkChangesSpareWhatNoLongerMatches(t *testing.T) {
+	const source = 1
+	type node = *telemetrytest.Node
+	open := backend.AlarmFilter{Statuses: []series.Status{series.Active, series.Acknowledged}}
+	major := backend.AlarmFilter{Severities: []series.Severity{series.Major}}
+	update := func(c platform.AlarmChange) func(*testing.T, node, string) {
+		return func(t *testing.T, n node, id string) { must[platform.Alarm](t)(n.UpdateAlarm(t.Context(), id, c)) }
+	}
+	for name, c := range map[string]struct {
+		bulk      func(context.Context, node) error
+		meanwhile func(t *testing.T, n node, id string)
+		want      series.Status
+	}{
+		"a cleared alarm is not reopened": {
+			func(ctx context.Context, n node) error { return n.UpdateAlarms(ctx, open, series.Acknowledged) },
+			update(platform.AlarmChange{Status: series.Cleared}), series.Cleared,
+		},
+		"an escalated alarm is not cleared": {
+			func(ctx context.Context, n node) error { return n.UpdateAlarms(ctx, major, series.Cleared) },
+			update(platform.AlarmChange{Severity: series.Critical}), series.Active,
+		},
+		"a repeated alarm is not deleted as old": {
+			func(ctx context.Context, n node) error {
+				old := backend.ReportFilter{At: backend.Span{To: time.Now().Add(-time.Minute)}}
+				return n.DeleteAlarms(ctx, backend.AlarmFilter{ReportFilter: old})
+			},
+			func(t *testing.T, n node, _ string) { raise(t, n, source, "leak", time.Now()) }, series.Active,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				n := newNode()
+				id := raise(t, n, source, "leak", time.Now().Add(-time.Hour)).ID
+				runBehind(t, n, func() { c.meanwhile(t, n, id) }, func() error { return c.bulk(t.Context(), n) })
+				if got := must[platform.Alarm](t)(n.Alarm(t.Context(), id)); got.Status != c.want {
+					t.Errorf("the alarm is %s, want %s", got.Status, c.want)
+				}
+			})
+		})
+	}
+}
+
+func TestBulkDeletionSparesAnEventThatInheritsAnID(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode()
+		junk := platform.Event{Source: 1, Type: "junk", Text: "x", Time: time.Now()}
+		id := must[platform.Event](t)(n.CreateEvent(t.Context(), junk)).ID
+		resume := n.Pause()
+		go func() { _ = n.DeleteEvent(t.Context(), id) }() // the new event gets the ID only if this succeeds
+		synctest.Wait()
+		time.AfterFunc(time.Second, resume)
+		successor := junk
+		successor.Type = "keep"
+		runBehind(t, n,
+			func() { successor = must[platform.Event](t)(n.CreateEvent(t.Context(), successor)) },
+			func() error { return n.DeleteEvents(t.Context(), backend.ReportFilter{Types: []string{"junk"}}) })
+		if left := countEvents(t, n); successor.ID != id || left != 1 {
+			t.Errorf("the event %s has replaced %s, and %d events are left", successor.ID, id, left)
+		}
+	})
+}
+
+// runBehind starts a write, and runs a bulk change that reads before that write is committed, and writes after it.
+func runBehind(t *testing.T, n *telemetrytest.Node, write func(), bulk func() error) {
+	t.Helper()
+	time.AfterFunc(time.Second, n.Pause())
+	go write()
+	synctest.Wait()
+	if err := bulk(); err != nil {
+		t.Fatal(err)
+	}
+	synctest.Wait()
+}
+
+func TestReopeningNamesTheLimitOfOpenAlarms(t *testing.T) {
+	n := newNode()
+	cleared := raise(t, n, 1, "leak", now)
+	must[platform.Alarm](t)(n.UpdateAlarm(t.Context(), cleared.ID, platform.AlarmChange{Status: series.Cleared}))
+	for i := range history.MaxAlarms {
+		raise(t, n, 1, fmt.Sprint("type", i), now)
+	}
+	_, err := n.UpdateAlarm(t.Context(), cleared.ID, platform.AlarmChange{Status: series.Active})
+	if !errors.Is(err, backend.ErrUnprocessable) || !strings.Contains(err.Error(), "limit of 1000 open alarms") {
+		t.Errorf("reopening ended with %v", err)
 	}
 }

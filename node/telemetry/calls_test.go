@@ -21,7 +21,7 @@ func TestArgumentsAreGolden(t *testing.T) {
 		`{"Since":[1,2,3],"Default":4,"Rules":[{"Data":1,"Type":"t","Fragment":"f","Source":7,"Since":5}]}`:     Kept{[3]int64{1, 2, 3}, Alarms, []Rule{{Measurements, "t", "f", 7, 5}}},
 		`{"device":7,"new":[{}]}`:                       newArgs{7, []json.RawMessage{[]byte("{}")}},
 		`{"id":"a","text":"x","severity":2,"status":3}`: alarmArgs{keyArgs: keyArgs{"a"}, Text: &text, Severity: series.Major, Status: series.Cleared},
-		`{"id":"a","change":{"text":"x"}}`:              changeArgs{keyArgs{"a"}, &platform.EventChange{Text: &text}},
+		`{"id":"a","change":{"text":"x"}}`:              changeArgs{keyArgs: keyArgs{"a"}, Change: &platform.EventChange{Text: &text}},
 		`{"id":"a","head":{"upload":1,"part":2,"length":3},"name":"n","type":"t","replace":true}`: fileArgs{keyArgs{"a"}, &binaries.Head{Upload: 1, Part: 2, Length: 3}, "n", "t", true},
 		`{"device":7,"type":"t","from":1,"to":2}`:                                                 removeArgs{Device: 7, Type: "t", From: 1, To: 2},
 		`{"items":[{"id":"a","shape":0,"row":"AQ=="}]}`:                                           part{Items: []item{{ID: "a", Row: []byte{1}}}},
@@ -37,6 +37,9 @@ func TestArgumentsAreGolden(t *testing.T) {
 		`{"shard":0,"from":0,"to":0,"limit":1,"groups":[7,9]}`: reportArgs{Limit: 1, Groups: []ids.Object{7, 9}},
 		`{"shard":3,"groups":[7]}`:                             groupAlarmsArgs{shardArgs{3}, []ids.Object{7}},
 		`{"total":0,"groups":null,"skipped":2}`:                shardAlarms{Skipped: 2},
+
+		`{"id":"a","delete":true,"if":{"shard":0,"from":1,"to":2,"limit":0}}`: alarmArgs{keyArgs: keyArgs{"a"}, Delete: true, If: &reportArgs{From: 1, To: 2}},
+		`{"id":"a","if":{"shard":0,"from":1,"to":2,"limit":0}}`:               changeArgs{keyArgs: keyArgs{"a"}, If: &reportArgs{From: 1, To: 2}},
 	} {
 		if got, err := owner.Encode(nil, args); err != nil || string(got) != want+"\n" {
 			t.Errorf("%s, %v; want %s", got, err, want)

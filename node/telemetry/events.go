@@ -23,9 +23,8 @@ import (
 // sources, and returns them in list order. The result can be longer than the page, which shows that
 // another page follows.
 func (s *Service) list(ctx context.Context, f *backend.ReportFilter, p backend.Page, a reportArgs) (all []report, total int64, err error) {
-	a.Types, a.Fragment, a.Value, a.Created, a.Updated, a.Revert = f.Types, f.Fragment, f.Value, f.Created, f.Updated, !f.Revert
-	a.From = unix(f.At.From, 0)
-	a.To = unix(f.At.To, series.MaxTime+1)
+	a = a.matching(f)
+	a.Revert = !f.Revert
 	a.Limit = p.Size + 1
 	a.Count = p.Total
 	a.Groups = f.Groups
@@ -229,6 +228,7 @@ func (s *Service) createEvent(ctx context.Context, at owner.Here, a *newArgs) (m
 type changeArgs struct {
 	keyArgs
 	Change *platform.EventChange `json:"change,omitempty"`
+	If     *reportArgs           `json:"if,omitempty"` // if set, an event that does not match is treated as missing
 }
 
 var changeEvent = owner.New("changeEvent", owner.Again, (*Service).changeEvent)
@@ -238,6 +238,9 @@ func (s *Service) changeEvent(ctx context.Context, at owner.Here, a *changeArgs)
 	made, err = owner.Result(func(made *report) error {
 		return s.write(ctx, at, k.Device, asChange, func(now time.Time, r *history.Recorder, b *wire.Batch) error {
 			e, err := r.ChangeEvent(k, func(e *series.Event) (keep bool, err error) {
+				if a.If != nil && !(a.If.coversTime(k.Time) && a.If.matchesEvent(e)) {
+					return true, noEvent(a.ID)
+				}
 				if a.Change == nil {
 					dropFile(b, k.Device, e)
 					return false, nil
@@ -289,7 +292,7 @@ func (s *Service) UpdateEvent(ctx context.Context, id string, c platform.EventCh
 	if err := s.changeable(ctx, id); err != nil {
 		return platform.Event{}, err
 	}
-	made, err := changeEvent.Call(ctx, s, changeArgs{keyArgs{id}, &c})
+	made, err := changeEvent.Call(ctx, s, changeArgs{keyArgs: keyArgs{id}, Change: &c})
 	if err != nil {
 		return platform.Event{}, err
 	}
@@ -302,7 +305,7 @@ func (s *Service) DeleteEvent(ctx context.Context, id string) error {
 	if err := s.changeable(ctx, id); err != nil {
 		return err
 	}
-	return changeEvent.Do(ctx, s, changeArgs{keyArgs{id}, nil})
+	return changeEvent.Do(ctx, s, changeArgs{keyArgs: keyArgs{id}})
 }
 
 // changeable returns an error unless id has the form of an event that can be changed. Lifecycle events,

@@ -110,7 +110,7 @@ func (f *lifecycleFinder) scan(prefix []byte) error {
 func (f *lifecycleFinder) matches(device ids.Object, t lifecycle.Type, at time.Time) bool {
 	r := series.Report{Type: t.String(), Created: at, Updated: at}
 	ms := at.UnixMilli()
-	return ms >= max(f.args.From, f.kept.reportCutoff(Events, device, &r)) && ms < f.args.To && f.matchesTypeAndTimes(&r)
+	return ms >= max(f.args.From, f.kept.reportCutoff(Events, device, &r)) && ms < f.args.To && f.args.matchesTypeAndTimes(&r)
 }
 
 func (f *lifecycleFinder) addRecord(device ids.Object, record []byte) error {

@@ -129,6 +129,10 @@ func refusal(err error) error {
 		return backend.Refuse(backend.ErrUnprocessable, "The source has reached the limit of 65536 items with the same millisecond timestamp.")
 	case errors.Is(err, history.ErrOfRule):
 		return backend.Refuse(backend.ErrUnprocessable, "This alarm must stay CLEARED, because only its alarm rule can raise it again.")
+	case errors.Is(err, history.ErrReopened) && errors.Is(err, history.ErrAlarms):
+		return backend.Refuse(backend.ErrUnprocessable, "This alarm must stay CLEARED, because its source has reached its limit of %d open alarms.", history.MaxAlarms)
+	case errors.Is(err, history.ErrReopened):
+		return backend.Refuse(backend.ErrUnprocessable, "This alarm must stay CLEARED, because its source has another open alarm of the same type.")
 	case errors.Is(err, history.ErrAlarms):
 		return backend.Refuse(backend.ErrLimit, "The source has reached its limit of %d alarms that are not cleared.", history.MaxAlarms)
 	}

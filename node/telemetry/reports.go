@@ -3,13 +3,11 @@ package telemetry
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"slices"
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
 	"dormouse/codec/ids"
-	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
@@ -116,7 +114,7 @@ func onlyOpen(statuses []series.Status) bool {
 // addOpen adds the matching open alarms, which are the alarms that have not been cleared, to the list.
 func (f *reportFinder) addOpen() error {
 	visit := func(a *series.Alarm) bool {
-		if a.Time >= f.args.From && a.Time < f.args.To {
+		if f.args.coversTime(a.Time) {
 			f.add(history.Report{Key: alarmPosition(a).Key, Alarm: a})
 		}
 		return f.ctx.Err() == nil
@@ -207,11 +205,11 @@ func (f *reportFinder) add(r history.Report) {
 	switch {
 	case f.kept.hides(r):
 		return
-	case f.args.Alarms && r.Alarm != nil && f.alarm(r.Alarm):
+	case f.args.Alarms && r.Alarm != nil && f.args.matchesAlarm(r.Alarm):
 		stored = r.Alarm.Append
 		id = r.Alarm.First
 		at = alarmPosition(r.Alarm)
-	case !f.args.Alarms && r.Event != nil && f.event(r.Event):
+	case !f.args.Alarms && r.Event != nil && f.args.matchesEvent(r.Event):
 		stored = r.Event.Append
 	default:
 		return
@@ -235,44 +233,4 @@ func (f *reportFinder) take(at position, id func() string, stored func([]byte) [
 		r.Stored = nil
 	}
 	f.list.add(at, r)
-}
-
-func (f *reportFinder) event(e *series.Event) bool {
-	if f.args.Fragment != platform.IsBinary || f.args.Value != nil {
-		return f.common(&e.Report)
-	}
-	return e.File != nil && f.matchesTypeAndTimes(&e.Report)
-}
-
-func (f *reportFinder) alarm(a *series.Alarm) bool {
-	return f.common(&a.Report) &&
-		(len(f.args.Severities) == 0 || slices.Contains(f.args.Severities, a.Severity)) &&
-		(len(f.args.Statuses) == 0 || slices.Contains(f.args.Statuses, a.Status))
-}
-
-func (f *reportFinder) common(r *series.Report) bool {
-	return f.matchesTypeAndTimes(r) && f.fragment(r)
-}
-
-// matchesTypeAndTimes reports whether an event or alarm matches the filters for type, creation time and update time. Unlike
-// reportFinder.common, it does not check the filter for a fragment (JSON field).
-func (f *reportFinder) matchesTypeAndTimes(r *series.Report) bool {
-	return (len(f.args.Types) == 0 || slices.Contains(f.args.Types, r.Type)) &&
-		f.args.Created.Has(r.Created) && f.args.Updated.Has(r.Updated)
-}
-
-func (f *reportFinder) fragment(r *series.Report) bool {
-	if f.args.Fragment == "" {
-		return true
-	}
-	members, err := platform.ParseFragments(r.Other)
-	raw := members.Get(f.args.Fragment)
-	if err != nil || raw == nil {
-		return false
-	}
-	if f.args.Value == nil {
-		return true
-	}
-	var text string
-	return json.Unmarshal(raw, &text) == nil && text == *f.args.Value
 }
