@@ -114,7 +114,11 @@ func TestLimitedUserChangesLittle(t *testing.T) {
 		d.as(d.ann, http.StatusForbidden, c[0], c[1], c[2])
 	}
 	d.as(d.ann, http.StatusOK, "PUT", platform.CurrentUserPath, d.as(d.ann, http.StatusOK, "GET", platform.CurrentUserPath, ""))
-	d.as(d.ann, http.StatusOK, "PUT", platform.AlarmsPath+"?status=ACTIVE", `{"status":"ACKNOWLEDGED"}`)
+	own := d.as(d.ann, http.StatusOK, "GET", platform.AlarmsPath+"/count?status=ACTIVE", "")
+	reply := must[apptest.Reply](t)(d.ann.Expect(http.StatusOK, "PUT", platform.AlarmsPath+"?status=ACTIVE", `{"status":"ACKNOWLEDGED"}`))
+	if changed := reply.Header.Get("Dormouse-Changed-Alarms"); changed != own || own == "0" {
+		t.Errorf("the response counts %q changed alarms, want %s", changed, own)
+	}
 	if active := d.do(http.StatusOK, "GET", platform.AlarmsPath+"/count?status=ACTIVE", ""); active != "2" {
 		t.Errorf("%s alarms are still active, want the 2 foreign ones", active)
 	}

@@ -70,6 +70,16 @@ type AlarmRaiser interface {
 	UpdateAlarms(ctx context.Context, f AlarmFilter, to series.Status) error
 }
 
+// AlarmUpdateCounter is the optional interface of a Telemetry that can tell how many alarms a bulk update has changed.
+type AlarmUpdateCounter interface {
+	// UpdateAndCountAlarms is like Telemetry.UpdateAlarms, and also returns the number of changed alarms.
+	// A wrapper returns errors.ErrUnsupported, and changes nothing, if the Telemetry behind it cannot count.
+	UpdateAndCountAlarms(ctx context.Context, f AlarmFilter, to series.Status) (changed int64, err error)
+}
+
+// ChangedAlarmsHeader is the response header of a bulk update that gives the number of changed alarms.
+const ChangedAlarmsHeader = "Dormouse-Changed-Alarms"
+
 // GroupAlarmCounter is the optional interface of a Telemetry that can count the alarms of device groups.
 type GroupAlarmCounter interface {
 	// AlarmGroupsIn is like Telemetry.AlarmGroups, but counts only the alarms of the given device

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -11,6 +12,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
+	"dormouse/node/backend"
 	"dormouse/node/internal/front/cmdtree"
 )
 
@@ -220,9 +222,9 @@ func (a *alarmsCommand) changeMatching(to series.Status, query url.Values) (chan
 		return changed, err
 	}
 	for left > 0 {
-		failed := a.ask(http.MethodPut, platform.AlarmsPath+"?"+query.Encode(), map[string]string{"status": to.String()}, nil)
+		n, failed := a.putStatus(to, query, left)
 		if failed == nil {
-			return changed + left, nil
+			return changed + n, nil
 		}
 		before := left
 		left, err = count()
@@ -232,6 +234,22 @@ func (a *alarmsCommand) changeMatching(to series.Status, query url.Values) (chan
 		changed += before - left
 	}
 	return changed, nil
+}
+
+// putStatus sends one bulk update, and returns the number of alarms that it changed. A node before 0.6.0 does not
+// report that number, and the result is then the number of alarms that matched beforehand.
+func (a *alarmsCommand) putStatus(to series.Status, query url.Values, matched int64) (changed int64, err error) {
+	body := strings.NewReader(`{"status":"` + to.String() + `"}`)
+	response, err := a.api.client().Send(context.Background(), http.MethodPut, platform.AlarmsPath+"?"+query.Encode(), nil, body)
+	if err != nil {
+		return 0, a.api.explain(err)
+	}
+	defer response.Body.Close()
+	reported := response.Header.Get(backend.ChangedAlarmsHeader)
+	if reported == "" {
+		return matched, nil
+	}
+	return strconv.ParseInt(reported, 10, 64)
 }
 
 // countOf formats a number with its noun, such as "1 alarm" or "2 alarms".

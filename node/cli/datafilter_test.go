@@ -101,6 +101,21 @@ func TestClearingManyAlarmsGoesOn(t *testing.T) {
 	}
 }
 
+// Five alarms match at first, but two of them stop matching before the node changes them.
+func TestClearingAlarmsPrintsTheNumberOfTheNode(t *testing.T) {
+	for header, want := range map[string]string{"3": "3 alarms cleared.\n", "": "5 alarms cleared.\n"} {
+		status, _, told := runAgainst(t, func(w http.ResponseWriter, r *http.Request) {
+			if r.Method == http.MethodPut && header != "" {
+				w.Header().Set("Dormouse-Changed-Alarms", header)
+			}
+			fmt.Fprint(w, 5)
+		}, "alarms", "clear", "--all")
+		if status != Done || told != want {
+			t.Errorf("with the header %q: status %d, %s", header, status, told)
+		}
+	}
+}
+
 const dashedID = "-g39wu4Rh2gBoqp_UAAAAA"
 
 func TestAlarmIDsMayBeginWithDashes(t *testing.T) {

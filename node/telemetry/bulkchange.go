@@ -1,11 +1,13 @@
 package telemetry
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -21,6 +23,13 @@ const changesAtOnce = 64
 
 // UpdateAlarms sets the status of all alarms that match the filter. It implements backend.Telemetry.
 func (s *Service) UpdateAlarms(ctx context.Context, f backend.AlarmFilter, to series.Status) error {
+	_, err := s.UpdateAndCountAlarms(ctx, f, to)
+	return err
+}
+
+// UpdateAndCountAlarms is like UpdateAlarms, and also returns the number of changed alarms. The number omits a change
+// whose confirmation was lost with a shard's leader. The method implements backend.AlarmUpdateCounter.
+func (s *Service) UpdateAndCountAlarms(ctx context.Context, f backend.AlarmFilter, to series.Status) (changed int64, err error) {
 	defer s.forgetAlarmCounts(s.tenant)
 	c := bulkChange{service: s, change: func(id string, condition *reportArgs) error {
 		return changeAlarm.Do(ctx, s, alarmArgs{keyArgs: keyArgs{id}, Status: to, If: condition})
@@ -28,17 +37,13 @@ func (s *Service) UpdateAlarms(ctx context.Context, f backend.AlarmFilter, to se
 	// Alarms that already have the status are left out, so that a repeated request continues where the last one ended.
 	open, found := needingChange(f, to, series.Active, series.Acknowledged)
 	if found {
-		if err := c.applyToAlarms(ctx, open); err != nil {
-			return err
-		}
+		err = c.applyToAlarms(ctx, open)
 	}
 	cleared, found := needingChange(f, to, series.Cleared)
-	if found {
-		if err := c.reopen(ctx, cleared); err != nil {
-			return err
-		}
+	if found && err == nil {
+		err = c.reopen(ctx, cleared)
 	}
-	return c.result()
+	return c.changed.Load(), cmp.Or(err, c.result())
 }
 
 // needingChange narrows a filter to those of the given statuses that it matches and that differ from the target
@@ -82,6 +87,8 @@ type bulkChange struct {
 	// change changes one item if it still meets the condition. The item may have changed since it was listed, and its ID
 	// may even belong to a new item, so the shard must check the condition in the same turn as it writes.
 	change func(id string, condition *reportArgs) error
+
+	changed atomic.Int64
 
 	mu       sync.Mutex
 	rejected map[string]error // by the item's ID
@@ -138,9 +145,12 @@ func (c *bulkChange) apply(ctx context.Context, items []string, condition *repor
 				return err
 			}
 			err := c.change(id, condition)
-			if errors.Is(err, backend.ErrUnprocessable) {
+			switch {
+			case err == nil:
+				c.changed.Add(1)
+			case errors.Is(err, backend.ErrUnprocessable):
 				c.reject(id, err)
-			} else if !isNotFound(err) {
+			case !isNotFound(err):
 				return err
 			}
 			return nil

@@ -149,9 +149,9 @@ func TestRepeatedBulkUpdateSkipsWhatIsDone(t *testing.T) {
 			defer cancel()
 			first := n.UpdateAlarms(ctx, backend.AlarmFilter{}, to)
 			defer n.Pause()()
-			second := n.UpdateAlarms(ctx, backend.AlarmFilter{}, to)
-			if first != nil || second != nil || countAlarms(t, n, to) != 1 {
-				t.Errorf("the change to %s ended with %v, and then with %v", to, first, second)
+			changed, second := n.UpdateAndCountAlarms(ctx, backend.AlarmFilter{}, to)
+			if first != nil || second != nil || changed != 0 || countAlarms(t, n, to) != 1 {
+				t.Errorf("the change to %s ended with %v, and then with %v and %d changes", to, first, second, changed)
 			}
 		})
 	}
@@ -186,10 +186,10 @@ func TestBulkReopeningTakesTheNewestAndReportsTheRest(t *testing.T) {
 	older := raise(t, n, spread(2), "smoke", now.Add(-time.Hour))
 	must[platform.Alarm](t)(n.UpdateAlarm(t.Context(), older.ID, platform.AlarmChange{Status: series.Cleared}))
 
-	err := n.UpdateAlarms(t.Context(), backend.AlarmFilter{}, series.Acknowledged)
+	changed, err := n.UpdateAndCountAlarms(t.Context(), backend.AlarmFilter{}, series.Acknowledged)
 	open := alarmIDs(t, n, backend.AlarmFilter{Statuses: []series.Status{series.Acknowledged}}, 10)
-	if want := []string{alarms[len(alarms)-1], older.ID}; !slices.Equal(open, want) {
-		t.Errorf("%q were reopened, want %q", open, want)
+	if want := []string{alarms[len(alarms)-1], older.ID}; !slices.Equal(open, want) || changed != 2 {
+		t.Errorf("%q were reopened and %d were counted, want %q", open, changed, want)
 	}
 	_, message := backend.Judge(err)
 	rejected := alarms[:len(alarms)-1]

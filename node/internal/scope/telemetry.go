@@ -2,6 +2,7 @@ package scope
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"dormouse/codec/ids"
@@ -146,6 +147,18 @@ func (t Telemetry) UpdateAlarms(ctx context.Context, f backend.AlarmFilter, to s
 		return err
 	}
 	return t.inner.UpdateAlarms(ctx, f, to)
+}
+
+// UpdateAndCountAlarms is like UpdateAlarms, and also returns the number of changed alarms.
+func (t Telemetry) UpdateAndCountAlarms(ctx context.Context, f backend.AlarmFilter, to series.Status) (changed int64, err error) {
+	counter, supported := t.inner.(backend.AlarmUpdateCounter)
+	if !supported {
+		return 0, errors.ErrUnsupported
+	}
+	if err := t.restrict(ctx, &f.ReportFilter); err != nil {
+		return 0, err
+	}
+	return counter.UpdateAndCountAlarms(ctx, f, to)
 }
 
 // ActiveAlarms counts the open alarms of a source in the scope.
