@@ -56,8 +56,15 @@ func (f *Fleet) deleteTree(ctx context.Context, id ids.Object, c backend.Cascade
 		return err
 	}
 	return runToEnd(ctx, func(ctx context.Context) error {
-		if err := removeObject.Do(ctx, f, objectArgs{ID: id}); err != nil {
+		// The leader's list includes what was added in the meantime. It is empty if the leader runs a release before 0.6.0,
+		// or if its first response was lost.
+		final, err := removeObject.Call(ctx, f, objectArgs{ID: id})
+		if err != nil {
 			return err
+		}
+		if len(final.Links)+len(final.Names) > 0 {
+			final.tenant = lost.tenant
+			lost = final
 		}
 		if name, _ := m.Fragments.Text("lwm2mEndpoint"); depth < maxDepth && (name != "" || m.Has("c8y_IsDevice")) {
 			services.NoteDeletion(ctx, cmp.Or(name, m.Name))
@@ -99,12 +106,21 @@ func (f *Fleet) deleteChildren(ctx context.Context, parent ids.Object, r platfor
 	}
 }
 
-var removeObject = owner.NewVoid("removeObject", owner.Gone, (*Fleet).removeObject)
+var removeObject = owner.New("removeObject", owner.Gone, (*Fleet).removeObject)
 
 // removeObject removes an object in one batch with its ends of relations and names, and with
-// what other services have of it. A device goes with all its records.
-func (f *Fleet) removeObject(ctx context.Context, at owner.Here, a *objectArgs) error {
-	return f.withObjectLocked(ctx, a.ID, func() error { return f.removeLocked(ctx, at, a.ID) })
+// what other services have of it. A device goes with all its records. It returns the relations and
+// external IDs that the object had at that moment.
+func (f *Fleet) removeObject(ctx context.Context, at owner.Here, a *objectArgs) (references, error) {
+	return owner.Result(func(lost *references) error {
+		return f.withObjectLocked(ctx, a.ID, func() (err error) {
+			*lost, err = f.readReferences(a.ID)
+			if err != nil {
+				return err
+			}
+			return f.removeLocked(ctx, at, a.ID)
+		})
+	})
 }
 
 func (f *Fleet) removeLocked(ctx context.Context, at owner.Here, id ids.Object) error {

@@ -135,9 +135,9 @@ func (f *Fleet) moveLocked(ctx context.Context, at owner.Here, id ids.Object, to
 // in another shard, which must be removed when the object leaves its tenant.
 type references struct {
 	tenant string
-	links  []relations.Link
-	stamps []relations.Stamp // one for each link
-	names  []names.Name
+	Links  []relations.Link  `json:"links,omitempty"`
+	Stamps []relations.Stamp `json:"stamps,omitempty"` // one for each link
+	Names  []names.Name      `json:"names,omitempty"`
 }
 
 // maxReferences is the maximum number of an object's parent-child relations that are deleted immediately when
@@ -151,13 +151,13 @@ func (f *Fleet) readReferences(id ids.Object) (refs references, err error) {
 	refs.tenant = f.whose.tenant
 	err = v.state.Scan(f.env.Shards.OfObject(id), wire.ClassRelation, key, wire.PrefixEnd(key), true, func(key, value []byte) bool {
 		if link, ok := relations.ParseKey(key); ok {
-			refs.links = append(refs.links, link)
-			refs.stamps = append(refs.stamps, relations.ParseStamp(value))
+			refs.Links = append(refs.Links, link)
+			refs.Stamps = append(refs.Stamps, relations.ParseStamp(value))
 		}
-		return len(refs.links) < maxReferences
+		return len(refs.Links) < maxReferences
 	})
 	if err == nil {
-		refs.names, err = v.namesOf(id)
+		refs.Names, err = v.namesOf(id)
 	}
 	return refs, err
 }
@@ -192,10 +192,10 @@ func (f *Fleet) OwnedSince(id ids.Object) (since time.Time, found bool, err erro
 // because a daily background cleanup deletes what remains.
 func (f *Fleet) removeReferences(ctx context.Context, refs references) {
 	former := f.In(refs.tenant)
-	for i, link := range refs.links {
-		former.tidy(ctx, link.Reverse(), refs.stamps[i])
+	for i, link := range refs.Links {
+		former.tidy(ctx, link.Reverse(), refs.Stamps[i])
 	}
-	for _, name := range refs.names {
+	for _, name := range refs.Names {
 		former.free(ctx, name)
 	}
 }

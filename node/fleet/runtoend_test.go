@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
@@ -79,4 +80,31 @@ func TestClaimOutlivesATimeout(t *testing.T) {
 			t.Errorf("the request ended with %v, and the lookup finds %+v, %v", err, found, lookupErr)
 		}
 	})
+}
+
+// The deletion reads the object's references while the write that adds one is still queued.
+func TestDeletionRemovesReferencesThatWereAddedMeanwhile(t *testing.T) {
+	for kind, add := range map[string]func(ctx context.Context, n *node, parent, child ids.Object) error{
+		"relation": func(ctx context.Context, n *node, parent, child ids.Object) error {
+			return n.AddChild(ctx, parent, platform.ChildAssets, child)
+		},
+		"external ID": func(ctx context.Context, n *node, _, child ids.Object) error {
+			return n.AddExternalID(ctx, platform.ExternalID{Type: "k", ID: "x", Object: child})
+		},
+	} {
+		inTime(t, func(t *testing.T, n *node) {
+			parent := thing(t, n.Fleet, "parent")
+			child := thing(t, n.Fleet, "child")
+			time.AfterFunc(2*time.Second, n.gate.Pause())
+			time.AfterFunc(time.Second, func() { time.AfterFunc(time.Minute, n.gate.Pause()) }) // holds the write to the child
+			added := make(chan error, 1)
+			go func() { added <- add(t.Context(), n, parent, child) }()
+			pass(30 * time.Second)
+			noFault(t, n.DeleteObject(t.Context(), child, backend.Cascade{}))
+			noFault(t, <-added)
+			if left := n.count(wire.ClassRelation) + n.count(wire.ClassName); left != 0 {
+				t.Errorf("%d records of the %s are left", left, kind)
+			}
+		})
+	}
 }

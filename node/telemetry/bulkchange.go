@@ -79,9 +79,9 @@ func (s *Service) DeleteEvents(ctx context.Context, f backend.ReportFilter) erro
 	return c.result()
 }
 
-// bulkChange applies one change to many alarms or events. It ignores an item that no longer exists or matches. If the change of an
-// item is rejected, for example because an alarm cannot be reopened, it continues with the others, and the method result
-// reports the rejection. Any other error stops the work.
+// bulkChange applies one change to many alarms or events. It ignores an item that no longer exists or matches. If the
+// change of an item is rejected, for example because an alarm cannot be reopened, it continues with the others, and the
+// method result reports the rejection. Any other error stops the work.
 type bulkChange struct {
 	service *Service
 	// change changes one item if it still meets the condition. The item may have changed since it was listed, and its ID
@@ -116,8 +116,8 @@ func (c *bulkChange) applyToAlarms(ctx context.Context, f backend.AlarmFilter) e
 	return err
 }
 
-// applyByPage changes the items of one page, up to atOnce of them concurrently, and then reads the next page. A request that times out has
-// therefore still made progress. It returns the number of pages.
+// applyByPage changes the items of one page, up to atOnce of them concurrently, and then reads the next page. A
+// request that times out has therefore still made progress. It returns the number of pages.
 func (c *bulkChange) applyByPage(ctx context.Context, f *backend.ReportFilter, a reportArgs, atOnce int) (pages int, err error) {
 	condition := a.matching(f)
 	err = c.service.eachPageOfIDs(ctx, f, a, func(found []string) error {
