@@ -106,9 +106,10 @@ func (f *Fleet) AddExternalID(ctx context.Context, e platform.ExternalID) error 
 		if err := claimName.Do(ctx, f, nameArgs{n}); err != nil {
 			return err
 		}
-		// Only these errors prove that the object's record was not written. After a timeout, it may still be committed.
 		err := giveName.Do(ctx, f, namedArgs{n})
-		if errors.Is(err, backend.ErrNotFound) || errors.Is(err, backend.ErrLimit) {
+		// If the outcome is unknown, the object's record may still be committed, and then needs its claim.
+		isUnknown := errors.Is(err, backend.ErrUnknown) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled)
+		if err != nil && !isUnknown {
 			f.free(ctx, n)
 		}
 		return err

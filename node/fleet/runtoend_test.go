@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/names"
 )
 
 // disconnectDuring runs a request whose client disconnects while the first write is still queued.
@@ -78,6 +79,19 @@ func TestClaimOutlivesATimeout(t *testing.T) {
 		found, lookupErr := n.ExternalID(t.Context(), "k", "x")
 		if !errors.Is(err, context.DeadlineExceeded) || lookupErr != nil || found != name {
 			t.Errorf("the request ended with %v, and the lookup finds %+v, %v", err, found, lookupErr)
+		}
+	})
+}
+
+// The claim is committed so late that the object's shard refuses the external ID with ErrBusy.
+func TestRefusedExternalIDCanBeAssignedAgainAtOnce(t *testing.T) {
+	inTime(t, func(t *testing.T, n *node) {
+		name := platform.ExternalID{Type: "k", ID: "x", Object: thing(t, n.Fleet, "a")}
+		time.AfterFunc(names.GiveWithin+time.Second, n.gate.Pause())
+		first := n.AddExternalID(t.Context(), name)
+		second := n.AddExternalID(t.Context(), name)
+		if !errors.Is(first, backend.ErrBusy) || second != nil {
+			t.Errorf("the request ended with %v, and its repetition with %v", first, second)
 		}
 	})
 }
