@@ -119,12 +119,33 @@ func (c *bulkChange) applyToAlarms(ctx context.Context, f backend.AlarmFilter) e
 // applyByPage changes the items of one page, up to atOnce of them concurrently, and then reads the next page. A
 // request that times out has therefore still made progress. It returns the number of pages.
 func (c *bulkChange) applyByPage(ctx context.Context, f *backend.ReportFilter, a reportArgs, atOnce int) (pages int, err error) {
+	if err := c.service.awaitTransfers(ctx, f.Sources...); err != nil {
+		return 0, err
+	}
 	condition := a.matching(f)
-	err = c.service.eachPageOfIDs(ctx, f, a, func(found []string) error {
+	for p := (backend.Page{Size: platform.MaxPageSize}); ; {
+		all, _, err := c.service.list(ctx, f, p, a)
+		if err != nil {
+			return pages, err
+		}
 		pages++
-		return c.apply(ctx, found, &condition, atOnce)
-	})
-	return pages, err
+		err = c.apply(ctx, storedIDs(all[:min(len(all), p.Size)]), &condition, atOnce)
+		if err != nil || len(all) <= p.Size {
+			return pages, err
+		}
+		p.Cursor = cursorBetween(&all[p.Size-1], &all[p.Size])
+	}
+}
+
+// storedIDs returns the IDs of events or alarms. It omits lifecycle events, such as registrations, because they cannot
+// be changed.
+func storedIDs(list []report) (found []string) {
+	for _, r := range list {
+		if _, stored := series.ParseID(r.ID); stored {
+			found = append(found, r.ID)
+		}
+	}
+	return found
 }
 
 // reopen changes the cleared alarms that match the filter. It changes one at a time, newest first, because a source can
@@ -177,28 +198,4 @@ func (c *bulkChange) result() error {
 	_, reason := backend.Judge(c.rejected[example])
 	return backend.Refuse(backend.ErrUnprocessable, "The request was applied to all matching items except %d. It was rejected for the ID %s: %s",
 		len(c.rejected), example, reason)
-}
-
-// eachPageOfIDs calls the function do with the IDs of all events or alarms that match the filter, one page at
-// a time. It omits lifecycle events, such as registrations, because they cannot be changed.
-func (s *Service) eachPageOfIDs(ctx context.Context, f *backend.ReportFilter, a reportArgs, do func(ids []string) error) error {
-	if err := s.awaitTransfers(ctx, f.Sources...); err != nil {
-		return err
-	}
-	for p := (backend.Page{Size: platform.MaxPageSize}); ; {
-		all, _, err := s.list(ctx, f, p, a)
-		if err != nil {
-			return err
-		}
-		var found []string
-		for _, r := range all[:min(len(all), p.Size)] {
-			if _, stored := series.ParseID(r.ID); stored {
-				found = append(found, r.ID)
-			}
-		}
-		if err := do(found); err != nil || len(all) <= p.Size {
-			return err
-		}
-		p.Cursor = cursorBetween(&all[p.Size-1], &all[p.Size])
-	}
 }
