@@ -26,10 +26,12 @@ const (
 	Sixth Level = 6
 	// Seventh is the level of release 0.6.0. The pages in docs/formats say what it adds.
 	Seventh Level = 7
+	// Eighth is the level of release 0.7.0. The pages in docs/formats say what it adds.
+	Eighth Level = 8
 )
 
 // newest is the highest level of this source.
-const newest = Seventh
+const newest = Eighth
 
 // Synthetic is the level behind the newest. No release has it: it stands for the
 // next one in tests of upgrades, and is read and written by programs that were linked

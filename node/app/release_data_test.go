@@ -25,7 +25,7 @@ import (
 
 // classesSince are the classes of records that each format level added (docs/formats/batch.md).
 // The index of operations is left out, because a release writes it only after a minute.
-var classesSince = map[int]string{1: "ACEFJKLNRTUabcdefhijkmopqstuvwx", 2: "BDGHIMQSVWYZ", 3: "OPXyz~", 4: "^{|}", 5: "_", 6: "["}
+var classesSince = map[int]string{1: "ACEFJKLNRTUabcdefhijkmopqstuvwx", 2: "BDGHIMQSVWYZ", 3: "OPXyz~", 4: "^{|}", 5: "_", 6: "[", 7: ""}
 
 // holdsEveryClass checks that a stopped node has records of all classes of a format level.
 // It opens a copy, so that the release's files stay as they are.
