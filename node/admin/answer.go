@@ -76,6 +76,9 @@ func (s *site) refuse(w http.ResponseWriter, r *http.Request, area string, err e
 	if fields := backend.RejectedFields(err); len(fields) > 0 {
 		body = appendField(body, "fieldErrors", fields)
 	}
+	if effects := backend.UnconfirmedEffects(err); len(effects) > 0 {
+		body = appendField(body, "unconfirmed", effects)
+	}
 	answer{status: v.Status, media: "error", body: body}.write(w, r)
 }
 

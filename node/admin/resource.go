@@ -134,7 +134,7 @@ func (s *site) serve(res resource, w http.ResponseWriter, r *http.Request) {
 		s.refuse(w, r, res.area, err)
 		return
 	}
-	r = caller
+	r = withConfirmations(caller)
 	if err := s.checkRequest(res, m, w, r, name); err != nil {
 		s.refuse(w, r, res.area, err)
 		return

@@ -57,6 +57,9 @@ type api struct {
 	media    string // of bodies; "": application/json
 	once     string // the Idempotency-Key of a request that may be repeated, "" for none
 
+	confirmed []string                           // the codes of --confirm
+	askUser   func([]platform.Effect) (yes bool) // nil without a terminal
+
 	warnings *log.Logger // prints the Warning headers of responses, which may arrive concurrently
 }
 
@@ -73,14 +76,21 @@ func (p *people) withLoginFlags(own func(*flagSet)) func(*flagSet) {
 			"environment variable "+UserVariable+", or "+DefaultUser+" if that is not set. "+
 			"The password is read from "+PasswordVariable+", or prompted for at a terminal. "+
 			"If you omit this flag and set "+TokenVariable+", that token is used instead of a user name and password")
-		cmdtree.MarkCommon(f, "api", "user")
+		f.StringSliceVar(&p.confirmed, "confirm", nil, "accept the harmful effect with this `CODE`, for which the node would otherwise "+
+			"reject the command. The rejection names the code. At a terminal, the command asks you instead. Separate several codes with commas")
+		cmdtree.MarkCommon(f, "api", "user", "confirm")
 	}
 }
 
 // openAPI sets p.api by the flags of the login. It sends no request.
 func (p *people) openAPI() (err error) {
 	p.api, err = p.newAPI(p.apiURL, p.login)
-	return err
+	if err != nil {
+		return err
+	}
+	p.api.confirmed = p.confirmed
+	p.api.askUser = p.askAboutEffects()
+	return nil
 }
 
 // newAPI takes what the flags say, else what the environment does.
@@ -210,7 +220,7 @@ func (a *api) RoundTrip(request *http.Request) (*http.Response, error) {
 		}
 		request.SetBasicAuth(a.user, password)
 	}
-	response, err := send(request)
+	response, err := a.sendConfirmed(request, send)
 	if err != nil {
 		return nil, apiError{0, err}
 	}
@@ -243,6 +253,8 @@ func (a *api) explain(err error) error {
 		return a.unauthorized()
 	case a.wantsTLS(answer):
 		return fmt.Errorf("the node requires HTTPS at this address: use %s", a.withScheme("https"))
+	case len(answer.Unconfirmed()) > 0:
+		return apiError{answer.Status, errUnconfirmed(answer.Unconfirmed())}
 	case malformed != nil || fault.Message == "":
 		return apiError{answer.Status, fmt.Errorf("the server responded with HTTP status %d %s", answer.Status, http.StatusText(answer.Status))}
 	}

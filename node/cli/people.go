@@ -15,8 +15,9 @@ import (
 type people struct {
 	System
 	api           *api
-	needsAPI      bool   // api is opened before a verb runs
-	apiURL, login string // the values of --api and --user
+	needsAPI      bool     // api is opened before a verb runs
+	apiURL, login string   // the values of --api and --user
+	confirmed     []string // the values of --confirm
 	arguments     []string
 	flags         *flagSet
 	tenant        string // of the users: "" is one's own

@@ -68,6 +68,9 @@ func (c *Client) Send(ctx context.Context, method, path string, header http.Head
 	} else if c.config.User != "" {
 		r.SetBasicAuth(c.config.User, c.config.Password)
 	}
+	for _, code := range confirmedCodes(ctx) {
+		r.Header.Add(platform.ConfirmHeader, code)
+	}
 	for name, values := range header {
 		r.Header[http.CanonicalHeaderKey(name)] = values
 	}

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"sync"
 
+	"dormouse/node/client"
 	"dormouse/node/internal/configcheck"
 )
 
@@ -24,7 +25,8 @@ type headerWarningsKey struct{}
 // runAction runs the action of a form, and adds the API's Warning headers to the warnings of the visit.
 func runAction(v *Visit, do FormAction) (next string, err error) {
 	collected := new(headerWarnings)
-	v.Request = v.WithContext(context.WithValue(v.Context(), headerWarningsKey{}, collected))
+	ctx := client.Confirm(v.Context(), v.PostForm[confirmedField]...)
+	v.Request = v.WithContext(context.WithValue(ctx, headerWarningsKey{}, collected))
 	next, err = do(v)
 	v.Warnings = append(v.Warnings, collected.texts...)
 	return next, err

@@ -1,0 +1,13 @@
+package platform
+
+// ConfirmHeader is the request header with which a client accepts harmful effects. Its value is a list of their codes,
+// separated by commas.
+const ConfirmHeader = "Dormouse-Confirm"
+
+// Effect describes a harmful effect that a request would have. The response that rejects such a request lists the
+// effects in its JSON field "unconfirmed".
+type Effect struct {
+	Code    string           `json:"code"`             // identifies the kind of effect, such as "expire-data"
+	Message string           `json:"message"`          // says in complete sentences what would happen, with the numbers
+	Counts  map[string]int64 `json:"counts,omitempty"` // the numbers of the message, such as {"devices": 12}
+}
