@@ -1,7 +1,7 @@
 // Package omameter describes the OMA meter objects 10262 to 10285, and parses their payloads. It has no
 // side effects. It provides no units, because neither the objects nor the payloads specify any.
 //
-// A payload is the byte 02 followed by one CBOR array:
+// A payload is one CBOR array, with or without the byte 02 before it:
 //
 //	intervals      [object, instance, block] or [object, instance, [block, …]]
 //	  block        [time, period, [value, …]], where a value is a number or [number, …]

@@ -28,14 +28,13 @@ func (p *parser) fail(format string, args ...any) {
 	}
 }
 
-// readArray returns the items of the top-level CBOR array in the payload b, which must not be empty.
+// readArray returns the items of the top-level CBOR array in b.
 func (p *parser) readArray(b []byte) []item {
-	if b[0] != cborMark {
-		p.fail("02 as the first byte, found %02x", b[0])
-		return nil
-	}
-	r := cbor.NewReader(b[1:])
+	r := cbor.NewReader(b)
 	top := p.readItem(r, maxDepth)
+	if top.kind != cbor.KindArray {
+		p.fail("a CBOR array, with or without the byte 02 before it")
+	}
 	if r.End() != nil {
 		p.fail("a single array with no bytes after it")
 	}

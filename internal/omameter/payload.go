@@ -19,7 +19,7 @@ const (
 // MaxTime is the last second of the year 9999, in Unix seconds. No time in a Payload is later.
 const MaxTime = 253402300799
 
-// cborMark is the first byte of a payload, and indicates that CBOR follows.
+// cborMark indicates that CBOR follows. The reference firmware begins a payload with it, but other meters omit it.
 const cborMark = 0x02
 
 // Payload is one parsed delivery of a meter. It contains either interval readings or the entries for
@@ -50,10 +50,11 @@ type Entry struct {
 }
 
 // Parse parses a meter payload, omitting blocks without values. It returns the zero Payload for input
-// that carries no new data: empty input, the single byte 02, or an interval payload that ends after the
+// that carries no new data: no array, an empty array, or an interval payload that ends after the
 // instance. An error describes what was expected.
 func Parse(b []byte) (Payload, error) {
-	if len(b) == 0 || len(b) == 1 && b[0] == cborMark || endsAfterInstance(b) {
+	b = bytes.TrimPrefix(b, []byte{cborMark})
+	if len(b) == 0 || endsAfterInstance(b) {
 		return Payload{}, nil
 	}
 	var p parser
@@ -69,7 +70,7 @@ func Parse(b []byte) (Payload, error) {
 // sends it when it has recorded intervals and none of them is due for delivery.
 func endsAfterInstance(b []byte) bool {
 	const arrayOfThree = 0x83
-	head, found := bytes.CutPrefix(b, []byte{cborMark, arrayOfThree})
+	head, found := bytes.CutPrefix(b, []byte{arrayOfThree})
 	if !found {
 		return false
 	}
@@ -85,6 +86,9 @@ func endsAfterInstance(b []byte) bool {
 // second item cannot be used for this, because 2 and 3 are both valid instance IDs and the codes for the
 // kinds of logs.
 func (p *parser) readPayload(top []item) Payload {
+	if len(top) == 0 {
+		return Payload{}
+	}
 	if len(top) != 3 && len(top) != 4 {
 		p.fail("an array of 3 or 4 items")
 		return Payload{}

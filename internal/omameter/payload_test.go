@@ -1,6 +1,7 @@
 package omameter
 
 import (
+	"bytes"
 	"encoding/hex"
 	"fmt"
 	"strings"
@@ -19,6 +20,7 @@ func fromHex(t testing.TB, text string) []byte {
 var payloads = []struct{ name, hex, want string }{
 	{"empty", "", "{0 0 [] 0 0 []}"},
 	{"no news", "02", "{0 0 [] 0 0 []}"},
+	{"empty array", "02 80", "{0 0 [] 0 0 []}"},
 	{"one block", "02 83 19281a 01 83 T 190708 83 0c 00 19012c", "{10266 1 [{T 1800 [[12] [0] [300]]}] 0 0 []}"},
 	{"two blocks", "02 83 19281a 01 82 83T190708810c 831a6955d5201907088107", "{10266 1 [{T 1800 [[12]]} {1767232800 1800 [[7]]}] 0 0 []}"},
 	{"indefinite", "02 9f 19281a 03 9f 9f T 05 9f 9f0809ff 9f07ff ff ff ff ff", "{10266 3 [{T 5 [[8 9] [7]]}] 0 0 []}"},
@@ -41,6 +43,10 @@ func TestParse(t *testing.T) {
 		if got := strings.ReplaceAll(fmt.Sprint(p), "1767225600", "T"); err != nil || got != c.want {
 			t.Errorf("%s: %s, %v; want %s", c.name, got, err, c.want)
 		}
+		bare, err := Parse(bytes.TrimPrefix(b, []byte{cborMark}))
+		if err != nil || fmt.Sprint(bare) != fmt.Sprint(p) {
+			t.Errorf("%s, without the first byte: %v, %v; want %v", c.name, bare, err, p)
+		}
 		for n := 2; n < len(b); n++ {
 			endsAfterInstance := n == 6 && b[1] == 0x83 && b[2] == 0x19
 			if _, err := Parse(b[:n]); (err == nil) != endsAfterInstance {
@@ -52,10 +58,10 @@ func TestParse(t *testing.T) {
 
 func TestParseRefusesOtherLayouts(t *testing.T) {
 	for text, want := range map[string]string{
-		"01 281a":                                         "02 as the first byte, found 01",
+		"01 281a":                                         "a CBOR array",
 		"02 83 1869 02 80 00":                             "no bytes after it",
 		"02 83 1869":                                      "well-formed CBOR",
-		"02 05":                                           "3 or 4 items",
+		"02 81 05":                                        "3 or 4 items",
 		"02 818181818181 00":                              "at most 5 levels deep",
 		"02 84 19281a 01 T 01":                            "[object, instance, blocks]",
 		"02 83 1a00010000 01 80":                          "an object ID or an event code",
