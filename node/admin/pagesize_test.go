@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/backend"
 )
 
@@ -72,5 +73,33 @@ func TestAuditPages(t *testing.T) {
 	}
 	if got := w.listed(platform.AuditPath+"?pageSize=2&currentPage=2", platform.AuditRecordsList, "id"); got != strings.Join(all[2:4], " ") {
 		t.Errorf("the second page is %s", got)
+	}
+}
+
+func TestATableOfMeasurementsIsWholeOrRejected(t *testing.T) {
+	suite.Integration(t)
+	w, fill := inhabited(t, "")
+	start := time.Now().UTC().Add(-24 * time.Hour)
+	post := func(first, count int) {
+		items := make([]string, count)
+		for i := range items {
+			at := start.Add(time.Duration(first+i) * time.Second).Format(time.RFC3339)
+			items[i] = fmt.Sprintf(`{"source":{"id":%q},"time":%q,"type":"many","many":{"v":{"value":1}}}`, fill["id"], at)
+		}
+		w.want(201, "POST", platform.MeasurementsPath, `{"measurements":[`+strings.Join(items, ",")+`]}`)
+	}
+	const limit = 50_000
+	for first := 0; first < limit; first += 1000 {
+		post(first, 1000)
+	}
+	path := platform.MeasurementsPath + "?type=many&format=csv"
+	file := w.want(200, "GET", path, "", "Accept-Encoding: identity").body
+	if rows := strings.Count(file, "many.v"); rows != limit {
+		t.Errorf("the file has %d rows, want %d", rows, limit)
+	}
+	post(limit, 1)
+	w.want(422, "GET", path, "")
+	if w.want(200, "GET", path+"&pageSize=2000", "").header.Get("Link") == "" {
+		t.Error("a page of the table has no link to the next page")
 	}
 }

@@ -86,8 +86,8 @@ func (p *parameters) format(r *http.Request) string {
 const maxTableMeasurements = 50000
 
 // measurementTable returns a CSV or Excel response with one row for each value of the matching measurements.
-// If the argument whole is true, it ignores the page size and includes up to maxTableMeasurements
-// measurements. If more measurements remain, the Link header (RFC 8288) points to the next page.
+// If the argument whole is true, it ignores the page size, and either includes all measurements or rejects the
+// request. Otherwise the Link header (RFC 8288) points to the next page, if there is one.
 func (s *site) measurementTable(r *http.Request, form string, f backend.MeasurementFilter, g paging, zone *time.Location, whole bool) (answer, error) {
 	most := int(g.size)
 	if whole {
@@ -102,6 +102,10 @@ func (s *site) measurementTable(r *http.Request, form string, f backend.Measurem
 	next, err := s.fillTable(r, t, f, g, zone, most)
 	if err = errors.Join(err, t.Close()); err != nil {
 		return answer{}, err
+	}
+	if whole && next != "" {
+		return answer{}, backend.Refuse(backend.ErrUnprocessable, "More than %d measurements match, which is the limit for one file. "+
+			"Select a shorter time range, run \"dormouse measurements export\", or add pageSize and follow the Link header.", most)
 	}
 	a := answer{status: http.StatusOK, form: form, body: body.Bytes()}
 	if form == mediaCSV {
