@@ -87,7 +87,7 @@ func (s *Service) changeInside(old *insideRecord, c *backend.DecoderChange) (*in
 	if err != nil {
 		return nil, unprocessable("%v", err)
 	}
-	return d, format.Require(s.o.Level(), d.output.Level(), `read "unit" and "numbers" in a decoder's output`)
+	return d, format.Require(s.o.Level(), d.output.Level(), `read "unit", "numbers" or a position as "time" in a decoder's output`)
 }
 
 // sameJSON reports whether a and b are valid JSON texts that differ at most in insignificant white

@@ -115,7 +115,9 @@ func (s *Service) tryInside(ctx context.Context, d, saved *insideDecoder, p deco
 		t.Warnings = append(t.Warnings, "The decoder's output definition lists fields that this payload does not contain: "+strings.Join(absent, ", ")+".")
 	}
 	if d.program != nil {
-		t.ProposedOutput = decoded.Propose(d.Output, s.o.Level(), p, o.JSON)
+		proposed, question := decoded.Propose(d.Output, s.o.Level(), p, o.JSON)
+		t.ProposedOutput = proposed
+		t.Warnings = decoded.WithWarnings(t.Warnings, question)
 	}
 	if saved != nil {
 		if before, _ := s.decodeInside(ctx, saved, p, value, trialQueue); before.result != nil { // if the stored version fails, no results can be lost

@@ -30,6 +30,11 @@ type Output struct {
 // Level returns the lowest format level (cluster-wide data format version) at which all nodes can read these
 // decoder output settings.
 func (o *Output) Level() format.Level {
+	for scope := range o.times {
+		if o.hasTuples(scope) {
+			return format.Eighth
+		}
+	}
 	if len(o.texts) > 0 {
 		return format.Fifth
 	}

@@ -3,7 +3,7 @@ package decoded
 import (
 	"encoding/json"
 	"slices"
-	"strings"
+	"strconv"
 
 	"dormouse/codec/format"
 	"dormouse/codec/jsontext"
@@ -20,37 +20,61 @@ const maxProposalRounds = 6
 //
 // The suggested settings also store the readings that the current ones omit: readings in arrays, numbers with
 // a unit, and states given as words. They use only features that the given cluster format level supports.
-func Propose(output json.RawMessage, level format.Level, p Payload, returned []byte) (proposed json.RawMessage) {
+//
+// An array whose times cannot be identified is left out, because its readings would all get the time of the payload.
+// The result question then asks the user about it.
+func Propose(output json.RawMessage, level format.Level, p Payload, returned []byte) (proposed json.RawMessage, question string) {
 	members, _ := platform.ParseFragments(output) // nil for the default output
+	mostStored := 0
 	for round := 0; round <= maxProposalRounds; round++ {
 		candidate := members.Append(nil)
 		o, err := ParseOutput(candidate)
-		if err != nil {
+		if err != nil || o.Level() > level {
 			break
 		}
 		r, _, err := o.AtLevel(level).Script(p, returned)
 		if err != nil {
 			break
 		}
-		if round > 0 {
+		stored := r.countNumbers()
+		if round > 0 && stored > mostStored {
 			proposed = candidate
 		}
-		lists, fields := proposeEntries(r, level)
+		mostStored = max(mostStored, stored)
+		lists, fields, untimed := proposeEntries(r, level)
+		question = listing("When were the readings in these arrays taken? Let the script return a timestamp in each item, "+
+			`or set "time" in output.lists`, untimed)
 		if len(lists)+len(fields) == 0 {
 			break
 		}
 		members = withEntries(withEntries(members, "lists", lists), "fields", fields)
 	}
-	return proposed
+	return proposed, question
+}
+
+// countNumbers returns how many numeric readings the result has.
+func (r *Result) countNumbers() (count int) {
+	for _, f := range r.Fields {
+		if f.hasNumber() {
+			count += len(f.readings)
+		}
+	}
+	return count
 }
 
 // proposeEntries looks for readings in the decoder result r that the current output settings do not store. It
-// returns the entries to add to the settings "output.lists" and "output.fields" so that they are stored.
-func proposeEntries(r *Result, level format.Level) (lists, fields platform.Fragments) {
+// returns the entries to add to the settings "output.lists" and "output.fields" so that they are stored, and the
+// quoted keys of the arrays whose times it cannot identify.
+func proposeEntries(r *Result, level format.Level) (lists, fields platform.Fragments, untimed []string) {
 	for _, f := range r.Fields {
 		switch u := &f.unstored; {
 		case len(u.arrays) > 0:
-			lists = append(lists, platform.Fragment{Name: u.listKey, Raw: proposeList(u.arrays)})
+			entry, isTimed := proposeList(u.arrays, r.Arrival())
+			if isTimed {
+				lists = append(lists, platform.Fragment{Name: u.listKey, Raw: entry})
+			} else {
+				untimed = append(untimed, strconv.Quote(u.listKey))
+			}
 		case level < format.Fifth:
 		case u.unit != "":
 			fields = append(fields, platform.Fragment{Name: f.Name, Raw: textMembers("unit", u.unit)})
@@ -58,7 +82,7 @@ func proposeEntries(r *Result, level format.Level) (lists, fields platform.Fragm
 			fields = append(fields, platform.Fragment{Name: f.Name, Raw: []byte(`{"numbers":` + u.numbers + `}`)})
 		}
 	}
-	return lists, fields
+	return lists, fields, untimed
 }
 
 func withEntries(output platform.Fragments, member string, entries platform.Fragments) platform.Fragments {
@@ -79,49 +103,4 @@ func textMembers(pairs ...string) []byte {
 		}
 	}
 	return members.Append(nil)
-}
-
-// timeMembers and labelMembers list the field names that scripts commonly use for the time of an array
-// item, and for the name of what the item measures. The names are in lower case and in order of
-// preference.
-var (
-	timeMembers  = []string{"timestamp", "time", "ts", "measuretime", "datetime", "date"}
-	labelMembers = []string{"field", "variable", "name", "type", "measurementid", "key", "channel"}
-)
-
-// proposeList returns an entry for output.lists that fits the items of the given JSON arrays. It
-// guesses which fields contain an item's time and name.
-func proposeList(arrays [][]byte) []byte {
-	var items []platform.Fragments
-	for _, array := range arrays {
-		var list []json.RawMessage
-		_ = json.Unmarshal(array, &list) // cannot fail, because the value is a JSON array
-		for _, raw := range list[:min(len(list), maxSamples)] {
-			if item, err := platform.ParseFragments(raw); err == nil {
-				items = append(items, item)
-			}
-		}
-	}
-	isTime := func(v value) bool {
-		_, err := platform.ParseTime(strings.TrimSpace(v.Text()))
-		return v.isNumber || err == nil
-	}
-	isLabel := func(v value) bool { return v.isNumber || v.Text() != "" }
-	return textMembers("time", findMember(items, timeMembers, isTime), "name", findMember(items, labelMembers, isLabel))
-}
-
-// findMember searches the JSON objects in items for a field that has one of the candidate names and a value
-// that the callback suits accepts. The names are tried in order, ignoring case. It returns the field's name
-// as the item spells it, or "" if there is no match.
-func findMember(items []platform.Fragments, names []string, suits func(value) bool) string {
-	for _, name := range names {
-		for _, item := range items {
-			for _, m := range item {
-				if strings.EqualFold(m.Name, name) && suits(parseValue(&leaf{raw: m.Raw})) {
-					return m.Name
-				}
-			}
-		}
-	}
-	return ""
 }

@@ -82,7 +82,10 @@ type leaf struct {
 // item of an array. It then converts the arrays nested in that part. The argument when is the time of the
 // values, unless the output settings name a time field for this part.
 func (b *builder) addScope(scope string, raw []byte, when mapping.Time, depth int) {
-	leaves := b.flatten(nil, leaf{name: scope, raw: raw, depth: depth})
+	var leaves []leaf
+	for _, part := range b.output.splitItem(leaf{name: scope, raw: raw, depth: depth}) {
+		leaves = b.flatten(leaves, part)
+	}
 	timeField := b.output.times[scope]
 	find := func(name string) (v value) {
 		if i := slices.IndexFunc(leaves, func(l leaf) bool { return l.name == name }); i >= 0 && name != "" {
@@ -259,16 +262,22 @@ const millisFrom = 1e11
 // parseTime interprets the value of a time field as Unix seconds, Unix milliseconds or RFC 3339. If
 // that fails, it adds a warning and returns the time of the payload.
 func (b *builder) parseTime(field string, v value) mapping.Time {
-	if ms := v.number.Float64(); v.isNumber {
-		if ms < millisFrom {
-			ms *= 1000
-		}
-		return b.ownTime(field, time.UnixMilli(int64(math.Round(min(max(ms, 0), series.MaxTime+1)))))
-	}
-	at, err := platform.ParseTime(strings.TrimSpace(v.Text()))
-	if err != nil {
+	at, isTime := v.asTime()
+	if !isTime {
 		b.warn("%s is missing, or is not a time in RFC 3339 or Unix seconds, so the data is stored with the time of the payload.", field)
 		return mapping.Time{At: b.At}
 	}
 	return b.ownTime(field, at)
+}
+
+func (v value) asTime() (at time.Time, ok bool) {
+	if !v.isNumber {
+		at, err := platform.ParseTime(strings.TrimSpace(v.Text()))
+		return at, err == nil
+	}
+	ms := v.number.Float64()
+	if ms < millisFrom {
+		ms *= 1000
+	}
+	return time.UnixMilli(int64(math.Round(min(max(ms, 0), series.MaxTime+1)))), true
 }

@@ -196,7 +196,7 @@ func FuzzScript(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if proposed := Propose([]byte(output), format.Fifth, payloadAt(noon, 0), []byte(`{"data":`+data+`}`)); proposed != nil {
+		if proposed, _ := Propose([]byte(output), format.Eighth, payloadAt(noon, 0), []byte(`{"data":`+data+`}`)); proposed != nil {
 			outputOf(t, string(proposed))
 		}
 		var s State

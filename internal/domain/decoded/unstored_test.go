@@ -17,10 +17,19 @@ func TestProposals(t *testing.T) {
 			`{"type":"well","fields":{"id":{},"depth":{"unit":"m"},"pump":{"numbers":{"on":1,"off":0}}}}`, "12:00:00 well well.depth=1.615m well.pump=0"},
 		{"the data is a list", ``, `[{"field":"BAT","value":"3.6V","timestamp":1767225600},{"field":"T","value":21,"timestamp":1767225600}]`,
 			`{"lists":{"[]":{"time":"timestamp","name":"field"}},"fields":{"[].BAT":{"unit":"V"}}}`, "@00:00:00 tank tank.BAT=3.6V; @00:00:00 tank tank.T=21"},
-		{"a list of lists", `null`, `{"m":[[{"Type":"air","value":1}],[{"Type":"soil","value":2}]]}`,
-			`{"lists":{"m":{},"m[][]":{"name":"Type"}}}`, "12:00:00 tank tank.m_air=1; 12:00:00 tank tank.m_soil=2"},
+		{"a list of lists", `null`, `{"m":[[{"Type":"air","value":1,"ts":1767225600}],[{"Type":"soil","value":2,"ts":1767225600}]]}`,
+			`{"lists":{"m":{},"m[][]":{"time":"ts","name":"Type"}}}`, "@00:00:00 tank tank.m_air=1; @00:00:00 tank tank.m_soil=2"},
+		{"pairs of time and value", ``, `{"totals":[["2026-01-01T00:00:00Z",4010],["2026-01-01T00:15:00Z",4011]]}`,
+			`{"lists":{"totals":{"time":"0"}}}`, "@00:00:00 tank tank.totals=4010; @00:15:00 tank tank.totals=4011"},
+		{"a large value before its time", ``, `{"totals":[[1200000000,1767225600,7]]}`,
+			`{"lists":{"totals":{"time":"1"}}}`, "@00:00:00 tank tank.totals=1200000000 tank.totals_2=7"},
+		{"a time with an unusual name", ``, `{"log":[{"readAt":1767225600000,"v":1}]}`,
+			`{"lists":{"log":{"time":"readAt"}}}`, "@00:00:00 tank tank.log_v=1"},
 	} {
-		got := Propose([]byte(c.output), format.Fifth, payloadAt(noon, 0), []byte(`{"data":`+c.data+`}`))
+		got, question := Propose([]byte(c.output), format.Eighth, payloadAt(noon, 0), []byte(`{"data":`+c.data+`}`))
+		if question != "" {
+			t.Errorf("%s: %s", c.name, question)
+		}
 		if string(got) != c.want {
 			t.Errorf("%s:\n got %s\nwant %s", c.name, got, c.want)
 		} else if r := convert(t, c.want, payloadAt(noon, 0), c.data); got != nil && (show(r) != c.stored || len(r.Warnings) > 0) {
@@ -29,13 +38,40 @@ func TestProposals(t *testing.T) {
 	}
 }
 
+func TestAListWithoutTimesGetsAQuestion(t *testing.T) {
+	for data, key := range map[string]string{
+		`{"log":[1,2,3]}`:                                     "log",
+		`{"log":[{"minutesAgo":15,"v":1}]}`:                   "log",
+		`{"log":[{"time":900,"v":1}]}`:                        "log",
+		`{"log":[{"time":1767225600,"v":1},{"v":2}]}`:         "log",
+		`{"log":[{"from":1767225600,"to":1767226500,"v":1}]}`: "log",
+		`{"log":[[1,4010],[2,4011]]}`:                         "log",
+		`{"m":[[{"type":"air","value":1}]]}`:                  "m[][]",
+	} {
+		proposed, question := Propose(nil, format.Eighth, payloadAt(noon, 0), []byte(`{"data":`+data+`}`))
+		if proposed != nil || !strings.HasPrefix(question, "When were") || !strings.HasSuffix(question, `: "`+key+`".`) {
+			t.Errorf("%s: the proposal is %s, and the question is %q", data, proposed, question)
+		}
+	}
+}
+
+func TestPairsNeedLevel8(t *testing.T) {
+	if level := outputOf(t, `{"lists":{"log":{"time":"0"}}}`).Level(); level != format.Eighth {
+		t.Errorf("the output has level %d", level)
+	}
+	proposed, _ := Propose(nil, format.Seventh, payloadAt(noon, 0), []byte(`{"data":{"log":[[1767225600,1]]}}`))
+	if proposed != nil {
+		t.Errorf("the proposal at level 7 is %s", proposed)
+	}
+}
+
 func TestTextsBelowLevel5(t *testing.T) {
-	const returned = `{"data":{"d":"1.25 m","door":"open","log":[1]}}`
+	const returned = `{"data":{"d":"1.25 m","door":"open","log":[{"ts":1767225600,"v":1}]}}`
 	o := outputOf(t, `{"fields":{"d":{"measurement":{"type":"w","series":"D","unit":"m"}}}}`)
 	if r, _, _ := o.AtLevel(format.Fourth).Script(payloadAt(noon, 0), []byte(returned)); show(r) != "" || o.Level() != format.Fourth {
 		t.Errorf("an output of level %d stores %s", o.Level(), show(r))
 	}
-	if got := string(Propose(nil, format.Fourth, payloadAt(noon, 0), []byte(returned))); got != `{"lists":{"log":{}}}` {
+	if got, _ := Propose(nil, format.Fourth, payloadAt(noon, 0), []byte(returned)); string(got) != `{"lists":{"log":{"time":"ts"}}}` {
 		t.Errorf("the proposal is %s", got)
 	}
 	for _, entry := range []string{`{"unit":"m"}`, `{"numbers":{"open":1}}`} {
