@@ -4,6 +4,7 @@ package dataouttest
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -13,11 +14,14 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"dormouse/codec/series"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/internal/dataout/target"
 )
@@ -191,6 +195,47 @@ func TestPostgresRows(t *testing.T) {
 	p.Query(`DROP TABLE dormouse_messages`)
 	deliver(t, to, message(1, "{}"))
 	await(t, p, 1)
+}
+
+// measurementChanges returns a function that makes the next message about one of several measurements with the same time.
+func measurementChanges() func(action changelog.Action, n uint16, value int) feed.Message {
+	at := time.Date(2025, 5, 6, 7, 8, 9, 0, time.UTC)
+	var cursor changelog.Cursor
+	return func(action changelog.Action, n uint16, value int) feed.Message {
+		id := series.Key{Device: 1<<64 - 1, Time: at.UnixMilli(), N: n}.ID()
+		m := measurement(1<<64-1, "")
+		cursor.Number++
+		m.ID = cursor.ID(0)
+		m.Action = action
+		m.Data = fmt.Appendf(nil, `{"id":%q,"type":"heat","source":{"id":"7"},"time":%q,"a":{"b":{"value":%d}}}`, id, at.Format(time.RFC3339), value)
+		if action == changelog.Deleted {
+			m.Type = "dormouse.measurement.deleted"
+		}
+		return m
+	}
+}
+
+func TestPostgresReplacesMeasurementsThatAreDecodedAgain(t *testing.T) {
+	t.Parallel()
+	p := StartPostgres(t, Options{})
+	to := open(t, p.Config())
+	next := measurementChanges()
+	log := []feed.Message{next(changelog.Created, 0, 1), next(changelog.Created, 1, 2), next(changelog.Deleted, 0, 0), next(changelog.Created, 0, 10)}
+	for _, batch := range [][]feed.Message{log, log[2:3], log} { // messages may be delivered again
+		deliver(t, to, batch...)
+		if got := fmt.Sprint(p.Query(`SELECT value FROM dormouse_measurements ORDER BY value`)); got != "[[2] [10]]" {
+			t.Errorf("the values are %s", got)
+		}
+	}
+
+	p.Query(`CREATE ROLE writer LOGIN PASSWORD '` + Password + `'; GRANT INSERT ON ALL TABLES IN SCHEMA public TO writer`)
+	c := p.Config()
+	c.User = "writer"
+	_, err := open(t, c).Send(t.Context(), []feed.Message{next(changelog.Deleted, 1, 0)})
+	refusal, isRefused := errors.AsType[*target.RefusedError](err)
+	if !isRefused || !strings.Contains(refusal.Reason, "SELECT and DELETE") {
+		t.Errorf("a deletion without the privileges: %v", err)
+	}
 }
 
 func TestPostgresPrivileges(t *testing.T) {

@@ -136,9 +136,14 @@ func (t *postgresTarget) Send(ctx context.Context, batch []feed.Message) (int, e
 			conn.insert = fmt.Sprintf(insertRows, t.prefix, "", "")
 			err = execute(l.life, conn, columns, conn.insert)
 		}
+		if err == nil {
+			err = t.deleteMeasurements(l.life, conn, batch[:count])
+		}
 		switch state := sqlState(err); {
 		case err == nil:
 			return count, refusal
+		case errors.As(err, new(*RefusedError)):
+			return 0, err
 		case count > 0 && (strings.HasPrefix(state, "22") || state == "54001"): // a data exception, or JSON that is nested too deeply
 			return 0, &RefusedError{t.explainPostgres(err).Error(), count}
 		}

@@ -14,7 +14,8 @@ import (
 
 // createTables is a format string for the SQL that creates the PostgreSQL tables. Its argument is the
 // schema prefix. The advisory lock serializes the nodes, because concurrent CREATE TABLE IF NOT EXISTS
-// statements can fail. Each primary key includes the time so that TimescaleDB can partition by it.
+// statements can fail. Each primary key includes the time so that TimescaleDB can partition by it. The unique
+// constraint provides the index that deleteRows uses.
 const createTables = `SELECT pg_advisory_xact_lock(hashtext('dormouse_messages'));
 CREATE TABLE IF NOT EXISTS %[1]sdormouse_messages (
 	source text, id text, time timestamptz, type text NOT NULL, tenant text NOT NULL, device text, endpoint text, data jsonb NOT NULL,
@@ -22,7 +23,7 @@ CREATE TABLE IF NOT EXISTS %[1]sdormouse_messages (
 CREATE TABLE IF NOT EXISTS %[1]sdormouse_measurements (
 	source text, id text, position integer, time timestamptz, type text NOT NULL, tenant text NOT NULL, device text NOT NULL, endpoint text,
 	fragment text, series text, value numeric NOT NULL, unit text,
-	PRIMARY KEY (source, id, position, time))`
+	PRIMARY KEY (source, id, position, time), UNIQUE (device, time, id, position))`
 
 // insertRows is a format string for the SQL statement that inserts a batch of messages. The statement takes
 // one array parameter per column, and requires only the INSERT privilege. The first format argument is the
@@ -51,12 +52,8 @@ const messageColumns, measurementColumns = 8, 12
 // the number of messages that it converted. It stops before a measurement that it cannot parse, and
 // returns a *RefusedError for that message.
 func encodeRows(batch []feed.Message) (parameters [][]byte, count int, refusal error) {
-	parameters = make([][]byte, messageColumns+measurementColumns)
-	for i := range parameters {
-		parameters[i] = []byte{'{'}
-	}
-	messages := arrays(parameters[:messageColumns])
-	measurements := arrays(parameters[messageColumns:])
+	messages := newArrays(messageColumns)
+	measurements := newArrays(measurementColumns)
 	for ; count < len(batch); count++ {
 		m := &batch[count]
 		var measured platform.Measurement
@@ -79,10 +76,7 @@ func encodeRows(batch []feed.Message) (parameters [][]byte, count int, refusal e
 				strconv.Itoa(i), s.Fragment, s.Name, string(measured.Values[i].AppendText(nil)), s.Unit)
 		}
 	}
-	for i := range parameters {
-		parameters[i] = append(parameters[i], '}')
-	}
-	return parameters, count, refusal
+	return append(messages.close(), measurements.close()...), count, refusal
 }
 
 func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
@@ -90,6 +84,22 @@ func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
 // arrays holds the column values of the rows to insert into one table. Each element is a PostgreSQL
 // array literal for one column, still without its closing brace.
 type arrays [][]byte
+
+func newArrays(columns int) arrays {
+	a := make(arrays, columns)
+	for i := range a {
+		a[i] = []byte{'{'}
+	}
+	return a
+}
+
+// close adds the closing braces.
+func (a arrays) close() arrays {
+	for i := range a {
+		a[i] = append(a[i], '}')
+	}
+	return a
+}
 
 // elementEscapes escapes a string for use in a PostgreSQL array literal. It also replaces NUL, which
 // PostgreSQL text cannot contain, with U+FFFD.
