@@ -196,7 +196,7 @@ dataout:
 	$(GOTEST) -tags servers -count=1 -timeout 30m -parallel 8 $(ARGS) $(addprefix ./,$(sort $(dir $(DATAOUT)))) \
 		-run "^($$(sed -n 's/^func \(Test[A-Za-z0-9_]*\)(t .*/\1/p' $(DATAOUT) | paste -sd '|' -))$$"
 
-## compat: Checks that the Go names, routes, parameters, flags and commands of the last
+## compat: Checks that the Go client, routes, parameters, flags and commands of the last
 ##   release still exist. It builds that release from the git history.
 compat: build
 	COMPAT=yes $(LESS_GC) $(GO) test -vet=off -count=1 -v -run '^TestCompatibleWithRelease$$' -timeout 30m ./internal/testkit/repotest

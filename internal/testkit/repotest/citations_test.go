@@ -10,6 +10,8 @@ import (
 	"dormouse/internal/testkit/suite"
 )
 
+const firstRelease = "7c5ddad81311"
+
 var (
 	listNumber    = regexp.MustCompile(`(?i)\b(platform|issue|fault) #?\d+\b`)
 	sectionNumber = regexp.MustCompile(`(?i)(§ ?|\bsections? )\d+(\.\d+)*`)

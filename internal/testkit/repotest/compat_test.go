@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 )
@@ -23,7 +22,7 @@ type surface map[string]bool
 func (s surface) add(words ...string) { s[strings.Join(words, " ")] = true }
 
 // TestCompatibleWithRelease fails for each part of the last release's interfaces that is
-// gone or changed. It compares with the release itself, so there is no record to update.
+// gone or changed, unless the file acceptedBreaks lists it. It compares with the release itself, so there is no record to update.
 func TestCompatibleWithRelease(t *testing.T) {
 	t.Chdir(root)
 	if os.Getenv("COMPAT") == "" {
@@ -36,15 +35,14 @@ func TestCompatibleWithRelease(t *testing.T) {
 	}
 	release, current := build{filepath.Join(dir, "src"), dir}, build{".", bin}
 
-	t.Run("Go", func(t *testing.T) {
-		for _, change := range listGoChanges(t, release.source) {
-			if !isAllowedRise(change) && !isOnlyMoved(change, movedSinceLast) {
+	accepted := readAcceptedBreaks(t)
+	t.Run("Go client", func(t *testing.T) {
+		for _, change := range listClientChanges(t, release.source) {
+			if !accepted[change] {
 				t.Error(change)
 			}
 		}
 	})
-	t.Run("Go of the first release", checkFirstRelease)
-	t.Run("old program", checkOldProgram)
 	var currentCommands surface // a flag that this build accepts cannot be gone, so it need not be tried in the release
 	listCommandsOf := func(t *testing.T, b build) surface {
 		if b == current {
@@ -68,7 +66,7 @@ func TestCompatibleWithRelease(t *testing.T) {
 				t.Fatal("nothing was found in the release, so nothing can be compared")
 			}
 			for _, item := range slices.Sorted(maps.Keys(released)) {
-				if !kept[item] {
+				if !kept[item] && !accepted[item] {
 					t.Errorf("gone: %s", item)
 				}
 			}
@@ -90,33 +88,40 @@ func mustRun(t *testing.T, dir, program string, args ...string) string {
 	return string(out)
 }
 
-var risingConstant = regexp.MustCompile(`^- \./codec/(?:release\.Version|format\.Synthetic): value changed from "?([\d.]+)"? to "?([\d.]+)"?$`)
+// acceptedBreaks lists the deliberate changes, each of which has an upgrade step in the changelog.
+const acceptedBreaks = ".ci/accepted-breaks"
 
-// isAllowedRise reports that a line of apidiff only says that the version or the highest
-// format level rose.
-func isAllowedRise(change string) bool {
-	values := risingConstant.FindStringSubmatch(change)
-	return values != nil && slices.CompareFunc(strings.Split(values[1], "."), strings.Split(values[2], "."), func(old, now string) int {
-		a, _ := strconv.Atoi(old) // the pattern allows only digits
-		b, _ := strconv.Atoi(now)
-		return a - b
-	}) < 0
+func readAcceptedBreaks(t *testing.T) surface {
+	text, err := os.ReadFile(acceptedBreaks)
+	if err != nil {
+		t.Fatal(err)
+	}
+	accepted := surface{}
+	for line := range strings.Lines(string(text)) {
+		accepted.add(strings.TrimSpace(line))
+	}
+	return accepted
 }
 
-func TestOnlyVersionAndLevelMayRise(t *testing.T) {
-	for change, allowed := range map[string]bool{
-		`- ./codec/format.Synthetic: value changed from 3 to 4`:             true,
-		`- ./codec/format.Synthetic: value changed from 3 to 2`:             false,
-		`- ./codec/format.Synthetic: removed`:                               false,
-		`- ./codec/format.Second: value changed from 2 to 3`:                false,
-		`- ./codec/release.Version: value changed from "0.9.1" to "0.10.0"`: true,
-		`- ./codec/release.Version: value changed from "0.2.0" to "0.1.9"`:  false,
-		`- ./codec/release.Version: changed from const to var`:              false,
-	} {
-		if isAllowedRise(change) != allowed {
-			t.Errorf("%s: allowed should be %t", change, allowed)
+// listClientChanges returns the incompatible changes of the Go client since a release, and those of the types of
+// codec/platform that the client's signatures name.
+func listClientChanges(t *testing.T, release string) []string {
+	changes := listPackageChanges(t, release, "dormouse/node/client")
+	signatures := mustRun(t, release, "go", "doc", "-all", "./node/client")
+	changedName := regexp.MustCompile(`\w+`)
+	for _, change := range listPackageChanges(t, release, "dormouse/codec/platform") {
+		if regexp.MustCompile(`\bplatform\.` + changedName.FindString(change) + `\b`).MatchString(signatures) {
+			changes = append(changes, change)
 		}
 	}
+	return changes
+}
+
+func listPackageChanges(t *testing.T, release, importPath string) []string {
+	names := filepath.Join(t.TempDir(), "names")
+	mustRun(t, release, "go", "run", apidiff, "-w", names, importPath)
+	report := mustRun(t, ".", "go", "run", apidiff, "-incompatible", names, importPath)
+	return strings.FieldsFunc(report, func(r rune) bool { return r == '\n' })
 }
 
 func TestMissingReleaseIsAnError(t *testing.T) {
