@@ -30,8 +30,7 @@ var coordinates = [3]struct {
 const minCoordinateDegrees = 1e-12
 
 // degrees converts v to coordinate number i (0 is latitude, 1 is longitude and 2 is altitude), and
-// reports whether it is valid and in range. Some devices send coordinates as strings, in which leading
-// zeros do not mean octal.
+// reports whether it is valid and in range. Some devices send coordinates as decimal strings.
 func degrees(v lwm2m.Value, i int) (float64, bool) {
 	var f float64
 	if v.Kind() == lwm2m.KindString {

@@ -18,8 +18,7 @@ import (
 // Boolean becomes 0 or 1, and a Time becomes its Unix time in seconds. A String may have surrounding
 // spaces and use one of these notations:
 //
-//	decimal      21.5  -3  1.23E10  9.8e-4
-//	octal        010 is 8; a leading zero followed by an 8 or 9 anywhere is rejected
+//	decimal      21.5  -3  1.23E10  9.8e-4  00001234
 //	hexadecimal  0x1F  -0X1f
 //	a time       2026-01-31T12:00:00Z, converted to Unix seconds
 func Number(v lwm2m.Value) (n lwm2m.Value, ok bool) {
@@ -76,11 +75,8 @@ func text(s string) (lwm2m.Value, bool) {
 	if !negative {
 		digits = strings.TrimPrefix(s, "+")
 	}
-	switch {
-	case len(digits) > 2 && digits[0] == '0' && digits[1]|0x20 == 'x':
-		return parseInBase(digits[2:], 16, negative)
-	case len(digits) > 1 && digits[0] == '0' && strings.Trim(digits, "0123456789") == "":
-		return parseInBase(digits, 8, negative)
+	if len(digits) > 2 && digits[0] == '0' && digits[1]|0x20 == 'x' {
+		return parseHexadecimal(digits[2:], negative)
 	}
 	if n, err := nodes.ParseNumber(s); err == nil {
 		return n, true
@@ -91,10 +87,10 @@ func text(s string) (lwm2m.Value, bool) {
 	return lwm2m.Value{}, false
 }
 
-// parseInBase parses digits as an integer in the given base and applies the sign. It returns false if the
+// parseHexadecimal parses digits as a hexadecimal integer and applies the sign. It returns false if the
 // digits are invalid or the result does not fit into 64 bits.
-func parseInBase(digits string, base int, negative bool) (lwm2m.Value, bool) {
-	u, err := strconv.ParseUint(digits, base, 64) // rejects signs and, with an explicit base, underscores
+func parseHexadecimal(digits string, negative bool) (lwm2m.Value, bool) {
+	u, err := strconv.ParseUint(digits, 16, 64) // rejects signs and, with an explicit base, underscores
 	switch {
 	case err != nil:
 		return lwm2m.Value{}, false

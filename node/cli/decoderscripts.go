@@ -34,7 +34,7 @@ func (d *decodersCommand) readScriptFlags() (members map[string]any, err error) 
 		if !d.flags.Changed(n.flag) {
 			continue
 		}
-		if members[n.member], err = strconv.Atoi(n.text); err != nil { // an integer flag would parse 010 as octal 8
+		if members[n.member], err = strconv.Atoi(n.text); err != nil {
 			return nil, wrong("--%s %q is not a whole number", n.flag, n.text)
 		}
 	}

@@ -4,10 +4,10 @@ import (
 	"math"
 	"math/bits"
 	"slices"
+	"strconv"
 	"strings"
 
 	"dormouse/codec/filter"
-	"dormouse/codec/series"
 )
 
 // band holds the upper and lower thresholds of one severity level of an alarm rule, as they apply to one
@@ -90,8 +90,9 @@ func (r *Rule) limitsFor(d Subject) (all limits, lacking string) {
 		}
 		raw := FieldAt(fragments, l.Field)
 		text, _ := filter.AppendPlain(nil, raw)
-		if n, err := series.ParseNumber(strings.TrimSpace(string(text))); err == nil {
-			return n.Float64()
+		x, err := strconv.ParseFloat(strings.TrimSpace(string(text)), 64)
+		if err == nil && !math.IsNaN(x) && !math.IsInf(x, 0) {
+			return x
 		}
 		if l.Default == nil || raw != nil && string(raw) != "null" {
 			lacking = l.Field

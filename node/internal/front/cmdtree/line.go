@@ -2,6 +2,7 @@ package cmdtree
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -25,6 +26,16 @@ type commandLine struct {
 type givenFlag struct {
 	*pflag.Flag
 	value string
+}
+
+// standardValue returns the value as it is passed to pflag. An integer loses its leading zeros, which pflag would take
+// for the mark of an octal number.
+func (f givenFlag) standardValue() string {
+	n, err := strconv.ParseInt(f.value, 10, 64)
+	if err == nil && strings.HasPrefix(strings.TrimPrefix(f.Value.Type(), "u"), "int") {
+		return strconv.FormatInt(n, 10)
+	}
+	return f.value
 }
 
 // splitLine separates the words of a command line into flags and arguments. It accepts the flags of all of
@@ -100,7 +111,7 @@ func allFlags(cmd *cobra.Command) *FlagSet {
 func (line commandLine) standardForm(cmd *cobra.Command) []string {
 	words := strings.Fields(cmd.CommandPath())[1:]
 	for _, f := range line.flags {
-		words = append(words, "--"+f.Name+"="+f.value)
+		words = append(words, "--"+f.Name+"="+f.standardValue())
 	}
 	if line.help {
 		words = append(words, "--help=true")
