@@ -16,6 +16,7 @@ import (
 
 func TestSeriesNamesHoldWhenTheLevelRises(t *testing.T) {
 	r := newReporter(t, format.Second, `{"1":{`+heatSeries+`}}`)
+	r.register(`</40000/1>`)
 	for i, instance := range []int{1, 0, 0, 1} {
 		r.send(fmt.Sprintf("/40000/%d/1=%d", instance, i))
 		r.register(`</40000/0>,</40000/1>`)

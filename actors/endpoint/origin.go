@@ -25,6 +25,8 @@ type origin struct {
 	unprompted bool
 	// overtaken means that a later notification of the same observation arrived first.
 	overtaken bool
+	// stampsOnlyOrder is mapping.Device.StampsOnlyOrder. applyTimes sets it.
+	stampsOnlyOrder bool
 	// unreadable lists the paths of the values that were dropped because they could not be decoded.
 	unreadable []lwm2m.Path
 	// via describes the datagram that has brought the values.
@@ -85,6 +87,10 @@ func (e *Endpoint) applyTimes(arrival time.Time, nodes []lwm2m.Node, timed bool,
 		deviceTime := e.flag(deviceTimeSetting)
 		// If the device's clock is trusted, its notifications are as old as their timestamps say.
 		from.current = from.current && !(deviceTime && from.unprompted)
+		if from.overtaken && !deviceTime {
+			isStamped := func(n lwm2m.Node) bool { return n.At != 0 }
+			from.stampsOnlyOrder = !slices.ContainsFunc(mapping.ApplyTimestamps(arrival, nodes, false), isStamped)
+		}
 		nodes = mapping.ApplyTimestamps(arrival, nodes, deviceTime || from.overtaken)
 	}
 	// Below format level 4, an overtaken notification may be a duplicate, so only its values with a timestamp are kept

@@ -86,6 +86,7 @@ func (e *Endpoint) reportingDevice(arrival time.Time, from *origin, fx *Effects)
 	e.shard.device.arrival, e.shard.device.from, e.shard.device.judged.path = arrival, *from, lwm2m.Path{}
 	d.Cause = from.cause
 	d.Asked = from.paths
+	d.StampsOnlyOrder = from.stampsOnlyOrder
 	d.Unreadable = from.unreadable
 	d.Judge = e.shard.device.judge
 	if from.lists != nil {

@@ -84,8 +84,8 @@ func TestAlarms(t *testing.T) {
 	d = device(t, `{"0":{"measurement":{"type":"m","series":"f.s"},`+alarm("hot", "ACTIVE", above)[1:]+`,"10":{"customActions":["device:updateModelNumber"]}}`)
 	d.Old = func(_ lwm2m.Path, at time.Time) bool { return at.Before(noon.Add(-time.Minute)) }
 	run(t, "a late history", d,
-		step{"/40000/0/0=9@-30 /40000/0/10='new@-30", "measurement m f.s=9 device -30s\n alarm hot ACTIVE MAJOR x1 device -30s\n change c8y_Hardware.model \"new\"", "hot /40000/0/0"},
-		step{"/40000/0/0=1@-90 /40000/0/10='old@-90", "measurement m f.s=1 device -1m30s", "hot /40000/0/0"})
+		step{"/40000/0/0=9@-30 /40000/0/10='new@-30", "measurement m f.s=9 at -30s\n alarm hot ACTIVE MAJOR x1 at -30s\n change c8y_Hardware.model \"new\"", "hot /40000/0/0"},
+		step{"/40000/0/0=1@-90 /40000/0/10='old@-90", "measurement m f.s=1 at -1m30s", "hot /40000/0/0"})
 }
 
 // The two alarms of the mapping itself.

@@ -67,8 +67,8 @@ func TestHistoryWithTimestampResources(t *testing.T) {
 		one + first + two + second:         both,
 		second + two + first + one:         both,
 		one + two + first + second:         both,
-		one + first + other + two + second: both + "\n event e \"E\" device -10s",
-		first + one + other + second + two: both + "\n event e \"E\" device -20s",
+		one + first + other + two + second: both + "\n event e \"E\" at -10s",
+		first + one + other + second + two: both + "\n event e \"E\" at -20s",
 	} {
 		var out Result
 		Map(noon, device(t, `{"0":`+temperature+`,"1":{"event":{"type":"e","text":"E"}}}`), nodes(t, message), State{}, &out)

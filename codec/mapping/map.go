@@ -110,9 +110,9 @@ func Map(now time.Time, d *Device, nodes []lwm2m.Node, s State, out *Result) Sta
 // node maps the single value n. It records n as a last known value, applies the built-in actions, and
 // then applies the resource's mapping.
 func (m *mapper) node(n *lwm2m.Node) {
-	when := m.chooseTime(n)
 	r := m.resource(n.Path)
 	verdict := m.judge(n)
+	when := m.chooseTime(n, verdict)
 	when.Unproven = !verdict.Telling
 	m.news = m.newsOf(n, verdict.Kind, r)
 	m.recordLastValue(n)

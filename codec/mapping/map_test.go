@@ -23,8 +23,8 @@ func TestNotations(t *testing.T) {
 		{lwm2m.Boolean(true), "1"}, {lwm2m.Boolean(false), "0"}, {lwm2m.Integer(-7), "-7"}, {lwm2m.Integer(9007199254740993), "9007199254740993"},
 		{lwm2m.Unsigned(18446744073709551615), "18446744073709551615"}, {lwm2m.Float(21.5), "21.5"}, {lwm2m.Time(noon.Unix()), "1769860800"},
 		{lwm2m.String("2026-01-31T12:00:00Z"), "1769860800"}, {lwm2m.String("21.50"), "21.5"}, {lwm2m.String("1.23E10"), "12300000000"}, {lwm2m.String("3.57e+5"), "357000"},
-		{lwm2m.String("9.8e-4"), "0.00098"}, {lwm2m.String("010"), "8"}, {lwm2m.String("-010"), "-8"}, {lwm2m.String("0x1F"), "31"}, {lwm2m.String("-0X1f"), "-31"},
-		{lwm2m.String("029"), ""}, {lwm2m.String("warm"), ""}, {lwm2m.String(""), ""}, {lwm2m.Opaque([]byte{1}), ""}, {lwm2m.Link(lwm2m.Objlnk{Object: 3}), ""}, {lwm2m.Value{}, ""},
+		{lwm2m.String("9.8e-4"), "0.00098"}, {lwm2m.String("00001234"), "1234"}, {lwm2m.String("-010"), "-10"}, {lwm2m.String("0x1F"), "31"}, {lwm2m.String("-0X1f"), "-31"},
+		{lwm2m.String("029"), "29"}, {lwm2m.String("warm"), ""}, {lwm2m.String(""), ""}, {lwm2m.Opaque([]byte{1}), ""}, {lwm2m.Link(lwm2m.Objlnk{Object: 3}), ""}, {lwm2m.Value{}, ""},
 	} {
 		want := bad
 		if c.want != "" {
@@ -44,14 +44,18 @@ func TestTimes(t *testing.T) {
 	const all = `{"0":` + temperature + `,"1":{"measurement":{"type":"c8y_T","series":"c8y_T.H","unit":"%"}},"2":{"event":{"type":"e","text":"E"}}}`
 	for _, c := range []struct{ name, message, server, device string }{
 		{"no time", "/40000/0/0=1", "measurement c8y_T c8y_T.T=1C", "measurement c8y_T c8y_T.T=1C"},
-		{"a stamp of its own", "/40000/0/0=1@-60", "measurement c8y_T c8y_T.T=1C device -1m0s", "measurement c8y_T c8y_T.T=1C at -1m0s"},
-		{"an absolute stamp", "/40000/0/0=1@1769857200", "measurement c8y_T c8y_T.T=1C device -1h0m0s", "measurement c8y_T c8y_T.T=1C at -1h0m0s"},
+		{"a stamp of its own", "/40000/0/0=1@-60", "measurement c8y_T c8y_T.T=1C at -1m0s", "measurement c8y_T c8y_T.T=1C at -1m0s"},
+		{"an absolute stamp", "/40000/0/0=1@1769857200", "measurement c8y_T c8y_T.T=1C at -1h0m0s", "measurement c8y_T c8y_T.T=1C at -1h0m0s"},
+		{"a clock a minute ahead", "/40000/0/0=1@1769860860", "measurement c8y_T c8y_T.T=1C at 1m0s", "measurement c8y_T c8y_T.T=1C at 1m0s"},
+		{"a clock an hour ahead", "/40000/0/0=1@1769864400", "measurement c8y_T c8y_T.T=1C device 1h0m0s", "measurement c8y_T c8y_T.T=1C at 1h0m0s"},
+		{"an uptime", "/40000/0/0=1@60", "measurement c8y_T c8y_T.T=1C device 1m0s", "measurement c8y_T c8y_T.T=1C at 1m0s"},
+		{"last year", "/40000/0/0=1@1738324800", "measurement c8y_T c8y_T.T=1C device -8760h0m0s", "measurement c8y_T c8y_T.T=1C at -8760h0m0s"},
 		{
 			"the instance's time, behind the value", "/40000/0/0=1 /40000/0/2=1 /40000/0/5518=1769860500 /40000/0/6050=0.25 /40000/1/0=2",
 			"measurement c8y_T c8y_T.T=1C device -4m59.75s\n measurement c8y_T c8y_T.T_1=2C\n event e \"E\" device -4m59.75s",
 			"measurement c8y_T c8y_T.T=1C at -4m59.75s\n measurement c8y_T c8y_T.T_1=2C\n event e \"E\" at -4m59.75s",
 		},
-		{"both", "/40000/0/0=1@-60 /40000/0/5518=1769860500", "measurement c8y_T c8y_T.T=1C device -1m0s", "measurement c8y_T c8y_T.T=1C at -1m0s"},
+		{"both", "/40000/0/0=1@-60 /40000/0/5518=1769860500", "measurement c8y_T c8y_T.T=1C at -1m0s", "measurement c8y_T c8y_T.T=1C at -1m0s"},
 		{
 			"a history, the newest first", "/40000/0/0=3@-10 /40000/0/0=2@-20 /40000/0/0=1@-30",
 			"measurement c8y_T c8y_T.T=1C at -30s\n measurement c8y_T c8y_T.T=2C at -20s\n measurement c8y_T c8y_T.T=3C at -10s",

@@ -12,7 +12,7 @@ import (
 )
 
 // Owners keeps a device's measurement series names stable when a resource has several instances. For each
-// mapped resource, it records the owner: the instance that reported the resource first. The owner's series
+// mapped resource, it records the owner: the lowest instance at the time of the first value. The owner's series
 // has the name given in the mapping, such as T, while other instances get a suffix, as in T_1. The zero value
 // is an empty set.
 //
@@ -68,7 +68,7 @@ func (o *Owners) Append(dst []byte) []byte {
 }
 
 // IsFirst reports whether the measurement series of the instance at p is named without an instance suffix (T
-// rather than T_1). This is true of the instance recorded as the first to report the resource or, if none is
+// rather than T_1). This is true of the instance recorded as the resource's owner or, if none is
 // recorded, of instance 0.
 func (o *Owners) IsFirst(p lwm2m.Path) bool {
 	s := sourceOf(p)
@@ -113,7 +113,7 @@ func KeepOwners(d *Device, removed []lwm2m.Path) bool {
 	return m.OwnersChanged
 }
 
-// isFirst reports whether p is the instance that first reported its resource, and therefore gets the series
+// isFirst reports whether p is the owner of its resource, and therefore gets the series
 // name without a suffix. Once an instance other than 0 is involved, isFirst also marks the resource's entry
 // in [Owners] for storage.
 func (m *mapper) isFirst(p lwm2m.Path, to *protocol.Measurement) bool {
@@ -153,19 +153,39 @@ func (m *mapper) owner(p lwm2m.Path, to *protocol.Measurement) *owner {
 }
 
 // findOwner determines which instance of p's resource gets the measurement series name without a suffix. It
-// chooses the lowest instance that has a last known value, or else the lowest instance in the message.
+// chooses the lowest instance that the device has registered, that has a last known value or that is in the message,
+// so that the order of the first reports does not matter. If the series exists already, it stays with the lowest
+// instance that has a last known value.
 //
-// An instance that already has a series with a suffix is skipped, because it cannot have been the first to
-// report. This keeps the choice the same for later messages, even if the choice cannot be stored.
+// An instance that already has a series with a suffix is skipped, because it cannot be the owner. This keeps the
+// choice the same for later messages, even if the choice cannot be stored.
 func (m *mapper) findOwner(p lwm2m.Path, to *protocol.Measurement) source {
 	m.listSources()
+	known := m.lowestCandidate(m.known, p, to)
+	if known.instance() == 0 || known.instance() != noInstance && m.hasSeries(m.seriesName(p, to, true)) {
+		return known
+	}
+	found := min(known, m.lowestCandidate(m.reported, p, to))
+	for _, o := range m.device.Objects {
+		if o.Path.Len() != 2 || o.Path.Object() != p.Object() {
+			continue
+		}
+		listed := sourceOf(o.Path.Child(p.Resource()))
+		if listed>>16 < found>>16 && !m.hasSuffixedSeries(listed.path(p.Len()), to) { // compares the object instances
+			return listed
+		}
+	}
+	return found
+}
+
+// lowestCandidate returns the lowest instance of p's resource in a sorted list that has no series with a suffix. If
+// there is none, the result has the instance noInstance.
+func (m *mapper) lowestCandidate(list []source, p lwm2m.Path, to *protocol.Measurement) source {
 	lowest := sourceOf(p) &^ noInstance
-	for _, list := range [][]source{m.known, m.reported} {
-		i, _ := slices.BinarySearch(list, lowest)
-		for ; i < len(list) && list[i].resource() == lowest.resource(); i++ {
-			if list[i] == lowest && !m.hasOtherInstances(lowest) || !m.hasSuffixedSeries(list[i].path(p.Len()), to) {
-				return list[i]
-			}
+	i, _ := slices.BinarySearch(list, lowest)
+	for ; i < len(list) && list[i].resource() == lowest.resource(); i++ {
+		if list[i] == lowest && !m.hasOtherInstances(lowest) || !m.hasSuffixedSeries(list[i].path(p.Len()), to) {
+			return list[i]
 		}
 	}
 	return lowest | noInstance
@@ -214,6 +234,12 @@ func (m *mapper) listSources() {
 // hasSuffixedSeries reports whether the device already has measurements for p under a series name with an
 // instance suffix, such as T_1 rather than T.
 func (m *mapper) hasSuffixedSeries(p lwm2m.Path, to *protocol.Measurement) bool {
+	suffixed := m.seriesName(p, to, false)
+	return m.hasSeries(suffixed) && suffixed != m.seriesName(p, to, true)
+}
+
+// hasSeries reports whether the device has measurements of the series, which must not have a unit.
+func (m *mapper) hasSeries(one series.Series) bool {
 	if m.device.Past == nil {
 		return false
 	}
@@ -225,8 +251,7 @@ func (m *mapper) hasSuffixedSeries(p lwm2m.Path, to *protocol.Measurement) bool 
 			}
 		}
 	}
-	suffixed := m.seriesName(p, to, false)
-	return m.existing[suffixed] && suffixed != m.seriesName(p, to, true)
+	return m.existing[one]
 }
 
 // seriesName returns the measurement series for the value at p, as computed by protocol.Set.SeriesName.

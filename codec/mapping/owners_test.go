@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 )
@@ -85,6 +86,42 @@ func TestFirstInstanceKeepsThePlainName(t *testing.T) {
 					r.Owners = &Owners{}
 				}
 			}
+		}
+	}
+}
+
+func TestLowestRegisteredInstanceGetsThePlainName(t *testing.T) {
+	registered := []link.Object{{Path: lwm2m.NewPath(3, 0)}, {Path: lwm2m.NewPath(40000, 1)}, {Path: lwm2m.NewPath(40000, 2)}}
+	names := map[string]string{"/40000/1/0=1": "T", "/40000/2/0=1": "T_2"}
+	for _, order := range [][]string{{"/40000/1/0=1", "/40000/2/0=1"}, {"/40000/2/0=1", "/40000/1/0=1"}} {
+		for _, reportedBeforeMapping := range []bool{false, true} {
+			r := record(device(t, `{"0":`+temperature+`}`))
+			r.Objects = registered
+			if reportedBeforeMapping {
+				r.values[lwm2m.NewPath(40000, 2, 0)] = lwm2m.Float(1)
+			}
+			for _, message := range slices.Repeat(order, 2) {
+				got := r.report(t, message)
+				if got != names[message] {
+					t.Errorf("in the order %v, %s has the series %q", order, message, got)
+				}
+				r.sleep(t)
+			}
+		}
+	}
+}
+
+func TestAssignedNameStaysWhenALowerInstanceIsRegistered(t *testing.T) {
+	for _, isStored := range []bool{true, false} {
+		r := record(device(t, `{"0":`+temperature+`}`))
+		r.report(t, "/40000/1/0=1")
+		if !isStored {
+			r.Owners = &Owners{}
+		}
+		r.Objects = []link.Object{{Path: lwm2m.NewPath(40000, 0)}, {Path: lwm2m.NewPath(40000, 1)}}
+		got := r.report(t, "/40000/0/0=1 /40000/1/0=1")
+		if got != "T_0 T" {
+			t.Errorf("stored %v: the series are %q", isStored, got)
 		}
 	}
 }

@@ -26,8 +26,11 @@ type Device struct {
 	// Objects lists the objects and instances that the device has registered.
 	Objects []link.Object
 	// DeviceTime is the setting enableResourceLevelTimestamp. If it is true, measurements, events and
-	// alarms use the device's timestamps instead of the server's time.
+	// alarms also use the time that an object instance reports in its timestamp resources.
 	DeviceTime bool
+	// StampsOnlyOrder is true if the values have received their timestamps from those resources although DeviceTime is
+	// false. The timestamps then show which value is the newest, but do not date the values.
+	StampsOnlyOrder bool
 	// BuiltInOff is the setting disableInternalObjectInstanceActions. If it is true, the Device,
 	// Connectivity Monitoring and Location objects get no default handling, and only their mappings
 	// apply.

@@ -34,11 +34,9 @@ func (m *mapper) isPlausibleTime(at time.Time) bool {
 
 // chooseTime chooses the time for the measurements, events and alarms produced from the value n.
 //
-// If the setting Device.DeviceTime is on, it prefers the value's own timestamp, then its object instance's
-// timestamp, and then the current time. If the setting is off, it uses the current time, unless the message
-// has several timestamped values of the resource. A device timestamp that was not chosen is returned in the
-// field Time.Device.
-func (m *mapper) chooseTime(n *lwm2m.Node) Time {
+// It prefers the value's own timestamp, then its object instance's timestamp, and then the current time. A device
+// timestamp that was not chosen is returned in the field Time.Device.
+func (m *mapper) chooseTime(n *lwm2m.Node, verdict reading.Verdict) Time {
 	own, stamped := n.At.Resolve(m.now)
 	if !stamped {
 		if i, ok := m.findStamp(n.Path); ok && !m.stamps[i].at.IsZero() {
@@ -49,10 +47,23 @@ func (m *mapper) chooseTime(n *lwm2m.Node) Time {
 	switch {
 	case !stamped, own.Unix() <= 0: // 0 means that the time is not set
 		return Time{At: m.now}
-	case m.isPlausibleTime(own) && (m.device.DeviceTime || n.At != 0 && (m.repeat(n.Path) != nil || m.device.Whole[n.Path] > 1)):
+	case m.isPlausibleTime(own) && (m.device.DeviceTime || m.acceptsOwnStamp(n, own, verdict)):
 		return Time{At: own, Stamped: true}
 	}
 	return Time{At: m.now, Device: own}
+}
+
+// acceptsOwnStamp reports whether the value n is dated by its timestamp, which resolves to the time own, without the
+// setting Device.DeviceTime. The values of a history always are, because their arrival cannot tell them apart.
+func (m *mapper) acceptsOwnStamp(n *lwm2m.Node, own time.Time, verdict reading.Verdict) bool {
+	if n.At == 0 {
+		return false
+	}
+	if m.repeat(n.Path) != nil || m.device.Whole[n.Path] > 1 {
+		return true
+	}
+	isUptime := n.At > 0 && n.At < lwm2m.RelativeBelow
+	return !m.device.StampsOnlyOrder && !isUptime && !verdict.Stopped && reading.IsCredibleAlone(own, m.now)
 }
 
 // findStamps fills m.stamps with the time that each object instance reports in its timestamp resources.

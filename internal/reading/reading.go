@@ -29,6 +29,9 @@ type Verdict struct {
 	// equal item in the history with the same timestamp is the same reading. Each such item accounts
 	// for only one reading of a message.
 	Telling bool
+	// Stopped is true if the device's clock appears to stand still: it had not advanced between the two previous
+	// readings, and still shows the same time although that time has passed.
+	Stopped bool
 }
 
 // Message describes the message in which readings arrived.
@@ -105,6 +108,8 @@ func (r *Resource) Add(stamp int64, same bool) {
 // Resource.Add.
 func Judge(t Time, stamp int64, r *Resource, m Message) Verdict {
 	v := Verdict{Telling: r.stampIdentifiesReading(stamp, t.Arrival)}
+	isStampAgain := stamp != 0 && stamp == r.LastStamp && r.oldest == r.newest
+	v.Stopped = isStampAgain && r.Last.Doubt == Vague && !clockMayStillShow(stamp, t.Arrival)
 	switch {
 	case m.Overtaken && (r.Last.Stamp == 0 || t.Stamp <= r.Last.Stamp), r.Known && r.Last.Outdates(t, m):
 		v.Kind = Old

@@ -16,6 +16,16 @@ func Trusted(stamp, arrival time.Time) bool {
 	return seconds >= firstTrusted && (excess < 0 || excess == 0 && stamp.Nanosecond() <= arrival.Nanosecond())
 }
 
+// MaxDelay is the age on arrival from which a single reading is taken to come from a clock that shows the wrong year.
+const MaxDelay = 360 * 24 * time.Hour
+
+// IsCredibleAlone reports whether a timestamp can date a reading although no other reading of the message shows that
+// the device's clock is running. Such a timestamp must not lie noticeably in the future, or in another year.
+func IsCredibleAlone(stamp, arrival time.Time) bool {
+	age := arrival.Sub(stamp)
+	return age >= -time.Duration(maxClockSkew) && age < MaxDelay
+}
+
 // Time holds the times at which a reading was taken and at which it arrived, in Unix nanoseconds.
 type Time struct {
 	Stamp   int64 // 0 if the device sent no plausible timestamp

@@ -177,7 +177,7 @@ func (s *site) tryLastValues(r *http.Request, t *mappingTrial, device string) (o
 		}
 		return lwm2m.Value{}, false
 	}
-	var first lwm2m.Path // assume that the lowest instance reported first
+	var first lwm2m.Path // the lowest instance gets the series name without a suffix
 	for i := range all.Items {
 		v := &all.Items[i]
 		if v.Path.Len() < 3 || v.Path.Object() != t.object.ID || v.Path.Resource() != t.resource.ID {

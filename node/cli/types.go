@@ -64,8 +64,8 @@ exit status is 1.`,
 
   dormouse types set 3303 5700 '{"measurement":{"type":"c8y_Temperature","series":"c8y_Temperature.T","unit":"C"}}'
 
-Each instance of the object is stored as a separate measurement series. With the series name T, the first instance that reports
-a value uses T, and further instances use T_1 and so on. To choose where the instance number appears, put a placeholder in the
+Each instance of the object is stored as a separate measurement series. With the series name T, the lowest instance
+uses T, and further instances use T_1 and so on. To choose where the instance number appears, put a placeholder in the
 series name, as in "T{instance}". To take the unit from the device's resource 5701, add "unitFromDevice":true to the mapping.`},
 			{Use: "remove OBJECT [RESOURCE]", Short: "remove the tenant's own definition of an object with all of its mappings, or " +
 				"only the mapping of one resource",

@@ -11,13 +11,9 @@ import (
 	"dormouse/internal/reading"
 )
 
-const (
-	// maxDelay is the age on arrival from which a reading is taken to come from a clock that shows the wrong year.
-	maxDelay = 360 * dayMillis
-	// minStandstill is the number of consecutive readings with one timestamp from which the device's clock is taken to
-	// stand still. Two such readings are a value and its correction.
-	minStandstill = 3
-)
+// minStandstill is the number of consecutive readings with one timestamp from which the device's clock is taken to
+// stand still. Two such readings are a value and its correction.
+const minStandstill = 3
 
 // Reading is one stored value of a series.
 type Reading struct {
@@ -34,7 +30,8 @@ type Reading struct {
 // arrival, deviceTime is the device's own timestamp, and otherwise 0.
 func NewReading(stored, deviceTime int64, value series.Number) Reading {
 	r := Reading{at: stored, stored: stored, approximate: value.Float64()}
-	if deviceTime != 0 && stored-deviceTime < maxDelay && reading.Trusted(time.UnixMilli(deviceTime), time.UnixMilli(stored)) {
+	isThisYear := stored-deviceTime < reading.MaxDelay.Milliseconds()
+	if deviceTime != 0 && isThisYear && reading.Trusted(time.UnixMilli(deviceTime), time.UnixMilli(stored)) {
 		r.at = deviceTime
 	}
 	r.amount, r.valid = amountOf(value, r.approximate)

@@ -92,19 +92,23 @@ func newDeviceState() deviceState {
 	return deviceState{latest: map[path]int64{}, plainName: map[int]path{}, newest: map[path]value{}, reported: map[path]bool{}}
 }
 
-// claimPlainName gives the series without a suffix to the first path of a resource that is
-// measured. If paths were reported before the resource had such a mapping, their lowest gets it.
+// claimPlainName gives the series without a suffix to instance 0, the lowest that the device registers. Of its resource
+// instances, the lowest that has been reported gets it. The path p is the lowest of its resource in the message.
 func (d *deviceState) claimPlainName(p path) {
 	if _, taken := d.plainName[p.resource]; taken {
 		return
 	}
-	d.plainName[p.resource] = p
-	for _, earlier := range slices.SortedFunc(maps.Keys(d.reported), path.compare) {
-		if earlier.resource == p.resource {
-			d.plainName[p.resource] = earlier
-			return
+	lowest := p
+	for earlier := range d.reported {
+		if earlier.resource == p.resource && earlier.compare(lowest) < 0 {
+			lowest = earlier
 		}
 	}
+	if lowest.instance != 0 {
+		lowest.instance = 0
+		lowest.resourceInstance = min(lowest.resourceInstance, 0)
+	}
+	d.plainName[p.resource] = lowest
 }
 
 // seriesOf returns the name of the series of a path.
@@ -173,11 +177,12 @@ func (m *model) receive(from *object, msg message, received span) {
 
 func (d *delivery) mapping(v value) mapping { return d.mappingOf(d.from.tenant, v.path.resource) }
 
-// newRecord begins the record of a value. It has the device's time if the setting asks for
-// that or the path has several values in the message, unless that time is too old.
+// newRecord begins the record of a value. It has the device's time, unless that time is too old. Without the setting,
+// a value that is alone in its message must also be less than 360 days old.
 func (d *delivery) newRecord(k *kind, typ string, v value, readings ...reading) *record {
 	r := &record{kind: k, source: d.from.id, typ: typ, time: exactly(v.time), readings: readings}
-	if v.time == 0 || !d.from.device.useDeviceTime && d.perPath[v.path] == 1 || d.from.tenant.tooOld(r) {
+	isDoubted := d.perPath[v.path] == 1 && d.received.min-v.time >= 360*24*3600*second
+	if v.time == 0 || !d.from.device.useDeviceTime && isDoubted || d.from.tenant.tooOld(r) {
 		r.time, r.deviceTime = d.received, v.time
 	}
 	return r

@@ -24,7 +24,7 @@ var RegistrationLabels = map[string]string{
 	"disableTimeout":                 "Disable timeout",
 	"awakeTimeRegistrationParameter": "Awake time after a message", "lwm2mRequestTimeout": "Time for an answer",
 	"binaryDeliveryEncoding": "Files are written as", "serializationFormat": "Values are written as",
-	"enableResourceLevelTimestamp":           "Use the device's timestamps",
+	"enableResourceLevelTimestamp":           "Use the time in the Timestamp resources",
 	"c8y_GenericUI_retainOldValuesIfError":   "Keep a value that cannot be read",
 	"availabilityRequiredInterval":           "Lost after a silence of",
 	"autoManageAvailabilityRequiredInterval": "Lost when the lifetime is over",
