@@ -83,8 +83,8 @@ type tablePart struct {
 	Next *int64 `json:"next,omitempty"` // the time of the first remaining measurement; nil if none remain
 }
 
-// Series returns selected measurement series of one source as a table, with one column per series and
-// one row per time or interval. It implements backend.Telemetry.
+// Series returns selected measurement series of one source as a table, with one column per series and unit,
+// and one row per time or interval. It implements backend.Telemetry.
 func (s *Service) Series(ctx context.Context, q backend.SeriesQuery) (t platform.SeriesTable, err error) {
 	if err := s.checkSource(q.Source); err != nil {
 		return t, err
@@ -93,14 +93,14 @@ func (s *Service) Series(ctx context.Context, q backend.SeriesQuery) (t platform
 	if q.Zone != nil && q.Zone != time.UTC && q.Interval.Count > 0 {
 		a.Zone = q.Zone.String()
 	}
-	var all columns
+	var all unitColumns
 	for {
 		part, err := seriesTable.Call(ctx, s, a)
 		if err == nil && part.Zone != a.Zone {
 			err = olderLeader("timeZone")
 		}
 		if err == nil {
-			err = appendPart(&t, &all, &part.SeriesTable, q.Revert)
+			err = appendPart(&t, &all, &part.SeriesTable)
 		}
 		if err != nil || part.Next == nil || t.Truncated {
 			t.Functions = q.Functions
@@ -119,15 +119,16 @@ func maxRows(columns int) int {
 	return min(platform.MaxSeriesRows, platform.MaxSeriesCells/max(columns, 1))
 }
 
-// appendPart appends the rows of a part to the series table t, up to the table's row limit. Each series
-// gets its unit from the newest part that has a value for the series.
-func appendPart(t *platform.SeriesTable, all *columns, part *platform.SeriesTable, revert bool) error {
+// appendPart appends the rows of a part to the series table t, up to the table's row limit.
+func appendPart(t *platform.SeriesTable, all *unitColumns, part *platform.SeriesTable) (err error) {
+	places := make([]int, len(part.Series))
 	for i, one := range part.Series {
-		at, known := all.index[seriesName{one.Fragment, one.Name}]
-		if known && (!hasValues(part.Rows, i) || revert && hasValues(t.Rows, at)) {
+		isListed := len(all.index[seriesName{one.Fragment, one.Name}]) > 0
+		if isListed && !hasValues(part.Rows, i) {
 			continue
 		}
-		if _, err := all.add(one); err != nil {
+		places[i], err = all.add(one)
+		if err != nil {
 			return err
 		}
 	}
@@ -135,7 +136,7 @@ func appendPart(t *platform.SeriesTable, all *columns, part *platform.SeriesTabl
 		joined := platform.SeriesRow{Time: row.Time}
 		for i, cell := range row.Cells[:min(len(row.Cells), len(part.Series))] {
 			if cell != nil {
-				*cellOf(&joined, all.index[seriesName{part.Series[i].Fragment, part.Series[i].Name}]) = *cell
+				*cellOf(&joined, places[i]) = *cell
 			}
 		}
 		t.Rows = append(t.Rows, joined)
@@ -182,13 +183,8 @@ func (s *Service) seriesTable(ctx context.Context, _ owner.Here, a *tableArgs) (
 		m.readsAll = true
 		err = m.fill(ctx, &p)
 	}
-	if err != nil {
-		return m.part, err
-	}
 	m.part.Series = m.columns.list
-	rangeErr := m.columns.settleUnits(ctx, &p, m.shapes, a.From, a.To)
-	historyErr := m.columns.settleUnits(ctx, &p, m.shapes, 0, series.MaxTime+1)
-	return m.part, cmp.Or(rangeErr, historyErr)
+	return m.part, err
 }
 
 // matrix builds one part of a series table from a device's measurements.
@@ -198,13 +194,19 @@ type matrix struct {
 	zone    *time.Location
 	wanted  map[string]bool // names in the form "fragment.series"; nil selects all series
 	shapes  *history.ShapeTable
-	columns columns
-	places  [][]int // the table column for each shape and series; -1 if the series is not selected
+	columns unitColumns
+	places  [][]int // the table column for each shape and series, or unselected or unplaced
 	values  int     // number of cells that have a value
 	part    tablePart
 
 	readsAll bool // also decode the chunk columns that are not selected
 }
+
+// These values stand for the table column of a series that has none.
+const (
+	unselected = -1 // the series was not requested
+	unplaced   = -2 // the column is looked up or added at the first value
+)
 
 // errColumnSkipped means that a requested value may have been skipped while measurements were decoded, so the
 // caller must start again and decode all columns.
@@ -216,12 +218,9 @@ var errColumnSkipped = errors.New("telemetry: a requested column may have been s
 
 // fill adds the device's measurements in the requested time range to the part, until the part is full.
 func (m *matrix) fill(ctx context.Context, p *history.Place) error {
-	for i := range m.shapes.Own {
-		places, err := m.place(&m.shapes.Own[i])
-		if err != nil {
-			return err
-		}
-		m.places = append(m.places, places)
+	err := m.addFirstColumns(ctx, p)
+	if err != nil {
+		return err
 	}
 	all := history.Everyone{State: p.State, Shard: p.Shard, Tenant: p.Tenant}
 	first, last, found, err := all.Span(wire.ClassMeasurement, wire.ClassChunk)
@@ -229,7 +228,7 @@ func (m *matrix) fill(ctx context.Context, p *history.Place) error {
 		return err
 	}
 	wanted := func(shape uint32, column int) bool {
-		return m.readsAll || shape == 0 || int(shape) <= len(m.places) && column < len(m.places[shape-1]) && m.places[shape-1][column] >= 0
+		return m.readsAll || shape == 0 || int(shape) <= len(m.places) && column < len(m.places[shape-1]) && m.places[shape-1][column] != unselected
 	}
 	seen := 0
 	for point, err := range p.Points(max(m.args.From, m.kept.Oldest(Measurements), first.Start()), min(m.args.To, last.End()), m.args.Revert, wanted) {
@@ -247,18 +246,42 @@ func (m *matrix) fill(ctx context.Context, p *history.Place) error {
 	return nil
 }
 
-// place maps each series in a measurement's shape (its list of series) to a column of the result table, or to
-// -1 if the series was not requested. It adds columns as needed.
-func (m *matrix) place(s *series.Shape) (places []int, err error) {
-	places = make([]int, len(s.Series))
-	for i, one := range s.Series {
-		if m.wanted != nil && !m.wanted[one.Fragment+"."+one.Name] {
-			places[i] = -1
-		} else if places[i], err = m.columns.add(one); err != nil {
-			return nil, err
+// addFirstColumns gives each requested series a column with its newest unit in the time range, or else with the newest
+// unit that it has ever had. Its other units get columns only if the table has values in them.
+func (m *matrix) addFirstColumns(ctx context.Context, p *history.Place) error {
+	var newest columns
+	for i := range m.shapes.Own {
+		shape := &m.shapes.Own[i]
+		m.places = append(m.places, m.place(shape))
+		for k, one := range shape.Series {
+			if m.places[i][k] == unselected {
+				continue
+			}
+			_, err := newest.add(one)
+			if err != nil {
+				return err
+			}
 		}
 	}
-	return places, nil
+	rangeErr := newest.settleUnits(ctx, p, m.shapes, m.args.From, m.args.To)
+	historyErr := newest.settleUnits(ctx, p, m.shapes, 0, series.MaxTime+1)
+	err := cmp.Or(rangeErr, historyErr)
+	for i := 0; i < len(newest.list) && err == nil; i++ {
+		_, err = m.columns.add(newest.list[i])
+	}
+	return err
+}
+
+// place marks each series in a measurement's shape (its list of series) as unselected or unplaced.
+func (m *matrix) place(s *series.Shape) []int {
+	places := make([]int, len(s.Series))
+	for i, one := range s.Series {
+		places[i] = unplaced
+		if m.wanted != nil && !m.wanted[one.Fragment+"."+one.Name] {
+			places[i] = unselected
+		}
+	}
+	return places
 }
 
 // add adds the values of a measurement to the table row for the measurement's time. more is false if
@@ -275,12 +298,12 @@ func (m *matrix) add(p *series.Point) (more bool, err error) {
 	var places []int
 	if own {
 		places = m.places[p.Shape-1]
-	} else if places, err = m.place(shape); err != nil {
-		return false, err
+	} else {
+		places = m.place(shape)
 	}
 	var row *platform.SeriesRow
 	for i, column := range places {
-		if column < 0 || i >= len(p.Values) {
+		if column == unselected || i >= len(p.Values) {
 			continue
 		}
 		if row == nil {
@@ -288,6 +311,13 @@ func (m *matrix) add(p *series.Point) (more bool, err error) {
 			if row == nil {
 				return false, nil
 			}
+		}
+		if column == unplaced {
+			column, err = m.columns.add(shape.Series[i])
+			if err != nil {
+				return false, err
+			}
+			places[i] = column
 		}
 		cell := cellOf(row, column)
 		cell.Add(p.Values[i])

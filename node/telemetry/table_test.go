@@ -25,13 +25,33 @@ func TestSeriesHaveTheNewestUnit(t *testing.T) {
 			t.Errorf("after %s, supported are %v", unit, all)
 		}
 		for _, q := range []backend.SeriesQuery{{Source: 1}, {Source: 1, Revert: true}, {Source: 1, From: now}} {
-			if all := must[platform.SeriesTable](t)(n.Series(ctx, q)).Series; len(all) != 1 || all[0].Unit != unit {
+			if all := must[platform.SeriesTable](t)(n.Series(ctx, q)).Series; q.From == now && len(all) != 1 || all[0].Unit != unit {
 				t.Errorf("after %s, %+v has %v", unit, q, all)
 			}
 		}
 	}
 	if all := must[platform.SeriesTable](t)(n.Series(ctx, backend.SeriesQuery{Source: 1, To: now.Add(-450 * time.Minute)})).Series; all[0].Unit != "K" {
 		t.Errorf("a range that ends with K has %v", all)
+	}
+}
+
+func TestSumsDoNotMixUnits(t *testing.T) {
+	n, ctx := newNode(), context.Background()
+	day := now.Truncate(24 * time.Hour).Add(-24 * time.Hour)
+	for i, unit := range []string{"l", "L", "m3"} {
+		m := temperature(1, day.Add(time.Duration(i)*time.Hour), []int64{400, 600, 2}[i])
+		m.Series[0].Unit = unit
+		must[[]platform.Measurement](t)(n.CreateMeasurements(ctx, []platform.Measurement{m}))
+	}
+	q := backend.SeriesQuery{Source: 1, Interval: series.Interval{Count: 1, Unit: 'd'}}
+	table := must[platform.SeriesTable](t)(n.Series(ctx, q))
+	var sums []string
+	for i, cell := range table.Rows[0].Cells {
+		sum, _ := cell.Value("sum")
+		sums = append(sums, sum.String()+" "+table.Series[i].Unit)
+	}
+	if fmt.Sprint(sums) != "[2 m3 1000 l]" {
+		t.Errorf("the sums are %v", sums)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/internal/devicedata/consumption"
 )
 
 // These are the limits on the number of series in one response, and on the total size of their names.
@@ -15,6 +16,9 @@ const (
 	maxSeriesNames     = 10_000
 	maxSeriesNameBytes = 512 << 10 // fragments, names and units together
 )
+
+var errTooManySeries = backend.Refuse(backend.ErrUnprocessable, "The source has more than %d series, or their names exceed %d KiB. "+
+	"Select fewer series with the parameter \"series\" of /measurement/measurements/series.", maxSeriesNames, maxSeriesNameBytes>>10)
 
 // maxUnitSearch is the maximum number of measurements that are searched for the most recent units of a
 // device's series.
@@ -49,10 +53,38 @@ func (c *columns) add(one series.Series) (int, error) {
 	}
 	c.bytes += len(one.Fragment) + len(one.Name) + len(one.Unit)
 	if len(c.list) == maxSeriesNames || c.bytes > maxSeriesNameBytes {
-		return 0, backend.Refuse(backend.ErrUnprocessable, "The source has more than %d series, or their names exceed %d KiB. "+
-			"Select fewer series with the parameter \"series\" of /measurement/measurements/series.", maxSeriesNames, maxSeriesNameBytes>>10)
+		return 0, errTooManySeries
 	}
 	c.index[seriesName{one.Fragment, one.Name}] = len(c.list)
+	c.list = append(c.list, one)
+	return len(c.list) - 1, nil
+}
+
+// unitColumns lists the columns of a series table. A series has one column for each of its units, so that no cell
+// combines values of different units.
+type unitColumns struct {
+	list  []series.Series
+	index map[seriesName][]int
+	bytes int
+}
+
+// add returns the index of the column for a series and its unit, and appends that column if it is new. It returns an
+// error if a new column would exceed the limits.
+func (c *unitColumns) add(one series.Series) (int, error) {
+	name := seriesName{one.Fragment, one.Name}
+	for _, at := range c.index[name] {
+		if consumption.SameUnit(c.list[at].Unit, one.Unit) {
+			return at, nil
+		}
+	}
+	c.bytes += len(one.Fragment) + len(one.Name) + len(one.Unit)
+	if len(c.list) == maxSeriesNames || c.bytes > maxSeriesNameBytes {
+		return 0, errTooManySeries
+	}
+	if c.index == nil {
+		c.index = map[seriesName][]int{}
+	}
+	c.index[name] = append(c.index[name], len(c.list))
 	c.list = append(c.list, one)
 	return len(c.list) - 1, nil
 }

@@ -107,9 +107,16 @@ func (w *world) askSeries(t *tenant, like *record, by aggregation) {
 	for _, s := range table.Series {
 		names = append(names, s.Type+"."+s.Name)
 	}
-	w.checkSeriesNames(t, path, f.source, names)
+	var columns []string
 	for i, s := range table.Series {
-		if units := newestUnits(t.selected(f), names[i]); len(units) > 0 && !slices.Contains(units, s.Unit) {
+		columns = append(columns, names[i]+" in "+s.Unit)
+	}
+	if len(slices.Compact(slices.Sorted(slices.Values(columns)))) != len(columns) {
+		w.failf("%s: GET %s repeats a column: %v", t.name, path, columns)
+	}
+	w.checkSeriesNames(t, path, f.source, slices.Compact(slices.Sorted(slices.Values(names))))
+	for i, s := range table.Series {
+		if units := newestUnits(t.selected(f), names[i]); len(units) > 0 && slices.Index(names, names[i]) == i && !slices.Contains(units, s.Unit) {
 			w.failf("%s: GET %s has the unit %q for %s, want %q", t.name, path, s.Unit, names[i], units)
 		}
 	}
@@ -119,7 +126,7 @@ func (w *world) askSeries(t *tenant, like *record, by aggregation) {
 		}
 		for i, c := range row {
 			if c != nil {
-				shown = append(shown, fmt.Sprintf("%s at %s %+v", names[i], formatTime(w.parseTime(at)), *c))
+				shown = append(shown, fmt.Sprintf("%s at %s %+v", columns[i], formatTime(w.parseTime(at)), *c))
 			}
 		}
 	}
@@ -132,7 +139,7 @@ func (by aggregation) aggregate(list []*record, only string) (lines []string) {
 	for _, r := range list {
 		for _, x := range r.readings {
 			if only == "" || only == x.series {
-				key := x.series + " at " + formatTime(by.start(r.time.min))
+				key := x.series + " in " + x.unit + " at " + formatTime(by.start(r.time.min))
 				numbers[key] = append(numbers[key], x.value)
 			}
 		}

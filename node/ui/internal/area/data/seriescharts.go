@@ -57,14 +57,14 @@ type tableRow struct {
 // groupSeries puts the wanted series into charts. Series share a chart if they come from the same
 // resource and have the same unit. wanted is sorted by resource.
 func groupSeries(origins *recording.SeriesSources, wanted []string, table *seriesTable) (rows []seriesRow) {
-	for _, name := range wanted {
+	for name, column := range table.columnsOf(wanted) {
 		from := origins.SourceOf(name)
 		line := chartLine{Name: from.Name, Path: from.Path, series: name}
 		if from.Path == name { // no resource maps to the series, and the line is already named after the series
 			line.Path = ""
 		}
 		unit := ""
-		if column := slices.Index(table.names, name); column >= 0 {
+		if column >= 0 {
 			unit = words.Unit(table.Series[column].Unit)
 			line.points = table.points(column)
 		}

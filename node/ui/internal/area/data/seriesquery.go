@@ -2,6 +2,7 @@ package data
 
 import (
 	"cmp"
+	"iter"
 	"net/http"
 	"net/url"
 	"slices"
@@ -94,6 +95,23 @@ func querySeries(v *web.Visit, q url.Values) (*seriesTable, error) {
 	t.Values = nil
 	slices.SortFunc(t.rows, func(a, b seriesLine) int { return cmp.Compare(a.at.UnixMilli(), b.at.UnixMilli()) })
 	return t, nil
+}
+
+// columnsOf yields each name with its columns, of which a series has one for each unit. A name that the table lacks is
+// yielded with the column -1.
+func (t *seriesTable) columnsOf(names []string) iter.Seq2[string, int] {
+	return func(yield func(string, int) bool) {
+		for _, name := range names {
+			if !slices.Contains(t.names, name) && !yield(name, -1) {
+				return
+			}
+			for column := range t.names {
+				if t.names[column] == name && !yield(name, column) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // count returns the number of values in the table.
