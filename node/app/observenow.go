@@ -2,10 +2,10 @@ package app
 
 import "dormouse/node/internal/devicedata/observenow"
 
-// newObserveNow creates the service that starts observations on devices as soon as a user enables the
-// recording of an LwM2M object's values. It returns the service's entry in the node's list of services.
+// newObserveNow creates the service that starts observations on devices as soon as a user changes the
+// mappings of an observed LwM2M object. It returns the service's entry in the node's list of services.
 func (a *App) newObserveNow() serviceEntry {
 	s := observenow.New(a.door)
-	a.protocols.AfterRecord(s.Start)
+	a.protocols.AfterObservationsChange(s.Start)
 	return serviceEntry{Name: "first observations of recorded objects", Methods: s, Run: s.Run}
 }

@@ -30,7 +30,8 @@ type Service struct {
 	resolveGroups ResolveGroups
 	reportStopped ReportStopped
 	putDecoder    PutDecoder
-	afterRecord   func(ctx context.Context, tenant string, object uint16)
+
+	observationsChanged func(ctx context.Context, tenant string, objects []uint16)
 
 	remindedUpTo uint64 // the revision of the newest reminder that ReportOverdue has found
 

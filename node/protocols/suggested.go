@@ -19,12 +19,6 @@ import (
 
 var _ suggest.Recorder = (*Service)(nil)
 
-// AfterRecord sets a function that Record calls after it has stored a change. AfterRecord must be
-// called before Record.
-func (s *Service) AfterRecord(f func(ctx context.Context, tenant string, object uint16)) {
-	s.afterRecord = f
-}
-
 // Record sets up a tenant to store the values of an LwM2M object, by creating the device type and the
 // suggested mappings. It implements suggest.Recorder.
 //
@@ -40,9 +34,6 @@ func (s *Service) Record(ctx context.Context, by *access.Principal, object uint1
 			return result, err
 		}
 		err = s.define(ctx, by, edits...)
-		if err == nil && s.afterRecord != nil {
-			s.afterRecord(ctx, by.Tenant, object)
-		}
 		if retried || !errors.Is(err, backend.ErrConflict) {
 			return result, err
 		}

@@ -100,7 +100,11 @@ func (s *Service) define(ctx context.Context, by *access.Principal, edits ...sys
 	if err := format.Require(s.level(), format.Second, "store device types"); err != nil {
 		return err
 	}
-	defer s.invalidateCache()
+	before := s.Set(access.Stored(by.Tenant))
+	defer func() { // a change that has returned an error may have been committed too
+		s.invalidateCache()
+		s.announceObservations(ctx, by.Tenant, before, s.Set(access.Stored(by.Tenant)))
+	}()
 	if by.Tenant == access.Management {
 		return s.defineInherited(ctx, by, edits)
 	}

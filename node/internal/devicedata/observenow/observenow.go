@@ -20,6 +20,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
+	"dormouse/codec/protocol"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
 	"dormouse/node/owner"
@@ -34,7 +35,7 @@ const (
 	// maxPending is the maximum number of queued requests to start observations in one shard. Further
 	// requests are dropped.
 	maxPending = 1000
-	// maxLag is how long a request to start observations waits for the changed mappings to be replicated to
+	// maxLag is how long a request to start observations allows for the changed mappings to be replicated to
 	// this node. lagPoll is the interval at which that is checked.
 	maxLag  = 10 * time.Second
 	lagPoll = 50 * time.Millisecond
@@ -65,6 +66,7 @@ type request struct {
 	tenant string
 	object uint16
 	came   time.Time
+	served *protocol.Set // the tenant's device types when the request was last served; nil until then
 }
 
 // New returns a Service. It processes requests only while Run is running.
@@ -98,9 +100,9 @@ func (a startArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
 var startMethod = owner.NewVoid("startObserving", owner.Again, (*Service).enqueue)
 
 // Start asks the leader of each shard to start the automatic observations on the tenant's listening
-// devices that have the given object. It does not wait for the devices, and skips leaders that do not
+// devices that have one of the objects. It does not wait for the devices, and skips leaders that do not
 // respond.
-func (s *Service) Start(ctx context.Context, tenant string, object uint16) {
+func (s *Service) Start(ctx context.Context, tenant string, objects []uint16) {
 	if s.door.Env.FormatLevel() < format.Third {
 		return // older nodes do not know the method
 	}
@@ -108,42 +110,47 @@ func (s *Service) Start(ctx context.Context, tenant string, object uint16) {
 	defer cancel()
 	var calls errgroup.Group
 	calls.SetLimit(parallelCalls)
-	for shard := range ids.Shard(s.door.Env.Shards) {
-		calls.Go(func() error { return startMethod.Do(ctx, s.In(access.Stored(tenant)), startArgs{shard, object}) })
+	for _, object := range objects {
+		for shard := range ids.Shard(s.door.Env.Shards) {
+			calls.Go(func() error { return startMethod.Do(ctx, s.In(access.Stored(tenant)), startArgs{shard, object}) })
+		}
 	}
 	_ = calls.Wait() // devices in a failed shard start at their next check-in
 }
 
 func (s *Service) enqueue(_ context.Context, at owner.Here, a *startArgs) error {
 	s.mu.Lock()
-	if list := s.pending[at.Shard()]; len(list) < maxPending {
-		s.pending[at.Shard()] = append(list, request{s.tenant, a.Object, time.Now()})
+	list := slices.DeleteFunc(s.pending[at.Shard()], func(r request) bool { return r.tenant == s.tenant && r.object == a.Object })
+	if len(list) < maxPending {
+		list = append(list, request{tenant: s.tenant, object: a.Object, came: time.Now()})
 	}
+	s.pending[at.Shard()] = list
 	s.mu.Unlock()
 	s.runner.Wake(at.Shard())
 	return nil
 }
 
-// takeReady removes and returns the shard's queued requests to start observations whose changed mappings have
-// taken effect on this node. It drops requests that have waited longer than maxLag. The result waiting
-// reports whether any requests remain in the queue.
+// takeReady returns the shard's requests to start observations that must be served now. This node cannot tell whether
+// it has already received the changed mappings, so a request is served at once, and again whenever the tenant's device
+// types change within maxLag. The result waiting reports whether any requests remain in the queue.
 func (s *Service) takeReady(shard ids.Shard) (ready []request, waiting bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.pending[shard] = slices.DeleteFunc(s.pending[shard], func(r request) bool {
-		age := time.Since(r.came)
-		inForce := age >= lagPoll && s.door.Env.ProtocolsOf(r.tenant).Observes(r.object)
-		if inForce {
-			ready = append(ready, r)
+	list := s.pending[shard]
+	for i := range list {
+		r := &list[i]
+		current := s.door.Env.ProtocolsOf(r.tenant)
+		if r.served != current {
+			r.served = current
+			ready = append(ready, *r)
 		}
-		return inForce || age > maxLag
-	})
+	}
+	s.pending[shard] = slices.DeleteFunc(list, func(r request) bool { return time.Since(r.came) > maxLag })
 	return ready, len(s.pending[shard]) > 0
 }
 
-// startObservations is the background job that processes a shard's queued requests to start observations. For the
-// requests whose mappings have reached this node, it makes each matching device that is awake update its
-// observations. It returns the time of its next run.
+// startObservations is the background job that processes a shard's queued requests to start observations. It
+// makes each matching device that is awake update its observations. It returns the time of its next run.
 func (s *Service) startObservations(ctx context.Context, at owner.Here) (next time.Time, err error) {
 	ready, waiting := s.takeReady(at.Shard())
 	next = time.Now().Add(24 * time.Hour)
