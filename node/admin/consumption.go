@@ -59,8 +59,9 @@ var consumptionParameters = []parameter{
 		description: "interval if each reading is the consumption since the previous one, or total if it is a running total."},
 	{name: "interval", schema: tree{"type": "string"},
 		description: "Required for kind=interval: the time between two readings. It must divide an hour, such as 30m, or be 1d."},
-	{name: "tolerance", schema: tree{"type": "string", "default": "24h"},
-		description: "For kind=total: a reading counts for the boundary of a period if it lies less than this before it."},
+	{name: "tolerance", schema: tree{"type": "string"},
+		description: "For kind=total: a reading counts for the boundary of a period if it lies less than this before it. " +
+			"By default, it must lie within the meter's own interval, and within 24h."},
 	{name: "rollover", schema: tree{"type": "number"},
 		description: "For kind=total: the total at which the meter continues from 0."},
 	{name: "dateFrom", schema: tree{"type": "string"},

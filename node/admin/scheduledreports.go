@@ -70,7 +70,7 @@ var (
 		"warnings":   warningsNote,
 		"lastError":  "What went wrong in the latest scheduled attempt. Omitted if that attempt succeeded.",
 		"nextTime":   "When nextPeriod is sent or tried again. A time in the past means as soon as possible.",
-	})).enum("state", "scheduled sending failing paused suspended")
+	})).enum("state", "scheduled waiting sending failing paused suspended")
 	sendReportSchema = schemaOf[reports.SendRequest]("ReportSendRequest", notes{
 		"period": "A day or a month that has ended. The default is the latest period that is due.",
 	})

@@ -3,6 +3,7 @@ package app
 import (
 	"cmp"
 	"context"
+	"errors"
 	"io"
 
 	actors "dormouse/actors/access"
@@ -43,7 +44,11 @@ func (a *App) newReports() (*reports.Service, serviceEntry) {
 					return err
 				},
 				WriteFile: func(ctx context.Context, w io.Writer, e reports.Export) (string, error) {
-					return a.consumption(e.Tenant).WriteReport(ctx, w, e.Query, e.From, e.To, e.Zone, e.Format)
+					summary, err := a.consumption(e.Tenant).WriteReport(ctx, w, e.Query, e.From, e.To, e.Zone, e.Format, e.MayWait)
+					if errors.Is(err, consumption.ErrAwaited) {
+						err = reports.ErrAwaited
+					}
+					return summary, err
 				},
 			},
 			reports.TypeAlarms: reports.AlarmExporter{

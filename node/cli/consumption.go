@@ -62,7 +62,7 @@ func (c *consumptionCommand) flags(f *flagSet) {
 		"reading, or total for a running total")
 	f.StringVar(&c.interval, "interval", "", "for the kind interval, the `DURATION` between two readings, such as 30m or 1d")
 	f.StringVar(&c.tolerance, "tolerance", "", "for the kind total, a reading counts for the end of a period if it "+
-		"lies less than this `DURATION` before it (default 24h)")
+		"lies less than this `DURATION` before it (default: the meter's own interval, at most 24h)")
 	f.StringVar(&c.rollover, "rollover", "", "for the kind total, the `NUMBER` at which the meter continues from 0")
 	f.StringVar(&c.month, "month", "", "report on this `MONTH`, such as 2026-10")
 	f.StringVar(&c.since, "since", "", "begin the range with this `DATE`, such as 2026-10-01")

@@ -157,3 +157,21 @@ func nearestInterval(d time.Duration) time.Duration {
 	}
 	return 0
 }
+
+// looksLikeTotals reports whether readings that were queried as intervals are evidently a running total, whose sum
+// would count the same consumption many times. A short series must also begin far from 0, unlike a rising demand.
+func (m *Meter) looksLikeTotals() bool {
+	var rises, falls int
+	for i := 1; i < len(m.Readings); i++ {
+		change := m.Readings[i].approximate - m.Readings[i-1].approximate
+		if change > 0 {
+			rises++
+		} else if change < 0 {
+			falls++
+		}
+	}
+	if rises < max(10, 50*falls) {
+		return false
+	}
+	return rises >= 100 || m.Readings[len(m.Readings)-1].approximate < 2*m.Readings[0].approximate
+}

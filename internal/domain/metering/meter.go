@@ -68,13 +68,14 @@ func (m *Meter) dropInvalid() {
 
 // bookIntervals adds each reading to its period.
 func (m *Meter) bookIntervals() {
+	isWrongKind := m.looksLikeTotals()
 	for i := range m.Readings {
 		r := &m.Readings[i]
 		if result := m.resultAt(r.at); result != nil {
 			result.Value = result.Value.Plus(r.amount)
 			result.Flags = result.Flags&^Missing | m.steps[i].flags
 			result.Readings++
-			if r.disputed {
+			if r.disputed || isWrongKind {
 				result.Flags |= Implausible
 			}
 		}
@@ -83,24 +84,26 @@ func (m *Meter) bookIntervals() {
 
 // bookTotals adds each difference between two readings to the period of the later one.
 func (m *Meter) bookTotals() {
-	var previous *Reading
 	slices.Sort(m.ignored)
 	for i := range m.Readings {
 		r := &m.Readings[i]
-		m.checkBoundariesBefore(r.at, previous)
+		m.checkBoundariesBefore(r.at, i-1)
 		if result := m.resultAt(r.at); result != nil {
 			result.Readings++
-			if previous != nil {
-				m.bookDifference(result, previous, r, m.steps[i-1].flags)
+			if i > 0 {
+				m.bookDifference(result, i-1)
 			}
 		}
-		previous = r
 	}
-	m.checkBoundariesBefore(math.MaxInt64, previous)
+	m.checkBoundariesBefore(math.MaxInt64, len(m.Readings)-1)
 }
 
-// bookDifference adds a step with the given flags to the result of the current period.
-func (m *Meter) bookDifference(result *Result, from, to *Reading, flags Flags) {
+// bookDifference adds the step with index i to the result of the current period.
+func (m *Meter) bookDifference(result *Result, i int) {
+	from := &m.Readings[i]
+	to := &m.Readings[i+1]
+	flags := m.steps[i].flags
+	start := m.plan.startOf(m.current)
 	result.Flags = result.Flags&^Missing | flags
 	if from.disputed || to.disputed {
 		result.Flags |= Implausible
@@ -114,16 +117,16 @@ func (m *Meter) bookDifference(result *Result, from, to *Reading, flags Flags) {
 	}
 	switch {
 	case flags&Reset != 0:
-	case from.at > m.plan.startOf(m.current).CoveredAfter, m.Service.beginsAtOrAfter(m.plan.startOf(m.current).At):
+	case from.at >= start.At, m.Service.beginsAtOrAfter(start.At), m.covers(i, start):
 		result.Value = result.Value.Plus(difference)
 	default:
 		result.Unallocated = result.Unallocated.Plus(difference)
 	}
 }
 
-// checkBoundariesBefore flags the periods on both sides of each boundary before the given time that the previous
-// reading, which may be nil, does not cover. The end of an open period cannot be covered yet, and is not a gap.
-func (m *Meter) checkBoundariesBefore(at int64, previous *Reading) {
+// checkBoundariesBefore flags the periods on both sides of each boundary before the given time that the reading
+// with the index previous, which may be -1, does not cover. The end of an open period cannot be covered yet, and is not a gap.
+func (m *Meter) checkBoundariesBefore(at int64, previous int) {
 	for ; m.unchecked <= len(m.results); m.unchecked++ {
 		after := m.unchecked
 		before := m.unchecked - 1
@@ -137,7 +140,7 @@ func (m *Meter) checkBoundariesBefore(at int64, previous *Reading) {
 		if m.isAtOpening(boundary.At) {
 			continue
 		}
-		if previous != nil && previous.at > boundary.CoveredAfter && !m.hasIgnored(previous.at, boundary.At) {
+		if m.covers(previous, boundary) && !m.hasIgnored(m.Readings[previous].at, boundary.At) {
 			continue
 		}
 		if before >= 0 && !m.isOpen(before) {
@@ -162,6 +165,7 @@ func (m *Meter) Results() []Result {
 	m.dropInvalid()
 	m.findScale()
 	m.findSteps()
+	var repeats []int
 	if limits := markJumps(m.steps); m.plan.Kind == Total {
 		m.dropDetours(limits)
 		m.judgeSteps()
@@ -169,6 +173,7 @@ func (m *Meter) Results() []Result {
 	} else {
 		m.judgeSteps()
 		m.bookIntervals()
+		repeats = m.countRepeats()
 	}
 	for i := range m.results {
 		r := &m.results[i]
@@ -188,12 +193,14 @@ func (m *Meter) Results() []Result {
 		if m.isOpen(i) {
 			r.Flags |= Open
 		}
-		if m.plan.Kind == Interval && r.Readings < period.Expected-r.Excused {
+		if m.plan.Kind == Interval && r.Readings-repeats[i] < period.Expected-r.Excused {
 			r.Flags |= Gap
 		}
 		if m.plan.Kind == Interval && r.Readings > allowed {
 			r.Flags |= Excess
 		}
 	}
+	last := &m.results[len(m.results)-1]
+	last.Awaited = !last.IsComplete() && m.awaitsReadings(m.plan.End())
 	return m.results
 }

@@ -36,6 +36,9 @@ type Rules struct {
 	// Tolerance applies to the kind Total. A reading covers the boundary of a period if it lies at the boundary, or
 	// less than Tolerance before it. A whole number of days means calendar days, which may have 23 or 25 hours.
 	Tolerance time.Duration
+	// ByOwnInterval applies to the kind Total. If it is set, a reading within the Tolerance does not cover a boundary
+	// if the meter has skipped a reading in between.
+	ByOwnInterval bool
 	// Rollover is the total at which a meter of the kind Total continues from 0, or 0 if that is unknown.
 	Rollover Amount
 }
@@ -53,12 +56,14 @@ type Plan struct {
 	Rollover Amount   `json:"rollover,omitzero"`
 	Start    Boundary `json:"start"` // the start of the first period
 	Periods  []Period `json:"periods"`
+
+	ByOwnInterval bool `json:"byOwnInterval,omitempty"` // see Rules
 }
 
 // Boundary is the instant at which one period ends and the next begins.
 type Boundary struct {
 	At int64 `json:"at"`
-	// CoveredAfter applies to the kind Total. A reading after this time, and not after At, covers the boundary.
+	// CoveredAfter applies to the kind Total. A reading after this time, and not after At, can cover the boundary.
 	CoveredAfter int64 `json:"coveredAfter,omitempty"`
 }
 
@@ -74,7 +79,7 @@ type Period struct {
 
 // NewPlan applies the rules to one or more consecutive periods at the time now.
 func NewPlan(r Rules, periods []calendar.Period, now time.Time) Plan {
-	p := Plan{Kind: r.Kind, Rollover: r.Rollover, Start: r.boundary(periods[0].Start)}
+	p := Plan{Kind: r.Kind, Rollover: r.Rollover, ByOwnInterval: r.ByOwnInterval, Start: r.boundary(periods[0].Start)}
 	for _, period := range periods {
 		planned := Period{End: r.boundary(period.End), Open: period.End.After(now)}
 		if r.Kind == Interval {
@@ -128,12 +133,17 @@ func (p *Plan) End() int64 { return p.Periods[len(p.Periods)-1].End.At }
 
 // Part returns the plan for the periods with the indexes [from, to).
 func (p *Plan) Part(from, to int) *Plan {
-	return &Plan{Kind: p.Kind, Rollover: p.Rollover, Start: p.startOf(from), Periods: p.Periods[from:to]}
+	part := *p
+	part.Start = p.startOf(from)
+	part.Periods = p.Periods[from:to]
+	return &part
 }
 
 // Undivided returns the plan of a total in which the whole range is one period.
 func (p *Plan) Undivided() *Plan {
-	return &Plan{Kind: p.Kind, Rollover: p.Rollover, Start: p.Start, Periods: p.Periods[len(p.Periods)-1:]}
+	whole := *p
+	whole.Periods = p.Periods[len(p.Periods)-1:]
+	return &whole
 }
 
 // interval returns the approximate time between two readings of the kind Interval.

@@ -48,6 +48,10 @@ type Result struct {
 	Readings    int    `json:"readings,omitempty"` // the number of readings that were used
 	Flags       Flags  `json:"flags,omitempty"`
 
+	// Awaited says that the meter has yet to upload its readings up to the end of the period. Only the last period of
+	// a plan can have it.
+	Awaited bool `json:"awaited,omitempty"`
+
 	// OutOfService says that the whole period lies outside the meter's Service. Such a result counts nowhere.
 	OutOfService bool   `json:"outOfService,omitempty"`
 	Excused      int    `json:"excused,omitempty"` // the period's expected readings outside the Service, less a closing reading

@@ -25,7 +25,8 @@ type AlarmSource interface {
 //
 // A report lists the alarms whose time from the first to the last occurrence overlaps its period. Selecting by the
 // alarm's time alone would not do, because that time moves with each repetition: an alarm that keeps repeating would
-// be in no report.
+// be in no report. It also lists the earlier alarms that the server has learned of during the period, because they
+// may have arrived too late for their own report.
 type AlarmExporter struct {
 	Source func(tenant string) AlarmSource
 	// WithSubgroups returns a group together with its subgroups, or backend.ErrNotFound.
@@ -83,8 +84,7 @@ func (x AlarmExporter) Write(ctx context.Context, w io.Writer, e Export) (summar
 	if err != nil {
 		return "", err
 	}
-	f.At.From = e.From
-	return "", x.WriteTable(ctx, w, firstRaisedBefore{x.Source(e.Tenant), e.To}, f, e)
+	return "", x.WriteTable(ctx, w, alarmsOfPeriod{x.Source(e.Tenant), e.From, e.To}, f, e)
 }
 
 // Link implements Exporter. The API cannot select alarms by their first occurrence, so the linked file also has the
@@ -93,15 +93,36 @@ func (AlarmExporter) Link(e Export) string {
 	return platform.AlarmsPath + "?" + e.parameters().Encode()
 }
 
-// firstRaisedBefore is an AlarmSource that leaves out the alarms that were first raised at or after end.
-type firstRaisedBefore struct {
-	all AlarmSource
-	end time.Time
+const (
+	// maxAlarmDelay is how long before a period an alarm that arrives during the period may have occurred.
+	maxAlarmDelay = 35 * 24 * time.Hour
+	// lateMark begins the cursors of the pages of such alarms.
+	lateMark = "late "
+)
+
+// alarmsOfPeriod is an AlarmSource that lists the alarms that overlap a period, and then the earlier alarms that have
+// arrived during the period.
+type alarmsOfPeriod struct {
+	all      AlarmSource
+	from, to time.Time
 }
 
-func (s firstRaisedBefore) Alarms(ctx context.Context, f backend.AlarmFilter, p backend.Page) (backend.List[platform.Alarm], error) {
+func (s alarmsOfPeriod) Alarms(ctx context.Context, f backend.AlarmFilter, p backend.Page) (backend.List[platform.Alarm], error) {
 	p.Total = false // the total would include the alarms that are left out
+	cursor, isLate := strings.CutPrefix(p.Cursor, lateMark)
+	p.Cursor = cursor
+	f.At = backend.Span{From: s.from}
+	if isLate {
+		f.At = backend.Span{From: s.from.Add(-maxAlarmDelay), To: s.from}
+		f.Created = backend.Span{From: s.from, To: s.to}
+	}
 	list, err := s.all.Alarms(ctx, f, p)
-	list.Items = slices.DeleteFunc(list.Items, func(a platform.Alarm) bool { return !a.First.Before(s.end) })
+	list.Items = slices.DeleteFunc(list.Items, func(a platform.Alarm) bool { return !a.First.Before(s.to) })
+	switch {
+	case isLate && list.Cursor != "":
+		list.Cursor = lateMark + list.Cursor
+	case !isLate && list.Cursor == "":
+		list.Cursor = lateMark
+	}
 	return list, err
 }

@@ -29,6 +29,7 @@ const (
 // These constants are the values of Report.State.
 const (
 	Scheduled = "scheduled"
+	Waiting   = "waiting" // a period is due, but meters have yet to upload its last readings
 	Sending   = "sending"
 	Failing   = "failing"
 	Paused    = "paused"

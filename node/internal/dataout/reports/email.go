@@ -70,18 +70,21 @@ func (b *limitedBuffer) Write(data []byte) (int, error) {
 
 // prepare exports one period of a report. It stops exporting as soon as the file is too large to be attached, except
 // for consumption, whose summary needs all devices. If that export fails later, the email has only the link.
-func (s *Service) prepare(ctx context.Context, d *definition, when schedule, p period) (*email, error) {
+func (s *Service) prepare(ctx context.Context, d *definition, when schedule, p period, mayWait bool) (*email, error) {
 	if err := s.checkGroups(ctx, d); err != nil {
 		return nil, err
 	}
 	r := &d.Record
 	exporter := s.o.Exporters[d.Record.Type]
 	export := Export{Tenant: d.tenant, Query: r.Query, Every: r.Every, From: p.from, To: p.to, Zone: when.zone, Format: r.Format}
+	export.MayWait = mayWait
 	e := &email{report: d, period: p, link: strings.TrimSuffix(s.o.BaseURL, "/") + exporter.Link(export)}
 	file := limitedBuffer{discards: r.Type == TypeConsumption}
 	var err error
 	e.summary, err = exporter.Write(ctx, &file, export)
 	switch {
+	case errors.Is(err, ErrAwaited):
+		return nil, err
 	case file.exceeded:
 		e.whyNoFile = fmt.Sprintf("it is larger than %d MiB", maxAttachment>>20)
 	case err != nil:

@@ -2,6 +2,7 @@ package reports
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net/url"
 	"strings"
@@ -18,7 +19,11 @@ type Export struct {
 	From, To time.Time // the start of the period and of the next period
 	Zone     *time.Location
 	Format   string
+	MayWait  bool // the Exporter may return ErrAwaited
 }
+
+// ErrAwaited is returned by an Exporter if data of the period is still expected to arrive.
+var ErrAwaited = errors.New("reports: data of the period has not arrived yet")
 
 // parameters returns the query together with the parameters that the links of all exporters need.
 func (e Export) parameters() url.Values {

@@ -184,6 +184,8 @@ func (s *Service) present(d *definition) (Report, error) {
 		r.NextTime = next.due.UTC()
 		if p.isFailing() {
 			r.State = Failing
+		} else if p.Waits > 0 && p.Period == next.period.label && p.Period != p.LastPeriod {
+			r.State = Waiting
 		} else if s.door.Env.DistrustsClock(wall) {
 			r.LastError = newProblem(wall.UTC(), endpoint.WaitsForClock)
 		}
@@ -225,7 +227,7 @@ func (s *Service) SendNow(ctx context.Context, by *access.Principal, name, label
 	defer cancel()
 	exporting, stopExport := context.WithTimeout(ctx, exportTimeout)
 	defer stopExport()
-	e, err := s.prepare(exporting, &d, when, p)
+	e, err := s.prepare(exporting, &d, when, p, false)
 	if isUserError(err) { // the status 404 of a removed group would wrongly say that the report does not exist
 		_, message := backend.Judge(err)
 		return Sent{}, invalid("The report was not sent. %s", message)

@@ -165,11 +165,11 @@ func TestStoredBytes(t *testing.T) {
 
 	at := time.Date(2026, 11, 2, 5, 0, 0, 0, time.UTC)
 	value, _ := encodeProgress(progress{
-		35, "2026-10", "2026-09", at, &Problem{at, "451"}, []string{"b@example.com"}, "550", "2026-10", 7, 2, 9, at,
+		35, "2026-10", "2026-09", at, &Problem{at, "451"}, []string{"b@example.com"}, "550", "2026-10", 7, 2, 3, 9, at,
 	})
 	const want = "\x01\x00" + `{"id":"35","lastPeriod":"2026-10","previous":"2026-09","lastSent":"2026-11-02T05:00:00Z",` +
 		`"lastError":{"time":"2026-11-02T05:00:00Z","message":"451"},"deferred":["b@example.com"],` +
-		`"rejected":"550","period":"2026-10","revision":"7","attempts":2,"claim":"9","notBefore":"2026-11-02T05:00:00Z"}`
+		`"rejected":"550","period":"2026-10","revision":"7","attempts":2,"waits":3,"claim":"9","notBefore":"2026-11-02T05:00:00Z"}`
 	key := progressKey("acme", "north")
 	if string(value) != want || string(key) != "acme\x00report progress\x00north" {
 		t.Errorf("the progress is %q: %q", key, value)

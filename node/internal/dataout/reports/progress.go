@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"dormouse/internal/util/timing"
 )
 
 const (
@@ -35,6 +37,7 @@ type progress struct {
 	Period    string    `json:"period,omitempty"`
 	Revision  uint64    `json:"revision,omitempty,string"`
 	Attempts  int       `json:"attempts,omitempty"`
+	Waits     int       `json:"waits,omitempty"`        // how often the period has been postponed for readings; from format level 8 on
 	Claim     uint64    `json:"claim,omitempty,string"` // random number of the attempt that is running
 	NotBefore time.Time `json:"notBefore,omitzero"`     // the end of the claim, or of the pause after a failure
 }
@@ -91,6 +94,7 @@ func (p progress) begin(claim uint64, label string, revision uint64, now time.Ti
 		p.Period = label
 		p.Revision = revision
 		p.Attempts = 0
+		p.Waits = 0
 	}
 	p.Attempts++
 	p.Claim = claim
@@ -106,6 +110,8 @@ type outcome struct {
 	Rejected string   `json:"rejected,omitempty"` // the part of Problem about permanently rejected recipients
 	// Problem is empty if all went well, and also if the attempt was interrupted and should be repeated at once.
 	Problem string `json:"problem,omitempty"`
+	// WaitsUntil is set if nothing was sent because readings are awaited. It is the time at which the wait ends.
+	WaitsUntil time.Time `json:"waitsUntil,omitzero"`
 }
 
 // end returns the progress after the attempt with the given claim has ended.
@@ -124,6 +130,10 @@ func (p progress) end(claim uint64, o outcome, now time.Time) progress {
 	p.NotBefore = time.Time{}
 	if !o.Accepted && o.Problem == "" {
 		p.Attempts--
+		if !o.WaitsUntil.IsZero() {
+			p.Waits++
+			p.NotBefore = timing.Min(now.Add(backoff(p.Waits)), o.WaitsUntil)
+		}
 		return p
 	}
 	if o.Period == p.LastPeriod { // only deferred recipients were tried
@@ -143,9 +153,12 @@ func (p progress) end(claim uint64, o outcome, now time.Time) progress {
 	if p.LastPeriod == o.Period && (len(p.Deferred) == 0 || p.Attempts >= maxDeferredAttempts) {
 		return progress{ID: p.ID, LastPeriod: p.LastPeriod, LastSent: p.LastSent, LastError: p.LastError}
 	}
-	p.NotBefore = now.Add(min(firstBackoff<<min(p.Attempts-1, 16), maxBackoff))
+	p.NotBefore = now.Add(backoff(p.Attempts))
 	return p
 }
+
+// backoff returns the pause after the given number of attempts, which is at least 1.
+func backoff(attempts int) time.Duration { return min(firstBackoff<<min(attempts-1, 16), maxBackoff) }
 
 // newProblem returns nil if the message is empty.
 func newProblem(now time.Time, message string) *Problem {
@@ -162,7 +175,7 @@ func joinProblems(a, b string) string {
 
 // isFailing reports whether the latest attempt has reached no recipient, so that the period is still to be sent.
 func (p progress) isFailing() bool {
-	return p.LastError != nil && p.Period != "" && p.Period != p.LastPeriod
+	return p.LastError != nil && (p.Attempts > 0 || p.Waits == 0) && p.Period != "" && p.Period != p.LastPeriod
 }
 
 // commonAddresses returns the addresses that are in both lists.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dormouse/internal/domain/calendar"
+	"dormouse/internal/util/timing"
 )
 
 // schedule decides when the periods of a report are due.
@@ -49,6 +50,16 @@ func (s schedule) parse(label string, offset int) (period, bool) {
 
 // dueAt returns the time from which a period may be sent.
 func (s schedule) dueAt(p period) time.Time { return p.to.Add(s.after) }
+
+// waitsUntil returns the time up to which a period that is due may wait for readings that have not arrived. A day waits
+// for a meter's next daily upload, but leaves an hour for its delivery before the next day is due.
+func (s schedule) waitsUntil(p period) time.Time {
+	if s.monthly {
+		return p.to.Add(3 * 24 * time.Hour)
+	}
+	following, _ := s.parse(p.label, 1)
+	return timing.Min(p.to.Add(24*time.Hour), s.dueAt(following).Add(-time.Hour))
+}
 
 // latestDue returns the most recent period that is due at the given time.
 func (s schedule) latestDue(now time.Time) period {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
@@ -142,7 +143,10 @@ func (s *Service) sendClaimed(running context.Context, d *definition, a attemptA
 	exporting, stopExport := context.WithTimeout(held, exportTimeout)
 	defer stopExport()
 	defer context.AfterFunc(running, stopExport)()
-	e, err := s.prepare(exporting, d, when, p)
+	e, err := s.prepare(exporting, d, when, p, s.mayWait(d, when, p))
+	if errors.Is(err, ErrAwaited) {
+		return outcome{Period: g.Period, WaitsUntil: when.waitsUntil(p)}
+	}
 	if err != nil {
 		return outcome{Period: g.Period, Problem: s.explain(exporting, d, err)}
 	}
@@ -166,6 +170,14 @@ func (s *Service) sendClaimed(running context.Context, d *definition, a attemptA
 		return outcome{Period: g.Period}
 	}
 	return outcome{Period: g.Period, Problem: err.Error()}
+}
+
+// mayWait reports whether a scheduled email may be postponed for readings that have not arrived. A period that some
+// recipients have already received is never postponed.
+func (s *Service) mayWait(d *definition, when schedule, p period) bool {
+	before, err := loadProgress(s.o.Group, d)
+	return err == nil && before.LastPeriod != p.label && s.door.Env.FormatLevel() >= format.Eighth &&
+		s.door.Env.ScheduleTime(time.Now()).Before(when.waitsUntil(p))
 }
 
 // explain returns the text of a failed export for the report's last error. It returns "" if the export was only

@@ -41,6 +41,7 @@ type world struct {
 	mu        sync.Mutex
 	mails     []mail
 	suspended bool
+	awaited   bool // readings of every period have not arrived
 	groups    []string
 	respond   func(ctx context.Context, m mail) (alarmmail.Receipt, error) // nil accepts every email
 	export    func(ctx context.Context, w io.Writer) error                 // nil writes a small file
@@ -188,6 +189,11 @@ func (w *world) Check(context.Context, string, string, string) error { return ni
 func (w *world) Link(e Export) string { return "/download?from=" + e.From.Format(time.DateOnly) }
 
 func (w *world) Write(ctx context.Context, to io.Writer, e Export) (string, error) {
+	var awaited bool
+	w.set(func() { awaited = w.awaited })
+	if awaited && e.MayWait {
+		return "", ErrAwaited
+	}
 	var export func(context.Context, io.Writer) error
 	if w.set(func() { export = w.export }); export != nil {
 		if err := export(ctx, to); err != nil {

@@ -217,6 +217,9 @@ func (c *computation) eachDevice(ctx context.Context, visit func(*device, *Devic
 			return err
 		}
 		for i := range all {
+			if c.query.mayWait && all[i].Periods[len(c.tallies)-1].Awaited {
+				return ErrAwaited
+			}
 			for period := range all[i].Periods {
 				c.tallies[period].Add(&all[i].Periods[period])
 			}

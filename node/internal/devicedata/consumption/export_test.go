@@ -133,7 +133,7 @@ func TestQueriesOfScheduledReports(t *testing.T) {
 		",n1,2026-10,520,": {date(10, 1), date(11, 1)}, ",n1,2026-10-25,500,": {date(10, 25), date(10, 26)},
 	} {
 		var file strings.Builder
-		if _, err := f.WriteReport(t.Context(), &file, valid, days[0], days[1], berlin, "csv"); err != nil || !strings.Contains(file.String(), want) {
+		if _, err := f.WriteReport(t.Context(), &file, valid, days[0], days[1], berlin, "csv", false); err != nil || !strings.Contains(file.String(), want) {
 			t.Errorf("the report lacks %s: %v\n%s", want, err, &file)
 		}
 	}

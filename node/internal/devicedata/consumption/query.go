@@ -36,6 +36,8 @@ type Query struct {
 	SumPeriods bool       // one row for the whole range instead of each period
 
 	WithReadings bool // add the first and the last reading of a total to each row
+
+	mayWait bool // fail with ErrAwaited if a meter has yet to upload readings of the range
 }
 
 // parser reads the parameters of a query, and keeps the first error.
@@ -180,6 +182,7 @@ func (p *parser) rules() metering.Rules {
 		}
 	case metering.Total:
 		r.Tolerance = p.tolerance(tolerance)
+		r.ByOwnInterval = tolerance == ""
 		r.Rollover = p.rollover(rollover)
 		if interval != "" {
 			p.fail("The parameter interval applies only to kind=interval.")

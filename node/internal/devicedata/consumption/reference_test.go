@@ -118,9 +118,15 @@ func (q referenceQuery) compute(stored []reading) []*referenceRow {
 const invalidReading = 4294967295_000
 
 func (q referenceQuery) addIntervals(readings []reading, rows []*referenceRow, rowOf func(time.Time) *referenceRow) {
+	var counted time.Time
+	distinct := map[*referenceRow]int{}
 	for _, r := range readings {
 		row := rowOf(r.at)
 		row.value, row.readings, row.hasValue = row.value+r.thousandths, row.readings+1, true
+		if r.at.Sub(counted) > q.interval/2 {
+			counted = r.at
+			distinct[row]++
+		}
 	}
 	for _, row := range rows {
 		length := row.end.Sub(row.start)
@@ -128,7 +134,7 @@ func (q referenceQuery) addIntervals(readings []reading, rows []*referenceRow, r
 			length = time.Duration(row.days) * day
 		}
 		row.expected = int(length / q.interval)
-		row.flags["gap"] = row.readings < row.expected
+		row.flags["gap"] = distinct[row] < row.expected
 		row.flags["excess"] = time.Duration(row.readings-1)*q.interval >= length
 	}
 }
@@ -137,6 +143,16 @@ func (q referenceQuery) isCovered(boundary time.Time, readings []reading) bool {
 	earliest := boundary.Add(-q.tolerance)
 	if q.tolerance%day == 0 {
 		earliest = startOfDate(addDays(boundary.In(q.zone).Format(time.DateOnly), -int(q.tolerance/day)), q.zone)
+	}
+	if n := len(readings); n > 1 { // no reading may have been due after the last one
+		var pauses []time.Duration
+		for i := max(n-15, 1); i < n; i++ {
+			pauses = append(pauses, readings[i].at.Sub(readings[i-1].at))
+		}
+		slices.Sort(pauses)
+		if boundary.Sub(readings[n-1].at) >= pauses[(len(pauses)-1)/2] {
+			return false
+		}
 	}
 	return slices.ContainsFunc(readings, func(r reading) bool {
 		return r.at.Equal(boundary) || r.at.Before(boundary) && r.at.After(earliest)

@@ -2,6 +2,7 @@ package consumption
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -64,11 +65,14 @@ func CheckReportQuery(query, every string, level format.Level) error {
 	return err
 }
 
+// ErrAwaited says that a meter has yet to upload its readings up to the end of a report's range.
+var ErrAwaited = errors.New("consumption: the readings of a meter do not reach the end of the range yet")
+
 // WriteReport is like Export for the query of a scheduled report. The times from and to are starts of days in the zone.
 // If the query names no period, the period is a month if the range consists of whole months, and otherwise a day.
-// The summary consists of lines for the text of the email.
+// The summary consists of lines for the text of the email. If mayWait is true, the error can be ErrAwaited.
 func (s *Service) WriteReport(
-	ctx context.Context, w io.Writer, query string, from, to time.Time, zone *time.Location, format string,
+	ctx context.Context, w io.Writer, query string, from, to time.Time, zone *time.Location, format string, mayWait bool,
 ) (summary string, err error) {
 	q, err := parseReportQuery(query)
 	if err != nil {
@@ -76,6 +80,7 @@ func (s *Service) WriteReport(
 	}
 	q.From, q.To = from.In(zone), to.In(zone)
 	q.choosePeriod()
+	q.mayWait = mayWait
 	whole, err := s.export(ctx, w, q, format)
 	if err != nil {
 		return "", err

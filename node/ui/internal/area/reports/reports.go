@@ -16,6 +16,7 @@ import (
 
 var stateLooks = map[string]statelook.Look{
 	api.Scheduled: {Icon: "s-on", Kind: "ok", Word: "Scheduled"},
+	api.Waiting:   {Icon: "s-asleep", Kind: "sleep", Word: "Waiting for readings"},
 	api.Sending:   {Icon: "s-on", Kind: "ok", Word: "Sending"},
 	api.Failing:   {Icon: "s-failed", Kind: "bad", Word: "Failing"},
 	api.Paused:    {Icon: "s-held", Kind: "idle", Word: "Paused"},
