@@ -3,11 +3,15 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/internal/effects"
 	"dormouse/actors/operations"
 	"dormouse/codec/exchange"
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
 )
+
+// Recipient describes the registration to which a request is sent.
+type Recipient = effects.Recipient
 
 // AddressTaken is the event that reports that another device now uses the network address of an unencrypted device. The
 // server stops sending requests to that address, because the wrong device would execute them. Sending resumes at the
@@ -18,10 +22,10 @@ type AddressTaken struct {
 	// Reply gets nil when the endpoint can no longer send requests to the address.
 	Reply func(error)
 
-	// ByOtherTenant is true if the other device belongs to another tenant. This field and Withheld are not included
-	// when the event is sent to another node.
-	ByOtherTenant bool
-	// Withheld is the token of a request of which one transmission was blocked because another tenant's device may have
+	// IsCompared is true if the sender has compared the two devices, and found that they must not share the address.
+	// This field and Withheld are not included when the event is sent to another node.
+	IsCompared bool
+	// Withheld is the token of a request of which one transmission was blocked because another device may have
 	// the address. It is nil if no request was blocked.
 	Withheld []byte
 }
@@ -33,8 +37,8 @@ func (ev *AddressTaken) handle(e *Endpoint, now time.Time, fx *Effects) {
 	hasAddress := e.known && e.at.Registered && e.Knows(ev.Sign)
 	// The event may have been delayed. In doubt, the device keeps its address: the stored time is rounded down.
 	hasReturned := e.at.LastUpdate.Add(time.Millisecond).After(ev.At)
-	// Clients that share one socket on purpose tell their requests apart by their alternate paths.
-	if e.shard.Env.level() < format.Fifth || !hasAddress || hasReturned || !ev.ByOtherTenant && e.reg().Objects.Root != "" {
+	// Clients with different alternate paths may share one socket. The address guard compares the paths before each request.
+	if e.shard.Env.level() < format.Fifth || !hasAddress || hasReturned || !ev.IsCompared && e.reg().Objects.Root != "" {
 		// The reply must not wait for this endpoint's earlier events. If two devices have swapped their addresses, each
 		// endpoint's Update is waiting for the other's reply.
 		e.skipConclude = true

@@ -48,6 +48,7 @@ const (
 	SessionEnded        = effects.SessionEnded
 	RecordRefused       = effects.RecordRefused
 	AddressMoved        = effects.AddressMoved
+	AddressRegained     = effects.AddressRegained
 	PlainRefused        = effects.PlainRefused
 	SuspendedRefused    = effects.SuspendedRefused
 	Probed              = effects.Probed

@@ -263,6 +263,9 @@ func (e *Endpoint) moved(now time.Time, d *Datagram, fx *Effects) {
 		return
 	}
 	fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(path.Peer)})
+	if e.at.Displaced && e.at.Signposted && old.SamePeer(path) {
+		fx.AddNotice(AddressRegained, e.name(), path.Peer.String())
+	}
 	e.saveContact = e.saveContact || e.at.Displaced
 	e.at.Signposted, e.at.Displaced = true, false
 }

@@ -194,6 +194,7 @@ func (e *Endpoint) approach(now time.Time, m *coap.Message, fx *Effects) {
 	a.lastSent = m
 	first := len(fx.Sends)
 	e.conn().SendRequest(m, fx)
+	fx.Recipient = Recipient{LastUpdate: e.at.LastUpdate, Root: e.reg().Objects.Root}
 	fx.ExpireSends(first, expiry)
 }
 

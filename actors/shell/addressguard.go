@@ -3,6 +3,7 @@ package shell
 import (
 	"time"
 
+	"dormouse/actors/endpoint"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -12,12 +13,21 @@ import (
 // been reassigned, for example by a NAT. The shell's event loops call its methods concurrently, and the methods must
 // not block.
 type AddressGuard interface {
-	// HoldRequest offers the guard a request from the endpoint id before it is sent. If it returns true, the guard is
-	// responsible for sending the request, and the caller must not send it. The guard must copy datagram to retain it.
-	HoldRequest(id ids.Endpoint, path wire.ReturnPath, datagram []byte) bool
+	// HoldRequest offers the guard a request before it is sent. If it returns true, the guard is responsible for sending
+	// the request, and the caller must not send it.
+	HoldRequest(r GuardedRequest) bool
 	// AddressChanged tells the guard that the address identified by sign has passed from the endpoint previous to the
 	// endpoint holder, because of a request that arrived at the given time.
 	AddressChanged(sign wire.Sign, previous, holder ids.Endpoint, arrived time.Time)
+}
+
+// GuardedRequest is an unencrypted request that is about to be sent.
+type GuardedRequest struct {
+	endpoint.Recipient
+	Endpoint ids.Endpoint
+	Path     wire.ReturnPath
+	Datagram []byte    // the guard must copy it to retain it
+	Expiry   time.Time // the request must not leave after this time, unless it is zero
 }
 
 // passToGuard lets Options.AddressGuard hold back an unencrypted UDP request, whose destination address may now belong
@@ -30,16 +40,9 @@ func (l *loop) passToGuard(g *group, out Out, expiry time.Time) bool {
 	}
 	// A request needs no check if its device has just been heard from the same address.
 	isJustHeard := g.datagram != nil && g.datagram.Path.SamePeer(out.Path) && time.Since(g.arrival()) < wire.LateAfter
-	if guard, ok := l.options.AddressGuard.(expiringGuard); ok {
-		return !isJustHeard && guard.HoldExpiringRequest(g.owner.id, out.Path, out.Payload, expiry)
-	}
-	return !isJustHeard && l.options.AddressGuard.HoldRequest(g.owner.id, out.Path, out.Payload)
-}
-
-// expiringGuard is an AddressGuard that drops a held request once its operation has expired. A zero expiry means that
-// the operation never expires.
-type expiringGuard interface {
-	HoldExpiringRequest(id ids.Endpoint, path wire.ReturnPath, datagram []byte, expiry time.Time) bool
+	return !isJustHeard && l.options.AddressGuard.HoldRequest(GuardedRequest{
+		Recipient: g.fx.Recipient, Endpoint: g.owner.id, Path: out.Path, Datagram: out.Payload, Expiry: expiry,
+	})
 }
 
 // reportTakeover tells Options.AddressGuard that a source address has passed from one device to another. It does

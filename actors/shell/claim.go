@@ -19,8 +19,7 @@ import (
 //
 // Sends that arrived before an address changed its owner are dropped, so that they are not stored for the new owner.
 // With Options.ExclusiveAddresses, the previous owner's endpoint is also notified, so that its requests do not reach
-// the new owner. That is not the default, because several clients may share one socket on purpose. In either case,
-// Options.AddressGuard keeps requests from reaching a device of another tenant.
+// the new owner. Options.AddressGuard covers the cases for which that notification is not enough.
 
 // claimTime is a 32-bit timestamp for the arrival of a request. It is used to decide which device used a source address
 // last. It counts milliseconds on an event loop's clock, and wraps around after 49 days. 0 means unknown.

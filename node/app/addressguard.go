@@ -20,7 +20,9 @@ func (n guardedNode) Send(path wire.ReturnPath, datagram []byte) {
 	n.a.send([]shell.Out{{Path: path, Payload: datagram}})
 }
 
-func (n guardedNode) TenantOf(id ids.Endpoint) (string, bool, error) { return n.a.fleet.TenantOf(id) }
+func (n guardedNode) Registration(id ids.Endpoint) (*endpoint.Registration, error) {
+	return n.a.fleet.RegistrationInAnyTenant(id)
+}
 
 func (n guardedNode) Holder(sign wire.Sign) (ids.Endpoint, error) {
 	value, found, err := n.a.allShards().Get(n.a.env.SignShard(sign), sign.Class, sign.Key(), nil)

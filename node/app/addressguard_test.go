@@ -18,7 +18,7 @@ var addressTakeovers = map[string]struct {
 	isDeleted bool     // the last of them is finally deleted by the tenant buyer
 	isRefused bool     // they need a key, so their Registers are rejected
 	root      string   // the first device's alternate path
-	isHeld    bool
+	isHeld    bool     // also if the devices of one tenant may share an address
 }{
 	"same":      {tenants: []string{"management"}},
 	"other":     {tenants: []string{buyer}, isHeld: true},
@@ -29,21 +29,30 @@ var addressTakeovers = map[string]struct {
 	"sold":      {tenants: []string{"management"}, movesLast: true, isDeleted: true, isHeld: true},
 	"friend":    {tenants: []string{"management"}, leaves: true},
 	"refused":   {tenants: []string{buyer}, isRefused: true, isHeld: true},
+	"mistyped":  {tenants: []string{"management"}, isRefused: true},
+	"twin":      {tenants: []string{"management"}, root: "/lwm2m"},
 	"alternate": {tenants: []string{buyer}, root: "/lwm2m", isHeld: true},
 }
 
-func checkAddressTakeovers(t *testing.T, n node, isGuarded bool) {
+func checkAddressTakeovers(t *testing.T, n node, setting string) {
+	isGuarded := setting != "off"
 	s := &sale{T: t, node: n}
 	s.addTenant(buyer)
 	for name, c := range addressTakeovers {
 		t.Log("the case", name)
 		d := n.device(t, name)
 		id := n.object(t, d).ID
-		if c.root != "" {
+		register := func(name string) *coap.Message {
 			m := d.Registration(name)
-			m.Payload = []byte("<" + c.root + `>;rt="oma.lwm2m",<` + c.root + "/3/0>")
-			d.Location = ask(t, d.Client, m).LocationPath()
+			if c.root != "" {
+				m.Payload = []byte("<" + c.root + `>;rt="oma.lwm2m",<` + c.root + "/3/0>")
+			}
+			return ask(t, d.Client, m)
 		}
+		if c.root != "" {
+			d.Location = register(name).LocationPath()
+		}
+		isHeld := isGuarded && c.isHeld || setting == "on"
 		var location string
 		for _, tenant := range c.tenants {
 			security := `"NO_SEC"`
@@ -51,7 +60,7 @@ func checkAddressTakeovers(t *testing.T, n node, isGuarded bool) {
 				security = `"PSK","lwm2mPskId":"` + name + `","lwm2mPskKey":"00112233445566778899aabbccddeeff"`
 			}
 			s.id = s.create(tenant, registrations, `{"endpointId":"`+name+tenant+`","securityMode":`+security+`}`)
-			response := ask(t, d.Client, d.Registration(name+tenant))
+			response := register(name + tenant)
 			if location = response.LocationPath(); (response.Code != coap.Created) != c.isRefused {
 				t.Fatalf("%s: the Register has the response %s", name, response.Code)
 			}
@@ -61,7 +70,7 @@ func checkAddressTakeovers(t *testing.T, n node, isGuarded bool) {
 				t.Fatalf("%s: the De-register has the response %s", name, code)
 			}
 		}
-		if isGuarded && c.tenants[0] == buyer && c.root == "" { // the previous user is told before it has a request
+		if (isGuarded && c.tenants[0] == buyer || setting == "on") && c.root == "" { // the previous user is told before it has a request
 			caller{t, n.api}.await(platform.DeviceAddress(id.String(), "rhythm"), string(platform.AddressTaken))
 		}
 		if c.movesLast {
@@ -71,10 +80,10 @@ func checkAddressTakeovers(t *testing.T, n node, isGuarded bool) {
 			s.ask(buyer, 204, "DELETE", platform.ObjectsPath+"/"+s.id, "")
 		}
 		reset := must[platform.Operation](t)(n.api.Submit(id, "execute /3/0/4", ""))
-		if c.isHeld && isGuarded {
+		if isHeld {
 			caller{t, n.api}.await(platform.DeviceAddress(id.String(), "rhythm"), string(platform.AddressTaken))
 			if executed := d.Executed(); len(executed) > 0 {
-				t.Errorf("%s: the other tenant's device has executed %q", name, executed)
+				t.Errorf("%s: the other device has executed %q", name, executed)
 			}
 			check(t, d.Register()) // an Execute that had been sent would not be repeated after a Register
 		} else if c.root != "" {
@@ -90,15 +99,16 @@ func checkAddressTakeovers(t *testing.T, n node, isGuarded bool) {
 func TestRequestsDoNotReachAnotherTenantsDevice(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
-	for _, isOff := range []bool{false, true} {
+	for _, setting := range []string{"on", "tenants", "off"} {
 		c := settings(t.TempDir())
-		c.TenantsShareAddresses = isOff
-		checkAddressTakeovers(t, start(t, c, app.Options{}), !isOff)
+		c.ExclusiveAddresses = setting == "on"
+		c.TenantsShareAddresses = setting == "off"
+		checkAddressTakeovers(t, start(t, c, app.Options{}), setting)
 	}
 }
 
 func TestRequestsDoNotReachAnotherTenantsDeviceInACluster(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
-	checkAddressTakeovers(t, transportTrio(t, app.Options{})[0], true)
+	checkAddressTakeovers(t, transportTrio(t, app.Options{})[0], "on")
 }

@@ -182,6 +182,7 @@ type App struct {
 	registers     *route.RegisterQueue
 	announcements route.Announcements
 	addressGuard  addressguard.Guard
+	sharedSockets addressguard.Sharing
 	weakKeys      weakKeys
 	tenantReader  *route.TenantReader
 	links         *links        // of forwarded
@@ -300,6 +301,8 @@ func (a *App) openShell(o Options) (err error) {
 	}
 	if a.config.ExclusiveAddresses || !a.config.TenantsShareAddresses {
 		a.addressGuard.Node, options.AddressGuard = guardedNode{a}, &a.addressGuard
+		a.addressGuard.IsExclusive = a.config.ExclusiveAddresses
+		a.addressGuard.Started = time.Now()
 	}
 	door := owner.Options{Env: a.env, Logger: a.logger}
 	if a.peers != nil {

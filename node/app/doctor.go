@@ -173,6 +173,7 @@ func (a *App) report() *doctor.Report {
 	a.reportOwnCertificates(r)
 	r.Observations = a.findQuietObservations()
 	r.StrayRecords = a.counts.strayHistory.Recent(a.totalStrayRecords())
+	r.SharedSockets = a.sharedSockets.Devices(time.Now())
 	r.Downloads = a.probeDownloads()
 	r.Sent = time.Now()
 	return r

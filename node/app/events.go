@@ -49,8 +49,11 @@ func (a *App) notify(list []endpoint.Notice) {
 		if n.Refused != nil {
 			a.turned(n.Kind, n.Refused)
 		}
-		if r := n.Refused; r != nil && r.Known && r.Asked != "" {
-			a.addressGuard.Rejected(r.Path, a.env.Key.Endpoint(r.Name), r.Tenant)
+		if r := n.Refused; r != nil && r.Asked != "" {
+			a.addressGuard.Rejected(r, a.env.Key.Endpoint(r.Name))
+		}
+		if n.Kind == endpoint.AddressRegained {
+			a.sharedSockets.NoteRegain(n.Name, time.Now())
 		}
 		if debug {
 			a.logger.Debug("endpoint", "event", n.Kind.String(), "name", n.Name, "detail", n.Detail)

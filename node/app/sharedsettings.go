@@ -20,8 +20,8 @@ func (a *App) sharedSettings() map[string]string {
 	values := a.again.inForce.Shared(a.digest)
 	values["cluster-key-file"] = a.again.clusterKeys
 	values["cluster-ca"] = a.again.clusterCAs
-	if values["exclusive-addresses"] == "tenants" && a.formats.Level() < format.Sixth {
-		values["exclusive-addresses"] = "off" // the default of earlier releases, which cannot be set to "tenants"
+	if a.formats.Level() < format.Eighth {
+		delete(values, "exclusive-addresses") // the nodes may still run releases with different defaults
 	}
 	return values
 }

@@ -211,7 +211,7 @@ func Default() Config {
 	return Config{
 		Data: "./data", HTTP: "127.0.0.1:8080", CoAP: []string{":5783"}, CoAPS: []string{":5784"},
 		BootstrapCoAP: []string{DefaultBootstrapCoAP}, BootstrapCoAPS: []string{DefaultBootstrapCoAPS},
-		ConnectionIDs: true, MaxHandshakes: 16384, ESTValidity: 365 * 24 * time.Hour,
+		ConnectionIDs: true, ExclusiveAddresses: true, MaxHandshakes: 16384, ESTValidity: 365 * 24 * time.Hour,
 		Resumption: defaultResumption, TCP: defaultTCP,
 		AwakeTime: AwakeByBinding, ReadAfterRegister: true,
 		RequestTimeout: 180 * time.Second, MaxRequestTimeout: 600 * time.Second,

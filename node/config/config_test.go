@@ -71,7 +71,7 @@ var samples = map[string]struct {
 	"bootstrap-coaps":        {":7", ":7", func(c Config) bool { return reflect.DeepEqual(c.BootstrapCoAPS, []string{":7"}) }},
 	"public-host":            {"lwm2m.example.com", "lwm2m.example.com", func(c Config) bool { return c.PublicHost == "lwm2m.example.com" }},
 	"dtls-cid":               {"off", "off", func(c Config) bool { return !c.ConnectionIDs }},
-	"exclusive-addresses":    {"on", "on", func(c Config) bool { return c.ExclusiveAddresses }},
+	"exclusive-addresses":    {"tenants", "tenants", func(c Config) bool { return !c.ExclusiveAddresses }},
 	"dtls-resume":            {"always", "always", func(c Config) bool { return c.Resumption.Mode == ResumeAlways }},
 	"dtls-resume-age":        {"48h", "48h", func(c Config) bool { return c.Resumption.MaxAge == 48*time.Hour }},
 	"coap-tcp":               {":7", ":7", func(c Config) bool { return reflect.DeepEqual(c.TCP.CoAP, []string{":7"}) }},

@@ -56,9 +56,9 @@ var settings = slices.Concat(
 		setting{name: "dtls-cid", form: "on|off", help: "assign a DTLS Connection ID to devices that support it, " +
 			"so that their sessions continue when their IP address or port changes",
 			set: func(c *Config, s string) error { return parseSwitch(&c.ConnectionIDs, s) }, show: func(c *Config) string { return showSwitch(c.ConnectionIDs) }},
-		setting{name: "exclusive-addresses", form: "tenants|on|off", help: "hold back the requests for an unencrypted device after " +
-			"another device has taken over its address and port; tenants does so if the other device belongs to another tenant, " +
-			"and on does so for any device, which is safer unless several clients share one socket on purpose",
+		setting{name: "exclusive-addresses", form: "on|tenants|off", help: "hold back the requests for an unencrypted device after " +
+			"another device has taken over its address and port; if several clients share one socket on purpose, use tenants, which does so " +
+			"only if the other device belongs to another tenant",
 			set: setExclusiveAddresses, show: showExclusiveAddresses},
 	),
 	transportSettings,

@@ -4,7 +4,7 @@ import "testing"
 
 func TestValuesOfExclusiveAddresses(t *testing.T) {
 	c := Default()
-	if got := showExclusiveAddresses(&c); got != "tenants" {
+	if got := showExclusiveAddresses(&c); got != "on" {
 		t.Errorf("the default is %s", got)
 	}
 	for text, want := range map[string]string{"tenants": "tenants", "on": "on", "true": "on", "off": "off", "false": "off"} {

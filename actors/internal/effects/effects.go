@@ -20,6 +20,9 @@ type Effects struct {
 	Replies   []func(error)
 	Notices   []Notice
 
+	// Recipient is set if Sends holds a request.
+	Recipient Recipient
+
 	// Wake is when the endpoint wants a Tick while it is in memory, or zero for never. It replaces the time that the
 	// previous event has set.
 	Wake time.Time
@@ -38,6 +41,12 @@ type Effects struct {
 
 	recorder *history.Recorder // nil if the event has not used one
 	recorded int               // the recorder's position at the end of Batch
+}
+
+// Recipient describes the registration to which a request is sent, for the check that its address is still its own.
+type Recipient struct {
+	LastUpdate time.Time // of the Register or Update that last claimed the address
+	Root       string    // the alternate path, or ""
 }
 
 // Signpost sets the routing entry that leads from a sign (an address or a Connection ID) to this endpoint. The entry is
@@ -65,6 +74,7 @@ func (e *Effects) Reset() {
 	e.expiries = nil
 	clear(e.Notices)
 	e.Notices = e.Notices[:0]
+	e.Recipient = Recipient{}
 	e.Wake = time.Time{}
 	e.Failed = nil
 	e.Traced = nil

@@ -74,6 +74,8 @@ const (
 	BootstrapResumed  // after a restart
 	BootstrapRefused  // the device refused one of its requests; it went on
 	BootstrapRejected // the device sent a Reset: the request goes out again
+
+	AddressRegained // an unencrypted device has sent an Update from an address that another device had taken from it
 	noticeKinds
 )
 
@@ -89,6 +91,7 @@ var noticeNames = [noticeKinds]string{
 	RecordRefused: "record_refused", AddressMoved: "address_moved", PlainRefused: "plain_refused", SuspendedRefused: "suspended_refused", Probed: "probed",
 	BootstrapStarted: "bootstrap_started", BootstrapDone: "bootstrap_done", BootstrapFailed: "bootstrap_failed",
 	BootstrapResumed: "bootstrap_resumed", BootstrapRefused: "bootstrap_refused", BootstrapRejected: "bootstrap_rejected",
+	AddressRegained: "address_regained",
 }
 
 // NoticeKinds is the number of kinds, for tables of counters.

@@ -1,9 +1,12 @@
-// Package addressguard keeps the requests for an unencrypted device from reaching a device of another tenant.
+// Package addressguard keeps the requests for an unencrypted device from reaching another device.
 //
 // A request does not name its device, so whoever uses the address carries it out. The signpost of an address names the
-// device that has announced itself from there last. Before a request leaves, a Guard compares the tenant of that device
-// with the tenant of the request's device. The check needs no state of its own, so it also holds if the address has had
-// many users, if a device has been moved to another tenant, and if an earlier release has written the signpost.
+// device that has announced itself from there last. Before a request leaves, a Guard compares that device with the
+// request's device. The check needs no state of its own, so it also holds if the address has had many users, if a
+// device has been moved to another tenant, and if an earlier release has written the signpost.
+//
+// With exclusive addresses, the shell tells a device when it loses its address. In a cluster with one tenant, most
+// requests therefore need no check.
 package addressguard
 
 import (
@@ -12,6 +15,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/shell"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -34,7 +38,8 @@ type Node interface {
 	HasSeveralTenants() bool
 	// Holder returns the endpoint that a signpost names, or 0 if there is no such signpost.
 	Holder(sign wire.Sign) (ids.Endpoint, error)
-	TenantOf(id ids.Endpoint) (tenant string, isKnown bool, err error)
+	// Registration returns nil if there is no such device.
+	Registration(id ids.Endpoint) (*endpoint.Registration, error)
 	Send(path wire.ReturnPath, datagram []byte)
 	// Claim lets a signpost name an endpoint, unless a later request has claimed it. It may drop the claim.
 	Claim(sign wire.Sign, id ids.Endpoint, arrived time.Time)
@@ -45,6 +50,10 @@ type Node interface {
 // Guard implements shell.AddressGuard.
 type Guard struct {
 	Node Node // nil if the guard is switched off
+	// IsExclusive is true if the devices of one tenant may share an address only with different alternate paths.
+	IsExclusive bool
+	// Started is when the node started. Before that, a device may have lost its address without being told.
+	Started time.Time
 
 	running  sync.WaitGroup
 	mu       sync.Mutex
@@ -52,115 +61,119 @@ type Guard struct {
 	isClosed bool
 }
 
-// HoldRequest reports whether it has taken over a request. It sends the request once it knows that no other tenant's
-// device has the address. If it cannot find that out, it drops the request.
-func (g *Guard) HoldRequest(id ids.Endpoint, path wire.ReturnPath, datagram []byte) bool {
-	return g.HoldExpiringRequest(id, path, datagram, time.Time{})
-}
-
-// HoldExpiringRequest is HoldRequest for a request that must not leave after the given time, unless that is zero.
-func (g *Guard) HoldExpiringRequest(id ids.Endpoint, path wire.ReturnPath, datagram []byte, expiry time.Time) bool {
-	if !g.Node.HasSeveralTenants() {
+// HoldRequest reports whether it has taken over a request. It sends the request once it knows that no other device
+// would carry it out. If it cannot find that out, it drops the request.
+func (g *Guard) HoldRequest(r shell.GuardedRequest) bool {
+	mayBeUntold := g.IsExclusive && (r.Root != "" || r.LastUpdate.Before(g.Started))
+	if !mayBeUntold && !g.Node.HasSeveralTenants() {
 		return false
 	}
-	held := bytes.Clone(datagram)
+	held := r
+	held.Datagram = bytes.Clone(r.Datagram)
 	since := time.Now()
-	g.start(maxChecks, func() { g.checkRequest(id, path, held, since, expiry) })
+	g.start(maxChecks, func() { g.checkRequest(held, since) })
 	return true
 }
 
-func (g *Guard) checkRequest(id ids.Endpoint, path wire.ReturnPath, datagram []byte, since, expiry time.Time) {
-	sign := wire.AddressSign(path.Peer)
+func (g *Guard) checkRequest(r shell.GuardedRequest, since time.Time) {
+	sign := wire.AddressSign(r.Path.Peer)
 	holder, err := g.Node.Holder(sign)
 	if err != nil {
 		return
 	}
-	user, err := g.classify(id, holder)
+	user, err := g.classify(r.Endpoint, holder)
 	if err != nil {
 		return
 	}
 	for user == unknown && holder != 0 && time.Since(since) < creationWait {
 		time.Sleep(creationPoll)
-		user, err = g.classify(id, holder)
+		user, err = g.classify(r.Endpoint, holder)
 		if err != nil {
 			return
 		}
 	}
 	switch {
-	case user != sameTenant:
+	case user != harmless:
 		var request coap.Message
-		_ = coap.Parse(datagram, &request) // the server has encoded it
-		g.displace(id, sign, since, request.Token)
-	case time.Since(since) <= maxDelay && (expiry.IsZero() || time.Now().Before(expiry)):
-		g.Node.Send(path, datagram)
+		_ = coap.Parse(r.Datagram, &request) // the server has encoded it
+		g.displace(r.Endpoint, sign, since, request.Token)
+	case time.Since(since) <= maxDelay && (r.Expiry.IsZero() || time.Now().Before(r.Expiry)):
+		g.Node.Send(r.Path, r.Datagram)
 	}
 }
 
-// AddressChanged tells the previous user of an address if the new user belongs to another tenant. The device is then
+// AddressChanged tells the previous user of an address if it must not share it with the new user. The device is then
 // shown as disconnected before there is a request for it.
 func (g *Guard) AddressChanged(sign wire.Sign, previous, holder ids.Endpoint, arrived time.Time) {
 	if !g.Node.HasSeveralTenants() {
 		return
 	}
 	g.start(maxEarlyChecks, func() {
-		if user, _ := g.classify(previous, holder); user == otherTenant { // after an error, the next request is checked
+		if user, _ := g.classify(previous, holder); user == stranger { // after an error, the next request is checked
 			g.displace(previous, sign, arrived, nil)
 		}
 	})
 }
 
-// Rejected says that the server has rejected a request that named a known device. That device uses the address all
-// the same, so it takes the address from a device of another tenant.
-func (g *Guard) Rejected(path wire.ReturnPath, id ids.Endpoint, tenant string) {
-	if g.Node == nil || !path.Peer.IsValid() || path.Secure() || path.IsStream() || !g.Node.HasSeveralTenants() {
+// Rejected says that the server has rejected a Register or a Bootstrap-Request. Its device uses the address all the
+// same, so it takes the address from the previous user. The tenant has a meaning only for a known device.
+func (g *Guard) Rejected(r *endpoint.Refused, id ids.Endpoint) {
+	if g.Node == nil || !r.Path.Peer.IsValid() || r.Path.Secure() || r.Path.IsStream() {
 		return
 	}
-	sign := wire.AddressSign(path.Peer)
+	if !g.IsExclusive && (!r.Known || !g.Node.HasSeveralTenants()) {
+		return
+	}
+	sign := wire.AddressSign(r.Path.Peer)
+	tenant := r.Tenant
 	arrived := time.Now()
 	g.start(maxEarlyChecks, func() {
 		holder, err := g.Node.Holder(sign)
-		if err != nil || holder == 0 {
+		if err != nil || holder == 0 || holder == id {
 			return
 		}
-		if other, isKnown, err := g.Node.TenantOf(holder); err == nil && isKnown && other != tenant {
+		previous, _ := g.Node.Registration(holder) // after an error, the device's next attempt is checked
+		if previous != nil && (g.IsExclusive || previous.Tenant != tenant) {
 			g.Node.Claim(sign, id, arrived)
 			g.displace(holder, sign, arrived, nil)
 		}
 	})
 }
 
-// lastUser says whose device has used an address last.
+// lastUser says what kind of device has used an address last.
 type lastUser int
 
 const (
-	unknown lastUser = iota // the device has left or has been deleted, so it may have belonged to any tenant
-	sameTenant
-	otherTenant
+	unknown  lastUser = iota // the device has left or has been deleted, so it may have been any device
+	harmless                 // the request's own device, or one that may share the address with it
+	stranger
 )
 
-// classify compares the tenant of holder, which may be 0, with that of id.
+// classify compares holder, which may be 0, with id.
 func (g *Guard) classify(id, holder ids.Endpoint) (lastUser, error) {
 	switch holder {
 	case 0:
 		return unknown, nil
 	case id:
-		return sameTenant, nil
+		return harmless, nil
 	}
-	other, isKnown, err := g.Node.TenantOf(holder)
-	if err != nil || !isKnown {
+	other, err := g.Node.Registration(holder)
+	if other == nil {
 		return unknown, err
 	}
-	switch own, _, err := g.Node.TenantOf(id); {
-	case err != nil:
+	own, err := g.Node.Registration(id)
+	if own == nil {
 		return unknown, err
-	case own != other:
-		return otherTenant, nil
 	}
-	return sameTenant, nil
+	isToldApart := own.Objects.Root != "" && own.Objects.Root != other.Objects.Root
+	if own.Tenant != other.Tenant || g.IsExclusive && !isToldApart {
+		return stranger, nil
+	}
+	return harmless, nil
 }
 
 func (g *Guard) displace(id ids.Endpoint, sign wire.Sign, at time.Time, withheld []byte) {
-	g.Node.Displace(id, &endpoint.AddressTaken{Sign: sign, At: at, ByOtherTenant: true, Withheld: withheld, Reply: func(error) {}})
+	g.Node.Displace(id, &endpoint.AddressTaken{Sign: sign, At: at, IsCompared: true, Withheld: withheld, Reply: func(error) {}})
 }
 
 // start runs a check in the background, unless limit checks are in progress.

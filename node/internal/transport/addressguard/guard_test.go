@@ -2,11 +2,13 @@ package addressguard
 
 import (
 	"errors"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/shell"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -16,24 +18,35 @@ const asker, other ids.Endpoint = 1, 2
 // oneAddress is a node on which asker belongs to the tenant "own".
 type oneAddress struct {
 	Node
-	holder  ids.Endpoint
-	tenant  string // of other
-	misses  int    // how often other is not found
-	err     error
-	outcome string
+	holder        ids.Endpoint
+	tenant        string // of other
+	ownRoot, root string // the alternate paths of asker and other
+	misses        int    // how often other is not found
+	err           error
+	hasOneTenant  bool
+	outcome       string
 }
 
-func (*oneAddress) HasSeveralTenants() bool                         { return true }
+func (n *oneAddress) HasSeveralTenants() bool                       { return !n.hasOneTenant }
 func (n *oneAddress) Holder(wire.Sign) (ids.Endpoint, error)        { return n.holder, nil }
 func (n *oneAddress) Send(wire.ReturnPath, []byte)                  { n.outcome += "sent" }
 func (n *oneAddress) Displace(ids.Endpoint, *endpoint.AddressTaken) { n.outcome += "held" }
 
-func (n *oneAddress) TenantOf(id ids.Endpoint) (string, bool, error) {
+func (n *oneAddress) Registration(id ids.Endpoint) (*endpoint.Registration, error) {
 	if id == asker {
-		return "own", true, nil
+		return registration("own", n.ownRoot), nil
 	}
 	n.misses--
-	return n.tenant, n.misses < 0, n.err
+	if n.misses >= 0 || n.err != nil {
+		return nil, n.err
+	}
+	return registration(n.tenant, n.root), nil
+}
+
+func registration(tenant, root string) *endpoint.Registration {
+	r := &endpoint.Registration{Tenant: tenant}
+	r.Objects.Root = root
+	return r
 }
 
 func TestRequestLeavesOnlyIfTheLastUserIsOfItsTenant(t *testing.T) {
@@ -52,10 +65,49 @@ func TestRequestLeavesOnlyIfTheLastUserIsOfItsTenant(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			g, start := Guard{Node: &c.node}, time.Now()
-			g.HoldRequest(asker, wire.ReturnPath{}, nil)
+			g.HoldRequest(shell.GuardedRequest{Endpoint: asker})
 			if g.Close(); c.node.outcome != c.want || time.Since(start) > maxDelay {
 				t.Errorf("%s: the request is %q after %v, want %q", name, c.node.outcome, time.Since(start), c.want)
 			}
 		})
+	}
+}
+
+func TestExclusiveAddressesAreCheckedOnlyIfTheDeviceMayNotHaveBeenTold(t *testing.T) {
+	for name, c := range map[string]struct {
+		ownRoot, root string
+		updateAge     time.Duration
+		want          string
+	}{
+		"an Update since the start": {want: ""},
+		"no Update since the start": {updateAge: time.Hour, want: "held"},
+		"the same alternate path":   {ownRoot: "/lwm2m", root: "/lwm2m", want: "held"},
+		"another alternate path":    {ownRoot: "/a", root: "/b", want: "sent"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			node := &oneAddress{holder: other, tenant: "own", ownRoot: c.ownRoot, root: c.root, hasOneTenant: true}
+			g := Guard{Node: node, IsExclusive: true, Started: time.Now()}
+			recipient := endpoint.Recipient{LastUpdate: time.Now().Add(-c.updateAge), Root: c.ownRoot}
+			isChecked := g.HoldRequest(shell.GuardedRequest{Endpoint: asker, Recipient: recipient})
+			g.Close()
+			if node.outcome != c.want || isChecked != (c.want != "") {
+				t.Errorf("%s: the request is %q, want %q; it was checked: %t", name, node.outcome, c.want, isChecked)
+			}
+		})
+	}
+}
+
+func TestADeviceSharesItsSocketIfItKeepsRegainingItsAddress(t *testing.T) {
+	var s Sharing
+	now := time.Unix(1e9, 0)
+	s.NoteRegain("by chance", now)
+	for range minRegains {
+		s.NoteRegain("gateway client", now)
+	}
+	if got := s.Devices(now); !slices.Equal(got, []string{"gateway client"}) {
+		t.Errorf("the devices are %q", got)
+	}
+	if got := s.Devices(now.Add(2 * sharingMemory)); len(got) > 0 {
+		t.Errorf("two days later, the devices are %q", got)
 	}
 }

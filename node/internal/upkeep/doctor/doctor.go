@@ -65,6 +65,8 @@ type Report struct {
 	Observations Observations `json:"observations,omitzero"` // requires format level 5
 	StrayRecords StrayRecords `json:"strayRecords,omitzero"`
 
+	SharedSockets []string `json:"sharedSockets,omitempty"` // unencrypted devices that keep taking an address from each other
+
 	ClockDifference time.Duration            `json:"clockDifference,omitempty"` // see clockguard.Guard.Difference
 	FutureDate      time.Time                `json:"futureDate,omitzero"`       // see clockguard.Guard.FutureDate
 	HoldsSchedules  bool                     `json:"holdsSchedules,omitempty"`  // see endpoint.Env.DistrustsClock

@@ -20,6 +20,10 @@ func (e *exam) checkSettings() string {
 			e.add(unchecked, "old_release", "The settings of {nodes} were not compared, because an earlier release does not report them.", "Upgrade all nodes.", n.Name)
 			continue
 		}
+		if devices := n.Report.SharedSockets; len(devices) > 0 {
+			e.add(warning, "shared_sockets", "Unencrypted devices seem to share a socket, so their operations wait for their next Update: "+list(devices)+".",
+				"If they share it on purpose, give each an alternate path or a port of its own, or start all nodes with --exclusive-addresses tenants.", n.Name)
+		}
 		told++
 		for name, value := range n.Report.Settings {
 			values[name] = values[name].with(cmp.Or(value, "none"), n.Name)
