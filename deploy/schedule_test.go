@@ -50,7 +50,7 @@ func TestBackupTimer(t *testing.T) {
 	}
 
 	const password = "correct horse battery"
-	n := startNode(t, program, []string{"DORMOUSE_ADMIN_PASSWORD=" + password}, "--http=127.0.0.1:0")
+	n := startNode(t, program, []string{"DORMOUSE_ADMIN_PASSWORD=" + password, "DORMOUSE_SEAL_KEY=" + strings.Repeat("5a", 32)}, "--http=127.0.0.1:0")
 	n.await("dormouse_ready 1")
 	api := "DORMOUSE_API=http://127.0.0.1:" + n.httpPort()
 	admin := []string{api, "DORMOUSE_PASSWORD=" + password}

@@ -46,8 +46,12 @@ func (s *site) sendBackup(w http.ResponseWriter, r *http.Request) {
 	case err == nil && confirms: // the client may still reject the backup, or fail to store it
 		s.auditBackup(r, "backup.finished", map[string]any{"bytes": out.bytes, "confirm": true})
 	case err == nil:
-		s.auditBackup(r, "backup.finished", map[string]any{"bytes": out.bytes})
-		s.noteBackup(r)
+		outcome := map[string]any{"bytes": out.bytes}
+		isCounted := s.noteBackup(r)
+		if !isCounted {
+			outcome["confirm"] = true // the entry alone must not count as a successful backup
+		}
+		s.auditBackup(r, "backup.finished", outcome)
 	case !out.begun:
 		s.refuse(w, r, "cluster", err)
 	default:
@@ -58,16 +62,18 @@ func (s *site) sendBackup(w http.ResponseWriter, r *http.Request) {
 }
 
 // noteBackup records the time of a completed backup for the cluster's health check, even if the client
-// has disconnected. A failure is only logged.
-func (s *site) noteBackup(r *http.Request) {
+// has disconnected. It logs a failure, and reports whether the backup counts as successful.
+func (s *site) noteBackup(r *http.Request) bool {
 	if s.doctor == nil {
-		return
+		return true
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), s.timeout)
 	defer cancel()
-	if err := s.doctor.NoteBackup(ctx); err != nil {
+	err := s.doctor.NoteBackup(ctx, nil)
+	if err != nil {
 		s.logger.Warn("could not record the time of the completed backup", "error", err)
 	}
+	return err == nil
 }
 
 func (s *site) auditBackup(r *http.Request, activity string, outcome any) {

@@ -17,16 +17,28 @@ func (s *site) doctorRoutes() []route {
 		d, err := s.doctor.Diagnose(r.Context())
 		return jsonAnswer(mediaNodes, d, err)
 	}
-	saved := func(_ http.ResponseWriter, r *http.Request) (answer, error) {
-		return answer{}, s.doctor.NoteBackup(r.Context())
+	const example = `{"sealKeyCopies":["73221374"]}`
+	saved := func(w http.ResponseWriter, r *http.Request) (answer, error) {
+		var receipt backend.BackupReceipt
+		err := readOptionalJSON(w, r, example, &receipt)
+		if err != nil {
+			return answer{}, err
+		}
+		return answer{}, s.doctor.NoteBackup(r.Context(), receipt.SealKeyCopies)
 	}
 	return inArea("cluster", []route{
 		{id: "confirmBackup", method: "POST", path: backend.BackupSavedPath, serve: need(access.Backup, saved), scope: denied,
-			summary: "Confirm that a backup downloaded with confirm=true has been stored", audit: "backup.saved"},
+			summary: "Confirm that a backup downloaded with confirm=true has been stored. This fails with 409 while the seal key " +
+				"is known to exist only in a data directory",
+			body: backupReceiptSchema, optionalBody: true, example: example, audit: "backup.saved"},
 		{id: "diagnoseCluster", method: "GET", path: backend.DoctorPath, serve: operate(diagnose), purpose: access.ForRescue, scope: denied,
 			summary: "Diagnose the cluster: list its problems with their remedies, and the checks that passed", answer: diagnosisSchema},
 	})
 }
+
+var backupReceiptSchema = schemaOf[backend.BackupReceipt]("BackupReceipt", notes{
+	"sealKeyCopies": "The fingerprints of the seal keys of which the client has a copy outside the data directories. The node remembers them.",
+})
 
 var diagnosisSchema = schemaOf[backend.Diagnosis]("Diagnosis", notes{
 	"status":        "The highest severity among the findings.",

@@ -201,7 +201,7 @@ func TestAttributesSurviveARegisterARestoreAndAMove(t *testing.T) {
 	n.wantDetails(t, "n1", attributes+" &{54 10}")
 
 	backup := filepath.Join(dir, "full.tar")
-	n.runCommand(t, "backup", backup)
+	n.runCommand(t, "backup", backup, "--seal-key-file", copySealKey(t, c.Data))
 	check(t, n.Stop())
 	c.Data, c.SealKeyFile = filepath.Join(dir, "data"), filepath.Join(c.Data, "seal.key")
 	n.runCommand(t, "restore", backup, "--data", c.Data, "--seal-key-file", c.SealKeyFile)

@@ -18,7 +18,9 @@ import (
 // A backup with a date in the future holds wrongly dated data, so it must not replace an older one.
 func TestBackupsAreNotPrunedWhileTheClockIsAhead(t *testing.T) {
 	t.Parallel()
-	n, dir := start(t, settings(t.TempDir()), app.Options{}), t.TempDir()+"/"
+	c := settings(t.TempDir())
+	c.SealKeyFile = keyFile(t, 7)
+	n, dir := start(t, c, app.Options{}), t.TempDir()+"/"
 	made := must[apptest.Reply](t)(n.api.Expect(http.StatusCreated, http.MethodPost, "/service/lwm2m-agent/tokens", `{"permissions":["backup:create"]}`))
 	token := textOf(t, string(made.Body), "token")
 	proxy := httputil.NewSingleHostReverseProxy(must[*url.URL](t)(url.Parse(n.api.Base)))

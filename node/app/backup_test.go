@@ -143,7 +143,7 @@ func TestBackupCommands(t *testing.T) {
 	useToken("inventory:read")
 	says(cli.Failed, "backup:create", "backup", file)
 	useToken("platform:admin")
-	says(cli.Done, "dormouse-backup", "backup", "-")
+	says(cli.Done, "dormouse-backup", "backup", "-", "--seal-key-file", copySealKey(t, c.Data))
 	useToken("backup:create")
 	says(cli.Done, "devices: 2", "backup", file)
 	says(cli.Done, "All checksums are correct", "backup", "--verify", file)

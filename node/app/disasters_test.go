@@ -301,7 +301,7 @@ func TestDisasterOlderDataAndDeletedFiles(t *testing.T) {
 	m.startWith()
 	m.serves()
 	device(t, m.coap(), "kept")
-	m.tell("backup", backups)
+	m.tell("backup", backups, "--seal-key-file", copySealKey(t, m.data))
 
 	m.wipe()
 	mentions(t, m.diagnosed(cli.Failed, "lost_files"), "Do not stop the node")
@@ -317,7 +317,7 @@ func TestDisasterOlderDataAndDeletedFiles(t *testing.T) {
 	check(t, exec.Command("cp", "-a", snapshot, m.data).Run())
 	m.startWith()
 	m.serves()
-	m.tell("backup", filepath.Join(dir, "other.tar"))
+	m.tell("backup", filepath.Join(dir, "other.tar"), "--seal-key-file", key)
 	m.refuses("backup "+file, "data that this node lacks")
 	m.refuses("backup --keep 1 "+backups, "data that this node lacks")
 	m.terminate()

@@ -22,7 +22,14 @@ import (
 // evaluates.
 type examiner struct{ a *App }
 
-func (e examiner) NoteBackup(ctx context.Context) error { return e.a.lastBackup.Note(ctx) }
+func (e examiner) NoteBackup(ctx context.Context, sealKeyCopies []string) error {
+	e.a.noteSealKeyCopies(sealKeyCopies)
+	err := e.a.requireSealKeyCopies(ctx)
+	if err != nil {
+		return err
+	}
+	return e.a.lastBackup.Note(ctx)
+}
 
 // Diagnose collects facts from all nodes and returns the cluster's health report. The nodes are queried
 // concurrently, so any number of unresponsive nodes delay the result by at most two timeouts (nodeStatusTimeout).
@@ -121,7 +128,7 @@ func (e examiner) readBackup() *doctor.Backup {
 	if err != nil {
 		return nil
 	}
-	return &doctor.Backup{Last: last, Founded: e.foundingTime(), Token: token}
+	return &doctor.Backup{Last: last, Founded: e.foundingTime(), Token: token, WasSent: e.a.lastBackup.WasSent()}
 }
 
 // foundingTime returns the time at which the cluster created its first tenant, or the zero time if that

@@ -108,6 +108,7 @@ func TestDoctorOnDownloadsAndRights(t *testing.T) {
 	taken := must[net.Listener](t)(net.Listen("tcp", "127.0.0.1:0"))
 	defer taken.Close()
 	m := newMate(t, "single")
+	shareSeal(t, m)
 	closed := m.address(0) // a single node does not gossip
 	m.startWith("--firmware-http", taken.Addr().String(), "--firmware-url", "https://"+closed+",coap://"+closed+",coaps://"+m.address(5))
 	mentions(t, m.diagnosed(3, "download_unreachable download_port download_unreachable"),

@@ -215,7 +215,7 @@ func (s *pendingScene) kill() {
 // restore makes a backup, lets all work come to its end, and then continues from the backup.
 func (s *pendingScene) restore() {
 	run, file := typed(s.t, s.node), filepath.Join(s.t.TempDir(), "backup.tar")
-	run(cli.Done, "", "backup", file)
+	run(cli.Done, "", "backup", file, "--seal-key-file", copySealKey(s.t, s.config.Data))
 	s.finishAll()
 	s.stop()
 	s.config.SealKeyFile, s.config.Data = filepath.Join(s.config.Data, "seal.key"), s.t.TempDir()

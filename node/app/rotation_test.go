@@ -166,7 +166,9 @@ func TestReloadTakesSealKeys(t *testing.T) {
 func TestMetricOfTheLastBackup(t *testing.T) {
 	t.Parallel()
 	const never = "dormouse_backup_last_success_timestamp_seconds 0\n"
-	n := start(t, settings(t.TempDir()), app.Options{})
+	c := settings(t.TempDir())
+	c.SealKeyFile = keyFile(t, 7)
+	n := start(t, c, app.Options{})
 	call := func(status int, method, path string) string {
 		return string(must[apptest.Reply](t)(n.api.Expect(status, method, path, "")).Body)
 	}

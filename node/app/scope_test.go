@@ -243,7 +243,7 @@ func TestLimitSurvivesARestore(t *testing.T) {
 	d.addUser("ann", `["`+north+`"]`)
 
 	run, file := typed(t, n), filepath.Join(t.TempDir(), "backup.tar")
-	run(cli.Done, "", "backup", file)
+	run(cli.Done, "", "backup", file, "--seal-key-file", copySealKey(t, c.Data))
 	n.api.Close()
 	check(t, n.Stop())
 	c.SealKeyFile, c.Data = filepath.Join(c.Data, "seal.key"), t.TempDir()

@@ -41,12 +41,16 @@ type sealKeys struct {
 	given *seal.Ring
 	now   rotation.Keys
 	file  []byte // the text of seal.key in the data directory; nil if the keys come from elsewhere
+
+	copied []string // see App.copiedSealKeys
 }
 
 func (k *sealKeys) state() rotation.Keys {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.now
+	keys := k.now
+	keys.Copied = append([]string{}, k.copied...)
+	return keys
 }
 
 // checkSealKeys rejects a start without the keys that the stored data needs, before the store changes any file.
@@ -118,6 +122,10 @@ func (a *App) takeSealKeysLocked(given *seal.Ring) error {
 		next.Required = []string{next.First}
 	}
 	if err := a.putSealKeysLocked(given, next); err != nil {
+		return err
+	}
+	a.sealKeys.copied, err = a.copiedSealKeys(given)
+	if err != nil {
 		return err
 	}
 	if a.config.SealKey == "" && a.config.SealKeyFile == "" {
@@ -192,8 +200,8 @@ func (a *App) loadRing(known bool) (*seal.Ring, error) {
 	}
 	ring, generated, err := seal.LoadOrGenerate(name)
 	if generated {
-		a.logger.Warn("generated a seal key to encrypt stored secrets; keep a copy, and preferably store the key "+
-			"outside the data directory (--seal-key-file)", "file", name)
+		a.logger.Warn("generated a seal key to encrypt stored secrets; keep a copy, because no backup succeeds "+
+			"while the key exists only in the data directory", "file", name)
 	}
 	return ring, err
 }

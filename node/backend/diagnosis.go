@@ -13,13 +13,19 @@ const (
 	BackupSavedPath = BackupPath + "/saved"
 )
 
+// BackupReceipt is the optional body of a request to BackupSavedPath.
+type BackupReceipt struct {
+	SealKeyCopies []string `json:"sealKeyCopies,omitempty"`
+}
+
 // Doctor checks the health of the cluster. Its methods may be called concurrently.
 type Doctor interface {
 	// Diagnose queries all nodes and returns the problems found. It returns within seconds, even if
 	// some nodes do not respond.
 	Diagnose(ctx context.Context) (Diagnosis, error)
-	// NoteBackup records that a complete backup has just been saved.
-	NoteBackup(ctx context.Context) error
+	// NoteBackup records that a complete backup has just been saved. It fails if a seal key of the backup is not known
+	// to exist outside the data directories. The caller names the fingerprints of the keys of which it has a copy.
+	NoteBackup(ctx context.Context, sealKeyCopies []string) error
 }
 
 // Diagnosis is the health report that `dormouse doctor` and the cluster page display (docs/doctor.md).

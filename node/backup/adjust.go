@@ -32,7 +32,8 @@ type adjustment struct {
 // restore that shard, and their copies must be identical.
 var adjustments = []adjustment{
 	{wire.ClassMeta, (*restore).forgetNodes},
-	{wire.ClassDefinition, (*restore).noteActionResources},
+	{wire.ClassToken, (*restore).endToken},
+	{wire.ClassDefinition, (*restore).endRecoveryCodes},
 	{wire.ClassActive, (*restore).adjustOperation},
 	{wire.ClassJob, (*restore).adjustConnectorJob},
 	{wire.ClassBulk, (*restore).adjustBulkOperation},
@@ -42,7 +43,7 @@ var adjustments = []adjustment{
 	{wire.ClassFirmware, (*restore).adjustFirmwareJob},
 	drop(wire.ClassSideSessions), // download sessions, whose sequence numbers have been used since the backup
 	drop(wire.ClassResumption),   // resumable sessions, which may have been revoked since the backup
-	{wire.ClassAddress, (*restore).adjustAddress},
+	drop(wire.ClassAddress),      // addresses of unencrypted devices, which other devices may have taken since the backup
 	{wire.ClassContact, (*restore).adjustContact},
 	{wire.ClassBootstrap, (*restore).dropBootstrapSession},
 	{wire.ClassReader, (*restore).announceGap},
@@ -130,15 +131,6 @@ func (r *restore) adjustRealtimeSession(shard ids.Shard, key, value []byte) erro
 	return nil
 }
 
-// adjustAddress deletes a restored mapping from a source address to a device if the option DropAddresses is set.
-// Unencrypted data from that address is then rejected with 4.04 (Not Found), which makes the device register again.
-func (r *restore) adjustAddress(shard ids.Shard, key, _ []byte) error {
-	if r.DropAddresses {
-		r.batch(shard).Delete(wire.ClassAddress, key)
-	}
-	return nil
-}
-
 // adjustContact updates a device's restored connection state so that the device can keep communicating with the new
 // cluster. For example, it skips the CoAP message IDs and DTLS sequence numbers that may have been used since the
 // backup.
@@ -154,9 +146,10 @@ func (r *restore) adjustContact(shard ids.Shard, key, value []byte) error {
 	// Skip ahead, because the device would treat message IDs that were used after the backup as
 	// duplicates.
 	c.MessageID += 1<<14 + rand.N[uint16](1<<15)
-	if r.DropAddresses && c.Signposted {
+	if c.Signposted { // no request leaves until the device's next Register or Update has shown its address
 		c.Signposted = false
-		c.Displaced = true
+		c.Displaced = r.backup.Level >= format.Fifth
+		c.Asleep = c.Asleep || !c.Displaced // the older formats have no better way to say so
 	}
 	if c.Path.IsStream() && !c.Secured { // the TCP connection is gone
 		c.Displaced = true

@@ -38,8 +38,8 @@ func (o RestoreOptions) Bytes(m *archive.Manifest) (sum int64) {
 // flags returns the command line flags of the options that change the restored records.
 func (o RestoreOptions) flags() string {
 	var flags []string
-	if o.DropAddresses {
-		flags = append(flags, "--drop-addresses")
+	if o.KeepTokens {
+		flags = append(flags, "--keep-tokens")
 	}
 	if o.DropSessions {
 		flags = append(flags, "--drop-sessions")

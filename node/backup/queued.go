@@ -83,13 +83,13 @@ func (r *restore) mayContinue(shard ids.Shard, op *operations.Operation) (bool, 
 	}
 	j, err := firmware.Load(r.store, r.store.Shards(), op.Endpoint)
 	if err != nil || j == nil || j.Operation != op.ID || j.Ended() {
-		return r.actions.mayRepeatCommand(op.Text, op.Line), err
+		return mayRepeatCommand(op.Text, op.Line), err
 	}
 	if j.Cancellable() && r.backup.Level < format.Fifth {
 		return false, nil // an earlier release may open the data, and would not check whether the update has run
 	}
 	version, err := r.firmwareVersion(shard, j) // the firmware job is executing the current line
-	return j.CanDetectRepeat(version) && r.actions.mayRepeatCommand(op.Text, op.Line+1), err
+	return j.CanDetectRepeat(version) && mayRepeatCommand(op.Text, op.Line+1), err
 }
 
 // firmwareVersion returns the last known version of the firmware that the update j replaces. It returns "" if the
@@ -186,7 +186,7 @@ func (r *restore) adjustConnectorJob(shard ids.Shard, key, value []byte) error {
 // command with a side effect to devices a second time.
 func (r *restore) adjustBulkOperation(shard ids.Shard, key, value []byte) error {
 	stopped, err := bulkops.StopRestoredAt(r.backup.Level, key, value, r.Now, r.mayHaveRunReason(), func(prototype json.RawMessage) bool {
-		return r.RerunOperations || r.actions.mayRepeatPrototype(prototype)
+		return r.RerunOperations || mayRepeatPrototype(prototype)
 	})
 	if stopped != nil {
 		r.batch(shard).Put(wire.ClassBulk, key, stopped)

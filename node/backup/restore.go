@@ -26,7 +26,7 @@ type RestoreOptions struct {
 	Now  time.Time
 
 	DropSessions    bool // discard DTLS sessions, so that devices make new handshakes
-	DropAddresses   bool // forget which unencrypted device uses which address, until its next Register or Update
+	KeepTokens      bool // keep API tokens valid even if they may have been revoked since the backup
 	RerunOperations bool // keep operations queued even if they may have run since the backup
 
 	IgnoreMissingKeys bool // continue without the secrets whose encryption keys are not in Ring
@@ -50,6 +50,9 @@ type Restored struct {
 	SubscriptionsPaused int `json:"subscriptionsPaused,omitempty"`
 	CampaignsPaused     int `json:"campaignsPaused,omitempty"`
 	ReportsPaused       int `json:"reportsPaused,omitempty"`
+
+	TokensEnded               int `json:"tokensEnded,omitempty"` // API tokens, without sessions
+	UsersWithoutRecoveryCodes int `json:"usersWithoutRecoveryCodes,omitempty"`
 
 	// MissingKey is the fingerprint of an encryption key that the backup needs but the key ring lacks.
 	// It can be set only with IgnoreMissingKeys.
@@ -81,8 +84,6 @@ func checkRestorable(b *archive.Backup, o RestoreOptions) (archive.Secrets, erro
 		err = restoreparts.ErrPart
 	case !format.Program().Has(b.Level):
 		err = fmt.Errorf("the backup has format level %d, but this release reads only format %v; restore the backup with the release that created it", b.Level, format.Program())
-	case o.DropAddresses && b.Level < format.Fifth:
-		err = fmt.Errorf("--drop-addresses needs a backup of format level 5 or later, but this backup has format level %d", b.Level)
 	case o.Now.Add(clockSlack).Before(b.TrustedTime()) && !o.DropSessions:
 		err = fmt.Errorf("this machine's clock (%s) is earlier than the time of the backup (%s); correct the clock first, "+
 			"because IDs and DTLS sequence numbers are derived from the time; if it is the backup that has a wrong date, add --drop-sessions",
@@ -172,17 +173,16 @@ type restore struct {
 	// endedUpdates holds the commands of the updates that the restore has marked as failed in the current shard.
 	endedUpdates map[ids.Endpoint][]string
 
-	actions actionResources
-
 	isSalvage    bool                      // the records come from a damaged store, and backup has only a time and a level
 	keepsChanges bool                      // the log of changes is complete
+	keepsLogins  bool                      // no token and no second factor can be outdated
 	pending      map[ids.Shard]*wire.Batch // writes that flush has not stored yet
 	writes       int                       // the approximate number of pending writes
 }
 
 func newRestore(b *archive.Backup, o RestoreOptions) *restore {
 	return &restore{
-		RestoreOptions: o, backup: b, countProgress: o.progressCounter(o.Bytes(b.Manifest)), actions: builtInActionResources(),
+		RestoreOptions: o, backup: b, countProgress: o.progressCounter(o.Bytes(b.Manifest)),
 		neededKeys: keySet{}, chunkClasses: map[archive.ID]wire.Class{}, pending: map[ids.Shard]*wire.Batch{},
 	}
 }
@@ -286,6 +286,9 @@ func (r *restore) finish() (err error) {
 	var last wire.Batch
 	// The check value lets a node detect that it was started with the wrong keys.
 	last.Put(wire.ClassNode, []byte(SealCheckKey), sealCheck)
+	if !r.isSalvage { // the operator had these keys without the old data directory
+		PutCopiedKeys(&last, r.Ring.Keys())
+	}
 	if r.IsPartial() {
 		err = r.describePart(&last)
 	} else {

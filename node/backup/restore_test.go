@@ -53,7 +53,8 @@ func TestRestoredOperations(t *testing.T) {
 		operations.Operation
 		fails bool
 	}{
-		{operations.Operation{Endpoint: device, Text: "read /3/0\nwrite /1/0/1 60"}, false},
+		{operations.Operation{Endpoint: device, Text: "read /3/0\ndiscover /3"}, false},
+		{operations.Operation{Endpoint: device, Text: "read /3/0\nwrite /1/0/1 60"}, true},
 		{operations.Operation{Endpoint: device, Text: "execute /3/0/5"}, true},
 		{operations.Operation{Endpoint: device, Text: "execute /3/0/4", Retry: true}, false},
 		{operations.Operation{Endpoint: device, Text: "read /3/0\ndelete /19/0"}, true},
@@ -69,13 +70,13 @@ func TestRestoredOperations(t *testing.T) {
 	}
 	p := newPair(t)
 	p.level = format.Sixth
-	p.put(0, wire.ClassContact, deviceKey, (&endpoint.Contact{Active: 11}).Append(nil))
+	p.put(0, wire.ClassContact, deviceKey, (&endpoint.Contact{Active: 12}).Append(nil))
 	for i, c := range cases {
 		c.ID, c.Status = ids.Operation(i), operations.Pending
 		p.put(0, wire.ClassOperation, wire.OperationKey(c.ID), c.Append(nil))
 		p.put(0, wire.ClassActive, wire.DeviceOperationKey(c.Endpoint, c.ID), nil)
 	}
-	for rerun, active := range map[bool]uint32{false: 3, true: 11} {
+	for rerun, active := range map[bool]uint32{false: 3, true: 12} {
 		get, _ := p.restored(t, RestoreOptions{RerunOperations: rerun})
 		for i, c := range cases {
 			op := must(operations.Parse(get(0, wire.ClassOperation, wire.OperationKey(ids.Operation(i)))))
@@ -173,35 +174,25 @@ func TestDeviceBetweenTwoMoments(t *testing.T) {
 	}
 }
 
-func TestRestoredAddressOfAnUnencryptedDevice(t *testing.T) {
-	p := newPair(t)
-	p.level = format.Fifth
-	before := endpoint.Contact{Registered: true, Signposted: true}
-	before.Path.Peer = netip.MustParseAddrPort("192.0.2.1:5683")
-	sign := wire.AddressSign(before.Path.Peer)
-	p.put(0, wire.ClassContact, deviceKey, before.Append(nil))
-	p.put(1, wire.ClassAddress, sign.Key(), deviceKey)
+func TestARestoreTrustsNoAddressOfAnUnencryptedDevice(t *testing.T) {
+	for _, level := range []format.Level{format.Fourth, format.Fifth} {
+		p := newPair(t)
+		p.level = level
+		before := endpoint.Contact{Registered: true, Signposted: true}
+		before.Path.Peer = netip.MustParseAddrPort("192.0.2.1:5683")
+		sign := wire.AddressSign(before.Path.Peer)
+		p.put(0, wire.ClassContact, deviceKey, before.Append(nil))
+		p.put(1, wire.ClassAddress, sign.Key(), deviceKey)
 
-	for _, dropped := range []bool{false, true} {
-		get, _ := p.restored(t, RestoreOptions{DropAddresses: dropped})
+		get, _ := p.restored(t, RestoreOptions{})
 		var c endpoint.Contact
 		check(c.Parse(get(0, wire.ClassContact, deviceKey)))
-		if !c.Registered || c.Signposted == dropped || c.Displaced != dropped {
-			t.Errorf("dropped %t: %+v", dropped, c)
+		if !c.Registered || c.Signposted || c.Displaced != (level == format.Fifth) || c.Listens(time.Now(), &endpoint.Config{}) {
+			t.Errorf("level %d: %+v", level, c)
 		}
-		if signpost := get(1, wire.ClassAddress, sign.Key()); (signpost == nil) != dropped {
-			t.Errorf("dropped %t: the signpost is %x", dropped, signpost)
+		if signpost := get(1, wire.ClassAddress, sign.Key()); signpost != nil {
+			t.Errorf("level %d: the signpost is %x", level, signpost)
 		}
-	}
-}
-
-// An older format cannot hold back a device's requests, and without its signpost a takeover would go unnoticed.
-func TestDroppingAddressesNeedsFormatLevel5(t *testing.T) {
-	p := newPair(t)
-	p.level = format.Fourth
-	err := DryRun(t.Context(), p.backup(t), RestoreOptions{Ring: ring, Now: time.Now(), DropAddresses: true})
-	if err == nil || !strings.Contains(err.Error(), "format level 5") {
-		t.Errorf("got %v", err)
 	}
 }
 
@@ -321,7 +312,9 @@ func TestRestoredBulkOperations(t *testing.T) {
 		{"2026", `{"c8y_Restart":{},"retry":true}`, 3, false},
 		{"2026", `{"c8y_Command":{"text":"read /3/0"}}`, 3, false},
 		{"2026", `{"c8y_Restart":{}}`, 0, false},
-		{"2126", `{"c8y_Restart":{}}`, 3, false},
+		{"2026", `{"c8y_Command":{"text":"write /1/0/1 60"}}`, 3, true},
+		{"2126", `{"c8y_Restart":{}}`, 3, true}, // it may have been cancelled
+		{"2126", `{"c8y_Command":{"text":"read /3/0"}}`, 3, false},
 	}
 	p := newPair(t)
 	key := func(i int) []byte { return wire.BulkKey(wire.BulkJob, "", int64(i)) }
@@ -384,7 +377,7 @@ func TestBackupDuringASwitchOfKeys(t *testing.T) {
 // TestEveryClassIsConsidered fails for a new class of records. If these hold a DTLS session,
 // a node's ID, or work that must not be done twice, a restore has to adjust them.
 func TestEveryClassIsConsidered(t *testing.T) {
-	const unchanged = "AEFHIJKLMNOQRSTUVWXZ[\\]^_cdefimotuvwxz{|}~\x7f" // ^ and _ are adjusted with the contact
+	const unchanged = "AEFHIJLMNOQRSTUVWXZ[\\]^_cdefimotuvwxz{|}~\x7f" // ^ and _ are adjusted with the contact
 	for _, class := range wire.StateClasses {
 		adjusted := class == rebuiltClass || slices.ContainsFunc(slices.Concat(adjustments, finalAdjustments), func(a adjustment) bool { return a.class == class })
 		if adjusted == strings.ContainsRune(unchanged, rune(class)) {

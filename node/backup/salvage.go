@@ -15,7 +15,9 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	accounts "dormouse/node/access"
 	"dormouse/node/formats"
+	"dormouse/node/internal/upkeep/rebuild"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/store"
 )
@@ -30,6 +32,10 @@ type Salvaged struct {
 	// AbsentShards lists the shards of which the damaged store has no data, as happens if its node was a cluster member
 	// without a replica of them.
 	AbsentShards []ids.Shard `json:"absentShards,omitempty"`
+	// EarlierStore is the folder in which an unfinished rebuild keeps the node's earlier files, or "".
+	EarlierStore string `json:"earlierStore,omitempty"`
+	// Logins says what was done about second factors and login policies that may have been lost.
+	Logins accounts.Mended `json:"logins,omitzero"`
 }
 
 // Salvage copies all readable records, keys and certificates from a stopped node's damaged data directory into o.Dir.
@@ -44,6 +50,11 @@ func Salvage(ctx context.Context, from string, o RestoreOptions) (Salvaged, erro
 		return Salvaged{}, fmt.Errorf("this machine's clock is earlier than the last change in %s (%s); correct the clock first, "+
 			"because IDs and DTLS sequence numbers are derived from the time", from, written.UTC().Format(time.RFC3339))
 	}
+	dir := rebuild.Dir(from)
+	err = dir.CheckSalvage()
+	if err != nil {
+		return Salvaged{}, err
+	}
 	target, err := claimTarget(o.Dir)
 	if err != nil {
 		return Salvaged{}, err
@@ -51,6 +62,7 @@ func Salvage(ctx context.Context, from string, o RestoreOptions) (Salvaged, erro
 	o.Part = Part{}
 	s := &salvage{restore: newRestore(&archive.Backup{Manifest: &archive.Manifest{Time: written.UTC()}}, o), ctx: ctx, held: map[ids.Shard]bool{}}
 	s.isSalvage = true
+	s.result.EarlierStore = dir.DamagedFiles()
 	err = s.fill(from)
 	if s.loader != nil {
 		s.loader.Close()
@@ -59,7 +71,7 @@ func Salvage(ctx context.Context, from string, o RestoreOptions) (Salvaged, erro
 		err = errors.Join(err, s.store.Close())
 	}
 	if err == nil {
-		err = copyKeyFiles(from, target)
+		err = copyKeyFiles(rebuild.OwnerOf(from), target)
 	}
 	if err != nil {
 		return Salvaged{}, errors.Join(err, target.undo())
@@ -76,7 +88,7 @@ type salvage struct {
 
 	loader  *store.Loader
 	loading ids.Shard
-	held    map[ids.Shard]bool // the shards that have any record of their state or log
+	held    map[ids.Shard]bool // the shards that have any record of their log
 	// requiredKeys are the seal keys that the damaged node has recorded as required, or nil if that record is lost.
 	requiredKeys []string
 }
@@ -91,9 +103,12 @@ func (s *salvage) Put(shard ids.Shard, w wire.Write) error {
 		if string(w.Key) == SealCheckKey {
 			s.requiredKeys = keysOfSealCheck(w.Value)
 		}
+		if string(w.Key) == copiedKeysKey {
+			s.batch(shard).Put(w.Class, w.Key, w.Value)
+		}
 		return nil
 	}
-	s.held[shard] = s.held[shard] || w.Class != wire.ClassRaft
+	s.held[shard] = s.held[shard] || w.Class == wire.ClassLog
 	if s.loader == nil || shard != s.loading {
 		err := s.flushLoader()
 		if err != nil {
@@ -134,14 +149,18 @@ func (s *salvage) fill(from string) error {
 	if err != nil {
 		return err
 	}
+	if rebuild.Dir(from).Member().Phase == rebuild.Copying {
+		losses = append(losses, store.Loss{What: "the node was rebuilding itself, and had not finished copying its shards"})
+	}
 	s.keepsChanges = !mayLack(losses, wire.ClassChange, wire.ClassReader)
+	s.keepsLogins = !mayLack(lossesIn(losses, ids.System), wire.ClassToken, wire.ClassDefinition)
 	var all []archive.Shard
 	for _, shard := range s.result.Shards.All() {
 		all = append(all, archive.Shard{ID: shard})
-		if !s.held[shard] {
-			s.result.AbsentShards = append(s.result.AbsentShards, shard)
-		}
 		err = s.dissolveReplica(shard, losses)
+		if err == nil {
+			err = s.noteIfAbsent(shard)
+		}
 		if err != nil {
 			return err
 		}
@@ -169,6 +188,12 @@ func (s *salvage) fill(from string) error {
 	if err != nil {
 		return err
 	}
+	if s.backup.Level >= format.Seventh { // the older formats have no second factors
+		err = s.mendLogins(losses)
+	}
+	if err != nil {
+		return err
+	}
 	// The records of devices do not reveal which keys encrypt the other secrets, such as second factors.
 	if s.requiredKeys == nil {
 		s.requiredKeys = s.Ring.Keys()
@@ -176,6 +201,23 @@ func (s *salvage) fill(from string) error {
 	s.neededKeys.add(s.requiredKeys...)
 	s.neededKeys.add(s.Ring.First())
 	return s.finish()
+}
+
+// noteIfAbsent lists a dissolved shard as absent if it has neither a log nor any state. That is also the case if the
+// node had only begun to copy the shard, because dissolveReplica discards an incomplete copy.
+func (s *salvage) noteIfAbsent(shard ids.Shard) error {
+	isHeld := s.held[shard]
+	for _, class := range wire.StateClasses {
+		err := s.store.Scan(shard, class, nil, nil, false, func(_, _ []byte) bool {
+			isHeld = true
+			return false
+		})
+		if err != nil || isHeld {
+			return err
+		}
+	}
+	s.result.AbsentShards = append(s.result.AbsentShards, shard)
+	return nil
 }
 
 // mayLack reports whether records of any of the classes may have been lost.
@@ -219,18 +261,15 @@ type replicaStorage struct{ *store.Store }
 func (r replicaStorage) Moment() (shards.Moment, error) { return r.Store.Moment() }
 
 // readLevel determines the format version of the recovered data, and stores it in s.backup.Level. It upgrades the data
-// to the newest version if the damage requires that. It also sets DropAddresses if mappings from addresses to devices
-// may have been lost.
+// to the newest version if the damage requires that.
 func (s *salvage) readLevel(losses []store.Loss) error {
 	f, err := formats.Open(format.Program(), s.store, 0)
 	if err != nil {
 		return err
 	}
 	s.backup.Level = f.Level()
-	s.DropAddresses = s.DropAddresses || mayLack(losses, wire.ClassAddress) // an older entry would give a Send to the wrong device
-	// Upgrade if the level's own record may have been lost, or if the level is too old for DropAddresses. All older
-	// data is readable at the newest level.
-	if f.Level() == format.First && mayLack(losses, wire.ClassMeta) || s.DropAddresses && f.Level() < format.Fifth {
+	// Upgrade if the level's own record may have been lost. All older data is readable at the newest level.
+	if f.Level() == format.First && mayLack(losses, wire.ClassMeta) {
 		s.backup.Level = format.Program().Newest
 		formats.Found(s.batch(ids.System), s.backup.Level)
 	}

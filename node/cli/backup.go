@@ -47,7 +47,8 @@ You can request the backup from any node. It covers the whole cluster, and conta
 before the backup began. You need the permission backup:create.
 
 The backup is encrypted with the cluster's seal key (the key that encrypts stored secrets), and does not contain that key.
-You need the seal key to restore the backup, so keep a copy of the key in a separate place.`,
+You need the seal key to restore the backup. If the node keeps the key in its data directory, the command saves the backup but fails
+until you have copied the file seal.key to a safe place, and have specified that copy once with --seal-key-file.`,
 		Run: func() error { return inv.backup(inv.arguments[0], keep, list, verify, choices) },
 		Flags: inv.withLoginFlags(func(f *flagSet) {
 			f.IntVar(&keep, "keep", 0, "after saving the backup, delete all but the newest `N` backups in the directory or S3 prefix")
@@ -58,6 +59,8 @@ You need the seal key to restore the backup, so keep a copy of the key in a sepa
 			f.BoolVar(&choices.takesOver, "take-over", false, "let --keep also delete the backups of the cluster from which "+
 				"this one was restored, and those of other copies")
 			f.BoolVar(&choices.startsOver, "start-over", false, "accept a destination that no longer holds the backups that were saved to it")
+			f.StringVar(&choices.keyFile, "seal-key-file", "", "check that this `FILE`, your copy of the seal key, can decrypt the backup; "+
+				"for a new backup, the default is DORMOUSE_SEAL_KEY_FILE or DORMOUSE_SEAL_KEY")
 			inv.storageFlags(f)
 		}),
 	}
@@ -80,7 +83,7 @@ func (inv *invocation) backup(path string, keep int, list, verify bool, choices 
 		return err
 	case list || verify:
 		inv.warnUnused("with --list or --verify", "api", "user", "start-over")
-		return inv.listBackups(location, path, verify, progress)
+		return inv.listBackups(location, path, verify, choices.keyFile, progress)
 	}
 	if err := inv.openAPI(); err != nil {
 		return err
@@ -102,8 +105,11 @@ func isDirectoryPath(path string) bool {
 	return strings.HasSuffix(path, "/") || err == nil && info.IsDir()
 }
 
-// backupChoices are the flags with which an operator overrides the protection of stored backups.
-type backupChoices struct{ takesOver, startsOver bool }
+// backupChoices are the flags that concern the protection of stored backups.
+type backupChoices struct {
+	takesOver, startsOver bool
+	keyFile               string // the operator's copy of the seal key, or ""
+}
 
 // backupRun saves one backup from a node.
 type backupRun struct {
@@ -129,9 +135,9 @@ func (r backupRun) toFile(ctx context.Context, path string) (err error) {
 		return fmt.Errorf("no backup was saved to %s: %w", path, err)
 	}
 	r.reportSavedBackup(saved, path)
-	r.confirm(d, saved.Manifest)
+	_, err = r.confirm(d, saved.Manifest)
 	r.warnOfClockAhead(r.node, saved.Manifest)
-	return nil
+	return err
 }
 
 func (r backupRun) replaceFile(ctx context.Context, path string) (saved archive.Received, d destination, err error) {
@@ -199,7 +205,7 @@ func (r backupRun) toRepository(ctx context.Context, location archive.Location, 
 		path = "the directory " + path
 	}
 	r.reportSavedBackup(saved, path)
-	isCounted := r.confirm(d, saved.Manifest)
+	isCounted, failure := r.confirm(d, saved.Manifest)
 	isAhead := r.warnOfClockAhead(r.node, saved.Manifest)
 	if isAhead || !isCounted && !d.isEmptied { // a backup that the cluster remembers must stay
 		keep = 0
@@ -213,9 +219,9 @@ func (r backupRun) toRepository(ctx context.Context, location archive.Location, 
 		err = fmt.Errorf("%w; replace that file with an intact copy, or delete it to give up its backup", err)
 	}
 	if err != nil {
-		return fmt.Errorf("the new backup was saved, but removing older backups failed: %w", err)
+		err = fmt.Errorf("the new backup was saved, but removing older backups failed: %w", err)
 	}
-	return nil
+	return errors.Join(failure, err)
 }
 
 // reportSavedBackup tells the user that a backup has been saved.
@@ -247,7 +253,7 @@ func formatSize(bytes int64) string {
 
 // listBackups prints a table of the backups at path and, if verify is true, checks their checksums. It
 // continues after a damaged backup, so that the operator can see which backups are intact.
-func (s System) listBackups(location archive.Location, path string, verify bool, progress *byteProgress) error {
+func (s System) listBackups(location archive.Location, path string, verify bool, keyFile string, progress *byteProgress) error {
 	ctx, stop := untilSignal()
 	defer stop()
 	table := columns{out: s.Out}
@@ -260,6 +266,12 @@ func (s System) listBackups(location archive.Location, path string, verify bool,
 		}
 		progress.end()
 		newest[m.Author()] = path
+		if keyFile != "" {
+			_, fault = s.checkKeyCopy(keyFile, m)
+		}
+		if fault != nil {
+			faults = append(faults, fmt.Errorf("%s: %w", path, fault))
+		}
 		devices, bytes := m.Totals()
 		faults = append(faults, table.row(m.Time.Format(time.RFC3339), fmt.Sprint(devices), formatSize(bytes),
 			fmt.Sprint(m.DeviceShards()), shown(strings.Join(m.Keys, ",")), path))
@@ -276,6 +288,9 @@ func (s System) listBackups(location archive.Location, path string, verify bool,
 	}
 	if err == nil && verify {
 		fmt.Fprintln(s.Err, "All checksums are correct.")
+	}
+	if err == nil && verify && keyFile == "" {
+		fmt.Fprintln(s.Err, "A restore also needs the seal key, which was not checked. To check your copy of the key, add --seal-key-file.")
 	}
 	return err
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -74,29 +75,35 @@ func mountPoint(path string) (mount string) {
 	}
 }
 
-const emptiedWarning = "Warning: none of the backups that this cluster has saved to this destination is there any more. A share may not be " +
-	"mounted, or the backups were moved or deleted. The cluster does not count the new backup as successful. If this is the right " +
-	"place, run the command again with --start-over."
+var errEmptied = errors.New("none of the backups that this cluster has saved to this destination is there any more. A share may not be " +
+	"mounted, or the backups were moved or deleted. If this is the right place, run the command again with --start-over")
 
 // confirm tells the cluster that a backup has been saved, and reports whether the cluster now counts it as its latest.
-func (r backupRun) confirm(d destination, saved *archive.Manifest) bool {
+// It returns an error if the operator must not rely on the backup.
+func (r backupRun) confirm(d destination, saved *archive.Manifest) (isCounted bool, err error) {
+	const failure = "the backup was saved, but does not count as successful: %w"
 	if d.isEmptied {
-		fmt.Fprintln(r.Err, emptiedWarning)
-		return false
+		return false, fmt.Errorf(failure, errEmptied)
 	}
-	var err error
+	copies, keyErr := r.checkKeyCopy(r.keyFile, saved)
+	if keyErr != nil && r.keyFile != "" { // a key in the environment may be meant for a node
+		return false, fmt.Errorf(failure, keyErr)
+	}
 	if d.remembered.ID != "" {
 		body, _ := json.Marshal(lastbackup.Saved{Mount: d.mount, Backup: saved.Name()}) // it consists of strings
 		_, err = r.node.do(http.MethodPost, lastbackup.DestinationPath+d.remembered.ID, body)
 	}
 	if err == nil || statusOf(err) == http.StatusNotFound {
-		_, err = r.node.do(http.MethodPost, backend.BackupSavedPath, nil)
+		body, _ := json.Marshal(backend.BackupReceipt{SealKeyCopies: copies}) // it consists of strings
+		_, err = r.node.do(http.MethodPost, backend.BackupSavedPath, body)
 	}
-	// Earlier releases respond with 404, and find the latest backup in their audit log instead.
-	if err != nil && statusOf(err) != http.StatusNotFound {
+	switch status := statusOf(err); {
+	case status == http.StatusConflict:
+		return false, fmt.Errorf(failure, err)
+	case err != nil && status != http.StatusNotFound: // earlier releases respond with 404, and find the latest backup in their audit log
 		fmt.Fprintf(r.Err, "The backup was saved, but the cluster could not be notified, so dormouse doctor will not count it as the "+
 			"latest backup: %v\n", err)
-		return false
+		return false, nil
 	}
-	return true
+	return true, nil
 }

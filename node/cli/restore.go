@@ -54,11 +54,11 @@ additional free space for a temporary copy of that file.`,
 			f.BoolVar(&dry, "dry-run", false, "check that the whole backup can be decrypted and read, without restoring it")
 			f.BoolVar(&o.DropSessions, "drop-sessions", false, "do not restore DTLS sessions, so that devices perform new handshakes; "+
 				"use this flag when you copy a cluster that is still running")
-			f.BoolVar(&o.DropAddresses, "drop-addresses", false, "do not trust the addresses of unencrypted devices until each device "+
-				"has sent a Register or Update; use this flag if addresses may have changed hands since the backup, as behind a NAT")
+			f.BoolVar(&o.KeepTokens, "keep-tokens", false, "keep the API tokens in the backup valid, including those that were revoked "+
+				"after the backup was made")
 			f.BoolVar(&o.IgnoreMissingKeys, "ignore-missing-keys", false, "restore without the secrets that were encrypted with a lost "+
 				"seal key; the affected devices cannot connect until they get new keys")
-			f.BoolVar(&o.RerunOperations, "rerun-operations", false, "keep all queued operations and bulk operations, such as execute commands, software updates and imports. "+
+			f.BoolVar(&o.RerunOperations, "rerun-operations", false, "keep all queued operations and bulk operations, such as write and execute commands, software updates and imports. "+
 				"Without this flag, operations that have side effects are marked as failed, because they may already have run after "+
 				"the backup was made")
 		},
@@ -245,6 +245,14 @@ func (s System) printAdjustments(done backup.Restored, when string) {
 	}
 	if done.ReportsPaused > 0 {
 		fmt.Fprintf(s.Out, ".\nReports: %d paused; you can continue each with dormouse reports resume", done.ReportsPaused)
+	}
+	if done.TokensEnded > 0 {
+		fmt.Fprintf(s.Out, ".\nAPI tokens: %d ended because they may have been revoked%s; create new ones with dormouse tokens add "+
+			"(--keep-tokens keeps them valid)", done.TokensEnded, when)
+	}
+	if done.UsersWithoutRecoveryCodes > 0 {
+		fmt.Fprintf(s.Out, ".\nSecond factors: the recovery codes of %s ended because they may have been used%s; setting up a factor "+
+			"again gives new codes", countOf(int64(done.UsersWithoutRecoveryCodes), "user"), when)
 	}
 	fmt.Fprintln(s.Out, ".")
 }

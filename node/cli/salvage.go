@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -17,6 +16,7 @@ import (
 	"dormouse/node/backup"
 	"dormouse/node/config"
 	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/internal/upkeep/rebuild"
 	"dormouse/persistence/archive"
 )
 
@@ -40,7 +40,7 @@ failed, and subscriptions, campaigns and reports are paused.`,
 				"DORMOUSE_SEAL_KEY_FILE or DORMOUSE_SEAL_KEY, or else seal.key in the damaged directory")
 			f.String("config", "", "read the data directory and the seal key from the node's YAML configuration `FILE`; the default is DORMOUSE_CONFIG")
 			f.BoolVar(&o.DropSessions, "drop-sessions", false, "do not copy DTLS sessions; use this flag for a member of a cluster that is still running")
-			f.BoolVar(&o.DropAddresses, "drop-addresses", false, "do not trust the addresses of unencrypted devices until each has sent a Register or Update")
+			f.BoolVar(&o.KeepTokens, "keep-tokens", false, "keep the API tokens valid even if the damage may have undone a revocation")
 			f.BoolVar(&o.IgnoreMissingKeys, "ignore-missing-keys", false, "continue without the secrets that were encrypted with a lost seal key")
 			f.BoolVar(&o.RerunOperations, "rerun-operations", false, "keep all queued operations, although some may already have run")
 			f.BoolVar(&asJSON, "json", false, "print the result as JSON")
@@ -57,10 +57,11 @@ func (inv *invocation) salvage(o backup.RestoreOptions, asJSON bool) error {
 		return err
 	}
 	from := loaded.Config.Data
-	if isWithin(o.Dir, from) {
+	if backup.IsWithin(o.Dir, from) {
 		return wrong("--to must lie outside the damaged directory, which is to stay unchanged")
 	}
 	o.Now = time.Now()
+	loaded.Config.Data = rebuild.OwnerOf(from)
 	o.Ring, err = configuredSealKeys(loaded.Config)
 	if err != nil {
 		return fmt.Errorf("cannot read the node's seal key; check --data, or specify the key with --seal-key-file "+
@@ -80,25 +81,11 @@ func (inv *invocation) salvage(o backup.RestoreOptions, asJSON bool) error {
 	}
 	fmt.Fprintf(inv.Out, "Copied %s from %s into %s.\n\n", countOf(done.Records, "record"), from, o.Dir)
 	printLosses(inv.Out, done)
+	printMendedLogins(inv.Out, done)
 	inv.printAdjustments(done.Restored, "")
 	loaded.Config.Data = o.Dir
 	inv.printStartCommand(loaded, done.Shards)
 	return nil
-}
-
-// isWithin reports whether a path, which need not exist, is a directory or lies below it.
-func isWithin(path, dir string) bool {
-	outer, err := os.Stat(dir)
-	if err != nil {
-		return false
-	}
-	for path, _ = filepath.Abs(path); path != filepath.Dir(path); path = filepath.Dir(path) {
-		info, err := os.Stat(path)
-		if err == nil && os.SameFile(info, outer) {
-			return true
-		}
-	}
-	return false
 }
 
 func printLosses(out io.Writer, done backup.Salvaged) {
@@ -106,16 +93,34 @@ func printLosses(out io.Writer, done backup.Salvaged) {
 		printLoss(out, l)
 	}
 	if len(done.AbsentShards) > 0 {
-		fmt.Fprintf(out, "The node had no replica of these shards, so their devices are missing: %s.\n\n", strings.Trim(fmt.Sprint(done.AbsentShards), "[]"))
+		fmt.Fprintf(out, "The node had no complete replica of these shards, so their devices are missing: %s.\n\n", strings.Trim(fmt.Sprint(done.AbsentShards), "[]"))
+	}
+	if done.EarlierStore != "" {
+		fmt.Fprintf(out, "The data that the node had before its rebuild is in another folder, and is not part of this copy. To salvage it, run:\n\n"+
+			"  dormouse salvage --data %s --to ANOTHER_DIRECTORY\n\n", shown(done.EarlierStore))
 	}
 	if !slices.ContainsFunc(done.Losses, func(l backup.Loss) bool { return !l.IsCorrected }) {
-		fmt.Fprint(out, "All records were readable.\n\n")
+		if len(done.AbsentShards) == 0 {
+			fmt.Fprint(out, "All records were readable.\n\n")
+		}
 		return
 	}
 	fmt.Fprint(out, "Affected records may be missing or outdated, and deleted ones may have come back.\n\n")
 	if slices.ContainsFunc(done.Losses, func(l backup.Loss) bool { return l.MayReviveAccess }) {
-		fmt.Fprint(out, "WARNING: The damage may include keys, users, tokens, suspensions or revocations. Access that you had revoked may work again.\n"+
+		fmt.Fprint(out, "WARNING: The damage may include keys, users, passwords, suspensions or revocations. Access that you had revoked may work again.\n"+
 			"Compare them with the audit log before you connect the node to a network.\n\n")
+	}
+}
+
+func printMendedLogins(out io.Writer, done backup.Salvaged) {
+	if users := done.Logins.LockedUsers; len(users) > 0 {
+		fmt.Fprintf(out, "These users may have lost their second factor, so their passwords open nothing: %s.\n"+
+			"Run dormouse users reset-factor for each of them. For admin, start the node with --reset-admin.\n\n", shown(strings.Join(users, ",")))
+	}
+	if tenants := done.Logins.Policies; len(tenants) > 0 {
+		fmt.Fprintf(out, "These tenants may have lost their login policy: %s.\n"+
+			"Each now has the last policy in its audit log, or else requires a second factor. Check it with dormouse login-policy.\n\n",
+			shown(strings.Join(tenants, ",")))
 	}
 }
 

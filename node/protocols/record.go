@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"dormouse/actors/access"
-	"dormouse/codec/model"
 	"dormouse/codec/protocol"
 	"dormouse/node/system"
 )
@@ -69,16 +68,6 @@ var (
 	definitions = system.NewKind("deviceProtocol", access.ProtocolWrite, maxDefinitions, func(*definition) error { return nil }).Showing((*definition).shown)
 	mappings    = system.NewKind("resourceMapping", access.ProtocolWrite, maxMappings, func(*mapping) error { return nil })
 )
-
-// ParseStoredDefinition takes a wire.ClassDefinition record from a backup, and returns the uploaded object
-// definition that it holds. It returns nil if the record is of another kind.
-func ParseStoredDefinition(key, value []byte) (o *model.Object, err error) {
-	_, err = definitions.Rewrite(key, value, func(d *definition) (changed bool) {
-		o = d.Object
-		return false
-	})
-	return o, err
-}
 
 // mappingName returns the record name of a resource's mapping, which consists of object ID, object
 // version and resource ID, such as "3303/1.1/5700".

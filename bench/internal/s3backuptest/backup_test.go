@@ -48,8 +48,12 @@ func newSite(t *testing.T) *site {
 	}
 	s := &site{T: t, s3: start(t), program: servertest.Build(t), random: seedtest.Rand(t)}
 	s.node = s.startNode(t.TempDir())
+	key, err := os.ReadFile(filepath.Join(s.node.Data(), "seal.key"))
+	s.check(err)
+	copied := filepath.Join(t.TempDir(), "seal.key")
+	s.check(os.WriteFile(copied, key, 0o600))
 	s.env = append(s.s3.Env(), "HOME="+t.TempDir(), "DORMOUSE_API="+s.node.API(), "DORMOUSE_PASSWORD="+os.Getenv("DORMOUSE_PASSWORD"),
-		"DORMOUSE_SEAL_KEY_FILE="+filepath.Join(s.node.Data(), "seal.key"))
+		"DORMOUSE_SEAL_KEY_FILE="+copied)
 	return s
 }
 

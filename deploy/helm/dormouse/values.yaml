@@ -71,7 +71,7 @@ restore:
   # If source and claim are empty, the Job reads the backup from standard input.
   claim: ""
   path: ""
-  # Flags of dormouse restore, such as --drop-sessions.
+  # Flags of dormouse restore, such as --drop-sessions or --keep-tokens.
   flags: []
 
 # Settings for the nodes' YAML configuration file, such as public-host or accept-unknown

@@ -130,6 +130,9 @@ func (r *backupRun) command(name string, sample func(), args ...string) (seconds
 	var text strings.Builder
 	command := exec.CommandContext(r.t.Context(), r.program, args...)
 	command.Env, command.Stdout, command.Stderr = slices.Concat(r.env, loginEnvironment()), &text, &text
+	key, err := os.ReadFile(filepath.Join(r.Data(), "seal.key"))
+	check(r.t, err)
+	command.Env = append(command.Env, "DORMOUSE_SEAL_KEY="+string(key)) // a backup succeeds only if its key has a copy
 	began, ended := time.Now(), make(chan error, 1)
 	check(r.t, shiftedtest.NewControls(r.t).Start(command))
 	go func() { ended <- command.Wait() }()

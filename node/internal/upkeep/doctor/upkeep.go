@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/node/internal/upkeep/rotation"
 )
 
 // checkUpgrade adds a finding if an upgrade is unfinished: the nodes run different builds, or the new data
@@ -45,6 +46,7 @@ func (e *exam) checkUpgrade() string {
 type Backup struct {
 	Last    time.Time // when the last backup was saved; zero if none is known
 	Founded time.Time // when the cluster was created; zero if unknown
+	WasSent bool      // a node has sent a backup, which need not have been successful
 
 	// Token is the API token that made the last backup, or nil. A token that has been removed has only its ID.
 	Token *access.Token
@@ -73,12 +75,33 @@ func (e *exam) checkBackupToken(t *access.Token) {
 	}
 }
 
+// checkSealKeyCopies reports the seal keys without which no backup could be restored after the loss of a disk.
+func (e *exam) checkSealKeyCopies() {
+	var all []rotation.Keys
+	for _, n := range e.members {
+		if n.SealKeys == nil || n.SealKeys.Copied == nil {
+			return // that node may know of a copy, and another finding says why it has not told
+		}
+		all = append(all, *n.SealKeys)
+	}
+	for _, n := range e.reported {
+		uncopied := rotation.Uncopied(*n.SealKeys, all)
+		if len(uncopied) > 0 {
+			e.add(warning, "seal_key_not_copied", "The only known copy of the seal key "+list(uncopied)+" is in the data directory of {nodes}, "+
+				"so no backup counts as successful.", rotation.CopyAdvice, n.Name)
+		}
+	}
+}
+
 // checkBackup reports a missing or outdated backup. It returns the summary to show if there are no
 // findings.
 func (e *exam) checkBackup() string {
 	const cure = "Run dormouse backup DIR/ --keep 14 every day, and keep a copy of the seal key in another place."
 	if e.Backup != nil && e.Backup.Token != nil {
 		e.checkBackupToken(e.Backup.Token)
+	}
+	if b := e.Backup; b != nil && (b.WasSent || !b.Last.IsZero() || e.Now.Sub(b.Founded) >= firstBackupDue) {
+		e.checkSealKeyCopies()
 	}
 	switch b := e.Backup; {
 	case b == nil:

@@ -39,6 +39,7 @@ type Service struct {
 	mu      sync.Mutex    // guards the fields below; held while the audit log is read
 	read    []byte        // the key of the newest audit entry that has been searched
 	audited auditedBackup // the newest backup up to that entry
+	wasSent bool          // an entry up to that one shows a backup, successful or not
 }
 
 // auditedBackup is what the audit log says about a backup.
@@ -112,6 +113,15 @@ func (s *Service) Token() (*access.Token, error) {
 	return &token, err
 }
 
+// WasSent reports whether the audit log shows that a node has sent a whole backup, whether or not that counted as
+// successful. It returns false if the log cannot be read.
+func (s *Service) WasSent() bool {
+	_, err := s.searchAudit()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return err == nil && s.wasSent
+}
+
 // searchAudit returns the last backup according to the management tenant's audit log. It
 // reads only the entries added since the previous search. The first search may read a full log while a restarted
 // node is busiest, so it scans forward, which is the faster direction, and parses only likely entries.
@@ -125,6 +135,7 @@ func (s *Service) searchAudit() (auditedBackup, error) {
 			if err != nil {
 				return false, err
 			}
+			s.wasSent = s.wasSent || e.Activity == "backup.finished"
 			if provesBackup(&e) {
 				s.audited = auditedBackup{id.Time(), e.Token}
 			}

@@ -19,6 +19,7 @@ type Keys struct {
 	First    string   `json:"first"`              // the first key in the node's key file
 	Required []string `json:"required"`           // the keys needed to start; the node encrypts with the first
 	Resealed bool     `json:"resealed,omitempty"` // the node found no secret encrypted with a key other than First
+	Copied   []string `json:"copied,omitzero"`    // the keys that are known to exist outside the data directory; nil if unknown
 }
 
 // OfEarlierRelease returns the key rotation state of a node that runs an earlier release and reports only the

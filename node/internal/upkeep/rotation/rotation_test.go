@@ -82,8 +82,8 @@ func TestEarlierReleaseCountsByItsFirstKey(t *testing.T) {
 
 // Nodes of different releases exchange keys.
 func TestKeysBytes(t *testing.T) {
-	got, err := json.Marshal(Keys{[]string{"a", "b"}, "b", []string{"b", "a"}, true})
-	if err != nil || string(got) != `{"given":["a","b"],"first":"b","required":["b","a"],"resealed":true}` {
+	got, err := json.Marshal(Keys{[]string{"a", "b"}, "b", []string{"b", "a"}, true, []string{"b"}})
+	if err != nil || string(got) != `{"given":["a","b"],"first":"b","required":["b","a"],"resealed":true,"copied":["b"]}` {
 		t.Errorf("got %s, %v", got, err)
 	}
 }
