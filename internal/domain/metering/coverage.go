@@ -100,8 +100,11 @@ func (m *Meter) countRepeats() []int {
 		at := m.Readings[i].at
 		if at-m.Readings[counted].at > closest || at == m.Service.Until {
 			counted = i
-		} else if m.resultAt(at) != nil {
-			repeats[m.current]++
+			continue
+		}
+		period, found := m.plan.periodAt(at, m.current)
+		if found {
+			repeats[period]++
 		}
 	}
 	return repeats
