@@ -293,6 +293,7 @@ func (h trustHandlers) revoke(w http.ResponseWriter, r *http.Request) (answer, e
 	if err == nil {
 		w.Header().Set(trust.NewlyRevokedHeader, strconv.Itoa(count.Newly))
 		w.Header().Set(trust.AlreadyRevokedHeader, strconv.Itoa(count.Already))
+		addWarningHeaders(w, h.service.UnlinkedWarnings(callerOf(r).Tenant))
 	}
 	return answer{}, err
 }

@@ -17,6 +17,10 @@ func (t *tenantTrust) findParents() {
 	}
 }
 
+// hasUnknownIssuer reports whether the certificate is neither a root nor signed by a trusted CA. Only a chain that a
+// device sends can show which CAs are above it.
+func (a *authority) hasUnknownIssuer() bool { return len(a.parents) == 0 && !isSelfIssued(a.cert) }
+
 // markRevoked flags each of the tenant's trusted certificates that has itself been revoked, as opposed to
 // through its issuer. A revocation by serial number never applies to a root, because a root and its first
 // device often both have the serial number 1. To revoke a root, the user must upload the root certificate
@@ -43,6 +47,7 @@ func (t *tenantTrust) markRevoked() {
 func (t *tenantTrust) inheritFromParents() {
 	for _, a := range t.authorities {
 		a.until = a.cert.NotAfter
+		a.detached = a.hasUnknownIssuer()
 		if a.Disabled {
 			a.disabledBy = a
 		}
@@ -54,6 +59,10 @@ func (t *tenantTrust) inheritFromParents() {
 			for _, parent := range a.parents {
 				if parent.revoked && !a.revoked {
 					a.revoked = true
+					changed = true
+				}
+				if parent.detached && !a.detached {
+					a.detached = true
 					changed = true
 				}
 				if parent.disabledBy == nil && (last == nil || parent.until.After(last.until)) {

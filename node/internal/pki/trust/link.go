@@ -26,6 +26,13 @@ type certificateID struct {
 	issuerKey issuerHash
 }
 
+// issuerID identifies a CA in the way in which a certificateID names its issuer.
+type issuerID struct{ name, key issuerHash }
+
+func issuerIDOf(ca *x509.Certificate) issuerID {
+	return issuerID{hashIssuer(ca.RawSubject), hashIssuer(ca.RawSubjectPublicKeyInfo)}
+}
+
 func hashSerial(serial *big.Int) serialHash { return serialHash(hash(unsigned(serial).Bytes())) }
 
 // unsigned converts a negative certificate serial number to the unsigned number that has the same two's

@@ -162,6 +162,13 @@ func (t *tenantTrust) judgeWithoutTime(p *Proof) (why string) {
 		if t.disabled.matches(l) {
 			return endpoint.WhyUntrusted
 		}
+		if !a.detached { // the state of the CAs above is inherited already, and other links are cross-certificates
+			continue
+		}
+		why = t.blockedIssuers[issuerID{l.issuer, l.issuerKey}]
+		if why != "" {
+			return why
+		}
 	}
 	return ""
 }

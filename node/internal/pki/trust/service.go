@@ -291,9 +291,14 @@ func (s *Service) change(ctx context.Context, by *access.Principal, fingerprint 
 }
 
 // Remove deletes a trusted certificate. DTLS sessions that depend on it end, but trusted CAs issued by
-// it remain. If the certificate is the tenant's own CA, the CA's private key is deleted too.
+// it remain, so a removal that would let devices in needs a confirmation. If the certificate is the tenant's own
+// CA, the CA's private key is deleted too.
 func (s *Service) Remove(ctx context.Context, by *access.Principal, fingerprint string) error {
 	current, a, err := s.lookUp(by.Tenant, fingerprint)
+	if err != nil {
+		return err
+	}
+	err = current.tenant(by.Tenant).confirmRemoval(ctx, a, time.Now())
 	if err != nil {
 		return err
 	}

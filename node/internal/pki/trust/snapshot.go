@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/endpoint"
 	"dormouse/codec/wire"
 	"dormouse/node/system"
 )
@@ -37,6 +38,8 @@ type tenantTrust struct {
 	proven       *x509.CertPool      // the proven certificates; also never nil
 	revoked      certificateIDSet
 	disabled     certificateIDSet // a chain through these certificates is rejected, even if its root is enabled
+	// blockedIssuers holds, for each revoked or disabled CA, the reason to reject the certificates that it has signed.
+	blockedIssuers map[issuerID]string
 }
 
 // authority is a tenant's trusted certificate in parsed form, with the state that it inherits from the
@@ -50,6 +53,7 @@ type authority struct {
 	link        certificateID
 	parents     []*authority // the trusted certificates of its issuer
 
+	detached   bool       // the issuer of this certificate, or of a trusted certificate above it, is not trusted
 	revoked    bool       // this certificate or a trusted certificate above it is revoked
 	disabledBy *authority // the disabled certificate (this one or one above it), or nil
 	until      time.Time  // the earliest expiry of this certificate and the trusted CAs above it
@@ -143,12 +147,20 @@ func (s *Service) readTenant(name string, old *tenantTrust) (*tenantTrust, error
 	if err != nil || !newRecords && !newChunks {
 		return old, err
 	}
+	revoked := old.revoked
+	if newChunks {
+		revoked = revokedLinks(chunks)
+	}
+	return newTenantTrust(name, records, chunks, revoked)
+}
+
+// newTenantTrust builds the indexes for a tenant's records. The argument revoked is the content of chunks.
+func newTenantTrust(name string, records map[string]system.Defined[record], chunks map[string]system.Defined[chunk],
+	revoked certificateIDSet,
+) (*tenantTrust, error) {
 	t := &tenantTrust{
 		name: name, records: records, chunks: chunks, anchors: map[CAID]*authority{},
-		enabled: x509.NewCertPool(), proven: x509.NewCertPool(), revoked: old.revoked, disabled: certificateIDSet{},
-	}
-	if newChunks {
-		t.revoked = revokedLinks(chunks)
+		enabled: x509.NewCertPool(), proven: x509.NewCertPool(), revoked: revoked, disabled: certificateIDSet{},
 	}
 	for _, fingerprint := range slices.Sorted(maps.Keys(records)) {
 		d := records[fingerprint]
@@ -183,9 +195,14 @@ func (t *tenantTrust) index() {
 			t.anchors[a.id()] = a
 		}
 	}
+	t.blockedIssuers = map[issuerID]string{}
 	for _, a := range t.authorities {
-		if t.anchors[a.id()] == nil {
+		anchor := t.anchors[a.id()]
+		if anchor == nil {
 			t.disabled.add(a.link)
+			t.blockedIssuers[issuerIDOf(a.cert)] = endpoint.WhyUntrusted
+		} else if anchor.revoked {
+			t.blockedIssuers[issuerIDOf(a.cert)] = endpoint.WhyRevoked
 		}
 	}
 }
