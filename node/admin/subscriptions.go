@@ -72,6 +72,7 @@ var (
 	kindNames    = strings.Join(changelog.AllKinds.Names(), " ")
 	targetSchema = schemaOf[target.Config]("SubscriptionTarget", notes{
 		"":       "The system that receives the messages. Each target type uses only some of the fields. Responses omit secrets.",
+		"tls":    "true requires TLS, and false allows credentials without TLS. If omitted, credentials for another machine need TLS.",
 		"secret": "The secret that signs webhook requests. If omitted, the node generates a secret and returns it only once.",
 	}).enum("type", strings.Join(target.Types(), " "))
 	subscriptionChangeSchema = schemaOf[subscriptions.Change]("SubscriptionChange", notes{

@@ -174,6 +174,9 @@ func setTargetOption(options map[string]any, name, text string) error {
 			delete(options, name)
 		}
 	default:
+		if t.Kind() == reflect.Pointer {
+			t = t.Elem()
+		}
 		value := reflect.New(t).Interface()
 		if json.Unmarshal([]byte(text), value) != nil {
 			return wrong("the option %s must be a value of type %s", name, t.Kind())

@@ -1,12 +1,16 @@
 package decoders
 
 import (
+	"context"
 	"errors"
 	"net/url"
 	"regexp"
 	"strings"
 
 	"dormouse/codec/format"
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+	"dormouse/node/internal/outbound"
 )
 
 // maxAuthorization is the maximum length of a decoder's Authorization header, in bytes.
@@ -48,6 +52,27 @@ func (s *Service) changeAuthorization(r *record, oldURL string, associatedData [
 	}
 	r.Authorization = s.o.Env.Seal.Seal(nil, []byte(header), associatedData)
 	return nil
+}
+
+// UnencryptedEffect is the code of the effect that a decoder's Authorization header travels unencrypted.
+const UnencryptedEffect = "unencrypted-credentials"
+
+// exposesAuthorization reports whether the decoder sends an Authorization header to another machine without TLS.
+func (r *record) exposesAuthorization() bool {
+	u, err := url.Parse(r.URL)
+	return r.Authorization != nil && err == nil && u.Scheme != "https" && !outbound.IsLoopback(u.Hostname())
+}
+
+// confirmExposure asks for consent if a change makes the decoder send its Authorization header to a server unencrypted.
+func (r *record) confirmExposure(ctx context.Context, old *record) error {
+	isKnown := old.exposesAuthorization() && originOf(old.URL) == originOf(r.URL)
+	if isKnown || !r.exposesAuthorization() {
+		return nil
+	}
+	return backend.RequireConfirmation(ctx, platform.Effect{
+		Code:    UnencryptedEffect,
+		Message: "The decoder's Authorization header would cross the network unencrypted, because its URL does not begin with https://.",
+	})
 }
 
 // originOf returns the scheme, host and port of a URL.

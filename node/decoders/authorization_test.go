@@ -31,3 +31,24 @@ func TestAuthorizationNeedsTheThirdLevel(t *testing.T) {
 		}
 	}
 }
+
+func TestAnUnencryptedAuthorizationNeedsAConfirmation(t *testing.T) {
+	withHeader := func(url string) record { return record{URL: url, Authorization: []byte("Bearer token")} }
+	for _, c := range []struct {
+		old, changed record
+		asks         bool
+	}{
+		{changed: withHeader("http://a.test"), asks: true},
+		{old: record{URL: "http://a.test"}, changed: withHeader("http://a.test"), asks: true},
+		{old: withHeader("http://a.test"), changed: withHeader("http://b.test"), asks: true},
+		{old: withHeader("http://a.test"), changed: withHeader("http://a.test/v2")},
+		{changed: withHeader("https://a.test")},
+		{changed: withHeader("http://127.0.0.1:8000")},
+		{changed: record{URL: "http://a.test"}},
+	} {
+		err := c.changed.confirmExposure(t.Context(), &c.old)
+		if (err != nil) != c.asks {
+			t.Errorf("from %q to %q: %v", c.old.URL, c.changed.URL, err)
+		}
+	}
+}

@@ -204,9 +204,14 @@ func (s *Service) PutDecoder(ctx context.Context, by *access.Principal, name str
 	case !found && !create:
 		return none, noDecoder(name)
 	}
+	old := d.Record
 	before := d.Record.Inside
 	d.Name = name
 	if err := s.changeRecord(ctx, by.Tenant, &d, found, &c); err != nil {
+		return none, err
+	}
+	err = d.Record.confirmExposure(ctx, &old)
+	if err != nil {
 		return none, err
 	}
 	inheritors, err := s.findInheritors(by.Tenant, name)

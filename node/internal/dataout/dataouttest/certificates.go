@@ -61,7 +61,7 @@ func certificatesFor(t testing.TB, o Options) *Certificates {
 
 func (c *Certificates) addTo(config target.Config) target.Config {
 	if c != nil {
-		config.TLS = config.Type != "webhook"
+		config.TLS = new(true)
 		config.CA = c.CA
 		config.Certificate = c.Client
 		config.Key = c.ClientKey

@@ -225,7 +225,7 @@ func TestRefusedBeforeAnyMessage(t *testing.T) {
 		}
 
 		c = s.Config()
-		c.TLS, c.URL = c.Type != "webhook", strings.Replace(c.URL, "http:", "https:", 1)
+		c.TLS, c.URL = new(true), strings.Replace(c.URL, "http:", "https:", 1)
 		wantFailure(t, open(t, c), "TLS")
 
 		env := testEnv()

@@ -55,7 +55,7 @@ func (s *shared) completeTarget(d *definition, c target.Config, removed []string
 	if err != nil && c.Type == old.Type && slices.ContainsFunc(d.Record.SecretNames, omitted) {
 		return target.Config{}, "", err
 	}
-	c, err = c.KeepSecrets(old)
+	c, err = c.ProtectCredentials(old)
 	if err == nil {
 		if c.Type == "webhook" && c.Secret == "" && c.PreviousSecret == "" {
 			key := make([]byte, 32)

@@ -53,8 +53,9 @@ type Config struct {
 	Commands     bool   `json:"commands,omitempty"`
 	CommandTopic string `json:"commandTopic,omitempty"`
 
-	// TLS enables TLS even if the scheme of URL does not imply it.
-	TLS bool `json:"tls,omitempty"`
+	// TLS, if true, enables TLS even if the scheme of URL does not imply it. If it is false, credentials may travel
+	// unencrypted. See Config.ProtectCredentials for the default.
+	TLS *bool `json:"tls,omitempty"`
 	// CA holds the CA certificates to trust instead of the system's, and Certificate holds the client
 	// certificate. Both are PEM text.
 	CA          string `json:"ca,omitempty"`
@@ -222,7 +223,9 @@ func (c *Config) checkServer(t *targetType, guard *outbound.Guard) error {
 		return &FieldError{"certificate", err.Error()}
 	case err != nil:
 		return &FieldError{"key", err.Error()}
-	case (c.CA != "" || c.Certificate != "") && !c.TLS && !s.tls:
+	case c.Type == "webhook" && c.usesTLS() && !s.tls:
+		return fieldError("url", "must begin with https:// when tls is true")
+	case (c.CA != "" || c.Certificate != "") && !c.usesTLS():
 		if c.Type == "webhook" {
 			return fieldError("url", "must begin with https:// when a CA or client certificate is set")
 		}
@@ -274,10 +277,10 @@ func (c *Config) address() string {
 
 // tlsConfig returns the TLS settings of a validated Config, or nil if the target does not use TLS.
 func (c *Config) tlsConfig() *tls.Config {
-	u, s := c.parseURL()
-	if !s.tls && !c.TLS {
+	if !c.usesTLS() {
 		return nil
 	}
+	u, _ := c.parseURL()
 	config, _ := outbound.NewTLS(c.CA, c.Certificate, c.Key)
 	config.ServerName = u.Hostname()
 	if c.Verify == verifyCA {

@@ -31,7 +31,7 @@ const maxExcerpt = 160
 var (
 	errClosed = errors.New("the connection to the target has been shut down")
 	errSilent = errors.New("the server did not respond in time")
-	errNoTLS  = errors.New("the server does not use TLS on this port")
+	errNoTLS  = errors.New("the server does not use TLS on this port: turn TLS on there, or use an unencrypted URL with tls set to false")
 	errHungUp = errors.New("the server closed the connection")
 )
 

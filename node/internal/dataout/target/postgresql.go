@@ -47,7 +47,7 @@ func checkPostgres(c *Config) error {
 		return fieldError("verify", "%.40q is not valid: it must be \"full\" or \"ca\"", c.Verify)
 	case c.Verify == verifyCA && c.CA == "":
 		return fieldError("verify", "the value \"ca\" requires the certificate of the server's CA in the field \"ca\"")
-	case c.Verify != "" && !c.TLS:
+	case c.Verify != "" && !c.usesTLS():
 		return fieldError("tls", "must be true when verify is set")
 	case c.Schema != "" && !schemaName.MatchString(c.Schema):
 		return fieldError("schema", "must be a name of at most 63 letters, digits, '_' or '-'")

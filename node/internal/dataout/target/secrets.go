@@ -61,7 +61,7 @@ func (c Config) Split() (public Config, secrets Secrets) {
 // the path, because unrelated parties may share a host.
 func (c Config) SameServer(other Config) bool {
 	return c.Type == other.Type && c.URL == other.URL && slices.Equal(c.Brokers, other.Brokers) &&
-		c.TLS == other.TLS && c.CA == other.CA && (c.Verify == verifyCA) == (other.Verify == verifyCA)
+		c.usesTLS() == other.usesTLS() && c.CA == other.CA && (c.Verify == verifyCA) == (other.Verify == verifyCA)
 }
 
 // KeepSecrets lets a user edit a target without entering its secrets again. It returns the edited Config c,

@@ -36,7 +36,7 @@ const (
 
 func init() {
 	targetTypes["webhook"] = &targetType{
-		fields:  "url secret previousSecret headers format batch connections ca certificate key",
+		fields:  "url secret previousSecret headers format batch connections tls ca certificate key",
 		schemes: []scheme{{"https", "443", true}, {"http", "80", false}},
 		example: "https://example.com/hook",
 		check:   checkWebhook, open: openWebhook,

@@ -190,7 +190,7 @@ func (d *subscriptionDraft) fieldView(name string) forms.FieldView {
 		}
 	case f.Secret:
 		f.Type = "password"
-	case f.Kind == forms.SwitchValue:
+	case f.Kind == forms.SwitchValue && f.Options == nil:
 		f.Type = "checkbox"
 	case f.Kind == forms.NumberValue:
 		f.Type = "number"

@@ -31,7 +31,7 @@ var targetForms = []targetForm{
 		Type: "webhook", Name: "Webhook", Add: "Send to a webhook", example: "https://example.com/hook",
 		About:   "Sends a signed HTTP request to your own service for each change.",
 		urlHint: "This URL receives a POST request for each message, and must respond with a 2xx status.",
-		main:    "url secret", tls: "ca certificate key", more: "headers format batch connections previousSecret",
+		main:    "url secret", tls: "tls ca certificate key", more: "headers format batch connections previousSecret",
 	},
 	{
 		Type:     "mqtt",
@@ -39,7 +39,7 @@ var targetForms = []targetForm{
 		Add:      "Send to an MQTT broker",
 		example:  "mqtts://broker.example.com:8883",
 		About:    "Publishes to an MQTT 5 broker, with one topic for each device and kind of change.",
-		urlHint:  "Use mqtts:// for TLS, or mqtt:// for an unencrypted connection.",
+		urlHint:  "Use mqtts:// for TLS on port 8883, or mqtt:// for port 1883.",
 		topic:    "dormouse/{tenant}/{kind}/{deviceId}",
 		main:     "url user password topic",
 		tls:      "tls ca certificate key",
@@ -62,7 +62,7 @@ var targetForms = []targetForm{
 		Name:    "NATS",
 		Add:     "Send to NATS JetStream",
 		example: "nats://nats.example.com:4222",
-		urlHint: "Use tls:// for TLS, or nats:// for an unencrypted connection. " +
+		urlHint: "Use tls:// to require TLS even without credentials. " +
 			"A JetStream stream must cover the subjects.",
 		topic: "dormouse.{tenant}.{kind}.{deviceId}",
 		main:  "url user password topic",
@@ -202,8 +202,11 @@ var subscriptionFields = map[string]forms.FieldSpec{
 		Hint:        "Each device's commands use a subtopic one level below this topic.",
 	},
 
-	"tls": {Label: "Use TLS", Kind: forms.SwitchValue},
-	"ca":  {Label: "Own CA", Lines: true, Hint: "In PEM format. This CA is trusted instead of the system's CAs."},
+	"tls": {Label: "Use TLS", Kind: forms.SwitchValue, Options: []forms.InputOption{
+		{Label: "If credentials go to another machine, or the address says so"}, {Value: "true", Label: "Always"},
+		{Value: "false", Label: "Only if the address says so, even with credentials"},
+	}},
+	"ca": {Label: "Own CA", Lines: true, Hint: "In PEM format. This CA is trusted instead of the system's CAs."},
 	"verify": {
 		Label: "Check of the server's certificate",
 		Hint:  "Skip the host name check only if the CA is dedicated to this server, as with Cloud SQL.",
@@ -258,7 +261,7 @@ func parseField(f *forms.FieldSpec, text string) (any, error) {
 		}
 		return n, nil
 	case forms.SwitchValue:
-		return true, nil
+		return text != "false", nil
 	case forms.ListValue:
 		items := strings.Fields(strings.ReplaceAll(text, ",", " "))
 		return append([]string{}, items...), nil
