@@ -32,7 +32,7 @@ func TestImageServesTLSAndIsHealthy(t *testing.T) {
 	check(t, json.Unmarshal([]byte(list), &health))
 
 	n := startNode(t, program, env("0"))
-	inside := append(env(n.httpPort()), n.logged(`export (DORMOUSE_PASSWORD=\S+) `))
+	inside := append(env(n.httpPort()), firstPassword(t, n))
 	n.logged(`address=(\[::\]|0\.0\.0\.0):\d+ tls=true`)
 	eventually(t, func() error { return command(inside, program, health[1:]...).Run() })
 	contains(t, run(t, inside, program, "users", "list"), "admin")
@@ -85,4 +85,9 @@ func TestInstallationsGetCurrentTimeZones(t *testing.T) {
 	contains(t, strings.Join(all(build, "RUN"), " "), "apt-get update && apt-get install -y --no-install-recommends tzdata")
 	contains(t, image(t, "COPY"), "/usr/share/zoneinfo /usr/share/zoneinfo")
 	contains(t, read(t, "debian/control"), "Recommends: ca-certificates, tzdata")
+}
+
+// firstPassword returns the environment variable with the password from the file that a node names in its log.
+func firstPassword(t *testing.T, n node) string {
+	return "DORMOUSE_PASSWORD=" + strings.TrimSpace(read(t, n.logged(`which is in the file (\S+)\n`)))
 }

@@ -74,7 +74,7 @@ func TestMetricsExist(t *testing.T) {
 	program, data := dormouse(t), t.TempDir()
 	n := startNode(t, program, nil, "--data="+data, "--http=:0", "--cluster=127.0.0.1:0", "--outbound-targets=127.0.0.1")
 	eventually(t, func() error { return command(nil, program, "ready", "--http=:"+n.httpPort()).Run() })
-	login := []string{"DORMOUSE_API=https://127.0.0.1:" + n.httpPort(), "DORMOUSE_CA=" + filepath.Join(data, "http.crt"), n.logged(`export (DORMOUSE_PASSWORD=\S+) `)}
+	login := []string{"DORMOUSE_API=https://127.0.0.1:" + n.httpPort(), "DORMOUSE_CA=" + filepath.Join(data, "http.crt"), firstPassword(t, n)}
 	run(t, login, program, "subscriptions", "add", "idle", "http://127.0.0.1:"+n.httpPort(), "--kinds=events") // it has nothing to send
 	n.await("dormouse_subscription_lag_seconds", "dormouse_ready 1", "dormouse_shards_led 2", "dormouse_http_request_seconds_bucket",
 		`dormouse_http_requests_total{method="GET",route="/readyz",status="200"}`)

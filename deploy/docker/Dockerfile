@@ -3,7 +3,7 @@
 #   docker build -f deploy/docker/Dockerfile --build-arg COMMIT=$(git rev-parse HEAD) -t dormouse .
 #   docker run -d --name dormouse -v dormouse:/data -p 8443:8443 -p 8773-8774:8773-8774 \
 #     -p 5783-5784:5783-5784/udp -p 5683-5684:5683-5684/udp dormouse --accept-unknown
-#   docker logs dormouse                         # shows the password of admin
+#   docker cp dormouse:/data/admin-password - | tar -xO   # shows the password of admin
 #   docker exec dormouse dormouse-bench device   # a simulated device
 #
 # Then open https://localhost:8443. The node uses a self-signed certificate; docs/install.md

@@ -2,7 +2,7 @@
 # and Grafana with the dashboard.
 #
 #   docker compose -f deploy/docker/compose.yaml --profile monitoring up -d
-#   docker compose -f deploy/docker/compose.yaml logs dormouse   # shows the admin password
+#   docker compose -f deploy/docker/compose.yaml cp dormouse:/data/admin-password - | tar -xO   # shows the admin password
 #
 # dormouse is at https://localhost:8443, Grafana at http://localhost:3000.
 services:

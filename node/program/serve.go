@@ -9,6 +9,8 @@ import (
 	"os/signal"
 	"syscall"
 
+	"golang.org/x/term"
+
 	"dormouse/codec/release"
 	"dormouse/node/app"
 	"dormouse/node/cli"
@@ -30,8 +32,9 @@ func runNode(args []string, system cli.System) error {
 		return err
 	}
 	level.Set(c.LogLevel)
+	first := firstPassword{out: system.Err, isTerminal: term.IsTerminal(int(os.Stderr.Fd())), data: c.Data, logger: logger}
 	return serve(c, app.Options{
-		Logger: logger, Level: level, Version: release.Version, Announce: printFirstPassword, OwnsProcess: true,
+		Logger: logger, Level: level, Version: release.Version, Announce: first.announce, OwnsProcess: true,
 		Settings: func() (config.Config, error) { return readSettings(args, logger) },
 	})
 }
@@ -53,18 +56,6 @@ func printConfig(args []string, system cli.System) error {
 		fmt.Fprintln(system.Err, "dormouse:", w)
 	}
 	return loaded.Print(system.Out)
-}
-
-// printFirstPassword prints the generated password of the first administrator to standard error. The
-// password is never shown again.
-func printFirstPassword(user, password string) {
-	fmt.Fprintf(os.Stderr, `
-  The administrator has a new password. Save it now, because it is not shown again:
-      user      %s
-      password  %s
-  export DORMOUSE_PASSWORD=%s   # for dormouse commands
-  curl -u %s:%s ...
-`, user, password, password, user, password)
 }
 
 // readSettings loads the node's configuration from the flags, the environment and the configuration

@@ -127,13 +127,13 @@ func TestREADME(t *testing.T) {
 type reader struct {
 	*terminal
 	page  string // the path from the root of the repository
-	login string // the line that the node has printed with the password of admin
+	login string // the line that the node has printed to set the password of admin
 }
 
 var (
 	startsNode      = regexp.MustCompile(`^dormouse --`)
 	startsDevices   = regexp.MustCompile(`(?m)^(bin/)?dormouse-bench device .*(\\\n.*)*\n\z`)
-	loginLine       = regexp.MustCompile(`export DORMOUSE_PASSWORD=\S+`)
+	loginLine       = regexp.MustCompile(`export DORMOUSE_PASSWORD=\$\(cat '.*'\)`)
 	startedDevices  = regexp.MustCompile(`device: (\d+) started`)
 	trailingComment = regexp.MustCompile(`\s+# .*`)
 )
