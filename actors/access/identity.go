@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"time"
 
+	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
 
@@ -28,6 +29,15 @@ func IdentityKey(tenant string, id Identity) []byte {
 	return append([]byte(tenant+"\x00identity\x00"), sum[:]...)
 }
 
+// SignOnGrant is one setting that gives the members of a group at the identity provider access to a tenant.
+type SignOnGrant struct {
+	Group  string `json:"group"`
+	Tenant string `json:"tenant"`
+	Roles  Roles  `json:"roles"`
+	// DeviceGroup is the ID of the device group to which the members are limited, or 0 for the whole tenant.
+	DeviceGroup ids.Object `json:"deviceGroup,omitempty"`
+}
+
 // ExternalSignIn describes a single sign-on attempt: the details that the provider reported about the
 // person, and the tenant and roles that the operator's configuration grants to that person.
 type ExternalSignIn struct {
@@ -40,6 +50,8 @@ type ExternalSignIn struct {
 	Roles  Roles  `json:"roles,omitempty"`
 	// Scope holds the device groups to which the person is limited. A limit needs format level 5.
 	Scope DeviceScope `json:"deviceScope,omitzero"`
+	// Grants are the settings from which Tenant, Roles and Scope result. They are stored from format level 8 on.
+	Grants []SignOnGrant `json:"grants,omitempty"`
 	// Name is the user name to create at the first sign-in. If the name is taken, a number is appended.
 	Name      string `json:"name,omitempty"`
 	FirstName string `json:"firstName,omitempty"`

@@ -329,17 +329,66 @@ func TestWrongTokensAndTheLockOfTheirNetworkAreCounted(t *testing.T) {
 	}
 }
 
-func TestResetOfTheAdministratorEndsSessionsAndWarnsOfAWeakPassword(t *testing.T) {
+func TestResetOfTheAdministratorEndsSessionsAndTokens(t *testing.T) {
 	w := newWorld(t, 1, withFactors)
 	admin := w.login("management/admin:" + adminPassword)
 	_, session, err := w.MakeToken(t.Context(), &admin, access.NewToken{Scope: admin.Permissions, Expires: w.now().Add(time.Hour), Session: true})
 	w.wantError(err, nil)
 	w.wantError(w.SetLoginPolicy(t.Context(), &admin, logins.PolicyChange{Policy: logins.Policy{MinPasswordLength: 30}}), nil)
+	newToken := func() string {
+		_, text, err := w.MakeToken(t.Context(), &admin, access.NewToken{Scope: admin.Permissions, Expires: w.now().Add(time.Hour)})
+		w.wantError(err, nil)
+		return string(text)
+	}
+	token := newToken()
+	_, err = w.Again(t.Context(), "password")
+	w.wantError(err, logins.ErrCommonPassword)
+	w.pass(time.Second)
 	_, err = w.Again(t.Context(), "shorter than the policy")
 	w.wantError(err, nil)
+	w.wantLogin(token, access.ErrUnauthorized)
+	token = newToken()
+	_, err = w.Again(t.Context(), "shorter than the policy") // as the next leader does
+	w.wantError(err, nil)
+	w.wantLogin(token, nil)
 	w.wantLogin(string(session), access.ErrUnauthorized)
 	w.wantLogin("management/admin:shorter than the policy", nil)
 	if !strings.Contains(fmt.Sprint(w.log), "login policy") {
 		t.Errorf("the log has no warning: %v", w.log)
 	}
+}
+
+func TestRequiringTheFactorNeedsConsentOnlyIfAPasswordStops(t *testing.T) {
+	w := newWorld(t, 1, withFactors)
+	ann := w.login(annLogin)
+	require := logins.PolicyChange{Policy: logins.Policy{RequireSecondFactor: true}}
+	effects := backend.UnconfirmedEffects(w.SetLoginPolicy(t.Context(), &ann, require))
+	if len(effects) != 1 || effects[0].Counts["users"] != 1 {
+		t.Fatalf("got %+v", effects)
+	}
+	w.wantError(w.SetLoginPolicy(backend.WithConfirmed(t.Context(), logins.RequireFactorEffect), &ann, require), nil)
+	w.wantError(w.SetLoginPolicy(t.Context(), &ann, logins.PolicyChange{}), nil)
+	w.enrol(ann)
+	w.wantError(w.SetLoginPolicy(t.Context(), &ann, require), nil)
+}
+
+func TestCommonPasswordsAreRejected(t *testing.T) {
+	w := newWorld(t, 1, withFactors)
+	ann := w.login(annLogin)
+	_, err := w.CreateUser(t.Context(), &ann, access.NewUser{Name: "bob", Password: "password"})
+	w.wantError(err, logins.ErrCommonPassword)
+	_, err = w.ChangeUser(t.Context(), &ann, "ann", access.UserChange{Password: new(access.Secret("Password1"))}, 0)
+	w.wantError(err, logins.ErrCommonPassword)
+	w.wantError(w.ChangePassword(t.Context(), &ann, annPassword, "12345678"), logins.ErrCommonPassword)
+}
+
+func TestEnablingAUserRevivesNoSession(t *testing.T) {
+	w := newWorld(t, 1, withFactors)
+	session := w.tokenOfAnn(true)
+	admin := w.login("acme/management/admin:" + adminPassword)
+	for _, isEnabled := range []bool{false, true} {
+		_, err := w.ChangeUser(t.Context(), &admin, "ann", access.UserChange{Enabled: &isEnabled}, 0)
+		w.wantError(err, nil)
+	}
+	w.wantLogin(session, access.ErrUnauthorized)
 }

@@ -9,8 +9,8 @@
 // the fate of the one before is known.
 //
 // It promises that a change is visible with its audit entry or not at all; that a user
-// who was removed, disabled or given another password is out as soon as this node has
-// that record, remembered passwords included; that an unknown name is answered as a
+// who was removed, disabled or given another password is out at every node from the next
+// request on (see AwaitCurrent), remembered passwords included; that an unknown name is answered as a
 // known one with a wrong password, after the same work; and that no password, token or
 // hash is in an error, a log or an audit entry. A tenant's users, tokens and audit are
 // reached by who acts in that tenant: no method takes the name of another.

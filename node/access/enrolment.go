@@ -91,7 +91,11 @@ func (s *Service) BeginEnrolment(ctx context.Context, by *access.Principal) (log
 }
 
 func (s *Service) beginEnrolment(ctx context.Context, at owner.Here, by *access.Principal, _ *owner.Nothing) (logins.Enrolment, error) {
-	enrolment, err := logins.NewEnrolment(by.Actor())
+	management, _, err := s.tenant(access.Management)
+	if err != nil {
+		return logins.Enrolment{}, err
+	}
+	enrolment, err := logins.NewEnrolment(logins.Issuer(s.o.PublicHost, management.Created), by.Actor())
 	if err != nil {
 		return enrolment, err
 	}

@@ -68,6 +68,7 @@ func (s *Service) signInExternal(ctx context.Context, at owner.Here, _ *access.P
 		if err != nil {
 			return err
 		}
+		c.saveGrants(&u, in.Grants)
 		c.By = &access.Principal{Tenant: u.Tenant, Home: u.Tenant, User: u.Name, Source: in.Source}
 		t := access.Token{
 			ID: access.TokenID(max(1, random[uint64]())), Tenant: u.Tenant, User: u.Name, Label: in.Browser, Scope: u.Roles.Permissions(),
@@ -133,7 +134,10 @@ func (c *change) saveExternalUser(in *access.ExternalSignIn) (access.User, error
 		}
 		u = access.User{Tenant: in.Tenant, Enabled: true, Created: c.Now, Identity: in.Identity}
 	}
-	u.Scope = in.Scope
+	u.Scope, err = c.boundScope(in)
+	if err != nil {
+		return u, err
+	}
 	u.Roles, u.FirstName, u.LastName, u.Email = in.Roles, cmp.Or(in.FirstName, u.FirstName), cmp.Or(in.LastName, u.LastName), cmp.Or(in.Email, u.Email)
 	switch {
 	case !u.Enabled:

@@ -20,7 +20,12 @@ func (namesUser) Verify(_ context.Context, token access.Secret, _ time.Time) (st
 
 func TestExternalUser(t *testing.T) {
 	level := format.Second
-	w := newWorld(t, 2, func(o *options) { o.Level, o.Bearer = func() format.Level { return level }, namesUser{} })
+	w := newWorld(t, 2, func(o *options) {
+		o.Level, o.Bearer = func() format.Level { return level }, namesUser{}
+		o.SignOn = SignOn{Issuers: []string{"https://id.example"}, Grants: []access.SignOnGrant{
+			{Tenant: "acme", Roles: access.RoleTenantAdmin}, {Tenant: access.Management, Roles: access.RoleReader},
+		}}
+	})
 	ctx, ann := t.Context(), w.login("acme/ann:"+annPassword)
 	signIn := func(subject, tenant string, roles access.Roles) (string, error) {
 		text, err := w.nodes[1].SignInExternal(ctx, access.ExternalSignIn{

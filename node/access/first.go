@@ -4,12 +4,10 @@ import (
 	"context"
 	"encoding/base32"
 	"errors"
-	"strings"
 
 	"dormouse/actors/access"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
-	"dormouse/node/internal/logins"
 )
 
 // AdminName is the user of Management whom the first start makes.
@@ -28,8 +26,19 @@ func (s *Service) First(ctx context.Context, given access.Secret) (password acce
 }
 
 // Again is First where nobody knows a password any more: admin gets another one, and may
-// log in as a platform-admin again, whatever became of him.
+// log in as a platform-admin again, whatever became of him. His tokens, sessions and second
+// factor are removed, because whoever had the old password may have created them.
+//
+// All nodes of a cluster are started with the same password to set. Again does nothing if
+// another node has set it since this node started, so a change of leader revokes no new token.
 func (s *Service) Again(ctx context.Context, given access.Secret) (password access.Secret, err error) {
+	u, _, err := s.user(access.Management, AdminName)
+	if err != nil {
+		return "", err
+	}
+	if u.PasswordChanged.After(s.started) && access.Verify(u.Hash, given) {
+		return "", nil
+	}
 	return s.admin(ctx, given, true)
 }
 
@@ -57,7 +66,7 @@ func (s *Service) admin(ctx context.Context, given access.Secret, again bool) (p
 		return c.makeAdmin(h)
 	})
 	if err == nil && made && given != "" {
-		s.warnOfWeakPassword(string(given))
+		s.warnOfShortPassword(string(given))
 	}
 	if err != nil && !errors.Is(err, backend.ErrUnknown) || !made || given != "" {
 		return "", err
@@ -65,16 +74,12 @@ func (s *Service) admin(ctx context.Context, given access.Secret, again bool) (p
 	return password, err
 }
 
-// warnOfWeakPassword logs the objections to the administrator's configured password. The password is not rejected,
-// because a reset must work when nobody can log in to change the policy.
-func (s *Service) warnOfWeakPassword(password string) {
-	objections := logins.PasswordWarnings(password)
+// warnOfShortPassword logs that the administrator's configured password violates the login policy. The password is not
+// rejected, because a reset must work when nobody can log in to change the policy.
+func (s *Service) warnOfShortPassword(password string) {
 	policy, _ := s.LoginPolicy(access.Management) // a policy that cannot be read has no objection
 	if policy.CheckPassword(password) != nil {
-		objections = append(objections, "The password does not satisfy the login policy.")
-	}
-	if len(objections) > 0 {
-		s.o.Log.Warn("management/admin has been given the configured password, which you should change", "reason", strings.Join(objections, " "))
+		s.o.Log.Warn("management/admin has been given the configured password, which you should change, because it is shorter than the login policy allows")
 	}
 }
 
@@ -117,7 +122,7 @@ func (c *change) makeAdmin(h access.Secret) error {
 	if err := c.saveUser(&u, activity, nil); err != nil {
 		return err
 	}
-	err = c.endSessions(&u, 0)
+	err = c.dropTokens(u.Tenant, u.Name)
 	if err != nil {
 		return err
 	}

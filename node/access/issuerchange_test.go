@@ -13,7 +13,10 @@ import (
 func TestIssuerChanges(t *testing.T) {
 	const oldIssuer, newIssuer = "https://id.example/auth", "https://id.example"
 	level := format.Fourth
-	w := newWorld(t, 2, func(o *options) { o.Level = func() format.Level { return level } })
+	w := newWorld(t, 2, func(o *options) {
+		o.Level = func() format.Level { return level }
+		o.SignOn = SignOn{Issuers: []string{newIssuer, oldIssuer}, Grants: []access.SignOnGrant{staff}}
+	})
 	admin := w.login("acme/ann:" + annPassword)
 	expect := func(issuer, previous, subject, name, want string) {
 		t.Helper()

@@ -25,6 +25,10 @@ func (s *Service) Login(ctx context.Context, r access.Request) (access.Principal
 		}
 		return access.Principal{}, err
 	}
+	err = s.awaitCurrentFor(ctx, r.Purpose)
+	if err != nil {
+		return access.Principal{}, err
+	}
 	u, t, err := s.prove(ctx, &login, r.Source)
 	if err == nil {
 		err = s.completeLogin(ctx, &r, &login, &u, &t)
@@ -135,6 +139,9 @@ func (s *Service) proveToken(p access.Presented) (access.User, access.Token, err
 		return access.User{}, t, errStale
 	}
 	u, err := s.welcome(t.Tenant, t.User)
+	if err == nil {
+		err = s.checkGrants(&u)
+	}
 	if err == access.ErrUnauthorized {
 		err = errStale
 	}
@@ -177,6 +184,10 @@ func (s *Service) LoginByToken(secret access.Secret) (access.Principal, error) {
 	presented, ours := access.ParsePresented(secret)
 	if !ours {
 		return access.Principal{}, access.ErrUnauthorized
+	}
+	err := s.AwaitCurrent(context.Background())
+	if err != nil {
+		return access.Principal{}, err
 	}
 	u, t, err := s.proveToken(presented)
 	if err != nil {

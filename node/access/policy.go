@@ -2,9 +2,12 @@ package access
 
 import (
 	"context"
+	"fmt"
 
 	"dormouse/actors/access"
 	"dormouse/codec/format"
+	"dormouse/codec/platform"
+	"dormouse/codec/wire"
 	"dormouse/node/backend"
 	"dormouse/node/internal/logins"
 	"dormouse/node/owner"
@@ -29,10 +32,42 @@ func (s *Service) SetLoginPolicy(ctx context.Context, by *access.Principal, c lo
 	if err == nil {
 		err = c.Check()
 	}
+	if err == nil && c.RequireSecondFactor && !c.Confirm {
+		err = s.confirmRequirement(ctx, by.Tenant)
+	}
 	if err != nil {
 		return err
 	}
+	c.Confirm = true // the leader of an earlier release asks for it
 	return setLoginPolicy.Do(ctx, s, by, c)
+}
+
+// confirmRequirement asks for consent if requiring the second factor would stop a password that works today.
+func (s *Service) confirmRequirement(ctx context.Context, tenant string) error {
+	policy, err := s.LoginPolicy(tenant)
+	if err != nil || policy.RequireSecondFactor {
+		return err
+	}
+	var users int64
+	err = s.group.Page(wire.ClassUser, access.UsersOf(tenant), nil, MaxUsers, func(key, value []byte) error {
+		u, err := access.ParseUser(tenant, access.UserOfKey(tenant, key), value)
+		if err != nil {
+			return err
+		}
+		f, err := s.factor(tenant, u.Name)
+		if u.Enabled && u.Hash != "" && !f.IsEnrolled() {
+			users++
+		}
+		return err
+	})
+	if err != nil || users == 0 {
+		return err
+	}
+	return backend.RequireConfirmation(ctx, platform.Effect{
+		Code: logins.RequireFactorEffect, Counts: map[string]int64{"users": users},
+		Message: fmt.Sprintf("The number of users who have a password but no second factor is %d. They could do nothing but set one up, "+
+			"and all programs and scripts that log in with their passwords would stop working. Give those programs tokens first.", users),
+	})
 }
 
 func (s *Service) setLoginPolicy(ctx context.Context, at owner.Here, by *access.Principal, want *logins.PolicyChange) error {
@@ -44,9 +79,6 @@ func (s *Service) setLoginPolicy(ctx context.Context, at owner.Here, by *access.
 		before, err := c.LoginPolicy(by.Tenant)
 		if err != nil || before == want.Policy {
 			return err
-		}
-		if want.RequireSecondFactor && !before.RequireSecondFactor && !want.Confirm {
-			return backend.Refuse(backend.ErrConflict, "%s Nothing was changed. To accept this, confirm the change.", logins.RequirementWarning)
 		}
 		tokens, err := c.tokens(by.Tenant, "")
 		if err != nil {

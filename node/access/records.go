@@ -5,14 +5,19 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"dormouse/actors/access"
 	"dormouse/codec/wire"
 )
 
-// Second factors and login policies have the layout of definitions, so that they are deleted with their tenant. They are no
-// system.Kind, because they change together with sessions, and a login changes a factor without an audit entry.
+// Second factors, login policies and the grants of single sign-on have the layout of definitions, so that they are deleted with
+// their tenant. They are no system.Kind, because they change together with sessions, and a login changes a
+// factor without an audit entry.
 
 func factorKey(tenant, user string) []byte { return []byte(tenant + "\x00second factor\x00" + user) }
 func policyKey(tenant string) []byte       { return []byte(tenant + "\x00login policy\x00all") }
+func grantsKey(tenant, user string) []byte { return []byte(tenant + "\x00sign-on grants\x00" + user) }
+
+var bindingsKey = []byte(access.Management + "\x00sign-on bindings\x00all")
 
 // recordHeader holds the version and the revision of a definition.
 const recordHeader = "\x01\x00"
@@ -35,6 +40,6 @@ func parseRecord(key, value []byte, record any) error {
 }
 
 func (c *change) putRecord(key []byte, record any) {
-	text, _ := json.Marshal(record) // both kinds of records can always be encoded
+	text, _ := json.Marshal(record) // all these records can always be encoded
 	c.Batch.Put(wire.ClassDefinition, key, append([]byte(recordHeader), text...))
 }

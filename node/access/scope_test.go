@@ -12,7 +12,10 @@ import (
 
 func TestSessionsFollowTheScopeOfASingleSignOn(t *testing.T) {
 	level := format.Fourth
-	w := newWorld(t, 2, func(o *options) { o.Level = func() format.Level { return level } })
+	w := newWorld(t, 2, func(o *options) {
+		o.Level = func() format.Level { return level }
+		o.SignOn = SignOn{Issuers: []string{issuer}, Grants: []access.SignOnGrant{staff, {Tenant: "acme", Roles: access.RoleOperator, DeviceGroup: 7}}}
+	})
 	admin, north := w.login("acme/ann:"+annPassword), access.LimitTo(access.ScopeGroup{ID: 7, Created: 1})
 	signIn := func(scope access.DeviceScope) (access.Secret, error) {
 		return w.nodes[1].SignInExternal(t.Context(), access.ExternalSignIn{

@@ -34,6 +34,13 @@ type Options struct {
 	ClearTenantName func(ctx context.Context, id string) error
 	// Sealer returns what encrypts the secrets of second factors; without it, nobody can enrol.
 	Sealer func() endpoint.Sealer
+	// StoredIndex returns the position of this node's replica in the log of the system group. It is nil for a node
+	// without a cluster, whose records are always current.
+	StoredIndex func(context.Context) (uint64, error)
+	// SignOn holds this node's settings for single sign-on.
+	SignOn SignOn
+	// PublicHost is the host name under which people know the installation, or "".
+	PublicHost string
 	// Now is the clock; time.Now.
 	Now func() time.Time
 }
@@ -64,11 +71,15 @@ type Service struct {
 	decoy  access.Secret
 	hasher hasher
 
+	started time.Time
+
 	refusals refusalLog
 
 	deeds chan access.Deed // of Record, for Keep
 
 	upkeep loginUpkeep
+
+	catchUps rounds
 
 	creating sync.Mutex // held from clearing the ID of a new tenant to its commit
 
@@ -106,7 +117,7 @@ func New(o Options) *Service {
 		known:    access.NewVerified(random[[32]byte](), access.KnownFor, access.MaxVerified), limiter: access.NewLimiter(access.MaxSubjects),
 		flights: map[access.Proof]*flight{}, buckets: map[string]*access.Bucket{},
 		rescues: access.NewVerified(random[[32]byte](), rescueTime, access.MaxVerified), upkeep: newLoginUpkeep(),
-		decoy: access.Decoy(random[[48]byte](), o.Cost),
+		decoy: access.Decoy(random[[48]byte](), o.Cost), started: o.Now(),
 	}
 }
 

@@ -38,8 +38,8 @@ func (c *change) roomAmong(t *access.Token) (dropped int, err error) {
 	return dropped, nil
 }
 
-// endSessions ends a user's browser sessions after a password change. The argument but is the ID of the
-// session in which the password was changed, which stays valid.
+// endSessions ends a user's browser sessions. The argument but is the ID of the session in which the user has made
+// the change, which stays valid.
 func (c *change) endSessions(u *access.User, but access.TokenID) error {
 	list, err := c.tokens(u.Tenant, u.Name)
 	for i := range list {

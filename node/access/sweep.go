@@ -25,7 +25,7 @@ func (s *Service) Sweep(ctx context.Context) error {
 			return fmt.Errorf("access: cannot delete expired lockouts, tokens and audit entries: %w", err)
 		}
 	}
-	return nil
+	return s.bindGrants(ctx, at)
 }
 
 func (c *change) sweepLocks() error {
@@ -58,7 +58,7 @@ func (c *change) sweepTokens() error {
 		if t.Session { // expired sessions count towards the tenant's limit, so keeping them could prevent logins
 			now = c.Now
 		}
-		if err == nil && !now.Before(t.Expires) {
+		if err == nil && (!now.Before(t.Expires) || c.hasLostGrant(&t)) {
 			c.dropToken(&t)
 		}
 		return c.Batch.Len() < maxSwept, err

@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
 	"dormouse/node/internal/front/preferencestore"
+	"dormouse/node/internal/logins"
 	"dormouse/node/owner"
 	"dormouse/node/system"
 )
@@ -104,6 +105,9 @@ func (s *Service) newHash(ctx context.Context, user string, password access.Secr
 	if err := access.CheckPassword(user, password); err != nil {
 		return "", system.Refusal(err)
 	}
+	if logins.IsCommon(string(password)) {
+		return "", logins.ErrCommonPassword
+	}
 	return s.hash(ctx, password)
 }
 
@@ -180,6 +184,8 @@ func (s *Service) changeUser(ctx context.Context, at owner.Here, by *access.Prin
 		set(&u.Enabled, n.Enabled)
 		if n.Clear != nil {
 			u.Hash, u.PasswordChanged = h, c.Now
+		}
+		if n.Clear != nil || before.Enabled && !u.Enabled {
 			if err := c.endSessions(&u, 0); err != nil {
 				return err
 			}
@@ -265,6 +271,7 @@ func (s *Service) removeUser(ctx context.Context, at owner.Here, by *access.Prin
 		}
 		if u.IsExternal() {
 			c.Batch.Delete(wire.ClassDefinition, access.IdentityKey(u.Tenant, u.Identity))
+			c.Batch.Delete(wire.ClassDefinition, grantsKey(u.Tenant, u.Name))
 		}
 		c.Batch.Delete(wire.ClassDefinition, factorKey(u.Tenant, u.Name))
 		c.Batch.Delete(wire.ClassUser, access.UserKey(u.Tenant, u.Name))

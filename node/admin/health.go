@@ -27,21 +27,21 @@ func (s *site) operatorRoutes(o Options) []route {
 		{id: "getVersion", method: "GET", path: "/version", serve: public(versionOf(o.Version)), scope: neutral,
 			summary: "Show the version of the program", answer: versionSchema, limit: unlimited},
 		{id: "listGoProfiles", method: "GET", path: "/debug/pprof/", serve: needRaw(access.PlatformAdmin, http.HandlerFunc(pprof.Index)), scope: denied,
-			summary: "List the profiles of the Go runtime", text: "text/html", limit: unlimited},
+			purpose: access.ForRescue, summary: "List the profiles of the Go runtime", text: "text/html", limit: unlimited},
 		{id: "getCommandLine", method: "GET", path: "/debug/pprof/cmdline", serve: needRaw(access.PlatformAdmin, http.HandlerFunc(pprof.Cmdline)), scope: denied,
 			summary: "Show the command line with which the node was started", text: "text/plain", limit: unlimited},
 		{id: "getCPUProfile", method: "GET", path: "/debug/pprof/profile", serve: needRaw(access.PlatformAdmin, http.HandlerFunc(pprof.Profile)), scope: denied,
-			summary: "Record a CPU profile", text: "application/octet-stream", limit: unlimited},
+			purpose: access.ForRescue, summary: "Record a CPU profile", text: "application/octet-stream", limit: unlimited},
 		{id: "getSymbols", method: "GET", path: "/debug/pprof/symbol", serve: needRaw(access.PlatformAdmin, http.HandlerFunc(pprof.Symbol)), scope: denied,
-			summary: "Look up function names for a Go runtime profile", text: "text/plain", limit: unlimited},
+			purpose: access.ForRescue, summary: "Look up function names for a Go runtime profile", text: "text/plain", limit: unlimited},
 		{id: "getExecutionTrace", method: "GET", path: "/debug/pprof/trace", serve: needRaw(access.PlatformAdmin, http.HandlerFunc(pprof.Trace)), scope: denied,
-			summary: "Record an execution trace", text: "application/octet-stream", limit: unlimited},
+			purpose: access.ForRescue, summary: "Record an execution trace", text: "application/octet-stream", limit: unlimited},
 	})
 	if o.Metrics == nil {
 		return routes
 	}
 	return append(routes, route{id: "getMetrics", method: "GET", path: "/metrics", serve: needRaw(access.PlatformAdmin, o.Metrics), scope: denied,
-		summary: "Show the metrics of the node for Prometheus", text: "text/plain", limit: unlimited, area: "general"})
+		purpose: access.ForRescue, summary: "Show the metrics of the node for Prometheus", text: "text/plain", limit: unlimited, area: "general"})
 }
 
 var (

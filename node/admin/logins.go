@@ -11,7 +11,7 @@ import (
 const (
 	factorProofExample = `{"password":"the password of admin","code":"123456"}`
 	removalExample     = `{"password":"the password of admin"}`
-	policyExample      = `{"minPasswordLength":12,"rejectCommonPasswords":true,"sessionIdleTime":"30m"}`
+	policyExample      = `{"minPasswordLength":12,"sessionIdleTime":"30m"}`
 )
 
 // LoginRoutes returns the API routes for second factors and login policies.
@@ -44,7 +44,7 @@ func LoginRoutes(service logins.Service) RouteSet {
 }
 
 const policyProperties = `"requireSecondFactor": {"type": "boolean"}, "minPasswordLength": {"type": "integer"},
-	"rejectCommonPasswords": {"type": "boolean"}, "sessionIdleTime": {"type": "string"}, "sessionMaxAge": {"type": "string"}`
+	"sessionIdleTime": {"type": "string"}, "sessionMaxAge": {"type": "string"}`
 
 var (
 	factorSchema        = schemaOf[logins.FactorStatus]("SecondFactor", notes{"required": "Whether the tenant's login policy requires it."})
@@ -54,7 +54,8 @@ var (
 	policySchema        = schemaFromJSON("LoginPolicy", `{"type": "object", "description": "0 and 0s stand for the defaults.",
 		"properties": {`+policyProperties+`}}`)
 	policyChangeSchema = schemaFromJSON("LoginPolicyChange", `{"type": "object", "properties": {`+policyProperties+`,
-		"confirm": {"type": "boolean", "description": "Accepts that a required second factor stops programs that use passwords."}}}`)
+		"confirm": {"type": "boolean", "description": "Confirms the effect require-second-factor."},
+		"rejectCommonPasswords": {"type": "boolean", "description": "Has no effect, because common passwords are always rejected."}}}`)
 )
 
 type loginHandlers struct{ service logins.Service }
@@ -106,10 +107,14 @@ func (h loginHandlers) changePolicy(w http.ResponseWriter, r *http.Request, by *
 	if err != nil {
 		return answer{}, err
 	}
-	change := logins.PolicyChange{Policy: policy}
+	var change struct {
+		logins.PolicyChange
+		RejectCommonPasswords bool `json:"rejectCommonPasswords"` // has no effect, because they are always rejected
+	}
+	change.Policy = policy
 	err = readStrictJSON(w, r, policyExample, &change)
 	if err == nil {
-		err = h.service.SetLoginPolicy(r.Context(), by, change)
+		err = h.service.SetLoginPolicy(r.Context(), by, change.PolicyChange)
 	}
 	return jsonAnswer("", change.Policy, err)
 }
@@ -118,12 +123,5 @@ func (h loginHandlers) changePolicy(w http.ResponseWriter, r *http.Request, by *
 func askForCode(w http.ResponseWriter, err error) {
 	if errors.Is(err, logins.ErrCodeRequired) || errors.Is(err, logins.ErrWrongCode) {
 		w.Header().Set(logins.CodeHeader, "required")
-	}
-}
-
-// warnOfPassword adds a Warning header if a weak password has been set. The argument err is the result of setting it.
-func warnOfPassword(w http.ResponseWriter, password string, err error) {
-	if err == nil {
-		addWarningHeaders(w, logins.PasswordWarnings(password))
 	}
 }

@@ -18,7 +18,7 @@ func (anyCode) Factor(*access.Principal, string) (logins.FactorStatus, error) {
 }
 
 func (anyCode) BeginEnrolment(_ context.Context, by *access.Principal) (logins.Enrolment, error) {
-	return logins.NewEnrolment(by.User)
+	return logins.NewEnrolment("dormouse", by.User)
 }
 
 func (anyCode) ConfirmEnrolment(context.Context, *access.Principal, logins.Confirmation) (logins.RecoveryCodes, error) {

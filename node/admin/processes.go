@@ -3,6 +3,7 @@ package admin
 import (
 	"net/http"
 
+	"dormouse/actors/access"
 	"dormouse/node/backend"
 )
 
@@ -25,11 +26,11 @@ func (s *site) processRoutes(p backend.Processes) []route {
 	}
 	return inArea("cluster", []route{
 		{id: "getNodeStatus", method: "GET", path: nodesPath + "/{name}/status", serve: operate(get), scope: denied,
-			summary: "Show a node's load over the last day, and its latest warnings", answer: nodeStatusSchema},
+			purpose: access.ForRescue, summary: "Show a node's load over the last day, and its latest warnings", answer: nodeStatusSchema},
 		{id: "stopNode", method: "POST", path: nodesPath + "/{name}/stop", serve: operate(stop), scope: denied,
 			summary: "Stop a node's process; the request is rejected if a shard would lose the majority of its replicas", audit: "node.stopped"},
 		{id: "listNodeStatuses", method: "GET", path: "/cluster/status", serve: operate(list), scope: denied,
-			summary: "List the load and the version of all nodes", answer: listSchema("NodeStatuses", "nodes", nodeStatusSchema)},
+			purpose: access.ForRescue, summary: "List the load and the version of all nodes", answer: listSchema("NodeStatuses", "nodes", nodeStatusSchema)},
 	})
 }
 

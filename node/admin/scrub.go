@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 
+	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
 	"dormouse/node/internal/upkeep/scrub"
@@ -38,7 +39,7 @@ func ScrubRoutes(service scrub.API, discardReplica func(ctx context.Context, nod
 	return RouteSet{func(*site) []route {
 		return inArea("cluster", []route{
 			{id: "getScrub", method: "GET", path: scrub.Path, serve: operate(respondWith(service.Status)), scope: denied,
-				summary: "Show the progress and the findings of the running or the last scrub", answer: scrubSchema},
+				purpose: access.ForRescue, summary: "Show the progress and the findings of the running or the last scrub", answer: scrubSchema},
 			{id: "startScrub", method: "POST", path: scrub.Path, serve: operate(respondWith(service.Start)), scope: denied,
 				summary: "Make all nodes verify their files and compare their replicas now", answer: scrubSchema, audit: "scrub.started"},
 			{id: "discardReplica", method: "POST", path: "/cluster/shards/{id}/replicas/{name}/discard", serve: operate(discard), scope: denied,

@@ -170,7 +170,6 @@ func (s *site) createTenant(w http.ResponseWriter, r *http.Request) (answer, err
 		if _, err = s.access.CreateUser(r.Context(), &by, first); err != nil {
 			return answer{}, fmt.Errorf("the tenant %s was created, but its first user could not be created: %w", t.ID, err)
 		}
-		warnOfPassword(w, string(first.Password), nil)
 	}
 	return tenantAnswer(r, http.StatusCreated, &t, err)
 }

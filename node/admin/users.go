@@ -186,7 +186,6 @@ func (s *site) createUser(w http.ResponseWriter, r *http.Request, by *access.Pri
 	}
 	n.Scope = deref(limit)
 	u, err := s.access.CreateUser(r.Context(), by, n)
-	warnOfPassword(w, *c.Password, err)
 	return s.userAnswer(r, http.StatusCreated, &u, err)
 }
 
@@ -261,7 +260,6 @@ func (s *site) changeUser(w http.ResponseWriter, r *http.Request, by *access.Pri
 		Phone: other(c.Phone, before.Phone), Enabled: other(c.Enabled, before.Enabled), Roles: roles, Password: (*access.Secret)(c.Password),
 		Custom: other(ownIn(c.Custom), before.Custom), Scope: limit,
 	}, 0)
-	warnOfPassword(w, deref(c.Password), err)
 	return s.userAnswer(r, http.StatusOK, &u, err)
 }
 
@@ -295,7 +293,6 @@ func (s *site) changePassword(w http.ResponseWriter, r *http.Request) (answer, e
 	if err := s.access.ChangePassword(r.Context(), by, access.Secret(old), access.Secret(fresh)); err != nil {
 		return answer{}, err
 	}
-	warnOfPassword(w, fresh, nil)
 	u, err := s.access.Self(by)
 	return s.userAnswer(r, http.StatusOK, &u, err)
 }
@@ -314,6 +311,5 @@ func (s *site) setPassword(w http.ResponseWriter, r *http.Request, by *access.Pr
 		return answer{}, err
 	}
 	u, err := s.access.ChangeUser(r.Context(), by, r.PathValue("id"), access.UserChange{Password: (*access.Secret)(&fresh)}, 0)
-	warnOfPassword(w, fresh, err)
 	return s.userAnswer(r, http.StatusOK, &u, err)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"time"
 
 	actors "dormouse/actors/access"
@@ -15,6 +16,7 @@ import (
 	"dormouse/node/access"
 	"dormouse/node/backend"
 	"dormouse/node/internal/front/preferencestore"
+	"dormouse/node/internal/logins"
 	"dormouse/node/internal/upkeep/lastbackup"
 	"dormouse/node/oidc"
 	"dormouse/node/protocols"
@@ -34,6 +36,15 @@ func (a *App) openAccess(given Options) error {
 	a.protocols.CreateDecodersWith(a.decoders.PutDecoder)
 	o := access.Options{Group: group, Log: a.logger, Level: a.formats.Level, ClearTenantName: a.clearTenantName, Cost: given.PasswordCost}
 	o.Sealer = func() endpoint.Sealer { return a.env.Seal }
+	o.SignOn = a.signOnSettings()
+	o.PublicHost = a.config.PublicHost
+	public, err := url.Parse(a.config.PublicURL)
+	if err == nil && public.Host != "" {
+		o.PublicHost = public.Hostname()
+	}
+	if a.config.Cluster != "" {
+		o.StoredIndex = func(ctx context.Context) (uint64, error) { return a.engine.StoredIndex(ctx, ids.System) }
+	}
 	if err := a.config.SingleSignOn.Check(a.config.OIDCIssuer); err != nil {
 		return fmt.Errorf("app: %w", err)
 	}
@@ -109,6 +120,10 @@ func (a *App) keepAccess(ctx context.Context) {
 		next := sweepAccessEvery
 		if _, leads := (systemStore{a}).Lead(); leads {
 			err := a.firstAdmin(ctx)
+			if errors.Is(err, logins.ErrCommonPassword) {
+				a.fail(errors.New("app: the password in admin-password is very common; choose another one, or remove the setting to get a random password"))
+				return
+			}
 			if err == nil {
 				err = a.access.Sweep(ctx)
 			}
@@ -136,7 +151,7 @@ func (a *App) firstAdmin(ctx context.Context) error {
 	}
 	if err == nil {
 		if a.config.ResetAdmin && !a.adminReset {
-			a.logger.Warn("--reset-admin has reset the password of management/admin, for all nodes: remove the flag before the next start")
+			a.logger.Warn("--reset-admin has reset the password of management/admin and revoked its tokens, for all nodes: remove the flag before the next start")
 		}
 		a.adminReset = true
 		a.administered.Do(func() { close(a.hasAdmin) })

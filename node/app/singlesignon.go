@@ -4,8 +4,9 @@ import (
 	"context"
 	"strings"
 
-	"dormouse/actors/access"
+	actors "dormouse/actors/access"
 	"dormouse/codec/ids"
+	"dormouse/node/access"
 	"dormouse/node/internal/front/sso"
 	"dormouse/node/internal/scope"
 )
@@ -18,17 +19,32 @@ func (a *App) newSingleSignOn() *sso.Service {
 		return nil
 	}
 	grants := map[string]sso.Grant{}
-	for group, g := range c.Groups {
-		grants[group] = sso.Grant{Tenant: g.Tenant, Roles: g.Role, DeviceGroup: g.DeviceGroup}
+	settings := a.signOnSettings()
+	for _, g := range settings.Grants {
+		grants[g.Group] = g
 	}
 	return sso.New(sso.Options{
 		Issuer: a.config.OIDCIssuer, ClientID: c.ClientID, ClientSecret: c.ClientSecret.Reveal(),
 		Scopes: strings.Fields(strings.ReplaceAll(c.Scopes, ",", " ")), GroupsClaim: c.GroupsClaim, Grants: grants, SessionLife: c.Session,
-		PreviousIssuers: strings.Fields(strings.ReplaceAll(c.PreviousIssuers, ",", " ")),
+		PreviousIssuers: settings.Issuers[1:],
 		NoteRejection:   a.access.NoteRejectedSignOn,
 		SignIn:          a.access.SignInExternal, Level: a.formats.Level, Logger: a.logger,
-		LookUpGroup: func(ctx context.Context, tenant string, id ids.Object) (access.ScopeGroup, error) {
-			return scope.LookUpGroup(ctx, a.backend(tenant), id)
-		},
+		LookUpGroup: settings.LookUpGroup,
 	})
+}
+
+// signOnSettings returns the settings that decide whom single sign-on admits. The current issuer comes first.
+func (a *App) signOnSettings() (s access.SignOn) {
+	c := a.config.SingleSignOn
+	if c.ClientID == "" {
+		return s
+	}
+	s.Issuers = append([]string{a.config.OIDCIssuer}, strings.Fields(strings.ReplaceAll(c.PreviousIssuers, ",", " "))...)
+	for group, g := range c.Groups {
+		s.Grants = append(s.Grants, actors.SignOnGrant{Group: group, Tenant: g.Tenant, Roles: g.Role, DeviceGroup: g.DeviceGroup})
+	}
+	s.LookUpGroup = func(ctx context.Context, tenant string, id ids.Object) (actors.ScopeGroup, error) {
+		return scope.LookUpGroup(ctx, a.backend(tenant), id)
+	}
+	return s
 }

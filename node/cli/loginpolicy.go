@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -35,18 +34,16 @@ func declareLoginPolicy(inv *invocation) command {
 }
 
 func (c *policyCommand) setFlags(f *flagSet) {
-	declareSwitch := func(name, field, help string) {
-		f.BoolFunc(name, help+"; add =false to turn this off", func(text string) (err error) {
-			c.change.members[field], err = strconv.ParseBool(text)
+	f.BoolFunc("require-second-factor", "let users without a second factor do nothing but set one up; add =false to turn this off",
+		func(text string) (err error) {
+			c.change.members["requireSecondFactor"], err = strconv.ParseBool(text)
 			return err
 		})
-	}
-	declareSwitch("require-second-factor", "requireSecondFactor", "let users without a second factor do nothing but set one up")
-	declareSwitch("reject-common-passwords", "rejectCommonPasswords", "reject very common passwords instead of warning about them")
 	c.change.declare(f, "min-password-length", "minPasswordLength", asCount, "require `N` characters in new passwords (default 8)")
 	c.change.declare(f, "session-idle-time", "sessionIdleTime", asText, "end a session that is not used for this `DURATION`; 0s means never")
 	c.change.declare(f, "session-max-age", "sessionMaxAge", asText, "end every session after this `DURATION`; 0s means the default of 7d")
-	f.BoolVar(&c.yes, "yes", false, "accept that a required second factor stops the programs that use passwords")
+	f.BoolVar(&c.yes, "yes", false, "accept that a required second factor stops the programs that use passwords; "+
+		"the same as --confirm "+logins.RequireFactorEffect)
 }
 
 func (c *policyCommand) read() (p logins.Policy, err error) {
@@ -74,8 +71,8 @@ func (c *policyCommand) print(p logins.Policy) {
 	if p.SessionMaxAge != 0 {
 		age = p.SessionMaxAge.String()
 	}
-	fmt.Fprintf(c.Out, "require-second-factor: %t\nmin-password-length: %d\nreject-common-passwords: %t\nsession-idle-time: %s\nsession-max-age: %s\n",
-		p.RequireSecondFactor, max(p.MinPasswordLength, access.MinPassword), p.RejectCommonPasswords, idle, age)
+	fmt.Fprintf(c.Out, "require-second-factor: %t\nmin-password-length: %d\nsession-idle-time: %s\nsession-max-age: %s\n",
+		p.RequireSecondFactor, max(p.MinPasswordLength, access.MinPassword), idle, age)
 }
 
 func (c *policyCommand) set() error {
@@ -87,11 +84,7 @@ func (c *policyCommand) set() error {
 	if err != nil {
 		return err
 	}
-	if change["requireSecondFactor"] == true && !p.RequireSecondFactor {
-		c.printWarnings([]string{logins.RequirementWarning})
-		if !c.yes {
-			return errors.New("nothing was changed; add --yes to accept that")
-		}
+	if c.yes {
 		change["confirm"] = true
 	}
 	err = c.ask(http.MethodPut, logins.PolicyPath(c.tenant), change, &p)

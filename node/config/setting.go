@@ -102,10 +102,10 @@ var settings = slices.Concat(
 	),
 	under(loginsTopic,
 		secrets("admin-password", "password of the user management/admin, which is created at the first start; if not set, "+
-			"a random password is printed once; "+
+			"a random password is printed to the terminal, or without a terminal written to the file admin-password in the data directory; "+
 			"prefer the environment variable, because flags are visible in the process list", func(c *Config) *Secret { return &c.AdminPassword }),
 		setting{name: "reset-admin", help: "reset the password of management/admin at startup to the value of --admin-password, " +
-			"or to a random password if that is not set",
+			"or to a random password if that is not set; this also removes that user's tokens, sessions and second factor",
 			set: func(c *Config, s string) error { return parseBool(&c.ResetAdmin, s) }, show: func(c *Config) string { return strconv.FormatBool(c.ResetAdmin) }},
 		texts("oidc-issuer", "URL", "URL of the OpenID Connect provider that is used for single sign-on and whose bearer tokens "+
 			"are accepted for authentication", func(c *Config) *string { return &c.OIDCIssuer }),

@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/wire"
+	"dormouse/node/internal/logins"
 )
 
 // validate answers with a sentence for every key that is wrong.
@@ -280,6 +281,9 @@ func (c *Config) checkCluster() string {
 func (c *Config) checkReset() string {
 	if c.ResetAdmin && c.Cluster != "" && c.AdminPassword == "" {
 		return "to reset the password in a cluster, admin-password must be set to the same value on all nodes"
+	}
+	if c.ResetAdmin && logins.IsCommon(c.AdminPassword.Reveal()) {
+		return "the password in admin-password is very common; choose another one"
 	}
 	return ""
 }

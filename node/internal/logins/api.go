@@ -35,7 +35,8 @@ var (
 	ErrCodeRequired = backend.Refuse(access.ErrUnauthorized,
 		"This user has a second factor, so the password alone is not enough. Programs must use a token.")
 	ErrWrongCode = backend.Refuse(access.ErrUnauthorized,
-		"The code is wrong, or has been used already. Each code works once, so wait for the next one.")
+		"The code is wrong, or has been used already. Each code works once, so wait for the next one. "+
+			"If that fails too, check the clocks of your authenticator app and of the server, which may differ by at most 30 seconds.")
 	ErrMustEnrol = backend.Refuse(access.ErrForbidden, "The tenant requires a second factor. Set one up in the web interface, "+
 		"or with dormouse second-factor enrol. Programs must use a token.")
 )
@@ -65,14 +66,13 @@ type RecoveryCodes struct {
 	Codes []string `json:"recoveryCodes"`
 }
 
-// RequirementWarning is shown before a tenant begins to require the second factor.
-const RequirementWarning = "Once a second factor is required, all programs and scripts that log in to this tenant with a password " +
-	"will stop working. Give them tokens first."
+// RequireFactorEffect is the code of the effect that passwords alone stop working when the second factor becomes required.
+const RequireFactorEffect = "require-second-factor"
 
 // PolicyChange is the request that replaces a policy.
 type PolicyChange struct {
 	Policy
-	// Confirm accepts that passwords alone stop working when the second factor becomes required.
+	// Confirm accepts RequireFactorEffect.
 	Confirm bool `json:"confirm,omitempty"`
 }
 

@@ -8,6 +8,8 @@ import (
 	"unicode"
 
 	"github.com/ccojocar/zxcvbn-go/data"
+
+	"dormouse/node/backend"
 )
 
 // commonPasswords returns zxcvbn's list of about 7000 passwords, and those that suggest themselves for this server.
@@ -25,9 +27,13 @@ const sequences = "01234567890123456789 09876543210 abcdefghijklmnopqrstuvwxyz q
 
 var lookAlikes = strings.NewReplacer("@", "a", "0", "o", "$", "s", "3", "e", "1", "i")
 
-// isCommon also recognizes the usual disguises: capitals, look-alike characters, repetition, and a few digits or signs
-// at the end.
-func isCommon(password string) bool {
+// ErrCommonPassword rejects a new password for which IsCommon is true.
+var ErrCommonPassword = backend.Refuse(backend.ErrUnprocessable,
+	"The password is very common, and therefore easy to guess. Choose another one, such as several unrelated words.")
+
+// IsCommon reports whether a password is among the first that an attacker would try. It also recognizes the usual
+// disguises: capitals, look-alike characters, repetition, and a few digits or signs at the end.
+func IsCommon(password string) bool {
 	const maxSuffix, maxTrivial = 6, 3
 	whole := strings.ToLower(password)
 	if whole == "" {
@@ -42,12 +48,4 @@ func isCommon(password string) bool {
 	return len(repeated) <= maxTrivial || slices.ContainsFunc(forms, func(form string) bool {
 		return strings.Contains(sequences, form) || slices.Contains(commonPasswords(), form)
 	})
-}
-
-// PasswordWarnings returns the warnings about a password that has been accepted.
-func PasswordWarnings(password string) []string {
-	if isCommon(password) {
-		return []string{"The password is weak, because it is very common. Choose another one."}
-	}
-	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -34,9 +35,17 @@ type Factor struct {
 // IsEnrolled reports whether logins need a code.
 func (f *Factor) IsEnrolled() bool { return !f.Enrolled.IsZero() }
 
+// Issuer returns the name under which an authenticator app lists an installation. An app replaces an entry that has the
+// same issuer and account, and host names need not differ, so the name ends with a tag for the installation's first start.
+func Issuer(host string, founded time.Time) string {
+	tag := hashOf(strconv.FormatInt(founded.UnixMilli(), 10))[:6]
+	host = strings.ReplaceAll(host, ":", "-") // a colon ends the issuer in a label
+	return strings.Join(strings.Fields("dormouse "+host+" "+tag), " ")
+}
+
 // NewEnrolment generates a secret for the named account.
-func NewEnrolment(account string) (Enrolment, error) {
-	key, err := totp.Generate(totp.GenerateOpts{Issuer: "dormouse", AccountName: account, Period: period})
+func NewEnrolment(issuer, account string) (Enrolment, error) {
+	key, err := totp.Generate(totp.GenerateOpts{Issuer: issuer, AccountName: account, Period: period})
 	if err != nil {
 		return Enrolment{}, err
 	}

@@ -35,16 +35,27 @@ func TestEachRecoveryCodeWorksOnce(t *testing.T) {
 }
 
 func TestPasswordPolicy(t *testing.T) {
-	strict := Policy{MinPasswordLength: 10, RejectCommonPasswords: true}
 	for password, want := range map[string]bool{
-		"password123": false, "P@ssw0rd2027!": false, "1234567890": false, "aaaaaaaaaaaa": false, "passwordpassword": false,
-		"qwertyuiop": false, "äöüßéèêñç": false, "äöüßéèêñçå": true, "seven green valves": true, "8302946175938": true,
+		"password": true, "password123": true, "P@ssw0rd2027!": true, "1234567890": true, "aaaaaaaaaaaa": true, "passwordpassword": true,
+		"qwertyuiop": true, "äöüßéèêñç": false, "seven green valves": false, "8302946175938": false,
 	} {
-		if got := strict.CheckPassword(password); (got == nil) != want {
-			t.Errorf("%q: %v", password, got)
+		if IsCommon(password) != want {
+			t.Errorf("%q: want common to be %t", password, want)
 		}
-		if err := (Policy{}).CheckPassword(password); err != nil {
-			t.Errorf("the default policy rejects %q: %v", password, err)
-		}
+	}
+	strict := Policy{MinPasswordLength: 10}
+	if strict.CheckPassword("äöüßéèêñç") == nil || strict.CheckPassword("äöüßéèêñçå") != nil {
+		t.Error("the minimum length does not count characters")
+	}
+}
+
+func TestInstallationsHaveDifferentIssuers(t *testing.T) {
+	founded := time.Unix(1_800_000_000, 0)
+	production := Issuer("iot.example.com", founded)
+	if production == Issuer("iot.example.com", founded.Add(time.Second)) || production == Issuer("test.example.com", founded) {
+		t.Errorf("%q is not unique", production)
+	}
+	if strings.Contains(Issuer("2001:db8::1", founded), ":") {
+		t.Error("an issuer contains a colon")
 	}
 }

@@ -19,11 +19,10 @@ const (
 
 // Policy is the login policy of a tenant. The zero value is the default, which adds no restriction.
 type Policy struct {
-	RequireSecondFactor   bool                `json:"requireSecondFactor"`
-	MinPasswordLength     int                 `json:"minPasswordLength"`
-	RejectCommonPasswords bool                `json:"rejectCommonPasswords"`
-	SessionIdleTime       jsonobject.Duration `json:"sessionIdleTime"`
-	SessionMaxAge         jsonobject.Duration `json:"sessionMaxAge"`
+	RequireSecondFactor bool                `json:"requireSecondFactor"`
+	MinPasswordLength   int                 `json:"minPasswordLength"`
+	SessionIdleTime     jsonobject.Duration `json:"sessionIdleTime"`
+	SessionMaxAge       jsonobject.Duration `json:"sessionMaxAge"`
 }
 
 // Check returns an error for the user if a field is out of range.
@@ -50,9 +49,6 @@ func checkSessionLimit(field string, limit time.Duration) error {
 func (p Policy) CheckPassword(password string) error {
 	if utf8.RuneCountInString(password) < p.MinPasswordLength {
 		return backend.Refuse(backend.ErrUnprocessable, "The tenant's login policy requires a password of at least %d characters.", p.MinPasswordLength)
-	}
-	if p.RejectCommonPasswords && isCommon(password) {
-		return backend.Refuse(backend.ErrUnprocessable, "The tenant's login policy rejects this password, because it is very common.")
 	}
 	return nil
 }

@@ -107,10 +107,12 @@ func (s *Submitter) Submit(ctx context.Context, c target.Command) (*feed.Message
 	faults := 0
 	for pause := firstRetry; ; pause = min(2*pause, maxRetry) {
 		p, err := s.authorize()
-		if err != nil {
+		if err != nil && !errors.Is(err, backend.ErrBusy) {
 			return nil, err
 		}
-		err = invalid
+		if err == nil {
+			err = invalid
+		}
 		if err == nil {
 			err = s.API.Admit(&p)
 			if err == nil {

@@ -1,6 +1,7 @@
 package streams
 
 import (
+	"context"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -13,9 +14,10 @@ import (
 	"dormouse/node/internal/logins"
 )
 
-// Users provides the user, tenant and token records that are needed to check a Grant. backend.Access
+// Users provides the user, tenant and token records that are needed to check a Grant. Package node/access
 // implements it.
 type Users interface {
+	AwaitCurrent(context.Context) error
 	Self(by *access.Principal) (access.User, error)
 	Tenant(by *access.Principal, id string) (access.Tenant, error)
 	Tokens(by *access.Principal, user string) ([]access.Token, error)
@@ -97,9 +99,12 @@ func expiryOf(authorization string) int64 {
 }
 
 // Check revalidates a Grant, and returns its principal with the permissions that the user still has. It
-// returns access.ErrUnauthorized if the login has become invalid. It reads only this node's copy of the
-// records.
+// returns access.ErrUnauthorized if the login has become invalid.
 func (h *Hub) Check(g *Grant) (access.Principal, error) {
+	err := h.o.Users.AwaitCurrent(context.Background())
+	if err != nil {
+		return access.Principal{}, err
+	}
 	user, tenant, err := h.readIdentity(&g.Identity)
 	if err != nil {
 		return access.Principal{}, err

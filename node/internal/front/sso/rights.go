@@ -15,6 +15,7 @@ type rights struct {
 	tenant       string
 	roles        access.Roles
 	deviceGroups []ids.Object // nil for the whole tenant
+	grants       []Grant      // the settings that count
 }
 
 // combine merges one or more grants of the same tenant. If any grant covers the whole tenant, only such
@@ -26,8 +27,10 @@ func combine(grants []Grant) rights {
 	for _, g := range grants {
 		if g.DeviceGroup == 0 {
 			whole.roles |= g.Roles
+			whole.grants = append(whole.grants, g)
 		} else {
 			limited.roles = min(limited.roles, g.Roles)
+			limited.grants = append(limited.grants, g)
 			limited.deviceGroups = append(limited.deviceGroups, g.DeviceGroup)
 		}
 	}

@@ -16,8 +16,11 @@ import (
 
 func TestSignInLimitedToDeviceGroups(t *testing.T) {
 	grants := map[string]Grant{
-		"staff": {"acme", access.RoleReader, 0}, "north": {"acme", access.RoleOperator, 1}, "south": {"acme", access.RoleReader, 2},
-		"deleted": {"acme", access.RoleOperator, 3}, "unavailable": {"acme", access.RoleOperator, 4},
+		"staff":       {Tenant: "acme", Roles: access.RoleReader},
+		"north":       {Tenant: "acme", Roles: access.RoleOperator, DeviceGroup: 1},
+		"south":       {Tenant: "acme", Roles: access.RoleReader, DeviceGroup: 2},
+		"deleted":     {Tenant: "acme", Roles: access.RoleOperator, DeviceGroup: 3},
+		"unavailable": {Tenant: "acme", Roles: access.RoleOperator, DeviceGroup: 4},
 	}
 	const revoked = "/ all" // a sign-in without a tenant withdraws the person's earlier roles and sessions
 	for _, c := range []struct {

@@ -56,12 +56,7 @@ type Options struct {
 }
 
 // Grant specifies the tenant and the roles that the members of one of the provider's groups receive.
-type Grant struct {
-	Tenant string
-	Roles  access.Roles
-	// DeviceGroup is the ID of the device group to which the members are limited, or 0 for the whole tenant.
-	DeviceGroup ids.Object
-}
+type Grant = access.SignOnGrant
 
 const (
 	// maxInFlight is the maximum number of sign-in requests that may wait for the provider at the same
@@ -186,6 +181,7 @@ func (s *Service) finish(ctx context.Context, a Attempt, answer url.Values, in *
 	if refusal == nil {
 		in.Tenant = granted.tenant
 		in.Roles = granted.roles
+		in.Grants = granted.grants
 	}
 	session, err := s.o.SignIn(ctx, *in) // also called for a rejected user, to revoke earlier grants
 	if refusal != nil {

@@ -76,7 +76,7 @@ func newKey() *ecdsa.PrivateKey {
 func newService(p *fakeProvider, groupsClaim string) *Service {
 	return New(Options{
 		Issuer: issuer, ClientID: "web", GroupsClaim: groupsClaim, Transport: p,
-		Grants: map[string]Grant{"a": {"acme", access.RoleReader, 0}, "7": {"acme", access.RoleOperator, 0}, "b": {"beta", access.RoleReader, 0}},
+		Grants: map[string]Grant{"a": {Tenant: "acme", Roles: access.RoleReader}, "7": {Tenant: "acme", Roles: access.RoleOperator}, "b": {Tenant: "beta", Roles: access.RoleReader}},
 		Level:  func() format.Level { return format.Third }, Logger: slog.New(slog.DiscardHandler),
 		SignIn: func(_ context.Context, in access.ExternalSignIn) (access.Secret, error) {
 			return access.Secret(in.Tenant + "/" + in.Name + " " + in.Roles.String() + "."), nil

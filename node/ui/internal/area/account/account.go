@@ -6,7 +6,6 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/node/internal/front/preferences"
-	"dormouse/node/internal/logins"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
@@ -70,9 +69,6 @@ func changePassword(v *web.Visit) (string, error) {
 	home.Tenant = home.Home
 	err := v.Site.Access.ChangePassword(v.Context(), &home, access.Secret(v.PostFormValue("old")),
 		access.Secret(v.PostFormValue("new")))
-	if err == nil {
-		v.Warnings = logins.PasswordWarnings(v.PostFormValue("new"))
-	}
 	return web.Root + "me?changed", err
 }
 

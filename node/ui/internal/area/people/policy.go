@@ -29,12 +29,10 @@ func showPolicy(v *web.Visit) (web.View, error) {
 		forms.Input{Name: "factor", Label: "Second factor", Type: "radio", Value: strconv.FormatBool(policy.RequireSecondFactor),
 			Options: []forms.InputOption{
 				{Value: "false", Label: "Optional", Hint: "Each user decides."},
-				{Value: "true", Label: "Required", Hint: logins.RequirementWarning},
+				{Value: "true", Label: "Required", Hint: "Programs must then use tokens instead of passwords."},
 			}},
 		forms.Input{Name: "length", Label: "Minimum length of new passwords", Type: "number", Required: true,
 			Value: strconv.Itoa(max(policy.MinPasswordLength, access.MinPassword))},
-		forms.Input{Name: "common", Label: "Very common passwords", Type: "select", Value: strconv.FormatBool(policy.RejectCommonPasswords),
-			Options: []forms.InputOption{{Value: "false", Label: "Accept with a warning"}, {Value: "true", Label: "Reject"}}},
 		forms.Input{Name: "idle", Label: "End an idle session after", Value: limitText(policy.SessionIdleTime),
 			Hint: "For example, 30m. Leave this empty for no limit."},
 		forms.Input{Name: "age", Label: "End every session after", Value: limitText(policy.SessionMaxAge),
@@ -52,8 +50,7 @@ func limitText(d jsonobject.Duration) string {
 func savePolicy(v *web.Visit) (forms.APIChange, error) {
 	length, err := forms.ParseNumber(v, "length", "Minimum length")
 	return forms.APIChange{Method: http.MethodPut, Path: logins.PolicyPath(v.User.Tenant), Body: map[string]any{
-		"requireSecondFactor": v.FormText("factor") == "true", "confirm": true, // the choice shows the warning
-		"minPasswordLength": length, "rejectCommonPasswords": v.FormText("common") == "true",
+		"requireSecondFactor": v.FormText("factor") == "true", "minPasswordLength": length,
 		"sessionIdleTime": cmp.Or(v.FormText("idle"), "0s"), "sessionMaxAge": cmp.Or(v.FormText("age"), "0s"),
 	}}, err
 }

@@ -168,6 +168,8 @@ func purposeOf(r *http.Request) access.Purpose {
 		return access.ForEnrolment
 	case r.Header.Get("X-Refresh") != "":
 		return access.ForRefresh
+	case r.Method == http.MethodGet && r.URL.Path == Root+"cluster":
+		return access.ForRescue
 	}
 	return access.ForAnything
 }
