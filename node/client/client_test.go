@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"reflect"
 	"strings"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -227,4 +228,25 @@ func TestWaitingEndsWithTheContext(t *testing.T) {
 		c := mockClient(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `{"status":"PENDING"}`) })
 		equal(t, "error", errorOf(c.WaitForOperation(ctx, "1")), context.DeadlineExceeded)
 	})
+}
+
+func TestWaitingOutlastsARestart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		statuses := []int{0, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusOK, http.StatusNotFound}
+		c := must(client.New(client.Config{URL: "http://node.test", Transport: restartingNode{&statuses}}))
+		equal(t, "status", must(c.WaitForOperation(t.Context(), "1")).Status, client.Successful)
+		equal(t, "a deleted operation", client.StatusCode(errorOf(c.WaitForOperation(t.Context(), "1"))), http.StatusNotFound)
+	})
+}
+
+// restartingNode responds with each of the statuses in turn. For the status 0, it refuses the connection.
+type restartingNode struct{ statuses *[]int }
+
+func (n restartingNode) RoundTrip(*http.Request) (*http.Response, error) {
+	status := (*n.statuses)[0]
+	*n.statuses = (*n.statuses)[1:]
+	if status == 0 {
+		return nil, syscall.ECONNREFUSED
+	}
+	return &http.Response{StatusCode: status, Body: io.NopCloser(strings.NewReader(`{"status":"SUCCESSFUL"}`))}, nil
 }

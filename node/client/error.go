@@ -1,6 +1,7 @@
 package client
 
 import (
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -58,6 +59,18 @@ func StatusCode(err error) int {
 		return e.Status
 	}
 	return 0
+}
+
+// isTemporary reports whether a request failed because a node was unreachable or busy, so that a repetition can succeed.
+func isTemporary(err error) bool {
+	status := StatusCode(err)
+	if status != 0 {
+		return status == http.StatusRequestTimeout || status == http.StatusTooManyRequests || status >= http.StatusInternalServerError
+	}
+	_, isMalformed := errors.AsType[*json.SyntaxError](err)
+	_, isMisshapen := errors.AsType[*json.UnmarshalTypeError](err)
+	_, isUntrusted := errors.AsType[*tls.CertificateVerificationError](err)
+	return !isMalformed && !isMisshapen && !isUntrusted
 }
 
 // readError builds an Error from the status, headers and body of a response. The caller must close the

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"iter"
 	"maps"
 	"net/http"
@@ -133,16 +134,27 @@ func (c *Client) Operation(ctx context.Context, id string) (*Operation, error) {
 // WaitForOperation polls an operation until it has ended, and returns it. A failed operation does not
 // cause an error, so check its Status. A sleeping device may take days to respond, so give ctx a
 // deadline. Cancelling ctx does not cancel the operation.
+//
+// The wait outlasts a node that is unreachable, restarting or busy. If ctx ends in that state, the
+// error also wraps the last failure.
 func (c *Client) WaitForOperation(ctx context.Context, id string) (*Operation, error) {
 	for pause := 20 * time.Millisecond; ; pause = min(2*pause, 2*time.Second) {
 		o, err := c.Operation(ctx, id)
-		if err != nil || o.Ended() {
+		if err == nil && o.Ended() || err != nil && !isTemporary(err) {
 			return o, err
 		}
 		if !timing.Sleep(ctx, pause) {
-			return nil, ctx.Err()
+			return nil, endOfWait(ctx, err)
 		}
 	}
+}
+
+// endOfWait returns the error of a context that has ended, together with the failure of the last attempt if there was one.
+func endOfWait(ctx context.Context, last error) error {
+	if last == nil || errors.Is(last, ctx.Err()) {
+		return ctx.Err()
+	}
+	return errors.Join(ctx.Err(), last)
 }
 
 // CancelOperation cancels an operation by setting its status to Failed. The node rejects the request if
