@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -52,8 +53,12 @@ func (inv *invocation) overview(asJSON bool) error {
 	for _, m := range o.Missing {
 		_ = inv.say("The devices of %s are missing from this overview: %s", countOf(int64(len(m.Shards)), "shard"), printable(m.Reason))
 	}
+	var incomplete error
+	if len(o.Missing) > 0 {
+		incomplete = errors.New("the overview is incomplete")
+	}
 	if asJSON {
-		return json.NewEncoder(inv.Out).Encode(o)
+		return cmp.Or(json.NewEncoder(inv.Out).Encode(o), incomplete)
 	}
 	var alarms backend.AlarmGroups
 	unread := inv.ask(http.MethodGet, backend.AlarmGroupsPath, nil, &alarms)
@@ -69,7 +74,7 @@ func (inv *invocation) overview(asJSON bool) error {
 	problemsErr := inv.printProblems(o.Problems)
 	alarmsErr := inv.printAlarmGroups(&alarms)
 	handshakesErr := inv.printFullHandshakes(o.FullHandshakes)
-	return cmp.Or(err, problemsErr, alarmsErr, handshakesErr, unread)
+	return cmp.Or(err, problemsErr, alarmsErr, handshakesErr, unread, incomplete)
 }
 
 // summaryLine formats a total with its parts, such as "Devices: 5 (3 asleep, 2 late)".
