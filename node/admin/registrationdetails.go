@@ -2,15 +2,10 @@ package admin
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
-	"dormouse/codec/jsontext"
-	"dormouse/codec/platform"
 	"dormouse/codec/provision"
 	"dormouse/node/backend"
 )
@@ -38,39 +33,6 @@ func parseNewDevice(b backend.Backend, body []byte) (d newDevice, err error) {
 	d.details, ofDetails = provision.ParseDetails(body)
 	d.unknown = slices.DeleteFunc(d.unknown, provision.IsDetailField)
 	return d, append(faults, ofDetails...).AsError()
-}
-
-// parseLeniently is like parseNewDevice, but ignores invalid attributes or an invalid position with a warning, because
-// releases before 0.5.0 ignored these fields.
-func parseLeniently(b backend.Backend, body []byte) (d newDevice, warnings []string, err error) {
-	fields, err := platform.ParseFragments(body)
-	var ignored []string
-	for _, names := range [][]string{{"attributes"}, {"latitude", "longitude"}} {
-		own := slices.DeleteFunc(slices.Clone(fields), func(f platform.Fragment) bool { return !slices.Contains(names, f.Name) })
-		_, faults := provision.ParseDetails(own.Append(nil))
-		if len(faults) == 0 {
-			continue
-		}
-		warnings = append(warnings, fmt.Sprintf("The device was added without its %s. %s: %s.", strings.Join(names, " and "), faults[0].Name, faults[0].Reason))
-		for _, f := range own {
-			ignored = append(ignored, f.Name)
-		}
-	}
-	if err == nil && len(ignored) > 0 {
-		body = fields.Without(ignored...).Append(nil)
-	}
-	d, err = parseNewDevice(b, body)
-	d.unknown = append(d.unknown, ignored...)
-	return d, warnings, err
-}
-
-// withWarnings adds the field "warnings" to a JSON object, unless there are none.
-func withWarnings(object []byte, warnings []string) []byte {
-	if len(warnings) == 0 {
-		return object
-	}
-	list, _ := json.Marshal(warnings) // strings always encode
-	return slices.Concat(jsontext.AppendMember(object[:len(object)-1], "warnings"), list, []byte("}"))
 }
 
 // storeDetails stores the attributes and the position of a device that has just been added.

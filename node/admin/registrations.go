@@ -92,7 +92,7 @@ func registrationAnswer(status int, g *backend.Registration, unknown ...string) 
 
 // shownBeside are the members of an answer that are no fields: a client may send back what
 // it read.
-var shownBeside = []string{"id", "lastUpdated", "suspended", "unknownMembers", "warnings"}
+var shownBeside = []string{"id", "lastUpdated", "suspended", "unknownMembers"}
 
 func (s *site) listRegistrations(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
 	list, err := s.in(r).Registrations(r.Context(), g.page())
@@ -119,7 +119,7 @@ func (s *site) registerDevice(w http.ResponseWriter, r *http.Request) (answer, e
 		return answer{}, err
 	}
 	b := s.in(r)
-	d, warnings, err := parseLeniently(b, body)
+	d, err := parseNewDevice(b, body)
 	if err != nil {
 		return answer{}, backend.RefuseFaults(err)
 	}
@@ -135,7 +135,6 @@ func (s *site) registerDevice(w http.ResponseWriter, r *http.Request) (answer, e
 		return answer{}, err
 	}
 	a := registrationAnswer(http.StatusCreated, &g, d.unknown...)
-	a.body = withWarnings(a.body, warnings)
 	a.location = baseOf(r) + platform.RegistrationAddress(id.String())
 	return a, nil
 }

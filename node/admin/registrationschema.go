@@ -41,7 +41,6 @@ func registrationSchemas() (created, change, shown *schema) {
 		"id": {"type": "string", "description": "The ID of the device's managed object."},
 		"lastUpdated": {"type": "string", "format": "date-time"},
 		"suspended": {"type": "boolean"},
-		"warnings": {"type": "array", "items": {"type": "string"}, "description": "Why the attributes or the position of a new device were ignored."},
 		"unknownMembers": {"type": "array", "items": {"type": "string"}, "description": "The fields of the request that were ignored."}}}`)
 	maps.Copy(shown.tree["properties"].(tree), fields)
 	return created, change, shown

@@ -54,10 +54,9 @@ func TestDeviceIsAddedWithDetails(t *testing.T) {
 		`"attributes":{"a":7}`: "must be a string", `"attributes":{"a b":"c"}`: "invalid name",
 		`"attributes":{"a":"` + strings.Repeat("x", 129) + `"}`: "129 bytes",
 	} {
-		if dry, real := add(200, "?dryRun=true", fields), add(201, "", fields); !strings.Contains(dry, want) || !strings.Contains(real, want) {
+		if dry, real := add(200, "?dryRun=true", fields), add(422, "", fields); !strings.Contains(dry, want) || !strings.Contains(real, want) {
 			t.Errorf("%s gives %s and %s", fields, dry, real)
 		}
-		n.runCommand(t, "devices", "remove", "n2") // it was added with a warning
 	}
 	if got := add(201, "", `"attributes":{"a":"1","b":null},"latitude":0,"longitude":7.5`); strings.Contains(got, "unknownMembers") {
 		t.Error(got)

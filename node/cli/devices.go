@@ -135,9 +135,6 @@ func (p *people) addDevice(psk string) error {
 		member(name, made[i])
 	}
 	body = append(body, '}')
-	if _, faults := provision.ParseDetails(body); len(faults) > 0 { // the server would add the device without them
-		return fmt.Errorf("the device was not added: %s: %s", faults[0].Name, faults[0].Reason)
-	}
 	response, err := p.api.do(http.MethodPost, platform.RegistrationsPath, body)
 	if err != nil {
 		return err

@@ -291,9 +291,6 @@ func registerDevice(v *web.Visit) (string, error) {
 		Method: http.MethodPost, Path: platform.RegistrationsPath,
 		Body: withDetails(v, registrationBody(v.PostFormValue, v.Site.Devices(web.HostOf(v.Host)).CoAPS)),
 	}
-	if _, faults := provision.ParseDetails([]byte(prose.EncodeJSON(request.Body))); len(faults) > 0 { // the API would only warn
-		return "", web.InvalidInput("%s: %s.", faults[0].Name, faults[0].Reason)
-	}
 	answer, err := request.Send(v, v.PostFormValue("once"))
 	if err != nil {
 		return "", err
