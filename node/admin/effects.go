@@ -12,12 +12,20 @@ import (
 	"dormouse/node/internal/dataout/coverage"
 )
 
+// maxPlanBytes is enough for a plan that replaces all groups of a tenant. A plan cannot be divided among several
+// requests, because its changes take effect together.
+const maxPlanBytes = 32 << 20
+
 // EffectRoutes returns the API route that tells what planned changes would do to stored selections of devices.
 func EffectRoutes(service coverage.API) RouteSet {
 	const example = `{"items":[{"kind":"rules","name":"battery","selector":"group:North"}]}`
 	preview := func(w http.ResponseWriter, r *http.Request) (answer, error) {
+		body, err := readBodyUpTo(w, r, maxPlanBytes)
+		if err != nil {
+			return answer{}, err
+		}
 		var plan configcheck.Plan
-		err := readStrictJSON(w, r, example, &plan)
+		err = decodeStrictJSON(body, example, &plan)
 		if err != nil {
 			return answer{}, err
 		}

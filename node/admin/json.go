@@ -62,10 +62,15 @@ func readStrictJSON(w http.ResponseWriter, r *http.Request, example string, into
 	if err != nil {
 		return err
 	}
+	return decodeStrictJSON(body, example, into)
+}
+
+// decodeStrictJSON is readStrictJSON for a body that has been read.
+func decodeStrictJSON(body []byte, example string, into any) (err error) {
 	if err := unmarshalStrict(body, into); err != nil {
 		return backend.Refuse(backend.ErrUnprocessable, "The request body must be JSON in the form %s: %s.", example, explainJSONError(err))
 	}
-	if bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) {
+	if len(body) <= platform.MaxBody && bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) {
 		_, err = platform.ParseFragments(body) // rejects a repeated field, trailing text and deep nesting
 	}
 	return err

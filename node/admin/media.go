@@ -82,6 +82,11 @@ func contentType(r *http.Request, name string) string {
 
 // readBody reads a JSON body of at most platform.MaxBody bytes.
 func readBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
+	return readBodyUpTo(w, r, platform.MaxBody)
+}
+
+// readBodyUpTo reads a JSON body of at most limit bytes.
+func readBodyUpTo(w http.ResponseWriter, r *http.Request, limit int) ([]byte, error) {
 	kind, params, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	if err != nil || (kind != "application/json" && !isVendor(kind)) {
 		return nil, backend.Refuse(backend.ErrMediaType, "The Content-Type must be application/json, not %q.", r.Header.Get("Content-Type"))
@@ -89,15 +94,15 @@ func readBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	if set := params["charset"]; set != "" && !strings.EqualFold(set, "utf-8") {
 		return nil, backend.Refuse(backend.ErrMediaType, "The charset of the request body must be UTF-8, not %q.", set)
 	}
-	from, err := decompressBody(r, http.MaxBytesReader(w, r.Body, platform.MaxBody), platform.MaxBody)
+	from, err := decompressBody(r, http.MaxBytesReader(w, r.Body, int64(limit)), limit)
 	if err != nil {
 		return nil, err
 	}
 	body, err := io.ReadAll(from)
 	var large *http.MaxBytesError
 	switch {
-	case errors.As(err, &large), len(body) > platform.MaxBody:
-		return nil, backend.Refuse(backend.ErrTooLarge, "The request body must not be larger than %d bytes.", platform.MaxBody)
+	case errors.As(err, &large), len(body) > limit:
+		return nil, backend.Refuse(backend.ErrTooLarge, "The request body must not be larger than %d bytes.", limit)
 	case err != nil:
 		return nil, backend.Refuse(backend.ErrBadRequest, "The request body could not be read completely.")
 	}
