@@ -14,7 +14,7 @@ import (
 
 // filterKeys lists the search keys that a decoder's device filter may use. These keys describe what a
 // device is. All other keys describe the device's state, which changes frequently.
-var filterKeys = []words.Key{words.Free, words.Group, words.Type, words.Hardware, words.Revision, words.Firmware, words.Cell}
+var filterKeys = []words.Key{words.Free, words.Endpoint, words.Group, words.Type, words.Hardware, words.Revision, words.Firmware, words.Cell}
 
 // parseFilter parses the device filter of a decoder. It rejects a filter that is empty, has a sort
 // order, or uses a key that is not in filterKeys.
@@ -26,7 +26,7 @@ func parseFilter(text string) (*words.Search, error) {
 	case len(s.Unknown) > 0:
 		return nil, errors.New(s.Unknown[0].Text)
 	case s.Sorted, len(s.Words) == 0, slices.ContainsFunc(s.Words, func(w words.Word) bool { return !slices.Contains(filterKeys, w.Key) }):
-		return nil, errors.New("the filter of a decoder can select devices only by name, or with the keys hw, hwrev, fw, type, group and cell")
+		return nil, errors.New("the filter of a decoder can select devices only by name, or with the keys endpoint, hw, hwrev, fw, type, group and cell")
 	}
 	return &s, s.CheckFreeWords(text)
 }

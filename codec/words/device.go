@@ -3,6 +3,7 @@ package words
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"dormouse/codec/ids"
@@ -93,6 +94,8 @@ func (v *Value) holds(w *Word, d *Device, groups Groups, now time.Time) bool {
 		return v.matchesAttribute(w.Attribute, d)
 	case Free:
 		return Begins(d.Name, v.Text) || Begins(d.Endpoint, v.Text) || Begins(d.Serial, v.Text)
+	case Endpoint:
+		return d.Endpoint == v.Text || v.Open && strings.HasPrefix(d.Endpoint, v.Text)
 	case State:
 		return d.State == v.Place
 	case Group:

@@ -14,7 +14,8 @@
 // name or serial number. Text before a colon is treated as a key only if it is a known key or a near
 // misspelling of one, because endpoint names also contain colons. A resource path used as a key tests
 // the resource's last known value, as in /3/0/9:<20. The key attr.NAME tests one of the
-// device's attributes, and the key attr looks for a text in all of them.
+// device's attributes, and the key attr looks for a text in all of them. The key endpoint compares the
+// whole endpoint name, including its letter case.
 //
 // Parse fails only if a filter exceeds the limits. An invalid term is listed in Search.Unknown with a
 // suggestion, and is left out of the search. Matching reads nothing but the given Device, and never

@@ -100,6 +100,8 @@ func wordLevel(s *Search) format.Level {
 
 func (v *Value) level(key Key) format.Level {
 	switch {
+	case key == Endpoint:
+		return format.Eighth
 	case key == PreSharedKey, key == Refused && !v.Open && AllCauses[v.Place] == endedKey:
 		return format.Seventh
 	case key == Attribute:

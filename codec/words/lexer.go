@@ -23,6 +23,9 @@ func (t text) typed() string {
 	return t.said
 }
 
+// isMissing reports whether t is only the gap that a stray comma or colon leaves in a term with the given key.
+func (t text) isMissing(key Key) bool { return t.said == "" && (key == Free || !t.quoted) && !t.star }
+
 // token is one term of a search filter, split into its negation, key and values.
 type token struct {
 	typed  string // the term exactly as it was typed

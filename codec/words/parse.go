@@ -56,7 +56,7 @@ func (s *Search) addTerm(t *token) {
 		w.Attribute = attributeOfKey(t.key)
 	}
 	for _, said := range t.values {
-		if said.said == "" && (key == Free || !said.quoted) && !said.star { // ignore the empty value left by a stray comma or colon
+		if said.isMissing(key) {
 			continue
 		}
 		var v Value
@@ -174,7 +174,7 @@ func cutCondition(t *token) *Unknown {
 // examples holds a sample term for each key, for use in error messages.
 var examples = [keys]string{State: "state:late", Group: "group:Harbour", Type: "type:c8y_lwm2m", Cell: "cell:262-01-4711", Node: "node:n1",
 	Firmware: "fw:<4.2", Hardware: "hw:M200", Revision: "hwrev:C", Battery: "battery:<10", Seen: "seen:>2d", Waiting: "waiting:>0", Alarm: "alarm:major", Refused: "refused:wrong_key", Desired: "desired:drifted",
-	Attribute: "attr.customer:0047*", PreSharedKey: "key:old", sorted: "sort:name"}
+	Attribute: "attr.customer:0047*", PreSharedKey: "key:old", Endpoint: "endpoint:meter-7", sorted: "sort:name"}
 
 // read parses t as the value of a search term with the given key. For an invalid value, the result why is an
 // error message, and the result suggest may hold the value that was probably meant.
@@ -250,7 +250,9 @@ func cutOperator(key Key, said string) (op Op, rest string, ok bool) {
 	return Equal, said, key != Firmware && !strings.ContainsAny(sign, "<>=") // a name may begin with the other symbols
 }
 
-func takesStar(k Key) bool { return k <= Hardware && k != State || k == Revision || k == Attribute }
+func takesStar(k Key) bool {
+	return k <= Hardware && k != State || k == Revision || k == Attribute || k == Endpoint
+}
 
 // choose returns the index of the user's input in list, ignoring case, hyphens, underscores and spaces. If
 // the input is not in list, ok is false and the result suggest is the most similar entry, if any.

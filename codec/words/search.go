@@ -31,6 +31,9 @@ type Search struct {
 	// Purpose determines whether the search is rejected if it names a group that does not exist. String
 	// does not include this field.
 	Purpose Purpose
+	// Current makes the first page wait until the statuses of all devices have been read again, if the filter tests
+	// them. Otherwise, they may be minutes old. String does not include this field.
+	Current bool
 	// NamesOnly requests only the ID, the name and the endpoint name of each matching device.
 	NamesOnly bool
 	// WithAttributes requests the attributes of each matching device, even if NamesOnly is set.
@@ -105,6 +108,7 @@ const (
 	LastValue    // typed as a resource path; uses the highest bit of Needs
 	Attribute    // typed as attr.NAME or attr; shares the bit of Free in Needs
 	PreSharedKey // the state of the device's keys; shares the bit of Desired in Needs
+	Endpoint     // the exact endpoint name; shares the bit of Free in Needs
 	sorted       // the sort: term, which is not a condition
 	keys
 )
@@ -112,12 +116,15 @@ const (
 // names holds the name of each key as it is typed in a search filter.
 var names = [keys]string{State: "state", Group: "group", Type: "type", Cell: "cell", Node: "node", Firmware: "fw", Hardware: "hw",
 	Battery: "battery", Seen: "seen", Waiting: "waiting", Alarm: "alarm", Refused: "refused", Revision: "hwrev", Desired: "desired",
-	Attribute: "attr", PreSharedKey: "key", sorted: "sort"}
+	Attribute: "attr", PreSharedKey: "key", Endpoint: "endpoint", sorted: "sort"}
 
 // keyNames lists the names of all search keys that a user can type, such as "state" and "group".
-var keyNames = slices.Concat(names[State:LastValue], names[sorted:])
+var keyNames = slices.Concat(names[State:LastValue], names[Endpoint:])
 
 func (k Key) String() string { return names[k] }
+
+// IsName reports whether the key selects devices by their names.
+func (k Key) IsName() bool { return k == Free || k == Endpoint }
 
 // Order is the sort order of a device list.
 type Order uint8
@@ -189,10 +196,15 @@ type Needs uint16
 // Has reports whether the set contains the key k.
 func (n Needs) Has(k Key) bool { return n&k.need() != 0 }
 
-// need returns the bit of a key in Needs. Free and Attribute both need the texts that belong to one device alone.
+// HasStatus reports whether the set contains a key whose result changes with a device's messages, or with their absence.
+func (n Needs) HasStatus() bool {
+	return slices.ContainsFunc([]Key{State, Waiting, Battery, Seen, Alarm, Refused, Desired}, n.Has)
+}
+
+// need returns the bit of a key in Needs. Free, Attribute and Endpoint all need the texts that belong to one device alone.
 func (k Key) need() Needs {
 	switch k {
-	case Attribute:
+	case Attribute, Endpoint:
 		k = Free
 	case PreSharedKey:
 		k = Desired

@@ -74,7 +74,7 @@ func ruleSchema[T any](name string) *schema {
 	const limit = `The threshold: a number, or a reference to a field of the device's managed object, such as ` +
 		`{"field": "limits.warm", "default": 8}.`
 	return schemaOf[T](name, notes{
-		"filter": "A search filter that selects the rule's devices. It may contain device names and the terms group:, type:, hw:, hwrev:, " +
+		"filter": "A search filter that selects the rule's devices. It may contain device names and the terms endpoint:, group:, type:, hw:, hwrev:, " +
 			"fw: and cell:. By default, the rule applies to all devices that have registered the LwM2M object.",
 		"path": "The path of the resource to evaluate. If the instance ID is *, each instance is evaluated separately.",
 		"field": "A field, such as log[].litres, that a script or a built-in decoder extracts from the " +

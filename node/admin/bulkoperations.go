@@ -139,7 +139,7 @@ func (b bulkOperations) create(s *site, w http.ResponseWriter, r *http.Request) 
 	if err != nil {
 		return answer{}, err
 	}
-	warnings, err := s.checkExclusions(r, wanted.Selection.Filter)
+	warnings, err := s.confirmSelection(r, wanted.Selection.Filter)
 	if err != nil {
 		return answer{}, err
 	}

@@ -13,6 +13,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/exclusions"
 )
 
 // campaignHandlers holds the HTTP handlers of the campaign routes. Unlike most routes, these do not have
@@ -188,10 +189,7 @@ func (h campaignHandlers) preview(w http.ResponseWriter, r *http.Request) (answe
 			return answer{}, backend.RefuseField(backend.ErrBadRequest, "draft", "%.40q is not the ID of a campaign.", text)
 		}
 	}
-	warnings, err := h.site.checkExclusions(r, filtersOf(&plan)...)
-	if err != nil && draft == 0 { // a stored draft can be started, so it must have a preview
-		return answer{}, err
-	}
+	warnings := h.site.reviewSelection(r, filtersOf(&plan)...).Warnings
 	preview, err := h.of(r).Preview(r.Context(), plan, draft)
 	preview.Warnings = slices.Insert(preview.Warnings, 0, warnings...)
 	return jsonAnswer("campaignpreview", preview, err)
@@ -206,10 +204,7 @@ func (h campaignHandlers) create(w http.ResponseWriter, r *http.Request) (answer
 	if err != nil {
 		return answer{}, err
 	}
-	warnings, err := h.site.checkExclusions(r, filtersOf(&plan)...)
-	if err != nil {
-		return answer{}, err
-	}
+	warnings := h.site.reviewSelection(r, filtersOf(&plan)...).Warnings
 	made, err := h.of(r).Create(r.Context(), callerOf(r), plan, key)
 	if err != nil {
 		return answer{}, err
@@ -291,7 +286,7 @@ func (h campaignHandlers) checkDraftChange(r *http.Request, was *campaign.Plan, 
 	if err != nil || slices.Equal(filtersOf(was), filtersOf(&wanted)) {
 		return nil, err
 	}
-	return h.site.checkExclusions(r, filtersOf(&wanted)...)
+	return h.site.reviewSelection(r, filtersOf(&wanted)...).Warnings, nil
 }
 
 func (h campaignHandlers) remove(_ http.ResponseWriter, r *http.Request, c campaign.Campaign) (answer, error) {
@@ -360,16 +355,26 @@ func (h campaignHandlers) actionHandler(activity string, do campaignAction) hand
 	})
 }
 
-// start starts a draft, and warns about the exclusions in its plan that spare no device at that moment.
+// start starts a draft. The request must confirm the filters of the plan that are doubtful at that moment.
 func (h campaignHandlers) start(w http.ResponseWriter, r *http.Request) (answer, error) {
-	startAndWarn := func(s campaign.Service, ctx context.Context, by *access.Principal, id int64, _ string) (campaign.Campaign, error) {
-		c, err := s.Start(ctx, by, id)
-		if err == nil {
-			c.Warnings = h.site.warnOfExclusions(r, filtersOf(&c.Plan)...)
+	confirmAndStart := func(s campaign.Service, ctx context.Context, by *access.Principal, id int64, _ string) (campaign.Campaign, error) {
+		c, err := h.current(r)
+		if err != nil {
+			return c, err
 		}
+		var review exclusions.Result
+		if c.State == campaign.Draft {
+			review = h.site.reviewSelection(r, filtersOf(&c.Plan)...)
+		}
+		err = review.RequireConfirmation(ctx)
+		if err != nil {
+			return c, err
+		}
+		c, err = s.Start(ctx, by, id)
+		c.Warnings = review.Warnings
 		return c, err
 	}
-	return h.actionHandler("campaign.started", startAndWarn)(w, r)
+	return h.actionHandler("campaign.started", confirmAndStart)(w, r)
 }
 
 // resume continues a paused campaign. After a restore from a backup, the request must say explicitly that
@@ -422,7 +427,7 @@ func (h campaignHandlers) exclude(w http.ResponseWriter, r *http.Request, id int
 	if err != nil {
 		return answer{}, err
 	}
-	warnings, err := h.site.checkSpared(r, e.Filter)
+	warnings, err := h.site.confirmSpared(r, e.Filter)
 	if err != nil {
 		return answer{}, err
 	}

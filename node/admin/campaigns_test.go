@@ -257,7 +257,7 @@ func TestAuditOfCampaignsNamesWhatWasAsked(t *testing.T) {
 		{"POST", "/stop", `{"reason":"wrong image"}`, "wrong image", "counts"},
 		{"POST", "/exclude", `{"filter":"hw:C"}`, "hw:C", "/exclude"},
 	} {
-		w.want(200, c.method, firstCampaign+c.below, c.body)
+		w.want(200, c.method, firstCampaign+c.below, c.body, "Dormouse-Confirm: unmatched-exclusion")
 		if entry := entries(w)[0]; !strings.Contains(entry, c.has) || !strings.Contains(entry, firstCampaign) || strings.Contains(entry, c.lacks) {
 			t.Errorf("%s %s: %s", c.method, c.below, entry)
 		}

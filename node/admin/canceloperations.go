@@ -46,10 +46,11 @@ func (s *site) cancelOperations(w http.ResponseWriter, r *http.Request) (answer,
 	case len(search.Words) < 2: // the only term is the one added above
 		return answer{}, backend.Refuse(backend.ErrUnprocessable, "No operations were cancelled: the field \"q\" must contain a search filter, as in %s.", cancelExample)
 	}
-	warnings, err := s.checkExclusions(r, wanted.Q)
+	warnings, err := s.confirmSelection(r, wanted.Q)
 	if err != nil {
 		return answer{}, err
 	}
+	search.Current = true
 	c := &canceller{fleet: s.in(r), before: wanted.Before, deadline: time.Now().Add(cancelTime)}
 	more, err := c.run(r.Context(), search.Unsorted())
 	return jsonAnswer("", cancelResponse{backend.Cancelled{Count: c.count.Load(), More: more}, warnings}, err)

@@ -20,15 +20,20 @@ func maySearch(r *http.Request, filters ...string) bool {
 	return callerOf(r).Permissions.Has(access.InventoryRead) && checkFilterPermission(r, filters...) == nil
 }
 
-// checkExclusions returns warnings about the exclusions that spare no device in the filters of an action. It returns
-// an error if such an exclusion is evidently a mistake. The caller must have the permissions to search with the filters.
-func (s *site) checkExclusions(r *http.Request, filters ...string) (warnings []string, err error) {
-	result := exclusions.Check(r.Context(), s.in(r).Find, filters...)
-	return result.Warnings, result.Mistake
+// confirmSelection returns the warnings about the filter of a request that is about to change devices or to export their
+// keys. It returns an error if the filter is doubtful and the request does not confirm it. The caller must have the
+// permissions to search with the filter.
+func (s *site) confirmSelection(r *http.Request, filter string) (warnings []string, err error) {
+	return exclusions.Confirm(r.Context(), s.in(r).Find, filter)
 }
 
-// warnOfExclusions is like checkExclusions for stored filters. It rejects nothing, because a filter may be stored
-// before its devices exist.
+// reviewSelection is like confirmSelection for a request that only prepares an action, and so needs no confirmation.
+func (s *site) reviewSelection(r *http.Request, filters ...string) exclusions.Result {
+	return exclusions.CheckAction(r.Context(), s.in(r).Find, filters...)
+}
+
+// warnOfExclusions returns warnings about the exclusions in stored filters that spare no device. It rejects nothing,
+// because a filter may be stored before its devices exist.
 func (s *site) warnOfExclusions(r *http.Request, filters ...string) []string {
 	if !maySearch(r, filters...) {
 		return nil
@@ -38,13 +43,11 @@ func (s *site) warnOfExclusions(r *http.Request, filters ...string) []string {
 	return exclusions.Check(ctx, s.in(r).Find, filters...).Warnings
 }
 
-// checkSpared is like checkExclusions for a filter that selects the devices to leave alone.
-func (s *site) checkSpared(r *http.Request, filter string) (warnings []string, err error) {
+// confirmSpared is like confirmSelection for a filter that selects the devices to leave alone.
+func (s *site) confirmSpared(r *http.Request, filter string) (warnings []string, err error) {
 	if !maySearch(r, filter) {
 		return nil, nil
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), briefCheck)
-	defer cancel()
-	result := exclusions.CheckSpared(ctx, s.in(r).Find, filter)
-	return result.Warnings, result.Mistake
+	result := exclusions.CheckSpared(r.Context(), s.in(r).Find, filter)
+	return result.Warnings, result.RequireConfirmation(r.Context())
 }

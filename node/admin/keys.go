@@ -6,6 +6,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
+	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/internal/campaigns/keyrotation"
 )
 
@@ -64,6 +65,12 @@ func checkKeySelection(r *http.Request, s keyrotation.Selection) error {
 	if (s.Filter == "") == (s.Endpoint == "") {
 		return backend.Refuse(backend.ErrUnprocessable, "Select the devices with either a filter or an endpointId. The filter * selects all devices.")
 	}
+	if s.Filter != "" {
+		_, err := campaign.ParseFilter(s.Filter) // a filter without a condition would select all devices
+		if err != nil {
+			return err
+		}
+	}
 	return checkFilterPermission(r, s.Filter)
 }
 
@@ -82,7 +89,7 @@ func (h keyHandlers) status(_ http.ResponseWriter, r *http.Request) (answer, err
 	}
 	status, err := h.of(callerOf(r).Tenant).KeyStatus(r.Context(), selection)
 	if err == nil {
-		status.Warnings, err = h.site.checkExclusions(r, selection.Filter)
+		status.Warnings = h.site.reviewSelection(r, selection.Filter).Warnings
 	}
 	return jsonAnswer("", status, err)
 }
@@ -114,7 +121,8 @@ func (h keyHandlers) readChange(w http.ResponseWriter, r *http.Request, request 
 		err = checkKeySelection(r, page.Selection)
 	}
 	if err == nil && page.After == 0 {
-		_, err = h.site.checkExclusions(r, page.Filter) // the status has the warnings
+		// The filter may select keys even if it selects no device, so a doubt always needs a confirmation.
+		err = h.site.reviewSelection(r, page.Filter).RequireConfirmation(r.Context())
 	}
 	return err
 }

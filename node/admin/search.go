@@ -23,7 +23,7 @@ func (s *site) searchRoutes() []route {
 		{id: "findDevices", method: "GET", path: platform.DevicesPath, serve: need(access.InventoryRead, s.findDevices), scope: filtered,
 			summary: "Find and sort devices with a search filter; by default, late devices come " +
 				"first, followed by the others in order of their next check-in", query: "q pageSize cursor withGroups",
-			parameters: []parameter{valuesParameter, withAttributesParameter, strictParameter, looseParameter}, answer: foundDevicesSchema},
+			parameters: []parameter{valuesParameter, withAttributesParameter, strictParameter, forActionParameter, looseParameter}, answer: foundDevicesSchema},
 		{id: "countDevices", method: "GET", path: platform.DevicesPath + "/count", serve: need(access.InventoryRead, s.countDevices), scope: filtered,
 			summary: "Count devices by state, type, firmware, hardware, cell and group", query: "q", answer: deviceCountSchema},
 	})
@@ -37,7 +37,10 @@ var (
 		description: "Includes the attributes of each device, such as its address."}
 	strictParameter = parameter{name: "strict", schema: tree{"type": "boolean"},
 		description: "Rejects a search filter that has an invalid term or names a group that does not exist, as a bulk " +
-			"operation does, and checks its exclusions. Use it if you are going to change the devices that are found."}
+			"operation does, selects by current states, and warns about doubtful terms."}
+	forActionParameter = parameter{name: "forAction", schema: tree{"type": "boolean"},
+		description: "Works like strict, but rejects a doubtful filter with 409 unless the request confirms it. Use it if " +
+			"you are going to change the devices that are found, or to export their keys."}
 	looseParameter = parameter{name: "loose", schema: tree{"type": "boolean"},
 		description: "Looks for the terms without a key anywhere in the names, serial number and attributes of a device, " +
 			"treats ß as ss, and returns the best matches first. It cannot be combined with strict."}
@@ -58,7 +61,7 @@ var (
 		"devices.values": "The last known values, keyed by path, of the resources in the parameter values and in the sort: " +
 			"term. String and opaque values are truncated after 256 bytes. A multiple-instance resource has up " +
 			"to 16 instances instead of value, and is sorted by the lowest of them.",
-		"warnings":  "The exclusions that match no device. Included only with strict, on the first page, if count.exact is true.",
+		"warnings":  "The doubtful terms, such as an exclusion that matches no device. Included only with strict or forAction, on the first page.",
 		"resources": "The names of the resources in devices.values.",
 		"cursor": "The cursor for the next page. Omitted on the last page. A page with " +
 			"fewer devices than requested is not necessarily the last.",
@@ -84,14 +87,17 @@ var (
 func (s *site) findDevices(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	search := q.permittedSearch(r)
-	if q.bool("strict") && q.err == nil {
+	isForAction := q.bool("forAction")
+	isStrict := q.bool("strict") || isForAction
+	if isStrict && q.err == nil {
 		search, q.err = groupnames.ParseSelection("Correct the filter first: ", q.text("q"))
+		search.Current = true
 	}
 	search.WithValues = q.resources("values")
 	search.WithGroups = q.bool("withGroups")
 	search.WithAttributes = q.bool("withAttributes")
 	search.Loose = q.bool("loose")
-	if search.Loose && q.bool("strict") {
+	if search.Loose && isStrict {
 		q.fault("the query parameters \"loose\" and \"strict\" cannot be combined")
 	}
 	size := q.integer("pageSize", defaultDevicePageSize, 1, math.MaxInt64)
@@ -106,8 +112,12 @@ func (s *site) findDevices(_ http.ResponseWriter, r *http.Request) (answer, erro
 		return answer{}, backend.Refuse(backend.ErrForbidden, "Showing or sorting by the resource values of devices requires the permission %s.", access.DataRead)
 	}
 	found, err := s.in(r).Find(r.Context(), search, page)
-	if err == nil && search.Purpose == words.ToAct && page.Cursor == "" && found.None() {
-		found.Warnings, err = s.checkExclusions(r, q.text("q"))
+	switch {
+	case err != nil || page.Cursor != "":
+	case isForAction:
+		found.Warnings, err = s.confirmSelection(r, q.text("q"))
+	case isStrict && found.None():
+		found.Warnings = s.reviewSelection(r, q.text("q")).Warnings
 	}
 	a, err := jsonAnswer(mediaFound, found, err)
 	if n := len(found.Devices); n > 1 && len(a.body) > maxPageBytes {

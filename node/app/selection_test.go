@@ -87,20 +87,13 @@ func TestSelectionsWithoutEffectAreReported(t *testing.T) {
 		status             int
 		method, path, body string
 	}{
-		{http.StatusCreated, "POST", platform.BulkOperationsPath, bulk},
 		{http.StatusCreated, "POST", campaign.Path, plan},
 		{http.StatusOK, "POST", campaign.Path + "/preview", plan},
 		{http.StatusOK, "PUT", draft, `{"requires":%q}`},
-		{http.StatusOK, "POST", backend.CancelOperationsPath, `{"q":%q}`},
 	} {
-		for _, filter := range []string{"-North/Harbour", `-"group:Harbour"`} {
-			d.wantAnswer(rejected, r.method, r.path, fmt.Sprintf(r.body, filter), "excludes no device")
-		}
 		d.wantAnswer(r.status, r.method, r.path, fmt.Sprintf(r.body, "-hw:M20O"), warning)
 	}
-	d.wantAnswer(rejected, "GET", platform.DevicesPath+"?strict=true&q=-Harbour", "", "group:Harbour")
 	d.wantAnswer(http.StatusOK, "GET", platform.DevicesPath+"?strict=true&q=-hw:M20O", "", warning)
-	d.wantAnswer(rejected, "POST", draft+"/exclude", `{"filter":"Harbour"}`, "group:Harbour")
 	d.wantAnswer(http.StatusOK, "POST", alarmrules.PreviewPath, rule, warning)
 	d.wantAnswer(http.StatusCreated, "POST", alarmrules.Path, rule, warning)
 	f := newFormFiller(t, d.node, "admin", apptest.AdminPassword)
@@ -108,10 +101,8 @@ func TestSelectionsWithoutEffectAreReported(t *testing.T) {
 	f.open("/ui/bulk/change?kind=delete&q=-hw:M20O", warning)
 	f.open("/ui/devices/keep?q=-hw:M20O&value/3/0/15=UTC&preview", warning)
 	f.open("/ui/firmware/campaigns/1/start", warning)
-	f.post("/ui/firmware/campaigns/1/exclude", "do=exclude&filter=hw:X", "The exclusion was added, but check its filter.")
-	d.command(cli.Done, "campaigns exclude 1 --filter hw:M20O", warning)
-	d.command(cli.Done, "campaigns start 1", warning)
-	d.command(cli.Done, "bulk run --filter=-hw:M20O read /3/0/0", warning)
+	d.command(cli.Done, "devices export --filter=-hw:M20O", warning)
+	d.command(cli.Done, "credentials status --filter=-hw:M20O", warning)
 
 	forOneDevice := strings.NewReplacer(`"c8y_Command"`, `"deviceId":"7","c8y_Command"`)
 	for path, body := range map[string]string{platform.BulkOperationsPath: bulk, campaign.Path: plan} {

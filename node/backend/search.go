@@ -31,7 +31,11 @@ type Found struct {
 	Gaps
 
 	Resources []Resource `json:"resources,omitempty"` // describes the resources in FoundDevice.Values
-	Warnings  []string   `json:"warnings,omitempty"`  // names the exclusions of a strict search that match no device
+	Warnings  []string   `json:"warnings,omitempty"`  // names the doubtful terms of a strict search
+
+	// NamedGroups has the groups that each group value of the filter refers to, without their subgroups. It is set only
+	// for the purpose words.ToAct.
+	NamedGroups words.Groups `json:"-"`
 }
 
 // FoundCount is the number of devices that match a search, across all pages.

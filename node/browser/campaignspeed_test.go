@@ -74,7 +74,7 @@ func TestCampaignTimes(t *testing.T) {
 	})
 	step("create, start and select", func() {
 		steer(api.CreateCampaign(t.Context(), plan, ""))
-		steer(api.StartCampaign(t.Context(), c.ID))
+		steer(api.StartCampaign(client.Confirm(t.Context(), "unmatched-exclusion"), c.ID))
 		await(func() bool { return !c.Selecting && c.Counts.Total > 0 })
 	})
 	if c.Counts.Total != int64(devices) {

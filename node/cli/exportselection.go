@@ -27,12 +27,15 @@ func (s *exportSelection) flags(f *flagSet) {
 
 func (s exportSelection) isSet() bool { return s != exportSelection{} }
 
-// search returns the filter that combines both flags, and warns about exclusions that match no device.
-func (s exportSelection) search(inv *invocation) (search words.Search, err error) {
+// parse returns the filter that combines both flags.
+func (s exportSelection) parse(inv *invocation) (search words.Search, err error) {
 	if s.filter != "" {
 		search, err = words.ParseSelection(s.filter)
 		if err != nil {
 			return search, wrong("--filter: %v", err)
+		}
+		if len(search.Words) == 0 {
+			return search, wrong("--filter must contain a condition; '*' selects all devices")
 		}
 	}
 	if s.group != "" {
@@ -43,14 +46,33 @@ func (s exportSelection) search(inv *invocation) (search words.Search, err error
 		inGroup, _ := words.Parse("groupid:" + group.ID)
 		search.Words = append(search.Words, inGroup.Words...)
 	}
-	if s.filter == "" {
-		return search, nil
+	return search, nil
+}
+
+// search is like parse, and also warns about doubtful terms.
+func (s exportSelection) search(inv *invocation) (words.Search, error) {
+	search, err := s.parse(inv)
+	if err != nil || s.filter == "" {
+		return search, err
 	}
 	var found backend.Found
 	query := url.Values{"q": {s.filter}, "pageSize": {"1"}, "strict": {"true"}}
 	err = inv.ask(http.MethodGet, platform.DevicesPath+"?"+query.Encode(), nil, &found)
 	inv.printWarnings(found.Warnings)
 	return search, err
+}
+
+// confirm lets the node reject a doubtful filter that the user has not confirmed.
+func (s exportSelection) confirm(inv *invocation) error {
+	if s.filter == "" {
+		return nil
+	}
+	search, err := s.parse(inv)
+	if err != nil {
+		return err
+	}
+	query := url.Values{"q": {search.String()}, "pageSize": {"1"}, "forAction": {"true"}}
+	return inv.ask(http.MethodGet, platform.DevicesPath+"?"+query.Encode(), nil, nil)
 }
 
 // devices returns the IDs and the endpoint names of the selected devices. It fails if there are none.
@@ -80,6 +102,10 @@ func (s exportSelection) devices(inv *invocation) (ids, endpoints []string, err 
 // exportDevices prints the selected rows of the export of all devices.
 func (s exportSelection) exportDevices(inv *invocation, keys bool) error {
 	if keys {
+		err := s.confirm(inv)
+		if err != nil {
+			return err
+		}
 		s.warnOfMissingKeys(inv)
 	}
 	if !s.isSet() {

@@ -49,8 +49,8 @@ func (t groupTree) distinctNames(groups []ids.Object) (names []string) {
 	return slices.Compact(names)
 }
 
-// resolveGroups returns the group IDs for each group that a search names. If withTree is true, it also
-// returns the whole group tree, which is needed to count devices per group or to show their groups.
+// resolveGroups returns the group IDs for each group that a search names, and the whole group tree. If the search names
+// no group, it loads the tree only if withTree is true.
 func (f *Fleet) resolveGroups(ctx context.Context, s *words.Search, withTree bool) (words.Groups, groupTree, error) {
 	named := s.Needs().Has(words.Group)
 	if !named && !withTree {
@@ -61,10 +61,16 @@ func (f *Fleet) resolveGroups(ctx context.Context, s *words.Search, withTree boo
 		return nil, t, err
 	}
 	groups, err := groupnames.Tree(t).Resolve(s, f.env.FormatLevel())
-	if !withTree {
-		t = nil
-	}
 	return groups, t, err
+}
+
+// namedBy returns the groups that each group value of a search refers to, without their subgroups.
+func (t groupTree) namedBy(s *words.Search) words.Groups {
+	named := words.Groups{}
+	for _, v := range s.GroupValues() {
+		named[v.Name()] = groupnames.Tree(t).Match(&v)
+	}
+	return named
 }
 
 // treeFor loads the tenant's group tree if any of the searches filters by group, and returns nil

@@ -66,6 +66,7 @@ func (f *Fleet) findKeys(ctx context.Context, s keyrotation.Selection, q keyQuer
 		return keyResult{}, err
 	}
 	aboutKeys, others := keyrotation.SplitFilter(search)
+	others.Current = q.After == 0
 	q.Terms += " " + aboutKeys.String()
 	all, err := f.searchAllShards(ctx, others, searchRequest{Keys: &q})
 	all.Keys.keepFirst(q.Limit)
@@ -187,7 +188,7 @@ func (l *searcher) countBootstraps(shard ids.Shard, withBothKeys []ids.Object) e
 
 // matchesUnlisted reports whether a search for text matches an endpoint that has a key, but is not in the inventory yet.
 func (l *searcher) matchesUnlisted(id ids.Endpoint, name string) bool {
-	needsMore := slices.ContainsFunc(l.search.Words, func(w words.Word) bool { return w.Key != words.Free })
+	needsMore := slices.ContainsFunc(l.search.Words, func(w words.Word) bool { return !w.Key.IsName() })
 	if needsMore || l.scope != nil || !l.search.Match(&words.Device{Name: name, Endpoint: name}, nil, l.now) {
 		return false
 	}

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
 	"dormouse/internal/util/publicerror"
+	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/geo"
 	"dormouse/node/internal/grouptable"
@@ -63,6 +64,9 @@ func (f *Fleet) find(ctx context.Context, shards []ids.Shard, s words.Search, p 
 	if err != nil {
 		return found, err
 	}
+	if s.Purpose == words.ToAct {
+		found.NamedGroups = part.tree.namedBy(&s)
+	}
 	found.Gaps = gaps
 	found.AsOf = apiTime(part.AsOf)
 	found.Count = backend.FoundCount{Total: part.Total, Exact: gaps.None()}
@@ -112,11 +116,31 @@ func (f *Fleet) Census(ctx context.Context, s words.Search) (backend.Census, err
 	return all, nil
 }
 
-// searchCluster runs a device search on the leaders of request.Shards, or of all shards if that is nil, and
+// searchCluster is searchOnce, except that it repeats the first page of a search that needs current statuses until each
+// responding node has read them. The later pages then use statuses that are at least as new.
+func (f *Fleet) searchCluster(ctx context.Context, s words.Search, request searchRequest) (searchResult, backend.Gaps, error) {
+	if !s.Current || !s.Needs().HasStatus() || request.After != nil {
+		return f.searchOnce(ctx, s, request)
+	}
+	began := time.Now()
+	for {
+		request.MaxAge = new(time.Since(began)) // a duration does not depend on the other nodes' clocks
+		all, gaps, err := f.searchOnce(ctx, s, request)
+		if err != nil || gaps.Counting == 0 {
+			return all, gaps, err
+		}
+		hasWaited := timing.Sleep(ctx, tableWait)
+		if !hasWaited {
+			return all, gaps, ctx.Err()
+		}
+	}
+}
+
+// searchOnce runs a device search on the leaders of request.Shards, or of all shards if that is nil, and
 // merges the results. It retries once for shards whose leader has changed or did not respond. The result gaps
 // lists the shards that are still missing after that, and counts the shards whose in-memory device tables are
 // not ready.
-func (f *Fleet) searchCluster(ctx context.Context, s words.Search, request searchRequest) (all searchResult, gaps backend.Gaps, err error) {
+func (f *Fleet) searchOnce(ctx context.Context, s words.Search, request searchRequest) (all searchResult, gaps backend.Gaps, err error) {
 	if f.roster == nil {
 		return all, gaps, errors.New("fleet: the device search index is not available")
 	}
@@ -138,7 +162,11 @@ func (f *Fleet) searchCluster(ctx context.Context, s words.Search, request searc
 	} else if request.ByGroup { // the caller has set the tree
 		all.ByGroup = grouptable.Counts{}
 	} else if request.Groups == nil {
-		request.Groups, request.Tree, err = f.resolveGroups(ctx, &s, request.Count || request.WithGroups)
+		needsTree := request.Count || request.WithGroups
+		request.Groups, all.tree, err = f.resolveGroups(ctx, &s, needsTree)
+		if needsTree {
+			request.Tree = all.tree
+		}
 	}
 	if err != nil {
 		return all, gaps, err

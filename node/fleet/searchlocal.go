@@ -30,6 +30,9 @@ type searchRequest struct {
 	Tree   groupTree     `json:"tree,omitempty"`  // all groups, for a census and for WithGroups
 	Wait   time.Duration `json:"wait,omitempty"`  // how long to wait for tables that are being built
 
+	// MaxAge limits how long before the arrival of the request the statuses may have been read. Earlier releases ignore it.
+	MaxAge *time.Duration `json:"maxAge,omitempty"`
+
 	Summary bool `json:"summary,omitempty"` // also collect an overview; requires Count
 
 	ByGroup bool `json:"byGroup,omitempty"` // also count the devices of each group of Tree; from format level 5 on
@@ -70,6 +73,8 @@ type searchResult struct {
 
 	Traffic []trafficrank.Candidate `json:"traffic,omitempty"`
 	Keys    keyResult               `json:"keys,omitzero"`
+
+	tree groupTree // the groups in which the requesting node has looked up the names of the filter
 }
 
 // rankedDevice is a found device with its position in the sort order.
@@ -147,6 +152,9 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 		}
 		if onlyTexts {
 			return f.roster.Texts(ctx, shard, columns&roster.Groups != 0)
+		}
+		if a.MaxAge != nil {
+			return f.roster.SeenSince(ctx, shard, columns, l.now.Add(-*a.MaxAge))
 		}
 		return f.roster.Seen(ctx, shard, columns)
 	}
@@ -408,8 +416,7 @@ func (l *searcher) fillPage() error {
 //   - The table holds only truncated texts for the device.
 //   - The search depends on the device's status, which may be stale in the table.
 func (l *searcher) nameFromTable(id ids.Object) (d backend.FoundDevice, enough bool) {
-	byStatus := []words.Key{words.State, words.Waiting, words.Battery, words.Seen, words.Alarm, words.Refused, words.Desired}
-	if !l.args.NamesOnly || slices.ContainsFunc(byStatus, l.needs.Has) {
+	if !l.args.NamesOnly || l.needs.HasStatus() {
 		return d, false
 	}
 	l.cursor = roster.Cursor{Table: l.tables[l.env.Shards.OfObject(id)]}

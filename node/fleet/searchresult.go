@@ -54,6 +54,7 @@ func (l *searcher) buildResult(r *records) (d backend.FoundDevice, fits bool, er
 	l.device.State = slices.Index(rhythm.States, status.State)
 	l.device.Waiting = d.Waiting
 	l.device.Heard = contact.LastContact
+	l.device.Desired = int(contact.Desired)
 	// Battery unknown, no alarms.
 	l.device.Battery = -1
 	l.device.Alarms = 0

@@ -232,6 +232,9 @@ func (s *Service) planMapping(ctx context.Context, tenant string, object uint16,
 		if _, err := groupnames.ParseSelection("filter: ", a.Filter); err != nil {
 			return m, e, err
 		}
+		if err := words.CheckLevel(a.Filter, s.level()); err != nil {
+			return m, e, err
+		}
 	}
 	if err := s.resolveGroupsOf(ctx, tenant, &m, words.ToStore); err != nil {
 		return m, e, err

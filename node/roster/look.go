@@ -71,6 +71,29 @@ func (r *Roster) Seen(ctx context.Context, shard ids.Shard, columns Columns) (*T
 	}
 }
 
+// SeenSince is like [Roster.Seen], but never returns statuses that were read before the given time. If ctx ends before
+// newer ones have been read, it returns ErrCounting, and the reading continues in the background.
+func (r *Roster) SeenSince(ctx context.Context, shard ids.Shard, columns Columns, since time.Time) (*Table, error) {
+	for {
+		t, err := r.Table(ctx, shard)
+		if err != nil {
+			return nil, deadlineToErrCounting(ctx, err)
+		}
+		if !t.AsOf.Before(since) && t.columns&columns == columns {
+			return t, nil
+		}
+		l := r.startStatusScan(&r.slots[shard], shard, t.columns|columns)
+		select {
+		case <-l.done:
+			if l.err != nil {
+				return nil, l.err
+			}
+		case <-ctx.Done():
+			return nil, ErrCounting
+		}
+	}
+}
+
 // deadlineToErrCounting returns ErrCounting if err was caused by the deadline of ctx, and err otherwise.
 func deadlineToErrCounting(ctx context.Context, err error) error {
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() != nil {

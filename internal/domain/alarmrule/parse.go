@@ -240,7 +240,7 @@ func (d *Definition) checkLevel(i int) error {
 
 // scopeKeys lists the search filter keys that a rule may use to select devices. They describe stable
 // properties of a device, whereas the other keys change with every message or with the alarm itself.
-var scopeKeys = []words.Key{words.Free, words.Group, words.Type, words.Hardware, words.Revision, words.Firmware, words.Cell}
+var scopeKeys = []words.Key{words.Free, words.Endpoint, words.Group, words.Type, words.Hardware, words.Revision, words.Firmware, words.Cell}
 
 // parseFilter parses the search filter that selects a rule's devices. It rejects sort orders and keys
 // that are not in scopeKeys.
@@ -252,7 +252,7 @@ func parseFilter(text string) (s words.Search, err error) {
 	case len(s.Unknown) > 0:
 		return s, errors.New(s.Unknown[0].Text)
 	case s.Sorted, text != "" && len(s.Words) == 0, slices.ContainsFunc(s.Words, func(w words.Word) bool { return !slices.Contains(scopeKeys, w.Key) }):
-		return s, errors.New("the filter of an alarm rule can select devices only by name, or with the keys group, type, hw, hwrev, fw and cell")
+		return s, errors.New("the filter of an alarm rule can select devices only by name, or with the keys endpoint, group, type, hw, hwrev, fw and cell")
 	}
 	return s, s.CheckFreeWords(text)
 }

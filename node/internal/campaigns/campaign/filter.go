@@ -1,8 +1,6 @@
 package campaign
 
 import (
-	"cmp"
-
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
@@ -34,7 +32,7 @@ func checkFilter(member, text string) error {
 	if text == "" {
 		return nil
 	}
-	search, err := ParseFilter(text)
+	_, err := ParseFilter(text)
 	if err != nil {
 		_, sentence := backend.Judge(err)
 		if fields := backend.RejectedFields(err); len(fields) > 0 {
@@ -43,8 +41,7 @@ func checkFilter(member, text string) error {
 		return backend.RefuseField(backend.ErrUnprocessable, member, "%s", sentence)
 	}
 	_, err = words.ParseSelection(text)
-	wordErr := search.CheckFreeWords(text)
-	if err := cmp.Or(wordErr, err); err != nil {
+	if err != nil {
 		return invalid(member, "%v", err)
 	}
 	return nil

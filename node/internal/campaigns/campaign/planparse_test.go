@@ -128,7 +128,7 @@ func TestPlanRefusals(t *testing.T) {
 		`"targets":{"filter":"*","dynamic":true,"every":"10ms"}`: `targets.every: must be at least 1s`,
 		`"targets":{"filter":"firmware:1"}`:                      `targets.filter: "firmware" is not a known filter key; did you mean "fw"?`,
 		`"requires":"-pressure<30"`:                              `requires: "-pressure<30" is not a valid condition`,
-		`"requires":"-region:north"`:                             `requires: "region:north" is not a valid condition`,
+		`"requires":"-region:north"`:                             `requires: "-region:north" is not a valid condition`,
 		`"requires":"hw:A or hw:B"`:                              `requires: "or" is not a valid condition`,
 		`"requires":"sort:name"`:                                 `requires: The search filter must contain at least one condition`,
 		`"canary":{"devices":1001}`:                              `canary.devices: must be from 0 to 1000`,

@@ -113,8 +113,9 @@ func (s Selector) pinGroups(ctx context.Context, search *words.Search) (words.Gr
 type finder func(context.Context, words.Search, backend.Page) (backend.Found, error)
 
 // Search pages through the results of a device search with find, and passes each page of device IDs to
-// the selector's callback.
+// the selector's callback. It selects by the current statuses of the devices.
 func (s Selector) Search(ctx context.Context, find finder, search words.Search) error {
+	search.Current = true
 	for page := (backend.Page{Size: s.pageSize}); ; {
 		list, err := FindWithoutGaps(ctx, find, search, page)
 		if err != nil {

@@ -60,7 +60,7 @@ func (c Client) HowToFinish() string {
 }
 
 // stableTerms are the kinds of search terms whose result changes only through an operator or a firmware update.
-var stableTerms = []words.Key{words.Free, words.Group, words.Type, words.Attribute, words.Firmware, words.Hardware, words.Revision}
+var stableTerms = []words.Key{words.Free, words.Endpoint, words.Group, words.Type, words.Attribute, words.Firmware, words.Hardware, words.Revision}
 
 // isStable reports whether the selections name the same devices before and after a rotation.
 func (c Client) isStable() bool {

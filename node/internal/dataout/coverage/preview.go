@@ -240,7 +240,7 @@ func (p *preview) mayName(s selection) (list []ids.Object, err error) {
 		}
 		return list, nil
 	}
-	i := slices.IndexFunc(s.terms, func(w words.Word) bool { return w.Key == words.Free && !w.Not })
+	i := slices.IndexFunc(s.terms, isNameTerm)
 	if i < 0 {
 		return nil, nil
 	}

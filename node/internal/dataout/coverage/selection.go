@@ -150,16 +150,22 @@ func withSuccessor(it configcheck.Item, old, successor *Device) configcheck.Item
 	if it.Kind == configcheck.Subscriptions {
 		it.Selector = comparison.ReplaceAllStringFunc(it.Selector, func(match string) string { return extendComparison(match, old, successor) })
 	}
-	namesOld := func(v words.Value) bool {
-		return strings.EqualFold(v.Text, old.Endpoint) || strings.EqualFold(v.Text, old.Serial)
-	}
 	return withSearchFilter(it, func(text string) string {
-		return words.EditTerms(text, words.Free, func(values []words.Value) []words.Value {
-			if slices.ContainsFunc(values, namesOld) && !matches(&successor.Device, nil, words.Word{Values: values}) {
-				values = append(values, words.Value{Text: successor.Endpoint})
-			}
-			return values
-		})
+		return withSuccessorInTerms(withSuccessorInTerms(text, words.Free, old, successor), words.Endpoint, old, successor)
+	})
+}
+
+// withSuccessorInTerms adds the new device to each term with the given key that names the old one.
+func withSuccessorInTerms(filter string, key words.Key, old, successor *Device) string {
+	namesOld := func(v words.Value) bool {
+		isName := strings.EqualFold(v.Text, old.Endpoint) || strings.EqualFold(v.Text, old.Serial)
+		return isName && matches(&old.Device, nil, words.Word{Key: key, Values: []words.Value{v}})
+	}
+	return words.EditTerms(filter, key, func(values []words.Value) []words.Value {
+		if slices.ContainsFunc(values, namesOld) && !matches(&successor.Device, nil, words.Word{Key: key, Values: values}) {
+			values = append(values, words.Value{Text: successor.Endpoint})
+		}
+		return values
 	})
 }
 

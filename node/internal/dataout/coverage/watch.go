@@ -181,7 +181,7 @@ func (w *Watch) countPending(ctx context.Context) error {
 	return nil
 }
 
-func isNameTerm(w words.Word) bool { return w.Key == words.Free && !w.Not }
+func isNameTerm(w words.Word) bool { return w.Key.IsName() && !w.Not }
 
 // mayLose reports whether an edit can take its device away from the selection in any tree of groups.
 func (s selection) mayLose(e edit) bool {

@@ -59,6 +59,9 @@ func (s *Service) parse(ctx context.Context, members platform.Fragments, name st
 		if _, err := groupnames.ParseSelection("filter: ", record.Rule.Filter); err != nil {
 			return record, err
 		}
+		if err := words.CheckLevel(scope.String(), s.env.FormatLevel()); err != nil {
+			return record, err
+		}
 		scope.Purpose = words.ToStore
 	}
 	groups, err := s.ResolveGroups(ctx, s.tenant, scope)

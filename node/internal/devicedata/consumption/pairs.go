@@ -12,7 +12,7 @@ import (
 // then lacks a part of the period. A query that names its devices asks only about those.
 func (c *computation) flagUnpaired(d *DeviceResults) {
 	terms := c.query.Search.Words
-	hasOnlyNames := len(terms) > 0 && !slices.ContainsFunc(terms, func(w words.Word) bool { return w.Key != words.Free || w.Not })
+	hasOnlyNames := len(terms) > 0 && !slices.ContainsFunc(terms, func(w words.Word) bool { return !w.Key.IsName() || w.Not })
 	if d.Predecessor|d.Successor == 0 || c.query.Source != 0 || hasOnlyNames {
 		return
 	}

@@ -24,7 +24,7 @@ var ruleFields = map[string]forms.FieldSpec{
 	"filter": {
 		Label: "Devices", Placeholder: "all",
 		Hint: "Device names or a search filter, such as group:Harbour. " +
-			"You can also filter by type, hw, hwrev, fw and cell.",
+			"You can also filter by endpoint, type, hw, hwrev, fw and cell.",
 	},
 	"path": {
 		Label: "Resource",

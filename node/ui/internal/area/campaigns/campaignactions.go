@@ -348,16 +348,6 @@ func excludeFromCampaign(v *web.Visit) (forms.APIChange, error) {
 	return forms.APIChange{
 		Method: http.MethodPost, Path: campaignPath(v) + "/exclude",
 		Body: map[string]any{"filter": v.FormText("filter")},
-		OnAnswer: func(answer []byte) (string, error) {
-			var changed struct{ Warnings []string }
-			err := json.Unmarshal(answer, &changed)
-			if len(changed.Warnings) > 0 {
-				err = &web.Error{
-					Status:  http.StatusAccepted,
-					Message: "The exclusion was added, but check its filter. " + strings.Join(changed.Warnings, " "),
-				}
-			}
-			return campaignPageAddress(v), err
-		},
+		Next: campaignPageAddress(v),
 	}, nil
 }

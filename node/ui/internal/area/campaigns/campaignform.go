@@ -101,7 +101,9 @@ func startNewCampaign(v *web.Visit) (string, error) {
 		nil); err != nil {
 		refusal := *web.AsError(err)
 		refusal.Message = "The campaign was saved, but could not be started. " + refusal.Message
-		refusal.Body = "" // without field errors, the form shows this message instead of "Nothing was saved"
+		if len(refusal.Unconfirmed()) == 0 {
+			refusal.Body = "" // without field errors, the form shows this message instead of "Nothing was saved"
+		}
 		return "", &refusal
 	}
 	return address, nil

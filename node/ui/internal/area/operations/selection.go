@@ -141,6 +141,11 @@ func changeSelection(v *web.Visit) (next string, err error) {
 	if err := forms.CheckTypedCount(v); err != nil {
 		return "", err
 	}
+	if !forms.WantsCommand(v) {
+		if err := deviceselection.Confirm(v); err != nil {
+			return "", err
+		}
+	}
 	group := ""
 	next = pageurl.Devices(v.URL.Query().Get("q"))
 	if c.kind == "group" || c.kind == "ungroup" {

@@ -126,6 +126,16 @@ func (p *Selection) readFiltered(v *web.Visit, limit int) (err error) {
 	return err
 }
 
+// Confirm returns the API's error if the devices of a posted form were selected by a doubtful filter that the user has
+// not confirmed. A form needs it if it changes the devices one by one, so that the API never sees the filter.
+func Confirm(v *web.Visit) error {
+	params := v.URL.Query()
+	if params.Has("device") || params.Get("q") == "" {
+		return nil
+	}
+	return v.Get(platform.DevicesPath, url.Values{"q": {params.Get("q")}, "pageSize": {"1"}, "forAction": {"true"}}, new(backend.Found))
+}
+
 func (p *Selection) add(id, name string) {
 	p.IDs = append(p.IDs, id)
 	p.Devices = append(p.Devices, web.Link{Name: name, Address: pageurl.Device(id, "")})

@@ -1,0 +1,91 @@
+package app_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
+	"dormouse/node/app/apptest"
+	"dormouse/node/backend"
+	"dormouse/node/cli"
+	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/campaigns/keyrotation"
+	"dormouse/node/internal/configcheck"
+	"dormouse/node/internal/exclusions"
+)
+
+const readManufacturer = `"operationPrototype":{"c8y_Command":{"text":"read /3/0/0"}}`
+
+func TestDoubtfulSelectionsNeedAConfirmation(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	d := newDistricts(t)
+	const code = exclusions.UnmatchedExclusion
+	draft := campaign.Path + "/" + d.post(campaign.Path, `{"targets":{"filter":"-hw:M20O"},`+readManufacturer+`}`)
+	for _, r := range [][3]string{
+		{"POST", platform.BulkOperationsPath, `{"filter":"-North/Harbour",` + readManufacturer + `}`},
+		{"POST", draft + "/exclude", `{"filter":"Harbour"}`},
+		{"POST", draft + "/start", `{}`},
+		{"POST", backend.CancelOperationsPath, `{"q":"-hw:M20O"}`},
+		{"POST", keyrotation.RotatePath, `{"filter":"-hw:M20O"}`},
+		{"POST", keyrotation.RetirePath, `{"filter":"-hw:M20O"}`},
+		{"GET", platform.DevicesPath + "?forAction=true&q=-hw:M20O", ""},
+	} {
+		d.wantAnswer(http.StatusConflict, r[0], r[1], r[2], `"code":"`+code+`"`)
+		d.do(r[0], r[1], r[2], platform.ConfirmHeader, code)
+	}
+	d.wantAnswer(http.StatusUnprocessableEntity, "POST", keyrotation.RotatePath, `{"filter":"sort:name"}`, "at least one condition")
+
+	const advice = "hw:M20O” currently excludes no device.*--confirm " + code
+	d.command(cli.Failed, "bulk run --yes --filter=-hw:M20O read /3/0/0", advice)
+	d.command(cli.Done, "bulk run --confirm "+code+" --filter=-hw:M20O read /3/0/0", "Devices: 6")
+	d.command(cli.Done, "bulk run --filter=-state:suspended read /3/0/0", "Devices: 6")
+	d.command(cli.Failed, "devices export --keys --filter=-hw:M20O", advice)
+	d.command(cli.Done, "devices export --keys --filter=-hw:M20O --confirm "+code, "securityMode")
+
+	f := newFormFiller(t, d.node, "admin", apptest.AdminPassword)
+	const confirmed = "&confirmed-effect=" + code
+	const suspension = "/ui/bulk/change?kind=suspend&q=s1+-hw:M20O"
+	f.post("/ui/bulk/new?q=-hw:M20O", "do=start&text=read+/3/0/0", "Confirm this change")
+	f.post("/ui/firmware/campaigns/1/exclude", "do=exclude&filter=hw:X", "Confirm this change")
+	f.post(suspension, "do=change", "Confirm this change")
+	d.wantAnswer(http.StatusOK, "GET", platform.DevicesPath+"?strict=true&q=state:suspended", "", `"total":0`)
+	f.post(suspension, "do=change"+confirmed)
+	d.wantAnswer(http.StatusOK, "GET", platform.DevicesPath+"?strict=true&q=state:suspended", "", `"total":1`)
+}
+
+func TestActionsSelectByExactNames(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	d := newDistricts(t)
+	d.command(cli.Done, "devices add n10", "")
+	bulk := func(status int, filter, want string) {
+		t.Helper()
+		d.wantAnswer(status, "POST", platform.BulkOperationsPath, fmt.Sprintf(`{"filter":%q,`+readManufacturer+`}`, filter), want)
+	}
+	d.command(cli.Done, "devices find endpoint:n1,s1", `^NAME.*\nn1 [^\n]*\ns1 [^\n]*\n$`)
+	bulk(http.StatusCreated, "endpoint:n1,s1", `"filter"`)
+	bulk(http.StatusUnprocessableEntity, "name:s1,n1", "not a valid condition")
+	bulk(http.StatusConflict, "s1,n1", "such as “n10”")
+	bulk(http.StatusCreated, "n1*", `"filter"`)
+
+	d.command(cli.Done, "groups add South/Harbour", "")
+	bulk(http.StatusCreated, "group:Harbour", `"filter"`)
+	d.command(cli.Done, "groups assign South/Harbour s1", "")
+	bulk(http.StatusConflict, "group:Harbour", exclusions.AmbiguousName)
+	bulk(http.StatusCreated, "group:North/Harbour", `"filter"`)
+}
+
+func TestPlanOfTheLargestTreeIsPreviewed(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	d := newDistricts(t)
+	var groups []string
+	for i := range 10_000 {
+		groups = append(groups, fmt.Sprintf(`{"id":"%d","name":"%0100d"}`, i+1, i))
+	}
+	d.wantAnswer(http.StatusOK, "POST", configcheck.EffectsPath, `{"groups":[`+strings.Join(groups, ",")+`]}`, "effects")
+}

@@ -1,0 +1,87 @@
+package exclusions
+
+import (
+	"fmt"
+	"slices"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/words"
+	"dormouse/node/backend"
+)
+
+// checkNames examines the terms that include devices by name. It warns about an endpoint name that no device has, and
+// doubts a text without a key that is one device's endpoint name, but selects further devices.
+func (c *checker) checkNames(terms []words.Word) {
+	for i, w := range terms {
+		whole := slices.DeleteFunc(slices.Clone(w.Values), func(v words.Value) bool { return v.Open })
+		if w.Not || !w.Key.IsName() || len(whole) == 0 {
+			continue
+		}
+		named, err := c.search(len(whole), words.Word{Key: words.Endpoint, Values: whole})
+		if isRejected(err) { // the cluster does not know the key endpoint: yet
+			return
+		}
+		for _, v := range whole {
+			exists := slices.ContainsFunc(named.Devices, func(d backend.FoundDevice) bool { return d.Endpoint == v.Text })
+			if w.Key == words.Free && exists {
+				c.checkFurtherMatches(terms, i, v)
+			} else if !exists && w.Key == words.Endpoint && err == nil {
+				c.Warnings = append(c.Warnings, fmt.Sprintf("No device has the endpoint name “%.200s”.", visible(v.Text)))
+			}
+		}
+	}
+}
+
+// checkFurtherMatches doubts the value v of the term at index i if the filter selects a device through that value whose
+// endpoint name the term does not list.
+func (c *checker) checkFurtherMatches(terms []words.Word, i int, v words.Value) {
+	further := slices.Clone(terms)
+	further[i].Values = []words.Value{v}
+	further = append(further, words.Word{Key: words.Endpoint, Not: true, Values: terms[i].Values})
+	found, err := c.search(1, further...)
+	switch {
+	case len(found.Devices) > 0:
+		c.doubt(AmbiguousName, "“%.200s” selects not only the device with that endpoint name, but also %d more, such as “%.200s”.",
+			v.Text, found.Count.Total, found.Devices[0].Endpoint)
+	case err != nil && !isRejected(err):
+		c.doubt(AmbiguousName, "The server could not check whether “%.200s” selects more devices than it names.", v.Text)
+	}
+}
+
+// checkGroupNames doubts each included group name that several groups have, unless one of those groups contains all the
+// devices that the name selects.
+func (c *checker) checkGroupNames(terms []words.Word) {
+	for i, w := range terms {
+		if w.Not || w.Key != words.Group {
+			continue
+		}
+		for _, v := range w.Values {
+			if !v.Open && v.GroupID() == 0 {
+				c.checkGroupName(terms, i, v)
+			}
+		}
+	}
+}
+
+// maxComparedGroups limits the searches for one group name. If more groups have the name, it is doubtful in any case.
+const maxComparedGroups = 8
+
+func (c *checker) checkGroupName(terms []words.Word, i int, v words.Value) {
+	selectedBy := func(v words.Value) (backend.Found, error) {
+		narrowed := slices.Clone(terms)
+		narrowed[i].Values = []words.Value{v}
+		return c.search(1, narrowed...)
+	}
+	all, _ := selectedBy(v) // the result names the groups even if shards are missing
+	groups := all.NamedGroups[v.Name()]
+	if len(groups) < 2 {
+		return
+	}
+	containsAll := func(id ids.Object) bool {
+		part, err := selectedBy(words.GroupByID(id))
+		return err == nil && all.None() && part.Count.Total >= all.Count.Total
+	}
+	if len(groups) > maxComparedGroups || !slices.ContainsFunc(groups, containsAll) {
+		c.doubt(AmbiguousName, "%d groups are named “%.200s”, and the filter selects the devices of all of them.", len(groups), v.Text)
+	}
+}
