@@ -221,15 +221,8 @@ func (s *site) deleteTenant(_ http.ResponseWriter, r *http.Request) (answer, err
 	if err != nil {
 		return answer{}, err
 	}
-	left, err := s.backend(t.ID).Objects(r.Context(), parseQuery("").selection(), backend.Page{Size: 2})
-	if err != nil {
+	if err := s.checkTenantIsEmpty(r.Context(), t.ID); err != nil {
 		return answer{}, err
-	}
-	connector := s.bulk(t.ID).Connector() // which goes with it
-	left.Items = slices.DeleteFunc(left.Items, func(m platform.ManagedObject) bool { return m.ID == connector })
-	if len(left.Items) > 0 {
-		return answer{}, backend.Refuse(backend.ErrConflict, "The tenant %s cannot be deleted because it still has devices or other managed "+
-			"objects. Delete them first, or suspend the tenant instead.", t.ID)
 	}
 	if err := s.bulk(t.ID).Retire(r.Context()); err != nil {
 		return answer{}, err
