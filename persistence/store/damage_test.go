@@ -96,19 +96,14 @@ func TestOpenRefusesDamage(t *testing.T) {
 	}
 }
 
-func TestGoesOnWithoutLogWhenTold(t *testing.T) {
+// Only a salvage continues without acknowledged writes, because it also protects DTLS sessions and commands.
+func TestALostLogIsNoticedWithoutTheStampFile(t *testing.T) {
 	o := stoppedStore(t)
 	log, _ := newestFile(t, o, "*.log")
 	noError(t, os.Remove(log))
 	noError(t, os.Remove(filepath.Join(o.Dir, stampFile)))
-	for range 2 {
-		s, err := Open(o)
-		noError(t, err)
-		if get(t, s, 1, wire.ClassContact, "old") == "-" || get(t, s, 1, wire.ClassContact, "new") != "-" {
-			t.Error("want the record of the table, and not that of the log")
-		}
-		noError(t, s.Close())
-	}
+	_, err := Open(o)
+	wantDamage(t, err)
 }
 
 // A release without stamps writes, flushes and drops logs, and leaves the stamps as they are.

@@ -104,21 +104,14 @@ func (s *Store) checkRecordFiles(o Options) (recordFiles, error) {
 	case !isDamaged:
 	case d.File == files.manifest:
 		return files, damaged(d.String())
-	case o.HasReplicas || slices.Contains(names, stampFile):
-		return files, s.lostWrites(d.String())
 	default:
-		s.log.Warn("store: continuing without acknowledged writes, because the file "+stampFile+" was deleted", "damage", d.String())
-		synced = slices.DeleteFunc(synced, syncedLength.isLog)
+		return files, lostWrites(d.String())
 	}
 	s.guard.synced.list = synced
 	return files, nil
 }
 
-func (s *Store) lostWrites(why string) error {
-	damage := damaged("acknowledged writes are missing, because " + why)
-	damage.Cure += ". Alternatively, a single node can continue without those writes if you delete " + s.stamps.path
-	return damage
-}
+func lostWrites(why string) error { return damaged("acknowledged writes are missing, because " + why) }
 
 // openReadOnly opens the database read-only. It returns ErrDamaged if the database is older than its stamp file shows.
 func (s *Store) openReadOnly(o Options) (*pebble.DB, error) {
@@ -133,7 +126,7 @@ func (s *Store) openReadOnly(o Options) (*pebble.DB, error) {
 	}
 	have, err := readStamp(db)
 	if err == nil && have < s.stamps.load().stamp {
-		err = s.lostWrites("a *.log file was truncated or deleted")
+		err = lostWrites("a *.log file was truncated or deleted")
 	}
 	if err != nil {
 		return nil, errors.Join(err, db.Close())
