@@ -88,10 +88,20 @@ func hasChanged(before, after shards.Status) bool {
 	return !after.Leads || !hasSameMembers || hasCaughtUp
 }
 
+// hasReturned reports whether a node that missed a comparison has started or reconnected since, and has caught up.
+func hasReturned(r Result, group shards.Status, nodes health.Model) bool {
+	for id, report := range nodes.Reports {
+		if slices.Contains(r.Missing, report.Name) && report.Incarnation > r.Incarnations[report.Name] && !slices.Contains(group.Behind, id) {
+			return true
+		}
+	}
+	return false
+}
+
 var errGroupChanged = errors.New("scrub: the group changed during the comparison")
 
 // compare compares the replicas of a group that this node leads, and tells them the result. The group stays due if
-// the comparison cannot begin, or if a transfer or an election has kept a replica from taking part.
+// the comparison cannot begin, or if a transfer, an election or a restart has kept a replica from taking part.
 func (s *Service) compare(ctx context.Context, group shards.Status) {
 	if isBeingCopied(group, s.o.Health()) {
 		return
@@ -128,6 +138,7 @@ func (s *Service) compare(ctx context.Context, group shards.Status) {
 }
 
 func (s *Service) collectDigests(ctx context.Context, group shards.Status, replicas []backend.Node, result *Result) error {
+	before := s.o.Health()
 	id := rand.Uint64() | 1
 	proposed := make(chan error, 1)
 	s.o.Engine.Compare(result.Shard, id, func(err error) { proposed <- err })
@@ -144,8 +155,15 @@ func (s *Service) collectDigests(ctx context.Context, group shards.Status, repli
 			result.Missing = append(result.Missing, n.Name)
 		}
 	}
+	result.Incarnations = map[string]uint64{}
+	for _, report := range before.Reports {
+		if slices.Contains(result.Missing, report.Name) {
+			result.Incarnations[report.Name] = report.Incarnation
+		}
+	}
 	after, _ := s.o.Engine.Status(result.Shard)
-	if len(result.Missing) > 0 && (hasChanged(group, after) || isBeingCopied(after, s.o.Health())) {
+	nodes := s.o.Health()
+	if len(result.Missing) > 0 && (hasChanged(group, after) || isBeingCopied(after, nodes) || hasReturned(*result, after, nodes)) {
 		return errGroupChanged
 	}
 	result.Differing, result.IsDisputed = findDiffering(all)

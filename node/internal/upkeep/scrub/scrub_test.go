@@ -104,3 +104,22 @@ func TestWhenAComparisonIsRepeated(t *testing.T) {
 		}
 	}
 }
+
+func TestAComparisonIsRepeatedWhenAMissingNodeReturns(t *testing.T) {
+	missed := Result{Missing: []string{"down", "running"}, Incarnations: map[string]uint64{"running": 4}}
+	for name, c := range map[string]struct {
+		report health.Report
+		behind []ids.Node
+		want   bool
+	}{
+		"a node that was down has started":    {health.Report{Node: 2, Name: "down", Incarnation: 1}, nil, true},
+		"it has not caught up yet":            {health.Report{Node: 2, Name: "down", Incarnation: 1}, []ids.Node{2}, false},
+		"a running node has restarted":        {health.Report{Node: 2, Name: "running", Incarnation: 5}, nil, true},
+		"a running node has merely failed":    {health.Report{Node: 2, Name: "running", Incarnation: 4}, nil, false},
+		"a node that took part has restarted": {health.Report{Node: 2, Name: "other", Incarnation: 5}, nil, false},
+	} {
+		if got := hasReturned(missed, shards.Status{Behind: c.behind}, health.NewModel(3, c.report)); got != c.want {
+			t.Errorf("%s: %v", name, got)
+		}
+	}
+}

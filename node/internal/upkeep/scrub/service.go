@@ -145,12 +145,14 @@ func (s *Service) Run(ctx context.Context) {
 	defer s.save()
 	for ctx.Err() == nil {
 		if s.State().areFilesDue(time.Now()) {
+			s.save() // so that a crash does not lose the request
 			s.verifyFiles(ctx)
 		}
 		s.save()
 		state := s.State()
 		for _, shard := range s.o.Store.Shards().All() {
-			if group, _ := s.o.Engine.Status(shard); group.Leads && state.isShardDue(time.Now(), shard) {
+			group, _ := s.o.Engine.Status(shard)
+			if group.Leads && (state.isShardDue(time.Now(), shard) || hasReturned(state.Shards[shard], group, s.o.Health())) {
 				s.compare(ctx, group)
 			}
 		}

@@ -19,7 +19,8 @@ import (
 const (
 	// Every is the time between two scrubs.
 	Every = 7 * 24 * time.Hour
-	// retryAfter is the time after which a check is repeated that could not be completed.
+	// retryAfter is the time after which a check is repeated that could not be completed. A comparison is
+	// repeated earlier if a node that missed it has returned.
 	retryAfter = 6 * time.Hour
 
 	stateFile = "SCRUB"
@@ -53,6 +54,9 @@ type Result struct {
 	Missing    []string  `json:"missing,omitempty"`   // they supplied no digests
 	Differing  []string  `json:"differing,omitempty"` // from the majority
 	IsDisputed bool      `json:"disputed,omitempty"`  // the replicas differ, and there is no majority
+
+	// Incarnations identifies the run of each missing node at the start of the comparison. It is 0 if the node was down.
+	Incarnations map[string]uint64 `json:"incarnations,omitempty"`
 }
 
 func (r Result) hasDifference() bool { return len(r.Differing) > 0 || r.IsDisputed }
