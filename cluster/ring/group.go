@@ -16,6 +16,7 @@ const (
 	Transfer                       // makes a voter the leader
 	Demote                         // makes a voter a learner
 	Remove                         // takes a voter or learner out of the group
+	Replace                        // makes a learner a voter, and the voter Move.Other a learner
 )
 
 func (k MoveKind) String() string {
@@ -30,6 +31,8 @@ func (k MoveKind) String() string {
 		return "demote"
 	case Remove:
 		return "remove"
+	case Replace:
+		return "replace"
 	}
 	return fmt.Sprintf("MoveKind(%d)", byte(k))
 }
@@ -39,9 +42,15 @@ type Move struct {
 	Shard ids.Shard
 	Kind  MoveKind
 	Node  ids.Node
+	Other ids.Node // a second node that is promoted or demoted in the same step, or 0
 }
 
-func (m Move) String() string { return fmt.Sprintf("shard %d: %v %v", m.Shard, m.Kind, m.Node) }
+func (m Move) String() string {
+	if m.Other != 0 {
+		return fmt.Sprintf("shard %d: %v %v and %v", m.Shard, m.Kind, m.Node, m.Other)
+	}
+	return fmt.Sprintf("shard %d: %v %v", m.Shard, m.Kind, m.Node)
+}
 
 // Wanted is what a group should be: who votes, the preferred leader first, and who
 // follows only.
@@ -88,7 +97,7 @@ func (g Group) Toward(want Wanted) (Move, bool) {
 		Group.shrink, Group.promote, Group.dropLearner, Group.add, Group.lead,
 	} {
 		if kind, node := step(g, want); kind != 0 {
-			return Move{g.Shard, kind, node}, true
+			return Move{Shard: g.Shard, Kind: kind, Node: node}, true
 		}
 	}
 	return Move{}, false

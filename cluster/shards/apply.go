@@ -17,7 +17,7 @@ func (g *group) apply(entries []pb.Entry) (err error) {
 	for i := range entries {
 		e := &entries[i]
 		switch {
-		case e.Type == pb.EntryConfChange:
+		case isMembershipChange(*e):
 			err = g.applyConf(e)
 			once = true
 		case len(e.Data) == 0:
@@ -69,13 +69,21 @@ func (g *group) putApplied() {
 }
 
 func (g *group) applyConf(e *pb.Entry) error {
-	var c pb.ConfChange
-	if err := c.Unmarshal(e.Data); err != nil {
+	var c interface {
+		pb.ConfChangeI
+		Unmarshal([]byte) error
+	} = new(pb.ConfChange)
+	if e.Type == pb.EntryConfChangeV2 {
+		c = new(pb.ConfChangeV2)
+	}
+	err := c.Unmarshal(e.Data)
+	if err != nil {
 		return fmt.Errorf("%w: cannot decode the membership change in Raft log entry %d of shard %d: %w", errRecord, e.Index, g.shard, err)
 	}
 	g.log.setConf(*g.node.ApplyConfChange(c))
 	g.pending().Put(wire.ClassRaft, keyConf, appendConf(nil, g.log.conf))
 	g.state.sync = true
+	g.updateBehind() // otherwise a new learner would look current until the next tick
 	return nil
 }
 

@@ -13,7 +13,7 @@ import (
 const maxSilentTicks = 3 * heartbeatTicks
 
 // updateBehind records which members of the Raft group could not help to commit a new entry right now,
-// because they are silent or lag too far. It is called once per tick.
+// because they are silent or lag too far. It is called once per tick, and after a change of the members.
 func (g *group) updateBehind() {
 	var behind, stalled []ids.Node
 	var standstills map[ids.Node]standstill

@@ -34,7 +34,8 @@ type Engine struct {
 	intake   intake   // of the last turn
 	entries  int      // made of proposals, since the start
 
-	writing writing
+	writing  writing
+	slowdown int // see followDisk
 
 	offers  []stateOffer // waiting for their turn
 	resyncs []resync     // to begin at the end of this turn
@@ -253,6 +254,9 @@ type Status struct {
 	Term             uint64
 	Leads            bool // this node does, and serves
 	Voters, Learners []ids.Node
+	// OldVoters and NewVoters are set during a joint configuration, which needs a majority of each. Voters has both.
+	OldVoters []ids.Node `json:",omitempty"`
+	NewVoters []ids.Node `json:",omitempty"`
 	// Behind are the members that do not answer or lack much of the log. Only the leader knows.
 	Behind []ids.Node `json:",omitempty"`
 	// Stalled are those of Behind that have acknowledged no further entry for 300 ticks.
@@ -286,8 +290,12 @@ func (e *Engine) publish(g *group, s basicStatus) {
 	g.told = told
 	now := Status{
 		Shard: g.shard, Leader: ids.Node(s.Lead), Term: s.Term, Leads: g.serving,
-		Voters: nodes(g.log.conf.Voters), Learners: nodes(g.log.conf.Learners), Behind: g.behind,
+		Voters: nodes(g.voters()), Learners: nodes(g.log.conf.Learners), Behind: g.behind,
 		Stalled: g.stalled, Diverged: g.log.diverged,
+	}
+	if g.isJoint() {
+		now.OldVoters = nodes(g.log.conf.VotersOutgoing)
+		now.NewVoters = nodes(g.log.conf.Voters)
 	}
 	if g.isFrozen() { // its term says nothing about the group
 		now.Leader, now.Term = 0, 0

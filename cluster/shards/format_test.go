@@ -24,6 +24,12 @@ func TestFormats(t *testing.T) {
 	golden(t, "hard state", appendHard(nil, pb.HardState{Term: 7, Vote: 1, Commit: 300}), "010701ac02")
 	golden(t, "members", appendConf(nil, pb.ConfState{Voters: []uint64{1, 2}, Learners: []uint64{3}}),
 		"0102"+"0000000000000001"+"0000000000000002"+"01"+"0000000000000003")
+	joint := pb.ConfState{Voters: []uint64{2}, VotersOutgoing: []uint64{1}, LearnersNext: []uint64{1}}
+	golden(t, "joint members", appendConf(nil, joint), "0201"+"0000000000000002"+"00"+"01"+"0000000000000001")
+	got, err := parseConf(appendConf(nil, joint))
+	if err != nil || !reflect.DeepEqual(got, joint) {
+		t.Errorf("the joint members became %+v, %v", got, err)
+	}
 	golden(t, "entry", appendEntry(nil, &pb.Entry{Type: pb.EntryConfChange, Term: 300, Data: []byte("xy")}), "0101ac027879")
 	frame := appendGone(nil, 2048, mark{300, 7})
 	golden(t, "gone", frame, "01"+"02"+"0800"+"03"+"ac0207")

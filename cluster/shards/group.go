@@ -46,6 +46,9 @@ type group struct {
 	followedIn   map[ids.Node]uint64 // the last term in which each member has accepted entries from this node
 	appliesUpTo  uint64              // during a Resync, the last entry that may be applied; otherwise 0
 
+	ledTerm      uint64 // the last term whose leader this replica has known (slowdisk.go)
+	skippedTicks int    // of the engine, since the last tick of Raft
+
 	handedTerm uint64 // the last term for which a leader asked this node to take over
 
 	heir      ids.Node // leadership goes to it as soon as nothing is on its way; 0: nobody
@@ -89,6 +92,7 @@ func newGroup(e *Engine, shard ids.Shard, l *entryLog) (*group, error) {
 // open makes the raft node anew from the log.
 func (g *group) open() (err error) {
 	g.log.hard.Commit = max(g.log.hard.Commit, g.log.applied.index)
+	g.ledTerm = g.log.hard.Term
 	g.node, err = raft.NewRawNode(&raft.Config{
 		ID: uint64(g.engine.o.Self), ElectionTick: electionTicks, HeartbeatTick: heartbeatTicks,
 		Storage: windowedLog{g.log, g.engine}, Applied: g.log.applied.index,
@@ -104,14 +108,15 @@ func (g *group) open() (err error) {
 
 // alone says that this node is the only voter: what it has appended is committed.
 func (g *group) alone() bool {
-	return len(g.log.conf.Voters) == 1 && g.log.conf.Voters[0] == uint64(g.engine.o.Self)
+	return len(g.log.conf.Voters) == 1 && g.log.conf.Voters[0] == uint64(g.engine.o.Self) && !g.isJoint()
 }
 
 // single says that there is nobody else, learners neither.
 func (g *group) single() bool { return g.alone() && len(g.log.conf.Learners) == 0 }
 
 func (g *group) isMember(n ids.Node) bool {
-	return slices.Contains(g.log.conf.Voters, uint64(n)) || slices.Contains(g.log.conf.Learners, uint64(n))
+	c := &g.log.conf
+	return slices.Contains(c.Voters, uint64(n)) || slices.Contains(c.Learners, uint64(n)) || slices.Contains(c.LearnersNext, uint64(n))
 }
 
 // touch lets the turn look at the group.
@@ -279,8 +284,7 @@ func (g *group) tick() {
 	}
 	g.silent++
 	if !g.single() || !g.leads { // one that is left by its leader must become it
-		g.node.Tick()
-		g.touch()
+		g.tickRaft()
 	}
 	g.updateBehind()
 	g.reads = slices.DeleteFunc(g.reads, func(r readRound) bool { return g.late(&r) })
@@ -288,7 +292,7 @@ func (g *group) tick() {
 		g.reads[i].ticks++
 	}
 	if g.heir != 0 {
-		if g.heirTicks++; g.heirTicks > electionTicks {
+		if g.heirTicks++; g.heirTicks > electionTicks*g.slowdown() {
 			g.heir = 0 // what waits goes on here
 			g.touch()
 		}
@@ -345,5 +349,8 @@ func (g *group) observe() {
 		})
 	}
 	g.leader = ids.Node(s.Lead)
+	if g.leader != 0 {
+		g.ledTerm = s.Term
+	}
 	g.engine.publish(g, s)
 }

@@ -172,6 +172,8 @@ func (g *group) needsLineage(m *pb.Message) bool {
 	switch m.Type {
 	case pb.MsgPreVote, pb.MsgVote, pb.MsgSnap:
 		return true
+	case pb.MsgPreVoteResp: // see learnMembership
+		return m.Reject && g.engine.o.Level() >= format.Eighth
 	case pb.MsgApp, pb.MsgHeartbeat:
 		// It is needed until the receiver follows this leader in the current term, and while the receiver lags.
 		return g.followedIn[ids.Node(m.To)] != m.Term || slices.Contains(g.behind, ids.Node(m.To))

@@ -40,7 +40,7 @@ func (g *group) holdFor(n ids.Node) {
 // reaches.
 func (g *group) holdForAll() {
 	clear(g.holds)
-	for _, id := range slices.Concat(g.log.conf.Voters, g.log.conf.Learners) {
+	for _, id := range slices.Concat(g.voters(), g.log.conf.Learners) {
 		g.holds[ids.Node(id)] = hold{index: g.log.erased.index}
 	}
 }

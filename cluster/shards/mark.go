@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
@@ -82,11 +83,19 @@ func parseHard(b []byte) (h pb.HardState, err error) {
 	return h, nil
 }
 
-// appendConf appends the voters and the learners. Groups change by one member at
-// a time, so there never is a joint configuration.
+// jointVersion begins the members of a group that is in a joint configuration (format level 8).
+const jointVersion = 2
+
+// appendConf appends the voters and the learners, and the previous voters of a joint configuration.
 func appendConf(dst []byte, c pb.ConfState) []byte {
-	dst = append(dst, recordVersion)
-	for _, list := range [][]uint64{c.Voters, c.Learners} {
+	version := byte(recordVersion)
+	lists := [][]uint64{c.Voters, c.Learners}
+	if len(c.VotersOutgoing) > 0 {
+		version = jointVersion
+		lists = append(lists, c.VotersOutgoing)
+	}
+	dst = append(dst, version)
+	for _, list := range lists {
 		dst = binary.AppendUvarint(dst, uint64(len(list)))
 		for _, id := range list {
 			dst = binary.BigEndian.AppendUint64(dst, id)
@@ -98,7 +107,11 @@ func appendConf(dst []byte, c pb.ConfState) []byte {
 func parseConf(b []byte) (c pb.ConfState, err error) {
 	f := wire.NewFields(b)
 	version := f.Byte()
-	for _, list := range []*[]uint64{&c.Voters, &c.Learners} {
+	lists := []*[]uint64{&c.Voters, &c.Learners}
+	if version == jointVersion {
+		lists = append(lists, &c.VotersOutgoing)
+	}
+	for _, list := range lists {
 		n := f.Uvarint()
 		if n > uint64(f.Len())/8 {
 			return pb.ConfState{}, fmt.Errorf("%w: invalid list of Raft members %x", errRecord, b)
@@ -107,8 +120,13 @@ func parseConf(b []byte) (c pb.ConfState, err error) {
 			*list = append(*list, f.Uint64())
 		}
 	}
-	if f.Err() != nil || version != recordVersion {
+	if f.Err() != nil || version != recordVersion && len(c.VotersOutgoing) == 0 {
 		return pb.ConfState{}, fmt.Errorf("%w: invalid list of Raft members %x", errRecord, b)
+	}
+	for _, id := range c.VotersOutgoing {
+		if !slices.Contains(c.Voters, id) {
+			c.LearnersNext = append(c.LearnersNext, id)
+		}
 	}
 	return c, nil
 }
@@ -129,7 +147,7 @@ func parseEntry(index uint64, b []byte) (e pb.Entry, err error) {
 	if data := f.Rest(); len(data) > 0 {
 		e.Data = append([]byte(nil), data...)
 	}
-	if f.Err() != nil || version != recordVersion || e.Type > pb.EntryConfChange {
+	if f.Err() != nil || version != recordVersion || e.Type > pb.EntryConfChangeV2 {
 		return pb.Entry{}, fmt.Errorf("%w: invalid log entry %d", errRecord, index)
 	}
 	return e, nil

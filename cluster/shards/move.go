@@ -20,6 +20,7 @@ const (
 	Transfer
 	Demote
 	Remove
+	Replace // only for ChangePair
 )
 
 // maxBehind is how many entries a learner may lack to be made a voter.
@@ -30,13 +31,20 @@ const maxBehind = 1000
 // behind, another change under way, a leader that is to go; with
 // ErrNotLeader or ErrLeadershipLost as a proposal. A Transfer is answered when it was begun.
 func (e *Engine) Change(shard ids.Shard, c Change, n ids.Node, done func(error)) {
+	e.ChangePair(shard, c, n, 0, done)
+}
+
+// ChangePair is like Change, but promotes or demotes two members in one step. Replace promotes n and demotes other.
+// It needs format level 8, unless other is 0. When done is called, the group is in a joint configuration, which the
+// leader ends by itself. If the leader is being demoted, the caller must first transfer the group.
+func (e *Engine) ChangePair(shard ids.Shard, c Change, n, other ids.Node, done func(error)) {
 	if !e.inbox.ask(func() {
 		g := e.groups[shard]
 		if g == nil || !g.serving {
 			done(ErrNotLeader)
 			return
 		}
-		if err := g.change(c, n, done); err != nil {
+		if err := g.change(c, n, other, done); err != nil {
 			done(fmt.Errorf("%w: shard %d: %w", ErrMove, shard, err))
 		}
 	}) {
@@ -45,7 +53,7 @@ func (e *Engine) Change(shard ids.Shard, c Change, n ids.Node, done func(error))
 }
 
 // change begins it; where it returns an error done is not called.
-func (g *group) change(c Change, n ids.Node, done func(error)) error {
+func (g *group) change(c Change, n, other ids.Node, done func(error)) error {
 	self := g.engine.o.Self
 	var kind pb.ConfChangeType
 	switch {
@@ -62,8 +70,14 @@ func (g *group) change(c Change, n ids.Node, done func(error)) error {
 		}
 		done(nil)
 		return nil
-	case g.changing():
+	case g.changing() || g.isJoint():
 		return fmt.Errorf("another membership change is in progress")
+	case other != 0:
+		change, err := g.pairChange(c, n, other)
+		if err != nil {
+			return err
+		}
+		return g.proposeChange(change, done)
 	case c == AddLearner:
 		kind = pb.ConfChangeAddLearnerNode
 	case c == Promote:
@@ -80,7 +94,12 @@ func (g *group) change(c Change, n ids.Node, done func(error)) error {
 	default:
 		return fmt.Errorf("unknown kind of change %d", c)
 	}
-	if err := g.node.ProposeConfChange(pb.ConfChange{Type: kind, NodeID: uint64(n)}); err != nil {
+	return g.proposeChange(pb.ConfChange{Type: kind, NodeID: uint64(n)}, done)
+}
+
+func (g *group) proposeChange(change pb.ConfChangeI, done func(error)) error {
+	err := g.node.ProposeConfChange(change)
+	if err != nil {
 		return err
 	}
 	g.sent = append(g.sent, flight{conf: true, proposals: []proposal{{shard: g.shard, done: done}}})

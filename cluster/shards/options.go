@@ -144,6 +144,10 @@ type Options struct {
 	// until the write returns. Default: it waits as long as it takes.
 	Stuck time.Duration
 
+	// SyncTime returns how long a sync of the disk currently takes, or 0 if the disk hangs. The timeouts of elections
+	// and Stuck grow with it (slowdisk.go). It must be quick, and may be called concurrently. Default: 0.
+	SyncTime func() time.Duration
+
 	// LogBytes is what a leader keeps of its log in memory for members that respond but
 	// lag behind, per replica. Default 4 MiB; where nobody lags it keeps a 64th, and
 	// followers a 16th. The disk then has less of it than memory.
@@ -215,6 +219,9 @@ func (o Options) withDefaults() (Options, error) {
 	o.PartBytes = orDefault(o.PartBytes, 1<<20)
 	if o.SpareBytes == nil {
 		o.SpareBytes = func() int64 { return math.MaxInt64 }
+	}
+	if o.SyncTime == nil {
+		o.SyncTime = func() time.Duration { return 0 }
 	}
 	if o.Tick <= 0 {
 		o.Tick = 100 * time.Millisecond

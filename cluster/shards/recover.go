@@ -83,8 +83,10 @@ func (l *entryLog) renumbered(offset uint64) (applied mark, unapplied []pb.Entry
 	unapplied = slices.Clone(l.entries[l.applied.index-l.head.index:])
 	for i := range unapplied {
 		unapplied[i].Index += offset
-		if e := &unapplied[i]; e.Type == pb.EntryNormal && bytes.HasPrefix(e.Data, []byte{entryEpoch}) {
-			e.Data = nil // it has the old indexes
+		// An epoch has the old indexes, and a membership change refers to the old members.
+		if e := &unapplied[i]; isMembershipChange(*e) || bytes.HasPrefix(e.Data, []byte{entryEpoch}) {
+			e.Type = pb.EntryNormal
+			e.Data = nil
 		}
 	}
 	return mark{l.applied.index + offset, l.applied.term}, unapplied

@@ -36,14 +36,20 @@ func (w *writing) setStart(since time.Time) {
 // storage write. Without this limit, a node with a dead disk would keep sending heartbeats and remain the leader.
 const hungTicks = 15
 
-// awaitOlderThan blocks until all storage writes that were started at least the given number of ticks ago have
-// completed.
-func (e *Engine) awaitOlderThan(ticks int64) {
+// awaitHungWrites blocks for as long as a storage write hangs. A write stops counting as hung if the disk turns out to
+// be merely slow.
+func (e *Engine) awaitHungWrites() {
 	for _, w := range e.writes.started {
-		if e.ticks.Load()-w.tick >= ticks && !w.isDone() {
-			e.await(w)
+		for !w.isDone() && e.ticks.Load()-w.tick >= hungTicks+int64(e.writeAllowance()/e.o.Tick) {
+			e.writing.setStart(w.began)
+			e.perform(w)
+			select {
+			case <-w.done:
+			case <-time.After(e.o.Tick):
+			}
 		}
 	}
+	e.writing.setStart(time.Time{})
 }
 
 // stuckChecksPerPeriod is how many times the watchdog checks for a hanging storage write within the write timeout
@@ -70,7 +76,7 @@ func (e *Engine) look(now time.Time) {
 	w := &e.writing
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.since.IsZero() || now.Sub(w.since) < e.o.Stuck {
+	if w.since.IsZero() || now.Sub(w.since) < e.o.Stuck+e.writeAllowance() {
 		return
 	}
 	if !w.stood {

@@ -40,11 +40,14 @@ func (e *Engine) turn(ticks int) (open bool, err error) {
 		e.replay.expire(e.ticks.Load())
 		e.limitRetainedLogs()
 		e.releaseDue(ticks)
-		e.awaitOlderThan(hungTicks)
+		e.awaitHungWrites()
+		e.followDisk()
 	}
 	if t.closed {
 		e.writes.inPlace = true
-		e.awaitOlderThan(0)
+		for _, w := range e.writes.started {
+			e.await(w)
+		}
 	}
 	for range ticks {
 		for _, g := range e.list {
@@ -120,6 +123,10 @@ func (e *Engine) step(r *received) error {
 		// The node may have been a voter before it dropped its replica. A candidate that has missed that
 		// would count the vote, although it lacks entries that this node had acknowledged.
 		return nil
+	}
+	err := e.learnMembership(g, r)
+	if err != nil {
+		return err
 	}
 	if !g.blank() && !g.isMember(r.from) && asks(&r.msg) {
 		g.sendLineage(r.from)
@@ -211,6 +218,7 @@ func (e *Engine) pass() error {
 		}
 		g.observe()
 		g.proposeEpoch()
+		g.leaveJoint()
 		g.feed()
 		g.bequeath()
 		g.askReads()

@@ -23,6 +23,9 @@
 //   - When the faults are over, every shard is served and is where it should be
 //     within a bounded number of ticks.
 //
+// The tests in changes_test.go follow scripts instead: they kill or pause a node at every
+// point of a membership change, and make all disks equally slow.
+//
 // A seed is a whole run: the same one has the same trace. SIM_SEED=n repeats a
 // run, SIM=10m goes on with new seeds for as long. Mutations of the users' code
 // and of the disk show that what is checked would be seen.

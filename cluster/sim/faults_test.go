@@ -27,7 +27,9 @@ type profile struct {
 	entryBytes           int
 	maxPending           int
 	valueBytes           int
+	syncTime             int64 // that every sync of every disk takes
 
+	hasSlowDisks bool // at some time
 	ordered      bool
 	loss, double float64
 
@@ -47,7 +49,7 @@ func (w *world) newProfile() profile {
 		crash: often(), points: often(), cuts: often(), parts: often(), pauses: often(), slow: often(), full: w.chance(3),
 		moves: often(), suspicion: w.chance(3), breaks: often(),
 	}
-	if p.level = format.Level(pick(1, 2, 6, 7, 7)); p.level == format.First {
+	if p.level = format.Level(pick(1, 2, 7, 8, 8)); p.level == format.First {
 		p.old = pick(0, 2)
 	}
 	return p
@@ -55,8 +57,8 @@ func (w *world) newProfile() profile {
 
 var errFull = errors.New("sim: the disk is full")
 
-// boot founds a cluster on the first node.
-func (w *world) boot() {
+// found founds a cluster on the first node, and starts its clients.
+func (w *world) found(holders ring.Holders) {
 	for i := range w.profile.nodes {
 		m := &machine{w: w, id: ids.Node(i + 1), disk: disk.New(), ahead: map[ids.Shard]uint64{}}
 		if w.mutant == forgetfulDisk {
@@ -67,11 +69,16 @@ func (w *world) boot() {
 	for i, m := range w.machines {
 		m.start(i == 0)
 	}
-	w.wants(ring.Holders{1, 2, 3})
+	w.wants(holders)
 	for range w.profile.clients {
 		w.client()
 	}
 	w.place()
+}
+
+// boot founds a cluster, and plans its faults.
+func (w *world) boot() {
+	w.found(ring.Holders{1, 2, 3})
 	w.after(3*second, w.trouble)
 	if w.profile.moves { // 1, 3, 5 and 3 nodes, and others in between
 		w.after(w.profile.length/4, func() { w.wants(w.some(5)) })
@@ -109,7 +116,7 @@ func (w *world) place() {
 			if !more {
 				continue
 			}
-			l.engine.Change(s, shards.Change(move.Kind), move.Node, func(err error) {
+			l.engine.ChangePair(s, shards.Change(move.Kind), move.Node, move.Other, func(err error) {
 				if l.point() && err == nil {
 					w.note(move.String(), nil, uint64(s))
 					w.stats.moves++
@@ -123,9 +130,9 @@ func (w *world) place() {
 // nextMove asks the server's planner. The system group is presented as a shard of devices, so that it moves as
 // freely as the others; the tests of package placement cover the choice of its voters.
 func (w *world) nextMove(st shards.Status) (ring.Move, bool) {
-	var c placement.Cluster
+	c := placement.Cluster{MovesPairs: w.profile.level >= format.Eighth}
 	for _, m := range w.machines {
-		c.Members = append(c.Members, placement.Member{ID: m.id, Up: m.life != nil, Settled: m.life != nil})
+		c.Members = append(c.Members, placement.Member{ID: m.id, Up: m.isUp(), Settled: m.isUp()})
 	}
 	shard := st.Shard
 	st.Shard = 0
@@ -261,6 +268,7 @@ func (w *world) heal() {
 		if m.life != nil {
 			m.life.fuse = 0
 		}
+		m.isGone = false
 		m.goOn()
 		m.restart()
 	}

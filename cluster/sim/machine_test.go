@@ -4,6 +4,7 @@ import (
 	"context"
 	"iter"
 	"slices"
+	"time"
 
 	"dormouse/cluster/shards"
 	"dormouse/cluster/sim/disk"
@@ -19,6 +20,7 @@ type machine struct {
 	disk   *disk.Disk
 	life   *life // nil: it is down
 	paused bool
+	isGone bool     // it does not return from a crash or a pause until the faults are over
 	held   []func() // frames that came while it was paused
 
 	// ahead is up to which entry the state may be ahead of what the replica
@@ -42,9 +44,15 @@ type life struct {
 	states int64                // installed
 	kept   int64                // bytes of older states
 	period int64                // of its ticks
+
+	pausesAtFuse bool  // instead of crashing
+	blockedUntil int64 // the engine's goroutine waits for a slow sync
+	isScheduled  bool  // a scheduled write is being performed
 }
 
 func (w *world) machine(id ids.Node) *machine { return w.machines[id-1] }
+
+func (m *machine) isUp() bool { return m.life != nil && !(m.isGone && m.paused) }
 
 // start begins a life.
 func (m *machine) start(found bool) {
@@ -63,7 +71,8 @@ func (m *machine) start(found bool) {
 		Self: m.id, Run: w.r.Uint64() | 1, Shards: p.shards, Found: found, Storage: storage{l}, Send: l.send, Fetch: l.fetch, Go: l.beside, Others: w.everybody,
 		Events:   shards.Events{Led: l.led, Yielded: l.yielded, Fatal: l.fatal},
 		LogBytes: p.logBytes, HoldBytes: p.holdBytes, PartBytes: p.partBytes, EntryBytes: p.entryBytes, MaxPending: p.maxPending,
-		AsyncLog: !w.chance(5), Workers: w.r.IntN(4), Schedule: l.schedule,
+		AsyncLog: !w.chance(5) || p.hasSlowDisks, Workers: w.r.IntN(4), Schedule: l.schedule,
+		SyncTime:   func() time.Duration { return time.Duration(p.syncTime) * time.Microsecond },
 		NewLoader:  func(s ids.Shard) shards.Loader { return &loader{l: l, shard: s} },
 		FetchBytes: -1, Linger: -1, Log: w.log(m.id), Level: func() format.Level { return p.level },
 	})
@@ -100,7 +109,7 @@ func (l *life) tick() {
 		return
 	}
 	l.w.after(l.period, l.tick)
-	if !l.m.paused {
+	if !l.m.paused && l.w.now >= l.blockedUntil {
 		l.turn(1)
 	}
 }
@@ -111,7 +120,7 @@ func (l *life) wake() {
 		return
 	}
 	l.due = true
-	l.w.after(l.w.between(0, millisecond), func() {
+	l.w.at(max(l.w.now, l.blockedUntil)+l.w.between(0, millisecond), func() {
 		l.due = false
 		if l.dead {
 			return
@@ -132,9 +141,14 @@ func (l *life) schedule(write func()) {
 	if !w.quiet && w.chance(100) {
 		delay = w.about(400 * millisecond)
 	}
+	if sync := w.profile.syncTime; sync > 0 { // the write waits for the rest of a running sync, and then for its own
+		delay += w.between(0, sync) + sync
+	}
 	w.after(delay, func() {
 		if !l.dead {
+			l.isScheduled = true
 			write()
+			l.isScheduled = false
 			l.wake()
 		}
 	})
@@ -154,7 +168,10 @@ func (l *life) turn(ticks int) {
 // see. false: it has.
 func (l *life) point() bool {
 	if l.fuse > 0 {
-		if l.fuse--; l.fuse == 0 {
+		l.fuse--
+		if l.fuse == 0 && l.pausesAtFuse {
+			l.m.pause()
+		} else if l.fuse == 0 {
 			l.die()
 		}
 	}
@@ -211,7 +228,7 @@ func (w *world) bury() {
 }
 
 func (m *machine) restart() {
-	if m.life == nil {
+	if m.life == nil && !m.isGone {
 		m.start(false)
 	}
 }
@@ -263,6 +280,9 @@ func (s storage) Commit(batches []wire.ShardBatch, sync bool) error {
 		if w := s.l.w; w.profile.points && !w.quiet && w.chance(20) { // these writes are few
 			s.l.die()
 		}
+	}
+	if l := s.l; sync && l.job == nil && !l.isScheduled {
+		l.blockedUntil = max(l.blockedUntil, l.w.now) + l.w.profile.syncTime
 	}
 	if !s.l.point() {
 		return errDead

@@ -177,6 +177,11 @@ func (r result) String() string {
 // simulate is one run. Raft draws its timeouts from crypto/rand, so that is
 // replaced meanwhile: nothing else may run beside it.
 func simulate(seed uint64, m mutation, verbose bool) result {
+	return simulateScript(seed, m, verbose, (*world).play)
+}
+
+// simulateScript is like simulate, with another script than that of random faults.
+func simulateScript(seed uint64, m mutation, verbose bool, script func(*world)) result {
 	old := crand.Reader
 	defer func() { crand.Reader = old }()
 	var key [32]byte
@@ -187,7 +192,7 @@ func simulate(seed uint64, m mutation, verbose bool) result {
 	w.profile = w.newProfile()
 	w.net = newNetwork(w)
 	w.book = newBook()
-	w.play()
+	script(w)
 	for _, m := range w.machines {
 		if m.life != nil {
 			m.life.end()

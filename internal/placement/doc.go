@@ -7,7 +7,8 @@
 // A node is down as soon as gossip misses it, and lost once it has been down for the time that --repair-after gives.
 // Repair assigns the replicas of a lost node to other nodes. It guarantees that:
 //
-//   - a voter is removed only after its replacement has caught up and votes;
+//   - a voter loses its vote only after its replacement has caught up;
+//   - no step tolerates fewer failures than both the step before it and the planned group (see revote.go);
 //   - a node receives a replica only if it has reported enough free disk space;
 //   - with three or more zones, neither the plan nor any step towards it gives one zone the majority of a group.
 //

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/cluster/shards"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -20,17 +21,31 @@ func (w *world) zones() (zones []string) {
 	return zones
 }
 
+// majoritiesOf returns the sets of voters of which a group needs a majority.
+func majoritiesOf(s shards.Status) [][]ids.Node {
+	if len(s.NewVoters) > 0 {
+		return [][]ids.Node{s.OldVoters, s.NewVoters}
+	}
+	return [][]ids.Node{s.Voters}
+}
+
 // checkStep checks what must hold for a group at every moment.
 func (w *world) checkStep(s shards.Status) {
 	if !w.checksSteps {
 		return
 	}
-	if len(s.Voters) < 3 {
+	if len(s.Voters) < 3 && w.level >= format.Eighth {
 		w.Fatalf("shard %d has only the voters %d\n%s", s.Shard, s.Voters, w.describe())
+	}
+	if len(s.Voters)%2 == 0 && len(s.NewVoters) == 0 && w.level >= format.Eighth {
+		w.Fatalf("shard %d has an even number of voters: %d\n%s", s.Shard, s.Voters, w.describe())
 	}
 	zones := w.zones()
 	for _, zone := range zones {
-		if len(zones) >= 3 && isMajority(s.Voters, func(id ids.Node) bool { return w.node(id).Zone == zone }) {
+		hasMajority := func(voters []ids.Node) bool {
+			return isMajority(voters, func(id ids.Node) bool { return w.node(id).Zone == zone })
+		}
+		if len(zones) >= 3 && slices.ContainsFunc(majoritiesOf(s), hasMajority) {
 			w.Fatalf("zone %s has the majority of shard %d: %d\n%s", zone, s.Shard, s.Voters, w.describe())
 		}
 	}

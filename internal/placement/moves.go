@@ -27,17 +27,18 @@ func (c Cluster) Moves(t ring.Topology, l Leader) (moves []ring.Move) {
 	groups := c.groupsOf(t, l)
 	copying := count(groups, func(g group) bool { return g.isCopying() || l.Pending[g.Shard] == ring.AddLearner })
 	for _, g := range preferring(groups, group.lacksVoter) {
-		kind, node := g.next()
-		if kind == 0 || l.Pending[g.Shard] != 0 {
+		m := g.next()
+		if m.Kind == 0 || l.Pending[g.Shard] != 0 {
 			continue
 		}
-		if kind == ring.AddLearner && g.Shard != ids.System {
+		if m.Kind == ring.AddLearner && g.Shard != ids.System {
 			if copying >= maxCopying {
 				continue
 			}
 			copying++
 		}
-		moves = append(moves, ring.Move{Shard: g.Shard, Kind: kind, Node: node})
+		m.Shard = g.Shard
+		moves = append(moves, m)
 	}
 	return moves
 }
@@ -71,9 +72,12 @@ func (c Cluster) MovesWithoutRoom(t ring.Topology, l Leader) (moves []ring.Move)
 func (c Cluster) groupsOf(t ring.Topology, l Leader) (groups []group) {
 	for _, s := range l.Groups {
 		g := group{Cluster: c, Status: s, keepsLeader: l.KeepsLeaderships, shardBytes: l.ShardBytes}
-		if s.Shard == ids.System {
+		switch holders := t.Of(s.Shard); {
+		case s.Shard == ids.System:
 			g.want = c.SystemWanted(s)
-		} else if holders := t.Of(s.Shard); len(holders) > 0 {
+		case c.keepsTwoVotes(len(holders), s.Voters):
+			g.want = ring.Wanted{Voters: holders}
+		case len(holders) > 0:
 			g.want = ring.Wanted{Voters: holders.Voters(), Learners: holders.Learners()}
 		}
 		if len(g.want.Voters) > 0 {
@@ -94,15 +98,16 @@ type group struct {
 
 // next returns the first step that is both due and safe, or the kind 0. A step that has to wait, for example for a
 // node that is down, does not hold up the steps after it.
-func (g group) next() (ring.MoveKind, ids.Node) {
-	for _, step := range []func(group) (ring.MoveKind, ids.Node){
-		group.removeVoter, group.promoteLearner, group.removeLearner, group.transferLeadership, group.addLearner,
-	} {
-		if kind, node := step(g); kind != 0 {
-			return kind, node
+func (g group) next() ring.Move {
+	if len(g.NewVoters) > 0 {
+		return g.finishPair()
+	}
+	for _, step := range []func(group) ring.Move{group.moveVotes, group.removeLearner, group.transferLeadership, group.addLearner} {
+		if m := step(g); m.Kind != 0 {
+			return m
 		}
 	}
-	return 0, 0
+	return ring.Move{}
 }
 
 // isHealthiest reports whether a voter is current, and no other current voter has a lower rank.
@@ -124,44 +129,10 @@ func (g group) rank(id ids.Node) int {
 	return 2 * own
 }
 
-// removeVoter takes the vote from an unwanted voter if the group has more voters than it should.
-func (g group) removeVoter() (ring.MoveKind, ids.Node) {
-	if len(g.Voters) <= len(g.want.Voters) {
-		return 0, 0
-	}
-	surplus := filter(without(g.Voters, g.want.Voters...), func(id ids.Node) bool {
-		rest := without(g.Voters, id)
-		return g.keepsZonesSafe(rest) && (!g.isCurrent(id) || isMajority(rest, g.isCurrent))
-	})
-	if len(surplus) == 0 {
-		return 0, 0
-	}
-	id := preferring(surplus,
-		func(id ids.Node) bool { return !g.isUp(id) },
-		func(id ids.Node) bool { return !g.isCurrent(id) },
-		func(id ids.Node) bool { return id != g.Leader },
-		func(id ids.Node) bool { return !g.isWanted(id) })[0]
-	switch {
-	case id == g.Leader:
-		return firstOf(ring.Transfer, filter(g.want.Voters, g.mayLead))
-	case g.isWanted(id), g.hasDiverged(id):
-		return ring.Demote, id
-	case g.hasSpareMember():
-		return ring.Remove, id
-	}
-	return 0, 0
-}
-
-func (g group) promoteLearner() (ring.MoveKind, ids.Node) {
-	return firstOf(ring.Promote, filter(g.want.Voters, func(id ids.Node) bool {
-		return slices.Contains(g.Learners, id) && g.isCurrent(id) && g.keepsZonesSafe(append(slices.Clone(g.Voters), id))
-	}))
-}
-
 // removeLearner removes an unwanted learner, or gives up a copy whose node has run out of room.
-func (g group) removeLearner() (ring.MoveKind, ids.Node) {
+func (g group) removeLearner() ring.Move {
 	if !g.hasSpareMember() {
-		return 0, 0
+		return ring.Move{}
 	}
 	return firstOf(ring.Remove, filter(g.Learners, func(id ids.Node) bool {
 		room := g.member(id).Room
@@ -172,18 +143,18 @@ func (g group) removeLearner() (ring.MoveKind, ids.Node) {
 
 // transferLeadership hands the group to its preferred leader. A new leader may have to begin a running copy again,
 // so the transfer waits for the copy, unless the load of a failed node has to be shared.
-func (g group) transferLeadership() (ring.MoveKind, ids.Node) {
+func (g group) transferLeadership() ring.Move {
 	if g.isCopying() && !slices.ContainsFunc(g.Members, func(m Member) bool { return !m.Up }) {
-		return 0, 0
+		return ring.Move{}
 	}
 	return firstOf(ring.Transfer, filter(g.want.Voters[:1], g.mayLead))
 }
 
 // addLearner begins one copy at a time, first in a zone where the group has no running voter.
-func (g group) addLearner() (ring.MoveKind, ids.Node) {
+func (g group) addLearner() ring.Move {
 	missing := filter(g.missingMembers(), g.hasRoom)
 	if len(missing) == 0 || g.isCopying() {
-		return 0, 0
+		return ring.Move{}
 	}
 	running := filter(g.Voters, g.isUp)
 	return firstOf(ring.AddLearner, preferring(missing, func(id ids.Node) bool { return g.countInZone(running, g.member(id).Zone) == 0 }))
@@ -214,12 +185,6 @@ func (g group) hasRoom(id ids.Node) bool {
 
 func (g group) hasDiverged(id ids.Node) bool { return slices.Contains(g.member(id).Diverged, g.Shard) }
 
-// keepsZonesSafe reports whether the group may pass through a set of voters. It may not if that gives one zone a
-// majority that the group neither has now nor is meant to have.
-func (g group) keepsZonesSafe(voters []ids.Node) bool {
-	return !g.hasZoneMajority(voters) || g.hasZoneMajority(g.Voters) || g.hasZoneMajority(g.want.Voters)
-}
-
 // isCurrent reports whether a member of the group is running and has caught up with the leader.
 func (g group) isCurrent(id ids.Node) bool {
 	return id == g.Leader || g.isUp(id) && !slices.Contains(g.Behind, id)
@@ -247,9 +212,9 @@ func (g group) isCopying() bool {
 
 func (g group) lacksVoter() bool { return count(g.Voters, g.isUp) < len(g.want.Voters) }
 
-func firstOf(kind ring.MoveKind, nodes []ids.Node) (ring.MoveKind, ids.Node) {
+func firstOf(kind ring.MoveKind, nodes []ids.Node) ring.Move {
 	if len(nodes) == 0 {
-		return 0, 0
+		return ring.Move{}
 	}
-	return kind, nodes[0]
+	return ring.Move{Kind: kind, Node: nodes[0]}
 }

@@ -68,8 +68,8 @@ func TestNextMove(t *testing.T) {
 		"the failed zone is served first":        {"abCbc", "123", "", "3", "145", "add learner 5"},
 		"one copy at a time":                     {"abCbc", "123", "5", "35", "145", ""},
 		"a target that is down holds up nothing": {"abcBc", "123", "4", "4", "145", "add learner 5"},
-		"the voter of the doubled zone goes":     {"abcbc", "1235", "", "", "145", "remove 3"},
-		"the failed voter goes first":            {"aaAaa", "1234", "", "3", "145", "remove 3"},
+		"the voter of the doubled zone goes":     {"abcbc", "1235", "", "", "145", "demote 3"},
+		"the failed voter goes first":            {"aaAaa", "1234", "", "3", "145", "demote 3"},
 		"a voter stays while it is needed":       {"aaAa", "1234", "", "34", "134", ""},
 		"the leader hands over before it goes":   {"aAaa", "1234", "", "2", "234", "lead by 3"},
 		"a transfer waits for a copy":            {"aaaa", "123", "4", "4", "214", ""},
@@ -82,6 +82,35 @@ func TestNextMove(t *testing.T) {
 		}
 		if got != tc.move {
 			t.Errorf("%s: got %q, want %q", name, got, tc.move)
+		}
+	}
+}
+
+func TestMovesOfVotes(t *testing.T) {
+	for name, tc := range map[string]struct{ zones, voters, learners, wanted, inPairs, singly string }{
+		"a failed voter is replaced":   {"aaAa", "123", "4", "124", "replace 4 3", "demote 3 0"},
+		"a running voter is replaced":  {"abcc", "123", "4", "124", "replace 4 3", "promote 4 0"},
+		"the leader hands over first":  {"aaaa", "123", "4", "234", "lead by 2 0", "lead by 2 0"},
+		"the only vote moves":          {"aa", "1", "2", "2", "replace 2 1", "promote 2 0"},
+		"a group grows by two":         {"aaa", "1", "23", "123", "promote 2 3", "promote 2 0"},
+		"and waits for both":           {"aaA", "1", "23", "123", "", ""},
+		"a group shrinks by two":       {"aaaaa", "12345", "", "123", "demote 4 5", "demote 4 0"},
+		"but keeps its spare vote":     {"aaAaa", "12345", "", "123", "", ""},
+		"two replicas keep both votes": {"aaA", "123", "", "12", "demote 3 0", "demote 3 0"},
+		"also afterwards":              {"aa", "12", "", "12", "", "demote 2 0"},
+		"a zone stays dispensable":     {"aabbA", "123", "45", "145", "replace 4 3", "promote 4 0"},
+	} {
+		for movesPairs, want := range map[bool]string{true: tc.inPairs, false: tc.singly} {
+			c := clusterOf(tc.zones)
+			c.MovesPairs = movesPairs
+			s := shards.Status{Leader: 1, Voters: nodesOf(tc.voters), Learners: nodesOf(tc.learners)}
+			got := ""
+			for _, m := range c.Moves(ring.Topology{Shards: []ring.Holders{nodesOf(tc.wanted)}}, Leader{Groups: []shards.Status{s}}) {
+				got += fmt.Sprintf("%v %d %d", m.Kind, m.Node, m.Other)
+			}
+			if got != want {
+				t.Errorf("%s, in pairs %v: got %q, want %q", name, movesPairs, got, want)
+			}
 		}
 	}
 }

@@ -9,7 +9,8 @@ import (
 )
 
 // SystemWanted returns who should vote in the system group, whose status is s. All other members are learners.
-// The group has five votes if the zones allow it, otherwise three, and one in a cluster of one or two nodes.
+// The group has five votes if the zones allow it, otherwise three, and one in a cluster of one or two nodes. A cluster
+// that has shrunk to two nodes keeps two votes.
 func (c Cluster) SystemWanted(s shards.Status) ring.Wanted {
 	if len(c.Members) == 0 { // the founder's own record is not stored yet
 		return ring.Wanted{Voters: s.Voters, Learners: s.Learners}
@@ -37,7 +38,9 @@ func (c Cluster) chooseVoters(s shards.Status) []ids.Node {
 	staying := idsOf(c.staying())
 	votes := in(s.Voters)
 	sizes := []int{5, 3}
-	if len(staying) < 3 {
+	if c.keepsTwoVotes(len(staying), s.Voters) {
+		sizes = []int{2}
+	} else if len(staying) < 3 {
 		sizes = []int{1}
 	}
 	isLeader := func(id ids.Node) bool { return id == s.Leader }

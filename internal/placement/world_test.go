@@ -31,6 +31,7 @@ var (
 
 	changes = map[ring.MoveKind]shards.Change{
 		ring.AddLearner: shards.AddLearner, ring.Promote: shards.Promote, ring.Transfer: shards.Transfer, ring.Demote: shards.Demote, ring.Remove: shards.Remove,
+		ring.Replace: shards.Replace,
 	}
 )
 
@@ -42,6 +43,7 @@ type world struct {
 	rand        *rand.Rand
 	now         time.Duration
 	shards      ids.Shards
+	level       format.Level
 	repairAfter time.Duration
 	machines    []*machine // the ID of each is its index plus 1
 
@@ -51,6 +53,8 @@ type world struct {
 	// checksSteps makes the test fail as soon as a group has fewer than three voters or, with three zones, a
 	// majority in one zone.
 	checksSteps bool
+	// afterTurn is called whenever a node has made a turn, if it is not nil.
+	afterTurn func()
 }
 
 type machine struct {
@@ -60,6 +64,7 @@ type machine struct {
 	capacity  int64
 	isRemoved bool
 	isCutOff  bool          // it reaches only the other nodes that are cut off
+	isPaused  bool          // it does nothing, and its frames wait
 	since     time.Duration // when it last started, failed or changed sides
 }
 
@@ -76,8 +81,12 @@ type process struct {
 
 // newWorld returns a settled cluster with one node for each letter, which names the node's zone.
 func newWorld(t *testing.T, seed uint64, zones string, count ids.Shards) *world {
+	return newWorldAt(t, format.Eighth, seed, zones, count)
+}
+
+func newWorldAt(t *testing.T, level format.Level, seed uint64, zones string, count ids.Shards) *world {
 	cryptotest.SetGlobalRandom(t, seed) // Raft draws its timeouts from crypto/rand
-	w := &world{T: t, rand: rand.New(rand.NewPCG(seed, 0)), shards: count, repairAfter: 10 * time.Second, acknowledged: map[ids.Shard][][]byte{}}
+	w := &world{T: t, rand: rand.New(rand.NewPCG(seed, 0)), shards: count, level: level, repairAfter: 10 * time.Second, acknowledged: map[ids.Shard][][]byte{}}
 	for _, zone := range zones {
 		w.join(string(zone))
 	}
@@ -95,9 +104,10 @@ func (w *world) must(err error) {
 
 func (w *world) node(id ids.Node) *machine { return w.machines[id-1] }
 func (m *machine) isRunning() bool         { return m.process != nil }
-func (m *machine) isConnected() bool       { return m.isRunning() && !m.isCutOff }
+func (m *machine) isConnected() bool       { return m.isAwake() && !m.isCutOff }
+func (m *machine) isAwake() bool           { return m.isRunning() && !m.isPaused }
 func (m *machine) isMember() bool          { return !m.isRemoved }
-func (m *machine) reaches(o *machine) bool { return o.isRunning() && o.isCutOff == m.isCutOff }
+func (m *machine) reaches(o *machine) bool { return o.isAwake() && o.isCutOff == m.isCutOff }
 
 func (w *world) join(zone string) *machine {
 	m := &machine{Member: Member{ID: ids.Node(len(w.machines) + 1), Zone: zone}, disk: disk.New(), capacity: 1 << 40}
@@ -110,16 +120,16 @@ func (w *world) start(m *machine) {
 	p := &process{pending: map[ids.Shard]ring.MoveKind{}}
 	var err error
 	p.engine, err = shards.Open(shards.Options{
-		Self: m.ID, Shards: w.shards, Found: len(w.machines) == 1, Storage: m.disk, FetchBytes: -1, Linger: -1,
+		Self: m.ID, Run: w.rand.Uint64() | 1, Shards: w.shards, Found: len(w.machines) == 1, Storage: m.disk, FetchBytes: -1, Linger: -1,
 		Events: shards.Events{Fatal: w.must, Led: func(shard ids.Shard, _ uint64) { w.checkData(m, shard) }},
-		Level:  func() format.Level { return format.Sixth },
+		Level:  func() format.Level { return w.level },
 		Go:     func(job func()) { p.jobs = append(p.jobs, job) },
 		Others: func() []ids.Node { return idsOf(w.membersSeenBy(m)) },
 		Fetch: func(_ context.Context, from ids.Node, request []byte) ([]byte, error) {
 			return m.fetch(w.node(from), request)
 		},
 		Send: func(to ids.Node, frame []byte) {
-			if peer := w.node(to); m.reaches(peer) {
+			if peer := w.node(to); m.reaches(peer) || peer.isPaused {
 				w.must(peer.engine.Receive(m.ID, frame))
 				peer.hasFrames = true
 			}
@@ -152,9 +162,14 @@ func (w *world) kill(machines ...*machine) {
 
 func (w *world) cutOff(m *machine) { m.isCutOff, m.since = true, w.now }
 
-// revive reconnects a node, and starts it if it is down.
+func (w *world) pause(m *machine) { m.isPaused, m.since = true, w.now }
+
+// revive resumes and reconnects a node, and starts it if it is down.
 func (w *world) revive(m *machine) {
-	if m.isCutOff, m.since = false, w.now; !m.isRunning() {
+	m.isCutOff = false
+	m.isPaused = false
+	m.since = w.now
+	if !m.isRunning() {
 		w.start(m)
 	}
 }
@@ -165,8 +180,10 @@ func (w *world) run(d time.Duration) {
 		if w.rand.IntN(3) == 0 {
 			w.write(w.shards.All()[w.rand.IntN(int(w.shards)+1)])
 		}
-		running := filter(w.machines, (*machine).isRunning)
-		for _, m := range running {
+		for _, m := range w.machines {
+			if !m.isAwake() {
+				continue
+			}
 			if (w.now/tick+time.Duration(m.ID))%2 == 0 {
 				w.place(m)
 			}
@@ -175,14 +192,21 @@ func (w *world) run(d time.Duration) {
 				m.jobs = m.jobs[1:]
 				job()
 			}
-			m.engine.Turn(1)
+			w.turn(m, 1)
 		}
-		for _, m := range running {
-			if m.hasFrames {
+		for _, m := range w.machines {
+			if m.isAwake() && m.hasFrames {
 				m.hasFrames = false
-				m.engine.Turn(0)
+				w.turn(m, 0)
 			}
 		}
+	}
+}
+
+func (w *world) turn(m *machine, ticks int) {
+	m.engine.Turn(ticks)
+	if w.afterTurn != nil {
+		w.afterTurn()
 	}
 }
 
@@ -211,7 +235,7 @@ func (w *world) write(shard ids.Shard) {
 
 // leader returns the node that leads a shard in the highest term, or nil.
 func (w *world) leader(shard ids.Shard) (leader *machine, status shards.Status) {
-	for _, m := range filter(w.machines, (*machine).isRunning) {
+	for _, m := range filter(w.machines, (*machine).isAwake) {
 		if s, _ := m.engine.Status(shard); s.Leads && s.Term > status.Term {
 			leader, status = m, s
 		}
@@ -264,7 +288,7 @@ func (w *world) place(m *machine) {
 		return
 	}
 	t, outages := w.stored(m)
-	c := Cluster{Members: w.membersSeenBy(m), Outages: outages}
+	c := Cluster{Members: w.membersSeenBy(m), Outages: outages, MovesPairs: w.level >= format.Eighth}
 	if system, _ := m.engine.Status(ids.System); !system.Leads {
 		m.survey = nil
 	} else if !m.isWriting {
@@ -275,7 +299,7 @@ func (w *world) place(m *machine) {
 	}
 	for _, move := range c.Moves(t, Leader{Groups: led, Pending: m.pending}) {
 		m.pending[move.Shard] = move.Kind
-		m.engine.Change(move.Shard, changes[move.Kind], move.Node, func(err error) {
+		m.engine.ChangePair(move.Shard, changes[move.Kind], move.Node, move.Other, func(err error) {
 			delete(m.pending, move.Shard)
 			if err != nil {
 				return

@@ -187,6 +187,16 @@ func group(s shards.Status, wanted []ids.Node, name func(ids.Node) string) backe
 }
 
 func (o among) Drain(ctx context.Context, name string, keep bool) error {
+	if !keep {
+		nodes, err := o.Nodes(ctx)
+		if err != nil {
+			return err
+		}
+		err = backend.RequireConfirmation(ctx, (&backend.Layout{Nodes: nodes}).EffectsOfDrain(name)...)
+		if err != nil {
+			return err
+		}
+	}
 	return acted(name, o.a.peers.Drain(ctx, name, keep))
 }
 

@@ -210,23 +210,19 @@ func TestDisasterMajorityLost(t *testing.T) {
 	c.isWell()
 }
 
-// Of two nodes that are left of three, each has the only vote of some shards.
-func TestRemoveKeepsTheOnlyVoter(t *testing.T) {
+// The two nodes that are left of three both keep their votes, so every acknowledged write stays on two disks.
+func TestTwoOfThreeNodesKeepTheirVotes(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	stays, lost, drained := threeWithDevice(t)
-	stays.tell("drain", drained.name, "--wait")
+	stays.tell("drain", drained.name, "--wait", "--confirm", "lose-redundancy")
 	stays.tell("members", "remove", drained.name)
 	drained.terminate()
-	formed(t, 1, stays, lost)
+	formed(t, 2, stays, lost)
 	stays.settled()
-	var layout backend.Layout
-	if check(t, stays.get("/cluster/shards", &layout)); layout.Shards[0].Leader != stays.name {
-		stays, lost = lost, stays // the system group goes on
-	}
 	lost.terminate()
 	stays.answers("/cluster/nodes/"+lost.name, http.StatusOK, `"state":"down"`)
-	stays.refuses("members remove "+lost.name, "has no majority of its replicas without node "+lost.name)
+	stays.refuses("members remove "+lost.name, "lost their majority")
 	stays.tell("unsafe-recover", "all", "--i-accept-data-loss")
 	stays.hasDevice()
 	stays.tell("members", "remove", lost.name)
@@ -266,11 +262,7 @@ func TestDisasterSingleNode(t *testing.T) {
 	}
 	m.startWith()
 	m.gaveUp("acknowledged writes are missing")
-	mentions(t, m.diagnosed(cli.Failed, "damaged_data", "--data", m.data), "writes are missing", "WRITTEN")
-	check(t, os.Remove(filepath.Join(m.data, "WRITTEN")))
-	m.startWith()
-	m.hasDevice()
-	m.terminate()
+	mentions(t, m.diagnosed(cli.Failed, "damaged_data", "--data", m.data), "writes are missing", "dormouse salvage")
 
 	m.wipe()
 	m.diagnosed(4, "no_data", "--data", m.data)

@@ -22,13 +22,14 @@ func (a *App) openEngine(given Options) (err error) {
 	a.meter = quota.NewMeter(a.store, a.store.Shards())
 	o := shards.Options{
 		Self: a.self.ID, Shards: a.store.Shards(), Found: a.founder,
-		Storage: timed{a.store, a.listen.Commit, a.wrote},
-		Events:  shards.Events{Led: a.ledShard, Yielded: a.yieldedShard, Fatal: a.fail},
-		Log:     a.logger,
-		Level:   a.formats.Level,
-		Tick:    given.RaftTick,
-		Stuck:   max(stuckAfter, 30*given.RaftTick),
-		Workers: applyWorkers(runtime.GOMAXPROCS(0)),
+		Storage:  timed{a.store, a.listen.Commit, a.wrote},
+		Events:   shards.Events{Led: a.ledShard, Yielded: a.yieldedShard, Fatal: a.fail},
+		Log:      a.logger,
+		Level:    a.formats.Level,
+		Tick:     given.RaftTick,
+		Stuck:    max(stuckAfter, 30*given.RaftTick),
+		SyncTime: a.store.SyncTime,
+		Workers:  applyWorkers(runtime.GOMAXPROCS(0)),
 	}
 	o.AsyncLog = a.peers != nil || o.Workers > 0
 	if a.peers != nil {

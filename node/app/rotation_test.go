@@ -196,6 +196,6 @@ func TestWhatOneNodeDoesToTheCluster(t *testing.T) {
 	a.diagnosed(cli.Failed, oneDown)
 	var out strings.Builder
 	cli.Commands["members"]([]string{"remove", "c"}, cli.System{Out: &out, Err: &out, Getenv: a.variable})
-	mentions(t, out.String(), "With two nodes, each shard has only one voting replica")
+	mentions(t, out.String(), "With two nodes, shards become unavailable")
 	a.diagnosed(3, "two_nodes")
 }

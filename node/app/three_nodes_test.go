@@ -44,7 +44,8 @@ func TestThreeNodes(t *testing.T) {
 	formed(t, 3, one, two, three)
 	h.serving(one, two, three)
 
-	two.tell("drain", "three", "--wait")
+	two.refuses("drain three", "--confirm lose-redundancy")
+	two.tell("drain", "three", "--wait", "--confirm", "lose-redundancy")
 	h.progress("the third one is drained")
 	three.terminate()
 	h.serving(one, two)

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"dormouse/codec/platform"
 )
 
 // Processes queries and stops the running processes of the cluster's nodes.
@@ -225,11 +227,49 @@ func (l *Layout) AgainstDrain(name string) string {
 	return ""
 }
 
+// EffectsOfDrain returns what must be confirmed before the node with the given name or ID is drained. A drain is
+// harmful if it takes a running node from a cluster that then has fewer than three nodes, or loses its third zone.
+func (l *Layout) EffectsOfDrain(name string) []platform.Effect {
+	if !slices.ContainsFunc(l.Nodes, func(n Node) bool { return (n.Name == name || n.ID == name) && l.Runs(n.Name) }) {
+		return nil
+	}
+	nodes := l.CountMembers(name)
+	zones := l.countZones(name)
+	effect := platform.Effect{Code: "lose-redundancy", Counts: map[string]int64{"nodes": int64(nodes), "zones": int64(zones)}}
+	switch {
+	case nodes < l.CountMembers("") && CostOfFailure(nodes) != "":
+		effect.Message = fmt.Sprintf("Without node %s, fewer than three nodes hold the data, so the next failure of a node stops the service. "+
+			"To avoid that, add a node first.", name)
+	case zones == 2 && l.countZones("") == 3:
+		effect.Message = fmt.Sprintf("Without node %s, only two zones hold the data, so shards become unavailable if a zone fails, "+
+			"and can lose acknowledged writes if its disks are lost. To avoid that, first add a node in the same zone.", name)
+	default:
+		return nil
+	}
+	return []platform.Effect{effect}
+}
+
+// countZones returns the number of zones among the nodes that CountMembers counts.
+func (l *Layout) countZones(without string) int {
+	zones := map[string]bool{}
+	for _, m := range l.Nodes {
+		if m.holdsDataWithout(without) && m.Zone != "" {
+			zones[m.Zone] = true
+		}
+	}
+	return len(zones)
+}
+
+// holdsDataWithout reports whether the node is meant to hold data, and is not the one with the given name or ID.
+func (n Node) holdsDataWithout(name string) bool {
+	return n.Name != name && n.ID != name && !slices.Contains([]string{"draining", "joining", "foreign"}, n.State)
+}
+
 // CountMembers returns the number of nodes that hold data or are meant to hold data. The argument without is
 // the name or ID of a node to leave out of the count.
 func (l *Layout) CountMembers(without string) (n int) {
 	for _, m := range l.Nodes {
-		if m.Name != without && m.ID != without && !slices.Contains([]string{"draining", "joining", "foreign"}, m.State) {
+		if m.holdsDataWithout(without) {
 			n++
 		}
 	}
@@ -244,8 +284,8 @@ func CostOfFailure(nodes int) string {
 		return "With one node, all data is on one disk. If that node fails, the service stops, " +
 			"and if its disk is lost, all data since the last backup is lost."
 	case 2:
-		return "With two nodes, each shard has only one voting replica, so an acknowledged write may be on only one disk. If " +
-			"either node fails, its shards become unavailable, and losing a disk can lose acknowledged writes."
+		return "With two nodes, shards become unavailable if either node fails. A shard that has only one voting replica " +
+			"acknowledges a write when it is on one disk, so losing that disk can lose acknowledged writes."
 	}
 	return ""
 }

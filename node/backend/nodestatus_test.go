@@ -31,3 +31,29 @@ func TestTakingANodeAway(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyADrainThatCostsRedundancyNeedsAConfirmation(t *testing.T) {
+	for _, c := range []struct {
+		states, zones string // of the nodes, of which the first is drained
+		want          bool
+	}{
+		{"up up up up", "xxxx", false},
+		{"up up up", "xxx", true},
+		{"up up", "xx", true},
+		{"down up up", "xxx", false},
+		{"draining up up", "xxx", false},
+		{"up draining up up", "xxxx", true},
+		{"up up up up", "xyzz", true},
+		{"up up up up", "zzxy", false},
+		{"up up up up", "wxyz", false},
+	} {
+		var l Layout
+		for i, state := range strings.Fields(c.states) {
+			name := string(rune('a' + i))
+			l.Nodes = append(l.Nodes, Node{Name: name, ID: name + "1", State: state, Zone: c.zones[i : i+1]})
+		}
+		if got := l.EffectsOfDrain("a"); (len(got) > 0) != c.want {
+			t.Errorf("%+v: %v", c, got)
+		}
+	}
+}

@@ -127,6 +127,8 @@ func TestDrainAndStop(t *testing.T) {
 	owner.press("Drain c")
 	owner.see("Draining moves this node's 8 shards to 2 other nodes.")
 	owner.press("Drain the node")
+	owner.see("fewer than three nodes hold the data")
+	owner.press("Go ahead")
 	operator.visit(device)
 	operator.see("Apodemus")
 	operator.visit("/ui/")

@@ -196,3 +196,5 @@ func codeOf(err error) (uint16, bool) {
 }
 
 func (engine) Recover(ids.Shard, func(error)) {}
+
+func (engine) ChangePair(_ ids.Shard, _ shards.Change, _, _ ids.Node, done func(error)) { done(nil) }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/cluster/shards"
 	"dormouse/codec/ids"
 	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
@@ -22,10 +23,7 @@ func (p *Peers) missingMajority() (f backend.Finding, missing bool) {
 			continue
 		}
 		voters := p.voters(shard)
-		absent := slices.DeleteFunc(slices.Clone(voters), func(n ids.Node) bool {
-			alive, _ := p.alive(n)
-			return alive || n == p.o.Self.ID
-		})
+		absent := p.notRunning(voters)
 		if len(absent) > 0 && 2*len(absent) >= len(voters) {
 			lost = append(lost, shard)
 			for _, n := range absent {
@@ -50,6 +48,25 @@ func (p *Peers) missingMajority() (f backend.Finding, missing bool) {
 		Sentence: fmt.Sprintf("%s, because these nodes are down or unreachable: %s.", describeLoss(lost, p.o.Shards), strings.Join(names, ", ")),
 		Cure:     "Start or reconnect these nodes. Only if their data is permanently lost, run: dormouse unsafe-recover all",
 	}, true
+}
+
+// notRunning returns those of the nodes that are down.
+func (p *Peers) notRunning(nodes []ids.Node) []ids.Node {
+	return slices.DeleteFunc(slices.Clone(nodes), func(n ids.Node) bool {
+		alive, _ := p.alive(n)
+		return alive || n == p.o.Self.ID
+	})
+}
+
+// decisiveVoters returns the voters of a group. If the group was interrupted in a joint configuration, and either its
+// old or its new voters have lost their majority, it returns only those, because the others cannot make up for them.
+func (p *Peers) decisiveVoters(s shards.Status) []ids.Node {
+	for _, voters := range [][]ids.Node{s.OldVoters, s.NewVoters} {
+		if len(voters) > 0 && !s.Leads && 2*len(p.notRunning(voters)) >= len(voters) {
+			return voters
+		}
+	}
+	return s.Voters
 }
 
 // describeLoss says how many shards have lost their majority. Like the cluster page and the doctor, it does not count
@@ -105,7 +122,7 @@ func (p *Peers) hasLeader(shard ids.Shard) bool {
 // topology if this node has no replica.
 func (p *Peers) voters(shard ids.Shard) []ids.Node {
 	if s, here := p.engine.Status(shard); here {
-		return s.Voters
+		return p.decisiveVoters(s)
 	}
 	if t := p.place.topology.Load(); t != nil && len(t.Of(shard)) > 0 {
 		return t.Of(shard).Voters()

@@ -29,6 +29,7 @@ type Engine interface {
 	Serve(ctx context.Context, from ids.Node, request []byte) ([]byte, error)
 	Status(shard ids.Shard) (shards.Status, bool)
 	Change(shard ids.Shard, c shards.Change, n ids.Node, done func(error))
+	ChangePair(shard ids.Shard, c shards.Change, n, other ids.Node, done func(error))
 	Forget(n ids.Node)
 	Recover(shard ids.Shard, done func(error))
 }

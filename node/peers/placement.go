@@ -115,6 +115,7 @@ func (p *Peers) cluster() (c placement.Cluster, err error) {
 // clusterOf combines the records of the members with what gossip and the health model say about them.
 func (p *Peers) clusterOf(records []Record) (c placement.Cluster) {
 	model := p.Health()
+	c.MovesPairs = p.o.Formats.Level() >= format.Eighth
 	for _, r := range records {
 		if r.Removed {
 			continue
@@ -176,7 +177,7 @@ func (p *Peers) plan(c placement.Cluster, system shards.Status, t ring.Topology)
 
 var changes = map[ring.MoveKind]shards.Change{
 	ring.AddLearner: shards.AddLearner, ring.Promote: shards.Promote,
-	ring.Demote: shards.Demote, ring.Remove: shards.Remove,
+	ring.Demote: shards.Demote, ring.Remove: shards.Remove, ring.Replace: shards.Replace,
 }
 
 // moveMessages has the log message for each kind of completed move.
@@ -186,6 +187,7 @@ var moveMessages = map[ring.MoveKind]string{
 	ring.Transfer:   "handed the leadership of a shard to another node",
 	ring.Demote:     "made a node's replica of a shard a non-voter",
 	ring.Remove:     "removed a node's replica from a shard",
+	ring.Replace:    "gave a node's replica of a shard the vote of another replica",
 }
 
 // move makes a change of a group that this node leads.
@@ -197,12 +199,16 @@ func (p *Peers) move(ctx context.Context, m ring.Move) {
 	p.place.moving[m.Shard] = m.Kind
 	p.place.mu.Unlock()
 	name, _ := p.nameOf(m.Node)
+	log := p.o.Log
+	if m.Other != 0 {
+		log = log.With("other_node", m.Other.String())
+	}
 	done := func(err error) {
 		p.place.mu.Lock()
 		delete(p.place.moving, m.Shard)
 		p.place.mu.Unlock()
 		if err == nil {
-			p.o.Log.Info(moveMessages[m.Kind], "shard", int(m.Shard), "name", name, "node", m.Node.String())
+			log.Info(moveMessages[m.Kind], "shard", int(m.Shard), "name", name, "node", m.Node.String())
 		} else if !errors.Is(err, shards.ErrMove) {
 			p.o.Log.Debug("could not move "+m.String(), "error", err)
 		}
@@ -211,7 +217,7 @@ func (p *Peers) move(ctx context.Context, m ring.Move) {
 		p.group.Go(func() { p.handOver(ctx, m, done) })
 		return
 	}
-	p.engine.Change(m.Shard, changes[m.Kind], m.Node, done)
+	p.engine.ChangePair(m.Shard, changes[m.Kind], m.Node, m.Other, done)
 }
 
 // hello makes sure that the cluster knows this node, and where it is.
@@ -305,6 +311,8 @@ func (p *Peers) takeHello(ctx context.Context, b []byte) error {
 	if err != nil {
 		return err
 	}
+	// A replacement is one write, so that no plan is made for a cluster without either node.
+	batch := new(wire.Batch)
 	for _, other := range records {
 		switch {
 		case other.ID == r.ID && other.Removed:
@@ -316,14 +324,13 @@ func (p *Peers) takeHello(ctx context.Context, b []byte) error {
 				return fmt.Errorf("peers: node %v has the name %q and is still running, so it cannot be replaced", other.ID, r.Name)
 			}
 			other.Removed = true
-			if err := p.put(ctx, &other); err != nil {
-				return err
-			}
+			batch.Put(wire.ClassMeta, other.key(), other.append(nil))
 		case other.Name == r.Name && !other.Removed:
 			return fmt.Errorf("peers: the name %q belongs to node %v; if that node's data is lost, remove that node or start with --replace", r.Name, other.ID)
 		}
 	}
-	return p.put(ctx, &r)
+	batch.Put(wire.ClassMeta, r.key(), r.append(nil))
+	return p.commit(ctx, batch)
 }
 
 // parseHello reads the record of a hello.

@@ -164,6 +164,7 @@ func (p *Peers) Shards(ctx context.Context) ([]ShardView, error) {
 		if !ok {
 			s = shards.Status{Shard: shard}
 		}
+		s.Voters = p.decisiveVoters(s)
 		views = append(views, ShardView{Status: s, Wanted: topology.Of(shard)})
 	}
 	if slices.ContainsFunc(views, func(v ShardView) bool { return len(v.Voters) == 0 }) {

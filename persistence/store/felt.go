@@ -114,12 +114,14 @@ func (f *feltFile) Preallocate(offset, length int64) error {
 func (f *feltFile) Sync() error {
 	defer f.pulse.end(f.pulse.begin())
 	began := time.Now()
+	defer f.monitor.noteSync(began)
 	return f.noteWrite(began, 1, f.File.Sync())
 }
 
 func (f *feltFile) SyncData() error {
 	defer f.pulse.end(f.pulse.begin())
 	began := time.Now()
+	defer f.monitor.noteSync(began)
 	return f.noteWrite(began, 1, f.File.SyncData())
 }
 

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"errors"
 	"math/rand/v2"
 	"slices"
@@ -20,7 +21,7 @@ type Health struct {
 
 	Hangs   bool          // see Store.Stuck
 	Failure string        // the error of an operation that has failed recently
-	Latency time.Duration // of a synced write or a read, whichever was slower at the last Probe
+	Latency time.Duration // of a synced write or a read, whichever was slower at the last Probe; without one, of recent syncs
 
 	LostFile  string   // see Store.Lost
 	Damage    []Damage // must not be changed
@@ -30,8 +31,9 @@ type Health struct {
 
 // Health does not touch the disk, so it also works while the disk hangs.
 func (s *Store) Health() Health {
+	latency := cmp.Or(s.disk.monitor.latency.Load(), s.disk.monitor.usualSync.Load())
 	h := Health{
-		Space: s.Space(), Room: s.Room(), Hangs: s.pulse.stuck.Load(), Latency: time.Duration(s.disk.monitor.latency.Load()),
+		Space: s.Space(), Room: s.Room(), Hangs: s.pulse.stuck.Load(), Latency: time.Duration(latency),
 		Damage: s.findings.list(), IsClogged: s.isClogged(),
 	}
 	h.LostFile, _ = s.Lost()
@@ -53,6 +55,29 @@ type diskMonitor struct {
 
 	logTime, logSyncs atomic.Int64 // spent on writing and syncing logs since the last Probe
 	latency           atomic.Int64
+
+	lastSync  atomic.Int64 // the duration of the last sync of any file
+	usualSync atomic.Int64 // the shorter one of the last two
+	slowSync  atomic.Int64 // the longest recent one; it halves with each faster sync
+}
+
+// noteSync records the duration of a sync that has just ended. A hang says nothing about the disk's speed.
+func (m *diskMonitor) noteSync(began time.Time) {
+	took := int64(time.Since(began))
+	if took >= int64(stuckAfter) {
+		return
+	}
+	previous := m.lastSync.Swap(took)
+	m.usualSync.Store(min(previous, took))
+	m.slowSync.Store(max(m.slowSync.Load()/2, took))
+}
+
+// SyncTime returns how long a sync may take at the disk's present speed. It returns 0 while an operation hangs.
+func (s *Store) SyncTime() time.Duration {
+	if oldest := s.pulse.oldest(); !oldest.IsZero() && time.Since(oldest) >= stuckAfter {
+		return 0
+	}
+	return time.Duration(s.disk.monitor.slowSync.Load())
 }
 
 type diskFailure struct {

@@ -43,10 +43,8 @@ func (e *exam) addHangingDisk(node string) {
 	e.add(fault, health.DiskHangs, "The disk of {nodes} is not responding, so no requests are served there.", "Check the disk. If it is broken, replace the node.", node)
 }
 
-// crawlsFrom is the latency from which a disk is named even if only a minority of the disks is fast.
+// crawlsFrom is the latency from which a disk is named even if the other disks are no faster.
 const crawlsFrom = 500 * time.Millisecond
-
-func isFast(r health.Report) bool { return r.Latency > 0 && r.Latency < crawlsFrom/10 }
 
 // checkDiskHealth reports disks that hang, fail, are slow or have no room for their shards.
 func (e *exam) checkDiskHealth() {
@@ -65,9 +63,9 @@ func (e *exam) checkDiskHealth() {
 			e.add(fault, health.DiskSlow, fmt.Sprintf("The disk of {nodes} is slow, or was until just now: an operation takes %v, against %v on the other nodes.",
 				r.Latency.Round(precision), e.Health.UsualLatency(r.Node).Round(precision)),
 				"Check whether the disk is throttled or failing. Faster nodes lead its shards in the meantime.", r.Name)
-		case r.Latency >= crawlsFrom && slices.ContainsFunc(e.reports(), isFast):
+		case r.Latency >= crawlsFrom:
 			e.add(warning, health.DiskSlow, fmt.Sprintf("An operation on the disk of {nodes} takes more than %v.", crawlsFrom),
-				"Check whether the disk is throttled or failing. If most disks are slow, every write has to wait for one of them.", r.Name)
+				"Check whether the disk or shared storage is throttled or failing. If most disks are slow, every write has to wait for one of them.", r.Name)
 		}
 		if shards := e.Health.WithoutRoom(r.Node); len(shards) > 0 {
 			e.add(fault, health.MoveWithoutRoom, "{Nodes} should receive "+listShards(shards)+", but {has} no room.",

@@ -145,9 +145,6 @@ func drainQuestion(c *clusterview.State, name string) forms.Confirmation {
 	successors, _ := c.Heirs(name)
 	effect := fmt.Sprintf("Draining moves this node's %s to %s. Devices are not affected, and you can undo the drain.",
 		words.Count(c.CountCopies(name), "shard"), words.Count(int64(len(successors)), "other node"))
-	if len(successors) < 3 {
-		effect += " Fewer than three nodes will then hold data, so the next node failure will stop the service."
-	}
 	return forms.Confirmation{Effect: effect, Obstacle: c.AgainstDrain(name)}
 }
 
