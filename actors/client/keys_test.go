@@ -138,6 +138,12 @@ func TestLeakedListCannotBringKeysBack(t *testing.T) {
 	for name, change := range map[string]func(*keyedDevice){
 		"waiting":  func(d *keyedDevice) { d.rotate(true) },
 		"replaced": func(d *keyedDevice) { replace(d, "a key from the operator") },
+		"edited": func(d *keyedDevice) {
+			edited := d.configuration()
+			edited.PSKKey = provision.NewKey([]byte("a key from the operator"))
+			d.check(d.edit(edited))
+		},
+		"certificate": func(d *keyedDevice) { d.changeMode(d.configuration(), provision.X509) },
 		"retired": func(d *keyedDevice) {
 			d.rotate(true)
 			d.powerOn()
@@ -151,8 +157,7 @@ func TestLeakedListCannotBringKeysBack(t *testing.T) {
 		if !errors.Is(err, endpoint.ErrSupersededKey) {
 			t.Errorf("%s: got %v", name, err)
 		}
-		replace(d, string(leaked.PSKKey.Bytes()))
-		d.check(d.edit(leaked))
+		d.check(d.editConfirmed(leaked, true))
 		d.wantState(keyring.StateReinstated)
 	}
 }
@@ -175,10 +180,18 @@ func TestDeviceThatLosesItsKeysIsNotRetiredSilently(t *testing.T) {
 }
 
 // edit replaces the device's configuration.
-func (d *keyedDevice) edit(configuration provision.Device) (failure error) {
+func (d *keyedDevice) edit(configuration provision.Device) error {
+	return d.editConfirmed(configuration, false)
+}
+
+// editConfirmed is edit with the operator's decision on whether a replaced key may return.
+func (d *keyedDevice) editConfirmed(configuration provision.Device, reinstates bool) (failure error) {
 	p, err := endpoint.ParseProvision(d.record(wire.ClassProvision))
 	d.check(err)
-	d.handle(&endpoint.Announce{Device: configuration, Before: p.Serial, Serial: p.Serial + 1, Reply: func(_ []string, err error) { failure = err }})
+	d.handle(&endpoint.Announce{
+		Device: configuration, Before: p.Serial, Serial: p.Serial + 1, Reinstates: reinstates,
+		Reply: func(_ []string, err error) { failure = err },
+	})
 	return failure
 }
 
@@ -283,7 +296,7 @@ func TestKeyThatReturnsAfterAnotherSecurityModeIsReinstated(t *testing.T) {
 			replaced.PSKKey = provision.NewKey([]byte("a key from the operator"))
 			d.check(d.edit(replaced))
 			d.wantState(keyring.StateUnused)
-			d.check(d.edit(leaked))
+			d.check(d.editConfirmed(leaked, true))
 			d.wantState(keyring.StateReinstated)
 		})
 	}
@@ -327,7 +340,7 @@ func TestRotationThatBeganBelowLevel7RemembersItsOlderKey(t *testing.T) {
 		})
 		d.env.Level = func() format.Level { return format.Seventh }
 		if !isRetired {
-			d.check(d.edit(leaked))
+			d.check(d.editConfirmed(leaked, true))
 			d.wantState(keyring.StateReinstated)
 			continue
 		}

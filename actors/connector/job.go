@@ -65,6 +65,8 @@ type Job struct {
 	Size   uint64 // of the file, bytes
 	Pieces uint32 // of the file
 
+	Reinstates bool // the file may bring back keys that have been replaced; from format level 8
+
 	Command uint32 // of a Shell: those that are done
 	Cursor  []byte // of a Migrate: where its search goes on
 	Done    uint64 // number of the last line whose outcome is kept

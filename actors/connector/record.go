@@ -13,9 +13,16 @@ var ErrRecord = errors.New("connector: malformed record")
 
 const recordVersion = 1
 
+// reinstatesBit is the bit of the stored kind that holds Job.Reinstates.
+const reinstatesBit = 0x80
+
 // Append appends the stored form (docs/formats/connector.md).
 func (j *Job) Append(dst []byte) []byte {
-	dst = append(dst, recordVersion, byte(j.Kind), byte(j.Form), byte(j.State))
+	kind := byte(j.Kind)
+	if j.Reinstates {
+		kind |= reinstatesBit
+	}
+	dst = append(dst, recordVersion, kind, byte(j.Form), byte(j.State))
 	dst = wire.AppendText(wire.AppendText(dst, j.Tenant), j.File)
 	for _, n := range [...]uint64{j.Size, uint64(j.Pieces), uint64(j.Command), j.Done, j.Read, uint64(j.Results)} {
 		dst = binary.AppendUvarint(dst, n)
@@ -43,7 +50,9 @@ func ParseJob(b []byte) (*Job, error) {
 	if f.Byte() != recordVersion {
 		return nil, ErrRecord
 	}
-	j := &Job{Kind: Kind(f.Byte()), Form: Form(f.Byte()), State: State(f.Byte()), Tenant: f.Text(), File: f.Text()}
+	kind := f.Byte()
+	j := &Job{Kind: Kind(kind &^ reinstatesBit), Form: Form(f.Byte()), State: State(f.Byte()), Tenant: f.Text(), File: f.Text()}
+	j.Reinstates = kind&reinstatesBit != 0
 	j.Size, j.Pieces, j.Command = f.Uvarint(), uint32(f.Uvarint()), uint32(f.Uvarint())
 	j.Done, j.Read, j.Results = f.Uvarint(), f.Uvarint(), uint32(f.Uvarint())
 	if cursor := f.Bytes(); len(cursor) > 0 {

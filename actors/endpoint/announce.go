@@ -35,6 +35,8 @@ type Announce struct {
 	Before uint64
 	// Unclaimed refuses a name that any tenant has in any way, with ErrAnnounced or ErrTenant.
 	Unclaimed bool
+	// Reinstates is as that of SetCredentials, for both pre-shared keys.
+	Reinstates bool
 	// Until is as that of SetCredentials.
 	Until time.Time
 	// Reply gets the identities that the endpoint had.
@@ -120,7 +122,7 @@ func (e *Endpoint) announced(now time.Time, ev *Announce, fx *Effects) (before [
 	}
 	var changeRing func(*keyring.Ring)
 	if err == nil {
-		changeRing, err = e.planRingForEdit(&old, said, d)
+		changeRing, err = e.planRingForEdit(&old, said, ev)
 	}
 	if err == nil {
 		err = e.announceAs(now, ev, fx)

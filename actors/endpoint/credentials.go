@@ -158,7 +158,7 @@ func ParseCredentials(b []byte) (c Credentials, err error) {
 		return Credentials{}, ErrRecord
 	}
 	if version == credentialsVersion4 {
-		c.setRing(c.ring, format.Seventh)
+		c.setRing(c.ring, format.Eighth)
 	}
 	return c, nil
 }
@@ -208,6 +208,8 @@ type SetCredentials struct {
 	// Beside lets those that there are hold beside the new ones, until these are first
 	// used. The session and the registration go on.
 	Beside bool
+	// Reinstates allows a key that has been replaced. Without it, such a key is ErrSupersededKey.
+	Reinstates bool
 	// Until is when the reservation of the identity may end: later the answer is
 	// ErrBusy. Zero: never.
 	Until time.Time

@@ -47,6 +47,9 @@ func (c *Credentials) setRing(r keyring.Ring, level format.Level) {
 
 // storable returns r, or the zero value if the format level does not allow r to take the place of the ring of c.
 func (c *Credentials) storable(r keyring.Ring, level format.Level) keyring.Ring {
+	if level < format.Eighth {
+		r.ForgetUnlikelyKeys()
+	}
 	if level >= format.Seventh || !c.ring.IsZero() { // a new leader may not know the level yet
 		return r
 	}

@@ -18,9 +18,9 @@ import (
 // rotated. The switch would invalidate an older bootstrap key that the device may still need.
 var ErrRotating = errors.New("endpoint: the bootstrap key is being rotated")
 
-// ErrSupersededKey is returned when a device configuration contains a key that a key rotation has replaced. This keeps
-// an import of an old device list from making a leaked key valid again.
-var ErrSupersededKey = errors.New("endpoint: a rotation has replaced this key")
+// ErrSupersededKey is returned when a change would bring back a key that has been replaced, and the operator has not
+// confirmed that. This keeps an old device list from making a leaked key valid again.
+var ErrSupersededKey = errors.New("endpoint: this key has been replaced")
 
 // AdoptRing completes the credentials that were read for a device. If the device has none, c is the zero value, and
 // receives the ended keys that the configuration p remembers. The parameter p may be nil.
@@ -39,7 +39,8 @@ func (c *Credentials) ringWithoutKey(level format.Level) keyring.Ring {
 // planRingForEdit returns a function that updates the key rotation state to match an edited device configuration. It
 // returns an error if the edit would disrupt or undo a key rotation. The parameter old is nil if the device had no
 // configuration, and c holds the device's ring.
-func (e *Endpoint) planRingForEdit(c *Credentials, old *Provision, edited *provision.Device) (change func(*keyring.Ring), err error) {
+func (e *Endpoint) planRingForEdit(c *Credentials, old *Provision, ev *Announce) (change func(*keyring.Ring), err error) {
+	edited := &ev.Device
 	var previous provision.Device
 	if old != nil {
 		previous, err = old.Open(e.shard.Env.Seal, wire.EndpointKey(e.id))
@@ -52,12 +53,13 @@ func (e *Endpoint) planRingForEdit(c *Credentials, old *Provision, edited *provi
 	serverKey := edited.PSKKey.Bytes()
 	bootstrapKey := edited.BootstrapPSKKey.Bytes()
 	keepsServerKey := c.HasKey(e.shard.Env.Seal, wire.EndpointKey(e.id), serverKey)
-	revivesServerKey := e.isSuperseded(*c, serverKey) && !keepsServerKey
+	revivesServerKey := e.revives(*c, serverKey)
 	revivesBootstrapKey := !isSameKey && e.isSuperseded(*c, bootstrapKey)
-	// An account that an edit has left without a key may get back the one that it had last.
-	restoresServerKey := !c.HasPreSharedKey() && e.hasEndedLast(c, c.ring.Server, serverKey)
-	restoresBootstrapKey := previous.BootstrapIdentity() == "" && e.hasEndedLast(c, c.ring.Bootstrap, bootstrapKey)
-	if c.ring.IsGuarded && (revivesServerKey && !restoresServerKey || revivesBootstrapKey && !restoresBootstrapKey) {
+	// An account without any security may get back the key that it had last, because nothing has replaced that key.
+	restoresServerKey := c.Endpoint == "" && e.hasEndedLast(c, c.ring.Server, serverKey)
+	hasOpenBootstrap := previous.BootstrapMode == "" || previous.BootstrapMode == provision.NoSec
+	restoresBootstrapKey := hasOpenBootstrap && previous.BootstrapIdentity() == "" && e.hasEndedLast(c, c.ring.Bootstrap, bootstrapKey)
+	if !ev.Reinstates && (revivesServerKey && !restoresServerKey || revivesBootstrapKey && !restoresBootstrapKey) {
 		return nil, ErrSupersededKey
 	}
 	return func(r *keyring.Ring) {
@@ -84,6 +86,11 @@ func (e *Endpoint) hasEndedLast(c *Credentials, a keyring.Account, key []byte) b
 	}
 	plain, err := c.OpenKey(e.shard.Env.Seal, wire.EndpointKey(e.id), a.Ended[0])
 	return err == nil && bytes.Equal(plain, key)
+}
+
+// revives reports whether key is an earlier key of the device, and not its current key for the LwM2M server.
+func (e *Endpoint) revives(c Credentials, key []byte) bool {
+	return e.isSuperseded(c, key) && !c.HasKey(e.shard.Env.Seal, wire.EndpointKey(e.id), key)
 }
 
 func (e *Endpoint) isSuperseded(c Credentials, key []byte) bool {

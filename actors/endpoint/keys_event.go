@@ -43,7 +43,6 @@ func (ev *RotateKeys) apply(e *Endpoint, now time.Time, fx *Effects) (result Rot
 	}
 	r := old.Ring()
 	r.Delivery = keyring.Delivery{}
-	r.IsGuarded = true
 	r.IsFromEdit = false
 	r.IsBootstrapAhead = ev.BootstrapKey != nil
 	err = r.Server.Rotate(old.newestKey())
@@ -106,7 +105,6 @@ func (ev *RetireKeys) handle(e *Endpoint, now time.Time, fx *Effects) {
 	case ring.NeedsOlderKey() && !ev.AllowsLockout:
 		err = ErrKeyNeeded
 	default:
-		e.ChangeKeyRing(func(r *keyring.Ring) { r.IsGuarded = r.IsGuarded || r.State().HasOlderKey() }, fx)
 		e.retireServerKeys(now, fx)
 		e.ChangeKeyRing((*keyring.Ring).RetireBootstrapKeys, fx)
 	}

@@ -65,6 +65,8 @@ func (e *Endpoint) setCredentials(now time.Time, ev *SetCredentials, fx *Effects
 		err = fmt.Errorf("%w: the endpoint already has different credentials", ErrCredentials)
 	case said != nil && said.Device.Mode == provision.NoSec:
 		err = fmt.Errorf("%w with NO_SEC", ErrAnnounced)
+	case !ev.Reinstates && e.revives(old, ev.Key):
+		err = ErrSupersededKey
 	case !found && e.shard.Env.Full(): // a key that is known to others must not stay
 		err = ErrFull
 	default:
@@ -72,7 +74,6 @@ func (e *Endpoint) setCredentials(now time.Time, ev *SetCredentials, fx *Effects
 	}
 	if err == nil && !same {
 		ring.IsFromEdit = false
-		ring.IsGuarded = !e.isSuperseded(old, ev.Key) // going back with this event is deliberate
 		e.prove(now, ev, &old, ring, fx)
 	}
 	replyIdentities(ev.Reply, before, err, fx)

@@ -33,7 +33,7 @@ var faults = []struct {
 	{func(i int) string { return fmt.Sprintf("b%d;;;;;;", i) }, "error", "securityMode", "is missing"},
 	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;b%d;;;;", i, i) }, "error", "lwm2m psk_id", "must not be specified for the security mode NO_SEC"},
 	{func(int) string { return "first;NO_SEC;;;;;" }, "error", "endpoint id", "is already used in line 2"},
-	{func(i int) string { return fmt.Sprintf("b%d;PSK;taken%d;00;;;", i, i) }, "duplicate", "lwm2m psk_id", "belongs to another endpoint"},
+	{func(i int) string { return fmt.Sprintf("b%d;PSK;taken%d;00;;;", i, i) }, "error", "lwm2m psk_id", "belongs to another endpoint"},
 	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;;;;UX;", i) }, "error", "bindingMode", "must be U, UQ or T"},
 	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;;;1h;;", i) }, "error", "registrationLifetime", "must be a whole number of seconds from 0 to 4294967295"},
 	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;;;;;\xcc\xee\xf1\xea\xe2\xe0", i) }, "error", "NAME", "is not UTF-8: save the file as UTF-8"},

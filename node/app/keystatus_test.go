@@ -59,7 +59,8 @@ func TestLeakedListCannotBringBackABootstrapKeyThatWasReplacedByHand(t *testing.
 		var all struct{ DeviceRegistrations []struct{ ID string } }
 		check(t, json.Unmarshal(api.do("GET", registrations, ""), &all))
 		for _, r := range all.DeviceRegistrations {
-			api.do("PUT", registrations+"/"+r.ID, `{"bootstrapPskKey":"`+key+`"}`)
+			_, err := n.api.Expect(200, "PUT", registrations+"/"+r.ID, `{"bootstrapPskKey":"`+key+`"}`, platform.ConfirmHeader, "reinstate-key")
+			check(t, err)
 		}
 	}
 	reinstated := func() int64 {
@@ -70,7 +71,7 @@ func TestLeakedListCannotBringBackABootstrapKeyThatWasReplacedByHand(t *testing.
 	}
 	setBootstrapKeys(replacement)
 	out, complaints := run(cli.Failed, "", "devices", "import", "--update", list)
-	if strings.Count(out+complaints, "an import does not bring it back") != 3 || reinstated() != 0 {
+	if strings.Count(out+complaints, "has a key that has been replaced") != 3 || reinstated() != 0 {
 		t.Errorf("the import says: %s%s", out, complaints)
 	}
 	setBootstrapKeys(leaked)

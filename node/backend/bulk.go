@@ -36,6 +36,8 @@ type BulkFile struct {
 	Form   connector.Form `json:"form"`
 	File   string         `json:"file,omitempty"` // the file name, or "" if there is none
 
+	Reinstate bool `json:"reinstate,omitempty"` // the user has confirmed that keys which have been replaced may return
+
 	Creator string `json:"-"` // the uploading user as tenant/name, recorded in the operation
 }
 

@@ -12,6 +12,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
+	"dormouse/node/credentials"
 	"dormouse/node/fleet"
 )
 
@@ -38,7 +39,7 @@ func (w *worker) bulk(ctx context.Context) error {
 	if (j.Kind == connector.Update || j.Kind == connector.Remove) && w.o.Watch != nil {
 		w.watch = w.o.Watch(j.Tenant)
 	}
-	ctx, cancel := context.WithCancel(ctx)
+	ctx, cancel := context.WithCancel(credentials.WithReinstatement(ctx, j.Reinstates))
 	var lines sync.WaitGroup
 	defer func() { cancel(); lines.Wait() }()
 	under := make(chan slot, parallel-1) // and the one whose outcome is awaited

@@ -164,7 +164,14 @@ func (w *world) AddChild(context.Context, ids.Object, platform.Relation, ids.Obj
 	return nil
 }
 
-func (w *world) Differences(*provision.Device) ([]string, error) { return nil, backend.ErrNotFound }
+func (w *world) Differences(d *provision.Device) ([]string, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if _, found := w.devices[d.Endpoint]; !found {
+		return nil, backend.ErrNotFound
+	}
+	return nil, nil
+}
 
 func (w *world) UpdateFrom(context.Context, provision.Device, ids.Object) error {
 	return backend.ErrNotFound

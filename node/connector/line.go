@@ -15,6 +15,7 @@ import (
 	"dormouse/internal/util/msgcode"
 	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
+	"dormouse/node/credentials"
 	"dormouse/node/fleet"
 )
 
@@ -52,6 +53,11 @@ func (w *worker) outcome(ctx context.Context, line *provision.Line, good connect
 		return o
 	case ctx.Err() != nil:
 		return connector.Outcome{}
+	case len(backend.UnconfirmedEffects(err)) > 0:
+		o.Result = connector.Fault
+		o.Reason = "has a key that has been replaced and may have leaked, so the line was not applied; use a list with the current keys, " +
+			"leave out the keys, or repeat the import with the confirmation " + credentials.ReinstateKey
+		return o
 	case errors.Is(err, backend.ErrConflict):
 		o.Result = connector.Duplicate
 	default:

@@ -44,9 +44,7 @@ func (w *worker) importLine(ctx context.Context, line *provision.Line, update bo
 	columns = append(columns, details.Columns...)
 	switch {
 	case errors.Is(err, backend.ErrNotFound):
-		if update { // the line was neither added nor applied, as when another tenant has the device
-			asNew.Result = connector.Fault
-		}
+		asNew.Result = connector.Fault // the device does not exist, but its identity or its name belongs to another device
 		return asNew
 	case err != nil:
 		return w.outcome(ctx, line, connector.Fault, err)

@@ -16,6 +16,7 @@ import (
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/credentials"
 	"dormouse/node/owner"
 )
 
@@ -24,6 +25,13 @@ import (
 func (s *Service) Upload(ctx context.Context, tenant string, u backend.BulkFile, file io.Reader) (ids.Operation, error) {
 	if u.Update {
 		if err := format.Require(s.o.Env.FormatLevel(), format.Second, "update devices from a file"); err != nil {
+			return 0, err
+		}
+	}
+	u.Reinstate = !u.Remove && credentials.MayReinstate(ctx)
+	if u.Reinstate {
+		err := format.Require(s.o.Env.FormatLevel(), format.Eighth, "bring back replaced keys with an import")
+		if err != nil {
 			return 0, err
 		}
 	}
@@ -128,7 +136,7 @@ var (
 func (s *Service) begin(_ context.Context, at owner.Here, a *beginArgs) (id ids.Operation, err error) {
 	tenant, u := a.Tenant, a.Upload
 	_, shard := s.device(tenant)
-	j := connector.Job{Kind: connector.Register, Form: u.Form, State: connector.Receiving, Tenant: tenant, File: u.File}
+	j := connector.Job{Kind: connector.Register, Form: u.Form, State: connector.Receiving, Tenant: tenant, File: u.File, Reinstates: u.Reinstate}
 	if u.Remove {
 		j.Kind = connector.Remove
 	} else if u.Update {

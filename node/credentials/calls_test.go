@@ -14,7 +14,7 @@ import (
 func TestArgumentsAreGolden(t *testing.T) {
 	at := time.UnixMilli(1_800_000_000_001).UTC()
 	for want, args := range map[string]any{
-		`{"credentials":{"endpoint":"e","identity":"i","key":"a2V5"},"replace":true}`: addArgs{platform.NewCredentials{Endpoint: "e", Identity: "i", Key: []byte("key")}, true},
+		`{"credentials":{"endpoint":"e","identity":"i","key":"a2V5"},"replace":true}`: addArgs{platform.NewCredentials{Endpoint: "e", Identity: "i", Key: []byte("key")}, true, false},
 		`{"endpoint":"e"}`: removeArgs{"e"},
 		`{"identity":"/w==","endpoint":"e","until":"2027-01-15T08:00:00.001Z"}`:                               claimArgs{[]byte{255}, "e", at},
 		`{"fresh":true,"until":"2027-01-15T08:00:00.001Z"}`:                                                   Reservation{true, at},

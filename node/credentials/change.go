@@ -17,6 +17,7 @@ import (
 type addArgs struct {
 	Credentials platform.NewCredentials `json:"credentials"`
 	Replace     bool                    `json:"replace,omitempty"`
+	Reinstate   bool                    `json:"reinstate,omitempty"` // see MayReinstate
 }
 
 func (a addArgs) Shard(env *endpoint.Env) ids.Shard {
@@ -47,12 +48,13 @@ var (
 // reserved is released if nothing can give the endpoint the identity any more;
 // else the reservation runs out.
 func (s *Store) Add(ctx context.Context, n platform.NewCredentials, replace bool) (platform.Credentials, bool, error) {
-	added, err := addCredentials.Call(ctx, s, addArgs{n, replace})
-	return added.Credentials, added.Created, err
+	added, err := addCredentials.Call(ctx, s, addArgs{n, replace, MayReinstate(ctx)})
+	return added.Credentials, added.Created, AskToReinstate(err)
 }
 
 func (s *Store) add(ctx context.Context, at owner.Here, a *addArgs) (added addedResult, err error) {
 	n := a.Credentials
+	ctx = WithReinstatement(ctx, a.Reinstate)
 	leave, err := s.enter(n.Endpoint)
 	if err != nil {
 		return added, err
@@ -83,12 +85,13 @@ func (s *Store) add(ctx context.Context, at owner.Here, a *addArgs) (added added
 
 // Rotate implements backend.Credentials.
 func (s *Store) Rotate(ctx context.Context, n platform.NewCredentials) (platform.Credentials, error) {
-	added, err := rotateCredentials.Call(ctx, s, addArgs{Credentials: n})
-	return added.Credentials, err
+	added, err := rotateCredentials.Call(ctx, s, addArgs{Credentials: n, Reinstate: MayReinstate(ctx)})
+	return added.Credentials, AskToReinstate(err)
 }
 
 func (s *Store) rotate(ctx context.Context, at owner.Here, a *addArgs) (added addedResult, err error) {
 	n := a.Credentials
+	ctx = WithReinstatement(ctx, a.Reinstate)
 	leave, err := s.enter(n.Endpoint)
 	if err != nil {
 		return added, err
@@ -109,7 +112,8 @@ func (s *Store) rotate(ctx context.Context, at owner.Here, a *addArgs) (added ad
 func (s *Store) set(ctx context.Context, at owner.Here, n platform.NewCredentials, replace, beside bool) error {
 	return s.give(ctx, at, n.Endpoint, []string{n.Identity}, func(until time.Time, reply func([]string, error)) endpoint.Event {
 		return &endpoint.SetCredentials{
-			Endpoint: n.Endpoint, Tenant: s.tenant, Identity: n.Identity, Key: n.Key, Replace: replace, Beside: beside, Until: until, Reply: reply,
+			Endpoint: n.Endpoint, Tenant: s.tenant, Identity: n.Identity, Key: n.Key, Replace: replace, Beside: beside,
+			Reinstates: MayReinstate(ctx), Until: until, Reply: reply,
 		}
 	})
 }

@@ -31,14 +31,14 @@ func (s *Store) KnownKeys(identity []byte) (valid, ended []Key, err error) {
 	name, claimed, claimErr := s.claimant(identity)
 	c, found, err := s.recordOf(s.state, s.env.Key.Endpoint(name))
 	account := c.Ring().Server
-	wasUsed := slices.ContainsFunc(account.Ended, func(k keyring.Key) bool { return k.Identity == string(identity) })
+	wasUsed := slices.ContainsFunc(account.LikelyEnded(), func(k keyring.Key) bool { return k.Identity == string(identity) })
 	if !claimed || !found || c.Endpoint != name || !c.Has(string(identity)) && !wasUsed {
 		c, _ = endpoint.ParseCredentials(d.credentials) // cannot fail, because this package encoded the decoy
 		_, openErr := c.Open(s.env.Seal, d.place)
 		return nil, nil, s.warn(cmp.Or(claimErr, err, openErr))
 	}
 	newest := keyring.Key{Identity: c.Identity, Encrypted: c.Key, Serial: c.Serial}
-	return s.openKeys(&c, name, string(identity), append([]keyring.Key{newest}, account.Older...), account.Ended)
+	return s.openKeys(&c, name, string(identity), append([]keyring.Key{newest}, account.Older...), account.LikelyEnded())
 }
 
 // openKeys decrypts those keys of two lists that belong to an identity.
@@ -88,7 +88,7 @@ func (s *Store) KnownBootstrapKeys(identity []byte) (valid, ended []Key, err err
 	}
 	c.AdoptRing(&p)
 	account := c.Ring().Bootstrap
-	older, ended, err := s.openKeys(&c, name, string(identity), account.Older, account.Ended)
+	older, ended, err := s.openKeys(&c, name, string(identity), account.Older, account.LikelyEnded())
 	if err != nil {
 		return nil, nil, err
 	}

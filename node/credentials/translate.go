@@ -23,8 +23,6 @@ var everybodys = translator{
 	{keyring.ErrTooMany, backend.ErrConflict, "The key was not rotated, because " + keyring.ErrTooMany.Error() + "."},
 	{endpoint.ErrRotating, backend.ErrConflict, "securityMode cannot be changed while an older bootstrap key is valid. " +
 		"Finish the rotation with dormouse credentials retire first."},
-	{endpoint.ErrSupersededKey, backend.ErrConflict, "lwm2mPskKey or bootstrapPskKey has been rotated or replaced, so it is not accepted again. " +
-		"Leave out the keys, or first go back deliberately to an earlier lwm2mPskKey with dormouse credentials add --replace."},
 	{endpoint.ErrFull, backend.ErrFull, "The disk is full. New data is rejected until there is free space."},
 	{endpoint.ErrBusy, backend.ErrBusy, "The node is overloaded, or cannot use its data directory. Try again, and run dormouse doctor if the error persists."},
 	{endpoint.ErrClosed, backend.ErrBusy, "The node is shutting down. Try again."},
@@ -56,6 +54,7 @@ func translate(n platform.NewCredentials, err error) error {
 		{claim.ErrTaken, backend.ErrConflict, fmt.Sprintf("lwm2mPskId %q belongs to another endpoint.", n.Identity)},
 		{claim.ErrReserved, backend.ErrBusy, fmt.Sprintf("lwm2mPskId %q is currently being assigned to another endpoint. Try again.", n.Identity)},
 		{claim.ErrPending, backend.ErrBusy, fmt.Sprintf("lwm2mPskId %q is currently being changed. Try again.", n.Identity)},
+		{endpoint.ErrSupersededKey, backend.ErrConflict, rejectReplacedKey(n.Endpoint)},
 		{endpoint.ErrTenant, backend.ErrConflict, fmt.Sprintf("endpointId %q is already in use.", n.Endpoint)},
 		{endpoint.ErrCredentials, backend.ErrConflict, fmt.Sprintf("endpointId %q already has different credentials.", n.Endpoint)},
 		{endpoint.ErrAnnounced, backend.ErrConflict, fmt.Sprintf("endpointId %q has a device configuration that sets its securityMode. "+

@@ -157,7 +157,7 @@ func (f *Fleet) DeleteOperationsOf(ctx context.Context, shard ids.Shard, filter 
 //
 // Deprecated: use ChangeRegistration.
 func (f *Fleet) ChangeRegistrationAs(ctx context.Context, id ids.Object, change []byte, call Call) (backend.Registration, error) {
-	if err := changeRegistration.Do(ctx, f, changeRegistrationArgs{id, change, call}); err != nil {
+	if err := changeRegistration.Do(ctx, f, changeRegistrationArgs{ID: id, Change: change, Call: call}); err != nil {
 		return backend.Registration{}, err
 	}
 	return f.Registration(ctx, id)

@@ -55,8 +55,8 @@ func (f *Fleet) registerAs(ctx context.Context, d provision.Device, call Call, w
 	if err := f.prepareKeyPair(&d); err != nil {
 		return 0, err
 	}
-	err := registerDevice.Do(ctx, f, registerArgs{d.Endpoint, d.AppendRecord(nil), d.AppendKeys(nil), call, watch, false})
-	return f.env.Key.Endpoint(d.Endpoint).Object(), err
+	err := registerDevice.Do(ctx, f, registerArgs{d.Endpoint, d.AppendRecord(nil), d.AppendKeys(nil), call, watch, false, credentials.MayReinstate(ctx)})
+	return f.env.Key.Endpoint(d.Endpoint).Object(), credentials.AskToReinstate(err)
 }
 
 // registerArgs have the device as it is stored, and its keys: nodes know each other,
@@ -69,6 +69,7 @@ type registerArgs struct {
 	Watch    bool   `json:"watch,omitempty"` // its first messages are recorded: it is none of a file
 
 	Unclaimed bool `json:"unclaimed,omitempty"` // see RegisterUnclaimed
+	Reinstate bool `json:"reinstate,omitempty"` // see credentials.MayReinstate
 }
 
 func (a registerArgs) Shard(env *endpoint.Env) ids.Shard {
@@ -86,6 +87,7 @@ func (f *Fleet) registerDevice(ctx context.Context, at owner.Here, a *registerAr
 	if err != nil {
 		return fmt.Errorf("fleet: cannot read a device configuration: %w", err)
 	}
+	ctx = credentials.WithReinstatement(ctx, a.Reinstate)
 	id := f.env.Key.Endpoint(a.Endpoint)
 	former, err := f.readFormerReferences(id)
 	if err == nil && a.Unclaimed {
@@ -199,8 +201,9 @@ func (v view) eachRegistration(ctx context.Context, from ids.Object, expected in
 
 // ChangeRegistration implements backend.Devices.
 func (f *Fleet) ChangeRegistration(ctx context.Context, id ids.Object, change []byte) (backend.Registration, error) {
-	if err := changeRegistration.Do(ctx, f, changeRegistrationArgs{id, change, f.NewCall()}); err != nil {
-		return backend.Registration{}, err
+	err := changeRegistration.Do(ctx, f, changeRegistrationArgs{id, change, f.NewCall(), credentials.MayReinstate(ctx)})
+	if err != nil {
+		return backend.Registration{}, credentials.AskToReinstate(err)
 	}
 	return f.Registration(ctx, id)
 }
@@ -209,6 +212,8 @@ type changeRegistrationArgs struct {
 	ID     ids.Object `json:"id"`
 	Change []byte     `json:"change"`
 	Call   Call       `json:"call"`
+
+	Reinstate bool `json:"reinstate,omitempty"` // see credentials.MayReinstate
 }
 
 func (a changeRegistrationArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.ID) }
@@ -241,6 +246,7 @@ func (f *Fleet) changeRegistration(ctx context.Context, at owner.Here, a *change
 	if err := f.prepareKeyPair(&changed); err != nil {
 		return err
 	}
+	ctx = credentials.WithReinstatement(ctx, a.Reinstate)
 	return f.credentials.In(f.whose.tenant).Register(ctx, at, changed, uint64(a.Call), p.Serial)
 }
 

@@ -1,7 +1,6 @@
 package fleet
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -50,10 +49,6 @@ func (f *Fleet) UpdateFrom(ctx context.Context, line provision.Device, group ids
 	if err != nil {
 		return err
 	}
-	err = f.rejectReplacedBootstrapKey(&stored, &line)
-	if err != nil {
-		return err
-	}
 	path := line.Path
 	line.Path = ""
 	p, err := f.request().newGroupLocator().place(id, stored.Path)
@@ -74,27 +69,6 @@ func (f *Fleet) UpdateFrom(ctx context.Context, line provision.Device, group ids
 		from = p.shown
 	}
 	return f.moveToGroup(ctx, id, stored.Path, from, membership{group, path})
-}
-
-// rejectReplacedBootstrapKey keeps the import of an old list from making a leaked bootstrap key valid again. An edit of
-// one device may do that, because an operator must be able to undo a typing error.
-func (f *Fleet) rejectReplacedBootstrapKey(stored, line *provision.Device) error {
-	key := line.BootstrapPSKKey.Bytes()
-	if len(key) == 0 || bytes.Equal(key, stored.BootstrapPSKKey.Bytes()) {
-		return nil
-	}
-	id := f.env.Key.Endpoint(line.Endpoint)
-	p, _, err := f.request().requireProvisioned(id.Object())
-	if err != nil {
-		return err
-	}
-	c, err := f.readCredentials(line.Endpoint)
-	c.AdoptRing(&p)
-	if err == nil && c.HasSuperseded(f.env.Seal, wire.EndpointKey(id), key) {
-		return backend.Refuse(backend.ErrConflict, "bootstrapPskKey has been rotated or replaced, so an import does not bring it back. "+
-			"Leave out the keys, or use a list with the current ones.")
-	}
-	return err
 }
 
 // readDeviceWithKeys returns the configuration that the operator has entered for a device, with its

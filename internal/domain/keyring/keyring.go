@@ -18,8 +18,6 @@ import (
 const (
 	// MaxOlder limits the valid keys of an account beside the newest one. A handshake has to try each of them.
 	MaxOlder = 3
-	// maxEnded limits the ended keys that are remembered.
-	maxEnded = MaxOlder
 )
 
 // ErrTooMany rejects a rotation that would exceed MaxOlder.
@@ -57,7 +55,7 @@ type Key struct {
 type Account struct {
 	Progress Progress
 	Older    []Key // still valid
-	Ended    []Key // kept only to name the cause of a rejection
+	Ended    []Key // kept to notice their return, and to name the cause of a rejection
 
 	Overtaken    uint8 // how many keys at the end of Older the device had replaced before the last rotation
 	IsReinstated bool  // the newest key is, or may be, one that the account had before
@@ -99,12 +97,8 @@ func (a *Account) NoteSupplied(isEarlierKey bool) {
 func (a *Account) Retire() { a.endFrom(0) }
 
 func (a *Account) endFrom(i int) {
-	ended := slices.Concat(a.Older[i:], a.Ended)
-	if excess := len(ended) - maxEnded; excess > 0 {
-		ended = slices.Delete(ended, maxEnded-1, maxEnded-1+excess) // the first key stays, because it is in the factory's lists
-	}
+	a.Ended = shorten(slices.Concat(a.Older[i:], a.Ended), maxEnded)
 	a.Older = a.Older[:i:i]
-	a.Ended = ended
 	a.Overtaken = 0
 }
 
@@ -134,12 +128,13 @@ type Ring struct {
 	Delivery          Delivery
 
 	IsFromEdit        bool // the newest server key comes from an edit or an import, so it may be on a leaked list
-	IsGuarded         bool // an edit of the device configuration must not bring back an older or ended key
 	HasReverted       bool // an older bootstrap key was used after the device had accepted the newest one
 	IsCutOff          bool // the bootstrap key that the device holds was retired
 	LacksBootstrap    bool // the server has no way to deliver a key
 	KeepsBootstrapKey bool // the last change of the server key has left the device's bootstrap key as it was
 	IsBootstrapAhead  bool // the bootstrap key was replaced first, and belongs to the next change of the server key
+
+	isGuarded bool // a stored flag without effect; every ring guards against the return of its keys
 }
 
 // IsZero reports whether no key has ever changed.

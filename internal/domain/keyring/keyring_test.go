@@ -36,7 +36,7 @@ func TestFirstEndedKeyIsNeverForgotten(t *testing.T) {
 	for serial := range uint64(9) {
 		a.Replace(Key{Serial: serial})
 	}
-	if len(a.Older) > 0 || !reflect.DeepEqual(a.Ended, []Key{{Serial: 8}, {Serial: 7}, {Serial: 0}}) {
+	if len(a.Older) > 0 || !reflect.DeepEqual(a.LikelyEnded(), []Key{{Serial: 8}, {Serial: 7}, {Serial: 0}}) {
 		t.Errorf("got %+v", a)
 	}
 }

@@ -9,7 +9,7 @@ import (
 func (r *Ring) flags() [14]*bool {
 	return [...]*bool{
 		&r.LacksBootstrap, &r.KeepsBootstrapKey, &r.Delivery.HasBegun, &r.Delivery.IsRefused, &r.Delivery.IsOver,
-		&r.IsGuarded, &r.HasReverted, &r.IsCutOff, &r.Server.IsReinstated, &r.Bootstrap.IsReinstated,
+		&r.isGuarded, &r.HasReverted, &r.IsCutOff, &r.Server.IsReinstated, &r.Bootstrap.IsReinstated,
 		&r.Server.HasLostKeys, &r.Bootstrap.HasLostKeys, &r.IsFromEdit, &r.IsBootstrapAhead,
 	}
 }
@@ -57,8 +57,9 @@ func Parse(f *wire.Fields) (r Ring) {
 		for range f.Byte() {
 			*list = append(*list, Key{Serial: f.Uvarint(), Identity: f.Text(), Encrypted: f.Bytes()})
 		}
-		isValid = isValid && len(*list) <= MaxOlder
+		isValid = isValid && len(*list) <= maxEnded
 	}
+	isValid = isValid && max(len(r.Server.Older), len(r.Bootstrap.Older)) <= MaxOlder
 	if !isValid {
 		f.Fail()
 	}

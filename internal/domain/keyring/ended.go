@@ -1,0 +1,28 @@
+package keyring
+
+import "slices"
+
+const (
+	// maxEnded limits the ended keys that an account remembers.
+	maxEnded = 32
+	// fewEnded limits the ended keys that a failed handshake tries, and those that format level 7 can store.
+	fewEnded = MaxOlder
+)
+
+// shorten returns at most limit keys of a list of ended keys. The device's first key always stays, because it is in the
+// factory's lists.
+func shorten(ended []Key, limit int) []Key {
+	if len(ended) <= limit {
+		return ended
+	}
+	return slices.Concat(ended[:limit-1], ended[len(ended)-1:])
+}
+
+// LikelyEnded returns the few ended keys that a rejected handshake has most likely used: the latest ones and the first.
+func (a *Account) LikelyEnded() []Key { return shorten(a.Ended, fewEnded) }
+
+// ForgetUnlikelyKeys reduces the ended keys of both accounts to those of [Account.LikelyEnded].
+func (r *Ring) ForgetUnlikelyKeys() {
+	r.Server.Ended = r.Server.LikelyEnded()
+	r.Bootstrap.Ended = r.Bootstrap.LikelyEnded()
+}
