@@ -21,8 +21,7 @@ var (
 )
 
 // BlankOperation redacts the secrets in an LwM2M device's operation, in place, before the operation is
-// shown to a user. The stored operation keeps its full text until it has ended, because the secrets
-// must still be sent to the device.
+// stored or shown to a user.
 func BlankOperation(p *platform.Operation, registry *model.Registry) {
 	b := blanker{registry: registry, texts: map[string]string{}, paths: map[string]bool{}}
 	if lines, err := ParseBlanked(p.Text); err == nil && !slices.ContainsFunc(lines, func(l Line) bool { return l.touchesSecret(registry) }) {

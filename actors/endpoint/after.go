@@ -45,10 +45,11 @@ func (e postOperationWork) Registered(now time.Time, _ firmware.Registered, fx *
 		if e.firmware().IsRunning(op) {
 			return // this Register is a part of its firmware update
 		}
-		if op.Text != text || op.Line > 0 || !op.Attempt.Sent.IsZero() { // outdated, or already begun
+		if e.commandOf(op) != text || op.Line > 0 || !op.Attempt.Sent.IsZero() { // outdated, or already begun
 			*op = operations.Operation{
-				ID: op.ID, Endpoint: op.Endpoint, Device: op.Device, Status: op.Status, Text: text, Extra: op.Extra,
+				ID: op.ID, Endpoint: op.Endpoint, Device: op.Device, Status: op.Status, Extra: op.Extra,
 			}
+			e.setCommand(op, text)
 			e.setStatus(now, op, operations.Pending, fx)
 			e.script = nil
 			e.putOperation(op, fx)

@@ -98,7 +98,7 @@ func (q campaignOperations) Create(now time.Time, c participation.Command, fx *E
 func (q campaignOperations) AppendLines(now time.Time, op *operations.Operation, text string) error {
 	err := q.e.checkCommand(now, text)
 	if err == nil {
-		op.Text = op.Text + "\n" + text
+		q.e.setCommand(op, q.e.commandOf(op)+"\n"+text)
 		q.e.script = nil
 	}
 	return err

@@ -25,7 +25,7 @@ type script struct {
 // lines are those of an operation, none where its text cannot be read any more.
 func (e *Endpoint) lines(op *operations.Operation) []command.Line {
 	if e.script == nil || e.script.op != op.ID {
-		parsed, _ := command.Parse(op.Text) // an error gives no lines
+		parsed, _ := command.Parse(e.commandOf(op)) // an error gives no lines
 		e.script = &script{op.ID, parsed}
 	}
 	return e.script.lines

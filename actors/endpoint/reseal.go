@@ -24,6 +24,9 @@ func (e *Endpoint) reseal(ev *Reseal, fx *Effects) {
 	if err == nil {
 		err = e.resealProvision(fx)
 	}
+	if err == nil {
+		err = e.resealCommands(fx)
+	}
 	replyError(ev.Reply, err, fx)
 }
 

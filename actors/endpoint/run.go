@@ -45,6 +45,10 @@ func (e operationWork) Next(now time.Time, fx *Effects) bool {
 		return false
 	}
 	lines := e.lines(op)
+	if len(lines) == 0 && op.Sealed != "" {
+		e.end(now, op, operations.Failed, unreadableCommand, fx)
+		return true
+	}
 	if op.Line >= len(lines) {
 		e.end(now, op, operations.Failed, "the stored command can no longer be parsed", fx)
 		return true
@@ -287,6 +291,9 @@ func (e *Endpoint) answerLine(now time.Time, t *lineTask, result command.Result,
 		e.profile().followUnansweredLine(now, t, fx)
 	}
 	op.AddResult(&result)
+	if op.Sealed != "" && command.Blank(result.Line, e.shard.Env.ModelOf(e.reg().Tenant)) != result.Line {
+		e.redact(op)
+	}
 	if !result.OK && observework.IsObserve(&t.line) && len(t.line.Attributes) > 0 {
 		e.replan(now, fx) // it takes back the attributes that were written for the line
 	}
@@ -338,7 +345,7 @@ func (e *Endpoint) endFor(log *changelog.Subject, now time.Time, op *operations.
 	before := op.Status
 	op.Status, op.Updated = s, e.shard.Env.RecordTime(now)
 	op.SetFailure(failure)
-	blankOperation(op, e.shard.Env.ModelOf(e.reg().Tenant))
+	e.redact(op)
 	operations.Log(&fx.Batch, log, before, op)
 	e.putOperation(op, fx)
 	e.unqueue(op.ID)

@@ -38,8 +38,9 @@ func (e *Endpoint) submit(now time.Time, ev *Submit, fx *Effects) {
 func (e *Endpoint) newOperation(now time.Time, ev *Submit, fx *Effects) *operations.Operation {
 	op := &operations.Operation{
 		ID: e.shard.nextOperation(now), Endpoint: e.id, Device: e.id.Object(),
-		Status: operations.Pending, Text: ev.Text, Extra: ev.Extra, Retry: ev.Retry, Updated: now,
+		Status: operations.Pending, Extra: ev.Extra, Retry: ev.Retry, Updated: now,
 	}
+	e.setCommand(op, ev.Text)
 	if e.shard.Env.level() >= format.Second {
 		op.Creator = ev.Creator
 	}
@@ -82,7 +83,7 @@ func (e *Endpoint) admit(now time.Time, ev *Submit) error {
 	}
 	total := len(ev.Text)
 	for _, op := range e.queue {
-		total += len(op.Text)
+		total += max(len(op.Text), len(op.Sealed))
 	}
 	if total > maxQueuedText {
 		return fmt.Errorf("%w: the device's queued commands would have %d bytes in total, but the limit is %d", ErrQueue, total, maxQueuedText)

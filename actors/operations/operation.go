@@ -53,6 +53,9 @@ type Operation struct {
 	Updated  time.Time
 	Creator  string // who made it, as tenant/name; "" where nobody wrote that down
 
+	// Sealed is the encrypted command of an unfinished operation that writes a secret. Text is then redacted.
+	Sealed string
+
 	Line    int    // lines answered so far
 	Results string // one JSON array with a result per answered line, "" for none
 	Faults  bool   // a line failed

@@ -13,8 +13,11 @@ import (
 // ErrRecord is returned for stored bytes that are no operation.
 var ErrRecord = errors.New("operations: malformed record")
 
-// recordVersion is the first byte of a stored operation.
-const recordVersion = 1
+// The first byte of a stored operation.
+const (
+	recordVersion       = 1
+	recordVersionSealed = 2 // the record ends with Operation.Sealed; from format level 8 on
+)
 
 const (
 	flagRetry byte = 1 << iota
@@ -31,7 +34,11 @@ const (
 
 // Append appends the stored form (docs/formats/operation.md).
 func (o *Operation) Append(dst []byte) []byte {
-	dst = append(dst, recordVersion, byte(o.Status), o.flags())
+	version := byte(recordVersion)
+	if o.Sealed != "" && !o.Status.Ended() {
+		version = recordVersionSealed
+	}
+	dst = append(dst, version, byte(o.Status), o.flags())
 	dst = o.ID.Append(dst)
 	dst = o.Endpoint.Append(dst)
 	dst = o.Device.Append(dst)
@@ -51,6 +58,9 @@ func (o *Operation) Append(dst []byte) []byte {
 	}
 	if o.FailureCode != "" {
 		dst = wire.AppendText(dst, string(o.FailureCode))
+	}
+	if version == recordVersionSealed {
+		dst = wire.AppendText(dst, o.Sealed)
 	}
 	return dst
 }
@@ -80,7 +90,8 @@ func (o *Operation) flags() (f byte) {
 // Parse reads what Append wrote; it copies what it keeps.
 func Parse(b []byte) (*Operation, error) {
 	f := wire.NewFields(b)
-	if f.Byte() != recordVersion {
+	version := f.Byte()
+	if version != recordVersion && version != recordVersionSealed {
 		return nil, ErrRecord
 	}
 	o := &Operation{Status: Status(f.Byte())}
@@ -104,6 +115,9 @@ func Parse(b []byte) (*Operation, error) {
 	}
 	if flags&flagFailureCode != 0 {
 		o.FailureCode = msgcode.Code(f.Text())
+	}
+	if version == recordVersionSealed {
+		o.Sealed = f.Text()
 	}
 	if f.Err() != nil || o.Status < Pending || o.Status > Failed || o.Line < 0 {
 		return nil, ErrRecord

@@ -12,6 +12,7 @@ import (
 type Uploads struct {
 	Objects  []*model.Object
 	Mappings map[Key]Mappings // may also refer to inherited or built-in definitions
+	Secrets  model.Secrets    // the secret resources of definitions that have been removed
 }
 
 // Origin tells where a definition or mapping comes from: built in, the management tenant, or the tenant
@@ -94,7 +95,8 @@ func NewSet(own, management *Uploads) *Set {
 		management = &Uploads{}
 	}
 	uploaded := model.NewRegistry(management.Objects...).With(own.Objects...)
-	s := &Set{objects: make(map[uint16]versions), registry: model.Core().With(uploaded.Objects()...), observes: make(map[uint16]bool)}
+	registry := model.Core().With(uploaded.Objects()...).WithSecrets(management.Secrets).WithSecrets(own.Secrets)
+	s := &Set{objects: make(map[uint16]versions), registry: registry, observes: make(map[uint16]bool)}
 	mappings := layers(own, management)
 	for _, o := range model.Core().Objects() {
 		if slices.Contains(builtIn, o.ID) {

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/compare"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/backend"
 )
 
@@ -21,6 +22,16 @@ func (s *site) definitionsOf(by *access.Principal) *model.Registry {
 		return model.Core()
 	}
 	return s.model(by.Tenant)
+}
+
+// withoutURLCredentials redacts the passwords and tokens in the URLs of an answer, such as the address of a firmware image,
+// if the caller may only read. Whoever may send commands or write objects back, like a device's agent, needs the real URL.
+func withoutURLCredentials(a answer, by *access.Principal) answer {
+	isText := a.form == "" || strings.HasPrefix(a.form, mediaCSV)
+	if a.body != nil && isText && by.Permissions&(access.OperationCreate|access.InventoryWrite) == 0 {
+		a.body = []byte(changelog.BlankURLs(string(a.body)))
+	}
+	return a
 }
 
 // redactedAudit wraps the audit log and redacts secrets when entries are read, because older releases
@@ -43,6 +54,8 @@ func (a redactedAudit) Audit(by *access.Principal, before access.AuditID, limit 
 		switch kind, _, _ := strings.Cut(e.Activity, "."); kind {
 		case "operation", "firmware":
 			e.Before, e.After = command.BlankJSON(e.Before, a.registry), command.BlankJSON(e.After, a.registry)
+		case "object":
+			e.Before, e.After = platform.HideDeviceKeys(e.Before), platform.HideDeviceKeys(e.After)
 		case "bulkOperation", "postOperations":
 			e.Before, e.After = a.redactCommands(e.Before), a.redactCommands(e.After)
 		}

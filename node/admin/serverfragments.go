@@ -2,19 +2,28 @@ package admin
 
 import (
 	"net/http"
+	"slices"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/node/backend"
 )
 
 // checkServerFragments rejects a request that tries to change a managed object's fragment (top-level JSON
 // field) that the server maintains, because such a change would be lost. The argument id is 0 for a new
-// object. A body with the field "self" is always accepted: the client evidently read it from the API, so
-// differing fragments may simply be outdated.
+// object. A body with the field "self" passes that check: the client evidently read it from the API, so
+// differing fragments may simply be outdated. A fragment with a device's key is always rejected.
 func (s *site) checkServerFragments(r *http.Request, id ids.Object, body []byte) error {
 	f, err := platform.ParseFragments(body)
-	if err != nil || f.Get("self") != nil || !f.HasServers() {
+	if err != nil {
 		return err
+	}
+	if i := slices.IndexFunc(f, platform.Fragment.HoldsDeviceKey); i >= 0 {
+		return backend.RefuseField(backend.ErrUnprocessable, f[i].Name, "a managed object cannot hold a device's key, because every reader "+
+			"can see its fragments. Set the key in the device configuration, at %s.", platform.RegistrationsPath)
+	}
+	if f.Get("self") != nil || !f.HasServers() {
+		return nil
 	}
 	var m platform.ManagedObject
 	if id != 0 {

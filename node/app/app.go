@@ -22,6 +22,7 @@ import (
 	"dormouse/node/access"
 	"dormouse/node/admin"
 	"dormouse/node/backup"
+	"dormouse/node/bulkops"
 	"dormouse/node/certs"
 	"dormouse/node/config"
 	"dormouse/node/connector"
@@ -159,6 +160,7 @@ type App struct {
 	credentials   *credentials.Store
 	access        *access.Service
 	connector     *connector.Service
+	jobs          *bulkops.Service
 	protocols     *protocols.Service
 	decoders      *decoders.Service
 	changes       *feed.Log

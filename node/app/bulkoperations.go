@@ -25,6 +25,7 @@ func (a *App) newBulkOperations() (s *bulkops.Service, bulk, campaigns serviceEn
 			Profiles: a.revisions,
 		},
 	})
+	a.jobs = s
 	a.env.AskPermit = s.Campaigns().AskPermit
 	a.env.CampaignPaused = s.Campaigns().Paused
 	a.revisions.Needed = neededRevisions(s)
@@ -42,4 +43,9 @@ func (a *App) newBulkOperations() (s *bulkops.Service, bulk, campaigns serviceEn
 		return s.In(tenant).Campaigns().Filters()
 	}
 	return s, bulk, serviceEntry{Name: "campaigns", Routes: routes, RewriteFilters: rewriteFilters, Filters: listFilters}
+}
+
+// cancelJob stops a bulk operation or a campaign of a tenant.
+func (a *App) cancelJob(ctx context.Context, tenant string, id int64) error {
+	return a.jobs.In(actors.Stored(tenant)).Cancel(ctx, id)
 }

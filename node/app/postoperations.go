@@ -22,6 +22,7 @@ type postOperations struct{ a *App }
 type postOperationsRecord struct {
 	Text    string        `json:"text"`
 	Secrets model.Secrets `json:"secrets,omitempty"` // the secret resources of uploaded object definitions to which Text writes
+	Sealed  []byte        `json:"sealed,omitempty"`  // the encrypted commands, if Text is redacted
 }
 
 // maxPostOperations is the maximum size in bytes of the commands that a tenant runs on each device after it
@@ -89,14 +90,21 @@ func registersAgain(l *command.Line) bool {
 
 func (a *App) postOperationsOf(tenant string) (string, error) {
 	d, _, err := postOperationsKind.Get(a.access.System(), tenant, postOperationsName)
-	return d.Record.Text, err
+	if err != nil {
+		return "", err
+	}
+	return postOperations{a}.textOf(tenant, &d.Record)
 }
 
 // stored returns the post-registration commands of a tenant, and the registry of object definitions
 // that identifies the secrets in those commands.
 func (p postOperations) stored(tenant string) (string, *model.Registry, error) {
 	d, _, err := postOperationsKind.Get(p.a.access.System(), tenant, postOperationsName)
-	return d.Record.Text, p.a.modelOf(tenant).WithSecrets(d.Record.Secrets), err
+	text, sealErr := p.textOf(tenant, &d.Record)
+	if sealErr != nil { // the user can still see and replace the redacted commands
+		text = d.Record.Text
+	}
+	return text, p.a.modelOf(tenant).WithSecrets(d.Record.Secrets), err
 }
 
 // PostOperations returns the commands that the caller's tenant runs after each Register, with secrets
@@ -121,7 +129,11 @@ func (p postOperations) SetPostOperations(ctx context.Context, by *actors.Princi
 	if err := command.CheckLevel(text, p.a.env.FormatLevel()); err != nil {
 		return err
 	}
-	_, err = postOperationsKind.Put(ctx, p.a.access.System(), by, postOperationsName, postOperationsRecord{text, command.SecretsToRemember(text, registry)}, 0)
+	err = checkPostOperations(&postOperationsRecord{Text: text}) // the stored text is redacted, which would hide a fault
+	if err != nil {
+		return backend.Refuse(backend.ErrUnprocessable, "%v", err)
+	}
+	_, err = postOperationsKind.Put(ctx, p.a.access.System(), by, postOperationsName, p.recordOf(by.Tenant, text, registry), 0)
 	return err
 }
 

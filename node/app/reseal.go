@@ -29,12 +29,15 @@ func (a *App) resealAll(ctx context.Context) (count int, first error) {
 		for _, class := range client.SealedClasses {
 			add(a.resealClass(ctx, shard, class))
 		}
+		add(a.resealOperations(ctx, shard))
+		add(a.jobs.Reseal(ctx, shard))
 		add(a.connector.Reseal(shard))
 	}
 	tenants, err := a.allTenants()
 	if err != nil {
 		return count, err
 	}
+	add(postOperations{a}.reseal(ctx, tenants))
 	add(a.decoders.Reseal(ctx, tenants))
 	add(a.access.Reseal(ctx, tenants))
 	add(a.subscriptions.Reseal(ctx))

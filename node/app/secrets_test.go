@@ -113,6 +113,12 @@ func TestSecretsOutliveTheirDefinition(t *testing.T) {
 	call(http.StatusOK, http.MethodPut, platform.PostOperationsPath, `{"text":"`+write+`"}`)
 
 	call(http.StatusNoContent, http.MethodDelete, backend.ProtocolsPath+"/33000", "")
+	shows(blanked)
+	password.Name = "Greeting"
+	file = model.AppendDDF(nil, []*model.Object{{ID: 33000, Name: "Login", Version: lwm2m.V1_0, LwM2MVersion: lwm2m.V1_0, Resources: []model.Resource{password}}})
+	n.refused(t, http.StatusConflict, "reveal-secrets", http.MethodPost, backend.ProtocolsPath, string(file))
+	must[apptest.Reply](t)(n.api.Expect(http.StatusCreated, http.MethodPost, backend.ProtocolsPath, string(file), platform.ConfirmHeader, "reveal-secrets"))
+	call(http.StatusNoContent, http.MethodDelete, backend.ProtocolsPath+"/33000", "")
 	shows(write)
 	call(http.StatusOK, http.MethodPut, platform.BulkOperationAddress(1), `{"note":"later"}`)
 	call(http.StatusOK, http.MethodPut, platform.PostOperationsPath, `{"text":"read /3/0/0\n`+blanked+`"}`)

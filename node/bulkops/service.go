@@ -52,6 +52,12 @@ func (s *Service) In(tenant string) *Service {
 	return &Service{s.store.In(tenant), s.driver.In(tenant), s.correct}
 }
 
+// Reseal encrypts the commands of a shard's bulk operations and campaigns with the current seal key. It returns how many
+// of them had an older key.
+func (s *Service) Reseal(ctx context.Context, shard ids.Shard) (int, error) {
+	return s.store.Reseal(ctx, shard)
+}
+
 // Door returns the router that forwards this service's calls to shard leaders, and the name of the service's
 // tenant. It implements owner.Service.
 func (s *Service) Door() (*owner.Door, string) { return s.store.Door() }

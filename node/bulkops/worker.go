@@ -131,7 +131,7 @@ func (w *worker) createBatch(ctx context.Context) error {
 	if err != nil || left == 0 {
 		return err
 	}
-	n, err := platform.ParsePrototype(j.Prototype)
+	n, err := j.Operation()
 	if err != nil {
 		return err
 	}

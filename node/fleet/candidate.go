@@ -125,6 +125,7 @@ func (c *candidate) In(group ids.Object, below bool) (in bool) {
 func (c *candidate) own() platform.Fragments {
 	if text := c.records.Record.Settings.Fragments; !c.parsed && text != "" {
 		c.fragments, _ = platform.ParseFragments([]byte(text)) // as of managedObject
+		c.fragments = c.fragments.WithoutDeviceKeys()
 	}
 	c.parsed = true
 	return c.fragments

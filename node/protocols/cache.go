@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/codec/model"
 	"dormouse/codec/protocol"
 	"dormouse/node/system"
 )
@@ -113,6 +114,7 @@ type uploads struct {
 	mark        string // the definitions mark at the time of the last read
 	definitions map[string]system.Defined[definition]
 	mappings    map[string]system.Defined[mapping]
+	secrets     map[string]system.Defined[keptSecrets]
 	all         *protocol.Uploads // nil if the tenant has stored nothing
 
 	set       *protocol.Set     // built from all and inherited
@@ -183,8 +185,12 @@ func (u *uploads) read(g *system.Group, tenant, mark string) error {
 	if err != nil {
 		return err
 	}
-	if some || others {
-		all, err := joined(d, m)
+	secrets, hasNewSecrets, err := secretsKind.All(g, tenant, u.secrets)
+	if err != nil {
+		return err
+	}
+	if some || others || hasNewSecrets {
+		all, err := joined(d, m, secrets)
 		if err != nil {
 			return err
 		}
@@ -193,17 +199,23 @@ func (u *uploads) read(g *system.Group, tenant, mark string) error {
 	}
 	u.definitions = d
 	u.mappings = m
+	u.secrets = secrets
 	u.mark = mark
 	return nil
 }
 
-// joined combines stored object definitions and mappings into a protocol.Uploads. It returns nil if
-// both maps are empty.
-func joined(d map[string]system.Defined[definition], m map[string]system.Defined[mapping]) (*protocol.Uploads, error) {
-	if len(d)+len(m) == 0 {
+// joined combines stored object definitions, mappings and kept secrets into a protocol.Uploads. It returns nil if
+// all maps are empty.
+func joined(d map[string]system.Defined[definition], m map[string]system.Defined[mapping],
+	secrets map[string]system.Defined[keptSecrets],
+) (*protocol.Uploads, error) {
+	if len(d)+len(m)+len(secrets) == 0 {
 		return nil, nil
 	}
-	all := &protocol.Uploads{Mappings: map[protocol.Key]protocol.Mappings{}}
+	all := &protocol.Uploads{Mappings: map[protocol.Key]protocol.Mappings{}, Secrets: model.Secrets{}}
+	for _, one := range secrets {
+		all.Secrets[one.Record.Object] = one.Record.Resources
+	}
 	for _, one := range d {
 		all.Objects = append(all.Objects, one.Record.Object)
 	}

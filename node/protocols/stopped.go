@@ -87,7 +87,7 @@ func (s *Service) predictUploads(edits []system.Edit) (before, after *protocol.U
 	}
 	m, err := mappings.After(current.mappings, edits)
 	if err == nil {
-		after, err = joined(d, m)
+		after, err = joined(d, m, current.secrets)
 	}
 	return current.all, after, err
 }

@@ -147,7 +147,7 @@ func (s *Service) withDefinitions(tenant string, objects []*model.Object) (*prot
 		if err != nil {
 			return nil, err
 		}
-		all, err := joined(nil, stored)
+		all, err := joined(nil, stored, nil)
 		if err != nil {
 			return nil, err
 		}

@@ -46,7 +46,11 @@ func (s *Service) Upload(ctx context.Context, by *access.Principal, file []byte,
 	if err != nil || len(edits) == 0 {
 		return u, err
 	}
-	return u, s.define(ctx, by, edits...)
+	released, err := s.releaseSecrets(ctx, by.Tenant, read.Objects)
+	if err != nil {
+		return u, err
+	}
+	return u, s.define(ctx, by, slices.Concat(edits, released)...)
 }
 
 // checkIDConflicts returns a conflict error if an uploaded LwM2M object has an ID that already belongs to a
@@ -145,9 +149,15 @@ func (s *Service) RemoveProtocol(ctx context.Context, by *access.Principal, obje
 		return s.notOwnedError(by.Tenant, object, v)
 	case 1:
 		for key, list := range edits {
-			list[0], err = s.withInheritors(list[0], by.Tenant, key.Object, anyResource)
+			var kept []system.Edit
+			if removed, isDefined := d[key.String()]; isDefined {
+				kept, err = s.keepSecrets(ctx, by.Tenant, removed.Record.Object)
+			}
 			if err == nil {
-				err = s.define(ctx, by, list...)
+				list[0], err = s.withInheritors(list[0], by.Tenant, key.Object, anyResource)
+			}
+			if err == nil {
+				err = s.define(ctx, by, slices.Concat(list, kept)...)
 			}
 		}
 		return err

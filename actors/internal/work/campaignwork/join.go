@@ -97,7 +97,7 @@ func countUpdates(text string) (updates, lines int) {
 
 // subjectsOf returns what the updates of a command change. The result is nil if they change only the firmware.
 func subjectsOf(text string) (s participation.Subjects) {
-	lines, _ := command.Parse(text) // an error gives no lines
+	lines, _ := command.ParseBlanked(text) // an error gives no lines
 	if !slices.ContainsFunc(lines, func(l command.Line) bool { return l.Software != nil }) {
 		return nil
 	}

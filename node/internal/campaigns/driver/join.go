@@ -71,7 +71,8 @@ func (s *Service) joinParticipants(ctx context.Context, at owner.Here, a *joinAr
 func (p campaignShard) join(ctx context.Context, j *jobs.Job, devices []ids.Object) (err error) {
 	var n platform.NewOperation // stays empty for a profile, for which the endpoint builds the command
 	if j.Campaign.Plan.Profile == nil {
-		if n, err = platform.ParsePrototype(j.Prototype); err != nil {
+		n, err = j.Operation()
+		if err != nil {
 			return err
 		}
 	}

@@ -38,6 +38,9 @@ type Job struct {
 	Prototype json.RawMessage        `json:"prototype"`
 	Note      string                 `json:"note,omitempty"`
 	Secrets   model.Secrets          `json:"secrets,omitempty"` // the secret resources of uploaded definitions that the prototype writes
+	// Sealed holds the originals of the fields that the stored record has in redacted form. It is nil in a job that the
+	// Store has read, unless the originals cannot be decrypted.
+	Sealed []byte `json:"sealed,omitempty"`
 
 	Selected bool        `json:"selected,omitempty"` // the target records of all devices have been written
 	Shards   []ids.Shard `json:"shards,omitempty"`   // the shards that have targets, in ascending order

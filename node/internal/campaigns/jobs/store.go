@@ -35,8 +35,13 @@ func (s *Store) ReadJob(from endpoint.State, id int64) (*Job, error) {
 			return nil, err
 		}
 		if found {
-			if j, err := Parse(record); err != nil || j.Campaign == nil || !j.Campaign.Removed || j.Step() != Finished {
-				return j, err
+			j, err := Parse(record)
+			if err != nil {
+				return nil, err
+			}
+			if j.Campaign == nil || !j.Campaign.Removed || j.Step() != Finished {
+				s.unseal(j)
+				return j, nil
 			}
 		}
 	}
@@ -52,7 +57,10 @@ func (s *Store) ReadJobs(from endpoint.State) ([]*Job, error) {
 // records are not parsed.
 func (s *Store) ReadJobsWhere(from endpoint.State, wanted func(record []byte) bool) (list []*Job, err error) {
 	if s.available() {
-		err = Each(from, s.Home(), wire.BulkPrefix(wire.BulkJob, s.Tenant), wanted, func(_ string, j *Job) { list = append(list, j) })
+		err = Each(from, s.Home(), wire.BulkPrefix(wire.BulkJob, s.Tenant), wanted, func(_ string, j *Job) {
+			s.unseal(j)
+			list = append(list, j)
+		})
 	}
 	return list, err
 }
@@ -83,7 +91,7 @@ func (s *Store) WriteJobs(ctx context.Context, at owner.Here, decide func(now ti
 				return err
 			}
 			for _, j := range jobs {
-				record, err := j.Record()
+				record, err := s.recordOf(j)
 				if err != nil {
 					return err
 				}
