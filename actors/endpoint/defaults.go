@@ -3,6 +3,7 @@ package endpoint
 import (
 	"strings"
 
+	"dormouse/actors/firmware"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 )
@@ -12,7 +13,7 @@ var Defaultable = []string{
 	"awakeTimeRegistrationParameter", "lwm2mRequestTimeout", "serializationFormat", "binaryDeliveryEncoding",
 	"enableResourceLevelTimestamp", retainOldValues, "disableInternalObjectInstanceActions",
 	"fwUpdateDeliveryMethod", "fwUpdateSupportedDeviceProtocol", "fwUpdateResetMechanism",
-	"fwResetStateMachineOnStart", "disableFirmwareStateMachine",
+	"fwResetStateMachineOnStart", "disableFirmwareStateMachine", firmware.VerifyVersionSetting,
 }
 
 // Defaults are the settings that apply to a tenant's devices unless a device has its own value. They are never written

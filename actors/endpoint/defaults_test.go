@@ -17,7 +17,8 @@ func TestTenantDefaults(t *testing.T) {
 		"serializationFormat": {`"TLV"`, `"TEXT"`}, "binaryDeliveryEncoding": {`"TLV"`, `"OPAQUE"`},
 		"enableResourceLevelTimestamp": {`true`, `false`}, "disableInternalObjectInstanceActions": {`true`, `false`},
 		retainOldValues: {`false`, `true`}, "fwResetStateMachineOnStart": {`false`, `true`}, "disableFirmwareStateMachine": {`true`, `false`},
-		"fwUpdateDeliveryMethod": {`"PULL"`, `"PUSH"`}, "fwUpdateSupportedDeviceProtocol": {`"HTTP"`, `"COAP"`}, "fwUpdateResetMechanism": {`"PACKAGE"`, `"PACKAGE_URI"`},
+		firmware.VerifyVersionSetting: {`false`, `true`},
+		"fwUpdateDeliveryMethod":      {`"PULL"`, `"PUSH"`}, "fwUpdateSupportedDeviceProtocol": {`"HTTP"`, `"COAP"`}, "fwUpdateResetMechanism": {`"PACKAGE"`, `"PACKAGE_URI"`},
 	}
 	for _, name := range Defaultable {
 		fragment := func(value string) string { return `{"` + name + `":` + value + `}` }

@@ -121,6 +121,8 @@ type Env struct {
 	Files func(FileRequest)
 	// Firmware serves firmware jobs; nil: there are no updates.
 	Firmware FirmwareHost
+	// HasDownloadCertificate is true if downloads over https use a certificate that the operator has supplied.
+	HasDownloadCertificate bool
 	// AskPermit asks a campaign for a permit: a *PermitAnswered is posted to the endpoint. It is
 	// called after the commit, concurrently, and must not block. A question may be dropped, because
 	// the endpoint asks again. nil: nothing is permitted.

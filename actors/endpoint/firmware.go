@@ -54,6 +54,7 @@ func (h firmwareHost) Facts() firmwarework.Facts {
 		LogsStages: r.Settings.Log == provision.LogFirmware || r.Settings.Log == provision.LogVerbose,
 		Settings:   firmwarework.SettingsKey{Fragments: r.Settings.Fragments, Defaults: h.e.defaults()},
 		Probation:  env.Settings().FirmwareProbation, Random: env.Random,
+		IsEncrypted: h.e.at.Secured, HasDownloadCertificate: env.HasDownloadCertificate,
 	}
 }
 

@@ -9,8 +9,7 @@ import (
 // not change.
 type delivery uint8
 
-// The delivery methods in order of preference. Few devices can really download over coaps or https even
-// if they list these protocols, so the unencrypted protocols come first.
+// The delivery methods.
 const (
 	noDelivery delivery = iota
 	byForeignURL
@@ -40,38 +39,79 @@ func (m machine) methods(r reading) (pushes, pulls bool) {
 	if method := m.device.method; method != "" {
 		return method != "PULL", method != "PUSH"
 	}
-	return r.pushes, r.pulls
+	// If the operator has asked for an encrypted download, an unencrypted push must not take its place.
+	wantsEncryption := m.device.protocol == "COAPS" || m.device.protocol == "HTTPS"
+	return r.pushes && (m.device.IsEncrypted || !wantsEncryption || !r.pulls), r.pulls
+}
+
+// preferences returns the delivery methods to try, best first. A device with an encrypted connection gets an unencrypted
+// download from this server only if its settings name that protocol.
+func (m machine) preferences(r reading) []delivery {
+	if !m.device.IsEncrypted || m.device.protocol != "" {
+		// Few devices without DTLS can really download over coaps or https, even if they list these protocols.
+		return []delivery{byForeignURL, byHTTP, byCoAP, byCoAPS, byHTTPS, byPush}
+	}
+	// A push uses the session that the device has already verified, so it precedes the doubtful downloads.
+	list := []delivery{byForeignURL}
+	if r.protocols&byCoAPS.bit() != 0 {
+		list = append(list, byCoAPS)
+	}
+	if m.device.HasDownloadCertificate {
+		list = append(list, byHTTPS)
+	}
+	return append(list, byPush, byCoAPS, byHTTPS)
 }
 
 // chooseDelivery selects how to get the package to the device. It returns the most preferred method that has not failed
 // yet, or noDelivery if none is left. If the device is to download the package, it also returns the download URI.
 func (m machine) chooseDelivery(r reading) (delivery, string) {
 	pushes, pulls := m.methods(r)
-	for d := byForeignURL; pulls && d < byPush; d++ {
-		if uri := m.uriFor(d, r); uri != "" && len(uri) <= maxURI && m.excluded&d.bit() == 0 {
-			return d, uri
+	for _, d := range m.preferences(r) {
+		switch {
+		case m.excluded&d.bit() != 0:
+		case d == byPush && pushes:
+			return d, ""
+		case d != byPush && pulls:
+			uri := m.uriFor(d, r)
+			if uri != "" && len(uri) <= maxURI {
+				return d, uri
+			}
 		}
-	}
-	if pushes && m.excluded&byPush.bit() == 0 {
-		return byPush, ""
 	}
 	return noDelivery, ""
 }
 
 // uriFor returns the URI from which the device would download the package with method d, or "" if it
-// cannot use that method. A device that lists no protocols is assumed to support CoAP.
+// cannot use that method. A device that lists no protocols is assumed to support CoAP, and a device that supports CoAP
+// and has an encrypted connection may support coaps.
 func (m machine) uriFor(d delivery, r reading) string {
 	own := m.device.url
 	if m.kind != firmwareKind {
 		own = ""
+	}
+	supported := cmp.Or(r.protocols, byCoAP.bit())
+	if m.device.IsEncrypted && supported&byCoAP.bit() != 0 {
+		supported |= byCoAPS.bit()
 	}
 	switch forced := m.device.protocol; {
 	case d == byForeignURL && m.Image.IsZero():
 		return cmp.Or(own, m.Package.URL)
 	case d == byForeignURL:
 		return own
-	case strings.EqualFold(forced, deliveryNames[d]), forced == "" && cmp.Or(r.protocols, byCoAP.bit())&d.bit() != 0:
+	case strings.EqualFold(forced, deliveryNames[d]), forced == "" && supported&d.bit() != 0:
 		return m.device.URL(deliveryNames[d], m.Token)
+	}
+	return ""
+}
+
+// plainRemark returns a sentence for a failure message if an unencrypted delivery was ruled out, and otherwise "".
+func (m machine) plainRemark(r reading) string {
+	pushes, pulls := m.methods(r)
+	switch {
+	case m.device.method == "" && r.pushes && !pushes:
+		return " To allow an unencrypted push, set the device's fwUpdateDeliveryMethod to BOTH."
+	case pulls && m.device.IsEncrypted && m.device.protocol == "" && m.uriFor(byHTTP, r)+m.uriFor(byCoAP, r) != "":
+		return " To allow an unencrypted download, set the device's fwUpdateSupportedDeviceProtocol to HTTP or COAP."
 	}
 	return ""
 }
@@ -81,6 +121,8 @@ func (m machine) uriFor(d delivery, r reading) string {
 func (m machine) prepareDelivery(r reading) (d delivery, uri string, ready bool) {
 	d, uri = m.chooseDelivery(r)
 	switch {
+	case d == noDelivery && m.plainRemark(r) != "":
+		m.fail("%s%s", cmp.Or(m.lastFailure.text, "The device supports no encrypted delivery that this server offers."), m.plainRemark(r))
 	case d == noDelivery:
 		m.fail("%s", cmp.Or(m.lastFailure.text, "The device does not support push delivery, "+
 			"and this server offers none of the device's download protocols. "+

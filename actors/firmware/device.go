@@ -45,6 +45,11 @@ type Device struct {
 	InstallWithin time.Duration
 	// UsualGap is the usual interval between the device's check-ins, or 0 if it is unknown.
 	UsualGap time.Duration
+	// IsEncrypted is true if the device is connected over DTLS or TLS.
+	IsEncrypted bool
+	// HasDownloadCertificate is true if the operator has supplied the certificate for downloads over https. Devices cannot
+	// verify the self-signed certificate that the node uses otherwise.
+	HasDownloadCertificate bool
 	// URL returns the address from which the device can download the image from this server with the
 	// given scheme and token, or "" if the scheme is not available.
 	URL func(scheme string, t Token) string

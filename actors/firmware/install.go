@@ -278,8 +278,8 @@ func (m machine) watchProbation(r reading) {
 	switch other, strays := m.componentWithWrongVersion(r); {
 	case strays && other.version != "":
 		m.failItem(other.name, participant.Rollback, fmt.Sprintf("The device installed the component, but then rolled back to %s.", other.version))
-	case m.versionNow != "" && m.versionNow == m.versionBefore && m.versionNow != m.versionInstalled:
-		m.failFor(participant.Rollback, "The device installed %s, but then rolled back to %s.", m.versionInstalled, m.versionBefore)
+	case m.hasRolledBack():
+		m.failFor(participant.Rollback, "The device installed %s, but then rolled back to %s.", m.versionInstalled, m.versionNow)
 	case r.result == resultNotInstalled && r.result != m.resultBefore:
 		m.result = r.result
 		m.fail("The device first reported success, but later reported a failure. %s%s", m.resultText(r.result), m.versionRemark())

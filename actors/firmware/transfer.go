@@ -181,7 +181,7 @@ func (m machine) beginAgain(why string, after time.Duration) {
 func (m machine) otherDelivery(r reading, why string) {
 	m.excluded |= m.delivery.bit()
 	if d, _ := m.chooseDelivery(r); d == noDelivery {
-		m.fail("%s", why)
+		m.fail("%s%s", why, m.plainRemark(r))
 		return
 	}
 	m.beginAgain(why, 0)

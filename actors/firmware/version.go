@@ -39,21 +39,31 @@ func (j *Job) isOtherPackage(d *Device) bool {
 // success code from the device is not enough.
 func (m machine) mustShowVersion() bool {
 	// A resource other than /3/0/3 must always show the new version. /3/0/3 must show it if fwUpdateVerifyVersion is
-	// true, or by default in a campaign, unless it shows the version of another package.
-	follows := m.device.verifyVersion || m.device.InCampaign && !m.device.fixedVersion
+	// true, or by default in a campaign or if it is older than the package, unless it shows the version of another package.
+	byDefault := m.device.InCampaign || words.IsOlderVersion(m.versionNow, m.Package.Version)
+	follows := m.device.verifyVersion || byDefault && !m.device.fixedVersion
 	return m.VersionPath() != pathVersion || follows && !m.isOtherPackage(m.device)
 }
 
 // bootedOtherImage reports whether the device appears to have booted firmware that is neither its old version nor the
-// requested one. The check applies only to updates that are part of a rollout campaign.
+// requested one.
 func (m machine) bootedOtherImage(result int) bool {
-	if m.kind != firmwareKind || !m.device.InCampaign || m.device.fixedVersion || !m.ChangedVersion() || strings.Contains(m.versionNow, m.Package.Version) {
+	if m.kind != firmwareKind || m.device.fixedVersion || !m.ChangedVersion() || m.Package.Version == "" {
 		return false
 	}
-	// An unexpected version alone proves little, because the package may name its version differently. The version must
+	if words.IsOlderVersion(m.versionNow, m.Package.Version) {
+		return true
+	}
+	// Any other unexpected version proves little, because the package may name its version differently. The version must
 	// also have gone down during an upgrade, or the device must not report success.
 	down := words.CompareVersions(m.versionNow, m.versionBefore) < 0 && words.CompareVersions(m.Package.Version, m.versionBefore) > 0
-	return down || result != resultInstalled
+	return !strings.Contains(m.versionNow, m.Package.Version) && (down && m.device.InCampaign || result != resultInstalled)
+}
+
+// hasRolledBack reports whether the device has left the installed version for its previous or an older one.
+func (j *Job) hasRolledBack() bool {
+	hasLeft := j.versionNow != "" && j.versionNow != j.versionInstalled
+	return hasLeft && (j.versionNow == j.versionBefore || words.IsOlderVersion(j.versionNow, j.versionInstalled))
 }
 
 // RunningVersion returns the version that the device runs after a successful update. It also reports whether this is

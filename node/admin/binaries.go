@@ -171,9 +171,9 @@ func (s *site) replaceBinary(_ http.ResponseWriter, r *http.Request, id ids.Obje
 	return binaryAnswer(r, &m), nil
 }
 
-func (s *site) deleteBinary(w http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
+func (s *site) deleteBinary(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 	if _, err := s.in(r).Binary(r.Context(), id); err != nil {
 		return answer{}, err
 	}
-	return answer{}, s.deleteAndWarn(w, r, id, backend.Cascade{})
+	return answer{}, s.deleteAndAudit(r, id, backend.Cascade{})
 }

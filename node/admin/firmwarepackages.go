@@ -2,9 +2,9 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
-	"time"
 
 	"dormouse/actors/access"
 	"dormouse/codec/ids"
@@ -76,31 +76,57 @@ func (s *site) getPackage(_ http.ResponseWriter, r *http.Request, id ids.Object)
 	return jsonAnswer("", p, err)
 }
 
-// countUpdatesTimeout is the timeout for counting the firmware updates that use a package, which is done to warn a
-// client that deletes the package.
-const countUpdatesTimeout = 5 * time.Second
+// stopUpdatesUsing stops the updates that would install a package, a version or a file that is about to be deleted. It
+// requires a confirmation if there are any.
+func (s *site) stopUpdatesUsing(r *http.Request, id ids.Object) error {
+	ctx := r.Context()
+	open, err := s.in(r).UpdatesUsing(ctx, id)
+	if err != nil || len(open.Jobs)+len(open.Operations) == 0 {
+		return err
+	}
+	if callerOf(r).Must(access.OperationCreate) != nil {
+		return backend.Refuse(backend.ErrConflict, "Updates still install this package, and you lack the permission to stop them.")
+	}
+	jobs, updates := int64(len(open.Jobs)), int64(len(open.Operations))
+	err = backend.RequireConfirmation(ctx, platform.Effect{
+		Code: backend.StopUpdates,
+		Message: fmt.Sprintf("The package is in use, so deleting it stops these updates for good. Campaigns and bulk operations: %d. "+
+			"Updates of single devices: %d. Devices that have been told to install the package still do so.", jobs, updates),
+		Counts: map[string]int64{"rollouts": jobs, "updates": updates},
+	})
+	if err != nil {
+		return err
+	}
+	defer s.audit(r, access.Record{Activity: "firmware.withdrawn", What: r.URL.Path, Before: open})
+	for _, job := range open.Jobs {
+		err = s.cancelJob(ctx, callerOf(r).Tenant, job)
+		if err != nil && !errors.Is(err, backend.ErrNotFound) {
+			return err
+		}
+	}
+	for _, op := range open.Operations {
+		_, err = s.in(r).UpdateOperation(ctx, op, platform.OperationChange{Status: platform.Failed, Reason: "cancelled, because the package was deleted"})
+		isTooLate := errors.Is(err, backend.ErrConflict) || errors.Is(err, backend.ErrUnprocessable) || errors.Is(err, backend.ErrNotFound)
+		if err != nil && !isTooLate {
+			return err
+		}
+	}
+	return nil
+}
 
-// deleteAndWarn deletes a managed object, and warns the client if the object is a package that running
-// firmware updates use. The warning is sent in the Warning header, because Cumulocity clients expect status
-// 204, which has no body. A failure to count those updates does not prevent the deletion, since running
-// updates keep access to their file anyway.
-func (s *site) deleteAndWarn(w http.ResponseWriter, r *http.Request, id ids.Object, c backend.Cascade) error {
-	ctx, cancel := context.WithTimeout(r.Context(), countUpdatesTimeout)
-	defer cancel()
-	updates, _ := s.in(r).UpdatesUsing(ctx, id)
+// deleteAndAudit deletes a managed object, after it has stopped the updates that would install that object. It records
+// the devices that a cascade has deleted in the audit log.
+func (s *site) deleteAndAudit(r *http.Request, id ids.Object, c backend.Cascade) error {
+	err := s.stopUpdatesUsing(r, id)
+	if err != nil {
+		return err
+	}
 	var deleted services.Deletions
-	err := s.in(r).DeleteObject(services.WithDeletions(r.Context(), &deleted), id, c)
+	err = s.in(r).DeleteObject(services.WithDeletions(r.Context(), &deleted), id, c)
 	if deleted.Count > 0 { // also if the request has failed or timed out after deleting some
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), s.timeout)
 		defer cancel()
 		s.audit(r.WithContext(ctx), access.Record{Activity: "devices.deletedByCascade", What: r.URL.Path, Before: deleted})
 	}
-	if err != nil {
-		return err
-	}
-	if updates > 0 {
-		w.Header().Set("Warning", fmt.Sprintf(`299 - "Firmware updates in progress with this package: %d. They continue unless you cancel them."`, updates))
-		s.logger.Warn("a firmware package in use was deleted", "tenant", callerOf(r).Tenant, "object", id, "updates", updates)
-	}
-	return nil
+	return err
 }

@@ -162,7 +162,7 @@ func (s *site) deleteObject(w http.ResponseWriter, r *http.Request, id ids.Objec
 	if err := s.checkFileRemoval(r, id); err != nil {
 		return answer{}, err
 	}
-	remove := func() error { return s.deleteAndWarn(w, r, id, c) }
+	remove := func() error { return s.deleteAndAudit(r, id, c) }
 	m, err := s.in(r).Object(r.Context(), id)
 	if err == nil && m.Has("c8y_IsDeviceGroup") {
 		return answer{}, s.regroupAndWarn(w, r, configcheck.Plan{Groups: []configcheck.GroupChange{{ID: id, Removed: true}}}, remove)

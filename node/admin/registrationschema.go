@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/firmware"
 	"dormouse/codec/provision"
 )
 
@@ -51,6 +52,7 @@ func registrationSchemas() (created, change, shown *schema) {
 func defaultsSchema() *schema {
 	fields := registrationFields()
 	maps.DeleteFunc(fields, func(name string, _ any) bool { return !slices.Contains(endpoint.Defaultable, name) })
+	fields[firmware.VerifyVersionSetting] = tree{"type": "boolean", "description": "Whether a firmware update must change the version in /3/0/3."}
 	for _, field := range fields {
 		field := field.(tree)
 		field["type"] = []any{field["type"], "null"} // null removes a default

@@ -44,6 +44,8 @@ type Options struct {
 	Defaults backend.DeviceDefaults
 	// BulkOperations are those of a tenant; setting it adds BulkOperationRoutes to Routes.
 	BulkOperations func(tenant string) backend.BulkOperations
+	// CancelJob stops a bulk operation or a campaign of a tenant. It is required if the backend can have any.
+	CancelJob func(ctx context.Context, tenant string, id int64) error
 	// Telemetry is what devices reported, as a tenant sees it; nil: events in the lives of
 	// devices are all that there is.
 	Telemetry func(tenant string) backend.Telemetry
@@ -133,6 +135,7 @@ type site struct {
 	doctor         backend.Doctor
 	coverage       coverage.API
 	bulk           func(tenant string) backend.Bulk
+	cancelJob      func(ctx context.Context, tenant string, id int64) error
 	reported       func(tenant string) backend.Telemetry
 	postOperations backend.PostOperations
 	protocols      backend.Protocols
@@ -166,7 +169,7 @@ func newSite(o Options) (*site, *http.ServeMux) {
 		backend: o.Backend, access: o.Access, cluster: o.Cluster, bulk: o.Bulk, reported: o.Telemetry, retention: o.Retention, postOperations: o.PostOperations, protocols: o.Protocols, decoders: o.Decoders, anyHost: o.AnyHost, proxied: o.Proxied,
 		logger: o.Logger, timeout: o.Timeout, ready: o.Ready, partlyReady: o.PartlyReady, inFlight: make(chan struct{}, o.InFlight),
 		model: o.Model, files: make(chan struct{}, maxFiles), table: map[string]resource{}, storage: o.Storage, profiles: o.Profiles, doctor: o.Doctor,
-		coverage: o.Coverage,
+		coverage: o.Coverage, cancelJob: o.CancelJob,
 	}
 	mux := http.NewServeMux()
 	if o.BulkOperations != nil {

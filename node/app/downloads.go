@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"net/netip"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/firmware"
@@ -49,6 +51,8 @@ func (a *App) newDownloads(state endpoint.State) (err error) {
 		BlockRate: int64(c.CoAPRate), ByteRate: int64(c.HTTPRate),
 	})
 	a.env.Download = a.downloads.CoAP
+	hasProxy := slices.ContainsFunc(c.URLs, func(base string) bool { return strings.HasPrefix(base, "https://") })
+	a.env.HasDownloadCertificate = c.Cert != "" || a.config.HTTPCert != "" || hasProxy
 	a.fleet.SetFirmwareImages(&a.downloads)
 	a.measureDownloads()
 	return nil

@@ -99,8 +99,10 @@ func TestFirmwareCommand(t *testing.T) {
 		t.Error(err)
 	}
 	says(cli.Done, "Cancelled.", "cancel stalls0")
-	says(cli.Failed, "updates use this package or version", "remove meter 2.0")
+	says(cli.Done, `^\d+\n`, "update stalls0 meter 2.0")
+	says(cli.Failed, "--confirm stop-updates", "remove meter 2.0")
 	says(cli.Done, "Removed", "remove meter --force")
+	says(cli.Failed, "(?i)cancelled", "status stalls0 --wait 2m")
 	says(cli.Failed, "the firmware meter is not in the repository", "list meter")
 }
 
@@ -143,8 +145,13 @@ func TestRollout(t *testing.T) {
 
 	says(cli.Failed, "does not have enough storage", "bulk firmware meter 2.0 --device full0 --wait 1m")
 	says(cli.Done, "", "bulk firmware meter 2.0 --device full0 --start 2099-01-01T00:00Z")
-	says(cli.Failed, "running or planned", "firmware remove meter")
+	says(cli.Failed, "--confirm stop-updates", "firmware remove meter")
 	says(cli.Done, "Removed", "firmware remove meter --force")
-	says(cli.Done, "", "bulk retry 2 --wait 2m")
+	planned := must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodGet, platform.BulkOperationAddress(3), ""))
+	if !strings.Contains(string(planned.Body), `"generalStatus":"CANCELED"`) {
+		t.Errorf("the deletion has not stopped the planned update: %s", planned.Body)
+	}
+	says(cli.Failed, "--confirm install-deleted-package", "bulk retry 2")
+	says(cli.Done, "", "bulk retry 2 --wait 2m --confirm install-deleted-package")
 	says(cli.Done, "Installed. The device runs 2.0.", "firmware status full0")
 }

@@ -57,7 +57,7 @@ func (a *App) apiOptions() admin.Options {
 		Access: a.access, Backend: a.backend, Bulk: a.bulk, Telemetry: a.reported, Retention: a.retention, Protocols: a.protocols, Decoders: a.decoders, PostOperations: postOperations{a}, Cluster: a.cluster(), Refusals: a.knocked, Ready: a.ready, Metrics: a.metrics.Handler(),
 		PartlyReady: a.partialReadiness, Serving: a.servingConditions,
 		Logger: a.logger, Served: a.served, Version: a.version, Upkeep: upkeep{a}, Processes: processes{a}, Doctor: examiner{a},
-		Coverage:      a.coverage,
+		Coverage: a.coverage, CancelJob: a.cancelJob,
 		TenantOptions: options.New(a.access.System()), Storage: a.storage,
 	}
 }

@@ -19,9 +19,18 @@ type Packages interface {
 	// FirmwarePackage returns one package with all details. It returns ErrNotFound if the managed
 	// object is not a firmware package.
 	FirmwarePackage(ctx context.Context, id ids.Object) (FirmwarePackage, error)
-	// UpdatesUsing returns the number of running updates that use the package, version or file with the
-	// given ID. It returns 0 for any other managed object.
-	UpdatesUsing(ctx context.Context, id ids.Object) (int64, error)
+	// UpdatesUsing returns the updates that would still install the package, version or file with the given ID, and that
+	// can be stopped. There are none for any other managed object.
+	UpdatesUsing(ctx context.Context, id ids.Object) (OpenUpdates, error)
+}
+
+// StopUpdates is the code that confirms that the deletion of a package stops the updates which use it.
+const StopUpdates = "stop-updates"
+
+// OpenUpdates lists what still installs a package.
+type OpenUpdates struct {
+	Jobs       []int64         `json:"bulkOperations,omitempty"` // bulk operations and campaigns
+	Operations []ids.Operation `json:"operations,omitempty"`     // updates of single devices that belong to no job
 }
 
 // Software reads the software repository, which holds components and software packages. Its methods

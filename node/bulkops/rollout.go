@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/internal/campaigns/jobs"
 	"dormouse/node/owner"
 )
@@ -28,7 +29,7 @@ const (
 
 // updatesIn returns the firmware and software packages that a command text updates.
 func updatesIn(text string) (list []platform.FirmwareUpdate) {
-	lines, _ := command.Parse(text) // a malformed command updates nothing
+	lines, _ := command.ParseBlanked(text) // a malformed command updates nothing
 	for _, line := range lines {
 		if all := line.Packages(); len(all) > 0 {
 			list = append(list, all...)
@@ -64,9 +65,11 @@ func needsImages(j *jobs.Job, now time.Time) bool {
 
 // Rollout describes a firmware or software package that one of a tenant's bulk operations still needs.
 type Rollout struct {
-	Tenant  string
-	Package platform.FirmwareUpdate
-	Planned int64 // the devices that have no operation yet; at least 1 while devices are being selected
+	Tenant   string
+	Job      int64
+	IsActive bool // the job is no draft, has not finished, and is not being stopped
+	Package  platform.FirmwareUpdate
+	Planned  int64 // the devices that have no operation yet; at least 1 while devices are being selected
 }
 
 var allTenants = []byte{byte(wire.BulkJob)}
@@ -78,7 +81,10 @@ func EachRollout(from endpoint.State, shard ids.Shard, now time.Time, visit func
 		if !needsImages(j, now) {
 			return
 		}
-		r := Rollout{Tenant: tenant}
+		r := Rollout{Tenant: tenant, Job: j.ID, IsActive: j.Step() != jobs.Finished && j.Stop != jobs.Cancelled}
+		if c := j.Campaign; c != nil {
+			r.IsActive = c.State != campaign.Draft && !c.IsOver()
+		}
 		switch j.Step() {
 		case jobs.Selecting:
 			r.Planned = 1

@@ -111,8 +111,8 @@ func (p *planFlags) declareRules(f *flagSet) {
 		"--stop-percent, have failed or stopped communicating (default 3)")
 	p.declare(f, "stop-percent", "stop.percent", asPercent, "the `PERCENT` of a wave's evaluated devices that may fail or stop "+
 		"communicating, in addition to --stop-least (default 5)")
-	f.BoolFunc("stop-early", "also count failures across waves, and pause when one kind of hardware fails (on by default, unless you "+
-		"specify --stop-least or --stop-percent)", func(text string) error {
+	f.BoolFunc("stop-early", "also count failures across waves, and pause when one kind of hardware fails "+
+		"(on by default)", func(text string) error {
 		on, err := strconv.ParseBool(text)
 		return errors.Join(err, p.set("stop.early", on))
 	})

@@ -283,6 +283,7 @@ func (c *campaignsCommand) preview(plan map[string]any) error {
 	for _, unfit := range p.Unfit {
 		addCount("do not fit", unfit.Count, unfit.Reason)
 	}
+	addCount("downgraded", p.Downgrades, "these devices run a newer version than the package")
 	addCount("absent", p.Absent, "late, lost, suspended or never seen")
 	addCount("outside", p.OutsideWindow, "these devices are never awake during the maintenance window")
 	addCount("not held", p.SelfInstalls, "these devices install without waiting to be told")

@@ -46,7 +46,7 @@ To update many devices at once, use dormouse bulk firmware.
 			}},
 			{Use: "list [NAME]", Short: "list the packages and their versions", Run: c.list, Ignores: "version-resource force wait json"},
 			{Use: "remove NAME [VERSION]", Short: "remove a package, or one of its versions", Run: c.remove, Ignores: "version-resource wait json", Flags: func(f *flagSet) {
-				f.BoolVar(&c.force, "force", false, "remove the package or version even if updates are using it")
+				f.BoolVar(&c.force, "force", false, "stop the updates that use the package or version; the same as --confirm stop-updates")
 			}},
 			{Use: "update DEVICE NAME VERSION [URL]", Short: "start a firmware update on a device, and print the ID of " +
 				"its operation", Run: ofDevice(c.update),

@@ -100,8 +100,8 @@ func (f *firmwareCommand) findPackage(name string) (p backend.FirmwarePackage, e
 	return list[0], nil
 }
 
-// remove deletes a package or one of its versions from the repository. If updates are using it, --force
-// is required.
+// remove deletes a package or one of its versions from the repository. The flag --force confirms that the
+// updates which use it are stopped.
 func (f *firmwareCommand) remove() error {
 	p, err := f.findPackage(f.arguments[0])
 	if err != nil {
@@ -116,16 +116,14 @@ func (f *firmwareCommand) remove() error {
 			id = versions[0].ID
 		}
 	}
-	inUse := slices.ContainsFunc(versions, func(v backend.FirmwareVersion) bool { return v.Updates > 0 })
 	switch {
 	case id == "":
 		return f.noPackageError(strings.Join(f.arguments, " "))
 	case id == p.ID && len(versions) < len(p.Versions):
 		return errors.New("this version cannot be removed separately, because it is stored in the same managed object as the package itself: " +
 			"remove the whole package instead")
-	case inUse && !f.force:
-		return errors.New("running or planned updates use this package or version; use --force to remove it anyway, in which case " +
-			"those updates continue with the image that they started with")
+	case f.force:
+		f.api.confirmed = append(f.api.confirmed, backend.StopUpdates)
 	}
 	if err := f.deleteObject(id); err != nil {
 		return err

@@ -28,7 +28,7 @@ DEVICE is the endpoint name or the ID of a device.
 			{Use: "list [NAME]", Short: "list the contents of the software repository", Run: c.list},
 			{Use: "remove NAME [VERSION]", Short: "remove a component or package from the repository, or only one of " +
 				"its versions", Run: c.remove, Flags: func(f *flagSet) {
-				f.BoolVar(&c.force, "force", false, "remove the software even if updates are using it")
+				f.BoolVar(&c.force, "force", false, "stop the updates that use the software; the same as --confirm stop-updates")
 			}},
 			{Use: "show DEVICE", Short: "list the components and packages that a device has", Run: c.withDeviceArgument(c.showSoftware)},
 			{Use: "update DEVICE NAME VERSION [MORE...]", Short: "start a software update on a device, and print the ID of " +

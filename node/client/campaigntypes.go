@@ -146,10 +146,11 @@ type CampaignPreview struct {
 		Count  int64  `json:"count"`
 	} `json:"unfit"`
 
-	// The following three counts are subsets of Fit.
+	// The following four counts are subsets of Fit.
 	Absent        int64 `json:"absent"`        // late, lost, suspended or never seen
 	OutsideWindow int64 `json:"outsideWindow"` // devices that never wake up within the plan's window
 	SelfInstalls  int64 `json:"selfInstalls"`  // devices that install on their own, so a pause cannot hold them
+	Downgrades    int64 `json:"downgrades"`    // devices that run a newer version than the package
 
 	Waves     []int64           `json:"waves"`               // the number of devices in each wave, canary first
 	Estimated bool              `json:"estimated,omitempty"` // only a sample was examined; Total is exact

@@ -15,6 +15,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
+	"dormouse/actors/firmware"
 	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
@@ -41,6 +42,12 @@ func Canonical(name string, value json.RawMessage) (json.RawMessage, error) {
 	}
 	if string(value) == "null" || string(value) == `""` {
 		return nil, nil
+	}
+	if name == firmware.VerifyVersionSetting { // the only one that is no field of a device configuration
+		if string(value) != "true" && string(value) != "false" {
+			return nil, fmt.Errorf("%s: %.60s is not valid: it must be true or false", name, value)
+		}
+		return value, nil
 	}
 	d := provision.Device{}.WithFragments(platform.Fragments{{Name: name, Raw: value}})
 	read := d.Fragments().Get(name)
@@ -94,6 +101,8 @@ func (s Store) ChangeDefaults(ctx context.Context, by *access.Principal, change 
 			return backend.Refuse(backend.ErrUnprocessable, "%v.", err)
 		case string(value) == `"`+string(provision.SerializeLwM2MCBOR)+`"` && s.Group.FormatLevel() < format.Fifth:
 			return format.Require(s.Group.FormatLevel(), format.Fifth, "select the format LWM2M_CBOR")
+		case value != nil && c.Name == firmware.VerifyVersionSetting && s.Group.FormatLevel() < format.Eighth:
+			return format.Require(s.Group.FormatLevel(), format.Eighth, "set a default for "+c.Name)
 		case value != nil:
 			edits = append(edits, kind.Storing(c.Name, record{c.Name, value}, 0))
 		case stored.Get(c.Name) != nil:

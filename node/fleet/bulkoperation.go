@@ -41,13 +41,17 @@ func (f *Fleet) CheckOperation(ctx context.Context, n platform.NewOperation) (pl
 	if err != nil {
 		return n, err
 	}
-	if _, err := command.Parse(asText.Text); err != nil {
+	lines, err := command.Parse(asText.Text)
+	if err != nil {
 		return n, backend.Refuse(backend.ErrUnprocessable, "%v", err)
 	}
 	if err := command.CheckLevel(asText.Text, f.env.FormatLevel()); err != nil {
 		return n, err
 	}
 	complete, err := f.completeFirmware(ctx, asText, true)
+	if err == nil {
+		err = f.confirmDeletedFiles(ctx, lines)
+	}
 	if err != nil {
 		return n, err
 	}

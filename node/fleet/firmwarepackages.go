@@ -133,31 +133,6 @@ func (f *Fleet) describePackage(ctx context.Context, r repository, id ids.Object
 	return p, err
 }
 
-// UpdatesUsing implements backend.Packages. It returns the number of running or planned updates that
-// use the file, version or package with the given ID.
-func (f *Fleet) UpdatesUsing(ctx context.Context, id ids.Object) (count int64, err error) {
-	v := f.request()
-	m, found, err := v.other(id)
-	var p backend.FirmwarePackage
-	switch {
-	case err != nil || !found:
-	case m.Has(platform.IsBinary):
-		p.Versions = []backend.FirmwareVersion{{URL: platform.BinaryAddress(id)}}
-	case m.Type == platform.VersionType, m.Type == platform.SoftwareVersionType:
-		p.Versions = []backend.FirmwareVersion{toFirmwareVersion(&m)}
-	case m.Type == platform.PackageType, m.Type == platform.SoftwarePackageType:
-		p, err = f.readPackage(ctx, &m)
-	}
-	if err != nil {
-		return 0, err
-	}
-	updates, err := v.countUpdates(ctx, p.Versions)
-	for _, n := range updates {
-		count += n
-	}
-	return count, err
-}
-
 // readPackage returns the package m with its versions, newest first. Versions are normally child
 // objects, but older API clients store a version in the package's own object.
 func (f *Fleet) readPackage(ctx context.Context, m *platform.ManagedObject) (backend.FirmwarePackage, error) {

@@ -41,9 +41,9 @@ func TestLateRollback(t *testing.T) {
 
 func TestShownVersionIsThatOfTheDevice(t *testing.T) {
 	w := with(t, fota.Options{})
-	w.updateFrom(repository+"1", "0.6", imageOf("0.5", 600))
+	w.updateFrom(repository+"1", "1.5", imageOf("1.6", 600))
 	w.ends("SUCCESSFUL")
-	w.shows(`{"name":"meter","version":"0.5","url":"` + repository + `1"}`)
+	w.shows(`{"name":"meter","version":"1.6","url":"` + repository + `1"}`)
 }
 
 // updateModem sends an image that leaves /3/0/3 at 2.0.
@@ -125,4 +125,21 @@ func TestRollbackSoonAfterAnUpdate(t *testing.T) {
 		w.run(time.Minute)
 	}
 	w.shows(`{"name":"meter","version":"1.0.0"}`)
+}
+
+func TestOlderVersionIsNoSuccess(t *testing.T) {
+	for runs, want := range map[string]string{
+		"0.9":   "FAILED: After the installation, the device reports version 0.9, but the package has version 2.0.",
+		"1.2.0": "FAILED: After the installation, the device reports version 1.2.0, but the package has version 2.0.",
+		"1.0.0": "FAILED: The device reports success, but still runs 1.0.0.",
+	} {
+		w := with(t, fota.Options{})
+		w.updateFrom(repository+"1", "2.0", imageOf(runs, 600))
+		w.ends(want)
+
+		w = with(t, fota.Options{})
+		w.set(`"fwUpdateVerifyVersion":false`)
+		w.updateFrom(repository+"1", "2.0", imageOf(runs, 600))
+		w.ends("SUCCESSFUL")
+	}
 }

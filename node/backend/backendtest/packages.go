@@ -20,8 +20,10 @@ func (b *Backend) FirmwarePackage(ctx context.Context, id ids.Object) (backend.F
 	return backend.FirmwarePackage{ID: id.String(), Name: m.Name, Versions: []backend.FirmwareVersion{version}}, err
 }
 
-// UpdatesUsing implements backend.Packages. It always returns 0, because the fake runs no updates.
-func (b *Backend) UpdatesUsing(context.Context, ids.Object) (int64, error) { return 0, nil }
+// UpdatesUsing implements backend.Packages. It always returns none, because the fake runs no updates.
+func (b *Backend) UpdatesUsing(context.Context, ids.Object) (backend.OpenUpdates, error) {
+	return backend.OpenUpdates{}, nil
+}
 
 // SoftwarePackages implements backend.Software. Like FirmwarePackages, it always returns an empty list.
 func (b *Backend) SoftwarePackages(ctx context.Context, deviceType string) (backend.FirmwarePackages, error) {

@@ -53,7 +53,7 @@ func (Backend) FirmwarePackage(context.Context, ids.Object) (none backend.Firmwa
 	return none, ErrDenied
 }
 
-func (Backend) UpdatesUsing(context.Context, ids.Object) (none int64, err error) {
+func (Backend) UpdatesUsing(context.Context, ids.Object) (none backend.OpenUpdates, err error) {
 	return none, ErrDenied
 }
 

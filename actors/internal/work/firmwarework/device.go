@@ -27,6 +27,8 @@ func (w Work) device() *firmware.Device {
 	}
 	d.HasObject, _ = findObject(facts.Objects.Objects, firmware.FirmwareObject)
 	d.Probation = facts.Probation
+	d.IsEncrypted = facts.IsEncrypted
+	d.HasDownloadCertificate = facts.HasDownloadCertificate
 	d.AtFifthLevel = level >= format.Fifth
 	d.Level = level
 	if level >= format.Fourth {

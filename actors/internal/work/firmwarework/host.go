@@ -78,7 +78,10 @@ type Facts struct {
 	Objects      link.ObjectList // must not be modified
 	UsualGap     time.Duration   // the usual interval between check-ins, or 0 if it is unknown
 	LogsStages   bool            // the device's log level asks for an event at each stage of a job
+	IsEncrypted  bool            // the device connects over DTLS or TLS
 	Settings     SettingsKey
+
+	HasDownloadCertificate bool // see firmware.Device
 
 	Probation time.Duration // the node's verification period
 	Random    func() uint32 // the node's source of randomness

@@ -230,10 +230,11 @@ type Preview struct {
 	// Unfit counts the devices that would be skipped, by reason. The most common reason comes first.
 	Unfit []UnfitCount `json:"unfit"`
 
-	// The next three counts are subsets of Fit.
+	// The next four counts are subsets of Fit.
 	Absent        int64 `json:"absent"`        // devices that are late, lost, suspended or never seen
 	OutsideWindow int64 `json:"outsideWindow"` // devices that never wake during the maintenance window
 	SelfInstalls  int64 `json:"selfInstalls"`  // devices that install by themselves and cannot be held back
+	Downgrades    int64 `json:"downgrades"`    // devices that run a newer version than the package
 
 	Waves []int64 `json:"waves"` // per wave, the devices that fit or already have the change; the canary first
 	// Estimated is true if the counts were extrapolated from a sample of the devices. Total is always

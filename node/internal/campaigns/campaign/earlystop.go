@@ -23,8 +23,8 @@ const failuresPerSuccess = 4
 const leastSuccessSample = 16
 
 // ResolveDefaults fills in the plan's defaults that depend on the cluster's data format level. If the plan
-// has no stop rule (the failure limit at which the campaign pauses), it enables [StopRule.Early], provided
-// that the level supports that option. Call it before storing a plan that was read from a request.
+// does not mention [StopRule.Early], it enables that option, provided
+// that the level supports it. Call it before storing a plan that was read from a request.
 func (p *Plan) ResolveDefaults(level format.Level) {
 	if p.Stop.isDefault {
 		p.Stop.Early = level >= format.Fifth

@@ -9,10 +9,10 @@ import (
 	"dormouse/internal/domain/participant"
 )
 
-func TestEarlyStopIsTheDefaultOfPlansWithoutAStopRule(t *testing.T) {
+func TestEarlyStopIsTheDefault(t *testing.T) {
 	for members, want := range map[string]bool{
 		``: true, `"stop":null`: true, `"stop":{}`: true, `"stop":{"least":9,"early":true}`: true,
-		`"stop":{"percent":5,"least":3}`: false, `"stop":{"least":9}`: false, `"stop":{"early":false}`: false,
+		`"stop":{"percent":5,"least":3}`: true, `"stop":{"least":9}`: true, `"stop":{"early":false}`: false,
 	} {
 		p, old := parsedWith(t, members), parsedWith(t, members)
 		if p.ResolveDefaults(format.Fifth); p.Stop.Early != want || p.CheckLevel(format.Fifth) != nil {
@@ -28,7 +28,7 @@ func TestEarlyStopIsTheDefaultOfPlansWithoutAStopRule(t *testing.T) {
 func TestChangesOfTheEarlyStop(t *testing.T) {
 	for body, want := range map[string][2]bool{ // for a stored plan without and with it
 		`{"note":"x"}`: {false, true}, `{"stop":null}`: {true, true}, `{"stop":{"early":true}}`: {true, true},
-		`{"stop":{"percent":100}}`: {false, false}, `{"stop":{"early":null}}`: {false, false},
+		`{"stop":{"percent":100}}`: {false, true}, `{"stop":{"early":null}}`: {false, false},
 	} {
 		for i, level := range []format.Level{format.Fourth, format.Fifth} {
 			stored := parsedWith(t, "")

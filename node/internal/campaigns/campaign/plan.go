@@ -140,7 +140,7 @@ type StopRule struct {
 	// hardware. It needs format level 5.
 	Early bool `json:"early,omitempty"`
 
-	// isDefault marks a rule that no request has specified, until Plan.ResolveDefaults has set Early.
+	// isDefault marks a rule for which no request has specified Early, until Plan.ResolveDefaults has set Early.
 	isDefault bool
 }
 

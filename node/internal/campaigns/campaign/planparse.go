@@ -246,12 +246,11 @@ func (w *Wave) read(r *jsonobject.Reader) {
 	jsonobject.Value(r, "gate", &w.Gate, "")
 }
 
-// read applies the JSON fields of a campaign's stop rule to s. If the request sets "percent" or "least" but
-// not "early", read sets s.Early to false. Early adds further conditions for pausing, and a user who gives
-// explicit thresholds expects only those to apply.
+// read applies the JSON fields of a campaign's stop rule to s. Only the field "early" changes s.Early, for which null
+// means false.
 func (s *StopRule) read(r *jsonobject.Reader) {
 	defaults := DefaultPlan().Stop
-	if r.Gives("percent", "least") || r.Members.Get("early") != nil {
+	if r.Members.Get("early") != nil {
 		s.Early = false
 		s.isDefault = false
 	}

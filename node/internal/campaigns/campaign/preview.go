@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/codec/words"
 	"dormouse/internal/domain/participant"
 	"dormouse/internal/util/timing"
 )
@@ -98,6 +99,9 @@ func (e *classifiedSample) count() Preview {
 	v.Absent = e.countFit(&v, func(f *Facts) bool { return f.Absent })
 	v.OutsideWindow = e.countFit(&v, e.missesWindow)
 	v.SelfInstalls = e.countFit(&v, func(f *Facts) bool { return f.SelfInstalls && isFirmware })
+	if u := e.plan.FirmwareUpdate(); u != nil && u.VersionResource == "" && e.plan.SoftwareUpdate() == nil {
+		v.Downgrades = e.countFit(&v, func(f *Facts) bool { return words.IsOlderVersion(u.Version, f.Firmware) })
+	}
 	return v
 }
 
@@ -176,6 +180,9 @@ func (e *classifiedSample) warnOfDevices(v *Preview) warnings {
 	w.add(v.Fit == 0 && v.Already > 0, "All eligible devices already have the change.")
 	if n := e.countFit(v, func(f *Facts) bool { return !f.meets(0) }); p.Requires != "" {
 		w.add(n > 0, "The campaign's requirements will be checked later for %s still waiting to be read by the server.", thatAre(n))
+	}
+	if v.Downgrades > 0 {
+		w.add(true, "The campaign would downgrade %s running a newer version than %s.", thatAre(v.Downgrades), p.FirmwareUpdate().Version)
 	}
 	w.add(v.SelfInstalls > 0, "Pausing the campaign or closing its maintenance window will not stop %s set to install automatically after the download (/5/0/14).", thatAre(v.SelfInstalls))
 	w.add(v.OutsideWindow > 0, "The change will not reach %s never awake during the maintenance window.", thatAre(v.OutsideWindow))

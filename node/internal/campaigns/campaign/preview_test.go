@@ -168,3 +168,14 @@ func BenchmarkPreview(b *testing.B) {
 		p.Preview(s)
 	}
 }
+
+func TestPreviewCountsDowngrades(t *testing.T) {
+	p := parsedWith(t, "") // it installs version 2
+	s := sampleOf(10, 10, 0)
+	s.Facts[0].Firmware, s.Facts[1].Firmware, s.Facts[2].Firmware = "2.1", "10", "unknown"
+	got := p.Preview(s)
+	const warning = "The campaign would downgrade 2 devices that are running a newer version than 2."
+	if got.Downgrades != 2 || len(got.Warnings) == 0 || got.Warnings[0] != warning {
+		t.Errorf("%d downgrades: %q", got.Downgrades, got.Warnings)
+	}
+}

@@ -53,7 +53,7 @@ func TestOtherPlansDoNotPauseEarly(t *testing.T) {
 	for name, c := range map[string]struct {
 		level format.Level
 		stop  string
-	}{"below level 5": {format.Fourth, `"stop":null`}, "an explicit rule": {format.Fifth, `"stop":{"percent":5,"least":3}`}} {
+	}{"below level 5": {format.Fourth, `"stop":null`}, "turned off": {format.Fifth, `"stop":{"early":false}`}} {
 		t.Run(name, func(t *testing.T) {
 			scenario(t, func(w *world) {
 				r, _ := startOnFailingHardware(w, c.level, c.stop)

@@ -16,7 +16,7 @@ func TestFormSendsTheEarlyStopAsItIsShown(t *testing.T) {
 	shown := planTexts(plan, names, time.UTC)
 	for _, c := range []struct{ field, text, want string }{
 		{"stop.least", "3", `{}`},
-		{"stop.least", "9", `{"stop":{"early":true,"least":9}}`},
+		{"stop.least", "9", `{"stop":{"least":9}}`},
 		{"stop.early", "", `{"stop":{"early":null}}`},
 	} {
 		typed := maps.Clone(shown)

@@ -311,10 +311,6 @@ func planChanges(names []string, shown, typed url.Values, zone *time.Location) (
 		}
 		setPlanField(body, name, value)
 	}
-	// Sending the limits of the stop rule without stop.early would turn that option off.
-	if body["stop"] != nil && text(typed, "stop.early") != "" {
-		setPlanField(body, "stop.early", true)
-	}
 	if changed["window"] && text(typed, "window.from")+text(typed, "window.to") == "" {
 		body["window"] = nil
 	}
