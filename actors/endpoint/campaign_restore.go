@@ -1,6 +1,8 @@
 package endpoint
 
 import (
+	"slices"
+
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/participation"
 	"dormouse/codec/ids"
@@ -30,4 +32,11 @@ func RestoreCampaigns(s State, shard ids.Shard, id ids.Endpoint, b *wire.Batch) 
 		b.Put(wire.ClassCampaigns, wire.EndpointKey(id), participation.Append(nil, parts))
 	}
 	return nil
+}
+
+// IsCampaignOperation reports whether a campaign has created one of a device's stored operations.
+func IsCampaignOperation(s State, shard ids.Shard, id ids.Endpoint, op ids.Operation) (bool, error) {
+	record, _, err := s.Get(shard, wire.ClassCampaigns, wire.EndpointKey(id), nil)
+	parts, _ := participation.Parse(record) // a damaged record is reported when the device is used
+	return slices.ContainsFunc(parts, func(p *participation.Part) bool { return p.Progress.Operation == op }), err
 }

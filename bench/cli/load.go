@@ -34,6 +34,8 @@ it also prints the CPU time per exchange, the memory usage and the disk usage.
 Each device has its own IP address between 127.1.0.1 and 127.255.255.254. All devices
 share one port, so they need only one socket. If the server is on another machine, all
 devices share one address, and only --kind register and --kind update are supported.
+Start a dormouse node with --exclusive-addresses tenants if devices share an address.
+Otherwise each Update also takes the address from another device, which is much slower.
 --kind notify first sets up observations through the server's API. If there are more
 devices than the server's --max-awake, each Update comes from a sleeping device. Use
 --hot N to send only from the first N devices, which then stay awake.
@@ -77,7 +79,7 @@ func defineLoad(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 	flags.DurationVar(&f.traffic.Duration, "duration", 10*time.Second, "how long to measure, after a warm-up of one tenth of this time")
 	flags.IntVar(&f.registering, "register-in-flight", 256, "number of registrations to keep in flight")
 	flags.IntVar(&f.options.DevicesPerAddress, "devices-per-address", 1, "number of devices that share one IP address, "+
-		"as behind a NAT (only for --kind register and update)")
+		"as behind a NAT (only for --kind register and update); start a dormouse node with --exclusive-addresses tenants for this")
 	flags.StringVar(&f.options.Prefix, "prefix", "urn:dev:load-", "prefix of the endpoint names")
 	flags.DurationVar(&f.options.Lifetime, "lifetime", 24*time.Hour, "registration lifetime")
 	flags.BoolVar(&f.options.Awake, "always-awake", false, "register without queue mode")

@@ -142,7 +142,7 @@ func TestRestoredCampaignIsPaused(t *testing.T) {
 	lost.serves()
 	admin := caller{t, lost.api}
 	id := admin.post(registrations, `{"endpointId":"meter","securityMode":"NO_SEC"}`)
-	admin.post(campaign.Path, `{"targets":{"deviceIds":[%q]},"watch":"0s","operationPrototype":{"c8y_Command":{"text":"write /3/0/14 +09:00"}}}`, id)
+	admin.post(campaign.Path, `{"targets":{"deviceIds":[%q]},"watch":"0s","operationPrototype":{"retry":true,"c8y_Command":{"text":"write /3/0/14 +09:00"}}}`, id)
 	lost.tell("campaigns", "start", "1")
 	awaitCampaign(t, lost, "1 in all, 1 asleep")
 	lost.tell("backup", backups)

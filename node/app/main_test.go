@@ -184,6 +184,7 @@ const (
 func child(data string, addresses []string) int {
 	c := settings(data)
 	c.AwakeTime = time.Millisecond
+	c.ExclusiveAddresses = false // the devices of a fleet share sockets
 	if len(addresses) == 5 {
 		c.CoAP, c.HTTP, c.CoAPS = addresses[:1], addresses[1], addresses[2:3]
 		c.BootstrapCoAP, c.BootstrapCoAPS = addresses[3:4], addresses[4:]

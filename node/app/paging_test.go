@@ -67,7 +67,9 @@ func TestPages(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	const devices = 2500 // one of them is the connector device
-	n := start(t, settings(t.TempDir()), app.Options{})
+	c := settings(t.TempDir())
+	c.ExclusiveAddresses = false // the devices share sockets
+	n := start(t, c, app.Options{})
 	every := append([]string{n.connector(t).Name}, numbered(devices-1)...)
 	n.populate(t, every[1:]...)
 	list := func(query string) string { return platform.ObjectsPath + "?" + query }

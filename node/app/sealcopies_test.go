@@ -62,6 +62,8 @@ func TestABackupSucceedsOnlyIfItsKeyExistsOutsideTheDataDirectory(t *testing.T) 
 	if strings.Contains(get("/metrics"), never) || strings.Contains(get(backend.DoctorPath), finding) {
 		t.Error("the backup does not count")
 	}
+	_, said := typed(t, n)(cli.Failed, "", "backup", c.Data+"/backups/")
+	mentions(t, said, "choose another destination")
 	typed(t, n)(cli.Done, "", "backup", "--verify", backups, "--seal-key-file", key)
 	typed(t, n)(cli.Failed, "", "backup", "--verify", backups, "--seal-key-file", keyFile(t, 9))
 }

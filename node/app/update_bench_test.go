@@ -22,7 +22,8 @@ func BenchmarkUpdate(b *testing.B) {
 func benchmarkUpdate(b *testing.B, devices int, sleepy bool) {
 	c := config.Default()
 	c.Data, c.HTTP, c.CoAP, c.CoAPS, c.AcceptUnknown = b.TempDir(), "", []string{"127.0.0.1:0"}, nil, true
-	c.ReadAfterRegister = false // the devices answer nothing
+	c.ReadAfterRegister = false  // the devices answer nothing
+	c.ExclusiveAddresses = false // they share one socket
 	c.BootstrapCoAP, c.BootstrapCoAPS = nil, nil
 	if sleepy {
 		c.MaxAwake = 600

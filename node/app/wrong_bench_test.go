@@ -53,7 +53,8 @@ func newRing3(b *testing.B) *ring3 {
 	for i := range 3 {
 		c := config.Default()
 		c.Data, c.HTTP, c.CoAP, c.CoAPS, c.AcceptUnknown = b.TempDir(), "", []string{"127.0.0.1:0"}, nil, true
-		c.ReadAfterRegister = false // the devices answer nothing
+		c.ReadAfterRegister = false  // the devices answer nothing
+		c.ExclusiveAddresses = false // they share one socket
 		c.BootstrapCoAP, c.BootstrapCoAPS = nil, nil
 		c.Node, c.Cluster, c.SealKey = fmt.Sprintf("n%d", i), "127.0.0.1:0", config.Secret(strings.Repeat("5e", 32))
 		if i > 0 {

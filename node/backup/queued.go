@@ -85,8 +85,10 @@ func (r *restore) mayContinue(shard ids.Shard, op *operations.Operation) (bool, 
 	if err != nil || j == nil || j.Operation != op.ID || j.Ended() {
 		return mayRepeatCommand(op.Text, op.Line), err
 	}
-	if j.Cancellable() && r.backup.Level < format.Fifth {
-		return false, nil // an earlier release may open the data, and would not check whether the update has run
+	// A user may have cancelled the update since the backup. Only a campaign waits for a user before it continues.
+	isCampaigns, err := endpoint.IsCampaignOperation(r.store, shard, op.Endpoint, op.ID)
+	if err != nil || j.Cancellable() && !isCampaigns {
+		return false, err
 	}
 	version, err := r.firmwareVersion(shard, j) // the firmware job is executing the current line
 	return j.CanDetectRepeat(version) && mayRepeatCommand(op.Text, op.Line+1), err

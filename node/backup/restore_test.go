@@ -386,7 +386,8 @@ func TestEveryClassIsConsidered(t *testing.T) {
 	}
 }
 
-// Below format level 5, an earlier release may open the restored data.
+// An update that has not reached its installation may have been cancelled, so it fails at every level. Below format
+// level 5, an earlier release may open the restored data.
 func TestRestoreDependsOnTheLevel(t *testing.T) {
 	for _, level := range []format.Level{format.Fourth, format.Fifth} {
 		p := newPair(t)
@@ -403,7 +404,7 @@ func TestRestoreDependsOnTheLevel(t *testing.T) {
 		get, counts := p.restored(t, RestoreOptions{})
 		var c endpoint.Contact
 		check(c.Parse(get(0, wire.ClassContact, deviceKey)))
-		if fifth := level == format.Fifth; (counts.OperationsFailed == 0) != fifth || c.Marks[0].Renewal.IsSuspected(time.Time{}) != fifth {
+		if fifth := level == format.Fifth; counts.OperationsFailed != 1 || c.Marks[0].Renewal.IsSuspected(time.Time{}) != fifth {
 			t.Errorf("level %d: %+v, %+v", level, counts, c)
 		}
 	}

@@ -21,6 +21,7 @@ import (
 // destination is a place that is about to receive a backup, with what the cluster remembers about it.
 type destination struct {
 	remembered lastbackup.Destination // its ID is empty if the node is of an earlier release
+	directory  string                 // empty in S3 and for standard output
 	mount      string                 // the present mount point; empty in S3
 	isEmptied  bool                   // it holds none of the backups that the cluster has saved there
 }
@@ -36,6 +37,7 @@ func (r backupRun) examineDestination(place string, names []string) (d destinati
 		}
 		machine, _ := os.ReadFile("/etc/machine-id") // a container usually has none
 		identity = string(machine) + place
+		d.directory = place
 		d.mount = mountPoint(place)
 	}
 	body, err := r.node.do(http.MethodGet, fmt.Sprintf("%s%.16x", lastbackup.DestinationPath, sha256.Sum256([]byte(identity))), nil)
@@ -78,12 +80,17 @@ func mountPoint(path string) (mount string) {
 var errEmptied = errors.New("none of the backups that this cluster has saved to this destination is there any more. A share may not be " +
 	"mounted, or the backups were moved or deleted. If this is the right place, run the command again with --start-over")
 
+var errBesideData = errors.New("it is in a node's data directory, so it would be lost with that disk; choose another destination")
+
 // confirm tells the cluster that a backup has been saved, and reports whether the cluster now counts it as its latest.
 // It returns an error if the operator must not rely on the backup.
 func (r backupRun) confirm(d destination, saved *archive.Manifest) (isCounted bool, err error) {
 	const failure = "the backup was saved, but does not count as successful: %w"
 	if d.isEmptied {
 		return false, fmt.Errorf(failure, errEmptied)
+	}
+	if d.directory != "" && isInDataDirectory(d.directory) {
+		return false, fmt.Errorf(failure, errBesideData)
 	}
 	copies, keyErr := r.checkKeyCopy(r.keyFile, saved)
 	if keyErr != nil && r.keyFile != "" { // a key in the environment may be meant for a node

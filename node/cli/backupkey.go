@@ -29,18 +29,23 @@ func (s System) checkKeyCopy(file string, m *archive.Manifest) ([]string, error)
 	if err != nil {
 		return nil, err
 	}
-	if c.SealKeyFile != "" && liesBesideAStore(c.SealKeyFile) {
+	if c.SealKeyFile != "" && isInDataDirectory(c.SealKeyFile) {
 		return nil, fmt.Errorf("%s is in a node's data directory, so it would be lost with that disk; specify a copy", c.SealKeyFile)
 	}
 	return ring.Keys(), nil
 }
 
-// liesBesideAStore reports whether a file is in a node's data directory.
-func liesBesideAStore(file string) bool {
-	target, err := filepath.EvalSymlinks(file)
-	if err != nil {
-		return false
+// isInDataDirectory reports whether an existing file or directory is a node's data directory, or lies below one.
+func isInDataDirectory(path string) bool {
+	path, err := filepath.Abs(path)
+	if err == nil {
+		path, err = filepath.EvalSymlinks(path)
 	}
-	manifests, _ := fs.Glob(os.DirFS(filepath.Dir(target)), "MANIFEST-*") // the pattern is valid
-	return len(manifests) > 0
+	for ; err == nil && path != filepath.Dir(path); path = filepath.Dir(path) {
+		markers, _ := fs.Glob(os.DirFS(path), "marker.manifest.*") // every store has one, and the pattern is valid
+		if len(markers) > 0 {
+			return true
+		}
+	}
+	return false
 }
