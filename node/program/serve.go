@@ -9,8 +9,6 @@ import (
 	"os/signal"
 	"syscall"
 
-	"golang.org/x/term"
-
 	"dormouse/codec/release"
 	"dormouse/node/app"
 	"dormouse/node/cli"
@@ -32,7 +30,7 @@ func runNode(args []string, system cli.System) error {
 		return err
 	}
 	level.Set(c.LogLevel)
-	first := firstPassword{out: system.Err, isTerminal: term.IsTerminal(int(os.Stderr.Fd())), data: c.Data, logger: logger}
+	first := firstPassword{out: system.Err, isTerminal: system.IsErrTerminal(), data: c.Data, logger: logger}
 	return serve(c, app.Options{
 		Logger: logger, Level: level, Version: release.Version, Announce: first.announce, OwnsProcess: true,
 		Settings: func() (config.Config, error) { return readSettings(args, logger) },
