@@ -46,7 +46,8 @@ func (s *Service) AwaitCurrent(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, owner.Patience)
 	defer cancel()
-	if !s.catchUps.await(ctx, s.catchUp) {
+	isCurrent := s.catchUps.await(ctx, s.catchUp)
+	if !isCurrent {
 		return ErrNotCurrent
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
+	"dormouse/node/internal/logins"
 )
 
 // tenantRoutes are those of tenants.
@@ -150,6 +151,9 @@ func (s *site) createTenant(w http.ResponseWriter, r *http.Request) (answer, err
 	if first.Name != "" { // before the tenant is there
 		if err := access.CheckPassword(first.Name, first.Password); err != nil {
 			return answer{}, unprocessable(err)
+		}
+		if logins.IsCommon(string(first.Password)) {
+			return answer{}, logins.ErrCommonPassword
 		}
 	}
 	n := access.NewTenant{ID: deref(c.ID), Name: deref(c.Company), Quotas: deref(own.Quotas)}

@@ -195,6 +195,7 @@ func TestAttacksAreSlowed(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	p := newPair(t)
+	p.at(1, boss, apptest.AdminPassword, 422, "POST", "/tenant/tenants", `{"id":"acme","adminName":"ann","adminPass":"password"}`)
 	p.at(1, boss, apptest.AdminPassword, 201, "POST", "/tenant/tenants", `{"id":"acme","adminName":"ann","adminPass":"`+annsWord+`"}`)
 	for _, name := range []string{"acme/ann", "acme/nobody", "nowhere/nobody"} {
 		answers := map[int]int{}
