@@ -14,6 +14,7 @@ import (
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/internal/campaigns/keyrotation"
 	"dormouse/node/internal/configcheck"
+	"dormouse/node/internal/devicedata/alarmrules"
 	"dormouse/node/internal/exclusions"
 )
 
@@ -71,6 +72,11 @@ func TestActionsSelectByExactNames(t *testing.T) {
 	bulk(http.StatusUnprocessableEntity, "name:s1,n1", "not a valid condition")
 	bulk(http.StatusConflict, "s1,n1", "such as “n10”")
 	bulk(http.StatusCreated, "n1*", `"filter"`)
+
+	d.post(alarmrules.Path, `{"name":"warm","filter":"endpoint:n10","path":"/3303/*/5700","observe":false,"levels":[{"severity":"MAJOR","above":15}]}`)
+	d.command(cli.Done, "devices add n", "")
+	d.command(cli.Done, "devices replace n10 n", "")
+	d.await(alarmrules.Path+"/warm", `"filter":"endpoint:n10,n"`)
 
 	d.command(cli.Done, "groups add South/Harbour", "")
 	bulk(http.StatusCreated, "group:Harbour", `"filter"`)

@@ -98,6 +98,8 @@ type checker struct {
 	ctx  context.Context
 	find Finder
 	seen []string // the exclusions that have been checked
+
+	isCurrent bool // the searches wait for the current statuses of the devices
 }
 
 func (c *checker) checkExclusions(terms []words.Word) {
@@ -146,7 +148,7 @@ var errMissingShards = errors.New("some shards did not respond")
 
 // search returns the first devices that match all terms. Unless the page is full, it covers all shards.
 func (c *checker) search(size int, terms ...words.Word) (backend.Found, error) {
-	s := words.Search{Words: terms, Order: words.New, Purpose: words.ToAct, NamesOnly: true, Current: true}
+	s := words.Search{Words: terms, Order: words.New, Purpose: words.ToAct, NamesOnly: true, Current: c.isCurrent}
 	for c.ctx.Err() == nil {
 		found, err := c.find(c.ctx, s, backend.Page{Size: size})
 		switch {

@@ -64,7 +64,7 @@ func Confirm(ctx context.Context, find Finder, filter string) (warnings []string
 	if result.RequireConfirmation(ctx) == nil {
 		return result.Warnings, nil
 	}
-	c := checker{ctx: ctx, find: find}
+	c := checker{ctx: ctx, find: find, isCurrent: true}
 	found, err := c.search(1, validTerms(filter)...)
 	effects := result.effects()
 	switch {

@@ -27,7 +27,6 @@ import (
 // device list, or else to all devices that match the list's filter.
 type bulkFormPage struct {
 	deviceselection.Selection
-	Warnings   []string // about the exclusions in the filter
 	Sentence   string
 	Effect     string
 	MaxDevices int // the most devices that the form takes, or 0 for no limit
@@ -35,17 +34,6 @@ type bulkFormPage struct {
 	Form       *forms.ChangeForm // nil if there is no package or no device
 
 	NoPackages bool
-}
-
-// read reads the selected devices, and the warnings about their filter.
-func (p *bulkFormPage) read(v *web.Visit, limit int) error {
-	if err := p.Read(v, limit); err != nil || p.Filter == "" || p.Filter == platform.AllDevices {
-		return err
-	}
-	var found struct{ Warnings []string }
-	err := v.Get(platform.DevicesPath, url.Values{"q": {p.Filter}, "pageSize": {"1"}, "strict": {"true"}}, &found)
-	p.Warnings = found.Warnings
-	return err
 }
 
 // showBulkForm shows the form that sends a command or a firmware update to the selected devices.
@@ -58,7 +46,7 @@ func showBulkForm(v *web.Visit) (web.View, error) {
 		Effect: "One operation is created for each device. A sleeping device receives its operation at its " +
 			"next check-in.",
 	}
-	if err := p.read(v, deviceselection.MaxNamed); err != nil {
+	if err := p.Read(v, deviceselection.MaxNamed); err != nil {
 		return web.View{}, err
 	}
 	firmware := params.Get("kind") == "firmware"

@@ -111,7 +111,7 @@ func showSelectionChange(v *web.Visit) (web.View, error) {
 		return view, nil
 	}
 	p := &bulkFormPage{Effect: c.effect, Tabs: selectionTabs(v, c.kind), MaxDevices: deviceselection.MaxSelectedDevices}
-	if err := p.read(v, deviceselection.MaxSelectedDevices); err != nil {
+	if err := p.Read(v, deviceselection.MaxSelectedDevices); err != nil {
 		return web.View{}, err
 	}
 	if p.Count <= deviceselection.MaxSelectedDevices {

@@ -5,11 +5,9 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"net/url"
 	"slices"
 
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/platform"
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/ui/internal/kit/campaignview"
 	"dormouse/node/ui/internal/kit/desiredstate"
@@ -84,19 +82,12 @@ func (f *desiredForm) addPreview(v *web.Visit) error {
 	if err != nil {
 		return err
 	}
-	var found struct{ Warnings []string }
-	if filter := f.Selection.Filter; filter != "" && filter != platform.AllDevices {
-		query := url.Values{"q": {filter}, "pageSize": {"1"}, "strict": {"true"}}
-		if err := v.Get(platform.DevicesPath, query, &found); err != nil {
-			return err
-		}
-	}
 	p := &desiredPreview{
 		Settings: desiredstate.SettingLines(campaign.DescribeSettings(plan.profile.Values, f.Editor.definitions)),
 		Button:   "Write and keep",
 		Effect: "Each value that differs is written as soon as the device is reachable, " +
 			"and later drift is repaired. Other settings are not changed.",
-		Warnings: append(found.Warnings, f.Editor.warnings(plan.profile.Values)...),
+		Warnings: slices.Concat(f.Selection.Warnings, f.Editor.warnings(plan.profile.Values)),
 		Profile:  "The settings will be saved as the new profile “" + plan.profile.Name + "”.",
 	}
 	devices := words.Count(f.Selection.Count, "device")

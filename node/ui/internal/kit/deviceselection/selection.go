@@ -65,13 +65,14 @@ func ParseFilter(v *web.Visit) (string, error) {
 // Selection holds the devices that a form applies to: those that were ticked in the device list,
 // or else all that match the list's filter.
 type Selection struct {
-	Filter  string
-	List    string     // address of the list that the selection came from
-	Devices []web.Link // the first selected devices
-	More    string     // number of selected devices beyond those in Devices
-	Missing []string   // notes on devices that the selection leaves out
-	Count   int64
-	IDs     []string // IDs of the first selected devices
+	Filter   string
+	List     string     // address of the list that the selection came from
+	Devices  []web.Link // the first selected devices
+	More     string     // number of selected devices beyond those in Devices
+	Missing  []string   // notes on devices that the selection leaves out
+	Warnings []string   // about the doubtful terms of the filter
+	Count    int64
+	IDs      []string // IDs of the first selected devices
 }
 
 // Read counts the selected devices and reads the names of the first few. If the devices are selected by a
@@ -119,6 +120,7 @@ func (p *Selection) readFiltered(v *web.Visit, limit int) (err error) {
 	query := url.Values{"q": {v.URL.Query().Get("q")}, "pageSize": {strconv.Itoa(limit)}, "strict": {"true"}}
 	err = v.Get(platform.DevicesPath, query, &found)
 	p.Count = found.Count.Total
+	p.Warnings = found.Warnings
 	p.Missing = devicesearch.DescribeGaps(found.Gaps)
 	for _, d := range found.Devices {
 		p.add(d.ID, d.Name)
