@@ -43,6 +43,11 @@ type Config struct {
 
 	// NoPack refuses a Bootstrap-Pack to this device, which then takes the long way.
 	NoPack bool
+
+	// IsClosed rejects a new bootstrap, because it would give secrets that are in use to a client without DTLS.
+	IsClosed bool
+	// IsForOtherServers means that none of the servers is this cluster, which therefore cannot see the device use its keys.
+	IsForOtherServers bool
 }
 
 // Mode is a security mode of /0/x/2.
@@ -112,6 +117,8 @@ type Account struct {
 	ShortID uint16 // 0: none is written
 	// HasNewKey writes the pre-shared key even without Rewrite. The rest of the account then stays as the device has it.
 	HasNewKey bool
+	// HoldsKeyBack leaves the account as the device has it even with Rewrite, because its new key must not be delivered yet.
+	HoldsKeyBack bool
 }
 
 // Bounds of a Config.

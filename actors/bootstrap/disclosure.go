@@ -11,8 +11,10 @@ const (
 )
 
 func (c *Config) disclosure() Disclosure {
-	if c.Account.Rewrite || c.Account.HasNewKey {
+	if c.Account.writesKey() {
 		return AllKeys
 	}
 	return ServerKeys
 }
+
+func (a *Account) writesKey() bool { return (a.Rewrite || a.HasNewKey) && !a.HoldsKeyBack }

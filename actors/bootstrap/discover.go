@@ -45,10 +45,12 @@ func parseDiscover(payload []byte, a *Account) (found, error) {
 		return found{}, err
 	}
 	f := found{answered: true}
+	namesAccount := slices.ContainsFunc(list, isUnnumberedSecurity)
 	for _, d := range list {
 		switch p := d.Path; {
 		case p.IsRoot():
 			f.readVersion(d.Attributes)
+		case namesAccount && isEmptySecurity(d): // its place is free, and it has nothing to delete
 		case p.Object() == objectSecurity && p.Len() >= 2:
 			f.addSecurity(p.Instance(), d.Attributes, a)
 		case p.Object() == objectServer:
@@ -68,6 +70,20 @@ func parseDiscover(payload []byte, a *Account) (found, error) {
 		f.version = lwm2m.V1_1
 	}
 	return f, nil
+}
+
+// isUnnumberedSecurity reports whether d is an instance of /0 without an ssid, which is how the standard lists the account.
+func isUnnumberedSecurity(d link.Discovered) bool {
+	_, hasID := param(d.Attributes, "ssid")
+	return d.Path.IsInstance() && d.Path.Object() == objectSecurity && !hasID
+}
+
+// isEmptySecurity reports whether d looks like an instance of /0 that Zephyr has created for the bootstrap server to fill.
+// If the device lists no other account, such an instance may be the account itself.
+func isEmptySecurity(d link.Discovered) bool {
+	id, _ := param(d.Attributes, "ssid")
+	uri, _ := param(d.Attributes, "uri")
+	return d.Path.IsInstance() && d.Path.Object() == objectSecurity && id == "0" && uri == ""
 }
 
 // isObjectOf11 reports a version of /0 or /1 that LwM2M 1.0 does not have. Leshan's client for

@@ -79,6 +79,7 @@ type Result struct {
 
 	KeptAccount bool // the device has rejected a write to its bootstrap account
 	TookAccount bool // the device has accepted a write to its bootstrap account
+	OmittedKey  bool // the new bootstrap key was not sent, because the place of the account is unknown; not stored
 	IsAnswered  bool // the device has answered Bootstrap-Finish, so the result is not a guess; not stored
 }
 

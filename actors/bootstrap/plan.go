@@ -20,6 +20,8 @@ type step struct {
 type plan struct {
 	steps   []step  // the first is Discover, the last Finish
 	account *uint16 // instance of /0 that is the bootstrap account, nil: unknown
+
+	omitsKey bool // the new bootstrap key is not written, because the place of the account is unknown
 }
 
 // newPlan decides what must go, and where what is written goes. known are accounts that
@@ -43,13 +45,20 @@ func newPlan(c *Config, f *found, known []uint16) *plan {
 		at := lwm2m.NewPath(objectSecurity, n.servers[i])
 		p.add(coap.PUT, at, securityInstance(at, s.URI, false, &s.Security, s.ShortID, f.version))
 	}
-	if a := &c.Account; a.Rewrite {
+	a := &c.Account
+	account, isCertain := certainAccount(c, f, known)
+	switch {
+	case !a.writesKey():
+	case a.Rewrite:
 		// Behind the servers: a device that takes it up at once has all else by then.
 		at := lwm2m.NewPath(objectSecurity, *n.account)
 		p.add(coap.PUT, at, securityInstance(at, a.URI, true, &a.Security, a.ShortID, f.version))
-	} else if a.HasNewKey && len(f.accounts) == 1 { // a guess could overwrite the key of another account
-		at := lwm2m.NewPath(objectSecurity, f.accounts[0], 5)
+	case isCertain:
+		p.account = &account
+		at := lwm2m.NewPath(objectSecurity, account, 5)
 		p.add(coap.PUT, at, []lwm2m.Node{{Path: at, Value: lwm2m.Opaque(a.Key.Reveal())}})
+	default: // a guess could overwrite the key of another account
+		p.omitsKey = true
 	}
 	for i := range c.Servers {
 		at := lwm2m.NewPath(objectServer, uint16(i))
@@ -68,6 +77,19 @@ func newPlan(c *Config, f *found, known []uint16) *plan {
 	}
 	p.add(coap.POST, lwm2m.Path{}, nil)
 	return p
+}
+
+// certainAccount returns the instance of /0 that is the bootstrap account, if the device or the operator has named exactly
+// one. For a device without Discover, the offset 1 does so, because it spares only instance 0.
+func certainAccount(c *Config, f *found, known []uint16) (instance uint16, isCertain bool) {
+	accounts := f.accounts
+	if !f.answered {
+		accounts = known
+	}
+	if len(accounts) == 1 {
+		return accounts[0], true
+	}
+	return 0, !f.answered && len(accounts) == 0 && c.Offset != nil && *c.Offset == 1
 }
 
 func (p *plan) add(method coap.Code, path lwm2m.Path, nodes []lwm2m.Node) {

@@ -100,6 +100,7 @@ const (
 	WhyNoName = "the request needs ep"
 	WhyPlain  = "the endpoint is announced for bootstrap over DTLS"
 	WhySealed = "the endpoint is announced for bootstrap without DTLS"
+	WhyClosed = "plain bootstrap is closed for this endpoint"
 )
 
 // refusal is an answer that begins no session.
@@ -129,6 +130,9 @@ func (s *Session) admit(d *Datagram, q *query, absent, foreign coap.Code) (*Conf
 	}
 	if reason := barred(d, &c.Account); reason != "" {
 		return nil, &refusal{foreign, reason}
+	}
+	if c.IsClosed {
+		return nil, &refusal{foreign, WhyClosed}
 	}
 	if err := c.Validate(); err != nil {
 		return nil, &refusal{absent, err.Error()}

@@ -205,8 +205,10 @@ func (s *Session) end(now time.Time, phase Phase, reason string, fx *Effects) {
 	s.r.Phase, s.r.Ended, s.r.Reason = phase, now, reason
 	s.r.Token = ""
 	s.client.Abort()
+	omittedKey := s.plan != nil && s.plan.omitsKey
 	s.pause, s.plan, s.config, s.again, s.save = time.Time{}, nil, nil, false, true
 	fx.Result = s.result()
+	fx.Result.OmittedKey = omittedKey
 	s.read = nil
 }
 

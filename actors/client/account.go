@@ -25,6 +25,7 @@ type account struct {
 	secure  conn.Session       // zero: not read yet, or none
 	at      wire.ReturnPath    // see path
 	wake    time.Time
+	now     time.Time // of the event that the session is handling
 	own     bootstrap.Effects
 	save    bool
 	refused refusals
@@ -155,9 +156,10 @@ func encoded(m *coap.Message) []byte {
 // hand lets the session handle an event, and does what it wants.
 func (a *account) hand(now time.Time, ev bootstrap.Event, fx *endpoint.Effects) {
 	a.own.Reset()
+	a.now = now
 	a.session.MaxMessage = a.live().Peer().MaxMessage
 	a.session.Handle(now, ev, &a.own)
-	a.followKeys(fx)
+	a.followKeys(now, fx)
 	a.at = a.session.Path()
 	a.wake = a.own.Wake
 	if a.own.Record != nil {
@@ -172,6 +174,9 @@ func (a *account) hand(now time.Time, ev bootstrap.Event, fx *endpoint.Effects) 
 		if d, ok := ev.(*bootstrap.Datagram); ok && n.Kind == bootstrap.Failure && a.own.Result == nil {
 			_, why, _ := strings.Cut(n.Detail, " ") // behind the code
 			fx.Notices[at].Refused = a.turned(d, why)
+			if why == bootstrap.WhyClosed {
+				a.endpoint.NoteClosedBootstrap(fx)
+			}
 		}
 	}
 }

@@ -84,6 +84,7 @@ func (c *Configs) Config(name string) (*bootstrap.Config, error) {
 		}
 		out.Servers = append(out.Servers, server)
 	}
+	out.IsForOtherServers = c.areOtherServers(out.Servers)
 	return out, nil
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"dormouse/actors/bootstrap"
 	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
 	"dormouse/internal/domain/keyring"
 )
 
@@ -21,16 +22,20 @@ func (c *Client) withNewKeys(stored *bootstrap.Config) (*bootstrap.Config, error
 		return nil, errKeysChanging
 	}
 	config := *stored
-	config.Account.HasNewKey = ring.WritesBootstrapKey()
+	config.Account.HoldsKeyBack = c.shard.Env.AwaitsBackup(&ring)
+	config.Account.HasNewKey = ring.WritesBootstrapKey() && !config.Account.HoldsKeyBack
 	return &config, nil
 }
 
 // followKeys tells the key ring what the bootstrap has done in this event. That is committed before any key is sent.
-func (a *account) followKeys(fx *endpoint.Effects) {
+func (a *account) followKeys(now time.Time, fx *endpoint.Effects) {
 	disclosed := a.own.Disclosed
 	result := a.own.Result
 	if disclosed == bootstrap.NoKeys && result == nil {
 		return
+	}
+	if disclosed != bootstrap.NoKeys {
+		a.endpoint.OfferSecrets(now, fx)
 	}
 	a.endpoint.ChangeKeyRing(func(r *keyring.Ring) {
 		if disclosed != bootstrap.NoKeys {
@@ -40,7 +45,8 @@ func (a *account) followKeys(fx *endpoint.Effects) {
 		case result == nil || !result.IsAnswered: // the device may have lost power before it stored the keys
 		case result.Reason == "":
 			r.Bootstrapped(result.TookAccount)
-			r.Delivery.IsRefused = result.KeptAccount && r.Bootstrap.Progress == keyring.Offered
+			r.Delivery.IsRefused = (result.KeptAccount || result.OmittedKey) && r.Bootstrap.Progress == keyring.Offered
+			r.Delivery.LacksAccount = r.Delivery.IsRefused && result.OmittedKey && a.shard.Env.FormatLevel() >= format.Eighth
 		default:
 			r.Delivery.IsRefused = true
 		}

@@ -37,6 +37,8 @@ type keyedDevice struct {
 	refusedPath     string
 	ignoresTrigger  bool
 	triggers        int
+	discovered      string // the response to Bootstrap-Discover, which the device rejects if this is empty
+	waitsForBackup  bool   // of the next rotation
 
 	// survives is called before each datagram in either direction. If it returns false, the device loses power.
 	survives func() bool
@@ -45,7 +47,8 @@ type keyedDevice struct {
 func newKeyedDevice(t *testing.T) *keyedDevice {
 	d := &keyedDevice{
 		world: newWorld(t), serials: [2]map[string]uint64{{}, {}}, survives: func() bool { return true },
-		stored: [2]string{"first server key", "first bootstrap key"},
+		stored:     [2]string{"first server key", "first bootstrap key"},
+		discovered: "</>;lwm2m=1.1,</0/0>,</0/1>;ssid=1,</1/0>;ssid=1,</3/0>",
 	}
 	d.env.Level = func() format.Level { return format.Seventh }
 	d.env.Config.MaxQueued = 10
@@ -108,6 +111,7 @@ func (d *keyedDevice) rotate(withBootstrapKey bool) {
 			d.check(err)
 		}
 	}}
+	ev.WaitsForBackup = d.waitsForBackup
 	if withBootstrapKey {
 		ev.BootstrapKey = fmt.Appendf(nil, "bootstrap key %05d", number)
 	}
@@ -212,9 +216,11 @@ func (d *keyedDevice) receive() *coap.Message {
 func (d *keyedDevice) answer(request *coap.Message) (response *coap.Message, isLast bool) {
 	response = &coap.Message{Type: coap.Acknowledgement, Code: coap.Changed, MessageID: request.MessageID, Token: request.Token}
 	switch {
+	case request.Code == coap.GET && d.discovered == "":
+		response.Code = coap.MethodNotAllowed
 	case request.Code == coap.GET:
 		response.Code = coap.Content
-		response.Payload = []byte("</>;lwm2m=1.1,</0/0>,</0/1>;ssid=1,</1/0>;ssid=1,</3/0>")
+		response.Payload = []byte(d.discovered)
 		response.AddUint(coap.OptContentFormat, uint32(lwm2m.FormatLink))
 	case request.Code == coap.DELETE:
 		response.Code = coap.Deleted

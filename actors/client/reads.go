@@ -47,6 +47,9 @@ func (c eventConfigs) Config(name string) (*bootstrap.Config, error) {
 	if err == nil {
 		config, err = c.client.withNewKeys(config)
 	}
+	if err == nil {
+		config, err = c.client.withGate(config)
+	}
 	c.client.noteStoreError(err)
 	return config, err
 }

@@ -78,6 +78,10 @@ var nothingSaid Provision
 func (e *Endpoint) putProvision(now time.Time, serial uint64, d *provision.Device, fx *Effects) {
 	key := wire.EndpointKey(e.id)
 	p := &Provision{Serial: serial, Changed: now, Device: d.WithoutKeys()}
+	old, _ := e.provisioned() // the caller has read it
+	if old != nil {
+		p.Gate = old.Gate
+	}
 	p.SealKeys(e.shard.Env.Seal, key, d)
 	e.storeProvision(p, fx)
 }

@@ -78,6 +78,8 @@ type Config struct {
 	RepairEvery time.Duration
 	// ServerKnown: bootstrap knows the server of devices whose registration names none.
 	ServerKnown bool
+	// PlainBootstrapAlways gives every device's keys to any client that asks for them by plain bootstrap.
+	PlainBootstrapAlways bool
 	// Off and Bootstrap are as those of provision.Rules.
 	Off       provision.Listeners
 	Bootstrap []string
@@ -181,6 +183,10 @@ type Env struct {
 	Download func(DownloadClient, *coap.Message)
 	// EST takes a request of EST: an *ESTAnswer is posted for it. It must not block. Nil drops them.
 	EST func(ESTRequest)
+
+	// LastBackupBegan returns when the last successful backup began, or the zero time. It is asked only while a new
+	// bootstrap key is waiting, and may read the store; nil: there is no backup.
+	LastBackupBegan func() time.Time
 
 	// Tracer keeps what is said with devices that are recorded; nil: nobody does.
 	Tracer Tracer

@@ -70,7 +70,7 @@ func (e *Endpoint) establish(now time.Time, ev *Establish, fx *Effects) {
 		return
 	}
 	e.proof = &c // the Register that follows needs them
-	hasEndedKeys := e.useKey(&c, ev.Serial, fx)
+	hasEndedKeys := e.useKey(now, &c, ev.Serial, fx)
 	isPulling = isPulling && !hasEndedKeys // no session of an ended key may stay beside this one
 	e.shard.meter.event.Add(&ev.Traffic.Counts)
 	e.shard.meter.count(traffic.Handshakes)

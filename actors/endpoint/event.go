@@ -91,6 +91,9 @@ type Submit struct {
 
 	Receipt Receipt // of the job that asks, nil for none
 
+	// OpensPlainBootstrap means that the user has confirmed that a request to bootstrap in Text opens plain bootstrap.
+	OpensPlainBootstrap bool
+
 	Creator string // who asks, as tenant/name; kept from the second format level on
 	Reply   func(OperationView, error)
 }

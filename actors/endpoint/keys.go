@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/keyring"
+	"dormouse/internal/domain/plainbootstrap"
 )
 
 // This file connects package keyring to a device's records. The newest key for the LwM2M server is Credentials.Key, and
@@ -184,13 +185,16 @@ func (e *Endpoint) bootstrapKeyOf(d *provision.Device, serial uint64) keyring.Ke
 }
 
 // useKey records a handshake with one of the keys of c, and reports whether that has ended older keys.
-func (e *Endpoint) useKey(c *Credentials, serial uint64, fx *Effects) (hasEndedKeys bool) {
+func (e *Endpoint) useKey(now time.Time, c *Credentials, serial uint64, fx *Effects) (hasEndedKeys bool) {
 	if c.Mode != "" {
 		return e.useKeyPair(*c, serial, fx)
 	}
 	before := c.Ring()
 	if before.IsZero() {
 		return false
+	}
+	if serial == c.Serial && len(before.Server.Older) > 0 {
+		e.changeGate(func(g *plainbootstrap.Gate) { g.UseNewKey(now, e.secretUsage(now, time.Time{})) }, fx)
 	}
 	e.ChangeKeyRing(func(r *keyring.Ring) { r.UseServerKey(serial) }, fx)
 	return len(e.KeyRing().Server.Older) < len(before.Server.Older)

@@ -54,9 +54,37 @@ func (k keyDelivery) nextStep() keyring.Step {
 }
 
 // holds reports whether op is a key delivery that must not send a request now, for example because the device may still
-// be bootstrapping. Later operations may run in the meantime.
+// be bootstrapping, or because no backup contains its keys. Later operations may run in the meantime.
 func (k keyDelivery) holds(op *operations.Operation) bool {
-	return deliversKeys(op) && k.nextStep() != keyring.Ask
+	return deliversKeys(op) && k.nextStep() != keyring.Ask || k.awaitsBackup(op)
+}
+
+func (k keyDelivery) awaitsBackup(op *operations.Operation) bool {
+	if !deliversKeys(op) {
+		return false
+	}
+	r := k.e.KeyRing()
+	return k.e.shard.Env.AwaitsBackup(&r)
+}
+
+// backupPoll is how often the server checks for the backup that a listening device's keys wait for.
+const backupPoll = 15 * time.Second
+
+// armForBackup sets the timer of a device that is always listening, because no event announces a backup.
+func (k keyDelivery) armForBackup(now time.Time, fx *Effects) {
+	if slices.ContainsFunc(k.e.activeOperations(), k.awaitsBackup) {
+		k.e.armFor(now, now.Add(backupPoll), fx)
+	}
+}
+
+// AwaitsBackup reports whether the keys of a device wait for a successful backup.
+func (e *Env) AwaitsBackup(r *keyring.Ring) bool { return r.AwaitsBackup(e.lastBackupBegan) }
+
+func (e *Env) lastBackupBegan() time.Time {
+	if e.LastBackupBegan == nil {
+		return time.Time{}
+	}
+	return e.LastBackupBegan()
 }
 
 // prepare points the command at the device's Bootstrap-Request Trigger resource, and records that the key delivery has
@@ -134,6 +162,9 @@ func (k keyDelivery) result(line *command.Line, step keyring.Step) command.Resul
 		return line.Failed("the device no longer has a new pre-shared key")
 	case step == keyring.Succeed:
 		return command.Result{Line: line.Text, OK: true, Text: "the device uses its new key"}
+	case r.Delivery.LacksAccount:
+		return line.Failed("the new bootstrap key was not sent, because the device does not show which Security instance is its " +
+			"bootstrap account; if that is instance 0, set securityInstanceOffset to 1 and send deliverkeys again")
 	case r.Delivery.IsRefused && r.Server.Progress == keyring.InUse:
 		return line.Failed("the device uses its new key, but has refused the new bootstrap key")
 	case r.Delivery.IsRefused:

@@ -7,6 +7,7 @@ import (
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/keyring"
+	"dormouse/internal/util/timing"
 )
 
 // RotateKeys is the event that assigns new pre-shared keys to a device. The device receives them at its next bootstrap.
@@ -16,13 +17,19 @@ type RotateKeys struct {
 	Tenant       string
 	Key          []byte
 	BootstrapKey []byte // nil keeps the bootstrap key; it is ignored if the device has none
-	Reply        func(Rotated, error)
+
+	// These fields require format level 8.
+	WaitsForBackup      bool // no key is delivered until a backup contains the new bootstrap key
+	OpensPlainBootstrap bool // the command deliverkeys may open plain bootstrap
+
+	Reply func(Rotated, error)
 }
 
 // Rotated is the result of RotateKeys.
 type Rotated struct {
 	Ring              keyring.Ring
 	HasPlainBootstrap bool // the device bootstraps without DTLS
+	AwaitsBackup      bool
 }
 
 func (ev *RotateKeys) refuse(err error) { ev.Reply(Rotated{}, err) }
@@ -57,7 +64,11 @@ func (ev *RotateKeys) apply(e *Endpoint, now time.Time, fx *Effects) (result Rot
 		result.HasPlainBootstrap = configuration.Device.BootstrapSecurity() == provision.NoSec
 	}
 	e.prove(now, &SetCredentials{Endpoint: old.Endpoint, Tenant: old.Tenant, Identity: old.Identity, Key: ev.Key}, &old, r, fx)
+	if ev.OpensPlainBootstrap {
+		e.confirmTriggers(fx)
+	}
 	result.Ring = e.KeyRing()
+	result.AwaitsBackup = e.shard.Env.AwaitsBackup(&result.Ring)
 	return result, nil
 }
 
@@ -75,6 +86,10 @@ func (ev *RotateKeys) changeConfiguration(e *Endpoint, now time.Time, old *Provi
 			return err
 		}
 		d.BootstrapPSKKey = provision.NewKey(ev.BootstrapKey)
+		r.BackupAfter = time.Time{}
+		if ev.WaitsForBackup {
+			r.BackupAfter = timing.Max(now, e.shard.Env.lastBackupBegan()) // another node's clock may be ahead
+		}
 	}
 	e.putProvision(now, NewSerial(now, old.Serial, e.shard.Env.Random()), &d, fx)
 	return nil

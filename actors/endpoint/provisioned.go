@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/keyring"
+	"dormouse/internal/domain/plainbootstrap"
 )
 
 // Provision is the record of what an operator says of a device (wire.ClassProvision):
@@ -19,16 +20,22 @@ type Provision struct {
 	Device  provision.Device // without its keys; see Open
 	Keys    []byte           // sealed where they are stored
 
+	Gate plainbootstrap.Gate // from format level 8 on; its changes leave Serial as it is
+
 	ring keyring.Ring // the ended keys of a device without Credentials, encrypted as they would be there
 }
 
 const (
 	provisionVersion         = 1
 	provisionVersionWithRing = 2 // from format level 7 on
+	provisionVersionWithGate = 3 // from format level 8 on; the gate is followed by a record of another version
 )
 
 // Append appends the stored form (docs/formats/provision.md). Keys are sealed.
 func (p *Provision) Append(dst []byte) []byte {
+	if !p.Gate.IsZero() {
+		dst = p.Gate.Append(append(dst, provisionVersionWithGate))
+	}
 	if p.ring.IsZero() {
 		dst = append(dst, provisionVersion)
 	} else {
@@ -43,6 +50,10 @@ func (p *Provision) Append(dst []byte) []byte {
 func ParseProvision(b []byte) (p Provision, err error) {
 	f := wire.NewFields(b)
 	version := f.Byte()
+	if version == provisionVersionWithGate {
+		p.Gate = plainbootstrap.Parse(&f)
+		version = f.Byte()
+	}
 	if version == provisionVersionWithRing {
 		p.ring = keyring.Parse(&f)
 	}

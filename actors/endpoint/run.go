@@ -75,6 +75,11 @@ func (e operationWork) Next(now time.Time, fx *Effects) bool {
 		e.at.Redelivered++
 		e.saveContact = true
 	}
+	isInVain := isBootstrapTrigger(line) && !e.openForTrigger(now, fx)
+	if isInVain && op.Attempt.Sent.IsZero() {
+		e.answerLine(now, &lineTask{op: op, line: line}, line.Failed(whyNotTriggered), fx)
+		return true
+	}
 	if line.Verb == command.DeliverKeys {
 		e.keyDelivery().prepare(&line, fx)
 	}
@@ -350,6 +355,7 @@ func (e *Endpoint) endFor(log *changelog.Subject, now time.Time, op *operations.
 	e.putOperation(op, fx)
 	e.unqueue(op.ID)
 	e.keyDelivery().left(op, fx)
+	e.endConfirmedTriggers(op, fx)
 	e.campaigns().OperationEnded(now, op)
 	kind := OperationSuccessful
 	if s == operations.Failed {

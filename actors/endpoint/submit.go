@@ -56,6 +56,9 @@ func (e *Endpoint) newOperation(now time.Time, ev *Submit, fx *Effects) *operati
 	e.at.Active = uint32(len(e.queue))
 	e.saveContact = true
 	e.keyDelivery().created(op, fx)
+	if ev.OpensPlainBootstrap && TriggersBootstrap(op.Text) {
+		e.confirmTriggers(fx)
+	}
 	return op
 }
 
@@ -200,6 +203,7 @@ func (e *Endpoint) dropOperation(now time.Time, ev *DropOperation, fx *Effects) 
 		e.abandon(now, op)
 		e.unqueue(op.ID)
 		e.keyDelivery().left(op, fx)
+		e.endConfirmedTriggers(op, fx)
 	} else if _, err := e.stored(ev.ID); err != nil {
 		replyError(ev.Reply, err, fx)
 		return

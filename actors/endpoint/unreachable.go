@@ -21,6 +21,7 @@ func (e *Endpoint) setRetryTimer(now time.Time, fx *Effects) {
 	if e.at.Gateway != 0 && !e.at.Asleep && e.tried == nil && e.asking == nil && e.at.Redelivered == 0 {
 		return // the end device is only waiting for its turn on the gateway's connection
 	}
+	e.keyDelivery().armForBackup(now, fx)
 	since := e.at.LastContact
 	if queue := e.activeOperations(); len(queue) > 0 {
 		since = timing.Max(since, queue[0].Created())

@@ -69,7 +69,7 @@ func (s *site) noteBackup(r *http.Request) bool {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), s.timeout)
 	defer cancel()
-	err := s.doctor.NoteBackup(ctx, nil)
+	err := s.doctor.NoteBackup(ctx, backend.BackupReceipt{})
 	if err != nil {
 		s.logger.Warn("could not record the time of the completed backup", "error", err)
 	}

@@ -24,7 +24,7 @@ func (s *site) doctorRoutes() []route {
 		if err != nil {
 			return answer{}, err
 		}
-		return answer{}, s.doctor.NoteBackup(r.Context(), receipt.SealKeyCopies)
+		return answer{}, s.doctor.NoteBackup(r.Context(), receipt)
 	}
 	return inArea("cluster", []route{
 		{id: "confirmBackup", method: "POST", path: backend.BackupSavedPath, serve: need(access.Backup, saved), scope: denied,
@@ -38,6 +38,8 @@ func (s *site) doctorRoutes() []route {
 
 var backupReceiptSchema = schemaOf[backend.BackupReceipt]("BackupReceipt", notes{
 	"sealKeyCopies": "The fingerprints of the seal keys of which the client has a copy outside the data directories. The node remembers them.",
+	"mark": "The field mark of the backup's manifest, which shows whether the backup contains the keys of a rotation. " +
+		"Without it, the node assumes the oldest backup that has begun since the last successful one.",
 })
 
 var diagnosisSchema = schemaOf[backend.Diagnosis]("Diagnosis", notes{

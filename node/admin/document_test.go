@@ -50,7 +50,7 @@ func (calm) Reload(context.Context) (map[string]string, error) { return nil, nil
 func (calm) Format(context.Context) (backend.Format, error)    { return backend.Format{Level: 1}, nil }
 func (calm) Finalize(context.Context) (backend.Format, error)  { return backend.Format{Level: 1}, nil }
 
-func (calm) NoteBackup(context.Context, []string) error { return nil }
+func (calm) NoteBackup(context.Context, backend.BackupReceipt) error { return nil }
 func (calm) Diagnose(context.Context) (backend.Diagnosis, error) {
 	return doctor.Diagnose(doctor.Facts{Nodes: []doctor.Node{{Node: self, Report: new(doctor.Report)}}}), nil
 }

@@ -68,7 +68,7 @@ func (s *site) trigger(resource int, what string) handler {
 			return answer{}, err
 		}
 		wanted.Creator = callerOf(r).Actor()
-		p, err := b.CreateOperation(r.Context(), wanted, key)
+		p, err := s.submitOperation(r, wanted, key)
 		if err != nil {
 			return answer{}, err
 		}

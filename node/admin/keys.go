@@ -5,6 +5,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/plainbootstrap"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/internal/campaigns/keyrotation"
@@ -27,6 +28,10 @@ func KeyRoutes(of func(tenant string) keyrotation.Service) RouteSet {
 			{id: "retireKeys", method: "POST", path: keyrotation.RetirePath, serve: need(changes, h.retire), scope: denied,
 				summary: "End the older keys of up to 2000 devices, together with their sessions",
 				body:    keyRetirementSchema, example: keySelectionExample, answer: keyOutcomeSchema, audit: "credentials.retired", quotaFree: true},
+			{id: "permitPlainBootstrap", method: "POST", path: keyrotation.PermitPath, serve: need(changes, h.permit), scope: denied,
+				summary: "Let up to 2000 devices fetch their keys by unencrypted bootstrap again, or take that permission back",
+				body:    plainBootstrapSchema, example: `{"filter":"*","allow":"none"}`, answer: keyOutcomeSchema,
+				audit: "credentials.allowed", quotaFree: true},
 		})
 	}}
 }
@@ -36,21 +41,28 @@ var (
 		"old":               "The number of devices for which an older key is still valid.",
 		"states":            "The number of devices for each value of the filter key:.",
 		"keyFromEdit":       "The devices whose key was changed by an import or an edit, so that it may be on a leaked list.",
-		"plainBootstrap":    "The devices that bootstrap without DTLS. A selection by key: does not count them.",
-		"keysInServers":     "Likewise, the devices whose field servers has pre-shared keys of its own, which no rotation changes.",
-		"onlyBootstrapKey":  "Likewise, the further devices whose only pre-shared key is their bootstrap key.",
+		"plainBootstrap":    "The devices that bootstrap without DTLS.",
+		"awaitingBackup":    "The devices whose new keys are not delivered until a successful backup contains them.",
+		"keysInServers":     "The devices whose field servers has pre-shared keys of its own, which no rotation changes.",
+		"onlyBootstrapKey":  "The further devices whose only pre-shared key is their bootstrap key. A selection by key: does not count them.",
 		"lockedOut":         "The devices that have not used their new key, and that a retirement would lock out.",
 		"losingBootstrap":   "The further devices that could no longer bootstrap after a retirement.",
 		"unprovenBootstrap": "The devices that have accepted their new bootstrap key, but have not used it.",
 	})
 	keyRotationSchema = schemaOf[keyrotation.Rotation]("KeyRotation", notes{
-		"bootstrapKey": "Also replaces the bootstrap key, which otherwise stays valid.",
+		"bootstrapKey":  "The default is true. With false, the bootstrap key stays valid, and whoever has it can obtain the new key.",
+		"withoutBackup": "Delivers the keys without waiting for a backup. This needs the confirmation no-backup.",
 	})
+	plainBootstrapSchema = schemaOf[keyrotation.Permit]("PlainBootstrapPermit", notes{
+		"allow": "The value once allows one bootstrap within 24 hours, always allows every bootstrap, and none takes both back.",
+	}).enum("allow", "once always none")
 	keyRetirementSchema = schemaOf[keyrotation.Retirement]("KeyRetirement", notes{
 		"allowLockout": "Also ends the keys that a device still needs. Otherwise such a device is listed as rejected.",
 	})
 	keyOutcomeSchema = schemaOf[keyrotation.Outcome]("KeyChange", notes{
 		"next":           "If present, repeat the request with this value as its field after.",
+		"confirmed":      "The codes that the request for the next page must have in its header Dormouse-Confirm.",
+		"awaitingBackup": "The number of changed devices whose keys are not delivered until a successful backup contains them.",
 		"deliverable":    "The IDs of the changed devices that use bootstrap.",
 		"plainBootstrap": "The number of changed devices that bootstrap without DTLS.",
 	})
@@ -112,6 +124,25 @@ func (h keyHandlers) retire(w http.ResponseWriter, r *http.Request) (answer, err
 	}
 	outcome, err := h.of(callerOf(r).Tenant).RetireKeys(r.Context(), request)
 	return jsonAnswer("", outcome, err)
+}
+
+func (h keyHandlers) permit(w http.ResponseWriter, r *http.Request) (answer, error) {
+	var request keyrotation.Permit
+	err := h.readChange(w, r, &request, &request.Page)
+	if err != nil {
+		return answer{}, err
+	}
+	outcome, err := h.of(callerOf(r).Tenant).PermitPlainBootstrap(r.Context(), request)
+	return jsonAnswer("", outcome, err)
+}
+
+// submitOperation queues an operation. Only a caller who may change keys can accept that it opens plain bootstrap.
+func (s *site) submitOperation(r *http.Request, wanted platform.NewOperation, key backend.IdempotencyKey) (platform.Operation, error) {
+	forbidden := callerOf(r).Must(access.CredentialsWrite)
+	if forbidden != nil && backend.IsConfirmed(r.Context(), plainbootstrap.EffectCode) {
+		return platform.Operation{}, forbidden
+	}
+	return s.in(r).CreateOperation(r.Context(), wanted, key)
 }
 
 // readChange decodes a request, and checks the page that is part of it.

@@ -24,6 +24,10 @@ func (noKeys) RetireKeys(_ context.Context, r keyrotation.Retirement) (keyrotati
 	return keyrotation.Outcome{Selection: r.Selection}, nil
 }
 
+func (noKeys) PermitPlainBootstrap(_ context.Context, r keyrotation.Permit) (keyrotation.Outcome, error) {
+	return keyrotation.Outcome{Selection: r.Selection}, nil
+}
+
 func init() {
 	routes := admin.KeyRoutes(func(string) keyrotation.Service { return noKeys{} })
 	features["KeyRoutes"] = feature{

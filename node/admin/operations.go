@@ -92,7 +92,7 @@ func (s *site) createOperation(w http.ResponseWriter, r *http.Request) (answer, 
 	if err != nil {
 		return answer{}, err
 	}
-	p, err := s.in(r).CreateOperation(r.Context(), wanted, key)
+	p, err := s.submitOperation(r, wanted, key)
 	if err != nil {
 		return answer{}, err
 	}

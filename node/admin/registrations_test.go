@@ -138,7 +138,8 @@ func TestRotation(t *testing.T) {
 	}
 	w.want(404, "POST", rotate, `{"endpointId":"b","lwm2mPskKey":"bb"}`)
 	w.want(422, "POST", rotate, `{"endpointId":"a","lwm2mPskKey":"b"}`)
-	w.want(201, "POST", registrationsPath, `{"endpointId":"g","securityMode":"PSK_GENERATED","lwm2mServerUri":"coaps://h"}`)
+	w.want(201, "POST", registrationsPath, `{"endpointId":"g","securityMode":"PSK_GENERATED","lwm2mServerUri":"coaps://h",`+
+		`"bootstrapSecurityMode":"PSK","bootstrapPskId":"b","bootstrapPskKey":"00112233445566778899aabbccddeeff"}`)
 	w.want(201, "POST", registrationsPath, `{"endpointId":"n","securityMode":"NO_SEC"}`)
 	r := w.want(200, "POST", rotate+"?fragmentType=lwm2mEndpoint", "")
 	if !strings.Contains(r.body, `"name":"g","rotated":true,"note":"The old key stays valid`) || !strings.Contains(r.body, `"name":"n","rotated":false,"reason":"endpointId`) {

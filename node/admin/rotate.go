@@ -7,8 +7,8 @@ import (
 
 	"dormouse/codec/jsontext"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/plainbootstrap"
 	"dormouse/node/backend"
-	"dormouse/node/internal/campaigns/keyrotation"
 )
 
 // atOnce is how many devices of a selection get their new keys at the same time.
@@ -77,6 +77,10 @@ func (s *site) rotateSelected(r *http.Request) (answer, error) {
 	if objects.Cut {
 		return answer{}, refusePage(maxPageBytes, len(objects.Items), 1)
 	}
+	err = confirmPlainRotation(r.Context(), b, objects.Items)
+	if err != nil {
+		return answer{}, err
+	}
 	list := backend.List[rotated]{Items: make([]rotated, len(objects.Items)), Cursor: objects.Cursor, Total: objects.Total}
 	var wait sync.WaitGroup
 	places := make(chan struct{}, atOnce)
@@ -89,6 +93,21 @@ func (s *site) rotateSelected(r *http.Request) (answer, error) {
 	}
 	wait.Wait()
 	return pageOf(r, "devices", mediaRotated, g, list, s.appendRotated, nil)
+}
+
+// confirmPlainRotation rejects the whole request, rather than single devices, if it opens plain bootstrap without consent.
+func confirmPlainRotation(ctx context.Context, b backend.Backend, objects []platform.ManagedObject) error {
+	var exposed int64
+	for _, m := range objects {
+		registration, err := b.Registration(ctx, m.ID) // after an error, the rotation of that device gives the reason
+		if err == nil && registration.Device.Identity() != "" && plainbootstrap.ExposesSecrets(&registration.Device) {
+			exposed++
+		}
+	}
+	if exposed == 0 {
+		return nil
+	}
+	return backend.RequireConfirmation(ctx, plainbootstrap.TriggerEffect(exposed))
 }
 
 func renew(ctx context.Context, b backend.Backend, m *platform.ManagedObject, by string) error {
@@ -104,7 +123,8 @@ func (s *site) appendRotated(dst []byte, d *rotated, _ string) []byte {
 	dst = jsontext.AppendString(jsontext.AppendMember(dst, "name"), d.object.Name)
 	if d.err == nil {
 		dst = append(jsontext.AppendMember(dst, "rotated"), "true"...)
-		const note = "The old key stays valid until the device uses the new one. " + keyrotation.BootstrapRemark
+		const note = "The old key stays valid until the device uses the new one. If the device has a bootstrap key, that key is replaced too: " +
+			"the delivery then waits for a successful backup, and the old bootstrap key stays valid until you retire it."
 		return append(jsontext.AppendString(jsontext.AppendMember(dst, "note"), note), '}')
 	}
 	v, sentence := backend.Judge(d.err)

@@ -3,6 +3,7 @@ package app
 import (
 	"context"
 	"io"
+	"time"
 
 	"dormouse/node/backend"
 	"dormouse/node/backup"
@@ -25,6 +26,12 @@ func (a *App) openBackups(Options) error {
 		return float64(max(0, last.Unix()))
 	})
 	return backup.Started(a.config.Data)
+}
+
+// lastBackupBegan implements endpoint.Env.LastBackupBegan.
+func (a *App) lastBackupBegan() time.Time {
+	began, _ := a.lastBackup.Began() // zero after an error, so that new keys keep waiting
+	return began
 }
 
 // backupHistory implements backup.History by delegating to App.lastBackup, which is created after the

@@ -15,6 +15,7 @@ import (
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
+	"dormouse/node/cli"
 )
 
 // diary is what a fleet tells.
@@ -116,6 +117,10 @@ func TestBootstrap(t *testing.T) {
 
 			// Told to ask again it does, and registers again.
 			device := platform.DevicesPath + "/" + prefix + "0"
+			if prefix == "generated-" {
+				must[apptest.Reply](t)(n.api.Expect(http.StatusConflict, http.MethodPost, device+"/bootstrap", ""))
+				typed(t, n)(cli.Done, "", "credentials", "allow-bootstrap", prefix+"0", "--always", "--confirm", "plain-bootstrap")
+			}
 			must[apptest.Reply](t)(n.api.Expect(http.StatusCreated, http.MethodPost, device+"/bootstrap", ""))
 			d.awaitNth(t, 2, prefix+"0: registered at")
 			must[apptest.Reply](t)(n.api.Expect(http.StatusCreated, http.MethodPost, device+"/update", ""))

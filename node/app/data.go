@@ -120,7 +120,7 @@ func obeyed(c config.Config) (endpoint.Config, error) {
 		LifetimeGrace: c.LifetimeGrace, MaxPending: c.MaxPendingOperations, MaxQueued: c.MaxQueuedOperations,
 		StarvedAfter: c.StarvedAfter, RepairEvery: c.RepairEvery, FirmwareProbation: c.FirmwareProbation, Profiles: profiles, ServerKnown: c.PublicHost != "",
 		Off:       provision.Listeners{CoAP: len(c.CoAP) == 0, CoAPS: len(c.CoAPS) == 0, BootstrapCoAP: len(c.BootstrapCoAP) == 0, BootstrapCoAPS: len(c.BootstrapCoAPS) == 0},
-		Bootstrap: bootstrapAddresses(c),
+		Bootstrap: bootstrapAddresses(c), PlainBootstrapAlways: c.PlainBootstrapAlways,
 	}, nil
 }
 
@@ -160,7 +160,7 @@ func (a *App) environment() (*endpoint.Env, error) {
 		Revision: func(tenant string, number int64) (desired.Revision, bool, error) {
 			return a.revisions.Get(tenant, number)
 		},
-		Tracer: tracer.New(), Clock: a.clock, NodeUpSince: a.nodeUpSince,
+		Tracer: tracer.New(), Clock: a.clock, NodeUpSince: a.nodeUpSince, LastBackupBegan: a.lastBackupBegan,
 	}, nil
 }
 

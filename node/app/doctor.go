@@ -22,13 +22,13 @@ import (
 // evaluates.
 type examiner struct{ a *App }
 
-func (e examiner) NoteBackup(ctx context.Context, sealKeyCopies []string) error {
-	e.a.noteSealKeyCopies(sealKeyCopies)
+func (e examiner) NoteBackup(ctx context.Context, receipt backend.BackupReceipt) error {
+	e.a.noteSealKeyCopies(receipt.SealKeyCopies)
 	err := e.a.requireSealKeyCopies(ctx)
 	if err != nil {
 		return err
 	}
-	return e.a.lastBackup.Note(ctx)
+	return e.a.lastBackup.Note(ctx, receipt.Mark)
 }
 
 // Diagnose collects facts from all nodes and returns the cluster's health report. The nodes are queried
@@ -181,6 +181,7 @@ func (a *App) report() *doctor.Report {
 	r.Observations = a.findQuietObservations()
 	r.StrayRecords = a.counts.strayHistory.Recent(a.totalStrayRecords())
 	r.SharedSockets = a.sharedSockets.Devices(time.Now())
+	r.PlainBootstraps = a.findRepeatedPlainBootstraps()
 	r.Downloads = a.probeDownloads()
 	r.Sent = time.Now()
 	return r

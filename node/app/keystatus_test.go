@@ -28,7 +28,7 @@ func TestKeyStatusOmitsNoKey(t *testing.T) {
 		check(t, json.Unmarshal([]byte(out), &s))
 		return s
 	}
-	run(0, "", "credentials", "rotate", "--filter", "*")
+	run(0, "", "credentials", "rotate", "--filter", "*", "--confirm", "plain-bootstrap")
 	run(1, "", "credentials", "retire", "--filter", "key:old")
 	if s := status(); s.Old != 2 || s.States["noBootstrap"] != 1 || s.PlainBootstrap != 1 || s.OnlyBootstrapKey != 1 {
 		t.Errorf("after the rotation: %+v", s)

@@ -42,6 +42,7 @@ var requestRefusalCauses = map[string]refusals.Cause{
 	endpoint.WhyQuota: refusals.Quota, endpoint.WhyNoSpace: refusals.DiskFull,
 	endpoint.WhyExpired: refusals.Expired, endpoint.WhyRevoked: refusals.Revoked, endpoint.WhyUntrusted: refusals.UnknownCA,
 	bootstrap.WhyNoName: refusals.NoName, bootstrap.WhyPlain: refusals.BootstrapSecure, bootstrap.WhySealed: refusals.BootstrapPlain,
+	bootstrap.WhyClosed: refusals.BootstrapClosed,
 }
 
 // forgetRefusal clears the record of a device's last rejected connection attempt when the device changes

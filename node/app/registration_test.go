@@ -178,7 +178,9 @@ func TestRotatedKey(t *testing.T) {
 	}
 
 	// All that are selected get theirs by bootstrap.
-	r := must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodPost, rotate+"?fragmentType=c8y_IsDevice", ""))
+	rotate += "?fragmentType=c8y_IsDevice"
+	must[apptest.Reply](t)(n.api.Expect(http.StatusConflict, http.MethodPost, rotate, ""))
+	r := must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodPost, rotate, "", platform.ConfirmHeader, "plain-bootstrap"))
 	if !strings.Contains(string(r.Body), `"name":"rotated","rotated":true`) {
 		t.Errorf("%s", r.Body)
 	}

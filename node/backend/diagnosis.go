@@ -16,6 +16,7 @@ const (
 // BackupReceipt is the optional body of a request to BackupSavedPath.
 type BackupReceipt struct {
 	SealKeyCopies []string `json:"sealKeyCopies,omitempty"`
+	Mark          int64    `json:"mark,omitempty"` // that of the backup's manifest
 }
 
 // Doctor checks the health of the cluster. Its methods may be called concurrently.
@@ -24,8 +25,8 @@ type Doctor interface {
 	// some nodes do not respond.
 	Diagnose(ctx context.Context) (Diagnosis, error)
 	// NoteBackup records that a complete backup has just been saved. It fails if a seal key of the backup is not known
-	// to exist outside the data directories. The caller names the fingerprints of the keys of which it has a copy.
-	NoteBackup(ctx context.Context, sealKeyCopies []string) error
+	// to exist outside the data directories. The receipt names the keys of which the caller has a copy.
+	NoteBackup(ctx context.Context, receipt BackupReceipt) error
 }
 
 // Diagnosis is the health report that `dormouse doctor` and the cluster page display (docs/doctor.md).

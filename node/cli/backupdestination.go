@@ -101,7 +101,7 @@ func (r backupRun) confirm(d destination, saved *archive.Manifest) (isCounted bo
 		_, err = r.node.do(http.MethodPost, lastbackup.DestinationPath+d.remembered.ID, body)
 	}
 	if err == nil || statusOf(err) == http.StatusNotFound {
-		body, _ := json.Marshal(backend.BackupReceipt{SealKeyCopies: copies}) // it consists of strings
+		body, _ := json.Marshal(backend.BackupReceipt{SealKeyCopies: copies, Mark: saved.Mark}) // it consists of strings and a number
 		_, err = r.node.do(http.MethodPost, backend.BackupSavedPath, body)
 	}
 	switch status := statusOf(err); {

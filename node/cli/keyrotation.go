@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
 	"dormouse/internal/domain/keyring"
+	"dormouse/internal/domain/plainbootstrap"
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/internal/campaigns/keyrotation"
 )
@@ -25,14 +26,17 @@ type keysCommand struct {
 	selected                   exportSelection
 	plan                       planFlags
 	bootstrapKey, dryRun, json bool
+	withoutBackup              bool
+	always, revoke             bool
 }
 
 func keyVerbs(inv *invocation) []command {
 	k := &keysCommand{invocation: inv, plan: planFlags{members: map[string]any{}}}
 	return []command{
 		{Use: "rotate [DEVICE...]", Short: "give devices new keys by bootstrap, and print the ID of the campaign that delivers them",
-			Long: "The campaign begins with a few devices, and pauses if they do not come back. A device's old key stays valid " +
-				"until the device uses the new one. See docs/leaked-keys.md.",
+			Long: "The command replaces the key for the LwM2M server and the bootstrap key. A device with a bootstrap key gets its new keys " +
+				"only after a successful backup contains them. The campaign begins with a few devices, and pauses if they do not come back. " +
+				"A device's old key stays valid until the device uses the new one. See docs/leaked-keys.md.",
 			Run: k.rotate, Flags: k.rotateFlags, Once: "group filter"},
 		{Use: "status [DEVICE...]", Short: "count the devices for which an older key is still valid, by cause", Run: k.status, Once: "group filter",
 			Flags: func(f *flagSet) {
@@ -40,11 +44,19 @@ func keyVerbs(inv *invocation) []command {
 				f.BoolVar(&k.json, "json", false, "print the counts as JSON")
 			}},
 		{Use: "retire [DEVICE...]", Short: "end the older keys of devices, including older bootstrap keys", Run: k.retire, Once: "group filter",
-			Long: "The command first says how many devices it will lock out. If there are any, it changes nothing without --yes.",
+			Long: "The command first says how many devices it will lock out. If there are any, it changes nothing until you confirm that.",
 			Flags: func(f *flagSet) {
 				k.selectionFlags(f)
 				f.BoolVar(&k.dryRun, "dry-run", false, "only say how many devices would be locked out")
-				f.BoolVar(&k.yes, "yes", false, "end the keys even if devices still need them")
+				f.BoolVar(&k.yes, "yes", false, "end the keys even if devices still need them; the same as --confirm "+keyrotation.LockOutCode)
+			}},
+		{Use: "allow-bootstrap [DEVICE...]", Short: "let devices fetch their keys by unencrypted bootstrap again", Run: k.allowBootstrap, Once: "group filter",
+			Long: "The unencrypted bootstrap closes a minute after a device has first used its key. The command opens it for one bootstrap " +
+				"within 24 hours. While it is open, anybody who knows the endpoint name can obtain the key. See docs/plain-bootstrap.md.",
+			Flags: func(f *flagSet) {
+				k.selectionFlags(f)
+				f.BoolVar(&k.always, "always", false, "keep it open, for devices that bootstrap at every start")
+				f.BoolVar(&k.revoke, "revoke", false, "take an earlier permission back")
 			}},
 	}
 }
@@ -56,7 +68,8 @@ func (k *keysCommand) selectionFlags(f *flagSet) {
 
 func (k *keysCommand) rotateFlags(f *flagSet) {
 	k.selectionFlags(f)
-	f.BoolVar(&k.bootstrapKey, "bootstrap-key", false, "also replace the key of the bootstrap account, which otherwise stays valid")
+	f.BoolVar(&k.bootstrapKey, "bootstrap-key", true, "replace the bootstrap key too; with --bootstrap-key=false, whoever has that key can obtain the new one")
+	f.BoolVar(&k.withoutBackup, "without-backup", false, "deliver new bootstrap keys without waiting for a backup, after a confirmation")
 	k.plan.declare(f, "canary", "canary.devices", asCount, "start with `N` devices (default 1% of the devices, at least 3 and at most 50)")
 	k.plan.declare(f, "gate", "canary.gate", asText, "whether the other devices wait for your approval: `manual|auto` (default auto)")
 	k.plan.declare(f, "silent-after", "silentAfter", asText, "the `DURATION` within which a device must come back (default 30m)")
@@ -110,10 +123,18 @@ func (k *keysCommand) count() (keyrotation.Client, keyrotation.Status, error) {
 	return c, status, k.api.explain(err)
 }
 
+func (k *keysCommand) requireSelection() error {
+	if len(k.arguments) == 0 && !k.selected.isSet() {
+		return wrong("select devices by name, or with --group or --filter; --filter '*' selects all devices")
+	}
+	return nil
+}
+
 // countForChange is count for a command that needs an explicit selection with at least one key.
 func (k *keysCommand) countForChange() (c keyrotation.Client, status keyrotation.Status, err error) {
-	if len(k.arguments) == 0 && !k.selected.isSet() {
-		return c, status, wrong("select devices by name, or with --group or --filter; --filter '*' selects all devices")
+	err = k.requireSelection()
+	if err != nil {
+		return c, status, err
 	}
 	c, status, err = k.count()
 	if err == nil && status.Devices == 0 {
@@ -182,14 +203,14 @@ func (k *keysCommand) rotate() error {
 	if err != nil {
 		return err
 	}
-	outcome, err := c.Rotate(context.Background(), k.bootstrapKey)
+	outcome, err := c.Rotate(context.Background(), keyrotation.Rotation{BootstrapKey: &k.bootstrapKey, WithoutBackup: k.withoutBackup})
 	if err != nil {
 		return k.interrupted(outcome, err, c.HowToFinish())
 	}
 	_ = k.say("New keys are waiting for %s. No old key has been ended yet.", countOf(outcome.Changed, "device"))
 	k.printWarnings(outcome.Remarks())
 	if outcome.BootstrapKeyStaysValid > 0 {
-		_ = k.say("If the bootstrap keys have leaked too, rotate the same devices again with --bootstrap-key. " +
+		_ = k.say("If the bootstrap keys have leaked too, rotate the same devices again without --bootstrap-key=false. " +
 			"Until their new keys are delivered, their state is key:waiting.")
 	}
 	rejected := k.reportRejected(outcome)
@@ -219,15 +240,50 @@ func (k *keysCommand) retire() error {
 	if k.dryRun {
 		return nil
 	}
-	if status.Harms() > 0 && !k.yes {
-		return errors.New("no key was ended; add --yes to accept that, or retire only the finished devices with --filter key:oldBootstrap")
+	allowsLockout := k.yes || slices.Contains(k.api.confirmed, keyrotation.LockOutCode)
+	if status.Harms() > 0 && !allowsLockout {
+		lockout := []platform.Effect{{Code: keyrotation.LockOutCode, Message: fmt.Sprintf("An older key is still needed by %s. "+
+			"The filter key:oldBootstrap selects only the devices that have finished.", countOf(status.Harms(), "device"))}}
+		allowsLockout = k.api.askUser != nil && k.api.askUser(lockout)
+		if !allowsLockout {
+			return fmt.Errorf("no key was ended. %w", errUnconfirmed(lockout))
+		}
 	}
-	outcome, err := c.Retire(context.Background(), k.yes)
+	outcome, err := c.Retire(context.Background(), allowsLockout)
 	if err != nil {
 		return k.interrupted(outcome, err, "Repeat the command to finish.")
 	}
 	_ = k.say("The older keys of %s have been ended.", countOf(outcome.Changed, "device"))
 	return k.reportRejected(outcome)
+}
+
+func (k *keysCommand) allowBootstrap() error {
+	allow, result := plainbootstrap.Once, "One unencrypted bootstrap is allowed for %s within the next 24 hours."
+	switch {
+	case k.always && k.revoke:
+		return wrong("--always cannot be combined with --revoke")
+	case k.always:
+		allow, result = plainbootstrap.Always, "The unencrypted bootstrap stays open for %s."
+	case k.revoke:
+		allow, result = plainbootstrap.None, "The permission for unencrypted bootstrap was taken back for %s."
+	}
+	err := k.requireSelection()
+	if err != nil {
+		return err
+	}
+	selections, err := k.selections()
+	if err != nil {
+		return err
+	}
+	c := keyrotation.Client{API: k.api.client(), Selections: selections}
+	outcome, err := c.PermitPlainBootstrap(context.Background(), allow)
+	if outcome.Changed > 0 {
+		_ = k.say(result, countOf(outcome.Changed, "device"))
+	}
+	if err == nil && outcome.Changed == 0 {
+		return errors.New("none of the selected devices receives a key by unencrypted bootstrap")
+	}
+	return k.api.explain(err)
 }
 
 // interrupted prints advice on how to finish, unless it is certain that no key has changed.

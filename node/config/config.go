@@ -34,6 +34,8 @@ type Config struct {
 	// PublicHost is the name or address by which devices reach the LwM2M listeners:
 	// bootstrap tells it to those whose registration names no server. "": they get none.
 	PublicHost string
+	// PlainBootstrapAlways keeps the unencrypted bootstrap open for all devices, even after they have used their keys.
+	PlainBootstrapAlways bool
 	// ConnectionIDs: devices that offer it are given a DTLS Connection ID (RFC
 	// 9146), so that they may change their address.
 	ConnectionIDs bool

@@ -51,6 +51,10 @@ var settings = slices.Concat(
 		listeners("coaps", "listen addresses for devices that use CoAP over DTLS, in the same format as --coap", func(c *Config) *[]string { return &c.CoAPS }),
 		listeners("bootstrap-coap", "listen addresses of the bootstrap server for plain CoAP, in the same format as --coap", func(c *Config) *[]string { return &c.BootstrapCoAP }),
 		listeners("bootstrap-coaps", "listen addresses of the bootstrap server for CoAP over DTLS, in the same format as --coap", func(c *Config) *[]string { return &c.BootstrapCoAPS }),
+		setting{name: "plain-bootstrap", form: "once|always", help: "how often the unencrypted bootstrap gives a device its key; " +
+			"once closes it a minute after the device has used the key, and always gives the key to anybody who names the endpoint, " +
+			"which devices need if they bootstrap at every start",
+			set: setPlainBootstrap, show: showPlainBootstrap},
 		texts("public-host", "HOST", "host name or IP address at which devices reach the node; "+
 			"the bootstrap server writes this host to devices that have no server URI configured", func(c *Config) *string { return &c.PublicHost }),
 		setting{name: "dtls-cid", form: "on|off", help: "assign a DTLS Connection ID to devices that support it, " +

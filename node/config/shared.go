@@ -10,7 +10,7 @@ import (
 // treatment of a device or request depends on which node handles it. A name that ends with a dash
 // matches all settings with that prefix.
 var shared = []string{
-	"accept-unknown", "awake-time", "read-after-register", "public-host", "public-url", "dtls-cid", "est-validity",
+	"accept-unknown", "awake-time", "read-after-register", "public-host", "public-url", "dtls-cid", "est-validity", "plain-bootstrap",
 	"request-timeout", "max-request-timeout", "lifetime-grace", "max-pending-operations", "max-queued-operations",
 	"starved-after", "repair-every", "firmware-probation", "max-binary", "decoder-targets", "firmware-targets", "outbound-targets",
 	"changes-", "oidc-", "mail-server", "mail-tls", "mail-user", "mail-from", "mail-domains", "mail-period",

@@ -20,7 +20,7 @@ func (s *Store) List(ctx context.Context, p backend.Page) (backend.List[platform
 
 // DescribeAll implements keyrotation.Describer.
 func (s *Store) DescribeAll(ctx context.Context, p backend.Page) (backend.List[keyrotation.Credentials], error) {
-	return listAs(ctx, s, p, describe)
+	return listAs(ctx, s, p, s.describe)
 }
 
 func listAs[T any](ctx context.Context, s *Store, p backend.Page, show func(*endpoint.Credentials) T) (list backend.List[T], err error) {

@@ -161,13 +161,14 @@ func (s *Store) Describe(_ context.Context, name string) (keyrotation.Credential
 	if err == nil && !found {
 		err = none(name)
 	}
-	return describe(&c), err
+	return s.describe(&c), err
 }
 
-func describe(c *endpoint.Credentials) keyrotation.Credentials {
+func (s *Store) describe(c *endpoint.Credentials) keyrotation.Credentials {
 	described := keyrotation.Credentials{Credentials: show(c)}
 	if c.HasPreSharedKey() {
-		described.Rotation = keyrotation.Describe(c.Ring())
+		ring := c.Ring()
+		described.Rotation = keyrotation.Describe(ring, s.env.AwaitsBackup(&ring))
 	}
 	return described
 }

@@ -30,7 +30,7 @@ var full = []any{
 	partArgs{1<<64 - 1, 1<<64 - 1, 1<<32 - 1, []byte{0, 255}},
 	uploadArgs{1<<64 - 1, true, binaries.Head{Upload: 1<<64 - 1, Part: 1, Length: 1<<63 - 1, Tenant: "tenant"}, platform.ObjectChange{Name: pointerTo("name")}, []byte{1}},
 	createObjectArgs{3, platform.ObjectChange{Name: pointerTo("name")}, key("name", "body")},
-	createOperationArgs{platform.NewOperation{Device: 1}, key("name", "body")},
+	createOperationArgs{platform.NewOperation{Device: 1}, key("name", "body"), true},
 }
 
 func timeAt(ms int64) time.Time { return time.UnixMilli(1_800_000_000_000 + ms).UTC() }

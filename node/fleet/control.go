@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/plainbootstrap"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/expiry"
 	"dormouse/node/internal/present"
@@ -64,6 +65,8 @@ func noOperation(id ids.Operation) error {
 type createOperationArgs struct {
 	Operation platform.NewOperation  `json:"operation"`
 	Key       backend.IdempotencyKey `json:"key,omitzero"`
+
+	OpensPlainBootstrap bool `json:"opensPlainBootstrap,omitempty"` // requires format level 8
 }
 
 func (a createOperationArgs) Shard(env *endpoint.Env) ids.Shard {
@@ -81,11 +84,18 @@ func (f *Fleet) CreateOperation(ctx context.Context, n platform.NewOperation, on
 	if err := expiry.CheckSupported(&n, f.env.FormatLevel()); err != nil {
 		return platform.Operation{}, err
 	}
-	return createOperation.Call(ctx, f, createOperationArgs{n, once})
+	opens, err := f.confirmTrigger(ctx, &n)
+	if err != nil {
+		return platform.Operation{}, err
+	}
+	return createOperation.Call(ctx, f, createOperationArgs{n, once, opens})
 }
 
 func (f *Fleet) createOperation(ctx context.Context, at owner.Here, a *createOperationArgs) (platform.Operation, error) {
 	n, key := a.Operation, a.Key
+	if a.OpensPlainBootstrap {
+		ctx = backend.WithConfirmed(ctx, plainbootstrap.EffectCode)
+	}
 	ctx, unlock, err := f.lockKey(ctx, key)
 	if err != nil {
 		return platform.Operation{}, err
@@ -136,6 +146,7 @@ func (f *Fleet) queueOperation(ctx context.Context, at owner.Here, n platform.Ne
 		return f.createAgentOperation(ctx, at, n, once(key, f.env.RecordTime(time.Now())), receipt)
 	}
 	submit := newSubmit(n)
+	submit.OpensPlainBootstrap = backend.IsConfirmed(ctx, plainbootstrap.EffectCode)
 	submit.Once, submit.Receipt = once(key, f.env.RecordTime(time.Now())), receipt
 	return f.awaitOperation(ctx, at, e, func(reply func(operations.Operation, error)) endpoint.Event {
 		submit.Reply = func(op operations.Operation, err error) {

@@ -10,9 +10,11 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/keyring"
+	"dormouse/internal/domain/plainbootstrap"
 	"dormouse/node/backend"
 	"dormouse/node/credentials"
 	"dormouse/node/internal/campaigns/keyrotation"
@@ -27,6 +29,11 @@ type keyChangeArgs struct {
 	Retires      bool     `json:"retires,omitempty"`
 	BootstrapKey bool     `json:"bootstrapKey,omitempty"`
 	AllowLockout bool     `json:"allowLockout,omitempty"`
+
+	// These fields require format level 8.
+	WaitsForBackup      bool                      `json:"waitsForBackup,omitempty"`
+	OpensPlainBootstrap bool                      `json:"opensPlainBootstrap,omitempty"`
+	Permits             plainbootstrap.Permission `json:"permits,omitempty"` // if set, no key changes
 }
 
 func (a keyChangeArgs) Shard(env *endpoint.Env) ids.Shard {
@@ -41,19 +48,79 @@ var changeKeys = owner.New("changeKeys", owner.Again, (*Fleet).changeKeys)
 
 // RotateKeys implements keyrotation.Service.
 func (f *Fleet) RotateKeys(ctx context.Context, r keyrotation.Rotation) (keyrotation.Outcome, error) {
-	return f.changePageOfKeys(ctx, r.Page, "", keyChangeArgs{BootstrapKey: r.BootstrapKey})
+	found, err := f.findKeys(ctx, r.Selection, keyQuery{After: r.After, Limit: keyrotation.PageSize})
+	if err != nil {
+		return keyrotation.Outcome{}, err
+	}
+	canStore := f.env.FormatLevel() >= format.Eighth
+	change := keyChangeArgs{
+		BootstrapKey:        r.ChangesBootstrapKey(),
+		WaitsForBackup:      canStore && !r.WithoutBackup && !backend.IsConfirmed(ctx, keyrotation.NoBackupCode),
+		OpensPlainBootstrap: canStore && backend.IsConfirmed(ctx, plainbootstrap.EffectCode),
+	}
+	err = f.confirmRotation(ctx, r.Page, change, found.Devices)
+	if err != nil {
+		return keyrotation.Outcome{}, err
+	}
+	return f.changePageOfKeys(ctx, r.Page, found, change)
+}
+
+// confirmRotation returns an error unless the user has accepted the harmful effects of a page of a rotation.
+func (f *Fleet) confirmRotation(ctx context.Context, p keyrotation.Page, change keyChangeArgs, devices []keyHolder) error {
+	var effects []platform.Effect
+	if change.BootstrapKey && !change.WaitsForBackup && !backend.IsConfirmed(ctx, keyrotation.NoBackupCode) {
+		hasAny, err := f.hasAnyBootstrapKey(devices)
+		if err != nil {
+			return err
+		}
+		if hasAny {
+			effects = append(effects, f.noBackupEffect())
+		}
+	}
+	// The first page speaks for the whole selection. Without the confirmation, a later page opens nothing.
+	if p.After == 0 && !change.OpensPlainBootstrap {
+		status, err := f.KeyStatus(ctx, p.Selection)
+		if err == nil && status.PlainBootstrap > 0 {
+			err = f.requirePlainBootstrapGate()
+			effects = append(effects, plainbootstrap.TriggerEffect(status.PlainBootstrap))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return backend.RequireConfirmation(ctx, effects...)
+}
+
+func (f *Fleet) hasAnyBootstrapKey(devices []keyHolder) (bool, error) {
+	for _, d := range devices {
+		configuration, _, _, err := f.request().provisioned(d.ID)
+		if err != nil || configuration.Device.BootstrapIdentity() != "" {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
+
+func (f *Fleet) noBackupEffect() platform.Effect {
+	message := "The devices would get new bootstrap keys that no backup contains. If the server's data is lost before the next backup, " +
+		"these devices are locked out for good."
+	if f.env.FormatLevel() < format.Eighth {
+		message += " A rotation can wait for a backup only after you have run dormouse members finalize."
+	}
+	return platform.Effect{Code: keyrotation.NoBackupCode, Message: message}
 }
 
 // RetireKeys implements keyrotation.Service.
 func (f *Fleet) RetireKeys(ctx context.Context, r keyrotation.Retirement) (keyrotation.Outcome, error) {
-	return f.changePageOfKeys(ctx, r.Page, "key:old", keyChangeArgs{Retires: true, AllowLockout: r.AllowLockout})
-}
-
-func (f *Fleet) changePageOfKeys(ctx context.Context, p keyrotation.Page, terms string, change keyChangeArgs) (keyrotation.Outcome, error) {
-	found, err := f.findKeys(ctx, p.Selection, keyQuery{Terms: terms, After: p.After, Limit: keyrotation.PageSize})
+	found, err := f.findKeys(ctx, r.Selection, keyQuery{Terms: "key:old", After: r.After, Limit: keyrotation.PageSize})
 	if err != nil {
 		return keyrotation.Outcome{}, err
 	}
+	allowsLockout := r.AllowLockout || backend.IsConfirmed(ctx, keyrotation.LockOutCode)
+	return f.changePageOfKeys(ctx, r.Page, found, keyChangeArgs{Retires: true, AllowLockout: allowsLockout})
+}
+
+func (f *Fleet) changePageOfKeys(ctx context.Context, p keyrotation.Page, found keyResult, change keyChangeArgs) (keyrotation.Outcome, error) {
 	byShard := map[ids.Shard][]string{}
 	for _, d := range found.Devices {
 		shard := f.env.Shards.OfObject(d.ID)
@@ -68,6 +135,9 @@ func (f *Fleet) changePageOfKeys(ctx context.Context, p keyrotation.Page, terms 
 	total.Selection = p.Selection
 	if len(found.Devices) == keyrotation.PageSize {
 		total.Next = found.Devices[keyrotation.PageSize-1].ID
+		total.Confirmed = slices.DeleteFunc([]string{keyrotation.NoBackupCode, plainbootstrap.EffectCode}, func(code string) bool {
+			return !backend.IsConfirmed(ctx, code)
+		})
 	}
 	return total, err
 }
@@ -95,6 +165,9 @@ func (f *Fleet) changeKeys(ctx context.Context, at owner.Here, a *keyChangeArgs)
 	if a.Retires {
 		change = f.retireKeysOf
 	}
+	if a.Permits != "" {
+		change = f.permitPlainBootstrapOf
+	}
 	return sumOutcomes(a.Endpoints, keyChangesAtOnce, func(name string) (keyrotation.Outcome, error) {
 		outcome, err := change(ctx, at, f.env.Key.Endpoint(name), a)
 		switch {
@@ -108,7 +181,10 @@ func (f *Fleet) changeKeys(ctx context.Context, at owner.Here, a *keyChangeArgs)
 }
 
 func (f *Fleet) rotateKeysOf(ctx context.Context, at owner.Here, id ids.Endpoint, a *keyChangeArgs) (keyrotation.Outcome, error) {
-	ev := &endpoint.RotateKeys{Tenant: f.whose.tenant, Key: credentials.NewKey()}
+	ev := &endpoint.RotateKeys{
+		Tenant: f.whose.tenant, Key: credentials.NewKey(),
+		WaitsForBackup: a.WaitsForBackup, OpensPlainBootstrap: a.OpensPlainBootstrap,
+	}
 	if a.BootstrapKey {
 		ev.BootstrapKey = credentials.NewKey()
 	}
@@ -128,6 +204,9 @@ func (f *Fleet) rotateKeysOf(ctx context.Context, at owner.Here, id ids.Endpoint
 	if rotated.Ring.KeepsBootstrapKey {
 		outcome.BootstrapKeyStaysValid = 1
 	}
+	if rotated.AwaitsBackup {
+		outcome.AwaitingBackup = 1
+	}
 	if rotated.HasPlainBootstrap {
 		outcome.PlainBootstrap = 1
 	}
@@ -141,14 +220,14 @@ func (f *Fleet) retireKeysOf(ctx context.Context, at owner.Here, id ids.Endpoint
 }
 
 // rotateAndDeliver is RenewKey from format level 7 on.
-func (f *Fleet) rotateAndDeliver(ctx context.Context, at owner.Here, a *objectArgs) error {
-	_, err := f.rotateKeysOf(ctx, at, a.ID.Endpoint(), &keyChangeArgs{})
-	if errors.Is(err, keyring.ErrTooMany) {
-		return backend.Refuse(backend.ErrConflict, "The key was not rotated, because %v.", err)
-	}
+func (f *Fleet) rotateAndDeliver(ctx context.Context, id ids.Object, name, by string) error {
+	outcome, err := f.RotateKeys(ctx, keyrotation.Rotation{Page: keyrotation.Page{Selection: keyrotation.Selection{Endpoint: name}}})
 	if err != nil {
 		return err
 	}
-	_, err = f.CreateOperation(ctx, platform.NewOperation{Device: a.ID, Text: command.DeliverKeys.String(), Creator: a.By}, backend.IdempotencyKey{})
+	if len(outcome.Rejected) > 0 {
+		return backend.Refuse(backend.ErrConflict, "The key was not rotated, because %s.", outcome.Rejected[0].Reason)
+	}
+	_, err = f.CreateOperation(ctx, platform.NewOperation{Device: id, Text: command.DeliverKeys.String(), Creator: by}, backend.IdempotencyKey{})
 	return err
 }

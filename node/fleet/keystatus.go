@@ -22,6 +22,10 @@ type keyQuery struct {
 	Terms string     `json:"terms,omitempty"` // the filter's terms about keys
 	After ids.Object `json:"after,omitempty"`
 	Limit int        `json:"limit,omitempty"` // how many devices to list; with 0, all are counted instead
+
+	// IsForPlain selects the devices whose plain bootstrap has secrets, whatever their credentials. It excludes Terms, and
+	// requires format level 8.
+	IsForPlain bool `json:"isForPlain,omitempty"`
 }
 
 // keyResult is the result of a keyQuery.
@@ -58,6 +62,9 @@ func (f *Fleet) findKeys(ctx context.Context, s keyrotation.Selection, q keyQuer
 	if err != nil {
 		return keyResult{}, err
 	}
+	if s.Endpoint != "" && q.IsForPlain {
+		return f.findPlainBootstrapOf(s.Endpoint)
+	}
 	if s.Endpoint != "" {
 		return f.findKeyOf(s.Endpoint, &q)
 	}
@@ -67,6 +74,9 @@ func (f *Fleet) findKeys(ctx context.Context, s keyrotation.Selection, q keyQuer
 	}
 	aboutKeys, others := keyrotation.SplitFilter(search)
 	others.Current = q.After == 0
+	if q.IsForPlain {
+		others.Words = search.Words
+	}
 	q.Terms += " " + aboutKeys.String()
 	all, err := f.searchAllShards(ctx, others, searchRequest{Keys: &q})
 	all.Keys.keepFirst(q.Limit)
@@ -91,7 +101,7 @@ func (f *Fleet) findKeyOf(name string, q *keyQuery) (keyResult, error) {
 	if c.Endpoint != name || !c.IsKeyOf(f.whose.tenant) {
 		return keyResult{}, backend.Refuse(backend.ErrNotFound, "endpointId %q has no pre-shared key for the LwM2M server.", name)
 	}
-	collector := q.newCollector()
+	collector := q.newCollector(f.env)
 	id := f.env.Key.Endpoint(name).Object()
 	collector.take(id, &c)
 	configuration, _, isConfigured, err := f.request().provisioned(id)
@@ -105,11 +115,14 @@ type keyCollector struct {
 	keyResult
 	terms words.Search
 	limit int
+	env   *endpoint.Env
+
+	counted []ids.Object
 }
 
-func (q *keyQuery) newCollector() *keyCollector {
+func (q *keyQuery) newCollector(env *endpoint.Env) *keyCollector {
 	terms, _ := words.Parse(q.Terms) // findKeys has written them
-	return &keyCollector{terms: terms, limit: q.Limit}
+	return &keyCollector{terms: terms, limit: q.Limit, env: env}
 }
 
 func (k *keyCollector) take(id ids.Object, c *endpoint.Credentials) {
@@ -118,7 +131,12 @@ func (k *keyCollector) take(id ids.Object, c *endpoint.Credentials) {
 	case c.Mode != "": // no rotation changes the keys of such a device
 		k.Status.CountKeyPair(c.KeyState())
 	case k.limit == 0:
-		k.Status.Count(c.Ring())
+		ring := c.Ring()
+		k.Status.Count(ring)
+		k.counted = append(k.counted, id)
+		if k.env.AwaitsBackup(&ring) {
+			k.Status.AwaitingBackup++
+		}
 	default:
 		k.Devices = append(k.Devices, keyHolder{id, c.Endpoint})
 	}
@@ -126,7 +144,7 @@ func (k *keyCollector) take(id ids.Object, c *endpoint.Credentials) {
 
 // readsAllKeys reports whether a keyQuery needs no roster. It then also finds the keys of devices that have never registered.
 func (l *searcher) readsAllKeys() bool {
-	return l.args.Keys != nil && len(l.search.Words) == 0 && l.scope == nil
+	return l.args.Keys != nil && !l.args.Keys.IsForPlain && len(l.search.Words) == 0 && l.scope == nil
 }
 
 // collectKeys runs the keyQuery for the devices that scanTable has matched in a shard.
@@ -136,7 +154,10 @@ func (l *searcher) collectKeys(shard ids.Shard) error {
 	if q.Limit > 0 && len(result.Devices) == q.Limit && l.env.Shards.OfObject(result.Devices[q.Limit-1].ID) < shard {
 		return nil // the page is full
 	}
-	collector := q.newCollector()
+	if q.IsForPlain {
+		return l.collectPlainBootstraps(shard)
+	}
+	collector := q.newCollector(l.env)
 	var withBothKeys []ids.Object
 	var malformed error
 	err := l.state.Scan(shard, wire.ClassCredentials, wire.EndpointKey(q.After.Endpoint()), nil, false, func(key, record []byte) bool {
@@ -157,7 +178,10 @@ func (l *searcher) collectKeys(shard ids.Shard) error {
 	})
 	result.add(collector.keyResult)
 	result.keepFirst(q.Limit)
-	if err == nil && q.Limit == 0 && len(collector.terms.Words) == 0 {
+	if len(collector.terms.Words) > 0 || l.readsAllKeys() {
+		l.matched = append(l.matched[:0], collector.counted...)
+	}
+	if err == nil && q.Limit == 0 {
 		err = l.countBootstraps(shard, withBothKeys)
 	}
 	return errors.Join(err, malformed)

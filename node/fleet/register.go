@@ -283,17 +283,14 @@ func (f *Fleet) suspend(ctx context.Context, at owner.Here, a *suspendArgs) erro
 	return f.tell(ctx, at, a.ID, func(reply func(error)) endpoint.Event { return &endpoint.Suspend{Suspended: a.Suspended, Reply: reply} })
 }
 
-// Carried out twice, the device bootstraps twice at most.
-var renewKey = owner.NewVoid("renewKey", owner.Again, (*Fleet).renewKey)
+// Carried out twice, the device bootstraps twice at most. Only nodes of release 0.6.0 and earlier make this call.
+var _ = owner.NewVoid("renewKey", owner.Again, func(f *Fleet, ctx context.Context, _ owner.Here, a *objectArgs) error {
+	return f.RenewKey(ctx, a.ID, a.By)
+})
 
 // RenewKey implements backend.Devices. Where it fails behind the first step the device has a
 // new key waiting, which does no harm: its next bootstrap brings it.
 func (f *Fleet) RenewKey(ctx context.Context, id ids.Object, by string) error {
-	return renewKey.Do(ctx, f, objectArgs{ID: id, By: by})
-}
-
-func (f *Fleet) renewKey(ctx context.Context, at owner.Here, a *objectArgs) error {
-	id := a.ID
 	p, _, err := f.requireProvisioned(id)
 	switch {
 	case err != nil:
@@ -303,7 +300,7 @@ func (f *Fleet) renewKey(ctx context.Context, at owner.Here, a *objectArgs) erro
 	case !p.Device.HasBootstrap():
 		return backend.Refuse(backend.ErrUnprocessable, "endpointId %q does not use bootstrap, so a new key cannot be delivered to it.", p.Device.Endpoint)
 	case f.env.FormatLevel() >= format.Seventh:
-		return f.rotateAndDeliver(ctx, at, a)
+		return f.rotateAndDeliver(ctx, id, p.Device.Endpoint, by)
 	}
 	instance, err := f.ServerInstance(ctx, id)
 	if err != nil {
@@ -315,7 +312,7 @@ func (f *Fleet) renewKey(ctx context.Context, at owner.Here, a *objectArgs) erro
 	if err != nil {
 		return err
 	}
-	_, err = f.CreateOperation(ctx, platform.NewOperation{Device: id, Text: fmt.Sprintf("execute /1/%d/9", instance), Creator: a.By}, backend.IdempotencyKey{})
+	_, err = f.CreateOperation(ctx, platform.NewOperation{Device: id, Text: fmt.Sprintf("execute /1/%d/9", instance), Creator: by}, backend.IdempotencyKey{})
 	return err
 }
 

@@ -55,6 +55,8 @@ const (
 	UpgradePending
 
 	EndedKey // the key has been retired or replaced
+
+	BootstrapClosed // a client without DTLS has asked for a key that is in use
 	causes
 )
 
@@ -99,6 +101,8 @@ var causeTexts = [causes]struct{ name, sentence string }{
 		"Make the device use coaps://, or change bootstrapSecurityMode."},
 	BootstrapPlain: {"bootstrap_secure", "The device is configured for bootstrap without DTLS but connected with DTLS. " +
 		"Change bootstrapSecurityMode."},
+	BootstrapClosed: {"bootstrap_closed", "A client has asked for this device's key by unencrypted bootstrap, which is closed because the device has used its key. " +
+		"If the device has lost its key, allow one bootstrap with dormouse credentials allow-bootstrap. If it bootstraps at every start, add --always."},
 
 	UnknownCA: {"unknown_ca", "The certificate was issued by a CA that is unknown or not enabled for the device's tenant. " +
 		"To make the tenant trust the CA, use dormouse certificates add."},
@@ -155,7 +159,7 @@ func (c Cause) sentence(why string, atBootstrap bool) string {
 	if own, differs := bootstrapSentences[c]; differs && atBootstrap {
 		s = own
 	}
-	if c >= UnknownCA && why != "" {
+	if c >= UnknownCA && c != BootstrapClosed && why != "" {
 		return s + " " + strings.TrimSuffix(clean(why, 2*maxWhy), ".") + "."
 	}
 	if c != Other {

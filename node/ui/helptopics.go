@@ -38,6 +38,7 @@ var helpTopics = map[string]string{
 	"traffic":                   "traffic",
 	"credentials":               "leaked-keys",
 	"credentials/rotate":        "leaked-keys",
+	"credentials/allow":         "plain-bootstrap",
 	"credentials/retire":        "leaked-keys",
 	"me/second-factor":          "second-factor",
 	"people/policy":             "second-factor#setting-a-login-policy",

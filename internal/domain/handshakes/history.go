@@ -95,6 +95,15 @@ func (h *History) SetProof(proof []byte) (hasChanged bool) {
 // HasHandshakes reports whether a handshake has been recorded. A history without one may still hold a proof.
 func (h *History) HasHandshakes() bool { return h.length > 0 }
 
+// FirstHandshake returns when the device's first handshake ended. From the device's second wake-up on, that is no longer
+// known, and the result is the zero time.
+func (h *History) FirstHandshake() time.Time {
+	if h.length != 1 {
+		return time.Time{}
+	}
+	return h.began
+}
+
 // NewestBegun returns when the device began its newest handshake, or the zero time for an empty history.
 func (h *History) NewestBegun() time.Time { return h.newestBegun }
 

@@ -18,8 +18,12 @@ type Delivery struct {
 	AcceptedAt   time.Time // when it has accepted the last one
 	Registration uint16    // the device's number of registrations at that time
 
-	IsRefused bool // the device has rejected the request, or a key
+	IsRefused bool // the device has rejected the request, or has finished a bootstrap without one of the keys
 	IsOver    bool // the server has stopped asking
+
+	// LacksAccount gives the cause of IsRefused: the server could not tell where to write the bootstrap key. It exists
+	// from format level 8 on.
+	LacksAccount bool
 }
 
 // Accepted records that the device has agreed to bootstrap.
@@ -41,6 +45,12 @@ func (r *Ring) Offer(withBootstrapKey bool) {
 // device's turn in its campaign.
 func (r *Ring) WritesBootstrapKey() bool {
 	return r.Delivery.HasBegun && r.Bootstrap.Progress.IsPending()
+}
+
+// AwaitsBackup reports whether the delivery must wait, because the loss of the new bootstrap key would lock the device
+// out. The function returns when the last successful backup began, and is called only if that matters.
+func (r *Ring) AwaitsBackup(backupBegan func() time.Time) bool {
+	return !r.BackupAfter.IsZero() && r.Bootstrap.Progress == Waiting && !backupBegan().After(r.BackupAfter)
 }
 
 // Bootstrapped records the success of the bootstrap to which the keys were offered.

@@ -13,6 +13,7 @@ package keyring
 import (
 	"fmt"
 	"slices"
+	"time"
 )
 
 const (
@@ -126,6 +127,10 @@ func (a *Account) use(serial uint64) {
 type Ring struct {
 	Server, Bootstrap Account
 	Delivery          Delivery
+
+	// BackupAfter holds the new bootstrap key back until a backup that began after this time has succeeded. It is zero if
+	// the key need not wait, and exists from format level 8 on.
+	BackupAfter time.Time
 
 	IsFromEdit        bool // the newest server key comes from an edit or an import, so it may be on a leaked list
 	HasReverted       bool // an older bootstrap key was used after the device had accepted the newest one

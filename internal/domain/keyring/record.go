@@ -14,6 +14,9 @@ func (r *Ring) flags() [14]*bool {
 	}
 }
 
+// flagExtended says that the fields of format level 8 follow the flags.
+const flagExtended = 1 << 15
+
 // Append appends the stored form (docs/formats/credentials.md).
 func (r *Ring) Append(dst []byte) []byte {
 	var flags uint16
@@ -22,8 +25,18 @@ func (r *Ring) Append(dst []byte) []byte {
 			flags |= 1 << i
 		}
 	}
+	if r.Delivery.LacksAccount || !r.BackupAfter.IsZero() {
+		flags |= flagExtended
+	}
 	dst = append(dst, byte(r.Server.Progress), byte(r.Bootstrap.Progress), r.Server.Overtaken, r.Bootstrap.Overtaken)
 	dst = binary.BigEndian.AppendUint16(dst, flags)
+	if flags&flagExtended != 0 {
+		var lacksAccount byte
+		if r.Delivery.LacksAccount {
+			lacksAccount = 1
+		}
+		dst = wire.AppendTime(append(dst, lacksAccount), r.BackupAfter)
+	}
 	dst = append(dst, r.Delivery.Requests)
 	dst = wire.AppendTime(dst, r.Delivery.AcceptedAt)
 	dst = binary.BigEndian.AppendUint16(dst, r.Delivery.Registration)
@@ -48,6 +61,11 @@ func Parse(f *wire.Fields) (r Ring) {
 	flags := f.Uint16()
 	for i, isSet := range r.flags() {
 		*isSet = flags&(1<<i) != 0
+	}
+	if flags&flagExtended != 0 {
+		r.Delivery.LacksAccount = f.Byte() != 0
+		r.BackupAfter = f.Time()
+		flags &^= flagExtended
 	}
 	r.Delivery.Requests = f.Byte()
 	r.Delivery.AcceptedAt = f.Time()

@@ -37,7 +37,7 @@ func (s State) Text() string {
 		StateReinstated:       "An earlier key was set again, or the server cannot rule that out because a seal key was lost. Change the key if it has leaked.",
 		StateWaiting:          "A new key is waiting for the device's next bootstrap.",
 		StateDelivered:        "The new key was delivered or supplied, but the device has not used it yet.",
-		StateNoBootstrap:      "The device does not use bootstrap or has lost access to it, so you must install a new key on it yourself.",
+		StateNoBootstrap:      "The server cannot deliver a key, because the device has no usable bootstrap account or does not show where it is. Install the key yourself.",
 		StateRefused:          "The device has refused to bootstrap, or has refused the new key.",
 		StateGivenUp:          "The server has stopped asking the device to fetch its new key.",
 		StateBootstrapRefused: "The new key is in use, but the device has refused the new bootstrap key.",
@@ -77,7 +77,7 @@ func (r *Ring) stateOfDelivery() State {
 	switch {
 	case r.HasReverted:
 		return StateReverted
-	case !r.CanDeliver():
+	case !r.CanDeliver(), r.Delivery.LacksAccount:
 		return StateNoBootstrap
 	case r.Delivery.IsRefused && r.Server.Progress == InUse:
 		return StateBootstrapRefused

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
 	"dormouse/internal/domain/keyring"
+	"dormouse/internal/domain/plainbootstrap"
 	"dormouse/node/backend"
 )
 
@@ -20,6 +21,13 @@ const (
 	StatusPath = "/service/lwm2m-agent/keys/status"
 	RotatePath = "/service/lwm2m-agent/keys/rotate"
 	RetirePath = "/service/lwm2m-agent/keys/retire"
+	PermitPath = "/service/lwm2m-agent/keys/plain-bootstrap"
+)
+
+// The codes with which a user confirms the effects of a request. Package plainbootstrap has a third one.
+const (
+	NoBackupCode = "no-backup"
+	LockOutCode  = "lock-out"
 )
 
 // PageSize is the number of devices that one request changes.
@@ -40,7 +48,17 @@ type Page struct {
 // Rotation is the request for RotatePath.
 type Rotation struct {
 	Page
-	BootstrapKey bool `json:"bootstrapKey,omitempty"`
+	BootstrapKey  *bool `json:"bootstrapKey,omitempty"` // nil means true
+	WithoutBackup bool  `json:"withoutBackup,omitempty"`
+}
+
+// ChangesBootstrapKey reports whether the devices also get new bootstrap keys.
+func (r Rotation) ChangesBootstrapKey() bool { return r.BootstrapKey == nil || *r.BootstrapKey }
+
+// Permit is the request for PermitPath.
+type Permit struct {
+	Page
+	Allow plainbootstrap.Permission `json:"allow"`
 }
 
 // Retirement is the request for RetirePath.
@@ -49,16 +67,19 @@ type Retirement struct {
 	AllowLockout bool `json:"allowLockout,omitempty"`
 }
 
-// Outcome is the response to a Rotation or a Retirement.
+// Outcome is the response to a Rotation, a Retirement or a Permit.
 type Outcome struct {
 	Selection
 	Changed  int64       `json:"changed"`
 	Rejected []Rejection `json:"rejected,omitempty"`
 	Next     ids.Object  `json:"next,string,omitempty"`
+	// Confirmed lists the accepted effects, which the request for the next page must confirm as well.
+	Confirmed []string `json:"confirmed,omitempty"`
 
 	// The following fields are those of a rotation.
 	BootstrapKeyStaysValid int64    `json:"bootstrapKeyStaysValid,omitempty"`
 	PlainBootstrap         int64    `json:"plainBootstrap,omitempty"`
+	AwaitingBackup         int64    `json:"awaitingBackup,omitempty"`
 	Deliverable            []string `json:"deliverable,omitempty"`
 }
 
@@ -73,6 +94,7 @@ func (o *Outcome) Add(other Outcome) {
 	o.Changed += other.Changed
 	o.BootstrapKeyStaysValid += other.BootstrapKeyStaysValid
 	o.PlainBootstrap += other.PlainBootstrap
+	o.AwaitingBackup += other.AwaitingBackup
 	o.Rejected = append(o.Rejected, other.Rejected...)
 	o.Deliverable = append(o.Deliverable, other.Deliverable...)
 }
@@ -82,6 +104,7 @@ type Service interface {
 	KeyStatus(context.Context, Selection) (Status, error)
 	RotateKeys(context.Context, Rotation) (Outcome, error)
 	RetireKeys(context.Context, Retirement) (Outcome, error)
+	PermitPlainBootstrap(context.Context, Permit) (Outcome, error)
 }
 
 // Details is the field "rotation" of a device's credentials.
@@ -90,20 +113,29 @@ type Details struct {
 	Key          string `json:"key"`
 	BootstrapKey string `json:"bootstrapKey,omitempty"`
 	OlderKeys    int    `json:"olderKeys"`
+	AwaitsBackup bool   `json:"awaitsBackup,omitempty"`
 	Text         string `json:"text"`
 }
 
 // BootstrapRemark is said whenever a key has changed without the device's bootstrap key.
 const BootstrapRemark = "The bootstrap key stays valid, and whoever has it can obtain the new key."
 
+// BackupRemark says what a new bootstrap key waits for.
+const BackupRemark = "The delivery waits until a successful backup contains the new keys, because the loss of a new bootstrap key " +
+	"would lock the device out. Run dormouse backup."
+
 // Describe returns nil for a device whose keys have never changed.
-func Describe(r keyring.Ring) *Details {
+func Describe(r keyring.Ring, awaitsBackup bool) *Details {
 	if r.IsZero() {
 		return nil
 	}
 	d := &Details{
 		State: words.KeyStates[r.State()], Text: r.State().Text(), Key: r.Server.Progress.String(),
 		OlderKeys: len(r.Server.Older) + len(r.Bootstrap.Older),
+	}
+	if awaitsBackup {
+		d.AwaitsBackup = true
+		d.Text = BackupRemark
 	}
 	if r.IsFromEdit {
 		d.Text += " The key comes from an import or an edit."

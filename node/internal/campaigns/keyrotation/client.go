@@ -11,6 +11,7 @@ import (
 	"dormouse/actors/command"
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
+	"dormouse/internal/domain/plainbootstrap"
 	"dormouse/internal/util/timing"
 	"dormouse/node/client"
 	"dormouse/node/internal/campaigns/campaign"
@@ -42,12 +43,18 @@ func (c Client) Status(ctx context.Context) (total Status, err error) {
 	return total, nil
 }
 
-// Rotate gives the devices new keys. After an error, the outcome is that of the completed pages.
+// Rotate gives the devices new keys, and ignores the Page of the rotation. After an error, the outcome is that of the completed pages.
 //
 // A request that fails may have changed some devices. It is repeated only for a stable selection, because the outcome
 // would otherwise lack the devices that the selection has lost in between, and no campaign would deliver their keys.
-func (c Client) Rotate(ctx context.Context, bootstrapKey bool) (Outcome, error) {
-	return c.changeAll(ctx, RotatePath, c.isStable(), func(p Page) any { return Rotation{p, bootstrapKey} })
+func (c Client) Rotate(ctx context.Context, r Rotation) (Outcome, error) {
+	return c.changeAll(ctx, RotatePath, c.isStable(), func(p Page) any { return Rotation{p, r.BootstrapKey, r.WithoutBackup} })
+}
+
+// PermitPlainBootstrap records a decision about the devices' plain bootstrap. After an error, the outcome is that of the
+// completed pages.
+func (c Client) PermitPlainBootstrap(ctx context.Context, allow plainbootstrap.Permission) (Outcome, error) {
+	return c.changeAll(ctx, PermitPath, true, func(p Page) any { return Permit{p, allow} })
 }
 
 // HowToFinish tells the user what to do after an error of Rotate or Deliver.
@@ -76,8 +83,9 @@ func (c Client) Retire(ctx context.Context, allowLockout bool) (Outcome, error) 
 func (c Client) changeAll(ctx context.Context, path string, mayRepeat bool, request func(Page) any) (total Outcome, err error) {
 	for _, s := range c.Selections {
 		page := Page{Selection: s}
+		pageCtx := ctx
 		for {
-			outcome, err := c.changePage(ctx, path, request(page), mayRepeat)
+			outcome, err := c.changePage(pageCtx, path, request(page), mayRepeat)
 			if err != nil {
 				return total, err
 			}
@@ -86,6 +94,7 @@ func (c Client) changeAll(ctx context.Context, path string, mayRepeat bool, requ
 				break
 			}
 			page.After = outcome.Next
+			pageCtx = client.Confirm(ctx, outcome.Confirmed...)
 		}
 	}
 	return total, nil

@@ -63,7 +63,7 @@ func TestFailedRequestIsRepeatedOnlyIfItSelectsTheSameDevices(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			_, err = Client{API: api, Selections: []Selection{selection}}.Rotate(t.Context(), false)
+			_, err = Client{API: api, Selections: []Selection{selection}}.Rotate(t.Context(), Rotation{})
 			if (err == nil) != wantSuccess {
 				t.Errorf("%+v: got %v", selection, err)
 			}

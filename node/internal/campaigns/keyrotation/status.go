@@ -17,6 +17,7 @@ type Status struct {
 
 	BootstrapKeyStaysValid int64 `json:"bootstrapKeyStaysValid"`
 	KeyFromEdit            int64 `json:"keyFromEdit"`
+	AwaitingBackup         int64 `json:"awaitingBackup"`
 
 	PlainBootstrap   int64 `json:"plainBootstrap"`
 	OnlyBootstrapKey int64 `json:"onlyBootstrapKey"` // not included in Devices
@@ -76,6 +77,7 @@ func (s *Status) Add(other Status) {
 	s.Old += other.Old
 	s.BootstrapKeyStaysValid += other.BootstrapKeyStaysValid
 	s.KeyFromEdit += other.KeyFromEdit
+	s.AwaitingBackup += other.AwaitingBackup
 	s.KeysInServers += other.KeysInServers
 	s.PlainBootstrap += other.PlainBootstrap
 	s.OnlyBootstrapKey += other.OnlyBootstrapKey
@@ -121,8 +123,10 @@ func (s Status) Headline() string {
 	return fmt.Sprintf("An older key is still valid for %d of %s with a pre-shared key", s.Old, devices(s.Devices))
 }
 
-// Remarks returns sentences about the keys that stay valid although they do not count as older keys.
+// Remarks returns sentences about what a rotation waits for, and about the keys that stay valid although they do not
+// count as older keys.
 func (s Status) Remarks() (list sentences) {
+	list.add(s.AwaitingBackup, awaitingBackupRemark)
 	list.add(s.States[words.KeyStates[keyring.StateUnchanged]], "The key of %s has not been rotated, and stays valid.")
 	list.add(s.States[words.KeyStates[keyring.StateReinstated]], "An earlier key may be valid again for %s.")
 	list.add(s.KeyFromEdit, "The key of %s comes from an import or an edit. Rotate it unless you know that it is not on a leaked list.")
@@ -148,13 +152,17 @@ func (s Status) Consequences() sentences {
 
 // Remarks returns sentences about what a rotation has not achieved.
 func (o Outcome) Remarks() (list sentences) {
+	list.add(o.AwaitingBackup, awaitingBackupRemark)
 	list.add(o.Changed-int64(len(o.Deliverable)), "No key can be delivered to %s without bootstrap. The filter key:noBootstrap selects them.")
 	list.addKeptBootstrapKeys(o.BootstrapKeyStaysValid)
 	list.add(o.PlainBootstrap, plainBootstrapRemark)
 	return list
 }
 
-const plainBootstrapRemark = "The bootstrap of %s is not encrypted, so anybody who knows the endpoint name can obtain the new key."
+const (
+	plainBootstrapRemark = "The bootstrap of %s is not encrypted. While it is open, anybody who knows the endpoint name can obtain the key."
+	awaitingBackupRemark = "No backup contains the new bootstrap key of %s yet. " + BackupRemark
+)
 
 type sentences []string
 

@@ -65,7 +65,8 @@ type Report struct {
 	Observations Observations `json:"observations,omitzero"` // requires format level 5
 	StrayRecords StrayRecords `json:"strayRecords,omitzero"`
 
-	SharedSockets []string `json:"sharedSockets,omitempty"` // unencrypted devices that keep taking an address from each other
+	SharedSockets   []string        `json:"sharedSockets,omitempty"` // unencrypted devices that keep taking an address from each other
+	PlainBootstraps PlainBootstraps `json:"plainBootstraps,omitzero"`
 
 	ClockDifference time.Duration            `json:"clockDifference,omitempty"` // see clockguard.Guard.Difference
 	FutureDate      time.Time                `json:"futureDate,omitzero"`       // see clockguard.Guard.FutureDate
@@ -94,6 +95,7 @@ const (
 	topicSubscriptions = "subscriptions"
 	topicObservations  = "observations"
 	topicSessions      = "sessions"
+	topicBootstrap     = "bootstrap"
 )
 
 const (
@@ -129,6 +131,7 @@ func Diagnose(f Facts) backend.Diagnosis {
 		{topicSubscriptions, false, e.checkSubscriptions},
 		{topicObservations, true, e.checkObservations},
 		{topicSessions, true, e.checkSessions},
+		{topicBootstrap, true, e.checkBootstrap},
 	} {
 		e.topic = topic.name
 		before := len(e.findings)

@@ -60,22 +60,34 @@ func (s *Service) In(string) *Service { return s }
 // System implements system.Service.
 func (s *Service) System() *system.Group { return s.group }
 
+type noteArgs struct {
+	Mark int64 `json:"mark,omitempty"` // from format level 8 on
+}
+
 var noteBackup = system.NewVoidMethod("noteBackup", owner.Again,
-	func(s *Service, ctx context.Context, at owner.Here, _ *access.Principal, _ *owner.Nothing) error {
+	func(s *Service, ctx context.Context, at owner.Here, _ *access.Principal, a *noteArgs) error {
 		return s.group.Turn(ctx, at, nil, func(c *system.Change) error {
 			door, _ := s.Door()
 			restored, err := Restored(door.Env.State)
 			Put(&c.Batch, Date(door.Env, restored, c.Now))
-			return err
+			if err != nil || door.Env.Level() < format.Eighth {
+				return err
+			}
+			return s.putBegan(c, a.Mark)
 		})
 	})
 
-// Note records the current time as the time of the last backup. Below format level 3 it does nothing.
-func (s *Service) Note(ctx context.Context) error {
-	if door, _ := s.Door(); door.Env.Level() < format.Third {
+// Note records the current time as the time of the last backup. Below format level 3 it does nothing. The argument mark
+// is the result of Mark for that backup, or 0 if that is not known.
+func (s *Service) Note(ctx context.Context, mark int64) error {
+	door, _ := s.Door()
+	if door.Env.Level() < format.Third {
 		return nil
 	}
-	return noteBackup.Do(ctx, s, nil, owner.Nothing{})
+	if door.Env.Level() < format.Eighth {
+		mark = 0
+	}
+	return noteBackup.Do(ctx, s, nil, noteArgs{mark})
 }
 
 // Time returns when the last backup was saved, according to this node's replica of the system group. It

@@ -45,7 +45,7 @@ func TestTimeComesFromTheAuditUntilThereIsARecord(t *testing.T) {
 	audit("backup.started", nil)
 	audit("backup.failed", nil)
 	audit("backup.finished", map[string]any{"bytes": 1, "confirm": true})
-	check(s.Note(t.Context()))
+	check(s.Note(t.Context(), 0))
 	expect(time.Time{})
 	finished := audit("backup.finished", map[string]any{"bytes": 1})
 	expect(finished)
@@ -54,7 +54,7 @@ func TestTimeComesFromTheAuditUntilThereIsARecord(t *testing.T) {
 	expect(audit("backup.saved", nil))
 
 	level, now = format.Third, time.UnixMilli(1_900_000_000_000)
-	check(s.Note(t.Context()))
+	check(s.Note(t.Context(), 0))
 	expect(now)
 	if value, _, _ := group.Get(wire.ClassMeta, []byte("backup")); hex.EncodeToString(value) != "0180e0998dcc6e" {
 		t.Errorf("the record is %x", value)
@@ -64,4 +64,28 @@ func TestTimeComesFromTheAuditUntilThereIsARecord(t *testing.T) {
 	if _, found, _ := group.Get(wire.ClassMeta, []byte("backup/\x00\x00\x01\xba\x60\xd3\x38\x00")); !found || mark != now.UnixMilli() {
 		t.Errorf("the mark %d is not stored under its key", mark)
 	}
+
+	level = format.Eighth
+	begin := func() int64 {
+		now = now.Add(time.Hour)
+		mark, err := s.Mark(t.Context())
+		check(err)
+		return mark
+	}
+	succeed := func(named, want int64) {
+		t.Helper()
+		now = now.Add(time.Minute)
+		check(s.Note(t.Context(), named))
+		began, err := s.Began()
+		if err != nil || began.UnixMilli() != want {
+			t.Errorf("the last backup began at %v, %v; want %v", began, err, time.UnixMilli(want))
+		}
+	}
+	second := begin()
+	begin()
+	succeed(second, second)
+	succeed(second+1, second) // no backup has that mark
+	oldest := begin()
+	begin()
+	succeed(0, oldest)
 }

@@ -40,7 +40,8 @@ func Area() web.Area {
 				Actions: map[string]web.FormAction{"confirm": forms.RequireTypedCount(rotateKeys)}},
 			"credentials/retire": {Show: showRetirement, FormTimeout: keyChangeTimeout,
 				Actions: map[string]web.FormAction{"confirm": forms.RequireTypedCount(retireKeys)}},
-			"devices/refused": {Show: showRefused},
+			"credentials/allow": {Show: showBootstrapPermit, Actions: map[string]web.FormAction{"confirm": permitBootstrap}},
+			"devices/refused":   {Show: showRefused},
 			"devices/new": {Show: showRegister, Actions: map[string]web.FormAction{
 				"register": registerDevice,
 				// The action "check" adds no device. The page then shows the errors in the input.

@@ -13,6 +13,8 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/format"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/plainbootstrap"
+	"dormouse/node/client"
 	"dormouse/node/internal/campaigns/keyrotation"
 	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/internal/kit/web"
@@ -21,6 +23,9 @@ import (
 
 // keyChangeTimeout is enough for about a million devices.
 const keyChangeTimeout = 10 * time.Minute
+
+// withoutBackup is the query parameter of a rotation that does not wait for a backup.
+const withoutBackup = "without-backup"
 
 // keysPage shows the keys of the devices that the query parameter q or endpoint selects.
 type keysPage struct {
@@ -90,11 +95,11 @@ func showRotation(v *web.Visit) (web.View, error) {
 		Effect: "A campaign asks a few devices to fetch a new key by bootstrap, and continues if they come back. " +
 			"A device's old key stays valid until the device uses the new one.",
 	}
-	if v.URL.Query().Has("bootstrap") {
-		c.Effect += " The devices also get new bootstrap keys. The old ones stay valid until you retire them."
-		return p.confirm(v, "rotate --bootstrap-key", c)
+	c.Effect += " Devices with a bootstrap key also get a new one, and the old one stays valid until you retire it."
+	if v.URL.Query().Has(withoutBackup) {
+		return p.confirm(v, "rotate --without-backup", c)
 	}
-	c.Warnings = []string{keyrotation.BootstrapRemark}
+	c.Effect += " Their new keys are delivered only after the next successful backup."
 	return p.confirm(v, "rotate", c)
 }
 
@@ -104,7 +109,7 @@ func rotateKeys(v *web.Visit) (string, error) {
 		return "", err
 	}
 	c := p.client(v)
-	outcome, err := c.Rotate(v.Context(), v.URL.Query().Has("bootstrap"))
+	outcome, err := c.Rotate(v.Context(), keyrotation.Rotation{WithoutBackup: v.URL.Query().Has(withoutBackup)})
 	if err != nil {
 		return "", interruption(c, outcome, err)
 	}
@@ -154,6 +159,24 @@ func retireKeys(v *web.Visit) (string, error) {
 	outcome, err := p.client(v).Retire(v.Context(), accepted > 0)
 	v.Warnings = rejectionsOf(outcome)
 	return p.Address("") + "&saved", err
+}
+
+func showBootstrapPermit(v *web.Visit) (web.View, error) {
+	name := v.URL.Query().Get("endpoint")
+	return forms.ConfirmationView(v, access.CredentialsWrite, "devices", forms.Confirmation{
+		Question: "Allow one unencrypted bootstrap of " + name + "?", Count: 1, Button: "Allow one bootstrap",
+		Effect: "The next client that names this endpoint within 24 hours receives the device's key, without any authentication. " +
+			"Allow this only if you know that your own device has lost its key.",
+		Command: v.CliCommand("credentials allow-bootstrap") + " -- " + web.ShellWord(name),
+		Back:    web.Link{Name: "Rejected devices", Address: web.Root + "devices/refused"},
+	})
+}
+
+func permitBootstrap(v *web.Visit) (string, error) {
+	c := keyrotation.Client{API: v.API(), Selections: []keyrotation.Selection{{Endpoint: v.URL.Query().Get("endpoint")}}}
+	ctx := client.Confirm(v.Context(), plainbootstrap.EffectCode) // the page has shown this effect
+	_, err := c.PermitPlainBootstrap(ctx, plainbootstrap.Once)
+	return web.Root + "devices/refused?saved", err
 }
 
 func rejectionsOf(outcome keyrotation.Outcome) []string {

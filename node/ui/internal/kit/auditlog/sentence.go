@@ -86,6 +86,7 @@ var auditPhrases = map[string]string{
 	"credentials.created": "added a key for", "credentials.changed": "replaced the key of",
 	"credentials.removed": "removed the key of", "credentials.rotated": "rotated device keys.",
 	"credentials.retired": "retired older device keys.",
+	"credentials.allowed": "changed which devices may bootstrap without encryption.",
 	"messages.recording":  "changed the message recording setting of", "messages.exported": "exported the messages of",
 	"alarms.changed": "changed several alarms.", "alarms.removed": "deleted alarms.",
 	"events.removed":       "deleted events.",

@@ -22,6 +22,7 @@ type Row struct {
 	From   string
 	Why    string
 	Add    string // link to the form that adds the device, or "" if that would not help
+	Allow  string // link to the page that allows one plain bootstrap, or "" if that would not help
 	Device string // link to the known device that the attempt matches
 }
 
@@ -63,6 +64,9 @@ func NewRow(v *web.Visit, r *backend.Refusal) Row {
 	}
 	if r.Count > 1 {
 		row.What += ", " + words.Count(int64(r.Count), "time")
+	}
+	if r.Cause == "bootstrap_closed" && v.Can(access.CredentialsWrite) {
+		row.Allow = web.Root + "credentials/allow?" + url.Values{"endpoint": {r.Endpoint}}.Encode()
 	}
 	if r.Device != "" {
 		row.Device = pageurl.Device(r.Device, "messages")

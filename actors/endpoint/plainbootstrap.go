@@ -1,0 +1,132 @@
+package endpoint
+
+import (
+	"slices"
+	"time"
+
+	"dormouse/actors/command"
+	"dormouse/actors/operations"
+	"dormouse/codec/format"
+	"dormouse/internal/domain/plainbootstrap"
+)
+
+// This file connects package plainbootstrap to a device's records. The gate is stored in the device configuration.
+
+// whyNotTriggered is the result of a request to bootstrap that the server does not send, because it would reject the bootstrap.
+const whyNotTriggered = "the device was not asked to bootstrap, because plain bootstrap is closed for it; " +
+	"run dormouse credentials allow-bootstrap, and send the command again"
+
+// PermitPlainBootstrap is the event that records an operator's decision about a device's plain bootstrap. It requires
+// format level 8.
+type PermitPlainBootstrap struct {
+	Permission plainbootstrap.Permission
+	Reply      func(error)
+}
+
+func (ev *PermitPlainBootstrap) refuse(err error) { ev.Reply(err) }
+
+func (ev *PermitPlainBootstrap) handle(e *Endpoint, now time.Time, fx *Effects) {
+	var err error
+	if e.exposedConfiguration() == nil {
+		err = ErrNotFound
+	}
+	e.changeGate(func(g *plainbootstrap.Gate) { g.Permit(now, ev.Permission) }, fx)
+	replyError(ev.Reply, err, fx)
+}
+
+// exposedConfiguration returns the device configuration if a plain bootstrap gives secrets to the device, and otherwise nil.
+func (e *Endpoint) exposedConfiguration() *Provision {
+	p, _ := e.provisioned() // a failed read fails the event
+	if p == nil || !plainbootstrap.ExposesSecrets(&p.Device) {
+		return nil
+	}
+	return p
+}
+
+// changeGate stores a change of the gate, if the device needs a gate and the format level allows it.
+func (e *Endpoint) changeGate(change func(*plainbootstrap.Gate), fx *Effects) {
+	old := e.exposedConfiguration()
+	if old == nil || e.shard.Env.level() < format.Eighth && old.Gate.IsZero() { // a new leader may not know the level yet
+		return
+	}
+	p := *old
+	change(&p.Gate)
+	if p.Gate != old.Gate {
+		e.storeProvision(&p, fx)
+	}
+}
+
+// secretUsage returns the evidence that the device has used its secrets. See IsPlainBootstrapOpen for deliveredElsewhere.
+func (e *Endpoint) secretUsage(now, deliveredElsewhere time.Time) plainbootstrap.Usage {
+	u := plainbootstrap.Usage{Heard: e.at.LastContact}
+	if e.at.Secured {
+		history := e.handshakeHistory()
+		c := e.mustReadCredentials()
+		// A device may have kept one session since before format level 5, which began to record handshakes.
+		hasOldSession := e.at.Path.Secure() && (e.at.LastContact.After(c.Changed) || !c.ring.IsZero())
+		u.IsUsed = history.HasHandshakes() || hasOldSession
+		u.First = history.FirstHandshake()
+		u.Proven = history.NewestBegun()
+	} else { // the secrets are for other servers, and a Register shows that the device has taken its configuration
+		u.Proven = e.RegisteredAt()
+		u.IsUsed = !u.Proven.IsZero()
+	}
+	if deliveredElsewhere.After(u.Proven) && now.Sub(deliveredElsewhere) >= plainbootstrap.UnseenUseTime {
+		u.IsUsed = true
+		u.Proven = now
+	}
+	return u
+}
+
+// IsPlainBootstrapOpen reports whether a client that has not authenticated may bootstrap as this device. If none of the
+// device's servers is this cluster, deliveredElsewhere is the end of the last bootstrap, provided that it has succeeded.
+// Otherwise it is the zero time. The method must be called inside Endpoint.Transact.
+func (e *Endpoint) IsPlainBootstrapOpen(now, deliveredElsewhere time.Time) bool {
+	p := e.exposedConfiguration()
+	return p == nil || e.shard.Env.Settings().PlainBootstrapAlways || p.Gate.IsOpen(now, e.secretUsage(now, deliveredElsewhere))
+}
+
+// OfferSecrets records that a bootstrap may give the device its secrets from now on. It must be called inside
+// Endpoint.Transact.
+func (e *Endpoint) OfferSecrets(now time.Time, fx *Effects) {
+	e.changeGate(func(g *plainbootstrap.Gate) { g.Offer(now, e.secretUsage(now, time.Time{})) }, fx)
+}
+
+// NoteClosedBootstrap records that the gate has rejected a bootstrap. It must be called inside Endpoint.Transact.
+func (e *Endpoint) NoteClosedBootstrap(fx *Effects) {
+	e.changeGate(func(g *plainbootstrap.Gate) { g.WasTried = true }, fx)
+}
+
+// TriggersBootstrap reports whether a command text asks a device to bootstrap.
+func TriggersBootstrap(text string) bool {
+	lines, _ := command.ParseBlanked(text) // an error gives no lines
+	return slices.ContainsFunc(lines, isBootstrapTrigger)
+}
+
+func isBootstrapTrigger(line command.Line) bool {
+	executes := line.Verb == command.Execute || line.Verb == command.ExecuteLegacy || line.Verb == command.DeliverKeys
+	return executes && len(line.Paths) > 0 && line.Paths[0].Len() == 3 && line.Paths[0] == command.BootstrapTrigger(line.Paths[0].Instance())
+}
+
+// openForTrigger is called before a request to bootstrap is sent, and reports whether the bootstrap will be served. A
+// device that is asked in vain may stay offline, because it has left its LwM2M server.
+func (e *Endpoint) openForTrigger(now time.Time, fx *Effects) (isServed bool) {
+	if e.exposedConfiguration() == nil || e.shard.Env.Settings().PlainBootstrapAlways {
+		return true
+	}
+	e.changeGate(func(g *plainbootstrap.Gate) { isServed = g.Trigger(now) }, fx)
+	return isServed
+}
+
+// confirmTriggers lets the requests to bootstrap open the gate, until the last of them has left the queue.
+func (e *Endpoint) confirmTriggers(fx *Effects) {
+	e.changeGate(func(g *plainbootstrap.Gate) { g.OpensAtTrigger = true }, fx)
+}
+
+// endConfirmedTriggers is called after op has been removed from the queue.
+func (e *Endpoint) endConfirmedTriggers(op *operations.Operation, fx *Effects) {
+	triggers := func(op *operations.Operation) bool { return TriggersBootstrap(op.Text) }
+	if triggers(op) && !slices.ContainsFunc(e.queue, triggers) {
+		e.changeGate(func(g *plainbootstrap.Gate) { g.OpensAtTrigger = false }, fx)
+	}
+}

@@ -1,0 +1,39 @@
+package plainbootstrap
+
+import "dormouse/codec/wire"
+
+const (
+	flagAlwaysOpen byte = 1 << iota
+	flagOpensAtTrigger
+	flagWasTried
+	knownFlags = 1<<iota - 1
+)
+
+// Append appends the stored form (docs/formats/provision.md).
+func (g *Gate) Append(dst []byte) []byte {
+	var flags byte
+	if g.IsAlwaysOpen {
+		flags |= flagAlwaysOpen
+	}
+	if g.OpensAtTrigger {
+		flags |= flagOpensAtTrigger
+	}
+	if g.WasTried {
+		flags |= flagWasTried
+	}
+	dst = wire.AppendTime(append(dst, flags), g.AllowedUntil)
+	dst = wire.AppendTime(dst, g.OfferedAt)
+	return wire.AppendTime(dst, g.RetriesFrom)
+}
+
+// Parse reads what Append wrote. If the bytes are malformed, it marks f as failed.
+func Parse(f *wire.Fields) Gate {
+	flags := f.Byte()
+	if flags&^knownFlags != 0 {
+		f.Fail()
+	}
+	return Gate{
+		IsAlwaysOpen: flags&flagAlwaysOpen != 0, OpensAtTrigger: flags&flagOpensAtTrigger != 0, WasTried: flags&flagWasTried != 0,
+		AllowedUntil: f.Time(), OfferedAt: f.Time(), RetriesFrom: f.Time(),
+	}
+}

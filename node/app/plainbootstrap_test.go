@@ -1,0 +1,74 @@
+package app_test
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"dormouse/node/app"
+	"dormouse/node/cli"
+	"dormouse/node/internal/campaigns/keyrotation"
+)
+
+func TestOpeningPlainBootstrapNeedsAConfirmation(t *testing.T) {
+	t.Parallel()
+	n := start(t, settings(t.TempDir()), app.Options{})
+	run := typed(t, n)
+	run(cli.Done, "", "devices", "add", "plain", "securityMode=PSK_GENERATED")
+	run(cli.Done, "", "devices", "add", "keyless", "securityMode=NO_SEC")
+	for _, command := range [][]string{
+		{"credentials", "rotate", "plain"},
+		{"credentials", "rotate", "--filter", "key:waiting"},
+		{"credentials", "allow-bootstrap", "plain"},
+		{"credentials", "allow-bootstrap", "--filter", "*", "--always"},
+	} {
+		_, complaint := run(cli.Failed, "", command...)
+		if !strings.Contains(complaint, "1 device would be opened") || !strings.Contains(complaint, "--confirm plain-bootstrap") {
+			t.Errorf("%q says: %s", command, complaint)
+		}
+		run(cli.Done, "", append(command, "--confirm", "plain-bootstrap")...)
+	}
+	trigger := func(device string, want int) {
+		t.Helper()
+		_, err := n.api.Expect(want, "POST", "/service/lwm2m-agent/devices/"+device+"/bootstrap", "")
+		check(t, err)
+	}
+	trigger("keyless", 201)
+	trigger("plain", 201) // its bootstrap is always open
+	run(cli.Done, "", "credentials", "allow-bootstrap", "plain", "--revoke")
+	trigger("plain", 409)
+	run(cli.Failed, "", "credentials", "allow-bootstrap", "keyless")
+}
+
+func TestDefaultRotationChangesBothKeysAndWaitsForABackup(t *testing.T) {
+	t.Parallel()
+	c := sealed(t, t.TempDir(), strings.Repeat("5a", 32))
+	c.HTTP = "127.0.0.1:0"
+	n := start(t, c, app.Options{})
+	run := typed(t, n)
+	caller{t, n.api}.do("POST", registrations, `{"endpointId":"meter","securityMode":"PSK_GENERATED","lwm2mServerUri":"coaps://h",`+
+		`"bootstrapSecurityMode":"PSK","bootstrapPskId":"b","bootstrapPskKey":"00112233445566778899aabbccddeeff"}`)
+	wantWaiting := func(want int64, when string) {
+		t.Helper()
+		var s keyrotation.Status
+		out, _ := run(cli.Done, "", "credentials", "status", "--json")
+		check(t, json.Unmarshal([]byte(out), &s))
+		if s.AwaitingBackup != want || s.BootstrapKeyStaysValid != 0 {
+			t.Fatalf("%s: %+v", when, s)
+		}
+	}
+	_, err := n.api.Expect(200, "POST", "/cluster/backup?confirm=true", "")
+	check(t, err)
+	_, said := run(cli.Done, "", "credentials", "rotate", "meter")
+	if !strings.Contains(said, "dormouse backup") {
+		t.Errorf("the rotation says: %s", said)
+	}
+	caller{t, n.api}.do("POST", "/cluster/backup/saved", "")
+	wantWaiting(1, "after a backup that began before the rotation")
+	run(cli.Done, "", "backup", t.TempDir())
+	wantWaiting(0, "after a later backup")
+
+	run(cli.Failed, "", "credentials", "rotate", "meter", "--without-backup")
+	run(cli.Done, "", "credentials", "rotate", "meter", "--without-backup", "--confirm", "no-backup")
+	wantWaiting(0, "after a confirmed rotation")
+}
