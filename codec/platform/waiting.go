@@ -31,6 +31,8 @@ const (
 	WaitsForConnection WaitingReason = "DISCONNECTED"
 	// WaitsForClock means that the operation has an expiry, and the server distrusts its clock.
 	WaitsForClock WaitingReason = "CLOCK"
+	// WaitsForBackup means that the operation delivers a bootstrap key that no successful backup contains.
+	WaitsForBackup WaitingReason = "BACKUP"
 )
 
 // append appends w to dst as a JSON object with the fields "reason", "text", "until" and "position".

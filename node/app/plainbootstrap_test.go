@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"dormouse/codec/platform"
 	"dormouse/node/app"
 	"dormouse/node/cli"
 	"dormouse/node/internal/campaigns/keyrotation"
@@ -16,6 +17,12 @@ func TestOpeningPlainBootstrapNeedsAConfirmation(t *testing.T) {
 	run := typed(t, n)
 	run(cli.Done, "", "devices", "add", "plain", "securityMode=PSK_GENERATED")
 	run(cli.Done, "", "devices", "add", "keyless", "securityMode=NO_SEC")
+	run(cli.Done, "00112233445566778899aabbccddeeff\n", "devices", "add", "secure", "--psk", "secure")
+	run(cli.Failed, "", "credentials", "rotate", "secure", "plain")
+	status, _ := run(cli.Done, "", "credentials", "status")
+	if !strings.Contains(status, "No key has been rotated") {
+		t.Errorf("after a rotation without the confirmation: %s", status)
+	}
 	for _, command := range [][]string{
 		{"credentials", "rotate", "plain"},
 		{"credentials", "rotate", "--filter", "key:waiting"},
@@ -46,8 +53,10 @@ func TestDefaultRotationChangesBothKeysAndWaitsForABackup(t *testing.T) {
 	c.HTTP = "127.0.0.1:0"
 	n := start(t, c, app.Options{})
 	run := typed(t, n)
-	caller{t, n.api}.do("POST", registrations, `{"endpointId":"meter","securityMode":"PSK_GENERATED","lwm2mServerUri":"coaps://h",`+
+	added := caller{t, n.api}.do("POST", registrations, `{"endpointId":"meter","securityMode":"PSK_GENERATED","lwm2mServerUri":"coaps://h",`+
 		`"bootstrapSecurityMode":"PSK","bootstrapPskId":"b","bootstrapPskKey":"00112233445566778899aabbccddeeff"}`)
+	var meter struct{ ID string }
+	check(t, json.Unmarshal(added, &meter))
 	wantWaiting := func(want int64, when string) {
 		t.Helper()
 		var s keyrotation.Status
@@ -65,6 +74,10 @@ func TestDefaultRotationChangesBothKeysAndWaitsForABackup(t *testing.T) {
 	}
 	caller{t, n.api}.do("POST", "/cluster/backup/saved", "")
 	wantWaiting(1, "after a backup that began before the rotation")
+	delivery := caller{t, n.api}.do("POST", platform.OperationsPath, `{"deviceId":"`+meter.ID+`","c8y_Command":{"text":"deliverkeys"}}`)
+	if !strings.Contains(string(delivery), `"reason":"BACKUP"`) {
+		t.Errorf("the operation does not say what it waits for: %s", delivery)
+	}
 	run(cli.Done, "", "backup", t.TempDir())
 	wantWaiting(0, "after a later backup")
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"dormouse/actors/command"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/operations"
 	"dormouse/codec/platform"
@@ -11,6 +12,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/operationtext"
 	"dormouse/internal/domain/participant"
+	"dormouse/node/internal/campaigns/keyrotation"
 	"dormouse/node/internal/present"
 )
 
@@ -35,7 +37,25 @@ func (v view) explainWait(op *operations.Operation, r *records, now time.Time) (
 			"operation has expired. An operator must correct the clock, or confirm it with dormouse clock confirm."}
 	}
 	w.Position = older + 1
+	awaitsBackup, err := v.awaitsBackup(op, r)
+	if awaitsBackup || err != nil {
+		return &platform.Waiting{Reason: platform.WaitsForBackup, Text: keyrotation.BackupRemark, Position: w.Position}, err
+	}
 	return w, v.explainHold(w, op, r)
+}
+
+// awaitsBackup reports whether op delivers keys that must first be in a backup.
+func (v view) awaitsBackup(op *operations.Operation, r *records) (bool, error) {
+	if !command.IsKeyDelivery(op.Text) {
+		return false, nil
+	}
+	record, found, err := v.get(v.env.Shards.Of(r.ID), wire.ClassCredentials, wire.EndpointKey(r.ID))
+	if !found {
+		return false, err
+	}
+	c, err := endpoint.ParseCredentials(record)
+	ring := c.Ring()
+	return v.env.AwaitsBackup(&ring), err
 }
 
 // explainHold updates w, the explanation of why the operation op is pending, if a campaign is delaying the

@@ -48,7 +48,33 @@ func (c Client) Status(ctx context.Context) (total Status, err error) {
 // A request that fails may have changed some devices. It is repeated only for a stable selection, because the outcome
 // would otherwise lack the devices that the selection has lost in between, and no campaign would deliver their keys.
 func (c Client) Rotate(ctx context.Context, r Rotation) (Outcome, error) {
+	var err error
+	c.Selections, err = c.plainFirst(ctx)
+	if err != nil {
+		return Outcome{}, err
+	}
 	return c.changeAll(ctx, RotatePath, c.isStable(), func(p Page) any { return Rotation{p, r.BootstrapKey, r.WithoutBackup} })
+}
+
+// plainFirst returns the selections, beginning with those that need a confirmation because of a plain bootstrap. If the
+// user withholds it, no key has changed yet.
+func (c Client) plainFirst(ctx context.Context) ([]Selection, error) {
+	if len(c.Selections) == 1 {
+		return c.Selections, nil
+	}
+	var plain, others []Selection
+	for _, s := range c.Selections {
+		status, err := Client{API: c.API, Selections: []Selection{s}}.Status(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if status.PlainBootstrap > 0 {
+			plain = append(plain, s)
+		} else {
+			others = append(others, s)
+		}
+	}
+	return append(plain, others...), nil
 }
 
 // PermitPlainBootstrap records a decision about the devices' plain bootstrap. After an error, the outcome is that of the

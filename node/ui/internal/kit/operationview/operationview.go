@@ -159,7 +159,7 @@ func describeWaiting(o *Operation, c words.Clock) web.Phrase {
 	case platform.WaitsForCampaign:
 		reason := TextStyle{Clock: c}.Format(w.Text, o.TextDetails.Waiting)
 		return web.Phrase{Before: "Held back by its campaign. " + reason}
-	case platform.WaitsForClock:
+	case platform.WaitsForClock, platform.WaitsForBackup:
 		return web.Phrase{Before: w.Text}
 	case platform.WaitsForResumption:
 		return web.Phrase{Before: "Waiting for the suspended device to be resumed."}
