@@ -117,11 +117,14 @@ func TestRoom(t *testing.T) {
 	}
 	state.commit(&b)
 	for _, room := range []*Room{room, {State: state}} {
-		if err := room.Add(start, q, job(1, "x"), &b); !errors.Is(err, ErrDevice) {
-			t.Errorf("one more of the device: %v", err)
-		}
-		if err := room.Add(start, q, job(2, "x"), &b); err != nil {
+		if err := room.Add(start, q, job(2, "x"), &b); err != nil || room.IsFull("", 2, false) {
 			t.Errorf("one of another device: %v", err)
+		}
+		if !room.IsFull("", 1, false) || room.IsFull("", 1, true) {
+			t.Error("the device must wait for decoder services, and only for them")
+		}
+		if err := room.Add(start, q, job(1, "x"), &b); err != nil {
+			t.Errorf("one more of an accepted message: %v", err)
 		}
 		b.Reset()
 		room.Forget()
@@ -137,8 +140,8 @@ func TestRoom(t *testing.T) {
 	if err := room.Remove(&all[0], &j, &b); err != nil {
 		t.Fatal(err)
 	}
-	if err := room.Add(start, q, job(1, "x"), &b); err != nil {
-		t.Errorf("in the place of one that is gone: %v", err)
+	if room.IsFull("", 1, false) {
+		t.Error("there is no room in the place of one that is gone")
 	}
 	if err := room.Add(start, q, job(3, "x"), &b); err != nil {
 		t.Fatal(err)
@@ -166,8 +169,8 @@ func TestDeadLettersGiveWay(t *testing.T) {
 		}
 	}
 	state.commit(&b)
-	if err := room.Add(start, q, job(1, large), &b); !errors.Is(err, ErrTenant) {
-		t.Fatalf("one more of the tenant: %v", err)
+	if err := room.Add(start, q, job(1, large), &b); err != nil || !room.IsFull("acme", 9999, false) {
+		t.Fatalf("one more of the tenant is not accepted, or leaves room for the next message: %v", err)
 	}
 	if err := room.Add(start, Queue{"other", "d"}, job(1, large), &b); err != nil {
 		t.Errorf("one of another tenant: %v", err)
@@ -201,11 +204,11 @@ func TestRoomInside(t *testing.T) {
 	for i := range MaxInside/32 + 2 {
 		j := job(ids.Object(i+1), "x")
 		j.Inside = true
-		if full, err := room.IsFullInside("a", j.Device), room.Add(start, Queue{"a", "script"}, j, &b); err != nil || full != (i >= MaxInside/32) {
+		if full, err := room.IsFull("a", j.Device, true), room.Add(start, Queue{"a", "script"}, j, &b); err != nil || full != (i >= MaxInside/32) {
 			t.Fatalf("payload %d: full %t, %v", i, full, err)
 		}
 	}
-	if err := room.Add(start, Queue{"a", "service"}, job(1, "x"), &b); err != nil || room.IsFullInside("b", 0) {
+	if err := room.Add(start, Queue{"a", "service"}, job(1, "x"), &b); err != nil || room.IsFull("a", 1, false) || room.IsFull("b", 0, true) {
 		t.Errorf("a service or another tenant has no room: %v", err)
 	}
 }

@@ -15,9 +15,9 @@ import (
 // that model. A held payload is stored like a job, in a queue that no decoder reads. It is therefore removed
 // and counted together with the other jobs of its device or tenant. Held payloads exist from format level 5 on.
 
-// MaxHeld is the maximum number of held payloads per device. A tenant's held payloads in a shard have the same
-// limits as its jobs for decoders inside the node, but are counted separately, so that they block no decoder.
-const MaxHeld = MaxDevice
+// maxHeld is the maximum number of a tenant's held payloads in the shard, whose size is also limited to MaxBytes. Half
+// of it exceeds the number of values in the largest message. Held payloads are counted separately, so that they block no decoder.
+const maxHeld = 150_000
 
 // heldMark precedes each decoder's name in the name of a queue of held payloads, as in "/acme/other". The name
 // of a decoder cannot contain it.
@@ -35,6 +35,11 @@ type Held struct {
 // Decoders returns the names of the decoders that may want the payload.
 func (h *Held) Decoders() []string {
 	return strings.Split(strings.TrimPrefix(h.place.Decoder, heldMark), heldMark)
+}
+
+// IsLike reports whether two payloads come from the same resource, and wait for the same decoders.
+func (h *Held) IsLike(other *Held) bool {
+	return h.Path == other.Path && h.place.Decoder == other.place.Decoder
 }
 
 // heldIndex lists the held payloads of a shard. It reflects writes before they are committed, because a
@@ -85,20 +90,15 @@ func (r *Room) Held(device ids.Object) ([]Held, error) {
 	return slices.Clone(r.held.devices[device]), nil
 }
 
-// MaxHeldFor is how long a device's payloads are held while the server is not trying to read the device's model.
-const MaxHeldFor = 24 * time.Hour
-
-// MayHoldLonger reports whether n more payloads of a device may be held although the server is not trying to
-// read the device's model. Such payloads may use only half of the tenant's space, so that devices without a
+// MayHoldLonger reports whether n more payloads of a tenant may be held although the server is not trying to
+// read their device's model. Such payloads may use only half of the tenant's space, so that devices without a
 // model leave room for the devices that are about to be read.
-func (r *Room) MayHoldLonger(now time.Time, tenant string, device ids.Object, n int) (bool, error) {
+func (r *Room) MayHoldLonger(tenant string, n int) (bool, error) {
 	if err := r.count(); err != nil {
 		return false, err
 	}
-	own := r.held.devices[device]
 	l := r.held.tenants[tenant]
-	isOverdue := len(own) > 0 && now.Sub(own[0].place.Due) >= MaxHeldFor
-	return !isOverdue && len(own)+n <= MaxHeld && l.jobs+n <= r.maxJobs(true)/2 && l.bytes <= MaxBytes/2, nil
+	return l.jobs+n <= maxHeld/2 && l.bytes <= MaxBytes/2, nil
 }
 
 // Hold writes the payload j to the batch b as a held payload for the named decoders, and returns how many
@@ -115,7 +115,7 @@ func (r *Room) Hold(now time.Time, tenant string, decoders []string, j *Job, b *
 	for ; ; lost++ {
 		own := r.held.devices[j.Device]
 		l := r.held.tenants[tenant]
-		if len(own) < MaxHeld && l.jobs < r.maxJobs(true) && l.bytes+len(record) <= MaxBytes {
+		if l.jobs < maxHeld && l.bytes+len(record) <= MaxBytes {
 			break
 		}
 		if len(own) == 0 {

@@ -11,28 +11,26 @@ import (
 	"dormouse/codec/wire"
 )
 
-// Limits on the jobs in one shard.
+// Limits on the jobs in one shard. They are soft: the caller checks [Room.IsFull] before it acknowledges a device's
+// message, and Room.Add then takes all values of that message, and of responses to Reads. The jobs for decoders that run
+// inside the node (Job.Inside) are counted separately.
 const (
-	MaxDevice = 1000     // waiting values per device
-	MaxTenant = 10_000   // jobs per tenant, including dead letters
-	MaxBytes  = 32 << 20 // total size of a tenant's jobs in bytes
-)
+	MaxDevice = 1000      // waiting values per device
+	MaxTenant = 10_000    // waiting jobs per tenant for decoder services
+	MaxInside = 1_000_000 // waiting jobs per tenant for decoders inside the node, across all shards
+	MaxBytes  = 32 << 20  // total size of a tenant's jobs in bytes
 
-// Limits for decoders that run inside the node (Job.Inside), whose jobs are counted separately. The limits
-// are soft: the caller checks IsFullInside before it acknowledges a device's message. Room.Add can then
-// exceed the limit for the values of that message and for responses to Reads. It rejects them only when the
-// tenant reaches its limit multiplied by the constant overdraft.
-const (
-	MaxInside = 1_000_000 // jobs per tenant across all shards
+	// MaxWithDead is the number of a tenant's jobs, including its dead letters, at which dead letters give way.
+	MaxWithDead = 100_000
+
+	// overdraft is the multiple of MaxBytes at which Room.Add rejects values. Only responses to Reads can get there.
 	overdraft = 8
 )
 
 var (
 	// ErrValue is returned for a value of more than MaxValue bytes.
 	ErrValue = errors.New("decoding: the value is too large for a decoder")
-	// ErrDevice and ErrTenant are returned if the device or the tenant has reached its limit of queued
-	// values.
-	ErrDevice = errors.New("decoding: too many values of the device are waiting to be decoded")
+	// ErrTenant is returned if the tenant has used up its overdraft.
 	ErrTenant = errors.New("decoding: too many values of the tenant are waiting to be decoded")
 )
 
@@ -80,13 +78,15 @@ func (r *Room) maxJobs(inside bool) int {
 	return max(MaxTenant, MaxInside/max(1, int(r.Shards)))
 }
 
-// IsFullInside reports whether the tenant or the device has reached its limit of waiting jobs for
-// decoders that run inside the node. It does not read the store, and returns false while the jobs have
-// not been counted.
-func (r *Room) IsFullInside(tenant string, device ids.Object) bool {
-	l := r.tenants[account[string]{tenant, true}]
-	isCounted := r.read && !r.stale.Load()
-	return isCounted && (l.waiting >= r.maxJobs(true) || l.waitingBytes >= MaxBytes || r.devices[account[ids.Object]{device, true}].waiting >= MaxDevice)
+// IsFull reports whether the tenant or the device has reached its limit of waiting jobs, either for decoders that run
+// inside the node or for decoder services. It does not read the store, and returns false while the jobs have not been
+// counted.
+func (r *Room) IsFull(tenant string, device ids.Object, inside bool) bool {
+	if len(r.tenants) == 0 || !r.read || r.stale.Load() {
+		return false
+	}
+	l := r.tenants[account[string]{tenant, inside}]
+	return l.waiting >= r.maxJobs(inside) || l.waitingBytes >= MaxBytes || r.devices[account[ids.Object]{device, inside}].waiting >= MaxDevice
 }
 
 // Forget discards the job counts, so that they are reloaded from the store before the next change. Call
@@ -158,7 +158,7 @@ func (r *Room) adjustCounts(p *Place, id ids.Object, record []byte, n int) {
 }
 
 // Add writes a new job for queue q to the batch b, due immediately. If the tenant has reached its
-// limit, Add first evicts the queue's oldest dead letters. It returns ErrValue, ErrDevice or ErrTenant
+// limit, Add first evicts the queue's oldest dead letters. It returns ErrValue or ErrTenant
 // if the job exceeds a limit.
 func (r *Room) Add(now time.Time, q Queue, j *Job, b *wire.Batch) error {
 	return r.AddDue(now, now, q, j, b)
@@ -172,9 +172,6 @@ func (r *Room) AddDue(arrival, due time.Time, q Queue, j *Job, b *wire.Batch) er
 	}
 	if err := r.count(); err != nil {
 		return err
-	}
-	if !j.Inside && r.devices[account[ids.Object]{of: j.Device}].waiting >= MaxDevice {
-		return ErrDevice
 	}
 	record := j.Append(nil)
 	if err := r.makeRoom(q, j.Inside, len(record), b); err != nil {
@@ -206,13 +203,14 @@ func (r *Room) put(p *Place, device ids.Object, record []byte, b *wire.Batch) {
 
 // makeRoom evicts the queue's oldest dead letters if the tenant has no room for a new job of size
 // bytes. It evicts at least 100 at a time if there are that many, and returns ErrTenant if the job
-// still does not fit.
+// does not even fit into the overdraft.
 func (r *Room) makeRoom(q Queue, inside bool, size int, b *wire.Batch) error {
-	full := func(times int) bool {
-		l := r.tenants[account[string]{q.Tenant, inside}]
-		return l.jobs >= times*r.maxJobs(inside) || l.bytes+size > times*MaxBytes
+	tenant := account[string]{q.Tenant, inside}
+	full := func() bool {
+		l := r.tenants[tenant]
+		return l.jobs >= max(MaxWithDead, r.maxJobs(inside)) || l.bytes+size > MaxBytes
 	}
-	if !full(1) {
+	if !full() {
 		return nil
 	}
 	const more = 100
@@ -230,13 +228,13 @@ func (r *Room) makeRoom(q Queue, inside bool, size int, b *wire.Batch) error {
 		}
 		gone++
 		r.dropped[q] = append(bytes.Clone(key), 0)
-		return full(1) || gone < more
+		return full() || gone < more
 	})
 	if err = errors.Join(err, failed); err != nil {
 		return fmt.Errorf("decoding: cannot free space in the decoder queue of shard %d: %w", r.Shard, err)
 	}
 	r.evicted = gone
-	if full(1) && !inside || full(overdraft) {
+	if r.tenants[tenant].bytes+size > overdraft*MaxBytes {
 		return ErrTenant
 	}
 	return nil

@@ -53,7 +53,7 @@ func (e *Endpoint) decode(arrival, storedAt time.Time, out *mapping.Result, fx *
 		}, &fx.Batch)
 		status := series.Cleared.String()
 		switch {
-		case errors.Is(err, decoding.ErrValue), errors.Is(err, decoding.ErrDevice), errors.Is(err, decoding.ErrTenant):
+		case errors.Is(err, decoding.ErrValue), errors.Is(err, decoding.ErrTenant):
 			status = series.Active.String()
 			if backlog != nil {
 				backlog.undecoded = true

@@ -45,7 +45,7 @@ func chooseDecoders(
 	c := decoderChoice{e: e, fx: fx}
 	if !e.at.Unread && e.protocols().HasDeviceFilters() && len(c.skips()) == 0 {
 		var err error
-		c.holdsLonger, err = e.shard.Decoding().MayHoldLonger(arrival, e.common().Tenant, e.id.Object(), len(out.Jobs))
+		c.holdsLonger, err = e.shard.Decoding().MayHoldLonger(e.common().Tenant, len(out.Jobs))
 		c.failOn(err)
 	}
 	earlier, heldPaths := c.releaseHeld(arrival)
@@ -151,8 +151,12 @@ func (c *decoderChoice) releaseHeld(arrival time.Time) (jobs []mapping.Job, path
 	if len(held) > 0 {
 		c.fx.Replies = append(c.fx.Replies, c.e.shard.ForgetLost)
 	}
-	unmapped := 0 // payloads that no decoder gets, although one that has left the mapping might have wanted them
-	for _, h := range held {
+	unmapped := 0              // payloads that no decoder gets, although one that has left the mapping might have wanted them
+	var waiting *decoding.Held // the last payload that keeps waiting for all of its decoders
+	for i, h := range held {
+		if waiting != nil && h.IsLike(waiting) {
+			continue
+		}
 		if !slices.Contains(paths, h.Path) {
 			paths = append(paths, h.Path)
 		}
@@ -169,6 +173,7 @@ func (c *decoderChoice) releaseHeld(arrival time.Time) (jobs []mapping.Job, path
 			}
 		}
 		if len(undecided) == len(decoders) {
+			waiting = &held[i]
 			continue
 		}
 		j, found, err := room.Release(device, h, &c.fx.Batch)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"dormouse/actors/decoding"
 	"dormouse/codec/format"
@@ -21,6 +22,7 @@ func TestChoiceOfDecoders(t *testing.T) {
 		vendors  = `{"decoder":"a","filter":"hw:A"},{"decoder":"rest","filter":"-hw:A"}`
 		onlyA    = `{"decoder":"a","filter":"hw:A"}`
 		dayLater = "later"
+		noSpace  = "full"  // stands for other devices whose payloads fill the space
 		unmap    = "unmap" // stands for the removal of the mapping
 		readsEnd = ""      // stands for the end of the server's Reads among the messages
 		empties  = `{"decoder":"a"},{"decoder":"all","decodeEmpty":true}`
@@ -44,19 +46,21 @@ func TestChoiceOfDecoders(t *testing.T) {
 		{name: "the model never comes", decoders: vendors, isUnread: true, messages: []string{payload("x"), readsEnd, payload("y")}, want: "/a:x /a:y rest:x rest:y", events: 1},
 		{name: "the firmware comes after the model", decoders: `{"decoder":"a","filter":"hw:A"},{"decoder":"new","filter":"fw:2"}`, isUnread: true,
 			messages: []string{payload("x"), named("A"), payload("y"), `{"n":"/3/0/3","vs":"2"}`}, want: "a:x a:y new:x new:y", events: 2},
-		{name: "more payloads than are held", decoders: vendors, isUnread: true, events: 1, lost: 1,
-			messages: []string{payload("x") + strings.Repeat(","+payload("y"), decoding.MaxHeld), named("A")}, want: "a:y" + strings.Repeat(" a:y", decoding.MaxHeld-1)},
+		{name: "many payloads before the model", decoders: vendors, isUnread: true, events: 1,
+			messages: []string{payload("x") + strings.Repeat(","+payload("y"), decoding.MaxDevice), named("A")}, want: "a:x" + strings.Repeat(" a:y", decoding.MaxDevice)},
 		{name: "an upload before the model", decoders: vendors, isUnread: true, want: "a:x a:y a:z", events: 1,
 			messages: []string{`{"n":"/3303/0/5701","vs":"x","t":-30},{"n":"/3303/0/5701","vs":"y","t":-20},{"n":"/3303/0/5701","vs":"z","t":-10}`, named("A")}},
 		{name: "another model comes later", decoders: vendors, isUnread: true, messages: []string{payload("x"), named("B")}, want: "rest:x", events: 1},
 		{name: "nobody reads the model", decoders: vendors, messages: []string{payload("x"), named("B")}, want: "rest:x", events: 1},
 		{name: "the model comes after the Reads", decoders: onlyA, isUnread: true, want: "a:x a:y a:z", events: 1,
 			messages: []string{payload("x"), readsEnd, payload("y"), payload("z"), named("A")}},
-		{name: "no model for a day", decoders: onlyA, messages: []string{payload("x"), dayLater, payload("y"), payload("z")}, events: 1},
-		{name: "no model for many payloads", decoders: onlyA, events: 1,
-			messages: []string{payload("x"), payload("x") + strings.Repeat(","+payload("y"), decoding.MaxHeld), payload("z")}},
-		{name: "the model comes after a day", decoders: onlyA, want: "a:z", events: 1, lost: 2,
+		{name: "no model for a day", decoders: onlyA, messages: []string{payload("x"), dayLater, payload("y"), payload("z")}, want: "/a:x /a:y /a:z", events: 1},
+		{name: "the model comes after many payloads", decoders: onlyA, events: 1, want: "a:x" + strings.Repeat(" a:y", decoding.MaxDevice+1),
+			messages: []string{payload("x"), payload("y") + strings.Repeat(","+payload("y"), decoding.MaxDevice), named("A")}},
+		{name: "the model comes after a day", decoders: onlyA, want: "a:x a:y a:z", events: 1,
 			messages: []string{payload("x"), dayLater, payload("y"), payload("z"), named("A"), named("A")}},
+		{name: "the model comes after the space has run out", decoders: onlyA, want: "a:z", events: 1, lost: 2,
+			messages: []string{payload("x"), noSpace, payload("y"), payload("z"), named("A"), named("A")}},
 		{name: "another model comes after a day", decoders: onlyA, messages: []string{payload("x"), dayLater, payload("y"), named("B")}, events: 1},
 		{name: "the mapping is removed meanwhile", decoders: onlyA, isUnread: true, messages: []string{payload("x"), payload("y"), unmap, named("A")}, events: 2, lost: 2},
 		{name: "the model changes", decoders: vendors, messages: []string{named("B"), payload("x"), named("A")}, want: "rest:x"},
@@ -80,7 +84,14 @@ func TestChoiceOfDecoders(t *testing.T) {
 				set = protocol.NewSet(&protocol.Uploads{Objects: []*model.Object{o}}, nil)
 				continue
 			case dayLater:
-				m.now = m.now.Add(decoding.MaxHeldFor)
+				m.now = m.now.Add(25 * time.Hour)
+				continue
+			case noSpace:
+				other := &decoding.Job{Device: 1, Value: make([]byte, decoding.MaxValue)}
+				for range decoding.MaxBytes / 2 / decoding.MaxValue {
+					_, err := m.e.shard.Decoding().Hold(m.now, "", []string{"a"}, other, new(wire.Batch))
+					m.expectNoError(err)
+				}
 				continue
 			}
 			stored, err := ParseRegistration(m.e.reg().AppendAt(format.Fifth, nil))

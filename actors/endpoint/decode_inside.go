@@ -12,7 +12,6 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
-	"dormouse/codec/protocol"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
@@ -25,26 +24,6 @@ import (
 
 func (e *Endpoint) decodesInside(decoder string) bool {
 	return decoder != "" && e.shard.Env.DecodesInside != nil && e.shard.Env.DecodesInside(e.common().Tenant, decoder)
-}
-
-// decodersAreBehind reports whether the queue of the in-process decoders is full. While it is full, the server does not
-// acknowledge messages that need such a decoder.
-func (e *Endpoint) decodersAreBehind() bool {
-	return e.shard.room != nil && e.shard.room.IsFullInside(e.common().Tenant, e.id.Object())
-}
-
-// hasPayload reports whether any resource at or below the path p is configured to use an in-process decoder. It always
-// returns true for the root path.
-func (e *Endpoint) hasPayload(p lwm2m.Path) bool {
-	object := e.protocols().Protocol(p.Object(), e.versionOf(p.Object()))
-	for i := 0; object != nil && i < len(object.Object.Resources); i++ {
-		r := object.Resource(object.Object.Resources[i].ID)
-		if r.Mapping != nil && (p.Len() < 3 || p.Resource() == r.ID) &&
-			slices.ContainsFunc(r.Mapping.Actions, func(a protocol.Action) bool { return e.decodesInside(a.Decoder) }) {
-			return true
-		}
-	}
-	return p.IsRoot()
 }
 
 // DecodedInside is the event that delivers the result of an in-process decoder, such as a script, for one queued

@@ -57,6 +57,19 @@ func (m *meter) decodeOldest(times []int64, value int) {
 	}
 }
 
+func TestAcknowledgedPayloadsAllWaitForTheirService(t *testing.T) {
+	m := newScriptedMeter(t)
+	m.env.DecodesInside = nil
+	const count = decoding.MaxDevice + 20
+	for _, want := range []string{"2.04", "5.03"} {
+		m.answers()
+		m.receive(m.post("dp", lwm2m.FormatSenMLCBOR, m.pack(count, m.now.Add(-time.Hour), time.Second)))
+		if got, jobs := m.answers(), len(m.store.classes[wire.ClassDecoding]); !strings.HasPrefix(got, want) || jobs != count {
+			t.Errorf("answers %q and %d jobs, want %q and %d", got, jobs, want, count)
+		}
+	}
+}
+
 func TestPayloadWithoutRoomIsNotAcknowledged(t *testing.T) {
 	m := newScriptedMeter(t)
 	_, observed := m.ask("observe /3303/0", m.pack(1, m.now, time.Second))

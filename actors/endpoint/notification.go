@@ -210,7 +210,7 @@ func (e *Endpoint) overtaken(now time.Time, d *Datagram, i int, fx *Effects) {
 // takesNotification reports whether there is room for its values. One without room is not
 // acknowledged: the device repeats it, or its next value comes.
 func (e *Endpoint) takesNotification(i int, m *coap.Message) bool {
-	if e.decodersAreBehind() && slices.ContainsFunc(e.reg().Observations[i].Paths, e.hasPayload) {
+	if e.decodersAreBehind() && slices.ContainsFunc(e.reg().Observations[i].Paths, e.needsFullQueue) {
 		return false
 	}
 	if e.at.Gateway != 0 && !e.uplink().AcceptsNotification(len(m.Payload)) {

@@ -116,7 +116,7 @@ func (e *Endpoint) admitValues(values []lwm2m.Node) (code coap.Code, reason stri
 			}
 		}
 	}
-	if e.decodersAreBehind() && slices.ContainsFunc(values, func(n lwm2m.Node) bool { return e.hasPayload(n.Path) }) {
+	if e.decodersAreBehind() && slices.ContainsFunc(values, func(n lwm2m.Node) bool { return e.needsFullQueue(n.Path) }) {
 		return coap.ServiceUnavailable, "too many payloads are waiting to be decoded"
 	}
 	return 0, ""

@@ -31,7 +31,7 @@ func TestDroppedPayloadsAreNoted(t *testing.T) {
 	at, _ := door.Led(0)
 
 	var full wire.Batch
-	for i := range decoding.MaxTenant {
+	for i := range decoding.MaxWithDead {
 		p := decoding.Place{Queue: q, Dead: true, Due: time.UnixMilli(1), ID: ids.Operation(i)}
 		full.Put(wire.ClassDecoding, p.Key(), (&decoding.Job{Device: 1}).Append(nil))
 	}
@@ -61,7 +61,7 @@ func TestDroppedPayloadsAreNoted(t *testing.T) {
 		return true
 	})
 	want := []dropped.Note{
-		{Tenant: "acme", Cause: dropped.DecoderRemoved, Decoder: "tank", Work: dropped.Work{Payloads: 1, DeadLetters: decoding.MaxTenant - 100}},
+		{Tenant: "acme", Cause: dropped.DecoderRemoved, Decoder: "tank", Work: dropped.Work{Payloads: 1, DeadLetters: decoding.MaxWithDead - 100}},
 	}
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("the notes are %+v, %v; want %+v", got, err, want)
