@@ -105,10 +105,10 @@ func TestSubscriptionDeliversToAWebhook(t *testing.T) {
 		t.Errorf("the metrics do not count the dead letter: %v", all)
 	}
 
-	// The log does not reach back so far. The alarm of that gap is itself delivered.
+	// The log does not reach back so far.
 	check(t, api.RewindSubscription(ctx, "a", time.Now().Add(-time.Hour)))
 	check(t, api.ResumeSubscription(ctx, "a"))
-	hook.await(t, "dormouse.gap", "The subscription a has missed changes")
+	hook.await(t, "dormouse.gap")
 	check(t, api.DeleteSubscription(ctx, "a"))
 }
 

@@ -18,7 +18,7 @@ type ChangeLog struct {
 	Size Size
 }
 
-var defaultChanges = ChangeLog{KeepRead: time.Hour, KeepUnread: 72 * time.Hour, Size: 10 << 30}
+var defaultChanges = ChangeLog{KeepRead: time.Hour, KeepUnread: 365 * 24 * time.Hour, Size: 10 << 30}
 
 func (c *ChangeLog) checkSize() string {
 	if c.Size < 1<<20 {

@@ -24,7 +24,7 @@ type (
 // Retention limits how long and how much data the change logs keep. A zero field selects its default.
 type Retention struct {
 	Read   time.Duration // how long to keep a row that all readers have read; default 1 hour
-	Unread time.Duration // how long to keep any other row; default 72 hours
+	Unread time.Duration // how long to keep any other row; default 365 days
 	Bytes  int64         // total size of the cluster's logs, excluding replicas; default 10 GiB
 }
 
@@ -75,7 +75,7 @@ type shardFigures struct {
 func New(o Options) *Log {
 	r := &o.Retention
 	r.Read = cmp.Or(r.Read, time.Hour)
-	r.Unread = cmp.Or(r.Unread, 72*time.Hour)
+	r.Unread = cmp.Or(r.Unread, 365*24*time.Hour)
 	r.Bytes = cmp.Or(r.Bytes, 10<<30)
 	l := &Log{core: &core{Options: o, env: o.Door.Env, shards: make([]shardFigures, o.Door.Env.Shards), seed: maphash.MakeSeed()}}
 	l.commits.init(l.env.Shards)

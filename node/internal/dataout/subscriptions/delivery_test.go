@@ -32,7 +32,7 @@ func TestDeliversItsKindsOfItsTenantAtOnce(t *testing.T) {
 		w.Commit("", 0, changelog.Alarms, "b-foreign")
 		w.want(0, "all", "early a1 b1 a2 b2")
 		w.want(0, "some", "b1 b2")
-		if s := w.status("some"); s.State != subscriptions.Active || s.Delivered != 2 || s.Lag != 0 || s.HoursLeft != 72 {
+		if s := w.status("some"); s.State != subscriptions.Active || s.Delivered != 2 || s.Lag != 0 || s.HoursLeft != 365*24 {
 			t.Errorf("%+v", s)
 		}
 		w.alarms(1, numbered("m", 30))

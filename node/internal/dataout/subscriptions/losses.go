@@ -79,6 +79,9 @@ func lossesKey(r feed.Reader) []byte { return append(r.Key(), 0) }
 // it is read repeatedly or grows. The argument generation is the generation of the subscription's log reader,
 // which increases with each rewind.
 func (l *losses) add(generation uint64, gap span) {
+	if generation > 1 && gap.Reason == changelog.NotLogged.String() { // it was rewound to before it wanted these changes
+		return
+	}
 	if generation != l.generation || !gap.isSameGap(l.last) {
 		l.gaps++
 		l.generation = generation
@@ -88,6 +91,10 @@ func (l *losses) add(generation uint64, gap span) {
 		l.last, l.unraised = grown, l.unraised.join(gap)
 	}
 }
+
+// rewound is the reason of the span between the time to which a subscription is rewound and the start of the log. The
+// changes of that span cannot be repeated, but the subscription has not missed them.
+const rewound = "rewound"
 
 func (l losses) append(dst []byte) []byte {
 	dst = binary.AppendUvarint(binary.AppendUvarint(append(dst, recordVersion), l.gaps), l.generation)
@@ -188,12 +195,31 @@ func (s *shared) reportGap(ctx context.Context, d *definition, shard ids.Shard, 
 	return countGapMethod.Do(ctx, &Service{s, d.tenant}, gapArgs{readerArgs{inShard{shard}, d.Record.ID}, generation, gap})
 }
 
-func (s *Service) findGap(ctx context.Context, at owner.Here, a *readerArgs) error {
-	p, found, err := s.findPlace(at.Shard(), s.readerOf(a))
+type findGapArgs struct {
+	readerArgs
+	RewindTo uint64 `json:"rewindTo,string,omitempty"` // the row number to which the reader is about to be moved
+}
+
+// findGap records the gap behind a reader's cursor. It also notes the gap that a rewind will put there as known, so that it
+// does not count as a loss.
+func (s *Service) findGap(ctx context.Context, at owner.Here, a *findGapArgs) error {
+	p, found, err := s.findPlace(at.Shard(), s.readerOf(&a.readerArgs))
 	if err != nil || !found {
 		return err
 	}
-	return s.countNextGap(ctx, at, p)
+	err = s.countNextGap(ctx, at, p)
+	if err != nil || a.RewindTo == 0 {
+		return err
+	}
+	gap, err := s.o.Log.GapBehind(at, s.tenant, changelog.Cursor{Number: a.RewindTo - 1}, p.Kinds)
+	if err != nil || gap == nil || gap.Cursor.Number < a.RewindTo {
+		return err
+	}
+	return s.changeLosses(ctx, at, p.Reader, func(l *losses, p feed.Place) {
+		l.generation = p.Generation + 1
+		l.last = spanOf(gap)
+		l.last.Reason = rewound
+	})
 }
 
 // countNextGap checks whether the change log has dropped changes that the reader at p has not read yet,
@@ -208,8 +234,11 @@ func (s *shared) countNextGap(ctx context.Context, at owner.Here, p feed.Place) 
 
 // findGaps asks each shard's leader to record the changes that were dropped from the log before the
 // subscription could read them (see countNextGap). It skips shards that do not respond within stopPatience.
-func (s *Service) findGaps(ctx context.Context, d *definition) {
+// The argument rewindTo is 0, or the row number to which the subscription is about to be rewound.
+func (s *Service) findGaps(ctx context.Context, d *definition, rewindTo uint64) {
 	ctx, cancel := context.WithTimeout(ctx, stopPatience)
 	defer cancel()
-	_ = s.eachShard(func(in inShard) error { return findGapMethod.Do(ctx, s.In(d.tenant), readerArgs{in, d.Record.ID}) })
+	_ = s.eachShard(func(in inShard) error {
+		return findGapMethod.Do(ctx, s.In(d.tenant), findGapArgs{readerArgs{in, d.Record.ID}, rewindTo})
+	})
 }

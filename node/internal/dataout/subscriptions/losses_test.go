@@ -2,7 +2,6 @@ package subscriptions_test
 
 import (
 	"context"
-	"strings"
 	"testing"
 	"time"
 
@@ -123,14 +122,25 @@ func TestBatchInFlightIsNoLoss(t *testing.T) {
 	})
 }
 
-func TestAlarmLeavesOutAnUnknownBeginning(t *testing.T) {
-	scenario(t, feed.Retention{}, func(w *world) {
-		w.add("a")
-		_, err := w.Rewind(w.ctx, ann, "a", time.Unix(0, 0))
-		w.check(err)
-		w.wait(time.Minute)
-		if alarms := w.Alarms(); len(alarms) != 1 || !strings.Contains(alarms[0].Text, "missed changes up to 2000-") {
-			t.Errorf("%+v", alarms)
-		}
-	})
+func TestRewindToBeforeTheLogIsNoLoss(t *testing.T) {
+	for _, age := range []time.Duration{time.Second, 10 * time.Minute} { // the log is new, or was trimmed
+		scenario(t, shortLog, func(w *world) {
+			w.add("a")
+			w.alarms(0, "first")
+			w.alarms(0, "second")
+			w.wait(age)
+			w.update("a", change{Paused: new(true)})
+			for _, to := range []time.Time{time.Unix(0, 0), time.Now().Add(-time.Hour)} {
+				_, err := w.Rewind(w.ctx, ann, "a", to)
+				w.check(err)
+			}
+			for range 2 {
+				w.wait(70 * time.Second)
+				if status := w.status("a"); status.Gaps != 0 || len(w.Alarms()) != 0 {
+					t.Errorf("after %s: %+v, %+v", age, status, w.Alarms())
+				}
+				w.update("a", change{Paused: new(false)})
+			}
+		})
+	}
 }

@@ -198,7 +198,7 @@ func (s *Service) Rewind(ctx context.Context, by *access.Principal, name string,
 	if to.After(time.Now().Add(clockSlack)) || to.Unix() < 0 {
 		return Subscription{}, backend.RefuseField(backend.ErrUnprocessable, "time", "must not be before 1970 or in the future.")
 	}
-	s.findGaps(ctx, &d) // after the move, these gaps could not be detected
+	s.findGaps(ctx, &d, max(changelog.NumberAt(to), 1)) // after the move, these gaps could not be detected
 	// Continue even if Seek fails: the shards that did move must restart their delivery, whether or not
 	// the others moved.
 	seekErr := s.o.Log.Seek(ctx, d.reader(), to)

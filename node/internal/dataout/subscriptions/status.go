@@ -117,7 +117,7 @@ func (s *shared) measureProgress(at owner.Here, p feed.Place) (status shardStatu
 	}
 	status.Delivered = c.tally.delivered
 	status.Gaps = lost.gaps
-	status.Dropped = gap.Reason == changelog.Trimmed.String()
+	status.Dropped = gap.Reason == changelog.Trimmed.String() && lost.last.Reason != rewound
 	oldest, err := s.o.Log.OldestUnread(at, p.Reader.Tenant, c.cursor, p.Kinds)
 	if oldest.IsZero() {
 		status.Failing = false // the failed messages may be in a shard that another node has taken over

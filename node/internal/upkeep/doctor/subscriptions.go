@@ -115,5 +115,5 @@ func (s *Subscription) describeProblem() (severity backend.Severity, code, sente
 		loss = " That change has already been deleted from the change log."
 	}
 	return fault, "subscription_losing", sentence + loss,
-		cure + " To gain time, raise --changes-size and --changes-keep-unread on all nodes."
+		cure + " To gain time, raise --changes-size on all nodes, and --changes-keep-unread if you have set it."
 }
