@@ -29,7 +29,6 @@ import (
 	tenantoptions "dormouse/node/options"
 	"dormouse/node/profiles"
 	"dormouse/node/protocols/protocolstest"
-	"dormouse/node/retention"
 	"dormouse/node/telemetry/telemetrytest"
 )
 
@@ -95,7 +94,7 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 	room := new(storage)
 	defer func() { room.full = page == whenFull }()
 	w = newWorld(t, func(o *admin.Options) {
-		o.Access, o.Cluster, o.Metrics, o.Retention = all, calm{}, http.NotFoundHandler(), retention.New(all.System())
+		o.Access, o.Cluster, o.Metrics, o.Retention = all, calm{}, http.NotFoundHandler(), newRetention(all.System())
 		o.Defaults = defaults.Store{Group: all.System()}
 		for _, f := range features {
 			o.Routes = append(o.Routes, f.serve(t, all.System()))

@@ -53,6 +53,7 @@ var (
 	effectsSchema = schemaOf[configcheck.Effects]("Effects", notes{
 		"effects.lost":     "The number of devices that the item stops covering.",
 		"effects.dataLoss": "Describes the data that the change would delete.",
+		"effects.counts":   "The estimated number of measurements, events, alarms and operations that would expire.",
 	})
 )
 
@@ -105,7 +106,14 @@ func (s *site) removeAndWarn(w http.ResponseWriter, r *http.Request, id ids.Obje
 }
 
 // regroupAndWarn calls change, which carries out a plan for groups, and adds a Warning header for each item that loses devices.
+// If data would be lost, the plan needs a confirmation.
 func (s *site) regroupAndWarn(w http.ResponseWriter, r *http.Request, plan configcheck.Plan, change func() error) error {
+	if s.coverage != nil {
+		err := s.coverage.Confirm(r.Context(), callerOf(r), plan)
+		if err != nil {
+			return err
+		}
+	}
 	if r.Header.Get(configcheck.PreviewedHeader) != "" || !s.watchFor(r).MayLoseBy(plan) {
 		return change()
 	}
@@ -128,7 +136,7 @@ func linkPlan(parent ids.Object, relation platform.Relation, removes bool, child
 	return plan
 }
 
-// moveAndWarn moves a device to another tenant, and warns about the items that lose it and about a shorter retention.
+// moveAndWarn moves a device to another tenant, and warns about the items that lose it.
 func (s *site) moveAndWarn(w http.ResponseWriter, r *http.Request, id ids.Object, to string) error {
 	move := func() error { return s.in(r).MoveDevice(r.Context(), id, to) }
 	if s.coverage == nil {
@@ -147,13 +155,4 @@ func addWarningHeaders(w http.ResponseWriter, warnings []string) {
 	for _, warning := range warnings {
 		w.Header().Add("Warning", "299 - "+strconv.Quote(warning))
 	}
-}
-
-// reviewRetention warns about the data that is deleted because a retention rule no longer keeps it. The argument old is
-// nil for a new rule, and edited is nil for a removal.
-func (s *site) reviewRetention(r *http.Request, old, edited *platform.RetentionRule) []string {
-	if s.coverage == nil || old == nil {
-		return nil
-	}
-	return s.coverage.ReviewRetention(callerOf(r), *old, edited)
 }

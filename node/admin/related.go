@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
+	"dormouse/node/internal/configcheck"
 )
 
 // relationRoutes are those of children, and of parents, which are read alone.
@@ -126,7 +127,7 @@ func (s *site) addAllOrNone(r *http.Request, parent ids.Object, relation platfor
 			if !isNew[added] {
 				continue
 			}
-			if failed := b.RemoveChild(ctx, parent, relation, added); failed != nil && !errors.Is(failed, backend.ErrNotFound) {
+			if failed := b.RemoveChild(backend.WithConfirmed(ctx, configcheck.ExpireData), parent, relation, added); failed != nil && !errors.Is(failed, backend.ErrNotFound) {
 				return backend.Refuse(backend.ErrUnknown, "Only some of the child objects were added before an error occurred, and those additions could not all be "+
 					"undone. List the children of the managed object to see which were added.")
 			}

@@ -93,11 +93,7 @@ func (s *site) getRetention(_ http.ResponseWriter, r *http.Request) (answer, err
 }
 
 func (s *site) getRetentionDefaults(http.ResponseWriter, *http.Request) (answer, error) {
-	source, ok := s.retention.(backend.RetentionDefaults)
-	if !ok {
-		return answer{}, backend.Refuse(backend.ErrNotFound, "This server does not report its default retention periods.")
-	}
-	defaults, err := source.Defaults()
+	defaults, err := s.retention.Defaults()
 	return jsonAnswer("", defaults, err)
 }
 
@@ -131,11 +127,9 @@ func (s *site) putRetention(w http.ResponseWriter, r *http.Request, old *platfor
 	if source, err := ids.ParseObject(rule.Source); rule.Source != "*" && (err != nil || source == 0) {
 		return a, "", backend.Refuse(backend.ErrUnprocessable, "The field \"source\" must be the ID of a managed object, or *.")
 	}
-	warnings := s.reviewRetention(r, old, &rule)
 	if rule, err = s.retention.PutRule(r.Context(), callerOf(r), rule); err != nil {
 		return a, "", err
 	}
-	addWarningHeaders(w, warnings)
 	warnIfSourceMissing(r.Context(), s.in(r), &rule)
 	if members, _ := platform.ParseFragments(body); string(members.Get("editable")) == "false" { // the body was parsed successfully above
 		rule.Warning = strings.TrimSpace(rule.Warning + " The field editable has no effect, because every retention rule can be changed.")
@@ -143,15 +137,6 @@ func (s *site) putRetention(w http.ResponseWriter, r *http.Request, old *platfor
 	return retentionAnswer(r, http.StatusOK, &rule), rule.ID, nil
 }
 
-func (s *site) deleteRetention(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var warnings []string
-	old, err := s.retention.Rule(callerOf(r), r.PathValue("id"))
-	if err == nil { // otherwise this node's replica may be behind, and the leader decides
-		warnings = s.reviewRetention(r, &old, nil)
-	}
-	err = s.retention.RemoveRule(r.Context(), callerOf(r), r.PathValue("id"))
-	if err == nil {
-		addWarningHeaders(w, warnings)
-	}
-	return answer{}, err
+func (s *site) deleteRetention(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	return answer{}, s.retention.RemoveRule(r.Context(), callerOf(r), r.PathValue("id"))
 }

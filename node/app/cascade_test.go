@@ -33,7 +33,7 @@ func TestHalfMovedGatewayIsNeitherDeletedNorReleased(t *testing.T) {
 	as := func(tenant string) caller { return caller{t, s.api.As(tenant+"/"+boss, apptest.AdminPassword)} }
 	as(seller).awaitDevice("hall/s0")
 	as(seller).awaitDevice("hall/s1")
-	s.ask(seller, 422, "POST", platform.DevicesPath+"/"+s.id+"/move", `{"tenant":"`+buyer+`"}`)
+	s.ask(seller, 422, "POST", platform.DevicesPath+"/"+s.id+"/move", `{"tenant":"`+buyer+`"}`, platform.ConfirmHeader, "discard-payloads")
 
 	s.ask(seller, 409, "DELETE", platform.ObjectsPath+"/"+s.id+"?forceCascade=true", "")
 	s.ask(seller, 409, "POST", platform.DevicesPath+"/hall/release", "")

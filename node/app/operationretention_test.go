@@ -47,7 +47,8 @@ func TestNewClusterKeepsOperationsFor400Days(t *testing.T) {
 	n.runCommand(t, "retention", "add", "*", "2")
 	n.storeOldOperations(t, 401, 399, 10)
 	n.expireOperationsDownTo(t, 2)
-	id := strings.Fields(n.runCommand(t, "retention", "add", "operation", "30"))[3]
+	wantExpiry(t, n, "POST", platform.RetentionPath, `{"dataType":"OPERATION","maximumAge":30}`, "1 operation from")
+	id := strings.Fields(n.runCommand(t, "retention", "add", "operation", "30", "--confirm", "expire-data"))[3]
 	n.expireOperationsDownTo(t, 1)
 	before := n.runCommand(t, "retention", "list")
 	n.runCommand(t, "retention", "remove", id)
@@ -76,7 +77,7 @@ func TestUpgradedClusterKeepsOperationsUntilThereIsARule(t *testing.T) {
 		t.Error(text)
 	}
 	wantSuggestion(true)
-	n.runCommand(t, "retention", "add", "OPERATION", "405")
+	n.runCommand(t, "retention", "add", "OPERATION", "405", "--confirm", "expire-data")
 	wantSuggestion(false)
 	n.expireOperationsDownTo(t, 1)
 }

@@ -129,7 +129,7 @@ func (s *sale) wantRefusals(tenant string, want bool) {
 }
 
 func (s *sale) move(from, to string) {
-	s.ask(from, 200, "POST", platform.DevicesPath+"/"+s.id+"/move", `{"tenant":"`+to+`"}`)
+	s.ask(from, 200, "POST", platform.DevicesPath+"/"+s.id+"/move", `{"tenant":"`+to+`"}`, platform.ConfirmHeader, "discard-payloads")
 }
 
 func (s *sale) cleanUp() { s.ask(seller, 204, "POST", platform.DevicesPath+"/meter/release", "") }
@@ -281,7 +281,7 @@ func TestMoveThatIsInterrupted(t *testing.T) {
 		t.Fatalf("the first step has brought %v", got)
 	}
 	s.measure(buyer, 100)
-	s.create(seller, "/retention/retentions", `{"maximumAge":1}`) // too late for this device
+	s.ask(seller, 201, "POST", "/retention/retentions", `{"maximumAge":1}`, platform.ConfirmHeader, "expire-data") // too late for this device
 	check(t, s.ExpireData(t.Context()))
 	check(t, s.Stop())
 	s.node = start(t, settings(s.dir), app.Options{})

@@ -226,7 +226,7 @@ func (s *pendingScene) restore() {
 func (s *pendingScene) moveAll() {
 	for _, w := range s.work {
 		if !w.staysInTenant {
-			s.as(seller).post(platform.DevicesPath+"/"+w.id+"/move", `{"tenant":%q}`, buyer)
+			s.as(seller).do("POST", platform.DevicesPath+"/"+w.id+"/move", `{"tenant":"`+buyer+`"}`, platform.ConfirmHeader, "discard-payloads")
 			w.tenant, w.dropped = buyer, w.onMove
 		}
 	}
@@ -244,7 +244,7 @@ func (s *pendingScene) recreateAll() {
 
 func (s *pendingScene) removeDefinitions() {
 	for _, definition := range s.definitions {
-		s.as(seller).do(http.MethodDelete, definition, "")
+		s.as(seller).do(http.MethodDelete, definition, "", platform.ConfirmHeader, "discard-payloads")
 	}
 }
 

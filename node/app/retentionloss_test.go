@@ -1,39 +1,131 @@
 package app_test
 
 import (
-	"encoding/json"
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"dormouse/codec/platform"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/cli"
 )
 
-func TestRetentionRuleThatStopsKeepingDataSaysSo(t *testing.T) {
+// wantExpiry makes a request that must be rejected because it would let data expire.
+func wantExpiry(t *testing.T, n node, method, path, body, want string, header ...string) {
+	t.Helper()
+	text := string(must[apptest.Reply](t)(n.api.Expect(http.StatusConflict, method, path, body, header...)).Body)
+	if !strings.Contains(text, `"code":"expire-data"`) || !strings.Contains(text, want) {
+		t.Errorf("%s %s: %s lacks the code or %q", method, path, text, want)
+	}
+}
+
+// utility is a tenant whose meter has readings from 500 days ago, which only a retention rule keeps.
+type utility struct{ *sale }
+
+func newUtility(t *testing.T) *utility {
+	s := &sale{T: t, node: start(t, settings(t.TempDir()), app.Options{}), measured: time.Now().AddDate(0, 0, -500)}
+	s.addTenant(seller)
+	s.id = s.create(seller, platform.ObjectsPath, `{"name":"meter"}`)
+	return &utility{sale: s}
+}
+
+func (u *utility) wantExpiry(method, path, body string) {
+	u.Helper()
+	wantExpiry(u.T, u.node, method, path, body, "3 measurements from between "+u.measured.UTC().Format("2006"), "X-Dormouse-Tenant", seller)
+}
+
+func (u *utility) confirm(status int, method, path, body string) {
+	u.Helper()
+	must[apptest.Reply](u.T)(u.api.Expect(status, method, path, body, "X-Dormouse-Tenant", seller, platform.ConfirmHeader, "expire-data"))
+}
+
+func (u *utility) wantReadings(n int64) {
+	u.Helper()
+	check(u.T, u.ExpireData(u.Context()))
+	u.wantCounts(seller, "&source="+u.id, [3]int64{n, 0, 0})
+}
+
+func TestChangeOfRulesThatExpiresDataNeedsConfirmation(t *testing.T) {
 	t.Parallel()
-	n := start(t, settings(t.TempDir()), app.Options{})
-	const loss = "some events are kept for 400 instead of 3650 days"
-	add := func() string {
-		var rule struct{ ID string }
-		check(t, json.Unmarshal(caller{t, n.api}.do("POST", platform.RetentionPath, `{"dataType":"*","maximumAge":3650}`), &rule))
-		return rule.ID
+	u := newUtility(t)
+	rule := platform.RetentionPath + "/" + u.create(seller, platform.RetentionPath, `{"dataType":"MEASUREMENT","maximumAge":1825}`)
+	u.measure(seller, 3)
+	u.wantExpiry("DELETE", rule, "")
+	u.wantExpiry("PUT", rule, `{"maximumAge":499}`)
+	u.wantExpiry("PUT", rule, `{"type":"other"}`)
+	u.wantExpiry("POST", platform.RetentionPath, `{"dataType":"MEASUREMENT","maximumAge":60,"source":"`+u.id+`"}`)
+
+	u.create(seller, platform.RetentionPath, `{"maximumAge":60}`)
+	u.create(seller, platform.RetentionPath, `{"maximumAge":3,"source":"`+u.id+`"}`)
+	u.create(seller, platform.RetentionPath, `{"dataType":"MEASUREMENT","type":"other","maximumAge":1}`)
+	u.ask(seller, 200, "PUT", rule, `{"maximumAge":600}`)
+	u.wantReadings(3)
+
+	u.confirm(204, "DELETE", rule, "")
+	u.wantReadings(0)
+}
+
+func TestRuleForAGroupKeepsTheDataOfItsDevices(t *testing.T) {
+	t.Parallel()
+	u := newUtility(t)
+	children := func(group string) string { return platform.ObjectsPath + "/" + group + "/childAssets" }
+	reference := func(id string) string { return fmt.Sprintf(`{"managedObject":{"id":%q}}`, id) }
+	group := map[string]string{}
+	for _, name := range []string{"north", "street", "trial"} {
+		group[name] = u.create(seller, platform.ObjectsPath, fmt.Sprintf(`{"name":%q,"c8y_IsDeviceGroup":{}}`, name))
 	}
-	first := add()
-	second := add()
-	for _, step := range []struct {
-		id       string
-		wantLoss bool
-	}{{first, false}, {second, true}} {
-		_, told := typed(t, n)(cli.Done, "", "retention", "remove", step.id)
-		if strings.Contains(told, loss) != step.wantLoss {
-			t.Errorf("removing the rule %s: %s", step.id, told)
-		}
+	u.ask(seller, 201, "POST", children(group["north"]), reference(group["street"]))
+	u.ask(seller, 201, "POST", children(group["street"]), reference(u.id))
+	u.create(seller, platform.RetentionPath, `{"maximumAge":3650,"source":"`+group["north"]+`"}`)
+	u.create(seller, platform.RetentionPath, `{"maximumAge":7,"source":"`+group["trial"]+`"}`)
+	u.ask(seller, 422, "POST", platform.RetentionPath, `{"dataType":"OPERATION","maximumAge":7,"source":"`+group["trial"]+`"}`)
+	u.measure(seller, 3)
+
+	u.wantExpiry("DELETE", children(group["street"])+"/"+u.id, "")
+	u.wantExpiry("DELETE", children(group["north"])+"/"+group["street"], "")
+	u.wantExpiry("DELETE", platform.ObjectsPath+"/"+group["north"]+"?cascade=false", "")
+	u.wantExpiry("DELETE", platform.ObjectsPath+"/"+group["street"]+"?cascade=false", "")
+	u.wantReadings(3)
+
+	u.ask(seller, 201, "POST", children(group["north"]), reference(u.id))
+	u.ask(seller, 204, "DELETE", children(group["street"])+"/"+u.id, "")
+	u.create(seller, platform.RetentionPath, `{"maximumAge":800}`)
+	u.ask(seller, 204, "DELETE", children(group["north"])+"/"+u.id, "")
+	u.wantExpiry("POST", children(group["trial"]), reference(u.id))
+	u.wantReadings(3)
+
+	u.confirm(201, "POST", children(group["trial"]), reference(u.id))
+	u.wantReadings(0)
+}
+
+func TestMoveThatExpiresDataNeedsConfirmation(t *testing.T) {
+	t.Parallel()
+	s := newSale(t)
+	s.create(seller, platform.RetentionPath, `{"maximumAge":1825}`)
+	s.measured = time.Now().AddDate(0, 0, -500)
+	s.measure(seller, 3)
+	path := platform.DevicesPath + "/" + s.id + "/move"
+	body := `{"tenant":"` + buyer + `"}`
+	wantExpiry(t, s.node, "POST", path, body, "3 measurements", platform.ConfirmHeader, "discard-payloads")
+	if text := s.ask(seller, 409, "POST", path, body, platform.ConfirmHeader, "expire-data"); !strings.Contains(text, `"counts":{"payloads":1}`) {
+		t.Errorf("the payload that waits for its decoder is not mentioned: %s", text)
 	}
-	narrowed := must[apptest.Reply](t)(n.api.Expect(http.StatusOK, "PUT", platform.RetentionPath+"/"+add(), `{"type":"water"}`))
-	if !strings.Contains(narrowed.Header.Get("Warning"), loss) {
-		t.Errorf("narrowing a rule: %v", narrowed.Header)
+	s.create(buyer, platform.RetentionPath, `{"maximumAge":600}`)
+	s.move(seller, buyer)
+	if got := s.counts(buyer, "&source="+s.id); got[0] < 3 {
+		t.Errorf("the buyer has %v", got)
 	}
+}
+
+func TestRemovingADecoderWithPayloadsNeedsConfirmation(t *testing.T) {
+	t.Parallel()
+	s := newSale(t)
+	const decoder = "/service/lwm2m-agent/decoders/far"
+	s.ask(seller, 204, "DELETE", "/service/lwm2m-agent/deviceProtocols/3/resources/9", "")
+	if text := s.ask(seller, 409, "DELETE", decoder, ""); !strings.Contains(text, `"code":"discard-payloads"`) {
+		t.Error(text)
+	}
+	s.ask(seller, 204, "DELETE", decoder, "", platform.ConfirmHeader, "discard-payloads")
 }

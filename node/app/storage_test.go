@@ -87,7 +87,7 @@ func TestQuotaOfStoredBytes(t *testing.T) {
 
 	ask(1, 200, "PUT", platform.ObjectsPath+"/"+id, `{"notes":"`+strings.Repeat("x", 10_000)+`"}`)
 	fill(platform.EventsPath, event)
-	ask(0, 201, "POST", platform.RetentionPath, `{"maximumAge":1}`)
+	caller{t, p.nodes[0].api.As(acme, apptest.AdminPassword)}.do("POST", platform.RetentionPath, `{"maximumAge":1}`, platform.ConfirmHeader, "expire-data")
 	until(storage, `"full":false`)
 
 	ask(1, 201, "POST", platform.EventsPath, strings.Replace(event, old, time.Now().Format(time.RFC3339), 1))

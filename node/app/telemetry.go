@@ -21,16 +21,23 @@ func (a *App) newTelemetry() *telemetry.Service {
 		kept := ages.Kept(tenant, a.env.MaintenanceTime(time.Now()))
 		return time.UnixMilli(kept.Oldest(telemetry.AllData))
 	}
-	a.env.Ages = func(tenant string, device ids.Object) endpoint.Ages {
-		kept := ages.Kept(tenant, a.env.MaintenanceTime(time.Now()))
-		return kept.Ages(device)
-	}
-	return telemetry.New(telemetry.Options{
+	service := telemetry.New(telemetry.Options{
 		Door: a.door, Env: a.env, State: a.allShards(), Sources: a.fleet, Files: a.fleet,
 		Lives:    func(tenant string) backend.Events { return a.fleet.In(tenant) },
 		Kept:     ages.Kept,
 		Snapshot: func() (telemetry.Snapshot, error) { return a.store.Moment() },
 	})
+	a.env.Ages = func(tenant string, device ids.Object) endpoint.Ages { return service.In(tenant).Ages(device) }
+	ages.Stores = retention.Stores{
+		Env: a.env, State: a.allShards(), TenantOf: a.fleet.TenantNameOf,
+		Telemetry: func(tenant string) *telemetry.Service { return service.In(actors.Stored(tenant)) },
+		IsGroup: func(tenant string, id ids.Object) (bool, error) {
+			_, found, err := a.fleet.In(actors.Stored(tenant)).NameOfGroup(id)
+			return found, err
+		},
+	}
+	a.fleet.ProtectData(ages.CheckMembership)
+	return service
 }
 
 // reported returns the store of one tenant's measurements, events and alarms.

@@ -13,12 +13,10 @@ type Retention interface {
 	// Rules returns all retention rules in the order of their creation.
 	Rules(by *access.Principal) ([]platform.RetentionRule, error)
 	Rule(by *access.Principal, id string) (platform.RetentionRule, error)
-	// PutRule updates the rule with the ID of r, or creates a rule if r has no ID.
+	// PutRule updates the rule with the ID of r, or creates a rule if r has no ID. Like RemoveRule, it requires a
+	// confirmation if stored data would expire.
 	PutRule(ctx context.Context, by *access.Principal, r platform.RetentionRule) (platform.RetentionRule, error)
 	RemoveRule(ctx context.Context, by *access.Principal, id string) error
-}
-
-// RetentionDefaults is implemented by a Retention that can tell how long data is kept if no rule matches.
-type RetentionDefaults interface {
+	// Defaults tells how long data is kept if no rule matches.
 	Defaults() (platform.RetentionDefaults, error)
 }

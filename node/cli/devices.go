@@ -56,7 +56,7 @@ To read a certificate or key from a file, write @FILE as the value, for example 
 			{Use: "move DEVICE TENANT", Short: "move a device to another tenant", Run: p.moveDevice, Ignores: "json format update keys",
 				Long: "The device's measurements, events and alarms move with it. Its queued operations fail, and it is removed from " +
 					"its groups. If the device is a gateway, its end devices are moved too. The retention rules of the new tenant " +
-					"then apply to its history, so check them first."},
+					"then apply to its history. If they let some of it expire, the move needs a confirmation."},
 			{Use: "suspend DEVICE", Short: "block a device from connecting, but keep its data", Run: func() error { return p.suspendDevice(true) }, Ignores: harmless + " psk keys state=suspended"},
 			{Use: "resume DEVICE", Short: "allow a suspended device to connect again", Run: func() error { return p.suspendDevice(false) }, Ignores: "json format update keys state"},
 			{Use: "remove DEVICE", Short: "delete a device with its keys, measurements, events, alarms and operations", Run: p.removeDevice, Ignores: harmless,

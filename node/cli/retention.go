@@ -18,14 +18,15 @@ func declareRetention(inv *invocation) command {
 	return command{
 		Use: "retention", Short: "set how long data and finished operations are kept", Topic: cmdtree.Devices,
 		Long: "DATA is MEASUREMENT, EVENT, ALARM, OPERATION, or * for the first three of these. If several rules match the same data, " +
-			"the shortest period applies. Older data is deleted, and this cannot be undone.",
+			"a rule with additional conditions overrides a more general one, and otherwise the longest period applies. " +
+			"A change that lets stored data expire needs a confirmation, and cannot be undone.",
 		Verbs: []command{
 			{Use: "list", Short: "list the retention rules", Run: inv.listRetentionRules},
 			{Use: "defaults", Short: "show how long data is kept if no rule matches", Run: inv.showRetentionDefaults},
-			{Use: "add DATA DAYS", Short: "add a rule, and delete older data", Run: func() error { return inv.addRetentionRule(&only) }, Flags: func(f *flagSet) {
+			{Use: "add DATA DAYS", Short: "add a rule", Run: func() error { return inv.addRetentionRule(&only) }, Flags: func(f *flagSet) {
 				f.StringVar(&only.Type, "type", "*", "apply the rule only to data of this `type`")
 				f.StringVar(&only.Fragment, "fragment", "*", "apply the rule only to data that has a fragment with this `name`")
-				f.StringVar(&only.Source, "source", "*", "apply the rule only to the device with this `ID`")
+				f.StringVar(&only.Source, "source", "*", "apply the rule only to the device, or the devices of the group, with this `ID`")
 			}},
 			{Use: "remove ID", Short: "remove a rule", Run: inv.removeRetentionRule},
 		},

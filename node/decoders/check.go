@@ -81,3 +81,17 @@ func (s *Service) CheckRemoval(ctx context.Context, by *access.Principal, name s
 	r.DataLoss = describeShorterKeep(&old.Record, &successor.Record)
 	return r, err
 }
+
+// confirmRemoval returns an error if the removal of a decoder would discard payloads, and the sender of the request has not
+// confirmed that. An inherited decoder of the same name takes the payloads over.
+func (s *Service) confirmRemoval(ctx context.Context, tenant, name string) error {
+	_, isInherited, err := kind.Get(s.o.Group, access.Management, name)
+	if err != nil || isInherited && tenant != access.Management || backend.IsConfirmed(ctx, configcheck.DiscardPayloads) {
+		return err
+	}
+	shown, err := s.Decoder(ctx, tenant, name)
+	if err != nil {
+		return err
+	}
+	return backend.RequireConfirmation(ctx, configcheck.Discarding(*shown.Waiting+*shown.Dead, "the decoder "+name)...)
+}

@@ -315,6 +315,9 @@ func (s *Service) RemoveDecoder(ctx context.Context, by *access.Principal, name 
 	if err := s.checkUnused(by.Tenant, name); err != nil {
 		return err
 	}
+	if err := s.confirmRemoval(ctx, by.Tenant, name); err != nil {
+		return err
+	}
 	return kind.Remove(ctx, s.o.Group, by, name, 0)
 }
 

@@ -11,10 +11,12 @@ import (
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/actors/endpoint"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
+	"dormouse/node/internal/configcheck"
 	"dormouse/node/system"
 	"dormouse/node/telemetry"
 )
@@ -29,18 +31,31 @@ const (
 	ruleCacheTTL = 5 * time.Second
 )
 
-var kind = system.NewKind("retention rule", access.TenantAdmin, maxRules, (*platform.RetentionRule).Check)
+var kind = system.NewKind("retention rule", access.TenantAdmin, maxRules, func(r *rule) error { return r.Check() })
+
+// Stores gives access to the data that a change of retention can affect. Its functions take and return the names of
+// tenants, rather than their stored form.
+type Stores struct {
+	Env       *endpoint.Env
+	State     endpoint.State // reads any shard
+	Telemetry func(tenant string) *telemetry.Service
+	IsGroup   func(tenant string, id ids.Object) (bool, error)
+	TenantOf  func(ids.Object) (string, error) // returns "" if the object does not exist
+}
 
 // Service implements backend.Retention for all tenants. It is safe for concurrent use.
 type Service struct {
+	Stores Stores // must be set before a change is made or reviewed
+
 	group *system.Group
+	edits sync.Map // a *sync.Mutex for each tenant, because two edits that are harmless alone may not be together
 
 	mu    sync.Mutex // guards the field below
 	rules map[string]known
 }
 
 type known struct {
-	rules []platform.RetentionRule
+	rules []rule
 	read  time.Time
 }
 
@@ -52,16 +67,18 @@ func New(g *system.Group) *Service { return &Service{group: g, rules: map[string
 // Rules returns all retention rules of the caller's tenant in order of creation, with a warning on each
 // rule that has no effect. It implements backend.Retention.
 func (s *Service) Rules(by *access.Principal) ([]platform.RetentionRule, error) {
-	rules, err := s.read(by.Tenant)
+	p, err := s.resolvedPolicyOf(by.Tenant)
+	rules := make([]platform.RetentionRule, len(p.rules))
 	for i := range rules {
-		rules[i].Warning = warning(&rules[i], rules)
+		rules[i] = p.rules[i].RetentionRule
+		rules[i].Warning = p.warning(&p.rules[i])
 	}
 	return rules, err
 }
 
-func (s *Service) read(tenant string) ([]platform.RetentionRule, error) {
+func (s *Service) read(tenant string) ([]rule, error) {
 	list, err := kind.List(s.group, tenant, "", maxRules)
-	rules := make([]platform.RetentionRule, len(list))
+	rules := make([]rule, len(list))
 	for i := range list {
 		rules[i] = list[i].Record
 		rules[i].ID = list[i].Name
@@ -69,53 +86,136 @@ func (s *Service) read(tenant string) ([]platform.RetentionRule, error) {
 	return rules, err
 }
 
+func (s *Service) policyOf(tenant string) (policy, error) {
+	defaults, defaultsErr := s.Defaults()
+	rules, err := s.read(tenant)
+	return policy{defaults, rules, s.group.FormatLevel() >= format.Eighth}, cmp.Or(defaultsErr, err)
+}
+
+// resolvedPolicyOf is like policyOf, but finds out which of the rules from before format level 8 name no group.
+func (s *Service) resolvedPolicyOf(tenant string) (policy, error) {
+	p, err := s.policyOf(tenant)
+	for i := range p.rules {
+		r := &p.rules[i]
+		if r.Members != nil || r.source() == 0 {
+			continue
+		}
+		isGroup, lookupErr := s.Stores.IsGroup(tenant, r.source())
+		if lookupErr == nil && !isGroup { // after a failure, the rule may name a group
+			r.Members = new(false)
+		}
+	}
+	return p, err
+}
+
 // Rule returns the retention rule with the given ID, or backend.ErrNotFound. It implements
 // backend.Retention.
 func (s *Service) Rule(by *access.Principal, id string) (platform.RetentionRule, error) {
-	d, found, err := kind.Get(s.group, by.Tenant, id)
-	if err == nil && !found {
-		err = backend.Refuse(backend.ErrNotFound, "There is no retention rule %q.", id)
+	rules, err := s.Rules(by)
+	i := slices.IndexFunc(rules, func(r platform.RetentionRule) bool { return r.ID == id })
+	if i < 0 {
+		return platform.RetentionRule{}, cmp.Or(err, noRule(id))
 	}
-	d.Record.ID = id
-	return s.withWarning(by.Tenant, d.Record), err
+	return rules[i], err
 }
 
-// withWarning returns the rule r with its Warning field set, after comparing r with the tenant's other
-// rules.
-func (s *Service) withWarning(tenant string, r platform.RetentionRule) platform.RetentionRule {
-	others, _ := s.read(tenant) // on failure, only the warning is missing
-	r.Warning = warning(&r, slices.DeleteFunc(others, func(o platform.RetentionRule) bool { return o.ID == r.ID }))
-	return r
+func noRule(id string) error {
+	return backend.Refuse(backend.ErrNotFound, "There is no retention rule %q.", id)
+}
+
+// prepare returns the form in which a rule is stored.
+func (s *Service) prepare(tenant string, given platform.RetentionRule) (r rule, err error) {
+	r.RetentionRule = given
+	r.Warning = ""
+	level := s.group.FormatLevel()
+	if r.DataType == platform.RetainedOperations { // an earlier release would apply the rule to all other data
+		err = format.Require(level, format.Sixth, "store a retention rule for operations")
+	}
+	if err != nil || r.source() == 0 {
+		return r, err
+	}
+	isGroup, err := s.Stores.IsGroup(tenant, r.source())
+	r.Members = &isGroup
+	switch {
+	case err != nil || !isGroup:
+		return r, err
+	case r.DataType == platform.RetainedOperations:
+		return r, backend.RefuseField(backend.ErrUnprocessable, "source", "a rule for operations cannot name a group. Name a device, or omit the source.")
+	}
+	return r, format.Require(level, format.Eighth, "store a retention rule for a group")
 }
 
 // PutRule stores a retention rule and returns the stored rule. A rule without an ID is created with a
-// new ID. The result also warns about the rules that it overrides. The method implements backend.Retention.
-func (s *Service) PutRule(ctx context.Context, by *access.Principal, r platform.RetentionRule) (platform.RetentionRule, error) {
-	if r.DataType == platform.RetainedOperations { // an earlier release would apply the rule to all other data
-		if err := format.Require(s.group.FormatLevel(), format.Sixth, "store a retention rule for operations"); err != nil {
-			return platform.RetentionRule{}, err
-		}
+// new ID. The result also warns about the rules that it overrides. If stored data would expire, the change needs a
+// confirmation. The method implements backend.Retention.
+func (s *Service) PutRule(ctx context.Context, by *access.Principal, given platform.RetentionRule) (platform.RetentionRule, error) {
+	r, err := s.prepare(by.Tenant, given)
+	if err != nil {
+		return given, err
 	}
 	if r.ID == "" { // generate a number below 2^53 that increases with the time of creation
 		r.ID = strconv.FormatInt(time.Now().UnixMilli()*1000+rand.Int64N(1000), 10)
 	}
-	r.Warning = ""
-	others, _ := s.Rules(by) // on failure, only the warnings are missing
-	others = slices.DeleteFunc(others, func(o platform.RetentionRule) bool { return o.ID == r.ID })
-	_, err := kind.Put(ctx, s.group, by, r.ID, r, 0)
-	s.forget(by.Tenant)
-	r.Warning = warning(&r, others)
-	for _, overridden := range newWarnings(append(others, r)) {
-		r.Warning = strings.TrimSpace(r.Warning + " " + overridden.Warning)
+	defer s.beginEdit(by.Tenant)()
+	before, err := s.resolvedPolicyOf(by.Tenant)
+	if err != nil {
+		return given, err
 	}
-	return r, err
+	after := before.without(func(old rule) bool { return old.ID == r.ID }).with(r)
+	err = s.confirmEdit(ctx, by, change{before: before, after: after})
+	if err != nil {
+		return given, err
+	}
+	stored := r
+	if !after.bySpecificity {
+		stored.Members = nil
+	}
+	_, err = kind.Put(ctx, s.group, by, r.ID, stored, 0)
+	r.Warning = after.warning(&r)
+	for _, overridden := range newWarnings(before, after) {
+		if overridden.Name != r.ID {
+			r.Warning = strings.TrimSpace(r.Warning + " " + overridden.Warning)
+		}
+	}
+	return r.RetentionRule, err
 }
 
-// RemoveRule deletes the retention rule with the given ID. It implements backend.Retention.
+// RemoveRule deletes the retention rule with the given ID. If stored data would expire, the change needs a confirmation.
+// The method implements backend.Retention.
 func (s *Service) RemoveRule(ctx context.Context, by *access.Principal, id string) error {
-	err := kind.Remove(ctx, s.group, by, id, 0)
-	s.forget(by.Tenant)
-	return err
+	defer s.beginEdit(by.Tenant)()
+	before, err := s.resolvedPolicyOf(by.Tenant)
+	after := before.without(func(r rule) bool { return r.ID == id })
+	if err != nil || len(after.rules) == len(before.rules) {
+		return cmp.Or(err, noRule(id))
+	}
+	err = s.confirmEdit(ctx, by, change{before: before, after: after})
+	if err != nil {
+		return err
+	}
+	return kind.Remove(ctx, s.group, by, id, 0)
+}
+
+// beginEdit waits until this node edits no other rule of the tenant.
+func (s *Service) beginEdit(tenant string) (end func()) {
+	stored, _ := s.edits.LoadOrStore(tenant, new(sync.Mutex))
+	mu := stored.(*sync.Mutex)
+	mu.Lock()
+	return func() {
+		s.forget(tenant)
+		mu.Unlock()
+	}
+}
+
+func (s *Service) confirmEdit(ctx context.Context, by *access.Principal, c change) error {
+	if backend.IsConfirmed(ctx, configcheck.ExpireData) {
+		return nil
+	}
+	found, err := s.count(ctx, by.Tenant, c, expose(c.before, c.after))
+	if err != nil {
+		return err
+	}
+	return configcheck.Confirm(ctx, describeLoss(found))
 }
 
 // ForgetTenant drops the cached retention rules of a removed tenant. tenant is the name as stored in
@@ -146,45 +246,7 @@ func (s *Service) Kept(tenant string, now time.Time) telemetry.Kept {
 			return telemetry.Kept{} // showing too much data is better than deleting it
 		}
 	}
-	return cutoffsOf(k.rules, now)
-}
-
-// cutoffsOf converts retention rules into cutoff times relative to now. If several rules match the same
-// data, the shortest retention period applies. Data that matches no rule is kept for Days days.
-func cutoffsOf(rules []platform.RetentionRule, now time.Time) (k telemetry.Kept) {
-	var whole [3]bool
-	for i := range rules {
-		r := &rules[i]
-		if r.DataType == platform.RetainedOperations {
-			continue
-		}
-		since := max(0, now.AddDate(0, 0, -int(r.MaximumAge)).UnixMilli())
-		rule := telemetry.Rule{Data: dataOf(r.DataType), Type: wildcardToEmpty(r.Type), Fragment: wildcardToEmpty(r.Fragment), Since: since}
-		if source := wildcardToEmpty(r.Source); source != "" {
-			id, err := ids.ParseObject(source)
-			if err != nil || id == 0 {
-				continue // no source can have this ID
-			}
-			rule.Source = id
-		}
-		if rule.Type != "" || rule.Fragment != "" || rule.Source != 0 {
-			k.Rules = append(k.Rules, rule)
-			continue
-		}
-		for i := range whole {
-			if rule.Data&(1<<i) != 0 {
-				whole[i] = true
-				k.Since[i] = max(k.Since[i], since)
-			}
-		}
-	}
-	for i := range whole {
-		if !whole[i] {
-			k.Since[i] = max(0, now.AddDate(0, 0, -Days).UnixMilli())
-			k.Default |= 1 << i
-		}
-	}
-	return k
+	return policy{rules: k.rules, bySpecificity: s.group.FormatLevel() >= format.Eighth}.cutoffs(now)
 }
 
 // operationData extends the bits of telemetry.Data for the comparison of rules. It is not part of telemetry.AllData.

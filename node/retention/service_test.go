@@ -10,7 +10,7 @@ import (
 	"dormouse/node/telemetry"
 )
 
-// The shortest age that fits counts; without a rule for all of a kind it is Days.
+// Below format level 8, the shortest age that fits counts; without a rule for all of a kind it is Days.
 func TestKeep(t *testing.T) {
 	now := time.Date(2026, 12, 18, 12, 0, 0, 0, time.UTC)
 	rule := func(data, kind, source string, days int64) platform.RetentionRule {
@@ -29,7 +29,7 @@ func TestKeep(t *testing.T) {
 		{"some", []platform.RetentionRule{rule("*", "door", "*", 5), rule("EVENT", "*", "17", 5)}, [3]int{Days, Days, Days}, 2},
 		{"longer than there was time", []platform.RetentionRule{rule("*", "*", "*", 1_000_000)}, [3]int{-1, -1, -1}, 0},
 	} {
-		k := cutoffsOf(tc.rules, now)
+		k := policyWith(false, tc.rules...).cutoffs(now)
 		for i, days := range tc.days {
 			want := now.AddDate(0, 0, -days).UnixMilli()
 			if days < 0 {
@@ -48,9 +48,9 @@ func TestKeep(t *testing.T) {
 func TestDefaultHoldsOnlyWithoutARule(t *testing.T) {
 	now := time.Date(2026, 12, 18, 12, 0, 0, 0, time.UTC)
 	ago := func(days int) int64 { return now.AddDate(0, 0, -days).UnixMilli() }
-	k := cutoffsOf([]platform.RetentionRule{
+	k := policyWith(false, []platform.RetentionRule{
 		{DataType: "*", Type: "bill", MaximumAge: 1825}, {DataType: "*", Source: "7", MaximumAge: 3}, {DataType: "EVENT", MaximumAge: 30},
-	}, now)
+	}...).cutoffs(now)
 	for _, c := range []struct {
 		data          telemetry.Data
 		source        ids.Object
@@ -87,7 +87,7 @@ func TestWarnings(t *testing.T) {
 		rule("9", "*", "door", "*", 90):             "This rule has no effect on events: rule 1 keeps the same data for only 60 days.",
 		rule("9", "ALARM", "c8y_*", "*", 9):         `This rule applies only to the exact name "c8y_*". Patterns and lists are not supported.`,
 	} {
-		if got := warning(&r, append(others, r)); got != want {
+		if got := warningOf(policyWith(false, append(others, r)...), len(others)); got != want {
 			t.Errorf("%+v: %q, want %q", r, got, want)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
+	"dormouse/node/internal/configcheck"
 	"dormouse/node/telemetry"
 )
 
@@ -16,9 +17,15 @@ var kindNames = [...]string{"measurements", "events", "alarms", "operations"}
 const thisRule = "This rule"
 
 // warning returns a message that explains why the retention rule r has no effect on some or all kinds of
-// data. The argument all holds all rules of the tenant. The message also warns if a name in the rule looks
-// like a pattern or a list. It is "" if the rule works as written.
-func warning(r *platform.RetentionRule, all []platform.RetentionRule) string {
+// data. The message also warns if a name in the rule looks like a pattern or a list. It is "" if the rule works as
+// written.
+func (p policy) warning(r *rule) string {
+	switch mayNameGroup := r.source() != 0 && r.Members == nil && r.DataType != platform.RetainedOperations; {
+	case mayNameGroup && p.bySpecificity:
+		return thisRule + " keeps the data of the group's devices for at least " + days(r.MaximumAge) + ", but lets none of it expire earlier until you save the rule again."
+	case mayNameGroup:
+		return thisRule + " does not apply to the group's devices until the cluster's upgrade is finalized."
+	}
 	for _, name := range []string{wildcardToEmpty(r.Type), wildcardToEmpty(r.Fragment)} {
 		if strings.ContainsAny(name, "*,") || name != strings.TrimSpace(name) {
 			return fmt.Sprintf(thisRule+" applies only to the exact name %.64q. Patterns and lists are not supported.", name)
@@ -32,11 +39,17 @@ func warning(r *platform.RetentionRule, all []platform.RetentionRule) string {
 			continue
 		}
 		kinds++
-		if other := shorterRule(r, 1<<i, all); other != nil {
-			void = append(void, name)
-			if reason := fmt.Sprintf("rule %s keeps the same data for only %s", other.ID, days(other.MaximumAge)); !slices.Contains(reasons, reason) {
-				reasons = append(reasons, reason)
-			}
+		other := p.overriding(r, 1<<i)
+		if other == nil {
+			continue
+		}
+		void = append(void, name)
+		period := days(other.MaximumAge)
+		if other.MaximumAge < r.MaximumAge {
+			period = "only " + period
+		}
+		if reason := fmt.Sprintf("rule %s keeps the same data for %s", other.ID, period); !slices.Contains(reasons, reason) {
+			reasons = append(reasons, reason)
 		}
 	}
 	switch because := strings.Join(reasons, ", and "); {
@@ -48,18 +61,29 @@ func warning(r *platform.RetentionRule, all []platform.RetentionRule) string {
 	return ""
 }
 
-// shorterRule finds a retention rule that makes r ineffective for one kind of data. Such a rule matches
-// everything that r matches, and has a shorter retention period. Among several such rules, the one with the
-// shortest period is returned. The result is nil if there is none.
-func shorterRule(r *platform.RetentionRule, kind telemetry.Data, all []platform.RetentionRule) (shortest *platform.RetentionRule) {
-	for i, age := 0, r.MaximumAge; i < len(all); i++ {
-		o := &all[i]
-		if o.MaximumAge < age && dataOf(o.DataType)&kind != 0 && covers(o.Type, r.Type) && covers(o.Fragment, r.Fragment) && covers(o.Source, r.Source) {
-			shortest = o
-			age = o.MaximumAge
+// overriding finds a retention rule that makes r ineffective for one kind of data. Such a rule matches
+// everything that r matches, has another period, and takes precedence. The result is nil if there is none.
+func (p policy) overriding(r *rule, kind telemetry.Data) (found *rule) {
+	for i := range p.rules {
+		o := &p.rules[i]
+		coversAll := dataOf(o.DataType)&kind != 0 && covers(o.Type, r.Type) && covers(o.Fragment, r.Fragment) && covers(o.Source, r.Source)
+		if coversAll && o.MaximumAge != r.MaximumAge && p.precedes(o, r) && (found == nil || p.precedes(o, found)) {
+			found = o
 		}
 	}
-	return shortest
+	return found
+}
+
+// newWarnings describes the rules that have a warning after a change, and did not have it before.
+func newWarnings(before, after policy) (effects []configcheck.Effect) {
+	for _, r := range after.rules {
+		isOld := slices.Contains(before.rules, r)
+		if text := after.warning(&r); text != "" && (!isOld || before.warning(&r) == "") {
+			text = "The retention rule " + r.ID + strings.TrimPrefix(text, thisRule)
+			effects = append(effects, configcheck.Effect{Kind: configcheck.Retention, Name: r.ID, Warning: text})
+		}
+	}
+	return effects
 }
 
 func days(n int64) string {

@@ -74,8 +74,9 @@ func (s *Service) thinBucket(ctx context.Context, at owner.Here, all *history.Ev
 		}
 		err = writeTogether(sources, func(source ids.Object) error {
 			p := &history.Place{State: all.State, Shard: all.Shard, Tenant: all.Tenant, Device: source}
-			measurementErr := s.expireMeasurements(ctx, at, p, bucket)
-			reportErr := s.expireReports(ctx, at, p, bucket)
+			current := s.keptFor(source)
+			measurementErr := s.expireMeasurements(ctx, at, p, current, bucket.Start(), bucket.End())
+			reportErr := s.expireReports(ctx, at, p, current, bucket)
 			return cmp.Or(measurementErr, reportErr)
 		})
 		after = sources[len(sources)-1]
@@ -88,11 +89,11 @@ func (s *Service) thinBucket(ctx context.Context, at owner.Here, all *history.Ev
 	}
 }
 
-// expireMeasurements deletes the expired measurements of one source in one time bucket.
-func (s *Service) expireMeasurements(ctx context.Context, at owner.Here, p *history.Place, bucket series.Bucket) error {
-	kept := s.kept()
-	from := bucket.Start()
-	to := min(bucket.End(), hiddenBefore(&kept, Measurements))
+// expireMeasurements deletes the expired measurements of one source in the time range [from, to). The argument current
+// is the result of [Service.keptFor].
+func (s *Service) expireMeasurements(ctx context.Context, at owner.Here, p *history.Place, current func() Kept, from, to int64) error {
+	kept := current()
+	to = min(to, hiddenBefore(&kept, Measurements))
 	more, err := hasExpiredMeasurements(p, &kept, from, to)
 	if err != nil {
 		return err
@@ -100,7 +101,7 @@ func (s *Service) expireMeasurements(ctx context.Context, at owner.Here, p *hist
 	for more {
 		var behind int64 // stays 0 if the source is skipped
 		err = s.rewriteQuietly(ctx, at, p.Device, func(r *history.Recorder, b *wire.Batch) (err error) {
-			kept := s.kept() // a rule with a longer period may have been added in the meantime
+			kept := current() // a rule with a longer period may have been added in the meantime
 			behind, err = r.Remove(from, to, func(point *series.Point, shape *series.Shape) bool {
 				return point.Time < kept.measurementCutoff(p.Device, shape, point.Other)
 			}, b)
@@ -140,12 +141,12 @@ type expiredReport struct {
 }
 
 // expireReports deletes the expired events and cleared alarms of one source in one time bucket.
-func (s *Service) expireReports(ctx context.Context, at owner.Here, p *history.Place, bucket series.Bucket) error {
+func (s *Service) expireReports(ctx context.Context, at owner.Here, p *history.Place, current func() Kept, bucket series.Bucket) error {
 	var list []expiredReport
-	kept := s.kept()
+	kept := current()
 	for r, err := range p.Reports(bucket.Start(), min(bucket.End(), hiddenBefore(&kept, Events|Alarms)), false) {
 		if err == nil && len(list) == maxExpiredReports {
-			deleteErr := s.deleteReports(ctx, at, list)
+			deleteErr := s.deleteReports(ctx, at, current, list)
 			err = cmp.Or(deleteErr, ctx.Err())
 			list = nil
 		}
@@ -156,17 +157,17 @@ func (s *Service) expireReports(ctx context.Context, at owner.Here, p *history.P
 			list = append(list, expiredReport{r.Key, r.Alarm != nil})
 		}
 	}
-	return s.deleteReports(ctx, at, list)
+	return s.deleteReports(ctx, at, current, list)
 }
 
 // deleteReports deletes events and alarms of one source. It reads each of them again, and spares those that have
 // changed, or that a new rule keeps longer.
-func (s *Service) deleteReports(ctx context.Context, at owner.Here, list []expiredReport) error {
+func (s *Service) deleteReports(ctx context.Context, at owner.Here, current func() Kept, list []expiredReport) error {
 	if len(list) == 0 {
 		return nil
 	}
 	return s.rewriteQuietly(ctx, at, list[0].id.Device, func(r *history.Recorder, b *wire.Batch) (err error) {
-		kept := s.kept()
+		kept := current()
 		for i := range list {
 			if k := list[i].id; list[i].isAlarm {
 				_, err = r.ChangeAlarm(k, func(a *series.Alarm) (bool, error) {

@@ -1,6 +1,8 @@
 package telemetry
 
 import (
+	"math"
+	"slices"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -8,6 +10,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
+	"dormouse/node/relations"
 )
 
 // Data is a bit set of the kinds of telemetry data: measurements, events and alarms.
@@ -34,6 +37,13 @@ type Kept struct {
 	// these kinds, Since applies only to data that matches none of Rules.
 	Default Data
 	Rules   []Rule
+
+	// BySpecificity selects the order of rules that is in force from format level 8 on (see [Kept.Of]).
+	BySpecificity bool `json:",omitempty"`
+	// Named is the set of kinds whose Since comes from a rule that names the kind. It is set only with BySpecificity.
+	Named Data `json:",omitempty"`
+	// GroupsOf is needed if a rule reaches the members of its source.
+	GroupsOf GroupLookup `json:"-"`
 }
 
 // Rule is a retention cutoff for specific data: matching data that is older than the field Since has expired.
@@ -44,6 +54,26 @@ type Rule struct {
 	Type, Fragment string
 	Source         ids.Object
 	Since          int64
+	Reach          Reach `json:",omitempty"`
+}
+
+// Reach says what a rule does with the data of the members of its source.
+type Reach uint8
+
+const (
+	// OnlySource is the reach of a rule that does not apply to members.
+	OnlySource Reach = iota
+	// Members is the reach of a rule that applies to the members of a group and of its subgroups, as it does to the group.
+	Members
+	// LengthensMembers is the reach of a rule that keeps the members' data at least for its period, but expires none of it.
+	LengthensMembers
+)
+
+// Narrows reports whether r has all the conditions of another rule, and more.
+func (r *Rule) Narrows(other *Rule) bool {
+	hasAll := (other.Data == AllData || other.Data == r.Data) && (other.Type == "" || other.Type == r.Type) &&
+		(other.Fragment == "" || other.Fragment == r.Fragment) && (other.Source == 0 || other.Source == r.Source)
+	return hasAll && (r.Data != other.Data || r.Type != other.Type || r.Fragment != other.Fragment || r.Source != other.Source)
 }
 
 // KeptSince returns a Kept that uses t as the cutoff for all kinds of data.
@@ -74,31 +104,97 @@ func (k *Kept) Oldest(kinds Data) int64 {
 		}
 	}
 	for i := range k.Rules {
-		if r := &k.Rules[i]; r.Data&kinds&k.Default != 0 {
+		if r := &k.Rules[i]; r.Data&kinds&k.extensible() != 0 {
 			oldest = min(oldest, r.Since)
 		}
 	}
 	return oldest
 }
 
-// Of returns the retention cutoff for one measurement, event or alarm, in Unix milliseconds. The argument
-// kind is the item's type, and the function has reports whether the item contains a given fragment (JSON
-// field). The matching rule with the shortest retention period applies, or the default if no rule matches.
-func (k *Kept) Of(d Data, source ids.Object, kind string, has func(fragment string) bool) int64 {
-	since := k.All(d)
-	ruled := k.Default&d == 0
-	for i := range k.Rules {
-		r := &k.Rules[i]
-		if (!ruled || r.Since > since) && r.Data&d != 0 && (r.Type == "" || r.Type == kind) && (r.Source == 0 || r.Source == source) && (r.Fragment == "" || has(r.Fragment)) {
-			since = r.Since
-			ruled = true
-		}
+// extensible returns the kinds of data for which one of k.Rules can keep data beyond the general cutoff.
+func (k *Kept) extensible() Data {
+	if k.BySpecificity {
+		return AllData
 	}
-	return since
+	return k.Default
 }
 
-// kept returns the current retention cutoffs of the service's tenant.
-func (s *Service) kept() Kept { return s.Kept(s.tenant, s.Env.MaintenanceTime(time.Now())) }
+// needsGroups reports whether the cutoffs of a source depend on its groups.
+func (k *Kept) needsGroups() bool {
+	return slices.ContainsFunc(k.Rules, func(r Rule) bool { return r.Reach != OnlySource })
+}
+
+// Of returns the retention cutoff for one measurement, event or alarm, in Unix milliseconds. The argument
+// kind is the item's type, and the function has reports whether the item contains a given fragment (JSON
+// field).
+//
+// With BySpecificity, each matching rule that another one narrows is ignored, and the longest of the rest applies.
+// Otherwise the shortest matching rule applies, which is never longer. If the groups of the source are needed and cannot
+// be read, the item is kept for the longest period of its kind.
+func (k *Kept) Of(d Data, source ids.Object, kind string, has func(fragment string) bool) int64 {
+	matching := make([]*Rule, 0, 8)
+	atLeast := int64(math.MaxInt64)
+	for i := range k.Rules {
+		r := &k.Rules[i]
+		isDirect := r.Source == 0 || r.Source == source
+		if r.Data&d == 0 || r.Type != "" && r.Type != kind || !isDirect && r.Reach == OnlySource || r.Fragment != "" && !has(r.Fragment) {
+			continue
+		}
+		if isDirect {
+			matching = append(matching, r)
+			continue
+		}
+		groups, err := k.GroupsOf(source)
+		switch {
+		case err != nil:
+			return k.Oldest(d)
+		case !slices.Contains(groups, r.Source):
+		case r.Reach == Members:
+			matching = append(matching, r)
+		default:
+			atLeast = min(atLeast, r.Since)
+		}
+	}
+	return min(k.choose(d, matching), atLeast)
+}
+
+// choose returns the cutoff that results from the general cutoff of a kind and from the rules that match an item.
+func (k *Kept) choose(d Data, matching []*Rule) int64 {
+	if len(matching) == 0 {
+		return k.All(d)
+	}
+	latest := int64(0)
+	earliest := int64(math.MaxInt64)
+	weigh := func(r *Rule) {
+		latest = max(latest, r.Since)
+		if !slices.ContainsFunc(matching, func(other *Rule) bool { return other.Narrows(r) }) {
+			earliest = min(earliest, r.Since)
+		}
+	}
+	for _, r := range matching {
+		weigh(r)
+	}
+	switch {
+	case k.Named&d != 0:
+		weigh(&Rule{Data: d, Since: k.All(d)})
+	case k.Default&d == 0:
+		weigh(&Rule{Data: AllData, Since: k.All(d)})
+	}
+	if k.BySpecificity {
+		return earliest
+	}
+	return latest
+}
+
+// kept returns the current retention cutoffs of the service's tenant. Their use can wait for other nodes, so the loop of a
+// shard must use [Service.keptFor] instead.
+func (s *Service) kept() Kept {
+	k := s.Kept(s.tenant, s.Env.MaintenanceTime(time.Now()))
+	if k.needsGroups() {
+		k.GroupsOf = climb(s.ancestry.readParents, s.ancestry.parentsSince(time.Now().Add(-parentsTTL)))
+	}
+	return k
+}
 
 // measurementCutoff returns the retention cutoff for a measurement of the given source. The argument s describes the
 // measurement's type and series, and the argument other holds its additional JSON fields.
@@ -115,16 +211,19 @@ func (k *Kept) reportCutoff(d Data, source ids.Object, r *series.Report) int64 {
 
 // hides reports whether an event or a cleared alarm has expired under the retention rules. Open alarms
 // never expire.
-func (k *Kept) hides(r history.Report) bool {
+func (k *Kept) hides(r history.Report) bool { return r.Key.Time < k.cutoffOf(r) }
+
+// cutoffOf returns the retention cutoff for a stored event or alarm.
+func (k *Kept) cutoffOf(r history.Report) int64 {
 	switch {
 	case r.Event != nil:
-		return r.Key.Time < k.Of(Events, r.Key.Device, r.Event.Type, func(fragment string) bool {
+		return k.Of(Events, r.Key.Device, r.Event.Type, func(fragment string) bool {
 			return fragment == platform.IsBinary && r.Event.File != nil || hasMember(r.Event.Other, fragment)
 		})
-	case r.Alarm != nil:
-		return r.Alarm.Status == series.Cleared && r.Key.Time < k.reportCutoff(Alarms, r.Key.Device, &r.Alarm.Report)
+	case r.Alarm != nil && r.Alarm.Status == series.Cleared:
+		return k.reportCutoff(Alarms, r.Key.Device, &r.Alarm.Report)
 	}
-	return false
+	return 0
 }
 
 func hasMember(object []byte, name string) bool {
@@ -141,6 +240,17 @@ func hasMember(object []byte, name string) bool {
 // A rule that keeps specific data longer also extends the limit for that data. A rule that keeps specific
 // data for a shorter time does not tighten the limit: such data is accepted, but hidden as expired.
 func (k *Kept) Ages(device ids.Object) endpoint.Ages { return ages{k, device} }
+
+// Ages is [Kept.Ages] for a device of the service's tenant whose shard this node leads. It waits for no other node.
+func (s *Service) Ages(device ids.Object) endpoint.Ages {
+	k := s.kept()
+	if k.needsGroups() {
+		local := relations.Graph{State: s.Env.State, Shards: s.Env.Shards}
+		ofDevice := func(id ids.Object) ([]ids.Object, error) { return local.Related(id, platform.AssetParents) }
+		k.GroupsOf = climb(ofDevice, s.ancestry.knownParents)
+	}
+	return k.Ages(device)
+}
 
 type ages struct {
 	kept   *Kept

@@ -15,6 +15,7 @@ import (
 	"dormouse/node/internal/devicedata/readahead"
 	"dormouse/node/listing"
 	"dormouse/node/owner"
+	"dormouse/node/relations"
 )
 
 // Sources provides information about the managed objects to which measurements, events and alarms
@@ -71,6 +72,7 @@ type Service struct {
 	frozen Snapshot // the snapshot that the current call reads, or nil
 
 	upkeep    *upkeep
+	ancestry  *ancestry
 	transfers *owner.Runner
 	newest    *newest.Index    // nil unless Follow was called
 	ahead     *readahead.Index // likewise
@@ -89,6 +91,7 @@ func New(o Options) *Service {
 	}
 	s := &Service{Options: &o, locks: &locks{shards: make([]shardLocks, o.Env.Shards)}, thinned: new(sync.Map), alarmCounts: new(listing.Counts[backend.AlarmGroups])}
 	s.upkeep = s.newUpkeep()
+	s.ancestry = &ancestry{graph: relations.Graph{State: o.State, Shards: o.Env.Shards}, groups: map[ids.Object]cachedParents{}}
 	s.transfers = o.Door.NewRunner("cannot transfer the data of a moved device to its new tenant yet", s.resumeTransfers)
 	return s
 }

@@ -36,9 +36,8 @@ func (s *Service) thinShard(ctx context.Context, at owner.Here) error {
 			if r.Source == 0 || r.Data&Measurements == 0 || s.Env.Shards.OfObject(r.Source) != at.Shard() {
 				continue
 			}
-			if err := in.removeAll(ctx, r.Source, removeArgs{Type: r.Type, Fragment: r.Fragment, To: r.Since}); !isNotFound(err) {
-				failed = cmp.Or(failed, err)
-			}
+			sourceErr := in.thinSource(ctx, at, tenants[name], r.Source, r.Since)
+			failed = cmp.Or(failed, sourceErr)
 			if err := maintenance.Pause(ctx); err != nil {
 				return err
 			}
@@ -47,13 +46,24 @@ func (s *Service) thinShard(ctx context.Context, at owner.Here) error {
 	return failed
 }
 
+// thinSource deletes the expired measurements of one source that are older than a time in Unix milliseconds.
+func (s *Service) thinSource(ctx context.Context, at owner.Here, tenant series.Tenant, source ids.Object, before int64) error {
+	p := &history.Place{State: s.Env.State, Shard: at.Shard(), Tenant: tenant, Device: source}
+	all := history.Everyone{State: p.State, Shard: p.Shard, Tenant: tenant}
+	first, _, found, err := all.Span(timeClasses...)
+	if err != nil || !found || first.Start() >= before {
+		return err
+	}
+	return s.expireMeasurements(ctx, at, p, s.keptFor(source), first.Start(), before)
+}
+
 // thin deletes a tenant's expired data from time buckets that cannot be dropped as a whole, because a
 // retention rule keeps some of their data longer.
 //
 // It notes a fingerprint of the rules that have been applied to each such bucket, and reads a bucket again only when
 // that fingerprint changes.
 func (s *Service) thin(ctx context.Context, at owner.Here, tenant series.Tenant, kept *Kept) error {
-	if !slices.ContainsFunc(kept.Rules, func(r Rule) bool { return r.Data&kept.Default != 0 }) {
+	if !slices.ContainsFunc(kept.Rules, func(r Rule) bool { return r.Data&kept.extensible() != 0 }) {
 		return nil
 	}
 	all := history.Everyone{State: s.Env.State, Shard: at.Shard(), Tenant: tenant}
@@ -111,6 +121,9 @@ func (k *Kept) fingerprint(b series.Bucket) uint64 {
 	}
 	for _, r := range k.Rules {
 		fmt.Fprintf(hash, " %d %q %q %d %t", r.Data, r.Type, r.Fragment, r.Source, b.End() <= r.Since)
+		if k.BySpecificity {
+			fmt.Fprint(hash, " ", r.Reach, k.Named)
+		}
 	}
 	return hash.Sum64()
 }

@@ -31,6 +31,23 @@ const (
 	transfersEvery = time.Minute
 )
 
+// movedKept is the old tenant's retention of a device at the time of its move, as the record of a transfer stores it.
+type movedKept struct {
+	Kept
+	Groups []ids.Object `json:",omitempty"` // the groups that contained the device, if a rule needs them
+}
+
+func (s *Service) keptAtMove(device ids.Object) (m movedKept, err error) {
+	m.Kept = s.kept()
+	if m.needsGroups() {
+		m.Groups, err = s.GroupsAfter(Regrouping{})(device)
+	}
+	m.Rules = slices.DeleteFunc(slices.Clone(m.Rules), func(r Rule) bool {
+		return r.Source != 0 && r.Source != device && !slices.Contains(m.Groups, r.Source)
+	})
+	return m, err
+}
+
 // transfer moves a device's telemetry data to the device's new tenant, in several batches. The first batch is
 // committed together with the move of the device itself, and the move has succeeded from then on. Later
 // failures are therefore not returned; the background job resumeTransfers finishes the transfer instead.
@@ -38,8 +55,10 @@ func (s *Service) transfer(ctx context.Context, at owner.Here, t history.Transfe
 	defer s.forgetAlarmCounts(t.From)
 	defer s.forgetAlarmCounts(t.To)
 	defer s.transfers.Wake(at.Shard())
-	kept := s.In(t.From).kept()
-	kept.Rules = slices.DeleteFunc(slices.Clone(kept.Rules), func(r Rule) bool { return r.Source != 0 && r.Source != t.Device })
+	kept, err := s.In(t.From).keptAtMove(t.Device)
+	if err != nil {
+		return err
+	}
 	retention, err := json.Marshal(kept)
 	if err != nil {
 		return err
@@ -86,7 +105,7 @@ func (s *Service) finishTransfers(ctx context.Context, at owner.Here, which func
 
 // finishTransfer runs the remaining steps of one device's data transfer, each in its own batch.
 func (s *Service) finishTransfer(ctx context.Context, at owner.Here, t history.Transfer) error {
-	var kept Kept
+	var kept movedKept
 	if err := json.Unmarshal([]byte(t.Retention), &kept); err != nil {
 		return fmt.Errorf("telemetry: cannot decode the retention settings for transferring the data of device %s: %w", t.Device, err)
 	}
@@ -152,7 +171,9 @@ func (s *Service) awaitTransfers(ctx context.Context, sources ...ids.Object) err
 // sieve returns the filter that is applied to a device's data while the data is transferred to another
 // tenant. The filter excludes data that had expired under the old tenant's retention rules. It also reassigns
 // the files attached to the transferred events to the new tenant.
-func (s *Service) sieve(kept *Kept, t history.Transfer, now time.Time) history.Sieve {
+func (s *Service) sieve(moved *movedKept, t history.Transfer, now time.Time) history.Sieve {
+	kept := moved.Kept
+	kept.GroupsOf = func(ids.Object) ([]ids.Object, error) { return moved.Groups, nil }
 	return history.Sieve{
 		Now: now,
 		Measurement: func(p *series.Point, shape *series.Shape) bool {

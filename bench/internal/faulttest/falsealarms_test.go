@@ -1,6 +1,7 @@
 package faulttest
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -11,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/bench/api"
 	"dormouse/bench/chaos/lab/labtest"
 	"dormouse/bench/server"
 	"dormouse/internal/util/timing"
@@ -78,7 +80,17 @@ func (c *cluster) expireOldEvents(n *server.Process, days int) {
 		_, err := c.call(n, http.MethodPost, "/event/events", fmt.Sprintf(`{"source":{"id":"%v"},"type":"old","text":"Old","time":%q}`, d.id, old))
 		return err
 	})
-	_, _ = c.call(n, http.MethodPost, "/retention/retentions", fmt.Sprintf(`{"maximumAge":%d}`, days-13))
+	ctx, cancel := context.WithTimeout(c.t.Context(), 15*time.Second)
+	defer cancel()
+	rule := strings.NewReader(fmt.Sprintf(`{"maximumAge":%d}`, days-13))
+	request, _ := http.NewRequestWithContext(ctx, http.MethodPost, n.API()+"/retention/retentions", rule) // the URL is valid
+	request.Header.Set("Content-Type", "application/json")
+	request.Header.Set("Dormouse-Confirm", "expire-data")
+	api.Authorize(request)
+	response, err := http.DefaultClient.Do(request)
+	if err == nil {
+		response.Body.Close()
+	}
 	// A confirmation of the clock makes all maintenance due.
 	_, _ = c.call(n, http.MethodPost, "/cluster/clock/confirm", fmt.Sprintf(`{"time":%q}`, time.Now().Format(time.RFC3339)))
 }

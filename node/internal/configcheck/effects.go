@@ -1,10 +1,12 @@
 package configcheck
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -71,6 +73,47 @@ type Effect struct {
 
 	Warning  string `json:"warning,omitempty"`  // one or more sentences
 	DataLoss string `json:"dataLoss,omitempty"` // a clause that describes the data that is deleted
+	// Counts has the estimated number of items that expire, by their kind.
+	Counts map[string]int64 `json:"counts,omitempty"`
+}
+
+// ExpireData is the code that confirms a change which lets stored measurements, events, alarms or operations expire.
+const ExpireData = "expire-data"
+
+// DiscardPayloads is the code that confirms a change which discards payloads that have not been decoded.
+const DiscardPayloads = "discard-payloads"
+
+// Discarding returns the harmful effect of discarding n undecoded payloads, or nothing if n is 0. The argument whose says
+// what they belong to.
+func Discarding(n int, whose string) []platform.Effect {
+	if n == 0 {
+		return nil
+	}
+	message := fmt.Sprintf("The payloads of %s that are waiting to be decoded or have failed (%d) would be discarded.", whose, n)
+	return []platform.Effect{{Code: DiscardPayloads, Message: message, Counts: map[string]int64{"payloads": int64(n)}}}
+}
+
+// Confirm returns an error if one of the effects deletes data, and the sender of the request has not confirmed that.
+func Confirm(ctx context.Context, effects ...Effect) error {
+	return backend.RequireConfirmation(ctx, Expiring(effects...)...)
+}
+
+// Expiring combines the losses of data among the effects into one harmful effect. The result is empty if there are none.
+func Expiring(effects ...Effect) []platform.Effect {
+	var losses []string
+	counts := map[string]int64{}
+	for _, e := range effects {
+		if e.DataLoss != "" && !slices.Contains(losses, e.DataLoss) { // several items can share one loss
+			losses = append(losses, e.DataLoss)
+			maps.Copy(counts, e.Counts)
+		}
+	}
+	if len(losses) == 0 {
+		return nil
+	}
+	message := "Data would be lost, because " + strings.Join(losses, ", and ") + ". " +
+		"Its deletion can begin as soon as the change is made, so there is no time in which you can safely undo it."
+	return []platform.Effect{{Code: ExpireData, Message: message, Counts: counts}}
 }
 
 // Effects is the response to a Plan.
@@ -78,10 +121,12 @@ type Effects struct {
 	Effects []Effect `json:"effects"`
 }
 
-// Warnings returns all effects as sentences.
+// Warnings returns the effects as sentences, except for the losses of data, which need a confirmation instead.
 func (e Effects) Warnings() (list []string) {
 	for _, effect := range e.Effects {
-		list = append(list, cmp.Or(effect.Warning, "Data is lost, because "+effect.DataLoss+"."))
+		if effect.Warning != "" {
+			list = append(list, effect.Warning)
+		}
 	}
 	return list
 }

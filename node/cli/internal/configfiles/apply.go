@@ -11,6 +11,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/diff"
 
+	"dormouse/node/client"
 	"dormouse/node/internal/configcheck"
 )
 
@@ -58,6 +59,9 @@ func (p *Plan) diffFile(file string, before, after []byte) string {
 func (p *Plan) Apply(out io.Writer, allowLoss bool) error {
 	if err := p.s.failure(p.checkAllowed(allowLoss)); err != nil {
 		return err
+	}
+	if allowLoss {
+		p.s.ctx = client.Confirm(p.s.ctx, configcheck.ExpireData, configcheck.DiscardPayloads)
 	}
 	for done := 0; done < len(p.changes); {
 		step := nextStep(p.changes[done:])

@@ -153,12 +153,14 @@ func TestDataLossAndPruning(t *testing.T) {
 	u.run(0, "apply DIR")
 	device := u.call("GET", "/identity/externalIds/c8y_Serial/meter-1", "")["managedObject"].(map[string]any)["id"]
 	u.call("POST", "/event/events", fmt.Sprintf(`{"source":{"id":%q},"type":"a","text":"b","time":%q}`, device, time.Now().Format(time.RFC3339)))
+	old := time.Now().AddDate(0, 0, -700).Format(time.RFC3339)
+	u.call("POST", "/measurement/measurements", fmt.Sprintf(`{"source":{"id":%q},"type":"a","time":%q,"W":{"use":{"value":1}}}`, device, old))
 	for _, c := range [][4]string{
 		{"subscriptions/erp.yaml", "events, ", "", "unsent changes (1"},
 		{"subscriptions/erp.yaml", " eq ", " ne ", "unsent changes (1"},
 		{"decoders/valve.yaml", "30", "29", "29 instead of 30"},
-		{"retention/measurements.yaml", "800", "799", "799 instead of 800"},
-		{"retention/new.yaml", "", "maximumAge: 600", "600 instead of 800"},
+		{"retention/measurements.yaml", "800", "699", "1 measurement from"},
+		{"retention/new.yaml", "", "dataType: MEASUREMENT\ntype: a\nmaximumAge: 600", "1 measurement from"},
 	} {
 		u.resetFolder()
 		u.edit(c[0], c[1], c[2])
@@ -179,7 +181,7 @@ func TestDataLossAndPruning(t *testing.T) {
 	u.run(1, "apply DIR --prune --allow-data-loss", "no configuration files")
 	u.write("rules/a.yaml", "name: a\nfilter: group:named\npath: /33000/0/1\nfield: a\nlevels: [{severity: MINOR, above: 1}]")
 	u.run(0, "apply DIR", "1 created, 0 changed, 0 removed")
-	u.run(1, "apply DIR --prune", "remove the subscription erp", "400 instead of 800")
+	u.run(1, "apply DIR --prune", "remove the subscription erp", "1 measurement from")
 	u.run(0, "apply DIR --prune --allow-data-loss", "it has devices", "a user is limited", "a saved view", "rule a reads it", "33000/1.0 uses it")
 	u.edit("rules/a.yaml", "/33000/0/1", "/3/0/9")
 	u.run(0, "apply DIR --prune --allow-data-loss")

@@ -179,7 +179,7 @@ func TestReplacementTakesThePlaceOfTheOldDevice(t *testing.T) {
 	u.call("POST", subscriptions.Path, `{"name":"named","kinds":["alarms"],"filter":"name eq 'm01'","target":{"type":"webhook","url":"http://127.0.0.1:32648/"}}`)
 	u.run(0, "devices replace m01 s1", "warning: The report by-source covers m01, but not s1", "subscription named mentions m01")
 	u.run(0, "devices replace m02 s2", "subscription by-id now also covers s2", "partly now treats s2 like m02")
-	u.run(1, "diff DIR --prune", "rule by-name loses 1 of its 2 devices", "subscription by-id names m02, but not s2", "400 instead of 3650 days")
+	u.run(1, "diff DIR --prune", "rule by-name loses 1 of its 2 devices", "subscription by-id names m02, but not s2", "no longer kept for 3650 days")
 
 	u.run(0, "devices undo-replace m00", "rule by-type loses s0", "rule by-name continues to name s0", "delete the measurement")
 	if len(u.find("s0 type:water")) > 0 || len(u.covered()["retention rule"]) != 2 {
@@ -193,10 +193,12 @@ func TestChangesNameTheirEffects(t *testing.T) {
 	t.Parallel()
 	u := startSelecting(t)
 	u.write("retention/all.yaml", "maximumAge: 400\n")
+	u.write("retention/short.yaml", "dataType: ALARM\nmaximumAge: 9\ntype: a*\n")
 	u.write("rules/typo.yaml", "name: typo\nfilter: -North/Hospital\n"+lowBattery)
 	u.write("rules/none.yaml", "name: none\nfilter: type:watre\n"+lowBattery)
-	u.run(1, "diff DIR", "has no effect", "warning: The alarm rule typo: ", "rule none selects no device")
-	u.run(0, "retention add MEASUREMENT 30", "has no effect on measurements")
+	u.run(1, "diff DIR", "only to the exact name", "warning: The alarm rule typo: ", "rule none selects no device")
+	u.run(0, "retention add MEASUREMENT 30")
+	u.run(0, "retention add MEASUREMENT 60", "has no effect")
 	u.run(0, "groups unassign North m03", "rule by-group loses 1 device")
 	u.write("types.csv", "endpoint id;type\nm00;gas\nm03;water\n")
 	u.run(0, "devices import --update DIR/types.csv", "rule by-type loses 1 device")
@@ -247,7 +249,12 @@ func TestDevicesThatLeaveNameTheirEffects(t *testing.T) {
 	u.run(0, "devices remove-all DIR/gone.csv", "report by-source loses 1 device")
 	u.call("POST", "/tenant/tenants", `{"id":"other","company":"Other"}`)
 	u.run(0, "retention add EVENT 3650")
-	u.run(0, "devices move m03 other", "some events are kept for 400 instead of 3650 days")
+	old := time.Now().AddDate(0, 0, -500).Format(time.RFC3339)
+	for id := range u.find("m03") {
+		u.call("POST", "/event/events", fmt.Sprintf(`{"source":{"id":%q},"time":%q,"type":"note","text":"Note"}`, id, old))
+	}
+	u.run(1, "devices move m03 other", "1 event from between", "--confirm expire-data")
+	u.run(0, "devices move m03 other --confirm expire-data")
 }
 
 func TestInventoryRoutesNameTheirEffects(t *testing.T) {

@@ -42,7 +42,7 @@ func (s *session) reviewEffects(changes []*change) error {
 	for _, e := range result.Effects {
 		if it := affected[[2]string{e.Kind, e.Name}]; it != nil && e.DataLoss != "" {
 			it.loss = e.DataLoss
-		} else {
+		} else if e.Warning != "" {
 			s.warn(e.Warning)
 		}
 	}

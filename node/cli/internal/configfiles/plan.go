@@ -72,6 +72,7 @@ func NewPlan(ctx context.Context, o Options, prune bool) (*Plan, error) {
 	if err != nil {
 		return p, err
 	}
+	orderRetention(p.changes)
 	return p, s.reviewEffects(p.changes)
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
+	"dormouse/node/internal/configcheck"
 )
 
 // retentionSelectors lists the fields that narrow a retention rule.
@@ -34,21 +35,45 @@ func parseRetention(body object) (rule platform.RetentionRule) {
 	return rule
 }
 
-// loadRetention merges the rules that select the same data into the one that is in effect, which is the shortest.
+// loadRetention merges the rules that select the same data into the one that is in effect, which is the longest.
 // Its ID lists the IDs of all of them.
 func loadRetention(s *session, k *kind) ([]object, error) {
 	all, err := s.list(k.path, k.list, nil)
-	slices.SortStableFunc(all, func(a, b object) int { return cmp.Compare(parseRetention(a).MaximumAge, parseRetention(b).MaximumAge) })
+	slices.SortStableFunc(all, func(a, b object) int { return cmp.Compare(parseRetention(b).MaximumAge, parseRetention(a).MaximumAge) })
 	merged := map[string]object{}
 	for _, rule := range all {
 		name, _ := identifyRetention(rule)
-		if shorter := merged[name]; shorter != nil {
-			shorter["id"] = textOf(shorter["id"]) + " " + textOf(rule["id"])
+		if longer := merged[name]; longer != nil {
+			longer["id"] = textOf(longer["id"]) + " " + textOf(rule["id"])
 		} else {
 			merged[name] = rule
 		}
 	}
 	return slices.Collect(maps.Values(merged)), err
+}
+
+// orderRetention sorts the changes of retention rules so that no step expires data that the last step keeps. Long rules are
+// saved first, and removed last.
+func orderRetention(changes []*change) {
+	var places []int
+	var sorted []*change
+	for i, c := range changes {
+		if c.item().kind.name == configcheck.Retention {
+			places = append(places, i)
+			sorted = append(sorted, c)
+		}
+	}
+	rank := func(c *change) int64 {
+		days := parseRetention(c.item().body).MaximumAge
+		if c.wanted != nil {
+			return -days
+		}
+		return days
+	}
+	slices.SortStableFunc(sorted, func(a, b *change) int { return cmp.Compare(rank(a), rank(b)) })
+	for i, place := range places {
+		changes[place] = sorted[i]
+	}
 }
 
 // prepareRetention parses one field at a time, so that it knows which of them makes the rule invalid.

@@ -8,7 +8,6 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/ids"
-	"dormouse/codec/platform"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
 	"dormouse/node/internal/configcheck"
@@ -41,7 +40,7 @@ func (s *Service) Preview(ctx context.Context, by *access.Principal, plan config
 	}
 	p := &preview{counter: counter{review: r}, plan: plan}
 	p.planGroups()
-	for _, step := range []func() error{p.reviewStored, p.reviewSaved, p.reviewRetention, p.reviewMembers, p.reviewRemovedGroups, p.reviewUndo} {
+	for _, step := range []func() error{p.reviewStored, p.reviewSaved, p.reviewMembers, p.reviewData, p.reviewUndo} {
 		err := step()
 		if err != nil {
 			return configcheck.Effects{}, err
@@ -252,9 +251,8 @@ func (p *preview) mayName(s selection) (list []ids.Object, err error) {
 	return list, err
 }
 
-func (p *preview) reviewRetention() error {
-	changes := slices.DeleteFunc(slices.Clone(p.plan.Items), func(it configcheck.Item) bool { return it.Rule == nil })
-	effects, err := p.Retention.Review(p.by, changes)
+func (p *preview) reviewData() error {
+	effects, err := p.Service.reviewData(p.ctx, p.by.Tenant, p.plan)
 	p.effects = append(p.effects, effects...)
 	return err
 }
@@ -298,39 +296,4 @@ func (p *preview) reviewMembers() error {
 		}
 	}
 	return nil
-}
-
-// reviewRemovedGroups finds the groups that have a history of their own, which is deleted with them.
-func (p *preview) reviewRemovedGroups() error {
-	data := p.Data(p.by.Tenant)
-	first := backend.Page{Size: 1}
-	for _, g := range p.plan.Groups {
-		if !g.Removed || !p.tree.Has(g.ID) {
-			continue
-		}
-		measurements, measurementErr := data.Measurements(p.ctx, backend.MeasurementFilter{Source: g.ID, HasSource: true}, first)
-		events, eventErr := data.Reported(p.ctx, backend.ReportFilter{Sources: []ids.Object{g.ID}}, first)
-		alarms, alarmErr := data.Alarms(p.ctx, backend.AlarmFilter{ReportFilter: backend.ReportFilter{Sources: []ids.Object{g.ID}}}, first)
-		if err := errors.Join(measurementErr, eventErr, alarmErr); err != nil {
-			return err
-		}
-		if len(measurements.Items)+len(events.Items)+len(alarms.Items) > 0 {
-			loss := "the measurements, events and alarms of the group " + p.tree[g.ID].Name + " itself are deleted"
-			p.effects = append(p.effects, configcheck.Effect{Kind: configcheck.Groups, Name: g.ID.String(), DataLoss: loss})
-		}
-	}
-	return nil
-}
-
-// ReviewRetention returns a warning if data falls back to a shorter period when a stored retention rule is edited, or is
-// removed if edited is nil.
-func (s *Service) ReviewRetention(by *access.Principal, rule platform.RetentionRule, edited *platform.RetentionRule) (warnings []string) {
-	loss, err := s.Retention.ReviewRemoval(by, rule, edited)
-	if err != nil {
-		return []string{"The effect on stored data could not be checked."}
-	}
-	if loss == "" {
-		return nil
-	}
-	return []string{"From now on, " + loss + ". Older data is hidden, and will soon be deleted. To keep it, add a rule for it now."}
 }

@@ -153,12 +153,12 @@ func (x *succession) followRetention(it configcheck.Item) {
 	rule.ID = ""
 	rule.Source = x.successor.ID.String()
 	obstacle := x.change(it, func() error {
-		effects, err := x.Retention.Review(x.by, []configcheck.Item{{Kind: it.Kind, Rule: &rule}})
+		mayShorten, err := x.Retention.MayShorten(x.by, rule)
 		if err != nil {
 			return err
 		}
-		if i := slices.IndexFunc(effects, func(e configcheck.Effect) bool { return e.DataLoss != "" }); i >= 0 {
-			return backend.Refuse(backend.ErrConflict, "A replacement never shortens retention, and with a copy of the rule, %s.", effects[i].DataLoss)
+		if mayShorten {
+			return backend.Refuse(backend.ErrConflict, "A replacement never shortens retention, and with a copy of the rule, some data would be kept for a shorter time.")
 		}
 		rule, err = x.Retention.PutRule(x.ctx, x.by, rule)
 		return err

@@ -32,9 +32,11 @@ type Device struct {
 // Fleet gives access to one tenant's devices. Package node/fleet documents the methods.
 type Fleet interface {
 	GroupTree(context.Context) (groupnames.Tree, error)
+	NameOfGroup(id ids.Object) (name string, found bool, err error)
 	Find(context.Context, words.Search, backend.Page) (backend.Found, error)
 	CountResolved(context.Context, words.Search, words.Groups) (backend.FoundCount, error)
 	DescribeDevice(id ids.Object, withoutInherited bool) (Device, error)
+	CountUndecoded(devices []ids.Object) (int, error)
 	EndDeviceIDs(gateway ids.Object) ([]ids.Object, error)
 	TenantOfDevice(id ids.Object) (string, error)
 }
@@ -50,10 +52,10 @@ type Store interface {
 // Retention holds the retention rules. Package node/retention documents the methods.
 type Retention interface {
 	Rules(*access.Principal) ([]platform.RetentionRule, error)
-	ReviewRemoval(by *access.Principal, rule platform.RetentionRule, successor *platform.RetentionRule) (string, error)
 	PutRule(context.Context, *access.Principal, platform.RetentionRule) (platform.RetentionRule, error)
-	Review(*access.Principal, []configcheck.Item) ([]configcheck.Effect, error)
-	ReviewMove(from, to string, devices []ids.Object) (string, error)
+	MayShorten(*access.Principal, platform.RetentionRule) (bool, error)
+	Review(ctx context.Context, tenant string, plan configcheck.Plan) ([]configcheck.Effect, error)
+	ReviewMove(ctx context.Context, from, to string, devices []ids.Object) (configcheck.Effect, error)
 }
 
 // Service serves all tenants. Its functions take the name of a tenant.
@@ -71,7 +73,7 @@ type API interface {
 	Follow(ctx context.Context, by *access.Principal, old, successor ids.Object) (followed, warnings []string, err error)
 	Watch(*access.Principal) *Watch
 	Move(ctx context.Context, id ids.Object, to string, move func() error) (warnings []string, err error)
-	ReviewRetention(by *access.Principal, rule platform.RetentionRule, edited *platform.RetentionRule) (warnings []string)
+	Confirm(context.Context, *access.Principal, configcheck.Plan) error
 }
 
 // kinds has the noun for each kind of item, and the permission that changing such an item needs.

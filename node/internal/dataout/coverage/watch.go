@@ -96,26 +96,27 @@ func (w *Watch) MayLoseBy(plan configcheck.Plan) bool {
 	})
 }
 
-// Move calls move, which gives a device of any tenant to another one, and returns the warnings about that.
+// Move calls move, which gives a device of any tenant to another one, and returns the warnings about that. If data
+// of the device would be lost, the move needs a confirmation.
 func (s *Service) Move(ctx context.Context, id ids.Object, to string, move func() error) (warnings []string, err error) {
 	from, err := s.Fleet(to).TenantOfDevice(id)
-	if err != nil { // it has no inventory entry, or the move will fail as well
+	if errors.Is(err, backend.ErrNotFound) { // it has no inventory entry, or the move will fail as well
 		return nil, move()
 	}
-	endDevices, _ := s.Fleet(from).EndDeviceIDs(id) // likewise
-	shortening, err := s.Retention.ReviewMove(from, to, append(endDevices, id))
+	if err != nil {
+		return nil, err
+	}
+	endDevices, err := s.Fleet(from).EndDeviceIDs(id)
+	if err != nil {
+		return nil, err
+	}
+	err = s.confirmMove(ctx, from, to, append(endDevices, id))
 	if err != nil {
 		return nil, err
 	}
 	watch := s.Watch(&access.Principal{Tenant: from, Permissions: access.InventoryRead})
 	err = watch.Remove(ctx, id, move)
-	warnings = watch.Warnings(ctx)
-	if err == nil && shortening != "" {
-		warnings = append(warnings, "In the tenant "+to+", "+shortening+". Older data of the device is hidden, and will soon be deleted. "+
-			"To keep it, change the retention rules of that tenant now, even if you want to move the device back. The shortest matching "+
-			"rule applies, so lengthen that one, or add a rule if none matches.")
-	}
-	return warnings, err
+	return watch.Warnings(ctx), err
 }
 
 // Warnings returns a sentence for each item that has lost devices.

@@ -110,6 +110,18 @@ func (rule retentionRule) matches(r *record) bool {
 		(rule.source == "" || rule.source == r.source) && (rule.fragment == "" || r.hasFragment(rule.fragment))
 }
 
+// narrows reports whether a rule has more conditions than another one, including all of that one's. Both must match the same record.
+func (rule retentionRule) narrows(other retentionRule) bool {
+	own := [...]bool{rule.kind != nil, rule.typ != "", rule.fragment != "", rule.source != ""}
+	others := [...]bool{other.kind != nil, other.typ != "", other.fragment != "", other.source != ""}
+	for i := range own {
+		if others[i] && !own[i] {
+			return false
+		}
+	}
+	return own != others && (other.fragment == "" || other.fragment == rule.fragment)
+}
+
 // tenant is all that one tenant has.
 type tenant struct {
 	name     string
@@ -129,13 +141,14 @@ func newTenant(name string) *tenant {
 	return &tenant{name: name, mappings: map[int]mapping{}, measured: map[sourceSeries]bool{}, registrations: map[string][]span{}}
 }
 
-// expired reports whether retention hides a record. The shortest matching rule counts, and
+// expired reports whether retention hides a record. The longest of the most specific rules counts, and
 // the default only where none matches.
 func (t *tenant) expired(r *record) bool {
 	var days int64
 	for _, rule := range t.rules {
-		if rule.matches(r) && (days == 0 || rule.days < days) {
-			days = rule.days
+		isOverridden := slices.ContainsFunc(t.rules, func(other retentionRule) bool { return other.matches(r) && other.narrows(rule) })
+		if rule.matches(r) && !isOverridden {
+			days = max(days, rule.days)
 		}
 	}
 	return !r.isOpenAlarm() && r.time.max < time.Now().UnixMilli()-cmp.Or(days, defaultRetentionDays)*day

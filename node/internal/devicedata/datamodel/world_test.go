@@ -86,7 +86,7 @@ func (w *world) request(t *tenant, method, path string, body any, header ...stri
 	if !isText && body != nil {
 		text = toJSON(body)
 	}
-	return w.api.Do(method, path, text, append([]string{"X-Dormouse-Tenant", t.name, "Accept", "application/json"}, header...)...)
+	return w.api.Do(method, path, text, append([]string{"X-Dormouse-Tenant", t.name, "Accept", "application/json", "Dormouse-Confirm", "expire-data,discard-payloads"}, header...)...)
 }
 
 // expect makes a request whose answer must have one of some statuses.

@@ -1,8 +1,8 @@
 package operationexpiry
 
 import (
-	"cmp"
 	"slices"
+	"time"
 
 	"dormouse/actors/operations"
 	"dormouse/codec/ids"
@@ -13,16 +13,49 @@ import (
 type Policy struct {
 	DefaultDays int64                    // for operations that match no rule; 0 keeps them
 	Rules       []platform.RetentionRule // only those for operations
+	// BySpecificity selects the order of rules that is in force from format level 8 on.
+	BySpecificity bool
 }
 
-// daysOf returns the retention period of an operation, or 0 if it is kept. The shortest matching rule applies.
-func (p *Policy) daysOf(op *operations.Operation) (days int64) {
+// daysOf returns the retention period of an operation, or 0 if it is kept. With BySpecificity, each matching rule that
+// another one narrows is ignored, and the longest of the rest applies. Otherwise the shortest matching rule applies.
+func (p *Policy) daysOf(op *operations.Operation) int64 {
+	var matching []*platform.RetentionRule
 	for i := range p.Rules {
-		if r := &p.Rules[i]; (days == 0 || r.MaximumAge < days) && matches(r, op) {
-			days = r.MaximumAge
+		if matches(&p.Rules[i], op) {
+			matching = append(matching, &p.Rules[i])
 		}
 	}
-	return cmp.Or(days, p.DefaultDays)
+	if len(matching) == 0 {
+		return p.DefaultDays
+	}
+	shortest := matching[0].MaximumAge
+	longest := int64(0)
+	for _, r := range matching {
+		shortest = min(shortest, r.MaximumAge)
+		if !slices.ContainsFunc(matching, func(other *platform.RetentionRule) bool { return narrows(other, r) }) {
+			longest = max(longest, r.MaximumAge)
+		}
+	}
+	if p.BySpecificity {
+		return longest
+	}
+	return shortest
+}
+
+// narrows reports whether the rule a has all the conditions of the rule b, and more.
+func narrows(a, b *platform.RetentionRule) bool {
+	hasAll := (b.Source == "*" || b.Source == a.Source) && (b.Fragment == "*" || b.Fragment == a.Fragment)
+	return hasAll && (a.Source != b.Source || a.Fragment != b.Fragment)
+}
+
+// Cutoff returns the time, in Unix milliseconds, such that a finished operation has expired if it ended earlier.
+func (p *Policy) Cutoff(op *operations.Operation, now time.Time) int64 {
+	days := p.daysOf(op)
+	if days == 0 {
+		return 0
+	}
+	return now.AddDate(0, 0, -int(days)).UnixMilli()
 }
 
 // CoversAll reports whether every finished operation expires at some time.

@@ -100,7 +100,7 @@ func TestThePeriodCountsFromTheEnd(t *testing.T) {
 
 func TestTheShortestMatchingRuleReplacesTheDefault(t *testing.T) {
 	scenario(t, func(w *world) {
-		w.policies["acme"] = Policy{5, []platform.RetentionRule{rule("3", "*", 9), rule("*", "c8y_Restart", 1)}}
+		w.policies["acme"] = Policy{DefaultDays: 5, Rules: []platform.RetentionRule{rule("3", "*", 9), rule("*", "c8y_Restart", 1)}}
 		w.create(1, operations.Successful, `{"c8y_Restart":{}}`)
 		w.create(2, operations.Successful, "")
 		w.create(3, operations.Successful, "")
@@ -110,6 +110,16 @@ func TestTheShortestMatchingRuleReplacesTheDefault(t *testing.T) {
 		w.expireAfter(4*day, 1)
 		w.expireAfter(4000*day, 1)
 	})
+}
+
+func TestTheLongestOfTheMostSpecificRulesApplies(t *testing.T) {
+	p := Policy{BySpecificity: true, Rules: []platform.RetentionRule{rule("*", "*", 5), rule("3", "*", 9), rule("*", "c8y_Restart", 1)}}
+	const restart = `{"c8y_Restart":{}}`
+	for op, want := range map[*operations.Operation]int64{{Device: 1}: 5, {Device: 1, Extra: restart}: 1, {Device: 3}: 9, {Device: 3, Extra: restart}: 9} {
+		if got := p.daysOf(op); got != want {
+			t.Errorf("%+v is kept for %d days, want %d", op, got, want)
+		}
+	}
 }
 
 func TestKeptHistoryIsReadAgainOnlyAfterAChangeOrAMonth(t *testing.T) {

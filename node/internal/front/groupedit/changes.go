@@ -2,6 +2,7 @@ package groupedit
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"io"
@@ -128,17 +129,30 @@ func (t Tree) Move(group, parent grouptable.Location) (requests []Request, err e
 		return nil, rejection(http.StatusUnprocessableEntity, "The group “%s” cannot be moved there, because a path "+
 			"would then have more than %d names.", group.Path, grouptable.MaxPathNames)
 	}
-	if parent.ID == "" {
-		requests = []Request{setField(group.ID, "type", grouptable.TopType)}
-	} else {
-		requests = []Request{Assign(parent.ID, group.ID), setField(group.ID, "type", grouptable.SubgroupType)}
+	retype := setField(group.ID, "type", typeBelow(parent.ID))
+	retype.undo = new(setField(group.ID, "type", typeBelow(cmp.Or(t.Parents(group.ID)...))))
+	if parent.ID != "" {
+		assign := Assign(parent.ID, group.ID)
+		if !slices.Contains(t.Parents(group.ID), parent.ID) {
+			assign.undo = new(Unassign(parent.ID, group.ID))
+		}
+		requests = append(requests, assign)
 	}
+	requests = append(requests, retype)
 	for _, old := range t.Parents(group.ID) {
 		if old != "" && old != parent.ID {
 			requests = append(requests, Unassign(old, group.ID))
 		}
 	}
 	return requests, nil
+}
+
+// typeBelow returns the type of a group with the given parent, which is empty for a topmost group.
+func typeBelow(parent string) string {
+	if parent == "" {
+		return grouptable.TopType
+	}
+	return grouptable.SubgroupType
 }
 
 // Remove returns the requests that delete a group but keep its devices and subgroups. A subgroup without another

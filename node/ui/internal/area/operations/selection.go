@@ -183,6 +183,7 @@ func changeSelection(v *web.Visit) (next string, err error) {
 // removing a device from a group that it is not in, does not count as a failure.
 func sendAll(v *web.Visit, requests []forms.APIChange) error {
 	var done atomic.Int64
+	var harmful harmfulRequests
 	running, ctx := errgroup.WithContext(v.Context())
 	running.SetLimit(16)
 	for _, r := range requests {
@@ -191,7 +192,7 @@ func sendAll(v *web.Visit, requests []forms.APIChange) error {
 				return ctx.Err()
 			}
 			if _, err := r.Send(v, ""); err != nil && (r.Method != http.MethodDelete || !web.IsNotFound(err)) {
-				return err
+				return harmful.collect(err)
 			}
 			done.Add(1)
 			return nil
@@ -204,5 +205,5 @@ func sendAll(v *web.Visit, requests []forms.APIChange) error {
 			Message: fmt.Sprintf(text, done.Load(), len(requests), web.AsError(err).Message),
 		}
 	}
-	return nil
+	return harmful.asError(len(requests))
 }

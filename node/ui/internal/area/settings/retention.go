@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"net/http"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -69,26 +68,26 @@ func showRetention(v *web.Visit) (web.View, error) {
 func retentionForm(v *web.Visit, r *platform.RetentionRule) *forms.ChangeForm {
 	days := forms.Input{
 		Name: "days", Label: "Days to keep", Type: "number", Required: true,
-		Hint: "Older data is deleted. This cannot be undone.",
+		Hint: "If stored data would expire, you are asked to confirm that.",
 	}
 	if r.ID != "" {
 		days.Value = strconv.FormatInt(r.MaximumAge, 10)
 	}
-	return forms.NewChangeForm(v, "save", "Save and delete older data", "main", forms.HiddenInput("rule", r.ID),
+	return forms.NewChangeForm(v, "save", "Save the rule", "main", forms.HiddenInput("rule", r.ID),
 		forms.Input{Name: "dataType", Label: "Data", Type: "select", Value: r.DataType, Options: retainedData}, days,
 		forms.Input{
 			Name: "type", Label: "Only of the type", Value: r.Type,
 			Hint: "For example, c8y_Temperature. Leave empty or enter * to match any type.",
 		},
 		forms.Input{Name: "fragmentType", Label: "Only with the fragment", Value: r.Fragment},
-		forms.Input{Name: "source", Label: "Only of the device with the ID", Value: r.Source})
+		forms.Input{Name: "source", Label: "Only of the device or group with the ID", Value: r.Source})
 }
 
 // retentionScope describes the type, fragment and device that a rule is limited to. It returns ""
 // if the rule has no limits.
 func retentionScope(r *platform.RetentionRule) string {
 	var list []string
-	for _, part := range [][2]string{{"type", r.Type}, {"fragment", r.Fragment}, {"device", r.Source}} {
+	for _, part := range [][2]string{{"type", r.Type}, {"fragment", r.Fragment}, {"device or group", r.Source}} {
 		if part[1] != "*" {
 			list = append(list, part[0]+" "+part[1])
 		}
@@ -101,7 +100,7 @@ func retentionScope(r *platform.RetentionRule) string {
 func retentionSentence(rules []platform.RetentionRule) string {
 	var ages [3]string
 	for i := range ages {
-		ages[i] = words.Count(cmp.Or(shortestPeriod(rules, "*", retainedData[i].Value), retention.Days), "day")
+		ages[i] = words.Count(cmp.Or(generalPeriod(rules, retainedData[i].Value), generalPeriod(rules, "*"), retention.Days), "day")
 	}
 	if ages[0] == ages[1] && ages[1] == ages[2] {
 		return "Measurements, events and alarms are kept for " + ages[0]
@@ -111,20 +110,21 @@ func retentionSentence(rules []platform.RetentionRule) string {
 
 // operationsSentence is like retentionSentence for finished operations.
 func operationsSentence(rules []platform.RetentionRule, defaults platform.RetentionDefaults) string {
-	if days := cmp.Or(shortestPeriod(rules, platform.RetainedOperations), defaults.OperationMaximumAge); days > 0 {
+	if days := cmp.Or(generalPeriod(rules, platform.RetainedOperations), defaults.OperationMaximumAge); days > 0 {
 		return "Finished operations are kept for " + words.Count(days, "day") + " after their end."
 	}
 	return "Finished operations are kept until you add a rule for them."
 }
 
-// shortestPeriod returns the lowest maximum age among the unlimited rules with one of the data types, or 0.
-func shortestPeriod(rules []platform.RetentionRule, dataTypes ...string) (days int64) {
+// generalPeriod returns the maximum age of the unlimited rule that is in effect for a data type, or 0. An overridden rule has a
+// warning.
+func generalPeriod(rules []platform.RetentionRule, dataType string) int64 {
 	for _, r := range rules {
-		if retentionScope(&r) == "" && slices.Contains(dataTypes, r.DataType) && (days == 0 || r.MaximumAge < days) {
-			days = r.MaximumAge
+		if retentionScope(&r) == "" && r.DataType == dataType && r.Warning == "" {
+			return r.MaximumAge
 		}
 	}
-	return days
+	return 0
 }
 
 func saveRetention(v *web.Visit) (forms.APIChange, error) {

@@ -1,0 +1,16 @@
+package admin_test
+
+import (
+	"dormouse/node/retention"
+	"dormouse/node/system"
+	"dormouse/node/telemetry"
+	"dormouse/node/telemetry/telemetrytest"
+)
+
+// newRetention returns the retention rules of a node that stores no data.
+func newRetention(group *system.Group) *retention.Service {
+	empty := telemetrytest.New(nil, nil)
+	s := retention.New(group)
+	s.Stores = retention.Stores{Env: empty.Env, State: empty.Env.State, Telemetry: func(string) *telemetry.Service { return empty.Service }}
+	return s
+}
