@@ -7,11 +7,21 @@ import (
 	"dormouse/actors/operations"
 	"dormouse/codec/exchange"
 	"dormouse/codec/format"
+	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
 
 // Recipient describes the registration to which a request is sent.
 type Recipient = effects.Recipient
+
+// GuardedRequest is an unencrypted request whose address may have to be checked before it is sent.
+type GuardedRequest struct {
+	Recipient
+	Endpoint ids.Endpoint
+	Path     wire.ReturnPath
+	Datagram []byte    // it must be copied to be retained
+	Expiry   time.Time // the request must not leave after this time, unless it is zero
+}
 
 // AddressTaken is the event that reports that another device now uses the network address of an unencrypted device. The
 // server stops sending requests to that address, because the wrong device would execute them. Sending resumes at the

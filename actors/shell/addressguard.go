@@ -15,19 +15,10 @@ import (
 type AddressGuard interface {
 	// HoldRequest offers the guard a request before it is sent. If it returns true, the guard is responsible for sending
 	// the request, and the caller must not send it.
-	HoldRequest(r GuardedRequest) bool
+	HoldRequest(r endpoint.GuardedRequest) bool
 	// AddressChanged tells the guard that the address identified by sign has passed from the endpoint previous to the
 	// endpoint holder, because of a request that arrived at the given time.
 	AddressChanged(sign wire.Sign, previous, holder ids.Endpoint, arrived time.Time)
-}
-
-// GuardedRequest is an unencrypted request that is about to be sent.
-type GuardedRequest struct {
-	endpoint.Recipient
-	Endpoint ids.Endpoint
-	Path     wire.ReturnPath
-	Datagram []byte    // the guard must copy it to retain it
-	Expiry   time.Time // the request must not leave after this time, unless it is zero
 }
 
 // passToGuard lets Options.AddressGuard hold back an unencrypted UDP request, whose destination address may now belong
@@ -40,7 +31,7 @@ func (l *loop) passToGuard(g *group, out Out, expiry time.Time) bool {
 	}
 	// A request needs no check if its device has just been heard from the same address.
 	isJustHeard := g.datagram != nil && g.datagram.Path.SamePeer(out.Path) && time.Since(g.arrival()) < wire.LateAfter
-	return !isJustHeard && l.options.AddressGuard.HoldRequest(GuardedRequest{
+	return !isJustHeard && l.options.AddressGuard.HoldRequest(endpoint.GuardedRequest{
 		Recipient: g.fx.Recipient, Endpoint: g.owner.id, Path: out.Path, Datagram: out.Payload, Expiry: expiry,
 	})
 }

@@ -1,11 +1,13 @@
 package backup
 
 import (
+	"slices"
 	"testing"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/persistence/archive"
 )
 
 func TestEveryClassHasANameForSalvage(t *testing.T) {
@@ -32,5 +34,20 @@ func TestTimesOfALostRange(t *testing.T) {
 		if from.UnixMilli() != c.from || to.UnixMilli() != c.to {
 			t.Errorf("%s: from %v to %v", name, from, to)
 		}
+	}
+}
+
+func TestAShardWhoseCopyHadOnlyBegunIsAbsent(t *testing.T) {
+	p := newPair(t)
+	p.put(0, wire.ClassContact, deviceKey, nil)
+	p.put(1, wire.ClassStaged, make([]byte, 8), []byte("the first part of a snapshot"))
+	s := &salvage{restore: newRestore(&archive.Backup{Manifest: &archive.Manifest{}}, RestoreOptions{})}
+	s.store = p.store
+	for shard := range ids.Shard(2) {
+		check(s.dissolveReplica(shard, nil))
+		check(s.noteIfAbsent(shard))
+	}
+	if !slices.Equal(s.result.AbsentShards, []ids.Shard{1}) {
+		t.Errorf("the absent shards are %v", s.result.AbsentShards)
 	}
 }

@@ -119,7 +119,7 @@ func printMendedLogins(out io.Writer, done backup.Salvaged) {
 	}
 	if tenants := done.Logins.Policies; len(tenants) > 0 {
 		fmt.Fprintf(out, "These tenants may have lost their login policy: %s.\n"+
-			"Each now has the last policy in its audit log, or else requires a second factor. Check it with dormouse login-policy.\n\n",
+			"Each now has the last policy in its audit log, or else requires a second factor. Check it with dormouse login-policy show.\n\n",
 			shown(strings.Join(tenants, ",")))
 	}
 }

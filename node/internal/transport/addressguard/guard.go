@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/actors/shell"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -63,7 +62,7 @@ type Guard struct {
 
 // HoldRequest reports whether it has taken over a request. It sends the request once it knows that no other device
 // would carry it out. If it cannot find that out, it drops the request.
-func (g *Guard) HoldRequest(r shell.GuardedRequest) bool {
+func (g *Guard) HoldRequest(r endpoint.GuardedRequest) bool {
 	mayBeUntold := g.IsExclusive && (r.Root != "" || r.LastUpdate.Before(g.Started))
 	if !mayBeUntold && !g.Node.HasSeveralTenants() {
 		return false
@@ -75,7 +74,7 @@ func (g *Guard) HoldRequest(r shell.GuardedRequest) bool {
 	return true
 }
 
-func (g *Guard) checkRequest(r shell.GuardedRequest, since time.Time) {
+func (g *Guard) checkRequest(r endpoint.GuardedRequest, since time.Time) {
 	sign := wire.AddressSign(r.Path.Peer)
 	holder, err := g.Node.Holder(sign)
 	if err != nil {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/actors/shell"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -65,7 +64,7 @@ func TestRequestLeavesOnlyIfTheLastUserIsOfItsTenant(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			g, start := Guard{Node: &c.node}, time.Now()
-			g.HoldRequest(shell.GuardedRequest{Endpoint: asker})
+			g.HoldRequest(endpoint.GuardedRequest{Endpoint: asker})
 			if g.Close(); c.node.outcome != c.want || time.Since(start) > maxDelay {
 				t.Errorf("%s: the request is %q after %v, want %q", name, c.node.outcome, time.Since(start), c.want)
 			}
@@ -88,7 +87,7 @@ func TestExclusiveAddressesAreCheckedOnlyIfTheDeviceMayNotHaveBeenTold(t *testin
 			node := &oneAddress{holder: other, tenant: "own", ownRoot: c.ownRoot, root: c.root, hasOneTenant: true}
 			g := Guard{Node: node, IsExclusive: true, Started: time.Now()}
 			recipient := endpoint.Recipient{LastUpdate: time.Now().Add(-c.updateAge), Root: c.ownRoot}
-			isChecked := g.HoldRequest(shell.GuardedRequest{Endpoint: asker, Recipient: recipient})
+			isChecked := g.HoldRequest(endpoint.GuardedRequest{Endpoint: asker, Recipient: recipient})
 			g.Close()
 			if node.outcome != c.want || isChecked != (c.want != "") {
 				t.Errorf("%s: the request is %q, want %q; it was checked: %t", name, node.outcome, c.want, isChecked)
