@@ -85,3 +85,21 @@ func TestDefaultRotationChangesBothKeysAndWaitsForABackup(t *testing.T) {
 	run(cli.Done, "", "credentials", "rotate", "meter", "--without-backup", "--confirm", "no-backup")
 	wantWaiting(0, "after a confirmed rotation")
 }
+
+func TestReplacingAKeyThatStillBootstrapsNeedsAConfirmation(t *testing.T) {
+	t.Parallel()
+	n := start(t, settings(t.TempDir()), app.Options{})
+	run := typed(t, n)
+	const leaked, other, fresh = "00112233445566778899aabbccddeeff", "ffeeddccbbaa99887766554433221100", "0123456789abcdef0123456789abcdef"
+	for name, bootstrapKey := range map[string]string{"shared": leaked, "separate": other} {
+		run(cli.Done, leaked+"\n"+bootstrapKey+"\n", "devices", "add", name, "--psk", name, "bootstrapSecurityMode=PSK", "bootstrapPskId=b-"+name)
+	}
+	run(cli.Done, "", "credentials", "add", "separate", "separate", fresh, "--replace")
+	for _, flag := range []string{"--replace", "--keep-old"} {
+		_, complaint := run(cli.Failed, "", "credentials", "add", "shared", "shared", fresh, flag)
+		if !strings.Contains(complaint, "--confirm keep-bootstrap-key") {
+			t.Errorf("%s says: %s", flag, complaint)
+		}
+	}
+	run(cli.Done, "", "credentials", "add", "shared", "shared", fresh, "--replace", "--confirm", "keep-bootstrap-key")
+}

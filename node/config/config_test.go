@@ -70,6 +70,7 @@ var samples = map[string]struct {
 	"bootstrap-coap":         {"off", "off", func(c Config) bool { return c.BootstrapCoAP == nil }},
 	"bootstrap-coaps":        {":7", ":7", func(c Config) bool { return reflect.DeepEqual(c.BootstrapCoAPS, []string{":7"}) }},
 	"public-host":            {"lwm2m.example.com", "lwm2m.example.com", func(c Config) bool { return c.PublicHost == "lwm2m.example.com" }},
+	"plain-bootstrap":        {"always", "always", func(c Config) bool { return c.PlainBootstrapAlways }},
 	"dtls-cid":               {"off", "off", func(c Config) bool { return !c.ConnectionIDs }},
 	"exclusive-addresses":    {"tenants", "tenants", func(c Config) bool { return !c.ExclusiveAddresses }},
 	"dtls-resume":            {"always", "always", func(c Config) bool { return c.Resumption.Mode == ResumeAlways }},

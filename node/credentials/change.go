@@ -48,6 +48,12 @@ var (
 // reserved is released if nothing can give the endpoint the identity any more;
 // else the reservation runs out.
 func (s *Store) Add(ctx context.Context, n platform.NewCredentials, replace bool) (platform.Credentials, bool, error) {
+	if replace {
+		err := s.confirmSharedKey(ctx, n)
+		if err != nil {
+			return platform.Credentials{}, false, err
+		}
+	}
 	added, err := addCredentials.Call(ctx, s, addArgs{n, replace, MayReinstate(ctx)})
 	return added.Credentials, added.Created, AskToReinstate(err)
 }
@@ -85,6 +91,10 @@ func (s *Store) add(ctx context.Context, at owner.Here, a *addArgs) (added added
 
 // Rotate implements backend.Credentials.
 func (s *Store) Rotate(ctx context.Context, n platform.NewCredentials) (platform.Credentials, error) {
+	err := s.confirmSharedKey(ctx, n)
+	if err != nil {
+		return platform.Credentials{}, err
+	}
 	added, err := rotateCredentials.Call(ctx, s, addArgs{Credentials: n, Reinstate: MayReinstate(ctx)})
 	return added.Credentials, AskToReinstate(err)
 }

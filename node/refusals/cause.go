@@ -31,6 +31,7 @@ const (
 	RegisterHere    // a Register arrived at the bootstrap server's port
 	BootstrapSecure // the device is configured to bootstrap with DTLS, but connected without it
 	BootstrapPlain  // the device is configured to bootstrap without DTLS, but connected with it
+	BootstrapClosed // a client without DTLS has asked for a key that is in use
 
 	// UnknownCA is the first of the rejection causes that concern certificates and raw public keys.
 	UnknownCA
@@ -55,8 +56,6 @@ const (
 	UpgradePending
 
 	EndedKey // the key has been retired or replaced
-
-	BootstrapClosed // a client without DTLS has asked for a key that is in use
 	causes
 )
 
@@ -159,7 +158,7 @@ func (c Cause) sentence(why string, atBootstrap bool) string {
 	if own, differs := bootstrapSentences[c]; differs && atBootstrap {
 		s = own
 	}
-	if c >= UnknownCA && c != BootstrapClosed && why != "" {
+	if c >= UnknownCA && why != "" {
 		return s + " " + strings.TrimSuffix(clean(why, 2*maxWhy), ".") + "."
 	}
 	if c != Other {
