@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"encoding/json"
 	"maps"
 	"net/http"
@@ -10,6 +11,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/ids"
+	"dormouse/codec/platform"
 	"dormouse/node/backend"
 )
 
@@ -112,7 +114,6 @@ func (s *site) removeNode(_ http.ResponseWriter, r *http.Request) (answer, error
 	return answer{}, s.cluster.Remove(r.Context(), r.PathValue("name"))
 }
 
-// recoverShard asks for the words that say that the caller knows what it costs.
 func (s *site) recoverShard(w http.ResponseWriter, r *http.Request) (answer, error) {
 	id, err := parseShard(r.PathValue("id"))
 	if err != nil {
@@ -122,12 +123,13 @@ func (s *site) recoverShard(w http.ResponseWriter, r *http.Request) (answer, err
 	if err != nil {
 		return answer{}, err
 	}
-	var said struct {
-		Confirm string `json:"confirm"`
-	}
-	if json.Unmarshal(body, &said) != nil || said.Confirm != confirmLoss {
-		return answer{}, backend.Refuse(backend.ErrUnprocessable, "Unsafe recovery discards any data of the shard that other nodes have but "+
-			"this node does not. To proceed, send {\"confirm\":%q}.", confirmLoss)
+	err = requireAcceptedLoss(r.Context(), body, platform.Effect{
+		Code: "lose-writes",
+		Message: "A forced recovery continues with the replica on this node. Writes that only other nodes have stored are lost, " +
+			"even if they were acknowledged.",
+	})
+	if err != nil {
+		return answer{}, err
 	}
 	s.logger.Warn("unsafe recovery of a shard was requested", "shard", backend.ShardName(id), "by", r.RemoteAddr)
 	err = s.cluster.Recover(r.Context(), id)
@@ -136,6 +138,18 @@ func (s *site) recoverShard(w http.ResponseWriter, r *http.Request) (answer, err
 }
 
 const confirmLoss = "data may be lost"
+
+// requireAcceptedLoss is backend.RequireConfirmation for a request whose body can also confirm its one effect.
+func requireAcceptedLoss(ctx context.Context, body []byte, effect platform.Effect) error {
+	var said struct {
+		Confirm string `json:"confirm"`
+	}
+	err := json.Unmarshal(body, &said)
+	if err == nil && said.Confirm == confirmLoss {
+		return nil
+	}
+	return backend.RequireConfirmation(ctx, effect)
+}
 
 func parseShard(text string) (ids.Shard, error) {
 	if text == backend.ShardName(ids.System) {

@@ -100,7 +100,7 @@ func TestClusterResources(t *testing.T) {
 		{"POST", "/cluster/nodes/n3/drain", "", 404, "There is no node"},
 		{"POST", "/cluster/nodes/n2/remove", "", 409, "is there"},
 		{"GET", "/cluster/nodes/n2/remove", "", 405, ""},
-		{"POST", "/cluster/shards/3/unsafe-recover", `{}`, 422, "data may be lost"},
+		{"POST", "/cluster/shards/3/unsafe-recover", `{}`, 409, "lose-writes"},
 		{"POST", "/cluster/shards/3/unsafe-recover", `{"confirm":"data may be lost"}`, 204, ""},
 		{"POST", "/cluster/shards/system/unsafe-recover", `{"confirm":"data may be lost"}`, 204, ""},
 		{"POST", "/cluster/shards/x/unsafe-recover", `{"confirm":"data may be lost"}`, 404, "There is no shard"},

@@ -6,7 +6,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/ids"
-	"dormouse/node/backend"
+	"dormouse/codec/platform"
 	"dormouse/node/internal/upkeep/scrub"
 )
 
@@ -24,15 +24,16 @@ func ScrubRoutes(service scrub.API, discardReplica func(ctx context.Context, nod
 		if err != nil {
 			return answer{}, err
 		}
-		var body struct {
-			Confirm string `json:"confirm"`
-		}
-		err = readStrictJSON(w, r, confirmation, &body)
+		body, err := readBody(w, r)
 		if err != nil {
 			return answer{}, err
 		}
-		if body.Confirm != confirmLoss {
-			return answer{}, backend.Refuse(backend.ErrUnprocessable, "Whatever only this replica has will be lost. To proceed, send %s.", confirmation)
+		err = requireAcceptedLoss(r.Context(), body, platform.Effect{
+			Code:    "discard-replica",
+			Message: "Whatever only this replica has stored is lost. To keep it, first stop the node and run dormouse salvage on its data directory.",
+		})
+		if err != nil {
+			return answer{}, err
 		}
 		return answer{}, discardReplica(r.Context(), r.PathValue("name"), shard)
 	}

@@ -196,6 +196,7 @@ func TestDisasterMajorityLost(t *testing.T) {
 	a.refuses("members remove b", cause, "unsafe-recover all")
 	mentions(t, a.diagnosed(cli.Failed, "no_majority node_down not_asked"), "8 of 8 shards and the system group", "nodes b and c", "dormouse "+recoverAll)
 	a.diagnosed(cli.Failed, "no_majority not_asked", "--user", "management/nobody")
+	a.refuses("unsafe-recover all", "--confirm lose-writes")
 	a.tell(strings.Fields(recoverAll)...)
 	a.hasDevice()
 	mentions(t, a.diagnosed(cli.Failed, oneDown), "never start a lost node with its old data")

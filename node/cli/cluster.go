@@ -26,6 +26,8 @@ type clusterCommand struct {
 	*people
 	json  bool
 	every time.Duration // of drain --wait
+
+	acceptsLoss bool // --i-accept-data-loss
 }
 
 func init() {

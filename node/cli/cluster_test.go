@@ -314,9 +314,10 @@ func TestRecoverAndReload(t *testing.T) {
 	if _, told := o.run(Done, "unsafe-recover", "3", "--i-accept-data-loss"); !strings.Contains(told, "Shard 3 was recovered") {
 		t.Error(told)
 	}
-	if _, told := o.run(Usage, "unsafe-recover", "3"); !strings.Contains(told, "--i-accept-data-loss") {
+	if _, told := o.run(Failed, "unsafe-recover", "3"); !strings.Contains(told, "--confirm lose-writes") {
 		t.Error(told)
 	}
+	o.run(Done, "unsafe-recover", "3", "--confirm", "lose-writes")
 	if _, told := o.run(Failed, "unsafe-recover", "x", "--i-accept-data-loss"); !strings.Contains(told, "no shard") {
 		t.Error(told)
 	}

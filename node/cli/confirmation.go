@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -69,9 +70,12 @@ func (s System) askAboutEffects() func([]platform.Effect) bool {
 	}
 }
 
+// errNotConfirmed is in the chain of the errors of errUnconfirmed.
+var errNotConfirmed = errors.New("repeat the command with --confirm")
+
 // errUnconfirmed describes effects, and names the flag that accepts them.
 func errUnconfirmed(effects []platform.Effect) error {
-	return fmt.Errorf("%s To go ahead, repeat the command with --confirm %s", describeEffects(effects), codesOf(effects))
+	return fmt.Errorf("%s To go ahead, %w %s", describeEffects(effects), errNotConfirmed, codesOf(effects))
 }
 
 func describeEffects(effects []platform.Effect) string {

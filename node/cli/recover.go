@@ -18,7 +18,6 @@ func init() {
 
 func declareUnsafeRecover(p *people) command {
 	c := &clusterCommand{people: p}
-	var accepted bool
 	return command{
 		Use: "unsafe-recover SHARD", Short: "recover a shard that has lost most of its replicas", Topic: cmdtree.Cluster,
 		Long: `This command can lose data. A shard is a fixed part of the devices, with all of their data. SHARD is a shard number,
@@ -28,18 +27,15 @@ replicas are down.
 The node to which you send dormouse unsafe-recover becomes the shard's only voting replica, and other nodes then join the shard
 automatically. Choose the node with the most recent copy of the data, because data that existed only on the failed nodes is lost,
 even if it was acknowledged. Never start the failed nodes again with their old data directories.`,
-		Run: func() error { return c.recover(accepted) },
+		Run: c.recover,
 		Flags: func(f *flagSet) {
-			f.BoolVar(&accepted, "i-accept-data-loss", false, "confirm that data may be lost; required")
+			f.BoolVar(&c.acceptsLoss, "i-accept-data-loss", false, "the same as --confirm lose-writes")
 		},
 	}
 }
 
-func (c *clusterCommand) recover(accepted bool) error {
-	switch {
-	case !accepted:
-		return wrong("this command can lose data: to confirm that you accept this, add --i-accept-data-loss")
-	case c.arguments[0] == "all":
+func (c *clusterCommand) recover() error {
+	if c.arguments[0] == "all" {
 		return c.recoverAll()
 	}
 	if err := c.recoverShard(c.arguments[0]); err != nil {
@@ -50,8 +46,16 @@ func (c *clusterCommand) recover(accepted bool) error {
 }
 
 func (c *clusterCommand) recoverShard(shard string) error {
-	_, err := c.api.do(http.MethodPost, shardsPath+"/"+url.PathEscape(shard)+"/unsafe-recover", []byte(`{"confirm":"data may be lost"}`))
+	_, err := c.api.do(http.MethodPost, shardsPath+"/"+url.PathEscape(shard)+"/unsafe-recover", c.consentToLoss())
 	return err
+}
+
+// consentToLoss returns the body of a request that loses data. It confirms the loss if the user has accepted it.
+func (c *clusterCommand) consentToLoss() []byte {
+	if c.acceptsLoss {
+		return []byte(`{"confirm":"data may be lost"}`)
+	}
+	return []byte(`{}`)
 }
 
 // recoverAll recovers the shards that have lost their majority, the system group first.
@@ -73,7 +77,12 @@ func (c *clusterCommand) recoverAll() (err error) {
 		case len(g.Voters) == 0: // the node knows no voters of a shard that it has no copy of
 			elsewhere = append(elsewhere, g.Shard)
 		default:
-			if err := c.recoverShard(g.Shard); statusOf(err) == http.StatusConflict {
+			err := c.recoverShard(g.Shard)
+			if errors.Is(err, errNotConfirmed) {
+				return err
+			}
+			c.acceptsLoss = true // the user is asked once for all shards
+			if statusOf(err) == http.StatusConflict {
 				refusals = errors.Join(refusals, err)
 				continue
 			} else if err != nil {

@@ -114,28 +114,24 @@ func describeScrub(s scrub.Status) string {
 
 func declareDiscardReplica(p *people) command {
 	c := &clusterCommand{people: p}
-	var isAccepted bool
 	return command{
 		Use: "discard-replica NODE SHARD...", Short: "replace a replica that differs from the others", Topic: cmdtree.Cluster,
 		Long: `This command can lose data. The node replaces its replica of each shard with a copy of the leader's, so whatever only this
 replica has is lost. To keep that data, first stop the node and run dormouse salvage on its data directory.
 
 SHARD is a shard number or the word system, as dormouse doctor prints it. The command rejects a replica that is not known to differ.`,
-		Run: func() error { return c.discardReplicas(c.arguments[0], c.arguments[1:], isAccepted) },
+		Run: func() error { return c.discardReplicas(c.arguments[0], c.arguments[1:]) },
 		Flags: func(f *flagSet) {
-			f.BoolVar(&isAccepted, "i-accept-data-loss", false, "confirm that data may be lost; required")
+			f.BoolVar(&c.acceptsLoss, "i-accept-data-loss", false, "the same as --confirm discard-replica")
 		},
 	}
 }
 
-func (c *clusterCommand) discardReplicas(node string, shards []string, isAccepted bool) error {
-	if !isAccepted {
-		return wrong("this command can lose data: to confirm that you accept this, add --i-accept-data-loss")
-	}
+func (c *clusterCommand) discardReplicas(node string, shards []string) error {
 	var failures error
 	for _, shard := range shards {
 		path := shardsPath + "/" + url.PathEscape(shard) + "/replicas/" + url.PathEscape(node) + "/discard"
-		_, err := c.api.do(http.MethodPost, path, []byte(`{"confirm":"data may be lost"}`))
+		_, err := c.api.do(http.MethodPost, path, c.consentToLoss())
 		failures = errors.Join(failures, err)
 		if err == nil {
 			fmt.Fprintf(c.Err, "Node %s has begun to copy shard %s again. dormouse doctor reports the replica until the copy is complete. "+

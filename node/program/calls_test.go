@@ -131,7 +131,7 @@ func TestExitStatuses(t *testing.T) {
 			"devices list --nosuch", "devices --nosuch -h", "devices list ---json", "devices list -=x", "devices list --json=yes", "devices list --json=", "devices list --group",
 			"devices list --group -- x", "devices list -5", "devices list --api x", "operations --last x -h", "firmware list --wait x", "ask", "ask m1", "ask m1 read -x",
 			"ask m1 read /3 --timeout -5s", "bulk show -5", "members drain a --json", "credentials list --replace", "certs init --dir x --name a", "certs init --dir x --api URL",
-			"unsafe-recover 3", "backup", "restore a b",
+			"unsafe-recover", "backup", "restore a b",
 		},
 	} {
 		for _, line := range lines {
