@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
 	"dormouse/node/internal/devicedata/quota"
+	"dormouse/node/internal/upkeep/health"
 	"dormouse/node/metrics"
 	"dormouse/persistence/store"
 )
@@ -28,7 +29,7 @@ func (a *App) openEngine(given Options) (err error) {
 		Level:    a.formats.Level,
 		Tick:     given.RaftTick,
 		Stuck:    max(stuckAfter, 30*given.RaftTick),
-		SyncTime: a.store.SyncTime,
+		SyncTime: a.syncTime,
 		Workers:  applyWorkers(runtime.GOMAXPROCS(0)),
 	}
 	o.AsyncLog = a.peers != nil || o.Workers > 0
@@ -51,6 +52,17 @@ func (a *App) openEngine(given Options) (err error) {
 // stuckAfter is how long a write may take until the node leads nothing: other nodes have
 // leaders of their own after 2.4 s without a heartbeat, and it should say so within 5 s.
 const stuckAfter = 3 * time.Second
+
+// sharedStuckAfter replaces stuckAfter while the disks of the other nodes crawl, because none of them would lead better.
+const sharedStuckAfter = 10 * time.Second
+
+// syncTime implements shards.Options.SyncTime.
+func (a *App) syncTime() time.Duration {
+	if a.peers != nil && a.peers.Health().UsualLatency(a.self.ID) >= health.CrawlsFrom {
+		return a.store.SyncTime(sharedStuckAfter)
+	}
+	return a.store.SyncTime(stuckAfter)
+}
 
 // gathered proposals at once have waited at the socket already (gatherFor).
 const gathered = 8

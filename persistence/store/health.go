@@ -61,23 +61,24 @@ type diskMonitor struct {
 	slowSync  atomic.Int64 // the longest recent one; it halves with each faster sync
 }
 
-// noteSync records the duration of a sync that has just ended. A hang says nothing about the disk's speed.
+// maxSyncTime limits for how long a hang lingers in SyncTime.
+const maxSyncTime = 10 * time.Second
+
+// noteSync records the duration of a sync that has just ended.
 func (m *diskMonitor) noteSync(began time.Time) {
 	took := int64(time.Since(began))
-	if took >= int64(stuckAfter) {
-		return
-	}
 	previous := m.lastSync.Swap(took)
 	m.usualSync.Store(min(previous, took))
-	m.slowSync.Store(max(m.slowSync.Load()/2, took))
+	m.slowSync.Store(min(max(m.slowSync.Load()/2, took), int64(maxSyncTime)))
 }
 
-// SyncTime returns how long a sync may take at the disk's present speed. It returns 0 while an operation hangs.
-func (s *Store) SyncTime() time.Duration {
-	if oldest := s.pulse.oldest(); !oldest.IsZero() && time.Since(oldest) >= stuckAfter {
+// SyncTime returns how long a sync may take at the disk's present speed, up to the given limit. It returns 0 while an
+// operation has been running for longer than that, because the disk then hangs.
+func (s *Store) SyncTime(limit time.Duration) time.Duration {
+	if oldest := s.pulse.oldest(); !oldest.IsZero() && time.Since(oldest) >= limit {
 		return 0
 	}
-	return time.Duration(s.disk.monitor.slowSync.Load())
+	return min(time.Duration(s.disk.monitor.slowSync.Load()), limit)
 }
 
 type diskFailure struct {

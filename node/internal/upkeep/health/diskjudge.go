@@ -11,6 +11,9 @@ const (
 	// recoveryFactor is how many times longer a slow disk must be fast again.
 	recoveryFactor = 3
 
+	// CrawlsFrom is the latency from which a disk is not clearly better than one that hangs.
+	CrawlsFrom = time.Second
+
 	// hangSkew is by how much the nodes may differ in noticing the end of a shared hang.
 	hangSkew = 3 * time.Second
 )
@@ -36,7 +39,7 @@ func (j *DiskJudge) Judge(own Report, m Model, elapsed time.Duration) Disk {
 	j.isSlow = j.evidence == slowAfter || j.isSlow && j.evidence > 0
 
 	j.sharedFor = max(j.sharedFor-elapsed, 0)
-	if hanging := m.count(func(r Report) bool { return r.Node != own.Node && r.Disk.Hangs }); 2*hanging > len(m.Reports)-1 {
+	if hanging := m.count(func(r Report) bool { return r.Node != own.Node && (r.Disk.Hangs || r.Latency >= CrawlsFrom) }); 2*hanging > len(m.Reports)-1 {
 		j.sharedFor = hangSkew
 	}
 	own.Disk.IsSlow = j.isSlow

@@ -160,3 +160,13 @@ func TestRetransmissions(t *testing.T) {
 		}
 	}
 }
+
+func TestAHangAmongCrawlingDisksIsNoFailure(t *testing.T) {
+	own := Report{Node: 1, Condition: Condition{Disk: Disk{Hangs: true}}}
+	for latency, want := range map[time.Duration]bool{time.Millisecond: true, 2500 * time.Millisecond: false} {
+		m := NewModel(3, own, Report{Node: 2, Latency: latency}, Report{Node: 3, Latency: latency})
+		if got := new(DiskJudge).Judge(own, m, time.Second).HasFailed(); got != want {
+			t.Errorf("beside disks with a latency of %v, the disk has failed: %v", latency, got)
+		}
+	}
+}
