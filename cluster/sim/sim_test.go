@@ -104,7 +104,7 @@ func TestASeedIsARun(t *testing.T) {
 func TestMutationsAreFound(t *testing.T) {
 	suite.Integration(t)
 	// The search begins at seeds that find the mutation soon.
-	first := map[mutation]uint64{forgetfulDisk: 3, earlyEffects: 1, localReads: 136, earlyNumbers: 10, hopefulAnswers: 29}
+	first := map[mutation]uint64{forgetfulDisk: 4, earlyEffects: 1, localReads: 164, earlyNumbers: 10, hopefulAnswers: 35}
 	for m := none + 1; m <= hopefulAnswers; m++ {
 		t.Run(m.String(), func(t *testing.T) {
 			const most = 200
