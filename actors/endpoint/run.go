@@ -45,7 +45,7 @@ func (e operationWork) Next(now time.Time, fx *Effects) bool {
 		return false
 	}
 	lines := e.lines(op)
-	if len(lines) == 0 && op.Sealed != "" {
+	if len(lines) == 0 && op.Encrypted != "" {
 		e.end(now, op, operations.Failed, unreadableCommand, fx)
 		return true
 	}
@@ -296,7 +296,7 @@ func (e *Endpoint) answerLine(now time.Time, t *lineTask, result command.Result,
 		e.profile().followUnansweredLine(now, t, fx)
 	}
 	op.AddResult(&result)
-	if op.Sealed != "" && command.Blank(result.Line, e.shard.Env.ModelOf(e.reg().Tenant)) != result.Line {
+	if op.Encrypted != "" && command.Blank(result.Line, e.shard.Env.ModelOf(e.reg().Tenant)) != result.Line {
 		e.redact(op)
 	}
 	if !result.OK && observework.IsObserve(&t.line) && len(t.line.Attributes) > 0 {

@@ -25,30 +25,30 @@ func commandPlace(op *operations.Operation) []byte {
 // setCommand gives an unfinished operation its command. The caller saves the operation.
 func (e *Endpoint) setCommand(op *operations.Operation, text string) {
 	env := e.shard.Env
-	op.Text, op.Sealed = text, ""
+	op.Text, op.Encrypted = text, ""
 	if !env.SealsCommands() {
 		return
 	}
 	registry := env.ModelOf(e.reg().Tenant)
 	if command.Blank(text, registry) != text {
-		op.Sealed = string(env.Seal.Seal(nil, []byte(text), commandPlace(op)))
+		op.Encrypted = string(env.Seal.Seal(nil, []byte(text), commandPlace(op)))
 		blankOperation(op, registry)
 	}
 }
 
 // commandOf returns the real command of an operation, or "" if that cannot be decrypted.
 func (e *Endpoint) commandOf(op *operations.Operation) string {
-	if op.Sealed == "" {
+	if op.Encrypted == "" {
 		return op.Text
 	}
-	text, _ := e.shard.Env.Seal.Open(nil, []byte(op.Sealed), commandPlace(op)) // an error gives no text
+	text, _ := e.shard.Env.Seal.Open(nil, []byte(op.Encrypted), commandPlace(op)) // an error gives no text
 	return string(text)
 }
 
 // redact removes the secrets from everything that an operation stores in the clear, such as the results of its lines.
 func (e *Endpoint) redact(op *operations.Operation) {
 	registry := e.shard.Env.ModelOf(e.reg().Tenant)
-	if op.Sealed == "" {
+	if op.Encrypted == "" {
 		blankOperation(op, registry)
 		return
 	}
@@ -62,14 +62,14 @@ func (e *Endpoint) redact(op *operations.Operation) {
 func (e *Endpoint) resealCommands(fx *Effects) error {
 	seal := e.shard.Env.Seal
 	for _, op := range e.activeOperations() {
-		if op.Sealed == "" || seal.Current([]byte(op.Sealed)) {
+		if op.Encrypted == "" || seal.Current([]byte(op.Encrypted)) {
 			continue
 		}
-		text, err := seal.Open(nil, []byte(op.Sealed), commandPlace(op))
+		text, err := seal.Open(nil, []byte(op.Encrypted), commandPlace(op))
 		if err != nil {
 			return fmt.Errorf("cannot re-encrypt the command of operation %s, so cancel that operation: %w", op.ID, err)
 		}
-		op.Sealed = string(seal.Seal(nil, text, commandPlace(op)))
+		op.Encrypted = string(seal.Seal(nil, text, commandPlace(op)))
 		e.putOperation(op, fx)
 	}
 	return nil

@@ -86,7 +86,7 @@ func (e *Endpoint) admit(now time.Time, ev *Submit) error {
 	}
 	total := len(ev.Text)
 	for _, op := range e.queue {
-		total += max(len(op.Text), len(op.Sealed))
+		total += max(len(op.Text), len(op.Encrypted))
 	}
 	if total > maxQueuedText {
 		return fmt.Errorf("%w: the device's queued commands would have %d bytes in total, but the limit is %d", ErrQueue, total, maxQueuedText)

@@ -53,8 +53,8 @@ type Operation struct {
 	Updated  time.Time
 	Creator  string // who made it, as tenant/name; "" where nobody wrote that down
 
-	// Sealed is the encrypted command of an unfinished operation that writes a secret. Text is then redacted.
-	Sealed string
+	// Encrypted holds the real command of an unfinished operation that writes a secret. Text is then redacted.
+	Encrypted string
 
 	Line    int    // lines answered so far
 	Results string // one JSON array with a result per answered line, "" for none

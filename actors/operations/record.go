@@ -16,7 +16,7 @@ var ErrRecord = errors.New("operations: malformed record")
 // The first byte of a stored operation.
 const (
 	recordVersion       = 1
-	recordVersionSealed = 2 // the record ends with Operation.Sealed; from format level 8 on
+	recordVersionSealed = 2 // the record ends with Operation.Encrypted; from format level 8 on
 )
 
 const (
@@ -35,7 +35,7 @@ const (
 // Append appends the stored form (docs/formats/operation.md).
 func (o *Operation) Append(dst []byte) []byte {
 	version := byte(recordVersion)
-	if o.Sealed != "" && !o.Status.Ended() {
+	if o.Encrypted != "" && !o.Status.Ended() {
 		version = recordVersionSealed
 	}
 	dst = append(dst, version, byte(o.Status), o.flags())
@@ -60,7 +60,7 @@ func (o *Operation) Append(dst []byte) []byte {
 		dst = wire.AppendText(dst, string(o.FailureCode))
 	}
 	if version == recordVersionSealed {
-		dst = wire.AppendText(dst, o.Sealed)
+		dst = wire.AppendText(dst, o.Encrypted)
 	}
 	return dst
 }
@@ -117,7 +117,7 @@ func Parse(b []byte) (*Operation, error) {
 		o.FailureCode = msgcode.Code(f.Text())
 	}
 	if version == recordVersionSealed {
-		o.Sealed = f.Text()
+		o.Encrypted = f.Text()
 	}
 	if f.Err() != nil || o.Status < Pending || o.Status > Failed || o.Line < 0 {
 		return nil, ErrRecord

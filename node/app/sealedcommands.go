@@ -25,7 +25,7 @@ func (a *App) resealOperations(ctx context.Context, shard ids.Shard) (count int,
 		var record []byte
 		record, _, err = a.store.Get(shard, wire.ClassOperation, key[endpointBytes:], nil)
 		op, malformed := operations.Parse(record) // an operation that is missing or malformed is never sent
-		if malformed == nil && op.Sealed != "" && !a.ring.Current([]byte(op.Sealed)) {
+		if malformed == nil && op.Encrypted != "" && !a.ring.Current([]byte(op.Encrypted)) {
 			outdated[op.Endpoint] = true
 		}
 		return err == nil
