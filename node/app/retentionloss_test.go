@@ -119,6 +119,17 @@ func TestMoveThatExpiresDataNeedsConfirmation(t *testing.T) {
 	}
 }
 
+func TestReleasingADeviceThatOnlyItsGroupProtectsNeedsConfirmation(t *testing.T) {
+	t.Parallel()
+	s := newSale(t)
+	s.create(seller, platform.RetentionPath, `{"maximumAge":1825,"source":"`+s.group+`"}`)
+	s.measured = time.Now().AddDate(0, 0, -500)
+	s.measure(seller, 3)
+	wantExpiry(t, s.node, "POST", platform.DevicesPath+"/meter/release", "", "3 measurements", "X-Dormouse-Tenant", seller)
+	s.create(seller, platform.RetentionPath, `{"maximumAge":1825,"source":"`+s.id+`"}`)
+	s.cleanUp()
+}
+
 func TestRemovingADecoderWithPayloadsNeedsConfirmation(t *testing.T) {
 	t.Parallel()
 	s := newSale(t)

@@ -25,6 +25,7 @@ func (a *App) newTelemetry() *telemetry.Service {
 		Door: a.door, Env: a.env, State: a.allShards(), Sources: a.fleet, Files: a.fleet,
 		Lives:    func(tenant string) backend.Events { return a.fleet.In(tenant) },
 		Kept:     ages.Kept,
+		Reload:   ages.ForgetTenant,
 		Snapshot: func() (telemetry.Snapshot, error) { return a.store.Moment() },
 	})
 	a.env.Ages = func(tenant string, device ids.Object) endpoint.Ages { return service.In(tenant).Ages(device) }
@@ -36,7 +37,7 @@ func (a *App) newTelemetry() *telemetry.Service {
 			return found, err
 		},
 	}
-	a.fleet.ProtectData(ages.CheckMembership)
+	a.fleet.ProtectData(ages.Review)
 	return service
 }
 

@@ -54,8 +54,8 @@ type common struct {
 	rewriteFilters services.FilterRewriter
 	// listFilters is nil unless ProtectFilters has set it.
 	listFilters services.FilterLister
-	// checkMembership is nil unless ProtectData has set it.
-	checkMembership MembershipCheck
+	// reviewRetention is nil unless ProtectData has set it.
+	reviewRetention RetentionReview
 	// limitedViews is nil unless SetLimitedViews has set it.
 	limitedViews LimitedViews
 

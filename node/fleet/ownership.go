@@ -213,6 +213,10 @@ var releaseEndpoint = owner.NewVoid("releaseEndpoint", owner.Gone, (*Fleet).rele
 // Release gives up the tenant's ownership of an endpoint name, so that another tenant can use the name. It
 // implements backend.Devices.
 func (f *Fleet) Release(ctx context.Context, name string) error {
+	err := f.confirmRelease(ctx, f.env.Key.Endpoint(name).Object())
+	if err != nil {
+		return err
+	}
 	return releaseEndpoint.Do(ctx, f, releaseArgs{name})
 }
 
@@ -252,7 +256,7 @@ func (f *Fleet) ReleaseAll(ctx context.Context, tenant string) error {
 			return err
 		}
 		for i := range list.Items {
-			if err := in.Release(ctx, list.Items[i].Endpoint); err != nil && !errors.Is(err, backend.ErrNotFound) {
+			if err := releaseEndpoint.Do(ctx, in, releaseArgs{list.Items[i].Endpoint}); err != nil && !errors.Is(err, backend.ErrNotFound) {
 				return err
 			}
 		}

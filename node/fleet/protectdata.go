@@ -9,21 +9,60 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/node/backend"
 	"dormouse/node/internal/configcheck"
 )
 
-// MembershipCheck returns an error if an object must not join or leave a group. It takes the name of a tenant.
-type MembershipCheck func(ctx context.Context, tenant string, l configcheck.Link) error
+// RetentionReview returns the stored data that would expire through a plan. It takes the name of a tenant.
+type RetentionReview func(ctx context.Context, tenant string, plan configcheck.Plan) ([]configcheck.Effect, error)
 
-// ProtectData sets the check that keeps every change of a group's members, also that of an import or a replacement, from
-// expiring data without a confirmation. Call it before the node starts serving requests.
-func (f *Fleet) ProtectData(check MembershipCheck) { f.checkMembership = check }
+// ProtectData sets the review that keeps every change of a group's members from expiring data without a confirmation. Call it
+// before the node starts serving requests.
+func (f *Fleet) ProtectData(review RetentionReview) { f.reviewRetention = review }
 
+// unconfirmedLoss returns the first loss of data that changes of groups would cause, unless the request has confirmed it.
+func (f *Fleet) unconfirmedLoss(ctx context.Context, links ...configcheck.Link) (loss configcheck.Effect, err error) {
+	if f.reviewRetention == nil || backend.IsConfirmed(ctx, configcheck.ExpireData) {
+		return loss, nil
+	}
+	effects, err := f.reviewRetention(ctx, access.Named(f.whose.tenant), configcheck.Plan{Links: links})
+	if len(effects) > 0 {
+		loss = effects[0]
+	}
+	return loss, err
+}
+
+// protectData rejects the change of a membership that would let data expire. The routes for groups ask for a confirmation
+// beforehand, so this concerns larger tasks, such as an import, in which nobody can be asked.
 func (f *Fleet) protectData(ctx context.Context, r platform.Relation, l configcheck.Link) error {
-	if f.checkMembership == nil || r != platform.ChildAssets {
+	if r != platform.ChildAssets {
 		return nil
 	}
-	return f.checkMembership(ctx, access.Named(f.whose.tenant), l)
+	loss, err := f.unconfirmedLoss(ctx, l)
+	if err != nil || loss.DataLoss == "" {
+		return err
+	}
+	return backend.Refuse(backend.ErrConflict, "The membership of %s in the group %s was not changed, because a retention rule depends on it, and %s. "+
+		"To confirm that, change the membership by itself first, for example with the command `dormouse groups`.", l.Member, l.Group, loss.DataLoss)
+}
+
+// confirmRelease requires a confirmation if only the rule of a group keeps some of a device's history. A released device
+// leaves its groups when another tenant takes its name, and nobody can be asked at that time.
+func (f *Fleet) confirmRelease(ctx context.Context, device ids.Object) error {
+	groups, err := f.request().graph().Related(device, platform.AssetParents)
+	if err != nil || len(groups) == 0 {
+		return err
+	}
+	var links []configcheck.Link
+	for _, group := range groups {
+		links = append(links, configcheck.Link{Group: group, Member: device, Removed: true})
+	}
+	loss, err := f.unconfirmedLoss(ctx, links...)
+	if err != nil || loss.DataLoss == "" {
+		return err
+	}
+	loss.DataLoss += " when another tenant takes the name, which removes the device from its groups"
+	return configcheck.Confirm(ctx, loss)
 }
 
 // NameOfGroup returns the name of one of the tenant's groups.

@@ -169,20 +169,6 @@ func (p policy) withoutGroups(groups, except []ids.Object) policy {
 	return p.without(func(r rule) bool { return slices.Contains(groups, r.source()) && !slices.Contains(except, r.source()) })
 }
 
-// CheckMembership rejects the change of a group's members if it would let stored data expire, and that was not confirmed. It is meant
-// for changes that are part of a larger task, such as an import, in which nobody can be asked.
-func (s *Service) CheckMembership(ctx context.Context, tenant string, l configcheck.Link) error {
-	if backend.IsConfirmed(ctx, configcheck.ExpireData) {
-		return nil
-	}
-	effects, err := s.Review(ctx, tenant, configcheck.Plan{Links: []configcheck.Link{l}})
-	if err != nil || len(effects) == 0 {
-		return err
-	}
-	return backend.Refuse(backend.ErrConflict, "The membership of %s in the group %s was not changed, because a retention rule depends on it, and %s. "+
-		"To confirm that, change the membership by itself first, for example with the command `dormouse groups`.", l.Member, l.Group, effects[0].DataLoss)
-}
-
 // ReviewMove returns the stored data of devices that would expire if they were moved to another tenant.
 func (s *Service) ReviewMove(ctx context.Context, from, to string, devices []ids.Object) (configcheck.Effect, error) {
 	before, beforeErr := s.policyOf(from)

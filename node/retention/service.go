@@ -218,8 +218,7 @@ func (s *Service) confirmEdit(ctx context.Context, by *access.Principal, c chang
 	return configcheck.Confirm(ctx, describeLoss(found))
 }
 
-// ForgetTenant drops the cached retention rules of a removed tenant. tenant is the name as stored in
-// records.
+// ForgetTenant drops the cached retention rules of a tenant. tenant is the name as stored in records.
 func (s *Service) ForgetTenant(tenant string) { s.forget(access.Named(tenant)) }
 
 func (s *Service) forget(tenant string) {

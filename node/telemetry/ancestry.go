@@ -159,7 +159,8 @@ var errGroupsUnread = errors.New("telemetry: the groups of the source have not b
 // current cutoffs of that source. That function waits for no other node, so the loop of a shard may call it.
 func (s *Service) keptFor(source ids.Object) func() Kept {
 	groups, err := []ids.Object(nil), errGroupsUnread
-	if kept := s.kept(); kept.needsGroups() {
+	kept := s.reloadKept()
+	if kept.needsGroups() {
 		groups, err = s.GroupsAfter(Regrouping{})(source)
 	}
 	return func() Kept {

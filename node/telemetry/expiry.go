@@ -35,7 +35,7 @@ func (s *Service) expireBuckets(ctx context.Context, at owner.Here, number serie
 		if giving[s.tenant] {
 			return nil
 		}
-		p, kept := history.Packer{State: s.Env.State, Shard: at.Shard()}, s.kept()
+		p, kept := history.Packer{State: s.Env.State, Shard: at.Shard()}, s.reloadKept()
 		measurementErr := p.Expire(number, kept.Oldest(Measurements), b, wire.ClassMeasurement, wire.ClassChunk)
 		reportErr := p.Expire(number, kept.Oldest(Events|Alarms), b, wire.ClassReport) // events and alarms share a class
 		return cmp.Or(measurementErr, reportErr)
@@ -48,19 +48,18 @@ func (s *Service) expireBuckets(ctx context.Context, at owner.Here, number serie
 
 // expireFiles deletes the files of all tenants whose events lie in time buckets that have expired.
 func (s *Service) expireFiles(ctx context.Context, at owner.Here) error {
-	hasExpired := func(f *binaries.File) bool {
-		kept := s.In(f.Tenant).kept()
+	hasExpired := func(f *binaries.File, kept Kept) bool {
 		return series.BucketOf(f.Time) < series.BucketOf(kept.Oldest(Events|Alarms))
 	}
 	return maintenance.Sweep(ctx, s.Env.State, at.Shard(), wire.ClassFile, func(records []maintenance.Record) error {
 		records = slices.DeleteFunc(records, func(r maintenance.Record) bool {
 			f, err := binaries.ParseFile(r.Value)
-			return err == nil && !hasExpired(&f)
+			return err == nil && !hasExpired(&f, s.In(f.Tenant).kept())
 		})
 		_, err := s.deleteIfExpired(ctx, at, func(giving map[string]bool, b *wire.Batch) (err error) {
 			for _, r := range records { // each is read again, because it may have moved to another tenant
 				scanErr := binaries.EachFileOf(s.Env.State, at.Shard(), r.Key, func(source ids.Object, f *binaries.File) bool {
-					if hasExpired(f) && !giving[f.Tenant] {
+					if hasExpired(f, s.In(f.Tenant).reloadKept()) && !giving[f.Tenant] {
 						binaries.DropFile(b, source, f.Upload)
 					}
 					return true

@@ -196,6 +196,14 @@ func (s *Service) kept() Kept {
 	return k
 }
 
+// reloadKept is like kept, but sees the rules that another node has only just saved. A deletion must begin with it.
+func (s *Service) reloadKept() Kept {
+	if s.Reload != nil {
+		s.Reload(s.tenant)
+	}
+	return s.kept()
+}
+
 // measurementCutoff returns the retention cutoff for a measurement of the given source. The argument s describes the
 // measurement's type and series, and the argument other holds its additional JSON fields.
 func (k *Kept) measurementCutoff(source ids.Object, s *series.Shape, other []byte) int64 {

@@ -61,6 +61,8 @@ type Options struct {
 	Lives func(tenant string) backend.Events
 	// Kept returns the retention cutoffs of a tenant, whose name is given as stored in records.
 	Kept func(tenant string, now time.Time) Kept
+	// Reload makes the next call of Kept read a tenant's rules again. It may be nil if Kept has no cache.
+	Reload func(tenant string)
 }
 
 // Service implements backend.Telemetry for one tenant. Its methods are safe for concurrent use, and can

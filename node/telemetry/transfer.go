@@ -38,7 +38,7 @@ type movedKept struct {
 }
 
 func (s *Service) keptAtMove(device ids.Object) (m movedKept, err error) {
-	m.Kept = s.kept()
+	m.Kept = s.reloadKept()
 	if m.needsGroups() {
 		m.Groups, err = s.GroupsAfter(Regrouping{})(device)
 	}
