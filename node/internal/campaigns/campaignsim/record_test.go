@@ -63,7 +63,7 @@ func TestFinishedBulkOperationsPushNoCampaignOut(t *testing.T) {
 		w.add(1, online)
 		r := w.start(oneWave, noWatch)
 		r.becomes(time.Minute, "ENDED succeeded=1")
-		request, err := platform.ParseBulkRequest([]byte(`{"filter":"name:nobody","operationPrototype":{"c8y_Restart":{}}}`))
+		request, err := platform.ParseBulkRequest([]byte(`{"filter":"nobody","operationPrototype":{"c8y_Restart":{}}}`))
 		w.ok(err)
 		first, err := w.api().jobs.Create(w.Context(), request, ann.Actor(), noKey)
 		w.ok(err)
