@@ -152,7 +152,7 @@ func TestDevicesGetKeysAgainAfterTheSealKeyWasLost(t *testing.T) {
 	typed(t, n)(cli.Done, "", "devices", "import", list)
 	typed(t, n)(cli.Done, "", "devices", "import", "--update", withoutSecurity)
 	typed(t, n)(cli.Done, key+"\n", "credentials", "add", "spare", "spare")
-	typed(t, n)(cli.Done, "ffeeddccbbaa99887766554433221100\n", "credentials", "add", "both", "both", "--replace")
+	typed(t, n)(cli.Done, "ffeeddccbbaa99887766554433221100\n", "credentials", "add", "both", "both", "--replace", "--confirm", "keep-bootstrap-key")
 	typed(t, n)(cli.Done, "", "server-certificates", "list") // creates the cluster's CA
 	check(t, n.Stop())
 
