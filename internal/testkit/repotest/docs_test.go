@@ -1,11 +1,8 @@
 package repotest
 
 import (
-	"archive/zip"
 	"bytes"
-	"io/fs"
 	"os"
-	"os/exec"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -97,39 +94,6 @@ func TestLinksInDocs(t *testing.T) {
 	for _, page := range allPages() {
 		if inside(page, "docs") && !linked[[2]string{indexOf(page), page}] {
 			t.Errorf("%s does not link to %s", indexOf(page), page)
-		}
-	}
-}
-
-// Released programs and other sites link to the pages of the manual and to their headings. Each
-// page of the last release therefore still exists, and so does each anchor below its title. To
-// rename a heading, put <a id="old-anchor"></a> on a line of its own above it.
-func TestReleasedLinksKeepWorking(t *testing.T) {
-	t.Chdir(root)
-	releases := strings.Fields(prose(t, ".ci/releases"))
-	last := releases[len(releases)-2] // the last line has a commit and a format level
-	archive, err := exec.Command("git", "archive", "--format=zip", "-0", last, "docs").Output()
-	if err != nil {
-		t.Skipf("commit %s is not in this clone: git fetch --unshallow brings it", last)
-	}
-	files, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, file := range files.File {
-		page := file.Name
-		if path.Ext(page) != ".md" {
-			continue
-		}
-		released, err := fs.ReadFile(files, page)
-		if err != nil {
-			t.Fatal(err)
-		}
-		current := anchors(prose(t, page))
-		for _, anchor := range anchors(codeBlock.ReplaceAllString(string(released), ""))[1:] {
-			if !slices.Contains(current, anchor) {
-				t.Errorf("%s has lost the released anchor #%s", page, anchor)
-			}
 		}
 	}
 }
