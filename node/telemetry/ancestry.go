@@ -158,7 +158,8 @@ var errGroupsUnread = errors.New("telemetry: the groups of the source have not b
 // keptFor reads the groups of a source whose expired data is about to be deleted. The function that it returns gives the
 // current cutoffs of that source. That function waits for no other node, so the loop of a shard may call it.
 func (s *Service) keptFor(source ids.Object) func() Kept {
-	groups, err := []ids.Object(nil), errGroupsUnread
+	var groups []ids.Object
+	err := errGroupsUnread
 	kept := s.reloadKept()
 	if kept.needsGroups() {
 		groups, err = s.GroupsAfter(Regrouping{})(source)
