@@ -162,7 +162,10 @@ func (w *world) kill(machines ...*machine) {
 
 func (w *world) cutOff(m *machine) { m.isCutOff, m.since = true, w.now }
 
-func (w *world) pause(m *machine) { m.isPaused, m.since = true, w.now }
+func (w *world) pause(m *machine) {
+	m.isPaused = true
+	m.since = w.now
+}
 
 // revive resumes and reconnects a node, and starts it if it is down.
 func (w *world) revive(m *machine) {

@@ -31,3 +31,23 @@ func (a *App) found() (shards ids.Shards, key ids.Key, err error) {
 	_, err = rand.Read(key[:])
 	return ids.Shards(a.config.Shards), key, err
 }
+
+// objectionWait is long enough for two of the attempts with which a cluster contacts its missing members.
+const objectionWait = 2500 * time.Millisecond
+
+// awaitObjection delays the first start of a node that has founded a cluster without asking any other node. If it has
+// merely lost its disk, its real cluster stops it meanwhile, before it acknowledges writes that the cluster never gets.
+func (a *App) awaitObjection() error {
+	if a.peers == nil || !a.founder || a.self.Incarnation > 1 || len(a.config.Join) > 0 {
+		return nil
+	}
+	select {
+	case <-time.After(objectionWait):
+		return nil
+	case err := <-a.failed:
+		a.fail(err) // for the caller that waits for the node's end
+		return err
+	case <-a.starts.Done():
+		return ErrInterrupted
+	}
+}

@@ -155,7 +155,7 @@ func (a *App) lead() error {
 			return err
 		}
 		a.engine.Start()
-		return nil
+		return a.awaitObjection()
 	}
 	if err := a.checkAlone(); err != nil {
 		return err
