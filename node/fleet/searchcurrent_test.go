@@ -29,7 +29,7 @@ func TestCurrentSearchReadsTheStatusesAgain(t *testing.T) {
 		}
 		contact.Active = 1
 		n.put(n.env.Shards.Of(id), wire.ClassContact, wire.EndpointKey(id), contact.Append(nil))
-		time.Sleep(time.Millisecond) // of simulated time
+		pass(time.Millisecond)
 		if listed, selected := count(false), count(true); listed != 0 || selected != 1 {
 			t.Errorf("the list has %d devices and the selection %d, want 0 and 1", listed, selected)
 		}
