@@ -133,7 +133,7 @@ func TestSizeIsBoundedBetweenTrimsAndTheLargestGivesWay(t *testing.T) {
 func TestUsage(t *testing.T) {
 	runningLog(t, Retention{Bytes: 4 * 80_000}, func(n *logNode) { // a trim leaves 70 000 bytes
 		start := n.addReader(acme, alarms, 0)[0]
-		if u, err := n.Usage(n.ctx, "acme"); err != nil || u != (Usage{Reach: 72 * time.Hour}) {
+		if u, err := n.Usage(n.ctx, "acme"); err != nil || u != (Usage{Reach: 365 * 24 * time.Hour}) {
 			n.t.Errorf("an empty log has %+v, %v", u, err)
 		}
 		first := time.Now().Add(time.Minute)
