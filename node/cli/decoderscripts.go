@@ -176,6 +176,6 @@ func (d *decodersCommand) printTrial(t *decoderTrial) error {
 	if err := d.printRows(rows); err != nil || t.ProposedOutput == nil {
 		return err
 	}
-	return d.say("The following output definition would store more of the readings. To use it, review it, save it to a file, and pass "+
+	return d.say("The following output definition would store the readings more completely. To use it, review it, save it to a file, and pass "+
 		"that file to --output:\n%s", printable(string(t.ProposedOutput)))
 }

@@ -19,12 +19,17 @@ const maxProposalRounds = 6
 // the payload p.
 //
 // The suggested settings also store the readings that the current ones omit: readings in arrays, numbers with
-// a unit, and states given as words. They use only features that the given cluster format level supports.
+// a unit, and states given as words. They name the time field of a result that has one. They use only features that the given cluster format level supports.
 //
 // An array whose times cannot be identified is left out, because its readings would all get the time of the payload.
 // The result question then asks the user about it.
 func Propose(output json.RawMessage, level format.Level, p Payload, returned []byte) (proposed json.RawMessage, question string) {
 	members, _ := platform.ParseFragments(output) // nil for the default output
+	timeField := findResultTime(returned, p.Arrival())
+	if timeField != "" && members.Get("time") == nil {
+		members = members.With("time", jsontext.AppendString(nil, timeField))
+		proposed = members.Append(nil)
+	}
 	mostStored := 0
 	for round := 0; round <= maxProposalRounds; round++ {
 		candidate := members.Append(nil)

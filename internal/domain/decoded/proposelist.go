@@ -19,9 +19,9 @@ var (
 	labelMembers = []string{"field", "variable", "name", "type", "measurementid", "key", "channel"}
 )
 
-// maxUnnamedAge limits the age of a Unix time in a field whose name does not say that it is a time. Without the limit,
+// maxTupleAge limits the age of a Unix time in a tuple, where no name says that the number is a time. Without the limit,
 // a large meter reading would pass for a time.
-const maxUnnamedAge = 366 * 24 * time.Hour
+const maxTupleAge = 35 * 24 * time.Hour
 
 // proposeList returns an entry for output.lists that fits the items of the given JSON arrays. The result ok is false if
 // the items hold readings, but no field can be identified as their time. Items that only contain further arrays need no time.
@@ -74,26 +74,18 @@ func hasOwnReading(item platform.Fragments) bool {
 }
 
 // findTime returns the name of the field that holds a plausible time in every item. A field with a usual name is
-// preferred. Otherwise there must be exactly one such field, or the result is "".
+// preferred. Otherwise exactly one field must evidently be a time, or the result is "".
 func findTime(items []platform.Fragments, arrival time.Time) string {
-	if len(items) == 0 {
-		return ""
-	}
-	isAlwaysTime := func(name string, oldestNumber time.Time) bool {
-		return !slices.ContainsFunc(items, func(item platform.Fragments) bool {
-			return !isPlausibleTime(item.Get(name), oldestNumber, arrival)
-		})
-	}
-	for _, usual := range timeMembers {
-		for _, f := range items[0] {
-			if strings.EqualFold(f.Name, usual) && isAlwaysTime(f.Name, time.Time{}) {
-				return f.Name
-			}
-		}
+	named := findNamedTime(items, arrival)
+	if named != "" || len(items) == 0 {
+		return named
 	}
 	var found []string
 	for _, f := range items[0] {
-		if isAlwaysTime(f.Name, arrival.Add(-maxUnnamedAge)) {
+		isEvident := func(v value, at time.Time) bool {
+			return !v.isNumber || isPosition(f.Name) && arrival.Sub(at) < maxTupleAge
+		}
+		if isAlwaysTime(items, f.Name, arrival, isEvident) {
 			found = append(found, f.Name)
 		}
 	}
@@ -103,16 +95,42 @@ func findTime(items []platform.Fragments, arrival time.Time) string {
 	return found[0]
 }
 
-func isPlausibleTime(raw []byte, oldestNumber, arrival time.Time) bool {
-	if len(raw) == 0 {
-		return false
+// findNamedTime is findTime for the fields with a usual name alone.
+func findNamedTime(items []platform.Fragments, arrival time.Time) string {
+	if len(items) == 0 {
+		return ""
 	}
-	v := parseValue(&leaf{raw: raw})
-	at, isTime := v.asTime()
-	if !isTime || v.isNumber && at.Before(oldestNumber) {
-		return false
+	for _, usual := range timeMembers {
+		for _, f := range items[0] {
+			if strings.EqualFold(f.Name, usual) && isAlwaysTime(items, f.Name, arrival, func(value, time.Time) bool { return true }) {
+				return f.Name
+			}
+		}
 	}
-	return reading.Trusted(at, arrival)
+	return ""
+}
+
+// isAlwaysTime reports whether the named field of every item holds a plausible time that the callback accepts.
+func isAlwaysTime(items []platform.Fragments, name string, arrival time.Time, accepts func(value, time.Time) bool) bool {
+	for _, item := range items {
+		raw := item.Get(name)
+		if len(raw) == 0 {
+			return false
+		}
+		v := parseValue(&leaf{raw: raw})
+		at, isTime := v.asTime()
+		if !isTime || !reading.Trusted(at, arrival) || !accepts(v, at) {
+			return false
+		}
+	}
+	return true
+}
+
+// findResultTime returns the field of a script's data that holds the time of the whole result, or "" if there is none.
+func findResultTime(returned []byte, arrival time.Time) string {
+	top, _ := platform.ParseFragments(returned)         // nil unless the script has returned an object
+	data, _ := platform.ParseFragments(top.Get("data")) // likewise
+	return findNamedTime([]platform.Fragments{data}, arrival)
 }
 
 // findLabel returns the field that names what an item measures, as the item spells it, or "" if there is none.

@@ -11,8 +11,12 @@ import (
 
 // hasTuples reports whether the time field of a list's items is a position.
 func (o *Output) hasTuples(scope string) bool {
-	_, err := strconv.ParseUint(strings.TrimPrefix(o.times[scope], scope+"."), 10, 16)
-	return scope != "" && err == nil
+	return scope != "" && isPosition(strings.TrimPrefix(o.times[scope], scope+"."))
+}
+
+func isPosition(field string) bool {
+	_, err := strconv.ParseUint(field, 10, 16)
+	return err == nil
 }
 
 // splitItem returns the elements of a tuple as fields, and any other item as it is. The first value of a tuple keeps

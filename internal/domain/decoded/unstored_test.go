@@ -23,7 +23,8 @@ func TestProposals(t *testing.T) {
 			`{"lists":{"totals":{"time":"0"}}}`, "@00:00:00 tank tank.totals=4010; @00:15:00 tank tank.totals=4011"},
 		{"a large value before its time", ``, `{"totals":[[1200000000,1767225600,7]]}`,
 			`{"lists":{"totals":{"time":"1"}}}`, "@00:00:00 tank tank.totals=1200000000 tank.totals_2=7"},
-		{"a time with an unusual name", ``, `{"log":[{"readAt":1767225600000,"v":1}]}`,
+		{"the time of the result", ``, `{"timestamp":1767225600,"level":4}`, `{"time":"timestamp"}`, "@00:00:00 tank tank.level=4"},
+		{"a time with an unusual name", ``, `{"log":[{"readAt":"2026-01-01T00:00:00Z","v":1}]}`,
 			`{"lists":{"log":{"time":"readAt"}}}`, "@00:00:00 tank tank.log_v=1"},
 	} {
 		got, question := Propose([]byte(c.output), format.Eighth, payloadAt(noon, 0), []byte(`{"data":`+c.data+`}`))
@@ -40,6 +41,7 @@ func TestProposals(t *testing.T) {
 
 func TestAListWithoutTimesGetsAQuestion(t *testing.T) {
 	for data, key := range map[string]string{
+		`{"log":[{"wh":1767225600,"v":230}]}`:                 "log",
 		`{"log":[1,2,3]}`:                                     "log",
 		`{"log":[{"minutesAgo":15,"v":1}]}`:                   "log",
 		`{"log":[{"time":900,"v":1}]}`:                        "log",
