@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/operations"
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/wire"
 	"dormouse/internal/testkit/suite"
 )
 
@@ -38,6 +39,8 @@ func TestBacklogCostIsLinear(t *testing.T) {
 				now := m.now.Add(-time.Hour)
 				for i := range 3 {
 					m.send(m.pack(count, order.last(now, count, i), order.step))
+					m.store.classes[wire.ClassDecoding] = nil // the decoder keeps up, so the next Send is accepted
+					m.e.shard.Decoding().Forget()
 				}
 				work, want := m.store.work, 3*count
 				if order.repeats {

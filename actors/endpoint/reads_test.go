@@ -16,9 +16,11 @@ import (
 
 	"dormouse/actors/history"
 	"dormouse/codec/format"
+	"dormouse/codec/provision"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
 	"dormouse/internal/domain/decoded"
+	"dormouse/internal/domain/plainbootstrap"
 	"dormouse/internal/domain/replacement"
 	"dormouse/internal/testkit/suite"
 )
@@ -43,6 +45,7 @@ func TestAFailedReadChangesNothing(t *testing.T) {
 		"rare events":  playRareEvents,
 		"lost address": playLostAddress,
 		"replacement":  playReplacement,
+		"permission":   playBootstrapPermission,
 		"rules":        TestAlarmRules,
 		"wrong clock":  TestRulesCountOnAfterAClockThatWasAhead,
 		"renewals":     TestObservationsOfEndDevicesAreRenewed,
@@ -151,6 +154,22 @@ func playRareEvents(t *testing.T) {
 		&Remove{Reply: func([]string, error) {}},
 	} {
 		c.handle(ev)
+	}
+}
+
+// playBootstrapPermission lets an operator open and close the plain bootstrap of a device.
+func playBootstrapPermission(t *testing.T) {
+	w := newWorld(t)
+	w.env.Level = func() format.Level { return format.Eighth }
+	mustSucceed := func(err error) {
+		if err != nil {
+			t.Error(err)
+		}
+	}
+	device := provision.Device{Endpoint: testName, Mode: provision.PSK, PSKID: "id", PSKKey: provision.NewKey([]byte("0123456789abcdef")), BootstrapMode: provision.NoSec}
+	w.handle(&Announce{Device: device, Serial: 1, Reply: func(_ []string, err error) { mustSucceed(err) }})
+	for _, permission := range []plainbootstrap.Permission{plainbootstrap.Once, plainbootstrap.None} {
+		w.handle(&PermitPlainBootstrap{Permission: permission, Reply: mustSucceed})
 	}
 }
 

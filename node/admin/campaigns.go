@@ -78,7 +78,7 @@ func (h campaignHandlers) routes() []route {
 		{id: "openCampaignWave", method: "POST", path: one + "/next", serve: need(access.OperationCreate, withInput(campaignID, h.openWave)), scope: denied,
 			summary: "Open the next wave without waiting for its gate condition; responds with 409 if the specified wave is not the next wave", body: nextWaveSchema, example: nextWaveExample, answer: campaignSchema},
 		{id: "excludeFromCampaign", method: "POST", path: one + "/exclude", serve: need(access.OperationCreate, withInput(campaignID, h.exclude)), scope: denied, quotaFree: true,
-			summary: "Exclude devices from a campaign", body: exclusionSchema, example: `{"filter":"hw:C"}`, answer: campaignSchema},
+			summary: "Exclude devices from a campaign", body: exclusionSchema, example: `{"filter":"state:lost"}`, answer: campaignSchema},
 		{id: "retryCampaign", method: "POST", path: one + "/retry", serve: need(deviceSelectionPermissions, h.retry), scope: denied,
 			summary: "Create a new draft campaign with the same plan for the devices that have failed", status: http.StatusCreated, answer: campaignSchema},
 

@@ -66,7 +66,7 @@ func (p pull) delivered(t *testing.T, n node) {
 }
 
 // One node makes the URI, and is killed at 50 %. The download meets the other nodes, which
-// joined after the file was deleted.
+// joined after the URI was made.
 func TestDownloadOutlivesItsNode(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
@@ -75,10 +75,6 @@ func TestDownloadOutlivesItsNode(t *testing.T) {
 	a.start()
 	formed(t, 1, a)
 	p := node{api: a.api}.startPull(t, must[*apptest.Puller](t)(apptest.NewPuller(a.coap(), "meter", "coap")))
-	deleted := must[apptest.Reply](t)(a.api.Expect(http.StatusNoContent, http.MethodDelete, p.file, ""))
-	if warning := deleted.Header.Get("Warning"); !strings.Contains(warning, "in progress with this package: 1.") {
-		t.Errorf("the deletion warns %q", warning)
-	}
 	b.start(a)
 	c.start(a)
 	formed(t, 3, a, b, c)

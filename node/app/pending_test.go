@@ -244,7 +244,7 @@ func (s *pendingScene) recreateAll() {
 
 func (s *pendingScene) removeDefinitions() {
 	for _, definition := range s.definitions {
-		s.as(seller).do(http.MethodDelete, definition, "", platform.ConfirmHeader, "discard-payloads")
+		s.as(seller).do(http.MethodDelete, definition, "", platform.ConfirmHeader, "discard-payloads,stop-updates")
 	}
 }
 
