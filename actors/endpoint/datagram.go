@@ -119,7 +119,7 @@ func (e *Endpoint) reply(now time.Time, d *Datagram, a exchange.Answer, fx *Effe
 func (e *Endpoint) refuse(now time.Time, d *Datagram, code coap.Code, kind NoticeKind, reason string, fx *Effects) {
 	e.reply(now, d, exchange.Answer{Code: code, Format: lwm2m.FormatNone, Payload: []byte(clip(reason, maxDiagnostic))}, fx)
 	fx.AddNotice(kind, e.name(), code.String()+" "+reason)
-	if kind == RegisterRefused || kind == UpdateRefused && code != coap.NotFound { // which has it register anew
+	if kind == RegisterRefused || kind == UpdateRefused {
 		e.describeRefusal(d, reason, fx)
 	}
 }

@@ -20,12 +20,15 @@ const (
 	WhyNoName        = "a Register needs ep"
 	WhyQuota         = "the tenant may have no more devices"
 	WhyNoSpace       = "no space for a new registration"
+
+	// WhyNoRegistration is routine, because it only makes the device register again.
+	WhyNoRegistration = "no such registration"
 )
 
 // Turned returns a troubleshooting record for the rejected message m. The record holds the sender's address and the
 // reason, and also the device's name and tenant if they are known.
 func (e *Endpoint) Turned(path wire.ReturnPath, m *coap.Message, why string) *Refused {
-	r := &Refused{Path: path, Name: e.name(), Why: why, Asked: Named(m)}
+	r := &Refused{Path: path, Name: e.name(), Why: why, Asked: Named(m), IsAboutSender: IsAboutSender(m)}
 	if e.known && !e.reg().Released {
 		r.Name, r.Tenant, r.Known = e.reg().Name, e.reg().Tenant, true
 	} else if c, found, err := e.credentials(); err == nil && found {
@@ -49,6 +52,19 @@ func Named(m *coap.Message) string {
 		}
 	}
 	return ""
+}
+
+// IsAboutSender reports whether m is meant as a Register, an Update, a De-register or a request for a bootstrap. The
+// request need not be valid.
+func IsAboutSender(m *coap.Message) bool {
+	first, _, _ := m.Segments()
+	switch string(first) {
+	case "rd", "bs":
+		return m.Code == coap.POST || m.Code == coap.DELETE
+	case "bspack":
+		return m.Code == coap.GET
+	}
+	return false
 }
 
 // describeRefusal adds the identity of a rejected datagram's sender, and the reason for the rejection, to the last

@@ -86,7 +86,7 @@ func (e *Endpoint) misplaced(now time.Time, d *Datagram, fx *Effects) {
 		e.refuse(now, d, coap.Forbidden, UpdateRefused, WhyForeignPlace, fx)
 		return
 	}
-	e.refuse(now, d, coap.NotFound, UpdateRefused, "no such registration", fx)
+	e.refuse(now, d, coap.NotFound, UpdateRefused, WhyNoRegistration, fx)
 }
 
 func hasQuery(m *coap.Message) bool {

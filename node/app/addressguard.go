@@ -4,10 +4,24 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/intake"
 	"dormouse/actors/shell"
+	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
+
+// guardAddress tells the address guard who has sent a request that is rejected without reaching a device's actor.
+func (a *App) guardAddress(path wire.ReturnPath, m *coap.Message) {
+	if !endpoint.IsAboutSender(m) {
+		return
+	}
+	id := intake.Location(m).Endpoint
+	if id == 0 { // if the request has no name either, this gives an ID that no device has
+		id = a.env.Key.Endpoint(endpoint.Named(m))
+	}
+	a.addressGuard.Heard(path, id)
+}
 
 // guardedNode implements addressguard.Node.
 type guardedNode struct{ a *App }

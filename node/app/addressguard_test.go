@@ -1,6 +1,7 @@
 package app_test
 
 import (
+	"cmp"
 	"slices"
 	"testing"
 
@@ -111,4 +112,53 @@ func TestRequestsDoNotReachAnotherTenantsDeviceInACluster(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	checkAddressTakeovers(t, transportTrio(t, app.Options{})[0], "on")
+}
+
+func TestARequestThatClaimsNoAddressStillTakesItOver(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	c := settings(t.TempDir())
+	c.ExclusiveAddresses = true
+	n := start(t, c, app.Options{})
+	api := caller{t, n.api}
+	for name, c := range map[string]struct {
+		before string // what happens to the other device first
+		method coap.Code
+		path   string // by default, its location
+		want   coap.Code
+	}{
+		"suspended":         {before: "suspend", method: coap.POST, want: coap.Forbidden},
+		"deleted":           {before: "remove", method: coap.POST, want: coap.NotFound},
+		"deregistered":      {before: "deregister", method: coap.POST, want: coap.NotFound},
+		"leaving":           {method: coap.DELETE, want: coap.Deleted},
+		"leaving-suspended": {before: "suspend", method: coap.DELETE, want: coap.Forbidden},
+		"leaving-deleted":   {before: "remove", method: coap.DELETE, want: coap.NotFound},
+		"foreign-location":  {method: coap.POST, path: "rd/5a3f", want: coap.NotFound},
+		"nameless":          {method: coap.POST, path: "rd", want: coap.BadRequest},
+		"wrong-port":        {method: coap.POST, path: "bs", want: coap.NotFound},
+	} {
+		t.Log("the case", name)
+		d := n.device(t, name)
+		id := n.object(t, d).ID
+		other := n.device(t, "other-"+name)
+		switch otherID := n.object(t, other).ID.String(); c.before {
+		case "suspend":
+			api.do("PUT", platform.DeviceAddress(otherID, "suspension"), `{"suspended":true}`)
+		case "remove":
+			api.do("DELETE", platform.ObjectsPath+"/"+otherID, "")
+		case "deregister":
+			ask(t, other.Client, other.New(coap.Confirmable, coap.DELETE, other.Location))
+		}
+		response := ask(t, d.Client, d.New(coap.Confirmable, c.method, cmp.Or(c.path, other.Location)))
+		if response.Code != c.want {
+			t.Fatalf("%s: the response is %s", name, response.Code)
+		}
+		api.await(platform.DeviceAddress(id.String(), "rhythm"), string(platform.AddressTaken))
+		reboot := must[platform.Operation](t)(n.api.Submit(id, "execute /3/0/4", ""))
+		check(t, d.Register()) // an Execute that had been sent would not be repeated after a Register
+		op := must[platform.Operation](t)(n.api.Ended(reboot.ID))
+		if op.Status != platform.Successful || len(d.Executed()) != 1 {
+			t.Errorf("%s: the operation is %s %q, and the device has executed %q", name, op.Status, op.Failure, d.Executed())
+		}
+	}
 }

@@ -261,7 +261,7 @@ func (l *links) take(f *wire.Forward) {
 
 func (a *App) newRouter() *route.Router {
 	return &route.Router{Shell: a.shell, Key: a.env.Key, Answer: a.answer, Count: a.counts.fault, Refused: a.astray, Download: a.download, Registers: a.registers,
-		Announcements: &a.announcements}
+		Announcements: &a.announcements, Deregistering: a.addressGuard.Heard}
 }
 
 var outs = sync.Pool{New: func() any { return new([]ingress.Out) }}
@@ -282,6 +282,8 @@ func (a *App) stray(d *endpoint.Datagram) []byte {
 	}
 	if d.Sealed {
 		a.counts.strayRecords.Add(1)
+	} else {
+		a.guardAddress(d.Path, &d.Message)
 	}
 	return route.Stray(d)
 }

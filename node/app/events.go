@@ -46,10 +46,10 @@ func (a *App) notify(list []endpoint.Notice) {
 	debug := a.logger.Enabled(context.Background(), slog.LevelDebug)
 	for _, n := range list {
 		a.counts.notices[n.Kind].Add(1)
-		if n.Refused != nil {
+		if n.Refused != nil && n.Refused.Why != endpoint.WhyNoRegistration {
 			a.turned(n.Kind, n.Refused)
 		}
-		if r := n.Refused; r != nil && r.Asked != "" {
+		if r := n.Refused; r != nil && r.IsAboutSender {
 			a.addressGuard.Rejected(r, a.env.Key.Endpoint(r.Name))
 		}
 		if n.Kind == endpoint.AddressRegained {

@@ -79,6 +79,9 @@ func (a *App) turned(kind endpoint.NoticeKind, r *endpoint.Refused) {
 // astray records the rejection of a datagram that could not be matched to any device. The argument m is the
 // datagram's CoAP message, or nil for a DTLS datagram.
 func (a *App) astray(path wire.ReturnPath, m *coap.Message, fault intake.Fault) {
+	if m != nil {
+		a.guardAddress(path, m)
+	}
 	cause := refusals.Other
 	switch {
 	case fault == intake.NotCoAP:

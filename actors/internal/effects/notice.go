@@ -29,6 +29,9 @@ type Refused struct {
 	Why      string // the reason, usually one of the constants such as endpoint.WhyUnknown
 	Proof    string // identifies the certificate or raw public key of its session, or "" if it used neither
 	Asked    string // the endpoint name in its request, or "" if there was none
+
+	// IsAboutSender is true for a request that says which device has sent it, such as an Update. A Send does not.
+	IsAboutSender bool
 }
 
 // NoticeKind is the kind of a Notice.

@@ -11,6 +11,7 @@ package addressguard
 
 import (
 	"bytes"
+	"cmp"
 	"sync"
 	"time"
 
@@ -23,7 +24,9 @@ import (
 const (
 	// maxChecks limits the checks in progress. Further requests are dropped, and their endpoints retransmit them.
 	maxChecks = 4096
-	// maxEarlyChecks is the number of checks in progress from which a Guard starts only those for requests.
+	// maxSenderChecks is the number of checks in progress from which a Guard starts only those for requests.
+	maxSenderChecks = maxChecks / 2
+	// maxEarlyChecks is the lower limit for the checks that the next request would make up for.
 	maxEarlyChecks = 64
 	// maxDelay is how long a request may wait for its check. By then its endpoint is about to retransmit it.
 	maxDelay = 2 * time.Second
@@ -114,29 +117,54 @@ func (g *Guard) AddressChanged(sign wire.Sign, previous, holder ids.Endpoint, ar
 	})
 }
 
-// Rejected says that the server has rejected a Register or a Bootstrap-Request. Its device uses the address all the
-// same, so it takes the address from the previous user. The tenant has a meaning only for a known device.
+// Rejected is like Heard for a request that a device's actor has rejected.
 func (g *Guard) Rejected(r *endpoint.Refused, id ids.Endpoint) {
-	if g.Node == nil || !r.Path.Peer.IsValid() || r.Path.Secure() || r.Path.IsStream() {
+	switch {
+	case r.Known:
+		g.takeAddress(r.Path, id, &endpoint.Registration{Tenant: r.Tenant})
+	case g.IsExclusive || r.Asked == "": // an unknown name belongs to no tenant, but a deleted device may have
+		g.Heard(r.Path, id)
+	}
+}
+
+// Heard says that a device has sent a request that does not claim its address: a De-register, or a Register, an Update
+// or a Bootstrap-Request that is rejected. The device uses the address all the same, so it takes the address from the
+// previous user. It need not exist.
+func (g *Guard) Heard(path wire.ReturnPath, id ids.Endpoint) { g.takeAddress(path, id, nil) }
+
+// takeAddress implements Heard. The argument assumed, which may be nil, describes a device that has no record.
+func (g *Guard) takeAddress(path wire.ReturnPath, id ids.Endpoint, assumed *endpoint.Registration) {
+	if g.Node == nil || !path.Peer.IsValid() || path.Secure() || path.IsStream() {
 		return
 	}
-	if !g.IsExclusive && (!r.Known || !g.Node.HasSeveralTenants()) {
+	if !g.IsExclusive && !g.Node.HasSeveralTenants() {
 		return
 	}
-	sign := wire.AddressSign(r.Path.Peer)
-	tenant := r.Tenant
+	sign := wire.AddressSign(path.Peer)
 	arrived := time.Now()
-	g.start(maxEarlyChecks, func() {
+	g.start(maxSenderChecks, func() {
 		holder, err := g.Node.Holder(sign)
 		if err != nil || holder == 0 || holder == id {
 			return
 		}
 		previous, _ := g.Node.Registration(holder) // after an error, the device's next attempt is checked
-		if previous != nil && (g.IsExclusive || previous.Tenant != tenant) {
-			g.Node.Claim(sign, id, arrived)
-			g.displace(holder, sign, arrived, nil)
+		sender, _ := g.Node.Registration(id)       // after an error, it may be any device
+		if previous == nil || g.mayShare(previous, cmp.Or(sender, assumed)) {
+			return
 		}
+		// Claims are ordered by milliseconds, and this one must lose against a Register that follows it at once.
+		g.Node.Claim(sign, id, arrived.Add(-time.Millisecond))
+		g.displace(holder, sign, arrived, nil)
 	})
+}
+
+// mayShare reports whether a device keeps its address although sender, which may be nil, has used it without
+// registering. A sender without an alternate path may never have had the chance to register one.
+func (g *Guard) mayShare(own, sender *endpoint.Registration) bool {
+	if sender == nil || own.Tenant != sender.Tenant {
+		return false
+	}
+	return !g.IsExclusive || own.Objects.Root != "" && sender.Objects.Root != "" && own.Objects.Root != sender.Objects.Root
 }
 
 // lastUser says what kind of device has used an address last.

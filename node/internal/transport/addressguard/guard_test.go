@@ -2,6 +2,7 @@ package addressguard
 
 import (
 	"errors"
+	"net/netip"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -108,5 +109,32 @@ func TestADeviceSharesItsSocketIfItKeepsRegainingItsAddress(t *testing.T) {
 	}
 	if got := s.Devices(now.Add(2 * sharingMemory)); len(got) > 0 {
 		t.Errorf("two days later, the devices are %q", got)
+	}
+}
+
+func (n *oneAddress) Claim(wire.Sign, ids.Endpoint, time.Time) { n.outcome += "claimed and " }
+
+func TestASenderTakesTheAddressUnlessItMayShareIt(t *testing.T) {
+	const taken = "claimed and held"
+	for name, c := range map[string]struct {
+		node        oneAddress
+		isExclusive bool
+		want        string
+	}{
+		"its own address":          {oneAddress{holder: other}, true, ""},
+		"the same tenant":          {oneAddress{holder: asker, tenant: "own"}, true, taken},
+		"another alternate path":   {oneAddress{holder: asker, tenant: "own", ownRoot: "/a", root: "/b"}, true, ""},
+		"the same alternate path":  {oneAddress{holder: asker, tenant: "own", ownRoot: "/a", root: "/a"}, true, taken},
+		"no known alternate path":  {oneAddress{holder: asker, tenant: "own", ownRoot: "/a"}, true, taken},
+		"shared within the tenant": {oneAddress{holder: asker, tenant: "own"}, false, ""},
+		"another tenant":           {oneAddress{holder: asker, tenant: "other"}, false, taken},
+		"deleted":                  {oneAddress{holder: asker, misses: 1}, false, taken},
+	} {
+		g := Guard{Node: &c.node, IsExclusive: c.isExclusive}
+		g.Heard(wire.ReturnPath{Peer: netip.MustParseAddrPort("127.0.0.1:5683")}, other)
+		g.Close()
+		if c.node.outcome != c.want {
+			t.Errorf("%s: the address is %q, want %q", name, c.node.outcome, c.want)
+		}
 	}
 }
