@@ -1,6 +1,8 @@
 package admin
 
 import (
+	"encoding/json"
+	"errors"
 	"net/http"
 	"slices"
 	"strconv"
@@ -31,6 +33,7 @@ func BulkOperationRoutes(of func(tenant string) backend.BulkOperations) RouteSet
 // routes declares the API routes for bulk operations.
 func (b bulkOperations) routes(s *site) []route {
 	create := func(w http.ResponseWriter, r *http.Request) (answer, error) { return b.create(s, w, r) }
+	update := func(w http.ResponseWriter, r *http.Request, id int64) (answer, error) { return b.update(s, w, r, id) }
 	return inArea("devicecontrol", []route{
 		{id: "listBulkOperations", method: "GET", path: platform.BulkOperationsPath, serve: need(access.OperationRead, b.list), scope: denied,
 			summary: "List bulk operations", query: pagingParams + "dateFrom dateTo revert", answer: pageSchema("bulkOperations", bulkOperationSchema),
@@ -41,7 +44,7 @@ func (b bulkOperations) routes(s *site) []route {
 			answer: bulkOperationSchema, audit: "bulkOperation.created"},
 		{id: "getBulkOperation", method: "GET", path: platform.BulkOperationsPath + "/{bulk}", serve: need(access.OperationRead, withInput(bulkOperationID, b.get)), scope: denied,
 			summary: "Show a bulk operation with its progress counts", answer: bulkOperationSchema},
-		{id: "updateBulkOperation", method: "PUT", path: platform.BulkOperationsPath + "/{bulk}", serve: need(access.OperationCreate, withInput(bulkOperationID, b.update)), scope: denied,
+		{id: "updateBulkOperation", method: "PUT", path: platform.BulkOperationsPath + "/{bulk}", serve: need(access.OperationCreate, withInput(bulkOperationID, update)), scope: denied,
 			summary: "Change a bulk operation; if it has already started, it is replaced by a new bulk operation for the remaining devices", body: bulkRequestSchema,
 			example: `{"creationRamp":2}`, answer: bulkOperationSchema, audit: "bulkOperation.changed", before: withInput(bulkOperationID, b.get)},
 		{id: "cancelBulkOperation", method: "DELETE", path: platform.BulkOperationsPath + "/{bulk}", serve: need(access.OperationCreate, withInput(bulkOperationID, b.cancel)), scope: denied,
@@ -136,10 +139,13 @@ func (b bulkOperations) create(s *site, w http.ResponseWriter, r *http.Request) 
 			err = checkFilterPermission(r, wanted.Selection.Filter)
 		}
 	}
+	if err == nil && wanted.Selection.FailedParent != 0 {
+		err = b.confirmNewPrototype(s, r, wanted.Selection.FailedParent, wanted.Prototype)
+	}
 	if err != nil {
 		return answer{}, err
 	}
-	warnings, err := s.confirmSelection(r, wanted.Selection.Filter)
+	warnings, err := s.confirmOperation(r, wanted.Selection.Filter, wanted.Prototype)
 	if err != nil {
 		return answer{}, err
 	}
@@ -159,8 +165,28 @@ func (b bulkOperations) get(_ http.ResponseWriter, r *http.Request, id int64) (a
 	return itemOf(r, mediaBulkOperation, &found, appendBulkOperation, err)
 }
 
-func (b bulkOperations) update(w http.ResponseWriter, r *http.Request, id int64) (answer, error) {
+// confirmNewPrototype checks the filter of a bulk operation whose devices are to get another operation, if the filter has
+// needed no confirmation so far. A nil prototype keeps the operation.
+func (b bulkOperations) confirmNewPrototype(s *site, r *http.Request, id int64, prototype json.RawMessage) error {
+	if prototype == nil {
+		return nil
+	}
+	earlier, err := b.of(r).Get(r.Context(), id)
+	if errors.Is(err, backend.ErrNotFound) { // the service rejects the request
+		return nil
+	}
+	if err != nil || !onlyReads(earlier.Prototype) || !maySearch(r, earlier.Filter) {
+		return err
+	}
+	_, err = s.confirmOperation(r, earlier.Filter, prototype)
+	return err
+}
+
+func (b bulkOperations) update(s *site, w http.ResponseWriter, r *http.Request, id int64) (answer, error) {
 	wanted, err := parseBody(w, r, platform.ParseBulkRequest)
+	if err == nil {
+		err = b.confirmNewPrototype(s, r, id, wanted.Prototype)
+	}
 	if err != nil {
 		return answer{}, err
 	}

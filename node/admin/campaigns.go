@@ -355,7 +355,8 @@ func (h campaignHandlers) actionHandler(activity string, do campaignAction) hand
 	})
 }
 
-// start starts a draft. The request must confirm the filters of the plan that are doubtful at that moment.
+// start starts a draft. The request must confirm the filters of the plan that are doubtful at that moment,
+// unless the campaign only reads.
 func (h campaignHandlers) start(w http.ResponseWriter, r *http.Request) (answer, error) {
 	confirmAndStart := func(s campaign.Service, ctx context.Context, by *access.Principal, id int64, _ string) (campaign.Campaign, error) {
 		c, err := h.current(r)
@@ -366,7 +367,9 @@ func (h campaignHandlers) start(w http.ResponseWriter, r *http.Request) (answer,
 		if c.State == campaign.Draft {
 			review = h.site.reviewSelection(r, filtersOf(&c.Plan)...)
 		}
-		err = review.RequireConfirmation(ctx)
+		if !onlyReads(c.Plan.Prototype) {
+			err = review.RequireConfirmation(ctx)
+		}
 		if err != nil {
 			return c, err
 		}
@@ -427,7 +430,11 @@ func (h campaignHandlers) exclude(w http.ResponseWriter, r *http.Request, id int
 	if err != nil {
 		return answer{}, err
 	}
-	warnings, err := h.site.confirmSpared(r, e.Filter)
+	current, err := h.current(r)
+	if err != nil {
+		return answer{}, err
+	}
+	warnings, err := h.site.confirmSpared(r, e.Filter, current.Plan.Prototype)
 	if err != nil {
 		return answer{}, err
 	}

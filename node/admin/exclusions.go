@@ -2,10 +2,14 @@ package admin
 
 import (
 	"context"
+	"encoding/json"
 	"net/http"
+	"slices"
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/actors/command"
+	"dormouse/codec/platform"
 	"dormouse/node/internal/exclusions"
 )
 
@@ -27,6 +31,29 @@ func (s *site) confirmSelection(r *http.Request, filter string) (warnings []stri
 	return exclusions.Confirm(r.Context(), s.in(r).Find, filter)
 }
 
+// confirmOperation is like confirmSelection for a request that sends an operation to the selected devices. An operation
+// that only reads needs no confirmation.
+func (s *site) confirmOperation(r *http.Request, filter string, prototype json.RawMessage) (warnings []string, err error) {
+	if onlyReads(prototype) {
+		return s.reviewSelection(r, filter).Warnings, nil
+	}
+	return s.confirmSelection(r, filter)
+}
+
+// readingVerbs are the commands that leave a device as it is.
+var readingVerbs = []command.Verb{command.Read, command.ReadComposite, command.Discover}
+
+// onlyReads reports whether an operation prototype changes no device. A device's own agent may act on any fragment.
+func onlyReads(prototype json.RawMessage) bool {
+	op, err := platform.ParsePrototype(prototype)
+	if err != nil || len(op.Fragments.Without("description", platform.ExpiresAtFragment)) > 0 {
+		return false
+	}
+	lines, err := command.Parse(op.Text)
+	changesDevice := func(l command.Line) bool { return !slices.Contains(readingVerbs, l.Verb) }
+	return err == nil && len(lines) > 0 && !slices.ContainsFunc(lines, changesDevice)
+}
+
 // reviewSelection is like confirmSelection for a request that only prepares an action, and so needs no confirmation.
 func (s *site) reviewSelection(r *http.Request, filters ...string) exclusions.Result {
 	return exclusions.CheckAction(r.Context(), s.in(r).Find, filters...)
@@ -43,11 +70,14 @@ func (s *site) warnOfExclusions(r *http.Request, filters ...string) []string {
 	return exclusions.Check(ctx, s.in(r).Find, filters...).Warnings
 }
 
-// confirmSpared is like confirmSelection for a filter that selects the devices to leave alone.
-func (s *site) confirmSpared(r *http.Request, filter string) (warnings []string, err error) {
+// confirmSpared is like confirmOperation for a filter that selects the devices to leave alone.
+func (s *site) confirmSpared(r *http.Request, filter string, prototype json.RawMessage) (warnings []string, err error) {
 	if !maySearch(r, filter) {
 		return nil, nil
 	}
 	result := exclusions.CheckSpared(r.Context(), s.in(r).Find, filter)
+	if onlyReads(prototype) {
+		return result.Warnings, nil
+	}
 	return result.Warnings, result.RequireConfirmation(r.Context())
 }

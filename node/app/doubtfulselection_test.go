@@ -18,16 +18,16 @@ import (
 	"dormouse/node/internal/exclusions"
 )
 
-const readManufacturer = `"operationPrototype":{"c8y_Command":{"text":"read /3/0/0"}}`
+const rebootPrototype = `"operationPrototype":{"c8y_Command":{"text":"execute /3/0/4"}}`
 
 func TestDoubtfulSelectionsNeedAConfirmation(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	d := newDistricts(t)
 	const code = exclusions.UnmatchedExclusion
-	draft := campaign.Path + "/" + d.post(campaign.Path, `{"targets":{"filter":"-hw:M20O"},`+readManufacturer+`}`)
+	draft := campaign.Path + "/" + d.post(campaign.Path, `{"targets":{"filter":"-hw:M20O"},`+rebootPrototype+`}`)
 	for _, r := range [][3]string{
-		{"POST", platform.BulkOperationsPath, `{"filter":"-North/Harbour",` + readManufacturer + `}`},
+		{"POST", platform.BulkOperationsPath, `{"filter":"-North/Harbour",` + rebootPrototype + `}`},
 		{"POST", draft + "/exclude", `{"filter":"Harbour"}`},
 		{"POST", draft + "/start", `{}`},
 		{"POST", backend.CancelOperationsPath, `{"q":"-hw:M20O"}`},
@@ -41,21 +41,45 @@ func TestDoubtfulSelectionsNeedAConfirmation(t *testing.T) {
 	d.wantAnswer(http.StatusUnprocessableEntity, "POST", keyrotation.RotatePath, `{"filter":"sort:name"}`, "at least one condition")
 
 	const advice = "hw:M20O” currently excludes no device.*--confirm " + code
-	d.command(cli.Failed, "bulk run --yes --filter=-hw:M20O read /3/0/0", advice)
-	d.command(cli.Done, "bulk run --confirm "+code+" --filter=-hw:M20O read /3/0/0", "Devices: 6")
-	d.command(cli.Done, "bulk run --filter=-state:suspended read /3/0/0", "Devices: 6")
+	d.command(cli.Failed, "bulk run --yes --filter=-hw:M20O execute /3/0/4", advice)
+	d.command(cli.Done, "bulk run --confirm "+code+" --filter=-hw:M20O execute /3/0/4", "Devices: 6")
+	d.command(cli.Done, "bulk run --filter=-state:suspended execute /3/0/4", "Devices: 6")
 	d.command(cli.Failed, "devices export --keys --filter=-hw:M20O", advice)
 	d.command(cli.Done, "devices export --keys --filter=-hw:M20O --confirm "+code, "securityMode")
 
 	f := newFormFiller(t, d.node, "admin", apptest.AdminPassword)
 	const confirmed = "&confirmed-effect=" + code
 	const suspension = "/ui/bulk/change?kind=suspend&q=s1+-hw:M20O"
-	f.post("/ui/bulk/new?q=-hw:M20O", "do=start&text=read+/3/0/0", "Confirm this change")
+	f.post("/ui/bulk/new?q=-hw:M20O", "do=start&text=write+/1/0/1+3600", "Confirm this change")
 	f.post("/ui/firmware/campaigns/1/exclude", "do=exclude&filter=hw:X", "Confirm this change")
 	f.post(suspension, "do=change", "Confirm this change")
 	d.wantAnswer(http.StatusOK, "GET", platform.DevicesPath+"?strict=true&q=state:suspended", "", `"total":0`)
 	f.post(suspension, "do=change"+confirmed)
 	d.wantAnswer(http.StatusOK, "GET", platform.DevicesPath+"?strict=true&q=state:suspended", "", `"total":1`)
+}
+
+func TestReadsNeedNoConfirmationOfTheirSelection(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	d := newDistricts(t)
+	d.command(cli.Done, "devices add n10", "")
+	const read = `"operationPrototype":{"c8y_Command":{"text":"read /3/0/0\ndiscover /3"}}`
+	d.command(cli.Done, "bulk run --filter=-fw:2.0 read /3/0/0", "excludes no device")
+	d.command(cli.Done, "bulk run --filter=n1 discover /3", "Devices: 2")
+	newFormFiller(t, d.node, "admin", apptest.AdminPassword).post("/ui/bulk/new?q=-fw:2.0", "do=start&text=read+/3/0/0", "Saved with warnings")
+	draft := campaign.Path + "/" + d.post(campaign.Path, `{"targets":{"filter":"-fw:2.0"},%s}`, read)
+	d.do("POST", draft+"/exclude", `{"filter":"hw:X"}`)
+	d.do("POST", draft+"/start", `{}`)
+
+	const code = exclusions.UnmatchedExclusion
+	for _, operation := range []string{
+		`{"c8y_Command":{"text":"read /3/0/0\nexecute /3/0/4"}}`,
+		`{"c8y_Command":{"text":"read /3/0/0"},"c8y_Restart":{}}`,
+	} {
+		d.wantAnswer(http.StatusConflict, "POST", platform.BulkOperationsPath, `{"filter":"-fw:2.0","operationPrototype":`+operation+`}`, code)
+	}
+	d.wantAnswer(http.StatusConflict, "PUT", platform.BulkOperationsPath+"/1", `{`+rebootPrototype+`}`, code)
+	d.wantAnswer(http.StatusConflict, "POST", platform.BulkOperationsPath, `{"failedParentId":1,`+rebootPrototype+`}`, code)
 }
 
 func TestActionsSelectByExactNames(t *testing.T) {
@@ -65,7 +89,7 @@ func TestActionsSelectByExactNames(t *testing.T) {
 	d.command(cli.Done, "devices add n10", "")
 	bulk := func(status int, filter, want string) {
 		t.Helper()
-		d.wantAnswer(status, "POST", platform.BulkOperationsPath, fmt.Sprintf(`{"filter":%q,`+readManufacturer+`}`, filter), want)
+		d.wantAnswer(status, "POST", platform.BulkOperationsPath, fmt.Sprintf(`{"filter":%q,`+rebootPrototype+`}`, filter), want)
 	}
 	d.command(cli.Done, "devices find endpoint:n1,s1", `^NAME.*\nn1 [^\n]*\ns1 [^\n]*\n$`)
 	bulk(http.StatusCreated, "endpoint:n1,s1", `"filter"`)

@@ -117,9 +117,6 @@ func (c *checker) checkExclusions(terms []words.Word) {
 func (c *checker) checkValue(w words.Word) {
 	name := textOf(w)
 	w.Not = false
-	if w.Key == words.LastValue && w.Values[0].Op != words.Equal { // a threshold need not be reached, but the resource must exist
-		w.Values = []words.Value{{Open: true}}
-	}
 	c.check(name, w)
 }
 
