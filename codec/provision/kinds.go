@@ -75,6 +75,8 @@ func (c check) uri(s string) string {
 		return "must not contain a user name"
 	case u.Fragment != "":
 		return "must not have a fragment"
+	case strings.Contains(u.RawQuery, "=********"): // as in the file that a reader has exported
+		return "must not contain a redacted secret"
 	}
 	if port := u.Port(); port != "" || strings.HasSuffix(u.Host, ":") {
 		if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {

@@ -29,6 +29,7 @@ func (s *site) alarmTable(
 	} else if t, err = table.Excel(&body, alarmlist.Sheet); err != nil {
 		return answer{}, err
 	}
+	t = tableFor(callerOf(r), t)
 	next := ""
 	if q.text("pageSize") == "" {
 		err = alarmlist.Write(r.Context(), t, s.telemetry(r), f, zone)

@@ -189,10 +189,10 @@ func (s *site) exportDevices(w http.ResponseWriter, r *http.Request) {
 	s.stream(w, r, "devices.csv", func(to io.Writer) error { return s.bulk(by.Tenant).Export(r.Context(), keys, to) })
 }
 
-// stream sends a file as it is written. What fails before the first byte is refused;
+// stream sends a file of devices as it is written. What fails before the first byte is refused;
 // later the connection is cut, so that nobody takes a part for the whole.
 func (s *site) stream(w http.ResponseWriter, r *http.Request, name string, write func(io.Writer) error) {
-	s.streamCSV(w, r, "lwm2m", name, csvPrefix(r), write)
+	s.streamCSV(w, r, "lwm2m", name, csvPrefix(r), func(to io.Writer) error { return write(csvFor(callerOf(r), to, ';')) })
 }
 
 // streamCSV is stream for any area of the API. The file begins with prefix.

@@ -131,6 +131,7 @@ func (h campaignHandlers) listDevices(w http.ResponseWriter, r *http.Request) er
 		return q.err
 	case form == mediaCSV:
 		h.site.streamCSV(w, r, "campaigns", "campaign-"+strconv.FormatInt(id, 10)+".csv", "", func(to io.Writer) error {
+			to = csvFor(callerOf(r), to, ',')
 			if csvPrefix(r) != "" { // a person will open the file
 				return writeCampaignDevices(table.Download(to), readPage)
 			}
@@ -144,7 +145,7 @@ func (h campaignHandlers) listDevices(w http.ResponseWriter, r *http.Request) er
 	a, err := pageOf(r, "devices", mediaFound, g, list, appendJSON, err)
 	err = cmp.Or(err, a.refusal)
 	if err == nil {
-		a.write(w, r)
+		withoutURLCredentials(a, callerOf(r)).write(w, r)
 	}
 	return err
 }

@@ -168,6 +168,7 @@ func (c consumptionRoutes) export(w http.ResponseWriter, r *http.Request) {
 		media = mediaExcel
 	}
 	service, query, err := readConsumptionRequest(c, r, p, consumption.ParseQuery)
+	query.RedactsURLs = !seesURLCredentials(callerOf(r))
 	file := &downloadStream{w: w, control: http.NewResponseController(w), media: media, name: query.FileName(format)}
 	file.clearDeadline()
 	if err == nil && r.Method == http.MethodHead {

@@ -101,7 +101,11 @@ func (s *site) listMessages(_ http.ResponseWriter, r *http.Request, id ids.Objec
 	state := recording{On: !m.Until.IsZero() || m.Waits, Waits: m.Waits, Until: formatTime(m.Until)}
 	page := messagePage{recording: state, Since: formatTime(m.Since), Messages: []trace.Explained{}}
 	for i := range m.Exchanges {
-		page.Messages = append(page.Messages, trace.Explain(&m.Exchanges[i], m.Registry))
+		explained := trace.Explain(&m.Exchanges[i], m.Registry)
+		if !seesURLCredentials(callerOf(r)) {
+			redactURLsInBytes(explained.Messages)
+		}
+		page.Messages = append(page.Messages, explained)
 	}
 	if n := len(page.Messages); m.More && n > 0 {
 		page.Next = baseOf(r) + r.URL.EscapedPath() + "?after=" + page.Messages[n-1].ID + "&pageSize=" + strconv.FormatInt(size, 10)

@@ -161,7 +161,7 @@ func (s *site) serve(res resource, w http.ResponseWriter, r *http.Request) {
 		s.refuse(w, r, res.area, err)
 		return
 	}
-	if name == http.MethodGet && m.serve.needs != 0 { // other routes show users their own secrets, such as a new second factor
+	if m.serve.needs != 0 { // other routes show users their own secrets, such as a new second factor
 		a = withoutURLCredentials(a, callerOf(r))
 	}
 	a.write(w, r)

@@ -11,7 +11,6 @@ import (
 	"dormouse/codec/compare"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/changelog"
 	"dormouse/node/backend"
 )
 
@@ -22,16 +21,6 @@ func (s *site) definitionsOf(by *access.Principal) *model.Registry {
 		return model.Core()
 	}
 	return s.model(by.Tenant)
-}
-
-// withoutURLCredentials redacts the passwords and tokens in the URLs of an answer, such as the address of a firmware image,
-// if the caller may only read. Whoever may send commands or write objects back, like a device's agent, needs the real URL.
-func withoutURLCredentials(a answer, by *access.Principal) answer {
-	isText := a.form == "" || strings.HasPrefix(a.form, mediaCSV)
-	if a.body != nil && isText && by.Permissions&(access.OperationCreate|access.InventoryWrite) == 0 {
-		a.body = []byte(changelog.BlankURLs(string(a.body)))
-	}
-	return a
 }
 
 // redactedAudit wraps the audit log and redacts secrets when entries are read, because older releases

@@ -122,7 +122,8 @@ func (s *site) measurementTable(r *http.Request, form string, f backend.Measurem
 func newTableWriter(r *http.Request, form string, body *bytes.Buffer) (table.Writer, error) {
 	switch {
 	case form == mediaExcel:
-		return table.Excel(body, "measurements")
+		t, err := table.Excel(body, "measurements")
+		return tableFor(callerOf(r), t), err
 	case r.URL.Query().Get("format") != "": // a person has followed a download link
 		return table.Download(body), nil
 	}

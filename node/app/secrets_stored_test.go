@@ -10,11 +10,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/xuri/excelize/v2"
+
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
+	"dormouse/node/backend"
 	"dormouse/node/cli"
 	"dormouse/node/config"
 	"dormouse/node/internal/campaigns/campaign"
@@ -149,17 +152,26 @@ func TestReaderSeesNoCredentialsInURLs(t *testing.T) {
 	n := start(t, settings(t.TempDir()), app.Options{})
 	api := caller{t, n.api}
 	const url = "https://vendor:hunter1@firmware.example/meter.bin?token=hunter2"
-	id := api.post(registrations, `{"endpointId":"meter","securityMode":"NO_SEC"}`)
+	id := api.post(registrations, `{"endpointId":"meter","securityMode":"NO_SEC","fwUpdateURL":%q}`, strings.Replace(url, "vendor:hunter1@", "", 1))
+	api.post(platform.AlarmsPath, `{"source":{"id":%q},"type":"download","severity":"MAJOR","time":"2026-01-01T00:00:00Z","text":%q}`, id, url)
 	api.post(platform.ObjectsPath, `{"type":"c8y_Firmware","name":"meter","version":"2.0","url":%q}`, url)
 	api.post(platform.OperationsPath, `{"deviceId":%q,"c8y_Command":{"text":"write /5/0/1 %s"}}`, id, url)
 	api.do(http.MethodPost, "/user/management/users", `{"userName":"rita","password":"a long password 1","accessRoles":["reader"]}`)
 	reader := caller{t, n.api.As("management/rita", "a long password 1")}
-	for _, path := range []string{platform.ObjectsPath + "?type=c8y_Firmware", platform.OperationsPath, "/service/lwm2m-agent/firmware"} {
+	for _, path := range []string{platform.ObjectsPath + "?type=c8y_Firmware", platform.OperationsPath, "/service/lwm2m-agent/firmware",
+		backend.BulkPath, platform.AlarmsPath + "?format=csv"} {
 		if shown := reader.do(http.MethodGet, path, ""); bytes.Contains(shown, []byte("hunter")) || !bytes.Contains(shown, []byte("meter.bin")) {
 			t.Errorf("%s shows a reader %s", path, shown)
 		}
-		if shown := api.do(http.MethodGet, path, ""); !bytes.Contains(shown, []byte(url)) {
+		if shown := api.do(http.MethodGet, path, ""); !bytes.Contains(shown, []byte("meter.bin?token=hunter2")) {
 			t.Errorf("%s shows an administrator %s", path, shown)
 		}
+	}
+	redacted := `{"endpointId":"copy","securityMode":"NO_SEC","fwUpdateURL":"https://firmware.example/meter.bin?token=********"}`
+	api.expectStatus(http.StatusUnprocessableEntity, http.MethodPost, registrations, redacted)
+	workbook := must[*excelize.File](t)(excelize.OpenReader(bytes.NewReader(reader.do(http.MethodGet, platform.AlarmsPath+"?format=xlsx", ""))))
+	rows := fmt.Sprint(must[[][]string](t)(workbook.GetRows(workbook.GetSheetName(0))))
+	if strings.Contains(rows, "hunter") || !strings.Contains(rows, "meter.bin") {
+		t.Errorf("the workbook of alarms shows a reader %s", rows)
 	}
 }

@@ -35,6 +35,25 @@ func Text(s string) Cell { return Cell{text: s} }
 // Number returns a numeric cell. s is the number in JSON notation.
 func Number(s string) Cell { return Cell{s, true} }
 
+// MapTexts returns a Writer that applies change to the text of each cell, and passes the row on to w.
+func MapTexts(w Writer, change func(string) string) Writer { return mapped{w, change} }
+
+type mapped struct {
+	Writer
+	change func(string) string
+}
+
+func (m mapped) Row(cells ...Cell) error {
+	changed := make([]Cell, len(cells))
+	for i, c := range cells {
+		if !c.number {
+			c.text = m.change(c.text)
+		}
+		changed[i] = c
+	}
+	return m.Writer.Row(changed...)
+}
+
 // CSV returns a Writer that writes comma-separated values (RFC 4180) to w. Text that looks like a
 // formula is prefixed with an apostrophe.
 func CSV(w io.Writer) Writer {

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"dormouse/internal/attributes"
+	"dormouse/internal/domain/changelog"
 	"dormouse/internal/domain/metering"
 	"dormouse/node/backend"
 	"dormouse/node/table"
@@ -59,7 +60,7 @@ func (s *Service) export(ctx context.Context, w io.Writer, q Query, format strin
 	if err != nil {
 		return whole, err
 	}
-	f := &exportFile{out: bufio.NewWriterSize(w, 64<<10), format: format, unit: q.Unit, withReadings: q.WithReadings}
+	f := &exportFile{out: bufio.NewWriterSize(w, 64<<10), format: format, unit: q.Unit, withReadings: q.WithReadings, redactsURLs: q.RedactsURLs}
 	if f.unit == NoUnit {
 		f.unit = ""
 	}
@@ -99,6 +100,7 @@ type exportFile struct {
 	out            *bufio.Writer
 	format, unit   string
 	withReadings   bool
+	redactsURLs    bool
 	header         []string
 	attributeNames []string     // sorted
 	table          table.Writer // nil until the first row is written
@@ -171,6 +173,9 @@ func (f *exportFile) begin() error {
 		f.table = table.ExcelStream(f.out, "consumption")
 	} else {
 		f.table = table.Download(f.out)
+	}
+	if f.redactsURLs {
+		f.table = table.MapTexts(f.table, changelog.BlankURLs)
 	}
 	var header []table.Cell
 	for _, name := range f.header {

@@ -36,6 +36,7 @@ type Query struct {
 	SumPeriods bool       // one row for the whole range instead of each period
 
 	WithReadings bool // add the first and the last reading of a total to each row
+	RedactsURLs  bool // an export hides the credentials in URLs, which attributes may contain
 
 	mayWait bool // fail with ErrAwaited if a meter has yet to upload readings of the range
 }
