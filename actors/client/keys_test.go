@@ -179,6 +179,29 @@ func TestDeviceThatLosesItsKeysIsNotRetiredSilently(t *testing.T) {
 	d.wantState(keyring.StateCutOff)
 }
 
+func TestDeviceThatLostPowerBeforeUsingItsNewKeysRecovers(t *testing.T) {
+	for level, want := range map[format.Level]keyring.State{format.Seventh: keyring.StateReverted, format.Eighth: keyring.StateOldBootstrap} {
+		d := newKeyedDevice(t)
+		d.env.Level = func() format.Level { return level }
+		fromFactory := d.stored
+		d.rotate(true)
+		for range 2 {
+			d.working = fromFactory
+			d.visit(serverAccount)
+			d.visit(bootstrapAccount)
+		}
+		d.visit(serverAccount)
+		d.wantState(keyring.StateReverted)
+		d.visit(bootstrapAccount)
+		d.wantState(want)
+
+		d.working = fromFactory // a device that loses keys which it has used stays suspect
+		d.visit(bootstrapAccount)
+		d.visit(bootstrapAccount)
+		d.wantState(keyring.StateReverted)
+	}
+}
+
 // edit replaces the device's configuration.
 func (d *keyedDevice) edit(configuration provision.Device) error {
 	return d.editConfirmed(configuration, false)
@@ -189,7 +212,7 @@ func (d *keyedDevice) editConfirmed(configuration provision.Device, reinstates b
 	p, err := endpoint.ParseProvision(d.record(wire.ClassProvision))
 	d.check(err)
 	d.handle(&endpoint.Announce{
-		Device: configuration, Before: p.Serial, Serial: p.Serial + 1, Reinstates: reinstates,
+		Device: configuration, Before: p.Serial, Serial: p.Serial + 1, Consent: keyring.Consent{Reinstate: reinstates},
 		Reply: func(_ []string, err error) { failure = err },
 	})
 	return failure
@@ -448,7 +471,7 @@ func (d *keyedDevice) changeKeys(step, name string) {
 	switch step {
 	case "set-server":
 		d.handle(&endpoint.SetCredentials{
-			Endpoint: testName, Identity: edited.PSKID, Key: serverKey, Replace: true,
+			Endpoint: testName, Identity: edited.PSKID, Key: serverKey, Replace: true, Consent: keyring.Consent{KeepBootstrapKey: true},
 			Reply: func(_ []string, err error) { d.check(err) },
 		})
 		return

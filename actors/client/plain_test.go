@@ -232,3 +232,22 @@ func TestPlainBootstrapProtectsTheKeysOfOtherServers(t *testing.T) {
 		d.wantOpen(c.isOpen, c.name)
 	}
 }
+
+func TestOnlyABootstrapThatStaysOpenNeedsNoPermission(t *testing.T) {
+	d := newPlainDevice(t, format.Eighth, generatedKey)
+	want := func(want error, when string) {
+		t.Helper()
+		got := endpoint.ErrBusy
+		d.handle(&endpoint.CheckPlainBootstrap{Reply: func(err error) { got = err }})
+		if got != want {
+			t.Errorf("%s: got %v, want %v", when, got, want)
+		}
+	}
+	want(nil, "before the first bootstrap")
+	d.wantOpen(true, "at first")
+	want(nil, "before the key's first use")
+	d.connects()
+	want(endpoint.ErrPlainBootstrapCloses, "in the minute after the first use")
+	d.permit(plainbootstrap.Always)
+	want(nil, "with a lasting permission")
+}

@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/operations"
 	"dormouse/codec/jsontext"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/keyring"
 )
 
 // Kind is what a job does.
@@ -65,7 +66,7 @@ type Job struct {
 	Size   uint64 // of the file, bytes
 	Pieces uint32 // of the file
 
-	Reinstates bool // the file may bring back keys that have been replaced; from format level 8
+	Consent keyring.Consent // applies to every line of the file; from format level 8
 
 	Command uint32 // of a Shell: those that are done
 	Cursor  []byte // of a Migrate: where its search goes on

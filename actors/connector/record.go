@@ -13,14 +13,20 @@ var ErrRecord = errors.New("connector: malformed record")
 
 const recordVersion = 1
 
-// reinstatesBit is the bit of the stored kind that holds Job.Reinstates.
-const reinstatesBit = 0x80
+// These bits of the stored kind hold Job.Consent.
+const (
+	reinstateBit        = 0x80
+	keepBootstrapKeyBit = 0x40
+)
 
 // Append appends the stored form (docs/formats/connector.md).
 func (j *Job) Append(dst []byte) []byte {
 	kind := byte(j.Kind)
-	if j.Reinstates {
-		kind |= reinstatesBit
+	if j.Consent.Reinstate {
+		kind |= reinstateBit
+	}
+	if j.Consent.KeepBootstrapKey {
+		kind |= keepBootstrapKeyBit
 	}
 	dst = append(dst, recordVersion, kind, byte(j.Form), byte(j.State))
 	dst = wire.AppendText(wire.AppendText(dst, j.Tenant), j.File)
@@ -51,8 +57,9 @@ func ParseJob(b []byte) (*Job, error) {
 		return nil, ErrRecord
 	}
 	kind := f.Byte()
-	j := &Job{Kind: Kind(kind &^ reinstatesBit), Form: Form(f.Byte()), State: State(f.Byte()), Tenant: f.Text(), File: f.Text()}
-	j.Reinstates = kind&reinstatesBit != 0
+	j := &Job{Kind: Kind(kind &^ (reinstateBit | keepBootstrapKeyBit)), Form: Form(f.Byte()), State: State(f.Byte()), Tenant: f.Text(), File: f.Text()}
+	j.Consent.Reinstate = kind&reinstateBit != 0
+	j.Consent.KeepBootstrapKey = kind&keepBootstrapKeyBit != 0
 	j.Size, j.Pieces, j.Command = f.Uvarint(), uint32(f.Uvarint()), uint32(f.Uvarint())
 	j.Done, j.Read, j.Results = f.Uvarint(), f.Uvarint(), uint32(f.Uvarint())
 	if cursor := f.Bytes(); len(cursor) > 0 {

@@ -35,8 +35,8 @@ type Announce struct {
 	Before uint64
 	// Unclaimed refuses a name that any tenant has in any way, with ErrAnnounced or ErrTenant.
 	Unclaimed bool
-	// Reinstates is as that of SetCredentials, for both pre-shared keys.
-	Reinstates bool
+	// Consent is as that of SetCredentials, for both pre-shared keys.
+	Consent keyring.Consent
 	// Until is as that of SetCredentials.
 	Until time.Time
 	// Reply gets the identities that the endpoint had.

@@ -208,8 +208,8 @@ type SetCredentials struct {
 	// Beside lets those that there are hold beside the new ones, until these are first
 	// used. The session and the registration go on.
 	Beside bool
-	// Reinstates allows a key that has been replaced. Without it, such a key is ErrSupersededKey.
-	Reinstates bool
+	// Consent allows the changes that are otherwise ErrSupersededKey or ErrKeptBootstrapKey.
+	Consent keyring.Consent
 	// Until is when the reservation of the identity may end: later the answer is
 	// ErrBusy. Zero: never.
 	Until time.Time

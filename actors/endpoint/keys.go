@@ -50,6 +50,7 @@ func (c *Credentials) setRing(r keyring.Ring, level format.Level) {
 func (c *Credentials) storable(r keyring.Ring, level format.Level) keyring.Ring {
 	if level < format.Eighth {
 		r.ForgetUnlikelyKeys()
+		r.MayRecover = false
 	}
 	if level >= format.Seventh || !c.ring.IsZero() { // a new leader may not know the level yet
 		return r

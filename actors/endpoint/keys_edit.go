@@ -22,6 +22,10 @@ var ErrRotating = errors.New("endpoint: the bootstrap key is being rotated")
 // confirmed that. This keeps an old device list from making a leaked key valid again.
 var ErrSupersededKey = errors.New("endpoint: this key has been replaced")
 
+// ErrKeptBootstrapKey is returned when the key that a change replaces would stay valid as the bootstrap key, and the
+// operator has not confirmed that. The replaced key could then fetch its successor.
+var ErrKeptBootstrapKey = errors.New("endpoint: the replaced key is also the bootstrap key")
+
 // AdoptRing completes the credentials that were read for a device. If the device has none, c is the zero value, and
 // receives the ended keys that the configuration p remembers. The parameter p may be nil.
 func (c *Credentials) AdoptRing(p *Provision) {
@@ -59,8 +63,11 @@ func (e *Endpoint) planRingForEdit(c *Credentials, old *Provision, ev *Announce)
 	restoresServerKey := c.Endpoint == "" && e.hasEndedLast(c, c.ring.Server, serverKey)
 	hasOpenBootstrap := previous.BootstrapMode == "" || previous.BootstrapMode == provision.NoSec
 	restoresBootstrapKey := hasOpenBootstrap && previous.BootstrapIdentity() == "" && e.hasEndedLast(c, c.ring.Bootstrap, bootstrapKey)
-	if !ev.Reinstates && (revivesServerKey && !restoresServerKey || revivesBootstrapKey && !restoresBootstrapKey) {
+	if !ev.Consent.Reinstate && (revivesServerKey && !restoresServerKey || revivesBootstrapKey && !restoresBootstrapKey) {
 		return nil, ErrSupersededKey
+	}
+	if !ev.Consent.KeepBootstrapKey && e.keepsKeyForBootstrap(c, edited) {
+		return nil, ErrKeptBootstrapKey
 	}
 	return func(r *keyring.Ring) {
 		r.LacksBootstrap = !getsKeyByBootstrap(edited)
@@ -77,6 +84,17 @@ func (e *Endpoint) planRingForEdit(c *Credentials, old *Provision, ev *Announce)
 			r.ReplaceBootstrapKey(e.bootstrapKeyOf(&previous, old.Serial))
 		}
 	}, err
+}
+
+// keepsKeyForBootstrap reports whether the configuration next replaces the key in c by a secret that this very key could
+// fetch from the bootstrap server.
+func (e *Endpoint) keepsKeyForBootstrap(c *Credentials, next *provision.Device) bool {
+	hasSecret := !next.PSKKey.IsZero() || !next.PrivateKey.IsZero()
+	if !c.HasPreSharedKey() || !hasSecret || next.BootstrapIdentity() == "" {
+		return false
+	}
+	bootstrapKey := next.BootstrapPSKKey.Bytes()
+	return !bytes.Equal(bootstrapKey, next.PSKKey.Bytes()) && c.HasKey(e.shard.Env.Seal, wire.EndpointKey(e.id), bootstrapKey)
 }
 
 // hasEndedLast reports whether key is the most recently ended key of an account in the ring of c.

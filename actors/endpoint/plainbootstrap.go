@@ -1,12 +1,14 @@
 package endpoint
 
 import (
+	"errors"
 	"slices"
 	"time"
 
 	"dormouse/actors/command"
 	"dormouse/actors/operations"
 	"dormouse/codec/format"
+	"dormouse/codec/wire"
 	"dormouse/internal/domain/plainbootstrap"
 )
 
@@ -32,6 +34,35 @@ func (ev *PermitPlainBootstrap) handle(e *Endpoint, now time.Time, fx *Effects) 
 	}
 	e.changeGate(func(g *plainbootstrap.Gate) { g.Permit(now, ev.Permission) }, fx)
 	replyError(ev.Reply, err, fx)
+}
+
+// ErrPlainBootstrapCloses is the reply to CheckPlainBootstrap if the bootstrap is closed, or open only for a limited time.
+var ErrPlainBootstrapCloses = errors.New("endpoint: the plain bootstrap does not stay open")
+
+// CheckPlainBootstrap is the event that asks whether a device can bootstrap without a permission. It changes nothing.
+type CheckPlainBootstrap struct{ Reply func(error) }
+
+func (ev *CheckPlainBootstrap) refuse(err error) { ev.Reply(err) }
+
+func (ev *CheckPlainBootstrap) handle(e *Endpoint, now time.Time, fx *Effects) {
+	replyError(ev.Reply, e.checkPlainBootstrap(now), fx)
+}
+
+func (e *Endpoint) checkPlainBootstrap(now time.Time) error {
+	p := e.exposedConfiguration()
+	if p == nil {
+		return ErrNotFound
+	}
+	if p.Gate.IsAlwaysOpen || e.shard.Env.Settings().PlainBootstrapAlways {
+		return nil
+	}
+	// The endpoint does not know for which servers the last bootstrap was, so it assumes that it cannot see the key's use.
+	_, hasBootstrapped, err := e.shard.state().Get(e.shard.ID, wire.ClassBootstrap, wire.EndpointKey(e.id), nil)
+	isUndated := hasBootstrapped && p.Gate.OfferedAt.IsZero()
+	if err == nil && (isUndated || !p.Gate.StaysOpen(e.secretUsage(now, p.Gate.OfferedAt))) {
+		return ErrPlainBootstrapCloses
+	}
+	return err
 }
 
 // exposedConfiguration returns the device configuration if a plain bootstrap gives secrets to the device, and otherwise nil.

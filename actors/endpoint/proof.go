@@ -50,7 +50,8 @@ func (e *Endpoint) setCredentials(now time.Time, ev *SetCredentials, fx *Effects
 	old, found, unread := e.credentials()
 	said, unsaid := e.provisioned()
 	before, _ := e.identities()
-	err = errors.Join(err, unread, unsaid)
+	configuration, unopened := e.configurationWith(said, ev)
+	err = errors.Join(err, unread, unsaid, unopened)
 	same := err == nil && found && e.sameCredentials(&old, ev)
 	ring, tooMany := ringAfter(&old, ev.Beside)
 	switch {
@@ -65,35 +66,39 @@ func (e *Endpoint) setCredentials(now time.Time, ev *SetCredentials, fx *Effects
 		err = fmt.Errorf("%w: the endpoint already has different credentials", ErrCredentials)
 	case said != nil && said.Device.Mode == provision.NoSec:
 		err = fmt.Errorf("%w with NO_SEC", ErrAnnounced)
-	case !ev.Reinstates && e.revives(old, ev.Key):
+	case !ev.Consent.Reinstate && e.revives(old, ev.Key):
 		err = ErrSupersededKey
+	case !ev.Consent.KeepBootstrapKey && e.keepsKeyForBootstrap(&old, &configuration):
+		err = ErrKeptBootstrapKey
 	case !found && e.shard.Env.Full(): // a key that is known to others must not stay
 		err = ErrFull
 	default:
-		err = errors.Join(e.vacate(now, ev.Tenant, fx), e.agree(now, said, ev, fx))
+		err = e.vacate(now, ev.Tenant, fx)
 	}
 	if err == nil && !same {
+		if said != nil {
+			e.putProvision(now, NewSerial(now, said.Serial, e.shard.Env.Random()), &configuration, fx)
+		}
 		ring.IsFromEdit = false
 		e.prove(now, ev, &old, ring, fx)
 	}
 	replyIdentities(ev.Reply, before, err, fx)
 }
 
-// agree puts other credentials into what the operator says of the device.
-func (e *Endpoint) agree(now time.Time, said *Provision, ev *SetCredentials, fx *Effects) error {
+// configurationWith returns the device configuration with the credentials of ev. It is zero if said is nil.
+func (e *Endpoint) configurationWith(said *Provision, ev *SetCredentials) (provision.Device, error) {
 	if said == nil {
-		return nil
+		return provision.Device{}, nil
 	}
 	d, err := said.Open(e.shard.Env.Seal, wire.EndpointKey(e.id))
 	if err != nil {
-		return err
+		return d, err
 	}
 	if d.Mode != provision.PSKGenerated || ev.Identity != d.Endpoint {
 		d.Mode, d.PSKID = provision.PSK, ev.Identity
 	}
 	d.PSKKey = provision.NewKey(ev.Key)
-	e.putProvision(now, NewSerial(now, said.Serial, e.shard.Env.Random()), &d, fx)
-	return nil
+	return d, nil
 }
 
 // replyIdentities answers with identities after the commit.

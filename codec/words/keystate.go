@@ -14,7 +14,10 @@ var (
 	firstOldState = slices.Index(keyValues, "waiting")
 )
 
-const endedKey = "ended_key"
+const (
+	endedKey        = "ended_key"
+	bootstrapClosed = "bootstrap_closed"
+)
 
 // isAboutKeys reports whether the value of a term that begins with "key:" resembles a state. Any other such term remains a
 // search for a device name, as it was in earlier releases.

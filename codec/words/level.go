@@ -100,7 +100,7 @@ func wordLevel(s *Search) format.Level {
 
 func (v *Value) level(key Key) format.Level {
 	switch {
-	case key == Endpoint:
+	case key == Endpoint, key == Refused && !v.Open && AllCauses[v.Place] == bootstrapClosed:
 		return format.Eighth
 	case key == PreSharedKey, key == Refused && !v.Open && AllCauses[v.Place] == endedKey:
 		return format.Seventh

@@ -152,8 +152,8 @@ var Causes = [...]string{"wrong_key", "no_key", "plain_coap", "bootstrap_plain",
 var CertificateCauses = []string{"revoked", "expired", "unknown_ca"}
 
 // AllCauses lists all reasons for rejecting a device that the search key "refused:" accepts: [Causes]
-// followed by [CertificateCauses] and the cause of format level 7.
-var AllCauses = slices.Concat(Causes[:], CertificateCauses, []string{endedKey})
+// followed by [CertificateCauses] and the causes of format levels 7 and 8.
+var AllCauses = slices.Concat(Causes[:], CertificateCauses, []string{endedKey, bootstrapClosed})
 
 // DesiredStates lists the values that the search key "desired:" accepts. They describe whether a device
 // matches its desired state.

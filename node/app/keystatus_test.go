@@ -71,7 +71,7 @@ func TestLeakedListCannotBringBackABootstrapKeyThatWasReplacedByHand(t *testing.
 	}
 	setBootstrapKeys(replacement)
 	out, complaints := run(cli.Failed, "", "devices", "import", "--update", list)
-	if strings.Count(out+complaints, "has a key that has been replaced") != 3 || reinstated() != 0 {
+	if strings.Count(out+complaints, "endpoint id would get back a key that has been replaced") != 3 || reinstated() != 0 {
 		t.Errorf("the import says: %s%s", out, complaints)
 	}
 	setBootstrapKeys(leaked)

@@ -23,10 +23,11 @@ func TestOpeningPlainBootstrapNeedsAConfirmation(t *testing.T) {
 	if !strings.Contains(status, "No key has been rotated") {
 		t.Errorf("after a rotation without the confirmation: %s", status)
 	}
+	run(cli.Done, "", "credentials", "allow-bootstrap", "plain") // its bootstrap is still open
+	run(cli.Done, "", "devices", "find", "refused:bootstrap_closed")
 	for _, command := range [][]string{
 		{"credentials", "rotate", "plain"},
 		{"credentials", "rotate", "--filter", "key:waiting"},
-		{"credentials", "allow-bootstrap", "plain"},
 		{"credentials", "allow-bootstrap", "--filter", "*", "--always"},
 	} {
 		_, complaint := run(cli.Failed, "", command...)
@@ -102,4 +103,37 @@ func TestReplacingAKeyThatStillBootstrapsNeedsAConfirmation(t *testing.T) {
 		}
 	}
 	run(cli.Done, "", "credentials", "add", "shared", "shared", fresh, "--replace", "--confirm", "keep-bootstrap-key")
+}
+
+func TestEditingAKeyThatStillBootstrapsNeedsAConfirmation(t *testing.T) {
+	t.Parallel()
+	n := start(t, settings(t.TempDir()), app.Options{})
+	run := typed(t, n)
+	const leaked, other, fresh = "00112233445566778899aabbccddeeff", "ffeeddccbbaa99887766554433221100", "0123456789abcdef0123456789abcdef"
+	add := func(name string) (path string) {
+		var device struct{ ID string }
+		check(t, json.Unmarshal(caller{t, n.api}.do("POST", registrations, `{"endpointId":"`+name+`","securityMode":"PSK",`+
+			`"lwm2mServerUri":"coaps://h","lwm2mPskId":"`+name+`","lwm2mPskKey":"`+leaked+`",`+
+			`"bootstrapSecurityMode":"PSK","bootstrapPskId":"`+name+`","bootstrapPskKey":"`+leaked+`"}`), &device))
+		return registrations + "/" + device.ID
+	}
+	edit := func(want int, path, change string, header ...string) {
+		t.Helper()
+		_, err := n.api.Expect(want, "PUT", path, change, header...)
+		check(t, err)
+	}
+	edited := add("edited")
+	edit(200, edited, `{"registrationLifetime":600}`)
+	edit(409, edited, `{"lwm2mPskKey":"`+fresh+`"}`)
+	edit(409, edited, `{"lwm2mPskKey":"`+fresh+`"}`, platform.ConfirmHeader, "reinstate-key")
+	edit(200, edited, `{"lwm2mPskKey":"`+fresh+`"}`, platform.ConfirmHeader, "keep-bootstrap-key")
+	edit(200, add("both"), `{"lwm2mPskKey":"`+fresh+`","bootstrapPskKey":"`+other+`"}`)
+
+	add("imported")
+	const list = "endpoint id,securityMode,lwm2m psk_id,lwm2m psk_key\nimported,PSK,imported," + fresh + "\n"
+	out, complaints := run(cli.Failed, list, "devices", "import", "--update", "-")
+	if !strings.Contains(out+complaints, "endpoint id would keep the replaced key") || !strings.Contains(out+complaints, "keep-bootstrap-key") {
+		t.Errorf("the import says: %s%s", out, complaints)
+	}
+	run(cli.Done, list, "devices", "import", "--update", "-", "--confirm", "keep-bootstrap-key")
 }

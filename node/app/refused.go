@@ -228,6 +228,9 @@ func (a *App) canListCause(cause refusals.Cause) bool {
 	if slices.Contains(words.CertificateCauses, cause.String()) {
 		return a.formats.Level() >= format.Fourth
 	}
+	if cause == refusals.BootstrapClosed {
+		return a.formats.Level() >= format.Eighth
+	}
 	return slices.Contains(words.AllCauses, cause.String()) // ended keys exist only at the level of their cause
 }
 

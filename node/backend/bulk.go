@@ -7,6 +7,7 @@ import (
 	"dormouse/actors/connector"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/keyring"
 )
 
 // Bulk imports and exports files of device configurations. An uploaded file is processed as an
@@ -36,7 +37,7 @@ type BulkFile struct {
 	Form   connector.Form `json:"form"`
 	File   string         `json:"file,omitempty"` // the file name, or "" if there is none
 
-	Reinstate bool `json:"reinstate,omitempty"` // the user has confirmed that keys which have been replaced may return
+	keyring.Consent // applies to every line
 
 	Creator string `json:"-"` // the uploading user as tenant/name, recorded in the operation
 }

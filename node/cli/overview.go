@@ -41,7 +41,7 @@ var traitWords = map[string]string{"cell": "radio cell", "fw": "firmware", "hw":
 // causeWords maps the API's cause codes for rejected devices to display text.
 var causeWords = map[string]string{
 	"ended_key": "ended key", "wrong_key": "wrong key", "no_key": "the key was removed", "plain_coap": "connected without DTLS",
-	"bootstrap_plain": "bootstrap without DTLS", "bootstrap_secure": "bootstrap with DTLS",
+	"bootstrap_plain": "bootstrap without DTLS", "bootstrap_secure": "bootstrap with DTLS", "bootstrap_closed": "bootstrap is closed",
 }
 
 // overview prints the counts of devices, operations and alarms, and tables of problems and alarms.

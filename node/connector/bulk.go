@@ -39,7 +39,7 @@ func (w *worker) bulk(ctx context.Context) error {
 	if (j.Kind == connector.Update || j.Kind == connector.Remove) && w.o.Watch != nil {
 		w.watch = w.o.Watch(j.Tenant)
 	}
-	ctx, cancel := context.WithCancel(credentials.WithReinstatement(ctx, j.Reinstates))
+	ctx, cancel := context.WithCancel(credentials.WithConsent(ctx, j.Consent))
 	var lines sync.WaitGroup
 	defer func() { cancel(); lines.Wait() }()
 	under := make(chan slot, parallel-1) // and the one whose outcome is awaited

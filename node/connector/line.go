@@ -27,6 +27,14 @@ const (
 	lastWait  = 2 * time.Second
 )
 
+// unconfirmedReasons explains, for the code of each effect, why a line was not applied.
+var unconfirmedReasons = map[string]string{
+	credentials.ReinstateKey: "would get back a key that has been replaced and may have leaked, so the line was not applied; " +
+		"use a list with the current keys, leave out the keys",
+	credentials.KeepBootstrapKey: "would keep the replaced key as its bootstrap key, which could fetch the new key, so the line was not applied; " +
+		"give the device a new bootstrap key as well",
+}
+
 func isFile(err error) bool { return errors.Is(err, securitystore.ErrFile) }
 
 // patiently tries again what may fare better later.
@@ -48,15 +56,16 @@ func patiently(ctx context.Context, try func() error) error {
 // ended before anything is known.
 func (w *worker) outcome(ctx context.Context, line *provision.Line, good connector.Result, err error) connector.Outcome {
 	o := connector.Outcome{Line: line.Number, Name: line.Device.Endpoint, Result: good}
+	unconfirmed := backend.UnconfirmedEffects(err)
 	switch {
 	case err == nil:
 		return o
 	case ctx.Err() != nil:
 		return connector.Outcome{}
-	case len(backend.UnconfirmedEffects(err)) > 0:
+	case len(unconfirmed) > 0:
 		o.Result = connector.Fault
-		o.Reason = "has a key that has been replaced and may have leaked, so the line was not applied; use a list with the current keys, " +
-			"leave out the keys, or repeat the import with the confirmation " + credentials.ReinstateKey
+		o.Column = provision.Fields()[0].Column
+		o.Reason = unconfirmedReasons[unconfirmed[0].Code] + ", or repeat the import with the confirmation " + unconfirmed[0].Code
 		return o
 	case errors.Is(err, backend.ErrConflict):
 		o.Result = connector.Duplicate

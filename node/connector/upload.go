@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/keyring"
 	"dormouse/node/backend"
 	"dormouse/node/credentials"
 	"dormouse/node/owner"
@@ -28,9 +29,11 @@ func (s *Service) Upload(ctx context.Context, tenant string, u backend.BulkFile,
 			return 0, err
 		}
 	}
-	u.Reinstate = !u.Remove && credentials.MayReinstate(ctx)
-	if u.Reinstate {
-		err := format.Require(s.o.Env.FormatLevel(), format.Eighth, "bring back replaced keys with an import")
+	if !u.Remove {
+		u.Consent = credentials.ConsentOf(ctx)
+	}
+	if u.Consent != (keyring.Consent{}) {
+		err := format.Require(s.o.Env.FormatLevel(), format.Eighth, "confirm a change of keys for a whole import")
 		if err != nil {
 			return 0, err
 		}
@@ -136,7 +139,7 @@ var (
 func (s *Service) begin(_ context.Context, at owner.Here, a *beginArgs) (id ids.Operation, err error) {
 	tenant, u := a.Tenant, a.Upload
 	_, shard := s.device(tenant)
-	j := connector.Job{Kind: connector.Register, Form: u.Form, State: connector.Receiving, Tenant: tenant, File: u.File, Reinstates: u.Reinstate}
+	j := connector.Job{Kind: connector.Register, Form: u.Form, State: connector.Receiving, Tenant: tenant, File: u.File, Consent: u.Consent}
 	if u.Remove {
 		j.Kind = connector.Remove
 	} else if u.Update {

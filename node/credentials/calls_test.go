@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/keyring"
 	"dormouse/node/owner"
 )
 
@@ -14,7 +15,7 @@ import (
 func TestArgumentsAreGolden(t *testing.T) {
 	at := time.UnixMilli(1_800_000_000_001).UTC()
 	for want, args := range map[string]any{
-		`{"credentials":{"endpoint":"e","identity":"i","key":"a2V5"},"replace":true}`: addArgs{platform.NewCredentials{Endpoint: "e", Identity: "i", Key: []byte("key")}, true, false},
+		`{"credentials":{"endpoint":"e","identity":"i","key":"a2V5"},"replace":true}`: addArgs{platform.NewCredentials{Endpoint: "e", Identity: "i", Key: []byte("key")}, true, keyring.Consent{}},
 		`{"endpoint":"e"}`: removeArgs{"e"},
 		`{"identity":"/w==","endpoint":"e","until":"2027-01-15T08:00:00.001Z"}`:                               claimArgs{[]byte{255}, "e", at},
 		`{"fresh":true,"until":"2027-01-15T08:00:00.001Z"}`:                                                   Reservation{true, at},

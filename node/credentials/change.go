@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/keyring"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )
@@ -17,7 +18,7 @@ import (
 type addArgs struct {
 	Credentials platform.NewCredentials `json:"credentials"`
 	Replace     bool                    `json:"replace,omitempty"`
-	Reinstate   bool                    `json:"reinstate,omitempty"` // see MayReinstate
+	keyring.Consent
 }
 
 func (a addArgs) Shard(env *endpoint.Env) ids.Shard {
@@ -48,19 +49,13 @@ var (
 // reserved is released if nothing can give the endpoint the identity any more;
 // else the reservation runs out.
 func (s *Store) Add(ctx context.Context, n platform.NewCredentials, replace bool) (platform.Credentials, bool, error) {
-	if replace {
-		err := s.confirmSharedKey(ctx, n)
-		if err != nil {
-			return platform.Credentials{}, false, err
-		}
-	}
-	added, err := addCredentials.Call(ctx, s, addArgs{n, replace, MayReinstate(ctx)})
-	return added.Credentials, added.Created, AskToReinstate(err)
+	added, err := addCredentials.Call(ctx, s, addArgs{n, replace, ConsentOf(ctx)})
+	return added.Credentials, added.Created, AskForConsent(err)
 }
 
 func (s *Store) add(ctx context.Context, at owner.Here, a *addArgs) (added addedResult, err error) {
 	n := a.Credentials
-	ctx = WithReinstatement(ctx, a.Reinstate)
+	ctx = WithConsent(ctx, a.Consent)
 	leave, err := s.enter(n.Endpoint)
 	if err != nil {
 		return added, err
@@ -91,17 +86,13 @@ func (s *Store) add(ctx context.Context, at owner.Here, a *addArgs) (added added
 
 // Rotate implements backend.Credentials.
 func (s *Store) Rotate(ctx context.Context, n platform.NewCredentials) (platform.Credentials, error) {
-	err := s.confirmSharedKey(ctx, n)
-	if err != nil {
-		return platform.Credentials{}, err
-	}
-	added, err := rotateCredentials.Call(ctx, s, addArgs{Credentials: n, Reinstate: MayReinstate(ctx)})
-	return added.Credentials, AskToReinstate(err)
+	added, err := rotateCredentials.Call(ctx, s, addArgs{Credentials: n, Consent: ConsentOf(ctx)})
+	return added.Credentials, AskForConsent(err)
 }
 
 func (s *Store) rotate(ctx context.Context, at owner.Here, a *addArgs) (added addedResult, err error) {
 	n := a.Credentials
-	ctx = WithReinstatement(ctx, a.Reinstate)
+	ctx = WithConsent(ctx, a.Consent)
 	leave, err := s.enter(n.Endpoint)
 	if err != nil {
 		return added, err
@@ -123,7 +114,7 @@ func (s *Store) set(ctx context.Context, at owner.Here, n platform.NewCredential
 	return s.give(ctx, at, n.Endpoint, []string{n.Identity}, func(until time.Time, reply func([]string, error)) endpoint.Event {
 		return &endpoint.SetCredentials{
 			Endpoint: n.Endpoint, Tenant: s.tenant, Identity: n.Identity, Key: n.Key, Replace: replace, Beside: beside,
-			Reinstates: MayReinstate(ctx), Until: until, Reply: reply,
+			Consent: ConsentOf(ctx), Until: until, Reply: reply,
 		}
 	})
 }

@@ -68,7 +68,7 @@ func (s *Store) register(ctx context.Context, at owner.Here, d provision.Device,
 		defer leave()
 		return s.give(ctx, at, d.Endpoint, identities, func(until time.Time, reply func([]string, error)) endpoint.Event {
 			return &endpoint.Announce{
-				Tenant: s.tenant, Device: d, Serial: serial, Before: before, Unclaimed: unclaimed, Reinstates: MayReinstate(ctx),
+				Tenant: s.tenant, Device: d, Serial: serial, Before: before, Unclaimed: unclaimed, Consent: ConsentOf(ctx),
 				Until: until, Reply: reply,
 			}
 		})
@@ -167,7 +167,8 @@ func translateDevice(d *provision.Device, err error) error {
 		{claim.ErrTaken, backend.ErrConflict, reject("belongs to another endpoint")},
 		{claim.ErrReserved, backend.ErrBusy, reject("is currently being assigned to another endpoint. Try again")},
 		{claim.ErrPending, backend.ErrBusy, reject("is currently being changed. Try again")},
-		{endpoint.ErrSupersededKey, backend.ErrConflict, rejectReplacedKey(d.Endpoint)},
+		{endpoint.ErrSupersededKey, backend.ErrConflict, reinstatement.reject(d.Endpoint)},
+		{endpoint.ErrKeptBootstrapKey, backend.ErrConflict, keptBootstrapKey.reject(d.Endpoint)},
 		{endpoint.ErrTenant, backend.ErrConflict, msgcode.RejectValue("endpointId", d.Endpoint, "is already registered")},
 		{endpoint.ErrAnnounced, backend.ErrConflict, msgcode.RejectValue("endpointId", d.Endpoint, "is already registered")},
 		{endpoint.ErrCredentials, backend.ErrConflict, msgcode.RejectValue("endpointId", d.Endpoint, "cannot be registered, because another endpoint name has the same hash")},

@@ -54,7 +54,8 @@ func translate(n platform.NewCredentials, err error) error {
 		{claim.ErrTaken, backend.ErrConflict, fmt.Sprintf("lwm2mPskId %q belongs to another endpoint.", n.Identity)},
 		{claim.ErrReserved, backend.ErrBusy, fmt.Sprintf("lwm2mPskId %q is currently being assigned to another endpoint. Try again.", n.Identity)},
 		{claim.ErrPending, backend.ErrBusy, fmt.Sprintf("lwm2mPskId %q is currently being changed. Try again.", n.Identity)},
-		{endpoint.ErrSupersededKey, backend.ErrConflict, rejectReplacedKey(n.Endpoint)},
+		{endpoint.ErrSupersededKey, backend.ErrConflict, reinstatement.reject(n.Endpoint)},
+		{endpoint.ErrKeptBootstrapKey, backend.ErrConflict, keptBootstrapKey.reject(n.Endpoint)},
 		{endpoint.ErrTenant, backend.ErrConflict, fmt.Sprintf("endpointId %q is already in use.", n.Endpoint)},
 		{endpoint.ErrCredentials, backend.ErrConflict, fmt.Sprintf("endpointId %q already has different credentials.", n.Endpoint)},
 		{endpoint.ErrAnnounced, backend.ErrConflict, fmt.Sprintf("endpointId %q has a device configuration that sets its securityMode. "+

@@ -31,9 +31,10 @@ type keyChangeArgs struct {
 	AllowLockout bool     `json:"allowLockout,omitempty"`
 
 	// These fields require format level 8.
-	WaitsForBackup      bool                      `json:"waitsForBackup,omitempty"`
-	OpensPlainBootstrap bool                      `json:"opensPlainBootstrap,omitempty"`
-	Permits             plainbootstrap.Permission `json:"permits,omitempty"` // if set, no key changes
+	WaitsForBackup       bool                      `json:"waitsForBackup,omitempty"`
+	OpensPlainBootstrap  bool                      `json:"opensPlainBootstrap,omitempty"`
+	Permits              plainbootstrap.Permission `json:"permits,omitempty"`              // if set, no key changes
+	ChecksPlainBootstrap bool                      `json:"checksPlainBootstrap,omitempty"` // nothing changes, and the closed devices are rejected
 }
 
 func (a keyChangeArgs) Shard(env *endpoint.Env) ids.Shard {
@@ -168,12 +169,15 @@ func (f *Fleet) changeKeys(ctx context.Context, at owner.Here, a *keyChangeArgs)
 	if a.Permits != "" {
 		change = f.permitPlainBootstrapOf
 	}
+	if a.ChecksPlainBootstrap {
+		change = f.checkPlainBootstrapOf
+	}
 	return sumOutcomes(a.Endpoints, keyChangesAtOnce, func(name string) (keyrotation.Outcome, error) {
 		outcome, err := change(ctx, at, f.env.Key.Endpoint(name), a)
 		switch {
 		case errors.Is(err, backend.ErrNotFound): // the device has just been deleted or moved
 			return keyrotation.Outcome{}, nil
-		case errors.Is(err, keyring.ErrTooMany), errors.Is(err, endpoint.ErrKeyNeeded):
+		case errors.Is(err, keyring.ErrTooMany), errors.Is(err, endpoint.ErrKeyNeeded), errors.Is(err, endpoint.ErrPlainBootstrapCloses):
 			return keyrotation.Outcome{Rejected: []keyrotation.Rejection{{Endpoint: name, Reason: err.Error()}}}, nil
 		}
 		return outcome, err

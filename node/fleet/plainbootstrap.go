@@ -22,9 +22,6 @@ func (f *Fleet) PermitPlainBootstrap(ctx context.Context, r keyrotation.Permit) 
 		return keyrotation.Outcome{}, backend.Refuse(backend.ErrUnprocessable, "allow: must be once, always or none.")
 	}
 	err := f.requireLevelOfGate()
-	if err == nil && r.Allow != plainbootstrap.None && !backend.IsConfirmed(ctx, plainbootstrap.EffectCode) {
-		err = f.confirmPermit(ctx, r)
-	}
 	if err != nil {
 		return keyrotation.Outcome{}, err
 	}
@@ -32,7 +29,17 @@ func (f *Fleet) PermitPlainBootstrap(ctx context.Context, r keyrotation.Permit) 
 	if err != nil {
 		return keyrotation.Outcome{}, err
 	}
-	return f.changePageOfKeys(ctx, r.Page, found, keyChangeArgs{Permits: r.Allow})
+	if r.Allow == plainbootstrap.None || backend.IsConfirmed(ctx, plainbootstrap.EffectCode) {
+		return f.changePageOfKeys(ctx, r.Page, found, keyChangeArgs{Permits: r.Allow})
+	}
+	// A device whose bootstrap is still open needs no permission for one bootstrap, so nothing is stored for it.
+	if r.Allow == plainbootstrap.Once {
+		outcome, err := f.changePageOfKeys(ctx, r.Page, found, keyChangeArgs{ChecksPlainBootstrap: true})
+		if err != nil || len(outcome.Rejected) == 0 {
+			return outcome, err
+		}
+	}
+	return keyrotation.Outcome{Selection: r.Selection}, f.confirmPermit(ctx, r)
 }
 
 func (f *Fleet) confirmPermit(ctx context.Context, r keyrotation.Permit) error {
@@ -46,6 +53,12 @@ func (f *Fleet) confirmPermit(ctx context.Context, r keyrotation.Permit) error {
 func (f *Fleet) permitPlainBootstrapOf(ctx context.Context, at owner.Here, id ids.Endpoint, a *keyChangeArgs) (keyrotation.Outcome, error) {
 	return keyrotation.Outcome{Changed: 1}, f.tell(ctx, at, id.Object(), func(reply func(error)) endpoint.Event {
 		return &endpoint.PermitPlainBootstrap{Permission: a.Permits, Reply: reply}
+	})
+}
+
+func (f *Fleet) checkPlainBootstrapOf(ctx context.Context, at owner.Here, id ids.Endpoint, _ *keyChangeArgs) (keyrotation.Outcome, error) {
+	return keyrotation.Outcome{Changed: 1}, f.tell(ctx, at, id.Object(), func(reply func(error)) endpoint.Event {
+		return &endpoint.CheckPlainBootstrap{Reply: reply}
 	})
 }
 

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/keyring"
 	"dormouse/node/backend"
 	"dormouse/node/credentials"
 	"dormouse/node/listing"
@@ -55,8 +56,8 @@ func (f *Fleet) registerAs(ctx context.Context, d provision.Device, call Call, w
 	if err := f.prepareKeyPair(&d); err != nil {
 		return 0, err
 	}
-	err := registerDevice.Do(ctx, f, registerArgs{d.Endpoint, d.AppendRecord(nil), d.AppendKeys(nil), call, watch, false, credentials.MayReinstate(ctx)})
-	return f.env.Key.Endpoint(d.Endpoint).Object(), credentials.AskToReinstate(err)
+	err := registerDevice.Do(ctx, f, registerArgs{d.Endpoint, d.AppendRecord(nil), d.AppendKeys(nil), call, watch, false, credentials.ConsentOf(ctx)})
+	return f.env.Key.Endpoint(d.Endpoint).Object(), credentials.AskForConsent(err)
 }
 
 // registerArgs have the device as it is stored, and its keys: nodes know each other,
@@ -69,7 +70,7 @@ type registerArgs struct {
 	Watch    bool   `json:"watch,omitempty"` // its first messages are recorded: it is none of a file
 
 	Unclaimed bool `json:"unclaimed,omitempty"` // see RegisterUnclaimed
-	Reinstate bool `json:"reinstate,omitempty"` // see credentials.MayReinstate
+	keyring.Consent
 }
 
 func (a registerArgs) Shard(env *endpoint.Env) ids.Shard {
@@ -87,7 +88,7 @@ func (f *Fleet) registerDevice(ctx context.Context, at owner.Here, a *registerAr
 	if err != nil {
 		return fmt.Errorf("fleet: cannot read a device configuration: %w", err)
 	}
-	ctx = credentials.WithReinstatement(ctx, a.Reinstate)
+	ctx = credentials.WithConsent(ctx, a.Consent)
 	id := f.env.Key.Endpoint(a.Endpoint)
 	former, err := f.readFormerReferences(id)
 	if err == nil && a.Unclaimed {
@@ -201,9 +202,9 @@ func (v view) eachRegistration(ctx context.Context, from ids.Object, expected in
 
 // ChangeRegistration implements backend.Devices.
 func (f *Fleet) ChangeRegistration(ctx context.Context, id ids.Object, change []byte) (backend.Registration, error) {
-	err := changeRegistration.Do(ctx, f, changeRegistrationArgs{id, change, f.NewCall(), credentials.MayReinstate(ctx)})
+	err := changeRegistration.Do(ctx, f, changeRegistrationArgs{id, change, f.NewCall(), credentials.ConsentOf(ctx)})
 	if err != nil {
-		return backend.Registration{}, credentials.AskToReinstate(err)
+		return backend.Registration{}, credentials.AskForConsent(err)
 	}
 	return f.Registration(ctx, id)
 }
@@ -213,7 +214,7 @@ type changeRegistrationArgs struct {
 	Change []byte     `json:"change"`
 	Call   Call       `json:"call"`
 
-	Reinstate bool `json:"reinstate,omitempty"` // see credentials.MayReinstate
+	keyring.Consent
 }
 
 func (a changeRegistrationArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.ID) }
@@ -246,7 +247,7 @@ func (f *Fleet) changeRegistration(ctx context.Context, at owner.Here, a *change
 	if err := f.prepareKeyPair(&changed); err != nil {
 		return err
 	}
-	ctx = credentials.WithReinstatement(ctx, a.Reinstate)
+	ctx = credentials.WithConsent(ctx, a.Consent)
 	return f.credentials.In(f.whose.tenant).Register(ctx, at, changed, uint64(a.Call), p.Serial)
 }
 

@@ -139,6 +139,10 @@ type Ring struct {
 	KeepsBootstrapKey bool // the last change of the server key has left the device's bootstrap key as it was
 	IsBootstrapAhead  bool // the bootstrap key was replaced first, and belongs to the next change of the server key
 
+	// MayRecover says that the device had not yet used its new server key when it reverted, as after a power cut at the
+	// end of the bootstrap. It exists from format level 8 on.
+	MayRecover bool
+
 	isGuarded bool // a stored flag without effect; every ring guards against the return of its keys
 }
 
@@ -154,26 +158,43 @@ func (r *Ring) UseServerKey(serial uint64) {
 }
 
 // UseBootstrapKey records a handshake with a valid key at the bootstrap server.
-// An older key shows that the device may have lost a key that it had accepted.
+// An older key shows that the device may have lost a key that it had accepted. If that has happened before the device
+// used its new keys, the newest key ends the suspicion. Otherwise it proves nothing, because a device that stores no keys
+// also has it until its next restart.
 func (r *Ring) UseBootstrapKey(serial uint64) {
 	r.IsCutOff = false
 	r.Bootstrap.use(serial)
-	if r.Bootstrap.wasReplacedOnDevice(serial) {
+	switch {
+	case r.Bootstrap.wasReplacedOnDevice(serial):
+		hasLostOnlyUnusedKeys := r.Server.Progress == Delivered && !r.Bootstrap.wasOvertaken(serial)
+		r.MayRecover = hasLostOnlyUnusedKeys && (r.MayRecover || !r.HasReverted)
 		r.Bootstrap.Progress = min(r.Bootstrap.Progress, Offered)
 		r.HasReverted = true
+	case r.MayRecover && !r.Bootstrap.Accepts(serial):
+		r.forgetRevert()
 	}
+}
+
+func (r *Ring) forgetRevert() {
+	r.HasReverted = false
+	r.MayRecover = false
 }
 
 // wasReplacedOnDevice reports whether the device has accepted a successor of a valid key.
 func (a *Account) wasReplacedOnDevice(serial uint64) bool {
+	return a.Accepts(serial) && a.Progress >= Delivered || a.wasOvertaken(serial)
+}
+
+// wasOvertaken reports whether the device had replaced a valid key before the last rotation.
+func (a *Account) wasOvertaken(serial uint64) bool {
 	i := a.indexOf(serial)
-	return i >= 0 && (a.Progress >= Delivered || i >= len(a.Older)-int(a.Overtaken))
+	return i >= 0 && i >= len(a.Older)-int(a.Overtaken)
 }
 
 // RetireBootstrapKeys ends all bootstrap keys but the newest.
 func (r *Ring) RetireBootstrapKeys() {
 	r.IsCutOff = r.IsCutOff || r.needsOlderBootstrapKey()
-	r.HasReverted = false
+	r.forgetRevert()
 	r.Bootstrap.Retire()
 }
 
@@ -181,7 +202,7 @@ func (r *Ring) RetireBootstrapKeys() {
 func (r *Ring) ReplaceBootstrapKey(previous Key) {
 	r.Bootstrap.Replace(previous)
 	r.IsCutOff = false
-	r.HasReverted = false
+	r.forgetRevert()
 }
 
 // PairBootstrapKey records that an edit has replaced the bootstrap key. An operator may replace the two keys in either

@@ -6,11 +6,11 @@ import (
 	"dormouse/codec/wire"
 )
 
-func (r *Ring) flags() [14]*bool {
+func (r *Ring) flags() [15]*bool {
 	return [...]*bool{
 		&r.LacksBootstrap, &r.KeepsBootstrapKey, &r.Delivery.HasBegun, &r.Delivery.IsRefused, &r.Delivery.IsOver,
 		&r.isGuarded, &r.HasReverted, &r.IsCutOff, &r.Server.IsReinstated, &r.Bootstrap.IsReinstated,
-		&r.Server.HasLostKeys, &r.Bootstrap.HasLostKeys, &r.IsFromEdit, &r.IsBootstrapAhead,
+		&r.Server.HasLostKeys, &r.Bootstrap.HasLostKeys, &r.IsFromEdit, &r.IsBootstrapAhead, &r.MayRecover,
 	}
 }
 

@@ -33,7 +33,7 @@ func (s State) Text() string {
 		StateInUse:            "The new key is in use, and no older key is valid.",
 		StateUnused:           "The older keys have been ended, and the device has not connected with its new key.",
 		StateCutOff:           "No older key is valid, but the device may lack its new bootstrap key, and would then be unable to bootstrap.",
-		StateReverted:         "The old bootstrap key was used again. Either the device does not store its keys, or somebody else has the new ones.",
+		StateReverted:         "The old bootstrap key was used again. The device has lost power too early or does not store its keys, or somebody else has the new ones.",
 		StateReinstated:       "An earlier key was set again, or the server cannot rule that out because a seal key was lost. Change the key if it has leaked.",
 		StateWaiting:          "A new key is waiting for the device's next bootstrap.",
 		StateDelivered:        "The new key was delivered or supplied, but the device has not used it yet.",

@@ -78,8 +78,11 @@ func (g *Gate) IsUndecided() bool { return g.WasTried || g.IsZero() }
 func (g *Gate) IsOpen(now time.Time, u Usage) bool {
 	// The distance counts in both directions, so that a clock that is set back does not open the gate.
 	mayRetry := now.Sub(g.RetriesFrom).Abs() < RetryTime || now.Sub(u.First).Abs() < RetryTime
-	return g.IsAlwaysOpen || g.isAllowed(now) || g.awaitsUse(u) || mayRetry
+	return g.StaysOpen(u) || g.isAllowed(now) || mayRetry
 }
+
+// StaysOpen reports whether the gate is open without a time limit.
+func (g *Gate) StaysOpen(u Usage) bool { return g.IsAlwaysOpen || g.awaitsUse(u) }
 
 func (g *Gate) isAllowed(now time.Time) bool {
 	left := g.AllowedUntil.Sub(now)

@@ -3,6 +3,8 @@ package doctor
 import (
 	"fmt"
 	"slices"
+
+	"dormouse/codec/format"
 )
 
 // maxBootstrapsNamed limits the endpoint names in a finding.
@@ -36,10 +38,14 @@ func (e *exam) checkBootstrap() string {
 	if len(names) > maxBootstrapsNamed {
 		names = append(names[:maxBootstrapsNamed], "others")
 	}
+	cure := "For devices that bootstrap at every start, run dormouse credentials allow-bootstrap --always with their names or " +
+		"--filter refused:bootstrap_closed, or start all nodes with --plain-bootstrap always. For a device that has lost its key, omit --always. " +
+		"To keep the bootstrap closed and end this warning, use --revoke instead."
+	if e.Format.Level != 0 && format.Level(e.Format.Level) < format.Eighth {
+		cure = "If these devices need the bootstrap, start every upgraded node with --plain-bootstrap always. " +
+			"You can allow it for single devices only after you have run dormouse members finalize."
+	}
 	e.add(warning, "plain_bootstrap_repeated",
-		fmt.Sprintf("The unencrypted bootstrap was requested repeatedly for %s: %s. It is closed once a device has used its key.", count, list(names)),
-		"For devices that bootstrap at every start, run dormouse credentials allow-bootstrap --always with their names or a --filter, "+
-			"or start all nodes with --plain-bootstrap always. For a device that has lost its key, omit --always. "+
-			"To keep the bootstrap closed and end this warning, use --revoke instead.")
+		fmt.Sprintf("The unencrypted bootstrap was requested repeatedly for %s: %s. It is closed once a device has used its key.", count, list(names)), cure)
 	return ""
 }

@@ -15,3 +15,17 @@ func TestDevicesThatRepeatAPlainBootstrapAreNamed(t *testing.T) {
 		t.Errorf("the findings are %v", got)
 	}
 }
+
+func TestAllowBootstrapIsAdvisedOnlyWhereItWorks(t *testing.T) {
+	f := healthy("a", "b", "c")
+	f.Nodes[0].Report.PlainBootstraps.Endpoints = []string{"meter"}
+	isAdvised := func() bool { return strings.Contains(fmt.Sprint(Diagnose(f).Findings), "allow-bootstrap") }
+	f.Format.Level = 7
+	if isAdvised() {
+		t.Error("the command is advised at format level 7, which rejects it")
+	}
+	f.Format.Level = 8
+	if !isAdvised() {
+		t.Error("the command is not advised at format level 8")
+	}
+}

@@ -95,6 +95,10 @@ var Causes = map[string]struct{ Title, Text string }{
 	},
 	"bootstrap_plain":  {"bootstrap without DTLS", "The device configuration requires DTLS for bootstrap."},
 	"bootstrap_secure": {"bootstrap with DTLS", "The device configuration requires unencrypted CoAP for bootstrap."},
+	"bootstrap_closed": {
+		"bootstrap is closed",
+		"Unencrypted bootstrap is closed because the device has used its key. If the device has lost the key, allow one bootstrap on the page Rejected devices.",
+	},
 	"revoked": {
 		"certificate is revoked",
 		"The device's certificate, or a CA certificate in its chain, is revoked. The device needs a new certificate.",
