@@ -32,9 +32,29 @@ type Held struct {
 	place Place
 }
 
-// Decoders returns the names of the decoders that may want the payload.
-func (h *Held) Decoders() []string {
-	return strings.Split(strings.TrimPrefix(h.place.Decoder, heldMark), heldMark)
+// Audience names the decoders that were mapped when a payload was held.
+type Audience struct {
+	Waiting []string // these may want the payload
+	Settled []string // these have received the payload, or do not want it; stored from format level 8 on
+}
+
+// queueName returns a name such as "/acme/other//settled".
+func (a Audience) queueName() string {
+	name := heldMark + strings.Join(a.Waiting, heldMark)
+	if len(a.Settled) == 0 {
+		return name
+	}
+	return name + heldMark + heldMark + strings.Join(a.Settled, heldMark)
+}
+
+// Audience returns the decoders that the payload was held for.
+func (h *Held) Audience() (a Audience) {
+	waiting, settled, hasSettled := strings.Cut(strings.TrimPrefix(h.place.Decoder, heldMark), heldMark+heldMark)
+	a.Waiting = strings.Split(waiting, heldMark)
+	if hasSettled {
+		a.Settled = strings.Split(settled, heldMark)
+	}
+	return a
 }
 
 // IsLike reports whether two payloads come from the same resource, and wait for the same decoders.
@@ -104,7 +124,7 @@ func (r *Room) MayHoldLonger(tenant string, n int) (bool, error) {
 // Hold writes the payload j to the batch b as a held payload for the named decoders, and returns how many
 // payloads are lost because of a limit. The device's oldest payloads make room for j. If that is not enough,
 // j is lost as well.
-func (r *Room) Hold(now time.Time, tenant string, decoders []string, j *Job, b *wire.Batch) (lost int, err error) {
+func (r *Room) Hold(now time.Time, tenant string, decoders Audience, j *Job, b *wire.Batch) (lost int, err error) {
 	if len(j.Value) > MaxValue {
 		return 1, nil
 	}
@@ -128,7 +148,7 @@ func (r *Room) Hold(now time.Time, tenant string, decoders []string, j *Job, b *
 	if err := r.forgetCommitted(); err != nil {
 		return lost, err
 	}
-	p := Place{Queue: Queue{tenant, heldMark + strings.Join(decoders, heldMark)}, Due: now, ID: r.nextID(now)}
+	p := Place{Queue: Queue{tenant, decoders.queueName()}, Due: now, ID: r.nextID(now)}
 	r.put(&p, j.Device, record, b)
 	r.held.recent = append(r.held.recent, recentPayload{p, record})
 	return lost, nil

@@ -19,7 +19,7 @@ func TestHeldPayloads(t *testing.T) {
 		}
 		for _, decoders := range [][]string{{"b", "c"}, {"a"}} {
 			j := Job{Device: 7, Path: lwm2m.NewPath(19, 0, 0), At: time.UnixMilli(1), Value: []byte(decoders[0])}
-			if lost, err := room.Hold(time.Unix(1_800_000_000, 0), "acme", decoders, &j, b); lost != 0 || err != nil {
+			if lost, err := room.Hold(time.Unix(1_800_000_000, 0), "acme", Audience{Waiting: decoders, Settled: []string{"z"}}, &j, b); lost != 0 || err != nil {
 				t.Fatal(lost, err)
 			}
 		}
@@ -30,7 +30,7 @@ func TestHeldPayloads(t *testing.T) {
 			room = &Room{State: store, Shards: 1}
 		}
 		held, err := room.Held(7)
-		if waiting, _, _ := room.Count(7); err != nil || len(held) != 2 || waiting != 2 || len(held[0].Decoders()) != 2 {
+		if waiting, _, _ := room.Count(7); err != nil || len(held) != 2 || waiting != 2 || len(held[0].Audience().Waiting) != 2 {
 			t.Fatalf("%s: %d payloads wait, and %v are held: %v", when, waiting, held, err)
 		}
 		if j, found, err := room.Release(7, held[0], b); !found || err != nil || string(j.Value) != "b" {

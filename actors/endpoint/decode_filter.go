@@ -127,8 +127,13 @@ func isSamePayload(a, b *mapping.Job) bool {
 	return a.Path == b.Path && a.At.Equal(b.At) && a.Old == b.Old && bytes.Equal(a.Bytes, b.Bytes)
 }
 
+// hold stores a payload for some of its mapping's decoders. It notes the others, so that they are never taken for successors.
 func (c *decoderChoice) hold(arrival time.Time, decoders []string, j *decoding.Job) {
-	lost, err := c.e.shard.Decoding().Hold(arrival, c.e.common().Tenant, decoders, j, &c.fx.Batch)
+	audience := decoding.Audience{Waiting: decoders}
+	if c.e.shard.Env.level() >= format.Eighth {
+		audience.Settled = decodersExcept(mappingAt(c.e, j.Path), decoders)
+	}
+	lost, err := c.e.shard.Decoding().Hold(arrival, c.e.common().Tenant, audience, j, &c.fx.Batch)
 	c.lost += lost
 	c.failOn(err)
 }
@@ -141,8 +146,8 @@ func (c *decoderChoice) failOn(err error) {
 }
 
 // releaseHeld returns decoding jobs for the payloads that were waiting for the device's model and can now be decoded,
-// oldest first. Payloads whose decoder still cannot be chosen keep waiting. The second result lists the resource paths
-// of all payloads that were waiting before the call.
+// oldest first. Payloads whose decoder still cannot be chosen keep waiting, as do those whose decoder has left the mapping
+// without a successor. The second result lists the resource paths of all payloads that were waiting before the call.
 func (c *decoderChoice) releaseHeld(arrival time.Time) (jobs []mapping.Job, paths []lwm2m.Path) {
 	room := c.e.shard.Decoding()
 	device := c.e.id.Object()
@@ -151,7 +156,7 @@ func (c *decoderChoice) releaseHeld(arrival time.Time) (jobs []mapping.Job, path
 	if len(held) > 0 {
 		c.fx.Replies = append(c.fx.Replies, c.e.shard.ForgetLost)
 	}
-	unmapped := 0              // payloads that no decoder gets, although one that has left the mapping might have wanted them
+	unmapped := 0              // payloads that have lost their decoder, and for which there is no space
 	var waiting *decoding.Held // the last payload that keeps waiting for all of its decoders
 	for i, h := range held {
 		if waiting != nil && h.IsLike(waiting) {
@@ -161,18 +166,8 @@ func (c *decoderChoice) releaseHeld(arrival time.Time) (jobs []mapping.Job, path
 			paths = append(paths, h.Path)
 		}
 		m := mappingAt(c.e, h.Path)
-		decoders := h.Decoders()
-		var undecided, selected []string
-		for _, name := range decoders {
-			switch a := m.Decoder(name); {
-			case a == nil: // the decoder was taken out of the mapping
-			case c.isUndecided(m, a):
-				undecided = append(undecided, name)
-			case c.selectsOrSkips(m, a, h.Path):
-				selected = append(selected, name)
-			}
-		}
-		if len(undecided) == len(decoders) {
+		v := c.judge(m, h.Audience())
+		if c.keepsWaiting(v) {
 			waiting = &held[i]
 			continue
 		}
@@ -181,15 +176,16 @@ func (c *decoderChoice) releaseHeld(arrival time.Time) (jobs []mapping.Job, path
 		if !found {
 			continue
 		}
-		for _, name := range selected {
-			jobs = append(jobs, mapping.Job{
-				Time: mapping.Time{At: j.At}, Path: j.Path, Decoder: name, Bytes: j.Value, Old: j.Old,
-			})
+		for _, a := range v.decided {
+			if (len(j.Value) > 0 || a.DecodeEmpty) && c.selectsOrSkips(m, a, h.Path) {
+				jobs = append(jobs, mapping.Job{
+					Time: mapping.Time{At: j.At}, Path: j.Path, Decoder: a.Decoder, Bytes: j.Value, Old: j.Old,
+				})
+			}
 		}
-		isUnmapped := func(name string) bool { return m.Decoder(name) == nil }
-		if len(undecided) > 0 {
-			c.hold(arrival, undecided, &j)
-		} else if len(selected) == 0 && slices.ContainsFunc(decoders, isUnmapped) {
+		if len(v.undecided) > 0 {
+			c.hold(arrival, v.undecided, &j)
+		} else if v.hasLostDecoder && !v.isSelected {
 			unmapped++
 		}
 	}
@@ -198,6 +194,55 @@ func (c *decoderChoice) releaseHeld(arrival time.Time) (jobs []mapping.Job, path
 		noteDropped(c.e, arrival, c.e.common().Tenant, dropped.DecoderUnmapped, lost, &c.fx.Batch)
 	}
 	return jobs, paths
+}
+
+// heldVerdict says what the current mapping does with a held payload.
+type heldVerdict struct {
+	undecided      []string           // the decoders whose filters still need the model
+	decided        []*protocol.Action // the other decoders
+	isSelected     bool               // one of the decided decoders applies to the device
+	hasLostDecoder bool               // a decoder that the payload was waiting for has left the mapping
+}
+
+// judge applies a mapping to a held payload. If one of the payload's decoders has left the mapping, those that have joined it
+// in the meantime take its place.
+func (c *decoderChoice) judge(m *protocol.Mapping, audience decoding.Audience) (v heldVerdict) {
+	decoders := audience.Waiting
+	v.hasLostDecoder = slices.ContainsFunc(decoders, func(name string) bool { return m.Decoder(name) == nil })
+	if v.hasLostDecoder {
+		decoders = decodersExcept(m, audience.Settled)
+	}
+	for _, name := range decoders {
+		a := m.Decoder(name)
+		if c.isUndecided(m, a) {
+			v.undecided = append(v.undecided, name)
+			continue
+		}
+		v.decided = append(v.decided, a)
+		v.isSelected = v.isSelected || c.selects(m, a)
+	}
+	return v
+}
+
+// keepsWaiting reports whether a held payload stays as it is. One that has lost its decoder waits until another decoder takes
+// it, as long as the tenant has space to spare.
+func (c *decoderChoice) keepsWaiting(v heldVerdict) bool {
+	if !v.hasLostDecoder || v.isSelected {
+		return len(v.decided) == 0
+	}
+	hasSpace, err := c.e.shard.Decoding().MayHoldLonger(c.e.common().Tenant, 0)
+	c.failOn(err)
+	return hasSpace || len(v.undecided) > 0
+}
+
+// decodersExcept returns the names of a mapping's decoders that are not in a list.
+func decodersExcept(m *protocol.Mapping, except []string) (names []string) {
+	for _, a := range m.Actions {
+		if a.Decoder != "" && !slices.Contains(except, a.Decoder) && !slices.Contains(names, a.Decoder) {
+			names = append(names, a.Decoder)
+		}
+	}
+	return names
 }
 
 // lacksModel reports whether the filter s needs model information that is entirely unknown for the device d. Model

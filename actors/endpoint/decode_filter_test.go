@@ -28,6 +28,7 @@ func TestChoiceOfDecoders(t *testing.T) {
 		empties  = `{"decoder":"a"},{"decoder":"all","decodeEmpty":true}`
 	)
 	payload := func(text string) string { return `{"n":"/3303/0/5701","vs":"` + text + `"}` }
+	remap := func(decoders string) string { return "map " + decoders }
 	named := func(text string) string { return `{"n":"/3/0/1","vs":"` + text + `"}` }
 	for _, c := range []struct {
 		name, decoders string
@@ -62,20 +63,36 @@ func TestChoiceOfDecoders(t *testing.T) {
 		{name: "the model comes after the space has run out", decoders: onlyA, want: "a:z", events: 1, lost: 2,
 			messages: []string{payload("x"), noSpace, payload("y"), payload("z"), named("A"), named("A")}},
 		{name: "another model comes after a day", decoders: onlyA, messages: []string{payload("x"), dayLater, payload("y"), named("B")}, events: 1},
-		{name: "the mapping is removed meanwhile", decoders: onlyA, isUnread: true, messages: []string{payload("x"), payload("y"), unmap, named("A")}, events: 2, lost: 2},
+		{name: "the mapping is removed meanwhile", decoders: onlyA, isUnread: true, messages: []string{payload("x"), payload("y"), unmap, named("A")}, events: 2, want: "/a:x /a:y"},
+		{name: "the mapping returns", decoders: onlyA, events: 1, want: "b:x b:y",
+			messages: []string{payload("x"), unmap, named("A"), remap(`{"decoder":"b"}`), payload("y")}},
+		{name: "no mapping and no space", decoders: onlyA, messages: []string{payload("x"), unmap, noSpace, named("A")}, events: 1, lost: 1},
+		{name: "a successor", decoders: onlyA, events: 1, want: "b:x b:y",
+			messages: []string{payload("x"), payload("y"), remap(`{"decoder":"b","filter":"hw:A"}`), named("A")}},
+		{name: "a successor for another model", decoders: onlyA, events: 1, want: "/a:x",
+			messages: []string{payload("x"), remap(`{"decoder":"b","filter":"hw:B"}`), named("A")}},
+		{name: "a successor beside a decoder that has the payload", decoders: onlyA + `,{"decoder":"all"}`, level: format.Eighth, events: 1, want: "all:x b:x",
+			messages: []string{payload("x"), remap(`{"decoder":"b","filter":"hw:A"},{"decoder":"all"}`), named("A")}},
 		{name: "the model changes", decoders: vendors, messages: []string{named("B"), payload("x"), named("A")}, want: "rest:x"},
 		{name: "groups", decoders: `{"decoder":"in","filter":"group:North"},{"decoder":"out","filter":"group:South"}`, messages: []string{payload("x")}, want: "in:x"},
 	} {
 		m := newMeter(t, measured)
-		to, err := protocol.ParseStoredMapping([]byte(`{"customActions":[` + c.decoders + `],"groups":{"North":[7],"South":[8]},"version":2}`))
-		m.expectNoError(err)
 		o := model.Core().Object(3303, lwm2m.V1_0)
-		set := protocol.NewSet(&protocol.Uploads{Objects: []*model.Object{o}, Mappings: map[protocol.Key]protocol.Mappings{protocol.KeyOf(o): {{Resource: 5701, Mapping: to}}}}, nil)
+		mapTo := func(decoders string) *protocol.Set {
+			to, err := protocol.ParseStoredMapping([]byte(`{"customActions":[` + decoders + `],"groups":{"North":[7],"South":[8]},"version":2}`))
+			m.expectNoError(err)
+			return protocol.NewSet(&protocol.Uploads{Objects: []*model.Object{o}, Mappings: map[protocol.Key]protocol.Mappings{protocol.KeyOf(o): {{Resource: 5701, Mapping: to}}}}, nil)
+		}
+		set := mapTo(c.decoders)
 		m.env.Protocols = func(string) *protocol.Set { return set }
 		m.env.Level = func() format.Level { return cmp.Or(c.level, format.Fifth) }
 		m.env.Groups = func(ids.Object) ([]ids.Object, error) { return []ids.Object{7}, nil }
 		m.register("</3/0>,</3303/0>", "lt=200000")
 		for _, records := range c.messages {
+			if decoders, isRemap := strings.CutPrefix(records, remap("")); isRemap {
+				set = mapTo(decoders)
+				continue
+			}
 			switch records {
 			case readsEnd:
 				c.isUnread = false
@@ -89,7 +106,7 @@ func TestChoiceOfDecoders(t *testing.T) {
 			case noSpace:
 				other := &decoding.Job{Device: 1, Value: make([]byte, decoding.MaxValue)}
 				for range decoding.MaxBytes / 2 / decoding.MaxValue {
-					_, err := m.e.shard.Decoding().Hold(m.now, "", []string{"a"}, other, new(wire.Batch))
+					_, err := m.e.shard.Decoding().Hold(m.now, "", decoding.Audience{Waiting: []string{"a"}}, other, new(wire.Batch))
 					m.expectNoError(err)
 				}
 				continue

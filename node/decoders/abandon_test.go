@@ -72,7 +72,7 @@ func TestDroppedPayloadsAreNoted(t *testing.T) {
 func TestHeldPayloadsAreNoQueueOfADecoder(t *testing.T) {
 	store, b := new(storetest.Store), new(wire.Batch)
 	room, now := &decoding.Room{State: store}, time.Unix(1_800_000_000, 0)
-	_, err := room.Hold(now, "acme", []string{"tank"}, &decoding.Job{Device: 1}, b)
+	_, err := room.Hold(now, "acme", decoding.Audience{Waiting: []string{"tank"}}, &decoding.Job{Device: 1}, b)
 	err = errors.Join(err, room.Add(now, decoding.Queue{Tenant: "acme", Decoder: "tank"}, &decoding.Job{Device: 2}, b))
 	store.Apply(0, b)
 	env, logger := &endpoint.Env{State: store}, slog.New(slog.DiscardHandler)
