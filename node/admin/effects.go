@@ -1,13 +1,16 @@
 package admin
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"net/http"
 	"strconv"
 
 	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/node/backend"
 	"dormouse/node/internal/configcheck"
 	"dormouse/node/internal/dataout/coverage"
 )
@@ -108,17 +111,21 @@ func (s *site) removeAndWarn(w http.ResponseWriter, r *http.Request, id ids.Obje
 // regroupAndWarn calls change, which carries out a plan for groups, and adds a Warning header for each item that loses devices.
 // If data would be lost, the plan needs a confirmation.
 func (s *site) regroupAndWarn(w http.ResponseWriter, r *http.Request, plan configcheck.Plan, change func() error) error {
-	if s.coverage != nil {
-		err := s.coverage.Confirm(r.Context(), callerOf(r), plan)
-		if err != nil {
-			return err
-		}
-	}
-	if r.Header.Get(configcheck.PreviewedHeader) != "" || !s.watchFor(r).MayLoseBy(plan) {
+	if s.coverage == nil {
 		return change()
 	}
-	warnings := s.reviewPlan(r, plan)
-	err := change()
+	err := s.coverage.Confirm(r.Context(), callerOf(r), plan)
+	if err != nil {
+		return err
+	}
+	var warnings []string
+	if r.Header.Get(configcheck.PreviewedHeader) == "" && s.watchFor(r).MayLoseBy(plan) {
+		warnings = s.reviewPlan(r, plan)
+	}
+	err = change()
+	if errors.Is(err, backend.ErrConflict) { // a concurrent change may have made this one harmful
+		return cmp.Or(s.coverage.Confirm(r.Context(), callerOf(r), plan), err)
+	}
 	if err == nil {
 		addWarningHeaders(w, warnings)
 	}

@@ -92,7 +92,8 @@ func TestRuleForAGroupKeepsTheDataOfItsDevices(t *testing.T) {
 	u.ask(seller, 201, "POST", children(group["north"]), reference(u.id))
 	u.ask(seller, 204, "DELETE", children(group["street"])+"/"+u.id, "")
 	u.create(seller, platform.RetentionPath, `{"maximumAge":800}`)
-	u.ask(seller, 204, "DELETE", children(group["north"])+"/"+u.id, "")
+	wantExpiry(t, u.node, "DELETE", children(group["north"])+"/"+u.id, "", "3 measurements would be kept for a shorter time", "X-Dormouse-Tenant", seller)
+	u.confirm(204, "DELETE", children(group["north"])+"/"+u.id, "")
 	u.wantExpiry("POST", children(group["trial"]), reference(u.id))
 	u.wantReadings(3)
 
@@ -108,11 +109,13 @@ func TestMoveThatExpiresDataNeedsConfirmation(t *testing.T) {
 	s.measure(seller, 3)
 	path := platform.DevicesPath + "/" + s.id + "/move"
 	body := `{"tenant":"` + buyer + `"}`
-	wantExpiry(t, s.node, "POST", path, body, "3 measurements", platform.ConfirmHeader, "discard-payloads")
+	wantExpiry(t, s.node, "POST", path, body, "would expire at once", platform.ConfirmHeader, "discard-payloads")
 	if text := s.ask(seller, 409, "POST", path, body, platform.ConfirmHeader, "expire-data"); !strings.Contains(text, `"counts":{"payloads":1}`) {
 		t.Errorf("the payload that waits for its decoder is not mentioned: %s", text)
 	}
 	s.create(buyer, platform.RetentionPath, `{"maximumAge":600}`)
+	wantExpiry(t, s.node, "POST", path, body, "would be kept for a shorter time", platform.ConfirmHeader, "discard-payloads")
+	s.create(buyer, platform.RetentionPath, `{"maximumAge":1825}`)
 	s.move(seller, buyer)
 	if got := s.counts(buyer, "&source="+s.id); got[0] < 3 {
 		t.Errorf("the buyer has %v", got)
@@ -125,7 +128,7 @@ func TestReleasingADeviceThatOnlyItsGroupProtectsNeedsConfirmation(t *testing.T)
 	s.create(seller, platform.RetentionPath, `{"maximumAge":1825,"source":"`+s.group+`"}`)
 	s.measured = time.Now().AddDate(0, 0, -500)
 	s.measure(seller, 3)
-	wantExpiry(t, s.node, "POST", platform.DevicesPath+"/meter/release", "", "3 measurements", "X-Dormouse-Tenant", seller)
+	wantExpiry(t, s.node, "POST", platform.DevicesPath+"/meter/release", "", "would expire at once", "X-Dormouse-Tenant", seller)
 	s.create(seller, platform.RetentionPath, `{"maximumAge":1825,"source":"`+s.id+`"}`)
 	s.cleanUp()
 }
@@ -139,4 +142,47 @@ func TestRemovingADecoderWithPayloadsNeedsConfirmation(t *testing.T) {
 		t.Error(text)
 	}
 	s.ask(seller, 204, "DELETE", decoder, "", platform.ConfirmHeader, "discard-payloads")
+}
+
+func TestShorterPeriodAsASideEffectNeedsConfirmation(t *testing.T) {
+	t.Parallel()
+	u := newUtility(t)
+	u.measured = time.Now().AddDate(0, 0, -100)
+	rule := platform.RetentionPath + "/" + u.create(seller, platform.RetentionPath, `{"dataType":"MEASUREMENT","maximumAge":1825}`)
+	unused := platform.RetentionPath + "/" + u.create(seller, platform.RetentionPath, `{"type":"other","maximumAge":1825}`)
+	u.measure(seller, 3)
+	const want = "3 measurements would be kept for a shorter time, and the first would expire on "
+	wantExpiry(t, u.node, "DELETE", rule, "", want+u.measured.UTC().AddDate(0, 0, 400).Format("2006"), "X-Dormouse-Tenant", seller)
+	wantExpiry(t, u.node, "PUT", rule, `{"type":"other"}`, "Nothing is lost if you restore the longer period before", "X-Dormouse-Tenant", seller)
+
+	u.ask(seller, 204, "DELETE", unused, "")
+	u.ask(seller, 200, "PUT", rule, `{"maximumAge":900}`)
+	u.ask(seller, 200, "PUT", rule, `{"maximumAge":200,"source":"`+u.id+`"}`)
+	u.ask(seller, 204, "DELETE", rule, "") // the default is longer
+	u.wantReadings(3)
+}
+
+func TestConcurrentChangesOfGroupsAreReviewedOneByOne(t *testing.T) {
+	t.Parallel()
+	u := newUtility(t)
+	var memberships []string
+	for _, name := range []string{"north", "south"} {
+		group := u.create(seller, platform.ObjectsPath, fmt.Sprintf(`{"name":%q,"c8y_IsDeviceGroup":{}}`, name))
+		children := platform.ObjectsPath + "/" + group + "/childAssets"
+		u.ask(seller, 201, "POST", children, fmt.Sprintf(`{"managedObject":{"id":%q}}`, u.id))
+		u.create(seller, platform.RetentionPath, `{"maximumAge":1825,"source":"`+group+`"}`)
+		memberships = append(memberships, children+"/"+u.id)
+	}
+	u.measure(seller, 3)
+	replies := make(chan string, len(memberships))
+	for _, path := range memberships {
+		go func() {
+			reply, err := u.api.Do("DELETE", path, "", "X-Dormouse-Tenant", seller)
+			replies <- fmt.Sprint(string(reply.Body), err)
+		}()
+	}
+	if both := <-replies + <-replies; strings.Count(both, `"code":"expire-data"`) != 1 {
+		t.Errorf("exactly one removal must ask for a confirmation: %s", both)
+	}
+	u.wantReadings(3)
 }

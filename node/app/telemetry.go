@@ -37,7 +37,7 @@ func (a *App) newTelemetry() *telemetry.Service {
 			return found, err
 		},
 	}
-	a.fleet.ProtectData(ages.Review)
+	a.fleet.ProtectData(ages)
 	return service
 }
 

@@ -54,8 +54,8 @@ type common struct {
 	rewriteFilters services.FilterRewriter
 	// listFilters is nil unless ProtectFilters has set it.
 	listFilters services.FilterLister
-	// reviewRetention is nil unless ProtectData has set it.
-	reviewRetention RetentionReview
+	// retention is nil unless ProtectData has set it.
+	retention Retention
 	// limitedViews is nil unless SetLimitedViews has set it.
 	limitedViews LimitedViews
 

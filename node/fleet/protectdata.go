@@ -13,34 +13,45 @@ import (
 	"dormouse/node/internal/configcheck"
 )
 
-// RetentionReview returns the stored data that would expire through a plan. It takes the name of a tenant.
-type RetentionReview func(ctx context.Context, tenant string, plan configcheck.Plan) ([]configcheck.Effect, error)
+// Retention knows what changes of groups do to stored data. Package node/retention documents the methods.
+type Retention interface {
+	Review(ctx context.Context, tenant string, plan configcheck.Plan) ([]configcheck.Effect, error)
+	BeginRegrouping(tenant string) (end func(), err error)
+}
 
 // ProtectData sets the review that keeps every change of a group's members from expiring data without a confirmation. Call it
 // before the node starts serving requests.
-func (f *Fleet) ProtectData(review RetentionReview) { f.reviewRetention = review }
+func (f *Fleet) ProtectData(r Retention) { f.retention = r }
 
 // unconfirmedLoss returns the first loss of data that changes of groups would cause, unless the request has confirmed it.
 func (f *Fleet) unconfirmedLoss(ctx context.Context, links ...configcheck.Link) (loss configcheck.Effect, err error) {
-	if f.reviewRetention == nil || backend.IsConfirmed(ctx, configcheck.ExpireData) {
+	if f.retention == nil || backend.IsConfirmed(ctx, configcheck.ExpireData) {
 		return loss, nil
 	}
-	effects, err := f.reviewRetention(ctx, access.Named(f.whose.tenant), configcheck.Plan{Links: links})
+	effects, err := f.retention.Review(ctx, access.Named(f.whose.tenant), configcheck.Plan{Links: links})
 	if len(effects) > 0 {
 		loss = effects[0]
 	}
 	return loss, err
 }
 
-// protectData rejects the change of a membership that would let data expire. The routes for groups ask for a confirmation
-// beforehand, so this concerns larger tasks, such as an import, in which nobody can be asked.
-func (f *Fleet) protectData(ctx context.Context, r platform.Relation, l configcheck.Link) error {
-	if r != platform.ChildAssets {
-		return nil
+// protectData calls change, which changes a membership, unless that would let data expire. The routes for groups ask for a confirmation
+// beforehand, so a rejection concerns concurrent changes, and larger tasks, such as an import, in which nobody can be asked.
+func (f *Fleet) protectData(ctx context.Context, r platform.Relation, l configcheck.Link, change func(context.Context) error) error {
+	if r != platform.ChildAssets || f.retention == nil {
+		return runToEnd(ctx, change)
 	}
-	loss, err := f.unconfirmedLoss(ctx, l)
-	if err != nil || loss.DataLoss == "" {
+	end, err := f.retention.BeginRegrouping(access.Named(f.whose.tenant))
+	if err != nil {
 		return err
+	}
+	defer end()
+	loss, err := f.unconfirmedLoss(ctx, l)
+	if err != nil {
+		return err
+	}
+	if loss.DataLoss == "" {
+		return runToEnd(ctx, change)
 	}
 	return backend.Refuse(backend.ErrConflict, "The membership of %s in the group %s was not changed, because a retention rule depends on it, and %s. "+
 		"To confirm that, change the membership by itself first, for example with the command `dormouse groups`.", l.Member, l.Group, loss.DataLoss)
@@ -53,6 +64,22 @@ func (f *Fleet) confirmRelease(ctx context.Context, device ids.Object) error {
 	if err != nil || len(groups) == 0 {
 		return err
 	}
+	return f.confirmLeaving(ctx, device, groups, " if another tenant takes the name, which removes the device from its groups")
+}
+
+// confirmUndo requires a confirmation if the new device of a replacement needs the groups that an undo takes away from it.
+func (f *Fleet) confirmUndo(ctx context.Context, a *replaceArgs) error {
+	p, err := f.request().planUndo(a)
+	if err != nil || p.successor == nil {
+		return nil // the undo itself reports the error, or has no groups to take away
+	}
+	groups := p.successor.Record.Replacement().Previous.Groups
+	return f.confirmLeaving(ctx, p.successor.ID.Object(), groups, " when the new device leaves the groups that it has inherited")
+}
+
+// confirmLeaving requires a confirmation if a device's data is kept for a shorter time without some of its groups. The argument when
+// ends the description of the loss.
+func (f *Fleet) confirmLeaving(ctx context.Context, device ids.Object, groups []ids.Object, when string) error {
 	var links []configcheck.Link
 	for _, group := range groups {
 		links = append(links, configcheck.Link{Group: group, Member: device, Removed: true})
@@ -61,7 +88,7 @@ func (f *Fleet) confirmRelease(ctx context.Context, device ids.Object) error {
 	if err != nil || loss.DataLoss == "" {
 		return err
 	}
-	loss.DataLoss += " when another tenant takes the name, which removes the device from its groups"
+	loss.DataLoss += when
 	return configcheck.Confirm(ctx, loss)
 }
 

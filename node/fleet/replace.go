@@ -13,6 +13,7 @@ import (
 	"dormouse/internal/domain/desired"
 	"dormouse/internal/domain/replacement"
 	"dormouse/node/backend"
+	"dormouse/node/internal/configcheck"
 	"dormouse/node/owner"
 	"dormouse/node/relations"
 )
@@ -31,6 +32,8 @@ type replaceArgs struct {
 	Old ids.Object `json:"old,omitempty"`
 	New ids.Object `json:"new,omitempty"`
 	At  time.Time  `json:"at,omitzero"`
+	// ExpiresData is the user's confirmation that an undo may shorten the retention of the new device's data.
+	ExpiresData bool `json:"expiresData,omitempty"`
 }
 
 type replacementStepArgs struct {
@@ -61,7 +64,7 @@ func (f *Fleet) Replace(ctx context.Context, old, successor ids.Object, at time.
 	if err := format.Require(f.env.FormatLevel(), format.Sixth, "replace devices"); err != nil {
 		return replacement.View{}, err
 	}
-	return replaceDevice.Call(ctx, f, replaceArgs{f.coordinator(), old, successor, at})
+	return replaceDevice.Call(ctx, f, replaceArgs{atCoordinator: f.coordinator(), Old: old, New: successor, At: at})
 }
 
 func (f *Fleet) replaceDevice(ctx context.Context, _ owner.Here, a *replaceArgs) (shown replacement.View, err error) {
@@ -189,10 +192,18 @@ func (f *Fleet) UndoReplacement(ctx context.Context, device ids.Object, isNew bo
 	if err := format.Require(f.env.FormatLevel(), format.Sixth, "replace devices"); err != nil {
 		return err
 	}
+	a := replaceArgs{atCoordinator: f.coordinator(), Old: device}
 	if isNew {
-		return undoReplacement.Do(ctx, f, replaceArgs{atCoordinator: f.coordinator(), New: device})
+		a = replaceArgs{atCoordinator: f.coordinator(), New: device}
 	}
-	return undoReplacement.Do(ctx, f, replaceArgs{atCoordinator: f.coordinator(), Old: device})
+	if f.env.FormatLevel() >= format.Eighth { // below that level, no retention rule depends on groups
+		err := f.confirmUndo(ctx, &a)
+		if err != nil {
+			return err
+		}
+		a.ExpiresData = backend.IsConfirmed(ctx, configcheck.ExpireData)
+	}
+	return undoReplacement.Do(ctx, f, a)
 }
 
 func (f *Fleet) undoReplacement(ctx context.Context, _ owner.Here, a *replaceArgs) error {
@@ -201,6 +212,9 @@ func (f *Fleet) undoReplacement(ctx context.Context, _ owner.Here, a *replaceArg
 		return err
 	}
 	defer unlock()
+	if a.ExpiresData {
+		ctx = backend.WithConfirmed(ctx, configcheck.ExpireData)
+	}
 	p, err := f.request().planUndo(a)
 	if err == nil && p.old != nil {
 		err = f.applyStep(ctx, p.old, replacement.BeginUndo, p.old.Record.Replacement().Next.Link)

@@ -63,6 +63,11 @@ const (
 func (s *Service) countOperations(ctx context.Context, tenant string, c change, x exposure, now time.Time) (found telemetry.Expiring, err error) {
 	before := c.before.forOperations()
 	after := c.after.forOperations()
+	intended := cmp.Or(c.intended, &c.after).forOperations()
+	newest := time.UnixMilli(cutoff(now, x.shortest))
+	if c.intended != nil {
+		newest = time.Now().Add(time.Hour) // the clocks of the nodes differ
+	}
 	env := s.Stores.Env
 	tenants := map[ids.Object]string{}
 	examined := 0
@@ -72,20 +77,22 @@ func (s *Service) countOperations(ctx context.Context, tenant string, c change, 
 		}
 		if found.Operations >= enoughOperations || examined >= maxExamined { // the shards have similar shares
 			found.Operations = found.Operations * int64(env.Shards) / int64(shard)
+			found.AtOnce = found.AtOnce * int64(env.Shards) / int64(shard)
 			found.IsSample = true
 			break
 		}
 		var due []telemetry.Expiring
 		var devices []ids.Object
-		end := wire.OperationKey(ids.NextOperation(shard, time.UnixMilli(cutoff(now, x.shortest)), 0))
+		end := wire.OperationKey(ids.NextOperation(shard, newest, 0))
 		err = s.Stores.State.Scan(shard, wire.ClassOperation, nil, end, false, func(_, record []byte) bool {
 			examined++
 			op, err := operations.Parse(record)
 			if err != nil || !op.Status.Ended() || len(x.sources) > 0 && !slices.Contains(x.sources, op.Device) {
 				return true
 			}
-			one := telemetry.Expiring{Operations: 1, Oldest: op.Updated.UnixMilli(), Cutoff: after.Cutoff(op, now)}
-			if before.Cutoff(op, now) <= one.Oldest && one.Oldest < one.Cutoff {
+			cutoffs := telemetry.Cutoffs{Before: before.Cutoff(op, now), After: after.Cutoff(op, now), Intended: intended.Cutoff(op, now)}
+			one := cutoffs.Judge(telemetry.Expiring{Operations: 1}, op.Updated.UnixMilli())
+			if one.Operations > 0 {
 				due = append(due, one)
 				devices = append(devices, op.Device)
 			}

@@ -49,6 +49,12 @@ type policy struct {
 	defaults      platform.RetentionDefaults
 	rules         []rule
 	bySpecificity bool // format level 8 is in force, and with it the order that telemetry.Kept.Of describes
+	hasNoDefault  bool // data that matches no rule does not expire
+}
+
+// only returns a policy that gives no data a period, except for the data that matches the rule r.
+func (p policy) only(r rule) policy {
+	return policy{rules: []rule{r}, bySpecificity: p.bySpecificity, hasNoDefault: true}
 }
 
 func (p policy) with(r rule) policy {
@@ -112,7 +118,9 @@ func (p policy) cutoffs(now time.Time) telemetry.Kept {
 	}
 	for i, r := range general {
 		if r == nil {
-			k.Since[i] = cutoff(now, Days)
+			if !p.hasNoDefault {
+				k.Since[i] = cutoff(now, Days)
+			}
 			k.Default |= 1 << i
 			continue
 		}

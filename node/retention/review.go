@@ -5,8 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
-	"time"
 
 	"dormouse/actors/access"
 	"dormouse/codec/ids"
@@ -21,6 +19,9 @@ import (
 type change struct {
 	before, after policy
 	regrouping    telemetry.Regrouping
+	// intended gives data the periods that the change states itself. Any other shorter period is a side effect, which needs a
+	// confirmation even if no data expires yet. The field is nil if the change has no side effects.
+	intended *policy
 }
 
 // Review returns the stored data that would expire through a plan, with an effect for each of the plan's rules and groups that
@@ -42,8 +43,10 @@ func (s *Service) Review(ctx context.Context, tenant string, plan configcheck.Pl
 	if err != nil {
 		return nil, err
 	}
-	found, err := s.count(ctx, tenant, c, x)
-	loss := describeLoss(found)
+	if len(c.regrouping.Left)+len(c.regrouping.Removed) > 0 {
+		c.intended = cmp.Or(c.intended, new(c.after))
+	}
+	loss, err := s.findLoss(ctx, tenant, c, x)
 	if err != nil || loss.DataLoss == "" {
 		return append(effects, warnAboutRemovals(causes)...), err
 	}
@@ -59,7 +62,7 @@ func (s *Service) Review(ctx context.Context, tenant string, plan configcheck.Pl
 func warnAboutRemovals(causes []configcheck.Item) (effects []configcheck.Effect) {
 	for _, it := range causes {
 		if it.Removed {
-			text := fmt.Sprintf("Without the retention rule %s, some data is no longer kept for %s. None of it expires yet.", it.Name, days(it.Rule.MaximumAge))
+			text := fmt.Sprintf("Without the retention rule %s, some data is no longer kept for %s. No stored data is affected.", it.Name, days(it.Rule.MaximumAge))
 			effects = append(effects, configcheck.Effect{Kind: it.Kind, Name: it.Name, Warning: text})
 		}
 	}
@@ -92,6 +95,13 @@ func (s *Service) planRules(tenant string, items []configcheck.Item) (c change, 
 		}
 		planned.ID = it.Name
 		c.after = c.after.with(planned)
+	}
+	if slices.ContainsFunc(items, func(it configcheck.Item) bool { return it.Removed }) {
+		isReplaced := func(old rule) bool {
+			return slices.ContainsFunc(c.after.rules, func(r rule) bool { return SelectSameData(&r.RetentionRule, &old.RetentionRule) })
+		}
+		c.intended = new(c.after) // as it is before the removals, which come last
+		c.intended.rules = slices.Concat(c.after.rules, c.before.without(isReplaced).rules)
 	}
 	for _, it := range items {
 		isChanged := func(r rule) bool { return SelectSameData(&r.RetentionRule, it.Rule) }
@@ -179,8 +189,7 @@ func (s *Service) ReviewMove(ctx context.Context, from, to string, devices []ids
 	}
 	x := expose(before, after)
 	x.sources = devices
-	found, err := s.count(ctx, from, change{before: before, after: after}, x)
-	loss := describeLoss(found)
+	loss, err := s.findLoss(ctx, from, change{before: before, after: after, intended: &before}, x)
 	if loss.DataLoss != "" {
 		loss.DataLoss += " under the retention rules of the tenant " + to
 	}
@@ -193,55 +202,4 @@ func (s *Service) MayShorten(by *access.Principal, added platform.RetentionRule)
 	r, err := s.prepare(by.Tenant, added)
 	x := expose(before, before.with(r))
 	return !x.isEmpty(), cmp.Or(policyErr, err)
-}
-
-// count searches the data that x encloses for what expires through a change.
-func (s *Service) count(ctx context.Context, tenant string, c change, x exposure) (found telemetry.Expiring, err error) {
-	if x.isEmpty() {
-		return found, nil
-	}
-	now := s.Stores.Env.MaintenanceTime(time.Now())
-	slices.Sort(x.sources)
-	x.sources = slices.Compact(x.sources)
-	if x.kinds&telemetry.AllData != 0 {
-		found, err = s.Stores.Telemetry(tenant).CountExpiring(ctx, telemetry.Shortening{
-			Before: c.before.cutoffs(now), After: c.after.cutoffs(now), Regrouping: c.regrouping,
-			Kinds: x.kinds & telemetry.AllData, From: cutoff(now, x.longest), To: cutoff(now, x.shortest), Sources: x.sources,
-		})
-	}
-	if err != nil || x.kinds&operationData == 0 {
-		return found, err
-	}
-	operations, err := s.countOperations(ctx, tenant, c, x, now)
-	found.Add(operations)
-	return found, err
-}
-
-// describeLoss returns an effect without a kind and a name. It is empty if no data expires.
-func describeLoss(found telemetry.Expiring) (e configcheck.Effect) {
-	if found.Total() == 0 && found.IsSample {
-		e.DataLoss = "there is too much data to examine all of it, and the part that was not examined may expire"
-	}
-	if found.Total() == 0 {
-		return e
-	}
-	e.Counts = map[string]int64{}
-	var amounts []string
-	for i, n := range []int64{found.Measurements, found.Events, found.Alarms, found.Operations} {
-		noun := kindNames[i]
-		if n == 1 {
-			noun = strings.TrimSuffix(noun, "s")
-		}
-		if n > 0 {
-			e.Counts[kindNames[i]] = n
-			amounts = append(amounts, fmt.Sprintf("%d %s", n, noun))
-		}
-	}
-	amount := strings.Join(amounts, " and ")
-	if found.IsSample {
-		amount = "about " + amount
-	}
-	date := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.DateOnly) }
-	e.DataLoss = fmt.Sprintf("%s from between %s and %s would expire at once", amount, date(found.Oldest), date(found.Cutoff))
-	return e
 }

@@ -89,7 +89,7 @@ func (s *Service) read(tenant string) ([]rule, error) {
 func (s *Service) policyOf(tenant string) (policy, error) {
 	defaults, defaultsErr := s.Defaults()
 	rules, err := s.read(tenant)
-	return policy{defaults, rules, s.group.FormatLevel() >= format.Eighth}, cmp.Or(defaultsErr, err)
+	return policy{defaults: defaults, rules: rules, bySpecificity: s.group.FormatLevel() >= format.Eighth}, cmp.Or(defaultsErr, err)
 }
 
 // resolvedPolicyOf is like policyOf, but finds out which of the rules from before format level 8 name no group.
@@ -162,7 +162,11 @@ func (s *Service) PutRule(ctx context.Context, by *access.Principal, given platf
 		return given, err
 	}
 	after := before.without(func(old rule) bool { return old.ID == r.ID }).with(r)
-	err = s.confirmEdit(ctx, by, change{before: before, after: after})
+	c := change{before: before, after: after}
+	if slices.ContainsFunc(before.rules, func(old rule) bool { return old.ID == r.ID && !SelectSameData(&old.RetentionRule, &r.RetentionRule) }) {
+		c.intended = new(after.only(r))
+	}
+	err = s.confirmEdit(ctx, by, c)
 	if err != nil {
 		return given, err
 	}
@@ -189,33 +193,49 @@ func (s *Service) RemoveRule(ctx context.Context, by *access.Principal, id strin
 	if err != nil || len(after.rules) == len(before.rules) {
 		return cmp.Or(err, noRule(id))
 	}
-	err = s.confirmEdit(ctx, by, change{before: before, after: after})
+	err = s.confirmEdit(ctx, by, change{before: before, after: after, intended: &before})
 	if err != nil {
 		return err
 	}
 	return kind.Remove(ctx, s.group, by, id, 0)
 }
 
-// beginEdit waits until this node edits no other rule of the tenant.
-func (s *Service) beginEdit(tenant string) (end func()) {
+// lock waits until this node makes no other change that affects the tenant's retention.
+func (s *Service) lock(tenant string) (unlock func()) {
 	stored, _ := s.edits.LoadOrStore(tenant, new(sync.Mutex))
 	mu := stored.(*sync.Mutex)
 	mu.Lock()
+	return mu.Unlock
+}
+
+// beginEdit begins the review and the change of a rule.
+func (s *Service) beginEdit(tenant string) (end func()) {
+	unlock := s.lock(tenant)
 	return func() {
 		s.forget(tenant)
-		mu.Unlock()
+		unlock()
 	}
+}
+
+// BeginRegrouping begins the review and the change of a group's members. If the tenant has rules for groups, this node makes no
+// other such change, and edits no rule, until end is called.
+func (s *Service) BeginRegrouping(tenant string) (end func(), err error) {
+	p, err := s.policyOf(tenant)
+	if err != nil || !p.hasGroupRules() {
+		return func() {}, err
+	}
+	return s.lock(tenant), nil
 }
 
 func (s *Service) confirmEdit(ctx context.Context, by *access.Principal, c change) error {
 	if backend.IsConfirmed(ctx, configcheck.ExpireData) {
 		return nil
 	}
-	found, err := s.count(ctx, by.Tenant, c, expose(c.before, c.after))
+	loss, err := s.findLoss(ctx, by.Tenant, c, expose(c.before, c.after))
 	if err != nil {
 		return err
 	}
-	return configcheck.Confirm(ctx, describeLoss(found))
+	return configcheck.Confirm(ctx, loss)
 }
 
 // ForgetTenant drops the cached retention rules of a tenant. tenant is the name as stored in records.

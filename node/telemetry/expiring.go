@@ -34,6 +34,10 @@ type Shortening struct {
 	Before     Kept       `json:"before"`
 	After      Kept       `json:"after"`
 	Regrouping Regrouping `json:"regrouping"`
+	// Intended has the periods that the change states itself, and is used with the groups that objects have joined, but not
+	// yet left. An item that gets another period counts at any age. All other items count only if they expire at once, as
+	// do all items if Intended is nil.
+	Intended *Kept `json:"intended,omitempty"`
 	// Kinds, From and To limit the search to the data that the change can affect. The times are Unix milliseconds.
 	Kinds   Data         `json:"kinds"`
 	From    int64        `json:"from"`
@@ -41,14 +45,18 @@ type Shortening struct {
 	Sources []ids.Object `json:"sources,omitempty"` // empty for all sources
 }
 
-// Expiring describes the stored data that is visible before a change, and has expired after it.
+// Expiring describes the stored data that is visible before a change, and expires earlier because of it.
 type Expiring struct {
 	Measurements int64 `json:"measurements,omitempty"`
 	Events       int64 `json:"events,omitempty"`
 	Alarms       int64 `json:"alarms,omitempty"`
 	Operations   int64 `json:"operations,omitempty"`
-	// Oldest is the time of the oldest item that was found, and Cutoff is the latest of the items' new cutoffs. Both
-	// are Unix milliseconds.
+	// Margin is the time, in milliseconds, that is left until the first item expires.
+	Margin int64 `json:"margin,omitempty"`
+	// AtOnce is the number of items that have expired as soon as the change is made.
+	AtOnce int64 `json:"atOnce,omitempty"`
+	// Oldest is the time of the oldest of those items, and Cutoff is the latest of their new cutoffs. Both are Unix
+	// milliseconds.
 	Oldest int64 `json:"oldest,omitempty"`
 	Cutoff int64 `json:"cutoff,omitempty"`
 	// IsSample is true if there was too much data to examine all of it. The numbers are then estimates.
@@ -60,15 +68,40 @@ func (e *Expiring) Total() int64 { return e.Measurements + e.Events + e.Alarms +
 
 // Add adds the data that another count has found.
 func (e *Expiring) Add(other Expiring) {
-	if other.Total() > 0 && (e.Total() == 0 || other.Oldest < e.Oldest) {
+	if other.AtOnce > 0 && (e.AtOnce == 0 || other.Oldest < e.Oldest) {
 		e.Oldest = other.Oldest
 	}
+	if other.Total() > 0 && (e.Total() == 0 || other.Margin < e.Margin) {
+		e.Margin = other.Margin
+	}
+	e.AtOnce += other.AtOnce
 	e.Measurements += other.Measurements
 	e.Events += other.Events
 	e.Alarms += other.Alarms
 	e.Operations += other.Operations
 	e.Cutoff = max(e.Cutoff, other.Cutoff)
 	e.IsSample = e.IsSample || other.IsSample
+}
+
+// Cutoffs has the cutoffs of one item under a Shortening.
+type Cutoffs struct{ Before, After, Intended int64 }
+
+// Judge returns what a change does to an item with the given time. The argument one counts that item by its kind. The result is
+// empty if the item does not count.
+func (c Cutoffs) Judge(one Expiring, at int64) Expiring {
+	switch {
+	case at < c.Before || c.After <= c.Before:
+		return Expiring{}
+	case at < c.After:
+		one.AtOnce = 1
+		one.Oldest = at
+		one.Cutoff = c.After
+	case c.After == c.Intended:
+		return Expiring{}
+	default:
+		one.Margin = at - c.After
+	}
+	return one
 }
 
 type expiringArgs struct {
@@ -133,6 +166,10 @@ func (s *Service) countExpiringIn(ctx context.Context, state endpoint.State, a *
 	}
 	c.Before.GroupsOf = s.GroupsAfter(Regrouping{})
 	c.After.GroupsOf = s.GroupsAfter(a.Regrouping)
+	if a.Intended != nil {
+		c.Intended = new(*a.Intended) // the shards share the original
+		c.Intended.GroupsOf = s.GroupsAfter(Regrouping{Joined: a.Regrouping.Joined})
+	}
 	if len(a.Sources) > 0 {
 		err = c.examine(ctx, a.Sources)
 	} else {
@@ -155,7 +192,7 @@ func (c *expiryCount) sample(ctx context.Context, shards ids.Shards) error {
 		}
 		if c.effort > limit/int(shards) {
 			share := float64(sources[0])/math.MaxUint64*float64(shards) - float64(c.all.Shard)
-			for _, n := range []*int64{&c.found.Measurements, &c.found.Events, &c.found.Alarms} {
+			for _, n := range []*int64{&c.found.Measurements, &c.found.Events, &c.found.Alarms, &c.found.AtOnce} {
 				*n = int64(float64(*n) / min(max(share, 1e-6), 1))
 			}
 			c.found.IsSample = true
@@ -194,9 +231,12 @@ func (c *expiryCount) examine(ctx context.Context, sources []ids.Object) (err er
 	for _, source := range sources {
 		c.effort += sourceEffort
 		if c.Before.needsGroups() || c.After.needsGroups() { // a cutoff hides the failure of a lookup
-			_, beforeErr := c.Before.GroupsOf(source)
-			_, afterErr := c.After.GroupsOf(source)
-			err = cmp.Or(beforeErr, afterErr)
+			before, beforeErr := c.Before.GroupsOf(source)
+			after, afterErr := c.After.GroupsOf(source)
+			err = cmp.Or(beforeErr, afterErr, ctx.Err())
+			if err == nil && slices.Equal(before, after) && c.keepsRules() {
+				continue
+			}
 		}
 		p := &history.Place{State: c.all.State, Shard: c.all.Shard, Tenant: c.all.Tenant, Device: source}
 		if err == nil && c.Kinds&Measurements != 0 {
@@ -213,6 +253,13 @@ func (c *expiryCount) examine(ctx context.Context, sources []ids.Object) (err er
 	return nil
 }
 
+// keepsRules reports whether the change concerns only the members of groups.
+func (c *expiryCount) keepsRules() bool {
+	a := &c.Before
+	b := &c.After
+	return a.Since == b.Since && a.Default == b.Default && a.Named == b.Named && slices.Equal(a.Rules, b.Rules)
+}
+
 func (c *expiryCount) examineMeasurements(p *history.Place) error {
 	var shapes *history.ShapeTable
 	for point, err := range p.Points(c.From, c.To, false, noValues) {
@@ -227,9 +274,7 @@ func (c *expiryCount) examineMeasurements(p *history.Place) error {
 			return err
 		}
 		if shape != nil {
-			before := c.Before.measurementCutoff(p.Device, shape, point.Other)
-			after := c.After.measurementCutoff(p.Device, shape, point.Other)
-			c.note(Expiring{Measurements: 1, Oldest: point.Time, Cutoff: after}, before)
+			c.note(Expiring{Measurements: 1}, point.Time, func(k *Kept) int64 { return k.measurementCutoff(p.Device, shape, point.Other) })
 		}
 	}
 	return nil
@@ -240,20 +285,23 @@ func (c *expiryCount) examineReports(p *history.Place) error {
 		if err != nil {
 			return err
 		}
-		one := Expiring{Events: 1, Oldest: r.Key.Time, Cutoff: c.After.cutoffOf(r)}
+		one := Expiring{Events: 1}
 		if r.Alarm != nil {
 			one.Events = 0
 			one.Alarms = 1
 		}
-		c.note(one, c.Before.cutoffOf(r))
+		c.note(one, r.Key.Time, func(k *Kept) int64 { return k.cutoffOf(r) })
 	}
 	return nil
 }
 
-// note counts one item if its time lies between its cutoffs before and after the change.
-func (c *expiryCount) note(one Expiring, before int64) {
+// note examines one item with the given time.
+func (c *expiryCount) note(one Expiring, at int64, cutoffUnder func(*Kept) int64) {
 	c.effort++
-	if before <= one.Oldest && one.Oldest < one.Cutoff {
-		c.found.Add(one)
+	cutoffs := Cutoffs{Before: cutoffUnder(&c.Before), After: cutoffUnder(&c.After)}
+	cutoffs.Intended = cutoffs.After
+	if c.Intended != nil {
+		cutoffs.Intended = cutoffUnder(c.Intended)
 	}
+	c.found.Add(cutoffs.Judge(one, at))
 }

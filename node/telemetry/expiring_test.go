@@ -3,6 +3,7 @@ package telemetry_test
 import (
 	"math"
 	"testing"
+	"time"
 
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
@@ -31,9 +32,15 @@ func TestExpiringDataIsCountedOrEstimated(t *testing.T) {
 			t.Errorf("level %d: the estimate is %+v", level, estimate)
 		}
 		change.Sources = all[:5]
-		want := telemetry.Expiring{Measurements: 5, Oldest: old.UnixMilli(), Cutoff: change.After.Since[0]}
+		want := telemetry.Expiring{Measurements: 5, AtOnce: 5, Oldest: old.UnixMilli(), Cutoff: change.After.Since[0]}
 		if got := must[telemetry.Expiring](t)(n.CountExpiring(t.Context(), change)); got != want {
 			t.Errorf("level %d: five sources have %+v, want %+v", level, got, want)
+		}
+		change.After = telemetry.KeptSince(old.Add(-time.Hour))
+		change.Intended = &change.Before
+		want = telemetry.Expiring{Measurements: 10, Margin: time.Hour.Milliseconds()}
+		if got := must[telemetry.Expiring](t)(n.CountExpiring(t.Context(), change)); got != want {
+			t.Errorf("level %d: a side effect concerns %+v, want %+v", level, got, want)
 		}
 	}
 }

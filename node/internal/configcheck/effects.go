@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
@@ -75,6 +76,8 @@ type Effect struct {
 	DataLoss string `json:"dataLoss,omitempty"` // a clause that describes the data that is deleted
 	// Counts has the estimated number of items that expire, by their kind.
 	Counts map[string]int64 `json:"counts,omitempty"`
+	// UndoUntil is the time at which the first item expires. It is zero if data may be deleted at once.
+	UndoUntil time.Time `json:"-"`
 }
 
 // ExpireData is the code that confirms a change which lets stored measurements, events, alarms or operations expire.
@@ -101,18 +104,23 @@ func Confirm(ctx context.Context, effects ...Effect) error {
 // Expiring combines the losses of data among the effects into one harmful effect. The result is empty if there are none.
 func Expiring(effects ...Effect) []platform.Effect {
 	var losses []string
+	var deadlines []time.Time
 	counts := map[string]int64{}
 	for _, e := range effects {
 		if e.DataLoss != "" && !slices.Contains(losses, e.DataLoss) { // several items can share one loss
 			losses = append(losses, e.DataLoss)
+			deadlines = append(deadlines, e.UndoUntil)
 			maps.Copy(counts, e.Counts)
 		}
 	}
 	if len(losses) == 0 {
 		return nil
 	}
-	message := "Data would be lost, because " + strings.Join(losses, ", and ") + ". " +
-		"Its deletion can begin as soon as the change is made, so there is no time in which you can safely undo it."
+	undo := "Its deletion can begin as soon as the change is made, so there is no time in which you can safely undo it."
+	if until := slices.MinFunc(deadlines, time.Time.Compare); !until.IsZero() {
+		undo = "Nothing is lost if you restore the longer period before " + until.Format(time.RFC3339) + "."
+	}
+	message := "Data would be lost, because " + strings.Join(losses, ", and ") + ". " + undo
 	return []platform.Effect{{Code: ExpireData, Message: message, Counts: counts}}
 }
 

@@ -179,7 +179,7 @@ func TestReplacementTakesThePlaceOfTheOldDevice(t *testing.T) {
 	u.call("POST", subscriptions.Path, `{"name":"named","kinds":["alarms"],"filter":"name eq 'm01'","target":{"type":"webhook","url":"http://127.0.0.1:32648/"}}`)
 	u.run(0, "devices replace m01 s1", "warning: The report by-source covers m01, but not s1", "subscription named mentions m01")
 	u.run(0, "devices replace m02 s2", "subscription by-id now also covers s2", "partly now treats s2 like m02")
-	u.run(1, "diff DIR --prune", "rule by-name loses 1 of its 2 devices", "subscription by-id names m02, but not s2", "no longer kept for 3650 days")
+	u.run(1, "diff DIR --prune", "rule by-name loses 1 of its 2 devices", "subscription by-id names m02, but not s2", "DATA LOSS: 1 measurement would be kept for a shorter time")
 
 	u.run(0, "devices undo-replace m00", "rule by-type loses s0", "rule by-name continues to name s0", "delete the measurement")
 	if len(u.find("s0 type:water")) > 0 || len(u.covered()["retention rule"]) != 2 {
