@@ -7,6 +7,8 @@ const (
 	intervalSample = 15
 	// habitDays is the number of days on each side of a boundary on which a meter's pauses are compared.
 	habitDays = 7
+	// maxRepeatPause is the longest pause after which a total is taken for a repetition of the previous one.
+	maxRepeatPause = 60_000
 	// maxAwaited is how long a meter may have been silent at the end of a range for its readings to be still awaited.
 	maxAwaited = 3 * dayMillis
 )
@@ -31,6 +33,21 @@ func (m *Meter) ownInterval(i int) int64 {
 	return pauses[(len(pauses)-1)/2]
 }
 
+// newestInterval returns the interval at which the readings that are still to come are expected. That is the latest
+// pause if it is clearly shorter than the meter's own interval, which takes several readings to follow a change.
+func (m *Meter) newestInterval() int64 {
+	last := len(m.Readings) - 1
+	usual := m.ownInterval(last)
+	k := last - 1
+	for k >= 0 && m.pauseAfter(k) <= maxRepeatPause {
+		k--
+	}
+	if m.plan.Kind == Total && k >= 0 && m.pauseAfter(k) < usual*2/3 {
+		return m.pauseAfter(k)
+	}
+	return usual
+}
+
 // isFollowedByDue reports whether another reading was due after the reading with index i, up to the given time.
 func (m *Meter) isFollowedByDue(i int, until int64) bool {
 	age := until - m.Readings[i].at
@@ -38,6 +55,9 @@ func (m *Meter) isFollowedByDue(i int, until int64) bool {
 		return false
 	}
 	interval := m.ownInterval(i)
+	if i+1 == len(m.Readings) && !m.Service.endsBefore(until+1) {
+		interval = m.newestInterval()
+	}
 	return interval > 0 && age >= interval
 }
 
