@@ -238,13 +238,34 @@ func TestThereAndBackInOneSecond(t *testing.T) {
 	}
 }
 
-func TestStampProvesOneRepeatOfASend(t *testing.T) {
+func TestStampProvesEachRepeatOfASend(t *testing.T) {
 	r := newReporter(t, format.Fourth, `{"1":{`+heatSeries+`}}`)
 	r.send("/40000/0/1=19@-900")
 	for range 4 {
 		r.send("/40000/0/1=20@-301")
 	}
+	r.want("series", "T=19 T=20")
+}
+
+// A timestamp of the instance does not date the reading, so a further repetition may be a new reading.
+func TestTimeOfInstanceProvesOneRepeatOfASend(t *testing.T) {
+	r := newReporter(t, format.Fourth, `{"1":{`+heatSeries+`}}`)
+	r.send("/40000/0/1=19 /40000/0/5518=-900")
+	for range 4 {
+		r.send("/40000/0/1=20 /40000/0/5518=-301")
+	}
 	r.want("series", "T=19 T=20 T=20 T=20")
+}
+
+// The readings of a clock that stands still are dated by their arrival, so they follow a reading of a minute ago.
+func TestStoppedClockIsRemembered(t *testing.T) {
+	r := newReporter(t, format.Eighth, `{"1":{`+heatSeries+`},"2":{"measurement":{"type":"heat","series":"heat.U"}}}`)
+	r.send("/40000/0/2=1@-61")
+	for _, value := range []string{"20", "20", "20", "21", "21"} {
+		r.send("/40000/0/1=" + value + "@-301")
+		r.command("restart", "")
+	}
+	r.want("series", "T=20 T=20 T=20 U=1 T=21 T=21")
 }
 
 func TestStampOutweighsObserveNumber(t *testing.T) {

@@ -160,5 +160,8 @@ func (e *Endpoint) storeOne(arrival time.Time, n lwm2m.Node, from *origin, fx *E
 	if e.shard.Env.level() < format.Fourth {
 		v.doubt = reading.NoDoubt
 	}
+	if v.doubt == reading.Still && e.shard.Env.level() < format.Eighth {
+		v.doubt = reading.Vague
+	}
 	fx.Batch.Put(wire.ClassValue, wire.ValueKey(e.id, n.Path), v.Append(make([]byte, 0, 64)))
 }

@@ -49,6 +49,11 @@ func TestTimes(t *testing.T) {
 		{"a clock a minute ahead", "/40000/0/0=1@1769860860", "measurement c8y_T c8y_T.T=1C at 1m0s", "measurement c8y_T c8y_T.T=1C at 1m0s"},
 		{"a clock an hour ahead", "/40000/0/0=1@1769864400", "measurement c8y_T c8y_T.T=1C device 1h0m0s", "measurement c8y_T c8y_T.T=1C at 1h0m0s"},
 		{"an uptime", "/40000/0/0=1@60", "measurement c8y_T c8y_T.T=1C device 1m0s", "measurement c8y_T c8y_T.T=1C at 1m0s"},
+		{
+			"a history of uptimes", "/40000/0/0=1@3600 /40000/0/0=2@7200",
+			"measurement c8y_T c8y_T.T=1C device 1h0m0s\n measurement c8y_T c8y_T.T=2C device 2h0m0s",
+			"measurement c8y_T c8y_T.T=1C at 1h0m0s\n measurement c8y_T c8y_T.T=2C at 2h0m0s",
+		},
 		{"last year", "/40000/0/0=1@1738324800", "measurement c8y_T c8y_T.T=1C device -8760h0m0s", "measurement c8y_T c8y_T.T=1C at -8760h0m0s"},
 		{
 			"the instance's time, behind the value", "/40000/0/0=1 /40000/0/2=1 /40000/0/5518=1769860500 /40000/0/6050=0.25 /40000/1/0=2",

@@ -54,16 +54,16 @@ func (m *mapper) chooseTime(n *lwm2m.Node, verdict reading.Verdict) Time {
 }
 
 // acceptsOwnStamp reports whether the value n is dated by its timestamp, which resolves to the time own, without the
-// setting Device.DeviceTime. The values of a history always are, because their arrival cannot tell them apart.
+// setting Device.DeviceTime. The values of a history are, because their arrival cannot tell them apart. A positive
+// relative time never dates a value: it denotes the future, so it is usually the time since the device's start.
 func (m *mapper) acceptsOwnStamp(n *lwm2m.Node, own time.Time, verdict reading.Verdict) bool {
-	if n.At == 0 {
+	if n.At >= 0 && n.At < lwm2m.RelativeBelow {
 		return false
 	}
 	if m.repeat(n.Path) != nil || m.device.Whole[n.Path] > 1 {
 		return true
 	}
-	isUptime := n.At > 0 && n.At < lwm2m.RelativeBelow
-	return !m.device.StampsOnlyOrder && !isUptime && !verdict.Stopped && reading.IsCredibleAlone(own, m.now)
+	return !m.device.StampsOnlyOrder && !verdict.Stopped && reading.IsCredibleAlone(own, m.now)
 }
 
 // findStamps fills m.stamps with the time that each object instance reports in its timestamp resources.

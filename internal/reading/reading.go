@@ -30,7 +30,8 @@ type Verdict struct {
 	// for only one reading of a message.
 	Telling bool
 	// Stopped is true if the device's clock appears to stand still: it had not advanced between the two previous
-	// readings, and still shows the same time although that time has passed.
+	// readings, and still shows the same time for another value although that time has passed. An equal value may be
+	// a repetition, so it counts only if the clock has already been found to stand still.
 	Stopped bool
 }
 
@@ -51,6 +52,7 @@ const (
 	NoDoubt Doubt = iota // the clock has advanced by more than one tick since the previous reading
 	Vague                // the clock has not advanced that far, so it has stopped or is coarse
 	First                // there is no earlier timestamp to compare with
+	Still                // the value has changed under one timestamp again, so the clock has stopped
 )
 
 // Last describes the last known reading of a resource.
@@ -109,7 +111,8 @@ func (r *Resource) Add(stamp int64, same bool) {
 func Judge(t Time, stamp int64, r *Resource, m Message) Verdict {
 	v := Verdict{Telling: r.stampIdentifiesReading(stamp, t.Arrival)}
 	isStampAgain := stamp != 0 && stamp == r.LastStamp && r.oldest == r.newest
-	v.Stopped = isStampAgain && r.Last.Doubt == Vague && !clockMayStillShow(stamp, t.Arrival)
+	standsStill := r.Last.Doubt == Still || r.Last.Doubt == Vague && !r.same
+	v.Stopped = isStampAgain && standsStill && !clockMayStillShow(stamp, t.Arrival)
 	switch {
 	case m.Overtaken && (r.Last.Stamp == 0 || t.Stamp <= r.Last.Stamp), r.Known && r.Last.Outdates(t, m):
 		v.Kind = Old
@@ -144,13 +147,16 @@ func (r *Resource) isLastAgain() bool { return r.ties == 1 && r.same }
 // timestamp can be taken for a duplicate. The caller stores the result with the resource's newest reading,
 // for which [Judge] returned v.
 //
-// A timestamp is accepted as proof of only one duplicate: if a device sends the same reading a third time, it
-// is more likely that its clock has stopped.
+// A timestamp that dates its reading proves any number of duplicates, because a copy with the same time and value
+// would only falsify sums. Any other timestamp proves only one: if a device sends the same reading a third time, it is
+// more likely that its clock has stopped.
 func (r *Resource) Doubt(v Verdict, m Message) Doubt {
 	switch before := max(r.before, r.LastStamp); {
 	case r.stamped == 0:
 		return NoDoubt
-	case v.Kind == Repeat && (r.ClockRan || !m.Sent):
+	case v.Stopped:
+		return Still
+	case v.Kind == Repeat && (r.ClockRan || !m.Sent || r.Last.isCredibleAt(m.Now)):
 		return r.Last.Doubt
 	case before == 0:
 		return First

@@ -51,6 +51,11 @@ func (t Time) Order() int64 {
 	return t.Arrival
 }
 
+// isCredibleAt reports whether the reading has a timestamp that would date it if it arrived alone at the given time.
+func (t Time) isCredibleAt(now int64) bool {
+	return t.Stamp != 0 && IsCredibleAlone(time.Unix(0, t.Stamp), time.Unix(0, now))
+}
+
 func (t Time) byDevice() bool { return t.Stamp != 0 && t.Stamp < t.Arrival }
 func (t Time) ahead() bool    { return t.Stamp > t.Arrival }
 
