@@ -30,9 +30,10 @@ func TestStampResolve(t *testing.T) {
 // By path, then oldest first; what is equal keeps its order.
 func TestSortNodes(t *testing.T) {
 	p, q := NewPath(3, 0, 9), NewPath(3, 0, 10)
+	at := func(p Path, v Value, s Stamp) Node { return Node{Path: p, Value: v, At: s} }
 	nodes := []Node{
-		{q, Integer(1), 0}, {p, Integer(2), 7}, {p, Integer(3), 5}, {p, Integer(4), 7}, {p.Prefix(2), Value{}, 0},
-		{p, Integer(5), 0}, {p, Integer(6), -7}, {p, Integer(7), RelativeBelow + 1}, {p, Integer(8), RelativeBelow},
+		at(q, Integer(1), 0), at(p, Integer(2), 7), at(p, Integer(3), 5), at(p, Integer(4), 7), at(p.Prefix(2), Value{}, 0),
+		at(p, Integer(5), 0), at(p, Integer(6), -7), at(p, Integer(7), RelativeBelow+1), at(p, Integer(8), RelativeBelow),
 	}
 	SortNodes(nodes)
 	for i, want := range []int64{0, 8, 7, 6, 5, 3, 2, 4, 1} {

@@ -14,13 +14,23 @@ import (
 // MaxUnit is the maximum length in bytes of a unit reported by a device.
 const MaxUnit = 64
 
-// unit returns the measurement unit for the value n. If the mapping has unitFromDevice set, this is the
-// unit that resource 5701 of the same instance had at the value's time. Otherwise, or if the device has
-// reported no unit, it is the mapping's unit.
+// unit returns the measurement unit for the value n. If the mapping has unitFromDevice set, this is the unit from
+// resource 5701. Otherwise, or if the device has reported no unit, it is the mapping's unit. A unit that the device
+// contradicts is replaced, and the unit in the value's own record takes precedence over resource 5701.
 func (m *mapper) unit(n *lwm2m.Node, to *protocol.Mapping) string {
-	if !to.UnitFromDevice {
-		return to.Measurement.Unit
+	label := to.Measurement.Unit
+	stated := n.Unit
+	switch {
+	case to.UnitFromDevice:
+		label = cmp.Or(m.sensorUnit(n), label)
+	case stated == 0 && label != "" && protocol.IsInSensorUnits(n.Path.Resource()):
+		stated = lwm2m.ParseUnit(m.sensorUnit(n))
 	}
+	return stated.Correct(label)
+}
+
+// sensorUnit returns the unit that resource 5701 of the same instance had at the time of the value n, or "".
+func (m *mapper) sensorUnit(n *lwm2m.Node) string {
 	p := n.Path.Prefix(2).Child(protocol.SensorUnits)
 	last, inMessage := m.device.Units[p]
 	if !inMessage && m.device.Last != nil {
@@ -33,7 +43,7 @@ func (m *mapper) unit(n *lwm2m.Node, to *protocol.Mapping) string {
 	case after != nil && (after.At == 0 || last.Kind() == lwm2m.KindNone):
 		last = after.Value
 	}
-	return cmp.Or(UnitText(last), to.Measurement.Unit)
+	return UnitText(last)
 }
 
 // unitsAround finds the units that the current message reports in the resource p around the given time. It

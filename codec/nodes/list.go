@@ -75,6 +75,9 @@ func (l *List) Add(p lwm2m.Path, v lwm2m.Value, at lwm2m.Stamp) error {
 	return nil
 }
 
+// SetUnit sets the unit of the value that was added last, which must exist.
+func (l *List) SetUnit(u lwm2m.Unit) { l.nodes[len(l.nodes)-1].Unit = u }
+
 // Nodes returns what was added, and one empty container at the base where
 // nothing was.
 func (l *List) Nodes() []lwm2m.Node {

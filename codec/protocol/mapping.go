@@ -43,6 +43,16 @@ func (m *Mapping) Maps() bool {
 // SensorUnits is the ID of the reusable resource in which a sensor reports the unit of its values.
 const SensorUnits = 5701
 
+// IsInSensorUnits reports whether the resource SensorUnits states the unit of the given reusable resource. That applies
+// to the analog input, the measured and range limits, the sensor value and its axes, and the set point.
+func IsInSensorUnits(resource uint16) bool {
+	switch resource {
+	case 5600, 5601, 5602, 5603, 5604, 5700, 5702, 5703, 5704, 5900:
+		return true
+	}
+	return false
+}
+
 // Measurement specifies the measurement type, series and unit under which a resource's values are
 // stored. Set.SeriesName derives a separate series name for each instance.
 type Measurement struct {

@@ -8,8 +8,8 @@
 // Records are resolved while they are read: names to paths, times to stamps
 // (bt + t, below 2^28 s relative to the reception, which the reader does not
 // know), values with their base value. A record with a name and nothing else
-// is an empty container, as is an empty pack. Units are read and dropped: the
-// object model gives them. Sums are no LwM2M values; such records are dropped.
+// is an empty container, as is an empty pack. A unit is kept if
+// lwm2m.ParseUnit recognizes it. Sums are no LwM2M values; such records are dropped.
 //
 // Both forms share the record and everything above it, and differ in how
 // labels and scalars are read and written.

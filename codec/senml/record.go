@@ -22,6 +22,8 @@ type record struct {
 	name     string
 	time     lwm2m.Stamp
 	value    lwm2m.Value
+	unit     lwm2m.Unit
+	hasUnit  bool
 	hasName  bool
 	hasValue bool
 	hasSum   bool
@@ -33,6 +35,7 @@ type base struct {
 	time    lwm2m.Stamp
 	value   lwm2m.Value // a number, or KindNone
 	version int64       // 0: not given
+	unit    lwm2m.Unit
 }
 
 // scalar is what stands behind a label: as a value, and the digits where it
@@ -73,7 +76,7 @@ func (r *record) set(l label, s scalar) error {
 }
 
 // setVersion takes "bver". Up to 10 it is SenML as of RFC 8428; 26 adds units
-// (RFC 9100), which are dropped here. Others may mean anything.
+// (RFC 9100). Others may mean anything.
 func (r *record) setVersion(s scalar) error {
 	v := s.value.Int()
 	if s.value.Kind() != lwm2m.KindInteger || v < 1 || v > 10 && v != 26 {
@@ -95,6 +98,11 @@ func (r *record) setText(l label, s scalar) error {
 		r.base.name = s.value.Text()
 	case labelName:
 		r.name, r.hasName = s.value.Text(), true
+	case labelBaseUnit:
+		r.base.unit = lwm2m.ParseUnit(s.value.Text())
+	case labelUnit:
+		r.unit = lwm2m.ParseUnit(s.value.Text())
+		r.hasUnit = true
 	}
 	return nil
 }

@@ -72,7 +72,20 @@ func (s *resolver) add(r record) (err error) {
 	if err != nil {
 		return err
 	}
-	return list.Add(last.path, v, nodes.AddStamps(r.base.time, r.time))
+	count := list.Len()
+	err = list.Add(last.path, v, nodes.AddStamps(r.base.time, r.time))
+	if list.Len() > count {
+		list.SetUnit(r.resolvedUnit())
+	}
+	return err
+}
+
+// resolvedUnit returns the record's own unit if it has one, and otherwise the base unit.
+func (r record) resolvedUnit() lwm2m.Unit {
+	if r.hasUnit {
+		return r.unit
+	}
+	return r.base.unit
 }
 
 // result returns the nodes, unless reading the pack has ended with the error err.

@@ -126,15 +126,10 @@ func (v view) readLastValue(id ids.Endpoint, path lwm2m.Path) (last endpoint.Las
 	return last, malformed == nil, nil
 }
 
-// inSensorUnits lists the reusable resources of the OMA registry whose unit a device reports in the
-// Sensor Units resource: the measured and range limits, the sensor value and its axes, the analog input
-// and the set point.
-var inSensorUnits = []uint16{5600, 5601, 5602, 5603, 5604, 5700, 5702, 5703, 5704, 5900}
-
 // unitOf returns the unit that the device has reported for a resource or, failing that, the unit from
 // the resource's definition.
 func (v view) unitOf(id ids.Endpoint, path lwm2m.Path, registry *model.Registry) (string, error) {
-	if slices.Contains(inSensorUnits, path.Resource()) {
+	if protocol.IsInSensorUnits(path.Resource()) {
 		last, _, err := v.readLastValue(id, path.Prefix(2).Child(protocol.SensorUnits))
 		if unit := mapping.UnitText(last.Value); err != nil || unit != "" {
 			return unit, err

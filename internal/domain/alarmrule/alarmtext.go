@@ -27,18 +27,24 @@ type Label struct {
 const maxDeviceUnit = 32
 
 // label returns the display name and unit symbol of the monitored value, for use in an alarm text. If the
-// [Label] is configured to use the unit that the device reports, that unit takes precedence.
+// [Label] is configured to use the unit that the device reports, that unit takes precedence. So does a unit
+// that contradicts the label.
 func (f *follower) label() (l Label) {
 	if f.r.LabelOf != nil {
 		l = f.r.LabelOf(f.path)
 	}
-	if l.UnitFromDevice {
+	if l.UnitFromDevice || l.Unit != "" && protocol.IsInSensorUnits(f.path.Resource()) {
+		reported := ""
 		units := f.path.Prefix(2).Child(protocol.SensorUnits)
 		for _, values := range [...][]Value{f.Device.LastValues(units.Object()), f.message} {
 			if i := slices.IndexFunc(values, func(v Value) bool { return v.Path == units }); i >= 0 {
-				l.Unit = cmp.Or(unitOf(values[i].Value), l.Unit)
+				reported = cmp.Or(unitOf(values[i].Value), reported)
 			}
 		}
+		if l.UnitFromDevice {
+			l.Unit = cmp.Or(reported, l.Unit)
+		}
+		l.Unit = lwm2m.ParseUnit(reported).Correct(l.Unit)
 	}
 	l.Name = cmp.Or(l.Name, f.r.source(f.path.String()))
 	l.Unit = series.UnitSymbol(l.Unit)

@@ -1,0 +1,44 @@
+package mapping
+
+import (
+	"testing"
+
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/model"
+	"dormouse/codec/protocol"
+	"dormouse/codec/senml"
+)
+
+func TestDeviceContradictsUnit(t *testing.T) {
+	celsius := protocol.Mapping{Measurement: &protocol.Measurement{Type: "t", Fragment: "f", Series: "T", Unit: "C"}}
+	object := &model.Object{ID: 3303, Resources: []model.Resource{{ID: 5700, Type: lwm2m.KindFloat}, {ID: 5821, Type: lwm2m.KindFloat}}}
+	d := &Device{Protocols: protocol.NewSet(&protocol.Uploads{
+		Objects: []*model.Object{object},
+		Mappings: map[protocol.Key]protocol.Mappings{
+			protocol.KeyOf(object): {{Resource: 5700, Mapping: celsius}, {Resource: 5821, Mapping: celsius}},
+		},
+	}, nil)}
+	d.Last = known(map[string]lwm2m.Value{"/3303/1/5701": lwm2m.String("Far")})
+	for pack, want := range map[string]string{
+		`[{"n":"/3303/0/5700","v":70}]`:                                  "C",
+		`[{"n":"/3303/0/5700","v":70},{"n":"/3303/0/5701","vs":"degF"}]`: "°F",
+		`[{"n":"/3303/0/5700","v":70},{"n":"/3303/0/5701","vs":"Cel"}]`:  "C",
+		`[{"n":"/3303/0/5700","v":70},{"n":"/3303/0/5701","vs":"unit"}]`: "C",
+		`[{"n":"/3303/1/5700","v":70}]`:                                  "°F",
+		`[{"n":"/3303/1/5821","v":70}]`:                                  "C",
+		`[{"n":"/3303/1/5700","v":70,"u":"Cel"}]`:                        "C",
+		`[{"n":"/3303/0/5821","v":70,"u":"degF"}]`:                       "°F",
+		`[{"bu":"K"},{"n":"/3303/0/5700","v":70}]`:                       "K",
+		`[{"bu":"K","n":"/3303/0/5700","v":70,"u":"ticks"}]`:             "C",
+	} {
+		values, err := senml.DecodeJSON(lwm2m.Path{}, []byte(pack), "", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var out Result
+		Map(noon, d, values, State{}, &out)
+		if len(out.Measurements) != 1 || out.Measurements[0].Shape.Series[0].Unit != want {
+			t.Errorf("%s: %v, want the unit %s", pack, out.Measurements, want)
+		}
+	}
+}
