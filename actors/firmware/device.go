@@ -37,9 +37,6 @@ type Device struct {
 
 	Probation time.Duration // how long to watch for a rollback after installation; 0 disables this
 	MaxBlock  int           // largest block size that the session supports, a power of two; 0 for no limit
-	// InCampaign is true if the job is part of a campaign. Its success then lets other devices follow,
-	// so the reported version must confirm the success.
-	InCampaign bool
 	// InstallWithin is how long the device may stay in state 2 (downloaded) after Execute. If it is 0,
 	// the job's own limits apply.
 	InstallWithin time.Duration

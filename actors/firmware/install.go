@@ -115,9 +115,8 @@ func (m machine) verify(r reading) {
 	case r.state == stateUpdating:
 		m.refusal = coap.Empty // the device only rejected a repeated Execute
 		m.awaitInstallation()
-	case m.bootedOtherImage(result):
-		m.failFor(participant.Rollback, "After the installation, the device reports version %s, "+
-			"but the package has version %s.", m.versionNow, m.Package.Version)
+	case m.bootedOtherImage():
+		m.failForOtherImage()
 	case m.ChangedVersion():
 		m.installed(r)
 	case result == resultInstalled:
@@ -167,20 +166,20 @@ func (m machine) awaitInstallation() {
 }
 
 // verifySameVersion decides the outcome when a device reports a successful installation but no new version. It first
-// gives the device time to reboot. After that, the update succeeds unless a new version is required as proof.
+// gives the device time to reboot. After that, the update succeeds unless the package's version is required as proof.
 func (m machine) verifySameVersion(r reading) {
 	// Some clients report success before they reboot, and some always report a fixed string as their version.
-	mustChange := m.mustShowVersion() && m.versionNow != "" && m.Package.Version != "" && !m.runsPackage()
-	hidden := m.device.InCampaign && m.mustShowVersion() && m.KnowsVersion() && m.versionNow == "" // the campaign's monitoring would have no version to compare
+	mustChange := m.showsOtherVersion()
+	hidden := m.mustShowVersion() && m.KnowsVersion() && m.versionNow == ""
 	switch {
 	case m.mayReboot(resultPatience), mustChange && m.mayReboot(rebootWithin), hidden && m.now.Sub(m.began[installPhase]) < rebootWithin:
 		m.awaitInstallation()
 	case (mustChange || hidden) && !r.settled:
 		m.read(settleTime)
 	case hidden:
-		m.failFor(participant.Unverified, "The device reports success, but its version (%s) can no longer be read.", m.VersionPath())
+		m.failFor(participant.Unverified, "The device reports success, but its version (%s) can no longer be read.%s", m.VersionPath(), m.versionAdvice())
 	case mustChange:
-		m.failFor(participant.OldVersion, "The device reports success, but still runs %s.", m.versionNow)
+		m.failFor(participant.OldVersion, "The device reports success, but still runs %s.%s", m.versionNow, m.versionAdvice())
 	default:
 		m.installed(r)
 	}
@@ -193,7 +192,7 @@ func (m machine) verifyWithoutResult(r reading) {
 	switch {
 	case m.mayReboot(rebootWithin):
 		m.awaitInstallation()
-	case m.runsPackage():
+	case m.showsPackage() && !m.isOtherPackage(m.device):
 		m.installed(r)
 	case !r.settled:
 		m.read(settleTime)
@@ -203,7 +202,7 @@ func (m machine) verifyWithoutResult(r reading) {
 		m.failFor(participant.Unverified, "The device reports no result, and /3/0/3 contains the version of %s. "+
 			"It is not known whether the device installed the package.", m.device.firmwareName)
 	default:
-		m.failFor(participant.OldVersion, "After the installation, the device still runs the old firmware %s.", m.versionNow)
+		m.failFor(participant.OldVersion, "After the installation, the device still runs the old firmware %s.%s", m.versionNow, m.versionAdvice())
 	}
 }
 
@@ -279,7 +278,7 @@ func (m machine) watchProbation(r reading) {
 	case strays && other.version != "":
 		m.failItem(other.name, participant.Rollback, fmt.Sprintf("The device installed the component, but then rolled back to %s.", other.version))
 	case m.hasRolledBack():
-		m.failFor(participant.Rollback, "The device installed %s, but then rolled back to %s.", m.versionInstalled, m.versionNow)
+		m.failFor(participant.Rollback, "The device installed %s, but then rolled back to %s.", cmp.Or(m.versionInstalled, m.Package.Version), m.versionNow)
 	case r.result == resultNotInstalled && r.result != m.resultBefore:
 		m.result = r.result
 		m.fail("The device first reported success, but later reported a failure. %s%s", m.resultText(r.result), m.versionRemark())

@@ -214,6 +214,8 @@ func (m machine) objectUnreadable(a Answer) {
 		m.busyDuringPush()
 	case a.Code.Class() == 5, a.Code == coap.TooManyRequests:
 		m.readFailed("the device responded with " + a.Code.String())
+	case m.Stage >= Install && m.Stage != Cancelled && m.bootedOtherImage():
+		m.failForOtherImage()
 	case m.kind == firmwareKind && m.Stage >= Install && m.Stage != Cancelled && m.ChangedVersion():
 		m.end(Done, "%s The new firmware does not expose /5/0.", m.successText(m.device))
 	case a.Fault != "":

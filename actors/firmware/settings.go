@@ -10,25 +10,24 @@ import (
 	"dormouse/codec/platform"
 )
 
-// VerifyVersionSetting is the name of the device setting that says whether a firmware update must change the version
-// that the device reports in /3/0/3.
+// VerifyVersionSetting is the name of the device setting that says whether a firmware update succeeds only if
+// the device reports the package's version in /3/0/3.
 const VerifyVersionSetting = "fwUpdateVerifyVersion"
 
 // Settings holds the firmware update options that are configured in a device's inventory entry. They are described in
 // docs/firmware-reference.md.
 type Settings struct {
-	disabled      bool
-	method        string // PUSH, PULL or BOTH; if "", /5/0/9 decides
-	protocol      string // COAP, COAPS, HTTP or HTTPS; if "", /5/0/8 decides
-	resetBy       string // PACKAGE or PACKAGE_URI; if "", the delivery method decides
-	keepOlder     bool
-	url           string
-	blockSize     int
-	minBattery    int // per cent
-	noReboot      bool
-	verifyVersion bool
-	fixedVersion  bool   // the operator has declared that the version does not change with the firmware
-	firmwareName  string // name of the package whose version /3/0/3 shows; "" if unknown
+	disabled     bool
+	method       string // PUSH, PULL or BOTH; if "", /5/0/9 decides
+	protocol     string // COAP, COAPS, HTTP or HTTPS; if "", /5/0/8 decides
+	resetBy      string // PACKAGE or PACKAGE_URI; if "", the delivery method decides
+	keepOlder    bool
+	url          string
+	blockSize    int
+	minBattery   int // per cent
+	noReboot     bool
+	fixedVersion bool   // the operator has declared that /3/0/3 does not show the versions of packages
+	firmwareName string // name of the package whose version /3/0/3 shows; "" if unknown
 
 	skipSourceCheck bool // the node does not request an external file before an update
 
@@ -42,17 +41,16 @@ const defaultBlockSize = 512
 func ReadSettings(f platform.Fragments) Settings {
 	r := settingsReader{fragments: f}
 	s := Settings{
-		disabled:      r.choice("disableFirmwareStateMachine", "true", "false") == "true",
-		method:        r.choice("fwUpdateDeliveryMethod", "PUSH", "PULL", "BOTH"),
-		protocol:      r.choice("fwUpdateSupportedDeviceProtocol", "COAP", "COAPS", "HTTP", "HTTPS"),
-		resetBy:       r.choice("fwUpdateResetMechanism", "PACKAGE", "PACKAGE_URI"),
-		keepOlder:     r.choice("fwResetStateMachineOnStart", "true", "false") == "false",
-		noReboot:      r.choice("fwUpdateAllowReboot", "true", "false") == "false",
-		verifyVersion: r.choice(VerifyVersionSetting, "true", "false") == "true",
-		fixedVersion:  r.choice(VerifyVersionSetting, "true", "false") == "false",
-		url:           r.url("fwUpdateURL"),
-		minBattery:    r.percent("fwUpdateMinBattery"),
-		blockSize:     defaultBlockSize,
+		disabled:     r.choice("disableFirmwareStateMachine", "true", "false") == "true",
+		method:       r.choice("fwUpdateDeliveryMethod", "PUSH", "PULL", "BOTH"),
+		protocol:     r.choice("fwUpdateSupportedDeviceProtocol", "COAP", "COAPS", "HTTP", "HTTPS"),
+		resetBy:      r.choice("fwUpdateResetMechanism", "PACKAGE", "PACKAGE_URI"),
+		keepOlder:    r.choice("fwResetStateMachineOnStart", "true", "false") == "false",
+		noReboot:     r.choice("fwUpdateAllowReboot", "true", "false") == "false",
+		fixedVersion: r.choice(VerifyVersionSetting, "true", "false") == "false",
+		url:          r.url("fwUpdateURL"),
+		minBattery:   r.percent("fwUpdateMinBattery"),
+		blockSize:    defaultBlockSize,
 	}
 	s.skipSourceCheck = r.choice("fwUpdateCheckSource", "true", "false") == "false"
 	size := r.choice("fwUpdateBlockSize", "16", "32", "64", "128", "256", "512", "1024")

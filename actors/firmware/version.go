@@ -7,6 +7,7 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/words"
+	"dormouse/internal/domain/participant"
 )
 
 // A device's object 5 may accept several different packages, such as an application and modem firmware.
@@ -35,41 +36,66 @@ func (j *Job) isOtherPackage(d *Device) bool {
 	return named && j.VersionPath() == pathVersion && d.firmwareName != j.Package.Name
 }
 
-// mustShowVersion reports whether the update counts as successful only if the device reports a new version. If so, a
-// success code from the device is not enough.
+// mustShowVersion reports whether the update succeeds only if the device reports the package's version. That is the
+// rule, unless /3/0/3 says nothing about the package: either the operator has declared so, or the resource continues to
+// show the version of another package.
 func (m machine) mustShowVersion() bool {
-	// A resource other than /3/0/3 must always show the new version. /3/0/3 must show it if fwUpdateVerifyVersion is
-	// true, or by default in a campaign or if it is older than the package, unless it shows the version of another package.
-	byDefault := m.device.InCampaign || words.IsOlderVersion(m.versionNow, m.Package.Version)
-	follows := m.device.verifyVersion || byDefault && !m.device.fixedVersion
-	return m.VersionPath() != pathVersion || follows && !m.isOtherPackage(m.device)
+	isUnrelated := m.device.fixedVersion || m.isOtherPackage(m.device) && !m.ChangedVersion()
+	return m.Package.Version != "" && (m.VersionPath() != pathVersion || !isUnrelated)
 }
 
-// bootedOtherImage reports whether the device appears to have booted firmware that is neither its old version nor the
-// requested one.
-func (m machine) bootedOtherImage(result int) bool {
-	if m.kind != firmwareKind || m.device.fixedVersion || !m.ChangedVersion() || m.Package.Version == "" {
-		return false
-	}
-	if words.IsOlderVersion(m.versionNow, m.Package.Version) {
-		return true
-	}
-	// Any other unexpected version proves little, because the package may name its version differently. The version must
-	// also have gone down during an upgrade, or the device must not report success.
-	down := words.CompareVersions(m.versionNow, m.versionBefore) < 0 && words.CompareVersions(m.Package.Version, m.versionBefore) > 0
-	return !strings.Contains(m.versionNow, m.Package.Version) && (down && m.device.InCampaign || result != resultInstalled)
+// showsPackage reports whether the device reports the package's version. The version of firmware may be decorated, as
+// in "meter-v2.0". A suffix is accepted only in a new version, because a device that stays on 2.0-hotfix has not
+// installed 2.0.
+func (j *Job) showsPackage() bool {
+	keepsSuffix := j.versionNow == j.versionBefore && !strings.HasSuffix(j.versionNow, strings.TrimLeft(j.Package.Version, "vV"))
+	return j.runsPackage() || j.kind == firmwareKind && !keepsSuffix && words.ShowsVersion(j.versionNow, j.Package.Version)
 }
 
-// hasRolledBack reports whether the device has left the installed version for its previous or an older one.
-func (j *Job) hasRolledBack() bool {
-	hasLeft := j.versionNow != "" && j.versionNow != j.versionInstalled
-	return hasLeft && (j.versionNow == j.versionBefore || words.IsOlderVersion(j.versionNow, j.versionInstalled))
+// showsOtherVersion reports whether the device reports a version that rules out the success of the update.
+func (m machine) showsOtherVersion() bool {
+	return m.mustShowVersion() && m.versionNow != "" && !m.showsPackage()
+}
+
+// bootedOtherImage reports whether the device runs firmware that is neither its old version nor the requested one.
+func (m machine) bootedOtherImage() bool {
+	return m.kind == firmwareKind && m.ChangedVersion() && m.showsOtherVersion()
+}
+
+// failForOtherImage fails a job for which bootedOtherImage is true.
+func (m machine) failForOtherImage() {
+	cause := participant.WrongVersion
+	if words.IsOlderVersion(m.versionNow, m.versionBefore) {
+		cause = participant.Rollback
+	}
+	m.failFor(cause, "After the installation, the device reports version %s.%s", m.versionNow, m.versionAdvice())
+}
+
+// versionAdvice returns the sentences to append to the message of a firmware update that fails because the device does
+// not report the package's version.
+func (m machine) versionAdvice() string {
+	if m.kind != firmwareKind || !m.mustShowVersion() {
+		return ""
+	}
+	advice := fmt.Sprintf(" The package has version %s. If the device did install it, correct the package's version or its versionResource", m.Package.Version)
+	if m.VersionPath() != pathVersion {
+		return advice + "."
+	}
+	return advice + ", or set " + VerifyVersionSetting + " to false."
+}
+
+// hasRolledBack reports whether the device has left the installed version for its previous one, an older one, or any
+// other that rules out a success.
+func (m machine) hasRolledBack() bool {
+	hasLeft := m.versionNow != "" && m.versionNow != m.versionInstalled
+	wentBack := m.versionNow == m.versionBefore || words.IsOlderVersion(m.versionNow, m.versionInstalled)
+	return hasLeft && (wentBack || m.showsOtherVersion())
 }
 
 // RunningVersion returns the version that the device runs after a successful update. It also reports whether this is
 // the version of the main firmware (/3/0/3), rather than of another package such as modem firmware.
 func (j *Job) RunningVersion(d *Device) (version string, isFirmware bool) {
-	shown := j.ChangedVersion() || j.runsPackage() && !j.isOtherPackage(d)
+	shown := j.ChangedVersion() || j.showsPackage() && !j.isOtherPackage(d)
 	return cmp.Or(j.versionNow, j.Package.Version), j.kind == firmwareKind && j.VersionPath() == pathVersion && (shown || j.versionNow == "")
 }
 
@@ -94,11 +120,11 @@ func (j *Job) successText(d *Device) string {
 	case unchanged && j.isOtherPackage(d):
 		return fmt.Sprintf("Installed, according to the device. Version %s could not be verified, "+
 			"because /3/0/3 contains %s, the version of %s.", j.Package.Version, j.versionNow, d.firmwareName)
-	case j.runsPackage() && unchanged:
+	case j.showsPackage() && unchanged:
 		return fmt.Sprintf("Installed %s again.", j.versionNow)
-	case j.runsPackage() && j.VersionPath() != pathVersion:
+	case j.showsPackage() && j.VersionPath() != pathVersion:
 		return fmt.Sprintf("Installed. The device reports %s in %s.", j.versionNow, j.VersionPath())
-	case j.runsPackage() || j.Package.Version == "":
+	case j.showsPackage() || j.Package.Version == "":
 		return fmt.Sprintf("Installed. The device runs %s.", j.versionNow)
 	case unchanged:
 		return fmt.Sprintf("Installed, according to the device. However, it still reports version %s, "+

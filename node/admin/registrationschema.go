@@ -52,7 +52,7 @@ func registrationSchemas() (created, change, shown *schema) {
 func defaultsSchema() *schema {
 	fields := registrationFields()
 	maps.DeleteFunc(fields, func(name string, _ any) bool { return !slices.Contains(endpoint.Defaultable, name) })
-	fields[firmware.VerifyVersionSetting] = tree{"type": "boolean", "description": "Whether a firmware update must change the version in /3/0/3."}
+	fields[firmware.VerifyVersionSetting] = tree{"type": "boolean", "description": "Whether a firmware update succeeds only if /3/0/3 shows the package's version. The default is true."}
 	for _, field := range fields {
 		field := field.(tree)
 		field["type"] = []any{field["type"], "null"} // null removes a default

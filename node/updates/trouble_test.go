@@ -130,7 +130,7 @@ func TestVersionsAreComparedWhole(t *testing.T) {
 	w.op = w.submit("fwupdate -f meter;1.1.10;" + repository + "1.1.10")
 	w.ends("SUCCESSFUL: Installed 1.1.10 again.")
 	w.updateFrom(repository+"0.6", "0.6", imageOf("0.6.1", 600))
-	w.ends("SUCCESSFUL: Installed. The device reports version 0.6.1, but the package has version 0.6.")
+	w.ends("FAILED: After the installation, the device reports version 0.6.1. The package has version 0.6.")
 	w.run(48 * time.Hour)
 	w.expect(w.count("POST 5/0/2") == 4, "nothing is sent again by itself")
 }
@@ -138,7 +138,7 @@ func TestVersionsAreComparedWhole(t *testing.T) {
 func TestVersionDoesNotChange(t *testing.T) {
 	w := with(t, fota.Options{Fault: fota.KeepsVersion, Times: 1})
 	w.update("spring", 600) // this version cannot be compared with the device's
-	w.ends("SUCCESSFUL: Installed, according to the device. However, it still reports version 1.0.0, and the package has version spring.")
+	w.ends("FAILED: The device reports success, but still runs 1.0.0. The package has version spring.")
 	w.update("2.0", 600)
 	w.ends(installed)
 	w.updateFrom(repository+"3.0", "3.0", imageOf("2.0", 600))

@@ -41,9 +41,9 @@ func TestLateRollback(t *testing.T) {
 
 func TestShownVersionIsThatOfTheDevice(t *testing.T) {
 	w := with(t, fota.Options{})
-	w.updateFrom(repository+"1", "1.5", imageOf("1.6", 600))
+	w.updateFrom(repository+"1", "1.5", imageOf("v1.5+7", 600))
 	w.ends("SUCCESSFUL")
-	w.shows(`{"name":"meter","version":"1.6","url":"` + repository + `1"}`)
+	w.shows(`{"name":"meter","version":"v1.5+7","url":"` + repository + `1"}`)
 }
 
 // updateModem sends an image that leaves /3/0/3 at 2.0.
@@ -127,19 +127,41 @@ func TestRollbackSoonAfterAnUpdate(t *testing.T) {
 	w.shows(`{"name":"meter","version":"1.0.0"}`)
 }
 
-func TestOlderVersionIsNoSuccess(t *testing.T) {
-	for runs, want := range map[string]string{
-		"0.9":   "FAILED: After the installation, the device reports version 0.9, but the package has version 2.0.",
-		"1.2.0": "FAILED: After the installation, the device reports version 1.2.0, but the package has version 2.0.",
-		"1.0.0": "FAILED: The device reports success, but still runs 1.0.0.",
+func TestOnlyThePackagesVersionIsASuccess(t *testing.T) {
+	for _, c := range []struct{ before, version, after string }{
+		{"1.0", "2.0", "0.9"}, {"1.0", "2.0", "1.2.0"}, {"1.0", "2.0", "1.0"}, {"1.0", "2.0", "12.0"},
+		{"1.0", "2.0", "2.0-rc1"}, {"1.0", "2.0", "recovery"}, {"2.0", "1.0", "2.0"},
+		{"2.0.0-rc1", "2.0.0", "2.0.0-rc1"}, {"1.0.0+5", "1.0.0+6", "1.0.0+5"}, {"a1b2c3d", "e4f5a6b", "a1b2c3d"},
+		{"meter-1.0", "2.0", "meter-1.0"}, {"meter-1.0", "2.0", "meter-0.9"}, {"2.0-hotfix", "2.0", "2.0-hotfix"},
 	} {
-		w := with(t, fota.Options{})
-		w.updateFrom(repository+"1", "2.0", imageOf(runs, 600))
-		w.ends(want)
-
-		w = with(t, fota.Options{})
-		w.set(`"fwUpdateVerifyVersion":false`)
-		w.updateFrom(repository+"1", "2.0", imageOf(runs, 600))
-		w.ends("SUCCESSFUL")
+		update := func(dialect fota.Dialect, setting string) *world {
+			w := with(t, fota.Options{Dialect: dialect})
+			w.device.Firmware().Version = c.before
+			w.device.PowerCut(w.now)
+			w.run(time.Minute)
+			w.set(setting)
+			w.updateFrom(repository+"1", c.version, imageOf(c.after, 600))
+			return w
+		}
+		withResult := "After the installation, the device reports version "
+		withoutResult := withResult
+		if c.after == c.before {
+			withResult = "The device reports success, but still runs "
+			withoutResult = "After the installation, the device still runs the old firmware "
+		}
+		rest := c.after + ". The package has version " + c.version + ". If the device did install it, " +
+			"correct the package's version or its versionResource, or set fwUpdateVerifyVersion to false."
+		update("", "").ends("FAILED: " + withResult + rest)
+		update(fota.Zephyr, "").ends("FAILED: " + withoutResult + rest)
+		update("", `"fwUpdateVerifyVersion":false`).ends("SUCCESSFUL")
 	}
+}
+
+func TestOtherImageDuringTheVerificationPeriod(t *testing.T) {
+	w := with(t, fota.Options{})
+	w.update("2.0", 600)
+	w.untilState("PROBATION")
+	w.device.Firmware().Version = "recovery"
+	w.device.PowerCut(w.now)
+	w.ends("FAILED: The device installed 2.0, but then rolled back to recovery.")
 }

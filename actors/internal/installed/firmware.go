@@ -26,17 +26,11 @@ func FirmwareVersion(fragments string) string {
 	return runs.Version
 }
 
-// NoteFirmwareUpdate sets c8y_Firmware after a job has installed firmware that reports the given version. If the update
-// has changed the reported version, later updates are expected to change it too, unless the device's operator has
-// configured otherwise.
+// NoteFirmwareUpdate sets c8y_Firmware after a job has installed firmware that reports the given version.
 func (t Tracker) NoteFirmwareUpdate(now time.Time, j *firmware.Job, version string) {
 	url, _, _ := platform.CutPin(j.Package.URL)
 	runs := platform.FirmwareUpdate{Name: j.Package.Name, Version: version, URL: url}
-	changes := []mapping.Change{{Fragment: platform.FirmwareFragment, Raw: runs.JSON()}}
-	if j.ChangedVersion() && fragment(t.host.Device().Fragments, firmware.VerifyVersionSetting) == nil {
-		changes = append(changes, mapping.Change{Fragment: firmware.VerifyVersionSetting, Raw: []byte("true")})
-	}
-	t.host.ChangeFragments(changes)
+	t.host.ChangeFragments([]mapping.Change{{Fragment: platform.FirmwareFragment, Raw: runs.JSON()}})
 	t.host.MarkChanged(now)
 }
 

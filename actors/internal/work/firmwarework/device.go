@@ -38,10 +38,8 @@ func (w Work) device() *firmware.Device {
 	if level >= format.Third { // the job stores the gap
 		d.UsualGap = facts.UsualGap
 	}
-	d.InCampaign = false
 	d.InstallWithin = 0
 	if terms := w.host.Campaigns().Terms(run.job.Operation); terms != nil {
-		d.InCampaign = true
 		d.InstallWithin = terms.FailAfter
 	}
 	return d
