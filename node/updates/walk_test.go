@@ -20,7 +20,7 @@ import (
 const (
 	oldFirmware = "FAILED: After the installation, the device still runs the old firmware 1.0.0. The package has version 2.0. " +
 		"If the device did install it, correct the package's version or its versionResource, or set fwUpdateVerifyVersion to false."
-	tooLarge    = "FAILED: The package is too large for the device (4.13)."
+	tooLarge = "FAILED: The package is too large for the device (4.13)."
 )
 
 // endings are all ways in which the simulated client ends an update.
