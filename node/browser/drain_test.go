@@ -128,6 +128,7 @@ func TestDrainAndStop(t *testing.T) {
 	owner.see("Draining moves this node's 8 shards to 2 other nodes.")
 	owner.press("Drain the node")
 	owner.see("fewer than three nodes hold the data")
+	owner.expected("409")
 	owner.press("Go ahead")
 	operator.visit(device)
 	operator.see("Apodemus")
@@ -165,7 +166,7 @@ func TestDrainAndStop(t *testing.T) {
 		t.Error(err)
 	}
 
-	// It fails all the same: the overview still comes, and says what it cannot see.
+	// It fails all the same: the cluster page still comes, but other pages cannot check the login.
 	operator.visit("/ui/alarms")
 	operator.see("Live, ")
 	nodes[1].stop()
@@ -178,7 +179,8 @@ func TestDrainAndStop(t *testing.T) {
 	operator.see("The repair of node b")
 	operator.inspect("cluster-findings")
 	operator.visit("/ui/")
-	operator.see("The state of some devices is currently unavailable")
+	operator.see("This node cannot check logins at the moment")
+	operator.expected("503")
 	owner.expected("/ui/events") // the streams broke
 	operator.expected("/ui/events")
 }

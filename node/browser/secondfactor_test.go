@@ -75,6 +75,7 @@ func TestRotatingAndRetiringKeys(t *testing.T) {
 	w.inspect("keys-rotate")
 	w.press("Rotate the keys")
 	w.see("anybody who knows the endpoint name")
+	w.expected("409")
 	w.press("Go ahead")
 	w.see("is not encrypted")
 	w.press("Continue")
