@@ -105,6 +105,9 @@ func (c caller) acceptsInBulkOperation(filter string) bool {
 	if r.Status != http.StatusCreated && r.Status != http.StatusConflict {
 		c.t.Errorf("a bulk operation for %s: %d %s", filter, r.Status, r.Body)
 	}
+	if r.Status == http.StatusCreated { // a tenant can have only 100 unfinished bulk operations
+		c.do(http.MethodDelete, strings.TrimPrefix(r.Header.Get("Location"), c.api.Base), "")
+	}
 	return r.Status == http.StatusCreated
 }
 

@@ -1,6 +1,8 @@
 package app_test
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -118,6 +120,14 @@ func upgradeFrom(t *testing.T, r release) {
 	var left *leftBehind
 	if r.level == int(format.Second) { // the only release that leaves histories behind
 		left = leaveBehind(t, all...)
+	}
+	if r.level >= int(format.Seventh) { // such a release adds the failed logins to the audit log after a delay
+		check(t, apptest.Eventually(func() error {
+			if !bytes.Contains(tenantAt(t, one, "acme").do(http.MethodGet, "/audit/auditRecords", ""), []byte("login.locked")) {
+				return errors.New("the failed logins are not in the audit log yet")
+			}
+			return nil
+		}))
 	}
 	three.terminate()
 	three.holdsEveryClass(r.level)

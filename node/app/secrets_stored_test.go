@@ -1,6 +1,7 @@
 package app_test
 
 import (
+	"archive/zip"
 	"bytes"
 	"fmt"
 	"io/fs"
@@ -9,8 +10,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/xuri/excelize/v2"
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
@@ -169,8 +168,12 @@ func TestReaderSeesNoCredentialsInURLs(t *testing.T) {
 	}
 	redacted := `{"endpointId":"copy","securityMode":"NO_SEC","fwUpdateURL":"https://firmware.example/meter.bin?token=********"}`
 	api.expectStatus(http.StatusUnprocessableEntity, http.MethodPost, registrations, redacted)
-	workbook := must[*excelize.File](t)(excelize.OpenReader(bytes.NewReader(reader.do(http.MethodGet, platform.AlarmsPath+"?format=xlsx", ""))))
-	rows := fmt.Sprint(must[[][]string](t)(workbook.GetRows(workbook.GetSheetName(0))))
+	file := reader.do(http.MethodGet, platform.AlarmsPath+"?format=xlsx", "")
+	workbook := must[*zip.Reader](t)(zip.NewReader(bytes.NewReader(file), int64(len(file))))
+	rows := ""
+	for _, part := range workbook.File {
+		rows += string(must[[]byte](t)(fs.ReadFile(workbook, part.Name)))
+	}
 	if strings.Contains(rows, "hunter") || !strings.Contains(rows, "meter.bin") {
 		t.Errorf("the workbook of alarms shows a reader %s", rows)
 	}
