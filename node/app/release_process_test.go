@@ -218,8 +218,9 @@ func upgradeFrom(t *testing.T, r release) {
 
 	restored := newMate(t, "restored")
 	install(restored, os.Args[0], laterFlags...)
-	// Without the flag, the restore would fail the queued software update, and the data would differ on purpose.
-	restored.tell("restore", backups, "--data", restored.data, "--seal-key-file", key, "--rerun-operations")
+	// Without the flags, the restore would fail the queued software update and end the token, and the data would differ on purpose.
+	restored.tell("restore", backups, "--data", restored.data, "--seal-key-file", key, "--rerun-operations", "--keep-tokens")
+	data.ignored = append(data.ignored, "c8y_Connection") // a restore does not trust the addresses of unencrypted devices
 	restored.startWith()
 	restored.serves()
 	data.compare("the backup is restored", restored)
