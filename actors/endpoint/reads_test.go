@@ -170,6 +170,7 @@ func playBootstrapPermission(t *testing.T) {
 	w.handle(&Announce{Device: device, Serial: 1, Reply: func(_ []string, err error) { mustSucceed(err) }})
 	for _, permission := range []plainbootstrap.Permission{plainbootstrap.Once, plainbootstrap.None} {
 		w.handle(&PermitPlainBootstrap{Permission: permission, Reply: mustSucceed})
+		w.handle(&CheckPlainBootstrap{Reply: func(error) {}})
 	}
 }
 

@@ -288,6 +288,10 @@ func (h *hostile) strangersSend() error {
 }
 
 func (h *hostile) badSend() error {
+	err := h.Register() // a request in the name of another device may have cost it its address
+	if err != nil {
+		return err
+	}
 	switch h.random.IntN(3) {
 	case 0:
 		return h.want(h.dataPush(lwm2m.FormatTLV, "\x00"), coap.UnsupportedContentFormat)

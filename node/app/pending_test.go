@@ -43,7 +43,7 @@ var disruptions = []disruption{
 	{name: "restore", apply: (*pendingScene).restore, failure: "restored from", keepsRules: true},
 	{name: "move", apply: (*pendingScene).moveAll},
 	{name: "deletion and re-creation", apply: (*pendingScene).recreateAll},
-	{name: "removal of definitions", apply: (*pendingScene).removeDefinitions, failure: "file"},
+	{name: "removal of definitions", apply: (*pendingScene).removeDefinitions, failure: "the package was deleted"},
 }
 
 // TestPendingWorkSurvivesDisruptions crosses each row of workRows with each disruption. The work must

@@ -102,7 +102,10 @@ func TestGatewayAndItsEndDevices(t *testing.T) {
 
 	w.visit("/ui/bulk/change?kind=suspend&q=hall")
 	w.press("Suspend 53 devices")
-	w.awaitGone("End devices are skipped")
+	w.see("selects not only the device with that endpoint name")
+	w.expected("409")
+	w.press("Go ahead")
+	w.awaitGone("Confirm this change")
 	w.visit(endDevice)
 	w.see("Its gateway is suspended")
 	stop() // it would register again
