@@ -103,7 +103,6 @@ func TestGatewayAndItsEndDevices(t *testing.T) {
 	w.visit("/ui/bulk/change?kind=suspend&q=hall")
 	w.press("Suspend 53 devices")
 	w.see("selects not only the device with that endpoint name")
-	w.expected("409")
 	w.press("Go ahead")
 	w.awaitGone("Confirm this change")
 	w.visit(endDevice)
@@ -113,6 +112,10 @@ func TestGatewayAndItsEndDevices(t *testing.T) {
 	w.see("Deleting a gateway also deletes its end devices.")
 	shoot("delete-all")
 	w.press("Delete 53 devices")
+	w.see("selects not only the device with that endpoint name")
+	w.press("Go ahead")
+	w.awaitGone("Confirm this change")
+	w.expected("409")
 	w.awaitGone("Deleting a gateway also deletes its end devices.")
 	if _, err := n.Expect(http.StatusNotFound, http.MethodGet, platform.ObjectsPath+"/"+path.Base(endDevice), ""); err != nil {
 		t.Error(err)
