@@ -221,7 +221,7 @@ func (m machine) componentsRun(r reading) bool {
 // showsVersion reports whether a newly installed component or package reports the expected version. If
 // it reports another version, showsVersion fails the job.
 func (m machine) showsVersion() bool {
-	shows := m.runsPackage() || m.Package.Version == ""
+	shows := m.showsPackage() || m.Package.Version == ""
 	if !shows {
 		m.failFor(participant.WrongVersion, "%s", wrongVersionText(m.versionNow))
 	}

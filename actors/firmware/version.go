@@ -48,8 +48,13 @@ func (m machine) mustShowVersion() bool {
 // in "meter-v2.0". A suffix is accepted only in a new version, because a device that stays on 2.0-hotfix has not
 // installed 2.0.
 func (j *Job) showsPackage() bool {
-	keepsSuffix := j.versionNow == j.versionBefore && !strings.HasSuffix(j.versionNow, strings.TrimLeft(j.Package.Version, "vV"))
-	return j.runsPackage() || j.kind == firmwareKind && !keepsSuffix && words.ShowsVersion(j.versionNow, j.Package.Version)
+	if j.versionNow != "" && words.TrimZeroParts(j.versionNow) == words.TrimZeroParts(j.Package.Version) {
+		return true
+	}
+	version := strings.TrimLeft(j.Package.Version, "vV")
+	endsWithVersion := strings.HasSuffix(strings.TrimRight(j.versionNow, ".0"), strings.TrimRight(version, ".0"))
+	keepsSuffix := j.versionNow == j.versionBefore && !endsWithVersion
+	return j.kind == firmwareKind && !keepsSuffix && words.ShowsVersion(j.versionNow, j.Package.Version)
 }
 
 // showsOtherVersion reports whether the device reports a version that rules out the success of the update.
