@@ -37,18 +37,23 @@ func (h firmwareHost) Images() firmwarework.Images {
 }
 
 func (h firmwareHost) DownloadURL(scheme string, t firmware.Token) string {
-	if scheme == "coaps" && !h.e.at.Secured {
-		return "" // the device has no key
-	}
-	if h.e.at.Path.IsStream() && (scheme == "coap" || scheme == "coaps") {
-		return "" // a device that connects over TCP may be unable to use UDP
-	}
 	serverURI := ""
 	configured, err := h.e.provisioned()
 	if err == nil && configured != nil {
 		serverURI = configured.Device.ServerURI
 	}
-	return h.e.shard.Env.Firmware.DownloadURL(scheme, h.e.at.Path, serverURI, t)
+	return h.e.shard.Env.downloadURL(&h.e.at, scheme, serverURI, t)
+}
+
+// downloadURL is firmware.Device.URL for the device with the contact record c.
+func (e *Env) downloadURL(c *Contact, scheme, serverURI string, t firmware.Token) string {
+	if scheme == "coaps" && !c.Secured {
+		return "" // the device has no key
+	}
+	if c.Path.IsStream() && (scheme == "coap" || scheme == "coaps") {
+		return "" // a device that connects over TCP may be unable to use UDP
+	}
+	return e.Firmware.DownloadURL(scheme, c.Path, serverURI, t)
 }
 
 // ImageResolved is the event that delivers the result of looking up a firmware image with FirmwareHost.ResolveImage.

@@ -97,7 +97,7 @@ func (e examiner) readSubscriptions(ctx context.Context) (all []doctor.Subscript
 			defer mu.Unlock()
 			incomplete = incomplete || err != nil
 			for _, s := range list {
-				all = append(all, subscriptionFacts(tenant, s.Name, s.Status))
+				all = append(all, subscriptionFacts(tenant, &s))
 			}
 		})
 	}
@@ -106,11 +106,13 @@ func (e examiner) readSubscriptions(ctx context.Context) (all []doctor.Subscript
 }
 
 // subscriptionFacts converts the status of a subscription to the form that package doctor evaluates.
-func subscriptionFacts(tenant, name string, s *subscriptions.Status) doctor.Subscription {
+func subscriptionFacts(tenant string, subscription *subscriptions.Subscription) doctor.Subscription {
+	s := subscription.Status
 	facts := doctor.Subscription{
-		Tenant: tenant, Name: name, State: s.State, Reason: s.PauseReason, Warning: s.Warning, Partial: s.UnreachableShards > 0,
+		Tenant: tenant, Name: subscription.Name, State: s.State, Reason: s.PauseReason, Warning: s.Warning, Partial: s.UnreachableShards > 0,
 		Lag: time.Duration(s.Lag * float64(time.Second)), Left: time.Duration(s.HoursLeft * float64(time.Hour)),
 		PausedByServer: s.State == subscriptions.Paused && !s.IsPausedByPerson(),
+		Unencrypted:    subscription.Target.IsUnencryptedByDefault(),
 	}
 	if s.State == subscriptions.Failing && s.LastError != nil {
 		facts.Reason = s.LastError.Message
@@ -182,6 +184,7 @@ func (a *App) report() *doctor.Report {
 	r.StrayRecords = a.counts.strayHistory.Recent(a.totalStrayRecords())
 	r.SharedSockets = a.sharedSockets.Devices(time.Now())
 	r.PlainBootstraps = a.findRepeatedPlainBootstraps()
+	r.FirmwareObstacles = a.findFirmwareObstacles()
 	r.Downloads = a.probeDownloads()
 	r.Sent = time.Now()
 	return r

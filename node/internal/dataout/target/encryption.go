@@ -28,7 +28,12 @@ func (c *Config) scheme() *scheme {
 // exposesCredentials reports whether credentials would leave the machine unencrypted although the Config does not say so.
 func (c *Config) exposesCredentials() bool {
 	hasCredentials := c.Password != "" || c.Token != "" || c.Credentials != "" || len(c.Headers) > 0
-	if !hasCredentials || c.TLS != nil || c.scheme() == nil || c.usesTLS() {
+	return hasCredentials && c.IsUnencryptedByDefault()
+}
+
+// IsUnencryptedByDefault reports whether connections to another machine are unencrypted although the Config does not say so.
+func (c *Config) IsUnencryptedByDefault() bool {
+	if c.TLS != nil || c.scheme() == nil || c.usesTLS() {
 		return false
 	}
 	return slices.ContainsFunc(append([]string{c.address()}, c.Brokers...), func(address string) bool {

@@ -36,3 +36,21 @@ func TestCredentialsTravelOverTLS(t *testing.T) {
 		}
 	}
 }
+
+func TestIsUnencryptedByDefault(t *testing.T) {
+	for _, c := range []struct {
+		config Config
+		want   bool
+	}{
+		{Config{Type: "mqtt", URL: "mqtt://broker.example"}, true},
+		{Config{Type: "webhook", URL: "http://hook.example"}, true},
+		{Config{Type: "mqtt", URL: "mqtt://broker.example", TLS: new(false)}, false},
+		{Config{Type: "mqtt", URL: "mqtts://broker.example"}, false},
+		{Config{Type: "mqtt", URL: "mqtt://127.0.0.1"}, false},
+		{Config{Type: "mail"}, false},
+	} {
+		if c.config.IsUnencryptedByDefault() != c.want {
+			t.Errorf("the result for %+v is not %t", c.config, c.want)
+		}
+	}
+}

@@ -2,13 +2,9 @@ package doctor
 
 import (
 	"fmt"
-	"slices"
 
 	"dormouse/codec/format"
 )
-
-// maxBootstrapsNamed limits the endpoint names in a finding.
-const maxBootstrapsNamed = 20
 
 // PlainBootstraps lists the devices that seem to depend on a plain bootstrap that is closed.
 type PlainBootstraps struct {
@@ -18,25 +14,9 @@ type PlainBootstraps struct {
 
 // checkBootstrap adds a finding about the devices that ask for their keys without DTLS although they have used them.
 func (e *exam) checkBootstrap() string {
-	var names []string
-	atLeast := ""
-	for _, n := range e.reported {
-		names = append(names, n.Report.PlainBootstraps.Endpoints...)
-		if n.Report.PlainBootstraps.Partial {
-			atLeast = "at least "
-		}
-	}
-	slices.Sort(names)
-	names = slices.Compact(names)
-	if len(names) == 0 {
+	devices := e.nameDevices(func(r *Report) ([]string, bool) { return r.PlainBootstraps.Endpoints, r.PlainBootstraps.Partial })
+	if devices == "" {
 		return ""
-	}
-	count := fmt.Sprintf("%s%d devices", atLeast, len(names))
-	if len(names) == 1 {
-		count = atLeast + "1 device"
-	}
-	if len(names) > maxBootstrapsNamed {
-		names = append(names[:maxBootstrapsNamed], "others")
 	}
 	cure := "For devices that bootstrap at every start, run dormouse credentials allow-bootstrap --always with their names or " +
 		"--filter refused:bootstrap_closed, or start all nodes with --plain-bootstrap always. For a device that has lost its key, omit --always. " +
@@ -46,6 +26,6 @@ func (e *exam) checkBootstrap() string {
 			"You can allow it for single devices only after you have run dormouse members finalize."
 	}
 	e.add(warning, "plain_bootstrap_repeated",
-		fmt.Sprintf("The unencrypted bootstrap was requested repeatedly for %s: %s. It is closed once a device has used its key.", count, list(names)), cure)
+		fmt.Sprintf("The unencrypted bootstrap was requested repeatedly for %s. It is closed once a device has used its key.", devices), cure)
 	return ""
 }

@@ -68,6 +68,8 @@ type Report struct {
 	SharedSockets   []string        `json:"sharedSockets,omitempty"` // unencrypted devices that keep taking an address from each other
 	PlainBootstraps PlainBootstraps `json:"plainBootstraps,omitzero"`
 
+	FirmwareObstacles FirmwareObstacles `json:"firmwareObstacles,omitzero"`
+
 	ClockDifference time.Duration            `json:"clockDifference,omitempty"` // see clockguard.Guard.Difference
 	FutureDate      time.Time                `json:"futureDate,omitzero"`       // see clockguard.Guard.FutureDate
 	HoldsSchedules  bool                     `json:"holdsSchedules,omitempty"`  // see endpoint.Env.DistrustsClock
@@ -96,6 +98,7 @@ const (
 	topicObservations  = "observations"
 	topicSessions      = "sessions"
 	topicBootstrap     = "bootstrap"
+	topicFirmware      = "firmware"
 )
 
 const (
@@ -132,6 +135,7 @@ func Diagnose(f Facts) backend.Diagnosis {
 		{topicObservations, true, e.checkObservations},
 		{topicSessions, true, e.checkSessions},
 		{topicBootstrap, true, e.checkBootstrap},
+		{topicFirmware, true, e.checkFirmware},
 	} {
 		e.topic = topic.name
 		before := len(e.findings)

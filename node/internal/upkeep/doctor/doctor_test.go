@@ -305,12 +305,14 @@ func TestReportBytes(t *testing.T) {
 		`"doubles":[{"name":"b","id":"2","address":"h:2","state":"joining","replicas":0,"leads":0}],"votes":["0"],` +
 		`"lockedKeys":["k"],"lockedCAs":["t"],"unnamedHosts":[{"server":"lwm2m","host":"h"}],"weakKeys":["d"],"observations":{"quiet":2,"example":"7","postponed":1,"postponedExample":"8","partial":true},` +
 		`"sharedSockets":["s"],"plainBootstraps":{"endpoints":["e"],"partial":true},` +
+		`"firmwareObstacles":{"plainDownload":["f"],"otherVersion":["g"],"partial":true},` +
 		`"clockDifference":1000000000,"futureDate":"2027-03-01T12:00:00Z","maintenanceLags":{"packing":5},"settings":{"egress":"direct"}}`
 	got, err := json.Marshal(Report{
 		now, now.Add(time.Second), "p", []Certificate{{UseHTTP, true, true, now.Add(day)}},
 		Downloads{true, []Offer{{"http", "h:1", "public-host", "l", "p"}}}, []backend.Node{{Name: "b", ID: "2", Address: "h:2", State: "joining"}},
 		[]string{"0"}, []string{"k"}, []string{"t"}, []UnnamedHost{{"lwm2m", "h"}}, []string{"d"}, Observations{2, "7", 1, "8", true}, StrayRecords{}, []string{"s"},
-		PlainBootstraps{[]string{"e"}, true}, time.Second, now, false, map[string]time.Duration{"packing": 5}, map[string]string{"egress": "direct"},
+		PlainBootstraps{[]string{"e"}, true}, FirmwareObstacles{[]string{"f"}, []string{"g"}, true},
+		time.Second, now, false, map[string]time.Duration{"packing": 5}, map[string]string{"egress": "direct"},
 	})
 	if err != nil || string(got) != golden {
 		t.Errorf("got %s, %v", got, err)

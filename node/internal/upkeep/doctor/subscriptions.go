@@ -19,6 +19,7 @@ type Subscription struct {
 	Left           time.Duration // how much longer the log keeps that change; 0 if already dropped
 	Partial        bool          // some shards did not respond
 	PausedByServer bool          // the server paused it, for example after a restore or HTTP 410
+	Unencrypted    bool          // it delivers to another machine without TLS, and its target does not say so
 }
 
 const (
@@ -69,6 +70,7 @@ func (e *exam) checkSubscriptions() string {
 	if more > 0 {
 		e.add(warning, "more_subscriptions", fmt.Sprintf("Additional subscriptions that are failing or lagging: %d.", more), "Fix the subscriptions listed above, and run doctor again.")
 	}
+	e.checkSubscriptionEncryption()
 	if e.SubscriptionsUnread || slices.ContainsFunc(e.Subscriptions, func(s Subscription) bool { return s.Partial }) {
 		e.add(unchecked, "not_asked", "Subscriptions were not fully checked because some shards did not respond in time.", "Run doctor again when all nodes respond.")
 	}
@@ -76,6 +78,24 @@ func (e *exam) checkSubscriptions() string {
 		return ""
 	}
 	return "No subscription is failing or lagging by " + formatDuration(maxLag) + " or more."
+}
+
+// checkSubscriptionEncryption adds one finding for the subscriptions that deliver to another machine without TLS.
+func (e *exam) checkSubscriptionEncryption() {
+	var names []string
+	for _, s := range e.Subscriptions {
+		if s.Unencrypted {
+			names = append(names, s.Name+" of the tenant "+s.Tenant)
+		}
+	}
+	if len(names) == 0 {
+		return
+	}
+	slices.Sort(names)
+	e.add(warning, "subscription_unencrypted",
+		"These subscriptions send their data, and any credentials, to another machine without TLS: "+listSome(names)+".",
+		"Set each target's tls to true, or give a webhook an https:// URL, and enter its credentials again. "+
+			"To keep a connection unencrypted and end this warning, set tls to false.")
 }
 
 // describeProblem returns the severity, code, description and remedy to report for a data forwarding subscription that

@@ -3,6 +3,7 @@ package doctor
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -53,5 +54,17 @@ func TestSubscriptions(t *testing.T) {
 				t.Errorf("subscriptions are called well: %v", ok)
 			}
 		})
+	}
+}
+
+func TestUnencryptedSubscriptionsAreNamed(t *testing.T) {
+	f := healthy("a", "b", "c")
+	f.Subscriptions = []Subscription{
+		{Tenant: "north", Name: "billing", State: "active", Left: time.Hour, Unencrypted: true},
+		{Tenant: "north", Name: "archive", State: "active", Left: time.Hour},
+	}
+	got := Diagnose(f).Findings
+	if len(got) != 1 || !strings.Contains(fmt.Sprint(got), "without TLS: billing of the tenant north.") {
+		t.Errorf("the findings are %v", got)
 	}
 }
