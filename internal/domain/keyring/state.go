@@ -35,7 +35,7 @@ func (s State) Text() string {
 		StateCutOff:           "No older key is valid, but the device may lack its new bootstrap key, and would then be unable to bootstrap.",
 		StateReverted:         "The old bootstrap key was used again. The device has lost power too early or does not store its keys, or somebody else has the new ones.",
 		StateReinstated:       "An earlier key was set again, or the server cannot rule that out because a seal key was lost. Change the key if it has leaked.",
-		StateWaiting:          "A new key is waiting for the device's next bootstrap.",
+		StateWaiting:          "A new key is waiting for the device's next bootstrap. A new bootstrap key is sent only after the server has asked the device to bootstrap.",
 		StateDelivered:        "The new key was delivered or supplied, but the device has not used it yet.",
 		StateNoBootstrap:      "The server cannot deliver a key, because the device has no usable bootstrap account or does not show where it is. Install the key yourself.",
 		StateRefused:          "The device has refused to bootstrap, or has refused the new key.",

@@ -124,6 +124,10 @@ const BootstrapRemark = "The bootstrap key stays valid, and whoever has it can o
 const BackupRemark = "The delivery waits until a successful backup contains the new keys, because the loss of a new bootstrap key " +
 	"would lock the device out. Run dormouse backup."
 
+// requestRemark says what a new bootstrap key waits for once it needs no backup.
+const requestRemark = "The new bootstrap key waits until the server has asked the device to bootstrap. The server does so at the " +
+	"device's turn and next contact, and a listening device is asked up to 15 seconds after the backup."
+
 // Describe returns nil for a device whose keys have never changed.
 func Describe(r keyring.Ring, awaitsBackup bool) *Details {
 	if r.IsZero() {
@@ -136,6 +140,8 @@ func Describe(r keyring.Ring, awaitsBackup bool) *Details {
 	if awaitsBackup {
 		d.AwaitsBackup = true
 		d.Text = BackupRemark
+	} else if r.State() == keyring.StateWaiting && r.Bootstrap.Progress == keyring.Waiting && !r.WritesBootstrapKey() {
+		d.Text = requestRemark
 	}
 	if r.IsFromEdit {
 		d.Text += " The key comes from an import or an edit."
