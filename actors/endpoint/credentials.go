@@ -62,6 +62,9 @@ func (c *Credentials) Has(identity string) bool {
 
 // Identities are those that the endpoint claims: what Has reports, or its raw public keys.
 func (c *Credentials) Identities() []string {
+	if !c.Exist() {
+		return nil
+	}
 	if c.Mode == provision.X509 || c.Mode == provision.EST {
 		return nil // a certificate names its device
 	}

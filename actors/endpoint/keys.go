@@ -15,7 +15,8 @@ import (
 
 // This file connects package keyring to a device's records. The newest key for the LwM2M server is Credentials.Key, and
 // the newest bootstrap key is in the device configuration. All other keys are in the ring of the Credentials. A device
-// with the security mode NO_SEC has no Credentials, so its configuration holds the ring.
+// with the security mode NO_SEC has no Credentials, so its configuration holds the ring. For a device without a
+// configuration, see keys_deleted.go.
 
 // Ring returns the state of the device's key rotation: its older keys, and how far the delivery of its new keys has
 // come.
@@ -72,7 +73,7 @@ func (c *Credentials) KeyState() keyring.State {
 	if c.Mode != "" && c.ring.Bootstrap.IsReinstated {
 		return keyring.StateReinstated
 	}
-	if c.Mode != "" {
+	if !c.HasPreSharedKey() {
 		return keyring.StateNone
 	}
 	r := c.Ring()

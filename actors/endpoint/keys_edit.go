@@ -59,8 +59,7 @@ func (e *Endpoint) planRingForEdit(c *Credentials, old *Provision, ev *Announce)
 	keepsServerKey := c.HasKey(e.shard.Env.Seal, wire.EndpointKey(e.id), serverKey)
 	revivesServerKey := e.revives(*c, serverKey)
 	revivesBootstrapKey := !isSameKey && e.isSuperseded(*c, bootstrapKey)
-	// An account without any security may get back the key that it had last, because nothing has replaced that key.
-	restoresServerKey := c.Endpoint == "" && e.hasEndedLast(c, c.ring.Server, serverKey)
+	restoresServerKey := e.restoresServerKey(c, serverKey)
 	hasOpenBootstrap := previous.BootstrapMode == "" || previous.BootstrapMode == provision.NoSec
 	restoresBootstrapKey := hasOpenBootstrap && previous.BootstrapIdentity() == "" && e.hasEndedLast(c, c.ring.Bootstrap, bootstrapKey)
 	if !ev.Consent.Reinstate && (revivesServerKey && !restoresServerKey || revivesBootstrapKey && !restoresBootstrapKey) {
@@ -97,6 +96,12 @@ func (e *Endpoint) keepsKeyForBootstrap(c *Credentials, next *provision.Device) 
 	return !bytes.Equal(bootstrapKey, next.PSKKey.Bytes()) && c.HasKey(e.shard.Env.Seal, wire.EndpointKey(e.id), bootstrapKey)
 }
 
+// restoresServerKey reports whether a device without credentials gets back the key that it had last. That needs no
+// confirmation, because nothing has replaced the key. The same applies to a bootstrap account without security.
+func (e *Endpoint) restoresServerKey(c *Credentials, key []byte) bool {
+	return !c.Exist() && e.hasEndedLast(c, c.ring.Server, key)
+}
+
 // hasEndedLast reports whether key is the most recently ended key of an account in the ring of c.
 func (e *Endpoint) hasEndedLast(c *Credentials, a keyring.Account, key []byte) bool {
 	if len(a.Ended) == 0 {
@@ -128,6 +133,7 @@ func (c *Credentials) HasSuperseded(s Sealer, place, key []byte) bool {
 // keepRingInConfiguration stores the ring of a device that an edit has left without credentials. The parameter old holds
 // the ring before the edit, and change is the result of planRingForEdit.
 func (e *Endpoint) keepRingInConfiguration(old *Credentials, change func(*keyring.Ring), fx *Effects) {
+	e.forgetEndedKeys(fx)
 	level := e.shard.Env.level()
 	r := old.ringWithoutKey(level)
 	change(&r)

@@ -44,7 +44,7 @@ func (l LostKeys) Replace(state State, shard ids.Shard, place []byte, b *wire.Ba
 		}
 	}
 	serverKey, isKnown := l.serverKey(&c, &p, place)
-	hasLostKey = !isKnown && (hasCredentials && c.Mode == "" || p.Device.Identity() != "")
+	hasLostKey = !isKnown && (c.HasPreSharedKey() || p.Device.Identity() != "")
 	if isConfigured && l.IsLost(p.Keys) {
 		hasOtherKeys := l.replaceInConfiguration(&p, place, serverKey)
 		hasLostKey = hasLostKey || hasOtherKeys
@@ -101,7 +101,7 @@ func (l LostKeys) replaceInConfiguration(p *Provision, place, serverKey []byte) 
 }
 
 func (l LostKeys) replaceInCredentials(c *Credentials, place, serverKey []byte) {
-	if c.Mode != "" {
+	if !c.HasPreSharedKey() {
 		serverKey = nil
 	}
 	l.replaceKey(&c.Key, place, serverKey)

@@ -14,10 +14,15 @@ import (
 // credentials are those of the endpoint, their key sealed: also those whose commit
 // is under way.
 func (e *Endpoint) credentials() (c Credentials, found bool, err error) {
-	switch {
-	case !e.at.Secured:
+	if !e.at.Secured {
 		return Credentials{}, false, nil
-	case e.proof != nil:
+	}
+	return e.credentialsRecord()
+}
+
+// credentialsRecord returns the endpoint's record of wire.ClassCredentials, including a change that is being committed.
+func (e *Endpoint) credentialsRecord() (c Credentials, found bool, err error) {
+	if e.proof != nil {
 		return *e.proof, true, nil
 	}
 	raw, found, err := e.shard.state().Get(e.shard.ID, wire.ClassCredentials, wire.EndpointKey(e.id), nil)
@@ -47,7 +52,7 @@ func (e *Endpoint) boundName() (string, error) {
 // says of the device follows.
 func (e *Endpoint) setCredentials(now time.Time, ev *SetCredentials, fx *Effects) {
 	err := e.mayBe(now, ev.Endpoint, ev.Tenant, ev.Until)
-	old, found, unread := e.credentials()
+	old, found, unread := e.credentialsOrEndedKeys()
 	said, unsaid := e.provisioned()
 	before, _ := e.identities()
 	configuration, unopened := e.configurationWith(said, ev)
@@ -66,7 +71,7 @@ func (e *Endpoint) setCredentials(now time.Time, ev *SetCredentials, fx *Effects
 		err = fmt.Errorf("%w: the endpoint already has different credentials", ErrCredentials)
 	case said != nil && said.Device.Mode == provision.NoSec:
 		err = fmt.Errorf("%w with NO_SEC", ErrAnnounced)
-	case !ev.Consent.Reinstate && e.revives(old, ev.Key):
+	case !ev.Consent.Reinstate && e.revives(old, ev.Key) && !e.restoresServerKey(&old, ev.Key):
 		err = ErrSupersededKey
 	case !ev.Consent.KeepBootstrapKey && e.keepsKeyForBootstrap(&old, &configuration):
 		err = ErrKeptBootstrapKey
@@ -150,6 +155,7 @@ func (e *Endpoint) dropCredentials(now time.Time, ev *DropCredentials, fx *Effec
 		err = fmt.Errorf("%w with %s", ErrAnnounced, said.Device.Mode)
 	default:
 		e.withdraw(now, &c, fx)
+		e.keepEndedKeys(&c, fx)
 	}
 	replyIdentities(ev.Reply, before, err, fx)
 }

@@ -47,6 +47,8 @@ func (e *Endpoint) release(now time.Time, ev *Release, fx *Effects) {
 	fx.Batch.Delete(wire.ClassBootstrap, key)
 	if secured {
 		e.withdraw(now, &c, fx)
+	} else {
+		e.forgetEndedKeys(fx)
 	}
 	if e.known {
 		if e.at.Registered {

@@ -28,15 +28,15 @@ func MendRecords(state State, shard ids.Shard, id ids.Endpoint, tenant string, l
 	var c Contact
 	contactErr := c.Parse(stored[wire.ClassContact])
 	r, registrationErr := ParseRegistration(stored[wire.ClassRegistration])
-	credentials, credentialsErr := ParseCredentials(stored[wire.ClassCredentials])
+	credentials, _ := ParseCredentials(stored[wire.ClassCredentials])
 	configuration, configurationErr := ParseProvision(stored[wire.ClassProvision])
-	if contactErr == nil && c.Bare == (registrationErr != nil) && (c.Secured || credentialsErr != nil) {
+	if contactErr == nil && c.Bare == (registrationErr != nil) && (c.Secured || !credentials.Exist()) {
 		return nil
 	}
 
 	// The flags for operations, a firmware job and values only make somebody look for these records.
 	c = Contact{Suspended: c.Suspended, Secured: c.Secured, KeyPair: c.KeyPair, Gateway: c.Gateway, Active: 1, Updating: true, Values: 1}
-	if credentialsErr == nil {
+	if credentials.Exist() {
 		c.Secured = true
 		c.KeyPair = KeyPairMode(slices.Index(keyPairModes, credentials.Mode))
 	}
