@@ -70,7 +70,7 @@ func (d judgedDevice) LastValues(object uint16) (list []alarmrule.Value) {
 			v.value = lwm2m.Value{}
 		}
 		if p.Object() == object {
-			list = append(list, alarmrule.Value{Path: p, Value: v.value, Time: v.Time})
+			list = append(list, alarmrule.Value{Path: p, Value: v.value, Unit: d.e.common().StatedUnits().Of(p).Unit, Time: v.Time})
 		}
 	}
 	return list

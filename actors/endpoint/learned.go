@@ -29,6 +29,7 @@ type learned struct {
 	doubted        installed.Doubts // from format level 5 on
 
 	replacement *replacement.Record // from format level 6 on; may be nil
+	units       mapping.Units       // from format level 8 on
 }
 
 // learn returns the registration's optional fields for modification. It allocates them on first use.
@@ -54,6 +55,14 @@ func (r *Registration) owners() *mapping.Owners {
 	return r.learned.owners
 }
 
+// StatedUnits returns the units in which the device has stated its last known values.
+func (r *Registration) StatedUnits() mapping.Units {
+	if r.learned == nil {
+		return nil
+	}
+	return r.learned.units
+}
+
 // appendSections encodes the fields of l as tagged sections of the registration record, and appends them to dst. It
 // appends nothing if l is nil.
 func (l *learned) appendSections(dst []byte) []byte {
@@ -69,7 +78,8 @@ func (l *learned) appendSections(dst []byte) []byte {
 	dst = section(dst, tagBasicAttempts, l.attempts.append)
 	dst = section(dst, tagSkips, l.skips.Append)
 	dst = section(dst, tagDoubtedPackages, l.doubted.Append)
-	return section(dst, tagReplacement, l.replacement.Append)
+	dst = section(dst, tagReplacement, l.replacement.Append)
+	return section(dst, tagUnits, l.units.Append)
 }
 
 func (l *learned) parseSection(tag byte, f *wire.Fields) {
@@ -96,6 +106,8 @@ func (l *learned) parseSection(tag byte, f *wire.Fields) {
 		l.skips = decoding.ParseSkips(f)
 	case tagDoubtedPackages:
 		l.doubted = installed.ParseDoubts(f)
+	case tagUnits:
+		l.units = mapping.ParseUnits(f)
 	case tagReplacement:
 		record, err := replacement.Parse(f.Rest())
 		l.replacement = &record

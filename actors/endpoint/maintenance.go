@@ -93,7 +93,11 @@ func (e *Endpoint) raiseHeldAlarms(now time.Time, fx *Effects) {
 		return
 	}
 	alarmAt := func(p lwm2m.Path) *protocol.Alarm { return mappingAt(e, p).Alarm }
-	last := func(p lwm2m.Path) (lwm2m.Value, bool) { return e.readLastValue(p, fx.Fail) }
+	last := func(p lwm2m.Path) (lwm2m.Value, bool) {
+		v, found := e.readLastValue(p, fx.Fail)
+		v, isComparable := mapping.InLimitUnit(e.protocols().Resource(p, e.versionOf(p.Object())), v, r.StatedUnits().Of(p).Unit)
+		return v, found && isComparable
+	}
 	alarms, state := r.learned.heldAlarms.Recheck(r.Mapped, alarmAt, last)
 	for i := range alarms {
 		alarms[i].At = now

@@ -67,13 +67,14 @@ func (e *Endpoint) mappedDevice(fx *Effects) *mapping.Device {
 	d.from = origin{}
 	d.Device = mapping.Device{
 		Named: d.Named, Version: d.Version, Last: d.Last, Judged: d.Judged,
-		Protocols:  e.protocols(),
-		DeviceTime: e.flag(deviceTimeSetting),
-		BuiltInOff: e.flag(builtInOffSetting),
-		NoPosition: !e.shard.flags.read(&r.Settings, positionFragment).given,
-		Objects:    r.Objects.Objects,
-		Owners:     e.currentOwners(),
-		Past:       d,
+		Protocols:   e.protocols(),
+		DeviceTime:  e.flag(deviceTimeSetting),
+		BuiltInOff:  e.flag(builtInOffSetting),
+		NoPosition:  !e.shard.flags.read(&r.Settings, positionFragment).given,
+		Objects:     r.Objects.Objects,
+		Owners:      e.currentOwners(),
+		StatedUnits: r.StatedUnits(),
+		Past:        d,
 	}
 	return &d.Device
 }

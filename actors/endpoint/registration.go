@@ -116,6 +116,7 @@ const (
 
 	tagDoubtedPackages = 31 // from the fifth format level on
 	tagReplacement     = 32 // from the sixth format level on
+	tagUnits           = 33 // from the eighth format level on
 )
 
 const (
@@ -285,7 +286,7 @@ func (r *Registration) parseSection(tag byte, f *wire.Fields) {
 	case tagLooked:
 		r.Looked = f.Time()
 	case tagOwners, tagRefusals, tagHistory, tagEndDevice, tagHeldAlarms, tagDefaultPeriods, tagBasicAttempts, tagSkips,
-		tagDoubtedPackages, tagReplacement:
+		tagDoubtedPackages, tagReplacement, tagUnits:
 		r.learn().parseSection(tag, f)
 	case tagDialect:
 		r.Dialect = command.Dialect(f.Byte())

@@ -62,8 +62,9 @@ func (e *Endpoint) storePart(arrival time.Time, nodes []lwm2m.Node, from origin,
 	if logged && from.readings != nil {
 		from.recognized = recognized{}
 	}
-	e.report(arrival, nodes, &from, fx)
-	evaluateRules(e, arrival, nodes, &from, fx)
+	withUnits, units := e.report(arrival, nodes, &from, fx)
+	evaluateRules(e, arrival, withUnits, &from, fx)
+	e.keepUnits(units) // the rules have read the previous values in their previous units
 	if logged {
 		e.logValues(arrival, nodes, &from, fx)
 	}

@@ -36,9 +36,11 @@ func (e *Env) ProtocolsOf(tenant string) *protocol.Set {
 // report derives measurements, events, alarms and inventory changes from the values of one message. They are committed
 // before the message is acknowledged. It must run before the stored values are updated, because rules compare with the
 // previous values.
-func (e *Endpoint) report(arrival time.Time, nodes []lwm2m.Node, from *origin, fx *Effects) {
+//
+// It returns the values with the units that alarm rules must assume, and the list to pass to keepUnits.
+func (e *Endpoint) report(arrival time.Time, nodes []lwm2m.Node, from *origin, fx *Effects) ([]lwm2m.Node, mapping.Units) {
 	if len(nodes)+len(from.unreadable) == 0 || e.shard.Env.level() < format.Second {
-		return
+		return nodes, e.common().StatedUnits()
 	}
 	if e.at.Values == 0 { // the first values of this device
 		predatesDevice := func(at time.Time) bool { return at.Before(e.reg().Created) }
@@ -48,6 +50,7 @@ func (e *Endpoint) report(arrival time.Time, nodes []lwm2m.Node, from *origin, f
 	if oldest := e.shard.Env.Oldest; oldest != nil && slices.ContainsFunc(nodes, isTimed) {
 		d.Oldest = oldest(e.common().Tenant)
 	}
+	d.ForgetsUnits = !e.keepsUnits()
 	out := &e.shard.mapped
 	if b := e.shard.storing; b != nil {
 		d.Whole = b.counts
@@ -56,6 +59,10 @@ func (e *Endpoint) report(arrival time.Time, nodes []lwm2m.Node, from *origin, f
 	if state := mapping.Map(arrival, d, nodes, e.common().Mapped, out); out.Changed {
 		e.reg().Mapped = state
 		e.saveRegistration = true
+	}
+	units := out.Units
+	if len(out.WithUnits) > 0 {
+		nodes = out.WithUnits
 	}
 	if out.OwnersChanged {
 		e.saveOwners()
@@ -66,6 +73,20 @@ func (e *Endpoint) report(arrival time.Time, nodes []lwm2m.Node, from *origin, f
 	chooseDecoders(e, arrival, out, fragments, from, fx)
 	e.decode(arrival, from.storedAt, out, fx)
 	fx.Fail(e.recordAt(from.storedAt, arrival, out, from.recognized, fx))
+	return nodes, units
+}
+
+// keepsUnits reports whether the units that the device states can be stored.
+func (e *Endpoint) keepsUnits() bool {
+	return e.shard.Env.level() >= format.Eighth || len(e.common().StatedUnits()) > 0 // a new leader may not know the level yet
+}
+
+// keepUnits saves the units of the device's last known values, if they have changed.
+func (e *Endpoint) keepUnits(units mapping.Units) {
+	if !slices.Equal(units, e.common().StatedUnits()) && e.keepsUnits() {
+		e.reg().learn().units = units
+		e.saveRegistration = true
+	}
 }
 
 // flag reports whether the named top-level field of the device's JSON settings has the value true.

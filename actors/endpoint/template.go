@@ -130,7 +130,7 @@ func (s *Shard) appendCommon(dst []byte, r *Registration) []byte {
 	if r.learned != nil && s.Env.level() >= format.Third {
 		b = section(b, tagOwners, r.learned.owners.Append)
 	}
-	return b
+	return section(b, tagUnits, r.StatedUnits().Append)
 }
 
 // RememberedTenant looks up a device's tenant in the shard's cache, and reports whether it was found. It never reads

@@ -44,7 +44,7 @@ func (s Stamp) Order(now time.Time) int64 {
 // (KindNone) at any path.
 type Node struct {
 	Path  Path
-	Unit  Unit // the unit that the payload states for the value; it is not encoded or stored
+	Unit  Unit // the unit that the payload states for the value; it is not encoded with the value
 	Value Value
 	At    Stamp
 }

@@ -11,22 +11,32 @@ import (
 // alarm applies the alarm mapping a to the value n, raising or clearing the alarm according to its
 // rule. It ignores values that are outdated, already applied, or overruled by a newer value.
 func (m *mapper) alarm(n *lwm2m.Node, when Time, a *protocol.Alarm) {
-	if m.news.old || m.isApplied(n, a) || m.overruled(n, a) {
+	if m.news.old {
+		return
+	}
+	r := m.resource(n.Path)
+	compared, ok := InLimitUnit(r, n.Value, m.stated)
+	if !ok {
+		what := "is in " + m.stated.String() + ", and cannot be compared with the alarm's limit in " + limitUnit(r).String()
+		m.raiseProblem(failed, n, when, what)
+		return
+	}
+	if m.isApplied(n, compared, a) || m.overruled(n, a) {
 		return
 	}
 	if a.When == nil {
 		if !m.news.idle {
-			m.raise(n, when, a)
+			m.raise(n, compared, when, a)
 		}
 		return
 	}
-	switch m.budget(n.Path).Test(a.When, n.Value, m.last) {
+	switch m.budget(n.Path).Test(a.When, compared, m.last) {
 	case rule.Holds:
 		if a.Status != protocol.Cleared {
-			m.raise(n, when, a)
+			m.raise(n, compared, when, a)
 			m.rememberRaised(expand(a.Type, n.Path), n.Path)
 		} else if !m.news.idle {
-			m.raise(n, when, a)
+			m.raise(n, compared, when, a)
 		}
 	case rule.Fails:
 		if a.Status != protocol.Cleared {
@@ -44,7 +54,7 @@ func (m *mapper) alarm(n *lwm2m.Node, when Time, a *protocol.Alarm) {
 // isApplied reports whether the value n is a repeat that has already raised or cleared the alarm a. Such a
 // value is skipped, because applying it again could undo a user's change to the alarm. The result is false if
 // the alarm has a condition but is not recorded as raised by this resource, because the condition may be new.
-func (m *mapper) isApplied(n *lwm2m.Node, a *protocol.Alarm) bool {
+func (m *mapper) isApplied(n *lwm2m.Node, compared lwm2m.Value, a *protocol.Alarm) bool {
 	switch {
 	case !m.news.repeated:
 		return false
@@ -52,7 +62,7 @@ func (m *mapper) isApplied(n *lwm2m.Node, a *protocol.Alarm) bool {
 		return true
 	}
 	held := m.state.Lost || slices.Contains(m.state.Raised, Raised{expand(a.Type, n.Path), n.Path})
-	return held && m.budget(n.Path).Test(a.When, n.Value, m.last) == rule.Holds
+	return held && m.budget(n.Path).Test(a.When, compared, m.last) == rule.Holds
 }
 
 // budget returns the limit on the work for evaluating an alarm condition on the current value of the resource
@@ -75,7 +85,8 @@ func (m *mapper) overruled(n *lwm2m.Node, a *protocol.Alarm) bool {
 		p := lwm2m.NewPath(other.Object, n.Path.Instance(), other.Resource)
 		if m.outdated(p, n.At) {
 			v, _ := m.last(p)
-			if other.When == nil || m.budgets[1].Test(other.When, v, m.last) == rule.Holds {
+			v, ok := InLimitUnit(m.resource(p), v, m.Units.Of(p).Unit)
+			if other.When == nil || ok && m.budgets[1].Test(other.When, v, m.last) == rule.Holds {
 				return true
 			}
 		}
@@ -85,8 +96,8 @@ func (m *mapper) overruled(n *lwm2m.Node, a *protocol.Alarm) bool {
 
 // raise adds the alarm defined by the mapping a to the result, or increases its count if this message
 // has already raised it. If a has the status CLEARED, raise instead clears the alarm of that type,
-// whichever resource raised it.
-func (m *mapper) raise(n *lwm2m.Node, when Time, a *protocol.Alarm) {
+// whichever resource raised it. The text quotes the value compared, which is in the unit of the alarm's limit.
+func (m *mapper) raise(n *lwm2m.Node, compared lwm2m.Value, when Time, a *protocol.Alarm) {
 	p := n.Path
 	type_ := expand(a.Type, p)
 	count := 0
@@ -106,7 +117,10 @@ func (m *mapper) raise(n *lwm2m.Node, when Time, a *protocol.Alarm) {
 		latest.At = m.now
 	}
 	if last := m.lastAlarm(type_); last == nil || last.Status != a.Status {
-		m.Alarms = append(m.Alarms, Alarm{Time: when, Path: p, Type: type_, Severity: a.Severity, Status: a.Status, Text: message(a.Text, n, a), Count: count, Latest: latest})
+		m.Alarms = append(m.Alarms, Alarm{
+			Time: when, Path: p, Type: type_, Severity: a.Severity, Status: a.Status,
+			Text: Text(a.Text, p, compared, a), Count: count, Latest: latest,
+		})
 	} else if count > 0 {
 		last.Count++
 		last.Time = when

@@ -38,8 +38,9 @@ type mapper struct {
 		names
 	}
 
-	index int  // index in nodes of the value being mapped
-	news  news // how that value relates to earlier values
+	index  int        // index in nodes of the value being mapped
+	news   news       // how that value relates to earlier values
+	stated lwm2m.Unit // the unit in which the device has stated that value
 
 	owners   *Owners
 	listed   bool                   // scratch.known and scratch.reported have been filled
@@ -61,6 +62,7 @@ type scratch struct {
 // begin resets the result and returns its mapper, initialized for the device d and its state s.
 func (r *Result) begin(now time.Time, d *Device, s State) *mapper {
 	r.reset()
+	r.Units = d.StatedUnits
 	m := &r.mapper
 	*m = mapper{Result: r, scratch: m.scratch, device: d, now: now, state: s, summary: -1, owners: d.Owners}
 	return m
@@ -90,8 +92,9 @@ func Map(now time.Time, d *Device, nodes []lwm2m.Node, s State, out *Result) Sta
 	}
 	m.nodes = nodes
 	for i := range nodes {
-		if i > 0 && nodes[i].At != nodes[i-1].At {
+		if i == 0 || nodes[i].At != nodes[i-1].At {
 			m.clearReleased()
+			m.supersedeUnits(nodes[i:])
 		}
 		m.index = i
 		if nodes[i].Path.Len() >= 3 { // shorter paths denote empty objects or instances
@@ -116,6 +119,7 @@ func (m *mapper) node(n *lwm2m.Node) {
 	when.Unproven = !verdict.Telling
 	m.news = m.newsOf(n, verdict.Kind, r)
 	m.recordLastValue(n)
+	m.stated = m.resolveUnit(n)
 	if r == nil {
 		m.recordNoProblem(failed, n.Path)
 	}

@@ -57,6 +57,10 @@ type Device struct {
 	// Units holds the values of resource 5701 (Sensor Units) that have no timestamp in a message that
 	// is passed in several parts.
 	Units map[lwm2m.Path]lwm2m.Value
+	// StatedUnits holds the units of the last known values from before this message.
+	StatedUnits Units
+	// ForgetsUnits is true if the caller cannot store Result.Units.
+	ForgetsUnits bool
 	// Cause tells why the device sent the message.
 	Cause Cause
 	// Asked lists the paths that the server read or observed.
@@ -190,6 +194,11 @@ type Result struct {
 	Changes      []Change
 	Jobs         []Job
 	Values       []Value
+	// Units is the new value for Device.StatedUnits. It must be stored together with the last known values.
+	Units Units
+	// WithUnits holds the message's values, each with the unit that alarm rules must assume for it. It is empty if the
+	// values already have those units.
+	WithUnits []lwm2m.Node
 	// Changed is true if the returned State differs from the previous State.
 	Changed bool
 	// OwnersChanged is true if the stored encoding of Device.Owners has changed.
@@ -213,6 +222,7 @@ func (r *Result) reset() {
 	r.Changes = r.Changes[:0]
 	r.Jobs = r.Jobs[:0]
 	r.Values = r.Values[:0]
+	r.WithUnits = r.WithUnits[:0]
 	r.Changed = false
 	r.OwnersChanged = false
 }

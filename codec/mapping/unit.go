@@ -16,17 +16,13 @@ const MaxUnit = 64
 
 // unit returns the measurement unit for the value n. If the mapping has unitFromDevice set, this is the unit from
 // resource 5701. Otherwise, or if the device has reported no unit, it is the mapping's unit. A unit that the device
-// contradicts is replaced, and the unit in the value's own record takes precedence over resource 5701.
+// contradicts is replaced (see resolveUnit).
 func (m *mapper) unit(n *lwm2m.Node, to *protocol.Mapping) string {
 	label := to.Measurement.Unit
-	stated := n.Unit
-	switch {
-	case to.UnitFromDevice:
+	if to.UnitFromDevice {
 		label = cmp.Or(m.sensorUnit(n), label)
-	case stated == 0 && label != "" && protocol.IsInSensorUnits(n.Path.Resource()):
-		stated = lwm2m.ParseUnit(m.sensorUnit(n))
 	}
-	return stated.Correct(label)
+	return m.stated.Correct(label)
 }
 
 // sensorUnit returns the unit that resource 5701 of the same instance had at the time of the value n, or "".

@@ -1,12 +1,15 @@
 package mapping
 
 import (
+	"encoding/hex"
+	"slices"
 	"testing"
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/protocol"
 	"dormouse/codec/senml"
+	"dormouse/codec/wire"
 )
 
 func TestDeviceContradictsUnit(t *testing.T) {
@@ -39,6 +42,28 @@ func TestDeviceContradictsUnit(t *testing.T) {
 		Map(noon, d, values, State{}, &out)
 		if len(out.Measurements) != 1 || out.Measurements[0].Shape.Series[0].Unit != want {
 			t.Errorf("%s: %v, want the unit %s", pack, out.Measurements, want)
+		}
+	}
+}
+
+func TestStatedUnitsAreStored(t *testing.T) {
+	stated := Stated{lwm2m.NewPath(3303, 0, 5700), lwm2m.ParseUnit("degF"), true}
+	units := Units{stated}
+	b := units.Append(nil)
+	if got := hex.EncodeToString(b); got != "030ce700001644"+"03c2b046"+"01" {
+		t.Errorf("stored as %s", got)
+	}
+	f := wire.NewFields(b)
+	got := ParseUnits(&f)
+	if f.Err() != nil || !slices.Equal(got, units) {
+		t.Errorf("%+v, %v", got, f.Err())
+	}
+	d := &Device{Protocols: protocol.NewSet(nil, nil), StatedUnits: units}
+	var out Result
+	for _, unit := range []lwm2m.Unit{0, stated.Unit} {
+		Map(noon, d, []lwm2m.Node{{Path: stated.Path, Unit: unit, Value: lwm2m.Float(1)}}, State{}, &out)
+		if !slices.Equal(out.Units, units) {
+			t.Errorf("a value with the unit %q changes the list to %v", unit, out.Units)
 		}
 	}
 }

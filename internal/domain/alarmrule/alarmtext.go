@@ -18,7 +18,7 @@ import (
 type Label struct {
 	Name           string // such as "Battery level"
 	Unit           string // such as "%" or "Cel"; "" for none
-	UnitFromDevice bool   // the Sensor Units resource of the same object instance overrides Unit
+	UnitFromDevice bool   // the Sensor Units resource of the same object instance completes Unit
 	IsBoolean      bool
 }
 
@@ -27,24 +27,28 @@ type Label struct {
 const maxDeviceUnit = 32
 
 // label returns the display name and unit symbol of the monitored value, for use in an alarm text. If the
-// [Label] is configured to use the unit that the device reports, that unit takes precedence. So does a unit
-// that contradicts the label.
+// [Label] is configured to use the unit that the device reports, that unit takes precedence, unless the value has been
+// converted from it.
 func (f *follower) label() (l Label) {
 	if f.r.LabelOf != nil {
 		l = f.r.LabelOf(f.path)
 	}
-	if l.UnitFromDevice || l.Unit != "" && protocol.IsInSensorUnits(f.path.Resource()) {
-		reported := ""
+	if l.UnitFromDevice {
+		var reported string
+		var stated lwm2m.Unit
 		units := f.path.Prefix(2).Child(protocol.SensorUnits)
-		for _, values := range [...][]Value{f.Device.LastValues(units.Object()), f.message} {
-			if i := slices.IndexFunc(values, func(v Value) bool { return v.Path == units }); i >= 0 {
-				reported = cmp.Or(unitOf(values[i].Value), reported)
+		for _, v := range slices.Concat(f.Device.LastValues(units.Object()), f.message) {
+			switch v.Path {
+			case units:
+				reported = cmp.Or(unitOf(v.Value), reported)
+			case f.path:
+				stated = v.Unit
 			}
 		}
-		if l.UnitFromDevice {
+		reported = stated.Correct(reported)
+		if !lwm2m.ParseUnit(reported).Contradicts(lwm2m.ParseUnit(l.Unit)) {
 			l.Unit = cmp.Or(reported, l.Unit)
 		}
-		l.Unit = lwm2m.ParseUnit(reported).Correct(l.Unit)
 	}
 	l.Name = cmp.Or(l.Name, f.r.source(f.path.String()))
 	l.Unit = series.UnitSymbol(l.Unit)

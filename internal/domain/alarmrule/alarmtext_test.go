@@ -22,7 +22,8 @@ func TestAlarmTexts(t *testing.T) {
 		{path + level(`"below":10`), battery, []float64{9}, "a: Battery level is 9 %, below 10 %."},
 		{path + `"hysteresis":5,` + level(`"below":10`), battery, []float64{9, 12}, "a: Battery level is 12 %, after being below 10 %."},
 		{path + level(`"above":8,"below":2,"for":"90m"`), Label{Name: "Temperature", UnitFromDevice: true}, []float64{9, 9, 9.5}, "a: Temperature is 9.5 °C, above 8 °C for at least 90 minutes."},
-		{path + level(`"above":8`), Label{Name: "Temperature", Unit: "F"}, []float64{9}, "a: Temperature is 9 °C, above 8 °C."},
+		{path + level(`"above":48`), Label{Name: "Temperature", Unit: "Far"}, []float64{9}, "a: Temperature is 48.2 °F, above 48 °F."},
+		{path + `"measure":"change",` + level(`"above":8`), Label{Name: "Temperature", Unit: "Far", UnitFromDevice: true}, []float64{0, 5}, "a: Temperature changes by 9 °F in 1 hour, above 8 °F."},
 		{path + level(`"above":0,"times":4`), water, []float64{3, 2, 1, 10}, "a: Water use is 10 l, above 0 l for at least 3 hours."},
 		{path + `"measure":"change",` + level(`"above":0,"for":"2h"`), water, []float64{1, 3, 5}, "a: Water use changes by 2 l in 1 hour, above 0 l for at least 2 hours."},
 		{path + level(`"above":0`), Label{Name: "Door open", IsBoolean: true}, []float64{1}, "a: Door open is Yes."},
@@ -38,12 +39,14 @@ func TestAlarmTexts(t *testing.T) {
 		r.LabelOf = func(lwm2m.Path) Label { return c.label }
 		j := Judge{Device: replayDevice{located{}}, State: new(State), Now: noon.Add(24 * time.Hour), FloodsKnown: noon.Add(24 * time.Hour)}
 		values := Position(Point{54.01, 10}, reading.Time{Arrival: noon.UnixNano()})
+		var unit lwm2m.Unit
 		if c.label.Name == "Temperature" {
+			unit = lwm2m.ParseUnit("Cel")
 			values = append(values, Value{Path: lwm2m.NewPath(3303, 0, 5701), Value: lwm2m.String("Cel")})
 		}
 		for hour, x := range c.hourly {
 			at := reading.Time{Stamp: noon.Add(time.Duration(hour) * time.Hour).UnixNano(), Arrival: j.Now.UnixNano()}
-			values = append(values, Value{Path: lwm2m.NewPath(3303, 0, 5700), Value: lwm2m.Float(x), Time: at})
+			values = append(values, Value{Path: lwm2m.NewPath(3303, 0, 5700), Value: lwm2m.Float(x), Unit: unit, Time: at})
 		}
 		if d.Measure == OfSilence {
 			j.Review(r)

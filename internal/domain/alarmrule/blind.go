@@ -19,6 +19,7 @@ const (
 	NoObject         Blindness = "noObject"
 	NoValue          Blindness = "noValue"
 	NoNumber         Blindness = "noNumber"
+	OtherUnit        Blindness = "otherUnit"
 	Stale            Blindness = "stale"
 	NoLimit          Blindness = "noLimit"
 	NoRhythm         Blindness = "noRhythm"
@@ -63,6 +64,8 @@ func (r *Rule) BlindFor(d Device, now time.Time, isObserved func(lwm2m.Path) boo
 			s.path = latitude
 		}
 		switch limit := (&Level{Times: staleGaps}).silenceLimit(&facts); {
+		case s.hasOtherUnit:
+			return OtherUnit, s.path
 		case math.IsNaN(s.number):
 			return NoNumber, s.path
 		case limit > 0 && now.After(silenceDeadline(&facts, time.Unix(0, s.Arrival), limit)) && (!isObserved(s.path) || r.isLeftOut(d, s)):
@@ -89,6 +92,8 @@ func (r *Rule) Explain(b Blindness, p lwm2m.Path, d Subject) string {
 		return fmt.Sprintf("The device has more than %d matching instances, which is the most that a rule can track at a time.", MaxInstances)
 	case Stale:
 		return fmt.Sprintf("The last value of %s is older than %d times the device's usual check-in interval.", r.source(p.String()), staleGaps)
+	case OtherUnit:
+		return fmt.Sprintf("The device reports %s in a unit that cannot be converted to the unit of the rule's limits.", p)
 	case NoNumber:
 		if r.Measure == OfDistance {
 			return "The device has not reported a valid position."

@@ -58,8 +58,12 @@ func TestBlindness(t *testing.T) {
 		{subject{values: []Value{fresh, value(7, one, 4*time.Hour)}}, false, ""}, // that instance is gone
 		{subject{values: []Value{value(0, lwm2m.String("n/a"), 0)}}, true, NoNumber},
 		{subject{values: []Value{fresh}, fragments: `{"warm":"7,5"}`}, true, NoLimit},
+		{subject{values: []Value{fresh, {Path: lwm2m.NewPath(3303, 0, 5701), Value: lwm2m.String("degF")}}}, true, ""},
+		{subject{values: []Value{fresh, {Path: lwm2m.NewPath(3303, 0, 5701), Value: lwm2m.String("l")}}}, true, OtherUnit},
 	} {
-		if got, _ := ruleWith(t, `"path":"/3303/*/5700"`).BlindFor(c.subject, noon, func(lwm2m.Path) bool { return c.observed }); got != c.want {
+		r := ruleWith(t, `"path":"/3303/*/5700"`)
+		r.LabelOf = func(lwm2m.Path) Label { return Label{Unit: "Cel"} }
+		if got, _ := r.BlindFor(c.subject, noon, func(lwm2m.Path) bool { return c.observed }); got != c.want {
 			t.Errorf("case %d: %q, want %q", i, got, c.want)
 		}
 	}

@@ -105,7 +105,8 @@ func (f *follower) resumeCounter() {
 	last := counter.Reading{At: f.current.at, Total: f.current.reading}
 	var earlier []counter.Reading
 	var isStored bool
-	if f.History != nil && f.message != nil { // Review discards the state of a new rule, so it need not read anything
+	// Review discards the state of a new rule, so it need not read anything. Stored readings are in the device's unit.
+	if f.History != nil && f.message != nil && !f.last.isConverted {
 		earlier, isStored = f.History.ReadingsBefore(f.r, f.path, f.last.Time, last.Total)
 	}
 	if isStored && (len(earlier) > 0 || last.Total > 0) { // a series may also have begun during a glitch

@@ -14,6 +14,7 @@ import (
 type Value struct {
 	Path  lwm2m.Path
 	Value lwm2m.Value
+	Unit  lwm2m.Unit // the unit in which the device has stated the value, or 0
 	reading.Time
 	reading.Verdict      // zero for a stored last known value
 	AfterGap        bool // preceding readings are missing, so no change is computed and no run continues
@@ -28,6 +29,9 @@ type sample struct {
 	afterGap    bool
 	uncertainty float64    // the accuracy of a position, in metres; 0 if the device reports none
 	half        lwm2m.Path // the path of a coordinate that arrived unpaired; otherwise the root path
+
+	isConverted  bool // number has been converted to the unit of the limits
+	hasOtherUnit bool // number is NaN, because the value cannot be converted to that unit
 }
 
 // isTimed reports whether the sample is ordered by the device's timestamp rather than by its arrival
@@ -50,6 +54,7 @@ func (r *Rule) samples(values []Value, last func() []Value) (list []sample) {
 	for _, v := range values {
 		if r.reads(v.Path) {
 			list = append(list, sample{path: v.Path, number: numberOf(v.Path, v.Value), Time: v.Time, Verdict: v.Verdict, afterGap: v.AfterGap})
+			r.convert(&list[len(list)-1], v.Unit)
 		}
 	}
 	slices.SortStableFunc(list, func(a, b sample) int {
@@ -66,7 +71,7 @@ func (r *Rule) samples(values []Value, last func() []Value) (list []sample) {
 // lastSamples returns a sample with the last known value of each instance that the rule reads on the
 // device.
 func (r *Rule) lastSamples(d Device) []sample {
-	values := r.lastValues(d)
+	values := r.withSensorUnits(r.lastValues(d))
 	list := r.samples(values, func() []Value { return values })
 	if r.Measure == OfDistance && len(list) > 1 {
 		return list[1:]

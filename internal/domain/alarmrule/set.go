@@ -29,8 +29,8 @@ type Rule struct {
 	// WholeScope is used for a flood among all of the rule's devices. The time is zero while the flood
 	// is ongoing.
 	Flooded map[string]time.Time
-	// LabelOf returns the label with which alarm texts refer to the value at a path. If it is nil, the
-	// texts show the path itself.
+	// LabelOf returns the label with which alarm texts refer to the value at a path. Its unit is that of
+	// the rule's limits. If LabelOf is nil, the texts show the path itself, and no value is converted.
 	LabelOf func(lwm2m.Path) Label
 
 	attributes []query.Attribute
@@ -181,7 +181,7 @@ func (s *Set) Concerned(nodes []lwm2m.Node, hasState bool) (rules []*Rule) {
 	for i := 0; s != nil && i < len(nodes); i++ {
 		n := &nodes[i]
 		for _, r := range s.onResource[[2]uint16{n.Path.Object(), n.Path.Resource()}] {
-			if r.reads(n.Path) && (hasState || !r.isCalm(n)) && !slices.Contains(rules, r) {
+			if r.reads(n.Path) && (hasState || !r.isCalm(n) || r.otherLimitUnit(n.Path, n.Unit) != 0) && !slices.Contains(rules, r) {
 				rules = append(rules, r)
 			}
 		}

@@ -79,6 +79,7 @@ func (s *Service) Blind(ctx context.Context, name string, p backend.Page) (list 
 // be evaluated.
 func (s *Service) findBlind(ctx context.Context, at owner.Here, a *blindArgs) (found []BlindDevice, err error) {
 	r := a.Rule.prepare()
+	r.LabelOf = s.labeller(&r.Definition)
 	now := time.Now()
 	last := s.shards[at.Shard()].last()
 	if t := last.tallies[s.tenant][r.Name]; t != nil && t.Blind == 0 && !last.isSmall { // trust the last count, so the list may be as old as that count

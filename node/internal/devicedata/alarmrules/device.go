@@ -94,11 +94,14 @@ func (d *device) Rhythm() rhythm.Facts { return d.facts }
 func (d *device) LastValues(uint16) []alarmrule.Value {
 	if d.values == nil && d.contact.Values > 0 {
 		prefix := wire.EndpointKey(d.id)
+		units := d.registration().StatedUnits()
 		d.values = make([]alarmrule.Value, 0, d.contact.Values)
 		d.fail(d.env.State.Scan(d.shard, wire.ClassValue, prefix, wire.PrefixEnd(prefix), false, func(key, record []byte) bool {
 			p, _, malformed := lwm2m.ParseStoredPath(key[len(prefix):])
 			if v, err := endpoint.ParseLastValue(record); err == nil && malformed == nil {
-				d.values = append(d.values, alarmrule.Value{Path: p, Value: v.Value, Time: reading.TimeOf(v.At, v.Received)})
+				d.values = append(d.values, alarmrule.Value{
+					Path: p, Value: v.Value, Unit: units.Of(p).Unit, Time: reading.TimeOf(v.At, v.Received),
+				})
 			}
 			return true
 		}))

@@ -105,6 +105,7 @@ func (p *Preview) addAlarms(list []PreviewAlarm) {
 // applies to.
 func (s *Service) previewShard(ctx context.Context, at owner.Here, a *previewArgs) (part Preview, err error) {
 	r := a.Rule.prepare()
+	r.LabelOf = s.labeller(&r.Definition)
 	now := time.Now()
 	err = s.Data.In(s.tenant).Replay(ctx, at, func(stored *telemetry.Replay) error {
 		t := previewRun{s, a, r, stored, &part}
@@ -245,7 +246,10 @@ func (t *previewRun) readHistory(d *device) (values []alarmrule.Value) {
 			}
 			for i, one := range shape.Series {
 				if path, found := paths[[3]string{shape.Type, one.Fragment, one.Name}]; found {
-					values = append(values, alarmrule.Value{Path: path, Value: lwm2m.Float(p.Values[i].Float64()), Time: timeOf(time.UnixMilli(p.Device), p.Time)})
+					values = append(values, alarmrule.Value{
+						Path: path, Value: lwm2m.Float(p.Values[i].Float64()), Unit: lwm2m.ParseUnit(one.Unit),
+						Time: timeOf(time.UnixMilli(p.Device), p.Time),
+					})
 				}
 			}
 			return hasRoom()
