@@ -175,10 +175,13 @@ func (b bulkOperations) confirmNewPrototype(s *site, r *http.Request, id int64, 
 	if errors.Is(err, backend.ErrNotFound) { // the service rejects the request
 		return nil
 	}
-	if err != nil || !onlyReads(earlier.Prototype) || !maySearch(r, earlier.Filter) {
+	if err != nil || !onlyReads(earlier.Prototype) || onlyReads(prototype) {
 		return err
 	}
-	_, err = s.confirmOperation(r, earlier.Filter, prototype)
+	if !maySearch(r, earlier.Filter) {
+		return s.reviewSelection(r, earlier.Filter).RequireConfirmation(r.Context())
+	}
+	_, err = s.confirmSelection(r, earlier.Filter)
 	return err
 }
 

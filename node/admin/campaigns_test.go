@@ -221,6 +221,25 @@ func TestCampaignsAskForWhatTheirPlanNeeds(t *testing.T) {
 	w.want(200, "PUT", firstCampaign, `{"limits":{"running":1}}`)
 }
 
+func TestStartingADraftRevealsDevicesOnlyToThoseWhoMaySearch(t *testing.T) {
+	plan, err := campaign.ParsePlan([]byte(strings.Replace(firmwarePlan, "*", "-hw:M20O", 1)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for may, warning := range map[access.Permissions]string{
+		access.OperationCreate | access.InventoryRead: "currently excludes no device",
+		access.OperationCreate:                        "An exclusion in the filter may exclude no device",
+	} {
+		w, s := campaignWorld(t, may)
+		s.draft.Plan = plan
+		rejected := w.want(409, "POST", firstCampaign+"/start", "")
+		started := w.want(200, "POST", firstCampaign+"/start", "", "Dormouse-Confirm: unmatched-exclusion")
+		if !strings.Contains(rejected.body, warning) || !strings.Contains(started.body, warning) {
+			t.Errorf("with the permissions %v: %s, then %s; want %q in both", may, rejected.body, started.body, warning)
+		}
+	}
+}
+
 func TestFullTenantCanSlowACampaignDown(t *testing.T) {
 	w, _ := inhabited(t, whenFull)
 	w.want(200, "PUT", firstCampaign, `{"limits":{"running":1},"window":{"from":"01:00","to":"02:00"}}`)

@@ -54,9 +54,14 @@ func onlyReads(prototype json.RawMessage) bool {
 	return err == nil && len(lines) > 0 && !slices.ContainsFunc(lines, changesDevice)
 }
 
-// reviewSelection is like confirmSelection for a request that only prepares an action, and so needs no confirmation.
+// reviewSelection returns the doubtful parts of the filters of an action, and rejects nothing. The result has no details
+// about devices unless the caller may search with the filters, which another user may have stored.
 func (s *site) reviewSelection(r *http.Request, filters ...string) exclusions.Result {
-	return exclusions.CheckAction(r.Context(), s.in(r).Find, filters...)
+	result := exclusions.CheckAction(r.Context(), s.in(r).Find, filters...)
+	if !maySearch(r, filters...) {
+		return result.Redacted()
+	}
+	return result
 }
 
 // warnOfExclusions returns warnings about the exclusions in stored filters that spare no device. It rejects nothing,

@@ -70,6 +70,16 @@ func TestCheckAction(t *testing.T) {
 	want(t, "a missing name", CheckAction(t.Context(), find, "endpoint:ward,north-2"), "“north-2”", "")
 }
 
+func TestRedactedResultNamesNoDevice(t *testing.T) {
+	redacted := CheckAction(t.Context(), find, "north-1 endpoint:north-2,north-1,north-10").Redacted()
+	want(t, "an ambiguous name", redacted, "may select more devices", AmbiguousName)
+	err := redacted.RequireConfirmation(t.Context())
+	if err == nil || strings.Contains(err.Error(), "north") {
+		t.Errorf("the rejection must name no device: %v", err)
+	}
+	want(t, "an exact name", CheckAction(t.Context(), find, "endpoint:north-2").Redacted(), "", "")
+}
+
 func TestConfirm(t *testing.T) {
 	_, err := Confirm(backend.WithConfirmed(t.Context(), AmbiguousName), find, "north-1 -hw:M20O")
 	effects := backend.UnconfirmedEffects(err)

@@ -18,7 +18,13 @@ const (
 	AmbiguousName      = "ambiguous-name"
 )
 
-// consequences says for each code why the doubt matters.
+// summaries describes the problem of each code without details about devices.
+var summaries = map[string]string{
+	UnmatchedExclusion: "An exclusion in the filter may exclude no device.",
+	AmbiguousName:      "A name in the filter may select more devices than were meant.",
+}
+
+// consequences holds, for each code, the sentence that tells the user the risk or the remedy.
 var consequences = map[string]string{
 	UnmatchedExclusion: "If that is a typing mistake, the action reaches the devices that you meant to spare.",
 	AmbiguousName:      "To be exact, write endpoint:NAME for a device, or the path or the ID of a group.",
@@ -44,6 +50,15 @@ func (r *Result) doubt(code, format string, args ...any) {
 // RequireConfirmation returns an error unless the request has confirmed all doubts.
 func (r Result) RequireConfirmation(ctx context.Context) error {
 	return backend.RequireConfirmation(ctx, r.effects()...)
+}
+
+// Redacted returns the result for a user who may not search with the filters. It needs the same confirmations, but
+// reveals no names or numbers of devices and groups.
+func (r Result) Redacted() (redacted Result) {
+	for _, code := range slices.Sorted(maps.Keys(r.doubts)) {
+		redacted.doubt(code, "%s", summaries[code])
+	}
+	return redacted
 }
 
 func (r Result) effects() (list []platform.Effect) {
