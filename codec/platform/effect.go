@@ -1,5 +1,11 @@
 package platform
 
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+)
+
 // ConfirmHeader is the request header with which a client accepts harmful effects. Its value is a list of their codes,
 // separated by commas.
 const ConfirmHeader = "Dormouse-Confirm"
@@ -10,4 +16,24 @@ type Effect struct {
 	Code    string           `json:"code"`             // identifies the kind of effect, such as "expire-data"
 	Message string           `json:"message"`          // says in complete sentences what would happen, with the numbers
 	Counts  map[string]int64 `json:"counts,omitempty"` // the numbers of the message, such as {"devices": 12}
+}
+
+// ConfirmationOf returns the value of ConfirmHeader that accepts all the effects.
+func ConfirmationOf(effects []Effect) string {
+	var codes []string
+	for _, effect := range effects {
+		if !slices.Contains(codes, effect.Code) {
+			codes = append(codes, effect.Code)
+		}
+	}
+	return strings.Join(codes, ",")
+}
+
+// ParseUnconfirmed returns the effects that the body of an error response lists. It returns nil for any other body.
+func ParseUnconfirmed(body []byte) []Effect {
+	var fault struct{ Unconfirmed []Effect }
+	if json.Unmarshal(body, &fault) != nil {
+		return nil
+	}
+	return fault.Unconfirmed
 }

@@ -27,22 +27,19 @@ func IsConfirmed(ctx context.Context, code string) bool {
 // conflict that lists the other effects. Call it on the node that has received the request, before anything is changed.
 func RequireConfirmation(ctx context.Context, effects ...platform.Effect) error {
 	var open []platform.Effect
-	var messages, codes []string
+	var messages []string
 	for _, effect := range effects {
 		if IsConfirmed(ctx, effect.Code) {
 			continue
 		}
 		open = append(open, effect)
 		messages = append(messages, effect.Message)
-		if !slices.Contains(codes, effect.Code) {
-			codes = append(codes, effect.Code)
-		}
 	}
 	if len(open) == 0 {
 		return nil
 	}
 	refusal := Refuse(ErrConflict, "%s To go ahead, repeat the request with the header \"%s: %s\".",
-		strings.Join(messages, " "), platform.ConfirmHeader, strings.Join(codes, ","))
+		strings.Join(messages, " "), platform.ConfirmHeader, platform.ConfirmationOf(open))
 	return &unconfirmedError{refusal, open}
 }
 

@@ -6,12 +6,10 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"slices"
 	"strings"
 	"sync"
 
 	"dormouse/codec/platform"
-	"dormouse/node/client"
 )
 
 // sendConfirmed sends a request with the codes of --confirm. If the node rejects it for a further harmful effect, and the
@@ -32,7 +30,7 @@ func (a *api) sendConfirmed(request *http.Request, send func(*http.Request) (*ht
 			return response, nil
 		}
 		request = request.Clone(request.Context())
-		request.Header.Add(platform.ConfirmHeader, codesOf(effects))
+		request.Header.Add(platform.ConfirmHeader, platform.ConfirmationOf(effects))
 		if hasBody {
 			request.Body, err = request.GetBody()
 		}
@@ -50,8 +48,7 @@ func peekAtEffects(response *http.Response) []platform.Effect {
 	body, _ := io.ReadAll(io.LimitReader(response.Body, platform.MaxCollection)) // the status is enough if this fails
 	response.Body.Close()
 	response.Body = io.NopCloser(bytes.NewReader(body))
-	refusal := client.Error{Body: string(body)}
-	return refusal.Unconfirmed()
+	return platform.ParseUnconfirmed(body)
 }
 
 // askAboutEffects returns the function that asks the user to accept effects, or nil if there is no terminal.
@@ -75,7 +72,7 @@ var errNotConfirmed = errors.New("repeat the command with --confirm")
 
 // errUnconfirmed describes effects, and names the flag that accepts them.
 func errUnconfirmed(effects []platform.Effect) error {
-	return fmt.Errorf("%s To go ahead, %w %s", describeEffects(effects), errNotConfirmed, codesOf(effects))
+	return fmt.Errorf("%s To go ahead, %w %s", describeEffects(effects), errNotConfirmed, printable(platform.ConfirmationOf(effects)))
 }
 
 func describeEffects(effects []platform.Effect) string {
@@ -84,14 +81,4 @@ func describeEffects(effects []platform.Effect) string {
 		messages = append(messages, printable(effect.Message))
 	}
 	return strings.Join(messages, " ")
-}
-
-// codesOf returns the codes of effects as a list for the header or the flag.
-func codesOf(effects []platform.Effect) string {
-	var codes []string
-	for _, effect := range effects {
-		codes = append(codes, printable(effect.Code))
-	}
-	slices.Sort(codes)
-	return strings.Join(slices.Compact(codes), ",")
 }

@@ -45,13 +45,7 @@ func (e *Error) FieldErrors() []platform.FieldError {
 
 // Unconfirmed returns the harmful effects for which the node has rejected the request, or nil if the request failed for
 // another reason. To accept the effects, repeat the request with a context from [Confirm].
-func (e *Error) Unconfirmed() []platform.Effect {
-	var body struct{ Unconfirmed []platform.Effect }
-	if json.Unmarshal([]byte(e.Body), &body) != nil {
-		return nil
-	}
-	return body.Unconfirmed
-}
+func (e *Error) Unconfirmed() []platform.Effect { return platform.ParseUnconfirmed([]byte(e.Body)) }
 
 // StatusCode returns the HTTP status of the [*Error] in err, or 0 if err holds none.
 func StatusCode(err error) int {
