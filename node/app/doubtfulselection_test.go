@@ -52,7 +52,7 @@ func TestDoubtfulSelectionsNeedAConfirmation(t *testing.T) {
 	const suspension = "/ui/bulk/change?kind=suspend&q=s1+-hw:M20O"
 	f.post("/ui/bulk/new?q=-hw:M20O", "do=start&text=write+/1/0/1+3600", "Confirm this change")
 	f.post("/ui/firmware/campaigns/1/exclude", "do=exclude&filter=hw:X", "Confirm this change")
-	f.post(suspension, "do=change", "Confirm this change")
+	f.post(suspension, "do=change", "Confirm this change", "on the page “Suspend")
 	d.wantAnswer(http.StatusOK, "GET", platform.DevicesPath+"?strict=true&q=state:suspended", "", `"total":0`)
 	f.post(suspension, "do=change"+confirmed)
 	d.wantAnswer(http.StatusOK, "GET", platform.DevicesPath+"?strict=true&q=state:suspended", "", `"total":1`)

@@ -18,16 +18,21 @@ type effectsPage struct {
 	Fields  url.Values // everything that the form has posted, including its XSRF token
 	Files   []string   // the names of the file fields, which the user must fill in again
 	Address string
+	Origin  string // the title of the page with the form, or "" if that page cannot be loaded
 }
 
-// askAboutEffects shows the effects for which the API has rejected a form. It reports whether there were any.
-func (s *Site) askAboutEffects(w http.ResponseWriter, v *Visit) bool {
+// askAboutEffects shows the effects for which the API has rejected a form of the page p. It reports whether there were any.
+func (s *Site) askAboutEffects(w http.ResponseWriter, v *Visit, p Page) bool {
 	page := effectsPage{Effects: v.FormError.Unconfirmed(), Fields: v.PostForm, Address: v.URL.RequestURI()}
 	if len(page.Effects) == 0 {
 		return false
 	}
 	if v.MultipartForm != nil {
 		page.Files = slices.Sorted(maps.Keys(v.MultipartForm.File))
+	}
+	origin, err := p.load(v)
+	if err == nil {
+		page.Origin = origin.Title
 	}
 	v.FormError = nil
 	v.uncached = true // the fields may hold keys

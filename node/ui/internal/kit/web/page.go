@@ -226,7 +226,7 @@ func (s *Site) handleForm(w http.ResponseWriter, v *Visit, p Page) bool {
 	}
 	if err != nil {
 		v.FormError = AsError(err)
-		return s.askAboutEffects(w, v)
+		return s.askAboutEffects(w, v, p)
 	}
 	to = cmp.Or(to, v.URL.RequestURI())
 	if len(v.Warnings) > 0 {
