@@ -156,10 +156,11 @@ func (c *decoderChoice) releaseHeld(arrival time.Time) (jobs []mapping.Job, path
 	if len(held) > 0 {
 		c.fx.Replies = append(c.fx.Replies, c.e.shard.ForgetLost)
 	}
-	unmapped := 0              // payloads that have lost their decoder, and for which there is no space
-	var waiting *decoding.Held // the last payload that keeps waiting for all of its decoders
-	for i, h := range held {
-		if waiting != nil && h.IsLike(waiting) {
+	unmapped := 0                // payloads that have lost their decoder, and for which there is no space
+	var waiting []*decoding.Held // one of each kind of payload that keeps waiting for all of its decoders
+	for i := range held {
+		h := held[i]
+		if slices.ContainsFunc(waiting, held[i].IsLike) {
 			continue
 		}
 		if !slices.Contains(paths, h.Path) {
@@ -168,7 +169,7 @@ func (c *decoderChoice) releaseHeld(arrival time.Time) (jobs []mapping.Job, path
 		m := mappingAt(c.e, h.Path)
 		v := c.judge(m, h.Audience())
 		if c.keepsWaiting(v) {
-			waiting = &held[i]
+			waiting = append(waiting, &held[i])
 			continue
 		}
 		j, found, err := room.Release(device, h, &c.fx.Batch)
