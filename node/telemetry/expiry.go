@@ -57,9 +57,13 @@ func (s *Service) expireFiles(ctx context.Context, at owner.Here) error {
 			return err == nil && !hasExpired(&f, s.In(f.Tenant).kept())
 		})
 		_, err := s.deleteIfExpired(ctx, at, func(giving map[string]bool, b *wire.Batch) (err error) {
+			kept := map[string]Kept{}   // by tenant
 			for _, r := range records { // each is read again, because it may have moved to another tenant
 				scanErr := binaries.EachFileOf(s.Env.State, at.Shard(), r.Key, func(source ids.Object, f *binaries.File) bool {
-					if hasExpired(f, s.In(f.Tenant).reloadKept()) && !giving[f.Tenant] {
+					if _, isRead := kept[f.Tenant]; !isRead {
+						kept[f.Tenant] = s.In(f.Tenant).reloadKept()
+					}
+					if hasExpired(f, kept[f.Tenant]) && !giving[f.Tenant] {
 						binaries.DropFile(b, source, f.Upload)
 					}
 					return true
