@@ -30,7 +30,7 @@ const (
 	// ForEnrolment also admits a user who has yet to set up a required second factor.
 	ForEnrolment
 	// ForRescue diagnoses or recovers the cluster. If the system group has no majority, the node relies on its own copy
-	// of the users. It also checks the code by itself, and accepts it for further requests of the same Run.
+	// of the users. It also checks the second factor locally, and accepts it for further requests of the same Run.
 	ForRescue
 )
 

@@ -50,7 +50,7 @@ func parseDiscover(payload []byte, a *Account) (found, error) {
 		switch p := d.Path; {
 		case p.IsRoot():
 			f.readVersion(d.Attributes)
-		case namesAccount && isEmptySecurity(d): // its place is free, and it has nothing to delete
+		case namesAccount && isEmptySecurity(d): // its instance ID can be reused, and it need not be deleted
 		case p.Object() == objectSecurity && p.Len() >= 2:
 			f.addSecurity(p.Instance(), d.Attributes, a)
 		case p.Object() == objectServer:

@@ -17,7 +17,7 @@ func (c *Client) withGate(stored *bootstrap.Config) (*bootstrap.Config, error) {
 	if stored.Account.Mode != bootstrap.NoSec {
 		return stored, nil
 	}
-	if c.endpoint.IsConfigurationOutdated(stored.Serial) { // the gate would judge other secrets than these
+	if c.endpoint.IsConfigurationOutdated(stored.Serial) { // the gate would apply to newer secrets than these
 		return nil, errKeysChanging
 	}
 	var deliveredElsewhere time.Time

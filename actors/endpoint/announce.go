@@ -35,7 +35,7 @@ type Announce struct {
 	Before uint64
 	// Unclaimed refuses a name that any tenant has in any way, with ErrAnnounced or ErrTenant.
 	Unclaimed bool
-	// Consent is as that of SetCredentials, for both pre-shared keys.
+	// Consent has the same meaning as in SetCredentials, and applies to both pre-shared keys.
 	Consent keyring.Consent
 	// Until is as that of SetCredentials.
 	Until time.Time

@@ -140,7 +140,7 @@ func isBootstrapTrigger(line command.Line) bool {
 }
 
 // openForTrigger is called before a request to bootstrap is sent, and reports whether the bootstrap will be served. A
-// device that is asked in vain may stay offline, because it has left its LwM2M server.
+// device whose bootstrap is rejected may stay offline, because it has left its LwM2M server.
 func (e *Endpoint) openForTrigger(now time.Time, fx *Effects) (isServed bool) {
 	if e.exposedConfiguration() == nil || e.shard.Env.Settings().PlainBootstrapAlways {
 		return true

@@ -75,8 +75,8 @@ func (e operationWork) Next(now time.Time, fx *Effects) bool {
 		e.at.Redelivered++
 		e.saveContact = true
 	}
-	isInVain := isBootstrapTrigger(line) && !e.openForTrigger(now, fx)
-	if isInVain && op.Attempt.Sent.IsZero() {
+	isBootstrapClosed := isBootstrapTrigger(line) && !e.openForTrigger(now, fx)
+	if isBootstrapClosed && op.Attempt.Sent.IsZero() {
 		e.answerLine(now, &lineTask{op: op, line: line}, line.Failed(whyNotTriggered), fx)
 		return true
 	}

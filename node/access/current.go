@@ -22,7 +22,7 @@ const (
 	pollInterval = 2 * time.Millisecond
 )
 
-// ErrNotCurrent is the answer of a node whose copy of the users may be outdated.
+// ErrNotCurrent is returned by a node whose copy of the users may be outdated.
 var ErrNotCurrent = backend.Refuse(backend.ErrBusy, "This node cannot check logins at the moment, because it cannot confirm with a majority "+
 	"of the cluster that its copy of the users is current. Try again, or use another node.")
 

@@ -25,9 +25,9 @@ func (s *Service) First(ctx context.Context, given access.Secret) (password acce
 	return s.admin(ctx, given, false)
 }
 
-// Again is First where nobody knows a password any more: admin gets another one, and may
-// log in as a platform-admin again, whatever became of him. His tokens, sessions and second
-// factor are removed, because whoever had the old password may have created them.
+// Again is like First, but resets a lost password. The user admin gets a new password, and can
+// log in as a platform-admin again, whatever the state of the account was. Its tokens, sessions and
+// second factor are removed, because anybody who had the old password may have created them.
 //
 // All nodes of a cluster are started with the same password to set. Again does nothing if
 // another node has set it since this node started, so a change of leader revokes no new token.

@@ -189,8 +189,8 @@ func (s *site) exportDevices(w http.ResponseWriter, r *http.Request) {
 	s.stream(w, r, "devices.csv", func(to io.Writer) error { return s.bulk(by.Tenant).Export(r.Context(), keys, to) })
 }
 
-// stream sends a file of devices as it is written. What fails before the first byte is refused;
-// later the connection is cut, so that nobody takes a part for the whole.
+// stream sends a file of devices while it is being written. A failure before the first byte produces an error
+// response. A later failure closes the connection, so that the client cannot mistake a partial file for a complete one.
 func (s *site) stream(w http.ResponseWriter, r *http.Request, name string, write func(io.Writer) error) {
 	s.streamCSV(w, r, "lwm2m", name, csvPrefix(r), func(to io.Writer) error { return write(csvFor(callerOf(r), to, ';')) })
 }

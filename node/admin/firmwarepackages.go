@@ -90,7 +90,7 @@ func (s *site) stopUpdatesUsing(r *http.Request, id ids.Object) error {
 	jobs, updates := int64(len(open.Jobs)), int64(len(open.Operations))
 	err = backend.RequireConfirmation(ctx, platform.Effect{
 		Code: backend.StopUpdates,
-		Message: fmt.Sprintf("The package is in use, so deleting it stops these updates for good. Campaigns and bulk operations: %d. "+
+		Message: fmt.Sprintf("The package is in use, so deleting it permanently stops these updates. Campaigns and bulk operations: %d. "+
 			"Updates of single devices: %d. Devices that have been told to install the package still do so.", jobs, updates),
 		Counts: map[string]int64{"rollouts": jobs, "updates": updates},
 	})

@@ -152,7 +152,7 @@ func (h keyHandlers) readChange(w http.ResponseWriter, r *http.Request, request 
 		err = checkKeySelection(r, page.Selection)
 	}
 	if err == nil && page.After == 0 {
-		// The filter may select keys even if it selects no device, so a doubt always needs a confirmation.
+		// The filter may select keys even if it selects no device, so a doubtful filter always needs a confirmation.
 		err = h.site.reviewSelection(r, page.Filter).RequireConfirmation(r.Context())
 	}
 	return err

@@ -18,7 +18,7 @@ func seesURLCredentials(by *access.Principal) bool {
 	return by.Permissions&(access.OperationCreate|access.InventoryWrite|access.PlatformAdmin) != 0
 }
 
-// withoutURLCredentials redacts the URLs in a JSON or CSV answer, unless the caller may see their credentials.
+// withoutURLCredentials redacts the URLs in a JSON or CSV response, unless the caller may see their credentials.
 func withoutURLCredentials(a answer, by *access.Principal) answer {
 	switch {
 	case a.body == nil || seesURLCredentials(by):
@@ -58,7 +58,7 @@ func csvFor(by *access.Principal, to io.Writer, separator byte) io.Writer {
 	return &csvRedactor{to: to, separator: separator}
 }
 
-// csvRedactor redacts each cell by itself, because a URL would otherwise seem to continue in the next cell.
+// csvRedactor redacts each cell separately, because a URL would otherwise seem to continue in the next cell.
 type csvRedactor struct {
 	to        io.Writer
 	separator byte

@@ -53,7 +53,7 @@ func (a *App) openEngine(given Options) (err error) {
 // leaders of their own after 2.4 s without a heartbeat, and it should say so within 5 s.
 const stuckAfter = 3 * time.Second
 
-// sharedStuckAfter replaces stuckAfter while the disks of the other nodes crawl, because none of them would lead better.
+// sharedStuckAfter replaces stuckAfter while the disks of the other nodes are very slow too, because a new leader would be no faster.
 const sharedStuckAfter = 10 * time.Second
 
 // syncTime implements shards.Options.SyncTime.

@@ -20,7 +20,7 @@ type Packages interface {
 	// object is not a firmware package.
 	FirmwarePackage(ctx context.Context, id ids.Object) (FirmwarePackage, error)
 	// UpdatesUsing returns the updates that would still install the package, version or file with the given ID, and that
-	// can be stopped. There are none for any other managed object.
+	// can be stopped. The result is empty for any other managed object.
 	UpdatesUsing(ctx context.Context, id ids.Object) (OpenUpdates, error)
 }
 

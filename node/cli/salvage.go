@@ -114,7 +114,7 @@ func printLosses(out io.Writer, done backup.Salvaged) {
 
 func printMendedLogins(out io.Writer, done backup.Salvaged) {
 	if users := done.Logins.LockedUsers; len(users) > 0 {
-		fmt.Fprintf(out, "These users may have lost their second factor, so their passwords open nothing: %s.\n"+
+		fmt.Fprintf(out, "These users may have lost their second factor, so they cannot log in with their passwords: %s.\n"+
 			"Run dormouse users reset-factor for each of them. For admin, start the node with --reset-admin.\n\n", shown(strings.Join(users, ",")))
 	}
 	if tenants := done.Logins.Policies; len(tenants) > 0 {

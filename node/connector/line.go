@@ -30,7 +30,7 @@ const (
 // unconfirmedReasons explains, for the code of each effect, why a line was not applied.
 var unconfirmedReasons = map[string]string{
 	credentials.ReinstateKey: "would get back a key that has been replaced and may have leaked, so the line was not applied; " +
-		"use a list with the current keys, leave out the keys",
+		"use a list with the current keys or without keys",
 	credentials.KeepBootstrapKey: "would keep the replaced key as its bootstrap key, which could fetch the new key, so the line was not applied; " +
 		"give the device a new bootstrap key as well",
 }

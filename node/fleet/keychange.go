@@ -78,7 +78,7 @@ func (f *Fleet) confirmRotation(ctx context.Context, p keyrotation.Page, change 
 			effects = append(effects, f.noBackupEffect())
 		}
 	}
-	// The first page speaks for the whole selection. Without the confirmation, a later page opens nothing.
+	// The first page asks for the whole selection. A later page without the confirmation leaves the plain bootstrap closed.
 	if p.After == 0 && !change.OpensPlainBootstrap {
 		status, err := f.KeyStatus(ctx, p.Selection)
 		if err == nil && status.PlainBootstrap > 0 {
@@ -104,7 +104,7 @@ func (f *Fleet) hasAnyBootstrapKey(devices []keyHolder) (bool, error) {
 
 func (f *Fleet) noBackupEffect() platform.Effect {
 	message := "The devices would get new bootstrap keys that no backup contains. If the server's data is lost before the next backup, " +
-		"these devices are locked out for good."
+		"these devices are locked out permanently."
 	if f.env.FormatLevel() < format.Eighth {
 		message += " A rotation can wait for a backup only after you have run dormouse members finalize."
 	}

@@ -54,7 +54,8 @@ func (f *Fleet) protectData(ctx context.Context, r platform.Relation, l configch
 		return runToEnd(ctx, change)
 	}
 	return backend.Refuse(backend.ErrConflict, "The membership of %s in the group %s was not changed, because a retention rule depends on it, and %s. "+
-		"To confirm that, change the membership by itself first, for example with the command `dormouse groups`.", l.Member, l.Group, loss.DataLoss)
+		"To confirm that, first change the membership in a separate request, for example with the command `dormouse groups`.",
+		l.Member, l.Group, loss.DataLoss)
 }
 
 // confirmRelease requires a confirmation if only the rule of a group keeps some of a device's history. A released device

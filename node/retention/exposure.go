@@ -80,7 +80,7 @@ type period struct {
 	isDefault      bool
 }
 
-// periodsOf returns all that can give a kind of data its period.
+// periodsOf returns the rules and the default that can determine the retention period of a kind of data.
 func (p policy) periodsOf(dataType string) (periods []period) {
 	hasGeneral := false
 	for i := range p.rules {

@@ -11,7 +11,7 @@ import (
 	"dormouse/node/telemetry"
 )
 
-// findLoss searches the data that x encloses for what needs a confirmation. It returns an effect without a kind and a name, which is
+// findLoss searches the data within x for items whose earlier expiry needs a confirmation. It returns an effect without a kind and a name, which is
 // empty if there is no such data.
 func (s *Service) findLoss(ctx context.Context, tenant string, c change, x exposure) (configcheck.Effect, error) {
 	if x.isEmpty() {

@@ -32,7 +32,7 @@ type Router struct {
 	// Refused, where set, is told of a message for which there is no owner, and of a datagram
 	// that is of DTLS: then there is no message. It may keep nothing.
 	Refused func(path wire.ReturnPath, m *coap.Message, fault intake.Fault)
-	// Deregistering, where set, is told of each De-register that arrives at this node. It must not block.
+	// Deregistering, if set, is called for each De-register that arrives at this node. It must not block.
 	Deregistering func(path wire.ReturnPath, id ids.Endpoint)
 	// Download, where set, takes requests for firmware. It may keep nothing, and must not block.
 	Download func(path wire.ReturnPath, m *coap.Message)

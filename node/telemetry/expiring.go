@@ -86,7 +86,7 @@ func (e *Expiring) Add(other Expiring) {
 // Cutoffs has the cutoffs of one item under a Shortening.
 type Cutoffs struct{ Before, After, Intended int64 }
 
-// Judge returns what a change does to an item with the given time. The argument one counts that item by its kind. The result is
+// Judge returns what a change does to an item with the given time. The argument one has a count of 1 for the item's kind. The result is
 // empty if the item does not count.
 func (c Cutoffs) Judge(one Expiring, at int64) Expiring {
 	switch {

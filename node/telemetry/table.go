@@ -202,7 +202,7 @@ type matrix struct {
 	readsAll bool // also decode the chunk columns that are not selected
 }
 
-// These values stand for the table column of a series that has none.
+// These values replace the column index of a series that has no column in the table.
 const (
 	unselected = -1 // the series was not requested
 	unplaced   = -2 // the column is looked up or added at the first value

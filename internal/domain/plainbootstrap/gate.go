@@ -1,5 +1,5 @@
 // Package plainbootstrap decides when the bootstrap server gives a device's secrets to a client that has not authenticated.
-// Such a client only has to name the endpoint, so the server serves it only while the device cannot do without:
+// Such a client only has to name the endpoint, so the server serves it only while the device needs it:
 //
 //	open ── the device uses its key ──▶ open for RetryTime ──▶ closed
 //	  ▲                                                          │
@@ -53,7 +53,7 @@ const (
 type Usage struct {
 	IsUsed bool
 	First  time.Time // the first use, or the zero time if that is not known
-	Proven time.Time // the newest handshake, or what takes its place
+	Proven time.Time // the newest handshake, or other evidence that the secrets work
 	Heard  time.Time // the newest message
 }
 

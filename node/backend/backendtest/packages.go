@@ -20,7 +20,7 @@ func (b *Backend) FirmwarePackage(ctx context.Context, id ids.Object) (backend.F
 	return backend.FirmwarePackage{ID: id.String(), Name: m.Name, Versions: []backend.FirmwareVersion{version}}, err
 }
 
-// UpdatesUsing implements backend.Packages. It always returns none, because the fake runs no updates.
+// UpdatesUsing implements backend.Packages. It always returns an empty result, because the fake runs no updates.
 func (b *Backend) UpdatesUsing(context.Context, ids.Object) (backend.OpenUpdates, error) {
 	return backend.OpenUpdates{}, nil
 }

@@ -120,7 +120,7 @@ func (c *checker) checkValue(w words.Word) {
 	c.check(name, w)
 }
 
-// check doubts the named exclusion unless a device matches the terms.
+// check marks the named exclusion as doubtful unless a device matches the terms.
 func (c *checker) check(name string, terms ...words.Word) {
 	if slices.Contains(c.seen, name) {
 		return

@@ -10,7 +10,7 @@ import (
 )
 
 // checkNames examines the terms that include devices by name. It warns about an endpoint name that no device has, and
-// doubts a text without a key that is one device's endpoint name, but selects further devices.
+// marks a text without a key as doubtful if it is one device's endpoint name, but selects further devices.
 func (c *checker) checkNames(terms []words.Word) {
 	for i, w := range terms {
 		whole := slices.DeleteFunc(slices.Clone(w.Values), func(v words.Value) bool { return v.Open })
@@ -32,8 +32,8 @@ func (c *checker) checkNames(terms []words.Word) {
 	}
 }
 
-// checkFurtherMatches doubts the value v of the term at index i if the filter selects a device through that value whose
-// endpoint name the term does not list.
+// checkFurtherMatches marks the value v of the term at index i as doubtful if that value makes the filter select a device
+// whose endpoint name the term does not list.
 func (c *checker) checkFurtherMatches(terms []words.Word, i int, v words.Value) {
 	further := slices.Clone(terms)
 	further[i].Values = []words.Value{v}
@@ -48,8 +48,8 @@ func (c *checker) checkFurtherMatches(terms []words.Word, i int, v words.Value) 
 	}
 }
 
-// checkGroupNames doubts each included group name that several groups have, unless one of those groups contains all the
-// devices that the name selects.
+// checkGroupNames marks an included group name as doubtful if several groups have it, unless one of those groups contains
+// all the devices that the name selects.
 func (c *checker) checkGroupNames(terms []words.Word) {
 	for i, w := range terms {
 		if w.Not || w.Key != words.Group {

@@ -26,7 +26,7 @@ const (
 	maxChecks = 4096
 	// maxSenderChecks is the number of checks in progress from which a Guard starts only those for requests.
 	maxSenderChecks = maxChecks / 2
-	// maxEarlyChecks is the lower limit for the checks that the next request would make up for.
+	// maxEarlyChecks is a smaller limit for optional checks, which the device's next request repeats anyway.
 	maxEarlyChecks = 64
 	// maxDelay is how long a request may wait for its check. By then its endpoint is about to retransmit it.
 	maxDelay = 2 * time.Second
@@ -127,7 +127,7 @@ func (g *Guard) Rejected(r *endpoint.Refused, id ids.Endpoint) {
 	}
 }
 
-// Heard says that a device has sent a request that does not claim its address: a De-register, or a Register, an Update
+// Heard records that a device has sent a request that does not claim its address: a De-register, or a Register, an Update
 // or a Bootstrap-Request that is rejected. The device uses the address all the same, so it takes the address from the
 // previous user. It need not exist.
 func (g *Guard) Heard(path wire.ReturnPath, id ids.Endpoint) { g.takeAddress(path, id, nil) }

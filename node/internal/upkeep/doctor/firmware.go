@@ -16,8 +16,8 @@ func (e *exam) checkFirmware() string {
 	})
 	if devices != "" {
 		e.add(warning, "firmware_needs_plain_download",
-			"This server offers no encrypted delivery of firmware that is supported by "+devices+". "+
-				"The update of a device with DTLS or TLS then fails.",
+			"Firmware updates will fail for "+devices+". "+
+				"Each of them uses DTLS or TLS, but supports no encrypted delivery that this server offers.",
 			"To allow unencrypted downloads, set fwUpdateSupportedDeviceProtocol to HTTP or COAP, either for these devices or "+
 				"as a default of their tenant on the page Settings.")
 	}

@@ -80,7 +80,7 @@ func (e *exam) checkSealKeyCopies() {
 	var all []rotation.Keys
 	for _, n := range e.members {
 		if n.SealKeys == nil || n.SealKeys.Copied == nil {
-			return // that node may know of a copy, and another finding says why it has not told
+			return // that node may know of a copy, and another finding explains why its report is missing
 		}
 		all = append(all, *n.SealKeys)
 	}

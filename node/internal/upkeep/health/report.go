@@ -47,7 +47,7 @@ type Disk struct {
 
 	// A DiskJudge sets these.
 	IsSlow     bool `json:"slow,omitempty"`
-	SharesHang bool `json:"sharesHang,omitempty"` // most other disks hang too, or crawl
+	SharesHang bool `json:"sharesHang,omitempty"` // most other disks hang too, or are very slow
 }
 
 // HasFailed reports whether the node cannot store or read.

@@ -46,7 +46,7 @@ func (s *Service) putBegan(c *system.Change, mark int64) (err error) {
 }
 
 // firstMarkSinceLastBackup returns the mark of the oldest backup that has begun since the last success, or 0. Any of these
-// backups may be the one that has succeeded, and the oldest promises the least.
+// backups may be the one that has succeeded, so it is safe to assume only what the oldest one contains.
 func (s *Service) firstMarkSinceLastBackup() (first int64, err error) {
 	saved, err := s.Time()
 	if err != nil {
