@@ -212,6 +212,13 @@ RELEASES ?= $(shell awk '/^[0-9a-f]/ { print $$1 }' .ci/releases)
 upgrade:
 	UPGRADE=yes RELEASES="$(RELEASES)" $(GOTEST) -count=1 -parallel 2 -run '^TestUpgrade(FromRelease|ThroughReleases)$$|^TestStatesBetweenReleases$$|^TestFiltersBetweenReleases$$' -timeout 30m ./node/app
 
+## fixture: Writes the fixture of the last release in .ci/releases, with that release's own
+##   program. `make integration` opens the fixtures of all releases.
+.PHONY: fixture
+fixture:
+	release=$$(GO="$(GO)" .ci/build-release) && FIXTURE="$$(tail -n 1 .ci/releases)" FIXTURE_PROGRAM="$$release/dormouse" \
+		$(GO) test -count=1 -run '^TestWriteFixture$$' ./node/releasetest
+
 ## lint: Runs `go vet` and gofmt, checks the types in the scripts of the web pages, and
 ##   runs staticcheck on the files that are newer than the first release. In their source,
 ##   it also rejects side effects in the head of an if statement.

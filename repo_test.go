@@ -124,6 +124,9 @@ func TestImportDiamond(t *testing.T) {
 		if s.dir() == "internal/placement" { // it belongs to cluster, but node could not import it from cluster/internal
 			trees = mayImport["cluster"]
 		}
+		if s.dir() == "node/releasetest" { // only tests import it, and its devices are simulated ones
+			trees = append(trees, "bench/device", "bench/chaos/lab")
+		}
 		if !known {
 			t.Errorf("%s: %s is no tree of this repository", s.path, s.tree())
 			return
@@ -202,7 +205,7 @@ var homes = []home{
 	{module: "github.com/dchest/siphash", home: []string{"codec/ids"}},
 	{module: "github.com/pion/dtls/v2", home: []string{"node/dtlsfront", "bench/device", "codec/dtlsrec"}, tests: []string{"node/interop", "node/app"}},
 	{module: "github.com/cockroachdb/pebble/v2", home: []string{"persistence"}, tests: []string{"node"}},
-	{module: "github.com/klauspost/compress", home: []string{"persistence/archive"}},
+	{module: "github.com/klauspost/compress", home: []string{"persistence/archive"}, tests: []string{"node/releasetest"}},
 	{module: "github.com/asynkron/protoactor-go", home: []string{"actors/shell", "cluster/provider"}},
 	{module: "google.golang.org/grpc", home: []string{"cluster/provider"}},
 	{module: "google.golang.org/protobuf", home: []string{"cluster/provider"}},
