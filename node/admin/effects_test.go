@@ -5,7 +5,11 @@ import (
 	"testing"
 
 	"dormouse/actors/access"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
 	"dormouse/node/admin"
+	"dormouse/node/backend"
+	"dormouse/node/backend/backendtest"
 	"dormouse/node/internal/configcheck"
 	"dormouse/node/internal/dataout/coverage"
 	"dormouse/node/system"
@@ -30,4 +34,26 @@ func init() {
 	signed["POST "+configcheck.EffectsPath] = "it changes nothing"
 	openWhenFull = append(openWhenFull, "POST "+configcheck.EffectsPath)
 	features["EffectRoutes"] = statelessFeature(admin.EffectRoutes(noEffects{}))
+}
+
+// unreadableObjects is a backend that cannot read single objects, as during an election.
+type unreadableObjects struct{ backend.Backend }
+
+func (unreadableObjects) Object(context.Context, ids.Object) (platform.ManagedObject, error) {
+	return platform.ManagedObject{}, backend.Refuse(backend.ErrBusy, "The shard has no leader.")
+}
+
+// losingData finds that every plan loses data.
+type losingData struct{ coverage.API }
+
+func (losingData) Confirm(ctx context.Context, _ *access.Principal, _ configcheck.Plan) error {
+	return configcheck.Confirm(ctx, configcheck.Effect{DataLoss: "the readings of the group's devices expire"})
+}
+
+func TestAFailedReadDoesNotSkipTheConfirmationOfADeletion(t *testing.T) {
+	w := newWorld(t, func(o *admin.Options) {
+		o.Backend = backendtest.For(unreadableObjects{o.Backend("")})
+		o.Coverage = losingData{}
+	})
+	w.want(409, "DELETE", platform.ObjectsPath+"/7", "")
 }

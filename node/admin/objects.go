@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"errors"
 	"net/http"
 
 	"dormouse/actors/access"
@@ -164,7 +165,8 @@ func (s *site) deleteObject(w http.ResponseWriter, r *http.Request, id ids.Objec
 	}
 	remove := func() error { return s.deleteAndAudit(r, id, c) }
 	m, err := s.in(r).Object(r.Context(), id)
-	if err == nil && m.Has("c8y_IsDeviceGroup") {
+	isUnreadable := err != nil && !errors.Is(err, backend.ErrNotFound)
+	if isUnreadable || m.Has("c8y_IsDeviceGroup") { // an unreadable object may be a group, whose removal can expire data
 		return answer{}, s.regroupAndWarn(w, r, configcheck.Plan{Groups: []configcheck.GroupChange{{ID: id, Removed: true}}}, remove)
 	}
 	return answer{}, s.removeAndWarn(w, r, id, remove)
