@@ -19,7 +19,7 @@ import (
 // Node is an in-memory implementation of owner.Gate for tests. It runs one turn (one unit of work in a
 // shard) at a time.
 type Node struct {
-	// Env is the environment of the node's endpoints. It initially has four shards and format level 3.
+	// Env is the environment of the node's endpoints. It initially has four shards and the newest format level.
 	// A test may change it before the node's first use.
 	Env *endpoint.Env
 
@@ -37,7 +37,7 @@ func New(state endpoint.State, commit func(ids.Shard, *wire.Batch) error) *Node 
 	var next atomic.Uint32
 	return &Node{commit: commit, shards: map[ids.Shard]*endpoint.Shard{}, Env: &endpoint.Env{
 		State: state, Shards: 4, Model: model.Core(), Random: func() uint32 { return next.Add(0x9e3779b9) },
-		Full: func() bool { return false }, Level: func() format.Level { return format.Third },
+		Full: func() bool { return false }, Level: func() format.Level { return format.Program().Newest },
 	}}
 }
 
