@@ -21,8 +21,8 @@
 // suggestion, and is left out of the search. Matching reads nothing but the given Device, and never
 // panics.
 //
-// Call CheckLevel before a filter is stored or sent to another node, because earlier releases know
-// fewer terms.
+// Call CheckLevel before a filter is stored or sent to another node, because the previous release
+// knows fewer terms.
 package words
 
 import "errors"

@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/format"
 )
 
-// sampleTerms returns the terms of testdata/terms.txt with their levels.
+// sampleTerms returns the terms of testdata/terms.txt with the levels that have introduced them.
 func sampleTerms(t *testing.T) map[string]format.Level {
 	file, err := os.ReadFile("testdata/terms.txt")
 	if err != nil {
@@ -27,29 +27,24 @@ func sampleTerms(t *testing.T) map[string]format.Level {
 
 func TestRequiredLevel(t *testing.T) {
 	for term, want := range sampleTerms(t) {
+		if want <= format.Seventh {
+			want = 0
+		}
 		s, err := Parse(term)
 		if got := RequiredLevel("pump " + term + " batery:3"); err != nil || len(s.Unknown) > 0 || got != want {
 			t.Errorf("%s requires level %d, want %d; %v, %v", term, got, want, s.Unknown, err)
 		}
-		if err := CheckLevel(term, want); err != nil {
-			t.Errorf("%s at level %d: %v", term, want, err)
+		err = CheckLevel(term, format.Eighth)
+		if err != nil {
+			t.Errorf("%s at level 8: %v", term, err)
 		}
-		if err := CheckLevel("pump "+term, want-1); want > format.First && (!errors.Is(err, format.ErrUpgrade) || !strings.Contains(err.Error(), term)) {
-			t.Errorf("%s at level %d: %v", term, want-1, err)
+		err = CheckLevel("pump "+term, format.Seventh)
+		isRejected := errors.Is(err, format.ErrUpgrade) && strings.Contains(err.Error(), term)
+		if want == 0 && err != nil || want != 0 && !isRejected {
+			t.Errorf("%s at level 7: %v", term, err)
 		}
 		if again, _ := Parse(s.String()); RequiredLevel(s.String()) > want || again.String() != s.String() {
 			t.Errorf("%s is sent as %s, which requires level %d and means %s", term, s.String(), RequiredLevel(s.String()), again.String())
-		}
-	}
-}
-
-func TestRejectionNamesTheOlderSpelling(t *testing.T) {
-	for term, want := range map[string]string{
-		"-battery<30": "cannot use the filter term -battery<30 (write it as -battery:<30 instead) until",
-		"fw:?4.2":     "cannot use the filter term fw:?4.2 until",
-	} {
-		if err := CheckLevel(term, format.Third); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, want %s", term, err, want)
 		}
 	}
 }

@@ -148,7 +148,7 @@ var Severities = [...]string{"critical", "major", "minor", "warning"}
 var Causes = [...]string{"wrong_key", "no_key", "plain_coap", "bootstrap_plain", "bootstrap_secure"}
 
 // CertificateCauses lists the certificate-related reasons for rejecting a device that the search key
-// "refused:" accepts. They require cluster format level 4.
+// "refused:" accepts.
 var CertificateCauses = []string{"revoked", "expired", "unknown_ca"}
 
 // AllCauses lists all reasons for rejecting a device that the search key "refused:" accepts: [Causes]

@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
 	"dormouse/internal/domain/metering"
@@ -41,7 +40,6 @@ type meters struct {
 func (m *meters) routes() admin.RouteSet {
 	service := &consumption.Service{
 		Finder: m, Reader: m, Shards: 1, Exports: new(consumption.Exports),
-		FormatLevel: func() format.Level { return format.Fifth },
 	}
 	return admin.ConsumptionRoutes(func(string) *consumption.Service { return service })
 }

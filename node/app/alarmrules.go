@@ -3,7 +3,6 @@ package app
 import (
 	"context"
 
-	"dormouse/codec/ids"
 	"dormouse/codec/protocol"
 	"dormouse/codec/wire"
 	"dormouse/codec/words"
@@ -23,12 +22,6 @@ func (a *App) newAlarmRules() (*alarmrules.Service, serviceEntry) {
 		},
 		ResolveGroups: func(ctx context.Context, tenant string, searches ...words.Search) ([]words.Groups, error) {
 			return a.fleet.In(tenant).ResolveGroups(ctx, searches...)
-		},
-		GroupNames: func(ctx context.Context, tenant string) (map[ids.Object]string, error) {
-			return a.fleet.In(tenant).GroupNames(ctx)
-		},
-		FollowRename: func(ctx context.Context, tenant string, v words.Value, selected []ids.Object) error {
-			return a.fleet.In(tenant).FollowRename(ctx, v, selected)
 		},
 	})
 	return s, serviceEntry{

@@ -10,6 +10,6 @@ func (a *App) consumption(tenant string) *consumption.Service {
 	stored := actors.Stored(tenant)
 	return &consumption.Service{
 		Tenant: tenant, Finder: a.fleet.In(stored), Reader: a.telemetry.In(stored),
-		Shards: a.env.Shards, FormatLevel: a.env.FormatLevel, Exports: &a.consumptionExports,
+		Shards: a.env.Shards, Exports: &a.consumptionExports,
 	}
 }

@@ -31,10 +31,8 @@ func (a *App) newReports() (*reports.Service, serviceEntry) {
 		},
 		Exporters: map[string]reports.Exporter{
 			reports.TypeConsumption: reports.ConsumptionExporter{
-				Path: consumption.ExportPath,
-				CheckQuery: func(query, every string) error {
-					return consumption.CheckReportQuery(query, every, a.env.FormatLevel())
-				},
+				Path:       consumption.ExportPath,
+				CheckQuery: consumption.CheckReportQuery,
 				CheckDevice: func(ctx context.Context, tenant string, id ids.Object) error {
 					_, err := a.fleet.In(actors.Stored(tenant)).Object(ctx, id)
 					return err

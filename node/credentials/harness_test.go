@@ -13,6 +13,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/shell"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
@@ -108,6 +109,7 @@ func start(t *testing.T, d *disk) *node {
 	env := &endpoint.Env{
 		State: d, Key: ids.Key{1}, Shards: shards, Model: model.Core(), Seal: ring,
 		Random: func() uint32 { return 1 }, Full: func() bool { return false },
+		Level: func() format.Level { return format.Program().Newest },
 	}
 	var err error
 	n.shell, err = shell.New(shell.Options{

@@ -99,8 +99,6 @@ func (s Store) ChangeDefaults(ctx context.Context, by *access.Principal, change 
 		switch value, err := Canonical(c.Name, c.Raw); {
 		case err != nil:
 			return backend.Refuse(backend.ErrUnprocessable, "%v.", err)
-		case string(value) == `"`+string(provision.SerializeLwM2MCBOR)+`"` && s.Group.FormatLevel() < format.Fifth:
-			return format.Require(s.Group.FormatLevel(), format.Fifth, "select the format LWM2M_CBOR")
 		case value != nil && c.Name == firmware.VerifyVersionSetting && s.Group.FormatLevel() < format.Eighth:
 			return format.Require(s.Group.FormatLevel(), format.Eighth, "set a default for "+c.Name)
 		case value != nil:

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -261,7 +260,7 @@ func (f *Fleet) takeUpload(ctx context.Context, at owner.Here, a *uploadArgs) (m
 	}
 	var file wire.Batch
 	file.Put(wire.ClassBinary, wire.ObjectKey(o), h.Append(nil))
-	if len(a.SHA256) == sha256.Size && f.env.FormatLevel() >= format.Second {
+	if len(a.SHA256) == sha256.Size {
 		(&binaries.Image{Object: o, Head: h, SHA256: a.SHA256}).Put(&file)
 	}
 	if has {

@@ -6,7 +6,6 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -67,9 +66,6 @@ func (f *Fleet) CheckOperation(ctx context.Context, n platform.NewOperation) (pl
 // bulkStreams returns one iterator per shard over the device operations that belong to the bulk operation
 // filter.Bulk. Each iterator starts after the operation ID in the argument behind.
 func (v view) bulkStreams(filter backend.OperationFilter, behind ids.Operation) (all []*operationStream) {
-	if v.env.FormatLevel() < format.Second {
-		return nil
-	}
 	prefix := wire.BulkKey(wire.BulkOperation, v.whose.tenant, filter.Bulk)
 	for shard := range ids.Shard(v.env.Shards) {
 		if !filter.HasDevice || shard == v.env.Shards.OfObject(filter.Device) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/participant"
@@ -22,9 +21,6 @@ import (
 // and backend.ErrLimit means that the tenant cannot queue another operation at the moment. JoinCampaign waits
 // for the outcome even if ctx ends.
 func (f *Fleet) JoinCampaign(ctx context.Context, at owner.Here, device ids.Object, n *platform.NewOperation, t participant.Terms, check func() error) error {
-	if err := format.Require(f.env.FormatLevel(), format.Third, "run campaigns"); err != nil {
-		return err
-	}
 	e, err := f.participantOf(device)
 	if err != nil {
 		return err

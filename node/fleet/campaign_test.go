@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/participant"
@@ -22,10 +21,6 @@ func joinCampaign(t *testing.T, f *Fleet, n *node, device ids.Object, campaign i
 func TestJoinCampaignRefuses(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
 		device, unwanted := n.device("meter", nil).Object(), errors.New("not wanted")
-		if err := joinCampaign(t, n.Fleet, n, device, 1, "read /3", nil); err == nil {
-			t.Error("it joins below the third format level")
-		}
-		n.env.Level = func() format.Level { return format.Third }
 		for campaign := range int64(n.env.Config.MaxQueued) {
 			if err := joinCampaign(t, n.Fleet, n, device, campaign+1, "read /3", nil); err != nil {
 				t.Fatal(err)
@@ -53,7 +48,7 @@ func TestJoinCampaignRefuses(t *testing.T) {
 func TestAHeldOperationSaysWhy(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
 		asks := make(chan endpoint.PermitAsk, 1)
-		n.env.Level, n.env.AskPermit = func() format.Level { return format.Third }, func(ask endpoint.PermitAsk) { asks <- ask }
+		n.env.AskPermit = func(ask endpoint.PermitAsk) { asks <- ask }
 		id := n.device("meter", nil)
 		if err := joinCampaign(t, n.Fleet, n, id.Object(), 1, "read /3", nil); err != nil {
 			t.Fatal(err)
@@ -76,7 +71,6 @@ func TestOperationOfAPausedCampaignSaysSo(t *testing.T) {
 	for _, asleep := range []bool{false, true} {
 		inTime(t, func(t *testing.T, n *node) {
 			var paused bool
-			n.env.Level = func() format.Level { return format.Third }
 			n.env.CampaignPaused = func(_ string, campaign int64) (bool, bool) { return paused && campaign == 7, true }
 			id := n.device("meter", func(_ *endpoint.Registration, c *endpoint.Contact) { c.Asleep = asleep })
 			if err := joinCampaign(t, n.Fleet, n, id.Object(), 7, "read /3", nil); err != nil {

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
@@ -27,7 +26,7 @@ func (n *node) campaignFacts(t *testing.T, id ids.Object, searches ...words.Sear
 }
 
 func TestCampaignFacts(t *testing.T) {
-	withAllOrders(t, func(t *testing.T, n *node) {
+	withTables(t, func(t *testing.T, n *node) {
 		meter := n.device("meter", func(r *endpoint.Registration, c *endpoint.Contact) {
 			hasValues(r, c)
 			r.Objects.Objects = []link.Object{{Path: lwm2m.NewPath(5, 0)}}
@@ -78,7 +77,7 @@ func TestCampaignFacts(t *testing.T) {
 }
 
 func TestCampaignFactsMatchAsTheListDoes(t *testing.T) {
-	withAllOrders(t, func(t *testing.T, n *node) {
+	withTables(t, func(t *testing.T, n *node) {
 		all := append(n.addVariedDevices(), n.device("board", func(r *endpoint.Registration, _ *endpoint.Contact) {
 			r.Settings.Fragments = `{"c8y_Hardware":{"model":"M200","hardwareVersion":"C2"}}`
 		}))
@@ -102,10 +101,6 @@ func TestCampaignFactsMatchAsTheListDoes(t *testing.T) {
 					t.Errorf("%s: listed %v, but %+v", typed, listed, facts)
 				}
 			}
-		}
-		n.env.Level = func() format.Level { return format.Second }
-		if _, err := n.Find(t.Context(), mustParseSearch(t, "hwrev:C"), backend.Page{Size: 1}); err == nil {
-			t.Error("hwrev goes to nodes that do not know it")
 		}
 	})
 }

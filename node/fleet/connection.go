@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/codec/rhythm"
 	"dormouse/codec/wire"
@@ -25,12 +24,10 @@ func (v view) describeConnection(r *records) (*platform.Connection, error) {
 		return nil, nil
 	}
 	c.RoundTripMillis = contact.RoundTrip.Time().Milliseconds()
-	if v.env.FormatLevel() >= format.Seventh {
-		month := v.env.TrafficMonth(time.Now())
-		c.Traffic = &platform.RecentTraffic{
-			ThisMonth: trafficrank.Describe(contact.Traffic.In(month), month),
-			LastMonth: trafficrank.Describe(contact.Traffic.In(month-1), month-1),
-		}
+	month := v.env.TrafficMonth(time.Now())
+	c.Traffic = &platform.RecentTraffic{
+		ThisMonth: trafficrank.Describe(contact.Traffic.In(month), month),
+		LastMonth: trafficrank.Describe(contact.Traffic.In(month-1), month-1),
 	}
 	if !contact.Secured {
 		return c, nil

@@ -36,6 +36,12 @@ func (n *node) addDTLSMeter(tenant, name, wakeUps string) ids.Endpoint {
 	return id
 }
 
+// noTraffic is how the API shows the traffic of a device that has had none.
+const (
+	noTraffic = `"traffic":{"thisMonth":{"month":"2026-11",` + noCounts + `},"lastMonth":{"month":"2026-10",` + noCounts + `}}`
+	noCounts  = `"bytesFromDevice":0,"bytesToDevice":0,"datagramsFromDevice":0,"datagramsToDevice":0,"handshakes":0,"registers":0,"retransmissions":0`
+)
+
 func TestRhythmSaysHowADeviceConnects(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
 		add := func(name string, change func(*endpoint.Contact)) ids.Endpoint {
@@ -65,6 +71,9 @@ func TestRhythmSaysHowADeviceConnects(t *testing.T) {
 			var shown struct{ Connection json.RawMessage }
 			if err == nil {
 				err = json.Unmarshal(platform.AppendRhythm(nil, &rhythm), &shown)
+			}
+			if want != "" {
+				want = strings.TrimSuffix(want, "}") + "," + noTraffic + "}"
 			}
 			if err != nil || string(shown.Connection) != want {
 				t.Errorf("%s, %v; want %s", shown.Connection, err, want)

@@ -8,7 +8,6 @@ import (
 	"dormouse/actors/command"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -137,9 +136,6 @@ func (f *Fleet) queueOperation(ctx context.Context, at owner.Here, n platform.Ne
 		return platform.Operation{}, err
 	}
 	if other {
-		if err := format.Require(f.env.FormatLevel(), format.Second, "store operations for agents"); err != nil {
-			return platform.Operation{}, err
-		}
 		if err := f.checkAgentQueue(n.Device); err != nil {
 			return platform.Operation{}, err
 		}
@@ -348,7 +344,7 @@ func (f *Fleet) Operations(ctx context.Context, filter backend.OperationFilter, 
 		}
 		behind = id
 	}
-	if !p.Total || !f.canCountAtLeaders(filter) {
+	if !p.Total || !coversAllDevices(filter) {
 		return f.pageOfOperations(ctx, filter, behind, p)
 	}
 	p.Total = false

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -56,8 +55,8 @@ func (f *Fleet) deleteTree(ctx context.Context, id ids.Object, c backend.Cascade
 		return err
 	}
 	return runToEnd(ctx, func(ctx context.Context) error {
-		// The leader's list includes what was added in the meantime. It is empty if the leader runs a release before 0.6.0,
-		// or if its first response was lost.
+		// The leader's list includes what was added in the meantime. It is empty if the leader's first
+		// response was lost.
 		final, err := removeObject.Call(ctx, f, objectArgs{ID: id})
 		if err != nil {
 			return err
@@ -170,7 +169,7 @@ func (f *Fleet) removeOther(ctx context.Context, at owner.Here, m *platform.Mana
 			}
 		}
 		s := shard.SubjectOf(tenant, m.ID, m.Name, now)
-		if also != nil && f.env.FormatLevel() >= format.Second {
+		if also != nil {
 			r, err := shard.Data().Open(tenant, m.ID, b)
 			if err != nil {
 				return err

@@ -29,8 +29,7 @@ func (a keepArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObjec
 var keepProfile = owner.NewVoid("keepProfile", owner.Once, (*Fleet).keepProfile)
 
 // KeepProfile makes a revision of a profile (a named set of settings) the desired state that the server
-// maintains on a device. If reportOnly is true, deviations are reported but not repaired. The caller must
-// have checked that the cluster's data format is at level 3 or higher.
+// maintains on a device. If reportOnly is true, deviations are reported but not repaired.
 func (f *Fleet) KeepProfile(ctx context.Context, id ids.Object, r desired.Revision, reportOnly bool) error {
 	return keepProfile.Do(ctx, f, keepArgs{id, r, reportOnly})
 }
@@ -46,7 +45,7 @@ var stopKeeping = owner.NewVoid("stopKeeping", owner.Once, (*Fleet).stopKeeping)
 // StopKeeping removes a device's desired state. It returns backend.ErrNotFound if the device has no
 // desired state.
 func (f *Fleet) StopKeeping(ctx context.Context, id ids.Object) error {
-	if _, _, err := f.keptProfile(id); err != nil { // check first, so that the call never reaches an older release
+	if _, _, err := f.keptProfile(id); err != nil {
 		return err
 	}
 	return stopKeeping.Do(ctx, f, objectArgs{ID: id})

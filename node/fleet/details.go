@@ -9,7 +9,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/filter"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
@@ -22,16 +21,9 @@ import (
 	"dormouse/node/roster"
 )
 
-// hasAttributes reports whether the cluster's format level supports device attributes.
-func (v view) hasAttributes() bool { return v.env.FormatLevel() >= format.Fifth }
-
 // validateAttributes checks and normalizes the attributes in a change of a managed object, whose current fragment
-// with the attributes is stored. Until the cluster supports attributes, that fragment may hold any value, as it
-// does on the nodes of earlier releases.
+// with the attributes is stored.
 func (v view) validateAttributes(c platform.ObjectChange, stored json.RawMessage) (_ platform.ObjectChange, err error) {
-	if !v.hasAttributes() {
-		return c, nil
-	}
 	if c.Fragments, err = attributes.ValidateChange(c.Fragments, stored); err != nil {
 		return c, backend.Refuse(backend.ErrUnprocessable, "%s.", err)
 	}
@@ -70,9 +62,6 @@ func (v view) compareDetails(id ids.Object, line provision.Details) (provision.D
 // MergeDetails stores the attributes and the position from a line of an import file in the device that has the given
 // endpoint name. The device keeps the attributes that the line does not have. Repeating the call is harmless.
 func (f *Fleet) MergeDetails(ctx context.Context, name string, line provision.Details) error {
-	if err := format.Require(f.env.FormatLevel(), format.Fifth, "import attributes and positions"); err != nil {
-		return err
-	}
 	return mergeDetails.Do(ctx, f, mergeDetailsArgs{f.env.Key.Endpoint(name).Object(), line})
 }
 
@@ -110,9 +99,6 @@ func (f *Fleet) mergeDetails(ctx context.Context, at owner.Here, a *mergeDetails
 // exportColumns reads the registration records of the view's devices, and returns the columns that an export needs
 // for their attributes and positions.
 func (v view) exportColumns(ctx context.Context) (columns provision.DetailColumns, err error) {
-	if !v.hasAttributes() {
-		return columns, nil
-	}
 	include := func(record []byte) error {
 		var g endpoint.Glimpse
 		if err := g.Parse(record); err != nil {

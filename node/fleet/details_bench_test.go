@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/node/backend"
 )
 
@@ -22,7 +21,6 @@ func BenchmarkAttributeSearch(b *testing.B) {
 		b.Fatal(err)
 	}
 	n := newNode()
-	n.env.Level = func() format.Level { return format.Sixth }
 	streets := []string{"Lindenallee", "Große Hafenstraße", "Mühlenweg", "Am Alten Deich"}
 	for i := range devices {
 		n.device(fmt.Sprintf("urn:imei:35693803%07d", i), func(r *endpoint.Registration, _ *endpoint.Contact) {

@@ -6,22 +6,21 @@ import (
 	"testing"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
-	"dormouse/codec/words"
 	"dormouse/internal/attributes"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )
 
-// Earlier releases store any value under the name of the attributes' fragment. That works until the upgrade is
-// finalized, and afterwards a client can still send such a value back unchanged.
-func TestAttributesDuringAnUpgrade(t *testing.T) {
+// Release 0.3.0 and its predecessors stored any value under the name of the attributes' fragment. A client can still
+// send such a value back unchanged.
+func TestStoredAttributesThatAreInvalid(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
-		level := format.Fourth
-		n.env.Level = func() format.Level { return level }
-		id := n.device("meter", func(*endpoint.Registration, *endpoint.Contact) {}).Object()
+		const legacy = `{"Bad":1,"good":"x"}`
+		id := n.device("meter", func(r *endpoint.Registration, _ *endpoint.Contact) {
+			r.Settings.Fragments = `{"` + attributes.Fragment + `":` + legacy + `}`
+		}).Object()
 		put := func(fragment string) error {
 			change := platform.Fragments{{Name: attributes.Fragment, Raw: []byte(fragment)}}
 			_, err := n.UpdateObject(t.Context(), id, platform.ObjectChange{Fragments: change})
@@ -34,19 +33,11 @@ func TestAttributesDuringAnUpgrade(t *testing.T) {
 			}
 			return strings.Contains(file.String(), "attr.good")
 		}
-		const legacy = `{"Bad":1,"good":"x"}`
-		if err := put(legacy); err != nil || exportsColumn() || n.Rules().Details {
-			t.Errorf("before the upgrade: %v", err)
-		}
-		if _, err := n.Find(t.Context(), words.Search{WithAttributes: true}, backend.Page{}); !errors.Is(err, format.ErrUpgrade) {
-			t.Errorf("a list with attributes before the upgrade: %v", err)
-		}
-		level = format.Fifth
 		if err := put(legacy); err != nil || !exportsColumn() {
-			t.Errorf("the stored value after the upgrade: %v", err)
+			t.Errorf("the stored value: %v", err)
 		}
 		if err := put(`{"Bad":2}`); !errors.Is(err, backend.ErrUnprocessable) {
-			t.Errorf("another invalid value after the upgrade: %v", err)
+			t.Errorf("another invalid value: %v", err)
 		}
 	})
 }

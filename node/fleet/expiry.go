@@ -10,14 +10,10 @@ import (
 const whyOnlyLwM2M = "only the operations of LwM2M devices can expire"
 
 // checkNewExpiry runs at the leader, after the idempotency key has been looked up. A repeated request therefore gets its
-// operation even after the expiry. The request may have come through a node of an earlier release, which has not checked it.
+// operation even after the expiry.
 func (f *Fleet) checkNewExpiry(n *platform.NewOperation) error {
 	if expiry.IsSet(n) && f.isConnector(n.Device) {
 		return expiry.Refuse(whyOnlyLwM2M)
-	}
-	err := expiry.CheckSupported(n, f.env.FormatLevel())
-	if err != nil {
-		return err
 	}
 	return expiry.CheckAhead(n, f.env.ScheduleTime(time.Now()), time.Time{})
 }

@@ -45,7 +45,7 @@ func (f *Fleet) Export(ctx context.Context, keys bool, w io.Writer) error {
 				return nil, err
 			}
 			var details provision.Details
-			if known && v.hasAttributes() {
+			if known {
 				details = detailsOf([]byte(r.Record.Settings.Fragments))
 			}
 			var remarks []string

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
@@ -27,9 +26,6 @@ var holdFile = owner.New("holdFile", owner.Again, (*Fleet).holdFile)
 // HoldFile protects the current content of a file for use by firmware updates, and returns that image.
 // The content is kept until EndHold, even if the file is replaced or deleted.
 func (f *Fleet) HoldFile(ctx context.Context, o ids.Object) (binaries.Image, error) {
-	if err := format.Require(f.env.FormatLevel(), format.Second, "update firmware"); err != nil {
-		return binaries.Image{}, err
-	}
 	return holdFile.Call(ctx, f, objectArgs{ID: o})
 }
 

@@ -10,7 +10,6 @@ import (
 	"dormouse/actors/command"
 	"dormouse/actors/firmware"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
@@ -66,9 +65,6 @@ func (f *Fleet) completeFirmware(ctx context.Context, n platform.NewOperation, p
 // version. If mustPin is true, it adds the digest of the file's current content to the URL, so that replacing
 // the file does not affect the update.
 func (f *Fleet) checkPackage(ctx context.Context, r repository, id ids.Object, u *platform.FirmwareUpdate, mustPin bool) (err error) {
-	if err := format.Require(f.env.FormatLevel(), format.Second, "update firmware"); err != nil {
-		return err
-	}
 	_, pin, pinned := platform.CutPin(u.URL)
 	var device platform.ManagedObject
 	if fitsAll := pinned && len(pin.DeviceTypes) == 0; !fitsAll { // a campaign calls this for every device, so avoid the read
@@ -125,7 +121,7 @@ func (f *Fleet) completeVersionResource(u *platform.FirmwareUpdate, packages []b
 	if path, _ := lwm2m.ParsePath(u.VersionResource); f.env.ModelOf(f.whose.tenant).Secret(path) {
 		return backend.Refuse(backend.ErrUnprocessable, "The versionResource %s cannot be used, because that resource holds a secret.", path)
 	}
-	return format.Require(f.env.FormatLevel(), format.Third, "verify firmware by a versionResource")
+	return nil
 }
 
 // pinFile protects the current content of an update's file from deletion, and adds its digest to the

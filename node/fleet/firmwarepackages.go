@@ -13,7 +13,6 @@ import (
 
 	"dormouse/actors/firmware"
 	"dormouse/codec/filter"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
@@ -206,9 +205,6 @@ func (v view) describeFile(address string) (*backend.FirmwareFile, error) {
 		return &backend.FirmwareFile{ID: o.String(), Missing: true}, err
 	}
 	file := &backend.FirmwareFile{ID: o.String(), Size: b.Length}
-	if v.env.FormatLevel() < format.Second {
-		return file, nil
-	}
 	image, _, err := binaries.FindImage(v.state, shard, o, b.Upload)
 	file.SHA256 = hex.EncodeToString(image.SHA256)
 	return file, err
@@ -227,7 +223,7 @@ func canonicalURL(address string) string {
 // includes running updates and those that a bulk operation has planned. The result is keyed by each version's
 // URL, normalized with [canonicalURL].
 func (v view) countUpdates(ctx context.Context, versions []backend.FirmwareVersion) (map[string]int64, error) {
-	if len(versions) == 0 || v.env.FormatLevel() < format.Second {
+	if len(versions) == 0 {
 		return nil, nil
 	}
 	counts := map[string]int64{}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
@@ -49,9 +48,6 @@ func (r repository) needsNoURL(device *platform.ManagedObject, u *platform.Firmw
 // completeSoftware validates each item to install in a software update. Like [Fleet.completeFirmware], it
 // fills in the item's package URL and the LwM2M resource that reports the installed version.
 func (f *Fleet) completeSoftware(ctx context.Context, device ids.Object, list *platform.SoftwareUpdate, pin bool) error {
-	if err := format.Require(f.env.FormatLevel(), format.Fourth, "update components and software"); err != nil {
-		return err
-	}
 	for n, item := range list.Items {
 		if item.Deletes() {
 			continue

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
@@ -173,7 +172,7 @@ func (f *Fleet) checkDepthAsGroup(x *groupIndex, id ids.Object) error {
 // keepPaths replaces the paths in stored filters that a change of one group's position would break. The function
 // change applies that change to a copy of the tree. The groups are read only if a filter has a path.
 func (f *Fleet) keepPaths(ctx context.Context, group ids.Object, change func(groupnames.Tree)) error {
-	if f.rewriteFilters == nil || f.env.FormatLevel() < format.Sixth {
+	if f.rewriteFilters == nil {
 		return nil
 	}
 	var before, after groupnames.Tree

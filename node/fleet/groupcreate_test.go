@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -15,7 +14,6 @@ import (
 
 func TestGroupLimitsHoldOnEveryWayIn(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
-		n.env.Level = func() format.Level { return format.Sixth }
 		ctx, group := t.Context(), change(t, `{"c8y_IsDeviceGroup":{}}`)
 		for id := ids.Object(1); id <= maxGroups+1; id++ { // an earlier release allowed too many
 			m := platform.ManagedObject{ID: id, Name: fmt.Sprint("House ", id), Fragments: group.Fragments}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
@@ -37,17 +36,11 @@ func (f *Fleet) coordinator() atCoordinator {
 	return atCoordinator{f.env.Shards.OfObject(f.env.Key.Connector(f.whose.tenant))}
 }
 
-// coordinated declares a method that runs at the group coordinator, and returns the function that calls it. Below
-// format level 6, that node may not know the method, so each node coordinates its own requests.
+// coordinated declares a method that runs at the group coordinator, and returns the function that calls it.
 func coordinated[A owner.Args, R any](name string, tries owner.Tries,
 	run func(*Fleet, context.Context, *A) (R, error)) func(context.Context, *Fleet, A) (R, error) {
 	method := owner.New(name, tries, func(f *Fleet, ctx context.Context, _ owner.Here, a *A) (R, error) { return run(f, ctx, a) })
-	return func(ctx context.Context, f *Fleet, a A) (R, error) {
-		if f.env.FormatLevel() < format.Sixth {
-			return run(f, ctx, &a)
-		}
-		return method.Call(ctx, f, a)
-	}
+	return func(ctx context.Context, f *Fleet, a A) (R, error) { return method.Call(ctx, f, a) }
 }
 
 // groupIndexes holds the recently used indexes by tenant. The zero value is ready to use.
@@ -161,10 +154,8 @@ func (f *Fleet) loadGroupIndex(ctx context.Context) (*groupIndex, error) {
 		return nil, err
 	}
 	// The lifetime grows with the cost of reading the groups, so reading takes a constant share of an import's time.
-	life := time.Duration(min(len(tree), maxGroups)) * time.Millisecond
-	if f.env.FormatLevel() >= format.Sixth { // other nodes report their changes
-		life += time.Second
-	}
+	// It can be at least a second, because other nodes report their changes.
+	life := time.Second + time.Duration(min(len(tree), maxGroups))*time.Millisecond
 	x := &groupIndex{groupTree{}, map[groupPlace][]ids.Object{}, time.Now().Add(life)}
 	for id, g := range tree {
 		x.add(id, g)

@@ -3,13 +3,11 @@ package fleet
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/codec/words"
 	"dormouse/node/backend"
 	"dormouse/node/internal/groupnames"
 	"dormouse/node/internal/services"
@@ -32,7 +30,7 @@ func (f *Fleet) renameGroup(ctx context.Context, id ids.Object, oldName string, 
 	if err != nil {
 		return m, err
 	}
-	r := groupnames.NewRename(tree, id, oldName, *c.Name, f.env.FormatLevel())
+	r := groupnames.NewRename(tree, id, oldName, *c.Name)
 	prepared := map[string]string{}  // by original filter
 	originals := map[string]string{} // by prepared filter
 	for _, filter := range filters {
@@ -74,21 +72,4 @@ func (f *Fleet) renameGroup(ctx context.Context, id ids.Object, oldName string, 
 		f.logger.Warn("some search filters still contain both the old and the new name of a renamed group", "group", id, "error", err)
 	}
 	return m, err
-}
-
-// FollowRename updates the tenant's stored search filters after a group was renamed by a node that does not
-// update them. The argument v is a value of the term "group:", and selected holds groups that it no longer
-// selects (see groupnames.FindRenamed). FollowRename does nothing unless a rename explains the change.
-func (f *Fleet) FollowRename(ctx context.Context, v words.Value, selected []ids.Object) error {
-	tree, err := f.loadGroupTree(ctx)
-	if err != nil || f.rewriteFilters == nil {
-		return err
-	}
-	names := tree.names()
-	group := groupnames.FindRenamed(&v, selected, names, func(id ids.Object) []ids.Object { return tree[id].Parents })
-	if group == 0 {
-		return nil
-	}
-	r := groupnames.NewRename(groupnames.Tree(tree), group, v.Text, names[group], f.env.FormatLevel())
-	return errors.Join(f.rewriteFilters(ctx, f.whose.tenant, r.Finish), f.renameInLimitedViews(ctx, r))
 }

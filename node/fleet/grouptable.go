@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
@@ -19,10 +18,6 @@ var _ grouptable.Store = (*Fleet)(nil)
 // GroupTable returns one page of the tenant's groups. If the query asks for counts, every node scans its in-memory
 // device tables once, however many groups the page has. GroupTable implements grouptable.Source.
 func (f *Fleet) GroupTable(ctx context.Context, q grouptable.Query) (grouptable.Table, error) {
-	// A node of an earlier release would not count by group, and its devices would be missing.
-	if err := format.Require(f.env.FormatLevel(), format.Fifth, "show the table of device groups"); err != nil {
-		return grouptable.Table{}, err
-	}
 	groups, err := f.loadGroupTree(ctx)
 	if err != nil {
 		return grouptable.Table{}, err
@@ -74,9 +69,6 @@ func (f *Fleet) GroupWithSubgroups(ctx context.Context, group ids.Object) ([]ids
 // in another letter case is a different group. It implements grouptable.Store.
 func (f *Fleet) EnsureGroupBelow(ctx context.Context, parent ids.Object, path string) (grouptable.Location, error) {
 	var none grouptable.Location
-	if err := format.Require(f.env.FormatLevel(), format.Fifth, "create a device group by its path"); err != nil {
-		return none, err
-	}
 	names, err := splitGroupPath(path)
 	if err != nil {
 		return none, err

@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -42,14 +41,7 @@ func TestGroupsWithTheSameNameAreCountedApart(t *testing.T) {
 			}
 		}
 		query := grouptable.Query{Depth: grouptable.AllLevels, Size: 10, WithCounts: true}
-		if _, err := n.GroupTable(ctx, query); !errors.Is(err, format.ErrUpgrade) {
-			t.Errorf("the table before the upgrade: %v", err)
-		}
-		if _, err := n.EnsureGroupBelow(ctx, 0, "West"); !errors.Is(err, format.ErrUpgrade) {
-			t.Errorf("a new group before the upgrade: %v", err)
-		}
 
-		n.env.Level = func() format.Level { return format.Fifth }
 		table, err := n.GroupTable(ctx, query)
 		got := ""
 		for _, row := range table.Groups {
@@ -74,7 +66,6 @@ func TestGroupsWithTheSameNameAreCountedApart(t *testing.T) {
 
 func TestMembersDigestCoversEveryMemberOfEverySubgroup(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
-		n.env.Level = func() format.Level { return format.Fifth }
 		ctx := t.Context()
 		north := n.mustEnsureGroup(t, "North")
 		pier := n.mustEnsureGroup(t, "North/Harbour/Pier")
@@ -129,7 +120,6 @@ func TestMembersDigestCoversEveryMemberOfEverySubgroup(t *testing.T) {
 
 func TestInvalidPathCreatesNoGroup(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
-		n.env.Level = func() format.Level { return format.Fifth }
 		for _, path := range []string{"", "/", "North/ /Pier", "a/b/c/d/e/f/g/h/i/j/k/l/m/n/o/p/q"} {
 			if _, err := n.EnsureGroupBelow(t.Context(), 0, path); !errors.Is(err, backend.ErrUnprocessable) {
 				t.Errorf("%q: %v", path, err)
@@ -198,7 +188,6 @@ func BenchmarkGroupTable(b *testing.B) {
 	devices, _ := strconv.Atoi(cmp.Or(os.Getenv("FLEET"), "10000"))
 	groups, _ := strconv.Atoi(cmp.Or(os.Getenv("GROUPS_OF_FLEET"), "100"))
 	n, ctx := newNode(), b.Context()
-	n.env.Level = func() format.Level { return format.Fifth }
 	var streets []ids.Object
 	for i := range groups {
 		streets = append(streets, n.mustEnsureGroup(b, fmt.Sprintf("District %d/Street %d", i%10, i)))

@@ -60,7 +60,7 @@ func (f *Fleet) resolveGroups(ctx context.Context, s *words.Search, withTree boo
 	if err != nil || !named {
 		return nil, t, err
 	}
-	groups, err := groupnames.Tree(t).Resolve(s, f.env.FormatLevel())
+	groups, err := groupnames.Tree(t).Resolve(s)
 	return groups, t, err
 }
 
@@ -92,7 +92,7 @@ func (f *Fleet) ResolveGroups(ctx context.Context, searches ...words.Search) ([]
 		return all, err
 	}
 	for i := range all {
-		all[i], err = groupnames.Tree(t).Resolve(&searches[i], f.env.FormatLevel())
+		all[i], err = groupnames.Tree(t).Resolve(&searches[i])
 		if err != nil {
 			return all, err
 		}

@@ -12,7 +12,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/storetest"
@@ -53,7 +52,7 @@ func newNode() *node {
 	env := n.gate.Env
 	env.Config = endpoint.Config{AcceptUnknown: true, AwakeTime: -1, RequestTimeout: 180 * time.Second, MaxRequestTimeout: 600 * time.Second,
 		LifetimeGrace: time.Hour, MaxPending: 10, MaxQueued: 5, StarvedAfter: 48 * time.Hour}
-	env.Key, env.Shards, env.Level = ids.Key{1}, shards, func() format.Level { return format.Second }
+	env.Key, env.Shards = ids.Key{1}, shards
 	logger := slog.New(slog.NewTextHandler(io.Discard, nil))
 	n.Fleet = newFleet(env, n, n, logger)
 	return n

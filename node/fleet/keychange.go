@@ -223,7 +223,7 @@ func (f *Fleet) retireKeysOf(ctx context.Context, at owner.Here, id ids.Endpoint
 	})
 }
 
-// rotateAndDeliver is RenewKey from format level 7 on.
+// rotateAndDeliver gives one device a new key, and queues the command that delivers it.
 func (f *Fleet) rotateAndDeliver(ctx context.Context, id ids.Object, name, by string) error {
 	outcome, err := f.RotateKeys(ctx, keyrotation.Rotation{Page: keyrotation.Page{Selection: keyrotation.Selection{Endpoint: name}}})
 	if err != nil {

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/codec/words"
@@ -58,10 +57,6 @@ func (f *Fleet) KeyStatus(ctx context.Context, s keyrotation.Selection) (keyrota
 
 // findKeys runs a query for a selection. It fails rather than leave out a shard.
 func (f *Fleet) findKeys(ctx context.Context, s keyrotation.Selection, q keyQuery) (keyResult, error) {
-	err := format.Require(f.env.FormatLevel(), format.Seventh, "track, rotate or retire the keys of a selection")
-	if err != nil {
-		return keyResult{}, err
-	}
 	if s.Endpoint != "" && q.IsForPlain {
 		return f.findPlainBootstrapOf(s.Endpoint)
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/traffic"
 	"dormouse/node/owner"
@@ -45,9 +44,7 @@ func (l LateTraffic) Run(ctx context.Context, f *Fleet) {
 	for {
 		select {
 		case report := <-l.waiting:
-			if f.env.FormatLevel() >= format.Seventh {
-				_ = countTraffic.Do(ctx, f, report) // a repetition could count twice
-			}
+			_ = countTraffic.Do(ctx, f, report) // a repetition could count twice
 		case <-ctx.Done():
 			return
 		}

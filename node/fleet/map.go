@@ -3,7 +3,6 @@ package fleet
 import (
 	"context"
 
-	"dormouse/codec/format"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/geo"
@@ -12,10 +11,6 @@ import (
 // Map returns the devices that match a search, grouped into markers for the geographic map view v. Each node
 // groups the devices of the shards that it leads. Map implements geo.Source.
 func (f *Fleet) Map(ctx context.Context, s words.Search, v geo.View, p backend.Page) (geo.Map, error) {
-	// A node of an earlier release would ignore the view, and its devices would be missing.
-	if err := format.Require(f.env.Level(), format.Third, "show a map of its devices"); err != nil {
-		return geo.Map{}, err
-	}
 	if !isBasicOrder(s.Order) { // only lists may use the other orders, because only lists check the permissions for them
 		s = s.Unsorted()
 	}

@@ -1,20 +1,16 @@
 package fleet
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"testing"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/geo"
 )
-
-func thirdLevel() format.Level { return format.Third }
 
 // deviceAt stores a device of a tenant with the JSON of a position.
 func (n *node) deviceAt(tenant, name, position string) ids.Endpoint {
@@ -41,10 +37,6 @@ const wholeWorld = "-180,-90,180,90"
 func TestMap(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
 		n.useTables()
-		if _, err := n.Map(t.Context(), mustParseSearch(t, ""), geo.View{}, backend.Page{}); !errors.Is(err, format.ErrUpgrade) {
-			t.Errorf("at format level 2: %v", err)
-		}
-		n.env.Level = thirdLevel
 		var inHouse []string
 		for i := range 30 {
 			inHouse = append(inHouse, fmt.Sprintf("flat %02d", i))
@@ -107,7 +99,6 @@ func BenchmarkMap(b *testing.B) {
 	for _, devices := range []int{100_000, 1_000_000} {
 		b.Run(fmt.Sprint(devices), func(b *testing.B) {
 			n := newNode()
-			n.env.Level = thirdLevel
 			n.addManyDevices(b, devices)
 			n.useTables()
 			for mapOf(b, n.Fleet, "", wholeWorld, -1, backend.Page{}).Count < int64(devices) { // until all are counted

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/trace"
 	"dormouse/node/backend"
@@ -39,9 +38,6 @@ var readMessages = owner.New("readMessages", owner.Again, (*Fleet).readMessages)
 
 // Messages implements backend.Devices.
 func (f *Fleet) Messages(ctx context.Context, id ids.Object, before uint64, most int) (m backend.Messages, err error) {
-	if err := format.Require(f.env.FormatLevel(), format.Second, "record messages"); err != nil {
-		return m, err
-	}
 	got, err := readMessages.Call(ctx, f, messagesArgs{id, before, most})
 	return backend.Messages{
 		Endpoint: got.Endpoint, Until: got.Until, Waits: got.Waits, Since: got.Since, Exchanges: got.Exchanges, More: got.More,
@@ -84,9 +80,6 @@ var recordMessages = owner.New("recordMessages", owner.Again, (*Fleet).recordMes
 
 // Record implements backend.Devices.
 func (f *Fleet) Record(ctx context.Context, id ids.Object, on bool) (until time.Time, err error) {
-	if err := format.Require(f.env.FormatLevel(), format.Second, "record messages"); err != nil {
-		return until, err
-	}
 	return recordMessages.Call(ctx, f, recordArgs{id, on})
 }
 

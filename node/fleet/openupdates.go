@@ -10,7 +10,6 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/actors/firmware"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
@@ -21,7 +20,7 @@ import (
 // UpdatesUsing implements backend.Packages.
 func (f *Fleet) UpdatesUsing(ctx context.Context, id ids.Object) (open backend.OpenUpdates, err error) {
 	versions, err := f.versionsIn(ctx, id)
-	if err != nil || len(versions) == 0 || f.env.FormatLevel() < format.Second {
+	if err != nil || len(versions) == 0 {
 		return open, err
 	}
 	// Several versions can share one file, so the URL alone identifies only a file.

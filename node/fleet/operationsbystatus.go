@@ -8,7 +8,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -23,20 +22,15 @@ import (
 
 // canListByStatus reports whether a request to list operations can use the fast path [Fleet.listByStatus].
 // The filter must select by status or fragment, and not by device or bulk operation. The request must neither ask for a
-// total nor skip more than maxPlaces items. The cluster's data format must be at level 2 or higher.
+// total nor skip more than maxPlaces items.
 func (f *Fleet) canListByStatus(filter backend.OperationFilter, p backend.Page) bool {
 	isSelective := (filter.Status != "" || filter.FragmentType != "") && coversAllDevices(filter)
 	needsCounting := p.Total || p.Skip > maxPlaces && p.Cursor == ""
-	return isSelective && !needsCounting && p.Size > 0 && f.env.FormatLevel() >= format.Second
+	return isSelective && !needsCounting && p.Size > 0
 }
 
 func coversAllDevices(filter backend.OperationFilter) bool {
 	return !filter.HasDevice && !filter.HasAgent && filter.Bulk == 0
-}
-
-// canCountAtLeaders reports whether [Fleet.countAtLeaders] supports the filter.
-func (f *Fleet) canCountAtLeaders(filter backend.OperationFilter) bool {
-	return coversAllDevices(filter) && f.env.FormatLevel() >= format.Sixth
 }
 
 // countAtLeaders counts the matching operations with one call for each shard.
@@ -58,7 +52,7 @@ func (v view) indexedGroupOf(filter backend.OperationFilter) (statusindex.Group,
 	if onlyActive(filter) {
 		group = statusindex.Unfinished
 	}
-	return group, len(wanted) > 0 && !slices.Contains(wanted, platform.Successful) && v.env.FormatLevel() >= format.Sixth
+	return group, len(wanted) > 0 && !slices.Contains(wanted, platform.Successful)
 }
 
 // listByStatus returns a page of the operations that match the filter. The page starts after the

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
@@ -47,15 +46,7 @@ func (f *Fleet) RegisterAs(ctx context.Context, d provision.Device, call Call) (
 }
 
 func (f *Fleet) registerAs(ctx context.Context, d provision.Device, call Call, watch bool) (ids.Object, error) {
-	if err := f.checkSerialization(d.Serialization); err != nil {
-		return 0, err
-	}
-	if err := f.checkTransport(&d); err != nil {
-		return 0, err
-	}
-	if err := f.prepareKeyPair(&d); err != nil {
-		return 0, err
-	}
+	f.prepareKeyPair(&d)
 	err := registerDevice.Do(ctx, f, registerArgs{d.Endpoint, d.AppendRecord(nil), d.AppendKeys(nil), call, watch, false, credentials.ConsentOf(ctx)})
 	return f.env.Key.Endpoint(d.Endpoint).Object(), credentials.AskForConsent(err)
 }
@@ -238,15 +229,7 @@ func (f *Fleet) changeRegistration(ctx context.Context, at owner.Here, a *change
 	case changed.Endpoint != d.Endpoint:
 		return backend.Refuse(backend.ErrUnprocessable, "endpointId cannot be changed. Add the device again under its new name.")
 	}
-	if err := f.checkSerialization(changed.Serialization); err != nil && changed.Serialization != current.Serialization {
-		return err
-	}
-	if err := f.checkTransport(&changed); err != nil {
-		return err
-	}
-	if err := f.prepareKeyPair(&changed); err != nil {
-		return err
-	}
+	f.prepareKeyPair(&changed)
 	ctx = credentials.WithConsent(ctx, a.Consent)
 	return f.credentials.In(f.whose.tenant).Register(ctx, at, changed, uint64(a.Call), p.Serial)
 }
@@ -255,7 +238,7 @@ func (f *Fleet) changeRegistration(ctx context.Context, at owner.Here, a *change
 func (f *Fleet) Rules() provision.Rules {
 	s := f.env.Settings()
 	return provision.Rules{MaxRequestTimeout: s.MaxRequestTimeout, ServerKnown: s.ServerKnown, Unreachable: !s.ServerKnown, Off: s.Off, Bootstrap: s.Bootstrap,
-		HasServerCertificate: f.hasServerCertificate, Details: f.hasAttributes()}
+		HasServerCertificate: f.hasServerCertificate, Details: true}
 }
 
 // tell takes an event to a device of the view and waits for its commit.
@@ -300,21 +283,8 @@ func (f *Fleet) RenewKey(ctx context.Context, id ids.Object, by string) error {
 		return backend.Refuse(backend.ErrUnprocessable, "endpointId %q has no key to renew, because its securityMode is %s.", p.Device.Endpoint, p.Device.Mode)
 	case !p.Device.HasBootstrap():
 		return backend.Refuse(backend.ErrUnprocessable, "endpointId %q does not use bootstrap, so a new key cannot be delivered to it.", p.Device.Endpoint)
-	case f.env.FormatLevel() >= format.Seventh:
-		return f.rotateAndDeliver(ctx, id, p.Device.Endpoint, by)
 	}
-	instance, err := f.ServerInstance(ctx, id)
-	if err != nil {
-		return err
-	}
-	_, err = f.Credentials().Rotate(ctx, platform.NewCredentials{
-		Endpoint: p.Device.Endpoint, Identity: p.Device.Identity(), Key: credentials.NewKey(),
-	})
-	if err != nil {
-		return err
-	}
-	_, err = f.CreateOperation(ctx, platform.NewOperation{Device: id, Text: fmt.Sprintf("execute /1/%d/9", instance), Creator: by}, backend.IdempotencyKey{})
-	return err
+	return f.rotateAndDeliver(ctx, id, p.Device.Endpoint, by)
 }
 
 var invalidate = owner.NewVoid("invalidateRegistration", owner.Gone, (*Fleet).invalidate)

@@ -61,9 +61,6 @@ func (f *Fleet) applyStep(ctx context.Context, device *records, action replaceme
 // Replace puts the device successor in the place of the device old, as of the given time. The zero time means now.
 // Repeating the call completes an interrupted replacement with its original time. The result describes the old device.
 func (f *Fleet) Replace(ctx context.Context, old, successor ids.Object, at time.Time) (replacement.View, error) {
-	if err := format.Require(f.env.FormatLevel(), format.Sixth, "replace devices"); err != nil {
-		return replacement.View{}, err
-	}
 	return replaceDevice.Call(ctx, f, replaceArgs{atCoordinator: f.coordinator(), Old: old, New: successor, At: at})
 }
 
@@ -144,10 +141,8 @@ func (v view) takeoverStep(p devicePair) (step replacement.Step, ownGroups int, 
 		Action: replacement.Check, Other: p.linkTo(p.old), Details: replacement.DetailsOf(stored, nil),
 		Profile: old.Replacement().Next.Profile,
 	}
-	if v.env.FormatLevel() >= format.Seventh { // an earlier release could not undo these details
-		own, _ := platform.ParseFragments([]byte(p.successor.Record.Settings.Fragments))
-		step.Details.AddUnset(stored, own, v.inheritedFields())
-	}
+	own, _ := platform.ParseFragments([]byte(p.successor.Record.Settings.Fragments))
+	step.Details.AddUnset(stored, own, v.inheritedFields())
 	if p.old.Contact.Desired != desired.None {
 		k, _, err := v.keptProfile(p.old.ID.Object())
 		if err != nil {
@@ -189,9 +184,6 @@ func (v view) inheritedFields() []string {
 // UndoReplacement reverses the replacement in which the device is the old one, or the new one if isNew is true. It does
 // nothing if there is no such replacement. If the other device is gone, it changes only the given device.
 func (f *Fleet) UndoReplacement(ctx context.Context, device ids.Object, isNew bool) error {
-	if err := format.Require(f.env.FormatLevel(), format.Sixth, "replace devices"); err != nil {
-		return err
-	}
 	a := replaceArgs{atCoordinator: f.coordinator(), Old: device}
 	if isNew {
 		a = replaceArgs{atCoordinator: f.coordinator(), New: device}

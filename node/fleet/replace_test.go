@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -48,7 +47,7 @@ func inSwap(t *testing.T, play func(t *testing.T, s *swap)) {
 			s.commitsLeft--
 			return n.commit(shard, b)
 		})
-		n.gate.Env, n.env.Level = n.env, func() format.Level { return format.Sixth }
+		n.gate.Env = n.env
 		s.a, s.b, s.c = n.device("a", nil).Object(), n.device("b", nil).Object(), n.device("c", nil).Object()
 		s.north, s.stock = s.group("North", s.a), s.group("Stock", s.b)
 		s.group("Meters", s.a, s.b)
@@ -204,10 +203,6 @@ func TestRejectedReplacementsChangeNothing(t *testing.T) {
 		s.wantError(backend.ErrNotFound, s.replace(s.a, s.north))
 		noFault(t, s.move(s.c, "other"))
 		s.wantError(backend.ErrNotFound, s.replace(s.a, s.c))
-		s.env.Level = func() format.Level { return format.Fifth }
-		if _, ok := errors.AsType[*format.UpgradeError](s.replace(s.a, s.b)); !ok {
-			t.Error("format level 5 does not ask for the upgrade")
-		}
 		s.want(s.a, installedA)
 		s.want(s.b, stockedB)
 	})

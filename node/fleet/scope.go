@@ -10,7 +10,6 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/filter"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -31,10 +30,6 @@ var (
 // what is in the scope. Methods that read or change one given object are not restricted; scope.Backend
 // guards those. Narrow implements scope.Narrower.
 func (f *Fleet) Narrow(s *scope.Scope) (any, error) {
-	// A node of an earlier release would ignore the scope in a request, and respond with all devices.
-	if err := format.Require(f.env.FormatLevel(), format.Fifth, "serve users who are limited to device groups"); err != nil {
-		return nil, err
-	}
 	narrowed := *f
 	narrowed.scope = s
 	return &narrowed, nil

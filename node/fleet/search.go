@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
 	"dormouse/internal/util/publicerror"
@@ -97,9 +96,6 @@ func (f *Fleet) Census(ctx context.Context, s words.Search) (backend.Census, err
 	all.Gaps = gaps
 	all.AsOf = apiTime(part.AsOf)
 	all.Total = part.Total
-	if f.env.FormatLevel() < format.Fifth { // nodes of earlier releases have not counted by ID
-		delete(part.Census, words.GroupIDKey)
-	}
 	for word, values := range part.Census {
 		if n := values[""]; n > 0 {
 			if all.Others == nil {
@@ -144,7 +140,6 @@ func (f *Fleet) searchOnce(ctx context.Context, s words.Search, request searchRe
 	if f.roster == nil {
 		return all, gaps, errors.New("fleet: the device search index is not available")
 	}
-	// Other nodes get the normalized text, so a new spelling of an old condition needs no upgrade.
 	if err := words.CheckLevel(s.String(), f.env.FormatLevel()); err != nil {
 		return all, gaps, err
 	}
@@ -284,10 +279,6 @@ func (f *Fleet) searchLeaders(ctx context.Context, a searchRequest, shards []ids
 
 // explainNoAnswer returns a sentence for users that explains why a node's part of a search is missing.
 func explainNoAnswer(err error) string {
-	var refused interface{ Code() uint16 }
-	if errors.As(err, &refused) {
-		return "The node runs an older release, which does not support the device search."
-	}
 	return cmp.Or(publicerror.Sentence(err), "The node does not respond.")
 }
 

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
@@ -186,7 +185,6 @@ func BenchmarkSortedList(b *testing.B) {
 	for _, devices := range []int{100_000, 1_000_000} {
 		b.Run(fmt.Sprint(devices), func(b *testing.B) {
 			n := newNode()
-			n.env.Level = func() format.Level { return format.Third }
 			n.addManyDevices(b, devices)
 			findWhole := func(b *testing.B, typed string) {
 				for found := (backend.Found{}); !found.Count.Exact; {

@@ -232,6 +232,7 @@ func TestCensus(t *testing.T) {
 		c, err := n.Census(ctx, mustParseSearch(t, ""))
 		want := map[string]map[string]int64{
 			"state": {"alwaysOn": 50}, "type": {"c8y_lwm2m": 40, "meter": 10}, "cell": {"262-01-4711": 10}, "fw": {"4.1": 10, "4.2.1": 10}, "hw": {"M200": 10}, "group": {"Plant": 2, "Hall 3": 2},
+			words.GroupIDKey: {n.mustEnsureGroup(t, "Plant").String(): 2, hall.String(): 2},
 		}
 		if err != nil || c.Total != 50 || !reflect.DeepEqual(c.By, want) || !c.AsOf.Equal(time.Now()) {
 			t.Errorf("%+v, %v", c, err)

@@ -3,7 +3,6 @@ package fleet
 import (
 	"context"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/words"
@@ -17,11 +16,10 @@ func (v view) checkValueWords(s *words.Search) error {
 
 // columnResource returns how a device search compares the values of the resource at path: numeric strings
 // count as numbers, unless the resource is defined as a string. The reason is that a plain-text value of an
-// undefined resource is stored as a string. The conversion is enabled only once the cluster's data format is
-// at level 4, because all nodes must sort alike.
+// undefined resource is stored as a string.
 func (v view) columnResource(path lwm2m.Path) roster.Resource {
 	isText := v.env.ModelOf(v.whose.tenant).Types(nil).KindOf(path) == lwm2m.KindString
-	return roster.Resource{Path: path, Numbers: !isText && v.env.FormatLevel() >= format.Fourth}
+	return roster.Resource{Path: path, Numbers: !isText}
 }
 
 // filterResources lists the resources whose last known values a search filters by.

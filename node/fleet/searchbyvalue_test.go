@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/geo"
@@ -13,7 +12,7 @@ import (
 
 // The list, the census and campaigns agree on each word.
 func TestWordsForLastValues(t *testing.T) {
-	withAllOrders(t, func(t *testing.T, n *node) {
+	withTables(t, func(t *testing.T, n *node) {
 		names := strings.Split("abcde", "") // e has no values
 		for _, name := range names {
 			n.device(name, hasValues)
@@ -60,17 +59,12 @@ func TestWordsForLastValues(t *testing.T) {
 }
 
 func TestRefusedWordsForLastValues(t *testing.T) {
-	for _, c := range []struct {
-		level       format.Level
-		typed, want string
-	}{
-		{format.Third, "/3/0/9<20", "upgrade"},
-		{format.Fourth, "-/0/0/5:a*", "secret"},
-		{format.Fourth, "/3/0/9:low", "a number"},
-		{format.Fourth, "/3/0/3<4.2", "contains text"},
+	for _, c := range []struct{ typed, want string }{
+		{"-/0/0/5:a*", "secret"},
+		{"/3/0/9:low", "a number"},
+		{"/3/0/3<4.2", "contains text"},
 	} {
-		withAllOrders(t, func(t *testing.T, n *node) {
-			n.env.Level = func() format.Level { return c.level }
+		withTables(t, func(t *testing.T, n *node) {
 			s := mustParseSearch(t, c.typed)
 			_, ofList := n.Find(t.Context(), s, backend.Page{Size: 1})
 			_, ofCensus := n.Census(t.Context(), s)

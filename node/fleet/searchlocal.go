@@ -30,30 +30,29 @@ type searchRequest struct {
 	Tree   groupTree     `json:"tree,omitempty"`  // all groups, for a census and for WithGroups
 	Wait   time.Duration `json:"wait,omitempty"`  // how long to wait for tables that are being built
 
-	// MaxAge limits how long before the arrival of the request the statuses may have been read. Earlier releases ignore it.
+	// MaxAge limits how long before the arrival of the request the statuses may have been read. Release 0.6.0 ignores it.
 	MaxAge *time.Duration `json:"maxAge,omitempty"`
 
 	Summary bool `json:"summary,omitempty"` // also collect an overview; requires Count
 
-	ByGroup bool `json:"byGroup,omitempty"` // also count the devices of each group of Tree; from format level 5 on
+	ByGroup bool `json:"byGroup,omitempty"` // also count the devices of each group of Tree
 
-	View *geo.View `json:"view,omitempty"` // restrict to this map area and fill a grid; from format level 3 on
+	View *geo.View `json:"view,omitempty"` // restrict to this map area and fill a grid
 
-	// The following fields are used from format level 3 on.
 	Values     []string `json:"values,omitempty"`     // add the last values of these resources to each device
 	WithGroups bool     `json:"withGroups,omitempty"` // add the names of each device's groups
 	NamesOnly  bool     `json:"namesOnly,omitempty"`  // only the ID and the names of each device are needed
 
 	// Scope restricts the search to the devices that are directly in one of these groups. If it is nil, there
-	// is no restriction; if it is empty, no device matches. It is used from format level 5 on.
+	// is no restriction; if it is empty, no device matches.
 	Scope []ids.Object `json:"scope,omitzero"`
 
-	WithAttributes bool `json:"withAttributes,omitempty"` // add each device's attributes; from format level 5 on
+	WithAttributes bool `json:"withAttributes,omitempty"` // add each device's attributes
 
-	Loose bool `json:"loose,omitempty"` // see words.Search.Loose; from format level 6 on
+	Loose bool `json:"loose,omitempty"` // see words.Search.Loose
 
-	Traffic *trafficrank.Query `json:"traffic,omitempty"` // rank the devices by their traffic; from format level 7 on
-	Keys    *keyQuery          `json:"keys,omitempty"`    // from format level 7 on
+	Traffic *trafficrank.Query `json:"traffic,omitempty"` // rank the devices by their traffic
+	Keys    *keyQuery          `json:"keys,omitempty"`    // examine the keys of the devices
 }
 
 // searchResult is one node's response to a searchRequest, or the merged responses of several nodes.

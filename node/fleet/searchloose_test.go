@@ -1,12 +1,10 @@
 package fleet
 
 import (
-	"errors"
 	"strings"
 	"testing"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
@@ -14,8 +12,7 @@ import (
 )
 
 func TestLooseSearch(t *testing.T) {
-	n, level := newNode(), format.Sixth
-	n.env.Level = func() format.Level { return level }
+	n := newNode()
 	for name, fragments := range map[string]string{
 		"urn:imei:3500471199": `{"name":"a"}`,
 		"urn:imei:3599004711": `{"name":"b"}`,
@@ -55,10 +52,6 @@ func TestLooseSearch(t *testing.T) {
 		if got := strings.Join(n.findNames(t, typed, 10), " "); got != want {
 			t.Errorf("the filter %s finds %q, want %q", typed, got, want)
 		}
-	}
-	level = format.Fifth
-	if _, err := find("4711"); !errors.Is(err, format.ErrUpgrade) {
-		t.Errorf("during an upgrade, the error is %v", err)
 	}
 }
 

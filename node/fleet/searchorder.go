@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"slices"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/rhythm"
@@ -20,29 +19,13 @@ import (
 // The resources that are shown for every device in a search result.
 var batteryLevel, signalStrength = lwm2m.NewPath(3, 0, 9), lwm2m.NewPath(4, 0, 2)
 
-// isBasicOrder reports whether o is one of the basic sort orders of the device list. These are the orders
-// that older nodes, at data format level 2, also support.
+// isBasicOrder reports whether o is one of the basic sort orders of the device list: by next contact, by name,
+// or the newest device first.
 func isBasicOrder(o words.Order) bool { return o <= words.New }
 
-// checkSearch returns an error if a search asks for columns that the cluster's format level does not
-// support, or shows or sorts by a resource that holds a secret. Sorting is forbidden because the order
-// of the devices would reveal information about the secret.
+// checkSearch returns an error if a search shows or sorts by a resource that holds a secret. Sorting is forbidden
+// because the order of the devices would reveal information about the secret.
 func (f *Fleet) checkSearch(s *words.Search) error {
-	if len(s.WithValues) > 0 || s.WithGroups {
-		if err := format.Require(f.env.FormatLevel(), format.Third, "list devices with their values or groups"); err != nil {
-			return err
-		}
-	}
-	if s.WithAttributes {
-		if err := format.Require(f.env.FormatLevel(), format.Fifth, "list devices with their attributes"); err != nil {
-			return err
-		}
-	}
-	if s.Loose {
-		if err := format.Require(f.env.FormatLevel(), format.Sixth, "search for devices with the parameter loose"); err != nil {
-			return err
-		}
-	}
 	for _, path := range shownResources(s) {
 		if f.env.ModelOf(f.whose.tenant).Secret(path) {
 			return backend.Refuse(backend.ErrUnprocessable, "The resource %s holds a secret, so a list cannot show it or be sorted by it.", path)
@@ -153,8 +136,7 @@ func cursorPrefix(s *words.Search) []byte {
 }
 
 // encodeSearchCursor returns the pagination cursor for position p. For a basic sort order the position
-// is encoded as JSON, which nodes at format level 2 can read. For other orders, its key, ID and text
-// are encoded in binary.
+// is encoded as JSON. For other orders, its key, ID and text are encoded in binary.
 func encodeSearchCursor(p roster.Place, s *words.Search) string {
 	cursor := cursorPrefix(s)
 	if isBasicOrder(s.Order) {

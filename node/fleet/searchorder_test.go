@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
@@ -23,10 +22,9 @@ import (
 
 var temperature = lwm2m.NewPath(3303, 0, 5700)
 
-// withAllOrders runs a test at a node whose cluster knows all orders.
-func withAllOrders(t *testing.T, f func(t *testing.T, n *node)) {
+// withTables runs a test at a node that has search tables.
+func withTables(t *testing.T, f func(t *testing.T, n *node)) {
 	inTime(t, func(t *testing.T, n *node) {
-		n.env.Level = func() format.Level { return format.Fourth }
 		n.useTables()
 		f(t, n)
 	})
@@ -88,7 +86,7 @@ func TestOrders(t *testing.T) {
 			c.LastContact = begin.Add(time.Duration(i-9) * time.Millisecond)
 		}),
 	} {
-		withAllOrders(t, func(t *testing.T, n *node) {
+		withTables(t, func(t *testing.T, n *node) {
 			ascending = append(ascending, records(1, func(_ int, _ *endpoint.Registration, c *endpoint.Contact) { c.LastContact = time.Time{} })...)
 			var sets [][]string
 			for rank, add := range ascending {
@@ -118,7 +116,7 @@ func TestOrders(t *testing.T) {
 // A column follows new values and deleted devices, also where devices have too many values to scan.
 func TestOrderByValueIsCurrent(t *testing.T) {
 	for _, others := range []uint16{0, 500} {
-		withAllOrders(t, func(t *testing.T, n *node) {
+		withTables(t, func(t *testing.T, n *node) {
 			var want []string
 			for k := range 20 {
 				want = append(want, fmt.Sprint("d", k))
@@ -158,7 +156,7 @@ func (n *node) lateDevice(name string) ids.Endpoint {
 
 // The rows of a page are in order even if the table is behind them.
 func TestPageAgreesWithItsRows(t *testing.T) {
-	withAllOrders(t, func(t *testing.T, n *node) {
+	withTables(t, func(t *testing.T, n *node) {
 		waiting := func(name string, count uint32) {
 			n.device(name, func(_ *endpoint.Registration, c *endpoint.Contact) { c.Active = count })
 		}
@@ -173,7 +171,7 @@ func TestPageAgreesWithItsRows(t *testing.T) {
 }
 
 func TestOrderByGroup(t *testing.T) {
-	withAllOrders(t, func(t *testing.T, n *node) {
+	withTables(t, func(t *testing.T, n *node) {
 		for name, groups := range map[string][]string{"a": {"Hall 10"}, "b": {"Yard", "Plant/Hall 2"}, "c": nil} {
 			id := n.device(name, nil)
 			for _, path := range groups {
@@ -196,7 +194,7 @@ func TestOrderByGroup(t *testing.T) {
 
 // A device shows the chosen values with its own units. Secrets are neither shown, sorted nor offered.
 func TestFoundValues(t *testing.T) {
-	withAllOrders(t, func(t *testing.T, n *node) {
+	withTables(t, func(t *testing.T, n *node) {
 		id, second, key := n.device("a", hasValues), lwm2m.NewPath(3303, 1, 5700), lwm2m.NewPath(0, 0, 5)
 		n.setValue(id, temperature, lwm2m.Float(21.5))
 		n.setValue(id, second, lwm2m.Float(70))
@@ -235,7 +233,7 @@ func TestFoundValues(t *testing.T) {
 }
 
 func TestOrdersAreRefused(t *testing.T) {
-	withAllOrders(t, func(t *testing.T, n *node) {
+	withTables(t, func(t *testing.T, n *node) {
 		n.addVariedDevices()
 		first, _ := n.Find(t.Context(), mustParseSearch(t, "sort:/3/0/9"), backend.Page{Size: 1})
 		for _, other := range []string{"", "sort:battery", "sort:-/3/0/9", "sort:/3/0/10"} {
@@ -243,17 +241,11 @@ func TestOrdersAreRefused(t *testing.T) {
 				t.Errorf("%q takes the cursor of another order: %v", other, err)
 			}
 		}
-		n.env.Level = func() format.Level { return format.Second }
-		for typed, refused := range map[string]bool{"sort:battery": true, "sort:-name": true, "sort:/3/0/9": true, "sort:name": false, "sort:next": false} {
-			if _, err := n.Find(t.Context(), mustParseSearch(t, typed), backend.Page{Size: 1}); errors.Is(err, format.ErrUpgrade) != refused {
-				t.Errorf("%s at level 2: %v", typed, err)
-			}
-		}
 	})
 }
 
 func TestValueColumnsAreBoundedAndForgotten(t *testing.T) {
-	withAllOrders(t, func(t *testing.T, n *node) {
+	withTables(t, func(t *testing.T, n *node) {
 		n.addVariedDevices()
 		for r := range 12 {
 			n.findNames(t, fmt.Sprint("sort:/3/0/", r), 50)
@@ -269,7 +261,6 @@ func TestValueColumnsAreBoundedAndForgotten(t *testing.T) {
 	})
 }
 
-// What a search has from format level 3 on.
 func TestSortedLookIsGolden(t *testing.T) {
 	request := searchRequest{Words: "sort:-/3/0/9", Shards: []ids.Shard{0}, Values: []string{"/3/0/9"}, WithGroups: true}
 	device := rankedDevice{Shown: &roster.Place{Key: 7, ID: 1}}

@@ -7,7 +7,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/rhythm"
@@ -154,7 +153,7 @@ func (l *searcher) certificateRejectionCause(r *records) string {
 		return ""
 	}
 	proof, err := r.Contact.OpenProof(l.env.Seal, key)
-	if err != nil || l.env.FormatLevel() < format.Fourth {
+	if err != nil {
 		return ""
 	}
 	why, _ := l.env.JudgeProof(l.now, proof)

@@ -19,7 +19,7 @@ var voltages = lwm2m.NewPath(3, 0, 7)
 // looked up. Pages of one device show the order of the column, not that of the rows.
 func TestOrderByMultipleResource(t *testing.T) {
 	for _, others := range []uint16{0, 500} {
-		withAllOrders(t, func(t *testing.T, n *node) {
+		withTables(t, func(t *testing.T, n *node) {
 			const names = "abcdefghijkl"
 			for k, name := range strings.Split(names, "") {
 				id := n.device(name, hasValues)
@@ -55,7 +55,7 @@ func TestOrderByMultipleResource(t *testing.T) {
 }
 
 func TestFoundInstances(t *testing.T) {
-	withAllOrders(t, func(t *testing.T, n *node) {
+	withTables(t, func(t *testing.T, n *node) {
 		id, errorCodes := n.device("a", hasValues), lwm2m.NewPath(3, 0, 11)
 		n.setValue(id, voltages.Child(0), lwm2m.Integer(3300))
 		var b wire.Batch
@@ -96,7 +96,7 @@ func TestUnknownReadings(t *testing.T) {
 		"signal":  {signalStrength, []int64{-160, -50, 0, 99, 255, -161}},
 		"battery": {batteryLevel, []int64{0, 100, -1, 101, 255}},
 	} {
-		withAllOrders(t, func(t *testing.T, n *node) {
+		withTables(t, func(t *testing.T, n *node) {
 			for i, v := range c.values {
 				n.setValue(n.device(fmt.Sprint(i), hasValues), c.path, lwm2m.Integer(v))
 			}

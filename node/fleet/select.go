@@ -2,7 +2,6 @@ package fleet
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -200,13 +199,10 @@ func (w *walk) inShard(shard ids.Shard) (list []ids.Object) {
 	return list
 }
 
-// oneTurn is made where the shard is led or, where nobody can, through its records.
+// oneTurn is made where the shard is led, or through the shard's records if the state is no Selector.
 func (v view) oneTurn(ctx context.Context, q Select) (Selected, error) {
 	if s, ok := v.state.(Selector); ok {
-		found, err := s.Select(ctx, q)
-		if !errors.Is(err, ErrNoSelect) {
-			return found, err
-		}
+		return s.Select(ctx, q)
 	}
 	return v.turn(ctx, q)
 }

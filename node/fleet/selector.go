@@ -19,12 +19,9 @@ import (
 // Selector is a State that selects objects where their shard is led, so that only
 // what is wanted travels.
 type Selector interface {
-	// Select carries out one turn. ErrNoSelect says that the leader cannot.
+	// Select carries out one turn.
 	Select(ctx context.Context, q Select) (Selected, error)
 }
-
-// ErrNoSelect says that a node selects nothing for others: its records can be read.
-var ErrNoSelect = errors.New("fleet: the node cannot select managed objects for other nodes")
 
 // Select is one turn through the objects of a shard, in the order of their IDs.
 type Select struct {

@@ -11,7 +11,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -49,8 +48,7 @@ func (n *node) operationHistory(tenant string, count int, statusAt func(int) ope
 	return all
 }
 
-func (n *node) maintainStatusIndex(t *testing.T, level format.Level) {
-	n.env.Level = func() format.Level { return level }
+func (n *node) maintainStatusIndex(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 90*time.Minute)
 	defer cancel()
 	owner.RunAll(ctx, statusindex.Tasks(n.door)...)
@@ -61,10 +59,7 @@ func TestListOfARareStatusReadsLittleOfTheHistory(t *testing.T) {
 		inTime(t, func(t *testing.T, n *node) {
 			rare := map[int]operations.Status{1000: operations.Failed, 5000: operations.Pending, 9000: operations.Failed}
 			n.operationHistory(tenant, 10_000, func(i int) operations.Status { return cmp.Or(rare[i], operations.Successful) })
-			if n.maintainStatusIndex(t, format.Fifth); n.count(wire.ClassOperationIndex) > 0 {
-				t.Fatal("the index was written below format level 6")
-			}
-			n.maintainStatusIndex(t, format.Sixth)
+			n.maintainStatusIndex(t)
 			tally := &readTally{State: n.Store}
 			n.state, n.env.State = tally, tally
 			for status, want := range map[platform.Status]int{platform.Failed: 2, platform.Pending: 1, platform.Executing: 0} {
@@ -92,7 +87,7 @@ func TestStatusIndexFollowsChanges(t *testing.T) {
 			shard, upload := all[0].ID.Shard(), all[4] // its operation is stored after the index has passed its ID
 			n.Store.Delete(shard, wire.ClassOperation, wire.OperationKey(upload.ID))
 			n.put(shard, wire.ClassJob, wire.OperationKey(upload.ID), nil)
-			n.maintainStatusIndex(t, format.Sixth)
+			n.maintainStatusIndex(t)
 			var b wire.Batch
 			operations.Save(&b, upload)
 			for i, op := range all {
@@ -108,7 +103,7 @@ func TestStatusIndexFollowsChanges(t *testing.T) {
 			before := n.count(wire.ClassOperationIndex)
 			for range 2 {
 				wantListsByStatus(t, n.In(tenant), all)
-				n.maintainStatusIndex(t, format.Sixth)
+				n.maintainStatusIndex(t)
 			}
 			var fresh wire.Batch
 			for _, op := range all[:1025] {

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/codec/words"
@@ -19,10 +18,6 @@ import (
 
 // RankTraffic implements trafficrank.Source. It fails rather than leave out a shard, which could hold the worst devices.
 func (f *Fleet) RankTraffic(ctx context.Context, s words.Search, q trafficrank.Query) (trafficrank.Ranking, error) {
-	err := format.Require(f.env.FormatLevel(), format.Seventh, "count the traffic of devices")
-	if err != nil {
-		return trafficrank.Ranking{}, err
-	}
 	q.Month = f.env.TrafficMonth(time.Now())
 	if q.IsLastMonth {
 		q.Month--

@@ -10,7 +10,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/session"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/handshakes"
@@ -30,19 +29,15 @@ const numbersPerTry = 1 << 14
 //
 // An attempt with an unknown outcome is repeated. After a full handshake that is safe, because the client cannot use
 // the session before it has received the server's last flight. If the client has meanwhile given up and made a newer
-// session, the endpoint rejects the repetition because of its Age. Below format level 5 the age is not sent, so the
-// repetition replaces the newer session, and the client must make another handshake. A client that resumes a session
-// uses it before the commit, so the endpoint recognises that repetition by session.Resumption.Turn.
+// session, the endpoint rejects the repetition because of its Age. A client that resumes a session uses it before the
+// commit, so the endpoint recognises that repetition by session.Resumption.Turn.
 func (r *Router) Establish(id ids.Endpoint, ev *endpoint.Establish) {
 	posted := time.Now()
 	request := func() []byte { // each try gets its own copy, because an endpoint that fails has changed the session
 		aged := *ev
 		aged.Age += time.Since(posted)
-		if !ev.Path.IsStream() && (aged.Age < handshakes.MinPatience || r.Env.FormatLevel() < format.Fifth) {
+		if !ev.Path.IsStream() && aged.Age < handshakes.MinPatience {
 			aged.Age = 0
-		}
-		if r.Env.FormatLevel() < format.Seventh {
-			aged.Traffic = traffic.Handshake{}
 		}
 		return appendEstablish(nil, id, &aged)
 	}
@@ -142,10 +137,10 @@ func parseEstablish(b []byte) (id ids.Endpoint, ev endpoint.Establish, err error
 const (
 	establishResumed       = 1 << 0
 	establishWantsToResume = 1 << 1
-	establishTraffic       = 1 << 2 // from format level 7 on
+	establishTraffic       = 1 << 2
 )
 
-// appendExtension appends the fields that need format level 5. They begin with an empty text, which no path is.
+// appendExtension appends a request's optional fields. They begin with an empty text, which no path is.
 func appendExtension(dst []byte, ev *endpoint.Establish) []byte {
 	var flags byte
 	if ev.IsResumed {

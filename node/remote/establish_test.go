@@ -22,7 +22,7 @@ type goldenEstablish struct {
 	hex   string
 }
 
-// goldenEstablishes are the calls that need format level 5.
+// goldenEstablishes are the calls that have the optional fields, or a TLS session.
 func goldenEstablishes(t testing.TB) map[string]goldenEstablish {
 	overTLS, err := session.NewTLS([]byte{0xaa, 0xbb})
 	if err != nil {
@@ -54,7 +54,7 @@ func goldenEstablishes(t testing.TB) map[string]goldenEstablish {
 	}
 }
 
-func TestEstablishOfLevelFiveIsGolden(t *testing.T) {
+func TestExtendedEstablishIsGolden(t *testing.T) {
 	for name, tc := range goldenEstablishes(t) {
 		raw := appendEstablish(nil, 0x0102030405060708, &tc.event)
 		if got := hex.EncodeToString(raw); got != tc.hex {

@@ -16,6 +16,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/shell"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/model"
 	"dormouse/codec/wire"
@@ -23,6 +24,7 @@ import (
 	"dormouse/node/backend"
 	"dormouse/node/credentials"
 	"dormouse/node/fleet"
+	"dormouse/node/internal/nodetest"
 	"dormouse/node/owner"
 	"dormouse/persistence/seal"
 )
@@ -118,6 +120,7 @@ func (w *world) newNode(id ids.Node) *node {
 		State: local{n}, Key: ids.Key{1}, Shards: shards, Model: model.Core(), Seal: ring,
 		Random: func() uint32 { return random.Add(0x9e3779b9) },
 		Full:   func() bool { return false },
+		Level:  func() format.Level { return format.Program().Newest },
 	}
 	var mu sync.Mutex
 	draw := n.env.Random
@@ -350,10 +353,13 @@ func (w *world) identityIn(prefix string, leader ids.Node) string {
 // single is the API of one node that leads everything, for what is read.
 func (w *world) single() *fleet.Fleet {
 	of := w.nodes[0].env
-	env := endpoint.Env{Config: of.Config, State: w, Key: of.Key, Shards: of.Shards, Model: of.Model, Random: of.Random, Full: of.Full, Seal: of.Seal}
+	env := endpoint.Env{Config: of.Config, State: w, Key: of.Key, Shards: of.Shards, Model: of.Model, Random: of.Random, Full: of.Full, Seal: of.Seal, Level: of.Level}
 	logger := slog.New(slog.DiscardHandler)
 	door := owner.NewDoor(owner.Options{Env: &env, Logger: logger})
-	return fleet.New(&env, w, door, credentials.New(&env, w, door, logger), logger)
+	c := credentials.New(&env, w, door, logger)
+	f := fleet.New(&env, w, door, c, logger)
+	door.Open(nodetest.New(w, func(ids.Shard, *wire.Batch) error { return errors.ErrUnsupported }), f, c)
+	return f
 }
 
 // pass lets virtual time go by.

@@ -6,20 +6,13 @@ import (
 	"slices"
 	"sync"
 
-	"golang.org/x/sync/errgroup"
-
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/owner"
 )
 
-const (
-	// maxReadsBytes is the size at which a response of owner.KindReads ends. The caller asks again for the rest.
-	maxReadsBytes = 1 << 20
-	// singleReadsAtOnce is the number of concurrent calls to one node below format level 6.
-	singleReadsAtOnce = 8
-)
+// maxReadsBytes is the size at which a response of owner.KindReads ends. The caller asks again for the rest.
+const maxReadsBytes = 1 << 20
 
 type readStatus byte
 
@@ -56,13 +49,9 @@ func (s State) sendReads(reads []*taskRead) {
 			r.status = readFailed
 		}
 	}
-	send := s.sendCombined
-	if s.r.Env.FormatLevel() < format.Sixth {
-		send = s.sendSeparately
-	}
 	var calls sync.WaitGroup
 	for node, reads := range byNode {
-		calls.Go(func() { send(ctx, node, reads) })
+		calls.Go(func() { s.sendCombined(ctx, node, reads) })
 	}
 	for _, shard := range s.r.awaitBarriers(ctx, slices.Collect(maps.Keys(local))) {
 		s.pass(shard, here)
@@ -80,23 +69,6 @@ func (s State) finishRead(r *taskRead, from ids.Node, answer []byte) {
 		r.status = readDone
 		r.answer = answer
 		s.pass(r.shard, from)
-	}
-}
-
-// sendSeparately sends the first few reads in concurrent calls that nodes of all releases understand.
-func (s State) sendSeparately(ctx context.Context, to ids.Node, reads []*taskRead) {
-	var calls errgroup.Group
-	for _, r := range reads[:min(len(reads), singleReadsAtOnce)] {
-		calls.Go(func() error {
-			answer, err := s.r.Ask(ctx, to, r.kind, r.encode(s.behind(r.shard, to)))
-			s.finishRead(r, to, answer)
-			return err
-		})
-	}
-	if calls.Wait() != nil {
-		for _, r := range reads {
-			s.finishRead(r, to, r.answer)
-		}
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
@@ -16,6 +17,7 @@ import (
 type Shell interface {
 	Post(id ids.Endpoint, ev endpoint.Event) error
 	SetSign(sign wire.Sign, id ids.Endpoint, done func(error)) error
+	ClaimSign(sign wire.Sign, id ids.Endpoint, arrived time.Time, done func(error)) error
 	ClearSign(sign wire.Sign, id ids.Endpoint) error
 }
 

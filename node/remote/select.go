@@ -56,9 +56,6 @@ func (r *Router) selectHere(ctx context.Context, q fleet.Select, behind bool) (f
 }
 
 func (r *Router) selectThere(ctx context.Context, to ids.Node, q fleet.Select, behind bool) (found fleet.Selected, err error) {
-	if q.What.Query.RequiredLevel() > r.Env.FormatLevel() { // that node might misread it, so this one reads the records
-		return found, fleet.ErrNoSelect
-	}
 	args, err := selectArgsOf(q, behind)
 	if err != nil {
 		return found, err
@@ -68,10 +65,6 @@ func (r *Router) selectThere(ctx context.Context, to ids.Node, q fleet.Select, b
 		return found, err
 	}
 	answer, err := r.Ask(ctx, to, owner.KindSelect, request)
-	var refused interface{ Code() uint16 }
-	if errors.As(err, &refused) { // it is older than these requests
-		return found, fmt.Errorf("%w: %w", fleet.ErrNoSelect, err)
-	}
 	if err != nil {
 		return found, err
 	}
@@ -122,9 +115,9 @@ type selectArgs struct {
 	Roots      bool            `json:"roots,omitempty"`  // objects without parents
 	Things     bool            `json:"things,omitempty"` // no devices
 
-	Scope []ids.Object `json:"scope,omitzero"` // empty selects nothing; from format level 5 on
+	Scope []ids.Object `json:"scope,omitzero"` // empty selects nothing
 
-	ParentsOnly bool `json:"parentsOnly,omitempty"` // older nodes ignore it
+	ParentsOnly bool `json:"parentsOnly,omitempty"`
 }
 
 // rankShape is a fleet.Rank; its key is that of filter.AppendSortKey.

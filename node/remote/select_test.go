@@ -85,37 +85,6 @@ func TestSelectWhileShardsMove(t *testing.T) {
 	})
 }
 
-// older is a cluster whose other nodes know no selects.
-type older struct{ owner.Cluster }
-
-func (o older) Call(ctx context.Context, to ids.Node, kind byte, request []byte) ([]byte, error) {
-	if kind == owner.KindSelect {
-		return nil, owner.RequestError("a request of the unknown kind 7")
-	}
-	return o.Cluster.Call(ctx, to, kind, request)
-}
-
-// TestOlderNodesAreRead record by record.
-func TestOlderNodesAreRead(t *testing.T) {
-	inTime(t, func(w *world) {
-		for i := range 40 {
-			w.device(fmt.Sprint("d", i))
-		}
-		s := selected(t, "query=name+eq+'d1*'+$orderby%3Dname")
-		want, err := w.single().Objects(background, s, backend.Page{Size: 7, Total: true})
-		if err != nil {
-			t.Fatal(err)
-		}
-		r := w.nodes[0].router
-		r.Cluster = older{r.Cluster}
-		got, err := w.nodes[0].backend.Objects(background, s, backend.Page{Size: 7, Total: true})
-		same(t, []backend.List[platform.ManagedObject]{got}, []backend.List[platform.ManagedObject]{want})
-		if err != nil || len(got.Items) != 7 || got.Total != 11 {
-			t.Errorf("%d of %d, %v", len(got.Items), got.Total, err)
-		}
-	})
-}
-
 // TestSelectsAreGolden: docs/formats/calls.md.
 func TestSelectsAreGolden(t *testing.T) {
 	s := selected(t, "fragmentType=a.b&pageSize=7&query=$orderby%3Dname")

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/owner"
@@ -20,22 +19,13 @@ func (r *Router) RemoteSign(shard ids.Shard, sign wire.Sign, id ids.Endpoint, cl
 }
 
 // RemoteClaim is that of shell.Options: it sets the signpost of an address, unless another device has claimed the
-// address after the time arrived. Below format level 5 the time is not sent, and the signpost is always set.
+// address after the time arrived.
 func (r *Router) RemoteClaim(shard ids.Shard, sign wire.Sign, id ids.Endpoint, arrived time.Time, done func(error)) {
-	c := signChange{shard: shard, sign: sign, id: id, done: done}
-	if r.Env.FormatLevel() >= format.Fifth {
-		c.at = arrived
-	}
-	r.changeSign(c)
+	r.changeSign(signChange{shard: shard, sign: sign, id: id, at: arrived, done: done})
 }
 
-// RemoteDisplace is that of shell.Options: it tells an endpoint on another node that it has lost its address. Below
-// format level 5 it does nothing.
+// RemoteDisplace is that of shell.Options: it tells an endpoint on another node that it has lost its address.
 func (r *Router) RemoteDisplace(id ids.Endpoint, ev *endpoint.AddressTaken) {
-	if r.Env.FormatLevel() < format.Fifth {
-		ev.Reply(nil)
-		return
-	}
 	// It joins no batch, because a batch waits for all of its changes, and a claim in it may be waiting for this one.
 	r.signAlone(signChange{shard: r.Env.Shards.Of(id), sign: ev.Sign, id: id, displaces: true, at: ev.At, done: ev.Reply})
 }
@@ -70,22 +60,17 @@ func (r *Router) sign(ctx context.Context, c signChange) error {
 	return settled(ctx, done)
 }
 
-// claimer is a Shell that can order the claims to an address, as actors/shell does.
-type claimer interface {
-	ClaimSign(sign wire.Sign, id ids.Endpoint, arrived time.Time, done func(error)) error
-}
-
 // apply makes the change on this node, and calls done once: when a clear has been accepted, when any other change
 // has been committed, or with an error.
 func (c signChange) apply(shell Shell, done func(error)) {
 	var err error
-	switch ordering, canOrder := shell.(claimer); {
+	switch {
 	case c.clear:
 		done(shell.ClearSign(c.sign, c.id))
 	case c.displaces:
 		err = shell.Post(c.id, &endpoint.AddressTaken{Sign: c.sign, At: c.at, Reply: done})
-	case canOrder && !c.at.IsZero():
-		err = ordering.ClaimSign(c.sign, c.id, c.at, done)
+	case !c.at.IsZero():
+		err = shell.ClaimSign(c.sign, c.id, c.at, done)
 	default:
 		err = shell.SetSign(c.sign, c.id, done)
 	}
@@ -98,8 +83,8 @@ func (c signChange) apply(shell Shell, done func(error)) {
 const (
 	actionSet = iota
 	actionClear
-	actionClaim    // from format level 5 on
-	actionDisplace // likewise
+	actionClaim
+	actionDisplace
 )
 
 // appendSign appends the version, the action(1), the change's time if it has one (see appendMoment), the class(1), the

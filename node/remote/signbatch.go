@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/owner"
@@ -52,7 +51,7 @@ type signBatches struct {
 // shard. It returns false if the change cannot be batched and must be handled individually.
 func (r *Router) join(c signChange) bool {
 	to, self, known := r.Cluster.Owner(c.shard)
-	if self || !known || r.Env.FormatLevel() < format.Second {
+	if self || !known {
 		return false
 	}
 	r.signs.mu.Lock()

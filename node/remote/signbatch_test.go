@@ -8,7 +8,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/owner"
@@ -16,17 +15,14 @@ import (
 
 func TestSignsTravelTogether(t *testing.T) {
 	for name, c := range map[string]struct {
-		level format.Level
 		lost  bool
 		calls []string
 	}{
-		"together":           {format.Second, false, []string{"1>2 11"}},
-		"the answer is lost": {format.Second, true, []string{"1>2 11", "1>2 6", "1>2 6", "1>2 6"}},
-		"first release":      {format.First, false, []string{"1>2 6", "1>2 6", "1>2 6"}},
+		"together":           {false, []string{"1>2 11"}},
+		"the answer is lost": {true, []string{"1>2 11", "1>2 6", "1>2 6", "1>2 6"}},
 	} {
 		inTime(t, func(w *world) {
 			n := w.nodes[0]
-			n.env.Level = func() format.Level { return c.level }
 			w.set(func(_ ids.Node, kind byte, _ []byte) (before, behind bool) {
 				return false, c.lost && kind == owner.KindSigns
 			})
@@ -62,28 +58,25 @@ func TestSignsAreGolden(t *testing.T) {
 
 // A call can be stuck at a stopped node, and be repeated after another device has taken the address.
 func TestAnOldClaimDoesNotTakeAnAddressBack(t *testing.T) {
-	for level, want := range map[format.Level]ids.Endpoint{format.Fourth: 1, format.Fifth: 2} {
-		inTime(t, func(w *world) {
-			n := w.nodes[0]
-			n.env.Level = func() format.Level { return level }
-			for port := range uint16(16) { // the signposts are on this node and on others
-				sign := wire.AddressSign(netip.AddrPortFrom(netip.MustParseAddr("192.0.2.1"), port))
-				shard, done := n.env.SignShard(sign), make(chan error, 1)
-				claim := func(id ids.Endpoint, age time.Duration) {
-					n.router.RemoteClaim(shard, sign, id, time.Now().Add(-age), func(err error) { done <- err })
-					if err := <-done; err != nil {
-						t.Error(err)
-					}
-				}
-				claim(2, time.Second)
-				claim(1, 3*time.Second)
-				value, _, _ := n.router.State().Get(shard, sign.Class, sign.Key(), nil)
-				if got, _ := ids.ParseEndpoint(value); got != want {
-					t.Errorf("level %d: the signpost of port %d leads to %d, want %d", level, port, got, want)
+	inTime(t, func(w *world) {
+		n := w.nodes[0]
+		for port := range uint16(16) { // the signposts are on this node and on others
+			sign := wire.AddressSign(netip.AddrPortFrom(netip.MustParseAddr("192.0.2.1"), port))
+			shard, done := n.env.SignShard(sign), make(chan error, 1)
+			claim := func(id ids.Endpoint, age time.Duration) {
+				n.router.RemoteClaim(shard, sign, id, time.Now().Add(-age), func(err error) { done <- err })
+				if err := <-done; err != nil {
+					t.Error(err)
 				}
 			}
-		})
-	}
+			claim(2, time.Second)
+			claim(1, 3*time.Second)
+			value, _, _ := n.router.State().Get(shard, sign.Class, sign.Key(), nil)
+			if got, _ := ids.ParseEndpoint(value); got != 2 {
+				t.Errorf("the signpost of port %d leads to %d, want 2", port, got)
+			}
+		}
+	})
 }
 
 func TestAClaimCarriesItsAge(t *testing.T) {

@@ -58,14 +58,12 @@ func TestReadsOfAListAreCombined(t *testing.T) {
 		calls, roundTrips int // at most
 	}{
 		"healthy":      {func(*world) {}, 4, 2},
-		"older nodes":  {func(w *world) { w.setLevel(format.Fifth) }, 500, 40},
 		"stale leader": {func(w *world) { w.nodes[0].believes[1].Store(3) }, 260, 260},
 		"lost response": {func(w *world) {
 			w.set(func(_ ids.Node, kind byte, _ []byte) (bool, bool) { return false, kind == owner.KindReads })
 		}, 760, 760},
 	} {
 		inTime(t, func(w *world) {
-			w.setLevel(format.Sixth)
 			want := w.putNumbers(400, 0)
 			w.delay = func() (time.Duration, bool) { return roundTrip, false }
 			c.fault(w)
@@ -75,7 +73,7 @@ func TestReadsOfAListAreCombined(t *testing.T) {
 			if err != nil || !slices.Equal(got, want) || len(calls) > c.calls || trips > c.roundTrips {
 				t.Errorf("%s: %v after %d calls in %d round trips: %v", name, err, len(calls), trips, got)
 			}
-			if name == "healthy" && w.reads != shards || name == "older nodes" && slices.Contains(calls, fmt.Sprint("1>2 ", owner.KindReads)) {
+			if name == "healthy" && w.reads != shards {
 				t.Errorf("%s: %d barriers and the calls %v", name, w.reads, calls)
 			}
 		})
@@ -86,7 +84,6 @@ func TestReadsOfAListAreCombined(t *testing.T) {
 func TestListWithALeaderlessShard(t *testing.T) {
 	for wanted, wantErr := range map[int]error{5: nil, 400: backend.ErrBusy} {
 		inTime(t, func(w *world) {
-			w.setLevel(format.Sixth)
 			numbers := w.putNumbers(400, 0)
 			w.move(5, 0)
 			state, began, used := w.nodes[0].router.State().Request(), time.Now(), 0
@@ -103,7 +100,6 @@ func TestListWithALeaderlessShard(t *testing.T) {
 func TestListOfLargeRecordsReadsLittleAhead(t *testing.T) {
 	inTime(t, func(w *world) {
 		const size = 256 << 10
-		w.setLevel(format.Sixth)
 		state, loaded, used := w.nodes[0].router.State().Request(), 0, 0
 		err := listing.Each(background, state, listing.All, listing.Keys(w.putNumbers(120, size)), func(i int) ([]byte, error) {
 			value, _, err := state.Get(ids.Shard(i%shards), wire.ClassValue, numberKey(i), nil)
@@ -122,7 +118,7 @@ func TestListOfLargeRecordsReadsLittleAhead(t *testing.T) {
 	})
 }
 
-// The reference is one node at the first format level, which reads one record after another.
+// The reference is a single node, which reads one record after another.
 func TestPagesByNumberAreThoseOfOneNode(t *testing.T) {
 	suite.Integration(t)
 	inTime(t, func(w *world) {
@@ -132,7 +128,7 @@ func TestPagesByNumberAreThoseOfOneNode(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		for _, level := range []format.Level{format.Fifth, format.Sixth} {
+		for _, level := range []format.Level{format.Seventh, format.Eighth} {
 			w.setLevel(level)
 			for skip := range 43 {
 				p := backend.Page{Size: 1 + skip%11, Skip: int64(skip), Total: skip%2 == 0, MaxBytes: skip % 3 * 400}

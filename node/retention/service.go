@@ -127,12 +127,8 @@ func noRule(id string) error {
 func (s *Service) prepare(tenant string, given platform.RetentionRule) (r rule, err error) {
 	r.RetentionRule = given
 	r.Warning = ""
-	level := s.group.FormatLevel()
-	if r.DataType == platform.RetainedOperations { // an earlier release would apply the rule to all other data
-		err = format.Require(level, format.Sixth, "store a retention rule for operations")
-	}
-	if err != nil || r.source() == 0 {
-		return r, err
+	if r.source() == 0 {
+		return r, nil
 	}
 	isGroup, err := s.Stores.IsGroup(tenant, r.source())
 	r.Members = &isGroup
@@ -142,7 +138,7 @@ func (s *Service) prepare(tenant string, given platform.RetentionRule) (r rule, 
 	case r.DataType == platform.RetainedOperations:
 		return r, backend.RefuseField(backend.ErrUnprocessable, "source", "a rule for operations cannot name a group. Name a device, or omit the source.")
 	}
-	return r, format.Require(level, format.Eighth, "store a retention rule for a group")
+	return r, format.Require(s.group.FormatLevel(), format.Eighth, "store a retention rule for a group")
 }
 
 // PutRule stores a retention rule and returns the stored rule. A rule without an ID is created with a

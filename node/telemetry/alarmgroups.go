@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/internal/util/timing"
@@ -36,15 +35,12 @@ func (s *Service) AlarmGroups(ctx context.Context) (backend.AlarmGroups, error) 
 // backend.ReportFilter.Groups). It implements backend.GroupAlarmCounter.
 func (s *Service) AlarmGroupsIn(ctx context.Context, groups []ids.Object) (backend.AlarmGroups, error) {
 	all := newAlarmTally(maxAlarmGroups)
-	if err := s.checkGroupFilter(groups); err != nil || selectsNothing(groups) {
-		return all.AlarmGroups, err
+	if selectsNothing(groups) {
+		return all.AlarmGroups, nil
 	}
 	key := alarmCountsKey(s.tenant, groups)
 	if kept, found := s.alarmCounts.Get(key); found {
 		return kept, nil
-	}
-	if s.Env.FormatLevel() < format.Second {
-		return all.AlarmGroups, nil // this level stores no alarms, and older nodes do not support the call
 	}
 	parts, err := owner.AskLeaders(s.Options.Door, func(shard ids.Shard) (shardAlarms, error) {
 		return groupAlarms.Call(ctx, s, groupAlarmsArgs{shardArgs{shard}, groups})

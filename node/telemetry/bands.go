@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -29,25 +28,15 @@ var bandReaders = make(chan struct{}, max(2, runtime.GOMAXPROCS(0)/2))
 // a chart's time range.
 const maxRecalled = 2000
 
-func (s *Service) requireBands() error {
-	return format.Require(s.Env.FormatLevel(), format.Third, "read a series of many devices")
-}
-
 // ReadBands reads a measurement series of many devices in one shard, aggregated into time buckets. It
 // implements fleetseries.Reader.
 func (s *Service) ReadBands(ctx context.Context, r fleetseries.Request) (fleetseries.Part, error) {
-	if err := s.requireBands(); err != nil {
-		return fleetseries.Part{}, err
-	}
 	return readBands.Call(ctx, s, r)
 }
 
 // CountSeries counts, for each measurement series, how many of the given devices in one shard have that
 // series. It implements fleetseries.Reader.
 func (s *Service) CountSeries(ctx context.Context, d fleetseries.Devices) (fleetseries.SeriesPart, error) {
-	if err := s.requireBands(); err != nil {
-		return fleetseries.SeriesPart{}, err
-	}
 	return countSeries.Call(ctx, s, d)
 }
 

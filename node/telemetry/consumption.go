@@ -5,7 +5,6 @@ import (
 	"runtime"
 
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
@@ -20,9 +19,6 @@ var readConsumption = owner.New("readConsumption", owner.Again, onSnapshot((*Ser
 
 // ReadConsumption computes the consumption of some devices of one shard. It implements consumption.Reader.
 func (s *Service) ReadConsumption(ctx context.Context, r consumption.Request) (consumption.Part, error) {
-	if err := consumption.RequireLevel(s.Env.FormatLevel()); err != nil {
-		return consumption.Part{}, err
-	}
 	return readConsumption.Call(ctx, s, r)
 }
 
@@ -89,27 +85,12 @@ func (s *Service) readConsumption(ctx context.Context, _ owner.Here, r *consumpt
 		if err != nil || part.Read > r.MaxRead {
 			return part, err
 		}
-		if s.Env.FormatLevel() < format.Sixth {
-			useOlderFlags(results.Periods)
-		}
-		if s.Env.FormatLevel() >= format.Seventh {
-			results.Predecessor = reader.predecessor
-			results.Successor = reader.successor
-		}
+		results.Predecessor = reader.predecessor
+		results.Successor = reader.successor
 		part.Devices = append(part.Devices, results)
 		runtime.Gosched() // an export takes minutes, and must not keep the devices' messages waiting
 	}
 	return part, nil
-}
-
-// useOlderFlags replaces the flag Implausible, which nodes below format level 6 cannot read, with their flag for a
-// false jump.
-func useOlderFlags(results []metering.Result) {
-	for i := range results {
-		if f := &results[i].Flags; *f&metering.Implausible != 0 {
-			*f = *f&^metering.Implausible | metering.Reset
-		}
-	}
 }
 
 // directGroups returns the IDs of the objects that have the device as a child asset.

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/calendar"
 	"dormouse/internal/domain/metering"
@@ -20,7 +19,6 @@ func BenchmarkConsumption(b *testing.B) {
 	days := slices.Collect(calendar.Day.Periods(lastReport.Add(-messages*reportEvery), lastReport))
 	for _, packed := range []bool{false, true} {
 		n := fleetData{devices, messages, packed}.open(b)
-		n.Env.Level = func() format.Level { return format.Fifth }
 		byShard := map[ids.Shard][]ids.Object{}
 		for i := range devices {
 			shard := n.Env.Shards.OfObject(thing(i))

@@ -3,7 +3,6 @@ package telemetry
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"slices"
 	"time"
 
@@ -139,8 +138,7 @@ func (a removeArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObj
 var (
 	removeMeasurements = owner.New("removeMeasurements", owner.Again, (*Service).removeMeasurements)
 	// removeSeries is the remote procedure that deletes the measurements of one series. It runs the same code
-	// as removeMeasurements but has its own name, so that nodes of the second release reject the call. Under
-	// the old name, they would ignore the Series argument and delete too much.
+	// as removeMeasurements, and has its own name because nodes of release 0.6.0 call it by that name.
 	removeSeries = owner.New("removeSeries", owner.Again, (*Service).removeMeasurements)
 )
 
@@ -239,13 +237,6 @@ func (s *Service) DeleteMeasurements(ctx context.Context, f backend.MeasurementF
 	return nil
 }
 
-// olderLeader returns the error for a request that the shard's leader cannot serve because it runs an earlier
-// release. The argument what names the unsupported feature.
-func olderLeader(what string) error {
-	return backend.Refuse(backend.ErrConflict, "The node that stores this source runs an earlier release, which does not support %s. "+
-		"Finish the upgrade first.", what)
-}
-
 // removeAll deletes all measurements of a device that match the given arguments, in as many batches as
 // necessary.
 func (s *Service) removeAll(ctx context.Context, device ids.Object, a removeArgs) error {
@@ -256,9 +247,6 @@ func (s *Service) removeAll(ctx context.Context, device ids.Object, a removeArgs
 	}
 	for {
 		behind, err := remove.Call(ctx, s, a)
-		if a.Series != "" && errors.Is(err, owner.ErrNotUnderstood) {
-			return olderLeader("valueFragmentSeries in a deletion")
-		}
 		if err != nil || behind == 0 {
 			return err
 		}

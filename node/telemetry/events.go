@@ -7,12 +7,10 @@ import (
 	"time"
 
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/present"
 	"dormouse/node/listing"
@@ -28,8 +26,8 @@ func (s *Service) list(ctx context.Context, f *backend.ReportFilter, p backend.P
 	a.Limit = p.Size + 1
 	a.Count = p.Total
 	a.Groups = f.Groups
-	if err := s.checkGroupFilter(f.Groups); err != nil || selectsNothing(f.Groups) {
-		return nil, 0, err
+	if selectsNothing(f.Groups) {
+		return nil, 0, nil
 	}
 	skip := 0
 	if p.Cursor == "" {
@@ -74,23 +72,7 @@ func (s *Service) list(ctx context.Context, f *backend.ReportFilter, p backend.P
 
 // Reported returns one page of the tenant's events that match the filter, including lifecycle events
 // such as registrations. It implements backend.Telemetry.
-func (s *Service) Reported(ctx context.Context, f backend.ReportFilter, p backend.Page) (list backend.List[platform.Event], err error) {
-	if s.Env.FormatLevel() < format.Second && len(f.Sources) == 1 && len(f.Types) < 2 && f.Groups == nil { // nodes of the first release know only lifecycle events
-		old := backend.EventFilter{Source: f.Sources[0], From: f.At.From, To: f.At.To, Revert: f.Revert}
-		if f.Fragment != "" { // lifecycle events have no fragments
-			return list, nil
-		}
-		for _, span := range []backend.Span{f.Created, f.Updated} { // lifecycle events are created when they occur, and never change
-			old.From = timing.Max(old.From, span.From)
-			if !span.To.IsZero() && (old.To.IsZero() || span.To.Before(old.To)) {
-				old.To = span.To
-			}
-		}
-		if len(f.Types) == 1 {
-			old.Type = f.Types[0]
-		}
-		return s.Lives(s.tenant).Events(ctx, old, p)
-	}
+func (s *Service) Reported(ctx context.Context, f backend.ReportFilter, p backend.Page) (backend.List[platform.Event], error) {
 	return readPage(ctx, s, &f, p, reportArgs{}, (*Service).event)
 }
 

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -79,15 +78,6 @@ func (m *groupMembers) failure() error {
 		return nil
 	}
 	return fmt.Errorf("telemetry: cannot read the members of groups in shard %d: %w", m.shard, m.err)
-}
-
-// checkGroupFilter returns an error if a restriction to device groups cannot be sent to the shards yet. A node of
-// an earlier release would ignore the restriction and respond with the data of all devices.
-func (s *Service) checkGroupFilter(groups []ids.Object) error {
-	if groups == nil {
-		return nil
-	}
-	return format.Require(s.Env.FormatLevel(), format.Fifth, "select alarms or events by device group")
 }
 
 // selectsNothing reports whether a restriction to device groups is present, but has no groups.

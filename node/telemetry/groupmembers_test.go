@@ -1,14 +1,12 @@
 package telemetry_test
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"testing"
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
@@ -51,13 +49,6 @@ func TestAlarmsAreSelectedByGroup(t *testing.T) {
 		}
 	}
 	onlyNorth := []ids.Object{north}
-	if _, err := n.Alarms(ctx, inGroups(onlyNorth), backend.Page{Size: 1}); !errors.Is(err, format.ErrUpgrade) {
-		t.Errorf("list before the upgrade: %v", err)
-	}
-	if _, err := n.AlarmGroupsIn(ctx, onlyNorth); !errors.Is(err, format.ErrUpgrade) {
-		t.Errorf("summary before the upgrade: %v", err)
-	}
-	n.Env.Level = func() format.Level { return format.Fifth }
 
 	want := func(f backend.AlarmFilter, want string) {
 		t.Helper()
@@ -103,7 +94,6 @@ func TestAlarmsAreSelectedByGroup(t *testing.T) {
 // With many sources in one shard, the memberships are read in one scan instead of one by one.
 func TestManyAlarmsAreSelectedByGroup(t *testing.T) {
 	n, group := newNode(), spread(7)
-	n.Env.Level = func() format.Level { return format.Fifth }
 	for i := range ids.Object(600) {
 		source := i<<8 | 1
 		if raiseLeak(t, n, source); i%3 == 0 {

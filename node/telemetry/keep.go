@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/series"
 	"dormouse/node/internal/maintenance"
 	"dormouse/node/owner"
@@ -40,9 +39,6 @@ func (s *Service) newUpkeep() *upkeep {
 	for _, t := range tasks {
 		task := maintenance.Task{Name: t.name, Every: t.every, Delay: time.Minute}
 		u.runners = append(u.runners, s.Options.Door.NewMaintenance(task, func(ctx context.Context, at owner.Here) error {
-			if s.Env.FormatLevel() < format.Second {
-				return nil
-			}
 			return t.work(s, ctx, at)
 		}))
 	}

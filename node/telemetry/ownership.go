@@ -7,7 +7,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/binaries"
@@ -18,19 +17,14 @@ import (
 // ChangeOwner is the services.Hook that handles the measurements, events and alarms of a managed object that
 // leaves its tenant:
 //
-//   - If the object moves to another tenant, the data is transferred. Below data format level 3, it stays
-//     with the old tenant instead.
+//   - If the object moves to another tenant, the data is transferred.
 //   - If the object is deleted, the data is deleted too.
 //   - If the tenant only releases the device's endpoint name (a cleanup), the data stays with that tenant.
 func (s *Service) ChangeOwner(ctx context.Context, at owner.Here, c services.Change, commit func(services.Write) error) error {
-	level := s.Env.FormatLevel()
-	if level < format.Second {
-		return commit(nil)
-	}
 	if err := s.finishTransfers(ctx, at, func(t history.Transfer) bool { return t.Device == c.Object }); err != nil {
 		return err
 	}
-	if c.Kind == services.CleanUp || c.Kind == services.Move && level < format.Third {
+	if c.Kind == services.CleanUp {
 		return commit(nil)
 	}
 	if err := s.adoptShapes(ctx, at); err != nil {
@@ -75,8 +69,7 @@ func (a shardArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
 var dropTenantData = owner.NewVoid("dropTenantData", owner.Again, (*Service).dropTenantData)
 
 // RemoveTenant deletes all measurements, events and alarms of a tenant. The tenant name is in its stored form
-// (see access.Stored). Only shards that contain such data are contacted, to avoid needless failures on
-// leaders whose release does not support the call.
+// (see access.Stored). Only shards that contain such data are contacted.
 func (s *Service) RemoveTenant(ctx context.Context, tenant string) error {
 	_, err := owner.AskShards(s.Env.Shards, func(shard ids.Shard) (none owner.Nothing, err error) {
 		number, found, err := history.TenantOf(s.State, shard, tenant)
@@ -133,8 +126,7 @@ func (s *Service) ForgetTenant(tenant string) { s.forgetAlarmCounts(tenant) }
 // history.ShapeTable). adoptShapes copies each such shape to the tenant that uses it, and must run before any
 // shapes are deleted.
 //
-// It searches the shard once per leadership term. From data format level 3 on, it records that it has
-// finished and never searches again.
+// It searches each shard only once, and records that it has finished.
 func (s *Service) adoptShapes(ctx context.Context, at owner.Here) error {
 	if adopted, err := history.ShapesAdopted(s.Env.State, at.Shard()); err != nil || adopted {
 		return err
@@ -152,9 +144,6 @@ func (s *Service) adoptShapes(ctx context.Context, at owner.Here) error {
 		return err
 	}
 	state.adoptedIn = era
-	if s.Env.FormatLevel() < format.Third {
-		return nil
-	}
 	var b wire.Batch
 	history.PutShapesAdopted(&b)
 	return writeBatch(ctx, at, &b)

@@ -59,7 +59,7 @@ func (r *report) position() position {
 
 // cursorBetween returns the pagination cursor between two events or alarms: the last item of one page and the
 // first item of the next. The cursor is the key of the last item. A tie-breaker is appended only if both
-// items have the same key, because nodes of the second release cannot parse a cursor that has one.
+// items have the same key.
 func cursorBetween(last, next *report) string {
 	if last.At != next.At {
 		return last.At

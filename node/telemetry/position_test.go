@@ -10,7 +10,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/lifecycle"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
@@ -196,17 +195,14 @@ func TestLifeEventsAreFilteredAndPagedWithOthers(t *testing.T) {
 }
 
 func TestALateOccurrenceLowersTheFirstTimeOfAnAlarm(t *testing.T) {
-	for level, want := range map[format.Level]time.Time{format.Fourth: now, format.Fifth: now.Add(-2 * time.Hour)} {
-		n, ctx := newNode(), context.Background()
-		n.Env.Level = func() format.Level { return level }
-		id := raise(t, n, 1, "leak", now).ID
-		raise(t, n, 1, "leak", now.Add(-2*time.Hour))
-		raise(t, n, 1, "leak", now.Add(-time.Hour))
-		for _, status := range []series.Status{series.Acknowledged, series.Cleared, series.Active} {
-			must[platform.Alarm](t)(n.UpdateAlarm(ctx, id, platform.AlarmChange{Status: status}))
-			if a := must[platform.Alarm](t)(n.Alarm(ctx, id)); !a.First.Equal(want) || !a.Time.Equal(now) || a.Count != 3 {
-				t.Errorf("level %d, %s: %d occurrences from %s to %s", level, status, a.Count, a.First, a.Time)
-			}
+	n, ctx := newNode(), context.Background()
+	id := raise(t, n, 1, "leak", now).ID
+	raise(t, n, 1, "leak", now.Add(-2*time.Hour))
+	raise(t, n, 1, "leak", now.Add(-time.Hour))
+	for _, status := range []series.Status{series.Acknowledged, series.Cleared, series.Active} {
+		must[platform.Alarm](t)(n.UpdateAlarm(ctx, id, platform.AlarmChange{Status: status}))
+		if a := must[platform.Alarm](t)(n.Alarm(ctx, id)); !a.First.Equal(now.Add(-2*time.Hour)) || !a.Time.Equal(now) || a.Count != 3 {
+			t.Errorf("%s: %d occurrences from %s to %s", status, a.Count, a.First, a.Time)
 		}
 	}
 }

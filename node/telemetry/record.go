@@ -8,7 +8,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
 	"dormouse/node/internal/keylock"
@@ -43,9 +42,6 @@ func (s *Service) Record(ctx context.Context, at owner.Here, source ids.Object, 
 // device, the function runs inside the device's state machine (its endpoint). Any other source is handled by
 // writeOther.
 func (s *Service) write(ctx context.Context, at owner.Here, source ids.Object, mode writeMode, do services.Write) error {
-	if err := format.Require(s.Env.FormatLevel(), format.Second, "store measurements, events and alarms"); err != nil {
-		return err
-	}
 	if s.Env.Full() {
 		return backend.ErrFull
 	}

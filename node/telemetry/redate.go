@@ -9,7 +9,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -46,7 +45,7 @@ var redateMeasurements = owner.New("redateMeasurements", owner.Again, (*Service)
 func (s *Service) Redate(ctx context.Context, from, to time.Time, ahead time.Duration) (failed error) {
 	began := unix(from, 0)
 	from = timing.Max(from.Add(-maxRelativeAge), s.Env.RecordTime(time.Now()).Add(endpoint.MaxClockLead))
-	if s.Env.FormatLevel() < format.Second || !from.Before(to) {
+	if !from.Before(to) {
 		return nil
 	}
 	for shard := range ids.Shard(s.Env.Shards) {

@@ -26,9 +26,6 @@ const (
 // SampleSeries lists the series and units of some devices of one shard, and guesses the kind of each series from the
 // newest readings of each device. It implements consumption.Reader.
 func (s *Service) SampleSeries(ctx context.Context, d fleetseries.Devices) (consumption.SamplePart, error) {
-	if err := consumption.RequireLevel(s.Env.FormatLevel()); err != nil {
-		return consumption.SamplePart{}, err
-	}
 	return sampleSeries.Call(ctx, s, d)
 }
 

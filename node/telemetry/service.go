@@ -3,7 +3,6 @@ package telemetry
 import (
 	"context"
 	"io"
-	"sync"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -79,7 +78,6 @@ type Service struct {
 	newest    *newest.Index    // nil unless Follow was called
 	ahead     *readahead.Index // likewise
 
-	thinned     *sync.Map                            // maps a thinKey to an encoded thinned, below format level 6
 	alarmCounts *listing.Counts[backend.AlarmGroups] // by alarmCountsKey
 }
 
@@ -91,7 +89,7 @@ func New(o Options) *Service {
 	if o.State == nil {
 		o.State = o.Env.State
 	}
-	s := &Service{Options: &o, locks: &locks{shards: make([]shardLocks, o.Env.Shards)}, thinned: new(sync.Map), alarmCounts: new(listing.Counts[backend.AlarmGroups])}
+	s := &Service{Options: &o, locks: &locks{shards: make([]shardLocks, o.Env.Shards)}, alarmCounts: new(listing.Counts[backend.AlarmGroups])}
 	s.upkeep = s.newUpkeep()
 	s.ancestry = &ancestry{graph: relations.Graph{State: o.State, Shards: o.Env.Shards}, groups: map[ids.Object]cachedParents{}}
 	s.transfers = o.Door.NewRunner("cannot transfer the data of a moved device to its new tenant yet", s.resumeTransfers)

@@ -79,7 +79,7 @@ const partValues = 10_000
 // starts.
 type tablePart struct {
 	platform.SeriesTable
-	Zone string `json:"zone,omitempty"` // echoes the requested zone; a node of the second release leaves it empty
+	Zone string `json:"zone,omitempty"` // echoes the requested zone, which a caller of release 0.6.0 checks
 	Next *int64 `json:"next,omitempty"` // the time of the first remaining measurement; nil if none remain
 }
 
@@ -96,9 +96,6 @@ func (s *Service) Series(ctx context.Context, q backend.SeriesQuery) (t platform
 	var all unitColumns
 	for {
 		part, err := seriesTable.Call(ctx, s, a)
-		if err == nil && part.Zone != a.Zone {
-			err = olderLeader("timeZone")
-		}
 		if err == nil {
 			err = appendPart(&t, &all, &part.SeriesTable)
 		}

@@ -11,7 +11,6 @@ import (
 	"slices"
 
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -129,26 +128,17 @@ func (k *Kept) fingerprint(b series.Bucket) uint64 {
 }
 
 // thinned holds the Kept.fingerprint with which each of a tenant's time buckets in a shard was last thinned. It is a
-// record of wire.ClassMeta (docs/formats/series.md). Below format level 6, it is kept in Service.thinned instead.
+// record of wire.ClassMeta (docs/formats/series.md).
 type thinned map[series.Bucket]uint64
 
 const thinnedVersion = 1
-
-// thinKey identifies the data of one tenant in one shard, as the key of Service.thinned.
-type thinKey struct {
-	shard  ids.Shard
-	tenant series.Tenant
-}
 
 func thinnedKey(tenant series.Tenant) []byte {
 	return binary.BigEndian.AppendUint16([]byte("thinned "), uint16(tenant))
 }
 
 func (s *Service) loadThinned(shard ids.Shard, tenant series.Tenant) (thinned, error) {
-	value, found, err := s.Env.State.Get(shard, wire.ClassMeta, thinnedKey(tenant), nil)
-	if inMemory, ok := s.thinned.Load(thinKey{shard, tenant}); ok && !found {
-		value = inMemory.([]byte)
-	}
+	value, _, err := s.Env.State.Get(shard, wire.ClassMeta, thinnedKey(tenant), nil)
 	done := thinned{}
 	if f := wire.NewFields(value); f.Byte() == thinnedVersion {
 		for f.Len() >= 10 {
@@ -163,10 +153,6 @@ func (s *Service) saveThinned(ctx context.Context, at owner.Here, tenant series.
 	value := []byte{thinnedVersion}
 	for _, b := range slices.Sorted(maps.Keys(done)) {
 		value = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint16(value, uint16(b)), done[b])
-	}
-	if s.Env.FormatLevel() < format.Sixth {
-		s.thinned.Store(thinKey{at.Shard(), tenant}, value)
-		return nil
 	}
 	var b wire.Batch
 	b.Put(wire.ClassMeta, thinnedKey(tenant), value)

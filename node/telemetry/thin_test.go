@@ -4,7 +4,6 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -40,7 +39,7 @@ func TestThinningReadsABucketAgainOnlyForANewRule(t *testing.T) {
 	disk := new(scanCounter)
 	restart := func(keptTypes ...string) *telemetrytest.Node {
 		n := newNode()
-		n.Disk, n.Env.Level = disk, func() format.Level { return format.Sixth }
+		n.Disk = disk
 		for _, kind := range keptTypes {
 			n.Rules = append(n.Rules, telemetry.Rule{Data: telemetry.AllData, Type: kind, Since: now.AddDate(-10, 0, 0).UnixMilli()})
 		}

@@ -11,7 +11,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/lifecycle"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
@@ -25,9 +24,8 @@ import (
 // agedFleet is a node with one shard, which counts the records that are read.
 type agedFleet struct {
 	*telemetrytest.Node
-	t     *testing.T
-	disk  tallyingDisk
-	level format.Level
+	t    *testing.T
+	disk tallyingDisk
 }
 
 type tallyingDisk struct {
@@ -54,22 +52,23 @@ func (d *tallyingDisk) Commit(batches []wire.ShardBatch, _ bool) error {
 
 const agedDevices = 70
 
-// newAgedFleet stores full lifecycle histories, as many events, and three cleared alarms, at format level 5.
+// newAgedFleet stores full lifecycle histories, as many events, and three cleared alarms. The records
+// have no index entries, like those that release 0.4.0 stored.
 func newAgedFleet(t *testing.T) *agedFleet {
-	f := &agedFleet{Node: telemetrytest.NewSharded(1, things{}, noLives), t: t, level: format.Fifth}
-	f.Disk, f.Env.Level = &f.disk, func() format.Level { return f.level }
-	f.write(func(b *wire.Batch) {
-		for d := range agedDevices {
-			for n := range lifecycle.Places {
-				putHistory(b, ids.Object(d<<8|1), n)
-			}
+	f := &agedFleet{Node: telemetrytest.NewSharded(1, things{}, noLives), t: t}
+	f.Disk = &f.disk
+	b := new(wire.Batch)
+	for d := range agedDevices {
+		for n := range lifecycle.Places {
+			putHistory(b, ids.Object(d<<8|1), n)
 		}
-		for n := range 3 {
-			k := series.Key{Device: 1, Time: time.Now().AddDate(0, -1-n, 0).UnixMilli(), N: 1}
-			alarm := series.Alarm{Report: series.Report{Type: "hot"}, Severity: series.Major, Status: series.Cleared, Count: 1, First: k, Time: k.Time}
-			b.Put(wire.ClassReport, k.Append(nil, 0), alarm.Append(nil))
-		}
-	})
+	}
+	for n := range 3 {
+		k := series.Key{Device: 1, Time: time.Now().AddDate(0, -1-n, 0).UnixMilli(), N: 1}
+		alarm := series.Alarm{Report: series.Report{Type: "hot"}, Severity: series.Major, Status: series.Cleared, Count: 1, First: k, Time: k.Time}
+		b.Put(wire.ClassReport, k.Append(nil, 0), alarm.Append(nil))
+	}
+	f.disk.Apply(0, b)
 	return f
 }
 
@@ -88,8 +87,7 @@ func (f *agedFleet) write(fill func(*wire.Batch)) {
 	}
 }
 
-func (f *agedFleet) maintain(level format.Level, d time.Duration) {
-	f.level = level
+func (f *agedFleet) maintain(d time.Duration) {
 	ctx, cancel := context.WithTimeout(f.t.Context(), d)
 	defer cancel()
 	f.MaintainTimeline(ctx)
@@ -103,10 +101,7 @@ func (f *agedFleet) staleEntries() int {
 func TestFirstPagesReadLittleOfTheHistory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newAgedFleet(t)
-		if f.maintain(format.Fifth, time.Hour); f.disk.Count(wire.ClassTimeline) > 0 {
-			t.Fatal("the index was written below format level 6")
-		}
-		f.maintain(format.Sixth, time.Hour)
+		f.maintain(time.Hour)
 		for _, revert := range []bool{false, true} {
 			filter, page := backend.ReportFilter{Revert: revert}, backend.Page{Size: 10}
 			f.disk.reads.Store(0)
@@ -131,7 +126,7 @@ func TestIndexedPagesEqualScannedPages(t *testing.T) {
 	suite.Integration(t)
 	synctest.Test(t, func(t *testing.T) {
 		f := newAgedFleet(t)
-		f.maintain(format.Sixth, time.Hour)
+		f.maintain(time.Hour)
 		f.write(func(b *wire.Batch) {
 			putHistory(b, 1, lifecycle.Places) // replaces the oldest lifecycle event
 			b.DeleteRange(wire.ClassEvent, wire.ObjectKey(0x101), wire.ObjectKey(0x102))
@@ -168,10 +163,10 @@ func TestSweepRemovesStaleIndexEntries(t *testing.T) {
 	suite.Integration(t)
 	synctest.Test(t, func(t *testing.T) {
 		f := newAgedFleet(t)
-		f.maintain(format.Sixth, time.Hour)
+		f.maintain(time.Hour)
 		f.disk.DeleteClass(wire.ClassEvent)
 		for range 32 {
-			f.maintain(format.Sixth, 2*time.Hour)
+			f.maintain(2 * time.Hour)
 			<-time.After(22 * time.Hour)
 		}
 		if n := f.staleEntries(); n != 0 {

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/timeline"
 	"dormouse/node/internal/maintenance"
@@ -35,9 +34,6 @@ func (s *Service) MaintainTimeline(ctx context.Context) {
 
 // buildTimeline indexes the records of a class that were stored below format level 6. It does so once for each shard.
 func (s *Service) buildTimeline(ctx context.Context, at owner.Here, class wire.Class) error {
-	if s.Env.FormatLevel() < format.Sixth {
-		return nil
-	}
 	if isComplete, err := timeline.IsComplete(s.Env.State, at.Shard(), class); err != nil || isComplete {
 		return err
 	}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -84,9 +83,7 @@ func (s *Service) transfer(ctx context.Context, at owner.Here, t history.Transfe
 // another tenant. It runs on a shard's leader, and picks up transfers that were too large to finish at once
 // or were interrupted by a crash or an error. It returns the time of its next run.
 func (s *Service) resumeTransfers(ctx context.Context, at owner.Here) (next time.Time, err error) {
-	if s.Env.FormatLevel() >= format.Third {
-		err = s.finishTransfers(ctx, at, func(history.Transfer) bool { return true })
-	}
+	err = s.finishTransfers(ctx, at, func(history.Transfer) bool { return true })
 	if err != nil {
 		return time.Now().Add(transferRetry), err
 	}
@@ -140,9 +137,6 @@ func (s *Service) givingTenants(shard ids.Shard) (map[string]bool, error) {
 // the given sources, or all devices if none are given. Without the wait, a bulk update or deletion would miss
 // the data in transit. It returns backend.ErrBusy if the data has not arrived within transferWait.
 func (s *Service) awaitTransfers(ctx context.Context, sources ...ids.Object) error {
-	if s.Env.FormatLevel() < format.Third {
-		return nil
-	}
 	coming := func(t history.Transfer) bool {
 		return t.To == s.tenant && (len(sources) == 0 || slices.Contains(sources, t.Device))
 	}

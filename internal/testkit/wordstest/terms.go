@@ -1,12 +1,12 @@
 // Package wordstest provides sample terms of the device filter language, for tests that compare the
-// current parser with the parsers of earlier releases.
+// current parser with the parser of the previous release.
 package wordstest
 
 import "strings"
 
 // Spellings returns about ten thousand sample terms of the device filter language. The terms combine
 // keys and values with every punctuation mark and with the operators of other query languages, so they
-// include spellings that no release understands yet. Changing the list changes the fingerprints in
+// include spellings that no release understands yet. Changing the list changes the fingerprint in
 // TestReleasedSpellingsKeepTheirMeaning.
 func Spellings() (terms []string) {
 	conditions := [][2]string{

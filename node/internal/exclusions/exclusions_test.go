@@ -7,7 +7,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
 	"dormouse/internal/attributes"
@@ -17,7 +16,7 @@ import (
 
 func find(_ context.Context, s words.Search, _ backend.Page) (found backend.Found, err error) {
 	tree := groupnames.Tree{1: {Name: "North"}, 2: {Name: "Hospital", Parents: []ids.Object{1}}, 3: {Name: "Empty"}}
-	groups, err := tree.Resolve(&s, format.Sixth)
+	groups, err := tree.Resolve(&s)
 	for _, d := range []words.Device{
 		{Endpoint: "ward", Hardware: "M200", Groups: []ids.Object{2}, Attributes: attributes.Read([]byte(`{"use":"care"}`))},
 		{Endpoint: "north-1", Serial: "cell:7", Groups: []ids.Object{1}},

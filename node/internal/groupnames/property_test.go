@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
 	"dormouse/internal/testkit/seedtest"
@@ -47,7 +46,7 @@ func randomFilter(r *rand.Rand, t Tree) string {
 // selectedDevices evaluates a filter for one device in each group and one in each pair of groups.
 func selectedDevices(t *testing.T, tree Tree, filter string) string {
 	s, all := parse(t, filter), slices.Sorted(maps.Keys(tree))
-	groups, err := tree.Resolve(s, format.Sixth)
+	groups, err := tree.Resolve(s)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +79,7 @@ func TestNoRenameChangesWhatAFilterSelects(t *testing.T) {
 			case action == 4:
 				filters[r.IntN(len(filters))] = randomFilter(r, tree)
 			default:
-				rename := NewRename(tree, id, tree[id].Name, name, format.Sixth)
+				rename := NewRename(tree, id, tree[id].Name, name)
 				if slices.ContainsFunc(filters, func(f string) bool { return rename.Check(Stored{Text: f}) != nil }) {
 					refused++
 					continue

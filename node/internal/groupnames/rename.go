@@ -4,9 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/text/unicode/norm"
-
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/provision"
 	"dormouse/codec/words"
@@ -26,16 +23,15 @@ import (
 type Rename struct {
 	group         ids.Object
 	before, after matcher
-	level         format.Level
 }
 
-// NewRename describes the renaming of one of the groups of a tree, whose name in that tree is ignored. The argument
-// level is the cluster's format level. The result must not be used concurrently.
-func NewRename(t Tree, group ids.Object, oldName, newName string, level format.Level) *Rename {
+// NewRename describes the renaming of one of the groups of a tree, whose name in that tree is ignored. The result
+// must not be used concurrently.
+func NewRename(t Tree, group ids.Object, oldName, newName string) *Rename {
 	named := func(name string) matcher {
 		return matcher{t.With(group, Group{name, t[group].Parents}), words.Groups{}}
 	}
-	return &Rename{group, named(oldName), named(newName), level}
+	return &Rename{group, named(oldName), named(newName)}
 }
 
 // Within returns the same rename as a user sees it who is limited to the given groups and their subgroups. It
@@ -48,7 +44,7 @@ func (r *Rename) Within(assigned []ids.Object) *Rename {
 	if !visible.Has(r.group) {
 		return nil
 	}
-	return NewRename(visible, r.group, visible[r.group].Name, r.after.Tree[r.group].Name, r.level)
+	return NewRename(visible, r.group, visible[r.group].Name, r.after.Tree[r.group].Name)
 }
 
 // matcher is a tree that remembers its matches, because many filters have the same values.
@@ -82,7 +78,7 @@ func (r *Rename) prepare(filter string, replacesPatterns bool) string {
 		for _, v := range values {
 			own := r.before.all(v)
 			gains := len(without(r.after.all(v), meant)) > 0
-			if gains && len(own) > 0 && (!v.Open || replacesPatterns) && r.level >= format.Fifth {
+			if gains && len(own) > 0 && (!v.Open || replacesPatterns) {
 				kept = append(kept, byID(own)...)
 			} else {
 				kept = append(kept, v)
@@ -115,7 +111,7 @@ func (r *Rename) addNewNames(values []words.Value) []words.Value {
 		spellings := r.newSpellings(v)
 		at := slices.IndexFunc(spellings, func(s words.Value) bool {
 			isExact := len(without(append(r.before.all(s), r.after.all(s)...), meant)) == 0
-			return len(without(lost, r.after.all(s))) == 0 && (isExact || r.level < format.Fifth) // IDs need level 5
+			return len(without(lost, r.after.all(s))) == 0 && isExact
 		})
 		if at >= 0 {
 			values = append(values, spellings[at])
@@ -129,9 +125,6 @@ func (r *Rename) addNewNames(values []words.Value) []words.Value {
 // newSpellings returns the values that could replace v: a path with the new name at each position, and that name.
 func (r *Rename) newSpellings(v words.Value) (spellings []words.Value) {
 	name := provision.GroupName(r.after.Tree[r.group].Name)
-	if r.level < format.Sixth { // older nodes compare spaces literally
-		name = norm.NFC.String(strings.TrimSpace(r.after.Tree[r.group].Name))
-	}
 	parts := strings.Split(v.Text, "/")
 	for i := range parts {
 		path := slices.Replace(slices.Clone(parts), i, i+1, name)

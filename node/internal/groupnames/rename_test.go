@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/codec/format"
 	"dormouse/codec/words"
 )
 
@@ -29,7 +28,7 @@ func TestRename(t *testing.T) {
 		{"*", "Harbour", "Docks", "*", "*"},
 		{full, "Harbour", "Docks", full, strings.Replace(full, "Harbour", "Docks", 1)},
 	} {
-		r := NewRename(Tree{8: below("Depot"), 9: below("Quay", 7)}, 7, c.from, c.to, format.Sixth)
+		r := NewRename(Tree{8: below("Depot"), 9: below("Quay", 7)}, 7, c.from, c.to)
 		if got := r.Prepare(c.filter); got != c.prepared {
 			t.Errorf("%s is prepared for %s as %s, want %s", c.filter, c.to, got, c.prepared)
 		}
@@ -38,15 +37,5 @@ func TestRename(t *testing.T) {
 				t.Errorf("%s is finished for %s as %s, want %s", filter, c.to, got, c.finished)
 			}
 		}
-	}
-}
-
-func TestRenameUsesNoIDBeforeTheUpgrade(t *testing.T) {
-	r := NewRename(Tree{8: below("Depot")}, 7, "Harbour", "Depot", format.Fourth)
-	if r.Check(Stored{Text: "group:Harbour"}) == nil {
-		t.Error("the rename is accepted although it widens the filter")
-	}
-	if got := r.Finish("group:Harbour"); got != "group:Depot" {
-		t.Errorf("got %s", got)
 	}
 }

@@ -5,15 +5,11 @@
 package groupnames
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"unicode"
 
-	"golang.org/x/text/unicode/norm"
-
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/provision"
 	"dormouse/codec/words"
@@ -71,11 +67,6 @@ func pattern(text string, isPrefix bool) *words.Value {
 		v.Text += " "
 	}
 	return v
-}
-
-// Matches reports whether v, a value of the search term "group:", has the given ID or matches the given name.
-func Matches(v *words.Value, id ids.Object, name string) bool {
-	return v.GroupID() == id || pattern(v.Text, v.Open).Like(provision.GroupName(name))
 }
 
 func (t Tree) named(text string, isPrefix bool) (found []ids.Object) {
@@ -163,8 +154,8 @@ func (t Tree) matchPinned(v *words.Value, pinned words.Groups) []ids.Object {
 
 // Resolve returns the groups, including subgroups, that each group value of a search selects. It returns
 // backend.ErrUnprocessable if a pinned group has been deleted, or if a group is missing that the search's purpose
-// requires. Unless the search is only shown, Resolve also applies CheckLevel.
-func (t Tree) Resolve(s *words.Search, level format.Level) (words.Groups, error) {
+// requires.
+func (t Tree) Resolve(s *words.Search) (words.Groups, error) {
 	groups := words.Groups{}
 	for _, w := range groupTerms(s) {
 		for _, v := range w.Values {
@@ -178,10 +169,7 @@ func (t Tree) Resolve(s *words.Search, level format.Level) (words.Groups, error)
 			groups[v.Name()] = t.WithSubgroups(found)
 		}
 	}
-	if s.Purpose == words.ToShow {
-		return groups, nil
-	}
-	return groups, t.CheckLevel(s, level)
+	return groups, nil
 }
 
 // Missing returns the error for a group value that matches no group.
@@ -190,26 +178,6 @@ func Missing(v *words.Value) error {
 		return backend.Refuse(backend.ErrUnprocessable, "No group matches %.100q.", v.Text+"*")
 	}
 	return backend.Refuse(backend.ErrUnprocessable, "The group %.100q does not exist.", v.Text)
-}
-
-// CheckLevel returns format.ErrUpgrade if a search names a group in a way that nodes below format level 6 would
-// not recognize: by its path, or with other spaces than its name has.
-func (t Tree) CheckLevel(s *words.Search, level format.Level) error {
-	if level >= format.Sixth {
-		return nil
-	}
-	for _, v := range s.GroupValues() {
-		found := t.Match(&v)
-		isLiteral := func(id ids.Object) bool {
-			name := strings.TrimSpace(t[id].Name)
-			return v.GroupID() == id || v.Like(norm.NFC.String(name)) || v.Like(norm.NFD.String(name))
-		}
-		if len(found) > 0 && !slices.ContainsFunc(found, isLiteral) {
-			action := fmt.Sprintf("select a group as %.100q (use its exact name or its ID instead)", v.Text)
-			return format.Require(level, format.Sixth, action)
-		}
-	}
-	return nil
 }
 
 func groupTerms(s *words.Search) []words.Word {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"testing"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
@@ -41,19 +40,19 @@ func TestMatch(t *testing.T) {
 }
 
 func TestResolveDependsOnThePurpose(t *testing.T) {
-	missing, upgrade := backend.ErrUnprocessable, format.ErrUpgrade
-	for filter, want := range map[string][3]error{ // to show, to store and to act, at format level 5
+	missing := backend.ErrUnprocessable
+	for filter, want := range map[string][3]error{ // to show, to store and to act
 		"group:North -group:South/Hospital": {},
 		"-group:Hospital,Hospitl":           {nil, missing, missing},
 		"-groupid:99":                       {nil, missing, missing},
 		"group:Future":                      {nil, nil, missing},
 		"-group:Test*":                      {nil, nil, missing},
-		"-group:North/Hospital":             {nil, upgrade, upgrade},
-		`-group:"Old Town"`:                 {nil, upgrade, upgrade},
+		"-group:North/Hospital":             {},
+		`-group:"Old Town"`:                 {},
 	} {
 		s := parse(t, filter)
 		for s.Purpose = range words.ToAct + 1 {
-			if _, err := city.Resolve(s, format.Fifth); !errors.Is(err, want[s.Purpose]) {
+			if _, err := city.Resolve(s); !errors.Is(err, want[s.Purpose]) {
 				t.Errorf("%s with the purpose %d: %v", filter, s.Purpose, err)
 			}
 		}

@@ -7,7 +7,6 @@ import (
 	"regexp"
 	"strings"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
@@ -147,7 +146,7 @@ func (s *session) resolve(filter string) (search words.Search, resolved words.Gr
 	search, err = words.ParseSelection(filter)
 	if err == nil {
 		search.Purpose = words.ToStore
-		resolved, err = s.groups.tree.Resolve(&search, format.Sixth)
+		resolved, err = s.groups.tree.Resolve(&search)
 	}
 	return search, resolved, err
 }

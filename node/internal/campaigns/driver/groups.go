@@ -31,14 +31,6 @@ func (s *Service) groupsFor(ctx context.Context, c *campaign.Course, more ...str
 	if err != nil {
 		return all, err
 	}
-	for i := range searches {
-		if searches[i].Pinned == nil {
-			err = all.CheckLevel(&searches[i], s.Env.FormatLevel())
-		}
-		if err != nil {
-			return all, err
-		}
-	}
 	id := c.TargetGroup()
 	if id == 0 {
 		return all, nil

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/jsontext"
 	"dormouse/codec/lwm2m"
@@ -29,9 +28,6 @@ import (
 // resolves the group names in the rule's device filter to IDs. It ignores the "status" field that a GET adds.
 // The argument name is used if the body has no name.
 func (s *Service) parse(ctx context.Context, members platform.Fragments, name string) (record ruleRecord, err error) {
-	if err := s.requireLevel(); err != nil {
-		return record, err
-	}
 	if given, err := members.Text("name"); err == nil && given == "" {
 		members = members.With("name", jsontext.AppendString(nil, name))
 	}
@@ -41,16 +37,6 @@ func (s *Service) parse(ctx context.Context, members platform.Fragments, name st
 	}
 	if err != nil {
 		return record, backend.Refuse(backend.ErrUnprocessable, "%v", err)
-	}
-	if record.Rule.Counter { // an older node would ignore the field and treat every decrease as a change
-		if err := format.Require(s.env.FormatLevel(), format.Fifth, `use "counter" in alarm rules`); err != nil {
-			return record, err
-		}
-	}
-	if record.Rule.MaxGap != 0 {
-		if err := format.Require(s.env.FormatLevel(), format.Sixth, `use "maxGap" in alarm rules`); err != nil {
-			return record, err
-		}
 	}
 	record.Created = time.Now().UTC().Truncate(time.Millisecond)
 	scope := record.prepare().Scope
@@ -225,10 +211,7 @@ var shelveMethod = system.NewVoidMethod("shelveAlarmRule", owner.Again, (*Servic
 // The suppression lasts for the duration length, and replaces an existing suppression for the same device. A
 // length of 0 ends the suppression.
 func (s *Service) Shelve(ctx context.Context, by *access.Principal, name string, device ids.Object, length alarmrule.Duration) (Rule, error) {
-	err := s.requireLevel()
-	if err == nil {
-		err = shelveMethod.Do(ctx, s, by, shelveArgs{name, device, length})
-	}
+	err := shelveMethod.Do(ctx, s, by, shelveArgs{name, device, length})
 	return s.showChanged(ctx, name, err)
 }
 

@@ -33,12 +33,10 @@ type tenantTaskState struct {
 // device (the inventory entry that represents the server) is in a shard that this node leads.
 func (s *Service) runTenantTasks(ctx context.Context) {
 	homes := map[string]tenantTaskState{}
-	var seen map[string]*book
 	for timing.Sleep(ctx, lookEvery) {
 		l, unread := s.readAllTenantsRules()
 		tenants, err := s.Tenants()
-		levelErr := s.requireLevel()
-		if cmp.Or(unread, err, levelErr) != nil { // the sweep logs any failure
+		if cmp.Or(unread, err) != nil { // the sweep logs any failure
 			continue
 		}
 		led := map[string]tenantTaskState{}
@@ -52,7 +50,6 @@ func (s *Service) runTenantTasks(ctx context.Context) {
 			}
 		}
 		homes = led
-		seen = s.watchOlderNodes(ctx, tenants, l.of, seen)
 	}
 }
 

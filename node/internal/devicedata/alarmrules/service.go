@@ -17,7 +17,6 @@ import (
 	"sync/atomic"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/protocol"
@@ -36,10 +35,6 @@ type Options struct {
 	Data          *telemetry.Service
 	Tenants       func() ([]string, error)
 	ResolveGroups func(ctx context.Context, tenant string, searches ...words.Search) ([]words.Groups, error)
-	GroupNames    func(ctx context.Context, tenant string) (map[ids.Object]string, error)
-	// FollowRename updates the tenant's stored filters if the group name v no longer selects the groups in
-	// selected because one of them was renamed.
-	FollowRename func(ctx context.Context, tenant string, v words.Value, selected []ids.Object) error
 	// FieldMeasurement returns the measurement that a decoder's field is stored as, or nil if there is
 	// none. Alarm texts take their names and units from it.
 	FieldMeasurement func(tenant, decoder, field string) *protocol.Measurement
@@ -64,10 +59,6 @@ type shared struct {
 	all     atomic.Pointer[library]
 
 	shelving sync.Mutex // held from reading a rule's shelving periods until their commit
-
-	// groupHistories holds, by tenant, the names of the groups that rules select. It is empty from format
-	// level 5 on. Only the goroutine of runTenantTasks uses it.
-	groupHistories map[string]groupHistory
 }
 
 // New returns the alarm rule Service for the management tenant; use [Service.In] for other tenants. New also
@@ -118,10 +109,6 @@ func (s *Service) ChangeOwner(ctx context.Context, at owner.Here, c services.Cha
 		}
 	}
 	return commit(nil)
-}
-
-func (s *Service) requireLevel() error {
-	return format.Require(s.env.FormatLevel(), format.Fourth, "use alarm rules")
 }
 
 // inShard names the shard that a call between nodes goes to. It is embedded in the arguments of those

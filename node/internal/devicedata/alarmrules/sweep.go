@@ -83,7 +83,7 @@ func (s *Service) sweep(ctx context.Context, at owner.Here) (next time.Time, err
 	last := state.last()
 	l, err := s.readAllTenantsRules()
 	next = now.Add(lookEvery)
-	if err != nil || s.requireLevel() != nil {
+	if err != nil {
 		return next, err
 	}
 	isFirstRule := len(last.library.books) == 0 && len(l.books) > 0

@@ -10,7 +10,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
 	"dormouse/internal/domain/metering"
@@ -47,9 +46,6 @@ type computation struct {
 
 // prepare checks a query against the limits, and selects its devices and groups. It reads no measurements.
 func (s *Service) prepare(ctx context.Context, q Query, l *limits) (*computation, error) {
-	if err := q.requireLevel(s.FormatLevel()); err != nil {
-		return nil, err
-	}
 	periods, err := q.periods()
 	if err != nil {
 		return nil, err
@@ -304,10 +300,7 @@ func (c *computation) readBlock(ctx context.Context, block []device, plan *meter
 func (c *computation) readPart(ctx context.Context, d fleetseries.Devices, plan *metering.Plan, read *atomic.Int64) (Part, error) {
 	request := Request{
 		Devices: d, Series: c.query.Series, Unit: c.query.Unit, Plan: *plan, WithGroups: c.query.ByGroup,
-		MaxRead: c.limits.values - read.Load(), WithReadings: c.query.WithReadings,
-	}
-	if c.FormatLevel() >= format.Sixth {
-		request.Tolerance = c.query.Tolerance.Milliseconds()
+		MaxRead: c.limits.values - read.Load(), Tolerance: c.query.Tolerance.Milliseconds(), WithReadings: c.query.WithReadings,
 	}
 	part, err := c.Reader.ReadConsumption(ctx, request)
 	if errors.Is(err, backend.ErrUnknown) { // its message is meant for changes, not for reads

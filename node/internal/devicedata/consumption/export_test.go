@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/consumption"
 )
@@ -115,14 +114,14 @@ func TestOneExportPerTenant(t *testing.T) {
 
 func TestQueriesOfScheduledReports(t *testing.T) {
 	const valid = "q=group:North&series=W.use&unit=l&kind=interval&interval=30m"
-	if err := consumption.CheckReportQuery(valid+"&period=day", "month", format.Fifth); err != nil {
+	if err := consumption.CheckReportQuery(valid+"&period=day", "month"); err != nil {
 		t.Error(err)
 	}
 	for more, message := range map[string]string{
 		"&period=month": "daily report", "&dateFrom=2026-10-01": "the report sets it", "&rolover=9": "unknown parameter",
 		"&unit=m3": "more than once", "&by=type": "device or group", "&%": "URL-encoded",
 	} {
-		wantRefusal(t, more, consumption.CheckReportQuery(valid+more, "day", format.Fifth), 422, message)
+		wantRefusal(t, more, consumption.CheckReportQuery(valid+more, "day"), 422, message)
 	}
 	f, berlin := newFixture(t), loadZone(t, "Europe/Berlin")
 	f.addMeters()

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 )
@@ -59,7 +58,7 @@ func TestWrongTotalsAreNeverComplete(t *testing.T) {
 }
 
 // The readings of three days are stored a month late, and the meter is replaced on the third day.
-func TestLateReadingsAtEachFormatLevel(t *testing.T) {
+func TestLateReadingsAndAnImplausibleJump(t *testing.T) {
 	f := newFixture(t)
 	device := f.addDevice("meter", nil)
 	for day, total := range []int64{52000, 52240, 52480, 870000} {
@@ -73,15 +72,12 @@ func TestLateReadingsAtEachFormatLevel(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for level, flag := range map[format.Level]string{format.Fifth: "reset", format.Sixth: "implausible"} {
-		f.node.Env.Level = func() format.Level { return level }
-		rows := f.byDevice("kind=total&period=day&dateFrom=2026-10-02&dateTo=2026-11-02").Rows
-		for i, want := range map[int]string{
-			0: "2026-10-02 240+0 1/0 []", 1: "2026-10-03 817520+0 1/0 [" + flag + "]", 30: "2026-11-01 null+0 0/0 [missing]",
-		} {
-			if got := describeRow(rows[i]); got != want {
-				t.Errorf("at level %d: %s, want %s", level, got, want)
-			}
+	rows := f.byDevice("kind=total&period=day&dateFrom=2026-10-02&dateTo=2026-11-02").Rows
+	for i, want := range map[int]string{
+		0: "2026-10-02 240+0 1/0 []", 1: "2026-10-03 817520+0 1/0 [implausible]", 30: "2026-11-01 null+0 0/0 [missing]",
+	} {
+		if got := describeRow(rows[i]); got != want {
+			t.Errorf("%s, want %s", got, want)
 		}
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
@@ -38,10 +37,8 @@ func newFixture(t *testing.T) *fixture {
 	f.node.Kept = func(string, time.Time) telemetry.Kept {
 		return telemetry.Kept{Rules: f.node.Rules, Default: telemetry.AllData}
 	}
-	f.node.Env.Level = func() format.Level { return format.Sixth }
 	f.Service = &consumption.Service{
 		Finder: f, Reader: f.node, Shards: f.node.Env.Shards, Exports: new(consumption.Exports),
-		FormatLevel: f.node.Env.FormatLevel,
 	}
 	return f
 }

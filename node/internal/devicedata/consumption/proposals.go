@@ -89,9 +89,6 @@ func (p *SamplePart) Sample(name, unit string) *SeriesSample {
 // suggest.
 func (s *Service) Propose(ctx context.Context, selected Devices) (Proposals, error) {
 	result := Proposals{Series: []Proposal{}}
-	if err := RequireLevel(s.FormatLevel()); err != nil {
-		return result, err
-	}
 	devices, total, err := s.sampleDevices(ctx, selected)
 	if err != nil {
 		return result, err

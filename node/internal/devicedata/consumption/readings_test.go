@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/internal/domain/metering"
 	"dormouse/node/internal/devicedata/consumption"
 )
@@ -45,8 +44,7 @@ func TestReadingsForBilling(t *testing.T) {
 		!strings.Contains(file.String(), ",5100.5,2026-10-01T00:00:00+02:00,8216,2026-11-01T00:00:00+01:00,004711\r\n") {
 		t.Errorf("%v\n%s%s", err, summary, &file)
 	}
-	wantRefusal(t, "by group", consumption.CheckReportQuery(report+"&by=group", "month", format.Sixth), 422, "no dial")
-	wantRefusal(t, "level 5", consumption.CheckReportQuery(report, "month", format.Fifth), 409, "readings of meters")
+	wantRefusal(t, "by group", consumption.CheckReportQuery(report+"&by=group", "month"), 422, "no dial")
 }
 
 // excludingReader flags every value as if its meter had also counted outside its time in service.

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/internal/domain/calendar"
 	"dormouse/internal/domain/metering"
 	"dormouse/node/backend"
@@ -52,13 +51,9 @@ func parseReportQuery(query string) (Query, error) {
 }
 
 // CheckReportQuery checks the URL-encoded query of a report that is sent every "day" or every "month". The query has
-// the parameters of the API except dateFrom, dateTo, timeZone and format. An error is a backend.ErrUnprocessable, or a
-// *format.UpgradeError if nodes at the given format level could not send the report.
-func CheckReportQuery(query, every string, level format.Level) error {
+// the parameters of the API except dateFrom, dateTo, timeZone and format. An error is a backend.ErrUnprocessable.
+func CheckReportQuery(query, every string) error {
 	q, err := parseReportQuery(query)
-	if err == nil {
-		err = q.requireLevel(level)
-	}
 	if err == nil && q.Period == calendar.Month && every == string(calendar.Day) {
 		return backend.Refuse(backend.ErrUnprocessable, "A daily report cannot have period=month in its query.")
 	}

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
 	"dormouse/node/internal/scope"
@@ -14,12 +13,11 @@ import (
 
 // Service computes the consumption of the devices that one caller may see. It can run on any node.
 type Service struct {
-	Tenant      string
-	Finder      Finder
-	Reader      Reader
-	Shards      ids.Shards
-	FormatLevel func() format.Level
-	Exports     *Exports // shared by all services of the node
+	Tenant  string
+	Finder  Finder
+	Reader  Reader
+	Shards  ids.Shards
+	Exports *Exports // shared by all services of the node
 }
 
 // Narrow returns a *Service that sees only the devices and groups in the scope. It implements scope.Narrower.
@@ -27,19 +25,6 @@ func (s *Service) Narrow(to *scope.Scope) (_ any, err error) {
 	narrowed := *s
 	narrowed.Finder, err = scope.Narrow(to, s.Finder)
 	return &narrowed, err
-}
-
-// RequireLevel returns a *format.UpgradeError if nodes at the given format level cannot compute consumption.
-func RequireLevel(level format.Level) error {
-	return format.Require(level, format.Fifth, "compute consumption")
-}
-
-// requireLevel is like RequireLevel, and also checks the options of the query.
-func (q *Query) requireLevel(level format.Level) error {
-	if q.WithReadings {
-		return format.Require(level, format.Sixth, "report the first and last readings of meters")
-	}
-	return RequireLevel(level)
 }
 
 // limits holds the limits of one kind of query, and the advice for a user who exceeds them.

@@ -12,7 +12,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/backend"
@@ -190,7 +189,6 @@ func TestQueriesThatCannotBeAnswered(t *testing.T) {
 		{addDevices(4000), "dateFrom=2026-10-01&", 422, "4001 devices and 25 days make 100025 rows"},
 		{addDevices(0), "source=77&", 404, "no device with ID 77"},
 		{addDevices(0), "by=group&parent=77&", 404, "no group with ID 77"},
-		{func(f *fixture) { f.node.Env.Level = func() format.Level { return format.Fourth } }, "", 409, "upgrade"},
 		{respond(func(*consumption.Request, *consumption.Part) error { return backend.ErrUnknown }), "", 503, "temporarily"},
 		{respond(func(r *consumption.Request, p *consumption.Part) error { p.Read = r.MaxRead + 1; return nil }), "", 422, "10 million"},
 		{respond(func(_ *consumption.Request, p *consumption.Part) error { p.Devices = nil; return nil }), "", 500, "internal"},
@@ -297,7 +295,6 @@ func TestCallsAreGolden(t *testing.T) {
 		return nil
 	}}
 	f.byDevice("kind=total&withReadings=true&rollover=1000&tolerance=1s&dateFrom=1970-01-01&dateTo=1970-01-02")
-	f.node.Env.Level = func() format.Level { return format.Fifth }
 	f.byDevice("kind=total&rollover=1000&tolerance=1s&period=day&dateFrom=1970-01-01&dateTo=1970-01-02")
 	f.byDevice("kind=interval&interval=1h&period=day&dateFrom=1970-01-01&dateTo=1970-01-02")
 	sample := consumption.SeriesSample{Series: "a.b", Unit: "l", Devices: 2, Guesses: []consumption.Guess{{Kind: "total", Interval: time.Second}}}
@@ -308,7 +305,7 @@ func TestCallsAreGolden(t *testing.T) {
 		`{"devices":[{"periods":[{"value":24.5,"readings":1,"flags":8,` +
 			`"dials":{"first":{"at":0,"value":990.5},"last":{"at":86400000,"value":15}}}]}],"read":1}`,
 		`{"shard":3,"devices":[7],"series":"W.use","unit":"l","plan":{"kind":"total","rollover":1000,"start":{"at":0,"coveredAfter":-1000},` +
-			`"periods":[{"end":{"at":86400000,"coveredAfter":86399000}}]},"maxRead":10000000}`,
+			`"periods":[{"end":{"at":86400000,"coveredAfter":86399000}}]},"maxRead":10000000,"tolerance":1000}`,
 		`{"devices":[{"periods":[{"value":24.5,"readings":1,"flags":8}]}],"read":1}`,
 		`{"shard":3,"devices":[7],"series":"W.use","unit":"l","plan":{"kind":"interval","start":{"at":0},` +
 			`"periods":[{"end":{"at":86400000},"expected":24,"allowed":24}]},"maxRead":10000000}`,

@@ -32,7 +32,6 @@ type Request struct {
 	// and the Part then lacks devices.
 	MaxRead int64 `json:"maxRead"`
 
-	// The following fields are used from format level 6 on.
 	Tolerance    int64 `json:"tolerance,omitempty"` // see metering.Service
 	WithReadings bool  `json:"withReadings,omitempty"`
 }
@@ -49,7 +48,7 @@ type DeviceResults struct {
 	Groups   []ids.Object      `json:"groups,omitempty"`   // the groups that directly contain the device, if requested
 	Endpoint string            `json:"endpoint,omitempty"` // only with Request.WithReadings
 
-	// From format level 7 on, these are the other meters of the device's replacements.
+	// These are the other meters of the device's replacements.
 	Predecessor ids.Object `json:"predecessor,omitempty"`
 	Successor   ids.Object `json:"successor,omitempty"`
 }

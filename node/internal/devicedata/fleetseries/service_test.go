@@ -13,7 +13,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
@@ -269,7 +268,6 @@ func TestRefusals(t *testing.T) {
 				return fleetseries.Part{}, backend.Refuse(backend.ErrBusy, "No leader.")
 			}}
 		},
-		"upgrade is finalized": func(f *fleet) { f.node.Env.Level = func() format.Level { return format.Second } },
 	} {
 		f := newFleet(t, 9)
 		prepare(f)

@@ -11,7 +11,6 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/wire"
@@ -63,12 +62,8 @@ func (s *Service) MappingsRemoved(ctx context.Context, object uint16, lost map[s
 }
 
 // findTenantsWith returns the tenants that have a device whose registration lists the given LwM2M object. A
-// tenant appears once for each shard in which it has such a device. The search fails until the cluster has
-// been upgraded to data format level 5.
+// tenant appears once for each shard in which it has such a device.
 func (s *Service) findTenantsWith(ctx context.Context, object uint16) ([]string, error) {
-	if err := format.Require(s.o.Door.Env.FormatLevel(), format.Fifth, "search devices by object"); err != nil {
-		return nil, err
-	}
 	ctx, cancel := context.WithTimeout(ctx, mappingAlarmTimeout)
 	defer cancel()
 	lists, err := owner.AskLeaders(s.o.Door, func(shard ids.Shard) ([]string, error) {

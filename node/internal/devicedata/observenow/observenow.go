@@ -17,7 +17,6 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/protocol"
@@ -103,9 +102,6 @@ var startMethod = owner.NewVoid("startObserving", owner.Again, (*Service).enqueu
 // devices that have one of the objects. It does not wait for the devices, and skips leaders that do not
 // respond.
 func (s *Service) Start(ctx context.Context, tenant string, objects []uint16) {
-	if s.door.Env.FormatLevel() < format.Third {
-		return // older nodes do not know the method
-	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), callTimeout)
 	defer cancel()
 	var calls errgroup.Group

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/internal/devicedata/statusindex"
@@ -34,9 +33,6 @@ func (s *Service) Task() *owner.Runner {
 // Expire makes one pass over a shard.
 func (s *Service) Expire(ctx context.Context, at owner.Here) error {
 	env := s.Door.Env
-	if env.FormatLevel() < format.Sixth {
-		return nil
-	}
 	p := pass{Service: s, at: at, now: env.MaintenanceTime(time.Now()).UTC()}
 	c, err := s.loadCursors(at.Shard(), p.now)
 	if err == nil {

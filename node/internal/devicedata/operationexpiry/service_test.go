@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -40,7 +39,7 @@ func scenario(t *testing.T, play func(*world)) {
 		<-time.After(time.Until(time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC).Truncate(startOverEvery)))
 		w := &world{T: t, policies: map[string]Policy{}, tenants: map[ids.Object]string{2: "acme", 3: "acme"}}
 		n := nodetest.New(w, func(s ids.Shard, b *wire.Batch) error { w.Apply(s, b); return nil })
-		n.Env.Shards, n.Env.Clock, n.Env.Level = 1, w, func() format.Level { return format.Sixth }
+		n.Env.Shards, n.Env.Clock = 1, w
 		w.service = Service{
 			Door:     owner.NewDoor(owner.Options{Env: n.Env, Logger: slog.New(slog.DiscardHandler)}),
 			Tenants:  func() ([]string, error) { return []string{"", "acme"}, nil },

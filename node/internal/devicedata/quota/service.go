@@ -126,8 +126,8 @@ func (s *Service) recount(a *account, fresh bool) {
 }
 
 // askShard asks a shard's leader for the bytes that a tenant stores in that shard. If the shard has no
-// leader, or the leader runs an older release without this call, askShard counts this node's own replica
-// instead. That replica may be outdated or missing.
+// leader, or the call fails, askShard counts this node's own replica instead.
+// That replica may be outdated or missing.
 func (s *Service) askShard(ctx context.Context, args countArgs) shardCount {
 	s.mu.Lock()
 	ask := !time.Now().Before(s.silent[args.In]) && ctx.Err() == nil

@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
@@ -93,7 +92,7 @@ func (s *Service) watch(ctx context.Context, tenant string, known alarmState) al
 	}
 	env := s.o.Door.Env
 	device := env.Key.Connector(tenant)
-	if _, led := s.o.Door.Led(env.Shards.OfObject(device)); !led || env.FormatLevel() < format.Second {
+	if _, led := s.o.Door.Led(env.Shards.OfObject(device)); !led {
 		return alarmState{}
 	}
 	unchanged := !known.checked.IsZero() && known.open == use.Full && (!known.open || time.Since(known.checked) < checkAlarmEvery)

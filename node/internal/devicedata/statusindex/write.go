@@ -8,7 +8,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/internal/maintenance"
@@ -65,9 +64,6 @@ func Tasks(door *owner.Door) []*owner.Runner {
 // extend examines the operations that are newer than the index. It leaves out a remainder of less than one step, which
 // is cheap to scan, so a quiet shard writes nothing.
 func extend(ctx context.Context, env *endpoint.Env, at owner.Here) error {
-	if env.FormatLevel() < format.Sixth {
-		return nil
-	}
 	last, err := operations.LastIndexed(env.State, at.Shard())
 	if err != nil {
 		return err
