@@ -37,28 +37,33 @@ func (s *Store) KnownKeys(identity []byte) (valid, ended []Key, err error) {
 		_, openErr := c.Open(s.env.Seal, d.place)
 		return nil, nil, s.warn(cmp.Or(claimErr, err, openErr))
 	}
-	newest := keyring.Key{Identity: c.Identity, Encrypted: c.Key, Serial: c.Serial}
-	return s.openKeys(&c, name, string(identity), append([]keyring.Key{newest}, account.Older...), account.LikelyEnded())
+	if c.Identity == string(identity) {
+		secret, err := c.Open(s.env.Seal, wire.EndpointKey(s.env.Key.Endpoint(name)))
+		if err != nil {
+			return nil, nil, s.warn(err)
+		}
+		valid = []Key{{secret, name, c.Serial}}
+	}
+	valid = append(valid, s.openKeys(&c, name, string(identity), account.Older)...)
+	return valid, s.openKeys(&c, name, string(identity), account.LikelyEnded()), nil
 }
 
-// openKeys decrypts those keys of two lists that belong to an identity.
-func (s *Store) openKeys(c *endpoint.Credentials, name, identity string, validKeys, endedKeys []keyring.Key) (valid, ended []Key, err error) {
+// openKeys decrypts those of a device's replaced keys that belong to an identity. It logs and omits a key that cannot be
+// decrypted, because such a key must not prevent the device from using the key that has replaced it.
+func (s *Store) openKeys(c *endpoint.Credentials, name, identity string, replaced []keyring.Key) (opened []Key) {
 	place := wire.EndpointKey(s.env.Key.Endpoint(name))
-	for i, k := range slices.Concat(validKeys, endedKeys) {
+	for _, k := range replaced {
 		if k.Identity != identity {
 			continue
 		}
 		secret, err := c.OpenKey(s.env.Seal, place, k)
-		switch {
-		case err != nil:
-			return nil, nil, s.warn(err)
-		case i < len(validKeys):
-			valid = append(valid, Key{secret, name, k.Serial})
-		default:
-			ended = append(ended, Key{secret, name, k.Serial})
+		if err != nil {
+			s.logger.Warn("cannot decrypt a pre-shared key that has been replaced", "error", err)
+			continue
 		}
+		opened = append(opened, Key{secret, name, k.Serial})
 	}
-	return valid, ended, nil
+	return opened
 }
 
 // BootstrapKeys is like [Store.Keys] for the bootstrap server. The newest key has the serial number of the device's
@@ -88,9 +93,7 @@ func (s *Store) KnownBootstrapKeys(identity []byte) (valid, ended []Key, err err
 	}
 	c.AdoptRing(&p)
 	account := c.Ring().Bootstrap
-	older, ended, err := s.openKeys(&c, name, string(identity), account.Older, account.LikelyEnded())
-	if err != nil {
-		return nil, nil, err
-	}
-	return append([]Key{{device.BootstrapPSKKey.Bytes(), name, p.Serial}}, older...), ended, nil
+	valid = []Key{{device.BootstrapPSKKey.Bytes(), name, p.Serial}}
+	valid = append(valid, s.openKeys(&c, name, string(identity), account.Older)...)
+	return valid, s.openKeys(&c, name, string(identity), account.LikelyEnded()), nil
 }

@@ -127,6 +127,19 @@ func TestASpoiltKeyIsReplaced(t *testing.T) {
 	})
 }
 
+func TestASpoiltKeyIsRotated(t *testing.T) {
+	inTime(t, func(t *testing.T, n *node) {
+		n.add("a", "i", "1", false)
+		n.spoil("a")
+		pass(time.Minute) // the endpoint leaves the memory
+		_, err := n.Rotate(background, of("a", "i", "2"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		n.knows("i", "2@a")
+	})
+}
+
 // provisioned stores a registration with a bootstrap account, and its claim.
 func (n *node) provisioned(name, identity, key string) {
 	e := n.env.Key.Endpoint(name)
