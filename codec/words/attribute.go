@@ -7,7 +7,6 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"dormouse/codec/lwm2m"
 	"dormouse/internal/attributes"
 )
 
@@ -59,13 +58,6 @@ func parseAttributeOrder(t text) (o Order, name string) {
 func isAttributeOrder(t text) bool {
 	_, name := parseAttributeOrder(t)
 	return name != ""
-}
-
-// SortedByAttribute returns a copy of the search that is sorted by the named attribute. The argument o is
-// ByAttribute or its reverse. For any other order, the name is ignored.
-func (s Search) SortedByAttribute(o Order, name string) Search {
-	s.Attribute = name
-	return s.SortedBy(o, lwm2m.Path{})
 }
 
 // matchesAttribute reports whether v matches the device's attribute with the given name. If name is empty, it

@@ -58,9 +58,9 @@ func second[T any](_ T, err error) error { return err }
 func TestReplace(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
 		n.add("a", "i", "1", false)
-		_, _, before, _ := n.Lookup([]byte("i"))
+		_, _, before, _ := n.newestKey([]byte("i"))
 		n.add("a", "i", "2", true)
-		if _, _, after, _ := n.Lookup([]byte("i")); after <= before {
+		if _, _, after, _ := n.newestKey([]byte("i")); after <= before {
 			t.Errorf("serial %d after %d", after, before)
 		}
 		n.knows("i", "2@a")

@@ -74,7 +74,7 @@ func TestCrashBetweenSteps(t *testing.T) {
 // all says that handshakes find just this.
 func (n *node) all(want map[string]string) bool {
 	for identity, want := range want {
-		key, name, _, ok := n.Lookup([]byte(identity))
+		key, name, _, ok := n.newestKey([]byte(identity))
 		if got := fmt.Sprintf("%s@%s", key, name); (ok || want != "") && got != want {
 			return false
 		}

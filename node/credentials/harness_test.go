@@ -161,10 +161,36 @@ func (n *node) add(endpoint, identity, key string, replace bool) {
 	}
 }
 
+func (n *node) validKeys(identity []byte) ([]Key, error) {
+	valid, _, err := n.KnownKeys(identity)
+	return valid, err
+}
+
+func (n *node) validBootstrapKeys(identity []byte) ([]Key, error) {
+	valid, _, err := n.KnownBootstrapKeys(identity)
+	return valid, err
+}
+
+// newestKey returns the newest valid key of an identity. It finds none if a record cannot be read.
+func (n *node) newestKey(identity []byte) (key []byte, name string, serial uint64, ok bool) {
+	return firstKey(n.validKeys(identity))
+}
+
+func (n *node) newestBootstrapKey(identity []byte) (key []byte, name string, serial uint64, ok bool) {
+	return firstKey(n.validBootstrapKeys(identity))
+}
+
+func firstKey(keys []Key, err error) (key []byte, name string, serial uint64, ok bool) {
+	if err != nil || len(keys) == 0 {
+		return nil, "", 0, false
+	}
+	return keys[0].Secret, keys[0].Endpoint, keys[0].Serial, true
+}
+
 // knows checks what a handshake finds: key@endpoint, "" for nothing.
 func (n *node) knows(identity, want string) {
 	n.Helper()
-	key, name, _, ok := n.Lookup([]byte(identity))
+	key, name, _, ok := n.newestKey([]byte(identity))
 	got := ""
 	if ok {
 		got = string(key) + "@" + name

@@ -17,15 +17,10 @@ type Key struct {
 	Serial   uint64 // the handshake is discarded if the endpoint's serial has changed by the time it completes
 }
 
-// Keys returns the pre-shared keys with which a PSK identity may connect to the LwM2M server, newest first.
+// KnownKeys returns the pre-shared keys with which a PSK identity may connect to the LwM2M server, newest first.
 // There are several keys during a rotation. There are none if the identity is unknown, or is only reserved and belongs to
-// no device. Keys reads the store, so it may block, and returns an error if a record cannot be read.
-func (s *Store) Keys(identity []byte) (keys []Key, err error) {
-	keys, _, err = s.KnownKeys(identity)
-	return keys, err
-}
-
-// KnownKeys is like Keys, but also returns keys that have been ended, with which the cause of a rejection can be named.
+// no device. It also returns keys that have been ended, with which the cause of a rejection can be named.
+// KnownKeys reads the store, so it may block, and returns an error if a record cannot be read.
 func (s *Store) KnownKeys(identity []byte) (valid, ended []Key, err error) {
 	d := s.decoy()
 	name, claimed, claimErr := s.claimant(identity)
@@ -66,14 +61,8 @@ func (s *Store) openKeys(c *endpoint.Credentials, name, identity string, replace
 	return opened
 }
 
-// BootstrapKeys is like [Store.Keys] for the bootstrap server. The newest key has the serial number of the device's
-// stored configuration (endpoint.Provision).
-func (s *Store) BootstrapKeys(identity []byte) ([]Key, error) {
-	keys, _, err := s.KnownBootstrapKeys(identity)
-	return keys, err
-}
-
-// KnownBootstrapKeys is like [Store.KnownKeys] for the bootstrap server.
+// KnownBootstrapKeys is like [Store.KnownKeys] for the bootstrap server. The newest key has the serial number of the
+// device's stored configuration (endpoint.Provision).
 func (s *Store) KnownBootstrapKeys(identity []byte) (valid, ended []Key, err error) {
 	d := s.decoy()
 	name, claimed, claimErr := s.claimant(identity)

@@ -15,7 +15,7 @@ func TestKeysDuringRotation(t *testing.T) {
 			}
 		}
 		for identity, want := range map[string]string{"same": "new@same old@same ", "other": "old@other ", "next": "new@other ", "nobody": ""} {
-			keys, err := n.Keys([]byte(identity))
+			keys, err := n.validKeys([]byte(identity))
 			got := ""
 			for _, k := range keys {
 				got += fmt.Sprintf("%s@%s ", k.Secret, k.Endpoint)
@@ -31,14 +31,14 @@ func TestKeysThatCannotBeReadAreNotUnknown(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
 		n.add("a", "i", "key", false)
 		n.disk.FailReads(errBroken)
-		for _, lookup := range []func([]byte) ([]Key, error){n.Keys, n.BootstrapKeys} {
+		for _, lookup := range []func([]byte) ([]Key, error){n.validKeys, n.validBootstrapKeys} {
 			if keys, err := lookup([]byte("i")); keys != nil || !errors.Is(err, errBroken) {
 				t.Errorf("a broken disk: %+v, %v", keys, err)
 			}
 		}
 		n.disk.FailReads(nil)
 		n.spoil("a")
-		if keys, err := n.Keys([]byte("i")); keys != nil || err == nil {
+		if keys, err := n.validKeys([]byte("i")); keys != nil || err == nil {
 			t.Errorf("a key that does not open: %+v, %v", keys, err)
 		}
 	})

@@ -46,7 +46,7 @@ func TestUnknownIdentitiesTakeTheSameSteps(t *testing.T) {
 		n.knows("known", "key@a") // and the decoy is made
 		for _, identity := range []string{"known", "unknown", "", "itself", "of nobody", "of another's", strings.Repeat("x", 65535), "\x00\xff"} {
 			n.disk.reads, seal.opened = 0, 0
-			key, name, serial, ok := n.Lookup([]byte(identity))
+			key, name, serial, ok := n.newestKey([]byte(identity))
 			if n.disk.reads != 2 || seal.opened != 1 {
 				t.Errorf("%.20q: %d reads, %d openings", identity, n.disk.reads, seal.opened)
 			}
@@ -62,7 +62,7 @@ func TestUnknownIdentityAfterARotation(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
 		for key := range byte(2) {
 			n.env.Seal, _ = seal.New(bytes.Repeat([]byte{key}, seal.KeySize))
-			if keys, err := n.Keys([]byte("unknown")); keys != nil || err != nil {
+			if keys, err := n.validKeys([]byte("unknown")); keys != nil || err != nil {
 				t.Errorf("under key %d: %v, %v", key, keys, err)
 			}
 		}
@@ -164,7 +164,7 @@ func TestBootstrapAccounts(t *testing.T) {
 		n.knows("account", "")
 		for _, identity := range []string{"account", "server", "unknown", "", "a", "b"} {
 			n.disk.reads, seal.opened = 0, 0
-			key, name, serial, ok := n.LookupBootstrap([]byte(identity))
+			key, name, serial, ok := n.newestBootstrapKey([]byte(identity))
 			if n.disk.reads != 3 || seal.opened != 1 { // the claim, the configuration and the key ring
 				t.Errorf("%q: %d reads, %d openings", identity, n.disk.reads, seal.opened)
 			}

@@ -51,7 +51,7 @@ func TestRegister(t *testing.T) {
 				t.Errorf("%s is claimed by %q", identity, got)
 			}
 		}
-		if key, name, _, ok := n.LookupBootstrap([]byte("j")); !ok || string(key) != "account j" || name != "a" {
+		if key, name, _, ok := n.newestBootstrapKey([]byte("j")); !ok || string(key) != "account j" || name != "a" {
 			t.Errorf("%q, %q, %v", key, name, ok)
 		}
 		for _, tc := range []struct {
@@ -109,7 +109,7 @@ func TestGeneratedKey(t *testing.T) {
 		if err := n.register("", provision.Device{Endpoint: "g", Mode: provision.PSKGenerated, ServerURI: "coaps://h"}); err != nil {
 			t.Fatal(err)
 		}
-		key, name, _, ok := n.Lookup([]byte("g"))
+		key, name, _, ok := n.newestKey([]byte("g"))
 		if !ok || name != "g" || len(key) != generatedKey {
 			t.Fatalf("%x, %q, %v", key, name, ok)
 		}
@@ -171,7 +171,7 @@ func TestAtOnce(t *testing.T) {
 }
 
 // TestOnNotice: the old key is good until the new one is used, and where both have one
-// identity each is tried when the other has failed.
+// identity a handshake gets all valid keys, the newest first.
 func TestOnNotice(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
 		n.add("a", "i", "old", false)
@@ -190,17 +190,14 @@ func TestOnNotice(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		wrong := func() {
-			_, name, serial, _ := n.Lookup([]byte("s"))
-			n.Wrong(name, serial)
+		keys, err := n.validKeys([]byte("s"))
+		var got []string
+		for _, k := range keys {
+			got = append(got, string(k.Secret))
 		}
-		n.knows("s", "new@s")
-		n.knows("s", "new@s") // a handshake that nobody finished says nothing
-		wrong()
-		n.knows("s", "old@s")
-		n.knows("s", "old@s")
-		wrong()
-		n.knows("s", "new@s")
+		if err != nil || !slices.Equal(got, []string{"new", "never used", "old"}) {
+			t.Errorf("the valid keys are %q, %v", got, err)
+		}
 		if _, err := n.Rotate(background, of("nobody", "n", "x")); !errors.Is(err, backend.ErrNotFound) {
 			t.Errorf("of nobody: %v", err)
 		}

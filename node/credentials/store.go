@@ -44,8 +44,6 @@ type common struct {
 
 	lastDecoy atomic.Pointer[decoy]
 
-	notice notice
-
 	mu     sync.Mutex // guards what follows; held for a look only
 	busy   map[ids.Endpoint]struct{}
 	tables []claim.Table // by shard

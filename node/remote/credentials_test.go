@@ -27,10 +27,10 @@ func credentialsOfNode(endpoint, identity, key string) platform.NewCredentials {
 func (w *world) knows(identity, want string) {
 	w.Helper()
 	for _, n := range w.nodes {
-		key, name, _, ok := n.keys.Lookup([]byte(identity))
+		keys, _, _ := n.keys.KnownKeys([]byte(identity))
 		got := ""
-		if ok {
-			got = string(key) + "@" + name
+		if len(keys) > 0 {
+			got = string(keys[0].Secret) + "@" + keys[0].Endpoint
 		}
 		if got != want {
 			w.Errorf("node %d: %s is %q, want %q", n.id, identity, got, want)

@@ -167,8 +167,9 @@ func TestAKeyPairDeviceHasNoOtherWayIn(t *testing.T) {
 	}
 	lookUp := keys.(*credentials.Store)
 	for _, identity := range []string{"X509", "", provision.KeyIdentity(key.RawSubjectPublicKeyInfo)} {
-		_, _, _, known := lookUp.Lookup([]byte(identity))
-		if _, _, _, atBootstrap := lookUp.LookupBootstrap([]byte(identity)); known || atBootstrap {
+		serverKeys, _, _ := lookUp.KnownKeys([]byte(identity))
+		bootstrapKeys, _, _ := lookUp.KnownBootstrapKeys([]byte(identity))
+		if len(serverKeys)+len(bootstrapKeys) > 0 {
 			t.Errorf("%q passes as a PSK identity", identity)
 		}
 	}
@@ -177,8 +178,9 @@ func TestAKeyPairDeviceHasNoOtherWayIn(t *testing.T) {
 	for _, server := range []bool{atServer, atBootstrap} {
 		credential, err := w.Authenticate(server, chain(root.Issue("X509")))
 		w.must(err)
-		_, _, serial, _ := lookUp.Lookup([]byte("id"))
-		if _, err := w.establish(atServer, dtlsfront.Credential{Endpoint: "psk", Serial: serial, Proof: credential.Proof}, "id"); !errors.Is(err, endpoint.ErrCredentials) {
+		valid, _, err := lookUp.KnownKeys([]byte("id"))
+		w.must(err)
+		if _, err := w.establish(atServer, dtlsfront.Credential{Endpoint: "psk", Serial: valid[0].Serial, Proof: credential.Proof}, "id"); !errors.Is(err, endpoint.ErrCredentials) {
 			t.Errorf("a PSK device takes a session with a proof: %v", err)
 		}
 		credential.Proof = nil
