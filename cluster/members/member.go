@@ -25,17 +25,9 @@ type Meta struct {
 	Full        bool   // its disk has no room for anything new
 
 	// Reads are the format levels of its program, and Writes the one at which it
-	// writes; both zero: it does not say.
+	// writes.
 	Reads  format.Range
 	Writes format.Level
-}
-
-// Formats are Reads and Writes; a node that does not say knows the first level alone.
-func (m Meta) Formats() (reads format.Range, writes format.Level) {
-	if m.Writes == 0 {
-		return format.Range{Oldest: format.First, Newest: format.First}, format.First
-	}
-	return m.Reads, m.Writes
 }
 
 // Ports are where a node serves its peers; 0: not at all.
@@ -43,7 +35,7 @@ type Ports struct {
 	Cluster uint16 // TCP, streams between nodes
 	Link    uint16 // UDP, datagrams of devices
 	HTTP    uint16 // TCP, the API
-	Actors  uint16 // TCP, calls by protoactor; 0 of a node that does not know them, too
+	Actors  uint16 // TCP, calls by protoactor
 }
 
 // sameLife reports that both are the same process of the same node.

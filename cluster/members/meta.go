@@ -15,16 +15,16 @@ const MaxMeta = 512
 
 // Versions of the layout; see docs/formats/member.md.
 const (
-	metaVersion = 3 // what AppendMeta writes
+	metaVersion = 3 // what AppendMeta writes, and the least that ParseMeta reads
 	metaSince   = 1 // the least version whose readers understand it
 )
 
 const (
 	metaFixed   = 3 + 3*8 + 3*2 + 1
-	metaTail    = 2 // behind the zone, since version 2
-	metaLevels  = 3 // behind that, since version 3
+	metaTail    = 2 // behind the zone
+	metaLevels  = 3 // behind that
 	flagLeaving = 1 << 0
-	flagFull    = 1 << 1 // since version 3
+	flagFull    = 1 << 1
 )
 
 // ErrMeta is in the chain of every error of AppendMeta and ParseMeta.
@@ -72,14 +72,17 @@ func AppendMeta(dst []byte, m Meta) ([]byte, error) {
 }
 
 // ParseMeta reads all of b. Of a newer node that says this reader understands
-// it, flags and bytes behind those known here are passed over, and an older one
-// has no port for actors, or no format levels: nodes of two releases run together.
+// it, flags and bytes behind those known here are passed over: nodes of two
+// releases run together.
 func ParseMeta(b []byte) (Meta, error) {
 	if len(b) < metaFixed || len(b) > MaxMeta {
 		return Meta{}, fmt.Errorf("%w: invalid length of %d bytes", ErrMeta, len(b))
 	}
 	version, since, flags := b[0], b[1], b[2]
-	if version == 0 || since == 0 || since > version || since > metaVersion {
+	if version < metaVersion {
+		return Meta{}, fmt.Errorf("%w: version %d belongs to a release that cannot run in a cluster with this one", ErrMeta, version)
+	}
+	if since == 0 || since > version || since > metaVersion {
 		return Meta{}, fmt.Errorf("%w: version %d requires a reader of version %d or later, and this node has version %d", ErrMeta, version, since, metaVersion)
 	}
 	zone := b[metaFixed:]
@@ -87,26 +90,15 @@ func ParseMeta(b []byte) (Meta, error) {
 		return Meta{}, fmt.Errorf("%w: the zone name should have %d bytes, but only %d remain", ErrMeta, b[metaFixed-1], len(zone))
 	}
 	zone, rest := zone[:b[metaFixed-1]], zone[b[metaFixed-1]:]
-	tail, known := 0, byte(flagLeaving)
-	if version > 1 {
-		tail += metaTail
-	}
-	if version > 2 {
-		tail += metaLevels
-		known |= flagFull
-	}
-	if len(rest) < tail || version <= metaVersion && (flags&^known != 0 || len(rest) > tail) {
+	const tail, known = metaTail + metaLevels, flagLeaving | flagFull
+	if len(rest) < tail || version == metaVersion && (flags&^known != 0 || len(rest) > tail) {
 		return Meta{}, fmt.Errorf("%w: unexpected flags (%08b) or length (%d bytes) after the zone name", ErrMeta, flags, len(rest))
 	}
 	m := parseFixed(b)
-	if version > 1 {
-		m.Ports.Actors = binary.BigEndian.Uint16(rest)
-	}
-	if version > 2 {
-		m.Reads = format.Range{Oldest: format.Level(rest[metaTail]), Newest: format.Level(rest[metaTail+1])}
-		m.Writes = format.Level(rest[metaTail+2])
-	}
-	m.Leaving, m.Full, m.Zone = flags&flagLeaving != 0, flags&known&flagFull != 0, string(zone)
+	m.Ports.Actors = binary.BigEndian.Uint16(rest)
+	m.Reads = format.Range{Oldest: format.Level(rest[metaTail]), Newest: format.Level(rest[metaTail+1])}
+	m.Writes = format.Level(rest[metaTail+2])
+	m.Leaving, m.Full, m.Zone = flags&flagLeaving != 0, flags&flagFull != 0, string(zone)
 	return m, m.valid()
 }
 

@@ -69,7 +69,7 @@ func TestMetaRefused(t *testing.T) {
 		"for newer readers":             edit(func(b []byte) []byte { b[0], b[1] = 4, 4; return b }),
 		"since after version":           set(1, 4),
 		"reserved flag":                 set(2, 4),
-		"a full disk in version 2":      edit(func(b []byte) []byte { b[0], b[2] = 2, 2; return b[:len(b)-metaLevels] }),
+		"version 2":                     edit(func(b []byte) []byte { b[0], b[2] = 2, 0; return b[:len(b)-metaLevels] }),
 		"a byte behind":                 edit(func(b []byte) []byte { return append(b, 0) }),
 		"zone past the end":             set(metaFixed-1, 8),
 		"zone over the port":            set(metaFixed-1, 6),
@@ -104,29 +104,6 @@ func TestMetaOfNewerNode(t *testing.T) {
 	}
 	b[0], b[2] = 4, b[2]|0x80
 	if m, err := ParseMeta(append(b, "of a later version"...)); err != nil || m != full {
-		t.Errorf("parsed %+v, %v", m, err)
-	}
-}
-
-// One in the other direction: an older node has no format levels, or no port for
-// actors either.
-func TestMetaOfOlderNode(t *testing.T) {
-	b, err := AppendMeta(nil, full)
-	if err != nil {
-		t.Fatal(err)
-	}
-	older := full
-	older.Reads, older.Writes, older.Full = format.Range{}, 0, false
-	b[0], b[2], b = 2, b[2]&^flagFull, b[:len(b)-metaLevels]
-	if m, err := ParseMeta(b); err != nil || m != older {
-		t.Errorf("parsed %+v, %v", m, err)
-	}
-	if reads, writes := older.Formats(); reads != (format.Range{Oldest: 1, Newest: 1}) || writes != 1 {
-		t.Errorf("it reads %v and writes %d", reads, writes)
-	}
-	b[0] = 1
-	older.Ports.Actors = 0
-	if m, err := ParseMeta(b[:len(b)-metaTail]); err != nil || m != older {
 		t.Errorf("parsed %+v, %v", m, err)
 	}
 }

@@ -7,7 +7,6 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -16,13 +15,8 @@ import (
 // Raft log position, and passes it with id to the callback Events.Compare.
 //
 // Compare calls done with nil once the check has been proposed to Raft. It fails if this node is not the shard's
-// leader, or if the cluster's data format level is below 7.
+// leader.
 func (e *Engine) Compare(shard ids.Shard, id uint64, done func(error)) {
-	err := format.Require(e.o.Level(), format.Seventh, "compare its replicas")
-	if err != nil {
-		done(err)
-		return
-	}
 	e.withReplica(shard, done, func(g *group) {
 		if !g.serving {
 			done(ErrNotLeader)

@@ -82,10 +82,15 @@ func TestAFollowerStoresAllBeforeItLeadsOrCloses(t *testing.T) {
 
 func TestALaggardGetsEntriesThatItsNewLeaderHasInMemoryAlone(t *testing.T) {
 	in(t, 1, func(w *net) {
-		a, b, c := w.trio()
+		a := w.start(1, disk.New(), true, func(o *shards.Options) { o.LogBytes, o.HoldBytes = 16<<10, 16<<10 })
+		b, c := w.start(2, disk.New(), false), w.start(3, disk.New(), false)
+		w.grow(2)
+		w.grow(3)
 		w.write(a, 0, 0, 1)
 		d := w.crash(c, 0)
-		w.write(a, 0, 1, 200)
+		w.write(a, 0, 1, 60)
+		<-time.After(time.Second) // the leader gives up the laggard's entries, so the follower need not retain them either
+		w.write(a, 0, 60, 200)
 		if n := b.records(0, wire.ClassLog); n > 100 {
 			t.Errorf("the follower's disk has %d entries of 200", n)
 		}

@@ -10,20 +10,19 @@ import (
 
 	"dormouse/cluster/shards"
 	"dormouse/cluster/sim/disk"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
 
 var runs atomic.Uint64
 
-func atLevel7(o *shards.Options) {
-	o.Run, o.Level = runs.Add(1), func() format.Level { return format.Seventh }
+func withHistory(o *shards.Options) {
+	o.Run = runs.Add(1)
 }
 
-// threeAtLevel7 returns three voters of shard 0, of which the first leads.
-func (w *net) threeAtLevel7(more ...func(*shards.Options)) (a, b, c *member) {
-	more = append(more, atLevel7)
+// threeWithHistory returns three voters of shard 0, of which the first leads.
+func (w *net) threeWithHistory(more ...func(*shards.Options)) (a, b, c *member) {
+	more = append(more, withHistory)
 	a, b, c = w.start(1, disk.New(), true, more...), w.start(2, disk.New(), false, more...), w.start(3, disk.New(), false, more...)
 	w.until("a leader", func() bool { return w.leader(0) != nil })
 	for _, id := range []ids.Node{2, 3} {
@@ -63,25 +62,25 @@ func TestConflictingHistoryIsKept(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			in(t, 1, func(w *net) {
-				intact, reverted, early := w.threeAtLevel7()
+				intact, reverted, early := w.threeWithHistory()
 				if c.hasElection {
 					intact, early = early, intact
 				}
 				snapshot := w.crash(reverted, allWrites)
-				reverted = w.start(2, snapshot.Crash(allWrites), false, atLevel7)
+				reverted = w.start(2, snapshot.Crash(allWrites), false, withHistory)
 				earlyDisk := w.crash(early, allWrites)
 				w.store("lost", intact)
 				intactDisk := w.crash(intact, allWrites)
 				w.crash(reverted, 0)
 
-				w.start(2, snapshot.Crash(allWrites), false, atLevel7)
-				w.store("new", w.start(early.id, earlyDisk, false, atLevel7))
+				w.start(2, snapshot.Crash(allWrites), false, withHistory)
+				w.store("new", w.start(early.id, earlyDisk, false, withHistory))
 				if c.isRemoved {
 					w.until("the removal", func() bool { return w.leader(0).change(0, shards.Remove, intact.id) == nil })
 				}
-				intact = w.start(intact.id, intactDisk, false, atLevel7)
+				intact = w.start(intact.id, intactDisk, false, withHistory)
 				w.until("the conflict is found", func() bool { return intact.divergence() == shards.ConflictingHistory })
-				intact = w.start(intact.id, w.crash(intact, 0), false, atLevel7)
+				intact = w.start(intact.id, w.crash(intact, 0), false, withHistory)
 				<-time.After(time.Minute)
 				w.store("newer")
 				if intact.get(0, "lost") != "yes" || intact.get(0, "newer") == "yes" || w.leader(0).divergence() != 0 {
@@ -103,7 +102,7 @@ func TestDifferingReplicaVotesButNeverServes(t *testing.T) {
 		var digests [4]map[wire.Class]string
 		gate := make(chan struct{})
 		var isGated atomic.Bool
-		a, b, c := w.threeAtLevel7(func(o *shards.Options) {
+		a, b, c := w.threeWithHistory(func(o *shards.Options) {
 			self, fetch := o.Self, o.Fetch
 			o.Events.Compare = func(shard ids.Shard, _ uint64, state shards.Moment) {
 				defer state.Close()
@@ -150,7 +149,7 @@ func TestRepairGivesWayToAMembershipChange(t *testing.T) {
 	in(t, 1, func(w *net) {
 		gate := make(chan struct{})
 		var isGated atomic.Bool
-		a, b, c := w.threeAtLevel7(func(o *shards.Options) {
+		a, b, c := w.threeWithHistory(func(o *shards.Options) {
 			fetch := o.Fetch
 			o.Fetch = func(ctx context.Context, from ids.Node, request []byte) ([]byte, error) {
 				response, err := fetch(ctx, from, request)

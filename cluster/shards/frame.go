@@ -28,7 +28,7 @@ const (
 	kindMessage  = 1
 	kindGone     = 2
 	kindLost     = 3
-	kindLineage  = 4 // from format level 7 on; it belongs to the next message (history.go)
+	kindLineage  = 4 // it belongs to the next message (history.go)
 )
 
 func appendMessage(dst []byte, shard ids.Shard, m *pb.Message) ([]byte, error) {

@@ -176,7 +176,7 @@ func (g *group) feed() {
 // The first byte of an entry's data is its kind.
 const (
 	entryBatch   = 1 // writes
-	entryEpoch   = 2 // from format level 7 on; see history.go
+	entryEpoch   = 2 // see history.go
 	entryCompare = 3 // likewise; see comparison.go
 )
 

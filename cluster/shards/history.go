@@ -71,7 +71,7 @@ func parseHistory(b []byte) (h history, err error) {
 	return h, nil
 }
 
-func (e *Engine) tracksHistory() bool { return e.o.Run != 0 && e.o.Level() >= format.Seventh }
+func (e *Engine) tracksHistory() bool { return e.o.Run != 0 }
 
 // proposeEpoch proposes a Raft entry that adds the current leader to the group's history of leaders. Replicas compare
 // these histories to detect conflicting logs. The entry is normally proposed once per term.

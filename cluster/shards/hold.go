@@ -8,7 +8,6 @@ import (
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -78,8 +77,8 @@ func carriesNeeded(m *pb.Message) bool { return m.Type == pb.MsgApp || m.Type ==
 // announceNeeded adds to an outgoing Raft append or heartbeat the number of committed entries that lagging members
 // still need. The receiving follower then retains those entries too. Other messages are left unchanged.
 func (g *group) announceNeeded(m *pb.Message) {
-	if carriesNeeded(m) && g.needed < m.Commit && g.engine.o.Level() >= format.Sixth {
-		// From format level 6 on, the number travels in RejectHint, which Raft does not use in these messages. That field
+	if carriesNeeded(m) && g.needed < m.Commit {
+		// The number travels in RejectHint, which Raft does not use in these messages. That field
 		// is always encoded, so it costs no extra bytes while no member lags.
 		m.RejectHint = m.Commit - g.needed
 	}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
-	"errors"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -14,7 +13,6 @@ import (
 
 	"dormouse/cluster/shards"
 	"dormouse/cluster/sim/disk"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/suite"
@@ -46,88 +44,62 @@ func sameState(a, b *disk.Disk) (same bool, size int) {
 	return bytes.Equal(all, read(b)), len(all)
 }
 
-// errOld is how the first release answers version 2.
-var errOld = errors.New("shards: malformed frame: a request for a state")
-
 // TestAMemberThatLagsFetchesWhatDiffers prints how many bytes travel to one that was
 // away for a minute, in which 50 devices sent a message a second.
 func TestAMemberThatLagsFetchesWhatDiffers(t *testing.T) {
 	suite.Integration(t)
-	for _, c := range []struct {
-		name              string
-		level             format.Level
-		oldThere, oldHere bool    // of the first release
-		most              float64 // share of the state that may travel
-	}{
-		{"level 2", 2, false, false, 0.2},
-		{"level 1", 1, false, false, 0.2},
-		{"from a node of the first release", 1, true, false, 1.5},
-		{"to a node of the first release", 1, false, true, 1.5},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			if testing.Short() && c.level == 1 {
-				t.Skip("it is long: make integration runs it")
+	in(t, 1, func(w *net) {
+		var travelled atomic.Int64
+		options := func(o *shards.Options) {
+			o.LogBytes, o.HoldBytes = 16<<10, 16<<10
+			fetch := o.Fetch
+			o.Fetch = func(ctx context.Context, from ids.Node, request []byte) ([]byte, error) {
+				answer, err := fetch(ctx, from, request)
+				travelled.Add(int64(len(request) + len(answer)))
+				return answer, err
 			}
-			in(t, 1, func(w *net) {
-				var travelled atomic.Int64
-				options := func(old bool) func(*shards.Options) {
-					return func(o *shards.Options) {
-						o.LogBytes, o.HoldBytes = 16<<10, 16<<10
-						o.Level = func() format.Level { return c.level }
-						fetch := o.Fetch
-						o.Fetch = func(ctx context.Context, from ids.Node, request []byte) ([]byte, error) {
-							if request[0] > 1 && (old || c.oldThere) {
-								return nil, errOld
-							}
-							answer, err := fetch(ctx, from, request)
-							travelled.Add(int64(len(request) + len(answer)))
-							return answer, err
-						}
-					}
-				}
-				d := disk.New()
-				for bucket := range uint16(20) {
-					b := new(wire.Batch)
-					for n := range uint32(100) {
-						measured(b, bucket, n)
-					}
-					if err := d.Commit([]wire.ShardBatch{{Shard: 0, Batch: b}}, true); err != nil {
-						t.Fatal(err)
-					}
-				}
-				a := w.start(1, d, true, options(false))
-				b := w.start(2, disk.New(), false, options(c.oldHere))
-				w.changes(shards.AddLearner, 2)
-				w.writes("first")
-				w.until("it has the state", func() bool { return b.get(0, "first") == "v" })
-				_, all := sameState(a.disk, b.disk)
-				if n := int(travelled.Swap(0)); n < all {
-					t.Errorf("a new member was sent %d bytes of %d", n, all)
-				}
-				gone := w.crash(b, 0)
-				for n := range uint32(60) {
-					batch := put("last", "")
-					measured(batch, 20, n)
-					if err := a.propose(0, batch); err != nil {
-						t.Fatal(err)
-					}
-					<-time.After(time.Second)
-				}
-				b = w.start(2, gone, false, options(c.oldHere))
-				w.until("it has what it missed", func() bool { return b.engine.Stats().Installed > 0 })
-				w.writes("end")
-				w.until("it goes on", func() bool { return b.get(0, "end") == "v" })
-				same, all := sameState(a.disk, b.disk)
-				if !same {
-					t.Error("the states differ")
-				}
-				t.Logf("%d bytes travelled of a state of %d, %d were kept", travelled.Load(), all, b.engine.Stats().Kept)
-				if n := travelled.Load(); float64(n) > c.most*float64(all) {
-					t.Errorf("%d bytes travelled", n)
-				}
-			})
-		})
-	}
+		}
+		d := disk.New()
+		for bucket := range uint16(20) {
+			b := new(wire.Batch)
+			for n := range uint32(100) {
+				measured(b, bucket, n)
+			}
+			if err := d.Commit([]wire.ShardBatch{{Shard: 0, Batch: b}}, true); err != nil {
+				t.Fatal(err)
+			}
+		}
+		a := w.start(1, d, true, options)
+		b := w.start(2, disk.New(), false, options)
+		w.changes(shards.AddLearner, 2)
+		w.writes("first")
+		w.until("it has the state", func() bool { return b.get(0, "first") == "v" })
+		_, all := sameState(a.disk, b.disk)
+		if n := int(travelled.Swap(0)); n < all {
+			t.Errorf("a new member was sent %d bytes of %d", n, all)
+		}
+		gone := w.crash(b, 0)
+		for n := range uint32(60) {
+			batch := put("last", "")
+			measured(batch, 20, n)
+			if err := a.propose(0, batch); err != nil {
+				t.Fatal(err)
+			}
+			<-time.After(time.Second)
+		}
+		b = w.start(2, gone, false, options)
+		w.until("it has what it missed", func() bool { return b.engine.Stats().Installed > 0 })
+		w.writes("end")
+		w.until("it goes on", func() bool { return b.get(0, "end") == "v" })
+		same, all := sameState(a.disk, b.disk)
+		if !same {
+			t.Error("the states differ")
+		}
+		t.Logf("%d bytes travelled of a state of %d, %d were kept", travelled.Load(), all, b.engine.Stats().Kept)
+		if n := travelled.Load(); float64(n) > 0.2*float64(all) {
+			t.Errorf("%d bytes travelled", n)
+		}
+	})
 }
 
 // TestEntriesThatComeDuringATransfer: a range that agreed with the leader's may not do so
@@ -151,7 +123,6 @@ func TestEntriesThatComeDuringATransfer(t *testing.T) {
 		var b *member
 		came := false
 		b = w.start(2, disk.New(), false, func(o *shards.Options) {
-			o.Level = func() format.Level { return format.Second }
 			fetch := o.Fetch
 			o.Fetch = func(ctx context.Context, from ids.Node, request []byte) ([]byte, error) {
 				const asks, records = 11, 2

@@ -20,7 +20,6 @@ var (
 	keyCut     = []byte("t") // the last entry that is not in the log any more
 	keyInstall = []byte("i") // a state that lies staged and is being installed
 
-	// From format level 7 on.
 	keyHistory  = []byte("e") // the epochs, as of the applied entry
 	keyDiverged = []byte("d") // a Divergence
 )
@@ -49,7 +48,7 @@ func parseMark(b []byte) (m mark, err error) {
 }
 
 // partialVersion begins the mark of a state of which is staged what differs from the one
-// that is here: such are written from format level 2 on.
+// that is here.
 const partialVersion = 2
 
 func appendInstall(as mark, partial bool) []byte {

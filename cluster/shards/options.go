@@ -94,7 +94,7 @@ type Options struct {
 	// asks them. It must be quick. Default: nobody.
 	Others func() []ids.Node
 	// Level is the format level in force, at which what is stored is written. Default:
-	// the first.
+	// format.LowestInForce.
 	Level func() format.Level
 	// Fetch asks another node's Serve; see fetch.go. The text of an error that Serve
 	// returned is a part of the one that Fetch returns.
@@ -236,7 +236,7 @@ func (o Options) withDefaults() (Options, error) {
 		o.Send = func(ids.Node, []byte) {}
 	}
 	if o.Level == nil {
-		o.Level = func() format.Level { return format.First }
+		o.Level = func() format.Level { return format.LowestInForce }
 	}
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)

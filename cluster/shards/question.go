@@ -9,31 +9,24 @@ import (
 )
 
 // This file encodes the requests and responses with which a member copies a shard's state from another
-// node (see docs/formats/raft.md). In version 1, each request asks for the part that follows the
-// previous one. In version 2, each request names the data that it wants, so a request that received no
-// response can be repeated.
+// node (see docs/formats/raft.md). Each request names the data that it wants, so a request that received
+// no response can be repeated.
 //
-//	question = version(1) shard(2) session(8)                 version 1: the next part
-//	           version(1) shard(2) session(8) asks(1) body    version 2
-//	answer   = version(1) session(8) more(1) index(varint) term(varint) members(text) writes    version 1
-//	           version(1) session(8) index(varint) term(varint) members(text) body              version 2
-const (
-	wholeVersion = 1
-	rangeVersion = 2
-)
+//	question = version(1) shard(2) session(8) asks(1) body
+//	answer   = version(1) session(8) index(varint) term(varint) members(text) body
+const transferVersion = 2
 
-// The kinds of request in version 2 of the state transfer protocol.
+// The kinds of request in the state transfer protocol.
 const (
 	askRanges  = 1 // digests of the key ranges from a position on; the body is grain(varint) class(1) key
 	askRecords = 2 // the records of the spans in the body
 	askEnd     = 3 // ends the session
-	askSize    = 4 // the estimated size of the state; from format level 6 on
+	askSize    = 4 // the estimated size of the state
 )
 
 // question is a request that a node sends while it copies a shard's snapshot from another node. For example, it asks
 // for the hashes or the records of some key ranges.
 type question struct {
-	version byte
 	shard   ids.Shard
 	session uint64 // 0 starts a new session
 	asks    byte
@@ -43,11 +36,8 @@ type question struct {
 }
 
 func (q *question) append(dst []byte) []byte {
-	dst = binary.BigEndian.AppendUint16(append(dst, q.version), uint16(q.shard))
+	dst = binary.BigEndian.AppendUint16(append(dst, transferVersion), uint16(q.shard))
 	dst = binary.BigEndian.AppendUint64(dst, q.session)
-	if q.version == wholeVersion {
-		return dst
-	}
 	dst = append(dst, q.asks)
 	switch q.asks {
 	case askRanges:
@@ -61,30 +51,26 @@ func (q *question) append(dst []byte) []byte {
 	return dst
 }
 
-// errQuestion is returned for a state transfer request that is malformed or has an unknown version. Its text
-// is part of the protocol and must not change, because nodes of the first release signal an unknown version
-// only by this text.
+// errQuestion is returned for a state transfer request that is malformed or has an unknown version.
 var errQuestion = fmt.Errorf("%w: a request for a state", ErrFrame)
 
 func parseQuestion(b []byte) (q question, err error) {
 	f := wire.NewFields(b)
-	q = question{version: f.Byte(), shard: ids.Shard(f.Uint16()), session: f.Uint64()}
-	if q.version == rangeVersion {
-		q.asks = f.Byte()
-		switch q.asks {
-		case askRanges:
-			q.grain = int(f.Uvarint() & (1<<31 - 1))
-			q.from = place{wire.Class(f.Byte()), f.Rest()}
-		case askRecords:
-			for f.Len() > 0 && !f.CutOff() {
-				q.spans = append(q.spans, span{wire.Class(f.Byte()), f.Bytes(), f.Bytes()})
-			}
-		case askEnd, askSize:
-		default:
-			f.Fail()
+	version := f.Byte()
+	q = question{shard: ids.Shard(f.Uint16()), session: f.Uint64(), asks: f.Byte()}
+	switch q.asks {
+	case askRanges:
+		q.grain = int(f.Uvarint() & (1<<31 - 1))
+		q.from = place{wire.Class(f.Byte()), f.Rest()}
+	case askRecords:
+		for f.Len() > 0 && !f.CutOff() {
+			q.spans = append(q.spans, span{wire.Class(f.Byte()), f.Bytes(), f.Bytes()})
 		}
+	case askEnd, askSize:
+	default:
+		f.Fail()
 	}
-	if f.Err() != nil || q.version != wholeVersion && q.version != rangeVersion {
+	if f.Err() != nil || version != transferVersion {
 		return question{}, errQuestion
 	}
 	return q, nil

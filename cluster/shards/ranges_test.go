@@ -146,11 +146,10 @@ func TestQuestions(t *testing.T) {
 		q    question
 		want string
 	}{
-		"the next part of a whole state": {question{version: 1, shard: 5, session: 7}, "01" + "0005" + "0000000000000007"},
-		"ranges":                         {question{version: 2, shard: 5, session: 7, asks: askRanges, grain: 300, from: place{'M', []byte("ab")}}, "02" + "0005" + "0000000000000007" + "01" + "ac02" + "4d" + "6162"},
-		"records": {question{version: 2, shard: 5, session: 7, asks: askRecords, spans: []span{{'M', []byte("ab"), []byte("c")}, {'V', []byte{}, []byte{}}}},
+		"ranges": {question{shard: 5, session: 7, asks: askRanges, grain: 300, from: place{'M', []byte("ab")}}, "02" + "0005" + "0000000000000007" + "01" + "ac02" + "4d" + "6162"},
+		"records": {question{shard: 5, session: 7, asks: askRecords, spans: []span{{'M', []byte("ab"), []byte("c")}, {'V', []byte{}, []byte{}}}},
 			"02" + "0005" + "0000000000000007" + "02" + "4d" + "026162" + "0163" + "56" + "00" + "00"},
-		"the end": {question{version: 2, shard: 5, session: 7, asks: askEnd}, "02" + "0005" + "0000000000000007" + "03"},
+		"the end": {question{shard: 5, session: 7, asks: askEnd}, "02" + "0005" + "0000000000000007" + "03"},
 	} {
 		raw := c.q.append(nil)
 		golden(t, name, raw, c.want)
@@ -163,10 +162,11 @@ func TestQuestions(t *testing.T) {
 			}
 		}
 	}
-	// The first release says so, and is understood by it.
-	_, err := parseQuestion([]byte{3, 0, 5, 0, 0, 0, 0, 0, 0, 0, 7})
-	if err == nil || err.Error() != "shards: malformed frame: a request for a state" {
-		t.Errorf("version 3: %v", err)
+	for _, version := range []byte{1, 3} {
+		_, err := parseQuestion([]byte{version, 0, 5, 0, 0, 0, 0, 0, 0, 0, 7, askEnd})
+		if !errors.Is(err, ErrFrame) {
+			t.Errorf("version %d: %v", version, err)
+		}
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 
 	"dormouse/cluster/shards"
 	"dormouse/cluster/sim/disk"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 )
 
@@ -17,7 +16,7 @@ const shortLog = 64 << 10
 
 // withShortLog keeps little of the log in memory, at the format level at which followers retain it too.
 func withShortLog(o *shards.Options) {
-	o.LogBytes, o.Level = shortLog, func() format.Level { return format.Sixth }
+	o.LogBytes = shortLog
 }
 
 // startVoters starts three voters of all shards. Node 1 leads.

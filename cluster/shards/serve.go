@@ -33,7 +33,6 @@ type session struct {
 	over   bool // the session has ended and its snapshot is closed
 	as     mark
 	conf   pb.ConfState
-	on     place // where the next part begins, in protocol version 1
 	used   int64 // engine tick of the last request; guarded by fetches.mu
 
 	part           wire.Batch // is reused for each response
@@ -112,13 +111,9 @@ func (e *Engine) answerFrom(s *session, q *question) (answer []byte, err error) 
 		}
 		s.estimated = true
 	}
-	end := q.asks == askEnd
-	switch {
-	case q.version == wholeVersion:
-		answer, end, err = s.next(q.session, e.partBytes())
-	case q.asks == askRecords:
+	if q.asks == askRecords {
 		e.takeTurn(func() { answer, err = s.records(q, e.partBytes()) })
-	default:
+	} else {
 		answer, err = s.answer(q, e.partBytes(), func(read int) {
 			s.compared += int64(read)
 			e.pace(&e.local, read/compareFaster, nil)
@@ -129,7 +124,7 @@ func (e *Engine) answerFrom(s *session, q *question) (answer []byte, err error) 
 	s.sent += int64(len(answer))
 	s.progress.done.Store(max(s.sent, s.compared))
 	e.fetches.touch(s, e.ticks.Load())
-	if err != nil || end {
+	if err != nil || q.asks == askEnd {
 		e.fetches.close(q.session)
 	}
 	if err != nil {
@@ -145,34 +140,10 @@ func (e *Engine) answerFrom(s *session, q *question) (answer []byte, err error) 
 
 // head encodes the header of a response: the version, the session ID, and the log position and
 // membership of the snapshot.
-func (s *session) head(version byte, id uint64, more ...byte) []byte {
-	answer := append(binary.BigEndian.AppendUint64([]byte{version}, id), more...)
+func (s *session) head(id uint64) []byte {
+	answer := binary.BigEndian.AppendUint64([]byte{transferVersion}, id)
 	answer = binary.AppendUvarint(binary.AppendUvarint(answer, s.as.index), s.as.term)
 	return appendText(answer, appendConf(nil, s.conf))
-}
-
-// next returns a response with the next chunk of the snapshot, and reports whether that chunk is the last. The argument
-// most is the approximate chunk size in bytes. Only version 1 of the transfer protocol uses it.
-func (s *session) next(id uint64, most int) (answer []byte, end bool, err error) {
-	var all []span
-	for _, class := range wire.StateClasses {
-		if class == s.on.class {
-			all = nil // the earlier classes have already been sent
-		}
-		all = append(all, span{class: class})
-	}
-	all[0].from = s.on.key
-	b := new(wire.Batch)
-	left, err := collect(s.moment, s.shard, all, b, most)
-	if err != nil {
-		return nil, true, err
-	}
-	more := byte(0)
-	if len(left) > 0 {
-		s.on = place{left[0].class, left[0].from}
-		more = 1
-	}
-	return append(s.head(wholeVersion, id, more), b.Bytes()...), more == 0, nil
 }
 
 // readParts is the number of snapshot chunks' worth of data that is hashed to answer one request for hashes. It can be
@@ -184,13 +155,13 @@ const readParts = 16
 func (s *session) records(q *question, most int) ([]byte, error) {
 	s.part.Reset()
 	left, err := collect(s.moment, s.shard, q.spans, &s.part, most)
-	return appendRecords(s.head(rangeVersion, q.session), left, &s.part), err
+	return appendRecords(s.head(q.session), left, &s.part), err
 }
 
 // answer returns the response to a request for a snapshot's size, for the hashes of its key ranges, or to end the
 // transfer. While hashing, it calls pause with the number of bytes read, so that the caller can limit the rate.
 func (s *session) answer(q *question, most int, pause func(read int)) ([]byte, error) {
-	answer := s.head(rangeVersion, q.session)
+	answer := s.head(q.session)
 	switch {
 	case q.asks == askSize:
 		return binary.AppendUvarint(answer, uint64(s.progress.total.Load())), nil

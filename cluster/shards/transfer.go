@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -35,18 +34,11 @@ func (e *Engine) fetch(shard ids.Shard, from ids.Node, base uint64) (arrival, er
 	progress := &transferProgress{shard: shard, peer: from}
 	e.incoming.Store(shard, progress)
 	defer e.incoming.Delete(shard)
-	inPlace := base == 0 && shard != ids.System && e.o.Level() >= format.Second
+	inPlace := base == 0 && shard != ids.System
 	loader := e.newLoader(shard)
 	defer loader.Close()
-	begin := func() *transfer {
-		return &transfer{e: e, shard: shard, from: from, inPlace: inPlace, loader: loader, progress: progress}
-	}
-	t := begin()
+	t := &transfer{e: e, shard: shard, from: from, inPlace: inPlace, loader: loader, progress: progress}
 	err := t.ranges(base)
-	if err != nil && t.id == 0 && e.o.Level() == format.First { // the sender may be the first release, which has no ranges
-		t = begin()
-		err = t.fetchWholeState()
-	}
 	if err == nil && inPlace {
 		err = loader.Flush()
 	}
@@ -64,8 +56,7 @@ func (e *Engine) fetch(shard ids.Shard, from ids.Node, base uint64) (arrival, er
 const rangesOfPart = 64
 
 // ranges downloads the key ranges in which the sender's snapshot differs from the local copy of the shard. The argument
-// base is the local copy's applied Raft index; if it is 0, everything is downloaded. The sender must support version 2
-// of the transfer protocol.
+// base is the local copy's applied Raft index; if it is 0, everything is downloaded.
 func (t *transfer) ranges(base uint64) error {
 	if err := t.clear(); err != nil {
 		return err
@@ -74,16 +65,14 @@ func (t *transfer) ranges(base uint64) error {
 	if base > 0 {
 		// At the default size, a digest is about 1/400 of the size of its range.
 		q.grain = max(t.e.o.PartBytes/rangesOfPart, 1)
-		t.a.partial = t.e.o.Level() >= format.Second
+		t.a.partial = true
 	}
-	if t.e.o.Level() >= format.Sixth {
-		body, err := t.ask(&question{asks: askSize})
-		if err != nil {
-			return err
-		}
-		total, _ := binary.Uvarint(body)
-		t.progress.total.Store(int64(total))
+	size, err := t.ask(&question{asks: askSize})
+	if err != nil {
+		return err
 	}
+	total, _ := binary.Uvarint(size)
+	t.progress.total.Store(int64(total))
 	seen := map[wire.Class]bool{}
 	for q.from.class != 0 {
 		body, err := t.ask(&q)
@@ -128,13 +117,10 @@ func (t *transfer) fetchDifferingRanges(list []digested, base uint64) error {
 		t.a.base = base
 		t.a.kept += c.kept
 	}
-	// If the staged state must be complete, the equal ranges are filled in from the local records.
 	if t.a.partial {
 		for _, s := range c.other {
 			t.before.DeleteRange(s.class, s.from, s.to)
 		}
-	} else if err := t.stageLocalRecords(c.same); err != nil {
-		return err
 	}
 	for other := c.other; len(other) > 0; {
 		body, err := t.ask(&question{asks: askRecords, spans: other})
@@ -150,24 +136,6 @@ func (t *transfer) fetchDifferingRanges(list []digested, base uint64) error {
 		}
 		other = left
 		t.copied(len(part))
-	}
-	return nil
-}
-
-// stageLocalRecords fills in the unchanged key ranges of a downloaded snapshot from the local records. This is needed
-// while an old release (format level 1) might install the snapshot, because it can install only complete ones.
-func (t *transfer) stageLocalRecords(same []span) error {
-	for len(same) > 0 {
-		b := new(wire.Batch)
-		left, err := collect(t.e.o.Storage, t.shard, same, b, t.e.o.PartBytes)
-		if err != nil {
-			return err
-		}
-		if err := t.stage(b.Bytes()); err != nil {
-			return err
-		}
-		t.e.pace(&t.e.local, len(b.Bytes())/installFaster, t.keepAlive)
-		same = left
 	}
 	return nil
 }
@@ -204,7 +172,7 @@ func (t *transfer) endSession() { t.notify(askEnd) }
 // request is lost, the session at worst times out. It does nothing if no session is open yet.
 func (t *transfer) notify(asks byte) {
 	if t.id != 0 {
-		q := question{version: rangeVersion, shard: t.shard, session: t.id, asks: asks}
+		q := question{shard: t.shard, session: t.id, asks: asks}
 		_, _ = t.call(q.append(nil))
 	}
 }
@@ -221,7 +189,7 @@ func (t *transfer) call(request []byte) ([]byte, error) {
 	return answer, err
 }
 
-// Retry policy for the requests of a state transfer (protocol version 2). The constant tries is the total
+// Retry policy for the requests of a state transfer. The constant tries is the total
 // number of attempts, and tryAfter is the pause between them.
 const (
 	tries    = 5
@@ -229,9 +197,8 @@ const (
 )
 
 // ask sends q to the node that provides the snapshot, and returns the body of the response. Failed requests are
-// retried, except for the first one, which opens the session. It uses version 2 of the transfer protocol.
+// retried, except for the first one, which opens the session.
 func (t *transfer) ask(q *question) ([]byte, error) {
-	q.version = rangeVersion
 	q.shard = t.shard
 	q.session = t.id
 	request := q.append(nil)
@@ -243,55 +210,23 @@ func (t *transfer) ask(q *question) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	return t.head(answer)
+}
+
+// head reads the session ID and the snapshot's Raft log position and membership from a response into t, and returns
+// the response's body.
+func (t *transfer) head(answer []byte) (rest []byte, err error) {
 	f := wire.NewFields(answer)
 	version := f.Byte()
 	t.id = f.Uint64()
-	return t.head(&f, version == rangeVersion)
-}
-
-// head reads the snapshot's Raft log position and membership from a response header into t, and returns the response
-// body. It returns an error if the header is malformed, or if the argument known is false, which means an unexpected
-// protocol version.
-func (t *transfer) head(f *wire.Fields, known bool) (rest []byte, err error) {
 	t.a.as = mark{f.Uvarint(), f.Uvarint()}
 	members := f.Bytes()
 	rest = f.Rest()
-	if f.Err() != nil || !known {
+	if f.Err() != nil || version != transferVersion {
 		return nil, fmt.Errorf("%w: invalid part of a shard snapshot", ErrFrame)
 	}
 	t.a.conf, err = parseConf(members)
 	return rest, err
-}
-
-// fetchWholeState downloads all records of the shard and stores them for later installation. It is the fallback for
-// senders that support only version 1 of the transfer protocol.
-func (t *transfer) fetchWholeState() error {
-	if err := t.clear(); err != nil {
-		return err
-	}
-	for more := true; more; {
-		q := question{version: wholeVersion, shard: t.shard, session: t.id}
-		answer, err := t.call(q.append(nil))
-		if err != nil {
-			return err
-		}
-		f := wire.NewFields(answer)
-		version := f.Byte()
-		t.id = f.Uint64()
-		more = f.Byte() == 1
-		part, err := t.head(&f, version == wholeVersion)
-		if err == nil {
-			_, err = wire.ParseBatch(part)
-		}
-		if err == nil {
-			err = t.stage(part)
-		}
-		if err != nil {
-			return err
-		}
-		t.copied(len(part))
-	}
-	return nil
 }
 
 // clear prepares for a snapshot download by deleting any data left by an earlier attempt. If the download will write

@@ -22,7 +22,6 @@ type profile struct {
 	shards               ids.Shards
 	logBytes, partBytes  int
 	holdBytes            int
-	old                  int // so many nodes run the first release
 	level                format.Level
 	entryBytes           int
 	maxPending           int
@@ -49,9 +48,7 @@ func (w *world) newProfile() profile {
 		crash: often(), points: often(), cuts: often(), parts: often(), pauses: often(), slow: often(), full: w.chance(3),
 		moves: often(), suspicion: w.chance(3), breaks: often(),
 	}
-	if p.level = format.Level(pick(1, 2, 7, 8, 8)); p.level == format.First {
-		p.old = pick(0, 2)
-	}
+	p.level = format.Level(pick(7, 7, 8, 8, 8))
 	return p
 }
 
@@ -148,7 +145,7 @@ func (w *world) nextMove(st shards.Status) (ring.Move, bool) {
 func (w *world) resync(m *machine) {
 	list := w.shards()
 	s := list[w.r.IntN(len(list))]
-	if lead := w.server(s); w.profile.level >= format.Seventh && lead != nil && lead.m != m && m.life != nil && !m.paused {
+	if lead := w.server(s); lead != nil && lead.m != m && m.life != nil && !m.paused {
 		m.life.engine.Resync(s, lead.m.id, func() error { return nil }, func(error) {})
 		m.life.wake()
 	}

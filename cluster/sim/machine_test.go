@@ -380,9 +380,6 @@ func (l *life) fetch(_ context.Context, from ids.Node, request []byte) (answer [
 	if !l.point() {
 		return nil, errDead
 	}
-	if l.w.refuses(l.m.id, request) {
-		return nil, errOld
-	}
 	asked := true
 	j.waits = true
 	l.w.net.ask(l.m.id, from, request, func(a []byte, e error) {

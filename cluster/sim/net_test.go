@@ -64,14 +64,6 @@ func (n *network) breaks(way [2]ids.Node) { n.age[way]++ }
 
 var errNet = errors.New("sim: no answer")
 
-// errOld is what the first release answers to a request of a version that it does not know.
-var errOld = errors.New("stream: the peer answered: shards: malformed frame: a request for a state")
-
-// refuses says that a node runs the first release, as far as requests show it.
-func (w *world) refuses(n ids.Node, request []byte) bool {
-	return int(n) <= w.profile.old && request[0] > 1
-}
-
 // ask carries a request and the answer to it; each may be lost. The answer comes
 // once, if it does.
 func (n *network) ask(from, to ids.Node, request []byte, answer func([]byte, error)) {
@@ -84,10 +76,6 @@ func (n *network) ask(from, to ids.Node, request []byte, answer func([]byte, err
 		peer := w.machine(to)
 		l := peer.life
 		if l == nil || peer.paused {
-			return
-		}
-		if w.refuses(to, request) {
-			w.after(n.delay([2]ids.Node{to, from}), func() { answer(nil, errOld) })
 			return
 		}
 		l.engine.ServeLater(from, request, func(read func() ([]byte, error), err error) {

@@ -2,8 +2,8 @@
 // passes between nodes: one number for all formats together, so that nodes of two
 // releases agree on it (docs/formats/versions.md).
 //
-// A program reads a range of levels and writes at one of them, which the cluster
-// agreed on. Which version of its bytes belongs to a level, each format says itself.
+// A program reads the data of all levels from [OldestOpened] on. It writes at the level that the cluster has agreed on,
+// which is never below [LowestInForce]. Each format says itself which version of its bytes belongs to a level.
 package format
 
 import "fmt"
@@ -30,6 +30,14 @@ const (
 	Eighth Level = 8
 )
 
+const (
+	// OldestOpened is the oldest level whose stored data and backups this program opens.
+	OldestOpened = First
+	// LowestInForce is the lowest level at which this program runs. Data of an older level is migrated to it, which
+	// only raises the number.
+	LowestInForce = Seventh
+)
+
 // newest is the highest level of this source.
 const newest = Eighth
 
@@ -43,9 +51,9 @@ var synthetic string
 
 var program = func() Range {
 	if synthetic == "yes" {
-		return Range{First, Synthetic}
+		return Range{OldestOpened, Synthetic}
 	}
-	return Range{First, newest}
+	return Range{OldestOpened, newest}
 }()
 
 // Program is what this program reads.
@@ -57,8 +65,8 @@ type Range struct{ Oldest, Newest Level }
 // Has says that the level lies in the range.
 func (r Range) Has(l Level) bool { return r.Oldest <= l && l <= r.Newest }
 
-// Valid says that the range has a level, and none below First.
-func (r Range) Valid() bool { return r.Oldest >= First && r.Oldest <= r.Newest }
+// Valid says that the range has a level, and none below OldestOpened.
+func (r Range) Valid() bool { return r.Oldest >= OldestOpened && r.Oldest <= r.Newest }
 
 // String is "level 1" or "levels 1 to 2".
 func (r Range) String() string {

@@ -31,10 +31,10 @@ func TestProgram(t *testing.T) {
 }
 
 func TestRequire(t *testing.T) {
-	if err := errors.Join(Require(Second, Second, "x"), Require(Synthetic, Second, "x"), Require(First, First, "x")); err != nil {
+	if err := errors.Join(Require(Eighth, Eighth, "x"), Require(Synthetic, Eighth, "x")); err != nil {
 		t.Error(err)
 	}
-	err := fmt.Errorf("fleet: %w", Require(First, Second, "keep two names"))
+	err := fmt.Errorf("fleet: %w", Require(LowestInForce, Eighth, "keep two names"))
 	refusal, ok := errors.AsType[*UpgradeError](err)
 	if !ok || refusal.Error() != `The cluster cannot keep two names until its upgrade is finalized. When every node runs the new release, run "dormouse members finalize".` {
 		t.Error(err)

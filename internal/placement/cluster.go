@@ -27,9 +27,6 @@ type Member struct {
 	CutOff []ids.Node
 	// Diverged lists the shards whose replica on this node may be the only copy of something.
 	Diverged []ids.Shard
-
-	// IgnoresZones is true if the node's release assigns the votes of the system group without regard to zones.
-	IgnoresZones bool
 }
 
 // Cluster is what the deciding node knows about all members.

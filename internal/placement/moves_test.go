@@ -55,14 +55,6 @@ func TestVotesOfTheSystemGroup(t *testing.T) {
 	}
 }
 
-func TestVotesStayWhileAnOlderReleaseIsAMember(t *testing.T) {
-	c, voters := clusterOf("abcaa"), nodesOf("12345")
-	c.Members[2].IgnoresZones = true
-	if got := c.SystemWanted(shards.Status{Leader: 1, Voters: voters}); !slices.Equal(got.Voters, voters) {
-		t.Errorf("the voters are %d", got.Voters)
-	}
-}
-
 func TestNextMove(t *testing.T) {
 	for name, tc := range map[string]struct{ zones, voters, learners, behind, wanted, move string }{
 		"the failed zone is served first":        {"abCbc", "123", "", "3", "145", "add learner 5"},

@@ -25,7 +25,7 @@ type Facts struct {
 	Survey   *Survey       // needed only while a node is lost; nil if there is no recent one
 
 	Elapsed     time.Duration // since the previous round, by a monotonic clock
-	RepairAfter time.Duration // 0 if repair is off, or if the format level does not allow it
+	RepairAfter time.Duration // 0 if repair is off
 }
 
 // Planner holds what the leader of the system group remembers between rounds. The zero value is ready for use.

@@ -15,21 +15,9 @@ func (c Cluster) SystemWanted(s shards.Status) ring.Wanted {
 	if len(c.Members) == 0 { // the founder's own record is not stored yet
 		return ring.Wanted{Voters: s.Voters, Learners: s.Learners}
 	}
-	voters := c.withAgreedZones().chooseVoters(s)
+	voters := c.chooseVoters(s)
 	learners := filter(without(idsOf(c.Members), voters...), func(id ids.Node) bool { return c.isUp(id) || isInGroup(s, id) })
 	return ring.Wanted{Voters: voters, Learners: learners}
-}
-
-// withAgreedZones returns the cluster without its zones if any member ignores them. All nodes must expect the same
-// voters, because a node that starts is not ready until it has the vote that it expects.
-func (c Cluster) withAgreedZones() Cluster {
-	if slices.ContainsFunc(c.Members, func(m Member) bool { return m.IgnoresZones }) {
-		c.Members = slices.Clone(c.Members)
-		for i := range c.Members {
-			c.Members[i].Zone = ""
-		}
-	}
-	return c
 }
 
 // chooseVoters returns the voters of the system group, beginning with the one that should lead. Current voters are

@@ -418,7 +418,6 @@ func (a *App) serve() error {
 	}
 	a.tcp.Load().Serve()
 	a.tellListeners()
-	a.logPendingTransports()
 	return a.serveHTTP(ctx)
 }
 

@@ -45,7 +45,7 @@ func (a *App) openStore(o Options) error {
 	options := store.Options{
 		Dir: a.config.Data, CacheBytes: memory.Cache, MemTableBytes: memory.MemTable,
 		Shards: ids.Shards(a.config.Shards), LowSpace: int64(a.config.LowSpace), FullSpace: int64(a.config.FullSpace),
-		Logger: a.logger, Events: a.storeEvents(), Context: a.starts, Admit: a.checkSealKeys,
+		Logger: a.logger, Events: a.storeEvents(), Context: a.starts, Admit: a.admitData,
 	}
 	if a.config.Cache == 0 && memory.Limit == 0 { // nobody has set memory aside for the node
 		options.LeastCacheBytes = leastCache
@@ -86,6 +86,15 @@ func (a *App) openStore(o Options) error {
 	}
 	a.logMemory()
 	return nil
+}
+
+// admitData rejects data that this node must not open, before any file changes.
+func (a *App) admitData(records store.Records) error {
+	err := a.checkMigration(records)
+	if err != nil {
+		return err
+	}
+	return a.checkSealKeys(records)
 }
 
 // logMemory tells the operator how large the node's caches may become, and which memory limit applies.

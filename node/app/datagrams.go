@@ -8,7 +8,6 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/intake"
 	"dormouse/actors/shell"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/ingress"
@@ -182,18 +181,6 @@ func (a *App) elsewhere(shard ids.Shard, d *endpoint.Datagram) bool {
 	return a.room.Pass(shard, f)
 }
 
-// forward sends a datagram to the leader of its shard. Below format level 4 its wait cannot travel with
-// it. Then an old one of plain CoAP is dropped, because it could bring back an old address.
-func (a *App) forward(to ids.Node, f wire.Forward) bool {
-	if f.Waited > 0 && a.formats.Level() < format.Fourth {
-		if !f.DTLS && f.Waited > waiting.DefaultPatience {
-			return false
-		}
-		f.Waited = 0
-	}
-	return a.peers.Forward(to, f)
-}
-
 // Datagrams that wait for a leader may take one in leaderlessShare of the waiting room's bytes.
 const leaderlessShare = 8
 
@@ -202,7 +189,7 @@ func (a *App) newRoom() *waiting.Room {
 	var own *links // made by the room's goroutine, which alone uses it
 	return waiting.New(waiting.Options{
 		Owner:    others{a}.Owner,
-		Forward:  a.forward,
+		Forward:  a.peers.Forward,
 		Patience: shell.MaxWait, Bytes: int(a.memory.WaitingRoom / leaderlessShare), Datagrams: math.MaxInt,
 		Here: func(f *wire.Forward) {
 			if own == nil {

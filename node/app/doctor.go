@@ -45,8 +45,7 @@ func (e examiner) Diagnose(ctx context.Context) (backend.Diagnosis, error) {
 		asking.Go(func() {
 			asked := time.Now()
 			answer := processes(e).ask(ctx, n, processRequest{Report: true})
-			facts.Nodes[i] = doctor.Node{Node: n, Status: answer.NodeStatus, Report: answer.Report, Asked: asked, Answered: time.Now()}
-			facts.Nodes[i].SealKeys = e.a.sealKeysOf(ctx, n, answer)
+			facts.Nodes[i] = doctor.Node{Node: n, Status: answer.NodeStatus, Report: answer.Report, SealKeys: answer.SealKeys, Asked: asked, Answered: time.Now()}
 		})
 	}
 	asking.Go(func() { facts.Subscriptions, facts.SubscriptionsUnread = e.readSubscriptions(ctx) })

@@ -34,6 +34,9 @@ func (o alone) Finalize(ctx context.Context) (backend.Format, error) {
 	if err != nil || f.Next == 0 {
 		return f, errors.Join(err, errNothingToFinalize(o.a.formats.Level()))
 	}
+	if !o.a.formats.IsMigrated() {
+		return f, backend.Refuse(backend.ErrConflict, "The upgrade cannot be finalized yet: the node has not recorded the migration of its data.")
+	}
 	b := new(wire.Batch)
 	formats.Raise(b, format.Level(f.Next))
 	err = o.a.commitSystem(ctx, b)
@@ -134,8 +137,9 @@ const (
 
 // watchUpgrades looks after unfinished software upgrades in the background, until ctx is done. If the cluster is
 // set to finalize upgrades automatically, it switches the cluster to the newer data format when that is due.
-// While an upgrade is unfinished, it logs a reminder once a day.
+// While an upgrade is unfinished, it logs a reminder once a day. A pending migration is completed first.
 func (a *App) watchUpgrades(ctx context.Context) {
+	a.completeMigration(ctx)
 	t := time.NewTicker(min(riseEvery, max(a.finalizeAfter()/4, lookEvery)))
 	defer t.Stop()
 	var reminded, refused time.Time

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"dormouse/codec/format"
-	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/formats"
 	"dormouse/node/peers"
@@ -25,16 +24,12 @@ func (a *App) openFormats(Options) (err error) {
 		return fmt.Errorf("app: cannot open %s: %w", a.config.Data, err)
 	}
 	a.logger.Info("this release supports the format level of the stored data", "format_level", int(a.formats.Level()), "supported", a.formats.Program().String())
-	return nil
+	return a.storeFloor()
 }
 
 func (a *App) foundFormat() error {
-	newest := format.Program().Newest
-	if newest == format.First {
-		return nil // it needs no record
-	}
-	_, known, err := a.store.Get(ids.System, wire.ClassNode, selfKey, nil)
-	if err != nil || known {
+	self, _, err := peers.ReadSelf(a.store)
+	if err != nil || self.ID != 0 {
 		return err
 	}
 	checks, err := a.readSealCheck() // of data from before nodes had names
@@ -42,7 +37,7 @@ func (a *App) foundFormat() error {
 		return err
 	}
 	b := new(wire.Batch)
-	formats.Found(b, newest)
+	formats.Found(b, format.Program().Newest)
 	retention.Found(b)
 	return a.writeNode(b)
 }

@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
@@ -65,11 +64,8 @@ func (a *App) heal(ctx context.Context) {
 var errHealingOff = errors.New("--repair-after is off")
 
 func (a *App) checkHealingIsOn() error {
-	switch {
-	case a.healing.isOff.Load():
+	if a.healing.isOff.Load() {
 		return errHealingOff
-	case a.formats.Level() < format.Seventh:
-		return errors.New("the upgrade has not been finalized with dormouse members finalize")
 	}
 	return nil
 }
@@ -102,10 +98,6 @@ func (a *App) discardHere(shard ids.Shard) string {
 
 // discard asks a node to replace its differing replica of a shard.
 func (a *App) discard(ctx context.Context, node string, shard ids.Shard) error {
-	err := format.Require(a.formats.Level(), format.Seventh, "discard a replica")
-	if err != nil {
-		return err
-	}
 	n, _, err := processes{a}.find(ctx, node)
 	if err != nil {
 		return err

@@ -10,30 +10,20 @@ import (
 	"dormouse/node/peers"
 )
 
-// selfKey names the record of what the node is: version(1) ID(8) incarnation(8)
-// founder(1).
-var selfKey = []byte(peers.SelfKey)
-
-const selfVersion = peers.SelfVersion
-
 // openSelf reads who this node is, or makes it somebody. The incarnation is one
 // higher with each start, and durable before anybody hears of it: keys between
 // nodes are derived from it, and none may be made twice.
 func (a *App) openSelf(Options) error {
-	value, found, err := a.store.Get(ids.System, wire.ClassNode, selfKey, nil)
-	if err != nil {
-		return fmt.Errorf("app: cannot read the node's identity: %w", err)
-	}
-	if found {
-		f := wire.NewFields(value)
-		version := f.Byte()
-		a.self = wire.Node{ID: ids.Node(f.Uint64()), Incarnation: f.Uint64()}
-		a.founder = f.Byte() == 1
-		if f.Err() != nil || version != selfVersion || a.self.ID == 0 {
-			return fmt.Errorf("app: the node's stored identity record (%x) is malformed", value)
-		}
-	} else if a.founder = a.welcome == nil; a.founder { // data from before nodes had names, too
+	self, isFounder, err := peers.ReadSelf(a.store)
+	switch {
+	case err != nil:
+		return err
+	case self.ID != 0:
+		a.self = self
+		a.founder = isFounder
+	case a.welcome == nil: // data from before nodes had names, too
 		a.self.ID = newNodeID()
+		a.founder = true
 	}
 	a.self.Incarnation++
 	b := new(wire.Batch)

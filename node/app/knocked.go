@@ -90,11 +90,8 @@ func (a *App) fetchRefusals(ctx context.Context, n *peers.NodeView, request []by
 	if err == nil {
 		err = json.Unmarshal(answer, &list)
 	}
-	switch {
-	case err == nil:
+	if err == nil {
 		return list, ""
-	case n.Reads.Newest < 2:
-		return nil, "The node runs an older release, which does not record refusals (rejected connection attempts of devices)."
 	}
 	a.logger.Debug("cannot fetch the list of refusals from another node", "node", n.Name, "error", err)
 	return nil, "The node does not respond."

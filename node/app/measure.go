@@ -171,7 +171,6 @@ func (a *App) ready() []backend.Condition {
 	}
 	if since, stuck := a.store.Stuck(); stuck {
 		disk.Ready = false
-		// The command doctor of releases up to 0.4.0 recognizes this condition by the word "hangs".
 		disk.Detail = fmt.Sprintf("The disk hangs: a disk operation that began at %s has been blocked for seconds. "+
 			"This node cannot serve requests until the disk responds again.", since.UTC().Format(time.RFC3339))
 		disk.Finding = backend.Finding{Code: backend.FindingDiskHangs, Sentence: disk.Detail, Cure: "Check the disk."}

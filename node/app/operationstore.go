@@ -4,7 +4,6 @@ import (
 	"context"
 
 	actors "dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/node/bulkops"
 	"dormouse/node/internal/devicedata/operationexpiry"
@@ -26,9 +25,6 @@ func (a *App) newOperationStore(bulk *bulkops.Service) serviceEntry {
 
 // tenantsKeepingOperations returns the tenants that could have a retention rule for all operations, and need one.
 func (a *App) tenantsKeepingOperations() (names []string) {
-	if a.formats.Level() < format.Sixth {
-		return nil
-	}
 	tenants, _ := a.allTenants() // a diagnosis reports this failure with the subscriptions
 	for _, tenant := range tenants {
 		if policy, err := a.retention.OperationPolicy(tenant); err == nil && !policy.CoversAll() {

@@ -72,8 +72,7 @@ type processRequest struct {
 	Discard *ids.Shard     `json:"discard,omitempty"`
 }
 
-// processAnswer is a node's response to a status or stop request (processRequest). A node that runs an
-// earlier release may omit the field Report, SealKeys or Progress.
+// processAnswer is a node's response to a status or stop request (processRequest).
 type processAnswer struct {
 	backend.NodeStatus
 	Report   *doctor.Report `json:"report,omitempty"`
@@ -138,7 +137,7 @@ func (p processes) Stop(ctx context.Context, name string) error {
 func (p processes) confirmRunning(ctx context.Context, nodes []backend.Node) {
 	var asking sync.WaitGroup
 	for i, n := range nodes {
-		if n.State == "down" || n.Formats == "1" { // the first release cannot be asked
+		if n.State == "down" {
 			continue
 		}
 		asking.Go(func() {
@@ -173,8 +172,6 @@ func (p processes) ask(ctx context.Context, n backend.Node, r processRequest) pr
 		return p.answer(r)
 	case n.State == "down":
 		return noAnswer(n, "The node is down.")
-	case n.Formats == "1":
-		return noAnswer(n, "The node runs an older release, which does not support this request.")
 	}
 	status, err := p.call(ctx, n, r)
 	if err != nil {

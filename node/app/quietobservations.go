@@ -2,7 +2,6 @@ package app
 
 import (
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/internal/upkeep/doctor"
@@ -16,9 +15,6 @@ const maxDevicesDiagnosed = 100_000
 // renewal is postponed, in the shards that this node leads. The result is marked as partial if a read fails or
 // maxDevicesDiagnosed is reached.
 func (a *App) findQuietObservations() (found doctor.Observations) {
-	if a.env.FormatLevel() < format.Fifth {
-		return found
-	}
 	left := maxDevicesDiagnosed
 	var contact endpoint.Contact
 	for _, shard := range a.env.Shards.All() {

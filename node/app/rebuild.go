@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"dormouse/cluster/stream"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
@@ -69,17 +68,27 @@ func askToRebuild(ctx context.Context, c config.Config, request rebuild.Request)
 	if obstacle := dir.Obstacle(time.Now()); obstacle != "" {
 		return rebuild.Decision{Obstacle: obstacle, IsFinal: true}
 	}
-	dial := stream.DialOptions{Self: wire.Node{ID: newNodeID(), Incarnation: 1}, Cluster: c.ClusterName}
-	if c.ClusterCert != "" {
-		identity, err := certs.LoadIdentity(c.ClusterCert, c.ClusterKey, c.ClusterCA)
-		if err != nil {
-			return rebuild.Decision{Obstacle: fmt.Sprintf("its certificate cannot be loaded (%v)", err), IsFinal: true}
-		}
-		dial.Identity = identity.Credentials
+	dial, err := strangerOptions(c)
+	if err != nil {
+		return rebuild.Decision{Obstacle: fmt.Sprintf("its certificate cannot be loaded (%v)", err), IsFinal: true}
 	}
 	member := dir.Member()
 	request.Node = member.Node
 	return peers.AskToRebuild(ctx, member.Addresses(c.Join), dial, request)
+}
+
+// strangerOptions returns the options with which a node calls other nodes under a random ID, while it has no open store.
+func strangerOptions(c config.Config) (stream.DialOptions, error) {
+	dial := stream.DialOptions{Self: wire.Node{ID: newNodeID(), Incarnation: 1}, Cluster: c.ClusterName}
+	if c.ClusterCert == "" {
+		return dial, nil
+	}
+	identity, err := certs.LoadIdentity(c.ClusterCert, c.ClusterKey, c.ClusterCA)
+	if err != nil {
+		return dial, err
+	}
+	dial.Identity = identity.Credentials
+	return dial, nil
 }
 
 // stopForRebuild makes a running node fail with its damage, but only if the cluster can do without it.
@@ -159,7 +168,7 @@ func (a *App) describeMember() (m rebuild.Member, isKnown bool) {
 			m.Peers = append(m.Peers, r.Addr.String())
 		}
 	}
-	return m, isKnown && own.Disk.LostFile == "" && a.formats.Level() >= format.Seventh
+	return m, isKnown && own.Disk.LostFile == ""
 }
 
 // completeRebuild waits until the node has all its replicas again, and then deletes the damaged files.

@@ -225,13 +225,10 @@ func (a *App) recordHandshakeFailures(ctx context.Context) {
 // canListCause reports whether device lists may show the given cause for a rejected device. That is allowed only
 // if every node of the cluster runs a release whose search filters know this cause.
 func (a *App) canListCause(cause refusals.Cause) bool {
-	if slices.Contains(words.CertificateCauses, cause.String()) {
-		return a.formats.Level() >= format.Fourth
-	}
 	if cause == refusals.BootstrapClosed {
 		return a.formats.Level() >= format.Eighth
 	}
-	return slices.Contains(words.AllCauses, cause.String()) // ended keys exist only at the level of their cause
+	return slices.Contains(words.AllCauses, cause.String())
 }
 
 // markRefused notifies the leader of a device's shard of a rejection, so that device lists and the

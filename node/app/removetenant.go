@@ -1,37 +1,24 @@
 package app
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"net/url"
 	"slices"
 	"time"
 
 	actors "dormouse/actors/access"
 	"dormouse/codec/filter"
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
-	"dormouse/node/owner"
 )
 
 // removeTenantRecords deletes the remaining records of a tenant from all shards, after its managed objects
 // are gone. The argument tenant is the name in its storage form (see access.Stored).
-//
-// While the cluster's data format version (format level) is below 3, a shard's leader may run a release that
-// cannot delete these records. That is not reported as an error. The leftovers are deleted by clearTenantName
-// if a tenant with the same name is created later.
 func (a *App) removeTenantRecords(ctx context.Context, tenant string) error {
 	if tenant == actors.Stored(actors.Management) {
 		return backend.Refuse(backend.ErrConflict, "The tenant %s cannot be removed, because it is the built-in management tenant.", actors.Management)
 	}
-	err := a.services.RemoveTenant(ctx, tenant)
-	if errors.Is(err, owner.ErrNotUnderstood) && a.formats.Level() < format.Third {
-		a.logger.Warn("data of a removed tenant stays on disk until its name is used again", "tenant", tenant, "error", err)
-		return nil
-	}
-	return err
+	return a.services.RemoveTenant(ctx, tenant)
 }
 
 // clearTenantName runs before a tenant is created, and deletes the records that an earlier tenant of the same
@@ -49,10 +36,6 @@ func (a *App) clearTenantName(ctx context.Context, id string) error {
 	}
 	err = a.services.RemoveTenant(ctx, actors.Stored(id))
 	a.services.ForgetTenant(actors.Stored(id)) // this node may get the next request before it refreshes its tenants
-	if errors.Is(err, owner.ErrNotUnderstood) {
-		levelErr := format.Require(a.formats.Level(), format.Third, "use the name of a removed tenant again")
-		return cmp.Or(levelErr, err)
-	}
 	return err
 }
 

@@ -1,6 +1,7 @@
 package app
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -173,6 +174,10 @@ func (a *App) lead() error {
 			return ErrInterrupted
 		}
 	}
+	// From this commit on, an older release rejects the data. It therefore precedes the first request and datagram.
+	ctx, cancel := context.WithTimeout(a.starts, migrateWithin)
+	defer cancel()
+	a.completeMigration(ctx)
 	return errors.Join(faults...)
 }
 

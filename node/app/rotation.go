@@ -6,15 +6,12 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
-	"strconv"
 	"sync"
 	"time"
 
-	"dormouse/codec/ids"
 	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/upkeep/rotation"
-	"dormouse/persistence/seal"
 )
 
 const (
@@ -123,7 +120,7 @@ func (a *App) sealKeysOfOthers(ctx context.Context) (others []rotation.Keys, com
 	answers := make([]*rotation.Keys, len(nodes))
 	var asking sync.WaitGroup
 	for i, n := range nodes {
-		asking.Go(func() { answers[i] = a.sealKeysOf(ctx, n, processes{a}.ask(ctx, n, processRequest{})) })
+		asking.Go(func() { answers[i] = processes{a}.ask(ctx, n, processRequest{}).SealKeys })
 	}
 	asking.Wait()
 	for _, keys := range answers {
@@ -135,24 +132,6 @@ func (a *App) sealKeysOfOthers(ctx context.Context) (others []rotation.Keys, com
 }
 
 func isMember(n backend.Node) bool { return n.State != "joining" && n.State != "foreign" }
-
-// sealKeysOf returns the state of another node's seal keys, which encrypt stored secrets, or nil if the state
-// is unknown. The state normally comes from the node's status response. A node of an earlier release does not
-// report it there, so the key that it encrypts with is identified from the welcome message that it sends to
-// joining nodes.
-func (a *App) sealKeysOf(ctx context.Context, n backend.Node, answer processAnswer) *rotation.Keys {
-	if answer.SealKeys != nil || answer.Missing != "" && n.Formats != "1" {
-		return answer.SealKeys
-	}
-	ctx, cancel := context.WithTimeout(ctx, nodeStatusTimeout)
-	defer cancel()
-	id, _ := strconv.ParseUint(n.ID, 16, 64) // cannot fail, because this node formatted the ID
-	welcome, err := a.peers.WelcomeOf(ctx, ids.Node(id))
-	if err != nil {
-		return nil
-	}
-	return new(rotation.OfEarlierRelease(seal.KeyOf(welcome.Check)))
-}
 
 // requiredSealKeys returns the encryption keys (seal keys) that may still be needed to decrypt stored
 // secrets, according to this node and all cluster members that respond.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
 	"dormouse/node/internal/maintenance"
@@ -18,7 +17,6 @@ func (a *App) openScrub(Options) error {
 		Paced: func(ctx context.Context, work func(context.Context) error) error {
 			return a.door.Pacer.Run(ctx, maintenance.Scrub, work)
 		},
-		Compares: func() error { return format.Require(a.formats.Level(), format.Seventh, "compare its replicas") },
 		Members: func(ctx context.Context) ([]backend.Node, error) {
 			nodes, err := a.cluster().Nodes(ctx)
 			return slices.DeleteFunc(nodes, func(n backend.Node) bool { return n.State == "joining" || n.State == "foreign" }), err

@@ -21,7 +21,7 @@ func (a *App) copiedSealKeys(given *seal.Ring) ([]string, error) {
 	if c := &a.config; c.SealKey != "" || c.SealKeyFile != "" && !backup.IsWithin(c.SealKeyFile, c.Data) {
 		return given.Keys(), nil
 	}
-	return backup.CopiedKeys(a.store.Get)
+	return backup.CopiedKeys(a.store)
 }
 
 // noteSealKeyCopies remembers that the operator has copies of the keys with the given fingerprints.

@@ -54,8 +54,8 @@ func (k *sealKeys) state() rotation.Keys {
 }
 
 // checkSealKeys rejects a start without the keys that the stored data needs, before the store changes any file.
-func (a *App) checkSealKeys(get store.Getter) error {
-	checks, err := readSealCheck(get)
+func (a *App) checkSealKeys(records store.Records) error {
+	checks, err := readSealCheck(records)
 	if err != nil || len(checks) == 0 {
 		return err
 	}
@@ -260,12 +260,12 @@ func hasSealKeys(text string, fingerprints []string) bool {
 	return err == nil && !slices.ContainsFunc(fingerprints, func(key string) bool { return ring.WithFirst(key) == nil })
 }
 
-func (a *App) readSealCheck() ([][]byte, error) { return readSealCheck(a.store.Get) }
+func (a *App) readSealCheck() ([][]byte, error) { return readSealCheck(a.store) }
 
-func readSealCheck(get store.Getter) (checks [][]byte, err error) {
-	value, found, err := get(ids.System, wire.ClassNode, sealCheck, nil)
+func readSealCheck(records store.Records) (checks [][]byte, err error) {
+	value, found, err := records.Get(ids.System, wire.ClassNode, sealCheck, nil)
 	if err == nil && !found {
-		value, found, err = get(0, wire.ClassMeta, sealCheck, nil)
+		value, found, err = records.Get(0, wire.ClassMeta, sealCheck, nil)
 	}
 	if err != nil || !found {
 		return nil, err

@@ -86,7 +86,7 @@ func newHolder(b *testing.B, id ids.Node) *holder {
 func (h *holder) open(b *testing.B, found bool) {
 	e, err := shards.Open(shards.Options{
 		Self: h.id, Shards: 1, Found: found, Storage: timed{h.Store, func(metrics.Commit) {}, func([]wire.ShardBatch) {}}, FetchBytes: -1, LogBytes: 1 << 10, HoldBytes: 1 << 10,
-		Level: func() format.Level { return format.Second },
+		Level: func() format.Level { return format.LowestInForce },
 		Send: func(_ ids.Node, frame []byte) {
 			if o := h.other.engine.Load(); o != nil {
 				_ = o.Receive(h.id, frame) // dropped, where it is closed

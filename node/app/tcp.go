@@ -10,7 +10,6 @@ import (
 	"dormouse/actors/intake"
 	"dormouse/actors/shell"
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/internal/transport/coaptcp"
@@ -25,7 +24,7 @@ func (a *App) openTCP(Options) error {
 	routers := sync.Pool{New: func() any { return a.newRouter() }}
 	server, err := coaptcp.Listen(coaptcp.Options{
 		Addresses: c.CoAP, SecureAddresses: c.CoAPS, Node: a.pathNode(), Key: a.env.Key,
-		MaxConnections: a.maxTCPConnections(), PingAfter: c.Ping, Available: a.tcpObstacle,
+		MaxConnections: a.maxTCPConnections(), PingAfter: c.Ping,
 		Forward: func(path wire.ReturnPath, to ids.Endpoint, datagram []byte, age time.Duration) {
 			r := routers.Get().(*route.Router)
 			r.Forwarded(&wire.Forward{Path: path, Endpoint: to, Datagram: datagram, Waited: age})
@@ -63,11 +62,6 @@ func (a *App) maxTCPConnections() int {
 	a.logger.Warn("the limit of open files allows fewer TCP connections than --max-tcp-connections; raise it with ulimit -n",
 		"files", files.Cur, "connections", available)
 	return int(available)
-}
-
-// tcpObstacle returns an error until all nodes understand the paths of TCP connections.
-func (a *App) tcpObstacle() error {
-	return format.Require(a.formats.Level(), format.Fifth, "serve CoAP over TCP or TLS")
 }
 
 // sendToStream passes a datagram from an endpoint to one of this node's TCP connections.
@@ -111,17 +105,13 @@ func (a *App) CoAPOverTLS() []netip.AddrPort { return a.tcp.Load().Addresses(tru
 var connectionCauses = [coaptcp.FaultKinds]refusals.Cause{
 	coaptcp.BadFrame: refusals.BadFrame, coaptcp.Stalled: refusals.Stalled,
 	coaptcp.TooManyConnections: refusals.TooManyConnections, coaptcp.BadHandshake: refusals.BadTLSHandshake,
-	coaptcp.Unavailable: refusals.UpgradePending,
 }
 
 // connectionFaulted records a TCP connection that was rejected or aborted. If its device is known, it reads the device's
 // tenant, possibly from another node.
 func (a *App) connectionFaulted(path wire.ReturnPath, f coaptcp.Fault) {
 	a.counts.connectionFaults[f.Kind].Add(1)
-	rejection := refusals.Refused{Path: path, Endpoint: f.Name}
-	if f.Kind != coaptcp.Unavailable { // there the cause says it all
-		rejection.Why = "The cause: " + f.Why
-	}
+	rejection := refusals.Refused{Path: path, Endpoint: f.Name, Why: "The cause: " + f.Why}
 	if f.Endpoint != 0 {
 		tenant, isKnown, err := a.fleet.TenantOf(f.Endpoint)
 		if err == nil && isKnown {
@@ -145,17 +135,4 @@ func (a *App) measureTCP() {
 		countAborted(kind.String(), a.counts.connectionFaults[kind].Load)
 	}
 	countAborted("device_rejected", func() uint64 { return a.tcp.Load().Rejected() })
-}
-
-// logPendingTransports says which of the configured transports wait for the cluster's upgrade to be finalized.
-func (a *App) logPendingTransports() {
-	if a.formats.Level() >= format.Fifth {
-		return
-	}
-	if a.config.Resumption.IsOn() && len(a.config.CoAPS) > 0 {
-		a.logger.Info("DTLS sessions cannot be resumed until the upgrade is finalized with dormouse members finalize")
-	}
-	if len(a.config.TCP.CoAP)+len(a.config.TCP.CoAPS) > 0 {
-		a.logger.Warn("CoAP over TCP and TLS is rejected until the upgrade is finalized with dormouse members finalize")
-	}
 }

@@ -32,11 +32,15 @@ func (a *App) checkAlone() error {
 		if s, here := a.engine.Status(shard); here && slices.Equal(s.Voters, []ids.Node{a.self.ID}) {
 			continue
 		}
-		return fmt.Errorf("%s contains the data of a cluster member, but --cluster is missing; start the node with --node, --cluster, --join, "+
-			"--cluster-cert, --cluster-key, --cluster-ca and --cluster-key-file as before. "+
-			"If the other nodes are lost, start it in the same way and then run dormouse doctor", a.config.Data)
+		return errClusterMissing(a.config.Data)
 	}
 	return nil
+}
+
+func errClusterMissing(dir string) error {
+	return fmt.Errorf("%s contains the data of a cluster member, but --cluster is missing; start the node with --node, --cluster, --join, "+
+		"--cluster-cert, --cluster-key, --cluster-ca and --cluster-key-file as before. "+
+		"If the other nodes are lost, start it in the same way and then run dormouse doctor", dir)
 }
 
 // storeCondition returns the readiness condition of the store. The store is not ready if any of its

@@ -23,9 +23,8 @@ const (
 
 // The values of Finding.Code in Repair.Obstacle.
 const (
-	FindingRepairNoNode       = "repair_no_node"
-	FindingRepairNoZone       = "repair_no_zone"
-	FindingRepairNoSpace      = "repair_no_space"
-	FindingRepairNoMajority   = "repair_no_majority"
-	FindingRepairNotFinalized = "repair_not_finalized"
+	FindingRepairNoNode     = "repair_no_node"
+	FindingRepairNoZone     = "repair_no_zone"
+	FindingRepairNoSpace    = "repair_no_space"
+	FindingRepairNoMajority = "repair_no_majority"
 )

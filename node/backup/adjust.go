@@ -8,7 +8,6 @@ import (
 	"dormouse/actors/client"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/session"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
@@ -148,8 +147,7 @@ func (r *restore) adjustContact(shard ids.Shard, key, value []byte) error {
 	c.MessageID += 1<<14 + rand.N[uint16](1<<15)
 	if c.Signposted { // no request leaves until the device's next Register or Update has shown its address
 		c.Signposted = false
-		c.Displaced = r.backup.Level >= format.Fifth
-		c.Asleep = c.Asleep || !c.Displaced // the older formats have no better way to say so
+		c.Displaced = true
 	}
 	if c.Path.IsStream() && !c.Secured { // the TCP connection is gone
 		c.Displaced = true
@@ -167,9 +165,7 @@ func (r *restore) adjustContact(shard ids.Shard, key, value []byte) error {
 			return err
 		}
 	}
-	if r.backup.Level >= format.Fifth {
-		c.DoubtObservations(r.Now)
-	}
+	c.DoubtObservations(r.Now)
 	if err := c.LoadSecret(r.store, shard, key); err != nil {
 		return err
 	}
@@ -182,10 +178,10 @@ func (r *restore) adjustContact(shard ids.Shard, key, value []byte) error {
 	if err := endpoint.RestoreGateway(r.store, shard, id, &c, r.batch(shard)); err != nil {
 		return err
 	}
-	if err := endpoint.RestoreVersions(r.store, shard, id, &c, r.endedUpdates[id], r.backup.Level, r.Now, r.batch(shard)); err != nil {
+	if err := endpoint.RestoreVersions(r.store, shard, id, &c, r.endedUpdates[id], r.level(), r.Now, r.batch(shard)); err != nil {
 		return err
 	}
-	if c.Campaigns && r.backup.Level >= format.Fifth && !r.RerunOperations {
+	if c.Campaigns && !r.RerunOperations {
 		if err := endpoint.RestoreCampaigns(r.store, shard, id, r.batch(shard)); err != nil {
 			return err
 		}
@@ -238,9 +234,9 @@ func (r *restore) continueSession(key []byte, c *endpoint.Contact) (s *session.S
 
 // rememberProof copies the details of how a device authenticated from a discarded DTLS session to the device's
 // handshake history. This lets the server keep monitoring the expiry of the device's certificate. It does nothing if s
-// is nil or the backup's data format is too old.
+// is nil.
 func (r *restore) rememberProof(shard ids.Shard, key []byte, s *session.Session) error {
-	if s == nil || len(s.Proof) == 0 || r.backup.Level < format.Fifth {
+	if s == nil || len(s.Proof) == 0 {
 		return nil
 	}
 	record, _, err := r.store.Get(shard, wire.ClassHandshakes, key, nil)

@@ -47,7 +47,7 @@ type listing struct {
 	Next   *position   `json:"next,omitempty"` // where to continue; nil at the end of the shard
 
 	// ChunkKey and RecordKeys are the fingerprints of the encryption keys for the chunks and for the
-	// secrets in their records. Earlier releases omit these fields.
+	// secrets in their records.
 	ChunkKey   string   `json:"chunkKey,omitempty"`
 	RecordKeys []string `json:"recordKeys,omitempty"`
 

@@ -3,7 +3,6 @@ package backup
 import (
 	"context"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
 	"dormouse/persistence/archive"
@@ -53,8 +52,6 @@ func (r *run) markManifest(ctx context.Context, m *archive.Manifest) (err error)
 		}
 	}
 	m.Mark, err = r.history.Mark(ctx)
-	if r.o.Level() >= format.Sixth {
-		r.marks.Own = m.Mark
-	}
+	r.marks.Own = m.Mark
 	return err
 }

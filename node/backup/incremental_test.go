@@ -35,7 +35,6 @@ type journaled struct {
 	disk      *vfs.MemFS
 	engine    *shards.Engine
 	ring      *seal.Ring
-	level     format.Level
 	meanwhile func()      // runs after each commit of a backup
 	rejects   func() bool // decides whether such a commit fails
 	version   uint64
@@ -46,7 +45,7 @@ type engineStore struct{ *store.Store }
 func (s engineStore) Moment() (shards.Moment, error) { return s.Store.Moment() }
 
 func newJournaled(t *testing.T) *journaled {
-	n := &journaled{ring: ring.Clone(), level: format.Sixth, meanwhile: func() {}, rejects: func() bool { return false }}
+	n := &journaled{ring: ring.Clone(), meanwhile: func() {}, rejects: func() bool { return false }}
 	n.start(vfs.NewCrashableMem())
 	t.Cleanup(n.shutDown)
 	return n
@@ -65,7 +64,7 @@ func (n *journaled) start(disk *vfs.MemFS) {
 	door := owner.NewDoor(owner.Options{Logger: quiet})
 	door.Open(nil)
 	n.Service = New(Options{
-		Door: door, Store: s, Ring: n.ring, Level: func() format.Level { return n.level },
+		Door: door, Store: s, Ring: n.ring, Level: func() format.Level { return format.LowestInForce },
 		SealChecks: func() ([][]byte, error) { return nil, nil },
 		Propose: func(shard ids.Shard, b *wire.Batch, done func(error)) {
 			if n.rejects() {
@@ -167,8 +166,7 @@ func TestIncrementalBackupReadsWhatHasChanged(t *testing.T) {
 		name, reads string
 		change      func(*wire.Batch)
 	}{
-		{"level 5", all, func(*wire.Batch) { n.level = format.Fifth }},
-		{"the upgrade", all, func(*wire.Batch) { n.level = format.Sixth }},
+		{"the first writes", all, func(*wire.Batch) {}},
 		{"no change", nothing, func(*wire.Batch) {}},
 		{"a late reading", part, func(b *wire.Batch) { n.put(b, wire.ClassChunk, 51, 0) }},
 		{"an expired bucket", part, func(b *wire.Batch) { b.DeleteRange(wire.ClassChunk, nil, historyKey(32)[:4]) }},
@@ -201,7 +199,7 @@ func TestIncrementalBackupReadsWhatHasChanged(t *testing.T) {
 		if !slices.Equal(r.Shards[0].Chunks, n.scanChunks()) {
 			t.Errorf("after %s, the backup has wrong chunks", step.name)
 		}
-		if got := len(recordsIn(n.o.Store, wire.ClassJournal)); got != map[format.Level]int{format.Sixth: 2}[n.level] {
+		if got := len(recordsIn(n.o.Store, wire.ClassJournal)); got != 2 {
 			t.Errorf("after %s, the journal has %d records", step.name, got)
 		}
 	}

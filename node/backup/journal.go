@@ -5,7 +5,6 @@ import (
 	"math"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/journal"
@@ -17,9 +16,9 @@ import (
 const epochLifetime = 100 * 24 * time.Hour
 
 // commit writes b through the Raft log of a shard that this node leads, and waits until it is committed or ctx is done.
-// It does nothing if Options.Propose is nil or the cluster's data format is older than version 6.
+// It does nothing if Options.Propose is nil.
 func (s *Service) commit(ctx context.Context, shard ids.Shard, b *wire.Batch) error {
-	if s.o.Propose == nil || s.o.Level() < format.Sixth {
+	if s.o.Propose == nil {
 		return nil
 	}
 	done := make(chan error, 1)

@@ -20,8 +20,8 @@ func PutCopiedKeys(b *wire.Batch, fingerprints []string) {
 }
 
 // CopiedKeys returns the fingerprints that PutCopiedKeys has stored.
-func CopiedKeys(get store.Getter) ([]string, error) {
-	value, _, err := get(ids.System, wire.ClassNode, []byte(copiedKeysKey), nil)
+func CopiedKeys(records store.Records) ([]string, error) {
+	value, _, err := records.Get(ids.System, wire.ClassNode, []byte(copiedKeysKey), nil)
 	return strings.Fields(string(value)), err
 }
 

@@ -25,7 +25,7 @@ func (s *salvage) mendShard(shard archive.Shard, losses []store.Loss) error {
 	}
 	mendDevice := func(r *restore, shard ids.Shard, key, _ []byte) error {
 		id := ids.Endpoint(binary.BigEndian.Uint64(key))
-		return endpoint.MendRecords(r.store, shard, id, tenants[id], r.backup.Level, r.batch(shard))
+		return endpoint.MendRecords(r.store, shard, id, tenants[id], r.level(), r.batch(shard))
 	}
 	for _, a := range []adjustment{
 		{wire.ClassOwned, noteTenant},

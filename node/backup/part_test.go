@@ -9,7 +9,6 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/session"
 	"dormouse/codec/dtlsrec"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/seedtest"
@@ -54,7 +53,6 @@ func restoredRecords(t *testing.T, b *archive.Backup, o RestoreOptions) (map[str
 // The backup lacks all claims and the right Connection IDs, and has several chunks of keys in each shard.
 func TestPartsAddUpToTheWhole(t *testing.T) {
 	p, random := newPair(t), seedtest.Rand(t)
-	p.level = format.Fifth
 	for n := range 60 {
 		shard, key := ids.Shard(n%2), wire.EndpointKey(ids.Endpoint(n+1))
 		s := session.Session{Secrets: dtlsrec.Secrets{Suite: 0xc0a8, KeyBlock: make([]byte, 40)}, HasLocal: true}

@@ -12,7 +12,6 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/firmware"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/wire"
@@ -51,7 +50,7 @@ func (r *restore) adjustOperation(shard ids.Shard, key, _ []byte) error {
 	op.Status = operations.Failed
 	op.Updated = r.Now
 	op.SetFailure(r.mayHaveRunReason())
-	op.FailureCode = msgcode.AnswerUnknown.At(r.backup.Level)
+	op.FailureCode = msgcode.AnswerUnknown.At(r.level())
 	if j != nil && j.Operation == op.ID && j.Aftermath() != "" {
 		op.Failure += ". " + j.Aftermath()
 	}
@@ -146,7 +145,7 @@ func (r *restore) adjustFirmwareJob(shard ids.Shard, key, value []byte) error {
 	case op != nil && !op.Status.Ended():
 		j.Handle(r.Now, nil, firmware.MayHaveRun{Version: version})
 	case op == nil && j.CanDetectRepeat(version): // a user deleted the operation during the installation
-	case followUp != nil && r.backup.Level >= format.Fifth: // it reads the packages, so that the software list shows the outcome
+	case followUp != nil: // it reads the packages, so that the software list shows the outcome
 		j = followUp
 	case j.HasLeftover():
 		j = firmware.NewLeftover(firmware.Holder{Endpoint: j.Endpoint})
@@ -154,7 +153,7 @@ func (r *restore) adjustFirmwareJob(shard ids.Shard, key, value []byte) error {
 		r.batch(shard).Delete(wire.ClassFirmware, key)
 		return nil
 	}
-	r.batch(shard).Put(wire.ClassFirmware, key, j.AppendAt(nil, r.backup.Level))
+	r.batch(shard).Put(wire.ClassFirmware, key, j.AppendAt(nil, r.level()))
 	return nil
 }
 
@@ -175,7 +174,7 @@ func (r *restore) adjustConnectorJob(shard ids.Shard, key, value []byte) error {
 	}
 	j.End(op, r.mayHaveRunReason())
 	op.Updated = r.Now
-	op.FailureCode = msgcode.AnswerUnknown.At(r.backup.Level)
+	op.FailureCode = msgcode.AnswerUnknown.At(r.level())
 	b := r.batch(shard)
 	b.Put(wire.ClassJob, key, j.Append(nil))
 	operations.Save(b, op)
@@ -187,7 +186,7 @@ func (r *restore) adjustConnectorJob(shard ids.Shard, key, value []byte) error {
 // adjustBulkOperation stops a restored bulk operation, or pauses a restored campaign, if it could send a
 // command with a side effect to devices a second time.
 func (r *restore) adjustBulkOperation(shard ids.Shard, key, value []byte) error {
-	stopped, err := bulkops.StopRestoredAt(r.backup.Level, key, value, r.Now, r.mayHaveRunReason(), func(prototype json.RawMessage) bool {
+	stopped, err := bulkops.StopRestoredAt(r.level(), key, value, r.Now, r.mayHaveRunReason(), func(prototype json.RawMessage) bool {
 		return r.RerunOperations || mayRepeatPrototype(prototype)
 	})
 	if stopped != nil {

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
+	"dormouse/node/formats"
 	"dormouse/node/internal/upkeep/lastbackup"
 	"dormouse/node/internal/upkeep/restoreparts"
 	"dormouse/persistence/archive"
@@ -209,13 +210,28 @@ func (r *restore) fill(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if r.backup.Level >= format.Third {
-		lastbackup.Put(r.batch(ids.System), timing.Min(r.backup.Time, r.Now))
+	err = r.migrate()
+	if err != nil {
+		return err
 	}
+	lastbackup.Put(r.batch(ids.System), timing.Min(r.backup.Time, r.Now))
 	if err := r.flush(); err != nil {
 		return err
 	}
 	return r.finish()
+}
+
+// level returns the format level at which the restore writes.
+func (r *restore) level() format.Level { return max(r.backup.Level, format.LowestInForce) }
+
+// migrate raises the level of old data. The restored system group has no log yet, so its record can be written directly.
+// That record decides, because a backup that was taken during a migration has a higher level in its manifest.
+func (r *restore) migrate() error {
+	recorded, err := formats.Recorded(r.store)
+	if err == nil && recorded < format.LowestInForce {
+		formats.Raise(r.batch(ids.System), format.LowestInForce)
+	}
+	return err
 }
 
 // restoreShard copies a shard from the backup into the store, and adapts its records to the new cluster. If another
@@ -292,9 +308,7 @@ func (r *restore) finish() (err error) {
 	if r.IsPartial() {
 		err = r.describePart(&last)
 	} else {
-		if r.backup.Level >= format.Third {
-			lastbackup.PutRestored(&last, r.Now)
-		}
+		lastbackup.PutRestored(&last, r.Now)
 		err = audit(r.store, &last, r.Now, r.auditEntry())
 	}
 	if err != nil {

@@ -44,6 +44,9 @@ func (p *pair) restored(t *testing.T, o RestoreOptions) (get func(ids.Shard, wir
 	}, counts
 }
 
+// backupLevels are the levels of a backup that a restore migrates, and of one that it does not. Both get the same adjustments.
+var backupLevels = []format.Level{format.OldestOpened, format.LowestInForce}
+
 const device ids.Endpoint = 5 // in shard 0
 
 var deviceKey = wire.EndpointKey(device)
@@ -69,7 +72,6 @@ func TestRestoredOperations(t *testing.T) {
 		{operations.Operation{Endpoint: device + 1, Text: "execute /3/0/4", Retry: true}, false},
 	}
 	p := newPair(t)
-	p.level = format.Sixth
 	p.put(0, wire.ClassContact, deviceKey, (&endpoint.Contact{Active: 12}).Append(nil))
 	for i, c := range cases {
 		c.ID, c.Status = ids.Operation(i), operations.Pending
@@ -175,7 +177,7 @@ func TestDeviceBetweenTwoMoments(t *testing.T) {
 }
 
 func TestARestoreTrustsNoAddressOfAnUnencryptedDevice(t *testing.T) {
-	for _, level := range []format.Level{format.Fourth, format.Fifth} {
+	for _, level := range backupLevels {
 		p := newPair(t)
 		p.level = level
 		before := endpoint.Contact{Registered: true, Signposted: true}
@@ -187,7 +189,7 @@ func TestARestoreTrustsNoAddressOfAnUnencryptedDevice(t *testing.T) {
 		get, _ := p.restored(t, RestoreOptions{})
 		var c endpoint.Contact
 		check(c.Parse(get(0, wire.ClassContact, deviceKey)))
-		if !c.Registered || c.Signposted || c.Displaced != (level == format.Fifth) || c.Listens(time.Now(), &endpoint.Config{}) {
+		if !c.Registered || c.Signposted || !c.Displaced || c.Listens(time.Now(), &endpoint.Config{}) {
 			t.Errorf("level %d: %+v", level, c)
 		}
 		if signpost := get(1, wire.ClassAddress, sign.Key()); signpost != nil {
@@ -218,7 +220,8 @@ func TestRestoredSessionWithASeparateSecret(t *testing.T) {
 }
 
 func TestADroppedSessionLeavesItsProof(t *testing.T) {
-	for level, want := range map[format.Level]string{format.Fourth: "", format.Fifth: "proof"} {
+	const want = "proof"
+	for _, level := range backupLevels {
 		p := newPair(t)
 		p.level = level
 		s := session.Session{Secrets: dtlsrec.Secrets{Suite: dtlsrec.ECDSACCM8, KeyBlock: make([]byte, 40)}, Proof: []byte("proof")}
@@ -386,10 +389,9 @@ func TestEveryClassIsConsidered(t *testing.T) {
 	}
 }
 
-// An update that has not reached its installation may have been cancelled, so it fails at every level. Below format
-// level 5, an earlier release may open the restored data.
-func TestRestoreDependsOnTheLevel(t *testing.T) {
-	for _, level := range []format.Level{format.Fourth, format.Fifth} {
+// An update that has not reached its installation may have been cancelled, so it fails at every level.
+func TestRestoreFailsAnUpdateAndDoubtsObservations(t *testing.T) {
+	for _, level := range backupLevels {
 		p := newPair(t)
 		p.level = level
 		op := operations.Operation{ID: 1, Endpoint: device, Status: operations.Pending, Text: "fwupdate meter;2.0;/inventory/binaries/7"}
@@ -404,7 +406,7 @@ func TestRestoreDependsOnTheLevel(t *testing.T) {
 		get, counts := p.restored(t, RestoreOptions{})
 		var c endpoint.Contact
 		check(c.Parse(get(0, wire.ClassContact, deviceKey)))
-		if fifth := level == format.Fifth; counts.OperationsFailed != 1 || c.Marks[0].Renewal.IsSuspected(time.Time{}) != fifth {
+		if counts.OperationsFailed != 1 || !c.Marks[0].Renewal.IsSuspected(time.Time{}) {
 			t.Errorf("level %d: %+v, %+v", level, counts, c)
 		}
 	}

@@ -188,7 +188,7 @@ func (s *salvage) fill(from string) error {
 	if err != nil {
 		return err
 	}
-	if s.backup.Level >= format.Seventh { // the older formats have no second factors
+	if s.backup.Level >= format.LowestInForce { // data that needed a migration had no second factors to lose
 		err = s.mendLogins(losses)
 	}
 	if err != nil {
@@ -260,18 +260,25 @@ type replicaStorage struct{ *store.Store }
 
 func (r replicaStorage) Moment() (shards.Moment, error) { return r.Store.Moment() }
 
-// readLevel determines the format version of the recovered data, and stores it in s.backup.Level. It upgrades the data
-// to the newest version if the damage requires that.
-func (s *salvage) readLevel(losses []store.Loss) error {
-	f, err := formats.Open(format.Program(), s.store, 0)
+// readLevel stores the format level that the recovered data had in s.backup.Level, and migrates data of an old level.
+func (s *salvage) readLevel(losses []store.Loss) (err error) {
+	s.backup.Level, err = formats.Recorded(s.store)
 	if err != nil {
 		return err
 	}
-	s.backup.Level = f.Level()
 	// Upgrade if the level's own record may have been lost. All older data is readable at the newest level.
-	if f.Level() == format.First && mayLack(losses, wire.ClassMeta) {
+	if s.backup.Level == format.OldestOpened && mayLack(losses, wire.ClassMeta) {
 		s.backup.Level = format.Program().Newest
 		formats.Found(s.batch(ids.System), s.backup.Level)
+		return s.flush()
+	}
+	err = formats.Fits(format.Program(), s.backup.Level)
+	if err != nil {
+		return err
+	}
+	err = s.migrate()
+	if err != nil {
+		return err
 	}
 	return s.flush()
 }

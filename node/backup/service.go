@@ -128,12 +128,7 @@ func (s *Service) ask(ctx context.Context, node ids.Node, c call) ([]byte, error
 	if err != nil {
 		return nil, err
 	}
-	answer, err := s.o.Door.Ask(ctx, node, owner.KindBackup, request)
-	var coded interface{ Code() uint16 }
-	if errors.As(err, &coded) && coded.Code() == owner.RequestError("").Code() && s.o.Level() < format.Second {
-		err = backend.Refuse(backend.ErrConflict, "Node %s runs a release that does not support backups. Upgrade that node first.", node)
-	}
-	return answer, err
+	return s.o.Door.Ask(ctx, node, owner.KindBackup, request)
 }
 
 // serveOther handles a backup request from another node. It implements owner.Server.

@@ -8,8 +8,8 @@ import (
 	"dormouse/node/backend"
 )
 
-// A forced recovery can roll back a single shard, which the cluster-wide backup marks of a History do not reveal. From
-// format level 6 on, a backup therefore also stores its mark, the number that identifies it, in each device shard. The
+// A forced recovery can roll back a single shard, which the cluster-wide backup marks of a History do not reveal.
+// A backup therefore also stores its mark, the number that identifies it, in each device shard. The
 // system group gets the mark last, and only if all other shards have it. If the system group has a mark that a shard
 // lacks, that shard must have lost data.
 

@@ -6,7 +6,6 @@ import (
 	"io"
 	"testing"
 
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
 )
@@ -24,9 +23,8 @@ func TestARolledBackShardCannotFollowItsBackup(t *testing.T) {
 		m := must(chunkShelf{}.save(n, -1))
 		return Stored{m.Cluster, m.Mark}
 	}
-	n.level = format.Fifth
-	beforeUpgrade := save()
-	n.level = format.Sixth
+	n.rejects = func() bool { return true }
+	withoutMarks := save()
 	commits := 0
 	n.rejects = func() bool { commits++; return commits == 1 }
 	withFullDisk, older, lost := save(), save(), save()
@@ -35,7 +33,7 @@ func TestARolledBackShardCannotFollowItsBackup(t *testing.T) {
 	rollback.Delete(wire.ClassMeta, []byte("backed up \x00\x00\x00\x00\x00\x00\x00\x04"))
 	n.apply(0, &rollback)
 	elsewhere := save()
-	for follows, want := range map[Stored]error{beforeUpgrade: nil, withFullDisk: nil, older: nil, lost: backend.ErrConflict, elsewhere: nil} {
+	for follows, want := range map[Stored]error{withoutMarks: nil, withFullDisk: nil, older: nil, lost: backend.ErrConflict, elsewhere: nil} {
 		if err := n.Take(t.Context(), Request{Follows: follows}.Body(nil), io.Discard); !errors.Is(err, want) {
 			t.Errorf("following backup %d: got %v, want %v", follows.Mark, err, want)
 		}

@@ -9,7 +9,6 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/firmware"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
@@ -24,7 +23,7 @@ const uninstallingJob = "02020000010000020000000001020000100a6576616c756174696f6
 	"222f696e76656e746f72792f62696e61726965732f6576616c756174696f6e2d322e3000000005312e302e3005312e302e3000000000"
 
 func TestRestoreDuringAnUninstall(t *testing.T) {
-	for _, level := range []format.Level{format.Fourth, format.Fifth} {
+	for _, level := range backupLevels {
 		p := newPair(t)
 		p.level = level
 		op := operations.Operation{ID: 1, Endpoint: device, Status: operations.Executing, Text: `swupdate [{"name":"evaluation","version":"2.0"}]`}
@@ -47,8 +46,8 @@ func TestRestoreDuringAnUninstall(t *testing.T) {
 			next := must(firmware.Parse(get(0, wire.ClassFirmware, deviceKey)))
 			readsAgain = next.Operation == 0 && !next.Dormant()
 		}
-		if readsAgain != (level == format.Fifth) {
-			t.Errorf("level %d: the packages are read again: %t", level, readsAgain)
+		if !readsAgain {
+			t.Errorf("level %d: the packages are not read again", level)
 		}
 	}
 }
@@ -56,7 +55,6 @@ func TestRestoreDuringAnUninstall(t *testing.T) {
 func TestRestorePlansAReadOfTheSoftware(t *testing.T) {
 	for object, want := range map[uint16]bool{firmware.PackageObject: true, firmware.ComponentObject: true, firmware.FirmwareObject: false} {
 		p := newPair(t)
-		p.level = format.Fifth
 		registered := time.Now().Add(-24 * time.Hour)
 		r := endpoint.Registration{Name: "meter", Registered: true, Since: registered, Looked: registered}
 		r.Objects.Objects = []link.Object{{Path: lwm2m.NewPath(object, 0)}}

@@ -54,7 +54,7 @@ type pair struct {
 }
 
 func newPair(t testing.TB) *pair {
-	p := &pair{level: format.Second, onCall: func(call) error { return nil }}
+	p := &pair{level: format.LowestInForce, onCall: func(call) error { return nil }}
 	p.store = must(store.Open(store.Options{Dir: "data", FS: vfs.NewMem(), Shards: 2, BallastBytes: -1}))
 	node := func(others owner.Cluster) *Service {
 		door := owner.NewDoor(owner.Options{Cluster: others, Logger: slog.New(slog.DiscardHandler)})
@@ -196,14 +196,6 @@ func TestFailureIsToldInTheStream(t *testing.T) {
 	_, err := archive.Copy(io.Discard, stream)
 	if failed == nil || !errors.Is(err, archive.ErrIncomplete) || !strings.Contains(err.Error(), "shard 1") || p.asked.LastSuccess() != 0 {
 		t.Errorf("the node has %v, the client %v", failed, err)
-	}
-}
-
-func TestOlderNodeIsNamed(t *testing.T) {
-	p := newPair(t)
-	p.level, p.onCall = format.First, func(call) error { return owner.RequestError("a request of an unknown kind") }
-	if _, err := p.fetch(nil); !errors.Is(err, backend.ErrConflict) || !strings.Contains(err.Error(), "Upgrade that node") {
-		t.Error(err)
 	}
 }
 

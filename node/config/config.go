@@ -101,6 +101,8 @@ type Config struct {
 	// Replace lets a node come that has the name of one whose data is lost, in
 	// its place.
 	Replace bool
+	// Migrate lets a cluster member start with data whose format level is too low, once no older release is running.
+	Migrate bool
 	// RepairAfter is how long a node is down before its replicas are rebuilt on other nodes. 0 turns repair off.
 	RepairAfter time.Duration
 

@@ -158,6 +158,7 @@ var samples = map[string]struct {
 	"founder":                {"n1", "n1", func(c Config) bool { return c.Founder == "n1" }},
 	"metrics":                {"127.0.0.1:9783", "127.0.0.1:9783", func(c Config) bool { return c.Metrics == "127.0.0.1:9783" }},
 	"replace":                {"true", "true", func(c Config) bool { return c.Replace }},
+	"migrate":                {"true", "true", func(c Config) bool { return c.Migrate }},
 	"finalize-after":         {"never", "never", func(c Config) bool { return c.FinalizeAfter == 0 }},
 	"transfer-rate":          {"16MiB", "16MiB", func(c Config) bool { return c.TransferRate == 16<<20 }},
 	"low-space":              {"2GB", "1953125KiB", func(c Config) bool { return c.LowSpace == 2e9 }},

@@ -3,6 +3,8 @@
 // at that level from the moment at which it has it. The level rises and never falls.
 //
 // It does not decide when: that is for whoever proposes Raise.
+//
+// Data below format.LowestInForce is used at that level, even before its record says so (migration.go).
 package formats
 
 import (
@@ -37,14 +39,15 @@ type Formats struct {
 }
 
 // Open reads the level of the data, which is told at least: what a node that joins
-// heard, 0 for nothing. An ErrLevel says that the program must not touch the data.
+// heard, 0 for nothing. The level is never below format.LowestInForce. An ErrLevel says
+// that the program must not touch the data.
 func Open(program format.Range, state State, told format.Level) (*Formats, error) {
 	f := &Formats{program: program, state: state}
-	level, err := f.read()
+	level, err := Recorded(state)
 	if err != nil {
 		return nil, err
 	}
-	level = max(level, told)
+	level = max(level, told, format.LowestInForce)
 	if err := Fits(program, level); err != nil {
 		return nil, err
 	}
@@ -61,7 +64,7 @@ func (f *Formats) Program() format.Range { return f.program }
 // Refresh takes over what was agreed since, and says whether the level rose. After an
 // ErrLevel the program must end.
 func (f *Formats) Refresh() (rose bool, err error) {
-	level, err := f.read()
+	level, err := Recorded(f.state)
 	if err != nil || level <= f.Level() {
 		return false, err
 	}
@@ -72,13 +75,14 @@ func (f *Formats) Refresh() (rose bool, err error) {
 	return true, nil
 }
 
-func (f *Formats) read() (format.Level, error) {
-	value, found, err := f.state.Get(ids.System, wire.ClassMeta, key, nil)
+// Recorded returns the level in the system group's record. Data of the oldest level has no such record.
+func Recorded(state State) (format.Level, error) {
+	value, found, err := state.Get(ids.System, wire.ClassMeta, key, nil)
 	switch {
 	case err != nil:
 		return 0, fmt.Errorf("formats: cannot read the format level: %w", err)
 	case !found:
-		return format.First, nil
+		return format.OldestOpened, nil
 	case len(value) != 2 || value[0] != recordVersion || value[1] == 0:
 		return 0, fmt.Errorf("%w: the stored format level record %x cannot be read", ErrLevel, value)
 	}
@@ -88,15 +92,12 @@ func (f *Formats) read() (format.Level, error) {
 // Raise puts the level into a batch of the system group.
 func Raise(b *wire.Batch, l format.Level) { b.Put(wire.ClassMeta, key, []byte{recordVersion, byte(l)}) }
 
-// Fits is an ErrLevel where a program does not read a level.
+// Fits returns an ErrLevel if a level is too new for a program. No level is too old: a node that has just founded a
+// cluster gossips the oldest level, and must not end the nodes that hear it.
 func Fits(program format.Range, l format.Level) error {
-	switch {
-	case l > program.Newest:
+	if l > program.Newest {
 		return fmt.Errorf("%w: the cluster writes format level %d, but this release reads only format %v; "+
 			"start the release that the cluster was upgraded to", ErrLevel, l, program)
-	case l < program.Oldest:
-		return fmt.Errorf("%w: the cluster stores its data at format level %d, but this release reads only format %v; upgrade one release at a time, "+
-			"and run \"dormouse members finalize\" after each upgrade", ErrLevel, l, program)
 	}
 	return nil
 }

@@ -24,25 +24,61 @@ func (r *record) Get(shard ids.Shard, class wire.Class, k, _ []byte) ([]byte, bo
 }
 
 func TestLevelRises(t *testing.T) {
-	r := &record{}
-	f, err := Open(format.Range{Oldest: 1, Newest: 2}, r, 0)
-	if err != nil || f.Level() != format.First {
+	r := &record{value: []byte{1, 7}}
+	f, err := Open(format.Range{Oldest: 1, Newest: 8}, r, 0)
+	if err != nil || f.Level() != 7 {
 		t.Fatal(f, err)
 	}
 	if rose, err := f.Refresh(); rose || err != nil {
 		t.Error(rose, err)
 	}
-	r.value = []byte{1, 2}
-	if rose, err := f.Refresh(); !rose || err != nil || f.Level() != 2 {
+	r.value = []byte{1, 8}
+	if rose, err := f.Refresh(); !rose || err != nil || f.Level() != 8 {
 		t.Error(rose, err, f.Level())
 	}
-	r.value = []byte{1, 1} // it never falls
-	if rose, err := f.Refresh(); rose || err != nil || f.Level() != 2 {
+	r.value = []byte{1, 7} // it never falls
+	if rose, err := f.Refresh(); rose || err != nil || f.Level() != 8 {
 		t.Error(rose, err, f.Level())
 	}
-	r.value = []byte{1, 3}
-	if _, err := f.Refresh(); !errors.Is(err, ErrLevel) || f.Level() != 2 {
+	r.value = []byte{1, 9}
+	if _, err := f.Refresh(); !errors.Is(err, ErrLevel) || f.Level() != 8 {
 		t.Error(err, f.Level())
+	}
+}
+
+// The log of the system group may replay the entries of earlier upgrades before it reaches that of the migration.
+func TestOldDataIsUsedAtTheLowestLevelInForce(t *testing.T) {
+	r := &record{}
+	f, err := Open(format.Program(), r, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, value := range [][]byte{nil, {1, 2}, {1, 6}, {1, 7}} {
+		r.value = value
+		rose, err := f.Refresh()
+		if rose || err != nil || f.Level() != format.LowestInForce || f.IsMigrated() != (string(value) == "\x01\x07") {
+			t.Errorf("with the record %x: level %d, migrated %t, rose %t, %v", value, f.Level(), f.IsMigrated(), rose, err)
+		}
+	}
+}
+
+func TestFloorRecord(t *testing.T) {
+	b := new(wire.Batch)
+	PutFloor(b)
+	err := b.Each(func(w wire.Write) error {
+		if w.Class != wire.ClassNode || string(w.Key) != "floor" || string(w.Value) != "\x01\x07" {
+			t.Errorf("the floor is stored as %+v", w)
+		}
+		return nil
+	})
+	if err != nil || b.Len() != 1 {
+		t.Errorf("%d writes, %v", b.Len(), err)
+	}
+	for value, want := range map[string]bool{"\x01\x07": true, "\x01\x08": true, "\x01\x06": false, "\x02\x07": false, "\x01": false, "": false} {
+		got, err := HasFloor(named{"floor": value})
+		if got != want || err != nil {
+			t.Errorf("%x: %t, %v", value, got, err)
+		}
 	}
 }
 
@@ -53,9 +89,8 @@ func TestProgramThatDoesNotFit(t *testing.T) {
 		value   []byte
 		says    string
 	}{
-		{format.Range{Oldest: 1, Newest: 1}, 0, []byte{1, 2}, "the cluster writes format level 2, but this release reads only format level 1; start the release that the cluster was upgraded to"},
-		{format.Range{Oldest: 1, Newest: 1}, 2, nil, "the cluster writes format level 2, but this release reads only format level 1"},
-		{format.Range{Oldest: 2, Newest: 3}, 0, nil, "the cluster stores its data at format level 1, but this release reads only format levels 2 to 3; upgrade one release at a time"},
+		{format.Range{Oldest: 1, Newest: 7}, 0, []byte{1, 8}, "the cluster writes format level 8, but this release reads only format levels 1 to 7; start the release that the cluster was upgraded to"},
+		{format.Range{Oldest: 1, Newest: 7}, 8, nil, "the cluster writes format level 8, but this release reads only format levels 1 to 7"},
 		{format.Range{Oldest: 1, Newest: 1}, 0, []byte{2, 1}, "cannot be read"},
 		{format.Range{Oldest: 1, Newest: 1}, 0, []byte{1}, "cannot be read"},
 		{format.Range{Oldest: 1, Newest: 1}, 0, []byte{1, 0}, "cannot be read"},

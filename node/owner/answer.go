@@ -1,7 +1,6 @@
 package owner
 
 import (
-	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/json"
@@ -39,8 +38,7 @@ func (RequestError) Code() uint16 { return 1 }
 // ErrAnswer indicates that the response from another node cannot be parsed.
 var ErrAnswer = errors.New("owner: malformed response")
 
-// ErrNotUnderstood indicates that another node did not recognize a request, for example because that
-// node runs an older release.
+// ErrNotUnderstood indicates that another node has rejected a request as malformed or unsupported.
 var ErrNotUnderstood = errors.New("did not understand the request")
 
 // sentinelErrors lists the credential and session errors that errors.Is can still match after they have
@@ -110,8 +108,8 @@ func (d *Door) appendErrorAnswer(dst []byte, shard ids.Shard, err error) []byte 
 	}
 	dst = wire.AppendText(append(dst, statusRefused), kind)
 	details := backend.DetailsOf(err)
-	if details.IsZero() || d.Env.FormatLevel() < msgcode.FirstLevel {
-		return wire.AppendText(dst, cmp.Or(backend.ReleasedSentence(err), sentence))
+	if details.IsZero() {
+		return wire.AppendText(dst, sentence)
 	}
 	encoded, _ := json.Marshal(details) // strings always encode
 	return append(wire.AppendText(dst, sentence), encoded...)

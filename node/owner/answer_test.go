@@ -9,7 +9,6 @@ import (
 
 	"dormouse/actors/claim"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/internal/util/msgcode"
 	"dormouse/internal/util/publicerror"
@@ -58,16 +57,12 @@ func TestRefusalsTravel(t *testing.T) {
 func TestRejectedFieldsTravel(t *testing.T) {
 	cause := msgcode.RejectField("name", "is taken.")
 	cause.Text = "Any wording."
-	for level, want := range map[format.Level]string{
-		format.Fifth: "\x11\x08conflict\x0fname: is taken.",
-		format.Sixth: "\x11\x08conflict\x0cAny wording." + `{"fields":[{"field":"name","reason":"is taken"}]}`,
-	} {
-		d := NewDoor(Options{Env: &endpoint.Env{Shards: 1, Level: func() format.Level { return level }}, Logger: slog.New(slog.DiscardHandler)})
-		answer := d.appendErrorAnswer(nil, 0, backend.Refuse(backend.ErrConflict, "%v", cause))
-		_, err := parseAnswer(7, answer)
-		if got := backend.RejectedFields(err); string(answer) != want || !slices.Equal(got, cause.Fields) {
-			t.Errorf("level %d: %q names the fields %v", level, answer, got)
-		}
+	const want = "\x11\x08conflict\x0cAny wording." + `{"fields":[{"field":"name","reason":"is taken"}]}`
+	d := NewDoor(Options{Logger: slog.New(slog.DiscardHandler)})
+	answer := d.appendErrorAnswer(nil, 0, backend.Refuse(backend.ErrConflict, "%v", cause))
+	_, err := parseAnswer(7, answer)
+	if got := backend.RejectedFields(err); string(answer) != want || !slices.Equal(got, cause.Fields) {
+		t.Errorf("%q names the fields %v", answer, got)
 	}
 }
 

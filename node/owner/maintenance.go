@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/node/internal/maintenance"
 )
@@ -46,9 +45,6 @@ func (r *Runner) newPass(at Here) (*maintenance.Pass, error) {
 	key := []byte(positionPrefix + r.task)
 	pass := &maintenance.Pass{Pacer: &d.Pacer, Lag: r.lag}
 	pass.Save = func(ctx context.Context, position []byte) error {
-		if d.Env.FormatLevel() < format.Sixth {
-			return nil
-		}
 		return at.Write(ctx, func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) error {
 			if position == nil {
 				fx.Batch.Delete(wire.ClassMeta, key)

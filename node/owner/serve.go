@@ -20,10 +20,10 @@ const (
 	KindRefusals                  // list the devices that the node rejected; not specific to a shard
 	KindLook                      // search for devices in the shards that the request names
 	KindBackup                    // perform one step of a backup
-	KindSigns                     // write several signposts; requires format level 2
-	KindChanges                   // read a part of a change log; requires format level 3
-	KindWatch                     // wait for commits to change logs; requires format level 3
-	KindReads                     // carry out several requests of KindGet and KindScan; requires format level 6
+	KindSigns                     // write several signposts
+	KindChanges                   // read a part of a change log
+	KindWatch                     // wait for commits to change logs
+	KindReads                     // carry out several requests of KindGet and KindScan
 )
 
 // KindProcess is the kind of request that queries a node's status or tells the node to stop. It is not

@@ -49,7 +49,7 @@ func TestStolenCertificate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := stranger.Call(within(t), kindWelcome, nil); err != nil {
+	if _, err := stranger.Call(within(t), kindWelcome, []byte{1, 8}); err != nil {
 		t.Error(err)
 	}
 	for _, kind := range []byte{kindFetch, kindLed, kindAct, kindReload, FirstKind} {

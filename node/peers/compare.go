@@ -11,7 +11,6 @@ import (
 
 	"dormouse/cluster/members"
 	"dormouse/cluster/stream"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
 )
@@ -156,7 +155,7 @@ func (p *Peers) compareWith(ctx context.Context, m members.Member, records []Rec
 		})
 		return err
 	}
-	answer, err := p.callCompare(ctx, c, m)
+	answer, err := p.callCompare(ctx, c)
 	if err != nil {
 		return err
 	}
@@ -170,15 +169,8 @@ func (p *Peers) compareWith(ctx context.Context, m members.Member, records []Rec
 	return nil
 }
 
-// answersCompare reports whether a node runs a release that supports the call kindCompare.
-func answersCompare(m members.Member) bool { return m.Reads.Newest >= format.Third }
-
-// callCompare sends a compareRequest to the node m, and returns the response. If the node's release
-// does not support the call, it returns a zero response.
-func (p *Peers) callCompare(ctx context.Context, c *stream.Client, m members.Member) (answer compareAnswer, err error) {
-	if !answersCompare(m) {
-		return answer, nil
-	}
+// callCompare sends a compareRequest to another node, and returns the response.
+func (p *Peers) callCompare(ctx context.Context, c *stream.Client) (answer compareAnswer, err error) {
 	body, err := json.Marshal(compareRequest{uint64(p.o.Self.ID), p.o.Name, p.members.Addr()})
 	if err == nil {
 		body, err = c.Call(ctx, kindCompare, body)
@@ -217,8 +209,8 @@ func (p *Peers) noteRun(m members.Member, now runID) {
 //   - This node's cluster does not list m.
 //
 // If this node is alone in its cluster, a weaker test also applies, provided that the node was told to join a
-// cluster or that m is too old to compare member lists. It is then enough that the cluster of m is larger, as
-// judged by the topology version, which increases as nodes join.
+// cluster. It is then enough that the cluster of m is larger, as judged by the topology version, which increases
+// as nodes join.
 func (p *Peers) stopIfSecondCluster(ctx context.Context, c *stream.Client, m members.Member, records []Record, answer compareAnswer) error {
 	t, err := p.topology()
 	if err != nil {
@@ -226,7 +218,7 @@ func (p *Peers) stopIfSecondCluster(ctx context.Context, c *stream.Client, m mem
 	}
 	alone := !slices.ContainsFunc(records, func(r Record) bool { return r.ID != p.o.Self.ID && !r.Removed })
 	second := answer.Named && !namedIn(records, m.Name, m.Addr) && answer.Members >= countMembers(records)
-	if alone && (len(p.o.Join) > 0 || !answersCompare(m)) {
+	if alone && len(p.o.Join) > 0 {
 		second = second || m.Topology > max(t.Version, 1) || m.Topology == t.Version && len(p.members.List()) > 2
 	}
 	if !second || p.o.Welcome == nil {

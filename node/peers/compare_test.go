@@ -33,7 +33,7 @@ type withMember struct {
 }
 
 func (s withMember) Scan(_ ids.Shard, _ wire.Class, _, _ []byte, _ bool, f func(key, value []byte) bool) error {
-	r := Record{ID: s.id, Name: "node-" + s.id.String(), Addr: netip.MustParseAddrPort("127.0.0.1:0"), Weight: 1, Reads: firstLevel}
+	r := Record{ID: s.id, Name: "node-" + s.id.String(), Addr: netip.MustParseAddrPort("127.0.0.1:0"), Weight: 1, Reads: release}
 	f(r.key(), r.append(nil))
 	return nil
 }
@@ -100,7 +100,7 @@ func TestLoneFounderGossipsTheOldestLevel(t *testing.T) {
 // Where a node has no replica, it knows a leader only as long as that says so.
 func TestLeaderThatSteppedDownCountsNoMore(t *testing.T) {
 	p := open(t, options(1, nil))
-	p.engine, p.nodes[2] = noReplicas{}, &node{alive: true}
+	p.engine, p.nodes[2] = noReplicas{}, newNode(true)
 	p.believe(2, []claimed{{0, 7}, {1, 7}})
 	if changed := p.believe(2, []claimed{{1, 7}}); changed || p.hasLeader(0) || !p.hasLeader(1) {
 		t.Errorf("news: %v; shard 0 has a leader: %v; shard 1: %v", changed, p.hasLeader(0), p.hasLeader(1))
@@ -134,7 +134,7 @@ func TestRenamedNodeStaysUp(t *testing.T) {
 	t.Parallel()
 	p := start(t, options(1, nil))
 	run := func(name string, incarnation uint64) members.Member {
-		return members.Member{Name: name, Addr: p.Addr(), Meta: members.Meta{ID: 2, Incarnation: incarnation, Ports: p.ports}}
+		return members.Member{Name: name, Addr: p.Addr(), Meta: members.Meta{ID: 2, Incarnation: incarnation, Ports: p.ports, Reads: release, Writes: format.LowestInForce}}
 	}
 	p.gossip([]members.Event{
 		{Kind: members.Joined, Member: run("old", 1)}, {Kind: members.Joined, Member: run("new", 2)},

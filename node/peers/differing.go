@@ -6,14 +6,13 @@ import (
 	"maps"
 	"slices"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/internal/upkeep/health"
 )
 
-// differing lists the replicas that differ from the others, by the IDs of their nodes. The system group stores it
-// from format level 7 on, so that such a replica is not forgotten while its node is down.
+// differing lists the replicas that differ from the others, by the IDs of their nodes. The system group stores it,
+// so that such a replica is not forgotten while its node is down.
 type differing map[string][]health.Diverged
 
 var differingKey = []byte("differing")
@@ -52,7 +51,7 @@ func (p *Peers) putDiffering(b *wire.Batch) {
 			next[member.ID.String()] = list
 		}
 	}
-	if !maps.EqualFunc(stored, next, slices.Equal) && p.o.Formats.Level() >= format.Seventh {
+	if !maps.EqualFunc(stored, next, slices.Equal) {
 		value, _ := json.Marshal(next) // the list is always valid
 		b.Put(wire.ClassMeta, differingKey, value)
 	}

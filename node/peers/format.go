@@ -24,19 +24,17 @@ func (p *Peers) mustRead(node string, reads format.Range) error {
 // fits says that a node reads what this one writes, and has its lineage. One that does not takes part in
 // nothing: it is not spoken to, and what it says is not listened to.
 func (p *Peers) fits(n *node) bool {
-	reads, _ := n.Formats()
-	return reads.Has(p.o.Formats.Level()) && !p.hasOtherLineage(n)
+	return n.Reads.Has(p.o.Formats.Level()) && !p.hasOtherLineage(n)
 }
 
 // compare looks at the format levels of a node that gossip told of: where it writes
-// what this one does not read, this one must end; the other way round it will.
+// a newer level than this one reads, this one must end; the other way round it will.
 func (p *Peers) compare(m members.Member) {
-	reads, writes := m.Formats()
-	if err := formats.Fits(p.o.Formats.Program(), writes); err != nil {
+	if err := formats.Fits(p.o.Formats.Program(), m.Writes); err != nil {
 		p.o.Unfit(fmt.Errorf("peers: this node cannot run in the same cluster as node %s: %w", m.Name, err))
 		return
 	}
-	if err := p.mustRead(m.Name, reads); err != nil {
+	if err := p.mustRead(m.Name, m.Reads); err != nil {
 		p.o.Log.Warn("a node cannot take part in the cluster, because its release does not read the cluster's format level", "node", m.ID.String(), "address", m.Addr.String(), "reason", err)
 	}
 }
@@ -103,6 +101,9 @@ func (p *Peers) NextFormat() (format.Level, error) {
 // nextFormat wants every node to be there: of one that is down nobody knows with
 // which program it will come back.
 func (p *Peers) nextFormat(records []Record) (format.Level, error) {
+	if !p.o.Formats.IsMigrated() {
+		return 0, fmt.Errorf("%w: this node is waiting for the system group to record format level %d; try again shortly", ErrFormat, format.LowestInForce)
+	}
 	for _, r := range records {
 		if alive, _ := p.alive(r.ID); !alive && !r.Removed {
 			return 0, fmt.Errorf("%w: node %s is down or unreachable; start it or remove it", ErrFormat, r.Name)
@@ -158,8 +159,7 @@ func (p *Peers) reads(n ids.Node) (format.Range, bool) {
 	if m == nil {
 		return format.Range{}, false
 	}
-	reads, _ := m.Formats()
-	return reads, true
+	return m.Reads, true
 }
 
 // finalize is Finalize at the leader of the system group.

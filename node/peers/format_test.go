@@ -1,7 +1,6 @@
 package peers
 
 import (
-	"bytes"
 	"encoding/hex"
 	"net/netip"
 	"reflect"
@@ -13,12 +12,9 @@ import (
 
 // TestFormats holds the bytes of docs/formats/peers.md.
 func TestFormats(t *testing.T) {
-	r := Record{ID: 7, Name: "n1", Zone: "w", Addr: netip.MustParseAddrPort("10.0.0.1:7946"), Weight: 2, Draining: true, Reads: firstLevel}
+	r := Record{ID: 7, Name: "n1", Zone: "w", Addr: netip.MustParseAddrPort("10.0.0.1:7946"), Weight: 2, Draining: true, Reads: oldestOnly}
 	const want = "01" + "01" + "02" + "026e31" + "0177" + "0d31302e302e302e313a37393436"
-	raw := r.append(nil)
-	if hex.EncodeToString(raw) != want {
-		t.Errorf("%x", raw)
-	}
+	raw, _ := hex.DecodeString(want) // version 1 is only read
 	if got, err := parseRecord(7, raw); err != nil || got != r {
 		t.Errorf("%+v, %v", got, err)
 	}
@@ -34,10 +30,7 @@ func TestFormats(t *testing.T) {
 		t.Errorf("%x", r.key())
 	}
 	w := Welcome{Shards: 32, Key: ids.Key{1}, Check: []byte("c"), Level: 1}
-	raw = w.append(nil)
-	if hex.EncodeToString(raw) != "010020"+"01000000000000000000000000000000"+"0163" {
-		t.Errorf("%x", raw)
-	}
+	raw, _ = hex.DecodeString("010020" + "01000000000000000000000000000000" + "0163") // likewise
 	if got, err := parseWelcome(raw); err != nil || !reflect.DeepEqual(got, w) {
 		t.Errorf("%+v, %v", got, err)
 	}
@@ -50,10 +43,7 @@ func TestFormats(t *testing.T) {
 		t.Errorf("%+v, %v", got, err)
 	}
 	w.MoreChecks = [][]byte{[]byte("d"), []byte("e")}
-	if !bytes.Equal(w.append(nil), raw) {
-		t.Error("an earlier release is sent further checks")
-	}
-	w.Level = format.Fourth
+	w.Level = 4
 	raw = w.append(nil)
 	if got, err := parseWelcome(raw); err != nil || !reflect.DeepEqual(got, w) || hex.EncodeToString(raw[:1])+hex.EncodeToString(raw[19:]) != "03"+"0163"+"04"+"0164"+"0165" {
 		t.Errorf("%x: %+v, %v", raw, got, err)
@@ -64,11 +54,11 @@ func TestFormats(t *testing.T) {
 // reads that level alone.
 func TestLeads(t *testing.T) {
 	list := []claimed{{1, 7}, {300, 1000}}
-	first, second := appendLeads(nil, format.First, list), appendLeads(nil, format.Synthetic, list)
+	first, second := appendLeads(nil, format.LowestInForce, list), appendLeads(nil, format.Synthetic, list)
 	if hex.EncodeToString(first) != "01"+"0001"+"0000000000000007"+"012c"+"00000000000003e8" || hex.EncodeToString(second) != "ee"+"01"+"07"+"ac02"+"e807" {
 		t.Errorf("%x, %x", first, second)
 	}
-	next := format.Range{Oldest: format.First, Newest: format.Synthetic}
+	next := format.Range{Oldest: format.OldestOpened, Newest: format.Synthetic}
 	for _, raw := range [][]byte{first, second} {
 		if got, err := parseLeads(raw, next); err != nil || !reflect.DeepEqual(got, list) {
 			t.Errorf("%x: %v, %v", raw, got, err)
@@ -77,29 +67,29 @@ func TestLeads(t *testing.T) {
 			t.Errorf("%x was read without its last byte", raw)
 		}
 	}
-	if got, err := parseLeads(first, firstLevel); err != nil || !reflect.DeepEqual(got, list) {
+	if got, err := parseLeads(first, release); err != nil || !reflect.DeepEqual(got, list) {
 		t.Errorf("%v, %v", got, err)
 	}
-	if got, err := parseLeads(second, firstLevel); err == nil {
-		t.Errorf("a program of the first level read %v", got)
+	if got, err := parseLeads(second, release); err == nil {
+		t.Errorf("a released program read %v", got)
 	}
 }
 
 func TestCutAndStrange(t *testing.T) {
-	r := Record{ID: 7, Name: "n1", Addr: netip.MustParseAddrPort("10.0.0.1:7946"), Weight: 1, Reads: firstLevel}
+	r := Record{ID: 7, Name: "n1", Addr: netip.MustParseAddrPort("10.0.0.1:7946"), Weight: 1, Reads: release}
 	raw := r.append(nil)
 	for n := range raw {
 		if _, err := parseRecord(7, raw[:n]); err == nil {
 			t.Errorf("cut at %d", n)
 		}
 	}
-	w := Welcome{Shards: 32}.append(nil)
+	w := Welcome{Shards: 32, Level: 7}.append(nil)
 	for n := range w {
 		if _, err := parseWelcome(w[:n]); err == nil {
 			t.Errorf("welcome cut at %d", n)
 		}
 	}
-	for _, other := range [][]byte{append([]byte{2}, w[1:]...), append([]byte{3}, w[1:]...), append(w[:len(w):len(w)], 0), Welcome{}.append(nil)} {
+	for _, other := range [][]byte{append([]byte{1}, w[1:]...), append([]byte{4}, w[1:]...), append(w[:len(w):len(w)], 0), Welcome{Level: 7}.append(nil), Welcome{Shards: 32}.append(nil)} {
 		if _, err := parseWelcome(other); err == nil {
 			t.Errorf("%x", other)
 		}
@@ -107,8 +97,8 @@ func TestCutAndStrange(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	f.Add((&Record{Name: "n", Addr: netip.MustParseAddrPort("[::1]:1")}).append(nil))
-	f.Add(Welcome{Shards: 1}.append(nil))
+	f.Add((&Record{Name: "n", Addr: netip.MustParseAddrPort("[::1]:1"), Reads: release}).append(nil))
+	f.Add(Welcome{Shards: 1, Level: 7}.append(nil))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if r, err := parseRecord(1, data); err == nil {
 			if again, err := parseRecord(1, r.append(nil)); err != nil || again != r {

@@ -75,6 +75,13 @@ func identities(t *testing.T) func(name string) stream.Identity {
 	}
 }
 
+// newNode returns what gossip knows of another node that runs this program.
+func newNode(isAlive bool) *node {
+	n := &node{alive: isAlive}
+	n.Reads = format.Program()
+	return n
+}
+
 // first is the format level of a cluster that never raised it.
 var first, _ = formats.Open(format.Program(), nothing{}, 0)
 

@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/internal/placement"
 	"dormouse/node/internal/upkeep/health"
@@ -70,7 +69,7 @@ func (p *Peers) followHealth(ctx context.Context) {
 	if !slices.Equal(was, is) {
 		p.o.Log.Warn("the health of this node has changed; dormouse doctor has the details", "faults", is, "before", was)
 	}
-	p.warnEarlierReleases(model)
+	p.gossipFull(own.Disk.IsFull)
 	p.startProbes(ctx, !reflect.DeepEqual(own.Condition, last.Condition))
 }
 
@@ -99,7 +98,7 @@ func (p *Peers) describeSelf() (r health.Report) {
 	for _, id := range slices.Sorted(maps.Keys(p.nodes)) {
 		n := p.nodes[id]
 		for c := range health.Channels {
-			if n.alive && n.isBroken(c) {
+			if n.alive && n.probes.channels[c].IsBroken() {
 				r.Broken = append(r.Broken, health.Broken{To: id, Channel: c, Port: n.port(c)})
 			}
 		}
@@ -128,7 +127,7 @@ func (p *Peers) newModel(own health.Report) health.Model {
 		switch {
 		case n == nil || !n.alive || n.Leaving:
 		case n.hasReport():
-			r := n.report // it is old if the node is cut off, and only nodes of earlier releases could relay it
+			r := n.report // it is old if the node is cut off, and no other node can relay it
 			r.Leads = r.Leads && (leaders[r.Node] || leaders[0])
 			reports = append(reports, r)
 		default:
@@ -145,17 +144,11 @@ func (n *node) hasReport() bool {
 	return n.report.Incarnation >= n.Incarnation && time.Since(n.reportedAt) < maxReportAge
 }
 
-// warnEarlierReleases sets the only sign of bad health that gossip has. Without it, a node of an earlier release
-// would keep handing back the shards that this node has given up.
-func (p *Peers) warnEarlierReleases(m health.Model) {
-	self := p.o.Self.ID
-	isUnfit := m.Reports[self].Disk.IsFull
-	if slices.ContainsFunc(p.Members(), func(r Record) bool { return r.Reads.Newest < format.Seventh }) {
-		isUnfit = slices.ContainsFunc(p.o.Shards.All(), func(shard ids.Shard) bool { return m.Handicap(self, shard) > 0 })
-	}
-	was := p.full.Swap(isUnfit)
-	if was != isUnfit {
-		p.members.SetFull(isUnfit)
+// gossipFull tells the other nodes when this node's disk becomes full, or has room again.
+func (p *Peers) gossipFull(isFull bool) {
+	was := p.full.Swap(isFull)
+	if was != isFull {
+		p.members.SetFull(isFull)
 	}
 }
 

@@ -15,9 +15,9 @@ import (
 	"dormouse/internal/testkit/suite"
 )
 
-// release and next are programs of the first release, and of one that no source has yet.
+// release and next are the programs of release 0.6.0, and of one that no source has yet.
 var (
-	release = format.Range{Oldest: 1, Newest: 1}
+	release = format.Range{Oldest: 1, Newest: 7}
 	next    = format.Range{Oldest: 1, Newest: format.Synthetic}
 
 	writesSynthetic = fmt.Sprintf("the cluster writes format level %d", format.Synthetic)
@@ -27,7 +27,7 @@ var (
 // the newest that its program knows. It leads the system group, of which it tells first.
 func TestLevelOnTheWire(t *testing.T) {
 	suite.Integration(t)
-	for level, frame := range map[format.Level]string{format.First: "0201" + "0800", format.Synthetic: "02ee" + "8010"} {
+	for level, frame := range map[format.Level]string{format.LowestInForce: "0201" + "0800", format.Synthetic: "02ee" + "8010"} {
 		o, _ := on(t, options(1, nil), at(level), next)
 		p := start(t, o)
 		other := newPuppet(t, next, level, p)
@@ -38,17 +38,17 @@ func TestLevelOnTheWire(t *testing.T) {
 // TestProgramThatDoesNotFit: a node that writes what this one does not read ends this
 // one; one that does not read what is written here is not spoken to, and both sides say so.
 func TestProgramThatDoesNotFit(t *testing.T) {
-	o, heard := on(t, options(1, nil), at(format.First), release)
+	o, heard := on(t, options(1, nil), at(format.LowestInForce), release)
 	newPuppet(t, next, format.Synthetic, start(t, o))
 	until(t, "the end", func() bool {
-		return heard.heard("unfit: peers: this node cannot run in the same cluster as node puppet: formats: this release is incompatible with the data: " + writesSynthetic + ", but this release reads only format level 1")
+		return heard.heard("unfit: peers: this node cannot run in the same cluster as node puppet: formats: this release is incompatible with the data: " + writesSynthetic + ", but this release reads only format levels 1 to 7")
 	})
 
 	o, heard = on(t, options(2, nil), at(format.Synthetic), next)
 	p := start(t, o)
-	old := newPuppet(t, release, format.First, p)
+	old := newPuppet(t, release, format.LowestInForce, p)
 	until(t, "words", func() bool {
-		return heard.heard(writesSynthetic + ", but the release on node puppet reads only format level 1")
+		return heard.heard(writesSynthetic + ", but the release on node puppet reads only format levels 1 to 7")
 	})
 	until(t, "the refusal", func() bool { return old.wasRefused("is not a cluster member known to node") })
 	if len(p.Others()) > 0 || old.got("") {
@@ -59,15 +59,15 @@ func TestProgramThatDoesNotFit(t *testing.T) {
 // TestLevelRises: a node follows what the system group says, tells the others, and
 // gives up those that do not fit any more.
 func TestLevelRises(t *testing.T) {
-	state := at(format.First)
+	state := at(format.LowestInForce)
 	o, heard := on(t, options(1, nil), state, next)
 	p := open(t, o)
-	p.nodes[9] = &node{alive: true, Member: members.Member{Name: "old", Meta: members.Meta{ID: 9, Incarnation: 1}}}
+	p.nodes[9] = &node{alive: true, Member: members.Member{Name: "old", Meta: members.Meta{ID: 9, Incarnation: 1, Reads: release, Writes: 7}}}
 	if err := p.Start(engine{o.Self.ID, 3}); err != nil {
 		t.Fatal(err)
 	}
 	if alive, _ := p.alive(9); !alive {
-		t.Error("it does not fit at the first level")
+		t.Error("it does not fit before the level has risen")
 	}
 	state.set("format", []byte{1, byte(format.Synthetic)})
 	until(t, "the level", func() bool { return heard.heard("this node now writes a higher format level") })
@@ -80,7 +80,7 @@ func TestLevelRises(t *testing.T) {
 		return false
 	})
 	if alive, _ := p.alive(9); alive {
-		t.Error("it fits at the second level")
+		t.Error("it fits after the level has risen")
 	}
 }
 
@@ -89,11 +89,11 @@ func TestFinalize(t *testing.T) {
 	record := func(id ids.Node, reads format.Range) Record {
 		return Record{ID: id, Name: "node-" + id.String(), Addr: netip.MustParseAddrPort("127.0.0.1:1"), Weight: 1, Reads: reads}
 	}
-	next := format.Range{Oldest: format.First, Newest: format.Second}
+	next := format.Range{Oldest: 1, Newest: 8}
 	gone := record(3, release)
 	gone.Removed = true
 	there := func(reads format.Range) *node {
-		return &node{alive: true, Member: members.Member{Meta: members.Meta{ID: 2, Incarnation: 1, Reads: reads, Writes: 1}}}
+		return &node{alive: true, Member: members.Member{Meta: members.Meta{ID: 2, Incarnation: 1, Reads: reads, Writes: 7}}}
 	}
 	for name, tc := range map[string]struct {
 		level  format.Level
@@ -101,11 +101,12 @@ func TestFinalize(t *testing.T) {
 		node   *node
 		says   string // "" raises
 	}{
-		"all read it":           {1, record(2, next), there(next), ""},
-		"one is of the release": {1, record(2, release), there(release), "format level 1 is active, and the release on node node-0000000000000002 reads format level 1"},
-		"one went back to it":   {1, record(2, next), there(release), "the release on node node-0000000000000002 reads format level 1"},
-		"one is down":           {1, record(2, next), nil, "node node-0000000000000002 is down or unreachable; start it or remove it"},
-		"it is in force":        {2, record(2, next), there(next), "format level 2 is active"},
+		"all read it":                   {7, record(2, next), there(next), ""},
+		"one is of the release":         {7, record(2, release), there(release), "format level 7 is active, and the release on node node-0000000000000002 reads format levels 1 to 7"},
+		"one went back to it":           {7, record(2, next), there(release), "the release on node node-0000000000000002 reads format levels 1 to 7"},
+		"one is down":                   {7, record(2, next), nil, "node node-0000000000000002 is down or unreachable; start it or remove it"},
+		"the migration is not recorded": {4, record(2, next), there(next), "waiting for the system group to record format level 7"},
+		"it is in force":                {8, record(2, next), there(next), "format level 8 is active"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			state := at(tc.level)
@@ -129,20 +130,20 @@ func TestFinalize(t *testing.T) {
 				}
 				return
 			}
-			if err != nil || level != 2 {
+			if err != nil || level != 8 {
 				t.Errorf("%d, %v", level, err)
 			}
-			m, err := members.Start(members.Options{Name: "x", ID: 1, Incarnation: 1, Reads: next, Writes: 1, Bind: netip.MustParseAddrPort("127.0.0.1:0")})
+			m, err := members.Start(members.Options{Name: "x", ID: 1, Incarnation: 1, Reads: next, Writes: 7, Bind: netip.MustParseAddrPort("127.0.0.1:0")})
 			if err != nil {
 				t.Fatal(err)
 			}
 			p.members = m
-			if level, err := p.Finalize(t.Context()); err != nil || level != 2 || string(state.records["format"]) != "\x01\x02" || p.o.Formats.Level() != 2 {
+			if level, err := p.Finalize(t.Context()); err != nil || level != 8 || string(state.records["format"]) != "\x01\x08" || p.o.Formats.Level() != 8 {
 				t.Errorf("%d, %v, %x", level, err, state.records["format"])
 			}
 			// Who comes with the release before is not taken now.
 			old := record(4, release)
-			if err := p.takeHello(t.Context(), append([]byte{0}, old.append(nodeKey(4))...)); !errors.Is(err, ErrFormat) || !strings.Contains(err.Error(), "reads only format level 1") {
+			if err := p.takeHello(t.Context(), append([]byte{0}, old.append(nodeKey(4))...)); !errors.Is(err, ErrFormat) || !strings.Contains(err.Error(), "reads only format levels 1 to 7") {
 				t.Error(err)
 			}
 		})

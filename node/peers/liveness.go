@@ -25,7 +25,7 @@ func (p *Peers) stillRespond(events []members.Event) []bool {
 	responds := make([]bool, len(events))
 	var calls sync.WaitGroup
 	for i, e := range events {
-		if e.Kind == members.Failed && answersProbes(e.Member) && p.mesh.Connected(e.Member.ID) {
+		if e.Kind == members.Failed && p.mesh.Connected(e.Member.ID) {
 			calls.Go(func() {
 				_, err := p.mesh.Call(ctx, e.Member.ID, kindPing, nil)
 				responds[i] = err == nil

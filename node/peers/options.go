@@ -126,8 +126,6 @@ const (
 	kindAct     = 4 // something that the leader of a shard, or of the system group, is asked to do
 
 	kindRestore = 10 // the report of a node that has restored a part of a backup
-
-	// Only nodes that read format level 7 are asked these.
 	kindProbe   = 11 // an exchange of health reports
 	kindPing    = 12 // an empty response, over the mesh or by protoactor
 	kindRebuild = 13 // a damaged node asks whether it may start again empty

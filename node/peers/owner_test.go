@@ -51,7 +51,7 @@ func TestOwner(t *testing.T) {
 		g := &group{status: shards.Status{Shard: shard, Leader: tc.leader, Term: tc.term}, here: tc.here}
 		heard := 0
 		p := &Peers{o: Options{Self: wire.Node{ID: 1}, Shards: 6, Formats: first, Heard: func() { heard++ }}, engine: g,
-			nodes: map[ids.Node]*node{3: {alive: !tc.gone}}, leads: map[ids.Shard]lead{}}
+			nodes: map[ids.Node]*node{3: newNode(!tc.gone)}, leads: map[ids.Shard]lead{}}
 		if !tc.nobodyIsSaid {
 			for range 2 {
 				if err := p.heardLeads(tc.said, says(shard, tc.saidTerm)); err != nil {
@@ -98,13 +98,13 @@ func TestWhoHasGoneIsForgotten(t *testing.T) {
 	p := open(t, options(1, identity("a")))
 	list := []Record{{ID: 2, Name: "failed"}, {ID: 3, Name: "removed", Removed: true}, {ID: 4, Name: "removed, there", Removed: true}}
 	for i := range list {
-		list[i].Addr, list[i].Reads = p.o.Bind, firstLevel
+		list[i].Addr, list[i].Reads = p.o.Bind, release
 	}
 	p.o.State = registry{records: list}
 	g := &group{}
 	p.engine = g
 	for id := ids.Node(2); id < 6; id++ {
-		m := members.Member{Addr: p.o.Bind, Meta: members.Meta{ID: id, Incarnation: 1, Ports: members.Ports{Cluster: 1, Link: 1}}}
+		m := members.Member{Addr: p.o.Bind, Meta: members.Meta{ID: id, Incarnation: 1, Ports: members.Ports{Cluster: 1, Link: 1}, Reads: release}}
 		p.nodes[id] = &node{alive: id == 4, Member: m}
 		p.leads[ids.Shard(id)] = lead{node: id, term: 9}
 	}

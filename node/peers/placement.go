@@ -120,13 +120,13 @@ func (p *Peers) clusterOf(records []Record) (c placement.Cluster) {
 		if r.Removed {
 			continue
 		}
-		m := placement.Member{ID: r.ID, Zone: r.Zone, Weight: r.Weight, Draining: r.Draining, IgnoresZones: r.Reads.Newest < format.Sixth}
+		m := placement.Member{ID: r.ID, Zone: r.Zone, Weight: r.Weight, Draining: r.Draining}
 		if r.ID == p.o.Self.ID {
 			m.Up, m.Settled = true, true
 		} else if alive, since := p.alive(r.ID); alive && p.acceptsConnections(r.ID) {
 			m.Up, m.Settled = true, since >= settledAfter
 		}
-		m.AwaitsReport = r.Reads.Newest >= format.Seventh && model.Reports[r.ID].Sequence == 0
+		m.AwaitsReport = model.Reports[r.ID].Sequence == 0
 		c.Members = append(c.Members, withHealth(m, model))
 	}
 	return c

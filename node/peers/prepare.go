@@ -20,7 +20,7 @@ const (
 )
 
 // prepare returns when a node has filled its caches for a shard, or after the given time. A handover does not depend on
-// the result, so a node of an earlier release may reject the call.
+// the result.
 func (p *Peers) prepare(ctx context.Context, n ids.Node, shard ids.Shard, limit time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

@@ -11,7 +11,6 @@ import (
 	"dormouse/cluster/members"
 	"dormouse/cluster/provider"
 	"dormouse/cluster/stream"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/node/internal/upkeep/health"
 )
@@ -52,17 +51,6 @@ type probeResponse struct {
 	Found     []introduction  `json:"found,omitempty"`
 }
 
-func answersProbes(m members.Member) bool { return m.Reads.Newest >= format.Seventh }
-
-// isBroken judges a node of an earlier release only by the attempts to connect to it. It waits for enough of them
-// that gossip would have noticed the node's death.
-func (n *node) isBroken(c health.Channel) bool {
-	if !answersProbes(n.Member) {
-		return c == health.Raft && n.failedDials >= 2*maxFailedDials
-	}
-	return n.probes.channels[c].IsBroken()
-}
-
 func (n *node) port(c health.Channel) uint16 {
 	switch c {
 	case health.Raft:
@@ -82,7 +70,7 @@ func (p *Peers) startProbes(ctx context.Context, hasNews bool) {
 	usual := max(probeEvery, time.Duration(len(p.nodes))*time.Second/probesPerSecond)
 	for _, member := range p.Members() {
 		n := p.nodes[member.ID]
-		if n == nil || !answersProbes(n.Member) || n.Leaving || !p.fits(n) || !n.alive && !p.mesh.Connected(n.ID) {
+		if n == nil || n.Leaving || !p.fits(n) || !n.alive && !p.mesh.Connected(n.ID) {
 			continue
 		}
 		s := &n.probes

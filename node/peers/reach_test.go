@@ -47,7 +47,7 @@ func TestReachesLeader(t *testing.T) {
 		}
 		p := &Peers{
 			o: Options{Self: wire.Node{ID: self}, Shards: 6}, engine: &localReplicas{statuses: statuses}, leads: map[ids.Shard]lead{3: c.announced},
-			nodes: map[ids.Node]*node{healthy: {alive: true}, dead: {}, disconnected: {alive: true}},
+			nodes: map[ids.Node]*node{healthy: newNode(true), dead: {}, disconnected: newNode(true)},
 		}
 		if got := p.reachesLeader(func(n ids.Node) bool { return n == healthy || n == dead }); got != c.want {
 			t.Errorf("%s: %v, want %v", name, got, c.want)

@@ -11,7 +11,6 @@ import (
 
 	"dormouse/cluster/shards"
 	"dormouse/cluster/stream"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
@@ -20,7 +19,7 @@ import (
 	"dormouse/node/internal/upkeep/rebuild"
 )
 
-// rebuildKey is the record with the ID of the node that was last permitted to rebuild itself (format level 7).
+// rebuildKey is the record with the ID of the node that was last permitted to rebuild itself.
 var rebuildKey = []byte("rebuild")
 
 // rebuildPatience is how long a node counts as waiting after its last request.
@@ -111,7 +110,7 @@ func (p *Peers) decideRebuild(ctx context.Context, r Record) (d rebuild.Decision
 	}
 	facts := rebuild.Facts{
 		Node: r.ID, IsLeaving: r.Removed || r.Draining, Health: p.Health(),
-		IsHealingOn: p.repairAfter() > 0 && p.o.Formats.Level() >= format.Seventh,
+		IsHealingOn: p.repairAfter() > 0,
 	}
 	if len(last) == 8 {
 		facts.LastPermitted = ids.Node(binary.BigEndian.Uint64(last))

@@ -2,6 +2,7 @@ package peers
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"net/netip"
@@ -28,7 +29,7 @@ type Record struct {
 }
 
 const (
-	recordVersion1 = 1 // of a program that reads the first format level alone
+	recordVersion1 = 1 // only read; it has no format levels
 	recordVersion2 = 2
 
 	flagDraining = 1 << 0
@@ -53,27 +54,20 @@ func (r *Record) append(dst []byte) []byte {
 	if r.Removed {
 		flags |= flagRemoved
 	}
-	version := byte(recordVersion1)
-	if r.Reads != firstLevel {
-		version = recordVersion2
-	}
-	dst = append(dst, version, flags, byte(r.Weight))
+	dst = append(dst, recordVersion2, flags, byte(r.Weight))
 	for _, s := range []string{r.Name, r.Zone, r.Addr.String()} {
 		dst = wire.AppendText(dst, s)
 	}
-	if version == recordVersion2 {
-		dst = append(dst, byte(r.Reads.Oldest), byte(r.Reads.Newest))
-	}
-	return dst
+	return append(dst, byte(r.Reads.Oldest), byte(r.Reads.Newest))
 }
 
-// firstLevel is what a program reads that does not say.
-var firstLevel = format.Range{Oldest: format.First, Newest: format.First}
+// oldestOnly is what the program reads whose record has version 1.
+var oldestOnly = format.Range{Oldest: format.OldestOpened, Newest: format.OldestOpened}
 
 func parseRecord(id ids.Node, b []byte) (r Record, err error) {
 	f := wire.NewFields(b)
 	version, flags := f.Byte(), f.Byte()
-	r = Record{ID: id, Weight: int(f.Byte()), Name: f.Text(), Zone: f.Text(), Draining: flags&flagDraining != 0, Removed: flags&flagRemoved != 0, Reads: firstLevel}
+	r = Record{ID: id, Weight: int(f.Byte()), Name: f.Text(), Zone: f.Text(), Draining: flags&flagDraining != 0, Removed: flags&flagRemoved != 0, Reads: oldestOnly}
 	addr := f.Text()
 	if version == recordVersion2 {
 		r.Reads = format.Range{Oldest: format.Level(f.Byte()), Newest: format.Level(f.Byte())}
@@ -87,10 +81,10 @@ func parseRecord(id ids.Node, b []byte) (r Record, err error) {
 	return r, nil
 }
 
-// records are those of all nodes, in the order of their IDs.
-func (p *Peers) records() (list []Record, err error) {
+// ReadRecords returns the stored records of all nodes, including removed ones, in the order of their IDs.
+func ReadRecords(state State) (list []Record, err error) {
 	var bad error
-	err = p.o.State.Scan(ids.System, wire.ClassMeta, nodePrefix, wire.PrefixEnd(nodePrefix), false, func(key, value []byte) bool {
+	err = state.Scan(ids.System, wire.ClassMeta, nodePrefix, wire.PrefixEnd(nodePrefix), false, func(key, value []byte) bool {
 		if len(key) != len(nodePrefix)+8 {
 			return true
 		}
@@ -100,9 +94,12 @@ func (p *Peers) records() (list []Record, err error) {
 		}
 		return bad == nil
 	})
-	if err == nil {
-		err = bad
-	}
+	return list, cmp.Or(err, bad)
+}
+
+// records is ReadRecords for this node. It also notes the result for Members.
+func (p *Peers) records() ([]Record, error) {
+	list, err := ReadRecords(p.o.State)
 	if err == nil {
 		p.readRecords.Store(new(slices.DeleteFunc(slices.Clone(list), func(r Record) bool { return r.Removed })))
 	}

@@ -12,7 +12,6 @@ import (
 
 // NewerReplica returns the name of the running node that has applied the most entries of a shard, or "" if no node
 // has applied more than this one. Recovering the shard from an older replica would lose writes that have survived.
-// Nodes of release 0.4.0 do not report their replicas.
 func (p *Peers) NewerReplica(ctx context.Context, shard ids.Shard) (name string, err error) {
 	reports := p.fetchReports(ctx)
 	if _, found := reports[p.o.Self.ID]; !found {

@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/placement"
@@ -43,13 +42,7 @@ type timedSurvey struct {
 // SetRepairAfter changes Options.RepairAfter. It also applies to nodes that are already down.
 func (p *Peers) SetRepairAfter(d time.Duration) { p.repair.after.Store(int64(d)) }
 
-// repairAfter returns the setting, or 0 while the format level does not allow repair.
-func (p *Peers) repairAfter() time.Duration {
-	if p.o.Formats.Level() < format.Sixth {
-		return 0
-	}
-	return time.Duration(p.repair.after.Load())
-}
+func (p *Peers) repairAfter() time.Duration { return time.Duration(p.repair.after.Load()) }
 
 func (p *Peers) outages() (placement.Outages, error) {
 	value, found, err := p.o.State.Get(ids.System, wire.ClassMeta, outagesKey, nil)

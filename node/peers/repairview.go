@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/internal/placement"
 	"dormouse/node/backend"
@@ -34,12 +33,6 @@ var repairObstacles = map[placement.Obstacle]backend.Finding{
 	},
 }
 
-var repairNotFinalized = backend.Finding{
-	Code:     backend.FindingRepairNotFinalized,
-	Sentence: "Automatic repair is not available until the upgrade has been finalized.",
-	Cure:     "Start or remove the nodes that are down. When all nodes run the new release, run: dormouse members finalize",
-}
-
 // describeRepairs fills in the state of repair for the members that are down.
 func (p *Peers) describeRepairs(views map[ids.Node]*NodeView) error {
 	outages, err := p.outages()
@@ -65,7 +58,7 @@ func (p *Peers) describeRepairs(views map[ids.Node]*NodeView) error {
 			if !outage.Lost {
 				outage.Obstacle = c.ForeseenObstacle(p.o.Replicas)
 			}
-			v.Repair = describeRepair(outage, time.Duration(p.repair.after.Load()), p.o.Formats.Level(), 2*running > len(system.Voters))
+			v.Repair = describeRepair(outage, p.repairAfter(), 2*running > len(system.Voters))
 		}
 	}
 	return nil
@@ -73,15 +66,13 @@ func (p *Peers) describeRepairs(views map[ids.Node]*NodeView) error {
 
 // describeRepair returns the state of repair of a node that is down. hasMajority is true if most voters of the
 // system group are running; without them, nobody updates the outage.
-func describeRepair(o placement.Outage, after time.Duration, level format.Level, hasMajority bool) backend.Repair {
+func describeRepair(o placement.Outage, after time.Duration, hasMajority bool) backend.Repair {
 	r := backend.Repair{State: backend.RepairBlocked, Remaining: o.Remaining}
 	switch {
 	case o.Lost && o.Remaining == 0:
 		r.State = backend.RepairDone
 	case after == 0:
 		r.State = backend.RepairOff
-	case level < format.Sixth:
-		r.Obstacle = repairNotFinalized
 	case !hasMajority:
 		r.Obstacle = repairObstacles[placement.NoMajority]
 	case !o.Lost:
@@ -103,7 +94,7 @@ func (p *Peers) logRepairs(outages placement.Outages) {
 		if !outage.Lost {
 			continue
 		}
-		r := describeRepair(outage, p.repairAfter(), p.o.Formats.Level(), true)
+		r := describeRepair(outage, p.repairAfter(), true)
 		logged[id] = r.State + r.Obstacle.Code
 		if logged[id] == p.repair.logged[id] {
 			continue

@@ -3,7 +3,6 @@ package peers
 import (
 	"slices"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 )
 
@@ -35,7 +34,7 @@ func (p *Peers) ReportedShards() ([]ShardView, error) {
 	}
 	self := p.o.Self.ID
 	isLowest := !slices.ContainsFunc(nodes, func(n NodeView) bool {
-		return n.Alive && !n.Stranger && n.ID < self && n.Reads.Newest >= format.Sixth // earlier releases lack these metrics
+		return n.Alive && !n.Stranger && n.ID < self
 	})
 	var views []ShardView
 	for _, shard := range p.o.Shards.All() {

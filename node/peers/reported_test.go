@@ -24,7 +24,7 @@ func TestKnownLeader(t *testing.T) {
 	} {
 		p := &Peers{
 			o: Options{Self: wire.Node{ID: self}}, engine: &group{status: tc.local, here: tc.local.Term > 0},
-			nodes: map[ids.Node]*node{running: {alive: true}, dead: {}}, leads: map[ids.Shard]lead{0: tc.announced},
+			nodes: map[ids.Node]*node{running: newNode(true), dead: {}}, leads: map[ids.Shard]lead{0: tc.announced},
 		}
 		if got := p.KnownLeader(0); got != tc.want {
 			t.Errorf("%s: got %v, want %v", name, got, tc.want)

@@ -113,10 +113,11 @@ func (p *Peers) isOutsider(id ids.Node) bool {
 
 var errOutsider = errors.New("peers: the nodes belong to different clusters, one of which was restored from a backup")
 
-// SelfKey is the key of a node's record about itself, in wire.ClassNode. The value begins with SelfVersion.
+// selfKey is the key of a node's record about itself, in wire.ClassNode. The value is
+// version(1) ID(8) incarnation(8) founder(1).
 const (
-	SelfKey     = "self"
-	SelfVersion = 1
+	selfKey     = "self"
+	selfVersion = 1
 )
 
 // PutSelf adds a node's record about itself to a batch for the system group. Only a founder creates the Raft
@@ -126,5 +127,24 @@ func PutSelf(b *wire.Batch, self wire.Node, isFounder bool) {
 	if isFounder {
 		founder = 1
 	}
-	b.Put(wire.ClassNode, []byte(SelfKey), append(self.Append([]byte{SelfVersion}), founder))
+	b.Put(wire.ClassNode, []byte(selfKey), append(self.Append([]byte{selfVersion}), founder))
+}
+
+// ReadSelf returns what PutSelf has stored. The node's ID is 0 if there is no such record.
+func ReadSelf(state State) (self wire.Node, isFounder bool, err error) {
+	value, found, err := state.Get(ids.System, wire.ClassNode, []byte(selfKey), nil)
+	if err != nil {
+		return wire.Node{}, false, fmt.Errorf("peers: cannot read the node's identity: %w", err)
+	}
+	if !found {
+		return wire.Node{}, false, nil
+	}
+	f := wire.NewFields(value)
+	version := f.Byte()
+	self = wire.Node{ID: ids.Node(f.Uint64()), Incarnation: f.Uint64()}
+	isFounder = f.Byte() == 1
+	if f.Err() != nil || version != selfVersion || self.ID == 0 {
+		return wire.Node{}, false, fmt.Errorf("peers: the node's stored identity record (%x) is malformed", value)
+	}
+	return self, isFounder, nil
 }

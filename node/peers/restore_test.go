@@ -16,7 +16,7 @@ func TestARestoredClusterIgnoresTheOldOne(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	oldState, newState, b := at(format.Fifth), at(format.Fifth), new(wire.Batch)
+	oldState, newState, b := at(format.LowestInForce), at(format.LowestInForce), new(wire.Batch)
 	oldState.set(string(topologyKey), topology.Append(nil))
 	PutRestoredCluster(b, nil, topology)
 	_ = b.Each(func(w wire.Write) error { newState.set(string(w.Key), w.Value); return nil })
@@ -40,7 +40,7 @@ func TestARestoredClusterIgnoresTheOldOne(t *testing.T) {
 		}
 		return strings.Contains(err.Error(), errOutsider.Error())
 	})
-	restored.frame(old.o.Self, appendLeads([]byte{frameLeads}, format.Fifth, []claimed{{shard: 0, term: 99}}))
+	restored.frame(old.o.Self, appendLeads([]byte{frameLeads}, format.LowestInForce, []claimed{{shard: 0, term: 99}}))
 	if owner, _ := restored.Owner(0); owner != 1 {
 		t.Errorf("shard 0 is routed to node %v", owner)
 	}

@@ -12,7 +12,6 @@ import (
 
 	"dormouse/cluster/ring"
 	"dormouse/cluster/shards"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/internal/placement"
 	"dormouse/node/backend"
@@ -56,8 +55,7 @@ func (p *Peers) Nodes() ([]NodeView, error) {
 			continue // one that was removed, or never belonged here
 		}
 		if v == nil {
-			v = &NodeView{Record: Record{ID: id, Name: n.Name, Zone: n.Zone, Addr: n.Addr}}
-			v.Reads, _ = n.Formats()
+			v = &NodeView{Record: Record{ID: id, Name: n.Name, Zone: n.Zone, Addr: n.Addr, Reads: n.Reads}}
 			views[id] = v
 			if v.Stranger = len(records) > 0; v.Stranger {
 				v.Finding = strangerFinding(n, removed[id])
@@ -172,10 +170,7 @@ func (p *Peers) Shards(ctx context.Context) ([]ShardView, error) {
 		if err != nil {
 			return nil, err
 		}
-		// A node of an earlier release never reports, so its silence would prove nothing.
-		if !slices.ContainsFunc(records, func(r Record) bool { return !r.Removed && r.Reads.Newest < format.Sixth }) {
-			addRemoteVoters(views, p.fetchReports(ctx), records)
-		}
+		addRemoteVoters(views, p.fetchReports(ctx), records)
 	}
 	return views, ctx.Err()
 }

@@ -14,43 +14,37 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
+	"dormouse/node/formats"
 )
 
 // Welcome is what a node that joins must know before it has any data:
-// version(1) shards(2) key(16) check(bytes), and behind that in version 2 level(1).
-// Version 3 adds further checks(bytes) up to the end.
+// version(1) shards(2) key(16) check(bytes) level(1). Version 3 adds further
+// checks(bytes) up to the end.
 type Welcome struct {
 	Shards ids.Shards
 	Key    ids.Key
 	Check  []byte       // sealed under the cluster's keys for stored secrets; nil: nothing was
 	Level  format.Level // at which the cluster writes
 
-	MoreChecks [][]byte // one for each further key that a rotation requires; sent from format.Fourth on
+	MoreChecks [][]byte // one for each further key that a rotation requires
 }
 
 const (
-	welcomeVersion1 = 1 // of a cluster that writes at the first level
+	welcomeVersion1 = 1 // it has no level, and is read only to recognize a cluster at the oldest one
 	welcomeVersion2 = 2
 	welcomeVersion3 = 3 // during a rotation of the seal key
 )
 
 func (w Welcome) append(dst []byte) []byte {
-	version := byte(welcomeVersion1)
-	if w.Level > format.First {
-		version = welcomeVersion2
-	}
-	if w.Level >= format.Fourth && len(w.MoreChecks) > 0 {
+	version := byte(welcomeVersion2)
+	if len(w.MoreChecks) > 0 {
 		version = welcomeVersion3
 	}
 	dst = append(dst, version, byte(w.Shards>>8), byte(w.Shards))
 	dst = wire.AppendText(append(dst, w.Key[:]...), string(w.Check))
-	if version >= welcomeVersion2 {
-		dst = append(dst, byte(w.Level))
-	}
-	if version == welcomeVersion3 {
-		for _, check := range w.MoreChecks {
-			dst = wire.AppendText(dst, string(check))
-		}
+	dst = append(dst, byte(w.Level))
+	for _, check := range w.MoreChecks {
+		dst = wire.AppendText(dst, string(check))
 	}
 	return dst
 }
@@ -61,7 +55,7 @@ func parseWelcome(b []byte) (w Welcome, err error) {
 	w.Shards = ids.Shards(f.Uint16())
 	copy(w.Key[:], f.Cut(len(w.Key)))
 	w.Check = append([]byte(nil), f.Bytes()...)
-	w.Level = format.First
+	w.Level = format.OldestOpened
 	if version >= welcomeVersion2 {
 		w.Level = format.Level(f.Byte())
 	}
@@ -87,6 +81,9 @@ func Ask(ctx context.Context, join []string, o stream.DialOptions, waits func(re
 		for _, address := range join {
 			w, err := askOne(ctx, address, o)
 			if err == nil {
+				err = checkJoinable(w.Level)
+			}
+			if err == nil {
 				return w, nil
 			}
 			faults = append(faults, fmt.Errorf("%s: %w", address, err))
@@ -103,6 +100,15 @@ func Ask(ctx context.Context, join []string, o stream.DialOptions, waits func(re
 			return Welcome{}, fmt.Errorf("peers: cannot join the cluster: no node in the --join list responds: %w", reason)
 		}
 	}
+}
+
+// checkJoinable returns an ErrFormat if this program cannot run at the format level of a cluster.
+func checkJoinable(level format.Level) error {
+	if level < format.LowestInForce {
+		return fmt.Errorf("%w: the cluster writes format level %d, but this release runs only at level %d or higher. %s",
+			ErrFormat, level, format.LowestInForce, formats.MigrationAdvice)
+	}
+	return nil
 }
 
 func askOne(ctx context.Context, address string, o stream.DialOptions) (Welcome, error) {
@@ -129,25 +135,16 @@ func callWelcome(ctx context.Context, c *stream.Client) (Welcome, error) {
 	return parseWelcome(answer)
 }
 
-// WelcomeOf returns what a member tells a node that joins.
-func (p *Peers) WelcomeOf(ctx context.Context, n ids.Node) (Welcome, error) {
-	program := format.Program()
-	answer, err := p.mesh.Call(ctx, n, kindWelcome, []byte{byte(program.Oldest), byte(program.Newest)})
-	if err != nil {
-		return Welcome{}, err
-	}
-	return parseWelcome(answer)
-}
-
 // serveWelcome tells a node that wants to join what it must know. It says which
-// format levels it reads: oldest(1) newest(1), or nothing where that is the first.
+// format levels it reads: oldest(1) newest(1).
 func (p *Peers) serveWelcome(from ids.Node, request []byte) ([]byte, error) {
 	if err := p.checkRestoreIsComplete(); err != nil {
 		return nil, err
 	}
-	reads := firstLevel
-	if len(request) == 2 {
-		reads = format.Range{Oldest: format.Level(request[0]), Newest: format.Level(request[1])}
+	f := wire.NewFields(request)
+	reads := format.Range{Oldest: format.Level(f.Byte()), Newest: format.Level(f.Byte())}
+	if f.Err() != nil {
+		return nil, fmt.Errorf("peers: cannot read a request to join the cluster: %w", f.Err())
 	}
 	w := p.o.Welcome()
 	if err := p.mustRead(from.String(), reads); err != nil {

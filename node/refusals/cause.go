@@ -53,7 +53,6 @@ const (
 	Stalled
 	TooManyConnections
 	BadTLSHandshake
-	UpgradePending
 
 	EndedKey // the key has been retired or replaced
 	causes
@@ -128,8 +127,6 @@ var causeTexts = [causes]struct{ name, sentence string }{
 		"Raise --max-tcp-connections and the limit of open files, or add a node."},
 	BadTLSHandshake: {"tls_handshake", "The TLS handshake failed. The device needs TLS 1.2 or 1.3, a certificate, " +
 		"and a cipher suite with ECDSA and GCM, ChaCha20 or CBC."},
-	UpgradePending: {"upgrade_pending", "The cluster cannot serve CoAP over TCP or TLS until its upgrade is finalized. " +
-		"When every node runs the new release, run dormouse members finalize."},
 }
 
 // bootstrapSentences replaces the explanations whose remedy would change a device's key for the LwM2M server, when it

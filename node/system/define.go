@@ -8,7 +8,6 @@ import (
 	"maps"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
@@ -46,15 +45,13 @@ func (k *Kind[T]) Removing(name string, revision uint64) Edit {
 }
 
 // InheritedBy returns a copy of the edit that names the other tenants that inherit the edited definition.
-// Applying the edit then adds an entry to the audit log of each of these tenants, provided that the cluster
-// uses data format level 5 or higher.
+// Applying the edit then adds an entry to the audit log of each of these tenants.
 func (e Edit) InheritedBy(tenants []string) Edit {
 	e.request.Inheritors = tenants
 	return e
 }
 
-// WithDetails returns a copy of a removal whose audit entry also lists the JSON fields of details, provided
-// that the cluster uses data format level 5 or higher.
+// WithDetails returns a copy of a removal whose audit entry also lists the JSON fields of details.
 func (e Edit) WithDetails(details any) Edit {
 	if e.err == nil {
 		e.request.Details, e.err = json.Marshal(details)
@@ -116,11 +113,6 @@ func (g *Group) Define(ctx context.Context, by *access.Principal, edits ...Edit)
 			return 0, e.err
 		}
 		want[i] = e.request
-		if g.level() < format.Fifth {
-			want[i].Inheritors = nil
-			want[i].Reminder = nil
-			want[i].Details = nil
-		}
 	}
 	return defineMethod.Call(ctx, g, by, want)
 }
@@ -153,7 +145,7 @@ func (g *Group) applyEdits(ctx context.Context, at owner.Here, by *access.Princi
 		if err := by.Must(k.needs); err != nil {
 			return 0, err
 		}
-		if err := k.validate(g.level(), d); err != nil {
+		if err := k.validate(d); err != nil {
 			return 0, err
 		}
 	}
@@ -261,7 +253,7 @@ func (g *Group) DefinitionsMark() (string, error) {
 }
 
 // DropDefinitions removes all definitions of a tenant that is being deleted. If the tenant has no
-// definitions, it writes nothing, because nodes of older releases do not know this record class.
+// definitions, it writes nothing.
 func (c *Change) DropDefinitions(tenant string) error {
 	prefix := definitionPrefix(tenant, "")
 	n, err := c.Count(wire.ClassDefinition, prefix)

@@ -17,7 +17,7 @@ var signs = NewKind("sign", access.DeviceAdmin, 10, func(*string) error { return
 // TestDefineAllOrNone: definitions of several kinds change together, the mark tells that some
 // did, and a reader takes over what stayed.
 func TestDefineAllOrNone(t *testing.T) {
-	door := owner.NewDoor(owner.Options{Env: &endpoint.Env{Level: func() format.Level { return format.Second }}})
+	door := owner.NewDoor(owner.Options{Env: &endpoint.Env{Level: func() format.Level { return format.LowestInForce }}})
 	g := New(Options{Store: systemtest.New(), Door: door})
 	door.Open(nil, g)
 	by := &access.Principal{Tenant: "acme", Home: "acme", User: "ann", Permissions: access.DeviceAdmin}

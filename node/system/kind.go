@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
 )
@@ -182,9 +181,8 @@ func (k *Kind[T]) List(g *Group, tenant, after string, limit int) (list []Define
 	return list, err
 }
 
-// validate returns an error if an edit has an invalid name or record, or if the cluster's format level
-// is too low to store the record.
-func (k *kindRules) validate(level format.Level, d *editRequest) error {
+// validate returns an error if an edit has an invalid name or record.
+func (k *kindRules) validate(d *editRequest) error {
 	switch {
 	case d.Name == "" || len(d.Name) > maxDefinitionName || strings.ContainsRune(d.Name, 0):
 		return backend.Refuse(backend.ErrUnprocessable, "The name of the %s must have 1 to %d bytes and must not contain a NUL character.", k.name, maxDefinitionName)
@@ -193,20 +191,10 @@ func (k *kindRules) validate(level format.Level, d *editRequest) error {
 	case d.Record == nil:
 		return nil
 	}
-	if err := format.Require(level, format.Second, "store a "+k.name); err != nil {
-		return err
-	}
 	if err := k.check(d.Record); err != nil {
 		return backend.Refuse(backend.ErrUnprocessable, "%v", err)
 	}
 	return nil
-}
-
-func (g *Group) level() format.Level {
-	if level := g.o.Door.Env.Level; level != nil {
-		return level()
-	}
-	return format.First
 }
 
 // CheckRoom returns an error unless the user may change the definitions of the named kind, and the user's tenant has

@@ -6,7 +6,6 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 	"dormouse/node/system/systemtest"
@@ -25,18 +24,13 @@ var lamps = NewKind("lamp", access.DeviceAdmin, 2, func(l *lamp) error {
 
 // TestKind: a definition is its tenant's, checked, in its revision, and in the audit.
 func TestKind(t *testing.T) {
-	level := format.First
-	door := owner.NewDoor(owner.Options{Env: &endpoint.Env{Level: func() format.Level { return level }}})
+	door := owner.NewDoor(owner.Options{Env: &endpoint.Env{}})
 	g := New(Options{Store: systemtest.New(), Door: door})
 	door.Open(nil, g)
 	by := &access.Principal{Tenant: "acme", Home: "acme", User: "ann", Permissions: access.DeviceAdmin}
 	put := func(name string, watts int, revision uint64) (uint64, error) {
 		return lamps.Put(t.Context(), g, by, name, lamp{watts}, revision)
 	}
-	if _, err := put("desk", 5, 0); !errors.Is(err, format.ErrUpgrade) {
-		t.Errorf("before the upgrade is finished: %v", err)
-	}
-	level = format.Second
 	first, err := put("desk", 5, 0)
 	if err != nil {
 		t.Fatal(err)

@@ -27,8 +27,8 @@ type Reminder struct {
 	Content  json.RawMessage
 }
 
-// WithReminder returns a copy of the edit that also stores a [Reminder] with the given content, provided that
-// the cluster uses data format level 5 or higher. At most one edit of a transaction may have a reminder.
+// WithReminder returns a copy of the edit that also stores a [Reminder] with the given content.
+// At most one edit of a transaction may have a reminder.
 func (e Edit) WithReminder(content any) Edit {
 	if e.err == nil {
 		e.request.Reminder, e.err = json.Marshal(content)

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
@@ -114,11 +113,8 @@ func (c *Change) Note(tenant, activity, what string, before, after any) error {
 	return c.NoteIn(access.ChangeLog, tenant, activity, what, before, after)
 }
 
-// NoteIn is Note for any part of the audit log. Below format level 7, there is only one part.
+// NoteIn is Note for any part of the audit log.
 func (c *Change) NoteIn(log access.AuditLog, tenant, activity, what string, before, after any) error {
-	if c.level() < format.Seventh {
-		log = access.ChangeLog
-	}
 	name := log.Of(tenant)
 	e := access.Entry{Tenant: tenant, Activity: activity, What: what, Before: access.Shown(before), After: access.Shown(after), Actor: "node"}
 	if c.By != nil {

@@ -12,7 +12,6 @@ import (
 	"io"
 	"slices"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/persistence/seal"
 )
@@ -137,7 +136,7 @@ func (m *Manifest) encode(ring *seal.Ring, s Secrets) (err error) {
 	if chunks > MaxChunks {
 		return fmt.Errorf("the backup has %d chunks, but the limit is %d", chunks, MaxChunks)
 	}
-	e.byDigest = m.Level >= format.Sixth && chunks >= digestFrom
+	e.byDigest = chunks >= digestFrom
 	if e.Manifest, err = json.Marshal(storedFields{&outline, e.byDigest}); err != nil {
 		return err
 	}

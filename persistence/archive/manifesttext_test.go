@@ -25,15 +25,26 @@ func randomChunkIDs(count int) []ID {
 	return list
 }
 
+// sealWhole gives a large manifest the form that it has in backups before release 0.5.0.
+func sealWhole(m *Manifest, key ids.Key) {
+	e := &m.stored
+	e.byDigest = false
+	e.Manifest = bytes.Replace(e.Manifest, []byte(`,"sealedByDigest":true`), nil, 1)
+	e.Sealed = ring.Seal(nil, key[:], e.authenticated())
+	e.Checksum = e.checksum()
+}
+
 func TestManifestText(t *testing.T) {
 	for _, c := range []struct {
-		level    format.Level
 		chunks   int
 		byDigest bool
-	}{{format.Sixth, 3, false}, {format.Fifth, digestFrom, false}, {format.Sixth, digestFrom, true}} {
+	}{{3, false}, {digestFrom, false}, {digestFrom, true}} {
 		list := randomChunkIDs(c.chunks)
-		m := &Manifest{Cluster: listStart, Level: c.level, Shards: []Shard{{Chunks: list[:1]}, {ID: 1}, {ID: 2, Chunks: []ID{}}, {ID: ids.System, Chunks: list[1:]}}}
+		m := &Manifest{Cluster: listStart, Level: format.LowestInForce, Shards: []Shard{{Chunks: list[:1]}, {ID: 1}, {ID: 2, Chunks: []ID{}}, {ID: ids.System, Chunks: list[1:]}}}
 		check(m.encode(ring, Secrets{Key: ids.Key{9}}))
+		if c.chunks >= digestFrom && !c.byDigest {
+			sealWhole(m, ids.Key{9})
+		}
 		var text bytes.Buffer
 		if n := must(m.WriteTo(&text)); n != m.Size() || n != int64(text.Len()) {
 			t.Errorf("%+v: wrote %d bytes, but reported %d and announced %d", c, text.Len(), n, m.Size())

@@ -134,7 +134,7 @@ func (s *session) receive(ctx context.Context, source Source, before *Manifest, 
 	var added IDSet
 	has := func(id ID) bool { return added.Has(id) || stored.holds(id) }
 	r, err := Receiver{Has: has, Progress: s.observer.saving, Keep: func(id ID, packed []byte) error {
-		if has(id) { // a node of an earlier release cannot be told about all stored chunks
+		if has(id) {
 			return nil
 		}
 		added.Add(id)

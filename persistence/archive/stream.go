@@ -206,7 +206,7 @@ func (to Receiver) Receive(from io.Reader) (r Received, err error) {
 			return err
 		}
 		r.Bytes += size
-		if to.Progress != nil && r.Progress == (Progress{}) { // a node of an earlier release sends no reports
+		if to.Progress != nil && r.Progress == (Progress{}) { // the stream has no reports
 			to.Progress(Progress{Done: r.Bytes, Read: r.Bytes})
 		}
 		return to.Keep(id, packed)

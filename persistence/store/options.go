@@ -71,7 +71,7 @@ type Options struct {
 	HasReplicas bool
 
 	// Admit may read an existing store before Open changes any of its files. Its error makes Open fail.
-	Admit func(Getter) error
+	Admit func(Records) error
 
 	// Context ends the wait of Open for free space; default: it waits as long as it takes.
 	Context context.Context

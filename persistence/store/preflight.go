@@ -37,9 +37,7 @@ func (s *Store) preflight(o Options) error {
 		tables = listedTables(db)
 		err = readStartRecords(db, o.HasReplicas)
 		if err == nil && o.Admit != nil {
-			err = o.Admit(func(shard ids.Shard, class wire.Class, key, dst []byte) ([]byte, bool, error) {
-				return getFrom(s.viewOf(db), shard, class, key, dst)
-			})
+			err = o.Admit(preview{s.viewOf(db)})
 		}
 		err = errors.Join(err, db.Close())
 		if err != nil {
@@ -51,6 +49,17 @@ func (s *Store) preflight(o Options) error {
 		return err
 	}
 	return s.suspectLostTables(tables)
+}
+
+// preview implements Records for a database that is not open for writing yet.
+type preview struct{ view view }
+
+func (u preview) Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error) {
+	return getFrom(u.view, shard, class, key, dst)
+}
+
+func (u preview) Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
+	return scan(u.view, shard, class, from, to, reverse, f)
 }
 
 // suspectLostTables schedules the inspection of the tables that have the wrong size. It puts an empty file in the

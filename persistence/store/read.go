@@ -24,8 +24,11 @@ func (s *Store) Get(shard ids.Shard, class wire.Class, key, dst []byte) (value [
 	return getFrom(s.viewOf(s.db), shard, class, key, dst)
 }
 
-// Getter reads one record, like Store.Get.
-type Getter func(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error)
+// Records reads the records of a store, as the methods of Store with the same names do.
+type Records interface {
+	Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error)
+	Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error
+}
 
 func getFrom(r view, shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error) {
 	physical := appendKey(make([]byte, 0, prefixLen+len(key)+1), shard, class, key)

@@ -71,15 +71,12 @@ func (c *connection) open() {
 
 func (c *connection) startRelay(client authenticated) {
 	o := &c.server.o
-	unavailable := o.Available()
 	c.update(func(now time.Time, out *output) {
 		c.relay = newRelay(now, o.Key, o.PingAfter, rand.Uint32(), out)
 		if client.name != "" {
 			c.relay.authenticate(o.Key.Endpoint(client.name), client.name)
 		}
 		switch {
-		case unavailable != nil:
-			c.relay.reject(now, Unavailable, unavailable.Error(), out)
 		case client.rejection != nil:
 			c.relay.abort(now, client.rejection.Error(), out)
 		case c.ctx.Err() != nil:

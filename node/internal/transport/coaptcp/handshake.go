@@ -65,9 +65,6 @@ func (c *connection) handshake() (client authenticated, err error) {
 	}
 	socket.counts = nil
 	c.stream = secured
-	if o.Available() != nil {
-		return authenticated{rejection: errors.New("the server is not available")}, nil
-	}
 	state := secured.ConnectionState()
 	done.Chain = state.PeerCertificates
 	done.Traffic.RecordOverhead = recordOverhead(&state)

@@ -26,8 +26,6 @@ type Options struct {
 	// PingAfter is the silence after which a device gets a Ping. 0 means never.
 	PingAfter time.Duration
 
-	// Available returns why no connection can be served now, or nil.
-	Available func() error
 	// Forward takes a datagram to an endpoint. It may drop the datagram, and must not change or keep it. If age is not 0,
 	// the endpoint must treat the datagram as having arrived that long ago.
 	Forward func(path wire.ReturnPath, to ids.Endpoint, datagram []byte, age time.Duration)
@@ -75,13 +73,12 @@ const (
 	Stalled                             // a frame came too slowly, or the client did not read
 	TooManyConnections                  // Options.MaxConnections
 	BadHandshake                        // the TLS handshake has failed or timed out
-	Unavailable                         // Options.Available
 	faultKinds
 )
 
 // FaultKinds is the number of kinds, for tables of counters.
 const FaultKinds = int(faultKinds)
 
-var faultKindNames = [faultKinds]string{"bad_frame", "stalled", "too_many_connections", "tls_handshake", "unavailable"}
+var faultKindNames = [faultKinds]string{"bad_frame", "stalled", "too_many_connections", "tls_handshake"}
 
 func (k FaultKind) String() string { return faultKindNames[k] }

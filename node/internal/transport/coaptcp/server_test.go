@@ -29,7 +29,7 @@ func withServer(t *testing.T, maxConnections int, test func(t *testing.T, s *ser
 		s := &serverRig{faults: make(chan Fault, 8)}
 		var err error
 		s.Server, err = Listen(Options{
-			Key: testKey, MaxConnections: maxConnections, Available: func() error { return nil }, Forward: s.respond,
+			Key: testKey, MaxConnections: maxConnections, Forward: s.respond,
 			AwaitTurn: func(context.Context) error { return nil },
 			Faulted:   func(_ wire.ReturnPath, f Fault) { s.faults <- f },
 			Rejected:  func(wire.ReturnPath, *coap.Message, intake.Fault) {},

@@ -61,20 +61,23 @@ func Diagnose(dir string, lowSpace, fullSpace int64) backend.Diagnosis {
 			"If the restore was interrupted, remove everything except your keys from the directory, and run the restore again.")
 		return backend.NewDiagnosis(findings, nil)
 	}
-	var level format.Level
-	free, err := store.Verify(dir, func(s *store.Store) error {
-		f, err := formats.Open(format.Program(), s, 0)
-		if err == nil {
-			level = f.Level()
+	var migration Migration
+	free, err := store.Verify(dir, func(s *store.Store) (err error) {
+		migration, err = InspectMigration(dir, s)
+		if err != nil {
+			return err
 		}
-		return err
+		return formats.Fits(format.Program(), migration.Recorded)
 	})
+	if why, refused := migration.Refusal(); refused && err == nil {
+		add(backend.SeverityFault, "data", why.Code, why.Sentence, why.Cure)
+	}
 	if err != nil {
 		severity, f := explain(dir, err)
 		add(severity, "data", f.Code, f.Sentence, f.Cure)
 	} else if len(findings) == 0 {
 		checked = append(checked, backend.Check{Topic: "data", Sentence: fmt.Sprintf(
-			"All files are intact and have format level %d. This check does not cover settings, keys, certificates or other nodes.", level)})
+			"All files are intact and have format level %d. This check does not cover settings, keys, certificates or other nodes.", migration.Recorded)})
 	}
 	switch room := fmt.Sprintf("The disk has %d MB free.", free/1e6); {
 	case free < 0:

@@ -39,7 +39,7 @@ type Facts struct {
 type Node struct {
 	backend.Node
 	Status backend.NodeStatus // Status.Missing gives the reason if the node did not respond
-	Report *Report            // nil if the node did not respond or runs an earlier release
+	Report *Report            // nil if the node did not respond
 
 	SealKeys *rotation.Keys // nil if unknown
 
@@ -62,7 +62,7 @@ type Report struct {
 	UnnamedHosts []UnnamedHost `json:"unnamedHosts,omitempty"`
 	WeakKeys     []string      `json:"weakKeys,omitempty"` // devices that have connected with a short RSA key
 
-	Observations Observations `json:"observations,omitzero"` // requires format level 5
+	Observations Observations `json:"observations,omitzero"`
 	StrayRecords StrayRecords `json:"strayRecords,omitzero"`
 
 	SharedSockets   []string        `json:"sharedSockets,omitempty"` // unencrypted devices that keep taking an address from each other

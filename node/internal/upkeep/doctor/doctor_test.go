@@ -160,13 +160,9 @@ func TestDiagnose(t *testing.T) {
 			f.Nodes[0].Status.Conditions[0].Detail, f.Nodes[2].Status.Conditions[0].Detail = "The disk is getting full.", "The disk is getting full."
 			f.Nodes[1].Status.Conditions[0] = backend.Condition{Name: "disk", Detail: "The disk is full."}
 		}, []string{"fault disk_full|of node b is full", "warning disk_low|of nodes a and c is nearly full"}, "disks nodes"},
-		"a disk hangs, in other words": {func(f *Facts) {
+		"a disk hangs": {func(f *Facts) {
 			f.Nodes[1].Status.Conditions[0] = backend.Condition{Name: "disk", Finding: backend.Finding{Code: backend.FindingDiskHangs}}
 		}, []string{"fault disk_hangs|node b"}, "disks nodes"},
-		"a disk hangs": {func(f *Facts) {
-			f.Nodes[1].Status.Conditions[0] = backend.Condition{Name: "disk", Detail: "The disk hangs: …"}
-		},
-			[]string{"fault disk_hangs|node b"}, "disks nodes"},
 
 		"clocks 7 s apart": {func(f *Facts) { setClock(&f.Nodes[1], 4*time.Second); setClock(&f.Nodes[2], -3*time.Second) },
 			[]string{"warning clock_skew|node b is 7 s ahead of the clock of node c"}, "clocks"},
@@ -196,12 +192,6 @@ func TestDiagnose(t *testing.T) {
 			f.Nodes[1].Report.Certificates = []Certificate{{Use: UseHTTP, Until: now.Add(-time.Minute)}, {Use: UseDownloads, Own: true, Until: now.Add(day)}}
 		}, []string{"fault certificate_expired|HTTPS certificate of node b expired|--http-cert|SIGHUP to node b", "warning certificate_expiring|firmware downloads|Reloading the node renews this certificate"}, "certificates"},
 
-		"earlier releases": {func(f *Facts) {
-			f.Nodes[1].Formats, f.Nodes[1].Report = "1-2", nil
-			f.Nodes[2].Formats = "1"
-			silence(&f.Nodes[2])
-		}, []string{"unchecked old_release|The clock, certificates and firmware downloads of node b", "unchecked old_release|The disk, clock|node c",
-			"warning mixed_programs|node b runs a release with format levels 1-2"}, "nodes disks " + ofReports},
 		"two commits": {func(f *Facts) { f.Nodes[2].Report.Program = "0.3.1" }, []string{"warning mixed_programs|nodes a and b run 0.3.0; node c runs 0.3.1"}, "upgrade"},
 		"not finalized": {func(f *Facts) {
 			f.Format = backend.Format{Level: 2, Next: 3, Upgrading: true, RisesAt: "2027-03-02T08:00:00Z"}
@@ -220,13 +210,10 @@ func TestDiagnose(t *testing.T) {
 		"two nodes": {func(f *Facts) { *f = healthy("a", "b") }, []string{"warning two_nodes|only one voting replica|either node fails|third node"}, "nodes"},
 		"a setting differs": {func(f *Facts) { f.Nodes[2].Report.Settings["public-host"] = "" },
 			[]string{"warning settings_differ|public-host differs between nodes: nodes a and b have h; node c has none."}, "settings"},
-		"settings of an earlier release": {func(f *Facts) { f.Nodes[2].Report.Settings = nil }, []string{"unchecked old_release|settings of node c"}, "settings"},
 		"a second seal key at one node": {func(f *Facts) { f.Nodes[2].SealKeys = sealKeys("old", "new old", "old") },
 			[]string{"warning seal_keys_differ|node c has new,old; nodes a and b have old"}, "settings"},
 		"a first seal key that others lack": {func(f *Facts) { f.Nodes[2].SealKeys = sealKeys("new", "new old", "old") },
 			[]string{"fault seal_key_missing|Nodes a and b lack the seal key new, which node c is using|file of nodes a and b"}, "settings"},
-		"an earlier release seals with a key that others lack": {func(f *Facts) { f.Nodes[2].SealKeys = new(rotation.OfEarlierRelease("new")) },
-			[]string{"fault seal_key_missing|Nodes a and b lack the seal key new"}, "settings"},
 		"the new seal key is not first everywhere": {func(f *Facts) {
 			for i, first := range []string{"new", "new", "old"} {
 				f.Nodes[i].SealKeys = sealKeys(first, "new old", "old")

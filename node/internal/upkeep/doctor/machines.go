@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"dormouse/internal/util/msgcode"
 	"dormouse/node/backend"
 )
 
@@ -41,11 +40,10 @@ func (e *exam) checkDisks() string {
 	return fmt.Sprintf("Each disk has at least %.1f GB free.", float64(least/1e8)/10)
 }
 
-// checkDisk adds a finding if a node's readiness condition "disk" shows a problem. The check relies on that
-// condition because nodes of earlier releases report it too.
+// checkDisk adds a finding if a node's readiness condition "disk" shows a problem.
 func (e *exam) checkDisk(node string, c backend.Condition) {
 	switch {
-	case c.Finding.Code == backend.FindingDiskHangs, msgcode.IsHangingDisk(c.Detail):
+	case c.Finding.Code == backend.FindingDiskHangs:
 		e.addHangingDisk(node)
 	case !c.Ready:
 		e.add(fault, "disk_full", "The disk of {nodes} is full: it has less free space than --full-space, so no new data is accepted there.", CureOfDisk, node)

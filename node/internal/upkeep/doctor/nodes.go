@@ -152,15 +152,9 @@ func (e *exam) checkAnswer(n Node) {
 	switch {
 	case n.State == "down" || n.State == "leaving" && n.Status.Missing != "":
 		e.add(unchecked, "not_asked", nothing, "Run doctor again when all nodes respond.", n.Name)
-	case n.Formats == "1":
-		e.add(unchecked, "old_release", nothing+" The first release of dormouse does not report this information.", "Upgrade {it}.", n.Name)
 	case n.Status.Missing != "":
 		e.add(fault, "node_silent", "{Nodes} appear{s} to be running, but {does} not respond.", "If this persists, check the load, disk and network of {nodes}, and restart {it}.", n.Name)
 		e.add(unchecked, "not_asked", nothing, "Run doctor again when all nodes respond.", n.Name)
-	case n.Report == nil:
-		e.add(unchecked, "old_release", "The clock, certificates and firmware downloads of {nodes} were not checked, "+
-			"because an earlier release cannot report or request this information.",
-			"Upgrade all nodes.", n.Name)
 	}
 	explained := e.has(backend.FindingNoMajority) || e.has("no_leader") || e.predatesRecovery(n)
 	for _, c := range n.Status.Conditions {

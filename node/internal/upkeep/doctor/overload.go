@@ -35,11 +35,6 @@ func (e *exam) checkOverload() string {
 	if room, nodes := e.waitingRooms(func(w *backend.WaitingRoom) bool { return w.PeakWait() >= backend.LongWait && w.Expired.Count == 0 }); len(nodes) > 0 {
 		e.add(warning, "long_wait", "Devices waited a long time in the overload queue of {nodes}. Clients start to time out after 62 s. "+describeWaiting(&room), cureOfWaiting, nodes...)
 	}
-	for _, n := range e.reported { // checkNodes reports the nodes without a report
-		if n.Status.WaitingRoom == nil {
-			e.add(unchecked, "old_release", "The overload statistics of {nodes} were not checked, because an earlier release does not report them.", "Upgrade all nodes.", n.Name)
-		}
-	}
 	if room, nodes := e.waitingRooms(func(*backend.WaitingRoom) bool { return true }); len(nodes) > 0 && len(nodes) == len(e.members) {
 		return describeWaiting(&room)
 	}

@@ -41,7 +41,6 @@ func TestOverload(t *testing.T) {
 			findings: []string{"fault datagrams_expired|Node a dropped", "warning long_wait|overload queue of node b."}},
 		"shed": {a: &room{}, b: &room{Shed: backend.Drops{Count: 5, Last: now}},
 			findings: []string{"warning datagrams_shed|Node b dropped|5 in the last 24 hours|memory limit"}},
-		"an earlier release": {a: &room{}, findings: []string{"unchecked old_release|overload statistics of node b"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			facts := healthy("a", "b", "c")

@@ -14,17 +14,11 @@ import (
 func (e *exam) checkSettings() string {
 	e.checkSealKeys()
 	values := map[string]groups{}
-	told := 0
 	for _, n := range e.reported {
-		if n.Report.Settings == nil {
-			e.add(unchecked, "old_release", "The settings of {nodes} were not compared, because an earlier release does not report them.", "Upgrade all nodes.", n.Name)
-			continue
-		}
 		if devices := n.Report.SharedSockets; len(devices) > 0 {
 			e.add(warning, "shared_sockets", "Unencrypted devices seem to share a socket, so their operations wait for their next Update: "+list(devices)+".",
 				"If they share it on purpose, give each an alternate path or a port of its own, or start all nodes with --exclusive-addresses tenants.", n.Name)
 		}
-		told++
 		for name, value := range n.Report.Settings {
 			values[name] = values[name].with(cmp.Or(value, "none"), n.Name)
 		}
@@ -35,7 +29,7 @@ func (e *exam) checkSettings() string {
 				"Set the same value on all nodes. Then run dormouse reload, and restart each node whose log says that a restart is needed.", g.nodes()...)
 		}
 	}
-	if told < 2 {
+	if len(e.reported) < 2 {
 		return ""
 	}
 	return "All nodes have the same seal keys, and the same values for the settings that must match."
@@ -55,17 +49,15 @@ func (e *exam) checkSealKeys() {
 		for _, key := range append([]string{k.First}, k.Required...) {
 			used = used.with(key, n.Name)
 		}
-		if k.Given != nil {
-			given = given.with(strings.Join(k.Given, ","), n.Name)
-		}
+		given = given.with(strings.Join(k.Given, ","), n.Name)
 		if !k.IsSettled() {
 			rotating = append(rotating, n.Name)
 		}
 	}
-	const reload = "run dormouse reload. A node that runs an earlier release must be restarted instead."
+	const reload = "run dormouse reload."
 	for _, key := range slices.Sorted(maps.Keys(used)) {
 		for _, n := range e.members {
-			if k := n.SealKeys; k != nil && k.Given != nil && !slices.Contains(k.Given, key) {
+			if k := n.SealKeys; k != nil && !slices.Contains(k.Given, key) {
 				e.add(fault, "seal_key_missing", fmt.Sprintf("{Nodes} lack{s} the seal key %s, which %s.", key, fillIn("{nodes} {is} using or about to use for encryption", used[key])),
 					"Add that key to the key file of {nodes}, and "+reload, n.Name)
 			}

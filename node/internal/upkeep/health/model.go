@@ -9,7 +9,7 @@ import (
 
 // Model holds the reports of the running members. It is immutable.
 type Model struct {
-	// Reports has an empty report for a node that has sent none, for example because it runs an earlier release.
+	// Reports has an empty report for a node that has sent none.
 	Reports map[ids.Node]Report
 
 	// Absent lists the members that are down and had differing replicas, with only these replicas.

@@ -12,7 +12,6 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
@@ -121,13 +120,10 @@ var noteDestination = system.NewVoidMethod("noteDestination", owner.Again,
 		})
 	})
 
-// NoteDestination records that a destination has received a backup. Below format level 7 it does nothing.
+// NoteDestination records that a destination has received a backup.
 func (s *Service) NoteDestination(ctx context.Context, id string, saved Saved) error {
 	if len(id) > maxID || len(saved.Mount) > maxMount || !archive.IsManifestName(saved.Backup) {
 		return backend.Refuse(backend.ErrUnprocessable, "The ID must have at most %d bytes, mount at most %d, and backup must be the name of a manifest.", maxID, maxMount)
-	}
-	if door, _ := s.Door(); door.Env.Level() < format.Seventh {
-		return nil
 	}
 	return noteDestination.Do(ctx, s, nil, Destination{ID: id, Mount: saved.Mount, Backups: []string{saved.Backup}})
 }

@@ -1,7 +1,7 @@
 // Package lastbackup tracks when the cluster's last complete backup was saved. The time is stored in
 // the system group, so it is available on every node and survives restarts (docs/formats/backup.md).
 //
-// The record is written from format level 3 on. Until it exists, the time is taken from the audit log.
+// Old data may lack the record. Until it exists, the time is taken from the audit log.
 package lastbackup
 
 import (
@@ -77,13 +77,10 @@ var noteBackup = system.NewVoidMethod("noteBackup", owner.Again,
 		})
 	})
 
-// Note records the current time as the time of the last backup. Below format level 3 it does nothing. The argument mark
+// Note records the current time as the time of the last backup. The argument mark
 // is the result of Mark for that backup, or 0 if that is not known.
 func (s *Service) Note(ctx context.Context, mark int64) error {
 	door, _ := s.Door()
-	if door.Env.Level() < format.Third {
-		return nil
-	}
 	if door.Env.Level() < format.Eighth {
 		mark = 0
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 func TestTimeComesFromTheAuditUntilThereIsARecord(t *testing.T) {
-	level, now := format.Second, time.UnixMilli(1_800_000_000_000)
+	level, now := format.LowestInForce, time.UnixMilli(1_800_000_000_000)
 	store := systemtest.New()
 	door := owner.NewDoor(owner.Options{Env: &endpoint.Env{Shards: 1, State: store, Level: func() format.Level { return level }}})
 	group := system.New(system.Options{Store: store, Door: door, Now: func() time.Time { return now }})
@@ -45,7 +45,6 @@ func TestTimeComesFromTheAuditUntilThereIsARecord(t *testing.T) {
 	audit("backup.started", nil)
 	audit("backup.failed", nil)
 	audit("backup.finished", map[string]any{"bytes": 1, "confirm": true})
-	check(s.Note(t.Context(), 0))
 	expect(time.Time{})
 	finished := audit("backup.finished", map[string]any{"bytes": 1})
 	expect(finished)
@@ -53,7 +52,7 @@ func TestTimeComesFromTheAuditUntilThereIsARecord(t *testing.T) {
 	expect(finished)
 	expect(audit("backup.saved", nil))
 
-	level, now = format.Third, time.UnixMilli(1_900_000_000_000)
+	now = time.UnixMilli(1_900_000_000_000)
 	check(s.Note(t.Context(), 0))
 	expect(now)
 	if value, _, _ := group.Get(wire.ClassMeta, []byte("backup")); hex.EncodeToString(value) != "0180e0998dcc6e" {

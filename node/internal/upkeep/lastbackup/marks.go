@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/node/owner"
 	"dormouse/node/system"
@@ -41,11 +40,8 @@ var markBackup = system.NewMethod("markBackup", owner.Again,
 // Data that lacks the mark can later be recognized as older than the backup.
 //
 // If the write fails, Mark returns the newest existing mark instead, because a cluster that accepts no writes
-// must still be backed up. Below data format level 3, Mark returns 0.
+// must still be backed up.
 func (s *Service) Mark(ctx context.Context) (mark int64, err error) {
-	if door, _ := s.Door(); door.Env.Level() < format.Third {
-		return 0, nil
-	}
 	ctx, cancel := context.WithTimeout(ctx, markTimeout)
 	defer cancel()
 	if mark, err := markBackup.Call(ctx, s, nil, owner.Nothing{}); err == nil {

@@ -15,17 +15,12 @@ import "slices"
 // Keys describes the seal keys of one node and its progress in a key rotation. Keys are identified by
 // their fingerprints (docs/formats/calls.md).
 type Keys struct {
-	Given    []string `json:"given,omitempty"`    // all keys in the node's key file; nil for an earlier release
+	Given    []string `json:"given,omitempty"`    // all keys in the node's key file
 	First    string   `json:"first"`              // the first key in the node's key file
 	Required []string `json:"required"`           // the keys needed to start; the node encrypts with the first
 	Resealed bool     `json:"resealed,omitempty"` // the node found no secret encrypted with a key other than First
 	Copied   []string `json:"copied,omitzero"`    // the keys that are known to exist outside the data directory; nil if unknown
 }
-
-// OfEarlierRelease returns the key rotation state of a node that runs an earlier release and reports only the
-// key that it encrypts with. Such a node cannot follow the rotation steps, so it counts as having completed
-// all of them once it encrypts with the new key.
-func OfEarlierRelease(key string) Keys { return Keys{First: key, Required: []string{key}} }
 
 // Sealing returns the fingerprint of the key with which the node currently encrypts secrets.
 func (k Keys) Sealing() string { return k.Required[0] }

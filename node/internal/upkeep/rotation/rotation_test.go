@@ -67,19 +67,6 @@ func TestNoOrderOfStepsLocksASecret(t *testing.T) {
 	}
 }
 
-func TestEarlierReleaseCountsByItsFirstKey(t *testing.T) {
-	own := Keys{First: "new", Required: []string{"old"}}
-	if step := Next(own, []Keys{OfEarlierRelease("old")}); step != Wait {
-		t.Errorf("beside the old key: step %d", step)
-	}
-	for _, want := range []Step{Require, Switch, Reseal, Release, Wait} {
-		if step := Next(own, []Keys{OfEarlierRelease("new")}); step != want {
-			t.Fatalf("%+v: step %d, want %d", own, step, want)
-		}
-		own = own.After(want)
-	}
-}
-
 // Nodes of different releases exchange keys.
 func TestKeysBytes(t *testing.T) {
 	got, err := json.Marshal(Keys{[]string{"a", "b"}, "b", []string{"b", "a"}, true, []string{"b"}})

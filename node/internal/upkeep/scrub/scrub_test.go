@@ -1,7 +1,6 @@
 package scrub
 
 import (
-	"errors"
 	"fmt"
 	"testing"
 	"time"
@@ -58,7 +57,6 @@ func TestStatus(t *testing.T) {
 		"no leader":         {func(f *facts, a *State) { a.Shards, f.leaders = nil, nil }, "not_compared"},
 		"a silent node":     {func(f *facts, _ *State) { f.states["b"] = nil }, "not_verified"},
 		"a missing replica": {func(_ *facts, a *State) { a.Shards[0] = Result{Request: 2, Began: now, Missing: []string{"b"}} }, "not_compared"},
-		"a low level":       {func(f *facts, _ *State) { f.cannotCompare = errors.New("no") }, "not_compared"},
 		"repaired damage":   {func(_ *facts, a *State) { a.Files.Found = []string{"x"} }, "damaged_data"},
 		"a difference":      {func(_ *facts, a *State) { a.Shards[0] = Result{Request: 2, Began: now, Differing: []string{"b"}} }, "replica_differs"},
 	} {

@@ -29,8 +29,6 @@ type Options struct {
 	Health func() health.Model
 	Log    *slog.Logger
 
-	// Compares is format.Require for the comparison of replicas.
-	Compares func() error
 	// Paced runs work as maintenance.
 	Paced func(ctx context.Context, work func(context.Context) error) error
 	// Members returns the nodes of the cluster, including this one.

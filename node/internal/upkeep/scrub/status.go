@@ -62,11 +62,10 @@ func (s *Service) Status(ctx context.Context) (Status, error) {
 
 // facts is the input of a Status.
 type facts struct {
-	states        map[string]*State // by the node's name; nil if the node has not responded
-	shards        []ids.Shard       // to be compared
-	leaders       map[ids.Shard]string
-	cannotCompare error
-	health        health.Model
+	states  map[string]*State // by the node's name; nil if the node has not responded
+	shards  []ids.Shard       // to be compared
+	leaders map[ids.Shard]string
+	health  health.Model
 }
 
 func (s *Service) gather(ctx context.Context, m Message) (facts, error) {
@@ -87,7 +86,6 @@ func (s *Service) gather(ctx context.Context, m Message) (facts, error) {
 	}
 	if len(nodes) > 1 {
 		f.shards = s.o.Store.Shards().All()
-		f.cannotCompare = s.o.Compares()
 	}
 	return f, err
 }
@@ -114,10 +112,6 @@ func (f facts) status() Status {
 		for _, d := range r.Damage {
 			s.addDamage(d.What, r.Name)
 		}
-	}
-	if f.cannotCompare != nil {
-		s.add(backend.SeverityUnchecked, "not_compared", "The replicas were not compared.", f.cannotCompare.Error())
-		return s
 	}
 	var incomplete, missing []string
 	for _, shard := range f.shards {
@@ -152,7 +146,7 @@ func (f facts) status() Status {
 
 const (
 	askDoctor  = "Run dormouse doctor, which says what remains to be done."
-	scrubAgain = "Run dormouse scrub when dormouse doctor reports no fault, and all nodes run release 0.6.0 or later."
+	scrubAgain = "Run dormouse scrub when dormouse doctor reports no fault."
 )
 
 func (f facts) addFiles(s *Status, name string) {
