@@ -79,7 +79,6 @@ func defineChaos(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 		"0 means a tenth of the devices, up to 1000; a negative number means none")
 	flags.DurationVar(&o.For, "for", 10*time.Minute, "how long to inject faults")
 	flags.DurationVar(&o.Every, "every", 20*time.Second, "time between two faults")
-	flags.DurationVar(&o.Every, "kill-every", 20*time.Second, "alias for --every")
 	flags.StringVar(&f.faults, "faults", "kill,stop", "comma-separated types of faults to inject: "+strings.Join(chaos.FaultNames(), ", "))
 	flags.BoolVar(&o.DataOut, "data-out", false, "subscribe a webhook to all values, and check what the webhook receives")
 	flags.DurationVar(&o.Settle, "settle", 3*time.Minute, "how long to wait for operations and deliveries to finish after the last fault")

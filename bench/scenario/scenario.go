@@ -25,11 +25,6 @@ const (
 	maxImage    = 64 << 20
 )
 
-// MaxDevices is a fleet in which each device has four addresses.
-//
-// Deprecated: MaxFleet is the limit of a scenario.
-const MaxDevices = 4_000_000
-
 // Scenario is one load test.
 type Scenario struct {
 	Name, Description string

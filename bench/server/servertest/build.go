@@ -16,7 +16,7 @@ import (
 // gets a name of its own for it, so that a later build changes nothing under it.
 func Build(t *testing.T) (program string) {
 	t.Helper()
-	return buildAs(t, "dormouse", "dormouse/node")
+	return buildAs(t, "dormouse", "dormouse/node/cmd/dormouse")
 }
 
 // BuildBench builds the program dormouse-bench, in the same way that Build builds the node.

@@ -47,8 +47,6 @@ func listAPI(t *testing.T, b build) surface {
 			for _, p := range operation.Parameters {
 				if shared, ok := document.Components.Parameters[path.Base(p.Ref)]; ok {
 					p = shared
-				} else if p.Ref != "" { // the second release refers to two that it does not describe
-					p = parameter{Name: path.Base(p.Ref), In: "query"}
 				}
 				if p.In != "path" { // those are part of the route
 					found.add(p.In, "parameter", p.Name, "of", route)
@@ -153,25 +151,17 @@ func listHeaders(t *testing.T, b build) surface {
 }
 
 // listPages lists the addresses of the web interface. They are the keys of the literals of type
-// map[string]web.Page, or in older releases the keys that are assigned to the map pages.
+// map[string]web.Page.
 func listPages(t *testing.T, b build) surface {
 	found := surface{}
-	add := func(key ast.Expr) {
-		if pattern, ok := stringOf(key); ok {
-			found.add("page", "/ui/"+placeholder.ReplaceAllString(pattern, "{"))
-		}
-	}
 	inspectSource(t, filepath.Join(b.source, "node", "ui"), func(_ string, n ast.Node) {
-		switch n := n.(type) {
-		case *ast.IndexExpr:
-			if types.ExprString(n.X) == "pages" {
-				add(n.Index)
-			}
-		case *ast.CompositeLit:
-			if n.Type != nil && types.ExprString(n.Type) == "map[string]web.Page" {
-				for _, entry := range n.Elts {
-					add(entry.(*ast.KeyValueExpr).Key)
-				}
+		pages, ok := n.(*ast.CompositeLit)
+		if !ok || pages.Type == nil || types.ExprString(pages.Type) != "map[string]web.Page" {
+			return
+		}
+		for _, entry := range pages.Elts {
+			if pattern, ok := stringOf(entry.(*ast.KeyValueExpr).Key); ok {
+				found.add("page", "/ui/"+placeholder.ReplaceAllString(pattern, "{"))
 			}
 		}
 	})
