@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/model"
 	"dormouse/node/backend"
 	"dormouse/node/internal/front/preferences"
@@ -45,10 +44,6 @@ type Options struct {
 	// MapTiles is the URL template of a tile server for maps, or "" if there is no tile server.
 	// MapAttribution is the attribution that maps show for those tiles, as plain text.
 	MapTiles, MapAttribution string
-	// FormatLevel returns the cluster's current format level (its data format version), so that a page can
-	// explain why a feature is not available yet. If it is nil, the user learns this only when the API
-	// rejects a request.
-	FormatLevel func() format.Level
 	// Preferences reads a user's stored preferences. If it is nil, preferences are kept in a cookie.
 	Preferences func(*access.Principal) (preferences.Preferences, error)
 	// SingleSignOn is nil if people sign in only with passwords.
@@ -80,7 +75,6 @@ func New(ctx context.Context, o Options) http.Handler {
 		AcceptsUnknown: o.AcceptsUnknown,
 		MapTiles:       o.MapTiles,
 		MapAttribution: o.MapAttribution,
-		FormatLevel:    o.FormatLevel,
 		Preferences:    o.Preferences,
 		SingleSignOn:   o.SingleSignOn,
 		PublicURL:      o.PublicURL,

@@ -1,7 +1,6 @@
 package account
 
 import (
-	"cmp"
 	"time"
 
 	"dormouse/actors/access"
@@ -16,7 +15,6 @@ type mePage struct {
 	SingleSignOn              bool
 	BrowserZone               string
 	NoShortcuts               bool
-	Stored                    bool // the preferences are stored in the cluster rather than in a browser cookie
 	Can                       []string
 	Sessions                  []sessionRow
 	Changed                   bool // the password was just changed
@@ -43,7 +41,6 @@ func showMe(v *web.Visit) (web.View, error) {
 	}
 	p.SingleSignOn = v.UsesSingleSignOn()
 	p.BrowserZone = web.LoadZone(web.ReadBrowserSettings(v.Request).Zone).String()
-	p.Stored = v.Site.StoresPreferences()
 	if v.PostForm.Get("do") == "taste" {
 		p.Zone = v.PostForm.Get("zone")
 		p.Theme = v.PostForm.Get("theme")
@@ -72,8 +69,7 @@ func changePassword(v *web.Visit) (string, error) {
 	return web.Root + "me?changed", err
 }
 
-// savePreferences stores the user's preferences in the cluster. If the cluster's format level does not support that
-// yet, it stores them in a cookie.
+// savePreferences stores the user's preferences in the cluster. The cookie keeps only the browser's time zone.
 func savePreferences(v *web.Visit) (string, error) {
 	zone := v.FormText("zone")
 	theme := v.PostFormValue("theme")
@@ -86,14 +82,8 @@ func savePreferences(v *web.Visit) (string, error) {
 	if old := web.ReadBrowserSettings(v.Request); browser.Zone == "" && !old.ZoneChosen {
 		browser.Zone = old.Zone
 	}
-	if v.Site.StoresPreferences() {
-		if err := v.ChangePreferences(change); err != nil {
-			return "", err
-		}
-	} else {
-		browser = web.BrowserSettings{
-			Zone: cmp.Or(zone, browser.Zone), ZoneChosen: zone != "", Theme: theme, NoShortcuts: noShortcuts,
-		}
+	if err := v.ChangePreferences(change); err != nil {
+		return "", err
 	}
 	browser.SetCookie(v.ResponseHeader)
 	return "", nil

@@ -74,9 +74,6 @@ func showRuleForm(v *web.Visit) (web.View, error) {
 	if err := v.User.Must(ruleChangeNeeds); err != nil || web.StreamOf(v.Request) != nil {
 		return web.View{Template: "no-live-parts"}, err
 	}
-	if alarmRuleObstacle(v) != "" {
-		return web.View{Redirect: alarmRulesAddress}, nil
-	}
 	p := &ruleFormPage{}
 	title := "New alarm rule"
 	isNew := v.PathValue("rule") == ""

@@ -7,7 +7,6 @@ import (
 	"regexp"
 	"slices"
 
-	"dormouse/codec/format"
 	"dormouse/internal/omameter"
 	"dormouse/node/backend"
 	"dormouse/node/ui/internal/kit/fleetchart"
@@ -30,15 +29,8 @@ func adaptLeakPreset(v *web.Visit, form url.Values) fleetchart.LinkedNote {
 	if kind := v.URL.Query().Get("meter"); kind != "" {
 		hasIntervals = kind == "intervals"
 	}
-	rare := " It ignores meters whose readings are more than 3 hours apart, because they cannot show that the water has stopped."
-	if v.FormatObstacle(format.Sixth, "limit the gap between readings") != "" {
-		form.Del("maxGap")
-		rare = " Exclude meters whose readings are more than 3 hours apart, because they would get the alarm without a leak."
-	}
+	const rare = " It ignores meters whose readings are more than 3 hours apart, because they cannot show that the water has stopped."
 	if !hasIntervals {
-		if v.FormatObstacle(format.Fifth, "have counters") != "" {
-			form.Del("counter")
-		}
 		other := forms.Choice{Name: "My meters report consumption per interval", Value: "?preset=leak&meter=intervals"}
 		return fleetchart.LinkedNote{
 			Text: "This rule is for meters that report a running total." + rare, Links: []forms.Choice{other},

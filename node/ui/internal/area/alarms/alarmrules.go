@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/internal/domain/alarmrule"
 	"dormouse/internal/util/jsonobject"
 	"dormouse/node/backend"
@@ -36,10 +35,6 @@ const (
 
 func alarmRuleAddress(name string) string { return alarmRulesAddress + "/" + url.PathEscape(name) }
 
-func alarmRuleObstacle(v *web.Visit) string {
-	return v.FormatObstacle(format.Fourth, "have alarm rules")
-}
-
 // alarmRule reads the rule that the URL names.
 func alarmRule(v *web.Visit) (*alarmrules.Rule, error) {
 	r := &alarmrules.Rule{}
@@ -48,7 +43,7 @@ func alarmRule(v *web.Visit) (*alarmrules.Rule, error) {
 
 // alarmRulesPage either lists all rules, or shows one rule with the devices that it cannot evaluate.
 type alarmRulesPage struct {
-	Sentence, Obstacle   string
+	Sentence             string
 	Rows                 []alarmRuleRow
 	Presets              []rulePreset
 	CanChange, CanShelve bool
@@ -75,12 +70,6 @@ type shelfRow struct {
 }
 
 func showAlarmRules(v *web.Visit) (web.View, error) {
-	if obstacle := alarmRuleObstacle(v); obstacle != "" {
-		return web.View{
-			Template: "alarm-rules", Title: "Alarm rules", Section: "alarms",
-			Data: alarmRulesPage{Sentence: "Alarm rules", Obstacle: obstacle},
-		}, nil
-	}
 	var list alarmrules.List
 	if err := v.Get(alarmrules.Path, nil, &list); err != nil {
 		return web.View{}, err

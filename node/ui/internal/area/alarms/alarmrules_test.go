@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/alarmrule"
 	"dormouse/node/backend"
@@ -147,25 +146,19 @@ func TestOpenAlarmsOfARule(t *testing.T) {
 
 func TestListOfRules(t *testing.T) {
 	const answer = `{"total":7,"alarmRules":[{"name":"quiet","status":{"devices":38,"blind":34,"open":7,"counting":1,"flooded":["<b>"],"warnings":["No such group."]}}]}`
-	for level, texts := range map[format.Level][]string{
-		format.Third:  {"Not available yet"},
-		format.Fourth: {"Cannot evaluate 34 of 38 devices so far", "7 open alarms", "dormouse_Flood_quiet", "in cell &lt;b&gt;", "No such group."},
-	} {
-		s := webtest.NewSite(web.Options{
-			FormatLevel: func() format.Level { return level },
-			API:         http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, answer) }),
-		})
-		v := &web.Visit{Request: httptest.NewRequest("GET", alarmRulesAddress, nil), Site: s, User: &access.Principal{Permissions: pageurl.DataPermissions}}
-		shown, err := showAlarmRules(v)
-		if err != nil {
-			t.Fatal(err)
-		}
-		w := httptest.NewRecorder()
-		s.Render(w, v, shown)
-		for _, text := range texts {
-			if page := w.Body.String(); !strings.Contains(page, text) || strings.Contains(page, `class="btn`) {
-				t.Errorf("at level %d a reader's page lacks %q, or has a button:\n%s", level, text, page)
-			}
+	s := webtest.NewSite(web.Options{
+		API: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, answer) }),
+	})
+	v := &web.Visit{Request: httptest.NewRequest("GET", alarmRulesAddress, nil), Site: s, User: &access.Principal{Permissions: pageurl.DataPermissions}}
+	shown, err := showAlarmRules(v)
+	if err != nil {
+		t.Fatal(err)
+	}
+	w := httptest.NewRecorder()
+	s.Render(w, v, shown)
+	for _, text := range []string{"Cannot evaluate 34 of 38 devices so far", "7 open alarms", "dormouse_Flood_quiet", "in cell &lt;b&gt;", "No such group."} {
+		if page := w.Body.String(); !strings.Contains(page, text) || strings.Contains(page, `class="btn`) {
+			t.Errorf("a reader's page lacks %q, or has a button:\n%s", text, page)
 		}
 	}
 }

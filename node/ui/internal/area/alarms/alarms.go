@@ -174,7 +174,7 @@ func ruleLinks(v *web.Visit, a *fleetsummary.Alarm) (links []web.Link) {
 	if rule != "" && v.Can(shelveNeeds) && a.Status != "CLEARED" {
 		links = append(links, web.Link{Name: "Shelve…", Address: alarmRuleAddress(rule) + shelve})
 	}
-	if a.MappedPath() != "" && v.Can(ruleChangeNeeds) && alarmRuleObstacle(v) == "" {
+	if a.MappedPath() != "" && v.Can(ruleChangeNeeds) {
 		links = append(links, web.Link{Name: "Make this a rule", Address: alarmRulesAddress + "/_new?alarm=" + a.ID})
 	}
 	return links

@@ -20,7 +20,7 @@ const maxGroupChoices = 200
 // addDeviceGroups adds the device groups that the user can select, and names the selected group. The list of alarms
 // is more important than this choice, so the page is shown without it if the groups cannot be read.
 func (p *fleetAlarmsPage) addDeviceGroups(v *web.Visit) {
-	if web.StreamOf(v.Request) != nil || !devicesearch.CanSelectGroupsByID(v) {
+	if web.StreamOf(v.Request) != nil {
 		return
 	}
 	limited, cancel := web.WithTimeout(v, web.SidebarTimeout)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/participant"
 	"dormouse/node/internal/campaigns/campaign"
@@ -56,7 +57,6 @@ type campaignDraft struct {
 	stored       *campaign.Campaign // nil for a new campaign
 	rulesOnly    bool               // the form has only the fields that can be changed after the start
 	tab          campaignKind
-	canStopEarly bool     // the format level allows the field stop.early
 	ticked       []string // for a new campaign: the IDs of individually selected devices
 	main, names  []string // the fields outside the collapsible groups, and all fields
 	shown, typed url.Values
@@ -68,9 +68,8 @@ type campaignDraft struct {
 func readCampaignDraft(v *web.Visit) (d *campaignDraft, err error) {
 	d = &campaignDraft{zone: web.ZoneOf(v.Clock)}
 	d.shown, _ = url.ParseQuery(v.PostFormValue("shown")) // if it is missing, each field counts as changed
-	plan := defaultCampaignPlan(v)
+	plan := defaultCampaignPlan()
 	params := v.URL.Query()
-	d.canStopEarly = plan.Stop.Early
 	if v.PathValue("campaign") == "" {
 		d.ticked = params["device"]
 		err = v.User.Must(campaignview.CreatePermissions)
@@ -109,12 +108,10 @@ func readCampaignDraft(v *web.Visit) (d *campaignDraft, err error) {
 	return d, nil
 }
 
-// defaultCampaignPlan returns the defaults that the API gives a new plan at the current format level.
-func defaultCampaignPlan(v *web.Visit) campaign.Plan {
+// defaultCampaignPlan returns the defaults that the API gives a new plan.
+func defaultCampaignPlan() campaign.Plan {
 	plan := campaign.DefaultPlan()
-	if v.Site.FormatLevel != nil {
-		plan.ResolveDefaults(v.Site.FormatLevel())
-	}
+	plan.ResolveDefaults(format.Eighth)
 	return plan
 }
 
@@ -128,9 +125,6 @@ func (d *campaignDraft) chooseFields() {
 	d.names = slices.Clone(d.main)
 	for _, fold := range campaignFolds {
 		d.names = append(d.names, strings.Fields(fold.fields)...)
-	}
-	if !d.canStopEarly {
-		d.names = slices.DeleteFunc(d.names, func(name string) bool { return name == "stop.early" })
 	}
 	if d.rulesOnly {
 		d.names = slices.DeleteFunc(d.names, func(name string) bool { return !isRuleField(name) })

@@ -5,14 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/ui/internal/kit/prose"
 )
 
 func TestFormSendsTheEarlyStopAsItIsShown(t *testing.T) {
-	names, plan := foldedCampaignFields(), campaign.DefaultPlan()
-	plan.ResolveDefaults(format.Fifth)
+	names, plan := foldedCampaignFields(), defaultCampaignPlan()
 	shown := planTexts(plan, names, time.UTC)
 	for _, c := range []struct{ field, text, want string }{
 		{"stop.least", "3", `{}`},

@@ -8,18 +8,11 @@ import (
 
 type campaignsPage struct {
 	Sentence, New string
-	Obstacle      string
 	Rows          []campaignview.Row
 	Pager         web.Pager
 }
 
 func showCampaigns(v *web.Visit) (web.View, error) {
-	if obstacle := campaignview.Obstacle(v); obstacle != "" {
-		return web.View{
-			Template: "campaigns", Title: "Campaigns", Section: "campaigns",
-			Data: campaignsPage{Sentence: "No campaigns yet", Obstacle: obstacle},
-		}, nil
-	}
 	list, pager, err := web.LoadPagedList[campaign.Campaign](v, campaign.Path, nil, campaign.ListName)
 	if err != nil {
 		return web.View{}, err

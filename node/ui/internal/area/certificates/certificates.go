@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/internal/pemfile"
 	"dormouse/internal/util/errortext"
 	"dormouse/node/internal/pki/certwatch"
@@ -32,17 +31,15 @@ var certificateTabs = web.Menu{
 
 // certificatesHeader is the header that the certificate pages share.
 type certificatesHeader struct {
-	Sentence    string
-	Tabs        []web.Tab
-	Unavailable string // set if the cluster's format level does not support certificates yet
-	Saved       bool
-	Typed       url.Values
+	Sentence string
+	Tabs     []web.Tab
+	Saved    bool
+	Typed    url.Values
 }
 
 func newCertificatesHeader(v *web.Visit, sentence string) certificatesHeader {
 	return certificatesHeader{
 		Sentence: sentence, Tabs: v.SectionTabs(certificateTabs), Saved: v.JustSaved(), Typed: v.PostForm,
-		Unavailable: v.FormatObstacle(format.Third, "have certificates for devices"),
 	}
 }
 

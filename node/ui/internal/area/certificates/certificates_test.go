@@ -11,29 +11,12 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/node/internal/pki/trust"
 	"dormouse/node/internal/pki/trust/trusttest"
 	"dormouse/node/ui/internal/kit/devicepage"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/web"
-	"dormouse/node/ui/internal/kit/webtest"
 )
-
-// Below format level 3 the API refuses to list the servers' certificates. The page says why, and has no form.
-func TestServerCertificatesBelowLevel3(t *testing.T) {
-	s := webtest.NewSite(web.Options{Now: time.Now, FormatLevel: func() format.Level { return format.Second }})
-	v := s.NewVisit(httptest.NewRequest(http.MethodGet, serverCertificatesAddress, nil), &access.Principal{Permissions: access.AllPermissions})
-	shown, err := showServerCertificates(v)
-	if err != nil {
-		t.Fatal(err)
-	}
-	w := httptest.NewRecorder()
-	s.Render(w, v, shown)
-	if page := w.Body.String(); !strings.Contains(page, "have certificates for devices") || strings.Contains(page, "Add a certificate") {
-		t.Errorf("the page is %s", page)
-	}
-}
 
 func postCertificateForm(api http.HandlerFunc, form url.Values) *web.Visit {
 	r := httptest.NewRequest(http.MethodPost, devicepage.CertificatesAddress, nil)

@@ -39,10 +39,8 @@ func showServerCertificates(v *web.Visit) (web.View, error) {
 		CanChange:          v.Can(access.PlatformAdmin),
 	}
 	var list struct{ Certificates []servercerts.View }
-	if p.Unavailable == "" {
-		if err := v.Get(servercerts.Path, nil, &list); err != nil {
-			return web.View{}, err
-		}
+	if err := v.Get(servercerts.Path, nil, &list); err != nil {
+		return web.View{}, err
 	}
 	for _, c := range list.Certificates {
 		name := "/" + url.PathEscape(c.Name)

@@ -18,12 +18,11 @@ import (
 
 // attributesPage shows a device's attributes and position, with forms that change them.
 type attributesPage struct {
-	Top         *devicepage.Header
-	Attributes  *forms.ChangeForm // nil if the user cannot change them
-	Position    *forms.ChangeForm // nil if the user cannot change it
-	Unavailable string            // why attributes cannot be stored
-	IsReported  bool              // the device has object 6, so it may replace the position
-	Saved       bool
+	Top        *devicepage.Header
+	Attributes *forms.ChangeForm // nil if the user cannot change them
+	Position   *forms.ChangeForm // nil if the user cannot change it
+	IsReported bool              // the device has object 6, so it may replace the position
+	Saved      bool
 }
 
 // attributeActions holds the actions of the two forms.
@@ -33,14 +32,9 @@ var attributeActions = map[string]web.FormAction{
 
 func showAttributes(v *web.Visit, top *devicepage.Header) (web.View, error) {
 	p := attributesPage{Top: top, IsReported: top.Device.HasObject("6"), Saved: v.JustSaved()}
-	if !devicesearch.HasAttributes(v.Site) {
-		p.Unavailable = "You can add attributes once the cluster upgrade has been finalized."
-	}
 	if v.CanInScope(access.InventoryWrite) {
 		inputs := forms.TrackEdits(positionInputs(top.Device))
 		p.Position = forms.NewChangeForm(v, "position", "Save the position", "main", inputs...)
-	}
-	if v.CanInScope(access.InventoryWrite) && p.Unavailable == "" {
 		usual, err := devicesearch.AttributeNames(v)
 		if err != nil {
 			return web.View{}, err

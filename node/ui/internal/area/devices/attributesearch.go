@@ -17,7 +17,7 @@ import (
 // countInAttributes returns a link to the list of the devices that have the search's plain text in their
 // attributes, with their number in the link's name. It returns nil if there are no such devices.
 func countInAttributes(v *web.Visit, s filter.Search) (*web.Link, error) {
-	search, ok := devicesearch.InAttributes(v, s)
+	search, ok := devicesearch.InAttributes(s)
 	if !ok {
 		return nil, nil
 	}

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	filter "dormouse/codec/words"
 	"dormouse/node/backend"
@@ -62,12 +61,6 @@ func withColumns(address, columns string) string {
 		strings.NewReplacer("%2C", ",", "%2F", "/").Replace(url.QueryEscape(columns))
 }
 
-// sortsByAnyColumn reports whether the cluster's format level guarantees that all nodes can sort by any column, and
-// can return resource values and groups.
-func sortsByAnyColumn(s *web.Site) bool {
-	return s.FormatLevel == nil || s.FormatLevel() >= format.Third
-}
-
 // readableColumns removes the resource columns if the user may not read values, so that a link from a colleague
 // with more permissions still works. note explains the removal, and is empty if nothing was removed.
 func readableColumns(v *web.Visit, list devicelist.Columns) (_ devicelist.Columns, note string) {
@@ -112,11 +105,9 @@ func newColumnHead(v *web.Visit, c devicelist.Column, s filter.Search, resources
 	if h.Sort != "" {
 		h.Class += " sorted"
 	}
-	if next <= filter.New || sortsByAnyColumn(v.Site) {
-		sorted := s.SortedBy(next, c.Resource)
-		sorted.Attribute = c.Attribute
-		h.Address = pageurl.Devices(sorted.String())
-	}
+	sorted := s.SortedBy(next, c.Resource)
+	sorted.Attribute = c.Attribute
+	h.Address = pageurl.Devices(sorted.String())
 	return h
 }
 

@@ -48,23 +48,18 @@ func showColumnsForm(v *web.Visit) (web.View, error) {
 	}
 	f := columnsForm{Back: withColumns(pageurl.Devices(typed), v.URL.Query().Get("columns")), Find: v.FormText("find")}
 	for _, c := range devicelist.Standard {
-		if c.Order != filter.ByGroup || sortsByAnyColumn(v.Site) {
-			f.Standard = append(f.Standard, forms.Choice{
-				Value: c.Name, Name: c.Title, Chosen: slices.Contains(chosen, c.Name),
-			})
-		}
+		f.Standard = append(f.Standard, forms.Choice{
+			Value: c.Name, Name: c.Title, Chosen: slices.Contains(chosen, c.Name),
+		})
 	}
 	if f.Attributes, err = offerAttributes(v, chosen); err != nil {
 		return web.View{}, err
 	}
-	switch {
-	case !sortsByAnyColumn(v.Site):
-		f.Unavailable = "You can add columns for values and groups once the cluster upgrade has been finalized."
-	case !v.CanInScope(access.DataRead):
+	if v.CanInScope(access.DataRead) {
+		err = f.offerResources(v, typed, chosen)
+	} else {
 		f.Unavailable = "You cannot add columns for resource values, because you do not have permission to read " +
 			"device data."
-	default:
-		err = f.offerResources(v, typed, chosen)
 	}
 	return web.View{Template: "device-columns", Title: "Columns of the device list", Section: "devices", Data: f}, err
 }
@@ -139,10 +134,7 @@ func saveColumns(v *web.Visit) (string, error) {
 func resetColumns(v *web.Visit) (string, error) { return storeColumns(v, []string{}) }
 
 // storeColumns saves the columns in the user's preferences, and returns the URL of the list with these columns.
-// Until a cluster upgrade is finalized, preferences cannot be stored, and only that URL holds the columns.
 func storeColumns(v *web.Visit, names []string) (address string, err error) {
-	if v.Site.StoresPreferences() {
-		err = v.ChangePreferences(preferences.Change{DeviceColumns: &names})
-	}
+	err = v.ChangePreferences(preferences.Change{DeviceColumns: &names})
 	return withColumns(pageurl.Devices(v.URL.Query().Get("q")), strings.Join(names, ",")), err
 }

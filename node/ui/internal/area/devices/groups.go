@@ -48,7 +48,6 @@ func loadGroupNavigation(
 		return g, err
 	}
 	childQuery := "type eq 'c8y_DeviceGroup'"
-	byID := devicesearch.CanSelectGroupsByID(v)
 	if selected != "" {
 		g.Above, err = groupsAbove(v, selected)
 		if web.IsNotFound(err) { // the filter names a removed group
@@ -57,17 +56,12 @@ func loadGroupNavigation(
 			return g, err
 		}
 		childQuery = "type eq 'c8y_DeviceSubgroup' and bygroupid(" + selected + ")"
-		if byID {
-			g.Page = pageurl.Group(selected)
-		}
+		g.Page = pageurl.Group(selected)
 	}
 	list, err := devicesearch.QueryGroups(v, childQuery)
 	for _, o := range list {
-		link := devicesearch.LinkToGroup(v, o.ID, o.Name)
-		n := counts[filter.Group.String()][o.Name]
-		if byID {
-			n = counts[filter.GroupIDKey][o.ID]
-		}
+		link := devicesearch.LinkToGroup(o.ID, o.Name)
+		n := counts[filter.GroupIDKey][o.ID]
 		if n > 0 {
 			link.Count = words.Number(n)
 		}
@@ -105,7 +99,7 @@ func groupsAbove(v *web.Visit, id string) (list []devicesearch.GroupLink, err er
 			break
 		}
 		above := o.Parents.References[0].Object
-		list = slices.Insert(list, 0, devicesearch.LinkToGroup(v, above.ID, above.Name))
+		list = slices.Insert(list, 0, devicesearch.LinkToGroup(above.ID, above.Name))
 		id = above.ID
 	}
 	return list, nil

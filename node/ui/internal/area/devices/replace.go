@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/replacement"
@@ -19,14 +18,14 @@ import (
 
 // replacePage has the form that replaces a device or, once it is replaced, the forms that finish and undo that.
 type replacePage struct {
-	Device         *devicepage.Device
-	Back, Obstacle string
-	By             *replacement.Other // nil unless the device is replaced
-	Successor      web.Link
-	When           string
-	Result         replacement.View // of the form that was just sent
-	UndoWarnings   []string
-	Replace, Undo  *forms.ChangeForm
+	Device        *devicepage.Device
+	Back          string
+	By            *replacement.Other // nil unless the device is replaced
+	Successor     web.Link
+	When          string
+	Result        replacement.View // of the form that was just sent
+	UndoWarnings  []string
+	Replace, Undo *forms.ChangeForm
 }
 
 var replaceActions = map[string]web.FormAction{
@@ -43,7 +42,7 @@ func showReplace(v *web.Visit) (web.View, error) {
 	}
 	links, err := devicepage.LoadReplacement(v, d)
 	p := replacePage{
-		Device: d, Back: pageurl.Device(d.ID, ""), Obstacle: v.FormatObstacle(format.Sixth, "replace devices"),
+		Device: d, Back: pageurl.Device(d.ID, ""),
 		By: links.ReplacedBy, Successor: web.Link{Name: "a device that is no longer here"},
 	}
 	p.Result, _ = v.FormResult.(replacement.View)

@@ -18,7 +18,6 @@ import (
 // decodersPage lists the scripts and services that decode values.
 type decodersPage struct {
 	Sentence string
-	Obstacle string // why no script can be added
 	CanAdd   bool
 	Rows     []backend.Decoder
 	Typed    url.Values
@@ -41,7 +40,6 @@ func showDecoders(v *web.Visit) (web.View, error) {
 	}
 	p := decodersPage{
 		Sentence: "No decoders yet",
-		Obstacle: scriptObstacle(v),
 		CanAdd:   v.Can(access.ProtocolWrite),
 		Rows:     list,
 		Typed:    v.PostForm,

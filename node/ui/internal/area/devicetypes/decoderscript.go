@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/node/backend"
 	"dormouse/node/internal/front/decoderfile"
 	"dormouse/node/ui/internal/kit/forms"
@@ -88,10 +87,6 @@ func (p *scriptPage) Field(name string) forms.FieldView {
 		f.Problem = p.problem
 	}
 	return f
-}
-
-func scriptObstacle(v *web.Visit) string {
-	return v.FormatObstacle(format.Fourth, "have decoder scripts")
 }
 
 func showNewScript(v *web.Visit) (web.View, error) {

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/protocol"
 	"dormouse/codec/rule"
@@ -31,8 +30,6 @@ type mappingEditor struct {
 	When                     []ruleList
 	Actions                  []forms.Choice
 	Decoders                 []decoderOption
-	CanFilter                bool // the cluster can store a decoder's filter
-	CanObserveAlone          bool // the cluster can store observeAlone
 	RuleGroups               [][]ruleLine
 	Origin                   string // where an inherited mapping comes from, or ""
 	Own, Saved               bool
@@ -47,7 +44,6 @@ func newMappingEditor(v *web.Visit, t *typeinfo.DeviceType, r *typeinfo.TypeReso
 	if r.Mapping != nil {
 		m = *r.Mapping
 	}
-	placeholders := v.Site.FormatLevel == nil || v.Site.FormatLevel() >= format.Third
 	editor := &mappingEditor{
 		ID:        r.ID,
 		Name:      r.Name,
@@ -56,7 +52,7 @@ func newMappingEditor(v *web.Visit, t *typeinfo.DeviceType, r *typeinfo.TypeReso
 		CanChange: v.Can(access.ProtocolWrite),
 		Reads:     r.Operations != "E",
 		Writes:    strings.Contains(r.Operations, "W"),
-		Fields:    mappingToForm(&m, suggestedFields(t, r, placeholders)),
+		Fields:    mappingToForm(&m, suggestedFields(t, r)),
 		Own:       r.MappingOrigin == "OWN",
 		Saved:     v.URL.Query().Has("saved"),
 		Origin:    describeMappingOrigin(t, r),
@@ -83,8 +79,6 @@ func newMappingEditor(v *web.Visit, t *typeinfo.DeviceType, r *typeinfo.TypeReso
 		groupToExtend, _ = strconv.Atoi(number)
 	}
 	editor.RuleGroups = ruleGroups(parseRuleGroups(editor.Fields), choices, groupToExtend)
-	editor.CanFilter = v.Site.FormatLevel == nil || v.Site.FormatLevel() >= format.Fifth
-	editor.CanObserveAlone = canObserveAlone(v)
 	var err error
 	editor.Decoders, err = decoderOptions(v, editor.Fields)
 	if err != nil {
@@ -122,22 +116,17 @@ func describeMappingOrigin(t *typeinfo.DeviceType, r *typeinfo.TypeResource) str
 	return ""
 }
 
-// suggestedFields returns the default form values for the parts that a mapping does not have yet. The
-// argument placeholders is true if the cluster can store placeholders such as {instance}.
-func suggestedFields(t *typeinfo.DeviceType, r *typeinfo.TypeResource, placeholders bool) url.Values {
+// suggestedFields returns the default form values for the parts that a mapping does not have yet.
+func suggestedFields(t *typeinfo.DeviceType, r *typeinfo.TypeResource) url.Values {
 	object, resource := suggest.Names(uint16(t.ObjectID), t.Name, uint16(r.ID), r.Name)
 	alarmType := object + resource
 	instance := ""
-	limit := ""
-	if placeholders && t.MultipleInstances {
+	if t.MultipleInstances {
 		alarmType = alarmType + "_" + protocol.Placeholder
 		instance = protocol.Placeholder
 	}
-	event := suggest.ResourceLabel(t.Name, instance, uint16(r.ID), r.Name)
-	if placeholders {
-		event = strings.TrimSpace(event + " is " + protocol.ValuePlaceholder + " " + objectmodel.FormatUnit(r.Units))
-		limit = " (limit: " + protocol.LimitPlaceholder + ")"
-	}
+	label := suggest.ResourceLabel(t.Name, instance, uint16(r.ID), r.Name)
+	event := strings.TrimSpace(label + " is " + protocol.ValuePlaceholder + " " + objectmodel.FormatUnit(r.Units))
 	f := url.Values{
 		"m.type":     {object},
 		"m.series":   {object + "." + resource},
@@ -145,7 +134,7 @@ func suggestedFields(t *typeinfo.DeviceType, r *typeinfo.TypeResource, placehold
 		"a.severity": {"MAJOR"},
 		"a.status":   {"ACTIVE"},
 		"a.type":     {alarmType},
-		"a.text":     {event + limit},
+		"a.text":     {event + " (limit: " + protocol.LimitPlaceholder + ")"},
 		"a.rule":     {""},
 		"a.value":    {""},
 		"e.type":     {object + resource},
@@ -154,7 +143,7 @@ func suggestedFields(t *typeinfo.DeviceType, r *typeinfo.TypeResource, placehold
 	hasUnits := slices.ContainsFunc(t.Resources, func(r typeinfo.TypeResource) bool {
 		return r.ID == protocol.SensorUnits
 	})
-	if placeholders && hasUnits && suggest.HasSensorUnits(uint16(r.ID)) && f.Get("m.unit") == "" {
+	if hasUnits && suggest.HasSensorUnits(uint16(r.ID)) && f.Get("m.unit") == "" {
 		f.Set("m.deviceUnit", "on")
 	}
 	return f

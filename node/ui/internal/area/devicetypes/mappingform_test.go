@@ -3,7 +3,6 @@ package devicetypes
 import (
 	"encoding/json"
 	"net/url"
-	"strings"
 	"testing"
 
 	"dormouse/codec/lwm2m"
@@ -61,12 +60,9 @@ func TestSuggestedFields(t *testing.T) {
 	thermometer := &typeinfo.DeviceType{ListedType: typeinfo.ListedType{Name: "Temperature"}, MultipleInstances: true,
 		Resources: []typeinfo.TypeResource{{ID: 5700, Name: "Sensor Value", Units: `Defined by "Units" resource.`}, {ID: 5701}}}
 	value := &thermometer.Resources[0]
-	f := suggestedFields(thermometer, value, true)
+	f := suggestedFields(thermometer, value)
 	if f.Get("m.unit") != "" || !f.Has("m.deviceUnit") || f.Get("a.text") != "Temperature {instance} is {value} (limit: {limit})" {
 		t.Errorf("%v", f)
-	}
-	if old := suggestedFields(thermometer, value, false); strings.Contains(old.Encode(), "%7B") || old.Has("m.deviceUnit") {
-		t.Errorf("a cluster that is being upgraded would refuse %v", old)
 	}
 	if text := describeResourceType(value) + objectmodel.FormatUnit(value.Units); text != "" {
 		t.Errorf("the unit is shown as %q", text)

@@ -6,21 +6,16 @@ import (
 	"strconv"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/node/ui/internal/kit/typeinfo"
 	"dormouse/node/ui/internal/kit/web"
 )
-
-func canObserveAlone(v *web.Visit) bool {
-	return v.Site.FormatLevel == nil || v.Site.FormatLevel() >= format.Seventh
-}
 
 // findWastefulMapping returns the type's only mapped resource if devices notify more than its value, and otherwise nil.
 func findWastefulMapping(v *web.Visit, t *typeinfo.DeviceType) *typeinfo.TypeResource {
 	mapped := slices.DeleteFunc(slices.Clone(t.Resources), func(r typeinfo.TypeResource) bool {
 		return r.Mapping == nil || len(outputLabels(r.Mapping)) == 0
 	})
-	if len(mapped) != 1 || !canObserveAlone(v) || !v.Can(access.ProtocolWrite) {
+	if len(mapped) != 1 || !v.Can(access.ProtocolWrite) {
 		return nil
 	}
 	m := mapped[0].Mapping

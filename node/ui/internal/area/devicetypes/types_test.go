@@ -21,7 +21,7 @@ func TestFormOf(t *testing.T) {
 		if err := json.Unmarshal([]byte(text), &m); err != nil {
 			t.Fatal(err)
 		}
-		again := formToMapping(mappingToForm(&m, suggestedFields(&typeinfo.DeviceType{Resources: []typeinfo.TypeResource{{ID: 5701}}}, &typeinfo.TypeResource{ID: 5700}, true)))
+		again := formToMapping(mappingToForm(&m, suggestedFields(&typeinfo.DeviceType{Resources: []typeinfo.TypeResource{{ID: 5701}}}, &typeinfo.TypeResource{ID: 5700})))
 		if got, err := json.Marshal(again); err != nil || string(got) != text {
 			t.Errorf("\n got %s %v\nwant %s", got, err, text)
 		}

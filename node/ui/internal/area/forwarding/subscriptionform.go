@@ -52,8 +52,7 @@ type subscriptionFormPage struct {
 	Heading, Button string
 	Back            web.Link
 	Types           []web.Tab // nil when an existing subscription is edited
-	Obstacle        string
-	Seen            string // fingerprint of the subscription when the form was opened
+	Seen            string    // fingerprint of the subscription when the form was opened
 	Main            []forms.FieldView
 	Kinds           *forms.FieldView // nil for mail, which is only for alarms
 	Filter          forms.FieldView
@@ -91,7 +90,6 @@ func showSubscriptionForm(v *web.Visit) (web.View, error) {
 		}
 	}
 	p := d.page(invalidField, problem)
-	p.Obstacle = subscriptionObstacle(v)
 	p.Test = postedTest(v)
 	return web.View{Template: "subscription-form", Title: p.Heading, Section: "out", Data: p}, nil
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/node/client"
 	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/internal/kit/prose"
@@ -36,7 +35,6 @@ func subscriptionPath(name string) string { return subscriptionsPath + "/" + url
 // subscriptionsPage lists the tenant's subscriptions, and offers a form for each type of target.
 type subscriptionsPage struct {
 	Sentence    string
-	Obstacle    string // why no subscription can be added now
 	Rows        []subscriptionRow
 	Ready, More []targetForm // an empty list describes the types in Ready, and only names those in More
 }
@@ -62,7 +60,7 @@ func showSubscriptions(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	p := subscriptionsPage{Obstacle: subscriptionObstacle(v), Ready: targetForms[:3], More: targetForms[3:]}
+	p := subscriptionsPage{Ready: targetForms[:3], More: targetForms[3:]}
 	for i := range list {
 		row := newSubscriptionRow(&list[i], v.Clock)
 		row.Error = prose.Clip(row.Error, maxListedError)
@@ -70,11 +68,6 @@ func showSubscriptions(v *web.Visit) (web.View, error) {
 	}
 	p.Sentence = summarizeSubscriptions(list)
 	return web.View{Template: "subscriptions", Title: "Data forwarding", Section: "out", Data: p}, nil
-}
-
-// subscriptionObstacle says why the cluster cannot have subscriptions yet, or returns "".
-func subscriptionObstacle(v *web.Visit) string {
-	return v.FormatObstacle(format.Third, "have subscriptions")
 }
 
 var subscriptionStates = map[string]statelook.Look{

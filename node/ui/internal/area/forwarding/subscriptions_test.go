@@ -2,19 +2,16 @@ package forwarding
 
 import (
 	"encoding/json"
-	"html"
 	"net/url"
 	"slices"
 	"strings"
 	"testing"
 
-	"dormouse/codec/format"
 	"dormouse/node/client"
 	"dormouse/node/internal/dataout/target"
 	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/web"
-	"dormouse/node/ui/internal/kit/webtest"
 	"dormouse/node/ui/words"
 )
 
@@ -101,20 +98,5 @@ func TestSubscriptionStatusInWords(t *testing.T) {
 	}
 	if got := prose.IndentJSON([]byte(`{"b":18446744073709551615,"a":1}`)); got != "{\n  \"b\": 18446744073709551615,\n  \"a\": 1\n}" {
 		t.Error(got)
-	}
-}
-
-// Before format level 3, the pages say what to do and offer no form.
-func TestDataOutBeforeTheUpgrade(t *testing.T) {
-	v := web.Visit{Site: &web.Site{Options: web.Options{FormatLevel: func() format.Level { return format.Third - 1 }}}}
-	for name, data := range map[string]any{
-		"subscriptions":     subscriptionsPage{Obstacle: subscriptionObstacle(&v), Ready: targetForms},
-		"subscription-form": subscriptionFormPage{Obstacle: subscriptionObstacle(&v)},
-	} {
-		var b strings.Builder
-		err := webtest.RenderPage(&b, name, data)
-		if got := html.UnescapeString(b.String()); err != nil || !strings.Contains(got, "dormouse members finalize") || strings.Contains(got, "_new") || strings.Contains(got, `method="post"`) {
-			t.Errorf("%s: %v: %s", name, err, got)
-		}
 	}
 }

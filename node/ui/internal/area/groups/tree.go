@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	filter "dormouse/codec/words"
 	"dormouse/node/internal/grouptable"
 	"dormouse/node/ui/internal/kit/devicesearch"
@@ -122,32 +121,28 @@ func newRow(g *grouptable.Row, canReadAlarms bool) groupRow {
 
 // groupsPage shows the tree of all groups that the user may see.
 type groupsPage struct {
-	Obstacle string // why the cluster cannot show groups yet
 	Tree     tree
 	Problems *problemList      // set if this is the user's start page
 	Add      *forms.ChangeForm // nil if the user may not change groups
 }
 
 func showGroups(v *web.Visit) (web.View, error) {
-	p := groupsPage{Obstacle: v.FormatObstacle(format.Fifth, "show the table of device groups")}
-	if p.Obstacle == "" {
-		begun := time.Now()
-		table, err := loadTable(v, "")
-		if err != nil {
-			return web.View{}, err
-		}
-		p.Tree = newTree(v, &table)
-		if v.IsLimited() && v.CanInScope(access.DataRead) {
-			p.Tree.Heading = "Your groups"
-			p.Problems = loadProblems(v)
-			v.SetRefreshPause(pausePerLoad * time.Since(begun))
-		}
-		if canChangeGroups(v) {
-			p.Add = forms.NewChangeForm(v, "add", "Add group", "main", forms.Input{
-				Name: "path", Label: "Name or path", Required: true,
-				Hint: "A path such as North/Harbour also creates the groups above the new one.",
-			})
-		}
+	begun := time.Now()
+	table, err := loadTable(v, "")
+	if err != nil {
+		return web.View{}, err
+	}
+	p := groupsPage{Tree: newTree(v, &table)}
+	if v.IsLimited() && v.CanInScope(access.DataRead) {
+		p.Tree.Heading = "Your groups"
+		p.Problems = loadProblems(v)
+		v.SetRefreshPause(pausePerLoad * time.Since(begun))
+	}
+	if canChangeGroups(v) {
+		p.Add = forms.NewChangeForm(v, "add", "Add group", "main", forms.Input{
+			Name: "path", Label: "Name or path", Required: true,
+			Hint: "A path such as North/Harbour also creates the groups above the new one.",
+		})
 	}
 	return web.View{Template: "groups", Title: "Groups", Section: "groups", Data: p}, nil
 }

@@ -5,9 +5,7 @@ import (
 	"net/url"
 	"strings"
 
-	"dormouse/codec/platform"
 	filter "dormouse/codec/words"
-	"dormouse/node/client"
 	"dormouse/node/internal/front/groupedit"
 	"dormouse/node/internal/grouptable"
 	"dormouse/node/ui/internal/kit/devicesearch"
@@ -28,9 +26,7 @@ func leaveGroupRequest(device, group string) forms.APIChange {
 // groupInputs returns the field in which a change of the given kind asks for a group, if it needs one.
 func groupInputs(v *web.Visit, kind string) []forms.Input {
 	in := forms.Input{Name: "group", Label: "Name of the group", Required: true}
-	if devicesearch.CanSelectGroupsByID(v) {
-		in.Hint = "If several groups have the name, enter a path such as North/Harbour. "
-	}
+	in.Hint = "If several groups have the name, enter a path such as North/Harbour. "
 	switch kind {
 	case "group":
 		in.Hint += "The group is created if it does not exist."
@@ -75,7 +71,7 @@ func showGroupChange(v *web.Visit) (view web.View, isDone bool) {
 	}
 	change := groupChange{devicesearch.NewGroupLink(name), q.Has("removed")}
 	if q.Has("id") {
-		change.GroupLink = devicesearch.LinkToGroup(v, q.Get("id"), name)
+		change.GroupLink = devicesearch.LinkToGroup(q.Get("id"), name)
 	}
 	view.Data = change
 	return view, name != ""
@@ -90,16 +86,14 @@ func findGroupOfForm(v *web.Visit, kind string) (id, confirmation string, err er
 		return "", "", web.InvalidInput("Enter a group name. The name must not contain an asterisk (*).")
 	}
 	tree, err := groupedit.Load(v.Context(), v.API())
-	if client.StatusCode(err) == http.StatusConflict {
-		id, err = findGroupByName(v, name, adds) // the upgrade is not finalized
-	} else if err == nil {
+	if err == nil {
 		var group grouptable.Location
 		group, err = tree.Find(name)
 		if err == nil {
 			id = group.ID
 			name = group.Path
 		} else if adds && web.IsNotFound(err) {
-			id, err = createGroup(v, grouptable.Path, map[string]any{"path": name})
+			id, err = createGroup(v, name)
 		}
 	}
 	parameter := "removed"
@@ -109,28 +103,10 @@ func findGroupOfForm(v *web.Visit, kind string) (id, confirmation string, err er
 	return id, web.WithQuery(web.Root+"bulk/change", url.Values{parameter: {name}, "id": {id}}), err
 }
 
-// findGroupByName returns the ID of the group with that name, using only the inventory routes. If there is no such
-// group, it creates one at the top of the tree, provided that create is true.
-func findGroupByName(v *web.Visit, name string, create bool) (id string, err error) {
-	query := devicesearch.IsGroupQuery + " and name eq '" + strings.ReplaceAll(name, "'", "''") + "'"
-	switch list, err := devicesearch.QueryGroups(v, query); {
-	case err != nil:
-		return "", err
-	case len(list) > 1:
-		return "", web.InvalidInput("%d groups are named “%s”. Rename one of them first.", len(list), name)
-	case len(list) == 1:
-		return list[0].ID, nil
-	case !create:
-		return "", web.InvalidInput("There is no group “%s”.", name)
-	}
-	return createGroup(v, platform.ObjectsPath,
-		map[string]any{"name": name, "type": grouptable.TopType, "c8y_IsDeviceGroup": struct{}{}})
-}
-
-// createGroup posts a new group to an API path and returns its ID. If the user has asked for the command instead, it
+// createGroup creates the group with the given path and returns its ID. If the user has asked for the command instead, it
 // returns a placeholder.
-func createGroup(v *web.Visit, path string, body map[string]any) (id string, err error) {
-	create := forms.APIChange{Method: http.MethodPost, Path: path, Body: body}
+func createGroup(v *web.Visit, path string) (id string, err error) {
+	create := forms.APIChange{Method: http.MethodPost, Path: grouptable.Path, Body: map[string]any{"path": path}}
 	if forms.WantsCommand(v) {
 		v.Command = create.Curl(v) + "\n"
 		return "ID_OF_THE_NEW_GROUP", nil

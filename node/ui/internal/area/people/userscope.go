@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/node/backend"
 	"dormouse/node/internal/front/groupedit"
 	"dormouse/node/ui/internal/kit/forms"
@@ -61,12 +60,8 @@ const (
 	chosenGroups = "groups"
 )
 
-// scopeInputs returns the form fields that limit a user to device groups, with the user's current values. It
-// returns none if the cluster does not support limits yet.
+// scopeInputs returns the form fields that limit a user to device groups, with the user's current values.
 func scopeInputs(v *web.Visit, u *user) []forms.Input {
-	if v.FormatObstacle(format.Fifth, "limit users to device groups") != "" {
-		return nil
-	}
 	devices := allDevices
 	if u.DeviceGroups != nil {
 		devices = chosenGroups

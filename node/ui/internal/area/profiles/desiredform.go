@@ -61,9 +61,6 @@ func readDesiredForm(v *web.Visit) (*desiredForm, error) {
 	if err := v.User.Must(desiredstate.KeepPermissions); err != nil {
 		return nil, err
 	}
-	if obstacle := campaignview.Obstacle(v); obstacle != "" {
-		return nil, &web.Error{Status: http.StatusConflict, Message: obstacle}
-	}
 	params := v.URL.Query()
 	if v.PostForm.Has("q") {
 		params.Set("q", v.FormText("q"))

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/plainbootstrap"
 	"dormouse/node/client"
@@ -31,7 +30,6 @@ const withoutBackup = "without-backup"
 type keysPage struct {
 	keyrotation.Selection
 	Status          keyrotation.Status
-	Obstacle        string
 	CanChange, Done bool
 }
 
@@ -42,10 +40,7 @@ func loadKeys(v *web.Visit) (p keysPage, err error) {
 	}
 	p.CanChange = v.Can(access.CredentialsWrite)
 	p.Done = v.JustSaved()
-	p.Obstacle = v.FormatObstacle(format.Seventh, "track the rotation of keys")
-	if p.Obstacle == "" {
-		p.Status, err = p.client(v).Status(v.Context())
-	}
+	p.Status, err = p.client(v).Status(v.Context())
 	return p, err
 }
 
@@ -75,7 +70,7 @@ func (p keysPage) confirm(v *web.Visit, command string, c forms.Confirmation) (w
 	c.Back = web.Link{Name: "Keys", Address: p.Address("")}
 	c.Warnings = append(c.Warnings, p.Status.Warnings...)
 	if c.Count == 0 {
-		c.Obstacle = cmp.Or(p.Obstacle, "None of the selected devices has such a key.")
+		c.Obstacle = "None of the selected devices has such a key."
 	}
 	return forms.ConfirmationView(v, access.CredentialsWrite, "devices", c)
 }

@@ -24,9 +24,6 @@ const (
 // detailFields returns the fields for the attributes and the position of a new device. It offers an address, the
 // attributes that other devices have, and one further attribute.
 func detailFields(v *web.Visit) (fields []formField) {
-	if !devicesearch.HasAttributes(v.Site) {
-		return nil
-	}
 	add := func(name, label, hint string) {
 		fields = append(fields, formField{Name: name, Label: label, Hint: hint, Kind: "text", Value: v.PostFormValue(name)})
 	}

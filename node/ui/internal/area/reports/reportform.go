@@ -10,7 +10,6 @@ import (
 	"unicode"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	api "dormouse/node/internal/dataout/reports"
 	"dormouse/node/internal/front/groupedit"
 	"dormouse/node/ui/internal/kit/forms"
@@ -117,8 +116,8 @@ func groupOptions(v *web.Visit, chosen string) ([]forms.InputOption, error) {
 }
 
 type newReportPage struct {
-	Title, Obstacle string
-	Save            *forms.ChangeForm
+	Title string
+	Save  *forms.ChangeForm
 }
 
 // showNewReport shows the form for a new report. The URL's parameters type, query and timeZone fill it in.
@@ -128,7 +127,7 @@ func showNewReport(v *web.Visit) (web.View, error) {
 	}
 	wanted := v.URL.Query()
 	d := api.Definition{Type: api.TypeConsumption, Query: wanted.Get("query"), After: "1h", TimeZone: wanted.Get("timeZone")}
-	p := newReportPage{Title: "Add a consumption report", Obstacle: v.FormatObstacle(format.Fifth, "send reports by email")}
+	p := newReportPage{Title: "Add a consumption report"}
 	if cmp.Or(v.PostForm.Get("type"), wanted.Get("type")) == api.TypeAlarms {
 		d.Type = api.TypeAlarms
 		p.Title = "Add an alarm report"

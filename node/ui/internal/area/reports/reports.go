@@ -6,7 +6,6 @@ import (
 	"net/url"
 	"strings"
 
-	"dormouse/codec/format"
 	api "dormouse/node/internal/dataout/reports"
 	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/internal/kit/statelook"
@@ -56,17 +55,14 @@ func pageOf(name string) string { return web.Root + "reports/" + url.PathEscape(
 func apiPath(v *web.Visit) string { return api.Path + "/" + url.PathEscape(v.PathValue("report")) }
 
 type listPage struct {
-	Sentence, Obstacle string
-	Rows               []reportView
+	Sentence string
+	Rows     []reportView
 }
 
 func showReports(v *web.Visit) (web.View, error) {
 	var list struct{ Reports []api.Report }
 	err := v.Get(api.Path, url.Values{"pageSize": {"2000"}}, &list)
-	p := listPage{
-		Sentence: "No reports are sent by email",
-		Obstacle: v.FormatObstacle(format.Fifth, "send reports by email"),
-	}
+	p := listPage{Sentence: "No reports are sent by email"}
 	for i := range list.Reports {
 		p.Rows = append(p.Rows, newReportView(&list.Reports[i], v.Clock))
 		p.Sentence = words.Count(int64(len(p.Rows)), "report") + " by email"

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	filter "dormouse/codec/words"
 	"dormouse/internal/attributes"
@@ -22,11 +21,11 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// looseMatcher returns the matcher for the plain terms of a search. It returns nil if there are none, if the search is
-// invalid, or if the cluster does not support loose searches yet.
+// looseMatcher returns the matcher for the plain terms of a search. It returns nil if there are none, or if the search is
+// invalid.
 func looseMatcher(v *web.Visit, typed string) *loosesearch.Matcher {
 	search, err := filter.Parse(typed)
-	if err != nil || len(search.Unknown) > 0 || v.Site.FormatLevel != nil && v.Site.FormatLevel() < format.Sixth {
+	if err != nil || len(search.Unknown) > 0 {
 		return nil
 	}
 	m, _ := loosesearch.Split(search)

@@ -63,7 +63,7 @@ const minAttributeHits = devicesearch.MaxHits / 2
 // text in their names. It serves clusters that do not support loose searches yet.
 func (p *searchPage) addAttributeMatches(v *web.Visit) error {
 	byName, _ := filter.Parse(p.Typed) // the API has accepted this text
-	search, ok := devicesearch.InAttributes(v, byName)
+	search, ok := devicesearch.InAttributes(byName)
 	if !ok {
 		return nil
 	}

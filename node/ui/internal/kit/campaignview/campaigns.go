@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/internal/domain/participant"
 	"dormouse/node/client"
 	"dormouse/node/internal/campaigns/campaign"
@@ -39,7 +38,7 @@ func Address(id int64) string { return fmt.Sprint(ListAddress, "/", id) }
 // NewFormAddress returns the URL of the form for a new campaign, or "" if the user cannot
 // create one.
 func NewFormAddress(v *web.Visit, params url.Values) string {
-	if !v.Can(CreatePermissions) || Obstacle(v) != "" {
+	if !v.Can(CreatePermissions) {
 		return ""
 	}
 	return web.WithQuery(ListAddress+"/new", params)
@@ -74,7 +73,7 @@ type Active []Row
 // returns by the visit's deadline even if the store is still blocked, so that no page has to wait for a
 // leader election.
 func LoadActive(v *web.Visit) (Active, error) {
-	if !v.Can(access.OperationRead) || Obstacle(v) != "" {
+	if !v.Can(access.OperationRead) {
 		return nil, nil
 	}
 	var list []campaign.Campaign
@@ -105,10 +104,6 @@ func LoadActive(v *web.Visit) (Active, error) {
 		return active, err
 	}
 }
-
-// Obstacle explains why the cluster's format level does not support campaigns yet. It returns "" if campaigns
-// are supported.
-func Obstacle(v *web.Visit) string { return v.FormatObstacle(format.Third, "have campaigns") }
 
 // Waiting returns the campaigns that cannot continue until a user acts.
 func (a Active) Waiting() []Row {

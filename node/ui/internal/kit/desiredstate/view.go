@@ -284,7 +284,7 @@ const KeepPermissions = campaignview.CreatePermissions | access.DataRead
 //	keep          "report" if nothing is to be written
 //	preview       the preview is shown at once
 func FormAddress(v *web.Visit, pairs ...string) string {
-	if !v.Can(KeepPermissions) || campaignview.Obstacle(v) != "" {
+	if !v.Can(KeepPermissions) {
 		return ""
 	}
 	return web.WithQuery(web.Root+"devices/keep", web.NonEmptyQuery(pairs...))

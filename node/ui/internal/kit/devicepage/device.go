@@ -108,7 +108,7 @@ func LoadHeader(v *web.Visit, tab string) (*Header, error) {
 		return nil, err
 	}
 	for _, p := range d.AssetParents.References {
-		link := devicesearch.LinkToGroup(v, p.Object.ID, p.Object.Name)
+		link := devicesearch.LinkToGroup(p.Object.ID, p.Object.Name)
 		top.Groups = append(top.Groups, web.Link{Name: link.Name, Address: link.Address})
 	}
 	for _, t := range v.Site.Catalog.DeviceTabs {

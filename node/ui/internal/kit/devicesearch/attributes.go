@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	filter "dormouse/codec/words"
 	"dormouse/node/backend"
@@ -14,9 +13,6 @@ import (
 
 // attributeSample is the number of devices from which AttributeNames collects the names.
 const attributeSample = 100
-
-// HasAttributes reports whether the cluster's format level supports device attributes.
-func HasAttributes(s *web.Site) bool { return s.FormatLevel == nil || s.FormatLevel() >= format.Fifth }
 
 // FindWithAttributes is like FindWith, but also requests the attributes of the devices.
 func FindWithAttributes(
@@ -31,9 +27,6 @@ func FindWithAttributes(
 // AttributeNames returns the sorted names of the attributes that a sample of the devices has. The sample consists
 // of the first devices by ID, which is unbiased because IDs are hashes.
 func AttributeNames(v *web.Visit) ([]string, error) {
-	if !HasAttributes(v.Site) {
-		return nil, nil
-	}
 	found, err := FindWithAttributes(v, nil, "attr:* sort:id", "", attributeSample)
 	all := map[string]string{}
 	for i := range found.Devices {
@@ -43,12 +36,11 @@ func AttributeNames(v *web.Visit) ([]string, error) {
 }
 
 // InAttributes returns the search that looks for the plain text of s in the devices' attributes instead of their
-// names. The result ok is false if s has no plain text, has an invalid term, or if the cluster does not support
-// attributes yet.
-func InAttributes(v *web.Visit, s filter.Search) (_ filter.Search, ok bool) {
+// names. The result ok is false if s has no plain text or has an invalid term.
+func InAttributes(s filter.Search) (_ filter.Search, ok bool) {
 	converted, changed := s.InAttributes()
 	fits := len(converted.String()) <= filter.MaxLength
-	return converted, changed && fits && len(s.Unknown) == 0 && HasAttributes(v.Site)
+	return converted, changed && fits && len(s.Unknown) == 0
 }
 
 // SearchesAllAttributes reports whether the search has a term attr:TEXT.

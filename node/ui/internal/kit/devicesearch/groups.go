@@ -4,7 +4,6 @@ import (
 	"net/url"
 	"strconv"
 
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	filter "dormouse/codec/words"
 	"dormouse/node/ui/internal/kit/pageurl"
@@ -47,16 +46,8 @@ func NewGroupLink(name string) GroupLink {
 	return GroupLink{Name: name, Address: pageurl.Devices(s.String())}
 }
 
-// CanSelectGroupsByID reports whether the cluster's format level allows the filter term groupid:, the table of
-// groups, and the selection of alarms by group.
-func CanSelectGroupsByID(v *web.Visit) bool { return v.FormatObstacle(format.Fifth, "") == "" }
-
-// LinkToGroup returns a link to the list of the devices in one group. The link selects the group by its ID if the
-// cluster allows that, and otherwise by its name.
-func LinkToGroup(v *web.Visit, id, name string) GroupLink {
-	if !CanSelectGroupsByID(v) {
-		return NewGroupLink(name)
-	}
+// LinkToGroup returns a link to the list of the devices in one group. The link selects the group by its ID.
+func LinkToGroup(id, name string) GroupLink {
 	return GroupLink{Name: name, Address: pageurl.Devices(pageurl.GroupFilter(id))}
 }
 

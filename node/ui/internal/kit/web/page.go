@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/node/backend"
 	"dormouse/node/internal/front/preferences"
 	"dormouse/node/internal/logins"
@@ -317,17 +316,6 @@ func MergeActions(all ...map[string]FormAction) map[string]FormAction {
 
 // SidebarTimeout limits how long a page waits for optional data.
 const SidebarTimeout = 2 * time.Second
-
-// FormatObstacle returns a message that says that a feature needs a higher format level. It returns "" if the
-// cluster has already reached the given level.
-func (v *Visit) FormatObstacle(level format.Level, feature string) string {
-	if v.Site.FormatLevel != nil {
-		if err := format.Require(v.Site.FormatLevel(), level, feature); err != nil {
-			return err.Error()
-		}
-	}
-	return ""
-}
 
 // ShowFormAgain is the action of a button that changes nothing. The page is shown again with the posted
 // input, which it can then evaluate.

@@ -7,15 +7,14 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/node/backend"
 	"dormouse/node/internal/front/preferences"
 	"dormouse/node/signin"
 	"dormouse/node/ui/words"
 )
 
-// BrowserSettings is the content of the settings cookie. It holds the browser's time zone. Below format level
-// 3, the cluster cannot store preferences, so the cookie also holds the user's choices.
+// BrowserSettings is the content of the settings cookie. It holds the browser's time zone. A cookie that an earlier
+// release has set can also hold the user's choices, which apply until the user saves preferences.
 type BrowserSettings struct {
 	Zone        string // an IANA name such as Europe/Berlin
 	ZoneChosen  bool   // the user chose Zone, so a sign-in does not replace it
@@ -99,11 +98,6 @@ func LoadZone(name string) *time.Location {
 		return zone
 	}
 	return time.UTC
-}
-
-// StoresPreferences reports whether the cluster can store preferences and saved views yet.
-func (s *Site) StoresPreferences() bool {
-	return s.Preferences != nil && (s.FormatLevel == nil || s.FormatLevel() >= format.Third)
 }
 
 // ChangePreferences stores a change of the user's preferences. Pages read them in v.Preferences.

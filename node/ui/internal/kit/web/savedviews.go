@@ -20,8 +20,6 @@ type viewList struct {
 	Name  string // what the user typed into that form
 	Back  string // the URL to which the forms redirect
 	Rows  []viewRow
-	// CanSave is false until the cluster has been upgraded to a format level that can store preferences.
-	CanSave bool
 }
 
 type viewRow struct {
@@ -53,7 +51,7 @@ func ViewQuery(page, raw string) string {
 
 // ListViews returns the user's views of one page, or of all pages for "".
 func (v *Visit) ListViews(page string) viewList {
-	list := viewList{Page: page, Query: ViewQuery(page, v.Query), CanSave: v.Site.StoresPreferences()}
+	list := viewList{Page: page, Query: ViewQuery(page, v.Query)}
 	list.Back = (&url.URL{Path: v.URL.Path, RawQuery: v.Query}).RequestURI()
 	for _, saved := range v.Preferences.Views {
 		if page == "" || saved.Page == page {
