@@ -81,7 +81,7 @@ func ruleSchema[T any](name string) *schema {
 			"payload at path. The rule evaluates this field instead of the resource.",
 		"levels.above": limit, "levels.below": limit,
 		"counter": "For the measure change: true if the value is a running total. A reading that is lower than the " +
-			"previous reading then leaves the alarm unchanged. Requires format level 5.",
+			"previous reading then leaves the alarm unchanged.",
 		"maxGap":   "The longest time between two readings that count as consecutive for a level's for and times.",
 		"rollover": "For a counter: the total at which the counter wraps around to 0.",
 		"hold": "If true, a value is assumed to last until the next reading, so the periods in " +

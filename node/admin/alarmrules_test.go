@@ -21,7 +21,7 @@ func init() {
 		declared: admin.AlarmRuleRoutes(nil),
 		serve: func(_ *testing.T, group *system.Group) admin.RouteSet { // without shards; the tests of node/app have devices
 			door, _ := group.Door()
-			door.Env.Model, door.Env.Level = model.Core(), func() format.Level { return format.Fourth }
+			door.Env.Model, door.Env.Level = model.Core(), func() format.Level { return format.Eighth }
 			door.Env.ProtocolsChanged = func(now time.Time) time.Time { return now }
 			noGroups := func(context.Context, string, ...words.Search) ([]words.Groups, error) {
 				return []words.Groups{nil}, nil

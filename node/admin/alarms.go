@@ -2,7 +2,6 @@ package admin
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -284,27 +283,12 @@ func (s *site) updateAlarms(w http.ResponseWriter, r *http.Request) (answer, err
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	if err := s.setAlarmStatus(w, r, f, change.Status); err != nil {
+	changed, err := s.telemetry(r).UpdateAlarms(r.Context(), f, change.Status)
+	if err != nil {
 		return answer{}, err
 	}
+	w.Header().Set(backend.ChangedAlarmsHeader, strconv.FormatInt(changed, 10))
 	return answer{status: http.StatusOK, media: mediaStatus, body: []byte("{}")}, nil
-}
-
-// setAlarmStatus changes the matching alarms, and reports their number in a header if the store can count them.
-func (s *site) setAlarmStatus(w http.ResponseWriter, r *http.Request, f backend.AlarmFilter, to series.Status) error {
-	store := s.telemetry(r)
-	counter, supported := store.(backend.AlarmUpdateCounter)
-	if !supported {
-		return store.UpdateAlarms(r.Context(), f, to)
-	}
-	changed, err := counter.UpdateAndCountAlarms(r.Context(), f, to)
-	if errors.Is(err, errors.ErrUnsupported) {
-		return store.UpdateAlarms(r.Context(), f, to)
-	}
-	if err == nil {
-		w.Header().Set(backend.ChangedAlarmsHeader, strconv.FormatInt(changed, 10))
-	}
-	return err
 }
 
 // deleteAlarms deletes all alarms that match the request's filter. It rejects a filter that has neither

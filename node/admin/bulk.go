@@ -25,10 +25,10 @@ var errNoBulk = backend.Refuse(backend.ErrNotFound, "This node does not support 
 func (noBulk) Upload(context.Context, backend.BulkFile, io.Reader) (ids.Operation, error) {
 	return 0, errNoBulk
 }
-func (noBulk) Results(context.Context, ids.Operation, io.Writer) error { return errNoBulk }
-func (noBulk) Export(context.Context, bool, io.Writer) error           { return errNoBulk }
-func (noBulk) Retire(context.Context) error                            { return nil }
-func (noBulk) Connector() ids.Object                                   { return 0 }
+func (noBulk) Results(context.Context, ids.Operation, bool, io.Writer) error { return errNoBulk }
+func (noBulk) Export(context.Context, bool, io.Writer) error                 { return errNoBulk }
+func (noBulk) Retire(context.Context) error                                  { return nil }
+func (noBulk) Connector() ids.Object                                         { return 0 }
 
 // bulkRoutes answer in CSV, and take as long as the client reads.
 func (s *site) bulkRoutes() []route {
@@ -147,11 +147,6 @@ func (u uploaded) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// codedResults is implemented by a backend that can add the column "code" to the results of a device file.
-type codedResults interface {
-	CodedResults(context.Context, ids.Operation, io.Writer) error
-}
-
 func (s *site) bulkResults(w http.ResponseWriter, r *http.Request) {
 	id, err := ids.ParseOperation(r.PathValue("operation"))
 	if err != nil {
@@ -165,11 +160,7 @@ func (s *site) bulkResults(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	s.stream(w, r, "results-"+id.String()+".csv", func(to io.Writer) error {
-		files := s.bulk(callerOf(r).Tenant)
-		if coded, ok := files.(codedResults); ok && withCodes {
-			return coded.CodedResults(r.Context(), id, to)
-		}
-		return files.Results(r.Context(), id, to)
+		return s.bulk(callerOf(r).Tenant).Results(r.Context(), id, withCodes, to)
 	})
 }
 

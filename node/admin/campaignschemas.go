@@ -24,7 +24,7 @@ var (
 		"stop": "The stop rule. The campaign pauses when the number of failed and silent devices in a wave reaches a threshold: " +
 			"the field least, plus the percentage of the evaluated devices that the field percent specifies.",
 		"stop.early": "Also count failures across waves, and pause when the change fails on one model or hardware " +
-			"revision. Enabled by default. Requires format level 5.",
+			"revision. Enabled by default.",
 		"limits.unheard":        "The maximum number of devices that were told to install and have not sent a message since.",
 		"limits.perCell":        "The maximum number of concurrent transfers in one radio cell. 0 means no limit.",
 		"limits.bytesPerSecond": "The maximum transfer rate in bytes per second. 0 means no limit.",

@@ -54,13 +54,8 @@ func (s *site) listCredentials(_ http.ResponseWriter, r *http.Request) (answer, 
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	if d, ok := s.describedCredentials(r); ok {
-		list, err := d.DescribeAll(r.Context(), g.page())
-		return pageOf(r, platform.CredentialsList, mediaCredentialsList, g, list, appendDescribed, err)
-	}
 	list, err := s.in(r).Credentials().List(r.Context(), g.page())
-	item := func(dst []byte, c *platform.Credentials, _ string) []byte { return platform.AppendCredentials(dst, c) }
-	return pageOf(r, platform.CredentialsList, mediaCredentialsList, g, list, item, err)
+	return pageOf(r, platform.CredentialsList, mediaCredentialsList, g, list, appendDescribed, err)
 }
 
 // createCredentials needs no Idempotency-Key: the same body again changes
@@ -87,7 +82,7 @@ func (s *site) setCredentials(w http.ResponseWriter, r *http.Request, name strin
 		return answer{}, err
 	}
 	if !created {
-		return s.credentialsAnswer(r, http.StatusOK, c)
+		return s.credentialsAnswer(r, c.Endpoint)
 	}
 	a := answer{status: http.StatusCreated, media: mediaCredentials, body: platform.AppendCredentials(nil, &c)}
 	a.location = baseOf(r) + platform.CredentialsAddress(c.Endpoint)
@@ -99,7 +94,7 @@ func (s *site) getCredentials(_ http.ResponseWriter, r *http.Request, name strin
 	if err != nil {
 		return answer{}, err
 	}
-	return s.credentialsAnswer(r, http.StatusOK, c)
+	return s.credentialsAnswer(r, c.Endpoint)
 }
 
 func (s *site) removeCredentials(_ http.ResponseWriter, r *http.Request, name string) (answer, error) {

@@ -44,7 +44,7 @@ func init() {
 	features["DesiredStateRoutes"] = feature{
 		declared: admin.DesiredStateRoutes(nil, nil),
 		serve: func(_ *testing.T, group *system.Group) admin.RouteSet {
-			env := &endpoint.Env{Model: model.Core(), Level: func() format.Level { return format.Third }}
+			env := &endpoint.Env{Model: model.Core(), Level: func() format.Level { return format.Eighth }}
 			k := &oneKeeper{}
 			_ = k.KeepProfile(context.Background(), 0, desired.Revision{Profile: "old", Number: 1}, true) // it cannot fail
 			return admin.DesiredStateRoutes(func(string) admin.KeepingDevices { return k }, &revisions.Store{Group: group, Env: env})

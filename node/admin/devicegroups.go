@@ -90,15 +90,10 @@ var errNoDeviceGroups = backend.Refuse(backend.ErrNotFound, "This server does no
 
 // deviceGroups returns the device groups that the caller may see.
 func (s *site) deviceGroups(r *http.Request) (grouptable.Source, error) {
-	inventory, err := narrowed(r, s.backend)
-	if err != nil {
-		return nil, err
-	}
-	source, supported := inventory.(grouptable.Source)
-	if !supported {
+	if s.groups == nil {
 		return nil, errNoDeviceGroups
 	}
-	return source, nil
+	return narrowed(r, s.groups)
 }
 
 // deviceGroupID parses the named query parameter as the ID of a device group. It returns 0 if the parameter is absent.

@@ -80,10 +80,7 @@ func (i inventory) Source(_ string, id ids.Object) (name string, device, found b
 }
 
 // listening is a backend whose devices have registered by themselves.
-type listening struct {
-	backend.Backend
-	backend.Software
-}
+type listening struct{ backend.Backend }
 
 func (listening) Invalidate(context.Context, ids.Object) error { return nil }
 
@@ -118,7 +115,7 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 			if tenant == "acme" {
 				return theirs(tenant)
 			}
-			return listening{ours(tenant), ours(tenant).(backend.Software)}
+			return listening{ours(tenant)}
 		}
 	})
 	w.people = all

@@ -47,9 +47,6 @@ func (s *site) checkFile(r *http.Request, u backend.BulkFile, file io.Reader) (a
 	if form == connector.CSV {
 		csv, err = provision.NewReader(file, provision.Options{Rules: rules, Partial: u.Update})
 		lines = csv
-		if err == nil {
-			err = backend.CheckAttributeColumns(csv)
-		}
 	} else {
 		var whole []byte
 		if whole, err = io.ReadAll(file); err != nil {

@@ -42,22 +42,12 @@ func (s *site) listPackages(_ http.ResponseWriter, r *http.Request) (answer, err
 	return listRepository(r, s.in(r).FirmwarePackages)
 }
 
-var errNoSoftware = backend.Refuse(backend.ErrNotFound, "This server has no software repository.")
-
 func (s *site) listSoftware(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	software, has := s.in(r).(backend.Software)
-	if !has {
-		return answer{}, errNoSoftware
-	}
-	return listRepository(r, software.SoftwarePackages)
+	return listRepository(r, s.in(r).SoftwarePackages)
 }
 
 func (s *site) getSoftware(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
-	software, has := s.in(r).(backend.Software)
-	if !has {
-		return answer{}, errNoSoftware
-	}
-	p, err := software.SoftwarePackage(r.Context(), id)
+	p, err := s.in(r).SoftwarePackage(r.Context(), id)
 	return jsonAnswer("", p, err)
 }
 

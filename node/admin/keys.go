@@ -158,23 +158,13 @@ func (h keyHandlers) readChange(w http.ResponseWriter, r *http.Request, request 
 	return err
 }
 
-// describedCredentials returns the caller's credentials with their rotations, if the backend knows those.
-func (s *site) describedCredentials(r *http.Request) (keyrotation.Describer, bool) {
-	d, ok := s.in(r).Credentials().(keyrotation.Describer)
-	return d, ok
+// credentialsAnswer responds with the current credentials of an endpoint.
+func (s *site) credentialsAnswer(r *http.Request, endpoint string) (answer, error) {
+	described, err := s.in(r).Credentials().Get(r.Context(), endpoint)
+	return answer{status: http.StatusOK, media: mediaCredentials, body: appendDescribed(nil, &described, "")}, err
 }
 
-// credentialsAnswer responds with credentials that have just been read or changed.
-func (s *site) credentialsAnswer(r *http.Request, status int, c platform.Credentials) (answer, error) {
-	described := keyrotation.Credentials{Credentials: c}
-	var err error
-	if d, ok := s.describedCredentials(r); ok {
-		described, err = d.Describe(r.Context(), c.Endpoint)
-	}
-	return answer{status: status, media: mediaCredentials, body: appendDescribed(nil, &described, "")}, err
-}
-
-func appendDescribed(dst []byte, c *keyrotation.Credentials, _ string) []byte {
+func appendDescribed(dst []byte, c *backend.DescribedCredentials, _ string) []byte {
 	dst = platform.AppendCredentials(dst, &c.Credentials)
 	if c.Rotation == nil {
 		return dst

@@ -98,11 +98,10 @@ func (s *site) tryMapping(w http.ResponseWriter, r *http.Request) (answer, error
 }
 
 // countDecoderDevices counts, for each decoder that the mapping under test uses, the devices whose payloads would be
-// sent to that decoder. It returns nil if the caller may not read the inventory, or if the backend cannot
-// count devices.
+// sent to that decoder. It returns nil if the caller may not read the inventory, or if the node has no
+// decoders.
 func (s *site) countDecoderDevices(r *http.Request, t *mappingTrial, devices []string) ([]backend.DecoderReach, error) {
-	reacher, canCount := s.decoders.(backend.DecoderReacher)
-	if !canCount || !callerOf(r).Permissions.Has(access.InventoryRead) {
+	if s.decoders == nil || !callerOf(r).Permissions.Has(access.InventoryRead) {
 		return nil, nil
 	}
 	var asked []ids.Object
@@ -111,7 +110,7 @@ func (s *site) countDecoderDevices(r *http.Request, t *mappingTrial, devices []s
 			asked = append(asked, id)
 		}
 	}
-	return reacher.Reach(r.Context(), callerOf(r).Tenant, t.object.ID, &t.mapping, asked)
+	return s.decoders.Reach(r.Context(), callerOf(r).Tenant, t.object.ID, &t.mapping, asked)
 }
 
 // parseTrialMapping parses the mapping to be tested for the resource r. If raw is empty or null, it
@@ -205,7 +204,7 @@ type mappingTrial struct {
 	resource *protocol.Resource
 	mapping  protocol.Mapping
 	now      time.Time
-	reach    []backend.DecoderReach // nil below format level 5
+	reach    []backend.DecoderReach
 }
 
 // tryText applies the mapping under test to a value given as text, in the syntax of the device command

@@ -54,8 +54,8 @@ func operationAnswer(r *http.Request, status int, p *platform.Operation) answer 
 	return answer{status: status, media: mediaOperation, body: platform.AppendOperation(nil, p, baseOf(r))}
 }
 
-// submitted is the answer to who made an operation. It is an entry of the audit by itself, where
-// it has his name: the cluster keeps that from its second format level on.
+// submitted is the response to the creation of an operation. An operation that names its creator needs no
+// separate audit entry.
 func submitted(r *http.Request, status int, p *platform.Operation) answer {
 	a := operationAnswer(r, status, p)
 	a.location, a.signed = baseOf(r)+platform.OperationsPath+"/"+p.ID.String(), p.Creator != ""
@@ -142,7 +142,7 @@ func (s *site) deleteOperations(_ http.ResponseWriter, r *http.Request) (answer,
 	if len(statuses) == 0 {
 		statuses = []platform.Status{""}
 	}
-	for _, one := range statuses { // a node of the older release knows one
+	for _, one := range statuses { // DeleteOperations takes only one status
 		filter.Status, filter.Also = one, [3]platform.Status{}
 		if err := s.in(r).DeleteOperations(r.Context(), filter); err != nil {
 			return answer{}, err

@@ -115,11 +115,7 @@ func (o overview) getAlarmGroups(_ http.ResponseWriter, r *http.Request) (answer
 		groups, err := o.telemetry(r).AlarmGroups(r.Context())
 		return jsonAnswer("", groups, err)
 	}
-	counter, supported := o.telemetry(r).(backend.GroupAlarmCounter)
-	if !supported {
-		return answer{}, errNoDeviceGroups
-	}
-	groups, err := counter.AlarmGroupsIn(r.Context(), selected)
+	groups, err := o.telemetry(r).AlarmGroupsIn(r.Context(), selected)
 	return jsonAnswer("", groups, err)
 }
 

@@ -22,16 +22,12 @@ var redecodeSchema = schemaOf[backend.Redecode]("Redecode", notes{
 // redecode starts running a decoder again on the payloads that are stored for it. The response repeats the
 // request's selection of payloads, which is also recorded in the audit log.
 func (s *site) redecode(w http.ResponseWriter, r *http.Request) (answer, error) {
-	redecoder, keeps := s.decoders.(backend.Redecoder)
-	if !keeps {
-		return answer{}, backend.Refuse(backend.ErrNotFound, "This node does not store payloads, so they cannot be decoded again.")
-	}
 	which, err := readRedecode(w, r)
 	if err == nil && which.Device != "" { // the device must belong to the caller's tenant
 		_, err = s.readLastValues(r, which.Device, lwm2m.Path{})
 	}
 	if err == nil {
-		err = redecoder.Redecode(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"), which)
+		err = s.decoders.Redecode(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"), which)
 	}
 	a, err := jsonAnswer("", which, err)
 	a.status = http.StatusAccepted

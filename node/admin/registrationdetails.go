@@ -10,11 +10,6 @@ import (
 	"dormouse/node/backend"
 )
 
-// detailsStore is implemented by a backend that stores the attributes and the position of a new device.
-type detailsStore interface {
-	MergeDetails(ctx context.Context, endpoint string, details provision.Details) error
-}
-
 // newDevice is a parsed request to add a device.
 type newDevice struct {
 	provision.Device
@@ -27,7 +22,7 @@ type newDevice struct {
 func parseNewDevice(b backend.Backend, body []byte) (d newDevice, err error) {
 	d.Device, d.unknown, err = provision.Draft(body, b.Rules())
 	var faults, ofDetails provision.Faults
-	if _, stores := b.(detailsStore); !stores || !b.Rules().Details || err != nil && !errors.As(err, &faults) {
+	if err != nil && !errors.As(err, &faults) {
 		return d, err
 	}
 	d.details, ofDetails = provision.ParseDetails(body)
@@ -37,10 +32,10 @@ func parseNewDevice(b backend.Backend, body []byte) (d newDevice, err error) {
 
 // storeDetails stores the attributes and the position of a device that has just been added.
 func (d *newDevice) storeDetails(ctx context.Context, b backend.Backend) error {
-	if store, stores := b.(detailsStore); stores && !d.details.IsEmpty() {
-		return store.MergeDetails(ctx, d.Endpoint, d.details)
+	if d.details.IsEmpty() {
+		return nil
 	}
-	return nil
+	return b.MergeDetails(ctx, d.Endpoint, d.details)
 }
 
 // withDetailFields returns the schemas of the given fields, and of the fields that only a new device has.

@@ -184,11 +184,7 @@ func (s *site) registrationTemplate(_ http.ResponseWriter, r *http.Request) (ans
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	template := provision.Template
-	if s.in(r).Rules().Details || kind == "attributes" {
-		template = provision.TemplateWithDetails
-	}
-	text, known := template(kind)
+	text, known := provision.TemplateWithDetails(kind)
 	if !known {
 		return answer{}, backend.Refuse(backend.ErrBadRequest, "kind=%s is not valid: it must be nosec, psk, attributes or full.", kind)
 	}

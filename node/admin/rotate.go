@@ -37,7 +37,7 @@ func (s *site) rotateCredentials(w http.ResponseWriter, r *http.Request) (answer
 	if err != nil {
 		return answer{}, err
 	}
-	return s.credentialsAnswer(r, http.StatusOK, c)
+	return s.credentialsAnswer(r, c.Endpoint)
 }
 
 // rotation is a body in which the identity may be left out: it stays then.

@@ -43,7 +43,7 @@ func init() {
 		populate: func(w *world, route string) map[string]string {
 			if strings.Contains(route, scheduled.Path) {
 				door, _ := w.people.System().Door()
-				door.Env.Level = func() format.Level { return format.Fifth }
+				door.Env.Level = func() format.Level { return format.Eighth }
 				w.want(201, "POST", scheduled.Path, alarmReport)
 			}
 			return map[string]string{"report": "daily"}

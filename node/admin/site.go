@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/model"
 	"dormouse/node/backend"
 	"dormouse/node/internal/dataout/coverage"
+	"dormouse/node/internal/grouptable"
 )
 
 // Options is what the HTTP face needs. Backend is mandatory.
@@ -49,6 +50,8 @@ type Options struct {
 	// Telemetry is what devices reported, as a tenant sees it; nil: events in the lives of
 	// devices are all that there is.
 	Telemetry func(tenant string) backend.Telemetry
+	// Groups returns the device groups of a tenant, which the parameter "group" selects. If it is nil, that parameter gets 404.
+	Groups func(tenant string) grouptable.Source
 	// Refusals are the devices that were refused, as far as a tenant may know; nil: 404.
 	Refusals func(ctx context.Context, tenant string) (backend.Refusals, error)
 	// PostOperations is what runs on devices after they registered; nil: 404.
@@ -56,7 +59,7 @@ type Options struct {
 	// Upkeep is what tenants decided about looking after their fleets; nil: 404.
 	Upkeep backend.Upkeep
 	// Protocols is the device protocols of all tenants; nil: there are no addresses for them.
-	Protocols backend.Protocols
+	Protocols Protocols
 	// Model is the definitions of objects that hold for a tenant; nil: the built-in ones.
 	Model func(tenant string) *model.Registry
 	// Profiles are what devices are compared with; nil: there is no comparison.
@@ -137,8 +140,9 @@ type site struct {
 	bulk           func(tenant string) backend.Bulk
 	cancelJob      func(ctx context.Context, tenant string, id int64) error
 	reported       func(tenant string) backend.Telemetry
+	groups         func(tenant string) grouptable.Source
 	postOperations backend.PostOperations
-	protocols      backend.Protocols
+	protocols      Protocols
 	model          func(tenant string) *model.Registry
 	profiles       backend.Profiles
 	decoders       backend.Decoders
@@ -169,7 +173,7 @@ func newSite(o Options) (*site, *http.ServeMux) {
 		backend: o.Backend, access: o.Access, cluster: o.Cluster, bulk: o.Bulk, reported: o.Telemetry, retention: o.Retention, postOperations: o.PostOperations, protocols: o.Protocols, decoders: o.Decoders, anyHost: o.AnyHost, proxied: o.Proxied,
 		logger: o.Logger, timeout: o.Timeout, ready: o.Ready, partlyReady: o.PartlyReady, inFlight: make(chan struct{}, o.InFlight),
 		model: o.Model, files: make(chan struct{}, maxFiles), table: map[string]resource{}, storage: o.Storage, profiles: o.Profiles, doctor: o.Doctor,
-		coverage: o.Coverage, cancelJob: o.CancelJob,
+		coverage: o.Coverage, cancelJob: o.CancelJob, groups: o.Groups,
 	}
 	mux := http.NewServeMux()
 	if o.BulkOperations != nil {

@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"dormouse/actors/access"
+	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/suggest"
 )
 
@@ -23,11 +24,16 @@ var (
 	})
 )
 
+// Protocols manages the device types of all tenants, including those that are created from the built-in registry.
+type Protocols interface {
+	backend.Protocols
+	suggest.Recorder
+}
+
 // suggestedRoutes returns the API routes that list the built-in registry of LwM2M objects and create
 // device types from it, without uploading a definition file.
 func (s *site) suggestedRoutes() []route {
-	recorder, ok := s.protocols.(suggest.Recorder)
-	if !ok {
+	if s.protocols == nil {
 		return nil
 	}
 	list := func(http.ResponseWriter, *http.Request) (answer, error) {
@@ -44,7 +50,7 @@ func (s *site) suggestedRoutes() []route {
 		if err != nil {
 			return answer{}, err
 		}
-		result, err := recorder.Record(r.Context(), callerOf(r), object, v, dryRun)
+		result, err := s.protocols.Record(r.Context(), callerOf(r), object, v, dryRun)
 		return jsonAnswer(mediaProtocols, result, err)
 	}
 	return inArea("lwm2m", []route{

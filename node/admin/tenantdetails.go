@@ -62,13 +62,6 @@ func (d tenantDetails) encode() (access.Own, error) {
 	return access.Own(b), nil
 }
 
-// describesOnlyFirstUser reports whether the tenant details contain nothing but the name and email address of
-// the tenant's first user. Such details only duplicate that user's record, so they may be dropped while the
-// cluster still uses an older data format that cannot store them.
-func (d tenantDetails) describesOnlyFirstUser() bool {
-	return d.Domain == "" && d.ContactName == "" && d.ContactPhone == "" && d.Custom == nil
-}
-
 // addTo copies the details into t, the API representation of the tenant.
 func (d tenantDetails) addTo(t *platform.Tenant) {
 	if d.Domain != "" {

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
 	"dormouse/node/internal/logins"
@@ -165,10 +164,6 @@ func (s *site) createTenant(w http.ResponseWriter, r *http.Request) (answer, err
 	}
 	by := *callerOf(r)
 	t, err := s.access.CreateTenant(r.Context(), &by, n)
-	if errors.Is(err, format.ErrUpgrade) && said.describesOnlyFirstUser() {
-		n.Details = ""
-		t, err = s.access.CreateTenant(r.Context(), &by, n)
-	}
 	if err == nil && first.Name != "" {
 		by.Tenant = t.ID
 		if _, err = s.access.CreateUser(r.Context(), &by, first); err != nil {

@@ -19,7 +19,7 @@ func typed(t *testing.T, n node) func(status int, in string, words ...string) (o
 	return func(status int, in string, words ...string) (out, told string) {
 		t.Helper()
 		var o, e strings.Builder
-		got := cli.Commands[words[0]](words[1:], cli.System{In: strings.NewReader(in), Out: &o, Err: &e, Getenv: getenv})
+		got := cli.Run(words[0], words[1:], cli.System{In: strings.NewReader(in), Out: &o, Err: &e, Getenv: getenv})
 		if got != status {
 			t.Fatalf("dormouse %q: %d, want %d\n%s%s", words, got, status, o.String(), e.String())
 		}

@@ -70,7 +70,7 @@ func (n node) runCommand(t *testing.T, args ...string) string {
 	env := map[string]string{cli.APIVariable: n.api.Base, cli.PasswordVariable: n.api.Password}
 	var out strings.Builder
 	system := cli.System{Out: &out, Err: &out, Getenv: func(name string) string { return env[name] }}
-	if status := cli.Commands[args[0]](args[1:], system); status != cli.Done {
+	if status := cli.Run(args[0], args[1:], system); status != cli.Done {
 		t.Fatalf("dormouse %q ends with status %d: %s", args, status, &out)
 	}
 	return out.String()

@@ -38,7 +38,7 @@ func TestBackupsAreNotPrunedWhileTheClockIsAhead(t *testing.T) {
 	for _, step := range []struct{ api, want string }{{n.api.Base, "Saved"}, {ahead.URL, "removes none"}, {n.api.Base, "removed: 2"}} {
 		var out strings.Builder
 		env := map[string]string{cli.APIVariable: step.api, cli.TokenVariable: token}
-		status := cli.Commands["backup"]([]string{"--keep", "1", dir}, cli.System{Out: &out, Err: &out, Getenv: func(name string) string { return env[name] }})
+		status := cli.Run("backup", []string{"--keep", "1", dir}, cli.System{Out: &out, Err: &out, Getenv: func(name string) string { return env[name] }})
 		if status != cli.Done || !strings.Contains(out.String(), step.want) {
 			t.Fatalf("got status %d and %q, want %q", status, &out, step.want)
 		}

@@ -124,7 +124,7 @@ func TestBackupCommands(t *testing.T) {
 	says := func(status int, want string, args ...string) {
 		t.Helper()
 		var out strings.Builder
-		got := cli.Commands[args[0]](args[1:], cli.System{Out: &out, Err: &out, Getenv: func(name string) string { return env[name] }})
+		got := cli.Run(args[0], args[1:], cli.System{Out: &out, Err: &out, Getenv: func(name string) string { return env[name] }})
 		if got != status || !strings.Contains(out.String(), want) {
 			t.Fatalf("dormouse %q ends with %d and says %.500q; want %d and %q", args, got, out.String(), status, want)
 		}

@@ -21,7 +21,7 @@ func TestCommandsAboutPeople(t *testing.T) {
 		t.Helper()
 		var o, e strings.Builder
 		args := strings.Fields(line)
-		got := cli.Commands[args[0]](args[1:], cli.System{In: strings.NewReader(in), Out: &o, Err: &e, Getenv: func(name string) string { return environment[name] }})
+		got := cli.Run(args[0], args[1:], cli.System{In: strings.NewReader(in), Out: &o, Err: &e, Getenv: func(name string) string { return environment[name] }})
 		if got != status {
 			t.Fatalf("dormouse %s: %d, want %d\n%s%s", line, got, status, o.String(), e.String())
 		}

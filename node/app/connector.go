@@ -59,11 +59,10 @@ func (b bulk) Upload(ctx context.Context, u backend.BulkFile, file io.Reader) (i
 }
 
 // Results implements backend.Bulk.
-func (b bulk) CodedResults(ctx context.Context, id ids.Operation, w io.Writer) error {
-	return b.a.connector.CodedResults(ctx, b.tenant, id, w)
-}
-
-func (b bulk) Results(ctx context.Context, id ids.Operation, w io.Writer) error {
+func (b bulk) Results(ctx context.Context, id ids.Operation, withCodes bool, w io.Writer) error {
+	if withCodes {
+		return b.a.connector.CodedResults(ctx, b.tenant, id, w)
+	}
 	return b.a.connector.Results(ctx, b.tenant, id, w)
 }
 

@@ -182,7 +182,7 @@ func TestDevicesByFile(t *testing.T) {
 	run := func(status int, in string, args ...string) (out string) {
 		t.Helper()
 		var printed, told strings.Builder
-		got := cli.Devices(args, cli.System{In: strings.NewReader(in), Out: &printed, Err: &told, Getenv: func(name string) string {
+		got := cli.Run("devices", args, cli.System{In: strings.NewReader(in), Out: &printed, Err: &told, Getenv: func(name string) string {
 			return map[string]string{cli.APIVariable: n.api.Base, cli.PasswordVariable: apptest.AdminPassword}[name]
 		}})
 		if got != status {

@@ -37,7 +37,7 @@ func (m *mate) refuses(command string, texts ...string) {
 	m.t.Helper()
 	args := strings.Fields(command)
 	var out strings.Builder
-	status := cli.Commands[args[0]](args[1:], cli.System{In: strings.NewReader(""), Out: &out, Err: &out, Getenv: m.variable})
+	status := cli.Run(args[0], args[1:], cli.System{In: strings.NewReader(""), Out: &out, Err: &out, Getenv: m.variable})
 	for _, text := range texts {
 		if status == cli.Done || !strings.Contains(out.String(), text) {
 			m.t.Fatalf("dormouse %s ended with %d, and without %q: %s", command, status, text, &out)

@@ -24,7 +24,7 @@ func (m *mate) diagnosed(status int, codes string, flags ...string) (text string
 	m.t.Helper()
 	check(m.t, apptest.Eventually(func() error {
 		var out strings.Builder
-		got := cli.Doctor(append(flags, "--json"), cli.System{In: strings.NewReader(""), Out: &out, Err: &out, Getenv: m.variable})
+		got := cli.Run("doctor", append(flags, "--json"), cli.System{In: strings.NewReader(""), Out: &out, Err: &out, Getenv: m.variable})
 		var d backend.Diagnosis
 		err := json.Unmarshal([]byte(out.String()), &d)
 		var found []string

@@ -192,7 +192,7 @@ func serve(t *testing.T, c *exec.Cmd) {
 func certify(t *testing.T, args ...string) {
 	t.Helper()
 	var out, e strings.Builder
-	if cli.Certs(args, cli.System{In: strings.NewReader(""), Out: &out, Err: &e, Getenv: os.Getenv}) != cli.Done {
+	if cli.Run("certs", args, cli.System{In: strings.NewReader(""), Out: &out, Err: &e, Getenv: os.Getenv}) != cli.Done {
 		t.Fatalf("dormouse certs %q: %s%s", args, &out, &e)
 	}
 }

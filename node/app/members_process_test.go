@@ -216,7 +216,7 @@ func (m *mate) variable(name string) string {
 func (m *mate) tell(args ...string) string {
 	m.t.Helper()
 	var out, e strings.Builder
-	status := cli.Commands[args[0]](args[1:], cli.System{In: strings.NewReader(""), Out: &out, Err: &e, Getenv: m.variable})
+	status := cli.Run(args[0], args[1:], cli.System{In: strings.NewReader(""), Out: &out, Err: &e, Getenv: m.variable})
 	if status != cli.Done {
 		m.t.Fatalf("dormouse %s: %s", strings.Join(args, " "), e.String())
 	}

@@ -138,7 +138,7 @@ func certified(t *testing.T, c *config.Config, ca, name string) (folder string) 
 		if _, err := os.Stat(filepath.Join(ca, certs.CAFile)); err == nil && args[0] == "init" {
 			continue
 		}
-		if cli.Commands["certs"](args, cli.System{Err: &e, Out: &e}) != cli.Done {
+		if cli.Run("certs", args, cli.System{Err: &e, Out: &e}) != cli.Done {
 			t.Fatal(e.String())
 		}
 	}

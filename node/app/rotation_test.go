@@ -195,7 +195,7 @@ func TestWhatOneNodeDoesToTheCluster(t *testing.T) {
 	c.kill()
 	a.diagnosed(cli.Failed, oneDown)
 	var out strings.Builder
-	cli.Commands["members"]([]string{"remove", "c"}, cli.System{Out: &out, Err: &out, Getenv: a.variable})
+	cli.Run("members", []string{"remove", "c"}, cli.System{Out: &out, Err: &out, Getenv: a.variable})
 	mentions(t, out.String(), "With two nodes, shards become unavailable")
 	a.diagnosed(3, "two_nodes")
 }

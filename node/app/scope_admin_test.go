@@ -50,7 +50,7 @@ func TestLimitedUserCanShowHerDevice(t *testing.T) {
 	for _, device := range []string{"n1", "g"} {
 		var out strings.Builder
 		system := cli.System{Out: &out, Err: &out, Getenv: func(name string) string { return environment[name] }}
-		if status := cli.Commands["devices"]([]string{"show", device}, system); status != cli.Done {
+		if status := cli.Run("devices", []string{"show", device}, system); status != cli.Done {
 			t.Errorf("devices show %s ends with %d: %s", device, status, &out)
 		}
 		wantText(t, out.String(), `endpointId: "`+device+`"`)

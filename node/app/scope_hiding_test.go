@@ -6,10 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
-	"net/http/httputil"
 	"net/url"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -18,7 +15,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/app/apptest"
-	"dormouse/node/cli"
 	"dormouse/node/internal/front/preferences"
 )
 
@@ -188,28 +184,4 @@ func TestLivePageReportsThatItsDeviceLeftTheScope(t *testing.T) {
 	wantUnavailable("true")
 	d.assign(d.id["North"], d.id["n1"])
 	wantUnavailable("false")
-}
-
-func TestCommandsFailIfTheNodeIgnoresALimit(t *testing.T) {
-	t.Parallel()
-	d := newScopeWorld(t)
-	d.addUser("bob", "null")
-	// The proxy drops the field deviceGroups from requests, which has the same effect as a node of release 0.3.0.
-	field := regexp.MustCompile(`"deviceGroups":\[[^]]*\],?`)
-	proxy := httputil.NewSingleHostReverseProxy(must[*url.URL](t)(url.Parse(d.admin.Base)))
-	older := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body) // the node rejects an incomplete body
-		rest := field.ReplaceAllString(string(body), "")
-		r.Body, r.ContentLength = io.NopCloser(strings.NewReader(rest)), int64(len(rest))
-		proxy.ServeHTTP(w, r)
-	}))
-	defer older.Close()
-	run := typed(t, d.nodes[0])
-	for _, line := range []string{
-		"users scope bob --none", "users scope bob North", "users scope ann South", "users add eve reader --group North --generate",
-	} {
-		_, told := run(cli.Failed, "", strings.Fields(line+" --api "+older.URL)...)
-		wantText(t, told, "did not apply the")
-	}
-	d.do(http.StatusNotFound, "GET", usersPath+"/eve", "")
 }

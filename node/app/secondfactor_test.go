@@ -65,7 +65,7 @@ func tokensCommand(t *testing.T, n node) (run func(want int, arguments ...string
 		t.Helper()
 		var out, messages strings.Builder
 		system := cli.System{In: strings.NewReader(""), Out: &out, Err: &messages, Getenv: func(name string) string { return environment[name] }}
-		status := cli.Commands["tokens"](arguments, system)
+		status := cli.Run("tokens", arguments, system)
 		if status != want {
 			t.Fatalf("tokens %v: status %d: %s", arguments, status, &messages)
 		}

@@ -14,6 +14,7 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/backend"
 	"dormouse/node/certs"
+	"dormouse/node/internal/grouptable"
 	"dormouse/node/options"
 	"dormouse/node/profiles"
 )
@@ -58,6 +59,7 @@ func (a *App) apiOptions() admin.Options {
 		PartlyReady: a.partialReadiness, Serving: a.servingConditions,
 		Logger: a.logger, Served: a.served, Version: a.version, Upkeep: upkeep{a}, Processes: processes{a}, Doctor: examiner{a},
 		Coverage: a.coverage, CancelJob: a.cancelJob,
+		Groups:        func(tenant string) grouptable.Source { return a.fleet.In(actors.Stored(tenant)) },
 		TenantOptions: options.New(a.access.System()), Storage: a.storage,
 	}
 }

@@ -43,7 +43,7 @@ func TestBeyondLoopback(t *testing.T) {
 	}
 	environment := map[string]string{cli.APIVariable: api.Base, cli.PasswordVariable: api.Password, cli.CAVariable: file}
 	var out, told strings.Builder
-	if status := cli.Members([]string{"list"}, cli.System{Out: &out, Err: &told, Getenv: func(name string) string { return environment[name] }}); status != cli.Done {
+	if status := cli.Run("members", []string{"list"}, cli.System{Out: &out, Err: &told, Getenv: func(name string) string { return environment[name] }}); status != cli.Done {
 		t.Errorf("%d: %s", status, &told)
 	}
 }

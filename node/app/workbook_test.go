@@ -30,7 +30,7 @@ func TestWorkbookIsImported(t *testing.T) {
 
 	env := map[string]string{cli.APIVariable: n.api.Base, cli.PasswordVariable: n.api.Password}
 	var out strings.Builder
-	status := cli.Commands["devices"]([]string{"import", path}, cli.System{Out: &out, Err: &out, Getenv: func(name string) string { return env[name] }})
+	status := cli.Run("devices", []string{"import", path}, cli.System{Out: &out, Err: &out, Getenv: func(name string) string { return env[name] }})
 	if status == cli.Done || !strings.Contains(out.String(), "3 duplicate") || !strings.Contains(out.String(), "line 8: keyed error") {
 		t.Errorf("the command ends with status %d: %s", status, &out)
 	}

@@ -45,9 +45,9 @@ type Backend interface {
 // one.
 type Credentials interface {
 	// List lists in the order of the endpoints' managed objects.
-	List(ctx context.Context, p Page) (List[platform.Credentials], error)
+	List(ctx context.Context, p Page) (List[DescribedCredentials], error)
 	// Get shows those of an endpoint; ErrNotFound where it has none.
-	Get(ctx context.Context, endpoint string) (platform.Credentials, error)
+	Get(ctx context.Context, endpoint string) (DescribedCredentials, error)
 	// Add gives an endpoint credentials; it need not have registered. The same
 	// ones again change nothing. Others than it has are ErrConflict without
 	// replace, and so is an identity of another endpoint; the sentence begins
@@ -60,6 +60,22 @@ type Credentials interface {
 	// Remove takes them away, and ends the endpoint's session and registration;
 	// ErrNotFound where it has none.
 	Remove(ctx context.Context, endpoint string) error
+}
+
+// DescribedCredentials are a device's credentials with the state of their rotation.
+type DescribedCredentials struct {
+	platform.Credentials
+	Rotation *KeyRotation // nil if the device's keys have never changed
+}
+
+// KeyRotation is the field "rotation" of a device's credentials.
+type KeyRotation struct {
+	State        string `json:"state"`
+	Key          string `json:"key"`
+	BootstrapKey string `json:"bootstrapKey,omitempty"`
+	OlderKeys    int    `json:"olderKeys"`
+	AwaitsBackup bool   `json:"awaitsBackup,omitempty"`
+	Text         string `json:"text"`
 }
 
 // Inventory reads and changes managed objects, the entries that represent devices, groups and other assets. A
@@ -126,7 +142,7 @@ type OperationFilter struct {
 	Also         [3]platform.Status `json:"also,omitzero"`    // further ones beside Status that do; DeleteOperations takes none
 
 	// ForLimitedUser keeps FragmentType from matching a fragment that is hidden from users who are limited to device
-	// groups. It needs format level 5.
+	// groups.
 	ForLimitedUser bool `json:"forLimitedUser,omitempty"`
 
 	// Agent selects the operations that this agent carries out. Device must be set too. If Device is

@@ -18,8 +18,9 @@ type Bulk interface {
 	// ErrTooLarge if the file is too long, and ErrLimit if too many files are already waiting.
 	Upload(ctx context.Context, u BulkFile, file io.Reader) (ids.Operation, error)
 	// Results writes to w, as CSV, the outcome of each line that the operation has processed so far. It
-	// returns ErrNotFound if the operation has no results.
-	Results(ctx context.Context, id ids.Operation, w io.Writer) error
+	// returns ErrNotFound if the operation has no results. If withCodes is true, the file also has the
+	// column "code".
+	Results(ctx context.Context, id ids.Operation, withCodes bool, w io.Writer) error
 	// Export writes the tenant's devices to w in the file format that Upload accepts. The file includes
 	// the devices' keys if keys is true.
 	Export(ctx context.Context, keys bool, w io.Writer) error

@@ -35,22 +35,12 @@ type Decoders interface {
 	// TryDecoder decodes a test payload without storing anything. If name is empty, it runs the script
 	// in v.Script instead of a stored decoder.
 	TryDecoder(ctx context.Context, tenant, name string, v TryValue) (Tried, error)
-}
-
-// Redecoder decodes the stored payloads of a tenant's devices again, for example after a script has
-// been corrected.
-type Redecoder interface {
-	// Redecode starts decoding the selected payloads again, and returns once the request is committed.
-	// It returns ErrConflict while an earlier request is still running.
+	// Redecode starts decoding the selected stored payloads again, for example after a script has been corrected.
+	// It returns once the request is committed, or with ErrConflict while an earlier request is still running.
 	Redecode(ctx context.Context, tenant, name string, r Redecode) error
-}
-
-// DecoderReacher counts, for each decoder that a resource mapping uses, the devices whose payloads would be
-// sent to that decoder.
-type DecoderReacher interface {
 	// Reach counts, for each decoder of the mapping in order, the tenant's devices that have registered
 	// the object and to which the decoder applies. The parameter devices lists the candidates for
-	// DecoderReach.Selected. Below format level 5, the result is empty.
+	// DecoderReach.Selected.
 	Reach(ctx context.Context, tenant string, object uint16, m *protocol.Mapping, devices []ids.Object) ([]DecoderReach, error)
 }
 

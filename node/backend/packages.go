@@ -10,8 +10,8 @@ import (
 // PackagesPath is the API path that returns the whole firmware repository in one response.
 const PackagesPath = platform.PackagesPath
 
-// Packages reads the firmware repository of a tenant. Changes to the repository are made through the
-// inventory API.
+// Packages reads the firmware repository and the software repository of a tenant. Changes to the repositories
+// are made through the inventory API.
 type Packages interface {
 	// FirmwarePackages lists the packages for a device type, ordered by name. An empty deviceType
 	// selects all packages. The fields File and Updates of the versions are not set.
@@ -19,6 +19,10 @@ type Packages interface {
 	// FirmwarePackage returns one package with all details. It returns ErrNotFound if the managed
 	// object is not a firmware package.
 	FirmwarePackage(ctx context.Context, id ids.Object) (FirmwarePackage, error)
+	// SoftwarePackages and SoftwarePackage do the same for the software repository, which holds components and
+	// software packages.
+	SoftwarePackages(ctx context.Context, deviceType string) (FirmwarePackages, error)
+	SoftwarePackage(ctx context.Context, id ids.Object) (FirmwarePackage, error)
 	// UpdatesUsing returns the updates that would still install the package, version or file with the given ID, and that
 	// can be stopped. The result is empty for any other managed object.
 	UpdatesUsing(ctx context.Context, id ids.Object) (OpenUpdates, error)
@@ -31,13 +35,6 @@ const StopUpdates = "stop-updates"
 type OpenUpdates struct {
 	Jobs       []int64         `json:"bulkOperations,omitempty"` // bulk operations and campaigns
 	Operations []ids.Operation `json:"operations,omitempty"`     // updates of single devices that belong to no job
-}
-
-// Software reads the software repository, which holds components and software packages. Its methods
-// work like the corresponding methods of Packages.
-type Software interface {
-	SoftwarePackages(ctx context.Context, deviceType string) (FirmwarePackages, error)
-	SoftwarePackage(ctx context.Context, id ids.Object) (FirmwarePackage, error)
 }
 
 // The repository's types are defined in package platform, so that the API client can use them too.

@@ -127,7 +127,7 @@ var internalErrorVerdict = Verdict{"", nil, http.StatusInternalServerError, "An 
 // message to show to the client.
 func Judge(err error) (Verdict, string) {
 	if unfinished, ok := errors.AsType[*format.UpgradeError](err); ok {
-		err = Refuse(ErrConflict, "%s", unfinished) // whose name older nodes know
+		err = Refuse(ErrConflict, "%s", unfinished)
 	}
 	var r *refusal
 	for _, v := range verdicts {

@@ -31,6 +31,9 @@ type Devices interface {
 	// its device limit. Repeating a call with the same idempotency key changes nothing and returns the
 	// first result.
 	Register(ctx context.Context, d provision.Device, once IdempotencyKey) (ids.Object, error)
+	// MergeDetails stores attributes and a position in the device that has the given endpoint name. The device
+	// keeps its other attributes. Repeating the call is harmless.
+	MergeDetails(ctx context.Context, endpoint string, details provision.Details) error
 	// Taken returns the names and identities in d that already belong to other devices. The keys in d
 	// may be missing. Taken reserves nothing, so a later Register can still conflict.
 	Taken(ctx context.Context, d provision.Device) ([]Taken, error)

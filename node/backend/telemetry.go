@@ -53,39 +53,28 @@ type Telemetry interface {
 	// NoAlarm.
 	CreateAlarm(ctx context.Context, a platform.Alarm) (platform.Alarm, error)
 	UpdateAlarm(ctx context.Context, id string, c platform.AlarmChange) (platform.Alarm, error)
-	// UpdateAlarms sets the status of all matching alarms.
-	UpdateAlarms(ctx context.Context, f AlarmFilter, to series.Status) error
+	// UpdateAlarms sets the status of all matching alarms, and returns the number of alarms that it has changed.
+	UpdateAlarms(ctx context.Context, f AlarmFilter, to series.Status) (changed int64, err error)
 	DeleteAlarms(ctx context.Context, f AlarmFilter) error
 	// ActiveAlarms returns the number of a source's uncleared alarms, by severity.
 	ActiveAlarms(ctx context.Context, source ids.Object) (map[series.Severity]int, error)
 	// AlarmGroups counts the uncleared alarms of all sources, by type and severity. The caller must not
 	// modify the result.
 	AlarmGroups(ctx context.Context) (AlarmGroups, error)
+	// AlarmGroupsIn is like AlarmGroups, but counts only the alarms of the given device groups, which have
+	// the same meaning as in ReportFilter.Groups.
+	AlarmGroupsIn(ctx context.Context, groups []ids.Object) (AlarmGroups, error)
 }
 
 // AlarmRaiser is the subset of Telemetry that a service needs to raise and clear its own alarms.
 type AlarmRaiser interface {
 	Alarms(ctx context.Context, f AlarmFilter, p Page) (List[platform.Alarm], error)
 	CreateAlarm(ctx context.Context, a platform.Alarm) (platform.Alarm, error)
-	UpdateAlarms(ctx context.Context, f AlarmFilter, to series.Status) error
-}
-
-// AlarmUpdateCounter is the optional interface of a Telemetry that can tell how many alarms a bulk update has changed.
-type AlarmUpdateCounter interface {
-	// UpdateAndCountAlarms is like Telemetry.UpdateAlarms, and also returns the number of changed alarms.
-	// A wrapper returns errors.ErrUnsupported, and changes nothing, if the Telemetry behind it cannot count.
-	UpdateAndCountAlarms(ctx context.Context, f AlarmFilter, to series.Status) (changed int64, err error)
+	UpdateAlarms(ctx context.Context, f AlarmFilter, to series.Status) (changed int64, err error)
 }
 
 // ChangedAlarmsHeader is the response header of a bulk update that gives the number of changed alarms.
 const ChangedAlarmsHeader = "Dormouse-Changed-Alarms"
-
-// GroupAlarmCounter is the optional interface of a Telemetry that can count the alarms of device groups.
-type GroupAlarmCounter interface {
-	// AlarmGroupsIn is like Telemetry.AlarmGroups, but counts only the alarms of the given device
-	// groups, which have the same meaning as in ReportFilter.Groups.
-	AlarmGroupsIn(ctx context.Context, groups []ids.Object) (AlarmGroups, error)
-}
 
 // EventFile is an upload of an event's attachment that is in progress. Its Write method behaves like
 // that of Upload.

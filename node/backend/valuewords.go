@@ -1,7 +1,6 @@
 package backend
 
 import (
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/words"
@@ -9,15 +8,11 @@ import (
 
 // CheckValueWords validates the conditions on last known resource values in a device search filter. It
 // rejects a condition that could reveal a secret resource, or that no value of the resource's type can
-// satisfy. It rejects all such conditions while the cluster's data format version (level) is below 4, because
-// a node of an older release would mistake them for device names to search for.
-func CheckValueWords(s *words.Search, level format.Level, registry *model.Registry) error {
+// satisfy.
+func CheckValueWords(s *words.Search, registry *model.Registry) error {
 	for _, w := range s.Words {
 		if w.Key != words.LastValue {
 			continue
-		}
-		if err := format.Require(level, format.Fourth, "find devices by their last values"); err != nil {
-			return err
 		}
 		if registry.Secret(w.Path) {
 			return Refuse(ErrUnprocessable, "The resource %s contains a secret, so it cannot be used in a search filter.", w.Path)

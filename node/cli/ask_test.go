@@ -77,7 +77,7 @@ func TestInterrupted(t *testing.T) {
 	}))
 	defer between.Close()
 	var o, e strings.Builder
-	status := Ask([]string{"slow", "read /3", "--timeout", "1m"}, System{nil, &o, &e, func(name string) string { return map[string]string{APIVariable: between.URL}[name] }})
+	status := Run("ask", []string{"slow", "read /3", "--timeout", "1m"}, System{nil, &o, &e, func(name string) string { return map[string]string{APIVariable: between.URL}[name] }})
 	if status != Interrupted || !strings.Contains(e.String(), "to cancel it") {
 		t.Errorf("status %d: %s%s", status, o.String(), e.String())
 	}

@@ -343,9 +343,6 @@ func (a *api) fetchBackup(ctx context.Context, request backup.Request, have iter
 		body = io.TeeReader(io.MultiReader(body, text), postponer{d.silence})
 	}
 	answer, err := a.withoutTimeout().stream(d.ctx, http.MethodPost, backend.BackupPath+"?confirm=true", body)
-	if statusOf(err) == http.StatusNotFound {
-		err = errors.New("the node runs an older release of dormouse that does not support backups")
-	}
 	if err != nil {
 		return nil, errors.Join(err, d.Close())
 	}

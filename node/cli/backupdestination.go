@@ -20,10 +20,10 @@ import (
 
 // destination is a place that is about to receive a backup, with what the cluster remembers about it.
 type destination struct {
-	remembered lastbackup.Destination // its ID is empty if the node is of an earlier release
-	directory  string                 // empty in S3 and for standard output
-	mount      string                 // the present mount point; empty in S3
-	isEmptied  bool                   // it holds none of the backups that the cluster has saved there
+	remembered lastbackup.Destination
+	directory  string // empty in S3 and for standard output
+	mount      string // the present mount point; empty in S3
+	isEmptied  bool   // it holds none of the backups that the cluster has saved there
 }
 
 // examineDestination compares a directory or an S3 prefix, which holds the named backups, with the cluster's memory
@@ -41,9 +41,6 @@ func (r backupRun) examineDestination(place string, names []string) (d destinati
 		d.mount = mountPoint(place)
 	}
 	body, err := r.node.do(http.MethodGet, fmt.Sprintf("%s%.16x", lastbackup.DestinationPath, sha256.Sum256([]byte(identity))), nil)
-	if statusOf(err) == http.StatusNotFound {
-		return d, nil
-	}
 	if err == nil {
 		err = json.Unmarshal(body, &d.remembered)
 	}
@@ -96,18 +93,16 @@ func (r backupRun) confirm(d destination, saved *archive.Manifest) (isCounted bo
 	if keyErr != nil && r.keyFile != "" { // a key in the environment may be meant for a node
 		return false, fmt.Errorf(failure, keyErr)
 	}
-	if d.remembered.ID != "" {
-		body, _ := json.Marshal(lastbackup.Saved{Mount: d.mount, Backup: saved.Name()}) // it consists of strings
-		_, err = r.node.do(http.MethodPost, lastbackup.DestinationPath+d.remembered.ID, body)
-	}
-	if err == nil || statusOf(err) == http.StatusNotFound {
+	body, _ := json.Marshal(lastbackup.Saved{Mount: d.mount, Backup: saved.Name()}) // it consists of strings
+	_, err = r.node.do(http.MethodPost, lastbackup.DestinationPath+d.remembered.ID, body)
+	if err == nil {
 		body, _ := json.Marshal(backend.BackupReceipt{SealKeyCopies: copies, Mark: saved.Mark}) // it consists of strings and a number
 		_, err = r.node.do(http.MethodPost, backend.BackupSavedPath, body)
 	}
-	switch status := statusOf(err); {
-	case status == http.StatusConflict:
+	switch {
+	case statusOf(err) == http.StatusConflict:
 		return false, fmt.Errorf(failure, err)
-	case err != nil && status != http.StatusNotFound: // earlier releases respond with 404, and find the latest backup in their audit log
+	case err != nil:
 		fmt.Fprintf(r.Err, "The backup was saved, but the cluster could not be notified, so dormouse doctor will not count it as the "+
 			"latest backup: %v\n", err)
 		return false, nil

@@ -61,11 +61,11 @@ It runs in the cluster, so it continues after this command has exited.
 				b.scheduleFlags(f)
 				b.expires.declare(f, "from the start")
 			}},
-			{Use: "list", Short: "list the bulk operations, newest first", Run: b.list, Ignores: "every note wait json"},
-			{Use: "show ID", Short: "show the progress of a bulk operation", Run: withID(b.show), Flags: b.resultFlags, Ignores: "every note start"},
+			{Use: "list", Short: "list the bulk operations, newest first", Run: b.list},
+			{Use: "show ID", Short: "show the progress of a bulk operation", Run: withID(b.show), Flags: b.resultFlags},
 			{Use: "devices ID [STATUS]", Short: "list the devices of a bulk operation, optionally only the devices with a STATUS such as failed",
-				Run: withID(b.listDevices), Ignores: "every note start json"},
-			{Use: "cancel ID", Short: "stop a bulk operation", Run: withID(b.cancel), Flags: b.resultFlags, Ignores: "every note",
+				Run: withID(b.listDevices)},
+			{Use: "cancel ID", Short: "stop a bulk operation", Run: withID(b.cancel), Flags: b.resultFlags,
 				Long: "This cancels its operations that are still queued, and its firmware updates that have not begun to install."},
 		},
 	}

@@ -46,7 +46,7 @@ func TestBulk(t *testing.T) {
 		{"show x", Usage, "not a valid bulk operation ID"},
 	} {
 		var out strings.Builder
-		status := Bulk(strings.Fields(c.args), System{Out: &out, Err: &out, Getenv: func(name string) string { return map[string]string{APIVariable: server.URL}[name] }})
+		status := Run("bulk", strings.Fields(c.args), System{Out: &out, Err: &out, Getenv: func(name string) string { return map[string]string{APIVariable: server.URL}[name] }})
 		if status != c.status || !strings.Contains(out.String(), c.says) {
 			t.Errorf("%s: status %d, want %d and %q:\n%s", c.args, status, c.status, c.says, out.String())
 		}

@@ -226,10 +226,7 @@ func (c *campaignsCommand) resumeFlags(f *flagSet) {
 }
 
 func (c *campaignsCommand) resume() error {
-	if !c.rerun { // a node of an earlier release rejects the field rerunOperations
-		return c.act("resume")
-	}
-	return c.report(c.call(http.MethodPost, c.path("/resume"), map[string]any{"reason": c.reason, "rerunOperations": true}))
+	return c.report(c.call(http.MethodPost, c.path("/resume"), map[string]any{"reason": c.reason, "rerunOperations": c.rerun}))
 }
 
 // set updates a campaign's plan with the fields given in a file or by flags.

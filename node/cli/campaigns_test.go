@@ -22,7 +22,7 @@ func runCampaigns(t *testing.T, answer, in, words string) (status int, said, sen
 	}))
 	defer server.Close()
 	var out strings.Builder
-	status = Commands["campaigns"](strings.Split(words, "|"), System{In: strings.NewReader(in), Out: &out, Err: &out, Getenv: func(name string) string {
+	status = Run("campaigns", strings.Split(words, "|"), System{In: strings.NewReader(in), Out: &out, Err: &out, Getenv: func(name string) string {
 		return map[string]string{APIVariable: server.URL}[name]
 	}})
 	for len(requests) > 0 {

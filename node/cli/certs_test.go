@@ -18,7 +18,7 @@ func certify(t *testing.T, status int, dir string, args ...string) (told string)
 		}
 	}
 	var out, e strings.Builder
-	if got := Certs(args, System{strings.NewReader(""), &out, &e, os.Getenv}); got != status {
+	if got := Run("certs", args, System{strings.NewReader(""), &out, &e, os.Getenv}); got != status {
 		t.Fatalf("certs %q: status %d, want %d: %s%s", args, got, status, out.String(), e.String())
 	}
 	return out.String() + e.String()

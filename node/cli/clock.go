@@ -53,7 +53,7 @@ func (s System) warnOfClockAhead(node *api, saved *archive.Manifest) bool {
 		return true
 	}
 	var clock clockguard.Status
-	body, err := node.do(http.MethodGet, clockguard.Path, nil) // earlier releases do not have this route
+	body, err := node.do(http.MethodGet, clockguard.Path, nil)
 	if err != nil || json.Unmarshal(body, &clock) != nil || clock.DifferenceSeconds <= int64(clockguard.Gross/time.Second) {
 		return false
 	}

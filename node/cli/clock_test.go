@@ -13,8 +13,8 @@ import (
 func TestBackupWarnsOfAClockThatIsAhead(t *testing.T) {
 	for response, want := range map[string]bool{`{"differenceSeconds":90000}`: true, `{"differenceSeconds":7200}`: false, `{"differenceSeconds":-90000}`: false, "": false} {
 		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			if response == "" { // an earlier release
-				w.WriteHeader(http.StatusNotFound)
+			if response == "" { // the request fails
+				w.WriteHeader(http.StatusServiceUnavailable)
 			}
 			fmt.Fprint(w, response)
 		}))

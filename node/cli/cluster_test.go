@@ -151,7 +151,7 @@ func (o *office) run(status int, args ...string) (out, told string) {
 	system := System{strings.NewReader(""), &o1, &e, func(name string) string {
 		return map[string]string{APIVariable: o.url}[name]
 	}}
-	got := Commands[args[0]](args[1:], system)
+	got := Run(args[0], args[1:], system)
 	if got != status {
 		o.Fatalf("%q: status %d, want %d: %s%s", args, got, status, o1.String(), e.String())
 	}

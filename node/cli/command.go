@@ -32,6 +32,11 @@ type (
 // wrong returns the error for a wrong command line, which ends with the status Usage.
 func wrong(format string, args ...any) error { return cmdtree.Usagef(format, args...) }
 
+// Run runs the named command of the dormouse program, such as "devices", and returns its exit status.
+func Run(name string, args []string, system System) int {
+	return cmdtree.Run(cmdtree.System(system), name, args)
+}
+
 // register adds a command that calls a node. The command gets the flags of the login, and p.api is
 // ready when a verb runs.
 func register(declare func(p *people) command) {
@@ -46,16 +51,14 @@ func register(declare func(p *people) command) {
 // registerOffline adds a command that can work without a node. Control characters in the output of
 // every command are escaped.
 func registerOffline(declare func(p *people) command) {
-	declareFor := func(s cmdtree.System) command {
+	cmdtree.Register(func(s cmdtree.System) command {
 		p := &people{System: System{s.In, escaper{s.Out}, escaper{s.Err}, s.Getenv}}
 		c := declare(p)
 		c.Prepare = p.prepare
 		c.Finish = func() { p.api.close() }
 		c.Once += " device file filter group state status" // who repeats one of these means both values
 		return c
-	}
-	cmdtree.Register(declareFor)
-	addToList(declareFor(cmdtree.System{}))
+	})
 }
 
 // prepare takes the parsed command line, just before a verb runs.

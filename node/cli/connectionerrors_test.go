@@ -34,7 +34,7 @@ func TestFailedRequestsSayWhatHelps(t *testing.T) {
 		"use " + plain.URL:                       {APIVariable: strings.Replace(plain.URL, "http", "https", 1)},
 	} {
 		var told bytes.Buffer
-		status := Shards(nil, System{Out: io.Discard, Err: &told, Getenv: func(name string) string { return environment[name] }})
+		status := Run("shards", nil, System{Out: io.Discard, Err: &told, Getenv: func(name string) string { return environment[name] }})
 		if status != Failed || !strings.Contains(told.String(), want) {
 			t.Errorf("status %d, %q; want %q", status, &told, want)
 		}

@@ -83,9 +83,6 @@ func (c *consumptionCommand) printDevices(address string) error {
 
 // printReadings prints the rows with their first and last readings.
 func (c *consumptionCommand) printReadings(result *consumption.Result[consumption.DeviceRow]) error {
-	if !slices.ContainsFunc(result.Rows, func(r consumption.DeviceRow) bool { return r.Endpoint != "" }) {
-		return errors.New("the node has returned no readings, because it runs an earlier release: upgrade it first")
-	}
 	if result.Range != nil { // a meter comes before its replacement, which has the same name
 		slices.SortStableFunc(result.Rows, func(a, b consumption.DeviceRow) int {
 			return cmp.Or(words.CompareTexts(a.Name, b.Name), strings.Compare(a.FirstReadingTime, b.FirstReadingTime))

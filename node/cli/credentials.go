@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 
 	"dormouse/codec/platform"
-	"dormouse/node/internal/campaigns/keyrotation"
+	"dormouse/node/backend"
 	"dormouse/node/internal/front/cmdtree"
 )
 
@@ -126,7 +126,7 @@ func (c *credentialsCommand) list() error {
 // listedCredentials is an item of the list of credentials.
 type listedCredentials struct {
 	platform.Credentials
-	rotation keyrotation.Details
+	rotation backend.KeyRotation
 }
 
 func (l *listedCredentials) UnmarshalJSON(text []byte) (err error) {
@@ -134,7 +134,7 @@ func (l *listedCredentials) UnmarshalJSON(text []byte) (err error) {
 	if err != nil {
 		return err
 	}
-	return json.Unmarshal(text, &struct{ Rotation *keyrotation.Details }{&l.rotation})
+	return json.Unmarshal(text, &struct{ Rotation *backend.KeyRotation }{&l.rotation})
 }
 
 // shown is a name as a terminal may show it: quoted where it could move the

@@ -33,7 +33,7 @@ func newWorld(t *testing.T) *world {
 func (w *world) run(status int, in string, args ...string) (out, told string) {
 	w.Helper()
 	var o, e strings.Builder
-	got := Credentials(args, System{strings.NewReader(in), &o, &e, func(name string) string {
+	got := Run("credentials", args, System{strings.NewReader(in), &o, &e, func(name string) string {
 		if name == APIVariable {
 			return w.url
 		}

@@ -19,7 +19,7 @@ func runAgainst(t *testing.T, handler http.HandlerFunc, words ...string) (status
 	node := httptest.NewServer(handler)
 	defer node.Close()
 	var o, e strings.Builder
-	status = Commands[words[0]](words[1:], System{Out: &o, Err: &e, Getenv: func(name string) string {
+	status = Run(words[0], words[1:], System{Out: &o, Err: &e, Getenv: func(name string) string {
 		return map[string]string{APIVariable: node.URL, TokenVariable: "token"}[name]
 	}})
 	return status, o.String(), e.String()

@@ -32,7 +32,6 @@ func init() { register(declareDecoders) }
 func declareDecoders(inv *invocation) command {
 	d := &decodersCommand{invocation: inv}
 	jsonFlag := func(f *flagSet) { f.BoolVar(&d.json, "json", false, "print the API response as JSON") }
-	const harmless = "secret-file generate authorization-file replace timeout json" // flags that a read-only subcommand may ignore
 	return command{
 		Use: "decoders", Short: "manage the scripts and services that decode payloads", Topic: cmdtree.Devices, Once: "script output",
 		Long: `A decoder turns a packed payload from a device into data such as measurements and events. To use a decoder, name it in the
@@ -46,9 +45,9 @@ See docs/decoder-scripts.md for scripts, and docs/decoders.md for HTTP services.
   dormouse decoders add valve https://decoder.example.com
   dormouse types set 33456 123 '{"customActions":[{"decoder":"valve"}]}'`,
 		Verbs: []command{
-			{Use: "list", Short: "list the decoders", Run: d.list, Ignores: harmless},
+			{Use: "list", Short: "list the decoders", Run: d.list},
 			{Use: "add NAME [URL]", Short: "add a decoder, which can be a script, a built-in decoder, or an HTTP " +
-				"service at a URL", Run: d.add, Ignores: "json", Flags: func(f *flagSet) {
+				"service at a URL", Run: d.add, Flags: func(f *flagSet) {
 				d.scriptFlags(f)
 				f.StringVar(&d.builtin, "builtin", "", "use the built-in decoder with this `NAME`: oma-meter")
 				f.StringVar(&d.keepDays, "keep-days", "", "store payloads for this number of `DAYS`, from 0 to 90, so that they can be "+
@@ -63,13 +62,13 @@ See docs/decoder-scripts.md for scripts, and docs/decoders.md for HTTP services.
 				f.BoolVar(&d.replace, "replace", false, "change the existing decoder with this name; settings that you do not specify "+
 					"keep their values")
 			}},
-			{Use: "show NAME", Short: "show a decoder and its most recent calls", Run: d.show, Flags: jsonFlag, Ignores: harmless},
+			{Use: "show NAME", Short: "show a decoder and its most recent calls", Run: d.show, Flags: jsonFlag},
 			{Use: "script NAME", Short: "print the script of a decoder", Run: d.printScript},
-			{Use: "dead NAME", Short: "list the values that could not be decoded", Run: d.listDeadLetters, Flags: jsonFlag, Ignores: harmless},
+			{Use: "dead NAME", Short: "list the values that could not be decoded", Run: d.listDeadLetters, Flags: jsonFlag},
 			{Use: "retry NAME [ID...]", Short: "send values that could not be decoded to the decoder again, either all of them or only " +
-				"the values with the specified IDs", Run: d.retry, Ignores: "replace timeout json"},
+				"the values with the specified IDs", Run: d.retry},
 			{Use: "try NAME [HEX...]", Short: "test a decoder with a payload in hexadecimal or with a device's last payload, without " +
-				"storing the result", Run: d.try, Ignores: "replace",
+				"storing the result", Run: d.try,
 				Long: "The flags --script, --port and --output override the decoder's stored settings for this test. With --script, " +
 					"you can test a decoder that you have not added yet.",
 				Flags: func(f *flagSet) {
@@ -82,7 +81,7 @@ See docs/decoder-scripts.md for scripts, and docs/decoders.md for HTTP services.
 			{Use: "redecode NAME", Short: "decode the stored payloads again, and replace the measurements and events that were " +
 				"created from them", Run: d.redecode, Flags: d.redecodeFlags,
 				Long: "The exit status is 1 if a payload cannot be decoded. If you interrupt the command, the node continues decoding."},
-			{Use: "remove NAME", Short: "remove a decoder", Run: d.remove, Ignores: "generate replace timeout json"},
+			{Use: "remove NAME", Short: "remove a decoder", Run: d.remove},
 		},
 	}
 }

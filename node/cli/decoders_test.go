@@ -70,7 +70,7 @@ func TestDecoders(t *testing.T) {
 		{"remove valve", "", Failed, "", "There is no decoder"},
 	} {
 		var out, told strings.Builder
-		status := Decoders(strings.Fields(c.args), System{strings.NewReader(c.in), &out, &told, func(name string) string { return map[string]string{APIVariable: server.URL}[name] }})
+		status := Run("decoders", strings.Fields(c.args), System{strings.NewReader(c.in), &out, &told, func(name string) string { return map[string]string{APIVariable: server.URL}[name] }})
 		if status != c.status || !strings.Contains(told.String(), c.told) {
 			t.Errorf("%s: status %d, want %d: %s%s", c.args, status, c.status, out.String(), told.String())
 		}

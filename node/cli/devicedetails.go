@@ -1,9 +1,6 @@
 package cli
 
 import (
-	"encoding/json"
-	"fmt"
-	"slices"
 	"strings"
 
 	"dormouse/codec/jsontext"
@@ -30,14 +27,4 @@ func appendDetails(body []byte, arguments []string) (_ []byte, others []string) 
 		body = append(jsontext.AppendMember(body, "attributes"), attributes.Encode(values)...)
 	}
 	return body, others
-}
-
-// checkDetailsStored returns an error if the server has added a device, but has ignored its attributes or position.
-func checkDetailsStored(endpoint string, response []byte) error {
-	var added struct{ UnknownMembers []string }
-	if json.Unmarshal(response, &added) == nil && slices.ContainsFunc(added.UnknownMembers, provision.IsDetailField) {
-		return fmt.Errorf("%s was added without its attributes and position, because the server has not been upgraded "+
-			"yet: enter them on the device's page", shown(endpoint))
-	}
-	return nil
 }

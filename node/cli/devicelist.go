@@ -266,9 +266,5 @@ func (inv *invocation) removeDevice() error {
 	if err != nil {
 		return err
 	}
-	if inv.upgrading() {
-		fmt.Fprintf(inv.Err, "A node that still runs the previous release may have kept the device's data. To remove that data, send "+
-			"DELETE requests with source=%s to the API.\n", t.id)
-	}
 	return inv.say("The device %s was deleted.%s", shown(inv.arguments[0]), more)
 }

@@ -8,11 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/codec/format"
 	"dormouse/codec/jsontext"
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
-	"dormouse/node/backend"
 	"dormouse/node/internal/front/cmdtree"
 )
 
@@ -23,7 +21,6 @@ func declareDevices(p *people) command {
 	var file files
 	var list deviceList
 	var search deviceSearch
-	const harmless = "json generate format update" // for a verb that adds no device and handles no file
 	var selected exportSelection
 	return command{
 		Use: "devices", Short: "list, add, import, export and remove devices", Topic: cmdtree.Devices,
@@ -31,15 +28,15 @@ func declareDevices(p *people) command {
 GATEWAY/DEVICE-ID, where DEVICE-ID is the Device ID that the gateway reports for it.
 All commands also accept the Device ID alone, provided that no other end device has the same Device ID.`,
 		Verbs: append([]command{
-			{Use: "list [PATTERN]", Short: "list the tenant's devices, sorted by endpoint name", Run: func() error { return list.list(p) }, Flags: list.flags, Ignores: harmless + " keys",
+			{Use: "list [PATTERN]", Short: "list the tenant's devices, sorted by endpoint name", Run: func() error { return list.list(p) }, Flags: list.flags,
 				Long: "PATTERN selects the devices whose endpoint name or display name contains that text. If PATTERN contains the " +
 					"wildcard *, which stands for any characters, it must match the whole name."},
 			{Use: "find [WORD...]", Short: "list the devices that match a search filter, with a choice of sort order " +
 				"and columns", Long: deviceSearchHelp, Run: func() error { return search.find(p) }, Flags: search.flags},
-			{Use: "show DEVICE", Short: "show the settings and the state of a device", Run: p.showDevice, Ignores: harmless + " psk keys group state silent",
+			{Use: "show DEVICE", Short: "show the settings and the state of a device", Run: p.showDevice,
 				Long: "For a gateway, the command also lists the end devices behind it. For an end device, it shows the gateway and " +
 					"the path prefix that the gateway uses for the device."},
-			{Use: "add ENDPOINT [FIELD=VALUE...]", Short: "add a device, so that it is allowed to register", Run: func() error { return p.addDevice(psk) }, Ignores: "state=active json format update keys",
+			{Use: "add ENDPOINT [FIELD=VALUE...]", Short: "add a device, so that it is allowed to register", Run: func() error { return p.addDevice(psk) },
 				Long: `By default, the device connects with unencrypted CoAP. Specify --psk if it uses DTLS with a pre-shared key.
 Each FIELD=VALUE argument sets a field of the device configuration, such as name or lwm2mServerUri; docs/device-fields.md lists them.
 To set attributes and a fixed position, add arguments such as attr.address="Harbour Road 12" latitude=53.5438 longitude=9.9661.
@@ -53,15 +50,15 @@ To read a certificate or key from a file, write @FILE as the value, for example 
 					f.StringVar(&psk, "psk", "", "the PSK `IDENTITY` that the device uses in DTLS")
 					p.generateFlag(f, "16-byte key for each PSK identity")
 				}},
-			{Use: "move DEVICE TENANT", Short: "move a device to another tenant", Run: p.moveDevice, Ignores: "json format update keys",
+			{Use: "move DEVICE TENANT", Short: "move a device to another tenant", Run: p.moveDevice,
 				Long: "The device's measurements, events and alarms move with it. Its queued operations fail, and it is removed from " +
 					"its groups. If the device is a gateway, its end devices are moved too. The retention rules of the new tenant " +
 					"then apply to its history. If they let some of it expire, the move needs a confirmation."},
-			{Use: "suspend DEVICE", Short: "block a device from connecting, but keep its data", Run: func() error { return p.suspendDevice(true) }, Ignores: harmless + " psk keys state=suspended"},
-			{Use: "resume DEVICE", Short: "allow a suspended device to connect again", Run: func() error { return p.suspendDevice(false) }, Ignores: "json format update keys state"},
-			{Use: "remove DEVICE", Short: "delete a device with its keys, measurements, events, alarms and operations", Run: p.removeDevice, Ignores: harmless,
+			{Use: "suspend DEVICE", Short: "block a device from connecting, but keep its data", Run: func() error { return p.suspendDevice(true) }},
+			{Use: "resume DEVICE", Short: "allow a suspended device to connect again", Run: func() error { return p.suspendDevice(false) }},
+			{Use: "remove DEVICE", Short: "delete a device with its keys, measurements, events, alarms and operations", Run: p.removeDevice,
 				Long: "If the device is a gateway, its end devices are deleted too."},
-			{Use: "import FILE", Short: "add the devices that are listed in a file", Run: func() error { return p.sendFile(http.MethodPost, file) }, Ignores: "json keys",
+			{Use: "import FILE", Short: "add the devices that are listed in a file", Run: func() error { return p.sendFile(http.MethodPost, file) },
 				Long: "If FILE is a dash (-), the list is read from standard input. The command prints each line that could not be " +
 					"imported, with the reason. docs/device-fields.md lists the columns of a CSV file or an .xlsx workbook.",
 				Flags: func(f *flagSet) {
@@ -69,14 +66,14 @@ To read a certificate or key from a file, write @FILE as the value, for example 
 					f.BoolVar(&file.update, "update", false, "also update devices that already exist; an empty cell leaves the "+
 						"existing value unchanged")
 				}},
-			{Use: "export", Short: "print the configuration of all added devices as CSV", Run: func() error { return selected.exportDevices(p, file.keys) }, Once: "group filter", Ignores: "json format=csv generate update", Flags: func(f *flagSet) {
+			{Use: "export", Short: "print the configuration of all added devices as CSV", Run: func() error { return selected.exportDevices(p, file.keys) }, Once: "group filter", Flags: func(f *flagSet) {
 				selected.flags(f)
 				f.BoolVar(&file.keys, "keys", false, "include the devices' keys; this requires the role platform-admin, and is "+
 					"recorded in the audit log")
 			}},
 			{Use: "remove-all FILE", Short: "delete the devices that are listed in a CSV or .xlsx file", Long: "If FILE is a dash (-), the list " +
 				"is read from standard input.",
-				Run: func() error { return p.sendFile(http.MethodDelete, files{form: "csv"}) }, Ignores: "format=csv json generate update"},
+				Run: func() error { return p.sendFile(http.MethodDelete, files{form: "csv"}) }},
 		}, slices.Concat(replaceVerbs(p), desiredVerbs(p), trafficVerbs(p))...),
 	}
 }
@@ -135,8 +132,7 @@ func (p *people) addDevice(psk string) error {
 		member(name, made[i])
 	}
 	body = append(body, '}')
-	response, err := p.api.do(http.MethodPost, platform.RegistrationsPath, body)
-	if err != nil {
+	if _, err := p.api.do(http.MethodPost, platform.RegistrationsPath, body); err != nil {
 		return err
 	}
 	if p.generate {
@@ -145,9 +141,6 @@ func (p *people) addDevice(psk string) error {
 		}
 	}
 	p.warnOfDates(certificate)
-	if err := checkDetailsStored(p.arguments[0], response); err != nil {
-		return err
-	}
 	return p.say("%s was added, and can now register.", shown(p.arguments[0]))
 }
 
@@ -189,18 +182,7 @@ func (p *people) moveDevice() error {
 	if _, err := p.api.do(http.MethodPost, address, platform.AppendMove(nil, p.arguments[1])); err != nil {
 		return err
 	}
-	if p.upgrading() {
-		fmt.Fprintln(p.Err, "The device's measurements, events and alarms remain with the old tenant, because the cluster's upgrade is "+
-			"not finalized yet.")
-	}
 	return p.say("%s was moved to the tenant %s.%s", shown(p.arguments[0]), shown(p.arguments[1]), along)
-}
-
-// upgrading reports that the cluster writes the format of the second release, whose nodes may
-// still lead shards. A user who may not ask learns nothing.
-func (p *people) upgrading() bool {
-	var f backend.Format
-	return p.ask(http.MethodGet, "/cluster/format", nil, &f) == nil && f.Level == int(format.Second)
 }
 
 func (p *people) suspendDevice(suspended bool) error {

@@ -12,7 +12,7 @@ import (
 func (w *world) devices(status int, in string, args ...string) (out, told string) {
 	w.Helper()
 	var o, e strings.Builder
-	got := Devices(args, System{strings.NewReader(in), &o, &e, func(name string) string {
+	got := Run("devices", args, System{strings.NewReader(in), &o, &e, func(name string) string {
 		if name == APIVariable {
 			return w.url
 		}

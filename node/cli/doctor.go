@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"strings"
 	"time"
@@ -77,9 +76,8 @@ func (c *clusterCommand) diagnoseData(dir string) error {
 	return c.printDiagnosis(datadir.Diagnose(dir, int64(settings.LowSpace), int64(settings.FullSpace)))
 }
 
-// diagnose fetches the cluster's health report from the node. If the node runs an earlier release that cannot
-// produce the report, diagnose collects the facts and evaluates them locally. If that fails too, the report
-// is based only on whether the node is ready.
+// diagnose fetches the cluster's health report from the node. If that fails, the report is based
+// only on whether the node is ready.
 func (c *clusterCommand) diagnose() backend.Diagnosis {
 	conditions, err := c.readiness()
 	if err != nil {
@@ -88,9 +86,6 @@ func (c *clusterCommand) diagnose() backend.Diagnosis {
 	c.api.http.Timeout = diagnosisTimeout
 	var d backend.Diagnosis
 	_, err = c.get(backend.DoctorPath, &d)
-	if statusOf(err) == http.StatusNotFound {
-		d, err = c.diagnoseEarlierRelease()
-	}
 	if err == nil && d.Status == "" {
 		err = fmt.Errorf("the response from %s does not contain a diagnosis", c.api.base)
 	}
@@ -144,31 +139,6 @@ func diagnoseUnreachable(err error) backend.Diagnosis {
 }
 
 func asSentence(err error) string { return strings.TrimSuffix(err.Error(), ".") + "." }
-
-// diagnoseEarlierRelease collects the cluster's state from a node whose release has no doctor route,
-// and computes the diagnosis locally.
-func (c *clusterCommand) diagnoseEarlierRelease() (backend.Diagnosis, error) {
-	nodes, _, err := c.nodes()
-	if err != nil {
-		return backend.Diagnosis{}, err
-	}
-	// Facts that cannot be read keep their zero values, and the diagnosis reports them as not checked.
-	facts := doctor.Facts{Now: time.Now()}
-	facts.Shards, _, _ = c.groups()
-	_, _ = c.get("/cluster/format", &facts.Format)
-	var statuses struct{ Nodes []backend.NodeStatus }
-	_, _ = c.get("/cluster/status", &statuses)
-	for _, n := range nodes {
-		node := doctor.Node{Node: n}
-		for _, status := range statuses.Nodes {
-			if status.Name == n.Name {
-				node.Status = status
-			}
-		}
-		facts.Nodes = append(facts.Nodes, node)
-	}
-	return doctor.Diagnose(facts), nil
-}
 
 // printDiagnosis prints a diagnosis as text or JSON, and returns an error that carries the
 // corresponding exit status.

@@ -56,18 +56,8 @@ func TestDoctorStatuses(t *testing.T) {
 	}
 }
 
-// The server of an office has no route for a diagnosis, like an earlier release.
-func TestDoctorAsksAnEarlierRelease(t *testing.T) {
+func TestDoctorRejectsWrongCommandLines(t *testing.T) {
 	o := newOffice(t)
-	for i := range o.crew.nodes {
-		o.crew.nodes[i].State = "down"
-	}
-	out, _ := o.run(Failed, "doctor")
-	for _, want := range []string{"down or unreachable", "NOT CHECKED: The age of the last backup", "some checks could not be run"} {
-		if !strings.Contains(out, want) {
-			t.Errorf("%q is not in %s", want, out)
-		}
-	}
 	o.run(Usage, "doctor", "--data", "")
 	o.run(Usage, "doctor", "--data", t.TempDir(), "--api", o.url)
 	o.run(Usage, "doctor", "everything")

@@ -4,16 +4,36 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+
+	"dormouse/node/internal/front/cmdtree"
 )
 
 const hostileText = "a\x1b[2J\u009b\u202e\r\x7f"
 
+// commandNames is a cmdtree.Page that collects the names of the commands that this package defines.
+type commandNames []string
+
+func (c *commandNames) Heading(level int, title string) {
+	if level == 2 && title != "help" {
+		*c = append(*c, title)
+	}
+}
+
+func (*commandNames) Code([]string)        {}
+func (*commandNames) Paragraph(string)     {}
+func (*commandNames) List([]cmdtree.Entry) {}
+
 func TestEveryCommandEscapesItsOutput(t *testing.T) {
-	for _, c := range List {
+	var commands commandNames
+	cmdtree.WriteReference(&commands)
+	if len(commands) < 30 {
+		t.Fatalf("the only commands are %q", commands)
+	}
+	for _, name := range commands {
 		var out strings.Builder
-		c.Run([]string{"--" + hostileText}, System{In: strings.NewReader(""), Out: &out, Err: &out, Getenv: func(string) string { return "" }})
+		Run(name, []string{"--" + hostileText}, System{In: strings.NewReader(""), Out: &out, Err: &out, Getenv: func(string) string { return "" }})
 		if out.Len() == 0 || strings.ContainsAny(out.String(), "\x1b\u009b\u202e\r\x7f") {
-			t.Errorf("%s says %q", c.Name, out.String())
+			t.Errorf("%s says %q", name, out.String())
 		}
 	}
 }

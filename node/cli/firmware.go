@@ -39,13 +39,13 @@ To update many devices at once, use dormouse bulk firmware.
   dormouse firmware add meter 2.4.1 build/meter.bin
   dormouse firmware update urn:imei:1 meter 2.4.1 --wait 1h`,
 		Verbs: []command{
-			{Use: "add NAME VERSION FILE|URL", Short: "add a version of a firmware package, from a file or a URL", Run: c.add, Ignores: "force wait json", Flags: func(f *flagSet) {
+			{Use: "add NAME VERSION FILE|URL", Short: "add a version of a firmware package, from a file or a URL", Run: c.add, Flags: func(f *flagSet) {
 				f.StringVar(&c.deviceType, "type", "", "restrict a new package to devices of this `TYPE`")
 				f.StringVar(&c.versionResource, "version-resource", "", "the `PATH` of the resource in which a device reports this "+
 					"firmware version, if it is not /3/0/3")
 			}},
-			{Use: "list [NAME]", Short: "list the packages and their versions", Run: c.list, Ignores: "version-resource force wait json"},
-			{Use: "remove NAME [VERSION]", Short: "remove a package, or one of its versions", Run: c.remove, Ignores: "version-resource wait json", Flags: func(f *flagSet) {
+			{Use: "list [NAME]", Short: "list the packages and their versions", Run: c.list},
+			{Use: "remove NAME [VERSION]", Short: "remove a package, or one of its versions", Run: c.remove, Flags: func(f *flagSet) {
 				f.BoolVar(&c.force, "force", false, "stop the updates that use the package or version; the same as --confirm stop-updates")
 			}},
 			{Use: "update DEVICE NAME VERSION [URL]", Short: "start a firmware update on a device, and print the ID of " +
@@ -55,9 +55,9 @@ To update many devices at once, use dormouse bulk firmware.
 					c.progressFlags(f)
 				}},
 			{Use: "status DEVICE", Short: "show the progress of a device's current or most recent " +
-				"firmware update", Run: ofDevice(c.showStatus), Flags: c.progressFlags, Ignores: "type version-resource force"},
-			{Use: "history DEVICE", Short: "list the firmware updates of a device, newest first", Run: ofDevice(c.history), Flags: c.jsonFlag, Ignores: "type version-resource force wait"},
-			{Use: "cancel DEVICE", Short: "cancel the current firmware update of a device", Run: ofDevice(c.cancel), Ignores: "version-resource force wait json"},
+				"firmware update", Run: ofDevice(c.showStatus), Flags: c.progressFlags},
+			{Use: "history DEVICE", Short: "list the firmware updates of a device, newest first", Run: ofDevice(c.history), Flags: c.jsonFlag},
+			{Use: "cancel DEVICE", Short: "cancel the current firmware update of a device", Run: ofDevice(c.cancel)},
 		},
 	}
 }

@@ -142,6 +142,7 @@ func (p *people) printFaults(id ids.Operation, before int) (bad int, err error) 
 	}
 	r := csv.NewReader(&results)
 	r.Comma = ';'
+	r.FieldsPerRecord = 6
 	rows, err := r.ReadAll()
 	if err == nil && len(rows) == 0 {
 		err = io.ErrUnexpectedEOF
@@ -153,7 +154,6 @@ func (p *people) printFaults(id ids.Operation, before int) (bad int, err error) 
 	hint := false
 	var inSeveralGroups []string
 	for _, row := range rows[1:] {
-		row = append(row, "") // an older server sends no column for the code
 		code := msgcode.OfImportedLine(msgcode.Code(row[5]), row[4])
 		differs := code == msgcode.Differs
 		hint = hint || differs

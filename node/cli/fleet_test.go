@@ -53,7 +53,7 @@ func TestImportSaysThatTheNodeHadAcceptedTheFile(t *testing.T) {
 	defer server.Close()
 	var told strings.Builder
 	system := System{strings.NewReader("ID\na\n"), io.Discard, &told, func(string) string { return "" }}
-	status := Devices([]string{"import", "-", "--update", "--api", server.URL}, system)
+	status := Run("devices", []string{"import", "-", "--update", "--api", server.URL}, system)
 	if status != Failed || !strings.Contains(told.String(), "had already accepted the upload") ||
 		!strings.Contains(told.String(), "dormouse operations show 4711") {
 		t.Errorf("status %d: %s", status, &told)

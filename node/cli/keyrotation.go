@@ -313,7 +313,7 @@ func (s exportSelection) warnOfMissingKeys(inv *invocation) {
 	selection := keyrotation.Selection{Filter: cmp.Or(search.String(), platform.AllDevices)}
 	c := keyrotation.Client{API: inv.api.client(), Selections: []keyrotation.Selection{selection}}
 	status, err := c.Status(context.Background())
-	if err == nil && status.Harms() > 0 { // below format level 7, there is no status
+	if err == nil && status.Harms() > 0 {
 		inv.printWarnings([]string{fmt.Sprintf("The export has only the newest keys, but %s may still need an older key. "+
 			"See dormouse credentials status.", countOf(status.Harms(), "device"))})
 	}

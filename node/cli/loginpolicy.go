@@ -99,7 +99,7 @@ func (inv *invocation) minPasswordLength() int {
 	var policy logins.Policy
 	path, err := inv.users()
 	if err == nil {
-		_ = inv.ask(http.MethodGet, strings.TrimSuffix(path, "users")+"loginPolicy", nil, &policy) // earlier releases have none
+		_ = inv.ask(http.MethodGet, strings.TrimSuffix(path, "users")+"loginPolicy", nil, &policy) // the node checks the password in any case
 	}
 	return policy.MinPasswordLength
 }

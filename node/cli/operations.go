@@ -43,10 +43,10 @@ until the device can be reached, then executing, and finally successful or faile
 				f.IntVar(&o.last, "last", 50, "list only the newest `N` operations")
 				f.BoolVar(&o.json, "json", false, "print each operation as a line of JSON")
 			}},
-			{Use: "show ID", Short: "show an operation and its result", Run: o.show, Ignores: "device status since last", Flags: func(f *flagSet) {
+			{Use: "show ID", Short: "show an operation and its result", Run: o.show, Flags: func(f *flagSet) {
 				f.BoolVar(&o.json, "json", false, "print the operation as JSON")
 			}},
-			{Use: "cancel [ID...]", Short: "cancel pending operations", Run: o.cancel, Ignores: "status=pending json",
+			{Use: "cancel [ID...]", Short: "cancel pending operations", Run: o.cancel,
 				Long: "A cancelled operation gets the status failed, and is not sent to the device any more. " +
 					"If the device has already received the request without responding, it may still carry it out.", Flags: func(f *flagSet) {
 					f.StringVar(&o.deviceName, "device", "", "cancel all pending operations of this `DEVICE`, instead of specifying "+

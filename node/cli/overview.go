@@ -119,7 +119,7 @@ func describeAlarmCounts(alarms *backend.AlarmGroups) string {
 		bySeverity[g.Severity] += g.Count
 		unlisted -= g.Count
 	}
-	for severity, n := range alarms.Unlisted { // earlier releases do not send these
+	for severity, n := range alarms.Unlisted {
 		bySeverity[severity] += n.Count
 		unlisted -= n.Count
 	}

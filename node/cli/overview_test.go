@@ -14,7 +14,7 @@ func TestIncompleteOverviewFails(t *testing.T) {
 		getenv := func(name string) string { return map[string]string{APIVariable: node.URL}[name] }
 		for _, arguments := range [][]string{nil, {"--json"}} {
 			var out, told strings.Builder
-			status := Commands["overview"](arguments, System{Out: &out, Err: &told, Getenv: getenv})
+			status := Run("overview", arguments, System{Out: &out, Err: &told, Getenv: getenv})
 			if status != want || out.Len() == 0 {
 				t.Errorf("%s %q: status %d, want %d\n%s%s", response, arguments, status, want, &out, &told)
 			}

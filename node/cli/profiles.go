@@ -19,12 +19,12 @@ func declareProfiles(inv *invocation) command {
 		Long: "Such a named set of settings is called a profile. A profile never contains secrets. To compare any device with a " +
 			"profile, run dormouse compare DEVICE profile:NAME.",
 		Verbs: []command{
-			{Use: "list", Short: "list the profiles", Run: inv.listProfiles, Ignores: "replace"},
+			{Use: "list", Short: "list the profiles", Run: inv.listProfiles},
 			{Use: "save NAME DEVICE", Short: "save the last known settings of a device as a profile", Run: func() error { return inv.saveProfile(replace) }, Flags: func(f *flagSet) {
 				f.BoolVar(&replace, "replace", false, "overwrite an existing profile with the same name")
 			}},
-			{Use: "show NAME", Short: "print the values of a profile", Run: inv.showProfile, Ignores: "replace"},
-			{Use: "remove NAME", Short: "remove a profile", Run: inv.removeProfile, Ignores: "replace"},
+			{Use: "show NAME", Short: "print the values of a profile", Run: inv.showProfile},
+			{Use: "remove NAME", Short: "remove a profile", Run: inv.removeProfile},
 		},
 	}
 }

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"net/http"
 	"strings"
 
 	"dormouse/node/backend"
@@ -10,14 +9,14 @@ import (
 )
 
 // describeProgress returns a line about the copying of replicas, and a line about the repair of each node that is
-// down. It returns "" if there is nothing to report, or if the node runs an earlier release.
+// down. It returns "" if there is nothing to report.
 func (c *clusterCommand) describeProgress() string {
 	var progress redundancy.Progress
 	nodes, _, err := c.nodes()
 	if err == nil {
 		_, err = c.get(redundancy.ProgressPath, &progress)
 	}
-	if err != nil && statusOf(err) != http.StatusNotFound {
+	if err != nil {
 		return "Cannot read the progress of copying replicas: " + asSentence(err)
 	}
 	return strings.TrimSpace(progress.Describe() + "\n" + strings.Join(redundancy.DescribeRepairs(nodes), "\n"))

@@ -50,9 +50,6 @@ func (c *clusterCommand) scrub(onlyFollows bool) error {
 		method = http.MethodGet
 	}
 	_, err := c.api.do(method, scrub.Path, nil)
-	if statusOf(err) == http.StatusNotFound {
-		return errors.New("the node runs a release before 0.6.0, which cannot scrub")
-	}
 	if err != nil {
 		return err
 	}

@@ -26,18 +26,18 @@ func declareTenants(p *people) command {
 		Use: "tenants", Short: "manage the tenants that share a cluster", Topic: cmdtree.Access,
 		Long: "Each tenant has its own users, devices and data, and cannot see the data of other tenants.",
 		Verbs: []command{
-			{Use: "list", Short: "list the tenants and their quotas", Run: p.listTenants, Ignores: "admin generate"},
+			{Use: "list", Short: "list the tenants and their quotas", Run: p.listTenants},
 			{Use: "add ID [COMPANY]", Short: "add a tenant", Run: func() error { return p.addTenant(admin) }, Flags: func(f *flagSet) {
 				f.StringVar(&admin, "admin", "", "also create a user with this `NAME` and the role tenant-admin; the password is read "+
 					"from standard input")
 				p.generateFlag(f, "password for the --admin user")
 			}},
-			{Use: "quota ID NAME=NUMBER...", Short: "set quotas of a tenant", Run: p.setQuotas, Ignores: "generate",
+			{Use: "quota ID NAME=NUMBER...", Short: "set quotas of a tenant", Run: p.setQuotas,
 				Long: "NAME is one of devices, operations, storedBytes and requestsPerSecond. A NUMBER of 0 means no limit."},
-			{Use: "usage ID", Short: "show how many bytes a tenant stores", Run: p.showUsage, Ignores: "admin generate"},
-			{Use: "suspend ID", Short: "block access for a tenant, but keep its data", Run: func() error { return p.setStatus(platform.TenantSuspended) }, Ignores: "generate"},
-			{Use: "resume ID", Short: "restore access for a suspended tenant", Run: func() error { return p.setStatus(platform.TenantActive) }, Ignores: "generate"},
-			{Use: "remove ID", Short: "remove a tenant, and delete its data", Run: p.removeTenant, Ignores: "generate"},
+			{Use: "usage ID", Short: "show how many bytes a tenant stores", Run: p.showUsage},
+			{Use: "suspend ID", Short: "block access for a tenant, but keep its data", Run: func() error { return p.setStatus(platform.TenantSuspended) }},
+			{Use: "resume ID", Short: "restore access for a suspended tenant", Run: func() error { return p.setStatus(platform.TenantActive) }},
+			{Use: "remove ID", Short: "remove a tenant, and delete its data", Run: p.removeTenant},
 		},
 	}
 }

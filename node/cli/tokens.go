@@ -26,7 +26,7 @@ func declareTokens(p *people) command {
 		Long: "A program authenticates to the API by sending a token in the HTTP header Authorization: Bearer TOKEN. The dormouse " +
 			"commands read a token from the environment variable DORMOUSE_TOKEN.",
 		Verbs: []command{
-			{Use: "list", Short: "list your tokens", Run: p.listTokens, Ignores: "days"},
+			{Use: "list", Short: "list your tokens", Run: p.listTokens},
 			{Use: "add LABEL [PERMISSION...]", Short: "create a token, and print it once", Run: func() error { return p.addToken(days) },
 				Long: "By default, the token has all of your permissions. To restrict it, list the permissions that it should have, " +
 					"such as inventory:read. A token cannot be used to create other tokens.",

@@ -36,8 +36,8 @@ func declareTypes(inv *invocation) command {
 		Long: "A device type is the definition of an LwM2M object, together with the mappings of its resources. A mapping turns the " +
 			"values of a resource into measurements, events or alarms. See docs/device-types.md for details.",
 		Verbs: []command{
-			{Use: "list", Short: "list the LwM2M objects that the server knows", Run: t.list, Ignores: "dry-run replace json"},
-			{Use: "show OBJECT", Short: "show the resources of an object, and their mappings", Run: t.show, Ignores: "dry-run replace", Flags: func(f *flagSet) {
+			{Use: "list", Short: "list the LwM2M objects that the server knows", Run: t.list},
+			{Use: "show OBJECT", Short: "show the resources of an object, and their mappings", Run: t.show, Flags: func(f *flagSet) {
 				version(f)
 				f.BoolVar(&t.json, "json", false, "print the object as JSON")
 			}},
@@ -59,7 +59,7 @@ exit status is 1.`,
 						"same object ID")
 					f.BoolVar(&t.json, "json", false, "print the result for each file as JSON")
 				}},
-			{Use: "set OBJECT RESOURCE MAPPING", Short: "set the mapping of a resource", Run: t.set, Flags: version, Ignores: "replace json",
+			{Use: "set OBJECT RESOURCE MAPPING", Short: "set the mapping of a resource", Run: t.set, Flags: version,
 				Long: `MAPPING is the mapping as JSON text, the name of a JSON file, or a dash (-) to read the JSON from standard input.
 
   dormouse types set 3303 5700 '{"measurement":{"type":"c8y_Temperature","series":"c8y_Temperature.T","unit":"C"}}'
@@ -70,7 +70,7 @@ series name, as in "T{instance}". To take the unit from the device's resource 57
 			{Use: "remove OBJECT [RESOURCE]", Short: "remove the tenant's own definition of an object with all of its mappings, or " +
 				"only the mapping of one resource",
 				Long: "If the tenant inherits a definition or mapping for the same object, the inherited version then " +
-					"applies again.", Run: t.remove, Flags: version, Ignores: "replace json"},
+					"applies again.", Run: t.remove, Flags: version},
 		},
 	}
 }

@@ -24,7 +24,7 @@ func TestTypes(t *testing.T) {
 	types := func(status int, in string, args ...string) (out, told string) {
 		t.Helper()
 		var o, e strings.Builder
-		got := Types(args, System{strings.NewReader(in), &o, &e, func(name string) string { return map[string]string{APIVariable: server.URL}[name] }})
+		got := Run("types", args, System{strings.NewReader(in), &o, &e, func(name string) string { return map[string]string{APIVariable: server.URL}[name] }})
 		if got != status {
 			t.Fatalf("types %q: status %d, want %d: %s%s", args, got, status, o.String(), e.String())
 		}

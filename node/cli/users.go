@@ -25,20 +25,20 @@ Commands that set a password read it from standard input.`,
 				"tenant other than their own")
 		},
 		Verbs: []command{
-			{Use: "list", Short: "list the users and their roles", Run: p.listUsers, Ignores: "generate"},
+			{Use: "list", Short: "list the users and their roles", Run: p.listUsers},
 			{Use: "add NAME [ROLE...]", Short: "add a user", Run: func() error { return p.addUser(groups) }, Flags: func(f *flagSet) {
 				generate(f)
 				f.StringArrayVar(&groups, "group", nil, "limit the user to the device `GROUP` with this path, name or ID, "+
 					"and to its subgroups; may be repeated")
 			}},
 			p.userScopeCommand(),
-			{Use: "roles NAME [ROLE...]", Short: "replace the roles of a user", Run: p.setRoles, Ignores: "generate"},
+			{Use: "roles NAME [ROLE...]", Short: "replace the roles of a user", Run: p.setRoles},
 			{Use: "password NAME", Short: "set a new password for a user", Run: p.setPassword, Flags: generate},
-			{Use: "unlock NAME", Short: "unlock a user who was locked out after too many failed logins", Run: p.unlock, Ignores: "generate"},
+			{Use: "unlock NAME", Short: "unlock a user who was locked out after too many failed logins", Run: p.unlock},
 			{Use: "reset-factor NAME", Short: "remove the second factor of a user who has lost it", Run: p.resetFactor},
-			{Use: "enable NAME", Short: "let a disabled user log in again", Run: func() error { return p.enable(true) }, Ignores: "generate"},
-			{Use: "disable NAME", Short: "prevent a user from logging in", Run: func() error { return p.enable(false) }, Ignores: "generate"},
-			{Use: "remove NAME", Short: "remove a user", Run: p.removeUser, Ignores: "generate"},
+			{Use: "enable NAME", Short: "let a disabled user log in again", Run: func() error { return p.enable(true) }},
+			{Use: "disable NAME", Short: "prevent a user from logging in", Run: func() error { return p.enable(false) }},
+			{Use: "remove NAME", Short: "remove a user", Run: p.removeUser},
 		},
 	}
 }
@@ -114,12 +114,8 @@ func (p *people) addUser(groups []string) error {
 		return err
 	}
 	body["password"] = password
-	var created listedUser
-	if err := p.ask(http.MethodPost, path, body, &created); err != nil {
+	if err := p.ask(http.MethodPost, path, body, nil); err != nil {
 		return err
-	}
-	if err := checkScopeApplied(wanted, created.DeviceGroups); err != nil {
-		return p.removeWronglyScopedUser(err)
 	}
 	p.told(password)
 	return p.say("The user %s/%s was created, and can now log in.", shown(p.tenant), shown(p.arguments[0]))

@@ -2,10 +2,7 @@ package cli
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 	"sync"
 
@@ -17,7 +14,7 @@ import (
 func (p *people) userScopeCommand() command {
 	var all, none bool
 	return command{
-		Use: "scope NAME [GROUP...]", Short: "limit a user to device groups, or show the current limit", Ignores: "generate",
+		Use: "scope NAME [GROUP...]", Short: "limit a user to device groups, or show the current limit",
 		Long: `A limited user sees only the devices in the given groups and their subgroups, and must be a reader or an operator.
 Specify each group by its path, its name or its ID. The groups replace those that the user had before.
 Without groups and flags, the command shows the current limit.`,
@@ -46,9 +43,6 @@ func (p *people) scopeUser(groups []string, all, none bool) error {
 			}
 		}
 		err = p.ask(http.MethodPut, path, map[string]any{"deviceGroups": wanted}, &user)
-		if err == nil {
-			err = checkScopeApplied(wanted, user.DeviceGroups)
-		}
 	} else {
 		err = p.ask(http.MethodGet, path, nil, &user)
 	}
@@ -59,33 +53,6 @@ func (p *people) scopeUser(groups []string, all, none bool) error {
 		return p.say("The user %s sees all devices of the tenant.", shown(user.UserName))
 	}
 	return p.say("The user %s is limited to %s.", shown(user.UserName), p.newGroupDescriber()(user.DeviceGroups))
-}
-
-// checkScopeApplied returns an error unless a node has responded with the device groups that were requested. A
-// nil list means no limit. Nodes of release 0.3.0 and earlier accept the field deviceGroups, but ignore it.
-func checkScopeApplied(wanted, got []string) error {
-	distinct := func(groups []string) []string { return slices.Compact(slices.Sorted(slices.Values(groups))) }
-	if (wanted == nil) == (got == nil) && slices.Equal(distinct(wanted), distinct(got)) {
-		return nil
-	}
-	if got != nil {
-		return errors.New("the node did not apply the requested limit; run \"dormouse users scope NAME\" to see the current one")
-	}
-	return errors.New("the node did not apply the limit, probably because it runs a release before 0.4.0; " +
-		"upgrade all nodes and finalize the upgrade first")
-}
-
-// removeWronglyScopedUser removes the user that the command has just created without the requested limit, because
-// that user could see too much. It returns the cause, together with what has become of the user.
-func (p *people) removeWronglyScopedUser(cause error) error {
-	path, err := p.user()
-	if err == nil {
-		err = p.ask(http.MethodDelete, path, nil, nil)
-	}
-	if err != nil {
-		return fmt.Errorf("%w. The user exists without that limit, and must be removed, which failed: %w", cause, err)
-	}
-	return fmt.Errorf("%w. The new user was removed again", cause)
 }
 
 // inTenant is a transport that makes its requests in the given tenant.

@@ -41,7 +41,7 @@ func TestTestDeviceCommand(t *testing.T) {
 		t.Helper()
 		var out strings.Builder
 		system := cli.System{In: strings.NewReader(""), Out: &out, Err: &out, Getenv: func(name string) string { return environment[name] }}
-		got := cli.TestDevice(strings.Fields(args), system)
+		got := cli.Run("test-device", strings.Fields(args), system)
 		for _, part := range parts {
 			if got != status || !strings.Contains(out.String(), part) {
 				t.Errorf("%s: status %d, want %d and %q in\n%s", args, got, status, part, &out)

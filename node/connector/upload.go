@@ -98,11 +98,11 @@ func check(u backend.BulkFile, head []byte, end error, level format.Level) error
 		}
 	}
 	o := provision.Options{Rules: provision.Rules{Details: level >= format.Fifth}, Names: u.Remove, Partial: u.Update}
-	r, err := provision.NewReader(strings.NewReader(string(head)), o)
+	_, err := provision.NewReader(strings.NewReader(string(head)), o)
 	if err != nil {
 		return backend.Refuse(backend.ErrUnprocessable, "%s.", sentence(err))
 	}
-	return backend.CheckAttributeColumns(r)
+	return nil
 }
 
 // beginArgs are a file that is to come, and whose.

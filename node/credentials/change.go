@@ -80,7 +80,8 @@ func (s *Store) add(ctx context.Context, at owner.Here, a *addArgs) (added added
 		return added, translate(n, err)
 	}
 	added.Created = !found
-	added.Credentials, err = s.Get(ctx, n.Endpoint)
+	stored, err := s.Get(ctx, n.Endpoint)
+	added.Credentials = stored.Credentials
 	return added, err
 }
 
@@ -104,7 +105,8 @@ func (s *Store) rotate(ctx context.Context, at owner.Here, a *addArgs) (added ad
 	if err := s.set(ctx, at, n, false, true); err != nil {
 		return added, translate(n, err)
 	}
-	added.Credentials, err = s.Get(ctx, n.Endpoint)
+	stored, err := s.Get(ctx, n.Endpoint)
+	added.Credentials = stored.Credentials
 	return added, err
 }
 

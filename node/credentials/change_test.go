@@ -33,7 +33,7 @@ func TestAddLookUpRemove(t *testing.T) {
 		if err != nil || created || again != c {
 			t.Errorf("the same again: %+v, %v, %v; want %+v", again, created, err, c)
 		}
-		if shown, err := n.Get(background, "urn:a"); err != nil || shown != c {
+		if shown, err := n.Get(background, "urn:a"); err != nil || shown.Credentials != c {
 			t.Errorf("%+v, %v", shown, err)
 		}
 		if err := n.Remove(background, "urn:a"); err != nil {

@@ -5,25 +5,14 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
-	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
-	"dormouse/node/internal/campaigns/keyrotation"
 	"dormouse/node/listing"
 )
 
 // List implements backend.Credentials. The cursor is the ID of an endpoint's
 // managed object, as in the list of those.
-func (s *Store) List(ctx context.Context, p backend.Page) (backend.List[platform.Credentials], error) {
-	return listAs(ctx, s, p, show)
-}
-
-// DescribeAll implements keyrotation.Describer.
-func (s *Store) DescribeAll(ctx context.Context, p backend.Page) (backend.List[keyrotation.Credentials], error) {
-	return listAs(ctx, s, p, s.describe)
-}
-
-func listAs[T any](ctx context.Context, s *Store, p backend.Page, show func(*endpoint.Credentials) T) (list backend.List[T], err error) {
+func (s *Store) List(ctx context.Context, p backend.Page) (list backend.List[backend.DescribedCredentials], err error) {
 	var behind ids.Object
 	if p.Cursor != "" {
 		if behind, err = ids.ParseObject(p.Cursor); err != nil {
@@ -34,7 +23,7 @@ func listAs[T any](ctx context.Context, s *Store, p backend.Page, show func(*end
 	if p.Total {
 		from = 0
 	}
-	pager := listing.Pager[T]{Page: p, List: &list}
+	pager := listing.Pager[backend.DescribedCredentials]{Page: p, List: &list}
 	state := listing.Request(s.state)
 	type entry struct {
 		id          ids.Endpoint
@@ -55,7 +44,7 @@ func listAs[T any](ctx context.Context, s *Store, p backend.Page, show func(*end
 		case !pager.Wanted():
 			return pager.Pass(), nil
 		}
-		return pager.Add(show(&c), func() string { return e.Object().String() }), nil
+		return pager.Add(s.describe(&c), func() string { return e.Object().String() }), nil
 	})
 	return list, err
 }

@@ -148,13 +148,7 @@ func (s *Store) has(c claim.Claim) (bool, error) {
 }
 
 // Get implements backend.Credentials.
-func (s *Store) Get(ctx context.Context, name string) (platform.Credentials, error) {
-	c, err := s.Describe(ctx, name)
-	return c.Credentials, err
-}
-
-// Describe implements keyrotation.Describer.
-func (s *Store) Describe(_ context.Context, name string) (keyrotation.Credentials, error) {
+func (s *Store) Get(_ context.Context, name string) (backend.DescribedCredentials, error) {
 	c, found, err := s.record(name)
 	if err == nil && !found {
 		err = none(name)
@@ -162,8 +156,8 @@ func (s *Store) Describe(_ context.Context, name string) (keyrotation.Credential
 	return s.describe(&c), err
 }
 
-func (s *Store) describe(c *endpoint.Credentials) keyrotation.Credentials {
-	described := keyrotation.Credentials{Credentials: show(c)}
+func (s *Store) describe(c *endpoint.Credentials) backend.DescribedCredentials {
+	described := backend.DescribedCredentials{Credentials: show(c)}
 	if c.HasPreSharedKey() {
 		ring := c.Ring()
 		described.Rotation = keyrotation.Describe(ring, s.env.AwaitsBackup(&ring))

@@ -28,8 +28,6 @@ const (
 	maxCountedModels  = 20     // device models reported per decoder
 )
 
-var _ backend.DecoderReacher = (*Service)(nil)
-
 // reachArgs is the request with which [Service.Reach] asks one shard how many devices each decoder would
 // serve. A device counts if it has the given LwM2M object and matches the decoder's device filter.
 type reachArgs struct {
@@ -47,7 +45,7 @@ var countDecoderReach = owner.New("countDecoderReach", owner.Again, (*Service).c
 
 // Reach previews a resource mapping: for each decoder that m names, it counts the devices whose payloads the
 // decoder would receive. It returns nil if m names no decoder, or if the cluster's data format is below level
-// 5. It implements backend.DecoderReacher.
+// 5. It implements backend.Decoders.
 func (s *Service) Reach(ctx context.Context, tenant string, object uint16, m *protocol.Mapping, devices []ids.Object) (all []backend.DecoderReach, err error) {
 	s = s.In(access.Stored(tenant))
 	a := reachArgs{Object: object, Groups: m.Groups, Devices: devices}

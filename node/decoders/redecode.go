@@ -68,13 +68,11 @@ func (s *Service) saveProgress(ctx context.Context, at owner.Here, name string, 
 	})
 }
 
-var _ backend.Redecoder = (*Service)(nil)
-
 var errRedecoding = backend.Refuse(backend.ErrConflict, "The payloads of this decoder are already being decoded again. Wait until that has finished.")
 
 // Redecode starts a background run in which a script or built-in decoder decodes its stored payloads again.
 // It starts the shards in ascending order and stops at the first error, so of two concurrent requests, the
-// one that reaches the first shard first wins in all shards. It implements backend.Redecoder.
+// one that reaches the first shard first wins in all shards. It implements backend.Decoders.
 func (s *Service) Redecode(ctx context.Context, tenant, name string, r backend.Redecode) error {
 	s = s.In(access.Stored(tenant))
 	d, err := s.Decoder(ctx, tenant, name)

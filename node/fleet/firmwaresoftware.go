@@ -18,14 +18,12 @@ var (
 	softwareRepository = repository{platform.SoftwarePackageType, "software"}
 )
 
-var _ backend.Software = (*Fleet)(nil)
-
-// SoftwarePackages implements backend.Software.
+// SoftwarePackages implements backend.Packages.
 func (f *Fleet) SoftwarePackages(ctx context.Context, deviceType string) (backend.FirmwarePackages, error) {
 	return f.readRepository(ctx, softwareRepository, deviceType)
 }
 
-// SoftwarePackage implements backend.Software.
+// SoftwarePackage implements backend.Packages.
 func (f *Fleet) SoftwarePackage(ctx context.Context, id ids.Object) (backend.FirmwarePackage, error) {
 	return f.describePackage(ctx, softwareRepository, id)
 }

@@ -11,7 +11,7 @@ import (
 )
 
 func (v view) checkValueWords(s *words.Search) error {
-	return backend.CheckValueWords(s, v.env.FormatLevel(), v.env.ModelOf(v.whose.tenant))
+	return backend.CheckValueWords(s, v.env.ModelOf(v.whose.tenant))
 }
 
 // columnResource returns how a device search compares the values of the resource at path: numeric strings

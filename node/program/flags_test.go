@@ -62,32 +62,25 @@ func fillIn(synopsis string) string {
 	return strings.Join(words, " ")
 }
 
-// With a flag of a sibling, a verb either does nothing and ends with status 2, or warns and does
-// exactly what it does without the flag.
+// With a flag of a sibling, a verb does nothing and ends with status 2.
 func TestEachVerbWithEachFlagOfItsSiblings(t *testing.T) {
 	suite.Integration(t)
 	api, o := newRecordingAPI(t), newOutline()
-	refused, warned := 0, 0
+	refused := 0
 	for _, verb := range o.verbs {
 		command, _, _ := strings.Cut(verb, " ")
 		synopsis := o.synopses[verb]
 		for name, term := range o.siblingFlags(command, verb) {
 			line := fillIn(synopsis + " " + term)
 			status, out, errOut, requests := api.call(line, "00\n")
-			if status == cli.Usage && strings.Contains(errOut, "does not accept "+name+";") && out+requests == "" {
-				refused++
-				continue
+			if status != cli.Usage || !strings.Contains(errOut, "does not accept "+name+";") || out+requests != "" {
+				t.Errorf("%s: status %d\n%s%s%s", line, status, out, errOut, requests)
 			}
-			warned++
-			wantStatus, wantOut, wantErr, wantRequests := api.call(fillIn(synopsis), "00\n")
-			warning, rest, _ := strings.Cut(errOut, "\n")
-			if !strings.Contains(warning, "warning: "+name+" has no effect") || status != wantStatus || out != wantOut || rest != wantErr || requests != wantRequests {
-				t.Errorf("%s: status %d\n%s%s%s\nwithout the flag: status %d\n%s%s%s", line, status, out, errOut, requests, wantStatus, wantOut, wantErr, wantRequests)
-			}
+			refused++
 		}
 	}
-	if refused < 50 || warned < 50 {
-		t.Errorf("only %d refusals and %d warnings were tried", refused, warned)
+	if refused < 100 {
+		t.Errorf("only %d flags were tried", refused)
 	}
 }
 
@@ -107,7 +100,7 @@ func (o *outline) siblingFlags(command, verb string) map[string]string {
 	return found
 }
 
-// The second release ignored these flags, and did something else than the user asked for.
+// A command that ignored one of these flags would do something else than the user asked for.
 func TestFlagsThatWouldChangeTheResultAreRefused(t *testing.T) {
 	api := newRecordingAPI(t)
 	for _, line := range []string{
@@ -123,6 +116,7 @@ func TestFlagsThatWouldChangeTheResultAreRefused(t *testing.T) {
 		"bulk cancel 1 --device m1", "bulk cancel 1 --start 2027-03-01T02:00Z", "bulk list --group g", "bulk retry 1 --filter *",
 		"firmware update m1 a 1 --version-resource /3/0/19", "firmware remove a --type t", "firmware list --type t",
 		"decoders retry a --device 7", "decoders try a 00 --secret-file -", "tenants remove t --admin ann", "tokens remove 1 --days 5", "test-device --list --case 101",
+		"operations cancel 9 --json", "types remove 20000 --dry-run=false", "devices add m1 --state active", "devices move m1 t --psk ~",
 	} {
 		if status, out, errOut, requests := api.call(line, "00\n"); status != cli.Usage || out+requests != "" || !strings.Contains(errOut, " --") {
 			t.Errorf("%s: status %d\n%s%s%s", line, status, out, errOut, requests)
@@ -133,15 +127,7 @@ func TestFlagsThatWouldChangeTheResultAreRefused(t *testing.T) {
 func TestHarmlessFlagsOnlyWarn(t *testing.T) {
 	api := newRecordingAPI(t)
 	for line, flag := range map[string]string{
-		"operations cancel 9":                       "--json",
-		"operations cancel --device m1":             "--status PENDING",
-		"types remove 20000":                        "--dry-run=false",
-		"devices add m1":                            "--state active",
-		"devices remove-all -":                      "--format csv",
-		"devices move m1 t":                         "--psk ~",
-		"decoders try a 00":                         "--replace",
 		"devices add m1 securityMode=PSK_GENERATED": "--generate",
-		"firmware cancel m1":                        "--wait 1m",
 		"bulk run --filter * read /3":               "--json",
 		"tenants add t":                             "--generate",
 		"test-device --list":                        "--json",

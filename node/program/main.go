@@ -35,11 +35,7 @@ func run(args []string, system cli.System) int {
 	case strings.HasPrefix(args[0], "-"):
 		return exitStatus(system, runNode(args, system))
 	}
-	// A Go program that calls Main may have added its own commands to the list.
-	if i := slices.IndexFunc(cli.List, func(c cli.Command) bool { return c.Name == args[0] }); i >= 0 {
-		return cli.List[i].Run(args[1:], system)
-	}
-	return cmdtree.Run(cmdtree.System(system), args[0], args[1:])
+	return cli.Run(args[0], args[1:], system)
 }
 
 // register adds a command that concerns the program itself, such as "version". The function run receives the

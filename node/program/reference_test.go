@@ -25,7 +25,7 @@ const (
 	commandsIntroduction = "# Command line reference\n" + generatedNote +
 		"`dormouse help COMMAND` prints the same texts. Without a command, `dormouse` runs a node with its [settings](settings.md).\n\n" +
 		"- Flags can appear anywhere after the command, and can begin with one dash or two. Everything after `--` is treated as an argument.\n" +
-		"- A subcommand rejects any flag that it does not support. Some subcommands only print a warning if the flag could not have changed the result.\n" +
+		"- A subcommand rejects any flag that it does not support.\n" +
 		"- Data goes to standard output, and messages go to standard error.\n" +
 		"- The exit status is 0 for success, 1 for a failure, and 2 for a wrong command line, unless a command says otherwise.\n"
 )

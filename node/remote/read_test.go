@@ -78,9 +78,9 @@ func TestListsAreThoseOfOneNode(t *testing.T) {
 						return one.Operations(background, filter, p)
 					}, size))
 				}
-				same(t, pages(t, func(p backend.Page) (backend.List[platform.Credentials], error) {
+				same(t, pages(t, func(p backend.Page) (backend.List[backend.DescribedCredentials], error) {
 					return n.backend.Credentials().List(background, p)
-				}, size), pages(t, func(p backend.Page) (backend.List[platform.Credentials], error) {
+				}, size), pages(t, func(p backend.Page) (backend.List[backend.DescribedCredentials], error) {
 					return one.Credentials().List(background, p)
 				}, size))
 				for i := range 3 {

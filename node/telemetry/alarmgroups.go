@@ -32,7 +32,7 @@ func (s *Service) AlarmGroups(ctx context.Context) (backend.AlarmGroups, error) 
 }
 
 // AlarmGroupsIn is like AlarmGroups, but counts only the alarms of the given device groups (see
-// backend.ReportFilter.Groups). It implements backend.GroupAlarmCounter.
+// backend.ReportFilter.Groups). It implements backend.Telemetry.
 func (s *Service) AlarmGroupsIn(ctx context.Context, groups []ids.Object) (backend.AlarmGroups, error) {
 	all := newAlarmTally(maxAlarmGroups)
 	if selectsNothing(groups) {

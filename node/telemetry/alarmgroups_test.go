@@ -32,7 +32,7 @@ func TestAlarmGroups(t *testing.T) {
 	}
 	change := func(from, to series.Status) {
 		f := backend.AlarmFilter{Severities: []series.Severity{series.Major}, Statuses: []series.Status{from}}
-		if err := n.UpdateAlarms(ctx, f, to); err != nil {
+		if _, err := n.UpdateAlarms(ctx, f, to); err != nil {
 			t.Fatal(err)
 		}
 	}

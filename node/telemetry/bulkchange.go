@@ -21,15 +21,9 @@ import (
 // can share commits.
 const changesAtOnce = 64
 
-// UpdateAlarms sets the status of all alarms that match the filter. It implements backend.Telemetry.
-func (s *Service) UpdateAlarms(ctx context.Context, f backend.AlarmFilter, to series.Status) error {
-	_, err := s.UpdateAndCountAlarms(ctx, f, to)
-	return err
-}
-
-// UpdateAndCountAlarms is like UpdateAlarms, and also returns the number of changed alarms. The number omits a change
-// whose confirmation was lost with a shard's leader. The method implements backend.AlarmUpdateCounter.
-func (s *Service) UpdateAndCountAlarms(ctx context.Context, f backend.AlarmFilter, to series.Status) (changed int64, err error) {
+// UpdateAlarms sets the status of all alarms that match the filter, and returns the number of changed alarms. The number
+// omits a change whose confirmation was lost with a shard's leader. The method implements backend.Telemetry.
+func (s *Service) UpdateAlarms(ctx context.Context, f backend.AlarmFilter, to series.Status) (changed int64, err error) {
 	defer s.forgetAlarmCounts(s.tenant)
 	c := bulkChange{service: s, change: func(id string, condition *reportArgs) error {
 		return changeAlarm.Do(ctx, s, alarmArgs{keyArgs: keyArgs{id}, Status: to, If: condition})

@@ -33,7 +33,8 @@ var bulkChanges = map[string]bulkChange{
 	},
 	"clear alarms": {
 		run: func(ctx context.Context, n *telemetrytest.Node) error {
-			return n.UpdateAlarms(ctx, backend.AlarmFilter{}, series.Cleared)
+			_, err := n.UpdateAlarms(ctx, backend.AlarmFilter{}, series.Cleared)
+			return err
 		},
 		left: func(t *testing.T, n *telemetrytest.Node) int64 { return countAlarms(t, n, series.Active) },
 	},
@@ -147,9 +148,9 @@ func TestRepeatedBulkUpdateSkipsWhatIsDone(t *testing.T) {
 			raise(t, n, spread(1), "leak", time.Now())
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
-			first := n.UpdateAlarms(ctx, backend.AlarmFilter{}, to)
+			_, first := n.UpdateAlarms(ctx, backend.AlarmFilter{}, to)
 			defer n.Pause()()
-			changed, second := n.UpdateAndCountAlarms(ctx, backend.AlarmFilter{}, to)
+			changed, second := n.UpdateAlarms(ctx, backend.AlarmFilter{}, to)
 			if first != nil || second != nil || changed != 0 || countAlarms(t, n, to) != 1 {
 				t.Errorf("the change to %s ended with %v, and then with %v and %d changes", to, first, second, changed)
 			}
@@ -186,7 +187,7 @@ func TestBulkReopeningTakesTheNewestAndReportsTheRest(t *testing.T) {
 	older := raise(t, n, spread(2), "smoke", now.Add(-time.Hour))
 	must[platform.Alarm](t)(n.UpdateAlarm(t.Context(), older.ID, platform.AlarmChange{Status: series.Cleared}))
 
-	changed, err := n.UpdateAndCountAlarms(t.Context(), backend.AlarmFilter{}, series.Acknowledged)
+	changed, err := n.UpdateAlarms(t.Context(), backend.AlarmFilter{}, series.Acknowledged)
 	open := alarmIDs(t, n, backend.AlarmFilter{Statuses: []series.Status{series.Acknowledged}}, 10)
 	if want := []string{alarms[len(alarms)-1], older.ID}; !slices.Equal(open, want) || changed != 2 {
 		t.Errorf("%q were reopened and %d were counted, want %q", open, changed, want)
@@ -214,11 +215,17 @@ func TestBulkChangesSpareWhatNoLongerMatches(t *testing.T) {
 		want      series.Status
 	}{
 		"a cleared alarm is not reopened": {
-			func(ctx context.Context, n node) error { return n.UpdateAlarms(ctx, open, series.Acknowledged) },
+			func(ctx context.Context, n node) error {
+				_, err := n.UpdateAlarms(ctx, open, series.Acknowledged)
+				return err
+			},
 			update(platform.AlarmChange{Status: series.Cleared}), series.Cleared,
 		},
 		"an escalated alarm is not cleared": {
-			func(ctx context.Context, n node) error { return n.UpdateAlarms(ctx, major, series.Cleared) },
+			func(ctx context.Context, n node) error {
+				_, err := n.UpdateAlarms(ctx, major, series.Cleared)
+				return err
+			},
 			update(platform.AlarmChange{Severity: series.Critical}), series.Active,
 		},
 		"a repeated alarm is not deleted as old": {

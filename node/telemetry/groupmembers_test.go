@@ -83,7 +83,7 @@ func TestAlarmsAreSelectedByGroup(t *testing.T) {
 		}
 	}
 	for _, groups := range [][]ids.Object{{}, {south}} {
-		if err := n.UpdateAlarms(ctx, inGroups(groups), series.Cleared); err != nil {
+		if _, err := n.UpdateAlarms(ctx, inGroups(groups), series.Cleared); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -83,14 +83,14 @@ func TestAlarmsOfOneTimeAreAllListedAndChanged(t *testing.T) {
 	}
 
 	before, active := alarmIDs(t, n, backend.AlarmFilter{}, 4), backend.AlarmFilter{Statuses: []series.Status{series.Active}}
-	if err := n.UpdateAlarms(ctx, active, series.Cleared); err != nil || len(alarmIDs(t, n, active, 4)) != 0 {
+	if _, err := n.UpdateAlarms(ctx, active, series.Cleared); err != nil || len(alarmIDs(t, n, active, 4)) != 0 {
 		t.Errorf("clearing all: %v, and %q stay", err, alarmIDs(t, n, active, 4))
 	}
 	if after := alarmIDs(t, n, backend.AlarmFilter{}, 4); !slices.Equal(after, before) {
 		t.Errorf("clearing changed the order from %q to %q", before, after)
 	}
 	raise(t, n, 1, "4", now.Add(time.Second))
-	if err := n.UpdateAlarms(ctx, backend.AlarmFilter{}, series.Active); !errors.Is(err, backend.ErrUnprocessable) || len(alarmIDs(t, n, active, 4)) != 15 {
+	if _, err := n.UpdateAlarms(ctx, backend.AlarmFilter{}, series.Active); !errors.Is(err, backend.ErrUnprocessable) || len(alarmIDs(t, n, active, 4)) != 15 {
 		t.Errorf("one of 16 cannot be opened again: %v, and %d are open", err, len(alarmIDs(t, n, active, 4)))
 	}
 	if err := n.DeleteAlarms(ctx, backend.AlarmFilter{}); err != nil || len(alarmIDs(t, n, backend.AlarmFilter{}, 4)) != 0 {

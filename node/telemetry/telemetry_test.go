@@ -182,7 +182,7 @@ func TestAlarmsAndEvents(t *testing.T) {
 	if got := list(backend.AlarmFilter{Statuses: []series.Status{series.Active}}); !slices.Equal(got, []string{"smoke ACTIVE 2"}) {
 		t.Errorf("active: %q", got)
 	}
-	if err := n.UpdateAlarms(ctx, backend.AlarmFilter{}, series.Cleared); err != nil {
+	if _, err := n.UpdateAlarms(ctx, backend.AlarmFilter{}, series.Cleared); err != nil {
 		t.Fatal(err)
 	}
 	cleared := must[platform.Alarm](t)(n.Alarm(ctx, first.ID))

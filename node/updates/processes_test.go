@@ -117,7 +117,7 @@ func (c *cluster) eventually(args ...string) []byte {
 		<-tick
 		out.Reset()
 		told.Reset()
-		if cli.Firmware(args, cli.System{In: strings.NewReader(""), Out: &out, Err: &told, Getenv: func(name string) string { return env[name] }}) == cli.Done {
+		if cli.Run("firmware", args, cli.System{In: strings.NewReader(""), Out: &out, Err: &told, Getenv: func(name string) string { return env[name] }}) == cli.Done {
 			return out.Bytes()
 		}
 	}

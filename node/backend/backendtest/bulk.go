@@ -32,8 +32,12 @@ func (u bulk) Upload(ctx context.Context, f backend.BulkFile, file io.Reader) (i
 	return op.ID, err
 }
 
-func (u bulk) Results(_ context.Context, _ ids.Operation, w io.Writer) error {
-	_, err := io.WriteString(w, "line;endpoint id;result;column;reason\r\n")
+func (u bulk) Results(_ context.Context, _ ids.Operation, withCodes bool, w io.Writer) error {
+	header := "line;endpoint id;result;column;reason"
+	if withCodes {
+		header += ";code"
+	}
+	_, err := io.WriteString(w, header+"\r\n")
 	return err
 }
 

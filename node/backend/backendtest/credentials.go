@@ -27,25 +27,25 @@ func (s secrets) of(endpoint string) int {
 	return s.find(func(c secret) bool { return c.Endpoint == endpoint })
 }
 
-func (s secrets) List(ctx context.Context, p backend.Page) (list backend.List[platform.Credentials], err error) {
+func (s secrets) List(ctx context.Context, p backend.Page) (list backend.List[backend.DescribedCredentials], err error) {
 	if err := s.begin(ctx); err != nil {
 		return list, err
 	}
 	defer s.mu.Unlock()
-	var all []platform.Credentials
+	var all []backend.DescribedCredentials
 	for _, c := range s.secrets {
-		all = append(all, c.Credentials)
+		all = append(all, backend.DescribedCredentials{Credentials: c.Credentials})
 	}
 	return cut(all, p)
 }
 
-func (s secrets) Get(ctx context.Context, endpoint string) (c platform.Credentials, err error) {
+func (s secrets) Get(ctx context.Context, endpoint string) (c backend.DescribedCredentials, err error) {
 	if err := s.begin(ctx); err != nil {
 		return c, err
 	}
 	defer s.mu.Unlock()
 	if i := s.of(endpoint); i >= 0 {
-		return s.secrets[i].Credentials, nil
+		return backend.DescribedCredentials{Credentials: s.secrets[i].Credentials}, nil
 	}
 	return c, backend.ErrNotFound
 }

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/codec/ids"
+	"dormouse/codec/protocol"
 	"dormouse/node/backend"
 )
 
@@ -20,10 +22,7 @@ type Decoders struct {
 	all map[string]backend.Decoder
 }
 
-var (
-	_ backend.Decoders  = (*Decoders)(nil)
-	_ backend.Redecoder = (*Decoders)(nil)
-)
+var _ backend.Decoders = (*Decoders)(nil)
 
 // Decoders implements backend.Decoders.
 func (d *Decoders) Decoders(string) (list []backend.Decoder, _ error) {
@@ -150,7 +149,7 @@ func (d *Decoders) TryDecoder(ctx context.Context, _, name string, v backend.Try
 	}, err
 }
 
-// Redecode implements backend.Redecoder. It finishes immediately and reports two replaced payloads.
+// Redecode implements backend.Decoders. It finishes immediately and reports two replaced payloads.
 // Unless the request is limited to one device, it also reports one failed payload.
 func (d *Decoders) Redecode(ctx context.Context, _, name string, r backend.Redecode) error {
 	if _, err := d.Decoder(ctx, "", name); err != nil {
@@ -167,4 +166,9 @@ func (d *Decoders) Redecode(ctx context.Context, _, name string, r backend.Redec
 	}
 	d.all[name] = one
 	return nil
+}
+
+// Reach implements backend.Decoders. The fake knows no devices, so it returns no counts.
+func (*Decoders) Reach(context.Context, string, uint16, *protocol.Mapping, []ids.Object) ([]backend.DecoderReach, error) {
+	return nil, nil
 }

@@ -56,6 +56,23 @@ func (b *Backend) Register(ctx context.Context, d provision.Device, once backend
 	return m.ID, nil
 }
 
+// MergeDetails implements backend.Devices. The details replace those that the device's managed object has.
+func (b *Backend) MergeDetails(ctx context.Context, endpoint string, details provision.Details) error {
+	if err := b.begin(ctx); err != nil {
+		return err
+	}
+	defer b.mu.Unlock()
+	i := slices.IndexFunc(b.registrations, func(g backend.Registration) bool { return g.Device.Endpoint == endpoint })
+	if i < 0 {
+		return backend.ErrNotFound
+	}
+	m := &b.objects[b.object(b.registrations[i].ID)]
+	for _, f := range (provision.Details{}).Difference(details).Fragments {
+		m.Fragments = m.Fragments.With(f.Name, f.Raw)
+	}
+	return nil
+}
+
 // Taken implements backend.Devices.
 func (b *Backend) Taken(ctx context.Context, d provision.Device) (list []backend.Taken, err error) {
 	if err := b.begin(ctx); err != nil {

@@ -25,12 +25,12 @@ func (b *Backend) UpdatesUsing(context.Context, ids.Object) (backend.OpenUpdates
 	return backend.OpenUpdates{}, nil
 }
 
-// SoftwarePackages implements backend.Software. Like FirmwarePackages, it always returns an empty list.
+// SoftwarePackages implements backend.Packages. Like FirmwarePackages, it always returns an empty list.
 func (b *Backend) SoftwarePackages(ctx context.Context, deviceType string) (backend.FirmwarePackages, error) {
 	return b.FirmwarePackages(ctx, deviceType)
 }
 
-// SoftwarePackage implements backend.Software. Like FirmwarePackage, it presents any managed object as
+// SoftwarePackage implements backend.Packages. Like FirmwarePackage, it presents any managed object as
 // a package with a single version.
 func (b *Backend) SoftwarePackage(ctx context.Context, id ids.Object) (backend.FirmwarePackage, error) {
 	return b.FirmwarePackage(ctx, id)

@@ -38,13 +38,14 @@ func (s *Alarms) CreateAlarm(_ context.Context, a platform.Alarm) (platform.Alar
 }
 
 // UpdateAlarms implements backend.AlarmRaiser.
-func (s *Alarms) UpdateAlarms(_ context.Context, f backend.AlarmFilter, to series.Status) error {
+func (s *Alarms) UpdateAlarms(_ context.Context, f backend.AlarmFilter, to series.Status) (changed int64, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i := range s.all {
-		if matches(&s.all[i], &f) {
+		if matches(&s.all[i], &f) && s.all[i].Status != to {
 			s.all[i].Status = to
+			changed++
 		}
 	}
-	return nil
+	return changed, nil
 }

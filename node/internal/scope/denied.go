@@ -53,6 +53,14 @@ func (Backend) FirmwarePackage(context.Context, ids.Object) (none backend.Firmwa
 	return none, ErrDenied
 }
 
+func (Backend) SoftwarePackages(context.Context, string) (none backend.FirmwarePackages, err error) {
+	return none, ErrDenied
+}
+
+func (Backend) SoftwarePackage(context.Context, ids.Object) (none backend.FirmwarePackage, err error) {
+	return none, ErrDenied
+}
+
 func (Backend) UpdatesUsing(context.Context, ids.Object) (none backend.OpenUpdates, err error) {
 	return none, ErrDenied
 }
@@ -75,6 +83,10 @@ func (Backend) DeleteOperations(context.Context, backend.OperationFilter) error 
 
 func (Backend) Register(context.Context, provision.Device, backend.IdempotencyKey) (none ids.Object, err error) {
 	return none, ErrDenied
+}
+
+func (Backend) MergeDetails(context.Context, string, provision.Details) error {
+	return ErrDenied
 }
 
 func (Backend) Taken(context.Context, provision.Device) (none []backend.Taken, err error) {
@@ -186,11 +198,11 @@ func (Backend) Credentials() backend.Credentials { return noCredentials{} }
 // noCredentials denies all access to the keys of devices.
 type noCredentials struct{}
 
-func (noCredentials) List(context.Context, backend.Page) (none backend.List[platform.Credentials], err error) {
+func (noCredentials) List(context.Context, backend.Page) (none backend.List[backend.DescribedCredentials], err error) {
 	return none, ErrDenied
 }
 
-func (noCredentials) Get(context.Context, string) (none platform.Credentials, err error) {
+func (noCredentials) Get(context.Context, string) (none backend.DescribedCredentials, err error) {
 	return none, ErrDenied
 }
 

@@ -2,7 +2,6 @@ package scope
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"dormouse/codec/ids"
@@ -142,23 +141,11 @@ func (t Telemetry) UpdateAlarm(ctx context.Context, id string, c platform.AlarmC
 }
 
 // UpdateAlarms sets the status of the matching alarms of the scope.
-func (t Telemetry) UpdateAlarms(ctx context.Context, f backend.AlarmFilter, to series.Status) error {
-	if err := t.restrict(ctx, &f.ReportFilter); err != nil {
-		return err
-	}
-	return t.inner.UpdateAlarms(ctx, f, to)
-}
-
-// UpdateAndCountAlarms is like UpdateAlarms, and also returns the number of changed alarms.
-func (t Telemetry) UpdateAndCountAlarms(ctx context.Context, f backend.AlarmFilter, to series.Status) (changed int64, err error) {
-	counter, supported := t.inner.(backend.AlarmUpdateCounter)
-	if !supported {
-		return 0, errors.ErrUnsupported
-	}
+func (t Telemetry) UpdateAlarms(ctx context.Context, f backend.AlarmFilter, to series.Status) (changed int64, err error) {
 	if err := t.restrict(ctx, &f.ReportFilter); err != nil {
 		return 0, err
 	}
-	return counter.UpdateAndCountAlarms(ctx, f, to)
+	return t.inner.UpdateAlarms(ctx, f, to)
 }
 
 // ActiveAlarms counts the open alarms of a source in the scope.
@@ -177,9 +164,8 @@ func (t Telemetry) AlarmGroups(ctx context.Context) (backend.AlarmGroups, error)
 // AlarmGroupsIn is like AlarmGroups, but counts only the alarms in those of the given device groups that
 // are in the scope. A nil list means the whole scope.
 func (t Telemetry) AlarmGroupsIn(ctx context.Context, groups []ids.Object) (backend.AlarmGroups, error) {
-	counter, supported := t.inner.(backend.GroupAlarmCounter)
-	if !supported || t.objects.scope == nil {
+	if t.objects.scope == nil {
 		return backend.AlarmGroups{}, ErrDenied
 	}
-	return counter.AlarmGroupsIn(ctx, t.objects.scope.Intersect(groups))
+	return t.inner.AlarmGroupsIn(ctx, t.objects.scope.Intersect(groups))
 }

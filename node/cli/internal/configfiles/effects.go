@@ -35,7 +35,7 @@ func (s *session) reviewEffects(changes []*change) error {
 	}
 	var result configcheck.Effects
 	err := s.explain(s.Client.Do(s.ctx, http.MethodPost, configcheck.EffectsPath, plan, &result))
-	if status := statusOf(err); status == http.StatusNotFound || status == http.StatusForbidden {
+	if statusOf(err) == http.StatusForbidden {
 		s.assumeWorst(changes)
 		return nil
 	}

@@ -77,7 +77,7 @@ func (u *user) try(line string) (status int, output string) {
 		words[i] = strings.Replace(words[i], "DIR", u.dir, 1)
 	}
 	system := cli.System{In: strings.NewReader(apptest.AdminPassword + "\n"), Out: &out, Err: &out, Getenv: func(name string) string { return u.env[name] }}
-	return cli.Commands[words[0]](words[1:], system), out.String()
+	return cli.Run(words[0], words[1:], system), out.String()
 }
 
 // run is like try, and checks the status, that the output has the given texts, and that it has no secret.

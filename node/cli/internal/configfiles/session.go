@@ -151,9 +151,6 @@ func (k *kind) canonical(body object) (object, error) {
 // check asks the server what a change would do.
 func (s *session) check(r configcheck.Request) (result configcheck.Result, err error) {
 	err = s.explain(s.Client.Do(s.ctx, http.MethodPost, configcheck.Path, r, &result))
-	if statusOf(err) == http.StatusNotFound && !r.Remove {
-		err = requestError{error: errors.New("the server's release cannot check configuration files: upgrade the server first")}
-	}
 	return result, err
 }
 

@@ -238,7 +238,7 @@ func (w *judge) updatePauseAlarm(ctx context.Context, j *jobs.Job) error {
 	list, err := alarms.Alarms(ctx, open, backend.Page{Size: 1})
 	raised := len(list.Items) > 0 && list.Items[0].Time.Equal(paused) // a leader raised it but could not record that
 	if err == nil && len(list.Items) > 0 && !raised {
-		err = alarms.UpdateAlarms(ctx, open, series.Cleared)
+		_, err = alarms.UpdateAlarms(ctx, open, series.Cleared)
 	}
 	if err == nil && !paused.IsZero() && !raised {
 		a := platform.Alarm{Source: source, Type: kind, Severity: series.Major, Status: series.Active, Time: paused}

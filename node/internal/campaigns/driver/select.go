@@ -333,7 +333,7 @@ func (s *Service) checkFilters(filters ...string) error {
 	for i := range searches {
 		err = words.CheckLevel(filters[i], level)
 		if err == nil {
-			err = backend.CheckValueWords(&searches[i], level, s.Env.ModelOf(s.Tenant))
+			err = backend.CheckValueWords(&searches[i], s.Env.ModelOf(s.Tenant))
 		}
 		if err != nil {
 			return err

@@ -9,7 +9,6 @@ import (
 	"context"
 
 	"dormouse/codec/ids"
-	"dormouse/codec/platform"
 	"dormouse/codec/words"
 	"dormouse/internal/domain/keyring"
 	"dormouse/internal/domain/plainbootstrap"
@@ -107,16 +106,6 @@ type Service interface {
 	PermitPlainBootstrap(context.Context, Permit) (Outcome, error)
 }
 
-// Details is the field "rotation" of a device's credentials.
-type Details struct {
-	State        string `json:"state"`
-	Key          string `json:"key"`
-	BootstrapKey string `json:"bootstrapKey,omitempty"`
-	OlderKeys    int    `json:"olderKeys"`
-	AwaitsBackup bool   `json:"awaitsBackup,omitempty"`
-	Text         string `json:"text"`
-}
-
 // BootstrapRemark is said whenever a key has changed without the device's bootstrap key.
 const BootstrapRemark = "The bootstrap key stays valid, and whoever has it can obtain the new key."
 
@@ -129,11 +118,11 @@ const requestRemark = "The new bootstrap key waits until the server has asked th
 	"device's turn and next contact, and a listening device is asked up to 15 seconds after the backup."
 
 // Describe returns nil for a device whose keys have never changed.
-func Describe(r keyring.Ring, awaitsBackup bool) *Details {
+func Describe(r keyring.Ring, awaitsBackup bool) *backend.KeyRotation {
 	if r.IsZero() {
 		return nil
 	}
-	d := &Details{
+	d := &backend.KeyRotation{
 		State: words.KeyStates[r.State()], Text: r.State().Text(), Key: r.Server.Progress.String(),
 		OlderKeys: len(r.Server.Older) + len(r.Bootstrap.Older),
 	}
@@ -153,16 +142,4 @@ func Describe(r keyring.Ring, awaitsBackup bool) *Details {
 		d.BootstrapKey = r.Bootstrap.Progress.String()
 	}
 	return d
-}
-
-// Credentials are a device's credentials with the state of their rotation.
-type Credentials struct {
-	platform.Credentials
-	Rotation *Details
-}
-
-// Describer extends backend.Credentials.
-type Describer interface {
-	Describe(ctx context.Context, endpoint string) (Credentials, error)
-	DescribeAll(context.Context, backend.Page) (backend.List[Credentials], error)
 }

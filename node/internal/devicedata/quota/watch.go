@@ -120,7 +120,8 @@ func setAlarm(ctx context.Context, alarms backend.AlarmRaiser, device ids.Object
 	case err != nil || open == use.Full:
 		return err
 	case open:
-		return alarms.UpdateAlarms(ctx, filter, series.Cleared)
+		_, err := alarms.UpdateAlarms(ctx, filter, series.Cleared)
+		return err
 	}
 	_, err = alarms.CreateAlarm(ctx, platform.Alarm{
 		Source: device, Type: AlarmType, Severity: series.Major, Status: series.Active, Time: time.Now(),

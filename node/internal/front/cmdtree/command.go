@@ -3,7 +3,7 @@
 // Each command's source file declares a Command with its verbs (subcommands), arguments and flags, and
 // calls Register. Parsing, help, the manual page, the reference in docs and shell completion are all
 // derived from that declaration. A verb never silently ignores a flag: it rejects the flags of its
-// sibling verbs, or prints a warning for the flags that it lists in Ignores.
+// sibling verbs.
 //
 // The only command that this package defines is help. The package does not depend on the HTTP API.
 package cmdtree
@@ -64,12 +64,6 @@ type Command struct {
 	// different values. Otherwise the last value would silently replace the first. A flag that takes a
 	// list may still be repeated.
 	Once string
-
-	// Ignores is a space-separated list of sibling verbs' flags that cannot change the result of this
-	// verb, and that an earlier release accepted. An entry is a flag name such as "json", or one value
-	// of a flag such as "state=active". These flags cause a warning instead of an error. A new verb
-	// should leave Ignores empty.
-	Ignores string
 }
 
 // FlagSet is the set of flags of one command or verb.
@@ -99,7 +93,6 @@ func Register(declare func(System) Command) { declarations = append(declarations
 
 // These are the keys under which this package stores settings in cobra's annotations.
 const (
-	ignoresKey     = "ignores"      // of a verb: Command.Ignores
 	dashedWordsKey = "dashed-words" // of a command: Command.DashedWords
 	dashedIDsKey   = "dashed-ids"   // of a command: Command.DashedIDs
 	onceKey        = "once"         // of a command: Command.Once
@@ -143,7 +136,7 @@ func newTree(system System) *cobra.Command {
 func (c Command) build(top *Command) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: c.Use, Short: c.Short, Long: c.Long, DisableFlagParsing: c.Unparsed,
-		Annotations: map[string]string{ignoresKey: c.Ignores, onceKey: c.Once},
+		Annotations: map[string]string{onceKey: c.Once},
 		Args:        cobra.MatchAll(checkArguments, checkPaths),
 		RunE: func(cmd *cobra.Command, arguments []string) error {
 			if top.Prepare != nil {

@@ -109,7 +109,7 @@ func refuseRepeats(cmd *cobra.Command, given []givenFlag, names []string) error 
 
 // checkSiblingFlags makes the subcommand cmd reject flags that belong only to its sibling subcommands. It
 // adds those flags to cmd so that cobra can parse them, and installs a hook that returns a usage error before
-// cmd runs. If all of those flags are safe to ignore (see isHarmless), the hook only prints warnings.
+// cmd runs.
 func checkSiblingFlags(cmd *cobra.Command, given []givenFlag) {
 	foreign := slices.DeleteFunc(slices.Clone(given), func(f givenFlag) bool { return cmd.Flag(f.Name) != nil })
 	for _, f := range foreign {
@@ -118,27 +118,11 @@ func checkSiblingFlags(cmd *cobra.Command, given []givenFlag) {
 			cmd.Flags().AddFlag(f.Flag)
 		}
 	}
-	cmd.PreRunE = func(*cobra.Command, []string) error {
-		for _, f := range foreign {
-			if !isHarmless(cmd, f) {
-				return Usagef("%s does not accept --%s; nothing was done", cmd.Name(), f.Name)
-			}
+	if len(foreign) > 0 {
+		cmd.PreRunE = func(*cobra.Command, []string) error {
+			return Usagef("%s does not accept --%s; nothing was done", cmd.Name(), foreign[0].Name)
 		}
-		for _, f := range foreign {
-			cmd.PrintErrf("dormouse %s: warning: --%s has no effect on %s\n", cmd.Parent().Name(), f.Name, cmd.Name())
-		}
-		return nil
 	}
-}
-
-// isHarmless reports whether a subcommand can safely ignore a flag that belongs to a sibling subcommand. That
-// is the case if the flag is empty or switched off, or if the subcommand lists the flag in Command.Ignores.
-func isHarmless(verb *cobra.Command, f givenFlag) bool {
-	if on, err := strconv.ParseBool(f.value); f.value == "" || isBoolean(f.Flag) && err == nil && !on {
-		return true
-	}
-	ignored := strings.Fields(verb.Annotations[ignoresKey])
-	return slices.Contains(ignored, f.Name) || slices.Contains(ignored, f.Name+"="+strings.ToLower(f.value))
 }
 
 // refuseCommand prints an error for an unknown command name, with a suggestion if a similar name
