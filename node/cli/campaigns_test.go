@@ -47,7 +47,7 @@ func TestCampaignFlagsAndFilesBecomeRequests(t *testing.T) {
 		{"name: a", "create|-|--start", `POST /1/start {"reason":""}`},
 		{"", "set|1|--window|02:00-03:00", `PUT /1 {"window":{"from":"02:00","to":"03:00","zone":"Asia/Tokyo"}}`},
 		{"", "set|1|--window|off|--stop-percent|2.5", `PUT /1 {"stop":{"percent":2.5},"window":null}`},
-		{"", "resume|1", `POST /1/resume {"reason":""}`},
+		{"", "resume|1", `POST /1/resume {"reason":"","rerunOperations":false}`},
 		{"", "resume|1|--rerun-operations", `POST /1/resume {"reason":"","rerunOperations":true}`},
 		{"", "pause|1|--reason|too slow", `POST /1/pause {"reason":"too slow"}`},
 		{"", "next|1", `POST /1/next {"wave":2}`},

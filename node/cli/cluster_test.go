@@ -15,6 +15,7 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/backend"
 	"dormouse/node/backend/backendtest"
+	"dormouse/node/internal/upkeep/redundancy"
 )
 
 // crew is an backend.Cluster in memory. A node that is drained holds one shard less
@@ -138,7 +139,10 @@ type office struct {
 
 func newOffice(t *testing.T) *office {
 	o := &office{T: t, crew: newCrew()}
-	server := httptest.NewServer(admin.NewHandler(admin.Options{Access: backendtest.Everybody{}, Backend: backendtest.For(backendtest.New()), Cluster: o.crew}))
+	idle := admin.ProgressRoutes(func(context.Context) (redundancy.Progress, error) { return redundancy.Progress{}, nil })
+	server := httptest.NewServer(admin.NewHandler(admin.Options{
+		Access: backendtest.Everybody{}, Backend: backendtest.For(backendtest.New()), Cluster: o.crew, Routes: []admin.RouteSet{idle},
+	}))
 	t.Cleanup(server.Close)
 	o.url = server.URL
 	return o

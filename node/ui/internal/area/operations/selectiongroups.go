@@ -25,8 +25,10 @@ func leaveGroupRequest(device, group string) forms.APIChange {
 
 // groupInputs returns the field in which a change of the given kind asks for a group, if it needs one.
 func groupInputs(v *web.Visit, kind string) []forms.Input {
-	in := forms.Input{Name: "group", Label: "Name of the group", Required: true}
-	in.Hint = "If several groups have the name, enter a path such as North/Harbour. "
+	in := forms.Input{
+		Name: "group", Label: "Name of the group", Required: true,
+		Hint: "If several groups have the name, enter a path such as North/Harbour. ",
+	}
 	switch kind {
 	case "group":
 		in.Hint += "The group is created if it does not exist."
@@ -103,8 +105,8 @@ func findGroupOfForm(v *web.Visit, kind string) (id, confirmation string, err er
 	return id, web.WithQuery(web.Root+"bulk/change", url.Values{parameter: {name}, "id": {id}}), err
 }
 
-// createGroup creates the group with the given path and returns its ID. If the user has asked for the command instead, it
-// returns a placeholder.
+// createGroup creates the group with the given path and returns its ID. If the user has asked for the command
+// instead, it returns a placeholder.
 func createGroup(v *web.Visit, path string) (id string, err error) {
 	create := forms.APIChange{Method: http.MethodPost, Path: grouptable.Path, Body: map[string]any{"path": path}}
 	if forms.WantsCommand(v) {

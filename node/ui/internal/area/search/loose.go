@@ -21,8 +21,8 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// looseMatcher returns the matcher for the plain terms of a search. It returns nil if there are none, or if the search is
-// invalid.
+// looseMatcher returns the matcher for the plain terms of a search. It returns nil if there are none, or if the
+// search is invalid.
 func looseMatcher(v *web.Visit, typed string) *loosesearch.Matcher {
 	search, err := filter.Parse(typed)
 	if err != nil || len(search.Unknown) > 0 {
