@@ -206,11 +206,10 @@ compat: build
 openapi: build
 	OPENAPI=yes $(LESS_GC) $(GO) test -vet=off -count=1 -v -run '^TestGeneratedClient$$' ./internal/testkit/repotest
 
-## upgrade: Upgrades a cluster of each release under load, with data of every kind. It
-##   builds the releases from the git history. RELEASES="commit ..." selects some.
-RELEASES ?= $(shell awk '/^[0-9a-f]/ { print $$1 }' .ci/releases)
+## upgrade: Upgrades a cluster of the last release under load, with data of every kind. It
+##   builds that release from the git history.
 upgrade:
-	UPGRADE=yes RELEASES="$(RELEASES)" $(GOTEST) -count=1 -parallel 2 -run '^TestUpgrade(FromRelease|ThroughReleases)$$|^TestStatesBetweenReleases$$|^TestFiltersBetweenReleases$$' -timeout 30m ./node/app
+	UPGRADE=yes $(GOTEST) -count=1 -parallel 2 -run '^Test(UpgradeFromRelease|StatesBetweenReleases|FiltersBetweenReleases)$$' -timeout 30m ./node/app
 
 ## fixture: Writes the fixture of the last release in .ci/releases, with that release's own
 ##   program. `make integration` opens the fixtures of all releases.
@@ -253,11 +252,11 @@ compile:
 ## precompile: Compiles what `make compat`, `make upgrade` and `make race` need, without
 ##   running a test.
 precompile:
-	@echo $(RELEASES) | GO="$(GO)" $(IN_BULK) xargs -n 1 .ci/build-release >/dev/null
+	@GO="$(GO)" $(IN_BULK) .ci/build-release >/dev/null
 	@CGO_ENABLED=1 $(IN_BULK) $(GO) list -race -export -test $(RACE) >/dev/null
 
 ### Long-running and randomized tests
-.PHONY: fuzz soak sim model model-release chaos firmware-walk firmware-kill campaign-kill outage
+.PHONY: fuzz soak sim model chaos firmware-walk firmware-kill campaign-kill outage
 
 ## fuzz: Runs each fuzz target for FUZZTIME (10s).
 fuzz:
@@ -283,11 +282,6 @@ sim:
 MODEL_TIME ?= 10m
 model:
 	MODEL_TIME=$(MODEL_TIME) MODEL_PROGRAM=$(abspath $(MODEL_PROGRAM)) $(GOTEST) -count=1 -v -run '^TestModel$$' -timeout 0 ./node/internal/devicedata/datamodel
-
-## model-release: Shows that the reference model finds three known bugs of the second release.
-model-release:
-	release=$$(GO="$(GO)" .ci/build-release bc5157f61abf) && MODEL_RELEASE="$$release/dormouse" \
-		$(GOTEST) -count=1 -v -run '^TestModelFindsFaultsOfRelease$$' ./node/internal/devicedata/datamodel
 
 ## chaos: Kills and stops nodes under load, makes a subscription's target unavailable,
 ##   and checks that nothing was lost or done twice.

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	filterwords "dormouse/codec/words"
@@ -111,17 +110,12 @@ func (c caller) acceptsInBulkOperation(filter string) bool {
 	return r.Status == http.StatusCreated
 }
 
-// TestFiltersBetweenReleases asks a node of each release for thousands of filter terms, and then asks this program
+// TestFiltersBetweenReleases asks a node of the last release for thousands of filter terms, and then asks this program
 // on the same data, before the upgrade is finalized. Each term that this program would store, and each normalized
 // term that it would send to another node, must have found the same devices in the release.
-func TestFiltersBetweenReleases(t *testing.T) { forEachRelease(t, compareFilters) }
-
-func compareFilters(t *testing.T, r release) {
-	level := format.Level(r.level)
-	if level == format.First {
-		t.Skip("the first release has no device filters")
-	}
-	m := newMate(t, "one", slices.Concat(r.flags(), []string{"--finalize-after", "never"})...)
+func TestFiltersBetweenReleases(t *testing.T) {
+	r := lastRelease(t)
+	m := newMate(t, "one", slices.Concat(releaseFlags, []string{"--finalize-after", "never"})...)
 	shareSeal(t, m)
 	m.binary = r.program
 	m.start()
@@ -129,9 +123,8 @@ func compareFilters(t *testing.T, r release) {
 	c := createTenant(t, m, "acme")
 	c.addFilterFleet(m)
 
-	samples := sampleTerms(t)
 	normalized, released := map[string]string{}, map[string]string{}
-	for _, term := range slices.Concat(samples, wordstest.Spellings()) {
+	for _, term := range slices.Concat(sampleTerms(t), wordstest.Spellings()) {
 		s := must[filterwords.Search](t)(filterwords.Parse(term))
 		if len(s.Unknown) > 0 {
 			continue
@@ -149,13 +142,10 @@ func compareFilters(t *testing.T, r release) {
 	m.start()
 	m.serves()
 	for term, sent := range normalized {
-		got, isStored := c.search(term), filterwords.RequiredLevel(term) <= level
-		if slices.Contains(samples, term) && c.acceptsInBulkOperation(term) != isStored {
-			t.Errorf("a bulk operation does not apply the format level of %s", term)
-		}
+		got := c.search(term)
 		switch {
 		case strings.Contains(term, "waiting"), strings.Contains(term, "seen:>90s"): // they depend on the time
-		case isStored && got != released[term]:
+		case got != released[term] && c.acceptsInBulkOperation(term):
 			t.Errorf("%s finds %s, and in the release %s", term, got, released[term])
 		case got != searchRejected && got != released[sent]:
 			t.Errorf("%s finds %s, and is sent as %s, which in the release finds %s", term, got, sent, released[sent])

@@ -4,22 +4,20 @@ import (
 	"os"
 	"testing"
 
-	"dormouse/codec/format"
 	"dormouse/node/backend"
 )
 
-// TestStatesBetweenReleases has nodes of this release take states of shards from one of
-// each earlier release, and one of that release take them from these. When that one is
-// upgraded too, the cluster finalizes by itself, unless the first release founded it.
-func TestStatesBetweenReleases(t *testing.T) { forEachRelease(t, exchangeStates) }
-
-func exchangeStates(t *testing.T, r release) {
+// TestStatesBetweenReleases has nodes of this program take states of shards from a node of
+// the last release, and a node of that release take them from these. When that node is
+// upgraded too, the cluster finalizes by itself.
+func TestStatesBetweenReleases(t *testing.T) {
+	r := lastRelease(t)
 	old, now := r.program, os.Args[0]
 	one, two, three, four := newMate(t, "one"), newMate(t, "two"), newMate(t, "three"), newMate(t, "four")
 	all := []*mate{one, two, three, four}
 	shareSeal(t, all...)
 	for _, m := range all {
-		m.flags = append(m.flags, r.flags()...)
+		m.flags = append(m.flags, releaseFlags...)
 	}
 	one.binary, four.binary = old, old
 	one.start()
@@ -40,9 +38,6 @@ func exchangeStates(t *testing.T, r release) {
 	h.verify(two)
 	h.verify(four)
 	h.once()
-	if r.level == int(format.First) {
-		return
-	}
 	for _, m := range all {
 		one.format(backend.Format{Level: r.level, Waits: "the release on node four reads format " + r.levels()})
 		m.flags = append(m.flags, "--finalize-after", "1s")

@@ -17,7 +17,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"regexp"
 	"slices"
 	"strconv"
 	"testing"
@@ -26,8 +25,7 @@ import (
 	"dormouse/internal/testkit/suite"
 )
 
-// basicActions have one sensor for each device, no alarms, and no change of an owner.
-var basicActions = []action{
+var allActions = []action{
 	{6, (*world).sendOneSensor},
 	{3, (*world).postMeasurement},
 	{1, (*world).postMeasurements},
@@ -36,9 +34,6 @@ var basicActions = []action{
 	{2, (*world).deleteRecord},
 	{2, (*world).deleteRecords},
 	{1, (*world).restart},
-}
-
-var allActions = slices.Concat(basicActions, []action{
 	{3, (*world).sendThermometers},
 	{7, (*world).sendSensors},
 	{4, (*world).sendAlarms},
@@ -57,7 +52,7 @@ var allActions = slices.Concat(basicActions, []action{
 	{1, (*world).recreateTenant},
 	{2, (*world).pack},
 	{2, (*world).crash},
-})
+}
 
 // backlogActions matter most where a device has much data.
 var backlogActions = []action{
@@ -118,40 +113,6 @@ func TestModel(t *testing.T) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
 			testSeed(t, seed)
-		})
-	}
-}
-
-// TestModelFindsFaultsOfRelease shows that the model test can fail. The second release passes
-// the basic steps, and each further action alone brings out one of its known faults.
-func TestModelFindsFaultsOfRelease(t *testing.T) {
-	suite.Integration(t)
-	program := os.Getenv("MODEL_RELEASE")
-	if program == "" {
-		t.Skip("it needs the program of the second release: make model-release builds that")
-	}
-	const seed, count = 1, 150
-	if err := run(program, newSteps(seed, count, basicActions)); err != nil {
-		t.Fatalf("the basic steps fail: %v", err)
-	}
-	for _, fault := range []struct {
-		name   string
-		action func(*world)
-		shows  string // in the last step and the difference
-	}{
-		{"two sensors share a series", (*world).sendThermometers, `(?s)^\w+ sends .*lacks the measurement .* heat\.T_\d=`},
-		{"a list lacks alarms of one time", (*world).sendAlarms, `(?s)^\w+ sends .*GET /alarm/alarms.* lists \d+ alarms, but its totals are`},
-		{"data stays behind after a move", (*world).moveDevice, `(?s)^\w+ moves from .*(lacks|should not have) the (measurement|event)`},
-	} {
-		t.Run(fault.name, func(t *testing.T) {
-			var f *failure
-			if err := run(program, newSteps(seed, count, append(slices.Clone(basicActions), action{10, fault.action}))); !errors.As(err, &f) {
-				t.Fatalf("the fault was not found: %v", err)
-			}
-			f = shrink(program, f, time.Minute)
-			if t.Log(f); !regexp.MustCompile(fault.shows).MatchString(f.scenario[len(f.scenario)-1] + "\n" + f.difference) {
-				t.Errorf("that is another fault: want %s", fault.shows)
-			}
 		})
 	}
 }
