@@ -352,16 +352,27 @@ func TestNewBootstrapIdentityDuringARotationCutsTheDeviceOff(t *testing.T) {
 	d.wantState(keyring.StateNoBootstrap)
 }
 
+// dropKeyRing stores the credentials as format levels 1 to 6 did, which kept only one former key.
+func (d *keyedDevice) dropKeyRing() {
+	c, err := endpoint.ParseCredentials(d.record(wire.ClassCredentials))
+	d.check(err)
+	old := endpoint.Credentials{
+		Endpoint: c.Endpoint, Identity: c.Identity, Tenant: c.Tenant,
+		Key: c.Key, Serial: c.Serial, Changed: c.Changed, Former: c.Former,
+	}
+	d.store.Put(d.env.Shards.Of(d.id), wire.ClassCredentials, wire.EndpointKey(d.id), old.Append(nil))
+	d.crash()
+}
+
 func TestRotationThatBeganBelowLevel7RemembersItsOlderKey(t *testing.T) {
 	for _, isRetired := range []bool{false, true} {
 		d := newKeyedDevice(t)
 		leaked := d.configuration()
-		d.env.Level = func() format.Level { return format.Sixth }
 		d.handle(&endpoint.SetCredentials{
 			Endpoint: testName, Identity: leaked.PSKID, Key: []byte("a key from the operator"), Beside: true,
 			Reply: func(_ []string, err error) { d.check(err) },
 		})
-		d.env.Level = func() format.Level { return format.Seventh }
+		d.dropKeyRing()
 		if !isRetired {
 			d.check(d.editConfirmed(leaked, true))
 			d.wantState(keyring.StateReinstated)
@@ -371,22 +382,6 @@ func TestRotationThatBeganBelowLevel7RemembersItsOlderKey(t *testing.T) {
 		err := d.edit(leaked)
 		if !errors.Is(err, endpoint.ErrSupersededKey) {
 			t.Errorf("after the retirement: got %v", err)
-		}
-	}
-}
-
-func TestOtherSecurityModesStoreNoRingBelowLevel7(t *testing.T) {
-	for mode, want := range map[provision.SecurityMode]struct {
-		class   wire.Class
-		version byte
-	}{provision.NoSec: {wire.ClassProvision, 1}, provision.X509: {wire.ClassCredentials, 3}} {
-		d := newKeyedDevice(t)
-		d.env.Level = func() format.Level { return format.Sixth }
-		edited := d.configuration()
-		edited.BootstrapPSKKey = provision.NewKey([]byte("a key from the operator"))
-		d.changeMode(edited, mode)
-		if got := d.record(want.class)[0]; got != want.version {
-			t.Errorf("%s: the record has version %d", mode, got)
 		}
 	}
 }

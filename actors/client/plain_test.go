@@ -114,11 +114,14 @@ func TestPlainBootstrapClosesAMinuteAfterTheFirstUse(t *testing.T) {
 }
 
 func TestKeyThatWasUsedBeforeTheUpgradeCountsAsUsed(t *testing.T) {
-	for _, level := range []format.Level{format.Fourth, format.Seventh} {
-		d := newPlainDevice(t, level, generatedKey)
+	for _, hasHandshakes := range []bool{false, true} {
+		d := newPlainDevice(t, format.Seventh, generatedKey)
 		d.wantOpen(true, "at first")
 		d.connects()
 		d.advance(2 * time.Minute)
+		if !hasHandshakes { // format levels 1 to 4 did not record them
+			d.store.Delete(d.env.Shards.Of(d.id), wire.ClassHandshakes, wire.EndpointKey(d.id))
+		}
 		d.env.Level = func() format.Level { return format.Eighth }
 		d.wantOpen(false, "after the upgrade")
 	}

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -32,7 +31,6 @@ func TestANewCounterRuleStartsFromStoredMeasurements(t *testing.T) {
 	} {
 		for _, way := range []string{"unstored", "arrival times", "device times", "no timestamps"} {
 			r := newRuled(t, "")
-			r.level = format.Fifth
 			want := c.unstored
 			if way != "unstored" {
 				want = c.stored
@@ -80,20 +78,23 @@ func TestANewCounterRuleIgnoresForeignMeasurements(t *testing.T) {
 	}{
 		{"a low posted value", "post 2; 50002@2; rule; 50004@3; 50006@4", false},
 		{"a high posted value", "100@0.5; post 5000; 102@2; rule; 5002@3; 5004@4", true},
-		{"a value posted below level 5", "level 4; post 2; level 5; 50002@2; rule; 50004@3; 50006@4", false},
+		{"a value posted before origins were tracked", "post 2; untracked; 50002@2; rule; 50004@3; 50006@4", false},
 		{"the readings after a posted value", "post 2; 50000@2; 700@3; rule; 50004@4; 50006@5", false},
 		{"another resource in the series", "/40000/0/2=2@1; 50002@2; rule; 50004@3; 50006@4", false},
 	} {
 		r := newRuled(t, "")
-		r.level = format.Fifth
 		r.define(`{"1":{` + heatSeries + `},"2":{` + heatSeries + `}}`)
 		for step := range strings.SplitSeq(c.steps, "; ") {
 			verb, argument, _ := strings.Cut(step, " ")
 			switch number, _ := strconv.ParseInt(argument, 10, 64); verb {
 			case "post":
 				r.post("1", number)
-			case "level":
-				r.level = format.Level(number)
+			case "untracked": // format levels 1 to 4 did not store the origin
+				r.rewriteContact(func(c *Contact) {
+					mark, _ := history.ParseMark(c.Data)
+					mark.OwnFrom = 0
+					c.Data = mark.Append(nil)
+				})
 			case "rule":
 				r.play("restart")
 				r.play("rule " + rule)
@@ -122,7 +123,6 @@ func TestTheHistoryOfADecodedFieldEndsAtAGap(t *testing.T) {
 		{"an unknown period", []int{1, 7}, []int{1, 50004}, 0},
 	} {
 		m := newScriptedMeter(t)
-		m.env.Level = func() format.Level { return format.Fifth }
 		for i, hour := range c.hours {
 			m.now = m.now.Add(time.Second)
 			m.send(m.pack(1, m.now, time.Second))

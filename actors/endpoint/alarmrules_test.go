@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/alarmrule"
@@ -212,7 +211,7 @@ func TestCalmRulesCostASendNothing(t *testing.T) {
 func TestBacklogIsJudgedOnce(t *testing.T) {
 	m := newMeter(t, measured)
 	rules := alarmrule.NewSet(parseRule(t, `"path":"/3303/0/5700","observe":false,"levels":[{"severity":"MAJOR","above":0}]`, m.now))
-	m.env.Level, m.env.AlarmRules = func() format.Level { return format.Fourth }, func(time.Time, string) *alarmrule.Set { return rules }
+	m.env.AlarmRules = func(time.Time, string) *alarmrule.Set { return rules }
 	m.e.shard.Log.Want("", changelog.Alarms)
 	pack := m.pack(3000, m.now.Add(-time.Hour), time.Minute)
 	for range 2 {

@@ -10,7 +10,6 @@ import (
 	"dormouse/actors/overload"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
 )
@@ -195,13 +194,10 @@ func TestEachAnsweredUpdateClaimsItsAddress(t *testing.T) {
 	if w.handle(late(w.atLocation(9, 30*time.Second))); len(w.fx.Sends) != 0 {
 		t.Error("a late Update is accepted although a newer Update has overtaken it")
 	}
-	for level, want := range map[format.Level]int{format.Fourth: 0, format.Fifth: 1} {
-		w.now = w.now.Add(time.Minute)
-		w.e.shard.Env.Level = func() format.Level { return level }
-		if w.handle(late(w.atLocation(9, 30*time.Second))); len(w.fx.Signposts) != want || len(w.fx.Sends) != 1 {
-			t.Errorf("level %d: a late Update wants the signposts %+v, and gets %d responses",
-				level, w.fx.Signposts, len(w.fx.Sends))
-		}
+	w.now = w.now.Add(time.Minute)
+	w.handle(late(w.atLocation(9, 30*time.Second)))
+	if len(w.fx.Signposts) != 1 || len(w.fx.Sends) != 1 {
+		t.Errorf("a late Update wants the signposts %+v, and gets %d responses", w.fx.Signposts, len(w.fx.Sends))
 	}
 }
 
@@ -218,18 +214,15 @@ func TestADeviceThatHasLostItsAddressIsNotAskedUntilItReturns(t *testing.T) {
 	for name, c := range map[string]struct {
 		port        uint16
 		age         time.Duration
-		level       format.Level
 		root        string
 		isDisplaced bool
 	}{
-		"taken":                {9, 0, format.Fifth, "", true},
-		"another address":      {10, 0, format.Fifth, "", false},
-		"returned since":       {9, time.Minute, format.Fifth, "", false},
-		"below format level 5": {9, 0, format.Fourth, "", false},
-		"an alternate path":    {9, 0, format.Fifth, "/meter", false},
+		"taken":             {9, 0, "", true},
+		"another address":   {10, 0, "", false},
+		"returned since":    {9, time.Minute, "", false},
+		"an alternate path": {9, 0, "/meter", false},
 	} {
 		w := newWaiter(t)
-		w.e.shard.Env.Level = func() format.Level { return c.level }
 		w.e.reg().Objects.Root = c.root
 		update := w.atLocation(9, 0)
 		w.handle(update)

@@ -5,32 +5,29 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 )
 
 func TestDisturbedReadIsRepeated(t *testing.T) {
 	const links = `</>;ct=110,</3/0>,</9/0>`
 	for _, c := range []struct {
-		level format.Level
 		steps string // a response code or "mute" sets how the device treats the Reads of /3/0 from then on
 		reads int
 		model bool
 	}{
-		{format.Fifth, "mute register 2.05 register", 2, true},
-		{format.Fifth, "mute register sleep 2.05 update", 2, true},
-		{format.Fifth, "mute register sleep 2.05 battery", 2, true}, // another value does not replace the Read
-		{format.Fifth, "mute register deregister 2.05 sleep register", 2, true},
-		{format.Fifth, "5.03 register 2.05 update", 1, false}, // too early
-		{format.Fifth, "5.03 register 2.05 sleep update sleep update register", 2, true},
-		{format.Fifth, "5.03 register" + strings.Repeat(" sleep update", 6), maxBasicAttempts, false},
-		{format.Fifth, "mute register" + strings.Repeat(" day update", 6), maxBasicAttempts, false},
-		{format.Fifth, "5.03 register" + strings.Repeat(" sleep update", 6) + " 2.05 register", maxBasicAttempts + 1, true},
-		{format.Fifth, "mute" + strings.Repeat(" register register sleep", 10), 5, false},
-		{format.Fifth, "4.01 register sleep update register", 1, false},
-		{format.Fifth, "2.05 register sleep restore 5.03 update 2.05 sleep update sleep update", 3, true},
-		{format.Fifth, "2.05 register sleep restore mute update 2.05 register sleep update", 3, true},
-		{format.Fourth, "5.03 register 2.05 sleep update register", 1, false},
+		{"mute register 2.05 register", 2, true},
+		{"mute register sleep 2.05 update", 2, true},
+		{"mute register sleep 2.05 battery", 2, true}, // another value does not replace the Read
+		{"mute register deregister 2.05 sleep register", 2, true},
+		{"5.03 register 2.05 update", 1, false}, // too early
+		{"5.03 register 2.05 sleep update sleep update register", 2, true},
+		{"5.03 register" + strings.Repeat(" sleep update", 6), maxBasicAttempts, false},
+		{"mute register" + strings.Repeat(" day update", 6), maxBasicAttempts, false},
+		{"5.03 register" + strings.Repeat(" sleep update", 6) + " 2.05 register", maxBasicAttempts + 1, true},
+		{"mute" + strings.Repeat(" register register sleep", 10), 5, false},
+		{"4.01 register sleep update register", 1, false},
+		{"2.05 register sleep restore 5.03 update 2.05 sleep update sleep update", 3, true},
+		{"2.05 register sleep restore mute update 2.05 register sleep update", 3, true},
 	} {
 		response := ""
 		r := newResponder(t, func(request string) string {
@@ -39,7 +36,7 @@ func TestDisturbedReadIsRepeated(t *testing.T) {
 			}
 			return response
 		})
-		r.level, r.env.Config.ReadAfterRegister = c.level, true
+		r.env.Config.ReadAfterRegister = true
 		for step := range strings.FieldsSeq(c.steps) {
 			switch step {
 			case "register":
@@ -54,7 +51,7 @@ func TestDisturbedReadIsRepeated(t *testing.T) {
 				r.advance(map[string]time.Duration{"sleep": 2 * time.Minute, "day": 24 * time.Hour}[step])
 			case "restore":
 				var b wire.Batch
-				if err := RestoreVersions(r.store, r.shard.ID, r.e.id, &r.e.at, nil, r.level, r.now, &b); err != nil {
+				if err := RestoreVersions(r.store, r.shard.ID, r.e.id, &r.e.at, nil, r.env.FormatLevel(), r.now, &b); err != nil {
 					t.Fatal(err)
 				}
 				r.e.reg().Looked, r.e.own.basics = r.now, unread{}
@@ -93,7 +90,7 @@ func TestDisturbedPartOfASplitReadIsRepeated(t *testing.T) {
 			}
 			return `2.05 ct=110 payload=[{"n":"/3/0/1","vs":"T100"}]`
 		})
-		r.level, r.env.Config.ReadAfterRegister = format.Fifth, true
+		r.env.Config.ReadAfterRegister = true
 		r.message(`CON POST mid=# token=a1 path=rd query=ep=urn:dev:1&lt=200000&lwm2m=1.1&Q payload=</>;ct=110,</3/0>`)
 		for range 6 {
 			r.serve()

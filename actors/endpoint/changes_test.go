@@ -8,7 +8,6 @@ import (
 
 	"dormouse/actors/operations"
 	"dormouse/codec/decoder"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/changelog"
@@ -16,7 +15,7 @@ import (
 
 // newLoggedReporter is a reporter whose tenant has a reader of some kinds.
 func newLoggedReporter(t *testing.T, kinds changelog.Kinds, fragments string) *reporter {
-	r := newReporter(t, format.Third, `{"1":{`+heatSeries+`,`+hotAlarm+`},"2":{`+doorEvent+`}}`)
+	r := newReporter(t, `{"1":{`+heatSeries+`,`+hotAlarm+`},"2":{`+doorEvent+`}}`)
 	r.setFragments(fragments)
 	r.shard.Log.Want("", kinds)
 	return r
@@ -88,6 +87,7 @@ func TestValuesAreLoggedWithTheirSource(t *testing.T) {
 	r.notify(1, "/40000/0/1=20")
 	r.wantLogged("PENDING, EXECUTING, OBSERVE_RESPONSE /40000/0/1=20, SUCCESSFUL")
 	r.notify(2, "/40000/0/1=31")
+	r.mid-- // a retransmission
 	r.notify(2, "/40000/0/1=31")
 	r.wantLogged("alarms+, NOTIFICATION /40000/0/1=31")
 	r.notify(3, "/40000/0/1=20")

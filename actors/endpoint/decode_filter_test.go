@@ -39,12 +39,13 @@ func TestChoiceOfDecoders(t *testing.T) {
 		events, lost   int
 	}{
 		{name: "an empty value", decoders: empties, messages: []string{payload(""), payload("x")}, want: "a:x all: all:x"},
-		{name: "an empty value below level 5", decoders: `{"decoder":"a"}`, level: format.Fourth, messages: []string{payload("")}, want: "a:"},
 		{name: "one vendor", decoders: vendors, messages: []string{named("A"), payload("x")}, want: "a:x"},
 		{name: "another vendor", decoders: vendors, messages: []string{named("B"), payload("x")}, want: "rest:x"},
 		{name: "the model in the same message", decoders: vendors, isUnread: true, messages: []string{payload("x") + "," + named("A")}, want: "a:x"},
 		{name: "the model comes later", decoders: vendors, isUnread: true, messages: []string{payload("x"), payload("y"), named("A"), named("A")}, want: "a:x a:y", events: 2},
-		{name: "the model never comes", decoders: vendors, isUnread: true, messages: []string{payload("x"), readsEnd, payload("y")}, want: "/a:x /a:y rest:x rest:y", events: 1},
+		{name: "the model never comes", decoders: vendors, isUnread: true, messages: []string{payload("x"), readsEnd, payload("y")}, want: "/a//rest:x /a//rest:y rest:x rest:y", events: 1},
+		{name: "level 7 does not store the settled decoders", decoders: vendors, level: format.Seventh, isUnread: true,
+			messages: []string{payload("x"), readsEnd, payload("y")}, want: "/a:x /a:y rest:x rest:y", events: 1},
 		{name: "the firmware comes after the model", decoders: `{"decoder":"a","filter":"hw:A"},{"decoder":"new","filter":"fw:2"}`, isUnread: true,
 			messages: []string{payload("x"), named("A"), payload("y"), `{"n":"/3/0/3","vs":"2"}`}, want: "a:x a:y new:x new:y", events: 2},
 		{name: "many payloads before the model", decoders: vendors, isUnread: true, events: 1,
@@ -71,12 +72,13 @@ func TestChoiceOfDecoders(t *testing.T) {
 			messages: []string{payload("x"), payload("y"), remap(`{"decoder":"b","filter":"hw:A"}`), named("A")}},
 		{name: "a successor for another model", decoders: onlyA, events: 1, want: "/a:x",
 			messages: []string{payload("x"), remap(`{"decoder":"b","filter":"hw:B"}`), named("A")}},
-		{name: "a successor beside a decoder that has the payload", decoders: onlyA + `,{"decoder":"all"}`, level: format.Eighth, events: 1, want: "all:x b:x",
+		{name: "a successor beside a decoder that has the payload", decoders: onlyA + `,{"decoder":"all"}`, events: 1, want: "all:x b:x",
 			messages: []string{payload("x"), remap(`{"decoder":"b","filter":"hw:A"},{"decoder":"all"}`), named("A")}},
 		{name: "the model changes", decoders: vendors, messages: []string{named("B"), payload("x"), named("A")}, want: "rest:x"},
 		{name: "groups", decoders: `{"decoder":"in","filter":"group:North"},{"decoder":"out","filter":"group:South"}`, messages: []string{payload("x")}, want: "in:x"},
 	} {
 		m := newMeter(t, measured)
+		m.env.Level = func() format.Level { return cmp.Or(c.level, format.Eighth) }
 		o := model.Core().Object(3303, lwm2m.V1_0)
 		mapTo := func(decoders string) *protocol.Set {
 			to, err := protocol.ParseStoredMapping([]byte(`{"customActions":[` + decoders + `],"groups":{"North":[7],"South":[8]},"version":2}`))
@@ -85,7 +87,6 @@ func TestChoiceOfDecoders(t *testing.T) {
 		}
 		set := mapTo(c.decoders)
 		m.env.Protocols = func(string) *protocol.Set { return set }
-		m.env.Level = func() format.Level { return cmp.Or(c.level, format.Fifth) }
 		m.env.Groups = func(ids.Object) ([]ids.Object, error) { return []ids.Object{7}, nil }
 		m.register("</3/0>,</3303/0>", "lt=200000")
 		for _, records := range c.messages {
@@ -111,7 +112,7 @@ func TestChoiceOfDecoders(t *testing.T) {
 				}
 				continue
 			}
-			stored, err := ParseRegistration(m.e.reg().AppendAt(format.Fifth, nil))
+			stored, err := ParseRegistration(m.e.reg().AppendAt(format.Eighth, nil))
 			m.expectNoError(err)
 			m.e.reg().learned = stored.learned
 			m.e.at.Unread = c.isUnread

@@ -11,7 +11,6 @@ import (
 	"dormouse/actors/decoding"
 	"dormouse/actors/history"
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -23,7 +22,6 @@ import (
 // newScriptedMeter has its temperatures decoded inside the node.
 func newScriptedMeter(t testing.TB) *meter {
 	m := newMeter(t, `"customActions":[{"decoder":"d"}]`)
-	m.env.Level = func() format.Level { return format.Fourth }
 	m.env.DecodesInside = func(_, _ string) bool { return true }
 	return m
 }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"dormouse/codec/compare"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/desired"
 )
@@ -27,7 +26,7 @@ var listRequest = regexp.MustCompile(`(GET|PUT|POST|DELETE) .*path=(\S+)`)
 // newListKeeper has the device keep wantedList. It begins with one more instance.
 func newListKeeper(t *testing.T) *listKeeper {
 	k := &listKeeper{keeper{reporter: &reporter{world: newWorld(t)}}, wantedList + " /30000/0/8/5=9"}
-	k.env.Level, k.start = func() format.Level { return format.Third }, k.now
+	k.start = k.now
 	k.message(`CON POST mid=# token=a1 path=rd query=ep=urn:dev:1&lt=60000000&lwm2m=1.1 payload=</>;ct=110,</30000/0>`)
 	k.handle(&KeepProfile{Reply: k.reply, Revision: desired.Revision{Profile: "list", Number: 1, Values: []compare.Setting{
 		{Path: lwm2m.NewPath(30000, 0, 8, 0), Value: lwm2m.Integer(1)}, {Path: lwm2m.NewPath(30000, 0, 8, 1), Value: lwm2m.Integer(2)},

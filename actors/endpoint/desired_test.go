@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"dormouse/codec/compare"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
@@ -34,7 +33,7 @@ var meterProfile = desired.Revision{Profile: "meter", Number: 1, Values: []compa
 
 func newKeeper(t *testing.T, query string) *keeper {
 	k := &keeper{reporter: &reporter{world: newWorld(t)}, query: query, periods: map[string]string{"2": "5", "3": "90"}, answers: map[string]string{}}
-	k.env.Level, k.start = func() format.Level { return format.Third }, k.now
+	k.start = k.now
 	k.register()
 	return k
 }

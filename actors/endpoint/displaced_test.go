@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 )
 
@@ -12,7 +11,6 @@ func TestAWithheldExecuteCountsAsUnsentUnlessItWasRetransmitted(t *testing.T) {
 	for _, isToldBefore := range []bool{false, true} {
 		for wait, isUnsent := range map[time.Duration]bool{time.Second: true, 4 * time.Second: false} {
 			w := newWorld(t)
-			w.env.Level = func() format.Level { return format.Fifth }
 			w.receive(w.peer, "CON POST mid=1 token=a1 path=rd query=ep=urn:dev:1&lwm2m=1.1 ct=40 payload=</3/0>")
 			w.advance(time.Minute)
 			w.handle(&Submit{Text: "execute /3/0/5", Reply: func(OperationView, error) {}})

@@ -12,7 +12,6 @@ import (
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/dtlsrec"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -36,27 +35,26 @@ func TestSessionModel(t *testing.T) {
 	}
 }
 
-// The sessions begin at format level 4, where their secret is inside the contact record, and go on at level 5.
+// Format levels 1 to 4 stored the secret of a session inside the contact record.
 func TestSessionSecretMovesToItsOwnRecord(t *testing.T) {
-	inside, apart := 0, 0
+	moved, inside, apart := 0, 0, 0
 	for seed := range uint64(20) {
-		m, level := newSessionModel(t, seed), format.Fourth
-		m.env.Level = func() format.Level { return level }
+		m := newSessionModel(t, seed)
 		key := wire.EndpointKey(m.env.Key.Endpoint(testName))
 		for step := range 200 {
-			if step == 50 {
-				level = format.Fifth
+			if step == 50 && m.moveSecretIntoContact() {
+				moved++
 			}
 			m.step()
 			record, found, _ := m.store.Get(m.shard.ID, wire.ClassContact, key, nil)
 			_, hasSecret, _ := m.store.Get(m.shard.ID, wire.ClassSecret, key, nil)
 			var c Contact
-			if found && c.Parse(record) != nil || hasSecret != c.SecretApart || hasSecret && level < format.Fifth {
+			if found && c.Parse(record) != nil || hasSecret != c.SecretApart {
 				t.Fatalf("seed %d, step %d: a secret is stored: %t, and the contact record is %x", seed, step, hasSecret, record)
 			}
 			if hasSecret {
 				apart++
-			} else if c.Session != nil && level == format.Fifth {
+			} else if c.Session != nil {
 				inside++
 			}
 		}
@@ -64,8 +62,8 @@ func TestSessionSecretMovesToItsOwnRecord(t *testing.T) {
 			t.Fatalf("seed %d:\n%s", seed, m.out.String())
 		}
 	}
-	if apart < 10*inside || apart == 0 {
-		t.Errorf("at level 5 the secret had its own record after %d steps, and not after %d", apart, inside)
+	if moved == 0 || apart < 10*inside || apart == 0 {
+		t.Errorf("with %d old records, the secret had its own record after %d steps, and not after %d", moved, apart, inside)
 	}
 }
 

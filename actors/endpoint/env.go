@@ -201,7 +201,7 @@ type Env struct {
 	// block; nil: there is none.
 	Backlog func() int
 
-	// Level is the format level to write at, which may rise; nil: the first one.
+	// Level is the format level to write at, which may rise. If it is nil, the newest level is used.
 	Level func() format.Level
 
 	changed atomic.Pointer[Config]
@@ -233,7 +233,7 @@ func (e *Env) ModelOf(tenant string) *model.Registry {
 
 func (e *Env) level() format.Level {
 	if e.Level == nil {
-		return format.First
+		return format.Program().Newest
 	}
 	return e.Level()
 }

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -17,7 +16,6 @@ import (
 
 func newExpiryRig(t *testing.T, sleeps bool) *rig {
 	r := newRig(t)
-	r.env.Level = func() format.Level { return format.Seventh }
 	r.queue = sleeps
 	r.join("valve")
 	r.register()

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/codec/series"
@@ -14,18 +13,15 @@ import (
 	"dormouse/internal/testkit/suite"
 )
 
-func TestSeriesNamesHoldWhenTheLevelRises(t *testing.T) {
-	r := newReporter(t, format.Second, `{"1":{`+heatSeries+`}}`)
+// Format level 2 did not store which instances own the plain series names.
+func TestSeriesNamesHoldAfterAnUpgrade(t *testing.T) {
+	r := newReporter(t, `{"1":{`+heatSeries+`}}`)
 	r.register(`</40000/1>`)
 	for i, instance := range []int{1, 0, 0, 1} {
 		r.send(fmt.Sprintf("/40000/%d/1=%d", instance, i))
 		r.register(`</40000/0>,</40000/1>`)
-		r.command("restart", "")
+		r.dropLearnedSections()
 	}
-	if r.e.reg().learned != nil {
-		t.Error("owners are stored at the second level")
-	}
-	r.level = format.Third
 	r.send("/40000/0/1=4")
 	r.command("restart", "")
 	r.define(`{"1":{"measurement":{"type":"heat","series":"heat.U"}}}`)
@@ -35,7 +31,7 @@ func TestSeriesNamesHoldWhenTheLevelRises(t *testing.T) {
 }
 
 func TestSeriesOfAnEndedInstanceIsNotTakenOver(t *testing.T) {
-	r := newReporter(t, format.Third, `{"4":{`+heatSeries+`}}`)
+	r := newReporter(t, `{"4":{`+heatSeries+`}}`)
 	r.answer("read /40000/0/4", "/40000/0/4/0=1")
 	r.answer("read /40000/0/4", "")
 	r.command("restart", "")
@@ -45,7 +41,7 @@ func TestSeriesOfAnEndedInstanceIsNotTakenOver(t *testing.T) {
 }
 
 func TestEqualValuesOfTwoInstancesAreTwo(t *testing.T) {
-	r := newReporter(t, format.Third, `{"1":{`+heatSeries+`,`+hotAlarm+`,`+doorEvent+`}}`)
+	r := newReporter(t, `{"1":{`+heatSeries+`,`+hotAlarm+`,`+doorEvent+`}}`)
 	r.trustClock()
 	r.send("/40000/0/1=1@-900 /40000/1/1=1@-900")
 	for range 2 {
@@ -58,7 +54,7 @@ func TestEqualValuesOfTwoInstancesAreTwo(t *testing.T) {
 }
 
 func TestAlarmIsOpenWhileAnyInstanceMatches(t *testing.T) {
-	r := newReporter(t, format.Third, `{"1":{`+hotAlarm+`}}`)
+	r := newReporter(t, `{"1":{`+hotAlarm+`}}`)
 	r.send("/40000/0/1=31 /40000/1/1=20")
 	r.send("/40000/0/1=20 /40000/1/1=31")
 	r.want("alarms", "hot/40000/0/1*2")
@@ -80,7 +76,7 @@ func TestAlarmIsOpenWhileAnyInstanceMatches(t *testing.T) {
 func TestAlarmClearsWhenItsObjectGetsAVersionWithoutTheRule(t *testing.T) {
 	for _, request := range []string{"path=rd/$loc", "path=rd query=ep=urn:dev:1&lt=60000&lwm2m=1.1"} {
 		for version, want := range map[string]string{"1.0": "hot/40000/0/1*1", "2.0": ""} {
-			r := newReporter(t, format.Third, `{"1":{`+hotAlarm+`}}`)
+			r := newReporter(t, `{"1":{`+hotAlarm+`}}`)
 			r.send("/40000/0/1=31")
 			r.message(`CON POST mid=# token=a1 %s payload=</40000>;ver=%s,</40000/0>`, request, version)
 			r.want("alarms", want)
@@ -107,7 +103,7 @@ func TestAlarmClearsWhenItsListShrinks(t *testing.T) {
 		"only what has changed": {func(r *reporter) { r.notify(2, "/3/0/9=49") }, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := newReporter(t, format.Third, `{}`)
+			r := newReporter(t, `{}`)
 			r.command("submit", "observe /3/0")
 			r.notify(1, "/3/0/9=50 /3/0/10=7 /3/0/11/0=1 /3/0/11/1=4")
 			r.advance(10 * time.Second)
@@ -120,7 +116,7 @@ func TestAlarmClearsWhenItsListShrinks(t *testing.T) {
 }
 
 func TestSendOfOneInstanceLeavesTheOthers(t *testing.T) {
-	r := newReporter(t, format.Third, `{"4":{`+hotAlarm+`}}`)
+	r := newReporter(t, `{"4":{`+hotAlarm+`}}`)
 	r.send("/40000/0/4/0=20 /40000/0/4/1=31")
 	r.send("/40000/0/4/0=21")
 	r.want("alarms", "hot/40000/0/4/1*1")
@@ -136,14 +132,18 @@ func TestOldValueChangesNothingCurrent(t *testing.T) {
 		"read":                func(r *reporter) { r.answer("read /40000/0", "/40000/0/1=20 /40000/0/5518=-90") },
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := newReporter(t, format.Third, `{"1":{`+heatSeries+`,`+hotAlarm+`}}`)
+			r := newReporter(t, `{"1":{`+heatSeries+`,`+hotAlarm+`}}`)
 			r.trustClock()
 			r.command("submit", "observe /40000/0")
 			r.notify(1, "/40000/0/1=10@-120")
 			r.notify(3, "/40000/0/1=31 /40000/0/5518=-60")
 			r.command("restart", "")
 			old(r)
-			r.want("series", "T=10 T=20 T=31")
+			series := "T=10 T=20 T=31"
+			if name == "overtaken, untimed" {
+				series += " T=21" // the history gets it with its arrival time
+			}
+			r.want("series", series)
 			r.want("/40000/0/1", "31")
 			r.want("alarms", "hot/40000/0/1*1")
 		})
@@ -157,7 +157,7 @@ func TestRuleAndLastValueAgreeOnTheNewestOfAMessage(t *testing.T) {
 		for _, hot := range times {
 			for _, cold := range times {
 				for _, message := range []string{"/40000/0/1=90%[1]s /40000/0/1=10%[2]s", "/40000/0/1=10%[2]s /40000/0/1=90%[1]s"} {
-					r := newReporter(t, format.Third, `{"1":{`+hotAlarm+`}}`)
+					r := newReporter(t, `{"1":{`+hotAlarm+`}}`)
 					r.send("/40000/0/1=90" + before)
 					r.advance(time.Second)
 					r.send(fmt.Sprintf(message, hot, cold))
@@ -173,7 +173,7 @@ func TestRuleAndLastValueAgreeOnTheNewestOfAMessage(t *testing.T) {
 
 func TestOldValueDoesNotUndoAnotherResource(t *testing.T) {
 	const alarm = `"alarm":{"severity":"MAJOR","type":"smoke","text":"S","status":`
-	r := newReporter(t, format.Third, `{"1":{`+alarm+`"ACTIVE"}},"2":{`+alarm+`"CLEARED"}}}`)
+	r := newReporter(t, `{"1":{`+alarm+`"ACTIVE"}},"2":{`+alarm+`"CLEARED"}}}`)
 	r.send("/40000/0/1=1@-60")
 	r.send("/40000/0/2=1@-90")
 	r.want("alarms", "smoke/40000/0/1*1")
@@ -183,7 +183,7 @@ func TestOldValueDoesNotUndoAnotherResource(t *testing.T) {
 }
 
 func TestPositionStaysWithoutANewFix(t *testing.T) {
-	r := newReporter(t, format.Third, `{}`)
+	r := newReporter(t, `{}`)
 	r.trustClock()
 	for _, values := range []string{
 		"/6/0/0=54.32 /6/0/1=10.12 /6/0/5=-60",
@@ -197,7 +197,7 @@ func TestPositionStaysWithoutANewFix(t *testing.T) {
 }
 
 func TestUnchangedNeighboursAreNoNews(t *testing.T) {
-	r := newReporter(t, format.Third, `{"1":{`+heatSeries+`,`+hotAlarm+`,"autoObserve":true},"2":{`+doorEvent+`,"autoObserve":true},"3":{"event":{"type":"unmarked","text":"U"}}}`)
+	r := newReporter(t, `{"1":{`+heatSeries+`,`+hotAlarm+`,"autoObserve":true},"2":{`+doorEvent+`,"autoObserve":true},"3":{"event":{"type":"unmarked","text":"U"}}}`)
 	notify := func(sequence, heat, door, unmarked int) {
 		r.notify(sequence, fmt.Sprintf("/40000/0/1=%d /40000/0/2=%d /40000/0/3=%d /40000/0/99=%d", heat, door, unmarked, sequence))
 	}
@@ -213,7 +213,7 @@ func TestUnchangedNeighboursAreNoNews(t *testing.T) {
 }
 
 func TestAlarmsOfUndefinedResources(t *testing.T) {
-	r := newReporter(t, format.Second, `{}`)
+	r := newReporter(t, `{}`)
 	r.send("/40000/0/5601=1") // the registry knows it
 	r.answer("read /40000/0", "/40000/0/98=1")
 	r.want("alarms", "")
@@ -237,7 +237,7 @@ func TestAlarmsOfUndefinedResources(t *testing.T) {
 }
 
 func TestUnitHoldsForAllPartsOfABacklog(t *testing.T) {
-	r := newReporter(t, format.Third, `{"1":{"measurement":{"type":"heat","series":"heat.T","unitFromDevice":true}}}`)
+	r := newReporter(t, `{"1":{"measurement":{"type":"heat","series":"heat.T","unitFromDevice":true}}}`)
 	nodes := []lwm2m.Node{{Path: lwm2m.NewPath(40000, 0, 5701), Value: lwm2m.String("K")}}
 	for i := range maxPart + 1 {
 		nodes = append(nodes, lwm2m.Node{Path: lwm2m.NewPath(40000, 0, 1), Value: lwm2m.Float(1), At: lwm2m.Stamp(-i-1) * lwm2m.Stamp(time.Second)})

@@ -12,7 +12,6 @@ import (
 
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -96,8 +95,8 @@ func (r *rig) play(step string) string {
 		return show(r, r.state)
 	case "quota":
 		r.env.Quota = func(string, bool) bool { return name != "full" }
-	case "level":
-		r.env.Level = func() format.Level { return format.Level(name[0] - '0') }
+	case "registered-before-gateways":
+		r.registerAsPlainDevice()
 	case "values":
 		return show(r, r.readings)
 	case "alarms":
@@ -189,11 +188,11 @@ func TestGateway(t *testing.T) {
 
 		"/25 in parts":            "join A B; refuse 25; register; asked → 25 25/0 25/1; send B; values → B=1",
 		"/25 is refused":          "join A; refuse 25; refuse 25/0; register; send A; alarms → gateway=GatewayUnreadable; allow 25/0; wait 1m; values → A=1; alarms → none",
-		"refused in maintenance":  "level 5; join A; register; maintenance begins; quota full; join C; register; alarms → none; maintenance ends; alarms → gateway=EndDevicesRefused",
-		"repaired in maintenance": "level 5; join A; register; maintenance begins; refuse 25; refuse 25/0; register; allow 25/0; wait 1m; maintenance ends; alarms → none",
+		"refused in maintenance":  "join A; register; maintenance begins; quota full; join C; register; alarms → none; maintenance ends; alarms → gateway=EndDevicesRefused",
+		"repaired in maintenance": "join A; register; maintenance begins; refuse 25; refuse 25/0; register; allow 25/0; wait 1m; maintenance ends; alarms → none",
 		"beyond the quota":        two + "quota full; join C; register → 2.01; send C → 4.03; send C A → 2.04; values → A=3; alarms → gateway=EndDeviceValuesLost,EndDevicesRefused; quota free; wait 61s; send C; values → A=3 C=4; alarms → gateway=EndDeviceValuesLost",
 		"deleted":                 two + "hold; read A; delete A; lose; serve; read B; asked → dev1/3303/0/5700; send A; values → A=2 B=1",
-		"after an upgrade":        "level 3; join A; register; send A gateway → 2.04; level 4; send A → 2.04; values → gateway=2 A=3",
+		"after an upgrade":        "join A; registered-before-gateways; send A gateway → 2.04; values → gateway=2 A=1",
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)

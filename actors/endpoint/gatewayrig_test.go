@@ -13,8 +13,8 @@ import (
 	"dormouse/actors/history"
 	"dormouse/actors/internal/work/gatewaywork"
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
+	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/rhythm"
 	"dormouse/codec/wire"
@@ -47,7 +47,6 @@ func newRig(t testing.TB) *rig {
 		meter: newMeter(t, measured), sensors: map[int]string{}, observers: map[string][]byte{},
 		silent: map[string]string{}, refuses: map[string]coap.Code{}, written: map[string][]string{}, replies: map[uint16]coap.Code{},
 	}
-	r.env.Level = func() format.Level { return format.Fourth }
 	r.env.Config.AwakeTime, r.env.Config.MaxQueued = -1, 100
 	return r
 }
@@ -106,8 +105,24 @@ func (r *rig) links() []byte {
 	return []byte(text)
 }
 
-func (r *rig) register() coap.Code {
-	m := r.post("rd", lwm2m.FormatLink, r.links())
+func (r *rig) register() coap.Code { return r.registerWith(r.links()) }
+
+// registerAsPlainDevice leaves the records that a Register left at format levels 1 to 3. They list object 25, but the
+// device is not served as a gateway.
+func (r *rig) registerAsPlainDevice() {
+	r.registerWith([]byte("</3303/0>"))
+	objects, err := link.ParseObjects(r.links())
+	r.expectNoError(err)
+	registration := *r.e.reg()
+	registration.Objects = objects
+	var b wire.Batch
+	b.Put(wire.ClassRegistration, wire.EndpointKey(r.e.id), registration.AppendAt(r.env.FormatLevel(), nil))
+	r.expectNoError(b.Each(r.store.apply))
+	r.restart()
+}
+
+func (r *rig) registerWith(links []byte) coap.Code {
+	m := r.post("rd", lwm2m.FormatLink, links)
 	for _, q := range []string{"ep=" + testName, "lwm2m=1.1", "lt=3600"} {
 		m.AddString(coap.OptUriQuery, q)
 	}

@@ -7,7 +7,6 @@ import (
 
 	"dormouse/actors/internal/conn"
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/handshakes"
 )
@@ -17,15 +16,11 @@ func (m *sessionModel) handshakeRecord() []byte {
 	return record
 }
 
-// newCountingDevice returns a registered DTLS device that has made one handshake at format level 5.
+// newCountingDevice returns a registered DTLS device whose history has one handshake. That history has replaced a
+// malformed record.
 func newCountingDevice(t *testing.T) *sessionModel {
-	m, level := newSessionModel(t, 1), format.Fourth
-	m.env.Level = func() format.Level { return level }
+	m := newSessionModel(t, 1)
 	m.store.Put(m.shard.ID, wire.ClassHandshakes, wire.EndpointKey(m.e.id), []byte("malformed"))
-	if m.handshake(m.peer, true, 0); string(m.handshakeRecord()) != "malformed" {
-		t.Fatal("a handshake was recorded at format level 4")
-	}
-	level = format.Fifth
 	m.handshake(m.peer, true, 0)
 	m.say(coap.POST, "rd", "lwm2m=1.1", "lt=600")
 	return m

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/protocol"
@@ -51,7 +50,7 @@ func TestAlarmHasItsLatestValue(t *testing.T) {
 		" 0/1=31| 1/1=5":                      "0/1=31@1*1",
 		" 0/1=31@-30 0/1=5@-20 0/1=32@-10":    "0/1=32@-10*1",
 	} {
-		r := newReporter(t, format.Fourth, `{"1":{`+hotAlarm+`}}`)
+		r := newReporter(t, `{"1":{`+hotAlarm+`}}`)
 		for values := range strings.SplitSeq(sends, "|") {
 			r.send(strings.ReplaceAll(values, " ", " /40000/"))
 			r.command("restart", "")
@@ -62,21 +61,19 @@ func TestAlarmHasItsLatestValue(t *testing.T) {
 	}
 }
 
-func TestLatestValueNeedsLevelFourAndNoSecret(t *testing.T) {
+func TestLatestValueHidesASecret(t *testing.T) {
 	const always = `{"1":{"alarm":{"severity":"MAJOR","type":"hot","status":"ACTIVE","text":"Hot"}}}`
-	r := newReporter(t, format.Third, always)
+	r := newReporter(t, always)
 	send := func(want string) {
 		t.Helper()
 		if r.send("/40000/0/1=31"); r.latestOfHot() != want {
 			t.Errorf("%s, want %s", r.latestOfHot(), want)
 		}
 	}
-	send("*1")
-	r.level = format.Fourth
-	send("0/1=31@1*2")
+	send("0/1=31@1*1")
 	o := &model.Object{ID: 40000, Version: lwm2m.V1_0, Multiple: true, Resources: []model.Resource{{ID: 1, Name: "PIN", Operations: model.Read}}}
 	m, _ := protocol.ParseMappings([]byte(always), o)
 	set := protocol.NewSet(&protocol.Uploads{Objects: []*model.Object{o}, Mappings: map[protocol.Key]protocol.Mappings{protocol.KeyOf(o): m}}, nil)
 	r.env.Protocols = func(string) *protocol.Set { return set }
-	send("0/1=" + model.Blanked + "@1*3")
+	send("0/1=" + model.Blanked + "@1*2")
 }

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 )
 
@@ -18,13 +17,13 @@ func TestListeningDeviceNeedNotSpeakFirst(t *testing.T) {
 		{"DTLS", "", "QUIET", renewed}, {"TCP", "", "QUIET", renewed}, {"UDP", "", "QUIET", "end"},
 		{"DTLS", "&Q", "OBSERVED", "end"}, {"TCP", "&Q", "OBSERVED", "end"},
 	} {
-		client := newClientOver(t, c.transport, format.Seventh, observedFirst, "lwm2m=1.1"+c.parameters)
+		client := newClientOver(t, c.transport, observedFirst, "lwm2m=1.1"+c.parameters)
 		client.play(threeNotifications + "; restart; wait 20s; state → " + c.state + "; wait 15s; observes → " + c.want)
 	}
 }
 
 func TestListeningDeviceOfAnOlderReleaseGetsItsTimer(t *testing.T) {
-	c := newDTLSClient(t, format.Seventh, observedFirst, "lwm2m=1.1")
+	c := newDTLSClient(t, observedFirst, "lwm2m=1.1")
 	c.play(threeNotifications)
 	lacksTimer := func() bool { return c.e.at.LacksSilenceTimer(c.now, c.e.shard.Env.Settings()) }
 	if lacksTimer() {
@@ -39,7 +38,7 @@ func TestListeningDeviceOfAnOlderReleaseGetsItsTimer(t *testing.T) {
 }
 
 func TestRenewalsBackOffBehindANAT(t *testing.T) {
-	c := newDTLSClient(t, format.Seventh, observedFirst, "lwm2m=1.1")
+	c := newDTLSClient(t, observedFirst, "lwm2m=1.1")
 	c.play(threeNotifications)
 	c.advance(55 * time.Minute)
 	if requests := len(c.asked) - c.served; requests < 3 || requests > 6 {
@@ -50,16 +49,16 @@ func TestRenewalsBackOffBehindANAT(t *testing.T) {
 const valueAlone = `"1":{"measurement":{"type":"heat","series":"heat.T","unitFromDevice":true},"autoObserve":true,"observeAlone":true}`
 
 func TestValueIsObservedAloneUnlessMoreIsNeeded(t *testing.T) {
-	newDTLSClient(t, format.Seventh, `{`+valueAlone+`,"2":{"event":{"type":"e","text":"E"}}}`, "lwm2m=1.1").play("observes → 40000/0 end")
+	newDTLSClient(t, `{`+valueAlone+`,"2":{"event":{"type":"e","text":"E"}}}`, "lwm2m=1.1").play("observes → 40000/0 end")
 
-	c := newDTLSClient(t, format.Seventh, `{`+valueAlone+`}`, "lwm2m=1.1")
+	c := newDTLSClient(t, `{`+valueAlone+`}`, "lwm2m=1.1")
 	c.play("observes → 40000/0/5701 40000/0/1 end")
 	c.handle(&SetFragments{Fragments: platform.Fragments{{Name: deviceTimeSetting, Raw: []byte("true")}}, Reply: func(error) {}})
 	c.play("wait 1s; observes → 40000/0 40000/0 end") // it is made again after the cancellations of its resources
 }
 
 func TestPeriodicUnitIsSilenced(t *testing.T) {
-	c := newDTLSClient(t, format.Seventh, `{`+valueAlone+`}`, "lwm2m=1.1")
+	c := newDTLSClient(t, `{`+valueAlone+`}`, "lwm2m=1.1")
 	for _, step := range []struct {
 		steps  string
 		writes int
@@ -83,7 +82,7 @@ func TestUnitThatMayHaveComeTooLateIsReported(t *testing.T) {
 		alarms := openAlarms(c.e, &Effects{})
 		return len(alarms) == 1 && alarms[0].Type == unitChangeMissed
 	}
-	c := newDTLSClient(t, format.Seventh, `{`+valueAlone+`}`, "lwm2m=1.1")
+	c := newDTLSClient(t, `{`+valueAlone+`}`, "lwm2m=1.1")
 	c.play("wait 1s; register; wait 2m")
 	notifyUnit(c)
 	if isReported(c) {
@@ -94,7 +93,7 @@ func TestUnitThatMayHaveComeTooLateIsReported(t *testing.T) {
 		t.Fatalf("a change without a notification is not reported:\n%s", c.out.String())
 	}
 
-	c = newDTLSClient(t, format.Seventh, `{`+valueAlone+`}`, "lwm2m=1.1")
+	c = newDTLSClient(t, `{`+valueAlone+`}`, "lwm2m=1.1")
 	c.play("wait 2m; notify 40000/0/1; wait 1s")
 	notifyUnit(c)
 	if !isReported(c) {

@@ -9,7 +9,6 @@ import (
 	"dormouse/actors/decoding"
 	"dormouse/actors/history"
 	"dormouse/codec/decoder"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/decoded"
 )
@@ -18,21 +17,19 @@ func TestAlarmOfAMappingOutlastsMaintenance(t *testing.T) {
 	const mappings = `{"1":{"alarm":{"severity":"MAJOR","type":"hot","status":"ACTIVE","text":"{value}","when":{"type":"number","rule":"greater","value":30}}},` +
 		`"2":{"alarm":{"severity":"MAJOR","type":"opened","status":"ACTIVE","text":"Opened"}}}`
 	for _, c := range []struct {
-		level       format.Level
 		steps, want string
 	}{
-		{format.Fifth, "31", "hot 31"},
-		{format.Fifth, "31; restart; 35; restart", "hot 35"},
-		{format.Fifth, "31; restart; 20", ""},
-		{format.Fifth, "31 /40000/1/1=32; 20", "hot 32"}, // the other instance is still too hot
-		{format.Fifth, "/40000/1/1=32; register </40000/0>", ""},
-		{format.Fifth, "/40000/0/2=1", ""}, // a single occurrence
-		{format.Fifth, "31; limit 40", ""},
-		{format.Fifth, "31 /40000/1/1=45; limit 40", "hot 45"},
-		{format.Fifth, "31; unmap", ""},
-		{format.Fourth, "31", ""},
+		{"31", "hot 31"},
+		{"31; restart; 35; restart", "hot 35"},
+		{"31; restart; 20", ""},
+		{"31 /40000/1/1=32; 20", "hot 32"}, // the other instance is still too hot
+		{"/40000/1/1=32; register </40000/0>", ""},
+		{"/40000/0/2=1", ""}, // a single occurrence
+		{"31; limit 40", ""},
+		{"31 /40000/1/1=45; limit 40", "hot 45"},
+		{"31; unmap", ""},
 	} {
-		r := &ruled{reporter: newReporter(t, c.level, mappings)}
+		r := &ruled{reporter: newReporter(t, mappings)}
 		open := func() string {
 			var texts []string
 			alarms, _ := (&history.Place{State: r.store, Shard: r.shard.ID, Device: r.e.id.Object()}).Alarms()
@@ -77,23 +74,21 @@ func TestAlarmsOfDecodersOutlastMaintenance(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
-		level       format.Level
 		steps, want string
 	}{
-		{format.Fifth, leak + "; http {}", `leak CRITICAL ACTIVE {"valve":7}`},
-		{format.Fifth, leak + `; http {"alarms":[{"type":"leak","text":"Dry","severity":"CRITICAL","status":"CLEARED"}]}`, ""},
-		{format.Fifth, leak + `; http {"alarmTypesToUpdate":{"CLEARED":["leak"]}}`, ""},
-		{format.Fifth, leak + `; http {"alarmTypesToUpdate":{"ACKNOWLEDGED":["leak"]}}`, `leak CRITICAL ACKNOWLEDGED {"valve":7}`},
-		{format.Fourth, leak, ""},
-		{format.Fifth, `http {"success":false}`, failure},
-		{format.Fifth, `http {"success":false}; http {}`, ""},
-		{format.Fifth, "script 31", "hot MAJOR ACTIVE "},
-		{format.Fifth, "script 31; script 20", ""},
-		{format.Fifth, "script fails", failure},
-		{format.Fifth, "script fails; script 20", ""},
-		{format.Fifth, "script fails; sibling 20", failure}, // a payload of the same message
+		{leak + "; http {}", `leak CRITICAL ACTIVE {"valve":7}`},
+		{leak + `; http {"alarms":[{"type":"leak","text":"Dry","severity":"CRITICAL","status":"CLEARED"}]}`, ""},
+		{leak + `; http {"alarmTypesToUpdate":{"CLEARED":["leak"]}}`, ""},
+		{leak + `; http {"alarmTypesToUpdate":{"ACKNOWLEDGED":["leak"]}}`, `leak CRITICAL ACKNOWLEDGED {"valve":7}`},
+		{`http {"success":false}`, failure},
+		{`http {"success":false}; http {}`, ""},
+		{"script 31", "hot MAJOR ACTIVE "},
+		{"script 31; script 20", ""},
+		{"script fails", failure},
+		{"script fails; script 20", ""},
+		{"script fails; sibling 20", failure}, // a payload of the same message
 	} {
-		r := &ruled{reporter: newReporter(t, c.level, `{"1":{"customActions":[{"decoder":"d"}]}}`)}
+		r := &ruled{reporter: newReporter(t, `{"1":{"customActions":[{"decoder":"d"}]}}`)}
 		r.env.DecodesInside = func(_, _ string) bool { return !strings.HasPrefix(c.steps, "http") }
 		open := func() (all string) {
 			alarms, _ := (&history.Place{State: r.store, Shard: r.shard.ID, Device: r.e.id.Object()}).Alarms()

@@ -12,7 +12,6 @@ import (
 	"dormouse/actors/operations"
 	"dormouse/codec/cbor"
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
@@ -123,7 +122,6 @@ func newMeter(t testing.TB, mapping string) *meter {
 	m.env = &Env{
 		Config: Config{AcceptUnknown: true, RequestTimeout: time.Minute, MaxRequestTimeout: time.Minute, MaxPending: 2, MaxQueued: 5},
 		State:  m.store, Shards: 1, Model: model.Core(), Random: seedtest.Rand(t).Uint32, Full: func() bool { return false },
-		Level:     func() format.Level { return format.Second },
 		Protocols: func(string) *protocol.Set { return set },
 	}
 	m.restart()

@@ -12,7 +12,6 @@ import (
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/participation"
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/desired"
@@ -21,13 +20,13 @@ import (
 
 // The server's own work in the model: the node around the endpoint, and those who start such work.
 
-// allowOwnWork has the server do all that it does by itself at a format level.
-func (m *trial) allowOwnWork(level format.Level) {
+// allowOwnWork has the server do all that it does by itself.
+func (m *trial) allowOwnWork() {
 	c := &m.env.Config
 	c.ReadAfterRegister, c.FirmwareProbation, c.RepairEvery, c.MaxQueued = true, 30*time.Second, time.Minute, 8
 	m.env.After = func(string) string { return "read /3/0/9\nwrite /1/0/3 60\nread /1/0/1" }
 	m.protocols(&datadriven.TestData{Input: `Device {"9":{"event":{"type":"b","text":"b"},"autoObserve":true}}`})
-	m.env.Level, m.env.Firmware, m.env.AskPermit = func() format.Level { return level }, m, m.answerPermit
+	m.env.Firmware, m.env.AskPermit = m, m.answerPermit
 	m.env.Revision = func(string, int64) (desired.Revision, bool, error) { return meterProfile, true, nil }
 }
 
@@ -93,7 +92,6 @@ func (m *trial) ownWork() {
 	case n == 12:
 		m.device.resources["1/0/2"] = "5"
 		m.say(m.send("1/0/2"))
-	case m.env.level() < format.Third:
 	case n < 19:
 		m.join([]string{update, update, "", "", "write /1/0/1 60\nread /3/0/9", "read /3/0/9"}[n-13])
 	case n == 19:

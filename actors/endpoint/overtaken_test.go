@@ -9,7 +9,6 @@ import (
 	"dormouse/actors/internal/conn"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/relaysignal"
@@ -159,7 +158,6 @@ func TestAClockThatWasSetBackAbortsNoConnection(t *testing.T) {
 
 func TestADelayedTLSHandshakeDoesNotDisplaceANewerOne(t *testing.T) {
 	w := newWorld(t)
-	w.env.Level = func() format.Level { return format.Fifth }
 	w.handle(&Announce{
 		Device: provision.Device{Endpoint: testName, Mode: provision.X509}, Serial: 1, Reply: func([]string, error) {},
 	})

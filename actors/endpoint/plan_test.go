@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/testkit/suite"
 )
@@ -265,18 +264,6 @@ func TestPlanMakesUpForObservationsByHand(t *testing.T) {
 	c.refuses = map[string]string{"/40000": "4.05"}
 	c.register()
 	c.expect("/o/0", "")
-}
-
-// Before the third level the record has nothing new, and the plan is that of the second release.
-func TestPlanAtTheSecondLevel(t *testing.T) {
-	c := newSmallClient(t, bounds{onlyResources: true}, 1, "1 2")
-	c.level = format.Second
-	c.register()
-	c.update()
-	c.expectRequests("observe /o/0 4.05")
-	c.level = format.Third
-	c.register()
-	c.expect("/o/0/1 /o/0/2", "")
 }
 
 // Whatever the device's bounds are and whatever happens, each marked resource is observed or named

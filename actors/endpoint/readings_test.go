@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/internal/domain/changelog"
 	"dormouse/internal/testkit/seedtest"
 	"dormouse/internal/testkit/suite"
@@ -117,7 +116,7 @@ func TestEachReadingIsStored(t *testing.T) {
 }
 
 func (m clockedDevice) play(t *testing.T, random *rand.Rand) error {
-	r := newReporter(t, format.Fourth, `{"1":{`+heatSeries+`,`+hotAlarm+`}}`)
+	r := newReporter(t, `{"1":{`+heatSeries+`,`+hotAlarm+`}}`)
 	if random.IntN(2) == 0 {
 		r.trustClock()
 	}
@@ -201,7 +200,7 @@ func (m clockedDevice) play(t *testing.T, random *rand.Rand) error {
 
 // Without the setting, the time of an instance does not order its values. It still tells them apart.
 func TestTimeOfInstanceTellsReadingsApart(t *testing.T) {
-	r := newReporter(t, format.Fourth, `{"1":{`+heatSeries+`,`+doorEvent+`}}`)
+	r := newReporter(t, `{"1":{`+heatSeries+`,`+doorEvent+`}}`)
 	for _, step := range []struct {
 		values string
 		stored int
@@ -239,7 +238,7 @@ func TestThereAndBackInOneSecond(t *testing.T) {
 }
 
 func TestStampProvesEachRepeatOfASend(t *testing.T) {
-	r := newReporter(t, format.Fourth, `{"1":{`+heatSeries+`}}`)
+	r := newReporter(t, `{"1":{`+heatSeries+`}}`)
 	r.send("/40000/0/1=19@-900")
 	for range 4 {
 		r.send("/40000/0/1=20@-301")
@@ -249,7 +248,7 @@ func TestStampProvesEachRepeatOfASend(t *testing.T) {
 
 // A timestamp of the instance does not date the reading, so a further repetition may be a new reading.
 func TestTimeOfInstanceProvesOneRepeatOfASend(t *testing.T) {
-	r := newReporter(t, format.Fourth, `{"1":{`+heatSeries+`}}`)
+	r := newReporter(t, `{"1":{`+heatSeries+`}}`)
 	r.send("/40000/0/1=19 /40000/0/5518=-900")
 	for range 4 {
 		r.send("/40000/0/1=20 /40000/0/5518=-301")
@@ -259,7 +258,7 @@ func TestTimeOfInstanceProvesOneRepeatOfASend(t *testing.T) {
 
 // The readings of a clock that stands still are dated by their arrival, so they follow a reading of a minute ago.
 func TestStoppedClockIsRemembered(t *testing.T) {
-	r := newReporter(t, format.Eighth, `{"1":{`+heatSeries+`},"2":{"measurement":{"type":"heat","series":"heat.U"}}}`)
+	r := newReporter(t, `{"1":{`+heatSeries+`},"2":{"measurement":{"type":"heat","series":"heat.U"}}}`)
 	r.send("/40000/0/2=1@-61")
 	for _, value := range []string{"20", "20", "20", "21", "21"} {
 		r.send("/40000/0/1=" + value + "@-301")
@@ -281,7 +280,7 @@ func TestStampOutweighsObserveNumber(t *testing.T) {
 }
 
 func TestUptimeDoesNotOutdateALaterMessage(t *testing.T) {
-	r := newReporter(t, format.Fourth, `{"1":{`+hotAlarm+`}}`)
+	r := newReporter(t, `{"1":{`+hotAlarm+`}}`)
 	r.message(`CON POST mid=# token=a2 path=dp ct=110 payload=[{"n":"/40000/0/1","v":60,"t":120}]`)
 	r.message(`CON POST mid=# token=a2 path=dp ct=110 payload=[{"n":"/40000/0/1","v":22,"t":5}]`)
 	r.want("/40000/0/1", "22")
@@ -289,7 +288,7 @@ func TestUptimeDoesNotOutdateALaterMessage(t *testing.T) {
 }
 
 func TestNewestFirstInMilliseconds(t *testing.T) {
-	r := newReporter(t, format.Fourth, `{"1":{`+heatSeries+`}}`)
+	r := newReporter(t, `{"1":{`+heatSeries+`}}`)
 	r.receive(r.peer, `CON POST mid=900 token=a2 path=dp ct=110 payload=[{"bn":"/40000/0/1","bt":1798000000000,"v":22},{"v":21,"t":-1000},{"v":20,"t":-2000}]`)
 	r.want("/40000/0/1", "22")
 	r.want("series", "T=20 T=21 T=22")

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
@@ -123,7 +122,7 @@ func TestEventsReadThroughTheShard(t *testing.T) {
 // playRareEvents gives the events that no other story has to a device with values, an alarm, an
 // operation, credentials and a reader of its changes.
 func playRareEvents(t *testing.T) {
-	c := newDTLSClient(t, format.Fifth, `{"1":{`+heatSeries+`,`+hotAlarm+`,"autoObserve":true}}`, "lwm2m=1.1")
+	c := newDTLSClient(t, `{"1":{`+heatSeries+`,`+hotAlarm+`,"autoObserve":true}}`, "lwm2m=1.1")
 	c.shard.Log.Want("", ^changelog.Kinds(0))
 	c.sequence = 40
 	c.play("notify 40000/0/1; submit read /40000/0/2; handshake; update; wait 5s")
@@ -160,7 +159,6 @@ func playRareEvents(t *testing.T) {
 // playBootstrapPermission lets an operator open and close the plain bootstrap of a device.
 func playBootstrapPermission(t *testing.T) {
 	w := newWorld(t)
-	w.env.Level = func() format.Level { return format.Eighth }
 	mustSucceed := func(err error) {
 		if err != nil {
 			t.Error(err)
@@ -176,7 +174,7 @@ func playBootstrapPermission(t *testing.T) {
 
 // playReplacement lets a device with an alarm and an operation replace one device, be replaced by another, and undo both.
 func playReplacement(t *testing.T) {
-	c := newDTLSClient(t, format.Sixth, `{"1":{`+heatSeries+`,`+hotAlarm+`,"autoObserve":true}}`, "lwm2m=1.1")
+	c := newDTLSClient(t, `{"1":{`+heatSeries+`,`+hotAlarm+`,"autoObserve":true}}`, "lwm2m=1.1")
 	c.sequence = 40
 	c.play("notify 40000/0/1; submit read /40000/0/2")
 	for _, action := range []replacement.Action{
@@ -192,7 +190,6 @@ func playReplacement(t *testing.T) {
 // playLostAddress lets an unencrypted device lose its address while an operation awaits its response.
 func playLostAddress(t *testing.T) {
 	w := &reporter{world: newWorld(t)}
-	w.env.Level = func() format.Level { return format.Fifth }
 	w.command("device", `CON POST mid=1 token=a1 path=rd query=ep=urn:dev:1&lwm2m=1.1 payload=</3/0>`)
 	w.command("submit", "read /3/0/9")
 	w.handle(&AddressTaken{Sign: wire.AddressSign(w.e.at.Path.Peer), At: w.now.Add(time.Second), Reply: func(error) {}})

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"dormouse/codec/exchange"
-	"dormouse/codec/format"
 	"dormouse/internal/testkit/seedtest"
 	"dormouse/internal/testkit/suite"
 )
@@ -31,7 +30,7 @@ func newFlowDevice(t *testing.T, random *rand.Rand, mappings string, checkIn tim
 	if d.sleeps {
 		parameters += "&Q"
 	}
-	d.dtlsClient = newClientOver(t, []string{"DTLS", "UDP", "TCP"}[random.IntN(3)], format.Sixth, mappings, parameters)
+	d.dtlsClient = newClientOver(t, []string{"DTLS", "UDP", "TCP"}[random.IntN(3)], mappings, parameters)
 	d.play("submit observe /" + constant + "; observes")
 	d.nextUpdate = d.now.Add(checkIn)
 	return d

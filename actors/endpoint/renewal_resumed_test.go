@@ -7,7 +7,6 @@ import (
 
 	"dormouse/actors/session"
 	"dormouse/codec/dtlsrec"
-	"dormouse/codec/format"
 )
 
 // handshakeWithSessionID makes a full handshake whose session can be resumed, or resumes that session. The device has no
@@ -58,14 +57,14 @@ func TestResumptionRenewsObservationsOnlyAfterARestart(t *testing.T) {
 		{"each restart", online, strings.Repeat("wait 1s; "+notify+"; restart; resume; wait 5s; "+renewed+"; ", 5) + none},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			c := newDTLSClient(t, format.Fifth, observedFirst, tc.parameters)
+			c := newDTLSClient(t, observedFirst, tc.parameters)
 			c.play("resumable; update; " + notify + "; observes; " + tc.steps)
 		})
 	}
 }
 
 func TestARenewalIsRepeatedInAResumedSession(t *testing.T) {
-	c := newDTLSClient(t, format.Fifth, observedFirst, "lwm2m=1.1")
+	c := newDTLSClient(t, observedFirst, "lwm2m=1.1")
 	c.play("observes")
 	if c.ignore("resumable; 20s") == 0 {
 		t.Fatal("the server has not tried to renew the observation")

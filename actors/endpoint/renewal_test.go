@@ -15,7 +15,6 @@ import (
 	"dormouse/actors/observe"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -31,13 +30,12 @@ type dtlsClient struct {
 	offerable session.Resumption
 }
 
-func newDTLSClient(t *testing.T, level format.Level, mappings, parameters string) *dtlsClient {
-	return newClientOver(t, "DTLS", level, mappings, parameters)
+func newDTLSClient(t *testing.T, mappings, parameters string) *dtlsClient {
+	return newClientOver(t, "DTLS", mappings, parameters)
 }
 
-func newClientOver(t *testing.T, transport string, level format.Level, mappings, parameters string) *dtlsClient {
-	c := &dtlsClient{reporter: &reporter{world: newWorld(t), level: level}, observers: map[string]string{}}
-	c.env.Level = func() format.Level { return c.level }
+func newClientOver(t *testing.T, transport string, mappings, parameters string) *dtlsClient {
+	c := &dtlsClient{reporter: &reporter{world: newWorld(t)}, observers: map[string]string{}}
 	c.define(mappings)
 	if c.transport = transport; transport == "DTLS" {
 		c.command("credentials", "")
@@ -146,8 +144,13 @@ func (c *dtlsClient) step(step string) string {
 	case "entry-restarts":
 		since := c.now
 		c.env.NodeUpSince = func(ids.Node) time.Time { return since }
-	case "finalize":
-		c.level++
+	case "stored-at-level-4": // it has no state of renewals
+		c.rewriteContact(func(stored *Contact) { stored.Marks[0].Renewal = renewal.State{} })
+	case "stored-at-level-5": // it has not learned its usual interval
+		c.rewriteContact(func(stored *Contact) {
+			f := wire.NewFields(stored.Marks[0].Renewal.Append(nil))
+			stored.Marks[0].Renewal = renewal.Parse(&f)
+		})
 	case "wait": // it answers at once whenever it is asked
 		d, _ := time.ParseDuration(argument)
 		for end := c.now.Add(d); c.now.Before(end); c.serve() {
@@ -187,108 +190,96 @@ func TestQuietObservationsAreRenewed(t *testing.T) {
 	flow := strings.Repeat("wait 1s; "+notify+"; ", 3)
 	for _, tc := range []struct {
 		name                 string
-		level                format.Level
 		mappings, parameters string
 		steps                string
 	}{
-		{"a handshake and an Update", format.Fifth, observedFirst, online,
+		{"a handshake and an Update", observedFirst, online,
 			"state → OBSERVED; handshake; update; state → QUIET; failing → false; wait 2s; " + none + "; wait 2s; " + renewed + "; state → OBSERVED"},
-		{"a handshake alone", format.Fifth, observedFirst, online, "handshake; wait 2s; " + none + "; wait 2s; " + renewed + "; state → OBSERVED"},
-		{"a handshake alone in queue mode", format.Fifth, observedFirst, queue, "handshake; wait 1m; " + none + "; update; " + renewed},
-		{"a handshake and a Register", format.Fifth, observedFirst, online, "handshake; register; " + renewed + "; wait 10m; " + none},
-		{"a restart during the wait", format.Fifth, observedFirst, queue, "handshake; update; restart; wait 5s; " + renewed},
-		{"only the quiet ones, also those of users", format.Fifth, observedFirst, online,
+		{"a handshake alone", observedFirst, online, "handshake; wait 2s; " + none + "; wait 2s; " + renewed + "; state → OBSERVED"},
+		{"a handshake alone in queue mode", observedFirst, queue, "handshake; wait 1m; " + none + "; update; " + renewed},
+		{"a handshake and a Register", observedFirst, online, "handshake; register; " + renewed + "; wait 10m; " + none},
+		{"a restart during the wait", observedFirst, queue, "handshake; update; restart; wait 5s; " + renewed},
+		{"only the quiet ones, also those of users", observedFirst, online,
 			"submit observe /40000/0/3; submit cobserve /40000/0/2 /40000/0/4; observes; handshake; update; " + notify +
 				"; quiet → [false true true]; wait 5s; observes → 40000/0/3 composite end; quiet → [false false false]"},
-		{"a sleeping device is asked at its next check-in", format.Fifth, observedFirst, queue + "&at=1",
+		{"a sleeping device is asked at its next check-in", observedFirst, queue + "&at=1",
 			"handshake; update; wait 10m; " + none + "; state → QUIET; handshake; update; " + renewed},
-		{"a third loss, and no further handshake", format.Fifth, observedFirst, online,
+		{"a third loss, and no further handshake", observedFirst, online,
 			strings.Repeat("handshake; update; wait 5s; "+renewed+"; ", 2) + "handshake; update; postponed → false; wait 1m; update; " + none +
 				"; state → QUIET; postponed → true; wait 10m; update; " + renewed + "; state → OBSERVED; postponed → false"},
-		{"a third loss of a sleeping device", format.Fifth, observedFirst, queue,
+		{"a third loss of a sleeping device", observedFirst, queue,
 			strings.Repeat("handshake; update; wait 5s; "+renewed+"; ", 2) + "handshake; update; wait 1m; update; wait 30m; " + none +
 				"; state → QUIET; postponed → false; update; " + renewed},
-		{"each restart that loses an observation", format.Fifth, observedFirst, queue,
+		{"each restart that loses an observation", observedFirst, queue,
 			strings.Repeat("wait 1s; "+notify+"; restart; handshake; update; wait 5s; "+renewed+"; ", 5) + none},
 
-		{"a restart, and a Connection ID that spares the handshake", format.Fifth, observedFirst, online,
+		{"a restart, and a Connection ID that spares the handshake", observedFirst, online,
 			"restart; update; state → QUIET; wait 5s; " + renewed + "; update; wait 5s; " + none},
-		{"a restart of the node to which the device sends", format.Sixth, observedFirst, online,
+		{"a restart of the node to which the device sends", observedFirst, online,
 			"wait 1s; entry-restarts; update; wait 5s; " + renewed + "; update; wait 5s; " + none},
-		{"a notification after the restart", format.Fifth, observedFirst, online, "restart; " + notify + "; update; wait 5s; " + none},
-		{"level 4 and a Connection ID", format.Fourth, observedFirst, online, "wait 1s; " + notify + "; restart; update; " + renewed},
+		{"a notification after the restart", observedFirst, online, "restart; " + notify + "; update; wait 5s; " + none},
 
-		{"a Send after the restart", format.Fifth, observedFirst, online, "restart; send /40000/0/2=1; wait 5s; " + renewed},
-		{"a response after the restart", format.Fifth, observedFirst, online, "restart; submit write /1/0/2 1; wait 5s; " + renewed},
+		{"a Send after the restart", observedFirst, online, "restart; send /40000/0/2=1; wait 5s; " + renewed},
+		{"a response after the restart", observedFirst, online, "restart; submit write /1/0/2 1; wait 5s; " + renewed},
 
-		{"an unusual silence", format.Sixth, observedFirst, online,
+		{"an unusual silence", observedFirst, online,
 			flow + "wait 2s; send /40000/0/2=1; wait 12s; state → OBSERVED; " + none + "; wait 2s; " + renewed},
-		{"a device that is not heard", format.Sixth, observedFirst, unencrypted, flow + "wait 50m; " + none + "; update; wait 3s; " + renewed},
-		{"a device that has been offline", format.Sixth, observedFirst, unencrypted,
+		{"a device that is not heard", observedFirst, unencrypted, flow + "wait 50m; " + none + "; update; wait 3s; " + renewed},
+		{"a device that has been offline", observedFirst, unencrypted,
 			flow + "wait 50m; update; " + flow + none + "; wait 15s; update; wait 5s; " + renewed},
-		{"a loss right after a renewal", format.Sixth, observedFirst, online,
+		{"a loss right after a renewal", observedFirst, online,
 			flow + strings.Repeat("wait 1m; update; wait 3s; "+renewed+"; ", 2) + strings.Repeat("wait 1h; update; ", 9) + none},
-		{"a full disk", format.Sixth, observedFirst, online, flow + "full; " + flow + "wait 1m; update; wait 1m; " + none},
-		{"a pause becomes usual", format.Sixth, observedFirst, unencrypted,
+		{"a full disk", observedFirst, online, flow + "full; " + flow + "wait 1m; update; wait 1m; " + none},
+		{"a pause becomes usual", observedFirst, unencrypted,
 			flow + "wait 20s; update; wait 10m; " + renewed + "; " + flow + "wait 20s; update; wait 10m; " + none},
-		{"one notification after each Observe", format.Sixth, observedFirst, online, "wait 1s; " + notify + "; wait 1h; update; wait 1m; " + none},
-		{"a Register keeps the usual interval", format.Sixth, observedFirst, online, flow + "register; observes; wait 1m; update; wait 3s; " + renewed},
-		{"a proven loss", format.Sixth, observedFirst, unencrypted,
+		{"one notification after each Observe", observedFirst, online, "wait 1s; " + notify + "; wait 1h; update; wait 1m; " + none},
+		{"a Register keeps the usual interval", observedFirst, online, flow + "register; observes; wait 1m; update; wait 3s; " + renewed},
+		{"a proven loss", observedFirst, unencrypted,
 			"submit observe /40000/0/3; observes; " + flow + "wait 1m; update; wait 3s; " + renewed + "; " + flow + flow + "observes → 40000/0/3 end"},
-		{"seven quiet days", format.Sixth, observedFirst, queue, strings.Repeat("wait 1h; update; ", 167) + none + "; wait 1h; update; " + renewed},
-		{"an observation from before level 6", format.Fifth, observedFirst, online,
-			"finalize; wait 1m; update; wait 5s; " + renewed + "; update; wait 5s; " + none},
+		{"seven quiet days", observedFirst, queue, strings.Repeat("wait 1h; update; ", 167) + none + "; wait 1h; update; " + renewed},
+		{"an observation from before level 6", observedFirst, online,
+			"stored-at-level-5; wait 1m; update; wait 5s; " + renewed + "; update; wait 5s; " + none},
 
-		{"a restore", format.Fifth, observedFirst, online, "restore; state → QUIET; wait 5s; " + renewed + "; state → OBSERVED"},
-		{"an unknown token after a restart", format.Fifth, observedFirst, online, "restart; unknown; state → QUIET; wait 5s; " + renewed + "; unknown; wait 5s; " + none},
-		{"level 4 and an unknown token", format.Fourth, observedFirst, online, "unknown; " + none + "; restart; unknown; " + renewed + "; unknown; " + none},
+		{"a restore", observedFirst, online, "restore; state → QUIET; wait 5s; " + renewed + "; state → OBSERVED"},
+		{"an unknown token after a restart", observedFirst, online, "restart; unknown; state → QUIET; wait 5s; " + renewed + "; unknown; wait 5s; " + none},
 
-		{"pmax passes twice", format.Fifth, withMaxPeriod, unencrypted,
+		{"pmax passes twice", withMaxPeriod, unencrypted,
 			"wait 10s; " + notify + "; wait 19s; update; state → OBSERVED; " + none + "; wait 2s; state → QUIET; update; " + renewed},
-		{"and the device says nothing else", format.Fifth, withMaxPeriod, unencrypted, "wait 16m; " + renewed},
-		{"a device that ignores pmax", format.Fifth, withMaxPeriod, online,
+		{"and the device says nothing else", withMaxPeriod, unencrypted, "wait 16m; " + renewed},
+		{"a device that ignores pmax", withMaxPeriod, online,
 			strings.Repeat("wait 30s; update; ", 20) + "observes → " + one + " " + one + " end; state → QUIET; failing → true"},
-		{"pmax passes during sleep", format.Fifth, withMaxPeriod, queue,
+		{"pmax passes during sleep", withMaxPeriod, queue,
 			strings.Repeat("wait 30m; state → OBSERVED; update; wait 1s; "+notify+"; ", 3) + none},
-		{"pmax passes in a wake-up", format.Fifth, withMaxPeriod, queue, "wait 30m; update; wait 19s; " + none + "; wait 2s; " + renewed},
-		{"an inherited pmax", format.Fifth, observedFirst, online, "submit writeattr /40000 pmax=10; wait 21s; update; " + renewed},
-		{"a pmax below pmin", format.Fifth, observedFirst, online, "submit writeattr /40000 pmax=10; submit writeattr /40000/0 pmin=60; wait 5m; update; " + none},
-		{"a reported Default Maximum Period", format.Fifth, observedFirst, online,
+		{"pmax passes in a wake-up", withMaxPeriod, queue, "wait 30m; update; wait 19s; " + none + "; wait 2s; " + renewed},
+		{"an inherited pmax", observedFirst, online, "submit writeattr /40000 pmax=10; wait 21s; update; " + renewed},
+		{"a pmax below pmin", observedFirst, online, "submit writeattr /40000 pmax=10; submit writeattr /40000/0 pmin=60; wait 5m; update; " + none},
+		{"a reported Default Maximum Period", observedFirst, online,
 			"send /1/0/3=10; restart; wait 10s; " + notify + "; wait 19s; update; " + none + "; wait 2s; state → QUIET; update; " + renewed},
-		{"a written one", format.Fifth, observedFirst, online, "submit write /1/0/3 10; wait 21s; update; " + renewed},
-		{"one that is turned off", format.Fifth, observedFirst, online, "send /1/0/3=10; submit write /1/0/3 0; wait 5m; update; state → OBSERVED; " + none},
-		{"one that a command may have changed", format.Fifth, observedFirst, online, "send /1/0/3=10; submit execute /3/0/5; wait 5m; update; " + none},
-		{"a pmax comes before it", format.Fifth, observedFirst, online, "send /1/0/3=10; submit writeattr /40000 pmax=600; wait 5m; update; " + none},
-		{"a Default Minimum Period above the pmax", format.Fifth, withMaxPeriod, online, "send /1/0/2=60; wait 5m; update; " + none},
-		{"level 4 ignores the default periods", format.Fourth, observedFirst, online, "send /1/0/3=10; wait 5m; update; state → OBSERVED"},
-		{"the pmax of a request", format.Fifth, `{}`, "lwm2m=1.2", "submit observe /40000/0/1 pmax=10; observes; wait 21s; update; " + renewed},
+		{"a written one", observedFirst, online, "submit write /1/0/3 10; wait 21s; update; " + renewed},
+		{"one that is turned off", observedFirst, online, "send /1/0/3=10; submit write /1/0/3 0; wait 5m; update; state → OBSERVED; " + none},
+		{"one that a command may have changed", observedFirst, online, "send /1/0/3=10; submit execute /3/0/5; wait 5m; update; " + none},
+		{"a pmax comes before it", observedFirst, online, "send /1/0/3=10; submit writeattr /40000 pmax=600; wait 5m; update; " + none},
+		{"a Default Minimum Period above the pmax", withMaxPeriod, online, "send /1/0/2=60; wait 5m; update; " + none},
+		{"the pmax of a request", `{}`, "lwm2m=1.2", "submit observe /40000/0/1 pmax=10; observes; wait 21s; update; " + renewed},
 
-		{"level 4 renews after a restart", format.Fourth, observedFirst, online, "wait 1s; " + notify + "; restart; handshake; update; " + renewed},
-		{"but not at each handshake", format.Fourth, observedFirst, queue, strings.Repeat("wait 30m; handshake; update; ", 10) + none},
-		{"level 4 sees a missed pmax at the timer", format.Fourth, withMaxPeriod, online,
-			"wait 10s; " + notify + "; wait 30m; state → QUIET; update; wait 35m; " + renewed},
-		{"an observation from before level 5", format.Fourth, withMaxPeriod, online, "finalize; wait 30m; update; wait 32m; " + renewed},
+		{"an observation from before level 5", withMaxPeriod, online,
+			"stored-at-level-4; wait 30m; update; wait 5s; " + renewed + "; wait 32m; " + renewed},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			transport := "DTLS"
 			if tc.parameters == unencrypted {
 				transport = "UDP"
 			}
-			c := newClientOver(t, transport, tc.level, tc.mappings, tc.parameters)
+			c := newClientOver(t, transport, tc.mappings, tc.parameters)
 			c.observes = nil
-			if c.play(tc.steps); c.level < format.Fifth && observe.AnyRenewal(c.e.at.Marks) {
-				t.Error("the contact record needs format level 5")
-			}
-			if c.level < format.Sixth && observe.AnyLearned(c.e.at.Marks) {
-				t.Error("the contact record needs format level 6")
-			}
+			c.play(tc.steps)
 		})
 	}
 }
 
 // A device with room for one observation can take a renewal only under the old token.
 func TestARenewalKeepsTheToken(t *testing.T) {
-	c := newDTLSClient(t, format.Fifth, observedFirst, "lwm2m=1.1")
+	c := newDTLSClient(t, observedFirst, "lwm2m=1.1")
 	before := c.observers["40000/0/1"]
 	c.play("observes; handshake; update; wait 5s; observes → 40000/0/1 end; notify 40000/0/1")
 	if c.want("series", "T=1 T=2 T=3"); c.observers["40000/0/1"] != before {
@@ -302,7 +293,7 @@ func TestAnUnansweredObserveKeepsItsToken(t *testing.T) {
 		"update; observes → 40000/0/1 end; notify 40000/0/1": "T=1 T=2 T=3",
 		"notify 40000/0/1; update; observes → end":           "T=1 T=2",
 	} {
-		c := newClientOver(t, "UDP", format.Sixth, observedFirst, "lwm2m=1.1")
+		c := newClientOver(t, "UDP", observedFirst, "lwm2m=1.1")
 		c.ignore("observes; register; restart")
 		token := hex.EncodeToString([]byte(c.asked[len(c.asked)-1].token))
 		c.observers[changing] = token
@@ -329,7 +320,7 @@ func TestZephyrPaysForAtMostTwoRenewals(t *testing.T) {
 		{"its value never changes", observedFirst, []string{""}, 2},
 		{"and the server restarts", observedFirst, []string{"; wait 2m; restart"}, 2},
 	} {
-		c := newDTLSClient(t, format.Fifth, tc.mappings, "lwm2m=1.1&Q")
+		c := newDTLSClient(t, tc.mappings, "lwm2m=1.1&Q")
 		c.observes = nil
 		for i := range 10 {
 			c.play("wait 55m; handshake; update" + tc.wakeUps[i%len(tc.wakeUps)] + "; postponed → false")
@@ -359,14 +350,13 @@ func TestObservationsOfEndDevicesAreRenewed(t *testing.T) {
 			r.wait(61 * time.Second)
 		}, []string{a}},
 		{"an unusual silence", "register", "", func(r *rig) {
-			r.env.Level = func() format.Level { return format.Sixth }
 			for minute := range 9 {
 				r.wait(time.Minute)
 				if r.notify(b); minute < 3 {
 					r.notify(a)
 				}
 			}
-		}, []string{"25", a}}, // the gateway's own observation dates from before level 6
+		}, []string{a}},
 		{"pmax behind a gateway that sleeps", "register queue", "writeattr /3303/0/5700 pmax=60", func(r *rig) {
 			for range 2 {
 				r.wait(20 * time.Minute)
@@ -376,7 +366,6 @@ func TestObservationsOfEndDevicesAreRenewed(t *testing.T) {
 		}, []string{a}},
 	} {
 		r := newRig(t)
-		r.env.Level = func() format.Level { return format.Fifth }
 		r.play("join A B")
 		r.play(tc.register)
 		for _, name := range []string{"A", "B"} {
@@ -391,14 +380,14 @@ func TestObservationsOfEndDevicesAreRenewed(t *testing.T) {
 	}
 }
 
-// The messages of a device that keeps its pmax read no more than before, and write no timer.
+// The messages of a device that keeps its pmax read no more than those of a device without a pmax, and write no timer.
 func TestWatchingAPeriodCostsMessagesNothing(t *testing.T) {
-	work := func(level format.Level) int {
+	work := func(attributes string) int {
 		r := newRig(t)
-		r.env.Level, r.env.Random = func() format.Level { return level }, rand.New(rand.NewPCG(1, 1)).Uint32
+		r.env.Random = rand.New(rand.NewPCG(1, 1)).Uint32
 		r.play("join A")
 		r.play("register")
-		r.expectNoError(r.submit("gateway", "writeattr /25 pmax=10"))
+		r.expectNoError(r.submit("gateway", "writeattr /25 "+attributes))
 		before, timer := r.store.reads, r.e.Timer()
 		for range 20 {
 			r.now = r.now.Add(10 * time.Second)
@@ -408,12 +397,12 @@ func TestWatchingAPeriodCostsMessagesNothing(t *testing.T) {
 			}
 		}
 		if r.e.Timer() != timer {
-			t.Errorf("level %d: the timer has moved", level)
+			t.Errorf("%s: the timer has moved", attributes)
 		}
 		return r.store.reads - before
 	}
-	if fourth, fifth := work(format.Fourth), work(format.Fifth); fifth != fourth {
-		t.Errorf("%d reads at level 5, and %d at level 4", fifth, fourth)
+	if without, with := work("pmin=1"), work("pmax=10"); with != without {
+		t.Errorf("%d reads with a pmax, and %d without", with, without)
 	}
 }
 
@@ -466,7 +455,7 @@ func TestAnUnansweredRenewalIsRepeated(t *testing.T) {
 		{"queue mode", "&Q", "handshake; update; 100s", "handshake; wait 10m; " + none + "; update; " + renewed},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			c := newDTLSClient(t, format.Fifth, observedFirst, "lwm2m=1.1"+tc.parameters)
+			c := newDTLSClient(t, observedFirst, "lwm2m=1.1"+tc.parameters)
 			c.observes = nil
 			if c.ignore(tc.outage) == 0 {
 				t.Fatal("the server has not tried to renew the observation")
@@ -477,7 +466,7 @@ func TestAnUnansweredRenewalIsRepeated(t *testing.T) {
 }
 
 func TestRepetitionsOfARenewalBackOff(t *testing.T) {
-	c := newDTLSClient(t, format.Fifth, observedFirst, "lwm2m=1.1")
+	c := newDTLSClient(t, observedFirst, "lwm2m=1.1")
 	for _, period := range []struct{ handshakes, most int }{{16, 7}, {100, 7}, {400, 5}} {
 		requests := c.ignore(strings.Repeat("handshake; 8s; ", period.handshakes) + "0s")
 		if requests == 0 || requests > period.most {
@@ -498,7 +487,7 @@ func (c *dtlsClient) acknowledge() (requests int) {
 func TestARenewalThatIsOnlyAcknowledgedIsRepeated(t *testing.T) {
 	for _, parameters := range []string{"lwm2m=1.1&Q", "lwm2m=1.1"} {
 		start := func() *dtlsClient {
-			c := newDTLSClient(t, format.Fifth, observedFirst, parameters)
+			c := newDTLSClient(t, observedFirst, parameters)
 			c.observes = nil
 			c.step("handshake")
 			c.step("update")

@@ -11,7 +11,6 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/codec/model"
@@ -22,7 +21,6 @@ import (
 // written as "/40000/0/1=21.5@-60 …", with a time in seconds from the start of the test.
 type reporter struct {
 	*world
-	level format.Level
 	start time.Time
 	mid   int
 }
@@ -33,9 +31,8 @@ const (
 	doorEvent  = `"event":{"type":"door","text":"Door"}`
 )
 
-func newReporter(t *testing.T, level format.Level, mappings string) *reporter {
-	r := &reporter{world: newWorld(t), level: level}
-	r.env.Level = func() format.Level { return r.level }
+func newReporter(t *testing.T, mappings string) *reporter {
+	r := &reporter{world: newWorld(t)}
 	r.start = r.now
 	r.define(mappings)
 	r.register(`</3/0>,</6/0>,</40000/0>,</40000/1>`)

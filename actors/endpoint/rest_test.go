@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/dropped"
 )
@@ -32,7 +31,7 @@ func TestALongNotificationIsStoredOrItsLossIsReported(t *testing.T) {
 		{"restart; silence", "T=1", UnavailabilityAlarm + "*1 " + lost},
 	} {
 		t.Run(tc.steps, func(t *testing.T) {
-			c := newClientOver(t, "UDP", format.Sixth, observedFirst, "lwm2m=1.1")
+			c := newClientOver(t, "UDP", observedFirst, "lwm2m=1.1")
 			body := func(value string) string { return `[{"v":` + value + `,"n":"/40000/0/1"}]` }
 			sendBlock := func(head string, b coap.Block, payload string) {
 				m := c.parseMessage(head + " ct=110 payload=" + payload)
@@ -70,7 +69,7 @@ func TestALongNotificationIsStoredOrItsLossIsReported(t *testing.T) {
 }
 
 func TestTheNotificationThatEndsAnObservationIsStoredOnce(t *testing.T) {
-	c := newClientOver(t, "UDP", format.Sixth, observedFirst, "lwm2m=1.1")
+	c := newClientOver(t, "UDP", observedFirst, "lwm2m=1.1")
 	for range 2 {
 		c.say("CON 2.05 mid=900 token=%s ct=110 payload=%s", c.observers[changing], c.pack("/40000/0/1=77"))
 	}
@@ -112,7 +111,7 @@ func TestAnObserveResponseThatBreaksOffIsReported(t *testing.T) {
 		{"silence", "T=1", lost},
 	} {
 		t.Run(tc.step, func(t *testing.T) {
-			c := newClientOver(t, "UDP", format.Sixth, observedFirst, "lwm2m=1.1")
+			c := newClientOver(t, "UDP", observedFirst, "lwm2m=1.1")
 			c.step("register")
 			c.sendFirstBlock("ACK 2.05 mid=$ token=$ observe=0")
 			switch tc.step {
@@ -134,7 +133,7 @@ func TestAnObserveResponseThatBreaksOffIsReported(t *testing.T) {
 }
 
 func TestDeletingADeviceNotesItsIncompleteNotification(t *testing.T) {
-	c := newClientOver(t, "UDP", format.Sixth, observedFirst, "lwm2m=1.1")
+	c := newClientOver(t, "UDP", observedFirst, "lwm2m=1.1")
 	c.sendFirstBlock("CON 2.05 mid=900 observe=9 token=" + c.observers[changing])
 	c.handle(&Remove{Reply: func([]string, error) {}})
 	var lost []dropped.Work

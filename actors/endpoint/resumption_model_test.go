@@ -10,7 +10,6 @@ import (
 
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/seedtest"
 	"dormouse/internal/testkit/storetest"
@@ -43,7 +42,6 @@ func TestNoNonceIsUsedTwiceWithResumption(t *testing.T) {
 		seed := seedtest.Next(t)
 		m := &resumptionModel{sessionModel: newSessionModel(t, seed), skipsNumbers: seed%2 == 0}
 		m.wasInUse = map[*finishedHandshake]bool{}
-		m.env.Level = func() format.Level { return format.Fifth }
 		for range 250 {
 			m.step()
 		}

@@ -8,7 +8,6 @@ import (
 
 	"dormouse/actors/firmware"
 	"dormouse/codec/dtlsrec"
-	"dormouse/codec/format"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
 )
@@ -24,7 +23,7 @@ func playResumption(t *testing.T) {
 
 // In the mode auto, a handshake wants to resume if its hello has offered a session ID. In the mode always, each one does.
 func TestWhenTheResumableSessionIsStored(t *testing.T) {
-	c := newDTLSClient(t, format.Fifth, `{}`, "lwm2m=1.1")
+	c := newDTLSClient(t, `{}`, "lwm2m=1.1")
 	if c.fullHandshake(false, false).commit(); c.resumable() != nil {
 		t.Fatal("a device that has never offered a session ID has a record")
 	}
@@ -166,7 +165,6 @@ func TestResumptionRenewsNoObservation(t *testing.T) {
 func TestResumedSideSession(t *testing.T) {
 	begin := func() (*pullWorld, *clientSession) {
 		w := newPullWorld(t)
-		w.env.Level = func() format.Level { return format.Fifth }
 		w.peer = w.first.peer
 		w.first.secured = w.fullHandshake(true, true).commit().device
 		w.e.firmware().Job().Stage = firmware.Pull
@@ -252,14 +250,12 @@ func TestEndOfResumability(t *testing.T) {
 	})
 	t.Run("tenant move before the first Register", func(t *testing.T) {
 		w := newWorld(t)
-		w.env.Level = func() format.Level { return format.Fifth }
 		w.handle(&SetCredentials{Endpoint: testName, Identity: "psk-1", Key: []byte{1}, Reply: withIdentities})
 		w.fullHandshake(true, false).commit()
 		w.wantEndOfResumability(ends["tenant move"])
 	})
 	t.Run("rejected certificate", func(t *testing.T) {
 		w := newWorld(t)
-		w.env.Level = func() format.Level { return format.Fifth }
 		w.handle(&Announce{Device: provision.Device{Endpoint: testName, Mode: provision.X509}, Serial: 1, Reply: withIdentities})
 		w.fullHandshake(true, false).commit()
 		w.env.CheckProof = func(time.Time, []byte) (string, error) { return WhyRevoked, nil }

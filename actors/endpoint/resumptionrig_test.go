@@ -7,7 +7,6 @@ import (
 
 	"dormouse/actors/session"
 	"dormouse/codec/dtlsrec"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 )
 
@@ -114,7 +113,7 @@ func (w *world) resumable() *session.Resumption {
 
 // newResumingClient returns a registered device that has a resumable session, and an observation of 40000/0/1.
 func newResumingClient(t *testing.T, parameters string) *dtlsClient {
-	c := newDTLSClient(t, format.Fifth, observedFirst, parameters)
+	c := newDTLSClient(t, observedFirst, parameters)
 	c.fullHandshake(true, false).commit()
 	c.say(`CON POST mid=# token=a1 path=rd query=ep=urn:dev:1&lt=3600&%s payload=</>;ct=110,</40000/0>`, parameters)
 	c.serve()

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/rhythm"
 )
 
@@ -22,7 +21,6 @@ func (w *world) stands() rhythm.View {
 // that after three times; the rest follows from its record.
 func TestRhythm(t *testing.T) {
 	w := newWorld(t)
-	w.env.Level = func() format.Level { return format.Second }
 	mid := 0
 	says := func(what string) {
 		mid++
@@ -62,10 +60,11 @@ func TestRhythm(t *testing.T) {
 	}
 }
 
-// Before format level 2 nothing is noted, and the lifetime counts.
+// A contact record of format level 1 has no beats, so the lifetime counts.
 func TestNoBeatsYet(t *testing.T) {
 	w := newWorld(t)
 	w.receive(w.peer, "CON POST mid=1 token=a1 path=rd query=ep=urn:dev:1&lt=600&lwm2m=1.1 payload=</3/0>")
+	w.rewriteContact(func(c *Contact) { c.Beats = rhythm.Beats{} })
 	if v := w.stands(); v.State != rhythm.AlwaysOn || v.Usual != 10*time.Minute || !w.e.at.Beats.IsZero() {
 		t.Errorf("%+v", v)
 	}

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -37,7 +36,7 @@ func parseRule(t testing.TB, members string, created time.Time) *alarmrule.Rule 
 }
 
 func newRuled(t *testing.T, members string) *ruled {
-	r := &ruled{reporter: newReporter(t, format.Fourth, `{}`)}
+	r := &ruled{reporter: newReporter(t, `{}`)}
 	r.setFragments(`{"c8y_RequiredAvailability":{"responseInterval":30000}}`)
 	r.env.AlarmRules = func(time.Time, string) *alarmrule.Set {
 		return alarmrule.NewSet(slices.DeleteFunc([]*alarmrule.Rule{r.rule}, func(r *alarmrule.Rule) bool { return r == nil })...)

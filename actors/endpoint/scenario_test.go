@@ -44,7 +44,7 @@ import (
 //	forge [from=addr] | alert  a record that was changed; close_notify
 //	rotate                     another key seals
 //	after                      the commands that run after each Register, from now on
-//	protocols [level=2]        what becomes of values: an object and its mappings a line; it sets the format level
+//	protocols                  what becomes of values: an object and its mappings a line
 //	decoded [failed=text]      what the decoder says to the value that has waited longest
 //	show [device] [operations] [values] [id=n] [events] [telemetry] [decoding]
 func TestScenarios(t *testing.T) {

@@ -8,7 +8,6 @@ import (
 	"dormouse/actors/contactcache"
 	"dormouse/actors/session"
 	"dormouse/codec/dtlsrec"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/senml"
 	"dormouse/internal/domain/changelog"
@@ -26,7 +25,7 @@ type sleeper struct {
 
 func newSleeper(t testing.TB, mapping string) *sleeper {
 	s := &sleeper{meter: newMeter(t, mapping), device: secured{next: 1}}
-	s.env.Level, s.env.Seal = func() format.Level { return format.Third }, &plainSeal{}
+	s.env.Seal = &plainSeal{}
 	established := session.Established{
 		Secrets: dtlsrec.Secrets{Suite: dtlsrec.CCM8, Master: bytes.Repeat([]byte{1}, 48)}, Identity: "psk-1", Sent: 1, Window: dtlsrec.FullWindow(0),
 	}

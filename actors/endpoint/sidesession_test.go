@@ -8,7 +8,6 @@ import (
 	"dormouse/actors/firmware"
 	"dormouse/codec/coap"
 	"dormouse/codec/dtlsrec"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 )
 
@@ -37,7 +36,7 @@ const (
 
 func newPullWorld(t *testing.T) *pullWorld {
 	w := &pullWorld{world: newWorld(t)}
-	w.env.Level, w.env.Firmware = func() format.Level { return format.Second }, noFirmwareHost{}
+	w.env.Firmware = noFirmwareHost{}
 	w.env.Download = func(c DownloadClient, m *coap.Message) {
 		answer, _ := (&coap.Message{Type: coap.Acknowledgement, Code: coap.Content, MessageID: m.MessageID}).Append(nil)
 		w.asked = append(w.asked, DownloadAnswer{c, answer})

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 )
 
@@ -59,8 +58,7 @@ func marks(text string) string {
 }
 
 func newSmallClient(t *testing.T, b bounds, instances int, marked string) *smallClient {
-	r := &reporter{world: newWorld(t), level: format.Third}
-	r.env.Level = func() format.Level { return r.level }
+	r := &reporter{world: newWorld(t)}
 	r.define(marks(marked))
 	return &smallClient{reporter: r, bounds: b, instances: instances, attributes: map[lwm2m.Path]map[string]string{}}
 }

@@ -3,24 +3,18 @@ package endpoint
 import (
 	"fmt"
 	"strings"
-	"testing"
 	"time"
 
 	"github.com/cockroachdb/datadriven"
 
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/model"
 	"dormouse/codec/protocol"
 )
 
 // protocols puts device protocols into force: a line is an object, a blank and its
-// mappings, as the API takes them. It is the second format level from then on, or that of
-// the argument level.
+// mappings, as the API takes them.
 func (w *world) protocols(d *datadriven.TestData) {
-	level := int(format.Second)
-	d.MaybeScanArgs(w.t, "level", &level)
-	w.env.Level = func() format.Level { return format.Level(level) }
 	uploads := protocol.Uploads{Mappings: map[protocol.Key]protocol.Mappings{}}
 	for _, line := range strings.Split(strings.TrimSpace(d.Input), "\n") {
 		id, mappings, _ := strings.Cut(line, " ")
@@ -85,22 +79,5 @@ func (w *world) showTelemetry() {
 		case r.Alarm != nil:
 			w.printf("alarm %s %s %s %s count=%d", at(r.Key.Time), r.Alarm.Severity, r.Alarm.Status, r.Alarm.Type, r.Alarm.Count)
 		}
-	}
-}
-
-// What belongs to the second format level is neither done nor written before.
-func TestNothingIsReportedAtTheFirstLevel(t *testing.T) {
-	w := newWorld(t)
-	d := &datadriven.TestData{Cmd: "protocols", Input: `Temperature {"5700":{"measurement":{"type":"t","series":"a.b"}}}`}
-	w.run(t, d)
-	w.env.Level = nil
-	w.receive(w.peer, `CON POST mid=1 token=a1 path=rd query=ep=urn:dev:1&lt=600&lwm2m=1.1 payload=</3/0>,</3303/0>`)
-	w.out.Reset()
-	w.receive(w.peer, `CON POST mid=2 token=a1 path=dp ct=110 payload=[{"n":"/3303/0/5700","v":20},{"n":"/3/0/0","vs":"Acme"}]`)
-	if !strings.Contains(w.out.String(), "commit +v +v +h\n") {
-		t.Errorf("a Send at the first level: %s", w.out.String())
-	}
-	if w.e.at.Data != nil || w.e.reg().Settings.Fragments != "" {
-		t.Errorf("there is %x, %s", w.e.at.Data, w.e.reg().Settings.Fragments)
 	}
 }

@@ -61,7 +61,6 @@ func TestScannedTemplatesAreThoseOfTheEndpoints(t *testing.T) {
 
 func TestNewLeaderReadsLittleForFirstSends(t *testing.T) {
 	m := newMeter(t, measured)
-	m.env.Level = func() format.Level { return format.Third }
 	m.receive(m.post("dp", lwm2m.FormatSenMLJSON, []byte(`[{"n":"/3303/0/5700","v":1}]`)))
 	all := cloneMeter(m, 2000, func(int) int { return 1 })
 	started := m.now.Add(time.Millisecond)
@@ -84,11 +83,10 @@ func TestNewLeaderReadsLittleForFirstSends(t *testing.T) {
 
 func TestOnlyDevicesOfOneKindShareAKey(t *testing.T) {
 	shard := newMeter(t, measured).e.shard
-	shard.Env.Level = func() format.Level { return format.Fifth }
 	describe := func(change func(*Registration)) (key, kind string) {
 		r := registrations(t)[1].reg
 		change(&r)
-		k, ok := appendKindKey(nil, r.AppendAt(format.Fifth, nil))
+		k, ok := appendKindKey(nil, r.AppendAt(format.Eighth, nil))
 		if !ok {
 			t.Fatal("a valid registration has no key")
 		}

@@ -11,7 +11,6 @@ import (
 
 	"dormouse/actors/contactcache"
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
@@ -83,7 +82,6 @@ func (w *world) sleep(newLeader bool) {
 
 func TestSendFromSleepReadsOnlyTheContact(t *testing.T) {
 	m := newMeter(t, `"measurement":{"type":"t","series":"a.b","unitFromDevice":true}`)
-	m.env.Level = func() format.Level { return format.Third }
 	send := func(pack string) {
 		m.e = reloaded(t, m.e, true)
 		m.store.reads = 0
@@ -127,8 +125,7 @@ func TestTemplatesChangeNothing(t *testing.T) {
 		seeds = 30
 	}
 	for seed := range seeds {
-		level := []format.Level{format.Second, format.Third}[seed%2]
-		with, without := newReporter(t, level, mappings), newReporter(t, level, mappings)
+		with, without := newReporter(t, mappings), newReporter(t, mappings)
 		if seed%3 == 0 {
 			with.shard.Log.Want("", changelog.Measurements|changelog.Alarms)
 			without.shard.Log.Want("", changelog.Measurements|changelog.Alarms)

@@ -5,13 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/internal/domain/traffic"
 )
 
 func TestDuplicateIsCountedWithoutAWrite(t *testing.T) {
 	for transport, want := range map[string]uint64{"UDP": 1, "TCP": 0} {
-		c := newClientOver(t, transport, format.Seventh, "{}", "lwm2m=1.1")
+		c := newClientOver(t, transport, "{}", "lwm2m=1.1")
 		c.play("update")
 		c.mid--
 		if out := c.outputOf(func() { c.play("update") }); strings.Contains(out, "+h") {
@@ -26,21 +25,18 @@ func TestDuplicateIsCountedWithoutAWrite(t *testing.T) {
 	}
 }
 
-func TestRoundTripIsStoredFromLevel7On(t *testing.T) {
-	for level, want := range map[format.Level]int{format.Sixth: 2, format.Seventh: 1} {
-		c := newDTLSClient(t, level, "{}", "lwm2m=1.1")
-		var copies int
-		for range 3 {
-			copies = strings.Count(c.outputOf(func() {
-				c.command("submit", "execute /1/0/8")
-				c.advance(5 * time.Second)
-			}), "path=1/0/8")
-			c.serve()
-			c.play("restart; update")
-		}
-		hasNewFields := c.e.at.fifth()&(contactTraffic|contactRoundTrip) != 0
-		if copies != want || hasNewFields != (level == format.Seventh) {
-			t.Errorf("at level %d, the third request was sent %d times, and the flags are %b", level, copies, c.e.at.fifth())
-		}
+func TestRoundTripIsStored(t *testing.T) {
+	c := newDTLSClient(t, "{}", "lwm2m=1.1")
+	var copies int
+	for range 3 {
+		copies = strings.Count(c.outputOf(func() {
+			c.command("submit", "execute /1/0/8")
+			c.advance(5 * time.Second)
+		}), "path=1/0/8")
+		c.serve()
+		c.play("restart; update")
+	}
+	if copies != 1 || c.e.at.fifth()&(contactTraffic|contactRoundTrip) == 0 {
+		t.Errorf("the third request was sent %d times, and the flags are %b", copies, c.e.at.fifth())
 	}
 }

@@ -26,7 +26,7 @@ type responder struct {
 }
 
 func newResponder(t *testing.T, respond func(string) string) *responder {
-	r := &responder{reporter: newReporter(t, format.Third, `{}`), respond: respond}
+	r := &responder{reporter: newReporter(t, `{}`), respond: respond}
 	r.out.Reset()
 	return r
 }

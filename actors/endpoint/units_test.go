@@ -21,7 +21,8 @@ func (r *reporter) sendInUnit(value string) {
 
 func TestStatedUnitIsRemembered(t *testing.T) {
 	for level, want := range map[format.Level]string{format.Seventh: "C °F C K K", format.Eighth: "C °F °F K K"} {
-		r := newReporter(t, level, `{"1":{`+celsiusSeries+`}}`)
+		r := newReporter(t, `{"1":{`+celsiusSeries+`}}`)
+		r.env.Level = func() format.Level { return level }
 		for _, value := range []string{`20`, `70,"u":"degF"`, `71`, `290},{"n":"/40000/0/5701","vs":"K"`, `291`} {
 			r.sendInUnit(value)
 		}
@@ -41,7 +42,7 @@ func TestStatedUnitIsRemembered(t *testing.T) {
 }
 
 func TestMappingLimitKeepsItsUnit(t *testing.T) {
-	r := newReporter(t, format.Eighth, `{"1":{`+celsiusSeries+`,`+hotAlarm+`}}`)
+	r := newReporter(t, `{"1":{`+celsiusSeries+`,`+hotAlarm+`}}`)
 	for _, step := range [][2]string{
 		{`70,"u":"degF"`, ""}, {`86`, ""}, {`87`, "hot/40000/0/1*1"}, {`300,"u":"K"`, ""},
 		{`50,"u":"l"`, "c8y_LWM2MMappingFailed_/40000/0/1/40000/0/1*1"}, {`20,"u":"Cel"`, ""},
@@ -63,7 +64,7 @@ func TestRuleLimitKeepsItsUnit(t *testing.T) {
 		{`"above":40`, []string{`70,"u":"degF"`, `113`}, " is 45 °C, above 40 °C."},
 		{`"below":2`, []string{`70` + units + `"degF"`, `32`}, " is 0 °C, below 2 °C."},
 	} {
-		r := newReporter(t, format.Eighth, `{"1":{`+celsiusSeries+`}}`)
+		r := newReporter(t, `{"1":{`+celsiusSeries+`}}`)
 		rule := parseRule(t, `"path":"/40000/0/1","observe":false,"levels":[{"severity":"MAJOR",`+c.limit+`}]`, r.now)
 		rule.LabelOf = func(lwm2m.Path) alarmrule.Label { return alarmrule.Label{Unit: "Cel", UnitFromDevice: true} }
 		rules := alarmrule.NewSet(rule)

@@ -5,12 +5,11 @@ import (
 	"testing"
 
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 )
 
 func TestIllTypedValueCostsNoOther(t *testing.T) {
-	r := newReporter(t, format.Second, `{"1":{`+heatSeries+`},"4":{`+hotAlarm+`}}`)
+	r := newReporter(t, `{"1":{`+heatSeries+`},"4":{`+hotAlarm+`}}`)
 	r.command("submit", "observe /40000/0")
 	r.notify(1, "/40000/0/1=1 /40000/0/2=7 /40000/0/4/0=31")
 	r.message(`CON 2.05 mid=# token=$obs observe=2 ct=110 payload=[{"bn":"/40000/0/","n":"1","v":90},{"n":"2","vs":"n/a"},{"n":"4/0","vb":true}]`)

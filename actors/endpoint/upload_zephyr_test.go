@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 )
 
 // After a 2.31, Zephyr sends the next block number in the size that the response names, with a new token. In a script,
@@ -25,7 +24,7 @@ func TestBlockwiseSendsOfZephyr(t *testing.T) {
 		{"111222", 1, "T=1 T=2"},
 	} {
 		t.Run(fmt.Sprint(tc.script, " ", tc.blocksWithETag), func(t *testing.T) {
-			c := newClientOver(t, "UDP", format.Sixth, `{"1":{`+heatSeries+`}}`, "lwm2m=1.1")
+			c := newClientOver(t, "UDP", `{"1":{`+heatSeries+`}}`, "lwm2m=1.1")
 			first := coap.Block{More: true, SZX: 3}
 			next := map[rune]coap.Block{'1': first, '2': first, '3': first}
 			for i, value := range tc.script {

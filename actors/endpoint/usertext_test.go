@@ -5,7 +5,6 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 )
 
 func TestTextsOfUsersDecideNothing(t *testing.T) {
@@ -36,7 +35,7 @@ func TestANestedPositionIsNoPosition(t *testing.T) {
 	if got := (&Settings{Fragments: "{" + nested + "}"}).mappingFragments(); got != "" {
 		t.Errorf("the template has %s", got)
 	}
-	r := newReporter(t, format.Third, `{}`)
+	r := newReporter(t, `{}`)
 	r.trustClock()
 	r.command("fragments", "{"+nested+"}")
 	r.send("/6/0/0=0 /6/0/1=0 /6/0/5=-10")

@@ -14,7 +14,6 @@ import (
 	"dormouse/actors/history"
 	"dormouse/bench/device"
 	"dormouse/codec/compare"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -31,7 +30,7 @@ type campaign struct {
 	grants []endpoint.PermitAsk
 }
 
-// campaignWorld is a world at the third format level.
+// campaignWorld is a world with campaigns.
 type campaignWorld struct {
 	*world
 	campaigns []*campaign
@@ -74,7 +73,6 @@ func play(t *testing.T, name string, o device.Options, scenario func(w *campaign
 
 func newCampaignWorld(t *testing.T, o device.Options, seed uint64) *campaignWorld {
 	w := &campaignWorld{world: newWorld(t, productOf(t, o), seed)}
-	w.env.Level = func() format.Level { return format.Third }
 	w.env.AskPermit = func(ask endpoint.PermitAsk) { w.campaigns[ask.Campaign-1].take(ask) }
 	return w
 }

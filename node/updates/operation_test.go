@@ -12,7 +12,6 @@ import (
 	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
 )
@@ -254,15 +253,5 @@ func TestEventsAtLogLevelFirmware(t *testing.T) {
 		w.update("2.0", 600)
 		w.ends(installed)
 		w.expect(w.disk.Count(wire.ClassReport) == want, "each stage is an event at level FIRMWARE only")
-	}
-}
-
-func TestFirstFormatLevelRefuses(t *testing.T) {
-	w := with(t, fota.Options{})
-	w.env.Level = nil
-	var refusal error
-	w.post(&endpoint.Submit{Text: "fwupdate a;1;" + repository + "1", Reply: func(_ endpoint.OperationView, err error) { refusal = err }})
-	if w.env.FormatLevel() != format.First || !errors.Is(refusal, endpoint.ErrCommand) || w.job() != nil {
-		t.Errorf("answered %v", refusal)
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 )
 
 // refuse changes the answers to a request, and to those for its parts. With registers, the device has to register anew
@@ -49,7 +48,6 @@ func TestRefusedPollsAreRare(t *testing.T) {
 
 // restartsAt cuts the power whenever a request comes.
 func (w *world) restartsAt(request string) {
-	w.env.Level = func() format.Level { return format.Third }
 	var last uint16
 	w.meddle = func(d *datagram) {
 		if d.lost = d.is(request); d.lost && d.MessageID != last { // a retransmission meets the device while it starts
@@ -123,7 +121,6 @@ func TestObserveThatRestartsTheDeviceDoesNotHoldTheUpdate(t *testing.T) {
 
 func TestMissingVersionIsNotPolled(t *testing.T) {
 	w := with(t, fota.Options{})
-	w.env.Level = func() format.Level { return format.Third }
 	w.refuse("GET 3/0/3", coap.NotFound, false)
 	refuse := w.meddle
 	w.meddle = func(d *datagram) {

@@ -11,7 +11,6 @@ import (
 	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/participant"
@@ -83,7 +82,7 @@ func TestRerunListLeavesTheWantedVersionAlone(t *testing.T) {
 	suite.Integration(t)
 	for _, item := range []string{"evaluation 2.0", "app 2.0"} {
 		for at, over := 0, false; !over; at += 3 {
-			playSoftware(t, fmt.Sprint(item, ", backup at datagram ", at), withParts(fota.Options{}), func(w *campaignWorld) {
+			play(t, fmt.Sprint(item, ", backup at datagram ", at), withParts(fota.Options{}), func(w *campaignWorld) {
 				before := len(w.sent)
 				w.install(item)
 				w.until("it goes on", func() bool { return len(w.sent) >= before+at })
@@ -108,7 +107,7 @@ func (w *world) restoreDevice(backup *storetest.Store, endedUpdates ...string) {
 	var c endpoint.Contact
 	var b wire.Batch
 	w.must(c.Parse(w.stored(wire.ClassContact, wire.EndpointKey(w.id))))
-	w.must(endpoint.RestoreVersions(w.disk, 0, w.id, &c, endedUpdates, format.Fifth, w.now, &b))
+	w.must(endpoint.RestoreVersions(w.disk, 0, w.id, &c, endedUpdates, w.env.FormatLevel(), w.now, &b))
 	c.MessageID += 1 << 14
 	b.Put(wire.ClassContact, wire.EndpointKey(w.id), c.Append(nil))
 	w.disk.Apply(0, &b)
@@ -123,7 +122,7 @@ func TestVersionsAreReadAgainAfterARestore(t *testing.T) {
 	software := withParts(fota.Options{})
 	software.Objects = []uint16{4, 5}
 	for _, observed := range []string{"", "/3/0/9", "/9/0/7"} {
-		playSoftware(t, "packages, observing "+observed, software, func(w *campaignWorld) {
+		play(t, "packages, observing "+observed, software, func(w *campaignWorld) {
 			if readBasics(w); observed != "" {
 				w.submit("observe " + observed + " pmax=600")
 				w.run(time.Minute)
@@ -140,14 +139,14 @@ func TestVersionsAreReadAgainAfterARestore(t *testing.T) {
 			w.check(w.count("GET 9") == 1 && w.count("GET 3/0") == 1 && w.count("GET 4/0") == 0, "only the versions are read, and only once")
 		})
 	}
-	playSoftware(t, "the Reads are turned off", software, func(w *campaignWorld) {
+	play(t, "the Reads are turned off", software, func(w *campaignWorld) {
 		readBasics(w)
 		w.env.Config.ReadAfterRegister = false
 		w.restoreDevice(w.disk.Clone())
 		w.run(3 * time.Hour)
 		w.check(w.count("GET 9")+w.count("GET 3/0") == 0, "nothing is read")
 	})
-	playSoftware(t, "a firmware update", device.Options{}, func(w *campaignWorld) {
+	play(t, "a firmware update", device.Options{}, func(w *campaignWorld) {
 		readBasics(w)
 		backup := w.disk.Clone()
 		w.update("2.0", 600)
@@ -158,7 +157,7 @@ func TestVersionsAreReadAgainAfterARestore(t *testing.T) {
 		last, err := endpoint.ParseLastValue(w.stored(wire.ClassValue, wire.ValueKey(w.id, lwm2m.NewPath(3, 0, 3))))
 		w.check(err == nil && last.Value.Text() == "2.0", "a Register soon after the backup's Register reads the version")
 	})
-	playSoftware(t, "a device without packages", device.Options{}, func(w *campaignWorld) {
+	play(t, "a device without packages", device.Options{}, func(w *campaignWorld) {
 		readBasics(w)
 		w.restoreDevice(w.disk.Clone())
 		w.run(3 * time.Hour)
@@ -186,7 +185,6 @@ func TestRestoredCampaignDoesNotInstallTwice(t *testing.T) {
 		{name: "no version", sinceBackup: "2.0", hidesVersion: true, outcome: unverified},
 	} {
 		play(t, c.name, device.Options{Firmware: c.firmware}, func(w *campaignWorld) {
-			w.env.Level = func() format.Level { return format.Fifth }
 			if c.sinceBackup != "" {
 				w.update(c.sinceBackup, 600)
 				w.run(time.Hour)
@@ -205,7 +203,6 @@ func TestRestoredCampaignDoesNotInstallTwice(t *testing.T) {
 
 func TestRestoredCampaignChecksBeforeItsRetry(t *testing.T) {
 	play(t, "retry", device.Options{Firmware: fota.Options{Pull: byCoAP, NoPush: true, Fail: 4}}, func(w *campaignWorld) {
-		w.env.Level = func() format.Level { return format.Fifth }
 		c := w.rollOut(grantAll)
 		c.becomes("planned begun retrying (result-4)")
 		w.kill(time.Second)
@@ -224,7 +221,7 @@ func TestPackageThatVanishedSinceTheBackupRaisesAnAlarm(t *testing.T) {
 		"the update has not run":   {true, false},
 		"no update is in question": {false, true},
 	} {
-		playSoftware(t, name, withParts(fota.Options{}), func(w *campaignWorld) {
+		play(t, name, withParts(fota.Options{}), func(w *campaignWorld) {
 			w.env.Config.ReadAfterRegister, w.endpoint = true, nil
 			w.device.PowerCut(w.now)
 			w.run(time.Minute)
@@ -255,7 +252,7 @@ func TestPackageThatVanishedSinceTheBackupRaisesAnAlarm(t *testing.T) {
 
 // An empty response shows neither that the package is there nor that it is gone.
 func TestDoubtAboutAPackageOutlastsAnEmptyResponse(t *testing.T) {
-	playSoftware(t, "empty", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "empty", withParts(fota.Options{}), func(w *campaignWorld) {
 		w.env.Config.ReadAfterRegister, w.endpoint = true, nil
 		w.device.PowerCut(w.now)
 		w.run(time.Minute)
@@ -307,7 +304,7 @@ func TestUnclearResponsesAfterARestoreRaiseNoAlarm(t *testing.T) {
 		"no name once":                       {trouble: nameless},
 		"no name in any of the repeat Reads": {trouble: nameless, lasts: true},
 	} {
-		playSoftware(t, name, withParts(fota.Options{}), func(w *campaignWorld) {
+		play(t, name, withParts(fota.Options{}), func(w *campaignWorld) {
 			w.env.Config.ReadAfterRegister, w.endpoint = true, nil
 			w.install("agent 1.0")
 			w.ends("SUCCESSFUL")
@@ -343,7 +340,7 @@ func TestAnAlarmAfterARestoreWaitsForTheReadOfOtherInstances(t *testing.T) {
 		"the package is gone":         {},
 		"the device rejects the Read": {rejects: true},
 	} {
-		playSoftware(t, name, withParts(fota.Options{}), func(w *campaignWorld) {
+		play(t, name, withParts(fota.Options{}), func(w *campaignWorld) {
 			w.env.Config.ReadAfterRegister, w.endpoint = true, nil
 			w.install("agent 1.0")
 			w.ends("SUCCESSFUL")

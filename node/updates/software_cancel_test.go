@@ -31,7 +31,7 @@ func TestACancellationAfterUninstallKeepsThePackage(t *testing.T) {
 	for _, items := range []string{"evaluation 2.0, agent 1.0", "-evaluation, evaluation 2.0, agent 1.0"} {
 		for _, request := range []string{"POST 9/0/6", "PUT 9/0/2", "POST 9/0/4", "POST 9/0/10"} {
 			for _, deletes := range []bool{false, true} {
-				playSoftware(t, fmt.Sprintf("%s, after %s, deletes %t", items, request, deletes), withParts(fota.Options{}), func(w *campaignWorld) {
+				play(t, fmt.Sprintf("%s, after %s, deletes %t", items, request, deletes), withParts(fota.Options{}), func(w *campaignWorld) {
 					w.install(strings.Split(items, ", ")...)
 					w.untilSent(request)
 					w.check(!w.status().Cancellable, "the status does not offer a cancellation")
@@ -49,7 +49,7 @@ func TestACancellationAfterUninstallKeepsThePackage(t *testing.T) {
 			}
 		}
 	}
-	playSoftware(t, "a busy device gets Install again", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "a busy device gets Install again", withParts(fota.Options{}), func(w *campaignWorld) {
 		w.respondTo(coap.ServiceUnavailable, "POST 9/0/4")
 		w.install("evaluation 2.0")
 		w.untilSent("POST 9/0/4")
@@ -58,7 +58,7 @@ func TestACancellationAfterUninstallKeepsThePackage(t *testing.T) {
 		w.meddle = nil
 		w.ends("SUCCESSFUL: Installed evaluation 2.0.")
 	})
-	playSoftware(t, "a first installation can still be cancelled", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "a first installation can still be cancelled", withParts(fota.Options{}), func(w *campaignWorld) {
 		w.install("agent 1.0")
 		w.untilSent("PUT 9/1/2")
 		w.must(w.cancel())
@@ -68,7 +68,7 @@ func TestACancellationAfterUninstallKeepsThePackage(t *testing.T) {
 }
 
 func TestTheOperationOfAnUnavailableDeviceCanBeCancelled(t *testing.T) {
-	playSoftware(t, "the device falls silent in the transfer", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "the device falls silent in the transfer", withParts(fota.Options{}), func(w *campaignWorld) {
 		w.install("evaluation 2.0")
 		w.untilSent("PUT 9/0/2")
 		w.darkUntil = w.now.Add(3 * time.Hour)
@@ -87,7 +87,7 @@ func TestTheOperationOfAnUnavailableDeviceCanBeCancelled(t *testing.T) {
 }
 
 func TestTheOperationOfADeviceWithoutRegistrationCanBeCancelled(t *testing.T) {
-	playSoftware(t, "no alarm says that the device is unavailable", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "no alarm says that the device is unavailable", withParts(fota.Options{}), func(w *campaignWorld) {
 		w.set(`"c8y_RequiredAvailability":{"responseInterval":10000}`)
 		w.install("evaluation 2.0")
 		w.untilSent("PUT 9/0/2")
@@ -100,7 +100,7 @@ func TestTheOperationOfADeviceWithoutRegistrationCanBeCancelled(t *testing.T) {
 
 func TestTheAlarmOfAMissingPackageOutlastsMaintenance(t *testing.T) {
 	for name, returns := range map[string]bool{"the package stays away": false, "the package returns": true} {
-		playSoftware(t, name, withParts(fota.Options{}), func(w *campaignWorld) {
+		play(t, name, withParts(fota.Options{}), func(w *campaignWorld) {
 			w.set(`"c8y_RequiredAvailability":{"responseInterval":-1}`)
 			w.respondTo(coap.BadRequest, "PUT 9/0/2", "PUT 9/0/3")
 			w.install("evaluation 2.0")
@@ -124,7 +124,7 @@ func TestAMissingPackageRaisesAnAlarm(t *testing.T) {
 		"the device is moved":            func(w *campaignWorld) { w.post(&endpoint.Move{Tenant: "other", Reply: w.must}) },
 	} {
 		for _, items := range []string{"evaluation 2.0", "-evaluation, evaluation 2.0"} {
-			playSoftware(t, name+": "+items, withParts(fota.Options{}), func(w *campaignWorld) {
+			play(t, name+": "+items, withParts(fota.Options{}), func(w *campaignWorld) {
 				w.respondTo(coap.BadRequest, "PUT 9/0/2", "PUT 9/0/3")
 				w.install(strings.Split(items, ", ")...)
 				w.untilSent("POST 9/0/6")
@@ -142,7 +142,7 @@ func TestAMissingPackageRaisesAnAlarm(t *testing.T) {
 			})
 		}
 	}
-	playSoftware(t, "the next Register reads the packages", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "the next Register reads the packages", withParts(fota.Options{}), func(w *campaignWorld) {
 		w.env.Config.ReadAfterRegister, w.endpoint = true, nil
 		w.device.PowerCut(w.now)
 		w.run(time.Minute)
@@ -155,7 +155,7 @@ func TestAMissingPackageRaisesAnAlarm(t *testing.T) {
 		w.run(time.Minute)
 		w.check(w.hasAlarms() && w.count("GET 9") == 1, "the packages are read, although their last Read is less than an hour ago")
 	})
-	playSoftware(t, "the device keeps the old version", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "the device keeps the old version", withParts(fota.Options{}), func(w *campaignWorld) {
 		w.respondTo(coap.Changed, "POST 9/0/6")
 		w.install("evaluation 2.0")
 		w.ends("FAILED")

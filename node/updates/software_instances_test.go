@@ -19,7 +19,7 @@ func TestAnEmptyReadKeepsListedSoftware(t *testing.T) {
 			w.device.PowerCut(w.now)
 		},
 	} {
-		playSoftware(t, name, withParts(fota.Options{}), func(w *campaignWorld) {
+		play(t, name, withParts(fota.Options{}), func(w *campaignWorld) {
 			w.submit("read /9\nread /33629")
 			w.run(time.Minute)
 			w.has(all)
@@ -31,14 +31,14 @@ func TestAnEmptyReadKeepsListedSoftware(t *testing.T) {
 			w.has(all)
 		})
 	}
-	playSoftware(t, "the last instance disappears with its package", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "the last instance disappears with its package", withParts(fota.Options{}), func(w *campaignWorld) {
 		w.install("-evaluation")
 		w.untilSent("POST 9/0/6")
 		w.respondTo(coap.Content, "GET 9")
 		w.ends("SUCCESSFUL: Removed evaluation.")
 		w.has(components)
 	})
-	playSoftware(t, "other instances cannot disappear with it", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "other instances cannot disappear with it", withParts(fota.Options{}), func(w *campaignWorld) {
 		w.install("agent 1.0")
 		w.ends("SUCCESSFUL")
 		w.install("-agent")
@@ -58,20 +58,20 @@ func TestAnInterruptedDownloadIsClearedBesideAnEmptyInstance(t *testing.T) {
 		w.run(time.Minute)
 		w.sent = nil
 	}
-	playSoftware(t, "the instance is cleared and used", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "the instance is cleared and used", withParts(fota.Options{}), func(w *campaignWorld) {
 		interrupt(w)
 		w.install("agent 1.0")
 		w.ends("SUCCESSFUL: Installed agent 1.0.")
 		w.check(w.count("POST 9/1/6") == 1 && w.count("POST 9/1/4") == 1, "no download is left behind")
 	})
-	playSoftware(t, "the empty instance is used if the download cannot be cleared", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "the empty instance is used if the download cannot be cleared", withParts(fota.Options{}), func(w *campaignWorld) {
 		interrupt(w)
 		w.respondTo(coap.MethodNotAllowed, "POST 9/1/6", "PUT 9/1/3", "PUT 9/1/2")
 		w.install("agent 1.0")
 		w.ends("SUCCESSFUL: Installed agent 1.0.")
 		w.check(w.count("POST 9/0/4") == 1 && w.count("POST 3/0/4") == 0, "the device is not rebooted")
 	})
-	playSoftware(t, "the empty instance is used if clearing is turned off", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "the empty instance is used if clearing is turned off", withParts(fota.Options{}), func(w *campaignWorld) {
 		interrupt(w)
 		w.set(`"fwResetStateMachineOnStart": false`)
 		w.install("agent 1.0")
@@ -79,7 +79,7 @@ func TestAnInterruptedDownloadIsClearedBesideAnEmptyInstance(t *testing.T) {
 		w.check(w.count("POST 9/1/6") == 0, "the download stays")
 	})
 	for name, rejected := range map[string][]string{"a new push": {"POST 9/1/6", "PUT 9/1/3"}, "nothing": {"POST 9/1/6", "PUT 9/1/3", "PUT 9/1/2"}} {
-		playSoftware(t, "a push broke off, and the instance accepts "+name, withParts(fota.Options{}), func(w *campaignWorld) {
+		play(t, "a push broke off, and the instance accepts "+name, withParts(fota.Options{}), func(w *campaignWorld) {
 			w.set(`"fwUpdateDeliveryMethod": "PUSH"`)
 			w.install("agent 1.0")
 			w.until("the push is under way", func() bool { return w.count("PUT 9/1/2") > 2 })

@@ -63,7 +63,7 @@ func (w *world) execute(path string) {
 func TestSlowDevicesAreWaitedFor(t *testing.T) {
 	for _, request := range []string{"POST 9/0/6", "POST 9/0/4", "POST 9/0/10"} {
 		for _, by := range []time.Duration{4 * time.Second, 4 * time.Minute} {
-			playSoftware(t, request+" takes "+by.String(), withParts(fota.Options{}), func(w *campaignWorld) {
+			play(t, request+" takes "+by.String(), withParts(fota.Options{}), func(w *campaignWorld) {
 				w.slowDown(request, by)
 				w.install("evaluation 2.0")
 				w.until("it is sent", func() bool { return w.count(request) > 0 })
@@ -74,7 +74,7 @@ func TestSlowDevicesAreWaitedFor(t *testing.T) {
 				w.has("evaluation 2.0, " + components)
 			})
 		}
-		playSoftware(t, request+" is repeated after a lost response", withParts(fota.Options{}), func(w *campaignWorld) {
+		play(t, request+" is repeated after a lost response", withParts(fota.Options{}), func(w *campaignWorld) {
 			w.slowDown(request, 45*time.Second)
 			slow := w.meddle
 			w.meddle = func(d *datagram) {
@@ -85,7 +85,7 @@ func TestSlowDevicesAreWaitedFor(t *testing.T) {
 			w.install("evaluation 2.0")
 			w.ends("SUCCESSFUL: Installed evaluation 2.0.")
 		})
-		playSoftware(t, request+" meets a busy device", withParts(fota.Options{}), func(w *campaignWorld) {
+		play(t, request+" meets a busy device", withParts(fota.Options{}), func(w *campaignWorld) {
 			w.respondTo(coap.ServiceUnavailable, request)
 			w.install("evaluation 2.0")
 			w.until("it is sent", func() bool { return w.count(request) > 0 })
@@ -115,7 +115,7 @@ func TestSourcesAreCheckedFirst(t *testing.T) {
 		"evaluation 2.0, agent 2.0 url=" + gone,
 		"meter 2.0 type=firmware, modem 2.0, agent 2.0 url=" + gone,
 	} {
-		playSoftware(t, items, withParts(fota.Options{}), func(w *campaignWorld) {
+		play(t, items, withParts(fota.Options{}), func(w *campaignWorld) {
 			w.submit("read /9\nread /33629")
 			w.run(time.Minute)
 			line := w.line(strings.Split(items, ", ")...)
@@ -126,7 +126,7 @@ func TestSourcesAreCheckedFirst(t *testing.T) {
 			w.has("evaluation 1.0.0, " + components)
 		})
 	}
-	playSoftware(t, "a file that is not needed may be gone", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "a file that is not needed may be gone", withParts(fota.Options{}), func(w *campaignWorld) {
 		w.submit("read /9")
 		w.run(time.Minute)
 		line := w.line("only", "evaluation 1.0.0 url="+gone, "agent 1.0")
@@ -134,14 +134,14 @@ func TestSourcesAreCheckedFirst(t *testing.T) {
 		w.op = w.submit(line)
 		w.ends("SUCCESSFUL: Installed agent 1.0. The device already runs evaluation 1.0.0.")
 	})
-	playSoftware(t, "the check can be switched off", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "the check can be switched off", withParts(fota.Options{}), func(w *campaignWorld) {
 		w.set(`"fwUpdateCheckSource": false`)
 		line := w.line("evaluation 2.0 url=" + gone)
 		delete(w.files, gone)
 		w.op = w.submit(line)
 		w.until("it makes way", func() bool { return w.count("POST 9/0/6") > 0 })
 	})
-	playSoftware(t, "a checked file is pinned", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "a checked file is pinned", withParts(fota.Options{}), func(w *campaignWorld) {
 		w.install("evaluation 2.0", "agent 1.0 url="+repository+"7")
 		w.until("it makes way", func() bool { return w.count("POST 9/0/6") > 0 })
 		w.check(strings.HasPrefix(w.job().Packages()[1].URL, repository+"7#sha256="), "the node keeps its bytes")
@@ -159,7 +159,7 @@ func TestPackagesAreAlwaysActivated(t *testing.T) {
 		coap.Unauthorized:        "FAILED",
 		coap.InternalServerError: "FAILED: evaluation 2.0: The device installed the package, but did not activate it: it responded with 5.00 to an Execute of /9/0/10.",
 	} {
-		playSoftware(t, "it shows as active, and Activate gets "+code.String(), withParts(fota.Options{}), func(w *campaignWorld) {
+		play(t, "it shows as active, and Activate gets "+code.String(), withParts(fota.Options{}), func(w *campaignWorld) {
 			w.meddle = func(d *datagram) {
 				if d.is("GET 9") {
 					w.execute("9/0/10")
@@ -172,7 +172,7 @@ func TestPackagesAreAlwaysActivated(t *testing.T) {
 			w.check(w.count("POST 9/0/10") > 0, "Activate is sent")
 		})
 	}
-	playSoftware(t, "also with another version", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "also with another version", withParts(fota.Options{}), func(w *campaignWorld) {
 		w.install("evaluation 2.0 shows=2.0.0")
 		w.ends("FAILED: evaluation 2.0: After the installation, the device reports 2.0.0.")
 		w.check(w.count("POST 9/0/10") == 1, "the device runs something")
@@ -192,7 +192,7 @@ func (w *world) unpacks(file string) {
 func TestOneFileForTwoComponents(t *testing.T) {
 	for name, second := range map[string]string{"one URL": repository + "1", "two uploads": repository + "2"} {
 		for _, leftover := range []bool{false, true} {
-			playSoftware(t, name, withParts(fota.Options{}), func(w *campaignWorld) {
+			play(t, name, withParts(fota.Options{}), func(w *campaignWorld) {
 				if leftover {
 					w.submit("writeb /33629/1/0 00ff")
 					w.run(time.Minute)
@@ -206,12 +206,12 @@ func TestOneFileForTwoComponents(t *testing.T) {
 			})
 		}
 	}
-	playSoftware(t, "a component with a file of its own gets that", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "a component with a file of its own gets that", withParts(fota.Options{}), func(w *campaignWorld) {
 		w.unpacks(repository + "app-2.0")
 		w.install("app 2.0", "modem 3.0")
 		w.ends("SUCCESSFUL: Installed app 2.0, modem 3.0.")
 	})
-	playSoftware(t, "both versions are verified", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "both versions are verified", withParts(fota.Options{}), func(w *campaignWorld) {
 		w.unpacks(repository + "1")
 		w.install("app 2.1 shows=2.0 url="+repository+"1", "modem 2.0 url="+repository+"1")
 		w.ends("FAILED: app 2.1: After the installation, the device reports 2.0.")
@@ -220,24 +220,24 @@ func TestOneFileForTwoComponents(t *testing.T) {
 
 func TestFailuresAreReportedTruthfully(t *testing.T) {
 	o := withParts(fota.Options{})
-	playSoftware(t, "an object that is listed and not found", o, func(w *campaignWorld) {
+	play(t, "an object that is listed and not found", o, func(w *campaignWorld) {
 		w.respondTo(coap.NotFound, "GET 9")
 		w.install("-evaluation")
 		w.ends("FAILED: The device lists instances of /9, but responds with 4.04 to a Read of that object.")
 	})
-	playSoftware(t, "Uninstall is rejected", o, func(w *campaignWorld) {
+	play(t, "Uninstall is rejected", o, func(w *campaignWorld) {
 		w.respondTo(coap.MethodNotAllowed, "POST 9/0/6")
 		w.install("evaluation 2.0")
 		w.check(strings.HasSuffix(w.verdict(), "4.05 to an Execute of /9/0/6. The device still has 1.0.0."), "nothing is lost")
 	})
-	playSoftware(t, "a cancellation during a slow Uninstall", o, func(w *campaignWorld) {
+	play(t, "a cancellation during a slow Uninstall", o, func(w *campaignWorld) {
 		w.slowDown("POST 9/0/6", time.Minute)
 		w.install("evaluation 2.0")
 		w.run(10 * time.Second)
 		w.check(w.cancel() != nil, "it is too late")
 		w.ends("SUCCESSFUL: Installed evaluation 2.0.")
 	})
-	playSoftware(t, "a profile that fails halfway", o, func(w *campaignWorld) {
+	play(t, "a profile that fails halfway", o, func(w *campaignWorld) {
 		for _, p := range [][2]string{{"A", "app 2.0"}, {"B", "app 3.0 shows=3.1"}} {
 			w.post(&endpoint.Submit{
 				Text: w.line(p[1]), Extra: `{"profileName":"` + p[0] + `","c8y_DeviceProfile":{}}`,
@@ -250,7 +250,7 @@ func TestFailuresAreReportedTruthfully(t *testing.T) {
 		w.check(strings.Contains(w.fragments(), `{"profileName":"B","profileExecuted":false}`), "A is not shown")
 	})
 	for _, items := range []string{"modem 2.0, agent 1.0", "agent 1.0, evaluation 1.0.0"} {
-		playSoftware(t, "the last status of "+items, o, func(w *campaignWorld) {
+		play(t, "the last status of "+items, o, func(w *campaignWorld) {
 			w.install(strings.Split(items, ", ")...)
 			w.ends("SUCCESSFUL")
 			s := w.status()
@@ -266,7 +266,7 @@ func TestTheNextUpdateSucceeds(t *testing.T) {
 			method, transfer = "PULL", "PUT 9/0/3"
 		}
 		for _, request := range []string{"POST 9/0/6", transfer} {
-			playSoftware(t, name+" is interrupted by a move after "+request, withParts(o), func(w *campaignWorld) {
+			play(t, name+" is interrupted by a move after "+request, withParts(o), func(w *campaignWorld) {
 				w.set(`"fwUpdateDeliveryMethod": "` + method + `"`)
 				w.install("evaluation 2.0")
 				w.until("it is sent", func() bool { return w.count(request) > 0 })
@@ -279,7 +279,7 @@ func TestTheNextUpdateSucceeds(t *testing.T) {
 			})
 		}
 	}
-	playSoftware(t, "the only instance holds a package without a name", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "the only instance holds a package without a name", withParts(fota.Options{}), func(w *campaignWorld) {
 		w.submit("execute /9/0/6\nwriteb /9/0/2 00ff")
 		w.run(time.Minute)
 		w.respondTo(coap.MethodNotAllowed, "POST 9")
@@ -289,7 +289,7 @@ func TestTheNextUpdateSucceeds(t *testing.T) {
 }
 
 func TestRemovalAndInstallationOfOneNameBelongTogether(t *testing.T) {
-	playSoftware(t, "a campaign stops between them", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "a campaign stops between them", withParts(fota.Options{}), func(w *campaignWorld) {
 		c := w.start(participant.Firmware).join(w.line("agent 1.0", "-evaluation", "evaluation 2.0"))
 		w.until("it is removed", func() bool { return w.count("POST 9/0/6") > 0 })
 		c.answer = paused
@@ -298,7 +298,7 @@ func TestRemovalAndInstallationOfOneNameBelongTogether(t *testing.T) {
 		w.has("evaluation 2.0, " + components)
 		w.checkPermits("POST 9/0/6")
 	})
-	playSoftware(t, "a user cancels during the removal", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "a user cancels during the removal", withParts(fota.Options{}), func(w *campaignWorld) {
 		w.install("agent 1.0", "-evaluation", "evaluation 2.0")
 		w.until("it is removed", func() bool { return w.count("POST 9/0/6") > 0 })
 		w.check(w.cancel() != nil, "it is too late")
@@ -311,7 +311,7 @@ func TestLargeObjectsAreReadInParts(t *testing.T) {
 		"objects":   {"GET 9", "GET 33629"},
 		"instances": {"GET 9", "GET 33629", "GET 5/0", "GET 9/0", "GET 9/1", "GET 33629/1"},
 	} {
-		playSoftware(t, name, withParts(fota.Options{}), func(w *campaignWorld) {
+		play(t, name, withParts(fota.Options{}), func(w *campaignWorld) {
 			w.respondTo(coap.InternalServerError, tooLarge...)
 			w.env.Config.ReadAfterRegister, w.endpoint = true, nil
 			w.device.PowerCut(w.now)
@@ -341,7 +341,7 @@ func TestWhatIsShownFollowsTheInstances(t *testing.T) {
 		w.run(time.Minute)
 	}
 	for name, links := range map[string]string{"the instance": "</3/0>,</9>,</33629/1>", "the object": "</3/0>,</33629/1>"} {
-		playSoftware(t, "an Update lacks "+name, withParts(fota.Options{}), func(w *campaignWorld) {
+		play(t, "an Update lacks "+name, withParts(fota.Options{}), func(w *campaignWorld) {
 			w.env.Config.ReadAfterRegister, w.endpoint = true, nil
 			w.device.PowerCut(w.now)
 			w.run(time.Minute)
@@ -353,7 +353,7 @@ func TestWhatIsShownFollowsTheInstances(t *testing.T) {
 			w.has("evaluation 1.0.0, modem 1.0.0")
 		})
 	}
-	playSoftware(t, "a Read lacks the instance", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "a Read lacks the instance", withParts(fota.Options{}), func(w *campaignWorld) {
 		w.install("agent 1.0")
 		w.ends("SUCCESSFUL")
 		remove := &coap.Message{Type: coap.Confirmable, Code: coap.DELETE, MessageID: 1}
@@ -368,7 +368,7 @@ func TestWhatIsShownFollowsTheInstances(t *testing.T) {
 }
 
 func TestAnInterruptedUpdateIsActivatedByTheNext(t *testing.T) {
-	playSoftware(t, "the device shows it as active", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "the device shows it as active", withParts(fota.Options{}), func(w *campaignWorld) {
 		w.meddle = func(d *datagram) {
 			if d.is("GET 9") {
 				w.execute("9/0/10")
@@ -399,7 +399,7 @@ func TestARemovalNeedsACompleteReading(t *testing.T) {
 		"The device reports an installed package without a name (/9/1/0).":                  {"GET 9": tooLarge, "GET 9/1": tooLarge, "GET 9/1/0": coap.NotFound},
 		"The device reports the package without a version (/9/1/1).":                        {"GET 9": tooLarge, "GET 9/1": tooLarge, "GET 9/1/1": coap.NotFound},
 	} {
-		playSoftware(t, want, withParts(fota.Options{}), func(w *campaignWorld) {
+		play(t, want, withParts(fota.Options{}), func(w *campaignWorld) {
 			w.install("agent 1.0")
 			w.ends("SUCCESSFUL")
 			w.meddle = func(d *datagram) {
@@ -416,7 +416,7 @@ func TestARemovalNeedsACompleteReading(t *testing.T) {
 }
 
 func TestACompleteListNeedsTheNamesOfAllPackages(t *testing.T) {
-	playSoftware(t, "the name of the package to remove cannot be read", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "the name of the package to remove cannot be read", withParts(fota.Options{}), func(w *campaignWorld) {
 		w.install("agent 1.0")
 		w.ends("SUCCESSFUL")
 		responses := map[string]coap.Code{"GET 9": coap.InternalServerError, "GET 9/1": coap.InternalServerError, "GET 9/1/0": coap.NotFound}
@@ -434,7 +434,7 @@ func TestACompleteListNeedsTheNamesOfAllPackages(t *testing.T) {
 
 func TestAMoveDuringAnUpdateShowsTheOutcome(t *testing.T) {
 	for request, want := range map[string]string{"POST 9/0/6": components, "POST 9/0/4": "evaluation 2.0, " + components} {
-		playSoftware(t, request, withParts(fota.Options{}), func(w *campaignWorld) {
+		play(t, request, withParts(fota.Options{}), func(w *campaignWorld) {
 			w.slowDown(request, time.Minute)
 			w.install("evaluation 2.0")
 			w.until("it is sent", func() bool { return w.count(request) > 0 })
@@ -450,7 +450,7 @@ func TestAMoveDuringAnUpdateShowsTheOutcome(t *testing.T) {
 }
 
 func TestASecondMoveKeepsTheReadOfThePackages(t *testing.T) {
-	playSoftware(t, "there and back", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "there and back", withParts(fota.Options{}), func(w *campaignWorld) {
 		w.slowDown("POST 9/0/6", time.Minute)
 		w.install("evaluation 2.0")
 		w.until("it is sent", func() bool { return w.count("POST 9/0/6") > 0 })

@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -14,7 +13,6 @@ import (
 	"dormouse/actors/history"
 	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/participant"
@@ -25,15 +23,6 @@ import (
 // withParts are the options of a device with three components, and the package "evaluation" 1.0.0.
 func withParts(o fota.Options, failing ...string) device.Options {
 	return device.Options{Firmware: o, Software: device.Software{Components: []string{"app", "modem", "boot"}, Packages: true, Failing: failing}}
-}
-
-// playSoftware is play at the fifth format level.
-func playSoftware(t *testing.T, name string, o device.Options, scenario func(w *campaignWorld)) {
-	t.Helper()
-	play(t, name, o, func(w *campaignWorld) {
-		w.env.Level = func() format.Level { return format.Fifth }
-		scenario(w)
-	})
 }
 
 func (w *world) hasAlarms() bool {
@@ -113,7 +102,7 @@ var deliveries = map[string]fota.Options{"push": {}, "pull": {Pull: byCoAP}, "pu
 
 func TestPackageIsInstalledUpdatedAndRemoved(t *testing.T) {
 	for name, o := range deliveries {
-		playSoftware(t, name, withParts(o), func(w *campaignWorld) {
+		play(t, name, withParts(o), func(w *campaignWorld) {
 			w.install("agent 1.0")
 			w.ends("SUCCESSFUL: Installed agent 1.0.")
 			w.check(w.count("POST 9") == 1 && w.count("POST 9/1/10") == 1, "an instance is created, and activated")
@@ -135,7 +124,7 @@ func TestPackageIsInstalledUpdatedAndRemoved(t *testing.T) {
 
 func TestLinkedComponentsAreInstalledTogether(t *testing.T) {
 	for name, o := range deliveries {
-		playSoftware(t, name, withParts(o), func(w *campaignWorld) {
+		play(t, name, withParts(o), func(w *campaignWorld) {
 			w.install("app 2.0 needs=modem", "boot 1.0.0", "modem 3.0")
 			w.ends("SUCCESSFUL: Installed app 2.0, modem 3.0. The device already runs boot 1.0.0.")
 			w.ranOnce("app 2.0", "modem 3.0")
@@ -182,7 +171,7 @@ func TestVerdictsOfLists(t *testing.T) {
 		if o.Objects = []uint16{5}; c.failing == "" {
 			o.Software.Failing = nil
 		}
-		playSoftware(t, c.items, o, func(w *campaignWorld) {
+		play(t, c.items, o, func(w *campaignWorld) {
 			w.install(strings.Split(c.items, ", ")...)
 			w.ends(c.want)
 		})
@@ -196,7 +185,6 @@ func TestListsSurviveLossSleepAndDeaths(t *testing.T) {
 		o := withParts([]fota.Options{{}, {Pull: byCoAP}}[n%2])
 		o.Queue = n%4 > 1
 		w := newWorld(t, productOf(t, o), first+n)
-		w.env.Level = func() format.Level { return []format.Level{format.Fourth, format.Fifth}[n/4%2] }
 		w.install("only", "meter 2.0 type=firmware", "app 2.0 needs=modem", "modem 2.0", "agent 1.0")
 		for w.loss = 0.05; w.status().Ended.IsZero(); w.run(2 * time.Second) {
 			for range 1 + w.random.IntN(40) {
@@ -218,7 +206,7 @@ func (w *world) untilItem(item, state string) {
 
 func TestComponentsThatWait(t *testing.T) {
 	o := withParts(fota.Options{})
-	playSoftware(t, "a cancel clears them", o, func(w *campaignWorld) {
+	play(t, "a cancel clears them", o, func(w *campaignWorld) {
 		w.install("app 2.0", "modem 2.0", "boot 2.0")
 		w.untilItem("boot", "PUSH")
 		w.run(300 * time.Millisecond)
@@ -228,26 +216,26 @@ func TestComponentsThatWait(t *testing.T) {
 			w.check(w.device.Part(name).State == 0 && w.device.Part(name).Executed == nil, name+" is cleared")
 		}
 	})
-	playSoftware(t, "one that is lost comes again", o, func(w *campaignWorld) {
+	play(t, "one that is lost comes again", o, func(w *campaignWorld) {
 		w.install("app 2.0", "modem 2.0")
 		w.untilItem("modem", "PUSH")
 		w.device.Part("app").Cancel()
 		w.ends("SUCCESSFUL: Installed app 2.0, modem 2.0.")
 		w.ranOnce("app 2.0", "modem 2.0")
 	})
-	playSoftware(t, "one of an older update is not installed along", o, func(w *campaignWorld) {
+	play(t, "one of an older update is not installed along", o, func(w *campaignWorld) {
 		w.install("modem 2.0 needs=boot")
 		w.ends("FAILED")
 		w.install("app 2.0 needs=modem")
 		w.ends("FAILED: app 2.0: The installation was not started, because it would also install a package for modem, which is already on the device but is not part of this update.")
 	})
-	playSoftware(t, "a late cancel spares the rest", o, func(w *campaignWorld) {
+	play(t, "a late cancel spares the rest", o, func(w *campaignWorld) {
 		w.install("modem 2.0", "agent 1.0")
 		w.untilItem("modem", "INSTALL")
 		w.check(w.cancel() != nil, "it is too late")
 		w.ends("FAILED: Cancelled. Completed before that: Installed modem 2.0.")
 	})
-	playSoftware(t, "a silent device does not succeed with half a list", withParts(fota.Options{Fault: fota.Mute, MuteFor: 30 * time.Hour}, "modem"), func(w *campaignWorld) {
+	play(t, "a silent device does not succeed with half a list", withParts(fota.Options{Fault: fota.Mute, MuteFor: 30 * time.Hour}, "modem"), func(w *campaignWorld) {
 		w.install("modem 2.0", "agent 1.0")
 		w.ends("FAILED: The device has been silent")
 		w.run(7 * time.Hour)
@@ -258,7 +246,7 @@ func TestComponentsThatWait(t *testing.T) {
 func TestTheNameDecides(t *testing.T) {
 	o := withParts(fota.Options{})
 	for _, state := range []string{"PUSH", "INSTALL"} {
-		playSoftware(t, "components swap in "+state, o, func(w *campaignWorld) {
+		play(t, "components swap in "+state, o, func(w *campaignWorld) {
 			w.install("modem 2.0")
 			w.untilItem("modem", state)
 			w.device.SwapParts("app", "modem")
@@ -269,7 +257,7 @@ func TestTheNameDecides(t *testing.T) {
 			w.has("modem 2.0, app 1.0.0, boot 1.0.0")
 		})
 	}
-	playSoftware(t, "packages swap before one makes way", o, func(w *campaignWorld) {
+	play(t, "packages swap before one makes way", o, func(w *campaignWorld) {
 		w.install("agent 1.0", "logger 1.0")
 		w.ends("SUCCESSFUL")
 		c := w.start(participant.Firmware)
@@ -282,7 +270,7 @@ func TestTheNameDecides(t *testing.T) {
 		w.has("evaluation 1.0.0, logger 1.0, agent 2.0, app 1.0.0, modem 1.0.0, boot 1.0.0")
 	})
 	for removed, left := range map[string]string{"-agent": "", "-agent 2.0": "agent 1.0, ", "-agent 1.0": "agent 2.0, "} {
-		playSoftware(t, "two of one name, "+removed, o, func(w *campaignWorld) {
+		play(t, "two of one name, "+removed, o, func(w *campaignWorld) {
 			w.install("agent 1.0", "twin 2.0 name=agent")
 			w.ends("SUCCESSFUL")
 			w.install("agent 2.0")
@@ -292,7 +280,7 @@ func TestTheNameDecides(t *testing.T) {
 			w.has("evaluation 1.0.0, " + left + "app 1.0.0, modem 1.0.0, boot 1.0.0")
 		})
 	}
-	playSoftware(t, "another version takes the instance of the removed one", o, func(w *campaignWorld) {
+	play(t, "another version takes the instance of the removed one", o, func(w *campaignWorld) {
 		w.install("agent 1.0", "twin 2.0 name=agent")
 		w.ends("SUCCESSFUL")
 		w.install("-agent 1.0")
@@ -301,24 +289,24 @@ func TestTheNameDecides(t *testing.T) {
 		w.ends("SUCCESSFUL: Removed agent 1.0.")
 		w.has("evaluation 1.0.0, agent 2.0, app 1.0.0, modem 1.0.0, boot 1.0.0")
 	})
-	playSoftware(t, "a package undoes the one before", o, func(w *campaignWorld) {
+	play(t, "a package undoes the one before", o, func(w *campaignWorld) {
 		w.install("agent 2.0", "logger 2.0")
 		w.untilItem("logger", "PUSH")
 		w.device.Part("agent").Version = "1.0"
 		w.ends("FAILED: agent 2.0: The device installed the package, but no longer runs it. Completed before that: Installed logger 2.0.")
 	})
-	playSoftware(t, "a whole list spares a package with a component's name", o, func(w *campaignWorld) {
+	play(t, "a whole list spares a package with a component's name", o, func(w *campaignWorld) {
 		w.install("modem 5 type=package", "modem 1.0.0 type=component")
 		w.ends("SUCCESSFUL")
 		w.install("only", "modem 1.0.0")
 		w.ends("SUCCESSFUL: Removed evaluation. The device already runs modem 1.0.0.")
 	})
-	playSoftware(t, "an inactive package does not run", o, func(w *campaignWorld) {
+	play(t, "an inactive package does not run", o, func(w *campaignWorld) {
 		w.submit("execute /9/0/11")
 		w.install("evaluation 1.0.0 url=")
 		w.ends("SUCCESSFUL: evaluation 1.0.0: The package is already installed, but it is not active.")
 	})
-	playSoftware(t, "components are checked again after the packages", o, func(w *campaignWorld) {
+	play(t, "components are checked again after the packages", o, func(w *campaignWorld) {
 		w.install("modem 2.0", "agent 1.0")
 		w.untilItem("agent", "PUSH")
 		w.device.Part("modem").Version = "1.0.0"
@@ -328,26 +316,19 @@ func TestTheNameDecides(t *testing.T) {
 
 func TestDevicesThatLackAnObject(t *testing.T) {
 	o := device.Options{Objects: []uint16{}, Software: device.Software{Components: []string{"app"}}}
-	playSoftware(t, "a component stands in for the firmware", o, func(w *campaignWorld) {
+	play(t, "a component stands in for the firmware", o, func(w *campaignWorld) {
 		w.update("2.0", 5000)
 		w.ends("SUCCESSFUL: Installed meter 2.0.")
 		w.has("app 2.0")
 	})
-	play(t, "but not at level 3", o, func(w *campaignWorld) {
-		w.update("2.0", 5000)
-		w.ends("FAILED: The device has no firmware object")
-		var refusal error
-		w.post(&endpoint.Submit{Text: w.line("app 2.0"), Reply: func(_ endpoint.OperationView, err error) { refusal = err }})
-		w.check(strings.Contains(fmt.Sprint(refusal), "finalize"), "a list is refused with the way out")
-	})
-	playSoftware(t, "neither", device.Options{}, func(w *campaignWorld) {
+	play(t, "neither", device.Options{}, func(w *campaignWorld) {
 		c := w.start(participant.Firmware).join(w.line("agent 1.0"))
 		c.becomes("skipped begun (unfit)")
 	})
 }
 
 func TestInventoryAndProfile(t *testing.T) {
-	playSoftware(t, "it is read after a Register, and follows any Read", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "it is read after a Register, and follows any Read", withParts(fota.Options{}), func(w *campaignWorld) {
 		w.env.Config.ReadAfterRegister, w.endpoint = true, nil
 		w.device.PowerCut(w.now)
 		w.run(time.Minute)
@@ -357,7 +338,7 @@ func TestInventoryAndProfile(t *testing.T) {
 		w.run(time.Minute)
 		w.has("app 1.0.0, modem 7, boot 1.0.0")
 	})
-	playSoftware(t, "a device profile is noted after its success", withParts(fota.Options{}), func(w *campaignWorld) {
+	play(t, "a device profile is noted after its success", withParts(fota.Options{}), func(w *campaignWorld) {
 		for item, noted := range []string{"app 2.0 shows=3", "app 2.0"} {
 			w.post(&endpoint.Submit{
 				Text: w.line(noted), Extra: `{"profileId":"7","profileName":"Winter","c8y_DeviceProfile":{}}`,
@@ -374,7 +355,7 @@ func TestCampaignsForComponents(t *testing.T) {
 	roll := func(w *campaignWorld, items ...string) *campaign {
 		return w.start(participant.Firmware).join(w.line(items...))
 	}
-	playSoftware(t, "two components go side by side, each with its watch", o, func(w *campaignWorld) {
+	play(t, "two components go side by side, each with its watch", o, func(w *campaignWorld) {
 		older := w.start(participant.Firmware)
 		modem := roll(w, "modem 2.0")
 		older.join(w.line("app 2.0")).becomes(watched)
@@ -385,7 +366,7 @@ func TestCampaignsForComponents(t *testing.T) {
 		w.checkPermits("POST 33629/0/2")
 		w.check(!w.hasAlarms(), "no device type is needed for what the server observes and reads")
 	})
-	playSoftware(t, "the newest for one component has the device", o, func(w *campaignWorld) {
+	play(t, "the newest for one component has the device", o, func(w *campaignWorld) {
 		oldest, older := w.start(participant.Firmware), w.start(participant.Firmware)
 		older.answer = paused
 		older.join(w.line("modem 2.0", "app 2.0"))
@@ -394,7 +375,7 @@ func TestCampaignsForComponents(t *testing.T) {
 		newest.becomes(passed)
 		oldest.join(w.line("modem 1.5")).is("skipped (taken)")
 	})
-	playSoftware(t, "a paused one lets the others pass", o, func(w *campaignWorld) {
+	play(t, "a paused one lets the others pass", o, func(w *campaignWorld) {
 		modem, app := w.start(participant.Firmware), w.start(participant.Firmware)
 		modem.answer, app.answer = paused, paused
 		modem.join(w.line("modem 2.0"))
@@ -409,20 +390,20 @@ func TestCampaignsForComponents(t *testing.T) {
 		}
 		w.ranOnce("app 2.0", "modem 2.0")
 	})
-	playSoftware(t, "a list succeeds only with its last item", o, func(w *campaignWorld) {
+	play(t, "a list succeeds only with its last item", o, func(w *campaignWorld) {
 		c := roll(w, "modem 2.0", "agent 1.0 shows=0.9")
 		c.becomes("failed begun told (wrong-version)")
 		w.check(!strings.Contains(c.story(), "succeeded"), c.story())
 	})
 	for _, name := range []string{"app", "modem", "agent"} {
-		playSoftware(t, "the watch sees "+name+" go back", o, func(w *campaignWorld) {
+		play(t, "the watch sees "+name+" go back", o, func(w *campaignWorld) {
 			c := roll(w, "app 2.0", "modem 2.0", "agent 2.0")
 			c.becomes(watched)
 			w.device.Part(name).Version = "1.0.0"
 			c.becomes(wentBack)
 		})
 	}
-	playSoftware(t, "and the firmware", o, func(w *campaignWorld) {
+	play(t, "and the firmware", o, func(w *campaignWorld) {
 		c := roll(w, "meter 2.0 type=firmware", "agent 2.0")
 		w.image = w.files[repository+"meter-2.0"]
 		c.becomes(watched)
@@ -430,14 +411,14 @@ func TestCampaignsForComponents(t *testing.T) {
 		w.device.PowerCut(w.now)
 		c.becomes(wentBack)
 	})
-	playSoftware(t, "but no component that a whole list does not name", o, func(w *campaignWorld) {
+	play(t, "but no component that a whole list does not name", o, func(w *campaignWorld) {
 		c := roll(w, "only", "meter 2.0 type=firmware", "agent 2.0")
 		w.image = w.files[repository+"meter-2.0"]
 		c.becomes(watched)
 		w.device.Part("modem").Version = "7"
 		c.becomes(passed)
 	})
-	playSoftware(t, "and a removed package that is back", o, func(w *campaignWorld) {
+	play(t, "and a removed package that is back", o, func(w *campaignWorld) {
 		w.install("agent 1.0")
 		w.ends("SUCCESSFUL")
 		c := roll(w, "-agent")
@@ -447,14 +428,14 @@ func TestCampaignsForComponents(t *testing.T) {
 		w.submit("execute /9/1/4")
 		c.becomes(wentBack)
 	})
-	playSoftware(t, "and a package that is gone", o, func(w *campaignWorld) {
+	play(t, "and a package that is gone", o, func(w *campaignWorld) {
 		c := roll(w, "agent 2.0")
 		c.becomes(watched)
 		w.submit("execute /9/1/6")
 		c.becomes(wentBack)
 	})
 	for _, stops := range []bool{false, true} {
-		playSoftware(t, "a package makes way in the window, and then gets its successor", o, func(w *campaignWorld) {
+		play(t, "a package makes way in the window, and then gets its successor", o, func(w *campaignWorld) {
 			c := w.start(participant.Firmware)
 			c.answer = refuseInstall
 			c.join(w.line("evaluation 2.0", "agent 1.0"))
@@ -475,7 +456,7 @@ func TestCampaignsForComponents(t *testing.T) {
 			c.becomes(passed)
 		})
 	}
-	playSoftware(t, "a removal needs a permit to install", o, func(w *campaignWorld) {
+	play(t, "a removal needs a permit to install", o, func(w *campaignWorld) {
 		c := w.start(participant.Firmware)
 		c.answer = refuseInstall
 		c.join(w.line("-evaluation"))

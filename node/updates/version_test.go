@@ -7,7 +7,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/bench/device/fota"
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 )
 
@@ -74,7 +73,6 @@ func TestModemAfterApplication(t *testing.T) {
 // The time zone stands for a resource with the version of the modem: the test can write it.
 func TestPackageNamesItsVersionResource(t *testing.T) {
 	w := with(t, fota.Options{})
-	w.env.Level = func() format.Level { return format.Third }
 	w.update("2.0", 600)
 	w.ends(installed)
 	w.submit("write /3/0/15 1.0")

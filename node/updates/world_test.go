@@ -17,7 +17,6 @@ import (
 	"dormouse/actors/operations"
 	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
@@ -89,7 +88,7 @@ func newWorld(t *testing.T, p *device.Product, seed uint64) *world {
 			MaxPending: 10, MaxQueued: 10, StarvedAfter: 48 * time.Hour, FirmwareProbation: 10 * time.Minute,
 		},
 		State: w.disk, Shards: 1, Model: model.Core(), Random: w.random.Uint32, Firmware: w,
-		Full: func() bool { return false }, Level: func() format.Level { return format.Second },
+		Full: func() bool { return false },
 	}
 	w.id, w.device = w.env.Key.Endpoint("meter"), p.Client("meter", seed, w.now)
 	w.run(time.Second)
