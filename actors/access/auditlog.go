@@ -6,7 +6,7 @@ import "time"
 // and failed logins push out nothing else. Readers merge the parts by ID.
 type AuditLog uint8
 
-// The parts. All but the first exist from format level 7 on.
+// The parts. Releases before 0.6.0 wrote only to the first.
 const (
 	ChangeLog AuditLog = iota
 	SessionLog

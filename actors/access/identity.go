@@ -43,12 +43,12 @@ type SignOnGrant struct {
 type ExternalSignIn struct {
 	Identity Identity `json:"identity"`
 	// PreviousIssuers are earlier addresses of the same provider, separated by spaces. The person's
-	// users under these issuers are linked to Identity. This needs format level 5.
+	// users under these issuers are linked to Identity.
 	PreviousIssuers string `json:"previousIssuers,omitempty"`
 	// Tenant is the tenant to which the person is granted access, or "" if no access is granted.
 	Tenant string `json:"tenant,omitempty"`
 	Roles  Roles  `json:"roles,omitempty"`
-	// Scope holds the device groups to which the person is limited. A limit needs format level 5.
+	// Scope holds the device groups to which the person is limited.
 	Scope DeviceScope `json:"deviceScope,omitzero"`
 	// Grants are the settings from which Tenant, Roles and Scope result. They are stored from format level 8 on.
 	Grants []SignOnGrant `json:"grants,omitempty"`

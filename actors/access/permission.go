@@ -50,7 +50,7 @@ var permissionNames = [...]string{
 // tokens of the first release, which does not know it, allow all that their users may.
 const implying = DeviceAdmin | CredentialsRead | DataRead
 
-// Stored is a scope as records and older nodes have it.
+// Stored is a scope as records have it.
 func (p Permissions) Stored() Permissions {
 	if p.Has(implying) {
 		p &^= MessageExport

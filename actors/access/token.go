@@ -56,7 +56,7 @@ type Token struct {
 	Expires time.Time   `json:"expires"`
 
 	// LatestExpiry is the time up to which using a session can postpone Expires. It is zero unless a login policy has
-	// shortened the session, which needs format level 7.
+	// shortened the session.
 	LatestExpiry time.Time `json:"-"`
 }
 

@@ -63,7 +63,7 @@ type NewUser struct {
 	Disabled  bool   `json:"disabled,omitempty"`
 	Custom    Own    `json:"custom,omitempty"`
 
-	Scope DeviceScope `json:"deviceScope,omitzero"` // a limit needs format level 5
+	Scope DeviceScope `json:"deviceScope,omitzero"`
 }
 
 // UserChange is what of a user changes; nil stays.
@@ -77,7 +77,7 @@ type UserChange struct {
 	Password  *Secret `json:"-"` // "" takes it away
 	Custom    *Own    `json:"custom,omitempty"`
 
-	Scope *DeviceScope `json:"deviceScope,omitempty"` // a limit needs format level 5
+	Scope *DeviceScope `json:"deviceScope,omitempty"`
 }
 
 // Personal reports a change that who is logged in may make to himself, whatever else he may

@@ -31,7 +31,7 @@ type Result struct {
 
 	Unlisted int // how many of Nodes are in neither Values nor Text
 
-	ErrorCode msgcode.Code // the meaning of Error, if it has a code that the format level can store
+	ErrorCode msgcode.Code // the meaning of Error, if it has a code
 }
 
 // maxListed bounds the values that a result lists. The operation's record holds them twice, and

@@ -19,7 +19,7 @@ const (
 	Shell    Kind = 1 // the commands of the operation's text
 	Register Kind = 2 // the devices of a file
 	Remove   Kind = 3 // those whose names stand in a file
-	Update   Kind = 4 // as Register, and changes those that differ; from format level 2
+	Update   Kind = 4 // as Register, and changes those that differ
 )
 
 // Form is the layout of a job's file.

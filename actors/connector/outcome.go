@@ -21,7 +21,7 @@ const (
 	Migrated                // its records were written again
 	Current                 // they were as they should be
 	Fault                   // nothing was done, for the reason that the outcome names
-	Updated                 // the device is changed by this job; from format level 2
+	Updated                 // the device is changed by this job
 	results
 )
 
@@ -43,7 +43,7 @@ type Outcome struct {
 	Reason  string // a sentence's second half, whose subject is the column; never a value
 	Differs bool   // a Duplicate whose line says something else than the device has
 
-	Code msgcode.Code // the meaning of the remark in Reason, if any; from format level 6
+	Code msgcode.Code // the meaning of the remark in Reason, if any
 }
 
 // DiffersIn stands in the reason of such a Duplicate, before the columns.

@@ -34,7 +34,7 @@ func (j *Job) Append(dst []byte) []byte {
 		dst = binary.AppendUvarint(dst, n)
 	}
 	dst = wire.AppendText(dst, string(j.Cursor))
-	counts := j.Counts[:Updated] // all that format level 1 knows
+	counts := j.Counts[:Updated] // the short form, which the first release also wrote
 	if j.Counts[Updated] > 0 || j.Differing > 0 {
 		counts = append(j.Counts[:], j.Differing)
 	}

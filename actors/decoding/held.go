@@ -13,7 +13,7 @@ import (
 
 // A payload is held if it arrives before its device's model is known, and the filters of some decoders need
 // that model. A held payload is stored like a job, in a queue that no decoder reads. It is therefore removed
-// and counted together with the other jobs of its device or tenant. Held payloads exist from format level 5 on.
+// and counted together with the other jobs of its device or tenant.
 
 // maxHeld is the maximum number of a tenant's held payloads in the shard, whose size is also limited to MaxBytes. Half
 // of it exceeds the number of values in the largest message. Held payloads are counted separately, so that they block no decoder.

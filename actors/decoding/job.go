@@ -21,8 +21,8 @@ type Job struct {
 	Tried   uint8     // number of failed decoder calls
 	Failure string    // error message of the last failed call
 	Value   []byte
-	Old     bool // the resource already had a newer value on arrival; from format level 3 on
-	Inside  bool // on arrival, the decoder was one that runs inside the node; from format level 4 on
+	Old     bool // the resource already had a newer value on arrival
+	Inside  bool // on arrival, the decoder was one that runs inside the node
 }
 
 // Size limits of a job.

@@ -41,8 +41,7 @@ func (list *Skips) Add(decoder string, p lwm2m.Path) (changed bool) {
 	return true
 }
 
-// Append appends the stored encoding of the counts to dst (docs/formats/endpoint.md). The encoding requires
-// format level 5.
+// Append appends the stored encoding of the counts to dst (docs/formats/endpoint.md).
 func (list Skips) Append(dst []byte) []byte {
 	for _, s := range list {
 		dst = binary.BigEndian.AppendUint16(lwm2m.AppendPath(wire.AppendText(dst, s.Decoder), s.Path), uint16(s.Payloads))

@@ -11,7 +11,6 @@ import (
 	"dormouse/actors/internal/backoff"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 )
 
 // A tenant can configure commands that run on each of its devices after every Register. These commands form a single
@@ -34,7 +33,7 @@ func (e *Endpoint) postOperations() postOperationWork { return postOperationWork
 // Registered queues the commands that the tenant has configured to run after a device registers. If the operation from
 // the previous registration is unfinished, it is reused. The operation is committed together with the registration.
 func (e postOperationWork) Registered(now time.Time, _ firmware.Registered, fx *Effects) {
-	if e.shard.Env.After == nil || e.shard.Env.level() < format.Second {
+	if e.shard.Env.After == nil {
 		return
 	}
 	text := e.shard.Env.After(e.reg().Tenant)

@@ -7,7 +7,6 @@ import (
 	"dormouse/actors/internal/work/campaignwork"
 	"dormouse/actors/internal/work/firmwarework"
 	"dormouse/actors/internal/work/gatewaywork"
-	"dormouse/actors/internal/work/observework"
 	"dormouse/actors/internal/work/rulework"
 )
 
@@ -32,10 +31,9 @@ func (e *Endpoint) agenda() [12]agenda.Work {
 }
 
 // ownWork holds the in-memory state of the components that produce requests for a device, such as firmware updates and
-// observations. Each component may access only its own field.
+// campaigns. Each component may access only its own field.
 type ownWork struct {
 	rest     *[]fetch // notifications whose remaining blocks must be fetched; nil for none
-	observe  observework.State
 	firmware firmwarework.State
 	campaign campaignwork.State
 	profile  *keeping // nil if there is no kept profile or it has not been read yet; see kept

@@ -6,7 +6,6 @@ import (
 	"dormouse/actors/internal/work/gatewaywork"
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/exchange"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
 )
@@ -151,7 +150,7 @@ func (e *Endpoint) arm(now time.Time, fx *Effects) {
 
 // rearm is arm where what the device registered, or its settings, changed.
 func (e *Endpoint) rearm(now time.Time, fx *Effects) {
-	if e.known && e.saveRegistration && e.shard.Env.level() >= format.Second {
+	if e.known && e.saveRegistration {
 		e.arm(now, fx)
 	}
 }

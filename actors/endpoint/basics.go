@@ -10,7 +10,6 @@ import (
 	"dormouse/actors/internal/backoff"
 	"dormouse/actors/overload"
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 )
@@ -93,16 +92,16 @@ func (e basicsWork) planAll(now time.Time, relisted bool, fx *Effects) {
 }
 
 // readsBasics reports whether the automatic reading of device information after a registration is enabled. It can be
-// turned off for the server or for the device, and it needs data format level 2.
+// turned off for the server or for the device.
 func (e basicsWork) readsBasics() bool {
-	return e.shard.Env.Settings().ReadAfterRegister && e.shard.Env.level() >= format.Second && !e.flag(builtInOffSetting)
+	return e.shard.Env.Settings().ReadAfterRegister && !e.flag(builtInOffSetting)
 }
 
 // hasBasic reports whether the device announced the path p in its registration. If p names a whole object, the device
-// must have announced an instance of it. Whole objects are ignored below data format level 4.
+// must have announced an instance of it.
 func (e basicsWork) hasBasic(p lwm2m.Path) bool {
 	if p.Len() == 1 {
-		return e.shard.Env.level() >= format.Fourth && listsInstanceOf(&e.reg().Objects, p)
+		return listsInstanceOf(&e.reg().Objects, p)
 	}
 	return listed(&e.reg().Objects, p)
 }
@@ -287,7 +286,8 @@ func (t *basicTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Eff
 // temporary failure or an unsupported content format leads to a retry. Other failures are counted, so that the server
 // pauses a Read that keeps failing.
 func (e basicsWork) basicAnswered(now time.Time, t *basicTask, end agenda.End, fx *Effects) {
-	if (end.Lost() || end.Busy() || t.split != nil && t.split.WasDisturbed()) && e.planRetry(now, t.index) {
+	if end.Lost() || end.Busy() || t.split != nil && t.split.WasDisturbed() {
+		e.planRetry(now, t.index)
 		if end.Succeeded() { // the earlier parts of a split Read have brought values
 			t.take(e.Endpoint, now, end, fx)
 		}

@@ -18,7 +18,7 @@ import (
 // device may have been updated since the backup was made. The changed registration is added to b, and the caller must
 // store c.
 //
-// `level` is the backup's data format level, and `now` is the time of the restore. endedUpdates lists the update
+// `level` is the format level of the restored data, and `now` is the time of the restore. endedUpdates lists the update
 // commands that the restore has marked as failed.
 func RestoreVersions(s State, shard ids.Shard, id ids.Endpoint, c *Contact, endedUpdates []string,
 	level format.Level, now time.Time, b *wire.Batch,
@@ -40,14 +40,12 @@ func RestoreVersions(s State, shard ids.Shard, id ids.Endpoint, c *Contact, ende
 		return o.Path.Object() == firmwareObject
 	})
 	switch {
-	case hasSoftware && level >= format.Fourth:
+	case hasSoftware:
 		r.Looked = now
 		// A device with software packages or components is read at its next contact.
 		c.Unread = true
-		if level >= format.Fifth {
-			// An alarm is raised if the Reads show that a package of one of these updates is missing.
-			r.doubtPackages(endedUpdates)
-		}
+		// An alarm is raised if the Reads show that a package of one of these updates is missing.
+		r.doubtPackages(endedUpdates)
 	case hasFirmware && now.Sub(r.Looked) < basicsFor:
 		// A device with only firmware updates costs no request until it registers, as it does after each installation.
 		r.Looked = now.Add(-basicsFor) // so that the next Register triggers the Reads

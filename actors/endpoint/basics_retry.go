@@ -1,13 +1,9 @@
 package endpoint
 
-import (
-	"time"
-
-	"dormouse/codec/format"
-)
+import "time"
 
 // A Read of basics is disturbed if the device does not respond, is busy, or sends a Register or a De-register
-// instead of the response. From format level 5 on, the server repeats such a Read when the device sends a later
+// instead of the response. The server repeats such a Read when the device sends a later
 // message. Each disturbed Read also counts as a refusal, which protects a device that restarts whenever it is read.
 // A Read of the packages is also repeated if its response leaves a package in doubt after a restore.
 
@@ -57,16 +53,11 @@ func (e basicsWork) isRetryDue(now time.Time, i int) bool {
 	return e.nextAttempt(i) == 1 || e.at.LastContact.Sub(disturbed) >= basicRetryPause
 }
 
-// planRetry records a temporary failure to read the path basics[i], and schedules a retry if attempts remain. It
-// returns false and does nothing if the cluster's data format is too old to store retries (below level 5).
-func (e basicsWork) planRetry(now time.Time, i int) (noted bool) {
-	if e.shard.Env.level() < format.Fifth {
-		return false
-	}
+// planRetry records a temporary failure to read the path basics[i], and schedules a retry if attempts remain.
+func (e basicsWork) planRetry(now time.Time, i int) {
 	e.countRefusals(now, readText(basics[i]), 1)
 	e.setNextAttempt(i, max(e.nextAttempt(i), 1)+1)
 	e.plan(i, e.isRetryLeft(i))
-	return true
 }
 
 // planDisturbed gives the automatic Reads that failed temporarily a new set of attempts. It is called when the device

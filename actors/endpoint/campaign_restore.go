@@ -11,7 +11,7 @@ import (
 
 // RestoreCampaigns keeps campaigns from repeating a device's firmware update after a restore from a backup. It marks
 // each pending retry so that the retry first checks whether the update has already run. The changed record is added to
-// b. The backup must have data format level 5 or higher.
+// b.
 func RestoreCampaigns(s State, shard ids.Shard, id ids.Endpoint, b *wire.Batch) error {
 	record, _, err := s.Get(shard, wire.ClassCampaigns, wire.EndpointKey(id), nil)
 	if err != nil {

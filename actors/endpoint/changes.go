@@ -23,7 +23,7 @@ func (e *Endpoint) subject(now time.Time) *changelog.Subject {
 	r := e.common()
 	s := &changelog.Subject{
 		Log: &e.shard.Log, Tenant: r.Tenant, Device: e.id.Object(), Endpoint: r.Name,
-		Time: now, Level: e.shard.Env.level(),
+		Time: now,
 		Name: r.objectName, Model: e.shard.Env.ModelOf(r.Tenant), Home: e.shard.logOf(r.Tenant),
 	}
 	// The complete registration is loaded only when a change is actually logged.
@@ -52,7 +52,7 @@ func (s *Shard) SubjectOf(tenant string, id ids.Object, name string, now time.Ti
 		return nil
 	}
 	return &changelog.Subject{
-		Log: &s.Log, Tenant: tenant, Device: id, Time: now, Level: s.Env.level(),
+		Log: &s.Log, Tenant: tenant, Device: id, Time: now,
 		Name: func() string { return name }, Model: s.Env.ModelOf(tenant), Home: s.logOf(tenant),
 	}
 }

@@ -6,7 +6,6 @@ import (
 
 	"dormouse/actors/history"
 	"dormouse/actors/observe"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -143,7 +142,7 @@ func (e *Endpoint) shownState(now time.Time, whole bool) changelog.DeviceState {
 		expires = outages.Defer(c.LastUpdate, expires)
 	}
 	return changelog.DeviceState{
-		Registration: reg.AppendAt(format.Third, nil), Contact: contact.Append(nil),
+		Registration: reg.Append(nil), Contact: contact.Append(nil),
 		Presence: changelog.Presence{
 			Silent: !late.IsZero() && !now.Before(late), Listens: c.Listens(now, settings),
 			Session: c.isConnected(), Expires: expires,

@@ -7,7 +7,6 @@ import (
 	"dormouse/actors/intake"
 	"dormouse/actors/internal/conn"
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 )
 
@@ -87,7 +86,6 @@ func (h connHost) RepeatRequest(now time.Time, fx *Effects) {
 
 func (h connHost) IsAwake(now time.Time) bool { return h.e.awake(now) }
 func (h connHost) IsSuspended() bool          { return h.e.Suspended() }
-func (h connHost) Level() format.Level        { return h.e.shard.Env.level() }
 func (h connHost) Name() string               { return h.e.name() }
 
 func (h connHost) JudgeProof(now time.Time, proof []byte) (why string, err error) {

@@ -33,7 +33,7 @@ type Contact struct {
 	Active      uint32       // operations that have not ended
 	Redelivered uint32       // in this wake-up
 	Values      uint32       // resources with a last value
-	Beats       rhythm.Beats // when it was heard; zero before format level 2
+	Beats       rhythm.Beats // when it was heard
 	Suspended   bool         // the device is refused
 	Verbose     bool         // each Update is an event
 	Unread      bool         // it registered, and the Reads of basics are not over
@@ -44,7 +44,7 @@ type Contact struct {
 	Answers     []byte // the newest answers, for duplicates (exchange.Answers)
 
 	Signposted bool // the signpost of Path.Peer is ours (until another device takes the address)
-	Displaced  bool // another device has taken the address, or the TCP connection has closed; from format level 5 on
+	Displaced  bool // another device has taken the address, or the TCP connection has closed
 	Asleep     bool // a request timed out since the last message
 	SignedOff  bool // the device ended its registration by itself
 	Updating   bool // it has a firmware job
@@ -53,12 +53,12 @@ type Contact struct {
 	Desired    desired.State // of the profile that it keeps
 	DesiredDue bool          // that profile asks for a Read, a repair or a change of its alarm
 
-	Rules        bool // alarm rules remember something of it; from format level 4 on
+	Rules        bool // alarm rules remember something of it
 	RulesSilence bool // one of them has raised an alarm for silence
-	Located      bool // a decoder has found its position in a payload; from format level 4 on
+	Located      bool // a decoder has found its position in a payload
 
-	AsGateway GatewayRole // from format level 4 on
-	Overdue   bool        // an end device has been silent for too long, and its gateway was not heard since
+	AsGateway GatewayRole
+	Overdue   bool // an end device has been silent for too long, and its gateway was not heard since
 
 	// Of endpoints that DTLS protects.
 	Bare     bool        // there is no registration record: the endpoint has credentials, and perhaps a session
@@ -67,17 +67,17 @@ type Contact struct {
 	Unproven bool        // Path is new, and nothing was heard from there since
 
 	// SecretApart says that the stored record does not contain Secret, which has a record of its own
-	// (wire.ClassSecret). Parse then leaves Secret nil; see LoadSecret. From format level 5 on.
+	// (wire.ClassSecret). Parse then leaves Secret nil; see LoadSecret.
 	SecretApart bool
 
 	Data    []byte // what its next report must know (history.Mark), nil for nothing
 	Session []byte // state of the session (session.AppendState), nil for none
 	Secret  []byte // its secret (session.AppendSecret), sealed; nil where Session is
 
-	Gateway ids.Endpoint // of an end device, 0 for all others; from format level 4 on
+	Gateway ids.Endpoint // of an end device, 0 for all others
 
-	Traffic   traffic.Usage      // from format level 7 on
-	RoundTrip exchange.RoundTrip // from format level 7 on
+	Traffic   traffic.Usage
+	RoundTrip exchange.RoundTrip
 }
 
 // isConnected reports whether a device with credentials has a connection over which it can be reached.

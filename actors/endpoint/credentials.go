@@ -45,7 +45,7 @@ type Credentials struct {
 	// used; nil: none.
 	Former *FormerCredentials
 
-	ring keyring.Ring // from format level 7 on; Former then repeats its oldest valid key. See Ring.
+	ring keyring.Ring // Former repeats its oldest valid key. Releases before 0.6.0 stored only Former; see Ring.
 }
 
 // FormerCredentials are an identity and a key that an endpoint has on notice.

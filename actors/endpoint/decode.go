@@ -10,7 +10,6 @@ import (
 	"dormouse/actors/decoding"
 	"dormouse/actors/history"
 	"dormouse/codec/decoder"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/codec/platform"
@@ -40,9 +39,8 @@ func (e *Endpoint) decode(arrival, storedAt time.Time, out *mapping.Result, fx *
 	for i := range out.Jobs {
 		one := &out.Jobs[i]
 		q := decoding.Queue{Tenant: e.reg().Tenant, Decoder: one.Decoder}
-		old := one.Old && shard.Env.level() >= format.Third
 		job := decoding.Job{
-			Device: e.id.Object(), Path: one.Path, At: one.At, Value: one.Bytes, Old: old,
+			Device: e.id.Object(), Path: one.Path, At: one.At, Value: one.Bytes, Old: one.Old,
 			Inside: e.decodesInside(one.Decoder),
 		}
 		// The job joins the batch that acknowledges the value. storedAt is the time of the current event.
@@ -202,7 +200,7 @@ func (e *Endpoint) decodingAlarm(now, at time.Time, p lwm2m.Path, text string, f
 // it returns an error, nothing was stored.
 func (e *Endpoint) take(now time.Time, a *decoder.Answer, fx *Effects) error {
 	settings, err := e.reg().Settings.withNestedFields(a.Fragments)
-	if err == nil && e.shard.Env.level() >= format.Fifth {
+	if err == nil {
 		settings, err = settings.withValidAttributes(&e.reg().Settings)
 	}
 	if err != nil {

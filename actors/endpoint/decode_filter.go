@@ -39,7 +39,7 @@ type decoderChoice struct {
 func chooseDecoders(
 	e *Endpoint, arrival time.Time, out *mapping.Result, fragmentsBefore string, from *origin, fx *Effects,
 ) {
-	if len(out.Jobs)+len(out.Changes) == 0 && from.cause != mapping.Surveyed || e.shard.Env.level() < format.Fifth {
+	if len(out.Jobs)+len(out.Changes) == 0 && from.cause != mapping.Surveyed {
 		return
 	}
 	c := decoderChoice{e: e, fx: fx}
@@ -130,7 +130,7 @@ func isSamePayload(a, b *mapping.Job) bool {
 // hold stores a payload for some of its mapping's decoders. It notes the others, so that they are never taken for successors.
 func (c *decoderChoice) hold(arrival time.Time, decoders []string, j *decoding.Job) {
 	audience := decoding.Audience{Waiting: decoders}
-	if c.e.shard.Env.level() >= format.Eighth {
+	if c.e.shard.Env.FormatLevel() >= format.Eighth {
 		audience.Settled = decodersExcept(mappingAt(c.e, j.Path), decoders)
 	}
 	lost, err := c.e.shard.Decoding().Hold(arrival, c.e.common().Tenant, audience, j, &c.fx.Batch)

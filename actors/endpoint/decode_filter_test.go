@@ -112,7 +112,7 @@ func TestChoiceOfDecoders(t *testing.T) {
 				}
 				continue
 			}
-			stored, err := ParseRegistration(m.e.reg().AppendAt(format.Eighth, nil))
+			stored, err := ParseRegistration(m.e.reg().Append(nil))
 			m.expectNoError(err)
 			m.e.reg().learned = stored.learned
 			m.e.at.Unread = c.isUnread

@@ -9,7 +9,6 @@ import (
 
 	"dormouse/actors/decoding"
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/codec/series"
@@ -268,10 +267,8 @@ func (e *Endpoint) askForRefill(now time.Time, p lwm2m.Path, since time.Time, fx
 	return true
 }
 
-func (e *Endpoint) hasFields() (found bool, err error) {
-	if e.shard.Env.level() >= format.Fourth {
-		_, found, err = e.shard.state().Get(e.shard.ID, wire.ClassFields, wire.EndpointKey(e.id), nil)
-	}
+func (e *Endpoint) hasFields() (bool, error) {
+	_, found, err := e.shard.state().Get(e.shard.ID, wire.ClassFields, wire.EndpointKey(e.id), nil)
 	return found, err
 }
 

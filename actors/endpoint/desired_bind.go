@@ -14,7 +14,7 @@ import (
 
 // KeepProfile is the event that assigns a device a profile, which is a named set of desired settings. Once the device
 // is reachable, the server reads those settings and, unless ReportOnly is set, corrects any that differ. The assignment
-// replaces any earlier one and needs data format level 3.
+// replaces any earlier one.
 type KeepProfile struct {
 	Revision   desired.Revision
 	ReportOnly bool

@@ -6,7 +6,6 @@ import (
 	"dormouse/actors/internal/effects"
 	"dormouse/actors/operations"
 	"dormouse/codec/exchange"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -25,7 +24,7 @@ type GuardedRequest struct {
 
 // AddressTaken is the event that reports that another device now uses the network address of an unencrypted device. The
 // server stops sending requests to that address, because the wrong device would execute them. Sending resumes at the
-// original device's next Register or Update. The event needs data format level 5.
+// original device's next Register or Update.
 type AddressTaken struct {
 	Sign wire.Sign // identifies the address
 	At   time.Time // when the other device's request arrived
@@ -48,7 +47,7 @@ func (ev *AddressTaken) handle(e *Endpoint, now time.Time, fx *Effects) {
 	// The event may have been delayed. In doubt, the device keeps its address: the stored time is rounded down.
 	hasReturned := e.at.LastUpdate.Add(time.Millisecond).After(ev.At)
 	// Clients with different alternate paths may share one socket. The address guard compares the paths before each request.
-	if e.shard.Env.level() < format.Fifth || !hasAddress || hasReturned || !ev.IsCompared && e.reg().Objects.Root != "" {
+	if !hasAddress || hasReturned || !ev.IsCompared && e.reg().Objects.Root != "" {
 		// The reply must not wait for this endpoint's earlier events. If two devices have swapped their addresses, each
 		// endpoint's Update is waiting for the other's reply.
 		e.skipConclude = true

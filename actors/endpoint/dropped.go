@@ -3,16 +3,15 @@ package endpoint
 import (
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/dropped"
 )
 
 // NoteDropped adds a record to b that tells a tenant which of its queued work was discarded, and why. Code that
 // discards unfinished operations or acknowledged data must call it with the same batch. Nothing is written if n.Work is
-// empty or the data format level is below 5.
+// empty.
 func (s *Shard) NoteDropped(now time.Time, n dropped.Note, b *wire.Batch) {
-	if n.Work != (dropped.Work{}) && s.Env.level() >= format.Fifth {
+	if n.Work != (dropped.Work{}) {
 		n.Time = now.UTC()
 		n.Put(b, s.nextOperation(now))
 	}
@@ -31,9 +30,6 @@ func noteDropped(e *Endpoint, now time.Time, tenant string, cause dropped.Cause,
 // noteLeaving adds a record to b that counts the queued operations and data that are lost when a device leaves its
 // tenant. The caller must discard them in the same commit.
 func noteLeaving(e *Endpoint, now time.Time, cause dropped.Cause, b *wire.Batch) (err error) {
-	if e.shard.Env.level() < format.Fifth {
-		return nil
-	}
 	w := dropped.Work{Operations: int(e.at.Active)}
 	w.Payloads, w.DeadLetters, err = e.shard.Decoding().Count(e.id.Object())
 	if err != nil {

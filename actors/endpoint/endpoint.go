@@ -11,7 +11,6 @@ import (
 	"dormouse/actors/internal/work/gatewaywork"
 	"dormouse/actors/operations"
 	"dormouse/codec/exchange"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
@@ -226,9 +225,7 @@ func (e *Endpoint) conclude(now, heard time.Time, fx *Effects) {
 	noteServerRestart(e, now, heard, fx)
 	e.observer().RenewQuiet(now, fx)
 	e.summarize()
-	if e.shard.Env.level() >= format.Seventh {
-		e.keyDelivery().follow(now, fx)
-	}
+	e.keyDelivery().follow(now, fx)
 	if e.at.Campaigns {
 		e.campaigns().Follow(now, fx)
 	}
@@ -294,7 +291,7 @@ func (e *Endpoint) save(now time.Time, fx *Effects) {
 	b := e.id.Append(e.shard.scratch[:0])
 	key := b[:len(b):len(b)]
 	if e.saveRegistration {
-		b = e.reg().AppendAt(e.shard.Env.level(), b)
+		b = e.reg().AppendAt(e.shard.Env.FormatLevel(), b)
 		fx.Batch.Put(wire.ClassRegistration, key, b[len(key):])
 	}
 	if e.saveContact || e.saveRegistration {

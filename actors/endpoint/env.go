@@ -220,9 +220,6 @@ func (e *Env) Settings() *Config {
 // be called at any time.
 func (e *Env) Change(c Config) { e.changed.Store(&c) }
 
-// FormatLevel is the level to write at.
-func (e *Env) FormatLevel() format.Level { return e.level() }
-
 // ModelOf are the definitions of objects that hold for a tenant's devices.
 func (e *Env) ModelOf(tenant string) *model.Registry {
 	if e.Protocols != nil {
@@ -231,7 +228,8 @@ func (e *Env) ModelOf(tenant string) *model.Registry {
 	return e.Model
 }
 
-func (e *Env) level() format.Level {
+// FormatLevel returns the format level at which records are written.
+func (e *Env) FormatLevel() format.Level {
 	if e.Level == nil {
 		return format.Program().Newest
 	}
@@ -339,7 +337,7 @@ func NewShard(env *Env, id ids.Shard) (*Shard, error) {
 // the time index. Whoever runs the shard calls it before proposing the batch.
 func (s *Shard) FinishBatch(b *wire.Batch, now time.Time) {
 	s.Log.MakeRows(b, now, s.Env.Full)
-	s.Timeline.Index(b, s.Env.level())
+	s.Timeline.Index(b)
 }
 
 // SettleLog tells the log of changes, and Env.Logged, the outcome of a batch that has passed
@@ -355,7 +353,7 @@ func (s *Shard) SettleLog(b *wire.Batch, failed error) {
 // Data is what the recorders of the shard share.
 func (s *Shard) Data() *history.Keeper {
 	if s.data == nil {
-		s.data = &history.Keeper{State: s.state(), Shard: s.ID, Level: s.Env.level}
+		s.data = &history.Keeper{State: s.state(), Shard: s.ID}
 	}
 	return s.data
 }

@@ -24,8 +24,8 @@ type Establish struct {
 	Serial  uint64 // of the credentials that the handshake was made with
 	Reply   func(error)
 
-	// The remaining fields need format level 5. Resumption is the session that the handshake has resumed if IsResumed is
-	// set. Otherwise it lets the device resume Session, and is nil if the device was given no session ID.
+	// Resumption is the session that the handshake has resumed if IsResumed is set. Otherwise it lets the device resume
+	// Session, and is nil if the device was given no session ID.
 	Resumption *session.Resumption
 	IsResumed  bool
 	// WantsToResume means that Resumption must be stored even if the device has had no resumable session before.
@@ -34,7 +34,7 @@ type Establish struct {
 	// grows with each attempt to commit the session.
 	Age time.Duration
 
-	Traffic traffic.Handshake // from format level 7 on
+	Traffic traffic.Handshake
 }
 
 // ErrOvertaken rejects a handshake because the device has made a newer connection or session in the meantime.

@@ -94,7 +94,7 @@ type Submit struct {
 	// OpensPlainBootstrap means that the user has confirmed that a request to bootstrap in Text opens plain bootstrap.
 	OpensPlainBootstrap bool
 
-	Creator string // who asks, as tenant/name; kept from the second format level on
+	Creator string // who asks, as tenant/name
 	Reply   func(OperationView, error)
 }
 

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/internal/util/msgcode"
 )
 
@@ -24,10 +23,9 @@ func (e *Env) CanJudgeExpiry(now time.Time) bool {
 	return !e.DistrustsClock(now) && !e.RecordTime(now).After(now)
 }
 
-// expiryOf returns the time at which op expires, or the zero time if op is nil or never expires. Operations never
-// expire while the cluster's data format level is below 7.
+// expiryOf returns the time at which op expires, or the zero time if op is nil or never expires.
 func (e *Endpoint) expiryOf(op *operations.Operation) time.Time {
-	if op == nil || e.shard.Env.level() < format.Seventh {
+	if op == nil {
 		return time.Time{}
 	}
 	return op.ExpiresAt()
@@ -41,9 +39,6 @@ func (e *Endpoint) isBeforeExpiry(now, expiry time.Time) bool {
 
 // failExpired ends the operations that have expired, and sets the timer for those that will.
 func (e *Endpoint) failExpired(now time.Time, fx *Effects) {
-	if e.shard.Env.level() < format.Seventh {
-		return
-	}
 	for _, op := range slices.Clone(e.activeOperations()) {
 		end := op.ExpiresAt()
 		if end.IsZero() {

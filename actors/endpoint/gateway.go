@@ -7,7 +7,6 @@ import (
 	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/work/gatewaywork"
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
@@ -69,7 +68,7 @@ func (h gatewayHost) Facts() gatewaywork.Facts {
 	c := &h.e.at
 	env := h.e.shard.Env
 	return gatewaywork.Facts{
-		CanBeGateway: c.Gateway == 0 && env.level() >= format.Fourth,
+		CanBeGateway: c.Gateway == 0,
 		Registered:   c.Registered,
 		Suspended:    c.Suspended,
 		Disconnected: c.Path.IsStream() && !c.hasWayBack(),

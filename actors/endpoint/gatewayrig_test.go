@@ -116,7 +116,7 @@ func (r *rig) registerAsPlainDevice() {
 	registration := *r.e.reg()
 	registration.Objects = objects
 	var b wire.Batch
-	b.Put(wire.ClassRegistration, wire.EndpointKey(r.e.id), registration.AppendAt(r.env.FormatLevel(), nil))
+	b.Put(wire.ClassRegistration, wire.EndpointKey(r.e.id), registration.Append(nil))
 	r.expectNoError(b.Each(r.store.apply))
 	r.restart()
 }

@@ -6,7 +6,6 @@ import (
 
 	"dormouse/actors/internal/conn"
 	"dormouse/actors/internal/effects"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/handshakes"
 )
@@ -14,9 +13,6 @@ import (
 // countHandshake adds a completed DTLS handshake to the device's stored handshake statistics. It must be called before
 // the handshake updates the device's last contact time.
 func (e *Endpoint) countHandshake(now time.Time, origin conn.Origin, fx *Effects) {
-	if e.shard.Env.level() < format.Fifth {
-		return
-	}
 	// The record is not kept in memory. If a second handshake ends before the first one is committed, only the second
 	// is counted, which does not matter for a statistic.
 	history := e.handshakeHistory()
@@ -35,10 +31,10 @@ func (e *Endpoint) countHandshake(now time.Time, origin conn.Origin, fx *Effects
 // rememberProof saves the certificate details of a DTLS session that is ending. They let the server keep monitoring the
 // certificate's expiry while the device has no session.
 func (e *Endpoint) rememberProof(proof []byte, fx *Effects) {
-	if len(proof) == 0 || e.shard.Env.level() < format.Fifth {
+	if len(proof) == 0 {
 		return
 	}
-	// The history already has the proof unless the handshake took place below format level 5.
+	// The history already has the proof unless the session is from a release before 0.4.0.
 	if history := e.handshakeHistory(); history.SetProof(proof) {
 		history.Write(&fx.Batch, wire.EndpointKey(e.id))
 	}
@@ -47,9 +43,6 @@ func (e *Endpoint) rememberProof(proof []byte, fx *Effects) {
 // forgetProof removes the certificate details from the device's handshake history, so that the device is no longer
 // listed as using that certificate. It must be called after the DTLS session has ended.
 func (e *Endpoint) forgetProof(fx *Effects) {
-	if e.shard.Env.level() < format.Fifth {
-		return
-	}
 	history := e.handshakeHistory()
 	history.SetProof(nil)
 	// Write even if the committed history has no proof, because an uncommitted write may have added one.
@@ -72,7 +65,7 @@ func (e *Endpoint) handshakeHistory() handshakes.History {
 // the final handshake messages are delayed.
 func (e *Endpoint) isAbandoned(now time.Time, ev *Establish) bool {
 	// Resumed handshakes are checked with session.Resumption.Turn instead.
-	if ev.Age < handshakes.MinPatience || ev.IsResumed || ev.Path.IsStream() || e.shard.Env.level() < format.Fifth {
+	if ev.Age < handshakes.MinPatience || ev.IsResumed || ev.Path.IsStream() {
 		return false
 	}
 	current := e.conn().SessionBegunAt()
@@ -86,7 +79,5 @@ func (e *Endpoint) isAbandoned(now time.Time, ev *Establish) bool {
 // deleteHandshakes deletes the device's DTLS handshake history when the device is removed or its name is freed for
 // reuse. It must be called after the session has ended.
 func (e *Endpoint) deleteHandshakes(fx *Effects) {
-	if e.shard.Env.level() >= format.Fifth {
-		fx.Batch.Delete(wire.ClassHandshakes, wire.EndpointKey(e.id))
-	}
+	fx.Batch.Delete(wire.ClassHandshakes, wire.EndpointKey(e.id))
 }

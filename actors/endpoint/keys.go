@@ -31,8 +31,8 @@ func (c *Credentials) Ring() keyring.Ring {
 	return r
 }
 
-// setRing stores the key rotation state r in the credentials. If the storage format is older than level 7, only the
-// oldest valid key is kept. The former public key of a device with a key pair is stored only in Former.
+// setRing stores the key rotation state r in the credentials. The former public key of a device with a key pair is
+// stored only in Former.
 func (c *Credentials) setRing(r keyring.Ring, level format.Level) {
 	c.Former = nil
 	if older := r.Server.Older; len(older) > 0 {
@@ -44,19 +44,16 @@ func (c *Credentials) setRing(r keyring.Ring, level format.Level) {
 		r.Server.Older = nil
 		r.Delivery = keyring.Delivery{}
 	}
-	c.ring = c.storable(r, level)
+	c.ring = storableRing(r, level)
 }
 
-// storable returns r, or the zero value if the format level does not allow r to take the place of the ring of c.
-func (c *Credentials) storable(r keyring.Ring, level format.Level) keyring.Ring {
+// storableRing returns r without the parts that the format level cannot store.
+func storableRing(r keyring.Ring, level format.Level) keyring.Ring {
 	if level < format.Eighth {
 		r.ForgetUnlikelyKeys()
 		r.MayRecover = false
 	}
-	if level >= format.Seventh || !c.ring.IsZero() { // a new leader may not know the level yet
-		return r
-	}
-	return keyring.Ring{}
+	return r
 }
 
 // HasPreSharedKey reports whether c holds a pre-shared key for the LwM2M server. It is false for the zero value.
@@ -134,11 +131,11 @@ func (e *Endpoint) ChangeKeyRing(change func(*keyring.Ring), fx *Effects) {
 	if r.IsZero() || bytes.Equal(before, r.Append(make([]byte, 0, 256))) {
 		return
 	}
-	if c.ring.IsZero() && r.Server.Progress != keyring.Unchanged { // the rotation has begun below format level 7
+	if c.ring.IsZero() && r.Server.Progress != keyring.Unchanged { // a release before 0.6.0 has begun the rotation
 		configuration, _ := e.provisioned() // a failed read fails the event
 		describeBootstrap(&r, configuration)
 	}
-	c.setRing(r, e.shard.Env.level())
+	c.setRing(r, e.shard.Env.FormatLevel())
 	e.putCredentials(&c, fx)
 }
 

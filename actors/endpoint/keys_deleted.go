@@ -27,7 +27,7 @@ func (e *Endpoint) credentialsOrEndedKeys() (c Credentials, found bool, err erro
 // keepEndedKeys stores the keys of the credentials old, which have just been withdrawn, as ended keys. A name that has
 // never registered leaves nothing behind, because there is no device with which the record could be deleted later.
 func (e *Endpoint) keepEndedKeys(old *Credentials, fx *Effects) {
-	level := e.shard.Env.level()
+	level := e.shard.Env.FormatLevel()
 	if !e.known || level < format.Eighth {
 		return
 	}

@@ -37,7 +37,7 @@ func (c *Credentials) AdoptRing(p *Provision) {
 // ringWithoutKey returns the ring of a device that gets a security mode without a pre-shared key, and had the credentials c.
 func (c *Credentials) ringWithoutKey(level format.Level) keyring.Ring {
 	r, _ := ringAfter(c, false) // a replacement cannot fail
-	return c.storable(r, level)
+	return storableRing(r, level)
 }
 
 // planRingForEdit returns a function that updates the key rotation state to match an edited device configuration. It
@@ -134,11 +134,11 @@ func (c *Credentials) HasSuperseded(s Sealer, place, key []byte) bool {
 // the ring before the edit, and change is the result of planRingForEdit.
 func (e *Endpoint) keepRingInConfiguration(old *Credentials, change func(*keyring.Ring), fx *Effects) {
 	e.forgetEndedKeys(fx)
-	level := e.shard.Env.level()
+	level := e.shard.Env.FormatLevel()
 	r := old.ringWithoutKey(level)
 	change(&r)
 	p := *e.said
-	p.ring = old.storable(r, level)
+	p.ring = storableRing(r, level)
 	if !p.ring.IsZero() {
 		e.storeProvision(&p, fx)
 	}

@@ -11,8 +11,7 @@ import (
 )
 
 // RotateKeys is the event that assigns new pre-shared keys to a device. The device receives them at its next bootstrap.
-// The event fails with ErrNotFound unless the device belongs to Tenant and has a pre-shared key. It requires storage
-// format level 7.
+// The event fails with ErrNotFound unless the device belongs to Tenant and has a pre-shared key.
 type RotateKeys struct {
 	Tenant       string
 	Key          []byte

@@ -15,20 +15,20 @@ import (
 )
 
 // learned holds the optional fields of a Registration, such as counts of rejected requests. Most devices need none of
-// them, so they are allocated separately to save memory. They are persisted from storage format level 3 on.
+// them, so they are allocated separately to save memory.
 type learned struct {
 	owners   *mapping.Owners // which instances keep the plain series names; may be nil
 	refusals backoff.Counts
 	observe  autoobserve.History // the observations and attributes that the device has rejected
 
-	endDevice      EndDevice        // from format level 4 on
-	heldAlarms     mapping.Held     // from format level 5 on
-	defaultPeriods renewal.Defaults // from format level 5 on
-	attempts       basicAttempts    // from format level 5 on
-	skips          decoding.Skips   // from format level 5 on
-	doubted        installed.Doubts // from format level 5 on
+	endDevice      EndDevice
+	heldAlarms     mapping.Held
+	defaultPeriods renewal.Defaults
+	attempts       basicAttempts
+	skips          decoding.Skips
+	doubted        installed.Doubts
 
-	replacement *replacement.Record // from format level 6 on; may be nil
+	replacement *replacement.Record // may be nil
 	units       mapping.Units       // from format level 8 on
 }
 

@@ -7,7 +7,6 @@ import (
 
 	"dormouse/actors/history"
 	"dormouse/codec/decoder"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/codec/protocol"
@@ -29,7 +28,7 @@ func (e *Endpoint) followMaintenance(r *history.Recorder, x *mapping.Alarm) erro
 	// Alarms for one-time occurrences are not remembered, because suppressing them is the purpose of maintenance.
 	isLasting := x.Lasting || strings.HasPrefix(x.Type, mapping.MappingFailed) ||
 		slices.ContainsFunc(e.common().Mapped.Raised, func(held mapping.Raised) bool { return held.Type == x.Type })
-	if !isLasting || e.shard.Env.level() < format.Fifth {
+	if !isLasting {
 		return nil
 	}
 	if open, err := r.Alarm(x.Type); err != nil || open != nil {

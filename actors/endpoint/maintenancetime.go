@@ -6,13 +6,16 @@ import (
 	"dormouse/internal/util/timing"
 )
 
-// Clock protects stored data from being deleted too early when the wall clock jumps. Each method takes the wall clock's
-// time and returns a time that is safe to use instead. The methods are called concurrently and must not block.
+// Clock protects stored data from being deleted too early when the wall clock jumps. The parameter now is the wall
+// clock's time. The methods are called concurrently and must not block.
 type Clock interface {
 	// MaintenanceTime returns now, or an earlier time if the wall clock has jumped forward.
 	MaintenanceTime(now time.Time) time.Time
 	// RecordTime returns now, or an estimate of the true time if the wall clock has jumped far back.
 	RecordTime(now time.Time) time.Time
+	// EstimatedTime estimates the current time without the wall clock, as the last trusted time plus the time for which
+	// the node has run since.
+	EstimatedTime() time.Time
 }
 
 // MaintenanceTime returns the time to use when deciding whether a record is old enough to be deleted. This is normally
@@ -52,15 +55,11 @@ func (e *Env) IDTime(now time.Time) time.Time {
 // was wrong.
 const MaxClockLead = 24 * time.Hour
 
-// estimator is an optional interface of a Clock. It estimates the current time without the wall clock, as the last
-// trusted time plus the time for which the node has run since.
-type estimator interface{ EstimatedTime() time.Time }
-
 func (e *Env) estimatedTime(now time.Time) time.Time {
-	if clock, ok := e.Clock.(estimator); ok {
-		return clock.EstimatedTime()
+	if e.Clock == nil {
+		return now
 	}
-	return now
+	return e.Clock.EstimatedTime()
 }
 
 // DistrustsClock reports whether the wall clock has jumped ahead by more than 35 days and no operator has confirmed the

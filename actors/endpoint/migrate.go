@@ -75,7 +75,7 @@ func (e *Endpoint) migrate(ev *Migrate, fx *Effects) {
 		var found, old bool
 		raw, found, err = e.shard.state().Get(e.shard.ID, class, wire.EndpointKey(e.id), nil)
 		if err == nil && found {
-			old, err = Outdated(e.shard.Env.level(), class, raw)
+			old, err = Outdated(e.shard.Env.FormatLevel(), class, raw)
 		}
 		if err == nil && old {
 			written++

@@ -3,7 +3,6 @@ package endpoint
 import (
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/mapping"
 	"dormouse/codec/series"
 	"dormouse/internal/domain/alarmrule"
@@ -58,7 +57,7 @@ func isAway(e *Endpoint, now time.Time) bool {
 // missingAt returns the time at which to raise the unavailability alarm if the device stays silent. The zero time means
 // never.
 func (e *Endpoint) missingAt(now time.Time) time.Time {
-	if e.shard.Env.level() < format.Second || e.reg().Released || isReplaced(e) {
+	if e.reg().Released || isReplaced(e) {
 		return time.Time{}
 	}
 	at := Unavailable(e.reg(), &e.at, e.shard.Served.Outages)

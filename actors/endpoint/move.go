@@ -7,7 +7,6 @@ import (
 
 	"dormouse/actors/history"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/model"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
@@ -112,16 +111,13 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 		l.replacement = nil // it names devices and groups of the old tenant
 		l.skips = nil       // they name decoders of the old tenant
 	}
-	if e.shard.Env.level() >= format.Fifth { // the measurements of the old tenant may follow the device
-		old, _ := history.ParseMark(e.at.Data) // a device without data has no mark
-		recorder.TrackOrigins(cmp.Or(old.OwnFrom, old.Last+1))
-	}
+	// The measurements of the old tenant may follow the device.
+	old, _ := history.ParseMark(e.at.Data) // a device without data has no mark
+	recorder.TrackOrigins(cmp.Or(old.OwnFrom, old.Last+1))
 	e.recording = recorder
 	e.at.Data = nil
-	if recorder != nil {
-		e.recorded()
-		e.recording = nil // the recorder caches records that are being rewritten
-	}
+	e.recorded()
+	e.recording = nil // the recorder caches records that are being rewritten
 	e.adoptKeptAlarms(ev.Tenant, now.After)
 	e.endRequests(now, oldModel, leaving, fx)
 	e.profile().dropOnMove(now, fx)
@@ -142,14 +138,10 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 }
 
 // writeAlso returns a new recorder that writes the device's history in the given tenant. It first runs the optional
-// callback, which can use the recorder to add writes to b. Storage format level 1 has no history, so there it does
-// nothing and returns nil.
+// callback, which can use the recorder to add writes to b.
 func (e *Endpoint) writeAlso(
 	now time.Time, tenant string, also func(time.Time, *history.Recorder, *wire.Batch) error, b *wire.Batch,
 ) (*history.Recorder, error) {
-	if e.shard.Env.level() < format.Second {
-		return nil, nil
-	}
 	r, err := e.shard.Data().Recorder(tenant, e.id.Object(), history.Mark{}, b)
 	if err == nil && also != nil {
 		r.LogAs(e.subject(now).In(tenant))

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 )
@@ -58,10 +57,8 @@ func (e *Endpoint) reportRefusals(now, at time.Time, r refusals, fx *Effects) (e
 // device has reached the limit on the number of resources with a stored value.
 func (e *Endpoint) valueNotKept(now, at time.Time, p lwm2m.Path, fx *Effects) {
 	fx.AddNotice(ValuesFull, e.name(), p.String())
-	if e.shard.Env.level() >= format.Second {
-		fx.Fail(e.raiseBoundAlarm(now, at, tooManyValues, 1, "The last value of "+resourceName(e, p)+
-			" was not stored, because the device has reached its limit of stored last values.", fx))
-	}
+	fx.Fail(e.raiseBoundAlarm(now, at, tooManyValues, 1, "The last value of "+resourceName(e, p)+
+		" was not stored, because the device has reached its limit of stored last values.", fx))
 }
 
 // raiseBoundAlarm raises an alarm about dropped data, even if the device has reached its limit of open alarms. If the
@@ -87,9 +84,6 @@ func (e *Endpoint) raiseBoundAlarm(now, at time.Time, kind string, count int, te
 // reportLostPayload raises an alarm because a block-wise notification for the given paths could not be received
 // completely.
 func (e *Endpoint) reportLostPayload(now time.Time, paths []lwm2m.Path, fx *Effects) {
-	if e.shard.Env.level() < format.Second {
-		return
-	}
 	// Prefer to name a path with a packed payload, because no later value repeats the readings in such a payload.
 	p := paths[max(slices.IndexFunc(paths, e.hasPayload), 0)]
 	fx.Fail(e.raiseBoundAlarm(now, now, payloadLost, 1, "A payload of "+resourceName(e, p)+

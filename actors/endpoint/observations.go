@@ -24,7 +24,7 @@ import (
 // implements observework.Host, where the methods are documented.
 type observeHost struct{ hostBase }
 
-func (h observeHost) work() observework.Work { return observework.New(h, &h.e.own.observe) }
+func (h observeHost) work() observework.Work { return observework.New(h) }
 
 func (e *Endpoint) observer() observework.Work { return observeHost{hostBase{e}}.work() }
 

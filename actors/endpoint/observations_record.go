@@ -107,7 +107,7 @@ func (r *Registration) QuietObservations(c *Contact, now time.Time, listens bool
 }
 
 // DoubtObservations marks all of the device's observations as possibly lost, so that they are renewed after its next
-// message. It is used when restoring a backup, and requires storage format level 5.
+// message. It is used when restoring a backup.
 func (c *Contact) DoubtObservations(now time.Time) {
 	if c.Registered {
 		observework.DoubtMarks(now, c.Marks)
@@ -132,8 +132,7 @@ func (c *Contact) LacksSilenceTimer(now time.Time, s *Config) bool {
 }
 
 // MissesNotifications reports whether one of the device's observations seems broken although the device still sends
-// other messages. Either a notification is long overdue, or a repeated Observe was not confirmed. This is tracked from
-// storage format level 5 on.
+// other messages. Either a notification is long overdue, or a repeated Observe was not confirmed.
 func (c *Contact) MissesNotifications() bool {
 	isFailing := func(m observe.Mark) bool {
 		return m.Renewal.IsFailing(&renewal.Facts{Heard: c.LastContact, Confirmed: m.At})
@@ -145,8 +144,7 @@ func (c *Contact) MissesNotifications() bool {
 const longestWakeUp = 2 * time.Minute
 
 // AwaitsRenewal reports whether a backoff is delaying the renewal of an observation that the device may have lost at a
-// DTLS handshake. It is true only if the device has since sent messages without another handshake. This is tracked from
-// storage format level 5 on.
+// DTLS handshake. It is true only if the device has since sent messages without another handshake.
 func (c *Contact) AwaitsRenewal() bool {
 	var wakeUp time.Duration
 	if c.Queue {

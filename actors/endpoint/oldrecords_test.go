@@ -40,7 +40,7 @@ func (w *world) dropLearnedSections() {
 			return nil, err
 		}
 		r.learned = nil
-		return r.AppendAt(w.env.FormatLevel(), nil), nil
+		return r.Append(nil), nil
 	})
 }
 

@@ -7,7 +7,6 @@ import (
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/agenda"
 	"dormouse/actors/observe"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/internal/domain/changelog"
@@ -74,9 +73,8 @@ func (from origin) askedByServer() origin {
 }
 
 // hasDeviceTimes reports whether any of the values has a timestamp from the device or is itself a timestamp resource.
-// It always returns false below format level 2.
-func (e *Endpoint) hasDeviceTimes(nodes []lwm2m.Node) bool {
-	return e.shard.Env.level() >= format.Second && slices.ContainsFunc(nodes, isTimed)
+func hasDeviceTimes(nodes []lwm2m.Node) bool {
+	return slices.ContainsFunc(nodes, isTimed)
 }
 
 // applyTimes returns the values of a message with the timestamps under which they will be stored. The parameter timed
@@ -92,11 +90,6 @@ func (e *Endpoint) applyTimes(arrival time.Time, nodes []lwm2m.Node, timed bool,
 			from.stampsOnlyOrder = !slices.ContainsFunc(mapping.ApplyTimestamps(arrival, nodes, false), isStamped)
 		}
 		nodes = mapping.ApplyTimestamps(arrival, nodes, deviceTime || from.overtaken)
-	}
-	// Below format level 4, an overtaken notification may be a duplicate, so only its values with a timestamp are kept
-	// for the history.
-	if from.overtaken && e.shard.Env.level() < format.Fourth {
-		return slices.DeleteFunc(slices.Clone(nodes), func(n lwm2m.Node) bool { return timeOf(arrival, n.At).Stamp == 0 })
 	}
 	return nodes
 }

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"dormouse/actors/command"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
 )
@@ -14,7 +13,7 @@ import (
 func (e *Endpoint) markOutdated(t *lineTask, change command.InstanceChange, fx *Effects) {
 	// The values are not read back, because that would keep the device awake with requests that nobody asked for.
 	changed := changedPaths(&t.line, change)
-	if len(changed) == 0 || e.at.Values == 0 || e.shard.Env.FormatLevel() < format.Third || !e.readValues() {
+	if len(changed) == 0 || e.at.Values == 0 || !e.readValues() {
 		return
 	}
 	var list []lwm2m.Path

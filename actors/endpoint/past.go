@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/codec/series"
@@ -130,16 +129,16 @@ func (d *mappedDevice) Shapes() []series.Shape {
 }
 
 // saveOwners schedules a write of the registration after the assignment of series names to object instances has
-// changed. Below storage format level 3, the assignment is kept only in memory.
+// changed.
 func (e *Endpoint) saveOwners() {
 	e.reg() // loading the registration moves e.owners into it
-	e.saveRegistration = e.saveRegistration || e.shard.Env.level() >= format.Third
+	e.saveRegistration = true
 }
 
 // keepOwners saves the assignment of series names to object instances, so that deleting the values at the given paths
 // does not rename any series. It must be called before the deletion.
 func (e *Endpoint) keepOwners(removed []lwm2m.Path, fx *Effects) {
-	if len(removed) > 0 && e.shard.Env.level() >= format.Third && mapping.KeepOwners(e.mappedDevice(fx), removed) {
+	if len(removed) > 0 && mapping.KeepOwners(e.mappedDevice(fx), removed) {
 		e.saveOwners()
 	}
 }

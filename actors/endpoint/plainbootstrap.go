@@ -77,7 +77,7 @@ func (e *Endpoint) exposedConfiguration() *Provision {
 // changeGate stores a change of the gate, if the device needs a gate and the format level allows it.
 func (e *Endpoint) changeGate(change func(*plainbootstrap.Gate), fx *Effects) {
 	old := e.exposedConfiguration()
-	if old == nil || e.shard.Env.level() < format.Eighth && old.Gate.IsZero() { // a new leader may not know the level yet
+	if old == nil || e.shard.Env.FormatLevel() < format.Eighth && old.Gate.IsZero() { // a new leader may not know the level yet
 		return
 	}
 	p := *old

@@ -132,7 +132,7 @@ func (e *Endpoint) prove(now time.Time, ev *SetCredentials, old *Credentials, ri
 			ring.Server.NoteSupplied(hasOnlyNewIdentity || e.isSuperseded(*old, ev.Key))
 		}
 		c.ring = old.ring
-		c.setRing(ring, e.shard.Env.level())
+		c.setRing(ring, e.shard.Env.FormatLevel())
 	}
 	e.installCredentials(now, &c, fx)
 }

@@ -168,6 +168,7 @@ func (p *replay) attempt(fails func(n int, c wire.Class) bool) outcome {
 // The shard stays in memory.
 func (p *replay) retry() outcome {
 	p.e.Left()
+	clear(p.shard.meter.unsaved) // a failed event may lose the traffic counts that wait in memory
 	p.prepare(p.shard.Env, p.last)
 	p.load(p.e.id)
 	return p.run(p.last, p.last.now.Add(time.Second), nil)

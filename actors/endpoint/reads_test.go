@@ -142,7 +142,6 @@ func playRareEvents(t *testing.T) {
 		&DownloadAnswer{Message: []byte{0x60, 0x45, 0, 1}},
 		&DownloadAnswer{Client: DownloadClient{Side: wire.SecureSign(pathTo(c.peer).Peer)}},
 		&ESTAnswer{Message: []byte{0x60, 0x45, 0, 2}},
-		&Stray{Path: pathTo(c.peer)},
 		&Trace{On: true, Reply: func(time.Time, error) {}},
 		&Migrate{Reply: func(int, error) {}},
 		&Record{Reply: done, Do: func(_ time.Time, r *history.Recorder, _ *wire.Batch) error { _, err := r.CountAlarms(); return err }},

@@ -116,7 +116,7 @@ func TestRegistrationOfNewerVersion(t *testing.T) {
 }
 
 // TestRegistrationOfNextLevel: a program that reads the next level reads both, any
-// other the first alone.
+// other only the ordinary form.
 func TestRegistrationOfNextLevel(t *testing.T) {
 	next := format.Range{Oldest: format.First, Newest: format.Synthetic}
 	for _, tc := range registrations(t) {
@@ -124,7 +124,7 @@ func TestRegistrationOfNextLevel(t *testing.T) {
 		if got := hex.EncodeToString(raw); got != "ee0973796e746865746963"+tc.hex[2:] {
 			t.Errorf("%s: %s", tc.name, got)
 		}
-		for _, b := range [][]byte{raw, tc.reg.AppendAt(format.First, nil)} {
+		for _, b := range [][]byte{raw, tc.reg.Append(nil)} {
 			if got, err := parseRegistration(b, next); err != nil || !reflect.DeepEqual(got, &tc.reg) {
 				t.Errorf("%s: %x: %+v, %v", tc.name, b, got, err)
 			}
@@ -134,16 +134,17 @@ func TestRegistrationOfNextLevel(t *testing.T) {
 				t.Errorf("%s cut at %d: %v", tc.name, n, err)
 			}
 		}
-		if _, err := parseRegistration(raw, format.Range{Oldest: format.First, Newest: format.First}); !errors.Is(err, ErrRecord) {
-			t.Errorf("%s, read by a program of the first level: %v", tc.name, err)
+		if _, err := parseRegistration(raw, format.Program()); !errors.Is(err, ErrRecord) {
+			t.Errorf("%s, read by this program: %v", tc.name, err)
 		}
 	}
 }
 
-// TestTimeOfChange: it is written from the second level on, and read at any.
 func TestTimeOfChange(t *testing.T) {
-	r := Registration{Name: "a", Created: at, Settings: Settings{Format: lwm2m.FormatNone, Fragments: `{"x":1}`, Changed: at}}
-	first, second := r.AppendAt(format.First, nil), r.AppendAt(format.Second, nil)
+	r := Registration{Name: "a", Created: at, Settings: Settings{Format: lwm2m.FormatNone, Fragments: `{"x":1}`}}
+	first := r.Append(nil)
+	r.Settings.Changed = at
+	second := r.Append(nil)
 	if got, want := hex.EncodeToString(second), hex.EncodeToString(first)+"1106"+hex.EncodeToString(wire.AppendTime(nil, at)); got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
@@ -155,19 +156,20 @@ func TestTimeOfChange(t *testing.T) {
 	}
 }
 
-// TestRestless: likewise.
 func TestRegistrationOfAnEndDevice(t *testing.T) {
 	r, want := &Registration{}, EndDevice{"A", "d1", 7}
 	r.learn().endDevice = want
-	record := r.AppendAt(format.Fourth, nil)
+	record := r.Append(nil)
 	if got, err := ParseRegistration(record); err != nil || got.EndDevice() != want || !strings.HasSuffix(hex.EncodeToString(record), "1a07"+"0141"+"026431"+"0007") {
 		t.Errorf("%x: %v", record, err)
 	}
 }
 
 func TestRestless(t *testing.T) {
-	r := Registration{Name: "a", Created: at, Settings: Settings{Format: lwm2m.FormatNone}, Restless: true}
-	first, second := r.AppendAt(format.First, nil), r.AppendAt(format.Second, nil)
+	r := Registration{Name: "a", Created: at, Settings: Settings{Format: lwm2m.FormatNone}}
+	first := r.Append(nil)
+	r.Restless = true
+	second := r.Append(nil)
 	if got, want := hex.EncodeToString(second), hex.EncodeToString(first)+"120101"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/codec/series"
@@ -43,9 +42,7 @@ func (e *Endpoint) openRecorder(fx *Effects) (*history.Recorder, error) {
 	if err != nil {
 		return nil, err
 	}
-	if e.shard.Env.level() >= format.Fifth {
-		r.TrackOrigins(0)
-	}
+	r.TrackOrigins(0)
 	e.recording = r
 	return r, nil
 }
@@ -106,9 +103,7 @@ func (e *Endpoint) recordAt(now, at time.Time, out *mapping.Result, seen recogni
 			}},
 			Time: x.At, Stamped: x.Stamped, Device: x.Device, Unproven: x.Unproven, Fresh: x.Fresh,
 		}
-		if e.shard.Env.level() >= format.Third {
-			event.Cause = eventCause(x)
-		}
+		event.Cause = eventCause(x)
 		_, repeated, err := r.RecordEvent(message, &event, &fx.Batch)
 		seen.noteEvent(x, repeated)
 		if err := refused.count(err); err != nil {

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"dormouse/actors/internal/backoff"
-	"dormouse/codec/format"
 )
 
 func (e *Endpoint) refusalsOf(now time.Time, request string) backoff.Count {
@@ -23,7 +22,7 @@ func (e *Endpoint) isRequestPaused(now time.Time, request string) bool {
 // countRefusals adds n to the number of times that the device has rejected a request.
 func (e *Endpoint) countRefusals(now time.Time, request string, n uint8) {
 	e.reg().learn().refusals.Add(now, request, n)
-	e.saveRegistration = e.saveRegistration || e.shard.Env.level() >= format.Third
+	e.saveRegistration = true
 }
 
 // formatRefusals is the name of the counter that tracks how often a device has rejected any content format.

@@ -10,7 +10,6 @@ import (
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
-	"dormouse/codec/format"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
@@ -257,11 +256,7 @@ func (e *Endpoint) moved(now time.Time, d *Datagram, fx *Effects) {
 		return
 	}
 	// Another device may have used the address meanwhile, so the signpost is set even if the address is the same.
-	// The shell ignores the claim of a late request if another device has taken the address since. Below format
-	// level 5 it cannot tell another node how late the request is, so such a request makes no claim.
-	if old.SamePeer(path) && e.at.Signposted && d.Late && e.shard.Env.level() < format.Fifth {
-		return
-	}
+	// The shell ignores the claim of a late request if another device has taken the address since.
 	fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(path.Peer)})
 	if e.at.Displaced && e.at.Signposted && old.SamePeer(path) {
 		fx.AddNotice(AddressRegained, e.name(), path.Peer.String())

@@ -87,35 +87,33 @@ const registrationVersion = 1
 
 // Tags of the sections of the record.
 const (
-	tagIdentity     = 1
-	tagRegistration = 2
-	tagExtra        = 3
-	tagObjects      = 4
-	tagSettings     = 5
-	tagFragments    = 6
-	tagObservations = 7
-	tagAttributes   = 8
-	tagRefused      = 9
-	tagReleased     = 10
-	tagLog          = 16
-	tagChanged      = 17
-	tagRestless     = 18
-	tagMapped       = 19 // from the second format level on
-	tagLooked       = 20 // likewise
-	tagOwners       = 21 // from the third format level on
-	tagRefusals     = 22 // likewise
-	tagDialect      = 23 // likewise
-	tagHistory      = 24 // likewise
-	tagByHand       = 25 // likewise
-	tagEndDevice    = 26 // from the fourth format level on
-	tagHeldAlarms   = 27 // from the fifth format level on
-
-	tagDefaultPeriods = 28 // from the fifth format level on
-	tagBasicAttempts  = 29 // from the fifth format level on
-	tagSkips          = 30 // from the fifth format level on
-
-	tagDoubtedPackages = 31 // from the fifth format level on
-	tagReplacement     = 32 // from the sixth format level on
+	tagIdentity        = 1
+	tagRegistration    = 2
+	tagExtra           = 3
+	tagObjects         = 4
+	tagSettings        = 5
+	tagFragments       = 6
+	tagObservations    = 7
+	tagAttributes      = 8
+	tagRefused         = 9
+	tagReleased        = 10
+	tagLog             = 16
+	tagChanged         = 17
+	tagRestless        = 18
+	tagMapped          = 19
+	tagLooked          = 20
+	tagOwners          = 21
+	tagRefusals        = 22
+	tagDialect         = 23
+	tagHistory         = 24
+	tagByHand          = 25
+	tagEndDevice       = 26
+	tagHeldAlarms      = 27
+	tagDefaultPeriods  = 28
+	tagBasicAttempts   = 29
+	tagSkips           = 30
+	tagDoubtedPackages = 31
+	tagReplacement     = 32
 	tagUnits           = 33 // from the eighth format level on
 )
 
@@ -125,38 +123,17 @@ const (
 	flagAwake
 )
 
-// AppendAt appends the stored form of a format level (docs/formats/endpoint.md).
-func (r *Registration) AppendAt(level format.Level, dst []byte) []byte {
-	if level >= format.Synthetic {
-		dst = r.appendSections(append(dst, syntheticRegistration...))
-	} else {
-		dst = r.Append(dst)
-	}
-	if level == format.First {
-		return dst
-	}
-	if !r.Settings.Changed.IsZero() {
-		dst = section(dst, tagChanged, func(b []byte) []byte { return wire.AppendTime(b, r.Settings.Changed) })
-	}
-	if r.Restless {
-		dst = append(dst, tagRestless, 1, 1)
-	}
-	if !r.Looked.IsZero() {
-		dst = section(dst, tagLooked, func(b []byte) []byte { return wire.AppendTime(b, r.Looked) })
-	}
-	if level >= format.Third {
-		dst = r.learned.appendSections(dst)
-		if r.Dialect != 0 {
-			dst = append(dst, tagDialect, 1, byte(r.Dialect))
-		}
-		dst = section(dst, tagByHand, func(b []byte) []byte { return observework.AppendManualAttributes(b, r.Attributes) })
-	}
-	return dst
-}
-
-// Append appends that of the first level.
+// Append appends the stored form (docs/formats/endpoint.md).
 func (r *Registration) Append(dst []byte) []byte {
 	return r.appendSections(append(dst, registrationVersion))
+}
+
+// AppendAt appends the stored form of a format level. Only format.Synthetic has another form than Append writes.
+func (r *Registration) AppendAt(level format.Level, dst []byte) []byte {
+	if level < format.Synthetic {
+		return r.Append(dst)
+	}
+	return r.appendSections(append(dst, syntheticRegistration...))
 }
 
 func (r *Registration) appendSections(dst []byte) []byte {
@@ -181,12 +158,26 @@ func (r *Registration) appendSections(dst []byte) []byte {
 		dst = append(dst, tagReleased, 1, 1)
 	}
 	dst = section(dst, tagMapped, r.Mapped.Append)
-	return section(dst, tagLog, func(b []byte) []byte {
+	dst = section(dst, tagLog, func(b []byte) []byte {
 		if r.Events == 0 && r.Settings.Log == "" {
 			return b
 		}
 		return binary.AppendUvarint(append(b, byte(max(0, slices.Index(logLevels, r.Settings.Log)))), r.Events)
 	})
+	if !r.Settings.Changed.IsZero() {
+		dst = section(dst, tagChanged, func(b []byte) []byte { return wire.AppendTime(b, r.Settings.Changed) })
+	}
+	if r.Restless {
+		dst = append(dst, tagRestless, 1, 1)
+	}
+	if !r.Looked.IsZero() {
+		dst = section(dst, tagLooked, func(b []byte) []byte { return wire.AppendTime(b, r.Looked) })
+	}
+	dst = r.learned.appendSections(dst)
+	if r.Dialect != 0 {
+		dst = append(dst, tagDialect, 1, byte(r.Dialect))
+	}
+	return section(dst, tagByHand, func(b []byte) []byte { return observework.AppendManualAttributes(b, r.Attributes) })
 }
 
 func section(dst []byte, tag byte, body func([]byte) []byte) []byte {

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"dormouse/actors/lifecycle"
-	"dormouse/codec/format"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
@@ -76,9 +75,6 @@ func (e *Endpoint) invalidate(now time.Time, ev *Invalidate, fx *Effects) {
 // archiveLifecycle stores the events in the life of a released device as ordinary events of
 // its tenant. So they stay with the rest of its history when another tenant takes the name.
 func (e *Endpoint) archiveLifecycle(now time.Time, fx *Effects) error {
-	if e.shard.Env.level() < format.Second {
-		return nil
-	}
 	var events []lifecycle.Event
 	key := wire.EndpointKey(e.id)
 	err := e.shard.state().Scan(e.shard.ID, wire.ClassEvent, key, wire.PrefixEnd(key), false, func(_, value []byte) bool {

@@ -8,7 +8,6 @@ import (
 	"dormouse/actors/history"
 	"dormouse/actors/internal/agenda"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/mapping"
 	"dormouse/codec/provision"
 	"dormouse/codec/series"
@@ -151,9 +150,6 @@ func (e *Endpoint) dropRecords(b *wire.Batch, classes ...wire.Class) error {
 
 // dropDecoding deletes the device's values that wait for decoders, its dead letters, and what is kept of decoded ones.
 func (e *Endpoint) dropDecoding(b *wire.Batch, fx *Effects) error {
-	if e.shard.Env.level() < format.Second {
-		return nil
-	}
 	some, err := e.shard.Decoding().Drop(e.id.Object(), b)
 	if some {
 		fx.Replies = append(fx.Replies, e.shard.ForgetLost)

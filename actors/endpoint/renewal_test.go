@@ -263,7 +263,7 @@ func TestQuietObservationsAreRenewed(t *testing.T) {
 		{"the pmax of a request", `{}`, "lwm2m=1.2", "submit observe /40000/0/1 pmax=10; observes; wait 21s; update; " + renewed},
 
 		{"an observation from before level 5", withMaxPeriod, online,
-			"stored-at-level-4; wait 30m; update; wait 5s; " + renewed + "; wait 32m; " + renewed},
+			"stored-at-level-4; wait 1m; " + renewed},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			transport := "DTLS"

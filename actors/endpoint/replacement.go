@@ -18,7 +18,6 @@ import (
 )
 
 // ReplacementStep is the event that performs one step of replacing a device with another, or of undoing a replacement.
-// It requires storage format level 6.
 type ReplacementStep struct {
 	Step  replacement.Step
 	Reply func(error)

@@ -3,16 +3,12 @@ package endpoint
 import (
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/rhythm"
 )
 
 // noteRhythm adds the arrival of a message to the statistics that predict when the device will next wake up. It must be
 // called before Contact.LastContact is updated.
 func (e *Endpoint) noteRhythm(now time.Time) {
-	if e.shard.Env.level() < format.Second {
-		return
-	}
 	if e.at.Traced != 0 {
 		e.updateTracing(now)
 	}

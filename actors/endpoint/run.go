@@ -243,9 +243,8 @@ func (t *lineTask) settle(e *Endpoint, now time.Time, m *coap.Message, via agend
 
 // unknownResult returns the result of a line whose request may have arrived. The detail continues its message.
 func (e *Endpoint) unknownResult(line *command.Line, detail string) command.Result {
-	level := e.shard.Env.level()
-	result := line.Failed(msgcode.AnswerUnknown.TextAt(level) + detail)
-	result.ErrorCode = msgcode.AnswerUnknown.At(level)
+	result := line.Failed(msgcode.AnswerUnknown.Text() + detail)
+	result.ErrorCode = msgcode.AnswerUnknown
 	return result
 }
 

@@ -59,8 +59,6 @@ func (e *Endpoint) confirmSend(now time.Time, d *Datagram, fx *Effects) {
 	fx.AddNotice(Sent, e.name(), "")
 }
 
-const whyNoEndDevices = "values of end devices are not accepted until the cluster upgrade is finalized: run dormouse members finalize"
-
 // pushed decodes and checks what a Send carries. relayed are the values of a gateway's end devices, nil for another device.
 func (e *Endpoint) pushed(now time.Time, m *coap.Message, fx *Effects) (values []lwm2m.Node, relayed *gatewaywork.Send, code coap.Code, reason string) {
 	switch m.ContentFormat() {
@@ -71,12 +69,11 @@ func (e *Endpoint) pushed(now time.Time, m *coap.Message, fx *Effects) (values [
 	if e.shard.Env.Full() {
 		return nil, nil, coap.ServiceUnavailable, "the server's disk is full"
 	}
-	hasEndDevices := e.isGateway() || e.lists(gateway.Object)
-	if hasEndDevices {
+	if !e.isGateway() && e.lists(gateway.Object) {
 		e.gateway().Adopt(now, fx)
 	}
 	reader := e.reader(lwm2m.FormatNone)
-	if hasEndDevices {
+	if e.isGateway() {
 		relayed = e.gateway().NewSend(reader.Types)
 		reader.Types = &relayed.Gateway
 	}
@@ -85,18 +82,14 @@ func (e *Endpoint) pushed(now time.Time, m *coap.Message, fx *Effects) (values [
 		values = nil
 	}
 	leftOut := relayed != nil && relayed.LeftOut > 0
-	if leftOut && !e.isGateway() {
-		fx.AddNotice(ReportFailed, e.name(), whyNoEndDevices)
-	} else if leftOut {
+	if leftOut {
 		relayed.RetryRejected(now)
 	}
 	switch isEmpty := len(values) == 0 && !relayed.HasValues(); {
 	case err != nil:
 		return nil, nil, coap.BadRequest, err.Error()
-	case isEmpty && leftOut && e.isGateway():
-		return nil, nil, coap.Forbidden, "the server has rejected this end device"
 	case isEmpty && leftOut:
-		return nil, nil, coap.BadRequest, whyNoEndDevices
+		return nil, nil, coap.Forbidden, "the server has rejected this end device"
 	case isEmpty:
 		return nil, nil, coap.BadRequest, "the Send contains no values"
 	}

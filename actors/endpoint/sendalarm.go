@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/mapping"
 	"dormouse/internal/util/errortext"
 )
@@ -23,7 +22,7 @@ const repeatRejectedAfter = time.Hour
 func reportRejectedSend(e *Endpoint, now time.Time, code coap.Code, reason string, fx *Effects) {
 	// A gateway has alarms of its own for the end devices that it does not know.
 	isOfContent := code == coap.BadRequest || code == coap.UnsupportedContentFormat || code == coap.NotFound && !e.isGateway()
-	if !isOfContent || e.shard.Env.Full() || e.shard.Env.level() < format.Second {
+	if !isOfContent || e.shard.Env.Full() {
 		return
 	}
 	for _, a := range openAlarms(e, fx) {

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
@@ -55,7 +54,7 @@ func (e *Endpoint) adoptKeptAlarms(tenant string, isEarlier func(created time.Ti
 
 func (e *Endpoint) hasMappedAlarms() bool {
 	s := &e.common().Mapped
-	return len(s.Raised)+len(s.Problems) > 0 && e.shard.Env.level() >= format.Second
+	return len(s.Raised)+len(s.Problems) > 0
 }
 
 // settleRelisted cleans up after the device's list of objects has changed. It clears the alarms and deletes the stored

@@ -33,7 +33,7 @@ func (e *Endpoint) store(now time.Time, nodes []lwm2m.Node, from origin, fx *Eff
 		e.noteContact(timing.Max(arrival, e.at.LastContact))
 	}
 	arrival = e.shard.Env.RecordTime(arrival)
-	timed := e.hasDeviceTimes(nodes)
+	timed := hasDeviceTimes(nodes)
 	nodes = e.applyTimes(arrival, nodes, timed, &from)
 	if len(nodes) > 0 && !e.listingSuffices(nodes, &from) && !e.loadValues(timed) {
 		fx.Fail(errValues)
@@ -158,10 +158,7 @@ func (e *Endpoint) storeOne(arrival time.Time, n lwm2m.Node, from *origin, fx *E
 		e.values[n.Path] = newKnownValue(&v)
 	}
 	e.countValues()
-	if e.shard.Env.level() < format.Fourth {
-		v.doubt = reading.NoDoubt
-	}
-	if v.doubt == reading.Still && e.shard.Env.level() < format.Eighth {
+	if v.doubt == reading.Still && e.shard.Env.FormatLevel() < format.Eighth {
 		v.doubt = reading.Vague
 	}
 	fx.Batch.Put(wire.ClassValue, wire.ValueKey(e.id, n.Path), v.Append(make([]byte, 0, 64)))

@@ -8,7 +8,6 @@ import (
 	"dormouse/actors/command"
 	"dormouse/actors/internal/agenda"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/replacement"
 	"dormouse/internal/util/msgcode"
@@ -38,12 +37,9 @@ func (e *Endpoint) submit(now time.Time, ev *Submit, fx *Effects) {
 func (e *Endpoint) newOperation(now time.Time, ev *Submit, fx *Effects) *operations.Operation {
 	op := &operations.Operation{
 		ID: e.shard.nextOperation(now), Endpoint: e.id, Device: e.id.Object(),
-		Status: operations.Pending, Extra: ev.Extra, Retry: ev.Retry, Updated: now,
+		Status: operations.Pending, Extra: ev.Extra, Retry: ev.Retry, Updated: now, Creator: ev.Creator,
 	}
 	e.setCommand(op, ev.Text)
-	if e.shard.Env.level() >= format.Second {
-		op.Creator = ev.Creator
-	}
 	operations.Create(&fx.Batch, e.reg().Tenant, op)
 	operations.Log(&fx.Batch, e.subject(now), 0, op)
 	if ev.Once != nil {
@@ -74,9 +70,6 @@ func (e *Endpoint) admit(now time.Time, ev *Submit) error {
 		return ErrFull
 	case !e.readQueue():
 		return ErrBusy
-	}
-	if err := command.CheckLevel(ev.Text, e.shard.Env.level()); err != nil {
-		return err
 	}
 	if err := e.checkCommand(now, ev.Text); err != nil {
 		return fmt.Errorf("%w: %w", ErrCommand, err)

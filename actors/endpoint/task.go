@@ -10,7 +10,6 @@ import (
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/traffic"
@@ -93,7 +92,7 @@ func (e *Endpoint) begun(now time.Time, t task) {
 	if a.request.Observe == exchange.RegisterObserve {
 		a.request.RestToken = e.newToken()
 	}
-	if e.shard.Env.level() >= format.Seventh && !c.at.Path.IsStream() {
+	if !c.at.Path.IsStream() {
 		a.request.RoundTrip = &c.at.RoundTrip
 		a.request.AckTimeout = min(c.at.RoundTrip.Timeout(), e.requestTimeout()*3/4) // one retransmission must fit
 	}

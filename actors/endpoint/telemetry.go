@@ -39,7 +39,7 @@ func (e *Env) ProtocolsOf(tenant string) *protocol.Set {
 //
 // It returns the values with the units that alarm rules must assume, and the list to pass to keepUnits.
 func (e *Endpoint) report(arrival time.Time, nodes []lwm2m.Node, from *origin, fx *Effects) ([]lwm2m.Node, mapping.Units) {
-	if len(nodes)+len(from.unreadable) == 0 || e.shard.Env.level() < format.Second {
+	if len(nodes)+len(from.unreadable) == 0 {
 		return nodes, e.common().StatedUnits()
 	}
 	if e.at.Values == 0 { // the first values of this device
@@ -78,7 +78,7 @@ func (e *Endpoint) report(arrival time.Time, nodes []lwm2m.Node, from *origin, f
 
 // keepsUnits reports whether the units that the device states can be stored.
 func (e *Endpoint) keepsUnits() bool {
-	return e.shard.Env.level() >= format.Eighth || len(e.common().StatedUnits()) > 0 // a new leader may not know the level yet
+	return e.shard.Env.FormatLevel() >= format.Eighth || len(e.common().StatedUnits()) > 0 // a new leader may not know the level yet
 }
 
 // keepUnits saves the units of the device's last known values, if they have changed.
@@ -217,11 +217,8 @@ func (e *Endpoint) alarm(arrival time.Time, r *history.Recorder, x *mapping.Alar
 		}
 	}
 	severity, _ := series.ParseSeverity(x.Severity)
-	var latest mapping.Reading
-	if e.shard.Env.level() >= format.Fourth {
-		latest = x.Latest
-		latest.Value = e.shard.Env.ModelOf(e.common().Tenant).Blank(latest.Path, latest.Value)
-	}
+	latest := x.Latest
+	latest.Value = e.shard.Env.ModelOf(e.common().Tenant).Blank(latest.Path, latest.Value)
 	other := []byte(x.Fragments)
 	if len(other) == 0 {
 		other = e.extraFields(x.Time, x.Path, nil)

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
@@ -107,13 +106,13 @@ func (e *Endpoint) templateFollowsProtocols(now time.Time, fx *Effects) bool {
 // templateOf caches a list of resources and the parts of r that similar devices share. It returns the ID of the cache
 // entry, or 0 if the entry would be too large.
 func (s *Shard) templateOf(r *Registration, observed bool, resources []resource) uint64 {
-	s.templates.scratch = s.appendCommon(s.templates.scratch[:0], r)
+	s.templates.scratch = appendCommon(s.templates.scratch[:0], r)
 	return s.templates.add(s.templates.scratch, observed, resources)
 }
 
 // appendCommon encodes the fields of r that similar devices share, such as the tenant and the list of objects, and
 // appends them to dst.
-func (s *Shard) appendCommon(dst []byte, r *Registration) []byte {
+func appendCommon(dst []byte, r *Registration) []byte {
 	common := Registration{
 		Tenant: r.Tenant, Version: r.Version, Objects: r.Objects, Mapped: r.Mapped,
 		HasAwake: r.HasAwake, AwakeTime: r.AwakeTime,
@@ -126,8 +125,7 @@ func (s *Shard) appendCommon(dst []byte, r *Registration) []byte {
 		common.Settings.Interval = -1
 	}
 	b := common.Append(dst)
-	// Below format level 3, the owners are forgotten when the endpoint is evicted from memory.
-	if r.learned != nil && s.Env.level() >= format.Third {
+	if r.learned != nil {
 		b = section(b, tagOwners, r.learned.owners.Append)
 	}
 	return section(b, tagUnits, r.StatedUnits().Append)

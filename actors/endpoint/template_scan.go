@@ -86,7 +86,7 @@ func (all *scannedKinds) kindOf(s *Shard, record []byte) *scannedKind {
 		if err != nil {
 			return nil
 		}
-		kind = &scannedKind{s.appendCommon(nil, r), r.observed()}
+		kind = &scannedKind{appendCommon(nil, r), r.observed()}
 		all.byKey[string(all.key)] = kind
 	}
 	return kind

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
@@ -82,15 +81,14 @@ func TestNewLeaderReadsLittleForFirstSends(t *testing.T) {
 }
 
 func TestOnlyDevicesOfOneKindShareAKey(t *testing.T) {
-	shard := newMeter(t, measured).e.shard
 	describe := func(change func(*Registration)) (key, kind string) {
 		r := registrations(t)[1].reg
 		change(&r)
-		k, ok := appendKindKey(nil, r.AppendAt(format.Eighth, nil))
+		k, ok := appendKindKey(nil, r.Append(nil))
 		if !ok {
 			t.Fatal("a valid registration has no key")
 		}
-		return string(k), fmt.Sprint(shard.appendCommon(nil, &r), r.observed())
+		return string(k), fmt.Sprint(appendCommon(nil, &r), r.observed())
 	}
 	firstKey, firstKind := describe(func(*Registration) {})
 	for name, c := range map[string]struct {

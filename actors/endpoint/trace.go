@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
@@ -14,8 +13,7 @@ import (
 )
 
 // Tracer records the messages between devices and the server for troubleshooting. Its methods may be called
-// concurrently, and must not block. If it also has a method Forget(ids.Endpoint), that method is called when a
-// device leaves its tenant.
+// concurrently, and must not block.
 type Tracer interface {
 	// Fresh reserves a slot for recording a new device, and reports whether one was available.
 	Fresh(now time.Time) bool
@@ -23,6 +21,8 @@ type Tracer interface {
 	Add(of ids.Endpoint, era uint32, m *trace.Message, registry *model.Registry)
 	// Of returns the newest exchanges of a device, like trace.Book.Of.
 	Of(of ids.Endpoint, era uint32, before uint64, most int) (since time.Time, found []trace.Exchange, more bool)
+	// Forget deletes the recorded messages of a device. It is called when the device leaves its tenant.
+	Forget(of ids.Endpoint)
 }
 
 // TraceFor is how long the server records a device's messages for troubleshooting once recording has started.
@@ -42,12 +42,11 @@ type Trace struct {
 func (ev *Trace) refuse(err error) { ev.Reply(time.Time{}, err) }
 
 func (ev *Trace) handle(e *Endpoint, now time.Time, fx *Effects) {
-	err := format.Require(e.shard.Env.level(), format.Second, "record messages")
+	var err error
 	var until time.Time
 	switch {
 	case !e.known:
 		err = ErrNotFound
-	case err != nil:
 	case !ev.On:
 		e.at.Traced = 0
 	case ev.First && e.at.LastContact.IsZero():
@@ -75,7 +74,7 @@ func (c *Contact) TracedUntil(now time.Time) (until time.Time, waits bool) {
 // traceFromFirst arranges for the messages of a newly accepted device to be recorded, starting with its first message.
 // It does nothing if the device has been in contact before.
 func traceFromFirst(e *Endpoint) {
-	if e.at.LastContact.IsZero() && e.shard.Env.Tracer != nil && e.shard.Env.level() >= format.Second {
+	if e.at.LastContact.IsZero() && e.shard.Env.Tracer != nil {
 		e.at.Traced = traceFirst
 	}
 }
@@ -194,8 +193,8 @@ func (e *Endpoint) tellTracer(now time.Time, fx *Effects) {
 
 // forgetMessages deletes the message log of a device that leaves its tenant, so that the next tenant cannot read it.
 func (e *Endpoint) forgetMessages(fx *Effects) {
-	log, forgets := e.shard.Env.Tracer.(interface{ Forget(ids.Endpoint) })
-	if id := e.id; forgets {
+	log, id := e.shard.Env.Tracer, e.id
+	if log != nil {
 		// Delete the log at once, and again after the commit to remove the messages that were still being committed.
 		log.Forget(id)
 		fx.Replies = append(fx.Replies, func(error) { log.Forget(id) })

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/relaysignal"
@@ -77,7 +76,7 @@ func (e *Endpoint) countReceived(d *Datagram) {
 // never causes an extra write.
 func (e *Endpoint) bookTraffic(now time.Time, isWriting bool, fx *Effects) {
 	hasRecord := e.known || e.at.Secured
-	if !hasRecord || e.at.Gateway != 0 || e.shard.Env.level() < format.Seventh {
+	if !hasRecord || e.at.Gateway != 0 {
 		return // the messages of an end device count for its gateway
 	}
 	m := &e.shard.meter

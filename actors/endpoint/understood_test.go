@@ -10,7 +10,6 @@ import (
 	"dormouse/actors/command"
 	"dormouse/actors/internal/backoff"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/suite"
@@ -379,15 +378,15 @@ func TestPostOperationsGoOnBesideARefusedLine(t *testing.T) {
 	}
 }
 
-func TestRefusalsAndDialectAreStoredFromTheThirdLevelOn(t *testing.T) {
+func TestRefusalsAndDialectAreStored(t *testing.T) {
 	r := New(nil, 1).whole
-	second := r.AppendAt(format.Second, nil)
+	plain := r.Append(nil)
 	r.Dialect, r.learn().refusals = command.TaggedTimes|command.NamedInstances, backoff.Counts{{Request: 0x01020304, N: 5, Last: time.UnixMilli(1000)}}
-	third := r.AppendAt(format.Third, nil)
-	if got := fmt.Sprintf("%x", third[len(second):]); got != "16070102030405d00f170103" || !slices.Equal(r.AppendAt(format.Second, nil), second) {
-		t.Errorf("the third level adds %s", got)
+	record := r.Append(nil)
+	if got := fmt.Sprintf("%x", record[len(plain):]); got != "16070102030405d00f170103" {
+		t.Errorf("the new sections are %s", got)
 	}
-	if back, err := ParseRegistration(third); err != nil || !slices.Equal(back.AppendAt(format.Third, nil), third) {
+	if back, err := ParseRegistration(record); err != nil || !slices.Equal(back.Append(nil), record) {
 		t.Errorf("read back: %+v, %v", back, err)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/actors/observe"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/codec/protocol"
@@ -22,7 +21,7 @@ const unitDelay = 93 * time.Second
 // with the old unit since. There is no alarm if the unit's own notification brings the change and no value has arrived
 // within unitDelay. The function must be called before the value n is stored.
 func reportMissedUnit(e *Endpoint, n *lwm2m.Node, from *origin, fx *Effects) {
-	if n.Path.Resource() != protocol.SensorUnits || e.shard.Env.level() < format.Seventh {
+	if n.Path.Resource() != protocol.SensorUnits {
 		return
 	}
 	observesUnit := func(o observe.Observation) bool { return o.Auto && o.Paths[0] == n.Path }

@@ -9,7 +9,6 @@ import (
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
@@ -186,7 +185,7 @@ func (e *Endpoint) deregister(now time.Time, d *Datagram, fx *Effects) {
 	e.noteContact(now)
 	e.stop(now, agenda.SignedOff)
 	e.unregister(now, changelog.Deregistered, "by the device", fx)
-	e.at.SignedOff = e.shard.Env.level() >= format.Second
+	e.at.SignedOff = true
 	e.observer().Deregistered()
 	e.reply(now, d, exchange.Answer{Code: coap.Deleted, Format: lwm2m.FormatNone}, fx)
 	fx.AddNotice(Deregistered, e.name(), "")

@@ -18,9 +18,9 @@ type LastValue struct {
 	At       time.Time // by the device's clock where Stamped, else of reception
 	Stamped  bool
 	Received time.Time
-	// Outdated says that a command may have changed the value since. It is stored from format level 3 on.
+	// Outdated says that a command may have changed the value since.
 	Outdated bool
-	// doubt says why the next reading may have the same stamp. It is stored from format level 4 on.
+	// doubt says why the next reading may have the same stamp.
 	doubt reading.Doubt
 }
 

@@ -6,7 +6,6 @@ import (
 	"dormouse/actors/command"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 )
@@ -16,7 +15,6 @@ import (
 type hostBase struct{ e *Endpoint }
 
 func (h hostBase) ID() ids.Endpoint                        { return h.e.id }
-func (h hostBase) Level() format.Level                     { return h.e.shard.Env.level() }
 func (h hostBase) Scratch() *[]byte                        { return &h.e.shard.scratch }
 func (h hostBase) SetTimer(now, at time.Time, fx *Effects) { h.e.armFor(now, at, fx) }
 

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 )
 
@@ -17,7 +16,7 @@ type Device struct {
 	Settings
 	HasObject bool // the registration lists object 5
 	// HasComponents and HasPackages are true if the registration lists object 33629 and object 9,
-	// respectively. Both are false below format level 4.
+	// respectively.
 	HasComponents, HasPackages bool
 	// ListedComponents and ListedPackages count the instances of those objects in the registration.
 	ListedComponents, ListedPackages int
@@ -26,12 +25,6 @@ type Device struct {
 	Runs func(name, version string) bool
 	// WasInterrupted reports whether the last update to this version of a package has failed. It may be nil.
 	WasInterrupted func(name, version string) bool
-	// AtFifthLevel is true if the cluster is at format level 5 or higher, so the job may store that
-	// level's flags.
-	AtFifthLevel bool
-	// Level is the cluster's current format level. At lower levels, the job keeps the old wording of some outcome
-	// messages, because nodes of earlier releases recognize these outcomes by their text.
-	Level format.Level
 	// NewToken returns a new download token for the next package in a list.
 	NewToken func() Token
 

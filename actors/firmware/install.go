@@ -331,7 +331,7 @@ func (m machine) endAfterSilence() {
 		m.fail("The device did not finish the installation within %s (state %d).%s", formatRoughDuration(silentAfter), m.last.state, m.versionRemark())
 		return
 	}
-	m.failFor(participant.Silence, "%s at %s.", msgcode.DeviceSilent.TextAt(m.device.Level), formatTime(m.began[installPhase]))
+	m.failFor(participant.Silence, "%s at %s.", msgcode.DeviceSilent.Text(), formatTime(m.began[installPhase]))
 	// Mark the job so that the outcome can be corrected when the silent device contacts the server again.
 	m.overdue = true
 	m.errors = 0

@@ -18,7 +18,7 @@ func (m machine) beginActivation(n int, all readings) bool {
 	// The package is activated although the device shows it as active. Activation State (/9/x/12) is unreliable here,
 	// because Zephyr leaves it true after an Uninstall.
 	r, runs := all.find(i.runsAt)
-	if !runs || i.remove || m.list.cut || !m.device.AtFifthLevel || m.device.WasInterrupted == nil || !m.device.WasInterrupted(i.Name, i.Version) {
+	if !runs || i.remove || m.list.cut || m.device.WasInterrupted == nil || !m.device.WasInterrupted(i.Name, i.Version) {
 		return false
 	}
 	m.switchToItem(n, target{packageKind, r.instance})

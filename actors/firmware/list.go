@@ -76,7 +76,7 @@ var kindsByType = map[string]kind{
 }
 
 // SetList makes a new job install or remove all packages listed in u, instead of a single package. The update must have
-// been validated, and the cluster must use data format level 4 or later.
+// been validated.
 //
 // The caller should set j.Package to the first item that has a URL, so that its file can be prepared before the job
 // starts.
@@ -324,7 +324,7 @@ func (m machine) convertToComponentUpdate() {
 func (m machine) endItem(s Stage, text string) {
 	l := m.list
 	if s == Failed {
-		if m.cause != participant.Silence { // earlier releases recognize silence by the beginning of the text
+		if m.cause != participant.Silence { // msgcode.OfFailure recognizes silence by the beginning of the text
 			text = m.label() + text
 		}
 		m.failList(m.cause, text)

@@ -111,7 +111,7 @@ func (m machine) reset(r reading) {
 func (m machine) restartPush(r reading) bool {
 	const tried = 1 << resultNone // no result code uses this bit of Job.retried
 	pushes, _ := m.methods(r)
-	if m.kind != packageKind || r.state != stateDownloading || !pushes || m.Ended() || m.Image.IsZero() || m.retried&tried != 0 || !m.device.AtFifthLevel {
+	if m.kind != packageKind || r.state != stateDownloading || !pushes || m.Ended() || m.Image.IsZero() || m.retried&tried != 0 {
 		return false
 	}
 	// An interrupted push leaves the instance in state 1 (download started), where it cannot be reset. Pushing again is

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/msgcode"
@@ -18,22 +17,16 @@ var ErrRecord = errors.New("firmware: malformed record")
 
 const (
 	recordVersion = 1
-	// listVersion is the version of a record that begins with a list of items. Such records are written
-	// only from format level 4 on.
+	// listVersion is the version of a record that begins with a list of items.
 	listVersion = 2
 )
 
-// Append appends the job's binary encoding to dst and returns the extended slice. It uses data format level 5, which
-// omits the code of the last failure; [Job.AppendAt] supports other levels. See docs/formats/firmware-job.md for the
-// format.
-func (j *Job) Append(dst []byte) []byte { return j.AppendAt(dst, format.Fifth) }
-
-// AppendAt encodes the job for the given format level, appends it to dst and returns the extended slice. The code of
-// the job's last failure is included only if that level supports it.
-func (j *Job) AppendAt(dst []byte, level format.Level) []byte {
+// Append appends the job's binary encoding to dst and returns the extended slice. See docs/formats/firmware-job.md
+// for the format.
+func (j *Job) Append(dst []byte) []byte {
 	if code := j.lastFailure.code; code != "" {
 		stored := *j
-		stored.lastFailure = failure{code.At(level), code.TextAt(level)}
+		stored.lastFailure = failure{code, code.Text()}
 		j = &stored
 	}
 	hasCode := j.lastFailure.code != ""

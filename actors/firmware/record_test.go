@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/util/msgcode"
 )
@@ -90,7 +89,7 @@ func TestRecordWithList(t *testing.T) {
 	}
 }
 
-func TestRecordWithFlagsOfTheFifthLevel(t *testing.T) {
+func TestRecordWithFlagsOfChecksAndClearing(t *testing.T) {
 	j := withList()
 	j.list.clearsOther, j.list.items[0].toCheck, j.list.items[0].checked = true, true, true
 	const want = "02" + "010205" + "0104" + "07" + "11" + "01300136" + "062f392f302f31" + "0103" +
@@ -151,13 +150,22 @@ func TestStoredSentencesKeepTheirMeaning(t *testing.T) {
 	}
 }
 
-func TestLastFailureKeepsItsCodeAtEachLevel(t *testing.T) {
-	for _, code := range []msgcode.Code{msgcode.PackageLost, msgcode.JobRestored, msgcode.MayHaveRun} {
-		for level, tail := range map[format.Level]string{format.Fifth: "", format.Sixth: "\x00\x00\x00\x0c" + string(code)} {
-			record := (&Job{lastFailure: failure{code, "any wording"}}).AppendAt(nil, level)
-			plain := (&Job{lastFailure: failure{text: code.TextAt(level)}}).Append(nil)
-			if j, err := Parse(record); err != nil || j.lastFailure.code != code || string(record) != string(plain)+tail {
-				t.Errorf("%s at level %d: %q, %v", code, level, record, err)
+func TestLastFailureKeepsItsCode(t *testing.T) {
+	// Releases before 0.5.0 stored only these sentences.
+	for code, sentence := range map[msgcode.Code]string{
+		msgcode.PackageLost: "The device lost the package before it was installed.",
+		msgcode.JobRestored: "The server was restored from a backup.",
+		msgcode.MayHaveRun:  "The server was restored from a backup, and checks whether the update has run since.",
+	} {
+		record := (&Job{lastFailure: failure{code, "any wording"}}).Append(nil)
+		withoutCode := (&Job{lastFailure: failure{text: code.Text()}}).Append(nil)
+		if string(record) != string(withoutCode)+"\x00\x00\x00\x0c"+string(code) {
+			t.Errorf("%s is stored as %q", code, record)
+		}
+		old := (&Job{lastFailure: failure{text: sentence}}).Append(nil)
+		for _, stored := range [][]byte{record, old} {
+			if j, err := Parse(stored); err != nil || j.lastFailure.code != code {
+				t.Errorf("%q is read as %+v, %v; want the code %s", stored, j, err, code)
 			}
 		}
 	}

@@ -34,7 +34,7 @@ func (m machine) adoptSharedFile(r reading) bool {
 // findObstacle returns another firmware component whose leftover image may block the current download. It returns false
 // if there is none that the job may clear.
 func (m machine) findObstacle(r reading) (reading, bool) {
-	if !m.device.AtFifthLevel || m.device.keepOlder {
+	if m.device.keepOlder {
 		return reading{}, false
 	}
 	// Consider only components that this job will replace anyway, and those that the device names as the cause of

@@ -7,7 +7,7 @@ import (
 	"dormouse/codec/platform"
 )
 
-// From format level 5 on, a job with several items checks that their files are available before it changes the device.
+// A job with several items checks that their files are available before it changes the device.
 // Each check is an ImageRequest for an item's URL, which the node handles outside the shard's loop. Meanwhile the job
 // has a Read of the device's packages scheduled, which it does not send until the image is resolved.
 
@@ -18,9 +18,6 @@ func (j *Job) checksSource() bool { return j.surveys() && !j.resolved }
 // planChecks marks the packages whose files must be checked for availability before the device is changed. It considers
 // the unchecked packages for which needsFile returns true, and reports whether it marked any.
 func (m machine) planChecks(needsFile func(*item) bool) (planned bool) {
-	if !m.device.AtFifthLevel {
-		return false
-	}
 	for n := range m.list.items {
 		i := &m.list.items[n]
 		_, isUploaded := platform.BinaryOfURL(i.URL)

@@ -262,8 +262,7 @@ func (k *Keeper) eachDevice(class wire.Class, tenant series.Tenant, offset int, 
 }
 
 // adoptedKey is the key of an empty record that marks a shard's migration of measurement shapes (type and series names)
-// as finished. From then on, no measurement depends on a shape stored under another tenant. The record is written from
-// data format level 3 on.
+// as finished. From then on, no measurement depends on a shape stored under another tenant.
 var adoptedKey = []byte("shapes adopted")
 
 // ShapesAdopted reports whether the shard has finished copying measurement shapes (types with their series

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"time"
 
-	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
@@ -17,9 +16,6 @@ type Event struct {
 	Stamped  bool      // see Measurement.Stamped
 	Device   time.Time // see Measurement.Device; the event's additional fields must contain it too
 	Unproven bool      // see Measurement.Unproven
-	// Origin is unused, because an event is never treated as a duplicate of another event in the same
-	// message.
-	Origin lwm2m.Node
 	// Fresh is true if the resource had neither this value nor a newer value before. A stored event
 	// whose Cause is unknown is then not considered a duplicate.
 	Fresh bool

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -20,8 +19,6 @@ var ErrTenants = errors.New("history: cannot store data for another tenant, beca
 type Keeper struct {
 	State State
 	Shard ids.Shard
-	// Level returns the format level at which to write. If it is nil, level 2 is used.
-	Level func() format.Level
 	// CachedAlarm returns a copy of the committed wire.ClassAlarm record with the given key, if that
 	// record is cached in memory. It may be nil.
 	CachedAlarm func(key []byte) (record []byte, found bool)
@@ -172,14 +169,13 @@ func (k *Keeper) Recorder(tenant string, device ids.Object, m Mark, b *wire.Batc
 		return nil, err
 	}
 	r := &Recorder{place: Place{k.State, k.Shard, t, device}, mark: m, packer: p, cachedAlarm: k.CachedAlarm, scratch: k.scratch[:0]}
-	r.level = k.Level
 	r.lists = &k.lists
 	r.pending.log = r.firstWrites[:0]
 	if !m.Checked {
 		if err := r.checkMark(b); err != nil {
 			return nil, fmt.Errorf("history: cannot verify the history metadata of device %s: %w", device, err)
 		}
-		r.mark.Checked = k.Level != nil && k.Level() >= format.Third
+		r.mark.Checked = true
 	}
 	r.mark.Counted = false
 	return r, nil

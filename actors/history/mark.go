@@ -21,10 +21,10 @@ type Mark struct {
 	Shapes [maxKnownShapes]Known
 	// OwnFrom is a time in Unix milliseconds. All measurements at or after it were derived from the device's own
 	// messages, by mappings or decoder scripts, rather than supplied by another system. It is 0 if no such time is
-	// known. It is stored from format level 5 on.
+	// known, as in the marks of releases before 0.4.0.
 	OwnFrom int64
 	// Checked is true once a recorder has verified the mark against the data in the device's current
-	// tenant. It is stored from format level 3 on.
+	// tenant.
 	Checked bool
 	// Counted is true if the caller has just verified Alarms against the store, so that a new Recorder need not count
 	// the alarms again. It is not stored.

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/seedtest"
@@ -51,8 +50,7 @@ func mergeMessages(t *testing.T, random *rand.Rand) error {
 	type reading struct{ ms, value int64 }
 	d := newDisk()
 	p, packer := Place{State: d, Device: 7}, &Packer{State: d}
-	level := func() format.Level { return format.Fifth + format.Level(random.IntN(2)) } // with and without row groups
-	r := &Recorder{place: p, packer: packer, level: level}
+	r := &Recorder{place: p, packer: packer}
 	var b wire.Batch
 	commit := func() { d.commit(&b); r.Committed(r.Written()) }
 	keys, stamped := map[series.Key]int64{}, map[reading]int{}
@@ -69,7 +67,7 @@ func mergeMessages(t *testing.T, random *rand.Rand) error {
 			}
 		case 3:
 			commit()
-			r = &Recorder{place: p, mark: r.mark, packer: packer, level: level}
+			r = &Recorder{place: p, mark: r.mark, packer: packer}
 		case 6:
 			if _, err := r.PackOpen(&b); err != nil {
 				return err

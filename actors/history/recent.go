@@ -43,8 +43,7 @@ func (r *Recorder) VisitRecent(kind, fragment, name string, from, to int64,
 }
 
 // TrackOrigins starts tracking the time since which all measurements have come from the device itself, rather than from
-// another system. That time is kept in [Mark.OwnFrom] and is at least notBefore, in Unix milliseconds. The cluster must
-// use data format level 5 or later.
+// another system. That time is kept in [Mark.OwnFrom] and is at least notBefore, in Unix milliseconds.
 func (r *Recorder) TrackOrigins(notBefore int64) {
 	// If tracking was off so far, it starts after the newest stored measurement.
 	r.mark.OwnFrom = max(cmp.Or(r.mark.OwnFrom, r.mark.Last+1), notBefore)

@@ -5,8 +5,6 @@ import (
 	"math"
 	"time"
 
-	"dormouse/codec/format"
-	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 	"dormouse/internal/domain/changelog"
 )
@@ -34,9 +32,6 @@ type Measurement struct {
 	Unproven bool
 	Values   []series.Number // one for each series of the shape
 	Other    []byte          // additional fields of only this measurement, as a JSON object, or nil
-	// Origin is unused, because a measurement is never treated as a duplicate of another measurement in
-	// the same message.
-	Origin lwm2m.Path
 }
 
 // Recorder writes one device's measurements, events and alarms to batches. It is not safe for
@@ -55,8 +50,6 @@ type Recorder struct {
 
 	cachedAlarm func(key []byte) ([]byte, bool) // Keeper.CachedAlarm; nil once alarms is loaded
 	recounted   []*series.Alarm                 // current state of the alarms taken from cachedAlarm
-
-	level func() format.Level // Keeper.Level
 
 	log         *changelog.Subject // if nil, changes are not logged
 	pending     pending

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/mapping"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -121,7 +120,7 @@ func (r *Recorder) raise(at time.Time, stamped bool, a *series.Alarm, latest map
 		r.noteSeverity(old, a)
 		before := old.State()
 		old.Count += max(1, a.Count)
-		if ms > 0 && ms < old.FirstOccurrence().UnixMilli() && r.level != nil && r.level() >= format.Fifth {
+		if ms > 0 && ms < old.FirstOccurrence().UnixMilli() {
 			old.Earliest = ms
 		}
 		old.Time, old.Updated, old.Other = max(old.Time, ms), a.Updated, withLatest(old.Other, latest)

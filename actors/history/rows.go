@@ -5,7 +5,6 @@ import (
 	"math"
 	"slices"
 
-	"dormouse/codec/format"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 )
@@ -37,8 +36,7 @@ func (r *Recorder) putRows(points []series.Point, b *wire.Batch) {
 // groupLength returns how many of the leading measurements can share one uncompacted record. The result is at least 1.
 // Only measurements with the same time can share a record.
 func (r *Recorder) groupLength(points []series.Point) int {
-	// Row groups exist from format level 6 on.
-	if len(points) == 1 || !r.writesLevel(format.Sixth) {
+	if len(points) == 1 {
 		return 1
 	}
 	n := 0
@@ -53,8 +51,6 @@ func (r *Recorder) groupLength(points []series.Point) int {
 	}
 	return max(1, n)
 }
-
-func (r *Recorder) writesLevel(l format.Level) bool { return r.level != nil && r.level() >= l }
 
 // eachRow decodes the measurements of an uncompacted record one at a time into *point, and calls visit after each. It
 // stops when visit returns false. The decoded point shares memory with the record.

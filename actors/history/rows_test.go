@@ -7,13 +7,12 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 )
 
-// station is a device at format level 6 that sleeps between its messages.
+// station is a device that sleeps between its messages.
 type station struct {
 	*disk
 	t      *testing.T
@@ -23,7 +22,7 @@ type station struct {
 
 func newStation(t *testing.T) *station {
 	d := newDisk()
-	return &station{disk: d, t: t, keeper: &Keeper{State: d, Level: func() format.Level { return format.Sixth }}}
+	return &station{disk: d, t: t, keeper: &Keeper{State: d}}
 }
 
 // do commits what f writes with a new recorder.

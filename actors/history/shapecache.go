@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"dormouse/codec/format"
 	"dormouse/codec/series"
 )
 
@@ -78,7 +77,7 @@ func (r *Recorder) knownNumber(fingerprint uint64) uint32 {
 // remember caches the number of a measurement shape (type and series names), so that the device's next message needs no
 // read to find it. r.shapes must have been loaded.
 func (r *Recorder) remember(k Known) {
-	if n := len(r.shapes); n <= maxKnownShapes || n > maxListLength || r.lists == nil || !r.writesLevel(format.Sixth) {
+	if n := len(r.shapes); n <= maxKnownShapes || n > maxListLength || r.lists == nil {
 		r.mark.touch(k)
 		return
 	}

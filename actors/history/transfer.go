@@ -14,8 +14,7 @@ import (
 )
 
 // Transfer describes an unfinished move of a device's history from one tenant to another. It is stored when the device
-// moves, and deleted with the last step. Meanwhile, the old tenant sees none of the device's data. Transfers require
-// data format level 3.
+// moves, and deleted with the last step. Meanwhile, the old tenant sees none of the device's data.
 type Transfer struct {
 	Device   ids.Object
 	From, To string // the tenants' names as they appear in stored records

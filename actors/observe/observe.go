@@ -37,12 +37,11 @@ type Observation struct {
 type Mark struct {
 	Sequence uint32
 	// Incomplete identifies the first block of the notification while its other blocks are not stored. It is zero at all
-	// other times, and below format level 6.
+	// other times.
 	Incomplete BlockDigest
 	At         time.Time
-	Seen       Seen // zero below format level 4
-	// Renewal says whether the observation has gone quiet, and how often it was renewed. It is zero
-	// below format level 5.
+	Seen       Seen
+	// Renewal says whether the observation has gone quiet, and how often it was renewed.
 	Renewal renewal.State
 }
 
@@ -76,7 +75,7 @@ func sameSet(a, b []lwm2m.Path) bool {
 const (
 	flagComposite byte = 1 << iota
 	flagPending
-	flagAuto // from the second format level on
+	flagAuto
 )
 
 // Append appends the stored form (docs/formats/endpoint.md).

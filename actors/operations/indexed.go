@@ -17,7 +17,7 @@ type Getter interface {
 	Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error)
 }
 
-// MarkIndexed writes to b that the shard's index by status covers all operations up to last. It requires format level 6.
+// MarkIndexed writes to b that the shard's index by status covers all operations up to last.
 func MarkIndexed(b *wire.Batch, last ids.Operation) {
 	b.Put(wire.ClassOperationIndex, indexedKey, last.Append([]byte{indexedVersion}))
 }

@@ -62,7 +62,7 @@ type Operation struct {
 	Failure string // failureReason
 	Output  string // c8y_Command.result
 
-	// FailureCode is the stored code of Failure. It is empty below format level 6, so decide by [Operation.Code].
+	// FailureCode is the stored code of Failure. Releases before 0.5.0 stored none, so decide by [Operation.Code].
 	FailureCode msgcode.Code
 
 	Attempt Attempt

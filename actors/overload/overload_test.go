@@ -42,24 +42,6 @@ func TestLinesTakeTurns(t *testing.T) {
 	}
 }
 
-func TestSharesLeaveRoomForAShortLine(t *testing.T) {
-	for _, c := range []struct{ lines, each int }{{1, 600}, {2, 400}, {11, 100}} {
-		s := Shares[int, int]{Room: 1200}
-		for i := range 10 * s.Room {
-			s.Offer(i%c.lines, i)
-		}
-		if s.Len() != c.lines*c.each || !s.Offer(-1, -1) {
-			t.Errorf("%d long lines hold %d, want %d each and room for another", c.lines, s.Len(), c.each)
-		}
-		for range c.lines {
-			s.Pop()
-		}
-		if v, _ := s.Pop(); v != -1 {
-			t.Errorf("%d long lines: the short one waits for more than one round", c.lines)
-		}
-	}
-}
-
 func TestCommitWindowFollowsTheDisk(t *testing.T) {
 	var w CommitWindow
 	for _, c := range []struct {

@@ -51,10 +51,10 @@ type Session struct {
 	Peer     []byte
 
 	// Proof is what is kept of the client's certificate or raw public key, and empty with
-	// a pre-shared key. It means nothing to the session. It needs format level 3.
+	// a pre-shared key. It means nothing to the session.
 	Proof []byte
 	// RecordLimit is the most plaintext that the peer takes in a record, in bytes;
-	// 0: it has named no limit. See MaxMessage. It needs format level 3.
+	// 0: it has named no limit. See MaxMessage.
 	RecordLimit int
 
 	// Audit, where set, is told of every record that is sealed.

@@ -8,7 +8,7 @@ import (
 // A TLS session ends at the node that has the device's TCP connection. The endpoint needs only to know how the device
 // has authenticated itself, so the Session for it has a Proof but no keys. It opens and seals no records.
 
-// tlsVersion is the version of both stored parts of a TLS session. It needs format level 5.
+// tlsVersion is the version of both stored parts of a TLS session.
 const tlsVersion = 2
 
 // NewTLS returns the session of a device that has authenticated itself over TLS. See Session.Proof.

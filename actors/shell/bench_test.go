@@ -31,11 +31,13 @@ func (w *weight) Handle(now time.Time, ev endpoint.Event, fx *endpoint.Effects) 
 
 func (w *weight) Owns([]byte) bool { return false }
 
-func (w *weight) Knows(wire.Sign) bool { return true }
-func (w *weight) Busy() bool           { return false }
-func (w *weight) Waiting() bool        { return false }
-func (w *weight) LastHeard() time.Time { return time.Now() }
-func (w *weight) Left()                {}
+func (w *weight) Knows(wire.Sign) bool             { return true }
+func (w *weight) Busy() bool                       { return false }
+func (w *weight) WantsStrays(wire.ReturnPath) bool { return false }
+func (w *weight) Template() uint64                 { return 0 }
+func (w *weight) Waiting() bool                    { return false }
+func (w *weight) LastHeard() time.Time             { return time.Now() }
+func (w *weight) Left()                            {}
 
 // cpu is the CPU time of the process so far, user and system.
 func cpu() time.Duration {
@@ -186,6 +188,8 @@ func (idleCell) Handle(time.Time, endpoint.Event, *endpoint.Effects) {}
 func (idleCell) Owns([]byte) bool                                    { return false }
 func (idleCell) Knows(wire.Sign) bool                                { return true }
 func (idleCell) Busy() bool                                          { return false }
+func (idleCell) WantsStrays(wire.ReturnPath) bool                    { return false }
+func (idleCell) Template() uint64                                    { return 0 }
 func (idleCell) Waiting() bool                                       { return false }
 func (idleCell) LastHeard() time.Time                                { return time.Time{} }
 func (idleCell) Left()                                               {}

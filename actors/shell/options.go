@@ -33,6 +33,10 @@ type Cell interface {
 	Waiting() bool
 	// LastHeard is the time of the device's last message, zero for none.
 	LastHeard() time.Time
+	// WantsStrays reports whether the cell takes CoAP responses from that address that match no outstanding request.
+	WantsStrays(from wire.ReturnPath) bool
+	// Template returns the ID of the state that the device shares with similar devices, or 0 if there is none.
+	Template() uint64
 	// Left is called once, when the cell has left the memory.
 	Left()
 }

@@ -97,8 +97,8 @@ func (l *loop) passivate(c *cell, need bool) {
 	}
 	l.stats.passivated.Add(1)
 	// Caching the ID of the template (state shared by similar devices) makes reloading cheap.
-	if state, ok := c.state.(interface{ Template() uint64 }); ok {
-		l.guard(c.id, func() { c.shard.contacts.SetTemplate(c.id, state.Template()) })
+	if c.state != nil {
+		l.guard(c.id, func() { c.shard.contacts.SetTemplate(c.id, c.state.Template()) })
 	}
 	l.drop(c)
 }

@@ -155,10 +155,12 @@ func (r *rig) is(how map[ids.Endpoint]bool, id ids.Endpoint) bool {
 	return how[id]
 }
 
-func (c *toy) Busy() bool           { return c.busy }
-func (c *toy) Waiting() bool        { return c.waits }
-func (c *toy) LastHeard() time.Time { return c.r.heard }
-func (c *toy) Left()                {}
+func (c *toy) Busy() bool                       { return c.busy }
+func (c *toy) WantsStrays(wire.ReturnPath) bool { return false }
+func (c *toy) Template() uint64                 { return 0 }
+func (c *toy) Waiting() bool                    { return c.waits }
+func (c *toy) LastHeard() time.Time             { return c.r.heard }
+func (c *toy) Left()                            {}
 
 func (c *toy) Knows(sign wire.Sign) bool {
 	c.r.mu.Lock()

@@ -308,6 +308,7 @@ type hourAhead struct{}
 
 func (hourAhead) MaintenanceTime(now time.Time) time.Time { return now.Add(-time.Hour) }
 func (hourAhead) RecordTime(now time.Time) time.Time      { return now }
+func (hourAhead) EstimatedTime() time.Time                { return time.Now() }
 
 // TestOneChangeAtATime: of many that saw the same revision one is made.
 func TestOneChangeAtATime(t *testing.T) {

@@ -126,9 +126,6 @@ func (p postOperations) SetPostOperations(ctx context.Context, by *actors.Princi
 	if err := command.CheckNotBlanked(text, registry); err != nil {
 		return backend.Refuse(backend.ErrUnprocessable, "%v", err)
 	}
-	if err := command.CheckLevel(text, p.a.env.FormatLevel()); err != nil {
-		return err
-	}
 	err = checkPostOperations(&postOperationsRecord{Text: text}) // the stored text is redacted, which would hide a fault
 	if err != nil {
 		return backend.Refuse(backend.ErrUnprocessable, "%v", err)

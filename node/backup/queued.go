@@ -153,7 +153,7 @@ func (r *restore) adjustFirmwareJob(shard ids.Shard, key, value []byte) error {
 		r.batch(shard).Delete(wire.ClassFirmware, key)
 		return nil
 	}
-	r.batch(shard).Put(wire.ClassFirmware, key, j.AppendAt(nil, r.level()))
+	r.batch(shard).Put(wire.ClassFirmware, key, j.Append(nil))
 	return nil
 }
 

@@ -44,9 +44,6 @@ func (f *Fleet) CheckOperation(ctx context.Context, n platform.NewOperation) (pl
 	if err != nil {
 		return n, backend.Refuse(backend.ErrUnprocessable, "%v", err)
 	}
-	if err := command.CheckLevel(asText.Text, f.env.FormatLevel()); err != nil {
-		return n, err
-	}
 	complete, err := f.completeFirmware(ctx, asText, true)
 	if err == nil {
 		err = f.confirmDeletedFiles(ctx, lines)

@@ -15,6 +15,7 @@ type trueTime struct{ time.Time }
 
 func (c trueTime) MaintenanceTime(now time.Time) time.Time { return timing.Min(c.Time, now) }
 func (c trueTime) RecordTime(now time.Time) time.Time      { return timing.Max(c.Time, now) }
+func (c trueTime) EstimatedTime() time.Time                { return c.Time }
 
 func TestAllKeysExpireByTheMaintenanceTime(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {

@@ -6,7 +6,6 @@ import (
 	"dormouse/actors/internal/effects"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 )
 
@@ -64,8 +63,6 @@ type Authority interface {
 type Store interface {
 	// Keys returns what is needed to store and restore sessions.
 	Keys() Keys
-	// Level returns the format level at which records are written.
-	Level() format.Level
 	// ReadSecret returns the record of wire.ClassSecret, or an error if there is none. The result is valid only until
 	// the shard reads or writes another record.
 	ReadSecret() ([]byte, error)

@@ -6,15 +6,14 @@ import (
 	"time"
 
 	"dormouse/actors/internal/effects"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 )
 
 // Record gives a connection access to its fields of the endpoint's contact record. The connection changes the fields
 // that Record points to, and only reads the others.
 //
-// The secret of a session is about half of a contact record, and it changes only with a handshake. From format level 5
-// on it therefore has a record of its own, which a message does not rewrite. A secret that was stored inside the contact
+// The secret of a session is about half of a contact record, and it changes only with a handshake. It therefore has a
+// record of its own, which a message does not rewrite. A secret that a release before 0.4.0 stored inside the contact
 // record moves out when that record is next written. In both places it is encrypted for the contact record, so it can
 // move without being decrypted.
 type Record struct {
@@ -60,7 +59,7 @@ func (c Conn) Flush() {
 func (c Conn) PrepareWrite() (secret []byte, mustPutSecret bool) {
 	r := &c.Record
 	*r.MessageID = c.State.exchanges.LastID()
-	if !c.hasMainSession() || *r.SecretApart || c.Host.Level() < format.Fifth {
+	if !c.hasMainSession() || *r.SecretApart {
 		return nil, false
 	}
 	*r.SecretApart = true
@@ -127,7 +126,6 @@ func (c Conn) setSecret(secret []byte) {
 // deleteSecret forgets the secret and deletes its record.
 func (c Conn) deleteSecret(fx *effects.Effects) {
 	c.setSecret(nil)
-	if c.Host.Level() >= format.Fifth { // the record may exist even if SecretApart was not set; see setSecret
-		fx.Batch.Delete(wire.ClassSecret, wire.EndpointKey(c.Endpoint))
-	}
+	// The record may exist even if SecretApart was not set; see setSecret.
+	fx.Batch.Delete(wire.ClassSecret, wire.EndpointKey(c.Endpoint))
 }

@@ -8,7 +8,6 @@ import (
 	"dormouse/actors/internal/effects"
 	"dormouse/actors/session"
 	"dormouse/codec/dtlsrec"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -35,7 +34,7 @@ func OpenResumption(sealer Sealer, id ids.Endpoint, record []byte) (*session.Res
 
 // readResumption returns the resumable session. If its record exists but cannot be decrypted, the session is nil.
 func (c Conn) readResumption() (r *session.Resumption, hasRecord bool) {
-	if !c.Record.HasCredentials || c.Host.Level() < format.Fifth {
+	if !c.Record.HasCredentials {
 		return nil, false
 	}
 	record, hasRecord, err := c.Host.Read(wire.ClassResumption)

@@ -7,7 +7,6 @@ import (
 
 	"dormouse/actors/internal/effects"
 	"dormouse/actors/session"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 )
 
@@ -15,7 +14,7 @@ import (
 const (
 	sideRecordVersion = 1
 	sideFlagDownload  = 1 << 0
-	sideFlagResumed   = 1 << 1 // from format level 5 on
+	sideFlagResumed   = 1 << 1
 )
 
 var errSideRecord = errors.New("the record of side sessions is malformed")
@@ -31,7 +30,7 @@ func (c Conn) sideSessions() []*sideSession {
 	switch {
 	case c.State.sides != nil:
 		return *c.State.sides
-	case !c.Record.HasCredentials || c.Host.Level() < format.Second:
+	case !c.Record.HasCredentials:
 		return nil
 	}
 	sealed, found, err := c.Host.Read(wire.ClassSideSessions)

@@ -5,7 +5,6 @@ import (
 
 	"dormouse/actors/internal/effects"
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/relaysignal"
 )
@@ -116,7 +115,7 @@ func (c Conn) AbortStream(path wire.ReturnPath, why string, fx *effects.Effects)
 // PostponeNotification is called for a notification that stays unacknowledged because there is no room for its values.
 // The node of a TCP connection is told, so that it lets the device's other messages pass.
 func (c Conn) PostponeNotification(path wire.ReturnPath, m *coap.Message, fx *effects.Effects) {
-	if path.IsStream() && c.Host.Level() >= format.Sixth {
+	if path.IsStream() {
 		fx.SendBytes(path, c.encode(&coap.Message{Type: coap.NonConfirmable, Code: relaysignal.NoRoom, MessageID: m.MessageID}))
 	}
 }

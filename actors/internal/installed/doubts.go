@@ -5,7 +5,6 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/actors/firmware"
-	"dormouse/codec/format"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
@@ -58,7 +57,7 @@ func (t Tracker) HasDoubts() bool { return len(t.host.Device().Doubts) > 0 }
 // unclearInstances returns the instances of doubted packages for which a message shows neither that the package is
 // there nor that it is gone. Such a package stays in the software list, and stays in doubt.
 func (t Tracker) unclearInstances(m *Message) (unclear []lwm2m.Path) {
-	if t.host.Level() < format.Fifth || !t.HasDoubts() {
+	if !t.HasDoubts() {
 		return nil
 	}
 	for _, s := range t.software() {

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"dormouse/actors/internal/effects"
-	"dormouse/codec/format"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
@@ -20,8 +19,6 @@ import (
 
 // Host is what a Tracker needs of the device's endpoint.
 type Host interface {
-	// Level returns the cluster's format level.
-	Level() format.Level
 	// Device returns facts from the device's registration, which it reads if necessary.
 	Device() Device
 	// ChangeFragments sets fragments of the managed object.

@@ -7,7 +7,6 @@ import (
 
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/effects"
-	"dormouse/codec/format"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
@@ -112,9 +111,6 @@ func (t Tracker) FollowObjectList(now time.Time, isRemoved func(lwm2m.Path) bool
 
 // updateList enters values into the software list, and removes the instances for which isGone returns true.
 func (t Tracker) updateList(now time.Time, values []lwm2m.Node, isGone func(lwm2m.Path) bool, fx *effects.Effects) {
-	if t.host.Level() < format.Fourth {
-		return
-	}
 	before := fragment(t.host.Device().Fragments, platform.SoftwareListFragment)
 	after := firmware.UpdateInventory(before, values, isGone)
 	if after != nil {

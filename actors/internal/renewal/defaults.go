@@ -93,8 +93,7 @@ func (d Defaults) Periods(list *link.ObjectList) (pmin, pmax time.Duration) {
 	return pmin, pmax
 }
 
-// Append appends the encoded Defaults to dst (docs/formats/endpoint.md). An empty list appends nothing. The
-// encoding requires format level 5.
+// Append appends the encoded Defaults to dst (docs/formats/endpoint.md). An empty list appends nothing.
 func (d Defaults) Append(dst []byte) []byte {
 	for _, a := range d {
 		dst = binary.BigEndian.AppendUint16(dst, a.instance)

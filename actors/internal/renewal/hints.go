@@ -71,18 +71,3 @@ func (s *State) IsPostponed(heard time.Time, wakeUp time.Duration) bool {
 	return s.spent >= hintAllowance && s.hintWait != 0 && !s.IsRenewing() && s.expectedGap() == 0 &&
 		heard.After(s.hintWait.time().Add(wakeUp))
 }
-
-// IsDueWithoutState decides about a renewal in a cluster whose format level cannot store a State. It reports true only
-// if a loss is likely, or if the observation was made more than a week ago. The argument period is the observation's pmax,
-// and since is the time at which the device last accepted it.
-func IsDueWithoutState(h Hint, period time.Duration, since time.Time, f *Facts) bool {
-	s := State{period: seconds(period), renewed: instantOf(since), spent: allowance}
-	if f.Confirmed.After(since) {
-		s.flags = notified
-		s.spent = hintAllowance
-	}
-	if h != NoHint {
-		s.NoteHint(h, f)
-	}
-	return s.AwaitsGrace(f) || s.Advance(f)
-}

@@ -10,7 +10,7 @@ import (
 type pace uint8
 
 const (
-	notLearning pace = iota // the format level could not store a pace when the device was last heard
+	notLearning pace = iota // the device has not been heard since a release before 0.5.0 stored the State
 	unknownPace             // there have not been two notifications in a row
 	oneSecond               // the shortest interval
 
@@ -70,7 +70,7 @@ func (p pace) including(pause time.Duration) pace {
 	return max(p, paceOf(pause))
 }
 
-// IsLearning reports whether the observation learns its usual interval. Such a State needs format level 6.
+// IsLearning reports whether the observation learns its usual interval.
 func (s *State) IsLearning() bool { return s.pace != notLearning }
 
 // StartLearning makes the observation learn its usual interval from now on.

@@ -17,8 +17,7 @@ func (s *State) numbers() [4]*uint32 {
 // optional number. The lower bits hold the flags.
 const presentShift = 4
 
-// Append appends the encoded State to dst (docs/formats/endpoint.md). The encoding requires format
-// level 5.
+// Append appends the encoded State to dst (docs/formats/endpoint.md).
 func (s *State) Append(dst []byte) []byte {
 	head := len(dst)
 	dst = append(dst, byte(s.flags&basicFlags))
@@ -55,7 +54,7 @@ func Parse(f *wire.Fields) (s State) {
 	return s
 }
 
-// AppendLearned is Append followed by what the State has learned. The encoding requires format level 6.
+// AppendLearned is Append followed by what the State has learned.
 func (s *State) AppendLearned(dst []byte) []byte {
 	return append(s.Append(dst), byte(s.pace), byte(s.flags&learningFlags))
 }

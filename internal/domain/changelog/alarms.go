@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"slices"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/mapping"
 	"dormouse/codec/series"
@@ -24,8 +23,6 @@ const (
 	maxAnnouncedState   = 2048 // total bytes of the text and the additional JSON fields of one state
 	maxAnnouncedParents = 32
 )
-
-func (s *Subject) tracksAlarmEnds() bool { return s.Wants(Alarms) && s.Level >= format.Fifth }
 
 // MaxAnnouncedStates limits the history of earlier states (severity, count, text and additional fields) that
 // an open alarm stores. Beyond the limit, a state is added only if its severity is not in the history yet.
@@ -52,7 +49,7 @@ func (s *Subject) RememberAnnounced(a *series.Alarm, state series.AlarmState) {
 	states := a.Announced.States
 	isKnown := slices.ContainsFunc(states, func(old series.AlarmState) bool { return isAlike(old, state) })
 	hasRoom := len(states) < MaxAnnouncedStates || !a.Announced.HasSeverity(state.Severity)
-	if !isKnown && hasRoom && s.tracksAlarmEnds() {
+	if !isKnown && hasRoom && s.Wants(Alarms) {
 		a.Announced.States = append(slices.Clip(states), state)
 	}
 }
@@ -65,7 +62,7 @@ func isAlike(a, b series.AlarmState) bool {
 // to maxAnnouncedParents in total. Subscribers of those parents then receive the alarm's end even if the
 // device has been moved.
 func (s *Subject) RememberParents(a *series.Alarm) {
-	if s.tracksAlarmEnds() {
+	if s.Wants(Alarms) {
 		all := union(a.Announced.Parents, s.readParents())
 		a.Announced.Parents = all[:min(len(all), maxAnnouncedParents)]
 	}
@@ -93,7 +90,7 @@ func (s *Subject) LogAlarm(b *wire.Batch, action Action, a *series.Alarm) {
 	shown, parents := *a, s.readParents()
 	if action == Deleted {
 		body = Deletion{ID: a.First.ID(), Type: a.Type}.append(nil)
-		if a.Status == series.Cleared || !s.tracksAlarmEnds() {
+		if a.Status == series.Cleared || !s.Wants(Alarms) {
 			s.Append(b, Alarms, Deleted, body)
 			return
 		}

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
@@ -20,7 +19,6 @@ type Subject struct {
 	Device   ids.Object
 	Endpoint string // the endpoint name; empty if the managed object is not an LwM2M device
 	Time     time.Time
-	Level    format.Level // the format level of the cluster
 
 	// Named, if not nil, returns the endpoint name and takes the place of Endpoint. It lets a caller
 	// avoid reading the name unless a change is logged.

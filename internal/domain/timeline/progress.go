@@ -12,8 +12,8 @@ var startedKey = []byte{0}
 
 func completeKey(class wire.Class) []byte { return []byte{0, byte(class)} }
 
-// MarkStarted writes to b that the shard keeps the index. Later leaders then keep the index even if they have not yet
-// learned that the cluster is at format level 6.
+// MarkStarted writes to b that the shard keeps the index. Only release 0.6.0 reads the record: its leaders then keep
+// the index even before they have learned the cluster's format level.
 func MarkStarted(b *wire.Batch) { b.Put(wire.ClassTimeline, startedKey, []byte{progressVersion}) }
 
 // MarkComplete writes to b that all of the shard's records of a class, wire.ClassReport or wire.ClassEvent, have entries.

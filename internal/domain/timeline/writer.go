@@ -3,7 +3,6 @@ package timeline
 import (
 	"encoding/binary"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -18,18 +17,17 @@ type Writer struct {
 	State State
 	Shard ids.Shard
 
-	hasLooked, isStarted bool           // whether the record of MarkStarted has been looked up, and was found
-	watched              map[Entry]bool // see Watch
-	scratch              []byte
+	watched map[Entry]bool // see Watch
+	scratch []byte
 }
 
 // Index appends to b the changes of the index that follow from the writes in b. It must see every batch of the shard.
 // It cannot fail: if a replaced or deleted record cannot be read, that record's entry stays until it is swept.
-func (w *Writer) Index(b *wire.Batch, level format.Level) {
+func (w *Writer) Index(b *wire.Batch) {
 	readsLeft := maxRangeReads
 	_ = b.Each(func(write wire.Write) error { // Each does not visit the writes that are appended meanwhile
 		switch {
-		case !isIndexed(write.Class) || !w.isEnabled(level):
+		case !isIndexed(write.Class):
 		case write.Kind == wire.Put:
 			w.indexPut(b, &write)
 		case write.Kind == wire.Delete:
@@ -39,15 +37,6 @@ func (w *Writer) Index(b *wire.Batch, level format.Level) {
 		}
 		return nil
 	})
-}
-
-func (w *Writer) isEnabled(level format.Level) bool {
-	if level < format.Sixth && !w.hasLooked {
-		_, found, err := w.State.Get(w.Shard, wire.ClassTimeline, startedKey, nil)
-		w.hasLooked = err == nil
-		w.isStarted = found
-	}
-	return level >= format.Sixth || w.isStarted
 }
 
 func (w *Writer) indexPut(b *wire.Batch, write *wire.Write) {

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"testing"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -15,11 +14,10 @@ import (
 type indexedShard struct {
 	storetest.Store
 	Writer
-	level format.Level
 }
 
 func newIndexedShard() *indexedShard {
-	s := &indexedShard{level: format.Sixth}
+	s := &indexedShard{}
 	s.State = &s.Store
 	return s
 }
@@ -27,7 +25,7 @@ func newIndexedShard() *indexedShard {
 func (s *indexedShard) commit(write func(*wire.Batch)) {
 	var b wire.Batch
 	write(&b)
-	s.Index(&b, s.level)
+	s.Index(&b)
 	s.Apply(0, &b)
 }
 
@@ -78,18 +76,6 @@ func TestDeletionsRemoveExactlyTheirEntries(t *testing.T) {
 			if record, err := e.ReadRecord(s, 0); record == nil {
 				t.Errorf("%s: %v has no record: %v", name, e, err)
 			}
-		}
-	}
-}
-
-func TestBelowLevelSixOnlyAStartedShardIsIndexed(t *testing.T) {
-	for want := range 2 {
-		s := newIndexedShard()
-		if s.level = format.Fifth; want == 1 {
-			s.commit(MarkStarted)
-		}
-		if s.putEvent(0, series.Key{Device: 1}); len(s.entries()) != want {
-			t.Errorf("%d entries, want %d", len(s.entries()), want)
 		}
 	}
 }

@@ -6,7 +6,6 @@ import (
 
 	"dormouse/actors/internal/effects"
 	"dormouse/actors/internal/participation"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/participant"
 )
@@ -24,7 +23,7 @@ func (w Work) claimKey(k participant.Kind) []byte { return append(wire.EndpointK
 
 // ClaimForUpdate lets a command that belongs to no campaign take the device from older campaigns, if it is an update.
 func (w Work) ClaimForUpdate(now time.Time, text string, fx *effects.Effects) {
-	if updates, _ := countUpdates(text); updates > 0 && w.host.Level() >= format.Third {
+	if updates, _ := countUpdates(text); updates > 0 {
 		w.claim(now, participant.Firmware, subjectsOf(text), participation.Claim{At: now.UnixMilli()}, fx)
 	}
 }

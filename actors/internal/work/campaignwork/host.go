@@ -8,7 +8,6 @@ import (
 	"dormouse/actors/internal/effects"
 	"dormouse/actors/internal/participation"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
@@ -34,8 +33,6 @@ type Host interface {
 // Storage keeps the parts and claims while the endpoint is not in memory.
 type Storage interface {
 	ID() ids.Endpoint
-	// Level returns the cluster's format level.
-	Level() format.Level
 	// HasParts and SetHasParts access the flag in the contact record that says whether the device has any part. Thanks
 	// to the flag, devices outside campaigns need no read.
 	HasParts() bool

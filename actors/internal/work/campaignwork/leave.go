@@ -8,7 +8,6 @@ import (
 	"dormouse/actors/internal/effects"
 	"dormouse/actors/internal/participation"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/internal/domain/participant"
 	"dormouse/internal/util/msgcode"
 )
@@ -54,10 +53,9 @@ func (w Work) stopOperation(now time.Time, p *participation.Part, d participant.
 func (w Work) cancelOperation(now time.Time, op *operations.Operation, reason string, fx *effects.Effects) {
 	failure := "cancelled: " + cmp.Or(reason, "the device was removed from the campaign")
 	if !op.Attempt.Sent.IsZero() {
-		level := w.host.Level()
-		failure = msgcode.AnswerUnknown.TextAt(level) + "; " + failure
+		failure = msgcode.AnswerUnknown.Text() + "; " + failure
 		op.Failure = failure
-		op.FailureCode = msgcode.AnswerUnknown.At(level)
+		op.FailureCode = msgcode.AnswerUnknown
 	}
 	w.host.Operations().End(now, op, operations.Failed, failure, fx)
 }
@@ -65,9 +63,6 @@ func (w Work) cancelOperation(now time.Time, op *operations.Operation, reason st
 // LeaveTenant reports to the campaigns of the device's current tenant that the device is being deleted or moved, and
 // deletes its parts and claims. The caller must end the operations.
 func (w Work) LeaveTenant(now time.Time, cause participant.Cause, fx *effects.Effects) {
-	if w.host.Level() < format.Third {
-		return
-	}
 	w.deleteClaims(fx)
 	for _, p := range w.Parts() {
 		p.Leave(cause)

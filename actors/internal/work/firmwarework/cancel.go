@@ -8,7 +8,6 @@ import (
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/effects"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 )
 
@@ -83,7 +82,7 @@ func (w Work) LeaveTenant(now time.Time, fx *effects.Effects) (op ids.Operation,
 		return 0, ""
 	}
 	w.DropJob(fx)
-	if next := j.NewFollowUp(now); next != nil && w.host.Level() >= format.Fifth {
+	if next := j.NewFollowUp(now); next != nil {
 		w.setJob(next)
 	} else if j.HasLeftover() {
 		w.noteBrokenPush(now, fx)

@@ -8,7 +8,6 @@ import (
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/effects"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/link"
 	"dormouse/codec/platform"
 )
@@ -16,7 +15,7 @@ import (
 // device returns what the job must know about the device. The job must be in memory. The settings are parsed again only
 // if they may have changed.
 func (w Work) device() *firmware.Device {
-	run, facts, level := w.state.run, w.host.Facts(), w.host.Level()
+	run, facts := w.state.run, w.host.Facts()
 	d := &run.device
 	if d.URL == nil || run.settings != facts.Settings {
 		run.settings = facts.Settings
@@ -29,15 +28,9 @@ func (w Work) device() *firmware.Device {
 	d.Probation = facts.Probation
 	d.IsEncrypted = facts.IsEncrypted
 	d.HasDownloadCertificate = facts.HasDownloadCertificate
-	d.AtFifthLevel = level >= format.Fifth
-	d.Level = level
-	if level >= format.Fourth {
-		d.HasComponents, d.ListedComponents = findObject(facts.Objects.Objects, firmware.ComponentObject)
-		d.HasPackages, d.ListedPackages = findObject(facts.Objects.Objects, firmware.PackageObject)
-	}
-	if level >= format.Third { // the job stores the gap
-		d.UsualGap = facts.UsualGap
-	}
+	d.HasComponents, d.ListedComponents = findObject(facts.Objects.Objects, firmware.ComponentObject)
+	d.HasPackages, d.ListedPackages = findObject(facts.Objects.Objects, firmware.PackageObject)
+	d.UsualGap = facts.UsualGap
 	d.InstallWithin = 0
 	if terms := w.host.Campaigns().Terms(run.job.Operation); terms != nil {
 		d.InstallWithin = terms.FailAfter

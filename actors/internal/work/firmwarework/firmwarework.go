@@ -55,7 +55,7 @@ func (w Work) Job() *firmware.Job {
 			effects.Abort(fmt.Errorf("endpoint %016x: cannot read the stored firmware update: %w",
 				uint64(w.host.ID()), cmp.Or(err, effects.ErrRecord)))
 		}
-		w.state.run = &run{job: j, stored: j.AppendAt(nil, w.host.Level())}
+		w.state.run = &run{job: j, stored: j.Append(nil)}
 	}
 	return w.state.run.job
 }
@@ -121,7 +121,7 @@ func (w Work) Commit(now time.Time, fx *effects.Effects) {
 		w.host.SetTimer(now, j.RestartsUntil().Add(time.Millisecond), fx)
 	}
 	scratch := w.host.Scratch()
-	record := j.AppendAt((*scratch)[:0], w.host.Level())
+	record := j.Append((*scratch)[:0])
 	*scratch = record[:0]
 	if !bytes.Equal(record, run.stored) {
 		run.stored = append(run.stored[:0], record...)

@@ -12,7 +12,6 @@ import (
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
@@ -36,8 +35,6 @@ type Host interface {
 // Storage keeps the job while the endpoint is not in memory.
 type Storage interface {
 	ID() ids.Endpoint
-	// Level returns the cluster's format level, which determines what a job may store.
-	Level() format.Level
 	// HasJob and SetHasJob access the flag in the contact record that says whether a job is stored. Thanks to the flag,
 	// devices without a job need no read.
 	HasJob() bool

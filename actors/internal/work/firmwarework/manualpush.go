@@ -8,7 +8,6 @@ import (
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/effects"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 )
 
@@ -23,16 +22,13 @@ const uncleanText = "The device may still hold a partly transferred firmware pac
 
 // isManualPush reports whether a line writes a package. A write of a single byte is a reset, and not a package.
 func (w Work) isManualPush(line *command.Line) bool {
-	if line.Verb != command.Write && line.Verb != command.WriteBinary || !w.isAvailable() {
+	if line.Verb != command.Write && line.Verb != command.WriteBinary || w.host.Images() == nil {
 		return false
 	}
 	isPackage := func(v command.Value) bool { return v.Path == packagePath && len(v.Text) > 4 }
 	return line.Paths[0] == packagePath && (line.File != "" || len(line.Payload) > 1) ||
 		slices.ContainsFunc(line.Values, isPackage)
 }
-
-// isAvailable reports whether the node can run and store jobs.
-func (w Work) isAvailable() bool { return w.host.Images() != nil && w.host.Level() >= format.Second }
 
 // ClearBeforePush is called when it is the turn of a line. If the line is a manual push and the device may still hold
 // bytes of an earlier push, it starts a job that resets the device. It reports whether the line must wait or has failed.

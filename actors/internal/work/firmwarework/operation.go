@@ -9,7 +9,6 @@ import (
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/effects"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 )
@@ -18,13 +17,10 @@ import (
 // response until the job has its outcome, even while the device sleeps. Newer operations proceed whenever the job waits,
 // except during a push or a restart.
 
-// CheckLines rejects a command with an update if no job could be stored for it.
+// CheckLines rejects a command with an update if the node cannot run updates.
 func (w Work) CheckLines(lines []command.Line) error {
-	if !w.isAvailable() && slices.ContainsFunc(lines, func(l command.Line) bool { return l.Firmware != nil }) {
-		return errors.New("firmware updates are not available until the cluster upgrade is finalized (format level 2)")
-	}
-	if slices.ContainsFunc(lines, func(l command.Line) bool { return l.Software != nil }) {
-		return format.Require(w.host.Level(), format.Fourth, "update components and software")
+	if w.host.Images() == nil && slices.ContainsFunc(lines, func(l command.Line) bool { return l.Firmware != nil }) {
+		return errors.New("firmware updates are not available on this node")
 	}
 	return nil
 }
@@ -64,7 +60,7 @@ func (w Work) createJob(now time.Time, op *operations.Operation, u *platform.Fir
 	}
 	if list := w.host.Operations().Lines(op)[op.Line].Software; list != nil {
 		j.SetList(list)
-	} else if named := platform.VersionResourceOf(fragmentsOf(op)); named != "" && w.host.Level() >= format.Third {
+	} else if named := platform.VersionResourceOf(fragmentsOf(op)); named != "" {
 		j.VersionResource, _ = lwm2m.ParsePath(named) // it was checked when the operation was created
 	}
 	if old := w.Job(); old != nil {

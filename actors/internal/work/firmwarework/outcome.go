@@ -73,7 +73,7 @@ func (w Work) attachStatus(now time.Time, op *operations.Operation, j *firmware.
 func (w Work) resultOf(line string, j *firmware.Job) command.Result {
 	r := command.Result{Line: line, Text: j.Verdict, OK: j.Succeeded()}
 	if !r.OK {
-		r.Error, r.ErrorCode = j.Verdict, j.FailureCode().At(w.host.Level())
+		r.Error, r.ErrorCode = j.Verdict, j.FailureCode()
 	}
 	return r
 }

@@ -8,7 +8,6 @@ import (
 	"dormouse/actors/internal/effects"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 )
 
@@ -46,8 +45,7 @@ func (w Work) RequestEnded(now time.Time, r Request, message *exchange.Request, 
 // isPrompt is true if r was sent right when a message arrived from the device. Any other Read may have found the device
 // asleep, or busy with the installation.
 func (w Work) CountsAsCutOff(r Request, isPrompt bool) bool {
-	canStoreCount := w.host.Level() >= format.Third
-	return isPrompt && r.Job == w.Job() && r.Method == coap.GET && canStoreCount
+	return isPrompt && r.Job == w.Job() && r.Method == coap.GET
 }
 
 // writeAnswered takes the response to a Write, a Create or an Execute.

@@ -55,7 +55,8 @@ func (w Work) ObjectListReceived(now time.Time, objects []link.Object, restarted
 	w.outdate(now)
 }
 
-// Adopt begins to serve the end devices of a gateway that registered while the cluster was below format level 4.
+// Adopt begins to serve the end devices of a gateway that registered below format level 4, at which it was
+// stored as an ordinary device.
 func (w Work) Adopt(now time.Time, fx *effects.Effects) {
 	if w.isGateway() || !w.host.Facts().Registered || !w.host.ListsGatewayObject() {
 		return

@@ -88,7 +88,7 @@ type Role struct {
 
 // Facts describes the gateway's endpoint at one moment.
 type Facts struct {
-	CanBeGateway bool // the device is no end device, and the cluster has format level 4 or later
+	CanBeGateway bool // the device is not an end device itself
 	Registered   bool
 	Suspended    bool
 	Disconnected bool // the gateway's TCP connection has closed

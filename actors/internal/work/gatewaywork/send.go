@@ -29,13 +29,10 @@ type Send struct {
 	waiting []string  // the prefixes whose values must wait for the next Read of /25
 }
 
-// NewSend prepares the decoding of a Send. own are the data types of the gateway's own resources. If the device is not
-// served as a gateway, which happens below format level 4, the values of all end devices are left out.
+// NewSend prepares the decoding of a Send. own are the data types of the gateway's own resources.
 func (w Work) NewSend(own lwm2m.Types) *Send {
 	s := &Send{Gateway: nodes.Gateway{Types: own}, work: w}
-	if w.isGateway() {
-		s.TypesOf = s.findOwner
-	}
+	s.TypesOf = s.findOwner
 	return s
 }
 

@@ -30,7 +30,7 @@ var alarmKinds = [...]mapping.Alarm{
 func (w Work) updateAlarms(now time.Time, wanted *autoobserve.Wanted, steps []autoobserve.Step, fx *effects.Effects) {
 	r := w.record()
 	lacksRoom := slices.ContainsFunc(steps, func(s autoobserve.Step) bool { return s.NoRoom })
-	if !w.storesRefusals() || r.History.IsEmpty() && !lacksRoom {
+	if r.History.IsEmpty() && !lacksRoom {
 		return
 	}
 	// If only an alarm rule wants a resource, that rule reports the device as one that it cannot evaluate.

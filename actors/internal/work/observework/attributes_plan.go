@@ -36,9 +36,8 @@ func (w Work) planAttributes(now time.Time, steps []autoobserve.Step, fx *effect
 	for i := range *r.Attributes {
 		a := &(*r.Attributes)[i]
 		before := *a
-		switch want, isPlanned := planned[a.Path]; {
-		case !a.Auto && !w.storesRefusals():
-		case isPlanned || !r.isAutoObserved(a.Path): // a dropped observation keeps its attributes while it continues
+		want, isPlanned := planned[a.Path]
+		if isPlanned || !r.isAutoObserved(a.Path) { // a dropped observation keeps its attributes while it continues
 			w.wantAttributes(now, a, want, fx)
 		}
 		if *a != before {

@@ -9,7 +9,7 @@ import (
 
 const (
 	flagPending byte = 1 << iota
-	flagAuto         // from format level 2 on
+	flagAuto
 )
 
 // AppendAttributes appends the first section, which has everything but the attributes that users have set.
@@ -38,8 +38,7 @@ func ParseAttributes(f *wire.Fields, entries []Attributes) []Attributes {
 	return entries
 }
 
-// AppendManualAttributes appends the second section, which says which attributes users have set. It requires format
-// level 3.
+// AppendManualAttributes appends the second section, which says which attributes users have set.
 func AppendManualAttributes(b []byte, entries []Attributes) []byte {
 	for _, a := range entries {
 		if a.manual != "" {

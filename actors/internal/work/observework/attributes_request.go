@@ -8,6 +8,7 @@ import (
 	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/autoobserve"
 	"dormouse/actors/internal/effects"
+	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
 )
 
@@ -44,7 +45,7 @@ func (w Work) sendAttributes(now time.Time, i int, fx *effects.Effects) {
 func (t *attributesTask) Answered(w Work, now time.Time, end agenda.End, fx *effects.Effects) {
 	r := w.record()
 	i := slices.Index(*r.Attributes, t.sent)
-	if i < 0 || !w.isConclusive(end) {
+	if i < 0 || !isConclusive(end) {
 		return // the entry stays Pending
 	}
 	a, values := &(*r.Attributes)[i], parseQuery(t.sent.Values())
@@ -64,7 +65,7 @@ func (t *attributesTask) Answered(w Work, now time.Time, end agenda.End, fx *eff
 		a.Pending = false
 		r.History.Accepted(now, key, 0)
 	default:
-		w.attributesFailed(now, a, key, end, fx)
+		w.attributesFailed(now, a.Path, key, end, fx)
 	}
 	if w.history() != nil {
 		w.Replan(now, fx)
@@ -72,23 +73,16 @@ func (t *attributesTask) Answered(w Work, now time.Time, end agenda.End, fx *eff
 }
 
 func (t *attributesTask) Stopped(w Work, now time.Time, end agenda.End) {
-	if w.isRefusalByCutOff(end) {
+	if isRefusalByCutOff(end) {
 		w.noteAttributesRefused(now, autoobserve.AttributesKey(t.sent.Path, t.sent.list()), end)
 	}
 }
 
-// attributesFailed handles a request that has ended without setting the values of the entry a.
-func (w Work) attributesFailed(now time.Time, a *Attributes, key autoobserve.Key, end agenda.End, fx *effects.Effects) {
-	detail := "the attributes of " + a.Path.String() + " could not be restored: " + end.Describe()
+// attributesFailed handles a request that has ended without setting the attributes of the path p.
+func (w Work) attributesFailed(now time.Time, p lwm2m.Path, key autoobserve.Key, end agenda.End, fx *effects.Effects) {
+	detail := "the attributes of " + p.String() + " could not be restored: " + end.Describe()
 	fx.AddNotice(effects.ObservationEnded, w.record().Name, detail)
-	if w.storesRefusals() {
-		w.noteAttributesRefused(now, key, end)
-		return
-	}
-	isPaused := w.pauseAttributes(retryTime(now, end))
-	if !isPaused {
-		a.Pending = false // until the next Register
-	}
+	w.noteAttributesRefused(now, key, end)
 }
 
 func (w Work) noteAttributesRefused(now time.Time, key autoobserve.Key, end agenda.End) {

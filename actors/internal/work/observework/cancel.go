@@ -50,11 +50,8 @@ func (w Work) remakeNested(p lwm2m.Path) {
 // overlap reports whether one of the two paths contains the other.
 func overlap(p, q lwm2m.Path) bool { return p.Contains(q) || q.Contains(p) }
 
-// queueCancellation has the device told that the observation o is over, if the format level can store that.
+// queueCancellation has the device told that the observation o is over.
 func (w Work) queueCancellation(o observe.Observation) {
-	if !w.storesRefusals() {
-		return
-	}
 	history := w.editHistory()
 	if len(history.Cancels) < observe.MaxObservations {
 		history.Cancels = append(history.Cancels, o)

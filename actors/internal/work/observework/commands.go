@@ -138,9 +138,6 @@ func (c Commands) cancel(now time.Time, i int, fx *effects.Effects) {
 	w := c.w
 	o := *w.observation(i)
 	w.removeObservation(now, i)
-	if o.Auto && !w.storesRefusals() {
-		return
-	}
 	if o.Auto {
 		w.editHistory().Add(autoobserve.Refusal{Key: autoobserve.KeyOf(&o), Reason: autoobserve.Canceled, At: now}, 0)
 	}

@@ -92,11 +92,7 @@ func (c Commands) setManualAttributes(p lwm2m.Path, asked, written []query.Attri
 	if r.hasRejected(p, before) && !autoobserve.Same(merged, written) {
 		a.Pending = true // the device has only what was written now
 	}
-	if c.w.storesRefusals() {
-		a.set(merged, autoobserve.SetByHand(a.manualList(), asked, before))
-	} else { // at this format level, the record cannot tell the user's attributes from the plan's
-		a.set(autoobserve.Values(merged), autoobserve.Values(merged))
-	}
+	a.set(merged, autoobserve.SetByHand(a.manualList(), asked, before))
 	r.deleteEmptyAttributes()
 	r.History.Accepted(time.Time{}, autoobserve.AttributesKey(p, written), 0)
 }

@@ -16,10 +16,6 @@ func (w Work) PredatesRestart() bool {
 
 // NoteHint applies a hint to the observations of a registered device that were last confirmed before the given time.
 func (w Work) NoteHint(now time.Time, hint renewal.Hint, before time.Time) {
-	if !w.storesRenewals() {
-		w.renewWithoutState(now, hint, before)
-		return
-	}
 	facts := w.renewalFacts(now)
 	marks := w.marks()
 	for i := range marks {
@@ -32,7 +28,7 @@ func (w Work) NoteHint(now time.Time, hint renewal.Hint, before time.Time) {
 }
 
 // DoubtMarks makes the observations of a registered device from a backup quiet, so that they are renewed when the device
-// is next heard. It needs format level 5.
+// is next heard.
 func DoubtMarks(now time.Time, marks []observe.Mark) {
 	for i := range marks {
 		if m := &marks[i]; isConfirmed(now, m) {

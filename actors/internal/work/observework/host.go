@@ -11,7 +11,6 @@ import (
 	"dormouse/actors/observe"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
@@ -30,9 +29,6 @@ type Host interface {
 
 // Records gives access to the work's part of the device's two records.
 type Records interface {
-	// Level returns the cluster's format level, which decides what the records can store.
-	Level() format.Level
-
 	// Status returns facts that are always in memory.
 	Status() Status
 	// RefreshStatus brings Status up to date with the registration record. The endpoint also does that by itself, before

@@ -6,7 +6,6 @@ import (
 	"dormouse/actors/observe"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
-	"dormouse/codec/format"
 )
 
 // The time in a mark has two meanings. For an established observation, it is the time of the last notification. For a
@@ -16,7 +15,7 @@ import (
 var nextRegister = time.Date(2200, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // requested is the sequence number in the mark of a Pending observation whose request has had no response, so that the
-// device may have accepted it. Real sequence numbers have only 24 bits. It is used from format level 6 on.
+// device may have accepted it. Real sequence numbers have only 24 bits.
 const requested = 1 << 24
 
 // isConfirmed reports whether the time in m can be that of a confirmation. If not, the observation is Pending.
@@ -32,10 +31,10 @@ func (w Work) resetMarks() {
 	*w.host.Marks() = marks
 }
 
-// SetIncomplete records the first block of a notification of observation i whose other blocks are not stored yet, if the
-// format level can store that. The zero digest says that there is no such notification any more.
+// SetIncomplete records the first block of a notification of observation i whose other blocks are not stored yet. The
+// zero digest says that there is no such notification any more.
 func (w Work) SetIncomplete(i int, first observe.BlockDigest) {
-	if marks := w.marks(); i < len(marks) && w.host.Level() >= format.Sixth {
+	if marks := w.marks(); i < len(marks) {
 		marks[i].Incomplete = first
 		w.host.MarksChanged()
 	}
@@ -65,7 +64,7 @@ func (w Work) setMark(i int, m observe.Mark) {
 
 // markAccepted records the response with which the device has accepted observation i.
 func (w Work) markAccepted(now time.Time, i int, sequence uint32, response *coap.Message) {
-	w.setMark(i, observe.Mark{Sequence: sequence, At: now, Seen: w.addSeen(observe.Seen{}, response)})
+	w.setMark(i, observe.Mark{Sequence: sequence, At: now, Seen: observe.Seen{}.With(response)})
 	w.marks()[i].Renewal.Confirm()
 }
 
@@ -75,12 +74,4 @@ func (w Work) seen(now time.Time, i int) observe.Seen {
 		return last.Seen
 	}
 	return observe.Seen{}
-}
-
-// addSeen returns seen with m added, if the format level can store that.
-func (w Work) addSeen(seen observe.Seen, m *coap.Message) observe.Seen {
-	if w.host.Level() < format.Fourth {
-		return seen
-	}
-	return seen.With(m)
 }

@@ -9,7 +9,6 @@ import (
 	"dormouse/actors/observe"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
-	"dormouse/codec/format"
 )
 
 // Order is the place of a notification among those that the server has already received (RFC 7641 section 3.4).
@@ -27,12 +26,8 @@ func (w Work) OrderOf(now time.Time, i int, m *coap.Message) Order {
 	last := w.mark(i)
 	isFresh := last.At.IsZero() || last.Sequence == requested || last.At.After(now) && w.observation(i).Pending ||
 		exchange.Fresher(last.Sequence, last.At, sequence, now)
-	isRepeated := sequence == last.Sequence && !isFresh // below format level 4, only the sequence number can tell
-	if w.host.Level() >= format.Fourth {
-		isRepeated = w.seen(now, i).Has(m)
-	}
 	switch {
-	case isRepeated:
+	case w.seen(now, i).Has(m):
 		return Repeated
 	case !isFresh && sequence != last.Sequence:
 		return Overtaken
@@ -62,7 +57,7 @@ func (w Work) NoteNewest(now time.Time, i int, m *coap.Message) (needsPlan bool,
 		w.record().noteAccepted(now, o)
 	}
 	sequence, _ := m.Observe()
-	w.setMark(i, observe.Mark{Sequence: sequence, At: now, Seen: w.addSeen(w.seen(now, i), m)})
+	w.setMark(i, observe.Mark{Sequence: sequence, At: now, Seen: w.seen(now, i).With(m)})
 	s := &w.marks()[i].Renewal
 	hint = s.Notified(&facts)
 	needsPlan = needsPlan || !last.Renewal.HasUsualInterval() && w.repeatsUnit(i)
@@ -72,7 +67,7 @@ func (w Work) NoteNewest(now time.Time, i int, m *coap.Message) (needsPlan bool,
 // NoteOvertaken records an overtaken notification of observation i, so that its retransmissions are recognized.
 func (w Work) NoteOvertaken(i int, m *coap.Message) {
 	last := w.mark(i)
-	last.Seen = w.addSeen(last.Seen, m)
+	last.Seen = last.Seen.With(m)
 	w.setMark(i, last)
 }
 
@@ -81,13 +76,10 @@ func (w Work) NoteOvertaken(i int, m *coap.Message) {
 // requested again after a pause.
 func (w Work) EndedByDevice(now time.Time, i int, m *coap.Message, fx *effects.Effects) {
 	o := w.observation(i)
-	retryAt := retryTimeOfResponse(now, m)
 	mayHaveLeft := w.host.Status().IsEndDevice && m.Code == coap.NotFound
 	switch {
-	case retryAt.Equal(nextRegister) && !o.Auto && !mayHaveLeft:
+	case !isTemporary(m.Code) && !o.Auto && !mayHaveLeft:
 		w.removeObservation(now, i)
-	case !w.storesRefusals():
-		w.makePending(now, i, retryAt)
 	case !o.Pending: // otherwise m is a retransmission
 		// The response to the next Observe will tell the true reason.
 		w.noteRefused(now, i, autoobserve.Refusal{At: now, Code: m.Code, Reason: autoobserve.Busy}, maxAge(m))

@@ -11,7 +11,6 @@ import (
 	"dormouse/actors/observe"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 )
@@ -69,7 +68,7 @@ func (w Work) sendObserve(now time.Time, i int, fx *effects.Effects) {
 	request, err := Request(o, o.Format, w.host.Device(now))
 	if err != nil {
 		fx.AddNotice(effects.ObservationEnded, w.record().Name, err.Error())
-		if o.Auto && w.storesRefusals() {
+		if o.Auto {
 			w.noteRefused(now, i, autoobserve.Refusal{At: now, Reason: autoobserve.Rejected}, 0)
 			w.Replan(now, fx)
 		} else {
@@ -81,15 +80,13 @@ func (w Work) sendObserve(now time.Time, i int, fx *effects.Effects) {
 		o.Token = w.host.NewToken()
 	}
 	w.setMark(i, observe.Mark{})
-	if w.host.Level() >= format.Sixth {
-		w.marks()[i].Sequence = requested
-	}
+	w.marks()[i].Sequence = requested
 	w.host.Send(now, request, o.Token, &observeTask{token: o.Token, format: request.Accept}, fx)
 }
 
 func (t *observeTask) Answered(w Work, now time.Time, end agenda.End, fx *effects.Effects) {
 	i := w.observations().ByToken(t.token[:])
-	if i < 0 || !w.isConclusive(end) {
+	if i < 0 || !isConclusive(end) {
 		return // the observation stays Pending, and is requested again when the device is next heard
 	}
 	o := w.observation(i)
@@ -119,7 +116,7 @@ func (t *observeTask) Answered(w Work, now time.Time, end agenda.End, fx *effect
 }
 
 func (t *observeTask) Stopped(w Work, now time.Time, end agenda.End) {
-	if !w.isRefusalByCutOff(end) {
+	if !isRefusalByCutOff(end) {
 		return
 	}
 	if i := w.observations().ByToken(t.token[:]); i >= 0 {
@@ -154,10 +151,6 @@ func (w Work) observeFailed(now time.Time, i int, end agenda.End, fx *effects.Ef
 		w.host.StoreResponse(now, i, &end.Response, end.Delivery, fx)
 	case end.Answered():
 		w.host.ValueRefused(w.observation(i).Paths, end.Response.Code, fx)
-	}
-	if !w.storesRefusals() {
-		w.setMark(i, observe.Mark{At: retryTime(now, end)})
-		return
 	}
 	refusal := refusalOf(now, end)
 	pause := firstPause(end)

@@ -11,8 +11,7 @@ import (
 )
 
 // An observation that the device refuses to make again is still wanted. It stays Pending, and is requested again after
-// a pause. Below format level 3, the pause after a temporary refusal is the response's Max-Age, and any other refusal
-// holds until the next Register. From that level on, the history of refusals provides pauses that grow.
+// a pause. The history of refusals makes these pauses grow.
 
 const (
 	defaultMaxAge = time.Minute // RFC 7252 section 5.10.5
@@ -42,33 +41,19 @@ func firstPause(end agenda.End) time.Duration {
 	return 0
 }
 
-// retryTime returns when to repeat a failed request if there is no history of refusals.
-func retryTime(now time.Time, end agenda.End) time.Time {
-	switch {
-	case end.Answered():
-		return retryTimeOfResponse(now, &end.Response)
-	case end.Outcome == exchange.NotAnswered, end.InterruptedTooOften():
-		return now.Add(unansweredPause)
-	}
-	return nextRegister
-}
-
-// retryTimeOfResponse returns the end of m's Max-Age if m reports a temporary error, and nextRegister otherwise.
-func retryTimeOfResponse(now time.Time, m *coap.Message) time.Time {
-	switch m.Code {
+// isTemporary reports whether a response code stands for an error that may pass by itself.
+func isTemporary(code coap.Code) bool {
+	switch code {
 	case coap.ServiceUnavailable, coap.TooManyRequests, coap.InternalServerError, coap.GatewayTimeout:
-		return now.Add(maxAge(m))
+		return true
 	}
-	return nextRegister
+	return false
 }
 
 // pauseObservation keeps the Pending observation i from being requested before the given time. During the pause its
 // mark is nextRegister, so the device's messages cost no more than those of other devices. The stored timer ends the
 // pause.
 func (w Work) pauseObservation(now time.Time, i int, until time.Time, fx *effects.Effects) {
-	if !w.storesRefusals() {
-		return
-	}
 	mark := observe.Mark{At: until, Renewal: w.mark(i).Renewal}
 	if w.mark(i).Sequence == requested {
 		mark.Sequence = requested
@@ -85,14 +70,4 @@ func (w Work) pauseObservation(now time.Time, i int, until time.Time, fx *effect
 	if mark != w.mark(i) && !isInFlight {
 		w.setMark(i, mark)
 	}
-}
-
-// pauseAttributes keeps all attributes from being written before the given time. If that time is nextRegister, it
-// pauses nothing and returns false.
-func (w Work) pauseAttributes(until time.Time) bool {
-	w.state.attributesPause = until.UnixNano()
-	if until.Equal(nextRegister) {
-		w.state.attributesPause = 0
-	}
-	return w.state.attributesPause != 0
 }

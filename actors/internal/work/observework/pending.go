@@ -20,7 +20,7 @@ func (w Work) NextRequestAt() time.Time {
 	first := nextRegister
 	for i := range *r.Attributes {
 		if w.awaitsWrite(&(*r.Attributes)[i]) {
-			first = time.Unix(0, w.state.attributesPause)
+			first = time.Unix(0, 0)
 		}
 	}
 	for i, o := range *r.Observations {
@@ -31,12 +31,12 @@ func (w Work) NextRequestAt() time.Time {
 	return first
 }
 
-// makePending has observation i requested again, but not before the given time.
-func (w Work) makePending(now time.Time, i int, notBefore time.Time) {
+// makePending has observation i requested again.
+func (w Work) makePending(now time.Time, i int) {
 	w.host.DropBlocks(now, i)
 	w.observation(i).Pending = true
 	w.host.RecordChanged()
-	w.setMark(i, observe.Mark{At: notBefore})
+	w.setMark(i, observe.Mark{})
 }
 
 // dueObservation returns the index of the first observation that can be requested now, or -1 if there is none.
@@ -49,14 +49,14 @@ func (w Work) dueObservation(now time.Time) int {
 	return -1
 }
 
-// dueAttributes returns the index of the entry of attributes to write now, or -1 if there is none. Removals go first,
+// dueAttributes returns the index of the entry of attributes to write next, or -1 if there is none. Removals go first,
 // because a device has room for the attributes of only a few paths.
-func (w Work) dueAttributes(now time.Time) int {
+func (w Work) dueAttributes() int {
 	due := -1
 	entries := *w.record().Attributes
 	for i := range entries {
 		a := &entries[i]
-		if !w.awaitsWrite(a) || now.UnixNano() < w.state.attributesPause {
+		if !w.awaitsWrite(a) {
 			continue
 		}
 		if len(a.removals()) > 0 {
@@ -80,9 +80,9 @@ func (w Work) awaitsWrite(a *Attributes) bool {
 
 // isRetryNext reports whether the due attributes or the due observation have been rejected by the device before.
 func (w Work) isRetryNext(now time.Time) bool {
-	if i := w.dueAttributes(now); i >= 0 {
+	if i := w.dueAttributes(); i >= 0 {
 		r := w.record()
-		if a := &(*r.Attributes)[i]; w.state.attributesPause != 0 || r.hasRejected(a.Path, a.list()) {
+		if a := &(*r.Attributes)[i]; r.hasRejected(a.Path, a.list()) {
 			return true
 		}
 	}

@@ -19,7 +19,7 @@ import (
 // NoteValue remembers the value of the resource p if that resource is a default period. For any other resource, it reads
 // no record.
 func (w Work) NoteValue(p lwm2m.Path, v lwm2m.Value) {
-	if !renewal.IsDefaultPeriod(p) || !w.storesRenewals() {
+	if !renewal.IsDefaultPeriod(p) {
 		return
 	}
 	seconds, _ := v.As(lwm2m.KindInteger) // any other value makes the period unknown

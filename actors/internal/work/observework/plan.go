@@ -9,7 +9,6 @@ import (
 	"dormouse/actors/internal/autoobserve"
 	"dormouse/actors/internal/effects"
 	"dormouse/actors/observe"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/protocol"
 	"dormouse/codec/query"
@@ -19,7 +18,7 @@ import (
 // autoobserve. It sends no request: Next does that for whatever is Pending afterwards.
 func (w Work) Replan(now time.Time, fx *effects.Effects) {
 	wanted, steps := w.followPlan(now, fx)
-	if wanted == nil || w.dueObservation(now) >= 0 || w.dueAttributes(now) >= 0 {
+	if wanted == nil || w.dueObservation(now) >= 0 || w.dueAttributes() >= 0 {
 		return // the alarms wait for the device's responses
 	}
 	hasFoundLimit := w.history().Conclude(w.record().countEstablished())
@@ -38,7 +37,7 @@ func (w Work) ReplanWithoutAlarms(now time.Time, fx *effects.Effects) { w.follow
 // steps, or nil if there is nothing to plan.
 func (w Work) followPlan(now time.Time, fx *effects.Effects) (*autoobserve.Wanted, []autoobserve.Step) {
 	r := w.record()
-	if w.host.Level() < format.Second || !r.Registered {
+	if !r.Registered {
 		return nil, nil
 	}
 	marked, extra := w.host.Targets(now, fx)

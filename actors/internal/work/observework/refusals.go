@@ -8,12 +8,7 @@ import (
 	"dormouse/actors/internal/effects"
 	"dormouse/actors/observe"
 	"dormouse/codec/exchange"
-	"dormouse/codec/format"
 )
-
-// storesRefusals reports whether the registration record can store the history of refusals. If it cannot, the plan
-// remains that of a device that refuses nothing, and only retryTime decides when a request is repeated.
-func (w Work) storesRefusals() bool { return w.host.Level() >= format.Third }
 
 // editHistory returns the history of refusals for a change. Unlike history, it never returns nil.
 func (w Work) editHistory() *autoobserve.History {
@@ -32,14 +27,14 @@ func (w Work) ForgetRefusals(now time.Time, fx *effects.Effects) {
 
 // isConclusive reports whether the end of a request says something about the device. A missing ACK does so only if the
 // request directly followed a message from the device, because otherwise the device may have been asleep.
-func (w Work) isConclusive(end agenda.End) bool {
-	return !end.Unheard() || w.storesRefusals() && end.Prompt
+func isConclusive(end agenda.End) bool {
+	return !end.Unheard() || end.Prompt
 }
 
 // isRefusalByCutOff reports whether the device has left a request unanswered until it sent a Register or a De-register.
 // That counts as a refusal, because a device that often does so would otherwise be asked forever.
-func (w Work) isRefusalByCutOff(end agenda.End) bool {
-	return end.CutOff() && w.storesRefusals() && w.isConclusive(end)
+func isRefusalByCutOff(end agenda.End) bool {
+	return end.CutOff() && isConclusive(end)
 }
 
 // refusalOf describes the end of a request that has not succeeded. The caller adds the key.

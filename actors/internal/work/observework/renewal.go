@@ -9,7 +9,6 @@ import (
 	"dormouse/actors/internal/renewal"
 	"dormouse/actors/observe"
 	"dormouse/codec/exchange"
-	"dormouse/codec/format"
 	"dormouse/internal/util/timing"
 )
 
@@ -25,9 +24,6 @@ const (
 	listeningCheck = 30 * time.Second
 )
 
-// storesRenewals reports whether the contact record can store the state of renewals.
-func (w Work) storesRenewals() bool { return w.host.Level() >= format.Fifth }
-
 // renewalFacts returns the facts that all observations of the device share.
 func (w Work) renewalFacts(now time.Time) renewal.Facts {
 	reach := w.host.Reach(now)
@@ -36,12 +32,8 @@ func (w Work) renewalFacts(now time.Time) renewal.Facts {
 
 // TimerFired implements agenda.Work.
 func (w Work) TimerFired(now time.Time, _ *effects.Effects) {
-	switch {
-	case !w.host.Status().Registered || len(w.marks()) == 0:
-	case w.storesRenewals():
-		w.copyPeriodsToMarks(now) // the observations may be older than format level 5
-	default:
-		w.renewWithoutState(now, renewal.NoHint, now)
+	if w.host.Status().Registered && len(w.marks()) > 0 {
+		w.copyPeriodsToMarks(now) // releases before 0.4.0 stored marks without a period
 	}
 }
 
@@ -49,7 +41,7 @@ func (w Work) TimerFired(now time.Time, _ *effects.Effects) {
 // whose renewal is due, and sets the timer for the others.
 func (w Work) RenewQuiet(now time.Time, fx *effects.Effects) {
 	marks := w.marks()
-	if len(marks) == 0 || !w.host.Status().Registered || !w.storesRenewals() {
+	if len(marks) == 0 || !w.host.Status().Registered {
 		return
 	}
 	if w.host.Status().RecordChanged {
@@ -66,7 +58,7 @@ func (w Work) RenewQuiet(now time.Time, fx *effects.Effects) {
 		m := &marks[i]
 		facts.Confirmed = m.At
 		before := m.Renewal
-		if !before.IsLearning() && facts.Heard.Equal(now) && w.host.Level() >= format.Sixth {
+		if !before.IsLearning() && facts.Heard.Equal(now) {
 			startLearning(m, &facts)
 		}
 		switch {
@@ -81,8 +73,8 @@ func (w Work) RenewQuiet(now time.Time, fx *effects.Effects) {
 	}
 }
 
-// startLearning has an observation learn its usual interval. One from before format level 6 has been through the restarts
-// of an upgrade without that protection, and is therefore in doubt.
+// startLearning has an observation learn its usual interval. One that a release before 0.5.0 stored has been through the
+// restarts of an upgrade without that protection, and is therefore in doubt.
 func startLearning(m *observe.Mark, facts *renewal.Facts) {
 	m.Renewal.StartLearning()
 	if !m.At.IsZero() && m.At.Before(facts.Now) {
@@ -102,7 +94,7 @@ func (w Work) renewIfDue(now time.Time, i int, s *renewal.State, facts *renewal.
 		*s = before
 		s.Reset()
 	default:
-		w.makePending(now, i, time.Time{})
+		w.makePending(now, i)
 		if w.host.Status().Asleep && before.AwaitsGrace(facts) { // it has sent nothing since its handshake
 			w.host.RefreshStatus()
 			w.host.AskAgain(facts.Now)
@@ -203,26 +195,6 @@ func (w Work) copyPeriodsToMarks(now time.Time) {
 		m.Renewal.SetPeriod(period, &facts)
 		if m.Renewal != before {
 			w.host.MarksChanged()
-		}
-	}
-}
-
-// renewWithoutState is for the format levels below 5, which can store neither a wait nor a pause. It renews at once, and
-// only where a loss is likely. It runs at a hint, and with NoHint when the timer fires.
-func (w Work) renewWithoutState(now time.Time, hint renewal.Hint, before time.Time) {
-	if len(w.marks()) == 0 || w.host.Suspended() {
-		return
-	}
-	r := w.record()
-	facts := w.renewalFacts(now)
-	for i := range *r.Observations {
-		o := &(*r.Observations)[i]
-		facts.Confirmed = w.mark(i).At
-		if o.Pending || facts.Confirmed.IsZero() || !facts.Confirmed.Before(before) {
-			continue
-		}
-		if renewal.IsDueWithoutState(hint, r.maxPeriod(o), o.Since, &facts) {
-			w.makePending(now, i, time.Time{})
 		}
 	}
 }

@@ -12,22 +12,14 @@ import (
 	"dormouse/codec/lwm2m"
 )
 
-// State is what the work keeps while the endpoint is in memory.
-type State struct {
-	// attributesPause is the time, in Unix nanoseconds, before which no attributes are written, or 0. It is set when the
-	// device rejects attributes and the format level cannot store that.
-	attributesPause int64
-}
-
 // Work is the observations of one device. It is a small value that the endpoint makes for each use.
 type Work struct {
 	agenda.Idle
-	host  Host
-	state *State
+	host Host
 }
 
-// New binds the work to an endpoint and to that endpoint's state.
-func New(host Host, state *State) Work { return Work{host: host, state: state} }
+// New binds the work to an endpoint.
+func New(host Host) Work { return Work{host: host} }
 
 // A Task handles the end of one request of the work.
 type Task interface {
@@ -62,7 +54,7 @@ func (w Work) Next(now time.Time, fx *effects.Effects) bool {
 		w.sendCancellation(now, fx)
 		return true
 	}
-	if i := w.dueAttributes(now); i >= 0 {
+	if i := w.dueAttributes(); i >= 0 {
 		w.sendAttributes(now, i, fx)
 		return true
 	}
@@ -86,7 +78,6 @@ func (w Work) Restart(now time.Time, fx *effects.Effects) {
 		a.onDevice = false
 	}
 	w.resetMarks()
-	w.state.attributesPause = 0
 	w.host.RecordChanged()
 	r.History.Registered(now)
 	w.Replan(now, fx)

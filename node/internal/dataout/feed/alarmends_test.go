@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/codec/format"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
@@ -29,7 +28,7 @@ func TestEndOfAnAlarmThatHasChanged(t *testing.T) {
 			"severity eq 'MAJOR'; dormouse_Latest.path eq '/3/0/7'; dormouse_Rule.value gt 50; type eq 'other'; status eq 'ACTIVE'"},
 		{"lowered below level 5", []string{`{"dormouse_Rule":{"worst":"MAJOR"}}`}, "severity eq 'MAJOR'; severity eq 'MINOR'", "severity eq 'CRITICAL'"},
 	} {
-		s := &changelog.Subject{Log: new(changelog.Writer), Level: format.Fifth}
+		s := &changelog.Subject{Log: new(changelog.Writer)}
 		s.Log.Want("", changelog.Alarms)
 		a := series.Alarm{Report: series.Report{Type: "low", Text: "Low", Other: []byte(c.states[0])}, Severity: series.Warning, Status: series.Cleared, Count: 1}
 		for _, other := range c.states[1:] {

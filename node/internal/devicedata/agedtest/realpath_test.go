@@ -9,7 +9,6 @@ import (
 
 	"dormouse/actors/history"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -30,7 +29,7 @@ type realPath struct {
 
 func (w *realPath) commit(err error) {
 	check(w.t, err)
-	(&timeline.Writer{State: &w.records, Shard: w.shard}).Index(&w.batch, format.Program().Newest)
+	(&timeline.Writer{State: &w.records, Shard: w.shard}).Index(&w.batch)
 	w.records.Apply(w.shard, &w.batch)
 	w.batch = wire.Batch{}
 }
@@ -85,7 +84,7 @@ func (w *realPath) report(device ids.Endpoint) {
 }
 
 func (w *realPath) write() {
-	w.keeper = history.Keeper{State: &w.records, Shard: w.shard, Level: func() format.Level { return format.Program().Newest }}
+	w.keeper = history.Keeper{State: &w.records, Shard: w.shard}
 	for bucket, open := w.buckets(); bucket <= open; bucket++ {
 		for _, device := range w.devices {
 			w.measure(device, bucket)

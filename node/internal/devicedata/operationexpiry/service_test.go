@@ -33,6 +33,7 @@ const day = 24 * time.Hour
 
 func (w *world) MaintenanceTime(now time.Time) time.Time { return now.Add(-w.behind) }
 func (w *world) RecordTime(now time.Time) time.Time      { return now }
+func (w *world) EstimatedTime() time.Time                { return time.Now() }
 
 func scenario(t *testing.T, play func(*world)) {
 	synctest.Test(t, func(t *testing.T) {
