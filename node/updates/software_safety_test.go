@@ -173,8 +173,8 @@ func TestPackagesAreAlwaysActivated(t *testing.T) {
 		})
 	}
 	play(t, "also with another version", withParts(fota.Options{}), func(w *campaignWorld) {
-		w.install("evaluation 2.0 shows=2.0.0")
-		w.ends("FAILED: evaluation 2.0: After the installation, the device reports 2.0.0.")
+		w.install("evaluation 2.0 shows=2.0.1")
+		w.ends("FAILED: evaluation 2.0: After the installation, the device reports 2.0.1.")
 		w.check(w.count("POST 9/0/10") == 1, "the device runs something")
 	})
 }
