@@ -104,9 +104,3 @@ type Deed struct {
 	By Principal
 	Record
 }
-
-// Upgrade is a password's hash that is to be stored in place of another.
-type Upgrade struct {
-	Tenant, User  string
-	Before, After Secret
-}

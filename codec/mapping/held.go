@@ -125,7 +125,7 @@ func (h Held) find(alarmType string) int {
 }
 
 // Append appends the encoded list of postponed alarms to dst (docs/formats/protocols.md). An empty list
-// appends nothing. The encoding requires format level 5.
+// appends nothing.
 func (h Held) Append(dst []byte) []byte {
 	for i := range h {
 		a := &h[i]

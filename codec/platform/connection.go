@@ -11,9 +11,8 @@ type Connection struct {
 	ConnectionID *bool         `json:"connectionId,omitempty"`
 	Disconnected Disconnection `json:"disconnected,omitempty"`
 	// Handshakes is nil if no handshake has been recorded.
-	Handshakes *Handshakes `json:"handshakes,omitempty"`
-	// Traffic is nil below format level 7.
-	Traffic *RecentTraffic `json:"traffic,omitempty"`
+	Handshakes *Handshakes    `json:"handshakes,omitempty"`
+	Traffic    *RecentTraffic `json:"traffic,omitempty"`
 	// RoundTripMillis is the estimated round-trip time of a device that takes more than 2 seconds, and otherwise 0.
 	RoundTripMillis int64 `json:"roundTripMillis,omitempty"`
 }

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
 )
@@ -16,8 +15,8 @@ func TestStoredDeviceFilter(t *testing.T) {
 	)
 	m, err := ParseMapping([]byte(edited), nil)
 	m.Groups = words.Groups{"North": {7, 9}}
-	if got := string(AppendStoredMapping(nil, &m)); err != nil || got != stored || m.Level() != format.Fifth {
-		t.Errorf("stored as %s at level %d: %v", got, m.Level(), err)
+	if got := string(AppendStoredMapping(nil, &m)); err != nil || got != stored {
+		t.Errorf("stored as %s: %v", got, err)
 	}
 	m, err = ParseStoredMapping([]byte(stored))
 	if got := string(AppendMapping(nil, &m)); err != nil || got != edited {

@@ -25,7 +25,7 @@ type Mapping struct {
 	// instance. Measurement.Unit applies until the device has reported a unit.
 	UnitFromDevice bool
 	// ObserveAlone lets AutoObserve observe the resource instead of its instance or object, as long as nothing else of
-	// the instance is needed. It requires format level 7.
+	// the instance is needed.
 	ObserveAlone bool
 	// Groups maps the device group names used in decoder filters to group IDs. The server resolves the
 	// names, and the IDs appear only in the stored form of the mapping.
@@ -94,7 +94,7 @@ type Action struct {
 	Decoder string // the name of the decoder service
 	// Filter limits the decoder to the devices that it selects, such as "hw:PS-NB"; "" selects all.
 	Filter string
-	// DecodeEmpty also sends empty values to the decoder. Below format level 5, every decoder gets them.
+	// DecodeEmpty also sends empty values to the decoder.
 	DecodeEmpty bool
 }
 

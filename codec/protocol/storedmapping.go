@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/codec/format"
 	"dormouse/codec/jsontext"
 )
 
@@ -13,27 +12,18 @@ import (
 // placeholders. In a stored mapping without a version, they are literal text.
 const mappingVersion = "2"
 
-// Level returns the lowest cluster format level that supports all features used by the mapping, and at
-// which it can therefore be stored.
-func (m *Mapping) Level() format.Level {
-	if m.ObserveAlone {
-		return format.Seventh
-	}
-	if slices.ContainsFunc(m.Actions, func(a Action) bool { return a.Filter != "" || a.DecodeEmpty }) {
-		return format.Fifth
-	}
+// needsVersion reports whether the mapping uses a feature that the stored form without a version cannot express.
+func (m *Mapping) needsVersion() bool {
 	placed := 0
 	m.withTexts(func(text string) string { placed += placeholders(text); return text })
-	if placed > 0 || m.UnitFromDevice || m.namesValue() {
-		return format.Third
-	}
-	return format.Second
+	return placed > 0 || m.UnitFromDevice || m.namesValue() || m.ObserveAlone ||
+		slices.ContainsFunc(m.Actions, func(a Action) bool { return a.Filter != "" || a.DecodeEmpty })
 }
 
-// AppendStoredMapping appends the stored encoding of m to dst, using the format of the lowest level
-// that supports m (see Mapping.Level and docs/formats/protocols.md).
+// AppendStoredMapping appends the stored encoding of m to dst. The encoding has a version only
+// if m needs one (docs/formats/protocols.md).
 func AppendStoredMapping(dst []byte, m *Mapping) []byte {
-	if m.Level() == format.Second {
+	if !m.needsVersion() {
 		plain := m.withTexts(func(text string) string { return Expand(text, 0) })
 		plain = plain.withMessages(unescapeValues.Replace)
 		return AppendMapping(dst, &plain)

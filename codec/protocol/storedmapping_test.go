@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/codec/format"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
@@ -15,19 +14,18 @@ func TestStoredMapping(t *testing.T) {
 	event := func(type_ string) string { return `{"event":{"type":"` + type_ + `","text":"x"}` }
 	for _, c := range []struct {
 		edited, stored, ofInstance7 string
-		level                       format.Level
 	}{
-		{event("a") + `}`, event("a") + `}`, "a", format.Second},
-		{event("a{{instance}}") + `}`, event("a{instance}") + `}`, "a{instance}", format.Second},
-		{event("a{{{instance}}}") + `}`, event("a{{instance}}") + `}`, "a{{instance}}", format.Second},
-		{event("a{value}") + `}`, event("a{value}") + `}`, "a{value}", format.Second},
-		{`{"event":{"type":"a","text":"{{value}} {{{limit}}}"}}`, `{"event":{"type":"a","text":"{value} {{limit}}"}}`, "a", format.Second},
-		{`{"event":{"type":"a","text":"{value}"}}`, `{"event":{"type":"a","text":"{value}"},"version":2}`, "a", format.Third},
-		{event("a{instance}{{instance}}") + `}`, event("a{instance}{{instance}}") + `,"version":2}`, "a7{instance}", format.Third},
+		{event("a") + `}`, event("a") + `}`, "a"},
+		{event("a{{instance}}") + `}`, event("a{instance}") + `}`, "a{instance}"},
+		{event("a{{{instance}}}") + `}`, event("a{{instance}}") + `}`, "a{{instance}}"},
+		{event("a{value}") + `}`, event("a{value}") + `}`, "a{value}"},
+		{`{"event":{"type":"a","text":"{{value}} {{{limit}}}"}}`, `{"event":{"type":"a","text":"{value} {{limit}}"}}`, "a"},
+		{`{"event":{"type":"a","text":"{value}"}}`, `{"event":{"type":"a","text":"{value}"},"version":2}`, "a"},
+		{event("a{instance}{{instance}}") + `}`, event("a{instance}{{instance}}") + `,"version":2}`, "a7{instance}"},
 	} {
 		m, err := ParseMapping([]byte(c.edited), nil)
-		if got := string(AppendStoredMapping(nil, &m)); err != nil || got != c.stored || m.Level() != c.level {
-			t.Errorf("%s is stored as %s at level %d: %v", c.edited, got, m.Level(), err)
+		if got := string(AppendStoredMapping(nil, &m)); err != nil || got != c.stored {
+			t.Errorf("%s is stored as %s: %v", c.edited, got, err)
 		}
 		m, err = ParseStoredMapping([]byte(c.stored))
 		if got := string(AppendMapping(nil, &m)); err != nil || got != c.edited || Expand(m.Event.Type, 7) != c.ofInstance7 {

@@ -61,7 +61,7 @@ const (
 	SerializeOpaque    Serialization = "OPAQUE"
 	SerializeSenMLJSON Serialization = "SENML_JSON"
 	SerializeSenMLCBOR Serialization = "SENML_CBOR"
-	SerializeLwM2MCBOR Serialization = "LWM2M_CBOR" // from format level 5 on
+	SerializeLwM2MCBOR Serialization = "LWM2M_CBOR"
 )
 
 // Delivery is how firmware gets to a device; it stands for /5/0/9.

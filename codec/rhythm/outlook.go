@@ -34,7 +34,7 @@ func (f *Facts) Outlook(v *View, now time.Time) (o Outlook) {
 		return o
 	}
 	beats := f.Beats
-	beats.hours |= 1 // below format level 2, only the time of the last message is known
+	beats.hours |= 1 // a record of the first release has only the time of the last message
 	heard := beats.hoursAt(f.Last, now)
 	present := now.Unix() / 3600
 	o.Came = pastHours(heard, present)

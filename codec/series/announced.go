@@ -12,7 +12,7 @@ import (
 // A subscriber whose filter matched only an earlier state has received the alarm, and must also be told when
 // the alarm ends. Announced makes it possible to recognize such subscribers.
 //
-// It is stored only while the alarm is open, and only from cluster format level 5 on.
+// It is stored only while the alarm is open.
 type Announced struct {
 	States  []AlarmState // its earlier states, up to a limit, and at least one with each severity
 	Parents []ids.Object // the groups and parent devices to which the alarm's source has belonged

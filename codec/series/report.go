@@ -23,7 +23,7 @@ type Event struct {
 	Report
 	File *File // the attached file; nil if there is none
 	// Cause is a hash of the resource value that caused the event, including its path and device
-	// timestamp, or 0 if there is none. It is stored only at format level 3 or higher.
+	// timestamp, or 0 if there is none.
 	Cause uint64
 }
 
@@ -96,7 +96,7 @@ type Alarm struct {
 
 	Announced Announced
 	// Earliest is the time of an occurrence that lies before First but was reported later, in Unix milliseconds. It is
-	// 0 if no such occurrence has been reported. The field is stored from format level 5 on.
+	// 0 if no such occurrence has been reported.
 	Earliest int64
 }
 

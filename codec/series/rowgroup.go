@@ -3,7 +3,7 @@ package series
 import "dormouse/codec/wire"
 
 // MaxGroup is the largest number of rows in a row group. A row group is one record that holds several rows with the
-// same time and consecutive sequence numbers, under the key of the first row. It needs format level 6.
+// same time and consecutive sequence numbers, under the key of the first row.
 const MaxGroup = 64
 
 // AppendGroup appends the stored encoding of a row group to dst: the byte 4, and then each row preceded by its length.

@@ -32,43 +32,43 @@ const (
 	ClassBootstrap    Class = 'b' // endpoint(8) -> where its bootstrap stands
 	ClassEvent        Class = 'e' // endpoint(8) kind(1) place(1) -> an event in the life of the device
 	ClassJob          Class = 'j' // operation(8) -> what a connector device is to do
-	ClassBulk         Class = 'B' // kind(1) tenant 0 job(8) … -> bulk operations (BulkKind); from format level 2 on
+	ClassBulk         Class = 'B' // kind(1) tenant 0 job(8) … -> bulk operations (BulkKind)
 	ClassPiece        Class = 'u' // operation(8) kind(1) number(4) -> part of the job's file, sealed, or of its results
 	ClassOwned        Class = 'w' // tenant 0 class(1) ID(8) -> empty: records of tenants but for management
 	ClassBinary       Class = 'F' // object(8) -> which bytes a managed object has, and how many
 	ClassRelation     Class = 'R' // object(8) relation(1) object(8) -> stamp(8): which managed objects belong together
 	ClassExternal     Class = 'E' // object(8) identity(8) -> an external ID of a managed object
 	ClassName         Class = 'N' // identity(8) -> which managed object an external ID belongs to
-	ClassFile         Class = 'H' // object(8) upload(8) -> which event of the object has these bytes; from format level 2 on
+	ClassFile         Class = 'H' // object(8) upload(8) -> which event of the object has these bytes
 	ClassBytes        Class = 'f' // object(8) upload(8) number(4) -> bytes of an upload, in order
-	ClassImage        Class = 'I' // object(8) upload(8) -> digest of an upload, and whether updates hold it; from format level 2 on
-	ClassSideSessions Class = 'Y' // endpoint(8) -> DTLS sessions for downloads, sealed; from format level 2 on
+	ClassImage        Class = 'I' // object(8) upload(8) -> digest of an upload, and whether updates hold it
+	ClassSideSessions Class = 'Y' // endpoint(8) -> DTLS sessions for downloads, sealed
 	ClassMeasurement  Class = 'M' // tenant(2) bucket(2) device(8) rest(4) n(2) -> a measurement (codec/series)
 	ClassChunk        Class = 'W' // likewise, of the first one -> measurements of a device, packed
 	ClassShape        Class = 'S' // tenant(2) device(8) number(4) -> what measurements of a kind have in common
 	ClassReport       Class = 'V' // as a measurement -> an event, or an alarm that is cleared
 	ClassAlarm        Class = 'Z' // tenant(2) device(8) type -> alarm that is not cleared
-	ClassFirmware     Class = 'G' // endpoint(8) -> its firmware job; from format level 2 on
-	ClassDecoding     Class = 'Q' // tenant 0 decoder 0 dead(1) due(8) job(8) -> a value for a decoder service; from format level 2 on
-	ClassChange       Class = 'O' // tenant 0 number(8) -> a row of the log of changes; from format level 3 on
-	ClassReader       Class = 'P' // tenant 0 reader(8) -> how far a reader of that log has come; from format level 3 on
-	ClassDeadLetter   Class = 'X' // tenant 0 reader(8) number(8) place(2) -> a message that its target refused; from format level 3 on
-	ClassRealtime     Class = 'y' // tenant 0 user(8) session(16) -> a session of realtime notifications; from format level 3 on
-	ClassDesired      Class = 'z' // endpoint(8) -> the profile that it keeps; from format level 3 on
-	ClassGateway      Class = '^' // endpoint(8) kind(1) … -> its end devices, and values that wait for theirs; from format level 4 on
-	ClassFields       Class = '{' // endpoint(8) -> last values of its decoded fields; from format level 4 on
-	ClassPayload      Class = '|' // tenant 0 kind(1) … -> a payload that can be decoded again, or how far that has come; from format level 4 on
-	ClassRuleState    Class = '}' // endpoint(8) -> what alarm rules remember of it; from format level 4 on
-	ClassSecret       Class = '_' // endpoint(8) -> the keys of its DTLS session, sealed; from format level 5 on
-	ClassResumption   Class = '`' // endpoint(8) -> the DTLS session that it can resume, sealed; from format level 5 on
-	ClassHandshakes   Class = ']' // endpoint(8) -> the handshakes of its recent wake-ups; from format level 5 on
-	ClassCampaigns    Class = '~' // endpoint(8) [kind(1)] -> its parts in campaigns, or the newest claim on it; from format level 3 on
+	ClassFirmware     Class = 'G' // endpoint(8) -> its firmware job
+	ClassDecoding     Class = 'Q' // tenant 0 decoder 0 dead(1) due(8) job(8) -> a value for a decoder service
+	ClassChange       Class = 'O' // tenant 0 number(8) -> a row of the log of changes
+	ClassReader       Class = 'P' // tenant 0 reader(8) -> how far a reader of that log has come
+	ClassDeadLetter   Class = 'X' // tenant 0 reader(8) number(8) place(2) -> a message that its target refused
+	ClassRealtime     Class = 'y' // tenant 0 user(8) session(16) -> a session of realtime notifications
+	ClassDesired      Class = 'z' // endpoint(8) -> the profile that it keeps
+	ClassGateway      Class = '^' // endpoint(8) kind(1) … -> its end devices, and values that wait for theirs
+	ClassFields       Class = '{' // endpoint(8) -> last values of its decoded fields
+	ClassPayload      Class = '|' // tenant 0 kind(1) … -> a payload that can be decoded again, or how far that has come
+	ClassRuleState    Class = '}' // endpoint(8) -> what alarm rules remember of it
+	ClassSecret       Class = '_' // endpoint(8) -> the keys of its DTLS session, sealed
+	ClassResumption   Class = '`' // endpoint(8) -> the DTLS session that it can resume, sealed
+	ClassHandshakes   Class = ']' // endpoint(8) -> the handshakes of its recent wake-ups
+	ClassCampaigns    Class = '~' // endpoint(8) [kind(1)] -> its parts in campaigns, or the newest claim on it
 
-	// Indexes for lists, from format level 6 on.
+	// Indexes for lists.
 	ClassTimeline       Class = '['  // kind(1) list(2) time(6) device(8) n(2) -> empty: events and cleared alarms by time
 	ClassOperationIndex Class = '\\' // kind(1) [operation(8)] -> operations by status, and how far their expiry has come
 
-	// ClassJournal notes what has changed since the last backup, from format level 6 on.
+	// ClassJournal notes what has changed since the last backup.
 	ClassJournal Class = 0x7f // kind(1) epoch(8) … -> an epoch, a changed range of keys, or the chunks of a backup
 
 	// In ids.System alone: who may do what (actors/access).
@@ -77,7 +77,7 @@ const (
 	ClassToken  Class = 'K' // i token(8) -> token; u tenant 0 name 0 token(8) -> empty
 	ClassLock   Class = 'L' // subject(17) -> failures to log in, as all nodes know them
 	ClassAudit  Class = 'J' // tenant 0 entry(8) -> what was changed, and by whom
-	// From format level 2 on (node/system).
+	// The classes of node/system.
 	ClassDefinition Class = 'D' // tenant 0 kind 0 name -> what a tenant defines
 
 	// What a replica of a shard keeps for itself: it is neither in the state of

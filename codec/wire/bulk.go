@@ -13,7 +13,7 @@ const (
 	BulkOperation BulkKind = 'o' // operation(8) -> empty; marks an operation that the job created
 	BulkTarget    BulkKind = 't' // device(8) -> the outcome for the device
 
-	// The record types of campaigns, which require format level 3.
+	// The record types of campaigns.
 	BulkParticipant BulkKind = 'p' // device(8) -> the device's state in the campaign
 	BulkByState     BulkKind = 'i' // state(1) wave(1) device(8) -> empty
 	BulkReport      BulkKind = 'r' // device(8) number(4) -> a progress report that has not been counted yet

@@ -62,7 +62,7 @@ type Forward struct {
 	Endpoint ids.Endpoint  // to which a signpost led; 0: none did yet, or the ingress node knows
 	Hinted   bool          // ToOwner: Endpoint is what the ingress node was told once, and may be wrong
 	CID      ids.CID       // ToIngress: the sign's, where it is one; else zero
-	Waited   time.Duration // ToOwner, from format level 4 on: since it arrived, in whole ms up to an hour; 0: hardly
+	Waited   time.Duration // ToOwner: since it arrived, in whole ms up to an hour; 0: hardly
 	Datagram []byte        // 0 to MaxForwarded bytes, as the device sent or will get them
 }
 

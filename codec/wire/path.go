@@ -16,7 +16,7 @@ type ReturnPath struct {
 	Local    netip.Addr // destination address of the datagram; invalid where unknown
 	Port     uint16     // of Local, where other nodes may answer from it, too; else 0
 	Listener uint8      // the listening socket: its number among its kind, and the bits of that
-	// Stream is the random number of a TCP connection at Node, and 0 for UDP. It needs format level 5.
+	// Stream is the random number of a TCP connection at Node, and 0 for UDP.
 	Stream uint32
 }
 

@@ -15,7 +15,6 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/jsonobject"
 	"dormouse/node/backend"
@@ -33,7 +32,6 @@ func (noSeal) Current([]byte) bool                        { return true }
 
 func withFactors(o *options) {
 	o.Sealer = func() endpoint.Sealer { return noSeal{} }
-	o.Level = func() format.Level { return format.Seventh }
 }
 
 func (w *world) wantError(err, want error) {

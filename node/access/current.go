@@ -41,7 +41,7 @@ var committedIndex = system.NewMethod("committedIndex", owner.Again,
 // call. It returns ErrNotCurrent if that takes longer than an election. It relies on no clock, because a node that was
 // paused cannot trust its own.
 func (s *Service) AwaitCurrent(ctx context.Context) error {
-	if s.o.StoredIndex == nil || s.level() < format.Eighth {
+	if s.o.StoredIndex == nil || s.group.FormatLevel() < format.Eighth {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, owner.Patience)

@@ -9,12 +9,11 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 )
 
 func TestANodeThatMayBeOutdatedAdmitsOnlyARescue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, 2, func(o *options) { o.Level = func() format.Level { return format.Eighth } })
+		w := newWorld(t, 2, nil)
 		token := w.tokenOfAnn(false)
 		follower := w.nodes[1]
 		var stored atomic.Uint64

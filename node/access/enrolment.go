@@ -7,7 +7,6 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
 	"dormouse/node/internal/logins"
@@ -63,7 +62,7 @@ func (s *Service) mayChangeOwnFactor(by *access.Principal) error {
 	case s.o.Sealer == nil:
 		return backend.Refuse(backend.ErrConflict, "This node has no seal key with which to store a second factor.")
 	}
-	return format.Require(s.level(), format.Seventh, "use a second factor")
+	return nil
 }
 
 // confirmPassword keeps somebody who has found an open browser from changing the second factor.
@@ -178,10 +177,6 @@ func (s *Service) RemoveFactor(ctx context.Context, by *access.Principal, passwo
 
 // ResetFactor removes the second factor of a user whom the caller may change, and ends that user's sessions.
 func (s *Service) ResetFactor(ctx context.Context, by *access.Principal, user string) error {
-	err := format.Require(s.level(), format.Seventh, "use a second factor")
-	if err != nil {
-		return err
-	}
 	u, err := s.User(by, user)
 	if err != nil {
 		return err

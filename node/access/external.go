@@ -6,7 +6,6 @@ import (
 	"strconv"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
@@ -28,26 +27,8 @@ var signInExternal = system.NewMethod("signInExternal", owner.Once, (*Service).s
 // Any accounts that the person has in other tenants lose their roles and sessions. If in.Tenant is "", that
 // is all that happens, and the returned token is empty.
 func (s *Service) SignInExternal(ctx context.Context, in access.ExternalSignIn) (access.Secret, error) {
-	if err := format.Require(s.level(), format.Third, "use single sign-on"); err != nil {
-		return "", err
-	}
-	if err := s.checkScopeLevel(&in.Scope); err != nil {
-		return "", err
-	}
-	if in.PreviousIssuers != "" {
-		if err := format.Require(s.level(), format.Fifth, "link users of a previous issuer"); err != nil {
-			return "", err
-		}
-	}
 	text, err := signInExternal.Call(ctx, s, nil, in)
 	return access.Secret(text), err
-}
-
-func (s *Service) level() format.Level {
-	if s.o.Level == nil {
-		return format.First
-	}
-	return s.o.Level()
 }
 
 // signInExternal implements SignInExternal on the node that leads the system group, the Raft group that

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 )
 
 // namesUser takes any bearer token for the user of acme with that name.
@@ -19,9 +18,8 @@ func (namesUser) Verify(_ context.Context, token access.Secret, _ time.Time) (st
 }
 
 func TestExternalUser(t *testing.T) {
-	level := format.Second
 	w := newWorld(t, 2, func(o *options) {
-		o.Level, o.Bearer = func() format.Level { return level }, namesUser{}
+		o.Bearer = namesUser{}
 		o.SignOn = SignOn{Issuers: []string{"https://id.example"}, Grants: []access.SignOnGrant{
 			{Tenant: "acme", Roles: access.RoleTenantAdmin}, {Tenant: access.Management, Roles: access.RoleReader},
 		}}
@@ -56,10 +54,6 @@ func TestExternalUser(t *testing.T) {
 			t.Errorf("the session goes on: %v", err)
 		}
 	}
-	if _, err := signIn("s", "acme", access.RoleReader); !errors.Is(err, format.ErrUpgrade) {
-		t.Errorf("at level 2: %v", err)
-	}
-	level = format.Third
 
 	// Equal names are different users, and roles follow the groups in all sessions.
 	first := mustSignIn("s", "acme", access.RoleTenantAdmin, "acme/ann-2")

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/node/internal/logins"
 	"dormouse/node/owner"
 )
@@ -104,15 +103,12 @@ func (s *Service) countFailure(tenant, user string, count func(*failures)) {
 	s.upkeep.countFailure(of, count)
 }
 
-// reportFailures writes summaries to the node's log, and to the audit log if that has a part for them.
+// reportFailures writes summaries to the node's log and to the audit log.
 func (s *Service) reportFailures(ctx context.Context, list []failureSummary) {
 	for _, f := range list {
 		s.o.Log.Warn("logins have failed", "tenant", f.Tenant, "user", f.User, "wrongPasswords", f.WrongPasswords,
 			"wrongCodes", f.WrongCodes, "wrongTokens", f.WrongTokens, "missingCodes", f.MissingCodes, "locks", f.Locks,
 			"rejectedSignOns", f.RejectedSignOns, "networkLocks", f.NetworkLocks, "attemptsWhileLocked", f.WhileLocked, "sources", f.Sources)
-	}
-	if s.level() < format.Seventh {
-		return
 	}
 	for chunk := range slices.Chunk(list, together) {
 		err := recordFailures.Do(ctx, s, nil, chunk)

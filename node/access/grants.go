@@ -70,7 +70,7 @@ func (s *Service) hasLostGrant(t *access.Token) bool {
 
 // saveGrants stores the settings that have given a user access.
 func (c *change) saveGrants(u *access.User, used []access.SignOnGrant) {
-	if c.level() >= format.Eighth {
+	if c.group.FormatLevel() >= format.Eighth {
 		c.putRecord(grantsKey(u.Tenant, u.Name), used)
 	}
 }
@@ -96,14 +96,14 @@ func (c *change) bindings(found []binding) (stored, all []binding, err error) {
 }
 
 func (c *change) saveBindings(stored, all []binding) {
-	if c.level() >= format.Eighth && !slices.Equal(stored, all) {
+	if c.group.FormatLevel() >= format.Eighth && !slices.Equal(stored, all) {
 		c.putRecord(bindingsKey, all)
 	}
 }
 
 // boundScope returns the scope of a sign-in without the device groups that have only inherited the ID in a setting.
 func (c *change) boundScope(in *access.ExternalSignIn) (access.DeviceScope, error) {
-	if !in.Scope.Limited() || c.level() < format.Eighth {
+	if !in.Scope.Limited() || c.group.FormatLevel() < format.Eighth {
 		return in.Scope, nil
 	}
 	var found []binding

@@ -20,7 +20,7 @@ const issuer = "https://id.example"
 
 func newSignOnWorld(t *testing.T, level format.Level, grants ...access.SignOnGrant) *world {
 	return newWorld(t, 1, func(o *options) {
-		o.Level = func() format.Level { return level }
+		o.Level = level
 		o.SignOn = SignOn{Issuers: []string{issuer}, Grants: grants}
 	})
 }

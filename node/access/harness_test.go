@@ -2,6 +2,7 @@ package access
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/base64"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/storetest"
@@ -114,6 +116,7 @@ func (n *node) write(ctx context.Context, list ...access.Deed) error {
 type options struct {
 	Options
 	AuditMost int
+	Level     format.Level // 0 stands for the newest
 }
 
 // start makes the service of a node.
@@ -121,7 +124,8 @@ func (n *node) start(o options) {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	door := owner.NewDoor(owner.Options{Cluster: n, Env: &endpoint.Env{Level: o.Level}, Logger: o.Log})
+	level := func() format.Level { return cmp.Or(o.Level, format.Program().Newest) }
+	door := owner.NewDoor(owner.Options{Cluster: n, Env: &endpoint.Env{Level: level}, Logger: o.Log})
 	o.Group = system.New(system.Options{Store: n, Door: door, AuditMost: o.AuditMost, Now: o.Now})
 	n.Service = New(o.Options)
 	door.Open(nil, n.Service)

@@ -7,14 +7,11 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 )
 
 func TestIssuerChanges(t *testing.T) {
 	const oldIssuer, newIssuer = "https://id.example/auth", "https://id.example"
-	level := format.Fourth
 	w := newWorld(t, 2, func(o *options) {
-		o.Level = func() format.Level { return level }
 		o.SignOn = SignOn{Issuers: []string{newIssuer, oldIssuer}, Grants: []access.SignOnGrant{staff}}
 	})
 	admin := w.login("acme/ann:" + annPassword)
@@ -46,9 +43,7 @@ func TestIssuerChanges(t *testing.T) {
 	expect(newIssuer, "", "other", "max", "it is disabled")
 	expect(newIssuer, "", "other", "ann", "The existing user ann-2 appears to be your account")
 	expect(newIssuer, "", "4", "zoe", "signed in as zoe.")
-	expect(newIssuer, oldIssuer, "1", "eve", "previous issuer")
 
-	level = format.Fifth
 	expect(newIssuer, "https://unrelated.example", "1", "eve", "--oidc-previous-issuer")
 	expect(newIssuer, oldIssuer, "other", "eve", "must remove that user")
 	expect(newIssuer, "https://unrelated.example "+oldIssuer, "1", "eve", "signed in as eve.")

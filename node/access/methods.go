@@ -23,7 +23,7 @@ var (
 	revokeToken = system.NewVoidMethod("revokeToken", owner.Once, (*Service).revokeToken)
 	writeAudit  = system.NewVoidMethod("writeAudit", owner.Once, (*Service).writeAudit)
 
-	// These remote methods exist from format level 7 on.
+	// These remote methods serve second factors, login policies and the summaries of failed logins.
 	beginEnrolment   = system.NewMethod("beginEnrolment", owner.Again, (*Service).beginEnrolment)
 	confirmEnrolment = system.NewMethod("confirmEnrolment", owner.Once, (*Service).confirmEnrolment)
 	removeFactor     = system.NewVoidMethod("removeFactor", owner.Once, (*Service).removeFactor)

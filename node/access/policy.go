@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
@@ -27,9 +26,6 @@ func (s *Service) SetLoginPolicy(ctx context.Context, by *access.Principal, c lo
 	}
 	err := by.Must(needs)
 	if err == nil {
-		err = format.Require(s.level(), format.Seventh, "set a login policy")
-	}
-	if err == nil {
 		err = c.Check()
 	}
 	if err == nil && c.RequireSecondFactor && !c.Confirm {
@@ -38,7 +34,7 @@ func (s *Service) SetLoginPolicy(ctx context.Context, by *access.Principal, c lo
 	if err != nil {
 		return err
 	}
-	c.Confirm = true // the leader of an earlier release asks for it
+	c.Confirm = true // a leader of release 0.6.0 asks for it
 	return setLoginPolicy.Do(ctx, s, by, c)
 }
 

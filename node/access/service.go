@@ -10,7 +10,6 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/node/owner"
 	"dormouse/node/system"
 )
@@ -27,8 +26,6 @@ type Options struct {
 	AuditFor time.Duration
 	// Bearer verifies bearer tokens of others; nil: there are none.
 	Bearer Verifier
-	// Level is the format level in force; nil: the first.
-	Level func() format.Level
 	// ClearTenantName deletes what a removed tenant has left under an ID. It is called at the
 	// leader of the system group before a tenant gets that ID; it may be nil.
 	ClearTenantName func(ctx context.Context, id string) error

@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
@@ -48,9 +47,6 @@ func (s *Service) Tenant(by *access.Principal, id string) (access.Tenant, error)
 
 // CreateTenant makes a tenant without users.
 func (s *Service) CreateTenant(ctx context.Context, by *access.Principal, n access.NewTenant) (access.Tenant, error) {
-	if err := s.clearNameForOlderLeader(ctx, by, n.ID); err != nil {
-		return access.Tenant{}, err
-	}
 	got, err := createTenant.Call(ctx, s, by, n)
 	return got.tenant(err)
 }
@@ -63,7 +59,7 @@ func (s *Service) createTenant(ctx context.Context, at owner.Here, by *access.Pr
 	if err != nil {
 		return made, system.Refusal(err)
 	}
-	if err := s.keeps("the custom data of a tenant", &n.Details); err != nil {
+	if err := checkOwn("the custom data of a tenant", &n.Details); err != nil {
 		return made, err
 	}
 	s.creating.Lock()
@@ -104,20 +100,6 @@ func (s *Service) clearName(ctx context.Context, at owner.Here, by *access.Princ
 	return s.o.ClearTenantName(ctx, id)
 }
 
-// clearNameForOlderLeader is clearName at the node that was asked. Below format level 3 the
-// leader of the system group may be of a release that clears nothing. This node's copy can only
-// miss a tenant that was made a moment ago, and has nothing yet.
-func (s *Service) clearNameForOlderLeader(ctx context.Context, by *access.Principal, name string) error {
-	id, err := access.ParseTenantID(name)
-	if s.o.ClearTenantName == nil || s.o.Level != nil && s.o.Level() >= format.Third || err != nil || by.Must(access.PlatformAdmin) != nil {
-		return nil // the leader refuses what is wrong
-	}
-	if _, taken, err := s.tenant(id); err != nil || taken {
-		return err
-	}
-	return s.o.ClearTenantName(ctx, id)
-}
-
 // putTenant checks and writes a tenant; changes of tenants are in the audit of
 // Management.
 func (c *change) putTenant(t *access.Tenant, activity string, before any) (err error) {
@@ -147,7 +129,7 @@ func (s *Service) changeTenant(ctx context.Context, at owner.Here, by *access.Pr
 	if err := by.Must(needs); err != nil {
 		return changed, err
 	}
-	if err := s.keeps("the custom data of a tenant", n.Details); err != nil {
+	if err := checkOwn("the custom data of a tenant", n.Details); err != nil {
 		return changed, err
 	}
 	err = s.turn(ctx, at, by, func(c *change) (err error) {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
 	"dormouse/node/internal/front/preferencestore"
@@ -57,9 +56,6 @@ func (s *Service) found(tenant, name string) (access.User, error) {
 // CreateUser makes a user in the tenant that he acts in. Nobody gives a role that
 // allows more than he may.
 func (s *Service) CreateUser(ctx context.Context, by *access.Principal, n access.NewUser) (access.User, error) {
-	if err := s.checkScopeLevel(&n.Scope); err != nil {
-		return access.User{}, err
-	}
 	got, err := createUser.Call(ctx, s, by, newUserShape{n, string(n.Password)})
 	return got.user(err)
 }
@@ -72,7 +68,7 @@ func (s *Service) createUser(ctx context.Context, at owner.Here, by *access.Prin
 	if err != nil {
 		return made, system.Refusal(err)
 	}
-	if err := s.keeps("customProperties", &n.Custom); err != nil {
+	if err := checkOwn("customProperties", &n.Custom); err != nil {
 		return made, err
 	}
 	h, err := s.newHashIn(ctx, by.Tenant, name, access.Secret(n.Clear))
@@ -127,23 +123,20 @@ func (c *change) roomForUser(tenant, name string) error {
 	return err
 }
 
-// keeps refuses what may not be kept with a record, or not yet.
-func (s *Service) keeps(field string, o *access.Own) error {
+// checkOwn validates the custom JSON that a client wants to store in a field of a record. The argument o may be nil.
+func checkOwn(field string, o *access.Own) error {
 	if o == nil || *o == "" {
 		return nil
 	}
 	if err := o.Check(field); err != nil {
 		return system.Refusal(err)
 	}
-	return format.Require(s.level(), format.Second, "keep "+field)
+	return nil
 }
 
 // ChangeUser changes a user of the tenant that he acts in. Who logged in with his password
 // may change his own settings.
 func (s *Service) ChangeUser(ctx context.Context, by *access.Principal, name string, n access.UserChange, revision uint64) (access.User, error) {
-	if err := s.checkScopeLevel(n.Scope); err != nil {
-		return access.User{}, err
-	}
 	got, err := changeUser.Call(ctx, s, by, userChangeShape{name, revision, n, (*string)(n.Password)})
 	return got.user(err)
 }
@@ -154,7 +147,7 @@ func (s *Service) changeUser(ctx context.Context, at owner.Here, by *access.Prin
 	if err := by.Must(access.UserAdmin); err != nil && !himself {
 		return changed, err
 	}
-	if err := s.keeps("customProperties", n.Custom); err != nil {
+	if err := checkOwn("customProperties", n.Custom); err != nil {
 		return changed, err
 	}
 	var h access.Secret
@@ -263,12 +256,10 @@ func (s *Service) removeUser(ctx context.Context, at owner.Here, by *access.Prin
 		if err == nil {
 			err = c.dropTokens(u.Tenant, u.Name)
 		}
-		if err == nil {
-			err = preferencestore.Delete(c.Change, u.Tenant, u.Name)
-		}
 		if err != nil {
 			return err
 		}
+		preferencestore.Delete(c.Change, u.Tenant, u.Name)
 		if u.IsExternal() {
 			c.Batch.Delete(wire.ClassDefinition, access.IdentityKey(u.Tenant, u.Identity))
 			c.Batch.Delete(wire.ClassDefinition, grantsKey(u.Tenant, u.Name))

@@ -391,8 +391,8 @@ func (h campaignHandlers) resume(w http.ResponseWriter, r *http.Request, id int6
 		return answer{}, err
 	}
 	resume := h.of(r).Resume
-	if s, canRerun := h.of(r).(campaign.Rerunner); canRerun && body.Rerun {
-		resume = s.Rerun
+	if body.Rerun {
+		resume = h.of(r).Rerun
 	}
 	c, err := resume(r.Context(), callerOf(r), id)
 	if err != nil {

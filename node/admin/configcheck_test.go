@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/node/admin"
 	"dormouse/node/internal/configcheck"
 	"dormouse/node/system"
@@ -19,7 +18,6 @@ func init() {
 		serve: func(*testing.T, *system.Group) admin.RouteSet {
 			hasRoom := func(context.Context, *access.Principal, int) error { return nil }
 			return admin.ConfigurationCheckRoutes(configcheck.Checker{
-				Level: func() format.Level { return format.Sixth },
 				Kinds: map[string]configcheck.Kind{"rules": {Room: hasRoom}},
 			})
 		},

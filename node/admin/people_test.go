@@ -18,7 +18,7 @@ func newPeople(t *testing.T) *service.Service {
 	t.Helper()
 	door := owner.NewDoor(owner.Options{Env: &endpoint.Env{Level: func() format.Level { return format.Eighth }}})
 	group := system.New(system.Options{Store: systemtest.New(), Door: door})
-	s := service.New(service.Options{Level: func() format.Level { return format.Eighth }, Group: group, Cost: access.Cost{Memory: 64, Time: 1, Threads: 1}})
+	s := service.New(service.Options{Group: group, Cost: access.Cost{Memory: 64, Time: 1, Threads: 1}})
 	door.Open(nil, s, group)
 	if _, err := s.First(t.Context(), adminWord); err != nil {
 		t.Fatal(err)

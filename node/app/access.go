@@ -34,7 +34,7 @@ func (a *App) openAccess(given Options) error {
 		return err
 	}
 	a.protocols.CreateDecodersWith(a.decoders.PutDecoder)
-	o := access.Options{Group: group, Log: a.logger, Level: a.formats.Level, ClearTenantName: a.clearTenantName, Cost: given.PasswordCost}
+	o := access.Options{Group: group, Log: a.logger, ClearTenantName: a.clearTenantName, Cost: given.PasswordCost}
 	o.Sealer = func() endpoint.Sealer { return a.env.Seal }
 	o.SignOn = a.signOnSettings()
 	o.PublicHost = a.config.PublicHost

@@ -52,7 +52,7 @@ func (a *App) newConfigurationCheck(scheduled *reports.Service, bulk *bulkops.Se
 		"reports":         {Room: roomFor("report"), Save: admin.CheckItemAs(scheduled.CheckSave)},
 		"retention":       {Room: roomFor("retention rule")},
 	}
-	checker := configcheck.Checker{Level: a.access.System().FormatLevel, Kinds: kinds}
+	checker := configcheck.Checker{Kinds: kinds}
 	return serviceEntry{Name: "check of configuration files", Routes: admin.ConfigurationCheckRoutes(checker)}
 }
 

@@ -10,16 +10,11 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/codec/format"
-	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/codec/wire"
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
-	"dormouse/node/formats"
-	"dormouse/persistence/store"
 )
 
 // pagesOfOne reads a list with one item per page, by following its links, and returns the number of pages.
@@ -252,28 +247,4 @@ func TestLimitSurvivesARestore(t *testing.T) {
 	if all, limited := d.countDevices(restored), d.countDevices(restored.As("management/ann", annsWord)); all != 2 || limited != 1 {
 		t.Errorf("after the restore, Ann counts %d of %d devices, want 1 of 2", limited, all)
 	}
-}
-
-func TestLimitsWaitForFormatLevel5(t *testing.T) {
-	t.Parallel()
-	c := settings(t.TempDir())
-	n := start(t, c, app.Options{})
-	check(t, n.Amend(ids.System, func(_ *store.Store, b *wire.Batch) error {
-		formats.Raise(b, format.Fourth)
-		return nil
-	}))
-	check(t, n.Stop())
-	d := &scopeWorld{t: t, nodes: []node{start(t, c, app.Options{})}}
-	d.admin = d.nodes[0].api
-	ann := d.addUser("ann", "null")
-	for _, refusal := range []string{
-		d.do(http.StatusConflict, "PUT", annsPath, `{"deviceGroups":[]}`),
-		d.do(http.StatusConflict, "POST", usersPath, `{"userName":"bob","password":"`+annsWord+`","deviceGroups":[]}`),
-	} {
-		if !strings.Contains(refusal, "limit users to device groups until its upgrade is finalized") {
-			t.Error(refusal)
-		}
-	}
-	d.do(http.StatusNotFound, "GET", usersPath+"/bob", "")
-	d.as(ann, http.StatusOK, "GET", agentRoot+"/overview", "")
 }

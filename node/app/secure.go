@@ -29,7 +29,7 @@ func (a *App) openFront(o Options) (err error) {
 	options := dtlsfront.Options{
 		Keys: a.keys, Send: a.answer, Commit: a.establish, Transient: isTransient, MaxHalfOpen: a.config.MaxHandshakes,
 		QueueBytes: helloQueueBytes(), Busy: a.slowsHandshakes,
-		Events: a.frontEvents(), Audit: o.Audit, Level: a.formats.Level, Certificate: a.handshakeCertificate, Authenticate: a.authenticate,
+		Events: a.frontEvents(), Audit: o.Audit, Certificate: a.handshakeCertificate, Authenticate: a.authenticate,
 	}
 	if a.config.ConnectionIDs {
 		options.NewCID = a.newCID

@@ -28,7 +28,7 @@ func (a *App) newSingleSignOn() *sso.Service {
 		Scopes: strings.Fields(strings.ReplaceAll(c.Scopes, ",", " ")), GroupsClaim: c.GroupsClaim, Grants: grants, SessionLife: c.Session,
 		PreviousIssuers: settings.Issuers[1:],
 		NoteRejection:   a.access.NoteRejectedSignOn,
-		SignIn:          a.access.SignInExternal, Level: a.formats.Level, Logger: a.logger,
+		SignIn:          a.access.SignInExternal, Logger: a.logger,
 		LookUpGroup: settings.LookUpGroup,
 	})
 }

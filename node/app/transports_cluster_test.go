@@ -2,15 +2,12 @@ package app_test
 
 import (
 	"fmt"
-	"log/slog"
-	"net/http"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -18,9 +15,6 @@ import (
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
-	"dormouse/node/cli"
-	"dormouse/node/formats"
-	"dormouse/persistence/store"
 )
 
 // transportTrio starts three nodes that serve TCP and TLS, and that resume all DTLS sessions. A leadership that the
@@ -152,47 +146,4 @@ func TestResumptionAtAnotherNode(t *testing.T) {
 		t.Errorf("the queued Read: %s %s", op.Status, op.Failure)
 	}
 	r.update()
-}
-
-func TestTransportsWaitForFormatLevel5(t *testing.T) {
-	t.Parallel()
-	c := withTCP(resumingAlways(settings(t.TempDir())))
-	n := start(t, c, app.Options{})
-	check(t, n.Amend(ids.System, func(_ *store.Store, b *wire.Batch) error {
-		formats.Raise(b, format.Fourth)
-		return nil
-	}))
-	check(t, n.Stop())
-	log := new(words)
-	n = start(t, c, app.Options{Logger: slog.New(slog.NewTextHandler(log, nil))})
-	for _, want := range []string{"DTLS sessions cannot be resumed until", "CoAP over TCP and TLS is rejected until"} {
-		if !pollFor(func() bool { return strings.Contains(log.String(), want) }) {
-			t.Errorf("the log lacks %q", want)
-		}
-	}
-
-	const pending = "until its upgrade is finalized"
-	certificate := addCertified(t, n.api, trustNewCA(t, n.api, "management"), "certified")
-	newTCPAdapter(t, n.dialTCP(t)).current.wantAbort(t, pending)
-	newTCPAdapter(t, n.dialTLS(t, certificate)).current.wantAbort(t, pending)
-	n.awaitRefusal(t, "upgrade_pending", "coap-tcp", "dormouse members finalize")
-	const overTCP = `{"endpointId":"tcp","securityMode":"NO_SEC","lwm2mServerUri":"coap+tcp://127.0.0.1:5783"}`
-	if r := must[apptest.Reply](t)(n.api.Do(http.MethodPost, registrations, overTCP)); !strings.Contains(string(r.Body), pending) {
-		t.Errorf("adding a device with a TCP address: %d %s", r.Status, r.Body)
-	}
-	givenKey(t, n.api, "meter")
-	r := &resumer{t: t, name: "meter"}
-	if r.handshakeInFull(n.CoAPS()[0]); r.session.ID != nil {
-		t.Errorf("the server has issued the session ID %x", r.session.ID)
-	}
-
-	typed(t, n)(cli.Done, "", "members", "finalize")
-	n.announced(t, overTCP)
-	device(t, newTCPAdapter(t, n.dialTCP(t)).address, "tcp")
-	device(t, newTCPAdapter(t, n.dialTLS(t, certificate)).address, "certified")
-	if !pollFor(func() bool { r.handshakeInFull(n.CoAPS()[0]); return r.session.ID != nil }) {
-		t.Fatal("the server still issues no session ID")
-	}
-	check(t, r.resume(n.CoAPS()[0]))
-	r.register()
 }

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/msgcode"
 	"dormouse/node/backend"
@@ -20,23 +19,20 @@ const runningCampaign = "\x02\x00" + `{"id":7,"created":"2026-11-01T12:00:00Z","
 	`"state":"RUNNING","revision":1,"started":"2026-11-01T12:00:00Z","selected":true,"opened":["2026-11-01T12:00:00Z"]}}` + "\n"
 
 func TestRestoredCampaignIsGuardedAgainstARepeat(t *testing.T) {
-	for level, code := range map[format.Level]msgcode.Code{format.Fifth: "", format.Sixth: msgcode.MayRepeat} {
-		p := newPair(t)
-		p.level = level
-		key := wire.BulkKey(wire.BulkJob, "", 7)
-		p.put(0, wire.ClassBulk, key, []byte(runningCampaign))
+	p := newPair(t)
+	key := wire.BulkKey(wire.BulkJob, "", 7)
+	p.put(0, wire.ClassBulk, key, []byte(runningCampaign))
 
-		get, _ := p.restored(t, RestoreOptions{})
-		c := must(jobs.Parse(get(0, wire.ClassBulk, key))).Campaign
-		if err := c.CheckResume(); !errors.Is(err, backend.ErrConflict) {
-			t.Fatalf("level %d: the campaign is %s, and resuming it gives %v", level, c.State, err)
-		}
-		if c.Pause.Code != code || !strings.HasSuffix(c.Pause.Reason, msgcode.MayRepeat.TextAt(level)) {
-			t.Errorf("level %d: the pause is stored as %+v", level, c.Pause)
-		}
-		changed := c.PauseForRestore(c.Pause.Time, false, format.Sixth)
-		if changed != (code == "") || c.Pause.Code != msgcode.MayRepeat {
-			t.Errorf("level %d: a second restore at level 6 gives %+v, changed: %v", level, c.Pause, changed)
-		}
+	get, _ := p.restored(t, RestoreOptions{})
+	c := must(jobs.Parse(get(0, wire.ClassBulk, key))).Campaign
+	if err := c.CheckResume(); !errors.Is(err, backend.ErrConflict) {
+		t.Fatalf("the campaign is %s, and resuming it gives %v", c.State, err)
+	}
+	if c.Pause.Code != msgcode.MayRepeat || !strings.HasSuffix(c.Pause.Reason, msgcode.MayRepeat.Text()) {
+		t.Errorf("the pause is stored as %+v", c.Pause)
+	}
+	changed := c.PauseForRestore(c.Pause.Time, false)
+	if changed {
+		t.Errorf("a second restore changes the pause to %+v", c.Pause)
 	}
 }

@@ -186,7 +186,7 @@ func (r *restore) adjustConnectorJob(shard ids.Shard, key, value []byte) error {
 // adjustBulkOperation stops a restored bulk operation, or pauses a restored campaign, if it could send a
 // command with a side effect to devices a second time.
 func (r *restore) adjustBulkOperation(shard ids.Shard, key, value []byte) error {
-	stopped, err := bulkops.StopRestoredAt(r.level(), key, value, r.Now, r.mayHaveRunReason(), func(prototype json.RawMessage) bool {
+	stopped, err := bulkops.StopRestored(key, value, r.Now, r.mayHaveRunReason(), func(prototype json.RawMessage) bool {
 		return r.RerunOperations || mayRepeatPrototype(prototype)
 	})
 	if stopped != nil {

@@ -10,7 +10,6 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -123,7 +122,6 @@ func TestListOfCampaignsUnderWayParsesNoOtherJob(t *testing.T) {
 
 func TestPreviewNamesVersionsThatTheTargetsCannotOrder(t *testing.T) {
 	scenario(t, func(w *world) {
-		w.Env.Level = func() format.Level { return format.Fourth } // the warning searches with fw:?
 		w.meters("south", 1)
 		north := w.meters("north", 5)
 		for i, version := range []string{"1.9", "1.11", "meter_v1.9", "1.10.M1"} {
@@ -155,9 +153,6 @@ func TestWordsForValuesAreCheckedBeforeTheyAreStored(t *testing.T) {
 				}
 			}
 		}
-		refused("/3/0/9<20", "upgrade")
-		pass(time.Minute)
-		w.Env.Level = func() format.Level { return format.Fourth }
 		refused("/0/0/5:*", "secret")
 		if v, err := w.previewOf(`{"filter":"-/3/0/9:*"}`, `,"requires":"/3/0/9>20"`); err != nil || fmt.Sprint(v.Unfit) != "[{The device does not meet the requirement “/3/0/9:>20”. 2}]" {
 			t.Errorf("%+v, %v", v, err)

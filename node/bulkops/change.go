@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
@@ -26,9 +25,6 @@ var (
 
 // Create implements backend.BulkOperations.
 func (s *Service) Create(ctx context.Context, r platform.BulkRequest, by string, once backend.IdempotencyKey) (b platform.BulkOperation, err error) {
-	if err := format.Require(s.store.Env.FormatLevel(), format.Second, "run bulk operations"); err != nil {
-		return b, err
-	}
 	if err := words.CheckLevel(r.Selection.Filter, s.store.Env.FormatLevel()); err != nil {
 		return b, err
 	}

@@ -9,10 +9,11 @@ import (
 	"dormouse/node/internal/campaigns/campaign"
 )
 
-// Nodes of format level 3 would look for these terms in names, or ignore them.
+// Nodes of release 0.6.0 do not know these terms.
 func TestNewFilterTermsWaitForTheUpgrade(t *testing.T) {
-	for _, term := range []string{"-battery<30", "-fw:?4.2", "-refused:revoked"} {
+	for _, term := range []string{"-endpoint:south", "-refused:bootstrap_closed"} {
 		scenario(t, func(w *world) {
+			w.Env.Level = func() format.Level { return format.Seventh }
 			w.meters("north", 2)
 			w.draft(`"targets":{"filter":"*"}`, "")
 			campaigns := w.jobs.Campaigns()
@@ -40,14 +41,14 @@ func TestNewFilterTermsWaitForTheUpgrade(t *testing.T) {
 			}
 			for name, use := range uses {
 				if err := use(); !errors.Is(err, format.ErrUpgrade) {
-					t.Errorf("%s in %s at level 3: %v", term, name, err)
+					t.Errorf("%s in %s at level 7: %v", term, name, err)
 				}
 			}
 			pass(0)
-			w.Env.Level = func() format.Level { return format.Fourth }
+			w.Env.Level = func() format.Level { return format.Eighth }
 			for name, use := range uses {
 				if err := use(); err != nil {
-					t.Errorf("%s in %s at level 4: %v", term, name, err)
+					t.Errorf("%s in %s at level 8: %v", term, name, err)
 				}
 			}
 		})

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -18,7 +17,6 @@ func (w *world) expireOperations(job int64, wantLeft int) {
 	w.Helper()
 	w.stop()
 	pass(48 * time.Hour)
-	w.Env.Level = func() format.Level { return format.Sixth }
 	w.jobs, w.stop = w.Start()
 	door, _ := w.jobs.Door()
 	s := operationexpiry.Service{

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/node/internal/campaigns/jobs"
 )
@@ -18,19 +17,12 @@ import (
 // operation is. Unless that operation is safe to run twice, the campaign then rejects an ordinary request to
 // resume it, as does a campaign that was already paused.
 func StopRestored(key, record []byte, now time.Time, reason string, repeatable func(prototype json.RawMessage) bool) ([]byte, error) {
-	return StopRestoredAt(format.First, key, record, now, reason, repeatable)
-}
-
-// StopRestoredAt is like [StopRestored], whose result suits every format level, but uses what the backup's level can store.
-func StopRestoredAt(
-	level format.Level, key, record []byte, now time.Time, reason string, repeatable func(prototype json.RawMessage) bool,
-) ([]byte, error) {
 	if len(key) == 0 || wire.BulkKind(key[0]) != wire.BulkJob {
 		return nil, nil
 	}
 	j, err := jobs.Parse(record)
 	if err == nil && j.Campaign != nil {
-		if !j.Campaign.PauseForRestore(now.UTC().Truncate(time.Millisecond), repeatable(j.Prototype), level) {
+		if !j.Campaign.PauseForRestore(now.UTC().Truncate(time.Millisecond), repeatable(j.Prototype)) {
 			return nil, nil
 		}
 		return j.Record()

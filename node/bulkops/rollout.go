@@ -75,7 +75,7 @@ type Rollout struct {
 var allTenants = []byte{byte(wire.BulkJob)}
 
 // EachRollout calls visit for each firmware or software package that is still needed by a bulk operation
-// stored in the shard. The cluster's data format version (format level) must be at least 2.
+// stored in the shard.
 func EachRollout(from endpoint.State, shard ids.Shard, now time.Time, visit func(Rollout)) error {
 	return jobs.Each(from, shard, allTenants, mentionsUpdate, func(tenant string, j *jobs.Job) {
 		if !needsImages(j, now) {

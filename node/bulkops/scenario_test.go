@@ -10,7 +10,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
@@ -279,10 +278,6 @@ func TestRefusals(t *testing.T) {
 			}
 		}
 		w.stop()
-		w.Env.Level = nil
-		if _, err := w.jobs.Create(w.Context(), w.request(byID(meter), read), "", noKey); !errors.Is(err, format.ErrUpgrade) {
-			w.Errorf("at format level 1: %v", err)
-		}
 		if w.records() != 0 {
 			w.Error("a refusal left records")
 		}
@@ -422,7 +417,6 @@ func TestFirmwareIsLookedUpOnce(t *testing.T) {
 
 func TestReplacedDeviceIsSkipped(t *testing.T) {
 	scenario(t, func(w *world) {
-		w.Env.Level = func() format.Level { return format.Sixth }
 		meters := w.meters("meter", 2)
 		_, err := w.Fleet.Replace(w.Context(), meters[0], meters[1], time.Time{})
 		w.ok(err)

@@ -45,7 +45,7 @@ func (t *target) setFailure(op *operations.Operation, level format.Level) {
 	if op.FailureCode == msgcode.DeviceSilent {
 		t.Flags |= jobs.DeviceSilent
 	}
-	if someSucceeded && level >= msgcode.FirstLevel {
+	if someSucceeded {
 		t.Flags |= jobs.LinesSucceeded
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/actors/connector"
 	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
@@ -34,6 +35,7 @@ type world struct {
 func newWorld() *world {
 	w := &world{devices: map[string]fleet.Call{}, ring: 1}
 	w.env = &endpoint.Env{Config: endpoint.Config{MaxQueued: 3}, State: w, Shards: 1, Full: func() bool { return false }, Seal: w}
+	w.env.Level = func() format.Level { return format.Eighth }
 	w.lead()
 	return w
 }
@@ -135,7 +137,13 @@ func (w *world) Object(context.Context, ids.Object) (platform.ManagedObject, err
 func (w *world) DeleteObject(context.Context, ids.Object, backend.Cascade) error { return nil }
 func (w *world) Invalidate(context.Context, ids.Object) error                    { return nil }
 func (w *world) Release(context.Context, string) error                           { return nil }
-func (w *world) Credentials() backend.Credentials                                { return nil }
+func (w *world) Suspend(context.Context, ids.Object, bool) error                 { return nil }
+func (w *world) CountGroupsOf(string) (int, error)                               { return 1, nil }
+func (w *world) MergeDetails(context.Context, string, provision.Details) error   { return nil }
+func (w *world) CompareDetails(string, provision.Details) (provision.DetailsChange, error) {
+	return provision.DetailsChange{}, nil
+}
+func (w *world) Credentials() backend.Credentials { return nil }
 func (w *world) Migrate(context.Context, fleet.Migration) (fleet.Migrated, error) {
 	return fleet.Migrated{}, nil
 }

@@ -106,7 +106,7 @@ func (w *worker) register(ctx context.Context, line *provision.Line) connector.O
 		}
 		id, err := w.devices.RegisterAs(ctx, line.Device, call)
 		if err == nil && line.Suspended {
-			err = w.suspend(ctx, id)
+			err = w.devices.Suspend(ctx, id, true) // it was exported as suspended or replaced
 		}
 		if err == nil {
 			err = w.mergeDetails(ctx, line)

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"dormouse/actors/connector"
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
 	"dormouse/internal/util/msgcode"
@@ -57,8 +56,8 @@ func (w *worker) importLine(ctx context.Context, line *provision.Line, update bo
 	o.Column = provision.Fields()[0].Column
 	o.Reason = "is already registered"
 	if len(columns) > 0 {
-		w.addRemark(&o, msgcode.Differs, strings.Join(columns, ", "))
-		o.Differs = w.o.Env.FormatLevel() >= format.Second // format level 1 cannot store this count
+		addRemark(&o, msgcode.Differs, strings.Join(columns, ", "))
+		o.Differs = true
 	}
 	return o
 }
@@ -118,30 +117,21 @@ func (w *worker) warnOfLostDevices(ctx context.Context, wasResumed bool) {
 	}
 }
 
-// groupCounter is implemented by [Devices] that can tell in how many groups a device is.
-type groupCounter interface {
-	CountGroupsOf(endpoint string) (int, error)
-}
-
 // noteOtherGroups adds a remark to the result of a line if its device is still in other groups than the one that
 // the line names, because the user may have expected a move.
 func (w *worker) noteOtherGroups(o *connector.Outcome, line *provision.Line) {
-	counter, ok := w.devices.(groupCounter)
-	if !ok {
-		return
-	}
-	switch count, err := counter.CountGroupsOf(line.Device.Endpoint); {
+	count, err := w.devices.CountGroupsOf(line.Device.Endpoint)
+	switch {
 	case err != nil || count < 2: // the line has been applied, so an error only loses the remark
 	case count == 2:
-		w.addRemark(o, msgcode.InOtherGroups, "1 other group")
+		addRemark(o, msgcode.InOtherGroups, "1 other group")
 	default:
-		w.addRemark(o, msgcode.InOtherGroups, fmt.Sprintf("%d other groups", count-1))
+		addRemark(o, msgcode.InOtherGroups, fmt.Sprintf("%d other groups", count-1))
 	}
 }
 
 // addRemark gives the result of a line a code, and appends the code's text and the detail to its reason.
-func (w *worker) addRemark(o *connector.Outcome, code msgcode.Code, detail string) {
-	level := w.o.Env.FormatLevel()
-	o.Code = code.At(level)
-	o.Reason += code.TextAt(level) + detail
+func addRemark(o *connector.Outcome, code msgcode.Code, detail string) {
+	o.Code = code
+	o.Reason += code.Text() + detail
 }

@@ -25,6 +25,14 @@ type Devices interface {
 	// Differences and UpdateFrom are for a line whose device is registered already.
 	Differences(line *provision.Device) (columns []string, err error)
 	UpdateFrom(ctx context.Context, line provision.Device, group ids.Object) error
+	// CompareDetails compares a line's attributes and position with those of the device that has the endpoint name.
+	// It returns backend.ErrNotFound if there is no such device.
+	CompareDetails(endpoint string, line provision.Details) (provision.DetailsChange, error)
+	// MergeDetails stores a line's attributes and position in the device that has the endpoint name. Repeating it is harmless.
+	MergeDetails(ctx context.Context, endpoint string, line provision.Details) error
+	// CountGroupsOf returns the number of groups to which the device with the endpoint name is directly assigned.
+	CountGroupsOf(endpoint string) (int, error)
+	Suspend(ctx context.Context, id ids.Object, suspended bool) error
 	EnsureGroup(ctx context.Context, path string) (ids.Object, error)
 	AddChild(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object) error
 	Object(ctx context.Context, id ids.Object) (platform.ManagedObject, error)

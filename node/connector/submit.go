@@ -7,7 +7,6 @@ import (
 	"dormouse/actors/connector"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -30,9 +29,7 @@ func (s *Service) Submit(at owner.Here, tenant string, n platform.NewOperation, 
 		}
 		op = operations.Operation{
 			ID: sh.NextOperation(now), Endpoint: device.Endpoint(), Device: device, Status: operations.Pending, Text: n.Text, Retry: n.Retry, Updated: now,
-		}
-		if s.o.Env.FormatLevel() >= format.Second {
-			op.Creator = n.Creator
+			Creator: n.Creator,
 		}
 		if len(n.Fragments) > 0 {
 			op.Extra = string(n.Fragments.Append(nil))

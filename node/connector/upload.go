@@ -1,7 +1,6 @@
 package connector
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"io"
@@ -24,11 +23,6 @@ import (
 // Upload takes a file to its owner in pieces, sealed from here on: it may have keys. The
 // operation is made when its ID is returned.
 func (s *Service) Upload(ctx context.Context, tenant string, u backend.BulkFile, file io.Reader) (ids.Operation, error) {
-	if u.Update {
-		if err := format.Require(s.o.Env.FormatLevel(), format.Second, "update devices from a file"); err != nil {
-			return 0, err
-		}
-	}
 	if !u.Remove {
 		u.Consent = credentials.ConsentOf(ctx)
 	}
@@ -40,7 +34,7 @@ func (s *Service) Upload(ctx context.Context, tenant string, u backend.BulkFile,
 	}
 	piece := make([]byte, connector.PieceSize)
 	n, end := io.ReadFull(file, piece)
-	if err := check(u, piece[:n], end, s.o.Env.FormatLevel()); err != nil {
+	if err := check(u, piece[:n], end); err != nil {
 		return 0, err
 	}
 	id, err := beginFile.Call(ctx, s, beginArgs{tenant, u})
@@ -82,7 +76,7 @@ func (s *Service) send(ctx context.Context, id ids.Operation, piece []byte, n in
 
 // check looks at the beginning of a file, so that whoever sends something else is told at
 // once.
-func check(u backend.BulkFile, head []byte, end error, level format.Level) error {
+func check(u backend.BulkFile, head []byte, end error) error {
 	if end != nil && !errors.Is(end, io.EOF) && !errors.Is(end, io.ErrUnexpectedEOF) {
 		return end
 	}
@@ -92,12 +86,7 @@ func check(u backend.BulkFile, head []byte, end error, level format.Level) error
 		}
 		return nil
 	}
-	if bytes.HasPrefix(head, []byte(provision.SheetMark)) {
-		if err := format.Require(level, format.Sixth, "read a workbook (save it as CSV instead)"); err != nil {
-			return err
-		}
-	}
-	o := provision.Options{Rules: provision.Rules{Details: level >= format.Fifth}, Names: u.Remove, Partial: u.Update}
+	o := provision.Options{Rules: provision.Rules{Details: true}, Names: u.Remove, Partial: u.Update}
 	_, err := provision.NewReader(strings.NewReader(string(head)), o)
 	if err != nil {
 		return backend.Refuse(backend.ErrUnprocessable, "%s.", sentence(err))
@@ -207,9 +196,8 @@ func (s *Service) commit(_ context.Context, at owner.Here, a *pieceArgs) error {
 		if j.File == "" {
 			text += "a file"
 		}
-		op := operations.Operation{ID: id, Endpoint: device.Endpoint(), Device: device, Status: operations.Pending, Text: text + j.File, Updated: now}
-		if s.o.Env.FormatLevel() >= format.Second {
-			op.Creator = a.Creator
+		op := operations.Operation{
+			ID: id, Endpoint: device.Endpoint(), Device: device, Status: operations.Pending, Text: text + j.File, Updated: now, Creator: a.Creator,
 		}
 		j.State, j.Size, j.Pieces = connector.Waiting, a.Size, a.Number
 		made := stored{j.Job, &op, j.log}

@@ -9,7 +9,6 @@ import (
 
 	"dormouse/actors/decoding"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/dropped"
@@ -22,7 +21,6 @@ import (
 func TestDroppedPayloadsAreNoted(t *testing.T) {
 	store := new(storetest.Store)
 	node := nodetest.New(store, func(shard ids.Shard, b *wire.Batch) error { store.Apply(shard, b); return nil })
-	node.Env.Level = func() format.Level { return format.Fifth }
 	logger := slog.New(slog.DiscardHandler)
 	door := owner.NewDoor(owner.Options{Env: node.Env, Logger: logger})
 	door.Open(node)

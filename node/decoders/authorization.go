@@ -7,7 +7,6 @@ import (
 	"regexp"
 	"strings"
 
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
 	"dormouse/node/internal/outbound"
@@ -46,9 +45,6 @@ func (s *Service) changeAuthorization(r *record, oldURL string, associatedData [
 			"such as \"Basic dXNlcjpwYXNzd29yZA==\" or \"Bearer TOKEN\".", maxAuthorization)
 	case s.o.Env.Seal == nil:
 		return errors.New("decoders: no seal key is available to encrypt the Authorization header")
-	}
-	if err := format.Require(s.o.Level(), format.Third, "set an Authorization header for a decoder"); err != nil {
-		return err
 	}
 	r.Authorization = s.o.Env.Seal.Seal(nil, []byte(header), associatedData)
 	return nil

@@ -1,11 +1,9 @@
 package decoders
 
 import (
-	"errors"
 	"testing"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 )
 
 // plainSealer stores secrets as they are.
@@ -13,21 +11,13 @@ type plainSealer struct{ endpoint.Sealer }
 
 func (plainSealer) Seal(dst, secret, _ []byte) []byte { return append(dst, secret...) }
 
-// Nodes of the second release do not know the header, and would call without it.
-func TestAuthorizationNeedsTheThirdLevel(t *testing.T) {
-	for _, c := range []struct {
-		level         format.Level
-		given, stored string
-		err           error
-	}{
-		{format.Second, "Bearer token", "", format.ErrUpgrade},
-		{format.Second, "", "", nil},
-		{format.Third, "Bearer token", "Bearer token", nil},
-	} {
-		s := &Service{shared: &shared{o: Options{Env: &endpoint.Env{Seal: plainSealer{}}, Level: func() format.Level { return c.level }}}}
-		var r record
-		if err := s.changeAuthorization(&r, "", nil, &c.given); !errors.Is(err, c.err) || string(r.Authorization) != c.stored {
-			t.Errorf("%q at level %d: stored %q, %v", c.given, c.level, r.Authorization, err)
+func TestAuthorizationIsStoredAndRemoved(t *testing.T) {
+	s := &Service{shared: &shared{o: Options{Env: &endpoint.Env{Seal: plainSealer{}}}}}
+	var r record
+	for _, header := range []string{"Bearer token", ""} {
+		err := s.changeAuthorization(&r, "", nil, &header)
+		if err != nil || string(r.Authorization) != header {
+			t.Errorf("%q is stored as %q: %v", header, r.Authorization, err)
 		}
 	}
 }

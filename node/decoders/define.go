@@ -15,7 +15,6 @@ import (
 	"dormouse/actors/access"
 	"dormouse/actors/decoding"
 	"dormouse/codec/decoder"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
 	"dormouse/node/internal/outbound"
@@ -38,8 +37,7 @@ type record struct {
 	URL     string `json:"url"`
 	Timeout int64  `json:"timeout"`          // milliseconds
 	Secret  []byte `json:"secret,omitempty"` // encrypted
-	// Authorization is the encrypted value of the HTTP Authorization header. It requires format level
-	// 3.
+	// Authorization is the encrypted value of the HTTP Authorization header.
 	Authorization []byte `json:"authorization,omitempty"`
 	// Inside defines a script or a built-in decoder, and replaces all fields above. It is nil for an
 	// HTTP service.
@@ -186,9 +184,6 @@ func (s *Service) Decoder(ctx context.Context, tenant, name string) (backend.Dec
 // the change to an existing decoder of the tenant.
 func (s *Service) PutDecoder(ctx context.Context, by *access.Principal, name string, c backend.DecoderChange, create bool) (backend.Decoder, error) {
 	var none backend.Decoder
-	if err := format.Require(s.o.Level(), format.Second, "use decoder services"); err != nil {
-		return none, err
-	}
 	if err := checkName(name); err != nil {
 		return none, err
 	}

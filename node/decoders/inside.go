@@ -22,8 +22,7 @@ const (
 	maxOutput                    = 64 << 10 // bytes
 )
 
-// insideRecord is the stored definition of a decoder that runs inside the node: a script or a built-in
-// decoder. It requires format level 4.
+// insideRecord is the stored definition of a decoder that runs inside the node: a script or a built-in decoder.
 type insideRecord struct {
 	Script   []byte          `json:"script,omitempty"` // stored as bytes, because JSON escaping could make a string six times as long
 	Builtin  string          `json:"builtin,omitempty"`
@@ -45,9 +44,6 @@ func isSet(text *string) bool { return text != nil && *text != "" }
 // changeInside applies a change to the definition of a script or built-in decoder, validates the
 // result, and returns the prepared decoder. old is nil for a new decoder. The script is not run.
 func (s *Service) changeInside(old *insideRecord, c *backend.DecoderChange) (*insideDecoder, error) {
-	if err := format.Require(s.o.Level(), format.Fourth, "use script decoders and built-in decoders"); err != nil {
-		return nil, err
-	}
 	r := *cmp.Or(old, &insideRecord{FPort: defaultPort, KeepDays: defaultKeepDays})
 	if isSet(c.Builtin) {
 		r.Script = nil
@@ -87,7 +83,10 @@ func (s *Service) changeInside(old *insideRecord, c *backend.DecoderChange) (*in
 	if err != nil {
 		return nil, unprocessable("%v", err)
 	}
-	return d, format.Require(s.o.Level(), d.output.Level(), `read "unit", "numbers" or a position as "time" in a decoder's output`)
+	if d.output.ReadsTuples() {
+		return d, format.Require(s.o.Level(), format.Eighth, `read "unit", "numbers" or a position as "time" in a decoder's output`)
+	}
+	return d, nil
 }
 
 // sameJSON reports whether a and b are valid JSON texts that differ at most in insignificant white
@@ -111,24 +110,8 @@ func (s *Service) applyInside(ctx context.Context, r *record, c *backend.Decoder
 	problem, err := s.workers.Check(ctx, s.tenant, d.program)
 	if problem != "" {
 		return rejectField("script", "%s", problem)
-	} else if err != nil {
-		return err
 	}
-	return s.requireLevelOfScript(ctx, d.program)
-}
-
-// requireLevelOfScript rejects a decoder script that some nodes of the cluster may be unable to run. A script
-// without a decodeUplink function, which has only a legacy entry point, requires the cluster's data format to
-// be at level 5 or higher. The caller must already have checked that the script loads.
-func (s *Service) requireLevelOfScript(ctx context.Context, p *script.Program) error {
-	tooEarly := format.Require(s.o.Level(), format.Fifth, "run a script that has no function decodeUplink(input)")
-	if tooEarly == nil {
-		return nil
-	}
-	if isOlder, err := s.workers.NeedsAdapter(ctx, s.tenant, p); err != nil || !isOlder {
-		return err
-	}
-	return tooEarly
+	return err
 }
 
 // present copies the settings of a script or built-in decoder into its API representation d. It does
@@ -179,9 +162,8 @@ func (s *Service) decodeInside(ctx context.Context, d *insideDecoder, p decoded.
 			o.warnings = o.result.Warnings
 		}
 	} else {
-		level := s.o.Level()
 		call := script.Call{
-			Tenant: s.tenant, Decoder: queue, Program: d.program, Strict: level < format.Fifth,
+			Tenant: s.tenant, Decoder: queue, Program: d.program,
 			Bytes: value, FPort: d.FPort, Time: p.At, Path: p.Path.String(),
 		}
 		if o.Result, err = s.workers.Run(ctx, &call); err != nil {
@@ -189,7 +171,7 @@ func (s *Service) decodeInside(ctx context.Context, d *insideDecoder, p decoded.
 		}
 		err = errors.New(o.Failure)
 		if o.Failure == "" {
-			o.result, o.warnings, err = d.output.AtLevel(level).Script(p, o.JSON)
+			o.result, o.warnings, err = d.output.Script(p, o.JSON)
 		}
 	}
 	if err != nil {

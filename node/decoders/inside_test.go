@@ -11,38 +11,39 @@ import (
 	"dormouse/node/internal/devicedata/script"
 )
 
-// Below level 5, a node accepts and runs exactly what nodes of earlier releases do.
-func TestScriptsByFormatLevel(t *testing.T) {
+func TestScriptsAreSavedAndTried(t *testing.T) {
 	workers := script.NewPool(script.Options{CPU: time.Minute})
 	defer workers.Close()
 	const (
 		returnsText = `function decodeUplink() { return {data: {d: "1.5 m"}} }`
 		measured    = `{"fields":{"d":{"measurement":{"type":"a","series":"b"}}}}`
 	)
-	for _, c := range []struct{ script, output, atLevel4 string }{
-		{`function Decoder() { return {d: 1.5} }`, `{}`, "rejected"},
-		{returnsText, `{"fields":{"d":{"unit":"m"}}}`, "rejected"},
-		{returnsText, measured, "nothing"},
-		{`function decodeUplink(input) { return {data: {d: input.variables.d ?? 1.5}} }`, `{}`, "nothing"},
-		{`function decodeUplink() { return {data: {d: 1.5}} }`, measured, "stored"},
+	s := &Service{shared: &shared{o: Options{Level: func() format.Level { return format.Eighth }}, workers: workers}}
+	for _, c := range []struct{ script, output string }{
+		{`function Decoder() { return {d: 1.5} }`, `{}`},
+		{returnsText, `{"fields":{"d":{"unit":"m"}}}`},
+		{returnsText, measured},
+		{`function decodeUplink(input) { return {data: {d: input.variables.d ?? 1.5}} }`, `{}`},
+		{`function decodeUplink() { return {data: {d: 1.5}} }`, measured},
 	} {
-		for level, want := range map[format.Level]string{format.Fourth: c.atLevel4, format.Fifth: "stored"} {
-			s := &Service{shared: &shared{o: Options{Level: func() format.Level { return level }}, workers: workers}}
-			change := backend.DecoderChange{Script: &c.script, Output: []byte(c.output)}
-			notSaved := s.applyInside(t.Context(), new(record), &change)
-			tried, notTried := s.TryDecoder(t.Context(), "management", "", backend.TryValue{Value: "00", Script: change.Script, Output: &change.Output})
-			got := "nothing"
-			switch {
-			case errors.Is(notSaved, format.ErrUpgrade) && errors.Is(notTried, format.ErrUpgrade):
-				got = "rejected"
-			case notSaved != nil || notTried != nil:
-				got = errors.Join(notSaved, notTried).Error()
-			case strings.Contains(string(tried.Answer), `"value":1.5`):
-				got = "stored"
-			}
-			if got != want {
-				t.Errorf("%s with %s at level %d: %s, want %s", c.script, c.output, level, got, want)
-			}
+		change := backend.DecoderChange{Script: &c.script, Output: []byte(c.output)}
+		notSaved := s.applyInside(t.Context(), new(record), &change)
+		tried, notTried := s.TryDecoder(t.Context(), "management", "", backend.TryValue{Value: "00", Script: change.Script, Output: &change.Output})
+		err := errors.Join(notSaved, notTried)
+		if err != nil || !strings.Contains(string(tried.Answer), `"value":1.5`) {
+			t.Errorf("%s with %s: %s, %v", c.script, c.output, tried.Answer, err)
+		}
+	}
+}
+
+// A node of release 0.6.0 would not find the time in such an item.
+func TestTuplesWaitForTheUpgrade(t *testing.T) {
+	change := backend.DecoderChange{Script: new(`function decodeUplink() {}`), Output: []byte(`{"lists":{"log":{"time":"0"}}}`)}
+	for level, want := range map[format.Level]error{format.Seventh: format.ErrUpgrade, format.Eighth: nil} {
+		s := &Service{shared: &shared{o: Options{Level: func() format.Level { return level }}}}
+		_, err := s.changeInside(nil, &change)
+		if !errors.Is(err, want) {
+			t.Errorf("at level %d: %v, want %v", level, err, want)
 		}
 	}
 }

@@ -10,7 +10,6 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/protocol"
@@ -44,8 +43,7 @@ func (a reachArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
 var countDecoderReach = owner.New("countDecoderReach", owner.Again, (*Service).countReach)
 
 // Reach previews a resource mapping: for each decoder that m names, it counts the devices whose payloads the
-// decoder would receive. It returns nil if m names no decoder, or if the cluster's data format is below level
-// 5. It implements backend.Decoders.
+// decoder would receive. It returns nil if m names no decoder. It implements backend.Decoders.
 func (s *Service) Reach(ctx context.Context, tenant string, object uint16, m *protocol.Mapping, devices []ids.Object) (all []backend.DecoderReach, err error) {
 	s = s.In(access.Stored(tenant))
 	a := reachArgs{Object: object, Groups: m.Groups, Devices: devices}
@@ -55,7 +53,7 @@ func (s *Service) Reach(ctx context.Context, tenant string, object uint16, m *pr
 			all = append(all, backend.DecoderReach{Decoder: action.Decoder, Filter: action.Filter, Models: map[string]int{}, Exact: true})
 		}
 	}
-	if len(all) == 0 || s.o.Level() < format.Fifth {
+	if len(all) == 0 {
 		return nil, nil
 	}
 	if terms := m.GroupTerms(); a.Groups == nil && len(terms.Words) > 0 && s.o.ResolveGroups != nil {

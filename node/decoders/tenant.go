@@ -8,7 +8,6 @@ import (
 
 	"dormouse/actors/decoding"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/dropped"
@@ -26,13 +25,12 @@ var dropDecoding = owner.NewVoid("dropDecoding", owner.Again, (*Service).dropDec
 
 // DropAll deletes the queued values, dead letters and stored payloads of a tenant that is being removed. The
 // argument state must be able to read all shards. DropAll uses it to find the shards that contain such
-// records, and calls only their leaders, because another leader may run an older release that does not
-// support the call.
+// records, and calls only their leaders.
 func (s *Service) DropAll(ctx context.Context, state endpoint.State) error {
 	prefix := decoding.TenantPrefix(s.tenant)
 	_, err := owner.AskShards(s.o.Env.Shards, func(shard ids.Shard) (none owner.Nothing, err error) {
 		hasValues := false
-		for _, class := range s.tenantClasses() {
+		for _, class := range tenantClasses {
 			scanErr := state.Scan(shard, class, prefix, wire.PrefixEnd(prefix), false, func(_, _ []byte) bool { hasValues = true; return false })
 			err = cmp.Or(err, scanErr)
 		}
@@ -45,17 +43,11 @@ func (s *Service) DropAll(ctx context.Context, state endpoint.State) error {
 }
 
 func (s *Service) dropDecoding(ctx context.Context, at owner.Here, _ *dropArgs) error {
-	return dropValues(ctx, at, dropped.Note{}, decoding.TenantPrefix(s.tenant), s.tenantClasses()...) // no note, because the tenant is being removed
+	return dropValues(ctx, at, dropped.Note{}, decoding.TenantPrefix(s.tenant), tenantClasses...) // no note, because the tenant is being removed
 }
 
-// tenantClasses returns the kinds of stored decoder records whose keys begin with a tenant's name. It omits
-// the kinds that do not exist yet at the cluster's current data format level.
-func (s *Service) tenantClasses() []wire.Class {
-	if s.o.Level() < format.Fourth {
-		return []wire.Class{wire.ClassDecoding}
-	}
-	return []wire.Class{wire.ClassDecoding, wire.ClassPayload}
-}
+// tenantClasses are the kinds of stored decoder records whose keys begin with a tenant's name.
+var tenantClasses = []wire.Class{wire.ClassDecoding, wire.ClassPayload}
 
 // dropValues deletes a shard's records of the given classes whose keys begin with prefix. In the same atomic
 // batch it stores the argument note, a record that tells the tenant which work was discarded.

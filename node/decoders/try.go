@@ -12,7 +12,6 @@ import (
 	"dormouse/actors/access"
 	"dormouse/actors/decoding"
 	"dormouse/codec/decoder"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/decoded"
@@ -104,8 +103,7 @@ func (s *Service) tryInside(ctx context.Context, d, saved *insideDecoder, p deco
 		t.Result = o.JSON
 	}
 	if o.result == nil {
-		levelErr := s.explainFailureByLevel(ctx, d)
-		return t, cmp.Or(err, levelErr)
+		return t, err
 	}
 	t.Answer = o.result.Answer()
 	for _, f := range o.result.Fields {
@@ -125,19 +123,6 @@ func (s *Service) tryInside(ctx context.Context, d, saved *insideDecoder, p deco
 		}
 	}
 	return t, nil
-}
-
-// explainFailureByLevel checks whether a script's trial run failed because the cluster's format level
-// is too low for the script's entry point. If so, it returns the error from requireLevelOfScript. It
-// returns nil if the trial failed for another reason.
-func (s *Service) explainFailureByLevel(ctx context.Context, d *insideDecoder) error {
-	if d.program == nil || s.o.Level() >= format.Fifth {
-		return nil
-	}
-	if problem, err := s.workers.Check(ctx, s.tenant, d.program); problem != "" || err != nil {
-		return err
-	}
-	return s.requireLevelOfScript(ctx, d.program)
 }
 
 // trialQueue is the name of the worker queue for trial runs. Trials have their own queue so that a

@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"dormouse/codec/dtlsrec"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 
 	"github.com/pion/dtls/v2"
@@ -191,7 +190,6 @@ func TestWhenOnlyPSKIsOnOffer(t *testing.T) {
 		change     func(*Options)
 		extensions []byte
 	}{
-		"format level 2":  {change: func(o *Options) { o.Level = func() format.Level { return format.Second } }},
 		"no Authenticate": {change: func(o *Options) { o.Authenticate = nil }},
 		"no certificate": {change: func(o *Options) {
 			o.Certificate = func(wire.ReturnPath, string) (*tls.Certificate, error) { return nil, nil }

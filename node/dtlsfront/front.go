@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/codec/dtlsrec"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -22,8 +21,6 @@ type Front struct {
 
 	// count is len(handshakes): most datagrams need no lock to see that it is 0.
 	count atomic.Int64
-	// resumptionIsOn is set once the format level allows resumption.
-	resumptionIsOn atomic.Bool
 
 	// mu is never held while a function of Options is called.
 	mu         sync.Mutex
@@ -189,7 +186,7 @@ func (f *Front) receiveHello(path wire.ReturnPath, h dtlsrec.Header, fragment []
 }
 
 func (f *Front) offersECDSA() bool {
-	return f.o.Certificate != nil && f.o.Authenticate != nil && f.o.Level() >= format.Third
+	return f.o.Certificate != nil && f.o.Authenticate != nil
 }
 
 func (f *Front) refuse(path wire.ReturnPath, c *clientHello, kind Refusal, d dtlsrec.AlertDescription) {
@@ -200,7 +197,6 @@ func (f *Front) refuse(path wire.ReturnPath, c *clientHello, kind Refusal, d dtl
 // begin starts a handshake or lets it wait, unless it is under way: then the client has not
 // heard us.
 func (f *Front) begin(path wire.ReturnPath, c *clientHello, now time.Time) {
-	f.followLevel()
 	busy := f.o.Busy()
 	f.mu.Lock()
 	old := f.handshakes[path]

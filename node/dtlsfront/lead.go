@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"dormouse/codec/dtlsrec"
-	"dormouse/codec/format"
 )
 
 var (
@@ -59,7 +58,7 @@ func (f *Front) answerHello(r *running, c *clientHello) (*hellos, error) {
 			h.cid = e.cid
 		}
 	}
-	if c.limit.limit() > 0 && f.o.Level() >= format.Third {
+	if c.limit.limit() > 0 {
 		h.limit = c.limit
 	}
 	h.add(dtlsrec.ServerHello, h.serverHello())

@@ -10,7 +10,6 @@ import (
 
 	"dormouse/actors/session"
 	"dormouse/codec/dtlsrec"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/traffic"
@@ -45,10 +44,6 @@ type Options struct {
 	// beside an error may name the endpoint, for Failed. Nil: only PSK is on offer.
 	Authenticate func(path wire.ReturnPath, c Client) (Credential, error)
 
-	// Level returns the format level in force, quickly. Certificates, raw keys and record
-	// limits are agreed on from format.Third on. Default: format.First.
-	Level func() format.Level
-
 	// NewCID makes the Connection ID of a session, before its identity is
 	// known. Nil: none is offered, and clients stay with their address.
 	NewCID func() ids.CID
@@ -56,7 +51,7 @@ type Options struct {
 	// Resume returns the session that has an ID, and the name of its endpoint. It may block. An error that wraps
 	// ErrUnknownSession or one of its siblings leads to a full handshake, and so does any other error that is not
 	// Transient. After a transient error the front waits for the client to repeat its hello. Resumption needs
-	// NewSessionID, Deliver and format.Fifth. If Resume is nil, no session IDs are issued.
+	// NewSessionID and Deliver. If Resume is nil, no session IDs are issued.
 	Resume func(id ids.SessionID) (s *session.Resumption, endpoint string, err error)
 
 	// NewSessionID makes the ID of a session, before its identity is known.
@@ -206,9 +201,6 @@ func (o Options) withDefaults() (Options, error) {
 	}
 	if o.Keys == nil {
 		o.Keys = keysOf(o.PSK)
-	}
-	if o.Level == nil {
-		o.Level = func() format.Level { return format.First }
 	}
 	if o.Busy == nil {
 		o.Busy = func() bool { return false }

@@ -14,7 +14,6 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 )
 
@@ -64,7 +63,6 @@ var pki = sync.OnceValue(func() (p testPKI) {
 
 // withCertificates lets in the certificates below the root, and the device's key as a raw one.
 func withCertificates(_ *network, o *Options) {
-	o.Level = func() format.Level { return format.Third }
 	o.Certificate = func(wire.ReturnPath, string) (*tls.Certificate, error) { return pki().server, nil }
 	o.Authenticate = func(_ wire.ReturnPath, c Client) (Credential, error) {
 		if c.Chain == nil {

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"dormouse/codec/dtlsrec"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 )
 
@@ -61,20 +60,18 @@ func TestRecordLimits(t *testing.T) {
 	fragment := func(code byte) []byte { return []byte{0, extFragmentLength, 0, 1, code} }
 	size := func(n int) []byte { return []byte{0, extRecordSizeLimit, 0, 2, byte(n >> 8), byte(n)} }
 	for name, c := range map[string]struct {
-		level         format.Level
 		offer, answer []byte
 		limit         int
 	}{
-		"512":            {format.Third, fragment(1), fragment(1), 512},
-		"4096":           {format.Third, fragment(4), fragment(4), 4096},
-		"unknown code":   {format.Third, fragment(5), nil, 0},
-		"record size":    {format.Third, size(700), size(16384), 700},
-		"both":           {format.Third, append(size(700), fragment(1)...), size(16384), 700},
-		"no real limit":  {format.Third, size(16385), nil, 0},
-		"too low":        {format.Third, size(63), nil, 0},
-		"format level 2": {format.Second, fragment(1), nil, 0},
+		"512":           {fragment(1), fragment(1), 512},
+		"4096":          {fragment(4), fragment(4), 4096},
+		"unknown code":  {fragment(5), nil, 0},
+		"record size":   {size(700), size(16384), 700},
+		"both":          {append(size(700), fragment(1)...), size(16384), 700},
+		"no real limit": {size(16385), nil, 0},
+		"too low":       {size(63), nil, 0},
 	} {
-		inBubble(t, func(_ *network, o *Options) { o.Level = func() format.Level { return c.level } }, func(t *testing.T, n *network) {
+		inBubble(t, nil, func(t *testing.T, n *network) {
 			s := newScript(t, n, "psk")
 			s.extensions = c.offer
 			if !s.finished(s.run()) || n.sessions[s.path].RecordLimit != c.limit || !bytes.HasSuffix(s.server[0], append([]byte{0, extExtendedMaster, 0, 0}, c.answer...)) {

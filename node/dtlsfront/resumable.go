@@ -7,7 +7,6 @@ import (
 
 	"dormouse/actors/session"
 	"dormouse/codec/dtlsrec"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -45,15 +44,7 @@ func (r ResumptionResult) String() string { return resumptionResultNames[r] }
 // issuesSessionIDs reports whether sessions can be resumed at the listener of the path. A bootstrap session is needed
 // only once, so the bootstrap server resumes none.
 func (f *Front) issuesSessionIDs(path wire.ReturnPath) bool {
-	return f.o.Resume != nil && !path.Bootstrap() && f.resumptionIsOn.Load()
-}
-
-// followLevel allows resumption once the cluster has reached the format level that stores it. It must be called without
-// f.mu, which is why issuesSessionIDs does not ask for the level itself.
-func (f *Front) followLevel() {
-	if !f.resumptionIsOn.Load() && f.o.Level() >= format.Fifth {
-		f.resumptionIsOn.Store(true)
-	}
+	return f.o.Resume != nil && !path.Bootstrap()
 }
 
 // mayResume reports whether a hello offers a session ID that must be looked up.

@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"dormouse/codec/dtlsrec"
-	"dormouse/codec/format"
-	"dormouse/codec/ids"
 )
 
 // hideExtendedMaster turns the extension for the extended master secret into an unknown one.
@@ -114,18 +112,6 @@ func TestTransientLookupWaitsForTheNextHello(t *testing.T) {
 		c.send(c.respond(c.repeatHello())...)
 		if c.wantOneSession(); !c.isResumed {
 			t.Error("the session is not resumed")
-		}
-	})
-}
-
-func TestNoSessionIDsBelowFormatLevelFive(t *testing.T) {
-	withResumingServer(t, func(t *testing.T, v *resumingServer) {
-		v.front.o.Level = func() format.Level { return format.Fourth }
-		c := v.newClient(t, "psk", false)
-		c.offered = make([]byte, len(ids.SessionID{}))
-		c.connect()
-		if c.wantOneSession(); len(c.sessionID) != 0 || v.committed[0].Resumption != nil || len(v.results) != 0 {
-			t.Errorf("session ID %x, results %v", c.sessionID, v.results)
 		}
 	})
 }

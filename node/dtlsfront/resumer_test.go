@@ -12,7 +12,6 @@ import (
 
 	"dormouse/actors/session"
 	"dormouse/codec/dtlsrec"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 
 	"github.com/pion/dtls/v2/pkg/crypto/prf"
@@ -49,7 +48,6 @@ func withResumingServer(t *testing.T, scenario func(t *testing.T, v *resumingSer
 func (v *resumingServer) configure(n *network, o *Options) {
 	v.network = n
 	withCertificates(n, o)
-	o.Level = func() format.Level { return format.Fifth }
 	o.Resume, o.Commit, o.Deliver, o.Audit = v.lookUp, v.store, n.uplink, v.audit
 	o.Transient = func(err error) bool { return errors.Is(err, errPassing) }
 	o.Events.Resumption = func(r ResumptionResult) { v.results = append(v.results, r) }

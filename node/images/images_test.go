@@ -15,7 +15,6 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/firmware"
 	"dormouse/codec/decoder"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -170,13 +169,15 @@ func TestListKeepsTheFilesThatItHasPinned(t *testing.T) {
 
 func TestFileOutlivesItsHold(t *testing.T) {
 	r, content := newRig(t, nil), random(1, 200_000)
-	level := format.First
-	r.env.Level = func() format.Level { return level }
-	file := r.upload(0, content) // without a digest
-	if _, err := r.resolve(platform.BinaryAddress(file)); !errors.Is(err, format.ErrUpgrade) || r.records() != 2 {
-		t.Fatalf("at level 1: %v, %d records", err, r.records())
+	file := r.upload(0, content)
+	// The first release stored no digest with a file.
+	r.check(r.shards.Do(r.env.Shards.OfObject(file), func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) {
+		prefix := file.Append(nil)
+		fx.Batch.DeleteRange(wire.ClassImage, prefix, wire.PrefixEnd(prefix))
+	}, nil))
+	if r.records() != 2 {
+		t.Fatalf("the file has %d records without its digest", r.records())
 	}
-	level = format.Second
 	image, err := r.resolve(platform.BinaryAddress(file))
 	r.check(err)
 	r.sweepLater()

@@ -2,13 +2,11 @@ package protocols_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/words"
 	"dormouse/node/protocols/protocolstest"
@@ -16,8 +14,8 @@ import (
 
 func TestGroupsInFiltersOfDecoders(t *testing.T) {
 	const filtered = `{"customActions":[{"decoder":"d","filter":"group:North"}]}`
-	level, existing := format.Fourth, words.Groups{"North": {7}}
-	s := protocolstest.At(func() format.Level { return level })
+	existing := words.Groups{"North": {7}}
+	s := protocolstest.New()
 	s.Decode(func(string) ([]string, error) { return []string{"d"}, nil })
 	s.ResolveGroupsWith(func(_ context.Context, _ string, search words.Search) (words.Groups, error) {
 		found := words.Groups{}
@@ -28,12 +26,6 @@ func TestGroupsInFiltersOfDecoders(t *testing.T) {
 	})
 	acme := client{t, s, &access.Principal{Tenant: "acme", Home: "acme", User: "ann", Permissions: access.ProtocolWrite}}
 	acme.put(protocolstest.Pump)
-	for _, mapping := range []string{filtered, `{"customActions":[{"decoder":"d","decodeEmpty":true}]}`} {
-		if _, err := s.Map(t.Context(), acme.by, 40000, lwm2m.V1_0, 1, []byte(mapping)); !errors.Is(err, format.ErrUpgrade) {
-			t.Errorf("%s at level 4: %v", mapping, err)
-		}
-	}
-	level = format.Fifth
 	acme.mapped(lwm2m.V1_0, filtered)
 	expect := func(err error, want string) {
 		t.Helper()

@@ -9,19 +9,17 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/node/backend"
-	"dormouse/node/protocols/protocolstest"
 )
 
-// meterClients are clients at format level 4. created has the decoders that Record creates, by stored tenant.
+// meterClients are clients whose service can create decoders. created has the decoders that Record creates, by stored tenant.
 func meterClients(t *testing.T) (management, acme client, created map[string][]string) {
 	management, acme = clients(t)
-	s, created := protocolstest.At(func() format.Level { return format.Fourth }), map[string][]string{}
-	management.s, acme.s = s, s
+	s := acme.s
+	created = map[string][]string{}
 	s.Decode(func(tenant string) ([]string, error) {
 		return slices.Concat(created[tenant], created[access.Stored(access.Management)]), nil
 	})
@@ -53,16 +51,6 @@ func TestRecordCreatesTheMeterDecoderOnce(t *testing.T) {
 	management.record(10262, lwm2m.V1_0)
 	if acme.record(10266, lwm2m.V1_0); created["acme"] != nil {
 		t.Error("the inherited decoder is hidden by a new one")
-	}
-}
-
-func TestRecordMetersAtLevel3(t *testing.T) {
-	_, acme := clients(t)
-	if got := acme.record(10266, lwm2m.V1_0)[0].Resources; len(got) != 3 || got[0].Series != "WaterFlowReadings.IntervalPeriod" {
-		t.Errorf("%+v", got)
-	}
-	if _, err := acme.s.Record(t.Context(), acme.by, 10267, lwm2m.V1_0, false); err == nil {
-		t.Error("an object that older nodes lack is recorded")
 	}
 }
 

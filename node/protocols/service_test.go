@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/protocol"
 	"dormouse/node/backend"
@@ -182,27 +181,16 @@ func TestMapRefuses(t *testing.T) {
 	if _, err := acme.upload(strings.ReplaceAll(protocolstest.Pump, "40000", "40001"), backend.ProtocolUpload{}); !errors.Is(err, access.ErrForbidden) {
 		t.Errorf("who may only read: %v", err)
 	}
-	old := client{t, protocolstest.At(func() format.Level { return format.First }), &access.Principal{Tenant: "acme", Permissions: access.ProtocolWrite}}
-	if _, err := old.upload(protocolstest.Pump, backend.ProtocolUpload{}); !errors.Is(err, format.ErrUpgrade) {
-		t.Errorf("before the upgrade is finished: %v", err)
-	}
 }
 
-// A node of the second release would refuse unitFromDevice, and take {instance} for plain text.
-func TestMappingsOfTheThirdLevel(t *testing.T) {
-	level := format.Second
-	c := client{t, protocolstest.At(func() format.Level { return level }), &access.Principal{Tenant: "acme", Home: "acme", User: "ann", Permissions: access.ProtocolWrite}}
-	c.put(protocolstest.Pump)
-	for _, mapping := range []string{named("door{instance}"), `{"measurement":{"type":"t","series":"a.b","unitFromDevice":true}}`} {
-		if _, err := c.s.Map(t.Context(), c.by, 40000, lwm2m.V1_0, 1, []byte(mapping)); !errors.Is(err, format.ErrUpgrade) {
-			t.Errorf("%s at the second level: %v", mapping, err)
-		}
-	}
+func TestPlaceholdersAreStoredAsTyped(t *testing.T) {
+	_, acme := clients(t)
+	acme.put(protocolstest.Pump)
 	for _, name := range []string{"door{{instance}}", "door{instance}"} {
-		c.mapped(lwm2m.V1_0, named(name))
-		if got := c.event(); got != name {
+		acme.mapped(lwm2m.V1_0, named(name))
+		got := acme.event()
+		if got != name {
 			t.Errorf("%s is read as %s", name, got)
 		}
-		level = format.Third
 	}
 }

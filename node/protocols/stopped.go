@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/protocol"
 	"dormouse/node/system"
 )
@@ -54,23 +53,22 @@ func (s *Service) defineInherited(ctx context.Context, by *access.Principal, edi
 		_, err := s.group.Define(ctx, by, edits...)
 		return err
 	}
-	hasReminder := s.level() >= format.Fifth
 	edits = slices.Clone(edits)
 	edits[0] = edits[0].WithReminder(stopped)
 	revision, err := s.group.Define(ctx, by, edits...)
 	s.invalidateCache()
-	if err != nil && (hasReminder || s.uploadsOf(access.Management) == before) {
+	if err != nil {
 		return err // if the change was committed all the same, so was its reminder
 	}
 	ctx = context.WithoutCancel(ctx) // the change is committed, so continue even if its client has disconnected
 	failed := s.report(ctx, stopped)
-	if failed == nil && hasReminder {
+	if failed == nil {
 		failed = s.group.RemoveReminder(ctx, access.Management, revision)
 	}
 	if failed != nil {
 		s.log.Warn("cannot notify all tenants that inherited mappings were removed", "error", failed)
 	}
-	return err
+	return nil
 }
 
 // predictUploads returns the management tenant's object definitions and mappings as they are now, and as they

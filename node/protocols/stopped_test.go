@@ -7,14 +7,13 @@ import (
 	"testing"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/node/protocols/protocolstest"
 )
 
 // The first report fails, which leaves the same records as a crash after the commit of the change.
 func TestInterruptedReportOfAnInheritedMappingIsRepeated(t *testing.T) {
-	s := protocolstest.At(func() format.Level { return format.Fifth })
+	s := protocolstest.New()
 	management := client{t, s, &access.Principal{Tenant: access.Management, User: "ann", Permissions: access.ProtocolWrite}}
 	var reports []string
 	var failure error

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/protocol"
@@ -59,11 +58,7 @@ func (s *Service) planRecording(tenant string, object uint16, v lwm2m.Version) (
 		if t.Created {
 			edits = append(edits, definitions.Creating(key.String(), definition{protocol.Definition{Object: o, Created: now(), Updated: now()}}))
 		}
-		more, err := s.planMappings(&t, mapped.Protocol(o.ID, o.Version), seriesOfOthers(set, o))
-		if err != nil {
-			return result, nil, err
-		}
-		edits = append(edits, more...)
+		edits = append(edits, planMappings(&t, mapped.Protocol(o.ID, o.Version), seriesOfOthers(set, o))...)
 		t.Text = t.Describe()
 		result.Types = append(result.Types, t)
 	}
@@ -73,18 +68,15 @@ func (s *Service) planRecording(tenant string, object uint16, v lwm2m.Version) (
 // planMappings returns the edits that create the suggested mappings for the unmapped resources of the device
 // type p, and lists the suggested resources in t. The argument taken is the set of measurement series names
 // that are already in use. planMappings adds the names that it assigns.
-func (s *Service) planMappings(t *suggest.RecordedType, p *protocol.Protocol, taken map[string]bool) (edits []system.Edit, err error) {
-	resources, err := s.payloadsToRecord(p.Object, t.Created)
-	if err != nil {
-		return nil, err
-	}
+func planMappings(t *suggest.RecordedType, p *protocol.Protocol, taken map[string]bool) (edits []system.Edit) {
+	resources := suggest.Payloads(p.Object)
 	mappingOf := suggest.PayloadMapping
 	if resources == nil {
 		resources = suggest.Resources(p.Object)
 		mappingOf = func(r *model.Resource) protocol.Mapping {
 			m := suggest.Mapping(p.Object, r, func(series string) bool { return taken[series] })
 			// Several values of one instance are cheaper in one notification.
-			m.ObserveAlone = len(resources) == 1 && s.level() >= format.Seventh
+			m.ObserveAlone = len(resources) == 1
 			return m
 		}
 	}
@@ -93,9 +85,6 @@ func (s *Service) planMappings(t *suggest.RecordedType, p *protocol.Protocol, ta
 		resource := suggest.RecordedResource{ID: r.ID, Name: r.Name, Kept: m != nil}
 		if m == nil {
 			m = new(mappingOf(r))
-			if err := format.Require(s.level(), m.Level(), "take the unit of a measurement from the device"); err != nil {
-				return nil, err
-			}
 			edits = append(edits, mappings.Creating(mappingName(protocol.KeyOf(p.Object), r.ID), mapping{*m}))
 		}
 		if m.Measurement != nil {
@@ -107,7 +96,7 @@ func (s *Service) planMappings(t *suggest.RecordedType, p *protocol.Protocol, ta
 		}
 		t.Resources = append(t.Resources, resource)
 	}
-	return edits, nil
+	return edits
 }
 
 // definitionsToRecord returns the object definitions for which [Service.Record] should create mappings. For a

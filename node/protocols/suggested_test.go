@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/protocol"
@@ -115,9 +114,5 @@ func TestRecordRefusals(t *testing.T) {
 		if _, err := acme.s.Record(t.Context(), acme.by, object, v, false); !errors.Is(err, backend.ErrNotFound) {
 			t.Errorf("object %d version %s: %v", object, v, err)
 		}
-	}
-	old := protocolstest.At(func() format.Level { return format.Second })
-	if _, err := old.Record(t.Context(), acme.by, 3303, lwm2m.V1_0, false); err == nil || old.Set("acme").Protocol(3303, lwm2m.V1_0) != nil {
-		t.Errorf("at format level 2: %v", err)
 	}
 }

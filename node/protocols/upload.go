@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/protocol"
@@ -27,11 +26,6 @@ func (s *Service) Upload(ctx context.Context, by *access.Principal, file []byte,
 	read, err := model.ReadDDF(file)
 	if err != nil {
 		return u, backend.Refuse(backend.ErrUnprocessable, "Nothing was stored: %s.", strings.TrimSuffix(strings.TrimPrefix(err.Error(), model.ErrDDF.Error()+": "), "."))
-	}
-	if slices.ContainsFunc(read.Objects, func(o *model.Object) bool { return o.Version.IsZero() }) {
-		if err := format.Require(s.level(), format.Fourth, "store a definition of version 0.0"); err != nil {
-			return u, err
-		}
 	}
 	u = backend.UploadedProtocols{Objects: s.Set(access.Stored(by.Tenant)).Plan(read.Objects), Remarks: read.Remarks}
 	if how.DryRun {
@@ -101,9 +95,6 @@ const maxStored = (system.MaxDefinition - 100) / 4 * 3
 // define commits edits to device types or mappings, and ensures that the next call of Set sees the
 // change. After a change by the management tenant, it notifies the affected tenants.
 func (s *Service) define(ctx context.Context, by *access.Principal, edits ...system.Edit) error {
-	if err := format.Require(s.level(), format.Second, "store device types"); err != nil {
-		return err
-	}
 	before := s.Set(access.Stored(by.Tenant))
 	defer func() { // a change that has returned an error may have been committed too
 		s.invalidateCache()
@@ -226,17 +217,6 @@ func (s *Service) planMapping(ctx context.Context, tenant string, object uint16,
 	}
 	if err := s.checkDecodersExist(tenant, m.Actions); err != nil {
 		return m, e, err
-	}
-	if level := m.Level(); level > format.Second {
-		feature := protocol.Placeholder + ", {value}, {limit} or unitFromDevice"
-		if m.ObserveAlone {
-			feature = "observeAlone"
-		} else if level >= format.Fifth {
-			feature = "a decoder that has a filter or decodeEmpty"
-		}
-		if err := format.Require(s.level(), level, "store a mapping with "+feature); err != nil {
-			return m, e, err
-		}
 	}
 	for _, a := range m.Actions {
 		if _, err := groupnames.ParseSelection("filter: ", a.Filter); err != nil {

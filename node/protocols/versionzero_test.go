@@ -1,26 +1,18 @@
 package protocols_test
 
 import (
-	"errors"
 	"strings"
 	"testing"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/protocol"
-	"dormouse/node/backend"
 	"dormouse/node/protocols/protocolstest"
 )
 
 func TestVersionZeroIsAVersionOfItsOwn(t *testing.T) {
-	level := format.Third
-	c := client{t, protocolstest.At(func() format.Level { return level }), &access.Principal{Tenant: "acme", Home: "acme", User: "ann", Permissions: access.ProtocolWrite}}
+	c := client{t, protocolstest.New(), &access.Principal{Tenant: "acme", Home: "acme", User: "ann", Permissions: access.ProtocolWrite}}
 	draft := strings.Replace(protocolstest.Pump, "</ObjectID>", "</ObjectID><ObjectVersion>0.0</ObjectVersion>", 1)
-	if _, err := c.upload(draft, backend.ProtocolUpload{}); !errors.Is(err, format.ErrUpgrade) {
-		t.Errorf("at format level 3: %v", err)
-	}
-	level = format.Fourth
 	want := func(event string) {
 		t.Helper()
 		if got := c.event(); got != event {

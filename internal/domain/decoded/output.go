@@ -5,7 +5,6 @@ import (
 	"errors"
 	"strings"
 
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/codec/protocol"
 	"dormouse/codec/rule"
@@ -23,34 +22,18 @@ type Output struct {
 	labels   map[string]string // for each scope, the field whose value names the item, or ""
 	position [3]string         // the fields that hold latitude, longitude and altitude
 
-	repeatedList        error // see CheckNew
-	ignoresUnitsInTexts bool  // see AtLevel
+	repeatedList error // see CheckNew
 }
 
-// Level returns the lowest format level (cluster-wide data format version) at which all nodes can read these
-// decoder output settings.
-func (o *Output) Level() format.Level {
+// ReadsTuples reports whether the settings take the time of a list's items from a position in each item, such as the
+// first number in [1767225600, 21.5]. Such settings require format level 8.
+func (o *Output) ReadsTuples() bool {
 	for scope := range o.times {
 		if o.hasTuples(scope) {
-			return format.Eighth
+			return true
 		}
 	}
-	if len(o.texts) > 0 {
-		return format.Fifth
-	}
-	return format.Fourth
-}
-
-// AtLevel returns the decoder's output settings as they apply at the given cluster format level. Below level
-// 5, a text such as "1.6 m" is not converted to a number, because nodes that run earlier releases would not
-// store it.
-func (o *Output) AtLevel(level format.Level) *Output {
-	if level >= format.Fifth {
-		return o
-	}
-	older := *o
-	older.ignoresUnitsInTexts = true
-	return &older
+	return false
 }
 
 // CheckNew applies an extra check to decoder output settings that are about to be saved: it returns an error

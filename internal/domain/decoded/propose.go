@@ -19,7 +19,8 @@ const maxProposalRounds = 6
 // the payload p.
 //
 // The suggested settings also store the readings that the current ones omit: readings in arrays, numbers with
-// a unit, and states given as words. They name the time field of a result that has one. They use only features that the given cluster format level supports.
+// a unit, and states given as words. They name the time field of a result that has one. They use only
+// features that the given cluster format level supports.
 //
 // An array whose times cannot be identified is left out, because its readings would all get the time of the payload.
 // The result question then asks the user about it.
@@ -34,10 +35,10 @@ func Propose(output json.RawMessage, level format.Level, p Payload, returned []b
 	for round := 0; round <= maxProposalRounds; round++ {
 		candidate := members.Append(nil)
 		o, err := ParseOutput(candidate)
-		if err != nil || o.Level() > level {
+		if err != nil || o.ReadsTuples() && level < format.Eighth {
 			break
 		}
-		r, _, err := o.AtLevel(level).Script(p, returned)
+		r, _, err := o.Script(p, returned)
 		if err != nil {
 			break
 		}
@@ -46,7 +47,7 @@ func Propose(output json.RawMessage, level format.Level, p Payload, returned []b
 			proposed = candidate
 		}
 		mostStored = max(mostStored, stored)
-		lists, fields, untimed := proposeEntries(r, level)
+		lists, fields, untimed := proposeEntries(r)
 		question = listing("When were the readings in these arrays taken? Let the script return a timestamp in each item, "+
 			`or set "time" in output.lists`, untimed)
 		if len(lists)+len(fields) == 0 {
@@ -70,7 +71,7 @@ func (r *Result) countNumbers() (count int) {
 // proposeEntries looks for readings in the decoder result r that the current output settings do not store. It
 // returns the entries to add to the settings "output.lists" and "output.fields" so that they are stored, and the
 // quoted keys of the arrays whose times it cannot identify.
-func proposeEntries(r *Result, level format.Level) (lists, fields platform.Fragments, untimed []string) {
+func proposeEntries(r *Result) (lists, fields platform.Fragments, untimed []string) {
 	for _, f := range r.Fields {
 		switch u := &f.unstored; {
 		case len(u.arrays) > 0:
@@ -80,7 +81,6 @@ func proposeEntries(r *Result, level format.Level) (lists, fields platform.Fragm
 			} else {
 				untimed = append(untimed, strconv.Quote(u.listKey))
 			}
-		case level < format.Fifth:
 		case u.unit != "":
 			fields = append(fields, platform.Fragment{Name: f.Name, Raw: textMembers("unit", u.unit)})
 		case u.numbers != "":

@@ -110,7 +110,7 @@ func (b *builder) readValue(field string, l *leaf) value {
 	}
 	isMeasured := to != nil && to.Measurement != nil
 	isCompared := to != nil && to.Alarm != nil && to.Alarm.When != nil && to.Alarm.When.Type == rule.Number
-	if v.isNumber || b.output.ignoresUnitsInTexts || t.unit == "" && !isMeasured && !isCompared {
+	if v.isNumber || t.unit == "" && !isMeasured && !isCompared {
 		return v
 	}
 	n, unit, ok := parseQuantity(v.Text())

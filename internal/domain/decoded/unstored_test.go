@@ -58,28 +58,12 @@ func TestAListWithoutTimesGetsAQuestion(t *testing.T) {
 }
 
 func TestPairsNeedLevel8(t *testing.T) {
-	if level := outputOf(t, `{"lists":{"log":{"time":"0"}}}`).Level(); level != format.Eighth {
-		t.Errorf("the output has level %d", level)
+	if !outputOf(t, `{"lists":{"log":{"time":"0"}}}`).ReadsTuples() {
+		t.Error("the output does not read tuples")
 	}
 	proposed, _ := Propose(nil, format.Seventh, payloadAt(noon, 0), []byte(`{"data":{"log":[[1767225600,1]]}}`))
 	if proposed != nil {
 		t.Errorf("the proposal at level 7 is %s", proposed)
-	}
-}
-
-func TestTextsBelowLevel5(t *testing.T) {
-	const returned = `{"data":{"d":"1.25 m","door":"open","log":[{"ts":1767225600,"v":1}]}}`
-	o := outputOf(t, `{"fields":{"d":{"measurement":{"type":"w","series":"D","unit":"m"}}}}`)
-	if r, _, _ := o.AtLevel(format.Fourth).Script(payloadAt(noon, 0), []byte(returned)); show(r) != "" || o.Level() != format.Fourth {
-		t.Errorf("an output of level %d stores %s", o.Level(), show(r))
-	}
-	if got, _ := Propose(nil, format.Fourth, payloadAt(noon, 0), []byte(returned)); string(got) != `{"lists":{"log":{"time":"ts"}}}` {
-		t.Errorf("the proposal is %s", got)
-	}
-	for _, entry := range []string{`{"unit":"m"}`, `{"numbers":{"open":1}}`} {
-		if level := outputOf(t, `{"fields":{"d":`+entry+`}}`).Level(); level != format.Fifth {
-			t.Errorf("%s has level %d", entry, level)
-		}
 	}
 }
 

@@ -32,7 +32,7 @@ type Terms struct {
 
 	// AfterRestore says that the campaign was restored from a backup, and may have updated the device's
 	// firmware since that backup. The update then first checks whether it has already run. FirmwareAtBackup is
-	// the version that the backup shows for the device, or "" if it shows none. Both need format level 5.
+	// the version that the backup shows for the device, or "" if it shows none.
 	AfterRestore     bool   `json:"afterRestore,omitempty"`
 	FirmwareAtBackup string `json:"firmwareAtBackup,omitempty"`
 }

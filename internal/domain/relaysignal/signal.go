@@ -28,7 +28,7 @@ const (
 	Drain coap.Code = 7<<5 | 4
 	// CloseNow has the connection closed at once. The payload is the reason.
 	CloseNow coap.Code = 7<<5 | 5
-	// NoRoom says that the notification with the signal's message ID cannot be stored now. It needs format level 6.
+	// NoRoom says that the notification with the signal's message ID cannot be stored now.
 	NoRoom coap.Code = 7<<5 | 6
 )
 

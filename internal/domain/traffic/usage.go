@@ -134,7 +134,7 @@ func (u *Usage) In(m Month) Counts {
 	return Counts{}
 }
 
-// Append appends the stored form, which needs format level 7 (docs/formats/endpoint.md).
+// Append appends the stored form (docs/formats/endpoint.md).
 func (u *Usage) Append(dst []byte) []byte {
 	dst = binary.BigEndian.AppendUint16(dst, uint16(u.Month))
 	dst = append(dst, u.RecordOverhead)

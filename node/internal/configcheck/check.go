@@ -1,9 +1,6 @@
 // Package configcheck defines the API route that tells what a change of a tenant's configuration would do, without
 // making the change. The route covers only what a client cannot work out by itself, such as the node's settings,
 // stored secrets and waiting data.
-//
-// It is a route of its own, and not a parameter of the routes that store items, because a node of an earlier release
-// would ignore such a parameter and make the change.
 package configcheck
 
 import (
@@ -14,7 +11,6 @@ import (
 	"strings"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/node/backend"
 )
 
@@ -48,16 +44,11 @@ type Kind struct {
 
 // Checker answers requests.
 type Checker struct {
-	Level func() format.Level
 	Kinds map[string]Kind
 }
 
 // Check returns the effect of a change, or the error with which the change would be rejected.
 func (c Checker) Check(ctx context.Context, by *access.Principal, r Request) (none Result, err error) {
-	// Below this level, many single features would be rejected only when they are stored.
-	if err := format.Require(c.Level(), format.Sixth, "check and apply configuration files"); err != nil {
-		return none, err
-	}
 	k, known := c.Kinds[r.Kind]
 	if !known {
 		return none, backend.RefuseField(backend.ErrUnprocessable, "kind", "must be one of %s.",

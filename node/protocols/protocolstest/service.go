@@ -12,8 +12,8 @@ import (
 	"dormouse/node/system/systemtest"
 )
 
-// New returns a standalone device type service for tests, at format level 3.
-func New() *protocols.Service { return At(func() format.Level { return format.Third }) }
+// New returns a standalone device type service for tests, at the newest format level.
+func New() *protocols.Service { return At(func() format.Level { return format.Program().Newest }) }
 
 // At returns a standalone device type service for tests, at the format level that level returns.
 func At(level func() format.Level) *protocols.Service {

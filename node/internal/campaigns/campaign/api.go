@@ -171,7 +171,7 @@ type Pause struct {
 	Wave   int       `json:"wave"`
 	Reason string    `json:"reason"`
 	Shared *Shared   `json:"shared,omitempty"` // the failing hardware, if that caused the pause
-	// Code says what resuming requires after a restore from a backup. It is stored from format level 6 on.
+	// Code says what resuming requires after a restore from a backup. Releases before 0.5.0 stored only the reason.
 	Code msgcode.Code `json:"code,omitempty"`
 }
 

@@ -36,7 +36,7 @@ type Course struct {
 	Ended    time.Time   `json:"ended,omitzero"`
 	Removed  bool        `json:"removed,omitempty"`
 	// ChecksDevices makes each device that joins the campaign check whether the firmware update has already
-	// run. It is set when the campaign resumes after a restore from a backup, and needs format level 5.
+	// run. It is set when the campaign resumes after a restore from a backup.
 	ChecksDevices bool `json:"checksDevices,omitempty"`
 
 	Exclusions []string `json:"exclusions,omitempty"`

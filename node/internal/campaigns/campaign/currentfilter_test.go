@@ -24,7 +24,7 @@ func TestCurrentFilter(t *testing.T) {
 		{"group:Harbour", nil, "group:Harbour"},
 		{"", nil, ""},
 	} {
-		if got := (Pins{c.filter: c.pinned}).CurrentFilter(c.filter, names, format.Fifth); got != c.want {
+		if got := (Pins{c.filter: c.pinned}).CurrentFilter(c.filter, names, format.Eighth); got != c.want {
 			t.Errorf("%s with %v becomes %s, want %s", c.filter, c.pinned, got, c.want)
 		}
 	}

@@ -27,7 +27,7 @@ type Facts struct {
 
 	LwM2M        bool `json:"lwm2m,omitempty"`        // it is an LwM2M device; other devices cannot wait for a permit
 	EndDevice    bool `json:"endDevice,omitempty"`    // the device is behind a gateway
-	Replaced     bool `json:"replaced,omitempty"`     // another device has taken its place; from format level 6 on
+	Replaced     bool `json:"replaced,omitempty"`     // another device has taken its place
 	Unread       bool `json:"unread,omitempty"`       // its model and other basic resources have never been read
 	NoFirmware   bool `json:"noFirmware,omitempty"`   // it registered without object 5, or its updates are disabled
 	SelfInstalls bool `json:"selfInstalls,omitempty"` // it installs without being told to, according to /5/0/14

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"dormouse/codec/format"
 	"dormouse/codec/words"
 )
 
@@ -21,25 +20,6 @@ const failuresPerSuccess = 4
 // [FailingHardware] must know before it draws conclusions about all successful devices. A smaller sample is
 // accepted only if it includes them all.
 const leastSuccessSample = 16
-
-// ResolveDefaults fills in the plan's defaults that depend on the cluster's data format level. If the plan
-// does not mention [StopRule.Early], it enables that option, provided
-// that the level supports it. Call it before storing a plan that was read from a request.
-func (p *Plan) ResolveDefaults(level format.Level) {
-	if p.Stop.isDefault {
-		p.Stop.Early = level >= format.Fifth
-		p.Stop.isDefault = false
-	}
-}
-
-// CheckLevel returns format.ErrUpgrade if the campaign's stop rule uses the option [StopRule.Early] while the
-// cluster's data format level is too low for it. Older nodes would silently ignore the option.
-func (r StopRule) CheckLevel(level format.Level) error {
-	if !r.Early {
-		return nil
-	}
-	return format.Require(level, format.Fifth, "pause a campaign early (stop.early)")
-}
 
 // NeedsHardwareSample reports whether the caller must sample the hardware of the campaign's devices and call
 // [FailingHardware] again. That is the case if the new device counts in the argument next differ from the

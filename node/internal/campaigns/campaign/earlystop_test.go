@@ -1,11 +1,9 @@
 package campaign
 
 import (
-	"errors"
 	"strings"
 	"testing"
 
-	"dormouse/codec/format"
 	"dormouse/internal/domain/participant"
 )
 
@@ -14,13 +12,9 @@ func TestEarlyStopIsTheDefault(t *testing.T) {
 		``: true, `"stop":null`: true, `"stop":{}`: true, `"stop":{"least":9,"early":true}`: true,
 		`"stop":{"percent":5,"least":3}`: true, `"stop":{"least":9}`: true, `"stop":{"early":false}`: false,
 	} {
-		p, old := parsedWith(t, members), parsedWith(t, members)
-		if p.ResolveDefaults(format.Fifth); p.Stop.Early != want || p.CheckLevel(format.Fifth) != nil {
-			t.Errorf("%s at level 5 gives %+v", members, p.Stop)
-		}
-		old.ResolveDefaults(format.Fourth)
-		if asked := strings.Contains(members, "true"); old.Stop.Early != asked || errors.Is(old.CheckLevel(format.Fourth), format.ErrUpgrade) != asked {
-			t.Errorf("%s at level 4 gives %+v, %v", members, old.Stop, old.CheckLevel(format.Fourth))
+		p := parsedWith(t, members)
+		if p.Stop.Early != want {
+			t.Errorf("%s gives %+v", members, p.Stop)
 		}
 	}
 }
@@ -30,11 +24,11 @@ func TestChangesOfTheEarlyStop(t *testing.T) {
 		`{"note":"x"}`: {false, true}, `{"stop":null}`: {true, true}, `{"stop":{"early":true}}`: {true, true},
 		`{"stop":{"percent":100}}`: {false, true}, `{"stop":{"early":null}}`: {false, false},
 	} {
-		for i, level := range []format.Level{format.Fourth, format.Fifth} {
+		for i, early := range []bool{false, true} {
 			stored := parsedWith(t, "")
-			stored.ResolveDefaults(level)
+			stored.Stop.Early = early
 			p, err := stored.Changed([]byte(body), true)
-			if p.ResolveDefaults(format.Fifth); err != nil || p.Stop.Early != want[i] {
+			if err != nil || p.Stop.Early != want[i] {
 				t.Errorf("%s changes %+v to %+v, %v", body, stored.Stop, p.Stop, err)
 			}
 		}

@@ -26,7 +26,7 @@ type Plan struct {
 
 	Soak        Duration                `json:"soak"`
 	Watch       Duration                `json:"watch"`
-	WatchAlarms participant.AlarmChoice `json:"watchAlarms,omitempty"` // requires format level 4
+	WatchAlarms participant.AlarmChoice `json:"watchAlarms,omitempty"`
 	SilentAfter Duration                `json:"silentAfter"`
 	FailAfter   Duration                `json:"failAfter"`
 	Retries     int                     `json:"retries"`
@@ -137,11 +137,8 @@ type StopRule struct {
 	Percent float64 `json:"percent"`
 	Least   int64   `json:"least"`
 	// Early also applies the limit to all waves together, and pauses when the change fails on one kind of
-	// hardware. It needs format level 5.
+	// hardware. It is on by default.
 	Early bool `json:"early,omitempty"`
-
-	// isDefault marks a rule for which no request has specified Early, until Plan.ResolveDefaults has set Early.
-	isDefault bool
 }
 
 // Limits restricts how fast a campaign starts devices and how many devices it changes at the same time.

@@ -10,7 +10,6 @@ import (
 	"unicode/utf8"
 
 	"dormouse/actors/command"
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/participant"
 	"dormouse/node/backend"
@@ -224,19 +223,4 @@ func (p *Plan) checkRules() error {
 		return err
 	}
 	return p.Window.check()
-}
-
-// CheckLevel returns an error if the plan uses a feature that is not available at the given format
-// level (the cluster-wide data format version).
-func (p *Plan) CheckLevel(level format.Level) error {
-	if err := p.Stop.CheckLevel(level); err != nil {
-		return err
-	}
-	if p.SoftwareUpdate() != nil {
-		return format.Require(level, format.Fourth, "update components and software")
-	}
-	if p.WatchAlarms != "" {
-		return format.Require(level, format.Fourth, "choose which alarms a campaign monitors (watchAlarms)")
-	}
-	return format.Require(level, format.Third, "run campaigns")
 }

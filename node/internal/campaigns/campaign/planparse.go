@@ -23,7 +23,7 @@ func DefaultPlan() Plan {
 		Canary: Canary{Gate: Manual}, Waves: []Wave{{Percent: 10}, {Percent: 50}, {Percent: 100}},
 		Soak: Duration(day), Watch: Duration(time.Hour), SilentAfter: Duration(30 * time.Minute), FailAfter: Duration(day),
 		Retries: 2, RetryAfter: []Duration{Duration(time.Hour), Duration(12 * time.Hour)},
-		Rules: Rules{Stop: StopRule{Percent: 5, Least: 3, isDefault: true}, Limits: Limits{StartsPerMinute: 60, Running: 500, PerCell: 5, Unheard: 50}},
+		Rules: Rules{Stop: StopRule{Percent: 5, Least: 3, Early: true}, Limits: Limits{StartsPerMinute: 60, Running: 500, PerCell: 5, Unheard: 50}},
 	}
 }
 
@@ -250,10 +250,6 @@ func (w *Wave) read(r *jsonobject.Reader) {
 // means false.
 func (s *StopRule) read(r *jsonobject.Reader) {
 	defaults := DefaultPlan().Stop
-	if r.Members.Get("early") != nil {
-		s.Early = false
-		s.isDefault = false
-	}
 	jsonobject.Value(r, "early", &s.Early, false)
 	jsonobject.Value(r, "percent", &s.Percent, defaults.Percent)
 	jsonobject.Value(r, "least", &s.Least, defaults.Least)

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/participant"
@@ -60,7 +59,7 @@ func commandMember(text string) string {
 func TestPlanDefaults(t *testing.T) {
 	const want = `{"name":"Firmware meter 2","firmware":{"name":"meter","version":"2"},"targets":{"filter":"*","dynamic":false},` +
 		`"canary":{"gate":"manual"},"waves":[{"percent":10},{"percent":50},{"percent":100}],"soak":"24h","watch":"1h","silentAfter":"30m",` +
-		`"failAfter":"24h","retries":2,"retryAfter":["1h","12h"],"stop":{"percent":5,"least":3},` +
+		`"failAfter":"24h","retries":2,"retryAfter":["1h","12h"],"stop":{"percent":5,"least":3,"early":true},` +
 		`"limits":{"startsPerMinute":60,"running":500,"perCell":5,"bytesPerSecond":0,"unheard":50}}`
 	if got := jsonText(t, parsedWith(t, "")); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
@@ -306,7 +305,7 @@ func FuzzParsePlan(f *testing.F) {
 func TestPlanChoosesAlarms(t *testing.T) {
 	for choice, isValid := range map[string]bool{"none": true, "c8y_Boot* -c8y_BootTime": true, "all": false, "CRITICAL": false, "none a": false, "- a": false, "*Alarm": false, "!hot": false} {
 		p, err := ParsePlan([]byte(`{"firmware":{"name":"m","version":"1"},"targets":{"filter":"*"},"watchAlarms":"` + choice + `"}`))
-		if (err == nil) != isValid || isValid && (string(p.Terms(1, evening).WatchAlarms) != choice || p.CheckLevel(format.Third) == nil || p.CheckLevel(format.Fourth) != nil) {
+		if (err == nil) != isValid || isValid && string(p.Terms(1, evening).WatchAlarms) != choice {
 			t.Errorf("%q: %+v, %v", choice, p, err)
 		}
 	}

@@ -1,12 +1,9 @@
 package campaign
 
 import (
-	"context"
 	"strings"
 	"time"
 
-	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/internal/util/msgcode"
 	"dormouse/node/backend"
 )
@@ -15,8 +12,8 @@ import (
 // running after the backup and may have opened any wave, so every device that the backup shows as unchanged
 // may already have run the campaign's operation.
 
-// code returns the code of a pause, which may be nil. A backup is restored at its own format level, so the pause
-// may have only a reason.
+// code returns the code of a pause, which may be nil. A pause that a release before 0.5.0 stored
+// has only a reason.
 func (p *Pause) code() msgcode.Code {
 	if p == nil {
 		return ""
@@ -27,21 +24,15 @@ func (p *Pause) code() msgcode.Code {
 func (p *Pause) needsRerun() bool { return p.code() == msgcode.MayRepeat }
 
 // MayRepeat reports whether continuing the campaign could run its operation a second time on some devices,
-// because a backup was restored. Such a campaign continues only through [Rerunner.Rerun].
+// because a backup was restored. Such a campaign continues only through [Service.Rerun].
 func (c *Campaign) MayRepeat() bool { return c.State == Paused && c.Pause.needsRerun() }
-
-// Rerunner is implemented by a [Service] that can continue a campaign after a restore from a backup.
-type Rerunner interface {
-	// Rerun resumes a campaign like Service.Resume, even if devices may run its operation a second time.
-	Rerun(ctx context.Context, by *access.Principal, id int64) (Campaign, error)
-}
 
 // PauseForRestore pauses a scheduled or running campaign that was restored from a backup, and reports whether
 // it has changed the campaign. The argument repeatable says whether the campaign's operation is safe to run
 // twice. If it is not, [Course.NeedsDeviceChecks] is true from now on for a firmware campaign, and
 // [Course.CheckResume] fails for any other. That also applies to a campaign that was already paused, because an
 // operator may have resumed it after the backup.
-func (c *Course) PauseForRestore(now time.Time, repeatable bool, level format.Level) (changed bool) {
+func (c *Course) PauseForRestore(now time.Time, repeatable bool) (changed bool) {
 	const reason = "The server was restored from a backup, so devices may have progressed further than the counts show."
 	changed = c.State == Scheduled || c.State == Running
 	if changed {
@@ -58,8 +49,8 @@ func (c *Course) PauseForRestore(now time.Time, repeatable bool, level format.Le
 		return changed
 	}
 	if c.Pause.code() == code { // an earlier restore has paused it, perhaps without storing the code
-		changed = c.Pause.Code != code.At(level)
-		c.Pause.Code = code.At(level)
+		changed = c.Pause.Code != code
+		c.Pause.Code = code
 		return changed
 	}
 	if c.Pause.Kind != ByRestore {
@@ -68,8 +59,8 @@ func (c *Course) PauseForRestore(now time.Time, repeatable bool, level format.Le
 		}
 		c.Pause.Reason += reason
 	}
-	c.Pause.Reason += " " + code.TextAt(level)
-	c.Pause.Code = code.At(level)
+	c.Pause.Reason += " " + code.Text()
+	c.Pause.Code = code
 	return true
 }
 

@@ -29,6 +29,8 @@ type Service interface {
 	Pause(ctx context.Context, by *access.Principal, id int64, reason string) (Campaign, error)
 	// Resume continues a paused campaign. It returns a conflict if [Campaign.MayRepeat] is true.
 	Resume(ctx context.Context, by *access.Principal, id int64) (Campaign, error)
+	// Rerun resumes a campaign like Resume, even if devices may run its operation a second time.
+	Rerun(ctx context.Context, by *access.Principal, id int64) (Campaign, error)
 	Stop(ctx context.Context, by *access.Principal, id int64) (Campaign, error)
 	// Next opens the given wave regardless of its gate, provided that it is the next wave.
 	Next(ctx context.Context, by *access.Principal, id int64, wave int) (Campaign, error)

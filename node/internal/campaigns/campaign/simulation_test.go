@@ -202,7 +202,6 @@ func TestGoodReleaseSeldomPauses(t *testing.T) {
 	}
 	for _, interval := range checkInIntervals {
 		paused, plan := 0, DefaultPlan()
-		plan.Stop.Early = true // it only adds reasons for a pause
 		for seed := range uint64(100) {
 			s := simulate(t, seed, size, interval, plan, badShare(0.02))
 			if s.course.State == Paused {

@@ -6,15 +6,13 @@ import (
 	"time"
 
 	"dormouse/bench/device/fota"
-	"dormouse/codec/format"
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/internal/campaigns/campaign"
 )
 
 // startOnFailingHardware starts a campaign for 30 devices, of which the 8 with hardware C fail. When the
 // canary has lost one of three, it opens the next wave that has devices.
-func startOnFailingHardware(w *world, level format.Level, members ...string) (r rollout, bad []*meter) {
-	w.level.Store(uint32(level))
+func startOnFailingHardware(w *world, members ...string) (r rollout, bad []*meter) {
 	w.add(11, with(online, "A", fota.Options{}))
 	w.add(11, with(online, "B", fota.Options{}))
 	bad = w.add(8, with(online, "C", fota.Options{Fail: 8}))
@@ -32,7 +30,7 @@ func isPausedOrOver(c campaign.Campaign) bool {
 func TestDefaultPlanPausesOnFailingHardware(t *testing.T) {
 	suite.Integration(t)
 	scenario(t, func(w *world) {
-		r, bad := startOnFailingHardware(w, format.Fifth)
+		r, bad := startOnFailingHardware(w)
 		c := r.until(time.Hour, "a pause", isPausedOrOver)
 		w.expect(c.Stop.Early && c.Pause != nil && c.Pause.Shared != nil && c.Pause.Shared.Filter == "hw:C", "it names the hardware: %s", c.Text)
 		w.wereTold(2, bad...)
@@ -48,19 +46,11 @@ func TestDefaultPlanPausesOnFailingHardware(t *testing.T) {
 	})
 }
 
-func TestOtherPlansDoNotPauseEarly(t *testing.T) {
+func TestTheEarlyStopCanBeTurnedOff(t *testing.T) {
 	suite.Integration(t)
-	for name, c := range map[string]struct {
-		level format.Level
-		stop  string
-	}{"below level 5": {format.Fourth, `"stop":null`}, "turned off": {format.Fifth, `"stop":{"early":false}`}} {
-		t.Run(name, func(t *testing.T) {
-			scenario(t, func(w *world) {
-				r, _ := startOnFailingHardware(w, c.level, c.stop)
-				w.level.Store(uint32(format.Fifth))
-				c := r.until(time.Hour, "a pause or the end", isPausedOrOver)
-				w.expect(!c.Stop.Early && c.Counts.Failed > 4, "only the rule for single waves applies: %+v", c)
-			})
-		})
-	}
+	scenario(t, func(w *world) {
+		r, _ := startOnFailingHardware(w, `"stop":{"early":false}`)
+		c := r.until(time.Hour, "a pause or the end", isPausedOrOver)
+		w.expect(!c.Stop.Early && c.Counts.Failed > 4, "only the rule for single waves applies: %+v", c)
+	})
 }

@@ -60,7 +60,8 @@ func TestGoodReleaseReachesAllSleepers(t *testing.T) {
 			if isEnded(c) {
 				break
 			}
-			w.expect(c.Counts.Failed >= 4 && c.Counts.Silent == 0, "it pauses only by its rule: %s", c.Text)
+			namesBadHardware := c.Pause.Shared != nil && c.Pause.Shared.Filter == "hw:A"
+			w.expect((c.Counts.Failed >= 4 || namesBadHardware) && c.Counts.Silent == 0, "it pauses only by its rule: %s", c.Text)
 			r.resume()
 		}
 		c := r.is(fmt.Sprintf("ENDED succeeded=%d failed=%d", len(good), len(bad)))

@@ -1,6 +1,7 @@
 package campaignsim
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -87,7 +88,7 @@ func (w *world) newNode(number int) *node {
 			MaxPending: 10, MaxQueued: 10, StarvedAfter: 2 * day, FirmwareProbation: 10 * time.Minute, ReadAfterRegister: true,
 		},
 		State: w.disk, Shards: shards, Model: model.Core(), Random: func() uint32 { return w.drawn.Add(0x9e3779b9) }, Seal: ring, Firmware: n,
-		Full: func() bool { return false }, Level: func() format.Level { return max(format.Third, format.Level(w.level.Load())) },
+		Full: func() bool { return false }, Level: func() format.Level { return cmp.Or(format.Level(w.level.Load()), format.Program().Newest) },
 	}
 	logger := slog.New(slog.DiscardHandler)
 	n.door = owner.NewDoor(owner.Options{Cluster: n, Env: n.env, Logger: logger})

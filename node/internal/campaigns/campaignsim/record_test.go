@@ -153,7 +153,6 @@ func TestRerunOfARestoredFirmwareCampaignChecksNothing(t *testing.T) {
 // resumeWithANewerDevice restores a campaign before its last wave opens, and resumes it. Meanwhile, one device of
 // that wave has got a newer version.
 func (w *world) resumeWithANewerDevice(rerun bool, want string) {
-	w.level.Store(uint32(format.Fifth))
 	meters := w.add(3, online)
 	r := w.start(noWatch, tolerant, `"canary":{"devices":1},"waves":[{"percent":100}],"soak":"0s"`)
 	r.becomes(time.Minute, "RUNNING planned=2 succeeded=1")
@@ -191,17 +190,22 @@ func TestRestoredCommandNeedsARerun(t *testing.T) {
 
 func TestATypedReasonIsNotTakenForTheGuardOfARestore(t *testing.T) {
 	scenario(t, func(w *world) {
-		w.level.Store(uint32(format.Sixth))
 		w.add(3, online)
 		r := w.start(oneWave, noWatch, oneAMinute, commandOf("execute "+resetPath))
-		r.must(w.campaigns().Pause(w.Context(), ann, r.id, msgcode.MayRepeat.TextAt(format.Fifth)))
+		r.must(w.campaigns().Pause(w.Context(), ann, r.id, msgcode.MayRepeat.Text()))
 		r.must(w.campaigns().Resume(w.Context(), ann, r.id))
 		r.becomes(time.Hour, "ENDED succeeded=3")
 	})
 }
 
 func TestSecretsStayBlanked(t *testing.T) {
+	t.Run("level 7", func(t *testing.T) { testSecretsStayBlanked(t, format.Seventh) })
+	t.Run("level 8", func(t *testing.T) { testSecretsStayBlanked(t, format.Eighth) })
+}
+
+func testSecretsStayBlanked(t *testing.T, level format.Level) {
 	scenario(t, func(w *world) {
+		w.level.Store(uint32(level))
 		const secret = "hunter2hunter2"
 		w.add(2, online)
 		r := w.draft(oneWave, commandOf("write /12/0/18 "+secret))
@@ -216,7 +220,13 @@ func TestSecretsStayBlanked(t *testing.T) {
 		everything, _ := json.Marshal([]any{c, list, plain, devices, again, r.devices(campaign.DeviceFilter{}), r.hasAlarms("MAJOR ACTIVE"), r.operations()})
 		w.expect(!strings.Contains(string(everything)+string(shown), secret), "nothing shows it: %s", everything)
 		for _, job := range w.disk.Records(wire.ClassBulk) {
-			w.expect(wire.BulkKind(job.Key[0]) != wire.BulkJob || strings.Count(job.Value, secret) >= 2, "the plan and the prototype keep it: %s", job.Value)
+			switch {
+			case wire.BulkKind(job.Key[0]) != wire.BulkJob:
+			case level == format.Seventh:
+				w.expect(strings.Count(job.Value, secret) >= 2, "the plan and the prototype keep it: %s", job.Value)
+			default:
+				w.expect(!strings.Contains(job.Value, secret) && strings.Contains(job.Value, `"sealed":`), "it is stored encrypted: %s", job.Value)
+			}
 		}
 	})
 }

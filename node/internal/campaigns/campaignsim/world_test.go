@@ -37,7 +37,7 @@ type world struct {
 	calls     atomic.Int64  // from one node to the other
 	drawn     atomic.Uint32 // the last random number of a node
 	quotaFull atomic.Bool
-	level     atomic.Uint32 // the format level, if it is above 3
+	level     atomic.Uint32 // the format level; 0 stands for the newest
 
 	mu      sync.Mutex // held during each turn of a node and each step of a device; guards what follows
 	random  *rand.Rand
@@ -126,7 +126,7 @@ var (
 const (
 	oneWave  = `"canary":{"devices":0},"waves":[{"percent":100}]`
 	noWatch  = `"watch":"0s"`
-	tolerant = `"stop":{"least":100}`
+	tolerant = `"stop":{"least":100,"early":false}`
 )
 
 func firmwareOf(version string) string {

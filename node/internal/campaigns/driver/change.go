@@ -12,7 +12,6 @@ import (
 	"unicode/utf8"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/util/msgcode"
@@ -72,7 +71,7 @@ var errChanged = backend.Refuse(backend.ErrConflict, "The campaign was changed a
 // apply performs the requested action, such as start or pause, on the campaign in j. Replacing the plan and
 // starting a draft are prepared from an earlier read of the campaign. For these actions, apply returns
 // errChanged if the campaign has changed since that read.
-func (a *courseChange) apply(now time.Time, j *jobs.Job, level format.Level) error {
+func (a *courseChange) apply(now time.Time, j *jobs.Job) error {
 	c := j.Campaign
 	if (a.Action == setPlan || a.Action == startCampaign && c.State == campaign.Draft) && a.Revision != c.Revision {
 		return errChanged
@@ -88,7 +87,7 @@ func (a *courseChange) apply(now time.Time, j *jobs.Job, level format.Level) err
 		return c.Start(now)
 	case pauseCampaign:
 		return c.SetPaused(campaign.Pause{
-			Kind: campaign.ByPerson, By: a.By, Time: now, Wave: max(len(c.Opened)-1, 0), Reason: a.Text, Code: msgcode.PausedByUser.At(level),
+			Kind: campaign.ByPerson, By: a.By, Time: now, Wave: max(len(c.Opened)-1, 0), Reason: a.Text, Code: msgcode.PausedByUser,
 		})
 	case resumeCampaign:
 		if c.NeedsDeviceChecks() {
@@ -150,7 +149,7 @@ func (s *Service) changeCourse(ctx context.Context, at owner.Here, a *courseChan
 		if err == nil {
 			parentErr := s.followParents(j, a.Action)
 			groupErr := a.pinGroups(j.Campaign, groups)
-			applyErr := a.apply(now, j, s.Env.FormatLevel())
+			applyErr := a.apply(now, j)
 			err = cmp.Or(parentErr, groupErr, applyErr)
 		}
 		if err == nil && a.Action == setPlan {
@@ -200,9 +199,6 @@ func sameChange(other, j *jobs.Job) bool {
 // returns the updated campaign. It waits briefly for the campaign's worker, so that the result for a small
 // campaign already shows the action's effects.
 func (c Campaigns) change(ctx context.Context, id int64, a courseChange) (campaign.Campaign, error) {
-	if _, err := c.read(c.s.State, id); err != nil { // a leader of an older release would not know the call
-		return campaign.Campaign{}, err
-	}
 	a.Address = jobs.To(c.s.Home(), id)
 	j, err := changeCampaign.Call(ctx, c.s, a)
 	if err != nil {
@@ -220,10 +216,8 @@ func (c Campaigns) change(ctx context.Context, id int64, a courseChange) (campai
 // the plan applies a profile. The argument draft is the campaign whose plan p would replace. If the principal
 // (by) is nil, prepare is a dry run and stores nothing.
 func (c Campaigns) prepare(ctx context.Context, by *access.Principal, p *campaign.Plan, draft *campaign.Course) (prototype json.RawMessage, err error) {
-	p.ResolveDefaults(c.s.Env.FormatLevel())
-	levelErr := p.CheckLevel(c.s.Env.FormatLevel())
-	filterErr := c.s.checkFilters(append(p.Filters(nil), p.Targets.Filter)...)
-	if err := cmp.Or(levelErr, filterErr); err != nil {
+	err = c.s.checkFilters(append(p.Filters(nil), p.Targets.Filter)...)
+	if err != nil {
 		return nil, err
 	}
 	what := p.Selection()
@@ -353,10 +347,6 @@ func (c Campaigns) changedPlan(ctx context.Context, by *access.Principal, id int
 	if err != nil {
 		return a, err
 	}
-	p.ResolveDefaults(c.s.Env.FormatLevel())
-	if err := p.Stop.CheckLevel(c.s.Env.FormatLevel()); err != nil {
-		return a, err
-	}
 	// Clients see the prototype and the note with secrets redacted. If a client sends them back
 	// unchanged, keep the stored originals.
 	if campaign.SameJSON(p.Prototype, shown.Prototype) {
@@ -403,8 +393,8 @@ func (c Campaigns) Pause(ctx context.Context, by *access.Principal, id int64, re
 // Resume implements campaign.Service. If the campaign paused because a group was deleted, a group with
 // the same name replaces the deleted group.
 //
-// The check for a possible repeat runs on this node, because the shard's leader may run an earlier release.
-// The check cannot be overtaken by a restore, which takes place before any node starts.
+// The check for a possible repeat runs on this node rather than at the shard's leader. It cannot be overtaken
+// by a restore, which takes place before any node starts.
 func (c Campaigns) Resume(ctx context.Context, _ *access.Principal, id int64) (campaign.Campaign, error) {
 	j, err := c.read(c.s.State, id)
 	if err == nil {
@@ -413,12 +403,10 @@ func (c Campaigns) Resume(ctx context.Context, _ *access.Principal, id int64) (c
 	if err != nil {
 		return campaign.Campaign{}, err
 	}
-	return c.change(ctx, id, courseChange{Action: resumeCampaign, CheckDevices: c.s.Env.FormatLevel() >= format.Fifth})
+	return c.change(ctx, id, courseChange{Action: resumeCampaign, CheckDevices: true})
 }
 
-var _ campaign.Rerunner = Campaigns{}
-
-// Rerun implements campaign.Rerunner.
+// Rerun implements campaign.Service.
 func (c Campaigns) Rerun(ctx context.Context, _ *access.Principal, id int64) (campaign.Campaign, error) {
 	return c.change(ctx, id, courseChange{Action: resumeCampaign})
 }

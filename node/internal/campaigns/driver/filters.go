@@ -83,6 +83,6 @@ func (c Campaigns) planWithCurrentNames(ctx context.Context, course *campaign.Co
 	if len(course.Pins) == 0 {
 		return course.Plan, nil
 	}
-	names, err := jobs.LoadGroups(ctx, c.s.campaignFleet())
+	names, err := c.s.Fleet().GroupTree(ctx)
 	return course.Plan.WithFilters(func(filter string) string { return course.Pins.CurrentFilter(filter, names, c.s.Env.FormatLevel()) }), err
 }

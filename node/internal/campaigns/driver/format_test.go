@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/participant"
 	"dormouse/node/internal/campaigns/campaign"
@@ -35,7 +34,7 @@ func TestCampaignRecordIsGolden(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	plan.ResolveDefaults(format.Fourth)
+	plan.Stop.Early = false
 	at := time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC)
 	j := &jobs.Job{ID: 7, Created: at, Creator: "t/u", Prototype: []byte(`{"c8y_Firmware":{"version":"2"}}`), Shards: []ids.Shard{3}, Alarmed: at, Campaign: &campaign.Course{
 		Plan: plan, State: campaign.Paused, Revision: 4, Started: at, Selected: true, Opened: []time.Time{at},
@@ -66,15 +65,15 @@ func TestCampaignRecordIsGolden(t *testing.T) {
 	}
 
 	const hardware = `{"word":"hw","value":"B","filter":"hw:B","count":3,"of":4}`
-	fifth := strings.NewReplacer(`"least":3}`, `"least":3,"early":true}`, `"reason":"r"}`, `"reason":"r","shared":`+hardware+`}`,
+	early := strings.NewReplacer(`"least":3}`, `"least":3,"early":true}`, `"reason":"r"}`, `"reason":"r","shared":`+hardware+`}`,
 		`},"alarmed"`, `,"failingHardware":`+hardware+`},"alarmed"`).Replace(record)
 	c := j.Campaign
 	c.Plan.Stop.Early, c.FailingHardware, c.Pause.Shared = true, c.Shared[participant.Silence], c.Shared[participant.Silence]
-	if got, err := j.Record(); err != nil || string(got) != fifth {
-		t.Errorf("at level 5: %s, %v", got, err)
+	if got, err := j.Record(); err != nil || string(got) != early {
+		t.Errorf("with the early stop: %s, %v", got, err)
 	}
-	if got, err := jobs.Parse([]byte(fifth)); err != nil || !reflect.DeepEqual(got, j) {
-		t.Errorf("at level 5: %+v, %v", got, err)
+	if got, err := jobs.Parse([]byte(early)); err != nil || !reflect.DeepEqual(got, j) {
+		t.Errorf("with the early stop: %+v, %v", got, err)
 	}
 }
 

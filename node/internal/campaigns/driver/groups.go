@@ -26,7 +26,7 @@ func (s *Service) groupsFor(ctx context.Context, c *campaign.Course, more ...str
 	all := groupnames.Tree{}
 	searches, err := c.Pins.Searches(append(c.Filters(), more...))
 	if err == nil && slices.ContainsFunc(searches, func(s words.Search) bool { return s.Needs().Has(words.Group) }) {
-		all, err = jobs.LoadGroups(ctx, s.campaignFleet())
+		all, err = s.Fleet().GroupTree(ctx)
 	}
 	if err != nil {
 		return all, err

@@ -42,7 +42,6 @@ type CampaignOptions struct {
 // CampaignFleet gives campaigns access to one tenant's devices, groups and files. Package node/fleet
 // implements it.
 type CampaignFleet interface {
-	GroupNames(ctx context.Context) (map[ids.Object]string, error)
 	FindInShard(ctx context.Context, shard ids.Shard, s words.Search, p backend.Page) (backend.Found, error)
 	GroupMembers(ctx context.Context, group ids.Object) (devices []ids.Object, others []platform.ManagedObject, err error)
 	CampaignFacts(ctx context.Context, at owner.Here, devices []ids.Object, searches []words.Search) ([]campaign.Facts, error)

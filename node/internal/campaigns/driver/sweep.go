@@ -9,7 +9,6 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/codec/words"
@@ -183,9 +182,6 @@ func (p campaignShard) dismiss(ctx context.Context, devices []ids.Object, d part
 // with that change, it removes the device from the campaigns that have selected it but not yet enrolled it.
 // Campaigns that have enrolled the device are notified by the device's own state machine instead.
 func (c Campaigns) ChangeOwner(_ context.Context, at owner.Here, change services.Change, commit func(services.Write) error) error {
-	if c.s.Env.FormatLevel() < format.Third {
-		return commit(nil)
-	}
 	s := c.s.In(change.From)
 	gone := participant.Progress{State: participant.Removed, Cause: participant.Deleted}
 	if change.Kind == services.Move {

@@ -53,8 +53,7 @@ type Counts struct {
 	Flags   FailureFlags     `json:"flags,omitempty"` // the flags that at least one failed device has
 }
 
-// FailureFlags holds the codes of a device's failure. They are stored from format level 6 on, in the same byte as
-// the device's State.
+// FailureFlags holds the codes of a device's failure. They are stored in the same byte as the device's State.
 type FailureFlags uint8
 
 // The flags for the codes of the same names in package msgcode.

@@ -216,8 +216,8 @@ func (j *Job) Show() platform.BulkOperation {
 }
 
 // These format versions are the first byte of a stored job and of a job's per-device records. Campaigns have
-// a separate version, so that an older node cannot mistake a campaign for a plain bulk operation and send its
-// operation to all devices.
+// a separate version, so that a campaign is never mistaken for a plain bulk operation, whose operation goes to
+// all devices at once.
 const (
 	recordVersion   = 1
 	campaignVersion = 2

@@ -16,7 +16,6 @@ import (
 	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
-	"dormouse/node/internal/groupnames"
 	"dormouse/node/listing"
 )
 
@@ -75,32 +74,13 @@ func (s Selector) filter(ctx context.Context, text string) error {
 	return s.Search(ctx, s.Fleet().Find, search)
 }
 
-// groupLister is implemented by a Fleet that can list the names of its device groups.
-type groupLister interface {
-	GroupNames(ctx context.Context) (map[ids.Object]string, error)
-}
-
-// LoadGroups returns the device groups of a fleet. They have no parents unless the fleet has the method GroupTree,
-// which the released interfaces cannot require.
-func LoadGroups(ctx context.Context, fleet groupLister) (groupnames.Tree, error) {
-	if f, hasTree := fleet.(interface {
-		GroupTree(context.Context) (groupnames.Tree, error)
-	}); hasTree {
-		return f.GroupTree(ctx)
-	}
-	names, err := fleet.GroupNames(ctx)
-	return groupnames.Flat(names), err
-}
-
 // pinGroups resolves the group names in a search to IDs, so that renaming a group between two pages
-// does not change the result. It returns nil if the search names no group or the fleet cannot list
-// groups.
+// does not change the result. It returns nil if the search names no group.
 func (s Selector) pinGroups(ctx context.Context, search *words.Search) (words.Groups, error) {
-	fleet, canList := s.Fleet().(groupLister)
-	if !canList || !search.Needs().Has(words.Group) {
+	if !search.Needs().Has(words.Group) {
 		return nil, nil
 	}
-	tree, err := LoadGroups(ctx, fleet)
+	tree, err := s.Fleet().GroupTree(ctx)
 	pinned := words.Groups{}
 	for _, v := range search.GroupValues() {
 		pinned[v.Name()] = tree.Match(&v)

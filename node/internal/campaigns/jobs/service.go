@@ -20,6 +20,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
+	"dormouse/node/internal/groupnames"
 	"dormouse/node/owner"
 )
 
@@ -29,6 +30,7 @@ type Fleet interface {
 	Find(ctx context.Context, s words.Search, p backend.Page) (backend.Found, error)
 	Objects(ctx context.Context, s filter.Selection, p backend.Page) (backend.List[platform.ManagedObject], error)
 	Object(ctx context.Context, id ids.Object) (platform.ManagedObject, error)
+	GroupTree(ctx context.Context) (groupnames.Tree, error)
 
 	CheckOperation(ctx context.Context, n platform.NewOperation) (platform.NewOperation, error)
 	QueueWithReceipt(ctx context.Context, at owner.Here, n platform.NewOperation, r endpoint.Receipt) error

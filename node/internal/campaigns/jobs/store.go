@@ -9,7 +9,6 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
@@ -20,29 +19,23 @@ import (
 	"dormouse/node/owner"
 )
 
-// available reports whether the cluster's data format version allows jobs. Nodes of the first release
-// do not know the record class of jobs.
-func (s *Store) available() bool { return s.Env.FormatLevel() >= format.Second }
-
 func (s *Store) key(id int64) []byte { return wire.BulkKey(wire.BulkJob, s.Tenant, id) }
 
 // ReadJob returns the tenant's job with the given ID. It returns backend.ErrNotFound if the job does
 // not exist, or if it is a removed campaign whose cleanup has finished.
 func (s *Store) ReadJob(from endpoint.State, id int64) (*Job, error) {
-	if s.available() {
-		record, found, err := from.Get(s.Home(), wire.ClassBulk, s.key(id), nil)
+	record, found, err := from.Get(s.Home(), wire.ClassBulk, s.key(id), nil)
+	if err != nil {
+		return nil, err
+	}
+	if found {
+		j, err := Parse(record)
 		if err != nil {
 			return nil, err
 		}
-		if found {
-			j, err := Parse(record)
-			if err != nil {
-				return nil, err
-			}
-			if j.Campaign == nil || !j.Campaign.Removed || j.Step() != Finished {
-				s.unseal(j)
-				return j, nil
-			}
+		if j.Campaign == nil || !j.Campaign.Removed || j.Step() != Finished {
+			s.unseal(j)
+			return j, nil
 		}
 	}
 	return nil, backend.Refuse(backend.ErrNotFound, "Bulk operation %d does not exist.", id)
@@ -56,12 +49,10 @@ func (s *Store) ReadJobs(from endpoint.State) ([]*Job, error) {
 // ReadJobsWhere returns the tenant's jobs whose raw records satisfy wanted, oldest first. The other
 // records are not parsed.
 func (s *Store) ReadJobsWhere(from endpoint.State, wanted func(record []byte) bool) (list []*Job, err error) {
-	if s.available() {
-		err = Each(from, s.Home(), wire.BulkPrefix(wire.BulkJob, s.Tenant), wanted, func(_ string, j *Job) {
-			s.unseal(j)
-			list = append(list, j)
-		})
-	}
+	err = Each(from, s.Home(), wire.BulkPrefix(wire.BulkJob, s.Tenant), wanted, func(_ string, j *Job) {
+		s.unseal(j)
+		list = append(list, j)
+	})
 	return list, err
 }
 

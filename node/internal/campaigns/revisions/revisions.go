@@ -17,7 +17,6 @@ import (
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
 	"dormouse/codec/compare"
-	"dormouse/codec/format"
 	"dormouse/internal/domain/desired"
 	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
@@ -81,9 +80,6 @@ func (s *Store) Current(ctx context.Context, by *access.Principal, tenant, profi
 // presentValues returns the profile's current values as a revision that is not stored and has no
 // number.
 func (s *Store) presentValues(tenant, profile string) (r desired.Revision, err error) {
-	if err := format.Require(s.Env.FormatLevel(), format.Third, "apply a profile to devices"); err != nil {
-		return r, err
-	}
 	p, err := s.profile(tenant, profile)
 	if errors.Is(err, backend.ErrNotFound) {
 		err = backend.Refuse(backend.ErrUnprocessable, "The profile %.80q does not exist.", profile)

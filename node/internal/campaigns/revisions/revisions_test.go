@@ -20,8 +20,8 @@ import (
 )
 
 func TestRevisionsStayWhileTheyAreNeeded(t *testing.T) {
-	level, ctx := format.Second, t.Context()
-	env := &endpoint.Env{Model: model.Core(), Level: func() format.Level { return level }}
+	ctx := t.Context()
+	env := &endpoint.Env{Model: model.Core(), Level: func() format.Level { return format.Eighth }}
 	door := owner.NewDoor(owner.Options{Env: env})
 	g := system.New(system.Options{Store: systemtest.New(), Door: door})
 	door.Open(nil, g)
@@ -41,10 +41,6 @@ func TestRevisionsStayWhileTheyAreNeeded(t *testing.T) {
 		}
 		return err
 	}
-	if err := revise(ann, "a", 1, 0); !errors.Is(err, format.ErrUpgrade) {
-		t.Errorf("at level 2: %v", err)
-	}
-	level = format.Third
 	err := errors.Join(revise(nil, "a", 1, 0), revise(ann, "a", 1, 1), revise(ann, "b", 1, 2), revise(ann, "a", 1, 1), revise(ann, "b", 2, 3))
 	var more []system.Edit
 	for n := int64(4); n <= maxRevisions; n++ {

@@ -105,9 +105,6 @@ func (c *counter) list() (all []listedDevice, err error) {
 			return nil, cmp.Or(err, errUncounted)
 		}
 		for _, d := range found.Devices {
-			if d.Endpoint == "" { // a node of an earlier release has listed it
-				return nil, errUncounted
-			}
 			id, _ := ids.ParseObject(d.ID)
 			all = append(all, listedDevice{id, d.Endpoint, d.Name})
 		}

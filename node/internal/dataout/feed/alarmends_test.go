@@ -26,7 +26,7 @@ func TestEndOfAnAlarmThatHasChanged(t *testing.T) {
 		{"a few states", latest(1, 99, 2), "dormouse_Latest.value gt 50", "dormouse_Latest.value gt 100"},
 		{"forgotten states", latest(append(slices.Repeat([]int{1}, 20), 99, 1)...), "dormouse_Latest.value gt 50; step eq 15",
 			"severity eq 'MAJOR'; dormouse_Latest.path eq '/3/0/7'; dormouse_Rule.value gt 50; type eq 'other'; status eq 'ACTIVE'"},
-		{"lowered below level 5", []string{`{"dormouse_Rule":{"worst":"MAJOR"}}`}, "severity eq 'MAJOR'; severity eq 'MINOR'", "severity eq 'CRITICAL'"},
+		{"lowered by an earlier release", []string{`{"dormouse_Rule":{"worst":"MAJOR"}}`}, "severity eq 'MAJOR'; severity eq 'MINOR'", "severity eq 'CRITICAL'"},
 	} {
 		s := &changelog.Subject{Log: new(changelog.Writer)}
 		s.Log.Want("", changelog.Alarms)

@@ -111,9 +111,6 @@ type seekArgs struct {
 // Seek increments the reader's generation, so that SaveCursor rejects cursors from before the move. It also
 // calls the tenant's Watch callbacks.
 func (l *Log) Seek(ctx context.Context, r Reader, t time.Time) error {
-	if err := l.requireLevel(); err != nil {
-		return err
-	}
 	return l.eachShard(func(in inShard) error {
 		return seekMethod.Do(ctx, l.In(r.Tenant), seekArgs{readerArgs{in, r.ID}, changelog.NumberAt(t)})
 	})
@@ -136,9 +133,6 @@ func (l *Log) seek(ctx context.Context, at owner.Here, a *seekArgs) error {
 // End returns the position just after all changes that are currently committed to a tenant's logs. The
 // tenant must have at least one registered reader.
 func (l *Log) End(ctx context.Context, tenant string) (Position, error) {
-	if err := l.requireLevel(); err != nil {
-		return nil, err
-	}
 	return owner.AskLeaders(l.Options.Door, func(shard ids.Shard) (changelog.Cursor, error) {
 		return endMethod.Call(ctx, l.In(tenant), inShard{shard})
 	})

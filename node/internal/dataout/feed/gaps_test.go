@@ -8,7 +8,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
 	"dormouse/node/backend"
@@ -294,13 +293,8 @@ func TestRegisterRefuses(t *testing.T) {
 	n := newLogNode(t, Retention{})
 	_, err := n.Register(n.ctx, acme, 0, 0)
 	n.wantErr(err, backend.ErrUnprocessable)
-	n.node.Env.Level = func() format.Level { return format.Second }
-	_, err = n.Register(n.ctx, acme, alarms, 0)
-	n.wantErr(err, format.ErrUpgrade)
-	n.check(n.RemoveTenant(n.ctx, "acme"))
 	n.wantEmptyStore()
 
-	n.node.Env.Level = func() format.Level { return format.Third }
 	var b wire.Batch
 	for id := range uint64(MaxReaders) {
 		(&Place{Reader: Reader{Tenant: "acme", ID: 100 + id}, Kinds: alarms}).Put(&b)

@@ -50,9 +50,6 @@ func (l *Log) Read(ctx context.Context, tenant string, shard ids.Shard, after ch
 	if !door.Exists(shard) || kinds == 0 {
 		return Page{}, backend.Refuse(backend.ErrBadRequest, "A request to read the change log must specify an existing shard and at least one kind of change.")
 	}
-	if err := l.requireLevel(); err != nil {
-		return Page{}, err
-	}
 	q := changelog.Query{After: after, Kinds: kinds, Since: limits.Since, Entries: limitOrMax(limits.Messages, MaxMessages), Bytes: limitOrMax(limits.Bytes, MaxBytes)}
 	var raw changelog.Page
 	_, err := door.Route(ctx, shard, owner.Trip{

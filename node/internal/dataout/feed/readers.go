@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
@@ -48,9 +47,6 @@ type registerArgs struct {
 //
 // If Register fails, the reader may exist in some shards, so the caller must either retry or call Unregister.
 func (l *Log) Register(ctx context.Context, r Reader, kinds changelog.Kinds, lease time.Duration) (Position, error) {
-	if err := l.requireLevel(); err != nil {
-		return nil, err
-	}
 	return owner.AskLeaders(l.Options.Door, func(shard ids.Shard) (changelog.Cursor, error) {
 		return registerMethod.Call(ctx, l.In(r.Tenant), registerArgs{readerArgs: readerArgs{inShard{shard}, r.ID}, Service: r.Service, Kinds: kinds, Lease: lease})
 	})
@@ -60,15 +56,8 @@ func (l *Log) Register(ctx context.Context, r Reader, kinds changelog.Kinds, lea
 // expire. If the argument from is not zero, a new reader starts at that time. If the log lacks any changes
 // since that time, the reader first receives a gap message.
 func (l *Log) RegisterAt(ctx context.Context, at owner.Here, r Reader, kinds changelog.Kinds, from time.Time) error {
-	if err := l.requireLevel(); err != nil {
-		return err
-	}
 	_, err := l.In(r.Tenant).register(ctx, at, &registerArgs{readerArgs: readerArgs{ID: r.ID}, Service: r.Service, Kinds: kinds, from: from})
 	return err
-}
-
-func (l *Log) requireLevel() error {
-	return format.Require(l.env.FormatLevel(), format.Third, "use data forwarding")
 }
 
 // register runs at a shard's leader, and creates or updates a reader there. It returns the cursor at
@@ -113,9 +102,6 @@ func (l *Log) register(ctx context.Context, at owner.Here, a *registerArgs) (sta
 // Unregister deletes a reader and its dead letters from every shard. Deleting a tenant's last reader
 // also deletes the tenant's log rows. Unregister is idempotent.
 func (l *Log) Unregister(ctx context.Context, r Reader) error {
-	if l.requireLevel() != nil {
-		return nil // no readers exist at this format level, and other nodes may not support the call
-	}
 	return l.eachShard(func(in inShard) error { return unregisterMethod.Do(ctx, l.In(r.Tenant), readerArgs{in, r.ID}) })
 }
 
@@ -142,9 +128,6 @@ func (l *Log) deleteReaders(ctx context.Context, at owner.Here, goes func(now ti
 
 // RemoveTenant deletes a tenant's change logs, readers and dead letters from every shard.
 func (l *Log) RemoveTenant(ctx context.Context, tenant string) error {
-	if l.requireLevel() != nil {
-		return nil
-	}
 	return l.eachShard(func(in inShard) error { return dropMethod.Do(ctx, l.In(tenant), in) })
 }
 

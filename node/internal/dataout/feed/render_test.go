@@ -59,7 +59,7 @@ func valuesOf(values ...lwm2m.Value) *changelog.ValueSet {
 func sampleState() changelog.DeviceState {
 	r := endpoint.Registration{Name: "meter", Created: renderTime, Registered: true, Since: renderTime, Version: lwm2m.V1_1, Lifetime: 600, Binding: "U"}
 	c := endpoint.Contact{Registered: true, Lifetime: 600, LastContact: renderTime, LastUpdate: renderTime}
-	return changelog.DeviceState{Registration: r.AppendAt(format.Third, nil), Contact: c.Append(nil), Presence: changelog.Presence{Listens: true, Expires: renderTime.Add(time.Hour)}}
+	return changelog.DeviceState{Registration: r.AppendAt(format.Eighth, nil), Contact: c.Append(nil), Presence: changelog.Presence{Listens: true, Expires: renderTime.Add(time.Hour)}}
 }
 
 // samples write one change of each layout.

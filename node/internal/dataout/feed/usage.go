@@ -24,9 +24,6 @@ type Usage struct {
 // Usage queries all shards and returns the combined usage of a tenant's change logs.
 func (l *Log) Usage(ctx context.Context, tenant string) (Usage, error) {
 	sum := Usage{Reach: l.Retention.Unread}
-	if l.requireLevel() != nil {
-		return sum, nil
-	}
 	all, err := owner.AskLeaders(l.Options.Door, func(shard ids.Shard) (Usage, error) {
 		return usageMethod.Call(ctx, l.In(tenant), inShard{shard})
 	})

@@ -17,7 +17,6 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/node/backend"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/internal/dataout/streams"
@@ -77,11 +76,6 @@ func (s *Service) In(string) *Service { return s }
 // Hub returns the streams.Hub that issues and checks the grants (authorizations) that the service's
 // tokens contain.
 func (s *Service) Hub() *streams.Hub { return s.o.Hub }
-
-func (s *Service) requireLevel() error {
-	door, _ := s.Door()
-	return format.Require(door.Env.FormatLevel(), format.Third, "use data forwarding")
-}
 
 // view is an immutable snapshot of this node's copy of a tenant's notification subscriptions.
 type view struct {
@@ -157,9 +151,6 @@ func Check(sub *Subscription) error {
 // Create stores a notification subscription and sets sub.ID. Once Create has returned, every change that the
 // subscription selects is guaranteed to reach the clients that subscribe to sub.Name.
 func (s *Service) Create(ctx context.Context, by *access.Principal, sub *Subscription) error {
-	if err := s.requireLevel(); err != nil {
-		return err
-	}
 	sub.ID = sub.deriveID()
 	sub.Self = ""
 	sub.Source = Source{ID: sub.Source.ID}

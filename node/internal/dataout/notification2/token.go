@@ -82,9 +82,6 @@ var base64URL = base64.RawURLEncoding.Strict()
 // MakeToken creates a token with which the subscriber named in q can connect. g is the login of the user who
 // requests the token. The token is valid until it expires or that login becomes invalid.
 func (s *Service) MakeToken(g streams.Grant, q *TokenRequest) (string, error) {
-	if err := s.requireLevel(); err != nil {
-		return "", err
-	}
 	if err := q.check(); err != nil {
 		return "", backend.Refuse(backend.ErrUnprocessable, "%v.", err)
 	}

@@ -10,7 +10,6 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/internal/maintenance"
@@ -42,9 +41,6 @@ type editArgs struct {
 // load reads a Bayeux session from the leader of its shard. It returns errUnknownClient if the session
 // does not exist or has expired.
 func (s *Service) load(id clientID) (*session, error) {
-	if s.requireLevel() != nil {
-		return nil, errUnknownClient
-	}
 	return readSession(s.o.State, id.shard(s.env.Shards), id.key())
 }
 
@@ -60,16 +56,9 @@ func readSession(state endpoint.State, shard ids.Shard, key []byte) (*session, e
 	return stored, err
 }
 
-func (s *Service) requireLevel() error {
-	return format.Require(s.env.FormatLevel(), format.Third, "use data forwarding")
-}
-
 // edit commits a change to a Bayeux session at the leader of its shard. Unless the change only advances
 // the position, it also wakes this node's polls of that session.
 func (s *Service) edit(ctx context.Context, id clientID, e edit) error {
-	if err := s.requireLevel(); err != nil {
-		return err
-	}
 	e.Revision = rand.Uint64() | 1
 	err := editMethod.Do(ctx, s.In(access.Stored(id.tenant)), editArgs{inShard{id.shard(s.env.Shards)}, id.key(), e})
 	if e.Advance == 0 {
@@ -184,9 +173,6 @@ func (s *Service) hasSessions(shard ids.Shard, from, to []byte) (found bool) {
 // RemoveTenant deletes all Bayeux sessions of a tenant. tenant must be in its stored form (see
 // access.Stored).
 func (s *Service) RemoveTenant(ctx context.Context, tenant string) error {
-	if s.requireLevel() != nil {
-		return nil // no sessions exist at this format level, and other nodes may not support the call
-	}
 	_, err := owner.AskShards(s.env.Shards, func(shard ids.Shard) (owner.Nothing, error) {
 		return dropMethod.Call(ctx, s.In(tenant), inShard{shard})
 	})

@@ -10,7 +10,6 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
 	"dormouse/node/internal/configcheck"
@@ -20,9 +19,6 @@ import (
 
 // Create adds a report to the caller's tenant. The latest period that is due is sent soon afterwards.
 func (s *Service) Create(ctx context.Context, by *access.Principal, c Change) (Report, error) {
-	if err := format.Require(s.o.Group.FormatLevel(), format.Fifth, "send reports by email"); err != nil {
-		return Report{}, err
-	}
 	if err := checkName(c.Name); err != nil {
 		return Report{}, err
 	}

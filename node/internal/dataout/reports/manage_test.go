@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
@@ -60,9 +59,6 @@ func TestCreationIsGuarded(t *testing.T) {
 				t.Errorf("got %v, want %v", err, want)
 			}
 		}
-		w.level.Store(uint32(format.Fourth))
-		expect(create(w.admin, "a"), format.ErrUpgrade)
-		w.level.Store(uint32(format.Fifth))
 		expect(create(w.admin, "_new"), backend.ErrUnprocessable)
 		expect(create(&access.Principal{Tenant: "acme", Permissions: access.TenantAdmin}, "a"), access.ErrForbidden)
 		for i := range maxReports {

@@ -24,7 +24,7 @@ const (
 type progress struct {
 	ID         uint64    `json:"id,string"` // of the report's record
 	LastPeriod string    `json:"lastPeriod,omitempty"`
-	Previous   string    `json:"previous,omitempty"` // the period that was sent before LastPeriod; from format level 7 on
+	Previous   string    `json:"previous,omitempty"` // the period that was sent before LastPeriod
 	LastSent   time.Time `json:"lastSent,omitzero"`
 	LastError  *Problem  `json:"lastError,omitempty"`
 	Deferred   []string  `json:"deferred,omitempty"` // recipients that are still to receive LastPeriod

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
@@ -111,7 +110,7 @@ func (s *Service) editProgress(ctx context.Context, at owner.Here, a *attemptArg
 		if !changed {
 			return nil
 		}
-		if p.LastPeriod != before.LastPeriod && c.FormatLevel() >= format.Seventh {
+		if p.LastPeriod != before.LastPeriod {
 			p.Previous = before.LastPeriod
 		}
 		value, err := encodeProgress(p)

@@ -3,13 +3,10 @@ package reports
 import (
 	"testing"
 	"time"
-
-	"dormouse/codec/format"
 )
 
 func TestReportWaitsForReadings(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.level.Store(uint32(format.Eighth))
 		w.set(func() { w.awaited = true })
 		w.add(Day)
 		w.wait(3*time.Hour + soon)
@@ -30,7 +27,6 @@ func TestWaitForReadingsIsBounded(t *testing.T) {
 		wait   time.Duration // from noon after the end of the period
 	}{Day: {"1999-12-31", 12 * time.Hour}, Month: {"1999-12", 60 * time.Hour}} {
 		inWorld(t, func(w *world) {
-			w.level.Store(uint32(format.Eighth))
 			w.set(func() { w.awaited = true })
 			w.add(every)
 			w.wait(c.wait - soon)

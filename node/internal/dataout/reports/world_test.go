@@ -15,7 +15,6 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/codec/words"
@@ -34,7 +33,6 @@ type world struct {
 	t     *testing.T
 	store *fullStore
 	group *system.Group
-	level atomic.Uint32
 	admin *access.Principal
 	stop  func()
 
@@ -70,9 +68,7 @@ func inWorld(t *testing.T, scenario func(w *world)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{t: t, store: &fullStore{Store: systemtest.New()}, admin: system.NodeIn("acme"), groups: []string{"North"}}
 		w.wait(12 * time.Hour)
-		w.level.Store(uint32(format.Fifth))
 		gate := nodetest.New(new(storetest.Store), nil)
-		gate.Env.Level = func() format.Level { return format.Level(w.level.Load()) }
 		door := owner.NewDoor(owner.Options{Env: gate.Env, Logger: slog.New(slog.DiscardHandler)})
 		w.group = system.New(system.Options{Store: w.store, Door: door})
 		door.Open(gate, w.group)

@@ -19,6 +19,7 @@ import (
 type Users interface {
 	AwaitCurrent(context.Context) error
 	Self(by *access.Principal) (access.User, error)
+	Factor(by *access.Principal, user string) (logins.FactorStatus, error)
 	Tenant(by *access.Principal, id string) (access.Tenant, error)
 	Tokens(by *access.Principal, user string) ([]access.Token, error)
 }
@@ -69,19 +70,11 @@ func (h *Hub) NewGrant(by *access.Principal, authorization string) (Grant, error
 	if err != nil || g.Token != 0 {
 		return g, err
 	}
-	factor, err := h.factorOf(&g.Identity)
+	factor, err := h.o.Users.Factor(inspector(&g.Identity), "")
 	if factor.Enrolled {
 		g.Factor = factor.Since.UnixMilli()
 	}
 	return g, err
-}
-
-func (h *Hub) factorOf(id *Identity) (logins.FactorStatus, error) {
-	service, hasFactors := h.o.Users.(logins.Service)
-	if !hasFactors {
-		return logins.FactorStatus{}, nil
-	}
-	return service.Factor(inspector(id), "")
 }
 
 // expiryOf returns the expiry time (the exp claim) of a JWT bearer token in Unix milliseconds, or 0 if
@@ -109,7 +102,7 @@ func (h *Hub) Check(g *Grant) (access.Principal, error) {
 	if err != nil {
 		return access.Principal{}, err
 	}
-	factor, err := h.factorOf(&g.Identity)
+	factor, err := h.o.Users.Factor(inspector(&g.Identity), "")
 	if err != nil {
 		return access.Principal{}, err
 	}

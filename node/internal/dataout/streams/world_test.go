@@ -56,11 +56,11 @@ type world struct {
 func inWorld(t *testing.T, test func(w *world)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		level := func() format.Level { return format.Third }
+		level := func() format.Level { return format.Eighth }
 		door := owner.NewDoor(owner.Options{Env: &endpoint.Env{Level: level}})
 		group := system.New(system.Options{Store: systemtest.New(), Door: door})
 		w := &world{T: t, store: new(storetest.Store)}
-		w.people = access.New(access.Options{Level: level, Group: group, Cost: actors.Cost{Memory: 64, Time: 1, Threads: 1}})
+		w.people = access.New(access.Options{Group: group, Cost: actors.Cost{Memory: 64, Time: 1, Threads: 1}})
 		door.Open(nil, w.people, group)
 		_, err := w.people.First(t.Context(), password)
 		w.check(err)

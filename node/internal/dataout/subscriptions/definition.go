@@ -37,7 +37,7 @@ type record struct {
 	SecretNames []string        `json:"secrets,omitempty"` // names of the secrets in Sealed
 	RateLimit   int             `json:"rateLimit,omitempty"`
 	PauseReason string          `json:"paused,omitempty"`    // empty unless the subscription is paused
-	PauseCode   msgcode.Code    `json:"pauseCode,omitempty"` // from format level 6 on
+	PauseCode   msgcode.Code    `json:"pauseCode,omitempty"` // releases before 0.5.0 stored only PauseReason
 	RewoundTo   time.Time       `json:"rewoundTo,omitzero"`  // time of the last rewind's destination, for the audit log
 	// CommandSession identifies the MQTT session in which the broker queues commands. It gets a new
 	// random value whenever commands are enabled or their broker or topic changes, so that commands

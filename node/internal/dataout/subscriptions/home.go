@@ -3,11 +3,9 @@ package subscriptions
 import (
 	"context"
 	"strconv"
-	"strings"
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/node/internal/dataout/target"
 )
@@ -68,13 +66,10 @@ func (s *shared) envOf(d *definition) target.Env {
 	return target.Env{Guard: s.o.Guard, Node: s.o.Node, Subscription: strconv.FormatUint(d.Record.ID, 36)}
 }
 
-// checkAtNode checks a subscription's target configuration against this node's environment: the cluster's
-// data format version, the allowed email recipients, and the validity of the API token for commands. The
-// configuration itself must already have been validated.
+// checkAtNode checks a subscription's target configuration against this node's environment: the allowed
+// email recipients, and the validity of the API token for commands. The configuration itself
+// must already have been validated.
 func (s *shared) checkAtNode(d *definition, c *target.Config) error {
-	if err := format.Require(s.env.FormatLevel(), c.FormatLevel(), "use the option verify, or a ca larger than 32 KiB,"); err != nil {
-		return &target.FieldError{Field: "ca", Reason: strings.TrimSuffix(err.Error(), ".")}
-	}
 	if c.Type == target.TypeMail {
 		if err := s.o.Mail.CheckRecipients(c.To); err != nil {
 			return &target.FieldError{Field: "to", Reason: err.Error()}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/internal/domain/changelog"
 	"dormouse/internal/util/msgcode"
 	"dormouse/node/backend"
@@ -29,9 +28,6 @@ const (
 // Create creates a subscription in the caller's tenant. It returns after every shard has started to log
 // changes for the subscription.
 func (s *Service) Create(ctx context.Context, by *access.Principal, c Change) (Subscription, error) {
-	if err := format.Require(s.env.FormatLevel(), format.Third, "use subscriptions"); err != nil {
-		return Subscription{}, err
-	}
 	if err := checkName(c.Name); err != nil {
 		return Subscription{}, err
 	}
@@ -119,9 +115,8 @@ func (s *shared) applyChange(by *access.Principal, d *definition, c *Change) (ne
 		r.PauseReason = ""
 		r.PauseCode = ""
 	case r.PauseReason == "":
-		level := s.env.FormatLevel()
-		r.PauseReason = by.Actor() + " " + msgcode.PausedByUser.TextAt(level)
-		r.PauseCode = msgcode.PausedByUser.At(level)
+		r.PauseReason = by.Actor() + " " + msgcode.PausedByUser.Text()
+		r.PauseCode = msgcode.PausedByUser
 	}
 	if err := r.check(); err != nil {
 		return "", backend.Refuse(backend.ErrUnprocessable, "%v.", err)
@@ -134,9 +129,6 @@ func (s *shared) applyChange(by *access.Principal, d *definition, c *Change) (ne
 		}
 		if err != nil {
 			return "", backend.RefuseField(backend.ErrUnprocessable, "filter", "%v.", err)
-		}
-		if err := filter.CheckLevel(r.Kinds, s.env.FormatLevel()); err != nil {
-			return "", err
 		}
 	}
 	if c.Target == nil {

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
 	"dormouse/node/backend"
@@ -158,11 +157,6 @@ func TestLimitsOfCreation(t *testing.T) {
 		}
 		if list, err := w.List(w.ctx, "management"); len(list) > 0 || err != nil {
 			t.Errorf("another tenant sees %v, %v", list, err)
-		}
-		w.Stop()
-		w.Env.Level = func() format.Level { return format.Second }
-		if _, err := w.Create(w.ctx, ann, one); err == nil || !strings.Contains(err.Error(), "finalize") {
-			t.Errorf("at format level 2: %v", err)
 		}
 	})
 }

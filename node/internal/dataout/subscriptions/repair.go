@@ -11,7 +11,6 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/changelog"
 	"dormouse/internal/util/timing"
@@ -131,9 +130,6 @@ func (s *Service) catchUp(ctx context.Context, tenant string) error {
 // definitions, for example after a crash interrupted an update. It runs when this node becomes the
 // shard's leader, when subscriptions change, and every minute.
 func (s *Service) repairShard(ctx context.Context, at owner.Here) (next time.Time, err error) {
-	if s.env.FormatLevel() < format.Third {
-		return time.Now().Add(repairEvery), nil
-	}
 	places, err := s.o.Log.Readers(at)
 	if err != nil {
 		return time.Now().Add(repairRetry), err

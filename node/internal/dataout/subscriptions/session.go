@@ -10,7 +10,6 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/internal/dataout/target"
@@ -103,9 +102,6 @@ func (s *shared) noteSession(ctx context.Context, d *definition, h *health, resu
 		}
 	}
 	h.unsavedSession.Store(b)
-	if s.env.FormatLevel() < format.Fourth {
-		return
-	}
 	err = cmp.Or(behind, err)
 	if err == nil {
 		err = s.saveSession(ctx, d, b)

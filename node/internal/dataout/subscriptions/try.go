@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/node/backend"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/internal/dataout/target"
@@ -25,9 +24,6 @@ const (
 // To try a target without saving it, pass it as the argument other. The subscription then does not have to
 // exist. That target is validated and completed with stored secrets exactly as if it were being saved.
 func (s *Service) Test(ctx context.Context, by *access.Principal, name string, other *target.Config) (TestResult, error) {
-	if err := format.Require(s.env.FormatLevel(), format.Third, "use subscriptions"); err != nil {
-		return TestResult{}, err
-	}
 	c, err := s.targetToTest(by, name, other)
 	if err != nil {
 		return TestResult{}, err

@@ -5,7 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/internal/domain/changelog"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/owner"
@@ -32,9 +31,6 @@ var unsentMethod = owner.New("subscriptions.unsent", owner.Again, (*Service).cou
 // countUnsent counts a subscription's unsent messages in all shards. It never fails, because a shard that does
 // not respond must not prevent the removal.
 func (s *Service) countUnsent(ctx context.Context, d *definition) (sum unsent) {
-	if s.env.FormatLevel() < format.Fifth { // a node of an earlier release does not know the call
-		return unsent{Incomplete: true}
-	}
 	ctx, cancel := context.WithTimeout(ctx, unsentTimeout)
 	defer cancel()
 	var mu sync.Mutex // guards sum

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/node/internal/dataout/feed"
 )
 
@@ -22,9 +21,6 @@ func TestRemovalRecordsTheUnsentChanges(t *testing.T) {
 				}
 			}
 		}
-		w.Stop()
-		w.Env.Level = func() format.Level { return format.Fifth }
-		w.Start()
 		for _, name := range []string{"current", "failing", "paused", "filtered"} {
 			w.add(name)
 		}

@@ -12,7 +12,6 @@ import (
 	"strconv"
 	"strings"
 
-	"dormouse/codec/format"
 	"dormouse/node/internal/outbound"
 )
 
@@ -73,15 +72,6 @@ const (
 	maxPEM  = 32 << 10  // bytes in a field that holds certificates or keys
 	maxCA   = 256 << 10 // bytes in the field "ca", which may hold all the CAs of a cloud provider
 )
-
-// FormatLevel returns the lowest format level (the cluster-wide data format version) at which every
-// node can use the Config.
-func (c *Config) FormatLevel() format.Level {
-	if c.Verify != "" || len(c.CA) > maxPEM {
-		return format.Fourth
-	}
-	return format.Third
-}
 
 // targetType describes one type of target, such as "webhook": the options that it supports, and how to
 // validate and open it.

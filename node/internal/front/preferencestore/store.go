@@ -1,8 +1,7 @@
 // Package preferencestore stores each user's preferences and saved views.
 //
-// Each user has one record in the system group, from format level 3 on. The record is deleted together
-// with the user or the tenant. Changes are not recorded in the audit log, because they affect no other
-// user.
+// Each user has one record in the system group. The record is deleted together with the user or the tenant.
+// Changes are not recorded in the audit log, because they affect no other user.
 package preferencestore
 
 import (
@@ -110,13 +109,8 @@ func (s *Store) DeleteView(ctx context.Context, by *access.Principal, id uint64)
 }
 
 // Delete removes a user's preferences as part of the transaction c, which deletes the user.
-func Delete(c *system.Change, tenant, user string) error {
-	key := recordKey(tenant, user)
-	_, found, err := c.Get(wire.ClassDefinition, key)
-	if found { // write only if necessary: below format level 2, nodes do not know this record class
-		c.Batch.Delete(wire.ClassDefinition, key)
-	}
-	return err
+func Delete(c *system.Change, tenant, user string) {
+	c.Batch.Delete(wire.ClassDefinition, recordKey(tenant, user))
 }
 
 // edit is one change to a user's preferences. If only the field View is set, the edit deletes that saved
@@ -142,9 +136,6 @@ var editMethod = system.NewMethod("editPreferences", owner.Once, (*Store).applyE
 // call sends an edit of a user's preferences to the node that applies it, the leader of the system group. It
 // then waits until the changed record has been replicated to this node.
 func (s *Store) call(ctx context.Context, by *access.Principal, e edit) (editResult, error) {
-	if err := format.Require(s.level(), format.Third, "store preferences and saved views"); err != nil {
-		return editResult{}, err
-	}
 	got, err := editMethod.Call(ctx, s, by, e)
 	if err == nil {
 		system.AwaitLocal(ctx, func() bool {

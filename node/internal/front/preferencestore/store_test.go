@@ -16,11 +16,10 @@ import (
 	"dormouse/node/system/systemtest"
 )
 
-func TestRecordLivesFromLevel3UntilItsTenantGoes(t *testing.T) {
-	level := format.Second
+func TestRecordLivesUntilItsTenantGoes(t *testing.T) {
 	door := owner.NewDoor(owner.Options{Env: &endpoint.Env{}})
 	g := system.New(system.Options{Store: systemtest.New(), Door: door})
-	s := New(g, func() format.Level { return level })
+	s := New(g, func() format.Level { return format.Eighth })
 	door.Open(nil, s)
 	turn := func(f func(*system.Change) error) {
 		at, _ := door.Led(ids.System)
@@ -33,10 +32,6 @@ func TestRecordLivesFromLevel3UntilItsTenantGoes(t *testing.T) {
 		_, err := s.SaveView(t.Context(), ann, preferences.NewView{Name: "Late", Page: preferences.PageMap, Query: "q=late"})
 		return err
 	}
-	if err := save(); !errors.Is(err, format.ErrUpgrade) {
-		t.Errorf("at level 2: %v", err)
-	}
-	level = format.Third
 	if err := save(); !errors.Is(err, backend.ErrNotFound) {
 		t.Errorf("of a user who is gone: %v", err)
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
 )
@@ -45,9 +44,6 @@ func combine(grants []Grant) rights {
 func (s *Service) scopeFor(ctx context.Context, r rights) (none access.DeviceScope, err error) {
 	if r.deviceGroups == nil {
 		return none, nil
-	}
-	if err := format.Require(s.o.Level(), format.Fifth, "sign in users who are limited to device groups"); err != nil {
-		return none, err
 	}
 	var groups []access.ScopeGroup
 	for _, id := range r.deviceGroups {

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
 )
@@ -25,21 +24,18 @@ func TestSignInLimitedToDeviceGroups(t *testing.T) {
 	const revoked = "/ all" // a sign-in without a tenant withdraws the person's earlier roles and sessions
 	for _, c := range []struct {
 		groups          string
-		level           format.Level
 		stored, refusal string
 	}{
-		{`"north"`, format.Fifth, "acme/operator groups 1@100", ""},
-		{`"north","south"`, format.Fifth, "acme/reader groups 1@100 2@200", ""},
-		{`"north","staff"`, format.Fifth, "acme/reader all", ""},
-		{`"deleted"`, format.Fifth, "acme/operator groups", ""},
-		{`"north","unavailable"`, format.Fifth, revoked, "unavailable"},
-		{`"north"`, format.Fourth, revoked, "until its upgrade is finalized"},
-		{`"north","staff"`, format.Fourth, "acme/reader all", ""},
+		{`"north"`, "acme/operator groups 1@100", ""},
+		{`"north","south"`, "acme/reader groups 1@100 2@200", ""},
+		{`"north","staff"`, "acme/reader all", ""},
+		{`"deleted"`, "acme/operator groups", ""},
+		{`"north","unavailable"`, revoked, "unavailable"},
 	} {
 		p := &fakeProvider{key: newKey(), claims: `"name":"Ann","groups":[` + c.groups + `]`}
 		p.signingKey = p.key
 		s, stored := newService(p, "groups"), ""
-		s.o.Grants, s.o.Level = grants, func() format.Level { return c.level }
+		s.o.Grants = grants
 		s.o.LookUpGroup = func(_ context.Context, _ string, id ids.Object) (access.ScopeGroup, error) {
 			failures := map[ids.Object]error{3: backend.ErrNotFound, 4: backend.Refuse(backend.ErrBusy, "unavailable")}
 			return access.ScopeGroup{ID: id, Created: 100 * int64(id)}, failures[id]
@@ -56,7 +52,7 @@ func TestSignInLimitedToDeviceGroups(t *testing.T) {
 		p.nonce = attempt.Nonce
 		session, err := s.Finish(t.Context(), attempt, url.Values{"code": {"c"}, "state": {attempt.State}}, netip.Addr{}, "")
 		if stored != c.stored || (session == "") != (c.refusal != "") || !strings.Contains(fmt.Sprint(err), c.refusal) {
-			t.Errorf("groups %s at level %d: stored %q, session %q, error %v", c.groups, c.level, stored, string(session), err)
+			t.Errorf("groups %s: stored %q, session %q, error %v", c.groups, stored, string(session), err)
 		}
 	}
 }

@@ -25,7 +25,6 @@ import (
 	"golang.org/x/oauth2"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
 )
@@ -50,7 +49,6 @@ type Options struct {
 	SignIn func(context.Context, access.ExternalSignIn) (access.Secret, error)
 	// NoteRejection records a rejected sign-in in the audit log. It may be nil.
 	NoteRejection func(access.ExternalSignIn)
-	Level         func() format.Level
 	Logger        *slog.Logger
 	Transport     http.RoundTripper
 }
@@ -122,9 +120,6 @@ type Attempt struct {
 // provider later sends the browser back to redirectURL. If askAgain is true, the provider prompts for a
 // login even if the user already has a session there. Error messages are written for the user.
 func (s *Service) Begin(redirectURL string, askAgain bool) (address string, a Attempt, err error) {
-	if err := format.Require(s.o.Level(), format.Third, "use single sign-on"); err != nil {
-		return "", a, err
-	}
 	provider, release, err := s.acquireProvider()
 	if err != nil {
 		return "", a, err

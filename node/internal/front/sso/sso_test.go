@@ -21,7 +21,6 @@ import (
 	"github.com/go-jose/go-jose/v4"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/node/backend"
 )
 
@@ -77,7 +76,7 @@ func newService(p *fakeProvider, groupsClaim string) *Service {
 	return New(Options{
 		Issuer: issuer, ClientID: "web", GroupsClaim: groupsClaim, Transport: p,
 		Grants: map[string]Grant{"a": {Tenant: "acme", Roles: access.RoleReader}, "7": {Tenant: "acme", Roles: access.RoleOperator}, "b": {Tenant: "beta", Roles: access.RoleReader}},
-		Level:  func() format.Level { return format.Third }, Logger: slog.New(slog.DiscardHandler),
+		Logger: slog.New(slog.DiscardHandler),
 		SignIn: func(_ context.Context, in access.ExternalSignIn) (access.Secret, error) {
 			return access.Secret(in.Tenant + "/" + in.Name + " " + in.Roles.String() + "."), nil
 		},

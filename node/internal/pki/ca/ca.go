@@ -16,7 +16,6 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/system"
@@ -75,9 +74,6 @@ func (s Store) Get(tenant string, use Use) (*Authority, error) {
 // New creates a self-signed certificate authority with a new key, valid until end. The authority is not
 // stored until the caller applies its Edit.
 func (s Store) New(use Use, name string, now, end time.Time) (*Authority, error) {
-	if err := format.Require(s.Env.FormatLevel(), format.Third, "create certificates"); err != nil {
-		return nil, err
-	}
 	key, err := NewKey()
 	if err != nil {
 		return nil, err

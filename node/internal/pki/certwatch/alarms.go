@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
@@ -55,9 +54,6 @@ func (s *Service) Run(ctx context.Context) {
 // that its alarms need not be read every time. The result is the map to pass to the next call.
 func (s *Service) watchTenants(ctx context.Context, quiet map[string]time.Time) (stillQuiet map[string]time.Time) {
 	env := s.o.Door.Env
-	if env.FormatLevel() < format.Third {
-		return nil
-	}
 	tenants, err := s.o.Tenants()
 	if err != nil {
 		s.o.Logger.Warn("cannot list the tenants to check for expiring certificates", "error", err)

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/internal/pemfile"
 	"dormouse/node/backend"
 	"dormouse/node/internal/pki/ca"
@@ -172,17 +171,6 @@ func TestRefusalsNameTheCause(t *testing.T) {
 		if err := s.Add(t.Context(), operator, n); err == nil || !strings.Contains(err.Error(), cause) {
 			t.Errorf("%v, want %q", err, cause)
 		}
-	}
-}
-
-func TestNoneBelowLevelThree(t *testing.T) {
-	store := catest.NewStore(t, nil)
-	store.Env.Level = func() format.Level { return format.Second }
-	if c, err := newService(store).ForHandshake(servercerts.LwM2M, ""); c != nil || err != nil {
-		t.Errorf("a handshake gets %v, %v", c, err)
-	}
-	if _, err := newService(store).All(t.Context()); !errors.Is(err, format.ErrUpgrade) {
-		t.Error(err)
 	}
 }
 

@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/pki/ca"
@@ -181,11 +180,8 @@ func (s *Service) awaitInitialCertificates(ctx context.Context) (Set, error) {
 }
 
 // ForHandshake returns the certificate and key that a server presents to a client that sent the given server
-// name indication. It returns nil until the cluster has been upgraded to data format level 3.
+// name indication.
 func (s *Service) ForHandshake(server Server, sni string) (*tls.Certificate, error) {
-	if s.store.Env.FormatLevel() < format.Third {
-		return nil, nil
-	}
 	ctx, cancel := context.WithTimeout(context.Background(), makeTimeout)
 	defer cancel()
 	set, err := s.All(ctx)

@@ -10,7 +10,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
@@ -214,19 +213,6 @@ func TestARefusalChoosesItsAlert(t *testing.T) {
 	for _, c := range []dtlsfront.Client{chain(root.Issue("a")), rawKey(root)} {
 		if _, err := w.Authenticate(atServer, c); !errors.Is(err, errDisk) || errors.As(err, new(*trust.Refusal)) {
 			t.Errorf("with a store that cannot be read: %v", err)
-		}
-	}
-}
-
-func TestNothingIsStoredBeforeTheUpgrade(t *testing.T) {
-	w, root := newWorld(t), trusttest.NewCA("Root", nil)
-	w.node.Env.Level = func() format.Level { return format.Second }
-	w.register("acme", "a", "NO_SEC", nil)
-	_, added := w.Add(t.Context(), admin("acme"), trust.Change{PEM: new(root.PEM()), Status: new(trust.Enabled)})
-	_, changed := w.fleet.In("acme").ChangeRegistration(t.Context(), w.id("a").Object(), []byte(`{"bootstrapSecurityMode":"X509"}`))
-	for i, err := range []error{added, changed, w.tryRegister("acme", "b", "X509", nil), w.RevokeFile(t.Context(), admin("acme"), []byte("10"))} {
-		if !errors.Is(err, format.ErrUpgrade) {
-			t.Errorf("%d: %v", i, err)
 		}
 	}
 }

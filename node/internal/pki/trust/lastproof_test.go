@@ -8,7 +8,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/session"
 	"dormouse/codec/dtlsrec"
-	"dormouse/codec/format"
+	"dormouse/codec/wire"
 	"dormouse/node/internal/pki/trust"
 	"dormouse/node/internal/pki/trust/trusttest"
 )
@@ -80,17 +80,19 @@ var lastCertificateCases = map[string]struct {
 
 func TestADeviceCountsWithTheCertificateOfItsLastHandshake(t *testing.T) {
 	for name, c := range lastCertificateCases {
-		for when, level := range map[string]format.Level{"before": format.Fourth, "after": format.Fifth} {
-			t.Run(name+", handshake "+when+" finalization", func(t *testing.T) {
+		// Releases before 0.4.0 stored no history of handshakes.
+		for variant, hasHistory := range map[string]bool{"with": true, "without": false} {
+			t.Run(name+", "+variant+" a history", func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					w, root := newWatched(t, 365*oneDay), trusttest.NewCA("Root", nil, longLived())
-					w.node.Env.Level = func() format.Level { return level }
 					w.trust("acme", root)
 					w.trust("evil", root)
 					w.register("acme", "meter", "X509", nil)
 					leaf := root.Issue("meter", validity(-time.Hour, oneDay))
 					meter := watchedMeter{w.connect(atServer, chain(leaf)), root, leaf}
-					level = format.Fifth
+					if !hasHistory {
+						w.store.DeleteClass(wire.ClassHandshakes)
+					}
 
 					c.change(meter)
 					want := "0 devices, 0 ending"

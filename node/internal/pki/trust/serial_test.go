@@ -7,11 +7,8 @@ import (
 	"crypto/sha256"
 	"crypto/x509"
 	"encoding/asn1"
-	"errors"
-	"strings"
 	"testing"
 
-	"dormouse/codec/format"
 	"dormouse/node/internal/pki/trust"
 	"dormouse/node/internal/pki/trust/trusttest"
 )
@@ -80,15 +77,9 @@ func TestTheRouteReadsAShortSerialAsHexAlone(t *testing.T) {
 	}
 }
 
-func TestACAWithANegativeSerialWaitsForTheUpgrade(t *testing.T) {
+func TestACAWithANegativeSerialIsTrusted(t *testing.T) {
 	w, root := newWorld(t), trusttest.NewCA("Root", nil, serial(0x45a3816f))
 	root = makeNegative(w, root, root)
-	w.node.Env.Level = func() format.Level { return format.Third }
-	_, err := w.Add(t.Context(), admin("acme"), trust.Change{PEM: new(root.PEM()), Status: new(trust.Enabled)})
-	if !errors.Is(err, format.ErrUpgrade) || !strings.Contains(err.Error(), "negative serial") {
-		t.Errorf("at format level 3: %v", err)
-	}
-	w.node.Env.Level = func() format.Level { return format.Fourth }
 	w.trust("acme", root)
 	w.register("acme", "a", "X509", nil)
 	w.want(atServer, chain(root.Issue("a")), "in as a")

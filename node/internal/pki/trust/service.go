@@ -13,7 +13,6 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/provision"
 	"dormouse/internal/pemfile"
 	"dormouse/node/backend"
@@ -153,11 +152,6 @@ func (s *Service) Add(ctx context.Context, by *access.Principal, wanted ...Chang
 		c, r, err := newRecord(w, all)
 		if err != nil {
 			return nil, err
-		}
-		if c.SerialNumber.Sign() < 0 { // earlier releases cannot parse such a certificate
-			if err := format.Require(s.o.Env.FormatLevel(), format.Fourth, "trust a CA with a negative serial number"); err != nil {
-				return nil, err
-			}
 		}
 		a := &authority{record: r, cert: c, identity: identityOf(c)}
 		if old := t.find(a.identity, func(old *authority) bool { return old.revoked }); old != nil {
@@ -312,9 +306,6 @@ func (s *Service) Remove(ctx context.Context, by *access.Principal, fingerprint 
 // define commits edits of trusted certificates or revocations to the replicated store. It then refreshes the
 // in-memory copy, so that the edits take effect on this node immediately.
 func (s *Service) define(ctx context.Context, by *access.Principal, edits ...system.Edit) error {
-	if err := format.Require(s.o.Env.FormatLevel(), format.Third, "manage trusted certificates"); err != nil {
-		return err
-	}
 	if _, err := s.o.Group.Define(ctx, by, edits...); err != nil {
 		return err
 	}

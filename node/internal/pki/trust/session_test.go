@@ -182,7 +182,9 @@ func TestAProofIsCheckedFromMemory(t *testing.T) {
 		t.Errorf("a message costs %d reads", f.reads.Load()-before)
 	}
 	contact := f.contact("a")
-	stored, err := contact.OpenProof(f.node.Env.Seal, wire.EndpointKey(f.id("a")))
+	key := wire.EndpointKey(f.id("a"))
+	f.must(contact.LoadSecret(f.store, f.node.Env.Shards.Of(f.id("a")), key))
+	stored, err := contact.OpenProof(f.node.Env.Seal, key)
 	f.must(err)
 	if n := testing.AllocsPerRun(10, func() { _, _ = f.CheckProof(time.Now(), stored) }); n > 0 {
 		t.Errorf("a check allocates %v times", n)

@@ -46,6 +46,7 @@ type world struct {
 	*testing.T
 	*trust.Service
 	node    *nodetest.Node
+	store   *storetest.Store
 	fleet   *fleet.Fleet
 	options trust.Options
 
@@ -99,6 +100,7 @@ func (w *world) countDevices(ctx context.Context, tenant string) (int64, error) 
 
 func newWorld(t *testing.T) *world {
 	w, store, logger := &world{T: t}, new(storetest.Store), slog.New(slog.DiscardHandler)
+	w.store = store
 	w.node = nodetest.New(store, func(shard ids.Shard, b *wire.Batch) error { store.Apply(shard, b); return nil })
 	env := w.node.Env
 	env.Seal, env.Config = catest.Ring(t, 1), endpoint.Config{AwakeTime: -1, MaxQueued: 9, RequestTimeout: time.Minute, MaxRequestTimeout: time.Hour, ServerKnown: true}

@@ -49,7 +49,7 @@ func newParityRig(t *testing.T, isTCP bool) *parityRig {
 			AcceptUnknown: true, AwakeTime: -1, RequestTimeout: 150 * time.Second, MaxRequestTimeout: 10 * time.Minute,
 			LifetimeGrace: 24 * time.Hour, MaxPending: 5, MaxQueued: 10,
 		},
-		Key: testKey, State: r.store, Shards: 1, Model: model.Core(), Level: func() format.Level { return format.Sixth },
+		Key: testKey, State: r.store, Shards: 1, Model: model.Core(), Level: func() format.Level { return format.Eighth },
 		Random: func() uint32 { random++; return random }, Full: func() bool { return r.isDiskFull },
 	}
 	var err error

@@ -9,7 +9,6 @@ import (
 
 	"dormouse/actors/client"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/internal/maintenance"
@@ -70,9 +69,6 @@ func signsOf(entries []entry) map[wire.Sign]ids.Endpoint {
 
 // Sweep makes one pass over a shard's routing entries of a class.
 func (s *Sweeper) Sweep(ctx context.Context, at owner.Here, class wire.Class) error {
-	if s.door.Env.FormatLevel() < format.Sixth { // earlier releases lack the call
-		return nil
-	}
 	return maintenance.Sweep(ctx, s.door.Env.State, at.Shard(), class, func(records []maintenance.Record) error {
 		var entries []entry
 		for _, r := range records {

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/storetest"
@@ -62,10 +61,6 @@ func TestSweepSparesWhatADeviceMayUse(t *testing.T) {
 	s := New(door, shell)
 	door.Open(n, s)
 	at, _ := door.Led(1)
-	if err := s.Sweep(t.Context(), at, wire.ClassSecure); err != nil || isWatching {
-		t.Fatalf("the sweep ran below format level 6: %v", err)
-	}
-	n.Env.Level = func() format.Level { return format.Sixth }
 	err := s.Sweep(t.Context(), at, wire.ClassSecure)
 	slices.SortFunc(shell.cleared, func(a, b wire.Sign) int { return bytes.Compare(a.Key(), b.Key()) })
 	if want := []wire.Sign{wire.SecureSign(address(moved)), wire.SecureSign(address(removed))}; err != nil || !slices.Equal(shell.cleared, want) {

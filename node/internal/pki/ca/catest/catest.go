@@ -14,10 +14,10 @@ import (
 	"dormouse/persistence/seal"
 )
 
-// NewStore returns a ca.Store for tests, at format level 3 and with the seal keys of Ring(t, 1). If
+// NewStore returns a ca.Store for tests, at the newest format level and with the seal keys of Ring(t, 1). If
 // group is nil, the store uses a new in-memory system group.
 func NewStore(t *testing.T, group *system.Group) ca.Store {
-	env := &endpoint.Env{Level: func() format.Level { return format.Third }, Seal: Ring(t, 1)}
+	env := &endpoint.Env{Level: func() format.Level { return format.Program().Newest }, Seal: Ring(t, 1)}
 	if group == nil {
 		door := owner.NewDoor(owner.Options{Env: env})
 		group = system.New(system.Options{Store: systemtest.New(), Door: door})

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/participant"
 	"dormouse/node/internal/campaigns/campaign"
@@ -68,7 +67,7 @@ type campaignDraft struct {
 func readCampaignDraft(v *web.Visit) (d *campaignDraft, err error) {
 	d = &campaignDraft{zone: web.ZoneOf(v.Clock)}
 	d.shown, _ = url.ParseQuery(v.PostFormValue("shown")) // if it is missing, each field counts as changed
-	plan := defaultCampaignPlan()
+	plan := campaign.DefaultPlan()
 	params := v.URL.Query()
 	if v.PathValue("campaign") == "" {
 		d.ticked = params["device"]
@@ -106,13 +105,6 @@ func readCampaignDraft(v *web.Visit) (d *campaignDraft, err error) {
 		}
 	}
 	return d, nil
-}
-
-// defaultCampaignPlan returns the defaults that the API gives a new plan.
-func defaultCampaignPlan() campaign.Plan {
-	plan := campaign.DefaultPlan()
-	plan.ResolveDefaults(format.Eighth)
-	return plan
 }
 
 // chooseFields decides which fields the form has, and stores their names in d.main and d.names.

@@ -10,7 +10,7 @@ import (
 )
 
 func TestFormSendsTheEarlyStopAsItIsShown(t *testing.T) {
-	names, plan := foldedCampaignFields(), defaultCampaignPlan()
+	names, plan := foldedCampaignFields(), campaign.DefaultPlan()
 	shown := planTexts(plan, names, time.UTC)
 	for _, c := range []struct{ field, text, want string }{
 		{"stop.least", "3", `{}`},

@@ -153,7 +153,7 @@ func showCampaignForm(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	plan := new(defaultCampaignPlan())
+	plan := new(campaign.DefaultPlan())
 	if d.stored != nil {
 		plan = &d.stored.Plan
 		p.Heading = "Change " + d.stored.Name
