@@ -30,24 +30,6 @@ const (
 		"- The exit status is 0 for success, 1 for a failure, and 2 for a wrong command line, unless a command says otherwise.\n"
 )
 
-// releasedAnchors maps each renamed heading of docs/settings.md to the anchor that it had in earlier releases.
-var releasedAnchors = map[string]string{
-	"Configuration, logging and memory": "configuration-log-and-memory",
-	"Device connections":                "connections-of-devices",
-	"Data forwarding":                   "data-out",
-	"Alarm email":                       "mail-for-alarms",
-}
-
-// anchoredMarkdown writes the released anchor above a renamed heading, so that old links keep working.
-type anchoredMarkdown struct{ cmdtree.Markdown }
-
-func (m anchoredMarkdown) Heading(level int, title string) {
-	if anchor, renamed := releasedAnchors[title]; renamed {
-		fmt.Fprintf(m.Out, "\n<a id=%q></a>\n", anchor)
-	}
-	m.Markdown.Heading(level, title)
-}
-
 // sharedFlagsMarkdown describes a flag only once if several subcommands of a command have it with
 // the same meaning. The sections of these subcommands only name the flag.
 type sharedFlagsMarkdown struct {
@@ -118,7 +100,7 @@ func flagName(f cmdtree.Entry) string { return strings.Fields(f.Term)[0] }
 func TestReferences(t *testing.T) {
 	var settings, commands strings.Builder
 	settings.WriteString(settingsIntroduction)
-	writeSettings(anchoredMarkdown{cmdtree.Markdown{Out: &settings}}, 1)
+	writeSettings(cmdtree.Markdown{Out: &settings}, 1)
 	fmt.Fprintf(&settings, "\n## Keys that need no restart\n\n`dormouse reload` applies these keys of the YAML file:\n\n- `%s`\n", strings.Join(config.Live, "`\n- `"))
 	commands.WriteString(commandsIntroduction)
 	cmdtree.WriteReference(&sharedFlagsMarkdown{Markdown: cmdtree.Markdown{Out: &commands}, all: newOutline()})

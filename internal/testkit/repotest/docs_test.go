@@ -18,7 +18,6 @@ var (
 	codeSpan     = regexp.MustCompile("`[^`]*`")
 	link         = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	heading      = regexp.MustCompile(`(?m)^#+ (.*)$`)
-	alias        = regexp.MustCompile(`(?m)^<a id="([\pL\pN_-]+)"></a>$`)
 	notInAnchor  = regexp.MustCompile(`[^\pL\pN_ -]`)
 	microseconds = regexp.MustCompile(`[\d.]+ µs`)
 	pageInCode   = regexp.MustCompile(`\bdocs/[\w/-]+\.md\b`)
@@ -34,14 +33,10 @@ func prose(t *testing.T, page string) string {
 	return codeBlock.ReplaceAllString(string(text), "")
 }
 
-// anchors returns the anchors that GitHub gives the headings of a page, followed by the page's
-// explicit anchors, which keep links to renamed headings working.
+// anchors returns the anchors that GitHub gives the headings of a page.
 func anchors(text string) (list []string) {
 	for _, h := range heading.FindAllStringSubmatch(text, -1) {
 		list = append(list, strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(h[1]), ""), " ", "-"))
-	}
-	for _, a := range alias.FindAllStringSubmatch(text, -1) {
-		list = append(list, a[1])
 	}
 	return list
 }

@@ -88,7 +88,6 @@ func render(file string, source []byte) *Page {
 	page := &Page{}
 	root := markdown.Parser().Parse(text.NewReader(source), parser.WithContext(parser.NewContext(parser.WithIDs(anchors{}))))
 	var links []*ast.Link
-	var paragraphs []*ast.Paragraph
 	_ = ast.Walk(root, func(n ast.Node, entering bool) (ast.WalkStatus, error) { // the function returns no error
 		if !entering {
 			return ast.WalkContinue, nil
@@ -96,8 +95,6 @@ func render(file string, source []byte) *Page {
 		switch n := n.(type) {
 		case *ast.Link:
 			links = append(links, n)
-		case *ast.Paragraph:
-			paragraphs = append(paragraphs, n)
 		case *ast.Image:
 			n.Destination = []byte(path.Join(Root, path.Dir(file), string(n.Destination)))
 		case *ast.Heading:
@@ -107,9 +104,6 @@ func render(file string, source []byte) *Page {
 	})
 	for _, link := range links {
 		rewriteLink(link, file, source)
-	}
-	for _, paragraph := range paragraphs {
-		keepExplicitAnchors(paragraph, source)
 	}
 	var b bytes.Buffer
 	_ = markdown.Renderer().Render(&b, source, root) // writing to memory cannot fail
@@ -127,18 +121,6 @@ func (p *Page) addHeading(h *ast.Heading, source []byte) {
 		id, _ := h.AttributeString("id")
 		anchor, _ := id.([]byte)
 		p.Headings = append(p.Headings, Heading{plainText(h, source), string(anchor)})
-	}
-}
-
-var explicitAnchors = regexp.MustCompile(`^(<a id="[\pL\pN_-]+"></a>\s*)+$`)
-
-// keepExplicitAnchors passes a paragraph through as HTML if it consists only of <a id="…"></a>
-// elements. Such an anchor keeps links to a renamed heading working. goldmark omits all other HTML.
-func keepExplicitAnchors(p *ast.Paragraph, source []byte) {
-	if written := p.Lines().Value(source); explicitAnchors.Match(written) {
-		anchors := ast.NewString(written)
-		anchors.SetCode(true) // makes goldmark write the text without escaping
-		p.Parent().ReplaceChild(p.Parent(), p, anchors)
 	}
 }
 

@@ -63,15 +63,14 @@ func TestRender(t *testing.T) {
 	}
 }
 
-func TestImagesAndExplicitAnchors(t *testing.T) {
-	page := render("concepts/x.md", []byte("# X\n\n![A map](../images/map.svg)\n\n<a id=\"old\"></a>\n<a id=\"older\"></a>\n\n## New\n\n<a id=\"a\" onclick=\"b\"></a>\n"))
-	for _, want := range []string{`<img src="/ui/help/images/map.svg" alt="A map">`, `<a id="old"></a>`, `<a id="older"></a>`} {
-		if !strings.Contains(page.HTML, want) {
-			t.Errorf("%s is not in\n%s", want, page.HTML)
-		}
+func TestImagesAreKeptAndHTMLIsOmitted(t *testing.T) {
+	page := render("concepts/x.md", []byte("# X\n\n![A map](../images/map.svg)\n\n<a id=\"a\" onclick=\"b\"></a>\n"))
+	want := `<img src="/ui/help/images/map.svg" alt="A map">`
+	if !strings.Contains(page.HTML, want) {
+		t.Errorf("%s is not in\n%s", want, page.HTML)
 	}
 	if strings.Contains(page.HTML, "onclick") {
-		t.Errorf("other HTML is passed through:\n%s", page.HTML)
+		t.Errorf("HTML is passed through:\n%s", page.HTML)
 	}
 }
 
