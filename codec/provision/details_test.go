@@ -14,7 +14,7 @@ import (
 // readWithDetails returns all lines of a file that updates devices, and its Reader.
 func readWithDetails(t *testing.T, file string) (lines []Line, r *Reader) {
 	t.Helper()
-	r, err := NewReader(strings.NewReader(file), Options{Rules: Rules{Details: true}, Partial: true})
+	r, err := NewReader(strings.NewReader(file), Options{Partial: true})
 	for err == nil {
 		var line Line
 		if line, err = r.Next(); err == nil {
@@ -90,22 +90,9 @@ func TestInvalidDetails(t *testing.T) {
 	for header, want := range map[string]string{
 		"ID;latitude": "both of the columns", "ID;attr.straße": `"attr.straße"`, "ID;attr.": `"attr."`,
 	} {
-		_, err := NewReader(strings.NewReader(header+"\nm;1\n"), Options{Rules: Rules{Details: true}, Partial: true})
+		_, err := NewReader(strings.NewReader(header+"\nm;1\n"), Options{Partial: true})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", header, err, want)
-		}
-	}
-}
-
-func TestDetailsAreUnknownColumnsByDefault(t *testing.T) {
-	for column, isAttribute := range map[string]bool{"latitude": false, "Attr.x": true} {
-		r, err := NewReader(strings.NewReader("ID;"+column+"\nm;text\n"), Options{Partial: true})
-		if err != nil {
-			t.Fatal(err)
-		}
-		line, _ := r.Next()
-		if line.Faults != nil || !line.Details.IsEmpty() || len(r.Unknown()) != 1 || r.IgnoresAttributes() != isAttribute {
-			t.Errorf("%s: %+v, unknown %q", column, line, r.Unknown())
 		}
 	}
 }

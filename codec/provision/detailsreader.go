@@ -44,14 +44,6 @@ func (h *header) checkDetails() error {
 	return nil
 }
 
-// IgnoresAttributes reports whether the file has a column attr.NAME that the Reader does not read, because
-// Rules.Details is false.
-func (r *Reader) IgnoresAttributes() bool {
-	return slices.ContainsFunc(r.header.unknown, func(name string) bool {
-		return strings.HasPrefix(plainName(name), attributes.Prefix)
-	})
-}
-
 // readDetails returns the attributes and the position in the current line, and what is wrong with them.
 func (r *Reader) readDetails() (d Details, faults Faults) {
 	if len(r.header.details) == 0 {

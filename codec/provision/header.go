@@ -99,7 +99,7 @@ func parseHeader(b []byte, o Options) (h header, n int, err error) {
 			reason = fault
 			continue
 		}
-		if candidate, known := c.header(delimiter, o.Rules.Details); known > best {
+		if candidate, known := c.header(delimiter); known > best {
 			h, n, best = candidate, mark+end, known
 			h.known = known
 		}
@@ -122,7 +122,7 @@ func parseHeader(b []byte, o Options) (h header, n int, err error) {
 }
 
 // header looks the cells up; known counts those that are columns.
-func (c *cells) header(delimiter byte, withDetails bool) (h header, known int) {
+func (c *cells) header(delimiter byte) (h header, known int) {
 	h.delimiter = delimiter
 	text := string(c.text)
 	for i := range c.len() {
@@ -133,7 +133,7 @@ func (c *cells) header(delimiter byte, withDetails bool) (h header, known int) {
 			known++
 		case name == "":
 			field = unnamed
-		case withDetails && isDetailColumn(plainName(name)):
+		case isDetailColumn(plainName(name)):
 			field, h.details = -1, append(h.details, detailColumn{i, plainName(name)})
 		case plainName(name) == RemarkColumn:
 			field, h.remark = -1, i+1

@@ -25,9 +25,6 @@ type Rules struct {
 	Bootstrap []string
 	// HasServerCertificate reports whether serverPublicKey may be this name; nil: any name.
 	HasServerCertificate func(name string) bool
-	// Details makes a Reader read the columns attr.NAME, latitude and longitude into Line.Details. Otherwise
-	// these are unknown columns.
-	Details bool
 }
 
 // Listeners are those of the LwM2M and the bootstrap server, plain and over DTLS.

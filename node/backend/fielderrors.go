@@ -9,7 +9,6 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
-	"dormouse/internal/util/errortext"
 	"dormouse/internal/util/msgcode"
 )
 
@@ -24,7 +23,7 @@ func RejectedFields(err error) []platform.FieldError {
 	if fields := DetailsOf(err).Fields; len(fields) > 0 && v.Status < http.StatusInternalServerError {
 		return fields
 	}
-	return FieldErrors(v, message)
+	return recoverFields(v, message)
 }
 
 // DetailsOf returns the fields that an error of [Refuse] carries. The result is empty for other errors.
@@ -43,18 +42,9 @@ func WithDetails(err error, details msgcode.Details) error {
 	return err
 }
 
-// ReleasedSentence returns the message of an error in the form from which [FieldErrors] and earlier releases recover
-// its details. It returns "" if the error has no such form.
-func ReleasedSentence(err error) string {
-	if r, ok := errors.AsType[*refusal](err); ok {
-		return errortext.Plain(r.released)
-	}
-	return ""
-}
-
-// FieldErrors returns the rejected fields that a message of [Judge] names, or nil if it names none. It is for
-// rejections that carry only a message, such as those of an older node. If you have the error, use [RejectedFields].
-func FieldErrors(v Verdict, message string) (list []platform.FieldError) {
+// recoverFields returns the rejected fields that a message of [Judge] names, or nil if it names none. It is for
+// rejections that carry only a message.
+func recoverFields(v Verdict, message string) (list []platform.FieldError) {
 	if v.Status >= http.StatusInternalServerError {
 		return nil
 	}

@@ -1,7 +1,6 @@
 package backend
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"testing"
@@ -39,8 +38,8 @@ func TestFieldErrorsSurviveTheWayBetweenNodes(t *testing.T) {
 			t.Errorf("%v: got %s on the same node, want %s", c.err, got, c.want)
 		}
 		kind, sentence := Describe(c.err)
-		received, _ := Described(kind, cmp.Or(ReleasedSentence(c.err), sentence))
-		if got := fmt.Sprint(FieldErrors(Judge(received))); got != c.want {
+		received, _ := Described(kind, sentence)
+		if got := fmt.Sprint(RejectedFields(WithDetails(received, DetailsOf(c.err)))); got != c.want {
 			t.Errorf("%v: got %s, want %s", c.err, got, c.want)
 		}
 	}

@@ -51,7 +51,6 @@ type refusal struct {
 	kind     error
 	sentence string
 	details  msgcode.Details
-	released string // the sentence for nodes that cannot receive the details, or "" to send sentence
 }
 
 func (r *refusal) Error() string { return r.kind.Error() + ": " + r.sentence }
@@ -65,7 +64,6 @@ func Refuse(kind error, format string, args ...any) error {
 	if len(args) == 1 {
 		if cause, ok := args[0].(*msgcode.Rejection); ok {
 			r.details = cause.Details
-			r.released = strings.Replace(r.sentence, cause.Text, cause.Released, 1)
 		}
 	}
 	return r

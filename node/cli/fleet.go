@@ -123,7 +123,7 @@ func (p *people) sendPart(method string, f files, sent part) (bad int, err error
 
 // tellUnknown names the columns that are no fields, where the node did not.
 func (p *people) tellUnknown(text []byte, told string) {
-	r, err := provision.NewReader(bytes.NewReader(text), provision.Options{Rules: provision.Rules{Details: true}})
+	r, err := provision.NewReader(bytes.NewReader(text), provision.Options{})
 	if err != nil || len(r.Unknown()) == 0 || strings.Contains(told, r.Unknown()[0]) {
 		return
 	}

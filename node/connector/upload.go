@@ -86,7 +86,7 @@ func check(u backend.BulkFile, head []byte, end error) error {
 		}
 		return nil
 	}
-	o := provision.Options{Rules: provision.Rules{Details: true}, Names: u.Remove, Partial: u.Update}
+	o := provision.Options{Names: u.Remove, Partial: u.Update}
 	_, err := provision.NewReader(strings.NewReader(string(head)), o)
 	if err != nil {
 		return backend.Refuse(backend.ErrUnprocessable, "%s.", sentence(err))

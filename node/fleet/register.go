@@ -238,7 +238,7 @@ func (f *Fleet) changeRegistration(ctx context.Context, at owner.Here, a *change
 func (f *Fleet) Rules() provision.Rules {
 	s := f.env.Settings()
 	return provision.Rules{MaxRequestTimeout: s.MaxRequestTimeout, ServerKnown: s.ServerKnown, Unreachable: !s.ServerKnown, Off: s.Off, Bootstrap: s.Bootstrap,
-		HasServerCertificate: f.hasServerCertificate, Details: true}
+		HasServerCertificate: f.hasServerCertificate}
 }
 
 // tell takes an event to a device of the view and waits for its commit.

@@ -21,8 +21,7 @@ func (d Details) IsZero() bool { return len(d.Fields) == 0 && d.Subject.Field ==
 // Rejection is an error about the fields of a request. Its message is made from its details.
 type Rejection struct {
 	Details
-	Text     string // the message for the user
-	Released string // the same message in the form from which earlier releases recover the details
+	Text string // the message for the user
 
 	// Within lists the paths of the faults, if they lie below the invalid field. The API does not show it.
 	Within []string
@@ -31,7 +30,7 @@ type Rejection struct {
 func (r *Rejection) Error() string { return r.Text }
 
 func newRejection(c Code, args ...any) *Rejection {
-	return &Rejection{Text: fmt.Sprintf(texts[c], args...), Released: fmt.Sprintf(releasedTexts[c], args...)}
+	return &Rejection{Text: fmt.Sprintf(texts[c], args...)}
 }
 
 func (r *Rejection) addField(field, reason string) {
@@ -64,20 +63,18 @@ func RejectUnknownField(path, advice string) *Rejection {
 // list those for whose field isField returns true.
 func RejectSettings(faults []platform.FieldError, isField func(string) bool) *Rejection {
 	var r Rejection
-	var current, released []string
+	var parts []string
 	for _, f := range faults {
-		part := &Rejection{Text: f.Reason, Released: f.Reason}
+		part := &Rejection{Text: f.Reason}
 		if f.Field != "" {
 			part = newRejection(invalidSetting, f.Field, f.Reason)
 		}
-		current = append(current, part.Text)
-		released = append(released, part.Released)
+		parts = append(parts, part.Text)
 		if isField(f.Field) {
 			r.addField(f.Field, f.Reason)
 		}
 	}
-	r.Text = strings.Join(current, "; ") + "."
-	r.Released = strings.Join(released, "; ") + "."
+	r.Text = strings.Join(parts, "; ") + "."
 	return &r
 }
 

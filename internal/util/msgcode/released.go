@@ -23,13 +23,9 @@ var releasedTexts = map[Code]string{
 		"and a device that has got a newer version since is downgraded.",
 	ChecksDevices: "When you resume, a device that shows signs of an update since the backup does not get the update again. " +
 		"Below format level 5, only a device that has the campaign's version is left alone, so first exclude the others that were updated.",
-	PausedByUser:   "has paused it",
-	Differs:        ", and differs: ",
-	InOtherGroups:  ". The device also remains in ",
-	invalidField:   "%s: %s",
-	unknownField:   "Unknown field %.40q%s",
-	invalidSetting: "%s %s",
-	rejectedValue:  "%s %q %s.",
+	PausedByUser:  "has paused it",
+	Differs:       ", and differs: ",
+	InOtherGroups: ". The device also remains in ",
 }
 
 // recognize returns stored unless it is empty. Otherwise it returns the first candidate whose released wording

@@ -20,13 +20,9 @@ var pinned = map[Code]string{
 		"and a device that has got a newer version since is downgraded.",
 	ChecksDevices: "When you resume, a device that shows signs of an update since the backup does not get the update again. " +
 		"Below format level 5, only a device that has the campaign's version is left alone, so first exclude the others that were updated.",
-	PausedByUser:   "has paused it",
-	Differs:        ", and differs: ",
-	InOtherGroups:  ". The device also remains in ",
-	invalidField:   "%s: %s",
-	unknownField:   "Unknown field %.40q%s",
-	invalidSetting: "%s %s",
-	rejectedValue:  "%s %q %s.",
+	PausedByUser:  "has paused it",
+	Differs:       ", and differs: ",
+	InOtherGroups: ". The device also remains in ",
 }
 
 func TestOlderLevelsGetReleasedTextsAndNoCodes(t *testing.T) {
@@ -73,19 +69,19 @@ func TestReleasedSentencesAreRecognized(t *testing.T) {
 	}
 }
 
-func TestDetailsCanBeRecoveredFromTheReleasedForm(t *testing.T) {
+func TestDetailsCanBeRecoveredFromTheMessage(t *testing.T) {
 	for _, r := range []*Rejection{RejectField("waves[1].percent", "too large."), RejectField("firmware", "is missing.")} {
-		if got := RecoverField(r.Released); !slices.Equal(got, r.Fields) {
-			t.Errorf("%q: got %v", r.Released, got)
+		if got := RecoverField(r.Text); !slices.Equal(got, r.Fields) {
+			t.Errorf("%q: got %v", r.Text, got)
 		}
 	}
 	isField := func(name string) bool { return name == "a" }
 	r := RejectSettings([]platform.FieldError{{Reason: "no good"}, {Field: "a", Reason: "is missing"}}, isField)
-	if got := RecoverSettings(r.Released, isField); len(got) != 1 || !slices.Equal(got, r.Fields) {
-		t.Errorf("%q: got %v", r.Released, got)
+	if got := RecoverSettings(r.Text, isField); len(got) != 1 || !slices.Equal(got, r.Fields) {
+		t.Errorf("%q: got %v", r.Text, got)
 	}
 	r = RejectValue("a", `x " y`, "is taken")
-	if got := RecoverSubject(r.Released); got != r.Subject {
-		t.Errorf("%q: got %v", r.Released, got)
+	if got := RecoverSubject(r.Text); got != r.Subject {
+		t.Errorf("%q: got %v", r.Text, got)
 	}
 }

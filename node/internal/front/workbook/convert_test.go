@@ -88,7 +88,7 @@ func describe(t *testing.T, file []byte, toDelete bool) string {
 	if err != nil {
 		return err.Error()
 	}
-	r, err := provision.NewReader(bytes.NewReader(text), provision.Options{Rules: provision.Rules{Details: true}, Partial: true})
+	r, err := provision.NewReader(bytes.NewReader(text), provision.Options{Partial: true})
 	var all string
 	for err == nil {
 		var line provision.Line
