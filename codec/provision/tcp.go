@@ -2,7 +2,6 @@ package provision
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 )
 
@@ -18,11 +17,6 @@ func hasScheme(uri, scheme string) bool {
 }
 
 func isOverTCP(uri string) bool { return hasScheme(uri, tcpScheme) || hasScheme(uri, tlsScheme) }
-
-// UsesTCP reports whether bootstrap tells the device to reach one of its LwM2M servers over TCP or TLS.
-func (d *Device) UsesTCP() bool {
-	return isOverTCP(d.ServerURI) || slices.ContainsFunc(d.Servers, func(s Server) bool { return isOverTCP(s.URI) })
-}
 
 // tcpMismatch returns why a URI for TCP or TLS cannot be used with a security mode, or "" if it can.
 func tcpMismatch(uri string, mode SecurityMode) string {

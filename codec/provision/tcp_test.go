@@ -25,9 +25,10 @@ func TestRulesForTCP(t *testing.T) {
 		{"NO_SEC", `"bindingMode":"T","servers":[{"uri":"coap://b"}]`, "servers[0].binding must be U or UQ unless"},
 	} {
 		d, _, err := Parse([]byte(`{"endpointId":"e","securityMode":"`+c.mode+`",`+c.fields+`}`), rules)
+		usesTCP := isOverTCP(d.ServerURI) || slices.ContainsFunc(d.Servers, func(s Server) bool { return isOverTCP(s.URI) })
 		switch {
-		case c.wantError == "" && (err != nil || !d.UsesTCP()):
-			t.Errorf("%s with %s: %v, uses TCP: %v", c.mode, c.fields, err, d.UsesTCP())
+		case c.wantError == "" && (err != nil || !usesTCP):
+			t.Errorf("%s with %s: %v, uses TCP: %v", c.mode, c.fields, err, usesTCP)
 		case c.wantError != "" && (err == nil || !strings.Contains(err.Error(), c.wantError)):
 			t.Errorf("%s with %s: %v, want %q", c.mode, c.fields, err, c.wantError)
 		}

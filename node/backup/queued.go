@@ -50,7 +50,7 @@ func (r *restore) adjustOperation(shard ids.Shard, key, _ []byte) error {
 	op.Status = operations.Failed
 	op.Updated = r.Now
 	op.SetFailure(r.mayHaveRunReason())
-	op.FailureCode = msgcode.AnswerUnknown.At(r.level())
+	op.FailureCode = msgcode.AnswerUnknown
 	if j != nil && j.Operation == op.ID && j.Aftermath() != "" {
 		op.Failure += ". " + j.Aftermath()
 	}
@@ -174,7 +174,7 @@ func (r *restore) adjustConnectorJob(shard ids.Shard, key, value []byte) error {
 	}
 	j.End(op, r.mayHaveRunReason())
 	op.Updated = r.Now
-	op.FailureCode = msgcode.AnswerUnknown.At(r.level())
+	op.FailureCode = msgcode.AnswerUnknown
 	b := r.batch(shard)
 	b.Put(wire.ClassJob, key, j.Append(nil))
 	operations.Save(b, op)

@@ -105,7 +105,7 @@ func (s *Service) checkExpiry(prototype []byte, start time.Time) error {
 	if err != nil {
 		return err
 	}
-	err = expiry.CheckSupported(&n, s.store.Env.FormatLevel())
+	err = expiry.CheckSupported(&n)
 	if err != nil {
 		return err
 	}

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -72,7 +71,7 @@ func TestTargetKeepsTheCodesOfItsFailure(t *testing.T) {
 	var want target
 	want.setFailure(&operations.Operation{
 		Text: "read /3\nread /4", Results: `[{},{"error":"any wording"}]`, Failure: "any wording", FailureCode: msgcode.DeviceSilent,
-	}, format.Eighth)
+	})
 	record := want.record()
 	if got, err := parseTarget(0, record); err != nil || got != want || !got.overdue() || record[1] != 0xc4 {
 		t.Errorf("%q is read as %+v, %v", record, got, err)

@@ -9,7 +9,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/msgcode"
@@ -37,8 +36,8 @@ func (t *target) overdue() bool {
 }
 
 // setFailure copies the failure of the device's operation to t.
-func (t *target) setFailure(op *operations.Operation, level format.Level) {
-	reason, someSucceeded := present.WithLines(jobs.Shorten(op.Failure), op, level)
+func (t *target) setFailure(op *operations.Operation) {
+	reason, someSucceeded := present.WithLines(jobs.Shorten(op.Failure), op)
 	t.State = jobs.Failed
 	t.Reason = reason
 	t.Flags = 0
@@ -127,7 +126,7 @@ func (p part) refresh(t *target) error {
 	case err != nil:
 		return err
 	case op != nil && op.Status == operations.Failed:
-		t.setFailure(op, p.store.Env.FormatLevel())
+		t.setFailure(op)
 	case op != nil:
 		t.State = jobs.State(op.Status)
 		t.Reason = ""

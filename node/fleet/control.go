@@ -80,7 +80,7 @@ func (f *Fleet) CreateOperation(ctx context.Context, n platform.NewOperation, on
 	if err := command.CheckNotBlanked(n.Text, f.env.ModelOf(f.whose.tenant)); err != nil {
 		return platform.Operation{}, backend.Refuse(backend.ErrUnprocessable, "%v", err)
 	}
-	if err := expiry.CheckSupported(&n, f.env.FormatLevel()); err != nil {
+	if err := expiry.CheckSupported(&n); err != nil {
 		return platform.Operation{}, err
 	}
 	opens, err := f.confirmTrigger(ctx, &n)

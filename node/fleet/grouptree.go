@@ -106,20 +106,6 @@ func (f *Fleet) GroupTree(ctx context.Context) (groupnames.Tree, error) {
 	return groupnames.Tree(t), err
 }
 
-// GroupNames returns the names of all groups of the tenant.
-func (f *Fleet) GroupNames(ctx context.Context) (map[ids.Object]string, error) {
-	t, err := f.loadGroupTree(ctx)
-	return t.names(), err
-}
-
-func (t groupTree) names() map[ids.Object]string {
-	names := make(map[ids.Object]string, len(t))
-	for id, group := range t {
-		names[id] = group.Name
-	}
-	return names
-}
-
 // loadGroupTree reads all of the tenant's groups, page by page. A Fleet that is narrowed to a scope
 // gets only the groups of that scope.
 func (f *Fleet) loadGroupTree(ctx context.Context) (groupTree, error) {

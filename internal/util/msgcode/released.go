@@ -10,7 +10,7 @@ import (
 	"dormouse/internal/util/errortext"
 )
 
-// releasedTexts holds the wording that releases up to 0.4.0 write and recognize. Their records and backups
+// releasedTexts holds the wording that releases up to 0.4.0 have stored. Their records and backups
 // remain readable, so the texts and patterns in this file must never change.
 var releasedTexts = map[Code]string{
 	AnswerUnknown:  "sent, answer unknown",
@@ -72,14 +72,11 @@ func OfImportedLine(stored Code, reason string) Code {
 	return recognize(stored, reason, strings.Contains, Differs, InOtherGroups)
 }
 
-// ListsSucceededLines reports whether a bulk operation's failure reason, as written below [FirstLevel], lists a
+// ListsSucceededLines reports whether a bulk operation's failure reason, as written below format level 6, lists a
 // command line as successful.
 func ListsSucceededLines(reason string) bool {
 	return strings.Contains(reason, ". "+releasedTexts[LinesSucceeded]+": line ")
 }
-
-// IsHangingDisk reports whether the readiness condition "disk" of an earlier release describes a disk that does not respond.
-func IsHangingDisk(detail string) bool { return strings.Contains(detail, "hangs") }
 
 var (
 	invalidFieldMessage = regexp.MustCompile(`(?s)^(The )?([a-z]\w*(?:\.[^\s:]+|\[[^\]]*\])*): (.+)`)

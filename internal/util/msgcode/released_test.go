@@ -1,10 +1,10 @@
 package msgcode
 
 import (
+	"maps"
 	"slices"
 	"testing"
 
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 )
 
@@ -25,13 +25,13 @@ var pinned = map[Code]string{
 	InOtherGroups: ". The device also remains in ",
 }
 
-func TestOlderLevelsGetReleasedTextsAndNoCodes(t *testing.T) {
-	for c := range releasedTexts {
-		if got := c.TextAt(format.Fifth); got != pinned[c] || c.At(format.Fifth) != "" {
-			t.Errorf("%s at level 5: %q, code %q", c, got, c.At(format.Fifth))
-		}
-		if c.TextAt(format.Sixth) == "" || c.At(format.Sixth) != c {
-			t.Errorf("%s lacks its text or code at level 6", c)
+func TestReleasedTextsArePinned(t *testing.T) {
+	if !maps.Equal(releasedTexts, pinned) {
+		t.Errorf("the released texts are %q", releasedTexts)
+	}
+	for c := range pinned {
+		if c.Text() == "" {
+			t.Errorf("%s has no current text", c)
 		}
 	}
 }

@@ -1,7 +1,8 @@
 package msgcode
 
-// texts holds the current wording of each code's message, or of the part of it that does not vary. No decision
-// depends on these texts. However, the manual promises the text of AnswerUnknown to API clients.
+// texts holds the current wording of each code's message, or of the part of it that does not vary. The manual
+// promises the text of AnswerUnknown to API clients, and [RecoverField], [RecoverSettings] and [RecoverSubject] parse
+// the forms of a [Rejection]. Nothing else depends on these texts.
 var texts = map[Code]string{
 	AnswerUnknown:  "sent, answer unknown",
 	DeviceSilent:   "The device has been silent since the installation began",

@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
@@ -79,7 +78,7 @@ func (t Tree) KeepPaths(filter string, moved ids.Object, after Tree) string {
 
 // Unpin returns a filter that refers by their current names to the groups to which its values were pinned. It uses
 // an ID where a name is ambiguous. A value keeps its text if one of its groups has been deleted.
-func (t Tree) Unpin(filter string, pinned words.Groups, level format.Level) string {
+func (t Tree) Unpin(filter string, pinned words.Groups) string {
 	return words.EditGroups(filter, func(values []words.Value) (kept []words.Value) {
 		for _, v := range values {
 			meant, named := pinned[v.Name()], t.Match(&v)
@@ -89,7 +88,7 @@ func (t Tree) Unpin(filter string, pinned words.Groups, level format.Level) stri
 			}
 			for _, id := range lost {
 				name := words.Value{Text: t[id].Name}
-				if level >= format.Fifth && !slices.Equal(t.Match(&name), []ids.Object{id}) {
+				if !slices.Equal(t.Match(&name), []ids.Object{id}) {
 					name = words.GroupByID(id)
 				}
 				kept = append(kept, name)

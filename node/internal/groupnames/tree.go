@@ -25,15 +25,6 @@ type Group struct {
 // Tree holds the device groups that a user can see, by ID.
 type Tree map[ids.Object]Group
 
-// Flat returns a tree of groups without parents.
-func Flat(names map[ids.Object]string) Tree {
-	t := make(Tree, len(names))
-	for id, name := range names {
-		t[id] = Group{Name: name}
-	}
-	return t
-}
-
 // Has reports whether the tree has a group with the given ID.
 func (t Tree) Has(id ids.Object) bool {
 	_, exists := t[id]

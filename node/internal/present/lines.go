@@ -7,7 +7,6 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/internal/util/msgcode"
 )
 
@@ -19,7 +18,7 @@ const maxNamedLines = 4
 // lines failed, which succeeded and which got no response, because the successful lines have already
 // taken effect on the device. For an operation with a single line, it returns reason unchanged. The result
 // someSucceeded reports whether the text lists a successful line.
-func WithLines(reason string, op *operations.Operation, level format.Level) (text string, someSucceeded bool) {
+func WithLines(reason string, op *operations.Operation) (text string, someSucceeded bool) {
 	lines, _ := command.ParseBlanked(op.Text) // the text was validated before the operation was sent
 	var results []struct{ Error string }
 	if len(lines) < 2 || json.Unmarshal([]byte(op.Results), &results) != nil {
@@ -38,7 +37,7 @@ func WithLines(reason string, op *operations.Operation, level format.Level) (tex
 		}
 	}
 	return strings.TrimSuffix(reason, ".") + "." + listLines("Failed", failed) +
-		listLines(msgcode.LinesSucceeded.TextAt(level), ran) + listLines("Not finished", left), len(ran) > 0
+		listLines(msgcode.LinesSucceeded.Text(), ran) + listLines("Not finished", left), len(ran) > 0
 }
 
 // verbAndPath returns the verb and the first path of a command line. It omits the line's values, which

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/internal/util/msgcode"
 )
 
@@ -16,7 +15,7 @@ func TestReasonSaysWhichLinesRan(t *testing.T) {
 		{two, "[{}]", "cancelled", "cancelled. Succeeded: line 1 (write /3/0/15). Not finished: line 2 (execute /3/0/5)."},
 		{two, "", "cancelled", "cancelled"},
 	} {
-		if got, some := WithLines(c.failure, &operations.Operation{Text: c.text, Results: c.results}, format.Fifth); got != c.want ||
+		if got, some := WithLines(c.failure, &operations.Operation{Text: c.text, Results: c.results}); got != c.want ||
 			some != msgcode.ListsSucceededLines(got) || some != (got != c.failure) {
 			t.Errorf("%q (lines succeeded: %t), want %q", got, some, c.want)
 		}

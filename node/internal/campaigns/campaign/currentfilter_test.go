@@ -3,14 +3,13 @@ package campaign
 import (
 	"testing"
 
-	"dormouse/codec/format"
 	"dormouse/codec/words"
 	"dormouse/node/internal/groupnames"
 )
 
 // A retry copies the filters of its parent, whose groups may have been renamed since its start.
 func TestCurrentFilter(t *testing.T) {
-	names := groupnames.Flat(GroupNames{1: "Clinic", 2: "Hospital", 3: "Harbour"})
+	names := groupnames.Tree{1: {Name: "Clinic"}, 2: {Name: "Hospital"}, 3: {Name: "Harbour"}}
 	for _, c := range []struct {
 		filter string
 		pinned words.Groups
@@ -24,7 +23,7 @@ func TestCurrentFilter(t *testing.T) {
 		{"group:Harbour", nil, "group:Harbour"},
 		{"", nil, ""},
 	} {
-		if got := (Pins{c.filter: c.pinned}).CurrentFilter(c.filter, names, format.Eighth); got != c.want {
+		if got := (Pins{c.filter: c.pinned}).CurrentFilter(c.filter, names); got != c.want {
 			t.Errorf("%s with %v becomes %s, want %s", c.filter, c.pinned, got, c.want)
 		}
 	}

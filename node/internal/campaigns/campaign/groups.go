@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
 	"dormouse/internal/domain/participant"
@@ -57,8 +56,8 @@ func (p Pins) Searches(filters []string) (searches []words.Search, err error) {
 // CurrentFilter updates the group names in a campaign's search filter after groups have been renamed. It
 // identifies the groups by the IDs that p records for the filter, and takes their current names from the
 // argument all.
-func (p Pins) CurrentFilter(filter string, all groupnames.Tree, level format.Level) string {
-	return all.Unpin(filter, p[filter], level)
+func (p Pins) CurrentFilter(filter string, all groupnames.Tree) string {
+	return all.Unpin(filter, p[filter])
 }
 
 // WithFilters returns a copy of the plan in which each search filter is replaced by the result of

@@ -84,5 +84,5 @@ func (c Campaigns) planWithCurrentNames(ctx context.Context, course *campaign.Co
 		return course.Plan, nil
 	}
 	names, err := c.s.Fleet().GroupTree(ctx)
-	return course.Plan.WithFilters(func(filter string) string { return course.Pins.CurrentFilter(filter, names, c.s.Env.FormatLevel()) }), err
+	return course.Plan.WithFilters(func(filter string) string { return course.Pins.CurrentFilter(filter, names) }), err
 }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"dormouse/actors/command"
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/internal/util/jsonobject"
 	"dormouse/node/backend"
@@ -45,7 +44,7 @@ func Refuse(reason string) error {
 }
 
 // CheckSupported rejects an expiry that is malformed, or that the server would not enforce.
-func CheckSupported(n *platform.NewOperation, level format.Level) error {
+func CheckSupported(n *platform.NewOperation) error {
 	inCommand, _ := platform.ParseFragments(n.Fragments.Get("c8y_Command")) // a missing fragment has no fields
 	if inCommand.Get(platform.ExpiresAtFragment) != nil {
 		return Refuse("the field belongs beside c8y_Command, not inside it")
@@ -65,7 +64,7 @@ func CheckSupported(n *platform.NewOperation, level format.Level) error {
 	if slices.ContainsFunc(lines, func(l command.Line) bool { return l.Firmware != nil || l.Software != nil }) {
 		return Refuse("a firmware or software update cannot expire, because it cannot be stopped at any moment")
 	}
-	return format.Require(level, format.Seventh, "let an operation expire")
+	return nil
 }
 
 // CheckAhead rejects an expiry that is not later than both now and the start of the operation, which may be zero.

@@ -83,24 +83,20 @@
     if (ofCellular?.length === 1) return (input) => asResult(ofCellular(input.bytes));
   }
 
-  function findEntryPoint(strict) {
-    const entry = findFunction("decodeUplink", typeof decodeUplink === "function" && decodeUplink) ?? (strict ? undefined : findOlder());
+  function findEntryPoint() {
+    const entry = findFunction("decodeUplink", typeof decodeUplink === "function" && decodeUplink) ?? findOlder();
     if (entry) return entry;
     const missing = "the script has no function decodeUplink(input)";
-    if (strict) throw refusal(missing);
     if (typeof encodeDownlink === "function" || typeof Encode === "function" || typeof Encoder === "function") {
       throw refusal(`${missing}: it only encodes commands. Use the vendor's decoder instead`);
     }
     throw refusal(`${missing}, Decoder(bytes, port), Decode(fPort, bytes, variables) or decodePayload(bytes)`);
   }
 
-  return function decode(loadOnly, strict, bytes, fPort, resourcePath) {
-    const entry = findEntryPoint(strict);
-    const input = { bytes: parse(bytes), fPort, recvTime: new Date(time), resourcePath };
-    if (!strict) {
-      input.variables = {};
-      if (!("variables" in global)) define(global, "variables", input.variables); // as in ChirpStack 3
-    }
+  return function decode(loadOnly, bytes, fPort, resourcePath) {
+    const entry = findEntryPoint();
+    const input = { bytes: parse(bytes), fPort, recvTime: new Date(time), resourcePath, variables: {} };
+    if (!("variables" in global)) define(global, "variables", input.variables); // as in ChirpStack 3
     let result, failed;
     const succeed = (value) => void ((result = value), (failed = false));
     const fail = (error) => void ((result = error), (failed = true));

@@ -142,7 +142,7 @@ func (e *engine) evaluate(vm *quickjs.VM, code []byte, q *request) (json string,
 		return "", err
 	}
 	loaded.Free()
-	finish, err := decode.CallValue(quickjs.UndefinedValue, q.LoadOnly, q.Strict, jsonArray(q.Bytes), q.FPort, q.Path)
+	finish, err := decode.CallValue(quickjs.UndefinedValue, q.LoadOnly, jsonArray(q.Bytes), q.FPort, q.Path)
 	if err != nil {
 		return "", err
 	}

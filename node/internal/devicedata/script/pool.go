@@ -69,13 +69,6 @@ func (p *Pool) Check(ctx context.Context, tenant string, program *Program) (prob
 	return result.Failure, err
 }
 
-// NeedsAdapter reports whether a script that has passed Check has only one of the older entry points
-// instead of decodeUplink. A call with Strict set would fail for such a script.
-func (p *Pool) NeedsAdapter(ctx context.Context, tenant string, program *Program) (bool, error) {
-	result, err := p.run(ctx, &Call{Tenant: tenant, Program: program, Time: time.Now(), Strict: true}, true)
-	return result.Failure != "", err
-}
-
 // Close cancels all calls, stops all worker processes and waits for them to exit. It may be called more
 // than once.
 func (p *Pool) Close() {
@@ -95,7 +88,7 @@ func (p *Pool) run(ctx context.Context, c *Call, loadOnly bool) (Result, error) 
 		return Result{Failure: sourceFailure}, nil
 	}
 	q := request{
-		Hash: c.Program.hash, CPU: p.options.CPU, LoadOnly: loadOnly, Strict: c.Strict,
+		Hash: c.Program.hash, CPU: p.options.CPU, LoadOnly: loadOnly,
 		Bytes: c.Bytes, FPort: c.FPort, UnixMilli: c.Time.UnixMilli(), Path: c.Path,
 	}
 	r, err := p.runWhenScheduled(ctx, c, q, reply{})

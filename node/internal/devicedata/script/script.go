@@ -48,9 +48,6 @@ type Call struct {
 	FPort           int       // input.fPort
 	Time            time.Time // input.recvTime, and the initial time of the script's clock
 	Path            string    // input.resourcePath
-	// Strict runs the script as releases before format level 5 do: the script must define decodeUplink,
-	// and receives no variables.
-	Strict bool
 }
 
 // A Result is the outcome of running a script: its output or its failure, and its console log.
@@ -76,7 +73,6 @@ type request struct {
 	Source    string
 	CPU       time.Duration // the CPU time limit
 	LoadOnly  bool          // find decodeUplink, but do not call it
-	Strict    bool
 	Bytes     []byte
 	FPort     int
 	UnixMilli int64

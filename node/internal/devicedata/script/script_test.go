@@ -120,28 +120,17 @@ func TestEachCallHasAFreshState(t *testing.T) {
 
 func TestOlderEntryPointsAndVariables(t *testing.T) {
 	p := openPool(t, patient)
-	for _, c := range []struct {
-		source, want string
-		isOlder      bool
-	}{
-		{"function Decoder(bytes, port) { return [bytes, port] }", `{"data":[[1,2,255],7]}`, true},
-		{"const Decode = (port, bytes, settings) => [port, bytes, settings, variables]", `{"data":[7,[1,2,255],{},{}]}`, true},
-		{"module.exports = { n: 1, async Decoder() { return this.n } }", `{"data":1}`, true},
-		{"function decodePayload(bytes) { return bytes.length }", `{"data":3}`, true},
-		{"function Decoder() {}", `{}`, true},
-		{"function Decode() { return 1 } function Decoder() { return 2 }", `{"data":2}`, true},
-		{"function Decoder() { return 2 } " + decoder("return input.variables.offset ?? 3"), `3`, false},
-		{"const variables = 4; " + decoder("return variables + (input.variables.offset ?? 0)"), `4`, false},
+	for _, c := range []struct{ source, want string }{
+		{"function Decoder(bytes, port) { return [bytes, port] }", `{"data":[[1,2,255],7]}`},
+		{"const Decode = (port, bytes, settings) => [port, bytes, settings, variables]", `{"data":[7,[1,2,255],{},{}]}`},
+		{"module.exports = { n: 1, async Decoder() { return this.n } }", `{"data":1}`},
+		{"function decodePayload(bytes) { return bytes.length }", `{"data":3}`},
+		{"function Decoder() {}", `{}`},
+		{"function Decode() { return 1 } function Decoder() { return 2 }", `{"data":2}`},
+		{"function Decoder() { return 2 } " + decoder("return input.variables.offset ?? 3"), `3`},
+		{"const variables = 4; " + decoder("return variables + (input.variables.offset ?? 0)"), `4`},
 	} {
 		expectJSON(t, p, c.source, c.want)
-		if isOlder, err := p.NeedsAdapter(t.Context(), "acme", NewProgram(c.source)); isOlder != c.isOlder || err != nil {
-			t.Errorf("%s: NeedsAdapter is %t, %v", c.source, isOlder, err)
-		}
-		call := newCall(c.source)
-		call.Strict = true
-		if r, err := p.Run(t.Context(), call); r.Failure == "" || err != nil {
-			t.Errorf("%s: a strict call gives %s, %v; want a failure, as in earlier releases", c.source, r.JSON, err)
-		}
 	}
 }
 
