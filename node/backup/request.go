@@ -21,7 +21,7 @@ type Request struct {
 	Progress bool   `json:"progress,omitempty"` // the stream is to contain reports of archive.Progress
 }
 
-// MaxHave is the maximum length of Request.Have that releases before 0.5.0 accept.
+// MaxHave is the length to which a client shortens Request.Have if a proxy rejects the whole list.
 const MaxHave = 1 << 20
 
 // Body returns a reader that streams the request as JSON, so that a long list of chunk IDs need not fit in memory. The

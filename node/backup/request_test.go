@@ -41,7 +41,7 @@ func TestRequestBodyIsPlainJSON(t *testing.T) {
 	}
 }
 
-func TestRequestBeyondTheFormerLimit(t *testing.T) {
+func TestRequestWithMoreThanMaxHaveChunks(t *testing.T) {
 	suite.Integration(t)
 	have := make([]archive.ID, MaxHave+1)
 	for i := range have {

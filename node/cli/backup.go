@@ -317,7 +317,7 @@ func (r backupRun) source(ctx context.Context) archive.Source {
 			from, err = r.node.fetchBackup(ctx, request, nil)
 			if err == nil {
 				r.progress.warn("The node or a proxy did not accept the whole list of stored chunks, so some unchanged data is " +
-					"downloaded again. Upgrade the node, or raise the proxy's limit on the size of requests.")
+					"downloaded again. Raise the proxy's limit on the size of requests.")
 			}
 			break
 		}

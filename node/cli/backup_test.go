@@ -13,7 +13,7 @@ import (
 	"dormouse/persistence/archive"
 )
 
-func TestBackupOffersFewerChunksToAnEarlierRelease(t *testing.T) {
+func TestBackupOffersFewerChunksAfterAProxyRejectsTheList(t *testing.T) {
 	suite.Integration(t)
 	const idSize = 35
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -38,9 +38,6 @@ func (RequestError) Code() uint16 { return 1 }
 // ErrAnswer indicates that the response from another node cannot be parsed.
 var ErrAnswer = errors.New("owner: malformed response")
 
-// ErrNotUnderstood indicates that another node has rejected a request as malformed or unsupported.
-var ErrNotUnderstood = errors.New("did not understand the request")
-
 // sentinelErrors lists the credential and session errors that errors.Is can still match after they have
 // been sent to another node. Package backend does the same for its own errors.
 var sentinelErrors = []struct {
@@ -139,8 +136,7 @@ func parseAnswer(from ids.Node, answer []byte) ([]byte, error) {
 }
 
 // Ask sends one request to another node and returns the payload of the response. It returns
-// backend.ErrUnknown if the call failed but the request may have been carried out, and ErrNotUnderstood
-// if the node rejected the request as malformed or unsupported.
+// backend.ErrUnknown if the call failed but the request may have been carried out.
 func (d *Door) Ask(ctx context.Context, to ids.Node, kind byte, request []byte) ([]byte, error) {
 	answer, err := d.Cluster.Call(ctx, to, kind, request)
 	if err == nil {
@@ -152,7 +148,7 @@ func (d *Door) Ask(ctx context.Context, to ids.Node, kind byte, request []byte) 
 	case errors.As(err, &delivery) && delivery.NotSent():
 		return nil, notSentError{fmt.Errorf("owner: cannot send a request to node %s: %w", to, err)}
 	case errors.As(err, &rejection):
-		return nil, fmt.Errorf("owner: node %s %w: %w", to, ErrNotUnderstood, err)
+		return nil, fmt.Errorf("owner: node %s did not understand the request: %w", to, err)
 	}
 	return nil, fmt.Errorf("%w: the request to node %s failed: %v", backend.ErrUnknown, to, err)
 }
