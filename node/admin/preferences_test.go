@@ -17,7 +17,7 @@ func init() {
 	features["PreferenceRoutes"] = feature{
 		declared: admin.PreferenceRoutes(nil),
 		serve: func(_ *testing.T, group *system.Group) admin.RouteSet {
-			return admin.PreferenceRoutes(preferencestore.New(group, func() format.Level { return format.Third }))
+			return admin.PreferenceRoutes(preferencestore.New(group, func() format.Level { return format.Eighth }))
 		},
 		populate: func(w *world, route string) map[string]string {
 			if strings.Contains(route, preferences.Path) {
