@@ -192,7 +192,7 @@ func TestKeptPayloadsEnd(t *testing.T) {
 	expectRecords(1, 0)
 	sendPayload(t, s.device, hourly(1, 1))
 	expectRecords(1, 1)
-	admin.do("PUT", tankPath, `{"keepDays":0}`)
+	admin.do("PUT", tankPath, `{"keepDays":0}`, platform.ConfirmHeader, "expire-data")
 	expectRecords(1, 0)
 	s.ask(buyer, 204, "DELETE", platform.ObjectsPath+"/"+s.id, "")
 	expectRecords(0, 0)

@@ -5,6 +5,7 @@ import (
 	"crypto/subtle"
 	"encoding/json"
 	"fmt"
+	"strings"
 
 	"dormouse/actors/access"
 	"dormouse/node/backend"
@@ -50,14 +51,10 @@ func (s *Service) sameSecret(a, b, associatedData []byte) bool {
 
 // describeShorterKeep returns "" unless replacing a decoder's definition would delete its payloads earlier.
 func describeShorterKeep(before, after *record) string {
-	days := defaultKeepDays
-	if after.Inside != nil {
-		days = after.Inside.KeepDays
-	}
-	if before.Inside == nil || days >= before.Inside.KeepDays {
+	if before.Inside == nil || after.keepDays() >= before.keepDays() {
 		return ""
 	}
-	return fmt.Sprintf("its payloads are kept for %d instead of %d days", days, before.Inside.KeepDays)
+	return fmt.Sprintf("its payloads are kept for %d instead of %d days", after.keepDays(), before.keepDays())
 }
 
 // CheckRemoval tells whether other tenants use a decoder, and which data its removal would discard.
@@ -66,32 +63,45 @@ func (s *Service) CheckRemoval(ctx context.Context, by *access.Principal, name s
 	if err != nil || len(inheritors) > 0 {
 		return configcheck.Result{InUse: map[string]string{name: "other tenants use it"}}, err
 	}
-	shown, err := s.Decoder(ctx, by.Tenant, name)
+	err = s.checkExists(by.Tenant, name)
 	if err != nil {
 		return r, err
 	}
-	if n := *shown.Waiting + *shown.Dead; n > 0 {
-		return configcheck.Result{DataLoss: fmt.Sprintf("its payloads that have not been decoded (%d) are discarded", n)}, nil
+	discarded, expiry, err := s.removalLoss(ctx, by.Tenant, name)
+	var losses []string
+	if discarded > 0 {
+		losses = append(losses, fmt.Sprintf("its payloads that have not been decoded (%d) are discarded", discarded))
 	}
-	var successor system.Defined[record]
-	old, _, err := kind.Get(s.o.Group, by.Tenant, name)
-	if err == nil && by.Tenant != access.Management {
-		successor, _, err = kind.Get(s.o.Group, access.Management, name)
+	if expiry.DataLoss != "" {
+		losses = append(losses, expiry.DataLoss)
 	}
-	r.DataLoss = describeShorterKeep(&old.Record, &successor.Record)
+	r.DataLoss = strings.Join(losses, ", and ")
 	return r, err
 }
 
-// confirmRemoval returns an error if the removal of a decoder would discard payloads, and the sender of the request has not
-// confirmed that. An inherited decoder of the same name takes the payloads over.
+// confirmRemoval returns an error if the removal of a decoder would lose payloads, and the sender of the request has not
+// confirmed that.
 func (s *Service) confirmRemoval(ctx context.Context, tenant, name string) error {
-	_, isInherited, err := kind.Get(s.o.Group, access.Management, name)
-	if err != nil || isInherited && tenant != access.Management || backend.IsConfirmed(ctx, configcheck.DiscardPayloads) {
-		return err
+	if backend.IsConfirmed(ctx, configcheck.DiscardPayloads) && backend.IsConfirmed(ctx, configcheck.ExpireData) {
+		return nil
 	}
-	shown, err := s.Decoder(ctx, tenant, name)
+	discarded, expiry, err := s.removalLoss(ctx, tenant, name)
 	if err != nil {
 		return err
 	}
-	return backend.RequireConfirmation(ctx, configcheck.Discarding(*shown.Waiting+*shown.Dead, "the decoder "+name)...)
+	effects := append(configcheck.Discarding(discarded, "the decoder "+name), configcheck.Expiring(expiry)...)
+	return backend.RequireConfirmation(ctx, effects...)
+}
+
+// confirmReplacement returns an error if a new definition of a decoder would let kept payloads expire, and the sender of
+// the request has not confirmed that.
+func (s *Service) confirmReplacement(ctx context.Context, r replacement) error {
+	if backend.IsConfirmed(ctx, configcheck.ExpireData) {
+		return nil
+	}
+	expiry, err := s.expiryBy(ctx, r)
+	if err != nil {
+		return err
+	}
+	return configcheck.Confirm(ctx, expiry)
 }

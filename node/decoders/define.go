@@ -200,12 +200,20 @@ func (s *Service) PutDecoder(ctx context.Context, by *access.Principal, name str
 		return none, noDecoder(name)
 	}
 	old := d.Record
-	before := d.Record.Inside
+	inForce, _, _, err := s.findDefinition(access.Stored(by.Tenant), name) // it may be inherited
+	if err != nil {
+		return none, err
+	}
 	d.Name = name
 	if err := s.changeRecord(ctx, by.Tenant, &d, found, &c); err != nil {
 		return none, err
 	}
 	err = d.Record.confirmExposure(ctx, &old)
+	if err != nil {
+		return none, err
+	}
+	change := replacement{tenant: by.Tenant, name: name, before: &inForce.Record, after: &d.Record, setsPeriod: c.KeepDays != nil}
+	err = s.confirmReplacement(ctx, change)
 	if err != nil {
 		return none, err
 	}
@@ -216,7 +224,7 @@ func (s *Service) PutDecoder(ctx context.Context, by *access.Principal, name str
 	if _, err := s.o.Group.Define(ctx, by, kind.Storing(name, d.Record, d.Revision).InheritedBy(inheritors)); err != nil {
 		return none, err
 	}
-	if before != nil && c.KeepDays != nil && *c.KeepDays < before.KeepDays {
+	if change.shortensPeriod() {
 		s.expiry.WakeAll()
 	}
 	return presentWithScript(d, false), nil
