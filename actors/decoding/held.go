@@ -65,41 +65,109 @@ func (h *Held) IsLike(other *Held) bool {
 // heldIndex lists the held payloads of a shard. It reflects writes before they are committed, because a
 // device's model may arrive in the same commit as its payloads.
 type heldIndex struct {
-	devices map[ids.Object][]Held // in the order of arrival
+	devices map[ids.Object][]heldKind
 	tenants map[string]load
 	recent  []recentPayload // the newest payloads, which the store may not have yet
 }
+
+// heldKind lists payloads of one device that are alike (see Held.IsLike), in the order of their arrival. It is never empty.
+type heldKind []Held
+
+func byArrival(a, b Held) int { return cmp.Compare(a.place.ID, b.place.ID) }
 
 type recentPayload struct {
 	place  Place
 	record []byte
 }
 
-// adjust adds a held payload to the index if n is 1, and removes it if n is -1.
+// adjust adds the held payload that is stored in a record to the index if n is 1, and removes it if n is -1.
 func (x *heldIndex) adjust(p *Place, device ids.Object, record []byte, n int) {
-	list := x.devices[device]
-	i, found := slices.BinarySearchFunc(list, p.ID, func(h Held, id ids.Operation) int { return cmp.Compare(h.place.ID, id) })
-	switch {
-	case n > 0 && !found:
-		j, _ := ParseJob(record) // a malformed record is reported when the payload is released
-		list = slices.Insert(list, i, Held{j.Path, *p})
-	case n < 0 && found:
-		list = slices.Delete(list, i, i+1)
-		x.recent = slices.DeleteFunc(x.recent, func(r recentPayload) bool { return r.place.ID == p.ID })
-	default:
+	j, _ := ParseJob(record) // a malformed record is reported when the payload is released
+	if n > 0 {
+		x.add(device, Held{j.Path, *p}, len(record))
+	} else {
+		x.remove(device, Held{j.Path, *p}, len(record))
+	}
+}
+
+// kindOf returns the index of the device's kind to which h belongs, or -1 if there is none.
+func (x *heldIndex) kindOf(device ids.Object, h Held) int {
+	return slices.IndexFunc(x.devices[device], func(kind heldKind) bool { return kind[0].IsLike(&h) })
+}
+
+func (x *heldIndex) add(device ids.Object, h Held, size int) {
+	k := x.kindOf(device, h)
+	if k < 0 {
+		k = len(x.devices[device])
+		x.devices[device] = append(x.devices[device], nil)
+	}
+	kinds := x.devices[device]
+	i, found := slices.BinarySearchFunc(kinds[k], h, byArrival)
+	if !found {
+		kinds[k] = slices.Insert(kinds[k], i, h)
+		x.adjustLoad(h.place.Tenant, 1, size)
+	}
+}
+
+func (x *heldIndex) remove(device ids.Object, h Held, size int) {
+	k := x.kindOf(device, h)
+	if k < 0 {
 		return
 	}
-	x.devices[device] = list
-	if len(list) == 0 {
+	kinds := x.devices[device]
+	i, found := slices.BinarySearchFunc(kinds[k], h, byArrival)
+	switch {
+	case !found:
+		return
+	case len(kinds[k]) == 1 && len(kinds) == 1:
 		delete(x.devices, device)
+	case len(kinds[k]) == 1:
+		x.devices[device] = slices.Delete(kinds, k, k+1)
+	case i == 0: // the usual case, which must not move the other payloads
+		kinds[k] = kinds[k][1:]
+	default:
+		kinds[k] = slices.Delete(kinds[k], i, i+1)
 	}
-	l := x.tenants[p.Tenant]
+	x.recent = slices.DeleteFunc(x.recent, func(r recentPayload) bool { return r.place.ID == h.place.ID })
+	x.adjustLoad(h.place.Tenant, -1, size)
+}
+
+// oldest returns the oldest payload of each of a device's kinds, in the order of their arrival.
+func (x *heldIndex) oldest(device ids.Object) (oldest []Held) {
+	for _, kind := range x.devices[device] {
+		oldest = append(oldest, kind[0])
+	}
+	slices.SortFunc(oldest, byArrival)
+	return oldest
+}
+
+// count returns the number of a device's held payloads.
+func (x *heldIndex) count(device ids.Object) (n int) {
+	for _, kind := range x.devices[device] {
+		n += len(kind)
+	}
+	return n
+}
+
+// adjustLoad adds n payloads of the given size to a tenant's load.
+func (x *heldIndex) adjustLoad(tenant string, n, size int) {
+	l := x.tenants[tenant]
 	l.jobs += n
-	l.bytes += n * len(record)
-	x.tenants[p.Tenant] = l
+	l.bytes += n * size
+	x.tenants[tenant] = l
 	if l.jobs <= 0 {
-		delete(x.tenants, p.Tenant)
+		delete(x.tenants, tenant)
 	}
+}
+
+// HeldKinds returns the oldest of each set of a device's held payloads that are alike (see Held.IsLike). Unlike that of
+// Room.Held, its cost does not grow with the number of payloads.
+func (r *Room) HeldKinds(device ids.Object) ([]Held, error) {
+	err := r.count()
+	if err != nil {
+		return nil, err
+	}
+	return r.held.oldest(device), nil
 }
 
 // Held returns a device's held payloads in the order of their arrival.
@@ -107,7 +175,9 @@ func (r *Room) Held(device ids.Object) ([]Held, error) {
 	if err := r.count(); err != nil {
 		return nil, err
 	}
-	return slices.Clone(r.held.devices[device]), nil
+	all := slices.Concat(r.held.devices[device]...)
+	slices.SortFunc(all, byArrival)
+	return all, nil
 }
 
 // MayHoldLonger reports whether n more payloads of a tenant may be held although the server is not trying to
@@ -133,11 +203,11 @@ func (r *Room) Hold(now time.Time, tenant string, decoders Audience, j *Job, b *
 	}
 	record := j.Append(nil)
 	for ; ; lost++ {
-		own := r.held.devices[j.Device]
 		l := r.held.tenants[tenant]
 		if l.jobs < maxHeld && l.bytes+len(record) <= MaxBytes {
 			break
 		}
+		own := r.held.oldest(j.Device)
 		if len(own) == 0 {
 			return lost + 1, nil
 		}
@@ -181,6 +251,6 @@ func (r *Room) Release(device ids.Object, h Held, b *wire.Batch) (j Job, found b
 		j, err = ParseJob(record)
 	}
 	b.Delete(wire.ClassDecoding, h.place.Key())
-	r.held.adjust(&h.place, device, record, -1)
+	r.held.remove(device, h, len(record))
 	return j, found && err == nil, err
 }

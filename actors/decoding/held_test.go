@@ -1,6 +1,7 @@
 package decoding
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -42,5 +43,35 @@ func TestHeldPayloads(t *testing.T) {
 		if commit(); len(store.Records()) > 0 || len(room.held.devices)+len(room.held.tenants)+len(room.held.recent) > 0 {
 			t.Errorf("%s: left are %v and %+v", when, store.Records(), room.held)
 		}
+	}
+}
+
+func TestHeldKindsListsOnePayloadOfEachKind(t *testing.T) {
+	room := &Room{State: new(storetest.Store), Shards: 1}
+	b := new(wire.Batch)
+	const payloads = 100
+	for i := range payloads {
+		j := Job{Device: 7, Path: lwm2m.NewPath(19, uint16(i%2), 0), At: time.UnixMilli(1), Value: []byte{byte(i)}}
+		_, err := room.Hold(time.Unix(1_800_000_000, 0), "acme", Audience{Waiting: []string{"a"}}, &j, b)
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	held, err := room.Held(7)
+	if err != nil || len(held) != payloads {
+		t.Fatalf("%d payloads are held: %v", len(held), err)
+	}
+	for i := range held {
+		kinds, err := room.HeldKinds(7)
+		if err != nil || !slices.Equal(kinds, held[i:min(i+2, payloads)]) {
+			t.Fatalf("after %d releases, the kinds are %v: %v", i, kinds, err)
+		}
+		j, found, err := room.Release(7, held[i], b)
+		if !found || err != nil || j.Value[0] != byte(i) {
+			t.Fatalf("payload %d is %v: %v", i, j.Value, err)
+		}
+	}
+	if len(room.held.devices)+len(room.held.tenants) > 0 {
+		t.Errorf("the index still has %+v", room.held)
 	}
 }

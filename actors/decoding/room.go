@@ -105,7 +105,7 @@ func (r *Room) count() error {
 	r.devices = map[account[ids.Object]]values{}
 	r.tenants = map[account[string]]load{}
 	r.dropped = map[Queue][]byte{}
-	r.held = heldIndex{devices: map[ids.Object][]Held{}, tenants: map[string]load{}}
+	r.held = heldIndex{devices: map[ids.Object][]heldKind{}, tenants: map[string]load{}}
 	var failed error
 	err := r.State.Scan(r.Shard, wire.ClassDecoding, nil, nil, false, func(key, value []byte) bool {
 		p, err := ParsePlace(key)
@@ -260,7 +260,7 @@ func (r *Room) Count(device ids.Object) (waiting, dead int, err error) {
 	err = r.count()
 	inside := r.devices[account[ids.Object]{device, true}]
 	outside := r.devices[account[ids.Object]{device, false}]
-	return inside.waiting + outside.waiting + len(r.held.devices[device]), inside.dead + outside.dead, err
+	return inside.waiting + outside.waiting + r.held.count(device), inside.dead + outside.dead, err
 }
 
 // Drop writes the deletion of all of a device's jobs to b when the device is removed. some reports

@@ -151,20 +151,25 @@ func (c *decoderChoice) failOn(err error) {
 func (c *decoderChoice) releaseHeld(arrival time.Time) (jobs []mapping.Job, paths []lwm2m.Path) {
 	room := c.e.shard.Decoding()
 	device := c.e.id.Object()
+	kinds, err := room.HeldKinds(device)
+	c.failOn(err)
+	allWait := true
+	for _, h := range kinds {
+		paths = append(paths, h.Path)
+		allWait = allWait && c.keepsWaiting(c.judge(mappingAt(c.e, h.Path), h.Audience()))
+	}
+	if allWait {
+		return nil, paths
+	}
 	held, err := room.Held(device)
 	c.failOn(err)
-	if len(held) > 0 {
-		c.fx.Replies = append(c.fx.Replies, c.e.shard.ForgetLost)
-	}
+	c.fx.Replies = append(c.fx.Replies, c.e.shard.ForgetLost)
 	unmapped := 0                // payloads that have lost their decoder, and for which there is no space
 	var waiting []*decoding.Held // one of each kind of payload that keeps waiting for all of its decoders
 	for i := range held {
 		h := held[i]
 		if slices.ContainsFunc(waiting, held[i].IsLike) {
 			continue
-		}
-		if !slices.Contains(paths, h.Path) {
-			paths = append(paths, h.Path)
 		}
 		m := mappingAt(c.e, h.Path)
 		v := c.judge(m, h.Audience())
