@@ -43,6 +43,7 @@ var (
 		"keyFromEdit":       "The devices whose key was changed by an import or an edit, so that it may be on a leaked list.",
 		"plainBootstrap":    "The devices that bootstrap without DTLS.",
 		"awaitingBackup":    "The devices whose new keys are not delivered until a successful backup contains them.",
+		"alwaysOpen":        "The devices among plainBootstrap that have the permission to bootstrap at any time.",
 		"keysInServers":     "The devices whose field servers has pre-shared keys of its own, which no rotation changes.",
 		"onlyBootstrapKey":  "The further devices whose only pre-shared key is their bootstrap key. A selection by key: does not count them.",
 		"lockedOut":         "The devices that have not used their new key, and that a retirement would lock out.",

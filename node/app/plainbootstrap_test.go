@@ -48,6 +48,29 @@ func TestOpeningPlainBootstrapNeedsAConfirmation(t *testing.T) {
 	run(cli.Failed, "", "credentials", "allow-bootstrap", "keyless")
 }
 
+func TestRotationDoesNotAskToOpenABootstrapThatIsAlwaysOpen(t *testing.T) {
+	t.Parallel()
+	for _, isOpenForAll := range []bool{true, false} {
+		c := settings(t.TempDir())
+		c.PlainBootstrapAlways = isOpenForAll
+		run := typed(t, start(t, c, app.Options{}))
+		run(cli.Done, "", "devices", "add", "open", "securityMode=PSK_GENERATED")
+		run(cli.Done, "", "devices", "add", "other", "securityMode=PSK_GENERATED")
+		if !isOpenForAll {
+			run(cli.Done, "", "credentials", "allow-bootstrap", "open", "--always", "--confirm", "plain-bootstrap")
+		}
+		run(cli.Done, "", "credentials", "rotate", "open")
+		if isOpenForAll {
+			run(cli.Done, "", "credentials", "rotate", "--filter", "*")
+			continue
+		}
+		_, complaint := run(cli.Failed, "", "credentials", "rotate", "--filter", "*")
+		if !strings.Contains(complaint, "1 device would be opened") {
+			t.Errorf("the rotation of both devices says: %s", complaint)
+		}
+	}
+}
+
 func TestDefaultRotationChangesBothKeysAndWaitsForABackup(t *testing.T) {
 	t.Parallel()
 	c := sealed(t, t.TempDir(), strings.Repeat("5a", 32))

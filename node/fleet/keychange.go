@@ -79,11 +79,11 @@ func (f *Fleet) confirmRotation(ctx context.Context, p keyrotation.Page, change 
 		}
 	}
 	// The first page asks for the whole selection. A later page without the confirmation leaves the plain bootstrap closed.
-	if p.After == 0 && !change.OpensPlainBootstrap {
+	if p.After == 0 && !change.OpensPlainBootstrap && !f.env.Settings().PlainBootstrapAlways {
 		status, err := f.KeyStatus(ctx, p.Selection)
-		if err == nil && status.PlainBootstrap > 0 {
-			err = f.requirePlainBootstrapGate()
-			effects = append(effects, plainbootstrap.TriggerEffect(status.PlainBootstrap))
+		if err == nil && status.BootstrapsToOpen() > 0 {
+			err = f.requireLevelOfGate()
+			effects = append(effects, plainbootstrap.TriggerEffect(status.BootstrapsToOpen()))
 		}
 		if err != nil {
 			return err

@@ -101,7 +101,7 @@ func (f *Fleet) findKeyOf(name string, q *keyQuery) (keyResult, error) {
 	collector.take(id, &c)
 	configuration, _, isConfigured, err := f.request().provisioned(id)
 	if isConfigured && q.Terms == "" {
-		collector.Status.CountBootstrap(&configuration.Device)
+		collector.Status.CountBootstrap(&configuration.Device, configuration.Gate)
 	}
 	return collector.keyResult, err
 }
@@ -198,7 +198,7 @@ func (l *searcher) countBootstraps(shard ids.Shard, withBothKeys []ids.Object) e
 		if _, isMatched := slices.BinarySearch(l.matched, id.Object()); isMatched {
 			var p endpoint.Provision
 			p, malformed = endpoint.ParseProvision(record)
-			l.result.Keys.Status.CountBootstrap(&p.Device)
+			l.result.Keys.Status.CountBootstrap(&p.Device, p.Gate)
 		}
 		return malformed == nil
 	})

@@ -79,14 +79,6 @@ func (f *Fleet) confirmTrigger(ctx context.Context, n *platform.NewOperation) (o
 	return true, backend.RequireConfirmation(ctx, plainbootstrap.TriggerEffect(1))
 }
 
-// requirePlainBootstrapGate returns an error if the server could not serve a plain bootstrap that it asks for.
-func (f *Fleet) requirePlainBootstrapGate() error {
-	if f.env.Settings().PlainBootstrapAlways {
-		return nil
-	}
-	return f.requireLevelOfGate()
-}
-
 func (f *Fleet) requireLevelOfGate() error {
 	return format.Require(f.env.FormatLevel(), format.Eighth, "open a device's plain bootstrap")
 }

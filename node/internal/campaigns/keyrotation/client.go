@@ -68,7 +68,7 @@ func (c Client) plainFirst(ctx context.Context) ([]Selection, error) {
 		if err != nil {
 			return nil, err
 		}
-		if status.PlainBootstrap > 0 {
+		if status.BootstrapsToOpen() > 0 {
 			plain = append(plain, s)
 		} else {
 			others = append(others, s)

@@ -7,6 +7,7 @@ import (
 	"dormouse/codec/provision"
 	"dormouse/codec/words"
 	"dormouse/internal/domain/keyring"
+	"dormouse/internal/domain/plainbootstrap"
 )
 
 // Status counts the selected devices that have a pre-shared key.
@@ -22,6 +23,7 @@ type Status struct {
 	PlainBootstrap   int64 `json:"plainBootstrap"`
 	OnlyBootstrapKey int64 `json:"onlyBootstrapKey"` // not included in Devices
 	KeysInServers    int64 `json:"keysInServers"`
+	AlwaysOpen       int64 `json:"alwaysOpen,omitempty"` // included in PlainBootstrap
 
 	// These count the consequences of retiring the older keys now.
 	LockedOut         int64 `json:"lockedOut"`
@@ -59,17 +61,24 @@ func (s *Status) Count(r keyring.Ring) {
 func (s *Status) CountKeyPair(state keyring.State) { s.addState(words.KeyStates[state], 1) }
 
 // CountBootstrap counts a device if its bootstrap has a weakness that no rotation removes.
-func (s *Status) CountBootstrap(d *provision.Device) {
+func (s *Status) CountBootstrap(d *provision.Device, gate plainbootstrap.Gate) {
 	switch {
 	case d.Identity() == "" && d.BootstrapIdentity() != "":
 		s.OnlyBootstrapKey++
 	case d.Identity() != "" && d.BootstrapSecurity() == provision.NoSec:
 		s.PlainBootstrap++
+		if gate.IsAlwaysOpen {
+			s.AlwaysOpen++
+		}
 	}
 	if slices.ContainsFunc(d.Servers, func(s provision.Server) bool { return s.Security.Mode == provision.PSK }) {
 		s.KeysInServers++
 	}
 }
+
+// BootstrapsToOpen returns the number of devices whose plain bootstrap a rotation must open, unless the cluster's settings
+// keep it open for all devices.
+func (s Status) BootstrapsToOpen() int64 { return s.PlainBootstrap - s.AlwaysOpen }
 
 // Add adds the counts of other devices.
 func (s *Status) Add(other Status) {
@@ -80,6 +89,7 @@ func (s *Status) Add(other Status) {
 	s.AwaitingBackup += other.AwaitingBackup
 	s.KeysInServers += other.KeysInServers
 	s.PlainBootstrap += other.PlainBootstrap
+	s.AlwaysOpen += other.AlwaysOpen
 	s.OnlyBootstrapKey += other.OnlyBootstrapKey
 	s.LockedOut += other.LockedOut
 	s.LosingBootstrap += other.LosingBootstrap
