@@ -7,6 +7,7 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/internal/devicedata/suggest"
 )
@@ -31,5 +32,17 @@ func TestRecordedObjectIsObservedAtOnce(t *testing.T) {
 		if !pollFor(func() bool { return d.Token(lwm2m.NewPath(3303, 0, 5700)) != nil }) {
 			t.Fatalf("%s is not observed", d.Name)
 		}
+	}
+}
+
+func TestInheritedMappingIsObservedAtOnce(t *testing.T) {
+	t.Parallel()
+	s := &sale{T: t, node: start(t, settings(t.TempDir()), app.Options{})}
+	s.addTenant(seller)
+	s.create(seller, registrations, `{"endpointId":"meter","securityMode":"NO_SEC"}`)
+	d := s.node.device(t, "meter")
+	caller{t, s.api}.do(http.MethodPost, suggest.RecordPath("3303"), "")
+	if !pollFor(func() bool { return d.Token(lwm2m.NewPath(3303, 0, 5700)) != nil }) {
+		t.Error("the device of the tenant that inherits the mapping is not observed")
 	}
 }
