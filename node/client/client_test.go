@@ -2,6 +2,7 @@ package client_test
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -237,6 +238,30 @@ func TestWaitingOutlastsARestart(t *testing.T) {
 		equal(t, "status", must(c.WaitForOperation(t.Context(), "1")).Status, client.Successful)
 		equal(t, "a deleted operation", client.StatusCode(errorOf(c.WaitForOperation(t.Context(), "1"))), http.StatusNotFound)
 	})
+}
+
+func TestWaitingEndsAtAPermanentFailure(t *testing.T) {
+	plain := httptest.NewServer(http.NotFoundHandler())
+	defer plain.Close()
+	outdated := httptest.NewUnstartedServer(http.NotFoundHandler())
+	outdated.TLS = &tls.Config{MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS10}
+	outdated.StartTLS()
+	defer outdated.Close()
+	untrusted := httptest.NewTLSServer(http.NotFoundHandler())
+	defer untrusted.Close()
+	for what, address := range map[string]string{
+		"https to a plain port":    "https://" + plain.Listener.Addr().String(),
+		"no common TLS version":    outdated.URL,
+		"an untrusted certificate": untrusted.URL,
+		"an invalid port":          "http://127.0.0.1:99999",
+	} {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		_, err := must(client.New(client.Config{URL: address})).WaitForOperation(ctx, "1")
+		if err == nil || ctx.Err() != nil {
+			t.Errorf("%s: the wait ended with %v, want the failure of the first request", what, err)
+		}
+		cancel()
+	}
 }
 
 // restartingNode responds with each of the statuses in turn. For the status 0, it refuses the connection.

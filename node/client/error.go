@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"strconv"
 	"strings"
@@ -61,10 +62,28 @@ func isTemporary(err error) bool {
 	if status != 0 {
 		return status == http.StatusRequestTimeout || status == http.StatusTooManyRequests || status >= http.StatusInternalServerError
 	}
-	_, isMalformed := errors.AsType[*json.SyntaxError](err)
-	_, isMisshapen := errors.AsType[*json.UnmarshalTypeError](err)
-	_, isUntrusted := errors.AsType[*tls.CertificateVerificationError](err)
-	return !isMalformed && !isMisshapen && !isUntrusted
+	return !isUnusableResponse(err) && !isMisconfigured(err)
+}
+
+// isUnusableResponse reports whether a complete response has arrived, but is not one of the API.
+func isUnusableResponse(err error) bool {
+	return wraps[*json.SyntaxError](err) || wraps[*json.UnmarshalTypeError](err) || wraps[*http.MaxBytesError](err)
+}
+
+// isMisconfigured reports whether a request failed because of the client's address or TLS settings. An unknown host name
+// does not count, because the name of a container can disappear while the container restarts.
+func isMisconfigured(err error) bool {
+	const internalError = tls.AlertError(80) // the only alert that says nothing about the client
+	op, isNetwork := errors.AsType[*net.OpError](err)
+	isRejected := isNetwork && op.Op == "remote error" && op.Err.Error() != internalError.Error()
+	return isRejected || wraps[*tls.CertificateVerificationError](err) || wraps[tls.RecordHeaderError](err) ||
+		wraps[*net.AddrError](err) || errors.Is(err, http.ErrSchemeMismatch)
+}
+
+// wraps reports whether err is or wraps an error of the type E.
+func wraps[E error](err error) bool {
+	_, found := errors.AsType[E](err)
+	return found
 }
 
 // readError builds an Error from the status, headers and body of a response. The caller must close the

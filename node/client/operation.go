@@ -136,7 +136,8 @@ func (c *Client) Operation(ctx context.Context, id string) (*Operation, error) {
 // deadline. Cancelling ctx does not cancel the operation.
 //
 // The wait outlasts a node that is unreachable, restarting or busy. If ctx ends in that state, the
-// error also wraps the last failure.
+// error also wraps the last failure. A failure that waiting cannot fix, such as a rejected TLS
+// handshake, ends the wait at once.
 func (c *Client) WaitForOperation(ctx context.Context, id string) (*Operation, error) {
 	for pause := 20 * time.Millisecond; ; pause = min(2*pause, 2*time.Second) {
 		o, err := c.Operation(ctx, id)
