@@ -4,8 +4,10 @@ import (
 	"strings"
 	"testing"
 
+	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	"dormouse/node/admin"
+	"dormouse/node/backend/backendtest"
 	"dormouse/node/bulkops/bulkopstest"
 	"dormouse/node/system"
 )
@@ -23,4 +25,26 @@ func init() {
 			return map[string]string{"bulk": "1"}
 		},
 	}
+}
+
+func TestUserWhoMayNotSearchMustConfirmTurningADoubtfulReadIntoAChange(t *testing.T) {
+	routes := admin.BulkOperationRoutes(bulkopstest.New(t).Serve())
+	userWith := func(may access.Permissions) *world {
+		return newWorld(t, func(o *admin.Options) {
+			o.Access = backendtest.Someone{Of: "acme", May: may}
+			o.Routes = []admin.RouteSet{routes}
+		})
+	}
+	const read = `"operationPrototype":{"c8y_Command":{"text":"read /3/0"}}`
+	const restart = `"operationPrototype":{"c8y_Restart":{}}`
+	const first = platform.BulkOperationsPath + "/1"
+	userWith(access.AllPermissions).want(201, "POST", platform.BulkOperationsPath, `{"filter":"-hw:M20O","startDate":"2100-01-01",`+read+`}`)
+
+	w := userWith(access.AllPermissions &^ access.InventoryRead)
+	w.want(200, "PUT", first, `{`+read+`}`)
+	rejected := w.want(409, "PUT", first, `{`+restart+`}`)
+	if !strings.Contains(rejected.body, `"code":"unmatched-exclusion"`) || !strings.Contains(rejected.body, "may exclude no device") {
+		t.Errorf("the rejection must name the code, and reveal nothing about devices: %s", rejected.body)
+	}
+	w.want(200, "PUT", first, `{`+restart+`}`, "Dormouse-Confirm: unmatched-exclusion")
 }
