@@ -118,7 +118,7 @@ func TestRegistrationOfNewerVersion(t *testing.T) {
 // TestRegistrationOfNextLevel: a program that reads the next level reads both, any
 // other only the ordinary form.
 func TestRegistrationOfNextLevel(t *testing.T) {
-	next := format.Range{Oldest: format.First, Newest: format.Synthetic}
+	next := format.Range{Oldest: format.OldestOpened, Newest: format.Synthetic}
 	for _, tc := range registrations(t) {
 		raw := tc.reg.AppendAt(format.Synthetic, nil)
 		if got := hex.EncodeToString(raw); got != "ee0973796e746865746963"+tc.hex[2:] {

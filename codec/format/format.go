@@ -12,18 +12,6 @@ import "fmt"
 type Level uint8
 
 const (
-	// First is the level of all data and programs that say nothing about theirs.
-	First Level = 1
-	// Second is that of the formats whose pages say so. What needs it asks Require.
-	Second Level = 2
-	// Third is likewise that of the formats whose pages say so.
-	Third Level = 3
-	// Fourth is likewise that of the formats whose pages say so.
-	Fourth Level = 4
-	// Fifth is the level of release 0.4.0. The pages in docs/formats say what it adds.
-	Fifth Level = 5
-	// Sixth is the level of release 0.5.0. The pages in docs/formats say what it adds.
-	Sixth Level = 6
 	// Seventh is the level of release 0.6.0. The pages in docs/formats say what it adds.
 	Seventh Level = 7
 	// Eighth is the level of release 0.7.0. The pages in docs/formats say what it adds.
@@ -32,7 +20,7 @@ const (
 
 const (
 	// OldestOpened is the oldest level whose stored data and backups this program opens.
-	OldestOpened = First
+	OldestOpened Level = 1
 	// LowestInForce is the lowest level at which this program runs. Data of an older level is migrated to it, which
 	// only raises the number.
 	LowestInForce = Seventh

@@ -25,7 +25,7 @@ func TestRange(t *testing.T) {
 
 // A program that nobody linked for a test knows nothing of the synthetic level.
 func TestProgram(t *testing.T) {
-	if synthetic == "" && Program() != (Range{First, Eighth}) {
+	if synthetic == "" && Program() != (Range{OldestOpened, Eighth}) {
 		t.Errorf("this program reads %v", Program())
 	}
 }
