@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"strings"
+
+	"dormouse/internal/util/usertext"
 )
 
 // Bounds of a file, in bytes.
@@ -69,7 +71,7 @@ func NewReader(r io.Reader, o Options) (*Reader, error) {
 	if o.MaxFile == 0 {
 		o.MaxFile = MaxFile
 	}
-	reader := &Reader{in: newInput(Decode(r), o.MaxFile), rules: o.Rules, names: o.Names, partial: o.Partial, number: 1, earlier: newEarlier()}
+	reader := &Reader{in: newInput(usertext.Decode(r), o.MaxFile), rules: o.Rules, names: o.Names, partial: o.Partial, number: 1, earlier: newEarlier()}
 	window, err := reader.in.peek()
 	if !ended(window) {
 		switch err {

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"dormouse/internal/util/usertext"
 )
 
 // Parse parses a search filter typed by a user. Invalid terms are listed in Search.Unknown. Parse
@@ -126,7 +128,7 @@ func keyOf(t *token) (Key, *Unknown) {
 	meant, known := keySuggestions[name]
 	suggest := names[meant]
 	if !known {
-		suggest = Nearest(name, keyNames)
+		suggest = usertext.Nearest(name, keyNames)
 	}
 	if suggest == "" {
 		t.values[0].said = t.key + ":" + t.values[0].said
@@ -166,7 +168,7 @@ func cutCondition(t *token) *Unknown {
 	if said[i] == '=' {
 		return nil
 	}
-	return &Unknown{Word: t.typed, Suggest: Nearest(strings.ToLower(name), keyNames),
+	return &Unknown{Word: t.typed, Suggest: usertext.Nearest(strings.ToLower(name), keyNames),
 		Text: fmt.Sprintf("%q is not a valid condition. Write a condition without spaces, as in battery:<10, "+
 			"or put the text in quotes to search for it.", t.typed)}
 }
@@ -265,7 +267,7 @@ func choose(said string, list []string) (place int, suggest string, ok bool) {
 			return i, "", true
 		}
 	}
-	return 0, Nearest(said, list), false
+	return 0, usertext.Nearest(said, list), false
 }
 
 // parseAge parses a duration made of a whole number and a unit, such as 90s, 30m, 12h, 2d or 1w. It

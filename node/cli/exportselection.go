@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
 	"dormouse/codec/words"
+	"dormouse/internal/util/usertext"
 	"dormouse/node/backend"
 	"dormouse/node/internal/front/devicelist"
 )
@@ -124,7 +125,7 @@ func (s exportSelection) exportDevices(inv *invocation, keys bool) error {
 		return err
 	}
 	defer file.Close()
-	in := csv.NewReader(provision.Decode(file))
+	in := csv.NewReader(usertext.Decode(file))
 	in.Comma = ';'
 	out := csv.NewWriter(inv.tableOutput())
 	out.Comma = ';'

@@ -19,6 +19,7 @@ import (
 	"dormouse/codec/provision"
 	"dormouse/internal/util/localpath"
 	"dormouse/internal/util/msgcode"
+	"dormouse/internal/util/usertext"
 	"dormouse/node/internal/front/workbook"
 )
 
@@ -202,7 +203,7 @@ func parts(text []byte, most int) (list []part) {
 	if len(text) <= most {
 		return []part{{text, 0}}
 	}
-	text, _ = io.ReadAll(provision.Decode(bytes.NewReader(text))) // bytes in memory can be read
+	text, _ = io.ReadAll(usertext.Decode(bytes.NewReader(text))) // bytes in memory can be read
 	r, err := provision.NewReader(bytes.NewReader(text), provision.Options{Names: true})
 	if err != nil {
 		return []part{{text[:min(len(text), most)], 0}} // the node says what is wrong with the header

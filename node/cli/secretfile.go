@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"io"
 
-	"dormouse/codec/provision"
+	"dormouse/internal/util/usertext"
 )
 
 // readSecretFile returns the content of a file as UTF-8 without a byte order mark, whichever encoding a
@@ -16,6 +16,6 @@ func (inv *invocation) readSecretFile(file, prompt string) (text []byte, err err
 	} else {
 		text, err = inv.read(file)
 	}
-	text, _ = io.ReadAll(provision.Decode(bytes.NewReader(text))) // reading from memory cannot fail
+	text, _ = io.ReadAll(usertext.Decode(bytes.NewReader(text))) // reading from memory cannot fail
 	return bytes.TrimPrefix(text, []byte("\ufeff")), err
 }

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/codec/words"
 	"dormouse/internal/util/errortext"
 	"dormouse/internal/util/msgcode"
+	"dormouse/internal/util/usertext"
 )
 
 // Reader extracts typed fields from one JSON object, and remembers the first error.
@@ -59,7 +59,7 @@ func (r *Reader) finish() error {
 		return r.err
 	}
 	name := r.path + unknown[0].Name
-	if meant := words.Nearest(unknown[0].Name, r.known); meant != "" {
+	if meant := usertext.Nearest(unknown[0].Name, r.known); meant != "" {
 		return msgcode.RejectUnknownField(name, fmt.Sprintf("; did you mean %q?", r.path+meant))
 	}
 	return msgcode.RejectUnknownField(name, ". The valid fields are "+strings.Join(r.known, ", ")+".")

@@ -4,17 +4,17 @@ import (
 	"fmt"
 	"strings"
 
-	filter "dormouse/codec/words"
+	"dormouse/codec/words"
 )
 
 // termSubjects names what the usual terms of a campaign's filters test.
-var termSubjects = map[filter.Key]string{
-	filter.Battery: "battery level", filter.Firmware: "firmware", filter.Hardware: "hardware",
-	filter.Revision: "hardware revision", filter.Type: "type", filter.Cell: "radio cell",
+var termSubjects = map[words.Key]string{
+	words.Battery: "battery level", words.Firmware: "firmware", words.Hardware: "hardware",
+	words.Revision: "hardware revision", words.Type: "type", words.Cell: "radio cell",
 }
 
-var comparisonWords = map[filter.Op]string{
-	filter.Less: "below ", filter.LessEqual: "at most ", filter.Greater: "above ", filter.GreaterEqual: "at least ",
+var comparisonWords = map[words.Op]string{
+	words.Less: "below ", words.LessEqual: "at most ", words.Greater: "above ", words.GreaterEqual: "at least ",
 }
 
 // DescribeFilter puts a search filter into words, such as "the devices whose battery level is not below 20 %".
@@ -42,7 +42,7 @@ func describeUnmet(term string) string {
 
 // describeTerms returns a clause for each term of a search filter, or nil if one of the terms has no wording.
 func describeTerms(typed string) (clauses []string) {
-	search, err := filter.Parse(typed)
+	search, err := words.Parse(typed)
 	if err != nil || len(search.Unknown) > 0 {
 		return nil
 	}
@@ -57,18 +57,18 @@ func describeTerms(typed string) (clauses []string) {
 }
 
 // describeTerm returns a clause such as "hardware is A or B", or "" if the term has no wording.
-func describeTerm(term *filter.Word) string {
+func describeTerm(term *words.Word) string {
 	subject, known := termSubjects[term.Key]
 	if !known {
 		return ""
 	}
 	var values []string
 	for _, v := range term.Values {
-		if v.Open || v.Op == filter.Unclear {
+		if v.Open || v.Op == words.Unclear {
 			return ""
 		}
 		text := v.Text
-		if term.Key == filter.Battery {
+		if term.Key == words.Battery {
 			text = fmt.Sprint(v.Count, " %")
 		}
 		values = append(values, comparisonWords[v.Op]+text)

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/codec/words"
 	"dormouse/internal/domain/changelog"
+	"dormouse/internal/util/usertext"
 )
 
 // builtIn lists, for each kind of change, the field paths that the server puts into a message's data.
@@ -82,5 +82,5 @@ func meantPath(path, literal string, known []string) string {
 	case strings.Contains(inner, "."): // the path may be nested inside a built-in field
 		return path
 	}
-	return cmp.Or(words.Nearest(inner, known), path)
+	return cmp.Or(usertext.Nearest(inner, known), path)
 }

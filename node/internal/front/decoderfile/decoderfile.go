@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"dormouse/codec/provision"
+	"dormouse/internal/util/usertext"
 	"dormouse/node/internal/front/yamlfile"
 )
 
@@ -52,7 +52,7 @@ var lineEnds = strings.NewReplacer("\r\r\n", "\n", "\r\n", "\n", "\r", "\n")
 // the argument comments finds the file's source code comments, in which Latin-1 characters are accepted and
 // converted.
 func readText(data []byte, comments *regexp.Regexp) (string, error) {
-	data, err := io.ReadAll(provision.Decode(bytes.NewReader(data)))
+	data, err := io.ReadAll(usertext.Decode(bytes.NewReader(data)))
 	if err != nil {
 		return "", err
 	}

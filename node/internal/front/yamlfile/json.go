@@ -12,7 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"dormouse/codec/provision"
+	"dormouse/internal/util/usertext"
 )
 
 // ReadObject parses a file that contains one object. The file is read as JSON if it begins with a
@@ -23,7 +23,7 @@ func ReadObject(data []byte, textKeys ...string) (map[string]any, error) {
 	if len(data) > MaxSize {
 		return nil, ErrTooLarge
 	}
-	data, err := io.ReadAll(provision.Decode(bytes.NewReader(data)))
+	data, err := io.ReadAll(usertext.Decode(bytes.NewReader(data)))
 	if err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"dormouse/codec/provision"
+	"dormouse/internal/util/usertext"
 )
 
 // Parse returns the root node of a YAML file, or nil if the file is empty. It returns an error if the
@@ -23,7 +23,7 @@ func Parse(data []byte) (root *yaml.Node, err error) {
 	if len(data) > MaxSize {
 		return nil, ErrTooLarge
 	}
-	if data, err = io.ReadAll(provision.Decode(bytes.NewReader(data))); err != nil {
+	if data, err = io.ReadAll(usertext.Decode(bytes.NewReader(data))); err != nil {
 		return nil, err
 	}
 	root, err = parseUTF8(data)

@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/provision"
 	"dormouse/internal/pemfile"
+	"dormouse/internal/util/usertext"
 )
 
 // MaxFile is the maximum size of an uploaded revocation file, in bytes.
@@ -208,7 +208,7 @@ func splitSerialLine(line string) (serial, date string) {
 // parseSerialFile parses a CSV file in which each line has a serial number and an optional date. The
 // file may begin with a header line. saysHex reports whether the header declares the numbers to be hex.
 func parseSerialFile(file []byte) (list []Revocation, saysHex bool, err error) {
-	text, _ := io.ReadAll(provision.Decode(bytes.NewReader(file))) // cannot fail: it reads from memory
+	text, _ := io.ReadAll(usertext.Decode(bytes.NewReader(file))) // cannot fail: it reads from memory
 	for i, line := range strings.Split(strings.TrimPrefix(string(text), "\ufeff"), "\n") {
 		serial, date := splitSerialLine(line)
 		if len(list) == 0 && serialHeader.MatchString(serial+","+date) || serial == "" && date == "" {

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	filter "dormouse/codec/words"
+	"dormouse/codec/words"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/fleetseries"
 	"dormouse/node/ui/internal/kit/fleetchart"
@@ -42,7 +42,7 @@ func TestRangeOfData(t *testing.T) {
 
 func TestTooManyDevicesOffersNarrowerFilters(t *testing.T) {
 	census := backend.Census{Total: 50_000, By: map[string]map[string]int64{"group": {"North": 49_000, "Old town": 1000}}}
-	got := fmt.Sprint(tooManyDevices(filter.Search{}, &census, url.Values{"series": {"t.T"}}).Links)
+	got := fmt.Sprint(tooManyDevices(words.Search{}, &census, url.Values{"series": {"t.T"}}).Links)
 	if want := `[{/ui/data?q=group%3A%22Old+town%22&series=t.T group:"Old town" false}]`; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
@@ -54,7 +54,7 @@ func TestInstancesAreJoinedOnlyByChoice(t *testing.T) {
 		"series=air.PM": "false [{The chart does not include air.PM_10, air.PM_2_5,", "series=air.PM&instances=all": "true [{The chart includes air.PM_10, air.PM_2_5 as", "series=air.PM_10": "false []",
 	} {
 		q, _ := url.ParseQuery(query)
-		if got := fmt.Sprint(fleetchart.Query(filter.Search{}, q, timerange.Range{}, noon).Get("withInstances"), " ", instanceNotes(list, q)); !strings.HasPrefix(got, want) {
+		if got := fmt.Sprint(fleetchart.Query(words.Search{}, q, timerange.Range{}, noon).Get("withInstances"), " ", instanceNotes(list, q)); !strings.HasPrefix(got, want) {
 			t.Errorf("%s: %s, want %s", query, got, want)
 		}
 	}

@@ -3,7 +3,7 @@ package data
 import (
 	"net/http"
 
-	filter "dormouse/codec/words"
+	"dormouse/codec/words"
 	"dormouse/node/ui/internal/kit/devicesearch"
 	"dormouse/node/ui/internal/kit/fleetchart"
 	"dormouse/node/ui/internal/kit/web"
@@ -28,7 +28,7 @@ func showSmallChart(v *web.Visit) (web.View, error) {
 
 func loadSmallChart(v *web.Visit) (small smallChart, err error) {
 	q := v.URL.Query()
-	search, err := filter.Parse(q.Get("q"))
+	search, err := words.Parse(q.Get("q"))
 	if err != nil {
 		return small, err
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"dormouse/actors/access"
-	filter "dormouse/codec/words"
+	"dormouse/codec/words"
 	"dormouse/node/backend"
 	"dormouse/node/internal/front/devicelist"
 	"dormouse/node/internal/front/preferences"
@@ -72,7 +72,7 @@ func (f *columnsForm) offerResources(v *web.Visit, typed string, chosen []string
 	}
 	list := offered.Resources
 	for _, name := range append(slices.Clone(chosen), f.Find) {
-		path, isResource := filter.ParseResource(name)
+		path, isResource := words.ParseResource(name)
 		if !isResource || slices.ContainsFunc(list, func(r backend.Resource) bool { return r.Path == path.String() }) ||
 			len(list) > 2*backend.MaxResources {
 			continue
@@ -83,7 +83,7 @@ func (f *columnsForm) offerResources(v *web.Visit, typed string, chosen []string
 		}
 		list = append(list, described...) // empty for a resource that holds a secret
 	}
-	_, isPath := filter.ParseResource(f.Find)
+	_, isPath := words.ParseResource(f.Find)
 	f.More = offered.More
 	f.NoneFound = len(offered.Resources) == 0 && f.Find != "" && !isPath
 	for _, r := range list {
@@ -111,7 +111,7 @@ func describeResource(v *web.Visit, path string) ([]backend.Resource, error) {
 // resource path in the search field counts as selected. Columns that were already chosen keep their order.
 func saveColumns(v *web.Visit) (string, error) {
 	ticked := v.PostForm["column"]
-	if _, isPath := filter.ParseResource(v.FormText("find")); isPath {
+	if _, isPath := words.ParseResource(v.FormText("find")); isPath {
 		ticked = append(slices.Clone(ticked), v.FormText("find"))
 	}
 	before, wasChosen, _ := columnsInAddress(v) // if the previous columns are invalid, there is no order to keep

@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"time"
 
-	filter "dormouse/codec/words"
+	"dormouse/codec/words"
 	"dormouse/node/backend"
 	"dormouse/node/internal/front/devicelist"
 	"dormouse/node/table"
@@ -20,7 +20,7 @@ var defaultCSVColumns = mustParseColumns("state,seen,next,waiting,signal,battery
 // sendDevicesCSV streams the devices that match the filter as a CSV file. After an error in the middle
 // it aborts the connection, so that the browser does not save an incomplete file.
 func sendDevicesCSV(v *web.Visit, w http.ResponseWriter) error {
-	search, err := filter.Parse(v.URL.Query().Get("q"))
+	search, err := words.Parse(v.URL.Query().Get("q"))
 	if err != nil {
 		return &web.Error{Status: http.StatusBadRequest, Message: "The search filter has too many terms."}
 	}

@@ -4,13 +4,13 @@ import (
 	"strings"
 	"testing"
 
-	filter "dormouse/codec/words"
+	"dormouse/codec/words"
 	"dormouse/node/backend"
 )
 
-func parsed(t *testing.T, typed string) filter.Search {
+func parsed(t *testing.T, typed string) words.Search {
 	t.Helper()
-	s, err := filter.Parse(typed)
+	s, err := words.Parse(typed)
 	if err != nil {
 		t.Fatal(err)
 	}

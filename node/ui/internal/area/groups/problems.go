@@ -1,7 +1,7 @@
 package groups
 
 import (
-	filter "dormouse/codec/words"
+	"dormouse/codec/words"
 	"dormouse/node/backend"
 	"dormouse/node/ui/internal/kit/devicesearch"
 	"dormouse/node/ui/internal/kit/fleetsummary"
@@ -27,7 +27,7 @@ func loadProblems(v *web.Visit) *problemList {
 func (p *problemList) addDevices(v *web.Visit) {
 	v, cancel := web.WithTimeout(v, web.SidebarTimeout)
 	defer cancel()
-	census, err := devicesearch.Count(v, filter.Search{})
+	census, err := devicesearch.Count(v, words.Search{})
 	switch {
 	case err != nil:
 		p.Missing = append(p.Missing, "The devices cannot be counted at the moment. "+web.AsError(err).Message)

@@ -3,12 +3,12 @@ package operations
 import (
 	"testing"
 
-	filter "dormouse/codec/words"
+	"dormouse/codec/words"
 	"dormouse/node/backend"
 )
 
 func TestEveryStateHasOneReasonToWait(t *testing.T) {
-	for _, name := range filter.States {
+	for _, name := range words.States {
 		var n int64
 		for _, r := range waitReasons {
 			n += r.Count(&backend.OperationCounts{Open: map[string]int64{name: 1}})

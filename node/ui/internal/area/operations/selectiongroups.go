@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"strings"
 
-	filter "dormouse/codec/words"
+	"dormouse/codec/words"
 	"dormouse/node/internal/front/groupedit"
 	"dormouse/node/internal/grouptable"
 	"dormouse/node/ui/internal/kit/devicesearch"
@@ -42,7 +42,7 @@ func groupInputs(v *web.Visit, kind string) []forms.Input {
 
 // groupOfFilter returns the path or the name of the group that the device list was showing, or "".
 func groupOfFilter(v *web.Visit) string {
-	search, _ := filter.Parse(v.URL.Query().Get("q")) // reading the selection has reported an invalid filter
+	search, _ := words.Parse(v.URL.Query().Get("q")) // reading the selection has reported an invalid filter
 	id := devicesearch.SelectedGroupID(search)
 	if id == "" {
 		return devicesearch.SelectedGroup(search)

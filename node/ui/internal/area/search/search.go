@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	filter "dormouse/codec/words"
+	"dormouse/codec/words"
 	"dormouse/node/ui/internal/kit/devicerow"
 	"dormouse/node/ui/internal/kit/devicesearch"
 	"dormouse/node/ui/internal/kit/web"
@@ -62,7 +62,7 @@ const minAttributeHits = devicesearch.MaxHits / 2
 // addAttributeMatches suggests the devices that have the typed text in their attributes, after those that have the
 // text in their names. It serves clusters that do not support loose searches yet.
 func (p *searchPage) addAttributeMatches(v *web.Visit) error {
-	byName, _ := filter.Parse(p.Typed) // the API has accepted this text
+	byName, _ := words.Parse(p.Typed) // the API has accepted this text
 	search, ok := devicesearch.InAttributes(byName)
 	if !ok {
 		return nil

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"dormouse/codec/platform"
-	filter "dormouse/codec/words"
+	"dormouse/codec/words"
 	"dormouse/node/backend"
 	"dormouse/node/internal/front/devicelist"
 	"dormouse/node/ui/internal/kit/web"
@@ -37,24 +37,24 @@ func AttributeNames(v *web.Visit) ([]string, error) {
 
 // InAttributes returns the search that looks for the plain text of s in the devices' attributes instead of their
 // names. The result ok is false if s has no plain text or has an invalid term.
-func InAttributes(s filter.Search) (_ filter.Search, ok bool) {
+func InAttributes(s words.Search) (_ words.Search, ok bool) {
 	converted, changed := s.InAttributes()
-	fits := len(converted.String()) <= filter.MaxLength
+	fits := len(converted.String()) <= words.MaxLength
 	return converted, changed && fits && len(s.Unknown) == 0
 }
 
 // SearchesAllAttributes reports whether the search has a term attr:TEXT.
-func SearchesAllAttributes(s filter.Search) bool {
-	return slices.ContainsFunc(s.Words, func(w filter.Word) bool { return w.Key == filter.Attribute && w.Attribute == "" })
+func SearchesAllAttributes(s words.Search) bool {
+	return slices.ContainsFunc(s.Words, func(w words.Word) bool { return w.Key == words.Attribute && w.Attribute == "" })
 }
 
 // MatchedAttributes returns the values of the device's attributes in which a term attr:TEXT of the search has found
 // its text, sorted by the attributes' names.
-func MatchedAttributes(s filter.Search, d *backend.FoundDevice) (values []string) {
+func MatchedAttributes(s words.Search, d *backend.FoundDevice) (values []string) {
 	for _, name := range slices.Sorted(maps.Keys(d.Attributes)) {
-		occurs := func(v filter.Value) bool { return v.OccursIn(d.Attributes[name]) }
-		matches := func(w filter.Word) bool {
-			return w.Key == filter.Attribute && w.Attribute == "" && !w.Not && slices.ContainsFunc(w.Values, occurs)
+		occurs := func(v words.Value) bool { return v.OccursIn(d.Attributes[name]) }
+		matches := func(w words.Word) bool {
+			return w.Key == words.Attribute && w.Attribute == "" && !w.Not && slices.ContainsFunc(w.Values, occurs)
 		}
 		if slices.ContainsFunc(s.Words, matches) {
 			values = append(values, d.Attributes[name])

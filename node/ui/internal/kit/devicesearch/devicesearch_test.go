@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	filter "dormouse/codec/words"
+	"dormouse/codec/words"
 	"dormouse/node/backend"
 )
 
@@ -44,9 +44,9 @@ func TestCompletions(t *testing.T) {
 	}
 }
 
-func parsed(t *testing.T, typed string) filter.Search {
+func parsed(t *testing.T, typed string) words.Search {
 	t.Helper()
-	s, err := filter.Parse(typed)
+	s, err := words.Parse(typed)
 	if err != nil {
 		t.Fatal(err)
 	}

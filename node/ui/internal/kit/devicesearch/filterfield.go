@@ -4,16 +4,16 @@ import (
 	"fmt"
 	"strings"
 
-	filter "dormouse/codec/words"
+	"dormouse/codec/words"
 	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/internal/kit/pageurl"
 )
 
 // SelectedGroup returns the group name if a search selects exactly one group, and "" otherwise.
-func SelectedGroup(s filter.Search) string {
+func SelectedGroup(s words.Search) string {
 	name := ""
 	for _, w := range s.Words {
-		if w.Key == filter.Group {
+		if w.Key == words.Group {
 			if w.Not || len(w.Values) != 1 || name != "" {
 				return ""
 			}
@@ -45,7 +45,7 @@ type invalidTerm struct {
 
 // NewFilterField marks the invalid terms of a filter. For each term for which the parser suggests a
 // correction, it adds a link to the corrected filter.
-func NewFilterField(typed string, unknown []filter.Unknown) FilterField {
+func NewFilterField(typed string, unknown []words.Unknown) FilterField {
 	f := FilterField{Typed: typed}
 	rest := typed
 	for _, u := range unknown {
@@ -69,7 +69,7 @@ func NewFilterField(typed string, unknown []filter.Unknown) FilterField {
 
 // correctTerm applies the parser's suggestion to the key or the value of an invalid term. It returns "" if
 // neither replacement gives a valid term.
-func correctTerm(u filter.Unknown) string {
+func correctTerm(u words.Unknown) string {
 	key, value, found := strings.Cut(u.Word, ":")
 	if u.Suggest == "" || !found {
 		return ""
@@ -79,8 +79,8 @@ func correctTerm(u filter.Unknown) string {
 		sign = "-"
 	}
 	for _, word := range []string{sign + u.Suggest + ":" + value, key + ":" + u.Suggest} {
-		if s, err := filter.Parse(word); err == nil && len(s.Unknown) == 0 &&
-			(s.Sorted || len(s.Words) == 1 && s.Words[0].Key != filter.Free) {
+		if s, err := words.Parse(word); err == nil && len(s.Unknown) == 0 &&
+			(s.Sorted || len(s.Words) == 1 && s.Words[0].Key != words.Free) {
 			return word
 		}
 	}
@@ -90,4 +90,4 @@ func correctTerm(u filter.Unknown) string {
 // FilterLimitsMessage is the error message for a search filter that is too long.
 var FilterLimitsMessage = fmt.Sprintf(
 	"A search filter can have at most %d terms, and can refer to at most %d resources.",
-	filter.MaxWords, filter.MaxResources)
+	words.MaxWords, words.MaxResources)

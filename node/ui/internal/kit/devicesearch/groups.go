@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"dormouse/codec/platform"
-	filter "dormouse/codec/words"
+	"dormouse/codec/words"
 	"dormouse/node/ui/internal/kit/pageurl"
 	"dormouse/node/ui/internal/kit/web"
 )
@@ -42,7 +42,7 @@ func QueryGroups(v *web.Visit, condition string) ([]GroupObject, error) {
 
 // NewGroupLink returns a link to the list of the devices in the group with the given name.
 func NewGroupLink(name string) GroupLink {
-	s := filter.Search{Words: []filter.Word{{Key: filter.Group, Values: []filter.Value{{Text: name}}}}}
+	s := words.Search{Words: []words.Word{{Key: words.Group, Values: []words.Value{{Text: name}}}}}
 	return GroupLink{Name: name, Address: pageurl.Devices(s.String())}
 }
 
@@ -53,8 +53,8 @@ func LinkToGroup(id, name string) GroupLink {
 
 // SelectedGroupID returns the group's ID if a search selects exactly one group, and does so by ID. Otherwise it
 // returns "".
-func SelectedGroupID(s filter.Search) string {
-	if id := (&filter.Value{Text: SelectedGroup(s)}).GroupID(); id != 0 {
+func SelectedGroupID(s words.Search) string {
+	if id := (&words.Value{Text: SelectedGroup(s)}).GroupID(); id != 0 {
 		return id.String()
 	}
 	return ""
@@ -69,13 +69,13 @@ func ReadGroup(v *web.Visit, id string) (g GroupObject, err error) {
 
 // WithGroupName returns a search for use in headings. If s selects one group by its ID, the result has the group's
 // name in place of the ID.
-func WithGroupName(v *web.Visit, s filter.Search) filter.Search {
+func WithGroupName(v *web.Visit, s words.Search) words.Search {
 	id := SelectedGroupID(s)
 	if id == "" {
 		return s
 	}
 	group, _ := ReadGroup(v, id) // if the group cannot be read, the heading names no group
-	s = WithoutKey(s, filter.Group)
-	s.Words = append(s.Words, filter.Word{Key: filter.Group, Values: []filter.Value{{Text: group.Name}}})
+	s = WithoutKey(s, words.Group)
+	s.Words = append(s.Words, words.Word{Key: words.Group, Values: []words.Value{{Text: group.Name}}})
 	return s
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"dormouse/actors/access"
-	filter "dormouse/codec/words"
+	"dormouse/codec/words"
 	"dormouse/node/ui/internal/kit/web"
 )
 
@@ -50,16 +50,16 @@ func Devices(typed string) string {
 func Group(id string) string { return web.Root + "groups/" + id }
 
 // GroupFilter returns the search filter for the devices in the group with the given ID and in its subgroups.
-func GroupFilter(id string) string { return filter.GroupIDKey + ":" + id }
+func GroupFilter(id string) string { return words.GroupIDKey + ":" + id }
 
 // MapOfFilter returns the URL of the map. If the current page is the device list or the chart of many
 // devices, the URL includes that page's search filter, without the sort order.
 func MapOfFilter(v *web.Visit) string {
-	var search filter.Search
+	var search words.Search
 	if v.URL.Path == web.Root+"devices" || v.URL.Path == web.Root+"data" {
-		search, _ = filter.Parse(v.URL.Query().Get("q")) // the current page already reports an invalid filter
+		search, _ = words.Parse(v.URL.Query().Get("q")) // the current page already reports an invalid filter
 	}
-	return Map("q", (&filter.Search{Words: search.Words}).String())
+	return Map("q", (&words.Search{Words: search.Words}).String())
 }
 
 // Map returns the URL of the map with pairs of parameter and value.

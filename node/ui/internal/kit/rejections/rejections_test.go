@@ -3,7 +3,7 @@ package rejections
 import (
 	"testing"
 
-	filter "dormouse/codec/words"
+	"dormouse/codec/words"
 )
 
 func TestNearMiss(t *testing.T) {
@@ -22,7 +22,7 @@ func TestNearMiss(t *testing.T) {
 }
 
 func TestEveryCauseHasWords(t *testing.T) {
-	for _, cause := range filter.AllCauses {
+	for _, cause := range words.AllCauses {
 		if Causes[cause].Text == "" {
 			t.Errorf("the overview has no words for the refusal %s", cause)
 		}
