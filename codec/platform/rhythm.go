@@ -3,26 +3,38 @@ package platform
 import (
 	"strconv"
 	"time"
-
-	"dormouse/codec/rhythm"
 )
 
 // Rhythm is the API's description of a device's check-in pattern: its state, its recent activity and
 // its next expected check-in.
 type Rhythm struct {
-	rhythm.View
+	State      string
+	Since      time.Time     // when the state began
+	AwakeUntil time.Time     // when the device stops listening unless it sends again
+	Next       time.Time     // the estimated time of the next check-in
+	LostAt     time.Time     // when the device becomes lost unless it sends a message
+	Usual      time.Duration // the usual interval between check-ins
+	Regular    bool          // the intervals are similar
+	Irregular  bool          // the intervals differ widely
+
 	LastContact time.Time // the time of the device's last message
-	Hours       []rhythm.Hour
+	Hours       []CheckInHour
 	Waiting     int // the number of the device's unfinished operations
 
 	Connection *Connection // nil if the device has never connected, or is behind a gateway
+}
+
+// CheckInHour says whether a device was heard in the clock hour that begins at From.
+type CheckInHour struct {
+	From  time.Time
+	Heard bool
 }
 
 // AppendRhythm appends r to dst as JSON. Unknown values are omitted, including the "regular" field if
 // too few check-ins are known.
 func AppendRhythm(dst []byte, r *Rhythm) []byte {
 	o := newObject(dst)
-	o.text("state", string(r.State))
+	o.text("state", r.State)
 	o.time("since", r.Since)
 	o.time("lastContact", r.LastContact)
 	o.time("awakeUntil", r.AwakeUntil)

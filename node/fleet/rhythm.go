@@ -19,8 +19,16 @@ func (f *Fleet) Rhythm(_ context.Context, id ids.Object) (shown platform.Rhythm,
 		return shown, err
 	}
 	facts := v.rhythmFacts(&r, now)
-	shown = platform.Rhythm{View: rhythm.At(&facts, now), LastContact: facts.Last, Hours: facts.Hours(now), Waiting: int(r.Contact.Active)}
-	if shown.State == rhythm.NeverSeen {
+	seen := rhythm.At(&facts, now)
+	shown = platform.Rhythm{
+		State: string(seen.State), Since: seen.Since, AwakeUntil: seen.AwakeUntil, Next: seen.Next, LostAt: seen.LostAt,
+		Usual: seen.Usual, Regular: seen.Regular, Irregular: seen.Irregular,
+		LastContact: facts.Last, Waiting: int(r.Contact.Active),
+	}
+	for _, hour := range facts.Hours(now) {
+		shown.Hours = append(shown.Hours, platform.CheckInHour(hour))
+	}
+	if seen.State == rhythm.NeverSeen {
 		shown.Since = r.Record.Created
 	}
 	shown.Connection, err = v.describeConnection(&r)

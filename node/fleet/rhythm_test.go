@@ -67,7 +67,7 @@ func TestRhythm(t *testing.T) {
 			}, rhythm.Lost},
 		} {
 			got, err := n.Rhythm(ctx, n.device(name, c.change).Object())
-			if err != nil || got.State != c.state || name == "never" && !got.Since.Equal(begin) {
+			if err != nil || got.State != string(c.state) || name == "never" && !got.Since.Equal(begin) {
 				t.Errorf("%s: %+v, %v", name, got, err)
 			}
 		}

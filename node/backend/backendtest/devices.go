@@ -154,7 +154,7 @@ func (b *Backend) Suspend(ctx context.Context, id ids.Object, suspended bool) er
 // Rhythm implements backend.Devices. It reports that the device has never contacted the server.
 func (b *Backend) Rhythm(ctx context.Context, id ids.Object) (r platform.Rhythm, err error) {
 	m, err := b.Object(ctx, id)
-	r.State = rhythm.NeverSeen
+	r.State = string(rhythm.NeverSeen)
 	r.Since = m.Created
 	return r, err
 }
