@@ -8,7 +8,6 @@ import (
 	"dormouse/codec/words"
 	"dormouse/node/admin"
 	"dormouse/node/internal/devicedata/alarmrules"
-	"dormouse/node/internal/groupnames"
 	"dormouse/node/internal/services"
 )
 
@@ -27,7 +26,7 @@ func (a *App) newAlarmRules() (*alarmrules.Service, serviceEntry) {
 	return s, serviceEntry{
 		Name: "alarm rules", Methods: s, Run: s.Run, Routes: admin.AlarmRuleRoutes(s), ChangeOwner: s.ChangeOwner, ForgetTenant: s.ForgetTenant,
 		RewriteFilters: s.RewriteFilters,
-		Filters:        services.FiltersOf(s.RewriteFilters, groupnames.Stored{Owner: "an alarm rule"}),
+		Filters:        services.FiltersOf(s.RewriteFilters, words.StoredFilter{Owner: "an alarm rule"}),
 		Records:        records{wire.ClassRuleState: ofOwnership},
 		Caches:         caches{"alarm rules": ofTenant, "counts of alarm rules": ofHint},
 	}

@@ -5,11 +5,11 @@ import (
 
 	actors "dormouse/actors/access"
 	"dormouse/codec/wire"
+	"dormouse/codec/words"
 	"dormouse/node/admin"
 	"dormouse/node/backend"
 	"dormouse/node/bulkops"
 	"dormouse/node/internal/campaigns/campaign"
-	"dormouse/node/internal/groupnames"
 )
 
 // newBulkOperations creates the bulk operation service. It also returns two entries for the node's list of
@@ -39,7 +39,7 @@ func (a *App) newBulkOperations() (s *bulkops.Service, bulk, campaigns serviceEn
 	rewriteFilters := func(ctx context.Context, tenant string, rewrite func(string) string) error {
 		return s.In(tenant).Campaigns().RewriteFilters(ctx, rewrite)
 	}
-	listFilters := func(_ context.Context, tenant string) ([]groupnames.Stored, error) {
+	listFilters := func(_ context.Context, tenant string) ([]words.StoredFilter, error) {
 		return s.In(tenant).Campaigns().Filters()
 	}
 	return s, bulk, serviceEntry{Name: "campaigns", Routes: routes, RewriteFilters: rewriteFilters, Filters: listFilters}

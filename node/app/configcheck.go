@@ -13,6 +13,7 @@ import (
 	"dormouse/actors/command"
 	"dormouse/codec/model"
 	"dormouse/codec/protocol"
+	"dormouse/codec/words"
 	"dormouse/internal/domain/alarmrule"
 	"dormouse/node/admin"
 	"dormouse/node/backend"
@@ -21,7 +22,6 @@ import (
 	"dormouse/node/internal/dataout/coverage"
 	"dormouse/node/internal/dataout/reports"
 	"dormouse/node/internal/devicedata/alarmrules"
-	"dormouse/node/internal/groupnames"
 	"dormouse/node/system"
 )
 
@@ -110,7 +110,7 @@ func (a *App) findGroupUses(ctx context.Context, tenant string, bulk *bulkops.Se
 		return nil, err
 	}
 	for _, text := range views {
-		filters = append(filters, groupnames.Stored{Owner: "a saved view", Text: text})
+		filters = append(filters, words.StoredFilter{Owner: "a saved view", Text: text})
 	}
 	uses := map[string]string{}
 	for _, f := range filters {

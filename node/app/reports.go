@@ -14,7 +14,6 @@ import (
 	"dormouse/node/internal/dataout/reports"
 	"dormouse/node/internal/devicedata/consumption"
 	"dormouse/node/internal/front/alarmlist"
-	"dormouse/node/internal/groupnames"
 	"dormouse/node/internal/services"
 	"dormouse/node/table"
 )
@@ -60,7 +59,7 @@ func (a *App) newReports() (*reports.Service, serviceEntry) {
 	})
 	return s, serviceEntry{
 		Name: "reports by email", Methods: s, Run: s.Run, Routes: admin.ScheduledReportRoutes(s),
-		Filters:        services.FiltersOf(s.RewriteFilters, groupnames.Stored{Owner: "a scheduled report", Stops: true}),
+		Filters:        services.FiltersOf(s.RewriteFilters, words.StoredFilter{Owner: "a scheduled report", Stops: true}),
 		RewriteFilters: s.RewriteFilters, Caches: caches{"definitions of reports": ofTenant},
 	}
 }

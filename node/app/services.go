@@ -5,12 +5,12 @@ import (
 
 	actors "dormouse/actors/access"
 	"dormouse/codec/wire"
+	"dormouse/codec/words"
 	"dormouse/node/admin"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/keyrotation"
 	"dormouse/node/internal/devicedata/geo"
 	"dormouse/node/internal/devicedata/trafficrank"
-	"dormouse/node/internal/groupnames"
 	"dormouse/node/internal/grouptable"
 	"dormouse/node/internal/services"
 	"dormouse/node/internal/transport/signposts"
@@ -144,7 +144,7 @@ func (a *App) listServices() serviceList {
 			Caches:  caches{"recent calls": {Moved: stays, Removed: stays, CleanedUp: stays, TenantRemoved: deleted}},
 		},
 		{Name: "groups in the filters of decoders", Run: a.followGroupsOfDecoders, RewriteFilters: a.protocols.RewriteFilters,
-			Filters: services.FiltersOf(a.protocols.RewriteFilters, groupnames.Stored{Owner: "a decoder in a mapping"})},
+			Filters: services.FiltersOf(a.protocols.RewriteFilters, words.StoredFilter{Owner: "a decoder in a mapping"})},
 		{Name: "changes of many mappings", Routes: admin.MappingRoutes(a.protocols)},
 		{Name: "alarms about inherited mappings", Run: a.raiseOverdueMappingAlarms},
 		{

@@ -21,7 +21,7 @@ import (
 // removal of a group. Call it before the node starts serving requests.
 func (f *Fleet) ProtectFilters(list services.FilterLister) { f.listFilters = list }
 
-func (f *Fleet) protectedFilters(ctx context.Context) ([]groupnames.Stored, error) {
+func (f *Fleet) protectedFilters(ctx context.Context) ([]words.StoredFilter, error) {
 	if f.listFilters == nil {
 		return nil, nil
 	}
@@ -89,7 +89,7 @@ func (f *Fleet) checkGroupRemoval(ctx context.Context, id ids.Object, cascades b
 		return err
 	}
 	filters, err := f.protectedFilters(ctx)
-	filters = slices.DeleteFunc(filters, func(s groupnames.Stored) bool { return !s.ExcludesGroups() })
+	filters = slices.DeleteFunc(filters, func(s words.StoredFilter) bool { return !s.ExcludesGroups() })
 	if err != nil || len(filters) == 0 {
 		return err
 	}

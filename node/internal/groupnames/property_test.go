@@ -80,7 +80,7 @@ func TestNoRenameChangesWhatAFilterSelects(t *testing.T) {
 				filters[r.IntN(len(filters))] = randomFilter(r, tree)
 			default:
 				rename := NewRename(tree, id, tree[id].Name, name)
-				if slices.ContainsFunc(filters, func(f string) bool { return rename.Check(Stored{Text: f}) != nil }) {
+				if slices.ContainsFunc(filters, func(f string) bool { return rename.Check(words.StoredFilter{Text: f}) != nil }) {
 					refused++
 					continue
 				}

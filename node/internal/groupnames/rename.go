@@ -135,7 +135,7 @@ func (r *Rename) newSpellings(v words.Value) (spellings []words.Value) {
 
 // Check returns backend.ErrConflict if the rename would change what a stored filter selects in spite of Prepare.
 // That happens if the new name matches a pattern or a name that no group has, or if the filter would be too long.
-func (r *Rename) Check(f Stored) error {
+func (r *Rename) Check(f words.StoredFilter) error {
 	prepared := f
 	if f.Pinned == nil {
 		prepared.Text = r.Prepare(f.Text)
@@ -149,8 +149,8 @@ func (r *Rename) Check(f Stored) error {
 		}
 		return m.WithSubgroups(groups)
 	}
-	terms := prepared.terms()
-	for i, w := range f.terms() {
+	terms := prepared.GroupTerms()
+	for i, w := range f.GroupTerms() {
 		meant := selection(r.before, w)
 		if !slices.Equal(meant, selection(r.before, terms[i])) || !slices.Equal(meant, selection(r.after, terms[i])) {
 			return backend.Refuse(backend.ErrConflict, "The group was not renamed, because the term %.200s in the filter of %s "+

@@ -9,39 +9,17 @@ import (
 	"dormouse/node/backend"
 )
 
-// Stored is a filter that the server applies without a person's review, such as that of an alarm rule.
-type Stored struct {
-	Owner string // what has the filter, for messages, such as "an alarm rule"
-	Text  string
-	// Pinned holds the groups to which the values were resolved earlier. Such a filter is never rewritten.
-	Pinned words.Groups
-	// Excludes is true if the matching devices are those that the owner leaves alone.
-	Excludes bool
-	// Stops is true if the owner stops and reports the cause when a group that the filter names is missing.
-	Stops bool
-}
-
-func (f Stored) terms() []words.Word {
-	s, _ := words.Parse(f.Text) // the filter was validated when it was stored
-	return groupTerms(&s)
-}
-
 func termText(w words.Word) string { return (&words.Search{Words: []words.Word{w}}).String() }
-
-// ExcludesGroups reports whether the filter's owner leaves the devices of some group alone.
-func (f Stored) ExcludesGroups() bool {
-	return slices.ContainsFunc(f.terms(), func(w words.Word) bool { return w.Not != f.Excludes })
-}
 
 // CheckRemoval returns backend.ErrConflict if deleting the given groups would silently end the exclusion of their
 // members from a stored filter.
-func (t Tree) CheckRemoval(removed []ids.Object, f Stored) error {
+func (t Tree) CheckRemoval(removed []ids.Object, f words.StoredFilter) error {
 	after := maps.Clone(t)
 	for _, id := range removed {
 		delete(after, id)
 	}
 	touches := func(groups []ids.Object) bool { return len(without(groups, removed)) < len(groups) }
-	for _, w := range f.terms() {
+	for _, w := range f.GroupTerms() {
 		if w.Not == f.Excludes {
 			continue
 		}
@@ -99,8 +77,8 @@ func (t Tree) Unpin(filter string, pinned words.Groups) string {
 }
 
 // NamedBy returns the groups that a stored filter names, without their subgroups.
-func (t Tree) NamedBy(f Stored) (groups []ids.Object) {
-	for _, w := range f.terms() {
+func (t Tree) NamedBy(f words.StoredFilter) (groups []ids.Object) {
+	for _, w := range f.GroupTerms() {
 		for _, v := range w.Values {
 			groups = append(groups, t.matchPinned(&v, f.Pinned)...)
 		}

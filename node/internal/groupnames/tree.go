@@ -148,7 +148,7 @@ func (t Tree) matchPinned(v *words.Value, pinned words.Groups) []ids.Object {
 // requires.
 func (t Tree) Resolve(s *words.Search) (words.Groups, error) {
 	groups := words.Groups{}
-	for _, w := range groupTerms(s) {
+	for _, w := range words.GroupTerms(s) {
 		for _, v := range w.Values {
 			found := t.matchPinned(&v, s.Pinned)
 			if slices.ContainsFunc(found, func(id ids.Object) bool { return !t.Has(id) }) {
@@ -169,10 +169,6 @@ func Missing(v *words.Value) error {
 		return backend.Refuse(backend.ErrUnprocessable, "No group matches %.100q.", v.Text+"*")
 	}
 	return backend.Refuse(backend.ErrUnprocessable, "The group %.100q does not exist.", v.Text)
-}
-
-func groupTerms(s *words.Search) []words.Word {
-	return slices.DeleteFunc(slices.Clone(s.Words), func(w words.Word) bool { return w.Key != words.Group })
 }
 
 // without returns the groups that are not among the others.

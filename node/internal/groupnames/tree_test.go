@@ -61,20 +61,20 @@ func TestResolveDependsOnThePurpose(t *testing.T) {
 
 func TestCheckRemoval(t *testing.T) {
 	for _, c := range []struct {
-		filter    Stored
+		filter    words.StoredFilter
 		removed   ids.Object
 		isRefused bool
 	}{
-		{Stored{Text: "group:Ward"}, 3, false},
-		{Stored{Text: "-group:Ward"}, 3, true},
-		{Stored{Text: "-group:Ward"}, 2, false},
-		{Stored{Text: "-group:Ward", Stops: true}, 3, false},
-		{Stored{Text: "-group:Hospital", Stops: true}, 2, true}, // a namesake remains
-		{Stored{Text: "-group:North", Stops: true}, 3, true},
-		{Stored{Text: "-group:W*", Stops: true}, 3, true},
-		{Stored{Text: "-group:North/*"}, 1, true},
-		{Stored{Text: "group:X", Pinned: words.Groups{"X": {2}}, Excludes: true, Stops: true}, 2, false},
-		{Stored{Text: "group:X", Pinned: words.Groups{"X": {2}}, Excludes: true, Stops: true}, 3, true},
+		{words.StoredFilter{Text: "group:Ward"}, 3, false},
+		{words.StoredFilter{Text: "-group:Ward"}, 3, true},
+		{words.StoredFilter{Text: "-group:Ward"}, 2, false},
+		{words.StoredFilter{Text: "-group:Ward", Stops: true}, 3, false},
+		{words.StoredFilter{Text: "-group:Hospital", Stops: true}, 2, true}, // a namesake remains
+		{words.StoredFilter{Text: "-group:North", Stops: true}, 3, true},
+		{words.StoredFilter{Text: "-group:W*", Stops: true}, 3, true},
+		{words.StoredFilter{Text: "-group:North/*"}, 1, true},
+		{words.StoredFilter{Text: "group:X", Pinned: words.Groups{"X": {2}}, Excludes: true, Stops: true}, 2, false},
+		{words.StoredFilter{Text: "group:X", Pinned: words.Groups{"X": {2}}, Excludes: true, Stops: true}, 3, true},
 	} {
 		if err := city.CheckRemoval([]ids.Object{c.removed}, c.filter); errors.Is(err, backend.ErrConflict) != c.isRefused {
 			t.Errorf("removing %d with %+v: %v", c.removed, c.filter, err)

@@ -14,7 +14,7 @@ import (
 	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/internal/groupnames"
+	"dormouse/codec/words"
 	"dormouse/node/owner"
 )
 
@@ -146,11 +146,11 @@ func both(first, second Write) Write {
 
 // FilterLister is a function that returns the device search filters that a service has stored for a tenant. The
 // tenant name is in its stored form (see access.Stored).
-type FilterLister func(ctx context.Context, tenant string) ([]groupnames.Stored, error)
+type FilterLister func(ctx context.Context, tenant string) ([]words.StoredFilter, error)
 
 // FiltersOf returns a FilterLister for the filters that a FilterRewriter visits. The argument kind describes them.
-func FiltersOf(visit FilterRewriter, kind groupnames.Stored) FilterLister {
-	return func(ctx context.Context, tenant string) (all []groupnames.Stored, err error) {
+func FiltersOf(visit FilterRewriter, kind words.StoredFilter) FilterLister {
+	return func(ctx context.Context, tenant string) (all []words.StoredFilter, err error) {
 		err = visit(ctx, tenant, func(filter string) string {
 			one := kind
 			one.Text = filter
@@ -162,7 +162,7 @@ func FiltersOf(visit FilterRewriter, kind groupnames.Stored) FilterLister {
 }
 
 // Filters returns a tenant's stored device filters in all services.
-func (l List[R]) Filters(ctx context.Context, tenant string) (all []groupnames.Stored, err error) {
+func (l List[R]) Filters(ctx context.Context, tenant string) (all []words.StoredFilter, err error) {
 	for i := range l {
 		if l[i].Filters == nil {
 			continue

@@ -11,10 +11,10 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/codec/words"
 	"dormouse/node/client"
 	"dormouse/node/internal/configcheck"
 	"dormouse/node/internal/front/groupedit"
-	"dormouse/node/internal/groupnames"
 )
 
 func removeGroup(s *session, stored *item) error {
@@ -83,7 +83,7 @@ func (s *session) findGroupUses() (map[string]string, error) {
 		for _, it := range s.remaining[name] {
 			named := slices.Clone(it.refs.groups)
 			for _, f := range it.refs.filters {
-				named = append(named, s.groups.tree.NamedBy(groupnames.Stored{Text: f.text})...)
+				named = append(named, s.groups.tree.NamedBy(words.StoredFilter{Text: f.text})...)
 			}
 			for _, id := range named {
 				uses[id.String()] = "the " + it.String() + " names it"

@@ -9,7 +9,6 @@ import (
 	"dormouse/codec/words"
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/internal/campaigns/jobs"
-	"dormouse/node/internal/groupnames"
 )
 
 // RewriteFilters applies rewrite to the device filters of the tenant's draft campaigns, for example after a
@@ -39,7 +38,7 @@ func (c Campaigns) RewriteFilters(ctx context.Context, rewrite func(filter strin
 
 // Filters returns the device filters that can still affect a device in one of the tenant's campaigns. A target group
 // is returned as a filter too.
-func (c Campaigns) Filters() (filters []groupnames.Stored, err error) {
+func (c Campaigns) Filters() (filters []words.StoredFilter, err error) {
 	all, err := c.s.ReadJobs(c.s.State)
 	for _, j := range all {
 		course := j.Campaign
@@ -52,7 +51,7 @@ func (c Campaigns) Filters() (filters []groupnames.Stored, err error) {
 			texts = append(texts, inGroup.String())
 		}
 		for _, text := range texts {
-			filters = append(filters, groupnames.Stored{
+			filters = append(filters, words.StoredFilter{
 				Owner: fmt.Sprint("campaign ", j.ID), Text: text, Pinned: course.Pins[text],
 				Excludes: slices.Contains(course.Exclusions, text), Stops: true,
 			})
@@ -62,7 +61,7 @@ func (c Campaigns) Filters() (filters []groupnames.Stored, err error) {
 }
 
 // ScheduledTargets returns the filters and groups of the plain bulk operations that have not begun.
-func (c Campaigns) ScheduledTargets() (filters []groupnames.Stored, err error) {
+func (c Campaigns) ScheduledTargets() (filters []words.StoredFilter, err error) {
 	all, err := c.s.ReadJobs(c.s.State)
 	for _, j := range all {
 		if j.Campaign != nil || j.Begun() || j.Stop != "" {
@@ -72,7 +71,7 @@ func (c Campaigns) ScheduledTargets() (filters []groupnames.Stored, err error) {
 		if j.Selection.Group != 0 {
 			text += " groupid:" + j.Selection.Group.String()
 		}
-		filters = append(filters, groupnames.Stored{Owner: fmt.Sprint("bulk operation ", j.ID), Text: text})
+		filters = append(filters, words.StoredFilter{Owner: fmt.Sprint("bulk operation ", j.ID), Text: text})
 	}
 	return filters, err
 }
