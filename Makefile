@@ -22,7 +22,7 @@ GOFLAGS += $(if $(findstring -gcflags,$(GOFLAGS)),,-gcflags=all=-dwarf=false)
 # each, run at a time, however few processors there are. Those that take longest come first.
 PACKAGES ?= ./...
 TOGETHER ?= -p 4 -parallel 8
-LONGEST  ?= ./node/app ./bench/chaos ./node/conformance ./node/admin ./node/peers ./node/interop ./deploy ./bench/nodes ./cluster/members ./cluster/sim ./node/updates
+LONGEST  ?= ./node/app ./bench/chaos ./node/test/conformance ./node/admin ./node/ops/peers ./node/test/interop ./deploy ./bench/server/nodes ./cluster/members ./cluster/sim ./node/test/updates
 ORDERED   = $(if $(filter ./...,$(PACKAGES)),$(addprefix dormouse/,$(LONGEST:./%=%)) $$($(GO) list ./... | grep -v -e /node/browser -e /dataouttest),$$($(GO) list $(PACKAGES)))
 
 # $(call select,SUITE) is the command that prints the arguments with which `go test` runs a suite.
@@ -46,7 +46,7 @@ RACE = $(filter-out %/conformance/ %/interop/ %/browser/ %/sim/ %/dataouttest/,$
 
 # In these packages, it also runs the integration tests. Those of the other packages are long simulations
 # and large inputs for code that the quick tests already cover.
-RACE_INTEGRATION = ./node/app/ ./node/peers/ ./node/dtlsfront/ ./actors/shell/ ./cluster/shards/ ./cluster/provider/
+RACE_INTEGRATION = ./node/app/ ./node/ops/peers/ ./node/transport/dtls/ ./actors/shell/ ./cluster/shards/ ./cluster/provider/
 
 ### Building and running
 .PHONY: demo run cluster build install uninstall deb dist clean help
@@ -70,7 +70,7 @@ cluster: bin/dormouse
 build: bin/dormouse bin/dormouse-bench bin/THIRD-PARTY-LICENSES
 
 # The commit for --version, also where the go tool does not look for it.
-STAMP = -ldflags="$(STRIP_FLAGS) -X=dormouse/codec/release.commit=$(shell git rev-parse HEAD 2>/dev/null)"
+STAMP = -ldflags="$(STRIP_FLAGS) -X=dormouse/internal/util/release.commit=$(shell git rev-parse HEAD 2>/dev/null)"
 
 # Go knows best what is up to date.
 .PHONY: bin/dormouse bin/dormouse-bench
@@ -162,13 +162,13 @@ age:
 ##   configurations in deploy.
 .PHONY: balancers
 balancers:
-	BALANCERS=yes $(GOTEST) -count=1 -timeout 20m $(ARGS) ./bench/internal/balancertest
+	BALANCERS=yes $(GOTEST) -count=1 -timeout 20m $(ARGS) ./bench/test/balancertest
 
 ## faults: Gives real nodes damaged files, failing disks and broken links. It needs strace,
 ##   nft and conntrack. TRIALS=n runs more trials, SEED=n repeats one, and ARGS="-v" shows them.
 .PHONY: faults
 faults: build
-	FAULTS=$(abspath bin/dormouse) $(GOTEST) -count=1 -parallel 4 -timeout 0 $(ARGS) ./bench/internal/faulttest
+	FAULTS=$(abspath bin/dormouse) $(GOTEST) -count=1 -parallel 4 -timeout 0 $(ARGS) ./bench/test/faulttest
 
 ## kubernetes: Installs, upgrades and restores the Helm chart on a real Kubernetes control
 ##   plane without containers. It needs helm, kubectl, etcd and the Kubernetes servers.
@@ -182,16 +182,16 @@ kubernetes:
 .PHONY: s3
 S3 ?= rclone
 s3:
-	S3=$(S3) $(GOTEST) -count=1 -timeout 20m $(ARGS) ./bench/internal/s3backuptest
+	S3=$(S3) $(GOTEST) -count=1 -timeout 20m $(ARGS) ./bench/test/s3backuptest
 
 ## browser: Tests the web interface in Chromium.
 browser:
-	$(GOTEST) -timeout 30m -parallel 2 ./node/browser
+	$(GOTEST) -timeout 30m -parallel 2 ./node/test/browser
 
 ## dataout: Tests data forwarding against mosquitto, nats-server, PostgreSQL and a fake
 ##   Kafka. It runs package dataouttest and all tests with the build tag "servers".
 ##   ARGS="-bench Targets" also measures each target.
-DATAOUT = $(sort $(wildcard node/internal/dataout/dataouttest/*_test.go) $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules '^//go:build servers' node bench))
+DATAOUT = $(sort $(wildcard node/service/dataout/dataouttest/*_test.go) $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules '^//go:build servers' node bench))
 dataout:
 	$(GOTEST) -tags servers -count=1 -timeout 30m -parallel 8 $(ARGS) $(addprefix ./,$(sort $(dir $(DATAOUT)))) \
 		-run "^($$(sed -n 's/^func \(Test[A-Za-z0-9_]*\)(t .*/\1/p' $(DATAOUT) | paste -sd '|' -))$$"
@@ -216,7 +216,7 @@ upgrade:
 .PHONY: fixture
 fixture:
 	release=$$(GO="$(GO)" .ci/build-release) && FIXTURE="$$(tail -n 1 .ci/releases)" FIXTURE_PROGRAM="$$release/dormouse" \
-		$(GO) test -count=1 -run '^TestWriteFixture$$' ./node/releasetest
+		$(GO) test -count=1 -run '^TestWriteFixture$$' ./node/test/releases
 
 ## lint: Runs `go vet` and gofmt, checks the types in the scripts of the web pages, and
 ##   runs staticcheck on the files that are newer than the first release. In their source,
@@ -225,12 +225,12 @@ lint: vet
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); \
 	if [ -n "$$unformatted" ]; then echo "not gofmt'ed:"; echo "$$unformatted"; exit 1; fi
 	@GO="$(GO)" .ci/lint
-	@if [ -x node/browser/node_modules/.bin/tsc ]; then \
-		echo "tsc on the scripts of pages"; cd node/browser && node_modules/.bin/tsc -p .; \
+	@if [ -x node/test/browser/node_modules/.bin/tsc ]; then \
+		echo "tsc on the scripts of pages"; cd node/test/browser && node_modules/.bin/tsc -p .; \
 	elif [ "$$CI" = true ]; then \
-		echo "lint: tsc is not installed (npm ci in node/browser), and CI must run it" >&2; exit 1; \
+		echo "lint: tsc is not installed (npm ci in node/test/browser), and CI must run it" >&2; exit 1; \
 	else \
-		echo "the types of scripts are not checked: npm ci in node/browser installs tsc"; \
+		echo "the types of scripts are not checked: npm ci in node/test/browser installs tsc"; \
 	fi
 
 ## vet: Runs `go vet`.
@@ -281,7 +281,7 @@ sim:
 ##   MODEL_PROGRAM=path tests another build.
 MODEL_TIME ?= 10m
 model:
-	MODEL_TIME=$(MODEL_TIME) MODEL_PROGRAM=$(abspath $(MODEL_PROGRAM)) $(GOTEST) -count=1 -v -run '^TestModel$$' -timeout 0 ./node/internal/devicedata/datamodel
+	MODEL_TIME=$(MODEL_TIME) MODEL_PROGRAM=$(abspath $(MODEL_PROGRAM)) $(GOTEST) -count=1 -v -run '^TestModel$$' -timeout 0 ./node/test/datamodel
 
 ## chaos: Kills and stops nodes under load, makes a subscription's target unavailable,
 ##   and checks that nothing was lost or done twice.
@@ -291,23 +291,23 @@ chaos: build
 
 ## firmware-walk: Simulates every failure at every datagram of every kind of firmware update.
 firmware-walk:
-	WALK=all SEEDS=3000 $(GO) test -count=1 -v -run '^TestWalk|^TestManyMishaps$$' -timeout 30m ./node/updates
+	WALK=all SEEDS=3000 $(GO) test -count=1 -v -run '^TestWalk|^TestManyMishaps$$' -timeout 30m ./node/test/updates
 
 ## firmware-kill: Pushes and pulls 1 MiB of firmware with 10 % packet loss while nodes are
 ##   killed (15 minutes).
 firmware-kill:
-	FIRMWARE_KILL=yes $(GO) test -count=1 -v -run '^TestMegabyteInRealTime$$' -timeout 40m ./node/updates
+	FIRMWARE_KILL=yes $(GO) test -count=1 -v -run '^TestMegabyteInRealTime$$' -timeout 40m ./node/test/updates
 
 ## campaign-kill: Runs a campaign for 10 000 devices (or DEVICES=n) on three nodes, kills the
 ##   deciding node twice, and checks the result at the devices (10 minutes).
 campaign-kill: DEVICES = 10000
 campaign-kill:
-	CAMPAIGN_KILL=$(DEVICES) $(GO) test -count=1 -v -run '^TestCampaignInRealTime$$' -timeout 60m ./node/updates
+	CAMPAIGN_KILL=$(DEVICES) $(GO) test -count=1 -v -run '^TestCampaignInRealTime$$' -timeout 60m ./node/test/updates
 
 ## outage: Follows an outage in a browser. Of 5000 devices on three nodes, 400 fall
 ##   silent and 30 get a wrong key (7 minutes).
 outage:
-	OUTAGE=full $(GO) test -count=1 -v -run '^TestOutage$$' -timeout 30m ./node/browser
+	OUTAGE=full $(GO) test -count=1 -v -run '^TestOutage$$' -timeout 30m ./node/test/browser
 
 ### Screenshots
 .PHONY: shots picture
@@ -315,10 +315,10 @@ outage:
 ## shots: Saves screenshots of every page in the folder SHOTS, for desktop and phone,
 ##   light and dark. ONLY=alarms selects pages.
 shots:
-	SHOTS=$(abspath $(SHOTS)) $(GO) test -count=1 -run '^Test(Shots$(if $(ONLY),,|Outage|DrainAndStop|FirstDevice|.*OfAllDevices))$$' -timeout 15m ./node/browser
+	SHOTS=$(abspath $(SHOTS)) $(GO) test -count=1 -run '^Test(Shots$(if $(ONLY),,|Outage|DrainAndStop|FirstDevice|.*OfAllDevices))$$' -timeout 15m ./node/test/browser
 
 ## picture: Regenerates the screenshots of the README and the manual.
 picture:
-	PICTURES=$(abspath docs) $(GOTEST) -count=1 -run '^TestPicture$$' ./node/browser
+	PICTURES=$(abspath docs) $(GOTEST) -count=1 -run '^TestPicture$$' ./node/test/browser
 
 include bench/benchmarks.mk

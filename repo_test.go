@@ -89,29 +89,29 @@ func TestImportDiamond(t *testing.T) {
 	// What the tests of one package may import, too, and why.
 	testsMayImport := map[string][]string{
 		// The node is judged by devices that share nothing with it but codec.
-		"node/conformance": {"bench/device"},
+		"node/test/conformance": {"bench/device"},
 		// Foreign clients download for a device that has a DTLS session, and follow nodes that are killed.
-		"node/interop": {"bench/device/secure", "bench/nodes", "bench/server"},
+		"node/test/interop": {"bench/device/secure", "bench/server/nodes", "bench/server"},
 		// Its benchmark measures a node as a process, against the echo.
-		"node/download": {"bench/device/secure", "bench/server", "bench/echo"},
+		"node/transport/download": {"bench/device/secure", "bench/server", "bench/echo"},
 		// So are its DTLS sessions and bootstraps.
-		"node/app": {"bench/device", "bench/load", "bench/provision"},
+		"node/app": {"bench/device", "bench/load", "bench/api/provision"},
 		// And its firmware updates.
-		"node/updates": {"bench/api", "bench/device", "bench/nodes", "bench/server"},
+		"node/test/updates": {"bench/api", "bench/device", "bench/server/nodes", "bench/server"},
 		// And its campaigns.
-		"node/internal/campaigns/campaignsim": {"bench/device"},
+		"node/test/campaignsim": {"bench/device"},
 		// The goals of data out are measured with nodes as processes.
-		"node/internal/dataout/dataouttest": {"bench/api", "bench/chaos", "bench/load", "bench/server"},
+		"node/service/dataout/dataouttest": {"bench/api", "bench/chaos", "bench/load", "bench/server"},
 		// So is a store that has aged.
-		"node/internal/devicedata/agedtest": {"bench/api", "bench/load", "bench/provision", "bench/server"},
+		"node/test/agedtest": {"bench/api", "bench/load", "bench/api/provision", "bench/server"},
 		// Its cases must find the faults of simulated devices.
-		"node/devicecheck": {"bench/device"},
+		"node/cli/devicecheck": {"bench/device"},
 		// Pages show simulated devices.
-		"node/browser": {"bench/device", "bench/load", "bench/server"},
+		"node/test/browser": {"bench/device", "bench/load", "bench/server"},
 		// The store in memory is compared with the real one.
 		"internal/testkit/storetest": {"persistence/store"},
 		// It looks at the program that all tests share.
-		"deploy": {"codec/release", "bench/server/servertest"},
+		"deploy": {"internal/util/release", "bench/server/servertest"},
 	}
 	each(t, func(s source) {
 		if s.dir() == "." {
@@ -121,10 +121,10 @@ func TestImportDiamond(t *testing.T) {
 			return
 		}
 		trees, known := mayImport[s.tree()]
-		if s.dir() == "internal/placement" { // it belongs to cluster, but node could not import it from cluster/internal
+		if s.dir() == "cluster/placement" { // it belongs to cluster, but node could not import it from cluster/internal
 			trees = mayImport["cluster"]
 		}
-		if s.dir() == "node/releasetest" { // only tests import it, and its devices are simulated ones
+		if s.dir() == "node/test/releases" { // only tests import it, and its devices are simulated ones
 			trees = append(trees, "bench/device", "bench/chaos/lab")
 		}
 		if !known {
@@ -145,13 +145,13 @@ func sharedPackage(pkg string, by source) bool {
 	forAll := inside(name, "testkit", "util/arrival", "util/errortext", "util/journal", "util/localpath", "util/publicerror", "util/stage", "util/timing", "util/ports", "pemfile", "reading")
 	forServer := inside(name, "domain", "util")
 	forCodecToo := inside(name, "omameter", "attributes") && by.tree() != "bench" // simulated meters have their own encoder
-	forCluster := name == "placement" && inside(by.dir(), "cluster", "node", "internal/placement")
+	forCluster := name == "placement" && inside(by.dir(), "cluster", "node", "cluster/placement")
 	return isInternal && (forAll || forCluster || forCodecToo || forServer && inside(by.dir(), "actors", "node", "internal"))
 }
 
 // The codec tree imports these packages, so they must not depend on anything above it.
 func TestPackagesBelowCodecImportNothingAboveIt(t *testing.T) {
-	below := []string{"internal/attributes", "internal/omameter", "internal/pemfile", "internal/reading"}
+	below := []string{"internal/domain/attributes", "codec/omameter", "internal/util/pemfile", "internal/domain/reading"}
 	each(t, func(s source) {
 		if s.test || !inside(s.dir(), append(below, "codec")...) {
 			return
@@ -182,7 +182,7 @@ func TestSharedPackagesAreGrouped(t *testing.T) {
 
 // Tests of all layers may use the store and the node in memory. The programs must not get them.
 func TestOnlyTestsImportFakes(t *testing.T) {
-	fakes := []string{"dormouse/internal/util/ports/portstest", "dormouse/internal/testkit/s3test", "dormouse/internal/testkit/seedtest", "dormouse/internal/testkit/suite", "dormouse/internal/testkit/shiftedtest", "dormouse/internal/testkit/storetest", "dormouse/internal/testkit/wordstest", "dormouse/node/internal/nodetest", "dormouse/node/internal/dataout/dataouttest"}
+	fakes := []string{"dormouse/internal/util/ports/portstest", "dormouse/internal/testkit/s3test", "dormouse/internal/testkit/seedtest", "dormouse/internal/testkit/suite", "dormouse/internal/testkit/shiftedtest", "dormouse/internal/testkit/storetest", "dormouse/internal/testkit/searchtest", "dormouse/node/core/nodetest", "dormouse/node/service/dataout/dataouttest"}
 	each(t, func(s source) {
 		for _, imported := range s.imports() {
 			if slices.Contains(fakes, imported) && !s.test && !strings.HasSuffix(s.dir(), "test") {
@@ -203,9 +203,9 @@ type home struct {
 var homes = []home{
 	{module: "github.com/plgd-dev/go-coap/v3", home: []string{"codec/coap", "codec/exchange"}},
 	{module: "github.com/dchest/siphash", home: []string{"codec/ids"}},
-	{module: "github.com/pion/dtls/v2", home: []string{"node/dtlsfront", "bench/device", "codec/dtlsrec"}, tests: []string{"node/interop", "node/app"}},
+	{module: "github.com/pion/dtls/v2", home: []string{"node/transport/dtls", "bench/device", "codec/dtlsrec"}, tests: []string{"node/test/interop", "node/app"}},
 	{module: "github.com/cockroachdb/pebble/v2", home: []string{"persistence"}, tests: []string{"node"}},
-	{module: "github.com/klauspost/compress", home: []string{"persistence/archive"}, tests: []string{"node/releasetest"}},
+	{module: "github.com/klauspost/compress", home: []string{"persistence/archive"}, tests: []string{"node/test/releases"}},
 	{module: "github.com/asynkron/protoactor-go", home: []string{"actors/shell", "cluster/provider"}},
 	{module: "google.golang.org/grpc", home: []string{"cluster/provider"}},
 	{module: "google.golang.org/protobuf", home: []string{"cluster/provider"}},
@@ -214,41 +214,41 @@ var homes = []home{
 	{module: "github.com/prometheus/client_golang", home: []string{"node"}},
 	{module: "github.com/prometheus/client_model", tests: []string{"node"}},
 	{module: "github.com/prometheus/common", tests: []string{"node"}},
-	{module: "go.yaml.in/yaml/v3", home: []string{"node/config", "node/internal/front/yamlfile", "bench/scenario"}, tests: []string{"deploy"}},
-	{module: "github.com/rogpeppe/go-internal", home: []string{"node/cli/internal/configfiles"}},
+	{module: "go.yaml.in/yaml/v3", home: []string{"node/config", "internal/util/yamlfile", "bench/scenario"}, tests: []string{"deploy"}},
+	{module: "github.com/rogpeppe/go-internal", home: []string{"node/cli/configfiles"}},
 	{module: "github.com/KimMachineGun/automemlimit", home: []string{"node"}},
 	{module: "github.com/HdrHistogram/hdrhistogram-go", home: []string{"bench"}},
-	{module: "github.com/xuri/excelize/v2", home: []string{"node/table"}},
-	{module: "github.com/coreos/go-oidc/v3", home: []string{"node/oidc", "node/internal/front/sso"}},
-	{module: "golang.org/x/oauth2", home: []string{"node/internal/front/sso"}},
-	{module: "github.com/go-jose/go-jose/v4", home: []string{"node/oidc", "node/internal/front/sso"}},
-	{module: "github.com/coder/websocket", home: []string{"node/internal/dataout/streams"}, tests: []string{"node"}},
-	{module: "github.com/spf13/cobra", home: []string{"node/internal/front/cmdtree"}},
-	{module: "github.com/spf13/pflag", home: []string{"node/internal/front/cmdtree"}},
-	{module: "github.com/eclipse/paho.golang", home: []string{"node/internal/dataout/target", "node/internal/dataout/dataouttest"}},
-	{module: "github.com/nats-io/nats.go", home: []string{"node/internal/dataout/target", "node/internal/dataout/dataouttest"}},
-	{module: "github.com/nats-io/nkeys", tests: []string{"node/internal/dataout/target"}},
-	{module: "github.com/twmb/franz-go/pkg/kfake", home: []string{"node/internal/dataout/dataouttest"}},
-	{module: "github.com/twmb/franz-go", home: []string{"node/internal/dataout/target", "node/internal/dataout/dataouttest"}},
-	{module: "github.com/jackc/pgx/v5", home: []string{"node/internal/dataout/target", "node/internal/dataout/dataouttest"}},
-	{module: "github.com/standard-webhooks/standard-webhooks/libraries", home: []string{"node/internal/dataout/dataouttest"}},
-	{module: "github.com/minio/minio-go/v7", home: []string{"node/internal/upkeep/s3store"}},
-	{module: "github.com/wneessen/go-mail", home: []string{"node/internal/dataout/alarmmail"}},
-	{module: "github.com/tdewolff/minify/v2", home: []string{"node/ui/internal/kit/assets"}},
-	{module: "github.com/pquerna/otp", home: []string{"node/internal/logins"}, tests: []string{"node/access", "node/app"}},
-	{module: "github.com/boombuler/barcode", home: []string{"node/internal/logins"}},
-	{module: "github.com/ccojocar/zxcvbn-go", home: []string{"node/internal/logins"}},
-	{module: "github.com/yuin/goldmark", home: []string{"node/internal/front/manual"}},
+	{module: "github.com/xuri/excelize/v2", home: []string{"node/core/table"}},
+	{module: "github.com/coreos/go-oidc/v3", home: []string{"node/service/login/oidc", "node/service/login/sso"}},
+	{module: "golang.org/x/oauth2", home: []string{"node/service/login/sso"}},
+	{module: "github.com/go-jose/go-jose/v4", home: []string{"node/service/login/oidc", "node/service/login/sso"}},
+	{module: "github.com/coder/websocket", home: []string{"node/service/dataout/streams"}, tests: []string{"node"}},
+	{module: "github.com/spf13/cobra", home: []string{"node/cli/cmdtree"}},
+	{module: "github.com/spf13/pflag", home: []string{"node/cli/cmdtree"}},
+	{module: "github.com/eclipse/paho.golang", home: []string{"node/service/dataout/target", "node/service/dataout/dataouttest"}},
+	{module: "github.com/nats-io/nats.go", home: []string{"node/service/dataout/target", "node/service/dataout/dataouttest"}},
+	{module: "github.com/nats-io/nkeys", tests: []string{"node/service/dataout/target"}},
+	{module: "github.com/twmb/franz-go/pkg/kfake", home: []string{"node/service/dataout/dataouttest"}},
+	{module: "github.com/twmb/franz-go", home: []string{"node/service/dataout/target", "node/service/dataout/dataouttest"}},
+	{module: "github.com/jackc/pgx/v5", home: []string{"node/service/dataout/target", "node/service/dataout/dataouttest"}},
+	{module: "github.com/standard-webhooks/standard-webhooks/libraries", home: []string{"node/service/dataout/dataouttest"}},
+	{module: "github.com/minio/minio-go/v7", home: []string{"node/ops/s3"}},
+	{module: "github.com/wneessen/go-mail", home: []string{"node/service/dataout/mail"}},
+	{module: "github.com/tdewolff/minify/v2", home: []string{"node/ui/web/assets"}},
+	{module: "github.com/pquerna/otp", home: []string{"node/service/login/logins"}, tests: []string{"node/service/login", "node/app"}},
+	{module: "github.com/boombuler/barcode", home: []string{"node/service/login/logins"}},
+	{module: "github.com/ccojocar/zxcvbn-go", home: []string{"node/service/login/logins"}},
+	{module: "github.com/yuin/goldmark", home: []string{"node/ui/web/manual"}},
 	{module: "golang.org/x/term", home: []string{"node/cli", "bench/cli"}},
-	{module: "golang.org/x/crypto", home: []string{"actors/access"}},
-	{module: "golang.org/x/sync", home: []string{"node", "bench/internal/faulttest", "bench/speed"}},
-	{module: "golang.org/x/text", home: []string{"codec/model", "codec/provision", "internal/attributes", "node/cli/internal/configfiles", "node/internal/exclusions", "node/internal/groupnames", "node/internal/upkeep/s3store"}},
-	{module: "golang.org/x/net", home: []string{"node/download", "node/ui/internal/kit/web"}},
-	{module: "golang.org/x/sys", home: []string{"node/ingress", "cluster/link", "cluster/stream", "internal/util/arrival", "persistence/store", "node/internal/devicedata/script", "bench"}},
-	{module: "modernc.org/quickjs", home: []string{"node/internal/devicedata/script"}},
-	{module: "github.com/chromedp/chromedp", tests: []string{"node/browser"}},
-	{module: "github.com/chromedp/cdproto", tests: []string{"node/browser"}},
-	{module: "github.com/cockroachdb/datadriven", tests: []string{"actors", "codec", "persistence", "node/internal/dataout/feed"}},
+	{module: "golang.org/x/crypto", home: []string{"node/api/access"}},
+	{module: "golang.org/x/sync", home: []string{"node", "bench/test/faulttest", "bench/speed"}},
+	{module: "golang.org/x/text", home: []string{"codec/model", "internal/domain/provision", "internal/domain/attributes", "node/cli/configfiles", "node/service/coverage/exclusions", "node/service/groups/groupnames", "node/ops/s3"}},
+	{module: "golang.org/x/net", home: []string{"node/transport/download", "node/ui/web"}},
+	{module: "golang.org/x/sys", home: []string{"node/transport/ingress", "cluster/link", "cluster/stream", "internal/util/arrival", "persistence/store", "node/service/decoders/script", "bench"}},
+	{module: "modernc.org/quickjs", home: []string{"node/service/decoders/script"}},
+	{module: "github.com/chromedp/chromedp", tests: []string{"node/test/browser"}},
+	{module: "github.com/chromedp/cdproto", tests: []string{"node/test/browser"}},
+	{module: "github.com/cockroachdb/datadriven", tests: []string{"actors", "codec", "persistence", "node/service/dataout/feed"}},
 	{module: "github.com/anishathalye/porcupine", tests: []string{"cluster"}},
 	{module: "github.com/santhosh-tekuri/jsonschema/v6", tests: []string{"node/admin"}},
 	{module: "pgregory.net/rapid", tests: []string{"codec", "persistence", "cluster", "actors", "node", "bench"}},
@@ -266,22 +266,22 @@ func TestRoomsOfNode(t *testing.T) {
 			switch {
 			case !ours:
 			case inside("node/"+pkg, faces...) && !inside(s.dir(), append(faces, "node/app")...):
-				t.Errorf("%s imports a face: what faces share is node/backend", s.path)
-			case s.dir() == "node/backend":
-				t.Errorf("%s imports node/%s: node/backend knows nobody who does the work", s.path, pkg)
+				t.Errorf("%s imports a face: what faces share is node/api", s.path)
+			case s.dir() == "node/api":
+				t.Errorf("%s imports node/%s: node/api knows nobody who does the work", s.path, pkg)
 			case s.dir() == "node/client":
 				t.Errorf("%s imports node/%s: programs that use the client must not get the server", s.path, pkg)
-			case s.dir() == "node/owner" && pkg != "backend" && pkg != "internal/maintenance": // neither knows a feature
-				t.Errorf("%s imports node/%s: node/owner serves all, and knows none", s.path, pkg)
+			case s.dir() == "node/core/owner" && pkg != "backend" && pkg != "internal/maintenance": // neither knows a feature
+				t.Errorf("%s imports node/%s: node/core/owner serves all, and knows none", s.path, pkg)
 			}
 		}
 		// Who may change shards without a door: it, who joins it, and the endpoints' own ways.
-		if inside(s.dir(), "node/app", "node/owner", "node/route") {
+		if inside(s.dir(), "node/app", "node/core/owner", "node/transport/route") {
 			return
 		}
 		for _, imported := range s.imports() {
 			if imported == "dormouse/actors/shell" {
-				t.Errorf("%s imports actors/shell: changes go by node/owner", s.path)
+				t.Errorf("%s imports actors/shell: changes go by node/core/owner", s.path)
 			}
 		}
 	})
@@ -417,11 +417,11 @@ func TestNoSleepsInTests(t *testing.T) {
 // A test that draws from the global generator cannot be repeated: seedtest has seeds that can.
 func TestRandomTestsHaveSeeds(t *testing.T) {
 	excepted := map[string]string{
-		"cluster/sim/sim_test.go":                              "prints SIM_SEED",
-		"node/internal/devicedata/datamodel/datamodel_test.go": "prints MODEL_SEED",
-		"deploy/helm_test.go":                                  "needs addresses that no other run has",
-		"node/app/state_bench_test.go":                         "fills values that nobody reads",
-		"node/updates/processes_test.go":                       "loses datagrams in real time, whose order no seed repeats",
+		"cluster/sim/sim_test.go":               "prints SIM_SEED",
+		"node/test/datamodel/datamodel_test.go": "prints MODEL_SEED",
+		"deploy/helm_test.go":                   "needs addresses that no other run has",
+		"node/app/state_bench_test.go":          "fills values that nobody reads",
+		"node/test/updates/processes_test.go":   "loses datagrams in real time, whose order no seed repeats",
 	}
 	each(t, func(s source) {
 		if !s.test || excepted[s.path] != "" {

@@ -53,18 +53,18 @@ bench-five-million: build
 ##   profiles.
 bench-dataout: bin/dormouse
 	DATAOUT_PROGRAM=$(abspath bin/dormouse) DATAOUT_FOR=$(FOR) DATAOUT_PROFILES=$(abspath $(PROFILES)) \
-		$(GO) test -tags servers -vet=off -run '^$$' -bench 'Goals/$(if $(ONLY),^($(ONLY))$$)' -benchtime 1x -timeout 2h ./node/internal/dataout/dataouttest
+		$(GO) test -tags servers -vet=off -run '^$$' -bench 'Goals/$(if $(ONLY),^($(ONLY))$$)' -benchtime 1x -timeout 2h ./node/service/dataout/dataouttest
 
 ## report: Measures further kinds of exchanges, for this build only. ARGS="--million
 ##   --long" adds large fleets.
 report: build
 	bin/dormouse-bench report --spawn bin/dormouse --nodes 3 $(ARGS)
-	$(GO) test -run '^$$' -bench . -benchmem ./node/ingress
+	$(GO) test -run '^$$' -bench . -benchmem ./node/transport/ingress
 
 ## pulls: Lets 1000 devices download firmware at once over each protocol. ONLY=coaps
 ##   selects one protocol.
 pulls: build
-	PULLS_BIN=$(abspath bin) $(GO) test -run '^$$' -bench 'Pulls/$(if $(ONLY),^$(ONLY)$$)' -benchtime 1x -timeout 15m ./node/download
+	PULLS_BIN=$(abspath bin) $(GO) test -run '^$$' -bench 'Pulls/$(if $(ONLY),^$(ONLY)$$)' -benchtime 1x -timeout 15m ./node/transport/download
 
 ## scenario: Runs the load test SCENARIO (mixed) from bench/scenario/examples, and saves
 ##   its reports in bin.
@@ -98,7 +98,7 @@ scenario: build
 ##   second. It takes MB and STORE as bench-transfer does.
 ## bench-cold: Restarts and kills nodes on a modelled cloud disk (45 minutes). STORE=folder keeps
 ##   or reuses the store, and ONLY="reads|restart|failover|million" selects parts.
-AGED = $(GO) test ./node/internal/devicedata/agedtest -vet=off -run '^$$' -benchtime 1x -timeout 3h \
+AGED = $(GO) test ./node/test/agedtest -vet=off -run '^$$' -benchtime 1x -timeout 3h \
 	$(if $(SLEEPERS),-devices $(SLEEPERS)) $(if $(DTLS),-dtls) -node-flags="$(NODE_FLAGS)"
 bench-aged:
 	$(AGED) -bench Aged -store="$(abspath $(STORE))" $(if $(ONLY),-only "$(ONLY)") $(if $(FOR),-for $(FOR))
@@ -185,54 +185,54 @@ bulk:
 ## pages: Times each web page with 100 000 devices (or DEVICES=n).
 DEVICES ?= 100000
 pages:
-	DEVICES=$(DEVICES) $(GO) test -count=1 -v -run '^Test(Page|Chart)Times$$' -timeout 30m ./node/browser
+	DEVICES=$(DEVICES) $(GO) test -count=1 -v -run '^Test(Page|Chart)Times$$' -timeout 30m ./node/test/browser
 
 ## bulk-operation: Times a bulk operation for 100 000 devices (or DEVICES=n), and its pages.
 bulk-operation:
-	DEVICES=$(DEVICES) $(GO) test -count=1 -v -run '^TestBulkTimes$$' -timeout 60m ./node/browser
+	DEVICES=$(DEVICES) $(GO) test -count=1 -v -run '^TestBulkTimes$$' -timeout 60m ./node/test/browser
 
 ## million: Times the web pages with FLEET devices, and the Updates that arrive while
 ##   pages are open.
 FLEET ?= 1000000
 million:
-	FLEET=$(FLEET) $(GO) test -count=1 -v -run '^TestMillion$$' -timeout 60m ./node/browser
+	FLEET=$(FLEET) $(GO) test -count=1 -v -run '^TestMillion$$' -timeout 60m ./node/test/browser
 
 ## limited-million: Times the list, the map and the groups among FLEET devices, for a user who is
 ##   limited to a tenth of them and for an unlimited user.
 limited-million:
-	FLEET=$(FLEET) $(GO) test -count=1 -v -run '^TestLimitedUserAmongAMillion$$' -timeout 90m ./node/browser
+	FLEET=$(FLEET) $(GO) test -count=1 -v -run '^TestLimitedUserAmongAMillion$$' -timeout 90m ./node/test/browser
 
 ## campaign-million: Times a campaign for FLEET devices, its pages, and the Updates that arrive
 ##   meanwhile.
 campaign-million:
-	FLEET=$(FLEET) $(GO) test -count=1 -v -run '^TestCampaignTimes$$' -timeout 90m ./node/browser
+	FLEET=$(FLEET) $(GO) test -count=1 -v -run '^TestCampaignTimes$$' -timeout 90m ./node/test/browser
 
 ## rules-million: Measures the evaluation of alarm rules over FLEET sleeping devices, and the
 ##   Updates that arrive meanwhile.
 rules-million:
-	FLEET=$(FLEET) $(GO) test -count=1 -v -run '^TestSweepTimes$$' -timeout 60m ./node/browser
+	FLEET=$(FLEET) $(GO) test -count=1 -v -run '^TestSweepTimes$$' -timeout 60m ./node/test/browser
 
 ## consumption-export: Measures the export of a month of half-hour readings from 100 000 meters (or
 ##   METERS=n) and from a tenth of them, on one core. RECENT=1 exports the last 31
 ##   days, of which the newest are not compacted yet.
 METERS ?= 100000
 consumption-export:
-	METERS=$(METERS) RECENT=$(RECENT) $(GO) test -count=1 -v -run '^TestConsumptionExportTimes$$' -timeout 60m ./node/browser
+	METERS=$(METERS) RECENT=$(RECENT) $(GO) test -count=1 -v -run '^TestConsumptionExportTimes$$' -timeout 60m ./node/test/browser
 
 ## group-table: Times the table of groups for FLEET devices in 1000 groups (or
 ##   GROUPS_OF_FLEET=n), also for a user who is limited to a tenth of them.
 GROUPS_OF_FLEET ?= 1000
 group-table:
-	FLEET=$(FLEET) GROUPS_OF_FLEET=$(GROUPS_OF_FLEET) $(GO) test -run '^$$' -bench GroupTable -benchtime 5x -timeout 60m ./node/fleet
+	FLEET=$(FLEET) GROUPS_OF_FLEET=$(GROUPS_OF_FLEET) $(GO) test -run '^$$' -bench GroupTable -benchtime 5x -timeout 60m ./node/service/fleet
 
 ## apply-time: Times dormouse apply for folders of 50 and 500 items.
 apply-time:
-	$(GO) test -run '^$$' -bench Apply -benchtime 3x ./node/cli/internal/configfiles
+	$(GO) test -run '^$$' -bench Apply -benchtime 3x ./node/cli/configfiles
 
 ## attribute-search: Times searches by attribute among FLEET devices, and prints the memory of the
 ##   search tables.
 attribute-search:
-	FLEET=$(FLEET) $(GO) test -run '^$$' -bench AttributeSearch -benchtime 5x -timeout 60m ./node/fleet
+	FLEET=$(FLEET) $(GO) test -run '^$$' -bench AttributeSearch -benchtime 5x -timeout 60m ./node/service/fleet
 
 ## newest: Compares reading the newest 100 measurements among a million values and among
 ##   a hundred million (or VALUES=n). PAGES=. adds the oldest 100, and those of
@@ -240,4 +240,4 @@ attribute-search:
 VALUES ?= 100000000
 PAGES  ?= newest
 newest:
-	VALUES=$(VALUES) $(GO) test -run '^$$' -bench 'Growth/././$(PAGES)' -benchtime 51x -timeout 2h ./node/telemetry
+	VALUES=$(VALUES) $(GO) test -run '^$$' -bench 'Growth/././$(PAGES)' -benchtime 51x -timeout 2h ./node/service/telemetry

@@ -12,8 +12,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"dormouse/codec/release"
 	"dormouse/internal/testkit/suite"
+	"dormouse/internal/util/release"
 )
 
 const (

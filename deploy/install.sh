@@ -66,7 +66,7 @@ put 644 "$to/share/fish/vendor_completions.d/dormouse.fish" "$native" completion
 for file in README.md SECURITY.md LICENSE NOTICE docs/*.md deploy/monitoring/alerts.yaml deploy/monitoring/dashboard.json deploy/haproxy/* deploy/nginx/* deploy/nftables/*; do
 	put 644 "$to/share/doc/dormouse/$file" cat "$file"
 done
-example=bench/internal/demo/config
+example=bench/demo/config
 find "$example" -type f | while read -r file; do
 	put 644 "$to/share/doc/dormouse/examples/demo/${file#"$example"/}" cat "$file"
 done

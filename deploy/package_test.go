@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/codec/release"
 	"dormouse/internal/testkit/suite"
+	"dormouse/internal/util/release"
 )
 
 // programs is the variable for a folder such as bin. dormouse-bench is only copied, so any
@@ -98,7 +98,7 @@ func TestSBOMNamesScriptsOfPages(t *testing.T) {
 			versions["../"+o.Location] = c.Version
 		}
 	}
-	scripts, err := filepath.Glob("../node/ui/internal/kit/assets/static/*.min.js")
+	scripts, err := filepath.Glob("../node/ui/web/assets/static/*.min.js")
 	check(t, err)
 	for _, script := range scripts {
 		if version := versions[script]; version == "" || !strings.Contains(read(t, script), version) {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/internal/conn"
+	"dormouse/actors/conn"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"

@@ -6,11 +6,11 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/actors/agenda/effects"
 	"dormouse/actors/bootstrap"
+	"dormouse/actors/conn"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/intake"
-	"dormouse/actors/internal/conn"
-	"dormouse/actors/internal/effects"
 	"dormouse/codec/coap"
 	"dormouse/codec/trace"
 	"dormouse/codec/wire"

@@ -6,13 +6,13 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/provision"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
+	"dormouse/internal/domain/provision"
 )
 
 // whole is what a device is asked that has its account at /0/0, and nothing else.

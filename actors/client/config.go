@@ -8,8 +8,8 @@ import (
 	"dormouse/actors/bootstrap"
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
-	"dormouse/codec/provision"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/provision"
 )
 
 // DefaultLifetime is that of the registrations which bootstrap configures, in seconds,

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"dormouse/actors/bootstrap"
-	"dormouse/codec/provision"
+	"dormouse/internal/domain/provision"
 )
 
 func some[T any](v T) *T { return &v }

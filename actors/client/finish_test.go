@@ -7,8 +7,8 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/provision"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/provision"
 )
 
 func TestARegisterStandsInForTheResponseToFinish(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"dormouse/actors/bootstrap"
 	"dormouse/actors/endpoint"
 	"dormouse/codec/coap"
-	"dormouse/codec/provision"
+	"dormouse/internal/domain/provision"
 )
 
 // ServerCertificate describes one of the cluster's server certificates in the form that bootstrap

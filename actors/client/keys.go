@@ -6,8 +6,8 @@ import (
 
 	"dormouse/actors/bootstrap"
 	"dormouse/actors/endpoint"
+	"dormouse/actors/keyring"
 	"dormouse/codec/format"
-	"dormouse/internal/domain/keyring"
 )
 
 var errKeysChanging = storeError{errors.New("client: a change of the device's keys is being committed")}

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/keyring"
 	"dormouse/codec/format"
-	"dormouse/codec/provision"
-	"dormouse/internal/domain/keyring"
+	"dormouse/internal/domain/provision"
 )
 
 func TestNewBootstrapKeyWaitsForABackupThatContainsIt(t *testing.T) {

@@ -8,14 +8,14 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/keyring"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/provision"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/keyring"
+	"dormouse/internal/domain/provision"
 )
 
 // The two accounts of a device.

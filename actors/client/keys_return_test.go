@@ -7,7 +7,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/format"
-	"dormouse/codec/provision"
+	"dormouse/internal/domain/provision"
 )
 
 func TestEveryReplacedKeyIsRecognized(t *testing.T) {

@@ -8,10 +8,10 @@ import (
 	"testing"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/keyring"
 	"dormouse/codec/format"
-	"dormouse/codec/provision"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/keyring"
+	"dormouse/internal/domain/provision"
 )
 
 // verify checks that the device is not locked out, and that the shown state agrees with the keys that work.

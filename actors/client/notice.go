@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"dormouse/actors/bootstrap"
+	"dormouse/actors/changelog"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/coap"
-	"dormouse/internal/domain/changelog"
 )
 
 // kinds are the notices of a bootstrap among those of the endpoint.

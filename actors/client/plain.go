@@ -8,8 +8,8 @@ import (
 
 	"dormouse/actors/bootstrap"
 	"dormouse/actors/endpoint"
+	"dormouse/actors/keyring/plainbootstrap"
 	"dormouse/codec/ids"
-	"dormouse/internal/domain/plainbootstrap"
 )
 
 // withGate closes a configuration to clients without DTLS, unless package plainbootstrap allows them to have its secrets.

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/keyring/plainbootstrap"
 	"dormouse/codec/coap"
 	"dormouse/codec/format"
-	"dormouse/codec/provision"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/plainbootstrap"
+	"dormouse/internal/domain/provision"
 )
 
 const year = 365 * 24 * time.Hour

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"dormouse/codec/coap"
-	"dormouse/codec/provision"
+	"dormouse/internal/domain/provision"
 )
 
 // The session drops what is too long, so a bootstrap that ends has kept to the limit.

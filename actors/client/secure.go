@@ -6,13 +6,13 @@ import (
 	"time"
 
 	"dormouse/actors/bootstrap"
+	"dormouse/actors/conn"
 	"dormouse/actors/endpoint"
-	"dormouse/actors/internal/conn"
+	"dormouse/actors/keyring"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/trace"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/keyring"
 )
 
 // A bootstrap has a DTLS session of its own: with another key than the LwM2M server's,

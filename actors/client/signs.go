@@ -1,8 +1,8 @@
 package client
 
 import (
+	"dormouse/actors/conn"
 	"dormouse/actors/endpoint"
-	"dormouse/actors/internal/conn"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )

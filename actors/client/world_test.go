@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dormouse/actors/bootstrap"
+	"dormouse/actors/changelog"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
@@ -16,9 +17,8 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
-	"dormouse/codec/provision"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
+	"dormouse/internal/domain/provision"
 	"dormouse/internal/testkit/storetest"
 )
 

@@ -14,8 +14,8 @@ import (
 	"dormouse/codec/lwm2mcbor"
 	"dormouse/codec/model"
 	"dormouse/codec/nodes"
-	"dormouse/codec/rule"
 	"dormouse/codec/trace"
+	"dormouse/internal/domain/rule"
 	"dormouse/internal/util/msgcode"
 )
 

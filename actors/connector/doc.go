@@ -9,5 +9,5 @@
 // It promises that a command that cannot be read names the place and what was expected
 // there, that a job goes on from its record on another node as it would have here, and
 // that no outcome quotes a value of a file, since it may be a key. It does no I/O and
-// carries nothing out: that is node/connector.
+// carries nothing out: that is node/service/connector.
 package connector

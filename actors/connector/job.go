@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/actors/keyring"
 	"dormouse/actors/operations"
 	"dormouse/codec/jsontext"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/keyring"
 )
 
 // Kind is what a job does.

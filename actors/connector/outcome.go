@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"dormouse/codec/provision"
+	"dormouse/internal/domain/provision"
 	"dormouse/internal/util/msgcode"
 )
 

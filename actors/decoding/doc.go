@@ -8,5 +8,5 @@
 // A value is added in the batch that acknowledges the device's message, and is stored in the device's
 // shard. The package guarantees that a value is removed only when it has been decoded, or when it is a
 // dead letter that is evicted to make room for a newer value. The limits for a device and a tenant hold back
-// the next message. The package has no clock or goroutine; node/decoders calls the decoders.
+// the next message. The package has no clock or goroutine; node/service/decoders calls the decoders.
 package decoding

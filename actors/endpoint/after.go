@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/actors/agenda"
+	"dormouse/actors/agenda/backoff"
 	"dormouse/actors/firmware"
-	"dormouse/actors/internal/agenda"
-	"dormouse/actors/internal/backoff"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 )

@@ -3,11 +3,11 @@ package endpoint
 import (
 	"time"
 
-	"dormouse/actors/internal/agenda"
-	"dormouse/actors/internal/work/campaignwork"
-	"dormouse/actors/internal/work/firmwarework"
-	"dormouse/actors/internal/work/gatewaywork"
-	"dormouse/actors/internal/work/rulework"
+	"dormouse/actors/agenda"
+	"dormouse/actors/alarmrule/rulework"
+	"dormouse/actors/campaign/campaignwork"
+	"dormouse/actors/firmware/firmwarework"
+	"dormouse/actors/gateway/gatewaywork"
 )
 
 // agenda returns the components that produce requests for the device, such as firmware updates and user operations.

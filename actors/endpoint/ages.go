@@ -3,8 +3,8 @@ package endpoint
 import (
 	"time"
 
-	"dormouse/codec/mapping"
 	"dormouse/codec/series"
+	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // Ages tells how old a device's measurements, events and alarms may be. Each method returns the earliest timestamp that

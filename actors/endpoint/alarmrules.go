@@ -3,15 +3,15 @@ package endpoint
 import (
 	"time"
 
-	"dormouse/actors/internal/work/rulework"
+	"dormouse/actors/alarmrule"
+	"dormouse/actors/alarmrule/rulework"
+	"dormouse/actors/changelog"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
-	"dormouse/codec/protocol"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/alarmrule"
-	"dormouse/internal/domain/changelog"
-	"dormouse/internal/domain/decoded"
-	"dormouse/internal/reading"
+	"dormouse/internal/domain/decoder/decoded"
+	"dormouse/internal/domain/devicetype"
+	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/reading"
 )
 
 // ruleHost gives the alarm rule evaluator access to one device's state and alarms. It implements rulework.Host.
@@ -73,7 +73,7 @@ func rulesInForce(e *Endpoint, now time.Time) *alarmrule.Set {
 
 // markedResources returns the resources that the server should observe automatically, because a device type or an alarm
 // rule needs their values.
-func markedResources(e *Endpoint, now time.Time, fx *Effects) []protocol.Marked {
+func markedResources(e *Endpoint, now time.Time, fx *Effects) []devicetype.Marked {
 	marked := e.common().MarkedByTypes(e.shard.Env)
 	if rules := rulesInForce(e, now); rules != nil {
 		return rules.Mark(marked, judgedDevice{e: e, now: now, fx: fx})

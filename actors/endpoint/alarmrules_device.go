@@ -3,12 +3,12 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/alarmrule"
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/rhythm"
-	"dormouse/internal/domain/alarmrule"
-	"dormouse/internal/domain/decoded"
+	"dormouse/internal/domain/checkin"
+	"dormouse/internal/domain/decoder/decoded"
 	"dormouse/internal/util/timing"
 )
 
@@ -46,7 +46,7 @@ func (d judgedDevice) Groups() []ids.Object {
 	return groups
 }
 
-func (d judgedDevice) Rhythm() rhythm.Facts {
+func (d judgedDevice) Rhythm() checkin.Facts {
 	facts := d.e.at.Rhythm(d.e.shard.Env.Settings(), d.e.shard.Served.Outages)
 	facts.Suspended = d.e.Suspended()
 	if outages := facts.Defer; d.e.at.Gateway != 0 {

@@ -4,14 +4,14 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/alarmrule"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/protocol"
 	"dormouse/codec/series"
-	"dormouse/internal/domain/alarmrule"
-	"dormouse/internal/domain/counter"
-	"dormouse/internal/domain/decoded"
-	"dormouse/internal/reading"
+	"dormouse/internal/domain/decoder/decoded"
+	"dormouse/internal/domain/devicetype"
+	"dormouse/internal/domain/metering/counter"
+	"dormouse/internal/domain/reading"
 )
 
 // A rule that begins to evaluate a counter looks at up to earlierReadings stored measurements, which are at most
@@ -124,7 +124,7 @@ func (d judgedDevice) mappedColumn(path lwm2m.Path) (c decoded.Column) {
 	if resource == nil || resource.Mapping == nil || resource.Mapping.Measurement == nil {
 		return c
 	}
-	c.Type = protocol.Expand(resource.Mapping.Measurement.Type, path.Instance())
+	c.Type = devicetype.Expand(resource.Mapping.Measurement.Type, path.Instance())
 	c.Fragment, c.Series = types.SeriesName(resource.Mapping.Measurement, path, reg.IsFirstInstance(path))
 	return c
 }

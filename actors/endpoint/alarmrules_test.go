@@ -9,12 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/alarmrule"
+	"dormouse/actors/campaign"
+	"dormouse/actors/changelog"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/alarmrule"
-	"dormouse/internal/domain/changelog"
-	"dormouse/internal/domain/participant"
-	"dormouse/internal/reading"
+	"dormouse/internal/domain/reading"
 	"dormouse/internal/testkit/seedtest"
 	"dormouse/internal/testkit/suite"
 )
@@ -251,9 +251,9 @@ func TestWatchOfACampaignSeesRules(t *testing.T) {
 		}
 		c.handle(&ReviewRules{FloodsKnown: c.now, Reply: c.reply})
 		if want.fails {
-			c.is(participant.Failed, participant.Told, participant.Alarm, "The MAJOR alarm dormouse_Rule_r was raised after the change.")
+			c.is(campaign.Failed, campaign.Told, campaign.Alarm, "The MAJOR alarm dormouse_Rule_r was raised after the change.")
 		} else {
-			c.is(participant.Succeeded, participant.Told, "", "")
+			c.is(campaign.Succeeded, campaign.Told, "", "")
 		}
 	}
 }

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"time"
 
-	"dormouse/codec/provision"
+	"dormouse/actors/dropped"
+	"dormouse/actors/keyring"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/dropped"
-	"dormouse/internal/domain/keyring"
+	"dormouse/internal/domain/provision"
 )
 
 var (

@@ -5,8 +5,8 @@ import (
 	"cmp"
 	"time"
 
+	"dormouse/actors/agenda"
 	"dormouse/actors/intake"
-	"dormouse/actors/internal/agenda"
 	"dormouse/codec/coap"
 )
 

@@ -5,8 +5,8 @@ import (
 	"reflect"
 	"testing"
 
-	"dormouse/actors/internal/work/observework"
 	"dormouse/actors/observe"
+	"dormouse/actors/observe/observework"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"

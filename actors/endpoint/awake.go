@@ -3,11 +3,11 @@ package endpoint
 import (
 	"time"
 
-	"dormouse/actors/internal/work/gatewaywork"
+	"dormouse/actors/changelog"
+	"dormouse/actors/gateway/gatewaywork"
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/exchange"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
 )
 
 // window is the awake time that the device's setting or else its registration

@@ -6,12 +6,12 @@ import (
 	"time"
 
 	"dormouse/actors/command"
+	"dormouse/actors/dropped"
 	"dormouse/actors/history"
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
-	"dormouse/codec/protocol"
-	"dormouse/internal/domain/dropped"
+	"dormouse/internal/domain/devicetype"
+	"dormouse/internal/domain/devicetype/mapping"
 	"dormouse/internal/util/timing"
 )
 
@@ -62,7 +62,7 @@ func (e *Endpoint) addBacklog(arrival time.Time, nodes []lwm2m.Node, from origin
 	}
 	for i := range nodes {
 		b.counts[nodes[i].Path]++
-		if n := &nodes[i]; n.At == 0 && n.Path.Resource() == protocol.SensorUnits {
+		if n := &nodes[i]; n.At == 0 && n.Path.Resource() == devicetype.SensorUnits {
 			b.units[n.Path] = n.Value
 		}
 	}

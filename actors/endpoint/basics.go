@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/agenda"
+	"dormouse/actors/agenda/backoff"
 	"dormouse/actors/firmware"
-	"dormouse/actors/internal/agenda"
-	"dormouse/actors/internal/backoff"
 	"dormouse/actors/overload"
 	"dormouse/codec/coap"
 	"dormouse/codec/link"

@@ -3,17 +3,17 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/agenda/effects"
+	"dormouse/actors/campaign"
+	"dormouse/actors/campaign/campaignwork"
+	"dormouse/actors/campaign/campaignwork/participation"
+	"dormouse/actors/desired"
 	"dormouse/actors/firmware"
-	"dormouse/actors/internal/effects"
-	"dormouse/actors/internal/participation"
-	"dormouse/actors/internal/work/campaignwork"
 	"dormouse/actors/operations"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/desired"
-	"dormouse/internal/domain/participant"
 )
 
 // campaignHost gives rollout campaigns access to one device's state and lets them send it requests. It implements
@@ -28,7 +28,7 @@ func (h campaignHost) Operations() campaignwork.Operations { return campaignOper
 func (h campaignHost) Firmware() campaignwork.Firmware     { return campaignFirmware{h.e} }
 func (h campaignHost) Profiles() campaignwork.Profiles     { return campaignProfiles{h.e} }
 
-func (h campaignHost) AskPermit(now time.Time, r participant.PermitRequest, fx *Effects) {
+func (h campaignHost) AskPermit(now time.Time, r campaign.PermitRequest, fx *Effects) {
 	if ask := h.e.shard.Env.AskPermit; ask != nil {
 		effects.CallAfterCommit(ask, PermitAsk{Endpoint: h.e.id, Asked: now, PermitRequest: r}, fx)
 	}

@@ -3,17 +3,17 @@ package endpoint
 import (
 	"time"
 
-	"dormouse/actors/internal/participation"
+	"dormouse/actors/campaign"
+	"dormouse/actors/campaign/campaignwork/participation"
 	"dormouse/actors/operations"
+	"dormouse/actors/replacement"
 	"dormouse/codec/ids"
-	"dormouse/internal/domain/participant"
-	"dormouse/internal/domain/replacement"
 )
 
 // JoinCampaign is the event that adds a device to a rollout campaign and records the device's progress for it.
 // Repeating the event is safe: a device that already takes part does not get a second operation.
 type JoinCampaign struct {
-	Terms participant.Terms
+	Terms campaign.Terms
 	// Operation holds the command and its fragments. In a campaign for a profile, the endpoint builds the command.
 	Operation *Submit
 	// Check returns an error if the committed state shows that the device should no longer join. It may be nil.
@@ -25,7 +25,7 @@ type JoinCampaign struct {
 // DismissFromCampaign removes the device from a campaign. Reply is told whether the device was a participant.
 type DismissFromCampaign struct {
 	Campaign  int64
-	Dismissal participant.Dismissal
+	Dismissal campaign.Dismissal
 	Reply     func(takesPart bool, err error)
 }
 
@@ -34,13 +34,13 @@ type DismissFromCampaign struct {
 type PermitAsk struct {
 	Endpoint ids.Endpoint
 	Asked    time.Time // by the endpoint's clock
-	participant.PermitRequest
+	campaign.PermitRequest
 }
 
 // PermitAnswered is the event that delivers a rollout campaign's decision on whether a device may take its next step.
 type PermitAnswered struct {
 	PermitAsk
-	Permit participant.Permit
+	Permit campaign.Permit
 }
 
 func (ev *JoinCampaign) refuse(err error)        { ev.Reply(false, err) }

@@ -1,7 +1,7 @@
 package endpoint
 
 import (
-	"dormouse/actors/internal/participation"
+	"dormouse/actors/campaign/campaignwork/participation"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )

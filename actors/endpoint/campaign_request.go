@@ -3,8 +3,8 @@ package endpoint
 import (
 	"time"
 
-	"dormouse/actors/internal/agenda"
-	"dormouse/actors/internal/work/campaignwork"
+	"dormouse/actors/agenda"
+	"dormouse/actors/campaign/campaignwork"
 )
 
 func (h campaignHost) MayAsk(now time.Time) bool { return h.e.mayAsk(now) }

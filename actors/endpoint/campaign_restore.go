@@ -3,8 +3,8 @@ package endpoint
 import (
 	"slices"
 
+	"dormouse/actors/campaign/campaignwork/participation"
 	"dormouse/actors/firmware"
-	"dormouse/actors/internal/participation"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/internal/domain/desired"
-	"dormouse/internal/domain/participant"
+	"dormouse/actors/campaign"
+	"dormouse/actors/desired"
 )
 
 // watchedProfile is a campaign whose device has got the profile, and has shown that it lives.
@@ -24,14 +24,14 @@ func watchedProfile(t *testing.T, keep bool, query string) *profileCampaign {
 
 func (c *profileCampaign) hasPassed() {
 	c.t.Helper()
-	if p := c.is(participant.Succeeded, participant.Told, "", ""); !p.Has(participant.Passed) {
+	if p := c.is(campaign.Succeeded, campaign.Told, "", ""); !p.Has(campaign.Passed) {
 		c.t.Errorf("it has not passed after %q: %+v", c.log, p)
 	}
 }
 
 func (c *profileCampaign) provesNothing() {
 	c.t.Helper()
-	if p := c.is(participant.Succeeded, participant.Told, "", ""); p.Has(participant.Passed) || p.Has(participant.Watched) {
+	if p := c.is(campaign.Succeeded, campaign.Told, "", ""); p.Has(campaign.Passed) || p.Has(campaign.Watched) {
 		c.t.Errorf("it has passed, or is still watched, after %q: %+v", c.log, p)
 	}
 }
@@ -47,20 +47,20 @@ func TestEndOfTheWatchReadsTheProfile(t *testing.T) {
 	for name, want := range map[string]struct {
 		period   string
 		answers  map[string]string
-		cause    participant.Cause
+		cause    campaign.Cause
 		reason   string
 		requests []string // after that of the instance
 	}{
 		"has it":                 {"60", nil, "", "", nil},
 		"has it, one by one":     {"60", map[string]string{checkRequest: "4.13"}, "", "", []string{first, second}},
 		"shows one only alone":   {"60", map[string]string{checkRequest: onlySecond}, "", "", []string{first}},
-		"has lost it":            {"5", nil, participant.NotKept, keepsFive, nil},
-		"lost behind a refusal":  {"5", map[string]string{checkRequest: "5.03"}, participant.NotKept, keepsFive, []string{first}},
-		"lost behind junk":       {"5", map[string]string{checkRequest: junk}, participant.NotKept, keepsFive, []string{first}},
-		"the value is gone":      {"60", map[string]string{checkRequest: onlySecond, first: "4.04"}, participant.NotKept, gone, []string{first}},
-		"the instance is gone":   {"60", map[string]string{checkRequest: "4.04", first: "4.04"}, participant.NotKept, gone, []string{first}},
-		"refuses from now on":    {"60", map[string]string{checkRequest: "4.01", first: "4.01"}, participant.Unverified, unreadable, []string{first, first, first}},
-		"sends junk from now on": {"60", map[string]string{checkRequest: junk, first: junk}, participant.Unverified, unreadable, []string{first, first, first}},
+		"has lost it":            {"5", nil, campaign.NotKept, keepsFive, nil},
+		"lost behind a refusal":  {"5", map[string]string{checkRequest: "5.03"}, campaign.NotKept, keepsFive, []string{first}},
+		"lost behind junk":       {"5", map[string]string{checkRequest: junk}, campaign.NotKept, keepsFive, []string{first}},
+		"the value is gone":      {"60", map[string]string{checkRequest: onlySecond, first: "4.04"}, campaign.NotKept, gone, []string{first}},
+		"the instance is gone":   {"60", map[string]string{checkRequest: "4.04", first: "4.04"}, campaign.NotKept, gone, []string{first}},
+		"refuses from now on":    {"60", map[string]string{checkRequest: "4.01", first: "4.01"}, campaign.Unverified, unreadable, []string{first, first, first}},
+		"sends junk from now on": {"60", map[string]string{checkRequest: junk, first: junk}, campaign.Unverified, unreadable, []string{first, first, first}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, keep := range []bool{false, true} {
@@ -69,11 +69,11 @@ func TestEndOfTheWatchReadsTheProfile(t *testing.T) {
 				if c.wait(2 * time.Hour); want.cause == "" {
 					c.hasPassed()
 				} else {
-					c.is(participant.Failed, participant.Told, want.cause, want.reason)
+					c.is(campaign.Failed, campaign.Told, want.cause, want.reason)
 				}
 				if !keep {
 					c.expect(desired.None, append([]string{checkRequest}, want.requests...)...)
-				} else if want.cause == participant.NotKept && c.e.at.Desired == desired.Same {
+				} else if want.cause == campaign.NotKept && c.e.at.Desired == desired.Same {
 					t.Error("the kept profile shows no loss")
 				}
 			}
@@ -86,7 +86,7 @@ func TestBusyDeviceIsReadAgainAfterAPause(t *testing.T) {
 	c.answers = map[string]string{checkRequest: "5.03", "GET 1/0/2": "5.03"}
 	c.wait(time.Hour + 30*time.Second)
 	c.expect(desired.None, checkRequest, "GET 1/0/2")
-	if p := c.is(participant.Succeeded, participant.Told, "", ""); !p.Has(participant.Watched) {
+	if p := c.is(campaign.Succeeded, campaign.Told, "", ""); !p.Has(campaign.Watched) {
 		t.Errorf("it is not watched: %+v", p)
 	}
 	c.answers = nil
@@ -96,14 +96,14 @@ func TestBusyDeviceIsReadAgainAfterAPause(t *testing.T) {
 
 func TestValueThatAnotherOperationWritesIsNotWatched(t *testing.T) {
 	for _, keep := range []bool{false, true} {
-		for period, cause := range map[string]participant.Cause{"90": "", "1": participant.NotKept} {
+		for period, cause := range map[string]campaign.Cause{"90": "", "1": campaign.NotKept} {
 			c := watchedProfile(t, keep, "")
 			c.do("write /1/0/2 7")
 			c.periods["3"] = period
 			if c.wait(2 * time.Hour); cause == "" {
 				c.provesNothing() // the campaign has written only the other value
 			} else {
-				c.is(participant.Failed, participant.Told, cause, "/1/0/3 should be 90, but the device reports 1.")
+				c.is(campaign.Failed, campaign.Told, cause, "/1/0/3 should be 90, but the device reports 1.")
 			}
 		}
 	}
@@ -117,7 +117,7 @@ func TestWriteThatChangesNothingExemptsNothing(t *testing.T) {
 			c.do(line)
 			c.periods["2"] = "5"
 			c.wait(2 * time.Hour)
-			c.is(participant.Failed, participant.Told, participant.NotKept, keepsFive)
+			c.is(campaign.Failed, campaign.Told, campaign.NotKept, keepsFive)
 		}
 	}
 }
@@ -137,7 +137,7 @@ func TestRestartBetweenTheLastReadsBeginsThemAnew(t *testing.T) {
 	delete(c.answers, "GET 1/0/3")
 	c.periods["2"] = "5"
 	c.register()
-	c.is(participant.Failed, participant.Told, participant.NotKept, keepsFive)
+	c.is(campaign.Failed, campaign.Told, campaign.NotKept, keepsFive)
 }
 
 func TestLastReadsThatThreeRestartsCutOff(t *testing.T) {
@@ -149,7 +149,7 @@ func TestLastReadsThatThreeRestartsCutOff(t *testing.T) {
 		c.expect(desired.None, checkRequest, "GET 1/0/2", "GET 1/0/3")
 	}
 	c.register()
-	c.is(participant.Failed, participant.Told, participant.Unverified, "The device checks in or restarts, but does not respond to the Read of /1/0/3.")
+	c.is(campaign.Failed, campaign.Told, campaign.Unverified, "The device checks in or restarts, but does not respond to the Read of /1/0/3.")
 }
 
 func TestWriteThatWaitsBehindTheCampaignIsExempt(t *testing.T) {
@@ -203,14 +203,14 @@ func TestLossAtTheRegisterThatEndsTheWatchFailsIt(t *testing.T) {
 		c := watchedProfile(t, keep, "")
 		c.periods["2"], c.now = "5", c.now.Add(2*time.Hour)
 		c.register()
-		c.is(participant.Failed, participant.Told, participant.NotKept, keepsFive)
+		c.is(campaign.Failed, campaign.Told, campaign.NotKept, keepsFive)
 	}
 }
 
 func TestRegisterWithoutAKeptInstanceFailsTheWatchAtOnce(t *testing.T) {
 	c := watchedProfile(t, true, "")
 	c.message(`CON POST mid=# token=a1 path=rd query=ep=urn:dev:1&lt=60000000&lwm2m=1.1 payload=</>;ct=110,</9/0>`)
-	c.is(participant.Failed, participant.Told, participant.NotKept, "The device has no instance /1/0.")
+	c.is(campaign.Failed, campaign.Told, campaign.NotKept, "The device has no instance /1/0.")
 }
 
 // restartsAtEachRead registers, and again after each Read. It returns how many Reads came.
@@ -232,7 +232,7 @@ func TestSleeperThatRestartsAtEachReadFailsTheWatch(t *testing.T) {
 		if reads := c.restartsAtEachRead(); reads != most {
 			t.Errorf("keep %t: %d Reads, want %d", keep, reads, most)
 		}
-		c.is(participant.Failed, participant.Told, participant.Unverified, "The device checks in or restarts, but does not respond to the Read of /1/0.")
+		c.is(campaign.Failed, campaign.Told, campaign.Unverified, "The device checks in or restarts, but does not respond to the Read of /1/0.")
 	}
 }
 

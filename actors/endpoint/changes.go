@@ -3,9 +3,9 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/changelog"
 )
 
 // wants reports whether the device's tenant has a subscriber for any of the given kinds of changes.

@@ -4,12 +4,12 @@ import (
 	"encoding/binary"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/history"
 	"dormouse/actors/observe"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
 )
 
 // objectChanged marks the device's inventory entry as modified, so that it will be written to the change log. Several

@@ -6,11 +6,11 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/operations"
-	"dormouse/codec/decoder"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/changelog"
+	"dormouse/internal/domain/decoder"
 )
 
 // newLoggedReporter is a reporter whose tenant has a reader of some kinds.

@@ -3,10 +3,10 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
-	"dormouse/internal/domain/changelog"
-	"dormouse/internal/reading"
+	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/reading"
 )
 
 // recognized tracks which values of a message are duplicates of data that is already stored. A nil map turns the

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"dormouse/actors/conn"
 	"dormouse/actors/intake"
-	"dormouse/actors/internal/conn"
 	"dormouse/codec/coap"
 	"dormouse/codec/wire"
 )

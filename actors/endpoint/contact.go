@@ -4,12 +4,12 @@ import (
 	"encoding/binary"
 	"time"
 
+	"dormouse/actors/desired"
 	"dormouse/actors/observe"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
-	"dormouse/codec/rhythm"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/desired"
+	"dormouse/internal/domain/checkin"
 	"dormouse/internal/domain/traffic"
 )
 
@@ -29,17 +29,17 @@ type Contact struct {
 	Restore    bool // observations or attributes wait to be made again
 	Count      uint16
 
-	MessageID   uint16       // the last one that we used towards the device
-	Active      uint32       // operations that have not ended
-	Redelivered uint32       // in this wake-up
-	Values      uint32       // resources with a last value
-	Beats       rhythm.Beats // when it was heard
-	Suspended   bool         // the device is refused
-	Verbose     bool         // each Update is an event
-	Unread      bool         // it registered, and the Reads of basics are not over
-	Missing     bool         // the alarm for its silence is raised
-	Traced      int64        // Unix milliseconds until which its messages are recorded; 0: they are not
-	Timer       int64        // Unix milliseconds of the durable timer, 0 for none
+	MessageID   uint16        // the last one that we used towards the device
+	Active      uint32        // operations that have not ended
+	Redelivered uint32        // in this wake-up
+	Values      uint32        // resources with a last value
+	Beats       checkin.Beats // when it was heard
+	Suspended   bool          // the device is refused
+	Verbose     bool          // each Update is an event
+	Unread      bool          // it registered, and the Reads of basics are not over
+	Missing     bool          // the alarm for its silence is raised
+	Traced      int64         // Unix milliseconds until which its messages are recorded; 0: they are not
+	Timer       int64         // Unix milliseconds of the durable timer, 0 for none
 	Marks       []observe.Mark
 	Answers     []byte // the newest answers, for duplicates (exchange.Answers)
 

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/keyring"
 	"dormouse/codec/format"
-	"dormouse/codec/provision"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/keyring"
+	"dormouse/internal/domain/provision"
 )
 
 // ErrCredentials says that an endpoint has credentials already, or that those

@@ -4,8 +4,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"dormouse/actors/conn"
 	"dormouse/actors/intake"
-	"dormouse/actors/internal/conn"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"

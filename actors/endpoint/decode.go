@@ -7,16 +7,16 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/decoding"
+	"dormouse/actors/dropped"
 	"dormouse/actors/history"
-	"dormouse/codec/decoder"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
-	"dormouse/internal/domain/dropped"
+	"dormouse/internal/domain/decoder"
+	"dormouse/internal/domain/devicetype/mapping"
 	"dormouse/internal/util/timing"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/protocol"
+	"dormouse/internal/domain/devicetype"
 )
 
 // All payloads of an acknowledged message are queued. While a queue is full, the server therefore acknowledges no
@@ -30,7 +30,7 @@ func (e *Endpoint) hasPayload(p lwm2m.Path) bool {
 }
 
 func (e *Endpoint) hasDecoder(p lwm2m.Path, counts func(decoder string) bool) bool {
-	matches := func(a protocol.Action) bool { return a.Decoder != "" && counts(a.Decoder) }
+	matches := func(a devicetype.Action) bool { return a.Decoder != "" && counts(a.Decoder) }
 	object := e.protocols().Protocol(p.Object(), e.versionOf(p.Object()))
 	for i := 0; object != nil && i < len(object.Object.Resources); i++ {
 		r := object.Resource(object.Object.Resources[i].ID)

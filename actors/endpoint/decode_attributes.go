@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
-	"dormouse/internal/attributes"
+	"dormouse/internal/domain/attributes"
 )
 
 // withValidAttributes returns a copy of s in which the device's attributes are normalized, or an error if they are

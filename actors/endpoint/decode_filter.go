@@ -7,14 +7,14 @@ import (
 	"time"
 
 	"dormouse/actors/decoding"
+	"dormouse/actors/dropped"
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
-	"dormouse/codec/protocol"
 	"dormouse/codec/wire"
-	"dormouse/codec/words"
-	"dormouse/internal/domain/devicetexts"
-	"dormouse/internal/domain/dropped"
+	"dormouse/internal/domain/devicetype"
+	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/search"
+	"dormouse/internal/domain/search/devicetexts"
 )
 
 // notDecodedYet is the type of the event for a payload that arrives before the device's model is known.
@@ -27,8 +27,8 @@ const notDecodedYet = "dormouse_NotDecodedYet"
 type decoderChoice struct {
 	e      *Endpoint
 	fx     *Effects
-	device *words.Device // nil until a filter needs it
-	lost   int           // the number of payloads that could not be held
+	device *search.Device // nil until a filter needs it
+	lost   int            // the number of payloads that could not be held
 
 	holdsLonger bool // payloads are held even if the server is not trying to read the model
 }
@@ -95,14 +95,14 @@ func chooseDecoders(
 
 // isUndecided reports whether a payload must wait because its decoder is restricted by device model, and this device's
 // model is still unknown.
-func (c *decoderChoice) isUndecided(m *protocol.Mapping, a *protocol.Action) bool {
+func (c *decoderChoice) isUndecided(m *devicetype.Mapping, a *devicetype.Action) bool {
 	// If the filter also matches a device without a model, as the negation -hw:A does, the payload waits only while the
 	// server is still trying to read the model.
 	return a.Filter != "" && lacksModel(m.FilterOf(a), c.describe(m)) &&
 		(c.e.at.Unread || c.holdsLonger && !c.selects(m, a))
 }
 
-func (c *decoderChoice) selects(m *protocol.Mapping, a *protocol.Action) bool {
+func (c *decoderChoice) selects(m *devicetype.Mapping, a *devicetype.Action) bool {
 	return a.Filter == "" || m.Selects(a, c.describe(m))
 }
 
@@ -204,15 +204,15 @@ func (c *decoderChoice) releaseHeld(arrival time.Time) (jobs []mapping.Job, path
 
 // heldVerdict says what the current mapping does with a held payload.
 type heldVerdict struct {
-	undecided      []string           // the decoders whose filters still need the model
-	decided        []*protocol.Action // the other decoders
-	isSelected     bool               // one of the decided decoders applies to the device
-	hasLostDecoder bool               // a decoder that the payload was waiting for has left the mapping
+	undecided      []string             // the decoders whose filters still need the model
+	decided        []*devicetype.Action // the other decoders
+	isSelected     bool                 // one of the decided decoders applies to the device
+	hasLostDecoder bool                 // a decoder that the payload was waiting for has left the mapping
 }
 
 // judge applies a mapping to a held payload. If one of the payload's decoders has left the mapping, those that have joined it
 // in the meantime take its place.
-func (c *decoderChoice) judge(m *protocol.Mapping, audience decoding.Audience) (v heldVerdict) {
+func (c *decoderChoice) judge(m *devicetype.Mapping, audience decoding.Audience) (v heldVerdict) {
 	decoders := audience.Waiting
 	v.hasLostDecoder = slices.ContainsFunc(decoders, func(name string) bool { return m.Decoder(name) == nil })
 	if v.hasLostDecoder {
@@ -242,7 +242,7 @@ func (c *decoderChoice) keepsWaiting(v heldVerdict) bool {
 }
 
 // decodersExcept returns the names of a mapping's decoders that are not in a list.
-func decodersExcept(m *protocol.Mapping, except []string) (names []string) {
+func decodersExcept(m *devicetype.Mapping, except []string) (names []string) {
 	for _, a := range m.Actions {
 		if a.Decoder != "" && !slices.Contains(except, a.Decoder) && !slices.Contains(names, a.Decoder) {
 			names = append(names, a.Decoder)
@@ -253,8 +253,8 @@ func decodersExcept(m *protocol.Mapping, except []string) (names []string) {
 
 // lacksModel reports whether the filter s needs model information that is entirely unknown for the device d. Model
 // information means the hardware model, the hardware revision or the firmware version.
-func lacksModel(s *words.Search, d *words.Device) (lacks bool) {
-	model := map[words.Key]string{words.Hardware: d.Hardware, words.Revision: d.Revision, words.Firmware: d.Firmware}
+func lacksModel(s *search.Search, d *search.Device) (lacks bool) {
+	model := map[search.Key]string{search.Hardware: d.Hardware, search.Revision: d.Revision, search.Firmware: d.Firmware}
 	for key, text := range model {
 		if s != nil && s.Needs().Has(key) {
 			lacks = true
@@ -266,9 +266,9 @@ func lacksModel(s *words.Search, d *words.Device) (lacks bool) {
 	return lacks
 }
 
-var noMapping = new(protocol.Mapping)
+var noMapping = new(devicetype.Mapping)
 
-func mappingAt(e *Endpoint, p lwm2m.Path) *protocol.Mapping {
+func mappingAt(e *Endpoint, p lwm2m.Path) *devicetype.Mapping {
 	if r := e.protocols().Resource(p, e.versionOf(p.Object())); r != nil && r.Mapping != nil {
 		return r.Mapping
 	}
@@ -277,7 +277,7 @@ func mappingAt(e *Endpoint, p lwm2m.Path) *protocol.Mapping {
 
 // describe returns the device properties, such as model and firmware version, that decide which decoders apply. The
 // result is cached. The device's groups are loaded only if the mapping m refers to groups.
-func (c *decoderChoice) describe(m *protocol.Mapping) *words.Device {
+func (c *decoderChoice) describe(m *devicetype.Mapping) *search.Device {
 	subject := judgedDevice{e: c.e, fx: c.fx}
 	if c.device == nil {
 		c.device = new(devicetexts.Describe(subject.ManagedObject()))
@@ -290,7 +290,7 @@ func (c *decoderChoice) describe(m *protocol.Mapping) *words.Device {
 
 // jobsOfLastValues returns decoding jobs for stored resource values that were skipped only because the device's model
 // was unknown. `before` describes the device as it was before the current message. Resources in heldPaths are left out.
-func (c *decoderChoice) jobsOfLastValues(before *words.Device, heldPaths []lwm2m.Path) (jobs []mapping.Job) {
+func (c *decoderChoice) jobsOfLastValues(before *search.Device, heldPaths []lwm2m.Path) (jobs []mapping.Job) {
 	if !c.e.readValues() {
 		c.fx.Fail(errValues)
 	}
@@ -318,7 +318,7 @@ func (c *decoderChoice) jobsOfLastValues(before *words.Device, heldPaths []lwm2m
 	return jobs
 }
 
-func (c *decoderChoice) jobOfLastValue(p lwm2m.Path, a *protocol.Action) (j mapping.Job, found bool) {
+func (c *decoderChoice) jobOfLastValue(p lwm2m.Path, a *devicetype.Action) (j mapping.Job, found bool) {
 	record, found, err := c.e.shard.state().Get(c.e.shard.ID, wire.ClassValue, wire.ValueKey(c.e.id, p), nil)
 	c.fx.Fail(err)
 	last, malformed := ParseLastValue(record)

@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"dormouse/actors/decoding"
+	"dormouse/actors/dropped"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
-	"dormouse/codec/protocol"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/dropped"
+	"dormouse/internal/domain/devicetype"
 )
 
 func TestChoiceOfDecoders(t *testing.T) {
@@ -80,13 +80,13 @@ func TestChoiceOfDecoders(t *testing.T) {
 		m := newMeter(t, measured)
 		m.env.Level = func() format.Level { return cmp.Or(c.level, format.Eighth) }
 		o := model.Core().Object(3303, lwm2m.V1_0)
-		mapTo := func(decoders string) *protocol.Set {
-			to, err := protocol.ParseStoredMapping([]byte(`{"customActions":[` + decoders + `],"groups":{"North":[7],"South":[8]},"version":2}`))
+		mapTo := func(decoders string) *devicetype.Set {
+			to, err := devicetype.ParseStoredMapping([]byte(`{"customActions":[` + decoders + `],"groups":{"North":[7],"South":[8]},"version":2}`))
 			m.expectNoError(err)
-			return protocol.NewSet(&protocol.Uploads{Objects: []*model.Object{o}, Mappings: map[protocol.Key]protocol.Mappings{protocol.KeyOf(o): {{Resource: 5701, Mapping: to}}}}, nil)
+			return devicetype.NewSet(&devicetype.Uploads{Objects: []*model.Object{o}, Mappings: map[devicetype.Key]devicetype.Mappings{devicetype.KeyOf(o): {{Resource: 5701, Mapping: to}}}}, nil)
 		}
 		set := mapTo(c.decoders)
-		m.env.Protocols = func(string) *protocol.Set { return set }
+		m.env.Protocols = func(string) *devicetype.Set { return set }
 		m.env.Groups = func(ids.Object) ([]ids.Object, error) { return []ids.Object{7}, nil }
 		m.register("</3/0>,</3303/0>", "lt=200000")
 		for _, records := range c.messages {
@@ -99,7 +99,7 @@ func TestChoiceOfDecoders(t *testing.T) {
 				c.isUnread = false
 				continue
 			case unmap:
-				set = protocol.NewSet(&protocol.Uploads{Objects: []*model.Object{o}}, nil)
+				set = devicetype.NewSet(&devicetype.Uploads{Objects: []*model.Object{o}}, nil)
 				continue
 			case dayLater:
 				m.now = m.now.Add(25 * time.Hour)

@@ -7,15 +7,15 @@ import (
 	"strconv"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/decoding"
 	"dormouse/actors/history"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
-	"dormouse/internal/domain/decoded"
-	"dormouse/internal/reading"
+	"dormouse/internal/domain/decoder/decoded"
+	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/reading"
 )
 
 // Scripts and built-in decoders run inside the node. The events that deliver their results are exclusive (see

@@ -5,8 +5,8 @@ import (
 
 	"dormouse/actors/decoding"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
-	"dormouse/codec/protocol"
+	"dormouse/internal/domain/devicetype"
+	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // The server stops holding the payloads of a device that seems to have no model. It only counts them from then
@@ -24,7 +24,7 @@ func (c *decoderChoice) skips() decoding.Skips {
 // selectsOrSkips reports whether the given decoder applies to the device. If it does not, and its filter needs a device
 // model that is still unknown, the payload is counted as skipped. It must not be called for a payload that will keep
 // waiting for the model.
-func (c *decoderChoice) selectsOrSkips(m *protocol.Mapping, a *protocol.Action, p lwm2m.Path) bool {
+func (c *decoderChoice) selectsOrSkips(m *devicetype.Mapping, a *devicetype.Action, p lwm2m.Path) bool {
 	if c.selects(m, a) {
 		return true
 	}

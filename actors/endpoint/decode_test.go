@@ -6,8 +6,8 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"dormouse/actors/decoding"
-	"dormouse/codec/decoder"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/decoder"
 )
 
 // jobs visits the values that wait for decoders, and dead letters.

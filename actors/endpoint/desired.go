@@ -7,13 +7,13 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/actors/internal/agenda"
-	"dormouse/actors/internal/effects"
+	"dormouse/actors/agenda"
+	"dormouse/actors/agenda/effects"
+	"dormouse/actors/desired"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/desired"
+	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // A device may have a profile, which is a named set of settings, as its desired state. The code calls it the kept

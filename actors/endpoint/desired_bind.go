@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"time"
 
+	"dormouse/actors/desired"
 	"dormouse/actors/operations"
+	"dormouse/actors/replacement"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/desired"
-	"dormouse/internal/domain/replacement"
 )
 
 // KeepProfile is the event that assigns a device a profile, which is a named set of desired settings. Once the device

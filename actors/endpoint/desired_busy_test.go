@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/internal/domain/desired"
+	"dormouse/actors/desired"
 )
 
 func TestBusyDeviceIsReadAfterAPause(t *testing.T) {

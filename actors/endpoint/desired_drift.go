@@ -5,12 +5,12 @@ import (
 	"time"
 
 	"dormouse/actors/command"
+	"dormouse/actors/desired"
 	"dormouse/actors/firmware"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
-	"dormouse/codec/compare"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/desired"
+	"dormouse/internal/domain/profile"
 )
 
 // saw compares a value that the device reported for the path p with the desired value. An unsolicited value is ignored
@@ -131,13 +131,13 @@ func overwrite(now time.Time, s *desired.Setting, line *command.Line, p lwm2m.Pa
 
 // agreesInPart reports whether a command changes only individual elements of a multi-value resource, and only towards
 // their desired state. `values` holds what the command wrote at path p, and `wanted` holds the desired values.
-func agreesInPart(line *command.Line, p lwm2m.Path, values, wanted compare.Values) bool {
+func agreesInPart(line *command.Line, p lwm2m.Path, values, wanted profile.Values) bool {
 	if line.Verb == command.Delete {
-		return p.IsResourceInstance() && !slices.ContainsFunc(wanted, func(w compare.Setting) bool { return w.Path == p })
+		return p.IsResourceInstance() && !slices.ContainsFunc(wanted, func(w profile.Setting) bool { return w.Path == p })
 	}
-	isUnwanted := func(v compare.Setting) bool {
-		return !slices.ContainsFunc(wanted, func(w compare.Setting) bool {
-			return compare.Values{v}.Equal(compare.Values{w})
+	isUnwanted := func(v profile.Setting) bool {
+		return !slices.ContainsFunc(wanted, func(w profile.Setting) bool {
+			return profile.Values{v}.Equal(profile.Values{w})
 		})
 	}
 	replacesAll := line.Replace && !p.IsResourceInstance()
@@ -169,7 +169,7 @@ func writtenPaths(line *command.Line) (paths []lwm2m.Path) {
 
 // writtenValues returns the values that a command writes to the setting s, sorted by path. It returns nil if any of
 // them is empty or cannot be parsed.
-func writtenValues(line *command.Line, s *desired.Setting) (values compare.Values) {
+func writtenValues(line *command.Line, s *desired.Setting) (values profile.Values) {
 	var given []command.Value
 	for _, v := range line.Values {
 		switch {
@@ -185,8 +185,8 @@ func writtenValues(line *command.Line, s *desired.Setting) (values compare.Value
 		if err != nil || v.Empty {
 			return nil
 		}
-		values = append(values, compare.Setting{Path: v.Path, Value: value})
+		values = append(values, profile.Setting{Path: v.Path, Value: value})
 	}
-	slices.SortFunc(values, func(a, b compare.Setting) int { return a.Path.Compare(b.Path) })
+	slices.SortFunc(values, func(a, b profile.Setting) int { return a.Path.Compare(b.Path) })
 	return values
 }

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/compare"
+	"dormouse/actors/desired"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/desired"
+	"dormouse/internal/domain/profile"
 )
 
 // listKeeper is a device with the multiple resource /30000/0/8. A PUT gives it the wanted instances.
@@ -28,7 +28,7 @@ func newListKeeper(t *testing.T) *listKeeper {
 	k := &listKeeper{keeper{reporter: &reporter{world: newWorld(t)}}, wantedList + " /30000/0/8/5=9"}
 	k.start = k.now
 	k.message(`CON POST mid=# token=a1 path=rd query=ep=urn:dev:1&lt=60000000&lwm2m=1.1 payload=</>;ct=110,</30000/0>`)
-	k.handle(&KeepProfile{Reply: k.reply, Revision: desired.Revision{Profile: "list", Number: 1, Values: []compare.Setting{
+	k.handle(&KeepProfile{Reply: k.reply, Revision: desired.Revision{Profile: "list", Number: 1, Values: []profile.Setting{
 		{Path: lwm2m.NewPath(30000, 0, 8, 0), Value: lwm2m.Integer(1)}, {Path: lwm2m.NewPath(30000, 0, 8, 1), Value: lwm2m.Integer(2)},
 	}}})
 	k.serve()

@@ -6,12 +6,12 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/actors/internal/agenda"
+	"dormouse/actors/agenda"
+	"dormouse/actors/desired"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/desired"
 	"dormouse/internal/util/timing"
 )
 

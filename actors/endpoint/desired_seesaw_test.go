@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/internal/domain/desired"
-	"dormouse/internal/domain/participant"
+	"dormouse/actors/campaign"
+	"dormouse/actors/desired"
 )
 
 // On a seesaw, a write of one period resets the other.
@@ -50,7 +50,7 @@ func TestSeesawFailsItsCampaign(t *testing.T) {
 		c := newProfileCampaign(t, true)
 		c.resets, c.periods["3"] = seesaw, second
 		c.run()
-		c.is(participant.Failed, participant.Told, participant.NotKept, "/1/0/2 should be 60, but the device reports 1.")
+		c.is(campaign.Failed, campaign.Told, campaign.NotKept, "/1/0/2 should be 60, but the device reports 1.")
 		c.expect(desired.Drifted, checkRequest, writes, otherRepairRequests)
 	}
 }

@@ -8,11 +8,11 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/compare"
+	"dormouse/actors/desired"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/desired"
+	"dormouse/internal/domain/profile"
 )
 
 // keeper is a device with two periods, /1/0/2 and /1/0/3. Its profile wants them to be 60 and 90.
@@ -27,7 +27,7 @@ type keeper struct {
 	log      []string
 }
 
-var meterProfile = desired.Revision{Profile: "meter", Number: 1, Values: []compare.Setting{
+var meterProfile = desired.Revision{Profile: "meter", Number: 1, Values: []profile.Setting{
 	{Path: lwm2m.NewPath(1, 0, 2), Value: lwm2m.Integer(60)}, {Path: lwm2m.NewPath(1, 0, 3), Value: lwm2m.Integer(90)},
 }}
 

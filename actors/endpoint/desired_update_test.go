@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"testing"
 
-	"dormouse/codec/compare"
+	"dormouse/actors/desired"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/desired"
+	"dormouse/internal/domain/profile"
 )
 
 func TestUpdateChangesAKeptSetting(t *testing.T) {
@@ -23,7 +23,7 @@ func TestUpdateChangesAKeptSetting(t *testing.T) {
 		answer := func(value string) string { return fmt.Sprintf(`2.05 ct=110 payload=[{"n":"%s",%s}]`, path, value) }
 		k.answers[checkRequest] = answer(before)
 		k.handle(&KeepProfile{ReportOnly: true, Reply: k.reply, Revision: desired.Revision{
-			Profile: "p", Number: 1, Values: []compare.Setting{{Path: path, Value: wanted}},
+			Profile: "p", Number: 1, Values: []profile.Setting{{Path: path, Value: wanted}},
 		}})
 		k.serve()
 		k.expect(desired.Same, checkRequest)
@@ -48,7 +48,7 @@ func TestUpdateContradictsAWrittenLifetime(t *testing.T) {
 	}
 	has("60000000")
 	k.handle(&KeepProfile{Reply: k.reply, Revision: desired.Revision{
-		Profile: "p", Number: 1, Values: []compare.Setting{{Path: lwm2m.NewPath(1, 0, 1), Value: lwm2m.Integer(600)}},
+		Profile: "p", Number: 1, Values: []profile.Setting{{Path: lwm2m.NewPath(1, 0, 1), Value: lwm2m.Integer(600)}},
 	}})
 	k.serve()
 	k.expect(desired.Same, checkRequest, "PUT 1/0/1", "GET 1/0/1")

@@ -3,8 +3,8 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/dropped"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/dropped"
 )
 
 // NoteDropped adds a record to b that tells a tenant which of its queued work was discarded, and why. Code that

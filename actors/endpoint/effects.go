@@ -1,6 +1,6 @@
 package endpoint
 
-import "dormouse/actors/internal/effects"
+import "dormouse/actors/agenda/effects"
 
 // The effects of an event are defined in a package of their own, so that the connection and the kinds of work can add
 // to them without importing this package.

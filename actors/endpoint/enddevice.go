@@ -3,7 +3,7 @@ package endpoint
 import (
 	"encoding/binary"
 
-	"dormouse/actors/internal/work/gatewaywork"
+	"dormouse/actors/gateway/gatewaywork"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )

@@ -4,13 +4,13 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/internal/agenda"
-	"dormouse/actors/internal/work/gatewaywork"
+	"dormouse/actors/agenda"
+	"dormouse/actors/gateway"
+	"dormouse/actors/gateway/gatewaywork"
 	"dormouse/actors/observe"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/gateway"
 )
 
 // endDeviceHost lets a gateway read and update the state of one device behind it. It implements gatewaywork.EndDevice.

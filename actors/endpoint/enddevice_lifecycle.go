@@ -3,16 +3,16 @@ package endpoint
 import (
 	"time"
 
-	"dormouse/actors/internal/work/gatewaywork"
+	"dormouse/actors/changelog"
+	"dormouse/actors/dropped"
+	"dormouse/actors/gateway"
+	"dormouse/actors/gateway/gatewaywork"
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/jsontext"
 	"dormouse/codec/link"
 	"dormouse/codec/platform"
 	"dormouse/codec/query"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
-	"dormouse/internal/domain/dropped"
-	"dormouse/internal/domain/gateway"
 )
 
 // This file implements gatewaywork.Lifecycle.

@@ -4,19 +4,19 @@ import (
 	"fmt"
 	"time"
 
+	"dormouse/actors/agenda"
+	"dormouse/actors/agenda/effects"
+	"dormouse/actors/changelog"
+	"dormouse/actors/conn"
+	"dormouse/actors/gateway/gatewaywork"
 	"dormouse/actors/history"
-	"dormouse/actors/internal/agenda"
-	"dormouse/actors/internal/conn"
-	"dormouse/actors/internal/effects"
-	"dormouse/actors/internal/work/gatewaywork"
 	"dormouse/actors/operations"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
-	"dormouse/codec/provision"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
+	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/provision"
 )
 
 // Endpoint is the state of one LwM2M client. One goroutine owns it.

@@ -6,11 +6,15 @@ import (
 	"sync/atomic"
 	"time"
 
+	"dormouse/actors/agenda/effects"
+	"dormouse/actors/alarmrule"
+	"dormouse/actors/changelog"
+	"dormouse/actors/conn"
 	"dormouse/actors/decoding"
+	"dormouse/actors/desired"
 	"dormouse/actors/history"
-	"dormouse/actors/internal/conn"
-	"dormouse/actors/internal/effects"
-	"dormouse/actors/internal/renewal"
+	"dormouse/actors/history/timeline"
+	"dormouse/actors/observe/renewal"
 	"dormouse/actors/operations"
 	"dormouse/actors/overload"
 	"dormouse/actors/session"
@@ -18,15 +22,11 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
-	"dormouse/codec/mapping"
 	"dormouse/codec/model"
-	"dormouse/codec/protocol"
-	"dormouse/codec/provision"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/alarmrule"
-	"dormouse/internal/domain/changelog"
-	"dormouse/internal/domain/desired"
-	"dormouse/internal/domain/timeline"
+	"dormouse/internal/domain/devicetype"
+	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/provision"
 )
 
 // Errors that events are answered with.
@@ -135,7 +135,7 @@ type Env struct {
 	// Protocols are the device protocols in force for a tenant, by the name that records
 	// have for it; nil: those built in, with the types of Model. It is called concurrently
 	// and must not block.
-	Protocols func(tenant string) *protocol.Set
+	Protocols func(tenant string) *devicetype.Set
 	// ProtocolsChanged is the last time at which those of any tenant may have changed; nil:
 	// never. It is called with each message, concurrently, and must not block.
 	ProtocolsChanged func(now time.Time) time.Time

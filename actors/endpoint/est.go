@@ -3,11 +3,11 @@ package endpoint
 import (
 	"time"
 
-	"dormouse/actors/internal/conn"
-	"dormouse/actors/internal/effects"
+	"dormouse/actors/agenda/effects"
+	"dormouse/actors/conn"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
-	"dormouse/codec/provision"
+	"dormouse/internal/domain/provision"
 )
 
 // ESTRequest is a device's certificate enrollment request (EST, Enrollment over Secure Transport). It comes from a DTLS

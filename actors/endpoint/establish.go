@@ -6,13 +6,13 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/conn"
 	"dormouse/actors/firmware"
-	"dormouse/actors/internal/conn"
-	"dormouse/actors/internal/work/gatewaywork"
+	"dormouse/actors/gateway/gatewaywork"
+	"dormouse/actors/keyring"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/keyring"
 	"dormouse/internal/domain/traffic"
 )
 

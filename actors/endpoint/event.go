@@ -3,7 +3,7 @@ package endpoint
 import (
 	"time"
 
-	"dormouse/actors/internal/conn"
+	"dormouse/actors/conn"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"

@@ -7,9 +7,9 @@ import (
 
 	"dormouse/actors/history"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/devicetype/mapping"
 	"dormouse/internal/testkit/suite"
 )
 

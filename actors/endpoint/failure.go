@@ -4,8 +4,8 @@ import (
 	"errors"
 	"time"
 
-	"dormouse/actors/internal/agenda"
-	"dormouse/actors/internal/effects"
+	"dormouse/actors/agenda"
+	"dormouse/actors/agenda/effects"
 	"dormouse/codec/ids"
 )
 

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"time"
 
+	"dormouse/actors/agenda/effects"
 	"dormouse/actors/command"
-	"dormouse/actors/internal/effects"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"

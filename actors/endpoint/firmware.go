@@ -3,16 +3,16 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/campaign"
 	"dormouse/actors/command"
 	"dormouse/actors/firmware"
-	"dormouse/actors/internal/installed"
-	"dormouse/actors/internal/work/firmwarework"
+	"dormouse/actors/firmware/firmwarework"
+	"dormouse/actors/firmware/firmwarework/installed"
 	"dormouse/actors/operations"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
-	"dormouse/codec/provision"
-	"dormouse/internal/domain/participant"
+	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/provision"
 )
 
 // firmwareHost gives the firmware update logic access to one device's state and lets it send requests. It implements
@@ -114,8 +114,8 @@ func (e *Endpoint) slept(now time.Time) time.Duration {
 // implements firmwarework.Campaigns. It holds a single pointer, so that storing it in an interface does not allocate.
 type jobCampaigns struct{ e *Endpoint }
 
-func (c jobCampaigns) Terms(op ids.Operation) *participant.Terms { return c.e.campaigns().Terms(op) }
-func (c jobCampaigns) JobStarts(now time.Time, j *firmware.Job)  { c.e.campaigns().JobStarts(now, j) }
+func (c jobCampaigns) Terms(op ids.Operation) *campaign.Terms   { return c.e.campaigns().Terms(op) }
+func (c jobCampaigns) JobStarts(now time.Time, j *firmware.Job) { c.e.campaigns().JobStarts(now, j) }
 func (c jobCampaigns) JobYieldsTo(op *operations.Operation) bool {
 	return c.e.campaigns().JobYieldsTo(op)
 }

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"dormouse/actors/firmware"
-	"dormouse/actors/internal/work/firmwarework"
+	"dormouse/actors/firmware/firmwarework"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )

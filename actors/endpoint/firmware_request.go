@@ -3,12 +3,12 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/agenda"
+	"dormouse/actors/agenda/backoff"
 	"dormouse/actors/command"
+	"dormouse/actors/conn"
 	"dormouse/actors/firmware"
-	"dormouse/actors/internal/agenda"
-	"dormouse/actors/internal/backoff"
-	"dormouse/actors/internal/conn"
-	"dormouse/actors/internal/work/firmwarework"
+	"dormouse/actors/firmware/firmwarework"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"

@@ -4,14 +4,14 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/internal/agenda"
-	"dormouse/actors/internal/work/gatewaywork"
+	"dormouse/actors/agenda"
+	"dormouse/actors/gateway"
+	"dormouse/actors/gateway/gatewaywork"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
-	"dormouse/codec/protocol"
-	"dormouse/internal/domain/gateway"
+	"dormouse/internal/domain/devicetype"
+	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // Package gatewaywork runs the end devices of a gateway. This file connects it to the gateway's endpoint, and
@@ -155,6 +155,6 @@ func showValuesToGateway(e *Endpoint, now time.Time, values []lwm2m.Node, from *
 	if from.cause != mapping.AutoObserved || from.paths[0] != gateway.Path {
 		return false
 	}
-	isGatewayObject := func(m protocol.Marked) bool { return m.Object == gateway.Object }
+	isGatewayObject := func(m devicetype.Marked) bool { return m.Object == gateway.Object }
 	return !slices.ContainsFunc(markedResources(e, now, fx), isGatewayObject)
 }

@@ -3,10 +3,10 @@ package endpoint
 import (
 	"fmt"
 
-	"dormouse/actors/internal/work/gatewaywork"
+	"dormouse/actors/gateway"
+	"dormouse/actors/gateway/gatewaywork"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/gateway"
 )
 
 // End devices are moved and deleted with their gateway. Each of them has a history that other services manage, so the

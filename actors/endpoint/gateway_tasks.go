@@ -3,10 +3,10 @@ package endpoint
 import (
 	"time"
 
-	"dormouse/actors/internal/agenda"
-	"dormouse/actors/internal/work/gatewaywork"
+	"dormouse/actors/agenda"
+	"dormouse/actors/gateway"
+	"dormouse/actors/gateway/gatewaywork"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/gateway"
 )
 
 // relayTask is an in-flight request to a device behind a gateway. It is sent over the gateway's connection, and its

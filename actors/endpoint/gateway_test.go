@@ -10,13 +10,13 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/alarmrule"
+	"dormouse/actors/gateway"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/alarmrule"
-	"dormouse/internal/domain/gateway"
 	"dormouse/internal/testkit/seedtest"
 	"dormouse/internal/testkit/suite"
 )

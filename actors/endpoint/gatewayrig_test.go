@@ -10,15 +10,15 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/gateway"
+	"dormouse/actors/gateway/gatewaywork"
 	"dormouse/actors/history"
-	"dormouse/actors/internal/work/gatewaywork"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/rhythm"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/gateway"
+	"dormouse/internal/domain/checkin"
 )
 
 // rig is a gateway with temperature sensors behind it, and its endpoint. Like Anjay it gives a new sensor
@@ -151,10 +151,10 @@ func (r *rig) restore() {
 }
 
 // state is the one that lists show.
-func (r *rig) state(name string) []rhythm.State {
+func (r *rig) state(name string) []checkin.State {
 	d, err := LoadFrom(r.e.shard, r.idOf(name))
 	r.expectNoError(err)
-	return []rhythm.State{rhythm.At(new(d.at.Rhythm(r.env.Settings(), nil)), r.now).State}
+	return []checkin.State{checkin.At(new(d.at.Rhythm(r.env.Settings(), nil)), r.now).State}
 }
 
 type senmlRecord map[string]any

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"time"
 
-	"dormouse/actors/internal/conn"
-	"dormouse/actors/internal/effects"
+	"dormouse/actors/agenda/effects"
+	"dormouse/actors/conn"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/handshakes"
+	"dormouse/internal/domain/traffic/handshakes"
 )
 
 // countHandshake adds a completed DTLS handshake to the device's stored handshake statistics. It must be called before

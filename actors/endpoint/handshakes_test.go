@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/actors/internal/conn"
+	"dormouse/actors/conn"
 	"dormouse/codec/coap"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/handshakes"
+	"dormouse/internal/domain/traffic/handshakes"
 )
 
 func (m *sessionModel) handshakeRecord() []byte {

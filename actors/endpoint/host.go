@@ -3,8 +3,8 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/agenda"
 	"dormouse/actors/firmware"
-	"dormouse/actors/internal/agenda"
 )
 
 // A kind of work that has a package of its own cannot import this package. It declares a Host interface with what it

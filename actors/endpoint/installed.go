@@ -5,13 +5,13 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/firmware"
-	"dormouse/actors/internal/installed"
+	"dormouse/actors/firmware/firmwarework/installed"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
 	"dormouse/codec/series"
-	"dormouse/internal/domain/changelog"
-	"dormouse/internal/reading"
+	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/reading"
 )
 
 const firmwareObject = firmware.FirmwareObject

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/agenda"
 	"dormouse/actors/command"
-	"dormouse/actors/internal/agenda"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/link"

@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"time"
 
-	"dormouse/actors/internal/agenda"
+	"dormouse/actors/agenda"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 )

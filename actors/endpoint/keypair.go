@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/codec/provision"
+	"dormouse/actors/changelog"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
+	"dormouse/internal/domain/provision"
 )
 
 // A device with a certificate or a raw public key also has a Credentials record, so every check that protects a PSK

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"dormouse/codec/provision"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/provision"
 )
 
 func TestGoldenCredentialsOfAKeyPair(t *testing.T) {

@@ -5,12 +5,12 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/internal/effects"
+	"dormouse/actors/agenda/effects"
+	"dormouse/actors/keyring"
+	"dormouse/actors/keyring/plainbootstrap"
 	"dormouse/codec/format"
-	"dormouse/codec/provision"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/keyring"
-	"dormouse/internal/domain/plainbootstrap"
+	"dormouse/internal/domain/provision"
 )
 
 // This file connects package keyring to a device's records. The newest key for the LwM2M server is Credentials.Key, and

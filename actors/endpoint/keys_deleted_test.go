@@ -4,10 +4,10 @@ import (
 	"errors"
 	"testing"
 
+	"dormouse/actors/keyring"
 	"dormouse/codec/format"
-	"dormouse/codec/provision"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/keyring"
+	"dormouse/internal/domain/provision"
 )
 
 const (

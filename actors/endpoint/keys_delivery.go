@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"dormouse/actors/command"
+	"dormouse/actors/keyring"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/provision"
-	"dormouse/internal/domain/keyring"
+	"dormouse/internal/domain/provision"
 )
 
 // keyDelivery implements the "deliverkeys" command, which asks a device to bootstrap so that it receives its new keys.

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"slices"
 
+	"dormouse/actors/keyring"
 	"dormouse/codec/format"
-	"dormouse/codec/provision"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/keyring"
+	"dormouse/internal/domain/provision"
 )
 
 // This file decides what an edit of the device configuration does to the key ring. The ring survives every change of the

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"time"
 
-	"dormouse/codec/provision"
+	"dormouse/actors/keyring"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/keyring"
+	"dormouse/internal/domain/provision"
 	"dormouse/internal/util/timing"
 )
 

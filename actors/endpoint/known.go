@@ -4,7 +4,7 @@ import (
 	"hash/maphash"
 
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/reading"
+	"dormouse/internal/domain/reading"
 )
 
 // knownValue caches the latest value that a device has reported for a resource. The value may not be committed to the

@@ -10,8 +10,8 @@ import (
 	"dormouse/actors/history"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
-	"dormouse/codec/protocol"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/devicetype"
 )
 
 // latestOfHot returns the newest value of the alarm "hot" as a message writes it, and the alarm's count.
@@ -72,8 +72,8 @@ func TestLatestValueHidesASecret(t *testing.T) {
 	}
 	send("0/1=31@1*1")
 	o := &model.Object{ID: 40000, Version: lwm2m.V1_0, Multiple: true, Resources: []model.Resource{{ID: 1, Name: "PIN", Operations: model.Read}}}
-	m, _ := protocol.ParseMappings([]byte(always), o)
-	set := protocol.NewSet(&protocol.Uploads{Objects: []*model.Object{o}, Mappings: map[protocol.Key]protocol.Mappings{protocol.KeyOf(o): m}}, nil)
-	r.env.Protocols = func(string) *protocol.Set { return set }
+	m, _ := devicetype.ParseMappings([]byte(always), o)
+	set := devicetype.NewSet(&devicetype.Uploads{Objects: []*model.Object{o}, Mappings: map[devicetype.Key]devicetype.Mappings{devicetype.KeyOf(o): m}}, nil)
+	r.env.Protocols = func(string) *devicetype.Set { return set }
 	send("0/1=" + model.Blanked + "@1*2")
 }

@@ -3,15 +3,15 @@ package endpoint
 import (
 	"cmp"
 
+	"dormouse/actors/agenda/backoff"
 	"dormouse/actors/decoding"
-	"dormouse/actors/internal/autoobserve"
-	"dormouse/actors/internal/backoff"
-	"dormouse/actors/internal/installed"
-	"dormouse/actors/internal/renewal"
+	"dormouse/actors/firmware/firmwarework/installed"
+	"dormouse/actors/observe/observework/autoobserve"
+	"dormouse/actors/observe/renewal"
+	"dormouse/actors/replacement"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/replacement"
+	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // learned holds the optional fields of a Registration, such as counts of rejected requests. Most devices need none of

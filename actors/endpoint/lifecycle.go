@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/lifecycle"
-	"dormouse/codec/provision"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
+	"dormouse/internal/domain/provision"
 )
 
 // logLevels have the numbers that are stored. The first one is the default.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/reading"
+	"dormouse/internal/domain/reading"
 )
 
 // errorCodes is the path of the device's list of errors. The device renumbers the whole list when it changes, and the

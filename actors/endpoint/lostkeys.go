@@ -3,11 +3,11 @@ package endpoint
 import (
 	"slices"
 
+	"dormouse/actors/keyring"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
-	"dormouse/codec/provision"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/keyring"
+	"dormouse/internal/domain/provision"
 )
 
 // LostKeys replaces the pre-shared keys that were encrypted with a lost seal key by random ones. The device then stays

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"dormouse/actors/history"
-	"dormouse/codec/decoder"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
-	"dormouse/codec/protocol"
 	"dormouse/codec/series"
+	"dormouse/internal/domain/decoder"
+	"dormouse/internal/domain/devicetype"
+	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // followMaintenance remembers the alarm x while its device is under maintenance, so that it can be raised afterwards.
@@ -19,7 +19,7 @@ func (e *Endpoint) followMaintenance(r *history.Recorder, x *mapping.Alarm) erro
 	if e.common().Settings.Interval >= 0 {
 		return nil
 	}
-	if x.Status == protocol.Cleared {
+	if x.Status == devicetype.Cleared {
 		if e.reg().learned != nil && e.reg().learned.heldAlarms.Remove(x.Type) {
 			e.saveRegistration = true
 		}
@@ -91,7 +91,7 @@ func (e *Endpoint) raiseHeldAlarms(now time.Time, fx *Effects) {
 	if r.Settings.Interval < 0 || r.learned == nil || len(r.learned.heldAlarms) == 0 {
 		return
 	}
-	alarmAt := func(p lwm2m.Path) *protocol.Alarm { return mappingAt(e, p).Alarm }
+	alarmAt := func(p lwm2m.Path) *devicetype.Alarm { return mappingAt(e, p).Alarm }
 	last := func(p lwm2m.Path) (lwm2m.Value, bool) {
 		v, found := e.readLastValue(p, fx.Fail)
 		v, isComparable := mapping.InLimitUnit(e.protocols().Resource(p, e.versionOf(p.Object())), v, r.StatedUnits().Of(p).Unit)

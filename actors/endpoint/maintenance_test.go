@@ -8,9 +8,9 @@ import (
 
 	"dormouse/actors/decoding"
 	"dormouse/actors/history"
-	"dormouse/codec/decoder"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/decoded"
+	"dormouse/internal/domain/decoder"
+	"dormouse/internal/domain/decoder/decoded"
 )
 
 func TestAlarmOfAMappingOutlastsMaintenance(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/history"
 	"dormouse/actors/operations"
 	"dormouse/codec/cbor"
@@ -15,9 +16,8 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
-	"dormouse/codec/protocol"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/testkit/seedtest"
 )
 
@@ -113,16 +113,16 @@ var temperaturePath = lwm2m.NewPath(3303, 0, 5700)
 func newMeter(t testing.TB, mapping string) *meter {
 	objects := model.Core().Objects()
 	o := objects[slices.IndexFunc(objects, func(o *model.Object) bool { return o.Name == "Temperature" })]
-	mappings, err := protocol.ParseMappings([]byte(`{"5700":{`+mapping+`}}`), o)
+	mappings, err := devicetype.ParseMappings([]byte(`{"5700":{`+mapping+`}}`), o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	set := protocol.NewSet(nil, &protocol.Uploads{Objects: []*model.Object{o}, Mappings: map[protocol.Key]protocol.Mappings{protocol.KeyOf(o): mappings}})
+	set := devicetype.NewSet(nil, &devicetype.Uploads{Objects: []*model.Object{o}, Mappings: map[devicetype.Key]devicetype.Mappings{devicetype.KeyOf(o): mappings}})
 	m := &meter{t: t, store: &sortedStore{}, now: time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC)}
 	m.env = &Env{
 		Config: Config{AcceptUnknown: true, RequestTimeout: time.Minute, MaxRequestTimeout: time.Minute, MaxPending: 2, MaxQueued: 5},
 		State:  m.store, Shards: 1, Model: model.Core(), Random: seedtest.Rand(t).Uint32, Full: func() bool { return false },
-		Protocols: func(string) *protocol.Set { return set },
+		Protocols: func(string) *devicetype.Set { return set },
 	}
 	m.restart()
 	m.register("</3303/0>")

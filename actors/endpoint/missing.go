@@ -3,9 +3,9 @@ package endpoint
 import (
 	"time"
 
-	"dormouse/codec/mapping"
+	"dormouse/actors/alarmrule"
 	"dormouse/codec/series"
-	"dormouse/internal/domain/alarmrule"
+	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // A device that stays silent for longer than its required interval is unavailable. The server raises an alarm, which

@@ -13,8 +13,8 @@ import (
 
 	"dormouse/actors/contactcache"
 	"dormouse/actors/firmware"
-	"dormouse/actors/internal/autoobserve"
 	"dormouse/actors/observe"
+	"dormouse/actors/observe/observework/autoobserve"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/format"

@@ -7,7 +7,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/codec/provision"
+	"dormouse/internal/domain/provision"
 )
 
 func (m *trial) request(code coap.Code, path string, queries ...string) *coap.Message {

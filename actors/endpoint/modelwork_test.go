@@ -9,13 +9,13 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"dormouse/actors/campaign"
+	"dormouse/actors/campaign/campaignwork/participation"
+	"dormouse/actors/desired"
 	"dormouse/actors/firmware"
-	"dormouse/actors/internal/participation"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/desired"
-	"dormouse/internal/domain/participant"
 )
 
 // The server's own work in the model: the node around the endpoint, and those who start such work.
@@ -58,12 +58,12 @@ func (m *trial) DownloadURL(scheme string, _ wire.ReturnPath, _ string, t firmwa
 
 func (m *trial) answerPermit(ask PermitAsk) {
 	m.hash("permit", ask)
-	permit := participant.Permit{Granted: true, Number: uint64(len(m.ops))}
+	permit := campaign.Permit{Granted: true, Number: uint64(len(m.ops))}
 	switch {
 	case m.unlucky(20):
-		permit = participant.Permit{Wait: time.Minute, Why: participant.WhyPaused}
+		permit = campaign.Permit{Wait: time.Minute, Why: campaign.WhyPaused}
 	case m.unlucky(5):
-		permit = participant.Permit{Dismissal: &participant.Dismissal{State: participant.Skipped, Cause: participant.Unfit}}
+		permit = campaign.Permit{Dismissal: &campaign.Dismissal{State: campaign.Skipped, Cause: campaign.Unfit}}
 	}
 	m.mail = append(m.mail, &PermitAnswered{ask, permit})
 }
@@ -95,7 +95,7 @@ func (m *trial) ownWork() {
 	case n < 19:
 		m.join([]string{update, update, "", "", "write /1/0/1 60\nread /3/0/9", "read /3/0/9"}[n-13])
 	case n == 19:
-		d := participant.Dismissal{State: participant.Cancelled, Cause: participant.Stopped, Forget: m.device.chance(30)}
+		d := campaign.Dismissal{State: campaign.Cancelled, Cause: campaign.Stopped, Forget: m.device.chance(30)}
 		m.waiting++
 		m.deed(&DismissFromCampaign{m.campaigns - m.random.Int64N(2), d, func(bool, error) { m.waiting-- }})
 	case n < 22:
@@ -110,10 +110,10 @@ func (m *trial) ownWork() {
 // join makes the device a participant of a campaign for a command, or without one for a profile.
 func (m *trial) join(command string) {
 	m.campaigns++
-	terms := participant.Terms{Campaign: m.campaigns, Kind: participant.Command, Started: m.now,
+	terms := campaign.Terms{Campaign: m.campaigns, Kind: campaign.Command, Started: m.now,
 		Watch: 5 * time.Minute, SilentAfter: 5 * time.Minute, FailAfter: 30 * time.Minute, RetryAfter: []time.Duration{time.Minute}}
 	if command == "" {
-		terms.Kind, terms.Revision, terms.Keep = participant.Profile, 1, m.device.chance(50)
+		terms.Kind, terms.Revision, terms.Keep = campaign.Profile, 1, m.device.chance(50)
 	}
 	m.waiting++
 	m.deed(&JoinCampaign{Terms: terms, Operation: &Submit{Text: command}, Reply: func(bool, error) { m.waiting-- }})

@@ -5,13 +5,13 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/campaign"
+	"dormouse/actors/changelog"
+	"dormouse/actors/dropped"
 	"dormouse/actors/history"
 	"dormouse/actors/operations"
 	"dormouse/codec/model"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
-	"dormouse/internal/domain/dropped"
-	"dormouse/internal/domain/participant"
 )
 
 // Move is the event that transfers a device and its data to another tenant. The old tenant's secrets are redacted.
@@ -84,7 +84,7 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 		e.shard.Decoding().Forget()
 		return err
 	}
-	e.campaigns().LeaveTenant(now, participant.Moved, fx)
+	e.campaigns().LeaveTenant(now, campaign.Moved, fx)
 	leaving := e.subject(now)
 	e.logObject(leaving.In(ev.Tenant), changelog.Created, recorder, &fx.Batch) // must precede the device's alarms
 	fx.Batch.Append(&batch)

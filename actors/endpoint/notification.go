@@ -4,15 +4,15 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/internal/agenda"
-	"dormouse/actors/internal/conn"
-	"dormouse/actors/internal/renewal"
-	"dormouse/actors/internal/work/observework"
+	"dormouse/actors/agenda"
+	"dormouse/actors/changelog"
+	"dormouse/actors/conn"
 	"dormouse/actors/observe"
+	"dormouse/actors/observe/observework"
+	"dormouse/actors/observe/renewal"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
-	"dormouse/internal/domain/changelog"
 	"dormouse/internal/domain/traffic"
 )
 

@@ -3,20 +3,20 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/agenda"
 	"dormouse/actors/command"
-	"dormouse/actors/internal/agenda"
-	"dormouse/actors/internal/autoobserve"
-	"dormouse/actors/internal/renewal"
-	"dormouse/actors/internal/work/gatewaywork"
-	"dormouse/actors/internal/work/observework"
+	"dormouse/actors/gateway"
+	"dormouse/actors/gateway/gatewaywork"
 	"dormouse/actors/observe"
+	"dormouse/actors/observe/observework"
+	"dormouse/actors/observe/observework/autoobserve"
+	"dormouse/actors/observe/renewal"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
-	"dormouse/codec/protocol"
-	"dormouse/internal/domain/gateway"
+	"dormouse/internal/domain/devicetype"
+	"dormouse/internal/domain/devicetype/mapping"
 	"dormouse/internal/util/timing"
 )
 
@@ -62,7 +62,7 @@ func (h observeHost) Reach(now time.Time) observework.Reach {
 	return reach
 }
 
-func (h observeHost) Targets(now time.Time, fx *Effects) (marked []protocol.Marked, extra []lwm2m.Path) {
+func (h observeHost) Targets(now time.Time, fx *Effects) (marked []devicetype.Marked, extra []lwm2m.Path) {
 	e := h.e
 	marked = markedResources(e, now, fx)
 	if j := e.firmware().Job(); j != nil && j.Observes() {

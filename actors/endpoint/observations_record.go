@@ -4,11 +4,11 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/internal/autoobserve"
-	"dormouse/actors/internal/renewal"
-	"dormouse/actors/internal/work/observework"
 	"dormouse/actors/observe"
-	"dormouse/codec/protocol"
+	"dormouse/actors/observe/observework"
+	"dormouse/actors/observe/observework/autoobserve"
+	"dormouse/actors/observe/renewal"
+	"dormouse/internal/domain/devicetype"
 )
 
 // These are the types of the alarms about problems with resources that the server should observe automatically.
@@ -52,12 +52,12 @@ type AutoObserved = autoobserve.Status
 
 // AutoObserved returns the status of each resource that the given device types want observed automatically. The
 // configuration may be nil if the device has none.
-func (r *Registration) AutoObserved(protocols *protocol.Set, configuration *Provision) []AutoObserved {
+func (r *Registration) AutoObserved(protocols *devicetype.Set, configuration *Provision) []AutoObserved {
 	return r.ExplainMarked(protocols.Marked(r.Objects, r.Version), configuration)
 }
 
 // MarkedByTypes returns the device's resources that the tenant's object definitions mark for automatic observation.
-func (r *Registration) MarkedByTypes(env *Env) []protocol.Marked {
+func (r *Registration) MarkedByTypes(env *Env) []devicetype.Marked {
 	marked := env.ProtocolsOf(r.Tenant).Marked(r.Objects, r.Version)
 	for i := range marked {
 		marked[i].ValuesAlone = marked[i].ValuesAlone && !r.usesDeviceTime(env) // the timestamp is another resource
@@ -78,14 +78,14 @@ func (r *Registration) usesDeviceTime(env *Env) bool {
 
 // ExplainMarked returns a status for each of the given resources, which says how the resource is observed or why it is
 // not. The configuration may be nil.
-func (r *Registration) ExplainMarked(marked []protocol.Marked, configuration *Provision) []AutoObserved {
+func (r *Registration) ExplainMarked(marked []devicetype.Marked, configuration *Provision) []AutoObserved {
 	return r.observeRecord().Explain(marked, configuredPeriods(configuration))
 }
 
 // ExplainCurrent returns the observation status of each of the given resources. A resource does not count as observed
 // if the device may have lost the observation. The slice quiet flags those observations, and comes from
 // QuietObservations.
-func (r *Registration) ExplainCurrent(marked []protocol.Marked, configuration *Provision, quiet []bool) []AutoObserved {
+func (r *Registration) ExplainCurrent(marked []devicetype.Marked, configuration *Provision, quiet []bool) []AutoObserved {
 	all := r.ExplainMarked(marked, configuration)
 	if r.Registered {
 		autoobserve.MarkQuiet(all, r.Observations, quiet)
@@ -95,7 +95,7 @@ func (r *Registration) ExplainCurrent(marked []protocol.Marked, configuration *P
 
 // LacksPlanned reports whether any of the given resources needs an observation that is neither established nor
 // scheduled.
-func (r *Registration) LacksPlanned(marked []protocol.Marked) bool {
+func (r *Registration) LacksPlanned(marked []devicetype.Marked) bool {
 	return r.observeRecord().LacksPlanned(marked)
 }
 

@@ -3,12 +3,12 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/agenda"
+	"dormouse/actors/changelog"
 	"dormouse/actors/command"
-	"dormouse/actors/internal/agenda"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
-	"dormouse/codec/mapping"
-	"dormouse/internal/domain/changelog"
+	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // effectOf keeps what a line's success changes of the endpoint: values,

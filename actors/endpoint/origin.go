@@ -4,12 +4,12 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/agenda"
+	"dormouse/actors/changelog"
 	"dormouse/actors/firmware"
-	"dormouse/actors/internal/agenda"
 	"dormouse/actors/observe"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
-	"dormouse/internal/domain/changelog"
+	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // origin describes how the values of a message reached the server: in a Read response, a notification or an LwM2M Send.

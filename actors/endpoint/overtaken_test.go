@@ -6,12 +6,12 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/actors/internal/conn"
+	"dormouse/actors/conn"
+	"dormouse/actors/conn/relaysignal"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
-	"dormouse/codec/provision"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/relaysignal"
+	"dormouse/internal/domain/provision"
 )
 
 // updateOver returns an Update that was first sent some time ago over a TCP connection, or over UDP if stream is 0.

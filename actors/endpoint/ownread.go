@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/agenda"
 	"dormouse/actors/command"
-	"dormouse/actors/internal/agenda"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
 	"dormouse/codec/series"
-	"dormouse/internal/reading"
+	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/reading"
 )
 
 // mappedDevice gives package mapping the device state that it needs to turn resource values into measurements, events

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"dormouse/actors/command"
+	"dormouse/actors/keyring/plainbootstrap"
 	"dormouse/actors/operations"
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/plainbootstrap"
 )
 
 // This file connects package plainbootstrap to a device's records. The gate is stored in the device configuration.

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"time"
 
-	"dormouse/codec/provision"
+	"dormouse/actors/changelog"
+	"dormouse/actors/keyring"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
-	"dormouse/internal/domain/keyring"
+	"dormouse/internal/domain/provision"
 )
 
 // credentials are those of the endpoint, their key sealed: also those whose commit

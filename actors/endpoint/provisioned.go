@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/codec/provision"
+	"dormouse/actors/keyring"
+	"dormouse/actors/keyring/plainbootstrap"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/keyring"
-	"dormouse/internal/domain/plainbootstrap"
+	"dormouse/internal/domain/provision"
 )
 
 // Provision is the record of what an operator says of a device (wire.ClassProvision):

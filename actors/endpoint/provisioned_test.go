@@ -6,7 +6,7 @@ import (
 	"errors"
 	"testing"
 
-	"dormouse/codec/provision"
+	"dormouse/internal/domain/provision"
 )
 
 // provisionForm is the golden bytes of docs/formats/provision.md.

@@ -8,12 +8,12 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/firmware"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
 	"dormouse/internal/testkit/storetest"
 )
 

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
-	"dormouse/internal/domain/changelog"
-	"dormouse/internal/reading"
+	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/reading"
 )
 
 // readings holds the data needed to classify a message's values as new, repeated or old. For each resource, it

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/internal/domain/changelog"
+	"dormouse/actors/changelog"
 	"dormouse/internal/testkit/seedtest"
 	"dormouse/internal/testkit/suite"
 )

@@ -14,13 +14,13 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/history"
-	"dormouse/codec/provision"
+	"dormouse/actors/keyring/plainbootstrap"
+	"dormouse/actors/replacement"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
-	"dormouse/internal/domain/decoded"
-	"dormouse/internal/domain/plainbootstrap"
-	"dormouse/internal/domain/replacement"
+	"dormouse/internal/domain/decoder/decoded"
+	"dormouse/internal/domain/provision"
 	"dormouse/internal/testkit/suite"
 )
 

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"time"
 
-	"dormouse/actors/internal/agenda"
-	"dormouse/actors/internal/conn"
-	"dormouse/actors/internal/work/gatewaywork"
+	"dormouse/actors/agenda"
+	"dormouse/actors/conn"
+	"dormouse/actors/gateway/gatewaywork"
 	"dormouse/codec/exchange"
 	"dormouse/codec/wire"
 )

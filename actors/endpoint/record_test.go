@@ -10,16 +10,16 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/desired"
 	"dormouse/actors/observe"
 	"dormouse/codec/exchange"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/provision"
 	"dormouse/codec/query"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/desired"
+	"dormouse/internal/domain/provision"
 )
 
 // at is a time as records keep it: whole milliseconds.

@@ -8,9 +8,9 @@ import (
 
 	"dormouse/actors/history"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // recorder returns the writer for the device's measurements, events and alarms. Its writes also appear in the change

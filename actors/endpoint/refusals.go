@@ -3,7 +3,7 @@ package endpoint
 import (
 	"time"
 
-	"dormouse/actors/internal/backoff"
+	"dormouse/actors/agenda/backoff"
 )
 
 func (e *Endpoint) refusalsOf(now time.Time, request string) backoff.Count {

@@ -3,7 +3,7 @@ package endpoint
 import (
 	"strings"
 
-	"dormouse/actors/internal/effects"
+	"dormouse/actors/agenda/effects"
 	"dormouse/codec/coap"
 	"dormouse/codec/wire"
 )

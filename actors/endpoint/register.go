@@ -5,8 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/agenda"
+	"dormouse/actors/changelog"
 	"dormouse/actors/firmware"
-	"dormouse/actors/internal/agenda"
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -14,7 +15,6 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
 	"dormouse/internal/domain/traffic"
 )
 

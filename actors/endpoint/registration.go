@@ -5,18 +5,18 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/agenda/effects"
 	"dormouse/actors/command"
-	"dormouse/actors/internal/effects"
-	"dormouse/actors/internal/work/observework"
 	"dormouse/actors/observe"
+	"dormouse/actors/observe/observework"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
-	"dormouse/codec/provision"
 	"dormouse/codec/query"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/provision"
 )
 
 // ErrRecord is wrapped by errors about stored records that cannot be read.

@@ -3,10 +3,10 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
 )
 
 // Release gives the endpoint's name back: its credentials, its session, its

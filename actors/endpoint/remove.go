@@ -5,17 +5,17 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/agenda"
+	"dormouse/actors/campaign"
+	"dormouse/actors/changelog"
+	"dormouse/actors/desired"
+	"dormouse/actors/dropped"
 	"dormouse/actors/history"
-	"dormouse/actors/internal/agenda"
 	"dormouse/actors/operations"
-	"dormouse/codec/mapping"
-	"dormouse/codec/provision"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
-	"dormouse/internal/domain/desired"
-	"dormouse/internal/domain/dropped"
-	"dormouse/internal/domain/participant"
+	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/provision"
 )
 
 // Remove deletes the device with all its records, its credentials and its session: who
@@ -96,7 +96,7 @@ func (e *Endpoint) wipe(now time.Time, cause dropped.Cause, also *wire.Batch, fx
 	if e.at.Gateway != 0 { // its gateway must not go on with its request
 		e.stop(now, agenda.Withdrawn)
 	}
-	e.campaigns().LeaveTenant(now, participant.Deleted, fx)
+	e.campaigns().LeaveTenant(now, campaign.Deleted, fx)
 	if e.at.Missing { // nobody would clear it later
 		e.recordAlarm(now, UnavailabilityAlarm, mapping.Alarm{Status: series.Cleared.String()}, fx)
 	}

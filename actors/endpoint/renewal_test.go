@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/actors/internal/renewal"
 	"dormouse/actors/observe"
+	"dormouse/actors/observe/renewal"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"

@@ -6,15 +6,15 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/campaign"
+	"dormouse/actors/desired"
 	"dormouse/actors/operations"
+	"dormouse/actors/replacement"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
-	"dormouse/internal/attributes"
-	"dormouse/internal/domain/desired"
-	"dormouse/internal/domain/participant"
-	"dormouse/internal/domain/replacement"
+	"dormouse/internal/domain/attributes"
+	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // ReplacementStep is the event that performs one step of replacing a device with another, or of undoing a replacement.
@@ -117,7 +117,7 @@ func (r *replacer) retire(successor replacement.Link) error {
 	r.record.Next = replacement.Retirement{
 		Link: successor, State: replacement.Unfinished, WasSuspended: e.at.Suspended, Profile: r.encodedProfile(),
 	}
-	e.campaigns().LeaveTenant(now, participant.Replaced, fx)
+	e.campaigns().LeaveTenant(now, campaign.Replaced, fx)
 	update, aftermath := e.firmware().LeaveTenant(now, fx)
 	for _, op := range slices.Clone(e.queue) {
 		why := "cancelled: " + whyReplaced

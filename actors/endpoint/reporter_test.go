@@ -12,9 +12,9 @@ import (
 
 	"dormouse/actors/history"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
 	"dormouse/codec/model"
-	"dormouse/codec/protocol"
+	"dormouse/internal/domain/devicetype"
+	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // reporter is a registered device whose tenant has mapped objects 3 and 40000. Its messages are
@@ -45,16 +45,16 @@ func (r *reporter) define(mappings string) {
 	for id := uint16(1); id <= 4; id++ {
 		o.Resources = append(o.Resources, model.Resource{ID: id, Operations: model.Read, Type: lwm2m.KindFloat, Multiple: id == 4})
 	}
-	o.Resources = append(o.Resources, model.Resource{ID: protocol.SensorUnits, Operations: model.Read, Type: lwm2m.KindString})
-	m, err := protocol.ParseMappings([]byte(mappings), o)
+	o.Resources = append(o.Resources, model.Resource{ID: devicetype.SensorUnits, Operations: model.Read, Type: lwm2m.KindString})
+	m, err := devicetype.ParseMappings([]byte(mappings), o)
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	errors, _ := protocol.ParseMappings([]byte(`{"11":{"alarm":{"severity":"MAJOR","type":"errors","status":"ACTIVE","text":"E","when":{"type":"number","rule":"equalsNot","value":0}}}}`), nil)
-	set := protocol.NewSet(&protocol.Uploads{Objects: []*model.Object{o}, Mappings: map[protocol.Key]protocol.Mappings{protocol.KeyOf(o): m, {Object: 3, Version: lwm2m.V1_1}: errors}}, nil)
+	errors, _ := devicetype.ParseMappings([]byte(`{"11":{"alarm":{"severity":"MAJOR","type":"errors","status":"ACTIVE","text":"E","when":{"type":"number","rule":"equalsNot","value":0}}}}`), nil)
+	set := devicetype.NewSet(&devicetype.Uploads{Objects: []*model.Object{o}, Mappings: map[devicetype.Key]devicetype.Mappings{devicetype.KeyOf(o): m, {Object: 3, Version: lwm2m.V1_1}: errors}}, nil)
 	r.advance(time.Second)
 	changed := r.now
-	r.env.Protocols = func(string) *protocol.Set { return set }
+	r.env.Protocols = func(string) *devicetype.Set { return set }
 	r.env.ProtocolsChanged = func(time.Time) time.Time { return changed }
 }
 

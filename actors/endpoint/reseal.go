@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"dormouse/actors/keyring"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/keyring"
 )
 
 // Reseal seals again what was sealed under a key that is to go.

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
-	"dormouse/codec/protocol"
+	"dormouse/internal/domain/devicetype"
+	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // resource records that a value is stored for a path, which is all that is needed to handle most messages. It includes
@@ -18,7 +18,7 @@ type resource struct {
 }
 
 func newResource(p lwm2m.Path, v knownValue) resource {
-	if v.value.Kind() == lwm2m.KindNone || p.Resource() == protocol.SensorUnits && !v.long {
+	if v.value.Kind() == lwm2m.KindNone || p.Resource() == devicetype.SensorUnits && !v.long {
 		return resource{p, true, v.value}
 	}
 	return resource{path: p}

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/internal/agenda"
-	"dormouse/actors/internal/work/observework"
+	"dormouse/actors/agenda"
 	"dormouse/actors/observe"
+	"dormouse/actors/observe/observework"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"

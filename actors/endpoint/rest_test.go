@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/dropped"
 	"dormouse/codec/coap"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/dropped"
 )
 
 // The server has acknowledged the first block of a notification with the value 77, and has asked for the second block.

@@ -8,8 +8,8 @@ import (
 
 	"dormouse/actors/firmware"
 	"dormouse/codec/dtlsrec"
-	"dormouse/codec/provision"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/provision"
 )
 
 // playResumption is a story for the search for failing reads.

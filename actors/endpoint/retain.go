@@ -7,7 +7,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
+	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // By default, a last value is retained when the device rejects a read or write of it, or when a Discover omits it. An

@@ -3,7 +3,7 @@ package endpoint
 import (
 	"time"
 
-	"dormouse/codec/rhythm"
+	"dormouse/internal/domain/checkin"
 )
 
 // noteRhythm adds the arrival of a message to the statistics that predict when the device will next wake up. It must be
@@ -21,8 +21,8 @@ func (e *Endpoint) noteRhythm(now time.Time) {
 //
 // The result's Silence field is a default based on the registration lifetime. The caller must overwrite it if the
 // device has its own limit, because c does not hold that setting.
-func (c *Contact) Rhythm(node *Config, outages Outages) rhythm.Facts {
-	return rhythm.Facts{
+func (c *Contact) Rhythm(node *Config, outages Outages) checkin.Facts {
+	return checkin.Facts{
 		Beats: c.Beats, Last: c.LastContact,
 		Lifetime:    time.Duration(min(c.Lifetime, maxLifetime)) * time.Second,
 		Silence:     time.Duration(silentMinutes(c.Lifetime)) * time.Minute,

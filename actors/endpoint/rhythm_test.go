@@ -5,16 +5,16 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/rhythm"
+	"dormouse/internal/domain/checkin"
 )
 
 // stands is the device as its record says.
-func (w *world) stands() rhythm.View {
+func (w *world) stands() checkin.View {
 	w.t.Helper()
 	w.e = nil // it sleeps
 	w.start()
 	facts := w.e.at.Rhythm(w.env.Settings(), w.shard.Served.Outages)
-	return rhythm.At(&facts, w.now)
+	return checkin.At(&facts, w.now)
 }
 
 // TestRhythm: a device that wakes up every 4 h, and says several things then, is known by
@@ -27,7 +27,7 @@ func TestRhythm(t *testing.T) {
 		w.receive(w.peer, fmt.Sprintf("CON POST mid=%d token=a1 path=rd%s", mid, what))
 	}
 	says(" query=ep=urn:dev:1&lt=86400&lwm2m=1.1&b=U&Q payload=</3/0>")
-	if v := w.stands(); v.State != rhythm.Awake || v.Regular || v.Usual != 24*time.Hour {
+	if v := w.stands(); v.State != checkin.Awake || v.Regular || v.Usual != 24*time.Hour {
 		t.Errorf("after its Register: %+v", v)
 	}
 	for range 3 {
@@ -38,24 +38,24 @@ func TestRhythm(t *testing.T) {
 	}
 	last := w.now.Add(-10 * time.Second)
 	w.advance(time.Hour)
-	if v := w.stands(); v.State != rhythm.Asleep || !v.Regular || v.Next.Sub(last).Round(time.Minute) != 4*time.Hour {
+	if v := w.stands(); v.State != checkin.Asleep || !v.Regular || v.Next.Sub(last).Round(time.Minute) != 4*time.Hour {
 		t.Errorf("asleep: %+v", v)
 	}
 	w.advance(4 * time.Hour)
-	if v := w.stands(); v.State != rhythm.Late {
+	if v := w.stands(); v.State != checkin.Late {
 		t.Errorf("late: %+v", v)
 	}
 	w.advance(24 * time.Hour)
-	if v := w.stands(); v.State != rhythm.Lost {
+	if v := w.stands(); v.State != checkin.Lost {
 		t.Errorf("lost: %+v", v)
 	}
 	says(" query=ep=urn:dev:1&lt=86400&lwm2m=1.1&b=U&Q payload=</3/0>")
-	if v := w.stands(); v.State != rhythm.Awake || !v.Regular {
+	if v := w.stands(); v.State != checkin.Awake || !v.Regular {
 		t.Errorf("back: %+v", v)
 	}
 	w.receive(w.peer, "CON DELETE mid=900 token=a1 path=rd/$loc")
 	w.advance(1000 * time.Hour)
-	if v := w.stands(); v.State != rhythm.SignedOff {
+	if v := w.stands(); v.State != checkin.SignedOff {
 		t.Errorf("signed off: %+v", v)
 	}
 }
@@ -64,8 +64,8 @@ func TestRhythm(t *testing.T) {
 func TestNoBeatsYet(t *testing.T) {
 	w := newWorld(t)
 	w.receive(w.peer, "CON POST mid=1 token=a1 path=rd query=ep=urn:dev:1&lt=600&lwm2m=1.1 payload=</3/0>")
-	w.rewriteContact(func(c *Contact) { c.Beats = rhythm.Beats{} })
-	if v := w.stands(); v.State != rhythm.AlwaysOn || v.Usual != 10*time.Minute || !w.e.at.Beats.IsZero() {
+	w.rewriteContact(func(c *Contact) { c.Beats = checkin.Beats{} })
+	if v := w.stands(); v.State != checkin.AlwaysOn || v.Usual != 10*time.Minute || !w.e.at.Beats.IsZero() {
 		t.Errorf("%+v", v)
 	}
 }
@@ -81,7 +81,7 @@ func TestBeatsAreSmall(t *testing.T) {
 }
 
 // busyBeats are those of a device that has spoken for hours without a break, after others.
-func busyBeats() (b rhythm.Beats) {
+func busyBeats() (b checkin.Beats) {
 	last := at
 	for i := range 400 {
 		now := last.Add(time.Minute)

@@ -11,12 +11,12 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/alarmrule"
+	"dormouse/actors/changelog"
 	"dormouse/actors/history"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/alarmrule"
-	"dormouse/internal/domain/changelog"
 )
 
 // ruled is a device under one alarm rule. Its hour 0 is the start of the test.

@@ -4,7 +4,7 @@ import (
 	"dormouse/actors/command"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/rule"
+	"dormouse/internal/domain/rule"
 )
 
 // versionOf returns the version of the given LwM2M object that the device implements.

@@ -5,16 +5,16 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/agenda"
+	"dormouse/actors/changelog"
 	"dormouse/actors/command"
-	"dormouse/actors/internal/agenda"
-	"dormouse/actors/internal/conn"
-	"dormouse/actors/internal/work/observework"
+	"dormouse/actors/conn"
+	"dormouse/actors/observe/observework"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/changelog"
 	"dormouse/internal/util/msgcode"
 )
 

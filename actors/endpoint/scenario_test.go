@@ -14,8 +14,8 @@ import (
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
-	"dormouse/codec/provision"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/provision"
 )
 
 // TestScenarios plays testdata/*.txt: what a device and platform clients do,

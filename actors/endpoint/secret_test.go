@@ -6,7 +6,7 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
-	"dormouse/codec/protocol"
+	"dormouse/internal/domain/devicetype"
 )
 
 // What devices report of a secret is not stored, answered or logged.
@@ -50,8 +50,8 @@ func TestMoveBlanksTheSecretsOfTheOldTenant(t *testing.T) {
 	}
 
 	login := &model.Object{ID: 33000, Version: lwm2m.V1_0, Resources: []model.Resource{{Name: "Password", Type: lwm2m.KindString}}}
-	sets := map[string]*protocol.Set{"": protocol.NewSet(&protocol.Uploads{Objects: []*model.Object{login}}, nil), "lamps": protocol.NewSet(nil, nil)}
-	w.env.Protocols = func(tenant string) *protocol.Set { return sets[tenant] }
+	sets := map[string]*devicetype.Set{"": devicetype.NewSet(&devicetype.Uploads{Objects: []*model.Object{login}}, nil), "lamps": devicetype.NewSet(nil, nil)}
+	w.env.Protocols = func(tenant string) *devicetype.Set { return sets[tenant] }
 	w.handle(&Move{Tenant: "lamps", Reply: func(err error) {
 		if err != nil {
 			t.Error(err)

@@ -4,11 +4,11 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/internal/work/gatewaywork"
+	"dormouse/actors/gateway"
+	"dormouse/actors/gateway/gatewaywork"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/gateway"
 )
 
 // send handles POST /dp, the Send operation (OMA Core 6.4.4): from the

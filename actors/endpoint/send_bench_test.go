@@ -5,12 +5,12 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/contactcache"
 	"dormouse/actors/session"
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/senml"
-	"dormouse/internal/domain/changelog"
 )
 
 // sleeper is a meter in a DTLS session, whose endpoint leaves memory after each message.

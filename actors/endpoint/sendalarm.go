@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"dormouse/codec/coap"
-	"dormouse/codec/mapping"
+	"dormouse/internal/domain/devicetype/mapping"
 	"dormouse/internal/util/errortext"
 )
 

@@ -1,7 +1,7 @@
 package endpoint
 
 import (
-	"dormouse/actors/internal/conn"
+	"dormouse/actors/conn"
 	"dormouse/actors/session"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"

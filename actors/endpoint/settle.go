@@ -7,8 +7,8 @@ import (
 	"dormouse/actors/history"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
 	"dormouse/codec/series"
+	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // settleAlarms clears alarms that were raised by resource values and whose cause no longer exists. That happens when

@@ -6,13 +6,13 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/firmware"
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
-	"dormouse/internal/reading"
+	"dormouse/internal/domain/reading"
 	"dormouse/internal/util/timing"
 )
 

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/agenda"
 	"dormouse/actors/command"
-	"dormouse/actors/internal/agenda"
 	"dormouse/actors/operations"
+	"dormouse/actors/replacement"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/replacement"
 	"dormouse/internal/util/msgcode"
 )
 

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"dormouse/actors/intake"
+	"dormouse/actors/replacement"
 	"dormouse/codec/coap"
-	"dormouse/internal/domain/replacement"
 )
 
 // ErrSuspended says that the device, or its tenant, is suspended.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"dormouse/actors/internal/agenda"
-	"dormouse/actors/internal/conn"
+	"dormouse/actors/agenda"
+	"dormouse/actors/conn"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"

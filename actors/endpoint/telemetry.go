@@ -11,22 +11,22 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
 	"dormouse/codec/platform"
-	"dormouse/codec/protocol"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/devicetype"
+	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // builtIn holds the built-in device types, which apply to a tenant that has not uploaded any.
-var builtIn = protocol.NewSet(nil, nil)
+var builtIn = devicetype.NewSet(nil, nil)
 
 // protocols returns the device types (object definitions and their mappings) of the device's tenant.
-func (e *Endpoint) protocols() *protocol.Set { return e.shard.Env.ProtocolsOf(e.common().Tenant) }
+func (e *Endpoint) protocols() *devicetype.Set { return e.shard.Env.ProtocolsOf(e.common().Tenant) }
 
 // ProtocolsOf returns the device types (object definitions and their mappings) of a tenant. It returns the built-in
 // ones if e.Protocols is nil.
-func (e *Env) ProtocolsOf(tenant string) *protocol.Set {
+func (e *Env) ProtocolsOf(tenant string) *devicetype.Set {
 	if e.Protocols == nil {
 		return builtIn
 	}

@@ -9,29 +9,29 @@ import (
 
 	"dormouse/actors/history"
 	"dormouse/codec/model"
-	"dormouse/codec/protocol"
+	"dormouse/internal/domain/devicetype"
 )
 
 // protocols puts device protocols into force: a line is an object, a blank and its
 // mappings, as the API takes them.
 func (w *world) protocols(d *datadriven.TestData) {
-	uploads := protocol.Uploads{Mappings: map[protocol.Key]protocol.Mappings{}}
+	uploads := devicetype.Uploads{Mappings: map[devicetype.Key]devicetype.Mappings{}}
 	for _, line := range strings.Split(strings.TrimSpace(d.Input), "\n") {
 		id, mappings, _ := strings.Cut(line, " ")
 		for _, o := range model.Core().Objects() {
 			if o.Name != id {
 				continue
 			}
-			m, err := protocol.ParseMappings([]byte(mappings), o)
+			m, err := devicetype.ParseMappings([]byte(mappings), o)
 			if err != nil {
 				w.t.Fatalf("%s: %v", d.Pos, err)
 			}
 			uploads.Objects = append(uploads.Objects, o)
-			uploads.Mappings[protocol.KeyOf(o)] = m
+			uploads.Mappings[devicetype.KeyOf(o)] = m
 		}
 	}
-	set := protocol.NewSet(nil, &uploads)
-	w.env.Protocols = func(string) *protocol.Set { return set }
+	set := devicetype.NewSet(nil, &uploads)
+	w.env.Protocols = func(string) *devicetype.Set { return set }
 	changed := w.now
 	w.env.ProtocolsChanged = func(time.Time) time.Time { return changed }
 	w.printf("%d objects", len(uploads.Objects))

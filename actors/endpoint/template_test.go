@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/contactcache"
 	"dormouse/actors/history"
 	"dormouse/codec/format"
@@ -16,7 +17,6 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
 	"dormouse/internal/testkit/suite"
 )
 

@@ -3,10 +3,10 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/conn/relaysignal"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/relaysignal"
 	"dormouse/internal/domain/traffic"
 )
 

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/agenda/backoff"
 	"dormouse/actors/command"
-	"dormouse/actors/internal/backoff"
 	"dormouse/actors/operations"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"

@@ -7,8 +7,8 @@ import (
 
 	"dormouse/actors/observe"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
-	"dormouse/codec/protocol"
+	"dormouse/internal/domain/devicetype"
+	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // unitChangeMissed is the type of the alarm about measurements that may have a wrong unit. Only a user clears it.
@@ -21,7 +21,7 @@ const unitDelay = 93 * time.Second
 // with the old unit since. There is no alarm if the unit's own notification brings the change and no value has arrived
 // within unitDelay. The function must be called before the value n is stored.
 func reportMissedUnit(e *Endpoint, n *lwm2m.Node, from *origin, fx *Effects) {
-	if n.Path.Resource() != protocol.SensorUnits {
+	if n.Path.Resource() != devicetype.SensorUnits {
 		return
 	}
 	observesUnit := func(o observe.Observation) bool { return o.Auto && o.Paths[0] == n.Path }

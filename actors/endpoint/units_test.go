@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/alarmrule"
 	"dormouse/actors/history"
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/alarmrule"
 )
 
 const celsiusSeries = `"measurement":{"type":"heat","series":"heat.T","unit":"C","unitFromDevice":true}`

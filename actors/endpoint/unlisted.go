@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/firmware"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/changelog"
 )
 
 // The last values and the software list show only the instances that a device has, as it has last

@@ -3,7 +3,7 @@ package endpoint
 import (
 	"time"
 
-	"dormouse/actors/internal/agenda"
+	"dormouse/actors/agenda"
 	"dormouse/internal/util/timing"
 )
 

@@ -8,8 +8,8 @@ import (
 	"dormouse/actors/observe"
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
 	"dormouse/codec/nodes"
+	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // storeNotification stores the values of a notification, and returns false if its payload cannot be decoded. Values of

@@ -4,8 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/agenda"
+	"dormouse/actors/changelog"
 	"dormouse/actors/intake"
-	"dormouse/actors/internal/agenda"
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -13,7 +14,6 @@ import (
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
-	"dormouse/internal/domain/changelog"
 )
 
 // located reports whether the request names the registration that is alive.

@@ -6,7 +6,7 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
-	"dormouse/internal/reading"
+	"dormouse/internal/domain/reading"
 )
 
 // maxValues bounds the resources of a device whose last value is kept.

@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/contactcache"
 	"dormouse/codec/ids"
 	"dormouse/codec/model"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
 	"dormouse/internal/testkit/storetest"
 )
 

@@ -3,8 +3,8 @@ package firmware
 import (
 	"time"
 
+	"dormouse/actors/campaign"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/participant"
 	"dormouse/internal/util/msgcode"
 )
 
@@ -13,7 +13,7 @@ type Summary struct {
 	Stage Stage
 	// Cause is the reason why the job failed or was cancelled. It is not stored, so it is set only
 	// during the event that ends the job.
-	Cause   participant.Cause
+	Cause   campaign.Cause
 	Verdict string
 
 	Resolved   bool          // the size of the image is known, or cannot be known
@@ -106,16 +106,16 @@ func (m machine) isOutOfTime() bool {
 
 // usualCause returns the cause to report when the update fails without a more specific one. It uses the device's error
 // code if there is one, and otherwise the stage that the job has reached.
-func (j *Job) usualCause() participant.Cause {
+func (j *Job) usualCause() campaign.Cause {
 	switch {
 	case j.result > resultInstalled:
 		return j.kind.causeOf(j.result)
 	case j.removes():
-		return participant.NotRemoved
+		return campaign.NotRemoved
 	case j.Stage >= Ready:
-		return participant.NotInstalled
+		return campaign.NotInstalled
 	case j.attempts > 0:
-		return participant.NotDelivered
+		return campaign.NotDelivered
 	}
-	return participant.NotReady
+	return campaign.NotReady
 }

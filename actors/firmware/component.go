@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/internal/domain/participant"
+	"dormouse/actors/campaign"
 	"dormouse/internal/util/msgcode"
 )
 
@@ -24,7 +24,7 @@ func (m machine) surveyComponents(all readings) {
 		i := &l.items[n]
 		if r, _ := all.named(i.Name); i.kind == componentKind && i.progress == changed && !i.standsIn && r.version != i.Version {
 			i.progress = open
-			m.failItem(i.Name, participant.Rollback, "The device installed the component, but later reported "+cmp.Or(r.version, "no version")+".")
+			m.failItem(i.Name, campaign.Rollback, "The device installed the component, but later reported "+cmp.Or(r.version, "no version")+".")
 			return
 		}
 		if i.progress != open || i.kind != componentKind && i.kind != anyKind {
@@ -39,13 +39,13 @@ func (m machine) surveyComponents(all readings) {
 		case !found && i.kind == anyKind && (m.device.HasPackages || i.remove):
 			i.kind = packageKind
 		case !found:
-			m.failItem(i.Name, participant.Unfit, "The device has no component with this name. "+all.inventory())
+			m.failItem(i.Name, campaign.Unfit, "The device has no component with this name. "+all.inventory())
 			return
 		case i.remove:
-			m.failItem(i.Name, participant.Unfit, "This is a firmware component. Only software packages can be removed.")
+			m.failItem(i.Name, campaign.Unfit, "This is a firmware component. Only software packages can be removed.")
 			return
 		case slices.ContainsFunc(all, func(other reading) bool { return other.name == r.name && other.instance != r.instance }):
-			m.failItem(i.Name, participant.Unfit, "The device has more than one component with this name.")
+			m.failItem(i.Name, campaign.Unfit, "The device has more than one component with this name.")
 			return
 		default:
 			i.kind = componentKind
@@ -122,7 +122,7 @@ func (m machine) gatherComponents(r reading) bool {
 			i.progress = open
 			l.losses++
 			if l.losses > maxRetries {
-				m.failItem(i.Name, participant.NotDelivered, msgcode.PackageLost.Text()+" This happened repeatedly.")
+				m.failItem(i.Name, campaign.NotDelivered, msgcode.PackageLost.Text()+" This happened repeatedly.")
 				return false
 			}
 		}
@@ -147,7 +147,7 @@ func (m machine) linkComponents(r reading) bool {
 		// A device may check dependencies only for the component that receives the Execute, so check the others here.
 		if c.instance != r.instance && slices.ContainsFunc(c.conflicts, isOutside) {
 			c.conflicts = slices.DeleteFunc(c.conflicts, func(instance uint16) bool { return !isOutside(instance) })
-			m.failItem(c.name, participant.Dependency, "The package depends on another component that is missing or incompatible."+c.conflictRemark())
+			m.failItem(c.name, campaign.Dependency, "The package depends on another component that is missing or incompatible."+c.conflictRemark())
 			return false
 		}
 		link(c.instance)
@@ -155,7 +155,7 @@ func (m machine) linkComponents(r reading) bool {
 			switch linked, _ := r.all.of(instance); {
 			case !isOutside(instance) || linked.state != stateDownloaded:
 			case slices.Contains(m.list.strangers, instance):
-				m.failItem(c.name, participant.Conflict, fmt.Sprintf("The installation was not started, because it would also install a package "+
+				m.failItem(c.name, campaign.Conflict, fmt.Sprintf("The installation was not started, because it would also install a package "+
 					"for %s, which is already on the device but is not part of this update.", r.all.nameOf(instance)))
 				return false
 			default:
@@ -213,7 +213,7 @@ func (m machine) componentsRun(r reading) bool {
 	case !m.overdue && (other.state == stateUpdating || m.mayReboot(rebootWithin)):
 		m.awaitInstallation()
 	default:
-		m.failItem(other.name, participant.WrongVersion, wrongVersionText(other.version)+" "+m.label()+"Installed.")
+		m.failItem(other.name, campaign.WrongVersion, wrongVersionText(other.version)+" "+m.label()+"Installed.")
 	}
 	return false
 }
@@ -223,7 +223,7 @@ func (m machine) componentsRun(r reading) bool {
 func (m machine) showsVersion() bool {
 	shows := m.showsPackage() || m.Package.Version == ""
 	if !shows {
-		m.failFor(participant.WrongVersion, "%s", wrongVersionText(m.versionNow))
+		m.failFor(campaign.WrongVersion, "%s", wrongVersionText(m.versionNow))
 	}
 	return shows
 }

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/actors/campaign"
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/participant"
 )
 
 // Event is an input to a job's state machine, such as a response from the device or a timer tick. Only
@@ -36,7 +36,7 @@ func (Created) apply(m machine) {
 		m.Package.URL = m.device.url
 	}
 	if m.allowed() && m.Package.URL == "" {
-		m.failFor(participant.NoImage, "The package has no URL, and the device has no fwUpdateURL.")
+		m.failFor(campaign.NoImage, "The package has no URL, and the device has no fwUpdateURL.")
 	}
 }
 
@@ -72,7 +72,7 @@ func (Cancel) apply(m machine) {
 		m.stopped = true
 		return
 	}
-	m.cause = participant.Withdrawn
+	m.cause = campaign.Withdrawn
 	if m.list != nil {
 		m.list.clearsOther = false
 	}
@@ -129,7 +129,7 @@ func (ev Resolved) apply(m machine) {
 	case ev.Err != nil:
 		ImageFailed{ev.Err}.apply(m)
 	case ev.Image.Size == 0 && (ev.Fetch || !ev.Image.IsZero()):
-		m.failFor(participant.NoImage, "The package is empty.")
+		m.failFor(campaign.NoImage, "The package is empty.")
 	default:
 		m.Image = ev.Image
 		m.resolved = true
@@ -161,9 +161,9 @@ func (ev ImageFailed) apply(m machine) {
 	switch {
 	case !m.isBeforeInstall():
 	case errors.As(ev.Err, &permanent):
-		m.failFor(participant.NoImage, "%s %.1000s.", m.lastFailure.text, reason)
+		m.failFor(campaign.NoImage, "%s %.1000s.", m.lastFailure.text, reason)
 	case m.now.Sub(m.imageFailing) >= imagePatience:
-		m.failFor(participant.NoImage, "The server tried for an hour, but could not fetch the package: %.1000s.", reason)
+		m.failFor(campaign.NoImage, "The server tried for an hour, but could not fetch the package: %.1000s.", reason)
 	default:
 		m.due = m.now.Add(imagePause)
 		m.waitFor("The server could not fetch the package and will try again: %.1000s.", reason)

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/actors/campaign"
 	"dormouse/codec/coap"
-	"dormouse/internal/domain/participant"
 	"dormouse/internal/util/msgcode"
 )
 
@@ -124,7 +124,7 @@ func (m machine) verify(r reading) {
 	case r.state == stateDownloaded && m.overdue:
 		m.fail("The device is back online, but has not installed the package.")
 	case r.state == stateDownloaded && m.stopped && (result == resultDeferred || !m.accepted || !m.mayReboot(lateAfter)):
-		m.failFor(participant.Withdrawn, "Cancelled. The device has downloaded the package, but has not installed it.")
+		m.failFor(campaign.Withdrawn, "Cancelled. The device has downloaded the package, but has not installed it.")
 	case r.state == stateDownloaded && result == resultDeferred:
 		m.handleDeferral(r)
 	case r.state == stateDownloaded:
@@ -177,9 +177,9 @@ func (m machine) verifySameVersion(r reading) {
 	case (mustChange || hidden) && !r.settled:
 		m.read(settleTime)
 	case hidden:
-		m.failFor(participant.Unverified, "The device reports success, but its version (%s) can no longer be read.%s", m.VersionPath(), m.versionAdvice())
+		m.failFor(campaign.Unverified, "The device reports success, but its version (%s) can no longer be read.%s", m.VersionPath(), m.versionAdvice())
 	case mustChange:
-		m.failFor(participant.OldVersion, "The device reports success, but still runs %s.%s", m.versionNow, m.versionAdvice())
+		m.failFor(campaign.OldVersion, "The device reports success, but still runs %s.%s", m.versionNow, m.versionAdvice())
 	default:
 		m.installed(r)
 	}
@@ -197,12 +197,12 @@ func (m machine) verifyWithoutResult(r reading) {
 	case !r.settled:
 		m.read(settleTime)
 	case m.versionNow == "":
-		m.failFor(participant.Unverified, "The device reports neither a result nor a version (%s). It is not known whether it installed the package.", m.VersionPath())
+		m.failFor(campaign.Unverified, "The device reports neither a result nor a version (%s). It is not known whether it installed the package.", m.VersionPath())
 	case m.isOtherPackage(m.device):
-		m.failFor(participant.Unverified, "The device reports no result, and /3/0/3 contains the version of %s. "+
+		m.failFor(campaign.Unverified, "The device reports no result, and /3/0/3 contains the version of %s. "+
 			"It is not known whether the device installed the package.", m.device.firmwareName)
 	default:
-		m.failFor(participant.OldVersion, "After the installation, the device still runs the old firmware %s.%s", m.versionNow, m.versionAdvice())
+		m.failFor(campaign.OldVersion, "After the installation, the device still runs the old firmware %s.%s", m.versionNow, m.versionAdvice())
 	}
 }
 
@@ -230,7 +230,7 @@ func (m machine) notInstalled(r reading) {
 // the job was cancelled, it ends the job instead.
 func (m machine) refusedWithoutPackage() {
 	if m.stopped {
-		m.failFor(participant.Withdrawn, "Cancelled. %s", msgcode.PackageLost.Text())
+		m.failFor(campaign.Withdrawn, "Cancelled. %s", msgcode.PackageLost.Text())
 		return
 	}
 	m.retryLostPackage()
@@ -276,14 +276,14 @@ func (m machine) watchProbation(r reading) {
 	left := m.began[reportPhase].Add(m.device.Probation).Sub(m.now)
 	switch other, strays := m.componentWithWrongVersion(r); {
 	case strays && other.version != "":
-		m.failItem(other.name, participant.Rollback, fmt.Sprintf("The device installed the component, but then rolled back to %s.", other.version))
+		m.failItem(other.name, campaign.Rollback, fmt.Sprintf("The device installed the component, but then rolled back to %s.", other.version))
 	case m.hasRolledBack():
-		m.failFor(participant.Rollback, "The device installed %s, but then rolled back to %s.", cmp.Or(m.versionInstalled, m.Package.Version), m.versionNow)
+		m.failFor(campaign.Rollback, "The device installed %s, but then rolled back to %s.", cmp.Or(m.versionInstalled, m.Package.Version), m.versionNow)
 	case r.result == resultNotInstalled && r.result != m.resultBefore:
 		m.result = r.result
 		m.fail("The device first reported success, but later reported a failure. %s%s", m.resultText(r.result), m.versionRemark())
 	case m.registers >= maxRegisters:
-		m.failFor(participant.BootLoop, "The device installed the package, but keeps restarting: "+
+		m.failFor(campaign.BootLoop, "The device installed the package, but keeps restarting: "+
 			"it has registered %d times since the installation.", m.registers)
 	case left <= 0 || m.idle >= m.device.Probation:
 		m.end(Done, "%s", m.successText(m.device))
@@ -331,7 +331,7 @@ func (m machine) endAfterSilence() {
 		m.fail("The device did not finish the installation within %s (state %d).%s", formatRoughDuration(silentAfter), m.last.state, m.versionRemark())
 		return
 	}
-	m.failFor(participant.Silence, "%s at %s.", msgcode.DeviceSilent.Text(), formatTime(m.began[installPhase]))
+	m.failFor(campaign.Silence, "%s at %s.", msgcode.DeviceSilent.Text(), formatTime(m.began[installPhase]))
 	// Mark the job so that the outcome can be corrected when the silent device contacts the server again.
 	m.overdue = true
 	m.errors = 0

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"dormouse/actors/campaign"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/participant"
 )
 
 // A device may renumber its object instances, for example when it restarts. Each reading therefore
@@ -37,7 +37,7 @@ func (m machine) followInstances(all readings) bool {
 	case m.kind == packageKind && (m.Stage >= Install || !here.installed && (exists || i.remove)): // the instance is empty, or its package names itself differently
 	case m.kind == componentKind && here.name == "" && !found: // objectRead handles the missing instance
 	case m.Stage >= Install || m.list.losses >= maxRetries:
-		m.failFor(participant.NotInstalled, "The device now reports %.60q in the instance that was "+
+		m.failFor(campaign.NotInstalled, "The device now reports %.60q in the instance that was "+
 			"being updated, /%d/%d.", here.name, m.layout().object, m.instance)
 		return false
 	default:
@@ -100,7 +100,7 @@ func (m machine) provesAbsence(a Answer, all readings) bool {
 		// An empty response does not confirm a removal if other packages should be left. A removal that makes
 		// way for an installation is not failed, because the device would be left without the package.
 		if incomplete != "" && len(shown) == 0 && m.Stage == Install && m.removes() && !m.MadeWay() {
-			m.failItem(m.current().Name, participant.Unverified, incomplete)
+			m.failItem(m.current().Name, campaign.Unverified, incomplete)
 			return false
 		}
 		return true
@@ -108,7 +108,7 @@ func (m machine) provesAbsence(a Answer, all readings) bool {
 	if m.list.only {
 		// A complete list removes the packages that it does not name, so every installed package needs a name.
 		if why := cmp.Or(incomplete, namelessIn(shown)); why != "" {
-			m.failList(participant.NotReady, why)
+			m.failList(campaign.NotReady, why)
 			return false
 		}
 	}
@@ -117,7 +117,7 @@ func (m machine) provesAbsence(a Answer, all readings) bool {
 			continue
 		}
 		if why := cmp.Or(incomplete, namelessIn(shown), i.versionlessIn(shown)); why != "" {
-			m.failItem(i.Name, participant.NotReady, why)
+			m.failItem(i.Name, campaign.NotReady, why)
 			return false
 		}
 	}
@@ -159,7 +159,7 @@ func (m machine) showsStates(nodes []lwm2m.Node) bool {
 		r, hasState := parseReading(m.kind, values)
 		if !hasState && slices.ContainsFunc(m.list.items, func(i item) bool { return i.Name == r.name && i.progress == open }) {
 			state := target{m.kind, r.instance}.path(m.layout().state)
-			m.failItem(r.name, participant.NotReady, fmt.Sprintf("The device reports this item without an update state (%s).", state))
+			m.failItem(r.name, campaign.NotReady, fmt.Sprintf("The device reports this item without an update state (%s).", state))
 			return false
 		}
 	}

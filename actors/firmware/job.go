@@ -3,9 +3,9 @@ package firmware
 import (
 	"time"
 
+	"dormouse/actors/campaign"
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/participant"
 	"dormouse/internal/util/msgcode"
 )
 
@@ -52,7 +52,7 @@ type Job struct {
 	Image   Image
 	Verdict string // describes the outcome once the job has ended
 
-	cause participant.Cause // cause of the outcome; not stored
+	cause campaign.Cause // cause of the outcome; not stored
 	// tookLate is true if the device accepted the previous block only after it was sent again. A 5.03 response to the
 	// next block then suggests that the device has lost its position in the image. The field is not stored, because the
 	// next block follows immediately, and such a device behaves the same way after every pause.

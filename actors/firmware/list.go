@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/actors/campaign"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/participant"
 )
 
 // A job with a list passes through the stages once for each item: first the firmware, then the
@@ -271,7 +271,7 @@ func (m machine) begin(at int, t target) bool {
 		m.Package.URL = m.device.url
 	}
 	if m.allowed() && !i.remove && m.Package.URL == "" {
-		m.failFor(participant.NoImage, "The package has no URL.")
+		m.failFor(campaign.NoImage, "The package has no URL.")
 	}
 	return !m.Ended()
 }
@@ -324,7 +324,7 @@ func (m machine) convertToComponentUpdate() {
 func (m machine) endItem(s Stage, text string) {
 	l := m.list
 	if s == Failed {
-		if m.cause != participant.Silence { // msgcode.OfFailure recognizes silence by the beginning of the text
+		if m.cause != campaign.Silence { // msgcode.OfFailure recognizes silence by the beginning of the text
 			text = m.label() + text
 		}
 		m.failList(m.cause, text)
@@ -355,19 +355,19 @@ func (m machine) endItem(s Stage, text string) {
 	}
 	switch {
 	case l.hasMoreWork() && m.overdue:
-		m.failList(participant.NotInstalled, "The device came back online too late for the remaining items of the update.")
+		m.failList(campaign.NotInstalled, "The device came back online too late for the remaining items of the update.")
 	case l.madeWay: // install the new version even after a cancellation
 		l.cut = l.cut || m.stopped
 		m.proceed()
 	case l.hasMoreWork() && (m.stopped || l.cut):
-		m.failList(participant.Withdrawn, "Cancelled.")
+		m.failList(campaign.Withdrawn, "Cancelled.")
 	default:
 		m.proceed()
 	}
 }
 
 // failItem fails the job with a message that is attributed to the list item with the given name.
-func (m machine) failItem(name string, cause participant.Cause, text string) {
+func (m machine) failItem(name string, cause campaign.Cause, text string) {
 	n := slices.IndexFunc(m.list.items, func(i item) bool { return i.Name == name && i.progress <= held })
 	if n >= 0 {
 		name = m.list.items[n].String()
@@ -377,11 +377,11 @@ func (m machine) failItem(name string, cause participant.Cause, text string) {
 
 // failList fails a multi-package update. It extends the given message with what the update has already changed on the
 // device.
-func (m machine) failList(cause participant.Cause, text string) {
+func (m machine) failList(cause campaign.Cause, text string) {
 	m.cause = cause
 	// Unfit is reported only if no earlier item has changed the device.
-	if cause == participant.Unfit && m.list.hasChanged() {
-		m.cause = participant.NotReady
+	if cause == campaign.Unfit && m.list.hasChanged() {
+		m.cause = campaign.NotReady
 	}
 	m.conclude(Failed, text+m.listRemark())
 }

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/actors/campaign"
 	"dormouse/codec/coap"
-	"dormouse/internal/domain/participant"
 )
 
 // machine combines a job with the current time and the device's information while the job handles one
@@ -117,7 +117,7 @@ func (m machine) conclude(s Stage, verdict string) {
 
 func (m machine) fail(format string, args ...any) { m.failFor(m.usualCause(), format, args...) }
 
-func (m machine) failFor(cause participant.Cause, format string, args ...any) {
+func (m machine) failFor(cause campaign.Cause, format string, args ...any) {
 	m.cause = cause
 	m.end(Failed, format, args...)
 }

@@ -3,7 +3,7 @@ package firmware
 import (
 	"time"
 
-	"dormouse/internal/domain/participant"
+	"dormouse/actors/campaign"
 )
 
 const (
@@ -16,9 +16,9 @@ const (
 func (m machine) allowed() bool {
 	switch {
 	case m.device.disabled:
-		m.failFor(participant.Unfit, "Firmware updates are disabled for this device by the setting disableFirmwareStateMachine.")
+		m.failFor(campaign.Unfit, "Firmware updates are disabled for this device by the setting disableFirmwareStateMachine.")
 	case m.device.fault != "":
-		m.failFor(participant.BadSetting, "%s", m.device.fault)
+		m.failFor(campaign.BadSetting, "%s", m.device.fault)
 	}
 	return !m.Ended()
 }

@@ -11,7 +11,7 @@ import (
 	"dormouse/internal/util/msgcode"
 )
 
-// The machine is tested with its endpoint and the simulated client, in node/updates.
+// The machine is tested with its endpoint and the simulated client, in node/test/updates.
 
 // full has a value in every field that is stored.
 func full() *Job {

@@ -3,10 +3,10 @@ package firmware
 import (
 	"time"
 
+	"dormouse/actors/campaign"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/participant"
 )
 
 // Step is the kind of request that a job sends to the device. The values are stored, so they must not
@@ -105,7 +105,7 @@ func (j *Job) Next(now time.Time, d *Device) Request {
 		m.convertToComponentUpdate()
 		return j.Next(now, d)
 	case j.Stage == Check && j.kind == firmwareKind && !d.HasObject:
-		m.failFor(participant.Unfit, "The device has no firmware object: its registration does not list /5.")
+		m.failFor(campaign.Unfit, "The device has no firmware object: its registration does not list /5.")
 	case j.surveys() && j.step == ReadObject && !(j.kind == componentKind && d.HasComponents || j.kind == packageKind && d.HasPackages):
 		m.survey(nil)
 		return j.Next(now, d)

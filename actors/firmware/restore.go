@@ -3,8 +3,8 @@ package firmware
 import (
 	"cmp"
 
+	"dormouse/actors/campaign"
 	"dormouse/codec/coap"
-	"dormouse/internal/domain/participant"
 	"dormouse/internal/util/msgcode"
 )
 
@@ -86,10 +86,10 @@ func (m machine) endIfVersionChanged(a Answer) bool {
 		m.end(Already, "The device already runs %s.", m.versionNow)
 	case m.versionBefore == "":
 		m.versionBefore = m.versionNow
-		m.failFor(participant.Unverified, "The server was restored from a backup that shows no version for the device, which now runs %q. "+
+		m.failFor(campaign.Unverified, "The server was restored from a backup that shows no version for the device, which now runs %q. "+
 			"The update may already have run, so it is not repeated.", m.versionNow)
 	default:
-		m.failFor(participant.Unverified, "The server was restored from a backup, "+
+		m.failFor(campaign.Unverified, "The server was restored from a backup, "+
 			"and the device's version has changed from %q to %q since the backup. "+
 			"The update may already have run, so it is not repeated.", m.versionBefore, m.versionNow)
 	}
@@ -110,7 +110,7 @@ func (m machine) endIfRunSinceBackup(r reading) bool {
 		return false
 	case r.state != stateDownloading && r.result == resultNotInstalled, r.state == stateIdle && r.result == resultInstalled && !m.versionShowsInstallation():
 		m.lastFailure = failure{}
-		m.failFor(participant.Unverified, "The server was restored from a backup, and the device reports an installation result (%d). "+
+		m.failFor(campaign.Unverified, "The server was restored from a backup, and the device reports an installation result (%d). "+
 			"The update may already have run, so it is not repeated.", r.result)
 	default:
 		m.lastFailure = failure{}

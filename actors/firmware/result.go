@@ -3,7 +3,7 @@ package firmware
 import (
 	"fmt"
 
-	"dormouse/internal/domain/participant"
+	"dormouse/actors/campaign"
 )
 
 // Values of the Update Result resource (/5/0/5).
@@ -28,23 +28,23 @@ const (
 )
 
 // causeOf returns the failure cause that corresponds to a result code from an object of kind k.
-func (k kind) causeOf(code int) participant.Cause {
+func (k kind) causeOf(code int) campaign.Cause {
 	switch {
 	case k == componentKind && code == resultConflict:
-		return participant.Conflict
+		return campaign.Conflict
 	case k == componentKind && code == resultDependency:
-		return participant.Dependency
+		return campaign.Dependency
 	case k == packageKind && code == resultDeviceError:
-		return participant.NotInstalled
+		return campaign.NotInstalled
 	case k == packageKind && code == resultNotRemoved:
-		return participant.NotRemoved
+		return campaign.NotRemoved
 	}
-	return participant.OfResult(code)
+	return campaign.OfResult(code)
 }
 
 func (t target) resultText(code int) string {
 	cause := t.kind.causeOf(code)
-	if cause == participant.UnknownResult {
+	if cause == campaign.UnknownResult {
 		return fmt.Sprintf("The device reports result %d, which is not defined for object %d.", code, t.layout().object)
 	}
 	meaning, _ := cause.Text()
@@ -54,7 +54,7 @@ func (t target) resultText(code int) string {
 // resultAdvice returns advice for the operator on how to deal with a failure result code, or "" if
 // there is no advice.
 func (t target) resultAdvice(code int) (advice string) {
-	if cause := t.kind.causeOf(code); cause != participant.UnknownResult {
+	if cause := t.kind.causeOf(code); cause != campaign.UnknownResult {
 		_, advice = cause.Text()
 	}
 	return advice

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
+	"dormouse/actors/campaign"
 	"dormouse/codec/coap"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/participant"
 )
 
 // maxItems is the maximum number of installations and removals in one update job. It includes the automatic removals of
@@ -38,7 +38,7 @@ func (m machine) surveyPackages(all readings) {
 	case n < 0:
 		m.proceed()
 	case l.cut && !l.madeWay:
-		m.failList(participant.Withdrawn, "Cancelled.")
+		m.failList(campaign.Withdrawn, "Cancelled.")
 	default:
 		l.items[n].note = "" // see activatedNote
 		m.beginPackage(n, all)
@@ -61,7 +61,7 @@ func (m machine) filesAreReady(all readings) bool {
 			continue
 		}
 		if i.URL == "" {
-			m.failItem(i.Name, participant.NoImage, "The package has no URL.")
+			m.failItem(i.Name, campaign.NoImage, "The package has no URL.")
 			return false
 		}
 		old, _ := all.named(i.Name)
@@ -87,7 +87,7 @@ func (m machine) beginPackage(n int, all readings) {
 	case found:
 		m.beginAt(n, packageKind, r)
 	case !m.device.HasPackages:
-		m.failItem(l.items[n].Name, participant.Unfit, "The device does not support software packages: its registration does not list /9.")
+		m.failItem(l.items[n].Name, campaign.Unfit, "The device does not support software packages: its registration does not list /9.")
 	case mayCreate:
 		for l.free = 0; slices.ContainsFunc(all, func(r reading) bool { return r.instance == l.free }); {
 			l.free++
@@ -96,7 +96,7 @@ func (m machine) beginPackage(n int, all readings) {
 	case m.refusal == coap.Empty && m.now.Sub(m.lastRead) < resultPatience: // the device has created an instance but does not show it yet
 		m.read(errorPauses[0])
 	default:
-		m.failItem(l.items[n].Name, participant.NotReady, "The device has no empty instance of /9 for the package, and did not create a new instance.")
+		m.failItem(l.items[n].Name, campaign.NotReady, "The device has no empty instance of /9 for the package, and did not create a new instance.")
 	}
 }
 
@@ -179,7 +179,7 @@ func (m machine) addRemovals(all readings) bool {
 			continue
 		}
 		if len(l.items) == maxItems {
-			m.failList(participant.NotReady, fmt.Sprintf("More than %d packages would be removed.", maxInventory))
+			m.failList(campaign.NotReady, fmt.Sprintf("More than %d packages would be removed.", maxInventory))
 			return false
 		}
 		l.items = append(l.items, item{Package: Package{Name: r.name}, kind: packageKind, remove: true})
@@ -228,7 +228,7 @@ func (m machine) packageRuns(r reading) bool {
 		m.current().progress = changed
 		m.list.items[undone].progress = open
 		m.list.madeWay = false
-		m.failItem(m.list.items[undone].Name, participant.Rollback, "The device installed the package, but no longer runs it.")
+		m.failItem(m.list.items[undone].Name, campaign.Rollback, "The device installed the package, but no longer runs it.")
 	default:
 		if i := m.current(); r.name != i.Name {
 			i.note = fmt.Sprintf("Installed. The device reports the package under the name %q.", r.name)
@@ -278,7 +278,7 @@ func (m machine) watchRemoval(r reading) {
 	case m.Stage == Cancelled:
 		m.plan(None, 0)
 	case isGone && hasTwin && m.stopped:
-		m.failFor(participant.Withdrawn, "Cancelled. The device still has another package with the same name.")
+		m.failFor(campaign.Withdrawn, "Cancelled. The device still has another package with the same name.")
 	case isGone && hasTwin && m.list.losses >= maxRetries:
 		m.fail("The package keeps reappearing in other instances on the device after it is removed.")
 	case isGone && hasTwin:

@@ -6,8 +6,8 @@ import (
 	"math"
 	"time"
 
+	"dormouse/actors/operations/operationtext"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/operationtext"
 )
 
 // phase is a coarse step of an update that is shown to users, such as download or install.

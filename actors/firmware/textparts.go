@@ -3,8 +3,8 @@ package firmware
 import (
 	"regexp"
 
+	"dormouse/actors/operations/operationtext"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/operationtext"
 	"dormouse/internal/util/errortext"
 )
 

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"strings"
 
+	"dormouse/actors/campaign"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/words"
-	"dormouse/internal/domain/participant"
+	"dormouse/internal/domain/search"
 )
 
 // A device's object 5 may accept several different packages, such as an application and modem firmware.
@@ -48,13 +48,13 @@ func (m machine) mustShowVersion() bool {
 // in "meter-v2.0". A suffix is accepted only in a new version, because a device that stays on 2.0-hotfix has not
 // installed 2.0.
 func (j *Job) showsPackage() bool {
-	if j.versionNow != "" && words.TrimZeroParts(j.versionNow) == words.TrimZeroParts(j.Package.Version) {
+	if j.versionNow != "" && search.TrimZeroParts(j.versionNow) == search.TrimZeroParts(j.Package.Version) {
 		return true
 	}
 	version := strings.TrimLeft(j.Package.Version, "vV")
 	endsWithVersion := strings.HasSuffix(strings.TrimRight(j.versionNow, ".0"), strings.TrimRight(version, ".0"))
 	keepsSuffix := j.versionNow == j.versionBefore && !endsWithVersion
-	return j.kind == firmwareKind && !keepsSuffix && words.ShowsVersion(j.versionNow, j.Package.Version)
+	return j.kind == firmwareKind && !keepsSuffix && search.ShowsVersion(j.versionNow, j.Package.Version)
 }
 
 // showsOtherVersion reports whether the device reports a version that rules out the success of the update.
@@ -69,9 +69,9 @@ func (m machine) bootedOtherImage() bool {
 
 // failForOtherImage fails a job for which bootedOtherImage is true.
 func (m machine) failForOtherImage() {
-	cause := participant.WrongVersion
-	if words.IsOlderVersion(m.versionNow, m.versionBefore) {
-		cause = participant.Rollback
+	cause := campaign.WrongVersion
+	if search.IsOlderVersion(m.versionNow, m.versionBefore) {
+		cause = campaign.Rollback
 	}
 	m.failFor(cause, "After the installation, the device reports version %s.%s", m.versionNow, m.versionAdvice())
 }
@@ -93,7 +93,7 @@ func (m machine) versionAdvice() string {
 // other that rules out a success.
 func (m machine) hasRolledBack() bool {
 	hasLeft := m.versionNow != "" && m.versionNow != m.versionInstalled
-	wentBack := m.versionNow == m.versionBefore || words.IsOlderVersion(m.versionNow, m.versionInstalled)
+	wentBack := m.versionNow == m.versionBefore || search.IsOlderVersion(m.versionNow, m.versionInstalled)
 	return hasLeft && (wentBack || m.showsOtherVersion())
 }
 

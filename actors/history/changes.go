@@ -3,9 +3,9 @@ package history
 import (
 	"bytes"
 
+	"dormouse/actors/changelog"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
 )
 
 // LogAs turns on change logging, so that the recorder's later writes can be forwarded to subscribers. The changes are

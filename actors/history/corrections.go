@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
 )
 
 // If a series has several values with the same time, the value that was stored last takes effect, which is how a value

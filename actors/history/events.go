@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
 )
 
 // Event is an event from a device's message, together with the timestamps needed to detect duplicates.

@@ -5,14 +5,14 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/codec/filter"
+	"dormouse/actors/changelog"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
-	"dormouse/codec/notation"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
+	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/filter"
+	"dormouse/internal/domain/notation"
 )
 
 // LatestFragment is the name of the JSON field in which an alarm holds the most recent resource value that triggered

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/devicetype/mapping"
 )
 
 func batteryReading(v lwm2m.Value) mapping.Reading {

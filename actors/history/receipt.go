@@ -8,9 +8,9 @@ import (
 	"maps"
 	"slices"
 
+	"dormouse/actors/changelog"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
 )
 
 // Receipt lists the measurements and events that were recorded for one decoded payload, so that they

@@ -5,8 +5,8 @@ import (
 	"math"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/codec/series"
-	"dormouse/internal/domain/changelog"
 )
 
 // ErrTime is returned for a time that cannot be stored because it is before 1970 or after the year

@@ -12,11 +12,11 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/codec/mapping"
+	"dormouse/actors/alarmrule"
+	"dormouse/actors/changelog"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/alarmrule"
-	"dormouse/internal/domain/changelog"
+	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // MaxAlarms is the maximum number of uncleared alarms per device.

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"time"
 
+	"dormouse/actors/alarmrule"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/alarmrule"
 )
 
 // ErrOfRule is returned on an attempt to reopen a cleared alarm that an alarm rule raised. The rule

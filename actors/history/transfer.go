@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
 )
 
 // Transfer describes an unfinished move of a device's history from one tenant to another. It is stored when the device

@@ -5,9 +5,9 @@ import (
 	"cmp"
 	"math"
 
+	"dormouse/actors/changelog"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
 	"dormouse/internal/util/timing"
 )
 

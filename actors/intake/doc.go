@@ -6,7 +6,7 @@
 //	POST /dp                            Send (OMA Core 6.4.4)
 //	responses, empty ACK, RST           what the device answers us
 //
-// Over plain CoAP node/route asks before there is an owner; over DTLS the owner
+// Over plain CoAP node/transport/route asks before there is an owner; over DTLS the owner
 // does, once its session has opened the record. The limits of RFC 7252 hold:
 // what is rejected is answered with a Reset where it was Confirmable, and
 // ignored where it was not.

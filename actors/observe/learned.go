@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/internal/renewal"
+	"dormouse/actors/observe/renewal"
 	"dormouse/codec/wire"
 )
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/internal/renewal"
+	"dormouse/actors/observe/renewal"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"

@@ -3,7 +3,7 @@ package observe
 import (
 	"slices"
 
-	"dormouse/actors/internal/renewal"
+	"dormouse/actors/observe/renewal"
 	"dormouse/codec/wire"
 )
 

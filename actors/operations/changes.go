@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"encoding/json"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/command"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
 )
 
 // Log appends an operation, with its secrets redacted, to the change log that feeds data forwarding. The

@@ -14,9 +14,9 @@ import (
 // its queued events plus those whose writes are not yet committed. No measure drops data that has been
 // acknowledged.
 const (
-	SlowHandshakes = 512  // node/dtlsfront starts only a tenth as many handshakes
+	SlowHandshakes = 512  // node/transport/dtls starts only a tenth as many handshakes
 	PostponeReads  = 768  // Reads that no user is waiting for are postponed
-	QueueRegisters = 1024 // node/route delays unencrypted Registers of unknown devices, or sends 5.03
+	QueueRegisters = 1024 // node/transport/route delays unencrypted Registers of unknown devices, or sends 5.03
 	ShareTurns     = 2048 // actors/shell queues datagrams and serves the tenants in turn
 )
 

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"dormouse/actors/agenda/effects"
 	"dormouse/actors/endpoint"
-	"dormouse/actors/internal/effects"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )

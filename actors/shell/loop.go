@@ -10,7 +10,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"dormouse/actors/contactcache"
-	"dormouse/actors/internal/waitingroom"
+	"dormouse/actors/overload/waitingroom"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/stage"
 )

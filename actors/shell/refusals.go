@@ -1,8 +1,8 @@
 package shell
 
 import (
+	"dormouse/actors/conn/relaysignal"
 	"dormouse/codec/coap"
-	"dormouse/internal/domain/relaysignal"
 )
 
 // maxRefusals is the maximum number of error responses per shard that may wait to be sent until this node has

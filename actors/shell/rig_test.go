@@ -13,8 +13,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"dormouse/actors/agenda/effects"
 	"dormouse/actors/endpoint"
-	"dormouse/actors/internal/effects"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/storetest"

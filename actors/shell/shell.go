@@ -10,7 +10,7 @@ import (
 
 	"dormouse/actors/contactcache"
 	"dormouse/actors/endpoint"
-	"dormouse/actors/internal/waitingroom"
+	"dormouse/actors/overload/waitingroom"
 	"dormouse/codec/ids"
 )
 

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/actors/internal/waitingroom"
 	"dormouse/actors/overload"
+	"dormouse/actors/overload/waitingroom"
 	"dormouse/codec/ids"
 )
 

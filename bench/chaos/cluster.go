@@ -14,8 +14,8 @@ import (
 	"dormouse/bench/api"
 	"dormouse/bench/chaos/lab"
 	"dormouse/bench/chaos/syncs"
-	"dormouse/bench/nodes"
 	"dormouse/bench/server"
+	"dormouse/bench/server/nodes"
 	"dormouse/codec/platform"
 	"dormouse/internal/util/timing"
 )

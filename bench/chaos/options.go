@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"dormouse/bench/chaos/swarm"
-	"dormouse/bench/nodes"
+	"dormouse/bench/server/nodes"
 )
 
 // Options of a Run. Program is needed.

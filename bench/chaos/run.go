@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"dormouse/bench/api"
+	"dormouse/bench/api/provision"
 	"dormouse/bench/chaos/history"
 	"dormouse/bench/chaos/swarm"
 	"dormouse/bench/device/secure"
-	"dormouse/bench/provision"
 	"dormouse/codec/platform"
 )
 

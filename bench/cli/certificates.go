@@ -9,7 +9,7 @@ import (
 	"io"
 
 	"dormouse/bench/device/secure"
-	"dormouse/internal/pemfile"
+	"dormouse/internal/util/pemfile"
 )
 
 // maxPEM bounds a file of certificates or a key.

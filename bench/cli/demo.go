@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"dormouse/bench/internal/demo"
+	"dormouse/bench/demo"
 )
 
 var demoCommand = command{

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/bench/api/provision"
 	"dormouse/bench/load"
-	"dormouse/bench/provision"
 	"dormouse/bench/server"
 )
 

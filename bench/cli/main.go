@@ -15,7 +15,7 @@ import (
 	"syscall"
 
 	"dormouse/bench/chaos/syncs"
-	"dormouse/codec/release"
+	"dormouse/internal/util/release"
 )
 
 // command is one sub-command.

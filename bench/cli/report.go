@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/bench/report"
+	"dormouse/bench/speed/report"
 )
 
 var reportCommand = command{

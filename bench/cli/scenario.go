@@ -21,12 +21,12 @@ import (
 
 	"golang.org/x/term"
 
-	"dormouse/bench/nodes"
 	"dormouse/bench/scenario"
 	"dormouse/bench/scenario/results"
 	"dormouse/bench/scenario/runner"
 	"dormouse/bench/scenario/virtual"
 	"dormouse/bench/server"
+	"dormouse/bench/server/nodes"
 )
 
 var runCommand = command{

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"dormouse/bench/echo"
-	"dormouse/bench/nodes"
+	"dormouse/bench/server/nodes"
 	"dormouse/bench/speed"
 )
 

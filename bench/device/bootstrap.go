@@ -4,14 +4,13 @@ import (
 	"strconv"
 	"time"
 
+	"dormouse/bench/device/access"
+	"dormouse/bench/device/manner"
+	"dormouse/bench/device/objects"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
-
-	"dormouse/bench/device/access"
-	"dormouse/bench/device/internal/manner"
-	"dormouse/bench/device/objects"
 )
 
 // Contact is a server as the device's Security object has it.

@@ -10,7 +10,7 @@ import (
 
 	"dormouse/bench/device/secure"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/pemfile"
+	"dormouse/internal/util/pemfile"
 )
 
 // Resources of /0 for certificates, and their values.

@@ -137,7 +137,7 @@ func TestNotAcceptable(t *testing.T) {
 		want   coap.Code
 	}{
 		{"3", text, coap.NotAcceptable},
-		{"3/0", cbor, coap.NotAcceptable},
+		{"3/0", cborOf, coap.NotAcceptable},
 		{"3/0/6", text, coap.NotAcceptable}, // has instances
 		{"3/0/0", lwm2m.FormatOpaque, coap.NotAcceptable},
 		{"6/0/4", lwm2m.FormatOpaque, coap.Content},

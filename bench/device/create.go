@@ -4,12 +4,11 @@ import (
 	"cmp"
 	"slices"
 
+	"dormouse/bench/device/access"
+	"dormouse/bench/device/manner"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
-
-	"dormouse/bench/device/access"
-	"dormouse/bench/device/internal/manner"
 )
 
 // create is Create. It answers with the location of the first new instance.

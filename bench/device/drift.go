@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/bench/device/lot"
 	"dormouse/bench/device/objects"
-	"dormouse/bench/internal/lot"
 	"dormouse/codec/lwm2m"
 )
 

@@ -13,8 +13,8 @@ import (
 	"sync"
 	"time"
 
+	"dormouse/bench/api/provision"
 	"dormouse/bench/device/secure"
-	"dormouse/bench/provision"
 )
 
 // FleetOptions say which devices to run and where.

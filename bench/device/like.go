@@ -3,12 +3,11 @@ package device
 import (
 	"cmp"
 
+	"dormouse/bench/device/manner"
+	"dormouse/bench/device/objects"
 	"dormouse/codec/coap"
 	"dormouse/codec/content"
 	"dormouse/codec/lwm2m"
-
-	"dormouse/bench/device/internal/manner"
-	"dormouse/bench/device/objects"
 )
 
 // Like names a real client whose formats, bounds and habits a device has.

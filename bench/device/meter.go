@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/bench/internal/lot"
-	"dormouse/bench/internal/watermeter"
+	"dormouse/bench/device/lot"
+	"dormouse/bench/device/objects/watermeter"
 	"dormouse/codec/lwm2m"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/bench/internal/watermeter"
+	"dormouse/bench/device/objects/watermeter"
 	"dormouse/codec/coap"
 )
 

@@ -16,7 +16,7 @@ import (
 // Short names of the formats that the cases are about.
 const (
 	text      = lwm2m.FormatText
-	cbor      = lwm2m.FormatCBOR
+	cborOf    = lwm2m.FormatCBOR
 	tlv       = lwm2m.FormatTLV
 	omaJSON   = lwm2m.FormatJSON
 	senmlJSON = lwm2m.FormatSenMLJSON
@@ -118,7 +118,7 @@ func TestOMA205(t *testing.T) {
 func TestOMA211(t *testing.T) {
 	w := meet(t, Options{})
 	for path, want := range map[string]string{"1/0/0": "01", "1/0/6": "f4", "1/0/7": "6155"} {
-		if m := w.get(path, cbor); m.ContentFormat() != cbor || hex.EncodeToString(m.Payload) != want {
+		if m := w.get(path, cborOf); m.ContentFormat() != cborOf || hex.EncodeToString(m.Payload) != want {
 			t.Errorf("%s is %s %x, want %s", path, m.ContentFormat(), m.Payload, want)
 		}
 	}
@@ -126,9 +126,9 @@ func TestOMA211(t *testing.T) {
 
 func TestOMA212(t *testing.T) {
 	w := meet(t, Options{})
-	w.expect(w.do(coap.PUT, "1/0/2", cbor, unhex("1865")), coap.Changed)
-	w.expect(w.do(coap.PUT, "1/0/3", cbor, unhex("1903f2")), coap.Changed)
-	w.expect(w.do(coap.PUT, "1/0/6", cbor, unhex("f5")), coap.Changed)
+	w.expect(w.do(coap.PUT, "1/0/2", cborOf, unhex("1865")), coap.Changed)
+	w.expect(w.do(coap.PUT, "1/0/3", cborOf, unhex("1903f2")), coap.Changed)
+	w.expect(w.do(coap.PUT, "1/0/6", cborOf, unhex("f5")), coap.Changed)
 	has(t, w.values("1/0", w.get("1/0", senmlCBOR)), "/1/0/2 101", "/1/0/3 1010", "/1/0/6 true")
 }
 
@@ -194,7 +194,7 @@ func TestOMA224(t *testing.T) {
 
 func TestOMA225(t *testing.T) {
 	w := meet(t, Options{})
-	for _, f := range []lwm2m.Format{text, tlv, cbor, senmlCBOR} {
+	for _, f := range []lwm2m.Format{text, tlv, cborOf, senmlCBOR} {
 		if got := w.values("3/0/11/0", w.get("3/0/11/0", f)); got != "/3/0/11/0 0" {
 			t.Errorf("in %s: %q", f, got)
 		}

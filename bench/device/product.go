@@ -6,11 +6,10 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/bench/device/manner"
+	"dormouse/bench/device/objects"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
-
-	"dormouse/bench/device/internal/manner"
-	"dormouse/bench/device/objects"
 )
 
 // Product is what all devices of one kind share. It never changes, so that they

@@ -7,13 +7,12 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/bench/device/manner"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
-
-	"dormouse/bench/device/internal/manner"
 )
 
 // phase is where a device is with its registration.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/bench/internal/coapstream"
+	"dormouse/bench/device/coapstream"
 )
 
 // The schemes of CoAP over TCP and TLS (RFC 8323 section 8).

@@ -3,7 +3,7 @@ package device
 import (
 	"strings"
 
-	"dormouse/bench/internal/lot"
+	"dormouse/bench/device/lot"
 	"dormouse/codec/lwm2m"
 )
 

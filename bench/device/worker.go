@@ -8,9 +8,9 @@ import (
 	"syscall"
 	"time"
 
+	"dormouse/bench/device/coapstream"
 	"dormouse/bench/device/fota"
 	"dormouse/bench/device/secure"
-	"dormouse/bench/internal/coapstream"
 )
 
 // maxDatagram is what a device receives at most: a block and its header.

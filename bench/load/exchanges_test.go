@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/bench/wheel"
+	"dormouse/bench/crowd/wheel"
 	"dormouse/codec/coap"
 	"dormouse/internal/testkit/suite"
 )

@@ -4,8 +4,8 @@ import (
 	"net/netip"
 	"testing"
 
+	"dormouse/bench/api/provision"
 	"dormouse/bench/crowd"
-	"dormouse/bench/provision"
 	"dormouse/bench/server/servertest"
 )
 

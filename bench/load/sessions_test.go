@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/bench/api/provision"
 	"dormouse/bench/device/secure"
-	"dormouse/bench/provision"
 	"dormouse/bench/server/servertest"
 	"dormouse/codec/dtlsrec"
 )

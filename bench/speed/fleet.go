@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"dormouse/bench/api"
+	"dormouse/bench/api/provision"
 	"dormouse/bench/load"
-	"dormouse/bench/nodes"
-	"dormouse/bench/provision"
+	"dormouse/bench/server/nodes"
 	"dormouse/internal/util/timing"
 )
 

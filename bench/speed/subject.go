@@ -7,7 +7,7 @@ import (
 
 	"dormouse/bench/api"
 	"dormouse/bench/load"
-	"dormouse/bench/nodes"
+	"dormouse/bench/server/nodes"
 )
 
 // subject is a program under measurement, with its devices. It starts when it is first measured.

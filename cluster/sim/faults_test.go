@@ -3,12 +3,12 @@ package sim
 import (
 	"errors"
 
+	"dormouse/cluster/placement"
 	"dormouse/cluster/ring"
 	"dormouse/cluster/shards"
 	"dormouse/cluster/sim/disk"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
-	"dormouse/internal/placement"
 )
 
 // profile is what a run is like. Each kind of fault is left out of some runs:

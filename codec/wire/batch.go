@@ -71,13 +71,13 @@ const (
 	// ClassJournal notes what has changed since the last backup.
 	ClassJournal Class = 0x7f // kind(1) epoch(8) … -> an epoch, a changed range of keys, or the chunks of a backup
 
-	// In ids.System alone: who may do what (actors/access).
+	// In ids.System alone: who may do what (node/api/access).
 	ClassTenant Class = 'T' // tenant -> tenant
 	ClassUser   Class = 'U' // tenant 0 name -> user
 	ClassToken  Class = 'K' // i token(8) -> token; u tenant 0 name 0 token(8) -> empty
 	ClassLock   Class = 'L' // subject(17) -> failures to log in, as all nodes know them
 	ClassAudit  Class = 'J' // tenant 0 entry(8) -> what was changed, and by whom
-	// The classes of node/system.
+	// The classes of node/core/system.
 	ClassDefinition Class = 'D' // tenant 0 kind 0 name -> what a tenant defines
 
 	// What a replica of a shard keeps for itself: it is neither in the state of

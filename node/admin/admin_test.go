@@ -10,25 +10,25 @@ import (
 	"testing"
 
 	"dormouse/codec/platform"
-	service "dormouse/node/access"
 	"dormouse/node/admin"
-	"dormouse/node/backend/backendtest"
+	"dormouse/node/api/apitest"
+	"dormouse/node/service/login"
 )
 
 // world is a server on loopback over a backend in memory.
 type world struct {
 	*testing.T
-	backend *backendtest.Backend
+	backend *apitest.Backend
 	url     string
 	login   string // Authorization, "" for none
 
-	people *service.Service // of inhabited
+	people *login.Service // of inhabited
 }
 
 func newWorld(t *testing.T, change ...func(*admin.Options)) *world {
 	t.Helper()
-	w := &world{T: t, backend: backendtest.New()}
-	o := admin.Options{Access: backendtest.Everybody{}, Backend: backendtest.For(w.backend)}
+	w := &world{T: t, backend: apitest.New()}
+	o := admin.Options{Access: apitest.Everybody{}, Backend: apitest.For(w.backend)}
 	for _, f := range change {
 		f(&o)
 	}

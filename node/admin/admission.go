@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
 // admit stands before every resource. A web page can reach through a browser to where
@@ -29,11 +29,11 @@ func (s *site) admit(next http.Handler, served func(Served)) http.Handler {
 		shared := from != "" && s.allowsOrigin(from)
 		switch {
 		case !s.anyHost && !isLoopbackName(r.Host):
-			s.refuse(rec, r, "general", backend.Refuse(backend.ErrMisdirected, "This node accepts only requests addressed to localhost or a loopback address, not to the host %q.", r.Host))
+			s.refuse(rec, r, "general", api.Refuse(api.ErrMisdirected, "This node accepts only requests addressed to localhost or a loopback address, not to the host %q.", r.Host))
 		case err != nil:
 			s.refuse(rec, r, "general", err)
 		case origin.Check(r) != nil && (!shared || isSimpleRequest(r)):
-			s.refuse(rec, r, "general", backend.Refuse(backend.ErrForbidden, "The request was rejected because it comes from a web page of another origin that is not allowed to use this API."))
+			s.refuse(rec, r, "general", api.Refuse(api.ErrForbidden, "The request was rejected because it comes from a web page of another origin that is not allowed to use this API."))
 		default:
 			if shared {
 				s.allowOrigin(rec, from)

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"net/http"
 
-	"dormouse/actors/access"
+	"dormouse/actors/alarmrule"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/alarmrule"
-	"dormouse/node/internal/configcheck"
-	"dormouse/node/internal/devicedata/alarmrules"
+	"dormouse/node/api/access"
+	"dormouse/node/api/configcheck"
+	"dormouse/node/service/alarmrules"
 )
 
 // AlarmRuleRoutes returns the API routes that manage the alarm rules of the caller's tenant.

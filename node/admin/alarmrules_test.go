@@ -7,13 +7,13 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/alarmrule"
 	"dormouse/codec/format"
 	"dormouse/codec/model"
-	"dormouse/codec/words"
-	"dormouse/internal/domain/alarmrule"
+	"dormouse/internal/domain/search"
 	"dormouse/node/admin"
-	"dormouse/node/internal/devicedata/alarmrules"
-	"dormouse/node/system"
+	"dormouse/node/core/system"
+	"dormouse/node/service/alarmrules"
 )
 
 func init() {
@@ -23,8 +23,8 @@ func init() {
 			door, _ := group.Door()
 			door.Env.Model, door.Env.Level = model.Core(), func() format.Level { return format.Eighth }
 			door.Env.ProtocolsChanged = func(now time.Time) time.Time { return now }
-			noGroups := func(context.Context, string, ...words.Search) ([]words.Groups, error) {
-				return []words.Groups{nil}, nil
+			noGroups := func(context.Context, string, ...search.Search) ([]search.Groups, error) {
+				return []search.Groups{nil}, nil
 			}
 			return admin.AlarmRuleRoutes(alarmrules.New(alarmrules.Options{Group: group, ResolveGroups: noGroups}))
 		},

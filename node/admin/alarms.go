@@ -8,12 +8,12 @@ import (
 	"strconv"
 	"strings"
 
-	"dormouse/actors/access"
-	"dormouse/codec/filter"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
-	"dormouse/node/backend"
+	"dormouse/internal/domain/filter"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // Names of the media types of measurements, events and alarms.
@@ -29,7 +29,7 @@ const (
 // telemetry returns the store of measurements, events and alarms of the caller's tenant. If the request's
 // X-Cumulocity-Processing-Mode header asks not to store data, it returns a wrapper that only validates new
 // records.
-func (s *site) telemetry(r *http.Request) backend.Telemetry {
+func (s *site) telemetry(r *http.Request) api.Telemetry {
 	store := s.reported(callerOf(r).Tenant)
 	if callerOf(r).Scope.Limited() {
 		return scopedRequestOf(r).backend.Telemetry(store)
@@ -73,21 +73,21 @@ func (s *site) alarmRoutes() []route {
 
 // reportFilter parses the query parameters that event and alarm filters have in common: "source", "type", the
 // time ranges, and "revert", which reverses the order.
-func (p *parameters) reportFilter() backend.ReportFilter {
-	f := backend.ReportFilter{Types: p.list("type")}
+func (p *parameters) reportFilter() api.ReportFilter {
+	f := api.ReportFilter{Types: p.list("type")}
 	if source := p.source("source"); source != 0 {
 		f.Sources = append(f.Sources, source)
 	}
 	p.span(&f.At.From, &f.At.To, "date")
 	p.span(&f.Created.From, &f.Created.To, "created")
 	p.span(&f.Updated.From, &f.Updated.To, "lastUpdated")
-	f.Revert = p.bool("revert") && f.At != (backend.Span{}) // as in Cumulocity, revert needs a date
+	f.Revert = p.bool("revert") && f.At != (api.Span{}) // as in Cumulocity, revert needs a date
 	return f
 }
 
 // addDescendants adds all managed objects below the filter's source to f.Sources, if the parameter
 // withSourceAssets or withSourceDevices requests that. It records any error in q.
-func (s *site) addDescendants(r *http.Request, q *parameters, f *backend.ReportFilter) {
+func (s *site) addDescendants(r *http.Request, q *parameters, f *api.ReportFilter) {
 	assets := q.bool("withSourceAssets")
 	devices := q.bool("withSourceDevices")
 	if !assets && !devices {
@@ -116,7 +116,7 @@ var sourcesParameter = parameter{name: "sources", schema: tree{"type": "string"}
 	description: fmt.Sprintf("Up to %d comma-separated IDs of managed objects whose alarms are selected. It cannot be combined with source.", filter.MaxIDs)}
 
 // addSources parses the query parameter "sources" into f.
-func (p *parameters) addSources(f *backend.ReportFilter) {
+func (p *parameters) addSources(f *api.ReportFilter) {
 	if !p.values.Has("sources") {
 		return
 	}
@@ -135,8 +135,8 @@ func (p *parameters) addSources(f *backend.ReportFilter) {
 }
 
 // alarmFilter parses the query parameters that select alarms. It records any error in q.
-func (s *site) alarmFilter(r *http.Request, q *parameters) backend.AlarmFilter {
-	f := backend.AlarmFilter{ReportFilter: q.reportFilter()}
+func (s *site) alarmFilter(r *http.Request, q *parameters) api.AlarmFilter {
+	f := api.AlarmFilter{ReportFilter: q.reportFilter()}
 	s.addDescendants(r, q, &f.ReportFilter)
 	q.addSources(&f.ReportFilter)
 	if r.Method != http.MethodDelete {
@@ -197,7 +197,7 @@ func (s *site) countAlarms(_ http.ResponseWriter, r *http.Request) (answer, erro
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	list, err := s.telemetry(r).Alarms(r.Context(), f, backend.Page{Size: 1, Total: true})
+	list, err := s.telemetry(r).Alarms(r.Context(), f, api.Page{Size: 1, Total: true})
 	if err != nil {
 		return answer{}, err
 	}
@@ -274,7 +274,7 @@ func (s *site) updateAlarms(w http.ResponseWriter, r *http.Request) (answer, err
 		q.unprocessable("A request that updates several alarms must set the field status, and cannot change any other field.")
 	}
 	f := s.alarmFilter(r, q)
-	var anyTime backend.Span
+	var anyTime api.Span
 	hasDates := f.At != anyTime || f.Created != anyTime || f.Updated != anyTime
 	hasValues := len(f.Sources)+len(f.Groups)+len(f.Types)+len(f.Severities)+len(f.Statuses) > 0
 	if !hasDates && !hasValues {
@@ -287,7 +287,7 @@ func (s *site) updateAlarms(w http.ResponseWriter, r *http.Request) (answer, err
 	if err != nil {
 		return answer{}, err
 	}
-	w.Header().Set(backend.ChangedAlarmsHeader, strconv.FormatInt(changed, 10))
+	w.Header().Set(api.ChangedAlarmsHeader, strconv.FormatInt(changed, 10))
 	return answer{status: http.StatusOK, media: mediaStatus, body: []byte("{}")}, nil
 }
 
@@ -296,7 +296,7 @@ func (s *site) updateAlarms(w http.ResponseWriter, r *http.Request) (answer, err
 func (s *site) deleteAlarms(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	f := s.alarmFilter(r, q)
-	if len(f.Sources) == 0 && f.At == (backend.Span{}) && f.Created == (backend.Span{}) {
+	if len(f.Sources) == 0 && f.At == (api.Span{}) && f.Created == (api.Span{}) {
 		q.unprocessable("No alarms were deleted. Specify at least one of the parameters source, dateFrom, dateTo, createdFrom and createdTo.")
 	}
 	if q.err != nil {

@@ -6,15 +6,15 @@ import (
 	"net/http"
 	"time"
 
-	"dormouse/node/backend"
-	"dormouse/node/internal/front/alarmlist"
-	"dormouse/node/table"
+	"dormouse/node/api"
+	"dormouse/node/core/table"
+	"dormouse/node/view/alarmlist"
 )
 
 // alarmTable responds with the matching alarms as a CSV file or an Excel workbook. The table has all of them, unless
 // the request has a pageSize. In that case it has one page, and the Link header points to the next page.
 func (s *site) alarmTable(
-	w http.ResponseWriter, r *http.Request, q *parameters, f backend.AlarmFilter, g paging,
+	w http.ResponseWriter, r *http.Request, q *parameters, f api.AlarmFilter, g paging,
 ) (_ answer, err error) {
 	form := q.format(r)
 	zone := cmp.Or(q.local, time.UTC)
@@ -47,7 +47,7 @@ func (s *site) alarmTable(
 // writeAlarmPage writes a header and one page of alarms to a table. It returns the address of the next page, or ""
 // after the last page.
 func (s *site) writeAlarmPage(
-	r *http.Request, t table.Writer, f backend.AlarmFilter, g paging, zone *time.Location,
+	r *http.Request, t table.Writer, f api.AlarmFilter, g paging, zone *time.Location,
 ) (next string, err error) {
 	list, err := s.telemetry(r).Alarms(r.Context(), f, g.page())
 	if err != nil {

@@ -6,9 +6,9 @@ import (
 	"net/url"
 	"strconv"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // answer is what a handler wants sent. The zero answer is 204.
@@ -17,11 +17,11 @@ type answer struct {
 	media    string // name of the platform's media type
 	form     string // the whole Content-Type where the body is no JSON
 	body     []byte
-	location string          // of what was created
-	next     string          // where a table goes on
-	file     *backend.Binary // instead of a body
-	signed   bool            // what was changed names who did it: no entry in the audit
-	refusal  error           // of a page that is too large: it is sent instead
+	location string      // of what was created
+	next     string      // where a table goes on
+	file     *api.Binary // instead of a body
+	signed   bool        // what was changed names who did it: no entry in the audit
+	refusal  error       // of a page that is too large: it is sent instead
 }
 
 // write sends the answer; a HEAD keeps its headers.
@@ -55,7 +55,7 @@ func (a answer) write(w http.ResponseWriter, r *http.Request) {
 
 // refuse sends an error; area is the part of the API that it comes from.
 func (s *site) refuse(w http.ResponseWriter, r *http.Request, area string, err error) {
-	v, sentence := backend.Judge(err)
+	v, sentence := api.Judge(err)
 	if v.Status == http.StatusServiceUnavailable {
 		sentence = s.explainOutage(v, sentence)
 	}
@@ -66,17 +66,17 @@ func (s *site) refuse(w http.ResponseWriter, r *http.Request, area string, err e
 		v.Retry = strconv.FormatInt(throttled.Seconds(), 10)
 	}
 	if page, ok := errors.AsType[pageTooLarge](err); ok {
-		w.Header().Set(backend.MaxPageSizeHeader, strconv.Itoa(page.fits))
+		w.Header().Set(api.MaxPageSizeHeader, strconv.Itoa(page.fits))
 	}
 	if v.Retry != "" {
 		w.Header().Set("Retry-After", v.Retry)
 	}
 	fault := platform.Fault{Error: area + "/" + http.StatusText(v.Status), Message: sentence, Info: v.Info()}
 	body := platform.AppendFault(nil, fault)
-	if fields := backend.RejectedFields(err); len(fields) > 0 {
+	if fields := api.RejectedFields(err); len(fields) > 0 {
 		body = appendField(body, "fieldErrors", fields)
 	}
-	if effects := backend.UnconfirmedEffects(err); len(effects) > 0 {
+	if effects := api.UnconfirmedEffects(err); len(effects) > 0 {
 		body = appendField(body, "unconfirmed", effects)
 	}
 	answer{status: v.Status, media: "error", body: body}.write(w, r)
@@ -101,7 +101,7 @@ func itemOf[T any](r *http.Request, media string, one *T, item func([]byte, *T, 
 
 // pageOf makes the answer of one page, unless err is set. Next carries both the number, which the
 // platform's clients read, and the cursor, which is cheap and exact.
-func pageOf[T any](r *http.Request, name, media string, g paging, list backend.List[T], item func([]byte, *T, string) []byte, err error) (answer, error) {
+func pageOf[T any](r *http.Request, name, media string, g paging, list api.List[T], item func([]byte, *T, string) []byte, err error) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}

@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"slices"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
+	"dormouse/node/api/access"
 )
 
 // volatileMembers lists the JSON fields that are left out when a change is audited. They either change

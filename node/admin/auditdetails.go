@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
+	"dormouse/node/api/access"
 )
 
 var auditRecordSchema = &schema{name: "AuditRecord", parts: []*schema{

@@ -3,8 +3,8 @@ package admin
 import (
 	"testing"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
+	"dormouse/node/api/access"
 )
 
 func TestAuditDetails(t *testing.T) {

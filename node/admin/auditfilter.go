@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // auditFilter selects entries of the audit log. An entry must match every field that is set.
@@ -70,7 +70,7 @@ func (f *auditFilter) matches(e *access.Entry) bool {
 
 // each calls visit for every audit entry that matches the filter, newest first, until visit returns false.
 // Only entries older than the entry with the ID given in the argument before are visited.
-func (f *auditFilter) each(ctx context.Context, from backend.Access, by *access.Principal, before access.AuditID, visit func(*access.Entry) bool) error {
+func (f *auditFilter) each(ctx context.Context, from api.Access, by *access.Principal, before access.AuditID, visit func(*access.Entry) bool) error {
 	const chunk = 256
 	for {
 		list, err := from.Audit(by, before, chunk)

@@ -11,10 +11,10 @@ import (
 	"strconv"
 	"time"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
-	"dormouse/node/listing"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/core/listing"
 )
 
 // auditRoutes read the audit.
@@ -43,7 +43,7 @@ func (s *site) listAudit(_ http.ResponseWriter, r *http.Request) (answer, error)
 
 // auditPage reads a page of the entries that are older than before. It holds no others, however
 // many it skips or counts.
-func (s *site) auditPage(r *http.Request, f *auditFilter, before access.AuditID, p backend.Page) (list backend.List[access.Entry], err error) {
+func (s *site) auditPage(r *http.Request, f *auditFilter, before access.AuditID, p api.Page) (list api.List[access.Entry], err error) {
 	var cursor uint64
 	if p.Cursor != "" {
 		text, err := base64.RawURLEncoding.DecodeString(p.Cursor)
@@ -51,7 +51,7 @@ func (s *site) auditPage(r *http.Request, f *auditFilter, before access.AuditID,
 			cursor, err = strconv.ParseUint(string(text), 10, 64)
 		}
 		if err != nil {
-			return list, backend.Refuse(backend.ErrBadRequest, "The query parameter \"cursor\" is not a valid paging cursor for this list. Omit it to start at the first page.")
+			return list, api.Refuse(api.ErrBadRequest, "The query parameter \"cursor\" is not a valid paging cursor for this list. Omit it to start at the first page.")
 		}
 		if !p.Total {
 			before = access.AuditID(cursor)
@@ -89,7 +89,7 @@ func (s *site) getAudit(_ http.ResponseWriter, r *http.Request) (answer, error) 
 			return answer{status: http.StatusOK, media: platform.MediaAuditRecord, body: appendAuditEntry(nil, &list[0], baseOf(r))}, nil
 		}
 	}
-	return answer{}, backend.Refuse(backend.ErrNotFound, "There is no audit record %q.", r.PathValue("id"))
+	return answer{}, api.Refuse(api.ErrNotFound, "There is no audit record %q.", r.PathValue("id"))
 }
 
 // shownEntry is an entry in the platform's words: user.changed of user/ann is of type User.

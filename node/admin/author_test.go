@@ -9,11 +9,11 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/admin"
-	"dormouse/node/backend"
-	"dormouse/node/defaults"
-	"dormouse/node/profiles"
-	"dormouse/node/protocols/protocolstest"
-	"dormouse/node/retention"
+	"dormouse/node/api"
+	"dormouse/node/service/devicetypes/devicetypestest"
+	"dormouse/node/service/profiles"
+	"dormouse/node/service/retention"
+	"dormouse/node/service/settings"
 )
 
 // signed are the routes that write no audit entry, each with the reason.
@@ -25,7 +25,7 @@ var signed = map[string]string{
 	"POST /event/events":                               "likewise",
 	"POST /alarm/alarms":                               "likewise",
 
-	"POST /service/lwm2m-agent/deviceProtocols":                                         "node/system writes the entry together with the record; here a stand-in keeps it",
+	"POST /service/lwm2m-agent/deviceProtocols":                                         "node/core/system writes the entry together with the record; here a stand-in keeps it",
 	"POST /service/lwm2m-agent/deviceProtocols/{objectId}/record":                       "likewise",
 	"DELETE /service/lwm2m-agent/deviceProtocols/{objectId}":                            "likewise",
 	"DELETE /service/lwm2m-agent/deviceProtocols/{objectId}/resources/{resourceId}":     "likewise",
@@ -40,9 +40,9 @@ var signed = map[string]string{
 // something. The audit must then have a new entry that names the caller.
 func TestEveryChangeHasAnAuthor(t *testing.T) {
 	suite.Integration(t)
-	options := admin.Options{Cluster: calm{}, Telemetry: func(string) backend.Telemetry { return nil }, Protocols: protocolstest.New(), Retention: retention.New(nil)}
+	options := admin.Options{Cluster: calm{}, Telemetry: func(string) api.Telemetry { return nil }, Protocols: devicetypestest.New(), Retention: retention.New(nil)}
 	options.Profiles = profiles.New(nil)
-	options.Defaults = defaults.Store{}
+	options.Defaults = settings.Store{}
 	options.Routes = declaredRoutes()
 	for _, route := range admin.Routes(options) {
 		if route.Method == http.MethodGet {

@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"time"
 
-	"dormouse/actors/access"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 const (
@@ -22,7 +22,7 @@ func (s *site) backupRoutes() []route {
 		return nil
 	}
 	return inArea("cluster", []route{
-		{id: "createBackup", method: "POST", path: backend.BackupPath, serve: needRaw(access.Backup, http.HandlerFunc(s.sendBackup)), scope: denied,
+		{id: "createBackup", method: "POST", path: api.BackupPath, serve: needRaw(access.Backup, http.HandlerFunc(s.sendBackup)), scope: denied,
 			summary: "Stream an encrypted backup of all tenants, omitting the chunks listed in the request body. With " +
 				"confirm=true, the backup is recorded as the latest backup only after POST /cluster/backup/saved",
 			query: "confirm", body: shared("BackupRequest"), optionalBody: true, example: `{"have":[]}`, text: mediaBackup, limit: noTimeout},
@@ -69,7 +69,7 @@ func (s *site) noteBackup(r *http.Request) bool {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), s.timeout)
 	defer cancel()
-	err := s.doctor.NoteBackup(ctx, backend.BackupReceipt{})
+	err := s.doctor.NoteBackup(ctx, api.BackupReceipt{})
 	if err != nil {
 		s.logger.Warn("could not record the time of the completed backup", "error", err)
 	}

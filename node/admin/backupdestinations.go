@@ -3,8 +3,8 @@ package admin
 import (
 	"net/http"
 
-	"dormouse/actors/access"
-	"dormouse/node/internal/upkeep/lastbackup"
+	"dormouse/node/api/access"
+	"dormouse/node/ops/backup/lastbackup"
 )
 
 // BackupDestinationRoutes returns the API routes with which the backup command notices that a destination has lost its backups.

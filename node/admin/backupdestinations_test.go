@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"dormouse/node/admin"
-	"dormouse/node/internal/upkeep/lastbackup"
+	"dormouse/node/ops/backup/lastbackup"
 )
 
 type noDestinations struct{}

@@ -7,10 +7,10 @@ import (
 	"mime/multipart"
 	"net/http"
 
-	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // binaryRoutes are those of managed objects with bytes.
@@ -61,7 +61,7 @@ func binaryAnswer(r *http.Request, m *platform.ManagedObject) answer {
 func (s *site) createBinary(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	parts, err := r.MultipartReader()
 	if err != nil {
-		return answer{}, backend.Refuse(backend.ErrMediaType, "The file must be uploaded as multipart/form-data with the parts %s and %s.", platform.FilePart, platform.ObjectPart)
+		return answer{}, api.Refuse(api.ErrMediaType, "The file must be uploaded as multipart/form-data with the parts %s and %s.", platform.FilePart, platform.ObjectPart)
 	}
 	u, err := s.in(r).NewBinary(r.Context())
 	if err != nil {
@@ -91,7 +91,7 @@ func readForm(parts *multipart.Reader, to io.Writer) (c platform.ObjectChange, e
 		part, err := parts.NextPart()
 		if err == io.EOF {
 			if file == nil {
-				return c, backend.Refuse(backend.ErrUnprocessable, "The multipart form must have a part named %s.", platform.FilePart)
+				return c, api.Refuse(api.ErrUnprocessable, "The multipart form must have a part named %s.", platform.FilePart)
 			}
 			return platform.ParseNewBinary(object, name, *file)
 		}
@@ -101,11 +101,11 @@ func readForm(parts *multipart.Reader, to io.Writer) (c platform.ObjectChange, e
 		switch part.FormName() {
 		case platform.ObjectPart:
 			if object, err = io.ReadAll(io.LimitReader(part, platform.MaxBody+1)); err == nil && len(object) > platform.MaxBody {
-				err = backend.Refuse(backend.ErrTooLarge, "The form part named %s must not be larger than %d bytes.", platform.ObjectPart, platform.MaxBody)
+				err = api.Refuse(api.ErrTooLarge, "The form part named %s must not be larger than %d bytes.", platform.ObjectPart, platform.MaxBody)
 			}
 		case platform.FilePart:
 			if file != nil {
-				return c, backend.Refuse(backend.ErrUnprocessable, "The multipart form must have only one part named %s.", platform.FilePart)
+				return c, api.Refuse(api.ErrUnprocessable, "The multipart form must have only one part named %s.", platform.FilePart)
 			}
 			var n int64
 			n, err = copyFile(to, part)
@@ -116,7 +116,7 @@ func readForm(parts *multipart.Reader, to io.Writer) (c platform.ObjectChange, e
 			return c, brokeOff(err)
 		}
 	}
-	return c, backend.Refuse(backend.ErrUnprocessable, "The multipart form must not have more than %d parts.", maxParts)
+	return c, api.Refuse(api.ErrUnprocessable, "The multipart form must not have more than %d parts.", maxParts)
 }
 
 // unwritten is the error of an upload, in which the client has no part.
@@ -141,10 +141,10 @@ func copyFile(to io.Writer, from io.Reader) (int64, error) { return io.Copy(taki
 // is the backend's or a refusal already.
 func brokeOff(err error) error {
 	var ours unwritten
-	if errors.As(err, &ours) || backend.Refused(err) {
+	if errors.As(err, &ours) || api.Refused(err) {
 		return err
 	}
-	return fmt.Errorf("%w (%v)", backend.Refuse(backend.ErrBadRequest, "The request body is incomplete or is not a valid multipart form."), err)
+	return fmt.Errorf("%w (%v)", api.Refuse(api.ErrBadRequest, "The request body is incomplete or is not a valid multipart form."), err)
 }
 
 func (s *site) getBinary(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
@@ -175,5 +175,5 @@ func (s *site) deleteBinary(_ http.ResponseWriter, r *http.Request, id ids.Objec
 	if _, err := s.in(r).Binary(r.Context(), id); err != nil {
 		return answer{}, err
 	}
-	return answer{}, s.deleteAndAudit(r, id, backend.Cascade{})
+	return answer{}, s.deleteAndAudit(r, id, api.Cascade{})
 }

@@ -6,12 +6,12 @@ import (
 	"net/http"
 	"strconv"
 
-	"dormouse/actors/access"
 	"dormouse/actors/command"
 	"dormouse/codec/jsontext"
 	"dormouse/codec/platform"
-	"dormouse/codec/protocol"
-	"dormouse/node/backend"
+	"dormouse/internal/domain/devicetype"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // browseRoutes returns the API routes that list a device's LwM2M objects, list the available commands,
@@ -59,13 +59,13 @@ func (s *site) listDeviceObjects(_ http.ResponseWriter, r *http.Request) (answer
 		if i > 0 {
 			body = append(body, ',')
 		}
-		body = protocol.AppendListed(body, &found.Objects[i], expandAll || int64(found.Objects[i].Object) == expandedID)
+		body = devicetype.AppendListed(body, &found.Objects[i], expandAll || int64(found.Objects[i].Object) == expandedID)
 	}
 	body = append(jsontext.AppendMember(append(body, ']'), "attributes"), '{')
 	for _, a := range found.Attributes {
 		body = jsontext.AppendString(jsontext.AppendMember(body, a.Path.String()), a.Text)
 	}
-	observed, err := json.Marshal(append([]backend.AutoObserved{}, found.AutoObserved...)) // encodes as [] rather than null
+	observed, err := json.Marshal(append([]api.AutoObserved{}, found.AutoObserved...)) // encodes as [] rather than null
 	body = append(jsontext.AppendMember(append(body, '}'), "autoObserved"), observed...)
 	body = strconv.AppendInt(jsontext.AppendMember(body, "markedResources"), int64(found.Marked), 10)
 	return answer{status: http.StatusOK, media: mediaDeviceObjects, body: append(body, '}')}, err
@@ -105,7 +105,7 @@ func (s *site) checkCommands(w http.ResponseWriter, r *http.Request) (answer, er
 		Text *string `json:"text"`
 	}
 	if err := json.Unmarshal(body, &asked); err != nil || asked.Text == nil {
-		return answer{}, backend.Refuse(backend.ErrUnprocessable, `The request body must have the form {"text":"COMMANDS"}, with one command per line.`)
+		return answer{}, api.Refuse(api.ErrUnprocessable, `The request body must have the form {"text":"COMMANDS"}, with one command per line.`)
 	}
 	check := commandCheck{Lines: []checkedLine{}}
 	registry := s.definitionsOf(callerOf(r))

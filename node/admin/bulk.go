@@ -9,20 +9,20 @@ import (
 	"net/http"
 	"time"
 
-	"dormouse/actors/access"
 	"dormouse/actors/connector"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/codec/provision"
-	"dormouse/node/backend"
+	"dormouse/internal/domain/provision"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // noBulk is a node without connector devices.
 type noBulk struct{}
 
-var errNoBulk = backend.Refuse(backend.ErrNotFound, "This node does not support importing devices from a file.")
+var errNoBulk = api.Refuse(api.ErrNotFound, "This node does not support importing devices from a file.")
 
-func (noBulk) Upload(context.Context, backend.BulkFile, io.Reader) (ids.Operation, error) {
+func (noBulk) Upload(context.Context, api.BulkFile, io.Reader) (ids.Operation, error) {
 	return 0, errNoBulk
 }
 func (noBulk) Results(context.Context, ids.Operation, bool, io.Writer) error { return errNoBulk }
@@ -34,28 +34,28 @@ func (noBulk) Connector() ids.Object                                         { r
 func (s *site) bulkRoutes() []route {
 	file := tree{"multipart/form-data": uploadForm, mediaCSV: tree{"type": "string"}, mediaExcel: tree{"type": "string", "format": "binary"}}
 	return inArea("lwm2m", []route{
-		{id: "getConnector", method: "GET", path: backend.ConnectorPath, serve: need(access.InventoryRead, s.getConnector), scope: denied,
+		{id: "getConnector", method: "GET", path: api.ConnectorPath, serve: need(access.InventoryRead, s.getConnector), scope: denied,
 			summary: "Show the ID of the tenant's connector device", answer: shared("ObjectLink")},
-		{id: "exportDevices", method: "GET", path: backend.BulkPath, serve: needRaw(access.InventoryRead, http.HandlerFunc(s.exportDevices)), scope: denied,
+		{id: "exportDevices", method: "GET", path: api.BulkPath, serve: needRaw(access.InventoryRead, http.HandlerFunc(s.exportDevices)), scope: denied,
 			summary: "Export all devices as a CSV file that can be imported again; a platform-admin can include the devices' keys", query: "keys", text: mediaCSV,
 			limit: noTimeout},
-		{id: "importDevices", method: "POST", path: backend.BulkPath, serve: need(access.DeviceAdmin, s.uploadDevices), scope: denied,
+		{id: "importDevices", method: "POST", path: api.BulkPath, serve: need(access.DeviceAdmin, s.uploadDevices), scope: denied,
 			summary: "Import devices from a file of at most 10 MB; the returned operation shows the progress. With " +
 				"dryRun, the response has status 200 and lists the errors in the first 20 lines",
 			query: "dryRun update", parameters: formatParameter("The format of the file. The default, csv, also recognizes an .xlsx workbook.", "csv", "leshan", "wakaama", "xlsx"),
 			form: file, status: http.StatusAccepted, answer: operationSchema,
 			otherAnswers: answers{http.StatusOK: schemaOf[fileCheck]("FileCheck", nil)}, audit: "devices.imported", anyAccept: true, limit: noTimeout},
-		{id: "deleteDevices", method: "DELETE", path: backend.BulkPath, serve: need(access.DeviceAdmin, s.uploadDevices), scope: denied,
+		{id: "deleteDevices", method: "DELETE", path: api.BulkPath, serve: need(access.DeviceAdmin, s.uploadDevices), scope: denied,
 			summary: "Delete the devices whose endpoint names are listed in a file", form: file, status: http.StatusAccepted, answer: operationSchema,
 			audit: "devices.removed", anyAccept: true, limit: noTimeout},
-		{id: "getDeviceFileResults", method: "GET", path: backend.BulkPath + "/{operation}/results", serve: needRaw(access.OperationRead, http.HandlerFunc(s.bulkResults)), scope: denied,
+		{id: "getDeviceFileResults", method: "GET", path: api.BulkPath + "/{operation}/results", serve: needRaw(access.OperationRead, http.HandlerFunc(s.bulkResults)), scope: denied,
 			summary: "List the result for each line of an uploaded device file", query: "withCodes", text: mediaCSV, limit: noTimeout},
 	})
 }
 
 // uploadDevices answers 202: the file is safe, and its operation tells the rest.
 func (s *site) uploadDevices(w http.ResponseWriter, r *http.Request) (answer, error) {
-	u := backend.BulkFile{Remove: r.Method == http.MethodDelete, Form: connector.CSV, Creator: callerOf(r).Actor()}
+	u := api.BulkFile{Remove: r.Method == http.MethodDelete, Form: connector.CSV, Creator: callerOf(r).Actor()}
 	dry := false
 	if !u.Remove {
 		q := parseQuery(r.URL.RawQuery)
@@ -67,7 +67,7 @@ func (s *site) uploadDevices(w http.ResponseWriter, r *http.Request) (answer, er
 			name = "csv"
 		}
 		if u.Form, known = connector.ParseForm(name); !known {
-			return answer{}, backend.Refuse(backend.ErrBadRequest, "format=%s is not valid: it must be xlsx, csv, leshan or wakaama.", name)
+			return answer{}, api.Refuse(api.ErrBadRequest, "format=%s is not valid: it must be xlsx, csv, leshan or wakaama.", name)
 		}
 	}
 	file, name, err := fileOf(w, r)
@@ -105,7 +105,7 @@ const around = 64 << 10
 // fileOf is the file of a request: its body, or the part of a form that is a file.
 func fileOf(w http.ResponseWriter, r *http.Request) (file io.Reader, name string, err error) {
 	if r.ContentLength > provision.MaxFile+around {
-		return nil, "", backend.Refuse(backend.ErrTooLarge, "The file is larger than the limit of %d bytes. Split it into smaller files.", provision.MaxFile)
+		return nil, "", api.Refuse(api.ErrTooLarge, "The file is larger than the limit of %d bytes. Split it into smaller files.", provision.MaxFile)
 	}
 	r.Body = http.MaxBytesReader(w, r.Body, provision.MaxFile+around)
 	control := http.NewResponseController(w)
@@ -117,7 +117,7 @@ func fileOf(w http.ResponseWriter, r *http.Request) (file io.Reader, name string
 	for {
 		part, err := parts.NextPart()
 		if err != nil {
-			return nil, "", backend.Refuse(backend.ErrBadRequest, "The multipart form does not contain a file.")
+			return nil, "", api.Refuse(api.ErrBadRequest, "The multipart form does not contain a file.")
 		}
 		if part.FileName() != "" || part.FormName() == platform.FilePart {
 			return uploaded{part, control, provision.MaxFile}, part.FileName(), nil
@@ -139,10 +139,10 @@ func (u uploaded) Read(b []byte) (int, error) {
 	_ = u.control.SetWriteDeadline(soon.Add(writeTimeout))
 	n, err := u.Reader.Read(b)
 	if _, large := errors.AsType[*http.MaxBytesError](err); large {
-		return n, backend.Refuse(backend.ErrTooLarge, "The file is larger than the limit of %d bytes. Split it into smaller files.", u.most)
+		return n, api.Refuse(api.ErrTooLarge, "The file is larger than the limit of %d bytes. Split it into smaller files.", u.most)
 	}
 	if err != nil && err != io.EOF {
-		return n, backend.Refuse(backend.ErrBadRequest, "The request body could not be read completely.")
+		return n, api.Refuse(api.ErrBadRequest, "The request body could not be read completely.")
 	}
 	return n, err
 }
@@ -150,7 +150,7 @@ func (u uploaded) Read(b []byte) (int, error) {
 func (s *site) bulkResults(w http.ResponseWriter, r *http.Request) {
 	id, err := ids.ParseOperation(r.PathValue("operation"))
 	if err != nil {
-		s.refuse(w, r, "lwm2m", backend.Refuse(backend.ErrNotFound, "There is no operation with ID %q.", r.PathValue("operation")))
+		s.refuse(w, r, "lwm2m", api.Refuse(api.ErrNotFound, "There is no operation with ID %q.", r.PathValue("operation")))
 		return
 	}
 	q := parseQuery(r.URL.RawQuery)

@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 const (
@@ -20,13 +20,13 @@ const (
 
 // bulkOperations is a function that returns the bulk operation service of a tenant. Its methods are the
 // HTTP handlers of the bulk operation routes.
-type bulkOperations func(tenant string) backend.BulkOperations
+type bulkOperations func(tenant string) api.BulkOperations
 
-func (b bulkOperations) of(r *http.Request) backend.BulkOperations { return b(callerOf(r).Tenant) }
+func (b bulkOperations) of(r *http.Request) api.BulkOperations { return b(callerOf(r).Tenant) }
 
 // BulkOperationRoutes returns the API routes for bulk operations. Its argument looks up the bulk operation
 // service of a tenant.
-func BulkOperationRoutes(of func(tenant string) backend.BulkOperations) RouteSet {
+func BulkOperationRoutes(of func(tenant string) api.BulkOperations) RouteSet {
 	return RouteSet{bulkOperations(of).routes}
 }
 
@@ -86,7 +86,7 @@ var (
 func bulkOperationID(r *http.Request) (int64, error) {
 	id, err := strconv.ParseInt(r.PathValue("bulk"), 10, 64)
 	if err != nil {
-		return 0, backend.Refuse(backend.ErrNotFound, "There is no bulk operation %.40q.", r.PathValue("bulk"))
+		return 0, api.Refuse(api.ErrNotFound, "There is no bulk operation %.40q.", r.PathValue("bulk"))
 	}
 	return id, nil
 }
@@ -106,7 +106,7 @@ var generalStatuses = []string{
 func (b bulkOperations) list(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	g := q.paging(platform.DefaultPageSize)
-	f := backend.BulkFilter{From: q.time("dateFrom"), To: q.time("dateTo"), WithDeleted: q.bool("withDeleted"), Revert: q.bool("revert")}
+	f := api.BulkFilter{From: q.time("dateFrom"), To: q.time("dateTo"), WithDeleted: q.bool("withDeleted"), Revert: q.bool("revert")}
 	for _, text := range q.list("generalStatus") {
 		status := strings.Replace(strings.ToUpper(text), "_ERRORS", "_ERROR", 1) // Cumulocity uses both spellings
 		if !slices.Contains(generalStatuses, status) {
@@ -172,7 +172,7 @@ func (b bulkOperations) confirmNewPrototype(s *site, r *http.Request, id int64, 
 		return nil
 	}
 	earlier, err := b.of(r).Get(r.Context(), id)
-	if errors.Is(err, backend.ErrNotFound) { // the service rejects the request
+	if errors.Is(err, api.ErrNotFound) { // the service rejects the request
 		return nil
 	}
 	if err != nil || !onlyReads(earlier.Prototype) || onlyReads(prototype) {

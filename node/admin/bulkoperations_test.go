@@ -4,19 +4,19 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	"dormouse/node/admin"
-	"dormouse/node/backend/backendtest"
-	"dormouse/node/bulkops/bulkopstest"
-	"dormouse/node/system"
+	"dormouse/node/api/access"
+	"dormouse/node/api/apitest"
+	"dormouse/node/core/system"
+	"dormouse/node/service/campaigns/campaignstest"
 )
 
 func init() {
 	features["BulkOperationRoutes"] = feature{
 		declared: admin.BulkOperationRoutes(nil),
 		serve: func(t *testing.T, _ *system.Group) admin.RouteSet {
-			return admin.BulkOperationRoutes(bulkopstest.New(t).Serve())
+			return admin.BulkOperationRoutes(campaignstest.New(t).Serve())
 		},
 		populate: func(w *world, route string) map[string]string {
 			if strings.Contains(route, platform.BulkOperationsPath) {
@@ -28,10 +28,10 @@ func init() {
 }
 
 func TestUserWhoMayNotSearchMustConfirmTurningADoubtfulReadIntoAChange(t *testing.T) {
-	routes := admin.BulkOperationRoutes(bulkopstest.New(t).Serve())
+	routes := admin.BulkOperationRoutes(campaignstest.New(t).Serve())
 	userWith := func(may access.Permissions) *world {
 		return newWorld(t, func(o *admin.Options) {
-			o.Access = backendtest.Someone{Of: "acme", May: may}
+			o.Access = apitest.Someone{Of: "acme", May: may}
 			o.Routes = []admin.RouteSet{routes}
 		})
 	}

@@ -6,9 +6,9 @@ import (
 	"net/netip"
 	"strings"
 
-	"dormouse/actors/access"
-	"dormouse/node/backend"
-	"dormouse/node/internal/logins"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/service/login/logins"
 )
 
 // Headers of a login: who acts for another tenant than his own may name it, and a client
@@ -19,7 +19,7 @@ const (
 )
 
 // callerOf is who makes the request; nil where the resource is open to strangers.
-func callerOf(r *http.Request) *access.Principal { return backend.Caller(r.Context()) }
+func callerOf(r *http.Request) *access.Principal { return api.Caller(r.Context()) }
 
 // login lets in who may do what the method needs, and returns the request with him.
 func (s *site) login(r *http.Request, m *route) (*http.Request, error) {
@@ -50,7 +50,7 @@ func (s *site) login(r *http.Request, m *route) (*http.Request, error) {
 	if err := s.access.Admit(&p); err != nil {
 		return r, err
 	}
-	return s.authorize(r.WithContext(backend.As(r.Context(), &p)), m)
+	return s.authorize(r.WithContext(api.As(r.Context(), &p)), m)
 }
 
 // source is where a request comes from: what the proxy says, if there is one alone that can
@@ -81,7 +81,7 @@ func challenge(w http.ResponseWriter, r *http.Request, err error) {
 
 // in is the backend as the tenant sees it in which the caller acts. For a caller who is
 // limited to device groups, it shows only the caller's scope.
-func (s *site) in(r *http.Request) backend.Backend {
+func (s *site) in(r *http.Request) api.Backend {
 	if callerOf(r).Scope.Limited() {
 		return scopedRequestOf(r).backend
 	}

@@ -11,22 +11,22 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/actors/campaign"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/participant"
-	"dormouse/node/backend"
-	"dormouse/node/internal/campaigns/campaign"
-	"dormouse/node/table"
+	"dormouse/node/api"
+	"dormouse/node/core/table"
+	"dormouse/node/service/campaigns/rollout"
 )
 
 var (
 	campaignStateNames = []string{
-		string(campaign.Draft), string(campaign.Scheduled), string(campaign.Running),
-		string(campaign.Paused), string(campaign.Stopping), string(campaign.Ended),
+		string(rollout.Draft), string(rollout.Scheduled), string(rollout.Running),
+		string(rollout.Paused), string(rollout.Stopping), string(rollout.Ended),
 	}
 	campaignParameters        = []parameter{stateParameter(campaignStateNames)}
 	campaignPreviewParameters = []parameter{{name: "draft", schema: tree{"type": "integer", "minimum": 1}, description: "The ID of a draft campaign. The devices excluded from that draft are also excluded from the preview."}}
 	campaignDeviceParameters  = []parameter{
-		stateParameter(participant.StateNames[:]),
+		stateParameter(campaign.StateNames[:]),
 		{name: "wave", schema: tree{"type": "integer", "minimum": 0}, description: "List only the devices in this wave. The canary is wave 0."},
 		{name: "cause", schema: tree{"type": "string"}, description: "List only the devices with this cause code. The campaign lists the causes that have occurred."},
 	}
@@ -79,27 +79,27 @@ func (p *parameters) choices(name string, names []string) (indexes []int) {
 func (h campaignHandlers) list(w http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseStrictQuery(w, r, campaignParameters, pagingParams)
 	g := q.paging(platform.DefaultPageSize)
-	var states []campaign.State
+	var states []rollout.State
 	for _, i := range q.choices("state", campaignStateNames) {
-		states = append(states, campaign.State(campaignStateNames[i]))
+		states = append(states, rollout.State(campaignStateNames[i]))
 	}
 	if q.err != nil {
 		return answer{}, q.err
 	}
 	list, err := h.of(r).List(r.Context(), states, g.page())
-	return pageOf(r, campaign.ListName, "campaigncollection", g, list, appendCampaign, err)
+	return pageOf(r, rollout.ListName, "campaigncollection", g, list, appendCampaign, err)
 }
 
 // campaignDeviceFilter parses the query parameters state, wave and cause, which select devices of a
 // campaign.
-func (p *parameters) campaignDeviceFilter() (f campaign.DeviceFilter) {
-	for _, i := range p.choices("state", participant.StateNames[:]) {
-		f.States = append(f.States, participant.State(i))
+func (p *parameters) campaignDeviceFilter() (f rollout.DeviceFilter) {
+	for _, i := range p.choices("state", campaign.StateNames[:]) {
+		f.States = append(f.States, campaign.State(i))
 	}
-	if wave := int(p.integer("wave", -1, 0, campaign.MaxWaves+1)); wave >= 0 {
+	if wave := int(p.integer("wave", -1, 0, rollout.MaxWaves+1)); wave >= 0 {
 		f.Wave = &wave
 	}
-	f.Cause = participant.Cause(p.text("cause"))
+	f.Cause = campaign.Cause(p.text("cause"))
 	if text, _ := f.Cause.Text(); f.Cause != "" && text == string(f.Cause) { // Text returns the code itself only if the code is unknown
 		p.fault("cause=%.40s is not a valid cause code; use one of the codes that the campaign lists, for example silent, result-5 or 4.04", f.Cause)
 	}
@@ -121,7 +121,7 @@ func (h campaignHandlers) listDevices(w http.ResponseWriter, r *http.Request) er
 		q.fault("this list does not support page numbers or totals: follow the next link to " +
 			"get more devices, and read the totals from the campaign")
 	}
-	readPage := func(p backend.Page) (backend.List[campaign.Device], error) {
+	readPage := func(p api.Page) (api.List[rollout.Device], error) {
 		ctx, cancel := context.WithTimeout(r.Context(), h.site.timeout)
 		defer cancel()
 		return h.of(r).Devices(ctx, id, f, p)
@@ -139,7 +139,7 @@ func (h campaignHandlers) listDevices(w http.ResponseWriter, r *http.Request) er
 		})
 		return nil
 	case form == mediaExcel || !takesJSON:
-		return backend.Refuse(backend.ErrNotAcceptable, "This list is available only as JSON or CSV.")
+		return api.Refuse(api.ErrNotAcceptable, "This list is available only as JSON or CSV.")
 	}
 	list, err := readPage(g.page())
 	a, err := pageOf(r, "devices", mediaFound, g, list, appendJSON, err)
@@ -154,7 +154,7 @@ func (h campaignHandlers) listDevices(w http.ResponseWriter, r *http.Request) er
 // field names in a device's JSON.
 var campaignColumns = strings.Fields("id name wave state already watched unheard setAside since attempt operationId cause reason phase waiting hw hwrev fw type cell")
 
-func campaignRow(d *campaign.Device) []table.Cell {
+func campaignRow(d *rollout.Device) []table.Cell {
 	text := table.Text
 	number := func(n int) table.Cell { return table.Number(strconv.Itoa(n)) }
 	flag := func(set bool) table.Cell { return text(strconv.FormatBool(set)) }
@@ -172,7 +172,7 @@ func campaignRow(d *campaign.Device) []table.Cell {
 // writeCampaignDevices writes a header and all devices of a campaign to the table t, fetching them with
 // readPage. The header stays in the buffer of t, so an error on the first page can still be sent as an
 // error response.
-func writeCampaignDevices(t table.Writer, readPage func(backend.Page) (backend.List[campaign.Device], error)) error {
+func writeCampaignDevices(t table.Writer, readPage func(api.Page) (api.List[rollout.Device], error)) error {
 	var header []table.Cell
 	for _, name := range campaignColumns {
 		header = append(header, table.Text(name))
@@ -180,7 +180,7 @@ func writeCampaignDevices(t table.Writer, readPage func(backend.Page) (backend.L
 	if err := t.Row(header...); err != nil {
 		return err
 	}
-	for p := (backend.Page{Size: platform.MaxPageSize}); ; {
+	for p := (api.Page{Size: platform.MaxPageSize}); ; {
 		list, err := readPage(p)
 		if err != nil {
 			return err

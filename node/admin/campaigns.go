@@ -10,10 +10,10 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"dormouse/actors/access"
-	"dormouse/node/backend"
-	"dormouse/node/internal/campaigns/campaign"
-	"dormouse/node/internal/exclusions"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/service/campaigns/rollout"
+	"dormouse/node/service/coverage/exclusions"
 )
 
 // campaignHandlers holds the HTTP handlers of the campaign routes. Unlike most routes, these do not have
@@ -21,14 +21,14 @@ import (
 // that the caller did not change. The handlers write their own audit entries.
 type campaignHandlers struct {
 	site *site
-	in   func(tenant string) campaign.Service
+	in   func(tenant string) rollout.Service
 }
 
-func (h campaignHandlers) of(r *http.Request) campaign.Service { return h.in(callerOf(r).Tenant) }
+func (h campaignHandlers) of(r *http.Request) rollout.Service { return h.in(callerOf(r).Tenant) }
 
 // CampaignRoutes returns the API routes for campaigns, which require the same permissions as bulk operations.
 // Its argument looks up the campaign service of a tenant.
-func CampaignRoutes(in func(tenant string) campaign.Service) RouteSet {
+func CampaignRoutes(in func(tenant string) rollout.Service) RouteSet {
 	return RouteSet{func(s *site) []route { return campaignHandlers{s, in}.routes() }}
 }
 
@@ -46,18 +46,18 @@ const (
 )
 
 func (h campaignHandlers) routes() []route {
-	const one = campaign.Path + "/{campaign}"
+	const one = rollout.Path + "/{campaign}"
 	action := func(verb string, do handler, quotaFree bool, summary string) route {
 		return route{id: verb + "Campaign", method: "POST", path: one + "/" + verb, serve: need(access.OperationCreate, do), scope: denied, quotaFree: quotaFree,
 			optionalBody: true,
 			summary:      summary, body: campaignActionSchema, example: reasonExample, answer: campaignSchema}
 	}
 	return inArea("campaigns", []route{
-		{id: "listCampaigns", method: "GET", path: campaign.Path, serve: need(access.OperationRead, h.list), scope: denied,
-			summary: "List the campaigns, newest first", query: pagingParams, parameters: campaignParameters, answer: pageSchema(campaign.ListName, campaignSchema)},
-		{id: "createCampaign", method: "POST", path: campaign.Path, serve: need(deviceSelectionPermissions, h.create), scope: denied,
+		{id: "listCampaigns", method: "GET", path: rollout.Path, serve: need(access.OperationRead, h.list), scope: denied,
+			summary: "List the campaigns, newest first", query: pagingParams, parameters: campaignParameters, answer: pageSchema(rollout.ListName, campaignSchema)},
+		{id: "createCampaign", method: "POST", path: rollout.Path, serve: need(deviceSelectionPermissions, h.create), scope: denied,
 			summary: "Create a campaign as a draft", body: campaignRequestSchema, example: campaignExample, status: http.StatusCreated, answer: campaignSchema},
-		{id: "previewCampaign", method: "POST", path: campaign.Path + "/preview", serve: need(deviceSelectionPermissions, h.preview), scope: denied, quotaFree: true,
+		{id: "previewCampaign", method: "POST", path: rollout.Path + "/preview", serve: need(deviceSelectionPermissions, h.preview), scope: denied, quotaFree: true,
 			summary: "Preview a campaign plan: how many devices are eligible, and when the campaign would end", parameters: campaignPreviewParameters,
 			body: campaignRequestSchema, example: campaignExample, answer: campaignPreviewSchema},
 		{id: "getCampaign", method: "GET", path: one, serve: need(access.OperationRead, withInput(h.current, h.get)), scope: denied,
@@ -69,12 +69,12 @@ func (h campaignHandlers) routes() []route {
 			summary: "Delete a draft campaign, or a campaign that has ended"},
 
 		action("start", h.start, false, "Start a draft campaign: select its devices and open the canary wave"),
-		action("pause", h.actionHandler("campaign.paused", campaign.Service.Pause), true, "Pause a campaign; after 10 seconds, no more devices are told to install"),
+		action("pause", h.actionHandler("campaign.paused", rollout.Service.Pause), true, "Pause a campaign; after 10 seconds, no more devices are told to install"),
 		{id: "resumeCampaign", method: "POST", path: one + "/resume", serve: need(access.OperationCreate, withInput(campaignID, h.resume)), scope: denied, quotaFree: true,
 			optionalBody: true,
 			summary:      "Resume a paused campaign; earlier failures and unresponsive devices are ignored when deciding whether to pause again",
 			body:         campaignResumeSchema, example: reasonExample, answer: campaignSchema},
-		action("stop", h.actionHandler("campaign.stopped", withoutReason(campaign.Service.Stop)), true, "Stop a campaign, and cancel the change for all devices that have not yet been told to install"),
+		action("stop", h.actionHandler("campaign.stopped", withoutReason(rollout.Service.Stop)), true, "Stop a campaign, and cancel the change for all devices that have not yet been told to install"),
 		{id: "openCampaignWave", method: "POST", path: one + "/next", serve: need(access.OperationCreate, withInput(campaignID, h.openWave)), scope: denied,
 			summary: "Open the next wave without waiting for its gate condition; responds with 409 if the specified wave is not the next wave", body: nextWaveSchema, example: nextWaveExample, answer: campaignSchema},
 		{id: "excludeFromCampaign", method: "POST", path: one + "/exclude", serve: need(access.OperationCreate, withInput(campaignID, h.exclude)), scope: denied, quotaFree: true,
@@ -93,34 +93,34 @@ func (h campaignHandlers) routes() []route {
 func campaignID(r *http.Request) (int64, error) {
 	id, err := strconv.ParseInt(r.PathValue("campaign"), 10, 64)
 	if err != nil {
-		return 0, backend.Refuse(backend.ErrNotFound, "There is no campaign %.40q.", r.PathValue("campaign"))
+		return 0, api.Refuse(api.ErrNotFound, "There is no campaign %.40q.", r.PathValue("campaign"))
 	}
 	return id, nil
 }
 
-func campaignAddress(id int64) string { return campaign.Path + "/" + strconv.FormatInt(id, 10) }
+func campaignAddress(id int64) string { return rollout.Path + "/" + strconv.FormatInt(id, 10) }
 
-func appendCampaign(dst []byte, c *campaign.Campaign, base string) []byte {
+func appendCampaign(dst []byte, c *rollout.Campaign, base string) []byte {
 	c.Self = base + campaignAddress(c.ID)
 	return appendJSON(dst, c, base)
 }
 
-func campaignAnswer(r *http.Request, c *campaign.Campaign) answer {
+func campaignAnswer(r *http.Request, c *rollout.Campaign) answer {
 	return answer{status: http.StatusOK, media: "campaign", body: appendCampaign(nil, c, baseOf(r))}
 }
 
 // current returns the campaign whose ID is in the request path.
-func (h campaignHandlers) current(r *http.Request) (campaign.Campaign, error) {
+func (h campaignHandlers) current(r *http.Request) (rollout.Campaign, error) {
 	id, err := campaignID(r)
 	if err != nil {
-		return campaign.Campaign{}, err
+		return rollout.Campaign{}, err
 	}
 	return h.of(r).Get(r.Context(), id)
 }
 
 // audited writes the audit entry for a change of the campaign c, and returns a response that contains
 // the campaign.
-func (h campaignHandlers) audited(r *http.Request, c *campaign.Campaign, change access.Record) answer {
+func (h campaignHandlers) audited(r *http.Request, c *rollout.Campaign, change access.Record) answer {
 	change.What = campaignAddress(c.ID)
 	h.site.audit(r, change)
 	return campaignAnswer(r, c)
@@ -129,7 +129,7 @@ func (h campaignHandlers) audited(r *http.Request, c *campaign.Campaign, change 
 // auditedPlan returns a campaign's plan as JSON for an audit entry. The campaign service has already
 // redacted the plan's secrets. The list of devices is omitted, because it would make the entry too long
 // to display.
-func auditedPlan(c *campaign.Campaign) json.RawMessage {
+func auditedPlan(c *rollout.Campaign) json.RawMessage {
 	plan := c.Plan
 	plan.Targets.Devices = nil
 	return appendJSON(nil, &plan, "")
@@ -138,7 +138,7 @@ func auditedPlan(c *campaign.Campaign) json.RawMessage {
 // checkPlan rejects a campaign plan that would reveal data that the caller may not read. A plan with a
 // profile requires the DataRead permission, because the campaign's operations show the profile's
 // values. Filters on last known values require the same permission.
-func checkPlan(r *http.Request, p *campaign.Plan) error {
+func checkPlan(r *http.Request, p *rollout.Plan) error {
 	if p.Profile == nil {
 		return checkFilterPermission(r, filtersOf(p)...)
 	}
@@ -146,15 +146,15 @@ func checkPlan(r *http.Request, p *campaign.Plan) error {
 }
 
 // filtersOf returns all search filters of a campaign's plan.
-func filtersOf(p *campaign.Plan) []string { return append(p.Filters(nil), p.Targets.Filter) }
+func filtersOf(p *rollout.Plan) []string { return append(p.Filters(nil), p.Targets.Filter) }
 
 // readPlan parses the campaign plan in the request body and checks the caller's permissions for it. It
 // also returns the raw body.
-func readPlan(w http.ResponseWriter, r *http.Request) (p campaign.Plan, body []byte, err error) {
+func readPlan(w http.ResponseWriter, r *http.Request) (p rollout.Plan, body []byte, err error) {
 	if body, err = readBody(w, r); err != nil {
 		return p, nil, err
 	}
-	if p, err = campaign.ParsePlan(body); err != nil {
+	if p, err = rollout.ParsePlan(body); err != nil {
 		return p, nil, err
 	}
 	return p, body, checkPlan(r, &p)
@@ -186,7 +186,7 @@ func (h campaignHandlers) preview(w http.ResponseWriter, r *http.Request) (answe
 	if text := r.URL.Query().Get("draft"); text != "" {
 		draft, err = strconv.ParseInt(text, 10, 64)
 		if err != nil || draft < 1 {
-			return answer{}, backend.RefuseField(backend.ErrBadRequest, "draft", "%.40q is not the ID of a campaign.", text)
+			return answer{}, api.RefuseField(api.ErrBadRequest, "draft", "%.40q is not the ID of a campaign.", text)
 		}
 	}
 	warnings := h.site.reviewSelection(r, filtersOf(&plan)...).Warnings
@@ -200,7 +200,7 @@ func (h campaignHandlers) create(w http.ResponseWriter, r *http.Request) (answer
 	if err != nil {
 		return answer{}, err
 	}
-	key, err := keyOf(r, campaign.Path, body)
+	key, err := keyOf(r, rollout.Path, body)
 	if err != nil {
 		return answer{}, err
 	}
@@ -225,7 +225,7 @@ func (h campaignHandlers) retry(w http.ResponseWriter, r *http.Request) (answer,
 	if err != nil {
 		return answer{}, err
 	}
-	key, err := keyOf(r, campaign.Path, []byte(campaignAddress(failed.ID))) // binds the idempotency key to this campaign
+	key, err := keyOf(r, rollout.Path, []byte(campaignAddress(failed.ID))) // binds the idempotency key to this campaign
 	if err != nil {
 		return answer{}, err
 	}
@@ -236,14 +236,14 @@ func (h campaignHandlers) retry(w http.ResponseWriter, r *http.Request) (answer,
 	return h.created(r, &made), nil
 }
 
-func (h campaignHandlers) created(r *http.Request, c *campaign.Campaign) answer {
+func (h campaignHandlers) created(r *http.Request, c *rollout.Campaign) answer {
 	a := h.audited(r, c, access.Record{Activity: "campaign.created", After: auditedPlan(c)})
 	a.status = http.StatusCreated
 	a.location = c.Self
 	return a
 }
 
-func (h campaignHandlers) get(_ http.ResponseWriter, r *http.Request, c campaign.Campaign) (answer, error) {
+func (h campaignHandlers) get(_ http.ResponseWriter, r *http.Request, c rollout.Campaign) (answer, error) {
 	return campaignAnswer(r, &c), nil
 }
 
@@ -256,7 +256,7 @@ func (h campaignHandlers) update(w http.ResponseWriter, r *http.Request) (answer
 	}
 	var warnings []string
 	was, err := h.current(r)
-	if err == nil && was.State == campaign.Draft {
+	if err == nil && was.State == rollout.Draft {
 		warnings, err = h.checkDraftChange(r, &was.Plan, body)
 	}
 	if err != nil {
@@ -275,7 +275,7 @@ func (h campaignHandlers) update(w http.ResponseWriter, r *http.Request) (answer
 // checkDraftChange checks the caller's permissions for editing a draft campaign. It applies the change in
 // body to the current plan, and requires the same permissions as for creating a draft with the resulting
 // plan. If the plan's filters change, it also checks their exclusions.
-func (h campaignHandlers) checkDraftChange(r *http.Request, was *campaign.Plan, body []byte) (warnings []string, err error) {
+func (h campaignHandlers) checkDraftChange(r *http.Request, was *rollout.Plan, body []byte) (warnings []string, err error) {
 	if err := callerOf(r).Must(deviceSelectionPermissions); err != nil {
 		return nil, err
 	}
@@ -289,7 +289,7 @@ func (h campaignHandlers) checkDraftChange(r *http.Request, was *campaign.Plan, 
 	return h.site.reviewSelection(r, filtersOf(&wanted)...).Warnings, nil
 }
 
-func (h campaignHandlers) remove(_ http.ResponseWriter, r *http.Request, c campaign.Campaign) (answer, error) {
+func (h campaignHandlers) remove(_ http.ResponseWriter, r *http.Request, c rollout.Campaign) (answer, error) {
 	if err := h.of(r).Remove(r.Context(), c.ID); err != nil {
 		return answer{}, err
 	}
@@ -297,13 +297,13 @@ func (h campaignHandlers) remove(_ http.ResponseWriter, r *http.Request, c campa
 	return answer{}, nil
 }
 
-// campaignAction is a method of campaign.Service that changes the state of a campaign.
-type campaignAction func(s campaign.Service, ctx context.Context, by *access.Principal, id int64, reason string) (campaign.Campaign, error)
+// campaignAction is a method of rollout.Service that changes the state of a campaign.
+type campaignAction func(s rollout.Service, ctx context.Context, by *access.Principal, id int64, reason string) (rollout.Campaign, error)
 
 // withoutReason adapts a campaign service method that takes no reason to the campaignAction type. The
 // reason is then recorded only in the audit log.
-func withoutReason(do func(campaign.Service, context.Context, *access.Principal, int64) (campaign.Campaign, error)) campaignAction {
-	return func(s campaign.Service, ctx context.Context, by *access.Principal, id int64, _ string) (campaign.Campaign, error) {
+func withoutReason(do func(rollout.Service, context.Context, *access.Principal, int64) (rollout.Campaign, error)) campaignAction {
+	return func(s rollout.Service, ctx context.Context, by *access.Principal, id int64, _ string) (rollout.Campaign, error) {
 		return do(s, ctx, by, id)
 	}
 }
@@ -321,7 +321,7 @@ type resumeRequest struct {
 
 func checkCampaignReason(reason string) error {
 	if utf8.RuneCountInString(reason) > maxCampaignReason {
-		return backend.RefuseField(backend.ErrUnprocessable, "reason", "must not be longer than %d characters.", maxCampaignReason)
+		return api.RefuseField(api.ErrUnprocessable, "reason", "must not be longer than %d characters.", maxCampaignReason)
 	}
 	return nil
 }
@@ -358,13 +358,13 @@ func (h campaignHandlers) actionHandler(activity string, do campaignAction) hand
 // start starts a draft. The request must confirm the filters of the plan that are doubtful at that moment,
 // unless the campaign only reads.
 func (h campaignHandlers) start(w http.ResponseWriter, r *http.Request) (answer, error) {
-	confirmAndStart := func(s campaign.Service, ctx context.Context, by *access.Principal, id int64, _ string) (campaign.Campaign, error) {
+	confirmAndStart := func(s rollout.Service, ctx context.Context, by *access.Principal, id int64, _ string) (rollout.Campaign, error) {
 		c, err := h.current(r)
 		if err != nil {
 			return c, err
 		}
 		var review exclusions.Result
-		if c.State == campaign.Draft {
+		if c.State == rollout.Draft {
 			review = h.site.reviewSelection(r, filtersOf(&c.Plan)...)
 		}
 		if !onlyReads(c.Plan.Prototype) {
@@ -413,7 +413,7 @@ func (h campaignHandlers) openWave(w http.ResponseWriter, r *http.Request, id in
 		return answer{}, err
 	}
 	if body.Wave == nil {
-		return answer{}, backend.RefuseField(backend.ErrUnprocessable, "wave", "specify the number of the wave to open, as in %s. The campaign's field nextWave shows this number.", nextWaveExample)
+		return answer{}, api.RefuseField(api.ErrUnprocessable, "wave", "specify the number of the wave to open, as in %s. The campaign's field nextWave shows this number.", nextWaveExample)
 	}
 	c, err := h.of(r).Next(r.Context(), callerOf(r), id, *body.Wave)
 	if err != nil {
@@ -423,7 +423,7 @@ func (h campaignHandlers) openWave(w http.ResponseWriter, r *http.Request, id in
 }
 
 func (h campaignHandlers) exclude(w http.ResponseWriter, r *http.Request, id int64) (answer, error) {
-	e, err := parseBody(w, r, campaign.ParseExclusion)
+	e, err := parseBody(w, r, rollout.ParseExclusion)
 	if err == nil {
 		err = checkFilterPermission(r, e.Filter)
 	}

@@ -8,16 +8,16 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/actors/access"
 	"dormouse/node/admin"
-	"dormouse/node/backend"
-	"dormouse/node/backend/backendtest"
-	"dormouse/node/internal/campaigns/campaign"
-	"dormouse/node/system"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/api/apitest"
+	"dormouse/node/core/system"
+	"dormouse/node/service/campaigns/rollout"
 )
 
 const (
-	firstCampaign = campaign.Path + "/1"
+	firstCampaign = rollout.Path + "/1"
 	firmwarePlan  = `{"firmware":{"name":"meter","version":"2"},"targets":{"filter":"*"}}`
 	profilePlan   = `{"profile":{"name":"meter","keep":true},"targets":{"filter":"*"}}`
 )
@@ -28,60 +28,60 @@ func init() {
 		serve:    func(*testing.T, *system.Group) admin.RouteSet { return newCampaignStub().routes() },
 		populate: func(*world, string) map[string]string { return map[string]string{"campaign": "1"} },
 	}
-	signed["POST "+campaign.Path+"/preview"] = "it changes nothing"
+	signed["POST "+rollout.Path+"/preview"] = "it changes nothing"
 	openWhenFull = append(openWhenFull, "POST /campaigns/preview", "POST /{campaign}/stop", "POST /{campaign}/exclude")
 }
 
 // campaignStub has one draft, and notes what the routes ask of it. It agrees to every action in
 // any state. The tests of node/app use the routes with the real service.
 type campaignStub struct {
-	draft   campaign.Campaign
-	devices []campaign.Device
+	draft   rollout.Campaign
+	devices []rollout.Device
 	asked   string // the last call, without Get
-	key     backend.IdempotencyKey
+	key     api.IdempotencyKey
 }
 
 func newCampaignStub() *campaignStub {
-	plan, _ := campaign.ParsePlan([]byte(firmwarePlan))
-	return &campaignStub{draft: campaign.Campaign{
-		ID: 1, State: campaign.Draft, Kind: plan.Kind(), Plan: plan, Progress: []campaign.WaveProgress{}, Causes: []campaign.CauseCount{},
+	plan, _ := rollout.ParsePlan([]byte(firmwarePlan))
+	return &campaignStub{draft: rollout.Campaign{
+		ID: 1, State: rollout.Draft, Kind: plan.Kind(), Plan: plan, Progress: []rollout.WaveProgress{}, Causes: []rollout.CauseCount{},
 	}}
 }
 
 func (s *campaignStub) routes() admin.RouteSet {
-	return admin.CampaignRoutes(func(string) campaign.Service { return s })
+	return admin.CampaignRoutes(func(string) rollout.Service { return s })
 }
 
-func (s *campaignStub) Get(_ context.Context, id int64) (campaign.Campaign, error) {
+func (s *campaignStub) Get(_ context.Context, id int64) (rollout.Campaign, error) {
 	if id != s.draft.ID {
-		return campaign.Campaign{}, backend.Refuse(backend.ErrNotFound, "There is no campaign %d.", id)
+		return rollout.Campaign{}, api.Refuse(api.ErrNotFound, "There is no campaign %d.", id)
 	}
 	return s.draft, nil
 }
 
-func (s *campaignStub) note(id int64, call ...any) (campaign.Campaign, error) {
+func (s *campaignStub) note(id int64, call ...any) (rollout.Campaign, error) {
 	s.asked = strings.TrimSpace(fmt.Sprintln(call...))
 	return s.Get(context.Background(), id)
 }
 
-func (s *campaignStub) Preview(_ context.Context, p campaign.Plan, _ int64) (campaign.Preview, error) {
-	return campaign.Preview{Plan: p, Unfit: []campaign.UnfitCount{}, Waves: []int64{}, Warnings: []string{}}, nil
+func (s *campaignStub) Preview(_ context.Context, p rollout.Plan, _ int64) (rollout.Preview, error) {
+	return rollout.Preview{Plan: p, Unfit: []rollout.UnfitCount{}, Waves: []int64{}, Warnings: []string{}}, nil
 }
 
-func (s *campaignStub) Create(_ context.Context, _ *access.Principal, p campaign.Plan, once backend.IdempotencyKey) (campaign.Campaign, error) {
+func (s *campaignStub) Create(_ context.Context, _ *access.Principal, p rollout.Plan, once api.IdempotencyKey) (rollout.Campaign, error) {
 	s.draft.Plan, s.key = p, once
 	return s.note(1, "create")
 }
 
-func (s *campaignStub) List(_ context.Context, states []campaign.State, _ backend.Page) (backend.List[campaign.Campaign], error) {
+func (s *campaignStub) List(_ context.Context, states []rollout.State, _ api.Page) (api.List[rollout.Campaign], error) {
 	c, err := s.note(1, "list", states)
-	return backend.List[campaign.Campaign]{Items: []campaign.Campaign{c}}, err
+	return api.List[rollout.Campaign]{Items: []rollout.Campaign{c}}, err
 }
 
-func (s *campaignStub) Update(_ context.Context, _ *access.Principal, id int64, body []byte) (campaign.Campaign, error) {
+func (s *campaignStub) Update(_ context.Context, _ *access.Principal, id int64, body []byte) (rollout.Campaign, error) {
 	plan, err := s.draft.Changed(body, false)
 	if err != nil {
-		return campaign.Campaign{}, err
+		return rollout.Campaign{}, err
 	}
 	s.draft.Plan = plan
 	return s.note(id, "update")
@@ -89,40 +89,40 @@ func (s *campaignStub) Update(_ context.Context, _ *access.Principal, id int64, 
 
 func (s *campaignStub) Remove(context.Context, int64) error { return nil }
 
-func (s *campaignStub) Start(_ context.Context, _ *access.Principal, id int64) (campaign.Campaign, error) {
+func (s *campaignStub) Start(_ context.Context, _ *access.Principal, id int64) (rollout.Campaign, error) {
 	return s.note(id, "start")
 }
 
-func (s *campaignStub) Pause(_ context.Context, _ *access.Principal, id int64, reason string) (campaign.Campaign, error) {
+func (s *campaignStub) Pause(_ context.Context, _ *access.Principal, id int64, reason string) (rollout.Campaign, error) {
 	return s.note(id, "pause", reason)
 }
 
-func (s *campaignStub) Resume(_ context.Context, _ *access.Principal, id int64) (campaign.Campaign, error) {
+func (s *campaignStub) Resume(_ context.Context, _ *access.Principal, id int64) (rollout.Campaign, error) {
 	return s.note(id, "resume")
 }
 
-func (s *campaignStub) Rerun(_ context.Context, _ *access.Principal, id int64) (campaign.Campaign, error) {
+func (s *campaignStub) Rerun(_ context.Context, _ *access.Principal, id int64) (rollout.Campaign, error) {
 	return s.note(id, "rerun")
 }
 
-func (s *campaignStub) Stop(_ context.Context, _ *access.Principal, id int64) (campaign.Campaign, error) {
+func (s *campaignStub) Stop(_ context.Context, _ *access.Principal, id int64) (rollout.Campaign, error) {
 	return s.note(id, "stop")
 }
 
-func (s *campaignStub) Next(_ context.Context, _ *access.Principal, id int64, wave int) (campaign.Campaign, error) {
+func (s *campaignStub) Next(_ context.Context, _ *access.Principal, id int64, wave int) (rollout.Campaign, error) {
 	return s.note(id, "next", wave)
 }
 
-func (s *campaignStub) Exclude(_ context.Context, _ *access.Principal, id int64, e campaign.Exclusion) (campaign.Campaign, error) {
+func (s *campaignStub) Exclude(_ context.Context, _ *access.Principal, id int64, e rollout.Exclusion) (rollout.Campaign, error) {
 	return s.note(id, "exclude", e.Filter, e.Devices)
 }
 
-func (s *campaignStub) Retry(_ context.Context, _ *access.Principal, id int64, once backend.IdempotencyKey) (campaign.Campaign, error) {
+func (s *campaignStub) Retry(_ context.Context, _ *access.Principal, id int64, once api.IdempotencyKey) (rollout.Campaign, error) {
 	s.key = once
 	return s.note(id, "retry")
 }
 
-func (s *campaignStub) Devices(_ context.Context, id int64, f campaign.DeviceFilter, p backend.Page) (l backend.List[campaign.Device], err error) {
+func (s *campaignStub) Devices(_ context.Context, id int64, f rollout.DeviceFilter, p api.Page) (l api.List[rollout.Device], err error) {
 	wave := "any"
 	if f.Wave != nil {
 		wave = strconv.Itoa(*f.Wave)
@@ -139,7 +139,7 @@ func (s *campaignStub) Devices(_ context.Context, id int64, f campaign.DeviceFil
 func campaignWorld(t *testing.T, may access.Permissions) (*world, *campaignStub) {
 	s := newCampaignStub()
 	return newWorld(t, func(o *admin.Options) {
-		o.Access, o.Routes = backendtest.Someone{Of: "acme", May: may}, []admin.RouteSet{s.routes()}
+		o.Access, o.Routes = apitest.Someone{Of: "acme", May: may}, []admin.RouteSet{s.routes()}
 	}), s
 }
 
@@ -187,7 +187,7 @@ func TestCampaignRequestsReachTheServiceOrAreRefused(t *testing.T) {
 	} {
 		s.asked = ""
 		method, below, _ := strings.Cut(c.request, " ")
-		r := w.do(method, campaign.Path+below, c.body)
+		r := w.do(method, rollout.Path+below, c.body)
 		if r.status != c.status || r.status < 300 && s.asked != c.want || r.status >= 300 && !strings.Contains(r.body, c.want) {
 			t.Errorf("%s %s: %d %s, asked %q; want %d, %q", c.request, c.body, r.status, r.body, s.asked, c.status, c.want)
 		}
@@ -196,8 +196,8 @@ func TestCampaignRequestsReachTheServiceOrAreRefused(t *testing.T) {
 
 func TestNewCampaignsHaveALocationAndTakeAKey(t *testing.T) {
 	w, s := campaignWorld(t, access.AllPermissions)
-	seen := map[backend.IdempotencyKey]bool{{}: true}
-	for path, body := range map[string]string{campaign.Path: firmwarePlan, firstCampaign + "/retry": ""} {
+	seen := map[api.IdempotencyKey]bool{{}: true}
+	for path, body := range map[string]string{rollout.Path: firmwarePlan, firstCampaign + "/retry": ""} {
 		r := w.want(201, "POST", path, body, "Idempotency-Key: once")
 		if got := r.header.Get("Location"); got != w.url+firstCampaign || member(t, r.body, "self") != got || seen[s.key] {
 			t.Errorf("%s: at %s with the key %v: %s", path, got, s.key, r.body)
@@ -208,21 +208,21 @@ func TestNewCampaignsHaveALocationAndTakeAKey(t *testing.T) {
 
 func TestCampaignsAskForWhatTheirPlanNeeds(t *testing.T) {
 	w, s := campaignWorld(t, access.OperationCreate|access.InventoryRead)
-	w.want(201, "POST", campaign.Path, firmwarePlan)
-	w.want(403, "POST", campaign.Path, profilePlan)
-	w.want(403, "POST", campaign.Path+"/preview", profilePlan)
+	w.want(201, "POST", rollout.Path, firmwarePlan)
+	w.want(403, "POST", rollout.Path, profilePlan)
+	w.want(403, "POST", rollout.Path+"/preview", profilePlan)
 	w.want(403, "PUT", firstCampaign, profilePlan)
-	s.draft.Profile = &campaign.Profile{Name: "meter"}
+	s.draft.Profile = &rollout.Profile{Name: "meter"}
 	w.want(403, "POST", firstCampaign+"/retry", "")
 
 	w, s = campaignWorld(t, access.OperationCreate)
 	w.want(403, "PUT", firstCampaign, `{"targets":{"filter":"hw:A"}}`)
-	s.draft.State = campaign.Running
+	s.draft.State = rollout.Running
 	w.want(200, "PUT", firstCampaign, `{"limits":{"running":1}}`)
 }
 
 func TestStartingADraftRevealsDevicesOnlyToThoseWhoMaySearch(t *testing.T) {
-	plan, err := campaign.ParsePlan([]byte(strings.Replace(firmwarePlan, "*", "-hw:M20O", 1)))
+	plan, err := rollout.ParsePlan([]byte(strings.Replace(firmwarePlan, "*", "-hw:M20O", 1)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -250,7 +250,7 @@ func TestCampaignDevicesAsCSVHaveAllPages(t *testing.T) {
 	w, s := campaignWorld(t, access.AllPermissions)
 	const devices = 4500
 	for i := range devices {
-		s.devices = append(s.devices, campaign.Device{ID: strconv.Itoa(i), Name: "=1+1", State: "failed", Reason: "It said \"no\",\ntwice."})
+		s.devices = append(s.devices, rollout.Device{ID: strconv.Itoa(i), Name: "=1+1", State: "failed", Reason: "It said \"no\",\ntwice."})
 	}
 	rows, err := csv.NewReader(strings.NewReader(w.want(200, "GET", firstCampaign+"/devices?pageSize=5", "", "Accept: text/csv").body)).ReadAll()
 	if err != nil || len(rows) != devices+1 {

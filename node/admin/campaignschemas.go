@@ -3,12 +3,12 @@ package admin
 import (
 	"strings"
 
-	"dormouse/internal/domain/participant"
-	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/actors/campaign"
+	"dormouse/node/service/campaigns/rollout"
 )
 
 var (
-	campaignRequestSchema = withoutRequired(describePlan(schemaOf[campaign.Plan]("CampaignRequest", notes{
+	campaignRequestSchema = withoutRequired(describePlan(schemaOf[rollout.Plan]("CampaignRequest", notes{
 		"": "A new plan requires targets, and one of firmware, profile and operationPrototype. In " +
 			"a PUT request, omitted fields keep their values, including fields within stop, " +
 			"limits and canary. Set window or end to null to remove it.",
@@ -33,7 +33,7 @@ var (
 			`With false, the values are written once.`,
 		"targets.failedParentId": "The ID of a campaign or bulk operation. The devices that failed in it become the targets.",
 	})))
-	campaignSchema = describePlan(schemaOf[campaign.Campaign]("Campaign", notes{
+	campaignSchema = describePlan(schemaOf[rollout.Campaign]("Campaign", notes{
 		"id":                 "The ID of the campaign, which is also the ID of its bulk operation.",
 		"text":               "A description of the campaign's current state and of what the campaign is waiting for.",
 		"progress":           "The progress of each wave. The canary is wave 0.",
@@ -50,15 +50,15 @@ var (
 		enum("progress.state", "CLOSED OPEN PASSED").enum("pause.kind", "person stopRule network unheard restore group").
 		enum("outcome", "completed stopped outOfTime failed").
 		member("counts", campaignCountsSchema).member("progress.counts", campaignCountsSchema).member("forecast", forecastSchema)
-	campaignCountsSchema = schemaOf[campaign.Counts]("CampaignCounts", notes{
+	campaignCountsSchema = schemaOf[rollout.Counts]("CampaignCounts", notes{
 		"": "Each device is included in exactly one of the counts from planned to removed. " +
 			"The counts already and watched are subsets of succeeded.",
 	})
-	forecastSchema = schemaOf[campaign.Forecast]("CampaignForecast", notes{
+	forecastSchema = schemaOf[rollout.Forecast]("CampaignForecast", notes{
 		"":     "The forecast assumes that no device fails, and that an operator opens each manual gate immediately.",
 		"most": "The estimated time at which 95 % of the devices will have the change. Omitted if that is not before the campaign's end.",
 	})
-	campaignPreviewSchema = schemaOf[campaign.Preview]("CampaignPreview", notes{
+	campaignPreviewSchema = schemaOf[rollout.Preview]("CampaignPreview", notes{
 		"total":     "The total number of selected devices: the sum of the fields fit, already and unfit.",
 		"absent":    "The number of eligible devices (counted in fit) that are late, lost or suspended, or have never connected.",
 		"waves":     "The number of devices in each wave, starting with the canary.",
@@ -67,11 +67,11 @@ var (
 			"the bytes of the package, or the values of the profile.",
 		"settings": "The values of the profile. The value of a multiple-instance resource is an object keyed by instance ID.",
 	}).member("plan", campaignRequestSchema).member("forecast", forecastSchema)
-	campaignDeviceSchema = schemaOf[campaign.Device]("CampaignDevice", notes{
+	campaignDeviceSchema = schemaOf[rollout.Device]("CampaignDevice", notes{
 		"name":     "The name of the device. Omitted if the device was deleted or moved.",
 		"setAside": "True if the device no longer counts towards the stop rule.",
 		"hw":       "The device's hardware model. This field and hwrev, fw, type and cell show the values from when the device was selected.",
-	}).enum("state", strings.Join(participant.StateNames[:], " "))
+	}).enum("state", strings.Join(campaign.StateNames[:], " "))
 
 	campaignActionSchema = schemaOf[actionRequest]("CampaignAction", notes{"": "The request body is optional.", "reason": "The reason for the action, which is recorded in the audit log. A paused campaign also shows the reason."})
 	campaignResumeSchema = schemaOf[resumeRequest]("CampaignResumeRequest", notes{"": "The request body is optional.", "reason": "The reason for the action, which is recorded in the audit log.",

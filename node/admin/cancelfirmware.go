@@ -3,10 +3,10 @@ package admin
 import (
 	"net/http"
 
-	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // cancelFirmwareRoutes returns the API route that cancels a firmware update. It has the same path as in
@@ -23,10 +23,10 @@ func (s *site) cancelFirmwareRoutes() []route {
 // running, of its next pending update. It returns ErrNotFound if there is neither.
 func (s *site) cancelFirmware(_ http.ResponseWriter, r *http.Request, device ids.Object) (answer, error) {
 	if tenant := callerOf(r).Tenant; r.PathValue("tenant") != tenant {
-		return answer{}, backend.Refuse(backend.ErrNotFound, "The URL specifies the tenant %q, but you are acting in the tenant %q.", r.PathValue("tenant"), tenant)
+		return answer{}, api.Refuse(api.ErrNotFound, "The URL specifies the tenant %q, but you are acting in the tenant %q.", r.PathValue("tenant"), tenant)
 	}
-	active := backend.OperationFilter{Device: device, HasDevice: true}.With(platform.Executing).With(platform.Pending)
-	list, err := s.in(r).Operations(r.Context(), active, backend.Page{Size: platform.MaxPageSize})
+	active := api.OperationFilter{Device: device, HasDevice: true}.With(platform.Executing).With(platform.Pending)
+	list, err := s.in(r).Operations(r.Context(), active, api.Page{Size: platform.MaxPageSize})
 	if err != nil {
 		return answer{}, err
 	}
@@ -38,5 +38,5 @@ func (s *site) cancelFirmware(_ http.ResponseWriter, r *http.Request, device ids
 			return operationAnswer(r, http.StatusOK, &ended), err
 		}
 	}
-	return answer{}, backend.Refuse(backend.ErrNotFound, "Device %s has no running or pending firmware update.", device)
+	return answer{}, api.Refuse(api.ErrNotFound, "Device %s has no running or pending firmware update.", device)
 }

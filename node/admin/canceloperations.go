@@ -11,9 +11,9 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/codec/words"
-	"dormouse/node/backend"
-	"dormouse/node/internal/groupnames"
+	"dormouse/internal/domain/search"
+	"dormouse/node/api"
+	"dormouse/node/service/groups/groupnames"
 )
 
 const cancelExample = `{"q":"state:lost","before":"2027-01-01T00:00:00Z"}`
@@ -44,7 +44,7 @@ func (s *site) cancelOperations(w http.ResponseWriter, r *http.Request) (answer,
 	case err != nil:
 		return answer{}, err
 	case len(search.Words) < 2: // the only term is the one added above
-		return answer{}, backend.Refuse(backend.ErrUnprocessable, "No operations were cancelled: the field \"q\" must contain a search filter, as in %s.", cancelExample)
+		return answer{}, api.Refuse(api.ErrUnprocessable, "No operations were cancelled: the field \"q\" must contain a search filter, as in %s.", cancelExample)
 	}
 	warnings, err := s.confirmSelection(r, wanted.Q)
 	if err != nil {
@@ -53,18 +53,18 @@ func (s *site) cancelOperations(w http.ResponseWriter, r *http.Request) (answer,
 	search.Current = true
 	c := &canceller{fleet: s.in(r), before: wanted.Before, deadline: time.Now().Add(cancelTime)}
 	more, err := c.run(r.Context(), search.Unsorted())
-	return jsonAnswer("", cancelResponse{backend.Cancelled{Count: c.count.Load(), More: more}, warnings}, err)
+	return jsonAnswer("", cancelResponse{api.Cancelled{Count: c.count.Load(), More: more}, warnings}, err)
 }
 
-// cancelResponse adds warnings to backend.Cancelled, which must remain a comparable type.
+// cancelResponse adds warnings to api.Cancelled, which must remain a comparable type.
 type cancelResponse struct {
-	backend.Cancelled
+	api.Cancelled
 	Warnings []string `json:"warnings,omitempty"`
 }
 
 // canceller holds the state of one request that cancels the pending operations of many devices.
 type canceller struct {
-	fleet    backend.Backend
+	fleet    api.Backend
 	before   time.Time // operations created later are kept; zero cancels all
 	deadline time.Time
 	count    atomic.Int64
@@ -76,8 +76,8 @@ func (c *canceller) timeIsUp() bool { return c.count.Load() > 0 && time.Now().Af
 
 // run cancels the pending operations of all devices that match the search, one page of devices at a
 // time. The result more is true if operations may remain.
-func (c *canceller) run(ctx context.Context, search words.Search) (more bool, err error) {
-	for page := (backend.Page{Size: 500}); ; {
+func (c *canceller) run(ctx context.Context, search search.Search) (more bool, err error) {
+	for page := (api.Page{Size: 500}); ; {
 		found, err := c.fleet.Find(ctx, search, page)
 		if err != nil {
 			return true, err
@@ -105,8 +105,8 @@ func (c *canceller) cancelOfDevice(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	pending := backend.OperationFilter{Device: device, HasDevice: true, Status: platform.Pending, To: c.before}
-	for page := (backend.Page{Size: 20}); !c.timeIsUp(); {
+	pending := api.OperationFilter{Device: device, HasDevice: true, Status: platform.Pending, To: c.before}
+	for page := (api.Page{Size: 20}); !c.timeIsUp(); {
 		list, err := c.fleet.Operations(ctx, pending, page)
 		if err != nil {
 			return err
@@ -115,7 +115,7 @@ func (c *canceller) cancelOfDevice(ctx context.Context, id string) error {
 			switch _, err := c.fleet.UpdateOperation(ctx, op.ID, platform.OperationChange{Status: platform.Failed}); {
 			case err == nil:
 				c.count.Add(1)
-			case errors.Is(err, backend.ErrConflict), errors.Is(err, backend.ErrNotFound): // the operation has ended in the meantime
+			case errors.Is(err, api.ErrConflict), errors.Is(err, api.ErrNotFound): // the operation has ended in the meantime
 			default:
 				return err
 			}

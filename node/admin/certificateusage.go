@@ -4,10 +4,10 @@ import (
 	"net/http"
 	"strconv"
 
-	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/internal/pki/certwatch"
+	"dormouse/node/api/access"
+	"dormouse/node/service/pki/certwatch"
 )
 
 type certificateUsageHandlers struct {

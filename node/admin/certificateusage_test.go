@@ -8,12 +8,12 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/storetest"
 	"dormouse/node/admin"
-	"dormouse/node/internal/nodetest"
-	"dormouse/node/internal/pki/ca/catest"
-	"dormouse/node/internal/pki/certwatch"
-	"dormouse/node/internal/pki/trust"
-	"dormouse/node/owner"
-	"dormouse/node/system"
+	"dormouse/node/core/nodetest"
+	"dormouse/node/core/owner"
+	"dormouse/node/core/system"
+	"dormouse/node/service/pki"
+	"dormouse/node/service/pki/catest"
+	"dormouse/node/service/pki/certwatch"
 )
 
 func init() {
@@ -25,7 +25,7 @@ func init() {
 			door := owner.NewDoor(owner.Options{Env: node.Env, Logger: logger})
 			door.Open(node)
 			return admin.CertificateUsageRoutes(certwatch.New(certwatch.Options{
-				Door: door, Local: store, State: store, Logger: logger, Trust: trust.New(trust.Options{Group: group, Env: catest.NewStore(t, group).Env}),
+				Door: door, Local: store, State: store, Logger: logger, Trust: pki.New(pki.Options{Group: group, Env: catest.NewStore(t, group).Env}),
 			}))
 		},
 		populate: func(*world, string) map[string]string { return map[string]string{"owner": "management"} },

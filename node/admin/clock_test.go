@@ -5,15 +5,15 @@ import (
 	"testing"
 
 	"dormouse/node/admin"
-	"dormouse/node/internal/upkeep/clockguard"
-	"dormouse/node/system"
+	"dormouse/node/core/system"
+	"dormouse/node/ops/clock"
 )
 
 // agreeingClock accepts the date of the route's example on any day.
 type agreeingClock struct{}
 
-func (agreeingClock) Status() clockguard.Status                              { return clockguard.Status{Trusted: true} }
-func (agreeingClock) Confirm(context.Context, clockguard.Confirmation) error { return nil }
+func (agreeingClock) Status() clock.Status                              { return clock.Status{Trusted: true} }
+func (agreeingClock) Confirm(context.Context, clock.Confirmation) error { return nil }
 
 func init() {
 	features["ClockRoutes"] = feature{

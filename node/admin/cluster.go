@@ -9,10 +9,10 @@ import (
 	"strconv"
 	"strings"
 
-	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 const (
@@ -49,7 +49,7 @@ func (s *site) clusterRoutes() []route {
 		{id: "getCurrentNode", method: "GET", path: "/cluster/self", serve: operate(s.getSelf), purpose: access.ForRescue, scope: denied,
 			summary: "Show the node that handles this request", answer: nodeSchema},
 		{id: "listShards", method: "GET", path: "/cluster/shards", purpose: access.ForRescue, serve: operate(s.listShards), scope: denied,
-			summary: "List the shards with their leaders and replicas", answer: listSchema("Shards", "shards", schemaOf[backend.ShardGroup]("Shard", nil))},
+			summary: "List the shards with their leaders and replicas", answer: listSchema("Shards", "shards", schemaOf[api.ShardGroup]("Shard", nil))},
 		{id: "recoverShard", method: "POST", path: "/cluster/shards/{id}/unsafe-recover", serve: operate(s.recoverShard), purpose: access.ForRescue, scope: denied,
 			summary: "Recover a shard that has permanently lost the majority of its replicas, using this node's replica; data may be lost", body: shared("Confirmation"),
 			example: `{"confirm":"data may be lost"}`, audit: "shard.recovered"},
@@ -57,8 +57,8 @@ func (s *site) clusterRoutes() []route {
 }
 
 var (
-	nodeSchema   = schemaOf[backend.Node]("Node", nil).enum("state", "up full failing down draining leaving alone joining foreign")
-	formatSchema = schemaOf[backend.Format]("Format", nil)
+	nodeSchema   = schemaOf[api.Node]("Node", nil).enum("state", "up full failing down draining leaving alone joining foreign")
+	formatSchema = schemaOf[api.Format]("Format", nil)
 )
 
 func (s *site) listNodes(_ http.ResponseWriter, r *http.Request) (answer, error) {
@@ -77,7 +77,7 @@ func (s *site) getNode(_ http.ResponseWriter, r *http.Request) (answer, error) {
 			return jsonAnswer(mediaNodes, n, nil)
 		}
 	}
-	return answer{}, backend.Refuse(backend.ErrNotFound, "There is no node %q.", name)
+	return answer{}, api.Refuse(api.ErrNotFound, "There is no node %q.", name)
 }
 
 func (s *site) listShards(_ http.ResponseWriter, r *http.Request) (answer, error) {
@@ -131,15 +131,15 @@ func (s *site) recoverShard(w http.ResponseWriter, r *http.Request) (answer, err
 	if err != nil {
 		return answer{}, err
 	}
-	s.logger.Warn("unsafe recovery of a shard was requested", "shard", backend.ShardName(id), "by", r.RemoteAddr)
+	s.logger.Warn("unsafe recovery of a shard was requested", "shard", api.ShardName(id), "by", r.RemoteAddr)
 	err = s.cluster.Recover(r.Context(), id)
-	s.logger.Warn("unsafe recovery of a shard has ended", "shard", backend.ShardName(id), "by", r.RemoteAddr, "error", err)
+	s.logger.Warn("unsafe recovery of a shard has ended", "shard", api.ShardName(id), "by", r.RemoteAddr, "error", err)
 	return answer{}, err
 }
 
 const confirmLoss = "data may be lost"
 
-// requireAcceptedLoss is backend.RequireConfirmation for a request whose body can also confirm its one effect.
+// requireAcceptedLoss is api.RequireConfirmation for a request whose body can also confirm its one effect.
 func requireAcceptedLoss(ctx context.Context, body []byte, effect platform.Effect) error {
 	var said struct {
 		Confirm string `json:"confirm"`
@@ -148,16 +148,16 @@ func requireAcceptedLoss(ctx context.Context, body []byte, effect platform.Effec
 	if err == nil && said.Confirm == confirmLoss {
 		return nil
 	}
-	return backend.RequireConfirmation(ctx, effect)
+	return api.RequireConfirmation(ctx, effect)
 }
 
 func parseShard(text string) (ids.Shard, error) {
-	if text == backend.ShardName(ids.System) {
+	if text == api.ShardName(ids.System) {
 		return ids.System, nil
 	}
 	n, err := strconv.ParseUint(text, 10, 16)
 	if err != nil || n >= ids.MaxShards {
-		return 0, backend.Refuse(backend.ErrNotFound, "There is no shard %q.", text)
+		return 0, api.Refuse(api.ErrNotFound, "There is no shard %q.", text)
 	}
 	return ids.Shard(n), nil
 }
@@ -172,7 +172,7 @@ func (s *site) reloadKeys(_ http.ResponseWriter, r *http.Request) (answer, error
 		told = append(told, name+": "+faults[name])
 	}
 	if len(told) > 0 {
-		return answer{}, backend.Refuse(backend.ErrConflict, "Some nodes could not reload their settings, keys and certificates: %s.", strings.Join(told, "; "))
+		return answer{}, api.Refuse(api.ErrConflict, "Some nodes could not reload their settings, keys and certificates: %s.", strings.Join(told, "; "))
 	}
 	return answer{}, nil
 }

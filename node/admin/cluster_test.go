@@ -8,14 +8,14 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/actors/access"
 	"dormouse/codec/ids"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // as lets everybody in, with some permissions.
 type as struct {
-	backend.Access
+	api.Access
 	may access.Permissions
 }
 
@@ -29,36 +29,36 @@ func (as) Record(context.Context, *access.Principal, access.Record) error { retu
 
 // fakeCluster is two nodes, of which n1 is asked.
 type fakeCluster struct {
-	backend.Cluster
+	api.Cluster
 	done []string
 }
 
-func (f *fakeCluster) Nodes(context.Context) ([]backend.Node, error) {
-	return []backend.Node{{Name: "n1", ID: "0000000000000001", State: "up", Self: true}, {Name: "n2", ID: "0000000000000002", State: "down"}}, nil
+func (f *fakeCluster) Nodes(context.Context) ([]api.Node, error) {
+	return []api.Node{{Name: "n1", ID: "0000000000000001", State: "up", Self: true}, {Name: "n2", ID: "0000000000000002", State: "down"}}, nil
 }
 
-func (f *fakeCluster) Self(context.Context) (backend.Node, error) {
-	return backend.Node{Name: "n1", State: "up"}, nil
+func (f *fakeCluster) Self(context.Context) (api.Node, error) {
+	return api.Node{Name: "n1", State: "up"}, nil
 }
 
-func (f *fakeCluster) Shards(context.Context) ([]backend.ShardGroup, error) {
-	return []backend.ShardGroup{{Shard: "system", Leader: "n1", Term: 7, Voters: []string{"n1"}, Learners: []string{}}}, nil
+func (f *fakeCluster) Shards(context.Context) ([]api.ShardGroup, error) {
+	return []api.ShardGroup{{Shard: "system", Leader: "n1", Term: 7, Voters: []string{"n1"}, Learners: []string{}}}, nil
 }
 
 func (f *fakeCluster) Drain(_ context.Context, name string, keep bool) error {
 	if name != "n2" {
-		return backend.Refuse(backend.ErrNotFound, "There is no node %q.", name)
+		return api.Refuse(api.ErrNotFound, "There is no node %q.", name)
 	}
 	f.done = append(f.done, map[bool]string{false: "drain", true: "keep"}[keep])
 	return nil
 }
 
 func (f *fakeCluster) Remove(context.Context, string) error {
-	return backend.Refuse(backend.ErrConflict, "Node %q is there.", "n2")
+	return api.Refuse(api.ErrConflict, "Node %q is there.", "n2")
 }
 
 func (f *fakeCluster) Recover(_ context.Context, shard ids.Shard) error {
-	f.done = append(f.done, "recover "+backend.ShardName(shard))
+	f.done = append(f.done, "recover "+api.ShardName(shard))
 	return nil
 }
 
@@ -66,15 +66,15 @@ func (f *fakeCluster) Reload(context.Context) (map[string]string, error) {
 	return map[string]string{"n2": "no such file"}, nil
 }
 
-func (f *fakeCluster) Format(context.Context) (backend.Format, error) {
-	return backend.Format{Level: 1, Next: 2}, nil
+func (f *fakeCluster) Format(context.Context) (api.Format, error) {
+	return api.Format{Level: 1, Next: 2}, nil
 }
 
-func (f *fakeCluster) Finalize(context.Context) (backend.Format, error) {
+func (f *fakeCluster) Finalize(context.Context) (api.Format, error) {
 	if len(f.done) == 0 {
-		return backend.Format{}, backend.Refuse(backend.ErrConflict, "Node n2 is not there.")
+		return api.Format{}, api.Refuse(api.ErrConflict, "Node n2 is not there.")
 	}
-	return backend.Format{Level: 2}, nil
+	return api.Format{Level: 2}, nil
 }
 
 func TestClusterResources(t *testing.T) {
@@ -127,7 +127,7 @@ func TestNoCluster(t *testing.T) {
 	if w.Code != http.StatusNotFound {
 		t.Error(w.Code)
 	}
-	if _, err := parseShard("2048"); !errors.Is(err, backend.ErrNotFound) {
+	if _, err := parseShard("2048"); !errors.Is(err, api.ErrNotFound) {
 		t.Error(err)
 	}
 }

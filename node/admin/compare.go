@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/actors/access"
-	"dormouse/codec/compare"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/internal/domain/profile"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // compareRoutes returns the API routes that compare devices and manage profiles. The profile store
@@ -23,33 +23,33 @@ func (s *site) compareRoutes() []route {
 	return inArea("lwm2m", []route{
 		{id: "compareDevice", method: "GET", path: platform.DevicesPath + "/{id}/compare", serve: need(access.InventoryRead|access.DataRead, s.compareDevice), scope: denied,
 			summary: "Compare the settings of a device with those of another device or a profile", query: "with withReadOnly", answer: comparisonSchema},
-		{id: "listProfiles", method: "GET", path: backend.ProfilesPath, serve: need(access.DataRead, withInput(pagingOf, s.listProfiles)), scope: denied,
+		{id: "listProfiles", method: "GET", path: api.ProfilesPath, serve: need(access.DataRead, withInput(pagingOf, s.listProfiles)), scope: denied,
 			summary: "List the profiles, without their values", query: pagingParams, answer: pageSchema("profiles", profileSchema)},
-		{id: "saveProfile", method: "POST", path: backend.ProfilesPath, serve: need(access.InventoryWrite|access.DataRead, s.saveProfile), scope: denied,
+		{id: "saveProfile", method: "POST", path: api.ProfilesPath, serve: need(access.InventoryWrite|access.DataRead, s.saveProfile), scope: denied,
 			summary: "Save a device's settings, or the specified values, as a profile", body: shared("NewProfile"),
 			example: `{"name":"Meter B","values":[{"path":"/1/0/1","type":"Integer","value":86400}]}`, status: http.StatusCreated, answer: profileSchema},
-		{id: "getProfile", method: "GET", path: backend.ProfilesPath + "/{profile}", serve: need(access.DataRead, s.getProfile), scope: denied,
+		{id: "getProfile", method: "GET", path: api.ProfilesPath + "/{profile}", serve: need(access.DataRead, s.getProfile), scope: denied,
 			summary: "Show a profile", answer: profileSchema},
-		{id: "deleteProfile", method: "DELETE", path: backend.ProfilesPath + "/{profile}", serve: need(access.InventoryWrite, s.removeProfile), scope: denied,
+		{id: "deleteProfile", method: "DELETE", path: api.ProfilesPath + "/{profile}", serve: need(access.InventoryWrite, s.removeProfile), scope: denied,
 			summary: "Remove a profile"},
 	})
 }
 
 var (
-	comparisonSchema = schemaOf[compare.Result]("Comparison", notes{
+	comparisonSchema = schemaOf[profile.Result]("Comparison", notes{
 		"with.deviceId": "The ID of the reference device. Omitted if the reference is a profile.",
 		"with.refresh":  "The commands that read the compared values from the reference device again.",
 		"refresh":       "The commands that read the compared values from the device again.",
 	}).member("instances", comparedInstanceSchema)
-	profileSchema = schemaOf[compare.Profile]("Profile", notes{"source": "The name of the device from which the profile was saved."}).
+	profileSchema = schemaOf[profile.Profile]("Profile", notes{"source": "The name of the device from which the profile was saved."}).
 			member("values", shared("ProfileValue"))
-	comparedPropertySchema = schemaOf[compare.Property]("ComparedProperty", notes{
+	comparedPropertySchema = schemaOf[profile.Property]("ComparedProperty", notes{
 		"state": "The result of the comparison. unknown: the device has not reported the value, or the value is outdated. missing: " +
 			"the device does not have the instance. noReference: the reference's value is unknown or missing.",
 		"value":   "The device's value. For a multiple-instance resource, this is an object keyed by instance ID.",
 		"command": "The text of an operation that writes the reference value and reads it back.",
 	}).enum("state", "same different unknown missing noReference")
-	comparedInstanceSchema = schemaOf[compare.Instance]("ComparedInstance", nil).member("properties", comparedPropertySchema)
+	comparedInstanceSchema = schemaOf[profile.Instance]("ComparedInstance", nil).member("properties", comparedPropertySchema)
 )
 
 // compareDevice compares the last known values of a device with those of another device or of a
@@ -73,7 +73,7 @@ func (s *site) compareDevice(_ http.ResponseWriter, r *http.Request) (answer, er
 	if err != nil {
 		return answer{}, err
 	}
-	result := compare.Devices(device, reference, readOnly)
+	result := profile.Devices(device, reference, readOnly)
 	result.With.Name = named.Name
 	result.With.Device = named.Device
 	return jsonAnswer("", result, nil)
@@ -81,18 +81,18 @@ func (s *site) compareDevice(_ http.ResponseWriter, r *http.Request) (answer, er
 
 // referenceSide loads the reference of a comparison: the device or profile named by the query parameter
 // "with".
-func (s *site) referenceSide(r *http.Request, with string) (compare.Side, compare.Reference, error) {
-	name, isProfile := strings.CutPrefix(with, compare.ProfilePrefix)
+func (s *site) referenceSide(r *http.Request, with string) (profile.Side, profile.Reference, error) {
+	name, isProfile := strings.CutPrefix(with, profile.ProfilePrefix)
 	if !isProfile {
 		return s.deviceSide(r, with)
 	}
 	p, err := s.readableProfile(r, name)
-	return p.Side(), compare.Reference{Name: name}, err
+	return p.Side(), profile.Reference{Name: name}, err
 }
 
 // deviceSide loads the LwM2M objects and all last known values of a device for a comparison. The
 // parameter name is an endpoint name or an ID.
-func (s *site) deviceSide(r *http.Request, name string) (side compare.Side, named compare.Reference, err error) {
+func (s *site) deviceSide(r *http.Request, name string) (side profile.Side, named profile.Reference, err error) {
 	id, err := s.deviceCalled(r, name)
 	if err != nil {
 		return side, named, err
@@ -107,8 +107,8 @@ func (s *site) deviceSide(r *http.Request, name string) (side compare.Side, name
 		return side, named, err
 	}
 	side.Objects = found.Objects
-	named = compare.Reference{Name: m.Name, Device: id.String()}
-	for p := (backend.Page{Size: platform.MaxPageSize}); len(side.Values) < compare.MaxValues; {
+	named = profile.Reference{Name: m.Name, Device: id.String()}
+	for p := (api.Page{Size: platform.MaxPageSize}); len(side.Values) < profile.MaxValues; {
 		list, err := b.Values(r.Context(), id, lwm2m.Path{}, p)
 		side.Values = append(side.Values, list.Items...)
 		p.Cursor = list.Cursor
@@ -116,16 +116,16 @@ func (s *site) deviceSide(r *http.Request, name string) (side compare.Side, name
 			return side, named, err
 		}
 	}
-	return side, named, backend.Refuse(backend.ErrUnprocessable, "The device %q cannot be compared because it has more than %d values.", m.Name, compare.MaxValues)
+	return side, named, api.Refuse(api.ErrUnprocessable, "The device %q cannot be compared because it has more than %d values.", m.Name, profile.MaxValues)
 }
 
 func (s *site) listProfiles(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
-	read := func(after string, limit int) ([]compare.Profile, error) {
+	read := func(after string, limit int) ([]profile.Profile, error) {
 		return s.profiles.List(callerOf(r), after, limit)
 	}
-	list, err := cut(g.page(), read, func(p *compare.Profile) string { return p.Name })
-	item := func(dst []byte, p *compare.Profile, base string) []byte {
-		return appendJSON(dst, &compare.Profile{Name: p.Name, Source: p.Source, Time: p.Time}, base)
+	list, err := cut(g.page(), read, func(p *profile.Profile) string { return p.Name })
+	item := func(dst []byte, p *profile.Profile, base string) []byte {
+		return appendJSON(dst, &profile.Profile{Name: p.Name, Source: p.Source, Time: p.Time}, base)
 	}
 	return pageOf(r, "profiles", "", g, list, item, err)
 }
@@ -138,7 +138,7 @@ func (s *site) getProfile(_ http.ResponseWriter, r *http.Request) (answer, error
 // newProfile is the body of a request to save a profile. It has a name, and either the values or the
 // device from which to take them.
 type newProfile struct {
-	compare.Profile
+	profile.Profile
 	Device  string `json:"device"`
 	Replace bool   `json:"replace"`
 }
@@ -154,10 +154,10 @@ func (s *site) readProfile(w http.ResponseWriter, r *http.Request) (n newProfile
 		return n, err
 	}
 	if err := unmarshalStrict(body, &n); err != nil {
-		return n, backend.Refuse(backend.ErrUnprocessable, "The profile in the request body is not valid: %s.", explainJSONError(err))
+		return n, api.Refuse(api.ErrUnprocessable, "The profile in the request body is not valid: %s.", explainJSONError(err))
 	}
 	if (n.Device == "") == (n.Values == nil) {
-		return n, backend.Refuse(backend.ErrUnprocessable, "To save a profile, specify either the field \"device\" (to copy a device's settings) or the field \"values\", but not both.")
+		return n, api.Refuse(api.ErrUnprocessable, "To save a profile, specify either the field \"device\" (to copy a device's settings) or the field \"values\", but not both.")
 	}
 	if n.Device != "" {
 		side, named, err := s.deviceSide(r, n.Device)
@@ -166,13 +166,13 @@ func (s *site) readProfile(w http.ResponseWriter, r *http.Request) (n newProfile
 		}
 		n.Source, n.Values = named.Name, side.Settings()
 		if n.Values == nil {
-			return n, backend.Refuse(backend.ErrUnprocessable, "No settings of the device %q are known yet. Read its values from the device first.", named.Name)
+			return n, api.Refuse(api.ErrUnprocessable, "No settings of the device %q are known yet. Read its values from the device first.", named.Name)
 		}
 	}
 	n.Name = strings.TrimSpace(n.Name)
 	n.Time = time.Now().UTC().Truncate(time.Millisecond)
 	if err := n.Check(); err != nil {
-		return n, backend.Refuse(backend.ErrUnprocessable, "The profile was not saved: %v.", err)
+		return n, api.Refuse(api.ErrUnprocessable, "The profile was not saved: %v.", err)
 	}
 	return n, s.checkProfile(r, &n.Profile)
 }
@@ -190,7 +190,7 @@ func (s *site) saveProfile(w http.ResponseWriter, r *http.Request) (answer, erro
 		return answer{}, err
 	}
 	body, err := json.Marshal(n.Profile)
-	return answer{status: http.StatusCreated, location: baseOf(r) + backend.ProfilesPath + "/" + url.PathEscape(n.Name), body: body}, err
+	return answer{status: http.StatusCreated, location: baseOf(r) + api.ProfilesPath + "/" + url.PathEscape(n.Name), body: body}, err
 }
 
 func (s *site) removeProfile(_ http.ResponseWriter, r *http.Request) (answer, error) {

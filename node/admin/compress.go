@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
 // minCompressed is the minimum size, in bytes, of a response body that is compressed. A shorter body
@@ -67,10 +67,10 @@ func decompressBody(r *http.Request, body io.Reader, most int) (io.Reader, error
 	case "gzip", "x-gzip":
 		z, err := gzip.NewReader(body)
 		if err != nil {
-			return nil, backend.Refuse(backend.ErrBadRequest, "The Content-Encoding header specifies gzip, but the request body is not valid gzip data.")
+			return nil, api.Refuse(api.ErrBadRequest, "The Content-Encoding header specifies gzip, but the request body is not valid gzip data.")
 		}
 		return io.LimitReader(z, int64(most)+1), nil
 	default:
-		return nil, backend.Refuse(backend.ErrMediaType, "The Content-Encoding %.40q is not supported. Send the request body uncompressed or compressed with gzip.", encoding)
+		return nil, api.Refuse(api.ErrMediaType, "The Content-Encoding %.40q is not supported. Send the request body uncompressed or compressed with gzip.", encoding)
 	}
 }

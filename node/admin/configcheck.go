@@ -6,12 +6,12 @@ import (
 	"errors"
 	"net/http"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	"dormouse/internal/util/msgcode"
-	"dormouse/node/backend"
-	"dormouse/node/internal/configcheck"
-	"dormouse/node/internal/dataout/subscriptions"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/api/configcheck"
+	"dormouse/node/service/dataout/subscriptions"
 )
 
 const configurationCheckExample = `{"kind":"rules","added":3}`
@@ -78,5 +78,5 @@ func rejectItem(err error) error {
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && wrong.Field != "" {
 		details.Fields = []platform.FieldError{{Field: memberPath(wrong.Field), Reason: reason}}
 	}
-	return backend.WithDetails(backend.Refuse(backend.ErrUnprocessable, "%s.", reason), details)
+	return api.WithDetails(api.Refuse(api.ErrUnprocessable, "%s.", reason), details)
 }

@@ -4,10 +4,10 @@ import (
 	"context"
 	"testing"
 
-	"dormouse/actors/access"
 	"dormouse/node/admin"
-	"dormouse/node/internal/configcheck"
-	"dormouse/node/system"
+	"dormouse/node/api/access"
+	"dormouse/node/api/configcheck"
+	"dormouse/node/core/system"
 )
 
 func init() {

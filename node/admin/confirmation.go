@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
 // withConfirmations returns the request with a context that holds the codes of the effects that its sender accepts.
@@ -15,5 +15,5 @@ func withConfirmations(r *http.Request) *http.Request {
 		return r
 	}
 	codes := strings.Fields(strings.ReplaceAll(header, ",", " "))
-	return r.WithContext(backend.WithConfirmed(r.Context(), codes...))
+	return r.WithContext(api.WithConfirmed(r.Context(), codes...))
 }

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/actors/access"
 	"dormouse/internal/domain/metering"
-	"dormouse/node/internal/devicedata/consumption"
+	"dormouse/node/api/access"
+	"dormouse/node/service/consumption"
 )
 
 // consumptionRoutes serves the routes of consumption.

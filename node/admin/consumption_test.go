@@ -12,13 +12,13 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
-	"dormouse/codec/words"
 	"dormouse/internal/domain/metering"
+	"dormouse/internal/domain/search"
 	"dormouse/node/admin"
-	"dormouse/node/backend"
-	"dormouse/node/internal/devicedata/consumption"
-	"dormouse/node/internal/devicedata/fleetseries"
-	"dormouse/node/system"
+	"dormouse/node/api"
+	"dormouse/node/core/system"
+	"dormouse/node/service/consumption"
+	"dormouse/node/service/telemetry/fleetseries"
 )
 
 func init() {
@@ -44,15 +44,15 @@ func (m *meters) routes() admin.RouteSet {
 	return admin.ConsumptionRoutes(func(string) *consumption.Service { return service })
 }
 
-func (m *meters) Find(context.Context, words.Search, backend.Page) (found backend.Found, err error) {
+func (m *meters) Find(context.Context, search.Search, api.Page) (found api.Found, err error) {
 	for i := range m.count {
-		found.Devices = append(found.Devices, backend.FoundDevice{ID: strconv.Itoa(i + 1), Name: "meter"})
+		found.Devices = append(found.Devices, api.FoundDevice{ID: strconv.Itoa(i + 1), Name: "meter"})
 	}
 	found.Count.Total = int64(m.count)
 	return found, nil
 }
 
-func (m *meters) FindInShard(ctx context.Context, _ ids.Shard, s words.Search, p backend.Page) (backend.Found, error) {
+func (m *meters) FindInShard(ctx context.Context, _ ids.Shard, s search.Search, p api.Page) (api.Found, error) {
 	return m.Find(ctx, s, p)
 }
 
@@ -62,7 +62,7 @@ func (*meters) GroupsWithParents(context.Context) (consumption.Groups, error) {
 
 func (m *meters) ReadConsumption(_ context.Context, r consumption.Request) (part consumption.Part, err error) {
 	if read := m.read.Add(int64(len(r.IDs))); m.failFrom > 0 && read >= m.failFrom {
-		return part, backend.ErrBusy
+		return part, api.ErrBusy
 	}
 	for _, id := range r.IDs {
 		var meter metering.Meter

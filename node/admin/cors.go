@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"strings"
 
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
 // Web pages from other origins may use the API (CORS), with credentials that the page itself sends. No
@@ -36,7 +36,7 @@ func (s *site) allowOrigin(w http.ResponseWriter, origin string) {
 		h.Set("Access-Control-Allow-Origin", origin)
 		h.Add("Vary", "Origin")
 	}
-	h.Set("Access-Control-Expose-Headers", "Location, Retry-After, "+ignoredHeader+", "+backend.MaxPageSizeHeader)
+	h.Set("Access-Control-Expose-Headers", "Location, Retry-After, "+ignoredHeader+", "+api.MaxPageSizeHeader)
 }
 
 // answerPreflight responds to a CORS preflight request and returns true. If r is not a preflight
@@ -87,7 +87,7 @@ func applyMethodOverride(r *http.Request) (*http.Request, error) {
 		return r, nil
 	}
 	if !strings.EqualFold(method, http.MethodPut) {
-		return r, backend.Refuse(backend.ErrBadRequest, "The header %s cannot override the method with %.20q. The only supported override is from POST to PUT.", methodHeader, method)
+		return r, api.Refuse(api.ErrBadRequest, "The header %s cannot override the method with %.20q. The only supported override is from POST to PUT.", methodHeader, method)
 	}
 	put := new(http.Request)
 	*put = *r

@@ -4,9 +4,9 @@ import (
 	"net/http"
 	"unicode/utf8"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // credentialsRoutes keep the pre-shared keys of endpoints.
@@ -42,7 +42,7 @@ func (s *site) credentialsRoutes() []route {
 func credentialsEndpoint(r *http.Request) (string, error) {
 	name := r.PathValue("endpointId")
 	if name == "" || !utf8.ValidString(name) {
-		return "", backend.Refuse(backend.ErrNotFound, "endpointId %q is not a valid endpoint name.", name)
+		return "", api.Refuse(api.ErrNotFound, "endpointId %q is not a valid endpoint name.", name)
 	}
 	return name, nil
 }

@@ -13,22 +13,22 @@ import (
 
 const credentialsPath = platform.CredentialsPath
 
-// credentials is a body that gives an endpoint an identity and a key.
-func credentials(endpoint, identity, key string) string {
+// fakeCredentials is a body that gives an endpoint an identity and a key.
+func fakeCredentials(endpoint, identity, key string) string {
 	return `{"endpointId":"` + endpoint + `","lwm2mPskId":"` + identity + `","lwm2mPskKey":"` + key + `"}`
 }
 
 func TestCredentialsLife(t *testing.T) {
 	w := newWorld(t)
 	const shown = `{"endpointId":"urn:imei:1","lwm2mPskId":"id","lastUpdated":"2026-01-31T12:00:00.000Z"}`
-	r := w.want(201, "POST", credentialsPath, credentials("urn:imei:1", "id", "00A1ff"))
+	r := w.want(201, "POST", credentialsPath, fakeCredentials("urn:imei:1", "id", "00A1ff"))
 	if at := r.header.Get("Location"); r.body != shown || at != w.url+credentialsPath+"/urn:imei:1" {
 		t.Errorf("%s at %s", r.body, at)
 	}
 	if key := w.backend.Key("urn:imei:1"); string(key) != "\x00\xa1\xff" {
 		t.Errorf("the key is %x", key)
 	}
-	if r := w.want(200, "POST", credentialsPath, credentials("urn:imei:1", "id", "00a1FF")); r.body != shown || r.header.Get("Location") != "" {
+	if r := w.want(200, "POST", credentialsPath, fakeCredentials("urn:imei:1", "id", "00a1FF")); r.body != shown || r.header.Get("Location") != "" {
 		t.Errorf("the same again: %s", r.body)
 	}
 	const address = credentialsPath + "/urn:imei:1"
@@ -39,7 +39,7 @@ func TestCredentialsLife(t *testing.T) {
 	if key := w.backend.Key("urn:imei:1"); string(key) != "\x0b\xad\xca\xfe" {
 		t.Errorf("the key is %x", key)
 	}
-	w.want(201, "PUT", credentialsPath+"/new", credentials("new", "id", "00"))
+	w.want(201, "PUT", credentialsPath+"/new", fakeCredentials("new", "id", "00"))
 	if got := w.listed(credentialsPath, "credentials", "lwm2mPskId"); got != "other id" {
 		t.Errorf("listed %q", got)
 	}
@@ -53,35 +53,35 @@ func TestCredentialsLife(t *testing.T) {
 // TestCredentialsConflicts name the member; the key is in no answer.
 func TestCredentialsConflicts(t *testing.T) {
 	w := newWorld(t)
-	w.want(201, "POST", credentialsPath, credentials("a", "i", "aa"))
-	w.want(201, "POST", credentialsPath, credentials("b", "j", "bb"))
+	w.want(201, "POST", credentialsPath, fakeCredentials("a", "i", "aa"))
+	w.want(201, "POST", credentialsPath, fakeCredentials("b", "j", "bb"))
 	const key = "5ec2e7c0ffee"
 	for _, tc := range []struct {
 		status             int
 		method, path, body string
 		field              string
 	}{
-		{409, "POST", "", credentials("a", "i", key), "endpointId "},
-		{409, "POST", "", credentials("a", "k", key), "endpointId "},
-		{409, "POST", "", credentials("c", "i", key), "lwm2mPskId "},
-		{409, "PUT", "/b", credentials("b", "i", key), "lwm2mPskId "},
-		{422, "PUT", "/b", credentials("c", "j", key), "endpointId "},
-		{422, "POST", "", credentials("", "i", key), "endpointId "},
-		{422, "POST", "", credentials("c", "", key), "lwm2mPskId "},
-		{422, "POST", "", credentials("c", "k", key+"a"), "lwm2mPskKey "},
-		{422, "POST", "", credentials("c", "k", "0x"+key), "lwm2mPskKey "},
-		{422, "POST", "", credentials("c", "k", ""), "lwm2mPskKey "},
+		{409, "POST", "", fakeCredentials("a", "i", key), "endpointId "},
+		{409, "POST", "", fakeCredentials("a", "k", key), "endpointId "},
+		{409, "POST", "", fakeCredentials("c", "i", key), "lwm2mPskId "},
+		{409, "PUT", "/b", fakeCredentials("b", "i", key), "lwm2mPskId "},
+		{422, "PUT", "/b", fakeCredentials("c", "j", key), "endpointId "},
+		{422, "POST", "", fakeCredentials("", "i", key), "endpointId "},
+		{422, "POST", "", fakeCredentials("c", "", key), "lwm2mPskId "},
+		{422, "POST", "", fakeCredentials("c", "k", key+"a"), "lwm2mPskKey "},
+		{422, "POST", "", fakeCredentials("c", "k", "0x"+key), "lwm2mPskKey "},
+		{422, "POST", "", fakeCredentials("c", "k", ""), "lwm2mPskKey "},
 		{422, "POST", "", `{"endpointId":"c","lwm2mPskId":7,"lwm2mPskKey":"` + key + `"}`, "lwm2mPskId "},
-		{400, "POST", "", strings.TrimSuffix(credentials("c", "k", key), "}"), ""},
-		{400, "POST", "", "\xff" + credentials("c", "k", key), ""},
-		{413, "POST", "", credentials(strings.Repeat("x", platform.MaxBody), "k", key), ""},
+		{400, "POST", "", strings.TrimSuffix(fakeCredentials("c", "k", key), "}"), ""},
+		{400, "POST", "", "\xff" + fakeCredentials("c", "k", key), ""},
+		{413, "POST", "", fakeCredentials(strings.Repeat("x", platform.MaxBody), "k", key), ""},
 	} {
 		r := w.want(tc.status, tc.method, credentialsPath+tc.path, tc.body)
 		if !strings.Contains(r.body, tc.field) || strings.Contains(r.body, key) {
 			t.Errorf("%s %.100s: %s", tc.method, tc.body, r.body)
 		}
 	}
-	w.want(415, "POST", credentialsPath, credentials("c", "k", key), "Content-Type: text/plain")
+	w.want(415, "POST", credentialsPath, fakeCredentials("c", "k", key), "Content-Type: text/plain")
 	if got := w.listed(credentialsPath, "credentials", "endpointId"); got != "a b" {
 		t.Errorf("listed %q", got)
 	}
@@ -112,7 +112,7 @@ func TestCredentialsAddresses(t *testing.T) {
 func TestCredentialsPaging(t *testing.T) {
 	w := newWorld(t)
 	for _, name := range strings.Fields("a b c d e f g") {
-		w.want(201, "POST", credentialsPath, credentials(name, "of "+name, "00"))
+		w.want(201, "POST", credentialsPath, fakeCredentials(name, "of "+name, "00"))
 	}
 	first := w.page(credentialsPath+"?withTotalElements=true", "credentials")
 	if len(first.Items) != platform.DefaultPageSize || first.TotalElements != 7 {
@@ -137,7 +137,7 @@ func TestCredentialsAreNotLogged(t *testing.T) {
 	})
 	const key = "5ec2e7c0ffee"
 	w.backend.Fail(bytes.ErrTooLarge)
-	r := w.want(500, "POST", credentialsPath, credentials("a", "i", key))
+	r := w.want(500, "POST", credentialsPath, fakeCredentials("a", "i", key))
 	if strings.Contains(log.String(), key) || strings.Contains(r.body, key) || log.Len() == 0 {
 		t.Errorf("logged %s, answered %s", log.String(), r.body)
 	}

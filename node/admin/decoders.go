@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 const (
@@ -24,33 +24,33 @@ func (s *site) decoderRoutes() []route {
 		return nil
 	}
 	return inArea("lwm2m", []route{
-		{id: "listDecoders", method: "GET", path: backend.DecodersPath, serve: need(access.ProtocolRead, withInput(pagingOf, s.listDecoders)), scope: denied,
+		{id: "listDecoders", method: "GET", path: api.DecodersPath, serve: need(access.ProtocolRead, withInput(pagingOf, s.listDecoders)), scope: denied,
 			summary: "List the tenant's own and inherited decoders, without their scripts", query: pagingParams, answer: pageSchema("decoders", decoderSchema)},
-		{id: "createDecoder", method: "POST", path: backend.DecodersPath, serve: need(access.ProtocolWrite, s.createDecoder), scope: denied,
+		{id: "createDecoder", method: "POST", path: api.DecodersPath, serve: need(access.ProtocolWrite, s.createDecoder), scope: denied,
 			summary: "Add a decoder: a script, an HTTP service or a built-in decoder", body: shared("DecoderChange"),
 			example: `{"name":"valve","url":"https://decoder.example.com","secret":"whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw","timeout":10}`,
 			status:  http.StatusCreated, answer: decoderSchema},
-		{id: "getDecoder", method: "GET", path: backend.DecodersPath + "/{decoder}", serve: need(access.ProtocolRead, s.getDecoder), scope: denied,
+		{id: "getDecoder", method: "GET", path: api.DecodersPath + "/{decoder}", serve: need(access.ProtocolRead, s.getDecoder), scope: denied,
 			summary: "Show a decoder, with the number of payloads waiting to be decoded", answer: decoderSchema},
-		{id: "updateDecoder", method: "PUT", path: backend.DecodersPath + "/{decoder}", serve: need(access.ProtocolWrite, s.updateDecoder), scope: denied,
+		{id: "updateDecoder", method: "PUT", path: api.DecodersPath + "/{decoder}", serve: need(access.ProtocolWrite, s.updateDecoder), scope: denied,
 			summary: "Change a decoder; omitted fields keep their values", body: shared("DecoderChange"), example: `{"timeout":"500ms"}`, answer: decoderSchema},
-		{id: "deleteDecoder", method: "DELETE", path: backend.DecodersPath + "/{decoder}", serve: need(access.ProtocolWrite, s.deleteDecoder), scope: denied,
+		{id: "deleteDecoder", method: "DELETE", path: api.DecodersPath + "/{decoder}", serve: need(access.ProtocolWrite, s.deleteDecoder), scope: denied,
 			summary: "Delete a decoder that no mapping uses, and the payloads still waiting for that decoder"},
-		{id: "listDecoderCalls", method: "GET", path: backend.DecodersPath + "/{decoder}/calls", serve: need(access.DataRead|access.ProtocolRead, s.listDecoderCalls), scope: denied,
+		{id: "listDecoderCalls", method: "GET", path: api.DecodersPath + "/{decoder}/calls", serve: need(access.DataRead|access.ProtocolRead, s.listDecoderCalls), scope: denied,
 			summary: "List the last 20 calls of a decoder, newest first", answer: listSchema("DecoderCalls", "calls", decoderCallSchema)},
-		{id: "listDeadValues", method: "GET", path: backend.DecodersPath + "/{decoder}/dead", serve: need(access.DataRead|access.ProtocolRead, withInput(pagingOf, s.listDeadValues)), scope: denied,
+		{id: "listDeadValues", method: "GET", path: api.DecodersPath + "/{decoder}/dead", serve: need(access.DataRead|access.ProtocolRead, withInput(pagingOf, s.listDeadValues)), scope: denied,
 			summary: "List the payloads that a decoder could not decode (dead letters)", query: pagingParams, answer: pageSchema("dead", deadValueSchema)},
-		{id: "retryDeadValues", method: "POST", path: backend.DecodersPath + "/{decoder}/dead", serve: need(access.ProtocolWrite, s.retryDeadValues), scope: denied,
+		{id: "retryDeadValues", method: "POST", path: api.DecodersPath + "/{decoder}/dead", serve: need(access.ProtocolWrite, s.retryDeadValues), scope: denied,
 			summary: "Retry one or all of the payloads that a decoder could not decode", body: shared("Retry"), example: `{}`,
 			answer: schemaOf[retryResponse]("Retried", nil), audit: "decoder.retried", quotaFree: true},
-		{id: "tryDecoder", method: "POST", path: backend.DecodersPath + "/{decoder}/try", serve: need(access.ProtocolWrite, s.tryDecoder), scope: denied,
+		{id: "tryDecoder", method: "POST", path: api.DecodersPath + "/{decoder}/try", serve: need(access.ProtocolWrite, s.tryDecoder), scope: denied,
 			summary: "Test a decoder on a payload without storing the result", body: tryValueSchema, example: `{"value":"0a0b","resourcePath":"/33456/0/123"}`,
 			answer: decoderTriedSchema, quotaFree: true, limit: noTimeout},
-		{id: "tryDecoderScript", method: "POST", path: backend.DecodersPath + "/try", serve: need(access.ProtocolWrite, s.tryDecoder), scope: denied,
+		{id: "tryDecoderScript", method: "POST", path: api.DecodersPath + "/try", serve: need(access.ProtocolWrite, s.tryDecoder), scope: denied,
 			summary: "Test an unsaved decoder script on a payload without storing the result", body: tryValueSchema,
 			example: `{"script":"function decodeUplink(input) { return {data: {level: input.bytes[1]}} }","value":"0064"}`,
 			answer:  decoderTriedSchema, quotaFree: true, onlyItsMethod: true},
-		{id: "redecodePayloads", method: "POST", path: backend.DecodersPath + "/{decoder}/redecode", serve: need(access.ProtocolWrite|access.DataWrite, s.redecode), scope: denied,
+		{id: "redecodePayloads", method: "POST", path: api.DecodersPath + "/{decoder}/redecode", serve: need(access.ProtocolWrite|access.DataWrite, s.redecode), scope: denied,
 			optionalBody: true,
 			summary:      "Decode the stored payloads again, and replace the measurements and events created from them", body: redecodeSchema, example: `{"dateFrom":"2026-01-01T00:00:00Z"}`,
 			status: http.StatusAccepted, answer: redecodeSchema, audit: "decoder.redecoded"},
@@ -71,8 +71,8 @@ var (
 		"redecoding":       "True while stored payloads are being decoded again. Omitted in lists.",
 		"lastRedecode":     "The progress of the latest run that decodes stored payloads again. A payload that fails keeps its old results.",
 	}).enum("kind", "url script builtin")
-	deadValueSchema   = schemaOf[backend.DeadValue]("DeadValue", notes{"value": "The payload in hexadecimal, up to 1024 bytes."})
-	decoderCallSchema = schemaOf[backend.DecoderCall]("DecoderCall", notes{
+	deadValueSchema   = schemaOf[api.DeadValue]("DeadValue", notes{"value": "The payload in hexadecimal, up to 1024 bytes."})
+	decoderCallSchema = schemaOf[api.DecoderCall]("DecoderCall", notes{
 		"status":   "The HTTP status of the decoder's response. Omitted if there was no response.",
 		"duration": "The duration of the call, in milliseconds.",
 		"answer":   "The beginning of the decoder's response.",
@@ -83,7 +83,7 @@ var (
 // mappedDecoder is the API representation of a decoder, together with the resources whose mappings
 // refer to it.
 type mappedDecoder struct {
-	backend.Decoder
+	api.Decoder
 	Mappings []mappedResource `json:"mappings,omitempty"`
 }
 
@@ -105,21 +105,21 @@ func (s *site) listDecoders(_ http.ResponseWriter, r *http.Request, g paging) (a
 	if err != nil {
 		return answer{}, err
 	}
-	list, err := cutSorted(g.page(), all, func(d *backend.Decoder) string { return d.Name })
-	return pageOf(r, "decoders", mediaDecoders, g, list, appendJSON[backend.Decoder], err)
+	list, err := cutSorted(g.page(), all, func(d *api.Decoder) string { return d.Name })
+	return pageOf(r, "decoders", mediaDecoders, g, list, appendJSON[api.Decoder], err)
 }
 
 // runsInNode reports whether the caller's tenant has a script or a built-in decoder with the given
 // name, as opposed to an HTTP service.
 func (s *site) runsInNode(r *http.Request, name string) bool {
 	all, _ := s.decoders.Decoders(callerOf(r).Tenant) // the handler will encounter and report the same error
-	return slices.ContainsFunc(all, func(d backend.Decoder) bool { return d.Name == name && d.URL == "" })
+	return slices.ContainsFunc(all, func(d api.Decoder) bool { return d.Name == name && d.URL == "" })
 }
 
 // readDecoderChange parses the body of a request that creates or updates a decoder, and also returns
 // the body's raw fields. Unknown fields are rejected unless the decoder is an HTTP service, for which
 // clients may send any field.
-func (s *site) readDecoderChange(w http.ResponseWriter, r *http.Request) (c backend.DecoderChange, members platform.Fragments, err error) {
+func (s *site) readDecoderChange(w http.ResponseWriter, r *http.Request) (c api.DecoderChange, members platform.Fragments, err error) {
 	members, err = readJSON(w, r, &c)
 	name := r.PathValue("decoder")
 	if err == nil && (c.Script != nil || c.Builtin != nil || c.URL == nil && (name == "" || s.runsInNode(r, name))) {
@@ -135,7 +135,7 @@ func (s *site) readDecoderChange(w http.ResponseWriter, r *http.Request) (c back
 func refuseUnknownMembers(members platform.Fragments, known, ignored string) error {
 	for _, m := range members {
 		if !slices.ContainsFunc(strings.Fields(known+" "+ignored), func(name string) bool { return strings.EqualFold(name, m.Name) }) {
-			return backend.Refuse(backend.ErrUnprocessable, "The request body has the unknown field %.40q. The supported fields are %s.", m.Name, strings.ReplaceAll(known, " ", ", "))
+			return api.Refuse(api.ErrUnprocessable, "The request body has the unknown field %.40q. The supported fields are %s.", m.Name, strings.ReplaceAll(known, " ", ", "))
 		}
 	}
 	return nil
@@ -153,7 +153,7 @@ func (s *site) createDecoder(w http.ResponseWriter, r *http.Request) (answer, er
 	d, err := s.decoders.PutDecoder(r.Context(), callerOf(r), name, c, true)
 	a, err := jsonAnswer(mediaDecoder, d, err)
 	a.status = http.StatusCreated
-	a.location = baseOf(r) + backend.DecodersPath + "/" + url.PathEscape(d.Name)
+	a.location = baseOf(r) + api.DecodersPath + "/" + url.PathEscape(d.Name)
 	return a, err
 }
 
@@ -191,7 +191,7 @@ func (s *site) updateDecoder(w http.ResponseWriter, r *http.Request) (answer, er
 	}
 	name := r.PathValue("decoder")
 	if given, err := members.Text("name"); err != nil || given != "" && given != name {
-		return answer{}, backend.RefuseField(backend.ErrUnprocessable, "name", "the decoder %s cannot be renamed. Add a new decoder instead.", name)
+		return answer{}, api.RefuseField(api.ErrUnprocessable, "name", "the decoder %s cannot be renamed. Add a new decoder instead.", name)
 	}
 	d, err := s.decoders.PutDecoder(r.Context(), callerOf(r), name, c, false)
 	return jsonAnswer(mediaDecoder, d, err)
@@ -204,17 +204,17 @@ func (s *site) deleteDecoder(_ http.ResponseWriter, r *http.Request) (answer, er
 func (s *site) listDecoderCalls(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	list, err := s.decoders.DecoderCalls(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"))
 	if list == nil {
-		list = []backend.DecoderCall{}
+		list = []api.DecoderCall{}
 	}
 	return jsonAnswer("", map[string]any{"calls": list}, err)
 }
 
 // listDeadValues responds with one page of the payloads that a decoder failed to decode.
 func (s *site) listDeadValues(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
-	list, err := cut(g.page(), func(after string, most int) ([]backend.DeadValue, error) {
+	list, err := cut(g.page(), func(after string, most int) ([]api.DeadValue, error) {
 		return s.decoders.DeadValues(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"), after, most)
-	}, func(v *backend.DeadValue) string { return v.Cursor })
-	return pageOf(r, "dead", mediaDecoders, g, list, appendJSON[backend.DeadValue], err)
+	}, func(v *api.DeadValue) string { return v.Cursor })
+	return pageOf(r, "dead", mediaDecoders, g, list, appendJSON[api.DeadValue], err)
 }
 
 // retryDeadValues sends a payload that failed to decode to the decoder again. The request body gives

@@ -10,10 +10,10 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
-func init() { signed["POST "+backend.DecodersPath+"/try"] = "it changes nothing" }
+func init() { signed["POST "+api.DecodersPath+"/try"] = "it changes nothing" }
 
 // decoderRequest is a request below DecodersPath, with a part of its answer.
 type decoderRequest struct {
@@ -24,7 +24,7 @@ type decoderRequest struct {
 func (w *world) sendToDecoders(t *testing.T, requests []decoderRequest) {
 	t.Helper()
 	for _, c := range requests {
-		if got := w.want(c.status, c.method, backend.DecodersPath+c.path, c.body).body; !strings.Contains(got, c.want) {
+		if got := w.want(c.status, c.method, api.DecodersPath+c.path, c.body).body; !strings.Contains(got, c.want) {
 			t.Errorf("%s %s %.100s: %.100q is not in %.500s", c.method, c.path, c.body, c.want, got)
 		}
 	}
@@ -61,7 +61,7 @@ func TestDecoderRequests(t *testing.T) {
 		{404, "POST", "/tank/redecode", `{"device":"meter"}`, "no device"},
 		{404, "POST", "/none/redecode", `{}`, "no decoder"},
 	})
-	w.want(200, "PUT", backend.DecodersPath+"/tank", w.want(200, "GET", backend.DecodersPath+"/tank", "").body)
+	w.want(200, "PUT", api.DecodersPath+"/tank", w.want(200, "GET", api.DecodersPath+"/tank", "").body)
 }
 
 func TestDecoderTrialTakesTheLastValue(t *testing.T) {
@@ -80,7 +80,7 @@ func TestDecoderTrialTakesTheLastValue(t *testing.T) {
 	} {
 		w.backend.Say(id, v)
 	}
-	w.want(200, "PUT", backend.ProtocolsPath+"/40000/resources/1", `{"customActions":[{"decoder":"valve"}]}`)
+	w.want(200, "PUT", api.ProtocolsPath+"/40000/resources/1", `{"customActions":[{"decoder":"valve"}]}`)
 	w.sendToDecoders(t, []decoderRequest{
 		{200, "POST", "/try", device + `}`, `"` + strings.Repeat("00", 5000) + `","resourcePath":"/19/0/0/0"`},
 		{200, "POST", "/try", device + `,"resourcePath":"/19/0/0"}`, `"time":"2026-01-01T06:00:00Z","script"`},

@@ -7,25 +7,25 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
 	"dormouse/codec/platform"
-	"dormouse/internal/reading"
-	"dormouse/node/backend"
+	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/reading"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // decoderTrial is the response to a test run of a decoder. If the test used a device's last known
 // value, Path and Time identify that value.
 type decoderTrial struct {
-	backend.Tried
+	api.Tried
 	Path string    `json:"resourcePath,omitempty"`
 	Time time.Time `json:"time,omitzero"`
 }
 
 var (
-	tryValueSchema = schemaOf[backend.TryValue]("TryValue", notes{
+	tryValueSchema = schemaOf[api.TryValue]("TryValue", notes{
 		"value":  "The payload in hexadecimal. If omitted, the device's last known value is used, which requires the permission data:read.",
 		"device": "The ID of a device.",
 		"resourcePath": "The resource whose last known value is decoded. If both this field and value are omitted, the test uses the " +
@@ -58,7 +58,7 @@ var (
 // tryDecoder decodes a test payload without storing anything. It uses the decoder named in the request
 // path or, if the path names none, the script in the request body.
 func (s *site) tryDecoder(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var v backend.TryValue
+	var v api.TryValue
 	members, err := readJSON(w, r, &v)
 	if err != nil {
 		return answer{}, err
@@ -73,7 +73,7 @@ func (s *site) tryDecoder(w http.ResponseWriter, r *http.Request) (answer, error
 	var t decoderTrial
 	switch value := members.Get("value"); {
 	case name == "" && v.Script == nil:
-		return answer{}, backend.RefuseField(backend.ErrUnprocessable, "script", "a script is required to test a decoder that is not saved.")
+		return answer{}, api.RefuseField(api.ErrUnprocessable, "script", "a script is required to test a decoder that is not saved.")
 	case v.Value != "" || string(value) == `""`:
 	case v.Device != "":
 		last, err := s.findLastPayload(r, cmp.Or(name, v.Name), v.Device, v.Path)
@@ -86,7 +86,7 @@ func (s *site) tryDecoder(w http.ResponseWriter, r *http.Request) (answer, error
 		v.Path = t.Path
 		v.Time = cmp.Or(v.Time, t.Time)
 	case inNode: // an HTTP service is called with an empty payload instead
-		return answer{}, backend.RefuseField(backend.ErrUnprocessable, "value", "specify the payload in hexadecimal, or a device whose last known value should be decoded.")
+		return answer{}, api.RefuseField(api.ErrUnprocessable, "value", "specify the payload in hexadecimal, or a device whose last known value should be decoded.")
 	}
 	t.Tried, err = s.decoders.TryDecoder(r.Context(), callerOf(r).Tenant, name, v)
 	return jsonAnswer("", t, err)
@@ -104,12 +104,12 @@ func (s *site) findLastPayload(r *http.Request, decoder, device, path string) (n
 	if path != "" {
 		below, err = lwm2m.ParsePath(path)
 		if err != nil || below.Len() < 3 {
-			return none, backend.RefuseField(backend.ErrUnprocessable, "resourcePath", "%.40q is not a valid resource path. Use a path such as /3303/0/5700.", path)
+			return none, api.RefuseField(api.ErrUnprocessable, "resourcePath", "%.40q is not a valid resource path. Use a path such as /3303/0/5700.", path)
 		}
 	}
 	definitions := s.definitionsOf(callerOf(r))
 	if definitions.Secret(below) {
-		return none, backend.RefuseField(backend.ErrUnprocessable, "resourcePath", "%s contains a secret, so its value cannot be used to test a decoder.", below)
+		return none, api.RefuseField(api.ErrUnprocessable, "resourcePath", "%s contains a secret, so its value cannot be used to test a decoder.", below)
 	}
 	values, err := s.readLastValues(r, device, below)
 	if err != nil {
@@ -126,9 +126,9 @@ func (s *site) findLastPayload(r *http.Request, decoder, device, path string) (n
 		slices.Reverse(values) // for equal times, the highest instance counts as the newest
 		return slices.MaxFunc(values, func(a, b platform.LastValue) int { return timeOfValue(a).Compare(timeOfValue(b)) }), nil
 	case path != "":
-		return none, backend.RefuseField(backend.ErrUnprocessable, "resourcePath", "the device has not reported a value for %s yet.", below)
+		return none, api.RefuseField(api.ErrUnprocessable, "resourcePath", "the device has not reported a value for %s yet.", below)
 	}
-	return none, backend.RefuseField(backend.ErrUnprocessable, "device", "there is no payload to test the decoder with, because the device has not yet reported an opaque value or a value that is "+
+	return none, api.RefuseField(api.ErrUnprocessable, "device", "there is no payload to test the decoder with, because the device has not yet reported an opaque value or a value that is "+
 		"mapped to this decoder. Specify a resource path or a payload.")
 }
 
@@ -137,9 +137,9 @@ func (s *site) findLastPayload(r *http.Request, decoder, device, path string) (n
 func (s *site) readLastValues(r *http.Request, device string, below lwm2m.Path) (all []platform.LastValue, err error) {
 	id, err := ids.ParseObject(device)
 	if err != nil {
-		return nil, backend.Refuse(backend.ErrNotFound, "There is no device with ID %.40q.", device)
+		return nil, api.Refuse(api.ErrNotFound, "There is no device with ID %.40q.", device)
 	}
-	for page := (backend.Page{Size: platform.MaxPageSize}); ; {
+	for page := (api.Page{Size: platform.MaxPageSize}); ; {
 		list, err := s.in(r).Values(r.Context(), id, below, page)
 		all = append(all, list.Items...)
 		page.Cursor = list.Cursor

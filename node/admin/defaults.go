@@ -3,14 +3,14 @@ package admin
 import (
 	"net/http"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // defaultsRoutes returns the API routes that read and change a tenant's default device settings.
-// Package node/system writes an audit entry for each changed default.
-func (s *site) defaultsRoutes(store backend.DeviceDefaults) []route {
+// Package node/core/system writes an audit entry for each changed default.
+func (s *site) defaultsRoutes(store api.DeviceDefaults) []route {
 	if store == nil {
 		return nil
 	}
@@ -30,9 +30,9 @@ func (s *site) defaultsRoutes(store backend.DeviceDefaults) []route {
 	}
 	settings := defaultsSchema()
 	return inArea("lwm2m", []route{
-		{id: "getDeviceDefaults", method: "GET", path: backend.DefaultsPath, serve: need(access.TenantRead, get), scope: denied,
+		{id: "getDeviceDefaults", method: "GET", path: api.DefaultsPath, serve: need(access.TenantRead, get), scope: denied,
 			summary: "Show the tenant's default device settings, which apply where a device has no setting of its own", answer: settings},
-		{id: "updateDeviceDefaults", method: "PUT", path: backend.DefaultsPath, serve: need(access.TenantAdmin, put), scope: denied,
+		{id: "updateDeviceDefaults", method: "PUT", path: api.DefaultsPath, serve: need(access.TenantAdmin, put), scope: denied,
 			summary: "Change the default device settings; omitted fields keep their values, and null removes a default", body: settings,
 			example: `{"lwm2mRequestTimeout":30000,"serializationFormat":null}`, answer: settings},
 	})

@@ -5,11 +5,11 @@ import (
 	"net/http"
 	"slices"
 
-	"dormouse/codec/filter"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
-	"dormouse/node/relations"
+	"dormouse/internal/domain/filter"
+	"dormouse/node/api"
+	"dormouse/node/service/groups"
 )
 
 // maxDescendants is the maximum number of managed objects in a hierarchy whose data can be queried with
@@ -22,11 +22,11 @@ const maxDescendants = 1000
 func (s *site) descendants(r *http.Request, of ids.Object, kinds []platform.Relation) ([]ids.Object, error) {
 	w := hierarchyWalk{inventory: s.in(r), kinds: kinds, all: []ids.Object{of}, seen: map[ids.Object]bool{of: true}}
 	for _, kind := range kinds {
-		w.unlisted = append(w.unlisted, relations.Link{Object: of, Relation: kind})
+		w.unlisted = append(w.unlisted, groups.Link{Object: of, Relation: kind})
 	}
 	for len(w.unlisted) > 0 || len(w.referenced) > 0 {
 		read := w.nextList(r.Context())
-		for page := (backend.Page{Size: platform.MaxPageSize, MaxBytes: maxPageBytes}); ; {
+		for page := (api.Page{Size: platform.MaxPageSize, MaxBytes: maxPageBytes}); ; {
 			list, err := read(page)
 			if err != nil {
 				return nil, err
@@ -35,7 +35,7 @@ func (s *site) descendants(r *http.Request, of ids.Object, kinds []platform.Rela
 				w.add(&list.Items[i])
 			}
 			if len(w.all) > maxDescendants {
-				return nil, backend.Refuse(backend.ErrUnprocessable, "Managed object %s has more than %d descendants, which is too many for one request. Query its children separately.", of, maxDescendants)
+				return nil, api.Refuse(api.ErrUnprocessable, "Managed object %s has more than %d descendants, which is too many for one request. Query its children separately.", of, maxDescendants)
 			}
 			page.Cursor = list.Cursor
 			if page.Cursor == "" {
@@ -49,30 +49,30 @@ func (s *site) descendants(r *http.Request, of ids.Object, kinds []platform.Rela
 // hierarchyWalk collects descendants. It follows the references that come with each object, so that it can read the
 // children of many parents with one request.
 type hierarchyWalk struct {
-	inventory backend.Backend
+	inventory api.Backend
 	kinds     []platform.Relation
 	all       []ids.Object
 	seen      map[ids.Object]bool
 
-	referenced []ids.Object     // children that have yet to be read
-	unlisted   []relations.Link // parents whose references may be incomplete, so that their children must be listed
+	referenced []ids.Object  // children that have yet to be read
+	unlisted   []groups.Link // parents whose references may be incomplete, so that their children must be listed
 }
 
-type objectList = backend.List[platform.ManagedObject]
+type objectList = api.List[platform.ManagedObject]
 
 // nextList takes some of the remaining work, and returns a function that reads a page of the resulting children.
-func (w *hierarchyWalk) nextList(ctx context.Context) func(backend.Page) (objectList, error) {
+func (w *hierarchyWalk) nextList(ctx context.Context) func(api.Page) (objectList, error) {
 	if len(w.unlisted) > 0 {
 		parent := w.unlisted[0]
 		w.unlisted = w.unlisted[1:]
-		return func(p backend.Page) (objectList, error) {
+		return func(p api.Page) (objectList, error) {
 			return w.inventory.Related(ctx, parent.Object, parent.Relation, p)
 		}
 	}
 	n := min(len(w.referenced), platform.MaxPageSize)
 	wanted := filter.Selection{IDs: slices.Compact(slices.Sorted(slices.Values(w.referenced[:n])))}
 	w.referenced = w.referenced[n:]
-	return func(p backend.Page) (objectList, error) {
+	return func(p api.Page) (objectList, error) {
 		list, err := w.inventory.Objects(ctx, wanted, p)
 		list.Items = slices.DeleteFunc(list.Items, w.isDetached)
 		return list, err
@@ -94,8 +94,8 @@ func (w *hierarchyWalk) add(m *platform.ManagedObject) {
 	w.seen[m.ID] = true
 	w.all = append(w.all, m.ID)
 	for _, kind := range w.kinds {
-		if len(m.References[kind]) >= relations.MaxShown {
-			w.unlisted = append(w.unlisted, relations.Link{Object: m.ID, Relation: kind})
+		if len(m.References[kind]) >= groups.MaxShown {
+			w.unlisted = append(w.unlisted, groups.Link{Object: m.ID, Relation: kind})
 			continue
 		}
 		for _, child := range m.References[kind] {

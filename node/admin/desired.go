@@ -8,15 +8,15 @@ import (
 	"net/http"
 	"strings"
 
-	"dormouse/actors/access"
+	"dormouse/actors/desired"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/desired"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // KeepingDevices manages the desired state of one tenant's devices. A desired state is a profile (a named set
-// of resource values) that a device is expected to match. Package node/fleet implements the interface.
+// of resource values) that a device is expected to match. Package node/service/fleet implements the interface.
 type KeepingDevices interface {
 	KeepProfile(ctx context.Context, id ids.Object, r desired.Revision, reportOnly bool) error
 	StopKeeping(ctx context.Context, id ids.Object) error
@@ -148,9 +148,9 @@ func readKeepRequest(w http.ResponseWriter, r *http.Request) (profile string, ke
 	profile = strings.TrimSpace(inner.Name + body.Name)
 	switch {
 	case err != nil:
-		return "", keep, backend.Refuse(backend.ErrUnprocessable, "The request body must specify a profile, as in %s: %s.", keepExample, explainJSONError(err))
+		return "", keep, api.Refuse(api.ErrUnprocessable, "The request body must specify a profile, as in %s: %s.", keepExample, explainJSONError(err))
 	case profile == "" || inner.Name != "" && body.Name != "" || inner.Keep != nil && body.Keep != nil:
-		return "", keep, backend.Refuse(backend.ErrUnprocessable, "The request body must specify exactly one profile as the device's desired state, as in %s.", keepExample)
+		return "", keep, api.Refuse(api.ErrUnprocessable, "The request body must specify exactly one profile as the device's desired state, as in %s.", keepExample)
 	}
 	return profile, *cmp.Or(inner.Keep, body.Keep, &keep), nil
 }

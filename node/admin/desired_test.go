@@ -5,16 +5,16 @@ import (
 	"strings"
 	"testing"
 
+	"dormouse/actors/desired"
 	"dormouse/actors/endpoint"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/desired"
 	"dormouse/node/admin"
-	"dormouse/node/backend"
-	"dormouse/node/internal/campaigns/revisions"
-	"dormouse/node/system"
+	"dormouse/node/api"
+	"dormouse/node/core/system"
+	"dormouse/node/service/profiles/revisions"
 )
 
 // oneKeeper stands for all devices of a tenant. The tests of node/app have real ones.
@@ -35,7 +35,7 @@ func (k *oneKeeper) StopKeeping(context.Context, ids.Object) error {
 
 func (k *oneKeeper) DesiredState(context.Context, ids.Object) (platform.DesiredState, error) {
 	if k.state.Profile == "" {
-		return k.state, backend.Refuse(backend.ErrNotFound, "The device keeps no profile.")
+		return k.state, api.Refuse(api.ErrNotFound, "The device keeps no profile.")
 	}
 	return k.state, nil
 }

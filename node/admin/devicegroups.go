@@ -5,11 +5,11 @@ import (
 	"net/http"
 	"strconv"
 
-	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
-	"dormouse/node/internal/grouptable"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/service/groups/grouptable"
 )
 
 // defaultGroupPageSize is the number of device groups in a page if the request has no pageSize.
@@ -86,7 +86,7 @@ var (
 		description: "The ID of a device group. Selects the alarms of its devices, including those in subgroups."}
 )
 
-var errNoDeviceGroups = backend.Refuse(backend.ErrNotFound, "This server does not support device groups.")
+var errNoDeviceGroups = api.Refuse(api.ErrNotFound, "This server does not support device groups.")
 
 // deviceGroups returns the device groups that the caller may see.
 func (s *site) deviceGroups(r *http.Request) (grouptable.Source, error) {

@@ -7,8 +7,8 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/node/admin"
-	"dormouse/node/internal/grouptable"
-	"dormouse/node/system"
+	"dormouse/node/core/system"
+	"dormouse/node/service/groups/grouptable"
 )
 
 // fixedGroups has the group North with the subgroup Harbour.

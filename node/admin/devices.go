@@ -4,10 +4,10 @@ import (
 	"errors"
 	"net/http"
 
-	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // deviceRoutes are the addresses of what operators do with devices.
@@ -62,7 +62,7 @@ func (s *site) releaseEndpoint(_ http.ResponseWriter, r *http.Request) (answer, 
 	name := r.PathValue("id")
 	if id, err := ids.ParseObject(name); err == nil {
 		list, err := s.in(r).ExternalIDs(r.Context(), id)
-		if err != nil && !errors.Is(err, backend.ErrNotFound) {
+		if err != nil && !errors.Is(err, api.ErrNotFound) {
 			return answer{}, err
 		}
 		if len(list) > 0 {
@@ -80,7 +80,7 @@ func (s *site) moveDevice(w http.ResponseWriter, r *http.Request, id ids.Object)
 	}
 	to, err := access.ParseTenantID(tenant)
 	if err != nil {
-		return answer{}, backend.Refuse(backend.ErrUnprocessable, "tenant %q is not a valid tenant ID.", tenant)
+		return answer{}, api.Refuse(api.ErrUnprocessable, "tenant %q is not a valid tenant ID.", tenant)
 	}
 	err = s.moveAndWarn(w, r, id, to)
 	if err != nil {

@@ -3,8 +3,8 @@ package admin
 import (
 	"net/http"
 
-	"dormouse/actors/access"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // doctorRoutes returns the API routes that diagnose the cluster and confirm that a backup has been
@@ -19,7 +19,7 @@ func (s *site) doctorRoutes() []route {
 	}
 	const example = `{"sealKeyCopies":["73221374"]}`
 	saved := func(w http.ResponseWriter, r *http.Request) (answer, error) {
-		var receipt backend.BackupReceipt
+		var receipt api.BackupReceipt
 		err := readOptionalJSON(w, r, example, &receipt)
 		if err != nil {
 			return answer{}, err
@@ -27,22 +27,22 @@ func (s *site) doctorRoutes() []route {
 		return answer{}, s.doctor.NoteBackup(r.Context(), receipt)
 	}
 	return inArea("cluster", []route{
-		{id: "confirmBackup", method: "POST", path: backend.BackupSavedPath, serve: need(access.Backup, saved), scope: denied,
+		{id: "confirmBackup", method: "POST", path: api.BackupSavedPath, serve: need(access.Backup, saved), scope: denied,
 			summary: "Confirm that a backup downloaded with confirm=true has been stored. This fails with 409 while the seal key " +
 				"is known to exist only in a data directory",
 			body: backupReceiptSchema, optionalBody: true, example: example, audit: "backup.saved"},
-		{id: "diagnoseCluster", method: "GET", path: backend.DoctorPath, serve: operate(diagnose), purpose: access.ForRescue, scope: denied,
+		{id: "diagnoseCluster", method: "GET", path: api.DoctorPath, serve: operate(diagnose), purpose: access.ForRescue, scope: denied,
 			summary: "Diagnose the cluster: list its problems with their remedies, and the checks that passed", answer: diagnosisSchema},
 	})
 }
 
-var backupReceiptSchema = schemaOf[backend.BackupReceipt]("BackupReceipt", notes{
+var backupReceiptSchema = schemaOf[api.BackupReceipt]("BackupReceipt", notes{
 	"sealKeyCopies": "The fingerprints of the seal keys of which the client has a copy outside the data directories. The node remembers them.",
 	"mark": "The field mark of the backup's manifest, which shows whether the backup contains the keys of a rotation. " +
 		"Without it, the node assumes the oldest backup that has begun since the last successful one.",
 })
 
-var diagnosisSchema = schemaOf[backend.Diagnosis]("Diagnosis", notes{
+var diagnosisSchema = schemaOf[api.Diagnosis]("Diagnosis", notes{
 	"status":        "The highest severity among the findings.",
 	"findings":      "The problems that were found, most severe first.",
 	"findings.code": "A machine-readable code for the finding, such as node_down.",

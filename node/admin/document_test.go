@@ -22,35 +22,35 @@ import (
 	"dormouse/codec/trace"
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/admin"
-	"dormouse/node/backend"
-	"dormouse/node/backend/backendtest"
-	"dormouse/node/defaults"
-	"dormouse/node/internal/upkeep/doctor"
-	tenantoptions "dormouse/node/options"
-	"dormouse/node/profiles"
-	"dormouse/node/protocols/protocolstest"
-	"dormouse/node/telemetry/telemetrytest"
+	"dormouse/node/api"
+	"dormouse/node/api/apitest"
+	"dormouse/node/ops/doctor"
+	"dormouse/node/service/devicetypes/devicetypestest"
+	"dormouse/node/service/profiles"
+	"dormouse/node/service/settings"
+	"dormouse/node/service/settings/options"
+	"dormouse/node/service/telemetry/telemetrytest"
 )
 
 // calm is a cluster of one node.
-type calm struct{ backend.Cluster }
+type calm struct{ api.Cluster }
 
-var self = backend.Node{Name: "n1", ID: "0000000000000001", State: "alone", Self: true}
+var self = api.Node{Name: "n1", ID: "0000000000000001", State: "alone", Self: true}
 
-func (calm) Nodes(context.Context) ([]backend.Node, error) { return []backend.Node{self}, nil }
-func (calm) Self(context.Context) (backend.Node, error)    { return self, nil }
-func (calm) Shards(context.Context) ([]backend.ShardGroup, error) {
-	return []backend.ShardGroup{{Shard: "system", Leader: "n1", Voters: []string{"n1"}, Learners: []string{}}}, nil
+func (calm) Nodes(context.Context) ([]api.Node, error) { return []api.Node{self}, nil }
+func (calm) Self(context.Context) (api.Node, error)    { return self, nil }
+func (calm) Shards(context.Context) ([]api.ShardGroup, error) {
+	return []api.ShardGroup{{Shard: "system", Leader: "n1", Voters: []string{"n1"}, Learners: []string{}}}, nil
 }
 func (calm) Drain(context.Context, string, bool) error         { return nil }
 func (calm) Remove(context.Context, string) error              { return nil }
 func (calm) Recover(context.Context, ids.Shard) error          { return nil }
 func (calm) Reload(context.Context) (map[string]string, error) { return nil, nil }
-func (calm) Format(context.Context) (backend.Format, error)    { return backend.Format{Level: 1}, nil }
-func (calm) Finalize(context.Context) (backend.Format, error)  { return backend.Format{Level: 1}, nil }
+func (calm) Format(context.Context) (api.Format, error)        { return api.Format{Level: 1}, nil }
+func (calm) Finalize(context.Context) (api.Format, error)      { return api.Format{Level: 1}, nil }
 
-func (calm) NoteBackup(context.Context, backend.BackupReceipt) error { return nil }
-func (calm) Diagnose(context.Context) (backend.Diagnosis, error) {
+func (calm) NoteBackup(context.Context, api.BackupReceipt) error { return nil }
+func (calm) Diagnose(context.Context) (api.Diagnosis, error) {
 	return doctor.Diagnose(doctor.Facts{Nodes: []doctor.Node{{Node: self, Report: new(doctor.Report)}}}), nil
 }
 
@@ -60,10 +60,10 @@ func (calm) Backup(_ context.Context, request io.Reader, to io.Writer) error {
 }
 
 // reports are what the devices of a world reported.
-func reports(w **world) func(tenant string) backend.Telemetry {
-	lives := func(string) backend.Events { return (*w).backend }
+func reports(w **world) func(tenant string) api.Telemetry {
+	lives := func(string) api.Events { return (*w).backend }
 	all := telemetrytest.New(inventory{w}, lives)
-	return func(string) backend.Telemetry { return all }
+	return func(string) api.Telemetry { return all }
 }
 
 // inventory tells whose the data of a world is.
@@ -73,14 +73,14 @@ func (inventory) Maintained(string, ids.Object) (bool, error) { return false, ni
 
 func (i inventory) Source(_ string, id ids.Object) (name string, device, found bool, err error) {
 	m, err := (*i.w).backend.Object(context.Background(), id)
-	if errors.Is(err, backend.ErrNotFound) {
+	if errors.Is(err, api.ErrNotFound) {
 		return "", false, false, nil
 	}
 	return m.Name, false, err == nil, err
 }
 
 // listening is a backend whose devices have registered by themselves.
-type listening struct{ backend.Backend }
+type listening struct{ api.Backend }
 
 func (listening) Invalidate(context.Context, ids.Object) error { return nil }
 
@@ -92,26 +92,26 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 	defer func() { room.full = page == whenFull }()
 	w = newWorld(t, func(o *admin.Options) {
 		o.Access, o.Cluster, o.Metrics, o.Retention = all, calm{}, http.NotFoundHandler(), newRetention(all.System())
-		o.Defaults = defaults.Store{Group: all.System()}
+		o.Defaults = settings.Store{Group: all.System()}
 		for _, f := range features {
 			o.Routes = append(o.Routes, f.serve(t, all.System()))
 		}
-		o.Bulk = func(string) backend.Bulk { return w.backend.Bulk("") }
-		types := protocolstest.New()
+		o.Bulk = func(string) api.Bulk { return w.backend.Bulk("") }
+		types := devicetypestest.New()
 		types.Decode(func(string) ([]string, error) { return []string{"valve"}, nil })
-		o.Telemetry, o.Protocols, o.Decoders = reports(&w), types, new(backendtest.Decoders)
+		o.Telemetry, o.Protocols, o.Decoders = reports(&w), types, new(apitest.Decoders)
 		o.Profiles = profiles.New(all.System())
-		o.Refusals = func(context.Context, string) (backend.Refusals, error) {
-			return backend.Refusals{
-				List:    []backend.Refusal{{Address: "192.0.2.1:5683", Listener: "coap", Cause: "no_name", Reason: "It has no name.", Count: 1}},
-				Missing: []backend.Missing{{Node: "n2", Reason: "The node is not there."}},
+		o.Refusals = func(context.Context, string) (api.Refusals, error) {
+			return api.Refusals{
+				List:    []api.Refusal{{Address: "192.0.2.1:5683", Listener: "coap", Cause: "no_name", Reason: "It has no name.", Count: 1}},
+				Missing: []api.Missing{{Node: "n2", Reason: "The node is not there."}},
 			}, nil
 		}
 		o.PostOperations, o.Storage = new(commands), room
 		o.Upkeep, o.Processes, o.Doctor = untouched{}, calm{}, calm{}
-		o.TenantOptions = tenantoptions.New(all.System())
-		ours, theirs := o.Backend, backendtest.For(backendtest.New())
-		o.Backend = func(tenant string) backend.Backend {
+		o.TenantOptions = options.New(all.System())
+		ours, theirs := o.Backend, apitest.For(apitest.New())
+		o.Backend = func(tenant string) api.Backend {
 			if tenant == "acme" {
 				return theirs(tenant)
 			}
@@ -136,7 +136,7 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 	w.backend.Say(object, platform.LastValue{Path: lwm2m.Path{}, Time: w.backend.Now()})
 	w.backend.Happen(platform.Event{ID: "1", Source: object, Type: "t", Text: "text", Time: w.backend.Now()})
 	if page != "POST /service/lwm2m-agent/credentials" {
-		w.want(201, "POST", platform.CredentialsPath, credentials("urn:imei:1", "one", "00010203"))
+		w.want(201, "POST", platform.CredentialsPath, fakeCredentials("urn:imei:1", "one", "00010203"))
 	}
 	registered := member(t, w.want(201, "POST", platform.RegistrationsPath, `{"endpointId":"urn:imei:3","securityMode":"NO_SEC"}`).body, "id")
 	if strings.Contains(page, "/tenant/options") {
@@ -152,14 +152,14 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 		return member(t, w.want(201, "POST", path, `{"source":{"id":"`+device+`"},"time":"`+time.Now().UTC().Format(time.RFC3339)+`","type":"t","text":"x","severity":"MAJOR"}`).body, "id")
 	}
 	measurement, event, alarm := stored(platform.MeasurementsPath), stored(platform.EventsPath), stored(platform.AlarmsPath)
-	if page != "POST "+backend.ProtocolsPath {
-		w.want(201, "POST", backend.ProtocolsPath, protocolstest.Pump)
-		w.want(200, "PUT", backend.ProtocolsPath+"/40000/resources/1", `{"event":{"type":"t","text":"x"}}`)
+	if page != "POST "+api.ProtocolsPath {
+		w.want(201, "POST", api.ProtocolsPath, devicetypestest.Pump)
+		w.want(200, "PUT", api.ProtocolsPath+"/40000/resources/1", `{"event":{"type":"t","text":"x"}}`)
 	}
-	if page != "POST "+backend.DecodersPath {
-		w.want(201, "POST", backend.DecodersPath, `{"name":"valve","url":"https://decoder.example.com"}`)
+	if page != "POST "+api.DecodersPath {
+		w.want(201, "POST", api.DecodersPath, `{"name":"valve","url":"https://decoder.example.com"}`)
 	}
-	w.want(201, "POST", backend.ProfilesPath, `{"name":"meter","values":[{"path":"/3/0/14","type":"String","value":"Z"}]}`)
+	w.want(201, "POST", api.ProfilesPath, `{"name":"meter","values":[{"path":"/3/0/14","type":"String","value":"Z"}]}`)
 	if page != "POST /event/events/{id}/binaries" {
 		w.want(201, "POST", platform.EventFileAddress(event), "bytes", "Content-Type: text/plain")
 	}
@@ -282,8 +282,8 @@ func (d *documented) ask(query string) reply {
 	var headers []string
 	if isForm {
 		file := "content"
-		if d.pattern == backend.ProtocolsPath {
-			file = protocolstest.Pump
+		if d.pattern == api.ProtocolsPath {
+			file = devicetypestest.Pump
 		}
 		content, header := form(d.T, `{"name":"n"}`, "f", "text/plain", file, false)
 		body, headers = content, []string{header}

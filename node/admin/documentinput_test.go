@@ -10,7 +10,7 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"dormouse/actors/command"
-	"dormouse/node/internal/dataout/feed"
+	"dormouse/node/service/dataout/feed"
 )
 
 // describedParameter is a parameter in the OpenAPI document, or a reference to one.

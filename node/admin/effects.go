@@ -7,12 +7,12 @@ import (
 	"net/http"
 	"strconv"
 
-	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
-	"dormouse/node/internal/configcheck"
-	"dormouse/node/internal/dataout/coverage"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/api/configcheck"
+	"dormouse/node/service/coverage"
 )
 
 // maxPlanBytes is enough for a plan that replaces all groups of a tenant. A plan cannot be divided among several
@@ -123,7 +123,7 @@ func (s *site) regroupAndWarn(w http.ResponseWriter, r *http.Request, plan confi
 		warnings = s.reviewPlan(r, plan)
 	}
 	err = change()
-	if errors.Is(err, backend.ErrConflict) { // a concurrent change may have made this one harmful
+	if errors.Is(err, api.ErrConflict) { // a concurrent change may have made this one harmful
 		return cmp.Or(s.coverage.Confirm(r.Context(), callerOf(r), plan), err)
 	}
 	if err == nil {

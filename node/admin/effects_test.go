@@ -4,15 +4,15 @@ import (
 	"context"
 	"testing"
 
-	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/admin"
-	"dormouse/node/backend"
-	"dormouse/node/backend/backendtest"
-	"dormouse/node/internal/configcheck"
-	"dormouse/node/internal/dataout/coverage"
-	"dormouse/node/system"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/api/apitest"
+	"dormouse/node/api/configcheck"
+	"dormouse/node/core/system"
+	"dormouse/node/service/coverage"
 )
 
 type noEffects struct{ coverage.API }
@@ -37,10 +37,10 @@ func init() {
 }
 
 // unreadableObjects is a backend that cannot read single objects, as during an election.
-type unreadableObjects struct{ backend.Backend }
+type unreadableObjects struct{ api.Backend }
 
 func (unreadableObjects) Object(context.Context, ids.Object) (platform.ManagedObject, error) {
-	return platform.ManagedObject{}, backend.Refuse(backend.ErrBusy, "The shard has no leader.")
+	return platform.ManagedObject{}, api.Refuse(api.ErrBusy, "The shard has no leader.")
 }
 
 // losingData finds that every plan loses data.
@@ -52,7 +52,7 @@ func (losingData) Confirm(ctx context.Context, _ *access.Principal, _ configchec
 
 func TestAFailedReadDoesNotSkipTheConfirmationOfADeletion(t *testing.T) {
 	w := newWorld(t, func(o *admin.Options) {
-		o.Backend = backendtest.For(unreadableObjects{o.Backend("")})
+		o.Backend = apitest.For(unreadableObjects{o.Backend("")})
 		o.Coverage = losingData{}
 	})
 	w.want(409, "DELETE", platform.ObjectsPath+"/7", "")

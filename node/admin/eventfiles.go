@@ -4,9 +4,9 @@ import (
 	"mime"
 	"net/http"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // eventFileRoutes returns the API routes that manage an event's attachment. An event has at most one
@@ -59,7 +59,7 @@ func (s *site) storeEventFile(replace bool) handler {
 
 // readEventFile copies the uploaded file from the request to u, and returns the file's name and media
 // type. The file is either the whole body, or a part of a multipart form as in createBinary.
-func readEventFile(r *http.Request, u backend.EventFile) (name, media string, err error) {
+func readEventFile(r *http.Request, u api.EventFile) (name, media string, err error) {
 	media = r.Header.Get("Content-Type")
 	if kind, _, _ := mime.ParseMediaType(media); kind != "multipart/form-data" {
 		if _, err := copyFile(u, r.Body); err != nil {

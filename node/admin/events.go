@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"net/http"
 
-	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // triggerRoutes ask a device to bootstrap, or to send an Update.
@@ -23,7 +23,7 @@ func (s *site) triggerRoutes() []route {
 func (s *site) listEvents(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	g := q.paging(platform.DefaultPageSize)
-	f := backend.EventFilter{Type: q.text("type"), From: q.time("dateFrom"), To: q.time("dateTo"), Revert: q.bool("revert")}
+	f := api.EventFilter{Type: q.text("type"), From: q.time("dateFrom"), To: q.time("dateTo"), Revert: q.bool("revert")}
 	q.span(&f.From, &f.To, "created") // an event is created when it happens, and never changed
 	q.span(&f.From, &f.To, "lastUpdated")
 	q.refuse("fragmentType", "fragmentValue", "withSourceAssets", "withSourceDevices")

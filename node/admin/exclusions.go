@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/access"
 	"dormouse/actors/command"
 	"dormouse/codec/platform"
-	"dormouse/node/internal/exclusions"
+	"dormouse/node/api/access"
+	"dormouse/node/service/coverage/exclusions"
 )
 
 // warningsNote describes the field "warnings" in the OpenAPI document.

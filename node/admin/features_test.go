@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"dormouse/node/admin"
-	"dormouse/node/system"
+	"dormouse/node/core/system"
 )
 
 // feature tells the tests of all routes how to run one RouteSet. They then send each example, and

@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"dormouse/actors/connector"
-	"dormouse/codec/provision"
-	"dormouse/codec/securitystore"
-	"dormouse/node/backend"
+	"dormouse/internal/domain/provision"
+	"dormouse/internal/domain/provision/securitystore"
+	"dormouse/node/api"
 )
 
 // maxCheckedLines is the number of lines that a dry run of a device import reads from the file.
@@ -36,7 +36,7 @@ type lineFault struct {
 
 // checkFile performs a dry run of a device import. It lists the errors in the first maxCheckedLines
 // lines of the file, and adds no devices. It does not check whether names are already in use.
-func (s *site) checkFile(r *http.Request, u backend.BulkFile, file io.Reader) (answer, error) {
+func (s *site) checkFile(r *http.Request, u api.BulkFile, file io.Reader) (answer, error) {
 	form := u.Form
 	rules := s.in(r).Rules()
 	var lines interface {
@@ -89,5 +89,5 @@ func refuseFile(err error) error {
 		return err
 	}
 	_, text, _ := strings.Cut(err.Error(), ": ")
-	return backend.Refuse(backend.ErrUnprocessable, "%s.", strings.ToUpper(text[:1])+text[1:])
+	return api.Refuse(api.ErrUnprocessable, "%s.", strings.ToUpper(text[:1])+text[1:])
 }

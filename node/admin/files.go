@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"time"
 
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
 const (
@@ -63,7 +63,7 @@ func (p *paced) Unwrap() http.ResponseWriter { return p.ResponseWriter }
 
 // sendBinary answers with the file, or the part of it that is asked for. It came from anybody
 // with a login: a browser must neither show it nor run what is in it.
-func sendBinary(w http.ResponseWriter, r *http.Request, b *backend.Binary) {
+func sendBinary(w http.ResponseWriter, r *http.Request, b *api.Binary) {
 	info, _ := b.Object.Binary()
 	h := w.Header()
 	h.Set("Content-Type", info.ContentType)

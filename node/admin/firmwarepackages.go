@@ -6,19 +6,19 @@ import (
 	"fmt"
 	"net/http"
 
-	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
-	"dormouse/node/internal/services"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/core/services"
 )
 
 // packageRoutes returns the API routes that read the firmware and software repositories.
 func (s *site) packageRoutes() []route {
 	return inArea("lwm2m", []route{
-		{id: "listFirmwarePackages", method: "GET", path: backend.PackagesPath, serve: need(access.InventoryRead, s.listPackages), scope: denied,
+		{id: "listFirmwarePackages", method: "GET", path: api.PackagesPath, serve: need(access.InventoryRead, s.listPackages), scope: denied,
 			summary: "List firmware packages with their versions", query: "deviceType", answer: firmwarePackagesSchema},
-		{id: "getFirmwarePackage", method: "GET", path: backend.PackagesPath + "/{id}", serve: need(access.InventoryRead, onObject(s.getPackage)), scope: denied,
+		{id: "getFirmwarePackage", method: "GET", path: api.PackagesPath + "/{id}", serve: need(access.InventoryRead, onObject(s.getPackage)), scope: denied,
 			summary: "Show a firmware package with its file sizes, digests and updates in progress", answer: firmwarePackageSchema},
 		{id: "listSoftwarePackages", method: "GET", path: platform.SoftwarePath, serve: need(access.InventoryRead, s.listSoftware), scope: denied,
 			summary: "List the components and packages of the software repository with their versions", query: "deviceType", answer: firmwarePackagesSchema},
@@ -28,9 +28,9 @@ func (s *site) packageRoutes() []route {
 }
 
 var (
-	firmwarePackageSchema  = schemaOf[backend.FirmwarePackage]("FirmwarePackage", nil).member("versions", firmwareVersionSchema)
-	firmwarePackagesSchema = schemaOf[backend.FirmwarePackages]("FirmwarePackages", nil).member("packages", firmwarePackageSchema)
-	firmwareVersionSchema  = schemaOf[backend.FirmwareVersion]("FirmwareVersion", notes{
+	firmwarePackageSchema  = schemaOf[api.FirmwarePackage]("FirmwarePackage", nil).member("versions", firmwareVersionSchema)
+	firmwarePackagesSchema = schemaOf[api.FirmwarePackages]("FirmwarePackages", nil).member("packages", firmwarePackageSchema)
+	firmwareVersionSchema  = schemaOf[api.FirmwareVersion]("FirmwareVersion", notes{
 		"versionResource": "The resource in which a device reports this version, if that resource is not /3/0/3.",
 		"dependency":      "The version that a patch applies to.",
 		"updates":         "The number of updates in progress. Omitted in the list of packages.",
@@ -51,7 +51,7 @@ func (s *site) getSoftware(_ http.ResponseWriter, r *http.Request, id ids.Object
 	return jsonAnswer("", p, err)
 }
 
-func listRepository(r *http.Request, read func(context.Context, string) (backend.FirmwarePackages, error)) (answer, error) {
+func listRepository(r *http.Request, read func(context.Context, string) (api.FirmwarePackages, error)) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	deviceType := q.text("deviceType")
 	if q.err != nil {
@@ -75,11 +75,11 @@ func (s *site) stopUpdatesUsing(r *http.Request, id ids.Object) error {
 		return err
 	}
 	if callerOf(r).Must(access.OperationCreate) != nil {
-		return backend.Refuse(backend.ErrConflict, "Updates still install this package, and you lack the permission to stop them.")
+		return api.Refuse(api.ErrConflict, "Updates still install this package, and you lack the permission to stop them.")
 	}
 	jobs, updates := int64(len(open.Jobs)), int64(len(open.Operations))
-	err = backend.RequireConfirmation(ctx, platform.Effect{
-		Code: backend.StopUpdates,
+	err = api.RequireConfirmation(ctx, platform.Effect{
+		Code: api.StopUpdates,
 		Message: fmt.Sprintf("The package is in use, so deleting it permanently stops these updates. Campaigns and bulk operations: %d. "+
 			"Updates of single devices: %d. Devices that have been told to install the package still do so.", jobs, updates),
 		Counts: map[string]int64{"rollouts": jobs, "updates": updates},
@@ -90,13 +90,13 @@ func (s *site) stopUpdatesUsing(r *http.Request, id ids.Object) error {
 	defer s.audit(r, access.Record{Activity: "firmware.withdrawn", What: r.URL.Path, Before: open})
 	for _, job := range open.Jobs {
 		err = s.cancelJob(ctx, callerOf(r).Tenant, job)
-		if err != nil && !errors.Is(err, backend.ErrNotFound) {
+		if err != nil && !errors.Is(err, api.ErrNotFound) {
 			return err
 		}
 	}
 	for _, op := range open.Operations {
 		_, err = s.in(r).UpdateOperation(ctx, op, platform.OperationChange{Status: platform.Failed, Reason: "cancelled, because the package was deleted"})
-		isTooLate := errors.Is(err, backend.ErrConflict) || errors.Is(err, backend.ErrUnprocessable) || errors.Is(err, backend.ErrNotFound)
+		isTooLate := errors.Is(err, api.ErrConflict) || errors.Is(err, api.ErrUnprocessable) || errors.Is(err, api.ErrNotFound)
 		if err != nil && !isTooLate {
 			return err
 		}
@@ -106,7 +106,7 @@ func (s *site) stopUpdatesUsing(r *http.Request, id ids.Object) error {
 
 // deleteAndAudit deletes a managed object, after it has stopped the updates that would install that object. It records
 // the devices that a cascade has deleted in the audit log.
-func (s *site) deleteAndAudit(r *http.Request, id ids.Object, c backend.Cascade) error {
+func (s *site) deleteAndAudit(r *http.Request, id ids.Object, c api.Cascade) error {
 	err := s.stopUpdatesUsing(r, id)
 	if err != nil {
 		return err

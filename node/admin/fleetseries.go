@@ -10,11 +10,11 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/actors/access"
 	"dormouse/codec/series"
-	"dormouse/node/backend"
-	"dormouse/node/internal/devicedata/fleetseries"
-	"dormouse/node/table"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/core/table"
+	"dormouse/node/service/telemetry/fleetseries"
 )
 
 // fleetSeries looks up a tenant's service for charting one measurement series across many devices. The
@@ -111,7 +111,7 @@ func (f fleetSeries) chart(_ http.ResponseWriter, r *http.Request) (answer, erro
 		return jsonAnswer(mediaSeries, chart, err)
 	}
 	if !chart.Gaps.None() { // a table cannot indicate that devices are missing
-		return answer{}, backend.Refuse(backend.ErrBusy, "The table cannot be exported because the data of some devices is temporarily unavailable. Try again.")
+		return answer{}, api.Refuse(api.ErrBusy, "The table cannot be exported because the data of some devices is temporarily unavailable. Try again.")
 	}
 	return chartTable(r, form, &chart, query.Zone)
 }

@@ -9,12 +9,12 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
-	"dormouse/codec/words"
+	"dormouse/internal/domain/search"
 	"dormouse/node/admin"
-	"dormouse/node/backend"
-	"dormouse/node/internal/devicedata/fleetseries"
-	"dormouse/node/system"
-	"dormouse/node/telemetry/telemetrytest"
+	"dormouse/node/api"
+	"dormouse/node/core/system"
+	"dormouse/node/service/telemetry/fleetseries"
+	"dormouse/node/service/telemetry/telemetrytest"
 )
 
 func init() {
@@ -26,7 +26,7 @@ func init() {
 }
 
 // thermometers are the devices 1 and 2, whatever the filter.
-type thermometers struct{ gaps backend.Gaps }
+type thermometers struct{ gaps api.Gaps }
 
 func (thermometers) Maintained(string, ids.Object) (bool, error) { return false, nil }
 
@@ -34,8 +34,8 @@ func (thermometers) Source(string, ids.Object) (name string, device, found bool,
 	return "", false, true, nil
 }
 
-func (th thermometers) Find(context.Context, words.Search, backend.Page) (backend.Found, error) {
-	return backend.Found{Devices: []backend.FoundDevice{{ID: "1", Name: "=cellar"}, {ID: "2", Name: "attic"}}, Gaps: th.gaps}, nil
+func (th thermometers) Find(context.Context, search.Search, api.Page) (api.Found, error) {
+	return api.Found{Devices: []api.FoundDevice{{ID: "1", Name: "=cellar"}, {ID: "2", Name: "attic"}}, Gaps: th.gaps}, nil
 }
 
 // measuredDay is midnight UTC of the day on which the thermometers measured, at noon.
@@ -87,7 +87,7 @@ func TestChartOfDevices(t *testing.T) {
 		w.want(status, "GET", address(query), "")
 	}
 
-	partial := serve(thermometers{backend.Gaps{Missing: []backend.MissingShards{{Shards: []int{3}, Reason: "No leader."}}}})
+	partial := serve(thermometers{api.Gaps{Missing: []api.MissingShards{{Shards: []int{3}, Reason: "No leader."}}}})
 	if got := partial.want(200, "GET", address(""), "").body; !strings.Contains(got, `"missing":[{"shards":[3]`) {
 		t.Errorf("the answer does not name the shard: %s", got)
 	}

@@ -6,9 +6,9 @@ import (
 	"path"
 	"strconv"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // The roles of users are groups of the platform, each with the platform's roles that mean
@@ -61,7 +61,7 @@ func groupsOf(roles access.Roles) (list []platform.Group) {
 func groupOf(r *http.Request) (access.Roles, error) {
 	n, err := strconv.ParseUint(r.PathValue("group"), 10, 8)
 	if err != nil || n < 1 || n > uint64(len(groupsOf(access.AllRoles))) {
-		return 0, backend.Refuse(backend.ErrNotFound, "There is no group %q.", r.PathValue("group"))
+		return 0, api.Refuse(api.ErrNotFound, "There is no group %q.", r.PathValue("group"))
 	}
 	return 1 << (n - 1), nil
 }

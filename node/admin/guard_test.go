@@ -8,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/actors/access"
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/admin"
-	"dormouse/node/backend"
-	"dormouse/node/backend/backendtest"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/api/apitest"
 )
 
 var wildcard = regexp.MustCompile(`\{[^}]*\}`)
@@ -22,10 +22,10 @@ var wildcard = regexp.MustCompile(`\{[^}]*\}`)
 func TestEveryMethodIsGuarded(t *testing.T) {
 	suite.Integration(t)
 	reached := errors.New("reached")
-	options := func(a backend.Access) admin.Options {
-		b := backendtest.New()
+	options := func(a api.Access) admin.Options {
+		b := apitest.New()
 		b.Fail(reached)
-		return admin.Options{Access: a, Backend: backendtest.For(b), Cluster: struct{ backend.Cluster }{}, Metrics: http.NotFoundHandler(), Routes: declaredRoutes()}
+		return admin.Options{Access: a, Backend: apitest.For(b), Cluster: struct{ api.Cluster }{}, Metrics: http.NotFoundHandler(), Routes: declaredRoutes()}
 	}
 	routes := admin.Routes(options(nil))
 	if len(routes) < 50 {
@@ -52,7 +52,7 @@ func TestEveryMethodIsGuarded(t *testing.T) {
 			if r.Needs&lacks == 0 {
 				continue
 			}
-			if got := ask(options(backendtest.Someone{Of: "acme", May: access.AllPermissions &^ lacks})); got != http.StatusForbidden {
+			if got := ask(options(apitest.Someone{Of: "acme", May: access.AllPermissions &^ lacks})); got != http.StatusForbidden {
 				t.Errorf("%s %s without %s: %d", r.Method, r.Pattern, lacks, got)
 			}
 		}

@@ -6,9 +6,9 @@ import (
 	"net/http"
 	"net/http/pprof"
 
-	"dormouse/actors/access"
-	"dormouse/codec/release"
-	"dormouse/node/backend"
+	"dormouse/internal/util/release"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // operatorRoutes are what an operator looks at: health, version, profiles and metrics.
@@ -51,9 +51,9 @@ var (
 
 // status is the body of /livez, /readyz and /servez.
 type status struct {
-	Status     string              `json:"status"`
-	NotReady   []string            `json:"notReady,omitempty"`
-	Conditions []backend.Condition `json:"conditions,omitempty"`
+	Status     string          `json:"status"`
+	NotReady   []string        `json:"notReady,omitempty"`
+	Conditions []api.Condition `json:"conditions,omitempty"`
 }
 
 func (s status) answer(code int) (answer, error) {
@@ -77,14 +77,14 @@ func (s *site) readiness(_ http.ResponseWriter, r *http.Request) (answer, error)
 }
 
 // servingCheck returns the handler of the health check for load balancers.
-func servingCheck(conditions func() []backend.Condition) handler {
+func servingCheck(conditions func() []api.Condition) handler {
 	return func(http.ResponseWriter, *http.Request) (answer, error) {
 		return answerConditions("serving", conditions())
 	}
 }
 
 // answerConditions responds with 200 and the given state if all conditions are met, and with 503 otherwise.
-func answerConditions(state string, conditions []backend.Condition) (answer, error) {
+func answerConditions(state string, conditions []api.Condition) (answer, error) {
 	body := status{Status: state, Conditions: conditions}
 	for _, c := range body.Conditions {
 		if !c.Ready {
@@ -110,12 +110,12 @@ func versionOf(name string) handler {
 
 // explainOutage gives a 503 its cause where the cluster has lost its majority: trying again
 // does not help then. A client whose change may have been made must still read that.
-func (s *site) explainOutage(v backend.Verdict, sentence string) string {
-	outage := backend.DescribeOutage(s.ready())
+func (s *site) explainOutage(v api.Verdict, sentence string) string {
+	outage := api.DescribeOutage(s.ready())
 	switch {
 	case outage == "":
 		return sentence
-	case v.Kind == backend.ErrUnknown:
+	case v.Kind == api.ErrUnknown:
 		return sentence + " " + outage
 	}
 	return outage

@@ -3,9 +3,9 @@ package admin
 import (
 	"net/http"
 
-	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/node/api/access"
 )
 
 // identityRoutes keep external IDs. The platform's client leaves a slash in an ID as it is, so

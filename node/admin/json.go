@@ -7,7 +7,7 @@ import (
 	"net/http"
 
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
 // jsonAnswer returns a response with status 200 and v encoded as JSON. If err is not nil, it returns
@@ -48,7 +48,7 @@ func readJSON(w http.ResponseWriter, r *http.Request, to any) (platform.Fragment
 	}
 	if err := json.Unmarshal(members.Append(nil), to); err != nil {
 		if _, ok := err.(*json.UnmarshalTypeError); ok {
-			return nil, backend.Refuse(backend.ErrUnprocessable, "%s.", explainJSONError(err))
+			return nil, api.Refuse(api.ErrUnprocessable, "%s.", explainJSONError(err))
 		}
 		return nil, fmt.Errorf("%w: %s", platform.ErrShape, explainJSONError(err))
 	}
@@ -68,7 +68,7 @@ func readStrictJSON(w http.ResponseWriter, r *http.Request, example string, into
 // decodeStrictJSON is readStrictJSON for a body that has been read.
 func decodeStrictJSON(body []byte, example string, into any) (err error) {
 	if err := unmarshalStrict(body, into); err != nil {
-		return backend.Refuse(backend.ErrUnprocessable, "The request body must be JSON in the form %s: %s.", example, explainJSONError(err))
+		return api.Refuse(api.ErrUnprocessable, "The request body must be JSON in the form %s: %s.", example, explainJSONError(err))
 	}
 	if len(body) <= platform.MaxBody && bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) {
 		_, err = platform.ParseFragments(body) // rejects a repeated field, trailing text and deep nesting

@@ -3,12 +3,12 @@ package admin
 import (
 	"net/http"
 
-	"dormouse/actors/access"
+	"dormouse/actors/keyring/plainbootstrap"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/plainbootstrap"
-	"dormouse/node/backend"
-	"dormouse/node/internal/campaigns/campaign"
-	"dormouse/node/internal/campaigns/keyrotation"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/service/campaigns/rollout"
+	"dormouse/node/service/credentials/keyrotation"
 )
 
 const keySelectionExample = `{"filter":"*"}`
@@ -76,10 +76,10 @@ type keyHandlers struct {
 
 func checkKeySelection(r *http.Request, s keyrotation.Selection) error {
 	if (s.Filter == "") == (s.Endpoint == "") {
-		return backend.Refuse(backend.ErrUnprocessable, "Select the devices with either a filter or an endpointId. The filter * selects all devices.")
+		return api.Refuse(api.ErrUnprocessable, "Select the devices with either a filter or an endpointId. The filter * selects all devices.")
 	}
 	if s.Filter != "" {
-		_, err := campaign.ParseFilter(s.Filter) // a filter without a condition would select all devices
+		_, err := rollout.ParseFilter(s.Filter) // a filter without a condition would select all devices
 		if err != nil {
 			return err
 		}
@@ -138,9 +138,9 @@ func (h keyHandlers) permit(w http.ResponseWriter, r *http.Request) (answer, err
 }
 
 // submitOperation queues an operation. Only a caller who may change keys can accept that it opens plain bootstrap.
-func (s *site) submitOperation(r *http.Request, wanted platform.NewOperation, key backend.IdempotencyKey) (platform.Operation, error) {
+func (s *site) submitOperation(r *http.Request, wanted platform.NewOperation, key api.IdempotencyKey) (platform.Operation, error) {
 	forbidden := callerOf(r).Must(access.CredentialsWrite)
-	if forbidden != nil && backend.IsConfirmed(r.Context(), plainbootstrap.EffectCode) {
+	if forbidden != nil && api.IsConfirmed(r.Context(), plainbootstrap.EffectCode) {
 		return platform.Operation{}, forbidden
 	}
 	return s.in(r).CreateOperation(r.Context(), wanted, key)
@@ -165,7 +165,7 @@ func (s *site) credentialsAnswer(r *http.Request, endpoint string) (answer, erro
 	return answer{status: http.StatusOK, media: mediaCredentials, body: appendDescribed(nil, &described, "")}, err
 }
 
-func appendDescribed(dst []byte, c *backend.DescribedCredentials, _ string) []byte {
+func appendDescribed(dst []byte, c *api.DescribedCredentials, _ string) []byte {
 	dst = platform.AppendCredentials(dst, &c.Credentials)
 	if c.Rotation == nil {
 		return dst

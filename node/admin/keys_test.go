@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"dormouse/node/admin"
-	"dormouse/node/internal/campaigns/keyrotation"
-	"dormouse/node/system"
+	"dormouse/node/core/system"
+	"dormouse/node/service/credentials/keyrotation"
 )
 
 // noKeys is a tenant without pre-shared keys.

@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"strings"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
+	"dormouse/node/api/access"
 )
 
 // userFilter returns a predicate that selects users according to the query parameters, or nil if no filter is

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"net/http"
 
-	"dormouse/actors/access"
-	"dormouse/node/internal/logins"
+	"dormouse/node/api/access"
+	"dormouse/node/service/login/logins"
 )
 
 const (

@@ -4,10 +4,10 @@ import (
 	"context"
 	"testing"
 
-	"dormouse/actors/access"
 	"dormouse/node/admin"
-	"dormouse/node/internal/logins"
-	"dormouse/node/system"
+	"dormouse/node/api/access"
+	"dormouse/node/core/system"
+	"dormouse/node/service/login/logins"
 )
 
 // anyCode accepts every request. The real service needs a code that no example can contain.
@@ -37,7 +37,7 @@ func init() {
 	for _, route := range []string{
 		"POST " + logins.ConfirmPath, "POST " + logins.RemovePath, "PUT /user/{tenant}/loginPolicy", "DELETE /user/{tenant}/users/{id}/secondFactor",
 	} {
-		signed[route] = "node/access writes the entry together with the record; here a stand-in replaces it"
+		signed[route] = "node/service/login writes the entry together with the record; here a stand-in replaces it"
 	}
 	routes := admin.LoginRoutes(anyCode{})
 	features["LoginRoutes"] = feature{

@@ -3,10 +3,10 @@ package admin
 import (
 	"net/http"
 
-	"dormouse/actors/access"
-	"dormouse/codec/filter"
-	"dormouse/node/backend"
-	"dormouse/node/internal/devicedata/geo"
+	"dormouse/internal/domain/filter"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/service/geo"
 )
 
 // maxMapPageSize is the maximum number of individual devices that a response of the map API lists, in
@@ -76,7 +76,7 @@ func (of mapSource) get(_ http.ResponseWriter, r *http.Request) (answer, error) 
 		}
 	}
 	zoom := int(q.integer("zoom", -1, 0, geo.MaxZoom))
-	page := backend.Page{Size: int(q.integer("pageSize", 0, 0, maxMapPageSize)), Cursor: q.text("cursor")}
+	page := api.Page{Size: int(q.integer("pageSize", 0, 0, maxMapPageSize)), Cursor: q.text("cursor")}
 	if len(page.Cursor) > filter.MaxCursor {
 		q.fault("the query parameter \"cursor\" is not a valid paging cursor for this list: omit it to start at the first page")
 	}

@@ -5,17 +5,17 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/codec/words"
+	"dormouse/internal/domain/search"
 	"dormouse/node/admin"
-	"dormouse/node/backend"
-	"dormouse/node/internal/devicedata/geo"
-	"dormouse/node/system"
+	"dormouse/node/api"
+	"dormouse/node/core/system"
+	"dormouse/node/service/geo"
 )
 
 // emptyMap is the map of a tenant without devices.
 type emptyMap struct{}
 
-func (emptyMap) Map(_ context.Context, _ words.Search, v geo.View, _ backend.Page) (geo.Map, error) {
+func (emptyMap) Map(_ context.Context, _ search.Search, v geo.View, _ api.Page) (geo.Map, error) {
 	return geo.NewGrid().Map(v), nil
 }
 

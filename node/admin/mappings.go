@@ -3,13 +3,13 @@ package admin
 import (
 	"net/http"
 
-	"dormouse/actors/access"
-	"dormouse/node/protocols"
+	"dormouse/node/api/access"
+	"dormouse/node/service/devicetypes"
 )
 
 // mappingChanges is the body of a request that changes many mappings.
 type mappingChanges struct {
-	Mappings []protocols.MappingChange `json:"mappings"`
+	Mappings []devicetypes.MappingChange `json:"mappings"`
 }
 
 const mappingChangesExample = `{"mappings":[{"objectId":3,"version":"1.1","resourceId":9,` +
@@ -17,7 +17,7 @@ const mappingChangesExample = `{"mappings":[{"objectId":3,"version":"1.1","resou
 
 // MappingRoutes returns the API route that changes the mappings of many resources at once. The service's store
 // writes the audit entries.
-func MappingRoutes(service *protocols.Service) RouteSet {
+func MappingRoutes(service *devicetypes.Service) RouteSet {
 	change := func(w http.ResponseWriter, r *http.Request) (answer, error) {
 		var body mappingChanges
 		if err := readStrictJSON(w, r, mappingChangesExample, &body); err != nil {
@@ -27,7 +27,7 @@ func MappingRoutes(service *protocols.Service) RouteSet {
 	}
 	return RouteSet{func(*site) []route {
 		return inArea("lwm2m", []route{{
-			id: "changeMappings", method: "POST", path: protocols.MappingsPath, serve: need(access.ProtocolWrite, change), scope: denied,
+			id: "changeMappings", method: "POST", path: devicetypes.MappingsPath, serve: need(access.ProtocolWrite, change), scope: denied,
 			summary: "Set or delete the mappings of up to 200 resources; either all changes are made or none",
 			body:    mappingChangesSchema, example: mappingChangesExample, limit: noTimeout,
 		}})

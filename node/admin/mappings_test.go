@@ -5,15 +5,15 @@ import (
 	"testing"
 
 	"dormouse/node/admin"
-	"dormouse/node/protocols"
-	"dormouse/node/system"
+	"dormouse/node/core/system"
+	"dormouse/node/service/devicetypes"
 )
 
 func init() {
 	features["MappingRoutes"] = feature{
 		declared: admin.MappingRoutes(nil),
 		serve: func(_ *testing.T, group *system.Group) admin.RouteSet {
-			return admin.MappingRoutes(protocols.New(group, group.FormatLevel, slog.New(slog.DiscardHandler)))
+			return admin.MappingRoutes(devicetypes.New(group, group.FormatLevel, slog.New(slog.DiscardHandler)))
 		},
 		populate: func(*world, string) map[string]string { return nil },
 	}

@@ -8,17 +8,17 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/actors/access"
 	"dormouse/actors/command"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/mapping"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
-	"dormouse/codec/protocol"
-	"dormouse/codec/rule"
 	"dormouse/codec/series"
-	"dormouse/node/backend"
+	"dormouse/internal/domain/devicetype"
+	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/rule"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // maxTrialDevices is the maximum number of devices in one test of a mapping. It is low because the test
@@ -61,7 +61,7 @@ func (s *site) tryMapping(w http.ResponseWriter, r *http.Request) (answer, error
 	}
 	var asked trialRequest
 	if err := json.Unmarshal(body, &asked); err != nil || len(asked.Devices) > maxTrialDevices {
-		return answer{}, backend.Refuse(backend.ErrUnprocessable, `The request body must have the form {"mapping":{…},"value":"21.5","devices":["ID"]}, with at most %d devices.`, maxTrialDevices)
+		return answer{}, api.Refuse(api.ErrUnprocessable, `The request body must have the form {"mapping":{…},"value":"21.5","devices":["ID"]}, with at most %d devices.`, maxTrialDevices)
 	}
 	p, err := s.protocols.Protocol(callerOf(r).Tenant, object, v)
 	if err != nil {
@@ -69,7 +69,7 @@ func (s *site) tryMapping(w http.ResponseWriter, r *http.Request) (answer, error
 	}
 	t := mappingTrial{object: p.Object, resource: p.Resource(id), now: time.Now()}
 	if t.resource == nil {
-		return answer{}, backend.Refuse(backend.ErrNotFound, "Object %d version %s has no resource %d.", object, p.Object.Version, id)
+		return answer{}, api.Refuse(api.ErrNotFound, "Object %d version %s has no resource %d.", object, p.Object.Version, id)
 	}
 	if t.mapping, err = parseTrialMapping(asked.Mapping, t.resource); err != nil {
 		return refuseMapping(err)
@@ -92,15 +92,15 @@ func (s *site) tryMapping(w http.ResponseWriter, r *http.Request) (answer, error
 		values = append(values, some...)
 	}
 	return jsonAnswer("", struct {
-		Values   []trialResult          `json:"values"`
-		Decoders []backend.DecoderReach `json:"decoders,omitempty"`
+		Values   []trialResult      `json:"values"`
+		Decoders []api.DecoderReach `json:"decoders,omitempty"`
 	}{values, t.reach}, nil)
 }
 
 // countDecoderDevices counts, for each decoder that the mapping under test uses, the devices whose payloads would be
 // sent to that decoder. It returns nil if the caller may not read the inventory, or if the node has no
 // decoders.
-func (s *site) countDecoderDevices(r *http.Request, t *mappingTrial, devices []string) ([]backend.DecoderReach, error) {
+func (s *site) countDecoderDevices(r *http.Request, t *mappingTrial, devices []string) ([]api.DecoderReach, error) {
 	if s.decoders == nil || !callerOf(r).Permissions.Has(access.InventoryRead) {
 		return nil, nil
 	}
@@ -115,20 +115,20 @@ func (s *site) countDecoderDevices(r *http.Request, t *mappingTrial, devices []s
 
 // parseTrialMapping parses the mapping to be tested for the resource r. If raw is empty or null, it
 // returns the resource's current mapping.
-func parseTrialMapping(raw json.RawMessage, r *protocol.Resource) (m protocol.Mapping, err error) {
+func parseTrialMapping(raw json.RawMessage, r *devicetype.Resource) (m devicetype.Mapping, err error) {
 	if len(raw) == 0 || string(raw) == "null" {
 		if r.Mapping != nil {
 			m = *r.Mapping
 		}
 		return m, nil
 	}
-	return protocol.ParseMapping(raw, r.Resource)
+	return devicetype.ParseMapping(raw, r.Resource)
 }
 
 // refuseMapping returns an error response that lists the validation errors of a mapping in the field
 // "faults". It returns any other kind of error unchanged.
 func refuseMapping(err error) (answer, error) {
-	faults, is := errors.AsType[protocol.Faults](err)
+	faults, is := errors.AsType[devicetype.Faults](err)
 	if !is {
 		return answer{}, err
 	}
@@ -140,7 +140,7 @@ func refuseMapping(err error) (answer, error) {
 	for i, f := range faults {
 		list[i] = fault(f)
 	}
-	return refuseWithFaults(backend.Refuse(backend.ErrUnprocessable, "%s", strings.TrimPrefix(faults.Error(), "protocol: ")), list)
+	return refuseWithFaults(api.Refuse(api.ErrUnprocessable, "%s", strings.TrimPrefix(faults.Error(), "protocol: ")), list)
 }
 
 // refuseWithFaults returns the API's error response for err, with faults added as the JSON field
@@ -150,7 +150,7 @@ func refuseWithFaults(err error, faults any) (answer, error) {
 	if encodeErr != nil {
 		return answer{}, err
 	}
-	verdict, sentence := backend.Judge(err)
+	verdict, sentence := api.Judge(err)
 	body := platform.AppendFault(nil, platform.Fault{Error: "lwm2m/" + http.StatusText(verdict.Status), Message: sentence, Info: verdict.Info()})
 	body = body[:len(body)-1] // remove the closing brace
 	body = append(body, `,"faults":`+string(list)+"}"...)
@@ -162,9 +162,9 @@ func refuseWithFaults(err error, faults any) (answer, error) {
 func (s *site) tryLastValues(r *http.Request, t *mappingTrial, device string) (out []trialResult, err error) {
 	id, err := ids.ParseObject(device)
 	if err != nil {
-		return nil, backend.Refuse(backend.ErrNotFound, "There is no device with ID %.40q.", device)
+		return nil, api.Refuse(api.ErrNotFound, "There is no device with ID %.40q.", device)
 	}
-	all, err := s.in(r).Values(r.Context(), id, lwm2m.Path{}, backend.Page{Size: platform.MaxPageSize})
+	all, err := s.in(r).Values(r.Context(), id, lwm2m.Path{}, api.Page{Size: platform.MaxPageSize})
 	if err != nil {
 		return nil, err
 	}
@@ -201,10 +201,10 @@ func (s *site) tryLastValues(r *http.Request, t *mappingTrial, device string) (o
 // mappingTrial applies one resource mapping to test values, without storing anything.
 type mappingTrial struct {
 	object   *model.Object
-	resource *protocol.Resource
-	mapping  protocol.Mapping
+	resource *devicetype.Resource
+	mapping  devicetype.Mapping
 	now      time.Time
-	reach    []backend.DecoderReach
+	reach    []api.DecoderReach
 }
 
 // tryText applies the mapping under test to a value given as text, in the syntax of the device command

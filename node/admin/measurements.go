@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // measurementRoutes returns the API routes that read, store and delete measurements, or nil if the
@@ -68,8 +68,8 @@ func (p *parameters) source(name string) ids.Object {
 }
 
 // measurementFilter parses the query parameters that select measurements.
-func (p *parameters) measurementFilter() backend.MeasurementFilter {
-	f := backend.MeasurementFilter{
+func (p *parameters) measurementFilter() api.MeasurementFilter {
+	f := api.MeasurementFilter{
 		Source: p.source("source"), Type: p.text("type"), Fragment: p.text("valueFragmentType"), Series: p.text("valueFragmentSeries"),
 		From: p.time("dateFrom"), To: p.time("dateTo"),
 	}
@@ -117,7 +117,7 @@ func (s *site) createMeasurement(w http.ResponseWriter, r *http.Request) (answer
 	raws := []json.RawMessage{body}
 	if collection != nil {
 		if err := json.Unmarshal(collection, &raws); err != nil {
-			return answer{}, backend.Refuse(backend.ErrUnprocessable, "The field %s must be an array.", platform.MeasurementsList)
+			return answer{}, api.Refuse(api.ErrUnprocessable, "The field %s must be an array.", platform.MeasurementsList)
 		}
 	}
 	wanted := make([]platform.Measurement, len(raws))
@@ -176,7 +176,7 @@ func (s *site) deleteMeasurements(_ http.ResponseWriter, r *http.Request) (answe
 // out. As with the method fault, only the first recorded error is kept.
 func (p *parameters) unprocessable(format string, args ...any) {
 	if p.err == nil {
-		p.err = backend.Refuse(backend.ErrUnprocessable, format, args...)
+		p.err = api.Refuse(api.ErrUnprocessable, format, args...)
 	}
 }
 
@@ -189,7 +189,7 @@ func (s *site) getSeries(_ http.ResponseWriter, r *http.Request) (answer, error)
 	q := parseQuery(r.URL.RawQuery)
 	zone := q.zone()
 	form := q.format(r)
-	query := backend.SeriesQuery{Zone: zone, Source: q.source("source"), From: q.time("dateFrom"), To: q.time("dateTo"), Series: q.list("series"), Revert: q.bool("revert")}
+	query := api.SeriesQuery{Zone: zone, Source: q.source("source"), From: q.time("dateFrom"), To: q.time("dateTo"), Series: q.list("series"), Revert: q.bool("revert")}
 	if query.Source == 0 || query.From.IsZero() || query.To.IsZero() {
 		q.fault("the query parameters \"source\", \"dateFrom\" and \"dateTo\" are required")
 	}

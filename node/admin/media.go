@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // vendor is the prefix of the platform's own media types: vendor, a name, +json.
@@ -89,10 +89,10 @@ func readBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 func readBodyUpTo(w http.ResponseWriter, r *http.Request, limit int) ([]byte, error) {
 	kind, params, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	if err != nil || (kind != "application/json" && !isVendor(kind)) {
-		return nil, backend.Refuse(backend.ErrMediaType, "The Content-Type must be application/json, not %q.", r.Header.Get("Content-Type"))
+		return nil, api.Refuse(api.ErrMediaType, "The Content-Type must be application/json, not %q.", r.Header.Get("Content-Type"))
 	}
 	if set := params["charset"]; set != "" && !strings.EqualFold(set, "utf-8") {
-		return nil, backend.Refuse(backend.ErrMediaType, "The charset of the request body must be UTF-8, not %q.", set)
+		return nil, api.Refuse(api.ErrMediaType, "The charset of the request body must be UTF-8, not %q.", set)
 	}
 	from, err := decompressBody(r, http.MaxBytesReader(w, r.Body, int64(limit)), limit)
 	if err != nil {
@@ -102,9 +102,9 @@ func readBodyUpTo(w http.ResponseWriter, r *http.Request, limit int) ([]byte, er
 	var large *http.MaxBytesError
 	switch {
 	case errors.As(err, &large), len(body) > limit:
-		return nil, backend.Refuse(backend.ErrTooLarge, "The request body must not be larger than %d bytes.", limit)
+		return nil, api.Refuse(api.ErrTooLarge, "The request body must not be larger than %d bytes.", limit)
 	case err != nil:
-		return nil, backend.Refuse(backend.ErrBadRequest, "The request body could not be read completely.")
+		return nil, api.Refuse(api.ErrBadRequest, "The request body could not be read completely.")
 	}
 	return body, nil
 }
@@ -113,14 +113,14 @@ func readBodyUpTo(w http.ResponseWriter, r *http.Request, limit int) ([]byte, er
 const maxKey = 255
 
 // keyOf is the Idempotency-Key of a request to a collection.
-func keyOf(r *http.Request, collection string, body []byte) (backend.IdempotencyKey, error) {
+func keyOf(r *http.Request, collection string, body []byte) (api.IdempotencyKey, error) {
 	values := r.Header.Values("Idempotency-Key")
 	if len(values) == 0 {
-		return backend.IdempotencyKey{}, nil
+		return api.IdempotencyKey{}, nil
 	}
 	key := values[0]
 	if len(values) > 1 || key == "" || len(key) > maxKey {
-		return backend.IdempotencyKey{}, backend.Refuse(backend.ErrBadRequest, "The header Idempotency-Key must occur only once, and must be 1 to %d bytes long.", maxKey)
+		return api.IdempotencyKey{}, api.Refuse(api.ErrBadRequest, "The header Idempotency-Key must occur only once, and must be 1 to %d bytes long.", maxKey)
 	}
-	return backend.NewIdempotencyKey(access.Stored(callerOf(r).Tenant)+collection, key, body), nil
+	return api.NewIdempotencyKey(access.Stored(callerOf(r).Tenant)+collection, key, body), nil
 }

@@ -6,11 +6,11 @@ import (
 	"strconv"
 	"time"
 
-	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/trace"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // messageRoutes returns the API routes that record, list and export the messages between a device and
@@ -131,7 +131,7 @@ func (s *site) exportMessages(w http.ResponseWriter, r *http.Request, id ids.Obj
 		return answer{}, err
 	}
 	if len(m.Exchanges) == 0 {
-		return answer{}, backend.Refuse(backend.ErrNotFound, "There are no messages to export. Either the device has not sent any, or message recording is not enabled for the device.")
+		return answer{}, api.Refuse(api.ErrNotFound, "There are no messages to export. Either the device has not sent any, or message recording is not enabled for the device.")
 	}
 	if err := s.access.Record(r.Context(), callerOf(r), access.Record{Activity: "messages.exported", What: r.URL.Path}); err != nil {
 		return answer{}, err

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"net/http"
 
-	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
-	"dormouse/node/internal/dataout/notification2"
-	"dormouse/node/listing"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/core/listing"
+	"dormouse/node/service/dataout/streams/notification2"
 )
 
 const (
@@ -121,7 +121,7 @@ func (n notifications) list(_ http.ResponseWriter, r *http.Request) (answer, err
 		return answer{}, q.err
 	}
 	all, err := n.service.List(callerOf(r).Tenant, want)
-	var list backend.List[notification2.Subscription]
+	var list api.List[notification2.Subscription]
 	pager := listing.Pager[notification2.Subscription]{Page: g.page(), List: &list}
 	for i, more := 0, true; i < len(all) && more; i++ {
 		if g.cursor != "" && all[i].ID <= g.cursor {
@@ -213,7 +213,7 @@ func (n notifications) unsubscribe(_ http.ResponseWriter, r *http.Request) (answ
 
 func (n notifications) consume(w http.ResponseWriter, r *http.Request) error {
 	if r.PathValue("empty") != "" {
-		return backend.ErrNotFound
+		return api.ErrNotFound
 	}
 	if err := n.site.checkSocketOrigin(r); err != nil {
 		return err

@@ -5,24 +5,24 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
 // nowhere is a backend in which there is nothing and nothing can be made.
-type nowhere struct{ backend.Backend }
+type nowhere struct{ api.Backend }
 
-func (nowhere) CreateObject(context.Context, platform.ObjectChange, backend.IdempotencyKey) (m platform.ManagedObject, err error) {
-	return m, backend.ErrConflict
+func (nowhere) CreateObject(context.Context, platform.ObjectChange, api.IdempotencyKey) (m platform.ManagedObject, err error) {
+	return m, api.ErrConflict
 }
 
 func (nowhere) UpdateObject(context.Context, ids.Object, platform.ObjectChange) (m platform.ManagedObject, err error) {
-	return m, backend.ErrNotFound
+	return m, api.ErrNotFound
 }
 
-func (nowhere) CreateOperation(context.Context, platform.NewOperation, backend.IdempotencyKey) (o platform.Operation, err error) {
-	return o, backend.ErrUnprocessable
+func (nowhere) CreateOperation(context.Context, platform.NewOperation, api.IdempotencyKey) (o platform.Operation, err error) {
+	return o, api.ErrUnprocessable
 }
 
 func (nowhere) UpdateOperation(context.Context, ids.Operation, platform.OperationChange) (o platform.Operation, err error) {
-	return o, backend.ErrNotFound
+	return o, api.ErrNotFound
 }

@@ -4,11 +4,11 @@ import (
 	"errors"
 	"net/http"
 
-	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
-	"dormouse/node/internal/configcheck"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/api/configcheck"
 )
 
 // objectRoutes keep the managed objects.
@@ -38,7 +38,7 @@ func (s *site) objectRoutes() []route {
 func objectID(r *http.Request) (ids.Object, error) {
 	id, err := ids.ParseObject(r.PathValue("id"))
 	if err != nil {
-		return 0, backend.Refuse(backend.ErrNotFound, "There is no managed object with ID %q.", r.PathValue("id"))
+		return 0, api.Refuse(api.ErrNotFound, "There is no managed object with ID %q.", r.PathValue("id"))
 	}
 	return id, nil
 }
@@ -73,7 +73,7 @@ func (s *site) countObjects(_ http.ResponseWriter, r *http.Request) (answer, err
 		return answer{}, q.err
 	}
 	selection.Query = selection.Query.Unordered()
-	list, err := s.in(r).Objects(r.Context(), selection, backend.Page{Size: 1, Total: true})
+	list, err := s.in(r).Objects(r.Context(), selection, api.Page{Size: 1, Total: true})
 	if err != nil {
 		return answer{}, err
 	}
@@ -154,7 +154,7 @@ func (s *site) updateObject(w http.ResponseWriter, r *http.Request, id ids.Objec
 
 func (s *site) deleteObject(w http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
-	c := backend.Cascade{Children: q.bool("cascade"), Force: q.bool("forceCascade"), DeviceUser: q.bool("withDeviceUser")}
+	c := api.Cascade{Children: q.bool("cascade"), Force: q.bool("forceCascade"), DeviceUser: q.bool("withDeviceUser")}
 	c.Children = c.Children || c.Force
 	c.KeepChildren = !c.Children && q.text("cascade") != ""
 	if q.err != nil {
@@ -165,7 +165,7 @@ func (s *site) deleteObject(w http.ResponseWriter, r *http.Request, id ids.Objec
 	}
 	remove := func() error { return s.deleteAndAudit(r, id, c) }
 	m, err := s.in(r).Object(r.Context(), id)
-	isUnreadable := err != nil && !errors.Is(err, backend.ErrNotFound)
+	isUnreadable := err != nil && !errors.Is(err, api.ErrNotFound)
 	if isUnreadable || m.Has("c8y_IsDeviceGroup") { // an unreadable object may be a group, whose removal can expire data
 		return answer{}, s.regroupAndWarn(w, r, configcheck.Plan{Groups: []configcheck.GroupChange{{ID: id, Removed: true}}}, remove)
 	}

@@ -4,10 +4,10 @@ import (
 	"math"
 	"net/http"
 
-	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // operationSchema is in openapi.json, and refers to the status of a firmware update.
@@ -45,7 +45,7 @@ func (s *site) operationRoutes() []route {
 func operationID(r *http.Request) (ids.Operation, error) {
 	id, err := ids.ParseOperation(r.PathValue("id"))
 	if err != nil {
-		return 0, backend.Refuse(backend.ErrNotFound, "There is no operation with ID %q.", r.PathValue("id"))
+		return 0, api.Refuse(api.ErrNotFound, "There is no operation with ID %q.", r.PathValue("id"))
 	}
 	return id, nil
 }

@@ -6,9 +6,9 @@ import (
 	"net/http"
 	"net/url"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 const (
@@ -18,11 +18,11 @@ const (
 
 // tenantOptions holds the HTTP handlers of the tenant option routes. The option store writes each
 // change to the audit log.
-type tenantOptions struct{ store backend.TenantOptions }
+type tenantOptions struct{ store api.TenantOptions }
 
 // optionRoutes returns the API routes that manage tenant options, which are key-value strings that
 // clients store for a tenant.
-func (s *site) optionRoutes(store backend.TenantOptions) []route {
+func (s *site) optionRoutes(store api.TenantOptions) []route {
 	if store == nil {
 		return nil
 	}
@@ -42,10 +42,10 @@ func (s *site) optionRoutes(store backend.TenantOptions) []route {
 }
 
 func (t tenantOptions) list(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
-	read := func(after string, limit int) ([]backend.Option, error) {
+	read := func(after string, limit int) ([]api.Option, error) {
 		return t.store.List(callerOf(r), after, limit)
 	}
-	list, err := cut(g.page(), read, (*backend.Option).Name)
+	list, err := cut(g.page(), read, (*api.Option).Name)
 	return pageOf(r, "options", mediaOptions, g, list, appendOption, err)
 }
 
@@ -68,10 +68,10 @@ func (t tenantOptions) put(w http.ResponseWriter, r *http.Request) (answer, erro
 	o := optionOfPath(r)
 	valueIsText := bytes.HasPrefix(members.Get("value"), []byte(`"`))
 	if json.Unmarshal(body, o) != nil || !valueIsText {
-		return answer{}, backend.Refuse(backend.ErrUnprocessable, "A tenant option must have the string fields \"category\", \"key\" and \"value\".")
+		return answer{}, api.Refuse(api.ErrUnprocessable, "A tenant option must have the string fields \"category\", \"key\" and \"value\".")
 	}
 	if r.Method == http.MethodPut && o.Name() != optionOfPath(r).Name() {
-		return answer{}, backend.Refuse(backend.ErrUnprocessable, "The category and key in the request body must match those in the URL.")
+		return answer{}, api.Refuse(api.ErrUnprocessable, "The category and key in the request body must match those in the URL.")
 	}
 	return itemOf(r, mediaOption, o, appendOption, t.store.Put(r.Context(), callerOf(r), *o))
 }
@@ -81,14 +81,14 @@ func (t tenantOptions) remove(_ http.ResponseWriter, r *http.Request) (answer, e
 }
 
 // optionOfPath returns an option with the category and the key of the request's path.
-func optionOfPath(r *http.Request) *backend.Option {
-	return &backend.Option{Category: r.PathValue("category"), Key: r.PathValue("key")}
+func optionOfPath(r *http.Request) *api.Option {
+	return &api.Option{Category: r.PathValue("category"), Key: r.PathValue("key")}
 }
 
-func appendOption(dst []byte, o *backend.Option, base string) []byte {
+func appendOption(dst []byte, o *api.Option, base string) []byte {
 	text, _ := json.Marshal(struct { // encoding strings cannot fail
 		Self string `json:"self"`
-		*backend.Option
+		*api.Option
 	}{base + optionsPath + "/" + url.PathEscape(o.Category) + "/" + url.PathEscape(o.Key), o})
 	return append(dst, text...)
 }

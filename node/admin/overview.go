@@ -5,46 +5,46 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/access"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // overviewRoutes returns the API routes for summaries and actions that cover all devices of a tenant. The
 // argument upkeep stores the tenant's maintenance settings, such as dismissed problems, and writes the audit
 // entries for them. If upkeep is nil, the routes that need it are omitted.
-func (s *site) overviewRoutes(upkeep backend.Upkeep) []route {
+func (s *site) overviewRoutes(upkeep api.Upkeep) []route {
 	o := overview{s, upkeep}
 	routes := []route{
-		{id: "cancelOperations", method: "POST", path: backend.CancelOperationsPath, serve: need(access.InventoryRead|access.OperationCreate, s.cancelOperations), scope: denied,
+		{id: "cancelOperations", method: "POST", path: api.CancelOperationsPath, serve: need(access.InventoryRead|access.OperationCreate, s.cancelOperations), scope: denied,
 			summary: "Cancel the PENDING operations of all devices that match a search filter; " +
 				"repeat the request while the response's field more is true",
 			body: shared("CancelOperations"), example: cancelExample, answer: cancelledSchema, audit: "operations.cancelled", quotaFree: true},
-		{id: "getOverview", method: "GET", path: backend.OverviewPath, serve: need(access.InventoryRead, o.get), scope: denied,
+		{id: "getOverview", method: "GET", path: api.OverviewPath, serve: need(access.InventoryRead, o.get), scope: denied,
 			summary: "Show the fleet's problems grouped by what the affected devices have in common, the " +
 				"check-ins per hour, and counts of device states and operations",
 			answer: overviewSchema},
 	}
 	if upkeep != nil {
 		routes = append(routes, []route{
-			{id: "getSweep", method: "GET", path: backend.SweepPath, serve: need(access.OperationRead, o.getSweep), scope: denied,
+			{id: "getSweep", method: "GET", path: api.SweepPath, serve: need(access.OperationRead, o.getSweep), scope: denied,
 				summary: "Show whether operations that stay EXECUTING for too long are automatically marked as failed", answer: sweepSchema},
-			{id: "setSweep", method: "PUT", path: backend.SweepPath, serve: need(access.DeviceAdmin, o.putSweep), scope: denied,
+			{id: "setSweep", method: "PUT", path: api.SweepPath, serve: need(access.DeviceAdmin, o.putSweep), scope: denied,
 				summary: "Enable or disable the tenant's daily sweep that marks stuck operations as failed", body: sweepSchema, example: sweepExample, answer: sweepSchema,
 				quotaFree: true},
-			{id: "putProblemAside", method: "PUT", path: backend.AsidePath, serve: need(access.InventoryWrite, o.dismissProblem), scope: denied,
+			{id: "putProblemAside", method: "PUT", path: api.AsidePath, serve: need(access.InventoryWrite, o.dismissProblem), scope: denied,
 				summary: "Dismiss a problem from the overview, permanently or until a specified time, or restore it", body: shared("AsideChange"), example: asideExample,
 				quotaFree: true},
 		}...)
 	}
 	if s.reported != nil {
-		routes = append(routes, route{id: "listAlarmGroups", method: "GET", path: backend.AlarmGroupsPath, serve: need(access.DataRead, o.getAlarmGroups), scope: filtered,
+		routes = append(routes, route{id: "listAlarmGroups", method: "GET", path: api.AlarmGroupsPath, serve: need(access.DataRead, o.getAlarmGroups), scope: filtered,
 			summary: "Count the alarms that are not cleared, by severity and type", parameters: []parameter{alarmGroupParameter}, answer: alarmGroupsSchema})
 	}
 	return inArea("lwm2m", routes)
 }
 
 var (
-	overviewSchema = schemaOf[backend.Overview]("Overview", notes{
+	overviewSchema = schemaOf[api.Overview]("Overview", notes{
 		"approximate":          "True if a problem may affect more devices than its count shows.",
 		"checkIns":             "The number of devices that check in per hour: 12 hours up to and including the current hour, and the next 12 hours.",
 		"halfAwakeBy":          "By this time, half of the sleeping devices will have checked in.",
@@ -58,13 +58,13 @@ var (
 		"fullHandshakes.devices":         "Up to 20 of these devices, by descending percentage and then by name.",
 		"fullHandshakes.devices.percent": "The percentage of the device's recent wake-ups that had a full handshake.",
 	}).member("problems", problemSchema)
-	alarmGroupsSchema = schemaOf[backend.AlarmGroups]("AlarmGroups", notes{
+	alarmGroupsSchema = schemaOf[api.AlarmGroups]("AlarmGroups", notes{
 		"groups.active": "The number of alarms in the group that are not acknowledged.",
 		"unlisted":      "The alarms that are in none of the groups because there are too many types, by severity.",
 	})
-	sweepSchema     = schemaOf[backend.Sweep]("Sweep", notes{"starvedAfter": "The number of seconds after which an unchanged EXECUTING operation counts as stuck. 0 means never."}).require("enabled")
+	sweepSchema     = schemaOf[api.Sweep]("Sweep", notes{"starvedAfter": "The number of seconds after which an unchanged EXECUTING operation counts as stuck. 0 means never."}).require("enabled")
 	cancelledSchema = schemaOf[cancelResponse]("Cancelled", notes{"warnings": warningsNote})
-	problemSchema   = schemaOf[backend.Problem]("Problem", notes{
+	problemSchema   = schemaOf[api.Problem]("Problem", notes{
 		"kind":   "The kind of problem. unlisted means that the devices were rejected and have never been registered.",
 		"cause":  "The cause of the rejection, if the devices were rejected.",
 		"among":  "The total number of devices that have the property which the affected devices share.",
@@ -79,7 +79,7 @@ const (
 
 type overview struct {
 	*site
-	upkeep backend.Upkeep
+	upkeep api.Upkeep
 }
 
 // get responds with the fleet overview, in which dismissed problems are marked. It omits the operation
@@ -127,16 +127,16 @@ func (o overview) dismissProblem(w http.ResponseWriter, r *http.Request) (answer
 		Aside *bool
 		Until time.Time
 	}
-	var aside *backend.Aside
+	var aside *api.Aside
 	switch err := readStrictJSON(w, r, asideExample, &wanted); {
 	case err != nil:
 		return answer{}, err
 	case wanted.ID == "" || wanted.Aside == nil:
-		return answer{}, backend.Refuse(backend.ErrUnprocessable, "To dismiss or restore a problem on the overview, the request body must have the fields \"id\" and \"aside\", as in %s.", asideExample)
+		return answer{}, api.Refuse(api.ErrUnprocessable, "To dismiss or restore a problem on the overview, the request body must have the fields \"id\" and \"aside\", as in %s.", asideExample)
 	case !wanted.Until.IsZero() && wanted.Until.Before(time.Now()):
-		return answer{}, backend.Refuse(backend.ErrUnprocessable, "The field \"until\", which specifies how long the problem stays dismissed, must not be a time in the past.")
+		return answer{}, api.Refuse(api.ErrUnprocessable, "The field \"until\", which specifies how long the problem stays dismissed, must not be a time in the past.")
 	case *wanted.Aside:
-		aside = &backend.Aside{By: callerOf(r).User, Until: wanted.Until.UTC()}
+		aside = &api.Aside{By: callerOf(r).User, Until: wanted.Until.UTC()}
 	}
 	return answer{}, o.upkeep.SetAside(r.Context(), callerOf(r), wanted.ID, aside)
 }
@@ -158,7 +158,7 @@ func (o overview) putSweep(w http.ResponseWriter, r *http.Request) (answer, erro
 		return answer{}, err
 	}
 	if wanted.StarvedAfter != present.StarvedAfter {
-		return answer{}, backend.Refuse(backend.ErrUnprocessable, "The field starvedAfter (the time after which an operation counts as stuck) cannot be changed with this request. "+
+		return answer{}, api.Refuse(api.ErrUnprocessable, "The field starvedAfter (the time after which an operation counts as stuck) cannot be changed with this request. "+
 			"Change the node setting --starved-after instead.")
 	}
 	return jsonAnswer("", wanted, o.upkeep.SetSweep(r.Context(), callerOf(r), wanted.Enabled))

@@ -3,7 +3,7 @@ package admin
 import (
 	"encoding/json"
 
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
 const (
@@ -28,13 +28,13 @@ func (e pageTooLarge) Unwrap() error { return e.error }
 // (count) and the size in bytes of the largest item (largest).
 func refusePage(bound, count, largest int) error {
 	fits := max(1, min(count, bound/max(largest, 1)))
-	return pageTooLarge{backend.Refuse(backend.ErrUnprocessable, "The requested page would be larger than %d MiB. Repeat the request with pageSize=%d.", bound>>20, fits), fits}
+	return pageTooLarge{api.Refuse(api.ErrUnprocessable, "The requested page would be larger than %d MiB. Repeat the request with pageSize=%d.", bound>>20, fits), fits}
 }
 
 // renderItems encodes all items of a page with render. It returns a pageTooLarge error if the list was
 // truncated, or if several items together exceed maxPageBytes. A page with a single item is never
 // rejected for its size.
-func renderItems[T any](list backend.List[T], render func(*T) []byte) (items []json.RawMessage, err error) {
+func renderItems[T any](list api.List[T], render func(*T) []byte) (items []json.RawMessage, err error) {
 	bytes := 0
 	largest := 0
 	for i := range list.Items {

@@ -9,7 +9,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
 func TestLargePageIsRefusedWithASizeThatFits(t *testing.T) {
@@ -23,7 +23,7 @@ func TestLargePageIsRefusedWithASizeThatFits(t *testing.T) {
 	}
 	path := platform.EventsPath + "?type=large&pageSize="
 	r := w.want(422, "GET", path+"2000", "")
-	if fits := r.header.Get(backend.MaxPageSizeHeader); fits != "33" || !strings.Contains(r.body, "pageSize=33") {
+	if fits := r.header.Get(api.MaxPageSizeHeader); fits != "33" || !strings.Contains(r.body, "pageSize=33") {
 		t.Errorf("%s fit: %s", fits, r.body)
 	}
 	if n := strings.Count(w.want(200, "GET", path+"33", "", "Accept-Encoding: identity").body, `"note"`); n != 33 {

@@ -6,11 +6,11 @@ import (
 	"net/url"
 	"slices"
 
-	"dormouse/actors/access"
 	"dormouse/actors/connector"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/codec/provision"
+	"dormouse/internal/domain/provision"
+	"dormouse/node/api/access"
 )
 
 // Some requests have the same effect as a route that requires more permissions than their own route.

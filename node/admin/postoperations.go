@@ -4,9 +4,9 @@ import (
 	"encoding/json"
 	"net/http"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // postOperationsRoutes returns the API routes that manage the commands that run on each device after it
@@ -25,13 +25,13 @@ func (s *site) postOperationsRoutes() []route {
 var postOperationsSchema = schemaOf[postOperationsBody]("PostOperations", notes{"faults": "The errors in the commands. Included only in the response to a dry run."})
 
 type postOperationsBody struct {
-	Text   *string             `json:"text"`
-	Faults []backend.LineFault `json:"faults,omitempty"` // set only in the response to a dry run
+	Text   *string         `json:"text"`
+	Faults []api.LineFault `json:"faults,omitempty"` // set only in the response to a dry run
 }
 
 func (s *site) getPostOperations(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	if s.postOperations == nil {
-		return answer{}, backend.ErrNotFound
+		return answer{}, api.ErrNotFound
 	}
 	text, err := s.postOperations.PostOperations(callerOf(r))
 	return jsonAnswer("", postOperationsBody{Text: &text}, err)
@@ -41,7 +41,7 @@ func (s *site) getPostOperations(_ http.ResponseWriter, r *http.Request) (answer
 // their validation errors.
 func (s *site) putPostOperations(w http.ResponseWriter, r *http.Request) (answer, error) {
 	if s.postOperations == nil {
-		return answer{}, backend.ErrNotFound
+		return answer{}, api.ErrNotFound
 	}
 	q := parseQuery(r.URL.RawQuery)
 	dry := q.bool("dryRun")
@@ -54,7 +54,7 @@ func (s *site) putPostOperations(w http.ResponseWriter, r *http.Request) (answer
 	}
 	var wanted postOperationsBody
 	if err := json.Unmarshal(body, &wanted); err != nil || wanted.Text == nil {
-		return answer{}, backend.Refuse(backend.ErrUnprocessable, `The request body must have the form {"text":"COMMANDS"}, with one command per line. An empty text removes all commands.`)
+		return answer{}, api.Refuse(api.ErrUnprocessable, `The request body must have the form {"text":"COMMANDS"}, with one command per line. An empty text removes all commands.`)
 	}
 	if dry {
 		wanted.Faults = s.postOperations.CheckPostOperations(*wanted.Text)

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/actors/access"
 	"dormouse/node/admin"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // commands stores post-operations. It refuses a text that contains the word "wrong".
@@ -17,16 +17,16 @@ func (c *commands) PostOperations(*access.Principal) (string, error) { return c.
 
 func (c *commands) SetPostOperations(_ context.Context, _ *access.Principal, text string) error {
 	if strings.Contains(text, "wrong") {
-		return backend.Refuse(backend.ErrUnprocessable, "line 2 is wrong")
+		return api.Refuse(api.ErrUnprocessable, "line 2 is wrong")
 	}
 	c.text = text
 	return nil
 }
 
-func (c *commands) CheckPostOperations(text string) (faults []backend.LineFault) {
+func (c *commands) CheckPostOperations(text string) (faults []api.LineFault) {
 	for i, line := range strings.Split(text, "\n") {
 		if strings.Contains(line, "wrong") {
-			faults = append(faults, backend.LineFault{Line: i + 1, Text: "it is wrong"})
+			faults = append(faults, api.LineFault{Line: i + 1, Text: "it is wrong"})
 		}
 	}
 	return faults

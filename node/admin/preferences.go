@@ -4,9 +4,9 @@ import (
 	"net/http"
 	"strconv"
 
-	"dormouse/node/backend"
-	"dormouse/node/internal/front/preferences"
-	"dormouse/node/internal/front/preferencestore"
+	"dormouse/node/api"
+	"dormouse/node/api/preferences"
+	"dormouse/node/service/settings/preferencestore"
 )
 
 const (
@@ -85,7 +85,7 @@ func (p ownPreferences) pinView(w http.ResponseWriter, r *http.Request, id uint6
 		return answer{}, err
 	}
 	if pin.Pinned == nil {
-		return answer{}, backend.Refuse(backend.ErrUnprocessable, "The request body must have the field pinned, as in %s.", pinExample)
+		return answer{}, api.Refuse(api.ErrUnprocessable, "The request body must have the field pinned, as in %s.", pinExample)
 	}
 	pinned, err := p.store.PinView(r.Context(), callerOf(r), id, *pin.Pinned)
 	return jsonAnswer(mediaPreferences, pinned, err)
@@ -98,7 +98,7 @@ func (p ownPreferences) deleteView(_ http.ResponseWriter, r *http.Request, id ui
 func viewID(r *http.Request) (uint64, error) {
 	id, err := strconv.ParseUint(r.PathValue("view"), 10, 64)
 	if err != nil {
-		return 0, backend.Refuse(backend.ErrNotFound, "You have no saved view %q.", r.PathValue("view"))
+		return 0, api.Refuse(api.ErrNotFound, "You have no saved view %q.", r.PathValue("view"))
 	}
 	return id, nil
 }

@@ -8,9 +8,9 @@ import (
 
 	"dormouse/codec/format"
 	"dormouse/node/admin"
-	"dormouse/node/internal/front/preferences"
-	"dormouse/node/internal/front/preferencestore"
-	"dormouse/node/system"
+	"dormouse/node/api/preferences"
+	"dormouse/node/core/system"
+	"dormouse/node/service/settings/preferencestore"
 )
 
 func init() {

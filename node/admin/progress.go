@@ -4,8 +4,8 @@ import (
 	"context"
 	"net/http"
 
-	"dormouse/actors/access"
-	"dormouse/node/internal/upkeep/redundancy"
+	"dormouse/node/api/access"
+	"dormouse/node/ops/health/redundancy"
 )
 
 // ProgressRoutes returns the API route that shows how far the copying of replicas has come.

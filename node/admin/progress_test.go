@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"dormouse/node/admin"
-	"dormouse/node/internal/upkeep/redundancy"
-	"dormouse/node/system"
+	"dormouse/node/core/system"
+	"dormouse/node/ops/health/redundancy"
 )
 
 func init() {

@@ -11,8 +11,8 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/admin"
-	"dormouse/node/backend"
-	"dormouse/node/backend/backendtest"
+	"dormouse/node/api"
+	"dormouse/node/api/apitest"
 )
 
 func TestMethods(t *testing.T) {
@@ -101,17 +101,17 @@ func TestBackendErrors(t *testing.T) {
 		retry   bool
 		message string
 	}{
-		{backend.ErrNotFound, 404, false, ""},
-		{backend.ErrConflict, 409, false, ""},
-		{backend.ErrUnprocessable, 422, false, ""},
-		{backend.ErrKeyReused, 422, false, ""},
-		{backend.ErrLimit, 429, true, ""},
-		{backend.ErrBusy, 503, true, ""},
-		{backend.ErrFull, 507, true, ""},
-		{backend.ErrBadRequest, 400, false, ""},
+		{api.ErrNotFound, 404, false, ""},
+		{api.ErrConflict, 409, false, ""},
+		{api.ErrUnprocessable, 422, false, ""},
+		{api.ErrKeyReused, 422, false, ""},
+		{api.ErrLimit, 429, true, ""},
+		{api.ErrBusy, 503, true, ""},
+		{api.ErrFull, 507, true, ""},
+		{api.ErrBadRequest, 400, false, ""},
 		{context.DeadlineExceeded, 503, true, ""},
-		{backend.Refuse(backend.ErrUnprocessable, "line 2, column 7: expected a path"), 422, false, "line 2, column 7: expected a path"},
-		{errors.Join(errors.New("secret detail"), backend.ErrBusy), 503, true, "The node is overloaded or still starting. Try again shortly."},
+		{api.Refuse(api.ErrUnprocessable, "line 2, column 7: expected a path"), 422, false, "line 2, column 7: expected a path"},
+		{errors.Join(errors.New("secret detail"), api.ErrBusy), 503, true, "The node is overloaded or still starting. Try again shortly."},
 		{errors.New("secret detail"), 500, false, "An internal error occurred. See the node's log for details."},
 	} {
 		w.backend.Fail(c.err)
@@ -148,7 +148,7 @@ func TestInFlightIsBounded(t *testing.T) {
 	block, entered := make(chan struct{}), make(chan struct{})
 	w := newWorld(t, func(o *admin.Options) {
 		o.InFlight = 2
-		o.Backend = backendtest.For(&slow{Backend: o.Backend("management"), entered: entered, block: block})
+		o.Backend = apitest.For(&slow{Backend: o.Backend("management"), entered: entered, block: block})
 	})
 	var wg sync.WaitGroup
 	for range 2 {
@@ -170,11 +170,11 @@ func TestInFlightIsBounded(t *testing.T) {
 
 // slow is a backend whose list of operations waits.
 type slow struct {
-	backend.Backend
+	api.Backend
 	entered, block chan struct{}
 }
 
-func (s *slow) Operations(ctx context.Context, f backend.OperationFilter, p backend.Page) (backend.List[platform.Operation], error) {
+func (s *slow) Operations(ctx context.Context, f api.OperationFilter, p api.Page) (api.List[platform.Operation], error) {
 	s.entered <- struct{}{}
 	<-s.block
 	return s.Backend.Operations(ctx, f, p)
@@ -185,8 +185,8 @@ func TestHealth(t *testing.T) {
 	w := newWorld(t, func(o *admin.Options) {
 		o.Version = "1.2.3"
 		o.Metrics = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Write([]byte("up 1\n")) })
-		o.Ready = func() []backend.Condition {
-			list := []backend.Condition{{Name: "sockets", Ready: true}, {Name: "storage", Ready: !full}}
+		o.Ready = func() []api.Condition {
+			list := []api.Condition{{Name: "sockets", Ready: true}, {Name: "storage", Ready: !full}}
 			if full {
 				list[1].Detail = "The disk is full: 12 MiB are free."
 			}

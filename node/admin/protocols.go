@@ -9,12 +9,12 @@ import (
 	"net/http"
 	"strconv"
 
-	"dormouse/actors/access"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
-	"dormouse/codec/protocol"
-	"dormouse/node/backend"
+	"dormouse/internal/domain/devicetype"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 const (
@@ -30,20 +30,20 @@ func (s *site) protocolRoutes() []route {
 	if s.protocols == nil {
 		return nil
 	}
-	const mappingPath = backend.ProtocolsPath + "/{objectId}/resources/{resourceId}"
+	const mappingPath = api.ProtocolsPath + "/{objectId}/resources/{resourceId}"
 	file := tree{"application/xml": tree{}, "multipart/form-data": tree{"type": "object", "required": []string{"file"},
 		"properties": tree{"file": tree{"type": "string", "contentMediaType": "application/xml"}}}}
 	return inArea("lwm2m", []route{
-		{id: "listProtocols", method: "GET", path: backend.ProtocolsPath, serve: need(access.ProtocolRead, withInput(pagingOf, s.listProtocols)), scope: neutral,
+		{id: "listProtocols", method: "GET", path: api.ProtocolsPath, serve: need(access.ProtocolRead, withInput(pagingOf, s.listProtocols)), scope: neutral,
 			summary: "List the device protocols (LwM2M object definitions) in effect: the tenant's own, inherited and built-in", query: pagingParams,
 			answer: pageSchema("deviceProtocols", shared("ProtocolSummary")), limit: noTimeout},
-		{id: "uploadProtocols", method: "POST", path: backend.ProtocolsPath, serve: need(access.ProtocolWrite, s.uploadProtocols), scope: denied,
+		{id: "uploadProtocols", method: "POST", path: api.ProtocolsPath, serve: need(access.ProtocolWrite, s.uploadProtocols), scope: denied,
 			summary: "Upload an object definition file (DDF) of at most 4 MiB; either all of its definitions are stored or none", query: "dryRun replace", form: file,
 			status: http.StatusCreated, answer: shared("UploadedProtocols"), otherAnswers: answers{http.StatusOK: shared("UploadedProtocols")},
 			limit: noTimeout},
-		{id: "getProtocol", method: "GET", path: backend.ProtocolsPath + "/{objectId}", serve: need(access.ProtocolRead, s.getProtocol), scope: filtered,
+		{id: "getProtocol", method: "GET", path: api.ProtocolsPath + "/{objectId}", serve: need(access.ProtocolRead, s.getProtocol), scope: filtered,
 			summary: "Show the definition of an object, with the mappings of its resources", query: "version", answer: shared("Protocol")},
-		{id: "deleteProtocol", method: "DELETE", path: backend.ProtocolsPath + "/{objectId}", serve: need(access.ProtocolWrite, s.removeProtocol), scope: denied,
+		{id: "deleteProtocol", method: "DELETE", path: api.ProtocolsPath + "/{objectId}", serve: need(access.ProtocolWrite, s.removeProtocol), scope: denied,
 			summary: "Delete the tenant's own definition of an object and its mappings, so " +
 				"that any inherited definition and mappings apply again", query: "version"},
 		{id: "setMapping", method: "PUT", path: mappingPath, serve: need(access.ProtocolWrite, s.setMapping), scope: denied,
@@ -70,7 +70,7 @@ func (p *parameters) version() (v lwm2m.Version) {
 		p.fault("version=%.40s is not a valid object version; use a version such as 1.0", text)
 	}
 	if v.IsZero() {
-		return protocol.VersionZero
+		return devicetype.VersionZero
 	}
 	return v
 }
@@ -81,7 +81,7 @@ func pathID(r *http.Request, name, what string) (uint16, error) {
 	text := r.PathValue(name)
 	id, err := strconv.ParseUint(text, 10, 16)
 	if err != nil {
-		return 0, backend.Refuse(backend.ErrNotFound, "%.40q is not a valid ID for %s: it must be a number from 0 to 65535.", text, what)
+		return 0, api.Refuse(api.ErrNotFound, "%.40q is not a valid ID for %s: it must be a number from 0 to 65535.", text, what)
 	}
 	return uint16(id), nil
 }
@@ -101,7 +101,7 @@ func objectVersion(r *http.Request) (object uint16, v lwm2m.Version, err error) 
 // ordered by object ID and version.
 func (s *site) listProtocols(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
 	// The key is the list's cursor. Within an object, built-in definitions (Origin 0) sort last.
-	key := func(p *backend.DeviceProtocol) string {
+	key := func(p *api.DeviceProtocol) string {
 		o := p.Object
 		var builtIn byte
 		if p.Origin == 0 {
@@ -114,8 +114,8 @@ func (s *site) listProtocols(_ http.ResponseWriter, r *http.Request, g paging) (
 		return answer{}, err
 	}
 	list, err := cutSorted(g.page(), all, key)
-	item := func(dst []byte, p *backend.DeviceProtocol, _ string) []byte {
-		return protocol.AppendSummary(dst, p.Protocol, p.Created, p.Updated)
+	item := func(dst []byte, p *api.DeviceProtocol, _ string) []byte {
+		return devicetype.AppendSummary(dst, p.Protocol, p.Created, p.Updated)
 	}
 	return pageOf(r, protocolsList, mediaProtocols, g, list, item, err)
 }
@@ -132,7 +132,7 @@ func (s *site) getProtocol(_ http.ResponseWriter, r *http.Request) (answer, erro
 	if callerOf(r).Scope.Limited() { // the filters of decoders may name foreign groups and devices
 		p.Protocol = p.Protocol.WithoutDeviceFilters()
 	}
-	return answer{status: http.StatusOK, media: mediaProtocol, body: protocol.AppendProtocol(nil, p.Protocol, p.Created, p.Updated)}, nil
+	return answer{status: http.StatusOK, media: mediaProtocol, body: devicetype.AppendProtocol(nil, p.Protocol, p.Created, p.Updated)}, nil
 }
 
 func (s *site) removeProtocol(_ http.ResponseWriter, r *http.Request) (answer, error) {
@@ -152,7 +152,7 @@ func (s *site) removeProtocol(_ http.ResponseWriter, r *http.Request) (answer, e
 // or with 200 for a dry run.
 func (s *site) uploadProtocols(w http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
-	how := backend.ProtocolUpload{DryRun: q.bool("dryRun"), Replace: q.bool("replace")}
+	how := api.ProtocolUpload{DryRun: q.bool("dryRun"), Replace: q.bool("replace")}
 	if q.err != nil {
 		return answer{}, q.err
 	}
@@ -161,7 +161,7 @@ func (s *site) uploadProtocols(w http.ResponseWriter, r *http.Request) (answer, 
 		return answer{}, err
 	}
 	u, err := s.protocols.Upload(r.Context(), callerOf(r), file, how)
-	if errors.Is(err, backend.ErrUnprocessable) {
+	if errors.Is(err, api.ErrUnprocessable) {
 		return refuseDefinitions(err, file)
 	}
 	if err != nil {
@@ -172,20 +172,20 @@ func (s *site) uploadProtocols(w http.ResponseWriter, r *http.Request) (answer, 
 		a.status = http.StatusOK
 	} else if len(u.Objects) == 1 {
 		o := u.Objects[0].Object
-		a.location = baseOf(r) + backend.ProtocolsPath + "/" + strconv.Itoa(int(o.ID)) + "?version=" + o.Version.String()
+		a.location = baseOf(r) + api.ProtocolsPath + "/" + strconv.Itoa(int(o.ID)) + "?version=" + o.Version.String()
 	}
 	return a, nil
 }
 
 // appendUploaded appends the result of a definition upload to dst, as JSON of the form
 // {"deviceProtocols":[…],"remarks":[{"line","object","resource","text"}]}.
-func appendUploaded(dst []byte, u *backend.UploadedProtocols) []byte {
+func appendUploaded(dst []byte, u *api.UploadedProtocols) []byte {
 	dst = append(dst, `{"`+protocolsList+`":[`...)
 	for i := range u.Objects {
 		if i > 0 {
 			dst = append(dst, ',')
 		}
-		dst = protocol.AppendUpload(dst, &u.Objects[i])
+		dst = devicetype.AppendUpload(dst, &u.Objects[i])
 	}
 	list, _ := json.Marshal(definitionNotes(u.Remarks)) // encoding strings and numbers cannot fail
 	return append(dst, `],"remarks":`+string(list)+"}"...)
@@ -246,14 +246,14 @@ func (s *site) storeMapping(r *http.Request, body []byte) (answer, error) {
 	if err != nil || body == nil {
 		return answer{}, err
 	}
-	return answer{status: http.StatusOK, media: mediaMapping, body: protocol.AppendMapping(nil, &m)}, nil
+	return answer{status: http.StatusOK, media: mediaMapping, body: devicetype.AppendMapping(nil, &m)}, nil
 }
 
 // readUploadedFile returns the file uploaded with a request. The file is either the whole body or the only
 // file of a multipart form, and the body may be compressed. The argument most is the size limit in bytes; a
 // longer file yields ErrTooLarge.
 func readUploadedFile(w http.ResponseWriter, r *http.Request, most int) ([]byte, error) {
-	tooLarge := backend.Refuse(backend.ErrTooLarge, "The file is larger than the limit of %d bytes. Split it into smaller files.", most)
+	tooLarge := api.Refuse(api.ErrTooLarge, "The file is larger than the limit of %d bytes. Split it into smaller files.", most)
 	maxBody := most + around // allow for the multipart form around the file
 	if r.ContentLength > int64(maxBody) {
 		return nil, tooLarge
@@ -275,13 +275,13 @@ func readUploadedFile(w http.ResponseWriter, r *http.Request, most int) ([]byte,
 		case err == io.EOF && file != nil:
 			return file, nil
 		case err == io.EOF:
-			return nil, backend.Refuse(backend.ErrBadRequest, "The multipart form does not contain a file.")
+			return nil, api.Refuse(api.ErrBadRequest, "The multipart form does not contain a file.")
 		case err != nil:
 			return nil, brokeOff(err)
 		case part.FileName() == "" && part.FormName() != platform.FilePart:
 			continue
 		case file != nil:
-			return nil, backend.Refuse(backend.ErrBadRequest, "The multipart form contains several files. Upload each file in a separate request.")
+			return nil, api.Refuse(api.ErrBadRequest, "The multipart form contains several files. Upload each file in a separate request.")
 		}
 		if file, err = readAtMost(part, most, tooLarge); err != nil {
 			return nil, err

@@ -10,12 +10,12 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/codec/filter"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/filter"
 	"dormouse/internal/util/msgcode"
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
 // maxQuery bounds the parameters of one request.
@@ -45,7 +45,7 @@ func parseQuery(raw string) *parameters {
 
 func (p *parameters) fault(format string, args ...any) {
 	if p.err == nil {
-		p.err = backend.Refuse(backend.ErrBadRequest, format, args...)
+		p.err = api.Refuse(api.ErrBadRequest, format, args...)
 	}
 }
 
@@ -120,7 +120,7 @@ func (p *parameters) zone() *time.Location {
 		return nil
 	}
 	var err error
-	if p.local, err = backend.LoadZone(name); p.err == nil {
+	if p.local, err = api.LoadZone(name); p.err == nil {
 		p.err = err
 	}
 	return p.local
@@ -178,8 +178,8 @@ func (p *parameters) paging(size int64) paging {
 	return g
 }
 
-func (g paging) page() backend.Page {
-	p := backend.Page{Size: int(g.size), Cursor: g.cursor, Total: g.withPages || g.withElements, MaxBytes: maxPageBytes}
+func (g paging) page() api.Page {
+	p := api.Page{Size: int(g.size), Cursor: g.cursor, Total: g.withPages || g.withElements, MaxBytes: maxPageBytes}
 	if p.Cursor == "" {
 		p.Skip = (g.number - 1) * g.size
 	}
@@ -195,8 +195,8 @@ func (p *parameters) selection() filter.Selection {
 	return s
 }
 
-func (p *parameters) operationFilter() backend.OperationFilter {
-	f := backend.OperationFilter{FragmentType: p.text("fragmentType"), From: p.time("dateFrom"), To: p.time("dateTo"), Revert: p.bool("revert")}
+func (p *parameters) operationFilter() api.OperationFilter {
+	f := api.OperationFilter{FragmentType: p.text("fragmentType"), From: p.time("dateFrom"), To: p.time("dateTo"), Revert: p.bool("revert")}
 	for _, s := range p.list("status") {
 		status, err := platform.ParseStatus(strings.ToUpper(s))
 		if err != nil {

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/codec/filter"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/internal/domain/filter"
+	"dormouse/node/api"
 )
 
 // Whatever the query, a page stays within its bounds and a fault is a bad
@@ -27,8 +27,8 @@ func FuzzQuery(f *testing.F) {
 	}
 	type reading struct {
 		objects    filter.Selection
-		operations backend.OperationFilter
-		page       backend.Page
+		operations api.OperationFilter
+		page       api.Page
 	}
 	read := func(raw string) (reading, error) {
 		q := parseQuery(raw)
@@ -39,7 +39,7 @@ func FuzzQuery(f *testing.F) {
 	f.Fuzz(func(t *testing.T, raw string) {
 		first, err := read(raw)
 		if err != nil {
-			if v, _ := backend.Judge(err); v.Status != http.StatusBadRequest && v.Status != http.StatusUnprocessableEntity {
+			if v, _ := api.Judge(err); v.Status != http.StatusBadRequest && v.Status != http.StatusUnprocessableEntity {
 				t.Fatalf("%q: %v", raw, err)
 			}
 			return
@@ -63,7 +63,7 @@ func TestQueryIsBounded(t *testing.T) {
 	for i := range maxQuery + 1 {
 		many.WriteString("&p" + strings.Repeat("x", i) + "=1")
 	}
-	if err := parseQuery(many.String()[1:]).err; !errors.Is(err, backend.ErrBadRequest) {
+	if err := parseQuery(many.String()[1:]).err; !errors.Is(err, api.ErrBadRequest) {
 		t.Errorf("%d parameters: %v", maxQuery+1, err)
 	}
 }
@@ -73,7 +73,7 @@ func FuzzBody(f *testing.F) {
 	f.Add([]byte(`{"deviceId":"1","c8y_Command":{"text":"read /3"}}`))
 	f.Add([]byte(`{"name":"x","c8y_X":null}`))
 	f.Add([]byte(`{"status":"FAILED","failureReason":"x"}`))
-	handler := NewHandler(Options{Backend: func(string) backend.Backend { return nowhere{} }})
+	handler := NewHandler(Options{Backend: func(string) api.Backend { return nowhere{} }})
 	f.Fuzz(func(t *testing.T, body []byte) {
 		for _, target := range []string{"POST /inventory/managedObjects", "PUT /inventory/managedObjects/1", "POST /devicecontrol/operations", "PUT /devicecontrol/operations/1"} {
 			method, path, _ := strings.Cut(target, " ")

@@ -11,9 +11,9 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 const (
@@ -41,7 +41,7 @@ func (s *site) storageRoutes() []route {
 	})
 }
 
-var storageUseSchema = schemaOf[backend.StorageUse]("StorageUse", notes{
+var storageUseSchema = schemaOf[api.StorageUse]("StorageUse", notes{
 	"quota":    "The tenant's storage quota in bytes. 0 means no quota.",
 	"complete": "False while a shard is being counted for the first time or is unreachable.",
 })
@@ -84,14 +84,14 @@ func (s *site) doWithinQuota(res resource, m *route, w http.ResponseWriter, r *h
 	if err == nil { // the handler reads the body again, already decompressed
 		r.Body = io.NopCloser(bytes.NewReader(body))
 		r.Header.Del("Content-Encoding")
-	} else if !errors.Is(err, backend.ErrMediaType) { // for ErrMediaType nothing was read, and the handler may not need a body
+	} else if !errors.Is(err, api.ErrMediaType) { // for ErrMediaType nothing was read, and the handler may not need a body
 		return answer{}, err
 	}
 	room, err := s.storage.Reserve(r.Context(), callerOf(r).Tenant, int64(len(body))+recordOverhead)
 	switch {
 	case err == nil:
 		defer func() { room.End(err) }()
-	case !errors.Is(err, backend.ErrLimit) || !allowedWhenFull(res, body, w, r):
+	case !errors.Is(err, api.ErrLimit) || !allowedWhenFull(res, body, w, r):
 		return answer{}, err
 	}
 	return s.do(m, w, r)
@@ -180,7 +180,7 @@ func (s *site) uploadWithinQuota(m *route, w http.ResponseWriter, r *http.Reques
 type meteredBody struct {
 	io.ReadCloser
 	ctx      context.Context
-	room     backend.Reservation
+	room     api.Reservation
 	reserved int64 // bytes that are reserved, but not read yet
 	refusal  error
 }

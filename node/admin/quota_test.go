@@ -8,7 +8,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/admin"
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
 // whenFull asks inhabited for a world whose quota is used up at the end.
@@ -23,13 +23,13 @@ func (s *storage) Limited(string) bool               { return true }
 func (s *storage) Grow(context.Context, int64) error { return nil }
 func (s *storage) End(error)                         {}
 
-func (s *storage) Use(context.Context, string) (backend.StorageUse, error) {
-	return backend.StorageUse{Bytes: 1, Full: s.full, ByKind: map[string]int64{"files": 1}}, nil
+func (s *storage) Use(context.Context, string) (api.StorageUse, error) {
+	return api.StorageUse{Bytes: 1, Full: s.full, ByKind: map[string]int64{"files": 1}}, nil
 }
 
-func (s *storage) Reserve(context.Context, string, int64) (backend.Reservation, error) {
+func (s *storage) Reserve(context.Context, string, int64) (api.Reservation, error) {
 	if s.full {
-		return nil, backend.Refuse(backend.ErrLimit, noRoom)
+		return nil, api.Refuse(api.ErrLimit, noRoom)
 	}
 	return s, nil
 }
@@ -37,8 +37,8 @@ func (s *storage) Reserve(context.Context, string, int64) (backend.Reservation, 
 // openWhenFull are the routes that a full tenant may send, by the ends of their patterns.
 var openWhenFull = []string{
 	"POST /oauth", "POST /logout", "POST /tokens", "PUT /password", "POST /{group}/users", "POST /tenants", "PUT /tenants/{id}",
-	"POST /retentions", "PUT /retentions/{id}", "PUT /alarm/alarms", "PUT " + backend.AsidePath, "PUT " + backend.SweepPath,
-	"POST " + backend.CancelOperationsPath, "PUT /cancelFirmwareUpdate", "PUT /credentials/{endpointId...}", "POST /rotate",
+	"POST /retentions", "PUT /retentions/{id}", "PUT /alarm/alarms", "PUT " + api.AsidePath, "PUT " + api.SweepPath,
+	"POST " + api.CancelOperationsPath, "PUT /cancelFirmwareUpdate", "PUT /credentials/{endpointId...}", "POST /rotate",
 	"PUT /suspension", "POST /invalidate", "POST /release", "POST /move", "PUT /messages", "POST " + platform.CommandsPath,
 	"POST /try", "POST /dead", "POST /trial", "POST /plain-bootstrap",
 	"POST /retire", "POST /secondFactor", "POST /secondFactor/confirm", "POST /secondFactor/remove", "PUT /loginPolicy",

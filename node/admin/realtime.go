@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/actors/access"
-	"dormouse/node/backend"
-	"dormouse/node/internal/dataout/realtime"
-	"dormouse/node/internal/dataout/streams"
-	"dormouse/node/signin"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/service/dataout/streams"
+	"dormouse/node/service/dataout/streams/realtime"
+	"dormouse/node/service/login/signin"
 )
 
 var bayeuxSchema = schemaFromJSON("BayeuxMessages", `{"type": "array", "items": {"type": "object", "required": ["channel"], "additionalProperties": true, "properties": {
@@ -57,7 +57,7 @@ func (b bayeux) post(w http.ResponseWriter, r *http.Request) (answer, error) {
 	switch r.PathValue("messageType") {
 	case "", "handshake", "connect", "subscribe", "unsubscribe", "disconnect":
 	default:
-		return answer{}, backend.ErrNotFound
+		return answer{}, api.ErrNotFound
 	}
 	g, err := grantOf(b.service.Hub(), r)
 	if err != nil {
@@ -92,7 +92,7 @@ func isFromOtherOrigin(r *http.Request) bool {
 // server has to check this because browsers do not apply CORS to WebSockets.
 func (s *site) checkSocketOrigin(r *http.Request) error {
 	if isFromOtherOrigin(r) && !s.allowsOrigin(r.Header.Get("Origin")) {
-		return backend.Refuse(backend.ErrForbidden, "The request was rejected because it comes from a web page of another origin that is not allowed to use this API.")
+		return api.Refuse(api.ErrForbidden, "The request was rejected because it comes from a web page of another origin that is not allowed to use this API.")
 	}
 	return nil
 }

@@ -8,10 +8,10 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/internal/util/jsonobject"
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
-var redecodeSchema = schemaOf[backend.Redecode]("Redecode", notes{
+var redecodeSchema = schemaOf[api.Redecode]("Redecode", notes{
 	"": "Selects the stored payloads to decode again. If the request body is " +
 		"omitted or has no fields, all payloads are decoded again.",
 	"dateFrom": "Select only payloads at or after this time. A date without a time means midnight UTC.",
@@ -37,7 +37,7 @@ func (s *site) redecode(w http.ResponseWriter, r *http.Request) (answer, error) 
 // readRedecode parses the selection of payloads to decode again; an empty body selects all payloads. It
 // rejects unknown fields and query parameters, because ignoring them would replace more results than
 // intended.
-func readRedecode(w http.ResponseWriter, r *http.Request) (which backend.Redecode, err error) {
+func readRedecode(w http.ResponseWriter, r *http.Request) (which api.Redecode, err error) {
 	q := parseQuery(r.URL.RawQuery)
 	q.only()
 	if q.err != nil {
@@ -64,7 +64,7 @@ func readRedecode(w http.ResponseWriter, r *http.Request) (which backend.Redecod
 		}
 	})
 	if err != nil {
-		return which, backend.Refuse(backend.ErrUnprocessable, "%v", err)
+		return which, api.Refuse(api.ErrUnprocessable, "%v", err)
 	}
 	return which, nil
 }

@@ -4,21 +4,21 @@ import (
 	"context"
 	"net/http"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // refusalRoutes returns the API route that lists the recently rejected devices of the caller's tenant,
 // or nil if refusals is nil.
-func (s *site) refusalRoutes(refusals func(ctx context.Context, tenant string) (backend.Refusals, error)) []route {
+func (s *site) refusalRoutes(refusals func(ctx context.Context, tenant string) (api.Refusals, error)) []route {
 	if refusals == nil {
 		return nil
 	}
 	list := func(_ http.ResponseWriter, r *http.Request) (answer, error) {
 		all, err := refusals(r.Context(), callerOf(r).Tenant)
 		if all.List == nil {
-			all.List = []backend.Refusal{}
+			all.List = []api.Refusal{}
 		}
 		return jsonAnswer(mediaRefusals, all, err)
 	}
@@ -29,4 +29,4 @@ func (s *site) refusalRoutes(refusals func(ctx context.Context, tenant string) (
 	})
 }
 
-var refusalsSchema = schemaOf[backend.Refusals]("Refusals", nil).enum("refusals.listener", "coap coaps bootstrap coap-tcp coaps-tcp")
+var refusalsSchema = schemaOf[api.Refusals]("Refusals", nil).enum("refusals.listener", "coap coaps bootstrap coap-tcp coaps-tcp")

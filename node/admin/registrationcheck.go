@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"time"
 
-	"dormouse/codec/provision"
-	"dormouse/node/backend"
+	"dormouse/internal/domain/provision"
+	"dormouse/node/api"
 )
 
 // registrationCheck is the response to a dry run of adding a device. It lists the validation errors and
@@ -55,7 +55,7 @@ func (s *site) checkRegistration(r *http.Request, body []byte) (answer, error) {
 	return jsonAnswer(mediaRegistration, c, nil)
 }
 
-func conflictFault(t *backend.Taken) fieldFault {
+func conflictFault(t *api.Taken) fieldFault {
 	f := fieldFault{Field: t.Field, Reason: "belongs to another device"}
 	if t.Device != 0 {
 		f.Device = &conflictingDevice{t.Device.String(), t.Name, t.Created}

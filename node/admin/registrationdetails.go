@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"dormouse/codec/provision"
-	"dormouse/node/backend"
+	"dormouse/internal/domain/provision"
+	"dormouse/node/api"
 )
 
 // newDevice is a parsed request to add a device.
@@ -19,7 +19,7 @@ type newDevice struct {
 
 // parseNewDevice reads the configuration, the attributes and the position of a new device. If the error is
 // provision.Faults, the result has the valid fields.
-func parseNewDevice(b backend.Backend, body []byte) (d newDevice, err error) {
+func parseNewDevice(b api.Backend, body []byte) (d newDevice, err error) {
 	d.Device, d.unknown, err = provision.Draft(body, b.Rules())
 	var faults, ofDetails provision.Faults
 	if err != nil && !errors.As(err, &faults) {
@@ -31,7 +31,7 @@ func parseNewDevice(b backend.Backend, body []byte) (d newDevice, err error) {
 }
 
 // storeDetails stores the attributes and the position of a device that has just been added.
-func (d *newDevice) storeDetails(ctx context.Context, b backend.Backend) error {
+func (d *newDevice) storeDetails(ctx context.Context, b api.Backend) error {
 	if d.details.IsEmpty() {
 		return nil
 	}

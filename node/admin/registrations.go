@@ -7,12 +7,12 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/jsontext"
 	"dormouse/codec/platform"
-	"dormouse/codec/provision"
-	"dormouse/node/backend"
+	"dormouse/internal/domain/provision"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // registrationRoutes keep what operators enter about devices. A device whose name begins with
@@ -49,12 +49,12 @@ func (s *site) deviceNamed(r *http.Request) (ids.Object, error) {
 
 // deviceCalled is deviceNamed for any text.
 func (s *site) deviceCalled(r *http.Request, text string) (ids.Object, error) {
-	missing := backend.Refuse(backend.ErrNotFound, "There is no device with the endpoint name or the ID %q.", text)
+	missing := api.Refuse(api.ErrNotFound, "There is no device with the endpoint name or the ID %q.", text)
 	if text == "" || !utf8.ValidString(text) {
 		return 0, missing
 	}
 	e, err := s.in(r).ExternalID(r.Context(), platform.Serial, text)
-	if err == nil || !errors.Is(err, backend.ErrNotFound) {
+	if err == nil || !errors.Is(err, api.ErrNotFound) {
 		return e.Object, err
 	}
 	id, err := ids.ParseObject(text)
@@ -65,7 +65,7 @@ func (s *site) deviceCalled(r *http.Request, text string) (ids.Object, error) {
 }
 
 // appendRegistration appends id, lastUpdated, suspended and the fields, but for keys.
-func appendRegistration(dst []byte, g *backend.Registration, _ string) []byte {
+func appendRegistration(dst []byte, g *api.Registration, _ string) []byte {
 	dst = jsontext.AppendString(jsontext.AppendMember(append(dst, '{'), "id"), g.ID.String())
 	dst = append(platform.AppendTime(append(jsontext.AppendMember(dst, "lastUpdated"), '"'), g.Changed), '"')
 	dst = strconv.AppendBool(jsontext.AppendMember(dst, "suspended"), g.Suspended)
@@ -74,7 +74,7 @@ func appendRegistration(dst []byte, g *backend.Registration, _ string) []byte {
 }
 
 // registrationAnswer names the members that the request had and a registration has not.
-func registrationAnswer(status int, g *backend.Registration, unknown ...string) answer {
+func registrationAnswer(status int, g *api.Registration, unknown ...string) answer {
 	body := appendRegistration(nil, g, "")
 	unknown = slices.DeleteFunc(unknown, func(name string) bool { return slices.Contains(shownBeside, name) })
 	if len(unknown) > 0 {
@@ -121,9 +121,9 @@ func (s *site) registerDevice(w http.ResponseWriter, r *http.Request) (answer, e
 	b := s.in(r)
 	d, err := parseNewDevice(b, body)
 	if err != nil {
-		return answer{}, backend.RefuseFaults(err)
+		return answer{}, api.RefuseFaults(err)
 	}
-	id, err := backend.Register(r.Context(), b, d.Device, once)
+	id, err := api.Register(r.Context(), b, d.Device, once)
 	if err == nil {
 		err = d.storeDetails(r.Context(), b)
 	}
@@ -155,7 +155,7 @@ func (s *site) changeRegistration(w http.ResponseWriter, r *http.Request, id ids
 	if err != nil {
 		return answer{}, err
 	}
-	var g backend.Registration
+	var g api.Registration
 	err = s.editAndWarn(w, r, id, func() (err error) {
 		g, err = s.in(r).ChangeRegistration(r.Context(), id, body)
 		return err
@@ -171,7 +171,7 @@ func (s *site) removeRegistration(w http.ResponseWriter, r *http.Request, id ids
 	if _, err := b.Registration(r.Context(), id); err != nil {
 		return answer{}, err
 	}
-	return answer{}, s.removeAndWarn(w, r, id, func() error { return b.DeleteObject(r.Context(), id, backend.Cascade{}) })
+	return answer{}, s.removeAndWarn(w, r, id, func() error { return b.DeleteObject(r.Context(), id, api.Cascade{}) })
 }
 
 func (s *site) registrationSchema(_ http.ResponseWriter, r *http.Request) (answer, error) {
@@ -186,7 +186,7 @@ func (s *site) registrationTemplate(_ http.ResponseWriter, r *http.Request) (ans
 	}
 	text, known := provision.TemplateWithDetails(kind)
 	if !known {
-		return answer{}, backend.Refuse(backend.ErrBadRequest, "kind=%s is not valid: it must be nosec, psk, attributes or full.", kind)
+		return answer{}, api.Refuse(api.ErrBadRequest, "kind=%s is not valid: it must be nosec, psk, attributes or full.", kind)
 	}
 	return answer{status: http.StatusOK, form: "text/csv;charset=UTF-8", body: append([]byte(csvPrefix(r)), text...)}, nil
 }

@@ -132,7 +132,7 @@ func objectOf(t *testing.T, text string) ids.Object {
 func TestRotation(t *testing.T) {
 	w := newWorld(t)
 	const rotate = platform.CredentialsPath + "/rotate"
-	w.want(201, "POST", platform.CredentialsPath, credentials("a", "i", "aa"))
+	w.want(201, "POST", platform.CredentialsPath, fakeCredentials("a", "i", "aa"))
 	if r := w.want(200, "POST", rotate, `{"endpointId":"a","lwm2mPskKey":"bb"}`); !strings.Contains(r.body, `"lwm2mPskId":"i"`) || string(w.backend.Key("a")) != "\xbb" {
 		t.Errorf("%s", r.body)
 	}

@@ -9,10 +9,10 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/firmware"
-	"dormouse/codec/provision"
+	"dormouse/internal/domain/provision"
 )
 
-// registrationFields returns the JSON schemas of the device configuration fields that codec/provision
+// registrationFields returns the JSON schemas of the device configuration fields that internal/domain/provision
 // declares, by field name.
 func registrationFields() tree {
 	fields := parseTree(provision.Schema(provision.Rules{}))["properties"].(tree)

@@ -9,12 +9,12 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/actors/access"
-	"dormouse/codec/filter"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
-	"dormouse/node/internal/configcheck"
+	"dormouse/internal/domain/filter"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/api/configcheck"
 )
 
 // relationRoutes are those of children, and of parents, which are read alone.
@@ -57,7 +57,7 @@ func (s *site) listRelated(relation platform.Relation) handler {
 }
 
 // related reads a page of the relation itself, unless a parameter narrows or sorts it.
-func (s *site) related(r *http.Request, of ids.Object, by platform.Relation, want filter.Selection, p backend.Page) (backend.List[platform.ManagedObject], error) {
+func (s *site) related(r *http.Request, of ids.Object, by platform.Relation, want filter.Selection, p api.Page) (api.List[platform.ManagedObject], error) {
 	narrowed := !want.All() || want.IDs != nil || want.OnlyRoots || want.Parents != filter.NoRelation
 	if of == 0 || !narrowed && len(want.Query.Order()) == 0 {
 		return s.in(r).Related(r.Context(), of, by, p)
@@ -112,7 +112,7 @@ func (s *site) addAllOrNone(r *http.Request, parent ids.Object, relation platfor
 			return err
 		}
 		if size += len(platform.AppendReference(nil, parent, relation, &m, "")); size > maxPageBytes {
-			return backend.Refuse(backend.ErrUnprocessable, "The response would be larger than %d MiB. Add fewer children per request.", maxPageBytes>>20)
+			return api.Refuse(api.ErrUnprocessable, "The response would be larger than %d MiB. Add fewer children per request.", maxPageBytes>>20)
 		}
 		isNew[child] = !slices.ContainsFunc(m.References[relation.Reverse()], func(ref platform.Reference) bool { return ref.ID == parent })
 	}
@@ -127,8 +127,8 @@ func (s *site) addAllOrNone(r *http.Request, parent ids.Object, relation platfor
 			if !isNew[added] {
 				continue
 			}
-			if failed := b.RemoveChild(backend.WithConfirmed(ctx, configcheck.ExpireData), parent, relation, added); failed != nil && !errors.Is(failed, backend.ErrNotFound) {
-				return backend.Refuse(backend.ErrUnknown, "Only some of the child objects were added before an error occurred, and those additions could not all be "+
+			if failed := b.RemoveChild(api.WithConfirmed(ctx, configcheck.ExpireData), parent, relation, added); failed != nil && !errors.Is(failed, api.ErrNotFound) {
+				return api.Refuse(api.ErrUnknown, "Only some of the child objects were added before an error occurred, and those additions could not all be "+
 					"undone. List the children of the managed object to see which were added.")
 			}
 		}
@@ -172,7 +172,7 @@ func (s *site) createChild(r *http.Request, parent ids.Object, relation platform
 	}
 	if err := s.in(r).AddChild(r.Context(), parent, relation, m.ID); err != nil {
 		if key.IsZero() { // else the same request again goes on from here
-			err = errors.Join(err, s.in(r).DeleteObject(context.WithoutCancel(r.Context()), m.ID, backend.Cascade{}))
+			err = errors.Join(err, s.in(r).DeleteObject(context.WithoutCancel(r.Context()), m.ID, api.Cascade{}))
 		}
 		return answer{}, err
 	}
@@ -183,7 +183,7 @@ func (s *site) removeChild(relation platform.Relation) handler {
 	return onObject(func(w http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 		child, err := ids.ParseObject(r.PathValue("child"))
 		if err != nil {
-			return answer{}, backend.Refuse(backend.ErrNotFound, "There is no managed object with ID %q.", r.PathValue("child"))
+			return answer{}, api.Refuse(api.ErrNotFound, "There is no managed object with ID %q.", r.PathValue("child"))
 		}
 		remove := func() error { return s.in(r).RemoveChild(r.Context(), id, relation, child) }
 		return answer{}, s.regroupAndWarn(w, r, linkPlan(id, relation, true, child), remove)

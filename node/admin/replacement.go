@@ -7,14 +7,14 @@ import (
 	"net/http"
 	"time"
 
-	"dormouse/actors/access"
+	"dormouse/actors/replacement"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/replacement"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
-// DeviceReplacer replaces the devices of one tenant. Package node/fleet implements and documents the methods.
+// DeviceReplacer replaces the devices of one tenant. Package node/service/fleet implements and documents the methods.
 type DeviceReplacer interface {
 	Replace(ctx context.Context, old, successor ids.Object, at time.Time) (replacement.View, error)
 	UndoReplacement(ctx context.Context, device ids.Object, isNew bool) error
@@ -84,7 +84,7 @@ func (x replacementRoutes) replace(w http.ResponseWriter, r *http.Request) (answ
 		return answer{}, err
 	}
 	if wanted.Device == "" {
-		return answer{}, backend.RefuseField(backend.ErrUnprocessable, "device", "specify the endpoint name or the ID of the new device.")
+		return answer{}, api.RefuseField(api.ErrUnprocessable, "device", "specify the endpoint name or the ID of the new device.")
 	}
 	old, err := x.deviceNamed(r)
 	successor, unknown := x.deviceCalled(r, wanted.Device)
@@ -120,18 +120,18 @@ const commissioning = 30 * time.Minute
 // checkTime warns about measurements outside the time in service, which suggest a wrong time or a wrong device.
 func (x replacementRoutes) checkTime(r *http.Request, old, successor ids.Object, at time.Time) (warnings []string) {
 	const advice = " If the time or a device is wrong, undo the replacement and record it again."
-	warn := func(f backend.MeasurementFilter, text string) {
+	warn := func(f api.MeasurementFilter, text string) {
 		f.HasSource = true
-		list, err := x.telemetry(r).Measurements(r.Context(), f, backend.Page{Size: 1})
+		list, err := x.telemetry(r).Measurements(r.Context(), f, api.Page{Size: 1})
 		if err != nil { // the replacement itself has succeeded
 			warnings = append(warnings, "The time could not be compared with a device's readings. Repeat the request to do so.")
 		} else if len(list.Items) > 0 {
 			warnings = append(warnings, fmt.Sprintf(text, list.Items[0].Time.UTC().Format(time.RFC3339))+advice)
 		}
 	}
-	warn(backend.MeasurementFilter{Source: old, From: at.Add(time.Millisecond), Revert: true},
+	warn(api.MeasurementFilter{Source: old, From: at.Add(time.Millisecond), Revert: true},
 		"The old device has readings until %s. What it counted after the exchange is left out of the consumption.")
-	warn(backend.MeasurementFilter{Source: successor, To: at.Add(-commissioning)},
+	warn(api.MeasurementFilter{Source: successor, To: at.Add(-commissioning)},
 		"The new device has readings since %s. What it counted before the exchange is left out of the consumption.")
 	return warnings
 }

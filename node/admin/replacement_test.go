@@ -6,14 +6,14 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/replacement"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/replacement"
 	"dormouse/node/admin"
-	"dormouse/node/system"
+	"dormouse/node/core/system"
 )
 
-// oneReplacement stands for all devices of a tenant. The tests of node/fleet have real ones.
+// oneReplacement stands for all devices of a tenant. The tests of node/service/fleet have real ones.
 type oneReplacement struct{ replacement.View }
 
 func (o *oneReplacement) Replace(_ context.Context, _, successor ids.Object, at time.Time) (replacement.View, error) {

@@ -10,12 +10,12 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/actors/access"
+	"dormouse/actors/replacement"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
-	"dormouse/internal/domain/replacement"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // planReadings turns the dial readings of a replacement into measurements without a time. Each has the type and the unit
@@ -49,7 +49,7 @@ func (x replacementRoutes) planReadings(r *http.Request, wanted replacement.Requ
 		}
 		value, err := series.ParseNumber(meter.reading.String())
 		if err != nil || value.Float64() < 0 {
-			return nil, backend.RefuseField(backend.ErrUnprocessable, meter.field, "must be a number that is not negative.")
+			return nil, api.RefuseField(api.ErrUnprocessable, meter.field, "must be a number that is not negative.")
 		}
 		list = append(list, platform.Measurement{Source: meter.id, Type: like.Type, Series: like.Series, Values: []series.Number{value}})
 	}
@@ -69,14 +69,14 @@ func (x replacementRoutes) chooseSeries(r *http.Request, meter ids.Object, name 
 			return s, nil
 		}
 	}
-	return series.Series{}, backend.RefuseField(backend.ErrUnprocessable, "series", "must name the series of the readings. The old device has %.300s.",
+	return series.Series{}, api.RefuseField(api.ErrUnprocessable, "series", "must name the series of the readings. The old device has %.300s.",
 		cmp.Or(strings.Join(names, ", "), "none"))
 }
 
 // lastReading returns a meter's last value of a series before a time, which may be zero, as a measurement of its own.
 func (x replacementRoutes) lastReading(r *http.Request, meter ids.Object, s series.Series, before time.Time) (platform.Measurement, bool, error) {
-	f := backend.MeasurementFilter{Source: meter, HasSource: true, Fragment: s.Fragment, Series: s.Name, To: before, Revert: true}
-	list, err := x.telemetry(r).Measurements(r.Context(), f, backend.Page{Size: 1})
+	f := api.MeasurementFilter{Source: meter, HasSource: true, Fragment: s.Fragment, Series: s.Name, To: before, Revert: true}
+	list, err := x.telemetry(r).Measurements(r.Context(), f, api.Page{Size: 1})
 	for _, m := range list.Items {
 		if i := slices.IndexFunc(m.Series, func(own series.Series) bool { return own.Fragment == s.Fragment && own.Name == s.Name }); i >= 0 {
 			m.Series = m.Series[i : i+1]
@@ -99,7 +99,7 @@ func (x replacementRoutes) storeReadings(r *http.Request, readings []platform.Me
 		text := "The reading " + formatReading(m)
 		switch {
 		case err != nil:
-			_, reason := backend.Describe(err)
+			_, reason := api.Describe(err)
 			warnings = append(warnings, text+" was not stored. "+reason)
 		case last.Time.Equal(at) && last.Values[0].Float64() != entered:
 			warnings = append(warnings, fmt.Sprintf("%s was not stored, because the meter already has the reading %s at that time. "+

@@ -4,9 +4,9 @@ import (
 	"net/http"
 	"slices"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // eventRoutes returns the API routes that read, store and delete events. A server without a telemetry store
@@ -41,7 +41,7 @@ func (s *site) eventRoutes() []route {
 }
 
 // eventFilter parses the query parameters that select events. It records any error in q.
-func (s *site) eventFilter(r *http.Request, q *parameters) backend.ReportFilter {
+func (s *site) eventFilter(r *http.Request, q *parameters) api.ReportFilter {
 	f := q.reportFilter()
 	f.Fragment = q.text("fragmentType")
 	if value := q.text("fragmentValue"); value != "" {
@@ -108,7 +108,7 @@ func (s *site) deleteEvent(_ http.ResponseWriter, r *http.Request) (answer, erro
 func (s *site) deleteEvents(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	f := s.eventFilter(r, q)
-	if len(f.Sources) == 0 && f.At == (backend.Span{}) && f.Created == (backend.Span{}) {
+	if len(f.Sources) == 0 && f.At == (api.Span{}) && f.Created == (api.Span{}) {
 		q.unprocessable("No events were deleted. Specify at least one of the parameters source, dateFrom, dateTo, createdFrom and createdTo.")
 	}
 	if q.err != nil {

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/actors/access"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // handler answers one method of a resource. w serves only to bound the body.
@@ -106,7 +106,7 @@ func (s *site) placed(res resource, places chan struct{}, of string, serve http.
 		case places <- struct{}{}:
 			defer func() { <-places }()
 		default:
-			s.refuse(w, r, res.area, backend.Refuse(backend.ErrBusy, "The node has reached its limit of %d %s. Try again later.", cap(places), of))
+			s.refuse(w, r, res.area, api.Refuse(api.ErrBusy, "The node has reached its limit of %d %s. Try again later.", cap(places), of))
 			return
 		}
 		serve(w, r)
@@ -146,14 +146,14 @@ func (s *site) serve(res resource, w http.ResponseWriter, r *http.Request) {
 		return
 	case m == nil || m.serve.do == nil && m.serve.raw == nil:
 		w.Header().Set("Allow", res.allow())
-		s.refuse(w, r, res.area, backend.Refuse(backend.ErrMethod, "The method %s is not allowed for this URL. The allowed methods are %s.", r.Method, res.allow()))
+		s.refuse(w, r, res.area, api.Refuse(api.ErrMethod, "The method %s is not allowed for this URL. The allowed methods are %s.", r.Method, res.allow()))
 		return
 	case m.serve.raw != nil:
 		m.serve.raw.ServeHTTP(w, r)
 		return
 	}
 	if ok, _ := acceptable(r.Header.Values("Accept")); !ok && !m.anyAccept && !(m.tables && acceptedForm(r) != "") {
-		s.refuse(w, r, res.area, backend.ErrNotAcceptable)
+		s.refuse(w, r, res.area, api.ErrNotAcceptable)
 		return
 	}
 	a, err := s.doWithinQuota(res, m, w, r)

@@ -3,8 +3,8 @@ package admin
 import (
 	"net/http"
 
-	"dormouse/actors/access"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // maxResourceName is the maximum length, in bytes, of the search text in the query parameter
@@ -13,7 +13,7 @@ const maxResourceName = 256
 
 // ResourceRoutes returns the API route that lists the LwM2M resources that can be shown as columns of a
 // device list. Its argument looks up the ResourceFinder of a tenant.
-func ResourceRoutes(of func(tenant string) backend.ResourceFinder) RouteSet {
+func ResourceRoutes(of func(tenant string) api.ResourceFinder) RouteSet {
 	find := func(_ http.ResponseWriter, r *http.Request) (answer, error) {
 		q := parseQuery(r.URL.RawQuery)
 		search := q.search()
@@ -33,7 +33,7 @@ func ResourceRoutes(of func(tenant string) backend.ResourceFinder) RouteSet {
 	}
 	return RouteSet{func(*site) []route {
 		return inArea("lwm2m", []route{
-			{id: "findResources", method: "GET", path: backend.ResourcesPath, serve: need(access.InventoryRead|access.DataRead, find), scope: filtered,
+			{id: "findResources", method: "GET", path: api.ResourcesPath, serve: need(access.InventoryRead|access.DataRead, find), scope: filtered,
 				summary: "List the resources whose last known values can be shown and sorted in a device list", query: "q",
 				parameters: []parameter{resourceNameParameter}, answer: resourcesSchema},
 		})
@@ -45,7 +45,7 @@ var (
 		description: "Words that must occur in the resource's name, its object's name or its path. " +
 			"With this parameter, resources without a value are also listed."}
 
-	resourcesSchema = schemaOf[backend.Resources]("DeviceResources", notes{
+	resourcesSchema = schemaOf[api.Resources]("DeviceResources", notes{
 		"resources":         "The matching resources, starting with those that have values. Resources that contain secrets are omitted.",
 		"resources.devices": "The number of sampled devices that have a value for this resource.",
 		"sampled":           "The number of matching devices that were sampled, at most 100.",

@@ -6,10 +6,10 @@ import (
 	"net/http"
 	"strings"
 
-	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 const (
@@ -66,12 +66,12 @@ func (s *site) listRetention(_ http.ResponseWriter, r *http.Request, g paging) (
 }
 
 // warnIfSourceMissing adds a warning to a rule whose source names a managed object that does not exist.
-func warnIfSourceMissing(ctx context.Context, inventory backend.Inventory, rule *platform.RetentionRule) {
+func warnIfSourceMissing(ctx context.Context, inventory api.Inventory, rule *platform.RetentionRule) {
 	id, err := ids.ParseObject(rule.Source)
 	if err != nil { // the source is *
 		return
 	}
-	if _, err := inventory.Object(ctx, id); errors.Is(err, backend.ErrNotFound) {
+	if _, err := inventory.Object(ctx, id); errors.Is(err, api.ErrNotFound) {
 		rule.Warning = strings.TrimSpace(rule.Warning + " Managed object " + rule.Source + " does not exist, so the rule applies only to any data that remains from that object.")
 	}
 }
@@ -125,7 +125,7 @@ func (s *site) putRetention(w http.ResponseWriter, r *http.Request, old *platfor
 		return a, "", err
 	}
 	if source, err := ids.ParseObject(rule.Source); rule.Source != "*" && (err != nil || source == 0) {
-		return a, "", backend.Refuse(backend.ErrUnprocessable, "The field \"source\" must be the ID of a managed object, or *.")
+		return a, "", api.Refuse(api.ErrUnprocessable, "The field \"source\" must be the ID of a managed object, or *.")
 	}
 	if rule, err = s.retention.PutRule(r.Context(), callerOf(r), rule); err != nil {
 		return a, "", err

@@ -1,10 +1,10 @@
 package admin_test
 
 import (
-	"dormouse/node/retention"
-	"dormouse/node/system"
-	"dormouse/node/telemetry"
-	"dormouse/node/telemetry/telemetrytest"
+	"dormouse/node/core/system"
+	"dormouse/node/service/retention"
+	"dormouse/node/service/telemetry"
+	"dormouse/node/service/telemetry/telemetrytest"
 )
 
 // newRetention returns the retention rules of a node that stores no data.

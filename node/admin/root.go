@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
 // offered are the parts of the platform's API that there are.
@@ -43,7 +43,7 @@ func (s *site) rootRoutes() []route {
 func (s *site) part(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	body, ok := platform.AppendAPI(nil, r.URL.Path, baseOf(r))
 	if !ok {
-		return answer{}, backend.ErrNotFound
+		return answer{}, api.ErrNotFound
 	}
 	return answer{status: http.StatusOK, media: platform.MediaPlatform, body: body}, nil
 }
@@ -67,7 +67,7 @@ func (s *site) orNothing(root resource) http.Handler {
 	plain := s.limited(root)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/" {
-			s.refuse(w, r, root.area, backend.Refuse(backend.ErrNotFound, "The API has no resource at the path %s.", r.URL.Path))
+			s.refuse(w, r, root.area, api.Refuse(api.ErrNotFound, "The API has no resource at the path %s.", r.URL.Path))
 			return
 		}
 		plain.ServeHTTP(w, r)

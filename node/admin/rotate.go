@@ -5,10 +5,10 @@ import (
 	"net/http"
 	"sync"
 
+	"dormouse/actors/keyring/plainbootstrap"
 	"dormouse/codec/jsontext"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/plainbootstrap"
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
 // atOnce is how many devices of a selection get their new keys at the same time.
@@ -20,7 +20,7 @@ const atOnce = 16
 func (s *site) rotateCredentials(w http.ResponseWriter, r *http.Request) (answer, error) {
 	if len(r.URL.Query()) > 0 {
 		if hasContent(r) {
-			return answer{}, backend.Refuse(backend.ErrBadRequest, "No key was rotated, because the request has both a body and "+
+			return answer{}, api.Refuse(api.ErrBadRequest, "No key was rotated, because the request has both a body and "+
 				"query parameters. Name one endpoint in the body, or select devices with query parameters.")
 		}
 		return s.rotateSelected(r)
@@ -81,7 +81,7 @@ func (s *site) rotateSelected(r *http.Request) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	list := backend.List[rotated]{Items: make([]rotated, len(objects.Items)), Cursor: objects.Cursor, Total: objects.Total}
+	list := api.List[rotated]{Items: make([]rotated, len(objects.Items)), Cursor: objects.Cursor, Total: objects.Total}
 	var wait sync.WaitGroup
 	places := make(chan struct{}, atOnce)
 	for i, m := range objects.Items {
@@ -96,7 +96,7 @@ func (s *site) rotateSelected(r *http.Request) (answer, error) {
 }
 
 // confirmPlainRotation rejects the whole request, rather than single devices, if it opens plain bootstrap without consent.
-func confirmPlainRotation(ctx context.Context, b backend.Backend, objects []platform.ManagedObject) error {
+func confirmPlainRotation(ctx context.Context, b api.Backend, objects []platform.ManagedObject) error {
 	var exposed int64
 	for _, m := range objects {
 		registration, err := b.Registration(ctx, m.ID) // after an error, the rotation of that device gives the reason
@@ -107,10 +107,10 @@ func confirmPlainRotation(ctx context.Context, b backend.Backend, objects []plat
 	if exposed == 0 {
 		return nil
 	}
-	return backend.RequireConfirmation(ctx, plainbootstrap.TriggerEffect(exposed))
+	return api.RequireConfirmation(ctx, plainbootstrap.TriggerEffect(exposed))
 }
 
-func renew(ctx context.Context, b backend.Backend, m *platform.ManagedObject, by string) error {
+func renew(ctx context.Context, b api.Backend, m *platform.ManagedObject, by string) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -127,7 +127,7 @@ func (s *site) appendRotated(dst []byte, d *rotated, _ string) []byte {
 			"the delivery then waits for a successful backup, and the old bootstrap key stays valid until you retire it."
 		return append(jsontext.AppendString(jsontext.AppendMember(dst, "note"), note), '}')
 	}
-	v, sentence := backend.Judge(d.err)
+	v, sentence := api.Judge(d.err)
 	if v.Kind == nil {
 		s.logger.Error("could not rotate the key of a device", "device", d.object.ID.String(), "err", d.err)
 	}

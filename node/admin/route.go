@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/actors/access"
+	"dormouse/node/api/access"
 )
 
 // RouteSet is the routes of one feature, for Options.Routes. The file of the feature has a

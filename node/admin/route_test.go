@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/node/backend/backendtest"
+	"dormouse/node/api/apitest"
 )
 
 type lampPlace struct {
@@ -35,7 +35,7 @@ func lampRoute() route {
 
 func handlerWith(routes ...route) http.Handler {
 	set := RouteSet{func(*site) []route { return routes }}
-	return NewHandler(Options{Access: backendtest.Everybody{}, Backend: backendtest.For(backendtest.New()), Routes: []RouteSet{set}})
+	return NewHandler(Options{Access: apitest.Everybody{}, Backend: apitest.For(apitest.New()), Routes: []RouteSet{set}})
 }
 
 // One declaration gives a feature its route, the checks of its parameters, and its description.

@@ -6,11 +6,11 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/node/internal/configcheck"
-	"dormouse/node/internal/dataout/reports"
-	"dormouse/node/internal/devicedata/consumption"
+	"dormouse/node/api/access"
+	"dormouse/node/api/configcheck"
+	"dormouse/node/service/consumption"
+	"dormouse/node/service/dataout/mail/reports"
 )
 
 // scheduledReportHandlers holds the HTTP handlers of the routes for reports that are sent by email.

@@ -8,10 +8,10 @@ import (
 
 	"dormouse/codec/format"
 	"dormouse/node/admin"
-	"dormouse/node/backend"
-	"dormouse/node/internal/dataout/alarmmail"
-	scheduled "dormouse/node/internal/dataout/reports"
-	"dormouse/node/system"
+	"dormouse/node/api"
+	"dormouse/node/core/system"
+	"dormouse/node/service/dataout/mail"
+	scheduled "dormouse/node/service/dataout/mail/reports"
 )
 
 // acceptingMailer accepts every email without sending it.
@@ -19,8 +19,8 @@ type acceptingMailer struct{}
 
 func (acceptingMailer) CheckRecipients([]string) error { return nil }
 
-func (acceptingMailer) Send(context.Context, []string, *alarmmail.Message) (alarmmail.Receipt, error) {
-	return alarmmail.Receipt{}, nil
+func (acceptingMailer) Send(context.Context, []string, *mail.Message) (mail.Receipt, error) {
+	return mail.Receipt{}, nil
 }
 
 const alarmReport = `{"name":"daily","type":"alarms","to":["ops@example.com"]}`
@@ -31,7 +31,7 @@ func init() {
 		serve: func(_ *testing.T, group *system.Group) admin.RouteSet {
 			alarms := scheduled.AlarmExporter{
 				Source: func(string) scheduled.AlarmSource { return nil },
-				WriteTable: func(context.Context, io.Writer, scheduled.AlarmSource, backend.AlarmFilter, scheduled.Export) error {
+				WriteTable: func(context.Context, io.Writer, scheduled.AlarmSource, api.AlarmFilter, scheduled.Export) error {
 					return nil
 				},
 			}

@@ -13,23 +13,23 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"dormouse/node/admin"
-	"dormouse/node/backend"
-	"dormouse/node/backend/backendtest"
-	"dormouse/node/defaults"
-	tenantoptions "dormouse/node/options"
-	"dormouse/node/profiles"
-	"dormouse/node/protocols/protocolstest"
-	"dormouse/node/retention"
+	"dormouse/node/api"
+	"dormouse/node/api/apitest"
+	"dormouse/node/service/devicetypes/devicetypestest"
+	"dormouse/node/service/profiles"
+	"dormouse/node/service/retention"
+	"dormouse/node/service/settings"
+	"dormouse/node/service/settings/options"
 )
 
 // allFeatures are options with every route. Their handlers are not to be called.
 func allFeatures() admin.Options {
 	return admin.Options{
-		Access: backendtest.Everybody{}, Cluster: calm{}, Processes: calm{}, Doctor: calm{}, Metrics: http.NotFoundHandler(),
-		Protocols: protocolstest.New(), Decoders: new(backendtest.Decoders), Retention: retention.New(nil), Upkeep: untouched{},
-		Profiles: profiles.New(nil), Storage: new(storage), Defaults: defaults.Store{}, TenantOptions: tenantoptions.New(nil),
-		Telemetry: func(string) backend.Telemetry { return nil },
-		Refusals:  func(context.Context, string) (backend.Refusals, error) { return backend.Refusals{}, nil },
+		Access: apitest.Everybody{}, Cluster: calm{}, Processes: calm{}, Doctor: calm{}, Metrics: http.NotFoundHandler(),
+		Protocols: devicetypestest.New(), Decoders: new(apitest.Decoders), Retention: retention.New(nil), Upkeep: untouched{},
+		Profiles: profiles.New(nil), Storage: new(storage), Defaults: settings.Store{}, TenantOptions: options.New(nil),
+		Telemetry: func(string) api.Telemetry { return nil },
+		Refusals:  func(context.Context, string) (api.Refusals, error) { return api.Refusals{}, nil },
 		Routes:    declaredRoutes(),
 	}
 }

@@ -4,8 +4,8 @@ import (
 	"context"
 	"net/http"
 
-	"dormouse/node/backend"
-	"dormouse/node/internal/scope"
+	"dormouse/node/api"
+	"dormouse/node/core/scope"
 )
 
 // scopeClass says how a route treats users who are limited to device groups. Every route must declare its
@@ -58,7 +58,7 @@ func (s *site) authorize(r *http.Request, m *route) (*http.Request, error) {
 	if err != nil {
 		return r, err
 	}
-	return r.WithContext(context.WithValue(backend.As(r.Context(), by), scopedRequestKey{}, restricted)), nil
+	return r.WithContext(context.WithValue(api.As(r.Context(), by), scopedRequestKey{}, restricted)), nil
 }
 
 func scopedRequestOf(r *http.Request) scopedRequest {

@@ -6,18 +6,18 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/node/admin"
-	"dormouse/node/backend"
-	"dormouse/node/internal/upkeep/scrub"
-	"dormouse/node/system"
+	"dormouse/node/api"
+	"dormouse/node/core/system"
+	"dormouse/node/ops/repair"
 )
 
 type idleScrub struct{}
 
-func (idleScrub) Status(context.Context) (scrub.Status, error) {
-	return scrub.Status{Findings: []backend.RatedFinding{}}, nil
+func (idleScrub) Status(context.Context) (repair.Status, error) {
+	return repair.Status{Findings: []api.RatedFinding{}}, nil
 }
 
-func (s idleScrub) Start(ctx context.Context) (scrub.Status, error) { return s.Status(ctx) }
+func (s idleScrub) Start(ctx context.Context) (repair.Status, error) { return s.Status(ctx) }
 
 func init() {
 	routes := admin.ScrubRoutes(idleScrub{}, func(context.Context, string, ids.Shard) error { return nil })

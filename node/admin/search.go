@@ -6,12 +6,12 @@ import (
 	"net/http"
 	"slices"
 
-	"dormouse/actors/access"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
-	"dormouse/codec/words"
-	"dormouse/node/backend"
-	"dormouse/node/internal/groupnames"
+	"dormouse/internal/domain/search"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/service/groups/groupnames"
 )
 
 // defaultDevicePageSize is the number of devices in a page if the request has no pageSize.
@@ -44,7 +44,7 @@ var (
 	looseParameter = parameter{name: "loose", schema: tree{"type": "boolean"},
 		description: "Looks for the terms without a key anywhere in the names, serial number and attributes of a device, " +
 			"treats ß as ss, and returns the best matches first. It cannot be combined with strict."}
-	foundDevicesSchema = schemaOf[backend.Found]("FoundDevices", notes{
+	foundDevicesSchema = schemaOf[api.Found]("FoundDevices", notes{
 		"":              "A page of devices that match a search filter. Fields with unknown values are omitted.",
 		"devices.since": "The time at which the device entered its current state. For a late device, this is when it should have checked in.",
 		"devices.next":  "The estimated time of the device's next check-in.",
@@ -71,7 +71,7 @@ var (
 		"counting":    "The number of shards whose devices are still being loaded. Try again shortly for a complete result.",
 		"missing":     "Shards for which no node responded.",
 	}).enum("devices.state", "awake alwaysOn asleep late lost neverSeen suspended signedOff")
-	deviceCountSchema = schemaOf[backend.Census]("DeviceCount", notes{
+	deviceCountSchema = schemaOf[api.Census]("DeviceCount", notes{
 		"by": "The number of devices for each search filter keyword and each of its values. " +
 			"worstAlarm counts the devices with open alarms by their highest severity.",
 		"others":   "For each keyword, the number of devices whose value is not listed in the field by.",
@@ -86,32 +86,32 @@ var (
 // larger than maxPageBytes.
 func (s *site) findDevices(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
-	search := q.permittedSearch(r)
+	parsed := q.permittedSearch(r)
 	isForAction := q.bool("forAction")
 	isStrict := q.bool("strict") || isForAction
 	if isStrict && q.err == nil {
-		search, q.err = groupnames.ParseSelection("Correct the filter first: ", q.text("q"))
-		search.Current = true
+		parsed, q.err = groupnames.ParseSelection("Correct the filter first: ", q.text("q"))
+		parsed.Current = true
 	}
-	search.WithValues = q.resources("values")
-	search.WithGroups = q.bool("withGroups")
-	search.WithAttributes = q.bool("withAttributes")
-	search.Loose = q.bool("loose")
-	if search.Loose && isStrict {
+	parsed.WithValues = q.resources("values")
+	parsed.WithGroups = q.bool("withGroups")
+	parsed.WithAttributes = q.bool("withAttributes")
+	parsed.Loose = q.bool("loose")
+	if parsed.Loose && isStrict {
 		q.fault("the query parameters \"loose\" and \"strict\" cannot be combined")
 	}
 	size := q.integer("pageSize", defaultDevicePageSize, 1, math.MaxInt64)
-	page := backend.Page{Size: int(min(size, platform.MaxPageSize)), Cursor: q.text("cursor")}
-	if len(page.Cursor) > backend.MaxSearchCursor {
+	page := api.Page{Size: int(min(size, platform.MaxPageSize)), Cursor: q.text("cursor")}
+	if len(page.Cursor) > api.MaxSearchCursor {
 		q.fault("the query parameter \"cursor\" is not a valid paging cursor for this list: omit it to start at the first page")
 	}
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	if readsValues := len(search.WithValues) > 0 || search.Order.Ascending() == words.ByValue; readsValues && !callerOf(r).Permissions.Has(access.DataRead) {
-		return answer{}, backend.Refuse(backend.ErrForbidden, "Showing or sorting by the resource values of devices requires the permission %s.", access.DataRead)
+	if readsValues := len(parsed.WithValues) > 0 || parsed.Order.Ascending() == search.ByValue; readsValues && !callerOf(r).Permissions.Has(access.DataRead) {
+		return answer{}, api.Refuse(api.ErrForbidden, "Showing or sorting by the resource values of devices requires the permission %s.", access.DataRead)
 	}
-	found, err := s.in(r).Find(r.Context(), search, page)
+	found, err := s.in(r).Find(r.Context(), parsed, page)
 	switch {
 	case err != nil || page.Cursor != "":
 	case isForAction:
@@ -145,9 +145,9 @@ func (s *site) countDevices(_ http.ResponseWriter, r *http.Request) (answer, err
 // resource values. Otherwise, a caller could deduce those values from which devices match.
 func checkFilterPermission(r *http.Request, filters ...string) error {
 	for _, text := range filters {
-		s, _ := words.Parse(text) // the code that uses the filter rejects an invalid one
-		if s.Needs().Has(words.LastValue) && !callerOf(r).Permissions.Has(access.DataRead) {
-			return backend.Refuse(backend.ErrForbidden, "Searching for devices by their resource values requires the permission %s.", access.DataRead)
+		s, _ := search.Parse(text) // the code that uses the filter rejects an invalid one
+		if s.Needs().Has(search.LastValue) && !callerOf(r).Permissions.Has(access.DataRead) {
+			return api.Refuse(api.ErrForbidden, "Searching for devices by their resource values requires the permission %s.", access.DataRead)
 		}
 	}
 	return nil
@@ -155,7 +155,7 @@ func checkFilterPermission(r *http.Request, filters ...string) error {
 
 // permittedSearch parses the search filter in the query parameter q, and records an error if the filter
 // tests values that the caller may not read.
-func (p *parameters) permittedSearch(r *http.Request) words.Search {
+func (p *parameters) permittedSearch(r *http.Request) search.Search {
 	if p.err == nil {
 		p.err = checkFilterPermission(r, p.text("q"))
 	}
@@ -164,8 +164,8 @@ func (p *parameters) permittedSearch(r *http.Request) words.Search {
 
 // search parses the search filter in the query parameter q. It does not check permissions, so it is
 // meant for routes that already require data:read.
-func (p *parameters) search() words.Search {
-	s, err := words.Parse(p.text("q"))
+func (p *parameters) search() search.Search {
+	s, err := search.Parse(p.text("q"))
 	if p.err == nil {
 		p.err = err
 	}
@@ -173,16 +173,16 @@ func (p *parameters) search() words.Search {
 }
 
 // resources parses the named query parameter as a list of LwM2M resource paths, dropping duplicates. It
-// records an error for an invalid path, or for more than backend.MaxFoundValues paths.
+// records an error for an invalid path, or for more than api.MaxFoundValues paths.
 func (p *parameters) resources(name string) (paths []lwm2m.Path) {
 	for _, text := range p.list(name) {
-		path, ok := words.ParseResource(text)
+		path, ok := search.ParseResource(text)
 		switch {
 		case !ok:
 			p.unprocessable("%s: %.80q is not a valid resource path, such as /3303/0/5700.", name, text)
 		case slices.Contains(paths, path):
-		case len(paths) == backend.MaxFoundValues:
-			p.unprocessable("%s: a device list can show at most %d resources.", name, backend.MaxFoundValues)
+		case len(paths) == api.MaxFoundValues:
+			p.unprocessable("%s: a device list can show at most %d resources.", name, api.MaxFoundValues)
 		default:
 			paths = append(paths, path)
 		}

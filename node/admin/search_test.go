@@ -5,20 +5,20 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	"dormouse/node/admin"
-	"dormouse/node/backend"
-	"dormouse/node/backend/backendtest"
-	"dormouse/node/bulkops/bulkopstest"
-	"dormouse/node/internal/campaigns/campaign"
-	"dormouse/node/internal/devicedata/geo"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/api/apitest"
+	"dormouse/node/service/campaigns/campaignstest"
+	"dormouse/node/service/campaigns/rollout"
+	"dormouse/node/service/geo"
 )
 
 // Showing values needs data:read, and so does an order by them, which would tell of them too.
 func TestValuesNeedDataRead(t *testing.T) {
 	allowing := func(may access.Permissions) *world {
-		return newWorld(t, func(o *admin.Options) { o.Access = backendtest.Someone{Of: "management", May: may} })
+		return newWorld(t, func(o *admin.Options) { o.Access = apitest.Someone{Of: "management", May: may} })
 	}
 	with, without := allowing(access.InventoryRead|access.DataRead), allowing(access.AllPermissions&^access.DataRead)
 	without.want(http.StatusOK, "GET", platform.DevicesPath+"?q=sort:name", "")
@@ -35,17 +35,17 @@ func TestWordsForValuesNeedDataRead(t *testing.T) {
 	const firmware = `{"firmware":{"name":"meter","version":"2"},`
 	for _, may := range []access.Permissions{access.AllPermissions, access.AllPermissions &^ access.DataRead} {
 		w := newWorld(t, func(o *admin.Options) {
-			o.Access = backendtest.Someone{Of: "management", May: may}
-			o.Routes = []admin.RouteSet{emptyMapRoutes, newCampaignStub().routes(), admin.BulkOperationRoutes(bulkopstest.New(t).Serve())}
+			o.Access = apitest.Someone{Of: "management", May: may}
+			o.Routes = []admin.RouteSet{emptyMapRoutes, newCampaignStub().routes(), admin.BulkOperationRoutes(campaignstest.New(t).Serve())}
 		})
 		for _, c := range [][3]string{
 			{"GET", platform.DevicesPath + query},
 			{"GET", platform.DevicesPath + "/count" + query},
 			{"GET", geo.MapPath + query},
-			{"POST", backend.CancelOperationsPath, `{"q":` + word + `}`},
+			{"POST", api.CancelOperationsPath, `{"q":` + word + `}`},
 			{"POST", platform.BulkOperationsPath, `{"filter":` + word + `,"creationRamp":1,"operationPrototype":{"c8y_Restart":{}}}`},
-			{"POST", campaign.Path, firmware + `"targets":{"filter":` + word + `}}`},
-			{"POST", campaign.Path + "/preview", firmware + `"targets":{"filter":"*"},"requires":` + word + `}`},
+			{"POST", rollout.Path, firmware + `"targets":{"filter":` + word + `}}`},
+			{"POST", rollout.Path + "/preview", firmware + `"targets":{"filter":"*"},"requires":` + word + `}`},
 			{"PUT", firstCampaign, `{"waves":[{"filter":` + word + `},{"percent":100}]}`},
 			{"POST", firstCampaign + "/exclude", `{"filter":` + word + `}`},
 		} {

@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/actors/access"
 	"dormouse/actors/command"
-	"dormouse/codec/compare"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/internal/domain/profile"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // definitionsOf returns the LwM2M object definitions of the caller's tenant. The definitions specify which
@@ -27,11 +27,11 @@ func (s *site) definitionsOf(by *access.Principal) *model.Registry {
 // logged commands with their secrets. Entries are redacted before they are searched, so that a search
 // cannot confirm a guessed secret.
 type redactedAudit struct {
-	backend.Access
+	api.Access
 	registry *model.Registry
 }
 
-func (s *site) auditOf(r *http.Request) backend.Access {
+func (s *site) auditOf(r *http.Request) api.Access {
 	return redactedAudit{s.access, s.definitionsOf(callerOf(r))}
 }
 
@@ -81,20 +81,20 @@ func (a redactedAudit) redactCommands(object json.RawMessage) json.RawMessage {
 // readableProfile returns the named profile (a saved set of resource values), without the values that must
 // not be copied to devices, such as secrets. A stored profile can contain such values if an older release
 // saved it, or if the tenant's object definitions excluded them only later.
-func (s *site) readableProfile(r *http.Request, name string) (compare.Profile, error) {
+func (s *site) readableProfile(r *http.Request, name string) (profile.Profile, error) {
 	p, err := s.profiles.Get(callerOf(r), name)
 	registry := s.definitionsOf(callerOf(r))
-	p.Values = slices.DeleteFunc(p.Values, func(v compare.Setting) bool { return compare.Excluded(v.Path, registry) })
+	p.Values = slices.DeleteFunc(p.Values, func(v profile.Setting) bool { return profile.Excluded(v.Path, registry) })
 	return p, err
 }
 
 // checkProfile returns an error if a profile contains a value that must not be copied to devices,
 // according to the tenant's object definitions.
-func (s *site) checkProfile(r *http.Request, p *compare.Profile) error {
+func (s *site) checkProfile(r *http.Request, p *profile.Profile) error {
 	registry := s.definitionsOf(callerOf(r))
 	for _, v := range p.Values {
-		if compare.Excluded(v.Path, registry) {
-			return backend.Refuse(backend.ErrUnprocessable, "The profile was not saved because the value of %s cannot be copied to devices.", v.Path)
+		if profile.Excluded(v.Path, registry) {
+			return api.Refuse(api.ErrUnprocessable, "The profile was not saved because the value of %s cannot be copied to devices.", v.Path)
 		}
 	}
 	return nil

@@ -5,12 +5,12 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/actors/access"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // oldAudit has entries of a release that blanked nothing.
-type oldAudit struct{ backend.Access }
+type oldAudit struct{ api.Access }
 
 func (oldAudit) Audit(*access.Principal, access.AuditID, int) ([]access.Entry, error) {
 	return []access.Entry{

@@ -8,15 +8,15 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
-	"dormouse/node/table"
+	"dormouse/node/api"
+	"dormouse/node/core/table"
 )
 
 // seriesFile returns a response that contains the result of a series query as a CSV or Excel file. It
 // rejects a truncated result.
-func seriesFile(r *http.Request, form string, q *backend.SeriesQuery, found *platform.SeriesTable) (answer, error) {
+func seriesFile(r *http.Request, form string, q *api.SeriesQuery, found *platform.SeriesTable) (answer, error) {
 	if found.Truncated { // a file cannot indicate truncation
-		return answer{}, backend.Refuse(backend.ErrUnprocessable, "The time range has too many values for one file. Choose a shorter range or a longer aggregationInterval.")
+		return answer{}, api.Refuse(api.ErrUnprocessable, "The time range has too many values for one file. Choose a shorter range or a longer aggregationInterval.")
 	}
 	var body bytes.Buffer
 	t, err := newTableWriter(r, form, &body)
@@ -34,7 +34,7 @@ func seriesFile(r *http.Request, form string, q *backend.SeriesQuery, found *pla
 
 // writeSeriesRows writes the result of a series query to t: a header, and one row for each combination
 // of time and series. Each aggregation function has its own column.
-func writeSeriesRows(t table.Writer, q *backend.SeriesQuery, found *platform.SeriesTable) error {
+func writeSeriesRows(t table.Writer, q *api.SeriesQuery, found *platform.SeriesTable) error {
 	header := []table.Cell{table.Text("time"), table.Text("source"), table.Text("fragment.series")}
 	for _, f := range q.Functions {
 		header = append(header, table.Text(string(f)))

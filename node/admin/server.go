@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
 // Bounds of the listener. WriteTimeout leaves room for a CPU profile.
@@ -36,8 +36,8 @@ type Server struct {
 func Start(o Options) (*Server, error) {
 	o = o.withDefaults()
 	s := &Server{done: make(chan struct{})}
-	unlessStopping := func(conditions func() []backend.Condition) func() []backend.Condition {
-		return func() []backend.Condition { return s.conditions(conditions()) }
+	unlessStopping := func(conditions func() []api.Condition) func() []api.Condition {
+		return func() []api.Condition { return s.conditions(conditions()) }
 	}
 	o.Ready, o.PartlyReady, o.Serving = unlessStopping(o.Ready), unlessStopping(o.PartlyReady), unlessStopping(o.Serving)
 	return s.listen(o, NewHandler(o))
@@ -71,9 +71,9 @@ func (s *Server) serve() {
 }
 
 // conditions adds that a node which stops takes no new work.
-func (s *Server) conditions(list []backend.Condition) []backend.Condition {
+func (s *Server) conditions(list []api.Condition) []api.Condition {
 	if s.stopping.Load() {
-		list = append(list, backend.Condition{Name: "process", Detail: "The node is stopping."})
+		list = append(list, api.Condition{Name: "process", Detail: "The node is stopping."})
 	}
 	return list
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"dormouse/node/admin"
-	"dormouse/node/backend/backendtest"
+	"dormouse/node/api/apitest"
 )
 
 func get(t *testing.T, url string) (int, string) {
@@ -29,7 +29,7 @@ func get(t *testing.T, url string) (int, string) {
 
 func TestServerDrainsAndStops(t *testing.T) {
 	entered, block := make(chan struct{}), make(chan struct{})
-	s, err := admin.Start(admin.Options{Access: backendtest.Everybody{}, Address: "127.0.0.1:0", Backend: backendtest.For(&slow{Backend: backendtest.New(), entered: entered, block: block})})
+	s, err := admin.Start(admin.Options{Access: apitest.Everybody{}, Address: "127.0.0.1:0", Backend: apitest.For(&slow{Backend: apitest.New(), entered: entered, block: block})})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func TestServerDrainsAndStops(t *testing.T) {
 
 func TestShutdownIsBounded(t *testing.T) {
 	entered, block := make(chan struct{}), make(chan struct{})
-	s, err := admin.Start(admin.Options{Access: backendtest.Everybody{}, Address: "127.0.0.1:0", Backend: backendtest.For(&slow{Backend: backendtest.New(), entered: entered, block: block})})
+	s, err := admin.Start(admin.Options{Access: apitest.Everybody{}, Address: "127.0.0.1:0", Backend: apitest.For(&slow{Backend: apitest.New(), entered: entered, block: block})})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,12 +92,12 @@ func TestShutdownIsBounded(t *testing.T) {
 }
 
 func TestStartRefusesATakenAddress(t *testing.T) {
-	first, err := admin.Start(admin.Options{Access: backendtest.Everybody{}, Address: "127.0.0.1:0", Backend: backendtest.For(backendtest.New())})
+	first, err := admin.Start(admin.Options{Access: apitest.Everybody{}, Address: "127.0.0.1:0", Backend: apitest.For(apitest.New())})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer first.Shutdown(context.Background())
-	if _, err := admin.Start(admin.Options{Access: backendtest.Everybody{}, Address: first.Address().String(), Backend: backendtest.For(backendtest.New())}); err == nil {
+	if _, err := admin.Start(admin.Options{Access: apitest.Everybody{}, Address: first.Address().String(), Backend: apitest.For(apitest.New())}); err == nil {
 		t.Error("two servers on one address")
 	}
 }
@@ -114,7 +114,7 @@ func TestShutdownDoesNotWaitForSpareConnections(t *testing.T) {
 }
 
 func shutDownWithSpareConnection(t *testing.T) error {
-	s, err := admin.Start(admin.Options{Access: backendtest.Everybody{}, Address: "127.0.0.1:0", Backend: backendtest.For(backendtest.New())})
+	s, err := admin.Start(admin.Options{Access: apitest.Everybody{}, Address: "127.0.0.1:0", Backend: apitest.For(apitest.New())})
 	if err != nil {
 		t.Fatal(err)
 	}

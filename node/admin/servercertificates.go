@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/actors/access"
-	"dormouse/node/internal/pki/servercerts"
+	"dormouse/node/api/access"
+	"dormouse/node/service/pki/servercerts"
 )
 
 // serverCertificateHandlers holds the HTTP handlers that manage the certificates of the LwM2M and

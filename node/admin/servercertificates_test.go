@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"dormouse/node/admin"
-	"dormouse/node/internal/pki/ca/catest"
-	"dormouse/node/internal/pki/servercerts"
-	"dormouse/node/system"
+	"dormouse/node/core/system"
+	"dormouse/node/service/pki/catest"
+	"dormouse/node/service/pki/servercerts"
 )
 
 func init() {

@@ -6,7 +6,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
 // checkServerFragments rejects a request that tries to change a managed object's fragment (top-level JSON
@@ -19,7 +19,7 @@ func (s *site) checkServerFragments(r *http.Request, id ids.Object, body []byte)
 		return err
 	}
 	if i := slices.IndexFunc(f, platform.Fragment.HoldsDeviceKey); i >= 0 {
-		return backend.RefuseField(backend.ErrUnprocessable, f[i].Name, "a managed object cannot hold a device's key, because every reader "+
+		return api.RefuseField(api.ErrUnprocessable, f[i].Name, "a managed object cannot hold a device's key, because every reader "+
 			"can see its fragments. Set the key in the device configuration, at %s.", platform.RegistrationsPath)
 	}
 	if f.Get("self") != nil || !f.HasServers() {

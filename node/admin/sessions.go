@@ -3,9 +3,9 @@ package admin
 import (
 	"net/http"
 
-	"dormouse/actors/access"
-	"dormouse/node/backend"
-	"dormouse/node/signin"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/service/login/signin"
 )
 
 // The API paths at which Cumulocity web clients sign in and out.
@@ -42,7 +42,7 @@ func authorizationOf(r *http.Request) (string, error) {
 	case http.MethodGet, http.MethodHead, http.MethodOptions:
 	default:
 		if !signin.Proves(session, r.Header.Get(signin.ProofHeader)) {
-			return "", backend.Refuse(backend.ErrForbidden, "A request that uses a session cookie to change data must have the header %s, set to the value of the cookie XSRF-TOKEN.", signin.ProofHeader)
+			return "", api.Refuse(api.ErrForbidden, "A request that uses a session cookie to change data must have the header %s, set to the value of the cookie XSRF-TOKEN.", signin.ProofHeader)
 		}
 	}
 	return signin.Authorization(session), nil
@@ -53,10 +53,10 @@ func authorizationOf(r *http.Request) (string, error) {
 func (s *site) signIn(w http.ResponseWriter, r *http.Request) (answer, error) {
 	r.Body = http.MaxBytesReader(w, r.Body, maxHeader)
 	if err := r.ParseForm(); err != nil {
-		return answer{}, backend.Refuse(backend.ErrBadRequest, "The login form cannot be parsed: %v.", err)
+		return answer{}, api.Refuse(api.ErrBadRequest, "The login form cannot be parsed: %v.", err)
 	}
 	if kind := r.PostForm.Get("grant_type"); kind != "PASSWORD" {
-		return answer{}, backend.Refuse(backend.ErrUnprocessable, "The login form's field grant_type must be PASSWORD, not %.20q.", kind)
+		return answer{}, api.Refuse(api.ErrUnprocessable, "The login form's field grant_type must be PASSWORD, not %.20q.", kind)
 	}
 	q := parseQuery(r.URL.RawQuery)
 	name := r.PostForm.Get("username")

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"dormouse/codec/model"
-	"dormouse/node/backend"
-	"dormouse/node/internal/dataout/coverage"
-	"dormouse/node/internal/grouptable"
+	"dormouse/node/api"
+	"dormouse/node/service/coverage"
+	"dormouse/node/service/groups/grouptable"
 )
 
 // Options is what the HTTP face needs. Backend is mandatory.
@@ -28,62 +28,62 @@ type Options struct {
 	// from where.
 	Proxied bool
 	// Backend is the node as a tenant sees it. It is called for each request.
-	Backend func(tenant string) backend.Backend
+	Backend func(tenant string) api.Backend
 	// Access lets people in; nil: nobody.
-	Access backend.Access
+	Access api.Access
 	// Cluster answers /cluster; nil: 404.
-	Cluster backend.Cluster
+	Cluster api.Cluster
 	// Processes are the running nodes; nil: 404.
-	Processes backend.Processes
+	Processes api.Processes
 	// Doctor examines the cluster; nil: 404.
-	Doctor backend.Doctor
+	Doctor api.Doctor
 	// Coverage works out what changes do to stored selections of devices. It may be nil.
 	Coverage coverage.API
 	// Bulk is files of registrations, as a tenant sees them; nil: there are none.
-	Bulk func(tenant string) backend.Bulk
+	Bulk func(tenant string) api.Bulk
 	// Defaults are the device defaults of all tenants; nil: 404.
-	Defaults backend.DeviceDefaults
+	Defaults api.DeviceDefaults
 	// BulkOperations are those of a tenant; setting it adds BulkOperationRoutes to Routes.
-	BulkOperations func(tenant string) backend.BulkOperations
+	BulkOperations func(tenant string) api.BulkOperations
 	// CancelJob stops a bulk operation or a campaign of a tenant. It is required if the backend can have any.
 	CancelJob func(ctx context.Context, tenant string, id int64) error
 	// Telemetry is what devices reported, as a tenant sees it; nil: events in the lives of
 	// devices are all that there is.
-	Telemetry func(tenant string) backend.Telemetry
+	Telemetry func(tenant string) api.Telemetry
 	// Groups returns the device groups of a tenant, which the parameter "group" selects. If it is nil, that parameter gets 404.
 	Groups func(tenant string) grouptable.Source
 	// Refusals are the devices that were refused, as far as a tenant may know; nil: 404.
-	Refusals func(ctx context.Context, tenant string) (backend.Refusals, error)
+	Refusals func(ctx context.Context, tenant string) (api.Refusals, error)
 	// PostOperations is what runs on devices after they registered; nil: 404.
-	PostOperations backend.PostOperations
+	PostOperations api.PostOperations
 	// Upkeep is what tenants decided about looking after their fleets; nil: 404.
-	Upkeep backend.Upkeep
+	Upkeep api.Upkeep
 	// Protocols is the device protocols of all tenants; nil: there are no addresses for them.
 	Protocols Protocols
 	// Model is the definitions of objects that hold for a tenant; nil: the built-in ones.
 	Model func(tenant string) *model.Registry
 	// Profiles are what devices are compared with; nil: there is no comparison.
-	Profiles backend.Profiles
+	Profiles api.Profiles
 	// Decoders are the decoder services of all tenants; nil: there are no addresses for them.
-	Decoders backend.Decoders
+	Decoders api.Decoders
 	// Retention is how long tenants keep what devices reported; nil: there are no rules.
-	Retention backend.Retention
+	Retention api.Retention
 	// Storage holds tenants to their quota of stored bytes; nil: nothing is counted.
-	Storage backend.Storage
+	Storage api.Storage
 	// Routes are the routes of further features, such as BulkOperationRoutes.
 	Routes []RouteSet
 	// Ready lists what must be well for the node to serve; nil: nothing. It
 	// is called by every /readyz, concurrently, and must not block.
-	Ready func() []backend.Condition
+	Ready func() []api.Condition
 	// PartlyReady lists the conditions of /readyz?partial=true, and Serving lists those of /servez.
 	// They are called like Ready, which is also their default.
-	PartlyReady, Serving func() []backend.Condition
+	PartlyReady, Serving func() []api.Condition
 	// Pages makes the web interface of the API and of who asks from where; nil: there is none.
 	Pages func(api http.Handler, source func(*http.Request) netip.Addr) http.Handler
 	// Metrics answers /metrics; nil: 404.
 	Metrics http.Handler
 	// TenantOptions keeps /tenant/options; nil: there is no such address.
-	TenantOptions backend.TenantOptions
+	TenantOptions api.TenantOptions
 	// Version is shown by /version where the build has none of its own.
 	Version string
 	// Timeout bounds one API request, 0 is 30 s.
@@ -116,10 +116,10 @@ func (o Options) withDefaults() Options {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
 	if o.Bulk == nil {
-		o.Bulk = func(string) backend.Bulk { return noBulk{} }
+		o.Bulk = func(string) api.Bulk { return noBulk{} }
 	}
 	if o.Ready == nil {
-		o.Ready = func() []backend.Condition { return nil }
+		o.Ready = func() []api.Condition { return nil }
 	}
 	if o.PartlyReady == nil {
 		o.PartlyReady = o.Ready
@@ -132,29 +132,29 @@ func (o Options) withDefaults() Options {
 
 // site is the tree of resources.
 type site struct {
-	backend        func(tenant string) backend.Backend
-	access         backend.Access
-	cluster        backend.Cluster
-	doctor         backend.Doctor
+	backend        func(tenant string) api.Backend
+	access         api.Access
+	cluster        api.Cluster
+	doctor         api.Doctor
 	coverage       coverage.API
-	bulk           func(tenant string) backend.Bulk
+	bulk           func(tenant string) api.Bulk
 	cancelJob      func(ctx context.Context, tenant string, id int64) error
-	reported       func(tenant string) backend.Telemetry
+	reported       func(tenant string) api.Telemetry
 	groups         func(tenant string) grouptable.Source
-	postOperations backend.PostOperations
+	postOperations api.PostOperations
 	protocols      Protocols
 	model          func(tenant string) *model.Registry
-	profiles       backend.Profiles
-	decoders       backend.Decoders
-	retention      backend.Retention
-	storage        backend.Storage
+	profiles       api.Profiles
+	decoders       api.Decoders
+	retention      api.Retention
+	storage        api.Storage
 	pages          bool // there is a web interface
 	anyHost        bool
 	proxied        bool
 	logger         *slog.Logger
 	timeout        time.Duration
-	ready          func() []backend.Condition
-	partlyReady    func() []backend.Condition
+	ready          func() []api.Condition
+	partlyReady    func() []api.Condition
 	inFlight       chan struct{}
 	files          chan struct{}       // a place for each file that comes or goes
 	table          map[string]resource // by pattern: all that there is

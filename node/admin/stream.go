@@ -5,11 +5,11 @@ import (
 	"net/http"
 	"strings"
 
-	"dormouse/actors/access"
+	"dormouse/actors/changelog"
 	"dormouse/codec/ids"
-	"dormouse/internal/domain/changelog"
-	"dormouse/node/internal/dataout/feed"
-	"dormouse/node/internal/dataout/streams"
+	"dormouse/node/api/access"
+	"dormouse/node/service/dataout/feed"
+	"dormouse/node/service/dataout/streams"
 )
 
 // maxStreamDevices is the maximum number of device IDs in one request for an event stream.

@@ -6,14 +6,14 @@ import (
 
 	"dormouse/internal/testkit/storetest"
 	"dormouse/node/admin"
-	"dormouse/node/internal/dataout/notification2"
-	"dormouse/node/internal/dataout/realtime"
-	"dormouse/node/internal/dataout/streams"
-	"dormouse/node/internal/dataout/streams/streamstest"
-	"dormouse/node/system"
+	"dormouse/node/core/system"
+	"dormouse/node/service/dataout/streams"
+	"dormouse/node/service/dataout/streams/notification2"
+	"dormouse/node/service/dataout/streams/realtime"
+	"dormouse/node/service/dataout/streams/streamstest"
 )
 
-// endless are the routes whose answers never end. The tests of node/internal/dataout/streams cover them.
+// endless are the routes whose answers never end. The tests of node/service/dataout/streams cover them.
 var endless = []string{
 	"GET " + streams.Path, "GET " + realtime.Path, "GET " + realtime.AgentPath, "GET " + realtime.OlderPath,
 	"GET " + notification2.ConsumerPath, "GET " + notification2.ConsumerPath + "/{empty...}",
@@ -54,6 +54,6 @@ func init() {
 		signed["POST "+path], signed["POST "+path+"/{messageType...}"] = "it only reads", "it only reads"
 		openWhenFull = append(openWhenFull, "POST "+path, "POST "+path+"/{messageType...}")
 	}
-	signed["POST "+notification2.UnsubscribePath] = "node/system writes the entry, and here the subscriber has never connected"
+	signed["POST "+notification2.UnsubscribePath] = "node/core/system writes the entry, and here the subscriber has never connected"
 	openWhenFull = append(openWhenFull, "POST "+notification2.TokenPath, "POST "+notification2.UnsubscribePath)
 }

@@ -5,13 +5,13 @@ import (
 	"net/url"
 	"strings"
 
-	"dormouse/actors/access"
+	"dormouse/actors/changelog"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/changelog"
-	"dormouse/node/backend"
-	"dormouse/node/internal/configcheck"
-	"dormouse/node/internal/dataout/subscriptions"
-	"dormouse/node/internal/dataout/target"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/api/configcheck"
+	"dormouse/node/service/dataout/subscriptions"
+	"dormouse/node/service/dataout/target"
 )
 
 // subscriptionHandlers holds the HTTP handlers of the routes for subscriptions, which forward a
@@ -118,7 +118,7 @@ func readSubscriptionJSON(w http.ResponseWriter, r *http.Request, into any) erro
 		return err
 	}
 	if err := unmarshalStrict(body, into); err != nil {
-		return backend.Refuse(backend.ErrUnprocessable, "The request body is not valid: %s.", explainJSONError(err))
+		return api.Refuse(api.ErrUnprocessable, "The request body is not valid: %s.", explainJSONError(err))
 	}
 	if change, ok := into.(*subscriptions.Change); ok {
 		return change.ReadNulls(body)
@@ -183,7 +183,7 @@ func (h subscriptionHandlers) rewind(w http.ResponseWriter, r *http.Request) (an
 	}
 	to, err := platform.ParseTime(body.Time)
 	if err != nil {
-		return answer{}, backend.RefuseField(backend.ErrUnprocessable, "time", "a valid time is required, as in %s.", rewindExample)
+		return answer{}, api.RefuseField(api.ErrUnprocessable, "time", "a valid time is required, as in %s.", rewindExample)
 	}
 	s, err := h.service.Rewind(r.Context(), callerOf(r), subscriptionName(r), to)
 	return jsonAnswer("", s, err)

@@ -5,10 +5,10 @@ import (
 	"testing"
 
 	"dormouse/node/admin"
-	"dormouse/node/internal/dataout/feed"
-	"dormouse/node/internal/dataout/subscriptions"
-	"dormouse/node/internal/dataout/subscriptions/subscriptionstest"
-	"dormouse/node/system"
+	"dormouse/node/core/system"
+	"dormouse/node/service/dataout/feed"
+	"dormouse/node/service/dataout/subscriptions"
+	"dormouse/node/service/dataout/subscriptions/subscriptionstest"
 )
 
 const hookSubscription = `{"name":"hook","kinds":["alarms"],"target":{"type":"webhook","url":"https://example.com/hook"}}`

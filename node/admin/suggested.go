@@ -3,9 +3,9 @@ package admin
 import (
 	"net/http"
 
-	"dormouse/actors/access"
-	"dormouse/node/backend"
-	"dormouse/node/internal/devicedata/suggest"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/service/devicetypes/suggest"
 )
 
 var (
@@ -26,7 +26,7 @@ var (
 
 // Protocols manages the device types of all tenants, including those that are created from the built-in registry.
 type Protocols interface {
-	backend.Protocols
+	api.Protocols
 	suggest.Recorder
 }
 

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
-	"dormouse/node/table"
+	"dormouse/node/api"
+	"dormouse/node/core/table"
 )
 
 // The media types, besides application/json, in which the API can return a list. Excel files are known under
@@ -88,7 +88,7 @@ const maxTableMeasurements = 50000
 // measurementTable returns a CSV or Excel response with one row for each value of the matching measurements.
 // If the argument whole is true, it ignores the page size, and either includes all measurements or rejects the
 // request. Otherwise the Link header (RFC 8288) points to the next page, if there is one.
-func (s *site) measurementTable(r *http.Request, form string, f backend.MeasurementFilter, g paging, zone *time.Location, whole bool) (answer, error) {
+func (s *site) measurementTable(r *http.Request, form string, f api.MeasurementFilter, g paging, zone *time.Location, whole bool) (answer, error) {
 	most := int(g.size)
 	if whole {
 		most = maxTableMeasurements
@@ -104,7 +104,7 @@ func (s *site) measurementTable(r *http.Request, form string, f backend.Measurem
 		return answer{}, err
 	}
 	if whole && next != "" {
-		return answer{}, backend.Refuse(backend.ErrUnprocessable, "More than %d measurements match, which is the limit for one file. "+
+		return answer{}, api.Refuse(api.ErrUnprocessable, "More than %d measurements match, which is the limit for one file. "+
 			"Select a shorter time range, run \"dormouse measurements export\", or add pageSize and follow the Link header.", most)
 	}
 	a := answer{status: http.StatusOK, form: form, body: body.Bytes()}
@@ -132,7 +132,7 @@ func newTableWriter(r *http.Request, form string, body *bytes.Buffer) (table.Wri
 
 // fillTable writes a header and the matching measurements to the table t. The argument most limits the number
 // of measurements. It returns the paging cursor for the remaining measurements, or "" if none remain.
-func (s *site) fillTable(r *http.Request, t table.Writer, f backend.MeasurementFilter, g paging, zone *time.Location, most int) (next string, err error) {
+func (s *site) fillTable(r *http.Request, t table.Writer, f api.MeasurementFilter, g paging, zone *time.Location, most int) (next string, err error) {
 	header := []table.Cell{table.Text("time"), table.Text("source"), table.Text("device_name"), table.Text("fragment.series"), table.Text("value"), table.Text("unit")}
 	if err := t.Row(header...); err != nil {
 		return "", err

@@ -3,8 +3,8 @@ package admin
 import (
 	"encoding/json"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
+	"dormouse/node/api/access"
 )
 
 // tenantDetails holds descriptive information that is stored with a tenant for its administrators. It

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
 // maxNamedLeftovers limits the objects of each kind that checkTenantIsEmpty names.
@@ -32,7 +32,7 @@ func (s *site) checkTenantIsEmpty(ctx context.Context, tenant string) error {
 		if q.err != nil {
 			return q.err
 		}
-		list, err := s.backend(tenant).Objects(ctx, selection, backend.Page{Size: maxNamedLeftovers + 2})
+		list, err := s.backend(tenant).Objects(ctx, selection, api.Page{Size: maxNamedLeftovers + 2})
 		if err != nil {
 			return err
 		}
@@ -44,7 +44,7 @@ func (s *site) checkTenantIsEmpty(ctx context.Context, tenant string) error {
 	if len(parts) == 0 {
 		return nil
 	}
-	return backend.Refuse(backend.ErrConflict, "The tenant %s cannot be deleted because it still has %s. "+
+	return api.Refuse(api.ErrConflict, "The tenant %s cannot be deleted because it still has %s. "+
 		"Delete them first, or suspend the tenant instead.", tenant, strings.Join(parts, " and "))
 }
 

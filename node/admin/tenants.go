@@ -9,10 +9,10 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
-	"dormouse/node/internal/logins"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/service/login/logins"
 )
 
 // tenantRoutes are those of tenants.
@@ -124,7 +124,7 @@ func wantedTenant(w http.ResponseWriter, r *http.Request, is *access.Tenant) (c 
 		err = platform.CheckTenantBody(body, &shown)
 	}
 	if err == nil && c.Custom != nil && json.Unmarshal(c.Custom, &own) != nil {
-		err = backend.Refuse(backend.ErrUnprocessable, "customProperties.quotas is not valid: its fields devices, operations, storedBytes and requestsPerSecond must be numbers.")
+		err = api.Refuse(api.ErrUnprocessable, "customProperties.quotas is not valid: its fields devices, operations, storedBytes and requestsPerSecond must be numbers.")
 	}
 	return c, own, err
 }
@@ -142,10 +142,10 @@ func (s *site) createTenant(w http.ResponseWriter, r *http.Request) (answer, err
 	}
 	first := access.NewUser{Name: deref(c.AdminName), Email: deref(c.AdminEmail), Password: access.Secret(deref(c.AdminPassword)), Roles: access.RoleTenantAdmin}
 	if (first.Name == "") != (first.Password == "") {
-		return answer{}, backend.Refuse(backend.ErrUnprocessable, "adminName and adminPass must be specified together, because this server does not send emails for setting a password.")
+		return answer{}, api.Refuse(api.ErrUnprocessable, "adminName and adminPass must be specified together, because this server does not send emails for setting a password.")
 	}
 	if c.Status != nil && *c.Status != platform.TenantActive {
-		return answer{}, backend.RefuseField(backend.ErrUnprocessable, "status", "a new tenant must be ACTIVE. You can suspend the tenant after creating it.")
+		return answer{}, api.RefuseField(api.ErrUnprocessable, "status", "a new tenant must be ACTIVE. You can suspend the tenant after creating it.")
 	}
 	if first.Name != "" { // before the tenant is there
 		if err := access.CheckPassword(first.Name, first.Password); err != nil {
@@ -183,7 +183,7 @@ func (s *site) updateTenant(w http.ResponseWriter, r *http.Request) (answer, err
 		return answer{}, err
 	}
 	if c.ID != nil && !strings.EqualFold(*c.ID, is.ID) || c.AdminPassword != nil {
-		return answer{}, backend.Refuse(backend.ErrUnprocessable, "This request cannot change a tenant's id or adminPass. To change a password, update the user instead.")
+		return answer{}, api.Refuse(api.ErrUnprocessable, "This request cannot change a tenant's id or adminPass. To change a password, update the user instead.")
 	}
 	before := detailsOf(&is)
 	if c.Domain != nil && before.Domain == "" && strings.EqualFold(*c.Domain, is.ID) {

@@ -8,9 +8,9 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/actors/firmware"
+	"dormouse/actors/operations/operationtext"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/operationtext"
 )
 
 var textPartSchema = schemaOf[platform.TextPart]("TextPart", notes{

@@ -6,9 +6,9 @@ import (
 	"net/http"
 	"time"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // tokensPath is where programs get what they log in with.
@@ -104,7 +104,7 @@ func (s *site) createToken(w http.ResponseWriter, r *http.Request) (answer, erro
 func (s *site) revokeToken(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	id, err := access.ParseTokenID(r.PathValue("id"))
 	if err != nil {
-		return answer{}, backend.Refuse(backend.ErrNotFound, "There is no token %q.", r.PathValue("id"))
+		return answer{}, api.Refuse(api.ErrNotFound, "There is no token %q.", r.PathValue("id"))
 	}
 	return answer{}, s.access.RevokeToken(r.Context(), callerOf(r), id)
 }

@@ -5,20 +5,20 @@ import (
 	"testing"
 
 	"dormouse/codec/platform"
-	"dormouse/codec/words"
+	"dormouse/internal/domain/search"
 	"dormouse/node/admin"
-	"dormouse/node/internal/devicedata/trafficrank"
-	"dormouse/node/system"
+	"dormouse/node/core/system"
+	"dormouse/node/service/traffic"
 )
 
 // noTraffic is the ranking of a tenant without devices.
 type noTraffic struct{}
 
-func (noTraffic) RankTraffic(context.Context, words.Search, trafficrank.Query) (trafficrank.Ranking, error) {
-	return trafficrank.Ranking{Month: "2027-01", Devices: []trafficrank.Device{}}, nil
+func (noTraffic) RankTraffic(context.Context, search.Search, traffic.Query) (traffic.Ranking, error) {
+	return traffic.Ranking{Month: "2027-01", Devices: []traffic.Device{}}, nil
 }
 
-var noTrafficRoutes = admin.TrafficRoutes(func(string) trafficrank.Source { return noTraffic{} })
+var noTrafficRoutes = admin.TrafficRoutes(func(string) traffic.Source { return noTraffic{} })
 
 func init() {
 	features["TrafficRoutes"] = feature{

@@ -8,7 +8,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
 // modeHeader is the name of the request header that tells Cumulocity whether to store a change, pass it
@@ -33,30 +33,30 @@ func checkMode(m *route, r *http.Request) error {
 	case mode == "", mode == "PERSISTENT", mode == "QUIESCENT":
 		return nil
 	case !isTransient(r):
-		return backend.Refuse(backend.ErrBadRequest, "The header %s has the unknown value %.40q. It must be PERSISTENT, QUIESCENT, TRANSIENT or CEP.", modeHeader, mode)
+		return api.Refuse(api.ErrBadRequest, "The header %s has the unknown value %.40q. It must be PERSISTENT, QUIESCENT, TRANSIENT or CEP.", modeHeader, mode)
 	case !m.transient:
-		return backend.Refuse(backend.ErrUnprocessable, "Nothing was changed. The header %s with the value %s is supported only for creating measurements, events and alarms.", modeHeader, mode)
+		return api.Refuse(api.ErrUnprocessable, "Nothing was changed. The header %s with the value %s is supported only for creating measurements, events and alarms.", modeHeader, mode)
 	}
 	return nil
 }
 
-// transient wraps a backend.Telemetry for requests whose X-Cumulocity-Processing-Mode header asks not to
+// transient wraps a api.Telemetry for requests whose X-Cumulocity-Processing-Mode header asks not to
 // store data. It validates new measurements, events and alarms without storing them, and gives them the
-// placeholder ID backend.NoAlarm.
+// placeholder ID api.NoAlarm.
 type transient struct {
-	backend.Telemetry
-	inventory backend.Backend
+	api.Telemetry
+	inventory api.Backend
 }
 
 func (t transient) checkSource(ctx context.Context, id ids.Object) error {
 	_, err := t.inventory.Object(ctx, id)
-	if errors.Is(err, backend.ErrNotFound) {
-		return backend.Refuse(backend.ErrUnprocessable, "The field source.id is %s, but no managed object with that ID exists.", id)
+	if errors.Is(err, api.ErrNotFound) {
+		return api.Refuse(api.ErrUnprocessable, "The field source.id is %s, but no managed object with that ID exists.", id)
 	}
 	return err
 }
 
-// CreateMeasurements implements backend.Telemetry.
+// CreateMeasurements implements api.Telemetry.
 func (t transient) CreateMeasurements(ctx context.Context, all []platform.Measurement) ([]platform.Measurement, error) {
 	for i := range all {
 		if i == 0 || all[i].Source != all[i-1].Source {
@@ -64,20 +64,20 @@ func (t transient) CreateMeasurements(ctx context.Context, all []platform.Measur
 				return nil, err
 			}
 		}
-		all[i].ID = backend.NoAlarm
+		all[i].ID = api.NoAlarm
 	}
 	return all, nil
 }
 
-// CreateEvent implements backend.Telemetry.
+// CreateEvent implements api.Telemetry.
 func (t transient) CreateEvent(ctx context.Context, e platform.Event) (platform.Event, error) {
-	e.ID = backend.NoAlarm
+	e.ID = api.NoAlarm
 	return e, t.checkSource(ctx, e.Source)
 }
 
-// CreateAlarm implements backend.Telemetry.
+// CreateAlarm implements api.Telemetry.
 func (t transient) CreateAlarm(ctx context.Context, a platform.Alarm) (platform.Alarm, error) {
-	a.ID = backend.NoAlarm
+	a.ID = api.NoAlarm
 	a.Count = 0
 	return a, t.checkSource(ctx, a.Source)
 }

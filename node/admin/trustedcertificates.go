@@ -12,11 +12,11 @@ import (
 	"strconv"
 	"strings"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
-	"dormouse/node/internal/pki/trust"
-	"dormouse/node/listing"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/core/listing"
+	"dormouse/node/service/pki"
 )
 
 const (
@@ -35,12 +35,12 @@ const exampleCA = "MIIBJzCBzqADAgECAgEBMAoGCCqGSM49BAMCMBIxEDAOBgNVBAMMB0V4YW1wb
 
 type trustHandlers struct {
 	*site
-	service *trust.Service
+	service *pki.Service
 }
 
 // TrustRoutes returns the API routes for trusted certificates, their proofs of possession, and
 // revocations.
-func TrustRoutes(service *trust.Service) RouteSet {
+func TrustRoutes(service *pki.Service) RouteSet {
 	return RouteSet{func(s *site) []route { return trustHandlers{s, service}.routes() }}
 }
 
@@ -70,17 +70,17 @@ func (h trustHandlers) routes() []route {
 		{id: "renewVerificationCode", method: "POST", path: proof + "/verification-code", serve: write(certificateStep(h.service.RenewCode)), scope: denied,
 			summary: "Generate a new verification code for the proof of possession", answer: trustedCertificateSchema, quotaFree: true},
 		{id: "proveCertificatePossession", method: "POST", path: proof + "/pop", serve: write(h.prove), scope: denied, summary: "Prove possession of a CA's private key by submitting the signed verification code",
-			body: schemaOf[trust.SignedCode]("SignedVerificationCode", nil), example: `{"proofOfPossessionSignedVerificationCode":"MEUCIQ=="}`,
+			body: schemaOf[pki.SignedCode]("SignedVerificationCode", nil), example: `{"proofOfPossessionSignedVerificationCode":"MEUCIQ=="}`,
 			answer: trustedCertificateSchema, quotaFree: true},
 		{id: "approveTrustedCertificate", method: "POST", path: proof + "/confirmed", serve: need(access.PlatformAdmin, h.inTenant(certificateStep(h.service.Approve))), scope: denied,
 			summary: "Approve a tenant's CA in place of a proof of possession", answer: trustedCertificateSchema, quotaFree: true},
-		{id: "createCertificateAuthority", method: "POST", path: trust.OwnCAPath, serve: need(access.TenantAdmin, createdCertificate(h.service.CreateOwnCA)), scope: denied,
+		{id: "createCertificateAuthority", method: "POST", path: pki.OwnCAPath, serve: need(access.TenantAdmin, createdCertificate(h.service.CreateOwnCA)), scope: denied,
 			summary: "Create the tenant's own CA, which issues device certificates through EST", status: http.StatusCreated, answer: trustedCertificateSchema, quotaFree: true},
-		{id: "renewCertificateAuthority", method: "POST", path: trust.OwnCAPath + "/renew", serve: need(access.TenantAdmin, createdCertificate(h.service.RenewOwnCA)), scope: denied,
+		{id: "renewCertificateAuthority", method: "POST", path: pki.OwnCAPath + "/renew", serve: need(access.TenantAdmin, createdCertificate(h.service.RenewOwnCA)), scope: denied,
 			summary: "Extend the validity of the tenant's own CA, keeping its key", status: http.StatusCreated, answer: trustedCertificateSchema, quotaFree: true},
-		{id: "listRevocations", method: "GET", path: trust.RevocationsPath, serve: need(access.TenantRead, h.listRevocations), scope: denied,
+		{id: "listRevocations", method: "GET", path: pki.RevocationsPath, serve: need(access.TenantRead, h.listRevocations), scope: denied,
 			summary: "List the revoked certificates of the caller's tenant", query: pagingParams, answer: pageSchema("crls", revocationSchema), text: mediaRevocationList, anyAccept: true},
-		{id: "revokeCertificates", method: "PUT", path: trust.RevocationsPath, serve: need(access.TenantAdmin, h.revoke), scope: denied,
+		{id: "revokeCertificates", method: "PUT", path: pki.RevocationsPath, serve: need(access.TenantAdmin, h.revoke), scope: denied,
 			summary: "Permanently revoke certificates, specified by serial number or in a file (an X.509 revocation list, a certificate or CSV)",
 			body:    listSchema("Revocations", "crls", revocationSchema), example: `{"crls":[{"serialNumberInHex":"1000"}]}`, quotaFree: true,
 			form: tree{mediaRevocationList: file, "multipart/form-data": tree{"type": "object", "required": []string{"file"}, "properties": tree{"file": file}}}},
@@ -88,7 +88,7 @@ func (h trustHandlers) routes() []route {
 }
 
 var (
-	trustedCertificateSchema = schemaOf[trust.Certificate]("TrustedCertificate", notes{
+	trustedCertificateSchema = schemaOf[pki.Certificate]("TrustedCertificate", notes{
 		"fingerprint":     "The SHA-1 fingerprint of the certificate, in hexadecimal.",
 		"certInPemFormat": "The certificate as base64-encoded DER.",
 		"registersDevices": "True if this CA registers devices automatically: it is in effect, has " +
@@ -99,10 +99,10 @@ var (
 		"endAbove": "The expiry time of a trusted CA higher in the chain, if it is earlier than " +
 			"notAfter. This certificate also becomes invalid at that time.",
 	}).enum("status", "ENABLED DISABLED")
-	trustedChangeSchema = schemaOf[trust.Change]("TrustedCertificateChange", notes{
+	trustedChangeSchema = schemaOf[pki.Change]("TrustedCertificateChange", notes{
 		"": "A new certificate requires the fields certInPemFormat and status.", "certInPemFormat": "The certificate as PEM or base64-encoded DER.",
 	}).enum("status", "ENABLED DISABLED")
-	revocationSchema = schemaOf[trust.Revocation]("Revocation", notes{"issuer": "The issuer of the revoked certificate, included only in responses. If omitted, the serial number is revoked for every CA."})
+	revocationSchema = schemaOf[pki.Revocation]("Revocation", notes{"issuer": "The issuer of the revoked certificate, included only in responses. If omitted, the serial number is revoked for every CA."})
 )
 
 // trustHandler is an HTTP handler for the trusted certificates of the tenant named in the request path. The
@@ -125,23 +125,23 @@ func (h trustHandlers) inTenant(do trustHandler) handler {
 	}
 }
 
-func appendTrustedCertificate(dst []byte, c *trust.Certificate, base string) []byte {
+func appendTrustedCertificate(dst []byte, c *pki.Certificate, base string) []byte {
 	c.Self = base + c.Self
 	return appendJSON(dst, c, base)
 }
 
-func trustedCertificateAnswer(r *http.Request, c *trust.Certificate, err error) (answer, error) {
+func trustedCertificateAnswer(r *http.Request, c *pki.Certificate, err error) (answer, error) {
 	return itemOf(r, mediaTrustedCertificate, c, appendTrustedCertificate, err)
 }
 
-func certificateStep(step func(context.Context, *access.Principal, string) (trust.Certificate, error)) trustHandler {
+func certificateStep(step func(context.Context, *access.Principal, string) (pki.Certificate, error)) trustHandler {
 	return func(_ http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
 		c, err := step(r.Context(), by, r.PathValue("fingerprint"))
 		return trustedCertificateAnswer(r, &c, err)
 	}
 }
 
-func createdCertificate(create func(context.Context, *access.Principal) (trust.Certificate, error)) handler {
+func createdCertificate(create func(context.Context, *access.Principal) (pki.Certificate, error)) handler {
 	return func(_ http.ResponseWriter, r *http.Request) (answer, error) {
 		c, err := create(r.Context(), callerOf(r))
 		a, err := trustedCertificateAnswer(r, &c, err)
@@ -158,25 +158,25 @@ func (h trustHandlers) list(_ http.ResponseWriter, r *http.Request, by *access.P
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	list, err := cut(g.page(), func(after string, limit int) ([]trust.Certificate, error) {
+	list, err := cut(g.page(), func(after string, limit int) ([]pki.Certificate, error) {
 		all, err := h.service.List(by.Tenant)
-		all = slices.DeleteFunc(all, func(c trust.Certificate) bool { return c.Fingerprint <= after || onlyOwn && !c.Own })
+		all = slices.DeleteFunc(all, func(c pki.Certificate) bool { return c.Fingerprint <= after || onlyOwn && !c.Own })
 		return all[:min(len(all), limit)], err
-	}, func(c *trust.Certificate) string { return c.Fingerprint })
+	}, func(c *pki.Certificate) string { return c.Fingerprint })
 	return pageOf(r, "certificates", mediaTrustedCertificates, g, list, appendTrustedCertificate, err)
 }
 
 // trustedChange is the body of a request that adds or updates a trusted certificate. It also accepts
 // the read-only fields, so that a client can send back everything that it has read.
 type trustedChange struct {
-	trust.Change
+	pki.Change
 	readOnlyMembers
 }
 
-// readOnlyMembers lets the request type trustedChange accept the read-only fields of trust.Certificate. The
+// readOnlyMembers lets the request type trustedChange accept the read-only fields of pki.Certificate. The
 // wrapper adds one level of embedding, and encoding/json prefers the less deeply nested field. So a JSON
-// field that exists in both trust.Certificate and trust.Change is decoded into trust.Change.
-type readOnlyMembers struct{ trust.Certificate }
+// field that exists in both pki.Certificate and pki.Change is decoded into pki.Change.
+type readOnlyMembers struct{ pki.Certificate }
 
 const trustedExample = `{"certInPemFormat":"…","status":"ENABLED","name":"…","autoRegistrationEnabled":false}`
 
@@ -200,7 +200,7 @@ func (h trustHandlers) addSeveral(w http.ResponseWriter, r *http.Request, by *ac
 	if err := readStrictJSON(w, r, `{"certificates":[`+trustedExample+`]}`, &body); err != nil {
 		return answer{}, err
 	}
-	wanted := make([]trust.Change, len(body.Certificates))
+	wanted := make([]pki.Change, len(body.Certificates))
 	for i := range wanted {
 		wanted[i] = body.Certificates[i].Change
 	}
@@ -232,7 +232,7 @@ func (h trustHandlers) remove(_ http.ResponseWriter, r *http.Request, by *access
 }
 
 func (h trustHandlers) prove(w http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
-	var signed trust.SignedCode
+	var signed pki.SignedCode
 	if err := readStrictJSON(w, r, `{"proofOfPossessionSignedVerificationCode":"…"}`, &signed); err != nil {
 		return answer{}, err
 	}
@@ -251,14 +251,14 @@ func (h trustHandlers) listRevocations(_ http.ResponseWriter, r *http.Request) (
 		return answer{}, err
 	}
 	if strings.Contains(r.Header.Get("Accept"), mediaRevocationList) {
-		der, err := trust.EncodeRevocations(tenant, all)
+		der, err := pki.EncodeRevocations(tenant, all)
 		return answer{status: http.StatusOK, form: mediaRevocationList, body: der}, err
 	}
 	if ok, _ := acceptable(r.Header.Values("Accept")); !ok {
-		return answer{}, backend.ErrNotAcceptable
+		return answer{}, api.ErrNotAcceptable
 	}
-	var list backend.List[trust.Revocation]
-	pager := listing.Pager[trust.Revocation]{Page: g.page(), List: &list}
+	var list api.List[pki.Revocation]
+	pager := listing.Pager[pki.Revocation]{Page: g.page(), List: &list}
 	// Entries are only appended, so paging by number is exact.
 	pager.Page.Cursor = ""
 	pager.Page.Skip = (g.number - 1) * g.size
@@ -273,26 +273,26 @@ func (h trustHandlers) listRevocations(_ http.ResponseWriter, r *http.Request) (
 func (h trustHandlers) revoke(w http.ResponseWriter, r *http.Request) (answer, error) {
 	kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	if kind == "application/json" || isVendor(kind) {
-		var wanted trust.Revocations
+		var wanted pki.Revocations
 		if err := readStrictJSON(w, r, `{"crls":[{"serialNumberInHex":"1000","revocationDate":"2026-01-11T16:12:36.288Z"}]}`, &wanted); err != nil {
 			return answer{}, err
 		}
 		return answer{}, h.service.Revoke(r.Context(), callerOf(r), wanted.List)
 	}
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, trust.MaxFile))
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, pki.MaxFile))
 	if _, tooLarge := errors.AsType[*http.MaxBytesError](err); tooLarge {
-		return answer{}, backend.Refuse(backend.ErrTooLarge, "A revocation file must not be larger than %d bytes.", trust.MaxFile)
+		return answer{}, api.Refuse(api.ErrTooLarge, "A revocation file must not be larger than %d bytes.", pki.MaxFile)
 	}
 	if err == nil && kind == "multipart/form-data" {
 		body, err = onlyFilePart(r, body)
 	}
 	if err != nil {
-		return answer{}, backend.Refuse(backend.ErrBadRequest, "The request body cannot be read: %v.", err)
+		return answer{}, api.Refuse(api.ErrBadRequest, "The request body cannot be read: %v.", err)
 	}
 	count, err := h.service.RevokeAndCount(r.Context(), callerOf(r), body)
 	if err == nil {
-		w.Header().Set(trust.NewlyRevokedHeader, strconv.Itoa(count.Newly))
-		w.Header().Set(trust.AlreadyRevokedHeader, strconv.Itoa(count.Already))
+		w.Header().Set(pki.NewlyRevokedHeader, strconv.Itoa(count.Newly))
+		w.Header().Set(pki.AlreadyRevokedHeader, strconv.Itoa(count.Already))
 		addWarningHeaders(w, h.service.UnlinkedWarnings(callerOf(r).Tenant))
 	}
 	return answer{}, err

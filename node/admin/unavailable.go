@@ -4,12 +4,12 @@ import (
 	"net/http"
 
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
 // StartUnavailable starts the listener of a node that cannot serve yet. /livez succeeds, and all other requests
 // receive 503 with the unmet condition. Only the options Address, TLS and Logger are used.
-func StartUnavailable(o Options, unmet func() backend.Condition) (*Server, error) {
+func StartUnavailable(o Options, unmet func() api.Condition) (*Server, error) {
 	s := &Server{done: make(chan struct{})}
 	return s.listen(o, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		response, err := answerUnavailable(r.URL.Path, unmet())
@@ -21,14 +21,14 @@ func StartUnavailable(o Options, unmet func() backend.Condition) (*Server, error
 	}))
 }
 
-func answerUnavailable(path string, unmet backend.Condition) (answer, error) {
+func answerUnavailable(path string, unmet api.Condition) (answer, error) {
 	switch path {
 	case "/livez":
 		return status{Status: "alive"}.answer(http.StatusOK)
 	case "/readyz":
-		return answerConditions("ready", []backend.Condition{unmet})
+		return answerConditions("ready", []api.Condition{unmet})
 	case "/servez":
-		return answerConditions("serving", []backend.Condition{unmet})
+		return answerConditions("serving", []api.Condition{unmet})
 	}
 	fault := platform.Fault{Error: "general/" + http.StatusText(http.StatusServiceUnavailable), Message: unmet.Detail}
 	return answer{status: http.StatusServiceUnavailable, media: "error", body: platform.AppendFault(nil, fault)}, nil

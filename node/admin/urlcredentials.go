@@ -6,10 +6,10 @@ import (
 	"io"
 	"strings"
 
-	"dormouse/actors/access"
+	"dormouse/actors/changelog"
 	"dormouse/codec/trace"
-	"dormouse/internal/domain/changelog"
-	"dormouse/node/table"
+	"dormouse/node/api/access"
+	"dormouse/node/core/table"
 )
 
 // seesURLCredentials reports whether a caller gets the passwords and tokens in URLs, such as the address of a firmware

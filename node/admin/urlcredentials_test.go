@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/actors/access"
 	"dormouse/codec/trace"
+	"dormouse/node/api/access"
 )
 
 func TestRedactingACSVFileKeepsItsCells(t *testing.T) {

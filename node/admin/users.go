@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // userRoutes are those of people.
@@ -56,7 +56,7 @@ func (s *site) actingFor(r *http.Request) (*access.Principal, error) {
 		return &by, nil
 	}
 	if err != nil || !by.Permissions.Has(access.PlatformAdmin) {
-		return nil, backend.Refuse(backend.ErrNotFound, "There is no tenant %q.", r.PathValue("tenant"))
+		return nil, api.Refuse(api.ErrNotFound, "There is no tenant %q.", r.PathValue("tenant"))
 	}
 	if _, err := s.access.Tenant(&by, id); err != nil {
 		return nil, err
@@ -167,7 +167,7 @@ func (s *site) createUser(w http.ResponseWriter, r *http.Request, by *access.Pri
 		return answer{}, err
 	}
 	if c.Password == nil {
-		return answer{}, backend.Refuse(backend.ErrUnprocessable, "The field \"password\" is required, because this server does not send emails for setting a password.")
+		return answer{}, api.Refuse(api.ErrUnprocessable, "The field \"password\" is required, because this server does not send emails for setting a password.")
 	}
 	roles, err := rolesIn(body)
 	if err != nil {
@@ -204,7 +204,7 @@ func unprocessable(err error) error {
 	if err == nil {
 		return nil
 	}
-	return backend.Refuse(backend.ErrUnprocessable, "%s", backend.SentenceOf(err))
+	return api.Refuse(api.ErrUnprocessable, "%s", api.SentenceOf(err))
 }
 
 func deref[T any](p *T) (v T) {

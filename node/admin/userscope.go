@@ -7,11 +7,11 @@ import (
 	"net/http"
 	"slices"
 
-	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
-	"dormouse/node/internal/scope"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/core/scope"
 )
 
 // showUser returns a user as the API shows it. The field deviceGroups omits the groups that have been deleted
@@ -22,7 +22,7 @@ func (s *site) showUser(r *http.Request, u *access.User) platform.User {
 }
 
 // preloadGroupsOf returns a tenant's inventory, after reading the groups to which the users are limited.
-func (s *site) preloadGroupsOf(r *http.Request, tenant string, users ...access.User) backend.Inventory {
+func (s *site) preloadGroupsOf(r *http.Request, tenant string, users ...access.User) api.Inventory {
 	var groups []ids.Object
 	for i := range users {
 		for _, assigned := range users[i].Scope.Groups() {
@@ -32,11 +32,11 @@ func (s *site) preloadGroupsOf(r *http.Request, tenant string, users ...access.U
 	return preloadObjects(r.Context(), s.backend(tenant), groups)
 }
 
-func showUserWith(ctx context.Context, inventory backend.Inventory, u *access.User) platform.User {
+func showUserWith(ctx context.Context, inventory api.Inventory, u *access.User) platform.User {
 	shown := shownUser(u)
 	for _, assigned := range u.Scope.Groups() {
 		current, err := scope.LookUpGroup(ctx, inventory, assigned.ID)
-		if errors.Is(err, backend.ErrNotFound) || err == nil && current != assigned {
+		if errors.Is(err, api.ErrNotFound) || err == nil && current != assigned {
 			shown.DeviceGroups = slices.DeleteFunc(shown.DeviceGroups, func(id string) bool { return id == assigned.ID.String() })
 		}
 	}
@@ -53,7 +53,7 @@ func (s *site) scopeChange(r *http.Request, by *access.Principal, body []byte, u
 	}
 	var wanted []string
 	if json.Unmarshal(raw, &wanted) != nil {
-		return nil, backend.RefuseField(backend.ErrUnprocessable, "deviceGroups",
+		return nil, api.RefuseField(api.ErrUnprocessable, "deviceGroups",
 			`must be a list of group IDs such as ["4711"], or null for all devices of the tenant.`)
 	}
 	sorted := func(list []string) []string { return slices.Compact(slices.Sorted(slices.Values(list))) }
@@ -68,15 +68,15 @@ func (s *site) scopeChange(r *http.Request, by *access.Principal, body []byte, u
 		return &access.DeviceScope{}, nil
 	}
 	if len(distinct) > access.MaxScopeGroups {
-		return nil, backend.RefuseField(backend.ErrUnprocessable, "deviceGroups",
+		return nil, api.RefuseField(api.ErrUnprocessable, "deviceGroups",
 			"a user can be limited to at most %d groups, but %d were given.", access.MaxScopeGroups, len(distinct))
 	}
 	var groups []access.ScopeGroup
 	for _, text := range distinct {
 		id, _ := ids.ParseObject(text) // no object has the ID 0
 		group, err := scope.LookUpGroup(r.Context(), s.backend(by.Tenant), id)
-		if errors.Is(err, backend.ErrNotFound) {
-			err = backend.RefuseField(backend.ErrUnprocessable, "deviceGroups", "%.40q is not the ID of a device group.", text)
+		if errors.Is(err, api.ErrNotFound) {
+			err = api.RefuseField(api.ErrUnprocessable, "deviceGroups", "%.40q is not the ID of a device group.", text)
 		}
 		if err != nil {
 			return nil, err

@@ -5,11 +5,11 @@ import (
 	"net/http"
 	"slices"
 
-	"dormouse/codec/filter"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
-	"dormouse/node/relations"
+	"dormouse/internal/domain/filter"
+	"dormouse/node/api"
+	"dormouse/node/service/groups"
 )
 
 // maxNamed bounds the objects that are read for one answer, for their names. Further
@@ -47,10 +47,10 @@ func (s *site) countChildren(r *http.Request, m *platform.ManagedObject) error {
 	m.ChildCounts = new(platform.ChildCounts)
 	for relation := range platform.Relation(len(m.ChildCounts)) {
 		m.ChildCounts[relation] = int64(len(m.References[relation]))
-		if m.ChildCounts[relation] < relations.MaxShown {
+		if m.ChildCounts[relation] < groups.MaxShown {
 			continue
 		}
-		all, err := s.in(r).Related(r.Context(), m.ID, relation, backend.Page{Size: 1, Total: true})
+		all, err := s.in(r).Related(r.Context(), m.ID, relation, api.Page{Size: 1, Total: true})
 		if err != nil {
 			return err
 		}
@@ -79,7 +79,7 @@ func (s *site) nameReferences(r *http.Request, v filter.View, objects []platform
 		return nil
 	}
 	wanted := filter.Selection{IDs: slices.Sorted(maps.Keys(unnamed))}
-	for page := (backend.Page{Size: len(unnamed), MaxBytes: maxPageBytes}); ; {
+	for page := (api.Page{Size: len(unnamed), MaxBytes: maxPageBytes}); ; {
 		found, err := s.in(r).Objects(r.Context(), wanted, page)
 		for _, other := range found.Items {
 			for _, ref := range unnamed[other.ID] {

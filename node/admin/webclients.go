@@ -6,8 +6,8 @@ import (
 	"strconv"
 
 	"dormouse/codec/platform"
-	"dormouse/codec/release"
-	"dormouse/node/backend"
+	"dormouse/internal/util/release"
+	"dormouse/node/api"
 )
 
 // The API paths that Cumulocity web clients read when they start.
@@ -40,7 +40,7 @@ func (s *site) startRoutes(version string) []route {
 }
 
 // option is a Cumulocity system option. Its value is always a string.
-type option backend.Option
+type option api.Option
 
 // loginOptions responds with the supported login methods, which tell an unauthenticated client that it
 // can log in with a password.
@@ -54,7 +54,7 @@ func loginOptions(_ http.ResponseWriter, r *http.Request) (answer, error) {
 // currentApplication always responds with status 403, as Cumulocity does for everyone except the
 // bootstrap user of a microservice.
 func currentApplication(http.ResponseWriter, *http.Request) (answer, error) {
-	return answer{}, backend.Refuse(backend.ErrForbidden, "Only a microservice has a current application, and this server does not host microservices.")
+	return answer{}, api.Refuse(api.ErrForbidden, "Only a microservice has a current application, and this server does not host microservices.")
 }
 
 // listAllOptions returns a handler that responds with the whole list as a single page, in the JSON
@@ -75,6 +75,6 @@ func getOneOption(list []option) handler {
 				return jsonAnswer(platform.MediaPlatform, o, nil)
 			}
 		}
-		return answer{}, backend.Refuse(backend.ErrNotFound, "There is no option %s/%s.", category, key)
+		return answer{}, api.Refuse(api.ErrNotFound, "There is no option %s/%s.", category, key)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"encoding/base64"
 	"slices"
 
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
 // maxWhole bounds the items that are read for one page of a list that is no longer than
@@ -13,10 +13,10 @@ const maxWhole = 1 << 17
 
 // cut makes a page of a list that is read in its order, from behind a key on; "": from its
 // beginning.
-func cut[T any](p backend.Page, read func(after string, limit int) ([]T, error), key func(*T) string) (l backend.List[T], err error) {
+func cut[T any](p api.Page, read func(after string, limit int) ([]T, error), key func(*T) string) (l api.List[T], err error) {
 	after, err := base64.RawURLEncoding.DecodeString(p.Cursor)
 	if err != nil {
-		return l, backend.Refuse(backend.ErrBadRequest, "The query parameter \"cursor\" is not a valid paging cursor for this list. Omit it to start at the first page.")
+		return l, api.Refuse(api.ErrBadRequest, "The query parameter \"cursor\" is not a valid paging cursor for this list. Omit it to start at the first page.")
 	}
 	if p.Total {
 		all, err := read("", maxWhole)
@@ -40,7 +40,7 @@ func cut[T any](p backend.Page, read func(after string, limit int) ([]T, error),
 }
 
 // cutSorted is cut for a list that is at hand as a whole, in the order of its keys.
-func cutSorted[T any](p backend.Page, all []T, key func(*T) string) (backend.List[T], error) {
+func cutSorted[T any](p api.Page, all []T, key func(*T) string) (api.List[T], error) {
 	return cut(p, func(after string, _ int) ([]T, error) {
 		return slices.DeleteFunc(slices.Clone(all), func(item T) bool { return key(&item) <= after }), nil
 	}, key)

@@ -7,9 +7,9 @@ import (
 	"io"
 	"strings"
 
-	"dormouse/codec/provision"
-	"dormouse/node/backend"
-	"dormouse/node/internal/front/workbook"
+	"dormouse/internal/domain/provision"
+	"dormouse/node/api"
+	"dormouse/node/core/table/workbook"
 )
 
 // converting lets the process convert one workbook at a time, which limits the memory for their unpacked contents.
@@ -37,10 +37,10 @@ func convertWorkbook(ctx context.Context, file io.Reader, toDelete bool) (io.Rea
 	if err == nil || ctx.Err() != nil {
 		return bytes.NewReader(text), ctx.Err()
 	}
-	kind := backend.ErrUnprocessable
+	kind := api.ErrUnprocessable
 	message := err.Error()
 	if errors.Is(err, workbook.ErrTooLarge) {
-		kind = backend.ErrTooLarge
+		kind = api.ErrTooLarge
 	}
-	return nil, backend.Refuse(kind, "%s.", strings.ToUpper(message[:1])+message[1:])
+	return nil, api.Refuse(kind, "%s.", strings.ToUpper(message[:1])+message[1:])
 }

@@ -7,20 +7,20 @@ import (
 	"net/url"
 	"time"
 
-	actors "dormouse/actors/access"
 	"dormouse/actors/endpoint"
 	"dormouse/cluster/shards"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
-	"dormouse/node/access"
-	"dormouse/node/backend"
-	"dormouse/node/internal/front/preferencestore"
-	"dormouse/node/internal/logins"
-	"dormouse/node/internal/upkeep/lastbackup"
-	"dormouse/node/oidc"
-	"dormouse/node/protocols"
-	"dormouse/node/system"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/core/system"
+	"dormouse/node/ops/backup/lastbackup"
+	"dormouse/node/service/devicetypes"
+	"dormouse/node/service/login"
+	"dormouse/node/service/login/logins"
+	"dormouse/node/service/login/oidc"
+	"dormouse/node/service/settings/preferencestore"
 	"dormouse/persistence/store"
 )
 
@@ -29,12 +29,12 @@ func (a *App) openAccess(given Options) error {
 	group := system.New(system.Options{Store: systemStore{a}, Door: a.door})
 	a.lastBackup = lastbackup.New(group)
 	a.preferences = preferencestore.New(group, a.formats.Level)
-	a.protocols = protocols.New(group, a.formats.Level, a.logger)
+	a.protocols = devicetypes.New(group, a.formats.Level, a.logger)
 	if err := a.newDecoders(group); err != nil {
 		return err
 	}
 	a.protocols.CreateDecodersWith(a.decoders.PutDecoder)
-	o := access.Options{Group: group, Log: a.logger, ClearTenantName: a.clearTenantName, Cost: given.PasswordCost}
+	o := login.Options{Group: group, Log: a.logger, ClearTenantName: a.clearTenantName, Cost: given.PasswordCost}
 	o.Sealer = func() endpoint.Sealer { return a.env.Seal }
 	o.SignOn = a.signOnSettings()
 	o.PublicHost = a.config.PublicHost
@@ -55,11 +55,11 @@ func (a *App) openAccess(given Options) error {
 		names := oidc.Names(c.OIDCNames)
 		o.Bearer = oidc.New(oidc.Options{Issuer: c.OIDCIssuer, Audience: c.OIDCAudience, TenantClaim: c.OIDCTenantClaim, UserClaim: c.OIDCUserClaim, Names: &names})
 	}
-	a.access = access.New(o)
+	a.access = login.New(o)
 	return nil
 }
 
-// systemStore is the system group as node/system has it.
+// systemStore is the system group as node/core/system has it.
 type systemStore struct{ a *App }
 
 // Get implements system.Store.
@@ -84,15 +84,15 @@ func (g systemStore) Propose(term uint64, b *wire.Batch, done func(error)) {
 		switch {
 		case err == nil:
 		case errors.Is(err, store.ErrLost):
-			err = backend.Refuse(backend.ErrBusy, "%s", err)
+			err = api.Refuse(api.ErrBusy, "%s", err)
 		case errors.Is(err, store.ErrFull):
-			err = fmt.Errorf("%w: %w", backend.ErrFull, err)
+			err = fmt.Errorf("%w: %w", api.ErrFull, err)
 		case errors.Is(err, shards.ErrBusy):
-			err = fmt.Errorf("%w: %w", backend.ErrBusy, err)
+			err = fmt.Errorf("%w: %w", api.ErrBusy, err)
 		case errors.Is(err, shards.ErrNotLeader), errors.Is(err, shards.ErrClosed):
 			err = fmt.Errorf("%w: %w", system.ErrElsewhere, err)
 		case errors.Is(err, shards.ErrLeadershipLost):
-			err = fmt.Errorf("%w: %w", backend.ErrUnknown, err)
+			err = fmt.Errorf("%w: %w", api.ErrUnknown, err)
 		}
 		done(err)
 	})
@@ -145,9 +145,9 @@ func (a *App) firstAdmin(ctx context.Context) error {
 	if a.config.ResetAdmin && !a.adminReset {
 		give = a.access.Again
 	}
-	password, err := give(ctx, actors.Secret(a.config.AdminPassword.Reveal()))
+	password, err := give(ctx, access.Secret(a.config.AdminPassword.Reveal()))
 	if password != "" {
-		a.announce(actors.Management+"/"+access.AdminName, string(password))
+		a.announce(access.Management+"/"+login.AdminName, string(password))
 	}
 	if err == nil {
 		if a.config.ResetAdmin && !a.adminReset {

@@ -26,7 +26,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/internal/upkeep/clockguard"
+	"dormouse/node/ops/clock"
 )
 
 // agingNode is a whole node on the simulated clock of package synctest. Its data and its devices outlive restarts.
@@ -93,7 +93,7 @@ func (n *agingNode) pass(d time.Duration) {
 }
 
 func (n *agingNode) confirmClock() {
-	n.post(clockguard.ConfirmPath, `{"time":%q}`, time.Now().UTC().Format(time.DateOnly))
+	n.post(clock.ConfirmPath, `{"time":%q}`, time.Now().UTC().Format(time.DateOnly))
 }
 
 // modelReading is a value that the server must have, with its time in Unix seconds.

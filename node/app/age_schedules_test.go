@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
-	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/api"
+	"dormouse/node/service/campaigns/rollout"
 )
 
 // A jump of the clock starts no scheduled work, and what a shorter jump has recorded holds no work back.
@@ -39,20 +39,20 @@ func TestAgeWithSchedulesAndAWrongClock(t *testing.T) {
 		n.addDevice("two", false).register()
 		n.do(http.MethodPost, platform.BulkOperationsPath,
 			fmt.Sprintf(`{"filter":"*","creationRamp":600,"startDate":%q,%s}`, firstDay.AddDate(0, 0, 10).Format(time.RFC3339), restart))
-		n.do(http.MethodPost, campaign.Path,
+		n.do(http.MethodPost, rollout.Path,
 			fmt.Sprintf(`{"name":"later","targets":{"filter":"*"},"start":%q,%s}`, firstDay.AddDate(0, 0, 30).Format(time.RFC3339), restart))
-		n.do(http.MethodPost, campaign.Path+"/2/start", "")
-		expect(0, campaign.Path+"/2", "SCHEDULED")
+		n.do(http.MethodPost, rollout.Path+"/2/start", "")
+		expect(0, rollout.Path+"/2", "SCHEDULED")
 	})
 	at(730, func() {
 		expect(0, platform.BulkOperationAddress(1), "dormouse clock confirm")
-		expect(0, campaign.Path+"/2", "dormouse clock confirm")
+		expect(0, rollout.Path+"/2", "dormouse clock confirm")
 		n.do(http.MethodPost, platform.BulkOperationsPath, `{"filter":"one",`+restart+`}`)
-		expect(1, backend.DoctorPath, "has made due are waiting")
+		expect(1, api.DoctorPath, "has made due are waiting")
 	})
-	at(20, func() { expect(2, campaign.Path+"/2", "SCHEDULED") }) // this may be an outage, so the first device is reached
+	at(20, func() { expect(2, rollout.Path+"/2", "SCHEDULED") }) // this may be an outage, so the first device is reached
 	at(1, func() {
 		n.pass(10 * time.Minute)
-		expect(3, campaign.Path+"/2", "SCHEDULED")
+		expect(3, rollout.Path+"/2", "SCHEDULED")
 	})
 }

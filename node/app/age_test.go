@@ -16,9 +16,9 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/seedtest"
-	"dormouse/node/backend"
-	"dormouse/node/internal/devicedata/alarmrules"
-	"dormouse/node/internal/devicedata/suggest"
+	"dormouse/node/api"
+	"dormouse/node/service/alarmrules"
+	"dormouse/node/service/devicetypes/suggest"
 )
 
 var firstDay = time.Date(2027, 1, 1, 12, 0, 0, 0, time.UTC)
@@ -27,7 +27,7 @@ var firstDay = time.Date(2027, 1, 1, 12, 0, 0, 0, time.UTC)
 func (n *agingNode) configure() {
 	n.post(suggest.RecordPath("10266"), "")
 	n.post(suggest.RecordPath("3303"), "")
-	n.do(http.MethodPut, backend.ProtocolsPath+"/3303/resources/5700", `{"measurement":{"type":"heat{instance}","series":"heat.T","unit":"C"}}`)
+	n.do(http.MethodPut, api.ProtocolsPath+"/3303/resources/5700", `{"measurement":{"type":"heat{instance}","series":"heat.T","unit":"C"}}`)
 	n.post(alarmrules.Path, `{"name":"warm","path":"/3303/0/5700","observe":false,"levels":[{"severity":"CRITICAL","above":1000}]}`)
 	n.do(http.MethodPut, platform.PostOperationsPath, `{"text":"execute /3/0/12"}`)
 	n.pass(10 * time.Second)

@@ -5,11 +5,11 @@ import (
 	"strings"
 	"testing"
 
+	"dormouse/actors/changelog"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/changelog"
 	"dormouse/internal/testkit/suite"
-	"dormouse/node/internal/dataout/feed"
+	"dormouse/node/service/dataout/feed"
 )
 
 func TestWhoeverHeardOfAnAlarmHearsOfItsEnd(t *testing.T) {

@@ -12,18 +12,18 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/alarmrule"
+	"dormouse/actors/changelog"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/alarmrule"
-	"dormouse/internal/domain/changelog"
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
-	"dormouse/node/internal/devicedata/alarmrules"
+	"dormouse/node/service/alarmrules"
 )
 
 const warmRule = `{"name":"warm","path":"/3303/*/5700","observe":false,"text":"{value} is beyond {limit}",` +

@@ -12,55 +12,55 @@ import (
 	"sync/atomic"
 	"time"
 
-	actors "dormouse/actors/access"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/session"
 	"dormouse/actors/shell"
 	"dormouse/cluster/shards"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/access"
 	"dormouse/node/admin"
-	"dormouse/node/backup"
-	"dormouse/node/bulkops"
-	"dormouse/node/certs"
+	"dormouse/node/api/access"
 	"dormouse/node/config"
-	"dormouse/node/connector"
-	"dormouse/node/credentials"
-	"dormouse/node/decoders"
-	"dormouse/node/dtlsfront"
-	"dormouse/node/fleet"
-	"dormouse/node/formats"
-	"dormouse/node/ingress"
-	"dormouse/node/internal/campaigns/revisions"
-	"dormouse/node/internal/dataout/coverage"
-	"dormouse/node/internal/dataout/feed"
-	"dormouse/node/internal/dataout/subscriptions"
-	"dormouse/node/internal/devicedata/consumption"
-	"dormouse/node/internal/devicedata/quota"
-	"dormouse/node/internal/front/preferencestore"
-	"dormouse/node/internal/pki/certwatch"
-	"dormouse/node/internal/pki/servercerts"
-	"dormouse/node/internal/pki/trust"
-	"dormouse/node/internal/transport/addressguard"
-	"dormouse/node/internal/transport/coaptcp"
-	"dormouse/node/internal/upkeep/clockguard"
-	"dormouse/node/internal/upkeep/handshakerate"
-	"dormouse/node/internal/upkeep/lastbackup"
-	"dormouse/node/internal/upkeep/rebuild"
-	"dormouse/node/internal/upkeep/restoreparts"
-	"dormouse/node/internal/upkeep/scrub"
-	"dormouse/node/metrics"
-	"dormouse/node/owner"
-	"dormouse/node/peers"
-	"dormouse/node/protocols"
-	"dormouse/node/remote"
-	"dormouse/node/retention"
-	"dormouse/node/roster"
-	"dormouse/node/route"
-	"dormouse/node/telemetry"
-	"dormouse/node/vitals"
-	"dormouse/node/waiting"
+	"dormouse/node/core/owner"
+	"dormouse/node/ops/backup"
+	"dormouse/node/ops/backup/lastbackup"
+	"dormouse/node/ops/backup/restoreparts"
+	"dormouse/node/ops/certs"
+	"dormouse/node/ops/clock"
+	"dormouse/node/ops/metrics"
+	"dormouse/node/ops/metrics/vitals"
+	"dormouse/node/ops/peers"
+	"dormouse/node/ops/peers/formats"
+	"dormouse/node/ops/repair"
+	"dormouse/node/ops/repair/rebuild"
+	"dormouse/node/service/campaigns"
+	"dormouse/node/service/connector"
+	"dormouse/node/service/consumption"
+	"dormouse/node/service/coverage"
+	"dormouse/node/service/credentials"
+	"dormouse/node/service/dataout/feed"
+	"dormouse/node/service/dataout/subscriptions"
+	"dormouse/node/service/decoders"
+	"dormouse/node/service/devicetypes"
+	"dormouse/node/service/fleet"
+	"dormouse/node/service/login"
+	"dormouse/node/service/pki"
+	"dormouse/node/service/pki/certwatch"
+	"dormouse/node/service/pki/servercerts"
+	"dormouse/node/service/profiles/revisions"
+	"dormouse/node/service/quota"
+	"dormouse/node/service/remote"
+	"dormouse/node/service/retention"
+	"dormouse/node/service/searchindex"
+	"dormouse/node/service/settings/preferencestore"
+	"dormouse/node/service/telemetry"
+	"dormouse/node/transport/coaptcp"
+	"dormouse/node/transport/dtls"
+	"dormouse/node/transport/dtls/handshakerate"
+	"dormouse/node/transport/ingress"
+	"dormouse/node/transport/route"
+	"dormouse/node/transport/route/addressguard"
+	"dormouse/node/transport/route/waiting"
 	"dormouse/persistence/seal"
 	"dormouse/persistence/store"
 	"dormouse/persistence/timers"
@@ -88,7 +88,7 @@ type Options struct {
 	Store func(*store.Options)
 
 	// PasswordCost is that of the hash of a new password, for tests; zero is the default.
-	PasswordCost actors.Cost
+	PasswordCost access.Cost
 
 	// RaftTick is the unit of Raft's time-outs, for tests whose leaders must outlast a stall of the machine; 0 is 100 ms.
 	RaftTick time.Duration
@@ -134,7 +134,7 @@ type App struct {
 
 	store         *store.Store
 	formats       *formats.Formats
-	clock         *clockguard.Guard
+	clock         *clock.Guard
 	self          wire.Node
 	founder       bool // its data began a cluster: it makes groups that are not there
 	engine        *shards.Engine
@@ -153,15 +153,15 @@ type App struct {
 	fleet         *fleet.Fleet
 	received      transferMeter           // see sampleTransfers
 	shardSizes    sync.Map                // ids.Shard -> shardSize
-	roster        *roster.Roster          // set before the engine starts
+	roster        *searchindex.Roster     // set before the engine starts
 	noteNewest    func([]wire.ShardBatch) // likewise
 	telemetry     *telemetry.Service
 	retention     *retention.Service
 	credentials   *credentials.Store
-	access        *access.Service
+	access        *login.Service
 	connector     *connector.Service
-	jobs          *bulkops.Service
-	protocols     *protocols.Service
+	jobs          *campaigns.Service
+	protocols     *devicetypes.Service
 	decoders      *decoders.Service
 	changes       *feed.Log
 	tenants       tenants
@@ -171,12 +171,12 @@ type App struct {
 	restore       *restoreparts.Assembly
 	lastBackup    *lastbackup.Service
 	coverage      *coverage.Service
-	registered    *roster.RegisteredCounter
+	registered    *searchindex.RegisteredCounter
 	preferences   *preferencestore.Store
 	revisions     *revisions.Store
 	downloads     downloads
 	web           *certs.Web                     // nil: HTTP is without TLS
-	front         *dtlsfront.Front               // nil: no DTLS listener
+	front         *dtls.Front                    // nil: no DTLS listener
 	hellos        route.Hellos                   // likewise
 	handshakeRate *handshakerate.Governor        // likewise
 	sockets       *ingress.Sockets               // nil: no CoAP listener
@@ -194,13 +194,13 @@ type App struct {
 
 	consumptionExports consumption.Exports
 
-	scrub   *scrub.Service
+	scrub   *repair.Service
 	healing healing
 	member  rebuild.Member // as it was recorded at the start
 
 	serverCertificates *servercerts.Service
 	certificateWatch   *certwatch.Service
-	trust              *trust.Service
+	trust              *pki.Service
 
 	announce     func(user, password string)
 	governs      chan struct{} // this node leads the system group since just now
@@ -344,7 +344,7 @@ func (a *App) openFleet(Options) error {
 		return err
 	}
 	a.roster = a.fleet.Follow(a.nameOf)
-	a.registered = roster.NewRegisteredCounter(a.roster.Options)
+	a.registered = searchindex.NewRegisteredCounter(a.roster.Options)
 	if a.router != nil {
 		a.router.Join(a.shell, a.fleet)
 	}

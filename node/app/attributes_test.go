@@ -15,9 +15,9 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 	"dormouse/node/cli"
 )
 
@@ -32,7 +32,7 @@ func (n node) wantFound(t *testing.T, typed, want string) {
 	t.Helper()
 	var names []string
 	for cursor := ""; ; {
-		found := must[backend.Found](t)(n.find(typed, cursor))
+		found := must[api.Found](t)(n.find(typed, cursor))
 		for _, d := range found.Devices {
 			names = append(names, d.Name)
 		}
@@ -46,11 +46,11 @@ func (n node) wantFound(t *testing.T, typed, want string) {
 }
 
 // deviceWithAttributes returns the device with the given name as the search shows it.
-func (n node) deviceWithAttributes(t *testing.T, name string) backend.FoundDevice {
+func (n node) deviceWithAttributes(t *testing.T, name string) api.FoundDevice {
 	t.Helper()
 	n.wantFound(t, name, name)
 	path := platform.DevicesPath + "?withAttributes=true&q=" + url.QueryEscape(name)
-	var found backend.Found
+	var found api.Found
 	check(t, json.Unmarshal(must[apptest.Reply](t)(n.api.Expect(200, "GET", path, "")).Body, &found))
 	return found.Devices[0]
 }

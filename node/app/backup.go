@@ -5,8 +5,8 @@ import (
 	"io"
 	"time"
 
-	"dormouse/node/backend"
-	"dormouse/node/backup"
+	"dormouse/node/api"
+	"dormouse/node/ops/backup"
 )
 
 // openBackups creates the backup service, which handles backup requests from clients and from other
@@ -14,7 +14,7 @@ import (
 func (a *App) openBackups(Options) error {
 	a.backups = backup.New(backup.Options{
 		Door: a.door, Store: a.store, Ring: a.ring, Level: a.formats.Level, SealChecks: a.readSealCheck, ClusterKeys: a.requiredSealKeys,
-		Propose: a.engine.Propose, Outage: func() string { return backend.DescribeOutage(a.ready()) },
+		Propose: a.engine.Propose, Outage: func() string { return api.DescribeOutage(a.ready()) },
 	})
 	a.backups.UseHistory(backupHistory{a})
 	a.metrics.Counter("backup_read_bytes_total", "Uncompressed bytes of records that the backups requested from this node have read.",
@@ -42,14 +42,14 @@ func (h backupHistory) Mark(ctx context.Context) (int64, error) { return h.a.las
 func (h backupHistory) Has(mark int64) (bool, error)            { return h.a.lastBackup.Has(mark) }
 
 // Backup reads a backup request, and writes a backup of all shards to the writer to. It implements
-// backend.Cluster.
+// api.Cluster.
 func (o alone) Backup(ctx context.Context, request io.Reader, to io.Writer) error {
 	o.a.keepSealFile()
 	return o.a.backups.Take(ctx, request, to)
 }
 
 // Backup reads a backup request, and writes a backup of all shards to the writer to. It implements
-// backend.Cluster.
+// api.Cluster.
 func (o among) Backup(ctx context.Context, request io.Reader, to io.Writer) error {
 	o.a.keepSealFile()
 	return o.a.backups.Take(ctx, request, to)

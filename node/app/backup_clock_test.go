@@ -12,7 +12,7 @@ import (
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
-	"dormouse/node/internal/upkeep/clockguard"
+	"dormouse/node/ops/clock"
 )
 
 // A backup with a date in the future holds wrongly dated data, so it must not replace an older one.
@@ -25,7 +25,7 @@ func TestBackupsAreNotPrunedWhileTheClockIsAhead(t *testing.T) {
 	token := textOf(t, string(made.Body), "token")
 	proxy := httputil.NewSingleHostReverseProxy(must[*url.URL](t)(url.Parse(n.api.Base)))
 	proxy.ModifyResponse = func(r *http.Response) error {
-		if r.Request.URL.Path == clockguard.Path && r.StatusCode == http.StatusOK {
+		if r.Request.URL.Path == clock.Path && r.StatusCode == http.StatusOK {
 			ahead := httptest.NewRecorder()
 			fmt.Fprint(ahead, `{"differenceSeconds":63072000}`)
 			defer r.Body.Close()

@@ -3,25 +3,25 @@ package app
 import (
 	"context"
 
-	actors "dormouse/actors/access"
 	"dormouse/codec/wire"
-	"dormouse/codec/words"
+	"dormouse/internal/domain/search"
 	"dormouse/node/admin"
-	"dormouse/node/backend"
-	"dormouse/node/bulkops"
-	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/service/campaigns"
+	"dormouse/node/service/campaigns/rollout"
 )
 
 // newBulkOperations creates the bulk operation service. It also returns two entries for the node's list of
 // services, one for bulk operations and one for campaigns. Campaigns are a kind of bulk operation, so their
 // background work and stored records are declared in the first entry.
-func (a *App) newBulkOperations() (s *bulkops.Service, bulk, campaigns serviceEntry) {
-	s = bulkops.New(bulkops.Options{
+func (a *App) newBulkOperations() (s *campaigns.Service, bulk, entry serviceEntry) {
+	s = campaigns.New(campaigns.Options{
 		Door: a.door, State: a.allShards(), Logger: a.logger,
-		Fleet: func(tenant string) bulkops.Fleet { return a.jobFleet(tenant) },
-		Campaigns: bulkops.CampaignOptions{
-			Fleet:    func(tenant string) bulkops.CampaignFleet { return a.jobFleet(tenant) },
-			Alarms:   func(tenant string) backend.AlarmRaiser { return a.telemetry.In(tenant) },
+		Fleet: func(tenant string) campaigns.Fleet { return a.jobFleet(tenant) },
+		Campaigns: campaigns.CampaignOptions{
+			Fleet:    func(tenant string) campaigns.CampaignFleet { return a.jobFleet(tenant) },
+			Alarms:   func(tenant string) api.AlarmRaiser { return a.telemetry.In(tenant) },
 			Profiles: a.revisions,
 		},
 	})
@@ -31,15 +31,15 @@ func (a *App) newBulkOperations() (s *bulkops.Service, bulk, campaigns serviceEn
 	a.revisions.Needed = neededRevisions(s)
 	bulk = serviceEntry{
 		Name: "bulk operations", Methods: s, Run: s.Run, ChangeOwner: s.Campaigns().ChangeOwner,
-		Routes:       admin.BulkOperationRoutes(func(tenant string) backend.BulkOperations { return s.In(actors.Stored(tenant)) }),
+		Routes:       admin.BulkOperationRoutes(func(tenant string) api.BulkOperations { return s.In(access.Stored(tenant)) }),
 		RemoveTenant: func(ctx context.Context, tenant string) error { return s.In(tenant).DropAll(ctx) },
 		Records:      records{wire.ClassBulk: {Moved: stays, Removed: stays, CleanedUp: stays, TenantRemoved: deleted}},
 	}
-	routes := admin.CampaignRoutes(func(tenant string) campaign.Service { return s.In(actors.Stored(tenant)).Campaigns() })
+	routes := admin.CampaignRoutes(func(tenant string) rollout.Service { return s.In(access.Stored(tenant)).Campaigns() })
 	rewriteFilters := func(ctx context.Context, tenant string, rewrite func(string) string) error {
 		return s.In(tenant).Campaigns().RewriteFilters(ctx, rewrite)
 	}
-	listFilters := func(_ context.Context, tenant string) ([]words.StoredFilter, error) {
+	listFilters := func(_ context.Context, tenant string) ([]search.StoredFilter, error) {
 		return s.In(tenant).Campaigns().Filters()
 	}
 	return s, bulk, serviceEntry{Name: "campaigns", Routes: routes, RewriteFilters: rewriteFilters, Filters: listFilters}
@@ -47,5 +47,5 @@ func (a *App) newBulkOperations() (s *bulkops.Service, bulk, campaigns serviceEn
 
 // cancelJob stops a bulk operation or a campaign of a tenant.
 func (a *App) cancelJob(ctx context.Context, tenant string, id int64) error {
-	return a.jobs.In(actors.Stored(tenant)).Cancel(ctx, id)
+	return a.jobs.In(access.Stored(tenant)).Cancel(ctx, id)
 }

@@ -14,7 +14,7 @@ import (
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
 	"dormouse/node/client"
-	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/service/campaigns/rollout"
 )
 
 // Exit statuses of `dormouse campaigns show --wait`.
@@ -64,10 +64,10 @@ func TestCampaignFromTheCanaryToItsEnd(t *testing.T) {
 		return string(must[apptest.Reply](t)(n.api.Expect(status, method, path, body, "X-Dormouse-Tenant", tenant)).Body)
 	}
 	ask(http.StatusCreated, "management", "POST", "/tenant/tenants", `{"id":"acme"}`)
-	wantText(t, ask(http.StatusOK, "acme", "GET", campaign.Path, ""), `"campaigns":[]`)
+	wantText(t, ask(http.StatusOK, "acme", "GET", rollout.Path, ""), `"campaigns":[]`)
 	for _, request := range []string{"GET ", "GET /devices", "POST /stop", "POST /retry", "DELETE "} {
 		method, below, _ := strings.Cut(request, " ")
-		ask(http.StatusNotFound, "acme", method, campaign.Path+"/1"+below, "")
+		ask(http.StatusNotFound, "acme", method, rollout.Path+"/1"+below, "")
 	}
 
 	out, _ = run(cli.Done, "", "campaigns", "devices", "1", "planned", "--json")
@@ -142,7 +142,7 @@ func TestRestoredCampaignIsPaused(t *testing.T) {
 	lost.serves()
 	admin := caller{t, lost.api}
 	id := admin.post(registrations, `{"endpointId":"meter","securityMode":"NO_SEC"}`)
-	admin.post(campaign.Path, `{"targets":{"deviceIds":[%q]},"watch":"0s","operationPrototype":{"retry":true,"c8y_Command":{"text":"write /3/0/14 +09:00"}}}`, id)
+	admin.post(rollout.Path, `{"targets":{"deviceIds":[%q]},"watch":"0s","operationPrototype":{"retry":true,"c8y_Command":{"text":"write /3/0/14 +09:00"}}}`, id)
 	lost.tell("campaigns", "start", "1")
 	awaitCampaign(t, lost, "1 in all, 1 asleep")
 	lost.tell("backup", backups)

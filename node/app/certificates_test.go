@@ -19,14 +19,14 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
-	"dormouse/internal/pemfile"
 	"dormouse/internal/testkit/suite"
+	"dormouse/internal/util/pemfile"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
-	"dormouse/node/internal/pki/servercerts"
-	"dormouse/node/internal/pki/trust"
-	"dormouse/node/internal/pki/trust/trusttest"
+	"dormouse/node/service/pki"
+	"dormouse/node/service/pki/pkitest"
+	"dormouse/node/service/pki/servercerts"
 )
 
 // sendJSON makes a request with a JSON body, and returns the body of its answer.
@@ -39,27 +39,27 @@ func sendJSON(t *testing.T, api *apptest.API, status int, method, path string, b
 	return must[apptest.Reply](t)(api.Expect(status, method, path, text)).Body
 }
 
-func trustNewCA(t *testing.T, api *apptest.API, tenant string) *trusttest.Pair {
+func trustNewCA(t *testing.T, api *apptest.API, tenant string) *pkitest.Pair {
 	t.Helper()
-	ca := trusttest.NewCA("maker", nil)
-	sendJSON(t, api, http.StatusCreated, "POST", trust.Path(tenant), map[string]string{"certInPemFormat": ca.PEM(), "status": trust.Enabled})
+	ca := pkitest.NewCA("maker", nil)
+	sendJSON(t, api, http.StatusCreated, "POST", pki.Path(tenant), map[string]string{"certInPemFormat": ca.PEM(), "status": pki.Enabled})
 	return ca
 }
 
-func revokeCertificate(t *testing.T, api *apptest.API, p *trusttest.Pair) {
+func revokeCertificate(t *testing.T, api *apptest.API, p *pkitest.Pair) {
 	t.Helper()
-	sendJSON(t, api, http.StatusNoContent, "PUT", trust.RevocationsPath, trust.Revocations{List: []trust.Revocation{{Serial: p.SerialNumber.Text(16)}}})
+	sendJSON(t, api, http.StatusNoContent, "PUT", pki.RevocationsPath, pki.Revocations{List: []pki.Revocation{{Serial: p.SerialNumber.Text(16)}}})
 }
 
 // certifiedMouse is a mouse with a certificate, which has pinned the LwM2M server's.
 type certifiedMouse struct {
 	*mouse
-	pair    *trusttest.Pair
+	pair    *pkitest.Pair
 	options secure.Options
 }
 
 // newCertifiedMouse is a device of the mode X509 that has a session and a registration.
-func newCertifiedMouse(t *testing.T, api *apptest.API, server netip.AddrPort, ca *trusttest.Pair, name string) certifiedMouse {
+func newCertifiedMouse(t *testing.T, api *apptest.API, server netip.AddrPort, ca *pkitest.Pair, name string) certifiedMouse {
 	t.Helper()
 	sendJSON(t, api, http.StatusCreated, "POST", registrations, map[string]string{"endpointId": name, "securityMode": "X509"})
 	pinned := must[[]*x509.Certificate](t)(pemfile.Certificates(sendJSON(t, api, http.StatusOK, "GET", servercerts.Path+"/lwm2m/files/certificate.der", nil)))
@@ -103,7 +103,7 @@ func (m certifiedMouse) wantSessionEnded(server netip.AddrPort) {
 // owner splits the nodes into the one that leads the mouse's shard, and the others.
 func (m certifiedMouse) owner(mates ...*mate) (owner *mate, others []*mate) {
 	m.t.Helper()
-	var groups struct{ Shards []backend.ShardGroup }
+	var groups struct{ Shards []api.ShardGroup }
 	check(m.t, mates[0].get("/cluster/shards", &groups))
 	shard := ids.Shards(shardsOfATrio).Of(must[ids.Endpoint](m.t)(apptest.EndpointOf(m.location)))
 	for _, at := range mates {
@@ -197,9 +197,9 @@ func TestCertificatesSurvive(t *testing.T) {
 	sendJSON(t, n.api, http.StatusCreated, "POST", registrations,
 		map[string]string{"endpointId": "written-0", "securityMode": "X509", "x509ClientCertificate": written.PEM(), "x509ClientPrivateKey": written.KeyPEM()})
 	revokeCertificate(t, n.api, outcast.pair)
-	sendJSON(t, n.api, http.StatusCreated, "POST", trust.OwnCAPath, nil)
+	sendJSON(t, n.api, http.StatusCreated, "POST", pki.OwnCAPath, nil)
 	all := func() (state []byte) {
-		for _, path := range []string{trust.Path("management"), trust.RevocationsPath, servercerts.Path} {
+		for _, path := range []string{pki.Path("management"), pki.RevocationsPath, servercerts.Path} {
 			state = append(state, bytes.ReplaceAll(sendJSON(t, n.api, http.StatusOK, "GET", path, nil), []byte(n.api.Base), nil)...)
 		}
 		return state
@@ -237,7 +237,7 @@ func TestCertificatesSurvive(t *testing.T) {
 	restartWith(keyOf(2))
 	wantTheSame("the rotation")
 	// These two sign with the keys of the tenant's CA and of the cluster's.
-	sendJSON(t, n.api, http.StatusCreated, "POST", trust.OwnCAPath+"/renew", nil)
+	sendJSON(t, n.api, http.StatusCreated, "POST", pki.OwnCAPath+"/renew", nil)
 	sendJSON(t, n.api, http.StatusCreated, "POST", servercerts.Path, servercerts.NewCertificate{Name: "plant", Server: servercerts.LwM2M, Hosts: []string{"plant.example.com"}})
 	// The bootstrap server signs with its key, and writes the only one that the LwM2M server takes from this device.
 	herded(t, fleetUnder(t, n.api, ca, "written-", "coaps://"+n.bootstraps)).await(t, "written-0: registered at")
@@ -259,9 +259,9 @@ func TestARemovedTenantLeavesNoCertificates(t *testing.T) {
 	acme := n.api.As("acme/"+boss, apptest.AdminPassword)
 	sendJSON(t, n.api, http.StatusCreated, "POST", "/tenant/tenants", map[string]string{"id": "acme"})
 	ca := trustNewCA(t, acme, "acme")
-	sendJSON(t, n.api, http.StatusOK, "POST", trust.Path("acme")+"-pop/"+trust.Fingerprint(ca.Certificate)+"/confirmed", nil)
-	sendJSON(t, acme, http.StatusOK, "PUT", trust.Path("acme")+"/"+trust.Fingerprint(ca.Certificate), trust.Change{AutoRegistration: new(true)})
-	sendJSON(t, acme, http.StatusCreated, "POST", trust.OwnCAPath, nil)
+	sendJSON(t, n.api, http.StatusOK, "POST", pki.Path("acme")+"-pop/"+pki.Fingerprint(ca.Certificate)+"/confirmed", nil)
+	sendJSON(t, acme, http.StatusOK, "PUT", pki.Path("acme")+"/"+pki.Fingerprint(ca.Certificate), pki.Change{AutoRegistration: new(true)})
+	sendJSON(t, acme, http.StatusCreated, "POST", pki.OwnCAPath, nil)
 	revokeCertificate(t, acme, ca.Issue("another"))
 	meter := newCertifiedMouse(t, acme, n.CoAPS()[0], ca, "meter")
 	if got := definitions(); len(got) < 4 {
@@ -280,16 +280,16 @@ func TestARemovedTenantLeavesNoCertificates(t *testing.T) {
 	if err := meter.connect(n.CoAPS()[0]); !errors.Is(err, secure.ErrRefused) {
 		t.Errorf("under the CA of the removed tenant: %v", err)
 	}
-	if list := sendJSON(t, acme, http.StatusOK, "GET", trust.Path("acme"), nil); bytes.Contains(list, []byte("fingerprint")) {
+	if list := sendJSON(t, acme, http.StatusOK, "GET", pki.Path("acme"), nil); bytes.Contains(list, []byte("fingerprint")) {
 		t.Errorf("the new tenant of that name trusts %s", list)
 	}
 	// The proof is gone too, so another tenant needs none.
-	sendJSON(t, n.api, http.StatusCreated, "POST", trust.Path("management"), map[string]string{"certInPemFormat": ca.PEM(), "status": trust.Enabled})
+	sendJSON(t, n.api, http.StatusCreated, "POST", pki.Path("management"), map[string]string{"certInPemFormat": ca.PEM(), "status": pki.Enabled})
 	newCertifiedMouse(t, n.api, n.CoAPS()[0], ca, "meter")
 }
 
 // fleetUnder is one simulated device with a certificate from the factory, which knows only the bootstrap server's.
-func fleetUnder(t *testing.T, api *apptest.API, ca *trusttest.Pair, prefix, uri string) simulated.FleetOptions {
+func fleetUnder(t *testing.T, api *apptest.API, ca *pkitest.Pair, prefix, uri string) simulated.FleetOptions {
 	t.Helper()
 	anchors := must[[]*x509.Certificate](t)(pemfile.Certificates(sendJSON(t, api, http.StatusOK, "GET", servercerts.Path+"/bootstrap/files/certificate.pem", nil)))
 	o := simulated.FleetOptions{Prefix: prefix, Security: &simulated.Security{Certificates: &secure.Certificates{

@@ -3,12 +3,12 @@ package app
 import (
 	"context"
 
-	actors "dormouse/actors/access"
 	"dormouse/node/admin"
-	"dormouse/node/internal/pki/ca"
-	"dormouse/node/internal/pki/certwatch"
-	"dormouse/node/internal/pki/servercerts"
-	"dormouse/node/internal/upkeep/doctor"
+	"dormouse/node/api/access"
+	"dormouse/node/ops/doctor"
+	"dormouse/node/service/pki/ca"
+	"dormouse/node/service/pki/certwatch"
+	"dormouse/node/service/pki/servercerts"
 )
 
 // newCertificateWatch creates the service that counts expiring certificates and raises alarms for their
@@ -34,7 +34,7 @@ func (e examiner) readDeviceCertificates(ctx context.Context) (facts doctor.DTLS
 	facts.Unread = err != nil
 	facts.InUse = len(servers) > 0
 	for _, stored := range tenants {
-		tenant := actors.Named(stored)
+		tenant := access.Named(stored)
 		list, complete, err := e.a.certificateWatch.Findings(ctx, tenant)
 		facts.Unread = facts.Unread || err != nil || !complete
 		for _, f := range list {
@@ -63,8 +63,8 @@ func (a *App) reportOwnCertificates(r *doctor.Report) {
 	}
 	tenants, _ := a.allTenants() // readDeviceCertificates reports this error too
 	for _, stored := range tenants {
-		if own, _ := a.authorities().Get(actors.Named(stored), ca.Devices); own != nil && !own.HasKey() {
-			r.LockedCAs = append(r.LockedCAs, actors.Named(stored))
+		if own, _ := a.authorities().Get(access.Named(stored), ca.Devices); own != nil && !own.HasKey() {
+			r.LockedCAs = append(r.LockedCAs, access.Named(stored))
 		}
 	}
 	for _, server := range []servercerts.Server{servercerts.LwM2M, servercerts.Bootstrap} {

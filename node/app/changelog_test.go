@@ -9,13 +9,13 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/internal/dataout/feed"
+	"dormouse/node/service/dataout/feed"
 )
 
 // logFollower reads the log of management at one node. It reads a shard only when Watch says so.

@@ -1,6 +1,6 @@
 package app
 
-import "dormouse/node/internal/dataout/feed"
+import "dormouse/node/service/dataout/feed"
 
 // newChangeLog creates the change log, from which subscriptions and streams read their messages.
 func (a *App) newChangeLog() *feed.Log {

@@ -10,12 +10,12 @@ import (
 	"dormouse/cluster/shards"
 	"dormouse/codec/ids"
 	"dormouse/internal/util/timing"
-	"dormouse/node/backend"
-	"dormouse/node/peers"
+	"dormouse/node/api"
+	"dormouse/node/ops/peers"
 )
 
 // cluster answers the API's questions about nodes.
-func (a *App) cluster() backend.Cluster {
+func (a *App) cluster() api.Cluster {
 	if a.peers == nil {
 		return alone{a}
 	}
@@ -42,22 +42,22 @@ func (a *App) nameOf(id ids.Node) string {
 // alone is a node that is all there is.
 type alone struct{ a *App }
 
-func (o alone) Self(context.Context) (backend.Node, error) {
+func (o alone) Self(context.Context) (api.Node, error) {
 	n := int(o.a.env.Shards)
-	return backend.Node{
+	return api.Node{
 		Name: o.a.name(), ID: o.a.self.ID.String(), Zone: o.a.config.Zone, State: "alone", Incarnation: o.a.self.Incarnation,
 		Replicas: n, Leads: n, Self: true, Version: o.a.version,
 		Formats: levels(o.a.formats.Program()), Fault: cmp.Or(o.a.health().Faults(o.a.self.ID)...),
 	}, nil
 }
 
-func (o alone) Nodes(ctx context.Context) ([]backend.Node, error) {
+func (o alone) Nodes(ctx context.Context) ([]api.Node, error) {
 	n, err := o.Self(ctx)
-	return []backend.Node{n}, err
+	return []api.Node{n}, err
 }
 
-func (o alone) Shards(context.Context) ([]backend.ShardGroup, error) {
-	var list []backend.ShardGroup
+func (o alone) Shards(context.Context) ([]api.ShardGroup, error) {
+	var list []api.ShardGroup
 	for _, id := range o.a.env.Shards.All() {
 		if s, ok := o.a.engine.Status(id); ok {
 			list = append(list, group(s, nil, func(ids.Node) string { return o.a.name() }))
@@ -67,24 +67,24 @@ func (o alone) Shards(context.Context) ([]backend.ShardGroup, error) {
 }
 
 func (o alone) Drain(context.Context, string, bool) error {
-	return backend.Refuse(backend.ErrConflict, "The node cannot be drained, because there is no other node to move its data to.")
+	return api.Refuse(api.ErrConflict, "The node cannot be drained, because there is no other node to move its data to.")
 }
 
 func (o alone) Remove(context.Context, string) error {
-	return backend.Refuse(backend.ErrConflict, "No node can be removed, because this server is a single node and not part of a cluster.")
+	return api.Refuse(api.ErrConflict, "No node can be removed, because this server is a single node and not part of a cluster.")
 }
 
 // among is a node among others.
 type among struct{ a *App }
 
-func (o among) Nodes(context.Context) ([]backend.Node, error) {
+func (o among) Nodes(context.Context) ([]api.Node, error) {
 	views, err := o.a.peers.Nodes()
 	if err != nil {
 		return nil, err
 	}
-	list := make([]backend.Node, len(views))
+	list := make([]api.Node, len(views))
 	for i, v := range views {
-		list[i] = backend.Node{
+		list[i] = api.Node{
 			Name: v.Name, ID: v.ID.String(), Zone: v.Zone, Address: v.Addr.String(), State: state(v), Incarnation: v.Incarnation,
 			Replicas: v.Replicas, Leads: v.Leads, Self: v.ID == o.a.self.ID,
 			Formats: levels(v.Reads), Finding: v.Finding, Repair: v.Repair, Fault: v.Fault,
@@ -116,7 +116,7 @@ func state(v peers.NodeView) string {
 	return "up"
 }
 
-func (o among) Self(ctx context.Context) (backend.Node, error) {
+func (o among) Self(ctx context.Context) (api.Node, error) {
 	list, err := o.Nodes(ctx)
 	for _, n := range list {
 		if n.Self {
@@ -128,7 +128,7 @@ func (o among) Self(ctx context.Context) (backend.Node, error) {
 	return n, err
 }
 
-func (o among) Shards(ctx context.Context) ([]backend.ShardGroup, error) {
+func (o among) Shards(ctx context.Context) ([]api.ShardGroup, error) {
 	views, err := o.a.peers.Shards(ctx)
 	if err != nil {
 		return nil, err
@@ -137,7 +137,7 @@ func (o among) Shards(ctx context.Context) ([]backend.ShardGroup, error) {
 }
 
 // describeShards converts shards to the form of the API, in which nodes have names.
-func (o among) describeShards(views []peers.ShardView) ([]backend.ShardGroup, error) {
+func (o among) describeShards(views []peers.ShardView) ([]api.ShardGroup, error) {
 	nodes, err := o.a.peers.Nodes()
 	if err != nil {
 		return nil, err
@@ -152,7 +152,7 @@ func (o among) describeShards(views []peers.ShardView) ([]backend.ShardGroup, er
 		}
 		return n.String()
 	}
-	list, model := make([]backend.ShardGroup, len(views)), o.a.health()
+	list, model := make([]api.ShardGroup, len(views)), o.a.health()
 	for i, v := range views {
 		list[i] = group(v.Status, v.Wanted, name)
 		for _, n := range nodes {
@@ -165,7 +165,7 @@ func (o among) describeShards(views []peers.ShardView) ([]backend.ShardGroup, er
 	return list, nil
 }
 
-func group(s shards.Status, wanted []ids.Node, name func(ids.Node) string) backend.ShardGroup {
+func group(s shards.Status, wanted []ids.Node, name func(ids.Node) string) api.ShardGroup {
 	named := func(list []ids.Node) []string {
 		out := make([]string, len(list))
 		for i, n := range list {
@@ -173,7 +173,7 @@ func group(s shards.Status, wanted []ids.Node, name func(ids.Node) string) backe
 		}
 		return out
 	}
-	g := backend.ShardGroup{Shard: backend.ShardName(s.Shard), Term: s.Term, Voters: named(s.Voters), Learners: named(s.Learners)}
+	g := api.ShardGroup{Shard: api.ShardName(s.Shard), Term: s.Term, Voters: named(s.Voters), Learners: named(s.Learners)}
 	if s.Leader != 0 {
 		g.Leader = name(s.Leader)
 	}
@@ -192,7 +192,7 @@ func (o among) Drain(ctx context.Context, name string, keep bool) error {
 		if err != nil {
 			return err
 		}
-		err = backend.RequireConfirmation(ctx, (&backend.Layout{Nodes: nodes}).EffectsOfDrain(name)...)
+		err = api.RequireConfirmation(ctx, (&api.Layout{Nodes: nodes}).EffectsOfDrain(name)...)
 		if err != nil {
 			return err
 		}
@@ -201,7 +201,7 @@ func (o among) Drain(ctx context.Context, name string, keep bool) error {
 }
 
 func (o among) Remove(ctx context.Context, name string) error {
-	var layout backend.Layout
+	var layout api.Layout
 	var err error
 	if layout.Nodes, err = o.Nodes(ctx); err != nil {
 		return err
@@ -211,10 +211,10 @@ func (o among) Remove(ctx context.Context, name string) error {
 	}
 	// The leader of the system group refuses a node that runs and is not drained. If that
 	// group has no majority, the refusal is a 503 which names the cause.
-	at := slices.IndexFunc(layout.Nodes, func(n backend.Node) bool { return n.Name == name || n.ID == name })
+	at := slices.IndexFunc(layout.Nodes, func(n api.Node) bool { return n.Name == name || n.ID == name })
 	if at >= 0 && slices.Contains([]string{"down", "failing", "draining"}, layout.Nodes[at].State) && layout.HasMajority(&layout.Shards[0]) {
 		if against := layout.AgainstRemove(layout.Nodes[at].Name); against != "" {
-			return backend.Refuse(backend.ErrConflict, "%s", against)
+			return api.Refuse(api.ErrConflict, "%s", against)
 		}
 	}
 	return acted(name, o.a.peers.Remove(ctx, name))
@@ -225,19 +225,19 @@ func acted(name string, err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, peers.ErrNoNode):
-		return backend.Refuse(backend.ErrNotFound, "There is no node %q.", name)
+		return api.Refuse(api.ErrNotFound, "There is no node %q.", name)
 	case errors.Is(err, peers.ErrAlive):
-		return backend.Refuse(backend.ErrConflict, "Node %q is still running and holds data. Drain it or stop it first.", name)
+		return api.Refuse(api.ErrConflict, "Node %q is still running and holds data. Drain it or stop it first.", name)
 	}
-	return fmt.Errorf("%w: %w", backend.ErrBusy, err)
+	return fmt.Errorf("%w: %w", api.ErrBusy, err)
 }
 
-// Recover implements backend.Cluster, for a node that is alone: it has its majority.
+// Recover implements api.Cluster, for a node that is alone: it has its majority.
 func (o alone) Recover(context.Context, ids.Shard) error {
-	return backend.Refuse(backend.ErrConflict, "No recovery is needed, because this server is a single node that leads all shards.")
+	return api.Refuse(api.ErrConflict, "No recovery is needed, because this server is a single node that leads all shards.")
 }
 
-// Reload implements backend.Cluster.
+// Reload implements api.Cluster.
 func (o alone) Reload(context.Context) (map[string]string, error) {
 	if err := o.a.Reload(); err != nil {
 		return map[string]string{o.a.name(): err.Error()}, nil
@@ -253,7 +253,7 @@ func (o among) Recover(ctx context.Context, shard ids.Shard) error {
 		if newer, err := o.a.peers.NewerReplica(ctx, shard); err != nil {
 			return err
 		} else if newer != "" {
-			return backend.Refuse(backend.ErrConflict, "Node %s has newer data of shard %s. Run the command against that node.", newer, backend.ShardName(shard))
+			return api.Refuse(api.ErrConflict, "Node %s has newer data of shard %s. Run the command against that node.", newer, api.ShardName(shard))
 		}
 	}
 	done := make(chan error, 1)
@@ -261,9 +261,9 @@ func (o among) Recover(ctx context.Context, shard ids.Shard) error {
 	err := timing.Await(ctx, done)
 	switch {
 	case errors.Is(err, shards.ErrNoReplica):
-		return backend.Refuse(backend.ErrNotFound, "This node has no replica of shard %s.", backend.ShardName(shard))
+		return api.Refuse(api.ErrNotFound, "This node has no replica of shard %s.", api.ShardName(shard))
 	case errors.Is(err, shards.ErrMove):
-		return backend.Refuse(backend.ErrConflict, "Shard %s needs no recovery: %v.", backend.ShardName(shard), err)
+		return api.Refuse(api.ErrConflict, "Shard %s needs no recovery: %v.", api.ShardName(shard), err)
 	}
 	return err
 }

@@ -7,9 +7,9 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 	"dormouse/node/cli"
 )
 
@@ -60,6 +60,6 @@ func TestCompareInATerminal(t *testing.T) {
 	}
 	must[apptest.Reply](t)(n.api.Expect(http.StatusBadRequest, http.MethodGet, platform.DeviceAddress("copy", "compare"), ""))
 	for _, body := range []string{`{"name":"x"}`, `{"device":"model"}`, `{"name":"x","device":"model","replce":true}`} {
-		must[apptest.Reply](t)(n.api.Expect(http.StatusUnprocessableEntity, http.MethodPost, backend.ProfilesPath, body))
+		must[apptest.Reply](t)(n.api.Expect(http.StatusUnprocessableEntity, http.MethodPost, api.ProfilesPath, body))
 	}
 }

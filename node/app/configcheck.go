@@ -9,34 +9,34 @@ import (
 	"slices"
 	"time"
 
-	actors "dormouse/actors/access"
+	"dormouse/actors/alarmrule"
 	"dormouse/actors/command"
 	"dormouse/codec/model"
-	"dormouse/codec/protocol"
-	"dormouse/codec/words"
-	"dormouse/internal/domain/alarmrule"
+	"dormouse/internal/domain/devicetype"
+	"dormouse/internal/domain/search"
 	"dormouse/node/admin"
-	"dormouse/node/backend"
-	"dormouse/node/bulkops"
-	"dormouse/node/internal/configcheck"
-	"dormouse/node/internal/dataout/coverage"
-	"dormouse/node/internal/dataout/reports"
-	"dormouse/node/internal/devicedata/alarmrules"
-	"dormouse/node/system"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/api/configcheck"
+	"dormouse/node/core/system"
+	"dormouse/node/service/alarmrules"
+	"dormouse/node/service/campaigns"
+	"dormouse/node/service/coverage"
+	"dormouse/node/service/dataout/mail/reports"
 )
 
 // newConfigurationCheck connects the route that checks changes of a configuration to the services that store it.
-func (a *App) newConfigurationCheck(scheduled *reports.Service, bulk *bulkops.Service) serviceEntry {
-	roomFor := func(kind string) func(context.Context, *actors.Principal, int) error {
-		return func(_ context.Context, by *actors.Principal, added int) error {
+func (a *App) newConfigurationCheck(scheduled *reports.Service, bulk *campaigns.Service) serviceEntry {
+	roomFor := func(kind string) func(context.Context, *access.Principal, int) error {
+		return func(_ context.Context, by *access.Principal, added int) error {
 			return a.access.System().CheckRoom(by, kind, added)
 		}
 	}
-	mayOverwrite := func(ctx context.Context, by *actors.Principal, _ int) error { // a tenant has one record, which may be empty
+	mayOverwrite := func(ctx context.Context, by *access.Principal, _ int) error { // a tenant has one record, which may be empty
 		return roomFor("postOperations")(ctx, by, 0)
 	}
-	groupUses := func(ctx context.Context, by *actors.Principal, _ string) (r configcheck.Result, err error) {
-		r.InUse, err = a.findGroupUses(ctx, actors.Stored(by.Tenant), bulk)
+	groupUses := func(ctx context.Context, by *access.Principal, _ string) (r configcheck.Result, err error) {
+		r.InUse, err = a.findGroupUses(ctx, access.Stored(by.Tenant), bulk)
 		return r, err
 	}
 	kinds := map[string]configcheck.Kind{
@@ -59,35 +59,35 @@ func (a *App) newConfigurationCheck(scheduled *reports.Service, bulk *bulkops.Se
 // newCoverage creates the service that works out what changes do to stored selections of devices.
 func (a *App) newCoverage(rules *alarmrules.Service, scheduled *reports.Service) serviceEntry {
 	a.coverage = &coverage.Service{
-		Fleet:      func(tenant string) coverage.Fleet { return a.fleet.In(actors.Stored(tenant)) },
-		AlarmRules: func(tenant string) *alarmrule.Set { return a.env.AlarmRules(time.Now(), actors.Stored(tenant)) },
+		Fleet:      func(tenant string) coverage.Fleet { return a.fleet.In(access.Stored(tenant)) },
+		AlarmRules: func(tenant string) *alarmrule.Set { return a.env.AlarmRules(time.Now(), access.Stored(tenant)) },
 		Stores:     map[string]coverage.Store{configcheck.Rules: rules, configcheck.Reports: scheduled, configcheck.Subscriptions: a.subscriptions},
 		Data:       a.reported, Retention: a.retention,
 	}
 	return serviceEntry{Name: "effects of changes", Routes: admin.EffectRoutes(a.coverage)}
 }
 
-func (a *App) checkRoomForGroups(ctx context.Context, by *actors.Principal, added int) error {
-	if err := by.Must(actors.InventoryWrite); err != nil || added == 0 {
+func (a *App) checkRoomForGroups(ctx context.Context, by *access.Principal, added int) error {
+	if err := by.Must(access.InventoryWrite); err != nil || added == 0 {
 		return err
 	}
-	return a.fleet.In(actors.Stored(by.Tenant)).CheckRoomForGroups(ctx, added)
+	return a.fleet.In(access.Stored(by.Tenant)).CheckRoomForGroups(ctx, added)
 }
 
 // checkTypeRemoval tells whether another tenant has mappings or alarm rules for a definition that it inherits.
-func (a *App) checkTypeRemoval(_ context.Context, by *actors.Principal, name string) (r configcheck.Result, err error) {
-	if by.Tenant != actors.Management {
+func (a *App) checkTypeRemoval(_ context.Context, by *access.Principal, name string) (r configcheck.Result, err error) {
+	if by.Tenant != access.Management {
 		return r, nil
 	}
 	tenants, err := a.allTenants()
 	for _, tenant := range tenants {
 		for _, p := range a.protocols.Set(tenant).Protocols() {
-			if p.Origin != protocol.Management || protocol.KeyOf(p.Object).String() != name {
+			if p.Origin != devicetype.Management || devicetype.KeyOf(p.Object).String() != name {
 				continue
 			}
 			hasOwnMapping := func(defined model.Resource) bool {
 				mapped := p.Resource(defined.ID)
-				return mapped.Mapping != nil && mapped.From.Origin == protocol.Own
+				return mapped.Mapping != nil && mapped.From.Origin == devicetype.Own
 			}
 			if slices.ContainsFunc(p.Object.Resources, hasOwnMapping) || a.env.AlarmRules(time.Now(), tenant).Reads(p.Object.ID) {
 				return configcheck.Result{InUse: map[string]string{name: "other tenants use it"}}, nil
@@ -99,7 +99,7 @@ func (a *App) checkTypeRemoval(_ context.Context, by *actors.Principal, name str
 
 // findGroupUses returns, by group ID, the uses of a tenant's groups that are not part of its configuration files.
 // The texts name no user, because the caller may lack the permission to list users.
-func (a *App) findGroupUses(ctx context.Context, tenant string, bulk *bulkops.Service) (map[string]string, error) {
+func (a *App) findGroupUses(ctx context.Context, tenant string, bulk *campaigns.Service) (map[string]string, error) {
 	tree, treeErr := a.fleet.In(tenant).GroupTree(ctx)
 	filters, campaignErr := bulk.In(tenant).Campaigns().Filters()
 	targets, bulkErr := bulk.In(tenant).Campaigns().ScheduledTargets()
@@ -110,7 +110,7 @@ func (a *App) findGroupUses(ctx context.Context, tenant string, bulk *bulkops.Se
 		return nil, err
 	}
 	for _, text := range views {
-		filters = append(filters, words.StoredFilter{Owner: "a saved view", Text: text})
+		filters = append(filters, search.StoredFilter{Owner: "a saved view", Text: text})
 	}
 	uses := map[string]string{}
 	for _, f := range filters {
@@ -119,7 +119,7 @@ func (a *App) findGroupUses(ctx context.Context, tenant string, bulk *bulkops.Se
 		}
 	}
 	for _, grant := range a.config.SingleSignOn.Groups {
-		if grant.Tenant == actors.Named(tenant) && grant.DeviceGroup != 0 {
+		if grant.Tenant == access.Named(tenant) && grant.DeviceGroup != 0 {
 			uses[grant.DeviceGroup.String()] = "the setting --oidc-group names it"
 		}
 	}
@@ -132,7 +132,7 @@ func (a *App) findGroupUses(ctx context.Context, tenant string, bulk *bulkops.Se
 }
 
 // checkSave validates post-registration commands, and compares them with the stored ones, including their secrets.
-func (p postOperations) checkSave(_ context.Context, by *actors.Principal, _ string, item struct{ Text string }) (r configcheck.Result, err error) {
+func (p postOperations) checkSave(_ context.Context, by *access.Principal, _ string, item struct{ Text string }) (r configcheck.Result, err error) {
 	stored, registry, err := p.stored(by.Tenant)
 	if err != nil {
 		return r, err
@@ -140,10 +140,10 @@ func (p postOperations) checkSave(_ context.Context, by *actors.Principal, _ str
 	text := restoreSecrets(plainLines(item.Text), stored, registry)
 	if faults := p.CheckPostOperations(text); len(faults) > 0 {
 		field := fmt.Sprintf("commands[%d]", max(faults[0].Line-1, 0))
-		return r, backend.RefuseField(backend.ErrUnprocessable, field, "%s.", faults[0].Text)
+		return r, api.RefuseField(api.ErrUnprocessable, field, "%s.", faults[0].Text)
 	}
 	if err := command.CheckNotBlanked(text, registry); err != nil {
-		return r, backend.RefuseField(backend.ErrUnprocessable, "commands", "%v.", err)
+		return r, api.RefuseField(api.ErrUnprocessable, "commands", "%v.", err)
 	}
 	r.SecretsDiffer = subtle.ConstantTimeCompare([]byte(text), []byte(stored)) == 0
 	return r, nil

@@ -4,13 +4,13 @@ import (
 	"context"
 	"io"
 
-	actors "dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/backend"
-	"dormouse/node/connector"
-	"dormouse/node/internal/dataout/coverage"
-	"dormouse/node/owner"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/core/owner"
+	"dormouse/node/service/connector"
+	"dormouse/node/service/coverage"
 )
 
 // newConnector joins the connector devices to the fleet that they register devices in,
@@ -25,7 +25,7 @@ func (a *App) newConnector() *connector.Service {
 			return a.jobFleet(tenant)
 		},
 		Watch: func(tenant string) *coverage.Watch {
-			return a.coverage.Watch(&actors.Principal{Tenant: actors.Named(tenant), Permissions: actors.InventoryRead})
+			return a.coverage.Watch(&access.Principal{Tenant: access.Named(tenant), Permissions: access.InventoryRead})
 		},
 		Ensure: func(ctx context.Context, at owner.Here, tenant string) error {
 			return a.fleet.In(tenant).EnsureConnector(ctx, at)
@@ -35,9 +35,9 @@ func (a *App) newConnector() *connector.Service {
 
 // allTenants are listed by the names that records have for them.
 func (a *App) allTenants() ([]string, error) {
-	list := []string{actors.Stored(actors.Management)}
+	list := []string{access.Stored(access.Management)}
 	err := a.store.Scan(ids.System, wire.ClassTenant, nil, nil, false, func(key, _ []byte) bool {
-		if tenant := actors.Stored(string(key)); tenant != list[0] {
+		if tenant := access.Stored(string(key)); tenant != list[0] {
 			list = append(list, tenant)
 		}
 		return true
@@ -51,14 +51,14 @@ type bulk struct {
 	tenant string // as records name it
 }
 
-func (a *App) bulk(tenant string) backend.Bulk { return bulk{a, actors.Stored(tenant)} }
+func (a *App) bulk(tenant string) api.Bulk { return bulk{a, access.Stored(tenant)} }
 
-// Upload implements backend.Bulk.
-func (b bulk) Upload(ctx context.Context, u backend.BulkFile, file io.Reader) (ids.Operation, error) {
+// Upload implements api.Bulk.
+func (b bulk) Upload(ctx context.Context, u api.BulkFile, file io.Reader) (ids.Operation, error) {
 	return b.a.connector.Upload(ctx, b.tenant, u, file)
 }
 
-// Results implements backend.Bulk.
+// Results implements api.Bulk.
 func (b bulk) Results(ctx context.Context, id ids.Operation, withCodes bool, w io.Writer) error {
 	if withCodes {
 		return b.a.connector.CodedResults(ctx, b.tenant, id, w)
@@ -66,15 +66,15 @@ func (b bulk) Results(ctx context.Context, id ids.Operation, withCodes bool, w i
 	return b.a.connector.Results(ctx, b.tenant, id, w)
 }
 
-// Export implements backend.Bulk.
+// Export implements api.Bulk.
 func (b bulk) Export(ctx context.Context, keys bool, w io.Writer) error {
 	return b.a.fleet.In(b.tenant).Export(ctx, keys, w)
 }
 
-// Retire implements backend.Bulk.
+// Retire implements api.Bulk.
 func (b bulk) Retire(ctx context.Context) error {
 	return b.a.removeTenantRecords(ctx, b.tenant)
 }
 
-// Connector implements backend.Bulk.
+// Connector implements api.Bulk.
 func (b bulk) Connector() ids.Object { return b.a.env.Key.Connector(b.tenant) }

@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/app/apptest"
-	"dormouse/node/internal/devicedata/consumption"
+	"dormouse/node/service/consumption"
 )
 
 // addHalfHourMeter adds a meter that has reported 10 litres at the end of each of the first half hours of 25 October

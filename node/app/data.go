@@ -10,20 +10,20 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/actors/desired"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/shell"
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/model"
-	"dormouse/codec/protocol"
-	"dormouse/codec/provision"
-	"dormouse/internal/domain/desired"
+	"dormouse/internal/domain/devicetype"
+	"dormouse/internal/domain/provision"
 	"dormouse/internal/util/timing"
-	"dormouse/node/backup"
 	"dormouse/node/config"
-	"dormouse/node/internal/dataout/feed"
-	"dormouse/node/internal/upkeep/datadir"
-	"dormouse/node/tracer"
+	"dormouse/node/ops/backup"
+	"dormouse/node/ops/doctor/datadir"
+	"dormouse/node/service/dataout/feed"
+	"dormouse/node/transport/refusals/tracer"
 	"dormouse/persistence/store"
 	"dormouse/persistence/timers"
 )
@@ -160,7 +160,7 @@ func (a *App) environment() (*endpoint.Env, error) {
 		Seal:  a.ring, Level: a.formats.Level, Suspended: a.tenants.Suspended, Quota: a.tenants.rooms.Quota,
 		Decode:        func(id ids.Shard) { a.decoders.Look(id) },
 		DecodesInside: func(tenant, name string) bool { return a.decoders.DecodesInside(tenant, name) },
-		After:         a.tenants.After, Defaults: a.tenants.defaults.Of, Protocols: func(tenant string) *protocol.Set { return a.protocols.Set(tenant) },
+		After:         a.tenants.After, Defaults: a.tenants.defaults.Of, Protocols: func(tenant string) *devicetype.Set { return a.protocols.Set(tenant) },
 		ProtocolsChanged: func(now time.Time) time.Time {
 			return timing.Max(a.protocols.LastChange(now), a.tenants.defaults.LastChange()) // both decide what is observed
 		},

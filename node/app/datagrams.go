@@ -10,9 +10,9 @@ import (
 	"dormouse/actors/shell"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/ingress"
-	"dormouse/node/route"
-	"dormouse/node/waiting"
+	"dormouse/node/transport/ingress"
+	"dormouse/node/transport/route"
+	"dormouse/node/transport/route/waiting"
 )
 
 // receiver gives each batch, which is of one socket, to a router or to a guard;

@@ -7,12 +7,12 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/codec/decoder"
 	"dormouse/codec/ids"
-	"dormouse/codec/words"
+	"dormouse/internal/domain/decoder"
+	"dormouse/internal/domain/search"
 	"dormouse/internal/util/timing"
-	"dormouse/node/decoders"
-	"dormouse/node/system"
+	"dormouse/node/core/system"
+	"dormouse/node/service/decoders"
 )
 
 // allowedTargets returns the networks to which a service may make outbound connections. It combines the
@@ -43,7 +43,7 @@ func (a *App) newDecoders(group *system.Group) (err error) {
 	return nil
 }
 
-func (a *App) resolveGroupsOfDecoders(ctx context.Context, tenant string, s words.Search) (words.Groups, error) {
+func (a *App) resolveGroupsOfDecoders(ctx context.Context, tenant string, s search.Search) (search.Groups, error) {
 	groups, err := a.fleet.In(tenant).ResolveGroups(ctx, s)
 	if err != nil {
 		return nil, err

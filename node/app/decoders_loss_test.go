@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"dormouse/codec/platform"
+	"dormouse/node/api"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 )
 
 func TestShorterPeriodForKeptPayloadsNeedsConfirmation(t *testing.T) {
@@ -35,8 +35,8 @@ func TestShorterPeriodForKeptPayloadsNeedsConfirmation(t *testing.T) {
 	wantRejection(admin, "PUT", tankPath, `{"keepDays":0}`, "0 instead of 30 days") // the payload belongs to an inheriting tenant
 	admin.do("PUT", tankPath, `{"keepDays":20}`)                                    // the payload does not expire at once
 	override := fmt.Sprintf(`{"name":"tank","script":%q`, tankScript)
-	wantRejection(tenant, "POST", backend.DecodersPath, override+"}", "7 instead of 20 days")
-	tenant.do("POST", backend.DecodersPath, override+`,"keepDays":20}`)
+	wantRejection(tenant, "POST", api.DecodersPath, override+"}", "7 instead of 20 days")
+	tenant.do("POST", api.DecodersPath, override+`,"keepDays":20}`)
 	admin.do("PUT", tankPath, `{"keepDays":0}`) // the tenant's own decoder keeps the payload
 	wantRejection(tenant, "DELETE", tankPath, "", "no time in which you can safely undo it")
 	admin.do("PUT", tankPath, `{"keepDays":1}`)

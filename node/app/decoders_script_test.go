@@ -15,15 +15,15 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
-	"dormouse/node/internal/devicedata/alarmrules"
+	"dormouse/node/service/alarmrules"
 )
 
 // The payloads of these tests are JSON in a resource of the type String. The script multiplies each reading by its port.
 const (
-	tankPath   = backend.DecodersPath + "/tank"
+	tankPath   = api.DecodersPath + "/tank"
 	tankScript = `function decodeUplink(input) {
 		const data = JSON.parse(Buffer.from(input.bytes).toString());
 		if (data.needs > input.fPort) return {errors: ["wrong port"]};
@@ -39,9 +39,9 @@ var tankPayload = lwm2m.NewPath(3303, 0, 5701)
 
 func (c caller) addTank() {
 	c.t.Helper()
-	c.do("POST", backend.DecodersPath, fmt.Sprintf(`{"name":"tank","script":%q,"output":%s}`, tankScript, tankOutput))
-	c.do("POST", backend.ProtocolsPath, string(model.AppendDDF(nil, []*model.Object{model.Core().Object(3303, lwm2m.V1_0)})))
-	c.do("PUT", backend.ProtocolsPath+"/3303/resources/5701", `{"customActions":[{"decoder":"tank"}]}`)
+	c.do("POST", api.DecodersPath, fmt.Sprintf(`{"name":"tank","script":%q,"output":%s}`, tankScript, tankOutput))
+	c.do("POST", api.ProtocolsPath, string(model.AppendDDF(nil, []*model.Object{model.Core().Object(3303, lwm2m.V1_0)})))
+	c.do("PUT", api.ProtocolsPath+"/3303/resources/5701", `{"customActions":[{"decoder":"tank"}]}`)
 }
 
 func sendPayload(t *testing.T, d *apptest.Device, members string) {

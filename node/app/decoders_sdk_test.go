@@ -13,16 +13,16 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 	"dormouse/node/config"
 )
 
 // TestDecoderOfTheSDK: the service wants a login, rejects bad values with 400, and updates alarms by their types.
 func TestDecoderOfTheSDK(t *testing.T) {
 	t.Parallel()
-	const login, bad, at = "Basic dC91OnB3", 7, backend.DecodersPath + "/sdk"
+	const login, bad, at = "Basic dC91OnB3", 7, api.DecodersPath + "/sdk"
 	var calls atomic.Int32
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != login {
@@ -87,7 +87,7 @@ func TestDecoderAuthorizationSurvivesAKeyChange(t *testing.T) {
 	n := start(t, c, app.Options{})
 	decode(t, n.api, server.URL, map[int]string{5700: "sdk"})
 	// Without a secret, only the header has the old seal.
-	must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodPut, backend.DecodersPath+"/sdk", `{"secret":"","authorization":"`+login+`"}`))
+	must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodPut, api.DecodersPath+"/sdk", `{"secret":"","authorization":"`+login+`"}`))
 	check(t, n.Stop())
 
 	c.SealKey = config.Secret(keyOf(2) + "," + keyOf(1))

@@ -19,14 +19,14 @@ import (
 	"time"
 
 	"dormouse/codec/coap"
-	"dormouse/codec/decoder"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/decoder"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 )
 
 const decoderSecret = "a word that both know"
@@ -79,13 +79,13 @@ func decoding(t *testing.T, closed *atomic.Bool) string {
 }
 
 // decode adds decoders, and maps resources of Temperature to them.
-func decode(t *testing.T, api *apptest.API, server string, resources map[int]string) {
+func decode(t *testing.T, caller *apptest.API, server string, resources map[int]string) {
 	t.Helper()
 	file := model.AppendDDF(nil, []*model.Object{model.Core().Object(temperature.Object(), lwm2m.V1_0)})
-	must[apptest.Reply](t)(api.Expect(http.StatusCreated, http.MethodPost, backend.ProtocolsPath, string(file)))
+	must[apptest.Reply](t)(caller.Expect(http.StatusCreated, http.MethodPost, api.ProtocolsPath, string(file)))
 	for resource, name := range resources {
-		at, mapping := fmt.Sprintf("%s/3303/resources/%d", backend.ProtocolsPath, resource), fmt.Sprintf(`{"customActions":[{"decoder":%q}]}`, name)
-		r := must[apptest.Reply](t)(api.Expect(http.StatusUnprocessableEntity, http.MethodPut, at, mapping))
+		at, mapping := fmt.Sprintf("%s/3303/resources/%d", api.ProtocolsPath, resource), fmt.Sprintf(`{"customActions":[{"decoder":%q}]}`, name)
+		r := must[apptest.Reply](t)(caller.Expect(http.StatusUnprocessableEntity, http.MethodPut, at, mapping))
 		if !strings.Contains(string(r.Body), name) {
 			t.Errorf("a mapping with a decoder that is missing: %s", r.Body)
 		}
@@ -93,8 +93,8 @@ func decode(t *testing.T, api *apptest.API, server string, resources map[int]str
 		if name == "good" || name == "refuse" || name == "large" || name == "garbage" { // they are judged by their answers, however slow the machine
 			timeout = "10s"
 		}
-		must[apptest.Reply](t)(api.Expect(http.StatusCreated, http.MethodPost, backend.DecodersPath, fmt.Sprintf(`{"name":%q,"url":"%s/%s","secret":%q,"timeout":%q}`, name, server, url.PathEscape(name), decoderSecret, timeout)))
-		must[apptest.Reply](t)(api.Expect(http.StatusOK, http.MethodPut, at, mapping))
+		must[apptest.Reply](t)(caller.Expect(http.StatusCreated, http.MethodPost, api.DecodersPath, fmt.Sprintf(`{"name":%q,"url":"%s/%s","secret":%q,"timeout":%q}`, name, server, url.PathEscape(name), decoderSecret, timeout)))
+		must[apptest.Reply](t)(caller.Expect(http.StatusOK, http.MethodPut, at, mapping))
 	}
 }
 
@@ -122,18 +122,18 @@ func TestDecoders(t *testing.T) {
 	}))
 	for name, why := range map[string]string{"hang": "within 500ms", "garbage": "at byte 1", "large": "longer than", "good": ""} {
 		check(t, apptest.Eventually(func() error {
-			r, err := n.api.Expect(http.StatusOK, http.MethodGet, backend.DecodersPath+"/"+name+"/calls", "")
-			var list struct{ Calls []backend.DecoderCall }
+			r, err := n.api.Expect(http.StatusOK, http.MethodGet, api.DecodersPath+"/"+name+"/calls", "")
+			var list struct{ Calls []api.DecoderCall }
 			if err == nil {
 				err = json.Unmarshal(r.Body, &list)
 			}
-			first := slices.DeleteFunc(list.Calls, func(c backend.DecoderCall) bool { return why != "" && c.Attempt > 1 }) // a failed call is repeated after 10 s
+			first := slices.DeleteFunc(list.Calls, func(c api.DecoderCall) bool { return why != "" && c.Attempt > 1 }) // a failed call is repeated after 10 s
 			if err == nil && (len(first) != 1 || !strings.Contains(first[0].Failure, why) || first[0].Bytes != 8) {
 				err = fmt.Errorf("calls of %s: %s", name, r.Body)
 			}
 			return err
 		}))
-		r := must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodGet, backend.DecodersPath+"/"+name, ""))
+		r := must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodGet, api.DecodersPath+"/"+name, ""))
 		if left := fmt.Sprintf(`"waiting":%d,"dead":0`, min(len(why), 1)); !strings.Contains(string(r.Body), left) || strings.Contains(string(r.Body), decoderSecret) {
 			t.Errorf("%s, want %s", r.Body, left)
 		}
@@ -142,17 +142,17 @@ func TestDecoders(t *testing.T) {
 		t.Errorf("%v calls failed", all[`dormouse_decoder_calls_total{kind="failed"}`])
 	}
 	value := hex.EncodeToString(binary.BigEndian.AppendUint64(nil, math.Float64bits(5)))
-	r := must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodPost, backend.DecodersPath+"/good/try", `{"value":"`+value+`"}`))
+	r := must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodPost, api.DecodersPath+"/good/try", `{"value":"`+value+`"}`))
 	if !strings.Contains(string(r.Body), `"value":5`) {
 		t.Errorf("tried: %s", r.Body)
 	}
 	if all, err := measured(n.api); err != nil || len(all) != 1 {
 		t.Errorf("%v, %v: what is tried is not stored", all, err)
 	}
-	n.refused(t, http.StatusConflict, "3303/5700", http.MethodDelete, backend.DecodersPath+"/good", "")
-	n.refused(t, http.StatusConflict, "already", http.MethodPost, backend.DecodersPath, `{"name":"good","url":"http://127.0.0.1"}`)
-	n.refused(t, http.StatusUnprocessableEntity, "--decoder-targets", http.MethodPost, backend.DecodersPath, `{"name":"x","url":"http://10.0.0.1"}`)
-	n.refused(t, http.StatusNotFound, "", http.MethodPost, backend.DecodersPath+"/good/dead", `{"id":"1"}`)
+	n.refused(t, http.StatusConflict, "3303/5700", http.MethodDelete, api.DecodersPath+"/good", "")
+	n.refused(t, http.StatusConflict, "already", http.MethodPost, api.DecodersPath, `{"name":"good","url":"http://127.0.0.1"}`)
+	n.refused(t, http.StatusUnprocessableEntity, "--decoder-targets", http.MethodPost, api.DecodersPath, `{"name":"x","url":"http://10.0.0.1"}`)
+	n.refused(t, http.StatusNotFound, "", http.MethodPost, api.DecodersPath+"/good/dead", `{"id":"1"}`)
 	audit := must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodGet, "/audit/auditRecords?pageSize=100", ""))
 	if text := string(audit.Body); !strings.Contains(text, "decoder/good") || strings.Contains(text, decoderSecret) {
 		t.Errorf("the audit has %s", text)
@@ -167,11 +167,11 @@ func TestDecodersAfterKill(t *testing.T) {
 	data := t.TempDir()
 	p := must[*process](t)(launch(t, data))
 	addresses := p.addresses()
-	api := apptest.NewAPI(p.http)
-	defer api.Close()
+	caller := apptest.NewAPI(p.http)
+	defer caller.Close()
 	var closed atomic.Bool
 	closed.Store(true)
-	decode(t, api, decoding(t, &closed), map[int]string{5700: "gute Fühler"})
+	decode(t, caller, decoding(t, &closed), map[int]string{5700: "gute Fühler"})
 	const devices, each = 4, 10
 	want := []int{}
 	for i := range devices {
@@ -187,16 +187,16 @@ func TestDecodersAfterKill(t *testing.T) {
 	p = relaunch(t, data, addresses)
 	closed.Store(false)
 	check(t, apptest.Eventually(func() error {
-		r, err := api.Expect(http.StatusOK, http.MethodGet, backend.DecodersPath+"/gute%20F%C3%BChler", "")
+		r, err := caller.Expect(http.StatusOK, http.MethodGet, api.DecodersPath+"/gute%20F%C3%BChler", "")
 		if err == nil && !strings.Contains(string(r.Body), `"waiting":0`) {
 			err = errors.New(string(r.Body))
 		}
 		return err
 	}))
-	if all, err := measured(api); err != nil || !slices.Equal(all, want) {
+	if all, err := measured(caller); err != nil || !slices.Equal(all, want) {
 		t.Errorf("%d measurements, want %d: %v, %v", len(all), len(want), all, err)
 	}
-	r := must[apptest.Reply](t)(api.Expect(http.StatusOK, http.MethodGet, platform.AlarmsPath+"?pageSize=10", ""))
+	r := must[apptest.Reply](t)(caller.Expect(http.StatusOK, http.MethodGet, platform.AlarmsPath+"?pageSize=10", ""))
 	if strings.Contains(string(r.Body), "Decod") {
 		t.Errorf("there are alarms: %s", r.Body)
 	}
@@ -222,7 +222,7 @@ func TestDecodersOfCluster(t *testing.T) {
 	decode(t, nodes[1].api, decoding(t, &closed), map[int]string{5700: "good", 5601: "refuse"})
 	for _, n := range nodes {
 		check(t, apptest.Eventually(func() error {
-			r, err := n.api.Expect(http.StatusOK, http.MethodGet, backend.ProtocolsPath+"/3303", "")
+			r, err := n.api.Expect(http.StatusOK, http.MethodGet, api.ProtocolsPath+"/3303", "")
 			if err == nil && strings.Count(string(r.Body), `"decoder"`) != 2 {
 				err = errors.New("it is not mapped yet")
 			}
@@ -235,14 +235,14 @@ func TestDecodersOfCluster(t *testing.T) {
 			t.Fatal(code)
 		}
 	}
-	dead := backend.DecodersPath + "/refuse/dead"
+	dead := api.DecodersPath + "/refuse/dead"
 	for i, n := range nodes {
 		check(t, apptest.Eventually(func() error {
 			all, err := measured(n.api)
 			if err == nil && !slices.Equal(all, []int{0, 1, 2}) {
 				err = fmt.Errorf("node %d answers %v", i, all)
 			}
-			for path, want := range map[string]int{backend.DecodersPath + "/good/calls": 3, dead + "?pageSize=2000": 3} {
+			for path, want := range map[string]int{api.DecodersPath + "/good/calls": 3, dead + "?pageSize=2000": 3} {
 				r, failed := n.api.Expect(http.StatusOK, http.MethodGet, path, "")
 				if got := strings.Count(string(r.Body), `"device"`); failed == nil && got != want {
 					failed = fmt.Errorf("node %d has %d at %s", i, got, path)

@@ -10,13 +10,13 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
-	"dormouse/node/internal/devicedata/alarmrules"
+	"dormouse/node/service/alarmrules"
 )
 
-const tankMapping = backend.ProtocolsPath + "/3303/resources/5701"
+const tankMapping = api.ProtocolsPath + "/3303/resources/5701"
 
 func TestInheritedDecoderIsChangedOrRemoved(t *testing.T) {
 	suite.Integration(t)
@@ -49,7 +49,7 @@ func TestInheritedDecoderIsChangedOrRemoved(t *testing.T) {
 	tenant.do("DELETE", tankMapping, "")
 	admin.do("PUT", tankMapping, `{}`)
 	tenant.await(platform.AuditPath, "resourceMapping.changedByManagement")
-	tenant.post(backend.DecodersPath, `{"name":"tank","url":"https://decoder.invalid"}`)
+	tenant.post(api.DecodersPath, `{"name":"tank","url":"https://decoder.invalid"}`)
 	tenant.do("PUT", tankMapping, `{"customActions":[{"decoder":"tank"}]}`)
 	admin.do("DELETE", tankPath, "")
 }
@@ -61,7 +61,7 @@ func TestDecoderForEachVendor(t *testing.T) {
 	n := start(t, c, app.Options{})
 	admin := caller{t, n.api}
 	admin.addTank()
-	admin.post(backend.DecodersPath, `{"name":"other","script":"function Decode() { return {bar: 7} }"}`)
+	admin.post(api.DecodersPath, `{"name":"other","script":"function Decode() { return {bar: 7} }"}`)
 	group := admin.post(platform.ObjectsPath, `{"name":"North","c8y_IsDeviceGroup":{}}`)
 	const vendors = `{"customActions":[{"decoder":"tank","filter":"hw:T100"},{"decoder":"other","filter":"group:North"}]}`
 	admin.do("PUT", tankMapping, vendors)
@@ -77,7 +77,7 @@ func TestDecoderForEachVendor(t *testing.T) {
 		sendPayload(t, d, hourly(0, i+1))
 	}
 	admin.expectReadings(1)
-	admin.await(backend.DecodersPath+"/other", `"waiting":0`)
+	admin.await(api.DecodersPath+"/other", `"waiting":0`)
 	if stored := admin.list(platform.MeasurementsPath, "&type=other"); len(stored) != 1 {
 		t.Errorf("the other decoder has stored %s", stored)
 	}

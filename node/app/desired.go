@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"dormouse/node/admin"
-	"dormouse/node/backend"
-	"dormouse/node/bulkops"
+	"dormouse/node/api"
+	"dormouse/node/service/campaigns"
 )
 
 // desiredStateEntry returns the entry for the desired state feature in the node's list of services. The entry
@@ -18,10 +18,10 @@ func (a *App) desiredStateEntry() serviceEntry {
 
 // neededRevisions returns a function that lists the profile revisions (snapshots of a named set of device
 // settings) that a tenant's campaigns still refer to.
-func neededRevisions(s *bulkops.Service) func(context.Context, string) (map[int64]bool, error) {
+func neededRevisions(s *campaigns.Service) func(context.Context, string) (map[int64]bool, error) {
 	return func(ctx context.Context, tenant string) (map[int64]bool, error) {
 		needed := map[int64]bool{}
-		for page := (backend.Page{Size: 100}); ; {
+		for page := (api.Page{Size: 100}); ; {
 			list, err := s.In(tenant).Campaigns().List(ctx, nil, page)
 			for _, c := range list.Items {
 				if c.Profile != nil {

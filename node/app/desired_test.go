@@ -12,9 +12,9 @@ import (
 
 	simulated "dormouse/bench/device"
 	"dormouse/codec/platform"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 	"dormouse/node/cli"
 )
 
@@ -69,7 +69,7 @@ func driftUntilGivenUp(t *testing.T, byCampaign bool) {
 	t.Cleanup(func() { <-done })
 	await("managedObject", getting(platform.ExternalIDAddress(platform.Serial, "meter")))
 
-	send(http.StatusCreated, http.MethodPost, backend.ProfilesPath, `{"name":"east","values":[{"path":"/3/0/14","type":"String","value":"+09:00"}]}`)
+	send(http.StatusCreated, http.MethodPost, api.ProfilesPath, `{"name":"east","values":[{"path":"/3/0/14","type":"String","value":"+09:00"}]}`)
 	if byCampaign {
 		const campaigns = "/service/lwm2m-agent/campaigns"
 		await("meter", typing("devices find"))
@@ -79,7 +79,7 @@ func driftUntilGivenUp(t *testing.T, byCampaign bool) {
 	} else {
 		typing("devices keep meter east")()
 	}
-	send(http.StatusNoContent, http.MethodDelete, backend.ProfilesPath+"/east", "") // that changes no device
+	send(http.StatusNoContent, http.MethodDelete, api.ProfilesPath+"/east", "") // that changes no device
 	address := platform.DeviceAddress("meter", "desired")
 	await(`"state":"givenUp"`, func() string {
 		state := getting(address)()

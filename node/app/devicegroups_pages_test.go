@@ -12,10 +12,10 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 	"dormouse/node/cli"
-	"dormouse/node/internal/grouptable"
+	"dormouse/node/service/groups/grouptable"
 )
 
 // formFiller opens pages and posts their forms without a browser.
@@ -134,7 +134,7 @@ func TestLimitedUserSeesOnlyOwnGroups(t *testing.T) {
 	}
 	for _, path := range []string{
 		grouptable.Path + "?parent=", platform.AlarmsPath + "?format=csv&group=", platform.AlarmsPath + "/count?group=",
-		backend.AlarmGroupsPath + "?group=",
+		api.AlarmGroupsPath + "?group=",
 	} {
 		if own := string(ann.do(http.MethodGet, path+d.harbour, "")); strings.Contains(own, d.north) {
 			t.Errorf("%s names the group above: %s", path, own)

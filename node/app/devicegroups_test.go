@@ -18,11 +18,11 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 	"dormouse/node/cli"
-	"dormouse/node/internal/grouptable"
+	"dormouse/node/service/groups/grouptable"
 )
 
 // districts is a node with two districts. North contains n1, the gateway g, and the subgroup Harbour with n2. South
@@ -140,7 +140,7 @@ func TestGroupsCountDevicesAndExportAlarms(t *testing.T) {
 
 	d.command(cli.Done, "alarms acknowledge --group North", "^21 alarms acknowledged")
 	d.command(cli.Done, "alarms list --group South --status active", `^ID[^\n]*\n[^\n]*\n[^\n]*\n$`)
-	wantText(t, string(d.do(http.MethodGet, backend.AlarmGroupsPath+"?group="+d.south, "")), `"total":5`)
+	wantText(t, string(d.do(http.MethodGet, api.AlarmGroupsPath+"?group="+d.south, "")), `"total":5`)
 	must[apptest.Reply](t)(d.api.Expect(http.StatusOK, http.MethodPut, platform.AlarmsPath+"?group="+d.harbour, `{"status":"CLEARED"}`))
 	d.awaitTable("", "North 3 1 18", "South 3 0 2")
 	for _, c := range []struct {

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 	"dormouse/node/cli"
 )
 
@@ -75,7 +75,7 @@ func (m *mate) replace(join *mate) {
 	m.wipe()
 	m.startWith("--cluster", m.gossip(), "--node", m.name, "--join", join.gossip(), "--replace")
 	m.serves()
-	var layout backend.Layout
+	var layout api.Layout
 	check(m.t, m.get("/cluster/shards", &layout))
 	for _, g := range layout.Shards {
 		if len(g.Voters) != 3 || !slices.Contains(g.Voters, m.name) {
@@ -127,13 +127,13 @@ func TestDisasterTwoNodesOfOneName(t *testing.T) {
 	double.answers("/readyz", http.StatusServiceUnavailable, "belongs to node") // it has met the others
 	mentions(t, double.diagnosed(cli.Failed, "not_ready not_asked"), "belongs to node")
 
-	var old backend.Node // it loses its disk, and the other one is to take its place
+	var old api.Node // it loses its disk, and the other one is to take its place
 	check(t, a.get("/cluster/nodes/c", &old))
 	c.terminate()
 	check(t, apptest.Eventually(func() error {
 		<-time.After(lookEvery)
-		var d backend.Diagnosis
-		if err := a.get(backend.DoctorPath, &d); err != nil || !strings.Contains(fmt.Sprint(d), "dormouse members remove "+old.ID) {
+		var d api.Diagnosis
+		if err := a.get(api.DoctorPath, &d); err != nil || !strings.Contains(fmt.Sprint(d), "dormouse members remove "+old.ID) {
 			return fmt.Errorf("%+v, %v", d, err)
 		}
 		return nil

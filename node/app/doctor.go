@@ -9,20 +9,20 @@ import (
 	"sync"
 	"time"
 
-	actors "dormouse/actors/access"
-	"dormouse/codec/release"
 	"dormouse/codec/wire"
-	"dormouse/node/backend"
-	"dormouse/node/certs"
-	"dormouse/node/internal/dataout/subscriptions"
-	"dormouse/node/internal/upkeep/doctor"
+	"dormouse/internal/util/release"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/ops/certs"
+	"dormouse/node/ops/doctor"
+	"dormouse/node/service/dataout/subscriptions"
 )
 
-// examiner implements backend.Doctor. It collects the facts about the cluster that package doctor
+// examiner implements api.Doctor. It collects the facts about the cluster that package doctor
 // evaluates.
 type examiner struct{ a *App }
 
-func (e examiner) NoteBackup(ctx context.Context, receipt backend.BackupReceipt) error {
+func (e examiner) NoteBackup(ctx context.Context, receipt api.BackupReceipt) error {
 	e.a.noteSealKeyCopies(receipt.SealKeyCopies)
 	err := e.a.requireSealKeyCopies(ctx)
 	if err != nil {
@@ -33,11 +33,11 @@ func (e examiner) NoteBackup(ctx context.Context, receipt backend.BackupReceipt)
 
 // Diagnose collects facts from all nodes and returns the cluster's health report. The nodes are queried
 // concurrently, so any number of unresponsive nodes delay the result by at most two timeouts (nodeStatusTimeout).
-func (e examiner) Diagnose(ctx context.Context) (backend.Diagnosis, error) {
+func (e examiner) Diagnose(ctx context.Context) (api.Diagnosis, error) {
 	cluster := e.a.cluster()
 	nodes, err := cluster.Nodes(ctx)
 	if err != nil {
-		return backend.Diagnosis{}, err
+		return api.Diagnosis{}, err
 	}
 	facts := doctor.Facts{Nodes: make([]doctor.Node, len(nodes))}
 	var asking sync.WaitGroup
@@ -62,7 +62,7 @@ func (e examiner) Diagnose(ctx context.Context) (backend.Diagnosis, error) {
 	asking.Wait()
 	// After a recovery, read the shards again so that their state is newer than the nodes' reports.
 	// Otherwise a node that became a voter in between would appear to be outdated.
-	if slices.ContainsFunc(facts.Shards, func(s backend.ShardGroup) bool { return s.Term >= doctor.RecoveredTerm }) {
+	if slices.ContainsFunc(facts.Shards, func(s api.ShardGroup) bool { return s.Term >= doctor.RecoveredTerm }) {
 		if shards, err := cluster.Shards(ctx); err == nil {
 			facts.Shards = shards
 		}
@@ -90,7 +90,7 @@ func (e examiner) readSubscriptions(ctx context.Context) (all []doctor.Subscript
 		slots <- struct{}{}
 		asking.Go(func() {
 			defer func() { <-slots }()
-			tenant := actors.Named(stored)
+			tenant := access.Named(stored)
 			list, err := e.a.subscriptions.List(ctx, tenant)
 			mu.Lock()
 			defer mu.Unlock()
@@ -135,8 +135,8 @@ func (e examiner) readBackup() *doctor.Backup {
 // foundingTime returns the time at which the cluster created its first tenant, or the zero time if that
 // cannot be read.
 func (e examiner) foundingTime() time.Time {
-	value, _, _ := e.a.access.System().Get(wire.ClassTenant, actors.TenantKey(actors.Management))
-	tenant, _ := actors.ParseTenant(actors.Management, value)
+	value, _, _ := e.a.access.System().Get(wire.ClassTenant, access.TenantKey(access.Management))
+	tenant, _ := access.ParseTenant(access.Management, value)
 	return tenant.Created
 }
 
@@ -173,7 +173,7 @@ func (a *App) report() *doctor.Report {
 		r.Doubles = a.peers.Doubles()
 		for _, shard := range a.env.Shards.All() {
 			if s, _ := a.engine.Status(shard); slices.Contains(s.Voters, a.self.ID) {
-				r.Votes = append(r.Votes, backend.ShardName(shard))
+				r.Votes = append(r.Votes, api.ShardName(shard))
 			}
 		}
 	}

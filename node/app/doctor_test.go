@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 	"dormouse/node/cli"
 )
 
@@ -25,7 +25,7 @@ func (m *mate) diagnosed(status int, codes string, flags ...string) (text string
 	check(m.t, apptest.Eventually(func() error {
 		var out strings.Builder
 		got := cli.Run("doctor", append(flags, "--json"), cli.System{In: strings.NewReader(""), Out: &out, Err: &out, Getenv: m.variable})
-		var d backend.Diagnosis
+		var d api.Diagnosis
 		err := json.Unmarshal([]byte(out.String()), &d)
 		var found []string
 		for _, f := range d.Findings {
@@ -96,7 +96,7 @@ func TestDoctorOnCertificatesAndBackups(t *testing.T) {
 	mentions(t, a.diagnosed(3, "two_nodes"), "No backup has been made yet")
 
 	a.tell("backup", filepath.Join(files, "backup.tar"))
-	b.answers(backend.DoctorPath, http.StatusOK, "The last backup was saved on")
+	b.answers(api.DoctorPath, http.StatusOK, "The last backup was saved on")
 	b.terminate()
 	b.start(a)
 	mentions(t, b.diagnosed(3, "two_nodes"), "The last backup was saved on")
@@ -117,12 +117,12 @@ func TestDoctorOnDownloadsAndRights(t *testing.T) {
 
 	m.startWith("--public-host", "127.0.0.1")
 	mentions(t, m.isWell(), "at addresses that the nodes themselves can reach")
-	must[apptest.Reply](t)(m.api.Expect(http.StatusOK, http.MethodPost, backend.BackupPath, "")) // a client that confirms nothing
+	must[apptest.Reply](t)(m.api.Expect(http.StatusOK, http.MethodPost, api.BackupPath, "")) // a client that confirms nothing
 	mentions(t, m.isWell(), "The last backup was saved on")
 
 	const password = "a word that nobody guesses"
 	must[apptest.Reply](t)(m.api.Expect(http.StatusCreated, http.MethodPost, "/tenant/tenants", `{"id":"acme","company":"Acme","adminName":"ann","adminPass":"`+password+`"}`))
 	ann := m.api.As("acme/ann", password)
-	must[apptest.Reply](t)(ann.Expect(http.StatusForbidden, http.MethodGet, backend.DoctorPath, ""))
-	must[apptest.Reply](t)(ann.Expect(http.StatusForbidden, http.MethodPost, backend.BackupSavedPath, ""))
+	must[apptest.Reply](t)(ann.Expect(http.StatusForbidden, http.MethodGet, api.DoctorPath, ""))
+	must[apptest.Reply](t)(ann.Expect(http.StatusForbidden, http.MethodPost, api.BackupSavedPath, ""))
 }

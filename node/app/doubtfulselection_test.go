@@ -8,14 +8,14 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api"
+	"dormouse/node/api/configcheck"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 	"dormouse/node/cli"
-	"dormouse/node/internal/campaigns/campaign"
-	"dormouse/node/internal/campaigns/keyrotation"
-	"dormouse/node/internal/configcheck"
-	"dormouse/node/internal/devicedata/alarmrules"
-	"dormouse/node/internal/exclusions"
+	"dormouse/node/service/alarmrules"
+	"dormouse/node/service/campaigns/rollout"
+	"dormouse/node/service/coverage/exclusions"
+	"dormouse/node/service/credentials/keyrotation"
 )
 
 const rebootPrototype = `"operationPrototype":{"c8y_Command":{"text":"execute /3/0/4"}}`
@@ -25,12 +25,12 @@ func TestDoubtfulSelectionsNeedAConfirmation(t *testing.T) {
 	t.Parallel()
 	d := newDistricts(t)
 	const code = exclusions.UnmatchedExclusion
-	draft := campaign.Path + "/" + d.post(campaign.Path, `{"targets":{"filter":"-hw:M20O"},`+rebootPrototype+`}`)
+	draft := rollout.Path + "/" + d.post(rollout.Path, `{"targets":{"filter":"-hw:M20O"},`+rebootPrototype+`}`)
 	for _, r := range [][3]string{
 		{"POST", platform.BulkOperationsPath, `{"filter":"-North/Harbour",` + rebootPrototype + `}`},
 		{"POST", draft + "/exclude", `{"filter":"Harbour"}`},
 		{"POST", draft + "/start", `{}`},
-		{"POST", backend.CancelOperationsPath, `{"q":"-hw:M20O"}`},
+		{"POST", api.CancelOperationsPath, `{"q":"-hw:M20O"}`},
 		{"POST", keyrotation.RotatePath, `{"filter":"-hw:M20O"}`},
 		{"POST", keyrotation.RetirePath, `{"filter":"-hw:M20O"}`},
 		{"GET", platform.DevicesPath + "?forAction=true&q=-hw:M20O", ""},
@@ -67,7 +67,7 @@ func TestReadsNeedNoConfirmationOfTheirSelection(t *testing.T) {
 	d.command(cli.Done, "bulk run --filter=-fw:2.0 read /3/0/0", "excludes no device")
 	d.command(cli.Done, "bulk run --filter=n1 discover /3", "Devices: 2")
 	newFormFiller(t, d.node, "admin", apptest.AdminPassword).post("/ui/bulk/new?q=-fw:2.0", "do=start&text=read+/3/0/0", "Saved with warnings")
-	draft := campaign.Path + "/" + d.post(campaign.Path, `{"targets":{"filter":"-fw:2.0"},%s}`, read)
+	draft := rollout.Path + "/" + d.post(rollout.Path, `{"targets":{"filter":"-fw:2.0"},%s}`, read)
 	d.do("POST", draft+"/exclude", `{"filter":"hw:X"}`)
 	d.do("POST", draft+"/start", `{}`)
 

@@ -14,10 +14,10 @@ import (
 	"dormouse/actors/firmware"
 	"dormouse/codec/coap"
 	"dormouse/codec/wire"
-	"dormouse/node/certs"
-	"dormouse/node/download"
-	"dormouse/node/images"
-	"dormouse/node/ingress"
+	"dormouse/node/ops/certs"
+	"dormouse/node/service/images"
+	"dormouse/node/transport/download"
+	"dormouse/node/transport/ingress"
 )
 
 // downloads groups the components that serve firmware to devices. Together, the embedded types

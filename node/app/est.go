@@ -6,7 +6,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/internal/pki/est"
+	"dormouse/node/service/pki/est"
 )
 
 // newEST creates the EST (Enrollment over Secure Transport) server, and returns its entry in the node's list

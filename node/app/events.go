@@ -12,11 +12,11 @@ import (
 	"dormouse/actors/shell"
 	"dormouse/codec/ids"
 	"dormouse/node/admin"
-	"dormouse/node/dtlsfront"
-	"dormouse/node/ingress"
-	"dormouse/node/internal/transport/coaptcp"
-	"dormouse/node/internal/upkeep/doctor"
-	"dormouse/node/metrics"
+	"dormouse/node/ops/doctor"
+	"dormouse/node/ops/metrics"
+	"dormouse/node/transport/coaptcp"
+	"dormouse/node/transport/dtls"
+	"dormouse/node/transport/ingress"
 	"dormouse/persistence/store"
 )
 
@@ -29,9 +29,9 @@ type counts struct {
 
 	handshakes  atomic.Uint64 // done
 	handshaking atomic.Int64  // nanoseconds from the ClientHello with a cookie to the end of those
-	failed      [dtlsfront.FailureKinds]atomic.Uint64
-	refused     [dtlsfront.Refusals]atomic.Uint64
-	resumptions [dtlsfront.ResumptionResults]atomic.Uint64
+	failed      [dtls.FailureKinds]atomic.Uint64
+	refused     [dtls.Refusals]atomic.Uint64
+	resumptions [dtls.ResumptionResults]atomic.Uint64
 
 	strayRecords atomic.Uint64 // DTLS records that have matched no session
 	strayHistory doctor.StrayHistory

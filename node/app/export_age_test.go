@@ -7,7 +7,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/admin"
-	"dormouse/node/route"
+	"dormouse/node/transport/route"
 )
 
 // Socketless is how a test reaches a node that has no listeners, as it must on a simulated clock.

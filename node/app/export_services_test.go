@@ -6,10 +6,10 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/backend"
-	"dormouse/node/internal/dataout/feed"
-	"dormouse/node/internal/services"
-	"dormouse/node/owner"
+	"dormouse/node/api"
+	"dormouse/node/core/owner"
+	"dormouse/node/core/services"
+	"dormouse/node/service/dataout/feed"
 )
 
 // Services is the node's list.
@@ -57,7 +57,7 @@ func (a *App) LogOfChanges() *feed.Log { return a.changes }
 func (a *App) LimitMoves(left *atomic.Int32) {
 	a.fleet.OnOwnerChange(func(ctx context.Context, at owner.Here, c services.Change, commit func(services.Write) error) error {
 		if c.Kind == services.Move && left.Add(-1) < 0 {
-			return backend.Refuse(backend.ErrUnprocessable, "The move was interrupted.")
+			return api.Refuse(api.ErrUnprocessable, "The move was interrupted.")
 		}
 		return a.services.ChangeOwner(ctx, at, c, commit)
 	})

@@ -6,7 +6,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/internal/transport/signposts"
+	"dormouse/node/transport/route/signposts"
 )
 
 // WakeTask makes one maintenance task due now, so that it need not share its time with the others.

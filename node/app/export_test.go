@@ -9,8 +9,8 @@ import (
 	"dormouse/cluster/shards"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/connector"
-	"dormouse/node/peers"
+	"dormouse/node/ops/peers"
+	"dormouse/node/service/connector"
 	"dormouse/persistence/store"
 )
 

@@ -10,15 +10,15 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
-	"dormouse/node/backend"
-	"dormouse/node/formats"
-	"dormouse/node/peers"
+	"dormouse/node/api"
+	"dormouse/node/ops/peers"
+	"dormouse/node/ops/peers/formats"
 )
 
 // Format returns the data format version (format level) of a standalone node, and the status of any
-// unfinished upgrade. It implements backend.Cluster.
-func (o alone) Format(context.Context) (backend.Format, error) {
-	f := backend.Format{Level: int(o.a.formats.Level())}
+// unfinished upgrade. It implements api.Cluster.
+func (o alone) Format(context.Context) (api.Format, error) {
+	f := api.Format{Level: int(o.a.formats.Level())}
 	if newest := int(o.a.formats.Program().Newest); newest > f.Level {
 		f.Next = newest
 	} else {
@@ -28,14 +28,14 @@ func (o alone) Format(context.Context) (backend.Format, error) {
 }
 
 // Finalize finishes the upgrade of a standalone node by switching to the newest data format version (format
-// level) that the node can read. It implements backend.Cluster.
-func (o alone) Finalize(ctx context.Context) (backend.Format, error) {
+// level) that the node can read. It implements api.Cluster.
+func (o alone) Finalize(ctx context.Context) (api.Format, error) {
 	f, err := o.Format(ctx)
 	if err != nil || f.Next == 0 {
 		return f, errors.Join(err, errNothingToFinalize(o.a.formats.Level()))
 	}
 	if !o.a.formats.IsMigrated() {
-		return f, backend.Refuse(backend.ErrConflict, "The upgrade cannot be finalized yet: the node has not recorded the migration of its data.")
+		return f, api.Refuse(api.ErrConflict, "The upgrade cannot be finalized yet: the node has not recorded the migration of its data.")
 	}
 	b := new(wire.Batch)
 	formats.Raise(b, format.Level(f.Next))
@@ -44,19 +44,19 @@ func (o alone) Finalize(ctx context.Context) (backend.Format, error) {
 		_, err = o.a.formats.Refresh()
 	}
 	if err != nil {
-		return f, fmt.Errorf("%w: %w", backend.ErrBusy, err)
+		return f, fmt.Errorf("%w: %w", api.ErrBusy, err)
 	}
-	return backend.Format{Level: int(o.a.formats.Level()), Waits: "This release does not support a newer format level."}, nil
+	return api.Format{Level: int(o.a.formats.Level()), Waits: "This release does not support a newer format level."}, nil
 }
 
 func errNothingToFinalize(level format.Level) error {
-	return backend.Refuse(backend.ErrConflict, "There is nothing to finalize: format level %d is active, and this node's release does not support a newer level.", level)
+	return api.Refuse(api.ErrConflict, "There is nothing to finalize: format level %d is active, and this node's release does not support a newer level.", level)
 }
 
 // Format returns the cluster-wide data format version (format level), and the status of any unfinished
-// upgrade. It implements backend.Cluster.
-func (o among) Format(context.Context) (backend.Format, error) {
-	f := backend.Format{Level: int(o.a.formats.Level())}
+// upgrade. It implements api.Cluster.
+func (o among) Format(context.Context) (api.Format, error) {
+	f := api.Format{Level: int(o.a.formats.Level())}
 	next, err := o.a.peers.NextFormat()
 	switch {
 	case errors.Is(err, peers.ErrFormat):
@@ -69,19 +69,19 @@ func (o among) Format(context.Context) (backend.Format, error) {
 }
 
 // Finalize finishes an upgrade by switching the cluster to the newest data format version (format level) that
-// all nodes can read. It implements backend.Cluster.
-func (o among) Finalize(ctx context.Context) (backend.Format, error) {
+// all nodes can read. It implements api.Cluster.
+func (o among) Finalize(ctx context.Context) (api.Format, error) {
 	level, err := o.a.peers.Finalize(ctx)
 	switch {
 	case errors.Is(err, peers.ErrFormat) && o.a.formats.Level() == o.a.formats.Program().Newest:
-		return backend.Format{}, errNothingToFinalize(o.a.formats.Level())
+		return api.Format{}, errNothingToFinalize(o.a.formats.Level())
 	case errors.Is(err, peers.ErrFormat):
-		return backend.Format{}, backend.Refuse(backend.ErrConflict, "The upgrade cannot be finalized yet: %s.", reason(err))
+		return api.Format{}, api.Refuse(api.ErrConflict, "The upgrade cannot be finalized yet: %s.", reason(err))
 	case err != nil:
-		return backend.Format{}, fmt.Errorf("%w: %w", backend.ErrBusy, err)
+		return api.Format{}, fmt.Errorf("%w: %w", api.ErrBusy, err)
 	}
 	o.a.awaitLevel(ctx, level)
-	return backend.Format{Level: int(level)}, nil
+	return api.Format{Level: int(level)}, nil
 }
 
 // awaitLevel gives this node a few seconds to apply a format level that the cluster has committed, so that the caller's
@@ -110,7 +110,7 @@ func (a *App) levelReadableByAll() (level format.Level, upgrading bool, err erro
 
 // addUpgradeStatus fills in the fields of f that describe an unfinished software upgrade: whether one is in
 // progress and, if applicable, when the cluster will switch to the newer data format automatically.
-func (a *App) addUpgradeStatus(f *backend.Format) error {
+func (a *App) addUpgradeStatus(f *api.Format) error {
 	_, upgrading, err := a.levelReadableByAll()
 	if err != nil || !upgrading {
 		return err

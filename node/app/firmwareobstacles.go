@@ -4,7 +4,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/internal/upkeep/doctor"
+	"dormouse/node/ops/doctor"
 )
 
 // maxFirmwareDiagnosed is lower than maxDevicesDiagnosed, because several records of each device are read.

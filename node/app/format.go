@@ -6,9 +6,9 @@ import (
 
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
-	"dormouse/node/formats"
-	"dormouse/node/peers"
-	"dormouse/node/retention"
+	"dormouse/node/ops/peers"
+	"dormouse/node/ops/peers/formats"
+	"dormouse/node/service/retention"
 )
 
 // openFormats refuses data that this program does not read, before anything is

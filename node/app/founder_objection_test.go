@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"dormouse/codec/wire"
-	"dormouse/node/peers"
+	"dormouse/node/ops/peers"
 )
 
 func TestANewClusterWaitsForAnObjection(t *testing.T) {

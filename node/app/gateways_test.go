@@ -17,10 +17,10 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
-	"dormouse/node/internal/services"
+	"dormouse/node/core/services"
 )
 
 // hall is a gateway with the sensors s0 and s1, under the prefixes d0 and d1.
@@ -115,7 +115,7 @@ func TestEndDevicesAreDevices(t *testing.T) {
 		t.Errorf("written: %q", h.written)
 	}
 
-	if file := string(admin.do("GET", backend.BulkPath, "", "Accept", "text/csv")); !strings.Contains(file, "hall/1") || strings.Contains(file, "hall/1/s") {
+	if file := string(admin.do("GET", api.BulkPath, "", "Accept", "text/csv")); !strings.Contains(file, "hall/1") || strings.Contains(file, "hall/1/s") {
 		t.Errorf("the export is %s", file)
 	}
 	n.refused(t, 422, "update the gateway instead", "POST", platform.OperationsPath, `{"deviceId":"`+first+`","c8y_Firmware":{"name":"a","version":"1","url":"coap://127.0.0.1/a"}}`)

@@ -9,10 +9,10 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api/preferences"
 	"dormouse/node/app"
-	"dormouse/node/internal/campaigns/campaign"
-	"dormouse/node/internal/devicedata/alarmrules"
-	"dormouse/node/internal/front/preferences"
+	"dormouse/node/service/alarmrules"
+	"dormouse/node/service/campaigns/rollout"
 )
 
 func (c caller) addGroup(name string, members ...any) (id string) {
@@ -42,7 +42,7 @@ func TestStoredFiltersFollowARenamedGroup(t *testing.T) {
 
 	c.post(alarmrules.Path, `{"name":"warm","filter":"group:Harbour","path":"/3303/*/5700","observe":false,"levels":[{"severity":"CRITICAL","above":15}]}`)
 	c.post(preferences.ViewsPath, `{"name":"Cold","page":"devices","query":"q=group%%3AHarbour","pinned":true}`)
-	draft := campaign.Path + "/" + c.post(campaign.Path, `{"targets":{"filter":"group:Harbour"},"operationPrototype":{"c8y_Command":{"text":"read /3/0/0"}}}`)
+	draft := rollout.Path + "/" + c.post(rollout.Path, `{"targets":{"filter":"group:Harbour"},"operationPrototype":{"c8y_Command":{"text":"read /3/0/0"}}}`)
 	upload(t, fridge, time.Now().Add(-time.Minute), 30)
 	raised := c.awaitAlarms("Rule_warm_0 CRITICAL ACTIVE")
 	expectFilter := func(inJSON, inQuery string) {

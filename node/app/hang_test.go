@@ -15,9 +15,9 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 	"dormouse/persistence/store"
 )
 
@@ -64,7 +64,7 @@ const usualTick = 100 * time.Millisecond
 // tripled waits until every shard has three voters: no fewer can do without one.
 func (n node) tripled(t *testing.T) {
 	t.Helper()
-	n.allGroups(t, func(g backend.ShardGroup) bool { return len(g.Voters) == 3 && len(g.Learners) == 0 })
+	n.allGroups(t, func(g api.ShardGroup) bool { return len(g.Voters) == 3 && len(g.Learners) == 0 })
 }
 
 // awaitBalance waits until up to three nodes are ready, and no leadership will move any more. While one
@@ -75,16 +75,16 @@ func awaitBalance(t *testing.T, nodes []node) {
 		if n.settled(t); len(nodes) == 3 {
 			n.tripled(t)
 		}
-		n.allGroups(t, func(g backend.ShardGroup) bool {
+		n.allGroups(t, func(g api.ShardGroup) bool {
 			return g.Shard == "system" || len(g.Wanted) == len(nodes) && g.Leader == g.Wanted[0]
 		})
 	}
 }
 
-func (n node) allGroups(t *testing.T, ready func(backend.ShardGroup) bool) {
+func (n node) allGroups(t *testing.T, ready func(api.ShardGroup) bool) {
 	t.Helper()
 	check(t, apptest.Eventually(func() error {
-		var groups struct{ Shards []backend.ShardGroup }
+		var groups struct{ Shards []api.ShardGroup }
 		r, err := n.api.Expect(http.StatusOK, http.MethodGet, "/cluster/shards", "")
 		if err == nil {
 			err = json.Unmarshal(r.Body, &groups)

@@ -11,8 +11,8 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/internal/util/timing"
-	"dormouse/node/backend"
-	"dormouse/node/internal/upkeep/healer"
+	"dormouse/node/api"
+	"dormouse/node/ops/repair/healer"
 )
 
 const (
@@ -86,7 +86,7 @@ func (a *App) replaceDiscarded(ctx context.Context) {
 func (a *App) discardHere(shard ids.Shard) string {
 	s, isHere := a.engine.Status(shard)
 	if a.peers == nil || !isHere || s.Diverged == 0 && !a.scrub.State().Shards[shard].IsDisputed {
-		return fmt.Sprintf("Node %s has no replica of shard %s that is known to differ.", a.name(), backend.ShardName(shard))
+		return fmt.Sprintf("Node %s has no replica of shard %s that is known to differ.", a.name(), api.ShardName(shard))
 	}
 	_, err := a.healer().Source(shard)
 	if err != nil {
@@ -104,7 +104,7 @@ func (a *App) discard(ctx context.Context, node string, shard ids.Shard) error {
 	}
 	answer := processes{a}.ask(ctx, n, processRequest{Discard: &shard})
 	if answer.Missing != "" {
-		return backend.Refuse(backend.ErrConflict, "%s", answer.Missing)
+		return api.Refuse(api.ErrConflict, "%s", answer.Missing)
 	}
 	return nil
 }

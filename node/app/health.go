@@ -9,10 +9,10 @@ import (
 	"dormouse/cluster/shards"
 	"dormouse/codec/ids"
 	"dormouse/internal/util/timing"
-	"dormouse/node/backend"
-	"dormouse/node/internal/upkeep/doctor"
-	"dormouse/node/internal/upkeep/health"
-	"dormouse/node/peers"
+	"dormouse/node/api"
+	"dormouse/node/ops/doctor"
+	"dormouse/node/ops/health"
+	"dormouse/node/ops/peers"
 	"dormouse/persistence/store"
 )
 
@@ -67,16 +67,16 @@ func (a *App) probeDisk(ctx context.Context) {
 }
 
 // outOfService returns a condition that fails if the health model takes this node out of service, and otherwise none.
-func (a *App) outOfService() []backend.Condition {
+func (a *App) outOfService() []api.Condition {
 	why := a.health().OutOfService(a.self.ID)
 	if why == "" {
 		return nil
 	}
-	f := backend.Finding{
+	f := api.Finding{
 		Code: doctor.OutOfService, Sentence: fmt.Sprintf("Node %s is out of service, because %s.", a.name(), why),
 		Cure: "Send devices and requests to the other nodes, as a load balancer does that checks /servez.",
 	}
-	return []backend.Condition{{Name: "health", Detail: f.Sentence, Finding: f}}
+	return []api.Condition{{Name: "health", Detail: f.Sentence, Finding: f}}
 }
 
 func (a *App) measureFaults() {
@@ -95,7 +95,7 @@ func (a *App) measureFaults() {
 }
 
 // addReplicaHealth adds what the model says about one node to the description of a shard.
-func addReplicaHealth(g *backend.ShardGroup, s shards.Status, id ids.Node, model health.Model, name func(ids.Node) string) {
+func addReplicaHealth(g *api.ShardGroup, s shards.Status, id ids.Node, model health.Model, name func(ids.Node) string) {
 	if model.HasDiverged(id, s.Shard) {
 		g.Differing = append(g.Differing, name(id))
 	}

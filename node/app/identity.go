@@ -7,7 +7,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/peers"
+	"dormouse/node/ops/peers"
 )
 
 // openSelf reads who this node is, or makes it somebody. The incarnation is one

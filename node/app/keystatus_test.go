@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/app"
 	"dormouse/node/cli"
-	"dormouse/node/internal/campaigns/keyrotation"
+	"dormouse/node/service/credentials/keyrotation"
 )
 
 func TestKeyStatusOmitsNoKey(t *testing.T) {

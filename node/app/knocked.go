@@ -7,12 +7,12 @@ import (
 	"sync"
 	"time"
 
-	actors "dormouse/actors/access"
 	"dormouse/codec/ids"
-	"dormouse/node/backend"
-	"dormouse/node/owner"
-	"dormouse/node/peers"
-	"dormouse/node/refusals"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/core/owner"
+	"dormouse/node/ops/peers"
+	"dormouse/node/transport/refusals"
 )
 
 // refusalsRequest is the JSON request with which a node fetches another node's list of rejected devices
@@ -28,9 +28,9 @@ const refusalsCallTimeout = 3 * time.Second
 // knocked collects the rejected connection attempts of devices from all nodes, and returns those that the
 // tenant may see. A tenant sees its own devices, and the management tenant also sees unknown devices. The
 // result's Missing field lists the nodes that did not respond.
-func (a *App) knocked(ctx context.Context, tenant string) (all backend.Refusals, err error) {
-	want := refusalsRequest{actors.Stored(tenant), tenant == actors.Management}
-	lists := [][]backend.Refusal{a.refused.Of(want.Tenant, want.Strangers)}
+func (a *App) knocked(ctx context.Context, tenant string) (all api.Refusals, err error) {
+	want := refusalsRequest{access.Stored(tenant), tenant == access.Management}
+	lists := [][]api.Refusal{a.refused.Of(want.Tenant, want.Strangers)}
 	if a.peers != nil {
 		nodes, err := a.peers.Nodes()
 		if err != nil {
@@ -40,7 +40,7 @@ func (a *App) knocked(ctx context.Context, tenant string) (all backend.Refusals,
 		if err != nil {
 			return all, err
 		}
-		told := make([][]backend.Refusal, len(nodes))
+		told := make([][]api.Refusal, len(nodes))
 		missing := make([]string, len(nodes))
 		var asked sync.WaitGroup
 		for i := range nodes {
@@ -51,7 +51,7 @@ func (a *App) knocked(ctx context.Context, tenant string) (all backend.Refusals,
 		asked.Wait()
 		for i, why := range missing {
 			if why != "" {
-				all.Missing = append(all.Missing, backend.Missing{Node: nodes[i].Name, Reason: why})
+				all.Missing = append(all.Missing, api.Missing{Node: nodes[i].Name, Reason: why})
 			}
 		}
 		lists = append(lists, told...)
@@ -64,10 +64,10 @@ func (a *App) knocked(ctx context.Context, tenant string) (all backend.Refusals,
 // that the tenant no longer owns, or has added again since the attempt. Such stale entries exist because each
 // node keeps its own list, and is not told when a device is moved or deleted. An entry is kept if the
 // device's shard cannot be read.
-func (a *App) dropStaleRefusals(tenant string, list []backend.Refusal) []backend.Refusal {
+func (a *App) dropStaleRefusals(tenant string, list []api.Refusal) []api.Refusal {
 	fleet := a.fleet.In(tenant)
 	var unread error
-	return slices.DeleteFunc(list, func(r backend.Refusal) bool {
+	return slices.DeleteFunc(list, func(r api.Refusal) bool {
 		id, err := ids.ParseObject(r.Device)
 		if err != nil || unread != nil { // an unknown device, or a read has failed and the next would wait just as long
 			return false
@@ -80,7 +80,7 @@ func (a *App) dropStaleRefusals(tenant string, list []backend.Refusal) []backend
 
 // fetchRefusals fetches the list of rejected devices from another node. If that fails, missing is a
 // sentence that explains why.
-func (a *App) fetchRefusals(ctx context.Context, n *peers.NodeView, request []byte) (list []backend.Refusal, missing string) {
+func (a *App) fetchRefusals(ctx context.Context, n *peers.NodeView, request []byte) (list []api.Refusal, missing string) {
 	if !n.Alive {
 		return nil, "The node is down or unreachable."
 	}

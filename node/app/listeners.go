@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dormouse/node/config"
-	"dormouse/node/ingress"
+	"dormouse/node/transport/ingress"
 )
 
 // gatherFor is what a datagram may wait under steady load. A radio link takes ten times as long.

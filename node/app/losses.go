@@ -4,11 +4,11 @@ import (
 	"context"
 	"time"
 
-	actors "dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/internal/util/timing"
-	"dormouse/node/internal/devicedata/losses"
-	"dormouse/node/system"
+	"dormouse/node/api/access"
+	"dormouse/node/core/system"
+	"dormouse/node/service/telemetry/losses"
 )
 
 // newLossReports creates the service that notifies a tenant when the node has had to drop work for it. It
@@ -18,7 +18,7 @@ func (a *App) newLossReports() serviceEntry {
 		Door:    a.door,
 		Reports: func(tenant string) losses.Reports { return a.telemetry.In(tenant) },
 		Created: func(tenant string) (time.Time, error) {
-			t, err := a.access.Tenant(system.NodeIn(tenant), actors.Named(tenant))
+			t, err := a.access.Tenant(system.NodeIn(tenant), access.Named(tenant))
 			return t.Created, err
 		},
 	})

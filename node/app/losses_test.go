@@ -8,10 +8,10 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
-	"dormouse/node/internal/devicedata/losses"
+	"dormouse/node/service/telemetry/losses"
 )
 
 func (s *sale) as(tenant string) caller {
@@ -45,7 +45,7 @@ func TestTenantIsToldOfARemovedInheritedMapping(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	const (
-		deviceType = backend.ProtocolsPath + "/3303"
+		deviceType = api.ProtocolsPath + "/3303"
 		heat       = `{"measurement":{"type":"heat","series":"heat.T"}}`
 	)
 	s := &sale{T: t, node: start(t, settings(t.TempDir()), app.Options{})}
@@ -60,7 +60,7 @@ func TestTenantIsToldOfARemovedInheritedMapping(t *testing.T) {
 			t.Errorf("after %s: %v", after, err)
 		}
 	}
-	management.do(http.MethodPost, backend.ProtocolsPath, string(model.AppendDDF(nil, []*model.Object{model.Core().Object(3303, lwm2m.V1_0)})))
+	management.do(http.MethodPost, api.ProtocolsPath, string(model.AppendDDF(nil, []*model.Object{model.Core().Object(3303, lwm2m.V1_0)})))
 	management.do(http.MethodPut, deviceType+"/resources/5700", heat)
 	management.do(http.MethodPut, deviceType+"/resources/5601", `{"event":{"type":"low","text":"Low"}}`)
 	s.as(seller).do(http.MethodPut, deviceType+"/resources/5601", `{"event":{"type":"own","text":"Own"}}`)

@@ -7,26 +7,26 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/attributes"
+	"dormouse/internal/domain/attributes"
 	"dormouse/node/admin"
-	"dormouse/node/internal/dataout/alarmmail"
-	"dormouse/node/internal/dataout/commands"
+	"dormouse/node/service/dataout/mail"
+	"dormouse/node/service/dataout/subscriptions/commands"
 )
 
 // mailServer returns the SMTP server that the node's settings configure, or nil if mail is disabled.
-func (a *App) mailServer() (*alarmmail.Server, error) {
+func (a *App) mailServer() (*mail.Server, error) {
 	c := a.config.Mail
 	if c.Server == "" || c.From == "" || len(c.Domains) == 0 {
 		return nil, nil
 	}
-	s := &alarmmail.Server{
+	s := &mail.Server{
 		Address: c.Server, TLS: c.TLS, CAFile: c.CAFile, User: c.User, PasswordFile: c.PasswordFile, XOAUTH2: c.XOAUTH2,
 		From: c.From, Domains: c.Domains, Period: c.Period, BaseURL: a.config.PublicURL,
 	}
 	return s, s.CheckFiles()
 }
 
-// deviceAttributes implements alarmmail.AttributeReader. It reads the devices concurrently, so that a shard without a
+// deviceAttributes implements mail.AttributeReader. It reads the devices concurrently, so that a shard without a
 // leader does not withhold the attributes of the other devices.
 func (a *App) deviceAttributes(ctx context.Context, tenant string, devices []ids.Object) map[ids.Object]attributes.Set {
 	objects := make(chan platform.ManagedObject, len(devices))

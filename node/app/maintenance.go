@@ -4,14 +4,14 @@ import (
 	"context"
 
 	"dormouse/node/admin"
-	"dormouse/node/internal/upkeep/clockguard"
-	"dormouse/node/metrics"
+	"dormouse/node/ops/clock"
+	"dormouse/node/ops/metrics"
 	"dormouse/persistence/store"
 )
 
 // openClock loads the maintenance time, and stores it before anything else is written by the wall clock.
 func (a *App) openClock(Options) (err error) {
-	a.clock, err = clockguard.Open(a.store, a.store.Shards())
+	a.clock, err = clock.Open(a.store, a.store.Shards())
 	if err != nil || a.store.Space() == store.Full {
 		return err
 	}
@@ -20,7 +20,7 @@ func (a *App) openClock(Options) (err error) {
 
 // newClockService returns the service that advances, shares and confirms the maintenance time.
 func (a *App) newClockService() serviceEntry {
-	s := &clockguard.Service{Guard: a.clock, Group: a.access.System(), Redate: func(ctx context.Context, j clockguard.Jump) error {
+	s := &clock.Service{Guard: a.clock, Group: a.access.System(), Redate: func(ctx context.Context, j clock.Jump) error {
 		return a.telemetry.Redate(ctx, j.From, j.To, j.Ahead)
 	}}
 	return serviceEntry{Name: "maintenance time", Methods: s, Run: s.Run, Routes: admin.ClockRoutes(s)}

@@ -8,9 +8,9 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/intake"
 	"dormouse/actors/shell"
-	"dormouse/node/backend"
-	"dormouse/node/dtlsfront"
-	"dormouse/node/ingress"
+	"dormouse/node/api"
+	"dormouse/node/transport/dtls"
+	"dormouse/node/transport/ingress"
 	"dormouse/persistence/store"
 )
 
@@ -96,11 +96,11 @@ func (a *App) measureHandshakes() {
 	a.metrics.Counter("dtls_handshakes_total", "DTLS handshakes completed.", func() float64 { return float64(a.counts.handshakes.Load()) })
 	a.metrics.Counter("dtls_handshakes_seconds_total", "Total duration of completed DTLS handshakes, measured from the ClientHello with a cookie.",
 		func() float64 { return time.Duration(a.counts.handshaking.Load()).Seconds() })
-	for kind := range dtlsfront.Failure(dtlsfront.FailureKinds) {
+	for kind := range dtls.Failure(dtls.FailureKinds) {
 		a.metrics.CounterOf("dtls_handshakes_failed_total", "DTLS handshakes that failed, by reason.", "kind", kind.String(),
 			func() float64 { return float64(a.counts.failed[kind].Load()) })
 	}
-	for kind := range dtlsfront.Refusal(dtlsfront.Refusals) {
+	for kind := range dtls.Refusal(dtls.Refusals) {
 		a.metrics.CounterOf("dtls_handshakes_refused_total", "Datagrams that were rejected instead of starting or continuing a DTLS handshake, by reason.", "kind", kind.String(),
 			func() float64 { return float64(a.counts.refused[kind].Load()) })
 	}
@@ -160,9 +160,9 @@ func (a *App) measureSockets() {
 }
 
 // ready names what must be well for the node to serve.
-func (a *App) ready() []backend.Condition {
+func (a *App) ready() []api.Condition {
 	space := a.store.Space()
-	disk := backend.Condition{Name: "disk", Ready: space != store.Full}
+	disk := api.Condition{Name: "disk", Ready: space != store.Full}
 	switch space {
 	case store.Full:
 		disk.Detail = "The disk is full. New registrations and data are rejected; updates are accepted as long as there is space for them."
@@ -173,16 +173,16 @@ func (a *App) ready() []backend.Condition {
 		disk.Ready = false
 		disk.Detail = fmt.Sprintf("The disk hangs: a disk operation that began at %s has been blocked for seconds. "+
 			"This node cannot serve requests until the disk responds again.", since.UTC().Format(time.RFC3339))
-		disk.Finding = backend.Finding{Code: backend.FindingDiskHangs, Sentence: disk.Detail, Cure: "Check the disk."}
+		disk.Finding = api.Finding{Code: api.FindingDiskHangs, Sentence: disk.Detail, Cure: "Check the disk."}
 	}
-	conditions := []backend.Condition{a.storeCondition(), disk}
+	conditions := []api.Condition{a.storeCondition(), disk}
 	if a.peers == nil {
 		return conditions
 	}
-	c := backend.Condition{Name: "cluster", Ready: true}
+	c := api.Condition{Name: "cluster", Ready: true}
 	if err := a.peers.Ready(); err != nil {
 		c.Ready, c.Detail = false, err.Error()
-		c.Finding, _ = errors.AsType[backend.Finding](err)
+		c.Finding, _ = errors.AsType[api.Finding](err)
 	} else if f, copying := a.peers.Copying(); copying {
 		c.Ready, c.Detail, c.Finding = false, f.Error(), f
 	}

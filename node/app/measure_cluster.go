@@ -5,7 +5,7 @@ import (
 	"dormouse/cluster/provider"
 	"dormouse/cluster/shards"
 	"dormouse/cluster/stream"
-	"dormouse/node/waiting"
+	"dormouse/node/transport/route/waiting"
 )
 
 // measureCluster registers what is between nodes.

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
-	"dormouse/codec/release"
-	"dormouse/node/backend"
-	"dormouse/node/metrics"
+	"dormouse/internal/util/release"
+	"dormouse/node/api"
+	"dormouse/node/ops/metrics"
 )
 
 // serveMetrics registers the health metrics on which alerts are based, and opens the listener given by
@@ -43,7 +43,7 @@ func (a *App) measureHealth() {
 	a.metrics.GaugeOf("build_info", "Always 1; the labels identify the running build.",
 		metrics.Labels{"version": build.Version, "revision": build.Revision, "goversion": build.Go}, func() float64 { return 1 })
 	a.metrics.Gauge("ready", "1 if /readyz responds with 200, otherwise 0.", func() float64 {
-		return float64(bit(!slices.ContainsFunc(a.ready(), func(c backend.Condition) bool { return !c.Ready })))
+		return float64(bit(!slices.ContainsFunc(a.ready(), func(c api.Condition) bool { return !c.Ready })))
 	})
 	a.metrics.Gauge("format_level", "Format level (data format version) that the cluster writes.", func() float64 { return float64(a.formats.Level()) })
 	a.metrics.Gauge("shards_led", "Shards that this node leads, not counting the system group.", func() float64 { return countOf(a.env.Shards.All(), a.shell.Leads) })
@@ -64,7 +64,7 @@ func (a *App) measureMembers() {
 	for _, state := range []string{"alone", "up", "full", "failing", "draining", "leaving", "down", "joining", "foreign"} {
 		a.metrics.GaugeOf("cluster_nodes", "Number of cluster nodes in each state, as seen by this node.", metrics.Labels{"state": state}, func() float64 {
 			nodes, _ := a.cluster().Nodes(context.Background()) // empty while the members cannot be read
-			return countOf(nodes, func(n backend.Node) bool { return n.State == state })
+			return countOf(nodes, func(n api.Node) bool { return n.State == state })
 		})
 	}
 }

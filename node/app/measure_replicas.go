@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"dormouse/node/backend"
-	"dormouse/node/internal/upkeep/redundancy"
-	"dormouse/node/metrics"
+	"dormouse/node/api"
+	"dormouse/node/ops/health/redundancy"
+	"dormouse/node/ops/metrics"
 )
 
 // scrapePatience is how long a scrape waits for a value that depends on the disk.
@@ -15,7 +15,7 @@ const scrapePatience = time.Second
 // measureReplicas registers the metrics about the state of the shards. Each shard is counted by one node, so
 // that the values can be summed over the cluster. A value that cannot be determined is left out of the scrape.
 func (a *App) measureReplicas() {
-	gauge := func(name, help string, count func(*backend.Layout) int) {
+	gauge := func(name, help string, count func(*api.Layout) int) {
 		a.metrics.GaugeSeries(name, help, nil, func() []metrics.Series {
 			layout, err := a.reportedLayout()
 			if err != nil {
@@ -36,7 +36,7 @@ func (a *App) measureReplicas() {
 }
 
 // reportedLayout returns all nodes, and the shards that this node's metrics describe.
-func (a *App) reportedLayout() (layout backend.Layout, err error) {
+func (a *App) reportedLayout() (layout api.Layout, err error) {
 	if layout.Nodes, err = a.cluster().Nodes(context.Background()); err != nil {
 		return layout, err
 	}

@@ -6,15 +6,15 @@ import (
 	"time"
 
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 )
 
 func TestReplicaMetricsAddUpWhileNodesFail(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	a, b, c := threeWithDevice(t)
-	var layout backend.Layout
+	var layout api.Layout
 	check(t, a.get("/cluster/shards", &layout))
 	shards := float64(len(layout.Shards) - 1)
 	type sums struct{ missing, unavailable, registered float64 }

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"dormouse/actors/shell"
-	"dormouse/node/internal/maintenance"
-	"dormouse/node/vitals"
+	"dormouse/node/core/owner/maintenance"
+	"dormouse/node/ops/metrics/vitals"
 )
 
 // sampleWaitingEvery is the interval at which the node samples its overload queue to find peaks.

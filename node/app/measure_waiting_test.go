@@ -8,8 +8,8 @@ import (
 
 	"dormouse/actors/overload"
 	"dormouse/codec/coap"
+	"dormouse/node/api"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 )
 
 // A device sends while the disk commits nothing, until it has to wait. The peak outlasts the wait.
@@ -46,7 +46,7 @@ func TestTheOperatorSeesWhoWaited(t *testing.T) {
 		return nil
 	}))
 
-	var status struct{ Nodes []backend.NodeStatus }
+	var status struct{ Nodes []api.NodeStatus }
 	check(t, apptest.Eventually(func() error {
 		check(t, json.Unmarshal(must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodGet, "/cluster/status", "")).Body, &status))
 		room, m := status.Nodes[0].WaitingRoom, metrics()
@@ -56,6 +56,6 @@ func TestTheOperatorSeesWhoWaited(t *testing.T) {
 		}
 		return nil
 	}))
-	diagnosis := must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodGet, backend.DoctorPath, ""))
+	diagnosis := must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodGet, api.DoctorPath, ""))
 	mentions(t, string(diagnosis.Body), "No device is waiting now. In the last 24 hours, the number of devices waiting at one node peaked at 1 on ")
 }

@@ -21,9 +21,9 @@ import (
 	"time"
 
 	"dormouse/internal/util/ports/portstest"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 	"dormouse/node/cli"
 	"dormouse/node/config"
 )
@@ -254,7 +254,7 @@ func (m *mate) settled() {
 	m.t.Helper()
 	check(m.t, apptest.Eventually(func() error {
 		<-time.After(lookEvery)
-		var groups struct{ Shards []backend.ShardGroup }
+		var groups struct{ Shards []api.ShardGroup }
 		if err := m.get("/cluster/shards", &groups); err != nil {
 			return err
 		}
@@ -271,8 +271,8 @@ func (m *mate) formed(voters, nodes int) error {
 	if _, err := m.api.Expect(http.StatusOK, http.MethodGet, "/readyz", ""); err != nil {
 		return err
 	}
-	var members struct{ Nodes []backend.Node }
-	var groups struct{ Shards []backend.ShardGroup }
+	var members struct{ Nodes []api.Node }
+	var groups struct{ Shards []api.ShardGroup }
 	if err := errors.Join(m.get("/cluster/nodes", &members), m.get("/cluster/shards", &groups)); err != nil {
 		return err
 	}

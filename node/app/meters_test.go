@@ -11,10 +11,10 @@ import (
 	simulated "dormouse/bench/device"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
-	"dormouse/node/internal/devicedata/suggest"
+	"dormouse/node/service/devicetypes/suggest"
 )
 
 // A meter misses the second of four days. The server asks for it, and gets later days again with it.
@@ -34,8 +34,8 @@ func TestAMeterFillsItsGap(t *testing.T) {
 		check(t, json.Unmarshal(must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodGet, path, "")).Body, into))
 	}
 	check(t, apptest.Eventually(func() error {
-		var decoder backend.Decoder
-		read(backend.DecodersPath+"/oma-meter", &decoder)
+		var decoder api.Decoder
+		read(api.DecodersPath+"/oma-meter", &decoder)
 		read(platform.MeasurementsPath+"?valueFragmentType=meter&valueFragmentSeries=10266_1&pageSize=2000&dateFrom=1970-01-01", &stored)
 		if len(stored.Measurements) < 4*48 || *decoder.Waiting+*decoder.Dead > 0 {
 			return fmt.Errorf("%d readings, %d payloads wait, %d are dead", len(stored.Measurements), *decoder.Waiting, *decoder.Dead)

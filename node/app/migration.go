@@ -11,9 +11,9 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
-	"dormouse/node/formats"
-	"dormouse/node/internal/upkeep/datadir"
-	"dormouse/node/peers"
+	"dormouse/node/ops/doctor/datadir"
+	"dormouse/node/ops/peers"
+	"dormouse/node/ops/peers/formats"
 	"dormouse/persistence/store"
 )
 

@@ -1,6 +1,6 @@
 package app
 
-import "dormouse/node/internal/devicedata/observenow"
+import "dormouse/node/service/fleet/observenow"
 
 // newObserveNow creates the service that starts observations on devices as soon as a user changes the
 // mappings of an observed LwM2M object. It returns the service's entry in the node's list of services.

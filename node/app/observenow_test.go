@@ -9,7 +9,7 @@ import (
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/internal/devicedata/suggest"
+	"dormouse/node/service/devicetypes/suggest"
 )
 
 // Devices that listen are observed as soon as their object is recorded, whichever node owns them.

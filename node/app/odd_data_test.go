@@ -13,9 +13,9 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 )
 
 // sendLong sends a payload of SenML JSON in blocks, and returns the last answer's code.
@@ -88,8 +88,8 @@ func TestOddData(t *testing.T) {
 
 	check(t, apptest.Eventually(func() error {
 		begun := time.Now()
-		n.refused(t, http.StatusRequestEntityTooLarge, "", http.MethodPost, backend.ProtocolsPath, "<LWM2M>"+strings.Repeat(" ", 50<<20)+"</LWM2M>")
-		n.refused(t, http.StatusUnprocessableEntity, "nested", http.MethodPost, backend.ProtocolsPath, "<LWM2M>"+strings.Repeat("<a>", 1_000_000))
+		n.refused(t, http.StatusRequestEntityTooLarge, "", http.MethodPost, api.ProtocolsPath, "<LWM2M>"+strings.Repeat(" ", 50<<20)+"</LWM2M>")
+		n.refused(t, http.StatusUnprocessableEntity, "nested", http.MethodPost, api.ProtocolsPath, "<LWM2M>"+strings.Repeat("<a>", 1_000_000))
 		return noLaterThan(10*time.Second, begun)
 	}))
 }

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/node/internal/upkeep/doctor"
+	"dormouse/node/ops/doctor"
 )
 
 const (

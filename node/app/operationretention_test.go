@@ -10,9 +10,9 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 )
 
 func (n node) recordsOfClass(t *testing.T, class wire.Class) (count int) {
@@ -63,7 +63,7 @@ func TestUpgradedClusterKeepsOperationsUntilThereIsARule(t *testing.T) {
 	n := start(t, settings(t.TempDir()), app.Options{})
 	wantSuggestion := func(want bool) {
 		t.Helper()
-		body := must[apptest.Reply](t)(n.api.Expect(http.StatusOK, "GET", backend.DoctorPath, "")).Body
+		body := must[apptest.Reply](t)(n.api.Expect(http.StatusOK, "GET", api.DoctorPath, "")).Body
 		if strings.Contains(string(body), "retention add OPERATION") != want {
 			t.Errorf("the diagnosis is %s", body)
 		}

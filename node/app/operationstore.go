@@ -3,16 +3,16 @@ package app
 import (
 	"context"
 
-	actors "dormouse/actors/access"
 	"dormouse/codec/wire"
-	"dormouse/node/bulkops"
-	"dormouse/node/internal/devicedata/operationexpiry"
-	"dormouse/node/internal/devicedata/statusindex"
-	"dormouse/node/owner"
+	"dormouse/node/api/access"
+	"dormouse/node/core/owner"
+	"dormouse/node/service/campaigns"
+	"dormouse/node/service/fleet/statusindex"
+	"dormouse/node/service/retention/operationexpiry"
 )
 
 // newOperationStore returns the service entry for the maintenance of stored operations.
-func (a *App) newOperationStore(bulk *bulkops.Service) serviceEntry {
+func (a *App) newOperationStore(bulk *campaigns.Service) serviceEntry {
 	expiry := operationexpiry.Service{
 		Door: a.door, Tenants: a.allTenants, Policy: a.retention.OperationPolicy, TenantOf: a.fleet.TenantOfLocal, NeededIn: bulk.NeededOperations,
 	}
@@ -28,7 +28,7 @@ func (a *App) tenantsKeepingOperations() (names []string) {
 	tenants, _ := a.allTenants() // a diagnosis reports this failure with the subscriptions
 	for _, tenant := range tenants {
 		if policy, err := a.retention.OperationPolicy(tenant); err == nil && !policy.CoversAll() {
-			names = append(names, actors.Named(tenant))
+			names = append(names, access.Named(tenant))
 		}
 	}
 	return names

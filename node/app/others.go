@@ -15,9 +15,9 @@ import (
 	"dormouse/cluster/stream"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/certs"
-	"dormouse/node/owner"
-	"dormouse/node/peers"
+	"dormouse/node/core/owner"
+	"dormouse/node/ops/certs"
+	"dormouse/node/ops/peers"
 )
 
 // joinTimeout is how long a node with empty data looks for somebody who knows the

@@ -16,7 +16,7 @@ import (
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/internal/services"
+	"dormouse/node/core/services"
 )
 
 // The tenants of these tests. Their names are long enough to be found in any record.

@@ -9,11 +9,11 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/codec/provision"
+	"dormouse/internal/domain/provision"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/connector"
-	nodefleet "dormouse/node/fleet"
+	"dormouse/node/service/connector"
+	nodefleet "dormouse/node/service/fleet"
 )
 
 // jobGate keeps the jobs of connector devices pending in TestPendingWorkSurvivesDisruptions, and counts their

@@ -16,11 +16,11 @@ import (
 	"dormouse/actors/connector"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/node/api"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
-	"dormouse/node/internal/campaigns/campaign"
-	"dormouse/node/internal/devicedata/alarmrules"
-	"dormouse/node/internal/devicedata/suggest"
+	"dormouse/node/service/alarmrules"
+	"dormouse/node/service/campaigns/rollout"
+	"dormouse/node/service/devicetypes/suggest"
 )
 
 // A workRow is one kind of pending work in TestPendingWorkSurvivesDisruptions.
@@ -108,8 +108,8 @@ var workRows = []workRow{
 	{name: "campaign", kinds: "agenda campaignWork, class ~", onMove: "operations", onDelete: "operations", queue: func(s *pendingScene, w *pendingWork) {
 		w.device.sleep()
 		w.followOperations("POST 3/0/4")
-		id := s.as(seller).post(campaign.Path, `{"targets":{"deviceIds":[%q]},"operationPrototype":{%s}}`, w.id, restartField)
-		s.as(seller).post(campaign.Path+"/"+id+"/start", "")
+		id := s.as(seller).post(rollout.Path, `{"targets":{"deviceIds":[%q]},"operationPrototype":{%s}}`, w.id, restartField)
+		s.as(seller).post(rollout.Path+"/"+id+"/start", "")
 		s.as(seller).await(platform.OperationsPath+"?deviceId="+w.id, "PENDING")
 	}},
 	{name: "operation of an agent", onDelete: "operations", queue: queueAgentOperation},
@@ -130,7 +130,7 @@ var workRows = []workRow{
 	{name: "dead letter", onMove: "deadLetters", onDelete: "deadLetters", queue: func(s *pendingScene, w *pendingWork) {
 		s.mapToDecoder("rejecting", 10)
 		w.device.send(`[{"n":"/3/0/10","v":1}]`)
-		s.as(seller).await(backend.DecodersPath+"/rejecting", `"dead":1`)
+		s.as(seller).await(api.DecodersPath+"/rejecting", `"dead":1`)
 		w.ended = func(c caller) error {
 			return expectText(c, platform.AlarmsPath+"?source="+w.id, "kept as a dead letter")
 		}
@@ -171,7 +171,7 @@ func queueMeterGap(s *pendingScene, w *pendingWork) {
 	for _, object := range []string{"10262", "10266"} {
 		s.as(seller).post(suggest.RecordPath(object), "")
 	}
-	s.definitions = append(s.definitions, backend.ProtocolsPath+"/10262", backend.ProtocolsPath+"/10266", backend.DecodersPath+"/oma-meter")
+	s.definitions = append(s.definitions, api.ProtocolsPath+"/10262", api.ProtocolsPath+"/10266", api.DecodersPath+"/oma-meter")
 	w.device.change(func() { w.device.stallsAt = request })
 	var records []string
 	for i, age := range []time.Duration{48 * time.Hour, time.Hour} {

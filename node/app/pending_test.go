@@ -20,12 +20,12 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 	"dormouse/node/cli"
 	"dormouse/node/config"
-	"dormouse/node/internal/devicedata/losses"
+	"dormouse/node/service/telemetry/losses"
 )
 
 // A disruption happens to a node while the work of all rows is pending.
@@ -194,10 +194,10 @@ func (s *pendingScene) serveDecoders() {
 
 // mapToDecoder sends a resource of object 3 to one of the decoder services.
 func (s *pendingScene) mapToDecoder(name string, resource int) {
-	mapping := fmt.Sprint(backend.ProtocolsPath, "/3/resources/", resource)
-	s.as(seller).post(backend.DecodersPath, `{"name":%q,"url":"%s/%[1]s","timeout":60}`, name, s.decoderURL)
+	mapping := fmt.Sprint(api.ProtocolsPath, "/3/resources/", resource)
+	s.as(seller).post(api.DecodersPath, `{"name":%q,"url":"%s/%[1]s","timeout":60}`, name, s.decoderURL)
 	s.as(seller).do(http.MethodPut, mapping, `{"customActions":[{"decoder":"`+name+`"}]}`)
-	s.definitions = append(s.definitions, mapping, backend.DecodersPath+"/"+name)
+	s.definitions = append(s.definitions, mapping, api.DecodersPath+"/"+name)
 }
 
 func (s *pendingScene) stop() {

@@ -4,7 +4,7 @@ import (
 	"dormouse/actors/client"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/internal/upkeep/doctor"
+	"dormouse/node/ops/doctor"
 )
 
 // maxBootstrapsReported limits the endpoint names that a node adds to its report.

@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/app"
 	"dormouse/node/cli"
-	"dormouse/node/internal/campaigns/keyrotation"
+	"dormouse/node/service/credentials/keyrotation"
 )
 
 func TestOpeningPlainBootstrapNeedsAConfirmation(t *testing.T) {

@@ -6,15 +6,15 @@ import (
 	"fmt"
 	"strings"
 
-	actors "dormouse/actors/access"
 	"dormouse/actors/command"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
-	"dormouse/node/backend"
-	"dormouse/node/system"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/core/system"
 )
 
-// postOperations implements backend.PostOperations. Each tenant can store one text with commands that are run
+// postOperations implements api.PostOperations. Each tenant can store one text with commands that are run
 // on every device after a full LwM2M Register. A changed text takes effect when the node next refreshes its
 // cache of tenants, which it does periodically.
 type postOperations struct{ a *App }
@@ -31,7 +31,7 @@ const maxPostOperations = 16 << 10
 
 const postOperationsName = "all" // the name of a tenant's only record
 
-var postOperationsKind = system.NewKind("postOperations", actors.DeviceAdmin|actors.OperationCreate, 1, checkPostOperations).
+var postOperationsKind = system.NewKind("postOperations", access.DeviceAdmin|access.OperationCreate, 1, checkPostOperations).
 	Showing(func(r *postOperationsRecord) any {
 		return postOperationsRecord{Text: command.Blank(r.Text, model.Core().WithSecrets(r.Secrets))}
 	})
@@ -51,7 +51,7 @@ func checkPostOperations(r *postOperationsRecord) error {
 
 // faultyLines checks post-registration commands and returns at most one fault per line. A line is
 // faulty if it has a syntax error or would make the device register again.
-func faultyLines(text string) (faults []backend.LineFault) {
+func faultyLines(text string) (faults []api.LineFault) {
 	number := 0
 	for line := range strings.SplitSeq(text, "\n") {
 		number++
@@ -60,9 +60,9 @@ func faultyLines(text string) (faults []backend.LineFault) {
 		}
 		parsed, err := command.ParseBlanked(line) // SetPostOperations checks redacted secrets
 		if wrong, ok := errors.AsType[*command.SyntaxError](err); ok {
-			faults = append(faults, backend.LineFault{Line: number, Text: fmt.Sprintf("column %d: %s", wrong.Column, command.BlankReason(wrong.Reason, text, nil))})
+			faults = append(faults, api.LineFault{Line: number, Text: fmt.Sprintf("column %d: %s", wrong.Column, command.BlankReason(wrong.Reason, text, nil))})
 		} else if err == nil && registersAgain(&parsed[0]) {
-			faults = append(faults, backend.LineFault{Line: number, Text: parsed[0].Text + " is not allowed here, because it makes the device register again and would repeat endlessly"})
+			faults = append(faults, api.LineFault{Line: number, Text: parsed[0].Text + " is not allowed here, because it makes the device register again and would repeat endlessly"})
 		}
 	}
 	return faults
@@ -108,27 +108,27 @@ func (p postOperations) stored(tenant string) (string, *model.Registry, error) {
 }
 
 // PostOperations returns the commands that the caller's tenant runs after each Register, with secrets
-// redacted. It implements backend.PostOperations.
-func (p postOperations) PostOperations(by *actors.Principal) (string, error) {
+// redacted. It implements api.PostOperations.
+func (p postOperations) PostOperations(by *access.Principal) (string, error) {
 	text, registry, err := p.stored(by.Tenant)
 	return command.Blank(text, registry), err
 }
 
 // SetPostOperations validates and stores the commands that the caller's tenant runs after each Register.
 // Clients read these commands with secrets redacted; a line that is sent back in that form keeps its stored
-// secret. The method implements backend.PostOperations.
-func (p postOperations) SetPostOperations(ctx context.Context, by *actors.Principal, text string) error {
+// secret. The method implements api.PostOperations.
+func (p postOperations) SetPostOperations(ctx context.Context, by *access.Principal, text string) error {
 	stored, registry, err := p.stored(by.Tenant)
 	if err != nil {
 		return err
 	}
 	text = restoreSecrets(plainLines(text), stored, registry)
 	if err := command.CheckNotBlanked(text, registry); err != nil {
-		return backend.Refuse(backend.ErrUnprocessable, "%v", err)
+		return api.Refuse(api.ErrUnprocessable, "%v", err)
 	}
 	err = checkPostOperations(&postOperationsRecord{Text: text}) // the stored text is redacted, which would hide a fault
 	if err != nil {
-		return backend.Refuse(backend.ErrUnprocessable, "%v", err)
+		return api.Refuse(api.ErrUnprocessable, "%v", err)
 	}
 	_, err = postOperationsKind.Put(ctx, p.a.access.System(), by, postOperationsName, p.recordOf(by.Tenant, text, registry), 0)
 	return err
@@ -161,7 +161,7 @@ func restoreSecrets(text, stored string, registry *model.Registry) string {
 }
 
 // modelOf returns the object definitions of a tenant, which also determine which resources are secret.
-func (a *App) modelOf(tenant string) *model.Registry { return a.env.ModelOf(actors.Stored(tenant)) }
+func (a *App) modelOf(tenant string) *model.Registry { return a.env.ModelOf(access.Stored(tenant)) }
 
 // plainLines normalizes a text for storage. It removes a byte order mark and trailing white space, and
 // converts CRLF line endings to LF.
@@ -170,12 +170,12 @@ func plainLines(text string) string {
 }
 
 // CheckPostOperations returns the faults in a text of post-registration commands, line by line, without
-// storing anything. It implements backend.PostOperations.
-func (p postOperations) CheckPostOperations(text string) []backend.LineFault {
+// storing anything. It implements api.PostOperations.
+func (p postOperations) CheckPostOperations(text string) []api.LineFault {
 	text = plainLines(text)
 	faults := faultyLines(text)
 	if err := checkPostOperations(&postOperationsRecord{Text: text}); err != nil && len(faults) == 0 {
-		faults = append(faults, backend.LineFault{Text: err.Error()})
+		faults = append(faults, api.LineFault{Text: err.Error()})
 	}
 	return faults
 }

@@ -9,13 +9,13 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
-	"dormouse/node/backend"
-	"dormouse/node/internal/upkeep/doctor"
-	"dormouse/node/internal/upkeep/redundancy"
-	"dormouse/node/internal/upkeep/rotation"
-	"dormouse/node/internal/upkeep/scrub"
-	"dormouse/node/owner"
-	"dormouse/node/vitals"
+	"dormouse/node/api"
+	"dormouse/node/core/owner"
+	"dormouse/node/ops/doctor"
+	"dormouse/node/ops/health/redundancy"
+	"dormouse/node/ops/metrics/vitals"
+	"dormouse/node/ops/repair"
+	"dormouse/node/ops/sealkeys"
 )
 
 const (
@@ -68,32 +68,32 @@ type processRequest struct {
 	Progress *progressRequest `json:"progress,omitempty"`
 
 	// The response to one of these has no status.
-	Scrub   *scrub.Message `json:"scrub,omitempty"`
-	Discard *ids.Shard     `json:"discard,omitempty"`
+	Scrub   *repair.Message `json:"scrub,omitempty"`
+	Discard *ids.Shard      `json:"discard,omitempty"`
 }
 
 // processAnswer is a node's response to a status or stop request (processRequest).
 type processAnswer struct {
-	backend.NodeStatus
+	api.NodeStatus
 	Report   *doctor.Report `json:"report,omitempty"`
-	SealKeys *rotation.Keys `json:"sealKeys,omitempty"`
+	SealKeys *sealkeys.Keys `json:"sealKeys,omitempty"`
 
 	Progress *redundancy.Report `json:"progress,omitempty"`
-	Scrub    *scrub.Response    `json:"scrub,omitempty"`
+	Scrub    *repair.Response   `json:"scrub,omitempty"`
 	Stopping bool               `json:"stopping,omitempty"` // the node has been asked to stop
 }
 
-func noAnswer(n backend.Node, why string) processAnswer {
-	return processAnswer{NodeStatus: backend.NodeStatus{Name: n.Name, Missing: why}}
+func noAnswer(n api.Node, why string) processAnswer {
+	return processAnswer{NodeStatus: api.NodeStatus{Name: n.Name, Missing: why}}
 }
 
 // processes queries the status of the cluster's nodes, and stops nodes on request. It implements
-// backend.Processes.
+// api.Processes.
 type processes struct{ a *App }
 
-func (p processes) Statuses(ctx context.Context) ([]backend.NodeStatus, error) {
+func (p processes) Statuses(ctx context.Context) ([]api.NodeStatus, error) {
 	nodes, err := p.a.cluster().Nodes(ctx)
-	list := make([]backend.NodeStatus, len(nodes))
+	list := make([]api.NodeStatus, len(nodes))
 	var asking sync.WaitGroup
 	for i, n := range nodes {
 		asking.Go(func() { list[i] = p.ask(ctx, n, processRequest{}).NodeStatus })
@@ -102,10 +102,10 @@ func (p processes) Statuses(ctx context.Context) ([]backend.NodeStatus, error) {
 	return list, err
 }
 
-func (p processes) Status(ctx context.Context, name string) (backend.NodeStatus, error) {
+func (p processes) Status(ctx context.Context, name string) (api.NodeStatus, error) {
 	n, _, err := p.find(ctx, name)
 	if err != nil {
-		return backend.NodeStatus{}, err
+		return api.NodeStatus{}, err
 	}
 	return p.ask(ctx, n, processRequest{Details: true}).NodeStatus, nil
 }
@@ -117,7 +117,7 @@ func (p processes) Stop(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	layout := backend.Layout{Nodes: nodes}
+	layout := api.Layout{Nodes: nodes}
 	if layout.Shards, err = p.a.cluster().Shards(ctx); err != nil {
 		return err
 	}
@@ -127,14 +127,14 @@ func (p processes) Stop(ctx context.Context, name string) error {
 		against = p.ask(ctx, n, processRequest{Stop: true}).Missing
 	}
 	if against != "" {
-		return backend.Refuse(backend.ErrConflict, "%s", against)
+		return api.Refuse(api.ErrConflict, "%s", against)
 	}
 	return nil
 }
 
 // confirmRunning corrects the state of the nodes that do not respond or have been asked to stop. Gossip tells that
 // only a second or two later, which would let two stops in a row take away a majority.
-func (p processes) confirmRunning(ctx context.Context, nodes []backend.Node) {
+func (p processes) confirmRunning(ctx context.Context, nodes []api.Node) {
 	var asking sync.WaitGroup
 	for i, n := range nodes {
 		if n.State == "down" {
@@ -150,23 +150,23 @@ func (p processes) confirmRunning(ctx context.Context, nodes []backend.Node) {
 }
 
 // find returns the node that has the given name or ID, followed by the list of all nodes. It returns
-// backend.ErrNotFound if no node matches.
-func (p processes) find(ctx context.Context, name string) (backend.Node, []backend.Node, error) {
+// api.ErrNotFound if no node matches.
+func (p processes) find(ctx context.Context, name string) (api.Node, []api.Node, error) {
 	nodes, err := p.a.cluster().Nodes(ctx)
 	if err != nil {
-		return backend.Node{}, nil, err
+		return api.Node{}, nil, err
 	}
 	for _, n := range nodes {
 		if n.Name == name || n.ID == name {
 			return n, nodes, nil
 		}
 	}
-	return backend.Node{}, nil, backend.Refuse(backend.ErrNotFound, "There is no node %q.", name)
+	return api.Node{}, nil, api.Refuse(api.ErrNotFound, "There is no node %q.", name)
 }
 
 // ask sends a status request to a node, or handles the request locally if n is this node. If the
 // request fails, the Missing field of the response explains why.
-func (p processes) ask(ctx context.Context, n backend.Node, r processRequest) processAnswer {
+func (p processes) ask(ctx context.Context, n api.Node, r processRequest) processAnswer {
 	switch {
 	case n.Self:
 		return p.answer(r)
@@ -182,7 +182,7 @@ func (p processes) ask(ctx context.Context, n backend.Node, r processRequest) pr
 }
 
 // call sends a processRequest to another node, and waits up to nodeStatusTimeout for the response.
-func (p processes) call(ctx context.Context, n backend.Node, r processRequest) (status processAnswer, err error) {
+func (p processes) call(ctx context.Context, n api.Node, r processRequest) (status processAnswer, err error) {
 	ctx, cancel := context.WithTimeout(ctx, nodeStatusTimeout)
 	defer cancel()
 	id, err := strconv.ParseUint(n.ID, 16, 64)
@@ -217,7 +217,7 @@ func (p processes) answer(r processRequest) processAnswer {
 		return p.a.serveScrub(*r.Scrub)
 	}
 	if r.Discard != nil {
-		return processAnswer{NodeStatus: backend.NodeStatus{Missing: p.a.discardHere(*r.Discard)}}
+		return processAnswer{NodeStatus: api.NodeStatus{Missing: p.a.discardHere(*r.Discard)}}
 	}
 	if r.Stop {
 		p.a.isAskedToStop.Store(true)

@@ -10,8 +10,8 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
 	"dormouse/node/admin"
-	"dormouse/node/backend"
-	"dormouse/node/internal/upkeep/redundancy"
+	"dormouse/node/api"
+	"dormouse/node/ops/health/redundancy"
 )
 
 const (
@@ -64,7 +64,7 @@ func (a *App) reportProgress(request progressRequest) redundancy.Report {
 	sizes := map[string]int64{}
 	running := map[string]int64{}
 	for _, shard := range a.env.Shards.All() {
-		if name := backend.ShardName(shard); slices.Contains(request.Sizes, name) {
+		if name := api.ShardName(shard); slices.Contains(request.Sizes, name) {
 			if size, err := a.estimateShardSize(shard); err == nil {
 				sizes[name] = size
 			}
@@ -73,7 +73,7 @@ func (a *App) reportProgress(request progressRequest) redundancy.Report {
 	a.received.mu.Lock()
 	defer a.received.mu.Unlock()
 	for _, t := range a.engine.Transfers() {
-		name := backend.ShardName(t.Shard)
+		name := api.ShardName(t.Shard)
 		if t.Incoming {
 			running[name] = t.Done
 		}
@@ -151,7 +151,7 @@ func (a *App) readProgress(ctx context.Context) (redundancy.Progress, error) {
 }
 
 // readLayout returns the nodes, and the shards as their leaders describe them.
-func (a *App) readLayout(ctx context.Context) (layout backend.Layout, err error) {
+func (a *App) readLayout(ctx context.Context) (layout api.Layout, err error) {
 	layout.Nodes, err = a.cluster().Nodes(ctx)
 	if err == nil {
 		layout.Shards, err = a.cluster().Shards(ctx)

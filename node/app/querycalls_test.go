@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/codec/mapping"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/devicetype/mapping"
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"

@@ -4,7 +4,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/internal/upkeep/doctor"
+	"dormouse/node/ops/doctor"
 )
 
 // maxDevicesDiagnosed is the maximum number of devices that a node examines for stalled observations during

@@ -3,8 +3,8 @@ package app
 import (
 	"cmp"
 
-	actors "dormouse/actors/access"
-	"dormouse/node/fleet"
+	"dormouse/node/api/access"
+	"dormouse/node/service/fleet"
 )
 
 // limits are the bounds of binaries.
@@ -15,8 +15,8 @@ func (a *App) limits() fleet.BinaryLimits {
 // storedQuota is how many bytes a tenant may store, by the name that records have for it;
 // 0 is no bound, as for a tenant that nobody made.
 func (a *App) storedQuota(tenant string) int64 {
-	tenant = cmp.Or(tenant, actors.Management)
-	t, err := a.access.Tenant(&actors.Principal{Tenant: tenant, Home: tenant, Permissions: actors.TenantRead}, tenant)
+	tenant = cmp.Or(tenant, access.Management)
+	t, err := a.access.Tenant(&access.Principal{Tenant: tenant, Home: tenant, Permissions: access.TenantRead}, tenant)
 	if err != nil {
 		return 0
 	}

@@ -14,11 +14,11 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
-	"dormouse/node/certs"
 	"dormouse/node/config"
-	"dormouse/node/internal/upkeep/health"
-	"dormouse/node/internal/upkeep/rebuild"
-	"dormouse/node/peers"
+	"dormouse/node/ops/certs"
+	"dormouse/node/ops/health"
+	"dormouse/node/ops/peers"
+	"dormouse/node/ops/repair/rebuild"
 	"dormouse/persistence/store"
 )
 

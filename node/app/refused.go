@@ -15,23 +15,23 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/codec/words"
-	"dormouse/node/dtlsfront"
-	"dormouse/node/internal/pki/trust"
-	"dormouse/node/internal/services"
-	"dormouse/node/owner"
-	"dormouse/node/refusals"
-	"dormouse/node/roster"
+	"dormouse/internal/domain/search"
+	"dormouse/node/core/owner"
+	"dormouse/node/core/services"
+	"dormouse/node/service/pki"
+	"dormouse/node/service/searchindex"
+	"dormouse/node/transport/dtls"
+	"dormouse/node/transport/refusals"
 )
 
 // refused records the devices whose connection attempts this node has rejected.
 type refused struct {
 	*refusals.Book
-	failures chan dtlsfront.Failed // failed handshakes of known devices that wait to be recorded
+	failures chan dtls.Failed // failed handshakes of known devices that wait to be recorded
 }
 
 func newRefused(log *slog.Logger) refused {
-	return refused{refusals.New(log), make(chan dtlsfront.Failed, maxQueuedHandshakeFailures)}
+	return refused{refusals.New(log), make(chan dtls.Failed, maxQueuedHandshakeFailures)}
 }
 
 // requestRefusalCauses translates the reason for which the LwM2M protocol logic rejected a device's request into the cause
@@ -65,7 +65,7 @@ func (a *App) turned(kind endpoint.NoticeKind, r *endpoint.Refused) {
 	}
 	cause, subject, why := describeCertificateRefusal(cause, r)
 	if r.Known && a.canListCause(cause) {
-		a.roster.Refuse(a.env.Key.Endpoint(r.Name), roster.Refusal{Cause: cause.String(), At: time.Now(), Tenant: r.Tenant})
+		a.roster.Refuse(a.env.Key.Endpoint(r.Name), searchindex.Refusal{Cause: cause.String(), At: time.Now(), Tenant: r.Tenant})
 	}
 	a.refused.Note(cause, func() refusals.Refused {
 		d := refusals.Refused{Path: r.Path, Endpoint: r.Name, Identity: r.Identity, Subject: subject, Tenant: r.Tenant, Why: why}
@@ -116,25 +116,25 @@ func pathStartsWith(m *coap.Message, segments ...string) bool {
 
 // handshakeCauses maps each DTLS handshake failure that the device caused to the cause that is
 // recorded. Other failures have no entry.
-var handshakeCauses = map[dtlsfront.Failure]refusals.Cause{
-	dtlsfront.WrongKey: refusals.WrongKey, dtlsfront.UnknownIdentity: refusals.UnknownIdentity, dtlsfront.TimedOut: refusals.Silent,
-	dtlsfront.PeerAlert: refusals.GaveUp, dtlsfront.Broken: refusals.BrokenHandshake,
-	dtlsfront.NoCertificate: refusals.NoCertificate, dtlsfront.WrongSignature: refusals.WrongSignature, dtlsfront.OursRefused: refusals.OursRefused,
-	dtlsfront.BadCertificate: refusals.BadCertificate,
+var handshakeCauses = map[dtls.Failure]refusals.Cause{
+	dtls.WrongKey: refusals.WrongKey, dtls.UnknownIdentity: refusals.UnknownIdentity, dtls.TimedOut: refusals.Silent,
+	dtls.PeerAlert: refusals.GaveUp, dtls.Broken: refusals.BrokenHandshake,
+	dtls.NoCertificate: refusals.NoCertificate, dtls.WrongSignature: refusals.WrongSignature, dtls.OursRefused: refusals.OursRefused,
+	dtls.BadCertificate: refusals.BadCertificate,
 }
 
 // helloCauses maps each reason for rejecting a ClientHello, before the handshake begins, to the cause
 // that is recorded.
-var helloCauses = map[dtlsfront.Refusal]refusals.Cause{
-	dtlsfront.BadVersion: refusals.OldDTLS, dtlsfront.NoSuite: refusals.NoSuite, dtlsfront.HalfOpenFull: refusals.TooManyHandshakes,
-	dtlsfront.PrefixFull: refusals.TooManyHandshakes, dtlsfront.TooManyFails: refusals.TooManyHandshakes,
-	dtlsfront.QueueFull: refusals.TooManyHandshakes,
+var helloCauses = map[dtls.Refusal]refusals.Cause{
+	dtls.BadVersion: refusals.OldDTLS, dtls.NoSuite: refusals.NoSuite, dtls.HalfOpenFull: refusals.TooManyHandshakes,
+	dtls.PrefixFull: refusals.TooManyHandshakes, dtls.TooManyFails: refusals.TooManyHandshakes,
+	dtls.QueueFull: refusals.TooManyHandshakes,
 }
 
 // causeOf returns the cause to record for a failed DTLS handshake. The second result is false if the
 // failure is not attributed to the device and should not be recorded.
-func causeOf(f *dtlsfront.Failed) (refusals.Cause, bool) {
-	if f.Kind == dtlsfront.NotCommitted {
+func causeOf(f *dtls.Failed) (refusals.Cause, bool) {
+	if f.Kind == dtls.NotCommitted {
 		for err, cause := range map[error]refusals.Cause{
 			endpoint.ErrSuspended: refusals.Suspended, endpoint.ErrCredentials: refusals.NoKey, endpoint.ErrFull: refusals.DiskFull, endpoint.ErrQuota: refusals.Quota,
 		} {
@@ -143,7 +143,7 @@ func causeOf(f *dtlsfront.Failed) (refusals.Cause, bool) {
 			}
 		}
 	}
-	if errors.Is(f.Err, dtlsfront.ErrEndedKey) {
+	if errors.Is(f.Err, dtls.ErrEndedKey) {
 		return refusals.EndedKey, true
 	}
 	cause, is := handshakeCauses[f.Kind]
@@ -152,11 +152,11 @@ func causeOf(f *dtlsfront.Failed) (refusals.Cause, bool) {
 
 // certificateFault returns a sentence that explains why a handshake could not use the device's
 // certificate or raw public key. It returns "" for all other failures.
-func certificateFault(f *dtlsfront.Failed) string {
-	if f.Kind != dtlsfront.BadCertificate || f.Err == nil {
+func certificateFault(f *dtls.Failed) string {
+	if f.Kind != dtls.BadCertificate || f.Err == nil {
 		return ""
 	}
-	return "The cause: " + strings.NewReplacer(dtlsfront.ErrBadCertificate.Error()+": ", "", "x509: ", "").Replace(f.Err.Error())
+	return "The cause: " + strings.NewReplacer(dtls.ErrBadCertificate.Error()+": ", "", "x509: ", "").Replace(f.Err.Error())
 }
 
 // maxQueuedHandshakeFailures is the capacity of the queue in which failed handshakes of known devices wait to be
@@ -165,12 +165,12 @@ const maxQueuedHandshakeFailures = 1024
 
 // failedHandshake records a failed DTLS handshake. The failure of a known device is queued for
 // recordHandshakeFailures, because the device's tenant must be read first, possibly from another node.
-func (a *App) failedHandshake(f dtlsfront.Failed) {
+func (a *App) failedHandshake(f dtls.Failed) {
 	if f.IsResumed { // anybody can offer a device's session ID, and the device itself will try a full handshake
 		return
 	}
 	cause, is := causeOf(&f)
-	r, noted := errors.AsType[*trust.Refusal](f.Err) // authenticate has already recorded such a rejection
+	r, noted := errors.AsType[*pki.Refusal](f.Err) // authenticate has already recorded such a rejection
 	switch {
 	case noted && r.Known && a.canListCause(r.Cause):
 		f.Endpoint = r.Endpoint
@@ -199,7 +199,7 @@ func (a *App) recordHandshakeFailures(ctx context.Context) {
 		case f := <-a.refused.failures:
 			cause, _ := causeOf(&f)
 			id := a.env.Key.Endpoint(f.Endpoint)
-			if r, noted := errors.AsType[*trust.Refusal](f.Err); noted {
+			if r, noted := errors.AsType[*pki.Refusal](f.Err); noted {
 				a.markRefused(ctx, r.Tenant, id, r.Cause)
 				continue
 			}
@@ -228,7 +228,7 @@ func (a *App) canListCause(cause refusals.Cause) bool {
 	if cause == refusals.BootstrapClosed {
 		return a.formats.Level() >= format.Eighth
 	}
-	return slices.Contains(words.AllCauses, cause.String())
+	return slices.Contains(search.AllCauses, cause.String())
 }
 
 // markRefused notifies the leader of a device's shard of a rejection, so that device lists and the

@@ -13,13 +13,13 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/platform"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 )
 
 // refusals are what the API says of devices that were refused, as "cause endpoint pskId listener".
-func refusals(t testing.TB, api *apptest.API) (list []string, all backend.Refusals) {
+func refusals(t testing.TB, api *apptest.API) (list []string, all api.Refusals) {
 	t.Helper()
 	r := must[apptest.Reply](t)(api.Expect(http.StatusOK, http.MethodGet, platform.RefusalsPath, ""))
 	check(t, json.Unmarshal(r.Body, &all))

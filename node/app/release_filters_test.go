@@ -14,15 +14,15 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
-	filterwords "dormouse/codec/words"
-	"dormouse/internal/testkit/wordstest"
+	"dormouse/internal/domain/search"
+	"dormouse/internal/testkit/searchtest"
 	"dormouse/node/app/apptest"
-	"dormouse/node/internal/exclusions"
+	"dormouse/node/service/coverage/exclusions"
 )
 
 // sampleTerms returns a term of each kind that the filter language has.
 func sampleTerms(t *testing.T) (terms []string) {
-	for line := range strings.Lines(string(must[[]byte](t)(os.ReadFile("../../codec/words/testdata/terms.txt")))) {
+	for line := range strings.Lines(string(must[[]byte](t)(os.ReadFile("../../internal/domain/search/testdata/terms.txt")))) {
 		if line[0] != '#' {
 			terms = append(terms, strings.TrimSpace(line[1:]))
 		}
@@ -124,8 +124,8 @@ func TestFiltersBetweenReleases(t *testing.T) {
 	c.addFilterFleet(m)
 
 	normalized, released := map[string]string{}, map[string]string{}
-	for _, term := range slices.Concat(sampleTerms(t), wordstest.Spellings()) {
-		s := must[filterwords.Search](t)(filterwords.Parse(term))
+	for _, term := range slices.Concat(sampleTerms(t), searchtest.Spellings()) {
+		s := must[search.Search](t)(search.Parse(term))
 		if len(s.Unknown) > 0 {
 			continue
 		}

@@ -8,10 +8,10 @@ import (
 	"testing"
 
 	"dormouse/codec/platform"
-	"dormouse/node/internal/campaigns/campaign"
-	"dormouse/node/internal/dataout/subscriptions"
-	"dormouse/node/internal/devicedata/alarmrules"
-	"dormouse/node/internal/front/preferences"
+	"dormouse/node/api/preferences"
+	"dormouse/node/service/alarmrules"
+	"dormouse/node/service/campaigns/rollout"
+	"dormouse/node/service/dataout/subscriptions"
 )
 
 // mixedCluster is the tenant "mixed", which must exist, in a cluster that has nodes of a release and of this program.
@@ -54,15 +54,15 @@ func (m *mixedCluster) searchAtBothNodes() {
 func (m *mixedCluster) defineCampaigns() {
 	const plan = `{"targets":{"filter":"*"},"operationPrototype":{"c8y_Command":{"text":"read /3/0/0"}},"canary":{"devices":0},"waves":[],` +
 		`"soak":"0s","watch":"0s","limits":{"startsPerMinute":6000},%s}`
-	m.new.post(campaign.Path, plan, `"requires":"-battery<30"`)
-	m.new.post(campaign.Path, plan, `"stop":{"early":true}`)
+	m.new.post(rollout.Path, plan, `"requires":"-battery<30"`)
+	m.new.post(rollout.Path, plan, `"stop":{"early":true}`)
 
-	path := campaign.Path + "/" + m.new.post(campaign.Path, plan, `"requires":"-battery:<30"`)
+	path := rollout.Path + "/" + m.new.post(rollout.Path, plan, `"requires":"-battery:<30"`)
 	m.new.post(path+"/start", "")
 	m.old.await(path, `"succeeded":6,"failed":0,"skipped":6`)
 	m.checks = append(m.checks, func() {
 		m.new.await(path, `"stop":{"percent":5,"least":3,"early":true}`)
-		wantText(m.t, string(m.new.do(http.MethodPost, campaign.Path, fmt.Sprintf(plan, `"name":"later"`))), `"early":true`)
+		wantText(m.t, string(m.new.do(http.MethodPost, rollout.Path, fmt.Sprintf(plan, `"name":"later"`))), `"early":true`)
 	})
 }
 

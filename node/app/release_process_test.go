@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"dormouse/codec/format"
+	"dormouse/node/api"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
-	"dormouse/node/releasetest"
+	"dormouse/node/test/releases"
 )
 
 // release is a program that was released.
@@ -68,12 +68,12 @@ func TestUpgradeFromRelease(t *testing.T) {
 	formed(t, 3, all...)
 	one.settled()
 
-	site := releasetest.Site{
+	site := releases.Site{
 		API: one.api, CoAP: one.coap(), DTLS: one.dtls(), Bootstrap: netip.MustParseAddrPort(one.bootstrap),
 		Services: netip.MustParseAddrPort(addresses[1]), Device: netip.MustParseAddrPort(addresses[2]), Now: time.Now,
 	}
-	services := releasetest.Serve(t, site)
-	data := releasetest.Store(t, site, services, r.level)
+	services := releases.Serve(t, site)
+	data := releases.Store(t, site, services, r.level)
 	createTenant(t, one, "mixed") // before the load begins, because hashing its password takes time
 	data.Record(t, site)
 	compare := func(when string, mates ...*mate) {
@@ -95,7 +95,7 @@ func TestUpgradeFromRelease(t *testing.T) {
 			mixedChecks = defineWhileMixed(t, one, three)
 		}
 	}
-	one.format(backend.Format{Level: r.level, Next: levelNow})
+	one.format(api.Format{Level: r.level, Next: levelNow})
 	one.says("the upgrade is not finished")
 
 	two.become(r.program, all...)
@@ -108,11 +108,11 @@ func TestUpgradeFromRelease(t *testing.T) {
 	}
 	two.become(os.Args[0], all...)
 	for _, m := range all {
-		m.format(backend.Format{Level: r.level, Next: levelNow})
+		m.format(api.Format{Level: r.level, Next: levelNow})
 	}
 	three.tell("members", "finalize")
 	for _, m := range all {
-		m.format(backend.Format{Level: levelNow})
+		m.format(api.Format{Level: levelNow})
 	}
 	h.progress("the upgrade is finalized")
 	compare("the upgrade is finalized", all...)

@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
 // TestStatesBetweenReleases has nodes of this program take states of shards from a node of
@@ -39,11 +39,11 @@ func TestStatesBetweenReleases(t *testing.T) {
 	h.verify(four)
 	h.once()
 	for _, m := range all {
-		one.format(backend.Format{Level: r.level, Waits: "the release on node four reads format " + r.levels()})
+		one.format(api.Format{Level: r.level, Waits: "the release on node four reads format " + r.levels()})
 		m.flags = append(m.flags, "--finalize-after", "1s")
 		m.become(now, all...)
 	}
 	for _, m := range all {
-		m.format(backend.Format{Level: levelNow})
+		m.format(api.Format{Level: levelNow})
 	}
 }

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/node/certs"
 	"dormouse/node/config"
+	"dormouse/node/ops/certs"
 )
 
 // reloading is what a node that runs reads anew.

@@ -14,9 +14,9 @@ import (
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/certs"
 	"dormouse/node/cli"
 	"dormouse/node/config"
+	"dormouse/node/ops/certs"
 )
 
 // rereading is a node whose configuration a test may change, with what it logs.

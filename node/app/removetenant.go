@@ -6,17 +6,17 @@ import (
 	"slices"
 	"time"
 
-	actors "dormouse/actors/access"
-	"dormouse/codec/filter"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/internal/domain/filter"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // removeTenantRecords deletes the remaining records of a tenant from all shards, after its managed objects
 // are gone. The argument tenant is the name in its storage form (see access.Stored).
 func (a *App) removeTenantRecords(ctx context.Context, tenant string) error {
-	if tenant == actors.Stored(actors.Management) {
-		return backend.Refuse(backend.ErrConflict, "The tenant %s cannot be removed, because it is the built-in management tenant.", actors.Management)
+	if tenant == access.Stored(access.Management) {
+		return api.Refuse(api.ErrConflict, "The tenant %s cannot be removed, because it is the built-in management tenant.", access.Management)
 	}
 	return a.services.RemoveTenant(ctx, tenant)
 }
@@ -29,13 +29,13 @@ func (a *App) clearTenantName(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	objects, err := a.backend(id).Objects(ctx, all, backend.Page{Size: 2})
+	objects, err := a.backend(id).Objects(ctx, all, api.Page{Size: 2})
 	connector := a.bulk(id).Connector()
 	if err != nil || slices.ContainsFunc(objects.Items, func(m platform.ManagedObject) bool { return m.ID != connector }) {
 		return err
 	}
-	err = a.services.RemoveTenant(ctx, actors.Stored(id))
-	a.services.ForgetTenant(actors.Stored(id)) // this node may get the next request before it refreshes its tenants
+	err = a.services.RemoveTenant(ctx, access.Stored(id))
+	a.services.ForgetTenant(access.Stored(id)) // this node may get the next request before it refreshes its tenants
 	return err
 }
 

@@ -3,7 +3,7 @@ package app
 import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/internal/dataout/feed"
+	"dormouse/node/service/dataout/feed"
 )
 
 // FeedLog is the log of changes.

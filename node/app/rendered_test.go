@@ -11,16 +11,16 @@ import (
 	"strings"
 	"testing"
 
+	"dormouse/actors/changelog"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/changelog"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
-	"dormouse/node/internal/dataout/feed"
+	"dormouse/node/service/dataout/feed"
 )
 
 // follower reads the messages of a tenant, which is not management.
@@ -209,8 +209,8 @@ func TestLogOfChangesHoldsNoSecret(t *testing.T) {
 	check(t, err)
 	password := model.Resource{Name: "Password", Type: lwm2m.KindString, Operations: model.Read | model.Write}
 	definition := model.AppendDDF(nil, []*model.Object{{ID: 33000, Name: "Login", Version: lwm2m.V1_0, LwM2MVersion: lwm2m.V1_0, Resources: []model.Resource{password}}})
-	s.ask(seller, 201, "POST", backend.ProtocolsPath, string(definition))
-	s.ask(seller, 200, "PUT", backend.ProtocolsPath+"/33000/resources/0", `{"event":{"type":"login","text":"Changed"},"measurement":{"type":"t","series":"a.b"}}`)
+	s.ask(seller, 201, "POST", api.ProtocolsPath, string(definition))
+	s.ask(seller, 200, "PUT", api.ProtocolsPath+"/33000/resources/0", `{"event":{"type":"login","text":"Changed"},"measurement":{"type":"t","series":"a.b"}}`)
 	s.send(lwm2m.NewPath(33000, 0, 0), lwm2m.String(secret))
 	for _, p := range []lwm2m.Path{lwm2m.NewPath(11, 0, 6), lwm2m.NewPath(21, 0, 0), lwm2m.NewPath(21, 0, 1), lwm2m.NewPath(23, 0, 2), lwm2m.NewPath(24, 0, 8)} {
 		v := lwm2m.String(secret)

@@ -13,9 +13,9 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
-	"dormouse/node/internal/devicedata/quota"
-	"dormouse/node/internal/upkeep/health"
-	"dormouse/node/metrics"
+	"dormouse/node/ops/health"
+	"dormouse/node/ops/metrics"
+	"dormouse/node/service/quota"
 	"dormouse/persistence/store"
 )
 

@@ -6,16 +6,16 @@ import (
 	"errors"
 	"io"
 
-	actors "dormouse/actors/access"
 	"dormouse/codec/ids"
-	"dormouse/codec/words"
+	"dormouse/internal/domain/search"
 	"dormouse/node/admin"
-	"dormouse/node/backend"
-	"dormouse/node/internal/dataout/reports"
-	"dormouse/node/internal/devicedata/consumption"
-	"dormouse/node/internal/front/alarmlist"
-	"dormouse/node/internal/services"
-	"dormouse/node/table"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/core/services"
+	"dormouse/node/core/table"
+	"dormouse/node/service/consumption"
+	"dormouse/node/service/dataout/mail/reports"
+	"dormouse/node/view/alarmlist"
 )
 
 // newReports creates the service that sends reports by email, and returns it with its entry in the list of services.
@@ -25,7 +25,7 @@ func (a *App) newReports() (*reports.Service, serviceEntry) {
 	s := reports.New(reports.Options{
 		Group: a.access.System(), Mail: mail, BaseURL: a.config.PublicURL,
 		Tenants: a.allTenants, Suspended: a.tenants.Suspended,
-		ResolveGroups: func(ctx context.Context, tenant string, searches ...words.Search) ([]words.Groups, error) {
+		ResolveGroups: func(ctx context.Context, tenant string, searches ...search.Search) ([]search.Groups, error) {
 			return a.fleet.In(tenant).ResolveGroups(ctx, searches...)
 		},
 		Exporters: map[string]reports.Exporter{
@@ -33,11 +33,11 @@ func (a *App) newReports() (*reports.Service, serviceEntry) {
 				Path:       consumption.ExportPath,
 				CheckQuery: consumption.CheckReportQuery,
 				CheckDevice: func(ctx context.Context, tenant string, id ids.Object) error {
-					_, err := a.fleet.In(actors.Stored(tenant)).Object(ctx, id)
+					_, err := a.fleet.In(access.Stored(tenant)).Object(ctx, id)
 					return err
 				},
 				CheckGroup: func(ctx context.Context, tenant string, id ids.Object) error {
-					_, err := a.fleet.In(actors.Stored(tenant)).GroupWithSubgroups(ctx, id)
+					_, err := a.fleet.In(access.Stored(tenant)).GroupWithSubgroups(ctx, id)
 					return err
 				},
 				WriteFile: func(ctx context.Context, w io.Writer, e reports.Export) (string, error) {
@@ -51,7 +51,7 @@ func (a *App) newReports() (*reports.Service, serviceEntry) {
 			reports.TypeAlarms: reports.AlarmExporter{
 				Source: func(tenant string) reports.AlarmSource { return a.reported(tenant) },
 				WithSubgroups: func(ctx context.Context, tenant string, group ids.Object) ([]ids.Object, error) {
-					return a.fleet.In(actors.Stored(tenant)).GroupWithSubgroups(ctx, group)
+					return a.fleet.In(access.Stored(tenant)).GroupWithSubgroups(ctx, group)
 				},
 				WriteTable: writeAlarmTable,
 			},
@@ -59,13 +59,13 @@ func (a *App) newReports() (*reports.Service, serviceEntry) {
 	})
 	return s, serviceEntry{
 		Name: "reports by email", Methods: s, Run: s.Run, Routes: admin.ScheduledReportRoutes(s),
-		Filters:        services.FiltersOf(s.RewriteFilters, words.StoredFilter{Owner: "a scheduled report", Stops: true}),
+		Filters:        services.FiltersOf(s.RewriteFilters, search.StoredFilter{Owner: "a scheduled report", Stops: true}),
 		RewriteFilters: s.RewriteFilters, Caches: caches{"definitions of reports": ofTenant},
 	}
 }
 
 // writeAlarmTable writes the file of an alarm report.
-func writeAlarmTable(ctx context.Context, w io.Writer, s reports.AlarmSource, f backend.AlarmFilter, e reports.Export) (err error) {
+func writeAlarmTable(ctx context.Context, w io.Writer, s reports.AlarmSource, f api.AlarmFilter, e reports.Export) (err error) {
 	var t table.Writer
 	if e.Format == reports.CSV {
 		t = table.Download(w)

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"dormouse/node/app/apptest"
-	"dormouse/node/internal/dataout/dataouttest"
-	"dormouse/node/internal/dataout/reports"
+	"dormouse/node/service/dataout/dataouttest"
+	"dormouse/node/service/dataout/mail/reports"
 )
 
 // A new monthly report on three nodes delivers exactly one email, and no other after all nodes are killed and

@@ -6,9 +6,9 @@ import (
 	"path/filepath"
 	"testing"
 
+	"dormouse/bench/api/provision"
 	"dormouse/bench/device/secure"
 	"dormouse/bench/load"
-	"dormouse/bench/provision"
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/app/apptest"

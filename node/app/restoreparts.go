@@ -7,10 +7,10 @@ import (
 
 	"dormouse/codec/wire"
 	"dormouse/node/admin"
-	"dormouse/node/backend"
-	"dormouse/node/backup"
-	"dormouse/node/internal/upkeep/restoreparts"
-	"dormouse/node/peers"
+	"dormouse/node/api"
+	"dormouse/node/ops/backup"
+	"dormouse/node/ops/backup/restoreparts"
+	"dormouse/node/ops/peers"
 )
 
 // openRestoredPart checks whether the data is one part of a restore onto several nodes.
@@ -52,9 +52,9 @@ func (a *App) awaitOtherParts(Options) error {
 	return cmp.Or(interruptErr, err)
 }
 
-func (a *App) restoreCondition() backend.Condition {
+func (a *App) restoreCondition() api.Condition {
 	if why, isWaiting := a.restore.Incomplete(); isWaiting {
-		return backend.Condition{Name: "restore", Detail: why.Error(), Finding: why}
+		return api.Condition{Name: "restore", Detail: why.Error(), Finding: why}
 	}
-	return backend.Condition{Name: "restore", Detail: "The node is starting."}
+	return api.Condition{Name: "restore", Detail: "The node is starting."}
 }

@@ -22,7 +22,7 @@ import (
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/lwm2m"
 	"dormouse/node/app/apptest"
-	"dormouse/node/internal/pki/trust/trusttest"
+	"dormouse/node/service/pki/pkitest"
 )
 
 // resumer is a device without a Connection ID that resumes its DTLS session. pion makes its full handshakes. The
@@ -30,7 +30,7 @@ import (
 type resumer struct {
 	t           *testing.T
 	name        string
-	certificate *trusttest.Pair // nil for a device that uses mouseKey
+	certificate *pkitest.Pair // nil for a device that uses mouseKey
 	session     dtls.Session
 	location    string
 
@@ -45,7 +45,7 @@ var errDeclined = errors.New("the server has declined to resume the session")
 
 // newResumer returns a device that has made a full handshake, has resumed its session once, and has registered. A
 // device with a certificate must have been added before.
-func newResumer(t *testing.T, api *apptest.API, server netip.AddrPort, name string, certificate *trusttest.Pair) *resumer {
+func newResumer(t *testing.T, api *apptest.API, server netip.AddrPort, name string, certificate *pkitest.Pair) *resumer {
 	t.Helper()
 	if certificate == nil {
 		givenKey(t, api, name)

@@ -6,12 +6,12 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/config"
-	"dormouse/node/dtlsfront"
-	"dormouse/node/internal/transport/resumption"
+	"dormouse/node/service/credentials/resumption"
+	"dormouse/node/transport/dtls"
 )
 
 // allowResumption adds to the options of the DTLS front what it needs to resume sessions, unless that is turned off.
-func (a *App) allowResumption(o *dtlsfront.Options) {
+func (a *App) allowResumption(o *dtls.Options) {
 	if !a.config.Resumption.IsOn() {
 		return
 	}
@@ -19,7 +19,7 @@ func (a *App) allowResumption(o *dtlsfront.Options) {
 	o.Resume = finder.Find
 	o.NewSessionID = a.newSessionID
 	commit := o.Commit
-	o.Commit = func(e dtlsfront.Established, done func(error)) {
+	o.Commit = func(e dtls.Established, done func(error)) {
 		if e.Resumption != nil && (e.IsResumed || a.wantsToResume(e)) {
 			finder.Remember(e.Resumption.ID, e.Endpoint)
 		}
@@ -28,12 +28,12 @@ func (a *App) allowResumption(o *dtlsfront.Options) {
 	o.Deliver = func(path wire.ReturnPath, record []byte) {
 		a.guard().Forwarded(&wire.Forward{DTLS: true, Path: path, Datagram: record}) // this bypasses the front
 	}
-	o.Events.Resumption = func(result dtlsfront.ResumptionResult) { a.counts.resumptions[result].Add(1) }
+	o.Events.Resumption = func(result dtls.ResumptionResult) { a.counts.resumptions[result].Add(1) }
 }
 
 // wantsToResume reports whether the session of a full handshake is stored even if the device has had no resumable one.
 // A device with a Connection ID rarely needs that record, which would add more than a tenth to its storage.
-func (a *App) wantsToResume(e dtlsfront.Established) bool {
+func (a *App) wantsToResume(e dtls.Established) bool {
 	if e.Resumption == nil {
 		return false
 	}
@@ -49,7 +49,7 @@ func (a *App) newSessionID() ids.SessionID {
 }
 
 func (a *App) measureResumptions() {
-	for result := range dtlsfront.ResumptionResult(dtlsfront.ResumptionResults) {
+	for result := range dtls.ResumptionResult(dtls.ResumptionResults) {
 		a.metrics.CounterOf("dtls_resumptions_total", "Attempts of devices to resume a DTLS session, by result.",
 			"result", result.String(), func() float64 { return float64(a.counts.resumptions[result].Load()) })
 	}

@@ -13,9 +13,9 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 	"dormouse/node/config"
 )
 
@@ -51,7 +51,7 @@ func TestSendBehindTheFinishedIsStoredOnce(t *testing.T) {
 	t.Parallel()
 	n := start(t, resumingAlways(settings(t.TempDir())), app.Options{})
 	define(t, n.api)
-	caller{t, n.api}.do("PUT", backend.ProtocolsPath+"/3303/resources/5700", `{"measurement":{"type":"c8y_Temperature","series":"c8y_Temperature.T"}}`)
+	caller{t, n.api}.do("PUT", api.ProtocolsPath+"/3303/resources/5700", `{"measurement":{"type":"c8y_Temperature","series":"c8y_Temperature.T"}}`)
 	r := newResumer(t, n.api, n.CoAPS()[0], "meter", nil)
 	sendRecord := func(value int) []byte {
 		m := r.newPOST(coap.NonConfirmable, "dp")

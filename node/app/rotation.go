@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"dormouse/internal/util/timing"
-	"dormouse/node/backend"
-	"dormouse/node/internal/upkeep/rotation"
+	"dormouse/node/api"
+	"dormouse/node/ops/sealkeys"
 )
 
 const (
@@ -38,7 +38,7 @@ func (a *App) rotateSealKeys(ctx context.Context) {
 					a.logger.Warn("the old seal key is still needed", "reason", err)
 				}
 				again = time.After(pause)
-			case step == rotation.Wait:
+			case step == sealkeys.Wait:
 				again = time.After(rotationPause)
 			default:
 				pause = resealPause
@@ -55,21 +55,21 @@ func (a *App) rotateSealKeys(ctx context.Context) {
 }
 
 // takeRotationStep performs and returns the next step in rotating the keys that encrypt stored secrets. It
-// returns rotation.Wait if the other nodes are not ready. The final step, rotation.Release, declares the old
+// returns sealkeys.Wait if the other nodes are not ready. The final step, sealkeys.Release, declares the old
 // key unnecessary. It first checks all secrets once more, because a secret that still uses the old key would
 // not be noticed later.
-func (a *App) takeRotationStep(ctx context.Context, own rotation.Keys) (rotation.Step, error) {
+func (a *App) takeRotationStep(ctx context.Context, own sealkeys.Keys) (sealkeys.Step, error) {
 	others, complete := a.sealKeysOfOthers(ctx)
-	step := rotation.Next(own, others)
-	if !complete || step == rotation.Wait {
-		return rotation.Wait, nil
+	step := sealkeys.Next(own, others)
+	if !complete || step == sealkeys.Wait {
+		return sealkeys.Wait, nil
 	}
-	if step == rotation.Reseal {
+	if step == sealkeys.Reseal {
 		if !timing.Sleep(ctx, resealDelay) {
 			return step, ctx.Err()
 		}
 	}
-	if step >= rotation.Reseal {
+	if step >= sealkeys.Reseal {
 		count, err := a.resealAll(ctx)
 		if count > 0 {
 			a.logger.Info("stored secrets were re-encrypted", "sealed", count)
@@ -84,7 +84,7 @@ func (a *App) takeRotationStep(ctx context.Context, own rotation.Keys) (rotation
 // storeRotationStep records on disk that this node has completed a step of the key rotation. The argument own
 // is the state of this node's keys on which the step was based. If different keys have been loaded since
 // then, nothing is recorded.
-func (a *App) storeRotationStep(own rotation.Keys, step rotation.Step) error {
+func (a *App) storeRotationStep(own sealkeys.Keys, step sealkeys.Step) error {
 	k := &a.sealKeys
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -95,9 +95,9 @@ func (a *App) storeRotationStep(own rotation.Keys, step rotation.Step) error {
 		return err
 	}
 	switch step {
-	case rotation.Switch:
+	case sealkeys.Switch:
 		a.logger.Info("secrets are now encrypted with a new seal key; the old key is needed until all stored secrets are re-encrypted", "key", own.First)
-	case rotation.Release:
+	case sealkeys.Release:
 		done := "all stored secrets are now encrypted with the new seal key; the old key may be removed"
 		if a.peers != nil {
 			done += " once every node has logged this message"
@@ -110,14 +110,14 @@ func (a *App) storeRotationStep(own rotation.Keys, step rotation.Step) error {
 // sealKeysOfOthers asks all other cluster members concurrently for the state of their seal keys, which
 // encrypt stored secrets. The result complete is false if a member does not respond. It is also false while
 // this node's replica is still catching up, because the node may then not know all members.
-func (a *App) sealKeysOfOthers(ctx context.Context) (others []rotation.Keys, complete bool) {
+func (a *App) sealKeysOfOthers(ctx context.Context) (others []sealkeys.Keys, complete bool) {
 	if a.peers == nil {
 		return nil, true
 	}
 	_, copying := a.peers.Copying()
 	nodes, err := a.cluster().Nodes(ctx)
-	nodes = slices.DeleteFunc(nodes, func(n backend.Node) bool { return n.Self || !isMember(n) })
-	answers := make([]*rotation.Keys, len(nodes))
+	nodes = slices.DeleteFunc(nodes, func(n api.Node) bool { return n.Self || !isMember(n) })
+	answers := make([]*sealkeys.Keys, len(nodes))
 	var asking sync.WaitGroup
 	for i, n := range nodes {
 		asking.Go(func() { answers[i] = processes{a}.ask(ctx, n, processRequest{}).SealKeys })
@@ -131,7 +131,7 @@ func (a *App) sealKeysOfOthers(ctx context.Context) (others []rotation.Keys, com
 	return others, err == nil && !copying && len(others) == len(nodes)
 }
 
-func isMember(n backend.Node) bool { return n.State != "joining" && n.State != "foreign" }
+func isMember(n api.Node) bool { return n.State != "joining" && n.State != "foreign" }
 
 // requiredSealKeys returns the encryption keys (seal keys) that may still be needed to decrypt stored
 // secrets, according to this node and all cluster members that respond.

@@ -12,9 +12,9 @@ import (
 
 	"dormouse/bench/device/secure"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 	"dormouse/node/cli"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/seal"
@@ -172,9 +172,9 @@ func TestMetricOfTheLastBackup(t *testing.T) {
 	call := func(status int, method, path string) string {
 		return string(must[apptest.Reply](t)(n.api.Expect(status, method, path, "")).Body)
 	}
-	call(http.StatusOK, http.MethodPost, backend.BackupPath+"?confirm=true")
+	call(http.StatusOK, http.MethodPost, api.BackupPath+"?confirm=true")
 	mentions(t, call(http.StatusOK, http.MethodGet, "/metrics"), never)
-	call(http.StatusNoContent, http.MethodPost, backend.BackupSavedPath)
+	call(http.StatusNoContent, http.MethodPost, api.BackupSavedPath)
 	if strings.Contains(call(http.StatusOK, http.MethodGet, "/metrics"), never) {
 		t.Error("a stored backup does not count")
 	}

@@ -14,8 +14,8 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api/preferences"
 	"dormouse/node/app/apptest"
-	"dormouse/node/internal/front/preferences"
 )
 
 func TestViewsOfLimitedUserFollowOnlyHerGroups(t *testing.T) {

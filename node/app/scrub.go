@@ -5,23 +5,23 @@ import (
 	"slices"
 
 	"dormouse/codec/ids"
-	"dormouse/node/backend"
-	"dormouse/node/internal/maintenance"
-	"dormouse/node/internal/upkeep/scrub"
+	"dormouse/node/api"
+	"dormouse/node/core/owner/maintenance"
+	"dormouse/node/ops/repair"
 )
 
 // openScrub creates the service that verifies files and compares replicas.
 func (a *App) openScrub(Options) error {
-	a.scrub = scrub.New(scrub.Options{
+	a.scrub = repair.New(repair.Options{
 		Dir: a.config.Data, Name: a.name(), Store: a.store, Engine: a.engine, Health: a.health, Log: a.logger,
 		Paced: func(ctx context.Context, work func(context.Context) error) error {
 			return a.door.Pacer.Run(ctx, maintenance.Scrub, work)
 		},
-		Members: func(ctx context.Context) ([]backend.Node, error) {
+		Members: func(ctx context.Context) ([]api.Node, error) {
 			nodes, err := a.cluster().Nodes(ctx)
-			return slices.DeleteFunc(nodes, func(n backend.Node) bool { return n.State == "joining" || n.State == "foreign" }), err
+			return slices.DeleteFunc(nodes, func(n api.Node) bool { return n.State == "joining" || n.State == "foreign" }), err
 		},
-		Ask: func(ctx context.Context, to backend.Node, m scrub.Message) *scrub.Response {
+		Ask: func(ctx context.Context, to api.Node, m repair.Message) *repair.Response {
 			return processes{a}.ask(ctx, to, processRequest{Scrub: &m}).Scrub
 		},
 		RereadInBackup: func(ctx context.Context, shard ids.Shard) error { return a.backups.Reread(ctx, shard) },
@@ -30,7 +30,7 @@ func (a *App) openScrub(Options) error {
 	return nil
 }
 
-func (a *App) serveScrub(m scrub.Message) processAnswer {
+func (a *App) serveScrub(m repair.Message) processAnswer {
 	ctx, cancel := context.WithTimeout(context.Background(), nodeStatusTimeout)
 	defer cancel()
 	return processAnswer{Scrub: a.scrub.Serve(ctx, m)}

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"dormouse/codec/wire"
-	"dormouse/node/backend"
-	"dormouse/node/backup"
-	"dormouse/node/internal/upkeep/rotation"
+	"dormouse/node/api"
+	"dormouse/node/ops/backup"
+	"dormouse/node/ops/sealkeys"
 	"dormouse/persistence/seal"
 )
 
@@ -47,14 +47,14 @@ func (a *App) noteSealKeyCopies(fingerprints []string) {
 // requireSealKeyCopies returns an error unless all keys that a backup needs exist outside the data directories.
 func (a *App) requireSealKeyCopies(ctx context.Context) error {
 	own := a.sealKeys.state()
-	uncopied := rotation.Uncopied(own, nil)
+	uncopied := sealkeys.Uncopied(own, nil)
 	if len(uncopied) > 0 {
 		others, _ := a.sealKeysOfOthers(ctx)
-		uncopied = rotation.Uncopied(own, others)
+		uncopied = sealkeys.Uncopied(own, others)
 	}
 	if len(uncopied) == 0 {
 		return nil
 	}
-	return backend.Refuse(backend.ErrConflict, "The only known copy of the seal key with the fingerprint %s is in the node's data directory, "+
-		"so the backup could not be restored after the loss of that disk. %s", strings.Join(uncopied, ", "), rotation.CopyAdvice)
+	return api.Refuse(api.ErrConflict, "The only known copy of the seal key with the fingerprint %s is in the node's data directory, "+
+		"so the backup could not be restored after the loss of that disk. %s", strings.Join(uncopied, ", "), sealkeys.CopyAdvice)
 }

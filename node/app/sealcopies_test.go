@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"dormouse/node/api"
 	"dormouse/node/app"
-	"dormouse/node/backend"
 	"dormouse/node/cli"
 )
 
@@ -36,17 +36,17 @@ func TestABackupSucceedsOnlyIfItsKeyExistsOutsideTheDataDirectory(t *testing.T) 
 		mentions(t, said, "Saved the backup", want)
 	}
 	const never, finding = "dormouse_backup_last_success_timestamp_seconds 0\n", "seal_key_not_copied"
-	if strings.Contains(get(backend.DoctorPath), finding) {
+	if strings.Contains(get(api.DoctorPath), finding) {
 		t.Error("a new node has a warning")
 	}
 
 	backUp(cli.Failed, "only known copy of the seal key")
 	backUp(cli.Failed, "is in a node's data directory", "--seal-key-file", filepath.Join(c.Data, "seal.key"))
 	backUp(cli.Failed, "does not match", "--seal-key-file", keyFile(t, 9))
-	_, err := n.api.Expect(http.StatusOK, http.MethodPost, backend.BackupPath, "")
+	_, err := n.api.Expect(http.StatusOK, http.MethodPost, api.BackupPath, "")
 	check(t, err)
 	mentions(t, get("/metrics"), never)
-	mentions(t, get(backend.DoctorPath), finding)
+	mentions(t, get(api.DoctorPath), finding)
 
 	// Naming the file in the data directory does not supply the key.
 	check(t, n.Stop())
@@ -59,7 +59,7 @@ func TestABackupSucceedsOnlyIfItsKeyExistsOutsideTheDataDirectory(t *testing.T) 
 	check(t, n.Stop())
 	n = start(t, c, app.Options{})
 	backUp(cli.Done, "")
-	if strings.Contains(get("/metrics"), never) || strings.Contains(get(backend.DoctorPath), finding) {
+	if strings.Contains(get("/metrics"), never) || strings.Contains(get(api.DoctorPath), finding) {
 		t.Error("the backup does not count")
 	}
 	_, said := typed(t, n)(cli.Failed, "", "backup", c.Data+"/backups/")

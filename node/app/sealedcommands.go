@@ -5,15 +5,15 @@ import (
 	"errors"
 	"fmt"
 
-	actors "dormouse/actors/access"
 	"dormouse/actors/command"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/operations"
 	"dormouse/codec/ids"
 	"dormouse/codec/model"
 	"dormouse/codec/wire"
-	"dormouse/node/backend"
-	"dormouse/node/system"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/core/system"
 )
 
 // resealOperations encrypts the commands of a shard's unfinished operations with the current seal key. It returns the
@@ -76,7 +76,7 @@ func (p postOperations) textOf(tenant string, r *postOperationsRecord) (string, 
 // tenants whose commands had an older key.
 func (p postOperations) reseal(ctx context.Context, tenants []string) (count int, err error) {
 	for _, stored := range tenants {
-		tenant := actors.Named(stored)
+		tenant := access.Named(stored)
 		d, _, err := postOperationsKind.Get(p.a.access.System(), tenant, postOperationsName)
 		if err != nil {
 			return count, err
@@ -90,7 +90,7 @@ func (p postOperations) reseal(ctx context.Context, tenants []string) (count int
 		}
 		d.Record.Sealed = p.a.env.Seal.Seal(nil, []byte(text), postOperationsPlace(tenant))
 		_, err = postOperationsKind.Put(ctx, p.a.access.System(), system.NodeIn(tenant), postOperationsName, d.Record, d.Revision)
-		hasChanged := errors.Is(err, backend.ErrConflict) || errors.Is(err, backend.ErrNotFound)
+		hasChanged := errors.Is(err, api.ErrConflict) || errors.Is(err, api.ErrNotFound)
 		if err != nil && !hasChanged {
 			return count, err
 		}

@@ -12,10 +12,10 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/backup"
-	"dormouse/node/internal/upkeep/rotation"
-	"dormouse/persistence/keyfile"
+	"dormouse/node/ops/backup"
+	"dormouse/node/ops/sealkeys"
 	"dormouse/persistence/seal"
+	"dormouse/persistence/seal/keyfile"
 	"dormouse/persistence/store"
 )
 
@@ -39,13 +39,13 @@ type sealKeys struct {
 
 	mu    sync.Mutex // guards what follows, and the record sealCheck
 	given *seal.Ring
-	now   rotation.Keys
+	now   sealkeys.Keys
 	file  []byte // the text of seal.key in the data directory; nil if the keys come from elsewhere
 
 	copied []string // see App.copiedSealKeys
 }
 
-func (k *sealKeys) state() rotation.Keys {
+func (k *sealKeys) state() sealkeys.Keys {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	keys := k.now
@@ -113,7 +113,7 @@ func (a *App) takeSealKeysLocked(given *seal.Ring) error {
 	if err != nil {
 		return err
 	}
-	next := rotation.Keys{Given: given.Keys(), First: given.First()}
+	next := sealkeys.Keys{Given: given.Keys(), First: given.First()}
 	next.Required, err = requiredKeysIn(given, checks)
 	if err != nil {
 		return err
@@ -138,7 +138,7 @@ func (a *App) takeSealKeysLocked(given *seal.Ring) error {
 }
 
 // putSealKeysLocked stores which keys are required before the node seals with one, or tells others.
-func (a *App) putSealKeysLocked(given *seal.Ring, next rotation.Keys) error {
+func (a *App) putSealKeysLocked(given *seal.Ring, next sealkeys.Keys) error {
 	stored, err := a.readSealCheck()
 	if err == nil && !slices.EqualFunc(stored, next.Required, func(check []byte, key string) bool { return seal.KeyOf(check) == key }) {
 		err = a.writeSealCheck(sealChecks(given, next.Required))

@@ -15,10 +15,10 @@ import (
 
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
-	"dormouse/node/backup"
 	"dormouse/node/cli"
 	"dormouse/node/config"
-	"dormouse/node/internal/campaigns/keyrotation"
+	"dormouse/node/ops/backup"
+	"dormouse/node/service/credentials/keyrotation"
 	"dormouse/persistence/seal"
 )
 

@@ -13,17 +13,17 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/node/api"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 )
 
 // find is one page of devices. It asks again while a shard is still being read.
-func (n node) find(typed, cursor string) (found backend.Found, err error) {
+func (n node) find(typed, cursor string) (found api.Found, err error) {
 	query := url.Values{"q": {typed}, "pageSize": {"5"}, "cursor": {cursor}}
 	counted := apptest.Eventually(func() error {
 		var r apptest.Reply
 		if r, err = n.api.Expect(http.StatusOK, http.MethodGet, platform.DevicesPath+"?"+query.Encode(), ""); err == nil {
-			found = backend.Found{}
+			found = api.Found{}
 			err = json.Unmarshal(r.Body, &found)
 		}
 		if err == nil && !found.Gaps.None() {
@@ -48,8 +48,8 @@ func sameDevices(t *testing.T, nodes []node, age string) {
 	for i, n := range nodes {
 		var got []string
 		for cursor := ""; ; {
-			found := must[backend.Found](t)(n.find(age+" sort:name -node:nobody", cursor))
-			if found.Count != (backend.FoundCount{Total: int64(len(want)), Exact: true}) || len(found.Missing) > 0 || found.AsOf.IsZero() {
+			found := must[api.Found](t)(n.find(age+" sort:name -node:nobody", cursor))
+			if found.Count != (api.FoundCount{Total: int64(len(want)), Exact: true}) || len(found.Missing) > 0 || found.AsOf.IsZero() {
 				t.Errorf("node %d: %+v, %+v, as of %s, want %d", i, found.Count, found.Gaps, found.AsOf, len(want))
 			}
 			for _, d := range found.Devices {
@@ -63,21 +63,21 @@ func sameDevices(t *testing.T, nodes []node, age string) {
 			t.Errorf("node %d finds %q, want %q", i, got, want)
 		}
 		r := must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodGet, platform.DevicesPath+"/count?q="+age, ""))
-		var census backend.Census
+		var census api.Census
 		check(t, json.Unmarshal(r.Body, &census))
 		if census.Total != int64(len(want)) || census.By["type"]["c8y_lwm2m"] != census.Total {
 			t.Errorf("node %d counts %s", i, r.Body)
 		}
 	}
 	for i, at := range nodes {
-		found := must[backend.Found](t)(at.find(want[i], ""))
+		found := must[api.Found](t)(at.find(want[i], ""))
 		if len(found.Devices) != 1 {
 			t.Fatalf("node %d: %s is %+v", i, want[i], found)
 		}
 		d, name := found.Devices[0], fmt.Sprintf("Hall %d of %s", i, age)
 		must[apptest.Reply](t)(at.api.Expect(http.StatusOK, http.MethodPut, platform.ObjectsPath+"/"+d.ID, `{"name":"`+name+`"}`))
 		for j, by := range nodes {
-			found := must[backend.Found](t)(by.find(fmt.Sprintf("hall %d %s", i, age), ""))
+			found := must[api.Found](t)(by.find(fmt.Sprintf("hall %d %s", i, age), ""))
 			if len(found.Devices) != 1 || found.Devices[0].Name != name || found.Devices[0].Endpoint != want[i] {
 				t.Errorf("renamed at node %d, node %d finds %+v", i, j, found)
 			}
@@ -104,7 +104,7 @@ func sortedByValue(t *testing.T, nodes []node) {
 			var values []string
 			names := map[string]bool{}
 			for cursor := ""; ; {
-				found := must[backend.Found](t)(n.find("sensor sort:"+sign+"/3303/0/5700", cursor))
+				found := must[api.Found](t)(n.find("sensor sort:"+sign+"/3303/0/5700", cursor))
 				for _, d := range found.Devices {
 					values, names[d.Name] = append(values, string(d.Values["/3303/0/5700"].Value)), true
 				}

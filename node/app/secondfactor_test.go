@@ -19,7 +19,7 @@ import (
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
-	"dormouse/node/internal/logins"
+	"dormouse/node/service/login/logins"
 )
 
 // enrolAdmin returns the recovery codes.

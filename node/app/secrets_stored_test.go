@@ -14,12 +14,12 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 	"dormouse/node/cli"
 	"dormouse/node/config"
-	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/service/campaigns/rollout"
 )
 
 // filesWith returns the files below a directory that contain a text.
@@ -50,7 +50,7 @@ func TestCommandsAreEncryptedOnDiskAndSurviveANewSealKey(t *testing.T) {
 	api.post(platform.OperationsPath, `{"deviceId":%q,"description":"set hunter1","c8y_Command":{"text":"write /11/0/6 hunter1"}}`, id)
 	api.do(http.MethodPost, platform.BulkOperationsPath, `{"deviceIds":["`+id+`"],"note":"set hunter2","startDate":"2999-01-01T00:00:00Z",`+
 		`"operationPrototype":{"c8y_Command":{"text":"write /11/0/6 hunter2"}}}`)
-	api.do(http.MethodPost, campaign.Path, `{"name":"set hunter3","targets":{"deviceIds":["`+id+`"]},"watch":"0s",`+
+	api.do(http.MethodPost, rollout.Path, `{"name":"set hunter3","targets":{"deviceIds":["`+id+`"]},"watch":"0s",`+
 		`"operationPrototype":{"c8y_Command":{"text":"write /11/0/6 hunter3"}}}`)
 	api.do(http.MethodPut, platform.PostOperationsPath, `{"text":"write /11/0/6 hunter4"}`)
 	check(t, n.Stop())
@@ -90,7 +90,7 @@ func TestCommandsAreEncryptedOnDiskAndSurviveANewSealKey(t *testing.T) {
 	api.await(platform.OperationsPath+"?status=SUCCESSFUL&deviceId="+id, `"description":"set ********"`)
 	api.do(http.MethodPut, platform.BulkOperationAddress(1), `{"startDate":"2020-01-01T00:00:00Z"}`)
 	arrives(meter, "hunter2")
-	api.do(http.MethodPost, campaign.Path+"/2/start", "")
+	api.do(http.MethodPost, rollout.Path+"/2/start", "")
 	arrives(meter, "hunter3")
 }
 
@@ -149,25 +149,25 @@ func TestReplacedKeyReturnsOnlyByConfirmation(t *testing.T) {
 func TestReaderSeesNoCredentialsInURLs(t *testing.T) {
 	t.Parallel()
 	n := start(t, settings(t.TempDir()), app.Options{})
-	api := caller{t, n.api}
+	rest := caller{t, n.api}
 	const url = "https://vendor:hunter1@firmware.example/meter.bin?token=hunter2"
-	id := api.post(registrations, `{"endpointId":"meter","securityMode":"NO_SEC","fwUpdateURL":%q}`, strings.Replace(url, "vendor:hunter1@", "", 1))
-	api.post(platform.AlarmsPath, `{"source":{"id":%q},"type":"download","severity":"MAJOR","time":"2026-01-01T00:00:00Z","text":%q}`, id, url)
-	api.post(platform.ObjectsPath, `{"type":"c8y_Firmware","name":"meter","version":"2.0","url":%q}`, url)
-	api.post(platform.OperationsPath, `{"deviceId":%q,"c8y_Command":{"text":"write /5/0/1 %s"}}`, id, url)
-	api.do(http.MethodPost, "/user/management/users", `{"userName":"rita","password":"a long password 1","accessRoles":["reader"]}`)
+	id := rest.post(registrations, `{"endpointId":"meter","securityMode":"NO_SEC","fwUpdateURL":%q}`, strings.Replace(url, "vendor:hunter1@", "", 1))
+	rest.post(platform.AlarmsPath, `{"source":{"id":%q},"type":"download","severity":"MAJOR","time":"2026-01-01T00:00:00Z","text":%q}`, id, url)
+	rest.post(platform.ObjectsPath, `{"type":"c8y_Firmware","name":"meter","version":"2.0","url":%q}`, url)
+	rest.post(platform.OperationsPath, `{"deviceId":%q,"c8y_Command":{"text":"write /5/0/1 %s"}}`, id, url)
+	rest.do(http.MethodPost, "/user/management/users", `{"userName":"rita","password":"a long password 1","accessRoles":["reader"]}`)
 	reader := caller{t, n.api.As("management/rita", "a long password 1")}
 	for _, path := range []string{platform.ObjectsPath + "?type=c8y_Firmware", platform.OperationsPath, "/service/lwm2m-agent/firmware",
-		backend.BulkPath, platform.AlarmsPath + "?format=csv"} {
+		api.BulkPath, platform.AlarmsPath + "?format=csv"} {
 		if shown := reader.do(http.MethodGet, path, ""); bytes.Contains(shown, []byte("hunter")) || !bytes.Contains(shown, []byte("meter.bin")) {
 			t.Errorf("%s shows a reader %s", path, shown)
 		}
-		if shown := api.do(http.MethodGet, path, ""); !bytes.Contains(shown, []byte("meter.bin?token=hunter2")) {
+		if shown := rest.do(http.MethodGet, path, ""); !bytes.Contains(shown, []byte("meter.bin?token=hunter2")) {
 			t.Errorf("%s shows an administrator %s", path, shown)
 		}
 	}
 	redacted := `{"endpointId":"copy","securityMode":"NO_SEC","fwUpdateURL":"https://firmware.example/meter.bin?token=********"}`
-	api.expectStatus(http.StatusUnprocessableEntity, http.MethodPost, registrations, redacted)
+	rest.expectStatus(http.StatusUnprocessableEntity, http.MethodPost, registrations, redacted)
 	file := reader.do(http.MethodGet, platform.AlarmsPath+"?format=xlsx", "")
 	workbook := must[*zip.Reader](t)(zip.NewReader(bytes.NewReader(file), int64(len(file))))
 	rows := ""

@@ -9,9 +9,9 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 )
 
 // A secret reaches the device by every way, and no answer of the API has it.
@@ -106,19 +106,19 @@ func TestSecretsOutliveTheirDefinition(t *testing.T) {
 	}
 	password := model.Resource{Name: "Password", Type: lwm2m.KindString, Operations: model.Read | model.Write}
 	file := model.AppendDDF(nil, []*model.Object{{ID: 33000, Name: "Login", Version: lwm2m.V1_0, LwM2MVersion: lwm2m.V1_0, Resources: []model.Resource{password}}})
-	call(http.StatusCreated, http.MethodPost, backend.ProtocolsPath, string(file))
+	call(http.StatusCreated, http.MethodPost, api.ProtocolsPath, string(file))
 	shows(blanked)
 	n.run(t, id, write)
 	call(http.StatusCreated, http.MethodPost, platform.BulkOperationsPath, `{"filter":"*","operationPrototype":{"c8y_Command":{"text":"`+write+`"}},"startDate":"2999-01-01T00:00:00Z"}`)
 	call(http.StatusOK, http.MethodPut, platform.PostOperationsPath, `{"text":"`+write+`"}`)
 
-	call(http.StatusNoContent, http.MethodDelete, backend.ProtocolsPath+"/33000", "")
+	call(http.StatusNoContent, http.MethodDelete, api.ProtocolsPath+"/33000", "")
 	shows(blanked)
 	password.Name = "Greeting"
 	file = model.AppendDDF(nil, []*model.Object{{ID: 33000, Name: "Login", Version: lwm2m.V1_0, LwM2MVersion: lwm2m.V1_0, Resources: []model.Resource{password}}})
-	n.refused(t, http.StatusConflict, "reveal-secrets", http.MethodPost, backend.ProtocolsPath, string(file))
-	must[apptest.Reply](t)(n.api.Expect(http.StatusCreated, http.MethodPost, backend.ProtocolsPath, string(file), platform.ConfirmHeader, "reveal-secrets"))
-	call(http.StatusNoContent, http.MethodDelete, backend.ProtocolsPath+"/33000", "")
+	n.refused(t, http.StatusConflict, "reveal-secrets", http.MethodPost, api.ProtocolsPath, string(file))
+	must[apptest.Reply](t)(n.api.Expect(http.StatusCreated, http.MethodPost, api.ProtocolsPath, string(file), platform.ConfirmHeader, "reveal-secrets"))
+	call(http.StatusNoContent, http.MethodDelete, api.ProtocolsPath+"/33000", "")
 	shows(write)
 	call(http.StatusOK, http.MethodPut, platform.BulkOperationAddress(1), `{"note":"later"}`)
 	call(http.StatusOK, http.MethodPut, platform.PostOperationsPath, `{"text":"read /3/0/0\n`+blanked+`"}`)

@@ -12,11 +12,11 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/traffic"
-	"dormouse/node/backend"
-	"dormouse/node/dtlsfront"
-	"dormouse/node/fleet"
-	"dormouse/node/refusals"
-	"dormouse/node/route"
+	"dormouse/node/api"
+	"dormouse/node/service/fleet"
+	"dormouse/node/transport/dtls"
+	"dormouse/node/transport/refusals"
+	"dormouse/node/transport/route"
 )
 
 // openFront makes handshakes possible, where there is a DTLS listener. TLS shares its rate limit.
@@ -26,7 +26,7 @@ func (a *App) openFront(o Options) (err error) {
 	}
 	a.hellos = route.NewHellos()
 	a.lateTraffic = fleet.NewLateTraffic()
-	options := dtlsfront.Options{
+	options := dtls.Options{
 		Keys: a.keys, Send: a.answer, Commit: a.establish, Transient: isTransient, MaxHalfOpen: a.config.MaxHandshakes,
 		QueueBytes: helloQueueBytes(), Busy: a.slowsHandshakes,
 		Events: a.frontEvents(), Audit: o.Audit, Certificate: a.handshakeCertificate, Authenticate: a.authenticate,
@@ -36,7 +36,7 @@ func (a *App) openFront(o Options) (err error) {
 		options.Stays = func(path wire.ReturnPath) bool { return path.Bootstrap() }
 	}
 	a.allowResumption(&options)
-	if a.front, err = dtlsfront.New(options); err != nil {
+	if a.front, err = dtls.New(options); err != nil {
 		return fmt.Errorf("app: cannot prepare for DTLS handshakes: %w", err)
 	}
 	a.handshakeRate = a.newHandshakeRate()
@@ -45,21 +45,21 @@ func (a *App) openFront(o Options) (err error) {
 
 // isTransient reports that a shard had no leader, or that its leader had no room or no time.
 func isTransient(err error) bool {
-	return errors.Is(err, backend.ErrBusy) || errors.Is(err, backend.ErrUnknown) || errors.Is(err, endpoint.ErrBusy) || errors.Is(err, context.DeadlineExceeded)
+	return errors.Is(err, api.ErrBusy) || errors.Is(err, api.ErrUnknown) || errors.Is(err, endpoint.ErrBusy) || errors.Is(err, context.DeadlineExceeded)
 }
 
 // keys returns the pre-shared keys of an identity, at the server that the path leads to.
-func (a *App) keys(path wire.ReturnPath, identity []byte) (all []dtlsfront.Credential, err error) {
+func (a *App) keys(path wire.ReturnPath, identity []byte) (all []dtls.Credential, err error) {
 	lookup := a.credentials.KnownKeys
 	if path.Bootstrap() {
 		lookup = a.credentials.KnownBootstrapKeys
 	}
 	keys, ended, err := lookup(identity)
 	for _, k := range keys {
-		all = append(all, dtlsfront.Credential{Key: k.Secret, Endpoint: k.Endpoint, Serial: k.Serial})
+		all = append(all, dtls.Credential{Key: k.Secret, Endpoint: k.Endpoint, Serial: k.Serial})
 	}
 	for _, k := range ended {
-		all = append(all, dtlsfront.Credential{Key: k.Secret, Endpoint: k.Endpoint, IsEnded: true})
+		all = append(all, dtls.Credential{Key: k.Secret, Endpoint: k.Endpoint, IsEnded: true})
 	}
 	return all, err
 }
@@ -97,7 +97,7 @@ func (a *App) randomLedShard() ids.Shard {
 }
 
 // establish takes a finished handshake to the endpoint that it was made as.
-func (a *App) establish(e dtlsfront.Established, done func(error)) {
+func (a *App) establish(e dtls.Established, done func(error)) {
 	window := dtlsrec.Window{}
 	window.Accept(e.ReceivedSequence)
 	s, err := session.New(session.Established{
@@ -127,22 +127,22 @@ func (a *App) postEstablish(name string, ev *endpoint.Establish) {
 }
 
 // frontEvents count, and log at debug level: strangers make as many as they like.
-func (a *App) frontEvents() dtlsfront.Events {
-	return dtlsfront.Events{
+func (a *App) frontEvents() dtls.Events {
+	return dtls.Events{
 		Storm:       a.logStorm,
 		LateTraffic: a.lateTraffic.Add,
-		HandshakeDone: func(d dtlsfront.Done) {
+		HandshakeDone: func(d dtls.Done) {
 			a.counts.handshakes.Add(1)
 			a.counts.handshaking.Add(int64(d.Took))
 			a.logger.Debug("handshake done", "peer", d.Path.Peer.String(), "endpoint", d.Endpoint,
 				"suite", d.Suite.String(), "cid", d.CID, "resumed", d.IsResumed, "took", d.Took.Round(time.Microsecond))
 		},
-		HandshakeFailed: func(f dtlsfront.Failed) {
+		HandshakeFailed: func(f dtls.Failed) {
 			a.counts.failed[f.Kind].Add(1)
 			a.failedHandshake(f)
 			a.logger.Debug("handshake failed", "peer", f.Path.Peer.String(), "kind", f.Kind.String(), "error", f.Err)
 		},
-		Refused: func(r dtlsfront.Refused) {
+		Refused: func(r dtls.Refused) {
 			a.counts.refused[r.Kind].Add(1)
 			if cause, is := helloCauses[r.Kind]; is {
 				a.refused.Note(cause, func() refusals.Refused { return refusals.Refused{Path: r.Path} })

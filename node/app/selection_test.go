@@ -9,12 +9,12 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 	"dormouse/node/cli"
-	"dormouse/node/internal/campaigns/campaign"
-	"dormouse/node/internal/devicedata/alarmrules"
-	"dormouse/node/internal/grouptable"
+	"dormouse/node/service/alarmrules"
+	"dormouse/node/service/campaigns/rollout"
+	"dormouse/node/service/groups/grouptable"
 )
 
 func TestSelectionsNeverWiden(t *testing.T) {
@@ -29,10 +29,10 @@ func TestSelectionsNeverWiden(t *testing.T) {
 	}
 	const read = `"operationPrototype":{"c8y_Command":{"text":"read /3/0/0"}}`
 	bodies := map[string]string{
-		platform.BulkOperationsPath:  `{"filter":%q,` + read + `}`,
-		campaign.Path:                `{"targets":{"filter":%q},` + read + `}`,
-		backend.CancelOperationsPath: `{"q":%q}`,
-		alarmrules.Path:              `{"name":"warm","filter":%q,"path":"/3303/*/5700","observe":false,"levels":[{"severity":"MAJOR","above":15}]}`,
+		platform.BulkOperationsPath: `{"filter":%q,` + read + `}`,
+		rollout.Path:                `{"targets":{"filter":%q},` + read + `}`,
+		api.CancelOperationsPath:    `{"q":%q}`,
+		alarmrules.Path:             `{"name":"warm","filter":%q,"path":"/3303/*/5700","observe":false,"levels":[{"severity":"MAJOR","above":15}]}`,
 	}
 	for _, filter := range []string{"-group:Harbor", "-group:South/Harbour", "-groupid:7", "-district:Harbour", `-hw:"A B`} {
 		for path, body := range bodies {
@@ -40,12 +40,12 @@ func TestSelectionsNeverWiden(t *testing.T) {
 		}
 		expect(http.StatusUnprocessableEntity, "GET", platform.DevicesPath+"?strict=true&q="+url.QueryEscape(filter), "")
 	}
-	expect(http.StatusUnprocessableEntity, "POST", backend.CancelOperationsPath, `{"q":"n1","q":"n"}`)
+	expect(http.StatusUnprocessableEntity, "POST", api.CancelOperationsPath, `{"q":"n1","q":"n"}`)
 
 	const filter, rule = "n1,n2 -group:North/Harbour", alarmrules.Path + "/warm"
 	create := func(path string) string { return path + "/" + d.post(path, bodies[path], filter) }
 	d.await(create(platform.BulkOperationsPath), `"all":1}`)
-	draft := create(campaign.Path)
+	draft := create(rollout.Path)
 	create(alarmrules.Path)
 	d.command(cli.Done, "groups rename North Nord", "")
 	d.await(rule, `-group:Nord/Harbour"`)
@@ -82,13 +82,13 @@ func TestSelectionsWithoutEffectAreReported(t *testing.T) {
 		rule     = `{"name":"warm","filter":"-hw:M20O","path":"/3303/*/5700","observe":false,"levels":[{"severity":"MAJOR","above":15}]}`
 	)
 	d.await(platform.DevicesPath+"?q=group:Harbour", `"total":1`)
-	draft := campaign.Path + "/" + d.post(campaign.Path, plan, "*")
+	draft := rollout.Path + "/" + d.post(rollout.Path, plan, "*")
 	for _, r := range []struct {
 		status             int
 		method, path, body string
 	}{
-		{http.StatusCreated, "POST", campaign.Path, plan},
-		{http.StatusOK, "POST", campaign.Path + "/preview", plan},
+		{http.StatusCreated, "POST", rollout.Path, plan},
+		{http.StatusOK, "POST", rollout.Path + "/preview", plan},
 		{http.StatusOK, "PUT", draft, `{"requires":%q}`},
 	} {
 		d.wantAnswer(r.status, r.method, r.path, fmt.Sprintf(r.body, "-hw:M20O"), warning)
@@ -105,7 +105,7 @@ func TestSelectionsWithoutEffectAreReported(t *testing.T) {
 	d.command(cli.Done, "credentials status --filter=-hw:M20O", warning)
 
 	forOneDevice := strings.NewReplacer(`"c8y_Command"`, `"deviceId":"7","c8y_Command"`)
-	for path, body := range map[string]string{platform.BulkOperationsPath: bulk, campaign.Path: plan} {
+	for path, body := range map[string]string{platform.BulkOperationsPath: bulk, rollout.Path: plan} {
 		d.wantAnswer(rejected, "POST", path, strings.Replace(body, "%q", `"*","deviceIds":[]`, 1), "selects no device")
 		d.wantAnswer(http.StatusCreated, "POST", path, strings.Replace(body, "%q", `"*","deviceIds":null`, 1), `"filter":"*"`)
 		d.wantAnswer(rejected, "POST", path, forOneDevice.Replace(fmt.Sprintf(body, "*")), "must not have a deviceId")

@@ -4,8 +4,8 @@ import (
 	"crypto/tls"
 
 	"dormouse/codec/wire"
-	"dormouse/node/internal/pki/ca"
-	"dormouse/node/internal/pki/servercerts"
+	"dormouse/node/service/pki/ca"
+	"dormouse/node/service/pki/servercerts"
 )
 
 func (a *App) authorities() ca.Store { return ca.Store{Group: a.access.System(), Env: a.env} }

@@ -3,17 +3,17 @@ package app
 import (
 	"context"
 
-	actors "dormouse/actors/access"
 	"dormouse/codec/wire"
-	"dormouse/codec/words"
+	"dormouse/internal/domain/search"
 	"dormouse/node/admin"
-	"dormouse/node/backend"
-	"dormouse/node/internal/campaigns/keyrotation"
-	"dormouse/node/internal/devicedata/geo"
-	"dormouse/node/internal/devicedata/trafficrank"
-	"dormouse/node/internal/grouptable"
-	"dormouse/node/internal/services"
-	"dormouse/node/internal/transport/signposts"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/core/services"
+	"dormouse/node/service/credentials/keyrotation"
+	"dormouse/node/service/geo"
+	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/traffic"
+	"dormouse/node/transport/route/signposts"
 )
 
 // These aliases keep the service tables below short.
@@ -96,7 +96,7 @@ func (a *App) listServices() serviceList {
 		{Name: "failed handshakes", Run: a.recordHandshakeFailures},
 		{
 			Name: "keys", Methods: a.credentials, RemoveTenant: a.fleet.ReleaseAll,
-			Routes: admin.KeyRoutes(func(tenant string) keyrotation.Service { return a.fleet.In(actors.Stored(tenant)) }),
+			Routes: admin.KeyRoutes(func(tenant string) keyrotation.Service { return a.fleet.In(access.Stored(tenant)) }),
 			Records: records{
 				wire.ClassCredentials: {Moved: follows, Removed: deleted, CleanedUp: deleted, TenantRemoved: deleted},
 				wire.ClassClaim:       {Moved: follows, Removed: deleted, CleanedUp: deleted, TenantRemoved: deleted},
@@ -119,13 +119,13 @@ func (a *App) listServices() serviceList {
 			Caches: caches{"table of devices": ofDevice, "counts of the overview": ofHint, "parts of files": ofHint, "index of groups": ofHint},
 		},
 		a.newOperationStore(bulkService),
-		{Name: "columns of the device list", Routes: admin.ResourceRoutes(func(tenant string) backend.ResourceFinder { return a.fleet.In(actors.Stored(tenant)) })},
-		{Name: "traffic", Run: a.sampleStrayRecords, Routes: admin.TrafficRoutes(func(tenant string) trafficrank.Source { return a.fleet.In(actors.Stored(tenant)) })},
-		{Name: "map", Routes: admin.MapRoutes(func(tenant string) geo.Source { return a.fleet.In(actors.Stored(tenant)) })},
-		{Name: "device groups", Routes: admin.DeviceGroupRoutes(func(tenant string) grouptable.Store { return a.fleet.In(actors.Stored(tenant)) })},
+		{Name: "columns of the device list", Routes: admin.ResourceRoutes(func(tenant string) api.ResourceFinder { return a.fleet.In(access.Stored(tenant)) })},
+		{Name: "traffic", Run: a.sampleStrayRecords, Routes: admin.TrafficRoutes(func(tenant string) traffic.Source { return a.fleet.In(access.Stored(tenant)) })},
+		{Name: "map", Routes: admin.MapRoutes(func(tenant string) geo.Source { return a.fleet.In(access.Stored(tenant)) })},
+		{Name: "device groups", Routes: admin.DeviceGroupRoutes(func(tenant string) grouptable.Store { return a.fleet.In(access.Stored(tenant)) })},
 		bulkOperations, campaigns,
 		a.desiredStateEntry(),
-		{Name: "replacement of devices", Routes: admin.ReplacementRoutes(func(tenant string) admin.DeviceReplacer { return a.fleet.In(actors.Stored(tenant)) })},
+		{Name: "replacement of devices", Routes: admin.ReplacementRoutes(func(tenant string) admin.DeviceReplacer { return a.fleet.In(access.Stored(tenant)) })},
 		a.newObserveNow(),
 		alarmRules,
 		{
@@ -144,7 +144,7 @@ func (a *App) listServices() serviceList {
 			Caches:  caches{"recent calls": {Moved: stays, Removed: stays, CleanedUp: stays, TenantRemoved: deleted}},
 		},
 		{Name: "groups in the filters of decoders", Run: a.followGroupsOfDecoders, RewriteFilters: a.protocols.RewriteFilters,
-			Filters: services.FiltersOf(a.protocols.RewriteFilters, words.StoredFilter{Owner: "a decoder in a mapping"})},
+			Filters: services.FiltersOf(a.protocols.RewriteFilters, search.StoredFilter{Owner: "a decoder in a mapping"})},
 		{Name: "changes of many mappings", Routes: admin.MappingRoutes(a.protocols)},
 		{Name: "alarms about inherited mappings", Run: a.raiseOverdueMappingAlarms},
 		{

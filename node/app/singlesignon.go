@@ -4,11 +4,11 @@ import (
 	"context"
 	"strings"
 
-	actors "dormouse/actors/access"
 	"dormouse/codec/ids"
-	"dormouse/node/access"
-	"dormouse/node/internal/front/sso"
-	"dormouse/node/internal/scope"
+	"dormouse/node/api/access"
+	"dormouse/node/core/scope"
+	"dormouse/node/service/login"
+	"dormouse/node/service/login/sso"
 )
 
 // newSingleSignOn creates the service for signing in through the OpenID Connect provider. It returns
@@ -34,16 +34,16 @@ func (a *App) newSingleSignOn() *sso.Service {
 }
 
 // signOnSettings returns the settings that decide whom single sign-on admits. The current issuer comes first.
-func (a *App) signOnSettings() (s access.SignOn) {
+func (a *App) signOnSettings() (s login.SignOn) {
 	c := a.config.SingleSignOn
 	if c.ClientID == "" {
 		return s
 	}
 	s.Issuers = append([]string{a.config.OIDCIssuer}, strings.Fields(strings.ReplaceAll(c.PreviousIssuers, ",", " "))...)
 	for group, g := range c.Groups {
-		s.Grants = append(s.Grants, actors.SignOnGrant{Group: group, Tenant: g.Tenant, Roles: g.Role, DeviceGroup: g.DeviceGroup})
+		s.Grants = append(s.Grants, access.SignOnGrant{Group: group, Tenant: g.Tenant, Roles: g.Role, DeviceGroup: g.DeviceGroup})
 	}
-	s.LookUpGroup = func(ctx context.Context, tenant string, id ids.Object) (actors.ScopeGroup, error) {
+	s.LookUpGroup = func(ctx context.Context, tenant string, id ids.Object) (access.ScopeGroup, error) {
 		return scope.LookUpGroup(ctx, a.backend(tenant), id)
 	}
 	return s

@@ -15,7 +15,7 @@ import (
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/relations"
+	"dormouse/node/service/groups"
 )
 
 // openForLater opens a page, and returns a function that posts the page's hidden fields together with the given ones.
@@ -225,16 +225,16 @@ func TestAcknowledgeAllSparesTheAlarmOfADeviceThatJoinedTheGroup(t *testing.T) {
 func TestClearAllSparesTheAlarmOfADeviceThatReplacedAnotherInALargeGroup(t *testing.T) {
 	a := newAlarmsOnAPage(t)
 	var hydrants []ids.Object
-	for i := range relations.MaxShown + 2 {
+	for i := range groups.MaxShown + 2 {
 		id := a.caller.post(platform.ObjectsPath, `{"name":"hydrant %d"}`, i)
 		hydrants = append(hydrants, must[ids.Object](t)(ids.ParseObject(id)))
 	}
 	// The two highest IDs are beyond the references that the inventory shows with a group.
 	slices.Sort(hydrants)
-	leaver := hydrants[relations.MaxShown].String()
-	newcomer := hydrants[relations.MaxShown+1].String()
+	leaver := hydrants[groups.MaxShown].String()
+	newcomer := hydrants[groups.MaxShown+1].String()
 	members := []any{a.device, leaver}
-	for _, id := range hydrants[:relations.MaxShown] {
+	for _, id := range hydrants[:groups.MaxShown] {
 		members = append(members, id)
 	}
 	unseen := a.caller.post(platform.AlarmsPath, `{%s,"type":"fire","text":"fire","severity":"CRITICAL"}`, sourceAndTime(newcomer, 0))

@@ -14,7 +14,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/metrics"
+	"dormouse/node/ops/metrics"
 	"dormouse/persistence/store"
 )
 

@@ -4,16 +4,16 @@ import (
 	"context"
 	"errors"
 
-	actors "dormouse/actors/access"
+	"dormouse/actors/campaign"
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/codec/provision"
-	"dormouse/internal/domain/participant"
-	"dormouse/node/backend"
-	"dormouse/node/fleet"
-	"dormouse/node/internal/devicedata/quota"
-	"dormouse/node/owner"
+	"dormouse/internal/domain/provision"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/core/owner"
+	"dormouse/node/service/fleet"
+	"dormouse/node/service/quota"
 )
 
 // newStorage creates the service that enforces each tenant's quota of stored bytes, and connects it to
@@ -21,7 +21,7 @@ import (
 func (a *App) newStorage() *quota.Service {
 	return quota.New(quota.Options{
 		Door: a.door, Meter: a.meter, Quota: a.storedQuota, Tenants: a.allTenants, Logger: a.logger,
-		Alarms: func(tenant string) backend.AlarmRaiser { return a.telemetry.In(tenant) },
+		Alarms: func(tenant string) api.AlarmRaiser { return a.telemetry.In(tenant) },
 		DeleteExpired: func(ctx context.Context, at owner.Here, tenant string) error {
 			return a.telemetry.In(tenant).DeleteExpired(ctx, at)
 		},
@@ -39,7 +39,7 @@ func (a *App) measureStorage() {
 		a.metrics.GaugesBy(name, help, "tenant", func() map[string]float64 {
 			values := map[string]float64{}
 			for _, l := range a.storage.Levels() {
-				values[actors.Named(l.Tenant)] = float64(read(l))
+				values[access.Named(l.Tenant)] = float64(read(l))
 			}
 			return values
 		})
@@ -66,15 +66,15 @@ type jobFleet struct {
 }
 
 func (a *App) jobFleet(tenant string) jobFleet {
-	return jobFleet{a.fleet.In(tenant), a.storage, actors.Named(tenant)}
+	return jobFleet{a.fleet.In(tenant), a.storage, access.Named(tenant)}
 }
 
 // withinQuota reserves bytes in the tenant's storage quota and then calls store. If the quota is used
-// up, it returns backend.ErrLimit without calling store.
+// up, it returns api.ErrLimit without calling store.
 func (f jobFleet) withinQuota(ctx context.Context, bytes int, store func() error) error {
 	room, err := f.storage.Reserve(ctx, f.tenant, int64(bytes))
-	if errors.Is(err, backend.ErrLimit) { // a job stores this sentence for each device and groups devices by it, so it must not vary
-		err = backend.Refuse(backend.ErrLimit, "The tenant's storage quota (storedBytes) is used up.")
+	if errors.Is(err, api.ErrLimit) { // a job stores this sentence for each device and groups devices by it, so it must not vary
+		err = api.Refuse(api.ErrLimit, "The tenant's storage quota (storedBytes) is used up.")
 	}
 	if err != nil {
 		return err
@@ -85,14 +85,14 @@ func (f jobFleet) withinQuota(ctx context.Context, bytes int, store func() error
 }
 
 // QueueWithReceipt queues an operation for a device, after reserving room for the operation in the
-// tenant's storage quota. It implements bulkops.Fleet.
+// tenant's storage quota. It implements campaigns.Fleet.
 func (f jobFleet) QueueWithReceipt(ctx context.Context, at owner.Here, n platform.NewOperation, r endpoint.Receipt) error {
 	return f.withinQuota(ctx, sizeOfOperation(&n), func() error { return f.Fleet.QueueWithReceipt(ctx, at, n, r) })
 }
 
 // JoinCampaign adds a device to a campaign like Fleet.JoinCampaign, after reserving room for the
 // operation in the tenant's storage quota.
-func (f jobFleet) JoinCampaign(ctx context.Context, at owner.Here, device ids.Object, n *platform.NewOperation, t participant.Terms, check func() error) error {
+func (f jobFleet) JoinCampaign(ctx context.Context, at owner.Here, device ids.Object, n *platform.NewOperation, t campaign.Terms, check func() error) error {
 	return f.withinQuota(ctx, sizeOfOperation(n), func() error { return f.Fleet.JoinCampaign(ctx, at, device, n, t, check) })
 }
 

@@ -11,9 +11,9 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 )
 
 // A tenant fills its quota at two nodes, is told so, and gets room again in each way there is.
@@ -65,7 +65,7 @@ func TestQuotaOfStoredBytes(t *testing.T) {
 	}
 
 	fill(platform.EventsPath, event)
-	var use backend.StorageUse
+	var use api.StorageUse
 	check(t, json.Unmarshal([]byte(ask(0, 200, "GET", storage, "")), &use))
 	if use.Bytes > 2*quota-50_000 || use.ByKind["eventsAndAlarms"] < quota-10_000 || use.ByKind["inventory"] == 0 {
 		t.Errorf("the use is %+v", use)
@@ -91,7 +91,7 @@ func TestQuotaOfStoredBytes(t *testing.T) {
 	until(storage, `"full":false`)
 
 	ask(1, 201, "POST", platform.EventsPath, strings.Replace(event, old, time.Now().Format(time.RFC3339), 1))
-	var before backend.StorageUse
+	var before api.StorageUse
 	check(t, apptest.Eventually(func() error {
 		err := json.Unmarshal([]byte(ask(1, 200, "GET", storage, "")), &before)
 		if n := before.ByKind["eventsAndAlarms"]; err == nil && n < 50_000 {
@@ -120,7 +120,7 @@ func TestJobsStopAtTheQuota(t *testing.T) {
 	// runs lets a job have so much room, and waits until it has failed for some of its devices.
 	runs := func(room int64, path string, begin func() string) {
 		t.Helper()
-		var use backend.StorageUse
+		var use api.StorageUse
 		check(t, json.Unmarshal([]byte(ask(200, "GET", "/tenant/tenants/management/storage", "")), &use))
 		ask(200, "PUT", "/tenant/tenants/management", fmt.Sprintf(`{"customProperties":{"quotas":{"storedBytes":%d}}}`, use.Bytes+room))
 		var job struct{ ID json.Number }
@@ -136,7 +136,7 @@ func TestJobsStopAtTheQuota(t *testing.T) {
 	for i := range 500 {
 		file += fmt.Sprintf("d%d;NO_SEC\n", i)
 	}
-	runs(40_000, platform.OperationsPath, func() string { return ask(202, "POST", backend.BulkPath, file, "Content-Type", "text/csv") })
+	runs(40_000, platform.OperationsPath, func() string { return ask(202, "POST", api.BulkPath, file, "Content-Type", "text/csv") })
 	runs(100_000, platform.BulkOperationsPath, func() string {
 		return ask(201, "POST", platform.BulkOperationsPath, `{"filter":"*","operationPrototype":{"c8y_Restart":{},"notes":"`+strings.Repeat("x", 10_000)+`"}}`)
 	})

@@ -8,8 +8,8 @@ import (
 
 	"dormouse/actors/overload"
 	"dormouse/codec/ids"
-	"dormouse/node/internal/upkeep/handshakerate"
-	"dormouse/node/route"
+	"dormouse/node/transport/dtls/handshakerate"
+	"dormouse/node/transport/route"
 )
 
 // helloQueueBytes returns the size limit of the queue for DTLS ClientHellos. The limit is 128 MiB,

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"dormouse/internal/util/timing"
-	"dormouse/node/internal/upkeep/doctor"
+	"dormouse/node/ops/doctor"
 )
 
 func (a *App) totalStrayRecords() doctor.StrayRecords {

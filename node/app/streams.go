@@ -3,9 +3,9 @@ package app
 import (
 	"dormouse/codec/wire"
 	"dormouse/node/admin"
-	"dormouse/node/internal/dataout/notification2"
-	"dormouse/node/internal/dataout/realtime"
-	"dormouse/node/internal/dataout/streams"
+	"dormouse/node/service/dataout/streams"
+	"dormouse/node/service/dataout/streams/notification2"
+	"dormouse/node/service/dataout/streams/realtime"
 )
 
 // newStreamHub creates the hub that distributes changes to server-sent event streams, realtime sessions

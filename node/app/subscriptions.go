@@ -6,9 +6,9 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/admin"
-	"dormouse/node/internal/dataout/subscriptions"
-	"dormouse/node/internal/outbound"
-	"dormouse/node/metrics"
+	"dormouse/node/core/outbound"
+	"dormouse/node/ops/metrics"
+	"dormouse/node/service/dataout/subscriptions"
 )
 
 // openSubscriptions creates the subscription service, which forwards entries of the change log to

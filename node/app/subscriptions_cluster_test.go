@@ -13,7 +13,7 @@ import (
 
 	"dormouse/node/app/apptest"
 	"dormouse/node/client"
-	"dormouse/node/internal/dataout/subscriptions"
+	"dormouse/node/service/dataout/subscriptions"
 )
 
 // A subscription lives through kill -9, a new seal key and a restore.

@@ -16,7 +16,7 @@ import (
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/client"
-	"dormouse/node/internal/dataout/subscriptions"
+	"dormouse/node/service/dataout/subscriptions"
 )
 
 // receiver is a webhook that notes the text of each event, or else its type. It refuses the text "bad".

@@ -12,9 +12,9 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/internal/transport/coaptcp"
-	"dormouse/node/refusals"
-	"dormouse/node/route"
+	"dormouse/node/transport/coaptcp"
+	"dormouse/node/transport/refusals"
+	"dormouse/node/transport/route"
 )
 
 // openTCP binds the listeners for CoAP over TCP and TLS. The server exists even without listeners, because it tells an

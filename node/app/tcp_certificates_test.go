@@ -15,7 +15,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/app"
-	"dormouse/node/internal/pki/certwatch"
+	"dormouse/node/service/pki/certwatch"
 )
 
 func TestADisconnectedTLSDeviceStillCountsForItsCA(t *testing.T) {

@@ -16,11 +16,11 @@ import (
 	"time"
 
 	"dormouse/codec/coap"
-	"dormouse/internal/pemfile"
+	"dormouse/internal/util/pemfile"
 	"dormouse/node/app/apptest"
 	"dormouse/node/config"
-	"dormouse/node/internal/pki/servercerts"
-	"dormouse/node/internal/pki/trust/trusttest"
+	"dormouse/node/service/pki/pkitest"
+	"dormouse/node/service/pki/servercerts"
 )
 
 // withTCP adds listeners for TCP and TLS to a node's settings.
@@ -37,7 +37,7 @@ func (n node) dialTCP(t *testing.T) net.Conn {
 }
 
 // dialTLS makes a handshake with a device's certificate, and checks that the node has the LwM2M server's.
-func (n node) dialTLS(t *testing.T, p *trusttest.Pair) net.Conn {
+func (n node) dialTLS(t *testing.T, p *pkitest.Pair) net.Conn {
 	t.Helper()
 	conn := must[*tls.Conn](t)(tls.Dial("tcp", n.CoAPOverTLS()[0].String(), &tls.Config{
 		Certificates:       []tls.Certificate{{Certificate: [][]byte{p.Raw}, PrivateKey: p.Key}},
@@ -52,7 +52,7 @@ func (n node) dialTLS(t *testing.T, p *trusttest.Pair) net.Conn {
 }
 
 // addCertified adds a device with the security mode X509, and returns its certificate.
-func addCertified(t *testing.T, api *apptest.API, ca *trusttest.Pair, name string, o ...trusttest.Option) *trusttest.Pair {
+func addCertified(t *testing.T, api *apptest.API, ca *pkitest.Pair, name string, o ...pkitest.Option) *pkitest.Pair {
 	t.Helper()
 	sendJSON(t, api, http.StatusCreated, "POST", registrations, map[string]string{"endpointId": name, "securityMode": "X509"})
 	return ca.Issue(name, o...)

@@ -3,13 +3,13 @@ package app
 import (
 	"time"
 
-	actors "dormouse/actors/access"
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
-	"dormouse/node/backend"
-	"dormouse/node/internal/devicedata/fleetseries"
-	"dormouse/node/retention"
-	"dormouse/node/telemetry"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/service/retention"
+	"dormouse/node/service/telemetry"
+	"dormouse/node/service/telemetry/fleetseries"
 )
 
 // newTelemetry creates the service for measurements, events and alarms, and gives endpoints access to
@@ -23,7 +23,7 @@ func (a *App) newTelemetry() *telemetry.Service {
 	}
 	service := telemetry.New(telemetry.Options{
 		Door: a.door, Env: a.env, State: a.allShards(), Sources: a.fleet, Files: a.fleet,
-		Lives:    func(tenant string) backend.Events { return a.fleet.In(tenant) },
+		Lives:    func(tenant string) api.Events { return a.fleet.In(tenant) },
 		Kept:     ages.Kept,
 		Reload:   ages.ForgetTenant,
 		Snapshot: func() (telemetry.Snapshot, error) { return a.store.Moment() },
@@ -31,9 +31,9 @@ func (a *App) newTelemetry() *telemetry.Service {
 	a.env.Ages = func(tenant string, device ids.Object) endpoint.Ages { return service.In(tenant).Ages(device) }
 	ages.Stores = retention.Stores{
 		Env: a.env, State: a.allShards(), TenantOf: a.fleet.TenantNameOf,
-		Telemetry: func(tenant string) *telemetry.Service { return service.In(actors.Stored(tenant)) },
+		Telemetry: func(tenant string) *telemetry.Service { return service.In(access.Stored(tenant)) },
 		IsGroup: func(tenant string, id ids.Object) (bool, error) {
-			_, found, err := a.fleet.In(actors.Stored(tenant)).NameOfGroup(id)
+			_, found, err := a.fleet.In(access.Stored(tenant)).NameOfGroup(id)
 			return found, err
 		},
 	}
@@ -42,10 +42,10 @@ func (a *App) newTelemetry() *telemetry.Service {
 }
 
 // reported returns the store of one tenant's measurements, events and alarms.
-func (a *App) reported(tenant string) backend.Telemetry { return a.telemetry.In(actors.Stored(tenant)) }
+func (a *App) reported(tenant string) api.Telemetry { return a.telemetry.In(access.Stored(tenant)) }
 
 // fleetSeries returns a service that computes measurement series across many devices of a tenant.
 func (a *App) fleetSeries(tenant string) *fleetseries.Service {
-	stored := actors.Stored(tenant)
+	stored := access.Stored(tenant)
 	return &fleetseries.Service{Finder: a.fleet.In(stored), Reader: a.telemetry.In(stored), Shards: a.env.Shards}
 }

@@ -6,13 +6,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	actors "dormouse/actors/access"
-	"dormouse/codec/filter"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
-	"dormouse/node/backend"
-	"dormouse/node/defaults"
+	"dormouse/internal/domain/filter"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/service/settings"
 )
 
 // lookEvery is how soon endpoints obey what was changed of a tenant.
@@ -26,7 +26,7 @@ type tenants struct {
 	added     atomic.Bool                     // another one has been written since the start; unlike several, it does not lag
 	rooms     rooms                           // for devices
 	queues    rooms                           // for operations that have not ended
-	defaults  defaults.Cache
+	defaults  settings.Cache
 	after     atomic.Pointer[map[string]string]
 	created   atomic.Pointer[map[string]time.Time] // by the name that records have
 }
@@ -38,7 +38,7 @@ func (t *tenants) noteWritten(batches []wire.ShardBatch) {
 			continue
 		}
 		_ = b.Batch.Each(func(w wire.Write) error { // the store has already parsed the batch
-			if w.Kind == wire.Put && w.Class == wire.ClassTenant && string(w.Key) != actors.Management {
+			if w.Kind == wire.Put && w.Class == wire.ClassTenant && string(w.Key) != access.Management {
 				t.added.Store(true)
 			}
 			return nil
@@ -74,25 +74,25 @@ func (a *App) lookAtTenants() {
 	after, created := map[string]string{}, map[string]time.Time{}
 	err := a.store.Scan(ids.System, wire.ClassTenant, nil, nil, false, func(key, value []byte) bool {
 		count++
-		t, err := actors.ParseTenant(string(key), value)
+		t, err := access.ParseTenant(string(key), value)
 		if err != nil {
 			return true // whoever changes tenants tells of it
 		}
-		created[actors.Stored(t.ID)] = t.Created
-		if t.Status == actors.Suspended {
-			suspended[actors.Stored(t.ID)] = true
+		created[access.Stored(t.ID)] = t.Created
+		if t.Status == access.Suspended {
+			suspended[access.Stored(t.ID)] = true
 		}
 		if text, err := a.postOperationsOf(t.ID); err != nil {
 			a.logger.Warn("cannot read the post-operations of a tenant", "tenant", t.ID, "error", err)
-			after[actors.Stored(t.ID)] = a.tenants.After(actors.Stored(t.ID))
+			after[access.Stored(t.ID)] = a.tenants.After(access.Stored(t.ID))
 		} else if text != "" {
-			after[actors.Stored(t.ID)] = text
+			after[access.Stored(t.ID)] = text
 		}
 		if t.Quotas.Devices > 0 {
-			devices[actors.Stored(t.ID)] = t.Quotas.Devices
+			devices[access.Stored(t.ID)] = t.Quotas.Devices
 		}
 		if t.Quotas.Operations > 0 {
-			operations[actors.Stored(t.ID)] = t.Quotas.Operations
+			operations[access.Stored(t.ID)] = t.Quotas.Operations
 		}
 		return true
 	})
@@ -115,7 +115,7 @@ func (a *App) lookAtTenants() {
 	}
 }
 
-func (a *App) deviceDefaults() defaults.Store { return defaults.Store{Group: a.access.System()} }
+func (a *App) deviceDefaults() settings.Store { return settings.Store{Group: a.access.System()} }
 
 // keepTenants looks again and again, and counts what those with a quota have.
 func (a *App) keepTenants(ctx context.Context) {
@@ -146,7 +146,7 @@ func count(ctx context.Context, r *rooms, of func(context.Context, string) (int6
 
 // hasTenant is for fleet.Fleet.
 func (a *App) hasTenant(tenant string) bool {
-	_, found, err := a.store.Get(ids.System, wire.ClassTenant, actors.TenantKey(tenant), nil)
+	_, found, err := a.store.Get(ids.System, wire.ClassTenant, access.TenantKey(tenant), nil)
 	return found && err == nil
 }
 
@@ -156,14 +156,14 @@ func (a *App) devicesOf(ctx context.Context, tenant string) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	list, err := a.backend(actors.Named(tenant)).Objects(ctx, all, backend.Page{Size: 1, Total: true})
+	list, err := a.backend(access.Named(tenant)).Objects(ctx, all, api.Page{Size: 1, Total: true})
 	return list.Total, err
 }
 
 // operationsOf counts the operations of a tenant that have not ended.
 func (a *App) operationsOf(ctx context.Context, tenant string) (count int64, err error) {
 	for _, status := range []platform.Status{platform.Pending, platform.Executing} {
-		list, err := a.backend(actors.Named(tenant)).Operations(ctx, backend.OperationFilter{Status: status}, backend.Page{Size: 1, Total: true})
+		list, err := a.backend(access.Named(tenant)).Operations(ctx, api.OperationFilter{Status: status}, api.Page{Size: 1, Total: true})
 		if err != nil {
 			return 0, err
 		}

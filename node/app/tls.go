@@ -9,10 +9,10 @@ import (
 	"dormouse/actors/session"
 	"dormouse/codec/dtlsrec"
 	"dormouse/internal/util/timing"
-	"dormouse/node/dtlsfront"
-	"dormouse/node/internal/pki/trust"
-	"dormouse/node/internal/transport/coaptcp"
-	"dormouse/node/refusals"
+	"dormouse/node/service/pki"
+	"dormouse/node/transport/coaptcp"
+	"dormouse/node/transport/dtls"
+	"dormouse/node/transport/refusals"
 )
 
 // The texts of these errors are sent to the client. They give no details, because the client is not authenticated; the
@@ -31,9 +31,9 @@ const (
 
 // establishTLS implements coaptcp.Options.Establish. It applies the rules of DTLS to the client's certificate.
 func (a *App) establishTLS(ctx context.Context, h coaptcp.Handshake) (name string, err error) {
-	var credential dtlsfront.Credential
-	kind := dtlsfront.BadCertificate
-	err = dtlsfront.CheckChain(h.Chain)
+	var credential dtls.Credential
+	kind := dtls.BadCertificate
+	err = dtls.CheckChain(h.Chain)
 	if err == nil {
 		credential, err = a.authenticateAndCommit(ctx, h)
 		pause := minEstablishPause
@@ -41,7 +41,7 @@ func (a *App) establishTLS(ctx context.Context, h coaptcp.Handshake) (name strin
 			pause = min(2*pause, maxEstablishPause)
 			credential, err = a.authenticateAndCommit(ctx, h)
 		}
-		kind = dtlsfront.NotCommitted
+		kind = dtls.NotCommitted
 	}
 	if err == nil {
 		a.weakKeys.noteHandshake(credential.Endpoint, h.Chain[0])
@@ -50,8 +50,8 @@ func (a *App) establishTLS(ctx context.Context, h coaptcp.Handshake) (name strin
 	if errors.Is(err, endpoint.ErrOvertaken) { // the device is not at fault, and is connected
 		return "", endpoint.ErrOvertaken
 	}
-	a.failedHandshake(dtlsfront.Failed{Path: h.Path, Kind: kind, Endpoint: credential.Endpoint, Err: err})
-	if kind == dtlsfront.BadCertificate {
+	a.failedHandshake(dtls.Failed{Path: h.Path, Kind: kind, Endpoint: credential.Endpoint, Err: err})
+	if kind == dtls.BadCertificate {
 		return "", errCertificateRejected
 	}
 	return "", rejectionFor(err)
@@ -59,7 +59,7 @@ func (a *App) establishTLS(ctx context.Context, h coaptcp.Handshake) (name strin
 
 // rejectionFor returns what a TLS client is told about an error of authenticateAndCommit.
 func rejectionFor(err error) *coaptcp.Rejection {
-	refusal, isRefused := errors.AsType[*trust.Refusal](err)
+	refusal, isRefused := errors.AsType[*pki.Refusal](err)
 	switch {
 	case errors.Is(err, endpoint.ErrSuspended), isRefused && refusal.Cause == refusals.Suspended:
 		return errTLSSuspended
@@ -69,8 +69,8 @@ func rejectionFor(err error) *coaptcp.Rejection {
 	return errTLSUnavailable
 }
 
-func (a *App) authenticateAndCommit(ctx context.Context, h coaptcp.Handshake) (dtlsfront.Credential, error) {
-	credential, err := a.authenticate(h.Path, dtlsfront.Client{Chain: h.Chain})
+func (a *App) authenticateAndCommit(ctx context.Context, h coaptcp.Handshake) (dtls.Credential, error) {
+	credential, err := a.authenticate(h.Path, dtls.Client{Chain: h.Chain})
 	if err != nil {
 		return credential, err
 	}

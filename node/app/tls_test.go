@@ -6,17 +6,17 @@ import (
 	"testing"
 
 	"dormouse/actors/endpoint"
-	"dormouse/node/internal/pki/trust"
-	"dormouse/node/refusals"
+	"dormouse/node/service/pki"
+	"dormouse/node/transport/refusals"
 )
 
 // A client may give up for good after an alert, so a cause that is the server's must not produce one.
 func TestOnlyALastingCauseFailsATLSHandshake(t *testing.T) {
 	for cause, want := range map[error]error{
-		&trust.Refusal{Cause: refusals.Revoked}:         errCertificateRejected,
-		&trust.Refusal{Cause: refusals.Suspended}:       errTLSSuspended,
+		&pki.Refusal{Cause: refusals.Revoked}:           errCertificateRejected,
+		&pki.Refusal{Cause: refusals.Suspended}:         errTLSSuspended,
 		fmt.Errorf("commit: %w", endpoint.ErrSuspended): errTLSSuspended,
-		&trust.Refusal{Cause: refusals.DiskFull}:        errTLSUnavailable,
+		&pki.Refusal{Cause: refusals.DiskFull}:          errTLSUnavailable,
 		endpoint.ErrFull:                                errTLSUnavailable,
 		endpoint.ErrCredentials:                         errTLSUnavailable,
 		context.DeadlineExceeded:                        errTLSUnavailable,

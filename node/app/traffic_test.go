@@ -11,7 +11,7 @@ import (
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/internal/devicedata/trafficrank"
+	"dormouse/node/service/traffic"
 )
 
 // The device also resumes its first session, with the default settings.
@@ -21,7 +21,7 @@ func TestTrafficAgreesWithTheSocket(t *testing.T) {
 	r := newResumer(t, n.api, n.CoAPS()[0], "meter", nil)
 	check(t, apptest.Eventually(func() error {
 		r.wakeAt(n.CoAPS()[0])
-		var d trafficrank.Device
+		var d traffic.Device
 		out, _ := typed(t, n)(0, "", "devices", "traffic", "--json")
 		check(t, json.Unmarshal([]byte(out), &d))
 		metrics := must[map[string]float64](t)(n.api.Metrics())
@@ -58,7 +58,7 @@ func TestRankingSpansTheCluster(t *testing.T) {
 	}
 	names := map[string]bool{}
 	for after := ""; len(names) < 12; {
-		var page trafficrank.Ranking
+		var page traffic.Ranking
 		check(t, json.Unmarshal(caller{t, n.api}.do("GET", platform.TrafficPath+"?by=id&pageSize=5"+after, ""), &page))
 		if len(page.Devices) != min(5, 12-len(names)) {
 			t.Fatalf("after %d devices, a page has %d", len(names), len(page.Devices))

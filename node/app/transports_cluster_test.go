@@ -12,9 +12,9 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 )
 
 // transportTrio starts three nodes that serve TCP and TLS, and that resume all DTLS sessions. A leadership that the
@@ -64,9 +64,9 @@ func TestTCPWithLossAndAChangeOfLeader(t *testing.T) {
 	const devices, rounds = 8, 3
 	link := &lossyLink{dropped: map[string]bool{}}
 	nodes := transportTrio(t, app.Options{}.LosingDatagrams(link.isLost))
-	api := nodes[0].api
-	define(t, api)
-	caller{t, api}.do("PUT", backend.ProtocolsPath+"/3303/resources/5700", `{"measurement":{"type":"c8y_Temperature","series":"c8y_Temperature.T"}}`)
+	rest := nodes[0].api
+	define(t, rest)
+	caller{t, rest}.do("PUT", api.ProtocolsPath+"/3303/resources/5700", `{"measurement":{"type":"c8y_Temperature","series":"c8y_Temperature.T"}}`)
 	var all []*apptest.Device
 	for i := range devices {
 		all = append(all, device(t, newTCPAdapter(t, nodes[0].dialTCP(t)).address, fmt.Sprint("meter-", i)))
@@ -85,7 +85,7 @@ func TestTCPWithLossAndAChangeOfLeader(t *testing.T) {
 		for i, d := range all {
 			command := fmt.Sprintf("execute /3/0/%d", 4+round)
 			key := fmt.Sprint(d.Name, "-", round) // allows a repetition after an unknown outcome
-			operations[i] = append(operations[i], must[platform.Operation](t)(api.Submit(nodes[0].object(t, d).ID, command, key)))
+			operations[i] = append(operations[i], must[platform.Operation](t)(rest.Submit(nodes[0].object(t, d).ID, command, key)))
 			value := len(sent)
 			sent = append(sent, value)
 			sending.Go(func() {
@@ -102,7 +102,7 @@ func TestTCPWithLossAndAChangeOfLeader(t *testing.T) {
 	for i, d := range all {
 		var executed []string
 		for _, submitted := range operations[i] {
-			op := must[platform.Operation](t)(api.Ended(submitted.ID))
+			op := must[platform.Operation](t)(rest.Ended(submitted.ID))
 			executed = append(executed, d.Executed()...)
 			if op.Status != platform.Successful {
 				t.Logf("%s of %s: %s", op.Text, d.Name, op.Failure) // a change of leader may leave its outcome unknown
@@ -118,7 +118,7 @@ func TestTCPWithLossAndAChangeOfLeader(t *testing.T) {
 			t.Errorf("%s has executed %q", d.Name, executed)
 		}
 	}
-	awaitMeasured(t, api, sent...)
+	awaitMeasured(t, rest, sent...)
 	link.mu.Lock()
 	defer link.mu.Unlock()
 	if successes == 0 || len(link.dropped) < devices {

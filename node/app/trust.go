@@ -7,16 +7,16 @@ import (
 	"fmt"
 	"time"
 
-	actors "dormouse/actors/access"
 	"dormouse/actors/bootstrap"
 	"dormouse/actors/client"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/provision"
 	"dormouse/codec/wire"
-	"dormouse/node/dtlsfront"
-	"dormouse/node/internal/pki/servercerts"
-	"dormouse/node/internal/pki/trust"
-	"dormouse/node/refusals"
+	"dormouse/internal/domain/provision"
+	"dormouse/node/api/access"
+	"dormouse/node/service/pki"
+	"dormouse/node/service/pki/servercerts"
+	"dormouse/node/transport/dtls"
+	"dormouse/node/transport/refusals"
 )
 
 // certificatesTimeout is the maximum time to wait for the DTLS server certificates, which are created
@@ -26,7 +26,7 @@ const certificatesTimeout = 10 * time.Second
 // openTrust creates the service for trusted certificates. It also gives the device management service (the
 // fleet) a callback that checks whether a named server certificate exists.
 func (a *App) openTrust() {
-	a.trust = trust.New(trust.Options{
+	a.trust = pki.New(pki.Options{
 		Group: a.access.System(), Env: a.env, State: a.allShards(), Register: a.registerByCA, DeviceQuota: a.deviceQuota, CountDevices: a.devicesOf,
 	})
 	a.fleet.UseServerCertificates(a.hasServerCertificate)
@@ -35,8 +35,8 @@ func (a *App) openTrust() {
 // deviceQuota returns the maximum number of devices of a tenant. It reads the store directly, because
 // the cache a.tenants can take up to a second to see a new quota.
 func (a *App) deviceQuota(tenant string) (int64, error) {
-	tenant = actors.Named(tenant)
-	t, err := a.access.Tenant(&actors.Principal{Tenant: tenant, Home: tenant, Permissions: actors.TenantRead}, tenant)
+	tenant = access.Named(tenant)
+	t, err := a.access.Tenant(&access.Principal{Tenant: tenant, Home: tenant, Permissions: access.TenantRead}, tenant)
 	if err != nil {
 		return 0, err
 	}
@@ -46,17 +46,17 @@ func (a *App) deviceQuota(tenant string) (int64, error) {
 func (a *App) registerByCA(ctx context.Context, tenant string, d provision.Device) error {
 	err := a.fleet.In(tenant).RegisterUnclaimed(ctx, d)
 	if err == nil {
-		a.logger.Info("added a device automatically, because its certificate was issued by a trusted CA", "endpoint", d.Endpoint, "tenant", actors.Named(tenant))
+		a.logger.Info("added a device automatically, because its certificate was issued by a trusted CA", "endpoint", d.Endpoint, "tenant", access.Named(tenant))
 	}
 	return err
 }
 
 // authenticate verifies the certificate or raw public key of a DTLS client, as a callback for
-// dtlsfront.Options. It records rejections itself, because it knows which tenant and device they
+// dtls.Options. It records rejections itself, because it knows which tenant and device they
 // concern.
-func (a *App) authenticate(path wire.ReturnPath, c dtlsfront.Client) (dtlsfront.Credential, error) {
+func (a *App) authenticate(path wire.ReturnPath, c dtls.Client) (dtls.Credential, error) {
 	credential, err := a.trust.Authenticate(path.Bootstrap(), c)
-	if r, isRefusal := errors.AsType[*trust.Refusal](err); isRefusal {
+	if r, isRefusal := errors.AsType[*pki.Refusal](err); isRefusal {
 		a.refused.Note(r.Cause, func() refusals.Refused {
 			d := refusals.Refused{Path: path, Endpoint: r.Endpoint, Subject: r.Subject, Tenant: r.Tenant, Why: r.Detail}
 			if r.Known {
@@ -75,8 +75,8 @@ func (a *App) authenticate(path wire.ReturnPath, c dtlsfront.Client) (dtlsfront.
 // subject and an explanation. For other sessions, it returns the original cause and explanation, and an empty
 // subject.
 func describeCertificateRefusal(cause refusals.Cause, r *endpoint.Refused) (_ refusals.Cause, subject, detail string) {
-	p, err := trust.ParseProof([]byte(r.Proof))
-	if err != nil || p.Kind == trust.RawKey {
+	p, err := pki.ParseProof([]byte(r.Proof))
+	if err != nil || p.Kind == pki.RawKey {
 		return cause, "", r.Why
 	}
 	subject = pkix.Name{CommonName: r.Name}.String()

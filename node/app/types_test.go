@@ -14,17 +14,17 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 )
 
 // define uploads the definition of Temperature, and makes measurements of its value.
-func define(t *testing.T, api *apptest.API) {
+func define(t *testing.T, caller *apptest.API) {
 	t.Helper()
 	file := model.AppendDDF(nil, []*model.Object{model.Core().Object(temperature.Object(), lwm2m.V1_0)})
-	must[apptest.Reply](t)(api.Expect(http.StatusCreated, http.MethodPost, backend.ProtocolsPath, string(file)))
-	must[apptest.Reply](t)(api.Expect(http.StatusOK, http.MethodPut, backend.ProtocolsPath+"/3303/resources/5700",
+	must[apptest.Reply](t)(caller.Expect(http.StatusCreated, http.MethodPost, api.ProtocolsPath, string(file)))
+	must[apptest.Reply](t)(caller.Expect(http.StatusOK, http.MethodPut, api.ProtocolsPath+"/3303/resources/5700",
 		`{"measurement":{"type":"c8y_Temperature","series":"c8y_Temperature.T","unit":"C"},"validation":[]}`))
 }
 
@@ -125,7 +125,7 @@ func TestDeviceTypesOfCluster(t *testing.T) {
 	define(t, nodes[1].api)
 	for _, n := range nodes { // any of them may lead the shard of a device
 		check(t, apptest.Eventually(func() error {
-			r, err := n.api.Expect(http.StatusOK, http.MethodGet, backend.ProtocolsPath+"/3303", "")
+			r, err := n.api.Expect(http.StatusOK, http.MethodGet, api.ProtocolsPath+"/3303", "")
 			if err == nil && !strings.Contains(string(r.Body), "c8y_Temperature") {
 				err = errors.New("it is not mapped yet")
 			}

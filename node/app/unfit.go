@@ -6,15 +6,15 @@ import (
 	"slices"
 
 	"dormouse/codec/ids"
-	"dormouse/node/backend"
-	"dormouse/node/internal/upkeep/datadir"
+	"dormouse/node/api"
+	"dormouse/node/ops/doctor/datadir"
 )
 
 // unfit stops this node because err makes it unfit to take part in its cluster. An error of type
-// backend.Finding means that the problem lies in the node's data. In that case, unfit also marks the data
+// api.Finding means that the problem lies in the node's data. In that case, unfit also marks the data
 // directory, so that the node refuses to start again.
 func (a *App) unfit(err error) {
-	if f, ok := errors.AsType[backend.Finding](err); ok {
+	if f, ok := errors.AsType[api.Finding](err); ok {
 		err = errors.Join(err, datadir.Refuse(a.config.Data, f))
 	}
 	a.fail(err)
@@ -45,13 +45,13 @@ func errClusterMissing(dir string) error {
 
 // storeCondition returns the readiness condition of the store. The store is not ready if any of its
 // files were deleted or replaced while it is open.
-func (a *App) storeCondition() backend.Condition {
+func (a *App) storeCondition() api.Condition {
 	path, lost := a.store.Lost()
 	if !lost {
-		return backend.Condition{Name: "store", Ready: true}
+		return api.Condition{Name: "store", Ready: true}
 	}
-	f := backend.Finding{
-		Code:     backend.FindingLostFiles,
+	f := api.Finding{
+		Code:     api.FindingLostFiles,
 		Sentence: fmt.Sprintf("Node %s rejects writes, because %s was deleted or replaced while the node was running.", a.name(), path),
 		Cure: "Do not stop the node yet, because only the files that it has open contain all data. Run now: dormouse backup NEW_FILE. " +
 			"Then stop the node, move the data directory away, and restore that backup with the node's seal key.",
@@ -60,5 +60,5 @@ func (a *App) storeCondition() backend.Condition {
 		f.Cure = "If the other nodes are healthy and this node does not rebuild itself within a minute, stop it, move its data directory away, " +
 			"and start it empty with --join and --replace. Otherwise: " + f.Cure
 	}
-	return backend.Condition{Name: "store", Detail: f.Error(), Finding: f}
+	return api.Condition{Name: "store", Detail: f.Error(), Finding: f}
 }

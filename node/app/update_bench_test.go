@@ -7,7 +7,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/wire"
 	"dormouse/node/config"
-	"dormouse/node/ingress"
+	"dormouse/node/transport/ingress"
 )
 
 // BenchmarkUpdate drives a node over loopback with 256 Updates in flight. Both

@@ -16,8 +16,8 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/api"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 	"dormouse/persistence/store"
 )
 
@@ -54,11 +54,11 @@ func (m *mate) become(binary string, all ...*mate) {
 }
 
 // format waits until the node says so of the format level.
-func (m *mate) format(want backend.Format) {
+func (m *mate) format(want api.Format) {
 	m.t.Helper()
 	check(m.t, apptest.Eventually(func() error {
 		<-time.After(lookEvery)
-		var f backend.Format
+		var f api.Format
 		if err := m.get("/cluster/format", &f); err != nil {
 			return err
 		}
@@ -90,18 +90,18 @@ func TestUpgrade(t *testing.T) {
 	two.start(one)
 	three.start(one, two)
 	formed(t, 3, all...)
-	one.format(backend.Format{Level: levelNow, Waits: "there is nothing to finalize"})
+	one.format(api.Format{Level: levelNow, Waits: "there is nothing to finalize"})
 	h := newHerd(t, 2, all...)
 	h.graze()
 	h.progress("this release")
 
 	for _, m := range all {
-		two.format(backend.Format{Level: levelNow, Waits: fmt.Sprintf("format level %d is active", levelNow)})
+		two.format(api.Format{Level: levelNow, Waits: fmt.Sprintf("format level %d is active", levelNow)})
 		m.become(next, all...)
 		h.serving(all...)
 		h.progress(m.name + " has the next release")
 	}
-	one.format(backend.Format{Level: levelNow, Next: levelNext})
+	one.format(api.Format{Level: levelNow, Next: levelNext})
 
 	two.terminate()
 	two.holds(levelNow) // though the program could write another
@@ -124,7 +124,7 @@ func TestUpgrade(t *testing.T) {
 		return err
 	}))
 	for _, m := range all {
-		m.format(backend.Format{Level: levelNext})
+		m.format(api.Format{Level: levelNext})
 	}
 	h.progress("the next format level")
 	device(t, three.coap(), "young")
@@ -158,15 +158,15 @@ func TestUpgrade(t *testing.T) {
 func upgradesByItself(t *testing.T, next string) {
 	five := newMate(t, "five")
 	five.startWith()
-	five.format(backend.Format{Level: levelNow, Waits: "does not support a newer format level"})
+	five.format(api.Format{Level: levelNow, Waits: "does not support a newer format level"})
 	five.terminate()
 	five.binary = next
 	five.startWith("--finalize-after", "never")
-	five.format(backend.Format{Level: levelNow, Next: levelNext})
+	five.format(api.Format{Level: levelNow, Next: levelNext})
 	five.says("the upgrade is not finished")
 	five.terminate()
 	five.startWith("--finalize-after", "2s")
-	five.format(backend.Format{Level: levelNext, Waits: "does not support a newer format level"})
+	five.format(api.Format{Level: levelNext, Waits: "does not support a newer format level"})
 	five.terminate()
 }
 

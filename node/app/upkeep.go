@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"time"
 
-	actors "dormouse/actors/access"
-	"dormouse/node/backend"
-	"dormouse/node/system"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/core/system"
 )
 
 // upkeep stores each tenant's maintenance settings, such as the problems that users have dismissed in the
-// fleet overview. It implements backend.Upkeep, and keeps the settings as definition records in the
+// fleet overview. It implements api.Upkeep, and keeps the settings as definition records in the
 // cluster-wide system group.
 type upkeep struct{ a *App }
 
@@ -27,8 +27,8 @@ const (
 )
 
 var (
-	sweepKind = system.NewKind("operationSweep", actors.DeviceAdmin, 1, func(*sweepRecord) error { return nil })
-	asideKind = system.NewKind("problemAside", actors.InventoryWrite, maxAsides, func(*backend.Aside) error { return nil })
+	sweepKind = system.NewKind("operationSweep", access.DeviceAdmin, 1, func(*sweepRecord) error { return nil })
+	asideKind = system.NewKind("problemAside", access.InventoryWrite, maxAsides, func(*api.Aside) error { return nil })
 )
 
 // failsStarvedOperations reports whether a tenant's starved operations, which have been EXECUTING for too long, are
@@ -42,19 +42,19 @@ func (a *App) failsStarvedOperations(tenant string) (bool, error) {
 // been EXECUTING for too long. It is a callback for endpoint.Env. If the setting cannot be read, it
 // returns true, so that no operation is failed.
 func (a *App) keepsStarved(stored string) bool {
-	enabled, err := a.failsStarvedOperations(actors.Named(stored))
+	enabled, err := a.failsStarvedOperations(access.Named(stored))
 	if err != nil {
-		a.logger.Warn("cannot read a tenant's setting for failing stalled operations automatically", "tenant", actors.Named(stored), "error", err)
+		a.logger.Warn("cannot read a tenant's setting for failing stalled operations automatically", "tenant", access.Named(stored), "error", err)
 	}
 	return !enabled
 }
 
-func (u upkeep) Sweep(by *actors.Principal) (backend.Sweep, error) {
+func (u upkeep) Sweep(by *access.Principal) (api.Sweep, error) {
 	enabled, err := u.a.failsStarvedOperations(by.Tenant)
-	return backend.Sweep{Enabled: enabled, StarvedAfter: int64(u.a.env.Settings().StarvedAfter / time.Second)}, err
+	return api.Sweep{Enabled: enabled, StarvedAfter: int64(u.a.env.Settings().StarvedAfter / time.Second)}, err
 }
 
-func (u upkeep) SetSweep(ctx context.Context, by *actors.Principal, enabled bool) error {
+func (u upkeep) SetSweep(ctx context.Context, by *access.Principal, enabled bool) error {
 	_, err := sweepKind.Put(ctx, u.a.access.System(), by, sweepName, sweepRecord{enabled}, 0)
 	return err
 }
@@ -68,11 +68,11 @@ func asideName(id string) string {
 	return id
 }
 
-func asideOver(a backend.Aside) bool { return !a.Until.IsZero() && time.Now().After(a.Until) }
+func asideOver(a api.Aside) bool { return !a.Until.IsZero() && time.Now().After(a.Until) }
 
-func (u upkeep) Asides(by *actors.Principal) (func(id string) *backend.Aside, error) {
+func (u upkeep) Asides(by *access.Principal) (func(id string) *api.Aside, error) {
 	all, _, err := asideKind.All(u.a.access.System(), by.Tenant, nil)
-	return func(id string) *backend.Aside {
+	return func(id string) *api.Aside {
 		if d, found := all[asideName(id)]; found && !asideOver(d.Record) {
 			return &d.Record
 		}
@@ -80,7 +80,7 @@ func (u upkeep) Asides(by *actors.Principal) (func(id string) *backend.Aside, er
 	}, err
 }
 
-func (u upkeep) SetAside(ctx context.Context, by *actors.Principal, id string, aside *backend.Aside) error {
+func (u upkeep) SetAside(ctx context.Context, by *access.Principal, id string, aside *api.Aside) error {
 	group := u.a.access.System()
 	name := asideName(id)
 	if aside == nil {

@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"dormouse/codec/lwm2m"
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 )
 
 // A resource that a device type wants observed is so with the next registration, without any
@@ -46,7 +46,7 @@ func TestObservedAtTheNextUpdate(t *testing.T) {
 func observeTemperatures(t *testing.T, n node) {
 	t.Helper()
 	define(t, n.api)
-	must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodPut, backend.ProtocolsPath+"/3303/resources/5700",
+	must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodPut, api.ProtocolsPath+"/3303/resources/5700",
 		`{"measurement":{"type":"c8y_Temperature","series":"c8y_Temperature.T","unit":"C"},"autoObserve":true}`))
 }
 

@@ -10,13 +10,13 @@ import (
 	"os"
 	"time"
 
-	actors "dormouse/actors/access"
 	"dormouse/node/admin"
-	"dormouse/node/backend"
-	"dormouse/node/certs"
-	"dormouse/node/internal/grouptable"
-	"dormouse/node/options"
-	"dormouse/node/profiles"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/ops/certs"
+	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/profiles"
+	"dormouse/node/service/settings/options"
 )
 
 // serveHTTP is the last step of a start: devices do not wait until somebody can log in.
@@ -59,13 +59,13 @@ func (a *App) apiOptions() admin.Options {
 		PartlyReady: a.partialReadiness, Serving: a.servingConditions,
 		Logger: a.logger, Served: a.served, Version: a.version, Upkeep: upkeep{a}, Processes: processes{a}, Doctor: examiner{a},
 		Coverage: a.coverage, CancelJob: a.cancelJob,
-		Groups:        func(tenant string) grouptable.Source { return a.fleet.In(actors.Stored(tenant)) },
+		Groups:        func(tenant string) grouptable.Source { return a.fleet.In(access.Stored(tenant)) },
 		TenantOptions: options.New(a.access.System()), Storage: a.storage,
 	}
 }
 
 // backend is what answers the API, as a tenant sees it.
-func (a *App) backend(tenant string) backend.Backend { return a.fleet.In(actors.Stored(tenant)) }
+func (a *App) backend(tenant string) api.Backend { return a.fleet.In(access.Stored(tenant)) }
 
 // openWeb reads the certificate of the HTTP listener, or makes one.
 func (a *App) openWeb() (err error) {

@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/config"
-	"dormouse/node/ingress"
+	"dormouse/node/transport/ingress"
 )
 
 // BenchmarkWrongNode is what it costs that a device does not speak to the node

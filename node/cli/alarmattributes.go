@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/internal/attributes"
+	"dormouse/internal/domain/attributes"
 	"dormouse/node/client"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
-	"dormouse/node/backend"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/api"
+	"dormouse/node/cli/cmdtree"
 )
 
 // alarmsCommand holds the flags of `dormouse alarms`.
@@ -245,7 +245,7 @@ func (a *alarmsCommand) putStatus(to series.Status, query url.Values, matched in
 		return 0, a.api.explain(err)
 	}
 	defer response.Body.Close()
-	reported := response.Header.Get(backend.ChangedAlarmsHeader)
+	reported := response.Header.Get(api.ChangedAlarmsHeader)
 	if reported == "" {
 		return matched, nil
 	}

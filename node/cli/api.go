@@ -18,9 +18,9 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/util/localpath"
+	"dormouse/node/api/configcheck"
+	"dormouse/node/cli/cmdtree"
 	"dormouse/node/client"
-	"dormouse/node/internal/configcheck"
-	"dormouse/node/internal/front/cmdtree"
 )
 
 // APIVariable names the variable that says where the API is, and DefaultAPI is
@@ -44,9 +44,9 @@ const (
 // timeout bounds one request, the answer included. The node gives up before.
 const timeout = time.Minute
 
-// api is the HTTP API of a node. It calls through node/client, as whose transport it adds the
+// nodeAPI is the HTTP API of a node. It calls through node/client, as whose transport it adds the
 // login and the time limit. It words the client's errors for people.
-type api struct {
+type nodeAPI struct {
 	base     string // scheme and authority, without a slash at the end
 	user     string
 	password func() (string, error) // may ask a person, once
@@ -94,13 +94,13 @@ func (p *people) openAPI() (err error) {
 }
 
 // newAPI takes what the flags say, else what the environment does.
-func (s System) newAPI(address, user string) (*api, error) {
+func (s System) newAPI(address, user string) (*nodeAPI, error) {
 	getenv := s.Getenv
 	address = cmp.Or(address, getenv(APIVariable), DefaultAPI)
 	if _, err := client.New(client.Config{URL: address}); err != nil {
 		return nil, wrong("%q is not a valid API address: specify a URL such as %s", address, DefaultAPI)
 	}
-	a := &api{
+	a := &nodeAPI{
 		base: strings.TrimRight(address, "/"), user: cmp.Or(user, getenv(UserVariable), DefaultUser),
 		token: getenv(TokenVariable), warnings: log.New(s.Err, "warning: ", 0), second: &codeLogin{askCode: s.askCode},
 		http: http.Client{
@@ -122,7 +122,7 @@ func (s System) newAPI(address, user string) (*api, error) {
 }
 
 // trust takes the certificates of a file for good, beside those of the system.
-func (a *api) trust(file string) error {
+func (a *nodeAPI) trust(file string) error {
 	if file == "" {
 		return nil
 	}
@@ -148,7 +148,7 @@ func (a *api) trust(file string) error {
 
 // do sends a request; path is escaped. A refusal is an error with the node's
 // own sentence.
-func (a *api) do(method, path string, body []byte) ([]byte, error) {
+func (a *nodeAPI) do(method, path string, body []byte) ([]byte, error) {
 	var content io.Reader
 	if body != nil {
 		content = bytes.NewReader(body)
@@ -166,7 +166,7 @@ func (a *api) do(method, path string, body []byte) ([]byte, error) {
 }
 
 // copy writes an answer of any length.
-func (a *api) copy(path string, to io.Writer) error {
+func (a *nodeAPI) copy(path string, to io.Writer) error {
 	answer, err := a.withoutTimeout().stream(context.Background(), http.MethodGet, path, nil)
 	if err != nil {
 		return err
@@ -179,14 +179,14 @@ func (a *api) copy(path string, to io.Writer) error {
 }
 
 // withoutTimeout returns a copy of a for transfers of any length.
-func (a *api) withoutTimeout() *api {
+func (a *nodeAPI) withoutTimeout() *nodeAPI {
 	long := *a
 	long.http.Timeout = 0
 	return &long
 }
 
 // stream sends a body of any length, nil for none. The caller closes the answer.
-func (a *api) stream(ctx context.Context, method, path string, body io.Reader) (io.ReadCloser, error) {
+func (a *nodeAPI) stream(ctx context.Context, method, path string, body io.Reader) (io.ReadCloser, error) {
 	response, err := a.client().Send(ctx, method, path, nil, body)
 	if err != nil {
 		return nil, a.explain(err)
@@ -195,13 +195,13 @@ func (a *api) stream(ctx context.Context, method, path string, body io.Reader) (
 }
 
 // client returns the client for typed calls. Pass its errors through explain.
-func (a *api) client() *client.Client {
+func (a *nodeAPI) client() *client.Client {
 	c, _ := client.New(client.Config{URL: a.base, Transport: a}) // newAPI has checked the URL
 	return c
 }
 
 // RoundTrip implements http.RoundTripper.
-func (a *api) RoundTrip(request *http.Request) (*http.Response, error) {
+func (a *nodeAPI) RoundTrip(request *http.Request) (*http.Response, error) {
 	request = request.Clone(request.Context())
 	request.Header.Del("Accept") // not every answer is JSON
 	for name, value := range map[string]string{"Content-Type": a.media, "Idempotency-Key": a.once, "X-Dormouse-Tenant": a.tenant} {
@@ -239,7 +239,7 @@ type apiError struct {
 func (e apiError) Unwrap() error { return e.error }
 
 // explain turns an error of the client into an apiError.
-func (a *api) explain(err error) error {
+func (a *nodeAPI) explain(err error) error {
 	if unanswered, ok := errors.AsType[apiError](err); ok {
 		return unanswered
 	}

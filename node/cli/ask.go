@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/cli/cmdtree"
 )
 
 // askTimeout is how long `dormouse ask` waits for a result if --timeout is not given.

@@ -10,7 +10,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/codec/provision"
+	"dormouse/internal/domain/provision"
 )
 
 // maxConcurrentRequests is the maximum number of API requests that `dormouse ask` has in flight at

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	sheet "dormouse/node/table"
+	"dormouse/node/core/table"
 )
 
 // auditCommand holds the flags of `dormouse audit export`.
@@ -72,11 +72,11 @@ type auditRow struct {
 }
 
 func (a *auditCommand) exportTable(query url.Values) error {
-	file := sheet.CSVLines(a.tableOutput())
+	file := table.CSVLines(a.tableOutput())
 	write := func(texts ...string) error {
-		var cells []sheet.Cell
+		var cells []table.Cell
 		for _, text := range texts {
-			cells = append(cells, sheet.Text(text))
+			cells = append(cells, table.Text(text))
 		}
 		return file.Row(cells...)
 	}
@@ -94,7 +94,7 @@ func (a *auditCommand) exportTable(query url.Values) error {
 	return file.Close()
 }
 
-func eachAuditEntry[T any](a *api, query url.Values, write func(T) error) error {
+func eachAuditEntry[T any](a *nodeAPI, query url.Values, write func(T) error) error {
 	for entry, err := range listed[T](a, platform.AuditPath, query, platform.AuditRecordsList, all) {
 		if err == nil {
 			err = write(entry)

@@ -15,10 +15,10 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/node/backend"
-	"dormouse/node/backup"
-	"dormouse/node/internal/front/cmdtree"
-	"dormouse/node/internal/upkeep/s3store"
+	"dormouse/node/api"
+	"dormouse/node/cli/cmdtree"
+	"dormouse/node/ops/backup"
+	"dormouse/node/ops/s3"
 	"dormouse/persistence/archive"
 )
 
@@ -71,7 +71,7 @@ until you have copied the file seal.key to a safe place, and have specified that
 func (inv *invocation) backup(path string, keep int, list, verify bool, choices backupChoices) error {
 	progress := inv.showProgress(string(archive.Saving))
 	location, err := inv.backupLocation(path, progress.observer())
-	isRepository := s3store.IsAddress(path) || isDirectoryPath(path)
+	isRepository := s3.IsAddress(path) || isDirectoryPath(path)
 	switch {
 	case keep < 0:
 		return wrong("--keep must be 1 or more, or 0 to keep all backups")
@@ -115,7 +115,7 @@ type backupChoices struct {
 type backupRun struct {
 	System
 	backupChoices
-	node     *api
+	node     *nodeAPI
 	progress *byteProgress
 }
 
@@ -201,7 +201,7 @@ func (r backupRun) toRepository(ctx context.Context, location archive.Location, 
 	if err != nil {
 		return fmt.Errorf("no backup was saved to %s: %w", path, err)
 	}
-	if !s3store.IsAddress(path) {
+	if !s3.IsAddress(path) {
 		path = "the directory " + path
 	}
 	r.reportSavedBackup(saved, path)
@@ -330,7 +330,7 @@ const maxBufferedRequest = 8 << 20
 
 // fetchBackup requests a backup from the node and returns the response body, which the caller must
 // close. The argument have lists further stored chunks, and may be nil.
-func (a *api) fetchBackup(ctx context.Context, request backup.Request, have iter.Seq[archive.ID]) (io.ReadCloser, error) {
+func (a *nodeAPI) fetchBackup(ctx context.Context, request backup.Request, have iter.Seq[archive.ID]) (io.ReadCloser, error) {
 	text := request.Body(have)
 	defer text.Close()
 	beginning, err := io.ReadAll(io.LimitReader(text, maxBufferedRequest))
@@ -342,7 +342,7 @@ func (a *api) fetchBackup(ctx context.Context, request backup.Request, have iter
 	if len(beginning) == maxBufferedRequest {
 		body = io.TeeReader(io.MultiReader(body, text), postponer{d.silence})
 	}
-	answer, err := a.withoutTimeout().stream(d.ctx, http.MethodPost, backend.BackupPath+"?confirm=true", body)
+	answer, err := a.withoutTimeout().stream(d.ctx, http.MethodPost, api.BackupPath+"?confirm=true", body)
 	if err != nil {
 		return nil, errors.Join(err, d.Close())
 	}

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"dormouse/internal/testkit/suite"
-	"dormouse/node/backup"
+	"dormouse/node/ops/backup"
 	"dormouse/persistence/archive"
 )
 
@@ -23,7 +23,7 @@ func TestBackupOffersFewerChunksAfterAProxyRejectsTheList(t *testing.T) {
 	}))
 	defer node.Close()
 	var told strings.Builder
-	run := backupRun{node: &api{base: node.URL, token: "token"}, progress: System{Err: &told}.showProgress("")}
+	run := backupRun{node: &nodeAPI{base: node.URL, token: "token"}, progress: System{Err: &told}.showProgress("")}
 	from, err := run.source(t.Context())(new(archive.Manifest), slices.Values(make([]archive.ID, 2*backup.MaxHave)))
 	if err != nil || !strings.Contains(told.String(), "downloaded again") {
 		t.Fatalf("got %v and the output %q", err, &told)

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"syscall"
 
-	"dormouse/node/backend"
-	"dormouse/node/internal/upkeep/lastbackup"
-	"dormouse/node/internal/upkeep/s3store"
+	"dormouse/node/api"
+	"dormouse/node/ops/backup/lastbackup"
+	"dormouse/node/ops/s3"
 	"dormouse/persistence/archive"
 )
 
@@ -30,7 +30,7 @@ type destination struct {
 // of it. It fails if the file system that received the earlier backups is not mounted.
 func (r backupRun) examineDestination(place string, names []string) (d destination, err error) {
 	identity := strings.TrimRight(place, "/")
-	if !s3store.IsAddress(place) {
+	if !s3.IsAddress(place) {
 		place, err = filepath.Abs(place)
 		if err != nil {
 			return d, err
@@ -96,8 +96,8 @@ func (r backupRun) confirm(d destination, saved *archive.Manifest) (isCounted bo
 	body, _ := json.Marshal(lastbackup.Saved{Mount: d.mount, Backup: saved.Name()}) // it consists of strings
 	_, err = r.node.do(http.MethodPost, lastbackup.DestinationPath+d.remembered.ID, body)
 	if err == nil {
-		body, _ := json.Marshal(backend.BackupReceipt{SealKeyCopies: copies, Mark: saved.Mark}) // it consists of strings and a number
-		_, err = r.node.do(http.MethodPost, backend.BackupSavedPath, body)
+		body, _ := json.Marshal(api.BackupReceipt{SealKeyCopies: copies, Mark: saved.Mark}) // it consists of strings and a number
+		_, err = r.node.do(http.MethodPost, api.BackupSavedPath, body)
 	}
 	switch {
 	case statusOf(err) == http.StatusConflict:

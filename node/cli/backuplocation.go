@@ -8,7 +8,7 @@ import (
 	"syscall"
 
 	"dormouse/internal/util/localpath"
-	"dormouse/node/internal/upkeep/s3store"
+	"dormouse/node/ops/s3"
 	"dormouse/persistence/archive"
 )
 
@@ -28,20 +28,20 @@ func (inv *invocation) storageFlags(f *flagSet) {
 // backupLocation returns the location that a path or an S3 URL names. Unless it succeeds, the argument must not be
 // printed, because it may be a URL with a password.
 func (inv *invocation) backupLocation(path string, o archive.Observer) (archive.Location, error) {
-	if !s3store.IsAddress(path) {
+	if !s3.IsAddress(path) {
 		if err := localpath.Check(path); err != nil {
 			return nil, wrong("a URL must have the form s3://BUCKET/PREFIX/. Otherwise, %v", err)
 		}
 		inv.warnUnused("with a local path", roleFlag, addressingFlag)
 		return archive.Local(path, o), nil
 	}
-	address, err := s3store.ParseAddress(path)
+	address, err := s3.ParseAddress(path)
 	if err != nil {
 		return nil, wrong("%v", err)
 	}
 	useRole, _ := inv.flags.GetBool(roleFlag) // storageFlags has declared it
 	addressing, _ := inv.flags.GetString(addressingFlag)
-	store, err := s3store.Open(address, s3store.Options{Getenv: inv.Getenv, RoleCredentials: useRole, Addressing: addressing})
+	store, err := s3.Open(address, s3.Options{Getenv: inv.Getenv, RoleCredentials: useRole, Addressing: addressing})
 	if err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/util/timing"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/cli/cmdtree"
 )
 
 // bulkCommand holds the flags of `dormouse bulk`.

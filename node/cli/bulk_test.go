@@ -7,21 +7,21 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/admin"
-	"dormouse/node/backend"
-	"dormouse/node/backend/backendtest"
-	"dormouse/node/bulkops/bulkopstest"
+	"dormouse/node/api"
+	"dormouse/node/api/apitest"
+	"dormouse/node/service/campaigns/campaignstest"
 )
 
 func TestBulk(t *testing.T) {
 	t.Parallel()
-	n := bulkopstest.New(t)
+	n := campaignstest.New(t)
 	group, relay := n.Object(`{"name":"hall","c8y_IsDeviceGroup":{}}`), n.Object(`{"name":"relay","c8y_IsDevice":{}}`)
 	if err := n.Fleet.AddChild(t.Context(), group, platform.ChildAssets, relay); err != nil {
 		t.Fatal(err)
 	}
 	n.Env.Config.MaxQueued = 0 // each operation fails at once
 	server := httptest.NewServer(admin.NewHandler(admin.Options{
-		Access: backendtest.Everybody{}, Backend: func(string) backend.Backend { return n.Fleet }, BulkOperations: n.Serve(),
+		Access: apitest.Everybody{}, Backend: func(string) api.Backend { return n.Fleet }, BulkOperations: n.Serve(),
 	}))
 	defer server.Close()
 	for _, c := range []struct {

@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"time"
 
+	"dormouse/node/cli/cmdtree"
 	"dormouse/node/client"
-	"dormouse/node/internal/campaigns/campaign"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/service/campaigns/rollout"
 )
 
 // campaignsCommand holds the flags of `dormouse campaigns`.
@@ -121,12 +121,12 @@ func (c *campaignsCommand) excludeFlags(f *flagSet) {
 }
 
 func (c *campaignsCommand) path(below string) string {
-	return campaign.Path + "/" + strconv.FormatInt(c.id, 10) + below
+	return rollout.Path + "/" + strconv.FormatInt(c.id, 10) + below
 }
 
 // receivedCampaign is a decoded campaign together with the raw JSON of the API response.
 type receivedCampaign struct {
-	campaign.Campaign
+	rollout.Campaign
 	raw json.RawMessage
 }
 
@@ -175,7 +175,7 @@ func (c *campaignsCommand) create() error {
 	case c.dryRun:
 		return c.preview(plan)
 	}
-	return c.reportDraft(c.call(http.MethodPost, campaign.Path, plan))
+	return c.reportDraft(c.call(http.MethodPost, rollout.Path, plan))
 }
 
 func (c *campaignsCommand) retry() error {
@@ -210,7 +210,7 @@ func (c *campaignsCommand) startDraft() error {
 	if err != nil {
 		return err
 	}
-	if got.State == campaign.Draft {
+	if got.State == rollout.Draft {
 		c.warnOfHazards(got.Commands(), true)
 	}
 	return c.act("start")

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/service/campaigns/rollout"
 )
 
 // runCampaigns runs `dormouse campaigns` against a server that answers each request with one campaign.
@@ -16,7 +16,7 @@ func runCampaigns(t *testing.T, answer, in, words string) (status int, said, sen
 	requests := make(chan string, 10)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if body, _ := io.ReadAll(r.Body); r.Method != http.MethodGet {
-			requests <- r.Method + " " + strings.TrimPrefix(r.URL.Path, campaign.Path) + " " + string(body)
+			requests <- r.Method + " " + strings.TrimPrefix(r.URL.Path, rollout.Path) + " " + string(body)
 		}
 		_, _ = io.WriteString(w, answer)
 	}))

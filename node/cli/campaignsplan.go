@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"dormouse/node/internal/front/yamlfile"
+	"dormouse/internal/util/yamlfile"
 )
 
 // planFlags collects the fields of a campaign plan from command-line flags. The node validates their

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"dormouse/internal/util/jsonobject"
-	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/service/campaigns/rollout"
 )
 
 // The exit statuses that are specific to `dormouse campaigns show --wait`. The command also uses the general
@@ -90,15 +90,15 @@ func (c *campaignsCommand) show() error {
 
 // waitStatus returns the exit status that `dormouse campaigns show --wait` reports for a campaign in
 // its current state.
-func waitStatus(c *campaign.Campaign) int {
+func waitStatus(c *rollout.Campaign) int {
 	switch {
-	case c.State == campaign.Paused:
+	case c.State == rollout.Paused:
 		return statusPaused
-	case c.State == campaign.Draft, c.State == campaign.Running && c.WaitsForPerson:
+	case c.State == rollout.Draft, c.State == rollout.Running && c.WaitsForPerson:
 		return statusWaitsForPerson
-	case c.State != campaign.Ended:
+	case c.State != rollout.Ended:
 		return Waits
-	case c.Outcome != campaign.Completed || c.Counts.Failed+c.Counts.Silent > 0:
+	case c.Outcome != rollout.Completed || c.Counts.Failed+c.Counts.Silent > 0:
 		return Failed
 	}
 	return Done
@@ -140,7 +140,7 @@ func isTransient(err error) bool {
 }
 
 // describeCounts formats a campaign's total number of devices, followed by each count that is not zero.
-func describeCounts(n *campaign.Counts) string {
+func describeCounts(n *rollout.Counts) string {
 	text := fmt.Sprintf("%d in all", n.Total)
 	for _, count := range []struct {
 		n    int64
@@ -157,7 +157,7 @@ func describeCounts(n *campaign.Counts) string {
 	return text
 }
 
-func describeTargets(t *campaign.Targets) string {
+func describeTargets(t *rollout.Targets) string {
 	text := cmp.Or(t.Filter, "a list of devices")
 	if t.Group != 0 {
 		text = "the group " + t.Group.String()
@@ -170,17 +170,17 @@ func describeTargets(t *campaign.Targets) string {
 	return text
 }
 
-func describePlanChange(p *campaign.Plan) string {
+func describePlanChange(p *rollout.Plan) string {
 	if f := p.Firmware; f != nil {
 		return strings.Join(strings.Fields("firmware "+f.Name+" "+f.Version+" "+f.URL), " ")
 	}
 	if f := p.Profile; f != nil {
-		return "profile " + f.Name + map[campaign.KeepMode]string{campaign.KeepRepaired: ", kept", campaign.KeepReported: ", drift is reported"}[f.Keep]
+		return "profile " + f.Name + map[rollout.KeepMode]string{rollout.KeepRepaired: ", kept", rollout.KeepReported: ", drift is reported"}[f.Keep]
 	}
 	return cmp.Or(strings.ReplaceAll(p.Commands(), "\n", "; "), string(p.Prototype))
 }
 
-func describeLimits(l *campaign.Limits) string {
+func describeLimits(l *rollout.Limits) string {
 	text := fmt.Sprintf("%d starts per minute, %d concurrent transfers, %d unconfirmed installations", l.StartsPerMinute, l.Running, l.Unheard)
 	if l.PerCell > 0 {
 		text += fmt.Sprintf(", %d transfers per radio cell", l.PerCell)
@@ -199,7 +199,7 @@ func localTime(t time.Time) string {
 }
 
 // describePlan returns the settings of a campaign plan as label-value pairs for printFacts.
-func describePlan(p *campaign.Plan) [][]string {
+func describePlan(p *rollout.Plan) [][]string {
 	var window, watch string
 	if p.Watch > 0 {
 		watch = p.Watch.String() + ". " + p.WatchAlarms.Sentence()
@@ -219,14 +219,14 @@ func describePlan(p *campaign.Plan) [][]string {
 	}
 }
 
-func describeForecast(f *campaign.Forecast) []string {
-	return []string{"forecast", cmp.Or(f, new(campaign.Forecast)).Text}
+func describeForecast(f *rollout.Forecast) []string {
+	return []string{"forecast", cmp.Or(f, new(rollout.Forecast)).Text}
 }
 
-func (c *campaignsCommand) printCampaign(got *campaign.Campaign) error {
+func (c *campaignsCommand) printCampaign(got *rollout.Campaign) error {
 	fmt.Fprintf(c.Out, "%s: %s\n\n", got.State, got.Text)
 	facts := append(describePlan(&got.Plan), []string{"excluded", strings.Join(got.Exclusions, "; ")})
-	if got.State != campaign.Draft {
+	if got.State != rollout.Draft {
 		facts = append(facts, []string{"devices", describeCounts(&got.Counts)})
 	}
 	waves := [][]string{{"WAVE", "STATE", "BAD", "PAUSES AT", "DEVICES"}}
@@ -256,13 +256,13 @@ func (c *campaignsCommand) printCampaign(got *campaign.Campaign) error {
 // and warnings.
 func (c *campaignsCommand) preview(plan map[string]any) error {
 	var raw json.RawMessage
-	if err := c.ask(http.MethodPost, campaign.Path+"/preview", plan, &raw); err != nil {
+	if err := c.ask(http.MethodPost, rollout.Path+"/preview", plan, &raw); err != nil {
 		return err
 	}
 	if c.json {
 		return c.printJSON(raw, nil)
 	}
-	var p campaign.Preview
+	var p rollout.Preview
 	if err := json.Unmarshal(raw, &p); err != nil {
 		return fmt.Errorf("cannot read the server's response: %w", err)
 	}
@@ -327,10 +327,10 @@ func (c *campaignsCommand) list() error {
 	case err != nil:
 		return err
 	case c.json:
-		return c.printJSONLines(campaign.Path, query, campaign.ListName)
+		return c.printJSONLines(rollout.Path, query, rollout.ListName)
 	}
 	const head = "ID\tSTATE\tSTARTED\tALL\tSUCCEEDED\tSILENT\tFAILED\tNAME"
-	return filteredTable(c.invocation, campaign.Path, query, campaign.ListName, head, all, func(o campaign.Campaign) []string {
+	return filteredTable(c.invocation, rollout.Path, query, rollout.ListName, head, all, func(o rollout.Campaign) []string {
 		n := &o.Counts
 		return []string{fmt.Sprint(o.ID), string(o.State), orNone(localTime(o.Started)), fmt.Sprint(n.Total), fmt.Sprint(n.Succeeded), fmt.Sprint(n.Silent), fmt.Sprint(n.Failed), o.Name}
 	})
@@ -350,7 +350,7 @@ func (c *campaignsCommand) listDevices() error {
 		query.Set("format", "csv")
 		return c.printCSV(path + "?" + query.Encode())
 	}
-	return filteredTable(c.invocation, path, query, "devices", "DEVICE\tNAME\tWAVE\tSTATE\tCAUSE\tDETAIL", all, func(d campaign.Device) []string {
+	return filteredTable(c.invocation, path, query, "devices", "DEVICE\tNAME\tWAVE\tSTATE\tCAUSE\tDETAIL", all, func(d rollout.Device) []string {
 		detail := cmp.Or(d.Reason, d.Waiting, d.Phase)
 		if d.Already {
 			detail = cmp.Or(detail, "The device already had the change.")

@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/internal/pemfile"
-	"dormouse/node/internal/front/cmdtree"
-	"dormouse/node/internal/pki/trust"
+	"dormouse/internal/util/pemfile"
+	"dormouse/node/cli/cmdtree"
+	"dormouse/node/service/pki"
 )
 
 // certificatesCommand holds the flags of `dormouse certificates`.
@@ -61,9 +61,9 @@ See docs/certificates.md for details.
 				keyFlag(f)
 			}},
 			{Use: "enable CA", Short: "enable a disabled CA, so that devices with its certificates can " +
-				"connect again", Run: c.update(trust.Change{Status: new(trust.Enabled)})},
+				"connect again", Run: c.update(pki.Change{Status: new(pki.Enabled)})},
 			{Use: "disable CA", Short: "disable a CA, which rejects devices with its certificates and ends " +
-				"their sessions", Run: c.update(trust.Change{Status: new(trust.Disabled)})},
+				"their sessions", Run: c.update(pki.Change{Status: new(pki.Disabled)})},
 			{Use: "auto-register CA on|off", Short: "choose whether unknown devices with a certificate from this CA are registered " +
 				"automatically", Run: c.setAutoRegistration},
 			{Use: "prove CA", Short: "prove that you have the private key of a CA", Run: c.onCA(c.prove), Flags: keyFlag},
@@ -80,9 +80,9 @@ See docs/certificates.md for details.
 			{Use: "revoked", Short: "list the revoked certificates", Run: c.listRevoked},
 			{Use: "ending", Short: "list the devices whose certificates expire soon", Run: c.listEnding, Flags: tenantFlag},
 			{Use: "create-ca", Short: "create the tenant's own CA, which issues device certificates through EST (Enrollment over " +
-				"Secure Transport)", Run: c.changeOwnCA(trust.OwnCAPath)},
+				"Secure Transport)", Run: c.changeOwnCA(pki.OwnCAPath)},
 			{Use: "renew-ca", Short: "extend the validity of the tenant's own CA without " +
-				"changing its key", Run: c.changeOwnCA(trust.OwnCAPath + "/renew")},
+				"changing its key", Run: c.changeOwnCA(pki.OwnCAPath + "/renew")},
 			{Use: "export-ca", Short: "print the certificate of the tenant's own CA as PEM", Run: c.exportOwnCA},
 		},
 	}
@@ -90,19 +90,19 @@ See docs/certificates.md for details.
 
 func (c *certificatesCommand) path() (string, error) {
 	if c.tenant != "" {
-		return trust.Path(c.tenant), nil
+		return pki.Path(c.tenant), nil
 	}
 	var current struct{ Name string }
 	err := c.ask(http.MethodGet, platform.CurrentTenantPath, nil, &current)
-	return trust.Path(current.Name), err
+	return pki.Path(current.Name), err
 }
 
 // readAll returns the API path of the tenant's trusted certificates, and all certificates listed there.
-func (c *certificatesCommand) readAll() (path string, list []trust.Certificate, err error) {
+func (c *certificatesCommand) readAll() (path string, list []pki.Certificate, err error) {
 	if path, err = c.path(); err != nil {
 		return "", nil, err
 	}
-	for one, err := range listed[trust.Certificate](c.api, path, nil, "certificates", all) {
+	for one, err := range listed[pki.Certificate](c.api, path, nil, "certificates", all) {
 		if err != nil {
 			return "", nil, err
 		}
@@ -114,7 +114,7 @@ func (c *certificatesCommand) readAll() (path string, list []trust.Certificate, 
 // onCA builds a subcommand that operates on one trusted CA certificate. The returned function finds the
 // certificate by the first command-line argument, which is a name, a fingerprint or a fingerprint prefix, and
 // passes it to act.
-func (c *certificatesCommand) onCA(act func(path string, ca *trust.Certificate) error) func() error {
+func (c *certificatesCommand) onCA(act func(path string, ca *pki.Certificate) error) func() error {
 	return func() error {
 		path, list, err := c.readAll()
 		if err != nil {
@@ -123,7 +123,7 @@ func (c *certificatesCommand) onCA(act func(path string, ca *trust.Certificate) 
 		const shortestPrefix = 6
 		wanted := c.arguments[0]
 		digits := strings.ToLower(strings.ReplaceAll(wanted, ":", ""))
-		var found []*trust.Certificate
+		var found []*pki.Certificate
 		for i := range list {
 			if list[i].Name == wanted || list[i].SHA256 == digits || len(digits) >= shortestPrefix && strings.HasPrefix(list[i].Fingerprint, digits) {
 				found = append(found, &list[i])
@@ -143,7 +143,7 @@ func (c *certificatesCommand) list() error {
 		return err
 	}
 	if c.json {
-		return json.NewEncoder(c.Out).Encode(append([]trust.Certificate{}, list...))
+		return json.NewEncoder(c.Out).Encode(append([]pki.Certificate{}, list...))
 	}
 	usage, err := c.readUsage(path)
 	if err != nil {
@@ -157,7 +157,7 @@ func (c *certificatesCommand) list() error {
 	return c.printRows(rows)
 }
 
-func certificateStatus(ca *trust.Certificate) string {
+func certificateStatus(ca *pki.Certificate) string {
 	switch {
 	case ca.Revoked:
 		return "revoked"
@@ -175,7 +175,7 @@ func certificateStatus(ca *trust.Certificate) string {
 	return strings.ToLower(ca.Status)
 }
 
-func registrationStatus(ca *trust.Certificate) string {
+func registrationStatus(ca *pki.Certificate) string {
 	switch {
 	case ca.RegistersDevices:
 		return "yes"
@@ -185,13 +185,13 @@ func registrationStatus(ca *trust.Certificate) string {
 	return "no"
 }
 
-func (c *certificatesCommand) show(_ string, ca *trust.Certificate) error {
+func (c *certificatesCommand) show(_ string, ca *pki.Certificate) error {
 	out := json.NewEncoder(c.Out)
 	out.SetIndent("", "  ")
 	return out.Encode(ca)
 }
 
-func (c *certificatesCommand) report(ca *trust.Certificate) error {
+func (c *certificatesCommand) report(ca *pki.Certificate) error {
 	return c.say("%s (%s) is %s. Registers devices: %s.", shown(ca.Name), ca.Fingerprint, certificateStatus(ca), registrationStatus(ca))
 }
 
@@ -217,7 +217,7 @@ func (c *certificatesCommand) add() error {
 			return fmt.Errorf("the private key in %s does not match any certificate in %s", c.keyFile, c.arguments[0])
 		}
 	}
-	change := trust.Change{Name: &c.name}
+	change := pki.Change{Name: &c.name}
 	if c.autoRegister { // otherwise a renewed certificate keeps its CA's setting
 		change.AutoRegistration = &c.autoRegister
 	}
@@ -226,10 +226,10 @@ func (c *certificatesCommand) add() error {
 		return err
 	}
 	for i, certificate := range certificates {
-		var ca trust.Certificate
+		var ca pki.Certificate
 		method := http.MethodGet
 		var body any
-		fingerprint := trust.Fingerprint(certificate)
+		fingerprint := pki.Fingerprint(certificate)
 		if known[fingerprint] && (c.autoRegister || c.name != "") {
 			method = http.MethodPut
 			body = change
@@ -258,7 +258,7 @@ func (c *certificatesCommand) add() error {
 
 // addMissing adds the certificates that the tenant does not trust yet. It returns the API path of the
 // tenant's trusted certificates, and the set of fingerprints that the tenant had before.
-func (c *certificatesCommand) addMissing(certificates []*x509.Certificate, change trust.Change) (path string, known map[string]bool, err error) {
+func (c *certificatesCommand) addMissing(certificates []*x509.Certificate, change pki.Change) (path string, known map[string]bool, err error) {
 	path, list, err := c.readAll()
 	if err != nil {
 		return "", nil, err
@@ -267,11 +267,11 @@ func (c *certificatesCommand) addMissing(certificates []*x509.Certificate, chang
 	for _, ca := range list {
 		known[ca.Fingerprint] = true
 	}
-	var wanted []trust.Change
+	var wanted []pki.Change
 	for _, ca := range certificates {
-		if !known[trust.Fingerprint(ca)] {
+		if !known[pki.Fingerprint(ca)] {
 			change.PEM = new(pemfile.Encode(ca))
-			change.Status = new(trust.Enabled)
+			change.Status = new(pki.Enabled)
 			wanted = append(wanted, change)
 		}
 	}
@@ -302,7 +302,7 @@ func (c *certificatesCommand) readKey() (crypto.Signer, error) {
 
 // prove proves possession of a CA's private key. It requests a new verification code, signs the code
 // locally and sends the signature to the node.
-func (c *certificatesCommand) prove(path string, ca *trust.Certificate) error {
+func (c *certificatesCommand) prove(path string, ca *pki.Certificate) error {
 	key, err := c.readKey()
 	if err != nil {
 		return err
@@ -322,25 +322,25 @@ func (c *certificatesCommand) prove(path string, ca *trust.Certificate) error {
 	if err != nil {
 		return fmt.Errorf("cannot sign the verification code with the CA's private key: %w", err)
 	}
-	return c.send(http.MethodPost, path+"/pop", trust.SignedCode{Signature: base64.StdEncoding.EncodeToString(signature)})
+	return c.send(http.MethodPost, path+"/pop", pki.SignedCode{Signature: base64.StdEncoding.EncodeToString(signature)})
 }
 
 // send sends an API request that changes a trusted certificate, and prints the state of the certificate
 // in the response.
 func (c *certificatesCommand) send(method, path string, body any) error {
-	var changed trust.Certificate
+	var changed pki.Certificate
 	if err := c.ask(method, path, body, &changed); err != nil {
 		return err
 	}
 	return c.report(&changed)
 }
 
-func (c *certificatesCommand) approve(path string, ca *trust.Certificate) error {
+func (c *certificatesCommand) approve(path string, ca *pki.Certificate) error {
 	return c.send(http.MethodPost, path+"-pop/"+ca.Fingerprint+"/confirmed", nil)
 }
 
-func (c *certificatesCommand) update(change trust.Change) func() error {
-	return c.onCA(func(path string, ca *trust.Certificate) error {
+func (c *certificatesCommand) update(change pki.Change) func() error {
+	return c.onCA(func(path string, ca *pki.Certificate) error {
 		return c.send(http.MethodPut, path+"/"+ca.Fingerprint, change)
 	})
 }
@@ -349,15 +349,15 @@ func (c *certificatesCommand) setAutoRegistration() error {
 	if c.arguments[1] != "on" && c.arguments[1] != "off" {
 		return wrong("%q is not valid: specify on or off", c.arguments[1])
 	}
-	return c.update(trust.Change{AutoRegistration: new(c.arguments[1] == "on")})()
+	return c.update(pki.Change{AutoRegistration: new(c.arguments[1] == "on")})()
 }
 
-func (c *certificatesCommand) remove(path string, ca *trust.Certificate) error {
+func (c *certificatesCommand) remove(path string, ca *pki.Certificate) error {
 	if err := c.ask(http.MethodDelete, path+"/"+ca.Fingerprint, nil, nil); err != nil {
 		return err
 	}
 	_, left, err := c.readAll()
-	if slices.ContainsFunc(left, func(other trust.Certificate) bool { return other.Subject == ca.Subject }) {
+	if slices.ContainsFunc(left, func(other pki.Certificate) bool { return other.Subject == ca.Subject }) {
 		return c.say("%s was removed. Another certificate with the same subject remains in the list of trusted certificates.", ca.Fingerprint)
 	}
 	printErr := c.say("%s is no longer trusted.", shown(ca.Name))

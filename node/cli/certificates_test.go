@@ -15,12 +15,12 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/node/internal/pki/trust"
-	"dormouse/node/internal/pki/trust/trusttest"
+	"dormouse/node/service/pki"
+	"dormouse/node/service/pki/pkitest"
 )
 
 func TestABundleAddsOnlyItsNewCAsAndARevocationIsCounted(t *testing.T) {
-	known, fresh := trusttest.NewCA("Known", nil), trusttest.NewCA("Fresh", nil)
+	known, fresh := pkitest.NewCA("Known", nil), pkitest.NewCA("Fresh", nil)
 	file := filepath.Join(t.TempDir(), "bundle.pem")
 	if err := os.WriteFile(file, []byte(known.PEM()+fresh.PEM()), 0o600); err != nil {
 		t.Fatal(err)
@@ -33,11 +33,11 @@ func TestABundleAddsOnlyItsNewCAsAndARevocationIsCounted(t *testing.T) {
 		switch r.URL.Path {
 		case platform.CurrentTenantPath:
 			fmt.Fprint(w, `{"name":"acme"}`)
-		case trust.Path("acme"):
-			fmt.Fprintf(w, `{"certificates":[{"fingerprint":%q}]}`, trust.Fingerprint(known.Certificate))
-		case trust.RevocationsPath:
-			w.Header().Set(trust.NewlyRevokedHeader, "2")
-			w.Header().Set(trust.AlreadyRevokedHeader, "1")
+		case pki.Path("acme"):
+			fmt.Fprintf(w, `{"certificates":[{"fingerprint":%q}]}`, pki.Fingerprint(known.Certificate))
+		case pki.RevocationsPath:
+			w.Header().Set(pki.NewlyRevokedHeader, "2")
+			w.Header().Set(pki.AlreadyRevokedHeader, "1")
 		default:
 			fmt.Fprint(w, `{"name":"CA"}`)
 		}
@@ -75,7 +75,7 @@ func TestCertificatesThatAreNotValidNowAreNamed(t *testing.T) {
 		begin           time.Duration
 		warning, status string
 	}{{-3 * time.Hour, "expired on", " and expired"}, {-time.Hour, "", ""}, {time.Hour, "is not valid before", " and not valid before"}} {
-		c := trusttest.NewCA("x", nil, func(c *x509.Certificate) {
+		c := pkitest.NewCA("x", nil, func(c *x509.Certificate) {
 			c.NotBefore, c.NotAfter = time.Now().Add(test.begin), time.Now().Add(test.begin+2*time.Hour)
 		})
 		if err := os.WriteFile(file, []byte(c.PEM()), 0o600); err != nil {
@@ -85,8 +85,8 @@ func TestCertificatesThatAreNotValidNowAreNamed(t *testing.T) {
 		if strings.Contains(out+told, "warning") != (test.warning != "") || !strings.Contains(out+told, test.warning) {
 			t.Errorf("it says %q, want %q", out+told, test.warning)
 		}
-		for _, status := range []string{trust.Enabled, trust.Disabled} {
-			ca := trust.Certificate{Status: status, NotBefore: platform.Timestamp{Time: c.NotBefore}, NotAfter: platform.Timestamp{Time: c.NotAfter}}
+		for _, status := range []string{pki.Enabled, pki.Disabled} {
+			ca := pki.Certificate{Status: status, NotBefore: platform.Timestamp{Time: c.NotBefore}, NotAfter: platform.Timestamp{Time: c.NotAfter}}
 			if got, want := certificateStatus(&ca), strings.ToLower(status)+test.status; !strings.HasPrefix(got, want) {
 				t.Errorf("the status is %q, want %q", got, want)
 			}

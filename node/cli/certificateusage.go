@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/internal/pemfile"
-	"dormouse/node/internal/pki/certwatch"
+	"dormouse/internal/util/pemfile"
+	"dormouse/node/service/pki/certwatch"
 )
 
 // readUsage fetches the certificate usage of a tenant, given the API path of the tenant's trusted

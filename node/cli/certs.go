@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"dormouse/node/certs"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/cli/cmdtree"
+	"dormouse/node/ops/certs"
 )
 
 // certsCommand is what `dormouse certs` was asked to do.

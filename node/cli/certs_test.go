@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/node/certs"
+	"dormouse/node/ops/certs"
 )
 
 // certify runs `dormouse certs` in a folder that stands as D in the arguments.

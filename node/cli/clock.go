@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"time"
 
-	"dormouse/node/internal/front/cmdtree"
-	"dormouse/node/internal/upkeep/clockguard"
+	"dormouse/node/cli/cmdtree"
+	"dormouse/node/ops/clock"
 	"dormouse/persistence/archive"
 )
 
@@ -19,12 +19,12 @@ func declareClock(p *people) command {
 		Long: "A node deletes old data by its maintenance time, which follows a jump of the clock only gradually.",
 		Verbs: []command{
 			{Use: "show", Short: "show the node's clock and its maintenance time",
-				Run: func() error { return requestClock(p, http.MethodGet, clockguard.Path, nil) }},
+				Run: func() error { return requestClock(p, http.MethodGet, clock.Path, nil) }},
 			{Use: "confirm DATE", Short: "confirm that the node's clock is right",
 				Long: "DATE is today's date in the form YYYY-MM-DD. Take it from a calendar, and not from the node's machine. If it agrees " +
 					"with the node's clock, all nodes adopt that clock's time, and permanently delete the data that has expired by then.",
 				Run: func() error {
-					return requestClock(p, http.MethodPost, clockguard.ConfirmPath, clockguard.Confirmation{Time: p.arguments[0]})
+					return requestClock(p, http.MethodPost, clock.ConfirmPath, clock.Confirmation{Time: p.arguments[0]})
 				}},
 		},
 	}
@@ -32,7 +32,7 @@ func declareClock(p *people) command {
 
 // requestClock sends a request whose response is the state of the node's clock, and prints that state.
 func requestClock(p *people, method, path string, body any) error {
-	var s clockguard.Status
+	var s clock.Status
 	if err := p.ask(method, path, body, &s); err != nil {
 		return err
 	}
@@ -46,19 +46,19 @@ func requestClock(p *people, method, path string, body any) error {
 }
 
 // warnOfClockAhead reports whether the backup that the node has just made may contain data that is dated in the future, and warns if so.
-func (s System) warnOfClockAhead(node *api, saved *archive.Manifest) bool {
-	if time.Until(saved.Time) > clockguard.Gross {
+func (s System) warnOfClockAhead(node *nodeAPI, saved *archive.Manifest) bool {
+	if time.Until(saved.Time) > clock.Gross {
 		fmt.Fprintf(s.Err, "Warning: this machine's clock shows %s, so the backup is dated in the future. Until its date, restore it with "+
 			"--drop-sessions. --keep removes none of the older backups for now. Correct the clock, or run: dormouse clock confirm DATE\n", time.Now().Format(time.DateOnly))
 		return true
 	}
-	var clock clockguard.Status
-	body, err := node.do(http.MethodGet, clockguard.Path, nil)
-	if err != nil || json.Unmarshal(body, &clock) != nil || clock.DifferenceSeconds <= int64(clockguard.Gross/time.Second) {
+	var shown clock.Status
+	body, err := node.do(http.MethodGet, clock.Path, nil)
+	if err != nil || json.Unmarshal(body, &shown) != nil || shown.DifferenceSeconds <= int64(clock.Gross/time.Second) {
 		return false
 	}
 	fmt.Fprintf(s.Err, "Warning: the node's clock shows %s, but the node expected %s. If the clock is wrong, this backup contains wrongly "+
 		"dated data, so --keep removes none of the older backups for now. Correct the clock, or run: dormouse clock confirm DATE\n",
-		clock.Time.Format(time.DateOnly), clock.MaintenanceTime.Format(time.DateOnly))
+		shown.Time.Format(time.DateOnly), shown.MaintenanceTime.Format(time.DateOnly))
 	return true
 }

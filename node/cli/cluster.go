@@ -10,8 +10,8 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"dormouse/node/backend"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/api"
+	"dormouse/node/cli/cmdtree"
 )
 
 // pollEvery is how often drain --wait looks, and pollFaults is how many looks in
@@ -139,7 +139,7 @@ func (c *clusterCommand) remove(name string) error {
 	if err == nil {
 		err = c.act("remove", name)
 	}
-	if cost := backend.CostOfFailure((&backend.Layout{Nodes: nodes}).CountMembers(name)); err == nil && cost != "" {
+	if cost := api.CostOfFailure((&api.Layout{Nodes: nodes}).CountMembers(name)); err == nil && cost != "" {
 		fmt.Fprintln(c.Err, cost, "Add nodes with empty data directories until the cluster has three nodes.")
 	}
 	return err
@@ -150,7 +150,7 @@ func (c *clusterCommand) list() error {
 	if err != nil || c.json {
 		return c.printJSON(body, err)
 	}
-	layout := &backend.Layout{Nodes: nodes}
+	layout := &api.Layout{Nodes: nodes}
 	if layout.Shards, _, err = c.groups(); err != nil {
 		return err
 	}
@@ -174,7 +174,7 @@ func (c *clusterCommand) list() error {
 
 // tellUpgrade says beside the list how an upgrade is finished.
 func (c *clusterCommand) tellUpgrade() {
-	var f backend.Format
+	var f api.Format
 	if _, err := c.get("/cluster/format", &f); err != nil || !f.Upgrading {
 		return // a release before had no such thing to say
 	}
@@ -192,7 +192,7 @@ func (c *clusterCommand) tellUpgrade() {
 }
 
 func (c *clusterCommand) finalize() error {
-	var f backend.Format
+	var f api.Format
 	if err := c.ask(http.MethodPost, "/cluster/format/finalize", nil, &f); err != nil {
 		return err
 	}
@@ -213,14 +213,14 @@ const (
 	shardsPath = "/cluster/shards"
 )
 
-func (c *clusterCommand) nodes() (list []backend.Node, body []byte, err error) {
-	var answer struct{ Nodes []backend.Node }
+func (c *clusterCommand) nodes() (list []api.Node, body []byte, err error) {
+	var answer struct{ Nodes []api.Node }
 	body, err = c.get(nodesPath, &answer)
 	return answer.Nodes, body, err
 }
 
-func (c *clusterCommand) groups() (list []backend.ShardGroup, body []byte, err error) {
-	var answer struct{ Shards []backend.ShardGroup }
+func (c *clusterCommand) groups() (list []api.ShardGroup, body []byte, err error) {
+	var answer struct{ Shards []api.ShardGroup }
 	body, err = c.get(shardsPath, &answer)
 	return answer.Shards, body, err
 }
@@ -236,7 +236,7 @@ func (c *clusterCommand) get(path string, v any) (body []byte, err error) {
 }
 
 // copies names voters, and learners in brackets.
-func copies(g backend.ShardGroup) string {
+func copies(g api.ShardGroup) string {
 	var names []string
 	for _, n := range g.KnownVoters() {
 		names = append(names, shown(n))
@@ -248,7 +248,7 @@ func copies(g backend.ShardGroup) string {
 }
 
 // wanted is empty where the copies are where they are wanted.
-func wanted(g backend.ShardGroup) string {
+func wanted(g api.ShardGroup) string {
 	var names []string
 	here := len(g.Wanted) == len(g.Voters)+len(g.Learners) && (len(g.Wanted) == 0 || g.Wanted[0] == g.Leader)
 	for _, n := range g.Wanted {

@@ -13,32 +13,32 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/node/admin"
-	"dormouse/node/backend"
-	"dormouse/node/backend/backendtest"
-	"dormouse/node/internal/upkeep/redundancy"
+	"dormouse/node/api"
+	"dormouse/node/api/apitest"
+	"dormouse/node/ops/health/redundancy"
 )
 
-// crew is an backend.Cluster in memory. A node that is drained holds one shard less
+// crew is an api.Cluster in memory. A node that is drained holds one shard less
 // with every look.
 type crew struct {
-	backend.Cluster // for the methods that these commands do not call
+	api.Cluster // for the methods that these commands do not call
 
 	mu     sync.Mutex // guards all below
-	nodes  []backend.Node
-	groups []backend.ShardGroup
+	nodes  []api.Node
+	groups []api.ShardGroup
 	looks  func(c *crew) // at the shards
 	fault  error
-	format backend.Format
+	format api.Format
 }
 
 func newCrew() *crew {
 	return &crew{
-		nodes: []backend.Node{
+		nodes: []api.Node{
 			{Name: "mouse-1", ID: "00000000000000a1", Zone: "attic", Address: "127.0.0.1:7946", State: "up", Replicas: 2, Leads: 1, Self: true, Formats: "1-2"},
 			{Name: "mouse 2", ID: "00000000000000a2", Address: "127.0.0.1:7956", State: "up", Replicas: 2, Leads: 1},
 			{Name: "mouse-3", ID: "00000000000000a3", Address: "127.0.0.1:7966", State: "down", Replicas: 2},
 		},
-		groups: []backend.ShardGroup{
+		groups: []api.ShardGroup{
 			{Shard: "system", Leader: "mouse-1", Term: 3, Voters: []string{"mouse-1", "mouse 2", "mouse-3"}, Learners: []string{}},
 			{Shard: "0", Leader: "mouse-1", Term: 3, Voters: []string{"mouse-1", "mouse 2"}, Learners: []string{"mouse-3"}, Wanted: []string{"mouse-1", "mouse-3", "mouse 2"}},
 			{Shard: "1", Voters: []string{}, Learners: []string{}, Wanted: []string{"mouse 2", "mouse-3", "mouse-1"}},
@@ -46,18 +46,18 @@ func newCrew() *crew {
 	}
 }
 
-func (c *crew) Nodes(context.Context) ([]backend.Node, error) {
+func (c *crew) Nodes(context.Context) ([]api.Node, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Clone(c.nodes), c.fault
 }
 
-func (c *crew) Self(ctx context.Context) (backend.Node, error) {
+func (c *crew) Self(ctx context.Context) (api.Node, error) {
 	list, err := c.Nodes(ctx)
 	return list[0], err
 }
 
-func (c *crew) Shards(context.Context) ([]backend.ShardGroup, error) {
+func (c *crew) Shards(context.Context) ([]api.ShardGroup, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.looks != nil {
@@ -67,9 +67,9 @@ func (c *crew) Shards(context.Context) ([]backend.ShardGroup, error) {
 }
 
 func (c *crew) find(name string) (int, error) {
-	at := slices.IndexFunc(c.nodes, func(n backend.Node) bool { return n.Name == name || n.ID == name })
+	at := slices.IndexFunc(c.nodes, func(n api.Node) bool { return n.Name == name || n.ID == name })
 	if at < 0 {
-		return at, backend.Refuse(backend.ErrNotFound, "There is no node %q.", name)
+		return at, api.Refuse(api.ErrNotFound, "There is no node %q.", name)
 	}
 	return at, c.fault
 }
@@ -95,19 +95,19 @@ func (c *crew) Remove(_ context.Context, name string) error {
 		return err
 	}
 	if c.nodes[at].State == "up" {
-		return backend.Refuse(backend.ErrConflict, "Node %q is there and holds data: drain it first, or end it.", name)
+		return api.Refuse(api.ErrConflict, "Node %q is there and holds data: drain it first, or end it.", name)
 	}
 	c.nodes = slices.Delete(c.nodes, at, at+1)
 	return nil
 }
 
-func (c *crew) Format(context.Context) (backend.Format, error) { return c.format, c.fault }
+func (c *crew) Format(context.Context) (api.Format, error) { return c.format, c.fault }
 
-func (c *crew) Finalize(context.Context) (backend.Format, error) {
+func (c *crew) Finalize(context.Context) (api.Format, error) {
 	if c.format.Next == 0 {
-		return c.format, backend.Refuse(backend.ErrConflict, "Level %d is in force: %s.", c.format.Level, c.format.Waits)
+		return c.format, api.Refuse(api.ErrConflict, "Level %d is in force: %s.", c.format.Level, c.format.Waits)
 	}
-	c.format = backend.Format{Level: c.format.Next, Waits: "there is nothing to finalize"}
+	c.format = api.Format{Level: c.format.Next, Waits: "there is nothing to finalize"}
 	return c.format, c.fault
 }
 
@@ -141,7 +141,7 @@ func newOffice(t *testing.T) *office {
 	o := &office{T: t, crew: newCrew()}
 	idle := admin.ProgressRoutes(func(context.Context) (redundancy.Progress, error) { return redundancy.Progress{}, nil })
 	server := httptest.NewServer(admin.NewHandler(admin.Options{
-		Access: backendtest.Everybody{}, Backend: backendtest.For(backendtest.New()), Cluster: o.crew, Routes: []admin.RouteSet{idle},
+		Access: apitest.Everybody{}, Backend: apitest.For(apitest.New()), Cluster: o.crew, Routes: []admin.RouteSet{idle},
 	}))
 	t.Cleanup(server.Close)
 	o.url = server.URL
@@ -164,7 +164,7 @@ func (o *office) run(status int, args ...string) (out, told string) {
 
 func TestFinalize(t *testing.T) {
 	o := newOffice(t)
-	o.crew.format = backend.Format{Level: 1, Next: 2}
+	o.crew.format = api.Format{Level: 1, Next: 2}
 	if _, told := o.run(Done, "members", "finalize"); !strings.Contains(told, "now writes data at format level 2") {
 		t.Error(told)
 	}
@@ -201,7 +201,7 @@ mouse-3    down   1       0      127.0.0.1:7966  -      -        00000000000000a
 	}
 	o.run(Done, "members", "remove", "00000000000000a3")
 	out, _ = o.run(Done, "members", "list", "--json", "--api", o.url+"/")
-	var answer struct{ Nodes []backend.Node }
+	var answer struct{ Nodes []api.Node }
 	if err := json.Unmarshal([]byte(out), &answer); err != nil || !slices.Equal(answer.Nodes, o.crew.nodes) || len(answer.Nodes) != 2 {
 		t.Errorf("%s: %v", out, err)
 	}
@@ -214,12 +214,12 @@ mouse-3    down   1       0      127.0.0.1:7966  -      -        00000000000000a
 // TestMembersTellOfAnUpgrade: beside the list, which programs read.
 func TestMembersTellOfAnUpgrade(t *testing.T) {
 	for _, tc := range []struct {
-		format backend.Format
+		format api.Format
 		want   string
 	}{
-		{backend.Format{Level: 1, Waits: "the program of node two reads level 1", Upgrading: true}, "are not available: the program of node two reads level 1.\n"},
-		{backend.Format{Level: 1, Next: 2, Upgrading: true}, "are not available. To finalize it, run: dormouse members finalize\nAfterwards, you cannot downgrade to the previous release.\n"},
-		{backend.Format{Level: 2, Next: 3, Upgrading: true, RisesAt: "2026-12-19T10:00:00Z"}, "The cluster will finalize it automatically at 2026-12-19T10:00:00Z. To finalize it now, run: dormouse members finalize\n"},
+		{api.Format{Level: 1, Waits: "the program of node two reads level 1", Upgrading: true}, "are not available: the program of node two reads level 1.\n"},
+		{api.Format{Level: 1, Next: 2, Upgrading: true}, "are not available. To finalize it, run: dormouse members finalize\nAfterwards, you cannot downgrade to the previous release.\n"},
+		{api.Format{Level: 2, Next: 3, Upgrading: true, RisesAt: "2026-12-19T10:00:00Z"}, "The cluster will finalize it automatically at 2026-12-19T10:00:00Z. To finalize it now, run: dormouse members finalize\n"},
 	} {
 		o := newOffice(t)
 		o.crew.format = tc.format
@@ -242,7 +242,7 @@ system  mouse-1  mouse-1 "mouse 2" mouse-3    -
 		t.Errorf("listed\n%s%s\nwant\n%s", out, told, list)
 	}
 	out, _ = o.run(Done, "shards", "--json")
-	var answer struct{ Shards []backend.ShardGroup }
+	var answer struct{ Shards []api.ShardGroup }
 	if err := json.Unmarshal([]byte(out), &answer); err != nil || len(answer.Shards) != 3 || answer.Shards[1].Learners[0] != "mouse-3" {
 		t.Errorf("%s: %v", out, err)
 	}

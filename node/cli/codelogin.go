@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
 	"dormouse/node/client"
-	"dormouse/node/internal/logins"
-	"dormouse/node/signin"
+	"dormouse/node/service/login/logins"
+	"dormouse/node/service/login/signin"
 )
 
 // CodeVariable names the environment variable with the code of the user's second factor.
@@ -62,7 +62,7 @@ func (c *codeLogin) authorize(request *http.Request, user string) bool {
 }
 
 // sendWithCode sends a request that has a password, and repeats it if the node asks for a code.
-func (a *api) sendWithCode(request *http.Request) (*http.Response, error) {
+func (a *nodeAPI) sendWithCode(request *http.Request) (*http.Response, error) {
 	if request.Body != nil && request.Body != http.NoBody && request.GetBody == nil { // it cannot be repeated
 		probe, _ := http.NewRequestWithContext(request.Context(), http.MethodGet, a.base+platform.CurrentUserPath, nil) // the URL is valid
 		probe.Header.Set("Authorization", request.Header.Get("Authorization"))
@@ -91,7 +91,7 @@ func (a *api) sendWithCode(request *http.Request) (*http.Response, error) {
 	return a.sendWithCode(request)
 }
 
-func (a *api) send(request *http.Request) (*http.Response, error) {
+func (a *nodeAPI) send(request *http.Request) (*http.Response, error) {
 	response, err := a.http.Do(request)
 	if err != nil {
 		return nil, a.unreachable(err)
@@ -100,12 +100,12 @@ func (a *api) send(request *http.Request) (*http.Response, error) {
 }
 
 func errWrongCode() error {
-	_, sentence := backend.Judge(logins.ErrWrongCode)
+	_, sentence := api.Judge(logins.ErrWrongCode)
 	return errors.New(sentence)
 }
 
 // useCode asks for the code and tries to begin a session, once for all requests.
-func (a *api) useCode(ctx context.Context) error {
+func (a *nodeAPI) useCode(ctx context.Context) error {
 	c := a.second
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -116,7 +116,7 @@ func (a *api) useCode(ctx context.Context) error {
 	return c.err
 }
 
-func (a *api) beginSession(ctx context.Context) error {
+func (a *nodeAPI) beginSession(ctx context.Context) error {
 	code, err := a.second.askCode()
 	if err != nil {
 		return err
@@ -145,7 +145,7 @@ func (a *api) beginSession(ctx context.Context) error {
 }
 
 // close ends the session that the command has begun, if any.
-func (a *api) close() {
+func (a *nodeAPI) close() {
 	if a == nil || a.second.session == "" {
 		return
 	}

@@ -3,7 +3,7 @@ package cli
 import (
 	"io"
 
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/cli/cmdtree"
 )
 
 // Statuses of a command.

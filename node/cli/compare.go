@@ -9,10 +9,10 @@ import (
 	"strconv"
 	"strings"
 
-	"dormouse/codec/compare"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/internal/domain/profile"
+	"dormouse/node/cli/cmdtree"
 )
 
 func init() { register(declareCompare) }
@@ -49,7 +49,7 @@ func (inv *invocation) compare(read, write bool) error {
 			return err
 		}
 	}
-	var r compare.Result
+	var r profile.Result
 	if err := inv.ask(http.MethodGet, platform.DeviceAddress(id, "compare")+"?with="+url.QueryEscape(with), nil, &r); err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (inv *invocation) compare(read, write bool) error {
 		state := string(d.State)
 		if d.Outdated || d.ReferenceOutdated {
 			state = "out of date: refresh with --read"
-		} else if d.State == compare.Missing {
+		} else if d.State == profile.Missing {
 			state = "no such instance"
 		}
 		if write && d.Command != "" {
@@ -97,7 +97,7 @@ func formatComparedValue(raw json.RawMessage) string {
 
 // differences returns the resources of a comparison in which a device differs from the device or profile that
 // it was compared with. If LwM2M paths are given, it returns only the resources below those paths.
-func differences(r *compare.Result, paths []string) (list []compare.Property, err error) {
+func differences(r *profile.Result, paths []string) (list []profile.Property, err error) {
 	var prefixes []string
 	for _, text := range paths {
 		path, err := lwm2m.ParsePath(text)
@@ -109,7 +109,7 @@ func differences(r *compare.Result, paths []string) (list []compare.Property, er
 	for _, instance := range r.Instances {
 		for _, d := range instance.Properties {
 			below := func(prefix string) bool { return strings.HasPrefix(d.Path+"/", prefix) }
-			differs := d.State != compare.Same && (d.State != compare.NoReference || d.ReferenceOutdated)
+			differs := d.State != profile.Same && (d.State != profile.NoReference || d.ReferenceOutdated)
 			if differs && (prefixes == nil || slices.ContainsFunc(prefixes, below)) {
 				list = append(list, d)
 			}
@@ -120,8 +120,8 @@ func differences(r *compare.Result, paths []string) (list []compare.Property, er
 
 // readBothSides queues the LwM2M Reads that refresh the values for a comparison, on the device and on the
 // reference that it is compared with.
-func (inv *invocation) readBothSides(device string, r *compare.Result) error {
-	for _, side := range []compare.Reference{{Name: inv.arguments[0], Device: device, Refresh: r.Refresh}, r.With} {
+func (inv *invocation) readBothSides(device string, r *profile.Result) error {
+	for _, side := range []profile.Reference{{Name: inv.arguments[0], Device: device, Refresh: r.Refresh}, r.With} {
 		if side.Refresh == "" {
 			fmt.Fprintf(inv.Out, "%s: nothing to read\n", shown(side.Name))
 			continue

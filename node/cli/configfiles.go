@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"dormouse/internal/util/errortext"
-	"dormouse/node/cli/internal/configfiles"
+	"dormouse/node/cli/cmdtree"
+	"dormouse/node/cli/configfiles"
 	"dormouse/node/client"
-	"dormouse/node/internal/front/cmdtree"
 )
 
 func init() {

@@ -14,7 +14,7 @@ import (
 
 // sendConfirmed sends a request with the codes of --confirm. If the node rejects it for a further harmful effect, and the
 // user accepts that effect at the terminal, it repeats the request. That consent covers only this request.
-func (a *api) sendConfirmed(request *http.Request, send func(*http.Request) (*http.Response, error)) (*http.Response, error) {
+func (a *nodeAPI) sendConfirmed(request *http.Request, send func(*http.Request) (*http.Response, error)) (*http.Response, error) {
 	for _, code := range a.confirmed {
 		request.Header.Add(platform.ConfirmHeader, code)
 	}

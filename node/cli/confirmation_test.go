@@ -39,7 +39,7 @@ func TestEffectsAreConfirmedByFlagOrAtTheTerminal(t *testing.T) {
 		"no to the second":     {nil, accepts("first"), advice + "second"},
 		"a flag and an answer": {[]string{"first"}, accepts("second"), "the body"},
 	} {
-		a := &api{base: node.URL, token: "token", confirmed: c.flag, askUser: c.askUser}
+		a := &nodeAPI{base: node.URL, token: "token", confirmed: c.flag, askUser: c.askUser}
 		answer, err := a.do(http.MethodPost, "/change", []byte("the body"))
 		got := string(answer)
 		if err != nil {

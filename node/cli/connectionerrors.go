@@ -13,7 +13,7 @@ import (
 
 // unreachable wraps the error of a request that got no response from the node, adding the likely cause
 // and remedy where they are known.
-func (a *api) unreachable(err error) error {
+func (a *nodeAPI) unreachable(err error) error {
 	if name, ok := errors.AsType[x509.HostnameError](err); ok {
 		return fmt.Errorf("the TLS certificate of %s is not valid for this host name: connect with a name that the "+
 			"certificate lists (%w)", a.base, name)
@@ -34,19 +34,19 @@ func (a *api) unreachable(err error) error {
 
 // wantsTLS reports whether an error response came from a TLS listener that received a plain HTTP
 // request. It recognizes the responses of Go's HTTP server and of nginx.
-func (a *api) wantsTLS(answer *client.Error) bool {
+func (a *nodeAPI) wantsTLS(answer *client.Error) bool {
 	return answer.Status == http.StatusBadRequest && !strings.HasPrefix(a.base, "https:") &&
 		(strings.Contains(answer.Body, "request to an HTTPS server") || strings.Contains(answer.Body, "sent to HTTPS port"))
 }
 
-func (a *api) withScheme(scheme string) string {
+func (a *nodeAPI) withScheme(scheme string) string {
 	_, rest, _ := strings.Cut(a.base, ":")
 	return scheme + ":" + rest
 }
 
 // unauthorized returns an error that explains why the node may have responded with status 401,
 // depending on whether a token or a password was used.
-func (a *api) unauthorized() error {
+func (a *nodeAPI) unauthorized() error {
 	if a.token != "" {
 		return fmt.Errorf("the node rejected the token in %s: the token is wrong, has expired or was revoked", TokenVariable)
 	}

@@ -11,12 +11,12 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/codec/words"
-	"dormouse/internal/domain/calendar"
 	"dormouse/internal/domain/metering"
-	"dormouse/node/backend"
-	"dormouse/node/internal/devicedata/consumption"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/internal/domain/metering/calendar"
+	"dormouse/internal/domain/search"
+	"dormouse/node/api"
+	"dormouse/node/cli/cmdtree"
+	"dormouse/node/service/consumption"
 )
 
 // consumptionCommand holds the flags of `dormouse consumption`.
@@ -117,7 +117,7 @@ func (c *consumptionCommand) run() error {
 
 // timeRange returns the query parameters for the range, its periods and its time zone.
 func (c *consumptionCommand) timeRange(now time.Time) (url.Values, error) {
-	zone, err := backend.LoadZone(c.zone)
+	zone, err := api.LoadZone(c.zone)
 	if err != nil {
 		return nil, wrong("--zone %q is not a valid time zone: specify a zone such as Europe/Berlin, UTC or +05:45", c.zone)
 	}
@@ -202,7 +202,7 @@ func (c *consumptionCommand) selectDevices(query url.Values) error {
 		if err != nil {
 			return err
 		}
-		filter = words.GroupIDKey + ":" + group.ID + " " + filter
+		filter = search.GroupIDKey + ":" + group.ID + " " + filter
 		if c.by == "group" {
 			query.Set("parent", group.ID)
 		}

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/node/internal/devicedata/consumption"
+	"dormouse/node/service/consumption"
 )
 
 func TestRangeOfConsumption(t *testing.T) {

@@ -16,9 +16,9 @@ import (
 	"strconv"
 	"strings"
 
-	"dormouse/codec/words"
 	"dormouse/internal/domain/metering"
-	"dormouse/node/internal/devicedata/consumption"
+	"dormouse/internal/domain/search"
+	"dormouse/node/service/consumption"
 )
 
 func (c *consumptionCommand) printJSON(address string) error {
@@ -85,7 +85,7 @@ func (c *consumptionCommand) printDevices(address string) error {
 func (c *consumptionCommand) printReadings(result *consumption.Result[consumption.DeviceRow]) error {
 	if result.Range != nil { // a meter comes before its replacement, which has the same name
 		slices.SortStableFunc(result.Rows, func(a, b consumption.DeviceRow) int {
-			return cmp.Or(words.CompareTexts(a.Name, b.Name), strings.Compare(a.FirstReadingTime, b.FirstReadingTime))
+			return cmp.Or(search.CompareTexts(a.Name, b.Name), strings.Compare(a.FirstReadingTime, b.FirstReadingTime))
 		})
 	}
 	rows := [][]string{{"DEVICE", "ENDPOINT", "FIRST", "FIRST AT", "LAST", "LAST AT", "VALUE", "UNALLOCATED", "FLAGS"}}

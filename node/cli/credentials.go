@@ -11,8 +11,8 @@ import (
 	"unicode/utf8"
 
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/api"
+	"dormouse/node/cli/cmdtree"
 )
 
 // generated is the length of a key that is made here, in bytes: AES-128's.
@@ -118,7 +118,7 @@ func (c *credentialsCommand) remove() error {
 }
 
 func (c *credentialsCommand) list() error {
-	return table(c.people, platform.CredentialsPath, platform.CredentialsList, "ENDPOINT\tPSK ID\tCHANGED", all, func(l listedCredentials) []string {
+	return printTable(c.people, platform.CredentialsPath, platform.CredentialsList, "ENDPOINT\tPSK ID\tCHANGED", all, func(l listedCredentials) []string {
 		return []string{shown(l.Endpoint), shown(l.Identity), string(platform.AppendTime(nil, l.Updated))}
 	})
 }
@@ -126,7 +126,7 @@ func (c *credentialsCommand) list() error {
 // listedCredentials is an item of the list of credentials.
 type listedCredentials struct {
 	platform.Credentials
-	rotation backend.KeyRotation
+	rotation api.KeyRotation
 }
 
 func (l *listedCredentials) UnmarshalJSON(text []byte) (err error) {
@@ -134,7 +134,7 @@ func (l *listedCredentials) UnmarshalJSON(text []byte) (err error) {
 	if err != nil {
 		return err
 	}
-	return json.Unmarshal(text, &struct{ Rotation *backend.KeyRotation }{&l.rotation})
+	return json.Unmarshal(text, &struct{ Rotation *api.KeyRotation }{&l.rotation})
 }
 
 // shown is a name as a terminal may show it: quoted where it could move the

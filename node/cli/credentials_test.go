@@ -11,19 +11,19 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/admin"
-	"dormouse/node/backend/backendtest"
+	"dormouse/node/api/apitest"
 )
 
 // world is an API over a backend in memory.
 type world struct {
 	*testing.T
-	backend *backendtest.Backend
+	backend *apitest.Backend
 	url     string
 }
 
 func newWorld(t *testing.T) *world {
-	w := &world{T: t, backend: backendtest.New()}
-	server := httptest.NewServer(admin.NewHandler(admin.Options{Access: backendtest.Everybody{}, Backend: backendtest.For(w.backend)}))
+	w := &world{T: t, backend: apitest.New()}
+	server := httptest.NewServer(admin.NewHandler(admin.Options{Access: apitest.Everybody{}, Backend: apitest.For(w.backend)}))
 	t.Cleanup(server.Close)
 	w.url = server.URL
 	return w

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
 // dataFilter holds the flags that the commands alarms, events and measurements share.
@@ -92,7 +92,7 @@ func (d *dataFilter) query() (q url.Values, err error) {
 // timeRange returns the query parameters dateFrom and dateTo for the flags --since and --until. It also
 // sets d.zone from --zone.
 func (d *dataFilter) timeRange(now time.Time) (q url.Values, err error) {
-	if d.zone, err = backend.LoadZone(d.zoneName); err != nil {
+	if d.zone, err = api.LoadZone(d.zoneName); err != nil {
 		return nil, wrong("--zone %q is not a valid time zone: specify a zone such as Europe/Berlin, UTC or +05:45", d.zoneName)
 	}
 	q = url.Values{}
@@ -161,7 +161,7 @@ func (l dataList[T]) print(d *dataFilter, query url.Values) (err error) {
 
 // newest returns an iterator over the first limit items of an API list, or over all items if limit is
 // 0. After the iteration, wasCut reports whether the list had more items.
-func newest[T any](a *api, path string, query url.Values, member string, limit int) (items iter.Seq2[T, error], wasCut func() bool) {
+func newest[T any](a *nodeAPI, path string, query url.Values, member string, limit int) (items iter.Seq2[T, error], wasCut func() bool) {
 	if limit == 0 || limit > all {
 		limit = all
 	}

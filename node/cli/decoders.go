@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/node/backend"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/api"
+	"dormouse/node/cli/cmdtree"
 )
 
 // decodersCommand holds the flags of `dormouse decoders`.
@@ -86,7 +86,7 @@ See docs/decoder-scripts.md for scripts, and docs/decoders.md for HTTP services.
 	}
 }
 
-func describeAuthentication(d backend.Decoder) string {
+func describeAuthentication(d api.Decoder) string {
 	text := "not signed"
 	if d.Signed {
 		text = "signed"
@@ -99,11 +99,11 @@ func describeAuthentication(d backend.Decoder) string {
 
 // describeKind returns a one-word description of a script or built-in decoder, such as "script" or
 // "builtin:oma-meter".
-func describeKind(d backend.Decoder) string {
+func describeKind(d api.Decoder) string {
 	return shown(strings.TrimSuffix(d.Kind+":"+d.Builtin, ":"))
 }
 
-func describeDecoder(d backend.Decoder) string {
+func describeDecoder(d api.Decoder) string {
 	if d.URL != "" {
 		return fmt.Sprintf("%s, %s, timeout %gs", shown(d.URL), describeAuthentication(d), d.Timeout)
 	}
@@ -118,7 +118,7 @@ func describeDecoder(d backend.Decoder) string {
 }
 
 func (d *decodersCommand) list() error {
-	return table(d.invocation, backend.DecodersPath, "decoders", "NAME\tURL\tREQUESTS\tFROM", all, func(o backend.Decoder) []string {
+	return printTable(d.invocation, api.DecodersPath, "decoders", "NAME\tURL\tREQUESTS\tFROM", all, func(o api.Decoder) []string {
 		from := "own"
 		if o.Inherited {
 			from = "management"
@@ -133,7 +133,7 @@ func (d *decodersCommand) list() error {
 // decoderPath returns the API path of the decoder named by the command's first argument, with suffix
 // appended.
 func (d *decodersCommand) decoderPath(suffix string) string {
-	return backend.DecodersPath + "/" + url.PathEscape(d.arguments[0]) + suffix
+	return api.DecodersPath + "/" + url.PathEscape(d.arguments[0]) + suffix
 }
 
 // readChange builds the request body of `dormouse decoders add` from the arguments and flags, except
@@ -205,7 +205,7 @@ func (d *decodersCommand) add() error {
 	}
 	change["name"] = d.arguments[0]
 	method := http.MethodPost
-	path := backend.DecodersPath
+	path := api.DecodersPath
 	if d.replace {
 		method = http.MethodPut
 		path = d.decoderPath("")
@@ -227,11 +227,11 @@ func (d *decodersCommand) show() error {
 	if d.json {
 		return d.printJSON(d.api.do(http.MethodGet, d.decoderPath(""), nil))
 	}
-	one := backend.Decoder{Waiting: new(0), Dead: new(0), Redecoding: new(false)}
+	one := api.Decoder{Waiting: new(0), Dead: new(0), Redecoding: new(false)}
 	if err := d.ask(http.MethodGet, d.decoderPath(""), nil, &one); err != nil {
 		return err
 	}
-	var last struct{ Calls []backend.DecoderCall }
+	var last struct{ Calls []api.DecoderCall }
 	if err := d.ask(http.MethodGet, d.decoderPath("/calls"), nil, &last); err != nil {
 		return err
 	}
@@ -264,7 +264,7 @@ func (d *decodersCommand) listDeadLetters() error {
 	if d.json {
 		return d.printJSON(d.api.do(http.MethodGet, d.decoderPath("/dead"), nil))
 	}
-	return table(d.invocation, d.decoderPath("/dead"), "dead", "ID\tSINCE\tDEVICE\tPATH\tBYTES\tTRIES\tWHY", all, func(l backend.DeadValue) []string {
+	return printTable(d.invocation, d.decoderPath("/dead"), "dead", "ID\tSINCE\tDEVICE\tPATH\tBYTES\tTRIES\tWHY", all, func(l api.DeadValue) []string {
 		return []string{l.ID, l.Since.Format(time.DateTime), l.Device, l.Path, strconv.Itoa(l.Bytes), strconv.Itoa(l.Attempts), printable(l.Failure)}
 	})
 }

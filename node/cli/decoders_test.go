@@ -6,14 +6,14 @@ import (
 	"testing"
 
 	"dormouse/node/admin"
-	"dormouse/node/backend/backendtest"
+	"dormouse/node/api/apitest"
 )
 
 // TestDecoders: a decoder is added with a secret that nobody sees again, tried, looked at and
 // removed.
 func TestDecoders(t *testing.T) {
 	server := httptest.NewServer(admin.NewHandler(admin.Options{
-		Access: backendtest.Everybody{}, Backend: backendtest.For(backendtest.New()), Decoders: new(backendtest.Decoders),
+		Access: apitest.Everybody{}, Backend: apitest.For(apitest.New()), Decoders: new(apitest.Decoders),
 	}))
 	defer server.Close()
 	for _, c := range []struct {

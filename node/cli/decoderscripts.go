@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/node/backend"
-	"dormouse/node/internal/front/decoderfile"
+	"dormouse/node/api"
+	"dormouse/node/service/decoders/decoderfile"
 )
 
 // scriptFlags declares the flags --script, --port and --output, which the add and try subcommands
@@ -61,11 +61,11 @@ func readDecoderFile[T any](inv *invocation, name string, parse func([]byte) (T,
 // printScript prints a decoder's stored script. Control characters are escaped only if the output is a
 // terminal.
 func (d *decodersCommand) printScript() error {
-	var one backend.Decoder
+	var one api.Decoder
 	switch err := d.ask(http.MethodGet, d.decoderPath(""), nil, &one); {
 	case err != nil:
 		return err
-	case one.Kind != backend.DecoderScript:
+	case one.Kind != api.DecoderScript:
 		return fmt.Errorf("the decoder %s is not a script decoder, so it has no script to print", shown(one.Name))
 	case one.Inherited:
 		return errors.New("the script belongs to the management tenant, and other tenants cannot view it")
@@ -80,7 +80,7 @@ func (d *decodersCommand) printScript() error {
 
 // decoderTrial is the API's response to a test run of a decoder.
 type decoderTrial struct {
-	backend.Tried
+	api.Tried
 	ResourcePath string
 	Time         time.Time
 }
@@ -96,7 +96,7 @@ func (d *decodersCommand) try() error {
 	err = d.ask(http.MethodPost, d.decoderPath("/try"), request, &answer)
 	if statusOf(err) == http.StatusNotFound && d.scriptFile != "" {
 		request["name"] = d.arguments[0]
-		err = d.ask(http.MethodPost, backend.DecodersPath+"/try", request, &answer)
+		err = d.ask(http.MethodPost, api.DecodersPath+"/try", request, &answer)
 	}
 	t := &answer.value
 	switch {

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"net/http"
 
+	"dormouse/actors/desired"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/desired"
 )
 
 // desiredVerbs returns the subcommands of `dormouse devices` that manage a device's desired state.

@@ -7,7 +7,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
 // disconnectionPhrases continue a sentence whose subject is a device that the server has no way to reach.
@@ -67,7 +67,7 @@ func printConnection(out io.Writer, c *platform.Connection) {
 }
 
 // printFullHandshakes prints the overview's list of devices that make a full handshake on most of their wake-ups.
-func (inv *invocation) printFullHandshakes(list backend.FullHandshakes) error {
+func (inv *invocation) printFullHandshakes(list api.FullHandshakes) error {
 	if list.Count == 0 {
 		return nil
 	}

@@ -4,8 +4,8 @@ import (
 	"strings"
 
 	"dormouse/codec/jsontext"
-	"dormouse/codec/provision"
-	"dormouse/internal/attributes"
+	"dormouse/internal/domain/attributes"
+	"dormouse/internal/domain/provision"
 )
 
 // appendDetails appends the arguments attr.NAME=VALUE, latitude=VALUE and longitude=VALUE to the unfinished JSON object

@@ -8,9 +8,9 @@ import (
 	"net/url"
 	"strings"
 
-	"dormouse/codec/words"
-	"dormouse/node/backend"
-	"dormouse/node/internal/front/devicelist"
+	"dormouse/internal/domain/search"
+	"dormouse/node/api"
+	"dormouse/node/view"
 )
 
 // deviceSearch holds the flags of `dormouse devices find`.
@@ -25,31 +25,31 @@ Put the filter in quotes. If it begins with a dash, put -- before it. By default
 
 func (s *deviceSearch) flags(f *flagSet) {
 	f.StringVar(&s.columns, "columns", "state,seen", "the comma-separated `COLUMNS` to print after the name, endpoint and ID: "+
-		strings.Join(devicelist.Columns(devicelist.Standard).Names(), ", ")+", attributes such as attr.address, or resource paths such as /3303/0/5700")
+		strings.Join(view.Columns(view.Standard).Names(), ", ")+", attributes such as attr.address, or resource paths such as /3303/0/5700")
 	f.BoolVar(&s.json, "json", false, "print each device as a line of JSON")
 }
 
 // find prints all devices that match the search filter in the arguments. They are sorted as the filter
 // specifies, and by name by default.
 func (s *deviceSearch) find(p *people) error {
-	search, err := words.Parse(strings.Join(p.arguments, " "))
+	parsed, err := search.Parse(strings.Join(p.arguments, " "))
 	if err != nil {
 		return wrong("the search filter is too long: it may have at most %d terms, %d resource paths "+
-			"and %d bytes", words.MaxWords, words.MaxResources, words.MaxLength)
+			"and %d bytes", search.MaxWords, search.MaxResources, search.MaxLength)
 	}
-	if len(search.Unknown) > 0 {
-		return wrong("%s", search.Unknown[0].Text)
+	if len(parsed.Unknown) > 0 {
+		return wrong("%s", parsed.Unknown[0].Text)
 	}
-	if !search.Sorted {
-		search.Order = words.Name
+	if !parsed.Sorted {
+		parsed.Order = search.Name
 	}
-	list, err := devicelist.ParseColumns(s.columns)
+	list, err := view.ParseColumns(s.columns)
 	if err != nil {
 		return wrong("%s", err)
 	}
-	list = list.WithSearch(&search)
+	list = list.WithSearch(&parsed)
 	out := columns{out: p.Out}
-	printRow := func(d *backend.FoundDevice, cell func(devicelist.Field) string) error {
+	printRow := func(d *api.FoundDevice, cell func(view.Field) string) error {
 		var cells []string
 		for _, field := range list.Fields(d) {
 			cells = append(cells, cell(field))
@@ -57,19 +57,19 @@ func (s *deviceSearch) find(p *people) error {
 		return out.row(cells...)
 	}
 	if !s.json {
-		err = printRow(&backend.FoundDevice{}, func(f devicelist.Field) string { return strings.ToUpper(f.Header) })
+		err = printRow(&api.FoundDevice{}, func(f view.Field) string { return strings.ToUpper(f.Header) })
 	}
 	get := func(path string, query url.Values, result any) error {
 		return p.ask(http.MethodGet, path+"?"+query.Encode(), nil, result)
 	}
-	for d, listErr := range list.All(context.Background(), get, search) {
+	for d, listErr := range list.All(context.Background(), get, parsed) {
 		if err = errors.Join(err, listErr); err != nil {
 			break
 		}
 		if s.json {
 			err = json.NewEncoder(p.Out).Encode(d)
 		} else {
-			err = printRow(d, func(f devicelist.Field) string { return orNone(f.Text) })
+			err = printRow(d, func(f view.Field) string { return orNone(f.Text) })
 		}
 	}
 	return out.end(err)

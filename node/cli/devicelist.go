@@ -10,8 +10,8 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/codec/provision"
-	"dormouse/internal/attributes"
+	"dormouse/internal/domain/attributes"
+	"dormouse/internal/domain/provision"
 )
 
 // deviceList holds the flags of `dormouse devices list`.

@@ -10,8 +10,8 @@ import (
 
 	"dormouse/codec/jsontext"
 	"dormouse/codec/platform"
-	"dormouse/codec/provision"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/internal/domain/provision"
+	"dormouse/node/cli/cmdtree"
 )
 
 func init() { register(declareDevices) }

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/codec/provision"
-	"dormouse/node/backend"
+	"dormouse/internal/domain/provision"
+	"dormouse/node/api"
 )
 
 // devices runs `dormouse devices`.
@@ -26,7 +26,7 @@ func (w *world) devices(status int, in string, args ...string) (out, told string
 
 func (w *world) registered(name string) (d provision.Device) {
 	w.Helper()
-	list, err := w.backend.Registrations(w.Context(), backend.Page{Size: 100})
+	list, err := w.backend.Registrations(w.Context(), api.Page{Size: 100})
 	if err != nil {
 		w.Fatal(err)
 	}

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
-	"dormouse/node/internal/devicedata/trafficrank"
-	sheet "dormouse/node/table"
+	"dormouse/node/core/table"
+	"dormouse/node/service/traffic"
 )
 
 // trafficCommand holds the flags of `dormouse devices traffic`.
@@ -33,7 +33,7 @@ func trafficVerbs(inv *invocation) []command {
 		Flags: func(f *flagSet) {
 			f.StringVar(&t.selected.group, "group", "", "rank only the devices"+groupFlagHelp)
 			f.StringVar(&t.selected.filter, "filter", "", "rank only the devices that match this search `FILTER`, such as type:water")
-			f.StringVar(&t.by, "by", "bytes", "rank by this `COUNTER`: "+strings.Join(trafficrank.CounterNames(), ", "))
+			f.StringVar(&t.by, "by", "bytes", "rank by this `COUNTER`: "+strings.Join(traffic.CounterNames(), ", "))
 			f.StringVar(&t.month, "month", "this", "the `MONTH`: this or last")
 			f.IntVar(&t.limit, "limit", 20, "print this `NUMBER` of devices, at most 2000")
 			f.BoolVar(&t.all, "all", false, "export all selected devices without ranking them; this requires --csv or --json")
@@ -45,12 +45,12 @@ func trafficVerbs(inv *invocation) []command {
 
 func (t *trafficCommand) checkFlags() error {
 	switch {
-	case !slices.Contains(trafficrank.CounterNames(), t.by):
-		return wrong("--by must be one of %s", strings.Join(trafficrank.CounterNames(), ", "))
+	case !slices.Contains(traffic.CounterNames(), t.by):
+		return wrong("--by must be one of %s", strings.Join(traffic.CounterNames(), ", "))
 	case t.month != "this" && t.month != "last":
 		return wrong("--month must be this or last")
-	case t.limit < 1 || t.limit > trafficrank.MaxLimit:
-		return wrong("--limit must be a number from 1 to %d; use --all to export more devices", trafficrank.MaxLimit)
+	case t.limit < 1 || t.limit > traffic.MaxLimit:
+		return wrong("--limit must be a number from 1 to %d; use --all to export more devices", traffic.MaxLimit)
 	case t.csv && t.json:
 		return wrong("--csv cannot be combined with --json")
 	case t.all && !t.csv && !t.json:
@@ -70,7 +70,7 @@ func (t *trafficCommand) run() error {
 	case !t.csv:
 		return t.read(t.printTable)
 	}
-	file := trafficrank.File{Open: func() sheet.Writer { return sheet.CSVLines(t.tableOutput()) }}
+	file := traffic.File{Open: func() table.Writer { return table.CSVLines(t.tableOutput()) }}
 	err = t.read(file.Write)
 	if err != nil {
 		return err
@@ -79,7 +79,7 @@ func (t *trafficCommand) run() error {
 }
 
 // read passes the ranking to visit, or with --all each page of the selected devices.
-func (t *trafficCommand) read(visit func([]trafficrank.Device) error) error {
+func (t *trafficCommand) read(visit func([]traffic.Device) error) error {
 	search, err := t.selected.search(t.invocation)
 	if err != nil {
 		return err
@@ -93,9 +93,9 @@ func (t *trafficCommand) read(visit func([]trafficrank.Device) error) error {
 	}
 	if t.all {
 		t.warnUnused("with --all", "by", "limit")
-		return trafficrank.EachPage(get, query, visit)
+		return traffic.EachPage(get, query, visit)
 	}
-	var ranking trafficrank.Ranking
+	var ranking traffic.Ranking
 	err = get(platform.TrafficPath, query, &ranking)
 	if err != nil {
 		return err
@@ -104,7 +104,7 @@ func (t *trafficCommand) read(visit func([]trafficrank.Device) error) error {
 	return visit(ranking.Devices)
 }
 
-func (t *trafficCommand) printLines(devices []trafficrank.Device) error {
+func (t *trafficCommand) printLines(devices []traffic.Device) error {
 	out := json.NewEncoder(t.Out)
 	for _, d := range devices {
 		if err := out.Encode(d); err != nil {
@@ -114,7 +114,7 @@ func (t *trafficCommand) printLines(devices []trafficrank.Device) error {
 	return nil
 }
 
-func (t *trafficCommand) printTable(devices []trafficrank.Device) error {
+func (t *trafficCommand) printTable(devices []traffic.Device) error {
 	rows := [][]string{{"DEVICE", "BYTES UP", "BYTES DOWN", "DATAGRAMS UP", "DATAGRAMS DOWN", "HANDSHAKES", "REGISTERS", "RETRANSMISSIONS"}}
 	for _, d := range devices {
 		c := &d.Traffic

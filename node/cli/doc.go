@@ -5,5 +5,5 @@
 // 2 when the command says nothing that could be done.
 //
 // Each command is declared in its own file, which calls register from init. profiles.go
-// is a short example, and node/internal/front/cmdtree explains the declaration.
+// is a short example, and node/cli/cmdtree explains the declaration.
 package cli

@@ -10,16 +10,16 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/node/backend"
+	"dormouse/node/api"
+	"dormouse/node/cli/cmdtree"
 	"dormouse/node/config"
-	"dormouse/node/internal/front/cmdtree"
-	"dormouse/node/internal/upkeep/datadir"
-	"dormouse/node/internal/upkeep/doctor"
+	"dormouse/node/ops/doctor"
+	"dormouse/node/ops/doctor/datadir"
 )
 
 // doctorStatuses maps the status of a diagnosis to the exit status of `dormouse doctor`. Any other
 // diagnosis exits with statusUnchecked.
-var doctorStatuses = map[backend.Severity]int{backend.SeverityWell: Done, backend.SeverityFault: Failed, backend.SeverityWarning: 3}
+var doctorStatuses = map[api.Severity]int{api.SeverityWell: Done, api.SeverityFault: Failed, api.SeverityWarning: 3}
 
 const (
 	statusUnchecked = 4
@@ -78,14 +78,14 @@ func (c *clusterCommand) diagnoseData(dir string) error {
 
 // diagnose fetches the cluster's health report from the node. If that fails, the report is based
 // only on whether the node is ready.
-func (c *clusterCommand) diagnose() backend.Diagnosis {
+func (c *clusterCommand) diagnose() api.Diagnosis {
 	conditions, err := c.readiness()
 	if err != nil {
 		return diagnoseUnreachable(err)
 	}
 	c.api.http.Timeout = diagnosisTimeout
-	var d backend.Diagnosis
-	_, err = c.get(backend.DoctorPath, &d)
+	var d api.Diagnosis
+	_, err = c.get(api.DoctorPath, &d)
 	if err == nil && d.Status == "" {
 		err = fmt.Errorf("the response from %s does not contain a diagnosis", c.api.base)
 	}
@@ -95,7 +95,7 @@ func (c *clusterCommand) diagnose() backend.Diagnosis {
 	if conditions == nil {
 		return diagnoseUnreachable(err)
 	}
-	return doctor.DiagnoseReadiness(c.api.base, conditions, backend.Finding{
+	return doctor.DiagnoseReadiness(c.api.base, conditions, api.Finding{
 		Code: "not_asked", Sentence: "Only the node's readiness was checked: " + asSentence(err),
 		Cure: "The other checks require a login with the permission platform:admin. If this node cannot respond, specify another node " +
 			"with --api.",
@@ -105,7 +105,7 @@ func (c *clusterCommand) diagnose() backend.Diagnosis {
 // readiness fetches the node's readiness conditions from /readyz, without credentials. It returns an error
 // only if there is no HTTP response at all. An unexpected response is tolerated, because a proxy in front of
 // the node may block this route.
-func (c *clusterCommand) readiness() ([]backend.Condition, error) {
+func (c *clusterCommand) readiness() ([]api.Condition, error) {
 	client := c.api.http
 	client.Timeout = readyTimeout
 	response, err := client.Get(c.api.base + "/readyz")
@@ -116,33 +116,33 @@ func (c *clusterCommand) readiness() ([]backend.Condition, error) {
 		return nil, c.api.unreachable(err)
 	}
 	defer response.Body.Close()
-	var answer struct{ Conditions []backend.Condition }
+	var answer struct{ Conditions []api.Condition }
 	_ = json.NewDecoder(response.Body).Decode(&answer) // if this is not a node, the next request reports that
 	return answer.Conditions, nil
 }
 
 // diagnoseUnreachable returns the diagnosis for a node that could not be queried because of err.
-func diagnoseUnreachable(err error) backend.Diagnosis {
-	findings := []backend.RatedFinding{{Severity: backend.SeverityUnchecked, Topic: "nodes", Finding: backend.Finding{
+func diagnoseUnreachable(err error) api.Diagnosis {
+	findings := []api.RatedFinding{{Severity: api.SeverityUnchecked, Topic: "nodes", Finding: api.Finding{
 		Code: "no_answer", Sentence: "Nothing was checked: " + asSentence(err),
 		Cure: "Specify another node with --api. If the node does not start, run this command on its machine: dormouse doctor --data DIR",
 	}}}
 	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.Expired {
-		findings = append(findings, backend.RatedFinding{Severity: backend.SeverityFault, Topic: "certificates", Finding: backend.Finding{
+		findings = append(findings, api.RatedFinding{Severity: api.SeverityFault, Topic: "certificates", Finding: api.Finding{
 			Code: "certificate_expired", Sentence: "The node's HTTPS certificate or its CA certificate has expired or is not " +
 				"valid yet: " + invalid.Detail + ".",
 			Cure: "Check the clock of this machine. If the clock is correct, replace the files named by --http-cert and --http-key " +
 				"with a new certificate and key, and send SIGHUP to the node. SIGHUP also renews a certificate that the node generated itself.",
 		}})
 	}
-	return backend.NewDiagnosis(findings, nil)
+	return api.NewDiagnosis(findings, nil)
 }
 
 func asSentence(err error) string { return strings.TrimSuffix(err.Error(), ".") + "." }
 
 // printDiagnosis prints a diagnosis as text or JSON, and returns an error that carries the
 // corresponding exit status.
-func (c *clusterCommand) printDiagnosis(d backend.Diagnosis) error {
+func (c *clusterCommand) printDiagnosis(d api.Diagnosis) error {
 	var text strings.Builder
 	if c.json {
 		encoder := json.NewEncoder(&text)
@@ -160,8 +160,8 @@ func (c *clusterCommand) printDiagnosis(d backend.Diagnosis) error {
 	return ending(statusUnchecked)
 }
 
-func writeDiagnosis(to *strings.Builder, d backend.Diagnosis) {
-	labels := map[backend.Severity]string{backend.SeverityFault: "FAULT", backend.SeverityUnchecked: "NOT CHECKED", backend.SeverityWarning: "WARNING"}
+func writeDiagnosis(to *strings.Builder, d api.Diagnosis) {
+	labels := map[api.Severity]string{api.SeverityFault: "FAULT", api.SeverityUnchecked: "NOT CHECKED", api.SeverityWarning: "WARNING"}
 	for _, f := range d.Findings {
 		fmt.Fprintf(to, "%s: %s\n  %s\n\n", cmp.Or(labels[f.Severity], string(f.Severity)), f.Sentence, f.Cure)
 	}

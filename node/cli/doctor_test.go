@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
 func TestDoctorStatuses(t *testing.T) {
@@ -48,7 +48,7 @@ func TestDoctorStatuses(t *testing.T) {
 		if out, _ := o.run(tc.status, "doctor"); !strings.Contains(out, tc.want) {
 			t.Errorf("got %q, want %q", out, tc.want)
 		}
-		var d backend.Diagnosis
+		var d api.Diagnosis
 		if out, _ := o.run(tc.status, "doctor", "--json"); json.Unmarshal([]byte(out), &d) != nil || d.Status == "" {
 			t.Errorf("the JSON is %s", out)
 		}
@@ -71,8 +71,8 @@ func TestDoctorNamesAnExpiredCertificate(t *testing.T) {
 	roots := x509.NewCertPool()
 	roots.AddCert(server.Certificate())
 	later := func() time.Time { return server.Certificate().NotAfter.Add(time.Hour) }
-	c := clusterCommand{people: &invocation{api: &api{base: server.URL, http: http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, Time: later}}}}}}
-	if d := c.diagnose(); d.Status != backend.SeverityFault || d.Findings[0].Code != "certificate_expired" {
+	c := clusterCommand{people: &invocation{api: &nodeAPI{base: server.URL, http: http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, Time: later}}}}}}
+	if d := c.diagnose(); d.Status != api.SeverityFault || d.Findings[0].Code != "certificate_expired" {
 		t.Errorf("got %+v", d)
 	}
 }

@@ -2,7 +2,7 @@ package cli
 
 import (
 	"dormouse/codec/platform"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/cli/cmdtree"
 )
 
 func init() { register(declareEvents) }

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/codec/release"
-	"dormouse/node/internal/devicedata/expiry"
+	"dormouse/internal/util/release"
+	"dormouse/node/api/expiry"
 )
 
 // expiryFlag holds the text of --expires, which is nil if the flag was not given.

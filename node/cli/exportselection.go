@@ -11,11 +11,11 @@ import (
 	"strconv"
 
 	"dormouse/codec/platform"
-	"dormouse/codec/provision"
-	"dormouse/codec/words"
+	"dormouse/internal/domain/provision"
+	"dormouse/internal/domain/search"
 	"dormouse/internal/util/usertext"
-	"dormouse/node/backend"
-	"dormouse/node/internal/front/devicelist"
+	"dormouse/node/api"
+	"dormouse/node/view"
 )
 
 // exportSelection holds the flags that limit an export to some devices.
@@ -29,34 +29,34 @@ func (s *exportSelection) flags(f *flagSet) {
 func (s exportSelection) isSet() bool { return s != exportSelection{} }
 
 // parse returns the filter that combines both flags.
-func (s exportSelection) parse(inv *invocation) (search words.Search, err error) {
+func (s exportSelection) parse(inv *invocation) (parsed search.Search, err error) {
 	if s.filter != "" {
-		search, err = words.ParseSelection(s.filter)
+		parsed, err = search.ParseSelection(s.filter)
 		if err != nil {
-			return search, wrong("--filter: %v", err)
+			return parsed, wrong("--filter: %v", err)
 		}
-		if len(search.Words) == 0 {
-			return search, wrong("--filter must contain a condition; '*' selects all devices")
+		if len(parsed.Words) == 0 {
+			return parsed, wrong("--filter must contain a condition; '*' selects all devices")
 		}
 	}
 	if s.group != "" {
 		_, group, err := inv.loadGroup(s.group)
 		if err != nil {
-			return search, err
+			return parsed, err
 		}
-		inGroup, _ := words.Parse("groupid:" + group.ID)
-		search.Words = append(search.Words, inGroup.Words...)
+		inGroup, _ := search.Parse("groupid:" + group.ID)
+		parsed.Words = append(parsed.Words, inGroup.Words...)
 	}
-	return search, nil
+	return parsed, nil
 }
 
 // search is like parse, and also warns about doubtful terms.
-func (s exportSelection) search(inv *invocation) (words.Search, error) {
+func (s exportSelection) search(inv *invocation) (search.Search, error) {
 	search, err := s.parse(inv)
 	if err != nil || s.filter == "" {
 		return search, err
 	}
-	var found backend.Found
+	var found api.Found
 	query := url.Values{"q": {s.filter}, "pageSize": {"1"}, "strict": {"true"}}
 	err = inv.ask(http.MethodGet, platform.DevicesPath+"?"+query.Encode(), nil, &found)
 	inv.printWarnings(found.Warnings)
@@ -78,16 +78,16 @@ func (s exportSelection) confirm(inv *invocation) error {
 
 // devices returns the IDs and the endpoint names of the selected devices. It fails if there are none.
 func (s exportSelection) devices(inv *invocation) (ids, endpoints []string, err error) {
-	search, err := s.search(inv)
+	parsed, err := s.search(inv)
 	if err != nil {
 		return nil, nil, err
 	}
-	search.Order = words.Name
+	parsed.Order = search.Name
 	get := func(path string, query url.Values, result any) error {
 		query.Set("strict", "true")
 		return inv.ask(http.MethodGet, path+"?"+query.Encode(), nil, result)
 	}
-	for d, err := range (devicelist.Columns{}).All(context.Background(), get, search) {
+	for d, err := range (view.Columns{}).All(context.Background(), get, parsed) {
 		if err != nil {
 			return nil, nil, err
 		}

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/node/cli/cmdtree"
 	"dormouse/node/client"
-	"dormouse/node/internal/front/cmdtree"
 )
 
 // firmwareCommand holds the flags of `dormouse firmware` and `dormouse software`.

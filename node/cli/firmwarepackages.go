@@ -17,7 +17,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
 // repository describes either the firmware repository or the software repository: its name in messages, its
@@ -32,13 +32,13 @@ var (
 
 // fetchPackages returns the repository's packages that have the given name, including their versions.
 // An empty name selects all packages.
-func (f *firmwareCommand) fetchPackages(name string) ([]backend.FirmwarePackage, error) {
-	var all backend.FirmwarePackages
+func (f *firmwareCommand) fetchPackages(name string) ([]api.FirmwarePackage, error) {
+	var all api.FirmwarePackages
 	err := f.ask(http.MethodGet, f.repository.path, nil, &all)
 	if all.Truncated {
 		_ = f.say("The result is incomplete, because the repository contains more than the %d packages that the server returned.", len(all.Packages))
 	}
-	list := slices.DeleteFunc(all.Packages, func(p backend.FirmwarePackage) bool { return name != "" && p.Name != name })
+	list := slices.DeleteFunc(all.Packages, func(p api.FirmwarePackage) bool { return name != "" && p.Name != name })
 	if err != nil {
 		return list, err
 	}
@@ -68,7 +68,7 @@ func (f *firmwareCommand) list() error {
 	rows := [][]string{{"NAME", "VERSION", "DEVICE TYPE", "BYTES", "UPDATES", "SHA-256 OR URL"}}
 	for _, p := range packages {
 		if len(p.Versions) == 0 {
-			p.Versions = make([]backend.FirmwareVersion, 1)
+			p.Versions = make([]api.FirmwareVersion, 1)
 		}
 		for _, v := range p.Versions {
 			size := ""
@@ -88,7 +88,7 @@ func (f *firmwareCommand) list() error {
 
 // findPackage returns the package with the given name. The result has an empty ID if there is no such
 // package, and it is an error if several packages have that name.
-func (f *firmwareCommand) findPackage(name string) (p backend.FirmwarePackage, err error) {
+func (f *firmwareCommand) findPackage(name string) (p api.FirmwarePackage, err error) {
 	list, err := f.fetchPackages(name)
 	switch {
 	case err != nil || len(list) == 0:
@@ -123,7 +123,7 @@ func (f *firmwareCommand) remove() error {
 		return errors.New("this version cannot be removed separately, because it is stored in the same managed object as the package itself: " +
 			"remove the whole package instead")
 	case f.force:
-		f.api.confirmed = append(f.api.confirmed, backend.StopUpdates)
+		f.api.confirmed = append(f.api.confirmed, api.StopUpdates)
 	}
 	if err := f.deleteObject(id); err != nil {
 		return err
@@ -131,8 +131,8 @@ func (f *firmwareCommand) remove() error {
 	return f.say("Removed.")
 }
 
-func versionsNamed(p backend.FirmwarePackage, version string) []backend.FirmwareVersion {
-	return slices.DeleteFunc(slices.Clone(p.Versions), func(v backend.FirmwareVersion) bool { return v.Version != version })
+func versionsNamed(p api.FirmwarePackage, version string) []api.FirmwareVersion {
+	return slices.DeleteFunc(slices.Clone(p.Versions), func(v api.FirmwareVersion) bool { return v.Version != version })
 }
 
 func (f *firmwareCommand) deleteObject(id string) error {

@@ -16,11 +16,11 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/codec/provision"
+	"dormouse/internal/domain/provision"
 	"dormouse/internal/util/localpath"
 	"dormouse/internal/util/msgcode"
 	"dormouse/internal/util/usertext"
-	"dormouse/node/internal/front/workbook"
+	"dormouse/node/core/table/workbook"
 )
 
 // bulkPath is where files of registrations go.

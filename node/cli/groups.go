@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/codec/words"
-	"dormouse/node/internal/front/cmdtree"
-	"dormouse/node/internal/front/groupedit"
-	"dormouse/node/internal/grouptable"
+	"dormouse/internal/domain/search"
+	"dormouse/node/cli/cmdtree"
+	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/view/groupedit"
 )
 
 func init() { register(declareGroups) }
@@ -134,7 +134,7 @@ func (inv *invocation) listGroups(asJSON bool) (err error) {
 			continue
 		}
 		rows = append(rows, []string{shown(g.Path), strconv.FormatInt(g.Devices, 10),
-			listCounts(g.States, words.States), listCounts(g.Alarms, words.Severities[:]), g.ID})
+			listCounts(g.States, search.States), listCounts(g.Alarms, search.Severities[:]), g.ID})
 	}
 	if asJSON {
 		return nil

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/node/internal/front/hazard"
+	"dormouse/node/view/hazard"
 )
 
 // hazardDelay is how long the program waits at a terminal before it sends a command that destroys data,

@@ -12,12 +12,12 @@ import (
 	"strconv"
 
 	verbs "dormouse/actors/command"
+	"dormouse/actors/keyring"
+	"dormouse/actors/keyring/plainbootstrap"
 	"dormouse/codec/platform"
-	"dormouse/codec/words"
-	"dormouse/internal/domain/keyring"
-	"dormouse/internal/domain/plainbootstrap"
-	"dormouse/node/internal/campaigns/campaign"
-	"dormouse/node/internal/campaigns/keyrotation"
+	"dormouse/internal/domain/search"
+	"dormouse/node/service/campaigns/rollout"
+	"dormouse/node/service/credentials/keyrotation"
 )
 
 // keysCommand holds the flags of `dormouse credentials rotate`, `status` and `retire`.
@@ -159,7 +159,7 @@ func (k *keysCommand) status() error {
 	for _, row := range status.Rows() {
 		rows = append(rows, []string{strconv.FormatInt(row.Count, 10), row.Filter, row.Text})
 	}
-	if status.States[words.KeyStates[keyring.StateWaiting]] > 0 {
+	if status.States[search.KeyStates[keyring.StateWaiting]] > 0 {
 		defer k.printCampaigns()
 	}
 	return k.printRows(rows)
@@ -167,7 +167,7 @@ func (k *keysCommand) status() error {
 
 // printCampaigns names the campaigns that are delivering keys, because one of them may be waiting for the user.
 func (k *keysCommand) printCampaigns() {
-	for c, err := range listed[campaign.Campaign](k.api, campaign.Path, url.Values{}, campaign.ListName, all) {
+	for c, err := range listed[rollout.Campaign](k.api, rollout.Path, url.Values{}, rollout.ListName, all) {
 		if err != nil { // the user need not have the permission
 			return
 		}
@@ -175,9 +175,9 @@ func (k *keysCommand) printCampaigns() {
 			continue
 		}
 		switch c.State {
-		case campaign.Paused:
+		case rollout.Paused:
 			_ = k.say("Campaign %d has paused. Find the cause with dormouse campaigns show %[1]d, and continue with dormouse campaigns resume %[1]d", c.ID)
-		case campaign.Running:
+		case rollout.Running:
 			_ = k.say("Campaign %d is running. If dormouse campaigns show %[1]d says that a wave waits for you, run dormouse campaigns next %[1]d", c.ID)
 		}
 	}
@@ -189,7 +189,7 @@ func (k *keysCommand) checkedPlan() (map[string]any, error) {
 	plan["targets"] = map[string]any{"filter": platform.AllDevices} // the real targets are known after the rotation
 	body, err := json.Marshal(plan)
 	if err == nil {
-		_, err = campaign.ParsePlan(body)
+		_, err = rollout.ParsePlan(body)
 	}
 	return plan, err
 }

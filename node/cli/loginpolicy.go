@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"strings"
 
-	"dormouse/actors/access"
-	"dormouse/node/internal/front/cmdtree"
-	"dormouse/node/internal/logins"
+	"dormouse/node/api/access"
+	"dormouse/node/cli/cmdtree"
+	"dormouse/node/service/login/logins"
 )
 
 // policyCommand holds the flags of `dormouse login-policy`.

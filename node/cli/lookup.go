@@ -120,7 +120,7 @@ const pageSize = 500
 
 // listed returns an iterator over the items of an API list, which it fetches page by page. The
 // parameter list names the JSON field that holds the items. Iteration stops after limit items.
-func listed[T any](a *api, path string, query url.Values, list string, limit int) iter.Seq2[T, error] {
+func listed[T any](a *nodeAPI, path string, query url.Values, list string, limit int) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		params := url.Values{"pageSize": {strconv.Itoa(min(limit, pageSize))}}
 		maps.Copy(params, query)

@@ -7,8 +7,8 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/node/cli/cmdtree"
 	"dormouse/node/client"
-	"dormouse/node/internal/front/cmdtree"
 )
 
 // measurementsCommand holds the flags of `dormouse measurements`.

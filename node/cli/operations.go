@@ -14,7 +14,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/cli/cmdtree"
 )
 
 // operationsCommand holds the flags of `dormouse operations`.

@@ -10,10 +10,10 @@ import (
 	"strings"
 
 	"dormouse/codec/series"
-	"dormouse/codec/triage"
-	"dormouse/codec/words"
-	"dormouse/node/backend"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/internal/domain/search"
+	"dormouse/internal/domain/triage"
+	"dormouse/node/api"
+	"dormouse/node/cli/cmdtree"
 )
 
 func init() { register(declareOverview) }
@@ -60,8 +60,8 @@ func (inv *invocation) overview(asJSON bool) error {
 	if asJSON {
 		return cmp.Or(json.NewEncoder(inv.Out).Encode(o), incomplete)
 	}
-	var alarms backend.AlarmGroups
-	unread := inv.ask(http.MethodGet, backend.AlarmGroupsPath, nil, &alarms)
+	var alarms api.AlarmGroups
+	unread := inv.ask(http.MethodGet, api.AlarmGroupsPath, nil, &alarms)
 	summary := describeDeviceCounts(&o) + describeOperationCounts(o.Operations)
 	if unread == nil {
 		summary += describeAlarmCounts(&alarms)
@@ -85,9 +85,9 @@ func summaryLine(label string, total int64, parts []string) string {
 	return fmt.Sprintf("%s: %d (%s)\n", label, total, strings.Join(parts, ", "))
 }
 
-func describeDeviceCounts(o *backend.Overview) string {
+func describeDeviceCounts(o *api.Overview) string {
 	var parts []string
-	for _, state := range words.States {
+	for _, state := range search.States {
 		if n := o.States[state]; n > 0 {
 			parts = append(parts, fmt.Sprint(n, " ", cmp.Or(stateWords[state], state)))
 		}
@@ -97,7 +97,7 @@ func describeDeviceCounts(o *backend.Overview) string {
 
 // describeOperationCounts formats the operation counts as one line of the overview. It returns "" if c
 // is nil, which means that the user may not read operations.
-func describeOperationCounts(c *backend.OperationCounts) string {
+func describeOperationCounts(c *api.OperationCounts) string {
 	if c == nil {
 		return ""
 	}
@@ -112,7 +112,7 @@ func describeOperationCounts(c *backend.OperationCounts) string {
 	return fmt.Sprintf("Operations: %d not finished; in the last 24 hours %s%d successful and %d failed\n", open, atLeast, c.Done, c.Failed)
 }
 
-func describeAlarmCounts(alarms *backend.AlarmGroups) string {
+func describeAlarmCounts(alarms *api.AlarmGroups) string {
 	bySeverity := map[string]int64{}
 	unlisted := alarms.Total
 	for _, g := range alarms.Groups {
@@ -135,7 +135,7 @@ func describeAlarmCounts(alarms *backend.AlarmGroups) string {
 	return summaryLine("Open alarms", alarms.Total, parts)
 }
 
-func (inv *invocation) printProblems(problems []backend.Problem) error {
+func (inv *invocation) printProblems(problems []api.Problem) error {
 	rows := [][]string{{"DEVICES", "PROBLEM", "IN COMMON", "PUT ASIDE BY", "FILTER"}}
 	for _, g := range problems {
 		kind := string(g.Kind)
@@ -157,7 +157,7 @@ func (inv *invocation) printProblems(problems []backend.Problem) error {
 
 // printAlarmGroups prints a table of the ten most severe groups of open alarms, and a note if there are
 // more.
-func (inv *invocation) printAlarmGroups(alarms *backend.AlarmGroups) error {
+func (inv *invocation) printAlarmGroups(alarms *api.AlarmGroups) error {
 	const mostRows = 10
 	if len(alarms.Groups) == 0 {
 		return nil
@@ -176,13 +176,13 @@ func (inv *invocation) printAlarmGroups(alarms *backend.AlarmGroups) error {
 
 // awaitOverview polls the fleet overview until the nodes have counted all devices. It does not sleep
 // between requests, because the nodes delay each response while they are counting.
-func (inv *invocation) awaitOverview() (backend.Overview, error) {
+func (inv *invocation) awaitOverview() (api.Overview, error) {
 	for range 200 {
-		var o backend.Overview
-		err := inv.ask(http.MethodGet, backend.OverviewPath, nil, &o)
+		var o api.Overview
+		err := inv.ask(http.MethodGet, api.OverviewPath, nil, &o)
 		if err != nil || o.Counting == 0 {
 			return o, err
 		}
 	}
-	return backend.Overview{}, fmt.Errorf("the overview is not ready because the nodes are still counting the devices: try again later")
+	return api.Overview{}, fmt.Errorf("the overview is not ready because the nodes are still counting the devices: try again later")
 }

@@ -8,14 +8,14 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/node/internal/pki/trust"
+	"dormouse/node/service/pki"
 )
 
 // changeOwnCA returns a subcommand function that creates or renews the tenant's own CA by posting to
 // the given API path, and prints the CA's expiry date.
 func (c *certificatesCommand) changeOwnCA(path string) func() error {
 	return func() error {
-		var own trust.Certificate
+		var own pki.Certificate
 		if err := c.ask(http.MethodPost, path, nil, &own); err != nil {
 			return err
 		}
@@ -28,7 +28,7 @@ func (c *certificatesCommand) exportOwnCA() error {
 	if err != nil {
 		return err
 	}
-	i := slices.IndexFunc(list, func(ca trust.Certificate) bool { return ca.Own })
+	i := slices.IndexFunc(list, func(ca pki.Certificate) bool { return ca.Own })
 	if i < 0 {
 		return errors.New(`the tenant does not have its own CA; to create one, run: dormouse certificates create-ca`)
 	}

@@ -14,7 +14,7 @@ import (
 // people is one run of a command: its process, its parsed command line and its connection to a node.
 type people struct {
 	System
-	api           *api
+	api           *nodeAPI
 	needsAPI      bool     // api is opened before a verb runs
 	apiURL, login string   // the values of --api and --user
 	confirmed     []string // the values of --confirm
@@ -59,8 +59,8 @@ func (p *people) deleteAndSay(path, format string, args ...any) error {
 	return p.say(format, args...)
 }
 
-// table prints a list of which each item is a row.
-func table[T any](p *people, path, list, head string, most int, row func(T) []string) error {
+// printTable prints a list of which each item is a row.
+func printTable[T any](p *people, path, list, head string, most int, row func(T) []string) error {
 	return filteredTable(p, path, nil, list, head, most, row)
 }
 

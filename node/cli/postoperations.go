@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/cli/cmdtree"
 )
 
 func init() { register(declarePostOperations) }

@@ -5,9 +5,9 @@ import (
 	"net/url"
 	"time"
 
-	"dormouse/codec/compare"
-	"dormouse/node/backend"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/internal/domain/profile"
+	"dormouse/node/api"
+	"dormouse/node/cli/cmdtree"
 )
 
 func init() { register(declareProfiles) }
@@ -30,7 +30,7 @@ func declareProfiles(inv *invocation) command {
 }
 
 func (inv *invocation) listProfiles() error {
-	return table(inv, backend.ProfilesPath, "profiles", "NAME\tFROM\tSAVED", all, func(f compare.Profile) []string {
+	return printTable(inv, api.ProfilesPath, "profiles", "NAME\tFROM\tSAVED", all, func(f profile.Profile) []string {
 		return []string{shown(f.Name), orNone(shown(f.Source)), f.Time.Format(time.RFC3339)}
 	})
 }
@@ -40,17 +40,17 @@ func (inv *invocation) saveProfile(replace bool) error {
 	if err != nil {
 		return err
 	}
-	var saved compare.Profile
+	var saved profile.Profile
 	body := map[string]any{"name": inv.arguments[0], "device": device, "replace": replace}
-	if err := inv.ask(http.MethodPost, backend.ProfilesPath, body, &saved); err != nil {
+	if err := inv.ask(http.MethodPost, api.ProfilesPath, body, &saved); err != nil {
 		return err
 	}
 	return inv.say("The profile %s was saved. Number of values: %d.", shown(saved.Name), len(saved.Values))
 }
 
 func (inv *invocation) showProfile() error {
-	var f compare.Profile
-	if err := inv.ask(http.MethodGet, backend.ProfilesPath+"/"+url.PathEscape(inv.arguments[0]), nil, &f); err != nil {
+	var f profile.Profile
+	if err := inv.ask(http.MethodGet, api.ProfilesPath+"/"+url.PathEscape(inv.arguments[0]), nil, &f); err != nil {
 		return err
 	}
 	rows := [][]string{{"PATH", "TYPE", "VALUE"}}
@@ -61,5 +61,5 @@ func (inv *invocation) showProfile() error {
 }
 
 func (inv *invocation) removeProfile() error {
-	return inv.deleteAndSay(backend.ProfilesPath+"/"+url.PathEscape(inv.arguments[0]), "The profile %s was removed.", shown(inv.arguments[0]))
+	return inv.deleteAndSay(api.ProfilesPath+"/"+url.PathEscape(inv.arguments[0]), "The profile %s was removed.", shown(inv.arguments[0]))
 }

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"dormouse/node/backend"
-	"dormouse/node/internal/upkeep/redundancy"
+	"dormouse/node/api"
+	"dormouse/node/ops/health/redundancy"
 )
 
 // describeProgress returns a line about the copying of replicas, and a line about the repair of each node that is
@@ -35,7 +35,7 @@ func (c *clusterCommand) printNotes(notes ...string) {
 }
 
 // describePlans returns a sentence for each node that holds more or fewer replicas than are planned for it.
-func describePlans(layout *backend.Layout) (notes []string) {
+func describePlans(layout *api.Layout) (notes []string) {
 	for _, n := range layout.Nodes {
 		if held := countCopies(layout, n); held != n.Replicas {
 			notes = append(notes, fmt.Sprintf("Replicas on %s: %d held, %d planned.", shown(n.Name), held, n.Replicas))
@@ -46,7 +46,7 @@ func describePlans(layout *backend.Layout) (notes []string) {
 
 // countCopies returns the number of replicas that a node holds. A node that is not a member holds none, even
 // if it has the name of a member.
-func countCopies(layout *backend.Layout, n backend.Node) int {
+func countCopies(layout *api.Layout, n api.Node) int {
 	if n.State == "joining" || n.State == "foreign" {
 		return 0
 	}

@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"dormouse/node/admin"
-	"dormouse/node/backend"
-	"dormouse/node/backend/backendtest"
-	"dormouse/node/internal/upkeep/redundancy"
+	"dormouse/node/api"
+	"dormouse/node/api/apitest"
+	"dormouse/node/ops/health/redundancy"
 )
 
 func TestCommandsShowProgressAndRepair(t *testing.T) {
@@ -18,10 +18,10 @@ func TestCommandsShowProgressAndRepair(t *testing.T) {
 		return redundancy.Progress{ReplicasLeft: 2, BytesDone: 10e6, BytesTotal: 30e6, SecondsLeft: 4, Receivers: []string{"mouse-1"}}, nil
 	})
 	server := httptest.NewServer(admin.NewHandler(admin.Options{
-		Access: backendtest.Everybody{}, Backend: backendtest.For(backendtest.New()), Cluster: o.crew, Routes: []admin.RouteSet{routes},
+		Access: apitest.Everybody{}, Backend: apitest.For(apitest.New()), Cluster: o.crew, Routes: []admin.RouteSet{routes},
 	}))
 	defer server.Close()
-	o.url, o.crew.nodes[2].Repair = server.URL, backend.Repair{State: backend.RepairRunning, Remaining: 2}
+	o.url, o.crew.nodes[2].Repair = server.URL, api.Repair{State: api.RepairRunning, Remaining: 2}
 
 	_, members := o.run(Done, "members", "list")
 	_, shards := o.run(Done, "shards")

@@ -7,8 +7,8 @@ import (
 	"net/url"
 	"strings"
 
-	"dormouse/node/backend"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/api"
+	"dormouse/node/cli/cmdtree"
 )
 
 func init() {
@@ -61,7 +61,7 @@ func (c *clusterCommand) consentToLoss() []byte {
 // recoverAll recovers the shards that have lost their majority, the system group first.
 // It may be run again, and at each node that is left.
 func (c *clusterCommand) recoverAll() (err error) {
-	var layout backend.Layout
+	var layout api.Layout
 	if layout.Nodes, _, err = c.nodes(); err != nil {
 		return err
 	}

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"time"
 
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
 func (d *decodersCommand) redecodeFlags(f *flagSet) {
@@ -49,7 +49,7 @@ func (d *decodersCommand) redecode() (err error) {
 func (d *decodersCommand) awaitRedecode() error {
 	said := ""
 	for pause := 100 * time.Millisecond; ; pause = min(2*pause, 2*time.Second) {
-		one := backend.Decoder{Redecoding: new(false), LastRedecode: new(backend.Redecoded)}
+		one := api.Decoder{Redecoding: new(false), LastRedecode: new(api.Redecoded)}
 		err := d.ask(http.MethodGet, d.decoderPath(""), nil, &one)
 		switch progress := describeRedecode(&one); {
 		case statusOf(err) == http.StatusServiceUnavailable:
@@ -71,7 +71,7 @@ func (d *decodersCommand) awaitRedecode() error {
 
 // describeRedecode formats the progress of a decoder's latest re-decoding run, in which the decoder processes
 // its stored payloads again. The fields d.Redecoding and d.LastRedecode must not be nil.
-func describeRedecode(d *backend.Decoder) string {
+func describeRedecode(d *api.Decoder) string {
 	run := d.LastRedecode
 	text := countOf(int64(run.Replaced), "payload") + " decoded again"
 	switch {

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/api"
+	"dormouse/node/cli/cmdtree"
 )
 
 func init() { register(declareRefusals) }
@@ -28,7 +28,7 @@ Only users of the management tenant can see the refusals of unknown devices. A n
 // prints only the attempts whose endpoint name, identity, subject, address or device ID contains that
 // text.
 func (inv *invocation) listRefusals() error {
-	var all backend.Refusals
+	var all api.Refusals
 	if err := inv.ask(http.MethodGet, platform.RefusalsPath, nil, &all); err != nil {
 		return err
 	}

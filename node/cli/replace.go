@@ -7,12 +7,12 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/actors/replacement"
 	"dormouse/codec/ids"
 	"dormouse/codec/jsontext"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/replacement"
-	"dormouse/node/backend"
-	"dormouse/node/internal/configcheck"
+	"dormouse/node/api"
+	"dormouse/node/api/configcheck"
 )
 
 // replaceCommand holds the flags of the commands that replace a device.
@@ -56,7 +56,7 @@ func replacementAddress(id ids.Object) string {
 func (c *replaceCommand) parseTime() (at time.Time, zone *time.Location, err error) {
 	zone = time.Local
 	if c.zone != "" {
-		if zone, err = backend.LoadZone(c.zone); err != nil {
+		if zone, err = api.LoadZone(c.zone); err != nil {
 			return at, nil, wrong("--zone %q is not a valid time zone: specify a zone such as Europe/Berlin, UTC or +05:45", c.zone)
 		}
 	}

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/node/internal/dataout/reports"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/cli/cmdtree"
+	"dormouse/node/service/dataout/mail/reports"
 )
 
 // reportsCommand holds the flags of `dormouse reports`.
@@ -134,7 +134,7 @@ func (r *reportsCommand) remove() error {
 
 func (r *reportsCommand) list() error {
 	const head = "NAME\tTYPE\tEVERY\tSTATE\tLAST\tNEXT\tTO\tLAST ERROR"
-	return table(r.invocation, reports.Path, "reports", head, all, func(one reports.Report) []string {
+	return printTable(r.invocation, reports.Path, "reports", head, all, func(one reports.Report) []string {
 		return []string{
 			shown(one.Name), one.Type, one.Every, one.State, orNone(one.LastPeriod), orNone(one.NextPeriod),
 			strings.Join(one.To, ","), orNone(printable(cmp.Or(one.LastError, new(reports.Problem)).Message)),

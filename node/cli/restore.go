@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
-	"dormouse/node/backup"
+	"dormouse/node/cli/cmdtree"
 	"dormouse/node/config"
-	"dormouse/node/internal/front/cmdtree"
-	"dormouse/node/internal/upkeep/restoreparts"
+	"dormouse/node/ops/backup"
+	"dormouse/node/ops/backup/restoreparts"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/seal"
 )

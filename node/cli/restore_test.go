@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/node/backup"
+	"dormouse/node/ops/backup"
 )
 
 // No node starts while a restore reads its standard input, and one that fails leaves nothing.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/cli/cmdtree"
 )
 
 func init() { register(declareRetention) }
@@ -34,7 +34,7 @@ func declareRetention(inv *invocation) command {
 }
 
 func (inv *invocation) listRetentionRules() error {
-	return table(inv, platform.RetentionPath, platform.RetentionList, "ID\tDATA\tTYPE\tFRAGMENT\tSOURCE\tDAYS\tWARNING", all, func(r platform.RetentionRule) []string {
+	return printTable(inv, platform.RetentionPath, platform.RetentionList, "ID\tDATA\tTYPE\tFRAGMENT\tSOURCE\tDAYS\tWARNING", all, func(r platform.RetentionRule) []string {
 		return []string{shown(r.ID), shown(r.DataType), shown(r.Type), shown(r.Fragment), shown(r.Source), fmt.Sprint(r.MaximumAge), orNone(shown(r.Warning))}
 	})
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/node/internal/pki/trust"
+	"dormouse/node/service/pki"
 )
 
 // revoke revokes the certificates given as serial numbers or in the --file, and prints how many were
@@ -24,20 +24,20 @@ func (c *certificatesCommand) revoke() error {
 			return err
 		}
 	}
-	if err := trust.CheckAmbiguous(file); err != nil {
+	if err := pki.CheckAmbiguous(file); err != nil {
 		return wrong("%v", err)
 	}
 	header := http.Header{"Content-Type": {"application/octet-stream"}}
-	answer, err := c.api.client().Send(context.Background(), http.MethodPut, trust.RevocationsPath, header, bytes.NewReader(file))
+	answer, err := c.api.client().Send(context.Background(), http.MethodPut, pki.RevocationsPath, header, bytes.NewReader(file))
 	if err != nil {
 		return c.api.explain(err)
 	}
 	answer.Body.Close()
-	return c.say("Certificates revoked: %s. Already revoked: %s.", shown(answer.Header.Get(trust.NewlyRevokedHeader)), shown(answer.Header.Get(trust.AlreadyRevokedHeader)))
+	return c.say("Certificates revoked: %s. Already revoked: %s.", shown(answer.Header.Get(pki.NewlyRevokedHeader)), shown(answer.Header.Get(pki.AlreadyRevokedHeader)))
 }
 
 func (c *certificatesCommand) listRevoked() error {
-	return table(c.invocation, trust.RevocationsPath, "crls", "SERIAL\tREVOKED\tUNDER", all, func(r trust.Revocation) []string {
+	return printTable(c.invocation, pki.RevocationsPath, "crls", "SERIAL\tREVOKED\tUNDER", all, func(r pki.Revocation) []string {
 		return []string{r.Serial, r.Date.Format(time.RFC3339), shown(cmp.Or(r.Issuer, "every CA"))}
 	})
 }

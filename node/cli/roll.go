@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"time"
 
-	"dormouse/node/internal/front/cmdtree"
-	"dormouse/node/internal/upkeep/roller"
+	"dormouse/node/cli/cmdtree"
+	"dormouse/node/cli/roller"
 )
 
 func init() { registerOffline(declareRoll) }

@@ -10,11 +10,11 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/actors/alarmrule"
 	"dormouse/codec/jsontext"
-	"dormouse/internal/domain/alarmrule"
-	"dormouse/node/internal/devicedata/alarmrules"
-	"dormouse/node/internal/front/cmdtree"
-	"dormouse/node/internal/front/yamlfile"
+	"dormouse/internal/util/yamlfile"
+	"dormouse/node/cli/cmdtree"
+	"dormouse/node/service/alarmrules"
 )
 
 // rulesCommand holds the flags of `dormouse rules`.
@@ -121,7 +121,7 @@ func (c *rulesCommand) blind() error {
 	if c.json {
 		return c.printJSONLines(path, nil, "devices")
 	}
-	return table(c.invocation, path, "devices", "ID\tDEVICE\tREASON", all, func(d alarmrules.BlindDevice) []string { return []string{d.ID, shown(d.Name), d.Reason} })
+	return printTable(c.invocation, path, "devices", "ID\tDEVICE\tREASON", all, func(d alarmrules.BlindDevice) []string { return []string{d.ID, shown(d.Name), d.Reason} })
 }
 
 func (c *rulesCommand) readFile() (map[string]any, error) {

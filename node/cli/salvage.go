@@ -13,10 +13,10 @@ import (
 	"syscall"
 	"time"
 
-	"dormouse/node/backup"
+	"dormouse/node/cli/cmdtree"
 	"dormouse/node/config"
-	"dormouse/node/internal/front/cmdtree"
-	"dormouse/node/internal/upkeep/rebuild"
+	"dormouse/node/ops/backup"
+	"dormouse/node/ops/repair/rebuild"
 	"dormouse/persistence/archive"
 )
 

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/node/backend"
-	"dormouse/node/internal/front/cmdtree"
-	"dormouse/node/internal/upkeep/scrub"
+	"dormouse/node/api"
+	"dormouse/node/cli/cmdtree"
+	"dormouse/node/ops/repair"
 )
 
 func init() {
@@ -49,38 +49,38 @@ func (c *clusterCommand) scrub(onlyFollows bool) error {
 	if onlyFollows {
 		method = http.MethodGet
 	}
-	_, err := c.api.do(method, scrub.Path, nil)
+	_, err := c.api.do(method, repair.Path, nil)
 	if err != nil {
 		return err
 	}
 	status := c.followScrub()
-	var checked []backend.Check
+	var checked []api.Check
 	if len(status.Findings) == 0 {
-		checked = append(checked, backend.Check{Topic: "files", Sentence: "All files are intact. Their tables hold " + formatSize(status.TotalBytes) + "."})
+		checked = append(checked, api.Check{Topic: "files", Sentence: "All files are intact. Their tables hold " + formatSize(status.TotalBytes) + "."})
 	}
 	if len(status.Findings) == 0 && status.TotalShards > 0 {
-		checked = append(checked, backend.Check{Topic: "replicas", Sentence: "The replicas of each shard and of the system group are equal."})
+		checked = append(checked, api.Check{Topic: "replicas", Sentence: "The replicas of each shard and of the system group are equal."})
 	}
-	return c.printDiagnosis(backend.NewDiagnosis(status.Findings, checked))
+	return c.printDiagnosis(api.NewDiagnosis(status.Findings, checked))
 }
 
 // followScrub prints the progress until the scrub has ended. The result includes every fault that was reported
 // on the way, because its node may be down at the end.
-func (c *clusterCommand) followScrub() (last scrub.Status) {
+func (c *clusterCommand) followScrub() (last repair.Status) {
 	printed := ""
 	heardAt := time.Now()
 	ranAt := time.Now()
 	for {
-		var status scrub.Status
-		_, err := c.get(scrub.Path, &status)
+		var status repair.Status
+		_, err := c.get(repair.Path, &status)
 		if err == nil {
 			heardAt = time.Now()
 		} else {
-			status = scrub.Status{IsRunning: time.Since(heardAt) < scrubPatience, Findings: diagnoseUnreachable(err).Findings}
+			status = repair.Status{IsRunning: time.Since(heardAt) < scrubPatience, Findings: diagnoseUnreachable(err).Findings}
 		}
-		isUnchecked := slices.ContainsFunc(status.Findings, func(f backend.RatedFinding) bool { return f.Severity == backend.SeverityUnchecked })
+		isUnchecked := slices.ContainsFunc(status.Findings, func(f api.RatedFinding) bool { return f.Severity == api.SeverityUnchecked })
 		for _, f := range last.Findings {
-			if f.Severity == backend.SeverityFault {
+			if f.Severity == api.SeverityFault {
 				status.Include(f)
 			}
 		}
@@ -98,7 +98,7 @@ func (c *clusterCommand) followScrub() (last scrub.Status) {
 	}
 }
 
-func describeScrub(s scrub.Status) string {
+func describeScrub(s repair.Status) string {
 	percent := 100 * s.VerifiedBytes / max(s.TotalBytes, 1)
 	if s.TotalBytes == 0 && !s.IsRunning {
 		percent = 100

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/node/internal/front/cmdtree"
-	"dormouse/node/internal/logins"
+	"dormouse/node/cli/cmdtree"
+	"dormouse/node/service/login/logins"
 )
 
 func init() { register(declareSecondFactor) }

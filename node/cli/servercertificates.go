@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/internal/pemfile"
-	"dormouse/node/internal/front/cmdtree"
-	"dormouse/node/internal/pki/servercerts"
+	"dormouse/internal/util/pemfile"
+	"dormouse/node/cli/cmdtree"
+	"dormouse/node/service/pki/servercerts"
 )
 
 // serverCertificatesCommand holds the flags of `dormouse server-certificates`.

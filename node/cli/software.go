@@ -4,8 +4,8 @@ import (
 	"net/http"
 
 	"dormouse/codec/platform"
+	"dormouse/node/cli/cmdtree"
 	"dormouse/node/client"
-	"dormouse/node/internal/front/cmdtree"
 )
 
 func init() { register(declareSoftware) }

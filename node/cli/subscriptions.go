@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/internal/domain/changelog"
+	"dormouse/actors/changelog"
+	"dormouse/node/cli/cmdtree"
 	"dormouse/node/client"
-	"dormouse/node/internal/dataout/subscriptions"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/service/dataout/subscriptions"
 )
 
 // subscriptionsCommand holds the flags of `dormouse subscriptions`.
@@ -110,7 +110,7 @@ func describeState(status *client.SubscriptionStatus) string {
 }
 
 func (s *subscriptionsCommand) list() error {
-	return table(s.invocation, subscriptions.Path, "subscriptions", "NAME\tSTATE\tLAG\tDELIVERED\tDEAD\tGAPS\tKINDS\tTARGET", all, func(o client.Subscription) []string {
+	return printTable(s.invocation, subscriptions.Path, "subscriptions", "NAME\tSTATE\tLAG\tDELIVERED\tDEAD\tGAPS\tKINDS\tTARGET", all, func(o client.Subscription) []string {
 		status := cmp.Or(o.Status, new(client.SubscriptionStatus))
 		return []string{
 			shown(o.Name), describeState(status), describeLag(status), strconv.FormatUint(status.Delivered, 10), strconv.Itoa(status.DeadLetters),
@@ -293,7 +293,7 @@ func (s *subscriptionsCommand) deadLetters() error {
 	case s.json:
 		return s.printJSONLines(s.path("/deadLetters"), nil, "deadLetters")
 	}
-	return table(s.invocation, s.path("/deadLetters"), "deadLetters", "REFUSED\tID\tKIND\tDEVICE\tWHY", all, func(m client.SentMessage) []string {
+	return printTable(s.invocation, s.path("/deadLetters"), "deadLetters", "REFUSED\tID\tKIND\tDEVICE\tWHY", all, func(m client.SentMessage) []string {
 		return append(describeSent(&m), m.Reason)
 	})
 }

@@ -8,10 +8,10 @@ import (
 	"testing"
 
 	"dormouse/node/admin"
-	"dormouse/node/backend/backendtest"
-	"dormouse/node/internal/dataout/feed"
-	"dormouse/node/internal/dataout/subscriptions/subscriptionstest"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/api/apitest"
+	"dormouse/node/cli/cmdtree"
+	"dormouse/node/service/dataout/feed"
+	"dormouse/node/service/dataout/subscriptions/subscriptionstest"
 )
 
 func TestSubscriptions(t *testing.T) {
@@ -23,7 +23,7 @@ func TestSubscriptions(t *testing.T) {
 		return len(batch), nil
 	})
 	server := httptest.NewServer(admin.NewHandler(admin.Options{
-		Access: backendtest.Everybody{}, Backend: backendtest.For(backendtest.New()), Routes: []admin.RouteSet{admin.SubscriptionRoutes(node.Service)},
+		Access: apitest.Everybody{}, Backend: apitest.For(apitest.New()), Routes: []admin.RouteSet{admin.SubscriptionRoutes(node.Service)},
 	}))
 	defer server.Close()
 	variables := map[string]string{APIVariable: server.URL, "LOGIN": "Bearer word"}

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	targets "dormouse/node/internal/dataout/target"
+	targets "dormouse/node/service/dataout/target"
 )
 
 // targetFlags holds the flags that set the options of a subscription's target. Secrets are accepted

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/internal/domain/changelog"
+	"dormouse/actors/changelog"
+	"dormouse/node/cli/cmdtree"
 	"dormouse/node/client"
-	"dormouse/node/internal/front/cmdtree"
 )
 
 func init() { register(declareTail) }

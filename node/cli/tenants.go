@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/api"
+	"dormouse/node/cli/cmdtree"
 )
 
 func init() {
@@ -51,7 +51,7 @@ type listedTenant struct {
 var quotaNames = []string{"devices", "operations", "storedBytes", "requestsPerSecond"}
 
 func (p *people) listTenants() error {
-	return table(p, platform.TenantsPath, platform.TenantsList, "TENANT\tSTATUS\tCOMPANY\tQUOTAS", all, func(t listedTenant) []string {
+	return printTable(p, platform.TenantsPath, platform.TenantsList, "TENANT\tSTATUS\tCOMPANY\tQUOTAS", all, func(t listedTenant) []string {
 		var quotas []string
 		for _, name := range quotaNames {
 			if n := t.CustomProperties.Quotas[name]; n != 0 {
@@ -62,8 +62,8 @@ func (p *people) listTenants() error {
 	})
 }
 
-func (p *people) storageUse(tenant string) (use backend.StorageUse, err error) {
-	err = p.ask(http.MethodGet, platform.TenantAddress(tenant)+backend.StoragePath, nil, &use)
+func (p *people) storageUse(tenant string) (use api.StorageUse, err error) {
+	err = p.ask(http.MethodGet, platform.TenantAddress(tenant)+api.StoragePath, nil, &use)
 	return use, err
 }
 
@@ -194,7 +194,7 @@ func (p *people) audit() error {
 		}
 		most = n
 	}
-	return table(p, platform.AuditPath, platform.AuditRecordsList, "TIME\tWHO\tDID\tTO\tCHANGED", most, func(r listedRecord) []string {
+	return printTable(p, platform.AuditPath, platform.AuditRecordsList, "TIME\tWHO\tDID\tTO\tCHANGED", most, func(r listedRecord) []string {
 		var names []string
 		for _, c := range r.Changes {
 			names = append(names, c.Attribute)

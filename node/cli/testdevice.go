@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"time"
 
-	"dormouse/node/devicecheck"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/cli/cmdtree"
+	"dormouse/node/cli/devicecheck"
 )
 
 // deviceTest holds the flags of `dormouse test-device`.

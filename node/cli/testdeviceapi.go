@@ -9,7 +9,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/trace"
 	"dormouse/internal/util/timing"
-	"dormouse/node/devicecheck"
+	"dormouse/node/cli/devicecheck"
 )
 
 // testedDevice implements devicecheck.Server with the HTTP API.

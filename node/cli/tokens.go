@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/cli/cmdtree"
 )
 
 const tokensPath = "/service/lwm2m-agent/tokens"
@@ -37,7 +37,7 @@ func declareTokens(p *people) command {
 }
 
 func (p *people) listTokens() error {
-	return table(p, tokensPath, "tokens", "TOKEN\tLABEL\tENDS WITH\tEXPIRES\tPERMISSIONS", all, func(t listedToken) []string {
+	return printTable(p, tokensPath, "tokens", "TOKEN\tLABEL\tENDS WITH\tEXPIRES\tPERMISSIONS", all, func(t listedToken) []string {
 		return []string{t.ID, orNone(shown(t.Label)), t.Last, t.Expires, strings.Join(t.Permissions, " ")}
 	})
 }

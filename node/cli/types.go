@@ -11,9 +11,9 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
-	"dormouse/node/backend"
-	"dormouse/node/internal/devicedata/suggest"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/api"
+	"dormouse/node/cli/cmdtree"
+	"dormouse/node/service/devicetypes/suggest"
 )
 
 // typesCommand holds the flags of `dormouse types`.
@@ -99,7 +99,7 @@ func describeOrigin(origin string) string {
 }
 
 func (t *typesCommand) list() error {
-	return table(t.invocation, backend.ProtocolsPath, "deviceProtocols", "OBJECT\tVERSION\tNAME\tFROM\tRESOURCES\tMAPPED", all, func(o listedType) []string {
+	return printTable(t.invocation, api.ProtocolsPath, "deviceProtocols", "OBJECT\tVERSION\tNAME\tFROM\tRESOURCES\tMAPPED", all, func(o listedType) []string {
 		return []string{strconv.Itoa(o.ObjectID), o.Version, shown(o.Name), describeOrigin(o.Origin), strconv.Itoa(o.ResourceCount), strconv.Itoa(o.MappedCount)}
 	})
 }
@@ -111,7 +111,7 @@ func (t *typesCommand) typePath(parts ...string) (string, error) {
 			return "", wrong("%q is not a valid object or resource ID: specify a number such as 3303", id)
 		}
 	}
-	path := backend.ProtocolsPath + "/" + strings.Join(parts, "/resources/")
+	path := api.ProtocolsPath + "/" + strings.Join(parts, "/resources/")
 	if t.version == "" {
 		return path, nil
 	}
@@ -220,7 +220,7 @@ func (t *typesCommand) addFile(name string, text []byte) error {
 	}
 	upload := *t.api
 	upload.media = "application/xml"
-	body, err := upload.do(http.MethodPost, backend.ProtocolsPath+"?"+query.Encode(), text)
+	body, err := upload.do(http.MethodPost, api.ProtocolsPath+"?"+query.Encode(), text)
 	if err != nil {
 		return suggestFlagsInError(err)
 	}

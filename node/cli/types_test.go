@@ -10,15 +10,15 @@ import (
 	"testing"
 
 	"dormouse/node/admin"
-	"dormouse/node/backend/backendtest"
-	"dormouse/node/protocols/protocolstest"
+	"dormouse/node/api/apitest"
+	"dormouse/node/service/devicetypes/devicetypestest"
 )
 
 // TestTypes: files, the standard input and JSON that is typed do what the API does, and tell
 // what became of it.
 func TestTypes(t *testing.T) {
 	server := httptest.NewServer(admin.NewHandler(admin.Options{
-		Access: backendtest.Everybody{}, Backend: backendtest.For(backendtest.New()), Protocols: protocolstest.New(),
+		Access: apitest.Everybody{}, Backend: apitest.For(apitest.New()), Protocols: devicetypestest.New(),
 	}))
 	defer server.Close()
 	types := func(status int, in string, args ...string) (out, told string) {
@@ -51,19 +51,19 @@ func TestTypes(t *testing.T) {
 	says(recorded, "3303 Temperature 1.0: created", "records Sensor Value as Temperature.SensorValue")
 	says(refused, "39999: ", "no object 39999", "were not stored, 1 of 3: 39999.")
 	t.Chdir(t.TempDir())
-	if err := os.WriteFile("3304", []byte(protocolstest.Pump), 0o600); err != nil {
+	if err := os.WriteFile("3304", []byte(devicetypestest.Pump), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	recorded, _ = types(Done, "", "add", "3304", "--dry-run")
 	says(recorded, "40000 Pump")
-	pump := file("pump.xml", protocolstest.Pump)
+	pump := file("pump.xml", devicetypestest.Pump)
 	out, _ := types(Done, "", "add", pump, "--dry-run")
 	says(out, "40000 Pump 1.0: would be created")
 	types(Failed, "", "show", "40000")
 	out, told := types(Failed, "", "add", file("bad.xml", "<LWM2M/>"), pump)
 	says(out, "40000 Pump 1.0: created\n")
 	says(told, "bad.xml: Nothing was stored", "were not stored, 1 of 2: ")
-	out, told = types(Done, strings.NewReplacer("outlet", "inlet", "<Operations>RW<", "<Operations>WR?<").Replace(protocolstest.Pump), "add", "-")
+	out, told = types(Done, strings.NewReplacer("outlet", "inlet", "<Operations>RW<", "<Operations>WR?<").Replace(devicetypestest.Pump), "add", "-")
 	says(out, "changed", `resource 1 "Pressure": description "at the inlet", was "at the outlet"`)
 	says(told, "line ", `resource 2 "Set Point"`)
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"dormouse/codec/model"
-	"dormouse/node/internal/front/ddffiles"
+	"dormouse/node/service/devicetypes/ddffiles"
 )
 
 // maxTypeFiles is the maximum number of definition files read from one folder or ZIP file. A tenant

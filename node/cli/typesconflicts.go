@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"dormouse/codec/model"
-	"dormouse/codec/protocol"
+	"dormouse/internal/domain/devicetype"
 )
 
 // suggestFlagsInError rewrites the message of a 409 error about device types, so that it suggests this command's
@@ -29,7 +29,7 @@ func (t *typesCommand) predictUpload(file []byte, answer *uploadedTypes) error {
 	if err != nil {
 		return err
 	}
-	afterEarlierFiles := protocol.NewSet(&protocol.Uploads{Objects: t.planned}, nil).Plan(read.Objects)
+	afterEarlierFiles := devicetype.NewSet(&devicetype.Uploads{Objects: t.planned}, nil).Plan(read.Objects)
 	var conflicts []string
 	for i := range answer.DeviceProtocols {
 		o := &answer.DeviceProtocols[i]
@@ -54,9 +54,9 @@ func (t *typesCommand) predictUpload(file []byte, answer *uploadedTypes) error {
 // applyEarlierFiles corrects the server's dry-run result for one LwM2M object. The argument u is the locally computed
 // comparison of the object with the definitions in the command's earlier files, which the server has not
 // seen.
-func (o *uploadedType) applyEarlierFiles(u *protocol.Upload) {
+func (o *uploadedType) applyEarlierFiles(u *devicetype.Upload) {
 	o.OtherObject = cmp.Or(o.OtherObject, u.Other)
-	if u.Stored == nil || u.Stored.Origin == protocol.BuiltIn {
+	if u.Stored == nil || u.Stored.Origin == devicetype.BuiltIn {
 		return
 	}
 	o.Result = "UNCHANGED"

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
-	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/cli/cmdtree"
 )
 
 func init() { register(declareUsers) }
@@ -79,7 +79,7 @@ func (p *people) listUsers() error {
 		return err
 	}
 	describeGroups := p.newGroupDescriber()
-	return table(p, path, platform.UsersList, "USER\tROLES\tSTATE\tEMAIL", all, func(u listedUser) []string {
+	return printTable(p, path, platform.UsersList, "USER\tROLES\tSTATE\tEMAIL", all, func(u listedUser) []string {
 		var roles []string
 		for _, r := range u.Groups.References {
 			roles = append(roles, r.Group.Name)

@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"dormouse/node/client"
-	"dormouse/node/internal/front/groupedit"
+	"dormouse/node/view/groupedit"
 )
 
 // userScopeCommand declares the command that shows or changes the device groups to which a user is limited.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
-	"dormouse/node/backend"
+	"dormouse/node/api"
 )
 
 // pollsPerProgress is the number of polls after which drain --wait reads the progress again, even if no shard has
@@ -50,7 +50,7 @@ func (c *clusterCommand) wait(name string) error {
 // drained says that a node is not one that shall stay.
 func (c *clusterCommand) drained(name string) bool {
 	nodes, _, err := c.nodes()
-	return err != nil || !slices.ContainsFunc(nodes, func(n backend.Node) bool {
+	return err != nil || !slices.ContainsFunc(nodes, func(n api.Node) bool {
 		return (n.Name == name || n.ID == name) && n.State == "up"
 	})
 }
@@ -62,7 +62,7 @@ func (c *clusterCommand) held(name string) (held int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	at := slices.IndexFunc(nodes, func(n backend.Node) bool { return n.Name == name || n.ID == name })
+	at := slices.IndexFunc(nodes, func(n api.Node) bool { return n.Name == name || n.ID == name })
 	if at < 0 {
 		return 0, nil // it was removed meanwhile
 	}
@@ -83,9 +83,9 @@ func (c *clusterCommand) held(name string) (held int, err error) {
 
 // has is true, too, where nobody says how the group is now. A node without a
 // record goes by its ID there.
-func has(g backend.ShardGroup, n backend.Node) bool {
+func has(g api.ShardGroup, n api.Node) bool {
 	lists := [][]string{{g.Leader}, g.Voters}
-	if g.Shard != backend.ShardName(ids.System) {
+	if g.Shard != api.ShardName(ids.System) {
 		lists = append(lists, g.Learners, g.Wanted)
 	}
 	return g.Leader == "" || slices.ContainsFunc(lists, func(list []string) bool {

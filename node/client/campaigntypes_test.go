@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"dormouse/node/client"
-	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/service/campaigns/rollout"
 )
 
 // jsonMembers adds the path of each member that a type has in JSON, with the kind of its value.
@@ -14,7 +14,7 @@ func jsonMembers(t reflect.Type, path string, to map[string]reflect.Kind) map[st
 	for t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice {
 		t = t.Elem()
 	}
-	if to[path] = t.Kind(); t.Kind() != reflect.Struct || t == reflect.TypeFor[campaign.Plan]() {
+	if to[path] = t.Kind(); t.Kind() != reflect.Struct || t == reflect.TypeFor[rollout.Plan]() {
 		return to
 	}
 	for f := range t.Fields() {
@@ -31,9 +31,9 @@ func jsonMembers(t reflect.Type, path string, to map[string]reflect.Kind) map[st
 // It leaves out the members of the plan, which the client passes on as JSON.
 func TestCampaignTypesHaveTheServersMembers(t *testing.T) {
 	for ours, theirs := range map[reflect.Type]reflect.Type{
-		reflect.TypeFor[client.Campaign]():        reflect.TypeFor[campaign.Campaign](),
-		reflect.TypeFor[client.CampaignPreview](): reflect.TypeFor[campaign.Preview](),
-		reflect.TypeFor[client.CampaignDevice]():  reflect.TypeFor[campaign.Device](),
+		reflect.TypeFor[client.Campaign]():        reflect.TypeFor[rollout.Campaign](),
+		reflect.TypeFor[client.CampaignPreview](): reflect.TypeFor[rollout.Preview](),
+		reflect.TypeFor[client.CampaignDevice]():  reflect.TypeFor[rollout.Device](),
 	} {
 		got, want := jsonMembers(ours, "", map[string]reflect.Kind{}), jsonMembers(theirs, "", map[string]reflect.Kind{})
 		if !reflect.DeepEqual(got, want) {

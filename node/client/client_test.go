@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/node/api"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 	"dormouse/node/client"
 )
 
@@ -202,7 +202,7 @@ func TestListShrinksPagesAndStaysWithItsNode(t *testing.T) {
 		equal(t, "login", r.Header.Get("Authorization"), "Bearer secret")
 		switch q := r.URL.Query(); {
 		case q.Get("pageSize") != "1":
-			w.Header().Set(backend.MaxPageSizeHeader, "1")
+			w.Header().Set(api.MaxPageSizeHeader, "1")
 			w.WriteHeader(http.StatusUnprocessableEntity)
 		case q.Get("cursor") == "":
 			io.WriteString(w, `{"items":["a"],"next":"http://inner.test/x?pageSize=1&cursor=b"}`)

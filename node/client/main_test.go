@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/backend"
 	"dormouse/node/client"
 	"dormouse/node/config"
 	"dormouse/persistence/store"
@@ -44,9 +44,9 @@ func TestMain(m *testing.M) {
 	admin = must(client.New(client.Config{URL: nodeURL, User: "management/admin", Password: password}))
 
 	ctx := context.Background()
-	check(must(admin.Send(ctx, http.MethodPost, backend.ProtocolsPath, http.Header{"content-type": {"application/xml"}}, strings.NewReader(thermometer))).Body.Close())
+	check(must(admin.Send(ctx, http.MethodPost, api.ProtocolsPath, http.Header{"content-type": {"application/xml"}}, strings.NewReader(thermometer))).Body.Close())
 	mapping := map[string]any{"measurement": map[string]string{"type": "c8y_Temperature", "series": "c8y_Temperature.T", "unit": "C"}}
-	check(admin.Do(ctx, http.MethodPut, backend.ProtocolsPath+"/3303/resources/5700", mapping, nil))
+	check(admin.Do(ctx, http.MethodPut, api.ProtocolsPath+"/3303/resources/5700", mapping, nil))
 
 	m.Run()
 	if err := errors.Join(node.Stop(), os.RemoveAll(data)); err != nil {

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/codec/decoder"
+	"dormouse/internal/domain/decoder"
 )
 
 // Downloads configures how a node fetches firmware packages and how it serves them to devices.

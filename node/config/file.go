@@ -8,7 +8,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"dormouse/internal/util/localpath"
-	"dormouse/node/internal/front/yamlfile"
+	"dormouse/internal/util/yamlfile"
 )
 
 // maxFile bounds the configuration file, in bytes.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/node/internal/dataout/alarmmail"
+	alarmmail "dormouse/node/service/dataout/mail"
 )
 
 // Mail configures the SMTP server through which alarms and reports are sent by e-mail.

@@ -1,6 +1,6 @@
 package config
 
-import "dormouse/node/internal/devicedata/geo"
+import "dormouse/node/service/geo"
 
 var mapSettings = under(httpTopic,
 	setting{name: "map-tiles", form: "URL", help: "tile server from which browsers load the map background, " +

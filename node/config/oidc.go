@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/actors/access"
+	"dormouse/node/api/access"
 )
 
 // OIDCNames configures how the claims of OpenID Connect tokens are mapped to tenants and users.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/codec/decoder"
+	"dormouse/internal/domain/decoder"
 )
 
 // setting is one line of the table below: a name that is the flag, the key of

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/actors/access"
 	"dormouse/codec/ids"
+	"dormouse/node/api/access"
 )
 
 // SingleSignOn configures how people sign in to the web interface through the OpenID Connect provider

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"dormouse/actors/access"
+	"dormouse/node/api/access"
 )
 
 // setUnknown reads true, false, or the tenant that unknown devices go to. Words that

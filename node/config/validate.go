@@ -11,11 +11,11 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/wire"
-	"dormouse/node/internal/logins"
+	"dormouse/node/api/access"
+	"dormouse/node/service/login/logins"
 )
 
 // validate answers with a sentence for every key that is wrong.

@@ -4,44 +4,44 @@ import (
 	"io/fs"
 	"sync"
 
-	"dormouse/node/ui/internal/area/account"
-	"dormouse/node/ui/internal/area/alarms"
-	"dormouse/node/ui/internal/area/audit"
-	"dormouse/node/ui/internal/area/campaigns"
-	"dormouse/node/ui/internal/area/certificates"
-	"dormouse/node/ui/internal/area/cluster"
-	"dormouse/node/ui/internal/area/consumption"
-	"dormouse/node/ui/internal/area/data"
-	"dormouse/node/ui/internal/area/devices"
-	"dormouse/node/ui/internal/area/devicetypes"
-	"dormouse/node/ui/internal/area/firmware"
-	"dormouse/node/ui/internal/area/forwarding"
-	"dormouse/node/ui/internal/area/groups"
-	"dormouse/node/ui/internal/area/help"
-	"dormouse/node/ui/internal/area/objects"
-	"dormouse/node/ui/internal/area/operations"
-	"dormouse/node/ui/internal/area/overview"
-	"dormouse/node/ui/internal/area/people"
-	"dormouse/node/ui/internal/area/profiles"
-	"dormouse/node/ui/internal/area/registration"
-	"dormouse/node/ui/internal/area/reports"
-	"dormouse/node/ui/internal/area/search"
-	"dormouse/node/ui/internal/area/settings"
-	"dormouse/node/ui/internal/kit/auditlog"
-	"dormouse/node/ui/internal/kit/campaignview"
-	"dormouse/node/ui/internal/kit/clusterview"
-	"dormouse/node/ui/internal/kit/desiredstate"
-	"dormouse/node/ui/internal/kit/devicepage"
-	"dormouse/node/ui/internal/kit/devicesearch"
-	"dormouse/node/ui/internal/kit/fleetchart"
-	"dormouse/node/ui/internal/kit/fleetsummary"
-	"dormouse/node/ui/internal/kit/forms"
-	"dormouse/node/ui/internal/kit/objectmodel"
-	"dormouse/node/ui/internal/kit/operationview"
-	"dormouse/node/ui/internal/kit/rejections"
-	"dormouse/node/ui/internal/kit/statelook"
-	"dormouse/node/ui/internal/kit/timerange"
-	"dormouse/node/ui/internal/kit/web"
+	"dormouse/node/ui/alarms"
+	"dormouse/node/ui/audit"
+	"dormouse/node/ui/campaigns"
+	"dormouse/node/ui/certificates"
+	"dormouse/node/ui/cluster"
+	"dormouse/node/ui/consumption"
+	"dormouse/node/ui/data"
+	"dormouse/node/ui/dataout"
+	"dormouse/node/ui/devices"
+	"dormouse/node/ui/devices/search"
+	"dormouse/node/ui/devicetypes"
+	"dormouse/node/ui/firmware"
+	"dormouse/node/ui/groups"
+	"dormouse/node/ui/help"
+	"dormouse/node/ui/objects"
+	"dormouse/node/ui/operations"
+	"dormouse/node/ui/overview"
+	"dormouse/node/ui/parts/auditlog"
+	"dormouse/node/ui/parts/campaignview"
+	"dormouse/node/ui/parts/campaignview/desiredstate"
+	"dormouse/node/ui/parts/clusterview"
+	"dormouse/node/ui/parts/deviceview"
+	"dormouse/node/ui/parts/fleetview"
+	"dormouse/node/ui/parts/fleetview/fleetchart"
+	"dormouse/node/ui/parts/fleetview/fleetsummary"
+	"dormouse/node/ui/parts/fleetview/rejections"
+	"dormouse/node/ui/parts/objectview"
+	"dormouse/node/ui/parts/operationview"
+	"dormouse/node/ui/profiles"
+	"dormouse/node/ui/registration"
+	"dormouse/node/ui/reports"
+	"dormouse/node/ui/settings"
+	"dormouse/node/ui/users"
+	"dormouse/node/ui/users/account"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/forms"
+	"dormouse/node/ui/web/statelook"
+	"dormouse/node/ui/web/timerange"
 )
 
 // areas lists all areas of the web interface. No page is served unless its area is in this list.
@@ -51,7 +51,7 @@ func areas() []web.Area {
 		campaigns.AuditWording(),
 		certificates.AuditWording(),
 		devicetypes.AuditWording(),
-		forwarding.AuditWording(),
+		dataout.AuditWording(),
 		profiles.AuditWording(),
 		reports.AuditWording(),
 		settings.AuditWording(),
@@ -68,13 +68,13 @@ func areas() []web.Area {
 		devices.Area(),
 		devicetypes.Area(),
 		firmware.Area(),
-		forwarding.Area(),
+		dataout.Area(),
 		groups.Area(),
 		help.Area(),
 		objects.Area(),
 		operations.Area(),
 		overview.Area(vocabulary),
-		people.Area(vocabulary),
+		users.Area(vocabulary),
 		profiles.Area(),
 		registration.Area(),
 		reports.Area(),
@@ -90,12 +90,12 @@ func sharedTemplates() []fs.FS {
 		campaignview.Templates,
 		clusterview.Templates,
 		desiredstate.Templates,
-		devicepage.Templates,
-		devicesearch.Templates,
+		deviceview.Templates,
+		fleetview.Templates,
 		fleetchart.Templates,
 		fleetsummary.Templates,
 		forms.Templates,
-		objectmodel.Templates,
+		objectview.Templates,
 		operationview.Templates,
 		rejections.Templates,
 		statelook.Templates,

@@ -1,6 +1,6 @@
 package ui
 
-import "dormouse/node/internal/front/manual"
+import "dormouse/node/ui/web/manual"
 
 // helpTopics maps the URL pattern of a page to the section of the manual that explains the page. A pattern
 // without an entry uses the entry of its nearest parent. For example, "alarms/rules/new" would use the entry

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/node/internal/front/manual"
+	"dormouse/node/ui/web/manual"
 )
 
 func TestEveryPageHasHelp(t *testing.T) {

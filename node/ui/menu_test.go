@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/node/ui/internal/kit/web"
+	"dormouse/node/ui/web"
 )
 
 // Each menu item leads to a page, and no two items of a menu have the same order.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/node/ui/internal/kit/assets"
+	"dormouse/node/ui/web/assets"
 )
 
 // readFiles returns the contents of the files that match a pattern, by their paths with slashes.

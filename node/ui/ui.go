@@ -9,12 +9,12 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/access"
 	"dormouse/codec/model"
-	"dormouse/node/backend"
-	"dormouse/node/internal/front/preferences"
-	"dormouse/node/internal/front/sso"
-	"dormouse/node/ui/internal/kit/web"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/api/preferences"
+	"dormouse/node/service/login/sso"
+	"dormouse/node/ui/web"
 )
 
 // Root is the path prefix of all pages.
@@ -23,10 +23,10 @@ const Root = web.Root
 // Options holds what the pages need from the node. Now, Logger and the fields whose comment explains an empty value are
 // optional.
 type Options struct {
-	// API serves the API requests that pages make. It identifies the user with backend.Caller.
+	// API serves the API requests that pages make. It identifies the user with api.Caller.
 	API http.Handler
 	// Access signs users in.
-	Access backend.Access
+	Access api.Access
 	// Node is the name of this node.
 	Node string
 	// Source returns the IP address that a request comes from.

@@ -12,7 +12,7 @@
 // Every part has a checksum, so backups can be stored, listed and verified without a key. Reading the
 // records requires the seal key, which also proves that nothing was modified, omitted or reordered.
 //
-// The package does not interpret records. Package node/backup produces and restores them.
+// The package does not interpret records. Package node/ops/backup produces and restores them.
 package archive
 
 import (

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 
-	"dormouse/persistence/keyfile"
+	"dormouse/persistence/seal/keyfile"
 )
 
 // Load reads a ring from a key file. A file that others may read is refused

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/util/publicerror"
+	"dormouse/internal/util/errortext/publicerror"
 
 	"github.com/cockroachdb/pebble/v2"
 )

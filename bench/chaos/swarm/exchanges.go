@@ -6,7 +6,7 @@ import (
 
 	"dormouse/bench/chaos/history"
 	"dormouse/bench/crowd"
-	"dormouse/bench/wheel"
+	"dormouse/bench/crowd/wheel"
 	"dormouse/codec/coap"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"dormouse/bench/chaos/history"
 	"dormouse/bench/crowd"
+	"dormouse/bench/crowd/wheel"
 	"dormouse/bench/device/secure"
-	"dormouse/bench/wheel"
 )
 
 // Counts is what happened beside the history. Counts only grow.

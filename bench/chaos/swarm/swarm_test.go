@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/bench/api/provision"
 	"dormouse/bench/chaos/history"
 	"dormouse/bench/crowd"
 	"dormouse/bench/device/secure"
-	"dormouse/bench/provision"
 	"dormouse/bench/server/servertest"
 	"dormouse/codec/coap"
 )

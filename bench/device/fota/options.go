@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/bench/internal/lot"
+	"dormouse/bench/device/lot"
 )
 
 // Options say how the object behaves. The zero value takes a push and installs it.

@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/bench/nodes"
 	"dormouse/bench/scenario"
 	"dormouse/bench/scenario/results"
+	"dormouse/bench/server/nodes"
 )
 
 // outage is the kill of the first node in one phase. A goroutine kills the node and waits for the

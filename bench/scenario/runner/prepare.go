@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"dormouse/bench/api"
+	"dormouse/bench/api/provision"
 	"dormouse/bench/crowd"
 	"dormouse/bench/device/secure"
-	"dormouse/bench/provision"
 	"dormouse/bench/scenario"
 	"dormouse/bench/scenario/virtual"
 	"dormouse/codec/ids"

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"dormouse/bench/crowd"
+	"dormouse/bench/device/coapstream"
 	"dormouse/bench/device/secure"
-	"dormouse/bench/internal/coapstream"
 	"dormouse/bench/scenario"
 	"dormouse/bench/scenario/virtual"
 )

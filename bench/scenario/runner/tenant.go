@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"dormouse/bench/api"
-	"dormouse/bench/provision"
+	"dormouse/bench/api/provision"
 	"dormouse/bench/scenario"
 )
 

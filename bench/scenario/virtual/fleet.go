@@ -15,10 +15,10 @@ import (
 	"time"
 
 	"dormouse/bench/crowd"
+	"dormouse/bench/crowd/wheel"
 	"dormouse/bench/device/secure"
 	"dormouse/bench/scenario"
 	"dormouse/bench/scenario/results"
-	"dormouse/bench/wheel"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 )

@@ -3,10 +3,10 @@ package virtual
 import (
 	"time"
 
+	"dormouse/bench/crowd/wheel"
 	"dormouse/bench/device/secure"
 	"dormouse/bench/scenario"
 	"dormouse/bench/scenario/results"
-	"dormouse/bench/wheel"
 )
 
 const (

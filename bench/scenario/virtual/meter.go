@@ -1,7 +1,7 @@
 package virtual
 
 import (
-	"dormouse/bench/internal/watermeter"
+	"dormouse/bench/device/objects/watermeter"
 	"dormouse/codec/lwm2m"
 )
 

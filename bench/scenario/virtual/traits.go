@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"dormouse/bench/device/fota"
-	"dormouse/bench/internal/lot"
+	"dormouse/bench/device/lot"
 	"dormouse/codec/coap"
 	"dormouse/codec/content"
 	"dormouse/codec/link"

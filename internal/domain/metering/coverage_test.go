@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dormouse/codec/series"
-	"dormouse/internal/domain/calendar"
+	"dormouse/internal/domain/metering/calendar"
 )
 
 // hours returns the hours from first to last, in steps of the given length.

@@ -9,7 +9,7 @@ import (
 	_ "time/tzdata"
 
 	"dormouse/codec/series"
-	"dormouse/internal/domain/calendar"
+	"dormouse/internal/domain/metering/calendar"
 )
 
 func number(t *testing.T, text string) series.Number {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/internal/domain/calendar"
+	"dormouse/internal/domain/metering/calendar"
 )
 
 // Kind says what a reading of a series means.

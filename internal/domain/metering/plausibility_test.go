@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"dormouse/codec/series"
-	"dormouse/internal/domain/calendar"
+	"dormouse/internal/domain/metering/calendar"
 )
 
 const hourMillis = dayMillis / 24

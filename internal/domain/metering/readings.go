@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"dormouse/codec/series"
-	"dormouse/internal/domain/counter"
-	"dormouse/internal/reading"
+	"dormouse/internal/domain/metering/counter"
+	"dormouse/internal/domain/reading"
 )
 
 // minStandstill is the number of consecutive readings with one timestamp from which the device's clock is taken to

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"dormouse/codec/series"
-	"dormouse/internal/domain/calendar"
+	"dormouse/internal/domain/metering/calendar"
 )
 
 // serviceHour returns the given hour after the start of the three days that inService computes.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"dormouse/codec/series"
-	"dormouse/internal/domain/calendar"
+	"dormouse/internal/domain/metering/calendar"
 	"dormouse/internal/testkit/seedtest"
 	"dormouse/internal/testkit/suite"
 )

@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"dormouse/internal/domain/counter"
+	"dormouse/internal/domain/metering/counter"
 )
 
 // maxSurge is the time after which a lasting change of a meter's flow is accepted as its new pattern.

@@ -12,7 +12,7 @@ func TestConnectionImportsNoneOfItsUsers(t *testing.T) {
 	users := []string{"dormouse/actors/endpoint", "dormouse/actors/client", "dormouse/actors/bootstrap"}
 	found := false
 	each(t, func(s source) {
-		if !inside(s.dir(), "actors/internal/conn") {
+		if !inside(s.dir(), "actors/conn") {
 			return
 		}
 		found = true
@@ -23,7 +23,7 @@ func TestConnectionImportsNoneOfItsUsers(t *testing.T) {
 		}
 	})
 	if !found {
-		t.Error("package actors/internal/conn was not found")
+		t.Error("package actors/conn was not found")
 	}
 }
 
@@ -33,7 +33,7 @@ func TestFewEndpointFilesKnowSessionsOrMessageIDs(t *testing.T) {
 	allowed := []string{"connection.go", "contact.go", "contact_record.go", "establish.go", "sessionsecret.go"}
 	eachSelector(t, []string{"actors/endpoint"}, func(s source, x *ast.SelectorExpr, isAssigned bool) {
 		if concernsSessionsOrMessageIDs(x, isAssigned) && !slices.Contains(allowed, path.Base(s.path)) {
-			t.Errorf("%s uses %s: ask the connection (package actors/internal/conn) instead",
+			t.Errorf("%s uses %s: ask the connection (package actors/conn) instead",
 				positions.Position(x.Pos()), x.Sel.Name)
 		}
 	})

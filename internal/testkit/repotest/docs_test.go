@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/codec/release"
+	"dormouse/internal/util/release"
 )
 
 var (

@@ -12,7 +12,7 @@ const workTree = "actors/internal/work"
 
 // A kind of work reaches the endpoint, the connection and the other kinds only through its Host.
 func TestKindsOfWorkImportNeitherEachOtherNorTheEndpoint(t *testing.T) {
-	forbidden := []string{"dormouse/" + workTree, "dormouse/actors/endpoint", "dormouse/actors/internal/conn"}
+	forbidden := []string{"dormouse/" + workTree, "dormouse/actors/endpoint", "dormouse/actors/conn"}
 	kinds := map[string]bool{}
 	each(t, func(s source) {
 		if s.test || !inside(s.dir(), workTree) {

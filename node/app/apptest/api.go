@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/node/api/access"
 )
 
 // API is a client of a node's HTTP listener. Its methods may be called

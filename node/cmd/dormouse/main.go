@@ -2,6 +2,6 @@
 // server.
 package main
 
-import "dormouse/node/program"
+import "dormouse/node/app/program"
 
 func main() { program.Main() }

@@ -19,8 +19,8 @@ var readersOfShort = []string{marker, "testing.Short", "rapid.Check", "rapid.Mak
 // endToEnd lists the packages that belong to the integration suite as a whole. Their tests drive a complete node
 // with simulated devices, or start processes.
 var endToEnd = []string{
-	"bench/chaos", "bench/chaos/lab", "bench/chaos/syncs", "bench/cli", "bench/echo", "bench/report", "bench/server",
-	"node/client", "node/conformance", "node/interop", "node/updates", "node/internal/campaigns/campaignsim", "node/internal/devicedata/agedtest",
+	"bench/chaos", "bench/chaos/lab", "bench/chaos/syncs", "bench/cli", "bench/echo", "bench/speed/report", "bench/server",
+	"node/client", "node/test/conformance", "node/test/interop", "node/test/updates", "node/test/campaignsim", "node/test/agedtest",
 }
 
 var testName = regexp.MustCompile(`^(Test|Fuzz|Example)`)

@@ -1,0 +1,95 @@
+package provision
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"dormouse/internal/domain/attributes"
+)
+
+// MaxAttributeColumns is the number of attribute columns that an exported file can have. It leaves room for all
+// other columns within [MaxColumns], so that the file can be imported again.
+const MaxAttributeColumns = 160
+
+// DetailColumns are the columns for [Details] in an exported file. They follow [RemarkColumn], so that all other
+// columns have the same position in every export. The zero value adds no column.
+type DetailColumns struct {
+	names    []string // of the attributes, sorted
+	position bool
+}
+
+// Include adds the columns that a device with the given details needs. If there are more than
+// [MaxAttributeColumns] attribute names, those that come first in the alphabet get a column.
+func (c *DetailColumns) Include(d Details) {
+	c.position = c.position || d.HasPosition()
+	for name := range d.Attributes {
+		if i, found := slices.BinarySearch(c.names, name); !found && i < MaxAttributeColumns {
+			c.names = slices.Insert(c.names, i, name)
+			c.names = c.names[:min(len(c.names), MaxAttributeColumns)]
+		}
+	}
+}
+
+// AppendHeader is like the function [AppendHeader], but includes the columns c.
+func (c *DetailColumns) AppendHeader(dst []byte) []byte {
+	dst = bytes.TrimSuffix(AppendHeader(dst), []byte("\r\n"))
+	for _, name := range c.names {
+		dst = append(dst, ";"+attributes.Prefix+name...)
+	}
+	if c.position {
+		dst = append(dst, ";"+latitudeColumn+";"+longitudeColumn...)
+	}
+	return append(dst, "\r\n"...)
+}
+
+// AppendCSV is like [Device.AppendCSV], but includes the device's details in the columns c. If the device has an
+// attribute for which there is no column, the line's remark says so.
+func (c *DetailColumns) AppendCSV(dst []byte, device Device, d Details) []byte {
+	return c.AppendMarkedCSV(dst, device, d)
+}
+
+// These remarks mark the line of a device that is out of service. A Reader sets Line.Suspended for them.
+const (
+	SuspendedRemark = "is suspended"
+	ReplacedRemark  = "has been replaced"
+)
+
+func marksSuspension(remarks string) bool {
+	parts := strings.Split(strings.TrimSpace(remarks), " and ")
+	return slices.Contains(parts, SuspendedRemark) || slices.Contains(parts, ReplacedRemark)
+}
+
+// AppendMarkedCSV is like AppendCSV, with further remarks.
+func (c *DetailColumns) AppendMarkedCSV(dst []byte, device Device, d Details, remarks ...string) []byte {
+	var cells []byte
+	guarded := false
+	written := 0
+	for _, name := range c.names {
+		value, found := d.Attributes[name]
+		if found {
+			written++
+		}
+		safe := guardAttribute(value)
+		cells = AppendCell(append(cells, ';'), safe)
+		guarded = guarded || safe != value
+	}
+	if c.position && d.HasPosition() {
+		cells = append(cells, ";"+attributes.FormatDegrees(d.Latitude)+";"+attributes.FormatDegrees(d.Longitude)...)
+	} else if c.position {
+		cells = append(cells, ";;"...)
+	}
+	if written < len(d.Attributes) {
+		remarks = append(remarks, "has attributes for which this file has no column")
+	}
+	return append(append(device.appendCells(dst, guarded, remarks), cells...), "\r\n"...)
+}
+
+// guardAttribute is like [Guard]. It also escapes the plus sign in a value such as 1E+5, which a Reader would
+// otherwise reject as a number that a spreadsheet has rounded.
+func guardAttribute(value string) string {
+	if scientificNotation.MatchString(value) {
+		return strings.Replace(value, "+", `\u002b`, 1)
+	}
+	return Guard(value)
+}

@@ -1,0 +1,49 @@
+package program
+
+import (
+	_ "embed"
+	"fmt"
+	"strings"
+
+	"dormouse/internal/util/release"
+	"dormouse/node/cli"
+	"dormouse/node/cli/cmdtree"
+	"dormouse/node/config"
+)
+
+func init() {
+	register(cmdtree.Command{Use: "manual", Short: "print the manual page", Long: `To read the manual page without installing it, run:
+  dormouse manual | man -l -`}, withoutArguments(printManual))
+}
+
+//go:embed dormouse.1.in
+var manualTemplate string
+
+func printManual(system cli.System) error {
+	var flags, commands strings.Builder
+	writeSettings(cmdtree.Roff{Out: &flags}, 2)
+	cmdtree.WriteReference(cmdtree.Roff{Out: &commands})
+	_, err := strings.NewReplacer("@VERSION@", release.Version, "@FLAGS@\n", flags.String(), "@COMMANDS@\n", commands.String()).
+		WriteString(system.Out, manualTemplate)
+	return err
+}
+
+// printNodeHelp prints the list of commands, and then the flags of a node.
+func printNodeHelp(system cli.System) {
+	cmdtree.Run(cmdtree.System(system), "help", nil)
+	fmt.Fprint(system.Out, "\nEach of the following node flags can also be set as an environment variable or as a key in the YAML file.\n\n")
+	writeSettings(&cmdtree.Text{Out: system.Out}, 1)
+}
+
+// writeSettings writes the descriptions of a node's flags to page, with one heading of the given level
+// for each topic.
+func writeSettings(page cmdtree.Page, level int) {
+	for _, topic := range config.Topics() {
+		var flags []cmdtree.Entry
+		for _, s := range topic.Settings {
+			flags = append(flags, cmdtree.Entry{Term: s.Synopsis(), Text: s.Explanation()})
+		}
+		page.Heading(level, topic.Title)
+		page.List(flags)
+	}
+}

@@ -1,0 +1,94 @@
+package configfiles
+
+import (
+	"cmp"
+	"maps"
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/internal/domain/search"
+	"dormouse/node/api/configcheck"
+	"dormouse/node/client"
+	"dormouse/node/view/groupedit"
+)
+
+func removeGroup(s *session, stored *item) error {
+	x := &s.groups
+	at := x.placeOf(stored)
+	id := x.places[at]
+	g := x.tree[id]
+	g.Parents = slices.DeleteFunc(g.Parents, func(p ids.Object) bool { return p == at.parent })
+	if len(g.Parents) > 0 {
+		x.tree[id] = g
+		return s.explain(groupedit.Send(s.ctx, s.Client, groupedit.Unassign(at.parent.String(), id.String())))
+	}
+	return s.send(http.MethodDelete, objectPath(id)+"?cascade=false", nil)
+}
+
+// checkGroupRemoval must be called for the subgroups of a group first.
+func checkGroupRemoval(s *session, stored *item) (reason string, err error) {
+	x := &s.groups
+	if x.uses == nil {
+		if x.uses, err = s.findGroupUses(); err != nil {
+			return "", err
+		}
+	}
+	at := x.placeOf(stored)
+	id := x.places[at]
+	if reason := x.uses[id.String()]; reason != "" {
+		return reason, nil
+	}
+	type child struct{ ManagedObject struct{ ID string } }
+	for _, relation := range []string{"childAssets", "childDevices", "childAdditions"} {
+		query := url.Values{"withChildren": {"false"}, "withParents": {"false"}}
+		for c, err := range client.List[child](s.ctx, s.Client, objectPath(id)+"/"+relation, platform.ReferencesList, query) {
+			member, _ := ids.ParseObject(c.ManagedObject.ID)
+			switch below := (place{id, x.tree[member].Name}); {
+			case err != nil:
+				return "", s.explain(err)
+			case !x.tree.Has(member):
+				return "it has devices", nil
+			case !x.pruned[below] || x.places[below] != member:
+				return "one of its subgroups stays", nil
+			}
+		}
+	}
+	x.pruned[at] = true
+	return "", nil
+}
+
+var (
+	groupFunction = regexp.MustCompile(`(?i)(bygroupid|isinhierarchyof)\s*\([^)]*\)`)
+	number        = regexp.MustCompile(`\d+`)
+)
+
+// findGroupUses returns, by group ID, what will still refer to a group after the plan has been applied.
+func (s *session) findGroupUses() (map[string]string, error) {
+	result, checkErr := s.check(configcheck.Request{Kind: "groups", Remove: true})
+	dynamic, err := s.list(platform.ObjectsPath, platform.ManagedObjects, url.Values{"fragmentType": {"c8y_DeviceQueryString"}})
+	uses := map[string]string{}
+	maps.Copy(uses, result.InUse)
+	for _, g := range dynamic {
+		calls := groupFunction.FindAllString(textOf(g["c8y_DeviceQueryString"]), -1)
+		for _, id := range number.FindAllString(strings.Join(calls, ""), -1) {
+			uses[id] = "the dynamic group " + textOf(g["name"]) + " names it"
+		}
+	}
+	for _, name := range sortedKeys(s.remaining) {
+		for _, it := range s.remaining[name] {
+			named := slices.Clone(it.refs.groups)
+			for _, f := range it.refs.filters {
+				named = append(named, s.groups.tree.NamedBy(search.StoredFilter{Text: f.text})...)
+			}
+			for _, id := range named {
+				uses[id.String()] = "the " + it.String() + " names it"
+			}
+		}
+	}
+	return uses, cmp.Or(checkErr, err)
+}

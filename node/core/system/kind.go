@@ -1,0 +1,216 @@
+package system
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"dormouse/codec/wire"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+)
+
+// Kind represents a type of definition that tenants store in the system group, such as decoders. T is
+// the record type. Records are stored as JSON, so fields can be added to T later.
+type Kind[T any] struct{ *kindRules }
+
+// kindRules is the part of a Kind that does not depend on its record type.
+type kindRules struct {
+	name  string
+	needs access.Permissions
+	limit int
+	check func(record json.RawMessage) error
+	shown func(record json.RawMessage) any // returns the summary for the audit log; if nil, the whole record is logged
+}
+
+// MaxDefinition is the maximum size of a definition's JSON record, in bytes.
+const MaxDefinition = 1 << 20
+
+const maxDefinitionName = 255 // bytes
+
+// kinds maps the name of each declared Kind to its rules. It is filled during package initialization.
+var kinds = map[string]*kindRules{}
+
+// NewKind declares a kind of definition that tenants can store, such as decoders. Assign the result to a
+// package-level variable. The arguments are:
+//
+//   - name: the name of the kind. It must never change, because stored keys and audit entries contain it.
+//   - needs: the permissions required to change a definition.
+//   - most: the maximum number of definitions per tenant.
+//   - check: a function that validates a record. It must have no side effects.
+func NewKind[T any](name string, needs access.Permissions, most int, check func(*T) error) *Kind[T] {
+	if kinds[name] != nil {
+		panic("system: there are two kinds " + name)
+	}
+	k := &Kind[T]{&kindRules{name: name, needs: needs, limit: most, check: func(record json.RawMessage) error {
+		var t T
+		err := json.Unmarshal(record, &t)
+		if err == nil {
+			err = check(&t)
+		}
+		return err
+	}}}
+	kinds[name] = k.kindRules
+	return k
+}
+
+// Showing configures the kind so that audit entries contain the summary returned by f instead of the
+// whole record. It returns k.
+func (k *Kind[T]) Showing(f func(*T) any) *Kind[T] {
+	k.shown = func(record json.RawMessage) any {
+		var t T
+		if err := json.Unmarshal(record, &t); err != nil {
+			return record
+		}
+		return f(&t)
+	}
+	return k
+}
+
+// auditValue returns the value that represents a record in the audit log: the kind's summary if the
+// kind defines one, and otherwise the record itself. It returns nil for a nil record.
+func (k *kindRules) auditValue(record json.RawMessage) any {
+	switch {
+	case record == nil:
+		return nil
+	case k.shown == nil:
+		return record
+	}
+	return k.shown(record)
+}
+
+// Defined is a stored definition with its name and revision.
+type Defined[T any] struct {
+	Name     string
+	Revision uint64 // the ID of the audit entry of the last change
+	Record   T
+}
+
+// definitionPrefix returns the key prefix of a tenant's definitions of one kind. If kind is empty, the
+// prefix covers all of the tenant's definitions.
+func definitionPrefix(tenant, kind string) []byte {
+	if kind == "" {
+		return []byte(tenant + "\x00")
+	}
+	return []byte(tenant + "\x00" + kind + "\x00")
+}
+
+const definitionVersion = 1
+
+// parse decodes a stored definition: a version byte, the revision as a varint, and the JSON.
+func (k *Kind[T]) parse(name string, value []byte) (d Defined[T], err error) {
+	f := wire.NewFields(value)
+	version := f.Byte()
+	d.Name = name
+	d.Revision = f.Uvarint()
+	if f.CutOff() || version != definitionVersion {
+		return d, fmt.Errorf("system: cannot decode the stored %s %q: %w", k.name, name, wire.ErrFields)
+	}
+	if err := json.Unmarshal(f.Rest(), &d.Record); err != nil {
+		return d, fmt.Errorf("system: cannot decode the stored %s %q: %w", k.name, name, err)
+	}
+	return d, nil
+}
+
+// Rewrite edits a stored definition during the restore of a backup, when no [Group] is available. It decodes
+// the raw record (of wire.ClassDefinition), passes it to the function change, and returns the re-encoded
+// value with the same revision. It returns nil if the record is of another kind, or if that function returns
+// false.
+func (k *Kind[T]) Rewrite(key, value []byte, change func(*T) bool) ([]byte, error) {
+	_, rest, _ := strings.Cut(string(key), "\x00")
+	name, isOfKind := strings.CutPrefix(rest, k.name+"\x00")
+	if !isOfKind {
+		return nil, nil
+	}
+	d, err := k.parse(name, value)
+	if err != nil || !change(&d.Record) {
+		return nil, err
+	}
+	record, err := json.Marshal(d.Record)
+	return append(binary.AppendUvarint([]byte{definitionVersion}, d.Revision), record...), err
+}
+
+// Get reads one definition of a tenant from this node's replica of the system group. found is false if
+// the definition does not exist.
+func (k *Kind[T]) Get(g *Group, tenant, name string) (d Defined[T], found bool, err error) {
+	value, found, err := g.Get(wire.ClassDefinition, append(definitionPrefix(tenant, k.name), name...))
+	if err == nil && found {
+		d, err = k.parse(name, value)
+	}
+	return d, found && err == nil, err
+}
+
+// All returns all of a tenant's definitions of this kind, keyed by name. The argument old is the result of an
+// earlier call, whose entries are reused without decoding if their revision is unchanged. The result changed
+// reports whether anything differs from that earlier result.
+func (k *Kind[T]) All(g *Group, tenant string, old map[string]Defined[T]) (all map[string]Defined[T], changed bool, err error) {
+	prefix := definitionPrefix(tenant, k.name)
+	all = make(map[string]Defined[T], len(old))
+	err = g.Scan(wire.ClassDefinition, prefix, nil, false, func(key, value []byte) (bool, error) {
+		name := string(key[len(prefix):])
+		f := wire.NewFields(value)
+		f.Byte()
+		d, known := old[name]
+		if !known || d.Revision != f.Uvarint() {
+			changed = true
+			var err error
+			if d, err = k.parse(name, value); err != nil {
+				return false, err
+			}
+		}
+		all[name] = d
+		return true, nil
+	})
+	return all, changed || len(all) != len(old), err
+}
+
+// List returns up to limit definitions of a tenant, sorted by name. The argument after is the last name of
+// the previous page, or empty for the first page.
+func (k *Kind[T]) List(g *Group, tenant, after string, limit int) (list []Defined[T], err error) {
+	prefix := definitionPrefix(tenant, k.name)
+	var from []byte
+	if after != "" {
+		from = append(definitionPrefix(tenant, k.name), after...)
+	}
+	err = g.Page(wire.ClassDefinition, prefix, from, limit, func(key, value []byte) error {
+		d, err := k.parse(string(key[len(prefix):]), value)
+		list = append(list, d)
+		return err
+	})
+	return list, err
+}
+
+// validate returns an error if an edit has an invalid name or record.
+func (k *kindRules) validate(d *editRequest) error {
+	switch {
+	case d.Name == "" || len(d.Name) > maxDefinitionName || strings.ContainsRune(d.Name, 0):
+		return api.Refuse(api.ErrUnprocessable, "The name of the %s must have 1 to %d bytes and must not contain a NUL character.", k.name, maxDefinitionName)
+	case len(d.Record) > MaxDefinition:
+		return api.Refuse(api.ErrTooLarge, "The %s exceeds the limit of %d bytes.", k.name, MaxDefinition)
+	case d.Record == nil:
+		return nil
+	}
+	if err := k.check(d.Record); err != nil {
+		return api.Refuse(api.ErrUnprocessable, "%v", err)
+	}
+	return nil
+}
+
+// CheckRoom returns an error unless the user may change the definitions of the named kind, and the user's tenant has
+// room for the given number of additional ones.
+func (g *Group) CheckRoom(by *access.Principal, kind string, added int) error {
+	k := kinds[kind]
+	if k == nil {
+		return fmt.Errorf("system: there is no kind %q", kind)
+	}
+	if err := by.Must(k.needs); err != nil || added == 0 {
+		return err
+	}
+	stored, err := g.Count(wire.ClassDefinition, definitionPrefix(by.Tenant, kind))
+	if err == nil && added > k.limit-stored {
+		err = api.Refuse(api.ErrUnprocessable, "The tenant has %d items of the kind %q, and %d more would exceed "+
+			"its limit of %d. Remove some of them first.", stored, kind, added, k.limit)
+	}
+	return err
+}

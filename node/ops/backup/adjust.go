@@ -1,0 +1,316 @@
+package backup
+
+import (
+	"encoding/binary"
+	"math/rand/v2"
+
+	"dormouse/actors/changelog"
+	"dormouse/actors/client"
+	"dormouse/actors/endpoint"
+	"dormouse/actors/keyring/claim"
+	"dormouse/actors/session"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/internal/domain/traffic/handshakes"
+	"dormouse/node/ops/peers"
+	"dormouse/node/service/dataout/mail/reports"
+	"dormouse/node/service/dataout/streams/realtime"
+	"dormouse/node/service/dataout/subscriptions"
+)
+
+// adjustment is a function that a restore applies to every stored record of one type, for example to pause all
+// subscriptions.
+type adjustment struct {
+	class wire.Class
+	apply func(r *restore, shard ids.Shard, key, value []byte) error
+}
+
+// adjustments lists the changes that a restore makes, in this order, to each shard after copying it.
+//
+// Changes to the system shard, which is restored first, must not depend on time or randomness. Several nodes may each
+// restore that shard, and their copies must be identical.
+var adjustments = []adjustment{
+	{wire.ClassMeta, (*restore).forgetNodes},
+	{wire.ClassToken, (*restore).endToken},
+	{wire.ClassDefinition, (*restore).endRecoveryCodes},
+	{wire.ClassActive, (*restore).adjustOperation},
+	{wire.ClassJob, (*restore).adjustConnectorJob},
+	{wire.ClassBulk, (*restore).adjustBulkOperation},
+	{wire.ClassDefinition, (*restore).pauseSubscription},
+	{wire.ClassDefinition, (*restore).pauseReport},
+	{wire.ClassRealtime, (*restore).adjustRealtimeSession},
+	{wire.ClassFirmware, (*restore).adjustFirmwareJob},
+	drop(wire.ClassSideSessions), // download sessions, whose sequence numbers have been used since the backup
+	drop(wire.ClassResumption),   // resumable sessions, which may have been revoked since the backup
+	drop(wire.ClassAddress),      // addresses of unencrypted devices, which other devices may have taken since the backup
+	{wire.ClassContact, (*restore).adjustContact},
+	{wire.ClassBootstrap, (*restore).dropBootstrapSession},
+	{wire.ClassReader, (*restore).announceGap},
+	{wire.ClassCredentials, (*restore).discardLostKeys},
+	{wire.ClassProvision, (*restore).discardLostKeys},
+}
+
+// finalAdjustments lists the changes that a restore makes only after all shards have been copied, because they access
+// more than one shard. In a restore onto several nodes, every node runs them over all shards.
+var finalAdjustments = []adjustment{
+	{wire.ClassCredentials, (*restore).credentials},
+	{wire.ClassProvision, (*restore).provision},
+}
+
+// rebuiltClass is the type of the records that map DTLS Connection IDs to devices. A restore rebuilds these records
+// from the sessions that remain usable, instead of copying them.
+const rebuiltClass = wire.ClassCID
+
+// drop returns an adjustment that deletes all restored records of a class.
+func drop(class wire.Class) adjustment {
+	return adjustment{class, func(r *restore, shard ids.Shard, key, _ []byte) error {
+		r.batch(shard).Delete(class, key)
+		return nil
+	}}
+}
+
+// announceGap marks a restored consumer of the change log, such as a subscription, as having missed entries. This is
+// necessary because backups do not include the change log.
+func (r *restore) announceGap(shard ids.Shard, key, value []byte) error {
+	p, err := changelog.ParsePlace(key, value)
+	if err == nil && !r.keepsChanges {
+		p.Restore(r.batch(shard), r.Now, r.backup.Time)
+	}
+	return err
+}
+
+// forgetNodes deletes a restored record if it describes the old cluster's members or topology. A restore onto several
+// nodes marks the members as removed instead.
+func (r *restore) forgetNodes(shard ids.Shard, key, value []byte) error {
+	if shard != ids.System || !peers.IsMembership(key) {
+		return nil
+	}
+	r.batch(shard).Delete(wire.ClassMeta, key)
+	if !r.IsPartial() {
+		return nil
+	}
+	// Keeping the record lets a new node with the same name take over sending to the old node's devices.
+	removed, err := peers.MarkRemoved(key, value)
+	if removed != nil {
+		r.batch(shard).Put(wire.ClassMeta, key, removed)
+	}
+	return err
+}
+
+// pauseSubscription pauses a restored data forwarding subscription, so that a copy of a cluster does
+// not publish to the same targets as the original.
+func (r *restore) pauseSubscription(shard ids.Shard, key, value []byte) error {
+	paused, err := subscriptions.PauseRestored(key, value)
+	if paused != nil && err == nil {
+		r.batch(shard).Put(wire.ClassDefinition, key, paused)
+		r.counts.SubscriptionsPaused++
+	}
+	return err
+}
+
+// pauseReport pauses a restored report, so that a copy of a cluster sends no emails to the recipients of the
+// original.
+func (r *restore) pauseReport(shard ids.Shard, key, value []byte) error {
+	paused, err := reports.PauseRestored(key, value)
+	if paused != nil && err == nil {
+		r.batch(shard).Put(wire.ClassDefinition, key, paused)
+		r.counts.ReportsPaused++
+	}
+	return err
+}
+
+// adjustRealtimeSession keeps a restored real-time session available to its client, regardless of the
+// backup's age. It deletes the session if it had already expired at the time of the backup.
+func (r *restore) adjustRealtimeSession(shard ids.Shard, key, value []byte) error {
+	if kept := realtime.RestoreSession(value, r.backup.Time, r.Now); kept != nil {
+		r.batch(shard).Put(wire.ClassRealtime, key, kept)
+	} else {
+		r.batch(shard).Delete(wire.ClassRealtime, key)
+	}
+	return nil
+}
+
+// adjustContact updates a device's restored connection state so that the device can keep communicating with the new
+// cluster. For example, it skips the CoAP message IDs and DTLS sequence numbers that may have been used since the
+// backup.
+func (r *restore) adjustContact(shard ids.Shard, key, value []byte) error {
+	var c endpoint.Contact
+	if err := c.Parse(value); err != nil {
+		return err
+	}
+	c.Path.Port = 0
+	if !r.IsPartial() || c.Path.IsStream() {
+		c.Path.Node = 0 // the old node has no successor, so the shard's leader sends from its own socket
+	}
+	// Skip ahead, because the device would treat message IDs that were used after the backup as
+	// duplicates.
+	c.MessageID += 1<<14 + rand.N[uint16](1<<15)
+	if c.Signposted { // no request leaves until the device's next Register or Update has shown its address
+		c.Signposted = false
+		c.Displaced = true
+	}
+	if c.Path.IsStream() && !c.Secured { // the TCP connection is gone
+		c.Displaced = true
+	}
+	if c.Active > 0 {
+		c.Active = 0
+		count := func(_, _ []byte) bool { c.Active++; return true }
+		if err := r.store.Scan(shard, wire.ClassActive, key, wire.PrefixEnd(key), false, count); err != nil {
+			return err
+		}
+	}
+	if c.Updating { // adjustFirmwareJob may have deleted the job
+		var err error
+		if _, c.Updating, err = r.store.Get(shard, wire.ClassFirmware, key, nil); err != nil {
+			return err
+		}
+	}
+	c.DoubtObservations(r.Now)
+	if err := c.LoadSecret(r.store, shard, key); err != nil {
+		return err
+	}
+	if c.Session != nil {
+		if err := r.adjustSession(shard, key, &c); err != nil {
+			return err
+		}
+	}
+	id := ids.Endpoint(binary.BigEndian.Uint64(key))
+	if err := endpoint.RestoreGateway(r.store, shard, id, &c, r.batch(shard)); err != nil {
+		return err
+	}
+	if err := endpoint.RestoreVersions(r.store, shard, id, &c, r.endedUpdates[id], r.level(), r.Now, r.batch(shard)); err != nil {
+		return err
+	}
+	if c.Campaigns && !r.RerunOperations {
+		if err := endpoint.RestoreCampaigns(r.store, shard, id, r.batch(shard)); err != nil {
+			return err
+		}
+	}
+	if c.Campaigns { // wake the endpoint to report the restore's changes, even if the device is asleep
+		c.Timer = r.Now.UnixMilli()
+		r.batch(shard).Put(wire.ClassTimer, wire.TimerKey(r.Now, id), nil)
+	}
+	r.batch(shard).Put(wire.ClassContact, key, c.Append(nil))
+	return nil
+}
+
+// adjustSession makes a device's restored DTLS session usable by skipping all sequence numbers that the old cluster
+// may have used after the backup. It drops the session instead if that is impossible, or if the option
+// DropSessions is set.
+func (r *restore) adjustSession(shard ids.Shard, key []byte, c *endpoint.Contact) error {
+	s, continues := r.continueSession(key, c)
+	if !continues { // the device must make a new handshake
+		if c.SecretApart {
+			r.batch(shard).Delete(wire.ClassSecret, key)
+		}
+		c.Session = nil
+		c.Secret = nil
+		c.SecretApart = false
+		c.Unproven = false
+		c.Asleep = true
+		r.counts.SessionsDropped++
+		return r.rememberProof(shard, key, s)
+	}
+	c.Session = s.AppendState(nil)
+	r.counts.Sessions++
+	return nil
+}
+
+// continueSession decodes a device's stored DTLS session, and reports whether it is still usable after the restore. A
+// usable session is advanced past the sequence numbers that the old cluster may have used. Its Connection ID is also
+// mapped to the device again.
+func (r *restore) continueSession(key []byte, c *endpoint.Contact) (s *session.Session, continues bool) {
+	s, err := r.openSession(key, c)
+	if err != nil || r.DropSessions || s.IsTLS() || !s.SkipAhead(r.Now) {
+		return s, false
+	}
+	// The backup may lack the routing entry, because its shard may have been copied earlier. The node that restores
+	// that shard writes it.
+	if s.HasLocal && r.holds(s.Local.Shard()) {
+		r.batch(s.Local.Shard()).Put(wire.ClassCID, s.Local[:], key)
+	}
+	return s, true
+}
+
+// rememberProof copies the details of how a device authenticated from a discarded DTLS session to the device's
+// handshake history. This lets the server keep monitoring the expiry of the device's certificate. It does nothing if s
+// is nil.
+func (r *restore) rememberProof(shard ids.Shard, key []byte, s *session.Session) error {
+	if s == nil || len(s.Proof) == 0 {
+		return nil
+	}
+	record, _, err := r.store.Get(shard, wire.ClassHandshakes, key, nil)
+	if err != nil {
+		return err
+	}
+	history, _ := handshakes.Parse(record) // a missing or malformed record gives an empty history
+	if history.SetProof(s.Proof) {
+		history.Write(r.batch(shard), key)
+	}
+	return nil
+}
+
+// openSession decrypts and parses the DTLS session in a device's stored connection state.
+func (r *restore) openSession(key []byte, c *endpoint.Contact) (*session.Session, error) {
+	secret, err := r.Ring.Open(nil, c.Secret, endpoint.SealPlace(wire.ClassContact, key))
+	if err != nil {
+		return nil, err
+	}
+	s, err := session.ParseSecret(secret)
+	if err != nil {
+		return nil, err
+	}
+	return s, s.ParseState(c.Session)
+}
+
+// dropBootstrapSession removes the DTLS session from a restored bootstrap record. A bootstrap takes only seconds,
+// so the session ended long ago.
+func (r *restore) dropBootstrapSession(shard ids.Shard, key, value []byte) error {
+	value, changed, err := client.WithoutSession(value)
+	if changed {
+		r.batch(shard).Put(wire.ClassBootstrap, key, value)
+	}
+	return err
+}
+
+func (r *restore) credentials(shard ids.Shard, key, value []byte) error {
+	c, err := endpoint.ParseCredentials(value)
+	if err != nil {
+		return err
+	}
+	hasChanged := c.Restored()
+	if hasChanged && r.holds(shard) {
+		r.batch(shard).Put(wire.ClassCredentials, key, c.Append(nil))
+	}
+	return r.addMissingClaims(c.Endpoint, c.Identities())
+}
+
+func (r *restore) provision(_ ids.Shard, _, value []byte) error {
+	p, err := endpoint.ParseProvision(value)
+	if err != nil {
+		return err
+	}
+	return r.addMissingClaims(p.Device.Endpoint, endpoint.Identities(&p.Device))
+}
+
+// addMissingClaims creates any missing records that map the given PSK identities to the named device. Without them, a
+// DTLS handshake could not find the device's key.
+func (r *restore) addMissingClaims(name string, identities []string) error {
+	for _, identity := range identities {
+		hash := r.store.Key().Identity([]byte(identity))
+		shard := r.store.Shards().OfIdentity(hash)
+		key := wire.ClaimKey(hash)
+		if !r.holds(shard) {
+			continue
+		}
+		_, found, err := r.store.Get(shard, wire.ClassClaim, key, nil)
+		if err != nil {
+			return err
+		}
+		// Shards are backed up at slightly different moments, so a backup can contain a new device without its claims.
+		if !found {
+			r.batch(shard).Put(wire.ClassClaim, key, (&claim.Claim{Identity: identity, Endpoint: name}).Append(nil))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,70 @@
+package datadir
+
+import (
+	"fmt"
+
+	"dormouse/codec/format"
+	"dormouse/node/api"
+	"dormouse/node/ops/peers"
+	"dormouse/node/ops/peers/formats"
+	"dormouse/node/ops/repair/rebuild"
+	"dormouse/persistence/store"
+)
+
+// Migration describes whether a data directory can be raised to format.LowestInForce without regard to other nodes.
+type Migration struct {
+	// Recorded is the level in the node's replica of the system group.
+	Recorded format.Level
+	// AffectsOthers is true if that level is too low, and the data belongs to a cluster with other members.
+	AffectsOthers bool
+	// Peers has the gossip addresses of those members, as far as the node knows them.
+	Peers []string
+
+	// hasRun is true if the node has already run at a sufficient level, although its replica does not show that.
+	// The replica may lag behind, or may be about to be copied from another node.
+	hasRun bool
+}
+
+// InspectMigration reads the Migration of the data directory dir from its records. It changes nothing.
+func InspectMigration(dir string, records store.Records) (m Migration, err error) {
+	m.Recorded, err = formats.Recorded(records)
+	if err != nil || m.Recorded >= format.LowestInForce {
+		return m, err
+	}
+	self, isFounder, err := peers.ReadSelf(records)
+	if err != nil {
+		return m, err
+	}
+	members, err := peers.ReadRecords(records)
+	if err != nil {
+		return m, err
+	}
+	// A node that has joined a cluster is the only member only if its replica lists it, and lists no other node.
+	knowsMembers := isFounder || self.ID == 0
+	for _, r := range members {
+		switch {
+		case r.Removed:
+		case r.ID == self.ID:
+			knowsMembers = true
+		default:
+			m.Peers = append(m.Peers, r.Addr.String())
+		}
+	}
+	m.AffectsOthers = len(m.Peers) > 0 || !knowsMembers
+	hasFloor, err := formats.HasFloor(records)
+	// Release 0.6.0 stores no floor, but it records a member outside the store only once its cluster is finalized.
+	m.hasRun = hasFloor || rebuild.Dir(dir).Member().Node != 0
+	return m, err
+}
+
+// Refusal reports whether the node may start only with --migrate, and returns the reason.
+func (m Migration) Refusal() (why api.Finding, refused bool) {
+	if !m.AffectsOthers || m.hasRun {
+		return why, false
+	}
+	return api.Finding{
+		Code:     "other_format",
+		Sentence: fmt.Sprintf("The data belongs to a cluster at format level %d, but this release runs only at level %d or higher.", m.Recorded, format.LowestInForce),
+		Cure:     formats.MigrationAdvice + " If the cluster has already been finalized, only this node needs --migrate, and the others can keep running.",
+	}, true
+}

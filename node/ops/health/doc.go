@@ -1,0 +1,10 @@
+// Package health is the one model of how well the nodes of a cluster work.
+//
+//	disk, replicas, probes ─▶ Report of each node ─▶ Model ─▶ leadership, repair, moves, /servez, doctor, metrics
+//
+// Each node describes itself in a [Report], and the nodes exchange their reports while they probe each other. Every
+// node draws the same conclusions from them, with the methods of [Model]. These always compare a node with its peers,
+// so a fault that all nodes share moves nothing and takes no node out of service.
+//
+// The package is pure. Package node/ops/peers sends the probes.
+package health

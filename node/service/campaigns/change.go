@@ -1,0 +1,205 @@
+package campaigns
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"dormouse/codec/platform"
+	"dormouse/internal/domain/search"
+	"dormouse/node/api"
+	"dormouse/node/api/expiry"
+	"dormouse/node/core/owner"
+	"dormouse/node/service/campaigns/jobs"
+	"dormouse/node/service/campaigns/rollout"
+	"dormouse/node/service/groups/groupnames"
+)
+
+// These remote calls apply clients' changes to a bulk operation. They run on the leader of the shard that
+// stores the tenant's bulk operations.
+var (
+	updateJob = owner.New("updateBulkOperation", owner.Once, (*Service).update)
+	cancelJob = owner.New("cancelBulkOperation", owner.Again, (*Service).cancel)
+)
+
+// Create implements api.BulkOperations.
+func (s *Service) Create(ctx context.Context, r platform.BulkRequest, by string, once api.IdempotencyKey) (b platform.BulkOperation, err error) {
+	if err := search.CheckLevel(r.Selection.Filter, s.store.Env.FormatLevel()); err != nil {
+		return b, err
+	}
+	if _, err := groupnames.ParseSelection("filter: ", r.Selection.Filter); err != nil {
+		return b, err
+	}
+	if id := r.Selection.FailedParent; id != 0 {
+		parent, err := s.store.ReadJob(s.store.State, id)
+		if errors.Is(err, api.ErrNotFound) {
+			err = api.Refuse(api.ErrUnprocessable, "failedParentId %d is not the ID of a bulk operation.", id)
+		}
+		if err != nil {
+			return b, err
+		}
+		if r.Prototype == nil && parent.Campaign != nil {
+			return b, api.Refuse(api.ErrUnprocessable, "failedParentId %d is a campaign. Use the campaign's retry action, or specify an operationPrototype.", id)
+		}
+		if r.Prototype == nil || s.isShownPrototype(r.Prototype, parent) {
+			r.Prototype = parent.Prototype
+		}
+		if r.Ramp == nil {
+			r.Ramp = &parent.Ramp
+		}
+	}
+	if err := s.checkExpiry(r.Prototype, r.Start); err != nil && !s.isRepetition(once) {
+		return b, err
+	}
+	if err := s.store.CheckIDs(ctx, r.Selection.Devices); err != nil {
+		return b, err
+	}
+	r.Prototype, err = s.store.CheckOperation(ctx, r.Prototype, func(sample jobs.Selector) error { return sample.Run(ctx, &r.Selection) })
+	if err != nil {
+		return b, err
+	}
+	j, err := jobs.Create.Call(ctx, s.store, jobs.RequestArgs{Address: jobs.To(s.store.Home(), 0), Request: r, By: by, Key: once})
+	if err != nil {
+		return b, err
+	}
+	return s.show(s.await(ctx, j)), nil
+}
+
+// Update implements api.BulkOperations.
+func (s *Service) Update(ctx context.Context, id int64, r platform.BulkRequest, by string) (b platform.BulkOperation, err error) {
+	j, err := s.store.ReadJob(s.store.State, id)
+	if err != nil {
+		return b, err
+	}
+	if j.Campaign != nil {
+		return b, api.Refuse(api.ErrConflict, "Bulk operation %d is a campaign. Change it at %s/%d.", id, rollout.Path, id)
+	}
+	if changesDevices(&r.Selection, &j.Selection) {
+		return b, api.Refuse(api.ErrUnprocessable, "The devices of a bulk operation cannot be changed. Cancel the bulk operation and create a new one.")
+	}
+	if s.isShownPrototype(r.Prototype, j) {
+		r.Prototype = nil
+	}
+	changed := *j
+	changed.Apply(&r)
+	if r.Prototype != nil || !changed.Start.Equal(j.Start) {
+		if err := s.checkExpiry(changed.Prototype, changed.Start); err != nil {
+			return b, err
+		}
+	}
+	if r.Prototype != nil {
+		r.Prototype, err = s.store.CheckOperation(ctx, r.Prototype, func(sample jobs.Selector) error { return sample.EarlierJob(ctx, id, jobs.Planned) })
+	}
+	if err == nil {
+		j, err = updateJob.Call(ctx, s, jobs.RequestArgs{Address: jobs.To(s.store.Home(), id), Request: r, By: by})
+	}
+	if err != nil {
+		return b, err
+	}
+	return s.show(s.await(ctx, j)), nil
+}
+
+func (s *Service) checkExpiry(prototype []byte, start time.Time) error {
+	n, err := platform.ParsePrototype(prototype)
+	if err != nil {
+		return err
+	}
+	err = expiry.CheckSupported(&n)
+	if err != nil {
+		return err
+	}
+	return expiry.CheckAhead(&n, s.store.Env.ScheduleTime(time.Now()), start)
+}
+
+// isRepetition reports whether a job has been created with an idempotency key. Its request is valid even after the expiry.
+func (s *Service) isRepetition(once api.IdempotencyKey) bool {
+	if once.IsZero() {
+		return false
+	}
+	all, _ := s.store.ReadJobs(s.store.State) // after an error, the request is rejected
+	return slices.ContainsFunc(all, func(j *jobs.Job) bool { return j.Key == once })
+}
+
+func changesDevices(wanted, is *platform.BulkSelection) bool {
+	return len(wanted.Devices) > 0 || wanted.Group != 0 && wanted.Group != is.Group ||
+		wanted.Filter != "" && wanted.Filter != is.Filter || wanted.FailedParent != 0 && wanted.FailedParent != is.FailedParent
+}
+
+// update applies a client's changes to a bulk operation, and returns the job that is in effect afterwards.
+// The note can always be changed in place. Once the job has begun, any other change stops it and creates a
+// replacement job for the remaining devices.
+func (s *Service) update(ctx context.Context, at owner.Here, a *jobs.RequestArgs) (j *jobs.Job, err error) {
+	defer s.store.Wake(a.Job)
+	err = s.store.WriteJobs(ctx, at, func(now time.Time) ([]*jobs.Job, error) {
+		old, err := s.store.ReadJob(s.store.Env.State, a.Job)
+		if err != nil {
+			return nil, err
+		}
+		j = new(*old)
+		j.Apply(&a.Request)
+		s.store.RememberSecrets(j)
+		switch {
+		case j.Start.Equal(old.Start) && j.Ramp == old.Ramp && rollout.SameJSON(j.Prototype, old.Prototype): // only the note can have changed
+			return []*jobs.Job{j}, nil
+		case old.Stop != "" || old.Step() >= jobs.Watching:
+			return nil, api.Refuse(api.ErrConflict, "Bulk operation %d no longer creates operations, so only its note can be changed.", old.ID)
+		case !old.Begun():
+			j.Creator = a.By
+			return []*jobs.Job{j}, nil
+		}
+		old.Stop = jobs.Replaced
+		old.Deleted = true
+		j = &jobs.Job{
+			Created: now, Creator: a.By, Selection: platform.BulkSelection{Replaces: old.ID},
+			Start: j.Start, Ramp: j.Ramp, Prototype: j.Prototype, Note: j.Note, Secrets: j.Secrets,
+		}
+		all, err := s.store.ReadJobs(s.store.Env.State)
+		if err == nil {
+			j.ID, err = s.store.NextID(all)
+		}
+		return []*jobs.Job{old, j}, err
+	})
+	return j, err
+}
+
+// Cancel implements api.BulkOperations.
+func (s *Service) Cancel(ctx context.Context, id int64) error {
+	switch b, err := s.Get(ctx, id); { // Get counts again, and may find that the job has finished
+	case err != nil:
+		return err
+	case b.Details.Campaign:
+		_, err := s.Campaigns().Stop(ctx, nil, id)
+		return err
+	}
+	j, err := cancelJob.Call(ctx, s, jobs.To(s.store.Home(), id))
+	if err != nil {
+		return err
+	}
+	if j.Selection.Replaces != 0 && len(updatesOf(j)) > 0 { // the rollout began as the replaced job, so cancel that too
+		err = s.Cancel(ctx, j.Selection.Replaces)
+		if errors.Is(err, api.ErrNotFound) {
+			err = nil
+		}
+	}
+	s.await(ctx, j)
+	return err
+}
+
+func (s *Service) cancel(ctx context.Context, at owner.Here, a *jobs.Address) (*jobs.Job, error) {
+	defer s.store.Wake(a.Job)
+	return s.store.ChangeJob(ctx, at, a.Job, func(_ time.Time, j *jobs.Job) {
+		j.Deleted = true
+		if j.Step() != jobs.Finished {
+			j.Stop = jobs.Cancelled
+			j.Stopped = false
+		}
+	})
+}
+
+// await waits briefly for a bulk operation's background worker to finish selecting devices or stopping the
+// job, and returns the updated job. This way, the API response for a small job already contains the resulting
+// counts.
+func (s *Service) await(ctx context.Context, j *jobs.Job) *jobs.Job {
+	return s.store.Await(ctx, j, func(j *jobs.Job) bool { return j.Step() < jobs.Creating })
+}

@@ -1,0 +1,73 @@
+package coverage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"dormouse/codec/ids"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/api/configcheck"
+)
+
+// Confirm returns an error if a plan would delete data, and the sender of the request has not confirmed that.
+func (s *Service) Confirm(ctx context.Context, by *access.Principal, plan configcheck.Plan) error {
+	if api.IsConfirmed(ctx, configcheck.ExpireData) {
+		return nil
+	}
+	effects, err := s.reviewData(ctx, by.Tenant, plan)
+	if err != nil {
+		return err
+	}
+	return configcheck.Confirm(ctx, effects...)
+}
+
+// confirmMove is like Confirm for the move of devices to another tenant.
+func (s *Service) confirmMove(ctx context.Context, from, to string, devices []ids.Object) error {
+	if from == to {
+		return nil
+	}
+	loss, lossErr := s.Retention.ReviewMove(ctx, from, to, devices)
+	undecoded, err := s.Fleet(from).CountUndecoded(devices)
+	err = cmp.Or(lossErr, err)
+	if err != nil {
+		return err
+	}
+	return api.RequireConfirmation(ctx, append(configcheck.Expiring(loss), configcheck.Discarding(undecoded, "the device")...)...)
+}
+
+// reviewData returns what a plan does to retention, and finds the removed groups that have a history of their own, which
+// is deleted with them.
+func (s *Service) reviewData(ctx context.Context, tenant string, plan configcheck.Plan) ([]configcheck.Effect, error) {
+	effects, err := s.Retention.Review(ctx, tenant, plan)
+	if err != nil {
+		return nil, err
+	}
+	for _, g := range plan.Groups {
+		if !g.Removed {
+			continue
+		}
+		name, hasLoss, err := s.Fleet(tenant).NameOfGroup(g.ID)
+		if err == nil && hasLoss {
+			hasLoss, err = hasHistory(ctx, s.Data(tenant), g.ID)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if hasLoss {
+			loss := "the measurements, events and alarms of the group " + name + " itself are deleted"
+			effects = append(effects, configcheck.Effect{Kind: configcheck.Groups, Name: g.ID.String(), DataLoss: loss})
+		}
+	}
+	return effects, nil
+}
+
+func hasHistory(ctx context.Context, data api.Telemetry, source ids.Object) (bool, error) {
+	first := api.Page{Size: 1}
+	reports := api.ReportFilter{Sources: []ids.Object{source}}
+	measurements, measurementErr := data.Measurements(ctx, api.MeasurementFilter{Source: source, HasSource: true}, first)
+	events, eventErr := data.Reported(ctx, reports, first)
+	alarms, alarmErr := data.Alarms(ctx, api.AlarmFilter{ReportFilter: reports}, first)
+	return len(measurements.Items)+len(events.Items)+len(alarms.Items) > 0, errors.Join(measurementErr, eventErr, alarmErr)
+}

@@ -1,0 +1,160 @@
+// Package exclusions finds the parts of a search filter that may select more devices than were meant, although their
+// syntax is valid: -hw:M20O is as valid as -hw:M200, and meter-1 also matches meter-10.
+//
+// The package searches for each such value among all devices that the caller can see. An action needs a confirmation for
+// what it finds. Invalid terms and missing groups are left to the service that uses the filter, which rejects them.
+package exclusions
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"dormouse/codec/format"
+	"dormouse/internal/domain/search"
+	"dormouse/internal/util/timing"
+	"dormouse/node/api"
+)
+
+// retryDelay is the pause before a search is repeated because the server is still reading its devices.
+const retryDelay = 100 * time.Millisecond
+
+// Finder searches the devices that the caller can see. It is the method Find of api.Search.
+type Finder func(context.Context, search.Search, api.Page) (api.Found, error)
+
+// Check examines the exclusions in filters that select devices. It waits until ctx ends if the server is still reading
+// its devices.
+func Check(ctx context.Context, find Finder, filters ...string) Result {
+	c := checker{ctx: ctx, find: find}
+	for _, filter := range filters {
+		c.checkExclusions(validTerms(filter))
+	}
+	return c.Result
+}
+
+// CheckAction is like Check for the filters of an action. It also examines the names that the filters include.
+func CheckAction(ctx context.Context, find Finder, filters ...string) Result {
+	c := checker{ctx: ctx, find: find}
+	for _, filter := range filters {
+		terms := validTerms(filter)
+		c.checkExclusions(terms)
+		c.checkNames(terms)
+		c.checkGroupNames(terms)
+	}
+	return c.Result
+}
+
+// CheckSpared is like Check for a filter that selects the devices to leave alone.
+func CheckSpared(ctx context.Context, find Finder, filter string) Result {
+	c := checker{ctx: ctx, find: find}
+	terms := slices.DeleteFunc(validTerms(filter), func(w search.Word) bool { return !hasFreeValues(w) })
+	for _, w := range singleValues(terms) {
+		if !w.Not {
+			c.checkValue(w)
+		}
+	}
+	if len(terms) > 1 && len(c.Warnings) == 0 {
+		c.check(textOf(terms...), terms...)
+	}
+	return c.Result
+}
+
+// hasFreeValues reports whether a term can have a typing mistake that the parser does not notice. The terms about a
+// device's status take only a number or one of a few fixed values, and it is normal that no device has such a status.
+func hasFreeValues(w search.Word) bool {
+	return !(&search.Search{Words: []search.Word{w}}).Needs().HasStatus()
+}
+
+// validTerms returns the terms of a filter, or nil if the filter is invalid.
+func validTerms(filter string) []search.Word {
+	s, err := search.ParseSelection(filter)
+	if err != nil {
+		return nil
+	}
+	return s.Words
+}
+
+// singleValues splits terms such as -hw:A,B into one term for each value.
+func singleValues(terms []search.Word) (single []search.Word) {
+	for _, w := range terms {
+		for _, v := range w.Values {
+			w.Values = []search.Value{v}
+			single = append(single, w)
+		}
+	}
+	return single
+}
+
+func textOf(terms ...search.Word) string { return (&search.Search{Words: terms}).String() }
+
+func hasAttribute(name string) search.Word {
+	return search.Word{Key: search.Attribute, Attribute: name, Values: []search.Value{{Open: true}}}
+}
+
+// checker holds the state of one check.
+type checker struct {
+	Result
+	ctx  context.Context
+	find Finder
+	seen []string // the exclusions that have been checked
+
+	isCurrent bool // the searches wait for the current statuses of the devices
+}
+
+func (c *checker) checkExclusions(terms []search.Word) {
+	for _, w := range singleValues(terms) {
+		v := w.Values[0]
+		if w.Not && hasFreeValues(w) {
+			c.checkValue(w)
+		} else if w.Attribute != "" && v.Text == "" && !v.Open { // attr.use:"" spares all that have a use
+			c.check(textOf(w), hasAttribute(w.Attribute))
+		}
+	}
+}
+
+// checkValue checks a term with one value, whose matching devices are to be spared.
+func (c *checker) checkValue(w search.Word) {
+	name := textOf(w)
+	w.Not = false
+	c.check(name, w)
+}
+
+// check marks the named exclusion as doubtful unless a device matches the terms.
+func (c *checker) check(name string, terms ...search.Word) {
+	if slices.Contains(c.seen, name) {
+		return
+	}
+	c.seen = append(c.seen, name)
+	found, err := c.search(1, terms...)
+	switch {
+	case found.Count.Total > 0, isRejected(err):
+	case err != nil:
+		c.doubt(UnmatchedExclusion, "The server could not check whether “%.200s” excludes any device.", visible(name))
+	default:
+		c.doubt(UnmatchedExclusion, "“%.200s” currently excludes no device.", visible(name))
+	}
+}
+
+// isRejected reports whether the server does not accept a search, in which case it does not accept the action either.
+func isRejected(err error) bool {
+	return errors.Is(err, api.ErrUnprocessable) || errors.Is(err, format.ErrUpgrade)
+}
+
+var errMissingShards = errors.New("some shards did not respond")
+
+// search returns the first devices that match all terms. Unless the page is full, it covers all shards.
+func (c *checker) search(size int, terms ...search.Word) (api.Found, error) {
+	s := search.Search{Words: terms, Order: search.New, Purpose: search.ToAct, NamesOnly: true, Current: c.isCurrent}
+	for c.ctx.Err() == nil {
+		found, err := c.find(c.ctx, s, api.Page{Size: size})
+		switch {
+		case err != nil, found.None(), found.Count.Total >= int64(size):
+			return found, err
+		case len(found.Missing) > 0:
+			return found, errMissingShards
+		}
+		timing.Sleep(c.ctx, retryDelay)
+	}
+	return api.Found{}, c.ctx.Err()
+}

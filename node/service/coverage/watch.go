@@ -1,0 +1,198 @@
+package coverage
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"reflect"
+	"slices"
+	"sync"
+
+	"dormouse/codec/ids"
+	"dormouse/internal/domain/search"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/api/configcheck"
+	"dormouse/node/service/groups/groupnames"
+)
+
+const (
+	maxPendingEdits = 5000 // limits the memory of a Watch
+	maxWarnings     = 20   // so that they fit into HTTP headers, or into the output of an import
+)
+
+// Watch counts the devices that stored items lose while devices are edited. It is safe for concurrent use.
+type Watch struct {
+	service *Service
+	by      *access.Principal
+
+	mu      sync.Mutex
+	pending []edit
+	lost    map[string]int64 // by the subject of the warning
+	hasGaps bool
+}
+
+type edit struct {
+	before, after Device
+	isGone        bool // the device was deleted, or moved to another tenant
+}
+
+// Watch begins to watch the edits of a user.
+func (s *Service) Watch(by *access.Principal) *Watch {
+	return &Watch{service: s, by: by, lost: map[string]int64{}}
+}
+
+// Edit calls change, and notes what that has done to the device. A nil Watch only calls change.
+func (w *Watch) Edit(ctx context.Context, id ids.Object, change func() error) error {
+	if w == nil {
+		return change()
+	}
+	fleet := w.service.Fleet(w.by.Tenant)
+	before, err := fleet.DescribeDevice(id, false)
+	if err != nil { // either it is no device, or the change will fail as well
+		return change()
+	}
+	result := change()
+	after, err := fleet.DescribeDevice(id, false)
+
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	isGone := errors.Is(err, api.ErrNotFound)
+	if err != nil && !isGone {
+		w.hasGaps = true
+	} else if !reflect.DeepEqual(before.Device, after.Device) {
+		w.pending = append(w.pending, edit{Device{Device: before.Device, ID: id}, Device{Device: after.Device, ID: id}, isGone})
+	}
+	if len(w.pending) == maxPendingEdits {
+		w.flush(ctx)
+	}
+	return result
+}
+
+// Remove is Edit for a change that deletes or moves a device, together with its end devices.
+func (w *Watch) Remove(ctx context.Context, id ids.Object, change func() error) error {
+	if w == nil {
+		return change()
+	}
+	endDevices, _ := w.service.Fleet(w.by.Tenant).EndDeviceIDs(id) // after an error, the change will fail as well
+	for _, member := range endDevices {
+		inner := change
+		change = func() error { return w.Edit(ctx, member, inner) }
+	}
+	return w.Edit(ctx, id, change)
+}
+
+// MayLoseBy reports whether a plan for groups can take devices away from a stored item. Unlike a preview, it does not read
+// the groups.
+func (w *Watch) MayLoseBy(plan configcheck.Plan) bool {
+	if w == nil || len(plan.Links)+len(plan.Groups) == 0 {
+		return false
+	}
+	removes := len(plan.Groups) > 0 || slices.ContainsFunc(plan.Links, func(l configcheck.Link) bool { return l.Removed })
+	mayLose := func(term search.Word) bool { return term.Key == search.Group && (removes || term.Not) }
+	stored, err := w.service.storedItems(w.by)
+	return err != nil || slices.ContainsFunc(stored, func(it configcheck.Item) bool {
+		return slices.ContainsFunc(selectionOf(it, nil).terms, mayLose)
+	})
+}
+
+// Move calls move, which gives a device of any tenant to another one, and returns the warnings about that. If data
+// of the device would be lost, the move needs a confirmation.
+func (s *Service) Move(ctx context.Context, id ids.Object, to string, move func() error) (warnings []string, err error) {
+	from, err := s.Fleet(to).TenantOfDevice(id)
+	if errors.Is(err, api.ErrNotFound) { // it has no inventory entry, or the move will fail as well
+		return nil, move()
+	}
+	if err != nil {
+		return nil, err
+	}
+	endDevices, err := s.Fleet(from).EndDeviceIDs(id)
+	if err != nil {
+		return nil, err
+	}
+	err = s.confirmMove(ctx, from, to, append(endDevices, id))
+	if err != nil {
+		return nil, err
+	}
+	watch := s.Watch(&access.Principal{Tenant: from, Permissions: access.InventoryRead})
+	err = watch.Remove(ctx, id, move)
+	return watch.Warnings(ctx), err
+}
+
+// Warnings returns a sentence for each item that has lost devices.
+func (w *Watch) Warnings(ctx context.Context) (warnings []string) {
+	if w == nil {
+		return nil
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.flush(ctx)
+	if w.hasGaps {
+		warnings = append(warnings, "The effects on rules and reports could not be checked for all devices.")
+	}
+	for _, item := range slices.Sorted(maps.Keys(w.lost)) {
+		warnings = append(warnings, item+" loses "+countOf(w.lost[item], "device")+".")
+	}
+	if len(warnings) > maxWarnings {
+		rest := int64(len(warnings) - maxWarnings)
+		warnings = append(warnings[:maxWarnings], "Devices have also left "+countOf(rest, "more item")+".")
+	}
+	return warnings
+}
+
+func (w *Watch) flush(ctx context.Context) {
+	if len(w.pending) == 0 {
+		return
+	}
+	err := w.countPending(ctx)
+	w.hasGaps = w.hasGaps || err != nil
+	w.pending = nil
+}
+
+func (w *Watch) countPending(ctx context.Context) error {
+	stored, err := w.service.storedItems(w.by)
+	if err != nil {
+		return err
+	}
+	// Reading all groups takes long, and most edits do not need them.
+	loadTree := sync.OnceValues(func() (groupnames.Tree, error) { return w.service.Fleet(w.by.Tenant).GroupTree(ctx) })
+	for _, it := range stored {
+		withoutTree := selectionOf(it, nil)
+		concerns := func(e edit) bool {
+			if e.isGone { // it goes without saying that the device also leaves the other items
+				return slices.ContainsFunc(withoutTree.terms, isNameTerm) || names(it, &e.before)
+			}
+			return withoutTree.mayLose(e)
+		}
+		if !slices.ContainsFunc(w.pending, concerns) {
+			continue
+		}
+		tree, err := loadTree()
+		if err != nil {
+			return err
+		}
+		s := selectionOf(it, tree)
+		for i := range w.pending {
+			e := &w.pending[i]
+			if s.covers(&e.before) && (e.isGone || !s.covers(&e.after)) {
+				w.lost[subject(it)]++
+			}
+		}
+	}
+	return nil
+}
+
+func isNameTerm(w search.Word) bool { return w.Key.IsName() && !w.Not }
+
+// mayLose reports whether an edit can take its device away from the selection in any tree of groups.
+func (s selection) mayLose(e edit) bool {
+	if s.condition != "" {
+		return e.before.Name != e.after.Name
+	}
+	return slices.ContainsFunc(s.terms, func(term search.Word) bool {
+		if term.Key == search.Group {
+			return !slices.Equal(e.before.Groups, e.after.Groups)
+		}
+		return matches(&e.before.Device, nil, term) && !matches(&e.after.Device, nil, term)
+	})
+}

@@ -1,0 +1,199 @@
+package keyrotation
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"time"
+
+	"dormouse/actors/command"
+	"dormouse/actors/keyring/plainbootstrap"
+	"dormouse/codec/platform"
+	"dormouse/internal/domain/search"
+	"dormouse/internal/util/timing"
+	"dormouse/node/client"
+	"dormouse/node/service/campaigns/rollout"
+)
+
+// maxTries limits the attempts for one page while a shard has no leader.
+const maxTries = 10
+
+// Client acts on the devices of either one filter or several endpoint names.
+type Client struct {
+	API        *client.Client
+	Selections []Selection
+}
+
+// Status counts the devices. It fails if one of the names has no pre-shared key.
+func (c Client) Status(ctx context.Context) (total Status, err error) {
+	for _, s := range c.Selections {
+		query := url.Values{"q": {s.Filter}}
+		if s.Endpoint != "" {
+			query = url.Values{"endpointId": {s.Endpoint}}
+		}
+		var status Status
+		err := c.API.Get(ctx, StatusPath, query, &status)
+		if err != nil {
+			return total, err
+		}
+		total.Add(status)
+	}
+	return total, nil
+}
+
+// Rotate gives the devices new keys, and ignores the Page of the rotation. After an error, the outcome is that of the completed pages.
+//
+// A request that fails may have changed some devices. It is repeated only for a stable selection, because the outcome
+// would otherwise lack the devices that the selection has lost in between, and no campaign would deliver their keys.
+func (c Client) Rotate(ctx context.Context, r Rotation) (Outcome, error) {
+	var err error
+	c.Selections, err = c.plainFirst(ctx)
+	if err != nil {
+		return Outcome{}, err
+	}
+	return c.changeAll(ctx, RotatePath, c.isStable(), func(p Page) any { return Rotation{p, r.BootstrapKey, r.WithoutBackup} })
+}
+
+// plainFirst returns the selections, beginning with those that need a confirmation because of a plain bootstrap. If the
+// user withholds it, no key has changed yet.
+func (c Client) plainFirst(ctx context.Context) ([]Selection, error) {
+	if len(c.Selections) == 1 {
+		return c.Selections, nil
+	}
+	var plain, others []Selection
+	for _, s := range c.Selections {
+		status, err := Client{API: c.API, Selections: []Selection{s}}.Status(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if status.BootstrapsToOpen() > 0 {
+			plain = append(plain, s)
+		} else {
+			others = append(others, s)
+		}
+	}
+	return append(plain, others...), nil
+}
+
+// PermitPlainBootstrap records a decision about the devices' plain bootstrap. After an error, the outcome is that of the
+// completed pages.
+func (c Client) PermitPlainBootstrap(ctx context.Context, allow plainbootstrap.Permission) (Outcome, error) {
+	return c.changeAll(ctx, PermitPath, true, func(p Page) any { return Permit{p, allow} })
+}
+
+// HowToFinish tells the user what to do after an error of Rotate or Deliver.
+func (c Client) HowToFinish() string {
+	if c.isStable() {
+		return "Repeat the rotation to finish it."
+	}
+	return "The filter may no longer select the devices that have a new key, and no campaign may be delivering it. " +
+		"Repeat the rotation with key:waiting in place of the terms about the devices' state, and then with the original filter."
+}
+
+// stableTerms are the kinds of search terms whose result changes only through an operator or a firmware update.
+var stableTerms = []search.Key{search.Free, search.Endpoint, search.Group, search.Type, search.Attribute, search.Firmware, search.Hardware, search.Revision}
+
+// isStable reports whether the selections name the same devices before and after a rotation.
+func (c Client) isStable() bool {
+	parsed, _ := search.ParseSelection(c.Selections[0].Filter) // the server rejects an invalid filter
+	return !slices.ContainsFunc(parsed.Words, func(w search.Word) bool { return !slices.Contains(stableTerms, w.Key) })
+}
+
+// Retire ends the older keys of the devices. After an error, the outcome is that of the completed pages.
+func (c Client) Retire(ctx context.Context, allowLockout bool) (Outcome, error) {
+	return c.changeAll(ctx, RetirePath, true, func(p Page) any { return Retirement{p, allowLockout} })
+}
+
+func (c Client) changeAll(ctx context.Context, path string, mayRepeat bool, request func(Page) any) (total Outcome, err error) {
+	for _, s := range c.Selections {
+		page := Page{Selection: s}
+		pageCtx := ctx
+		for {
+			outcome, err := c.changePage(pageCtx, path, request(page), mayRepeat)
+			if err != nil {
+				return total, err
+			}
+			total.Add(outcome)
+			if outcome.Next == 0 {
+				break
+			}
+			page.After = outcome.Next
+			pageCtx = client.Confirm(ctx, outcome.Confirmed...)
+		}
+	}
+	return total, nil
+}
+
+func (c Client) changePage(ctx context.Context, path string, request any, mayRepeat bool) (outcome Outcome, err error) {
+	for range maxTries {
+		err = c.API.Do(ctx, http.MethodPost, path, request, &outcome)
+		if !mayRepeat || client.StatusCode(err) != http.StatusServiceUnavailable {
+			break
+		}
+		timing.Sleep(ctx, time.Second)
+	}
+	return outcome, err
+}
+
+// Plan returns the default plan of the campaign that delivers keys, without its targets. A device proves its success by
+// using the key, so the waves need no monitoring period and no approval. A delivery takes a few kilobytes, so radio cells need
+// no limit of their own, which would make many sleeping devices keep a leaked key until a later contact.
+func Plan() map[string]any {
+	type object = map[string]any
+	return object{
+		"name": "Key rotation", "operationPrototype": object{"c8y_Command": object{"text": command.DeliverKeys.String()}},
+		"canary": object{"gate": rollout.Auto}, "waves": []any{object{"percent": 10}}, "soak": "0s", "watch": "0s",
+		"limits": object{"startsPerMinute": 12_000, "running": 2000, "perCell": 0},
+	}
+}
+
+// Deliver starts the campaigns for the devices of a rotation, usually one, and returns their IDs. It sets the targets of
+// the plan. After an error, it returns the campaigns that it has started.
+func (c Client) Deliver(ctx context.Context, plan map[string]any, rotated Outcome) (started []int64, err error) {
+	for _, targets := range c.targets(rotated) {
+		plan["targets"] = targets
+		var made struct{ ID int64 }
+		err := c.API.Do(ctx, http.MethodPost, rollout.Path, plan, &made)
+		if err != nil {
+			return started, err
+		}
+		err = c.API.Do(ctx, http.MethodPost, fmt.Sprintf("%s/%d/start", rollout.Path, made.ID), struct{}{}, nil)
+		if err != nil {
+			return started, err
+		}
+		started = append(started, made.ID)
+	}
+	return started, nil
+}
+
+// targets returns the targets of each campaign. A campaign can list only platform.MaxBulkDevices devices. For more, a
+// stable filter is used again, whereas the devices of any other selection are divided among several campaigns.
+func (c Client) targets(rotated Outcome) (list []map[string]any) {
+	filter := c.Selections[0].Filter
+	if len(rotated.Deliverable) > platform.MaxBulkDevices && filter != "" && c.isStable() {
+		search, _ := search.ParseSelection(filter) // the server has accepted it
+		search = search.Unsorted()
+		return []map[string]any{{"filter": "key:old -key:noBootstrap " + search.String()}}
+	}
+	for devices := range slices.Chunk(rotated.Deliverable, platform.MaxBulkDevices) {
+		list = append(list, map[string]any{"deviceIds": devices})
+	}
+	return list
+}
+
+// SplitFilter separates the terms about keys from the other terms.
+func SplitFilter(s search.Search) (aboutKeys, others search.Search) {
+	others = s.Unsorted()
+	others.Words = slices.DeleteFunc(slices.Clone(s.Words), func(w search.Word) bool { return w.Key == search.PreSharedKey })
+	aboutKeys.Words = slices.DeleteFunc(slices.Clone(s.Words), func(w search.Word) bool { return w.Key != search.PreSharedKey })
+	return aboutKeys, others
+}
+
+// IsPartial reports whether keys may have changed although a Client has returned this outcome with the error err.
+func (o Outcome) IsPartial(err error) bool {
+	status := client.StatusCode(err)
+	isRejected := status >= http.StatusBadRequest && status < http.StatusInternalServerError
+	return o.Changed > 0 || !isRejected
+}

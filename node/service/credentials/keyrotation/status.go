@@ -1,0 +1,195 @@
+package keyrotation
+
+import (
+	"fmt"
+	"slices"
+
+	"dormouse/actors/keyring"
+	"dormouse/actors/keyring/plainbootstrap"
+	"dormouse/internal/domain/provision"
+	"dormouse/internal/domain/search"
+)
+
+// Status counts the selected devices that have a pre-shared key.
+type Status struct {
+	Devices int64            `json:"devices"`
+	Old     int64            `json:"old"`
+	States  map[string]int64 `json:"states,omitempty"`
+
+	BootstrapKeyStaysValid int64 `json:"bootstrapKeyStaysValid"`
+	KeyFromEdit            int64 `json:"keyFromEdit"`
+	AwaitingBackup         int64 `json:"awaitingBackup"`
+
+	PlainBootstrap   int64 `json:"plainBootstrap"`
+	OnlyBootstrapKey int64 `json:"onlyBootstrapKey"` // not included in Devices
+	KeysInServers    int64 `json:"keysInServers"`
+	AlwaysOpen       int64 `json:"alwaysOpen,omitempty"` // included in PlainBootstrap
+
+	// These count the consequences of retiring the older keys now.
+	LockedOut         int64 `json:"lockedOut"`
+	LosingBootstrap   int64 `json:"losingBootstrap"`
+	UnprovenBootstrap int64 `json:"unprovenBootstrap"`
+
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+// Count adds one device.
+func (s *Status) Count(r keyring.Ring) {
+	s.Devices++
+	s.addState(search.KeyStates[r.State()], 1)
+	if r.KeepsBootstrapKey {
+		s.BootstrapKeyStaysValid++
+	}
+	if r.IsFromEdit {
+		s.KeyFromEdit++
+	}
+	if !r.State().HasOlderKey() {
+		return
+	}
+	s.Old++
+	switch {
+	case len(r.Server.Older) > 0, r.HasReverted, r.NeedsOlderKey() && r.Server.Progress != keyring.InUse:
+		s.LockedOut++
+	case r.NeedsOlderKey():
+		s.LosingBootstrap++
+	case r.Bootstrap.Progress == keyring.Delivered:
+		s.UnprovenBootstrap++
+	}
+}
+
+// CountKeyPair adds the state of a device whose only pre-shared key is for bootstrap. It does not count as one of Devices.
+func (s *Status) CountKeyPair(state keyring.State) { s.addState(search.KeyStates[state], 1) }
+
+// CountBootstrap counts a device if its bootstrap has a weakness that no rotation removes.
+func (s *Status) CountBootstrap(d *provision.Device, gate plainbootstrap.Gate) {
+	switch {
+	case d.Identity() == "" && d.BootstrapIdentity() != "":
+		s.OnlyBootstrapKey++
+	case d.Identity() != "" && d.BootstrapSecurity() == provision.NoSec:
+		s.PlainBootstrap++
+		if gate.IsAlwaysOpen {
+			s.AlwaysOpen++
+		}
+	}
+	if slices.ContainsFunc(d.Servers, func(s provision.Server) bool { return s.Security.Mode == provision.PSK }) {
+		s.KeysInServers++
+	}
+}
+
+// BootstrapsToOpen returns the number of devices whose plain bootstrap a rotation must open, unless the cluster's settings
+// keep it open for all devices.
+func (s Status) BootstrapsToOpen() int64 { return s.PlainBootstrap - s.AlwaysOpen }
+
+// Add adds the counts of other devices.
+func (s *Status) Add(other Status) {
+	s.Devices += other.Devices
+	s.Old += other.Old
+	s.BootstrapKeyStaysValid += other.BootstrapKeyStaysValid
+	s.KeyFromEdit += other.KeyFromEdit
+	s.AwaitingBackup += other.AwaitingBackup
+	s.KeysInServers += other.KeysInServers
+	s.PlainBootstrap += other.PlainBootstrap
+	s.AlwaysOpen += other.AlwaysOpen
+	s.OnlyBootstrapKey += other.OnlyBootstrapKey
+	s.LockedOut += other.LockedOut
+	s.LosingBootstrap += other.LosingBootstrap
+	s.UnprovenBootstrap += other.UnprovenBootstrap
+	s.Warnings = append(s.Warnings, other.Warnings...)
+	for name, n := range other.States {
+		s.addState(name, n)
+	}
+}
+
+func (s *Status) addState(name string, n int64) {
+	if s.States == nil {
+		s.States = map[string]int64{}
+	}
+	s.States[name] += n
+}
+
+// Row is one line of a table of states.
+type Row struct {
+	Count        int64
+	Filter, Text string
+	IsOld        bool
+}
+
+// Rows returns the states that have devices.
+func (s Status) Rows() (rows []Row) {
+	for state := range keyring.States {
+		name := search.KeyStates[state]
+		if s.States[name] > 0 {
+			rows = append(rows, Row{s.States[name], "key:" + name, state.Text(), state.HasOlderKey()})
+		}
+	}
+	return rows
+}
+
+// Headline returns the most important count, without a full stop.
+func (s Status) Headline() string {
+	if s.Devices > 0 && s.States[search.KeyStates[keyring.StateUnchanged]] == s.Devices {
+		return "No key has been rotated"
+	}
+	return fmt.Sprintf("An older key is still valid for %d of %s with a pre-shared key", s.Old, devices(s.Devices))
+}
+
+// Remarks returns sentences about what a rotation waits for, and about the keys that stay valid although they do not
+// count as older keys.
+func (s Status) Remarks() (list sentences) {
+	list.add(s.AwaitingBackup, awaitingBackupRemark)
+	list.add(s.States[search.KeyStates[keyring.StateUnchanged]], "The key of %s has not been rotated, and stays valid.")
+	list.add(s.States[search.KeyStates[keyring.StateReinstated]], "An earlier key may be valid again for %s.")
+	list.add(s.KeyFromEdit, "The key of %s comes from an import or an edit. Rotate it unless you know that it is not on a leaked list.")
+	list.addKeptBootstrapKeys(s.BootstrapKeyStaysValid)
+	list.add(s.PlainBootstrap, plainBootstrapRemark)
+	list.add(s.OnlyBootstrapKey, "The total omits %s with a pre-shared key only for bootstrap. "+
+		"No rotation changes such a key, so replace it by setting bootstrapPskKey.")
+	list.add(s.KeysInServers, "The field servers of %s has keys of its own. "+
+		"Only an edit changes them, and each bootstrap writes them to the device.")
+	return list
+}
+
+// Harms returns the number of devices that need one of the keys that a retirement would end.
+func (s Status) Harms() int64 { return s.LockedOut + s.LosingBootstrap }
+
+// Consequences describes what a retirement would do.
+func (s Status) Consequences() sentences {
+	list := sentences{fmt.Sprintf("Retiring the older keys of %s will lock out %s.", devices(s.Old), devices(s.LockedOut))}
+	list.add(s.LosingBootstrap, "%s will stay connected, but will be unable to bootstrap.")
+	list.add(s.UnprovenBootstrap, "The new bootstrap key was accepted, but not yet used, by %s.")
+	return list
+}
+
+// Remarks returns sentences about what a rotation has not achieved.
+func (o Outcome) Remarks() (list sentences) {
+	list.add(o.AwaitingBackup, awaitingBackupRemark)
+	list.add(o.Changed-int64(len(o.Deliverable)), "No key can be delivered to %s without bootstrap. The filter key:noBootstrap selects them.")
+	list.addKeptBootstrapKeys(o.BootstrapKeyStaysValid)
+	list.add(o.PlainBootstrap, plainBootstrapRemark)
+	return list
+}
+
+const (
+	plainBootstrapRemark = "The bootstrap of %s is not encrypted. While it is open, anybody who knows the endpoint name can obtain the key."
+	awaitingBackupRemark = "No backup contains the new bootstrap key of %s yet. " + BackupRemark
+)
+
+type sentences []string
+
+// add adds a sentence about a number of devices, unless there are none.
+func (s *sentences) add(n int64, format string) {
+	if n > 0 {
+		*s = append(*s, fmt.Sprintf(format, devices(n)))
+	}
+}
+
+func (s *sentences) addKeptBootstrapKeys(n int64) {
+	s.add(n, "The bootstrap key of %s was not replaced during the last key change, and stays valid. Whoever has it can obtain the new key.")
+}
+
+func devices(n int64) string {
+	if n == 1 {
+		return "1 device"
+	}
+	return fmt.Sprintf("%d devices", n)
+}

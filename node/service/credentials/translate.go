@@ -1,0 +1,65 @@
+package credentials
+
+import (
+	"errors"
+	"fmt"
+
+	"dormouse/actors/endpoint"
+	"dormouse/actors/keyring"
+	"dormouse/actors/keyring/claim"
+	"dormouse/codec/platform"
+	"dormouse/node/api"
+)
+
+// translator turns errors of endpoints and claims into those of the API, by what they
+// mean for a request.
+type translator []struct {
+	from, to error
+	sentence any // a string, or a rejection that names a field
+}
+
+// everybodys are the errors that mean the same to all.
+var everybodys = translator{
+	{keyring.ErrTooMany, api.ErrConflict, "The key was not rotated, because " + keyring.ErrTooMany.Error() + "."},
+	{endpoint.ErrRotating, api.ErrConflict, "securityMode cannot be changed while an older bootstrap key is valid. " +
+		"Finish the rotation with dormouse credentials retire first."},
+	{endpoint.ErrFull, api.ErrFull, "The disk is full. New data is rejected until there is free space."},
+	{endpoint.ErrBusy, api.ErrBusy, "The node is overloaded, or cannot use its data directory. Try again, and run dormouse doctor if the error persists."},
+	{endpoint.ErrClosed, api.ErrBusy, "The node is shutting down. Try again."},
+	{endpoint.ErrElsewhere, api.ErrBusy, "The device is moving to another node. Try again."},
+	{endpoint.ErrMoved, api.ErrBusy, "The device is moving to another node. Try again."},
+}
+
+// translate leaves what it does not know. That nothing was done because the shard is
+// another node's, or will be as this one stops, can be told from the error.
+func (t translator) translate(err error) error {
+	for _, t := range append(t, everybodys...) {
+		if !errors.Is(err, t.from) {
+			continue
+		}
+		if t.from == endpoint.ErrMoved {
+			t.from = endpoint.ErrElsewhere // and nothing was done, either
+		}
+		if t.from == endpoint.ErrElsewhere || t.from == endpoint.ErrClosed {
+			return fmt.Errorf("%w (%w)", api.Refuse(t.to, "%v", t.sentence), t.from)
+		}
+		return api.Refuse(t.to, "%v", t.sentence)
+	}
+	return err
+}
+
+// translate is the error of a change of credentials.
+func translate(n platform.NewCredentials, err error) error {
+	return translator{
+		{claim.ErrTaken, api.ErrConflict, fmt.Sprintf("lwm2mPskId %q belongs to another endpoint.", n.Identity)},
+		{claim.ErrReserved, api.ErrBusy, fmt.Sprintf("lwm2mPskId %q is currently being assigned to another endpoint. Try again.", n.Identity)},
+		{claim.ErrPending, api.ErrBusy, fmt.Sprintf("lwm2mPskId %q is currently being changed. Try again.", n.Identity)},
+		{endpoint.ErrSupersededKey, api.ErrConflict, reinstatement.reject(n.Endpoint)},
+		{endpoint.ErrKeptBootstrapKey, api.ErrConflict, keptBootstrapKey.reject(n.Endpoint)},
+		{endpoint.ErrTenant, api.ErrConflict, fmt.Sprintf("endpointId %q is already in use.", n.Endpoint)},
+		{endpoint.ErrCredentials, api.ErrConflict, fmt.Sprintf("endpointId %q already has different credentials.", n.Endpoint)},
+		{endpoint.ErrAnnounced, api.ErrConflict, fmt.Sprintf("endpointId %q has a device configuration that sets its securityMode. "+
+			"Change the device configuration instead.", n.Endpoint)},
+		{endpoint.ErrNotFound, api.ErrNotFound, fmt.Sprintf("endpointId %q has no credentials.", n.Endpoint)},
+	}.translate(err)
+}

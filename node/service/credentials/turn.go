@@ -1,0 +1,168 @@
+package credentials
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/actors/keyring/claim"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/internal/util/timing"
+	"dormouse/node/core/owner"
+)
+
+// A claim is decided in two turns of its shard, between which it is looked at what
+// an endpoint has, maybe on another node:
+//
+//	table: begin ─▶ turn: read the claim ─▶ read the endpoint ─▶ turn: write the claim ─▶ table: end
+//
+// From begin to end nobody else here decides on the claim, and that nobody did
+// elsewhere the second turn sees by the endpoint.Shard: it is that of the first one
+// as long as this node has led the shard all the time.
+
+// question says what a decision must know of endpoints beside the claim.
+type question func(before claim.Claim) (has bool, err error)
+
+// decision is what becomes of a claim (claim.Sweep and the like).
+type decision func(now time.Time, before claim.Claim, has bool) (after claim.Claim, changed bool)
+
+// decide lets the owner of an identity's shard change its claim, and waits for
+// the commit. It gives up waiting when ctx is done; what was asked goes on, in a
+// goroutine: there are at most claim.MaxPending for each shard.
+func (s *Store) decide(ctx context.Context, at owner.Here, identity string, q question, d decision) error {
+	i := s.env.Key.Identity([]byte(identity))
+	shard := at.Shard()
+	if err := s.begin(shard, i); err != nil {
+		return err
+	}
+	done := make(chan error, 1)
+	go func() {
+		err := s.carry(at, i, q, d)
+		s.end(shard, i)
+		done <- err
+	}()
+	return timing.Await(ctx, done)
+}
+
+func (s *Store) begin(shard ids.Shard, i ids.Identity) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.tables[shard].Begin(i)
+}
+
+func (s *Store) end(shard ids.Shard, i ids.Identity) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.tables[shard].End(i)
+}
+
+// carry takes the steps of a decision.
+func (s *Store) carry(at owner.Here, i ids.Identity, q question, d decision) error {
+	var before claim.Claim
+	var led *endpoint.Shard
+	err := s.turn(at, func(_ time.Time, sh *endpoint.Shard, _ *endpoint.Effects) (err error) {
+		led = sh
+		before, err = s.claimIn(s.env.State, i)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	has, err := q(before)
+	if err != nil {
+		return err
+	}
+	return s.turn(at, func(now time.Time, sh *endpoint.Shard, fx *endpoint.Effects) error {
+		if sh != led {
+			return fmt.Errorf("credentials: the leader of the shard changed in the meantime: %w", endpoint.ErrElsewhere)
+		}
+		switch after, changed := d(now, before, has); {
+		case !changed:
+		case after.IsZero():
+			fx.Batch.Delete(wire.ClassClaim, wire.ClaimKey(i))
+		default:
+			fx.Batch.Put(wire.ClassClaim, wire.ClaimKey(i), after.Append(nil))
+		}
+		return nil
+	})
+}
+
+// turn runs f on the goroutine of a shard, and waits for the commit of what it
+// wants.
+func (s *Store) turn(at owner.Here, f func(time.Time, *endpoint.Shard, *endpoint.Effects) error) error {
+	done := make(chan error, 1)
+	err := at.Do(func(now time.Time, sh *endpoint.Shard, fx *endpoint.Effects) {
+		refused := f(now, sh, fx)
+		fx.Replies = append(fx.Replies, func(err error) {
+			if refused != nil {
+				err = refused
+			} else {
+				err = lost(err)
+			}
+			done <- err
+		})
+	}, func(err error) { done <- err })
+	if err != nil {
+		return err
+	}
+	return <-done
+}
+
+// claimArgs are an endpoint and an identity that it is to have, or has.
+type claimArgs struct {
+	Identity []byte    `json:"identity"` // not text of necessity
+	Endpoint string    `json:"endpoint"`
+	Until    time.Time `json:"until,omitzero"`
+}
+
+func (a claimArgs) Shard(env *endpoint.Env) ids.Shard {
+	return env.Shards.OfIdentity(env.Key.Identity(a.Identity))
+}
+
+// Of two reservations the older one is nobody's then, and the newer one the endpoint's.
+var (
+	reserveClaim = owner.New("reserveClaim", owner.Again, (*Store).reserve)
+	settleClaim  = owner.NewVoid("settleClaim", owner.Again, (*Store).settle)
+)
+
+// Reserve claims an identity for an endpoint. The errors of claim.Reserve and
+// claim.ErrPending refuse.
+func (s *Store) Reserve(ctx context.Context, identity, endpoint string) (Reservation, error) {
+	return reserveClaim.Call(ctx, s, claimArgs{Identity: []byte(identity), Endpoint: endpoint})
+}
+
+func (s *Store) reserve(ctx context.Context, at owner.Here, a *claimArgs) (Reservation, error) {
+	identity, name := string(a.Identity), a.Endpoint
+	var r Reservation
+	var refused error
+	err := s.decide(ctx, at, identity, s.has, func(now time.Time, before claim.Claim, had bool) (after claim.Claim, changed bool) {
+		after, refused = claim.Reserve(now, before, identity, name, had)
+		r = Reservation{Fresh: before.Endpoint != name, Until: after.Until}
+		return after, refused == nil
+	})
+	if err != nil {
+		return Reservation{}, err // the turn may still run
+	}
+	return r, refused
+}
+
+// Settle ends the endpoint's claim on an identity by what the endpoint has. A
+// reservation is that of until or left alone: a newer one is another call's to settle.
+func (s *Store) Settle(ctx context.Context, identity, endpoint string, until time.Time) error {
+	return settleClaim.Do(ctx, s, claimArgs{[]byte(identity), endpoint, until})
+}
+
+func (s *Store) settle(ctx context.Context, at owner.Here, a *claimArgs) error {
+	identity, name := string(a.Identity), a.Endpoint
+	its := func(claim.Claim) (bool, error) {
+		return s.has(claim.Claim{Identity: identity, Endpoint: name})
+	}
+	return s.decide(ctx, at, identity, its, func(_ time.Time, before claim.Claim, has bool) (after claim.Claim, changed bool) {
+		if !before.Confirmed() && !before.Until.Equal(a.Until) {
+			return before, false
+		}
+		return claim.Settle(before, identity, name, has)
+	})
+}

@@ -1,0 +1,181 @@
+package reports
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/core/system"
+	"dormouse/node/service/dataout/mail"
+)
+
+// These constants limit the reports that a tenant can define.
+const (
+	maxReports = 50   // per tenant
+	maxQuery   = 8192 // bytes
+	maxAfter   = 28 * 24 * time.Hour
+)
+
+// record is the definition of a report as it is stored in JSON (docs/formats/reports.md).
+type record struct {
+	ID uint64 `json:"id,string"` // random, so a report that reuses a name gets a different ID
+	Definition
+	PauseReason string `json:"paused,omitempty"` // empty unless the report is paused
+}
+
+var kind = system.NewKind("report", access.TenantAdmin, maxReports, (*record).check).Showing((*record).auditView)
+
+// defaults holds the values of the fields that a new report may omit. The delay lets the readings of a period's last
+// moment arrive before the report is sent.
+var defaults = Definition{Every: Month, After: "1h", TimeZone: "UTC", Format: Excel}
+
+func (r *record) auditView() any {
+	return struct {
+		Definition
+		Paused string `json:"paused,omitempty"`
+	}{r.Definition, r.PauseReason}
+}
+
+// check validates what does not depend on a node's settings or on the tenant's data. Each error begins with the name
+// of the field.
+func (r *record) check() error {
+	_, queryErr := url.ParseQuery(r.Query)
+	switch {
+	case r.Type != TypeConsumption && r.Type != TypeAlarms:
+		return fmt.Errorf("type: must be %s or %s, not %.40q", TypeConsumption, TypeAlarms, r.Type)
+	case len(r.Query) > maxQuery:
+		return fmt.Errorf("query: must not be longer than %d bytes", maxQuery)
+	case queryErr != nil:
+		return errors.New("query: must have the form name=value&name=value, in which a % is written as %25 and a ; as %3B")
+	case r.Format != CSV && r.Format != Excel:
+		return fmt.Errorf("format: must be %s or %s, not %.40q", CSV, Excel, r.Format)
+	}
+	if _, err := r.schedule(); err != nil {
+		return err
+	}
+	if err := mail.CheckAddresses(r.To); err != nil {
+		return fmt.Errorf("to: %w", err)
+	}
+	return nil
+}
+
+// schedule parses the fields that say when the report is sent.
+func (d *Definition) schedule() (s schedule, err error) {
+	s.monthly = d.Every == Month
+	if !s.monthly && d.Every != Day {
+		return s, fmt.Errorf("every: must be %s or %s, not %.40q", Day, Month, d.Every)
+	}
+	s.after, err = parseDelay(d.After)
+	if err != nil || s.after < 0 || s.after > maxAfter {
+		return s, fmt.Errorf("after: must be a duration from 0s to 28d, such as 90m, 30h or 2d, not %.40q", d.After)
+	}
+	if s.zone, err = api.LoadZone(d.TimeZone); err != nil {
+		return s, fmt.Errorf("timeZone: must be a name or an offset, such as Europe/Berlin or +05:45, not %.64q", d.TimeZone)
+	}
+	return s, nil
+}
+
+// parseDelay parses a duration such as 1h30m, or a whole number of days such as 2d.
+func parseDelay(text string) (time.Duration, error) {
+	if number, isDays := strings.CutSuffix(text, "d"); isDays {
+		days, err := strconv.ParseUint(number, 10, 8)
+		return time.Duration(days) * 24 * time.Hour, err
+	}
+	return time.ParseDuration(text)
+}
+
+// apply copies the fields that a request sets into the record. An empty text selects the field's default.
+func (r *record) apply(c *Change, actor string) {
+	for _, field := range []struct {
+		stored, wanted *string
+		byDefault      string
+	}{
+		{&r.Type, c.Type, ""}, {&r.Query, c.Query, ""}, {&r.Every, c.Every, defaults.Every},
+		{&r.After, c.After, defaults.After}, {&r.TimeZone, c.TimeZone, defaults.TimeZone},
+		{&r.Format, c.Format, defaults.Format},
+	} {
+		if field.wanted != nil {
+			*field.stored = strings.TrimSpace(*field.wanted)
+		}
+		if *field.stored == "" {
+			*field.stored = field.byDefault
+		}
+	}
+	r.Query = strings.TrimPrefix(r.Query, "?")
+	if c.To != nil {
+		r.To = make([]string, len(c.To))
+		for i, address := range c.To {
+			r.To[i] = strings.TrimSpace(address)
+		}
+	}
+	switch {
+	case c.Paused == nil:
+	case !*c.Paused:
+		r.PauseReason = ""
+	case r.PauseReason == "":
+		r.PauseReason = actor + " has paused it"
+	}
+}
+
+var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
+
+func checkName(name string) error {
+	if !validName.MatchString(name) {
+		return invalidField("name", "%.80q must consist of 1 to 64 letters, digits, dots, hyphens or underscores, "+
+			"and must begin with a letter or digit", name)
+	}
+	return nil
+}
+
+// invalidField returns the error for a field that a user must correct.
+func invalidField(field, format string, args ...any) error {
+	return api.RefuseField(api.ErrUnprocessable, field, "%s.", strings.TrimSuffix(fmt.Sprintf(format, args...), "."))
+}
+
+func invalid(format string, args ...any) error {
+	return api.Refuse(api.ErrUnprocessable, "%s.", strings.TrimSuffix(fmt.Sprintf(format, args...), "."))
+}
+
+// definition is a stored report together with its tenant, which is named as in the API.
+type definition struct {
+	system.Defined[record]
+	tenant string
+}
+
+// findDefinition reads a report from this node's replica of the system group.
+func findDefinition(g *system.Group, tenant, name string) (definition, error) {
+	d, found, err := kind.Get(g, tenant, name)
+	if err == nil && !found {
+		err = api.Refuse(api.ErrNotFound, "The report %.80q does not exist.", name)
+	}
+	return definition{d, tenant}, err
+}
+
+// listDefinitions returns a tenant's reports, sorted by name.
+func listDefinitions(g *system.Group, tenant string) ([]definition, error) {
+	stored, err := kind.List(g, tenant, "", maxReports)
+	list := make([]definition, len(stored))
+	for i, d := range stored {
+		list[i] = definition{d, tenant}
+	}
+	return list, err
+}
+
+// PauseRestored takes a wire.ClassDefinition record from a backup, and returns its value with the report paused. It
+// returns nil if the record is not a report or is already paused. Without this step, a restored copy of a cluster
+// would send outdated figures to the recipients of the original.
+func PauseRestored(key, value []byte) ([]byte, error) {
+	return kind.Rewrite(key, value, func(r *record) bool {
+		if r.PauseReason != "" {
+			return false
+		}
+		r.PauseReason = "the server was restored from a backup"
+		return true
+	})
+}

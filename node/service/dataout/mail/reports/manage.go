@@ -1,0 +1,242 @@
+package reports
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/internal/domain/search"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/api/configcheck"
+	"dormouse/node/service/dataout/mail"
+	"dormouse/node/service/groups/groupnames"
+)
+
+// Create adds a report to the caller's tenant. The latest period that is due is sent soon afterwards.
+func (s *Service) Create(ctx context.Context, by *access.Principal, c Change) (Report, error) {
+	if err := checkName(c.Name); err != nil {
+		return Report{}, err
+	}
+	d := definition{tenant: by.Tenant}
+	d.Name, d.Record.ID = c.Name, rand.Uint64()
+	err := s.applyChange(ctx, by, &d, &c, true)
+	if err == nil {
+		d.Revision, err = s.o.Group.Define(ctx, by, kind.Creating(d.Name, d.Record))
+	}
+	if err != nil {
+		return Report{}, err
+	}
+	return s.present(&d)
+}
+
+// Update changes the named report. A period that has been sent is not sent again.
+func (s *Service) Update(ctx context.Context, by *access.Principal, name string, c Change) (Report, error) {
+	if c.Name != "" && c.Name != name {
+		return Report{}, invalidField("name", "a report cannot be renamed. Create a new report instead")
+	}
+	d, err := findDefinition(s.o.Group, by.Tenant, name)
+	if err == nil {
+		err = s.applyChange(ctx, by, &d, &c, true)
+	}
+	if err == nil {
+		d.Revision, err = kind.Put(ctx, s.o.Group, by, name, d.Record, d.Revision)
+	}
+	if err != nil {
+		return Report{}, err
+	}
+	return s.present(&d)
+}
+
+// CheckSave validates the complete definition of a report, and stores nothing. The groups and the device that its
+// query names need not exist yet.
+func (s *Service) CheckSave(ctx context.Context, by *access.Principal, name string, c Change) (r configcheck.Result, err error) {
+	if err := checkName(name); err != nil {
+		return r, err
+	}
+	d := definition{tenant: by.Tenant}
+	if err := s.applyChange(ctx, by, &d, &c, false); err != nil {
+		return r, err
+	}
+	r.Item, err = json.Marshal(Report{Name: name, Definition: d.Record.Definition, Paused: d.Record.PauseReason != ""})
+	return r, err
+}
+
+// applyChange writes a request's fields to d and validates them. The query and the recipients are checked only if
+// they change, so that a report can be paused although its group or its domain is gone. If mustExist is false, the
+// query may name groups and devices that do not exist.
+func (s *Service) applyChange(ctx context.Context, by *access.Principal, d *definition, c *Change, mustExist bool) error {
+	if err := by.Must(readsContent); err != nil {
+		return err
+	}
+	r := &d.Record
+	before := d.Record
+	r.apply(c, by.Actor())
+	if err := r.check(); err != nil {
+		return invalid("%v", err)
+	}
+	if !slices.Equal(r.To, before.To) {
+		if err := s.o.Mail.CheckRecipients(r.To); err != nil {
+			return invalidField("to", "%v", err)
+		}
+	}
+	if r.Type == before.Type && r.Query == before.Query && r.Every == before.Every {
+		return nil
+	}
+	err := s.o.Exporters[r.Type].Check(ctx, d.tenant, r.Query, r.Every)
+	if err == nil || !mustExist && errors.Is(err, api.ErrNotFound) {
+		_, err = groupnames.ParseSelection("", FilterOf(r.Query))
+	}
+	if err == nil {
+		err = search.CheckLevel(FilterOf(r.Query), s.o.Group.FormatLevel())
+	}
+	if err == nil && mustExist {
+		err = s.checkGroups(ctx, d)
+	}
+	if isUserError(err) {
+		_, message := api.Judge(err)
+		return invalidField("query", "%s", message)
+	}
+	return err
+}
+
+// readsContent holds the permissions that a user needs besides access.TenantAdmin. Without them, a restricted token
+// could mail data to its owner that it may not read.
+const readsContent = access.InventoryRead | access.DataRead
+
+// isUserError reports whether err describes a mistake in a query, rather than a failure of the cluster.
+func isUserError(err error) bool {
+	return errors.Is(err, api.ErrUnprocessable) || errors.Is(err, api.ErrBadRequest) ||
+		errors.Is(err, api.ErrNotFound) || errors.Is(err, search.ErrBounds)
+}
+
+// Remove deletes the named report. No email of the report is begun after Remove has returned.
+func (s *Service) Remove(ctx context.Context, by *access.Principal, name string) error {
+	if err := kind.Remove(ctx, s.o.Group, by, name, 0); err != nil {
+		return err
+	}
+	if err := dropProgress.Do(ctx, s, nil, by.Tenant); err != nil {
+		s.logger.Warn("the progress of a removed report stays stored until the next report is removed",
+			"tenant", by.Tenant, "report", name, "error", err)
+	}
+	return nil
+}
+
+// Get returns a tenant's report with the state of its delivery.
+func (s *Service) Get(tenant, name string) (Report, error) {
+	d, err := findDefinition(s.o.Group, tenant, name)
+	if err != nil {
+		return Report{}, err
+	}
+	return s.present(&d)
+}
+
+// List returns a tenant's reports, sorted by name.
+func (s *Service) List(tenant string) ([]Report, error) {
+	defined, err := listDefinitions(s.o.Group, tenant)
+	list := make([]Report, len(defined))
+	if err != nil {
+		return list, err
+	}
+	for i := range list {
+		list[i], err = s.present(&defined[i])
+		if err != nil {
+			return list, err
+		}
+	}
+	return list, nil
+}
+
+func (s *Service) present(d *definition) (Report, error) {
+	p, err := loadProgress(s.o.Group, d)
+	if err != nil {
+		return Report{}, err
+	}
+	when, err := d.Record.schedule()
+	if err != nil {
+		return Report{}, err
+	}
+	r := Report{
+		Name: d.Name, Definition: d.Record.Definition, Paused: d.Record.PauseReason != "", PauseReason: d.Record.PauseReason,
+		State: Scheduled, LastPeriod: p.LastPeriod, LastSent: p.LastSent, LastError: p.LastError,
+	}
+	wall := time.Now()
+	now := s.door.Env.ScheduleTime(wall)
+	next := p.nextTask(d, when, now)
+	switch {
+	case r.Paused:
+		r.State = Paused
+	case s.isSuspended(d):
+		r.State = Suspended
+	case p.isClaimed(now):
+		r.State = Sending
+		r.NextPeriod = p.Period
+	default:
+		r.NextPeriod = next.period.label
+		r.NextTime = next.due.UTC()
+		if p.isFailing() {
+			r.State = Failing
+		} else if p.Waits > 0 && p.Period == next.period.label && p.Period != p.LastPeriod {
+			r.State = Waiting
+		} else if s.door.Env.DistrustsClock(wall) {
+			r.LastError = newProblem(wall.UTC(), endpoint.WaitsForClock)
+		}
+	}
+	return r, nil
+}
+
+func (s *Service) isSuspended(d *definition) bool { return s.o.Suspended()[access.Stored(d.tenant)] }
+
+// SendNow sends one period of a report immediately, even if the report is paused, and returns when the SMTP server
+// has responded. An empty label selects the latest period that is due. The email is an additional one: it has a new
+// Message-ID, and changes neither the schedule nor the report's last period and last error.
+func (s *Service) SendNow(ctx context.Context, by *access.Principal, name, label string) (Sent, error) {
+	if err := by.Must(access.TenantAdmin | readsContent); err != nil {
+		return Sent{}, err
+	}
+	d, err := findDefinition(s.o.Group, by.Tenant, name)
+	if err != nil {
+		return Sent{}, err
+	}
+	when, err := d.Record.schedule()
+	if err != nil {
+		return Sent{}, err
+	}
+	p := when.latestDue(s.door.Env.ScheduleTime(time.Now()))
+	if label != "" {
+		named, ok := when.parse(label, 0)
+		if !ok || named.from.Year() < 1970 || named.to.After(time.Now()) {
+			return Sent{}, invalidField("period", "must be a %s that has ended, such as %s, not %.40q", d.Record.Every, p.label, label)
+		}
+		p = named
+	}
+	if _, busy := s.requested.LoadOrStore(by.Tenant, true); busy {
+		return Sent{}, api.Refuse(api.ErrLimit, "This node is already sending a report on request for the tenant. "+
+			"Try again when that report has been sent.")
+	}
+	defer s.requested.Delete(by.Tenant)
+	ctx, cancel := context.WithTimeout(ctx, AttemptTimeout)
+	defer cancel()
+	exporting, stopExport := context.WithTimeout(ctx, exportTimeout)
+	defer stopExport()
+	e, err := s.prepare(exporting, &d, when, p, false)
+	if isUserError(err) { // the status 404 of a removed group would wrongly say that the report does not exist
+		_, message := api.Judge(err)
+		return Sent{}, invalid("The report was not sent. %s", message)
+	}
+	if err != nil {
+		return Sent{}, err
+	}
+	receipt, err := s.deliver(ctx, e, d.Record.To)
+	if errors.Is(err, mail.ErrUnconfirmed) {
+		return Sent{}, api.Refuse(api.ErrUnknown, "The mail server has not confirmed the report, but may still deliver it.")
+	}
+	if err != nil {
+		return Sent{}, api.Refuse(api.ErrBusy, "The report was not sent, because %v.", err)
+	}
+	return Sent{Period: p.label, Attached: e.file != nil, Warning: receipt.Problem}, nil
+}

@@ -1,0 +1,67 @@
+package reports
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+
+	"dormouse/internal/domain/search"
+	"dormouse/node/core/owner"
+	"dormouse/node/core/system"
+	"dormouse/node/service/dataout/mail"
+)
+
+// Mailer submits emails. It is implemented by *mail.Server, which may be nil.
+type Mailer interface {
+	CheckRecipients(to []string) error
+	Send(ctx context.Context, to []string, m *mail.Message) (mail.Receipt, error)
+}
+
+// Options configure a Service. All fields except BaseURL are required. The functions name tenants in their stored
+// form (see access.Stored).
+type Options struct {
+	Group     *system.Group
+	Mail      Mailer
+	BaseURL   string              // of the web interface, for links
+	Exporters map[string]Exporter // by the type of report
+
+	Tenants   func() ([]string, error)
+	Suspended func() map[string]bool
+	// ResolveGroups returns the groups that the terms of each search filter name.
+	ResolveGroups func(ctx context.Context, tenant string, searches ...search.Search) ([]search.Groups, error)
+}
+
+// Service manages and sends the reports of all tenants. Its methods are safe for concurrent use.
+type Service struct {
+	o      Options
+	door   *owner.Door
+	logger *slog.Logger
+	runner *owner.Runner
+
+	running   context.Context              // ends when the node stops; set by Run
+	defined   atomic.Pointer[[]definition] // the reports of all tenants, at most watchEvery old
+	requested sync.Map                     // has a key for each tenant for which SendNow is running
+}
+
+// New returns a Service. It sends nothing on schedule until Run is called.
+func New(o Options) *Service {
+	s := &Service{o: o}
+	s.door, _ = o.Group.Door()
+	s.logger = s.door.Logger
+	if s.logger == nil {
+		s.logger = slog.New(slog.DiscardHandler)
+	}
+	s.defined.Store(new([]definition))
+	s.runner = s.door.NewRunner("cannot yet send the reports that are due", s.sendDue)
+	return s
+}
+
+// Door implements owner.Service.
+func (s *Service) Door() (*owner.Door, string) { return s.door, "" }
+
+// In implements owner.Service. It returns s itself, because one Service serves all tenants.
+func (s *Service) In(string) *Service { return s }
+
+// System implements system.Service.
+func (s *Service) System() *system.Group { return s.o.Group }

@@ -1,0 +1,212 @@
+package reports
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/internal/domain/search"
+	"dormouse/internal/testkit/storetest"
+	"dormouse/node/api/access"
+	"dormouse/node/core/nodetest"
+	"dormouse/node/core/owner"
+	"dormouse/node/core/system"
+	"dormouse/node/core/system/systemtest"
+	"dormouse/node/service/dataout/mail"
+)
+
+// world runs services on one system group in memory, in simulated time that begins on 1 January 2000 at 12:00 UTC.
+// It plays the SMTP server and the exporters.
+type world struct {
+	*Service
+	t     *testing.T
+	store *fullStore
+	group *system.Group
+	admin *access.Principal
+	stop  func()
+
+	mu        sync.Mutex
+	mails     []sentMail
+	suspended bool
+	awaited   bool // readings of every period have not arrived
+	groups    []string
+	respond   func(ctx context.Context, m sentMail) (mail.Receipt, error) // nil accepts every email
+	export    func(ctx context.Context, w io.Writer) error                // nil writes a small file
+}
+
+type sentMail struct {
+	mail.Message
+	to []string
+}
+
+// fullStore is a system group whose commits fail while full is true.
+type fullStore struct {
+	*systemtest.Store
+	full atomic.Bool
+}
+
+func (s *fullStore) Propose(term uint64, b *wire.Batch, done func(error)) {
+	if s.full.Load() {
+		go done(endpoint.ErrFull)
+		return
+	}
+	s.Store.Propose(term, b, done)
+}
+
+func inWorld(t *testing.T, scenario func(w *world)) {
+	synctest.Test(t, func(t *testing.T) {
+		w := &world{t: t, store: &fullStore{Store: systemtest.New()}, admin: system.NodeIn("acme"), groups: []string{"North"}}
+		w.wait(12 * time.Hour)
+		gate := nodetest.New(new(storetest.Store), nil)
+		door := owner.NewDoor(owner.Options{Env: gate.Env, Logger: slog.New(slog.DiscardHandler)})
+		w.group = system.New(system.Options{Store: w.store, Door: door})
+		door.Open(gate, w.group)
+		w.Service, w.stop = w.startNode()
+		scenario(w)
+	})
+}
+
+// startNode runs a further service, which believes that it leads all shards.
+func (w *world) startNode() (s *Service, stop func()) {
+	s = New(Options{
+		Group: w.group, Mail: w, BaseURL: "https://iot.example.com/",
+		Exporters: map[string]Exporter{TypeConsumption: w, TypeAlarms: w}, ResolveGroups: w.resolveGroups,
+		Tenants: func() ([]string, error) { return []string{"", "acme"}, nil },
+		Suspended: func() map[string]bool {
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			return map[string]bool{"acme": w.suspended}
+		},
+	})
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() { s.Run(ctx) })
+	stop = func() { cancel(); running.Wait() }
+	w.t.Cleanup(stop)
+	return s, stop
+}
+
+func (w *world) restart() {
+	w.stop()
+	w.Service, w.stop = w.startNode()
+}
+
+// wait advances the simulated time.
+func (w *world) wait(d time.Duration) {
+	<-time.After(d)
+	synctest.Wait()
+}
+
+// set changes the fields that the services read concurrently.
+func (w *world) set(change func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	change()
+}
+
+func (w *world) check(err error) {
+	w.t.Helper()
+	if err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+// add creates the report "north" with two recipients.
+func (w *world) add(every string) {
+	w.t.Helper()
+	_, err := w.Create(w.t.Context(), w.admin, Change{
+		Name: "north", Type: new(TypeConsumption), Query: new("q=group:North&series=W.use"), Every: &every,
+		Format: new(CSV), To: []string{"a@example.com", "b@example.com"},
+	})
+	w.check(err)
+}
+
+func (w *world) update(c Change) {
+	w.t.Helper()
+	_, err := w.Update(w.t.Context(), w.admin, "north", c)
+	w.check(err)
+}
+
+// expectMails checks the periods of all emails that the SMTP server has accepted, and returns the emails.
+func (w *world) expectMails(periods ...string) (mails []sentMail) {
+	w.t.Helper()
+	w.set(func() { mails = slices.Clone(w.mails) })
+	var got []string
+	for _, m := range mails {
+		got = append(got, m.Subject[strings.LastIndex(m.Subject, " ")+1:])
+	}
+	if !slices.Equal(got, periods) {
+		w.t.Fatalf("the emails cover %v, want %v", got, periods)
+	}
+	return mails
+}
+
+// expectState checks the report "north". The argument lastError is a part of the message, or "" for no error.
+func (w *world) expectState(state, lastPeriod, lastError string) {
+	w.t.Helper()
+	r, err := w.Get("acme", "north")
+	w.check(err)
+	hasError := r.LastError != nil
+	if r.State != state || r.LastPeriod != lastPeriod || hasError != (lastError != "") ||
+		hasError && !strings.Contains(r.LastError.Message, lastError) {
+		w.t.Fatalf("the report is %+v with the error %+v", r, r.LastError)
+	}
+}
+
+func (w *world) CheckRecipients(to []string) error {
+	return (&mail.Server{Domains: mail.Domains{"example.com"}}).CheckRecipients(to)
+}
+
+func (w *world) Send(ctx context.Context, to []string, message *mail.Message) (r mail.Receipt, err error) {
+	m := sentMail{*message, to}
+	var respond func(context.Context, sentMail) (mail.Receipt, error)
+	if w.set(func() { respond = w.respond }); respond != nil {
+		r, err = respond(ctx, m)
+	}
+	if err == nil {
+		w.set(func() { w.mails = append(w.mails, m) })
+	}
+	return r, err
+}
+
+func (w *world) Check(context.Context, string, string, string) error { return nil }
+
+func (w *world) Link(e Export) string { return "/download?from=" + e.From.Format(time.DateOnly) }
+
+func (w *world) Write(ctx context.Context, to io.Writer, e Export) (string, error) {
+	var awaited bool
+	w.set(func() { awaited = w.awaited })
+	if awaited && e.MayWait {
+		return "", ErrAwaited
+	}
+	var export func(context.Context, io.Writer) error
+	if w.set(func() { export = w.export }); export != nil {
+		if err := export(ctx, to); err != nil {
+			return "", err
+		}
+		return "Total: 7 l\n", nil
+	}
+	_, err := fmt.Fprintln(to, e.Tenant, e.Query, e.From.Format(time.RFC3339), e.To.Format(time.RFC3339))
+	return "", err
+}
+
+func (w *world) resolveGroups(context.Context, string, ...search.Search) ([]search.Groups, error) {
+	groups := search.Groups{}
+	w.set(func() {
+		for _, name := range w.groups {
+			groups[name] = []ids.Object{1}
+		}
+	})
+	return []search.Groups{groups}, nil
+}

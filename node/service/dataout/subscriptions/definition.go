@@ -1,0 +1,182 @@
+package subscriptions
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"regexp"
+	"strconv"
+	"time"
+
+	"dormouse/actors/changelog"
+	"dormouse/internal/util/msgcode"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/core/system"
+	"dormouse/node/service/dataout/feed"
+	"dormouse/node/service/dataout/target"
+)
+
+// These constants limit the subscriptions that a tenant can define.
+const (
+	maxSubscriptions = 16        // per tenant
+	maxRateLimit     = 1_000_000 // messages per second
+)
+
+// record is the definition of a subscription as it is stored in JSON (docs/formats/subscriptions.md).
+type record struct {
+	ID      uint64          `json:"id,string"` // random, so a subscription that reuses a name gets a different ID
+	Created time.Time       `json:"created"`
+	Kinds   changelog.Kinds `json:"kinds"`
+	// FormerKinds are the kinds of changes that have been removed from Kinds. Dead letters and recent
+	// messages may still have these kinds.
+	FormerKinds changelog.Kinds `json:"formerKinds,omitempty"`
+	Filter      string          `json:"filter,omitempty"`
+	Target      target.Config   `json:"target"`            // without secrets
+	Sealed      []byte          `json:"sealed,omitempty"`  // target.Secrets as encrypted JSON
+	SecretNames []string        `json:"secrets,omitempty"` // names of the secrets in Sealed
+	RateLimit   int             `json:"rateLimit,omitempty"`
+	PauseReason string          `json:"paused,omitempty"`    // empty unless the subscription is paused
+	PauseCode   msgcode.Code    `json:"pauseCode,omitempty"` // releases before 0.5.0 stored only PauseReason
+	RewoundTo   time.Time       `json:"rewoundTo,omitzero"`  // time of the last rewind's destination, for the audit log
+	// CommandSession identifies the MQTT session in which the broker queues commands. It gets a new
+	// random value whenever commands are enabled or their broker or topic changes, so that commands
+	// queued in an older session never run.
+	CommandSession uint32 `json:"commandSession,omitempty"`
+}
+
+var kind = system.NewKind("subscription", access.TenantAdmin, maxSubscriptions, (*record).check).Showing((*record).auditView)
+
+// check validates the kinds, the filter and the rate limit of a subscription, and verifies that its
+// target contains no unencrypted secret.
+func (r *record) check() error {
+	switch _, err := feed.ParseFilter(r.Filter); {
+	case r.Kinds == 0:
+		return fmt.Errorf("kinds: must include at least one of %s", changelog.AllKinds)
+	case err != nil:
+		return fmt.Errorf("filter: %w", err)
+	case r.RateLimit < 0 || r.RateLimit > maxRateLimit:
+		return fmt.Errorf("rateLimit: must be from 1 to %d messages per second, or 0 for no limit", maxRateLimit)
+	case len(r.Target.Names()) > 0:
+		return errors.New("target: cannot be stored because it contains an unencrypted secret")
+	}
+	return nil
+}
+
+// auditView returns the subscription as the audit log records it, without the encrypted secrets and
+// with each certificate replaced by its size.
+func (r *record) auditView() any {
+	to := r.Target
+	to.URL = auditURL(&to)
+	for _, pem := range []*string{&to.CA, &to.Certificate} {
+		if *pem != "" {
+			*pem = fmt.Sprintf("%d bytes", len(*pem))
+		}
+	}
+	return struct {
+		Kinds     []string      `json:"kinds"`
+		Filter    string        `json:"filter,omitempty"`
+		Target    target.Config `json:"target"`
+		Secrets   []string      `json:"secrets,omitempty"`
+		RateLimit int           `json:"rateLimit,omitempty"`
+		Paused    string        `json:"paused,omitempty"`
+		PauseCode msgcode.Code  `json:"pauseCode,omitempty"`
+		RewoundTo time.Time     `json:"rewoundTo,omitzero"`
+	}{r.Kinds.Names(), r.Filter, to, r.SecretNames, r.RateLimit, r.PauseReason, r.PauseCode, r.RewoundTo}
+}
+
+// auditURL returns a target's URL for the audit log. It redacts the path and the query of a webhook
+// URL, because many receivers use them as a secret.
+func auditURL(c *target.Config) string {
+	if u, err := url.Parse(c.URL); c.Type == "webhook" && err == nil && (len(u.Path) > 1 || u.RawQuery != "") {
+		return u.Scheme + "://" + u.Host + "/…"
+	}
+	return c.URL
+}
+
+// definition is a stored subscription together with its tenant. The tenant is given in its stored form
+// (see access.Stored).
+type definition struct {
+	system.Defined[record]
+	tenant string
+}
+
+func (d *definition) reader() feed.Reader {
+	return feed.Reader{Tenant: d.tenant, ID: d.Record.ID, Service: changelog.Subscriptions}
+}
+
+func (d *definition) present() Subscription {
+	r := &d.Record
+	return Subscription{
+		Name: d.Name, ID: strconv.FormatUint(r.ID, 10), Kinds: r.Kinds.Names(), Filter: r.Filter, Target: r.Target,
+		Secrets: append([]string{}, r.SecretNames...), RateLimit: r.RateLimit, Paused: r.PauseReason != "",
+	}
+}
+
+var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
+
+func checkName(name string) error {
+	if !validName.MatchString(name) {
+		return api.RefuseField(api.ErrUnprocessable, "name", "%.80q must consist of 1 to 64 letters, digits, dots, hyphens or underscores, and must begin with a letter or digit.", name)
+	}
+	return nil
+}
+
+// find returns a tenant's subscription from this node's copy of the system group. It returns
+// api.ErrNotFound if there is no subscription with that name.
+func (s *shared) find(tenant, name string) (definition, error) {
+	d, found, err := kind.Get(s.o.Group, access.Named(tenant), name)
+	if err == nil && !found {
+		err = api.Refuse(api.ErrNotFound, "The subscription %.80q does not exist.", name)
+	}
+	return definition{d, tenant}, err
+}
+
+// findFor returns the named subscription of a user's tenant. It returns an error unless the user is a
+// tenant administrator who may read all kinds of changes that the subscription forwards.
+func (s *shared) findFor(by *access.Principal, name string) (definition, error) {
+	d, err := s.find(access.Stored(by.Tenant), name)
+	if err == nil {
+		err = by.Must(access.TenantAdmin | feed.ReadPermissions(d.Record.Kinds))
+	}
+	return d, err
+}
+
+// definitionsOf returns a tenant's subscriptions, sorted by name.
+func (s *shared) definitionsOf(tenant string) ([]definition, error) {
+	stored, err := kind.List(s.o.Group, access.Named(tenant), "", maxSubscriptions)
+	list := make([]definition, len(stored))
+	for i, d := range stored {
+		list[i] = definition{d, tenant}
+	}
+	return list, err
+}
+
+// allDefinitions returns the subscriptions of all tenants.
+func (s *shared) allDefinitions() (all []definition, err error) {
+	tenants, err := s.o.Tenants()
+	if err != nil {
+		return all, err
+	}
+	for _, tenant := range tenants {
+		list, err := s.definitionsOf(tenant)
+		all = append(all, list...)
+		if err != nil {
+			return all, err
+		}
+	}
+	return all, nil
+}
+
+// PauseRestored takes a wire.ClassDefinition record from a backup, and returns its value with the
+// subscription paused. It returns nil if the record is not a subscription or is already paused. Without
+// this step, a restored copy of a cluster would publish to the production targets.
+func PauseRestored(key, value []byte) ([]byte, error) {
+	return kind.Rewrite(key, value, func(r *record) bool {
+		if r.PauseReason != "" {
+			return false
+		}
+		r.PauseReason = "the server was restored from a backup"
+		return true
+	})
+}

@@ -1,0 +1,13 @@
+// Package decoders decodes values from devices with HTTP services, scripts and built-in decoders, and
+// records the results.
+//
+//	endpoint ── value, in the batch that acknowledges it ──▶ queue (actors/decoding)
+//	leader of the shard: Run ── POST ──▶ service ──▶ endpoint.Decoded: recorded, and removed
+//	                         └─ lane ──▶ worker ──▶ internal/domain/decoder/decoded ──▶ endpoint.DecodedInside: also kept
+//
+// The leader of a device's shard sends each value at least once, and uses the same ID for every
+// attempt. A decoder that hangs does not delay other decoders, and no response uses more memory than
+// MaxAnswer. Requests are sent only to addresses that the operator allows (node/core/outbound).
+//
+// Decoders are stored as definitions in node/core/system. Their secrets are encrypted and are never shown.
+package decoders

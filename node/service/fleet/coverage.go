@@ -1,0 +1,68 @@
+package fleet
+
+import (
+	"context"
+	"slices"
+
+	"dormouse/actors/replacement"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/internal/domain/attributes"
+	"dormouse/internal/domain/search"
+	"dormouse/internal/domain/search/devicetexts"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/service/coverage"
+)
+
+// CountResolved counts the devices that match a search whose groups the caller has resolved, possibly in a planned tree.
+func (f *Fleet) CountResolved(ctx context.Context, s search.Search, groups search.Groups) (api.FoundCount, error) {
+	all, gaps, err := f.searchCluster(ctx, s, searchRequest{Limit: 1, NamesOnly: true, Groups: groups})
+	return api.FoundCount{Total: all.Total, Exact: gaps.None()}, err
+}
+
+// DescribeDevice reads what stored items can select a device by. If withoutInherited is true, it leaves out what the device
+// has received from the device that it replaces.
+func (f *Fleet) DescribeDevice(id ids.Object, withoutInherited bool) (coverage.Device, error) {
+	v := f.request()
+	device, err := v.requireDevice(id)
+	if err != nil {
+		return coverage.Device{}, err
+	}
+	groups, err := v.graph().Related(id, platform.AssetParents)
+	if err != nil {
+		return coverage.Device{}, err
+	}
+	fragments, _ := platform.ParseFragments([]byte(device.Record.Settings.Fragments)) // an empty string yields no fragments
+	if t := device.Record.Replacement().Previous; withoutInherited {
+		fragments = fragments.Merge(t.Revert(replacement.DetailsOf(fragments, t.Given)))
+		groups = slices.DeleteFunc(groups, func(group ids.Object) bool { return slices.Contains(t.Groups, group) })
+	}
+	d := coverage.Device{ID: id, Replaces: device.Record.Replacement().Previous.Link, Fragments: fragments.Append(nil)}
+	d.Device = devicetexts.Describe([]byte(device.Record.Name), d.Fragments)
+	d.Groups = groups
+	d.Attributes = attributes.Read(fragments.Get(attributes.Fragment))
+	p, err := v.pairOf(&device, false)
+	if p.successor != nil {
+		d.Successor = p.successor.ID.Object()
+	}
+	return d, err
+}
+
+// EndDeviceIDs returns the devices behind a gateway. Any other object has none.
+func (f *Fleet) EndDeviceIDs(gateway ids.Object) (all []ids.Object, err error) {
+	list, err := f.request().endDevicesOf(gateway)
+	for _, entry := range list {
+		all = append(all, entry.ID.Object())
+	}
+	return all, err
+}
+
+// TenantOfDevice returns the name of the tenant that a device belongs to, which need not be that of f.
+func (f *Fleet) TenantOfDevice(id ids.Object) (string, error) {
+	device, err := f.everybody().request().requireDevice(id)
+	if err != nil {
+		return "", err
+	}
+	return access.Named(device.Record.Tenant), nil
+}

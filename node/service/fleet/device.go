@@ -1,0 +1,95 @@
+package fleet
+
+import (
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/wire"
+	"dormouse/node/api"
+	"dormouse/node/core/present"
+)
+
+const deviceType = present.DeviceType
+
+// records are the two of an endpoint. Only view.device fills in their Presence.
+type records = present.Device
+
+// records reads an endpoint; found is false where it was deleted meanwhile, or is
+// not the view's.
+func (v view) records(id ids.Endpoint) (r records, found bool, err error) {
+	shard, key := v.env.Shards.Of(id), wire.EndpointKey(id)
+	registration, found, err := v.get(shard, wire.ClassRegistration, key)
+	if err != nil || !found {
+		return r, false, err
+	}
+	contact, found, err := v.get(shard, wire.ClassContact, key)
+	if err != nil || !found {
+		return r, false, err
+	}
+	r, err = parseRecords(id, registration, contact)
+	return r, err == nil && v.whose.has(r.Record.Tenant), err
+}
+
+// requireDevice is records for a device that must be there.
+func (v view) requireDevice(id ids.Object) (records, error) {
+	r, found, err := v.records(id.Endpoint())
+	if err == nil && !found {
+		err = api.Refuse(api.ErrNotFound, "There is no device with ID %s.", id)
+	}
+	return r, err
+}
+
+func parseRecords(id ids.Endpoint, registration, contact []byte) (r records, err error) {
+	r.ID = id
+	if r.Record, err = endpoint.ParseRegistration(registration); err != nil {
+		return r, fmt.Errorf("fleet: cannot read the registration of endpoint %016x: %w", uint64(id), err)
+	}
+	if err := r.Contact.Parse(contact); err != nil {
+		return r, fmt.Errorf("fleet: cannot read the contact record of endpoint %016x: %w", uint64(id), err)
+	}
+	return r, nil
+}
+
+// managedObject shows a device as the platform does.
+func (v view) managedObject(r records, now time.Time) platform.ManagedObject {
+	m := v.device(r, now).ManagedObject()
+	v.addAlarmCounts(&m, r.Record.Tenant, r.Contact.Data, true)
+	return m
+}
+
+// device adds to the records what follows from the clock.
+func (v view) device(r records, now time.Time) *present.Device {
+	if r.Session = r.Contact.Session != nil; r.Record.Registered {
+		r.Silent, r.Listens, r.Expires = v.silent(r, now), r.Contact.Listens(now, v.env.Settings()), v.expires(r, now)
+		r.Quiet = v.quietObservations(&r, now)
+	}
+	return &r
+}
+
+// quietObservations reports for each observation of a device whether the device may have lost it.
+func (v view) quietObservations(r *records, now time.Time) []bool {
+	return r.Record.QuietObservations(&r.Contact, now, r.Contact.Listens(now, v.env.Settings()))
+}
+
+// silent reports a device that has said nothing for longer than it may. Outages are asked for
+// where it would be so without them.
+func (v view) silent(r records, now time.Time) bool {
+	late := func(o endpoint.Outages) bool {
+		at := endpoint.Unavailable(r.Record, &r.Contact, o)
+		return !at.IsZero() && now.After(at)
+	}
+	return late(nil) && late(v.outagesOf(v.env.Shards.Of(r.ID), now))
+}
+
+// raw encodes what always can be encoded.
+func raw(v any) json.RawMessage {
+	b, err := json.Marshal(v)
+	if err != nil {
+		panic("fleet: " + err.Error())
+	}
+	return b
+}

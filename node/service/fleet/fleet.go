@@ -1,0 +1,109 @@
+package fleet
+
+import (
+	"context"
+	"log/slog"
+	"math"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/node/api"
+	"dormouse/node/core/listing"
+	"dormouse/node/core/owner"
+	"dormouse/node/core/owner/keylock"
+	"dormouse/node/core/services"
+	"dormouse/node/service/binaries"
+	"dormouse/node/service/credentials"
+)
+
+// Finder is a State that looks for a key in many shards at once.
+type Finder interface {
+	// Find visits what there is of a key in those of the shards that can be read
+	// now, in any order.
+	Find(ctx context.Context, class wire.Class, key []byte, in []ids.Shard, visit func(value []byte))
+}
+
+// Fleet implements api.Backend, as one tenant sees it. Its methods may be called
+// concurrently, at any node: what they change is changed where its shard is led. A change of
+// several shards is made of steps, each a method of its own that may be carried out twice.
+type Fleet struct {
+	view
+	*common
+}
+
+// common is what the fleets of all tenants share.
+type common struct {
+	door   *owner.Door
+	logger *slog.Logger
+
+	credentials *credentials.Store
+	connector   Connector
+
+	// objects orders the changes of managed objects that are no devices: a
+	// change holds the lock of its object from reading to commit.
+	objects keylock.Set[[16]byte]
+	// keys holds a client's Idempotency-Key while its first use is under way.
+	keys keylock.Set[[16]byte]
+	// replacing holds a tenant's name while one of its devices is being replaced.
+	replacing keylock.Set[string]
+
+	tenants   Tenants
+	ownerHook services.Hook
+	// rewriteFilters is nil unless OnGroupRename has set it.
+	rewriteFilters services.FilterRewriter
+	// listFilters is nil unless ProtectFilters has set it.
+	listFilters services.FilterLister
+	// retention is nil unless ProtectData has set it.
+	retention Retention
+	// limitedViews is nil unless SetLimitedViews has set it.
+	limitedViews LimitedViews
+
+	hasServerCertificate func(name string) bool // may be nil
+
+	sorting chan struct{} // a place for each list that is being sorted
+
+	nodeName  func(ids.Node) string // of Follow
+	overviews listing.Counts[api.Overview]
+	censuses  listing.Counts[api.Census]
+
+	groupTrees   groupTreeCache
+	groupIndexes groupIndexes
+
+	limits BinaryLimits
+	parts  binaries.Cache
+	files  fileCache
+
+	updates firmwareHost
+
+	operationSweep *owner.Runner
+	recordSweeps   []*owner.Runner
+}
+
+var _ api.Backend = (*Fleet)(nil)
+
+// New joins the API to the owners of shards and to the credentials of endpoints, as
+// management sees it. state reads all shards, wherever they are.
+func New(env *endpoint.Env, state endpoint.State, door *owner.Door, c *credentials.Store, logger *slog.Logger) *Fleet {
+	f := &Fleet{view{env: env, state: state, whole: state, outages: newOutages()}, &common{
+		door: door, credentials: c, logger: logger, ownerHook: dropHistory, sorting: make(chan struct{}, maxOrdered),
+		limits: BinaryLimits{File: math.MaxInt64},
+	}}
+	f.operationSweep, f.recordSweeps = door.NewRunner("sweep", daily(f.sweepOperations)), f.newRecordSweeps()
+	f.Govern(Tenants{})
+	return f
+}
+
+// In is the fleet as a tenant sees it, by the name that records have for it: "" is
+// management, which New means. What belongs to others is not there.
+func (f *Fleet) In(tenant string) *Fleet {
+	in := *f
+	in.whose = whose{tenant: tenant}
+	return &in
+}
+
+// Door implements owner.Service.
+func (f *Fleet) Door() (*owner.Door, string) { return f.door, f.whose.tenant }
+
+// Credentials implements api.Backend.
+func (f *Fleet) Credentials() api.Credentials { return f.credentials.In(f.whose.tenant) }

@@ -1,0 +1,199 @@
+package fleet
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/internal/domain/provision"
+	"dormouse/node/api"
+	"dormouse/node/core/owner"
+	"dormouse/node/service/groups/grouptable"
+)
+
+// This file has the two ways to create a device group: by its path, and as a managed object.
+
+// splitGroupPath returns the normalized names of a path, or an error if the path exceeds a limit.
+func splitGroupPath(path string) ([]string, error) {
+	names := provision.GroupNames(path)
+	isInvalid := func(name string) bool { return name == "" || len(name) > platform.MaxName }
+	if len(names) == 0 || len(names) > MaxGroupDepth || slices.ContainsFunc(names, isInvalid) {
+		return nil, api.Refuse(api.ErrUnprocessable, "A group path must consist of 1 to %d names, separated "+
+			"by slashes, and each name must have 1 to %d bytes, but the path is %.80q.", MaxGroupDepth, platform.MaxName, path)
+	}
+	return names, nil
+}
+
+func checkGroupName(name string) error {
+	if len(name) > platform.MaxName {
+		return api.Refuse(api.ErrUnprocessable, "The name of a group must not be longer than %d bytes, but it has %d.", platform.MaxName, len(name))
+	}
+	return nil
+}
+
+// isGroupAfter reports whether a managed object with the given fragments is a device group after a change.
+func isGroupAfter(before platform.Fragments, c platform.ObjectChange) bool {
+	return before.Merge(c.Fragments).Get(isGroup) != nil
+}
+
+type pathArgs struct {
+	atCoordinator
+	Parent  ids.Object `json:"parent,omitempty"`
+	Names   []string   `json:"names"`
+	AnyCase bool       `json:"anyCase,omitempty"` // see groupIndex.find
+}
+
+// ensurePath returns the group at a path below a parent, or below the top of the tree if the parent is 0. It creates
+// the missing groups. Groups that were created by their path are found without the coordinator.
+func (f *Fleet) ensurePath(ctx context.Context, parent ids.Object, names []string, anyCase bool) (ids.Object, error) {
+	for i, name := range names {
+		id, exists, err := f.groupIn(ctx, parent, name)
+		if err != nil {
+			return 0, err
+		}
+		if !exists {
+			return createGroupPath(ctx, f, pathArgs{f.coordinator(), parent, names[i:], anyCase})
+		}
+		parent = id
+	}
+	return parent, nil
+}
+
+var createGroupPath = coordinated("createGroupPath", owner.Again, (*Fleet).createGroupPath)
+
+// createGroupPath creates no group unless the tenant has room for all that are missing.
+func (f *Fleet) createGroupPath(ctx context.Context, a *pathArgs) (ids.Object, error) {
+	defer f.lockGroups(ctx)()
+	x, err := f.loadGroupIndex(ctx)
+	if err != nil {
+		return 0, err
+	}
+	parent := a.Parent
+	for i, name := range a.Names {
+		id, err := f.findGroup(x, parent, name, a.AnyCase)
+		if err == nil && id == 0 {
+			err = x.checkRoom(len(a.Names) - i)
+			if err == nil {
+				id, err = f.makeGroup(ctx, x, parent, name)
+			}
+		}
+		if err != nil {
+			return 0, err
+		}
+		parent = id
+	}
+	return parent, nil
+}
+
+// findGroup is like groupIndex.find, but confirms the result with the stored group.
+func (f *Fleet) findGroup(x *groupIndex, parent ids.Object, name string, anyCase bool) (ids.Object, error) {
+	for confirmed := ids.Object(0); ; {
+		id := x.find(parent, name, anyCase)
+		if id == 0 || id == confirmed {
+			return id, nil
+		}
+		if err := f.reindexGroup(x, id); err != nil {
+			return 0, err
+		}
+		confirmed = id
+	}
+}
+
+// makeGroupTimeout limits the two commits of a new subgroup. They continue if the client disconnects, because the
+// first one alone leaves the group at the top level.
+const makeGroupTimeout = 15 * time.Second
+
+// makeGroup creates a group below a parent, and adds it to the index.
+func (f *Fleet) makeGroup(ctx context.Context, x *groupIndex, parent ids.Object, name string) (ids.Object, error) {
+	id, _, err := f.groupIn(ctx, parent, name)
+	if err != nil {
+		return 0, err
+	}
+	c := platform.ObjectChange{Name: &name, Type: new(grouptable.TopType), Fragments: platform.Fragments{{Name: isGroup, Raw: json.RawMessage("{}")}}}
+	if parent != 0 {
+		c.Type = new(grouptable.SubgroupType)
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), makeGroupTimeout)
+	defer cancel()
+	var m platform.ManagedObject
+	if id != 0 {
+		m, err = makeObject.Call(ctx, f, objectArgs{ID: id, Change: c})
+	} else {
+		m, err = createObject.Call(ctx, f, createObjectArgs{In: f.home(api.IdempotencyKey{}), Change: c})
+	}
+	if err == nil {
+		err = f.join(ctx, parent, m.ID)
+	}
+	if err != nil {
+		f.groupIndexes.set(f.whose.tenant, nil) // the group may exist nevertheless
+		return 0, err
+	}
+	return m.ID, f.reindexGroup(x, m.ID)
+}
+
+// groupIn examines the IDs that a group gets when it is created by its path. It returns the group that has the
+// parent and the name, or else the first unused ID. That ID is 0 if renamed or moved groups have all of them.
+func (f *Fleet) groupIn(ctx context.Context, parent ids.Object, name string) (id ids.Object, exists bool, err error) {
+	for place := range groupPlaces {
+		id := f.request().groupID(parent, place, name)
+		m, found, err := f.everybodys().object(id, time.Now())
+		if err != nil || !found {
+			return id, false, err
+		}
+		switch here, err := f.isIn(&m, parent, name); {
+		case err != nil:
+			return 0, false, err
+		case here:
+			return id, true, f.join(ctx, parent, id)
+		}
+	}
+	return 0, false, nil
+}
+
+type newGroupArgs struct {
+	atCoordinator
+	Object createObjectArgs `json:"object"`
+}
+
+func (a newGroupArgs) HasKey() bool { return a.Object.HasKey() }
+
+var createGroup = coordinated("createGroup", owner.Keyed, (*Fleet).createGroup)
+
+// ampleRoom is the number of further groups that a tenant must have room for so that its groups are created
+// concurrently. Closer to the limit, each group is counted before the next is created.
+const ampleRoom = 1000
+
+// createGroup creates a managed object that is a device group.
+func (f *Fleet) createGroup(ctx context.Context, a *newGroupArgs) (m platform.ManagedObject, err error) {
+	if name := a.Object.Change.Name; name != nil {
+		if err := checkGroupName(*name); err != nil {
+			return m, err
+		}
+	}
+	unlock := f.lockGroups(ctx)
+	defer unlock()
+	x, err := f.loadGroupIndex(ctx)
+	if err == nil {
+		err = x.checkRoom(1)
+	}
+	if err != nil {
+		return m, err
+	}
+	isConcurrent := len(x.groups)+ampleRoom <= maxGroups
+	if isConcurrent {
+		unlock()
+	}
+	m, err = createObject.Call(ctx, f, a.Object)
+	if isConcurrent {
+		defer f.lockGroups(ctx)()
+	}
+	if err != nil {
+		f.groupIndexes.set(f.whose.tenant, nil) // the group may exist nevertheless
+		return m, err
+	}
+	f.refreshIndex(m.ID)
+	return m, nil
+}

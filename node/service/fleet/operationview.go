@@ -1,0 +1,41 @@
+package fleet
+
+import (
+	"time"
+
+	"dormouse/actors/command"
+	"dormouse/actors/operations"
+	"dormouse/codec/platform"
+	"dormouse/node/core/present"
+)
+
+// presentOperation converts a stored operation to its API form. It adds the device's name, the reason
+// why a pending operation is waiting and the progress of a firmware update, and redacts secrets.
+func (v view) presentOperation(op *operations.Operation) (platform.Operation, error) {
+	p, err := present.Operation(op)
+	if err != nil {
+		return p, err
+	}
+	now := time.Now()
+	r, found, err := v.records(op.Device.Endpoint())
+	if err != nil {
+		return p, err
+	}
+	if found {
+		command.BlankOperation(&p, v.env.ModelOf(r.Record.Tenant))
+		p.DeviceName = v.managedObject(r, now).Name
+		p.Waiting, err = v.explainWait(op, &r, now)
+		if err == nil {
+			err = v.addFirmwareStatus(&p, op, &r, now)
+		}
+		return p, err
+	}
+	m, found, err := v.other(op.Device)
+	p.DeviceName = m.Name
+	if !found { // only an agent's operation keeps its secrets, because the agent needs them
+		command.BlankOperation(&p, v.env.ModelOf(v.whose.tenant))
+	} else if op.Status == operations.Pending {
+		p.Waiting = v.explainAgentWait(op)
+	}
+	return p, err
+}

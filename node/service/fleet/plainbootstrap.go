@@ -1,0 +1,126 @@
+package fleet
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"dormouse/actors/endpoint"
+	"dormouse/actors/keyring/plainbootstrap"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/wire"
+	"dormouse/node/api"
+	"dormouse/node/core/owner"
+	"dormouse/node/service/credentials/keyrotation"
+)
+
+// PermitPlainBootstrap implements keyrotation.Service.
+func (f *Fleet) PermitPlainBootstrap(ctx context.Context, r keyrotation.Permit) (keyrotation.Outcome, error) {
+	if !slices.Contains([]plainbootstrap.Permission{plainbootstrap.Once, plainbootstrap.Always, plainbootstrap.None}, r.Allow) {
+		return keyrotation.Outcome{}, api.Refuse(api.ErrUnprocessable, "allow: must be once, always or none.")
+	}
+	err := f.requireLevelOfGate()
+	if err != nil {
+		return keyrotation.Outcome{}, err
+	}
+	found, err := f.findKeys(ctx, r.Selection, keyQuery{After: r.After, Limit: keyrotation.PageSize, IsForPlain: true})
+	if err != nil {
+		return keyrotation.Outcome{}, err
+	}
+	if r.Allow == plainbootstrap.None || api.IsConfirmed(ctx, plainbootstrap.EffectCode) {
+		return f.changePageOfKeys(ctx, r.Page, found, keyChangeArgs{Permits: r.Allow})
+	}
+	// A device whose bootstrap is still open needs no permission for one bootstrap, so nothing is stored for it.
+	if r.Allow == plainbootstrap.Once {
+		outcome, err := f.changePageOfKeys(ctx, r.Page, found, keyChangeArgs{ChecksPlainBootstrap: true})
+		if err != nil || len(outcome.Rejected) == 0 {
+			return outcome, err
+		}
+	}
+	return keyrotation.Outcome{Selection: r.Selection}, f.confirmPermit(ctx, r)
+}
+
+func (f *Fleet) confirmPermit(ctx context.Context, r keyrotation.Permit) error {
+	found, err := f.findKeys(ctx, r.Selection, keyQuery{After: r.After, IsForPlain: true})
+	if err != nil || found.Status.PlainBootstrap == 0 {
+		return err
+	}
+	return api.RequireConfirmation(ctx, r.Allow.Effect(found.Status.PlainBootstrap))
+}
+
+func (f *Fleet) permitPlainBootstrapOf(ctx context.Context, at owner.Here, id ids.Endpoint, a *keyChangeArgs) (keyrotation.Outcome, error) {
+	return keyrotation.Outcome{Changed: 1}, f.tell(ctx, at, id.Object(), func(reply func(error)) endpoint.Event {
+		return &endpoint.PermitPlainBootstrap{Permission: a.Permits, Reply: reply}
+	})
+}
+
+func (f *Fleet) checkPlainBootstrapOf(ctx context.Context, at owner.Here, id ids.Endpoint, _ *keyChangeArgs) (keyrotation.Outcome, error) {
+	return keyrotation.Outcome{Changed: 1}, f.tell(ctx, at, id.Object(), func(reply func(error)) endpoint.Event {
+		return &endpoint.CheckPlainBootstrap{Reply: reply}
+	})
+}
+
+// confirmTrigger reports whether an operation opens its device's plain bootstrap. It returns an error if the user has not
+// accepted that.
+func (f *Fleet) confirmTrigger(ctx context.Context, n *platform.NewOperation) (opens bool, err error) {
+	if !endpoint.TriggersBootstrap(n.Text) || f.env.Settings().PlainBootstrapAlways {
+		return false, nil
+	}
+	p, _, isConfigured, err := f.request().provisioned(n.Device)
+	if err != nil || !isConfigured || !plainbootstrap.ExposesSecrets(&p.Device) || p.Gate.IsAlwaysOpen {
+		return false, err
+	}
+	err = f.requireLevelOfGate()
+	if err != nil {
+		return false, err
+	}
+	return true, api.RequireConfirmation(ctx, plainbootstrap.TriggerEffect(1))
+}
+
+func (f *Fleet) requireLevelOfGate() error {
+	return format.Require(f.env.FormatLevel(), format.Eighth, "open a device's plain bootstrap")
+}
+
+// findPlainBootstrapOf is the result of a keyQuery with IsForPlain for one endpoint name.
+func (f *Fleet) findPlainBootstrapOf(name string) (result keyResult, err error) {
+	id := f.env.Key.Endpoint(name).Object()
+	p, _, isConfigured, err := f.request().provisioned(id)
+	if err != nil {
+		return result, err
+	}
+	if !isConfigured || p.Device.Endpoint != name || !plainbootstrap.ExposesSecrets(&p.Device) {
+		return result, api.Refuse(api.ErrNotFound, "endpointId %q is not a device that receives a key by plain bootstrap.", name)
+	}
+	result.Status.PlainBootstrap = 1
+	result.Devices = []keyHolder{{id, name}}
+	return result, nil
+}
+
+// collectPlainBootstraps runs a keyQuery with IsForPlain for the devices that scanTable has matched in a shard.
+func (l *searcher) collectPlainBootstraps(shard ids.Shard) error {
+	q := l.args.Keys
+	var found keyResult
+	var malformed error
+	err := l.state.Scan(shard, wire.ClassProvision, wire.EndpointKey(q.After.Endpoint()), nil, false, func(key, record []byte) bool {
+		id, _ := ids.ParseEndpoint(key) // every key of this class is an ID
+		_, isMatched := slices.BinarySearch(l.matched, id.Object())
+		if !isMatched || id.Object() == q.After {
+			return true
+		}
+		var p endpoint.Provision
+		p, malformed = endpoint.ParseProvision(record)
+		switch {
+		case !plainbootstrap.ExposesSecrets(&p.Device):
+		case q.Limit == 0:
+			found.Status.PlainBootstrap++
+		default:
+			found.Devices = append(found.Devices, keyHolder{id.Object(), p.Device.Endpoint})
+		}
+		return malformed == nil && (q.Limit == 0 || len(found.Devices) < q.Limit)
+	})
+	l.result.Keys.add(found)
+	l.result.Keys.keepFirst(q.Limit)
+	return errors.Join(err, malformed)
+}

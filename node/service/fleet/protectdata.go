@@ -1,0 +1,131 @@
+package fleet
+
+import (
+	"context"
+	"slices"
+
+	"dormouse/actors/decoding"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/wire"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/api/configcheck"
+)
+
+// Retention knows what changes of groups do to stored data. Package node/service/retention documents the methods.
+type Retention interface {
+	Review(ctx context.Context, tenant string, plan configcheck.Plan) ([]configcheck.Effect, error)
+	BeginRegrouping(tenant string) (end func(), err error)
+}
+
+// ProtectData sets the review that keeps every change of a group's members from expiring data without a confirmation. Call it
+// before the node starts serving requests.
+func (f *Fleet) ProtectData(r Retention) { f.retention = r }
+
+// unconfirmedLoss returns the first loss of data that changes of groups would cause, unless the request has confirmed it.
+func (f *Fleet) unconfirmedLoss(ctx context.Context, links ...configcheck.Link) (loss configcheck.Effect, err error) {
+	if f.retention == nil || api.IsConfirmed(ctx, configcheck.ExpireData) {
+		return loss, nil
+	}
+	effects, err := f.retention.Review(ctx, access.Named(f.whose.tenant), configcheck.Plan{Links: links})
+	if len(effects) > 0 {
+		loss = effects[0]
+	}
+	return loss, err
+}
+
+// protectData calls change, which changes a membership, unless that would let data expire. The routes for groups ask for a confirmation
+// beforehand, so a rejection concerns concurrent changes, and larger tasks, such as an import, in which nobody can be asked.
+func (f *Fleet) protectData(ctx context.Context, r platform.Relation, l configcheck.Link, change func(context.Context) error) error {
+	if r != platform.ChildAssets || f.retention == nil {
+		return runToEnd(ctx, change)
+	}
+	end, err := f.retention.BeginRegrouping(access.Named(f.whose.tenant))
+	if err != nil {
+		return err
+	}
+	defer end()
+	loss, err := f.unconfirmedLoss(ctx, l)
+	if err != nil {
+		return err
+	}
+	if loss.DataLoss == "" {
+		return runToEnd(ctx, change)
+	}
+	return api.Refuse(api.ErrConflict, "The membership of %s in the group %s was not changed, because a retention rule depends on it, and %s. "+
+		"To confirm that, first change the membership in a separate request, for example with the command `dormouse groups`.",
+		l.Member, l.Group, loss.DataLoss)
+}
+
+// confirmRelease requires a confirmation if only the rule of a group keeps some of a device's history. A released device
+// leaves its groups when another tenant takes its name, and nobody can be asked at that time.
+func (f *Fleet) confirmRelease(ctx context.Context, device ids.Object) error {
+	groups, err := f.request().graph().Related(device, platform.AssetParents)
+	if err != nil || len(groups) == 0 {
+		return err
+	}
+	return f.confirmLeaving(ctx, device, groups, " if another tenant takes the name, which removes the device from its groups")
+}
+
+// confirmUndo requires a confirmation if the new device of a replacement needs the groups that an undo takes away from it.
+func (f *Fleet) confirmUndo(ctx context.Context, a *replaceArgs) error {
+	p, err := f.request().planUndo(a)
+	if err != nil || p.successor == nil {
+		return nil // the undo itself reports the error, or has no groups to take away
+	}
+	groups := p.successor.Record.Replacement().Previous.Groups
+	return f.confirmLeaving(ctx, p.successor.ID.Object(), groups, " when the new device leaves the groups that it has inherited")
+}
+
+// confirmLeaving requires a confirmation if a device's data is kept for a shorter time without some of its groups. The argument when
+// ends the description of the loss.
+func (f *Fleet) confirmLeaving(ctx context.Context, device ids.Object, groups []ids.Object, when string) error {
+	var links []configcheck.Link
+	for _, group := range groups {
+		links = append(links, configcheck.Link{Group: group, Member: device, Removed: true})
+	}
+	loss, err := f.unconfirmedLoss(ctx, links...)
+	if err != nil || loss.DataLoss == "" {
+		return err
+	}
+	loss.DataLoss += when
+	return configcheck.Confirm(ctx, loss)
+}
+
+// NameOfGroup returns the name of one of the tenant's groups.
+func (f *Fleet) NameOfGroup(id ids.Object) (name string, found bool, err error) {
+	return f.request().groupName(id)
+}
+
+// TenantNameOf returns the name of the tenant that a managed object belongs to, or "" if the object does not exist.
+func (f *Fleet) TenantNameOf(id ids.Object) (string, error) {
+	tenant, found, err := f.everybodys().tenantOf(id)
+	if err != nil || !found {
+		return "", err
+	}
+	return access.Named(tenant), nil
+}
+
+// CountUndecoded counts the payloads of devices that wait for a decoder or for a model, and those that a decoder has failed on.
+func (f *Fleet) CountUndecoded(devices []ids.Object) (n int, err error) {
+	byShard := map[ids.Shard][]ids.Object{}
+	for _, id := range devices {
+		shard := f.env.Shards.OfObject(id)
+		byShard[shard] = append(byShard[shard], id)
+	}
+	prefix := decoding.TenantPrefix(f.whose.tenant)
+	for shard, own := range byShard {
+		err = f.request().state.Scan(shard, wire.ClassDecoding, prefix, wire.PrefixEnd(prefix), false, func(_, record []byte) bool {
+			device, _ := decoding.DeviceOf(record) // a malformed record belongs to no device
+			if slices.Contains(own, device) {
+				n++
+			}
+			return true
+		})
+		if err != nil {
+			return 0, err
+		}
+	}
+	return n, nil
+}

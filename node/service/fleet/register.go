@@ -1,0 +1,299 @@
+package fleet
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/actors/keyring"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/wire"
+	"dormouse/internal/domain/provision"
+	"dormouse/node/api"
+	"dormouse/node/core/listing"
+	"dormouse/node/core/owner"
+	"dormouse/node/service/credentials"
+)
+
+// Call names a change of a registration: made again, after an answer that was lost, it
+// does no harm.
+type Call uint64
+
+// NewCall is another one.
+func (f *Fleet) NewCall() Call { return Call(endpoint.NewSerial(time.Now(), 0, f.env.Random())) }
+
+// Register implements api.Devices.
+func (f *Fleet) Register(ctx context.Context, d provision.Device, once api.IdempotencyKey) (ids.Object, error) {
+	call := f.NewCall()
+	if !once.IsZero() {
+		call = callOf(once)
+	}
+	return f.registerAs(ctx, d, call, true)
+}
+
+// callOf names what is done under a key. It is less than any NewCall: serials grow.
+func callOf(once api.IdempotencyKey) Call {
+	mix := binary.BigEndian.Uint64(once.Name[:]) ^ binary.BigEndian.Uint64(once.Body[:])
+	return Call(mix>>4 | 1)
+}
+
+// RegisterAs is Register as one call.
+func (f *Fleet) RegisterAs(ctx context.Context, d provision.Device, call Call) (ids.Object, error) {
+	return f.registerAs(ctx, d, call, false)
+}
+
+func (f *Fleet) registerAs(ctx context.Context, d provision.Device, call Call, watch bool) (ids.Object, error) {
+	f.prepareKeyPair(&d)
+	err := registerDevice.Do(ctx, f, registerArgs{d.Endpoint, d.AppendRecord(nil), d.AppendKeys(nil), call, watch, false, credentials.ConsentOf(ctx)})
+	return f.env.Key.Endpoint(d.Endpoint).Object(), credentials.AskForConsent(err)
+}
+
+// registerArgs have the device as it is stored, and its keys: nodes know each other,
+// and arguments are never logged.
+type registerArgs struct {
+	Endpoint string `json:"endpoint"`
+	Record   []byte `json:"record"`
+	Keys     []byte `json:"keys"`
+	Call     Call   `json:"call"`
+	Watch    bool   `json:"watch,omitempty"` // its first messages are recorded: it is none of a file
+
+	Unclaimed bool `json:"unclaimed,omitempty"` // see RegisterUnclaimed
+	keyring.Consent
+}
+
+func (a registerArgs) Shard(env *endpoint.Env) ids.Shard {
+	return env.Shards.Of(env.Key.Endpoint(a.Endpoint))
+}
+
+// The endpoint knows the call.
+var registerDevice = owner.NewVoid("registerDevice", owner.Again, (*Fleet).registerDevice)
+
+func (f *Fleet) registerDevice(ctx context.Context, at owner.Here, a *registerArgs) error {
+	d, err := provision.ParseRecord(a.Record)
+	if err == nil {
+		err = d.SetKeys(a.Keys)
+	}
+	if err != nil {
+		return fmt.Errorf("fleet: cannot read a device configuration: %w", err)
+	}
+	ctx = credentials.WithConsent(ctx, a.Consent)
+	id := f.env.Key.Endpoint(a.Endpoint)
+	former, err := f.readFormerReferences(id)
+	if err == nil && a.Unclaimed {
+		err = f.credentials.In(f.whose.tenant).RegisterUnclaimed(ctx, at, d, uint64(a.Call))
+	} else if err == nil {
+		err = f.credentials.In(f.whose.tenant).Register(ctx, at, d, uint64(a.Call), 0)
+	}
+	if err != nil {
+		return err
+	}
+	if a.Watch {
+		f.startFirstRecording(at, id)
+	}
+	f.removeReferences(ctx, former)
+	return nil
+}
+
+// provisioned is what an operator said of a device, as it is stored, and the device.
+func (v view) provisioned(id ids.Object) (p endpoint.Provision, r records, found bool, err error) {
+	r, found, err = v.records(id.Endpoint())
+	if err != nil || !found {
+		return p, r, false, err
+	}
+	value, found, err := v.get(v.env.Shards.OfObject(id), wire.ClassProvision, wire.EndpointKey(r.ID))
+	if err != nil || !found {
+		return p, r, false, err
+	}
+	if p, err = endpoint.ParseProvision(value); err != nil {
+		return p, r, false, fmt.Errorf("fleet: cannot read the device configuration of endpoint %016x: %w", uint64(r.ID), err)
+	}
+	return p, r, true, nil
+}
+
+// registration is what is shown: what the managed object has too is as that says.
+func registration(p *endpoint.Provision, r *records) api.Registration {
+	return api.Registration{
+		ID: r.ID.Object(), Changed: p.Changed, Suspended: r.Contact.Suspended, Device: asObject(p.Device, r),
+	}
+}
+
+func asObject(d provision.Device, r *records) provision.Device {
+	kept, err := platform.ParseFragments([]byte(r.Record.Settings.Fragments))
+	if err != nil {
+		kept = nil // none are stored
+	}
+	return d.WithFragments(kept)
+}
+
+// requireProvisioned is provisioned for a device that an operator must have registered.
+func (v view) requireProvisioned(id ids.Object) (endpoint.Provision, records, error) {
+	p, r, found, err := v.provisioned(id)
+	if err == nil && !found {
+		err = api.Refuse(api.ErrNotFound, "There is no device configuration for a device with ID %s.", id)
+	}
+	return p, r, err
+}
+
+// Registration implements api.Devices.
+func (f *Fleet) Registration(_ context.Context, id ids.Object) (api.Registration, error) {
+	p, r, err := f.request().requireProvisioned(id)
+	if err != nil {
+		return api.Registration{}, err
+	}
+	return registration(&p, &r), nil
+}
+
+// Registrations implements api.Devices. The cursor is the ID of a managed object.
+func (f *Fleet) Registrations(ctx context.Context, p api.Page) (list api.List[api.Registration], err error) {
+	behind, err := objectCursor(p.Cursor)
+	if err != nil {
+		return list, err
+	}
+	from := behind
+	if p.Total {
+		from = 0
+	}
+	pager := listing.Pager[api.Registration]{Page: p, List: &list}
+	v := f.request()
+	err = v.eachRegistration(ctx, from, listing.Expected(p), func(p *endpoint.Provision, r *records) bool {
+		switch id := r.ID.Object(); {
+		case pager.Page.Cursor != "" && id <= behind:
+			return pager.Before()
+		case !pager.Wanted():
+			return pager.Pass()
+		default:
+			return pager.Add(registration(p, r), id.String)
+		}
+	})
+	return list, err
+}
+
+// eachRegistration visits those of the view in order, until visit says no more.
+func (v view) eachRegistration(ctx context.Context, from ids.Object, expected int, visit func(*endpoint.Provision, *records) bool) error {
+	class := wire.ClassProvision
+	if v.whose.scattered() {
+		class = wire.ClassObject // its devices, few of which have no registration
+	}
+	type entry struct {
+		provision endpoint.Provision
+		records   records
+		found     bool
+	}
+	load := func(id ids.Object) (e entry, err error) {
+		e.provision, e.records, e.found, err = v.provisioned(id)
+		return e, err
+	}
+	return listing.EachID(ctx, v.state, expected, v.streamsFrom(class, from), load, func(e entry) (bool, error) {
+		return !e.found || visit(&e.provision, &e.records), nil
+	})
+}
+
+// ChangeRegistration implements api.Devices.
+func (f *Fleet) ChangeRegistration(ctx context.Context, id ids.Object, change []byte) (api.Registration, error) {
+	err := changeRegistration.Do(ctx, f, changeRegistrationArgs{id, change, f.NewCall(), credentials.ConsentOf(ctx)})
+	if err != nil {
+		return api.Registration{}, credentials.AskForConsent(err)
+	}
+	return f.Registration(ctx, id)
+}
+
+type changeRegistrationArgs struct {
+	ID     ids.Object `json:"id"`
+	Change []byte     `json:"change"`
+	Call   Call       `json:"call"`
+
+	keyring.Consent
+}
+
+func (a changeRegistrationArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.ID) }
+
+var changeRegistration = owner.NewVoid("changeRegistration", owner.Again, (*Fleet).changeRegistration)
+
+func (f *Fleet) changeRegistration(ctx context.Context, at owner.Here, a *changeRegistrationArgs) error {
+	p, r, err := f.requireProvisioned(a.ID)
+	if err != nil || p.Serial == uint64(a.Call) {
+		return err
+	}
+	d, err := p.Open(f.env.Seal, wire.EndpointKey(r.ID))
+	if err != nil {
+		return err
+	}
+	current := asObject(d, &r)
+	changed, _, err := current.Change(a.Change, f.Rules())
+	switch {
+	case err != nil:
+		return api.RefuseFaults(err)
+	case changed.Endpoint != d.Endpoint:
+		return api.Refuse(api.ErrUnprocessable, "endpointId cannot be changed. Add the device again under its new name.")
+	}
+	f.prepareKeyPair(&changed)
+	ctx = credentials.WithConsent(ctx, a.Consent)
+	return f.credentials.In(f.whose.tenant).Register(ctx, at, changed, uint64(a.Call), p.Serial)
+}
+
+// Rules implements api.Devices.
+func (f *Fleet) Rules() provision.Rules {
+	s := f.env.Settings()
+	return provision.Rules{MaxRequestTimeout: s.MaxRequestTimeout, ServerKnown: s.ServerKnown, Unreachable: !s.ServerKnown, Off: s.Off, Bootstrap: s.Bootstrap,
+		HasServerCertificate: f.hasServerCertificate}
+}
+
+// tell takes an event to a device of the view and waits for its commit.
+func (f *Fleet) tell(ctx context.Context, at owner.Here, id ids.Object, event func(reply func(error)) endpoint.Event) error {
+	if _, found, err := f.records(id.Endpoint()); err != nil || !found {
+		return missing(err, found, id)
+	}
+	return at.Tell(ctx, id.Endpoint(), func(reply func(error)) endpoint.Event { return f.restrictToTenant(event(reply)) })
+}
+
+type suspendArgs struct {
+	ID        ids.Object `json:"id"`
+	Suspended bool       `json:"suspended"`
+}
+
+func (a suspendArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.ID) }
+
+var suspendDevice = owner.NewVoid("suspendDevice", owner.Again, (*Fleet).suspend)
+
+// Suspend implements api.Devices.
+func (f *Fleet) Suspend(ctx context.Context, id ids.Object, suspended bool) error {
+	return suspendDevice.Do(ctx, f, suspendArgs{id, suspended})
+}
+
+func (f *Fleet) suspend(ctx context.Context, at owner.Here, a *suspendArgs) error {
+	return f.tell(ctx, at, a.ID, func(reply func(error)) endpoint.Event { return &endpoint.Suspend{Suspended: a.Suspended, Reply: reply} })
+}
+
+// Carried out twice, the device bootstraps twice at most. Only nodes of release 0.6.0 and earlier make this call.
+var _ = owner.NewVoid("renewKey", owner.Again, func(f *Fleet, ctx context.Context, _ owner.Here, a *objectArgs) error {
+	return f.RenewKey(ctx, a.ID, a.By)
+})
+
+// RenewKey implements api.Devices. Where it fails behind the first step the device has a
+// new key waiting, which does no harm: its next bootstrap brings it.
+func (f *Fleet) RenewKey(ctx context.Context, id ids.Object, by string) error {
+	p, _, err := f.requireProvisioned(id)
+	switch {
+	case err != nil:
+		return err
+	case p.Device.Identity() == "":
+		return api.Refuse(api.ErrUnprocessable, "endpointId %q has no key to renew, because its securityMode is %s.", p.Device.Endpoint, p.Device.Mode)
+	case !p.Device.HasBootstrap():
+		return api.Refuse(api.ErrUnprocessable, "endpointId %q does not use bootstrap, so a new key cannot be delivered to it.", p.Device.Endpoint)
+	}
+	return f.rotateAndDeliver(ctx, id, p.Device.Endpoint, by)
+}
+
+var invalidate = owner.NewVoid("invalidateRegistration", owner.Gone, (*Fleet).invalidate)
+
+// Invalidate implements api.Devices.
+func (f *Fleet) Invalidate(ctx context.Context, id ids.Object) error {
+	return invalidate.Do(ctx, f, objectArgs{ID: id})
+}
+
+func (f *Fleet) invalidate(ctx context.Context, at owner.Here, a *objectArgs) error {
+	return f.tell(ctx, at, a.ID, func(reply func(error)) endpoint.Event { return &endpoint.Invalidate{Reply: reply} })
+}

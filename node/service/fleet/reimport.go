@@ -1,0 +1,116 @@
+package fleet
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/wire"
+	"dormouse/internal/domain/provision"
+	"dormouse/node/api"
+)
+
+// Differences returns the names of the columns in which a line of an import file differs from the
+// stored configuration of the device. The column PATH is compared with the groups that the device is in now.
+// Differences returns api.ErrNotFound if the tenant has no device with that endpoint name.
+func (f *Fleet) Differences(line *provision.Device) (columns []string, err error) {
+	id := f.env.Key.Endpoint(line.Endpoint).Object()
+	stored, err := f.readDeviceWithKeys(id)
+	if err != nil {
+		return nil, err
+	}
+	if line.Path != "" {
+		locator := f.request().newGroupLocator()
+		p, err := locator.place(id, stored.Path)
+		if err != nil {
+			return nil, err
+		}
+		path, err := locator.spelling(p, line.Path)
+		if err != nil {
+			return nil, err
+		}
+		stored.Path = ""
+		if p.isAt(path) {
+			stored.Path = line.Path
+		}
+	}
+	columns, _ = stored.Difference(line)
+	return columns, nil
+}
+
+// UpdateFrom changes an existing device to match a line of an import file. The line's Path names the device
+// group that the device should be in, and the argument group is that group's ID. If group is 0, the device's groups
+// stay as they are.
+func (f *Fleet) UpdateFrom(ctx context.Context, line provision.Device, group ids.Object) error {
+	id := f.env.Key.Endpoint(line.Endpoint).Object()
+	stored, err := f.readDeviceWithKeys(id)
+	if err != nil {
+		return err
+	}
+	path := line.Path
+	line.Path = ""
+	p, err := f.request().newGroupLocator().place(id, stored.Path)
+	if err != nil {
+		return err
+	}
+	moves := path != "" && group != 0 && !p.isAt(path)
+	if columns, change := stored.Difference(&line); len(columns) > 0 {
+		if _, err := f.ChangeRegistration(ctx, id, change); err != nil {
+			return err
+		}
+	}
+	if !moves {
+		return nil
+	}
+	var from membership
+	if p.isImported {
+		from = p.shown
+	}
+	return f.moveToGroup(ctx, id, stored.Path, from, membership{group, path})
+}
+
+// readDeviceWithKeys returns the configuration that the operator has entered for a device, with its
+// keys decrypted.
+func (f *Fleet) readDeviceWithKeys(id ids.Object) (provision.Device, error) {
+	p, r, err := f.request().requireProvisioned(id)
+	if err != nil {
+		return provision.Device{}, err
+	}
+	d, err := p.Open(f.env.Seal, wire.EndpointKey(r.ID))
+	return asObject(d, &r), err
+}
+
+// moveToGroup moves a device from one group to another, and leaves it in its other groups. The argument from is zero
+// if the device leaves no group, and storedPath is the path in the device's configuration.
+//
+// While the device is in both groups, its configuration has the path of the old one. If the move is interrupted,
+// the next import therefore still sees a difference, and completes the move.
+func (f *Fleet) moveToGroup(ctx context.Context, device ids.Object, storedPath string, from, to membership) error {
+	store := func(path string) error {
+		if provision.SamePath(path, storedPath) {
+			return nil
+		}
+		storedPath = path
+		change, _ := json.Marshal(map[string]string{"path": path}) // a map of strings cannot fail
+		_, err := f.ChangeRegistration(ctx, device, change)
+		return err
+	}
+	leaves := from.group != 0 && from.group != to.group
+	if leaves && isImportable(from.path) {
+		if err := store(from.path); err != nil {
+			return err
+		}
+	}
+	if err := f.AddChild(ctx, to.group, platform.ChildAssets, device); err != nil {
+		return err
+	}
+	if leaves {
+		err := f.RemoveChild(ctx, from.group, platform.ChildAssets, device)
+		if err != nil && !errors.Is(err, api.ErrNotFound) {
+			return err
+		}
+	}
+	return store(to.path)
+}

@@ -1,0 +1,94 @@
+// Package grouptable computes the table of a tenant's device groups: the tree of groups, and for each group the
+// number of its devices by state and of their open alarms by severity. A group's counts include its subgroups, and
+// include each device once, even if the device is in several of those subgroups.
+//
+// The package does no I/O. Package node/service/fleet reads the groups, and feeds a Counter with the devices of each shard.
+package grouptable
+
+import (
+	"context"
+	"time"
+
+	"dormouse/codec/ids"
+	"dormouse/node/api"
+)
+
+// Path is the API path of the table of groups.
+const Path = "/service/lwm2m-agent/groups"
+
+// The types of the managed objects of groups. Applications for Cumulocity IoT show only objects of TopType at the
+// top of their tree.
+const (
+	TopType      = "c8y_DeviceGroup"
+	SubgroupType = "c8y_DeviceSubgroup"
+)
+
+// Source provides the device groups of one tenant.
+type Source interface {
+	// GroupTable returns one page of the table. It returns api.ErrNotFound if q.Parent is not a group.
+	GroupTable(ctx context.Context, q Query) (Table, error)
+	// GroupWithSubgroups returns the sorted IDs of a group and of all groups below it. It returns
+	// api.ErrNotFound if the ID is not that of a group.
+	GroupWithSubgroups(ctx context.Context, group ids.Object) ([]ids.Object, error)
+}
+
+// Store provides and creates the device groups of one tenant.
+type Store interface {
+	Source
+	// EnsureGroupBelow returns the group with a path below a parent group, or below the top of the tree if the
+	// parent is 0. It creates the groups on the path that do not exist yet.
+	EnsureGroupBelow(ctx context.Context, parent ids.Object, path string) (Location, error)
+}
+
+// Special values of Query.Depth.
+const (
+	AllLevels = -1 // list every group below the parent
+	AutoDepth = -2 // list as many whole levels as fit into one page, but at least one level
+)
+
+// Query selects the rows of a Table.
+type Query struct {
+	Parent       ids.Object // 0 selects the topmost groups
+	Depth        int        // the number of levels to list, or AllLevels or AutoDepth
+	Offset, Size int        // the rows to skip, and the maximum number of rows
+	WithCounts   bool
+	WithDigest   bool // compute Table.MembersDigest
+}
+
+// Table is one page of the table of groups. Each group is followed by its subgroups, and siblings are sorted by
+// name. A group with several parents has a row below each of them, and its subgroups follow only the first row.
+type Table struct {
+	Groups    []Row      `json:"groups"`
+	Cursor    string     `json:"cursor,omitempty"` // the Query.Offset of the next page, in decimal
+	Parent    *Row       `json:"parent,omitempty"`
+	Ancestors []Location `json:"ancestors,omitempty"` // the groups above Parent, beginning at the top
+	AsOf      time.Time  `json:"asOf,omitzero"`
+	api.Gaps
+
+	// MembersDigest changes whenever a member joins or leaves Parent or any group below it, whichever page is
+	// requested. Without a parent, it covers all groups that the caller may see.
+	MembersDigest string `json:"membersDigest,omitempty"`
+}
+
+// Location identifies a group and its place in the tree.
+type Location struct {
+	ID   string `json:"id"`
+	Name string `json:"name"`
+	Path string `json:"path"`
+}
+
+// Row describes one group in a Table.
+type Row struct {
+	Location
+	ParentID  string           `json:"parentId,omitempty"`
+	Level     int              `json:"level"`     // 0 for the first level that the table lists
+	Subgroups int              `json:"subgroups"` // the number of direct subgroups
+	Devices   int64            `json:"devices"`
+	States    map[string]int64 `json:"states,omitempty"`
+	Alarms    map[string]int64 `json:"alarms,omitempty"`
+}
+
+// NoGroup returns the error for an ID that does not belong to a device group.
+func NoGroup(id string) error {
+	return api.Refuse(api.ErrNotFound, "There is no device group with ID %.40q.", id)
+}

@@ -1,0 +1,110 @@
+package ca
+
+import (
+	"crypto"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/hex"
+	"errors"
+	"fmt"
+
+	"dormouse/actors/endpoint"
+	"dormouse/internal/util/pemfile"
+	"dormouse/node/api"
+	"dormouse/persistence/seal"
+)
+
+// KeyPair is the stored form of a certificate chain that the cluster owns, together with its encrypted
+// private key.
+type KeyPair struct {
+	Chain [][]byte `json:"chain"` // DER: the certificate, then its issuers
+	Key   []byte   `json:"key"`   // PKCS#8, encrypted with the seal key
+}
+
+// NewKey generates an ECDSA private key on the curve P-256.
+func NewKey() (crypto.Signer, error) { return ecdsa.GenerateKey(elliptic.P256(), rand.Reader) }
+
+// SealKeyPair encrypts key, the private key of the first certificate in chain, and returns it with the
+// chain as a KeyPair for storage.
+func SealKeyPair(s endpoint.Sealer, chain []*x509.Certificate, key crypto.Signer) (p KeyPair, err error) {
+	der, err := x509.MarshalPKCS8PrivateKey(key)
+	if err != nil {
+		return p, fmt.Errorf("ca: cannot store a key: %w", err)
+	}
+	for _, c := range chain {
+		p.Chain = append(p.Chain, c.Raw)
+	}
+	p.Key = s.Seal(nil, der, p.associatedData())
+	return p, nil
+}
+
+// associatedData returns the associated data for encrypting the private key. The associated data binds the
+// ciphertext to the key's certificate.
+func (p *KeyPair) associatedData() []byte {
+	sum := sha256.Sum256(p.Chain[0])
+	return append([]byte("private key\x00"), sum[:]...)
+}
+
+// Certificates parses and returns the stored certificate chain. It returns an error if the chain is
+// empty.
+func (p *KeyPair) Certificates() (chain []*x509.Certificate, err error) {
+	if len(p.Chain) == 0 {
+		return nil, errors.New("ca: the stored key pair has no certificate")
+	}
+	for _, der := range p.Chain {
+		c, err := x509.ParseCertificate(der)
+		if err != nil {
+			return nil, fmt.Errorf("ca: cannot read a stored certificate: %w", err)
+		}
+		chain = append(chain, c)
+	}
+	return chain, nil
+}
+
+var errOtherSealKey = api.Refuse(api.ErrConflict, "The certificate's private key cannot be decrypted with this node's seal keys.")
+
+// OpenKey decrypts and returns the private key. It returns api.ErrConflict if none of this node's keys
+// for stored secrets (seal keys) can decrypt it.
+func (p *KeyPair) OpenKey(s endpoint.Sealer) (crypto.Signer, error) {
+	der, err := s.Open(nil, p.Key, p.associatedData())
+	if err != nil {
+		return nil, errOtherSealKey
+	}
+	return pemfile.PrivateKey(der)
+}
+
+// Reseal re-encrypts the private key with the current seal key, the key that protects stored secrets. The
+// result changed is false if the private key was already encrypted with that seal key. It is also false if the
+// private key's own seal key is lost, so that an unusable key does not hold up a rotation of the seal keys.
+func (p *KeyPair) Reseal(s endpoint.Sealer) (changed bool, err error) {
+	if s.Current(p.Key) {
+		return false, nil
+	}
+	der, err := s.Open(nil, p.Key, p.associatedData())
+	if errors.Is(err, seal.ErrKey) {
+		return false, nil
+	}
+	if err != nil {
+		return false, errOtherSealKey
+	}
+	p.Key = s.Seal(nil, der, p.associatedData())
+	return true, nil
+}
+
+// AuditView describes the certificate for the audit log, without the key.
+func (p *KeyPair) AuditView() map[string]any {
+	chain, err := p.Certificates()
+	if err != nil {
+		return map[string]any{}
+	}
+	return map[string]any{"subject": chain[0].Subject.String(), "notAfter": chain[0].NotAfter, "sha256": Fingerprint(chain[0])}
+}
+
+// Fingerprint returns the SHA-256 of a certificate in hex.
+func Fingerprint(c *x509.Certificate) string {
+	sum := sha256.Sum256(c.Raw)
+	return hex.EncodeToString(sum[:])
+}

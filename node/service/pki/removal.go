@@ -1,0 +1,87 @@
+package pki
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/codec/platform"
+	"dormouse/node/api"
+)
+
+// ReadmitEffect is the code of the effect that removing a trusted CA lets devices in that are locked out.
+const ReadmitEffect = "readmit-devices"
+
+// confirmRemoval asks for consent if devices are locked out only for as long as a certificate is among the trusted ones.
+func (t *tenantTrust) confirmRemoval(ctx context.Context, removed *authority, now time.Time) error {
+	records := maps.Clone(t.records)
+	delete(records, removed.fingerprint)
+	after, err := newTenantTrust(t.name, records, t.chunks, t.revoked)
+	if err != nil {
+		return err
+	}
+	var freed, unknown []*authority
+	for _, a := range after.authorities {
+		switch {
+		case !a.valid.lastsBeyond(now):
+		case !t.valid[a.id()].lastsBeyond(now):
+			freed = append(freed, a)
+		case a.hasUnknownIssuer() && removed.revoked:
+			unknown = append(unknown, a)
+		}
+	}
+	admits := func(parent *authority) bool { return after.valid[parent.id()].lastsBeyond(now) }
+	isUnblocked := t.disabled.matches(removed.link) && after.find(removed.identity, func(*authority) bool { return true }) == nil
+	if isUnblocked && !removed.revoked && now.Before(removed.cert.NotAfter) && slices.ContainsFunc(removed.parents, admits) {
+		freed = append(freed, removed) // its devices would be accepted through its issuer
+	}
+	var sentences []string
+	if len(freed) > 0 {
+		sentences = append(sentences, fmt.Sprintf("The devices of %s are locked out, and could connect again once %.100q is removed.",
+			namesOf(freed), removed.Name))
+	}
+	if len(unknown) > 0 {
+		sentences = append(sentences, fmt.Sprintf("The revoked CA %.100q may be above %s. If so, removing it lets the devices below connect again.",
+			removed.Name, namesOf(unknown)))
+	}
+	if len(sentences) == 0 {
+		return nil
+	}
+	return api.RequireConfirmation(ctx, platform.Effect{
+		Code: ReadmitEffect, Counts: map[string]int64{"authorities": int64(len(freed) + len(unknown))},
+		Message: strings.Join(sentences, " ") + " To keep the devices out, first revoke each CA whose devices are concerned.",
+	})
+}
+
+// lastsBeyond reports whether any of the periods ends after now.
+func (list periods) lastsBeyond(now time.Time) bool {
+	return len(list) > 0 && list[len(list)-1].until.After(now)
+}
+
+func namesOf(authorities []*authority) string {
+	var names []string
+	for _, a := range authorities {
+		names = append(names, fmt.Sprintf("%.100q", a.Name))
+	}
+	return strings.Join(names, ", ")
+}
+
+// UnlinkedWarnings returns a warning if a tenant has both a revoked CA, and a CA that still admits devices although
+// nothing shows whether it is below the revoked one.
+func (s *Service) UnlinkedWarnings(tenant string) []string {
+	t := s.last.Load().tenant(tenant)
+	var unknown []*authority
+	for _, a := range t.authorities {
+		if a.hasUnknownIssuer() && a.valid.lastsBeyond(time.Now()) {
+			unknown = append(unknown, a)
+		}
+	}
+	if len(unknown) == 0 || !slices.ContainsFunc(t.authorities, func(a *authority) bool { return a.revoked }) {
+		return nil
+	}
+	return []string{fmt.Sprintf("The server does not know the issuer of %s. If such a CA is below a revoked CA, only the devices that "+
+		"send their whole chain are locked out, so revoke that CA too.", namesOf(unknown))}
+}

@@ -1,0 +1,232 @@
+package pki
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/x509"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/wire"
+	"dormouse/node/core/system"
+)
+
+// snapshot is an immutable in-memory copy of all tenants' trusted certificates and revocations.
+type snapshot struct {
+	read     bool
+	mark     string // the value of system.Group.DefinitionsMark before the snapshot was read
+	tenants  map[string]*tenantTrust
+	byID     map[tenantID]*tenantTrust
+	byIssuer map[string][]*tenantTrust // the tenants that trust a certificate, by its subject in DER
+}
+
+// tenantTrust holds one tenant's trusted certificates and revocations, with indexes for verification.
+// It is immutable once built.
+type tenantTrust struct {
+	name    string
+	records map[string]system.Defined[record]
+	chunks  map[string]system.Defined[chunk]
+
+	authorities  []*authority        // sorted by fingerprint
+	certificates []*x509.Certificate // the parsed certificate of each authority
+	anchors      map[CAID]*authority // the enabled CAs; for a renewed CA, the certificate that is in effect
+	valid        map[CAID]periods    // the periods in which any of a CA's certificates admits devices
+	enabled      *x509.CertPool      // never nil, because nil would select the system's roots
+	proven       *x509.CertPool      // the proven certificates; also never nil
+	revoked      certificateIDSet
+	disabled     certificateIDSet // a chain through these certificates is rejected, even if its root is enabled
+	// blockedIssuers holds, for each revoked or disabled CA, the reason to reject the certificates that it has signed.
+	blockedIssuers map[issuerID]string
+}
+
+// authority is a tenant's trusted certificate in parsed form, with the state that it inherits from the
+// trusted CAs above it.
+type authority struct {
+	record
+	fingerprint string
+	revision    uint64
+	cert        *x509.Certificate
+	identity    caIdentity
+	link        certificateID
+	parents     []*authority // the trusted certificates of its issuer
+
+	detached   bool       // the issuer of this certificate, or of a trusted certificate above it, is not trusted
+	revoked    bool       // this certificate or a trusted certificate above it is revoked
+	disabledBy *authority // the disabled certificate (this one or one above it), or nil
+	until      time.Time  // the earliest expiry of this certificate and the trusted CAs above it
+	valid      periods    // the periods in which this certificate admits devices
+}
+
+// caIdentity identifies a CA across all tenants. It is the SHA-256 hash of the CA's subject and public
+// key.
+type caIdentity [32]byte
+
+func identityOf(c *x509.Certificate) caIdentity {
+	return caIdentity(hash(slices.Concat(c.RawSubject, c.RawSubjectPublicKeyInfo)))
+}
+
+func (a *authority) id() CAID { return CAID(a.identity[:]) }
+
+func isSelfIssued(c *x509.Certificate) bool { return bytes.Equal(c.RawSubject, c.RawIssuer) }
+
+// Refresh updates the in-memory copy of the trusted certificates and revocations from this node's
+// store. On an error the previous copy stays in use.
+func (s *Service) Refresh() error {
+	_, err := s.current()
+	return err
+}
+
+// current returns an up-to-date snapshot of all tenants' trust settings, and rebuilds it if any
+// definition has changed. If nothing has changed, it costs one store read. On an error it returns the
+// previous snapshot together with the error.
+func (s *Service) current() (*snapshot, error) {
+	mark, err := s.o.Group.DefinitionsMark()
+	if last := s.last.Load(); err != nil || last.read && last.mark == mark {
+		return last, err
+	}
+	s.reading.Lock()
+	defer s.reading.Unlock()
+	last := s.last.Load()
+	mark, err = s.o.Group.DefinitionsMark()
+	if err != nil || last.read && last.mark == mark {
+		return last, err
+	}
+	next := &snapshot{true, mark, map[string]*tenantTrust{}, map[tenantID]*tenantTrust{}, map[string][]*tenantTrust{}}
+	tenants, err := s.tenantNames()
+	if err != nil {
+		return last, err
+	}
+	for _, name := range tenants {
+		t, err := s.readTenant(name, last.tenant(name))
+		if err != nil {
+			return last, fmt.Errorf("trust: cannot read the certificates of %s: %w", name, err)
+		}
+		next.add(t)
+	}
+	s.last.Store(next)
+	return next, nil
+}
+
+func (s *Service) tenantNames() (names []string, err error) {
+	err = s.o.Group.Scan(wire.ClassTenant, nil, nil, false, func(key, _ []byte) (bool, error) {
+		names = append(names, string(key))
+		return true, nil
+	})
+	return names, err
+}
+
+func (s *snapshot) add(t *tenantTrust) {
+	s.tenants[t.name], s.byID[idOfTenant(t.name)] = t, t
+	for _, a := range t.authorities {
+		if subject := string(a.cert.RawSubject); !slices.Contains(s.byIssuer[subject], t) {
+			s.byIssuer[subject] = append(s.byIssuer[subject], t)
+		}
+	}
+}
+
+// tenant returns the trust settings of the named tenant. For a tenant that is not in the snapshot, it
+// returns empty settings rather than nil.
+func (s *snapshot) tenant(name string) *tenantTrust {
+	if t := s.tenants[name]; t != nil {
+		return t
+	}
+	return &tenantTrust{name: name, enabled: x509.NewCertPool(), proven: x509.NewCertPool()}
+}
+
+// readTenant reads a tenant's trusted certificates and revocations from the store, and builds their indexes.
+// The argument old is the previous result, which is returned again if nothing has changed.
+func (s *Service) readTenant(name string, old *tenantTrust) (*tenantTrust, error) {
+	records, newRecords, err := certificateKind.All(s.o.Group, name, old.records)
+	if err != nil {
+		return nil, err
+	}
+	chunks, newChunks, err := revocationKind.All(s.o.Group, name, old.chunks)
+	if err != nil || !newRecords && !newChunks {
+		return old, err
+	}
+	revoked := old.revoked
+	if newChunks {
+		revoked = revokedLinks(chunks)
+	}
+	return newTenantTrust(name, records, chunks, revoked)
+}
+
+// newTenantTrust builds the indexes for a tenant's records. The argument revoked is the content of chunks.
+func newTenantTrust(name string, records map[string]system.Defined[record], chunks map[string]system.Defined[chunk],
+	revoked certificateIDSet,
+) (*tenantTrust, error) {
+	t := &tenantTrust{
+		name: name, records: records, chunks: chunks, anchors: map[CAID]*authority{},
+		enabled: x509.NewCertPool(), proven: x509.NewCertPool(), revoked: revoked, disabled: certificateIDSet{},
+	}
+	for _, fingerprint := range slices.Sorted(maps.Keys(records)) {
+		d := records[fingerprint]
+		c, err := x509.ParseCertificate(d.Record.DER)
+		if err != nil {
+			return nil, err
+		}
+		t.authorities = append(t.authorities, &authority{record: d.Record, fingerprint: fingerprint, revision: d.Revision, cert: c, identity: identityOf(c)})
+		t.certificates = append(t.certificates, c)
+	}
+	t.shareProofs()
+	t.findParents()
+	t.markRevoked()
+	t.inheritFromParents()
+	t.findPeriods()
+	t.index()
+	return t, nil
+}
+
+// index fills the tenant's certificate pools, chooses the certificate in effect for each enabled CA,
+// and collects the disabled CAs.
+func (t *tenantTrust) index() {
+	for _, a := range t.authorities {
+		if a.proven() {
+			t.proven.AddCert(a.cert)
+		}
+		if a.disabledBy != nil {
+			continue
+		}
+		t.enabled.AddCert(a.cert)
+		if other := t.anchors[a.id()]; other == nil || other.revoked && !a.revoked || other.revoked == a.revoked && a.until.After(other.until) {
+			t.anchors[a.id()] = a
+		}
+	}
+	t.blockedIssuers = map[issuerID]string{}
+	for _, a := range t.authorities {
+		anchor := t.anchors[a.id()]
+		if anchor == nil {
+			t.disabled.add(a.link)
+			t.blockedIssuers[issuerIDOf(a.cert)] = endpoint.WhyUntrusted
+		} else if anchor.revoked {
+			t.blockedIssuers[issuerIDOf(a.cert)] = endpoint.WhyRevoked
+		}
+	}
+}
+
+// find returns the tenant's first certificate that belongs to the given CA and satisfies wanted, or nil
+// if there is none.
+func (t *tenantTrust) find(identity caIdentity, wanted func(*authority) bool) *authority {
+	if i := slices.IndexFunc(t.authorities, func(a *authority) bool { return a.identity == identity && wanted(a) }); i >= 0 {
+		return t.authorities[i]
+	}
+	return nil
+}
+
+// registrarOf returns the tenant to which unknown devices of the given CA are added automatically, or nil if
+// there is none. The API allows only one such tenant per CA, but concurrent requests on two nodes can produce
+// two. In that case, the tenant with the earlier RegistersSince wins.
+func (s *snapshot) registrarOf(of *authority) (registrar *tenantTrust) {
+	var first *authority
+	for _, t := range s.byIssuer[string(of.cert.RawSubject)] {
+		a := t.find(of.identity, (*authority).registers)
+		if a != nil && (first == nil || cmp.Or(a.RegistersSince.Compare(first.RegistersSince), cmp.Compare(t.name, registrar.name)) < 0) {
+			first = a
+			registrar = t
+		}
+	}
+	return registrar
+}

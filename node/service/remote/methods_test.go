@@ -1,0 +1,44 @@
+package remote
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"dormouse/node/core/owner"
+	_ "dormouse/node/ops/backup/lastbackup"
+	_ "dormouse/node/service/connector"
+	_ "dormouse/node/service/dataout/streams/notification2"
+	_ "dormouse/node/service/dataout/streams/realtime"
+	_ "dormouse/node/service/dataout/subscriptions"
+	_ "dormouse/node/service/login"
+	_ "dormouse/node/service/pki/certwatch"
+	_ "dormouse/node/service/quota"
+	_ "dormouse/node/service/telemetry"
+	_ "dormouse/node/service/telemetry/losses"
+)
+
+// TestMethodsAreDocumented: their names are a released format.
+func TestMethodsAreDocumented(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/formats/calls.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	listed := map[string]bool{}
+	for line := range strings.Lines(string(page)) {
+		if cells := strings.Split(line, "|"); len(cells) > 3 {
+			for name := range strings.SplitSeq(cells[1], ",") {
+				listed[strings.TrimSpace(name)] = true
+			}
+		}
+	}
+	all := owner.Methods()
+	for _, name := range all {
+		if !listed[name] {
+			t.Errorf("%s is not in docs/formats/calls.md", name)
+		}
+	}
+	if len(all) < 49 {
+		t.Errorf("%d methods: a released one is missing", len(all))
+	}
+}

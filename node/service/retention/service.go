@@ -1,0 +1,291 @@
+package retention
+
+import (
+	"cmp"
+	"context"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/api/configcheck"
+	"dormouse/node/core/system"
+	"dormouse/node/service/telemetry"
+)
+
+const (
+	// Days is the default retention period in days, which applies to data that matches no retention
+	// rule.
+	Days = 400
+	// maxRules is the maximum number of retention rules per tenant.
+	maxRules = 100
+	// ruleCacheTTL is how long a node uses a tenant's cached retention rules before it reads them again.
+	ruleCacheTTL = 5 * time.Second
+)
+
+var kind = system.NewKind("retention rule", access.TenantAdmin, maxRules, func(r *rule) error { return r.Check() })
+
+// Stores gives access to the data that a change of retention can affect. Its functions take and return the names of
+// tenants, rather than their stored form.
+type Stores struct {
+	Env       *endpoint.Env
+	State     endpoint.State // reads any shard
+	Telemetry func(tenant string) *telemetry.Service
+	IsGroup   func(tenant string, id ids.Object) (bool, error)
+	TenantOf  func(ids.Object) (string, error) // returns "" if the object does not exist
+}
+
+// Service implements api.Retention for all tenants. It is safe for concurrent use.
+type Service struct {
+	Stores Stores // must be set before a change is made or reviewed
+
+	group *system.Group
+	edits sync.Map // a *sync.Mutex for each tenant, because two edits that are harmless alone may not be together
+
+	mu    sync.Mutex // guards the field below
+	rules map[string]known
+}
+
+type known struct {
+	rules []rule
+	read  time.Time
+}
+
+var _ api.Retention = (*Service)(nil)
+
+// New returns a Service that stores retention rules in the system group.
+func New(g *system.Group) *Service { return &Service{group: g, rules: map[string]known{}} }
+
+// Rules returns all retention rules of the caller's tenant in order of creation, with a warning on each
+// rule that has no effect. It implements api.Retention.
+func (s *Service) Rules(by *access.Principal) ([]platform.RetentionRule, error) {
+	p, err := s.resolvedPolicyOf(by.Tenant)
+	rules := make([]platform.RetentionRule, len(p.rules))
+	for i := range rules {
+		rules[i] = p.rules[i].RetentionRule
+		rules[i].Warning = p.warning(&p.rules[i])
+	}
+	return rules, err
+}
+
+func (s *Service) read(tenant string) ([]rule, error) {
+	list, err := kind.List(s.group, tenant, "", maxRules)
+	rules := make([]rule, len(list))
+	for i := range list {
+		rules[i] = list[i].Record
+		rules[i].ID = list[i].Name
+	}
+	return rules, err
+}
+
+func (s *Service) policyOf(tenant string) (policy, error) {
+	defaults, defaultsErr := s.Defaults()
+	rules, err := s.read(tenant)
+	return policy{defaults: defaults, rules: rules, bySpecificity: s.group.FormatLevel() >= format.Eighth}, cmp.Or(defaultsErr, err)
+}
+
+// resolvedPolicyOf is like policyOf, but finds out which of the rules from before format level 8 name no group.
+func (s *Service) resolvedPolicyOf(tenant string) (policy, error) {
+	p, err := s.policyOf(tenant)
+	for i := range p.rules {
+		r := &p.rules[i]
+		if r.Members != nil || r.source() == 0 {
+			continue
+		}
+		isGroup, lookupErr := s.Stores.IsGroup(tenant, r.source())
+		if lookupErr == nil && !isGroup { // after a failure, the rule may name a group
+			r.Members = new(false)
+		}
+	}
+	return p, err
+}
+
+// Rule returns the retention rule with the given ID, or api.ErrNotFound. It implements
+// api.Retention.
+func (s *Service) Rule(by *access.Principal, id string) (platform.RetentionRule, error) {
+	rules, err := s.Rules(by)
+	i := slices.IndexFunc(rules, func(r platform.RetentionRule) bool { return r.ID == id })
+	if i < 0 {
+		return platform.RetentionRule{}, cmp.Or(err, noRule(id))
+	}
+	return rules[i], err
+}
+
+func noRule(id string) error {
+	return api.Refuse(api.ErrNotFound, "There is no retention rule %q.", id)
+}
+
+// prepare returns the form in which a rule is stored.
+func (s *Service) prepare(tenant string, given platform.RetentionRule) (r rule, err error) {
+	r.RetentionRule = given
+	r.Warning = ""
+	if r.source() == 0 {
+		return r, nil
+	}
+	isGroup, err := s.Stores.IsGroup(tenant, r.source())
+	r.Members = &isGroup
+	switch {
+	case err != nil || !isGroup:
+		return r, err
+	case r.DataType == platform.RetainedOperations:
+		return r, api.RefuseField(api.ErrUnprocessable, "source", "a rule for operations cannot name a group. Name a device, or omit the source.")
+	}
+	return r, format.Require(s.group.FormatLevel(), format.Eighth, "store a retention rule for a group")
+}
+
+// PutRule stores a retention rule and returns the stored rule. A rule without an ID is created with a
+// new ID. The result also warns about the rules that it overrides. If stored data would expire, the change needs a
+// confirmation. The method implements api.Retention.
+func (s *Service) PutRule(ctx context.Context, by *access.Principal, given platform.RetentionRule) (platform.RetentionRule, error) {
+	r, err := s.prepare(by.Tenant, given)
+	if err != nil {
+		return given, err
+	}
+	if r.ID == "" { // generate a number below 2^53 that increases with the time of creation
+		r.ID = strconv.FormatInt(time.Now().UnixMilli()*1000+rand.Int64N(1000), 10)
+	}
+	defer s.beginEdit(by.Tenant)()
+	before, err := s.resolvedPolicyOf(by.Tenant)
+	if err != nil {
+		return given, err
+	}
+	after := before.without(func(old rule) bool { return old.ID == r.ID }).with(r)
+	c := change{before: before, after: after}
+	if slices.ContainsFunc(before.rules, func(old rule) bool { return old.ID == r.ID && !SelectSameData(&old.RetentionRule, &r.RetentionRule) }) {
+		c.intended = new(after.only(r))
+	}
+	err = s.confirmEdit(ctx, by, c)
+	if err != nil {
+		return given, err
+	}
+	stored := r
+	if !after.bySpecificity {
+		stored.Members = nil
+	}
+	_, err = kind.Put(ctx, s.group, by, r.ID, stored, 0)
+	r.Warning = after.warning(&r)
+	for _, overridden := range newWarnings(before, after) {
+		if overridden.Name != r.ID {
+			r.Warning = strings.TrimSpace(r.Warning + " " + overridden.Warning)
+		}
+	}
+	return r.RetentionRule, err
+}
+
+// RemoveRule deletes the retention rule with the given ID. If stored data would expire, the change needs a confirmation.
+// The method implements api.Retention.
+func (s *Service) RemoveRule(ctx context.Context, by *access.Principal, id string) error {
+	defer s.beginEdit(by.Tenant)()
+	before, err := s.resolvedPolicyOf(by.Tenant)
+	after := before.without(func(r rule) bool { return r.ID == id })
+	if err != nil || len(after.rules) == len(before.rules) {
+		return cmp.Or(err, noRule(id))
+	}
+	err = s.confirmEdit(ctx, by, change{before: before, after: after, intended: &before})
+	if err != nil {
+		return err
+	}
+	return kind.Remove(ctx, s.group, by, id, 0)
+}
+
+// lock waits until this node makes no other change that affects the tenant's retention.
+func (s *Service) lock(tenant string) (unlock func()) {
+	stored, _ := s.edits.LoadOrStore(tenant, new(sync.Mutex))
+	mu := stored.(*sync.Mutex)
+	mu.Lock()
+	return mu.Unlock
+}
+
+// beginEdit begins the review and the change of a rule.
+func (s *Service) beginEdit(tenant string) (end func()) {
+	unlock := s.lock(tenant)
+	return func() {
+		s.forget(tenant)
+		unlock()
+	}
+}
+
+// BeginRegrouping begins the review and the change of a group's members. If the tenant has rules for groups, this node makes no
+// other such change, and edits no rule, until end is called.
+func (s *Service) BeginRegrouping(tenant string) (end func(), err error) {
+	p, err := s.policyOf(tenant)
+	if err != nil || !p.hasGroupRules() {
+		return func() {}, err
+	}
+	return s.lock(tenant), nil
+}
+
+func (s *Service) confirmEdit(ctx context.Context, by *access.Principal, c change) error {
+	if api.IsConfirmed(ctx, configcheck.ExpireData) {
+		return nil
+	}
+	loss, err := s.findLoss(ctx, by.Tenant, c, expose(c.before, c.after))
+	if err != nil {
+		return err
+	}
+	return configcheck.Confirm(ctx, loss)
+}
+
+// ForgetTenant drops the cached retention rules of a tenant. tenant is the name as stored in records.
+func (s *Service) ForgetTenant(tenant string) { s.forget(access.Named(tenant)) }
+
+func (s *Service) forget(tenant string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.rules, tenant)
+}
+
+// Kept returns the cutoff times before which a tenant's data has expired at the time now. tenant is the
+// name as stored in records. If the rules cannot be read, Kept uses the cached rules, or keeps all data
+// if none are cached.
+func (s *Service) Kept(tenant string, now time.Time) telemetry.Kept {
+	tenant = cmp.Or(tenant, access.Management)
+	s.mu.Lock()
+	k, found := s.rules[tenant]
+	s.mu.Unlock()
+	if !found || now.Sub(k.read) > ruleCacheTTL || now.Before(k.read) {
+		if rules, err := s.read(tenant); err == nil { // on failure, the cached rules stay in use
+			k = known{rules, now}
+			s.mu.Lock()
+			s.rules[tenant] = k
+			s.mu.Unlock()
+		} else if !found {
+			return telemetry.Kept{} // showing too much data is better than deleting it
+		}
+	}
+	return policy{rules: k.rules, bySpecificity: s.group.FormatLevel() >= format.Eighth}.cutoffs(now)
+}
+
+// operationData extends the bits of telemetry.Data for the comparison of rules. It is not part of telemetry.AllData.
+const operationData = telemetry.Alarms << 1
+
+func dataOf(name string) telemetry.Data {
+	switch name {
+	case "MEASUREMENT":
+		return telemetry.Measurements
+	case "EVENT":
+		return telemetry.Events
+	case "ALARM":
+		return telemetry.Alarms
+	case platform.RetainedOperations:
+		return operationData
+	}
+	return telemetry.AllData
+}
+
+// wildcardToEmpty converts the wildcard "*" in a field of a retention rule to "", which matches anything. Other
+// values are returned unchanged.
+func wildcardToEmpty(text string) string {
+	if text == "*" {
+		return ""
+	}
+	return text
+}

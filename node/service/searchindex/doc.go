@@ -1,0 +1,14 @@
+// Package searchindex keeps a compact table of the searchable attributes of the devices in each shard on
+// this node. A table stays in memory only while it is being queried.
+//
+//	Keep, or the first query ── the shard's registrations ──▶ Table     about 90 bytes per device
+//	a commit ── changed registrations ──▶ their rows are reloaded before the next query
+//	a second to a minute later ── contact records ──▶ states and next check-ins
+//	a list sorted by a resource ── last known values ──▶ ValueColumn, updated by commits
+//	no query for some minutes ──▶ the table is saved to a file, which the next query loads
+//
+// A table reflects at least everything that was committed before it was requested, including names and
+// group memberships that have just changed. The exception is device states, which are as of Table.AsOf.
+// An LwM2M Update causes no reads or writes for the roster. The package does not deal with query
+// execution, other nodes or HTTP.
+package searchindex

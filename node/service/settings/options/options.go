@@ -1,0 +1,70 @@
+// Package options stores the tenant options of the Cumulocity IoT API, which are strings that clients
+// save under a category and a key. No option affects the behaviour of the server.
+package options
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/core/system"
+)
+
+const (
+	maxOptions = 1000     // per tenant
+	maxValue   = 16 << 10 // bytes
+)
+
+var kind = system.NewKind("tenant option", access.TenantAdmin, maxOptions, check)
+
+func check(o *api.Option) error {
+	switch {
+	case o.Category == "" || o.Key == "" || strings.Contains(o.Category+o.Key, "/"):
+		return fmt.Errorf("an option must have a category and a key, both without slashes, but they are %q and %q", o.Category, o.Key)
+	case strings.HasPrefix(o.Key, "credentials."): // clients expect options with this prefix to be encrypted
+		return fmt.Errorf("%s cannot be stored: options must not contain credentials, because every user of the tenant can read them", o.Key)
+	case len(o.Value) > maxValue:
+		return fmt.Errorf("the value has %d bytes, but the limit is %d", len(o.Value), maxValue)
+	}
+	return nil
+}
+
+// Store implements api.TenantOptions. It is safe for concurrent use.
+type Store struct{ group *system.Group }
+
+// New returns a Store that keeps tenant options in the system group.
+func New(g *system.Group) Store { return Store{g} }
+
+// List returns up to limit options of the caller's tenant, sorted by name. The argument after is the last
+// name of the previous page. List implements api.TenantOptions.
+func (s Store) List(by *access.Principal, after string, limit int) (list []api.Option, err error) {
+	found, err := kind.List(s.group, by.Tenant, after, limit)
+	for _, d := range found {
+		list = append(list, d.Record)
+	}
+	return list, err
+}
+
+// Get returns the option of the caller's tenant with the given name, or api.ErrNotFound. It
+// implements api.TenantOptions.
+func (s Store) Get(by *access.Principal, name string) (api.Option, error) {
+	d, found, err := kind.Get(s.group, by.Tenant, name)
+	if err == nil && !found {
+		err = api.Refuse(api.ErrNotFound, "There is no option %q.", name)
+	}
+	return d.Record, err
+}
+
+// Put creates or replaces an option of the caller's tenant. It implements api.TenantOptions.
+func (s Store) Put(ctx context.Context, by *access.Principal, o api.Option) error {
+	_, err := kind.Put(ctx, s.group, by, o.Name(), o, 0)
+	return err
+}
+
+// Remove deletes the option of the caller's tenant with the given name. It implements
+// api.TenantOptions.
+func (s Store) Remove(ctx context.Context, by *access.Principal, name string) error {
+	return kind.Remove(ctx, s.group, by, name, 0)
+}

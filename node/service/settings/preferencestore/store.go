@@ -1,0 +1,197 @@
+// Package preferencestore stores each user's preferences and saved views.
+//
+// Each user has one record in the system group. The record is deleted together with the user or the tenant.
+// Changes are not recorded in the audit log, because they affect no other user.
+package preferencestore
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"dormouse/codec/format"
+	"dormouse/codec/wire"
+	"dormouse/internal/domain/search"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/api/preferences"
+	"dormouse/node/core/owner"
+	"dormouse/node/core/system"
+)
+
+// Store reads and changes the preferences of the calling user. It is safe for concurrent use.
+type Store struct {
+	group *system.Group
+	level func() format.Level
+}
+
+// New returns a Store that keeps preferences in the system group g. level must return the cluster's
+// current format level.
+func New(g *system.Group, level func() format.Level) *Store { return &Store{g, level} }
+
+// Door returns the router for calls to the node that applies changes. It implements owner.Service.
+func (s *Store) Door() (*owner.Door, string) { return s.group.Door() }
+
+// In implements owner.Service. It returns s itself, because all tenants share one Store.
+func (s *Store) In(string) *Store { return s }
+
+// System returns the system group, the cluster-wide store that holds the preferences. It implements
+// system.Service.
+func (s *Store) System() *system.Group { return s.group }
+
+const recordVersion = 1
+
+// recordKey returns the key of a user's preferences record. The key has the same prefix as the tenant's other
+// configuration records, so that deleting those records also deletes the preferences.
+func recordKey(tenant, user string) []byte { return []byte(tenant + "\x00preferences\x00" + user) }
+
+// read returns a user's preferences from this node's replica of the system group, or the defaults if
+// there is no record. revision is the number of times that the record has been changed.
+func (s *Store) read(by *access.Principal) (p preferences.Preferences, revision uint64, err error) {
+	value, found, err := s.group.Get(wire.ClassDefinition, recordKey(by.Home, by.User))
+	if err != nil {
+		return p, 0, err
+	}
+	p = preferences.Preferences{DeviceColumns: []string{}, Views: []preferences.View{}}
+	if !found {
+		return p, 0, nil
+	}
+	f := wire.NewFields(value)
+	version := f.Byte()
+	revision = f.Uvarint()
+	if f.CutOff() || version != recordVersion || json.Unmarshal(f.Rest(), &p) != nil {
+		return p, 0, fmt.Errorf("preferences: cannot decode the stored preferences of %s: %w", by.Actor(), wire.ErrFields)
+	}
+	return p, revision, nil
+}
+
+// Get returns the user's preferences, or the defaults if the user has chosen nothing.
+func (s *Store) Get(by *access.Principal) (preferences.Preferences, error) {
+	p, _, err := s.read(by)
+	return p, err
+}
+
+// Change applies a partial update to the calling user's preferences, and returns the updated
+// preferences.
+func (s *Store) Change(ctx context.Context, by *access.Principal, c preferences.Change) (preferences.Preferences, error) {
+	got, err := s.call(ctx, by, edit{Change: &c})
+	return got.Preferences, err
+}
+
+// SaveView stores a view for the calling user, replacing any view with the same page and name, and
+// returns the stored view.
+func (s *Store) SaveView(ctx context.Context, by *access.Principal, n preferences.NewView) (preferences.View, error) {
+	query, _ := url.ParseQuery(strings.TrimPrefix(n.Query, "?")) // SaveView rejects a malformed query
+	if err := search.CheckLevel(query.Get(preferences.FilterParameter), s.level()); err != nil {
+		return preferences.View{}, err
+	}
+	got, err := s.call(ctx, by, edit{Save: &n})
+	return got.View, err
+}
+
+// PinView sets whether one of the calling user's saved views is shown on the overview page, and returns
+// the updated view.
+func (s *Store) PinView(ctx context.Context, by *access.Principal, id uint64, pinned bool) (preferences.View, error) {
+	got, err := s.call(ctx, by, edit{View: id, Pinned: &pinned})
+	return got.View, err
+}
+
+// DeleteView deletes one of the calling user's saved views. It returns api.ErrNotFound if the user
+// has no view with that ID.
+func (s *Store) DeleteView(ctx context.Context, by *access.Principal, id uint64) error {
+	_, err := s.call(ctx, by, edit{View: id})
+	return err
+}
+
+// Delete removes a user's preferences as part of the transaction c, which deletes the user.
+func Delete(c *system.Change, tenant, user string) {
+	c.Batch.Delete(wire.ClassDefinition, recordKey(tenant, user))
+}
+
+// edit is one change to a user's preferences. If only the field View is set, the edit deletes that saved
+// view. Edits are sent to a single node, the leader of the system group, which applies them to the stored
+// record. Concurrent changes from two browsers therefore do not overwrite each other.
+type edit struct {
+	Change *preferences.Change  `json:"change,omitempty"`
+	Save   *preferences.NewView `json:"save,omitempty"`
+	View   uint64               `json:"view,omitempty"`
+	Pinned *bool                `json:"pinned,omitempty"`
+}
+
+// editResult holds a user's preferences and their revision after an edit, and the view that was saved
+// or pinned.
+type editResult struct {
+	Preferences preferences.Preferences `json:"preferences"`
+	Revision    uint64                  `json:"revision"`
+	View        preferences.View        `json:"view,omitzero"`
+}
+
+var editMethod = system.NewMethod("editPreferences", owner.Once, (*Store).applyEdit)
+
+// call sends an edit of a user's preferences to the node that applies it, the leader of the system group. It
+// then waits until the changed record has been replicated to this node.
+func (s *Store) call(ctx context.Context, by *access.Principal, e edit) (editResult, error) {
+	got, err := editMethod.Call(ctx, s, by, e)
+	if err == nil {
+		system.AwaitLocal(ctx, func() bool {
+			_, revision, err := s.read(by)
+			return err == nil && revision >= got.Revision
+		})
+	}
+	return got, err
+}
+
+// applyEdit applies an edit to a user's stored preferences. It runs on the system group's leader, and
+// writes nothing if the preferences stay the same.
+func (s *Store) applyEdit(ctx context.Context, at owner.Here, by *access.Principal, e *edit) (got editResult, err error) {
+	err = s.group.Turn(ctx, at, by, func(c *system.Change) (err error) {
+		if _, found, err := c.Get(wire.ClassUser, access.UserKey(by.Home, by.User)); err != nil {
+			return err
+		} else if !found {
+			return api.Refuse(api.ErrNotFound, "There is no user %q.", by.User)
+		}
+		if got.Preferences, got.Revision, err = s.read(by); err != nil {
+			return err
+		}
+		before, _ := json.Marshal(got.Preferences) // cannot fail for these types
+		if got.View, err = e.apply(&got.Preferences, got.Revision+1); err != nil {
+			return err
+		}
+		after, _ := json.Marshal(got.Preferences)
+		if len(after) > preferences.MaxBytes && len(after) > len(before)+len("false") { // always allow unpinning, which adds a byte
+			return api.Refuse(api.ErrLimit, "Your preferences and saved views would exceed the limit of %d bytes. Delete a view first.", preferences.MaxBytes)
+		}
+		if !bytes.Equal(before, after) {
+			got.Revision++
+			c.Batch.Put(wire.ClassDefinition, recordKey(by.Home, by.User), append(binary.AppendUvarint([]byte{recordVersion}, got.Revision), after...))
+		}
+		return nil
+	})
+	return got, err
+}
+
+// apply applies the edit to p, and returns the view that was saved or pinned, if any. A newly created
+// view gets the ID newID.
+func (e *edit) apply(p *preferences.Preferences, newID uint64) (preferences.View, error) {
+	if e.Change != nil {
+		return preferences.View{}, p.Apply(e.Change)
+	}
+	if e.Save != nil {
+		return p.SaveView(e.Save, newID)
+	}
+	i, err := p.FindView(e.View)
+	if err != nil {
+		return preferences.View{}, err
+	}
+	if e.Pinned == nil {
+		p.Views = slices.Delete(p.Views, i, i+1)
+		return preferences.View{}, nil
+	}
+	p.Views[i].Pinned = *e.Pinned
+	return p.Views[i], nil
+}

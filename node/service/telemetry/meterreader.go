@@ -1,0 +1,277 @@
+package telemetry
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/actors/history"
+	"dormouse/actors/replacement"
+	"dormouse/codec/ids"
+	"dormouse/codec/series"
+	"dormouse/codec/wire"
+	"dormouse/internal/domain/metering"
+	"dormouse/node/api"
+	"dormouse/node/service/consumption"
+)
+
+// These limits apply to the readings of one device that are in memory at a time (docs/bounds.md).
+const (
+	maxReadingsAround    = 60_000  // before the range, and again after it
+	maxReadingsAtOnce    = 500_000 // beyond this, the periods are computed in several parts
+	maxReadingsPerPeriod = 3_000_000
+)
+
+var errTooManyReadings = api.Refuse(api.ErrUnprocessable,
+	"A device has more than %d million readings in one period. Choose period=day without sumPeriods.", maxReadingsPerPeriod/1_000_000)
+
+// meterReader reads the requested series of one device.
+type meterReader struct {
+	shardMeasurements
+	request *consumption.Request
+	read    *int64 // the number of measurements within the range that the call has read
+	meter   *metering.Meter
+	service metering.Service
+
+	shapes  *history.ShapeTable
+	columns []meterColumn // for each shape in shapes.Own
+
+	predecessor, successor ids.Object
+}
+
+// meterColumn says where the requested series is in the measurements of one shape.
+type meterColumn struct {
+	index     int // among the measurement's values, or -1 if the shape lacks the series
+	otherUnit bool
+}
+
+func (r *meterReader) columnOf(shape *series.Shape) meterColumn {
+	for i, one := range shape.Series {
+		if one.Fragment+"."+one.Name == r.request.Series {
+			sameUnit := consumption.SameUnit(one.Unit, r.request.Unit) ||
+				one.Unit == "" && r.request.Unit == consumption.NoUnit
+			return meterColumn{i, !sameUnit}
+		}
+	}
+	return meterColumn{index: -1}
+}
+
+// readRegistration sets the device's time in service, and returns its endpoint name if the request asks for it.
+func (r *meterReader) readRegistration() (name string, err error) {
+	record, found, err := r.place.State.Get(r.place.Shard, wire.ClassRegistration, wire.EndpointKey(r.place.Device.Endpoint()), nil)
+	var g endpoint.Glimpse
+	if err == nil && found {
+		err = g.Parse(record)
+	}
+	if err != nil {
+		return "", err
+	}
+	links, err := replacement.Parse(g.Replacement)
+	r.predecessor = links.Previous.Device
+	r.successor = links.Next.Device
+	r.service = metering.Service{From: links.Previous.At, Until: links.Next.At, Tolerance: r.request.Tolerance}
+	if r.request.WithReadings {
+		name = string(g.Name)
+	}
+	return name, err
+}
+
+func (r *meterReader) begin(plan *metering.Plan) {
+	r.meter.Begin(plan)
+	r.meter.Unit = r.request.Unit
+	r.meter.Service = r.service
+	r.meter.WithDials = r.request.WithReadings
+}
+
+// results returns the device's result for each period. They are incomplete if the call has read more than it may.
+func (r *meterReader) results(ctx context.Context) ([]metering.Result, error) {
+	plan := &r.request.Plan
+	if found, err := r.findSeries(ctx); err != nil || !found {
+		r.begin(plan)
+		return r.meter.Results(), err
+	}
+	readBefore := *r.read
+	results, err := r.applyPlan(ctx, plan, metering.Reach)
+	if err != nil {
+		return nil, err
+	}
+	firstFrom := func(from int64) (first metering.Reading) {
+		if err == nil {
+			first, err = r.firstReading(ctx, from)
+		}
+		return first
+	}
+	if !r.meter.NeedsLongReach(results, plan.Start.At-metering.LongReach.Milliseconds(), firstFrom) || err != nil {
+		return results, err
+	}
+	*r.read = readBefore
+	return r.applyPlan(ctx, plan, metering.LongReach)
+}
+
+// firstReading returns the first reading that is stored at or after the given time, or the zero value if there is none
+// among the next maxSkipped measurements.
+func (r *meterReader) firstReading(ctx context.Context, from int64) (first metering.Reading, err error) {
+	const maxSkipped = 1000
+	skipped := 0
+	err = r.scan(ctx, from, r.end, false, func(p *series.Point, c meterColumn) bool {
+		if c.index >= 0 && !c.otherUnit {
+			first = readingOf(p, c.index)
+			return false
+		}
+		skipped++
+		return skipped < maxSkipped
+	})
+	return first, err
+}
+
+// applyPlan computes the device's results from its readings since lookBack before the plan's range.
+func (r *meterReader) applyPlan(ctx context.Context, plan *metering.Plan, lookBack time.Duration) ([]metering.Result, error) {
+	readBefore := *r.read
+	count := len(plan.Periods)
+	if err := r.loadReadings(ctx, plan, lookBack); err == nil {
+		return r.meter.Results(), nil
+	} else if count == 1 || !errors.Is(err, errTooManyReadings) {
+		return nil, err
+	}
+	*r.read = readBefore
+	first, err := r.applyPlan(ctx, plan.Part(0, count/2), lookBack)
+	if err != nil {
+		return nil, err
+	}
+	second, err := r.applyPlan(ctx, plan.Part(count/2, count), lookBack)
+	return append(first, second...), err
+}
+
+// loadReadings gives the meter the readings in and around the plan's range. Those around it show the meter's pattern,
+// and those that are stored after it may have been measured within it.
+func (r *meterReader) loadReadings(ctx context.Context, plan *metering.Plan, lookBack time.Duration) error {
+	m := r.meter
+	start := plan.Start.At
+	end := plan.End()
+	r.begin(plan)
+	limit := maxReadingsAtOnce
+	after := 0
+	hasDeviceTimes := false
+	if len(plan.Periods) == 1 {
+		limit = maxReadingsPerPeriod
+	}
+	add := func(p *series.Point, c meterColumn) {
+		if c.index < 0 {
+			return
+		}
+		reading := readingOf(p, c.index)
+		switch at := reading.Time(); {
+		case c.otherUnit:
+			m.SkipOtherUnit(at)
+		case at <= end || after < maxReadingsAround:
+			m.Readings = append(m.Readings, reading)
+			hasDeviceTimes = hasDeviceTimes || at != p.Time
+			if at > end {
+				after++
+			}
+		}
+	}
+	err := r.scan(ctx, start-lookBack.Milliseconds(), start+1, true, func(p *series.Point, c meterColumn) bool {
+		add(p, c)
+		return len(m.Readings) < maxReadingsAround
+	})
+	if err != nil {
+		return err
+	}
+	slices.Reverse(m.Readings)
+	err = r.scan(ctx, start+1, end+1+metering.Reach.Milliseconds(), false, func(p *series.Point, c meterColumn) bool {
+		add(p, c)
+		if p.Time <= end {
+			*r.read++
+		}
+		return *r.read <= r.request.MaxRead && len(m.Readings) <= limit
+	})
+	if len(m.Readings) > limit {
+		return errTooManyReadings
+	}
+	if err == nil && hasDeviceTimes {
+		m.OwnFrom, err = r.ownFrom()
+	}
+	return err
+}
+
+// readingOf returns one value of a measurement with its times. A measurement that was copied through the API has its
+// deviceTime among the additional fields.
+func readingOf(p *series.Point, column int) metering.Reading {
+	deviceTime := p.Device
+	if p.Other != nil && deviceTime == 0 && bytes.Contains(p.Other, []byte(`"deviceTime"`)) {
+		var fields struct{ DeviceTime time.Time }
+		if json.Unmarshal(p.Other, &fields) == nil {
+			deviceTime = fields.DeviceTime.UnixMilli()
+		}
+	}
+	return metering.NewReading(p.Time, deviceTime, p.Values[column])
+}
+
+// ownFrom returns the device's history.Mark.OwnFrom, or 0 if it is not an LwM2M device.
+func (r *meterReader) ownFrom() (int64, error) {
+	record, found, err := r.place.State.Get(r.place.Shard, wire.ClassContact, wire.EndpointKey(r.place.Device.Endpoint()), nil)
+	var contact endpoint.Contact
+	if err == nil && found {
+		err = contact.Parse(record)
+	}
+	mark, _ := history.ParseMark(contact.Data) // a device without data has no mark
+	return mark.OwnFrom, err
+}
+
+// findSeries loads the device's shapes, and reports whether the device may have readings of the series.
+func (r *meterReader) findSeries(ctx context.Context) (found bool, err error) {
+	if r.isEmpty() {
+		return false, nil
+	}
+	var shapes []series.Shape
+	if r.shapes, shapes, err = loadShapes(ctx, &r.place, r.shared); err != nil {
+		return false, err
+	}
+	for i := range shapes {
+		r.columns = append(r.columns, r.columnOf(&shapes[i]))
+		found = found || r.columns[i].index >= 0
+	}
+	return found || len(r.shapes.Own) >= history.MaxShapes, nil // further shapes may be stored inside the rows
+}
+
+// needsColumn implements history.Wanted. It is true for every column of a shape that is not known in advance.
+func (r *meterReader) needsColumn(shape uint32, column int) bool {
+	return r.shared || shape == 0 || int(shape) > len(r.shapes.Own) || r.columns[shape-1].index == column
+}
+
+// scan calls visit for the device's measurements in the time range [from, to), until visit returns false.
+// A measurement that has expired is passed on as one that lacks the series.
+func (r *meterReader) scan(ctx context.Context, from, to int64, reverse bool, visit func(*series.Point, meterColumn) bool) error {
+	count := 0
+	for p, err := range r.place.Points(max(from, r.oldest), min(to, r.end), reverse, r.needsColumn) {
+		count++
+		if err == nil && count%4096 == 1 {
+			err = ctx.Err()
+		}
+		if err != nil {
+			return err
+		}
+		shape, err := r.shapes.Of(&p.Row)
+		if err != nil {
+			return err
+		}
+		column := meterColumn{index: -1}
+		switch {
+		case shape == nil || len(shape.Series) != len(p.Values):
+		case len(r.kept.Rules) > 0 && p.Time < r.kept.measurementCutoff(r.place.Device, shape, p.Other):
+		case r.shapes.IsOwn(&p.Row):
+			column = r.columns[p.Shape-1]
+		default:
+			column = r.columnOf(shape)
+		}
+		if !visit(p, column) {
+			break
+		}
+	}
+	return nil
+}

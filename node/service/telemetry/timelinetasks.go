@@ -1,0 +1,116 @@
+package telemetry
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/actors/history/timeline"
+	"dormouse/codec/wire"
+	"dormouse/node/core/owner"
+	"dormouse/node/core/owner/maintenance"
+)
+
+const (
+	// timelineSweepDays is the number of daily passes in which the sweep checks all entries of the time index.
+	timelineSweepDays = 32
+	// timelineSweepStep is the number of entries that the sweep checks in one step.
+	timelineSweepStep = 256
+
+	millisecondsPerDay = 24 * 60 * 60 * 1000
+)
+
+// MaintainTimeline runs the maintenance tasks for the time index of events and cleared alarms, until ctx is done.
+func (s *Service) MaintainTimeline(ctx context.Context) {
+	door := s.Options.Door
+	builder := func(name string, class wire.Class) *owner.Runner {
+		task := maintenance.Task{Name: name, Every: time.Minute, Delay: time.Minute}
+		return door.NewMaintenance(task, func(ctx context.Context, at owner.Here) error { return s.buildTimeline(ctx, at, class) })
+	}
+	owner.RunAll(ctx, builder("event-index", wire.ClassReport), builder("lifecycle-index", wire.ClassEvent),
+		door.NewMaintenance(maintenance.Task{Name: "event-index-sweep", Every: 24 * time.Hour, Delay: time.Hour}, s.sweepTimeline))
+}
+
+// buildTimeline indexes the records of a class that were stored below format level 6. It does so once for each shard.
+func (s *Service) buildTimeline(ctx context.Context, at owner.Here, class wire.Class) error {
+	if isComplete, err := timeline.IsComplete(s.Env.State, at.Shard(), class); err != nil || isComplete {
+		return err
+	}
+	var start, end wire.Batch
+	timeline.MarkStarted(&start)
+	if err := at.Commit(ctx, &start); err != nil { // this also waits for the last batches that were not indexed
+		return err
+	}
+	err := maintenance.Sweep(ctx, s.Env.State, at.Shard(), class, func(records []maintenance.Record) error {
+		var b wire.Batch
+		for _, r := range records {
+			timeline.Put(&b, class, r.Key, r.Value)
+		}
+		return at.Commit(ctx, &b)
+	})
+	if err != nil {
+		return err
+	}
+	timeline.MarkComplete(&end, class)
+	return at.Commit(ctx, &end)
+}
+
+// sweepTimeline deletes index entries that have outlived their records. They are rare, so a pass checks only the
+// entries whose age in days is a multiple of timelineSweepDays.
+func (s *Service) sweepTimeline(ctx context.Context, at owner.Here) error {
+	today := time.Now().UnixMilli() / millisecondsPerDay
+	for from := maintenance.Position(ctx); ; {
+		var entries []timeline.Entry
+		var next []byte
+		err := s.Env.State.Scan(at.Shard(), wire.ClassTimeline, from, nil, false, func(key, _ []byte) bool {
+			e, isEntry := timeline.ParseEntry(key)
+			day := e.Time / millisecondsPerDay
+			switch daysToSkip := int64(uint64(today-day) % timelineSweepDays); {
+			case !isEntry:
+			case daysToSkip > 0:
+				next = e.KeyAt((day + daysToSkip) * millisecondsPerDay)
+			case len(entries) == timelineSweepStep:
+				next = e.Bytes()
+			default:
+				entries = append(entries, e)
+			}
+			return next == nil
+		})
+		deleteErr := s.deleteStaleEntries(ctx, at, entries)
+		err = cmp.Or(err, deleteErr)
+		if err != nil || next == nil {
+			return err
+		}
+		if err := maintenance.Checkpoint(ctx, next); err != nil {
+			return err
+		}
+		from = next
+	}
+}
+
+// deleteStaleEntries deletes those of the given entries that have no record; see timeline.Writer.Watch.
+func (s *Service) deleteStaleEntries(ctx context.Context, at owner.Here, entries []timeline.Entry) error {
+	for _, phase := range []func(*timeline.Writer, *wire.Batch, []timeline.Entry){(*timeline.Writer).Watch, (*timeline.Writer).DeleteWatched} {
+		var stale []timeline.Entry
+		for _, e := range entries {
+			if record, err := e.ReadRecord(s.Env.State, at.Shard()); err != nil {
+				return err
+			} else if record == nil {
+				stale = append(stale, e)
+			}
+		}
+		entries = stale
+		if len(stale) == 0 {
+			return nil
+		}
+		err := at.Write(ctx, func(_ time.Time, shard *endpoint.Shard, fx *endpoint.Effects) error {
+			phase(&shard.Timeline, &fx.Batch, stale)
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,100 @@
+package browser
+
+import (
+	"html"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"testing"
+
+	"dormouse/codec/platform"
+	"dormouse/node/service/dataout/mail/reports"
+)
+
+// openTrackedForm returns the fields of a page's form as a browser would post them if nothing were edited.
+func (r *plainReader) openTrackedForm(t *testing.T, page, do string) url.Values {
+	t.Helper()
+	form := r.openForm(t, page)
+	_, rest, _ := strings.Cut(r.text(t, page), `name="do" value="`+do+`"`)
+	_, rest, _ = strings.Cut(rest, `name="shown" value="`)
+	value, _, _ := strings.Cut(rest, `"`)
+	form.Set("do", do)
+	form.Set("shown", html.UnescapeString(value))
+	shown, err := url.ParseQuery(form.Get("shown"))
+	if err != nil || len(shown) == 0 {
+		t.Fatalf("the form of %s has the values %v: %v", page, shown, err)
+	}
+	for name := range shown {
+		form.Set(name, shown.Get(name))
+	}
+	return form
+}
+
+func TestSavingAReportKeepsAChangeMadeMeanwhile(t *testing.T) {
+	t.Parallel()
+	n := start(t, mayDefineReports)
+	const page, query = "/ui/reports/monthly", "series=W.use&unit=l&kind=total"
+	n.store(t, http.MethodPost, reports.Path, fields{
+		"name": "monthly", "type": "consumption", "query": query, "to": []string{"old@example.com"}, "paused": true,
+	})
+	r := reader(t, n)
+	form := r.openTrackedForm(t, page, "save")
+	n.store(t, http.MethodPut, reports.Path+"/monthly", fields{"query": "q=meter&" + query, "to": []string{"new@example.com"}})
+	r.submit(t, page, form, http.StatusOK, "Saved.", "format", "csv")
+	var stored reports.Report
+	n.readJSON(t, reports.Path+"/monthly", &stored)
+	if stored.Query != "q=meter&series=W.use&unit=l&kind=total" || stored.Format != "csv" ||
+		!slices.Equal(stored.To, []string{"new@example.com"}) {
+		t.Errorf("the form has stored %+v", stored)
+	}
+
+	form = r.openTrackedForm(t, page, "save")
+	n.store(t, http.MethodPut, reports.Path+"/monthly", fields{"query": query + "&rollover=1000"})
+	r.submit(t, page, form, http.StatusUnprocessableEntity, "“Devices” has been emptied", "unit", "m3")
+
+	form = r.openTrackedForm(t, page, "save")
+	n.store(t, http.MethodPut, reports.Path+"/monthly", fields{"to": []string{"third@example.com"}})
+	r.submit(t, page, form, http.StatusUnprocessableEntity, "changed to “third@example.com”", "to", "mine@example.com")
+
+	form = r.openTrackedForm(t, page, "save")
+	n.store(t, http.MethodPut, reports.Path+"/monthly", fields{"type": "alarms", "query": "severity=MAJOR"})
+	r.submit(t, page, form, http.StatusUnprocessableEntity, "type has been changed")
+	if n.readJSON(t, reports.Path+"/monthly", &stored); stored.Query != "severity=MAJOR" {
+		t.Errorf("the form for another type has stored %+v", stored)
+	}
+}
+
+func TestSavingAttributesKeepsAChangeMadeMeanwhile(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	n.store(t, http.MethodPost, platform.RegistrationsPath, fields{"endpointId": "meter", "securityMode": "NO_SEC"})
+	id := allDeviceIDs(t, n, 1)[0]
+	object, page := platform.ObjectsPath+"/"+id, "/ui/devices/"+id+"/attributes"
+	n.store(t, http.MethodPut, object, fields{"dormouse_Attributes": fields{"address": "Road 1", "customer": "004711"}})
+	r := reader(t, n)
+	form, position := r.openTrackedForm(t, page, "attributes"), r.openTrackedForm(t, page, "position")
+	n.store(t, http.MethodPut, object, fields{
+		"dormouse_Attributes": fields{"address": "Road 1", "customer": "009999", "floor": "third"},
+		"c8y_Position":        fields{"lat": 53.5, "lng": 9.9},
+	})
+	rejected := r.submit(t, page, form, http.StatusUnprocessableEntity, `name="attr-floor" value="third"`, "newName", "#")
+	if !strings.Contains(rejected, "attr-customer=004711&attr-floor=third") {
+		t.Errorf("the form does not remember the values with which its fields were first shown: %s", rejected)
+	}
+	r.submit(t, page, form, http.StatusOK, "Saved", "newName", "", "attr-address", "Road 1a")
+	r.submit(t, page, position, http.StatusOK, "Saved")
+	stored := n.expect(t, http.StatusOK, http.MethodGet, object, "")
+	if !strings.Contains(stored, `"Road 1a","customer":"009999","floor":"third"`) || !strings.Contains(stored, "53.5") {
+		t.Errorf("the form has stored %s", stored)
+	}
+
+	r.submit(t, page, form, http.StatusUnprocessableEntity, "changed to “009999”", "attr-customer", "000001")
+	position = r.openTrackedForm(t, page, "position")
+	n.store(t, http.MethodPut, object, fields{"c8y_Position": fields{"lat": 53.5, "lng": 10.1}})
+	again := r.submit(t, page, position, http.StatusUnprocessableEntity, "“Longitude” has been changed to “10.1”", "latitude", "53.6")
+	if !strings.Contains(again, `value="latitude=53.5&longitude=10.1"`) || strings.Contains(again, "53.6") {
+		t.Errorf("after a conflict, the form does not show the stored position: %s", again)
+	}
+	r.submit(t, page, position, http.StatusOK, "Saved", "longitude", "10.1")
+}

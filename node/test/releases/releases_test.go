@@ -1,0 +1,158 @@
+package releases
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"dormouse/codec/platform"
+	"dormouse/internal/testkit/shiftedtest"
+	"dormouse/internal/testkit/suite"
+)
+
+// listedArchives returns the name of the archive of each release in .ci/releases.
+func listedArchives(t *testing.T) (archives []string) {
+	module := must[[]byte](t)(exec.Command("go", "env", "GOMOD").Output())
+	list := must[[]byte](t)(os.ReadFile(filepath.Join(filepath.Dir(string(module)), ".ci", "releases")))
+	for line := range strings.Lines(string(list)) {
+		if strings.HasPrefix(line, "#") {
+			continue
+		}
+		var commit string
+		var level int
+		must[int](t)(fmt.Sscan(line, &commit, &level))
+		archives = append(archives, archiveOf(commit, level))
+	}
+	return archives
+}
+
+func TestEveryReleaseHasAFixture(t *testing.T) {
+	want := slices.Sorted(slices.Values(listedArchives(t)))
+	got := must[[]string](t)(filepath.Glob("testdata/*"))
+	if !slices.Equal(got, want) {
+		t.Errorf("the fixtures are %q, but the releases need %q: make fixture writes that of the last release", got, want)
+	}
+}
+
+// programVariable passes today's program to the tests that run again in a namespace. Set it to the result of
+// shiftedtest.Build to save that build.
+const programVariable = "RELEASETEST_PROGRAM"
+
+// fixture is an unpacked archive, with today's program.
+type fixture struct {
+	folder  string
+	clock   *shiftedtest.Controls
+	program program
+}
+
+// TestFixtures runs every scenario with the fixture of every release.
+func TestFixtures(t *testing.T) {
+	suite.Integration(t)
+	if os.Getenv(programVariable) == "" {
+		t.Setenv(programVariable, shiftedtest.Build(t))
+	}
+	scenarios := []struct {
+		name string
+		run  func(*testing.T, fixture)
+	}{
+		{"cluster", openKilledCluster},
+		{"single", openSingleNode},
+		{"backup", restoreBackup},
+		{"later", openTenYearsLater},
+	}
+	for _, scenario := range scenarios {
+		for _, archive := range must[[]string](t)(filepath.Glob("testdata/*")) {
+			t.Run(scenario.name+"-"+strings.TrimSuffix(filepath.Base(archive), ".tar.zst"), func(t *testing.T) {
+				t.Parallel()
+				if !isolated(t) {
+					return
+				}
+				clock := shiftedtest.NewControls(t)
+				scenario.run(t, fixture{unpack(t, archive), clock, program{path: os.Getenv(programVariable), start: clock.Start, now: clock.Now}})
+			})
+		}
+	}
+}
+
+// load returns the description of a part of the fixture, and sets the clock to a minute after it was recorded.
+func (f fixture) load(t *testing.T, part string) *Data {
+	d := loadData(t, f.folder, part)
+	f.clock.SetTime(d.Time.Add(time.Minute))
+	return d
+}
+
+// openSingleNode starts today's program on the directory of a single node.
+func openSingleNode(t *testing.T, f fixture) {
+	useNode(t, newSingle(t, f.program, f.folder), f.load(t, "single"))
+}
+
+// restoreBackup restores the backup of a cluster as a single node.
+func restoreBackup(t *testing.T, f fixture) {
+	d := f.load(t, "backup")
+	d.Restored = true
+	n := newNode(t, f.program, f.folder, "restored", 7000, "--data", "restored", "--seal-key-file", sealKeyFile)
+	// Without the last two flags, the restore would fail the queued software update and revoke the token on purpose.
+	n.run("restore", "backup", "--data", "restored", "--seal-key-file", sealKeyFile, "--rerun-operations", "--keep-tokens")
+	useNode(t, n, d)
+}
+
+// useNode checks that a node has all data after its first start and after a restart, that it keeps a new write, and
+// that the release's work continues once the upgrade is finalized.
+func useNode(t *testing.T, n *node, d *Data) {
+	services := Serve(t, n.site())
+	n.start()
+	n.awaitReady()
+	d.Compare(t, "after the first start", n.api)
+
+	management := caller{t, n.api}
+	written := platform.ObjectsPath + "/" + management.post(platform.ObjectsPath, `{"name":"written today"}`)
+	n.stop()
+	n.start()
+	n.awaitReady()
+	management.await(written, "written today")
+	d.Compare(t, "after a restart", n.api)
+
+	management.awaitStatus(http.StatusOK, http.MethodPost, "/cluster/format/finalize")
+	d.Compare(t, "after finalizing", n.api)
+	d.Resume(t, n.site(), services)
+}
+
+// openKilledCluster starts today's program on the directories of a cluster whose nodes were all killed.
+func openKilledCluster(t *testing.T, f fixture) {
+	d, c := f.load(t, "cluster"), newCluster(t, f.program, f.folder)
+	services := Serve(t, c[0].site())
+	c.start()
+	for _, n := range c {
+		d.Compare(t, "at node "+n.name, n.api)
+	}
+	caller{t, c[0].api}.awaitStatus(http.StatusOK, http.MethodPost, "/cluster/format/finalize")
+	c[0].run("scrub") // it fails if the replicas differ
+	d.Resume(t, c[0].site(), services)
+}
+
+// openTenYearsLater starts a single node after ten years. Data with a long retention period must still be there.
+func openTenYearsLater(t *testing.T, f fixture) {
+	d, n := f.load(t, "single"), newSingle(t, f.program, f.folder)
+	f.clock.SetTime(d.Time.AddDate(10, 0, 0))
+	n.start()
+	n.awaitReady()
+	n.run("clock", "confirm", f.clock.Now().UTC().Format(time.DateOnly))
+
+	// A cluster that was founded below level 6 keeps its operations for ever, and the others delete them after 400 days.
+	var defaults struct{ OperationMaximumAge int }
+	check(t, n.get("/retention/defaults", &defaults))
+	operationsExpire := d.Level >= 6
+	if (defaults.OperationMaximumAge > 0) != operationsExpire {
+		t.Errorf("at format level %d, operations are kept for %d days by default", d.Level, defaults.OperationMaximumAge)
+	}
+	d.Responses = slices.DeleteFunc(d.Responses, func(r Response) bool {
+		return !r.Lasting || operationsExpire && strings.HasPrefix(r.Path, platform.OperationsPath)
+	})
+	d.Compare(t, "ten years later", n.api)
+}

@@ -1,0 +1,33 @@
+package alarms
+
+import (
+	"io"
+	"net/http"
+
+	"dormouse/codec/platform"
+	"dormouse/node/ui/web"
+)
+
+// sendAlarmFile returns the function that sends the alarms that match the page's filter as a file. The format is csv
+// or xlsx, and the times are in the user's time zone.
+func sendAlarmFile(format string) func(*web.Visit, http.ResponseWriter) error {
+	return func(v *web.Visit, w http.ResponseWriter) error {
+		choice, err := parseAlarmFilter(v.URL.Query())
+		if err != nil {
+			return err
+		}
+		query := choice.APIQuery()
+		query.Set("format", format)
+		query.Set("timeZone", v.Clock.Zone.String())
+		response, err := v.API().Send(v.Context(), http.MethodGet, platform.AlarmsPath+"?"+query.Encode(), nil, nil)
+		if err != nil {
+			return err
+		}
+		defer response.Body.Close()
+		for _, name := range []string{"Content-Type", "Content-Length", "Content-Disposition"} {
+			w.Header().Set(name, response.Header.Get(name))
+		}
+		_, _ = io.Copy(w, response.Body) // the body is in memory, so only a browser that has gone away can fail
+		return nil
+	}
+}

@@ -1,0 +1,278 @@
+package alarms
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"dormouse/actors/alarmrule"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/forms"
+	"dormouse/node/ui/web/statelook"
+	"dormouse/node/ui/web/words/prose"
+)
+
+// ruleFields describes the form fields of an alarm rule. Each key is the name of the JSON field, as it appears in
+// the API's error messages. The fields of a level are listed without their levelPrefix.
+var ruleFields = map[string]forms.FieldSpec{
+	"name": {Label: "Name", Hint: "Use only letters, digits and hyphens."},
+	"filter": {
+		Label: "Devices", Placeholder: "all",
+		Hint: "Device names or a search filter, such as group:Harbour. " +
+			"You can also filter by endpoint, type, hw, hwrev, fw and cell.",
+	},
+	"path": {
+		Label: "Resource",
+		Hint:  "The resource path. With a wildcard, as in /3303/*/5700, each instance is evaluated separately.",
+	},
+	"field": {
+		Label: "Decoded field",
+		Hint: "Only for a payload that a script or a built-in decoder decodes. " +
+			"Enter the field name that trying the decoder shows, such as log[].litres.",
+	},
+	"per": {
+		Label: "Change within", Placeholder: "1h",
+		Hint: "The difference between two readings is converted to a rate of change per this period.",
+	},
+	"counter": {
+		Label: "The value is a counter", Kind: forms.SwitchValue,
+		Hint: "Select this for a running total. " +
+			"A single drop, a reset or a rollover of the counter then does not affect the alarm.",
+	},
+	"rollover": {
+		Label: "The counter rolls over at", Kind: forms.NumberValue,
+		Hint: "Optional. The value at which the counter wraps to 0, such as 100000 for five digits.",
+	},
+	"area.lat":    {Label: "Latitude", Kind: forms.NumberValue},
+	"area.lng":    {Label: "Longitude", Kind: forms.NumberValue},
+	"area.radius": {Label: "Radius in metres", Kind: forms.NumberValue},
+	"area.polygon": {
+		Label: "Corners", Lines: true, Kind: forms.ListValue,
+		Hint: "Enter one corner per line as latitude, longitude (such as 54.32, 10.13), in order around the area.",
+	},
+	"hysteresis": {
+		Label: "Hysteresis", Placeholder: "0", Kind: forms.NumberValue,
+		Hint: "How far the value must return past the limit. " +
+			"With an upper limit of 30 and a hysteresis of 2, the alarm clears at 28.",
+	},
+	"clearAfter": {
+		Label: "Clear after", Placeholder: "0s",
+		Hint: "How long the value must be back to normal before the alarm clears, such as 30m.",
+	},
+	"maxGap": {
+		Label: "Longest gap between readings",
+		Hint:  "Optional. After a longer gap, such as 3h, a level's duration and its count of readings start again.",
+	},
+	"hold": {
+		Label: "A value lasts until the next one", Kind: forms.SwitchValue,
+		Hint: "Select this for sensors that report only changes, such as door contacts. " +
+			"Otherwise the rule needs another reading to confirm that a condition has lasted.",
+	},
+	"observed": {
+		Label: "Observe the resource", Kind: forms.SwitchValue,
+		Hint: "The server asks the devices to report the value of this resource.",
+	},
+	"observe": {
+		Label: "With the attributes", Hint: "Notification attributes for the observation, such as pmin=60&pmax=3600.",
+	},
+	"flood": {
+		Label: "Flood threshold", Placeholder: strconv.Itoa(alarmrule.DefaultFlood), Kind: forms.NumberValue,
+		Hint: "If at least this many devices are silent, and they are more than half of the rule's devices in one " +
+			"radio cell or overall, the rule raises one alarm instead of one per device. 0 turns this off.",
+	},
+	"text": {
+		Label: "Text", Lines: true,
+		Hint: "You can use the placeholders {value}, {limit} and {path}. " +
+			"If you leave this empty, the server generates a text such as “Battery level is 9 %, below 10 %”.",
+	},
+
+	"severity": {
+		Label: "Severity",
+		Options: []forms.InputOption{
+			{Value: "WARNING", Label: "Warning"},
+			{Value: "MINOR", Label: "Minor"},
+			{Value: "MAJOR", Label: "Major"},
+			{Value: "CRITICAL", Label: "Critical"},
+		},
+	},
+	"above":       {Label: "Above", Kind: forms.NumberValue},
+	"below":       {Label: "Below", Kind: forms.NumberValue},
+	"for":         {Label: "For"},
+	"times":       {Label: "Readings", Kind: forms.NumberValue},
+	"above.field": {Label: "Field for Above"},
+	"below.field": {Label: "Field for Below"},
+}
+
+// levelConditions are the fields of a level other than its severity. A level is unused if all of them are empty.
+var levelConditions = []string{"above", "below", "for", "times", "above.field", "below.field"}
+
+func levelPrefix(i int) string { return fmt.Sprintf("levels[%d].", i) }
+
+// ruleToForm converts a rule in JSON to the values of the form fields.
+func ruleToForm(rule string) url.Values {
+	form := url.Values{"observed": {"true"}, "measure": {string(alarmrule.OfValue)}}
+	var add func(name string, raw json.RawMessage)
+	add = func(name string, raw json.RawMessage) {
+		var members map[string]json.RawMessage
+		var items []json.RawMessage
+		var corners []struct{ Lat, Lng json.Number }
+		switch {
+		case name == "observe" && string(raw) == "true":
+		case name == "observe" && string(raw) == "false":
+			form.Del("observed")
+		case name == "area.polygon" && json.Unmarshal(raw, &corners) == nil:
+			for _, c := range corners {
+				form.Set(name, form.Get(name)+fmt.Sprintf("%s, %s\n", c.Lat, c.Lng))
+			}
+		case json.Unmarshal(raw, &members) == nil:
+			for member, value := range members {
+				add(strings.TrimPrefix(name+"."+member, "."), value)
+			}
+		case json.Unmarshal(raw, &items) == nil:
+			for i, item := range items {
+				add(fmt.Sprintf("%s[%d]", name, i), item)
+			}
+		default:
+			form.Set(strings.TrimSuffix(name, ".default"), prose.ResourceText(raw))
+		}
+	}
+	add("", json.RawMessage(rule))
+	// The filter is a single-line input, from which the browser would strip line breaks and so join the terms.
+	form.Set("filter", strings.NewReplacer("\r", " ", "\n", " ").Replace(form.Get("filter")))
+	return form
+}
+
+// packLevels moves the levels that are filled in to the front of the form, so that level indexes in the API's
+// errors match those of the form. It assigns the unused severities to the empty levels. It returns the number of
+// levels in use, which is at least 1.
+func packLevels(form url.Values) (used int) {
+	for i := range alarmrule.MaxLevels {
+		isFilled := func(name string) bool { return strings.TrimSpace(form.Get(levelPrefix(i)+name)) != "" }
+		if !slices.ContainsFunc(levelConditions, isFilled) {
+			continue
+		}
+		for _, name := range append([]string{"severity"}, levelConditions...) {
+			from, to := levelPrefix(i)+name, levelPrefix(used)+name
+			form[from], form[to] = form[to], form[from]
+		}
+		used++
+	}
+	used = max(used, 1)
+	left := slices.Clone(statelook.SeverityOrder)
+	for i := range alarmrule.MaxLevels {
+		name := levelPrefix(i) + "severity"
+		if i >= used {
+			form.Set(name, left[0])
+		}
+		left = slices.DeleteFunc(left, func(s string) bool { return s == form.Get(name) })
+	}
+	return used
+}
+
+var decimalForm = regexp.MustCompile(`^[-+]?\d*\.?\d+([eE][-+]?\d+)?$`)
+
+// parseDecimal parses a number that the user entered. It rejects commas and units rather than guess their meaning.
+func parseDecimal(text string) (x float64, ok bool) {
+	text = strings.Replace(strings.TrimSpace(text), "−", "-", 1) // pages display the Unicode minus sign
+	x, err := strconv.ParseFloat(text, 64)
+	return x, err == nil && decimalForm.MatchString(text)
+}
+
+// ruleFormReader converts form fields to the JSON fields of a rule. It keeps the first error, whose message begins
+// with the name of the JSON field.
+type ruleFormReader struct {
+	form url.Values
+	err  error
+}
+
+func (r *ruleFormReader) fail(member, format string, args ...any) {
+	r.err = cmp.Or[error](r.err, web.InvalidField(member, format, args...))
+}
+
+// members returns the values of the named fields that are not empty, keyed by name without the prefix.
+func (r *ruleFormReader) members(prefix string, names ...string) map[string]any {
+	members := map[string]any{}
+	for _, name := range names {
+		text := strings.TrimSpace(r.form.Get(prefix + name))
+		switch kind := cmp.Or(ruleFields[prefix+name].Kind, ruleFields[name].Kind); {
+		case text == "":
+		case kind == forms.SwitchValue:
+			members[name] = true
+		case kind == forms.ListValue:
+			members[name] = r.corners(text)
+		case kind == forms.NumberValue:
+			var ok bool
+			members[name], ok = parseDecimal(text)
+			if !ok {
+				r.fail(prefix+name,
+					"“%s” is not a valid number. Enter a number such as 1200 or -2.5, without a comma or a unit",
+					prose.ClipForSentence(text))
+			}
+		default:
+			members[name] = text
+		}
+	}
+	return members
+}
+
+func (r *ruleFormReader) corners(text string) (corners []alarmrule.Point) {
+	for line := range strings.Lines(text) {
+		north, east, _ := strings.Cut(line, ",")
+		lat, hasLat := parseDecimal(north)
+		lng, hasLng := parseDecimal(east)
+		line = strings.TrimSpace(line)
+		if hasLat && hasLng {
+			corners = append(corners, alarmrule.Point{Lat: lat, Lng: lng})
+		} else if line != "" {
+			r.fail("area.polygon",
+				"“%s” is not a valid position. Enter a latitude and a longitude, such as 54.32, 10.13",
+				prose.ClipForSentence(line))
+		}
+	}
+	return corners
+}
+
+// formToRule is the inverse of ruleToForm. It rejects only unparsable or contradictory input, and leaves all other
+// validation to the API.
+func formToRule(form url.Values) (map[string]any, error) {
+	r := ruleFormReader{form: form}
+	rule := r.members("", "name", "filter", "path", "field", "measure", "per", "counter", "rollover", "maxGap", "hysteresis",
+		"clearAfter", "hold", "observe", "flood")
+	if text := form.Get("text"); strings.TrimSpace(text) != "" {
+		rule["text"] = strings.ReplaceAll(text, "\r\n", "\n")
+	}
+	if form.Get("observed") == "" {
+		if rule["observe"] != nil {
+			r.fail("observe", "notification attributes have no effect unless “Observe the resource” is selected")
+		}
+		rule["observe"] = false
+	}
+	if form.Get("measure") == string(alarmrule.OfDistance) {
+		area := r.members("area.", "lat", "lng", "radius", "polygon")
+		rule["area"] = area
+		if area["polygon"] != nil && len(area) > 1 {
+			r.fail("area.polygon",
+				"an area must be either a polygon or a circle. Clear either the corners, or the centre and radius")
+		}
+	}
+	var levels []any
+	for i := range packLevels(form) {
+		level := r.members(levelPrefix(i), "severity", "above", "below", "for", "times")
+		for _, side := range []string{"above", "below"} {
+			if own := r.members(levelPrefix(i)+side+".", "field"); len(own) > 0 {
+				if level[side] != nil {
+					own["default"] = level[side]
+				}
+				level[side] = own
+			}
+		}
+		levels = append(levels, level)
+	}
+	rule["levels"] = levels
+	return rule, r.err
+}

@@ -1,0 +1,255 @@
+package alarms
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"dormouse/actors/alarmrule"
+	"dormouse/node/service/alarmrules"
+	"dormouse/node/ui/parts/fleetview/fleetchart"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/forms"
+	"dormouse/node/ui/web/words/prose"
+)
+
+// ruleFormPage is the form that creates or edits an alarm rule.
+type ruleFormPage struct {
+	About   string
+	Presets []web.Tab
+	Notes   []fleetchart.LinkedNote
+	Hidden  []forms.Choice
+	Parts   []ruleFormPart
+	Record  *ruleRecordOffer
+	Preview *rulePreview
+
+	typed url.Values
+	// The field wrong names the JSON field that was rejected, and problem is the reason. wrong is cleared
+	// once the problem has been attached to a form field.
+	wrong, problem string
+}
+
+// ruleFormPart is a section of the form with rows of fields. A section that has a name is collapsible.
+type ruleFormPart struct {
+	Name, Summary, Hint string
+	Open                bool
+	Rows                []fieldRow
+}
+
+// fieldRow is a group of fields. They are laid out side by side if the row has a legend, and stacked otherwise.
+type fieldRow struct {
+	Legend string
+	Fields []forms.FieldView
+}
+
+func ruleDigest(r *alarmrules.Rule) string {
+	return forms.DigestOf(map[string]any{"rule": r.Definition})
+}
+
+// saveRule creates or replaces a rule. If the stored rule has changed since the form was opened, the first attempt
+// fails with a conflict, and saving again overwrites the change.
+func saveRule(v *web.Visit) (forms.APIChange, error) {
+	body, err := formToRule(v.PostForm)
+	change := forms.APIChange{Method: http.MethodPost, Path: alarmrules.Path, Body: body, Next: alarmRulesAddress}
+	if err != nil || v.PathValue("rule") == "" {
+		return change, err
+	}
+	stored, err := alarmRule(v)
+	if err == nil && ruleDigest(stored) != v.FormText("shown") && !forms.WantsCommand(v) {
+		v.PostForm.Set("shown", ruleDigest(stored))
+		err = &web.Error{
+			Status:  http.StatusConflict,
+			Message: "Someone else has changed the rule since you opened it. Save again to overwrite their change.",
+		}
+	}
+	change.Method = http.MethodPut
+	change.Path = alarmrules.PathOf(stored.Name)
+	return change, err
+}
+
+// showRuleForm shows the rule form. If the form was posted, it also shows a preview of the rule.
+func showRuleForm(v *web.Visit) (web.View, error) {
+	if err := v.User.Must(ruleChangeNeeds); err != nil || web.StreamOf(v.Request) != nil {
+		return web.View{Template: "no-live-parts"}, err
+	}
+	p := &ruleFormPage{}
+	title := "New alarm rule"
+	isNew := v.PathValue("rule") == ""
+	err := p.prefill(v)
+	// A posted form keeps the user's input, even if the rule or the alarm no longer exists.
+	if v.PostForm.Has("measure") {
+		p.typed = v.PostForm
+		if v.FormError == nil && !forms.WantsCommand(v) {
+			if p.Preview, err = previewRule(v); err != nil {
+				v.FormError = web.AsError(err)
+			}
+		}
+	} else if err != nil {
+		return web.View{}, err
+	}
+	rejected := web.FirstFieldError(v.FormError)
+	p.wrong = rejected.Field
+	p.problem = rejected.Reason
+	if p.Preview != nil && p.Preview.Series == "" && !p.Preview.IsSilence {
+		p.Record = loadRuleRecordOffer(v)
+	}
+	if v.FormError == nil && v.PostForm.Get("do") == "record" {
+		p.Notes = append(p.Notes, fleetchart.LinkedNote{
+			Text: "The value will be recorded from now on. The rule has not been saved yet.",
+		})
+	}
+	p.Hidden = forms.HiddenFields(p.typed, "measure")
+	if !isNew {
+		title = "Change " + v.PathValue("rule")
+		p.Hidden = forms.HiddenFields(p.typed, "measure", "name", "shown")
+	}
+	p.addFields(isNew)
+	if p.problem != "" && p.wrong == "" {
+		v.FormError = &web.Error{
+			Status: v.FormError.Status, Message: "Nothing was saved. Correct the highlighted field.",
+		}
+	}
+	return web.View{Template: "rule-form", Title: title, Section: "alarms", Data: p}, nil
+}
+
+// prefill sets the form's initial values from the rule, alarm or preset that the URL names.
+func (p *ruleFormPage) prefill(v *web.Visit) (err error) {
+	switch q := v.URL.Query(); {
+	case v.PathValue("rule") != "":
+		var r *alarmrules.Rule
+		r, err = alarmRule(v)
+		p.typed = ruleToForm(prose.EncodeJSON(r.Definition))
+		p.About = "Current rule: " + r.Status.Sentence
+		p.typed.Set("shown", ruleDigest(r))
+	case q.Has("alarm"):
+		p.About = "Unlike a mapping, a rule can wait before it raises an alarm, increase the severity, and list the " +
+			"devices that it cannot evaluate."
+		p.typed, p.Notes, err = ruleFormOfAlarm(v, q.Get("alarm"))
+	default:
+		index := slices.IndexFunc(rulePresets, func(r rulePreset) bool { return r.ID == q.Get("preset") })
+		chosen := rulePresets[max(0, index)]
+		p.typed = chosen.form()
+		p.About = chosen.About
+		if chosen.ID == leakPresetID {
+			p.Notes = append(p.Notes, adaptLeakPreset(v, p.typed))
+		}
+		for _, r := range rulePresets {
+			p.Presets = append(p.Presets, web.Tab{Name: r.Name, Address: "?preset=" + r.ID, Here: r == chosen})
+		}
+	}
+	return err
+}
+
+var levelHints = map[alarmrule.Measure]string{
+	alarmrule.OfValue:  "Enter limits in the unit of the resource. For a Boolean, Yes is 1 and No is 0.",
+	alarmrule.OfChange: "The limits apply to the change in the value, which is negative when the value falls.",
+	alarmrule.OfDistance: "Enter limits as the distance outside the area, in metres. " +
+		"Distances inside the area are negative.",
+}
+
+// addFields adds the fields that apply to the rule's measure (value, change, distance or silence).
+func (p *ruleFormPage) addFields(isNew bool) {
+	measure := alarmrule.Measure(p.typed.Get("measure"))
+	add := func(name, hint string, rows ...fieldRow) {
+		if len(rows) > 0 {
+			p.Parts = append(p.Parts, newRuleFormPart(name, hint, rows))
+		}
+	}
+	column := func(names string) fieldRow { return p.row("", "", names) }
+	levels := func(names string) (rows []fieldRow) {
+		for i := range alarmrule.MaxLevels {
+			rows = append(rows, p.row("Level "+strconv.Itoa(i+1), levelPrefix(i), names))
+		}
+		return rows
+	}
+	const moreLevels = "The alarm gets the highest severity whose condition is met. " +
+		"To remove a level, clear its fields."
+	used := packLevels(p.typed)
+	if isNew {
+		add("", "", column("name"))
+	}
+	switch measure {
+	case alarmrule.OfSilence:
+		rows := levels("severity for times")
+		for _, row := range rows {
+			row.Fields[1].Label = "Silent for"
+			row.Fields[2].Label = "Check-in intervals"
+		}
+		add("", "", column("filter"))
+		add("",
+			"Enter how long a device may be silent: as a duration such as 12h, as a multiple of its usual check-in "+
+				"interval, or both.", rows[:used]...)
+		add("More levels", moreLevels, rows[used:]...)
+		add("Wait for one value", "If you do not specify a resource, any message from the device ends the silence.",
+			column("path field observed observe"))
+		add("Floods", "", column("flood"))
+		add("Text of the alarm", "", column("text"))
+		return
+	case alarmrule.OfDistance:
+		add("", "", column("filter"), p.row("Circle", "", "area.lat area.lng area.radius"))
+		add("A polygon instead", "", column("area.polygon"))
+	case alarmrule.OfChange:
+		add("", "", column("filter path field per counter rollover"))
+	default:
+		add("", "", column("filter path field"))
+	}
+	rows := levels("severity above below for times")
+	add("", levelHints[measure]+" A level can also require that the limit is exceeded for a duration such as 2h, "+
+		"and for a number of consecutive readings.", rows[:used]...)
+	add("More levels", moreLevels, rows[used:]...)
+	add("When it clears", "", column("hysteresis clearAfter"))
+	add("A device's own limits",
+		"To use per-device limits, name a numeric field of the managed object, such as limits.warm. "+
+			"Devices without that field use the level's limit.", levels("above.field below.field")...)
+	add("How values arrive", "", column("observed observe hold maxGap"))
+	add("Text of the alarm", "", column("text"))
+}
+
+// row builds a row from the space-separated field names, filled with the user's input. It attaches the error
+// message to the first field that belongs to the rejected JSON field.
+func (p *ruleFormPage) row(legend, prefix, names string) fieldRow {
+	row := fieldRow{Legend: legend}
+	for name := range strings.FieldsSeq(names) {
+		// Numbers use text inputs too, because the numeric keypads of phones have no minus sign.
+		f := forms.FieldView{
+			FieldSpec: ruleFields[name], Name: prefix + name, Value: p.typed.Get(prefix + name), Type: "text",
+		}
+		if f.Kind == forms.SwitchValue {
+			f.Type = "checkbox"
+		}
+		if f.Name == p.wrong || strings.HasPrefix(p.wrong, f.Name+"[") ||
+			strings.HasPrefix(f.Name, p.wrong+".") && f.Options == nil {
+			f.Problem = prose.FailureSentence(p.problem)
+			p.wrong = ""
+		}
+		row.Fields = append(row.Fields, f)
+	}
+	return row
+}
+
+// newRuleFormPart builds a section, with a summary of its values to show while it is collapsed. The section starts
+// expanded if it contains an error or a polygon.
+func newRuleFormPart(name, hint string, rows []fieldRow) ruleFormPart {
+	part := ruleFormPart{Name: name, Hint: hint, Rows: rows}
+	var set []string
+	for _, row := range rows {
+		for _, f := range row.Fields {
+			part.Open = part.Open || f.Problem != ""
+			switch {
+			case f.Name == "observed" && f.Value == "":
+				set = append(set, "Not observed")
+			case f.Name == "observed", f.Value == "", f.Options != nil:
+			case f.Kind == forms.ListValue:
+				part.Open = true
+			case f.Kind == forms.SwitchValue:
+				set = append(set, f.Label)
+			default:
+				set = append(set, f.Label+": "+prose.ClipForSentence(f.Value))
+			}
+		}
+	}
+	part.Summary = strings.Join(set, " · ")
+	return part
+}

@@ -1,0 +1,161 @@
+package alarms
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+
+	"dormouse/actors/alarmrule"
+	"dormouse/internal/domain/search"
+	"dormouse/node/service/alarmrules"
+	"dormouse/node/service/devicetypes/suggest"
+	"dormouse/node/ui/parts/deviceview/recording"
+	"dormouse/node/ui/parts/fleetview/fleetchart"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/pageurl"
+	"dormouse/node/ui/web/statelook"
+	"dormouse/node/ui/web/timerange"
+	"dormouse/node/ui/web/words"
+	"dormouse/node/ui/web/words/prose"
+)
+
+// rulePreview shows which alarms the rule in the form would have raised, and which devices it cannot evaluate.
+type rulePreview struct {
+	alarmrules.Preview
+	IsSilence                bool
+	Outcome, Basis, Coverage string
+	Chart                    *fleetchart.Chart
+	Reasons                  map[string][]alarmrules.BlindDevice
+	Rows                     []previewAlarmRow // the newest first
+}
+
+type previewAlarmRow struct {
+	Device          web.Link
+	Path            string // set only if the rule's path has a wildcard
+	Severity        statelook.Look
+	Raised, Cleared words.Moment
+}
+
+// previewRule tests the posted rule against the data of the last week.
+func previewRule(v *web.Visit) (*rulePreview, error) {
+	body, err := formToRule(v.PostForm)
+	if err != nil {
+		return nil, err
+	}
+	measure := alarmrule.Measure(v.FormText("measure"))
+	p := &rulePreview{IsSilence: measure == alarmrule.OfSilence, Reasons: map[string][]alarmrules.BlindDevice{}}
+	if err := v.Do(http.MethodPost, alarmrules.PreviewPath, body, &p.Preview); err != nil {
+		return nil, err
+	}
+	p.describe()
+	for _, d := range p.BlindDevices {
+		p.Reasons[d.Reason] = append(p.Reasons[d.Reason], d)
+	}
+	path, _ := alarmrule.ParsePattern(v.FormText("path")) // some measures have no path
+	for _, a := range slices.Backward(p.Alarms) {
+		if !path.HasStar() {
+			a.Path = ""
+		}
+		device := web.Link{Name: a.Name, Address: pageurl.Device(a.Device, "measurements")}
+		p.Rows = append(p.Rows, previewAlarmRow{
+			device, a.Path, statelook.Severities[a.Worst], v.Clock.Moment(a.Raised.Time),
+			v.Clock.Moment(a.Cleared.Time),
+		})
+	}
+	if measure == alarmrule.OfValue && p.Series != "" {
+		p.addChart(v, path)
+	}
+	return p, nil
+}
+
+func (p *rulePreview) describe() {
+	alarms := "no alarms"
+	if p.Total > 0 {
+		alarms = words.Count(int64(p.Total), "alarm")
+	}
+	p.Coverage = describeCoverage(p.Blind, p.Devices)
+	switch {
+	case p.IsSilence:
+		p.Outcome = "The rule would raise " + alarms + " now"
+	case p.Total > 0 && p.Tested == 0:
+		p.Outcome = "The rule would raise " + alarms + " now"
+		p.Basis = "This result is based on the last known values, because there is no history to test the rule on."
+	case p.Tested == 0:
+		p.Outcome = "There is no history to test the rule on"
+		p.Basis = "The last known values would not raise an alarm immediately."
+	default:
+		p.Outcome = "The rule would have raised " + alarms + " in the last 7 days"
+		if p.AtOnce > 0 {
+			p.Outcome += ", and would raise " + words.Number(int64(p.AtOnce)) + " now"
+		}
+		p.Basis = "The rule was tested on " + words.Number(int64(p.Tested)) + " of " +
+			words.Count(int64(p.Devices), "device") + "."
+		if n := int64(p.WithoutHistory); n > 0 {
+			p.Basis += " " + words.Number(n) + prose.OneOrMany(n, " has", " have") +
+				" no recorded values in that period."
+		}
+	}
+}
+
+// addChart adds a chart of the devices' values, with the posted limits as lines. If the chart cannot be loaded, the
+// preview gets a warning instead.
+func (p *rulePreview) addChart(v *web.Visit, path alarmrule.Pattern) {
+	search, _ := search.Parse(v.FormText("filter")) // the API has already validated the filter
+	q := url.Values{"series": {p.Series}}
+	span := timerange.UntilNow(timerange.Index("7d"), v.Clock.Now)
+	if path.HasStar() {
+		q.Set("instances", "all")
+	}
+	c, err := fleetchart.Load(v, search, q, &span)
+	if err != nil {
+		p.Warnings = append(p.Warnings, "The chart cannot be shown. "+web.AsError(err).Message)
+		return
+	}
+	var limits []fleetchart.LimitLine
+	for i := range alarmrule.MaxLevels {
+		for _, side := range []string{"above", "below"} {
+			if x, ok := parseDecimal(v.FormText(levelPrefix(i) + side)); ok {
+				limits = append(limits, fleetchart.LimitLine{
+					Severity: statelook.Severities[v.FormText(levelPrefix(i)+"severity")], Side: side, Value: x,
+				})
+			}
+		}
+	}
+	p.Chart = fleetchart.New(&c, span, v.Clock, limits...)
+	for _, note := range fleetchart.Notes(&c, q) {
+		p.Warnings = append(p.Warnings, "About the chart: "+note.Text)
+	}
+}
+
+// ruleRecordOffer offers to record a rule's resource, so that the resource gets a history. Name is the name of the
+// resource's object, or "" if recording the object would not help.
+type ruleRecordOffer struct{ Name, Effect string }
+
+// loadRuleRecordOffer returns the offer to record the form's resource. It returns nil if the form has no valid
+// resource path, or if the rule uses a decoded field.
+func loadRuleRecordOffer(v *web.Visit) *ruleRecordOffer {
+	pattern, err := alarmrule.ParsePattern(v.FormText("path"))
+	if err != nil || v.FormText("field") != "" {
+		return nil
+	}
+	path := pattern.First()
+	t, err := recording.Record(v, strconv.Itoa(int(path.Object())), "", true)
+	wouldChange := func(r suggest.RecordedResource) bool { return r.ID == path.Resource() && !r.Kept }
+	if err == nil && (t.Created || slices.ContainsFunc(t.Resources, wouldChange)) {
+		return &ruleRecordOffer{t.Name, t.Describe()}
+	}
+	return &ruleRecordOffer{}
+}
+
+// recordForRule starts recording the object of the form's resource, and shows the form again.
+func recordForRule(v *web.Visit) (string, error) {
+	path, err := alarmrule.ParsePattern(v.FormText("path"))
+	if err != nil {
+		return "", web.InvalidField("path", "%v", err)
+	}
+	if _, err := recording.Record(v, strconv.Itoa(int(path.First().Object())), "", false); err != nil {
+		return "", err
+	}
+	return "", web.ErrShowFormAgain
+}

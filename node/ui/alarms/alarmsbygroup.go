@@ -1,0 +1,60 @@
+package alarms
+
+import (
+	"cmp"
+	"net/url"
+	"slices"
+	"strconv"
+
+	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/ui/parts/fleetview"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/forms"
+	"dormouse/node/ui/web/pageurl"
+)
+
+// maxGroupChoices limits the device groups that the filter of the alarm list offers. The pages of all other groups
+// link to their alarms.
+const maxGroupChoices = 200
+
+// addDeviceGroups adds the device groups that the user can select, and names the selected group. The list of alarms
+// is more important than this choice, so the page is shown without it if the groups cannot be read.
+func (p *fleetAlarmsPage) addDeviceGroups(v *web.Visit) {
+	if web.StreamOf(v.Request) != nil {
+		return
+	}
+	limited, cancel := web.WithTimeout(v, web.SidebarTimeout)
+	defer cancel()
+	var table grouptable.Table
+	query := url.Values{"depth": {"auto"}, "withCounts": {"false"}, "pageSize": {strconv.Itoa(maxGroupChoices)}}
+	_ = limited.Get(grouptable.Path, query, &table)
+	selected := p.Choice.Group
+	choices := []forms.Choice{{Name: "Any group"}}
+	for _, g := range table.Groups {
+		choices = append(choices, forms.Choice{Value: g.ID, Name: g.Path, Chosen: g.ID == selected})
+	}
+	if selected != "" {
+		at := slices.IndexFunc(choices, func(c forms.Choice) bool { return c.Chosen })
+		if at < 0 {
+			group, _ := fleetview.ReadGroup(limited, selected)
+			at = len(choices)
+			choices = append(choices, forms.Choice{Value: selected, Name: cmp.Or(group.Name, selected), Chosen: true})
+		}
+		p.DeviceGroup = web.Link{Name: choices[at].Name, Address: pageurl.Group(selected)}
+	}
+	if len(choices) > 1 {
+		p.DeviceGroups = choices
+	}
+}
+
+// readMembersDigest returns the digest of the members of a device group and of its subgroups. Without a group, it
+// covers the groups of a limited user. For a list of the whole tenant, it returns a constant that equals no digest.
+func readMembersDigest(v *web.Visit, group string) (string, error) {
+	if group == "" && !v.IsLimited() {
+		return "all", nil
+	}
+	var table grouptable.Table
+	query := web.NonEmptyQuery("parent", group, "withDigest", "true", "withCounts", "false", "pageSize", "1")
+	err := v.Get(grouptable.Path, query, &table)
+	return table.MembersDigest, err
+}

@@ -1,0 +1,43 @@
+package alarms
+
+import (
+	"strings"
+	"time"
+
+	"dormouse/actors/alarmrule"
+	"dormouse/internal/util/timing"
+	"dormouse/node/service/alarmrules"
+	"dormouse/node/ui/parts/fleetview/fleetsummary"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/pageurl"
+)
+
+// shelfFinder determines which alarms on a page are shelved. It loads the rules at most once, and only if the page
+// has an acknowledged alarm that a rule raised. The zero value is ready for use.
+type shelfFinder struct {
+	rules *alarmrules.List
+}
+
+// shelvedUntil returns the end of the shelving period that covers an acknowledged alarm, or the zero time.
+func (f *shelfFinder) shelvedUntil(v *web.Visit, a *fleetsummary.Alarm) (end time.Time) {
+	name, _ := fleetsummary.RuleOfAlarm(a.Type)
+	if flooded, isFlood := strings.CutPrefix(a.Type, alarmrule.FloodPrefix); isFlood {
+		name = flooded
+	}
+	if name == "" || a.Status != "ACKNOWLEDGED" || !v.Can(pageurl.DataPermissions) {
+		return end
+	}
+	if f.rules == nil {
+		f.rules = new(alarmrules.List)
+		_ = v.Get(alarmrules.Path, nil, f.rules) // without the rules, the alarm shows as acknowledged
+	}
+	for i := range f.rules.Rules {
+		r := &f.rules.Rules[i]
+		for _, s := range r.Status.Shelves {
+			if r.Name == name && (s.Device == 0 || s.Device.String() == a.Source.ID) {
+				end = timing.Max(end, s.Until)
+			}
+		}
+	}
+	return end
+}

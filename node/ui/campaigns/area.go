@@ -1,0 +1,68 @@
+// Package campaigns has the pages that plan, start, follow and control campaigns.
+package campaigns
+
+import (
+	"embed"
+
+	"dormouse/node/api/access"
+	"dormouse/node/ui/parts/campaignview"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/forms"
+)
+
+//go:embed *.html
+var templates embed.FS
+
+// Area returns the pages and menu items of this package.
+func Area() web.Area {
+	return web.Area{
+		Templates: templates,
+		Pages: map[string]web.Page{
+			"firmware/campaigns/{campaign}": {Show: showCampaign, Actions: map[string]web.FormAction{
+				"pause":  campaignAction("pause"),
+				"resume": resumeCampaign,
+				"next":   openNextWave,
+				"retry":  retryCampaign,
+			}},
+			"firmware/campaigns/{campaign}/start": {
+				Show: confirmCampaignStart, Actions: map[string]web.FormAction{"start": startDraft},
+			},
+			"firmware/campaigns/{campaign}/next": {
+				Show: confirmNextWave, Actions: map[string]web.FormAction{"confirm": openNextWave},
+			},
+			"firmware/campaigns/{campaign}/stop": {
+				Show: confirmCampaignStop, Actions: map[string]web.FormAction{"confirm": campaignAction("stop")},
+			},
+			"firmware/campaigns/{campaign}/remove": {
+				Show: confirmCampaignRemoval, Actions: map[string]web.FormAction{"confirm": removeCampaign},
+			},
+			"firmware/campaigns/{campaign}/exclude": {
+				Show:    showExclusionForm,
+				Actions: map[string]web.FormAction{"exclude": forms.ChangeAction(excludeFromCampaign)},
+			},
+			"firmware/campaigns/{campaign}/devices": {Show: showCampaignDevices},
+			"firmware/campaigns/new": {Show: showCampaignForm, Actions: map[string]web.FormAction{
+				"preview": web.ShowFormAgain,
+				"save":    saveCampaign,
+				"start":   startNewCampaign,
+			}},
+			"firmware/campaigns/{campaign}/edit": {
+				Show: showCampaignForm, Actions: map[string]web.FormAction{"save": saveCampaign},
+			},
+			"firmware/campaigns": {Show: showCampaigns},
+		},
+		MainMenu: web.Menu{
+			{
+				Order: 55, Name: "Campaigns", Address: "firmware/campaigns", Needs: access.OperationRead, Icon: "waves",
+				Section: "campaigns", Count: campaignview.CountActive, Keywords: "rollout waves canary firmware update",
+			},
+		},
+		SearchItems: web.Menu{
+			{
+				Order: 92, Name: "New campaign", Address: "firmware/campaigns/new",
+				Needs: campaignview.CreatePermissions, Keywords: "start rollout",
+			},
+		},
+		FieldLabels: campaignLabels(),
+	}
+}

@@ -1,0 +1,353 @@
+package campaigns
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"dormouse/actors/campaign"
+	"dormouse/node/api/access"
+	"dormouse/node/service/campaigns/rollout"
+	"dormouse/node/ui/parts/campaignview"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/forms"
+	"dormouse/node/ui/web/words"
+	"dormouse/node/ui/web/words/prose"
+	"dormouse/node/view/hazard"
+)
+
+// campaignButton is a button on the page of a campaign. It either links to another page (Address), such
+// as a confirmation, or posts the action Do.
+type campaignButton struct {
+	Label, Style string
+	Address, Do  string
+	Inputs       []forms.Input // hidden inputs that are posted with the action
+}
+
+// campaignButtons returns the buttons for the campaign's current state, with the main button last. The
+// time at which the page was loaded is part of the idempotency key that guards against a double click.
+func campaignButtons(c *rollout.Campaign, loaded time.Time) (list []campaignButton) {
+	link := func(label, style, below string) {
+		list = append(list, campaignButton{Label: label, Style: style, Address: campaignview.Address(c.ID) + below})
+	}
+	post := func(label, style, do string, inputs ...forms.Input) {
+		list = append(list, campaignButton{Label: label, Style: style, Do: do, Inputs: inputs})
+	}
+	switch c.State {
+	case rollout.Draft:
+		link("Remove…", "danger", "/remove")
+		link("Edit", "", "/edit")
+		link("Preview and start…", "main", "/start")
+	case rollout.Scheduled, rollout.Running:
+		link("Stop permanently…", "danger", "/stop")
+		if c.NextWave > 0 && !c.WaitsForPerson && c.State == rollout.Running {
+			link("Open "+campaignview.WaveName(c.WaveToOpen())+" now…", "", fmt.Sprint("/next?wave=", c.NextWave))
+		}
+		post("Pause", "", "pause")
+		if c.NextWave > 0 && c.WaitsForPerson {
+			post("Open "+campaignview.WaveName(c.WaveToOpen()), "main", "next",
+				forms.HiddenInput("wave", strconv.Itoa(c.NextWave)))
+		}
+	case rollout.Paused:
+		link("Stop permanently…", "danger", "/stop")
+		seen := forms.HiddenInput("pause", pauseStamp(c))
+		switch cause := campaignview.SuspectCause(c); {
+		case c.MayRepeat():
+			post("Resume, even if devices get the change twice", "", "resume", seen, forms.HiddenInput("rerun", "true"))
+		case c.Pause == nil || c.Pause.Kind == rollout.ByPerson || c.Pause.Kind == rollout.ByRestore ||
+			c.Pause.Kind == rollout.ByGroup:
+			post("Resume", "main", "resume", seen)
+		case cause == nil: // nothing suggests that resuming is safe, so this is not a main button
+			post("Resume anyway", "", "resume", seen)
+		default:
+			post("Resume with all devices", "", "resume", seen)
+			post("Resume without "+campaignview.TraitName(cause.Shared), "main", "resume", seen,
+				forms.HiddenInput("without", cause.Shared.Filter))
+		}
+	case rollout.Ended:
+		link("Remove…", "danger", "/remove")
+		if c.Counts.Failed > 0 {
+			post("Try the failed ones again", "", "retry",
+				forms.HiddenInput("once", fmt.Sprint("retry-", c.ID, "-", loaded.UnixNano())))
+		}
+	}
+	return list
+}
+
+// pauseStamp returns a value that identifies the campaign's current pause, or "" if the campaign is not
+// paused.
+func pauseStamp(c *rollout.Campaign) string {
+	if c.State != rollout.Paused || c.Pause == nil {
+		return ""
+	}
+	return strconv.FormatInt(c.Pause.Time.UnixMilli(), 10)
+}
+
+func campaignPageAddress(v *web.Visit) string {
+	return campaignview.ListAddress + strings.TrimPrefix(campaignPath(v), rollout.Path)
+}
+
+// campaignAction returns a form action that posts a verb, such as "pause", to the campaign's API
+// without a body, and then redirects to the campaign's page.
+func campaignAction(verb string) web.FormAction {
+	return func(v *web.Visit) (string, error) {
+		return campaignPageAddress(v), v.Do(http.MethodPost, campaignPath(v)+"/"+verb, nil, nil)
+	}
+}
+
+// resumeCampaign resumes a campaign, unless it has paused again since the user loaded the page. It
+// first excludes the devices that match the filter in the field "without", so that none of them is
+// allowed to start.
+func resumeCampaign(v *web.Visit) (string, error) {
+	c, err := loadCampaign(v)
+	if err != nil {
+		return "", err
+	}
+	if now := pauseStamp(c); now != "" && now != v.FormText("pause") {
+		return "", &web.Error{
+			Status: http.StatusConflict,
+			Message: "The campaign was not resumed, because it has paused again since you loaded the page. " +
+				"Read the new reason before you resume it.",
+		}
+	}
+	if without := v.FormText("without"); without != "" {
+		if err := v.Do(http.MethodPost, campaignPath(v)+"/exclude", map[string]string{"filter": without},
+			nil); err != nil {
+			return "", err
+		}
+	}
+	if v.FormText("rerun") != "" {
+		return campaignPageAddress(v), v.Do(http.MethodPost, campaignPath(v)+"/resume",
+			map[string]bool{"rerunOperations": true}, nil)
+	}
+	return campaignAction("resume")(v)
+}
+
+// openNextWave opens the wave that the form or the URL names. It is not an error if that wave is
+// already open, as it is after a double click.
+func openNextWave(v *web.Visit) (string, error) {
+	wave, err := strconv.Atoi(v.FormValue("wave"))
+	if err != nil {
+		return "", web.InvalidInput("The request does not specify which wave of the campaign to open.")
+	}
+	err = v.Do(http.MethodPost, campaignPath(v)+"/next", map[string]int{"wave": wave}, nil)
+	if err != nil && web.AsError(err).Status == http.StatusConflict {
+		if c, _ := loadCampaign(v); wave > 0 && wave < len(c.Progress) && c.Progress[wave].State != rollout.WaveClosed {
+			err = nil
+		}
+	}
+	return campaignPageAddress(v), err
+}
+
+// retryCampaign creates a draft campaign for the devices that have failed, and redirects to the draft.
+var retryCampaign = forms.ChangeAction(func(v *web.Visit) (forms.APIChange, error) {
+	return forms.APIChange{
+		Method: http.MethodPost, Path: campaignPath(v) + "/retry", OnAnswer: createdCampaignAddress,
+	}, nil
+})
+
+func createdCampaignAddress(answer []byte) (string, error) {
+	var made struct{ ID int64 }
+	err := json.Unmarshal(answer, &made)
+	return campaignview.Address(made.ID), err
+}
+
+func removeCampaign(v *web.Visit) (string, error) {
+	if err := v.Do(http.MethodDelete, campaignPath(v), nil, nil); err != nil && !web.IsNotFound(err) {
+		return "", err
+	}
+	return campaignview.ListAddress, nil
+}
+
+// confirmOnCampaign returns a page that asks the user to confirm an action on the campaign that the URL
+// names.
+func confirmOnCampaign(ask func(*web.Visit, *rollout.Campaign) forms.Confirmation) func(*web.Visit) (web.View, error) {
+	return func(v *web.Visit) (web.View, error) {
+		c, err := loadCampaign(v)
+		if err != nil {
+			return web.View{}, err
+		}
+		asked := ask(v, c)
+		asked.Back = web.Link{Name: c.Name, Address: campaignview.Address(c.ID)}
+		return forms.ConfirmationView(v, access.OperationCreate, "campaigns", asked)
+	}
+}
+
+var confirmCampaignStop = confirmOnCampaign(func(v *web.Visit, c *rollout.Campaign) forms.Confirmation {
+	asked := forms.Confirmation{
+		Question: "Stop " + c.Name + " permanently?", Button: "Stop permanently",
+		Command: v.CliCommand(fmt.Sprint("campaigns stop ", c.ID)),
+		Effect: "This cancels the campaign for up to " +
+			words.Count(c.Counts.Planned+campaignview.UnderWayGroup.Count(&c.Counts), "device") +
+			". Devices that were already told to install will finish installing. Unlike a pause, this cannot be undone.",
+	}
+	if c.State == rollout.Draft || !mayChangePlan(c) {
+		asked.Obstacle = "The campaign is not running."
+	}
+	return asked
+})
+
+var confirmCampaignRemoval = confirmOnCampaign(func(v *web.Visit, c *rollout.Campaign) forms.Confirmation {
+	asked := forms.Confirmation{
+		Question: "Remove " + c.Name + "?", Button: "Remove the campaign",
+		Command: v.CliCommand(fmt.Sprint("campaigns remove ", c.ID)),
+		Effect: "This deletes the campaign's plan and results, and cannot be undone. " +
+			"Changes already made on devices are not reverted.",
+	}
+	if c.State != rollout.Draft && c.State != rollout.Ended {
+		asked.Obstacle = "Only a draft or a campaign that has ended can be removed. Stop the campaign first."
+	}
+	return asked
+})
+
+var confirmNextWave = confirmOnCampaign(func(v *web.Visit, c *rollout.Campaign) forms.Confirmation {
+	wave := c.NextWave
+	if wave < 1 || wave >= len(c.Progress) || v.URL.Query().Get("wave") != strconv.Itoa(wave) {
+		return forms.Confirmation{
+			Question: "Open a wave of " + c.Name + "?",
+			Obstacle: "That wave cannot be opened, because it is not the next wave. " +
+				"See the campaign's page for its current progress.",
+		}
+	}
+	opens := c.WaveToOpen()
+	return forms.Confirmation{
+		Question: "Open " + campaignview.WaveName(opens) + " of " + c.Name + " now?",
+		Button:   "Open " + campaignview.WaveName(opens),
+		Effect: strings.TrimSpace(campaignview.DescribeGate(&c.Progress[wave-1], v.Clock) +
+			" If you open the wave now, the change is sent to up to " +
+			words.Count(c.Progress[opens].Counts.Planned, "more device") + "."),
+		Command: forms.CurlCommand(v, http.MethodPost, campaignPath(v)+"/next", map[string]any{"wave": wave}),
+	}
+})
+
+// campaignStepPage is a form about one campaign, with a preview if it starts a draft.
+type campaignStepPage struct {
+	Back            web.Link
+	Heading, Effect string
+	Form            *forms.ChangeForm
+	Preview         *campaignPreview
+}
+
+// confirmCampaignStart shows what a draft would do if it started now, and asks the user to confirm the
+// start.
+func confirmCampaignStart(v *web.Visit) (web.View, error) {
+	v.SetRefreshPause(web.MaxRefreshPause) // the page has no content that updates live
+	c, err := campaignToChange(v)
+	if err != nil || c.State != rollout.Draft {
+		return web.View{Redirect: campaignview.Address(c.ID)}, err
+	}
+	p := campaignStepPage{
+		Back: web.Link{Name: c.Name, Address: campaignview.Address(c.ID)}, Heading: "Start " + c.Name + "?",
+		Effect: "The campaign sends " + campaignview.DescribePlanChange(&c.Plan) + ". It targets " +
+			describeTargets(v, &c.Targets).Name + ". " + campaignview.DescribeWaves(&c.Plan),
+	}
+	var preview rollout.Preview
+	if web.StreamOf(v.Request) == nil {
+		if err := v.Do(http.MethodPost, rollout.Path+"/preview?draft="+strconv.FormatInt(c.ID, 10), planToPreview(c),
+			&preview); err != nil {
+			return web.View{}, err
+		}
+	}
+	inputs := append(forms.ConfirmInputs(preview.Fit, planWarning(&c.Plan)),
+		forms.HiddenInput("previewed", digestOfDraft(c)))
+	p.Preview = newCampaignPreview(&preview, v.Clock)
+	p.Form = forms.NewChangeForm(v, "start", "Start", "main", inputs...)
+	return web.View{Template: "campaign-step", Title: p.Heading, Section: "campaigns", Data: p}, nil
+}
+
+// planToPreview returns the plan of a draft in a form that the API can preview. The API would reject a
+// command whose secrets are redacted. All commands have the same preview, so a Read replaces the
+// draft's command.
+func planToPreview(c *rollout.Campaign) rollout.Plan {
+	p := c.Plan
+	if c.Kind == campaign.Command {
+		p.Prototype = json.RawMessage(`{"c8y_Command":{"text":"read /3"}}`)
+	}
+	return p
+}
+
+// mayChangePlan reports whether the state of a campaign allows changes and exclusions.
+func mayChangePlan(c *rollout.Campaign) bool {
+	return c.State != rollout.Stopping && c.State != rollout.Ended
+}
+
+// campaignToChange reads the campaign that the URL names. It returns an error if the user may not
+// change the campaign.
+func campaignToChange(v *web.Visit) (*rollout.Campaign, error) {
+	c, err := loadCampaign(v)
+	if err == nil {
+		err = v.User.Must(access.OperationCreate)
+	}
+	return c, err
+}
+
+// planWarning returns the warnings about the hazardous commands of a plan, or "".
+func planWarning(p *rollout.Plan) string {
+	return prose.Clip(strings.Join(hazard.Warnings(p.Commands(), hazard.Unknown), " "), 500)
+}
+
+// checkStart returns an error unless the user has typed the confirmation that forms.ConfirmInputs asks
+// for.
+func checkStart(v *web.Visit, p *rollout.Plan) error {
+	warning := planWarning(p)
+	shown, err := forms.ParseNumber(v, "count", "count")
+	if err != nil || forms.WantsCommand(v) || warning == "" && shown < forms.MinCountToConfirm {
+		return err
+	}
+	if typed, err := forms.ParseNumber(v, "confirm", ""); err != nil || typed != shown {
+		return web.InvalidInput("The campaign was not started. %s",
+			strings.TrimSpace(warning+" To confirm, type the number of devices ("+words.Number(shown)+")."))
+	}
+	return nil
+}
+
+// digestOfDraft returns a hash of the plan and the exclusions of a stored campaign, to detect changes
+// after the preview.
+func digestOfDraft(c *rollout.Campaign) string {
+	return forms.DigestOf(map[string]any{"plan": c.Plan, "exclusions": c.Exclusions})
+}
+
+var startDraft = forms.ChangeAction(func(v *web.Visit) (forms.APIChange, error) {
+	c, err := loadCampaign(v)
+	if err == nil && c.State == rollout.Draft && digestOfDraft(c) != v.FormText("previewed") && !forms.WantsCommand(v) {
+		err = &web.Error{
+			Status: http.StatusConflict,
+			Message: "The campaign was not started, because the draft has changed since you previewed it. " +
+				"Check the new preview, and start it again.",
+		}
+	}
+	if err == nil {
+		err = checkStart(v, &c.Plan)
+	}
+	return forms.APIChange{Method: http.MethodPost, Path: campaignPath(v) + "/start", Next: campaignPageAddress(v)}, err
+})
+
+func showExclusionForm(v *web.Visit) (web.View, error) {
+	v.SetRefreshPause(web.MaxRefreshPause) // the page has no content that updates live
+	c, err := campaignToChange(v)
+	if err != nil || v.Method != http.MethodPost && !mayChangePlan(c) {
+		return web.View{Redirect: campaignview.Address(c.ID)}, err
+	}
+	p := campaignStepPage{
+		Back: web.Link{Name: c.Name, Address: campaignview.Address(c.ID)}, Heading: "Exclude devices from " + c.Name,
+		Effect: "Matching devices are permanently excluded from all waves. " +
+			"A device that was already told to install will finish installing. " +
+			"A paused campaign stays paused.",
+		Form: forms.NewChangeForm(v, "exclude", "Exclude them", "main", forms.Input{
+			Name: "filter", Label: "Filter", Required: true, Value: v.URL.Query().Get("q"),
+			Hint: "A search filter as in the device list, such as hw:C or cell:31007.",
+		}),
+	}
+	return web.View{Template: "campaign-step", Title: p.Heading, Section: "campaigns", Data: p}, nil
+}
+
+func excludeFromCampaign(v *web.Visit) (forms.APIChange, error) {
+	return forms.APIChange{
+		Method: http.MethodPost, Path: campaignPath(v) + "/exclude",
+		Body: map[string]any{"filter": v.FormText("filter")},
+		Next: campaignPageAddress(v),
+	}, nil
+}

@@ -1,0 +1,182 @@
+package campaigns
+
+import (
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/actors/campaign"
+	"dormouse/codec/platform"
+	"dormouse/node/api/access"
+	"dormouse/node/service/campaigns/rollout"
+	"dormouse/node/ui/parts/campaignview"
+	"dormouse/node/ui/parts/deviceview/deviceselection"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/forms"
+)
+
+// campaignKind is a tab of the campaign form, with the fields that specify what the campaign sends.
+type campaignKind struct {
+	kind         campaign.Kind
+	name, fields string
+	needs        access.Permissions
+}
+
+var campaignKinds = []campaignKind{
+	{campaign.Firmware, "Firmware", "firmware", 0},
+	{campaignview.SoftwareKind, "Software", "software.version software.type", 0},
+	{campaign.Command, "Command", "operationPrototype", 0},
+	{campaign.Profile, "Profile", "profile.name profile.keep", access.DataRead},
+}
+
+// chooseCampaignKind returns the tab with the given name. If there is no such tab, it returns the tab
+// that can show the plan.
+func chooseCampaignKind(name string, p *rollout.Plan) campaignKind {
+	own := campaign.Firmware
+	if plannedSoftware(p) != nil {
+		own = campaignview.SoftwareKind
+	} else if p.Prototype != nil {
+		own = campaign.Command
+	} else if p.Profile != nil {
+		own = campaign.Profile
+	}
+	at := slices.IndexFunc(campaignKinds, func(k campaignKind) bool { return string(k.kind) == name })
+	if at < 0 {
+		at = slices.IndexFunc(campaignKinds, func(k campaignKind) bool { return k.kind == own })
+	}
+	return campaignKinds[at]
+}
+
+// campaignDraft is the state of the campaign form: the values that the form was filled with (shown),
+// and the values that the user has entered (typed).
+type campaignDraft struct {
+	stored       *rollout.Campaign // nil for a new campaign
+	rulesOnly    bool              // the form has only the fields that can be changed after the start
+	tab          campaignKind
+	ticked       []string // for a new campaign: the IDs of individually selected devices
+	main, names  []string // the fields outside the collapsible groups, and all fields
+	shown, typed url.Values
+	zone         *time.Location
+}
+
+// readCampaignDraft builds the state of the form from the campaign that the URL names, or from the
+// URL's parameters for a new campaign.
+func readCampaignDraft(v *web.Visit) (d *campaignDraft, err error) {
+	d = &campaignDraft{zone: web.ZoneOf(v.Clock)}
+	d.shown, _ = url.ParseQuery(v.PostFormValue("shown")) // if it is missing, each field counts as changed
+	plan := rollout.DefaultPlan()
+	params := v.URL.Query()
+	if v.PathValue("campaign") == "" {
+		d.ticked = params["device"]
+		err = v.User.Must(campaignview.CreatePermissions)
+	} else {
+		d.stored, err = campaignToChange(v)
+		if err == nil {
+			// A form that was loaded before the campaign started keeps all its fields, so that the API
+			// rejects changes to the fields that can no longer be changed.
+			plan = d.stored.Plan
+			d.rulesOnly = d.stored.State != rollout.Draft && !d.shown.Has("waves")
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	d.tab = chooseCampaignKind(params.Get("kind"), &plan)
+	d.chooseFields()
+	if v.Method == http.MethodPost {
+		d.typed = v.PostForm
+		return d, nil
+	}
+	d.shown = planTexts(plan, d.names, d.zone)
+	setSoftwareTexts(d.shown, &plan)
+	d.typed = maps.Clone(d.shown)
+	if d.stored == nil {
+		d.typed.Set("software.version", params.Get("package"))
+		d.typed.Set("firmware", params.Get("package"))
+		d.typed.Set("profile.name", params.Get("profile"))
+		d.typed.Set("profile.keep", params.Get("keep"))
+		if filter, err := deviceselection.ParseFilter(v); err != nil { // the preview will say what is wrong
+			d.typed.Set("targets.filter", params.Get("q"))
+		} else if filter != platform.AllDevices {
+			d.typed.Set("targets.filter", filter)
+		}
+	}
+	return d, nil
+}
+
+// chooseFields decides which fields the form has, and stores their names in d.main and d.names.
+func (d *campaignDraft) chooseFields() {
+	d.main = strings.Fields(d.tab.fields)
+	if len(d.ticked) == 0 {
+		d.main = append(d.main, "targets.filter", "targets.dynamic")
+	}
+	d.main = append(d.main, "requires", "name", "note")
+	d.names = slices.Clone(d.main)
+	for _, fold := range campaignFolds {
+		d.names = append(d.names, strings.Fields(fold.fields)...)
+	}
+	if d.rulesOnly {
+		d.names = slices.DeleteFunc(d.names, func(name string) bool { return !isRuleField(name) })
+	}
+}
+
+// keepsTargets reports whether the stored campaign selects its devices by something other than a
+// filter. Such targets are kept unless the user enters a filter.
+func (d *campaignDraft) keepsTargets() bool { return d.stored != nil && d.stored.Targets.Filter == "" }
+
+// body returns the body of the API request: the plan for a new campaign, or the changes for a stored
+// campaign.
+func (d *campaignDraft) body() (map[string]any, error) {
+	body, err := planChanges(d.names, d.shown, d.typed, d.zone)
+	if err != nil || d.rulesOnly {
+		return body, err
+	}
+	if forms.NormalizeText(d.typed.Get(d.main[0])) == "" {
+		return nil, web.InvalidField(d.main[0], "specify what the campaign sends to the devices.")
+	}
+	if body["software"] != nil {
+		delete(body, "software")
+		body["operationPrototype"] = softwarePrototype(d.typed)
+	}
+	if d.stored == nil || body["targets"] != nil {
+		body["targets"] = d.targets()
+	}
+	if d.stored != nil && d.stored.Profile != nil && body["profile"] != nil &&
+		d.typed.Get("profile.name") == d.stored.Profile.Name {
+		// Keep the revision. Otherwise the campaign would switch to the profile's current values.
+		setPlanField(body, "profile.revision", d.stored.Profile.Revision)
+	}
+	return body, nil
+}
+
+// targets returns the value of the plan's field "targets".
+func (d *campaignDraft) targets() any {
+	if len(d.ticked) > 0 {
+		return map[string]any{"deviceIds": d.ticked}
+	}
+	t := rollout.Targets{Filter: forms.NormalizeText(d.typed.Get("targets.filter"))}
+	if t.Filter == "" && d.keepsTargets() {
+		t = d.stored.Targets
+	} else if t.Filter == "" {
+		t.Filter = platform.AllDevices
+	}
+	t.Dynamic = d.typed.Get("targets.dynamic") != ""
+	t.Every = 0
+	if t.Dynamic && d.stored != nil {
+		t.Every = d.stored.Targets.Every
+	}
+	return t
+}
+
+// postedPlan returns the state of a posted form, and the body of the API request for it.
+func postedPlan(v *web.Visit) (*campaignDraft, map[string]any, error) {
+	d, err := readCampaignDraft(v)
+	if err != nil {
+		return nil, nil, err
+	}
+	body, err := d.body()
+	return d, body, err
+}

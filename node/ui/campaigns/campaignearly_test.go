@@ -1,0 +1,38 @@
+package campaigns
+
+import (
+	"maps"
+	"testing"
+	"time"
+
+	"dormouse/node/service/campaigns/rollout"
+	"dormouse/node/ui/web/words/prose"
+)
+
+func TestFormSendsTheEarlyStopAsItIsShown(t *testing.T) {
+	names, plan := foldedCampaignFields(), rollout.DefaultPlan()
+	shown := planTexts(plan, names, time.UTC)
+	for _, c := range []struct{ field, text, want string }{
+		{"stop.least", "3", `{}`},
+		{"stop.least", "9", `{"stop":{"least":9}}`},
+		{"stop.early", "", `{"stop":{"early":null}}`},
+	} {
+		typed := maps.Clone(shown)
+		typed.Set(c.field, c.text)
+		if body, err := planChanges(names, shown, typed, time.UTC); err != nil || prose.EncodeJSON(body) != c.want {
+			t.Errorf("%s = %q gives %s (%v), want %s", c.field, c.text, prose.EncodeJSON(body), err, c.want)
+		}
+	}
+}
+
+func TestMainButtonOfACampaign(t *testing.T) {
+	hardware := &rollout.Shared{Word: "hw", Value: "C", Filter: "hw:C", Count: 2, Of: 2}
+	for want, c := range map[string]rollout.Campaign{
+		"Open wave 2":               {State: rollout.Running, NextWave: 1, OpensWave: 2, WaitsForPerson: true},
+		"Resume without hardware C": {State: rollout.Paused, Pause: &rollout.Pause{Kind: rollout.ByStopRule, Shared: hardware}},
+	} {
+		if buttons := campaignButtons(&c, time.Time{}); buttons[len(buttons)-1].Label != want {
+			t.Errorf("the buttons are %+v, want %s", buttons, want)
+		}
+	}
+}

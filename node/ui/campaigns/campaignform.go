@@ -1,0 +1,295 @@
+package campaigns
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strings"
+
+	"dormouse/actors/campaign"
+	"dormouse/internal/domain/profile"
+	"dormouse/node/service/campaigns/rollout"
+	"dormouse/node/ui/parts/campaignview"
+	"dormouse/node/ui/parts/campaignview/desiredstate"
+	"dormouse/node/ui/parts/campaignview/packagerepo"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/forms"
+	"dormouse/node/ui/web/words"
+	"dormouse/node/ui/web/words/prose"
+)
+
+// checkFingerprint returns an error if the package or profile of a previewed plan has been replaced
+// since the preview. The error message begins with outcome, which tells the user what was or was not
+// done.
+func checkFingerprint(v *web.Visit, body map[string]any, outcome string) error {
+	prototype, _ := body["operationPrototype"].(map[string]any)
+	if forms.DigestOf(body) != v.FormText("previewed") || prototype["c8y_Command"] != nil || forms.WantsCommand(v) {
+		return nil
+	}
+	var preview rollout.Preview
+	if err := v.Do(http.MethodPost, rollout.Path+"/preview", body, &preview); err != nil ||
+		preview.Fingerprint == v.FormText("fingerprint") {
+		return err
+	}
+	what := "firmware package"
+	if preview.Plan.Profile != nil {
+		what = "profile"
+	} else if prototype != nil {
+		what = "software package"
+	}
+	return &web.Error{
+		Status: http.StatusConflict,
+		Message: outcome + ", because the " + what +
+			" was replaced after the preview. Check it, review the new preview, and try again.",
+	}
+}
+
+// saveCampaign creates a draft, or changes an existing campaign.
+func saveCampaign(v *web.Visit) (string, error) {
+	d, body, err := postedPlan(v)
+	if err != nil {
+		return "", err
+	}
+	change := forms.APIChange{
+		Method: http.MethodPut, Path: campaignPath(v), Body: body, OnAnswer: createdCampaignAddress,
+	}
+	if d.stored == nil {
+		change.Method = http.MethodPost
+		change.Path = rollout.Path
+		// The idempotency key includes the plan and the fingerprint of its package or profile. If the
+		// user goes back in the browser and submits the form after either has changed, a new campaign
+		// is created.
+		v.PostForm.Set("once", v.FormText("form")+forms.DigestOf(body)+v.FormText("fingerprint"))
+		if err := checkFingerprint(v, body, "Nothing was saved or started"); err != nil {
+			return "", err
+		}
+	}
+	return forms.ChangeAction(func(*web.Visit) (forms.APIChange, error) { return change, nil })(v)
+}
+
+// startNewCampaign creates a draft and starts it, provided that the user has seen the preview of
+// exactly this plan. Both steps are idempotent, so a double click creates only one campaign.
+func startNewCampaign(v *web.Visit) (string, error) {
+	_, body, err := postedPlan(v)
+	if err != nil {
+		return "", err
+	}
+	plan, err := rollout.ParsePlan([]byte(prose.EncodeJSON(body)))
+	if err != nil {
+		return "", err
+	}
+	if forms.DigestOf(body) != v.FormText("previewed") {
+		return "", &web.Error{
+			Status: http.StatusConflict,
+			Message: "The campaign was not started, because you changed the plan after the preview. " +
+				"Check the new preview, and start it again.",
+		}
+	}
+	if err := checkStart(v, &plan); err != nil {
+		return "", err
+	}
+	address, err := saveCampaign(v)
+	if err != nil {
+		return "", err
+	}
+	// Check again, because the package or profile may have been replaced while the draft was being
+	// saved.
+	if err := checkFingerprint(v, body, "The campaign was saved as a draft but not started"); err != nil {
+		return "", err
+	}
+	if err := v.Do(http.MethodPost, rollout.Path+strings.TrimPrefix(address, campaignview.ListAddress)+"/start", nil,
+		nil); err != nil {
+		refusal := *web.AsError(err)
+		refusal.Message = "The campaign was saved, but could not be started. " + refusal.Message
+		if len(refusal.Unconfirmed()) == 0 {
+			refusal.Body = "" // without field errors, the form shows this message instead of "Nothing was saved"
+		}
+		return "", &refusal
+	}
+	return address, nil
+}
+
+// campaignFormPage is the form that creates or changes a campaign.
+type campaignFormPage struct {
+	Heading, Effect string
+	Back            *web.Link // nil for a new campaign
+	Kinds           []web.Tab
+	Lacks           *missingChoice
+	Ticked          string
+	Hidden          []forms.Input
+	Main            []forms.FieldView
+	Folds           []forms.FieldFold
+	Preview         *campaignPreview
+	Confirm         []forms.FieldView
+}
+
+// missingChoice tells the user that there is no package or profile to send yet, and links to the page
+// that adds one.
+type missingChoice struct {
+	Text string
+	web.Link
+}
+
+// showCampaignForm shows the form. If the plan of a new campaign was posted, it adds the preview.
+func showCampaignForm(v *web.Visit) (web.View, error) {
+	v.SetRefreshPause(web.MaxRefreshPause) // the page has no content that updates live
+	d, err := readCampaignDraft(v)
+	if err != nil {
+		return web.View{}, err
+	}
+	if d.stored != nil && v.Method != http.MethodPost && !mayChangePlan(d.stored) {
+		return web.View{Redirect: campaignview.Address(d.stored.ID)}, nil
+	}
+	p := &campaignFormPage{
+		Heading: "New campaign",
+		Effect: "A few devices get the change first, and the rest follow in waves. " +
+			"The campaign pauses automatically if too many devices fail or go silent.",
+		Hidden: []forms.Input{
+			forms.HiddenInput("shown", d.shown.Encode()),
+			forms.HiddenInput("form", cmp.Or(v.FormText("form"), forms.IdempotencyInput().Value)),
+		},
+	}
+	choices, err := p.offerChanges(v, d)
+	if err != nil {
+		return web.View{}, err
+	}
+	plan := new(rollout.DefaultPlan())
+	if d.stored != nil {
+		plan = &d.stored.Plan
+		p.Heading = "Change " + d.stored.Name
+		p.Back = &web.Link{
+			Name: d.stored.Name, Address: campaignview.Address(d.stored.ID),
+		}
+		p.Effect = "The campaign sends " + campaignview.DescribePlanChange(plan) +
+			". Empty fields use their default values."
+	} else if v.Method == http.MethodPost {
+		plan = p.addPreview(v, d)
+	}
+	p.addFields(v, d, choices, plan)
+	return web.View{Template: "campaign-form", Title: p.Heading, Section: "campaigns", Data: p}, nil
+}
+
+// offerChanges adds the tabs for the kinds of changes. It returns the packages or profiles to choose from.
+func (p *campaignFormPage) offerChanges(v *web.Visit, d *campaignDraft) (choices []forms.InputOption, err error) {
+	if d.rulesOnly {
+		return nil, nil
+	}
+	for _, k := range campaignKinds {
+		if v.Can(k.needs) {
+			p.Kinds = append(p.Kinds, web.Tab{
+				Name: k.name, Address: v.AddressWith("kind", string(k.kind)), Here: k == d.tab,
+			})
+		}
+	}
+	if n := int64(len(d.ticked)); n > 0 {
+		p.Ticked = "The campaign targets the " + words.Count(n, "device") + " that you selected."
+	}
+	var lacks missingChoice
+	switch d.tab.kind {
+	case campaign.Command:
+		return nil, nil
+	case campaign.Firmware:
+		lacks = missingChoice{
+			"There is no firmware package yet.", web.Link{Name: "Upload one", Address: web.Root + "firmware"},
+		}
+		choices, err = packagerepo.PackageOptions(v)
+	case campaignview.SoftwareKind:
+		lacks = missingChoice{
+			"No software has been uploaded yet.",
+			web.Link{Name: "Upload software", Address: packagerepo.Software.Address()},
+		}
+		choices, err = packagerepo.VersionOptions(v, packagerepo.Software)
+	case campaign.Profile:
+		lacks = missingChoice{"There is no profile yet.", web.Link{Name: "Create one", Address: web.Root + "profiles"}}
+		var profiles []profile.Profile
+		profiles, err = desiredstate.LoadProfiles(v)
+		for _, profile := range profiles {
+			choices = append(choices, forms.InputOption{Value: profile.Name, Label: profile.Name})
+		}
+	}
+	// The package or profile of a draft may be gone, or be named without its URL.
+	if own := d.shown.Get(d.main[0]); d.stored != nil && own != "" &&
+		!slices.ContainsFunc(choices, func(o forms.InputOption) bool { return o.Value == own }) {
+		return append([]forms.InputOption{
+			{Value: own, Label: "Unchanged: " + campaignview.DescribePlanChange(&d.stored.Plan)},
+		}, choices...), err
+	}
+	if len(choices) == 0 {
+		p.Lacks = &lacks
+	}
+	return append([]forms.InputOption{{Label: "Choose one"}}, choices...), err
+}
+
+// addPreview asks the API what the posted plan would do, and returns the plan with its defaults filled
+// in. If the plan is rejected, addPreview makes that error the form's error and returns nil.
+func (p *campaignFormPage) addPreview(v *web.Visit, d *campaignDraft) *rollout.Plan {
+	var preview rollout.Preview
+	body, err := d.body()
+	if err == nil {
+		err = v.Do(http.MethodPost, rollout.Path+"/preview", body, &preview)
+	}
+	if err != nil {
+		v.FormError = cmp.Or(v.FormError, web.AsError(err))
+		return nil
+	}
+	p.Preview = newCampaignPreview(&preview, v.Clock)
+	p.Hidden = append(p.Hidden, forms.HiddenInput("previewed", forms.DigestOf(body)),
+		forms.HiddenInput("fingerprint", preview.Fingerprint))
+	for _, in := range forms.ConfirmInputs(preview.Fit, planWarning(&preview.Plan)) {
+		if in.Type == "hidden" {
+			p.Hidden = append(p.Hidden, in)
+		} else {
+			p.Confirm = append(p.Confirm, forms.FieldView{
+				FieldSpec: forms.FieldSpec{Label: in.Label, Hint: in.Hint}, Name: in.Name, Type: in.Type,
+			})
+		}
+	}
+	return &preview.Plan
+}
+
+// addFields adds the fields with the user's input, and attaches the form's error to the field that it
+// is about. Each collapsible group gets a summary of its part of the plan, unless plan is nil.
+func (p *campaignFormPage) addFields(v *web.Visit, d *campaignDraft, choices []forms.InputOption, plan *rollout.Plan) {
+	var wrong, problem string
+	if v.FormError != nil {
+		wrong, problem = locatePlanError(d.names, v.FormError)
+	}
+	if wrong != "" {
+		v.FormError = &web.Error{
+			Status:  v.FormError.Status,
+			Message: "Nothing was saved. Correct the field “" + campaignFields[wrong].Label + "”.",
+		}
+	}
+	views := func(names []string) (list []forms.FieldView) {
+		for _, name := range names {
+			f := forms.FieldView{FieldSpec: campaignFields[name], Name: name, Value: d.typed.Get(name)}
+			f.Type = map[forms.ValueKind]string{
+				forms.SwitchValue: "checkbox", forms.NumberValue: "number", forms.TimeValue: "datetime-local",
+			}[f.Kind]
+			f.Type = cmp.Or(f.Type, "text")
+			if name == wrong {
+				f.Problem = problem
+			}
+			if name == "targets.filter" && d.keepsTargets() {
+				f.Hint = "A search filter as in the device list. If empty, the campaign still targets " +
+					describeTargets(v, &d.stored.Targets).Name + "."
+			}
+			if slices.Contains(d.names, name) {
+				list = append(list, f)
+			}
+		}
+		return list
+	}
+	p.Main = views(d.main)
+	p.Main[0].Options = choices
+	for _, fold := range campaignFolds {
+		f := forms.FieldFold{Name: fold.name, Fields: views(strings.Fields(fold.fields))}
+		f.Open = d.rulesOnly || slices.Contains(strings.Fields(fold.fields), wrong)
+		if plan != nil {
+			f.Summary = fold.describe(plan)
+		}
+		if f.Fields != nil {
+			p.Folds = append(p.Folds, f)
+		}
+	}
+}

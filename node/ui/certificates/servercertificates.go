@@ -1,0 +1,104 @@
+package certificates
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"dormouse/internal/util/pemfile"
+	"dormouse/node/api/access"
+	"dormouse/node/service/pki/certwatch"
+	"dormouse/node/service/pki/servercerts"
+	"dormouse/node/ui/parts/deviceview"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/forms"
+)
+
+const serverCertificatesAddress = deviceview.CertificatesAddress + "/servers"
+
+type serverCertificatesPage struct {
+	certificatesHeader
+	Rows      []serverCertificateRow
+	CanChange bool
+}
+
+type serverCertificateRow struct {
+	servercerts.View
+	Address, Files string // Files is the API path to which a file name is appended
+	End            deviceview.CertificateEnd
+	Parts          []serverCertificatePart
+}
+
+// serverCertificatePart is a value that a device may store in its Server Public Key resource, /0/x/4.
+type serverCertificatePart struct{ Name, For, File, Hex string }
+
+func showServerCertificates(v *web.Visit) (web.View, error) {
+	p := serverCertificatesPage{
+		certificatesHeader: newCertificatesHeader(v, "The servers' certificates"),
+		CanChange:          v.Can(access.PlatformAdmin),
+	}
+	var list struct{ Certificates []servercerts.View }
+	if err := v.Get(servercerts.Path, nil, &list); err != nil {
+		return web.View{}, err
+	}
+	for _, c := range list.Certificates {
+		name := "/" + url.PathEscape(c.Name)
+		p.Rows = append(p.Rows, serverCertificateRow{
+			View: c, Address: serverCertificatesAddress + name, Files: servercerts.Path + name + "/files/",
+			End: deviceview.NewCertificateEnd(v.Clock, c.NotAfter,
+				c.NotAfter.Sub(v.Clock.Now) < certwatch.ServerNotice),
+			Parts: []serverCertificatePart{
+				{"Certificate", "certificate usage 3 or 1", "certificate", c.Object0.Certificate},
+				{"CA", "certificate usage 2 or 0", "ca", c.Object0.CA},
+				{"Public key", "a raw public key", "public-key", c.Object0.RawPublicKey},
+			},
+		})
+	}
+	return web.View{
+		Template: "server-certificates", Title: "Server certificates", Section: "certificates", Data: p,
+	}, nil
+}
+
+func addServerCertificate(v *web.Visit) (string, error) {
+	chain, err := formFileBytes(v, "certificate")
+	if err != nil {
+		return "", err
+	}
+	key, err := formFileBytes(v, "key")
+	if err != nil {
+		return "", err
+	}
+	wanted := servercerts.NewCertificate{
+		Name: v.FormText("name"), Server: servercerts.Server(v.FormText("server")),
+		Hosts:       strings.Fields(strings.ReplaceAll(v.FormText("hosts"), ",", " ")),
+		Certificate: pemfile.Text(chain), PrivateKey: pemfile.Text(key),
+	}
+	return serverCertificatesAddress + "?saved", v.Do(http.MethodPost, servercerts.Path, wanted, nil)
+}
+
+// serverCertificateStep returns a page that asks for confirmation and then sends an API request about one server
+// certificate. The certificate's name replaces %s in the question.
+func serverCertificateStep(method, suffix, button, question, effect string) web.Page {
+	path := func(v *web.Visit) string { return servercerts.Path + "/" + url.PathEscape(v.PathValue("name")) }
+	return web.Page{
+		Show: func(v *web.Visit) (web.View, error) {
+			var c servercerts.View
+			if err := v.Get(path(v), nil, &c); err != nil {
+				return web.View{}, err
+			}
+			ask := forms.Confirmation{
+				Question: fmt.Sprintf(question, c.Name), Effect: effect, Button: button,
+				Command: forms.CurlCommand(v, method, path(v)+suffix, nil),
+				Back:    web.Link{Name: "Server certificates", Address: serverCertificatesAddress},
+			}
+			if c.Default {
+				ask.Obstacle = "This certificate is currently the default certificate of its server."
+			}
+			return forms.ConfirmationView(v, access.PlatformAdmin, "certificates", ask)
+		},
+		Actions: map[string]web.FormAction{"confirm": func(v *web.Visit) (string, error) {
+			return serverCertificatesAddress + "?saved", v.Do(method, path(v)+suffix, nil, nil)
+		}},
+	}
+}

@@ -1,0 +1,40 @@
+// Package data has the charts of measurements, both of one device and of many devices.
+package data
+
+import (
+	"embed"
+
+	"dormouse/node/api/access"
+	"dormouse/node/ui/parts/deviceview"
+	"dormouse/node/ui/parts/deviceview/recording"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/pageurl"
+)
+
+//go:embed *.html
+var templates embed.FS
+
+// Area returns the pages and menu items of this package.
+func Area() web.Area {
+	return web.Area{
+		Templates: templates,
+		Pages: map[string]web.Page{
+			"data": {InScope: true, Show: showData},
+			"devices/{id}/measurements": {
+				InScope: true,
+				Show:    deviceview.WithHeader("measurements", showMeasurements),
+				Actions: map[string]web.FormAction{"record": recording.RecordOfDevice},
+			},
+			"data/small": {InScope: true, Show: showSmallChart},
+		},
+		MainMenu: web.Menu{
+			{
+				Order: 27, Name: "Data", Address: "data", Needs: pageurl.DataPermissions, Icon: "chart",
+				Section: "data", Keywords: "chart measurements outliers",
+			},
+		},
+		DeviceTabs: web.Menu{
+			{Order: 20, Name: "Measurements", Address: "measurements", Needs: access.DataRead},
+		},
+	}
+}

@@ -1,0 +1,206 @@
+package dataout
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"maps"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"dormouse/node/client"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/forms"
+)
+
+// storedFields returns the initial values of the form: those of the stored subscription, or the defaults for
+// a new one.
+func (d *subscriptionDraft) storedFields() url.Values {
+	s := d.stored
+	if s == nil {
+		return url.Values{"kinds": {"measurements", "alarms"}}
+	}
+	fields := url.Values{"kinds": s.Kinds, "filter": {s.Filter}, "seen": {fingerprintSubscription(s)}}
+	if s.RateLimit > 0 {
+		fields.Set("rateLimit", strconv.Itoa(s.RateLimit))
+	}
+	for _, name := range d.form.fieldNames() {
+		fields.Set(name, forms.FieldText(s.Target[name]))
+	}
+	return fields
+}
+
+// fingerprintSubscription returns a hash of all settings that the form would overwrite. It is used to detect
+// that someone else has changed the subscription since the form was opened.
+func fingerprintSubscription(s *client.Subscription) string {
+	// Marshal cannot fail, because the values were decoded from JSON.
+	text, _ := json.Marshal([]any{s.ID, s.Kinds, s.Filter, s.Target, s.RateLimit})
+	sum := sha256.Sum256(text)
+	return hex.EncodeToString(sum[:8])
+}
+
+// fieldError returns an error about a form field, in the format that the API uses for such errors.
+func fieldError(name string, reason any) error { return web.InvalidField(name, "%v.", reason) }
+
+// target builds the target from the form. The API replaces a target as a whole, so the result starts as a
+// copy of the stored target. Options that the form lacks, or that the user has not changed, are preserved
+// exactly. Empty secrets are omitted, which makes the API keep the stored secrets.
+func (d *subscriptionDraft) target() (map[string]any, error) {
+	target := map[string]any{"type": d.form.Type}
+	if d.stored != nil {
+		maps.Copy(target, d.stored.Target)
+	}
+	for _, name := range d.form.fieldNames() {
+		field := d.form.field(name)
+		text := forms.NormalizeText(d.typed.Get(name))
+		if name == "password" {
+			text = d.typed.Get(name) // spaces may be part of it
+		}
+		switch {
+		case text == "" && field.Kind == forms.HeadersValue && d.typed.Has("remove-"+name):
+			target[name] = map[string]string{}
+		case text == forms.NormalizeText(forms.FieldText(target[name])):
+		case text == "":
+			delete(target, name)
+		default:
+			value, err := parseField(&field, text)
+			if err != nil {
+				return nil, fieldError(name, err)
+			}
+			target[name] = value
+		}
+	}
+	return target, nil
+}
+
+// body builds the body that creates or changes the subscription.
+func (d *subscriptionDraft) body() (body map[string]any, err error) {
+	body = map[string]any{"kinds": d.typed["kinds"]}
+	if d.stored == nil {
+		body["name"] = d.name()
+	}
+	body["target"], err = d.target()
+	if err != nil {
+		return nil, err
+	}
+	filter := forms.NormalizeText(d.typed.Get("filter"))
+	if filter != forms.NormalizeText(d.storedFields().Get("filter")) {
+		body["filter"] = filter
+	}
+	if d.isMail() {
+		body["kinds"] = []string{"alarms"}
+		return body, nil
+	}
+	if len(d.typed["kinds"]) == 0 {
+		return nil, fieldError("kinds", "choose at least one kind of data")
+	}
+	if text := forms.NormalizeText(d.typed.Get("rateLimit")); text != d.storedFields().Get("rateLimit") {
+		field := subscriptionFields["rateLimit"]
+		body["rateLimit"], err = parseField(&field, cmp.Or(text, "0"))
+		if err != nil {
+			return nil, fieldError("rateLimit", err)
+		}
+	}
+	return body, nil
+}
+
+func (d *subscriptionDraft) name() string {
+	if d.stored != nil {
+		return d.stored.Name
+	}
+	return strings.TrimSpace(d.typed.Get("name"))
+}
+
+// checkNewName rejects a name that cannot be part of a URL path, or that is already in use. If the name were
+// in use, the API would test the new target with the secrets of the existing subscription.
+func checkNewName(v *web.Visit, name string) error {
+	if strings.Trim(name, ".") == "" || strings.Contains(name, "/") {
+		return fieldError("name", "enter a valid name, such as plant-2")
+	}
+	switch err := v.Get(subscriptionPath(name), nil, nil); {
+	case err == nil:
+		return fieldError("name", "another subscription already has this name")
+	case !web.IsNotFound(err):
+		return err
+	}
+	return nil
+}
+
+// postedDraft returns the posted subscription form, and the request body that would save it.
+func postedDraft(v *web.Visit) (d *subscriptionDraft, body map[string]any, err error) {
+	d, err = readSubscriptionDraft(v)
+	if err == nil && d.stored == nil {
+		err = checkNewName(v, d.name())
+	}
+	if err == nil {
+		body, err = d.body()
+	}
+	return d, body, err
+}
+
+func trySubscription(v *web.Visit) (string, error) {
+	d, body, err := postedDraft(v)
+	if err != nil {
+		return "", err
+	}
+	return "", testTarget(v, d.name(), body["target"].(map[string]any))
+}
+
+// saveSubscription adds or changes a subscription. If the node has generated a secret, the secret is shown
+// directly in the response to the form, because a redirect would have to put it into a URL.
+func saveSubscription(v *web.Visit) (string, error) {
+	d, body, err := postedDraft(v)
+	if err != nil {
+		return "", err
+	}
+	method := http.MethodPost
+	path := subscriptionsPath
+	next := subscriptionAddress(d.name())
+	if d.stored != nil {
+		method = http.MethodPut
+		path = subscriptionPath(d.name())
+		next += "?saved"
+	}
+	if forms.WantsCommand(v) {
+		hideSecrets(body["target"].(map[string]any))
+		v.Command = forms.CurlCommand(v, method, path, body)
+		return "", web.ErrShowFormAgain
+	}
+	if d.stored != nil && d.typed.Get("seen") != fingerprintSubscription(d.stored) {
+		d.typed.Set("seen", fingerprintSubscription(d.stored))
+		return "", &web.Error{
+			Status: http.StatusConflict,
+			Message: "Nothing was saved, because someone has changed " + d.name() +
+				" since you opened this form. Reopen the form to see that change, or save again to overwrite it.",
+		}
+	}
+	var saved struct {
+		Target   map[string]any
+		Warnings []string
+	}
+	if err := v.Do(method, path, body, &saved); err != nil {
+		return "", err
+	}
+	v.Warnings = saved.Warnings
+	v.Secret = forms.FieldText(saved.Target["secret"])
+	if v.Secret != "" {
+		return "", web.ErrShowFormAgain
+	}
+	return next, nil
+}
+
+// hideSecrets replaces the secrets of a target by dots.
+func hideSecrets(target map[string]any) {
+	for name, value := range target {
+		if headers, is := value.(map[string]string); is {
+			for header := range headers {
+				headers[header] = "..."
+			}
+		} else if subscriptionFields[name].Secret {
+			target[name] = "..."
+		}
+	}
+}

@@ -1,0 +1,73 @@
+// Package devices has the device list with its columns and groups, and the map. It also has the tabs
+// of a device for its end devices, events, location, attributes and messages, and the pages that replace and delete a device.
+package devices
+
+import (
+	"embed"
+
+	"dormouse/node/api/access"
+	"dormouse/node/ui/parts/deviceview"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/pageurl"
+)
+
+//go:embed *.html
+var templates embed.FS
+
+// Area returns the pages and menu items of this package.
+func Area() web.Area {
+	return web.Area{
+		Templates: templates,
+		Pages: map[string]web.Page{
+			"devices/{id}/delete":  {Show: showDeletion, Actions: map[string]web.FormAction{"delete": deleteDevice}},
+			"devices/{id}/replace": {Show: showReplace, Actions: replaceActions},
+			"devices/columns": {InScope: true, Show: showColumnsForm, Actions: map[string]web.FormAction{
+				"save": saveColumns, "reset": resetColumns, "find": web.ShowFormAgain,
+			}},
+			"devices.csv":              {InScope: true, Send: sendDevicesCSV},
+			"devices":                  {InScope: true, Show: showDevices},
+			"devices/{id}/end-devices": {InScope: true, Show: deviceview.WithHeader("end-devices", showEndDevices)},
+			"devices/{id}/events":      {InScope: true, Show: deviceview.WithHeader("events", showEvents)},
+			"devices/{id}/location":    {InScope: true, Show: deviceview.WithHeader("location", showLocation)},
+			"devices/{id}/attributes": {
+				Show: deviceview.WithHeader("attributes", showAttributes), Actions: attributeActions, InScope: true,
+			},
+			"devices/{id}/traffic": {InScope: true, Show: deviceview.WithHeader("traffic", showDeviceTraffic)},
+			"traffic":              {InScope: true, Show: showRanking},
+			"traffic.csv":          {InScope: true, Send: sendTrafficCSV},
+			"map":                  {InScope: true, Show: showMap},
+			"devices/{id}/messages": {
+				Show: showMessages, Actions: map[string]web.FormAction{"record": recordMessages},
+			},
+		},
+		MainMenu: web.Menu{
+			{
+				Order: 20, Name: "Devices", Address: "devices", Needs: access.InventoryRead, Icon: "devices",
+				Section: "devices", OnPhone: true,
+			},
+			{
+				Order: 22, Name: "Map", Address: "map", Needs: access.InventoryRead, Icon: "map", Section: "map",
+				Keywords: "location position track gps",
+				Link:     pageurl.MapOfFilter,
+			},
+		},
+		SearchItems: web.Menu{
+			{
+				Order: 40, Name: "Silent devices", Address: "devices?q=state:late,lost", Needs: access.InventoryRead,
+				Keywords: "late lost offline missing",
+			},
+			{
+				Order: 39, Name: "Traffic of devices", Address: "traffic", Needs: access.InventoryRead,
+				Keywords: "bytes datagrams handshakes retransmissions sim",
+			},
+		},
+		DeviceTabs: web.Menu{
+			{Order: 15, Name: "End devices", Address: "end-devices", Needs: access.InventoryRead},
+			{Order: 40, Name: "Events", Address: "events", Needs: access.DataRead},
+			{Order: 80, Name: "Messages", Address: "messages", Needs: access.DataRead},
+			{Order: 85, Name: "Traffic", Address: "traffic", Needs: access.InventoryRead},
+			{Order: 90, Name: "Location", Address: "location", Needs: access.InventoryRead},
+			{Order: 95, Name: "Attributes", Address: "attributes", Needs: access.InventoryRead},
+		},
+	}
+}

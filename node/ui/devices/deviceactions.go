@@ -1,0 +1,40 @@
+package devices
+
+import (
+	"net/http"
+
+	"dormouse/node/api/access"
+	"dormouse/node/ui/parts/deviceview"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/pageurl"
+)
+
+// deletionPage asks before a device is deleted.
+type deletionPage struct {
+	Device  *deviceview.Device
+	Back    string
+	Command string // the dormouse command that deletes the device
+
+	EndDevices string // the end devices that are deleted with it, such as "3 end devices"; "" for none
+}
+
+func showDeletion(v *web.Visit) (web.View, error) {
+	if !v.Can(access.DeviceAdmin) {
+		return web.View{}, &web.Error{
+			Status: http.StatusForbidden, Message: "You do not have permission to delete devices. Ask a device admin.",
+		}
+	}
+	d, err := deviceview.LoadDevice(v, v.PathValue("id"))
+	if err != nil {
+		return web.View{}, err
+	}
+	p := deletionPage{Device: d, Back: pageurl.Device(d.ID, ""), Command: v.CliCommand("devices remove " + d.ID)}
+	if p.EndDevices, err = countEndDevices(v, d.ID); err != nil {
+		return web.View{}, err
+	}
+	return web.View{Template: "deletion", Title: "Delete " + d.Name, Section: "devices", Data: p}, nil
+}
+
+func deleteDevice(v *web.Visit) (string, error) {
+	return web.Root + "devices", v.API().DeleteDevice(v.Context(), v.PathValue("id"))
+}

@@ -1,0 +1,94 @@
+package search
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+
+	"dormouse/internal/domain/search"
+	"dormouse/node/ui/parts/fleetview"
+	"dormouse/node/ui/parts/fleetview/devicerow"
+	"dormouse/node/ui/web"
+)
+
+// searchPage holds the suggestions of the search field.
+type searchPage struct {
+	Typed string
+	Rows  []devicerow.Row
+	Pages []web.Link
+
+	Missing  []string // notes on devices that could not be searched
+	Counting bool     // these devices can be searched in a moment
+
+	// The following fields are set only on the page that lists all matches.
+	Sentence, Next string
+	List           web.Link // to the device list, if that shows some of the matches
+}
+
+// showSearch handles requests from the search field. While the user types, it suggests pages, and
+// devices by name and by attributes. When the user presses Enter, it redirects to the device with exactly that endpoint name, or
+// shows the matches if there is no such device.
+func showSearch(v *web.Visit) (web.View, error) {
+	typed := strings.TrimSpace(v.URL.Query().Get("q"))
+	if v.Header.Get("HX-Request") == "" {
+		if id, err := fleetview.IDByEndpoint(v, typed); err != nil || id != "" {
+			return web.View{Redirect: web.Root + "devices/" + id}, err
+		}
+		return showMatches(v, typed)
+	}
+	p := searchPage{Typed: typed}
+	if typed == "" {
+		return web.View{Template: "search-results", Data: p}, nil
+	}
+	p.Pages = findPages(v, typed)
+	if m := looseMatcher(v, typed); m != nil {
+		_, err := p.addLooseMatches(v, m, fleetview.MaxHits)
+		return web.View{Template: "search-results", Data: p}, err
+	}
+	found, err := fleetview.Find(v, typed, "", fleetview.MaxHits)
+	for i := range found.Devices {
+		p.Rows = append(p.Rows, devicerow.New(&found.Devices[i], v.Clock))
+	}
+	if err == nil {
+		err = p.addAttributeMatches(v)
+	}
+	return web.View{Template: "search-results", Data: p}, err
+}
+
+// minAttributeHits is the number of suggestions that are reserved for devices that match by their attributes, so
+// that a customer number is found even if many device names contain the same digits.
+const minAttributeHits = fleetview.MaxHits / 2
+
+// addAttributeMatches suggests the devices that have the typed text in their attributes, after those that have the
+// text in their names. It serves clusters that do not support loose searches yet.
+func (p *searchPage) addAttributeMatches(v *web.Visit) error {
+	byName, _ := search.Parse(p.Typed) // the API has accepted this text
+	search, ok := fleetview.InAttributes(byName)
+	if !ok {
+		return nil
+	}
+	found, err := fleetview.FindWithAttributes(v, nil, search.String(), "", fleetview.MaxHits)
+	var more []devicerow.Row
+	for i := range found.Devices {
+		row := devicerow.New(&found.Devices[i], v.Clock)
+		row.Matched = fleetview.MatchedAttributes(search, &found.Devices[i])
+		if at := slices.IndexFunc(p.Rows, func(r devicerow.Row) bool { return r.ID == row.ID }); at >= 0 {
+			p.Rows[at] = row
+		} else {
+			more = append(more, row)
+		}
+	}
+	byNames := min(len(p.Rows), fleetview.MaxHits-min(len(more), minAttributeHits))
+	p.Rows = append(p.Rows[:byNames], more[:min(len(more), fleetview.MaxHits-byNames)]...)
+	return err
+}
+
+// redirectToDevice serves links from other systems, which know a device only by its endpoint name.
+func redirectToDevice(v *web.Visit) (web.View, error) {
+	name := v.PathValue("endpoint")
+	id, err := fleetview.IDByEndpoint(v, name)
+	if err == nil && id == "" {
+		err = &web.Error{Status: http.StatusNotFound, Message: "There is no device with the endpoint name " + name + "."}
+	}
+	return web.View{Redirect: web.Root + "devices/" + id}, err
+}

@@ -1,0 +1,239 @@
+package devicetypes
+
+import (
+	"cmp"
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/service/decoders/decoderfile"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/forms"
+	"dormouse/node/ui/web/words/prose"
+)
+
+// maxScriptForm limits the size of the script form, in bytes. It is large enough for the largest script,
+// although form encoding can turn one byte of the script into up to six.
+const maxScriptForm = 2 << 20
+
+// scriptFields describes the form fields of a script's page. Each has the name of its JSON field, which is
+// also the name that the API's errors use.
+var scriptFields = map[string]forms.FieldSpec{
+	"name": {Label: "Name", Hint: "Mappings refer to the decoder by this name. You cannot change it later."},
+	"script": {
+		Label:       "Script",
+		Lines:       true,
+		Placeholder: "function decodeUplink(input) {\n  return {data: {level: input.bytes[0]}};\n}",
+		Hint: "Paste the vendor's JavaScript unchanged. It must define a function named decodeUplink, " +
+			"Decoder or Decode.",
+	},
+	"fPort": {
+		Label:       "Port",
+		Placeholder: "1",
+		Hint:        "Passed to the script as fPort. Many scripts expect a specific port number.",
+	},
+	"output": {
+		Label: "Output",
+		Lines: true,
+		Placeholder: "{\"fields\": {\"level\": {\"measurement\":\n  {\"type\": \"fill\", \"series\": \"fill.L\", " +
+			"\"unit\": \"cm\"}}}}",
+		Hint: "Defines how decoded fields are stored, in JSON or YAML. If empty, " +
+			"all numbers and Booleans are stored as one measurement.",
+	},
+	"keepDays": {
+		Label:       "Days to keep payloads",
+		Placeholder: "7",
+		Hint:        "From 0 to 90 days. Only payloads that are still stored can be decoded again.",
+	},
+	"value":        {Label: "Bytes in hex", Placeholder: "00 64 01 00"},
+	"device":       {Label: "Device", Placeholder: "endpoint name"},
+	"resourcePath": {Label: "Resource", Placeholder: "the newest payload"},
+	"dateFrom":     {Label: "From"},
+	"dateTo":       {Label: "Up to and including"},
+	"onlyDevice":   {Label: "Only the device", Placeholder: "all"},
+}
+
+// scriptSettings are the fields that Save stores.
+var scriptSettings = []string{"script", "fPort", "output", "keepDays"}
+
+// scriptPage is the page on which a user edits and tests a script or a built-in decoder. The whole page is
+// one form, so the input is preserved whichever button is pressed. Name is empty if the decoder has not been
+// saved yet.
+type scriptPage struct {
+	decoderPage
+	Address                            string
+	CanEdit, CanPickDevice, CanReplace bool
+	Saved, Unsaved                     bool
+	Devices                            []api.FoundDevice // suggestions
+	Trial                              *scriptTrial
+	Progress                           string // progress of decoding the stored payloads again
+
+	invalidField, problem string // the field that was rejected, and why
+}
+
+// Field returns the named form field with its current value, and with the error message if the value was
+// rejected.
+func (p *scriptPage) Field(name string) forms.FieldView {
+	f := forms.FieldView{FieldSpec: scriptFields[name], Name: name, Value: p.Typed.Get(name), Type: "text"}
+	if strings.HasPrefix(name, "date") {
+		f.Type = "date"
+	}
+	if name == p.invalidField {
+		f.Problem = p.problem
+	}
+	return f
+}
+
+func showNewScript(v *web.Visit) (web.View, error) {
+	if err := v.User.Must(access.ProtocolWrite); err != nil || web.StreamOf(v.Request) != nil {
+		return web.View{Template: "no-live-parts"}, err
+	}
+	p := decoderPage{CanChange: true}
+	p.Kind = api.DecoderScript
+	return scriptView(v, p), nil
+}
+
+// scriptView fills in the script form. If the form was posted with one of the decode buttons, it also runs
+// the test.
+func scriptView(v *web.Visit, stored decoderPage) web.View {
+	p := &scriptPage{
+		decoderPage: stored,
+		Address:     v.URL.EscapedPath(),
+		Saved:       v.JustSaved(),
+		Progress:    describeRedecode(&stored.Decoder, v.Clock),
+	}
+	p.CanEdit = p.CanChange && !p.Inherited
+	p.CanReplace = p.CanChange && v.Can(access.DataWrite)
+	p.CanPickDevice = p.CanChange && v.Can(access.DataRead|access.InventoryRead)
+	p.Typed = scriptToForm(&p.Decoder)
+	// The Save button and the button of an undecoded value put these test inputs into the URL.
+	for _, name := range []string{"value", "device", "resourcePath"} {
+		p.Typed.Set(name, cmp.Or(v.URL.Query().Get(name), v.PostForm.Get(name)))
+	}
+	for _, name := range append([]string{"name", "dateFrom", "dateTo", "onlyDevice"}, scriptSettings...) {
+		if v.PostForm.Has(name) {
+			p.Typed[name] = v.PostForm[name]
+		}
+	}
+	p.Unsaved = hasUnsavedSettings(v.PostForm, &p.Decoder)
+	if v.FormError == nil && strings.HasPrefix(v.PostForm.Get("do"), "decode") {
+		var err error
+		p.Trial, err = tryScript(v, p.Typed)
+		if err != nil {
+			v.FormError = web.AsError(err)
+		}
+	}
+	if p.CanPickDevice && web.StreamOf(v.Request) == nil {
+		p.Devices = suggestDevices(v, p.Typed.Get("device"))
+	}
+	p.markRejectedField(v)
+	return web.View{Template: "decoder-script", Title: cmp.Or(p.Name, "New decoder script"), Section: "types", Data: p}
+}
+
+// markRejectedField shows the form's error next to the field that caused it, if the error names a
+// JSON field, such as output.fields.
+func (p *scriptPage) markRejectedField(v *web.Visit) {
+	rejected := web.FirstFieldError(v.FormError)
+	problem := rejected.Reason
+	field, inner, isInner := strings.Cut(rejected.Field, ".")
+	if problem == "" || scriptFields[field].Label == "" || !v.PostForm.Has(field) {
+		return
+	}
+	p.invalidField = field
+	p.problem = problem
+	switch isQuestion := strings.HasSuffix(problem, "?"); {
+	case isInner && isQuestion:
+		p.problem = inner + ": " + problem
+	case isInner:
+		p.problem = inner + ": " + problem + "."
+	case !isQuestion:
+		p.problem = prose.FailureSentence(problem)
+	}
+	v.FormError = &web.Error{
+		Status: v.FormError.Status, Message: "Nothing was done. Correct the field “" + scriptFields[field].Label + "”.",
+	}
+}
+
+func scriptToForm(d *api.Decoder) url.Values {
+	form := url.Values{"script": {d.Script}}
+	if d.Output != nil {
+		form.Set("output", prose.IndentJSON(*d.Output))
+	}
+	for name, n := range map[string]*int{"fPort": d.FPort, "keepDays": d.KeepDays} {
+		if n != nil {
+			form.Set(name, strconv.Itoa(*n))
+		}
+	}
+	return form
+}
+
+// hasUnsavedSettings reports whether the settings in the form differ from those of the stored decoder. It
+// ignores differences in white space, because browsers change line endings.
+func hasUnsavedSettings(form url.Values, d *api.Decoder) bool {
+	stored := scriptToForm(d)
+	return slices.ContainsFunc(scriptSettings, func(name string) bool {
+		return form.Has(name) && !slices.Equal(strings.Fields(form.Get(name)), strings.Fields(stored.Get(name)))
+	})
+}
+
+// formToScript converts the settings that are present in the form into the body of an API request. An empty
+// numeric field gets the value that its placeholder shows.
+func formToScript(form url.Values) (body map[string]any, err error) {
+	body = map[string]any{}
+	for _, name := range scriptSettings {
+		switch text := strings.TrimSpace(form.Get(name)); {
+		case !form.Has(name):
+		case name == "script":
+			body[name], err = decoderfile.Script([]byte(form.Get(name)))
+		case name == "output" && text == "":
+			body[name] = json.RawMessage("{}")
+		case name == "output":
+			body[name], err = decoderfile.Output([]byte(form.Get(name)))
+		default:
+			body[name], err = strconv.Atoi(cmp.Or(text, scriptFields[name].Placeholder))
+			if err != nil {
+				return nil, web.InvalidField(name, "“%s” is not a whole number", prose.ClipForSentence(text))
+			}
+		}
+		if err != nil {
+			return nil, web.InvalidField(name, "%v", err)
+		}
+	}
+	if form.Has("name") {
+		body["name"] = strings.TrimSpace(form.Get("name"))
+	}
+	return body, nil
+}
+
+// maxCarriedText limits the length, in bytes, of a test input that is carried in the URL so that it is still
+// filled in after Save.
+const maxCarriedText = 2048
+
+func saveScript(v *web.Visit) (string, error) {
+	body, err := formToScript(v.PostForm)
+	if err != nil {
+		return "", err
+	}
+	method := http.MethodPost
+	path := api.DecodersPath
+	if name := v.PathValue("name"); name != "" {
+		method = http.MethodPut
+		path = decoderPath(name)
+	} else if body["name"] == "" {
+		return "", web.InvalidField("name", "enter a name for the decoder")
+	}
+	query := url.Values{"saved": {""}}
+	for _, name := range []string{"value", "device", "resourcePath"} {
+		if text := v.FormText(name); text != "" && len(text) <= maxCarriedText {
+			query.Set(name, text)
+		}
+	}
+	var saved api.Decoder
+	err = v.Do(method, path, body, &saved)
+	return decoderAddress(saved.Name) + "?" + query.Encode(), err
+}

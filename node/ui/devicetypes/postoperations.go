@@ -1,0 +1,167 @@
+package devicetypes
+
+import (
+	"net/http"
+	"net/url"
+	"strings"
+
+	"dormouse/codec/platform"
+	"dormouse/node/api/access"
+	"dormouse/node/client"
+	"dormouse/node/ui/parts/operationview"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/forms"
+	"dormouse/node/ui/web/pageurl"
+	"dormouse/node/ui/web/statelook"
+	"dormouse/node/ui/web/words"
+	"dormouse/node/ui/web/words/prose"
+	"dormouse/node/view/hazard"
+)
+
+// postOperationsPage edits the commands that run on each device after it has registered.
+type postOperationsPage struct {
+	Sentence, Text  string
+	Faults          []lineFault
+	Checked         bool // the typed commands have no errors
+	Saved, CanWrite bool
+	Device          string // endpoint name of the device for the trial
+	Outcome         *trialStatus
+	Command         string
+	Warning         string // warning about hazardous commands that have not been sent or saved yet
+}
+
+type lineFault struct {
+	Line int
+	Text string
+}
+
+// trialStatus is the status of the operation that tries the commands on one device.
+type trialStatus struct {
+	Address string // URL to poll while the operation has not ended
+	State   statelook.Look
+	Device  web.Link
+	Says    string // the device's response, or why there is none
+}
+
+// showPostOperations shows the stored commands, or checks the posted ones. With the parameter
+// "operation" it shows only the status of a trial.
+func showPostOperations(v *web.Visit) (web.View, error) {
+	if op := v.URL.Query().Get("operation"); op != "" {
+		f, err := newTrialStatus(v, op)
+		return web.View{
+			Template: "post-operations",
+			Title:    "After each registration",
+			Section:  "types",
+			Data:     postOperationsPage{Outcome: f},
+		}, err
+	}
+	var stored struct{ Text string }
+	if err := v.Get(platform.PostOperationsPath, nil, &stored); err != nil {
+		return web.View{}, err
+	}
+	p := postOperationsPage{
+		Text:     stored.Text,
+		Saved:    v.URL.Query().Has("saved"),
+		CanWrite: v.Can(access.DeviceAdmin | access.OperationCreate),
+	}
+	p.Sentence = "No commands run after a device registers"
+	if n := len(forms.CommandLines(stored.Text)); n > 0 {
+		p.Sentence = words.Count(int64(n), "command") + prose.OneOrMany(int64(n), " runs", " run") +
+			" after each registration"
+	}
+	if v.Method == http.MethodPost {
+		p.Text = v.PostFormValue("text")
+		p.Device = v.PostFormValue("device")
+		p.Saved = false
+		var checked struct{ Faults []lineFault }
+		body := map[string]string{"text": p.Text}
+		if err := v.Do(http.MethodPut, platform.PostOperationsPath+"?dryRun=true", body, &checked); err != nil {
+			return web.View{}, err
+		}
+		p.Faults, p.Checked = checked.Faults, len(checked.Faults) == 0 && len(forms.CommandLines(p.Text)) > 0
+		if do := v.PostFormValue("do"); do == "try" || do == "save" && len(p.Faults) == 0 {
+			p.Warning = forms.HazardWarning(v, hazard.Interrupts)
+		}
+		if op := v.PostFormValue("operation"); op != "" {
+			f, err := newTrialStatus(v, op)
+			if err != nil {
+				return web.View{}, err
+			}
+			p.Outcome = f
+		}
+	}
+	p.Command = v.CliCommand(postOperationsCommand(p.Text))
+	return web.View{Template: "post-operations", Title: "After each registration", Section: "types", Data: p}, nil
+}
+
+// postOperationsCommand returns the arguments of the dormouse command that saves the same text.
+func postOperationsCommand(text string) string {
+	lines := forms.CommandLines(text)
+	if len(lines) == 0 {
+		return "post-operations clear"
+	}
+	s := "post-operations set"
+	for _, line := range lines {
+		s += " " + web.SingleQuoted(line)
+	}
+	return s
+}
+
+func savePostOperations(v *web.Visit) (string, error) {
+	if forms.MustWarn(v, hazard.Interrupts) {
+		return "", web.ErrShowFormAgain
+	}
+	return web.Root + "types/after?saved",
+		v.Do(http.MethodPut, platform.PostOperationsPath, map[string]string{"text": v.PostFormValue("text")}, nil)
+}
+
+// tryPostOperations runs the commands of the form on one device, without saving them.
+func tryPostOperations(v *web.Visit) (string, error) {
+	name := strings.TrimSpace(v.PostFormValue("device"))
+	if name == "" {
+		return "", web.InvalidInput("Enter the endpoint name of the device on which to test the commands.")
+	}
+	if forms.MustWarn(v, hazard.Interrupts) {
+		return "", web.ErrShowFormAgain
+	}
+	device, err := v.API().DeviceID(v.Context(), name)
+	if web.IsNotFound(err) {
+		err = &web.Error{
+			Status: http.StatusNotFound, Message: "There is no device with the endpoint name “" + name + "”.",
+		}
+	}
+	if err != nil {
+		return "", err
+	}
+	made, err := v.API().CreateOperation(v.Context(), device, client.Request{
+		Command: v.PostFormValue("text"), Description: "Test of the commands that run after registration",
+	})
+	if err != nil {
+		return "", err
+	}
+	v.PostForm.Set("operation", made.ID)
+	return "", web.ErrShowFormAgain
+}
+
+// newTrialStatus reads the status of a trial's operation.
+func newTrialStatus(v *web.Visit, id string) (*trialStatus, error) {
+	op, err := operationview.Load(v, id)
+	if err != nil {
+		return nil, err
+	}
+	status := &trialStatus{
+		State:  statelook.Operations[op.Status],
+		Device: web.Link{Name: op.DeviceName, Address: pageurl.Device(op.DeviceID, "")},
+		Says:   op.Command.Result,
+	}
+	if status.Says == "" {
+		status.Says = op.FailureReason
+		if op.Waiting != nil {
+			status.Says += op.Waiting.Text
+		}
+	}
+	if !op.Ended() {
+		status.Address = web.Root + "types/after?operation=" + url.QueryEscape(id)
+	}
+	return status, nil
+}

@@ -1,0 +1,70 @@
+package devicetypes
+
+import (
+	"encoding/json"
+	"reflect"
+	"testing"
+
+	"dormouse/node/ui/parts/objectview/typeinfo"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/words"
+)
+
+// A mapping comes back from its form as it was, and a form without one changes nothing.
+func TestFormOf(t *testing.T) {
+	for _, text := range []string{
+		`{}`, `{"event":{"type":"a","text":"b"},"ignoreEmptyValues":true}`,
+		`{"measurement":{"type":"T","series":"T.v","unit":"C"},"alarm":{"severity":"MINOR","type":"a","status":"CLEARED","text":"b","when":{"type":"regex","rule":"matches","value":"a b"}},` +
+			`"customActions":["device:updateModelNumber",{"decoder":"x"}],"autoObserve":true,"validation":[[{"type":"number","rule":"greater","value":"1"}],[{"type":"string","rule":"equals","value":""},{"type":"string","rule":"equalsNot","value":"x"}]]}`,
+	} {
+		var m typeinfo.ResourceMapping
+		if err := json.Unmarshal([]byte(text), &m); err != nil {
+			t.Fatal(err)
+		}
+		again := formToMapping(mappingToForm(&m, suggestedFields(&typeinfo.DeviceType{Resources: []typeinfo.TypeResource{{ID: 5701}}}, &typeinfo.TypeResource{ID: 5700})))
+		if got, err := json.Marshal(again); err != nil || string(got) != text {
+			t.Errorf("\n got %s %v\nwant %s", got, err, text)
+		}
+	}
+}
+
+func TestTypesInWords(t *testing.T) {
+	rows := typeinfo.TypeRows([]typeinfo.ListedType{
+		{ObjectID: 3, Version: "1.0", Name: "Device", Origin: "BUILT_IN", ResourceCount: 23}, {ObjectID: 3, Version: "1.1", Name: "Device", Origin: "BUILT_IN", ResourceCount: 23},
+		{ObjectID: 3303, Version: "1.0", Name: "Temperature", Origin: "OWN", ResourceCount: 4, MappedCount: 1}, {ObjectID: 3303, Version: "1.0", Name: "Old", Origin: "BUILT_IN"},
+	}, words.Clock{})
+	if len(rows) != 2 || rows[0].Version != "1.1" || !reflect.DeepEqual(rows[0].Older, []web.Link{{Name: "1.0", Address: "/ui/types/3/1.0"}}) || rows[1].Used != "1 of 4" {
+		t.Errorf("%+v", rows)
+	}
+	number := func(n int) *int { return &n }
+	for got, want := range map[string]string{
+		typeListHeadline(rows):                                  "2 device types, 1 with mappings",
+		describeChange(plannedChange{New: "Valve"}):             "The object is new",
+		describeDecoderQueue(nil, nil):                          "No values are waiting to be decoded",
+		describeDecoderQueue(number(1), number(2)):              "1 value is waiting to be decoded, 2 values could not be decoded",
+		fieldErrorPrefix("alarm.when.value"):                    "Alarm condition: ",
+		fieldErrorPrefix("measurement.series"):                  "Measurement, series: ",
+		fieldErrorPrefix("validation[0][1].value"):              "Check before writing: ",
+		uploadButtonLabel(1, 0):                                 "Create it",
+		uploadButtonLabel(2, 1):                                 "Create 2, change 1",
+		postOperationsCommand("read /3/0\n\nwrite /3/0/14 'a'"): `post-operations set 'read /3/0' 'write /3/0/14 '\''a'\'''`,
+		describeChange(plannedChange{Resource: `5700 "Value"`, Member: "type", Old: "Float", New: "Integer"}):                                                                                        `5700 "Value": type “Float” becomes “Integer”`,
+		describeRules([][]typeinfo.MappedRule{{{Type: "number", Rule: "greaterOrEqual", Value: "1"}, {Type: "number", Rule: "lower", Value: "9"}}, {{Type: "number", Rule: "equals", Value: "20"}}}): "at least 1 and less than 9, or equals 20",
+	} {
+		if got != want {
+			t.Errorf("got  %s\nwant %s", got, want)
+		}
+	}
+}
+
+// A file goes to the browser and back as it was.
+func TestPacked(t *testing.T) {
+	if b, err := unpackFile(packFile([]byte("<LWM2M/>"))); err != nil || string(b) != "<LWM2M/>" {
+		t.Errorf("%s, %v", b, err)
+	}
+	for _, s := range []string{"", "no", "H4sI"} {
+		if b, err := unpackFile(s); err == nil {
+			t.Errorf("%q is %q", s, b)
+		}
+	}
+}

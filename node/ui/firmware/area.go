@@ -1,0 +1,61 @@
+// Package firmware has the pages of the firmware and software repositories, and the tab that updates
+// one device.
+package firmware
+
+import (
+	"embed"
+
+	"dormouse/node/api/access"
+	"dormouse/node/ui/parts/deviceview"
+	"dormouse/node/ui/web"
+)
+
+//go:embed *.html
+var templates embed.FS
+
+// Area returns the pages and menu items of this package.
+func Area() web.Area {
+	return web.Area{
+		Templates: templates,
+		Pages: map[string]web.Page{
+			"devices/{id}/firmware": {
+				Show: deviceview.WithHeader("firmware", showDeviceFirmware),
+				Actions: map[string]web.FormAction{
+					"start": startUpdate, "cancel": cancelUpdate, "software": updateSoftware,
+					"uninstall": uninstallSoftware,
+				},
+			},
+			"firmware/packages/{package}": {
+				Show: showPackage, Actions: map[string]web.FormAction{"change": changePackage},
+			},
+			"software/packages/{package}": {
+				Show: showPackage, Actions: map[string]web.FormAction{"change": changePackage},
+			},
+			"firmware/packages/{package}/delete": {
+				Show: showPackageDeletion, Actions: map[string]web.FormAction{"delete": deletePackage},
+			},
+			"software/packages/{package}/delete": {
+				Show: showPackageDeletion, Actions: map[string]web.FormAction{"delete": deletePackage},
+			},
+			"firmware":     {Show: showPackages},
+			"software":     {Show: showPackages},
+			"firmware/new": {Send: serveVersionForm},
+			"software/new": {Send: serveVersionForm},
+		},
+		MainMenu: web.Menu{
+			{
+				Order: 50, Name: "Firmware", Address: "firmware", Needs: access.InventoryRead, Icon: "firmware",
+				Section: "firmware", OnPhone: true,
+			},
+		},
+		SearchItems: web.Menu{
+			{
+				Order: 93, Name: "Software", Address: "software", Needs: access.InventoryRead,
+				Keywords: "components packages upload",
+			},
+		},
+		DeviceTabs: web.Menu{
+			{Order: 70, Name: "Firmware", Address: "firmware", Needs: access.InventoryRead | access.OperationRead},
+		},
+	}
+}

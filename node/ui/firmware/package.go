@@ -1,0 +1,169 @@
+package firmware
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"dormouse/codec/platform"
+	"dormouse/internal/domain/search"
+	"dormouse/node/api/access"
+	"dormouse/node/ui/parts/campaignview"
+	"dormouse/node/ui/parts/campaignview/packagerepo"
+	"dormouse/node/ui/parts/fleetview"
+	"dormouse/node/ui/parts/operationview"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/words"
+)
+
+// packagePage is one package with its versions.
+type packagePage struct {
+	platform.FirmwarePackage
+	Repository                     packagerepo.Repository
+	Address                        string
+	Rollout                        string // link to the form that updates many devices, or ""
+	Campaign                       string // link to the form of a campaign for the newest version, or ""
+	Rows                           []versionRow
+	Running                        runningVersions
+	CanAdd, CanChange, CanDownload bool
+}
+
+type versionRow struct {
+	platform.FirmwareVersion
+	Added    words.Moment
+	Size     string
+	Source   string   // the URL, shown for a version without a file
+	Devices  web.Link // link to the devices that run the version; empty if none does
+	UnderWay string
+}
+
+// showPackage lists the versions of a package, each with the devices that run it and its updates
+// under way.
+func showPackage(v *web.Visit) (web.View, error) {
+	pkg, err := packagerepo.RequestedPackage(v)
+	if err != nil {
+		return web.View{}, err
+	}
+	census, err := fleetview.Count(v, firmwareSearch(pkg.DeviceType, ""))
+	if err != nil {
+		return web.View{}, err
+	}
+	r := packagerepo.Requested(v)
+	p := packagePage{
+		FirmwarePackage: *pkg, Repository: r, Address: r.PackageAddress(pkg.ID),
+		Running: newRunningVersions(census, pkg.DeviceType),
+		CanAdd:  v.Can(addPackagePermissions), CanChange: v.Can(access.InventoryWrite),
+		CanDownload: v.Can(access.BinaryRead),
+	}
+	if v.Can(access.OperationCreate) && len(pkg.Versions) > 0 && census.Total > 0 {
+		fitting := firmwareSearch(pkg.DeviceType, "")
+		campaign := url.Values{
+			"q": {fitting.String()}, "package": {packagerepo.PackageChoice(pkg.Name, &pkg.Versions[0])},
+		}
+		if r.IsFirmware() {
+			p.Rollout = web.Root + "bulk/new?" + url.Values{"kind": {"firmware"}, "q": {fitting.String()}}.Encode()
+		} else {
+			campaign.Set("kind", string(campaignview.SoftwareKind))
+		}
+		p.Campaign = campaignview.NewFormAddress(v, campaign)
+	}
+	for _, version := range pkg.Versions {
+		row := versionRow{
+			FirmwareVersion: version, Added: v.Clock.Moment(version.Created),
+			Source: operationview.WithoutSecrets(version.URL),
+		}
+		if version.File != nil {
+			row.Size = words.Bytes(version.File.Size)
+		}
+		if n := census.By[search.Firmware.String()][version.Version]; n > 0 && r.IsFirmware() {
+			row.Devices = web.Link{
+				Name: words.Count(n, "device"), Address: firmwareSearchAddress(pkg.DeviceType, version.Version),
+			}
+		}
+		if version.Updates > 0 {
+			row.UnderWay = words.Count(version.Updates, "update") + " under way"
+		}
+		p.Rows = append(p.Rows, row)
+	}
+	return web.View{Template: "package", Title: pkg.Name, Section: "firmware", Data: p}, nil
+}
+
+// packageFields returns the fragments of a package that its form sets.
+func packageFields(form url.Values) map[string]any {
+	return map[string]any{
+		"description": strings.TrimSpace(form.Get("description")),
+		"c8y_Filter":  map[string]string{"type": strings.TrimSpace(form.Get("type"))},
+	}
+}
+
+func changePackage(v *web.Visit) (string, error) {
+	p, err := packagerepo.RequestedPackage(v)
+	if err != nil {
+		return "", err
+	}
+	return "", v.Do(http.MethodPut, platform.ObjectsPath+"/"+p.ID, packageFields(v.PostForm), nil)
+}
+
+// packageDeletion asks before a package is deleted, or the one version that the URL names.
+type packageDeletion struct {
+	Repository packagerepo.Repository
+	Package    web.Link
+	Name, What string
+	UnderWay   string // how many updates use it, or "" for none
+
+	object, next string // ID of the object to delete, and the URL to redirect to
+}
+
+// loadPackageDeletion finds out what the URL asks to delete, and how many updates use it.
+func loadPackageDeletion(v *web.Visit) (d packageDeletion, err error) {
+	p, err := packagerepo.RequestedPackage(v)
+	if err != nil {
+		return d, err
+	}
+	r := packagerepo.Requested(v)
+	d = packageDeletion{
+		Repository: r, Package: web.Link{Name: p.Name, Address: r.PackageAddress(p.ID)}, Name: p.Name, What: "package",
+		object: p.ID, next: r.Address(),
+	}
+	if id := v.URL.Query().Get("version"); id != "" && id != p.ID {
+		p.Versions = slices.DeleteFunc(p.Versions, func(version platform.FirmwareVersion) bool {
+			return version.ID != id
+		})
+		if len(p.Versions) == 0 {
+			return d, &web.Error{Status: http.StatusNotFound, Message: p.Name + " no longer has this version."}
+		}
+		d.Name = p.Name + " " + p.Versions[0].Version
+		d.What = "version"
+		d.object = id
+		d.next = d.Package.Address
+	}
+	var updates int64
+	for _, version := range p.Versions {
+		updates += version.Updates
+	}
+	if updates > 0 {
+		d.UnderWay = words.Count(updates, "update")
+	}
+	return d, nil
+}
+
+func showPackageDeletion(v *web.Visit) (web.View, error) {
+	if !v.Can(access.InventoryWrite) {
+		return web.View{}, &web.Error{
+			Status:  http.StatusForbidden,
+			Message: "You do not have permission to delete " + packagerepo.Requested(v).Noun + ". Ask a device admin.",
+		}
+	}
+	d, err := loadPackageDeletion(v)
+	return web.View{Template: "package-deletion", Title: "Delete " + d.Name, Section: "firmware", Data: d}, err
+}
+
+// deletePackage deletes a package or a version with its files. A file is kept if another version also uses it.
+func deletePackage(v *web.Visit) (string, error) {
+	d, err := loadPackageDeletion(v)
+	if err != nil {
+		return "", err
+	}
+	return d.next, v.Do(http.MethodDelete, platform.ObjectsPath+"/"+d.object+"?cascade=true", nil, nil)
+}

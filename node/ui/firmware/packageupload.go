@@ -1,0 +1,160 @@
+package firmware
+
+import (
+	"bufio"
+	"context"
+	"io"
+	"maps"
+	"mime/multipart"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"dormouse/codec/platform"
+	"dormouse/node/ui/parts/campaignview/packagerepo"
+	"dormouse/node/ui/web"
+)
+
+// versionForm adds a version of firmware or software, and its package if that is new.
+type versionForm struct {
+	Repository packagerepo.Repository
+	Typed      url.Values
+	Packages   []platform.FirmwarePackage
+	Known      bool // the URL names an existing package
+}
+
+// serveVersionForm shows and handles the upload form. It is not a web.FormAction, because it streams the file to
+// the API as the file arrives.
+func serveVersionForm(v *web.Visit, w http.ResponseWriter) error {
+	r := packagerepo.Requested(v)
+	if !v.Can(addPackagePermissions) {
+		return &web.Error{
+			Status:  http.StatusForbidden,
+			Message: "You do not have permission to add " + r.Noun + ". Ask a device admin.",
+		}
+	}
+	if web.StreamOf(v.Request) != nil {
+		return nil // the form has no live parts
+	}
+	all, err := packagerepo.ListPackages(v, r)
+	if err != nil {
+		return err
+	}
+	form := versionForm{Repository: r, Typed: v.URL.Query(), Packages: all.Packages}
+	form.Known = packageNamed(all.Packages, form.Typed.Get("name")) != nil
+	if v.Method == http.MethodPost {
+		var id string
+		err := v.StreamForm(w, func(file *multipart.Part) (err error) {
+			id, err = addVersion(v, all.Packages, file)
+			return err
+		})
+		if err == nil {
+			http.Redirect(w, v.Request, r.PackageAddress(id), http.StatusSeeOther)
+			return nil
+		}
+		form.Typed, v.FormError = v.PostForm, web.AsError(err)
+	}
+	v.Site.Render(w, v, web.View{Template: "version-form", Title: "Add " + r.Noun, Section: "firmware", Data: form})
+	return nil
+}
+
+func packageNamed(all []platform.FirmwarePackage, name string) *platform.FirmwarePackage {
+	i := slices.IndexFunc(all, func(p platform.FirmwarePackage) bool { return p.Name == name })
+	if i >= 0 && name != "" {
+		return &all[i]
+	}
+	return nil
+}
+
+// checkVersion returns why the version cannot be added, or "" if it can. The package p is nil if it
+// is new.
+func checkVersion(u platform.FirmwareUpdate, hasFile bool, deviceType string, p *platform.FirmwarePackage) string {
+	switch err := u.Check(); {
+	case u.Name == "" || u.Version == "":
+		return "Enter a name and a version for the package."
+	case hasFile && u.URL != "":
+		return "Either choose a file or enter a URL, but not both."
+	case !hasFile && u.URL == "":
+		return "Choose a file, or enter the URL of the file."
+	case err != nil:
+		return "The version cannot be added: " + err.Error() + "."
+	case p == nil:
+	case slices.ContainsFunc(p.Versions, func(v platform.FirmwareVersion) bool { return v.Version == u.Version }):
+		return u.Name + " already has version " + u.Version +
+			". Delete the existing version first, or enter a different version."
+	case deviceType != "" && deviceType != p.DeviceType:
+		return u.Name + " already exists with a different device type. " +
+			"Change the device type on the package's page, or use another name."
+	}
+	return ""
+}
+
+// addVersion stores the file, the version and, if it is new, the package. It creates the same managed objects as
+// Cumulocity IoT clients do, and returns the ID of the package. After an error it deletes what it has created.
+func addVersion(v *web.Visit, all []platform.FirmwarePackage, file *multipart.Part) (id string, err error) {
+	field := func(name string) string { return strings.TrimSpace(v.PostForm.Get(name)) }
+	update := platform.FirmwareUpdate{Name: field("name"), Version: field("version"), URL: field("url")}
+	pkg := packageNamed(all, update.Name)
+	r := packagerepo.Requested(v)
+	if problem := checkVersion(update, file != nil, field("type"), pkg); problem != "" {
+		return "", &web.Error{Status: http.StatusUnprocessableEntity, Message: problem}
+	}
+	var binary, newPackage, version struct{ ID, Self string }
+	defer func() {
+		if err != nil {
+			deleteLeftovers(v, version.ID, newPackage.ID, binary.ID)
+		}
+	}()
+	if file != nil {
+		content := bufio.NewReader(file)
+		if _, err := content.Peek(1); err == io.EOF {
+			return "", &web.Error{
+				Status: http.StatusUnprocessableEntity, Message: "The file " + file.FileName() + " is empty.",
+			}
+		}
+		if err := v.PostFile(platform.BinariesPath, file.FileName(), content, &binary); err != nil {
+			return "", err
+		}
+		update.URL = binary.Self
+	}
+	if pkg == nil {
+		object := map[string]any{"type": r.PackageType, "name": update.Name, "c8y_Global": struct{}{}}
+		maps.Copy(object, packageFields(v.PostForm))
+		if err := v.Do(http.MethodPost, platform.ObjectsPath, object, &newPackage); err != nil {
+			return "", err
+		}
+		pkg = &platform.FirmwarePackage{ID: newPackage.ID}
+	}
+	err = v.Do(http.MethodPost, platform.ObjectsPath, map[string]any{
+		"type": r.VersionType, "c8y_Global": struct{}{},
+		r.PackageType: map[string]string{"version": update.Version, "url": update.URL},
+	}, &version)
+	if err == nil && file != nil {
+		err = addChildAddition(v, version.ID, binary.ID)
+	}
+	if err != nil {
+		return "", err
+	}
+	return pkg.ID, addChildAddition(v, pkg.ID, version.ID)
+}
+
+func addChildAddition(v *web.Visit, parent, child string) error {
+	reference := map[string]any{"managedObject": map[string]string{"id": child}}
+	return v.Do(http.MethodPost, platform.ObjectsPath+"/"+parent+"/childAdditions", reference, nil)
+}
+
+// deleteLeftovers deletes the objects of a failed upload, even if the browser has disconnected.
+func deleteLeftovers(v *web.Visit, objects ...string) {
+	detached := *v
+	detached.Request = v.WithContext(context.WithoutCancel(v.Context()))
+	for _, id := range objects {
+		if id == "" {
+			continue
+		}
+		if err := detached.Do(http.MethodDelete, platform.ObjectsPath+"/"+id, nil, nil); err != nil {
+			v.Site.Logger.Warn("cannot delete an object left over from a failed package upload",
+				"object", id, "error", err)
+		}
+	}
+}

@@ -1,0 +1,39 @@
+// Package groups has the tree of device groups, and the pages that show and change one group.
+package groups
+
+import (
+	"embed"
+
+	"dormouse/node/api/access"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/forms"
+)
+
+//go:embed *.html
+var templates embed.FS
+
+// Area returns the pages and menu items of this package.
+func Area() web.Area {
+	return web.Area{
+		Templates: templates,
+		Pages: map[string]web.Page{
+			"groups": {
+				Show: showGroups, InScope: true, Actions: map[string]web.FormAction{"add": forms.ChangeAction(addGroup)},
+			},
+			"groups/{group}": {Show: showGroup, InScope: true, Actions: map[string]web.FormAction{
+				"add": forms.ChangeAction(addSubgroup), "rename": changeGroup(renameGroup),
+				"assign": changeGroup(assignDevices), "unassign": changeGroup(unassignDevices),
+			}},
+			"groups/{group}/move": {
+				Show: showMoveForm, Actions: map[string]web.FormAction{"move": changeGroup(moveGroup)},
+			},
+			"groups/{group}/remove": {Show: confirmRemoval, Actions: map[string]web.FormAction{"confirm": removeGroup}},
+		},
+		MainMenu: web.Menu{
+			{
+				Order: 21, Name: "Groups", Address: "groups", Needs: access.InventoryRead, Icon: "groups",
+				Section: "groups", Keywords: "district site area tree",
+			},
+		},
+	}
+}

@@ -1,0 +1,174 @@
+package groups
+
+import (
+	"encoding/json"
+	"net/http"
+	"strings"
+
+	"dormouse/node/api/access"
+	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/forms"
+	"dormouse/node/ui/web/pageurl"
+	"dormouse/node/view/groupedit"
+)
+
+// removesGroups holds the permissions that the removal of a group needs. Deleting any managed object needs DeviceAdmin.
+const removesGroups = access.InventoryWrite | access.DeviceAdmin
+
+// loadGroup reads all groups without their counts, and finds the one that the page's URL names.
+func loadGroup(v *web.Visit) (all groupedit.Tree, group grouptable.Location, err error) {
+	id, err := groupID(v)
+	if err == nil {
+		all, err = groupedit.Load(v.Context(), v.API())
+	}
+	if err == nil {
+		group, err = all.ByID(id)
+	}
+	return all, group, err
+}
+
+// plan translates a posted form into the requests that change a group.
+type plan func(v *web.Visit, all groupedit.Tree, group grouptable.Location) ([]groupedit.Request, error)
+
+// changeGroup returns the action that sends the requests of a plan, or shows them as curl commands.
+func changeGroup(build plan) web.FormAction {
+	return func(v *web.Visit) (string, error) {
+		all, group, err := loadGroup(v)
+		if err != nil {
+			return "", err
+		}
+		requests, err := build(v, all, group)
+		if err != nil {
+			return "", err
+		}
+		if forms.WantsCommand(v) {
+			v.Command = curlCommands(v, requests)
+			return "", web.ErrShowFormAgain
+		}
+		v.Warnings = groupedit.Preview(v.Context(), v.API(), requests...)
+		return pageurl.Group(group.ID) + "?saved", groupedit.Send(v.Context(), v.API(), requests...)
+	}
+}
+
+func curlCommands(v *web.Visit, requests []groupedit.Request) string {
+	var lines []string
+	for _, r := range requests {
+		lines = append(lines, (&forms.APIChange{Method: r.Method, Path: r.Path, Body: r.Body}).Curl(v))
+	}
+	return strings.Join(lines, "\n")
+}
+
+// creation returns the request that creates the group with a path, after which the browser opens the group's page.
+func creation(path string) forms.APIChange {
+	return forms.APIChange{
+		Method: http.MethodPost, Path: grouptable.Path, Body: map[string]any{"path": path},
+		OnAnswer: func(answer []byte) (string, error) {
+			var made grouptable.Location
+			err := json.Unmarshal(answer, &made)
+			return pageurl.Group(made.ID), err
+		},
+	}
+}
+
+func addGroup(v *web.Visit) (forms.APIChange, error) { return creation(v.FormText("path")), nil }
+
+// addSubgroup names the parent by its ID, because other clients can create two groups with the same path.
+func addSubgroup(v *web.Visit) (forms.APIChange, error) {
+	parent, err := groupID(v)
+	c := creation(v.FormText("name"))
+	c.Body["parent"] = parent
+	return c, err
+}
+
+func renameGroup(v *web.Visit, all groupedit.Tree, group grouptable.Location) ([]groupedit.Request, error) {
+	return all.Rename(group, v.FormText("name"))
+}
+
+// movePage has the form that moves a group.
+type movePage struct {
+	Group web.Link
+	Form  *forms.ChangeForm
+}
+
+// showMoveForm offers the top of the tree, and every group except the group itself and its subgroups.
+func showMoveForm(v *web.Visit) (web.View, error) {
+	if err := v.User.Must(access.InventoryWrite); err != nil {
+		return web.View{}, err
+	}
+	all, group, err := loadGroup(v)
+	if err != nil {
+		return web.View{}, err
+	}
+	parent := forms.Input{
+		Name: "parent", Label: "New parent group", Type: "select", Value: all.Parents(group.ID)[0],
+		Options: []forms.InputOption{{Label: "None (top level)"}},
+	}
+	excluded := all.WithSubgroups(group.ID)
+	for _, row := range all {
+		if !excluded[row.ID] {
+			parent.Options = append(parent.Options, forms.InputOption{Value: row.ID, Label: row.Path})
+		}
+	}
+	p := movePage{
+		Group: web.Link{Name: group.Path, Address: pageurl.Group(group.ID)},
+		Form:  forms.NewChangeForm(v, "move", "Move group", "main", parent),
+	}
+	return web.View{Template: "group-move", Title: "Move " + group.Name, Section: "groups", Data: p}, nil
+}
+
+func moveGroup(v *web.Visit, all groupedit.Tree, group grouptable.Location) (_ []groupedit.Request, err error) {
+	var parent grouptable.Location
+	if id := v.FormText("parent"); id != "" {
+		if parent, err = all.ByID(id); err != nil {
+			return nil, err
+		}
+	}
+	return all.Move(group, parent)
+}
+
+// planRemoval returns the group that the page's URL names, and the requests that remove it.
+func planRemoval(v *web.Visit) (group grouptable.Location, requests []groupedit.Request, err error) {
+	if err := v.User.Must(removesGroups); err != nil {
+		return group, nil, err
+	}
+	all, group, err := loadGroup(v)
+	if err == nil {
+		requests, err = all.Remove(group)
+	}
+	return group, requests, err
+}
+
+func confirmRemoval(v *web.Visit) (web.View, error) {
+	group, requests, err := planRemoval(v)
+	if err != nil {
+		return web.View{}, err
+	}
+	return forms.ConfirmationView(v, removesGroups, "groups", forms.Confirmation{
+		Question: "Remove the group " + group.Path + "?", Button: "Remove group",
+		Effect: "Its devices and their data are kept, and its subgroups move to the top level. Users who are limited " +
+			"to this group or to a group above it lose access to them. Alarm rules and other filters that name the " +
+			"group no longer match its devices.",
+		Back:     web.Link{Name: group.Path, Address: pageurl.Group(group.ID)},
+		Command:  curlCommands(v, requests),
+		Warnings: groupedit.Preview(v.Context(), v.API(), requests...),
+	})
+}
+
+func removeGroup(v *web.Visit) (string, error) {
+	_, requests, err := planRemoval(v)
+	if err != nil {
+		return "", err
+	}
+	limited, cancel := web.WithTimeout(v, web.PageTimeout*2/3) // leave time to render the page
+	defer cancel()
+	err = groupedit.Send(limited.Context(), limited.API(), requests...)
+	if err != nil && limited.Context().Err() != nil {
+		err = &web.Error{
+			Status: http.StatusAccepted,
+			Message: "Only some of the devices were taken out of the group, because there are too many for one " +
+				"request. Press the button again to continue.",
+		}
+	}
+	return web.Root + "groups", err
+}

@@ -1,0 +1,112 @@
+package groups
+
+import (
+	"net/url"
+
+	"dormouse/codec/ids"
+	"dormouse/node/api/access"
+	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/ui/parts/fleetview/fleetsummary"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/forms"
+	"dormouse/node/ui/web/pageurl"
+	"dormouse/node/ui/web/words"
+)
+
+// groupPage shows the state of one group and of its subgroups, and the forms that change the group.
+type groupPage struct {
+	Group            groupRow
+	Sentence, Detail string
+	Above            []web.Link // beginning at the top
+	Tree             tree
+	Saved            bool
+
+	Map, Alarms, Consumption string // links; "" if the user may not open the page
+	Forms                    []foldedForm
+	CanRemove                bool
+}
+
+// foldedForm is a form that is collapsed until the user opens it, or until posting it has failed.
+type foldedForm struct {
+	Title string
+	Open  bool
+	Form  *forms.ChangeForm
+}
+
+// groupID returns the ID in the page's URL, or an error with the status 404 if it is not a valid ID.
+func groupID(v *web.Visit) (string, error) {
+	id, err := ids.ParseObject(v.PathValue("group"))
+	if err != nil || id == 0 {
+		return "", grouptable.NoGroup(v.PathValue("group"))
+	}
+	return id.String(), nil
+}
+
+func showGroup(v *web.Visit) (web.View, error) {
+	id, err := groupID(v)
+	if err != nil {
+		return web.View{}, err
+	}
+	table, err := loadTable(v, id)
+	if err != nil {
+		return web.View{}, err
+	}
+	g := table.Parent
+	inGroup := pageurl.GroupFilter(id)
+	p := groupPage{
+		Group: newRow(g, v.CanInScope(access.DataRead)), Sentence: g.Name, Detail: describeGroup(g),
+		Tree: newTree(v, &table), Saved: v.JustSaved(), Map: pageurl.Map("q", inGroup),
+	}
+	for _, above := range table.Ancestors {
+		p.Above = append(p.Above, web.Link{Name: above.Name, Address: pageurl.Group(above.ID)})
+	}
+	if v.CanInScope(access.DataRead) {
+		p.Alarms = fleetsummary.AlarmFilter{Group: id}.Address("")
+	}
+	if v.Offers(web.MenuItem{Address: "consumption", Needs: pageurl.DataPermissions}) {
+		p.Consumption = web.WithQuery(web.Root+"consumption", url.Values{"q": {inGroup}})
+	}
+	if canChangeGroups(v) {
+		p.Forms = groupForms(v, g.Name)
+		p.CanRemove = v.Can(removesGroups)
+	}
+	return web.View{Template: "group", Title: g.Path, Section: "groups", Data: p}, nil
+}
+
+// describeGroup summarizes the counts of a group, as in "3 devices, 1 late or lost. 2 open alarms."
+func describeGroup(g *grouptable.Row) string {
+	if g.Devices == 0 {
+		return "This group has no devices."
+	}
+	text := words.Count(g.Devices, "device")
+	if silent := g.States["late"] + g.States["lost"]; silent > 0 {
+		text += ", " + words.Number(silent) + " late or lost"
+	}
+	var alarms int64
+	for _, n := range g.Alarms {
+		alarms += n
+	}
+	if alarms == 0 {
+		return text + ". No open alarms."
+	}
+	return text + ". " + words.Count(alarms, "open alarm") + "."
+}
+
+func groupForms(v *web.Visit, name string) []foldedForm {
+	fold := func(do, title string, in forms.Input) foldedForm {
+		in.Required = true
+		return foldedForm{title, v.PostForm.Get("do") == do, forms.NewChangeForm(v, do, title, "main", in)}
+	}
+	const devicesHint = "One endpoint name or ID on each line. The devices stay in their other groups."
+	return []foldedForm{
+		fold("assign", "Assign devices",
+			forms.Input{Name: "devices", Label: "Devices to assign", Type: "textarea", Hint: devicesHint}),
+		fold("unassign", "Unassign devices",
+			forms.Input{Name: "devices", Label: "Devices to unassign", Type: "textarea", Hint: devicesHint}),
+		fold("add", "Add a subgroup", forms.Input{Name: "name", Label: "Name of the subgroup"}),
+		fold("rename", "Rename", forms.Input{
+			Name: "name", Label: "New name", Value: name,
+			Hint: "Alarm rules, saved views and other stored filters follow the new name.",
+		}),
+	}
+}

@@ -1,8 +1,0 @@
-package forms
-
-import "dormouse/node/ui/internal/kit/web"
-
-// CurlCommand returns an API request as a curl command, for the template "as-command".
-func CurlCommand(v *web.Visit, method, path string, body map[string]any) string {
-	return (&APIChange{Method: method, Path: path, Body: body}).Curl(v)
-}

@@ -1,0 +1,205 @@
+package operations
+
+import (
+	"cmp"
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"dormouse/codec/platform"
+	"dormouse/node/api/access"
+	"dormouse/node/ui/parts/campaignview/desiredstate"
+	"dormouse/node/ui/parts/campaignview/packagerepo"
+	"dormouse/node/ui/parts/deviceview/deviceselection"
+	"dormouse/node/ui/parts/operationview"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/forms"
+	"dormouse/node/ui/web/pageurl"
+	"dormouse/node/ui/web/words"
+	"dormouse/node/view/hazard"
+)
+
+// bulkFormPage is the form for an action on many devices. It applies to the devices that were selected in the
+// device list, or else to all devices that match the list's filter.
+type bulkFormPage struct {
+	deviceselection.Selection
+	Sentence   string
+	Effect     string
+	MaxDevices int // the most devices that the form takes, or 0 for no limit
+	Tabs       []web.Tab
+	Form       *forms.ChangeForm // nil if there is no package or no device
+
+	NoPackages bool
+}
+
+// showBulkForm shows the form that sends a command or a firmware update to the selected devices.
+func showBulkForm(v *web.Visit) (web.View, error) {
+	if err := v.User.Must(access.OperationCreate); err != nil {
+		return web.View{}, err
+	}
+	params := v.URL.Query()
+	p := &bulkFormPage{
+		Effect: "One operation is created for each device. A sleeping device receives its operation at its " +
+			"next check-in.",
+	}
+	if err := p.Read(v, deviceselection.MaxNamed); err != nil {
+		return web.View{}, err
+	}
+	firmware := params.Get("kind") == "firmware"
+	devices := words.Count(p.Count, "device")
+	p.Tabs = selectionTabs(v, cmp.Or(params.Get("kind"), "command"))
+	mainInput := forms.Input{
+		Name:     "text",
+		Label:    "Commands, one per line",
+		Type:     "textarea",
+		Required: true,
+		Hint:     "Use the same commands as in a device's shell, such as read /3/0/9 or write /1/0/1 3600.",
+	}
+	p.Sentence = "Run a command on " + devices
+	if params.Get("read") == "kept" {
+		var err error
+		mainInput.Value, err = desiredstate.ReadKeptCommands(v, p.IDs)
+		if err != nil {
+			return web.View{}, err
+		}
+		mainInput.Hint = "These commands read the settings that a profile defines for the first selected devices. " +
+			"A device that responds with a value other than the profile's is shown as drifted."
+	}
+	if firmware {
+		packages, err := packagerepo.PackageOptions(v)
+		if err != nil {
+			return web.View{}, err
+		}
+		mainInput = forms.Input{
+			Name:     "package",
+			Label:    "Package",
+			Type:     "select",
+			Required: true,
+			Value:    params.Get("package"),
+			Options:  append([]forms.InputOption{{Label: "Choose one"}}, packages...),
+		}
+		p.Sentence = "Update the firmware of " + devices
+		p.NoPackages = len(packages) == 0
+	}
+	if p.Count > 0 && len(p.Missing) == 0 && !p.NoPackages {
+		p.Form = forms.NewChangeForm(v, "start", "Send to "+devices, "main", bulkInputs(v, mainInput, p.Count)...)
+	}
+	return web.View{Template: "bulk-new", Title: p.Sentence, Section: "devices", Data: p}, nil
+}
+
+func bulkInputs(v *web.Visit, mainInput forms.Input, count int64) []forms.Input {
+	list := []forms.Input{
+		mainInput, forms.IdempotencyInput(),
+		{
+			Name:  "ramp",
+			Label: "Seconds between two devices",
+			Type:  "number",
+			Hint:  "A delay between devices reduces network load. If empty, up to 1000 devices start per second.",
+		},
+		{
+			Name:  "start",
+			Label: "Start",
+			Type:  "datetime-local",
+			Hint:  "In the time zone " + v.Clock.Zone.String() + ". Leave empty to start now.",
+		},
+		{Name: "note", Label: "Note", Hint: "Tell other users what this bulk operation is for."},
+	}
+	if mainInput.Name == "text" { // an update cannot expire
+		list = slices.Insert(list, len(list)-1, forms.Input{
+			Name:  "expires",
+			Label: "Expiry",
+			Hint: "A duration from the start, such as 8h, or a time such as 2027-03-01T06:00. Nothing is sent after that. " +
+				"Leave empty to wait for every device.",
+		})
+	}
+	warning := forms.HazardWarning(v, hazard.Unknown)
+	confirm := forms.ConfirmInputs(count, warning)
+	if warning != "" {
+		confirm = slices.Insert(confirm, 1, forms.HiddenInput("warned", warning))
+	}
+	return append(list, confirm...)
+}
+
+// startBulk builds the request that creates a bulk operation from the form.
+func startBulk(v *web.Visit) (c forms.APIChange, err error) {
+	prototype := bulkPrototype(v)
+	c = forms.APIChange{
+		Method:   http.MethodPost,
+		Path:     platform.BulkOperationsPath,
+		Body:     map[string]any{"operationPrototype": prototype},
+		OnAnswer: createdBulkAddress,
+	}
+	if ticked := v.URL.Query()["device"]; len(ticked) > 0 {
+		c.Body["deviceIds"] = ticked
+	} else {
+		c.Body["filter"], err = deviceselection.ParseFilter(v)
+		if err != nil {
+			return c, err
+		}
+	}
+	if note := v.FormText("note"); note != "" {
+		c.Body["note"] = note
+	}
+	if typed := v.FormText("ramp"); typed != "" {
+		seconds, err := strconv.ParseFloat(typed, 64)
+		if inRange := seconds >= 0 && seconds <= platform.MaxCreationRamp; err != nil || !inRange {
+			return c, web.InvalidInput(
+				"“%s” is not valid: the delay must be a number of seconds from 0 to %d. "+
+					"For half a second, enter 0.5.", typed, platform.MaxCreationRamp)
+		}
+		c.Body["creationRamp"] = seconds
+	}
+	start := v.Clock.Now
+	if typed := v.FormText("start"); typed != "" {
+		start, err = time.ParseInLocation("2006-01-02T15:04", typed, v.Clock.Zone)
+		if err != nil || start.Before(v.Clock.Now.Add(-5*time.Minute)) {
+			return c, web.InvalidInput(
+				"The start time “%s” is not a valid time in the future. Leave it empty to start now.", typed)
+		}
+		c.Body["startDate"] = start.Format(time.RFC3339)
+	}
+	expiresAt, err := operationview.TypedExpiry(v, start)
+	if err != nil {
+		return c, err
+	}
+	if !expiresAt.IsZero() {
+		prototype[platform.ExpiresAtFragment] = expiresAt.Format(time.RFC3339)
+	}
+	if warning := forms.HazardWarning(v, hazard.Unknown); warning != "" && !forms.WantsCommand(v) {
+		shown, err := forms.ParseNumber(v, "count", "count")
+		typed, _ := forms.ParseNumber(v, "confirm", "")
+		if err != nil || typed != shown || forms.MustWarn(v, hazard.Unknown) {
+			return c, web.InvalidInput(
+				"Nothing has been sent yet. %s To confirm, type the number of devices (%s).", warning,
+				words.Number(shown))
+		}
+	}
+	return c, forms.CheckTypedCount(v)
+}
+
+// bulkPrototype returns the operation that each device gets: the chosen firmware update, or the
+// typed commands.
+func bulkPrototype(v *web.Visit) map[string]any {
+	if v.PostForm.Has("package") {
+		chosen, _ := url.ParseQuery(v.FormText("package")) // the API rejects a malformed value
+		return map[string]any{
+			"c8y_Firmware": map[string]string{
+				"name": chosen.Get("name"), "version": chosen.Get("version"), "url": chosen.Get("url"),
+			},
+		}
+	}
+	return map[string]any{
+		"c8y_Command": map[string]string{"text": strings.Join(forms.CommandLines(v.FormText("text")), "\n")},
+	}
+}
+
+// createdBulkAddress returns the URL of the page for the bulk operation that the API's response describes.
+func createdBulkAddress(answer []byte) (string, error) {
+	var made platform.BulkOperation
+	err := json.Unmarshal(answer, &made)
+	return pageurl.Bulk(made.ID), err
+}

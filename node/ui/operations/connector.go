@@ -1,0 +1,119 @@
+package operations
+
+import (
+	"cmp"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"dormouse/actors/connector"
+	"dormouse/codec/platform"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/ui/parts/operationview"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/forms"
+	"dormouse/node/ui/web/statelook"
+	"dormouse/node/ui/web/words"
+	"dormouse/node/ui/web/words/prose"
+)
+
+// connectorPage shows the tenant's connector device, which runs imports and maintenance: a form for
+// commands, and its operations.
+type connectorPage struct {
+	Sentence, ID string
+	Help         [][]string // pairs of a command and its description
+	Tabs         []web.Tab
+	Rows         []connectorRow
+	Pager        web.Pager
+	Run          *forms.ChangeForm
+}
+
+type connectorRow struct {
+	State                    statelook.Look
+	Text, Address, Says, Who string
+	Made                     words.Moment
+	Cancel                   *forms.ChangeForm
+}
+
+func connectorID(v *web.Visit) (string, error) {
+	var device struct{ ID string }
+	err := v.Get(api.ConnectorPath, nil, &device)
+	return device.ID, err
+}
+
+// showConnector lists one page of the connector device's operations, and offers a form for
+// commands.
+func showConnector(v *web.Visit) (_ web.View, err error) {
+	p := &connectorPage{
+		Sentence: "The connector device has no operations in progress",
+		Tabs:     v.SectionTabs(v.Site.Catalog.SettingsTabs),
+	}
+	p.Help = slices.Collect(slices.Chunk(forms.CommandLines(connector.HelpText()), 2))
+	p.ID, err = connectorID(v)
+	if err != nil {
+		return web.View{}, err
+	}
+	list, pager, err := web.LoadPagedList[operationview.Operation](v, platform.OperationsPath,
+		url.Values{"deviceId": {p.ID}, "revert": {"true"}}, platform.Operations)
+	p.Pager = pager
+	if pager.First != "" {
+		p.Sentence = "Older operations of the connector device"
+	}
+	for i := range list {
+		p.Rows = append(p.Rows, newConnectorRow(v, &list[i]))
+		if !list[i].Ended() {
+			p.Sentence = "The connector device has operations in progress"
+		}
+	}
+	if v.Can(access.OperationCreate | access.DeviceAdmin) {
+		p.Run = forms.NewChangeForm(v, "run", "Run", "main", forms.IdempotencyInput(), forms.Input{
+			Name: "text", Label: "Commands, one per line", Type: "textarea", Required: true,
+		})
+	}
+	return web.View{Template: "connector", Title: "Connector device", Section: "settings", Data: p}, err
+}
+
+// newConnectorRow describes an operation of the connector device. An import links to its result
+// page.
+func newConnectorRow(v *web.Visit, o *operationview.Operation) connectorRow {
+	r := connectorRow{
+		State:   statelook.Operations[o.Status],
+		Text:    prose.ClipForSentence(o.Command.Text),
+		Address: web.Root + "operations/" + o.ID,
+		Made:    v.Clock.Moment(o.Created),
+		Says:    prose.Clip(cmp.Or(o.FailureReason, o.Command.Result), 300),
+		Who:     v.ShortActor(o.Creator),
+	}
+	if _, err := connector.Parse(o.Command.Text); err != nil { // if the text is not a command, it is a file import
+		r.Address = web.Root + web.ImportPrefix + o.ID
+	}
+	if o.Status == "EXECUTING" {
+		r.State.Word = "Runs"
+	}
+	if !o.Ended() && v.Can(access.OperationCreate) {
+		r.Cancel = forms.NewChangeForm(v, "cancel", "Cancel", "mini", forms.HiddenInput("operation", o.ID))
+	}
+	return r
+}
+
+func runConnectorCommand(v *web.Visit) (forms.APIChange, error) {
+	id, err := connectorID(v)
+	return forms.APIChange{
+		Method: http.MethodPost,
+		Path:   platform.OperationsPath,
+		Next:   v.URL.Path,
+		Body: map[string]any{
+			"deviceId":    id,
+			"c8y_Command": map[string]string{"text": strings.Join(forms.CommandLines(v.FormText("text")), "\n")},
+		},
+	}, err
+}
+
+func cancelConnectorOperation(v *web.Visit) (forms.APIChange, error) {
+	path := platform.OperationsPath + "/" + url.PathEscape(v.FormText("operation"))
+	return forms.APIChange{
+		Method: http.MethodPut, Path: path, Body: map[string]any{"status": "FAILED"}, Next: v.URL.Path,
+	}, nil
+}

@@ -1,0 +1,28 @@
+package deviceview
+
+import (
+	"net/http"
+
+	"dormouse/codec/platform"
+	"dormouse/node/ui/web"
+)
+
+// HeaderActions holds the actions of the forms in a device's header.
+var HeaderActions = map[string]web.FormAction{"name": renameDevice, "suspend": suspendDevice}
+
+// returnAddress returns the page from which a form of the header was posted, or "".
+func returnAddress(v *web.Visit) string { return web.LocalAddress(v.PostFormValue("back")) }
+
+func renameDevice(v *web.Visit) (string, error) {
+	name := v.PostFormValue("name")
+	if name == "" {
+		return "", web.InvalidInput("The name must not be empty.")
+	}
+	return returnAddress(v), v.Do(http.MethodPut, platform.ObjectsPath+"/"+v.PathValue("id"),
+		map[string]string{"name": name}, nil)
+}
+
+func suspendDevice(v *web.Visit) (string, error) {
+	how := map[string]bool{"suspended": v.PostFormValue("suspended") == "true"}
+	return returnAddress(v), v.Do(http.MethodPut, platform.DeviceAddress(v.PathValue("id"), "suspension"), how, nil)
+}

@@ -1,0 +1,55 @@
+package deviceview
+
+import (
+	"dormouse/codec/platform"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/words"
+	"dormouse/node/ui/web/words/prose"
+)
+
+// connectionView says how a device connects.
+type connectionView struct {
+	Transport  string // such as "DTLS with Connection ID"
+	Handshakes string // such as "1 full and 3 resumed handshakes in the last 4 wake-ups"; "" if none is recorded
+
+	IsMostlyFull, IsTLS bool // they select the advice
+}
+
+// newConnectionView returns nil if c is nil, which means that the device has no connection of its own yet.
+func newConnectionView(c *platform.Connection) *connectionView {
+	if c == nil {
+		return nil
+	}
+	view := &connectionView{Transport: string(c.Transport), IsTLS: c.Transport == platform.TransportTLS}
+	if c.ConnectionID != nil && *c.ConnectionID {
+		view.Transport += " with Connection ID"
+	} else if c.ConnectionID != nil {
+		view.Transport += " without Connection ID"
+	}
+	if h := c.Handshakes; h != nil {
+		view.IsMostlyFull = h.MostlyFull
+		view.Handshakes = words.Number(int64(h.Full)) + " full and " + words.Count(int64(h.Resumed), "resumed handshake") +
+			" in the last " + prose.OneOrMany(int64(h.WakeUps), "wake-up", words.Count(int64(h.WakeUps), "wake-up"))
+	}
+	return view
+}
+
+var disconnectionHeadlines = map[platform.Disconnection]string{
+	platform.ConnectionClosed: "Disconnected: the device's TCP connection has closed",
+	platform.AddressTaken:     "Disconnected: another device has taken this device's address",
+	platform.AddressDropped:   "Disconnected: the device's address was discarded when a backup was restored",
+}
+
+// showDisconnection replaces the text for the state "asleep" if the device may well be awake, but the server has no
+// connection or address at which to reach it.
+func (s *deviceStatus) showDisconnection(r *Rhythm, c words.Clock) {
+	if r.State != "asleep" || r.Connection == nil || disconnectionHeadlines[r.Connection.Disconnected] == "" {
+		return
+	}
+	after := "." + describeWaitingCount(r.Waiting)
+	s.Says = web.Phrase{Before: disconnectionHeadlines[r.Connection.Disconnected]}
+	s.Below = web.Phrase{Before: "Last heard ", At: c.Moment(r.LastContact), As: web.AsSince, After: after}
+	if r.Next.After(c.Now) {
+		s.Below = web.Phrase{Before: "Next check-in about ", At: c.Moment(r.Next), As: web.AsTime, After: after}
+	}
+}

@@ -1,0 +1,213 @@
+package deviceview
+
+import (
+	"cmp"
+	"encoding/json"
+	"net/url"
+	"strings"
+	"time"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/node/api/access"
+	"dormouse/node/client"
+	"dormouse/node/ui/parts/campaignview/desiredstate"
+	"dormouse/node/ui/parts/fleetview"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/pageurl"
+	"dormouse/node/ui/web/words"
+	"dormouse/node/ui/web/words/prose"
+)
+
+// Device is a device as the API returns it, with the additional fragments that pages show.
+type Device struct {
+	client.Device
+	Position      *Position
+	AssetParents  struct{ References []fleetview.GroupReference }
+	DeviceParents struct{ References []fleetview.GroupReference }
+	Availability  struct{ LastMessage web.OptionalTime }
+}
+
+// Header is the heading and the tabs that all pages of a device begin with. A template
+// renders it with {{template "device-top" ($.With .Top)}}.
+type Header struct {
+	Device  *Device
+	Address string // URL of the device's first page
+	Groups  []web.Link
+	Gateway *web.Link // nil unless the device is an end device behind a gateway
+	About   string    // type, hardware and firmware
+	Status  deviceStatus
+	Tabs    []deviceTab
+
+	Replacements []replacementNote
+
+	Certificate *sessionCertificate
+	Desired     *desiredstate.View // nil if the device has no desired state
+
+	Next                          time.Time // estimated time of the next check-in
+	Suspended                     bool
+	CanName, CanAdmin, CanOperate bool
+}
+
+// deviceTab is a link to one of a device's pages.
+type deviceTab struct {
+	Name, Address, Part string
+	Here                bool
+	Count, Means        string // a badge: the number of new items, and its label
+}
+
+// WithHeader returns the Show function for a tab of a device's page. That function loads the header of the
+// device that the URL names, and passes the header to show.
+func WithHeader(tab string, show func(*web.Visit, *Header) (web.View, error)) func(*web.Visit) (web.View, error) {
+	return func(v *web.Visit) (web.View, error) {
+		top, err := LoadHeader(v, tab)
+		if err != nil {
+			return web.View{}, err
+		}
+		return show(v, top)
+	}
+}
+
+// LoadHeader reads the device that the URL names, and builds its header. The argument tab is the last segment
+// of the current tab's URL, or "" for the tab that shows the device's objects.
+func LoadHeader(v *web.Visit, tab string) (*Header, error) {
+	d, err := LoadDevice(v, v.PathValue("id"))
+	if err != nil {
+		return nil, err
+	}
+	r, err := LoadRhythm(v, d.ID)
+	if err != nil {
+		return nil, err
+	}
+	top := &Header{
+		Device: d, Address: pageurl.Device(d.ID, ""), About: describeDevice(d), Status: newDeviceStatus(r, v.Clock),
+		Suspended: d.Registration.Suspended, Next: r.Next,
+		CanName: v.Can(access.InventoryWrite), CanAdmin: v.Can(access.DeviceAdmin),
+		CanOperate: v.CanInScope(access.OperationCreate),
+	}
+	top.Certificate = loadSessionCertificate(v, d)
+	top.Desired, err = desiredstate.Load(v, d.ID)
+	if err != nil {
+		return nil, err
+	}
+	switch {
+	case v.IsLimited(): // device configurations and rejected connection attempts are not available to such a user
+	case r.State == "neverSeen":
+		top.Status.First, err = LoadFirstContact(v, d)
+		if err != nil {
+			return nil, err
+		}
+	case r.State != "awake" && r.State != "suspended":
+		top.Status.Refused = rejectedAttemptSince(v, d, r.LastContact)
+	}
+	top.Status.showRejection(r, top.Certificate, v.Clock)
+	if err := top.showAsEndDevice(v, tab, r); err != nil {
+		return nil, err
+	}
+	if err := top.showReplacement(v); err != nil {
+		return nil, err
+	}
+	for _, p := range d.AssetParents.References {
+		link := fleetview.LinkToGroup(p.Object.ID, p.Object.Name)
+		top.Groups = append(top.Groups, web.Link{Name: link.Name, Address: link.Address})
+	}
+	for _, t := range v.Site.Catalog.DeviceTabs {
+		if !v.OffersDeviceTab(t) || t.Address != tab && !top.hasTab(t.Address) {
+			continue
+		}
+		shown := deviceTab{
+			Name: t.Name, Part: t.Address, Address: pageurl.Device(d.ID, t.Address), Here: t.Address == tab,
+		}
+		if t.Address == "alarms" {
+			shown.Count, shown.Means = openAlarms(d)
+		}
+		// The operations and shell tabs show the results themselves, so they need no count of unread results.
+		if t.Address == "operations" && tab != "operations" && tab != "shell" {
+			shown.Count, shown.Means = unreadResults(v, d.ID)
+		}
+		top.Tabs = append(top.Tabs, shown)
+	}
+	return top, nil
+}
+
+// hasTab reports whether a tab is relevant for the device.
+func (top *Header) hasTab(tab string) bool {
+	switch tab {
+	case "location":
+		return top.Device.HasObject("6") || top.Device.Position.Known()
+	case "end-devices":
+		return top.Gateway == nil && top.Device.HasObject("25")
+	case "firmware", "messages":
+		return top.Gateway == nil
+	case "desired":
+		return top.Desired != nil
+	}
+	return true
+}
+
+// LoadDevice reads a device by its ID. It also returns a 404 error if the managed object exists but is not an
+// LwM2M device.
+func LoadDevice(v *web.Visit, id string) (*Device, error) {
+	if _, err := ids.ParseObject(id); err != nil {
+		return nil, &web.Error{Status: 404, Message: "There is no device with the ID " + id + "."}
+	}
+	d := &Device{}
+	if err := v.Get(platform.ObjectsPath+"/"+id, url.Values{
+		"withParents": {"true"}, "withChildren": {"false"},
+	}, &d.Device); err != nil {
+		return nil, err
+	}
+	if d.Endpoint == "" {
+		return nil, &web.Error{Status: 404, Message: "“" + d.Name + "” is not an LwM2M device."}
+	}
+	for name, field := range map[string]any{
+		"c8y_Position": &d.Position, "assetParents": &d.AssetParents, "deviceParents": &d.DeviceParents,
+		"c8y_Availability": &d.Availability,
+	} {
+		_ = json.Unmarshal(d.Members[name], field) // a fragment that is absent or malformed stays empty
+	}
+	return d, nil
+}
+
+// HasObject reports whether the device has registered the object.
+func (d *Device) HasObject(object string) bool {
+	for _, o := range d.Registration.Objects {
+		o, _, _ = strings.Cut(o, ";")
+		if o == "/"+object || strings.HasPrefix(o, "/"+object+"/") {
+			return true
+		}
+	}
+	return false
+}
+
+// describeDevice names a device's type, hardware and firmware, as in "Acme Water meter, firmware
+// 4.2.1".
+func describeDevice(d *Device) string {
+	var parts []string
+	what := strings.TrimSpace(d.Hardware.Manufacturer + " " +
+		strings.TrimPrefix(d.Hardware.Model, d.Hardware.Manufacturer+" "))
+	if d.Type != "" && d.Type != "c8y_lwm2m" {
+		parts = append(parts, prose.TypeName(d.Type))
+	}
+	if what != "" {
+		parts = append(parts, what)
+	}
+	// Cumulocity IoT stores the firmware version, /3/0/3, as the hardware revision.
+	firmware := cmp.Or(d.Firmware.Version, d.Hardware.Revision)
+	if firmware != "" {
+		parts = append(parts, "firmware "+firmware)
+	}
+	return strings.Join(parts, ", ")
+}
+
+// openAlarms returns the count and the label for the tab Alarms. Both are "" if no alarm is open.
+func openAlarms(d *Device) (count, means string) {
+	open := int64(0)
+	for _, n := range d.Alarms {
+		open += n
+	}
+	if open == 0 {
+		return "", ""
+	}
+	return words.Number(open), "open"
+}

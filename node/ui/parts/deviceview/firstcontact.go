@@ -1,0 +1,112 @@
+package deviceview
+
+import (
+	"dormouse/codec/platform"
+	"dormouse/node/api"
+	"dormouse/node/ui/parts/fleetview/rejections"
+	"dormouse/node/ui/web"
+)
+
+// FirstContact holds the server address and key identity that a device needs to connect, and its
+// rejected attempts.
+type FirstContact struct {
+	Server     string // the address to which the device must connect first
+	What       string // "LwM2M server" or "Bootstrap server"
+	Identity   string // the PSK identity, or ""
+	Proof      string // the credential that a device with a key pair must present, or ""
+	Refusals   []rejections.Row
+	NearMisses []web.Phrase // unknown devices with almost the same name or identity
+
+	Attempts []api.Refusal // the API entries from which Refusals was built
+}
+
+// registrationSecurity is the part of a device configuration that determines how the device connects.
+type registrationSecurity struct {
+	EndpointID     string `json:"endpointId"`
+	ServerSecurity struct {
+		SecurityMode string
+		PskID        string `json:"lwm2mPskId"`
+	}
+	BootstrapSecurity struct {
+		SecurityMode string `json:"bootstrapSecurityMode"`
+		PskID        string `json:"bootstrapPskId"`
+	}
+	LwM2MServerURI string `json:"lwm2mServerUri"`
+	Servers        []struct{ URI string }
+}
+
+// LoadFirstContact determines how a device must connect. It also searches the rejected attempts for those of
+// this device, and for those whose endpoint name or key identity is almost the same as this device's.
+func LoadFirstContact(v *web.Visit, d *Device) (*FirstContact, error) {
+	var registration registrationSecurity
+	if err := v.Get(platform.RegistrationAddress(d.ID), nil, &registration); err != nil && !web.IsNotFound(err) {
+		return nil, err
+	}
+	if registration.EndpointID == "" { // the device has no device configuration, but may have a key
+		registration.ServerSecurity.SecurityMode = d.Registration.SecurityMode
+	}
+	f := newFirstContact(&registration, v.Site.Devices(web.HostOf(v.Host)))
+	var refused api.Refusals
+	if err := v.Get(platform.RefusalsPath, nil, &refused); err != nil && !web.IsNotFound(err) {
+		return nil, err
+	}
+	for _, r := range refused.List {
+		addNearMiss := func(what, sent, right string) {
+			text := "A device with the unknown " + what + " “" + sent + "” tried to connect from " + r.Address + ", "
+			f.NearMisses = append(f.NearMisses, web.Phrase{
+				Before: text, At: v.Clock.Moment(r.Time), As: web.AsTime,
+				After: ". This device is configured with “" + right + "”.",
+			})
+		}
+		switch {
+		case r.Device == d.ID || r.Endpoint == d.Endpoint || r.Identity != "" && r.Identity == f.Identity:
+			f.Refusals = append(f.Refusals, rejections.NewRow(v, &r))
+			f.Attempts = append(f.Attempts, r)
+		case r.Device != "" || r.Time.Before(d.Availability.LastMessage.Time):
+			// The attempt came from another known device, or is older than this device's last message.
+		case rejections.IsNearMiss(r.Identity, f.Identity):
+			addNearMiss("key identity", r.Identity, f.Identity)
+		case rejections.IsNearMiss(r.Endpoint, d.Endpoint):
+			addNearMiss("endpoint name", r.Endpoint, d.Endpoint)
+		}
+	}
+	return f, nil
+}
+
+// newFirstContact picks the address and identity that a device uses first: those of the bootstrap
+// server if it bootstraps, and those of the LwM2M server otherwise.
+func newFirstContact(registration *registrationSecurity, addresses web.Addresses) *FirstContact {
+	bootstrap := registration.LwM2MServerURI != "" || len(registration.Servers) > 0 ||
+		registration.ServerSecurity.SecurityMode == "EST"
+	mode := registration.ServerSecurity.SecurityMode
+	identity := registration.ServerSecurity.PskID
+	f := &FirstContact{What: "LwM2M server", Server: addresses.CoAP}
+	if bootstrap {
+		f.What = "Bootstrap server"
+		f.Server = addresses.Bootstrap
+		if security := registration.BootstrapSecurity; security.SecurityMode != "" {
+			mode = security.SecurityMode
+			identity = security.PskID
+		} else if mode == "PSK_GENERATED" {
+			mode = "NO_SEC"
+		}
+	}
+	if mode != "PSK" && KeyPairProofs[mode] == "" {
+		return f
+	}
+	f.Identity = identity
+	f.Proof = KeyPairProofs[mode]
+	f.Server = addresses.CoAPS
+	if bootstrap {
+		f.Server = addresses.BootstrapS
+	}
+	return f
+}
+
+// KeyPairProofs describes, for each security mode that uses a key pair, the credential with which a device
+// authenticates in the DTLS handshake.
+var KeyPairProofs = map[string]string{
+	"X509": "a certificate whose CN is the endpoint name, issued by a CA that this tenant trusts",
+	"EST":  "the factory certificate, which the device uses to obtain a new certificate by EST",
+	"RPK":  "the private key that matches the device's raw public key",
+}

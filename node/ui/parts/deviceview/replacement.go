@@ -1,0 +1,59 @@
+package deviceview
+
+import (
+	"time"
+
+	"dormouse/actors/replacement"
+	"dormouse/codec/platform"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/pageurl"
+	"dormouse/node/ui/web/statelook"
+)
+
+// replacementNote is a banner that links to the other device of a replacement.
+type replacementNote struct {
+	IsNew bool     // this device is the new one
+	Other web.Link // has no address if the other device is gone or hidden
+	When  string
+	State replacement.State
+	Page  string // on which the user can finish or undo the replacement, or ""
+}
+
+// IsReplaced reports whether another device has taken this device's place.
+func (d *Device) IsReplaced() bool { return !d.Registration.ReplacedAt.IsZero() }
+
+// LoadReplacement reads the replacements in which a device takes part. For most devices, that needs no request.
+func LoadReplacement(v *web.Visit, d *Device) (links replacement.View, err error) {
+	if d.IsReplaced() || !d.Registration.InServiceSince.IsZero() {
+		err = v.Get(platform.DeviceAddress(d.ID, replacement.Resource), nil, &links)
+	}
+	return links, err
+}
+
+// showReplacement adds the banners, and removes what a replaced device cannot do.
+func (top *Header) showReplacement(v *web.Visit) error {
+	links, err := LoadReplacement(v, top.Device)
+	add := func(o *replacement.Other, oldID string) {
+		note := replacementNote{
+			IsNew: oldID != top.Device.ID, Other: web.Link{Name: "another device"}, When: v.Clock.Stamp(o.At), State: o.State,
+		}
+		if o.ID != "" {
+			note.Other = web.Link{Name: o.Endpoint, Address: pageurl.Device(o.ID, "")}
+		}
+		if top.CanAdmin && oldID != "" {
+			note.Page = pageurl.Device(oldID, "replace")
+		}
+		top.Replacements = append(top.Replacements, note)
+	}
+	if o := links.Replaces; o != nil {
+		add(o, o.ID)
+	}
+	if o := links.ReplacedBy; o != nil {
+		add(o, top.Device.ID)
+		top.CanOperate = false
+		top.Next = time.Time{}
+		top.Status.State = statelook.Replaced
+		top.Status.Says = web.Phrase{Before: "Replaced, and no longer in service"}
+	}
+	return err
+}

@@ -1,0 +1,17 @@
+package fleetchart
+
+import (
+	"testing"
+
+	"dormouse/node/ui/web/forms"
+)
+
+func TestOnlyAmbiguousChoicesShowTheirSeries(t *testing.T) {
+	options := []forms.Choice{{Value: "c8y_Water.volume"}, {Value: "c8y_Acceleration.x"}, {Value: "c8y_Acceleration.y"}}
+	NameSeriesChoices(options)
+	for i, want := range []string{"Water volume", "Acceleration (c8y_Acceleration.x)", "Acceleration (c8y_Acceleration.y)"} {
+		if options[i].Name != want {
+			t.Errorf("%q, want %q", options[i].Name, want)
+		}
+	}
+}

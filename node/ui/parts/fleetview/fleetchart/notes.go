@@ -1,0 +1,45 @@
+package fleetchart
+
+import (
+	"net/url"
+
+	"dormouse/node/api"
+	"dormouse/node/service/telemetry/fleetseries"
+	"dormouse/node/ui/parts/fleetview"
+	"dormouse/node/ui/web/forms"
+	"dormouse/node/ui/web/pageurl"
+	"dormouse/node/ui/web/words"
+	"dormouse/node/ui/web/words/prose"
+)
+
+// LinkedNote is a sentence with optional links to related pages.
+type LinkedNote struct {
+	Text  string
+	Links []forms.Choice // Value is the address
+}
+
+// GapNotes returns a note for each part of the fleet that a response of the API leaves out.
+func GapNotes(g api.Gaps) (notes []LinkedNote) {
+	for _, text := range fleetview.DescribeGaps(g) {
+		notes = append(notes, LinkedNote{Text: text})
+	}
+	return notes
+}
+
+// Notes says what a chart leaves out: shards that do not respond, and other units.
+func Notes(c *fleetseries.Chart, q url.Values) []LinkedNote {
+	notes := GapNotes(c.Gaps)
+	for _, other := range c.OtherUnits {
+		n := int64(other.Sensors)
+		unit := "in " + words.Unit(other.Unit)
+		if other.Unit == fleetseries.NoUnit {
+			unit = "without a unit"
+		}
+		notes = append(notes, LinkedNote{
+			Text: words.Count(n, "sensor") + prose.OneOrMany(n, " measures ", " measure ") + unit +
+				prose.OneOrMany(n, " and is", " and are") + " not shown, because a chart never mixes units.",
+			Links: []forms.Choice{{Name: "Show values " + unit, Value: pageurl.Data(q, "unit", other.Unit)}},
+		})
+	}
+	return notes
+}

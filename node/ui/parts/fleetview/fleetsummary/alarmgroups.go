@@ -1,0 +1,109 @@
+package fleetsummary
+
+import (
+	"cmp"
+	"strings"
+
+	"dormouse/actors/alarmrule"
+	"dormouse/node/api"
+	"dormouse/node/service/campaigns/rollout"
+	"dormouse/node/service/devicetypes/suggest"
+	"dormouse/node/ui/web/statelook"
+	"dormouse/node/ui/web/words"
+	"dormouse/node/ui/web/words/prose"
+)
+
+// MaxAlarmGroups limits the groups of alarms that a page shows.
+const MaxAlarmGroups = 6
+
+// AlarmSummary is the list of open alarms on a start page.
+type AlarmSummary struct {
+	Rows []ProblemRow // the most severe groups
+	More string       // the number of alarms in other groups, such as "3 more alarms", or ""
+}
+
+// SummarizeAlarms returns a row for each of the most severe groups, and counts the alarms of all other groups.
+func SummarizeAlarms(all *api.AlarmGroups, c words.Clock) (s AlarmSummary) {
+	others := all.Total
+	for i := range min(len(all.Groups), MaxAlarmGroups) {
+		g := &all.Groups[i]
+		others -= g.Count
+		s.Rows = append(s.Rows, AlarmGroupRow(g, "", c))
+	}
+	if others > 0 {
+		s.More = words.Count(others, "more alarm")
+	}
+	return s
+}
+
+// AlarmGroupRow describes the open alarms of one type and severity, and links to their list. deviceGroup is the ID
+// of the device group in which they were counted, or "".
+func AlarmGroupRow(g *api.AlarmGroup, deviceGroup string, c words.Clock) ProblemRow {
+	severity := statelook.Severities[g.Severity]
+	title, example := alarmGroupTitle(g)
+	text := example + severity.Word + ", since " + c.At(g.First) + "."
+	if last := c.At(g.Last); last != c.At(g.First) {
+		text += " Last raised: " + last + "."
+	}
+	acknowledged := g.Count - g.Active
+	if acknowledged > 0 {
+		text += " " + words.Number(acknowledged) + prose.OneOrMany(acknowledged, " is", " are") + " acknowledged."
+	}
+	list := AlarmFilter{Severity: g.Severity, Type: g.Type, Group: deviceGroup}
+	button := "Show " + words.Count(g.Count, "alarm")
+	if !CanSelectType(g.Type) {
+		list.Type = ""
+		button = "Show " + strings.ToLower(severity.Word) + " alarms"
+	}
+	return ProblemRow{
+		State: severity, Count: words.Number(g.Count), Title: title, Text: text,
+		Button: button, Address: list.Address(""),
+	}
+}
+
+// alarmGroupTitle returns a heading that applies to all alarms of a group. If the heading is not the alarms' own
+// text, example quotes the text of the newest alarm and ends with a space.
+func alarmGroupTitle(g *api.AlarmGroup) (title, example string) {
+	if strings.HasPrefix(g.Type, rollout.AlarmType) { // its text is a whole paragraph
+		return AlarmTypeName(g.Type), ""
+	}
+	text := prose.Clip(strings.TrimSpace(g.Text), 120)
+	if text != "" {
+		example = "For example: “" + text + "” "
+	}
+	if rule, _ := RuleOfAlarm(g.Type); rule != "" && g.Count > 1 {
+		return AlarmTypeName(g.Type), example
+	}
+	if !g.TextsDiffer && text != "" {
+		return text, ""
+	}
+	title = AlarmTypeName(g.Type)
+	if title == g.Type {
+		title = cmp.Or(suggest.Phrase(g.Type), g.Type)
+	}
+	return prose.Clip(title, 120), example
+}
+
+// AlarmTypeName returns the name under which pages show a type of alarm.
+func AlarmTypeName(alarmType string) string {
+	if id, is := strings.CutPrefix(alarmType, rollout.AlarmType); is {
+		return "Campaign " + id + " paused"
+	}
+	rule, instance := RuleOfAlarm(alarmType)
+	switch {
+	case rule == "":
+		return prose.TypeName(alarmType)
+	case instance == "":
+		return "Alarm rule “" + rule + "”"
+	}
+	return "Alarm rule “" + rule + "”, instance " + instance
+}
+
+// RuleOfAlarm extracts the rule name and the instance from the type of an alarm that a rule raised on a device. For
+// any other alarm type, rule is "".
+func RuleOfAlarm(alarmType string) (rule, instance string) {
+	if rest, is := strings.CutPrefix(alarmType, alarmrule.TypePrefix); is {
+		rule, instance, _ = strings.Cut(rest, "_")
+	}
+	return rule, instance
+}

@@ -1,0 +1,58 @@
+package fleetsummary
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"dormouse/internal/domain/search"
+	"dormouse/internal/domain/triage"
+	"dormouse/node/api"
+	"dormouse/node/ui/parts/fleetview/rejections"
+	"dormouse/node/ui/web/pageurl"
+	"dormouse/node/ui/web/statelook"
+	"dormouse/node/ui/web/words"
+)
+
+// DeviceProblemRow describes devices that are late or lost, or that were rejected for one reason, and links to
+// their list.
+func DeviceProblemRow(p *api.Problem) ProblemRow {
+	r := ProblemRow{
+		ID: p.ID, State: statelook.Devices[string(p.Kind)], Count: words.Number(p.Count),
+		Address: pageurl.Devices(p.Filter), Button: "Show " + words.Count(p.Count, "device"),
+	}
+	switch {
+	case p.Cause != "":
+		says := rejections.Causes[p.Cause]
+		r.State = statelook.Operations["FAILED"]
+		r.Title = "rejected: " + cmp.Or(says.Title, p.Cause)
+		r.Text = says.Text
+	case p.Kind == triage.Lost:
+		r.Title = "lost: silent for longer than allowed"
+	default:
+		r.Title = "late: missed a check-in"
+	}
+	return r
+}
+
+// DeviceProblemRows returns rows for the lost, the late and the rejected devices of a census. Unlike the overview,
+// it does not look for what the devices have in common.
+func DeviceProblemRows(census *api.Census) (rows []ProblemRow) {
+	add := func(kind triage.Kind, cause string, key search.Key, value string) {
+		var p api.Problem
+		p.Kind = kind
+		p.Cause = cause
+		p.Filter = key.String() + ":" + value
+		p.Count = census.By[key.String()][value]
+		if p.Count > 0 {
+			rows = append(rows, DeviceProblemRow(&p))
+		}
+	}
+	for _, state := range []triage.Kind{triage.Lost, triage.Late} {
+		add(state, "", search.State, string(state))
+	}
+	for _, cause := range slices.Sorted(maps.Keys(census.By[search.Refused.String()])) {
+		add(triage.Refused, cause, search.Refused, cause)
+	}
+	return rows
+}

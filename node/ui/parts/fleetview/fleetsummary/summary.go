@@ -1,0 +1,40 @@
+package fleetsummary
+
+import (
+	"dormouse/node/api"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/statelook"
+	"dormouse/node/ui/web/words"
+)
+
+// CountRow is a count with a link to the list that it counts.
+type CountRow struct {
+	State                statelook.Look
+	Count, Address, Note string
+}
+
+// DescribeCount formats a count. A partial count, which may leave some items out, is a lower bound.
+func DescribeCount(n int64, isPartial bool) string {
+	switch {
+	case !isPartial:
+		return words.Number(n)
+	case n == 0:
+		return "unknown"
+	}
+	return "at least " + words.Number(n)
+}
+
+// Load reads the API's summary of the tenant's devices.
+func Load(v *web.Visit) (o api.Overview, err error) {
+	err = v.Get(api.OverviewPath, nil, &o)
+	return o, err
+}
+
+// ProblemRow is a group of devices, alarms or operations that need attention.
+type ProblemRow struct {
+	ID                 string // "" if the row cannot be dismissed
+	State              statelook.Look
+	Count, Title, Text string
+	Address, Button    string
+	Aside              string // who dismissed the problem, and until when
+}

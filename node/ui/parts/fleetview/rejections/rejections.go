@@ -1,0 +1,161 @@
+package rejections
+
+import (
+	"cmp"
+	"net/url"
+	"regexp"
+	"strings"
+
+	"dormouse/codec/platform"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/pageurl"
+	"dormouse/node/ui/web/words"
+)
+
+// Row is a rejected connection attempt as pages show it.
+type Row struct {
+	When   words.Moment
+	Who    string
+	What   string // the listener (CoAP, DTLS, TCP, TLS or bootstrap) and the number of attempts
+	From   string
+	Why    string
+	Add    string // link to the form that adds the device, or "" if that would not help
+	Allow  string // link to the page that allows one plain bootstrap, or "" if that would not help
+	Device string // link to the known device that the attempt matches
+}
+
+// List holds the rows of recently rejected connection attempts.
+type List struct {
+	Refusals []Row
+	Missing  []api.Missing // nodes that did not report their rejected attempts
+}
+
+// LoadRecent reads up to limit rejected attempts, and names the nodes that did not report
+// theirs.
+func LoadRecent(v *web.Visit, limit int) (list List, err error) {
+	var all api.Refusals
+	if err := v.Get(platform.RefusalsPath, nil, &all); err != nil {
+		if web.IsNotFound(err) {
+			return list, nil // this node does not record rejected attempts
+		}
+		return list, err
+	}
+	for _, r := range all.List[:min(limit, len(all.List))] {
+		list.Refusals = append(list.Refusals, NewRow(v, &r))
+	}
+	list.Missing = all.Missing
+	return list, nil
+}
+
+// NewRow describes a rejected attempt. It links to the device if that is known, and to the
+// form that adds it otherwise.
+func NewRow(v *web.Visit, r *api.Refusal) Row {
+	row := Row{
+		When: v.Clock.Moment(r.Time), Who: r.Endpoint, From: r.Address, Why: r.Reason, What: ListenerNames[r.Listener],
+	}
+	if row.Who == "" && r.Identity != "" {
+		row.Who = "Key “" + r.Identity + "”"
+	}
+	row.Who = cmp.Or(row.Who, "Unknown")
+	if r.Subject != "" {
+		row.What += ", " + r.Subject
+	}
+	if r.Count > 1 {
+		row.What += ", " + words.Count(int64(r.Count), "time")
+	}
+	if r.Cause == "bootstrap_closed" && v.Can(access.CredentialsWrite) {
+		row.Allow = web.Root + "credentials/allow?" + url.Values{"endpoint": {r.Endpoint}}.Encode()
+	}
+	if r.Device != "" {
+		row.Device = pageurl.Device(r.Device, "messages")
+	} else if v.Can(access.DeviceAdmin) {
+		row.Add = registerAddress(r)
+	}
+	return row
+}
+
+// Causes holds a title and an explanation for each reason for which a known device can be rejected.
+var Causes = map[string]struct{ Title, Text string }{
+	"wrong_key": {
+		"wrong key",
+		"The device's key does not match the key in its device configuration. " +
+			"Correct the key on the device or in its settings.",
+	},
+	"ended_key": {
+		"ended key",
+		"The client uses a key that has been retired or replaced. Either the device lacks its new key, or somebody else has the old one.",
+	},
+	"no_key": {
+		"key was removed", "The key was removed or replaced on the server. The device must use the current key.",
+	},
+	"plain_coap": {
+		"connected without DTLS", "The device configuration has a key, but the device uses unencrypted CoAP.",
+	},
+	"bootstrap_plain":  {"bootstrap without DTLS", "The device configuration requires DTLS for bootstrap."},
+	"bootstrap_secure": {"bootstrap with DTLS", "The device configuration requires unencrypted CoAP for bootstrap."},
+	"bootstrap_closed": {
+		"bootstrap is closed",
+		"Unencrypted bootstrap is closed because the device has used its key. If the device has lost the key, allow one bootstrap on the page Rejected devices.",
+	},
+	"revoked": {
+		"certificate is revoked",
+		"The device's certificate, or a CA certificate in its chain, is revoked. The device needs a new certificate.",
+	},
+	"expired": {
+		"certificate has expired",
+		"The device's certificate, or a CA certificate in its chain, has expired. The device needs a new certificate.",
+	},
+	"unknown_ca": {
+		"CA is not trusted", "On the Certificates page, add or enable the CA that issued the device's certificate.",
+	},
+}
+
+// MaxRows limits the rows of the page "Rejected devices".
+const MaxRows = 100
+
+// ListenerNames holds the labels of the listeners that devices connect to.
+var ListenerNames = map[string]string{
+	"coap": "CoAP", "coaps": "DTLS", "bootstrap": "Bootstrap", "coap-tcp": "TCP", "coaps-tcp": "TLS",
+}
+
+// registerAddress returns the URL of the form for a new device, filled in from a rejected attempt.
+// It returns "" if adding the device would not help.
+func registerAddress(r *api.Refusal) string {
+	if r.Cause == "other_name" && r.Endpoint != "" {
+		return web.Root + "devices/new?" + url.Values{"endpoint": {r.Endpoint}, "securityMode": {"X509"}}.Encode()
+	}
+	if r.Cause != "unknown_endpoint" && r.Cause != "unknown_identity" {
+		return ""
+	}
+	q := url.Values{"endpoint": {cmp.Or(r.Endpoint, r.Identity)}}
+	switch bootstrap := r.Listener == "bootstrap"; {
+	case bootstrap && r.Identity != "":
+		q.Set("securityMode", "PSK_GENERATED")
+		q.Set("bootstrapSecurityMode", "PSK")
+		q.Set("bootstrapPskId", r.Identity)
+	case bootstrap:
+		q.Set("securityMode", "PSK_GENERATED")
+	case r.Identity != "":
+		q.Set("lwm2mPskId", r.Identity)
+	default:
+		q.Set("securityMode", "NO_SEC")
+	}
+	return web.Root + "devices/new?" + q.Encode()
+}
+
+var (
+	leadingZeros           = regexp.MustCompile(`(^|\D)0+(\d)`)
+	urnPrefixOrPunctuation = regexp.MustCompile(`^\s*urn:[a-z-]+:|[^\pL\pN]`)
+)
+
+// IsNearMiss reports whether two names differ only in case, punctuation, leading zeros or a URN prefix. Names
+// that differ in a digit are not a near miss, because they usually belong to different devices that are
+// numbered in sequence.
+func IsNearMiss(a, b string) bool {
+	normalize := func(name string) string {
+		return urnPrefixOrPunctuation.ReplaceAllString(leadingZeros.ReplaceAllString(strings.ToLower(name), "$1$2"), "")
+	}
+	return a != b && normalize(a) != "" && normalize(a) == normalize(b)
+}

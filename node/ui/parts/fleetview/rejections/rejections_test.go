@@ -1,0 +1,30 @@
+package rejections
+
+import (
+	"testing"
+
+	"dormouse/internal/domain/search"
+)
+
+func TestNearMiss(t *testing.T) {
+	for _, c := range []struct {
+		a, b string
+		want bool
+	}{
+		{"devkit7", "devkit-07", true}, {"DevKit_07 ", "devkit-07", true},
+		{"490154203237518", "urn:imei:490154203237518", true},
+		{"devkit-07", "devkit-07", false}, {"devkit-08", "devkit-07", false}, {"m-101", "m-11", false}, {"", "-", false},
+	} {
+		if IsNearMiss(c.a, c.b) != c.want {
+			t.Errorf("%+v", c)
+		}
+	}
+}
+
+func TestEveryCauseHasWords(t *testing.T) {
+	for _, cause := range search.AllCauses {
+		if Causes[cause].Text == "" {
+			t.Errorf("the overview has no words for the refusal %s", cause)
+		}
+	}
+}

@@ -1,0 +1,47 @@
+package profiles
+
+import (
+	"cmp"
+	"crypto/rand"
+
+	"dormouse/node/ui/parts/campaignview/desiredstate"
+	"dormouse/node/ui/parts/deviceview"
+	"dormouse/node/ui/web"
+)
+
+// desiredPage shows the desired state of a device, value by value. The UI says that a device "keeps"
+// the profile that is its desired state.
+type desiredPage struct {
+	Top  *deviceview.Header
+	New  string // link to the form that sets a desired state, or ""
+	Once string // a random key, so that a double click creates one operation
+}
+
+func showDesiredState(v *web.Visit, top *deviceview.Header) (web.View, error) {
+	if d := top.Desired; d != nil {
+		timesErr := d.AddReceivedTimes(v, top.Device.ID)
+		compareErr := d.CompareWithProfile(v)
+		if err := cmp.Or(timesErr, compareErr); err != nil {
+			return web.View{}, err
+		}
+	}
+	p := desiredPage{top, desiredstate.FormAddress(v, "device", top.Device.ID), rand.Text()}
+	return web.View{Template: "desired", Title: "Desired state, " + top.Device.Name, Section: "devices", Data: p}, nil
+}
+
+// readKeptValues queues an operation that reads the resources of the desired state from the device.
+func readKeptValues(v *web.Visit) (string, error) {
+	text, err := desiredstate.ReadKeptCommands(v, []string{v.PathValue("id")})
+	if err == nil && text == "" {
+		err = web.InvalidInput("There are no settings to read from the device, " +
+			"because its desired state does not contain any values.")
+	}
+	if err != nil {
+		return "", err
+	}
+	return "", queueOnce(v, v.PathValue("id"), text)
+}
+
+func stopKeeping(v *web.Visit) (string, error) {
+	return "", v.API().StopKeeping(v.Context(), v.PathValue("id"))
+}

@@ -1,0 +1,139 @@
+package profiles
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+
+	"dormouse/codec/lwm2m"
+	"dormouse/node/service/campaigns/rollout"
+	"dormouse/node/ui/parts/campaignview"
+	"dormouse/node/ui/parts/campaignview/desiredstate"
+	"dormouse/node/ui/parts/deviceview"
+	"dormouse/node/ui/parts/deviceview/deviceselection"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/forms"
+	"dormouse/node/ui/web/words"
+)
+
+// desiredPreview describes what submitting the desired state form would do.
+type desiredPreview struct {
+	Sentence, Effect, Profile string
+	Settings                  []desiredstate.SettingLine
+	// Dropped lists the settings that would be removed from the devices' desired states.
+	Dropped []desiredstate.SettingLine
+	// Losers names the first devices that would lose a dropped setting, followed by a count of the others.
+	Losers []string
+	// Unchecked says how many more devices have a desired state that was not checked for dropped settings.
+	Unchecked string
+	Warnings  []string
+	Button    string
+	Confirm   []forms.FieldView
+}
+
+// showDesiredForm shows the form that sets a desired state. It adds the preview if the form was posted
+// or the URL has the parameter "preview".
+func showDesiredForm(v *web.Visit) (web.View, error) {
+	v.SetRefreshPause(web.MaxRefreshPause) // the page has no content that updates live
+	f, err := readDesiredForm(v)
+	if err != nil {
+		return web.View{}, err
+	}
+	f.Hidden = []forms.Input{forms.HiddenInput("form", cmp.Or(v.FormText("form"), forms.IdempotencyInput().Value))}
+	if v.Method == http.MethodPost || v.URL.Query().Has("preview") {
+		if err := f.addPreview(v); err != nil {
+			v.FormError = cmp.Or(v.FormError, web.AsError(err))
+		}
+	}
+	if !f.Ticked {
+		f.Fields = []forms.FieldView{
+			{FieldSpec: deviceselection.FilterField, Name: "q", Type: "text", Value: v.URL.Query().Get("q")},
+		}
+	}
+	drift := forms.FieldView{Name: "keep",
+		FieldSpec: forms.FieldSpec{Label: "If a device differs", Options: []forms.InputOption{
+			{Value: "true", Label: "Write it, and repair later drift"},
+			{Value: "report", Label: "Write nothing, and report drift"},
+		}}}
+	if f.reportOnly {
+		drift.Value = "report"
+	}
+	f.Fields = append(f.Fields, drift, forms.FieldView{
+		Name: "name", Type: "text", Value: v.FormText("name"),
+		FieldSpec: forms.FieldSpec{
+			Label: "Name of the profile",
+			Hint: "The settings are saved as a profile with this name. " +
+				"If empty, a name is generated from the settings.",
+		},
+	})
+	return web.View{Template: "desired-form", Title: "Set and keep values", Section: "devices", Data: f}, nil
+}
+
+// addPreview adds the preview to the form. The preview says which values would be written to which
+// devices, and which settings would be removed from the desired states of those devices.
+func (f *desiredForm) addPreview(v *web.Visit) error {
+	plan, err := f.plan(v)
+	if err != nil {
+		return err
+	}
+	dropped, affected, unchecked, err := f.droppedSettings(v)
+	if err != nil {
+		return err
+	}
+	p := &desiredPreview{
+		Settings: desiredstate.SettingLines(rollout.DescribeSettings(plan.profile.Values, f.Editor.definitions)),
+		Button:   "Write and keep",
+		Effect: "Each value that differs is written as soon as the device is reachable, " +
+			"and later drift is repaired. Other settings are not changed.",
+		Warnings: slices.Concat(f.Selection.Warnings, f.Editor.warnings(plan.profile.Values)),
+		Profile:  "The settings will be saved as the new profile “" + plan.profile.Name + "”.",
+	}
+	devices := words.Count(f.Selection.Count, "device")
+	settings := words.Count(int64(len(p.Settings)), "setting")
+	p.Sentence = devices + " would keep " + settings
+	if f.reportOnly {
+		p.Sentence = devices + " would be checked for " + settings
+		p.Effect = "Nothing is written. A device whose values differ is shown as drifted."
+		p.Button = "Check and report"
+	} else if !f.OnlyOne {
+		usual := rollout.DefaultPlan()
+		p.Effect += fmt.Sprintf(" A campaign applies the settings to up to %d devices per minute. "+
+			"It skips devices that lack a required object instance, "+
+			"and pauses if many devices fail. %s To change these options, choose “In waves…”.",
+			usual.Limits.StartsPerMinute, campaignview.DescribeWatch(&usual))
+	}
+	if plan.stored {
+		p.Profile = "These settings are already saved as the profile “" + plan.profile.Name + "”."
+	}
+	for _, path := range slices.SortedFunc(maps.Keys(dropped), lwm2m.Path.Compare) {
+		d := dropped[path]
+		p.Dropped = append(p.Dropped, desiredstate.NewSettingLine(d.Name, path.String(), d.Unit, d.Wanted))
+	}
+	for i, id := range affected {
+		if i == deviceselection.MaxNamed {
+			p.Losers = append(p.Losers, fmt.Sprintf("and %d more", len(affected)-i))
+			break
+		}
+		d, err := deviceview.LoadDevice(v, id)
+		if err != nil {
+			return err
+		}
+		p.Losers = append(p.Losers, d.Name)
+	}
+	if unchecked > 0 {
+		p.Unchecked = words.Count(unchecked, "more device")
+	}
+	f.Preview, f.Hidden = p, append(f.Hidden, forms.HiddenInput("previewed", plan.digest()))
+	for _, in := range forms.ConfirmInputs(f.Selection.Count, "") {
+		if in.Type == "hidden" {
+			f.Hidden = append(f.Hidden, in)
+		} else {
+			p.Confirm = append(p.Confirm, forms.FieldView{
+				FieldSpec: forms.FieldSpec{Label: in.Label, Hint: in.Hint}, Name: in.Name, Type: in.Type,
+			})
+		}
+	}
+	return nil
+}

@@ -1,0 +1,141 @@
+package registration
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"dormouse/codec/platform"
+	"dormouse/internal/domain/provision"
+	"dormouse/node/api"
+	"dormouse/node/ui/parts/deviceview"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/forms"
+)
+
+// changedSettings returns the fields that the user changed in the form, so that saving does not
+// undo somebody else's change. An empty value resets a setting to its default.
+func changedSettings(form url.Values, fields []provision.Field) map[string]string {
+	changed := map[string]string{}
+	for _, f := range fields {
+		value := strings.TrimSpace(form.Get(f.Name))
+		if f.Kind == provision.KindKey && f.Name != web.PrivateKeyField {
+			value = strings.Join(strings.Fields(value), "") // users type keys with spaces
+		}
+		if form.Has(f.Name) && value != strings.TrimSpace(form.Get("was."+f.Name)) {
+			changed[f.Name] = value
+		}
+	}
+	// The form never shows a key, so the user cannot clear it. Remove the key automatically when a
+	// connection no longer uses one.
+	for connection, mode := range map[string]string{"lwm2m": "securityMode", "bootstrap": "bootstrapSecurityMode"} {
+		identity := connection + "PskId"
+		oldMode := cmp.Or(form.Get("was."+mode), form.Get("was.securityMode"))
+		newMode := cmp.Or(form.Get(mode), form.Get("securityMode"))
+		hadKey := form.Get("was."+identity) != ""
+		leavesPSK := newMode != oldMode && newMode != "PSK"
+		if hadKey && (form.Get(identity) == "" || leavesPSK) {
+			changed[identity] = ""
+			changed[connection+"PskKey"] = ""
+		}
+	}
+	clearKeyPairSettings(form, fields, changed)
+	return changed
+}
+
+// settingsChange returns the path and the body of the PUT that changes a device's settings. If an
+// operator added the device (registered is true), the request changes the device configuration.
+// Otherwise it changes the managed object.
+func settingsChange(
+	d *deviceview.Device, registered bool, changed map[string]string,
+) (path string, body map[string]any, err error) {
+	body = map[string]any{}
+	for name, value := range changed {
+		body[name] = value
+	}
+	if list := changed[web.ServersField]; json.Valid([]byte(list)) {
+		body[web.ServersField] = json.RawMessage(list)
+	}
+	if registered {
+		return platform.RegistrationAddress(d.ID), body, nil
+	}
+	// The API accepts any value in a managed object, so validate the values here with the rules for a
+	// device configuration.
+	text, _ := json.Marshal(changed) // a map of strings always encodes
+	checked, _, err := provision.Device{Endpoint: d.Endpoint, Mode: "NO_SEC"}.Change(text, provision.Rules{})
+	if err != nil {
+		return "", nil, api.RefuseFaults(err)
+	}
+	fragments := checked.Fragments()
+	clear(body)
+	for name := range changed {
+		if name == silenceLimitField {
+			name = silenceLimitFragment
+		}
+		body[name] = fragments.Get(name)
+	}
+	return platform.ObjectsPath + "/" + d.ID, body, nil
+}
+
+// settingsRequest returns the curl command that makes the same change, with placeholders for keys.
+func settingsRequest(v *web.Visit, d *deviceview.Device, registered bool, changed map[string]string) string {
+	if _, keyChanged := changed[web.PrivateKeyField]; keyChanged {
+		changed[web.PrivateKeyField] = "THE KEY IN PEM, OR EMPTY"
+	}
+	for _, key := range []string{"lwm2mPskKey", "bootstrapPskKey"} {
+		identity, identityChanged := changed[strings.TrimSuffix(key, "Key")+"Id"]
+		keyRemoved := identityChanged && identity == ""
+		if _, keyChanged := changed[key]; keyChanged && !keyRemoved {
+			changed[key] = "THE KEY IN HEX"
+		}
+	}
+	path, body, err := settingsChange(d, registered, changed)
+	if err != nil {
+		return ""
+	}
+	return forms.CurlCommand(v, http.MethodPut, path, body)
+}
+
+// saveDeviceSettings stores the changed settings, and redirects to a page that marks them as saved.
+func saveDeviceSettings(v *web.Visit) (string, error) {
+	d, err := deviceview.LoadDevice(v, v.PathValue("id"))
+	if err != nil {
+		return "", err
+	}
+	_, registered, err := ownSettings(v, d)
+	if err != nil {
+		return "", err
+	}
+	changed := changedSettings(v.PostForm, settingFields(registered))
+	if err := pairSilenceSettings(v.PostForm, changed); err != nil {
+		return "", err
+	}
+	if len(changed) == 0 {
+		return v.URL.Path, nil
+	}
+	path, body, err := settingsChange(d, registered, changed)
+	if err != nil {
+		return "", err
+	}
+	saved := url.Values{"saved": slices.Sorted(maps.Keys(changed))}
+	return v.URL.Path + "?" + saved.Encode(), v.Do(http.MethodPut, path, body, nil)
+}
+
+// restoreInput puts the user's input back into a row after the API rejected the form. If the row's
+// field is among the rejected fields, the reason becomes the row's error.
+func (r *settingRow) restoreInput(form url.Values, rejected []platform.FieldError) {
+	r.Value = form.Get(r.Name)
+	r.Was = form.Get("was." + r.Name)
+	for i := range r.Choices {
+		r.Choices[i].Chosen = r.Choices[i].Value == r.Value
+	}
+	for _, e := range rejected {
+		if e.Field == r.Name {
+			r.Problem = describeFieldError(e.Reason, "", &r.formField)
+		}
+	}
+}

@@ -1,0 +1,91 @@
+package registration
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"path/filepath"
+	"strings"
+
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/ui/web"
+)
+
+// importPage is the form that uploads a file of devices.
+type importPage struct {
+	Format  string
+	Update  bool
+	Preview *importPreview // nil unless the user has checked a readable file
+	Wrong   string         // why the file cannot be read at all
+}
+
+// importPreview is the API's dry run of the first lines of a file.
+type importPreview struct {
+	Columns  []string
+	Unknown  []string `json:"unknownColumns"`
+	Warnings []string
+	Lines    int
+	Faults   []failedLine
+}
+
+// failedLine is a line of an import file that the API rejected.
+type failedLine struct {
+	Line       int
+	EndpointID string
+	Column     string
+	Reason     string
+}
+
+// Says returns the reason with a capital first letter.
+func (f failedLine) Says() string {
+	if f.Reason == "" {
+		return ""
+	}
+	return strings.ToUpper(f.Reason[:1]) + f.Reason[1:]
+}
+
+func showImport(v *web.Visit) (web.View, error) {
+	if !v.Can(access.DeviceAdmin) {
+		return web.View{}, &web.Error{
+			Status: http.StatusForbidden, Message: "You do not have permission to add devices. Ask a device admin.",
+		}
+	}
+	p := importPage{Format: v.PostFormValue("format"), Update: v.PostFormValue("update") != ""}
+	if v.PostFormValue("do") == "check" && v.FormError == nil {
+		p.Preview = &importPreview{}
+		if err := sendImportFile(v, "dryRun=true&", p.Preview); err != nil {
+			p.Preview = nil
+			p.Wrong = web.AsError(err).Message
+		}
+	}
+	return web.View{Template: "import", Title: "Add devices from a file", Section: "devices", Data: p}, nil
+}
+
+// importFile starts the import, and redirects to the page that shows its progress.
+func importFile(v *web.Visit) (string, error) {
+	var op struct{ ID string }
+	if err := sendImportFile(v, "", &op); err != nil {
+		return "", err
+	}
+	return web.Root + "devices/import/" + op.ID, nil
+}
+
+// sendImportFile streams the uploaded file to the API, and decodes the response into result. The
+// argument parameters holds additional query parameters, and must be empty or end with "&".
+func sendImportFile(v *web.Visit, parameters string, result any) error {
+	file, head, err := v.FormFile("file")
+	if errors.Is(err, http.ErrMissingFile) || errors.Is(err, http.ErrNotMultipart) {
+		return web.InvalidInput("Choose a file first.")
+	}
+	if err != nil {
+		return fmt.Errorf("ui: cannot read the uploaded file: %w", err)
+	}
+	defer file.Close()
+	if v.PostFormValue("update") != "" {
+		parameters += "update=true&"
+	}
+	return v.PostFile(api.BulkPath+"?"+parameters+url.Values{"format": {v.PostFormValue("format")}}.Encode(),
+		filepath.Base(head.Filename), file, result)
+}

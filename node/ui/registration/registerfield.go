@@ -1,0 +1,175 @@
+package registration
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"dormouse/internal/domain/provision"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/forms"
+	"dormouse/node/ui/web/words"
+)
+
+// formField is a field of a device configuration, with the user's input and any error about it.
+type formField struct {
+	Name, Label, Hint string
+	Kind              string // text, code, number, choice, list
+	Unit              string
+	Needs             string // such as "psk" or "bootstrap-psk": the field is shown only with that security mode
+	Value             string
+	Choices           []forms.Choice
+	Optional          bool
+	ShowOptional      bool   // the label says "optional"
+	KeyAction         string // name of the action that generates a key for this field
+	Generated         bool   // the value is a generated key
+	Problem           string // the field's error
+	Taken             *conflictingDevice
+	Free              bool // no device has this name or identity yet
+}
+
+// conflictingDevice is the device that already has the typed name or identity.
+type conflictingDevice struct {
+	Name, Address string
+	Since         words.Moment
+}
+
+// identityFields lists the fields of the first step, and bootstrapFields those of the second. All
+// others belong to the third.
+var identityFields = []string{
+	"endpointId", "name", "securityMode", "lwm2mPskId", "lwm2mPskKey", "x509ClientCertificate", "rawPublicKey",
+}
+
+var bootstrapFields = []string{
+	"lwm2mServerUri", "bootstrapSecurityMode", "bootstrapPskId", "bootstrapPskKey", "bootstrapRawPublicKey",
+	web.PrivateKeyField, "x509CertificateUsage", "keepFormerKey",
+	"registrationLifetime", "defaultMinimumPeriod", "defaultMaximumPeriod",
+	"lwm2mShortServerId", "bindingMode", "notificationIfDisabled", "disableTimeout", "securityInstanceOffset",
+	"serverPublicKey", "generateBootstrapServerConfig", "bootstrapShortServerId",
+}
+
+// stepOf returns the index of the step that a field belongs to.
+func stepOf(name string) int {
+	switch {
+	case slices.Contains(identityFields, name):
+		return 0
+	case slices.Contains(bootstrapFields, name), name == web.ServersField:
+		return 1
+	}
+	return 2
+}
+
+// securityModes lists the security modes with their labels.
+var securityModes = []forms.Choice{{Value: "PSK", Name: "Pre-shared key"},
+	{Value: "PSK_GENERATED", Name: "New key by bootstrap"},
+	{Value: "X509", Name: "Certificate"}, {Value: "EST", Name: "New certificate by EST"},
+	{Value: "RPK", Name: "Raw public key"}, {Value: "NO_SEC", Name: "None"}}
+
+// keyHint tells the user how to enter a key.
+const keyHint = "Enter the key in hexadecimal, two digits per byte, such as 00a1ff."
+
+// newFormField builds the form field for a field of a device configuration. The field's kind decides
+// the type of input.
+func newFormField(f *provision.Field, value string) formField {
+	r := formField{
+		Name: f.Name, Label: web.RegistrationLabels[f.Name], Hint: f.Description, Kind: "text", Unit: f.Unit,
+		Value: value, Optional: f.Need == provision.NeedNever,
+	}
+	r.Label = cmp.Or(r.Label, f.Name)
+	switch f.Need {
+	case provision.NeedPSK:
+		r.Needs = "psk"
+	case provision.NeedBootstrapPSK:
+		r.Needs = "bootstrap-psk"
+	}
+	switch f.Kind {
+	case provision.KindURI, provision.KindBytes:
+		r.Kind = "code"
+	case provision.KindKey:
+		r.Hint = keyHint
+		r.Kind = "code"
+		r.KeyAction = map[string]string{
+			"lwm2mPskKey": "makeKey", "bootstrapPskKey": "makeBootstrapKey",
+		}[f.Name]
+	case provision.KindInteger:
+		r.Kind = "number"
+	case provision.KindBoolean:
+		r.Kind = "choice"
+		r.Choices = choicesWithDefault([]forms.Choice{
+			{Value: "true", Name: "Yes"}, {Value: "false", Name: "No"},
+		}, f.Default, value)
+	case provision.KindChoice:
+		var list []forms.Choice
+		for _, v := range f.Values {
+			list = append(list, forms.Choice{Value: v, Name: v})
+		}
+		r.Kind = "choice"
+		r.Choices = choicesWithDefault(list, f.Default, value)
+	}
+	if f.Name == "endpointId" || r.Needs != "" {
+		r.Kind = "code"
+	}
+	if needs := keyPairNeeds[f.Need]; needs != "" {
+		r.Needs = needs
+		r.Optional = f.Need != provision.NeedRPK
+	}
+	if f.Kind == provision.KindPEM || f.Name == web.PrivateKeyField {
+		r.Kind = "list"
+	}
+	return r
+}
+
+// choicesWithDefault marks the chosen option, and puts an option for the default in front.
+func choicesWithDefault(list []forms.Choice, defaultValue, chosen string) []forms.Choice {
+	first := forms.Choice{Name: "Default"}
+	for i := range list {
+		if list[i].Value == defaultValue {
+			first.Name += ": " + strings.ToLower(list[i].Name[:1]) + list[i].Name[1:]
+			if list[i].Name == defaultValue { // a value of the API keeps its letter case
+				first.Name = "Default: " + defaultValue
+			}
+		}
+		list[i].Chosen = list[i].Value == chosen
+	}
+	return append([]forms.Choice{first}, list...)
+}
+
+// chosenSecurityModes returns the form's security modes for the LwM2M server and the bootstrap server.
+// If the user chose no mode for the bootstrap server, that connection uses a key or certificate
+// whenever the connection to the LwM2M server does.
+func chosenSecurityModes(formValue func(name string) string) (mode, bootstrapMode string) {
+	mode = formValue("securityMode")
+	bootstrapMode = formValue("bootstrapSecurityMode")
+	if inherited := modesOf(formValue).BootstrapSecurity(); inherited == provision.PSK || inherited.UsesKeyPair() {
+		bootstrapMode = string(inherited)
+	}
+	return mode, bootstrapMode
+}
+
+// registrationBody builds the API request from the form. It omits fields that the chosen security mode
+// does not use. Those fields keep their values in the form, in case the user switches back.
+func registrationBody(formValue func(name string) string, server string) map[string]any {
+	body := map[string]any{}
+	mode, bootstrapMode := chosenSecurityModes(formValue)
+	for _, f := range provision.Fields() {
+		value := strings.TrimSpace(formValue(f.Name))
+		if f.Kind == provision.KindKey && f.Name != web.PrivateKeyField {
+			value = strings.Join(strings.Fields(value), "") // users type keys with spaces
+		}
+		needless := f.Need == provision.NeedPSK && mode != "PSK" ||
+			f.Need == provision.NeedBootstrapPSK && bootstrapMode != "PSK" || isForOtherModes(&f, modesOf(formValue))
+		if value != "" && !needless {
+			body[f.Name] = value
+		}
+	}
+	if list := strings.TrimSpace(formValue(web.ServersField)); list != "" {
+		body[web.ServersField] = list
+		if json.Valid([]byte(list)) {
+			body[web.ServersField] = json.RawMessage(list)
+		}
+	} else if mode == "PSK_GENERATED" && body["lwm2mServerUri"] == nil && server != "" {
+		body["lwm2mServerUri"] = server // bootstrap delivers a generated key only together with a server address
+	}
+	return body
+}

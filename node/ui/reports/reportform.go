@@ -1,0 +1,206 @@
+package reports
+
+import (
+	"cmp"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"unicode"
+
+	"dormouse/node/api/access"
+	"dormouse/node/service/dataout/mail/reports"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/forms"
+	"dormouse/node/view/groupedit"
+)
+
+// queryInputs holds, by the type of report, the fields for the common parameters of its query. The name of each
+// field is that of its parameter. All other parameters share the field "more".
+var queryInputs = map[string][]forms.Input{
+	reports.TypeConsumption: {
+		{Name: "q", Label: "Devices", Hint: "A search filter, such as group:North. Leave it empty for all devices."},
+		{Name: "series", Label: "Series", Required: true, Hint: "The fragment and the series, such as W.use."},
+		{Name: "unit", Label: "Unit", Required: true, Hint: "Readings in another unit are skipped and flagged."},
+		{Name: "kind", Label: "Each reading is", Type: "select", Options: []forms.InputOption{
+			{Value: "total", Label: "A running total"}, {Value: "interval", Label: "The consumption of one interval"},
+		}},
+		{Name: "interval", Label: "Length of the interval", Hint: "Only for readings of intervals, such as 30m or 1d."},
+		{Name: "by", Label: "Rows", Type: "select", Options: []forms.InputOption{
+			{Value: "", Label: "For each device"}, {Value: "group", Label: "For each group"},
+		}},
+		{Name: "withReadings", Label: "First and last readings", Type: "select", Options: []forms.InputOption{
+			{Value: "", Label: "Leave them out"}, {Value: "true", Label: "Include them, in one row for each meter"},
+		}, Hint: "Only for running totals."},
+	},
+	reports.TypeAlarms: {
+		{Name: "group", Label: "Group", Type: "select", Hint: "Subgroups are included."},
+		{Name: "severity", Label: "Severities", Hint: "For example, CRITICAL,MAJOR. Leave it empty for all severities."},
+	},
+}
+
+var moreHints = map[string]string{
+	reports.TypeConsumption: "For example, period=day&rollover=100000.",
+	reports.TypeAlarms:      "For example, type=c8y_Leak&status=ACTIVE.",
+}
+
+// splitQuery distributes the parameters of a query over the fields of the form. It drops the parameters that a
+// report supplies itself, so that another page can pass its whole query string.
+func splitQuery(reportType, query string) []forms.Input {
+	values, _ := url.ParseQuery(query) // keeps the parameters that are valid
+	for _, name := range []string{"dateFrom", "dateTo", "timeZone", "format"} {
+		values.Del(name)
+	}
+	inputs := slices.Clone(queryInputs[reportType])
+	for i := range inputs {
+		inputs[i].Value = strings.Join(values[inputs[i].Name], ",")
+		values.Del(inputs[i].Name)
+	}
+	var more []string
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		for _, value := range slices.DeleteFunc(values[name], func(value string) bool { return value == "" }) {
+			more = append(more, reports.EscapeValue(name)+"="+reports.EscapeValue(value))
+		}
+	}
+	return append(inputs, forms.Input{
+		Name: "more", Label: "Further parameters", Value: strings.Join(more, "&"), Hint: moreHints[reportType],
+	})
+}
+
+// joinQuery builds the query of a report from the posted fields. It reverses splitQuery.
+func joinQuery(reportType string, posted func(name string) string) string {
+	var pairs []string
+	for _, in := range queryInputs[reportType] {
+		if value := posted(in.Name); value != "" {
+			pairs = append(pairs, in.Name+"="+reports.EscapeValue(value))
+		}
+	}
+	return strings.Trim(strings.Join(append(pairs, posted("more")), "&"), "&")
+}
+
+// definitionInputs returns the fields of the form that edits d.
+func definitionInputs(v *web.Visit, d *reports.Definition) (inputs []forms.Input, err error) {
+	inputs = splitQuery(d.Type, d.Query)
+	if i := slices.IndexFunc(inputs, func(in forms.Input) bool { return in.Name == "group" }); i >= 0 {
+		inputs[i].Options, err = groupOptions(v, inputs[i].Value)
+	}
+	return append(inputs, forms.HiddenInput("type", d.Type),
+		forms.Input{Name: "every", Label: "One email for", Type: "select", Value: d.Every, Options: []forms.InputOption{
+			{Value: reports.Month, Label: "Each month"}, {Value: reports.Day, Label: "Each day"},
+		}},
+		forms.Input{Name: "after", Label: "Delay after the period", Value: d.After,
+			Hint: "Leave time for late uploads, such as 30h for meters that report once a day."},
+		forms.Input{Name: "timeZone", Label: "Time zone", Value: d.TimeZone,
+			Hint: "Days and months begin at midnight in this zone, such as Europe/Berlin."},
+		forms.Input{Name: "format", Label: "File", Type: "select", Value: d.Format, Options: []forms.InputOption{
+			{Value: reports.Excel, Label: "Excel"}, {Value: reports.CSV, Label: "CSV"},
+		}},
+		forms.Input{Name: "to", Label: "Recipients", Value: strings.Join(d.To, ", "), Required: true,
+			Hint: "Up to 20 email addresses, separated by commas."},
+	), err
+}
+
+// groupOptions lists the groups to choose from. The chosen group is always among them, so that saving the form never
+// widens a report whose group has been removed.
+func groupOptions(v *web.Visit, chosen string) ([]forms.InputOption, error) {
+	tree, err := groupedit.Load(v.Context(), v.API())
+	options := []forms.InputOption{{Label: "All devices"}}
+	for _, group := range tree {
+		options = append(options, forms.InputOption{Value: group.ID, Label: group.Path})
+	}
+	if !slices.ContainsFunc(options, func(o forms.InputOption) bool { return o.Value == chosen }) {
+		options = append(options, forms.InputOption{Value: chosen, Label: "The group with the ID " + chosen})
+	}
+	return options, err
+}
+
+type newReportPage struct {
+	Title string
+	Save  *forms.ChangeForm
+}
+
+// showNewReport shows the form for a new report. The URL's parameters type, query and timeZone fill it in.
+func showNewReport(v *web.Visit) (web.View, error) {
+	if err := v.User.Must(access.TenantAdmin); err != nil {
+		return web.View{}, err
+	}
+	wanted := v.URL.Query()
+	d := reports.Definition{Type: reports.TypeConsumption, Query: wanted.Get("query"), After: "1h", TimeZone: wanted.Get("timeZone")}
+	p := newReportPage{Title: "Add a consumption report"}
+	if cmp.Or(v.PostForm.Get("type"), wanted.Get("type")) == reports.TypeAlarms {
+		d.Type = reports.TypeAlarms
+		p.Title = "Add an alarm report"
+	}
+	if zone := v.Clock.Zone; d.TimeZone == "" && zone != nil && strings.Contains(zone.String(), "/") {
+		d.TimeZone = zone.String()
+	}
+	d.TimeZone = cmp.Or(d.TimeZone, "UTC")
+	inputs, err := definitionInputs(v, &d)
+	name := forms.Input{Name: "name", Label: "Name", Required: true,
+		Hint: "Letters, digits, dots, hyphens and underscores. It appears in the subject and in the file's name."}
+	p.Save = forms.NewChangeForm(v, "save", "Add and send the latest period", "main", slices.Insert(inputs, 0, name)...)
+	return web.View{Template: "new-report", Title: p.Title, Section: "reports", Data: p}, err
+}
+
+// postedDefinition returns the body of an API request with the fields of definitionInputs.
+func postedDefinition(posted func(name string) string) map[string]any {
+	isSeparator := func(r rune) bool { return r == ',' || r == ';' || unicode.IsSpace(r) }
+	body := map[string]any{
+		"query": joinQuery(posted("type"), posted),
+		"to":    append([]string{}, strings.FieldsFunc(posted("to"), isSeparator)...),
+	}
+	for _, name := range []string{"type", "every", "after", "timeZone", "format"} {
+		body[name] = posted(name)
+	}
+	return body
+}
+
+func addReport(v *web.Visit) (forms.APIChange, error) {
+	body := postedDefinition(v.FormText)
+	body["name"] = v.FormText("name")
+	return forms.APIChange{Method: http.MethodPost, Path: reports.Path, Body: body, Next: pageOf(v.FormText("name"))}, nil
+}
+
+// changeReport applies the edited fields to the report's current definition.
+func changeReport(v *web.Visit) (forms.APIChange, error) {
+	var r reports.Report
+	if err := v.Get(apiPath(v), nil, &r); err != nil {
+		return forms.APIChange{}, err
+	}
+	current, err := definitionInputs(v, &r.Definition)
+	if err == nil {
+		err = checkConflicts(v, &r.Definition, current)
+	}
+	if err != nil {
+		return forms.APIChange{}, err
+	}
+	body := postedDefinition(func(name string) string {
+		i := slices.IndexFunc(current, func(in forms.Input) bool { return in.Name == name })
+		if i < 0 || forms.IsEdited(v, name) {
+			return v.FormText(name)
+		}
+		return current[i].Value
+	})
+	return forms.APIChange{Method: http.MethodPut, Path: apiPath(v), Body: body}, nil
+}
+
+// checkConflicts returns an error if the user's edits cannot be merged with the report's current definition d, whose
+// fields are in current. The parameters of the query depend on each other, so they count as one field.
+func checkConflicts(v *web.Visit, d *reports.Definition, current []forms.Input) error {
+	if v.FormText("type") != d.Type {
+		return forms.Conflict(v, "The report's type has been changed")
+	}
+	query := current[:len(splitQuery(d.Type, d.Query))]
+	err := forms.CheckConflict(v, query...)
+	if err != nil {
+		return err
+	}
+	for i := range current {
+		err = forms.CheckConflict(v, current[i])
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,113 @@
+package reports
+
+import (
+	"cmp"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"dormouse/node/service/dataout/mail/reports"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/forms"
+	"dormouse/node/ui/web/statelook"
+	"dormouse/node/ui/web/words"
+)
+
+var stateLooks = map[string]statelook.Look{
+	reports.Scheduled: {Icon: "s-on", Kind: "ok", Word: "Scheduled"},
+	reports.Waiting:   {Icon: "s-asleep", Kind: "sleep", Word: "Waiting for readings"},
+	reports.Sending:   {Icon: "s-on", Kind: "ok", Word: "Sending"},
+	reports.Failing:   {Icon: "s-failed", Kind: "bad", Word: "Failing"},
+	reports.Paused:    {Icon: "s-held", Kind: "idle", Word: "Paused"},
+	reports.Suspended: {Icon: "s-held", Kind: "idle", Word: "Suspended"},
+}
+
+// reportView holds what the pages show of one report.
+type reportView struct {
+	reports.Report
+	Address, Content, Recipients string
+	Look                         statelook.Look
+	Sent, Next, FailedAt         words.Moment
+}
+
+func newReportView(r *reports.Report, clock words.Clock) reportView {
+	content := "Monthly "
+	if r.Every == reports.Day {
+		content = "Daily "
+	}
+	view := reportView{
+		Report: *r, Address: pageOf(r.Name), Content: content + r.Type, Recipients: strings.Join(r.To, ", "),
+		Look: cmp.Or(stateLooks[r.State], statelook.Look{Icon: "s-unknown", Kind: "late", Word: r.State}),
+		Sent: clock.Moment(r.LastSent),
+	}
+	if r.NextTime.After(clock.Now) {
+		view.Next = clock.Moment(r.NextTime)
+	}
+	if r.LastError != nil {
+		view.FailedAt = clock.Moment(r.LastError.Time)
+	}
+	return view
+}
+
+func pageOf(name string) string { return web.Root + "reports/" + url.PathEscape(name) }
+
+// apiPath returns the API's address of the report that the visited page shows.
+func apiPath(v *web.Visit) string { return reports.Path + "/" + url.PathEscape(v.PathValue("report")) }
+
+type listPage struct {
+	Sentence string
+	Rows     []reportView
+}
+
+func showReports(v *web.Visit) (web.View, error) {
+	var list struct{ Reports []reports.Report }
+	err := v.Get(reports.Path, url.Values{"pageSize": {"2000"}}, &list)
+	p := listPage{Sentence: "No reports are sent by email"}
+	for i := range list.Reports {
+		p.Rows = append(p.Rows, newReportView(&list.Reports[i], v.Clock))
+		p.Sentence = words.Count(int64(len(p.Rows)), "report") + " by email"
+	}
+	return web.View{Template: "reports", Title: "Reports", Section: "reports", Data: p}, err
+}
+
+type reportPage struct {
+	reportView
+	Saved        bool
+	JustSent     *reports.Sent // the result of the button "Send now"
+	Period       string        // as the user has entered it for that button
+	Save, Remove *forms.ChangeForm
+}
+
+func showReport(v *web.Visit) (web.View, error) {
+	var r reports.Report
+	if err := v.Get(apiPath(v), nil, &r); err != nil {
+		return web.View{}, err
+	}
+	inputs, err := definitionInputs(v, &r.Definition)
+	p := reportPage{
+		reportView: newReportView(&r, v.Clock), Saved: v.JustSaved(), Period: v.PostForm.Get("period"),
+		Save:   forms.NewChangeForm(v, "save", "Save", "main", forms.TrackEdits(inputs)...),
+		Remove: forms.NewChangeForm(v, "remove", "Remove the report", "red"),
+	}
+	p.JustSent, _ = v.FormResult.(*reports.Sent)
+	return web.View{Template: "report", Title: "Report " + r.Name, Section: "reports", Data: p}, err
+}
+
+func sendReport(v *web.Visit) (string, error) {
+	sent := new(reports.Sent)
+	if err := v.Do(http.MethodPost, apiPath(v)+"/send", reports.SendRequest{Period: v.FormText("period")}, sent); err != nil {
+		return "", err
+	}
+	v.FormResult = sent
+	return "", web.ErrShowFormAgain
+}
+
+func setPaused(paused bool) web.FormAction {
+	return func(v *web.Visit) (string, error) {
+		return pageOf(v.PathValue("report")), v.Do(http.MethodPut, apiPath(v), reports.Change{Paused: &paused}, nil)
+	}
+}
+
+func removeReport(v *web.Visit) (forms.APIChange, error) {
+	return forms.APIChange{Method: http.MethodDelete, Path: apiPath(v), Next: web.Root + "reports"}, nil
+}

@@ -1,0 +1,72 @@
+package reports
+
+import (
+	"net/url"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"dormouse/node/service/dataout/mail/reports"
+	"dormouse/node/ui/web/webtest"
+	"dormouse/node/ui/web/words"
+)
+
+func TestFormKeepsTheQuery(t *testing.T) {
+	for _, c := range []struct{ reportType, query, want string }{
+		{reports.TypeConsumption, "q=group:North&series=W.use&unit=l&kind=total", ""},
+		{reports.TypeConsumption, `q=group:"R%26D" name:a%2Bb%3B&series=W.use&unit=%25&kind=total&period=day&rollover=1000`, ""},
+		{reports.TypeConsumption, "series=W.use&dateFrom=2026-10-01&format=csv&tolerance=", "series=W.use"},
+		{reports.TypeAlarms, "severity=MAJOR&severity=MINOR&type=a&type=b", "severity=MAJOR,MINOR&type=a&type=b"},
+		{reports.TypeAlarms, "", ""},
+	} {
+		posted := url.Values{}
+		for _, in := range splitQuery(c.reportType, c.query) {
+			posted.Set(in.Name, in.Value)
+		}
+		if c.want == "" {
+			c.want = c.query
+		}
+		got, err := url.ParseQuery(joinQuery(c.reportType, posted.Get))
+		if want, _ := url.ParseQuery(c.want); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s became %v (%v)", c.query, got, err)
+		}
+	}
+}
+
+func TestPagesShowTheDelivery(t *testing.T) {
+	now := time.Date(2026, 11, 2, 12, 0, 0, 0, time.UTC)
+	view := newReportView(&reports.Report{
+		Name: "north", Definition: reports.Definition{Type: reports.TypeAlarms, Every: reports.Day, To: []string{"ops@example.com"}},
+		State: reports.Failing, LastPeriod: "2026-10-31", LastSent: now.Add(-30 * time.Hour),
+		NextPeriod: "2026-11-01", NextTime: now.Add(time.Hour), LastError: &reports.Problem{Time: now, Message: "554 <b>no</b>"},
+	}, words.Clock{Now: now})
+	for template, page := range map[string]any{
+		"reports": listPage{Rows: []reportView{view}},
+		"report":  reportPage{reportView: view, JustSent: &reports.Sent{Period: "2026-10-01"}},
+	} {
+		var b strings.Builder
+		if err := webtest.RenderPage(&b, template, page); err != nil {
+			t.Fatal(err)
+		}
+		for _, want := range []string{"Daily alarms", "Failing", "2026-10-31", "2026-11-01, <time", "13:00", "554 &lt;b&gt;no"} {
+			if !strings.Contains(b.String(), want) {
+				t.Errorf("the page %s lacks %q", template, want)
+			}
+		}
+	}
+}
+
+func TestDownloadPageLeadsOnlyToExports(t *testing.T) {
+	for link, want := range map[string]string{
+		"/alarm/alarms?format=csv":                      "/alarm/alarms?format=csv",
+		"/service/lwm2m-agent/consumption/export?q=a+b": "/service/lwm2m-agent/consumption/export?q=a+b",
+		"//example.com/alarm/alarms?format=csv":         "/alarm/alarms?format=csv",
+		"https://example.com/":                          "",
+		"/user/currentUser":                             "",
+	} {
+		if got := exportAddress(link); got != want {
+			t.Errorf("%s leads to %q, want %q", link, got, want)
+		}
+	}
+}

@@ -1,0 +1,70 @@
+// Package users has the pages of users, tokens and tenants.
+package users
+
+import (
+	"embed"
+
+	"dormouse/node/api/access"
+	"dormouse/node/ui/parts/auditlog"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/forms"
+)
+
+//go:embed *.html
+var templates embed.FS
+
+// Area returns the pages and menu items of this package. The vocabulary provides the wording of the
+// audit entries that these pages show.
+func Area(vocabulary auditlog.Vocabulary) web.Area {
+	users := web.Page{Show: showPeople, Actions: map[string]web.FormAction{"add": forms.ChangeAction(addUser)}}
+	user := web.Page{Show: vocabulary.PassTo(showUser), Actions: map[string]web.FormAction{
+		"save": forms.ChangeAction(saveUser), "password": forms.ChangeAction(setUserPassword),
+		"unlock": forms.ChangeAction(unlockUser),
+		"delete": forms.ChangeAction(deleteUser), "revoke": forms.ChangeAction(revokeToken),
+		"enable": forms.ChangeAction(enableUser), "reset": forms.ChangeAction(resetFactor),
+	}}
+	return web.Area{
+		Templates: templates,
+		Pages: map[string]web.Page{
+			"people":                        users,
+			"people/users/{user}":           user,
+			"tenants/{tenant}/users":        users,
+			"tenants/{tenant}/users/{user}": user,
+			"tenants": {
+				Show: showTenants, Actions: map[string]web.FormAction{"add": forms.ChangeAction(addTenant)},
+			},
+			"tenants/{tenant}": {Show: showTenant, Actions: map[string]web.FormAction{
+				"save": forms.ChangeAction(saveTenant), "status": forms.ChangeAction(setTenantStatus),
+				"delete": forms.ChangeAction(deleteTenant),
+			}},
+			"people/policy": {Show: showPolicy, Actions: map[string]web.FormAction{"save": forms.ChangeAction(savePolicy)}},
+			"people/tokens": {
+				InScope: true,
+				Show:    showTokens,
+				Actions: map[string]web.FormAction{
+					"add": forms.ChangeAction(addToken), "revoke": forms.ChangeAction(revokeToken),
+				},
+			},
+		},
+		MainMenu: web.Menu{
+			{
+				Order: 70, Name: "Users", Address: "people", Needs: access.UserRead, Icon: "people", Section: "people",
+				Gap: true,
+			},
+		},
+		SearchItems: web.Menu{
+			{
+				Order: 110, Name: "Users and roles", Address: "people", Needs: access.UserRead,
+				Keywords: "people accounts rights permissions",
+			},
+			{Order: 120, Name: "Tokens", Address: "people/tokens", Keywords: "api keys"},
+			{Order: 130, Name: "Tenants", Address: "tenants", Needs: access.PlatformAdmin, Keywords: "quotas limits"},
+		},
+		PeopleTabs: web.Menu{
+			{Order: 10, Name: "Users", Address: "people", Needs: access.UserRead},
+			{Order: 20, Name: "Tokens", Address: "people/tokens"},
+			{Order: 25, Name: "Login policy", Address: "people/policy", Needs: access.TenantAdmin},
+			{Order: 30, Name: "Tenants", Address: "tenants", Needs: access.PlatformAdmin},
+		},
+	}
+}

@@ -1,0 +1,252 @@
+package users
+
+import (
+	"cmp"
+	"net/http"
+	"net/url"
+	"slices"
+
+	"dormouse/codec/platform"
+	"dormouse/node/api/access"
+	"dormouse/node/service/login/logins"
+	"dormouse/node/ui/parts/auditlog"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/forms"
+	"dormouse/node/ui/web/words"
+)
+
+// roleOptions lists the roles from the lowest to the highest. Each includes those before it.
+var roleOptions = []forms.InputOption{
+	{Value: "reader", Label: "Reader", Hint: "Can view devices and their data"},
+	{Value: "operator", Label: "Operator", Hint: "Can also send commands and clear alarms"},
+	{
+		Value: "device-admin", Label: "Device admin",
+		Hint: "Can also add and delete devices, and manage keys, types and firmware",
+	},
+	{Value: "tenant-admin", Label: "Tenant admin", Hint: "Can also manage users and settings, and read the audit log"},
+	{Value: "platform-admin", Label: "Platform admin", Hint: "Can also manage tenants and the cluster"},
+}
+
+// grantableRoles returns the roles that the signed-in user may grant in a tenant.
+func grantableRoles(v *web.Visit, tenant string) []forms.InputOption {
+	return slices.DeleteFunc(slices.Clone(roleOptions), func(o forms.InputOption) bool {
+		role, err := access.ParseRoles(o.Value)
+		return err != nil || role.In(tenant) != nil || !v.CanInScope(role.Permissions())
+	})
+}
+
+// user is a user as the API returns it.
+type user struct {
+	UserName, FirstName, LastName, DisplayName, Email string
+	Enabled                                           bool
+	SingleSignOn                                      *struct{ Issuer, Subject string } // nil for a local user
+	LastPasswordChange                                web.OptionalTime
+	Groups                                            struct {
+		References []struct{ Group struct{ Name string } }
+	}
+	Address string `json:"-"` // link to the user's page
+
+	DeviceGroups []string // IDs; nil if the user is not limited to device groups
+	GroupPaths   []string `json:"-"` // see nameGroups
+}
+
+// Role returns the user's highest role.
+func (u user) Role() forms.InputOption {
+	for _, role := range slices.Backward(roleOptions) {
+		for _, r := range u.Groups.References {
+			if r.Group.Name == role.Value {
+				return role
+			}
+		}
+	}
+	if u.SingleSignOn != nil {
+		return forms.InputOption{
+			Value: "", Label: "No role", Hint: "The user's groups at the identity provider no longer grant access",
+		}
+	}
+	return forms.InputOption{Value: "", Label: "No role", Hint: "Can sign in, but has no other permissions"}
+}
+
+// usersTenant returns the tenant that the URL names, or else the signed-in user's own.
+func usersTenant(v *web.Visit) string { return cmp.Or(v.PathValue("tenant"), v.User.Tenant) }
+
+func usersPath(v *web.Visit) string { return "/user/" + url.PathEscape(usersTenant(v)) + "/users" }
+
+func userPath(v *web.Visit) string { return usersPath(v) + "/" + url.PathEscape(v.PathValue("user")) }
+
+// usersAddresses returns the URL of the user list, and the prefix of the URLs of single users.
+func usersAddresses(v *web.Visit) (list, prefix string) {
+	if tenant := usersTenant(v); tenant != v.User.Tenant {
+		return tenantAddress(tenant) + "/users", tenantAddress(tenant) + "/users/"
+	}
+	return web.Root + "people", web.Root + "people/users/"
+}
+
+type peoplePage struct {
+	Sentence string
+	Tabs     []web.Tab
+	Users    []user
+	Pager    web.Pager
+	Add      *forms.ChangeForm
+	Saved    bool
+}
+
+// showPeople lists one page of a tenant's users, and offers a form to add one.
+func showPeople(v *web.Visit) (_ web.View, err error) {
+	p := peoplePage{
+		Tabs: v.SectionTabs(v.Site.Catalog.PeopleTabs), Saved: v.JustSaved(), Sentence: "Users of " + usersTenant(v),
+	}
+	p.Users, p.Pager, err = web.LoadPagedList[user](v, usersPath(v), nil, platform.UsersList)
+	if err != nil {
+		return web.View{}, err
+	}
+	if p.Pager == (web.Pager{}) {
+		p.Sentence = words.Count(int64(len(p.Users)), "user") + " in " + usersTenant(v)
+	}
+	nameGroups(v, p.Users)
+	_, prefix := usersAddresses(v)
+	for i := range p.Users {
+		p.Users[i].Address = prefix + url.PathEscape(p.Users[i].UserName)
+	}
+	if v.Can(access.UserAdmin) {
+		inputs := []forms.Input{
+			{Name: "name", Label: "User name", Required: true},
+			{
+				Name: "password", Label: "First password", Type: "password", Required: true,
+				Hint: "Give this password to the user yourself. The server does not email it.",
+			},
+			{Name: "role", Label: "Role", Type: "radio", Value: "reader", Options: grantableRoles(v, usersTenant(v))},
+		}
+		p.Add = forms.NewChangeForm(v, "add", "Add the user", "main", append(inputs, scopeInputs(v, &user{})...)...)
+	}
+	return web.View{Template: "people", Title: p.Sentence, Section: "people", Data: p}, nil
+}
+
+func addUser(v *web.Visit) (forms.APIChange, error) {
+	body := map[string]any{
+		"userName": v.FormText("name"), "password": forms.Password(v.PostFormValue("password")),
+		"accessRoles": []string{v.FormText("role")},
+	}
+	return forms.APIChange{Method: http.MethodPost, Path: usersPath(v), Body: body}, addScope(v, body)
+}
+
+type userPage struct {
+	user
+	List                           web.Link
+	PasswordSet                    words.Moment
+	Tokens                         []tokenRow
+	RecentChanges                  []auditlog.Line
+	Save, Password, Unlock, Delete *forms.ChangeForm
+	Factor                         logins.FactorStatus
+	ResetFactor                    *forms.ChangeForm
+	Saved                          bool
+}
+
+// showUser shows a user. It offers forms only if the signed-in user may grant that user's role.
+func showUser(v *web.Visit, vocabulary auditlog.Vocabulary) (_ web.View, err error) {
+	p := &userPage{Saved: v.JustSaved(), List: web.Link{Name: "Users of " + usersTenant(v)}}
+	if err := v.Get(userPath(v), nil, &p.user); err != nil {
+		return web.View{}, err
+	}
+	if err := v.Get(userPath(v)+"/secondFactor", nil, &p.Factor); err != nil {
+		return web.View{}, err
+	}
+	named := []user{p.user}
+	nameGroups(v, named)
+	p.user = named[0]
+	p.List.Address, _ = usersAddresses(v)
+	p.PasswordSet = v.Clock.Moment(p.LastPasswordChange.Time)
+	roles := grantableRoles(v, usersTenant(v))
+	ownTenant := usersTenant(v) == v.User.Tenant
+	if v.Can(access.UserAdmin) && (p.Role().Value == "" || slices.Contains(roles, p.Role())) {
+		p.addForms(v, roles, ownTenant && p.UserName == v.User.User)
+		if ownTenant {
+			p.Tokens, err = tokenRows(v, p.UserName)
+		}
+	}
+	if err == nil && ownTenant && v.Can(access.AuditRead) {
+		p.RecentChanges, err = auditlog.LoadLines(v, vocabulary,
+			url.Values{"user": {v.User.Tenant + "/" + p.UserName}, "pageSize": {"5"}})
+	}
+	return web.View{Template: "user", Title: p.UserName, Section: "people", Data: p}, err
+}
+
+// addForms adds the forms that change a user. Users who look at their own account (self) cannot set
+// its password, unlock it or delete it here.
+func (p *userPage) addForms(v *web.Visit, roles []forms.InputOption, self bool) {
+	signIn := forms.Input{
+		Name: "enabled", Label: "Sign-in", Type: "select", Value: "no",
+		Options: []forms.InputOption{
+			{Value: "yes", Label: "Allowed"}, {Value: "no", Label: "Disabled, including all tokens"},
+		},
+	}
+	if p.Enabled {
+		signIn.Value = "yes"
+	}
+	if p.SingleSignOn != nil { // the identity provider manages the user's other properties
+		p.Save = forms.NewChangeForm(v, "enable", "Save", "main", signIn)
+		if !self {
+			p.Delete = forms.NewChangeForm(v, "delete", "Delete "+p.UserName, "red")
+		}
+		return
+	}
+	p.Save = forms.NewChangeForm(v, "save", "Save", "main", slices.Concat(
+		[]forms.Input{
+			{Name: "role", Label: "Role", Type: "radio", Value: p.Role().Value, Options: roles},
+			forms.HiddenInput("was", p.Role().Value),
+		},
+		scopeInputs(v, &p.user),
+		[]forms.Input{
+			signIn,
+			{Name: "firstName", Label: "First name", Value: p.FirstName},
+			{Name: "lastName", Label: "Last name", Value: p.LastName},
+			{Name: "email", Label: "Email", Type: "email", Value: p.Email},
+		})...)
+	if self { // users change their own password on their account page, which asks for the old one
+		return
+	}
+	p.Password = forms.NewChangeForm(v, "password", "Set the password", "",
+		forms.Input{Name: "password", Label: "New password", Type: "password", Required: true})
+	if p.Factor.Enrolled {
+		p.ResetFactor = forms.NewChangeForm(v, "reset", "Reset the second factor", "")
+	}
+	p.Unlock = forms.NewChangeForm(v, "unlock", "Unlock", "")
+	p.Delete = forms.NewChangeForm(v, "delete", "Delete "+p.UserName, "red")
+}
+
+func saveUser(v *web.Visit) (forms.APIChange, error) {
+	body := map[string]any{
+		"firstName": v.FormText("firstName"), "lastName": v.FormText("lastName"), "email": v.FormText("email"),
+		"enabled": v.FormText("enabled") == "yes",
+	}
+	if role := v.FormText("role"); role != v.FormText("was") {
+		body["accessRoles"] = []string{role}
+	}
+	return forms.APIChange{Method: http.MethodPut, Path: userPath(v), Body: body}, addScope(v, body)
+}
+
+func enableUser(v *web.Visit) (forms.APIChange, error) {
+	return forms.APIChange{
+		Method: http.MethodPut, Path: userPath(v), Body: map[string]any{"enabled": v.FormText("enabled") == "yes"},
+	}, nil
+}
+
+func setUserPassword(v *web.Visit) (forms.APIChange, error) {
+	return forms.APIChange{
+		Method: http.MethodPut, Path: userPath(v) + "/password",
+		Body: map[string]any{"newPassword": forms.Password(v.PostFormValue("password"))},
+	}, nil
+}
+
+func unlockUser(v *web.Visit) (forms.APIChange, error) {
+	return forms.APIChange{Method: http.MethodDelete, Path: userPath(v) + "/lock"}, nil
+}
+
+func resetFactor(v *web.Visit) (forms.APIChange, error) {
+	return forms.APIChange{Method: http.MethodDelete, Path: userPath(v) + "/secondFactor"}, nil
+}
+
+func deleteUser(v *web.Visit) (forms.APIChange, error) {
+	list, _ := usersAddresses(v)
+	return forms.APIChange{Method: http.MethodDelete, Path: userPath(v), Next: list}, nil
+}

@@ -1,0 +1,190 @@
+package users
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"dormouse/codec/platform"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/forms"
+	"dormouse/node/ui/web/words"
+)
+
+func tenantAddress(id string) string { return web.Root + "tenants/" + url.PathEscape(id) }
+
+func tenantPath(v *web.Visit) string { return platform.TenantAddress(v.PathValue("tenant")) }
+
+// tenant is a tenant as the API returns it.
+type tenant struct {
+	ID, Company, Status string
+	CustomProperties    struct{ Quotas map[string]int64 }
+}
+
+var quotas = []struct{ name, label string }{
+	{"devices", "Devices"}, {"operations", "Waiting operations"}, {"storedBytes", "Stored bytes"},
+	{"requestsPerSecond", "Requests per second"},
+}
+
+// Suspended reports whether the tenant is suspended, so that its users and devices are rejected.
+func (t tenant) Suspended() bool { return t.Status == string(platform.TenantSuspended) }
+
+// Limits lists the tenant's quotas in one line.
+func (t tenant) Limits() string {
+	var list []string
+	for _, q := range quotas {
+		if n := t.CustomProperties.Quotas[q.name]; n > 0 {
+			list = append(list, words.Number(n)+" "+strings.ToLower(q.label))
+		}
+	}
+	return strings.Join(list, ", ")
+}
+
+type tenantsPage struct {
+	Sentence string
+	Tabs     []web.Tab
+	Tenants  []tenant
+	Pager    web.Pager
+	Add      *forms.ChangeForm
+	Saved    bool
+}
+
+func showTenants(v *web.Visit) (_ web.View, err error) {
+	p := tenantsPage{Sentence: "Tenants", Tabs: v.SectionTabs(v.Site.Catalog.PeopleTabs), Saved: v.JustSaved()}
+	p.Tenants, p.Pager, err = web.LoadPagedList[tenant](v, platform.TenantsPath, nil, platform.TenantsList)
+	if p.Pager == (web.Pager{}) { // all tenants fit on this page
+		p.Sentence = words.Count(int64(len(p.Tenants)), "tenant") + " in this cluster"
+	}
+	p.Add = forms.NewChangeForm(v, "add", "Add the tenant", "main",
+		forms.Input{
+			Name: "id", Label: "ID", Required: true, Hint: "The ID cannot be changed later. Users sign in as ID/name.",
+		},
+		forms.Input{Name: "company", Label: "Company"},
+		forms.Input{Name: "admin", Label: "Name of its first admin", Required: true},
+		forms.Input{Name: "password", Label: "First password", Type: "password", Required: true})
+	return web.View{Template: "tenants", Title: "Tenants", Section: "people", Data: p}, err
+}
+
+func addTenant(v *web.Visit) (forms.APIChange, error) {
+	// Check the name first. Otherwise the API would create the tenant and then fail to create its admin.
+	if _, err := access.ParseUserName(v.FormText("admin")); err != nil {
+		return forms.APIChange{}, web.InvalidInput("The admin's user name is not valid: %s", api.SentenceOf(err))
+	}
+	return forms.APIChange{Method: http.MethodPost, Path: platform.TenantsPath, Body: map[string]any{
+		"id": v.FormText("id"), "company": v.FormText("company"), "adminName": v.FormText("admin"),
+		"adminPass": forms.Password(v.PostFormValue("password")),
+	}}, nil
+}
+
+type tenantPage struct {
+	tenant
+	Save, Suspend, Resume, Delete *forms.ChangeForm
+	Saved                         bool
+	Storage                       *storageView // nil if the node does not count storage
+}
+
+// storageView shows how many bytes a tenant stores.
+type storageView struct {
+	Sentence       string
+	Full, Counting bool
+	Kinds          []storedKind // the kinds of data that use any storage, largest first
+}
+
+type storedKind struct{ Label, Bytes string }
+
+var storedLabels = map[string]string{
+	"measurements": "Measurements", "eventsAndAlarms": "Events and alarms", "inventory": "Devices and other objects",
+	"deviceState": "Last values and state of devices", "operations": "Operations", "imports": "Imports",
+	"files":         "Files and firmware",
+	"deadLetters":   "Messages that a target rejected",
+	"decoderQueues": "Values waiting for decoders", "definitions": "Device types, settings and users",
+}
+
+func newStorageView(use api.StorageUse) *storageView {
+	s := &storageView{Sentence: words.Bytes(use.Bytes), Full: use.Full, Counting: !use.Complete}
+	if use.Quota > 0 {
+		s.Sentence += " of " + words.Bytes(use.Quota)
+	}
+	largest := func(a, b string) int { return cmp.Or(cmp.Compare(use.ByKind[b], use.ByKind[a]), cmp.Compare(a, b)) }
+	for _, kind := range slices.SortedFunc(maps.Keys(use.ByKind), largest) {
+		if bytes := use.ByKind[kind]; bytes > 0 {
+			s.Kinds = append(s.Kinds, storedKind{cmp.Or(storedLabels[kind], kind), words.Bytes(bytes)})
+		}
+	}
+	return s
+}
+
+// showTenant shows a tenant's quotas and storage. The tenant named "management" cannot be suspended
+// or deleted.
+func showTenant(v *web.Visit) (web.View, error) {
+	p := tenantPage{Saved: v.JustSaved()}
+	err := v.Get(tenantPath(v), nil, &p.tenant)
+	if err == nil {
+		err = v.User.Must(access.PlatformAdmin)
+	}
+	var use api.StorageUse
+	if err == nil && v.Get(tenantPath(v)+api.StoragePath, nil, &use) == nil {
+		p.Storage = newStorageView(use)
+	}
+	inputs := []forms.Input{{Name: "company", Label: "Company", Value: p.Company}}
+	for _, q := range quotas {
+		in := forms.Input{Name: q.name, Label: q.label + ", at most", Type: "number"}
+		if n := p.CustomProperties.Quotas[q.name]; n > 0 {
+			in.Value = strconv.FormatInt(n, 10)
+		}
+		inputs = append(inputs, in)
+	}
+	p.Save = forms.NewChangeForm(v, "save", "Save", "main", inputs...)
+	if p.ID != access.Management {
+		p.Suspend = forms.NewChangeForm(v, "status", "Suspend "+p.ID, "red",
+			forms.HiddenInput("status", string(platform.TenantSuspended)))
+		p.Resume = forms.NewChangeForm(v, "status", "Resume this tenant", "",
+			forms.HiddenInput("status", string(platform.TenantActive)))
+		p.Delete = forms.NewChangeForm(v, "delete", "Delete "+p.ID, "red")
+	}
+	return web.View{Template: "tenant", Title: "Tenant " + p.ID, Section: "people", Data: p}, err
+}
+
+// saveTenant builds the request that stores the company and the quotas. It keeps the tenant's other
+// custom properties.
+func saveTenant(v *web.Visit) (c forms.APIChange, err error) {
+	limits := map[string]int64{}
+	for _, q := range quotas {
+		if v.FormText(q.name) == "" {
+			limits[q.name] = 0
+			continue
+		}
+		limits[q.name], err = forms.ParseNumber(v, q.name, q.label)
+		if err != nil {
+			return c, err
+		}
+	}
+	var stored struct{ CustomProperties map[string]json.RawMessage }
+	err = v.Get(tenantPath(v), nil, &stored)
+	custom := map[string]any{} // a PUT replaces all custom properties
+	for name, value := range stored.CustomProperties {
+		custom[name] = value
+	}
+	custom["quotas"] = limits
+	return forms.APIChange{
+		Method: http.MethodPut, Path: tenantPath(v),
+		Body: map[string]any{"company": v.FormText("company"), "customProperties": custom},
+	}, err
+}
+
+func setTenantStatus(v *web.Visit) (forms.APIChange, error) {
+	return forms.APIChange{
+		Method: http.MethodPut, Path: tenantPath(v), Body: map[string]any{"status": v.FormText("status")},
+	}, nil
+}
+
+func deleteTenant(v *web.Visit) (forms.APIChange, error) {
+	return forms.APIChange{Method: http.MethodDelete, Path: tenantPath(v), Next: web.Root + "tenants"}, nil
+}

@@ -1,0 +1,57 @@
+package web
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+
+	"dormouse/internal/util/errortext"
+	"dormouse/node/ui/web/words/prose"
+)
+
+// commonLabels holds the form labels of those JSON fields of the API that are not listed in [RegistrationLabels].
+var commonLabels = map[string]string{
+	"userName": "User name", "firstName": "First name", "lastName": "Last name", "email": "Email", "password": "Password",
+	"label": "Purpose", "name": "Name", "url": "Address", "hosts": "Hosts", "secret": "Secret",
+	"authorization": "Authorization header", "timeout": "Response timeout in seconds",
+	"maximumAge": "Days to keep", "dataType": "Data", "fragmentType": "Only with the fragment",
+	"c8y_Command.text": "Commands", "certInPemFormat": "Certificate", "autoRegistrationEnabled": "Auto-registration",
+	"dateFrom": "From", "dateTo": "To", "creationRamp": "Seconds between two devices", "startDate": "Start",
+}
+
+var (
+	// quotedTextOrName matches either quoted text, or a whole word together with the characters that can
+	// join it to a field path or a URL, so that a part of such a path is not mistaken for a field name.
+	quotedTextOrName = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|“[^”]*”|[\w/=-]+(?:\.\w+)*`)
+	// textAfterSubject matches the text that follows a field name if the field is the subject of the message.
+	textAfterSubject = regexp.MustCompile(`^(:| (is|has|must)) `)
+	// emptyValueReason matches the API's reason for rejecting an empty text.
+	emptyValueReason = regexp.MustCompile(`has 0 bytes, but must have 1 to \d+`)
+)
+
+// ReplaceFieldNames prepares an error message for a form, by replacing the names of JSON fields with the labels that the user
+// sees. A name that is also an ordinary word, such as "name", is replaced only if it is the subject at the start of the
+// message. Quoted text is the user's own input, and is never changed. The map extraLabels holds further labels by field
+// name, and may be nil.
+//
+// This function is an exception to the rule that a page does not edit the API's sentences. The API reports which field
+// it has rejected (see FirstFieldError), but a reason can mention any other field, as in "1m is less than
+// silentAfter", and such mentions exist only as text. A name that ReplaceFieldNames misses is merely shown as the API spells it.
+func ReplaceFieldNames(message string, extraLabels map[string]string) string {
+	var b strings.Builder
+	done := 0
+	for _, at := range quotedTextOrName.FindAllStringIndex(message, -1) {
+		word := message[at[0]:at[1]]
+		label := cmp.Or(commonLabels[word], RegistrationLabels[word], extraLabels[word])
+		isOrdinaryWord := word == strings.ToLower(word) && !strings.Contains(word, ".")
+		if label != "" && (!isOrdinaryWord || at[0] == 0 && textAfterSubject.MatchString(message[at[1]:])) {
+			b.WriteString(message[done:at[0]] + "“" + label + "”")
+			done = at[1]
+		}
+	}
+	if done == 0 {
+		return errortext.Plain(message)
+	}
+	labelled := emptyValueReason.ReplaceAllString(b.String()+message[done:], "is missing")
+	return prose.FailureSentence(errortext.Plain(labelled))
+}

@@ -1,0 +1,169 @@
+package forms
+
+import (
+	"crypto/rand"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"dormouse/node/api/configcheck"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/words/prose"
+)
+
+// ChangeForm is a form that sends one request to the API. The form has a second button, which shows the request as a
+// curl command instead of sending it. The template "change-form" renders the form.
+type ChangeForm struct {
+	Do     string // name of the form's action
+	Button string
+	Style  string // style of the button: main, danger, mini
+	Inputs []Input
+}
+
+// Input is a field of a ChangeForm.
+type Input struct {
+	Name, Label, Value, Hint string
+	Type                     string // an HTML input type, or textarea, select or radio; "" means text
+	Required                 bool
+	Options                  []InputOption
+}
+
+// InputOption is one option of a select list or of a group of radio buttons.
+type InputOption struct{ Value, Label, Hint string }
+
+// HiddenInput returns a hidden field.
+func HiddenInput(name, value string) Input { return Input{Name: name, Type: "hidden", Value: value} }
+
+// IdempotencyInput returns a hidden field with a random idempotency key, so that a form that is submitted twice takes
+// effect only once.
+func IdempotencyInput() Input { return HiddenInput("once", rand.Text()) }
+
+// NewChangeForm builds a form whose action has the name do. If the current request has posted this form, the fields
+// keep the user's input, except for passwords. Hidden fields get their new values, except for the idempotency key
+// and the field of TrackEdits, which keep their posted values.
+func NewChangeForm(v *web.Visit, do, button, style string, inputs ...Input) *ChangeForm {
+	for i, in := range inputs {
+		restorable := in.Type != "password" && (in.Type != "hidden" || in.Name == "once" || in.Name == shownField)
+		isNewField := v.PostForm.Has(shownField) && !v.PostForm.Has(in.Name) // it must not look as if it had been cleared
+		if v.PostForm.Get("do") == do && restorable && !isNewField {
+			inputs[i].Value = v.PostForm.Get(in.Name)
+			if in.Name == shownField && v.PostForm.Has(shownField) {
+				inputs[i].Value = withNewFields(inputs[i].Value, in.Value)
+			}
+		}
+	}
+	return &ChangeForm{do, button, style, inputs}
+}
+
+// APIChange is the API request that a ChangeForm sends.
+type APIChange struct {
+	Method, Path string
+	Body         map[string]any
+	// Next is the URL to redirect to. The default is the same page, with a note that it was saved.
+	Next string
+	// OnAnswer, if set, receives the API's response body and returns the URL to redirect to. Next is then ignored.
+	OnAnswer func(answer []byte) (string, error)
+}
+
+// Password marks a field of a request body as secret, so that the curl command hides it.
+type Password string
+
+// ChangeAction returns the action of a ChangeForm. The action builds the API request, and either
+// sends it or shows it as a curl command.
+func ChangeAction(build func(*web.Visit) (APIChange, error)) web.FormAction {
+	return func(v *web.Visit) (string, error) {
+		c, err := build(v)
+		if err != nil {
+			return "", err
+		}
+		if WantsCommand(v) {
+			v.Command = c.Curl(v)
+			return "", web.ErrShowFormAgain
+		}
+		answer, err := c.Send(v, v.PostFormValue("once"))
+		v.Warnings = configcheck.WarningsIn(answer)
+		switch {
+		case err != nil:
+			return "", err
+		case c.OnAnswer != nil:
+			return c.OnAnswer(answer)
+		case c.Next != "":
+			return c.Next, nil
+		}
+		return v.URL.EscapedPath() + "?saved", nil
+	}
+}
+
+// Send makes the request and returns the body of the response. If idempotencyKey is not empty, the API does not carry
+// out a second request with the same key.
+func (c *APIChange) Send(v *web.Visit, idempotencyKey string) ([]byte, error) {
+	var body io.Reader
+	if c.Body != nil {
+		body = strings.NewReader(prose.EncodeJSON(c.Body))
+	}
+	header := http.Header{}
+	if idempotencyKey != "" {
+		header.Set("Idempotency-Key", "ui-"+idempotencyKey)
+	}
+	response, err := v.API().Send(v.Context(), c.Method, c.Path, header, body)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	return io.ReadAll(response.Body)
+}
+
+// WantsCommand reports whether the user pressed the button that shows the form as a curl command.
+func WantsCommand(v *web.Visit) bool { return v.PostForm.Has("as-command") }
+
+// Curl returns the request as a curl command. The command holds no secret: curl asks for the user's
+// password.
+func (c *APIChange) Curl(v *web.Visit) string {
+	line := fmt.Sprintf("curl -u %s -X %s %s",
+		web.SingleQuoted(v.Login()), c.Method, web.SingleQuoted(v.Origin()+c.Path))
+	if c.Body == nil {
+		return line
+	}
+	body := maps.Clone(c.Body)
+	for name, value := range body {
+		if _, secret := value.(Password); secret {
+			body[name] = "..." // too short for a password, so the API rejects the command until it is edited
+		}
+	}
+	return line + " \\\n  -H 'Content-Type: application/json' -d " + web.SingleQuoted(prose.EncodeJSON(body))
+}
+
+// ParseNumber parses a field of the posted form as a whole number. It accepts spaces between digits,
+// because pages write large numbers that way.
+func ParseNumber(v *web.Visit, name, label string) (int64, error) {
+	n, err := strconv.ParseUint(strings.Join(strings.Fields(v.FormText(name)), ""), 10, 63)
+	if err != nil {
+		return 0, web.InvalidInput("%s: “%s” is not a whole number. Use digits only.", label, v.FormText(name))
+	}
+	return int64(n), nil
+}
+
+// OptionLabel returns the label of the option with that value, or the value itself if there is
+// none.
+func OptionLabel(options []InputOption, value string) string {
+	if i := slices.IndexFunc(options, func(o InputOption) bool { return o.Value == value }); i >= 0 {
+		return options[i].Label
+	}
+	return value
+}
+
+// HiddenFields returns hidden fields that carry the named query parameters into a form, so that submitting the form
+// preserves them. It leaves out empty parameters.
+func HiddenFields(q url.Values, names ...string) (fields []Choice) {
+	for _, name := range names {
+		if q.Get(name) != "" {
+			fields = append(fields, Choice{Name: name, Value: q.Get(name)})
+		}
+	}
+	return fields
+}

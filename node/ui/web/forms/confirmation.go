@@ -1,0 +1,96 @@
+package forms
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"dormouse/node/api/access"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/words"
+	"dormouse/node/ui/web/words/prose"
+)
+
+// Confirmation is a page that asks the user to confirm an action that is hard to undo. Its form posts the field "do"
+// with the value "confirm", and the field "before" with the time at which the page was rendered.
+type Confirmation struct {
+	Question, Effect string
+	Warnings         []string
+	Obstacle         string // why the action is not possible now; if set, the page has no button
+	Digest           string // posted as the field "digest", so that the action can tell what the user has been shown
+	Button, Command  string
+	Back             web.Link
+	Count            int64 // number of affected items
+
+	Typed  bool   // the user must type Count to confirm
+	Before string // when the page was rendered, in RFC 3339 format
+}
+
+// ConfirmationView returns the confirmation page, or a status 403 error if the user lacks the
+// permissions. A user who is limited to device groups gets here only on a page that is declared as InScope.
+func ConfirmationView(v *web.Visit, needs access.Permissions, section string, c Confirmation) (web.View, error) {
+	if err := v.User.InScope().Must(needs); err != nil {
+		return web.View{}, err
+	}
+	c.Typed = c.Count >= MinCountToConfirm
+	c.Before = v.Clock.Now.UTC().Format(time.RFC3339Nano)
+	return web.View{Template: "confirmation", Title: c.Question, Section: section, Data: c}, nil
+}
+
+// RequireTypedCount wraps the action of a confirmation page. If the action affects at least MinCountToConfirm items, it
+// runs only if the user has typed the number of items.
+func RequireTypedCount(do web.FormAction) web.FormAction {
+	return func(v *web.Visit) (string, error) {
+		shown := v.PostFormValue("count")
+		typed := strings.Join(strings.Fields(v.PostFormValue("typed")), "")
+		if n, err := strconv.ParseInt(shown, 10, 64); err != nil || n >= MinCountToConfirm && typed != shown {
+			return "", &web.Error{
+				Status: http.StatusUnprocessableEntity,
+				Message: "Nothing was changed, because the number that you typed does not match. To confirm, type " +
+					shown + ".",
+			}
+		}
+		return do(v)
+	}
+}
+
+// MinCountToConfirm is the smallest number of affected items for which the user must confirm an action by typing that
+// number.
+const MinCountToConfirm = 100
+
+// CheckTypedCount returns an error if the posted form affects at least MinCountToConfirm devices and the user has not
+// typed the number of devices. Showing the form as a curl command needs no confirmation.
+func CheckTypedCount(v *web.Visit) error {
+	shown, err := ParseNumber(v, "count", "count")
+	if err != nil || shown < MinCountToConfirm || WantsCommand(v) {
+		return err
+	}
+	if typed, _ := ParseNumber(v, "confirm", ""); typed != shown {
+		return web.InvalidInput("To confirm, type the number of devices (%s).", words.Number(shown))
+	}
+	return nil
+}
+
+// DigestOf returns a hash of a request body, such as a campaign's plan. A form compares the hashes to detect that the
+// user has changed the input since the preview.
+func DigestOf(body map[string]any) string {
+	sum := sha256.Sum256([]byte(prose.EncodeJSON(body)))
+	return fmt.Sprintf("%x", sum[:8])
+}
+
+// ConfirmInputs returns the fields with which a user confirms a change of many devices, and which
+// CheckTypedCount reads. The user must type the number of devices if that number is large, or if there is
+// a warning about hazardous commands.
+func ConfirmInputs(count int64, warning string) []Input {
+	list := []Input{HiddenInput("count", strconv.FormatInt(count, 10))}
+	if count >= MinCountToConfirm || warning != "" {
+		hint := strings.TrimSpace(warning + " Type " + words.Number(count) + " to confirm.")
+		list = append(list, Input{
+			Name: "confirm", Label: "Number of devices", Type: "number", Required: true, Hint: hint,
+		})
+	}
+	return list
+}

@@ -1,0 +1,84 @@
+// Package alarmlist writes lists of alarms as tables, for the export of the API and for reports by mail.
+package alarmlist
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"time"
+
+	"dormouse/codec/platform"
+	"dormouse/node/api"
+	"dormouse/node/core/table"
+)
+
+// Limits on the size of one table.
+const (
+	MaxAlarms = 50_000
+	MaxBytes  = 64 << 20 // the total length of the alarms' texts, types and device names
+)
+
+// Sheet is the name for the sheet of an Excel workbook that holds the table.
+const Sheet = "alarms"
+
+// Source lists the alarms of a tenant. A page may be short or empty even though more pages follow.
+type Source interface {
+	Alarms(ctx context.Context, f api.AlarmFilter, p api.Page) (api.List[platform.Alarm], error)
+}
+
+// Write writes a header and a row for each matching alarm, with times in the given zone. It does not close the
+// table. If the alarms exceed MaxAlarms or MaxBytes, Write returns api.ErrUnprocessable. After any error, the
+// caller must discard the table.
+func Write(ctx context.Context, t table.Writer, s Source, f api.AlarmFilter, zone *time.Location) error {
+	if err := WriteHeader(t); err != nil {
+		return err
+	}
+	page := api.Page{Size: platform.MaxPageSize, MaxBytes: MaxBytes / 2, Total: true}
+	for alarms, bytes := 0, 0; ; page.Total = false {
+		list, err := s.Alarms(ctx, f, page)
+		if err != nil {
+			return err
+		}
+		alarms += len(list.Items)
+		for i := range list.Items {
+			bytes += len(list.Items[i].Text) + len(list.Items[i].Type) + len(list.Items[i].Name)
+		}
+		if list.Total > MaxAlarms || alarms > MaxAlarms || bytes > MaxBytes {
+			return api.Refuse(api.ErrUnprocessable, "Too many alarms match: an export can have at most "+
+				"%d alarms and %d MiB of text. Select a group, a status or a shorter time range.", MaxAlarms, MaxBytes>>20)
+		}
+		if err := WriteRows(t, list.Items, zone); err != nil || list.Cursor == "" {
+			return err
+		}
+		page.Cursor = list.Cursor
+	}
+}
+
+// WriteHeader writes the names of the columns.
+func WriteHeader(t table.Writer) error {
+	var cells []table.Cell
+	for _, name := range []string{
+		"time", "source", "device_name", "severity", "status", "type", "text", "count", "first_time", "id",
+	} {
+		cells = append(cells, table.Text(name))
+	}
+	if err := t.Row(cells...); err != nil {
+		return fmt.Errorf("writing the header of the alarm table: %w", err)
+	}
+	return nil
+}
+
+// WriteRows writes a row for each alarm, with times in the given zone.
+func WriteRows(t table.Writer, alarms []platform.Alarm, zone *time.Location) error {
+	timeCell := func(at time.Time) table.Cell { return table.Text(at.In(zone).Format("2006-01-02T15:04:05.000Z07:00")) }
+	for i := range alarms {
+		a := &alarms[i]
+		err := t.Row(timeCell(a.Time), table.Text(a.Source.String()), table.Text(a.Name),
+			table.Text(a.Severity.String()), table.Text(a.Status.String()), table.Text(a.Type), table.Text(a.Text),
+			table.Number(strconv.FormatUint(a.Count, 10)), timeCell(a.First), table.Text(a.ID))
+		if err != nil {
+			return fmt.Errorf("writing alarm %s to the table: %w", a.ID, err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,203 @@
+package groupedit
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"dormouse/codec/platform"
+	"dormouse/internal/domain/provision"
+	"dormouse/node/api/configcheck"
+	"dormouse/node/client"
+	"dormouse/node/service/groups/grouptable"
+)
+
+// Request is one request to the API.
+type Request struct {
+	Method, Path string
+	Body         map[string]any   // nil if the request has no body
+	undo         *Request         // reverses the request; may be nil
+	plan         configcheck.Plan // what the request does to the tree and its members
+}
+
+// Send sends requests one after another, and stops at the first error. If the server rejects a request because of
+// a conflict, Send reverses the earlier requests that only prepared it.
+func Send(ctx context.Context, c *client.Client, requests ...Request) error {
+	for i, r := range requests {
+		if err := r.send(ctx, c); err != nil {
+			for _, done := range requests[:i] {
+				if done.undo != nil && client.StatusCode(err) == http.StatusConflict {
+					_ = Send(ctx, c, *done.undo) // the conflict is what the user needs to know
+				}
+			}
+			return err
+		}
+	}
+	return nil
+}
+
+func (r Request) send(ctx context.Context, c *client.Client) error {
+	var body io.Reader
+	if r.Body != nil {
+		text, err := json.Marshal(r.Body)
+		if err != nil {
+			return err
+		}
+		body = bytes.NewReader(text)
+	}
+	response, err := c.Send(ctx, r.Method, r.Path, http.Header{configcheck.PreviewedHeader: {"true"}}, body)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	_, err = io.Copy(io.Discard, response.Body) // so that the connection can be used again
+	return err
+}
+
+func objectPath(id string) string { return platform.ObjectsPath + "/" + id }
+
+// Assign returns the request that adds a device or a subgroup to a group.
+func Assign(group, member string) Request {
+	body := map[string]any{"managedObject": map[string]string{"id": member}}
+	return Request{Method: http.MethodPost, Path: objectPath(group) + "/childAssets", Body: body, plan: linkPlan(group, member, false)}
+}
+
+// Unassign returns the request that takes a device or a subgroup out of a group.
+func Unassign(group, member string) Request {
+	return Request{Method: http.MethodDelete, Path: objectPath(group) + "/childAssets/" + member, plan: linkPlan(group, member, true)}
+}
+
+func setField(group, name, value string) Request {
+	return Request{Method: http.MethodPut, Path: objectPath(group), Body: map[string]any{name: value}}
+}
+
+// CheckName returns an error if a text cannot be the name of a group, because no path could contain it.
+func CheckName(name string) error {
+	if provision.GroupName(name) == "" || strings.Contains(name, "/") {
+		return rejection(http.StatusUnprocessableEntity, "The name of a group must not be empty or contain a slash.")
+	}
+	return nil
+}
+
+// checkNameIsFree returns an error if the parent has a subgroup with the name, other than the group itself. An empty
+// parent stands for the top of the tree. Two such groups would have the same path.
+func (t Tree) checkNameIsFree(parent, group, name string) error {
+	for _, row := range t {
+		if row.ParentID == parent && row.ID != group && provision.GroupName(row.Name) == provision.GroupName(name) {
+			return rejection(http.StatusConflict, "The group “%s” already exists, and two groups cannot have the same path.",
+				row.Path)
+		}
+	}
+	return nil
+}
+
+// Rename returns the requests that give a group a new name.
+func (t Tree) Rename(group grouptable.Location, name string) ([]Request, error) {
+	if err := CheckName(name); err != nil {
+		return nil, err
+	}
+	for _, parent := range t.Parents(group.ID) {
+		if err := t.checkNameIsFree(parent, group.ID, name); err != nil {
+			return nil, err
+		}
+	}
+	return []Request{setField(group.ID, "name", provision.GroupName(name))}, nil
+}
+
+// Move returns the requests that make the given parent the only group directly above a group. The zero parent
+// stands for the top of the tree. The group joins its new parent before it leaves the old ones, so its devices never
+// leave a group that is above both places.
+//
+// Move rejects a parent that would close a cycle. The server checks this again when it adds the group to the parent,
+// which covers a concurrent change.
+func (t Tree) Move(group, parent grouptable.Location) (requests []Request, err error) {
+	if t.WithSubgroups(group.ID)[parent.ID] {
+		return nil, rejection(http.StatusConflict,
+			"The group “%s” cannot be moved into itself or into one of its subgroups.", group.Path)
+	}
+	if err := t.checkNameIsFree(parent.ID, group.ID, group.Name); err != nil {
+		return nil, err
+	}
+	if depth := strings.Count(parent.Path, "/") + 1; parent.ID != "" && depth > strings.Count(group.Path, "/") &&
+		depth+t.height(group.ID) > grouptable.MaxPathNames {
+		return nil, rejection(http.StatusUnprocessableEntity, "The group “%s” cannot be moved there, because a path "+
+			"would then have more than %d names.", group.Path, grouptable.MaxPathNames)
+	}
+	retype := setField(group.ID, "type", typeBelow(parent.ID))
+	retype.undo = new(setField(group.ID, "type", typeBelow(cmp.Or(t.Parents(group.ID)...))))
+	if parent.ID != "" {
+		assign := Assign(parent.ID, group.ID)
+		if !slices.Contains(t.Parents(group.ID), parent.ID) {
+			assign.undo = new(Unassign(parent.ID, group.ID))
+		}
+		requests = append(requests, assign)
+	}
+	requests = append(requests, retype)
+	for _, old := range t.Parents(group.ID) {
+		if old != "" && old != parent.ID {
+			requests = append(requests, Unassign(old, group.ID))
+		}
+	}
+	return requests, nil
+}
+
+// typeBelow returns the type of a group with the given parent, which is empty for a topmost group.
+func typeBelow(parent string) string {
+	if parent == "" {
+		return grouptable.TopType
+	}
+	return grouptable.SubgroupType
+}
+
+// Remove returns the requests that delete a group but keep its devices and subgroups. A subgroup without another
+// parent becomes a topmost group, so Remove returns an error if another topmost group has that subgroup's name.
+func (t Tree) Remove(group grouptable.Location) (requests []Request, err error) {
+	for _, row := range t {
+		if row.ParentID == group.ID && len(t.Parents(row.ID)) == 1 {
+			if t.checkNameIsFree("", group.ID, row.Name) != nil {
+				return nil, rejection(http.StatusConflict, "The group “%s” cannot be removed, because its subgroup “%s” "+
+					"would move to the top level, where a group with that name already exists. Rename or move the "+
+					"subgroup first.", group.Path, row.Name)
+			}
+			promote := setField(row.ID, "type", grouptable.TopType)
+			promote.undo = new(setField(row.ID, "type", grouptable.SubgroupType))
+			requests = append(requests, promote)
+		}
+	}
+	return append(requests, Request{Method: http.MethodDelete, Path: objectPath(group.ID) + "?cascade=false", plan: removalPlan(group.ID)}), nil
+}
+
+// Membership describes how a device belongs to a group.
+type Membership struct {
+	Direct   bool   // the device is assigned to the group itself
+	Subgroup string // the path of a subgroup to which the device is assigned, or ""
+}
+
+// ReadMembership finds out how the device with the given ID belongs to a group.
+func (t Tree) ReadMembership(ctx context.Context, c *client.Client, group, device string) (m Membership, err error) {
+	type reference struct{ ManagedObject struct{ ID string } }
+	var parents []string
+	path := objectPath(device) + "/" + platform.AssetParents.String()
+	query := url.Values{"withChildren": {"false"}}
+	for r, err := range client.List[reference](ctx, c, path, platform.ReferencesList, query) {
+		if err != nil {
+			return m, err
+		}
+		parents = append(parents, r.ManagedObject.ID)
+	}
+	m.Direct = slices.Contains(parents, group)
+	below := t.WithSubgroups(group)
+	for _, row := range t {
+		if row.ID != group && below[row.ID] && slices.Contains(parents, row.ID) {
+			m.Subgroup = row.Path
+			break
+		}
+	}
+	return m, nil
+}
