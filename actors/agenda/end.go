@@ -1,6 +1,3 @@
-// Package agenda defines the types shared by all of an endpoint's own work. An endpoint is the server's
-// state for one device, and its own work consists of the requests that the server sends to the device
-// without a user's command. The package performs no I/O. ARCHITECTURE.md lists the kinds of own work.
 package agenda
 
 import (

@@ -3,7 +3,6 @@ package agenda
 import (
 	"time"
 
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/firmware"
 )
 
@@ -15,17 +14,17 @@ type Work interface {
 	Due(now time.Time) Due
 	// Next starts a request or ends something, and reports whether it has. It is called when no request is in progress,
 	// the device is listening, and any kind of work is due, so it must check again that it has something to do.
-	Next(now time.Time, fx *effects.Effects) bool
+	Next(now time.Time, fx *Effects) bool
 
 	// Registered is called at the end of a Register.
-	Registered(now time.Time, ev firmware.Registered, fx *effects.Effects)
+	Registered(now time.Time, ev firmware.Registered, fx *Effects)
 	// Updated is called at the end of an Update. The endpoint may have left memory since the work's last request.
-	Updated(now time.Time, fx *effects.Effects)
+	Updated(now time.Time, fx *Effects)
 	// TimerFired is called when the endpoint's stored timer fires, whoever has set it.
-	TimerFired(now time.Time, fx *effects.Effects)
+	TimerFired(now time.Time, fx *Effects)
 
 	// Commit is called at the end of each event. It writes what has changed, and sets the timer.
-	Commit(now time.Time, fx *effects.Effects)
+	Commit(now time.Time, fx *Effects)
 }
 
 // Idle is a Work that does nothing. A kind of work embeds it, and defines only the methods that it needs.
@@ -35,16 +34,16 @@ type Idle struct{}
 func (Idle) Due(time.Time) Due { return Nothing }
 
 // Next implements Work.
-func (Idle) Next(time.Time, *effects.Effects) bool { return false }
+func (Idle) Next(time.Time, *Effects) bool { return false }
 
 // Registered implements Work.
-func (Idle) Registered(time.Time, firmware.Registered, *effects.Effects) {}
+func (Idle) Registered(time.Time, firmware.Registered, *Effects) {}
 
 // Updated implements Work.
-func (Idle) Updated(time.Time, *effects.Effects) {}
+func (Idle) Updated(time.Time, *Effects) {}
 
 // TimerFired implements Work.
-func (Idle) TimerFired(time.Time, *effects.Effects) {}
+func (Idle) TimerFired(time.Time, *Effects) {}
 
 // Commit implements Work.
-func (Idle) Commit(time.Time, *effects.Effects) {}
+func (Idle) Commit(time.Time, *Effects) {}

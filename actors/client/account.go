@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/bootstrap"
 	"dormouse/actors/conn"
 	"dormouse/actors/endpoint"
@@ -45,7 +45,7 @@ func loadAccount(c *Client) *account {
 		a.session, err = bootstrap.Load(c.sessionEnv(), c.id, a.r.Session)
 	}
 	if err != nil {
-		effects.Abort(fmt.Errorf("endpoint %016x: cannot read the stored bootstrap record: %w", uint64(c.id), err))
+		agenda.Abort(fmt.Errorf("endpoint %016x: cannot read the stored bootstrap record: %w", uint64(c.id), err))
 	}
 	return a
 }

@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/dtlsrec"
@@ -38,7 +38,7 @@ func (c Conn) addressMove() *addressMove {
 
 // followAddress updates the device's path after a datagram of the given length has brought authentic records. It
 // reports whether the datagram has proven a new address.
-func (c Conn) followAddress(from wire.ReturnPath, length int, records []session.Content, fx *effects.Effects) bool {
+func (c Conn) followAddress(from wire.ReturnPath, length int, records []session.Content, fx *agenda.Effects) bool {
 	isNewest := false
 	for i := range records {
 		isNewest = isNewest || records[i].Newest
@@ -53,7 +53,7 @@ func (c Conn) followAddress(from wire.ReturnPath, length int, records []session.
 		return wasUnproven
 	}
 	if isNewest {
-		fx.AddNotice(effects.AddressMoved, c.Host.Name(), from.Peer.String())
+		fx.AddNotice(agenda.AddressMoved, c.Host.Name(), from.Peer.String())
 		move := c.addressMove()
 		move.previous = r.Path.Peer
 		move.received = int32(length)
@@ -78,7 +78,7 @@ func (c Conn) TakePreviousAddress() netip.AddrPort {
 
 // SendRequest sends a message of the server's outstanding request to the device's current path. If the message is too
 // long for an unproven address, it sends a ping instead, and calls Host.RepeatRequest once the address is proven.
-func (c Conn) SendRequest(m *coap.Message, fx *effects.Effects) {
+func (c Conn) SendRequest(m *coap.Message, fx *agenda.Effects) {
 	path := *c.Record.Path
 	if !c.Record.HasCredentials || !*c.Record.Unproven || !m.Code.IsRequest() || c.isWithinAllowance(m) {
 		c.Send(path, m, fx)
@@ -91,7 +91,7 @@ func (c Conn) SendRequest(m *coap.Message, fx *effects.Effects) {
 		move.isPinging = true
 		*c.Record.Changed = true
 	}
-	fx.AddNotice(effects.Probed, c.Host.Name(), path.Peer.String())
+	fx.AddNotice(agenda.Probed, c.Host.Name(), path.Peer.String())
 	sent := move.sent
 	c.Send(path, &coap.Message{Type: coap.Confirmable, MessageID: move.pingID}, fx)
 	move.sent = sent // a ping does not count, because it is shorter than the datagram that has caused it
@@ -104,7 +104,7 @@ func (c Conn) isWithinAllowance(m *coap.Message) bool {
 }
 
 // sendWithheldRequest ends the validation of an address that has been proven.
-func (c Conn) sendWithheldRequest(now time.Time, fx *effects.Effects) {
+func (c Conn) sendWithheldRequest(now time.Time, fx *agenda.Effects) {
 	move := c.State.move
 	if move == nil {
 		return

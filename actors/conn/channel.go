@@ -3,7 +3,7 @@ package conn
 import (
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/codec/wire"
 )
 
@@ -15,16 +15,16 @@ import (
 // selectChannel.
 type channel interface {
 	// receive passes the authentic messages in a datagram to Host.Deliver.
-	receive(c Conn, now time.Time, d Datagram, fx *effects.Effects) Outcome
+	receive(c Conn, now time.Time, d Datagram, fx *agenda.Effects) Outcome
 	// send protects and sends an encoded message, of which it keeps no part.
-	send(c Conn, path wire.ReturnPath, message []byte, fx *effects.Effects)
+	send(c Conn, path wire.ReturnPath, message []byte, fx *agenda.Effects)
 
 	// The remaining methods implement the methods of Conn with the same names.
 	traits() Traits
 	peer(c Conn) Peer
 	maxMessage(c Conn) int
 	knows(c Conn, sign wire.Sign) bool
-	close(c Conn, now time.Time, why string, fx *effects.Effects)
+	close(c Conn, now time.Time, why string, fx *agenda.Effects)
 }
 
 // Traits are the properties in which channels differ for the endpoint.

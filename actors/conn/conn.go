@@ -3,7 +3,7 @@ package conn
 import (
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
@@ -88,13 +88,13 @@ const (
 )
 
 // Receive passes each CoAP message in a datagram to Host.Deliver.
-func (c Conn) Receive(now time.Time, d Datagram, fx *effects.Effects) Outcome {
+func (c Conn) Receive(now time.Time, d Datagram, fx *agenda.Effects) Outcome {
 	return channelOf(&d).receive(c, now, d, fx)
 }
 
 // Send sends a message over the device's channel. It sends nothing if the device needs a session and has none. It
 // returns the encoded message, which is valid until the shard sends the next one. Requests go through SendRequest.
-func (c Conn) Send(path wire.ReturnPath, m *coap.Message, fx *effects.Effects) []byte {
+func (c Conn) Send(path wire.ReturnPath, m *coap.Message, fx *agenda.Effects) []byte {
 	encoded := c.encode(m)
 	c.channel().send(c, path, encoded, fx)
 	return encoded
@@ -102,7 +102,7 @@ func (c Conn) Send(path wire.ReturnPath, m *coap.Message, fx *effects.Effects) [
 
 // SendAuthenticated sends an encoded response that was prepared outside the endpoint to the device's current path. It
 // sends nothing if the device's channel no longer authenticates messages.
-func (c Conn) SendAuthenticated(response []byte, fx *effects.Effects) {
+func (c Conn) SendAuthenticated(response []byte, fx *agenda.Effects) {
 	if ch := c.channel(); ch.traits().Authenticated {
 		ch.send(c, *c.Record.Path, response, fx)
 	}
@@ -135,7 +135,7 @@ func (c Conn) Knows(sign wire.Sign) bool {
 
 // Close ends all of the device's sessions for the given reason, and tells the device if it is awake. The device cannot
 // resume any of them. The registration remains.
-func (c Conn) Close(now time.Time, why string, fx *effects.Effects) {
+func (c Conn) Close(now time.Time, why string, fx *agenda.Effects) {
 	c.ForbidResumption(fx)
 	c.channel().close(c, now, why, fx)
 }

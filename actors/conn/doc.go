@@ -3,7 +3,7 @@
 // responses and the validation of a new address. It knows nothing of registrations, values or operations, and it cannot
 // import package endpoint.
 //
-// Like the endpoint, a connection does no I/O and reads no clock. It adds writes and datagrams to an effects.Effects
+// Like the endpoint, a connection does no I/O and reads no clock. It adds writes and datagrams to an agenda.Effects
 // value, and the datagrams leave only after the writes have been committed.
 //
 // # Parts

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/intake"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
@@ -16,7 +16,7 @@ type dtlsChannel struct{}
 
 // receive decrypts a datagram. The replay window that includes the accepted records is committed with this event,
 // before anything leaves that the records have caused.
-func (dtlsChannel) receive(c Conn, now time.Time, d Datagram, fx *effects.Effects) Outcome {
+func (dtlsChannel) receive(c Conn, now time.Time, d Datagram, fx *agenda.Effects) Outcome {
 	main := c.mainSession()
 	var records []session.Content
 	err := ErrNoSession
@@ -31,7 +31,7 @@ func (dtlsChannel) receive(c Conn, now time.Time, d Datagram, fx *effects.Effect
 		}
 	}
 	if err != nil {
-		fx.AddNotice(effects.RecordRefused, c.Host.Name(), err.Error())
+		fx.AddNotice(agenda.RecordRefused, c.Host.Name(), err.Error())
 	}
 	switch {
 	case len(records) > 0:
@@ -44,7 +44,7 @@ func (dtlsChannel) receive(c Conn, now time.Time, d Datagram, fx *effects.Effect
 }
 
 // receiveInMainSession handles the records of a datagram that the main session has accepted.
-func (c Conn) receiveInMainSession(now time.Time, d Datagram, records []session.Content, fx *effects.Effects) {
+func (c Conn) receiveInMainSession(now time.Time, d Datagram, records []session.Content, fx *agenda.Effects) {
 	main := c.State.main
 	isValidated := c.followAddress(*d.Path, len(d.Bytes), records, fx)
 	if !c.CheckProof(now, fx) {
@@ -67,7 +67,7 @@ func (c Conn) receiveInMainSession(now time.Time, d Datagram, records []session.
 }
 
 // receiveRecord delivers the message in a record of the main session, or rejects a malformed confirmable message.
-func (c Conn) receiveRecord(now time.Time, d Datagram, record *session.Content, fx *effects.Effects) {
+func (c Conn) receiveRecord(now time.Time, d Datagram, record *session.Content, fx *agenda.Effects) {
 	path := *c.Record.Path
 	message, isMessage := Unwrap(record, path, fx)
 	if !isMessage {
@@ -89,7 +89,7 @@ func (c Conn) receiveRecord(now time.Time, d Datagram, record *session.Content, 
 // hasCoAPHeader reports whether b begins with the four header bytes of CoAP version 1.
 func hasCoAPHeader(b []byte) bool { return len(b) >= 4 && b[0]>>6 == 1 }
 
-func (dtlsChannel) send(c Conn, path wire.ReturnPath, message []byte, fx *effects.Effects) {
+func (dtlsChannel) send(c Conn, path wire.ReturnPath, message []byte, fx *agenda.Effects) {
 	main := c.mainSession()
 	if !main.Exists() {
 		return
@@ -120,7 +120,7 @@ func (dtlsChannel) knows(c Conn, sign wire.Sign) bool {
 	return main.isRouted() && sign == main.sign(c.Record.Path.Peer) || c.findSideSession(sign) != nil
 }
 
-func (dtlsChannel) close(c Conn, now time.Time, why string, fx *effects.Effects) {
+func (dtlsChannel) close(c Conn, now time.Time, why string, fx *agenda.Effects) {
 	c.dropAllSideSessions(fx)
 	if !c.hasMainSession() {
 		return

@@ -3,7 +3,7 @@ package conn
 import (
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/wire"
@@ -13,7 +13,7 @@ import (
 // again. isAnswered is false if the original request got no response. The caller must handle a request that is not a
 // duplicate, and pass r to Respond.
 func (c Conn) AnswerDuplicate(
-	now time.Time, path wire.ReturnPath, request *coap.Message, r *Received, fx *effects.Effects,
+	now time.Time, path wire.ReturnPath, request *coap.Message, r *Received, fx *agenda.Effects,
 ) (isDuplicate, isAnswered bool) {
 	// Unauthenticated senders are told apart by their addresses. An authenticated device is one sender everywhere.
 	var sender uint32
@@ -32,7 +32,7 @@ func (c Conn) AnswerDuplicate(
 // Respond answers a request that has passed AnswerDuplicate, and keeps the response for the request's duplicates. The
 // response survives a restart only if the caller has the contact record written.
 func (c Conn) Respond(
-	now time.Time, path wire.ReturnPath, request *coap.Message, r Received, a exchange.Answer, fx *effects.Effects,
+	now time.Time, path wire.ReturnPath, request *coap.Message, r Received, a exchange.Answer, fx *agenda.Effects,
 ) {
 	var encoded []byte
 	response := c.State.exchanges.BuildResponse(&c.Scratch.replier, request, a)

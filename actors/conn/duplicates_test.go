@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
@@ -21,7 +21,7 @@ type server struct {
 	path    wire.ReturnPath
 	message coap.Message
 	handled int
-	fx      effects.Effects
+	fx      agenda.Effects
 }
 
 // startServer returns a server that has loaded the stored responses.
@@ -37,9 +37,9 @@ func startServer(t *testing.T, responses []byte) *server {
 	return s
 }
 
-func (s *server) TraceSent(wire.ReturnPath, []byte, *effects.Effects) {}
+func (s *server) TraceSent(wire.ReturnPath, []byte, *agenda.Effects) {}
 
-func (s *server) Deliver(now time.Time, _ any, r Received, fx *effects.Effects) {
+func (s *server) Deliver(now time.Time, _ any, r Received, fx *agenda.Effects) {
 	isDuplicate, _ := s.conn.AnswerDuplicate(now, s.path, &s.message, &r, fx)
 	if !isDuplicate {
 		s.handled++

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/conn/relaysignal"
 	"dormouse/codec/coap"
 	"dormouse/codec/wire"
@@ -156,7 +156,7 @@ func (c Conn) HasOtherOpenStream(path wire.ReturnPath) bool {
 
 // AwaitsOldStream reports whether the device must wait before path replaces its TCP connection. The caller must then
 // leave the device's message or handshake to be repeated.
-func (c Conn) AwaitsOldStream(now time.Time, path wire.ReturnPath, fx *effects.Effects) bool {
+func (c Conn) AwaitsOldStream(now time.Time, path wire.ReturnPath, fx *agenda.Effects) bool {
 	if c.pendingHandover() == nil && !c.hasOpenStream() || path.SamePeer(*c.Record.Path) {
 		return false
 	}
@@ -183,7 +183,7 @@ func (c Conn) AwaitsOldStream(now time.Time, path wire.ReturnPath, fx *effects.E
 }
 
 // finishStream asks the node of the current TCP connection to deliver its messages and to close it.
-func (c Conn) finishStream(now time.Time, fx *effects.Effects) {
+func (c Conn) finishStream(now time.Time, fx *agenda.Effects) {
 	if h := c.pendingHandover(); h.begun.IsZero() {
 		h.begun = now
 		h.heard = now
@@ -194,7 +194,7 @@ func (c Conn) finishStream(now time.Time, fx *effects.Effects) {
 
 // DefersRequest is AwaitsOldStream for a request. It has the node of a TCP connection repeat a deferred request soon,
 // instead of waiting for its retransmission timeout.
-func (c Conn) DefersRequest(now time.Time, path wire.ReturnPath, request *coap.Message, fx *effects.Effects) bool {
+func (c Conn) DefersRequest(now time.Time, path wire.ReturnPath, request *coap.Message, fx *agenda.Effects) bool {
 	isDeferred := c.AwaitsOldStream(now, path, fx)
 	if isDeferred && path.IsStream() {
 		fx.SendBytes(path, c.encode(&coap.Message{Type: coap.NonConfirmable, Code: relaysignal.RepeatSoon, MessageID: request.MessageID}))

@@ -3,7 +3,7 @@ package conn
 import (
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/wire"
@@ -21,31 +21,31 @@ type Host interface {
 // Receiver is the layer above the connection.
 type Receiver interface {
 	// Deliver handles the message that is now in Datagram.Message. event is Datagram.Event.
-	Deliver(now time.Time, event any, r Received, fx *effects.Effects)
+	Deliver(now time.Time, event any, r Received, fx *agenda.Effects)
 	// ServeDownload handles a request for firmware that came in the side session with the given sign. The response is
 	// sent later, with Conn.SendInSideSession, and may have at most maxMessage bytes unless that is 0.
-	ServeDownload(path wire.ReturnPath, m *coap.Message, side wire.Sign, maxMessage int, fx *effects.Effects)
+	ServeDownload(path wire.ReturnPath, m *coap.Message, side wire.Sign, maxMessage int, fx *agenda.Effects)
 	// RepeatRequest sends the server's outstanding request again, if there is one.
-	RepeatRequest(now time.Time, fx *effects.Effects)
+	RepeatRequest(now time.Time, fx *agenda.Effects)
 	// IsAwake reports whether the device is believed to listen.
 	IsAwake(now time.Time) bool
 
 	// SessionBeginning is called before a session becomes the main one. The device may have restarted, so it may not
 	// recognise a repetition of any earlier request.
-	SessionBeginning(now time.Time, fx *effects.Effects)
+	SessionBeginning(now time.Time, fx *agenda.Effects)
 	// SessionBegun is called once that session is in place. previous is the path that the device had before.
-	SessionBegun(now time.Time, origin Origin, previous wire.ReturnPath, fx *effects.Effects)
+	SessionBegun(now time.Time, origin Origin, previous wire.ReturnPath, fx *agenda.Effects)
 	// SessionEnding is called before the main session is removed without a successor. proof is its Peer.Proof.
-	SessionEnding(now time.Time, proof []byte, fx *effects.Effects)
+	SessionEnding(now time.Time, proof []byte, fx *agenda.Effects)
 	// PathLost is called when the TCP connection of a device without credentials has closed.
-	PathLost(now time.Time, fx *effects.Effects)
+	PathLost(now time.Time, fx *agenda.Effects)
 	// IsPathLost reports whether that has happened to the current connection.
 	IsPathLost() bool
 	// RequestNotWritten is called if one transmission of the request with the given token has not reached the TCP
 	// connection. The token may be empty.
 	RequestNotWritten(token []byte)
 	// StreamClosed is called after the node of the device's TCP connection has reported it closed.
-	StreamClosed(now time.Time, fx *effects.Effects)
+	StreamClosed(now time.Time, fx *agenda.Effects)
 }
 
 // Authority decides whether a device may use its sessions.
@@ -75,9 +75,9 @@ type Reporter interface {
 	// Name returns the endpoint's name, or "" if it has not been read.
 	Name() string
 	// DescribeRejection describes the device for the operators' list of rejected devices.
-	DescribeRejection(why string) *effects.Refused
+	DescribeRejection(why string) *agenda.Refused
 	// TraceSent adds an outgoing message to the message log, if the device has one.
-	TraceSent(path wire.ReturnPath, message []byte, fx *effects.Effects)
+	TraceSent(path wire.ReturnPath, message []byte, fx *agenda.Effects)
 	// TraceEvent adds a change of the connection to the message log, if the device has one.
-	TraceEvent(what string, fx *effects.Effects)
+	TraceEvent(what string, fx *agenda.Effects)
 }

@@ -3,7 +3,7 @@ package conn
 import (
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/session"
 	"dormouse/codec/wire"
 )
@@ -49,7 +49,7 @@ func (h *Handshake) Origin() Origin {
 // Establish takes over a new session, whose credentials the caller has checked. The session replaces the main session,
 // unless the device is pulling firmware and may have opened the session for that; see sideSession. The only error is
 // ErrNotResumable, and nothing has changed then.
-func (c Conn) Establish(now time.Time, h Handshake, isPullingFirmware bool, fx *effects.Effects) error {
+func (c Conn) Establish(now time.Time, h Handshake, isPullingFirmware bool, fx *agenda.Effects) error {
 	isFromMainAddress := c.hasMainSession() && c.Record.Path.SamePeer(h.Path)
 	isSide := isPullingFirmware && !isFromMainAddress && !h.Path.IsStream()
 	var err error
@@ -77,7 +77,7 @@ func (c Conn) Establish(now time.Time, h Handshake, isPullingFirmware bool, fx *
 // replaceMainSession makes a session the main one. Unless the session was resumed, the device may have restarted and use
 // its message IDs again, so the stored responses are discarded. A device that resumes may still retransmit a Send.
 func (c Conn) replaceMainSession(
-	now time.Time, live *session.Session, origin Origin, path wire.ReturnPath, fx *effects.Effects,
+	now time.Time, live *session.Session, origin Origin, path wire.ReturnPath, fx *agenda.Effects,
 ) {
 	previous := *c.Record.Path
 	c.Host.SessionBeginning(now, fx)
@@ -94,9 +94,9 @@ func (c Conn) replaceMainSession(
 	*c.Record.Unproven = false
 
 	if main.isRouted() {
-		fx.Signposts = append(fx.Signposts, effects.Signpost{Sign: main.sign(path.Peer)})
+		fx.Signposts = append(fx.Signposts, agenda.Signpost{Sign: main.sign(path.Peer)})
 	}
-	fx.AddNotice(effects.SessionBegun, c.Host.Name(), main.CipherSuite())
+	fx.AddNotice(agenda.SessionBegun, c.Host.Name(), main.CipherSuite())
 	c.Host.TraceEvent(originTexts[origin]+", "+main.Credential(), fx)
 	c.Host.SessionBegun(now, origin, previous, fx)
 }
@@ -110,7 +110,7 @@ func (c Conn) HasConnectionID() bool { return c.hasMainSession() && c.mainSessio
 
 // CheckProof reports whether the main session may be used. If the device's certificate or raw public key is no longer
 // accepted, it ends all sessions. If the host cannot tell, the sessions remain but the result is false.
-func (c Conn) CheckProof(now time.Time, fx *effects.Effects) bool {
+func (c Conn) CheckProof(now time.Time, fx *agenda.Effects) bool {
 	if !c.Record.HasKeyPair || !c.hasMainSession() {
 		return true
 	}
@@ -130,7 +130,7 @@ func (c Conn) CheckProof(now time.Time, fx *effects.Effects) bool {
 }
 
 // announceEnd tells the device that the server ends the main session.
-func (c Conn) announceEnd(why string, fx *effects.Effects) {
+func (c Conn) announceEnd(why string, fx *agenda.Effects) {
 	if c.Record.Path.IsStream() {
 		c.AbortStream(*c.Record.Path, why, fx)
 		return
@@ -142,23 +142,23 @@ func (c Conn) announceEnd(why string, fx *effects.Effects) {
 }
 
 // endSession ends the main session. The device stays registered, but cannot be reached until its next handshake.
-func (c Conn) endSession(now time.Time, why string, fx *effects.Effects) {
+func (c Conn) endSession(now time.Time, why string, fx *agenda.Effects) {
 	main, _ := c.loadMainSession() // a session that cannot be read is empty, and has no proof
 	c.Host.SessionEnding(now, main.Peer().Proof, fx)
 	c.Host.TraceEvent("session ended "+why, fx)
 	c.removeMainSession(fx)
-	fx.AddNotice(effects.SessionEnded, c.Host.Name(), why)
+	fx.AddNotice(agenda.SessionEnded, c.Host.Name(), why)
 }
 
 // removeMainSession deletes the main session, if there is one, together with its signpost. The signpost of a session
 // that cannot be read stays. That is harmless, because the records that it leads here cannot be decrypted.
-func (c Conn) removeMainSession(fx *effects.Effects) {
+func (c Conn) removeMainSession(fx *agenda.Effects) {
 	if !c.hasMainSession() {
 		return
 	}
 	main, _ := c.loadMainSession()
 	if main.isRouted() {
-		fx.Signposts = append(fx.Signposts, effects.Signpost{Sign: main.sign(c.Record.Path.Peer), Clear: true})
+		fx.Signposts = append(fx.Signposts, agenda.Signpost{Sign: main.sign(c.Record.Path.Peer), Clear: true})
 	}
 	c.State.main = Session{}
 	c.State.move = nil

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/codec/wire"
 )
 
@@ -73,7 +73,7 @@ func (c Conn) AppendResponses(dst []byte, now time.Time) []byte {
 
 // Reseal encrypts the secrets of all sessions again, under the node's current key. It writes them from memory, because
 // the store may not yet have a session whose commit is under way.
-func (c Conn) Reseal(fx *effects.Effects) error {
+func (c Conn) Reseal(fx *agenda.Effects) error {
 	sides := c.sideSessions()
 	if len(sides) > 0 {
 		c.storeSideSessions(sides, fx)
@@ -95,7 +95,7 @@ func (c Conn) secretOwner() Owner { return Owner{wire.ClassContact, c.Endpoint} 
 func (c Conn) mainSession() Session {
 	main, err := c.loadMainSession()
 	if err != nil {
-		effects.Abort(fmt.Errorf("endpoint %016x: cannot read the stored DTLS session: %w", uint64(c.Endpoint), err))
+		agenda.Abort(fmt.Errorf("endpoint %016x: cannot read the stored DTLS session: %w", uint64(c.Endpoint), err))
 	}
 	return main
 }
@@ -124,7 +124,7 @@ func (c Conn) setSecret(secret []byte) {
 }
 
 // deleteSecret forgets the secret and deletes its record.
-func (c Conn) deleteSecret(fx *effects.Effects) {
+func (c Conn) deleteSecret(fx *agenda.Effects) {
 	c.setSecret(nil)
 	// The record may exist even if SecretApart was not set; see setSecret.
 	fx.Batch.Delete(wire.ClassSecret, wire.EndpointKey(c.Endpoint))

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/session"
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/ids"
@@ -39,7 +39,7 @@ func (c Conn) readResumption() (r *session.Resumption, hasRecord bool) {
 	}
 	record, hasRecord, err := c.Host.Read(wire.ClassResumption)
 	if err != nil {
-		effects.Abort(fmt.Errorf("endpoint %016x: cannot read the resumable DTLS session: %w", uint64(c.Endpoint), err))
+		agenda.Abort(fmt.Errorf("endpoint %016x: cannot read the resumable DTLS session: %w", uint64(c.Endpoint), err))
 	}
 	if hasRecord {
 		r, _ = OpenResumption(c.Host.Keys().Sealer, c.Endpoint, record)
@@ -47,7 +47,7 @@ func (c Conn) readResumption() (r *session.Resumption, hasRecord bool) {
 	return r, hasRecord
 }
 
-func (c Conn) writeResumption(r *session.Resumption, fx *effects.Effects) {
+func (c Conn) writeResumption(r *session.Resumption, fx *agenda.Effects) {
 	sealed := c.Host.Keys().Sealer.Seal(nil, r.Append(nil), Owner{wire.ClassResumption, c.Endpoint}.append(nil))
 	fx.Batch.Put(wire.ClassResumption, wire.EndpointKey(c.Endpoint), sealed)
 }
@@ -55,7 +55,7 @@ func (c Conn) writeResumption(r *session.Resumption, fx *effects.Effects) {
 // keepResumable makes the session of a full handshake the resumable one. It stores nothing for a device that has never
 // shown that it resumes sessions. It returns ErrNotResumable if the record is of this very handshake, because storing it
 // again would reset its turn.
-func (c Conn) keepResumable(h *Handshake, fx *effects.Effects) error {
+func (c Conn) keepResumable(h *Handshake, fx *agenda.Effects) error {
 	if h.Resumption == nil { // resumption is turned off, but an older session must not return when it is turned on again
 		c.ForbidResumption(fx)
 		return nil
@@ -68,16 +68,16 @@ func (c Conn) keepResumable(h *Handshake, fx *effects.Effects) error {
 		return ErrNotResumable
 	}
 	if old != nil && old.Sign() != h.Resumption.Sign() {
-		fx.Signposts = append(fx.Signposts, effects.Signpost{Sign: old.Sign(), Clear: true})
+		fx.Signposts = append(fx.Signposts, agenda.Signpost{Sign: old.Sign(), Clear: true})
 	}
 	c.writeResumption(h.Resumption, fx)
-	fx.Signposts = append(fx.Signposts, effects.Signpost{Sign: h.Resumption.Sign()})
+	fx.Signposts = append(fx.Signposts, agenda.Signpost{Sign: h.Resumption.Sign()})
 	return nil
 }
 
 // useResumption notes the turn of a resumed handshake. It returns ErrNotResumable if the session is no longer stored, or
 // if this handshake or a later one has been committed already.
-func (c Conn) useResumption(used *session.Resumption, fx *effects.Effects) error {
+func (c Conn) useResumption(used *session.Resumption, fx *agenda.Effects) error {
 	stored, _ := c.readResumption()
 	if stored == nil || stored.ID != used.ID || used.Turn < stored.Turn {
 		return ErrNotResumable
@@ -90,7 +90,7 @@ func (c Conn) useResumption(used *session.Resumption, fx *effects.Effects) error
 // ConfirmEstablished reports whether the session of a DTLS handshake is in use already. That happens when the node of the
 // handshake did not learn the outcome of its first attempt. The session may have sent records since, even after a full
 // handshake, so it must keep its sequence numbers. Only the signposts are set again, because they may be what has failed.
-func (c Conn) ConfirmEstablished(h Handshake, fx *effects.Effects) bool {
+func (c Conn) ConfirmEstablished(h Handshake, fx *agenda.Effects) bool {
 	if h.Session.IsTLS() {
 		return false
 	}
@@ -105,29 +105,29 @@ func (c Conn) ConfirmEstablished(h Handshake, fx *effects.Effects) bool {
 	if !isInUse {
 		return false
 	}
-	fx.Signposts = append(fx.Signposts, effects.Signpost{Sign: Session{h.Session}.sign(h.Path.Peer)})
+	fx.Signposts = append(fx.Signposts, agenda.Signpost{Sign: Session{h.Session}.sign(h.Path.Peer)})
 	if h.Resumption != nil && !h.IsResumed {
 		if stored, _ := c.readResumption(); stored != nil && stored.ID == h.Resumption.ID {
-			fx.Signposts = append(fx.Signposts, effects.Signpost{Sign: stored.Sign()})
+			fx.Signposts = append(fx.Signposts, agenda.Signpost{Sign: stored.Sign()})
 		}
 	}
 	return true
 }
 
 // ForbidResumption deletes the resumable session, so that the device's next handshake is a full one.
-func (c Conn) ForbidResumption(fx *effects.Effects) {
+func (c Conn) ForbidResumption(fx *agenda.Effects) {
 	r, hasRecord := c.readResumption()
 	if hasRecord {
 		fx.Batch.Delete(wire.ClassResumption, wire.EndpointKey(c.Endpoint))
 	}
 	if r != nil {
-		fx.Signposts = append(fx.Signposts, effects.Signpost{Sign: r.Sign(), Clear: true})
+		fx.Signposts = append(fx.Signposts, agenda.Signpost{Sign: r.Sign(), Clear: true})
 	}
 }
 
 // resealResumption encrypts the resumable session under the node's current key. It deletes a record that it cannot
 // decrypt, which costs the device only a full handshake.
-func (c Conn) resealResumption(fx *effects.Effects) {
+func (c Conn) resealResumption(fx *agenda.Effects) {
 	r, hasRecord := c.readResumption()
 	switch {
 	case r != nil:

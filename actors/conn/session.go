@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"strconv"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/session"
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/exchange"
@@ -166,7 +166,7 @@ func (s Session) Decrypt(datagram []byte) ([]session.Content, error) { return s.
 
 // Unwrap returns the encoded CoAP message in a decrypted record. If the record belongs to DTLS itself, Unwrap instead
 // sends the alert that answers it, if any. A repeated Finished is answered by node/transport/dtls for as long as that helps.
-func Unwrap(record *session.Content, path wire.ReturnPath, fx *effects.Effects) (message []byte, isMessage bool) {
+func Unwrap(record *session.Content, path wire.ReturnPath, fx *agenda.Effects) (message []byte, isMessage bool) {
 	if record.Reply != nil {
 		fx.SendBytes(path, record.Reply)
 	}
@@ -176,10 +176,10 @@ func Unwrap(record *session.Content, path wire.ReturnPath, fx *effects.Effects) 
 // Send encrypts and sends an encoded message. It shortens the diagnostic text of an error response to fit the device's
 // record size limit, and returns the message in that form. recordLength is 0 if nothing was sent, because the session
 // has ended or the message is too long.
-func (s Session) Send(path wire.ReturnPath, message []byte, fx *effects.Effects) (sent []byte, recordLength int) {
+func (s Session) Send(path wire.ReturnPath, message []byte, fx *agenda.Effects) (sent []byte, recordLength int) {
 	sent = exchange.ClipDiagnostic(message, s.live.MaxMessage())
 	return sent, fx.SendSealed(path, s.live, sent)
 }
 
 // Close ends the session and sends a close_notify alert, unless the session has already ended.
-func (s Session) Close(path wire.ReturnPath, fx *effects.Effects) { fx.SendClose(path, s.live) }
+func (s Session) Close(path wire.ReturnPath, fx *agenda.Effects) { fx.SendClose(path, s.live) }

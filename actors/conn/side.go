@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/intake"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
@@ -45,18 +45,18 @@ func (c Conn) findSideSession(sign wire.Sign) *sideSession {
 	return nil
 }
 
-func (c Conn) addSideSession(h Handshake, fx *effects.Effects) {
+func (c Conn) addSideSession(h Handshake, fx *agenda.Effects) {
 	side := &sideSession{Session: newSession(h.Session, c.Host.Keys()), path: h.Path, serial: h.Serial, origin: h.Origin()}
 	c.storeSideSessions(append(c.sideSessions(), side), fx)
-	fx.Signposts = append(fx.Signposts, effects.Signpost{Sign: side.sign()})
+	fx.Signposts = append(fx.Signposts, agenda.Signpost{Sign: side.sign()})
 }
 
 // dropSideSessions removes the side sessions that shouldDrop selects, together with their signposts.
-func (c Conn) dropSideSessions(fx *effects.Effects, shouldDrop func(*sideSession) bool) {
+func (c Conn) dropSideSessions(fx *agenda.Effects, shouldDrop func(*sideSession) bool) {
 	var kept []*sideSession
 	for _, s := range c.sideSessions() {
 		if shouldDrop(s) {
-			fx.Signposts = append(fx.Signposts, effects.Signpost{Sign: s.sign(), Clear: true})
+			fx.Signposts = append(fx.Signposts, agenda.Signpost{Sign: s.sign(), Clear: true})
 		} else {
 			kept = append(kept, s)
 		}
@@ -66,7 +66,7 @@ func (c Conn) dropSideSessions(fx *effects.Effects, shouldDrop func(*sideSession
 	}
 }
 
-func (c Conn) dropAllSideSessions(fx *effects.Effects) {
+func (c Conn) dropAllSideSessions(fx *agenda.Effects) {
 	c.dropSideSessions(fx, func(*sideSession) bool { return true })
 }
 
@@ -91,7 +91,7 @@ func (c Conn) decryptInSideSession(datagram []byte) (*sideSession, []session.Con
 // receiveInSideSession handles the records that a side session has accepted. The outcome is Accepted only if the side
 // session has become the main one.
 func (c Conn) receiveInSideSession(
-	now time.Time, d Datagram, side *sideSession, records []session.Content, fx *effects.Effects,
+	now time.Time, d Datagram, side *sideSession, records []session.Content, fx *agenda.Effects,
 ) Outcome {
 	why, err := c.Host.JudgeProof(now, side.live.Proof)
 	if why != "" || err != nil {
@@ -130,7 +130,7 @@ func (c Conn) receiveInSideSession(
 }
 
 // serveSideRequest passes a request for firmware to the host, and rejects anything else as the main session would.
-func (c Conn) serveSideRequest(d Datagram, side *sideSession, fault intake.Fault, fx *effects.Effects) {
+func (c Conn) serveSideRequest(d Datagram, side *sideSession, fault intake.Fault, fx *agenda.Effects) {
 	if !intake.IsDownload(d.Message, fault) {
 		c.rejectSideRequest(d, side, fault, fx)
 		return
@@ -144,7 +144,7 @@ func (c Conn) serveSideRequest(d Datagram, side *sideSession, fault intake.Fault
 	c.Host.ServeDownload(*d.Path, d.Message, side.sign(), side.Peer().MaxMessage, fx)
 }
 
-func (c Conn) rejectSideRequest(d Datagram, side *sideSession, fault intake.Fault, fx *effects.Effects) {
+func (c Conn) rejectSideRequest(d Datagram, side *sideSession, fault intake.Fault, fx *agenda.Effects) {
 	var reply coap.Message
 	if !intake.Refuse(d.Message, fault, &reply) {
 		return
@@ -156,13 +156,13 @@ func (c Conn) rejectSideRequest(d Datagram, side *sideSession, fault intake.Faul
 }
 
 // SendInSideSession sends an encoded response in the side session with the given sign, if that session still exists.
-func (c Conn) SendInSideSession(sign wire.Sign, path wire.ReturnPath, response []byte, fx *effects.Effects) {
+func (c Conn) SendInSideSession(sign wire.Sign, path wire.ReturnPath, response []byte, fx *agenda.Effects) {
 	if side := c.findSideSession(sign); side != nil {
 		c.sendInSideSession(side, path, response, fx)
 	}
 }
 
-func (c Conn) sendInSideSession(side *sideSession, path wire.ReturnPath, message []byte, fx *effects.Effects) {
+func (c Conn) sendInSideSession(side *sideSession, path wire.ReturnPath, message []byte, fx *agenda.Effects) {
 	hasNewRange := side.live.Reserve(sideSequenceRange)
 	if hasNewRange {
 		c.storeSideSessions(c.sideSessions(), fx)
@@ -173,7 +173,7 @@ func (c Conn) sendInSideSession(side *sideSession, path wire.ReturnPath, message
 // promote makes a side session the main one, and handles the remaining records there. It drops the session instead if
 // the device's credentials have changed since the handshake.
 func (c Conn) promote(
-	now time.Time, d Datagram, side *sideSession, records []session.Content, fx *effects.Effects,
+	now time.Time, d Datagram, side *sideSession, records []session.Content, fx *agenda.Effects,
 ) Outcome {
 	isThis := func(s *sideSession) bool { return s == side }
 	if !c.Host.HasCredentials(side.live, side.serial) {

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/session"
 	"dormouse/codec/wire"
 )
@@ -35,7 +35,7 @@ func (c Conn) sideSessions() []*sideSession {
 	}
 	sealed, found, err := c.Host.Read(wire.ClassSideSessions)
 	if err != nil {
-		effects.Abort(fmt.Errorf("endpoint %016x: cannot read the stored DTLS sessions for firmware downloads: %w",
+		agenda.Abort(fmt.Errorf("endpoint %016x: cannot read the stored DTLS sessions for firmware downloads: %w",
 			uint64(c.Endpoint), err))
 	}
 	c.State.sides = &noSideSessions
@@ -53,7 +53,7 @@ func (c Conn) sideSessions() []*sideSession {
 }
 
 // storeSideSessions replaces the side sessions, both in memory and in the store.
-func (c Conn) storeSideSessions(sides []*sideSession, fx *effects.Effects) {
+func (c Conn) storeSideSessions(sides []*sideSession, fx *agenda.Effects) {
 	c.State.sides = &sides
 	key := wire.EndpointKey(c.Endpoint)
 	if len(sides) == 0 {

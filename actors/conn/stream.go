@@ -3,7 +3,7 @@ package conn
 import (
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/conn/relaysignal"
 	"dormouse/codec/coap"
 	"dormouse/codec/wire"
@@ -19,7 +19,7 @@ import (
 // tcpChannel is CoAP over TCP without any protection. A stream becomes the current one by a Register or an Update.
 type tcpChannel struct{ plainChannel }
 
-func (ch tcpChannel) receive(c Conn, now time.Time, d Datagram, fx *effects.Effects) Outcome {
+func (ch tcpChannel) receive(c Conn, now time.Time, d Datagram, fx *agenda.Effects) Outcome {
 	isCurrent := !c.Record.HasCredentials && d.Path.SamePeer(*c.Record.Path)
 	if isCurrent {
 		c.heardFromStream(now, d.Message)
@@ -48,7 +48,7 @@ func (ch tcpChannel) receive(c Conn, now time.Time, d Datagram, fx *effects.Effe
 	return outcome
 }
 
-func (tcpChannel) close(c Conn, now time.Time, why string, fx *effects.Effects) {
+func (tcpChannel) close(c Conn, now time.Time, why string, fx *agenda.Effects) {
 	c.AbortStream(*c.Record.Path, why, fx)
 	c.Host.PathLost(now, fx)
 }
@@ -57,7 +57,7 @@ func (tcpChannel) close(c Conn, now time.Time, why string, fx *effects.Effects) 
 // encrypts and decrypts. The main session holds only the proof of the device's certificate.
 type tlsChannel struct{ dtlsChannel }
 
-func (tlsChannel) receive(c Conn, now time.Time, d Datagram, fx *effects.Effects) Outcome {
+func (tlsChannel) receive(c Conn, now time.Time, d Datagram, fx *agenda.Effects) Outcome {
 	isCurrent := c.hasMainSession() && d.Path.SamePeer(*c.Record.Path)
 	if isCurrent {
 		c.heardFromStream(now, d.Message)
@@ -85,7 +85,7 @@ func (tlsChannel) receive(c Conn, now time.Time, d Datagram, fx *effects.Effects
 	return Accepted
 }
 
-func (tlsChannel) send(c Conn, path wire.ReturnPath, message []byte, fx *effects.Effects) {
+func (tlsChannel) send(c Conn, path wire.ReturnPath, message []byte, fx *agenda.Effects) {
 	// The message is not encrypted here, so it must never leave by another path than that of the session.
 	if c.hasMainSession() && path.SamePeer(*c.Record.Path) {
 		plainChannel{}.send(c, path, message, fx)
@@ -108,13 +108,13 @@ const (
 )
 
 // AbortStream has the TCP connection of a path closed. why is sent to the device as the diagnostic text.
-func (c Conn) AbortStream(path wire.ReturnPath, why string, fx *effects.Effects) {
+func (c Conn) AbortStream(path wire.ReturnPath, why string, fx *agenda.Effects) {
 	fx.SendBytes(path, c.encode(&coap.Message{Type: coap.NonConfirmable, Code: relaysignal.CloseNow, Payload: []byte(why)}))
 }
 
 // PostponeNotification is called for a notification that stays unacknowledged because there is no room for its values.
 // The node of a TCP connection is told, so that it lets the device's other messages pass.
-func (c Conn) PostponeNotification(path wire.ReturnPath, m *coap.Message, fx *effects.Effects) {
+func (c Conn) PostponeNotification(path wire.ReturnPath, m *coap.Message, fx *agenda.Effects) {
 	if path.IsStream() {
 		fx.SendBytes(path, c.encode(&coap.Message{Type: coap.NonConfirmable, Code: relaysignal.NoRoom, MessageID: m.MessageID}))
 	}

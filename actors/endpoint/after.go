@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/backoff"
 	"dormouse/actors/firmware"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
@@ -94,7 +93,7 @@ func (e postOperationWork) countRefusal(now time.Time, t *lineTask, end agenda.E
 	switch _, _, goesOn := t.line.Fallback(t.device, t.request, code); {
 	case goesOn:
 	case t.respelt, code == coap.NotAcceptable, code == coap.UnsupportedContentFormat:
-		e.countRefusals(now, t.line.Text, backoff.MaxRefusals) // it took several requests, and would again
+		e.countRefusals(now, t.line.Text, agenda.MaxRefusals) // it took several requests, and would again
 	default:
 		e.countRefusals(now, t.line.Text, 1)
 	}
@@ -103,7 +102,7 @@ func (e postOperationWork) countRefusal(now time.Time, t *lineTask, end agenda.E
 // pausedText returns the failure message for a command that was skipped because the device has repeatedly rejected it.
 // The message says when the command will be tried again.
 func (e postOperationWork) pausedText(now time.Time, line string) string {
-	until := e.refusalsOf(now, line).Last.Add(backoff.Pause).UTC().Format(time.RFC3339)
+	until := e.refusalsOf(now, line).Last.Add(agenda.BackoffPause).UTC().Format(time.RFC3339)
 	return fmt.Sprintf("not sent, because the device has repeatedly rejected this line; "+
 		"it is sent again at the first Register after %s", until)
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/backoff"
 	"dormouse/actors/firmware"
 	"dormouse/actors/overload"
 	"dormouse/codec/coap"
@@ -234,7 +233,7 @@ func readText(p lwm2m.Path) string { return "read " + p.String() }
 func (e basicsWork) readBasic(now time.Time, i int, fx *Effects) (sent bool) {
 	t := &basicTask{index: i}
 	if !t.prepare(e.Endpoint, now, basicRead(i)) {
-		e.countRefusals(now, readText(t.Path), backoff.MaxRefusals)
+		e.countRefusals(now, readText(t.Path), agenda.MaxRefusals)
 		return false
 	}
 	e.ask(now, t, fx)
@@ -307,7 +306,7 @@ func (e basicsWork) basicAnswered(now time.Time, t *basicTask, end agenda.End, f
 	case end.Succeeded():
 		e.countRefusals(now, readText(t.Path), 1) // the device did reject the Read of the whole path
 	case t.split != nil && !end.Lost():
-		e.countRefusals(now, readText(t.Path), backoff.MaxRefusals)
+		e.countRefusals(now, readText(t.Path), agenda.MaxRefusals)
 		e.refusedValue([]lwm2m.Path{t.Path}, coap.InternalServerError, fx)
 	default:
 		e.countRefusals(now, readText(t.Path), 1)

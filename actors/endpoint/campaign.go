@@ -3,7 +3,7 @@ package endpoint
 import (
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/campaign"
 	"dormouse/actors/campaign/campaignwork"
 	"dormouse/actors/campaign/campaignwork/participation"
@@ -30,7 +30,7 @@ func (h campaignHost) Profiles() campaignwork.Profiles     { return campaignProf
 
 func (h campaignHost) AskPermit(now time.Time, r campaign.PermitRequest, fx *Effects) {
 	if ask := h.e.shard.Env.AskPermit; ask != nil {
-		effects.CallAfterCommit(ask, PermitAsk{Endpoint: h.e.id, Asked: now, PermitRequest: r}, fx)
+		agenda.CallAfterCommit(ask, PermitAsk{Endpoint: h.e.id, Asked: now, PermitRequest: r}, fx)
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/desired"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
@@ -53,7 +52,7 @@ func (e profileWork) kept() *keeping {
 		k, err = desired.Parse(record)
 	}
 	if err != nil {
-		effects.Abort(fmt.Errorf("endpoint %016x: cannot read the device's desired state: %w", uint64(e.id), err))
+		agenda.Abort(fmt.Errorf("endpoint %016x: cannot read the device's desired state: %w", uint64(e.id), err))
 	}
 	e.own.profile = &keeping{Kept: k, stored: record}
 	return e.own.profile

@@ -3,7 +3,7 @@ package endpoint
 import (
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/operations"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
@@ -11,7 +11,7 @@ import (
 )
 
 // Recipient describes the registration to which a request is sent.
-type Recipient = effects.Recipient
+type Recipient = agenda.Recipient
 
 // GuardedRequest is an unencrypted request whose address may have to be checked before it is sent.
 type GuardedRequest struct {

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/changelog"
 	"dormouse/actors/conn"
 	"dormouse/actors/gateway/gatewaywork"
@@ -163,7 +162,7 @@ func (e *Endpoint) readRegistration() {
 		e.whole, err = ParseRegistration(raw)
 	}
 	if err != nil {
-		effects.Abort(fmt.Errorf("endpoint %016x: cannot read the stored registration: %w", uint64(e.id), err))
+		agenda.Abort(fmt.Errorf("endpoint %016x: cannot read the stored registration: %w", uint64(e.id), err))
 	}
 	if e.owners != nil { // the mapping of the current message may be changing them
 		e.whole.learn().owners, e.owners = e.owners, nil

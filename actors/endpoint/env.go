@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/alarmrule"
 	"dormouse/actors/changelog"
 	"dormouse/actors/conn"
@@ -31,14 +31,14 @@ import (
 
 // Errors that events are answered with.
 var (
-	ErrNotFound = effects.ErrNotFound
+	ErrNotFound = agenda.ErrNotFound
 	ErrQueue    = errors.New("endpoint: the device's operation queue is full")
 	ErrFull     = errors.New("endpoint: the disk is full")
-	ErrBusy     = effects.ErrBusy
+	ErrBusy     = agenda.ErrBusy
 	ErrClosed   = errors.New("endpoint: the node is stopping")
-	ErrCommand  = effects.ErrCommand
+	ErrCommand  = agenda.ErrCommand
 	ErrFragment = errors.New("endpoint: malformed fragment")
-	ErrStatus   = effects.ErrStatus
+	ErrStatus   = agenda.ErrStatus
 
 	// ErrElsewhere is the answer where this node does not lead the shard. To an
 	// event that was admitted it leaves open whether the effect is committed.

@@ -3,7 +3,7 @@ package endpoint
 import (
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/conn"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
@@ -50,5 +50,5 @@ func (e *Endpoint) serveEST(r ESTRequest, from conn.Peer, m *coap.Message, fx *E
 	r.Proof = from.Proof
 	r.MaxMessage = from.MaxMessage
 	r.Message = m.Clone()
-	effects.CallAfterCommit(serve, r, fx)
+	agenda.CallAfterCommit(serve, r, fx)
 }

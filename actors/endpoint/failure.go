@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/codec/ids"
 )
 
@@ -26,7 +25,7 @@ func (e *Endpoint) Transact(ev Event, fx *Effects, handle func()) {
 		handle()
 		return
 	}
-	if effects.Run(fx, handle) {
+	if agenda.RunHandler(fx, handle) {
 		// The event may have stopped before it added its reply, or in the middle of what its replies rely on.
 		s.ForgetLost(fx.Failed)
 		fx.Replies = []func(error){ev.refuse}
@@ -108,5 +107,5 @@ func (e *Endpoint) forgetLostRest(fx *Effects) {
 		return
 	}
 	delete(lostRests, id)
-	effects.UndoOnFailure(func() { lostRests[id] = token }, fx)
+	agenda.UndoOnFailure(func() { lostRests[id] = token }, fx)
 }

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/command"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
@@ -103,7 +103,7 @@ func (e *Endpoint) askFile(now time.Time, op *operations.Operation, line *comman
 	}
 	e.asking = &asking{op.ID, line.File, now, e.retrying}
 	request := FileRequest{Endpoint: e.id, Operation: op.ID, Tenant: e.reg().Tenant, File: line.File}
-	effects.CallAfterCommit(bring, request, fx)
+	agenda.CallAfterCommit(bring, request, fx)
 }
 
 // patience returns the timeout for the whole command, given the timeout for a single CoAP exchange. A block-wise upload

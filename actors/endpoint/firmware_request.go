@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/backoff"
 	"dormouse/actors/command"
 	"dormouse/actors/conn"
 	"dormouse/actors/firmware"
@@ -49,7 +48,7 @@ func (h firmwareHost) StopRequest(now time.Time) {
 	}
 }
 
-func (h firmwareHost) ReadRejections(now time.Time, p lwm2m.Path) backoff.Count {
+func (h firmwareHost) ReadRejections(now time.Time, p lwm2m.Path) agenda.BackoffCount {
 	return h.e.refusalsOf(now, readText(p))
 }
 

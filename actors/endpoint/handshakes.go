@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/conn"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/traffic/handshakes"
@@ -54,7 +54,7 @@ func (e *Endpoint) forgetProof(fx *Effects) {
 func (e *Endpoint) handshakeHistory() handshakes.History {
 	record, _, err := e.shard.state().Get(e.shard.ID, wire.ClassHandshakes, wire.EndpointKey(e.id), nil)
 	if err != nil {
-		effects.Abort(fmt.Errorf("endpoint %016x: cannot read the handshake history: %w", uint64(e.id), err))
+		agenda.Abort(fmt.Errorf("endpoint %016x: cannot read the handshake history: %w", uint64(e.id), err))
 	}
 	history, _ := handshakes.Parse(record)
 	return history

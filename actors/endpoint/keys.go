@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/keyring"
 	"dormouse/actors/keyring/plainbootstrap"
 	"dormouse/codec/format"
@@ -113,7 +113,7 @@ func (e *Endpoint) KeyRing() keyring.Ring {
 func (e *Endpoint) mustReadCredentials() Credentials {
 	c, _, err := e.credentials()
 	if err != nil {
-		effects.Abort(err)
+		agenda.Abort(err)
 	}
 	return c
 }

@@ -3,7 +3,7 @@ package endpoint
 import (
 	"cmp"
 
-	"dormouse/actors/agenda/backoff"
+	"dormouse/actors/agenda"
 	"dormouse/actors/decoding"
 	"dormouse/actors/firmware/firmwarework/installed"
 	"dormouse/actors/observe/observework/autoobserve"
@@ -18,7 +18,7 @@ import (
 // them, so they are allocated separately to save memory.
 type learned struct {
 	owners   *mapping.Owners // which instances keep the plain series names; may be nil
-	refusals backoff.Counts
+	refusals agenda.BackoffCounts
 	observe  autoobserve.History // the observations and attributes that the device has rejected
 
 	endDevice      EndDevice
@@ -91,7 +91,7 @@ func (l *learned) parseSection(tag byte, f *wire.Fields) {
 			f.Fail()
 		}
 	case tagRefusals:
-		l.refusals = backoff.Parse(f)
+		l.refusals = agenda.ParseBackoffCounts(f)
 	case tagHistory:
 		l.observe = autoobserve.Parse(f)
 	case tagEndDevice:

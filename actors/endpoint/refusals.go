@@ -3,12 +3,12 @@ package endpoint
 import (
 	"time"
 
-	"dormouse/actors/agenda/backoff"
+	"dormouse/actors/agenda"
 )
 
-func (e *Endpoint) refusalsOf(now time.Time, request string) backoff.Count {
+func (e *Endpoint) refusalsOf(now time.Time, request string) agenda.BackoffCount {
 	if e.reg().learned == nil {
-		return backoff.Count{}
+		return agenda.BackoffCount{}
 	}
 	return e.reg().learned.refusals.Of(now, request)
 }
@@ -16,7 +16,7 @@ func (e *Endpoint) refusalsOf(now time.Time, request string) backoff.Count {
 // isRequestPaused reports whether the device has rejected a request so often that the server has stopped sending it for
 // now.
 func (e *Endpoint) isRequestPaused(now time.Time, request string) bool {
-	return e.refusalsOf(now, request).N >= backoff.MaxRefusals
+	return e.refusalsOf(now, request).N >= agenda.MaxRefusals
 }
 
 // countRefusals adds n to the number of times that the device has rejected a request.
@@ -37,7 +37,7 @@ func (e *Endpoint) retryFormats(now time.Time, relisted bool) {
 	}
 	// The device has rejected each format once more than the counter shows, and a retry would repeat these rejections.
 	refused, counted := uint8(len(r.Refused)), e.refusalsOf(now, formatRefusals).N
-	if relisted || counted == 0 || counted+2*refused <= backoff.MaxRefusals {
+	if relisted || counted == 0 || counted+2*refused <= agenda.MaxRefusals {
 		e.countRefusals(now, formatRefusals, refused)
 		r.Refused = nil
 	}

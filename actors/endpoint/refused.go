@@ -3,13 +3,13 @@ package endpoint
 import (
 	"strings"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/codec/coap"
 	"dormouse/codec/wire"
 )
 
 // Refused describes a device that the server has rejected, so that operators can investigate.
-type Refused = effects.Refused
+type Refused = agenda.Refused
 
 // These are the reasons for rejecting a device, worded as in the response that the device receives.
 const (

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/command"
 	"dormouse/actors/observe"
 	"dormouse/actors/observe/observework"
@@ -20,7 +20,7 @@ import (
 )
 
 // ErrRecord is wrapped by errors about stored records that cannot be read.
-var ErrRecord = effects.ErrRecord
+var ErrRecord = agenda.ErrRecord
 
 // Registration is the record of an endpoint that is written when something
 // about the device changes (wire.ClassRegistration): rarely.

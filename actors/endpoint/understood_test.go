@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/actors/agenda/backoff"
+	"dormouse/actors/agenda"
 	"dormouse/actors/command"
 	"dormouse/actors/operations"
 	"dormouse/codec/lwm2m"
@@ -381,7 +381,7 @@ func TestPostOperationsGoOnBesideARefusedLine(t *testing.T) {
 func TestRefusalsAndDialectAreStored(t *testing.T) {
 	r := New(nil, 1).whole
 	plain := r.Append(nil)
-	r.Dialect, r.learn().refusals = command.TaggedTimes|command.NamedInstances, backoff.Counts{{Request: 0x01020304, N: 5, Last: time.UnixMilli(1000)}}
+	r.Dialect, r.learn().refusals = command.TaggedTimes|command.NamedInstances, agenda.BackoffCounts{{Request: 0x01020304, N: 5, Last: time.UnixMilli(1000)}}
 	record := r.Append(nil)
 	if got := fmt.Sprintf("%x", record[len(plain):]); got != "16070102030405d00f170103" {
 		t.Errorf("the new sections are %s", got)

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -80,7 +80,7 @@ func (l *loop) handle(c *cell, m *message) {
 		l.wakes.set(c, max(1, l.clockOf(wake)))
 	}
 	failed := g.fx.Failed != nil
-	if effects.IsAborted(&g.fx) { // a damaged record does not heal, so the operator must learn of it as of a panic
+	if agenda.IsAborted(&g.fx) { // a damaged record does not heal, so the operator must learn of it as of a panic
 		l.panicked(Panic{Endpoint: c.id, Reason: g.fx.Failed.Error()})
 	}
 	l.commit(g)

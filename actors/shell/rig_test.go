@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -222,7 +222,7 @@ func (c *toy) obey(now time.Time, command string, path wire.ReturnPath, fx *endp
 	case 'r':
 		c.say(fx, path, "read")
 	case 'D':
-		effects.Run(fx, func() { effects.Abort(endpoint.ErrRecord) })
+		agenda.RunHandler(fx, func() { agenda.Abort(endpoint.ErrRecord) })
 	case 'x':
 		c.count += 100
 		fx.Failed = errDisk

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/alarmrule"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
@@ -24,7 +23,7 @@ type Host interface {
 	// Rules returns the rules that apply to the device, or nil if there are none.
 	Rules(now time.Time) *alarmrule.Set
 	// Device returns the device as the rules see it. If fields is not nil, it replaces the stored decoded fields.
-	Device(now time.Time, fields *decoded.State, fx *effects.Effects) Device
+	Device(now time.Time, fields *decoded.State, fx *agenda.Effects) Device
 
 	// SetFlags changes the rules' flags in the contact record.
 	SetFlags(Flags)
@@ -32,9 +31,9 @@ type Host interface {
 	ReadState() ([]byte, error)
 
 	// ChangeAlarms raises, updates and clears alarms of the device.
-	ChangeAlarms(now time.Time, changes []alarmrule.Change, fx *effects.Effects) error
+	ChangeAlarms(now time.Time, changes []alarmrule.Change, fx *agenda.Effects) error
 	// SetTimer makes sure that the endpoint's stored timer fires no later than at.
-	SetTimer(now, at time.Time, fx *effects.Effects)
+	SetTimer(now, at time.Time, fx *agenda.Effects)
 }
 
 // Device provides the properties and the earlier readings of the device.
@@ -75,14 +74,14 @@ type Work struct {
 func New(host Host, state *State) Work { return Work{host: host, state: state} }
 
 // TimerFired implements agenda.Work. It evaluates the conditions that depend on the passing of time.
-func (w Work) TimerFired(now time.Time, fx *effects.Effects) {
+func (w Work) TimerFired(now time.Time, fx *agenda.Effects) {
 	if w.host.Status().HasState {
 		w.Review(now, time.Time{}, fx)
 	}
 }
 
 // Commit implements agenda.Work. Any message from the device clears an alarm for its silence.
-func (w Work) Commit(now time.Time, fx *effects.Effects) {
+func (w Work) Commit(now time.Time, fx *agenda.Effects) {
 	if s := w.host.Status(); s.HasSilence && s.LastContact.Equal(now) {
 		w.Review(now, time.Time{}, fx)
 	}
@@ -90,7 +89,7 @@ func (w Work) Commit(now time.Time, fx *effects.Effects) {
 
 // EvaluateValues evaluates the values of a message, before they become the last known values. readings converts nodes.
 // It is called only if a rule concerns one of them, which is rare.
-func (w Work) EvaluateValues(now time.Time, nodes []lwm2m.Node, readings func() []alarmrule.Value, fx *effects.Effects) {
+func (w Work) EvaluateValues(now time.Time, nodes []lwm2m.Node, readings func() []alarmrule.Value, fx *agenda.Effects) {
 	concerned := w.host.Rules(now).Concerned(nodes, w.host.Status().HasState)
 	if len(concerned) == 0 {
 		return
@@ -105,7 +104,7 @@ func (w Work) EvaluateValues(now time.Time, nodes []lwm2m.Node, readings func() 
 
 // EvaluateFields evaluates the readings of a decoded payload. after already has them as last values, but has not been
 // committed yet.
-func (w Work) EvaluateFields(now time.Time, news []decoded.News, after *decoded.State, fx *effects.Effects) {
+func (w Work) EvaluateFields(now time.Time, news []decoded.News, after *decoded.State, fx *agenda.Effects) {
 	for _, r := range w.host.Rules(now).Rules() {
 		values := r.FieldValues(news)
 		if len(values) == 0 {
@@ -124,7 +123,7 @@ func (w Work) EvaluateFields(now time.Time, news []decoded.News, after *decoded.
 
 // Review evaluates all rules without a new reading. It does nothing while the device has a backlog, whose end fires the
 // timer again. floodsKnown is as in alarmrule.Judge.
-func (w Work) Review(now, floodsKnown time.Time, fx *effects.Effects) {
+func (w Work) Review(now, floodsKnown time.Time, fx *agenda.Effects) {
 	rules := w.host.Rules(now)
 	if rules == nil || w.host.Status().HasBacklog {
 		return
@@ -138,28 +137,28 @@ func (w Work) Review(now, floodsKnown time.Time, fx *effects.Effects) {
 }
 
 // CorrectClock applies alarmrule.State.CorrectClock.
-func (w Work) CorrectClock(now, from time.Time, ahead time.Duration, fx *effects.Effects) {
+func (w Work) CorrectClock(now, from time.Time, ahead time.Duration, fx *agenda.Effects) {
 	if w.host.Status().HasState {
 		w.apply(now, fx, func(j *alarmrule.Judge) { j.State.CorrectClock(from, ahead) })
 	}
 }
 
 // DropInstances clears the alarms of the object instances for which isGone returns true.
-func (w Work) DropInstances(now time.Time, isGone func(lwm2m.Path) bool, fx *effects.Effects) {
+func (w Work) DropInstances(now time.Time, isGone func(lwm2m.Path) bool, fx *agenda.Effects) {
 	if w.host.Status().HasState {
 		w.apply(now, fx, func(j *alarmrule.Judge) { j.DropInstances(isGone) })
 	}
 }
 
 // KeepOnly clears the alarms of all rules that are not in the given set. A nil set clears the alarms of all rules.
-func (w Work) KeepOnly(now time.Time, rules *alarmrule.Set, fx *effects.Effects) {
+func (w Work) KeepOnly(now time.Time, rules *alarmrule.Set, fx *agenda.Effects) {
 	if w.host.Status().HasState {
 		w.apply(now, fx, func(j *alarmrule.Judge) { j.KeepOnly(rules) })
 	}
 }
 
 // apply lets decide use a Judge, and then writes the results: the alarms, the state and the timer.
-func (w Work) apply(now time.Time, fx *effects.Effects, decide func(*alarmrule.Judge)) {
+func (w Work) apply(now time.Time, fx *agenda.Effects, decide func(*alarmrule.Judge)) {
 	r, err := w.load()
 	fx.Fail(err)
 	if fx.Failed != nil {

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/campaign"
 	"dormouse/actors/campaign/campaignwork/participation"
 	"dormouse/actors/firmware"
@@ -69,8 +68,8 @@ func (w Work) Parts() []*participation.Part {
 			run.parts, err = participation.Parse(record)
 		}
 		if run.parts == nil || err != nil {
-			effects.Abort(fmt.Errorf("endpoint %016x: cannot read the device's campaign records: %w",
-				uint64(w.host.ID()), cmp.Or(err, effects.ErrRecord)))
+			agenda.Abort(fmt.Errorf("endpoint %016x: cannot read the device's campaign records: %w",
+				uint64(w.host.ID()), cmp.Or(err, agenda.ErrRecord)))
 		}
 		run.stored = participation.Append(nil, run.parts)
 	}
@@ -106,7 +105,7 @@ func (w Work) Terms(op ids.Operation) *campaign.Terms {
 }
 
 // Follow brings the parts up to date. The endpoint calls it after each event, before it sends any request.
-func (w Work) Follow(now time.Time, fx *effects.Effects) {
+func (w Work) Follow(now time.Time, fx *agenda.Effects) {
 	w.followAlarms()
 	for _, p := range w.Parts() {
 		switch {
@@ -123,7 +122,7 @@ func (w Work) Follow(now time.Time, fx *effects.Effects) {
 }
 
 // Commit implements agenda.Work. It writes the progress reports and the record of the parts, and sets the timer.
-func (w Work) Commit(now time.Time, fx *effects.Effects) {
+func (w Work) Commit(now time.Time, fx *agenda.Effects) {
 	if !w.host.HasParts() {
 		return
 	}
@@ -161,14 +160,14 @@ func (w Work) isAskingFor(p *participation.Part) bool {
 }
 
 // setTimer makes sure that the timer fires once the given time has passed. It does nothing for the zero time.
-func (w Work) setTimer(now, at time.Time, fx *effects.Effects) {
+func (w Work) setTimer(now, at time.Time, fx *agenda.Effects) {
 	if !at.IsZero() {
 		w.host.SetTimer(now, at.Add(time.Millisecond), fx) // timers round down
 	}
 }
 
 // reportProgress writes a report for the part's campaign if the progress has changed.
-func (w Work) reportProgress(now time.Time, p *participation.Part, fx *effects.Effects) {
+func (w Work) reportProgress(now time.Time, p *participation.Part, fx *agenda.Effects) {
 	number := p.Report(now)
 	if number != 0 {
 		tenant := w.host.Registration().Tenant
@@ -177,7 +176,7 @@ func (w Work) reportProgress(now time.Time, p *participation.Part, fx *effects.E
 }
 
 // CorrectClock passes the times of the device's parts in campaigns to a function that corrects them.
-func (w Work) CorrectClock(correct func(...*time.Time), fx *effects.Effects) {
+func (w Work) CorrectClock(correct func(...*time.Time), fx *agenda.Effects) {
 	for _, p := range w.Parts() {
 		p.CorrectClock(correct)
 	}
@@ -187,7 +186,7 @@ func (w Work) CorrectClock(correct func(...*time.Time), fx *effects.Effects) {
 }
 
 // storeParts drops the parts that have ended, and writes the record if it has changed.
-func (w Work) storeParts(fx *effects.Effects) {
+func (w Work) storeParts(fx *agenda.Effects) {
 	run := w.run()
 	run.parts = slices.DeleteFunc(run.parts, (*participation.Part).Ended)
 	if len(run.parts) == 0 {
@@ -218,7 +217,7 @@ func (w Work) Heard(now time.Time, deregisters bool) {
 }
 
 // Registered implements agenda.Work.
-func (w Work) Registered(now time.Time, ev firmware.Registered, fx *effects.Effects) {
+func (w Work) Registered(now time.Time, ev firmware.Registered, fx *agenda.Effects) {
 	for _, p := range w.Parts() {
 		p.Registered(now, ev)
 		if p.Open() && p.Terms.Kind != campaign.Firmware {
@@ -230,7 +229,7 @@ func (w Work) Registered(now time.Time, ev firmware.Registered, fx *effects.Effe
 }
 
 // Updated implements agenda.Work. It tells the parts that the device has checked in.
-func (w Work) Updated(now time.Time, _ *effects.Effects) {
+func (w Work) Updated(now time.Time, _ *agenda.Effects) {
 	for _, p := range w.Parts() {
 		p.CheckedIn()
 		if !w.host.Contact(now).IsAlwaysOn { // the device may have slept, although its awake time had not ended

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/campaign"
 	"dormouse/actors/campaign/campaignwork/participation"
 	"dormouse/codec/wire"
@@ -22,7 +22,7 @@ const softwareKind campaign.Kind = "software"
 func (w Work) claimKey(k campaign.Kind) []byte { return append(wire.EndpointKey(w.host.ID()), k[0]) }
 
 // ClaimForUpdate lets a command that belongs to no campaign take the device from older campaigns, if it is an update.
-func (w Work) ClaimForUpdate(now time.Time, text string, fx *effects.Effects) {
+func (w Work) ClaimForUpdate(now time.Time, text string, fx *agenda.Effects) {
 	if updates, _ := countUpdates(text); updates > 0 {
 		w.claim(now, campaign.Firmware, subjectsOf(text), participation.Claim{At: now.UnixMilli()}, fx)
 	}
@@ -31,7 +31,7 @@ func (w Work) ClaimForUpdate(now time.Time, text string, fx *effects.Effects) {
 // ClaimForDesiredState takes the device from all profile campaigns that have started by now, because a user assigns it a
 // desired state. A campaign that has begun to write still gets its outcome, but does not repeat its first write, and does
 // not make its profile the desired state.
-func (w Work) ClaimForDesiredState(now time.Time, fx *effects.Effects) {
+func (w Work) ClaimForDesiredState(now time.Time, fx *agenda.Effects) {
 	taken := participation.Taken
 	taken.Reason = "After the campaign started, a user assigned a profile to the device as its desired state."
 	for _, p := range w.Parts() {
@@ -45,7 +45,7 @@ func (w Work) ClaimForDesiredState(now time.Time, fx *effects.Effects) {
 
 // claim stores a claim, and takes the device from the older campaigns of the kind that share a subject with the claim.
 func (w Work) claim(now time.Time, k campaign.Kind, s participation.Subjects, c participation.Claim,
-	fx *effects.Effects,
+	fx *agenda.Effects,
 ) {
 	if s.HasFirmware() {
 		w.run().rememberClaim(k, c)
@@ -109,7 +109,7 @@ func (w Work) softwareClaims() (participation.Claims, error) {
 	return participation.ParseClaims(record)
 }
 
-func (w Work) deleteClaims(fx *effects.Effects) {
+func (w Work) deleteClaims(fx *agenda.Effects) {
 	for _, k := range claimedKinds {
 		w.run().rememberClaim(k, participation.Claim{})
 		fx.Batch.Delete(wire.ClassCampaigns, w.claimKey(k))

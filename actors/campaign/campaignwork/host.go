@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/campaign"
 	"dormouse/actors/campaign/campaignwork/participation"
 	"dormouse/actors/desired"
@@ -27,7 +26,7 @@ type Host interface {
 	Profiles() Profiles
 	// AskPermit sends a request to a campaign after the commit. The response arrives through Work.PermitAnswered, unless
 	// it is lost.
-	AskPermit(now time.Time, r campaign.PermitRequest, fx *effects.Effects)
+	AskPermit(now time.Time, r campaign.PermitRequest, fx *agenda.Effects)
 }
 
 // Storage keeps the parts and claims while the endpoint is not in memory.
@@ -42,7 +41,7 @@ type Storage interface {
 	// Scratch returns a buffer for encoding a record. Its contents last until the next call of the host.
 	Scratch() *[]byte
 	// SetTimer makes sure that the endpoint's stored timer fires no later than at.
-	SetTimer(now, at time.Time, fx *effects.Effects)
+	SetTimer(now, at time.Time, fx *agenda.Effects)
 }
 
 // Device describes the device.
@@ -56,7 +55,7 @@ type Device interface {
 	Availability(now time.Time) participation.Device
 
 	// OpenAlarms returns the device's open alarms, which must not be modified.
-	OpenAlarms(fx *effects.Effects) []*series.Alarm
+	OpenAlarms(fx *agenda.Effects) []*series.Alarm
 	// TakeAlarmChanges returns the alarms that have been opened, and those whose severity has increased, since the
 	// previous call.
 	TakeAlarmChanges() (opened []series.Alarm, escalated []*series.Alarm)
@@ -91,12 +90,12 @@ type Requests interface {
 	InProgress() Request
 	// Resend sends the last datagram of the request that is in progress again, unless the device may have forgotten the
 	// message ID and would carry out the request twice.
-	Resend(now time.Time, fx *effects.Effects)
+	Resend(now time.Time, fx *agenda.Effects)
 	// AskAgain lets requests go to an always-online device although it has missed the last one.
 	AskAgain(now time.Time)
 	// PrepareRead prepares a Read, and returns the function that sends it. It returns nil if no content format is left
 	// to ask in. Unless the server stops the Read, the host calls ended at its end.
-	PrepareRead(now time.Time, r agenda.Read, ended ReadEnded) (send func(*effects.Effects))
+	PrepareRead(now time.Time, r agenda.Read, ended ReadEnded) (send func(*agenda.Effects))
 }
 
 // Request describes a request to the device, whoever has sent it.
@@ -115,7 +114,7 @@ type Request struct {
 }
 
 // ReadEnded takes the result of a Read that Requests.PrepareRead has prepared.
-type ReadEnded func(now time.Time, result ReadResult, fx *effects.Effects)
+type ReadEnded func(now time.Time, result ReadResult, fx *agenda.Effects)
 
 // ReadResult is the result of a Read.
 type ReadResult struct {
@@ -128,19 +127,19 @@ type ReadResult struct {
 // Operations gives access to the device's operations. Each attempt of a campaign on the device is one operation.
 type Operations interface {
 	agenda.Queue
-	// Admit checks that a command is valid and that the queue has room for it. The error wraps effects.ErrCommand if
+	// Admit checks that a command is valid and that the queue has room for it. The error wraps agenda.ErrCommand if
 	// the command is invalid.
 	Admit(now time.Time, text string) error
 	// Create adds an operation for an admitted command to the end of the queue.
-	Create(now time.Time, c participation.Command, fx *effects.Effects) *operations.Operation
+	Create(now time.Time, c participation.Command, fx *agenda.Effects) *operations.Operation
 	// AppendLines adds command lines to an operation in memory. If they are invalid, it changes nothing.
 	AppendLines(now time.Time, op *operations.Operation, text string) error
 	// End stops the request of an operation if it is in progress, and gives the operation its final status. The host
 	// calls Work.OperationEnded before it returns.
-	End(now time.Time, op *operations.Operation, s operations.Status, failure string, fx *effects.Effects)
+	End(now time.Time, op *operations.Operation, s operations.Status, failure string, fx *agenda.Effects)
 	// CountRestart is called at a Register. If the Register has come instead of the response to the operation's line,
 	// CountRestart counts that as a missing response. op may be nil.
-	CountRestart(op *operations.Operation, fx *effects.Effects)
+	CountRestart(op *operations.Operation, fx *agenda.Effects)
 	// CouldStart reports whether an operation would get the next turn if its campaign did not hold it back.
 	CouldStart(now time.Time, op *operations.Operation) bool
 	// AwaitsWrite reports whether a line that writes or deletes has been sent, and has no result yet.
@@ -152,9 +151,9 @@ type Firmware interface {
 	// Job returns the job, or nil if there is none. The caller must not change it.
 	Job() *firmware.Job
 	// PlanJob creates the job of a new operation, if the operation is an update and no other update is ahead of it.
-	PlanJob(now time.Time, op *operations.Operation, fx *effects.Effects)
+	PlanJob(now time.Time, op *operations.Operation, fx *agenda.Effects)
 	// Tell passes an event to the job. The host calls Work.JobChanged before it returns.
-	Tell(now time.Time, ev firmware.Event, fx *effects.Effects)
+	Tell(now time.Time, ev firmware.Event, fx *agenda.Effects)
 }
 
 // Profiles is what the campaigns need of configuration profiles, and of the profile that the device keeps as its desired
@@ -163,7 +162,7 @@ type Profiles interface {
 	// Revision reads a revision of one of the tenant's profiles.
 	Revision(number int64) (r desired.Revision, found bool, err error)
 	// Keep makes k the device's desired state. Writes of the operations up to lastBefore exempt no setting from it.
-	Keep(now time.Time, k *desired.Kept, lastBefore ids.Operation, fx *effects.Effects)
+	Keep(now time.Time, k *desired.Kept, lastBefore ids.Operation, fx *agenda.Effects)
 	// Drift describes how the device differs from its desired state. It returns "" if no difference is known.
 	Drift(now time.Time) string
 	// Recheck has a setting of the desired state read again, if the device has a desired state.

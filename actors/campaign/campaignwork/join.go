@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/campaign"
 	"dormouse/actors/campaign/campaignwork/participation"
 	"dormouse/actors/command"
@@ -21,7 +21,7 @@ import (
 // create must add the operation of the first attempt to the queue. Its argument is the text of c, or for a profile
 // campaign the first lines of the rollout.
 func (w Work) Join(now time.Time, terms campaign.Terms, c participation.Command,
-	create func(text string) *operations.Operation, fx *effects.Effects,
+	create func(text string) *operations.Operation, fx *agenda.Effects,
 ) (created bool, err error) {
 	if p := w.partIn(terms.Campaign); p != nil {
 		p.RepeatReport()
@@ -46,7 +46,7 @@ func (w Work) Join(now time.Time, terms campaign.Terms, c participation.Command,
 	}
 	if len(w.Parts()) >= participation.MaxParts {
 		return false, fmt.Errorf("%w: the device is already in %d campaigns, which is the limit",
-			effects.ErrStatus, participation.MaxParts)
+			agenda.ErrStatus, participation.MaxParts)
 	}
 	if p.Terms.Kind == campaign.Profile {
 		c.Text, err = w.beginRollout(now, p)
@@ -77,7 +77,7 @@ func kindOf(declared campaign.Kind, text string) (campaign.Kind, error) {
 		return campaign.Firmware, nil
 	}
 	return "", fmt.Errorf("%w: the command of a firmware campaign must consist of "+
-		"exactly one %s or %s line", effects.ErrCommand, command.FirmwareUpdate, command.SoftwareUpdate)
+		"exactly one %s or %s line", agenda.ErrCommand, command.FirmwareUpdate, command.SoftwareUpdate)
 }
 
 // countUpdates counts the firmware and software updates of a command. It counts the command's lines only if the command
@@ -111,7 +111,7 @@ func subjectsOf(text string) (s participation.Subjects) {
 
 // beginAttempt gives a part the operation that has just been created for the command c.
 func (w Work) beginAttempt(now time.Time, p *participation.Part, c participation.Command, op *operations.Operation,
-	fx *effects.Effects,
+	fx *agenda.Effects,
 ) {
 	p.Attempt(op.ID, c)
 	if !w.awaitsOverdueJob(p) {
@@ -122,13 +122,13 @@ func (w Work) beginAttempt(now time.Time, p *participation.Part, c participation
 // retryPause is how long the next attempt waits if the queue or the disk is full.
 const retryPause = 10 * time.Minute
 
-func (w Work) retry(now time.Time, p *participation.Part, fx *effects.Effects) {
+func (w Work) retry(now time.Time, p *participation.Part, fx *agenda.Effects) {
 	err := w.host.Operations().Admit(now, p.Command.Text)
 	switch {
 	case err == nil:
 		op := w.host.Operations().Create(now, p.Command, fx)
 		w.beginAttempt(now, p, p.Command, op, fx)
-	case errors.Is(err, effects.ErrCommand):
+	case errors.Is(err, agenda.ErrCommand):
 		p.Fail(campaign.Refused, errortext.Plain(err.Error()))
 	default:
 		p.PostponeRetry(now.Add(retryPause))

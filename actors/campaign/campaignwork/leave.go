@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/campaign"
 	"dormouse/actors/campaign/campaignwork/participation"
 	"dormouse/actors/firmware"
@@ -13,7 +13,7 @@ import (
 )
 
 // Dismiss takes the device out of a campaign, and reports whether the device had a part in it.
-func (w Work) Dismiss(now time.Time, campaign int64, d campaign.Dismissal, fx *effects.Effects) (tookPart bool) {
+func (w Work) Dismiss(now time.Time, campaign int64, d campaign.Dismissal, fx *agenda.Effects) (tookPart bool) {
 	p := w.partIn(campaign)
 	if p != nil {
 		w.dismiss(now, p, d, fx)
@@ -21,7 +21,7 @@ func (w Work) Dismiss(now time.Time, campaign int64, d campaign.Dismissal, fx *e
 	return p != nil
 }
 
-func (w Work) dismiss(now time.Time, p *participation.Part, d campaign.Dismissal, fx *effects.Effects) {
+func (w Work) dismiss(now time.Time, p *participation.Part, d campaign.Dismissal, fx *agenda.Effects) {
 	if d.Forget {
 		d.UnlessBegun = false
 	}
@@ -37,7 +37,7 @@ func (w Work) dismiss(now time.Time, p *participation.Part, d campaign.Dismissal
 
 // stopOperation cancels the operation of a dismissed part, unless the device may be installing. If the first request of
 // a command is still open and the part stays, the operation is left to followOperation.
-func (w Work) stopOperation(now time.Time, p *participation.Part, d campaign.Dismissal, fx *effects.Effects) {
+func (w Work) stopOperation(now time.Time, p *participation.Part, d campaign.Dismissal, fx *agenda.Effects) {
 	op := w.host.Operations().Find(p.Progress.Operation)
 	j := w.jobOf(p)
 	stops := !p.Open() || d.Forget && op != nil && p.Installs(op.Line)
@@ -50,7 +50,7 @@ func (w Work) stopOperation(now time.Time, p *participation.Part, d campaign.Dis
 	}
 }
 
-func (w Work) cancelOperation(now time.Time, op *operations.Operation, reason string, fx *effects.Effects) {
+func (w Work) cancelOperation(now time.Time, op *operations.Operation, reason string, fx *agenda.Effects) {
 	failure := "cancelled: " + cmp.Or(reason, "the device was removed from the campaign")
 	if !op.Attempt.Sent.IsZero() {
 		failure = msgcode.AnswerUnknown.Text() + "; " + failure
@@ -62,7 +62,7 @@ func (w Work) cancelOperation(now time.Time, op *operations.Operation, reason st
 
 // LeaveTenant reports to the campaigns of the device's current tenant that the device is being deleted or moved, and
 // deletes its parts and claims. The caller must end the operations.
-func (w Work) LeaveTenant(now time.Time, cause campaign.Cause, fx *effects.Effects) {
+func (w Work) LeaveTenant(now time.Time, cause campaign.Cause, fx *agenda.Effects) {
 	w.deleteClaims(fx)
 	for _, p := range w.Parts() {
 		p.Leave(cause)

@@ -3,7 +3,7 @@ package campaignwork
 import (
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/alarmrule"
 	"dormouse/actors/campaign"
 	"dormouse/actors/campaign/campaignwork/participation"
@@ -19,7 +19,7 @@ import (
 
 // followMonitoring shows a part the device's objects, its drift from the campaign's profile, and its alarms. At the end
 // of the monitoring period it lets the firmware job finish its verification period, as an Update would.
-func (w Work) followMonitoring(now time.Time, p *participation.Part, fx *effects.Effects) {
+func (w Work) followMonitoring(now time.Time, p *participation.Part, fx *agenda.Effects) {
 	if w.jobOf(p) != nil && p.WatchIsOver(now) && w.host.MayAsk(now) {
 		w.host.Firmware().Tell(now, firmware.Updated{}, fx)
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/campaign"
 	"dormouse/actors/campaign/campaignwork/participation"
 	"dormouse/actors/command"
@@ -36,7 +36,7 @@ func (w Work) LineStarts(now time.Time, op *operations.Operation) {
 // LineEnded is called when the result of a line has been added to its operation. It reports whether it has ended the
 // operation. It may also append lines to the operation.
 func (w Work) LineEnded(now time.Time, op *operations.Operation, line *command.Line, result *command.Result,
-	fx *effects.Effects,
+	fx *agenda.Effects,
 ) (hasEnded bool) {
 	p := w.partOf(op.ID)
 	if p == nil {
@@ -110,7 +110,7 @@ func (w Work) OperationWithdrawn(op *operations.Operation) {
 
 // followOperation handles the cases in which the operation of an open part gets no outcome from the endpoint: the
 // operation has disappeared, or the device does not respond to it.
-func (w Work) followOperation(now time.Time, p *participation.Part, fx *effects.Effects) {
+func (w Work) followOperation(now time.Time, p *participation.Part, fx *agenda.Effects) {
 	queue := w.host.Operations()
 	if w.jobOf(p) != nil || !queue.Load() {
 		return
@@ -152,7 +152,7 @@ func (w Work) followLostOperation(now time.Time, p *participation.Part) {
 	op, err := w.host.Operations().Stored(p.Progress.Operation)
 	if err == nil {
 		w.OperationEnded(now, op)
-	} else if errors.Is(err, effects.ErrNotFound) {
+	} else if errors.Is(err, agenda.ErrNotFound) {
 		p.Withdraw()
 	}
 }

@@ -3,7 +3,7 @@ package campaignwork
 import (
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/campaign"
 	"dormouse/actors/campaign/campaignwork/participation"
 	"dormouse/actors/firmware"
@@ -11,7 +11,7 @@ import (
 
 // AskPermits asks for a permit for each part that waits for nothing else. The endpoint calls it after each event, when it
 // has started every request that it could.
-func (w Work) AskPermits(now time.Time, fx *effects.Effects) {
+func (w Work) AskPermits(now time.Time, fx *agenda.Effects) {
 	for _, p := range w.Parts() {
 		step := w.waitingStep(now, p)
 		if step == participation.NoStep {
@@ -47,7 +47,7 @@ func (w Work) waitingStep(now time.Time, p *participation.Part) participation.St
 }
 
 // askPermit completes a part's request with what the campaign must know about the device, and sends it.
-func (w Work) askPermit(now time.Time, p *participation.Part, r campaign.PermitRequest, fx *effects.Effects) {
+func (w Work) askPermit(now time.Time, p *participation.Part, r campaign.PermitRequest, fx *agenda.Effects) {
 	r.Tenant, r.Device = w.host.Registration().Tenant, w.host.ID().Object()
 	switch j := w.jobOf(p); {
 	case j == nil:
@@ -66,7 +66,7 @@ func (w Work) askPermit(now time.Time, p *participation.Part, r campaign.PermitR
 
 // PermitAnswered takes a campaign's response to the request r, which was sent at the time asked.
 func (w Work) PermitAnswered(now, asked time.Time, r campaign.PermitRequest, permit campaign.Permit,
-	fx *effects.Effects,
+	fx *agenda.Effects,
 ) {
 	p := w.partIn(r.Campaign)
 	if p == nil || r.Tenant != w.host.Registration().Tenant {

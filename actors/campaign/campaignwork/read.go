@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/campaign/campaignwork/participation"
 	"dormouse/actors/firmware"
 	"dormouse/actors/firmware/firmwarework/installed"
@@ -36,7 +35,7 @@ func (w Work) partToRead(now time.Time) *participation.Part {
 }
 
 // Next implements agenda.Work. It sends the Read that a part wants.
-func (w Work) Next(now time.Time, fx *effects.Effects) bool {
+func (w Work) Next(now time.Time, fx *agenda.Effects) bool {
 	p := w.partToRead(now)
 	if p == nil {
 		return false
@@ -63,17 +62,17 @@ func (w Work) Next(now time.Time, fx *effects.Effects) bool {
 
 // prepareRead is Requests.PrepareRead for r. The Read for a profile is never split. Instead, desired.Check stores for each
 // setting whether it must still be read alone, so a device that sleeps or restarts in between loses no progress.
-func (w Work) prepareRead(now time.Time, r monitorRead) (send func(*effects.Effects)) {
+func (w Work) prepareRead(now time.Time, r monitorRead) (send func(*agenda.Effects)) {
 	read := agenda.Read{Path: r.path, Stores: true}
 	if !r.checksProfile {
 		read.Resources = firmware.StatusResources(r.path)
 	}
-	return w.host.PrepareRead(now, read, func(now time.Time, result ReadResult, fx *effects.Effects) {
+	return w.host.PrepareRead(now, read, func(now time.Time, result ReadResult, fx *agenda.Effects) {
 		w.readEnded(now, r, result, fx)
 	})
 }
 
-func (w Work) readEnded(now time.Time, r monitorRead, result ReadResult, fx *effects.Effects) {
+func (w Work) readEnded(now time.Time, r monitorRead, result ReadResult, fx *agenda.Effects) {
 	readsSoftware := !r.firstObject.IsRoot()
 	isNotFound := result.Is(coap.NotFound)
 	// A device that has just checked in is not silent. If it does not acknowledge the Read of a version, it ignores it.

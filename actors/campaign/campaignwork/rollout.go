@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/campaign"
 	"dormouse/actors/campaign/campaignwork/participation"
 	"dormouse/actors/command"
@@ -26,7 +26,7 @@ func (w Work) beginRollout(now time.Time, p *participation.Part) (text string, e
 	r, found, err := w.host.Profiles().Revision(p.Terms.Revision)
 	if !found {
 		return "", cmp.Or(err, fmt.Errorf("%w: revision %d of the profile has not been replicated to this node yet",
-			effects.ErrBusy, p.Terms.Revision))
+			agenda.ErrBusy, p.Terms.Revision))
 	}
 	p.Rollout, text = desired.NewRollout(now, &r, p.Terms.ReportOnly, w.host.Registration().Objects)
 	return text, nil
@@ -46,7 +46,7 @@ func noteRolloutResult(now time.Time, r *desired.Rollout, line *command.Line, re
 
 // continueRollout is called after the last line of the operation. It reports whether it has ended the operation. If not,
 // it has either appended lines, or left the operation to fail because of a failed write.
-func (w Work) continueRollout(now time.Time, p *participation.Part, op *operations.Operation, fx *effects.Effects) bool {
+func (w Work) continueRollout(now time.Time, p *participation.Part, op *operations.Operation, fx *agenda.Effects) bool {
 	queue := w.host.Operations()
 	wrote := p.Rollout.Writes()
 	writeFailed := wrote && op.Faults && op.Code() != msgcode.AnswerUnknown
@@ -85,7 +85,7 @@ func (w Work) continueRollout(now time.Time, p *participation.Part, op *operatio
 
 // endRollout ends the part's attempt and its operation. reason is empty after a success.
 func (w Work) endRollout(now time.Time, p *participation.Part, op *operations.Operation, outcome desired.Verdict,
-	reason string, fx *effects.Effects,
+	reason string, fx *agenda.Effects,
 ) {
 	p.EndRollout(now, outcome, reason)
 	status := operations.Successful

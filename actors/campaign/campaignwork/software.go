@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/campaign/campaignwork/participation"
 	"dormouse/actors/firmware"
 	"dormouse/actors/firmware/firmwarework/installed"
@@ -40,7 +40,7 @@ func (w Work) softwareObjectAfter(previous uint16) (next lwm2m.Path) {
 }
 
 // readNextSoftwareObject continues after the Read r. If no object is left to read, it gives the part the versions.
-func (w Work) readNextSoftwareObject(now time.Time, r monitorRead, fx *effects.Effects) {
+func (w Work) readNextSoftwareObject(now time.Time, r monitorRead, fx *agenda.Effects) {
 	r.path = w.softwareObjectAfter(r.path.Object())
 	if !r.path.IsRoot() {
 		send := w.prepareRead(now, r)

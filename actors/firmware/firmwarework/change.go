@@ -4,21 +4,21 @@ import (
 	"fmt"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/firmware"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // Tell passes an event to the job, if there is one.
-func (w Work) Tell(now time.Time, ev firmware.Event, fx *effects.Effects) {
+func (w Work) Tell(now time.Time, ev firmware.Event, fx *agenda.Effects) {
 	if w.host.HasJob() {
 		w.change(now, fx, func(j *firmware.Job, d *firmware.Device) { j.Handle(now, d, ev) })
 	}
 }
 
 // CorrectClock passes the times of the device's job to a function that corrects them.
-func (w Work) CorrectClock(now time.Time, correct func(...*time.Time), fx *effects.Effects) {
+func (w Work) CorrectClock(now time.Time, correct func(...*time.Time), fx *agenda.Effects) {
 	if w.host.HasJob() {
 		w.change(now, fx, func(j *firmware.Job, _ *firmware.Device) { j.CorrectClock(correct) })
 	}
@@ -26,7 +26,7 @@ func (w Work) CorrectClock(now time.Time, correct func(...*time.Time), fx *effec
 
 // change applies a change to the job, and then updates everything that depends on the job: the campaigns, the
 // observations, the image, the request in progress, the managed object and the operation.
-func (w Work) change(now time.Time, fx *effects.Effects, apply func(*firmware.Job, *firmware.Device)) {
+func (w Work) change(now time.Time, fx *agenda.Effects, apply func(*firmware.Job, *firmware.Device)) {
 	j := w.Job()
 	before := *j
 	apply(j, w.device())
@@ -64,7 +64,7 @@ func (w Work) change(now time.Time, fx *effects.Effects, apply func(*firmware.Jo
 
 // noteNewFirmware is called when j has installed its package. The package does not become the device's c8y_Firmware if
 // /3/0/3 shows the version of another package.
-func (w Work) noteNewFirmware(now time.Time, j *firmware.Job, fx *effects.Effects) {
+func (w Work) noteNewFirmware(now time.Time, j *firmware.Job, fx *agenda.Effects) {
 	version, isFirmware := j.RunningVersion(w.device())
 	if isFirmware {
 		w.host.Installed().NoteFirmwareUpdate(now, j, version)
@@ -73,7 +73,7 @@ func (w Work) noteNewFirmware(now time.Time, j *firmware.Job, fx *effects.Effect
 }
 
 // logStage records an event about the job's new stage, if the device's log level asks for that.
-func (w Work) logStage(now time.Time, j *firmware.Job, fx *effects.Effects) {
+func (w Work) logStage(now time.Time, j *firmware.Job, fx *agenda.Effects) {
 	if !w.host.Facts().LogsStages {
 		return
 	}
@@ -87,7 +87,7 @@ func (w Work) logStage(now time.Time, j *firmware.Job, fx *effects.Effects) {
 // eventType is the type of the events about a job in the device's history.
 const eventType = "dormouse_FirmwareUpdate"
 
-func (w Work) recordEvent(now time.Time, text string, fx *effects.Effects) {
+func (w Work) recordEvent(now time.Time, text string, fx *agenda.Effects) {
 	path := lwm2m.NewPath(firmware.FirmwareObject, 0)
 	w.host.RecordEvent(now, mapping.Event{Time: mapping.Time{At: now}, Path: path, Type: eventType, Text: text}, fx)
 }

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"slices"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/command"
 	"dormouse/actors/firmware"
 	"dormouse/actors/operations"
@@ -75,7 +75,7 @@ func (w Work) wasInterrupted(name, version string) bool {
 	for _, id := range slices.Backward(all[max(len(all)-recentOperations, 0):]) {
 		op, err := queue.Stored(id)
 		switch {
-		case errors.Is(err, effects.ErrNotFound):
+		case errors.Is(err, agenda.ErrNotFound):
 		case err != nil:
 			return true
 		case op.Status.Ended() && command.UpdatesFirmware(op.Text):

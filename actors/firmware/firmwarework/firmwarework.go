@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/firmware"
 	"dormouse/codec/wire"
 )
@@ -52,8 +51,8 @@ func (w Work) Job() *firmware.Job {
 	if w.state.run == nil {
 		j, err := w.host.LoadJob()
 		if err != nil || j == nil {
-			effects.Abort(fmt.Errorf("endpoint %016x: cannot read the stored firmware update: %w",
-				uint64(w.host.ID()), cmp.Or(err, effects.ErrRecord)))
+			agenda.Abort(fmt.Errorf("endpoint %016x: cannot read the stored firmware update: %w",
+				uint64(w.host.ID()), cmp.Or(err, agenda.ErrRecord)))
 		}
 		w.state.run = &run{job: j, stored: j.Append(nil)}
 	}
@@ -74,7 +73,7 @@ func (w Work) setJob(j *firmware.Job) {
 	w.host.SetHasJob(true)
 }
 
-func (w Work) deleteJob(fx *effects.Effects) {
+func (w Work) deleteJob(fx *agenda.Effects) {
 	w.state.run = nil
 	w.host.SetHasJob(false)
 	fx.Batch.Delete(wire.ClassFirmware, wire.EndpointKey(w.host.ID()))
@@ -86,22 +85,22 @@ func (w Work) Due(time.Time) agenda.Due {
 }
 
 // Registered implements agenda.Work.
-func (w Work) Registered(now time.Time, ev firmware.Registered, fx *effects.Effects) {
+func (w Work) Registered(now time.Time, ev firmware.Registered, fx *agenda.Effects) {
 	w.Tell(now, ev, fx)
 }
 
 // Updated implements agenda.Work.
-func (w Work) Updated(now time.Time, fx *effects.Effects) { w.Tell(now, firmware.Updated{}, fx) }
+func (w Work) Updated(now time.Time, fx *agenda.Effects) { w.Tell(now, firmware.Updated{}, fx) }
 
 // TimerFired implements agenda.Work.
-func (w Work) TimerFired(now time.Time, fx *effects.Effects) { w.Tell(now, firmware.Tick{}, fx) }
+func (w Work) TimerFired(now time.Time, fx *agenda.Effects) { w.Tell(now, firmware.Tick{}, fx) }
 
 // watchdog is how soon the timer fires while a job waits for the device or for the node. The job then continues even if
 // the endpoint's memory has been lost and the device sends nothing.
 const watchdog = 15 * time.Second
 
 // Commit implements agenda.Work. It asks the node for the image, sets the timer and writes the job if it has changed.
-func (w Work) Commit(now time.Time, fx *effects.Effects) {
+func (w Work) Commit(now time.Time, fx *agenda.Effects) {
 	j := w.Job()
 	if j == nil {
 		return

@@ -4,8 +4,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/backoff"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/campaign"
 	"dormouse/actors/command"
 	"dormouse/actors/firmware"
@@ -44,7 +42,7 @@ type Storage interface {
 	// Scratch returns a buffer for encoding a record. Its contents last until the next call of the host.
 	Scratch() *[]byte
 	// SetTimer makes sure that the endpoint's stored timer fires no later than at.
-	SetTimer(now, at time.Time, fx *effects.Effects)
+	SetTimer(now, at time.Time, fx *agenda.Effects)
 }
 
 // Device describes the device, and takes the consequences that a job has for the rest of the device's state.
@@ -57,13 +55,13 @@ type Device interface {
 	DownloadURL(scheme string, t firmware.Token) string
 
 	// RecordEvent adds an event to the device's history.
-	RecordEvent(now time.Time, event mapping.Event, fx *effects.Effects)
+	RecordEvent(now time.Time, event mapping.Event, fx *agenda.Effects)
 	// ReplanObservations is called when the job starts or stops needing observations.
-	ReplanObservations(now time.Time, fx *effects.Effects)
+	ReplanObservations(now time.Time, fx *agenda.Effects)
 	// ForgetRejectedObservations is called when the device has new firmware, which may accept other observations.
-	ForgetRejectedObservations(now time.Time, fx *effects.Effects)
+	ForgetRejectedObservations(now time.Time, fx *agenda.Effects)
 	// AddInstance adds an instance to the device's object list.
-	AddInstance(now time.Time, instance lwm2m.Path, fx *effects.Effects)
+	AddInstance(now time.Time, instance lwm2m.Path, fx *agenda.Effects)
 	// RestartLifetime extends the registration as an Update would.
 	RestartLifetime(now time.Time)
 }
@@ -98,7 +96,7 @@ type Requests interface {
 	MaxMessage() int
 	// Send starts a request. It chooses a token if the message has none, and returns the message ID and the token. Unless
 	// the server stops the request, the host calls Work.RequestEnded at its end.
-	Send(now time.Time, r Request, message exchange.Request, fx *effects.Effects) agenda.RequestID
+	Send(now time.Time, r Request, message exchange.Request, fx *agenda.Effects) agenda.RequestID
 	// InProgress reports whether any request to the device is in progress, and whether it is one of the job's.
 	InProgress() (isAny, isOfJob bool)
 	// StopRequest stops the request that is in progress, if it is one of the job's.
@@ -110,7 +108,7 @@ type Requests interface {
 	// before. If so, Encode avoids that format from now on.
 	NoteRejectedFormat(f lwm2m.Format, code coap.Code) bool
 	// ReadRejections returns how often the device has recently rejected the Read of a path. CountReadRejection adds one.
-	ReadRejections(now time.Time, p lwm2m.Path) backoff.Count
+	ReadRejections(now time.Time, p lwm2m.Path) agenda.BackoffCount
 	CountReadRejection(now time.Time, p lwm2m.Path)
 }
 
@@ -120,10 +118,10 @@ type Operations interface {
 	// History returns the IDs of all stored operations of the device, oldest first.
 	History() ([]ids.Operation, error)
 	// SetStatus changes the status in memory, and logs the change. The caller must save the operation.
-	SetStatus(now time.Time, op *operations.Operation, s operations.Status, fx *effects.Effects)
+	SetStatus(now time.Time, op *operations.Operation, s operations.Status, fx *agenda.Effects)
 	// AnswerLine adds the result of the current line, and ends the operation after its last line. line is the zero Line
 	// if the job has carried the line out.
-	AnswerLine(now time.Time, op *operations.Operation, line command.Line, result command.Result, fx *effects.Effects)
+	AnswerLine(now time.Time, op *operations.Operation, line command.Line, result command.Result, fx *agenda.Effects)
 }
 
 // Campaigns is what a job needs of the device's campaigns. A job that belongs to no campaign is never held back.

@@ -3,7 +3,7 @@ package firmwarework
 import (
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/firmware"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
@@ -21,7 +21,7 @@ type Chunk struct {
 const chunkSize = 16 << 10
 
 // ImageResolved takes the result of Images.Resolve for the job of the given operation.
-func (w Work) ImageResolved(now time.Time, op ids.Operation, result firmware.Resolved, fx *effects.Effects) {
+func (w Work) ImageResolved(now time.Time, op ids.Operation, result firmware.Resolved, fx *agenda.Effects) {
 	if w.isJobOf(op) {
 		w.imagesResponded(now)
 		w.Tell(now, result, fx)
@@ -29,7 +29,7 @@ func (w Work) ImageResolved(now time.Time, op ids.Operation, result firmware.Res
 }
 
 // ChunkRead takes the result of Images.Read.
-func (w Work) ChunkRead(now time.Time, c *Chunk, fx *effects.Effects) {
+func (w Work) ChunkRead(now time.Time, c *Chunk, fx *agenda.Effects) {
 	if !w.isJobOf(c.Operation) {
 		return
 	}
@@ -41,13 +41,13 @@ func (w Work) ChunkRead(now time.Time, c *Chunk, fx *effects.Effects) {
 	w.state.run.chunk = c
 }
 
-// Downloaded notes that a node has served the image of a token up to the given byte. It returns effects.ErrNotFound if
+// Downloaded notes that a node has served the image of a token up to the given byte. It returns agenda.ErrNotFound if
 // the token is no longer valid.
-func (w Work) Downloaded(now time.Time, token firmware.Token, bytes int64, fx *effects.Effects) error {
+func (w Work) Downloaded(now time.Time, token firmware.Token, bytes int64, fx *agenda.Effects) error {
 	j := w.Job()
 	isPulling := j != nil && j.Observes() && j.Grants(j.Token)
 	if !isPulling || !j.Grants(token) {
-		return effects.ErrNotFound
+		return agenda.ErrNotFound
 	}
 	w.Tell(now, firmware.Downloaded{Bytes: bytes}, fx)
 	return nil
@@ -59,7 +59,7 @@ func (w Work) isJobOf(op ids.Operation) bool {
 }
 
 // blockBytes returns the bytes of a block of the image. If they are not in memory, it asks the node and returns nil.
-func (w Work) blockBytes(now time.Time, b coap.Block, fx *effects.Effects) []byte {
+func (w Work) blockBytes(now time.Time, b coap.Block, fx *agenda.Effects) []byte {
 	j := w.Job()
 	within := b.Offset() % chunkSize
 	start := int64(b.Offset() - within)
@@ -74,10 +74,10 @@ func (w Work) blockBytes(now time.Time, b coap.Block, fx *effects.Effects) []byt
 }
 
 // askImages calls the node after the commit, unless a recent request to the node is still open.
-func (w Work) askImages(now time.Time, fx *effects.Effects, ask func(Images)) {
+func (w Work) askImages(now time.Time, fx *agenda.Effects, ask func(Images)) {
 	if now.Sub(w.state.run.askedImages) >= watchdog {
 		w.state.run.askedImages = now
-		effects.CallAfterCommit(ask, w.host.Images(), fx)
+		agenda.CallAfterCommit(ask, w.host.Images(), fx)
 	}
 }
 
@@ -88,11 +88,11 @@ func (w Work) imagesResponded(now time.Time) {
 	w.host.AskAgain(now)
 }
 
-func (w Work) releaseImage(j *firmware.Job, fx *effects.Effects) {
+func (w Work) releaseImage(j *firmware.Job, fx *agenda.Effects) {
 	w.state.run.chunk = nil
 	holder := j.Holder
 	image := j.Image
 	if !image.IsZero() {
-		effects.CallAfterCommit(func(images Images) { images.Release(holder, image) }, w.host.Images(), fx)
+		agenda.CallAfterCommit(func(images Images) { images.Release(holder, image) }, w.host.Images(), fx)
 	}
 }

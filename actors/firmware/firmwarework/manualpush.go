@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/command"
 	"dormouse/actors/firmware"
 	"dormouse/actors/operations"
@@ -33,7 +33,7 @@ func (w Work) isManualPush(line *command.Line) bool {
 // ClearBeforePush is called when it is the turn of a line. If the line is a manual push and the device may still hold
 // bytes of an earlier push, it starts a job that resets the device. It reports whether the line must wait or has failed.
 // If that job gives up, the line is sent anyway, because such a device does not hide any bytes.
-func (w Work) ClearBeforePush(now time.Time, op *operations.Operation, line *command.Line, fx *effects.Effects) bool {
+func (w Work) ClearBeforePush(now time.Time, op *operations.Operation, line *command.Line, fx *agenda.Effects) bool {
 	j := w.Job()
 	if j == nil || !j.HasLeftover() || j.OnlyClears() || !w.isManualPush(line) {
 		return false
@@ -49,21 +49,21 @@ func (w Work) ClearBeforePush(now time.Time, op *operations.Operation, line *com
 }
 
 // LineSent is called before the request of a line is sent. A manual push counts as broken off from then on.
-func (w Work) LineSent(now time.Time, line *command.Line, fx *effects.Effects) {
+func (w Work) LineSent(now time.Time, line *command.Line, fx *agenda.Effects) {
 	if w.isManualPush(line) {
 		w.noteBrokenPush(now, fx)
 	}
 }
 
 // LineSucceeded is called when the device has accepted the request of a line.
-func (w Work) LineSucceeded(now time.Time, line *command.Line, fx *effects.Effects) {
+func (w Work) LineSucceeded(now time.Time, line *command.Line, fx *agenda.Effects) {
 	if w.isManualPush(line) {
 		w.Tell(now, firmware.PushCompleted{}, fx)
 	}
 }
 
 // noteBrokenPush makes the next push reset the device first, whatever update state the device shows.
-func (w Work) noteBrokenPush(now time.Time, fx *effects.Effects) {
+func (w Work) noteBrokenPush(now time.Time, fx *agenda.Effects) {
 	if j := w.Job(); j != nil && !j.Dormant() {
 		w.Tell(now, firmware.PushBrokeOff{}, fx)
 		return

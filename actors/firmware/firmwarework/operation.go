@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/command"
 	"dormouse/actors/firmware"
 	"dormouse/actors/operations"
@@ -27,7 +27,7 @@ func (w Work) CheckLines(lines []command.Line) error {
 
 // PlanJob creates the job of a new operation at once, unless another update is ahead of it. The job then keeps the
 // package as it is now, however long the device sleeps.
-func (w Work) PlanJob(now time.Time, op *operations.Operation, fx *effects.Effects) {
+func (w Work) PlanJob(now time.Time, op *operations.Operation, fx *agenda.Effects) {
 	isUpdate := func(o *operations.Operation) bool { return command.UpdatesFirmware(o.Text) }
 	if !isUpdate(op) {
 		return
@@ -42,7 +42,7 @@ func (w Work) PlanJob(now time.Time, op *operations.Operation, fx *effects.Effec
 }
 
 // StartJob takes one step for an update whose turn has come: it creates the job, or else starts it.
-func (w Work) StartJob(now time.Time, op *operations.Operation, u *platform.FirmwareUpdate, fx *effects.Effects) {
+func (w Work) StartJob(now time.Time, op *operations.Operation, u *platform.FirmwareUpdate, fx *agenda.Effects) {
 	j := w.runningJob()
 	if j == nil || j.Operation != op.ID { // see Campaigns.JobYieldsTo
 		w.createJob(now, op, u, fx)
@@ -52,7 +52,7 @@ func (w Work) StartJob(now time.Time, op *operations.Operation, u *platform.Firm
 	w.Tell(now, firmware.Start{}, fx)
 }
 
-func (w Work) createJob(now time.Time, op *operations.Operation, u *platform.FirmwareUpdate, fx *effects.Effects) {
+func (w Work) createJob(now time.Time, op *operations.Operation, u *platform.FirmwareUpdate, fx *agenda.Effects) {
 	j := &firmware.Job{
 		Holder:  firmware.Holder{Tenant: w.host.Facts().Tenant, Endpoint: w.host.ID(), Operation: op.ID},
 		Package: firmware.Package{Name: u.Name, Version: u.Version, URL: u.URL},

@@ -3,7 +3,7 @@ package firmwarework
 import (
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/command"
 	"dormouse/actors/firmware"
 	"dormouse/actors/operations"
@@ -11,7 +11,7 @@ import (
 )
 
 // reportStart sets the operation of a job that has just begun to EXECUTING.
-func (w Work) reportStart(now time.Time, j *firmware.Job, fx *effects.Effects) {
+func (w Work) reportStart(now time.Time, j *firmware.Job, fx *agenda.Effects) {
 	queue := w.host.Operations()
 	op := queue.Find(j.Operation)
 	if op == nil {
@@ -23,7 +23,7 @@ func (w Work) reportStart(now time.Time, j *firmware.Job, fx *effects.Effects) {
 }
 
 // reportOutcome gives the job's line its result, and stores the job's last status with the operation.
-func (w Work) reportOutcome(now time.Time, j *firmware.Job, fx *effects.Effects) {
+func (w Work) reportOutcome(now time.Time, j *firmware.Job, fx *agenda.Effects) {
 	queue := w.host.Operations()
 	op := queue.Find(j.Operation)
 	if op == nil {
@@ -38,7 +38,7 @@ func (w Work) reportOutcome(now time.Time, j *firmware.Job, fx *effects.Effects)
 
 // correctOutcome changes an operation that failed or was cancelled because its device was silent, now that the device is
 // back. An operation with several lines keeps its results, and only gets the new status fragment.
-func (w Work) correctOutcome(now time.Time, j *firmware.Job, fx *effects.Effects) {
+func (w Work) correctOutcome(now time.Time, j *firmware.Job, fx *agenda.Effects) {
 	queue := w.host.Operations()
 	op, err := queue.Stored(j.Operation)
 	if err != nil || op.Status != operations.Failed {

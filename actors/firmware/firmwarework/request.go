@@ -4,8 +4,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/backoff"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/command"
 	"dormouse/actors/firmware"
 	"dormouse/codec/coap"
@@ -29,7 +27,7 @@ func (w Work) IsPushing(now time.Time) bool {
 }
 
 // Next implements agenda.Work. It returns false if there is no job, or if the job waits.
-func (w Work) Next(now time.Time, fx *effects.Effects) bool {
+func (w Work) Next(now time.Time, fx *agenda.Effects) bool {
 	j := w.Job()
 	if j == nil {
 		return false
@@ -52,7 +50,7 @@ func (w Work) Next(now time.Time, fx *effects.Effects) bool {
 
 // send sends a request, or tells the job at once that the device would reject it. It returns false if the request must
 // wait for bytes of the image.
-func (w Work) send(now time.Time, r Request, fx *effects.Effects) bool {
+func (w Work) send(now time.Time, r Request, fx *agenda.Effects) bool {
 	if w.skipsVersion(now, r) {
 		w.Tell(now, firmware.Answer{Code: coap.NotFound}, fx)
 		return true
@@ -85,7 +83,7 @@ func (w Work) skipsVersion(now time.Time, r Request) bool {
 		return false
 	}
 	c := w.host.ReadRejections(now, r.Path)
-	return c.N == backoff.MaxRefusals || c.N == backoff.MaxRefusals-1 && !w.host.Facts().RegisteredAt.After(c.Last)
+	return c.N == agenda.MaxRefusals || c.N == agenda.MaxRefusals-1 && !w.host.Facts().RegisteredAt.After(c.Last)
 }
 
 // lineOf expresses a request as a command line, so that its content format is chosen as for any other command.
@@ -122,6 +120,6 @@ type Resumption struct {
 }
 
 // Next implements agenda.Work.
-func (r Resumption) Next(now time.Time, fx *effects.Effects) bool {
+func (r Resumption) Next(now time.Time, fx *agenda.Effects) bool {
 	return r.ObservationsAreDue && r.Work.host.HasJob() && r.Work.Job().Resumes() && r.Work.Next(now, fx)
 }

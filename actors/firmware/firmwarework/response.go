@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/firmware"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -14,7 +13,7 @@ import (
 // RequestEnded takes the end of a request that Requests.Send has started with the given message. If the request is a
 // Read whose response counts, RequestEnded calls storeValues, which must decode and store the values of the response.
 func (w Work) RequestEnded(now time.Time, r Request, message *exchange.Request, end agenda.End,
-	storeValues func() firmware.Answer, fx *effects.Effects,
+	storeValues func() firmware.Answer, fx *agenda.Effects,
 ) {
 	switch {
 	case r.Job != w.Job(), end.Unheard():
@@ -49,7 +48,7 @@ func (w Work) CountsAsCutOff(r Request, isPrompt bool) bool {
 }
 
 // writeAnswered takes the response to a Write, a Create or an Execute.
-func (w Work) writeAnswered(now time.Time, r firmware.Request, m *coap.Message, isRepeated bool, fx *effects.Effects) {
+func (w Work) writeAnswered(now time.Time, r firmware.Request, m *coap.Message, isRepeated bool, fx *agenda.Effects) {
 	size1, _ := m.Uint(coap.OptSize1)
 	a := firmware.Answer{Code: m.Code, Repeated: isRepeated, Size1: int(size1)}
 	if b, has, err := m.Block(coap.OptBlock1); has && err == nil {
@@ -66,7 +65,7 @@ func (w Work) writeAnswered(now time.Time, r firmware.Request, m *coap.Message, 
 
 // SawResponse is called for every response of the device. It tells the job about each 2.31 (Continue) for block 0, even
 // if no request waits for that response.
-func (w Work) SawResponse(now time.Time, m *coap.Message, fx *effects.Effects) {
+func (w Work) SawResponse(now time.Time, m *coap.Message, fx *agenda.Effects) {
 	if m.Code != coap.Continue {
 		return
 	}
@@ -91,7 +90,7 @@ func (w Work) awaitedWrite(token []byte) (r firmware.Request, isAwaited bool) {
 
 // TakeLateResponse takes the response to a write that is not in progress in memory, because another node has sent the
 // write or it has timed out. It reports whether m is such a response. If so, it calls acknowledge first.
-func (w Work) TakeLateResponse(now time.Time, m *coap.Message, acknowledge func(), fx *effects.Effects) bool {
+func (w Work) TakeLateResponse(now time.Time, m *coap.Message, acknowledge func(), fx *agenda.Effects) bool {
 	r, isAwaited := w.awaitedWrite(m.Token)
 	if !isAwaited || m.BadOption != 0 {
 		return false

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/gateway"
 	"dormouse/codec/series"
 	"dormouse/internal/domain/devicetype/mapping"
@@ -21,17 +21,17 @@ const (
 // EventAssumed is the type of the event which says that values were stored for an end device without proof.
 const EventAssumed = "dormouse_EndDeviceAssumed"
 
-func (w Work) raiseAlarm(now time.Time, alarmType, text string, fx *effects.Effects) {
+func (w Work) raiseAlarm(now time.Time, alarmType, text string, fx *agenda.Effects) {
 	w.recordAlarm(now, alarmType, text, "ACTIVE", fx)
 }
 
-func (w Work) clearAlarm(now time.Time, alarmType string, fx *effects.Effects) {
+func (w Work) clearAlarm(now time.Time, alarmType string, fx *agenda.Effects) {
 	if w.host.MayHaveAlarm(alarmType) {
 		w.recordAlarm(now, alarmType, "", series.Cleared.String(), fx)
 	}
 }
 
-func (w Work) recordAlarm(now time.Time, alarmType, text, status string, fx *effects.Effects) {
+func (w Work) recordAlarm(now time.Time, alarmType, text, status string, fx *agenda.Effects) {
 	alarm := mapping.Alarm{
 		Time: mapping.Time{At: now}, Type: alarmType, Text: text,
 		Severity: "MAJOR", Status: status, Count: 1, Lasting: true,
@@ -40,7 +40,7 @@ func (w Work) recordAlarm(now time.Time, alarmType, text, status string, fx *eff
 }
 
 // reportRejected raises the alarm for the instances of /25 that the server has rejected, or clears it if there are none.
-func (w Work) reportRejected(now time.Time, rejected []gateway.Refusal, fx *effects.Effects) {
+func (w Work) reportRejected(now time.Time, rejected []gateway.Refusal, fx *agenda.Effects) {
 	if len(rejected) == 0 {
 		w.clearAlarm(now, alarmRejected, fx)
 		return
@@ -50,7 +50,7 @@ func (w Work) reportRejected(now time.Time, rejected []gateway.Refusal, fx *effe
 	w.raiseAlarm(now, alarmRejected, text, fx)
 }
 
-func (w Work) reportAssumedOwners(now, since time.Time, deviceIDs []string, fx *effects.Effects) {
+func (w Work) reportAssumedOwners(now, since time.Time, deviceIDs []string, fx *agenda.Effects) {
 	text := fmt.Sprintf("The gateway reported a change of its end devices while values had been waiting since %s. "+
 		"If the gateway reassigned a prefix in that time, values may have been stored for the wrong end device. "+
 		"Affected end devices: %.500s.",
@@ -59,7 +59,7 @@ func (w Work) reportAssumedOwners(now, since time.Time, deviceIDs []string, fx *
 	fx.Fail(w.host.Record(now, &mapping.Result{Events: []mapping.Event{event}}, fx))
 }
 
-func (w Work) reportLostValues(now time.Time, prefix, why string, fx *effects.Effects) {
+func (w Work) reportLostValues(now time.Time, prefix, why string, fx *agenda.Effects) {
 	text := fmt.Sprintf("Values that the gateway sent for the end device prefix %.80q were not stored: %s.", prefix, why)
 	fx.Fail(w.host.ReportLoss(now, alarmValuesLost, text, fx))
 }

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/gateway"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
@@ -57,7 +56,7 @@ func (w Work) ObjectListReceived(now time.Time, objects []link.Object, restarted
 
 // Adopt begins to serve the end devices of a gateway that registered below format level 4, at which it was
 // stored as an ordinary device.
-func (w Work) Adopt(now time.Time, fx *effects.Effects) {
+func (w Work) Adopt(now time.Time, fx *agenda.Effects) {
 	if w.isGateway() || !w.host.Facts().Registered || !w.host.ListsGatewayObject() {
 		return
 	}
@@ -92,7 +91,7 @@ type Origin struct {
 
 // ValuesReceived compares the gateway's own values in a response or a notification with the directory. If they contain
 // all of /25 and are certain to be current, they replace the directory. Send.Admit does the comparison for a Send.
-func (w Work) ValuesReceived(now time.Time, values []lwm2m.Node, from Origin, fx *effects.Effects) {
+func (w Work) ValuesReceived(now time.Time, values []lwm2m.Node, from Origin, fx *agenda.Effects) {
 	if !slices.ContainsFunc(from.Paths, func(p lwm2m.Path) bool { return p.Contains(gateway.Path) }) {
 		if w.contradictsDirectory(values) {
 			w.outdate(now)

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/gateway"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
@@ -22,7 +21,7 @@ type check struct {
 }
 
 // sendCheck starts a check, and reports whether its Read has been sent.
-func (w Work) sendCheck(now time.Time, m *Member, op *operations.Operation, fx *effects.Effects) bool {
+func (w Work) sendCheck(now time.Time, m *Member, op *operations.Operation, fx *agenda.Effects) bool {
 	entry := w.entryAt(m.place)
 	if entry.Prefix == "" {
 		return false
@@ -32,7 +31,7 @@ func (w Work) sendCheck(now time.Time, m *Member, op *operations.Operation, fx *
 }
 
 // ended is the ReadHandler of a check.
-func (c check) ended(now time.Time, end agenda.End, response Response, fx *effects.Effects) {
+func (c check) ended(now time.Time, end agenda.End, response Response, fx *agenda.Effects) {
 	w := c.work
 	m := c.member
 	if !m.device.Status().Known || end.Unheard() {
@@ -57,7 +56,7 @@ func (c check) ended(now time.Time, end agenda.End, response Response, fx *effec
 }
 
 // succeed lets the waiting operation send its request at once, before any other end device has a turn.
-func (c check) succeed(now time.Time, fx *effects.Effects) {
+func (c check) succeed(now time.Time, fx *agenda.Effects) {
 	c.member.failedChecks = 0
 	if c.op != nil && !c.work.isOutdated() {
 		c.member.confirmed = now
@@ -66,7 +65,7 @@ func (c check) succeed(now time.Time, fx *effects.Effects) {
 }
 
 // fail counts a failed check, and fails the line of the waiting operation after too many of them.
-func (c check) fail(now time.Time, why string, fx *effects.Effects) {
+func (c check) fail(now time.Time, why string, fx *agenda.Effects) {
 	if c.op == nil {
 		return
 	}

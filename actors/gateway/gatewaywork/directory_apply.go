@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/gateway"
 	"dormouse/codec/ids"
 )
@@ -14,7 +13,7 @@ import (
 // for their owners. asked is when the server requested the instances, or zero if they came in a notification. via
 // describes the last message that has brought instances.
 func (w Work) applyDirectory(
-	now time.Time, instances []gateway.Instance, asked time.Time, via agenda.Delivery, fx *effects.Effects,
+	now time.Time, instances []gateway.Instance, asked time.Time, via agenda.Delivery, fx *agenda.Effects,
 ) {
 	directory := w.directory()
 	s := w.state()
@@ -47,7 +46,7 @@ func (w Work) applyDirectory(
 
 // removeUnlisted lets the end devices leave that the gateway no longer lists. It returns the places of all end devices
 // in the directory, including those that have left.
-func (w Work) removeUnlisted(now time.Time, listed []gateway.Instance, fx *effects.Effects) map[ids.Endpoint]uint16 {
+func (w Work) removeUnlisted(now time.Time, listed []gateway.Instance, fx *agenda.Effects) map[ids.Endpoint]uint16 {
 	places := map[ids.Endpoint]uint16{}
 	stays := map[ids.Endpoint]bool{}
 	for _, x := range listed {
@@ -65,7 +64,7 @@ func (w Work) removeUnlisted(now time.Time, listed []gateway.Instance, fx *effec
 
 // addListed enters the listed end devices in the directory, and returns the new ones for which there is no room.
 func (w Work) addListed(
-	now time.Time, listed []gateway.Instance, places map[ids.Endpoint]uint16, fx *effects.Effects,
+	now time.Time, listed []gateway.Instance, places map[ids.Endpoint]uint16, fx *agenda.Effects,
 ) (rejected []gateway.Refusal) {
 	for _, x := range listed {
 		id := w.host.EndDeviceID(x.DeviceID)
@@ -100,7 +99,7 @@ func (w Work) findPlace(id ids.Endpoint) (place uint16, obstacle string) {
 
 // join makes an end device's registration agree with its instance of /25. The end device registers again if its prefix
 // has changed, or if the gateway has registered since the last Read of /25. join must be called during a visit.
-func (w Work) join(now time.Time, m *Member, x *gateway.Instance, place uint16, fx *effects.Effects) {
+func (w Work) join(now time.Time, m *Member, x *gateway.Instance, place uint16, fx *agenda.Effects) {
 	if !m.device.Status().Known {
 		m.device.Create(now, x.DeviceID, fx)
 		w.putRelation(now, m.id, fx)
@@ -119,7 +118,7 @@ func (w Work) join(now time.Time, m *Member, x *gateway.Instance, place uint16, 
 
 // leave takes an end device's prefix away and ends its registration. The end device keeps its place. leave must be
 // called during a visit.
-func (w Work) leave(now time.Time, m *Member, why string, fx *effects.Effects) {
+func (w Work) leave(now time.Time, m *Member, why string, fx *agenda.Effects) {
 	w.directory().Set(gateway.Entry{ID: m.id, Place: m.place}, &fx.Batch)
 	m.device.Deregister(now, why, fx)
 }

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/gateway"
 	"dormouse/codec/coap"
 )
@@ -20,10 +19,10 @@ type DirectoryWork struct {
 func (w Work) Directory() DirectoryWork { return DirectoryWork{work: w} }
 
 // TimerFired implements agenda.Work.
-func (d DirectoryWork) TimerFired(now time.Time, fx *effects.Effects) { d.work.Adopt(now, fx) }
+func (d DirectoryWork) TimerFired(now time.Time, fx *agenda.Effects) { d.work.Adopt(now, fx) }
 
 // Next implements agenda.Work.
-func (d DirectoryWork) Next(now time.Time, fx *effects.Effects) bool {
+func (d DirectoryWork) Next(now time.Time, fx *agenda.Effects) bool {
 	w := d.work
 	switch {
 	case w.urgency() == agenda.Nothing || !w.state().Unread:
@@ -52,8 +51,8 @@ func (w Work) scheduleRead() {
 const whyNoFormat = "the gateway rejected all content formats"
 
 // readDirectory sends the Read of /25.
-func (w Work) readDirectory(asked time.Time, fx *effects.Effects) {
-	done := func(now time.Time, end agenda.End, response Response, fx *effects.Effects) {
+func (w Work) readDirectory(asked time.Time, fx *agenda.Effects) {
+	done := func(now time.Time, end agenda.End, response Response, fx *agenda.Effects) {
 		w.directoryReadEnded(now, asked, end, response, fx)
 	}
 	sent := w.host.Read(asked, agenda.Read{Path: gateway.Path, Resources: gateway.Resources}, done, fx)
@@ -64,7 +63,7 @@ func (w Work) readDirectory(asked time.Time, fx *effects.Effects) {
 
 // directoryReadEnded applies the response to the Read of /25. If it returns early, /25 is still unread, and Next sends
 // the Read again.
-func (w Work) directoryReadEnded(now, asked time.Time, end agenda.End, response Response, fx *effects.Effects) {
+func (w Work) directoryReadEnded(now, asked time.Time, end agenda.End, response Response, fx *agenda.Effects) {
 	values := response.Values(now, fx)
 	hasNoInstances := end.Is(coap.NotFound) && len(gateway.Listed(w.host.Registration().Objects)) == 0
 	if end.Unheard() || asked.Before(w.memory().lastChange) {
@@ -88,7 +87,7 @@ func (w Work) directoryReadEnded(now, asked time.Time, end agenda.End, response 
 }
 
 // directoryReadFailed delays the next Read of /25, and raises an alarm.
-func (w Work) directoryReadFailed(now time.Time, why string, fx *effects.Effects) {
+func (w Work) directoryReadFailed(now time.Time, why string, fx *agenda.Effects) {
 	w.state().Refused(now)
 	w.saveState()
 	w.raiseAlarm(now, alarmUnreadable, "The gateway's list of end devices (/25) cannot be read: "+why+

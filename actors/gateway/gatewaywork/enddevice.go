@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/gateway"
 	"dormouse/actors/history"
 	"dormouse/actors/operations"
@@ -21,7 +20,7 @@ type EndDevice interface {
 	Status() Status
 	// EndEvent starts the end device's next request if it has the turn, and writes what has changed.
 	// lastContact is Status.LastContact from before the end device's event. Such events may be nested.
-	EndEvent(now, lastContact time.Time, fx *effects.Effects) Outcome
+	EndEvent(now, lastContact time.Time, fx *agenda.Effects) Outcome
 	// Unload is called when the end device leaves memory because it has nothing left to do.
 	Unload()
 
@@ -38,18 +37,18 @@ type Lifecycle interface {
 	Tenant() string
 
 	// Create creates the records of a new end device, in the tenant of its gateway.
-	Create(now time.Time, deviceID string, fx *effects.Effects)
+	Create(now time.Time, deviceID string, fx *agenda.Effects)
 	// Register acts like a Register of the end device, with the parameters of the gateway's registration. If joins is
 	// true, it also records that the device has joined the gateway.
-	Register(now time.Time, x *gateway.Instance, place uint16, joins bool, fx *effects.Effects)
+	Register(now time.Time, x *gateway.Instance, place uint16, joins bool, fx *agenda.Effects)
 	// Update acts like an Update of the end device, with the parameters of the gateway's registration.
-	Update(now time.Time, objects []link.Object, fx *effects.Effects)
+	Update(now time.Time, objects []link.Object, fx *agenda.Effects)
 	// Deregister ends the registration, if there is one.
-	Deregister(now time.Time, why string, fx *effects.Effects)
+	Deregister(now time.Time, why string, fx *agenda.Effects)
 	// Release gives up the end device's name. Its tenant keeps its data.
-	Release(now time.Time, fx *effects.Effects)
+	Release(now time.Time, fx *agenda.Effects)
 	// Delete deletes all records of the end device, because another tenant takes its gateway's name.
-	Delete(now time.Time, fx *effects.Effects)
+	Delete(now time.Time, fx *agenda.Effects)
 }
 
 // Values stores what an end device reports.
@@ -60,12 +59,12 @@ type Values interface {
 	AdmitValues(values []lwm2m.Node) (code coap.Code, reason string)
 	// StoreSend stores the end device's part of a Send. If the values have waited for a Read of /25, heldSince is
 	// their arrival, and via describes the message that has ended the wait. Otherwise heldSince is zero.
-	StoreSend(now, heldSince time.Time, values []lwm2m.Node, via agenda.Delivery, fx *effects.Effects)
+	StoreSend(now, heldSince time.Time, values []lwm2m.Node, via agenda.Delivery, fx *agenda.Effects)
 	// StoreNotification decodes and stores a notification that has waited. m holds its payload and content format.
-	StoreNotification(now time.Time, waited *gateway.Message, m *coap.Message, via agenda.Delivery, fx *effects.Effects)
+	StoreNotification(now time.Time, waited *gateway.Message, m *coap.Message, via agenda.Delivery, fx *agenda.Effects)
 	// CheckSilence raises the alarm for a silent end device. If the gateway has been just as silent, it leaves the end
 	// device Overdue instead.
-	CheckSilence(now time.Time, fx *effects.Effects)
+	CheckSilence(now time.Time, fx *agenda.Effects)
 }
 
 // Requests follows the requests that the gateway sends for an end device.
@@ -80,14 +79,14 @@ type Requests interface {
 	// WakeUp begins a new wake-up, in which requests that got no response are sent again.
 	WakeUp()
 	// EndRequest passes the end of the request in progress to the end device.
-	EndRequest(now time.Time, end agenda.End, fx *effects.Effects)
+	EndRequest(now time.Time, end agenda.End, fx *agenda.Effects)
 	// AbandonRequest is EndRequest for a request that the server has stopped. It writes and sends nothing.
 	AbandonRequest(now time.Time, end agenda.End)
 	// PostponeOperations returns the operations that are EXECUTING to PENDING.
-	PostponeOperations(now time.Time, fx *effects.Effects)
+	PostponeOperations(now time.Time, fx *agenda.Effects)
 	// FailUnconfirmed fails the operation's current line, because the Device ID could not be verified. It does nothing
 	// if the operation has ended, or if that line does not change the end device.
-	FailUnconfirmed(now time.Time, op *operations.Operation, why string, fx *effects.Effects)
+	FailUnconfirmed(now time.Time, op *operations.Operation, why string, fx *agenda.Effects)
 }
 
 // Status describes an end device's endpoint at one moment.

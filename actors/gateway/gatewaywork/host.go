@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/gateway"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
@@ -39,9 +38,9 @@ type Gateway interface {
 	// Random returns a random number.
 	Random() uint32
 	// SetTimer makes sure that the endpoint's stored timer fires no later than at.
-	SetTimer(now, at time.Time, fx *effects.Effects)
+	SetTimer(now, at time.Time, fx *agenda.Effects)
 	// PlanObservations decides again what the server observes on the device.
-	PlanObservations(now time.Time, fx *effects.Effects)
+	PlanObservations(now time.Time, fx *agenda.Effects)
 }
 
 // Inventory finds end devices among the devices of the gateway's shard.
@@ -59,7 +58,7 @@ type Inventory interface {
 type Connection interface {
 	// Read sends a Read and reports whether it has. It cannot if the gateway has rejected all content formats. When the
 	// request ends, the host calls done, unless the server itself has stopped the request.
-	Read(now time.Time, r agenda.Read, done ReadHandler, fx *effects.Effects) bool
+	Read(now time.Time, r agenda.Read, done ReadHandler, fx *agenda.Effects) bool
 	// StopEndDeviceRequest stops the request in progress if it is an end device's, or a Read of one instance of /25.
 	StopEndDeviceRequest(now time.Time)
 	// AwaitsRestart reports whether the gateway is about to restart for a firmware update.
@@ -73,11 +72,11 @@ type Connection interface {
 // Reporter records alarms and events of the gateway.
 type Reporter interface {
 	// Record stores alarms and events.
-	Record(now time.Time, r *mapping.Result, fx *effects.Effects) error
+	Record(now time.Time, r *mapping.Result, fx *agenda.Effects) error
 	// MayHaveAlarm reports whether an alarm of this type may be open, or held back during maintenance.
 	MayHaveAlarm(alarmType string) bool
 	// ReportLoss logs that values were not stored, and raises an alarm even if the device is at its limit of alarms.
-	ReportLoss(now time.Time, alarmType, text string, fx *effects.Effects) error
+	ReportLoss(now time.Time, alarmType, text string, fx *agenda.Effects) error
 }
 
 // Role summarizes a gateway's state in its contact record, so that most messages need not read that state.
@@ -108,12 +107,12 @@ type Registration struct {
 }
 
 // A ReadHandler receives the end of a Read.
-type ReadHandler func(now time.Time, end agenda.End, response Response, fx *effects.Effects)
+type ReadHandler func(now time.Time, end agenda.End, response Response, fx *agenda.Effects)
 
 // Response interprets the end of a Read.
 type Response interface {
 	// Values decodes the values. It returns nil unless the Read has succeeded.
-	Values(now time.Time, fx *effects.Effects) []lwm2m.Node
+	Values(now time.Time, fx *agenda.Effects) []lwm2m.Node
 	// NoteRejectedFormat reports whether the gateway has rejected the content format for the first time. The host then
 	// remembers that, so the next Read asks for another format.
 	NoteRejectedFormat() bool

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/gateway"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
@@ -29,7 +28,7 @@ func (w Work) Heard(now time.Time) {
 
 // ReachabilityChanged marks the end devices as asleep if the gateway is suspended, disconnected or not registered, and
 // otherwise as awake.
-func (w Work) ReachabilityChanged(now time.Time, fx *effects.Effects) {
+func (w Work) ReachabilityChanged(now time.Time, fx *agenda.Effects) {
 	w.VisitAll(now, fx, func(m *Member) {
 		facts := w.host.Facts()
 		unreachable := facts.Suspended || facts.Disconnected || !w.host.Registration().Registered
@@ -56,12 +55,12 @@ func (w Work) HasEndDevicesOutside(tenant string) bool {
 }
 
 // Moved makes the end devices child devices of the gateway again, because a move to another tenant deletes all relations.
-func (w Work) Moved(now time.Time, fx *effects.Effects) {
+func (w Work) Moved(now time.Time, fx *agenda.Effects) {
 	w.VisitAll(now, fx, func(m *Member) { w.putRelation(now, m.id, fx) })
 }
 
 // Released releases the end devices together with the gateway's name. The tenant keeps them, as it keeps the gateway.
-func (w Work) Released(now time.Time, fx *effects.Effects) {
+func (w Work) Released(now time.Time, fx *agenda.Effects) {
 	w.VisitAll(now, fx, func(m *Member) {
 		w.leave(now, m, "the endpoint name of the gateway was released", fx)
 		m.device.Release(now, fx)
@@ -70,7 +69,7 @@ func (w Work) Released(now time.Time, fx *effects.Effects) {
 
 // Delete deletes the records that the device has as a gateway, and any remaining end devices. End devices remain only if
 // another tenant takes the name of a released gateway. The result is fx.Failed.
-func (w Work) Delete(now time.Time, fx *effects.Effects) error {
+func (w Work) Delete(now time.Time, fx *agenda.Effects) error {
 	w.VisitAll(now, fx, func(m *Member) { m.device.Delete(now, fx) })
 	if w.isGateway() {
 		w.host.Records().Drop(&fx.Batch)
@@ -91,14 +90,14 @@ func Restore(records gateway.Records, b *wire.Batch) (agenda.Due, error) {
 }
 
 // putRelation makes an end device a child device of the gateway. docs/formats/relations.md describes the records.
-func (w Work) putRelation(now time.Time, child ids.Endpoint, fx *effects.Effects) {
+func (w Work) putRelation(now time.Time, child ids.Endpoint, fx *agenda.Effects) {
 	stamp := binary.BigEndian.AppendUint64(nil, uint64(now.UnixMilli())<<16|uint64(uint16(w.host.Random())))
 	for _, key := range w.relationKeys(child) {
 		fx.Batch.Put(wire.ClassRelation, key, stamp)
 	}
 }
 
-func (w Work) deleteRelation(child ids.Endpoint, fx *effects.Effects) {
+func (w Work) deleteRelation(child ids.Endpoint, fx *agenda.Effects) {
 	for _, key := range w.relationKeys(child) {
 		fx.Batch.Delete(wire.ClassRelation, key)
 	}

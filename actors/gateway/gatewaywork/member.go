@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/gateway"
 	"dormouse/codec/ids"
 )
@@ -70,7 +69,7 @@ func (w Work) EachLoaded(f func(EndDevice)) {
 
 // Visit runs change as an event of an end device, inside the gateway's current event. Afterwards, it notes whether the
 // end device wants a turn. It does nothing if the gateway's event has already failed.
-func (w Work) Visit(now time.Time, m *Member, fx *effects.Effects, change func()) {
+func (w Work) Visit(now time.Time, m *Member, fx *agenda.Effects, change func()) {
 	if fx.Failed != nil {
 		return
 	}
@@ -96,7 +95,7 @@ func (w Work) Visit(now time.Time, m *Member, fx *effects.Effects, change func()
 }
 
 // awaitCommit keeps an end device in memory until its event is committed, and then unloads it if it has nothing to do.
-func (mem *memory) awaitCommit(m *Member, outcome Outcome, fx *effects.Effects) {
+func (mem *memory) awaitCommit(m *Member, outcome Outcome, fx *agenda.Effects) {
 	m.uncommitted++
 	recorded := 0
 	if outcome.Recorder != nil {
@@ -119,7 +118,7 @@ func (mem *memory) awaitCommit(m *Member, outcome Outcome, fx *effects.Effects) 
 }
 
 // forget frees the place of an end device that has been deleted.
-func (w Work) forget(m *Member, fx *effects.Effects) {
+func (w Work) forget(m *Member, fx *agenda.Effects) {
 	mem := w.memory()
 	w.directory().Set(gateway.Entry{Place: m.place}, &fx.Batch)
 	delete(mem.members, m.id)
@@ -130,7 +129,7 @@ func (w Work) forget(m *Member, fx *effects.Effects) {
 }
 
 // VisitAll visits every end device, including those that have left the gateway.
-func (w Work) VisitAll(now time.Time, fx *effects.Effects, change func(*Member)) {
+func (w Work) VisitAll(now time.Time, fx *agenda.Effects, change func(*Member)) {
 	if !w.isGateway() {
 		return
 	}
@@ -141,7 +140,7 @@ func (w Work) VisitAll(now time.Time, fx *effects.Effects, change func(*Member))
 }
 
 // VisitDue visits the end devices that have a request to send.
-func (w Work) VisitDue(now time.Time, fx *effects.Effects, change func(*Member)) {
+func (w Work) VisitDue(now time.Time, fx *agenda.Effects, change func(*Member)) {
 	if w.urgency() == agenda.Nothing {
 		return
 	}

@@ -3,7 +3,7 @@ package gatewaywork
 import (
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/codec/coap"
 )
 
@@ -29,7 +29,7 @@ func (w Work) OwnerOfToken(token []byte) *Member {
 
 // RouteResponse reports whether a response or a notification belongs to an end device. If so, it calls deliver during a
 // visit of that end device, unless the message must be ignored.
-func (w Work) RouteResponse(now time.Time, message *coap.Message, fx *effects.Effects, deliver func(*Member)) bool {
+func (w Work) RouteResponse(now time.Time, message *coap.Message, fx *agenda.Effects, deliver func(*Member)) bool {
 	m := w.OwnerOfToken(message.Token)
 	if m == nil || !message.Code.IsResponse() {
 		return false

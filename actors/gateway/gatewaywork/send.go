@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/gateway"
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
@@ -104,7 +103,7 @@ func (s *Send) Admit(now time.Time, own []lwm2m.Node, size int) (code coap.Code,
 }
 
 // Store stores the values of each end device. If some values must wait, it also stores the message m.
-func (s *Send) Store(now time.Time, m *coap.Message, via agenda.Delivery, fx *effects.Effects) {
+func (s *Send) Store(now time.Time, m *coap.Message, via agenda.Delivery, fx *agenda.Effects) {
 	w := s.work
 	for i, x := range s.EndDevices {
 		if owner := s.owners[i]; owner != nil {

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 )
 
 // A gateway has at most one request in progress, which is either its own or an end device's. The end devices take turns,
@@ -50,7 +49,7 @@ func (w Work) WakeUp() {
 }
 
 // Next implements agenda.Work. It gives the end devices their turns until one of them sends a request.
-func (w Work) Next(now time.Time, fx *effects.Effects) bool {
+func (w Work) Next(now time.Time, fx *agenda.Effects) bool {
 	if w.urgency() == agenda.Nothing || w.isOutdated() || w.host.AwaitsRestart(now) {
 		return false
 	}
@@ -59,7 +58,7 @@ func (w Work) Next(now time.Time, fx *effects.Effects) bool {
 
 // checkUnheard tests whether the gateway is still there, after the request of an end device was not acknowledged. It
 // reports whether it has sent a request.
-func (w Work) checkUnheard(now time.Time, fx *effects.Effects) bool {
+func (w Work) checkUnheard(now time.Time, fx *agenda.Effects) bool {
 	t := &w.memory().turns
 	m := t.unheard
 	t.unheard = nil
@@ -68,7 +67,7 @@ func (w Work) checkUnheard(now time.Time, fx *effects.Effects) bool {
 
 // offerTurns goes once around the places, starting after the one that had the last turn. It gives a turn either to the
 // silent end devices or to the others, and reports whether one of them has sent a request.
-func (w Work) offerTurns(now time.Time, silent bool, fx *effects.Effects) bool {
+func (w Work) offerTurns(now time.Time, silent bool, fx *agenda.Effects) bool {
 	t := &w.memory().turns
 	first := int(t.last) + 1
 	for i := range len(w.state().Due) {
@@ -89,7 +88,7 @@ func (w Work) offerTurns(now time.Time, silent bool, fx *effects.Effects) bool {
 }
 
 // giveTurn lets an end device send its next request, and reports whether a request is in progress afterwards.
-func (w Work) giveTurn(now time.Time, m *Member, fx *effects.Effects) bool {
+func (w Work) giveTurn(now time.Time, m *Member, fx *agenda.Effects) bool {
 	t := &w.memory().turns
 	t.holder = m
 	t.last = m.place
@@ -125,7 +124,7 @@ func (w Work) IsAwaited() bool {
 }
 
 // RequestEnded passes the end of an end device's request from the gateway to that end device.
-func (w Work) RequestEnded(now time.Time, m *Member, end agenda.End, fx *effects.Effects) {
+func (w Work) RequestEnded(now time.Time, m *Member, end agenda.End, fx *agenda.Effects) {
 	t := &w.memory().turns
 	t.at(m.place).silent = end.Lost()
 	if end.Unheard() {

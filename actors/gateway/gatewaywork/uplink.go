@@ -3,7 +3,7 @@ package gatewaywork
 import (
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/gateway"
 	"dormouse/actors/observe"
 	"dormouse/actors/operations"
@@ -44,7 +44,7 @@ func (u Uplink) TokenFor(random uint32) uint32 {
 
 // AwaitConfirmation must be called before a line of an operation changes the end device. Unless the gateway has just
 // shown the Device ID, it starts a check and reports that the line must wait. It fails the line if it cannot check.
-func (u Uplink) AwaitConfirmation(now time.Time, op *operations.Operation, fx *effects.Effects) (waits bool) {
+func (u Uplink) AwaitConfirmation(now time.Time, op *operations.Operation, fx *agenda.Effects) (waits bool) {
 	m := u.member()
 	if now.Sub(m.confirmed) < confirmationLifetime {
 		return false
@@ -70,7 +70,7 @@ func (u Uplink) AcceptsNotification(size int) bool {
 }
 
 // HoldNotification stores a notification undecoded, until the next Read of /25 shows which end device sent it.
-func (u Uplink) HoldNotification(arrival time.Time, o *observe.Observation, m *coap.Message, fx *effects.Effects) {
+func (u Uplink) HoldNotification(arrival time.Time, o *observe.Observation, m *coap.Message, fx *agenda.Effects) {
 	prefixes := []string{u.device.Membership().Prefix}
 	waiting := gateway.Message{Arrival: arrival, Prefixes: prefixes, Observed: u.id, Path: o.Paths[0], Accept: o.Format}
 	u.work.addWaiting(waiting, m, fx)

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/gateway"
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
@@ -32,7 +31,7 @@ func (w Work) CountWaiting() int {
 func (w Work) hasRoomToWait(size int) bool { return gateway.HasRoom(w.waitingMessages(), size) }
 
 // addWaiting completes waiting with its number and with the payload of m, stores it, and schedules a Read of /25.
-func (w Work) addWaiting(waiting gateway.Message, m *coap.Message, fx *effects.Effects) {
+func (w Work) addWaiting(waiting gateway.Message, m *coap.Message, fx *agenda.Effects) {
 	s := w.state()
 	mem := w.memory()
 	s.Last++
@@ -46,7 +45,7 @@ func (w Work) addWaiting(waiting gateway.Message, m *coap.Message, fx *effects.E
 
 // assignWaiting stores the waiting values for their owners, oldest first and with the time of their arrival. Values
 // continue to wait if only a later Read of /25 can show their owner.
-func (w Work) assignWaiting(now time.Time, change *gateway.Change, via agenda.Delivery, fx *effects.Effects) {
+func (w Work) assignWaiting(now time.Time, change *gateway.Change, via agenda.Delivery, fx *agenda.Effects) {
 	const whyLost = "the gateway's list of end devices (/25) does not show which end device they belong to"
 	s := w.state()
 	mem := w.memory()
@@ -84,7 +83,7 @@ func (w Work) assignWaiting(now time.Time, change *gateway.Change, via agenda.De
 // storeWaiting decodes a waiting message, and stores its values for the owners of the prefixes. The gateway will not
 // repeat the message, which has been acknowledged, so a value of the wrong type does not invalidate the other values.
 func (w Work) storeWaiting(
-	now time.Time, waited *gateway.Message, owners map[string]*Member, via agenda.Delivery, fx *effects.Effects,
+	now time.Time, waited *gateway.Message, owners map[string]*Member, via agenda.Delivery, fx *agenda.Effects,
 ) {
 	m := &coap.Message{Code: coap.Content, Payload: waited.Payload}
 	if waited.Format != lwm2m.FormatNone {

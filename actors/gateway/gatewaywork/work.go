@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/gateway"
 	"dormouse/codec/ids"
 )
@@ -54,7 +53,7 @@ func (w Work) urgency() agenda.Due { return w.host.Role().Due }
 
 // Commit implements agenda.Work. It postpones the operations of an end device whose request the gateway has stopped,
 // and writes the gateway's state.
-func (w Work) Commit(now time.Time, fx *effects.Effects) {
+func (w Work) Commit(now time.Time, fx *agenda.Effects) {
 	mem := w.existingMemory()
 	if mem == nil {
 		return
@@ -94,7 +93,7 @@ func (w Work) existingMemory() *memory {
 func (w Work) mustRead(err error) {
 	if err != nil {
 		id := uint64(w.host.Records().Gateway)
-		effects.Abort(fmt.Errorf("endpoint %016x: cannot read the gateway's stored end devices: %w", id, err))
+		agenda.Abort(fmt.Errorf("endpoint %016x: cannot read the gateway's stored end devices: %w", id, err))
 	}
 }
 

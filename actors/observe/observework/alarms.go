@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/observe/observework/autoobserve"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
@@ -27,7 +27,7 @@ var alarmKinds = [...]mapping.Alarm{
 
 // updateAlarms raises and clears the alarms about marked resources. An alarm whose text has changed is cleared and
 // raised again.
-func (w Work) updateAlarms(now time.Time, wanted *autoobserve.Wanted, steps []autoobserve.Step, fx *effects.Effects) {
+func (w Work) updateAlarms(now time.Time, wanted *autoobserve.Wanted, steps []autoobserve.Step, fx *agenda.Effects) {
 	r := w.record()
 	lacksRoom := slices.ContainsFunc(steps, func(s autoobserve.Step) bool { return s.NoRoom })
 	if r.History.IsEmpty() && !lacksRoom {

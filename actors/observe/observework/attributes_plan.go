@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/observe"
 	"dormouse/actors/observe/observework/autoobserve"
 	"dormouse/codec/lwm2m"
@@ -12,7 +12,7 @@ import (
 )
 
 // planAttributes has the attributes of each path written if they differ from those that are wanted.
-func (w Work) planAttributes(now time.Time, steps []autoobserve.Step, fx *effects.Effects) {
+func (w Work) planAttributes(now time.Time, steps []autoobserve.Step, fx *agenda.Effects) {
 	r := w.record()
 	planned := map[lwm2m.Path][]query.Attribute{}
 	for i := range steps {
@@ -62,7 +62,7 @@ func (r Record) isAutoObserved(p lwm2m.Path) bool {
 
 // wantAttributes combines the planned attributes with those of users in the entry a. It makes the entry Pending if the
 // device needs a request, unless that request is paused after a refusal.
-func (w Work) wantAttributes(now time.Time, a *Attributes, planned []query.Attribute, fx *effects.Effects) {
+func (w Work) wantAttributes(now time.Time, a *Attributes, planned []query.Attribute, fx *agenda.Effects) {
 	r := w.record()
 	manual := a.manualList()
 	current := a.list()

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/command"
 	"dormouse/actors/observe/observework/autoobserve"
 	"dormouse/codec/lwm2m"
@@ -23,7 +22,7 @@ type attributesTask struct {
 }
 
 // sendAttributes sends the next request for the entry with the index i.
-func (w Work) sendAttributes(now time.Time, i int, fx *effects.Effects) {
+func (w Work) sendAttributes(now time.Time, i int, fx *agenda.Effects) {
 	a := &(*w.record().Attributes)[i]
 	t := &attributesTask{}
 	write := a.removals()
@@ -42,7 +41,7 @@ func (w Work) sendAttributes(now time.Time, i int, fx *effects.Effects) {
 	w.host.Send(now, request, w.host.NewToken(), t, fx)
 }
 
-func (t *attributesTask) Answered(w Work, now time.Time, end agenda.End, fx *effects.Effects) {
+func (t *attributesTask) Answered(w Work, now time.Time, end agenda.End, fx *agenda.Effects) {
 	r := w.record()
 	i := slices.Index(*r.Attributes, t.sent)
 	if i < 0 || !isConclusive(end) {
@@ -79,9 +78,9 @@ func (t *attributesTask) Stopped(w Work, now time.Time, end agenda.End) {
 }
 
 // attributesFailed handles a request that has ended without setting the attributes of the path p.
-func (w Work) attributesFailed(now time.Time, p lwm2m.Path, key autoobserve.Key, end agenda.End, fx *effects.Effects) {
+func (w Work) attributesFailed(now time.Time, p lwm2m.Path, key autoobserve.Key, end agenda.End, fx *agenda.Effects) {
 	detail := "the attributes of " + p.String() + " could not be restored: " + end.Describe()
-	fx.AddNotice(effects.ObservationEnded, w.record().Name, detail)
+	fx.AddNotice(agenda.ObservationEnded, w.record().Name, detail)
 	w.noteAttributesRefused(now, key, end)
 }
 

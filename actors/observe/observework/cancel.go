@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/command"
 	"dormouse/actors/observe"
 	"dormouse/codec/exchange"
@@ -61,7 +60,7 @@ func (w Work) queueCancellation(o observe.Observation) {
 func (r Record) hasCancellations() bool { return r.History != nil && len(r.History.Cancels) > 0 }
 
 // sendCancellation takes the oldest cancellation from the queue, and sends it.
-func (w Work) sendCancellation(now time.Time, fx *effects.Effects) {
+func (w Work) sendCancellation(now time.Time, fx *agenda.Effects) {
 	history := w.editHistory()
 	o := history.Cancels[0]
 	history.Cancels = slices.Delete(history.Cancels, 0, 1)
@@ -75,5 +74,5 @@ func (w Work) sendCancellation(now time.Time, fx *effects.Effects) {
 // outcome is, the observation's next notification gets a Reset.
 type cancelTask struct{}
 
-func (cancelTask) Answered(Work, time.Time, agenda.End, *effects.Effects) {}
-func (cancelTask) Stopped(Work, time.Time, agenda.End)                    {}
+func (cancelTask) Answered(Work, time.Time, agenda.End, *agenda.Effects) {}
+func (cancelTask) Stopped(Work, time.Time, agenda.End)                   {}

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/command"
 	"dormouse/actors/observe"
 	"dormouse/actors/observe/observework/autoobserve"
@@ -84,7 +84,7 @@ func (c Commands) find(line *command.Line) int {
 // the Observe option establishes an observation. Any other response ends an existing one.
 func (c Commands) Observed(
 	now time.Time, line *command.Line, request *exchange.Request, token ids.Token, response *coap.Message,
-	fx *effects.Effects,
+	fx *agenda.Effects,
 ) {
 	w := c.w
 	i := c.find(line)
@@ -113,10 +113,10 @@ func (c Commands) Observed(
 }
 
 // add appends an observation of the paths of a line, and returns its index.
-func (c Commands) add(now time.Time, line *command.Line, fx *effects.Effects) int {
+func (c Commands) add(now time.Time, line *command.Line, fx *agenda.Effects) int {
 	r := c.w.record()
 	if len(*r.Observations) >= observe.MaxObservations {
-		fx.AddNotice(effects.ObservationEnded, r.Name, "the device has too many observations, so the oldest was dropped")
+		fx.AddNotice(agenda.ObservationEnded, r.Name, "the device has too many observations, so the oldest was dropped")
 		c.w.removeObservation(now, 0)
 	}
 	*r.Observations = append(*r.Observations, observe.Observation{
@@ -126,7 +126,7 @@ func (c Commands) add(now time.Time, line *command.Line, fx *effects.Effects) in
 }
 
 // Cancel removes the observation that a line cancels, if there is one. Its next notification gets a Reset.
-func (c Commands) Cancel(now time.Time, line *command.Line, fx *effects.Effects) {
+func (c Commands) Cancel(now time.Time, line *command.Line, fx *agenda.Effects) {
 	if i := c.find(line); i >= 0 {
 		c.cancel(now, i, fx)
 	}
@@ -134,7 +134,7 @@ func (c Commands) Cancel(now time.Time, line *command.Line, fx *effects.Effects)
 
 // cancel removes observation i for a user. If a user had made it, the plan may replace it. If the plan had made it, it
 // stays cancelled for a while.
-func (c Commands) cancel(now time.Time, i int, fx *effects.Effects) {
+func (c Commands) cancel(now time.Time, i int, fx *agenda.Effects) {
 	w := c.w
 	o := *w.observation(i)
 	w.removeObservation(now, i)
@@ -148,7 +148,7 @@ func (c Commands) cancel(now time.Time, i int, fx *effects.Effects) {
 // the line's path, and returns the request that tells the device so, with its token. If ok is false, there is nothing to
 // send, and the line's attributes have not been recorded.
 func (c Commands) CancelAfterWrite(
-	now time.Time, line *command.Line, d *command.Device, fx *effects.Effects,
+	now time.Time, line *command.Line, d *command.Device, fx *agenda.Effects,
 ) (request exchange.Request, token ids.Token, ok bool) {
 	i := c.find(line)
 	if i < 0 {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/command"
 	"dormouse/actors/observe/observework/autoobserve"
 	"dormouse/codec/lwm2m"
@@ -59,7 +59,7 @@ func (c Commands) attributesToWrite(line *command.Line) []query.Attribute {
 }
 
 // WroteAttributes handles the success of a writeattr line.
-func (c Commands) WroteAttributes(now time.Time, line *command.Line, fx *effects.Effects) {
+func (c Commands) WroteAttributes(now time.Time, line *command.Line, fx *agenda.Effects) {
 	c.recordWrite(line)
 	c.w.Replan(now, fx)
 }

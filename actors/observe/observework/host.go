@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/command"
 	"dormouse/actors/observe"
 	"dormouse/actors/observe/observework/autoobserve"
@@ -66,7 +65,7 @@ type Scheduler interface {
 	// Suspended reports whether the device or its tenant is suspended.
 	Suspended() bool
 	// SetTimer makes sure that the endpoint's stored timer fires no later than at.
-	SetTimer(now, at time.Time, fx *effects.Effects)
+	SetTimer(now, at time.Time, fx *agenda.Effects)
 	// AskAgain lets requests go to an always-online device although it has missed the last one.
 	AskAgain(now time.Time)
 }
@@ -85,11 +84,11 @@ type Reach struct {
 type Planner interface {
 	// Targets returns the resources that device types and alarm rules have marked for observation, and the extra paths
 	// that other kinds of work want observed.
-	Targets(now time.Time, fx *effects.Effects) (marked []devicetype.Marked, extra []lwm2m.Path)
+	Targets(now time.Time, fx *agenda.Effects) (marked []devicetype.Marked, extra []lwm2m.Path)
 	// ConfiguredPeriods reads the notification periods from the device's configuration.
 	ConfiguredPeriods() Periods
 	// RecordAlarms raises and clears alarms of the device.
-	RecordAlarms(now time.Time, alarms []mapping.Alarm, fx *effects.Effects) error
+	RecordAlarms(now time.Time, alarms []mapping.Alarm, fx *agenda.Effects) error
 }
 
 // Periods are the default pmin and pmax that an operator has configured for a device.
@@ -110,9 +109,9 @@ type Requester interface {
 	NewToken() ids.Token
 
 	// Send starts a request with the given token. The endpoint calls one method of task when the request ends.
-	Send(now time.Time, request exchange.Request, token ids.Token, task Task, fx *effects.Effects)
+	Send(now time.Time, request exchange.Request, token ids.Token, task Task, fx *agenda.Effects)
 	// Read is Send for a Read of p whose values are not stored. It returns false if no such request can be built.
-	Read(now time.Time, p lwm2m.Path, task Task, fx *effects.Effects) bool
+	Read(now time.Time, p lwm2m.Path, task Task, fx *agenda.Effects) bool
 	// InFlight returns the task of the request that Send has started, and the time at which it did. The task is nil if no
 	// such request is in progress.
 	InFlight() (task Task, since time.Time)
@@ -123,9 +122,9 @@ type Receiver interface {
 	// IsDiskFull reports whether notifications are currently left unacknowledged for lack of space.
 	IsDiskFull() bool
 	// StoreResponse stores the values in the response to the request for observation i.
-	StoreResponse(now time.Time, i int, response *coap.Message, via agenda.Delivery, fx *effects.Effects)
+	StoreResponse(now time.Time, i int, response *coap.Message, via agenda.Delivery, fx *agenda.Effects)
 	// ValueRefused drops last known values if the error code says that the device no longer offers them.
-	ValueRefused(paths []lwm2m.Path, code coap.Code, fx *effects.Effects)
+	ValueRefused(paths []lwm2m.Path, code coap.Code, fx *agenda.Effects)
 	// DropBlocks stops fetching the remaining blocks of the last notification of observation i, and reports its loss.
 	DropBlocks(now time.Time, i int)
 	// Removed reports that observation i has been removed, so that the indexes of the later ones have decreased.

@@ -3,7 +3,7 @@ package observework
 import (
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/observe"
 	"dormouse/actors/observe/observework/autoobserve"
 	"dormouse/actors/observe/renewal"
@@ -74,7 +74,7 @@ func (w Work) NoteOvertaken(i int, m *coap.Message) {
 // EndedByDevice handles the notification m with which the device has ended observation i. An observation that a user
 // has made is over, unless the cause is temporary or an end device may have left its gateway. Any other observation is
 // requested again after a pause.
-func (w Work) EndedByDevice(now time.Time, i int, m *coap.Message, fx *effects.Effects) {
+func (w Work) EndedByDevice(now time.Time, i int, m *coap.Message, fx *agenda.Effects) {
 	o := w.observation(i)
 	mayHaveLeft := w.host.Status().IsEndDevice && m.Code == coap.NotFound
 	switch {

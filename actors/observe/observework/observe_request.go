@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/command"
 	"dormouse/actors/observe"
 	"dormouse/actors/observe/observework/autoobserve"
@@ -62,12 +61,12 @@ func (w Work) keepsToken(i int) bool {
 }
 
 // sendObserve requests the Pending observation i. Its token is committed before the request leaves.
-func (w Work) sendObserve(now time.Time, i int, fx *effects.Effects) {
+func (w Work) sendObserve(now time.Time, i int, fx *agenda.Effects) {
 	o := w.observation(i)
 	w.host.RecordChanged()
 	request, err := Request(o, o.Format, w.host.Device(now))
 	if err != nil {
-		fx.AddNotice(effects.ObservationEnded, w.record().Name, err.Error())
+		fx.AddNotice(agenda.ObservationEnded, w.record().Name, err.Error())
 		if o.Auto {
 			w.noteRefused(now, i, autoobserve.Refusal{At: now, Reason: autoobserve.Rejected}, 0)
 			w.Replan(now, fx)
@@ -84,7 +83,7 @@ func (w Work) sendObserve(now time.Time, i int, fx *effects.Effects) {
 	w.host.Send(now, request, o.Token, &observeTask{token: o.Token, format: request.Accept}, fx)
 }
 
-func (t *observeTask) Answered(w Work, now time.Time, end agenda.End, fx *effects.Effects) {
+func (t *observeTask) Answered(w Work, now time.Time, end agenda.End, fx *agenda.Effects) {
 	i := w.observations().ByToken(t.token[:])
 	if i < 0 || !isConclusive(end) {
 		return // the observation stays Pending, and is requested again when the device is next heard
@@ -144,8 +143,8 @@ func (w Work) switchFormat(now time.Time, o *observe.Observation, asked lwm2m.Fo
 }
 
 // observeFailed handles a request that has ended without establishing observation i.
-func (w Work) observeFailed(now time.Time, i int, end agenda.End, fx *effects.Effects) {
-	fx.AddNotice(effects.ObservationEnded, w.record().Name, "the observation could not be restored: "+end.Describe())
+func (w Work) observeFailed(now time.Time, i int, end agenda.End, fx *agenda.Effects) {
+	fx.AddNotice(agenda.ObservationEnded, w.record().Name, "the observation could not be restored: "+end.Describe())
 	switch {
 	case end.Succeeded():
 		w.host.StoreResponse(now, i, &end.Response, end.Delivery, fx)
@@ -186,7 +185,7 @@ func mayStillObserve(r *autoobserve.Refusal) bool {
 // observation.
 type probeTask struct{ key autoobserve.Key }
 
-func (t *probeTask) Answered(w Work, now time.Time, end agenda.End, fx *effects.Effects) {
+func (t *probeTask) Answered(w Work, now time.Time, end agenda.End, fx *agenda.Effects) {
 	if !end.Lost() {
 		w.editHistory().ReadEnded(t.key, end.Succeeded())
 	}

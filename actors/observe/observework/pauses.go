@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/observe"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -53,7 +52,7 @@ func isTemporary(code coap.Code) bool {
 // pauseObservation keeps the Pending observation i from being requested before the given time. During the pause its
 // mark is nextRegister, so the device's messages cost no more than those of other devices. The stored timer ends the
 // pause.
-func (w Work) pauseObservation(now time.Time, i int, until time.Time, fx *effects.Effects) {
+func (w Work) pauseObservation(now time.Time, i int, until time.Time, fx *agenda.Effects) {
 	mark := observe.Mark{At: until, Renewal: w.mark(i).Renewal}
 	if w.mark(i).Sequence == requested {
 		mark.Sequence = requested

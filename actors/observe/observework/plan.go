@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/firmware"
 	"dormouse/actors/observe"
 	"dormouse/actors/observe/observework/autoobserve"
@@ -16,7 +16,7 @@ import (
 
 // Replan brings the observations, the attributes and the alarms about them up to date with the plan of package
 // autoobserve. It sends no request: Next does that for whatever is Pending afterwards.
-func (w Work) Replan(now time.Time, fx *effects.Effects) {
+func (w Work) Replan(now time.Time, fx *agenda.Effects) {
 	wanted, steps := w.followPlan(now, fx)
 	if wanted == nil || w.dueObservation(now) >= 0 || w.dueAttributes() >= 0 {
 		return // the alarms wait for the device's responses
@@ -31,11 +31,11 @@ func (w Work) Replan(now time.Time, fx *effects.Effects) {
 }
 
 // ReplanWithoutAlarms is Replan, but leaves the alarms as they are.
-func (w Work) ReplanWithoutAlarms(now time.Time, fx *effects.Effects) { w.followPlan(now, fx) }
+func (w Work) ReplanWithoutAlarms(now time.Time, fx *agenda.Effects) { w.followPlan(now, fx) }
 
 // followPlan makes the plan, and edits the observations and attributes to match it. It returns the plan's input and its
 // steps, or nil if there is nothing to plan.
-func (w Work) followPlan(now time.Time, fx *effects.Effects) (*autoobserve.Wanted, []autoobserve.Step) {
+func (w Work) followPlan(now time.Time, fx *agenda.Effects) (*autoobserve.Wanted, []autoobserve.Step) {
 	r := w.record()
 	if !r.Registered {
 		return nil, nil
@@ -85,7 +85,7 @@ type plannedSteps map[lwm2m.Path]*autoobserve.Step
 func (p plannedSteps) hasDropped(o *observe.Observation) bool { return o.Auto && p[o.Paths[0]] == nil }
 
 // planObservations adds the observations that the plan has, and ends those that it no longer has.
-func (w Work) planObservations(now time.Time, steps []autoobserve.Step, fx *effects.Effects) {
+func (w Work) planObservations(now time.Time, steps []autoobserve.Step, fx *agenda.Effects) {
 	planned := plannedSteps{}
 	for i := range steps {
 		if s := &steps[i]; !s.Covered && (!s.NoRoom || s.Probe) {
@@ -123,7 +123,7 @@ func (w Work) planObservations(now time.Time, steps []autoobserve.Step, fx *effe
 
 // schedulePending gives each wanted Pending observation the pause that the history of refusals demands. It returns the
 // paths of the observations that are expected soon, because they are due or the device was only busy.
-func (w Work) schedulePending(now time.Time, planned plannedSteps, fx *effects.Effects) (coming []lwm2m.Path) {
+func (w Work) schedulePending(now time.Time, planned plannedSteps, fx *agenda.Effects) (coming []lwm2m.Path) {
 	for i := range w.observations() {
 		o := w.observation(i)
 		if !o.Pending || planned.hasDropped(o) {

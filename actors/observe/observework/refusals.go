@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/observe"
 	"dormouse/actors/observe/observework/autoobserve"
 	"dormouse/codec/exchange"
@@ -18,7 +17,7 @@ func (w Work) editHistory() *autoobserve.History {
 }
 
 // ForgetRefusals starts the plan afresh for a device that runs new firmware.
-func (w Work) ForgetRefusals(now time.Time, fx *effects.Effects) {
+func (w Work) ForgetRefusals(now time.Time, fx *agenda.Effects) {
 	if !w.history().IsEmpty() {
 		w.editHistory().Refusals = nil
 		w.Replan(now, fx)

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/observe"
 	"dormouse/actors/observe/renewal"
 	"dormouse/codec/exchange"
@@ -31,7 +30,7 @@ func (w Work) renewalFacts(now time.Time) renewal.Facts {
 }
 
 // TimerFired implements agenda.Work.
-func (w Work) TimerFired(now time.Time, _ *effects.Effects) {
+func (w Work) TimerFired(now time.Time, _ *agenda.Effects) {
 	if w.host.Status().Registered && len(w.marks()) > 0 {
 		w.copyPeriodsToMarks(now) // releases before 0.4.0 stored marks without a period
 	}
@@ -39,7 +38,7 @@ func (w Work) TimerFired(now time.Time, _ *effects.Effects) {
 
 // RenewQuiet is called in each event, before the endpoint chooses its next request. It makes the observations Pending
 // whose renewal is due, and sets the timer for the others.
-func (w Work) RenewQuiet(now time.Time, fx *effects.Effects) {
+func (w Work) RenewQuiet(now time.Time, fx *agenda.Effects) {
 	marks := w.marks()
 	if len(marks) == 0 || !w.host.Status().Registered {
 		return
@@ -83,7 +82,7 @@ func startLearning(m *observe.Mark, facts *renewal.Facts) {
 }
 
 // renewIfDue advances the state s of observation i, which is not being renewed yet.
-func (w Work) renewIfDue(now time.Time, i int, s *renewal.State, facts *renewal.Facts, fx *effects.Effects) {
+func (w Work) renewIfDue(now time.Time, i int, s *renewal.State, facts *renewal.Facts, fx *agenda.Effects) {
 	w.watchListeningDevice(s, facts, fx)
 	before := *s
 	isDue := s.Advance(facts)
@@ -104,7 +103,7 @@ func (w Work) renewIfDue(now time.Time, i int, s *renewal.State, facts *renewal.
 
 // watchListeningDevice plans a renewal if a device that listens has been quiet for too long, and otherwise sets the timer
 // for the next look.
-func (w Work) watchListeningDevice(s *renewal.State, facts *renewal.Facts, fx *effects.Effects) {
+func (w Work) watchListeningDevice(s *renewal.State, facts *renewal.Facts, fx *agenda.Effects) {
 	now := facts.Now
 	pacer := w.host.Reach(now).Pacer
 	switch {
@@ -126,7 +125,7 @@ func IsTimerLate(now, timer time.Time, marks []observe.Mark) bool {
 
 // repeatRenewal has an unanswered renewal sent again if a handshake has called for that, or sets the timer for the time
 // of that repetition.
-func (w Work) repeatRenewal(now time.Time, s *renewal.State, fx *effects.Effects) {
+func (w Work) repeatRenewal(now time.Time, s *renewal.State, fx *agenda.Effects) {
 	isDue := s.Repeat(now)
 	if isDue {
 		w.host.AskAgain(now) // unless the device has sent a message, which has already led to the request
@@ -137,7 +136,7 @@ func (w Work) repeatRenewal(now time.Time, s *renewal.State, fx *effects.Effects
 }
 
 // setRenewalTimer sets the timer if no message from the device can be relied on to bring the next decision.
-func (w Work) setRenewalTimer(s *renewal.State, facts *renewal.Facts, fx *effects.Effects) {
+func (w Work) setRenewalTimer(s *renewal.State, facts *renewal.Facts, fx *agenda.Effects) {
 	now, isEndDevice, neverSleeps := facts.Now, w.host.Status().IsEndDevice, facts.Window == 0
 	if at := s.RenewAt(facts); !at.IsZero() {
 		reach := w.host.Reach(now)
@@ -159,7 +158,7 @@ func (w Work) setRenewalTimer(s *renewal.State, facts *renewal.Facts, fx *effect
 // Commit implements agenda.Work. It keeps the timer set while a renewal is in flight to a device that never sleeps. The
 // retransmissions exist only in memory, so after a restart it is the timer that has the request sent again. Except for
 // one early check, the timer allows for the pause that follows an unanswered request.
-func (w Work) Commit(now time.Time, fx *effects.Effects) {
+func (w Work) Commit(now time.Time, fx *agenda.Effects) {
 	task, since := w.host.InFlight()
 	t, isObserve := task.(*observeTask)
 	if !isObserve || !w.host.Reach(now).AlwaysOnline {

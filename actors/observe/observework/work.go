@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/agenda/effects"
 	"dormouse/actors/observe"
 	"dormouse/actors/observe/observework/autoobserve"
 	"dormouse/codec/link"
@@ -24,7 +23,7 @@ func New(host Host) Work { return Work{host: host} }
 // A Task handles the end of one request of the work.
 type Task interface {
 	// Answered is called when the exchange has ended, with or without a response.
-	Answered(w Work, now time.Time, end agenda.End, fx *effects.Effects)
+	Answered(w Work, now time.Time, end agenda.End, fx *agenda.Effects)
 	// Stopped is called instead if the server has ended the request. It can only change the records.
 	Stopped(w Work, now time.Time, end agenda.End)
 }
@@ -41,7 +40,7 @@ func (w Work) Due(time.Time) agenda.Due { return agenda.Awaited.If(w.host.Status
 
 // Next implements agenda.Work. Cancellations go first, because they free room on the device. Attributes precede
 // observations, so that an observation starts with its attributes in effect.
-func (w Work) Next(now time.Time, fx *effects.Effects) bool {
+func (w Work) Next(now time.Time, fx *agenda.Effects) bool {
 	if !w.host.Status().HasPending {
 		return false
 	}
@@ -67,7 +66,7 @@ func (w Work) Next(now time.Time, fx *effects.Effects) bool {
 
 // Restart is called during a Register, at which the device may have forgotten all observations and attributes. It makes
 // them Pending, ends their pauses, and updates the plan.
-func (w Work) Restart(now time.Time, fx *effects.Effects) {
+func (w Work) Restart(now time.Time, fx *agenda.Effects) {
 	r := w.record()
 	for i := range *r.Observations {
 		(*r.Observations)[i].Pending = true
@@ -126,7 +125,7 @@ func (w Work) DropUnlisted(now time.Time, list *link.ObjectList) {
 
 // ObjectsChanged is called after the device's object list has changed. The device may now accept requests that it has
 // rejected before. The caller saves the registration record.
-func (w Work) ObjectsChanged(now time.Time, fx *effects.Effects) {
+func (w Work) ObjectsChanged(now time.Time, fx *agenda.Effects) {
 	w.history().Hasten()
 	w.Replan(now, fx)
 }

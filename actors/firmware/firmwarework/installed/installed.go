@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
@@ -29,11 +29,11 @@ type Host interface {
 	SetDoubts(Doubts)
 
 	// RecordAlarm raises or clears the alarm of the given type.
-	RecordAlarm(now time.Time, alarmType string, a mapping.Alarm, fx *effects.Effects)
+	RecordAlarm(now time.Time, alarmType string, a mapping.Alarm, fx *agenda.Effects)
 	// MayHaveAlarms reports, without reading the alarms, whether any alarm may be open or held back by maintenance.
 	MayHaveAlarms() bool
 	// HasAlarm reports whether an alarm whose type has the given prefix is open or held back by maintenance.
-	HasAlarm(typePrefix string, fx *effects.Effects) bool
+	HasAlarm(typePrefix string, fx *agenda.Effects) bool
 
 	// PlanPackagesRead plans a Read of object 9. It returns false if the server does not read that object.
 	PlanPackagesRead() bool

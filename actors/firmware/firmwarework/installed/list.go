@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/actors/firmware"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
@@ -52,7 +52,7 @@ func (m *Message) covers(instance lwm2m.Path) bool {
 // FollowMessage updates the software list from the values of a message. An instance that the response to a Read omits
 // is removed from the list, unless the response has no values of that object at all and the device's registration
 // contradicts it. A package that is in doubt after a restore needs stronger evidence; see unclearInstances.
-func (t Tracker) FollowMessage(now time.Time, m *Message, fx *effects.Effects) {
+func (t Tracker) FollowMessage(now time.Time, m *Message, fx *agenda.Effects) {
 	unclear := t.unclearInstances(m)
 	usable := m.News
 	if len(unclear) > 0 {
@@ -95,7 +95,7 @@ func (t Tracker) mayHaveVanished(instance lwm2m.Path) bool {
 // FollowObjectList removes the entries of the software list whose instances a new object list lacks. isRemoved reports
 // whether the previous object list had a path that the new one lacks. Apart from that, an object list that names an
 // object without any instance says nothing about the object's instances.
-func (t Tracker) FollowObjectList(now time.Time, isRemoved func(lwm2m.Path) bool, fx *effects.Effects) {
+func (t Tracker) FollowObjectList(now time.Time, isRemoved func(lwm2m.Path) bool, fx *agenda.Effects) {
 	d := t.host.Device()
 	if !strings.Contains(d.Fragments, platform.SoftwareListFragment) {
 		return
@@ -110,7 +110,7 @@ func (t Tracker) FollowObjectList(now time.Time, isRemoved func(lwm2m.Path) bool
 }
 
 // updateList enters values into the software list, and removes the instances for which isGone returns true.
-func (t Tracker) updateList(now time.Time, values []lwm2m.Node, isGone func(lwm2m.Path) bool, fx *effects.Effects) {
+func (t Tracker) updateList(now time.Time, values []lwm2m.Node, isGone func(lwm2m.Path) bool, fx *agenda.Effects) {
 	before := fragment(t.host.Device().Fragments, platform.SoftwareListFragment)
 	after := firmware.UpdateInventory(before, values, isGone)
 	if after != nil {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/agenda/effects"
+	"dormouse/actors/agenda"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/internal/domain/devicetype/mapping"
@@ -19,7 +19,7 @@ const missingPackageAlarm = "dormouse_SoftwareMissing_"
 
 // RaiseMissingPackage raises the alarm for the named package, unless the name is empty or the device's software list
 // has the package.
-func (t Tracker) RaiseMissingPackage(now time.Time, name string, fx *effects.Effects) {
+func (t Tracker) RaiseMissingPackage(now time.Time, name string, fx *agenda.Effects) {
 	if name == "" || hasPackage(t.software(), name) {
 		return
 	}
@@ -35,7 +35,7 @@ func (t Tracker) RaiseMissingPackage(now time.Time, name string, fx *effects.Eff
 // A package that has left the list normally needs no alarm, because the update that uninstalls it raises one if it
 // fails. But if a restore has ended that update, only this change shows that it has run after the backup. The package
 // may then run in another instance, so the alarm waits for a Read of the instances that the device lists.
-func (t Tracker) followMissingPackages(now time.Time, before []platform.InstalledSoftware, fx *effects.Effects) {
+func (t Tracker) followMissingPackages(now time.Time, before []platform.InstalledSoftware, fx *agenda.Effects) {
 	after := t.software()
 	for _, s := range after {
 		if s.Type == platform.SoftwareOfPackage && !hasPackage(before, s.Name) && t.host.MayHaveAlarms() {
@@ -54,7 +54,7 @@ func (t Tracker) followMissingPackages(now time.Time, before []platform.Installe
 
 // ReportDoubtedPackages raises the alarm for each doubted package that has left the software list, and ends the doubt
 // about it. The caller must know all instances of object 9, or be unable to learn more about them.
-func (t Tracker) ReportDoubtedPackages(now time.Time, fx *effects.Effects) {
+func (t Tracker) ReportDoubtedPackages(now time.Time, fx *agenda.Effects) {
 	t.endDoubts(func(name string) bool {
 		isGone := !hasPackage(t.software(), name)
 		if isGone {
@@ -66,6 +66,6 @@ func (t Tracker) ReportDoubtedPackages(now time.Time, fx *effects.Effects) {
 
 // MayMissPackage reports whether a package is in doubt, or an alarm about a missing package is open or waits for the
 // end of the device's maintenance.
-func (t Tracker) MayMissPackage(fx *effects.Effects) bool {
+func (t Tracker) MayMissPackage(fx *agenda.Effects) bool {
 	return t.HasDoubts() || t.host.HasAlarm(missingPackageAlarm, fx)
 }

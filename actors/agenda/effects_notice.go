@@ -1,4 +1,4 @@
-package effects
+package agenda
 
 import (
 	"dormouse/codec/ids"
@@ -38,8 +38,8 @@ type Refused struct {
 type NoticeKind uint8
 
 const (
-	Registered NoticeKind = iota + 1
-	Replaced              // a full Register ended the registration before it
+	DeviceRegistered NoticeKind = iota + 1
+	Replaced                    // a full Register ended the registration before it
 	Updated
 	Deregistered
 	Expired
@@ -83,7 +83,7 @@ const (
 )
 
 var noticeNames = [noticeKinds]string{
-	Registered: "registered", Replaced: "replaced", Updated: "updated", Deregistered: "deregistered",
+	DeviceRegistered: "registered", Replaced: "replaced", Updated: "updated", Deregistered: "deregistered",
 	Expired: "expired", RegisterRefused: "register_refused", UpdateRefused: "update_refused",
 	Duplicate: "duplicate", Notified: "notified", NotificationOld: "notification_old",
 	NotificationBad: "notification_bad", ObservationEnded: "observation_ended", Sent: "sent",

@@ -1,6 +1,4 @@
-// Package effects defines the result of an event that an endpoint handles: what must be written, sent, replied and
-// logged. The endpoint, its connection and its kinds of work only add to an Effects value. The shell carries it out.
-package effects
+package agenda
 
 import (
 	"time"

@@ -1,4 +1,4 @@
-package effects
+package agenda
 
 import (
 	"errors"
@@ -17,7 +17,7 @@ func TestAbortFailsTheEvent(t *testing.T) {
 		"after an error of a read": {fail: disk, abort: damaged, want: disk, isCutShort: true},
 	} {
 		var fx Effects
-		isCutShort := Run(&fx, func() {
+		isCutShort := RunHandler(&fx, func() {
 			fx.Fail(c.fail)
 			Abort(c.abort)
 		})
@@ -33,5 +33,5 @@ func TestOtherPanicsPassThroughRun(t *testing.T) {
 			t.Errorf("recovered %v", r)
 		}
 	}()
-	Run(new(Effects), func() { panic("bug") })
+	RunHandler(new(Effects), func() { panic("bug") })
 }

@@ -1,4 +1,4 @@
-package effects
+package agenda
 
 import (
 	"time"

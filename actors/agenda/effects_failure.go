@@ -1,4 +1,4 @@
-package effects
+package agenda
 
 import "errors"
 
@@ -41,9 +41,9 @@ func UndoOnFailure(undo func(), fx *Effects) {
 	})
 }
 
-// Run calls handle, and reports whether handle was cut short by Abort. It has then called Fail, and the functions that
+// RunHandler calls handle, and reports whether handle was cut short by Abort. It has then called Fail, and the functions that
 // were passed to UndoOnFailure. Other panics pass through.
-func Run(fx *Effects, handle func()) (isAborted bool) {
+func RunHandler(fx *Effects, handle func()) (isAborted bool) {
 	defer func() {
 		r := recover()
 		var a aborted

@@ -1,4 +1,4 @@
-package backoff
+package agenda
 
 import (
 	"strconv"
@@ -7,7 +7,7 @@ import (
 )
 
 func TestCountsAreBoundedAndExpire(t *testing.T) {
-	var list Counts
+	var list BackoffCounts
 	now := time.Unix(18e8, 0)
 	for i := range maxCounts + 1 {
 		list.Add(now, strconv.Itoa(i), 3)
@@ -17,7 +17,7 @@ func TestCountsAreBoundedAndExpire(t *testing.T) {
 		request string
 		after   time.Duration
 		want    uint8
-	}{{"0", 0, 0}, {"2", 0, 3}, {"2", Pause, 0}, {"1", Pause, MaxRefusals}} {
+	}{{"0", 0, 0}, {"2", 0, 3}, {"2", BackoffPause, 0}, {"1", BackoffPause, MaxRefusals}} {
 		if got := list.Of(now.Add(c.after), c.request).N; got != c.want {
 			t.Errorf("%+v: %d", c, got)
 		}
