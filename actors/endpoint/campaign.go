@@ -6,7 +6,6 @@ import (
 	"dormouse/actors/agenda"
 	"dormouse/actors/campaign"
 	"dormouse/actors/campaign/campaignwork"
-	"dormouse/actors/campaign/campaignwork/participation"
 	"dormouse/actors/desired"
 	"dormouse/actors/firmware"
 	"dormouse/actors/operations"
@@ -63,11 +62,11 @@ func (h campaignHost) Contact(now time.Time) campaignwork.Contact {
 	return c
 }
 
-func (h campaignHost) Availability(now time.Time) participation.Device {
+func (h campaignHost) Availability(now time.Time) campaignwork.PartDevice {
 	e, node, outages := h.e, h.e.shard.Env.Settings(), h.e.shard.Served.Outages
 	rhythm := e.at.Rhythm(node, outages)
 	rhythm.Silence = time.Duration(max(e.reg().RequiredMinutes(), 0)) * time.Minute
-	return participation.Device{
+	return campaignwork.PartDevice{
 		Listens: e.mayAsk(now), AlwaysOn: e.at.online(node), Suspended: e.Suspended(), Registered: e.at.Registered,
 		SignedOff: !e.at.Registered && e.at.SignedOff && e.at.awakeFor(node) == 0,
 		LastHeard: e.at.LastContact, MissedAt: rhythm.MissedAt(), Defer: outages.Defer,
@@ -91,7 +90,7 @@ func (q campaignOperations) Admit(now time.Time, text string) error {
 	return q.e.admit(now, &Submit{Text: text})
 }
 
-func (q campaignOperations) Create(now time.Time, c participation.Command, fx *Effects) *operations.Operation {
+func (q campaignOperations) Create(now time.Time, c campaignwork.PartCommand, fx *Effects) *operations.Operation {
 	return q.e.newOperation(now, &Submit{Text: c.Text, Extra: c.Extra, Creator: c.Creator}, fx)
 }
 

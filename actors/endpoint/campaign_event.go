@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"dormouse/actors/campaign"
-	"dormouse/actors/campaign/campaignwork/participation"
+	"dormouse/actors/campaign/campaignwork"
 	"dormouse/actors/operations"
 	"dormouse/actors/replacement"
 	"dormouse/codec/ids"
@@ -69,7 +69,7 @@ func (ev *JoinCampaign) join(e *Endpoint, now time.Time, fx *Effects) (created b
 		s.Text = text
 		return e.newOperation(now, s, fx)
 	}
-	c := participation.Command{Text: s.Text, Extra: s.Extra, Creator: s.Creator}
+	c := campaignwork.PartCommand{Text: s.Text, Extra: s.Extra, Creator: s.Creator}
 	return e.campaigns().Join(now, ev.Terms, c, create, fx)
 }
 

@@ -1,7 +1,7 @@
 package endpoint
 
 import (
-	"dormouse/actors/campaign/campaignwork/participation"
+	"dormouse/actors/campaign/campaignwork"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -30,10 +30,10 @@ func CampaignAwaited(s State, shards ids.Shards, id ids.Endpoint, op ids.Operati
 	return campaign, err
 }
 
-func loadParts(s State, shard ids.Shard, id ids.Endpoint) ([]*participation.Part, error) {
+func loadParts(s State, shard ids.Shard, id ids.Endpoint) ([]*campaignwork.Part, error) {
 	raw, found, err := s.Get(shard, wire.ClassCampaigns, wire.EndpointKey(id), nil)
 	if err != nil || !found {
 		return nil, err
 	}
-	return participation.Parse(raw)
+	return campaignwork.ParseParts(raw)
 }

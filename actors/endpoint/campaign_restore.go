@@ -3,7 +3,7 @@ package endpoint
 import (
 	"slices"
 
-	"dormouse/actors/campaign/campaignwork/participation"
+	"dormouse/actors/campaign/campaignwork"
 	"dormouse/actors/firmware"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -22,14 +22,14 @@ func RestoreCampaigns(s State, shard ids.Shard, id ids.Endpoint, b *wire.Batch) 
 		return err
 	}
 	// A damaged record is reported when the device is used, and must not stop the restore.
-	parts, _ := participation.Parse(record)
+	parts, _ := campaignwork.ParseParts(record)
 	last, _ := ParseLastValue(version)
 	changed := false
 	for _, p := range parts {
 		changed = p.Restored(firmware.VersionText(last.Value)) || changed
 	}
 	if changed {
-		b.Put(wire.ClassCampaigns, wire.EndpointKey(id), participation.Append(nil, parts))
+		b.Put(wire.ClassCampaigns, wire.EndpointKey(id), campaignwork.AppendParts(nil, parts))
 	}
 	return nil
 }
@@ -37,6 +37,6 @@ func RestoreCampaigns(s State, shard ids.Shard, id ids.Endpoint, b *wire.Batch) 
 // IsCampaignOperation reports whether a campaign has created one of a device's stored operations.
 func IsCampaignOperation(s State, shard ids.Shard, id ids.Endpoint, op ids.Operation) (bool, error) {
 	record, _, err := s.Get(shard, wire.ClassCampaigns, wire.EndpointKey(id), nil)
-	parts, _ := participation.Parse(record) // a damaged record is reported when the device is used
-	return slices.ContainsFunc(parts, func(p *participation.Part) bool { return p.Progress.Operation == op }), err
+	parts, _ := campaignwork.ParseParts(record) // a damaged record is reported when the device is used
+	return slices.ContainsFunc(parts, func(p *campaignwork.Part) bool { return p.Progress.Operation == op }), err
 }

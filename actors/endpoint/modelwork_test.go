@@ -10,7 +10,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"dormouse/actors/campaign"
-	"dormouse/actors/campaign/campaignwork/participation"
+	"dormouse/actors/campaign/campaignwork"
 	"dormouse/actors/desired"
 	"dormouse/actors/firmware"
 	"dormouse/codec/coap"
@@ -151,7 +151,7 @@ func (m *trial) checkOwnRecords(loaded *Endpoint) {
 		if k := e.profile().kept(); k != nil {
 			all = k.Append(all)
 		}
-		return participation.Append(all, e.campaigns().Parts())
+		return campaignwork.AppendParts(all, e.campaigns().Parts())
 	}
 	// Asking the endpoint itself would load records, and so change what it does next.
 	if held := *m.e; !bytes.Equal(records(&held), records(loaded)) {

@@ -1,9 +1,3 @@
-// Package campaignwork connects one device to the campaigns that it has joined, as a kind of work.
-//
-// The device has one part in each of these campaigns. A part is a state machine of package participation. This package
-// stores the parts, creates their operations, tells them what happens to the device, reports their progress, and holds
-// back every request that lacks a permit of its campaign. The only requests that it sends itself are the Reads of the
-// monitoring period. It knows the device's firmware job only through the interface Firmware.
 package campaignwork
 
 import (
@@ -15,7 +9,6 @@ import (
 
 	"dormouse/actors/agenda"
 	"dormouse/actors/campaign"
-	"dormouse/actors/campaign/campaignwork/participation"
 	"dormouse/actors/firmware"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -27,12 +20,12 @@ import (
 type State struct{ run *run }
 
 type run struct {
-	parts  []*participation.Part // in the order in which the device has joined; nil if they have not been read
-	stored []byte                // the encoding of parts that was last read or written; nil if there is none
+	parts  []*Part // in the order in which the device has joined; nil if they have not been read
+	stored []byte  // the encoding of parts that was last read or written; nil if there is none
 
 	// The claims that have been written are also kept here, because they may not be committed yet.
-	claims         map[campaign.Kind]participation.Claim
-	softwareClaims participation.Claims // nil if none have been written
+	claims         map[campaign.Kind]Claim
+	softwareClaims Claims // nil if none have been written
 
 	withheld any // the Key of the request whose datagram waits for a permit, or nil
 }
@@ -57,7 +50,7 @@ func (w Work) run() *run {
 
 // Parts returns the device's parts, which callers outside this package must not change. It aborts the event if their
 // record cannot be read.
-func (w Work) Parts() []*participation.Part {
+func (w Work) Parts() []*Part {
 	if !w.host.HasParts() {
 		return nil
 	}
@@ -65,19 +58,19 @@ func (w Work) Parts() []*participation.Part {
 	if run.parts == nil {
 		record, found, err := w.host.ReadRecord(wire.EndpointKey(w.host.ID()))
 		if found && err == nil {
-			run.parts, err = participation.Parse(record)
+			run.parts, err = ParseParts(record)
 		}
 		if run.parts == nil || err != nil {
 			agenda.Abort(fmt.Errorf("endpoint %016x: cannot read the device's campaign records: %w",
 				uint64(w.host.ID()), cmp.Or(err, agenda.ErrRecord)))
 		}
-		run.stored = participation.Append(nil, run.parts)
+		run.stored = AppendParts(nil, run.parts)
 	}
 	return run.parts
 }
 
 // findPart returns the oldest part that matches, or nil.
-func (w Work) findPart(matches func(*participation.Part) bool) *participation.Part {
+func (w Work) findPart(matches func(*Part) bool) *Part {
 	for _, p := range w.Parts() {
 		if matches(p) {
 			return p
@@ -87,13 +80,13 @@ func (w Work) findPart(matches func(*participation.Part) bool) *participation.Pa
 }
 
 // partIn returns the device's part in a campaign, or nil.
-func (w Work) partIn(campaign int64) *participation.Part {
-	return w.findPart(func(p *participation.Part) bool { return p.Terms.Campaign == campaign })
+func (w Work) partIn(campaign int64) *Part {
+	return w.findPart(func(p *Part) bool { return p.Terms.Campaign == campaign })
 }
 
 // partOf returns the open part to which an operation belongs, or nil.
-func (w Work) partOf(op ids.Operation) *participation.Part {
-	return w.findPart(func(p *participation.Part) bool { return p.Open() && p.Progress.Operation == op })
+func (w Work) partOf(op ids.Operation) *Part {
+	return w.findPart(func(p *Part) bool { return p.Open() && p.Progress.Operation == op })
 }
 
 // Terms returns the terms of the campaign that waits for the outcome of an operation, or nil if no campaign does.
@@ -136,7 +129,7 @@ func (w Work) Commit(now time.Time, fx *agenda.Effects) {
 }
 
 // deviceOf returns what a part must know about the device.
-func (w Work) deviceOf(now time.Time, p *participation.Part) participation.Device {
+func (w Work) deviceOf(now time.Time, p *Part) PartDevice {
 	d := w.host.Availability(now)
 	d.Asked = w.isAskingFor(p)
 	if end := w.host.Contact(now).SleepsAt; d.Listens && !end.IsZero() {
@@ -152,7 +145,7 @@ func (w Work) deviceOf(now time.Time, p *participation.Part) participation.Devic
 }
 
 // isAskingFor reports whether a request of a part's operation or firmware job has been sent, and has not ended.
-func (w Work) isAskingFor(p *participation.Part) bool {
+func (w Work) isAskingFor(p *Part) bool {
 	r := w.host.InProgress()
 	op := p.Progress.Operation
 	isOfPart := r.Job != nil && r.Job.Operation == op || r.IsLine && r.Operation.ID == op
@@ -167,7 +160,7 @@ func (w Work) setTimer(now, at time.Time, fx *agenda.Effects) {
 }
 
 // reportProgress writes a report for the part's campaign if the progress has changed.
-func (w Work) reportProgress(now time.Time, p *participation.Part, fx *agenda.Effects) {
+func (w Work) reportProgress(now time.Time, p *Part, fx *agenda.Effects) {
 	number := p.Report(now)
 	if number != 0 {
 		tenant := w.host.Registration().Tenant
@@ -188,7 +181,7 @@ func (w Work) CorrectClock(correct func(...*time.Time), fx *agenda.Effects) {
 // storeParts drops the parts that have ended, and writes the record if it has changed.
 func (w Work) storeParts(fx *agenda.Effects) {
 	run := w.run()
-	run.parts = slices.DeleteFunc(run.parts, (*participation.Part).Ended)
+	run.parts = slices.DeleteFunc(run.parts, (*Part).Ended)
 	if len(run.parts) == 0 {
 		if run.stored != nil {
 			fx.Batch.Delete(wire.ClassCampaigns, wire.EndpointKey(w.host.ID()))
@@ -199,7 +192,7 @@ func (w Work) storeParts(fx *agenda.Effects) {
 		return
 	}
 	scratch := w.host.Scratch()
-	record := participation.Append((*scratch)[:0], run.parts)
+	record := AppendParts((*scratch)[:0], run.parts)
 	*scratch = record[:0]
 	if !bytes.Equal(record, run.stored) {
 		run.stored = append(run.stored[:0], record...)

@@ -6,7 +6,6 @@ import (
 
 	"dormouse/actors/agenda"
 	"dormouse/actors/campaign"
-	"dormouse/actors/campaign/campaignwork/participation"
 	"dormouse/codec/wire"
 )
 
@@ -24,7 +23,7 @@ func (w Work) claimKey(k campaign.Kind) []byte { return append(wire.EndpointKey(
 // ClaimForUpdate lets a command that belongs to no campaign take the device from older campaigns, if it is an update.
 func (w Work) ClaimForUpdate(now time.Time, text string, fx *agenda.Effects) {
 	if updates, _ := countUpdates(text); updates > 0 {
-		w.claim(now, campaign.Firmware, subjectsOf(text), participation.Claim{At: now.UnixMilli()}, fx)
+		w.claim(now, campaign.Firmware, subjectsOf(text), Claim{At: now.UnixMilli()}, fx)
 	}
 }
 
@@ -32,7 +31,7 @@ func (w Work) ClaimForUpdate(now time.Time, text string, fx *agenda.Effects) {
 // desired state. A campaign that has begun to write still gets its outcome, but does not repeat its first write, and does
 // not make its profile the desired state.
 func (w Work) ClaimForDesiredState(now time.Time, fx *agenda.Effects) {
-	taken := participation.Taken
+	taken := Taken
 	taken.Reason = "After the campaign started, a user assigned a profile to the device as its desired state."
 	for _, p := range w.Parts() {
 		if p.Terms.Kind == campaign.Profile {
@@ -40,11 +39,11 @@ func (w Work) ClaimForDesiredState(now time.Time, fx *agenda.Effects) {
 			w.dismiss(now, p, taken, fx)
 		}
 	}
-	w.claim(now, campaign.Profile, nil, participation.Claim{At: now.UnixMilli()}, fx)
+	w.claim(now, campaign.Profile, nil, Claim{At: now.UnixMilli()}, fx)
 }
 
 // claim stores a claim, and takes the device from the older campaigns of the kind that share a subject with the claim.
-func (w Work) claim(now time.Time, k campaign.Kind, s participation.Subjects, c participation.Claim,
+func (w Work) claim(now time.Time, k campaign.Kind, s Subjects, c Claim,
 	fx *agenda.Effects,
 ) {
 	if s.HasFirmware() {
@@ -63,20 +62,20 @@ func (w Work) claim(now time.Time, k campaign.Kind, s participation.Subjects, c 
 		}
 		isTaken := p.Supersede()
 		if isTaken {
-			w.dismiss(now, p, participation.Taken, fx)
+			w.dismiss(now, p, Taken, fx)
 		}
 	}
 }
 
-func (r *run) rememberClaim(k campaign.Kind, c participation.Claim) {
+func (r *run) rememberClaim(k campaign.Kind, c Claim) {
 	if r.claims == nil {
-		r.claims = map[campaign.Kind]participation.Claim{}
+		r.claims = map[campaign.Kind]Claim{}
 	}
 	r.claims[k] = c
 }
 
 // newestClaim returns the newest claim on any of the subjects, or the zero Claim.
-func (w Work) newestClaim(k campaign.Kind, s participation.Subjects) (c participation.Claim, err error) {
+func (w Work) newestClaim(k campaign.Kind, s Subjects) (c Claim, err error) {
 	if s.HasFirmware() { // this is also true for all other kinds of campaign, whose subjects are nil
 		c, err = w.claimOfKind(k)
 	}
@@ -87,18 +86,18 @@ func (w Work) newestClaim(k campaign.Kind, s participation.Subjects) (c particip
 	return claims.Newest(s, c), err
 }
 
-func (w Work) claimOfKind(k campaign.Kind) (participation.Claim, error) {
+func (w Work) claimOfKind(k campaign.Kind) (Claim, error) {
 	if c, isWritten := w.run().claims[k]; isWritten || !slices.Contains(claimedKinds, k) {
 		return c, nil
 	}
 	record, found, err := w.host.ReadRecord(w.claimKey(k))
 	if err != nil || !found {
-		return participation.Claim{}, err
+		return Claim{}, err
 	}
-	return participation.ParseClaim(record)
+	return ParseClaim(record)
 }
 
-func (w Work) softwareClaims() (participation.Claims, error) {
+func (w Work) softwareClaims() (Claims, error) {
 	if claims := w.run().softwareClaims; claims != nil {
 		return claims, nil
 	}
@@ -106,17 +105,17 @@ func (w Work) softwareClaims() (participation.Claims, error) {
 	if err != nil || !found {
 		return nil, err
 	}
-	return participation.ParseClaims(record)
+	return ParseClaims(record)
 }
 
 func (w Work) deleteClaims(fx *agenda.Effects) {
 	for _, k := range claimedKinds {
-		w.run().rememberClaim(k, participation.Claim{})
+		w.run().rememberClaim(k, Claim{})
 		fx.Batch.Delete(wire.ClassCampaigns, w.claimKey(k))
 	}
 	claims, err := w.softwareClaims()
 	if len(claims) > 0 || err != nil {
-		w.run().softwareClaims = participation.Claims{}
+		w.run().softwareClaims = Claims{}
 		fx.Batch.Delete(wire.ClassCampaigns, w.claimKey(softwareKind))
 	}
 }

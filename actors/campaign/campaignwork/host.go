@@ -5,7 +5,6 @@ import (
 
 	"dormouse/actors/agenda"
 	"dormouse/actors/campaign"
-	"dormouse/actors/campaign/campaignwork/participation"
 	"dormouse/actors/desired"
 	"dormouse/actors/firmware"
 	"dormouse/actors/operations"
@@ -50,9 +49,9 @@ type Device interface {
 	Registration() Registration
 	// Contact needs no read.
 	Contact(now time.Time) Contact
-	// Availability returns the fields of a participation.Device that are the same for all parts. It leaves out Asked,
+	// Availability returns the fields of a campaignwork.PartDevice that are the same for all parts. It leaves out Asked,
 	// Cell, Job and SleepsAt.
-	Availability(now time.Time) participation.Device
+	Availability(now time.Time) PartDevice
 
 	// OpenAlarms returns the device's open alarms, which must not be modified.
 	OpenAlarms(fx *agenda.Effects) []*series.Alarm
@@ -131,7 +130,7 @@ type Operations interface {
 	// the command is invalid.
 	Admit(now time.Time, text string) error
 	// Create adds an operation for an admitted command to the end of the queue.
-	Create(now time.Time, c participation.Command, fx *agenda.Effects) *operations.Operation
+	Create(now time.Time, c PartCommand, fx *agenda.Effects) *operations.Operation
 	// AppendLines adds command lines to an operation in memory. If they are invalid, it changes nothing.
 	AppendLines(now time.Time, op *operations.Operation, text string) error
 	// End stops the request of an operation if it is in progress, and gives the operation its final status. The host

@@ -4,13 +4,12 @@ import (
 	"time"
 
 	"dormouse/actors/campaign"
-	"dormouse/actors/campaign/campaignwork/participation"
 	"dormouse/actors/firmware"
 	"dormouse/actors/operations"
 )
 
 // jobOf returns the firmware job of a part as long as that job may still send requests, and otherwise nil.
-func (w Work) jobOf(p *participation.Part) *firmware.Job {
+func (w Work) jobOf(p *Part) *firmware.Job {
 	if p.Terms.Kind != campaign.Firmware {
 		return nil
 	}
@@ -21,7 +20,7 @@ func (w Work) jobOf(p *participation.Part) *firmware.Job {
 }
 
 // awaitsOverdueJob reports whether a new job for p would replace a job whose outcome depends on the device's return.
-func (w Work) awaitsOverdueJob(p *participation.Part) bool {
+func (w Work) awaitsOverdueJob(p *Part) bool {
 	if p.Terms.Kind != campaign.Firmware {
 		return false
 	}
@@ -62,7 +61,7 @@ func (w Work) JobChanged(now time.Time, j *firmware.Job, before firmware.Stage) 
 
 // isIndependent reports whether a part and a job change different components or packages, and neither of them changes
 // the firmware.
-func (w Work) isIndependent(p *participation.Part, j *firmware.Job) bool {
+func (w Work) isIndependent(p *Part, j *firmware.Job) bool {
 	if p.Subjects == nil || !w.host.Operations().Load() {
 		return false
 	}

@@ -8,7 +8,6 @@ import (
 
 	"dormouse/actors/agenda"
 	"dormouse/actors/campaign"
-	"dormouse/actors/campaign/campaignwork/participation"
 	"dormouse/actors/command"
 	"dormouse/actors/operations"
 	"dormouse/internal/util/errortext"
@@ -20,14 +19,14 @@ import (
 //
 // create must add the operation of the first attempt to the queue. Its argument is the text of c, or for a profile
 // campaign the first lines of the rollout.
-func (w Work) Join(now time.Time, terms campaign.Terms, c participation.Command,
+func (w Work) Join(now time.Time, terms campaign.Terms, c PartCommand,
 	create func(text string) *operations.Operation, fx *agenda.Effects,
 ) (created bool, err error) {
 	if p := w.partIn(terms.Campaign); p != nil {
 		p.RepeatReport()
 		return false, nil
 	}
-	p := participation.New(terms)
+	p := NewPart(terms)
 	p.Terms.Kind, err = kindOf(terms.Kind, c.Text)
 	if err != nil {
 		return false, err
@@ -39,14 +38,14 @@ func (w Work) Join(now time.Time, terms campaign.Terms, c participation.Command,
 	if err != nil {
 		return false, err
 	}
-	if newest.NewerThan(participation.ClaimOf(&p.Terms)) {
-		p.Dismiss(participation.Taken)
+	if newest.NewerThan(ClaimOf(&p.Terms)) {
+		p.Dismiss(Taken)
 		w.reportProgress(now, p, fx)
 		return false, nil
 	}
-	if len(w.Parts()) >= participation.MaxParts {
+	if len(w.Parts()) >= MaxParts {
 		return false, fmt.Errorf("%w: the device is already in %d campaigns, which is the limit",
-			agenda.ErrStatus, participation.MaxParts)
+			agenda.ErrStatus, MaxParts)
 	}
 	if p.Terms.Kind == campaign.Profile {
 		c.Text, err = w.beginRollout(now, p)
@@ -58,7 +57,7 @@ func (w Work) Join(now time.Time, terms campaign.Terms, c participation.Command,
 		return false, err
 	}
 	if p.Terms.Kind != campaign.Command {
-		w.claim(now, p.Terms.Kind, p.Subjects, participation.ClaimOf(&p.Terms), fx)
+		w.claim(now, p.Terms.Kind, p.Subjects, ClaimOf(&p.Terms), fx)
 	}
 	w.run().parts = append(w.Parts(), p)
 	w.host.SetHasParts(true)
@@ -96,7 +95,7 @@ func countUpdates(text string) (updates, lines int) {
 }
 
 // subjectsOf returns what the updates of a command change. The result is nil if they change only the firmware.
-func subjectsOf(text string) (s participation.Subjects) {
+func subjectsOf(text string) (s Subjects) {
 	lines, _ := command.ParseBlanked(text) // an error gives no lines
 	if !slices.ContainsFunc(lines, func(l command.Line) bool { return l.Software != nil }) {
 		return nil
@@ -110,7 +109,7 @@ func subjectsOf(text string) (s participation.Subjects) {
 }
 
 // beginAttempt gives a part the operation that has just been created for the command c.
-func (w Work) beginAttempt(now time.Time, p *participation.Part, c participation.Command, op *operations.Operation,
+func (w Work) beginAttempt(now time.Time, p *Part, c PartCommand, op *operations.Operation,
 	fx *agenda.Effects,
 ) {
 	p.Attempt(op.ID, c)
@@ -122,7 +121,7 @@ func (w Work) beginAttempt(now time.Time, p *participation.Part, c participation
 // retryPause is how long the next attempt waits if the queue or the disk is full.
 const retryPause = 10 * time.Minute
 
-func (w Work) retry(now time.Time, p *participation.Part, fx *agenda.Effects) {
+func (w Work) retry(now time.Time, p *Part, fx *agenda.Effects) {
 	err := w.host.Operations().Admit(now, p.Command.Text)
 	switch {
 	case err == nil:

@@ -6,7 +6,6 @@ import (
 
 	"dormouse/actors/agenda"
 	"dormouse/actors/campaign"
-	"dormouse/actors/campaign/campaignwork/participation"
 	"dormouse/actors/firmware"
 	"dormouse/actors/operations"
 	"dormouse/internal/util/msgcode"
@@ -21,7 +20,7 @@ func (w Work) Dismiss(now time.Time, campaign int64, d campaign.Dismissal, fx *a
 	return p != nil
 }
 
-func (w Work) dismiss(now time.Time, p *participation.Part, d campaign.Dismissal, fx *agenda.Effects) {
+func (w Work) dismiss(now time.Time, p *Part, d campaign.Dismissal, fx *agenda.Effects) {
 	if d.Forget {
 		d.UnlessBegun = false
 	}
@@ -37,7 +36,7 @@ func (w Work) dismiss(now time.Time, p *participation.Part, d campaign.Dismissal
 
 // stopOperation cancels the operation of a dismissed part, unless the device may be installing. If the first request of
 // a command is still open and the part stays, the operation is left to followOperation.
-func (w Work) stopOperation(now time.Time, p *participation.Part, d campaign.Dismissal, fx *agenda.Effects) {
+func (w Work) stopOperation(now time.Time, p *Part, d campaign.Dismissal, fx *agenda.Effects) {
 	op := w.host.Operations().Find(p.Progress.Operation)
 	j := w.jobOf(p)
 	stops := !p.Open() || d.Forget && op != nil && p.Installs(op.Line)

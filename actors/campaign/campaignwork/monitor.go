@@ -6,7 +6,6 @@ import (
 	"dormouse/actors/agenda"
 	"dormouse/actors/alarmrule"
 	"dormouse/actors/campaign"
-	"dormouse/actors/campaign/campaignwork/participation"
 	"dormouse/actors/desired"
 	"dormouse/actors/firmware"
 	"dormouse/codec/lwm2m"
@@ -14,12 +13,12 @@ import (
 	"dormouse/internal/util/timing"
 )
 
-// After a successful change, a campaign monitors the device for a while. Package participation calls this period the
+// After a successful change, a campaign monitors the device for a while. Package campaignwork calls this period the
 // watch. The functions in this file pass on what the device does during that period.
 
 // followMonitoring shows a part the device's objects, its drift from the campaign's profile, and its alarms. At the end
 // of the monitoring period it lets the firmware job finish its verification period, as an Update would.
-func (w Work) followMonitoring(now time.Time, p *participation.Part, fx *agenda.Effects) {
+func (w Work) followMonitoring(now time.Time, p *Part, fx *agenda.Effects) {
 	if w.jobOf(p) != nil && p.WatchIsOver(now) && w.host.MayAsk(now) {
 		w.host.Firmware().Tell(now, firmware.Updated{}, fx)
 	}

@@ -9,7 +9,6 @@ import (
 
 	"dormouse/actors/agenda"
 	"dormouse/actors/campaign"
-	"dormouse/actors/campaign/campaignwork/participation"
 	"dormouse/actors/command"
 	"dormouse/actors/operations"
 	"dormouse/internal/util/msgcode"
@@ -110,7 +109,7 @@ func (w Work) OperationWithdrawn(op *operations.Operation) {
 
 // followOperation handles the cases in which the operation of an open part gets no outcome from the endpoint: the
 // operation has disappeared, or the device does not respond to it.
-func (w Work) followOperation(now time.Time, p *participation.Part, fx *agenda.Effects) {
+func (w Work) followOperation(now time.Time, p *Part, fx *agenda.Effects) {
 	queue := w.host.Operations()
 	if w.jobOf(p) != nil || !queue.Load() {
 		return
@@ -139,11 +138,11 @@ func (w Work) followOperation(now time.Time, p *participation.Part, fx *agenda.E
 }
 
 // followLostOperation handles an open part whose operation is no longer in the queue.
-func (w Work) followLostOperation(now time.Time, p *participation.Part) {
+func (w Work) followLostOperation(now time.Time, p *Part) {
 	if p.Progress.Has(campaign.Unheard) && p.Terms.Kind == campaign.Firmware {
 		// An update outside any campaign has replaced the part's overdue job.
 		if w.host.Contact(now).LastHeard.Equal(now) {
-			p.Dismiss(participation.Taken)
+			p.Dismiss(Taken)
 			p.Withdraw()
 		}
 		return

@@ -5,7 +5,6 @@ import (
 
 	"dormouse/actors/agenda"
 	"dormouse/actors/campaign"
-	"dormouse/actors/campaign/campaignwork/participation"
 	"dormouse/actors/firmware"
 )
 
@@ -14,7 +13,7 @@ import (
 func (w Work) AskPermits(now time.Time, fx *agenda.Effects) {
 	for _, p := range w.Parts() {
 		step := w.waitingStep(now, p)
-		if step == participation.NoStep {
+		if step == NoStep {
 			continue
 		}
 		request, isDue, again := p.Ask(now, step)
@@ -29,25 +28,25 @@ func (w Work) AskPermits(now time.Time, fx *agenda.Effects) {
 }
 
 // waitingStep returns the step that a part could take at once if it had a permit.
-func (w Work) waitingStep(now time.Time, p *participation.Part) participation.Step {
+func (w Work) waitingStep(now time.Time, p *Part) PartStep {
 	j := w.jobOf(p)
 	switch {
 	case w.isWithheld(p):
-		return participation.Install
+		return Install
 	case !p.Open(), w.host.InProgress().Key != nil, !w.host.MayAsk(now), j != nil && !j.Summary().Resolved:
-		return participation.NoStep
+		return NoStep
 	case j != nil && j.Stage != firmware.Planned:
 		return stepOfJob(j, j.DueStep(now))
 	}
 	op := w.host.Operations().Find(p.Progress.Operation)
 	if op == nil || w.waitsBehindOlder(p) || !w.host.Operations().CouldStart(now, op) {
-		return participation.NoStep
+		return NoStep
 	}
 	return w.stepOfOperation(now, p, op)
 }
 
 // askPermit completes a part's request with what the campaign must know about the device, and sends it.
-func (w Work) askPermit(now time.Time, p *participation.Part, r campaign.PermitRequest, fx *agenda.Effects) {
+func (w Work) askPermit(now time.Time, p *Part, r campaign.PermitRequest, fx *agenda.Effects) {
 	r.Tenant, r.Device = w.host.Registration().Tenant, w.host.ID().Object()
 	switch j := w.jobOf(p); {
 	case j == nil:
@@ -105,5 +104,5 @@ func (w Work) WaitsOnlyForPermit(now time.Time) bool {
 // NeedsBasics reports whether a part has not begun yet. Its permit depends on the device's model, radio cell and time
 // zone, so the server must read these first, however many devices have just registered.
 func (w Work) NeedsBasics() bool {
-	return w.findPart(func(p *participation.Part) bool { return p.Open() && !p.Progress.Has(campaign.Begun) }) != nil
+	return w.findPart(func(p *Part) bool { return p.Open() && !p.Progress.Has(campaign.Begun) }) != nil
 }

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/campaign/campaignwork/participation"
 	"dormouse/actors/firmware"
 	"dormouse/actors/firmware/firmwarework/installed"
 	"dormouse/codec/coap"
@@ -15,7 +14,7 @@ import (
 // monitorRead is a Read of the monitoring period. It reads the firmware version, a setting of a profile, or one of
 // softwareObjects.
 type monitorRead struct {
-	part          *participation.Part
+	part          *Part
 	path          lwm2m.Path
 	checksProfile bool
 	firstObject   lwm2m.Path // the first of softwareObjects that is read for the part; zero for any other Read
@@ -27,8 +26,8 @@ func (w Work) Due(now time.Time) agenda.Due {
 }
 
 // partToRead returns a part that wants a Read, or nil.
-func (w Work) partToRead(now time.Time) *participation.Part {
-	return w.findPart(func(p *participation.Part) bool {
+func (w Work) partToRead(now time.Time) *Part {
+	return w.findPart(func(p *Part) bool {
 		_, isWanted := p.WantsRead(now)
 		return isWanted && (!p.ChecksProfile(now) || !w.host.Operations().AwaitsWrite())
 	})

@@ -8,7 +8,6 @@ import (
 
 	"dormouse/actors/agenda"
 	"dormouse/actors/campaign"
-	"dormouse/actors/campaign/campaignwork/participation"
 	"dormouse/actors/command"
 	"dormouse/actors/desired"
 	"dormouse/actors/operations"
@@ -22,7 +21,7 @@ import (
 // adds further lines or determines the outcome.
 
 // beginRollout gives a part its rollout, and returns the first lines of the operation.
-func (w Work) beginRollout(now time.Time, p *participation.Part) (text string, err error) {
+func (w Work) beginRollout(now time.Time, p *Part) (text string, err error) {
 	r, found, err := w.host.Profiles().Revision(p.Terms.Revision)
 	if !found {
 		return "", cmp.Or(err, fmt.Errorf("%w: revision %d of the profile has not been replicated to this node yet",
@@ -46,7 +45,7 @@ func noteRolloutResult(now time.Time, r *desired.Rollout, line *command.Line, re
 
 // continueRollout is called after the last line of the operation. It reports whether it has ended the operation. If not,
 // it has either appended lines, or left the operation to fail because of a failed write.
-func (w Work) continueRollout(now time.Time, p *participation.Part, op *operations.Operation, fx *agenda.Effects) bool {
+func (w Work) continueRollout(now time.Time, p *Part, op *operations.Operation, fx *agenda.Effects) bool {
 	queue := w.host.Operations()
 	wrote := p.Rollout.Writes()
 	writeFailed := wrote && op.Faults && op.Code() != msgcode.AnswerUnknown
@@ -84,7 +83,7 @@ func (w Work) continueRollout(now time.Time, p *participation.Part, op *operatio
 }
 
 // endRollout ends the part's attempt and its operation. reason is empty after a success.
-func (w Work) endRollout(now time.Time, p *participation.Part, op *operations.Operation, outcome desired.Verdict,
+func (w Work) endRollout(now time.Time, p *Part, op *operations.Operation, outcome desired.Verdict,
 	reason string, fx *agenda.Effects,
 ) {
 	p.EndRollout(now, outcome, reason)

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/campaign/campaignwork/participation"
 	"dormouse/actors/firmware"
 	"dormouse/actors/firmware/firmwarework/installed"
 	"dormouse/codec/link"
@@ -21,7 +20,7 @@ var softwareObjects = []uint16{deviceObject, firmware.ComponentObject, firmware.
 const deviceObject = 3
 
 // firstSoftwareObject returns the object at which the Reads for a part begin.
-func (w Work) firstSoftwareObject(p *participation.Part) lwm2m.Path {
+func (w Work) firstSoftwareObject(p *Part) lwm2m.Path {
 	if p.Subjects.HasFirmware() && installed.FirmwareVersion(w.host.Registration().Fragments) != "" {
 		return lwm2m.NewPath(deviceObject)
 	}
@@ -53,7 +52,7 @@ func (w Work) readNextSoftwareObject(now time.Time, r monitorRead, fx *agenda.Ef
 }
 
 // softwareVersions returns the text that must stay the same during the monitoring period of a part.
-func (w Work) softwareVersions(p *participation.Part, firstObject lwm2m.Path) string {
+func (w Work) softwareVersions(p *Part, firstObject lwm2m.Path) string {
 	fragments := w.host.Registration().Fragments
 	versions := p.Subjects.Among(installed.Software(fragments))
 	if firstObject == lwm2m.NewPath(deviceObject) {

@@ -1,4 +1,4 @@
-package participation
+package campaignwork
 
 import (
 	"bytes"
@@ -20,16 +20,16 @@ import (
 var start = time.UnixMilli(1_800_000_000_000)
 
 func joined(kind campaign.Kind) *Part {
-	p := New(campaign.Terms{
+	p := NewPart(campaign.Terms{
 		Campaign: 7, Kind: kind, Started: start, Watch: time.Hour, SilentAfter: 30 * time.Minute, FailAfter: 24 * time.Hour,
 		RetryAfter: []time.Duration{time.Hour},
 	})
-	p.Attempt(9, Command{Text: "fwupdate a;2;u"})
+	p.Attempt(9, PartCommand{Text: "fwupdate a;2;u"})
 	return p
 }
 
 // take asks for a step at start, and takes it with the permit.
-func take(p *Part, s Step) campaign.PermitRequest {
+func take(p *Part, s PartStep) campaign.PermitRequest {
 	r, _, _ := p.Ask(start, s)
 	p.Answered(start, start, r, campaign.Permit{Granted: true, Number: 3, Cell: "c"})
 	p.Take(start, s, 0)
@@ -88,7 +88,7 @@ func TestSlot(t *testing.T) {
 	} {
 		p := joined(campaign.Firmware)
 		take(p, Begin)
-		p.Advance(start.Add(c.after), &Device{Listens: c.listens, Job: &c.job})
+		p.Advance(start.Add(c.after), &PartDevice{Listens: c.listens, Job: &c.job})
 		if p.Progress.Has(campaign.Transferring) != c.holds || (p.Progress.Cell == "c") != c.holds {
 			t.Errorf("%s: %+v", name, p.Progress)
 		}
@@ -99,15 +99,15 @@ func TestSilence(t *testing.T) {
 	missed := start.Add(2 * time.Hour)
 	for name, c := range map[string]struct {
 		watched bool
-		device  Device
+		device  PartDevice
 		outage  time.Duration
 		silent  time.Duration // 0: never
 	}{
-		"unheard":            {false, Device{}, 0, 30 * time.Minute},
-		"unheard, an outage": {false, Device{}, time.Hour, 90 * time.Minute},
-		"watched, late":      {true, Device{MissedAt: missed}, 0, 2 * time.Hour},
-		"watched, online":    {true, Device{MissedAt: missed, AlwaysOn: true}, 0, 90 * time.Minute},
-		"watched, no rhythm": {true, Device{}, 0, 0},
+		"unheard":            {false, PartDevice{}, 0, 30 * time.Minute},
+		"unheard, an outage": {false, PartDevice{}, time.Hour, 90 * time.Minute},
+		"watched, late":      {true, PartDevice{MissedAt: missed}, 0, 2 * time.Hour},
+		"watched, online":    {true, PartDevice{MissedAt: missed, AlwaysOn: true}, 0, 90 * time.Minute},
+		"watched, no rhythm": {true, PartDevice{}, 0, 0},
 	} {
 		p, d := joined(campaign.Command), &c.device
 		d.Defer = func(_, deadline time.Time) time.Time { return deadline.Add(c.outage) }
@@ -165,16 +165,16 @@ const goldenParts = "010100010b090380c0e285e368000000018200070180c0e285e36801000
 	"00000770726f66696c651d010800000000000000000000000100010000010300010000000202780000000000000000000000"
 
 func TestRecord(t *testing.T) {
-	record := Append(nil, storedParts())
+	record := AppendParts(nil, storedParts())
 	if got := hex.EncodeToString(record); got != goldenParts {
 		t.Errorf("the record is\n%s", got)
 	}
-	parts, err := Parse(record)
-	if err != nil || !bytes.Equal(Append(nil, parts), record) || parts[0].Report(start) != 0 {
+	parts, err := ParseParts(record)
+	if err != nil || !bytes.Equal(AppendParts(nil, parts), record) || parts[0].Report(start) != 0 {
 		t.Errorf("it reads as %+v, %v", parts, err)
 	}
 	for n := range record {
-		if cut, err := Parse(record[:n]); err == nil && !bytes.Equal(Append(nil, cut), record[:n]) {
+		if cut, err := ParseParts(record[:n]); err == nil && !bytes.Equal(AppendParts(nil, cut), record[:n]) {
 			t.Errorf("%d bytes of it read as %+v", n, cut)
 		}
 	}
@@ -182,10 +182,10 @@ func TestRecord(t *testing.T) {
 
 func TestRecordWithAChoiceOfAlarms(t *testing.T) {
 	parts := storedParts()[:1]
-	want := "02" + hex.EncodeToString(Append(nil, parts)[1:]) + "022d61"
+	want := "02" + hex.EncodeToString(AppendParts(nil, parts)[1:]) + "022d61"
 	parts[0].Terms.WatchAlarms = "-a"
-	record := Append(nil, parts)
-	if read, err := Parse(record); hex.EncodeToString(record) != want || err != nil || read[0].Terms.WatchAlarms != "-a" {
+	record := AppendParts(nil, parts)
+	if read, err := ParseParts(record); hex.EncodeToString(record) != want || err != nil || read[0].Terms.WatchAlarms != "-a" {
 		t.Errorf("%x reads as %+v, %v", record, read, err)
 	}
 }
@@ -205,7 +205,7 @@ func TestClaim(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	f.Add(Append(nil, storedParts()))
+	f.Add(AppendParts(nil, storedParts()))
 	f.Add(Claim{1, 2}.Append(nil))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if c, err := ParseClaim(b); err == nil {
@@ -213,12 +213,12 @@ func FuzzParse(f *testing.F) {
 				t.Errorf("%+v reads as %+v, %v", c, again, err)
 			}
 		}
-		parts, err := Parse(b)
+		parts, err := ParseParts(b)
 		if err != nil {
 			return
 		}
-		record := Append(nil, parts)
-		if again, err := Parse(record); err != nil || !bytes.Equal(Append(nil, again), record) {
+		record := AppendParts(nil, parts)
+		if again, err := ParseParts(record); err != nil || !bytes.Equal(AppendParts(nil, again), record) {
 			t.Errorf("%x does not read back: %v", record, err)
 		}
 	})

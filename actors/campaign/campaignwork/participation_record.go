@@ -1,4 +1,4 @@
-package participation
+package campaignwork
 
 import (
 	"cmp"
@@ -31,9 +31,9 @@ const (
 
 var errRecord = fmt.Errorf("participation: cannot decode the stored record of a device's campaigns: %w", wire.ErrFields)
 
-// Append appends the stored encoding of a device's state in each of its campaigns to dst. It uses the lowest
+// AppendParts appends the stored encoding of a device's state in each of its campaigns to dst. It uses the lowest
 // record version that can represent that state.
-func Append(dst []byte, parts []*Part) []byte {
+func AppendParts(dst []byte, parts []*Part) []byte {
 	version := byte(recordVersion)
 	if slices.ContainsFunc(parts, func(p *Part) bool { return p.Terms.WatchAlarms != "" }) {
 		version = alarmsVersion
@@ -70,8 +70,8 @@ func appendRestored(dst []byte, t *campaign.Terms) []byte {
 	return wire.AppendText(append(dst, 1), t.FirmwareAtBackup)
 }
 
-// Parse decodes the parts that Append encoded. The result does not reference b.
-func Parse(b []byte) (parts []*Part, err error) {
+// ParseParts decodes the parts that Append encoded. The result does not reference b.
+func ParseParts(b []byte) (parts []*Part, err error) {
 	f := wire.NewFields(b)
 	version := f.Byte()
 	if version < recordVersion || version > restoredVersion {

@@ -1,4 +1,4 @@
-package participation
+package campaignwork
 
 import (
 	"time"
@@ -7,17 +7,17 @@ import (
 	"dormouse/internal/util/timing"
 )
 
-// Step is an action on a device that requires a permit, which is the campaign's short-lived permission
+// PartStep is an action on a device that requires a permit, which is the campaign's short-lived permission
 // to proceed.
-type Step uint8
+type PartStep uint8
 
 // The actions on a device that need the campaign's permission.
 const (
-	NoStep   Step = iota
-	Begin         // a firmware job or a rollout sends its first request to the device
-	Transfer      // the server sends a block of the package or a download address
-	Install       // the server sends Execute, the first request of a command, or the first write of a rollout
-	MakeWay       // a package is removed before its update; needs an open time window, and keeps the transfer slot
+	NoStep   PartStep = iota
+	Begin             // a firmware job or a rollout sends its first request to the device
+	Transfer          // the server sends a block of the package or a download address
+	Install           // the server sends Execute, the first request of a command, or the first write of a rollout
+	MakeWay           // a package is removed before its update; needs an open time window, and keeps the transfer slot
 )
 
 // permits tracks a device's requests for its campaign's permission to proceed, and whether the device
@@ -44,7 +44,7 @@ const maxBackoff = 3
 
 // needs returns the permissions that the device must obtain from the campaign before step s. The zero
 // value means that no permit is needed.
-func (p *Part) needs(s Step) (r campaign.PermitRequest) {
+func (p *Part) needs(s PartStep) (r campaign.PermitRequest) {
 	switch s {
 	case Begin:
 		r.Start = true
@@ -67,7 +67,7 @@ func (p *Part) needs(s Step) (r campaign.PermitRequest) {
 
 // Allows reports whether the campaign allows step s on the device now. That is the case if the step needs no
 // permission, or if the campaign has granted permission that has not expired.
-func (p *Part) Allows(now time.Time, s Step) bool {
+func (p *Part) Allows(now time.Time, s PartStep) bool {
 	need := p.needs(s)
 	has := p.granted
 	if need == (campaign.PermitRequest{}) {
@@ -87,7 +87,7 @@ func (p *Part) AwaitsPermit() bool {
 // Take records that step s is being performed on the device, which uses up the campaign's permission for it.
 // If the step is not allowed, Take changes nothing and returns false. The argument line is the index of the
 // operation's current command line. The caller must store the Part before it sends the request.
-func (p *Part) Take(now time.Time, s Step, line int) (allowed bool) {
+func (p *Part) Take(now time.Time, s PartStep, line int) (allowed bool) {
 	need := p.needs(s)
 	allowed = p.Allows(now, s)
 	if !allowed || need == (campaign.PermitRequest{}) {
@@ -133,7 +133,7 @@ func (p *Part) onlyReads() bool { return p.Rollout != nil && !p.Rollout.HasWritt
 // StepOfReads returns which campaign permission is needed for a command line that does not apply the
 // campaign's change. The first Read of a profile rollout needs permission to start (Begin). Any other such
 // line needs none (NoStep).
-func (p *Part) StepOfReads() Step {
+func (p *Part) StepOfReads() PartStep {
 	if p.onlyReads() && p.phase == waiting {
 		return Begin
 	}
@@ -147,7 +147,7 @@ func (p *Part) Moved(at time.Time) { p.movedAt = at }
 // Ask builds the request for the campaign's permission to perform step s. The result due is true if the
 // caller should send that request now. The result again is the time at which to call Ask next, or zero if no
 // further call is needed.
-func (p *Part) Ask(now time.Time, s Step) (r campaign.PermitRequest, due bool, again time.Time) {
+func (p *Part) Ask(now time.Time, s PartStep) (r campaign.PermitRequest, due bool, again time.Time) {
 	switch {
 	case p.Dismissed():
 		return r, false, again

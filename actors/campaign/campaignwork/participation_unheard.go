@@ -1,4 +1,4 @@
-package participation
+package campaignwork
 
 import (
 	"strings"
@@ -122,7 +122,7 @@ func (p *Part) AwaitReturn(now time.Time) {
 // shown yet that it is still alive. Once the device sends a message, its participation ends with the
 // postponed outcome. If it stays silent too long, the cause is changed to Silence, which is more severe than
 // any other.
-func (p *Part) advanceReturn(now time.Time, d *Device) {
+func (p *Part) advanceReturn(now time.Time, d *PartDevice) {
 	if !p.Progress.Has(campaign.Unheard) {
 		p.Withdraw()
 	} else if silent, _ := p.silenceLimits(d); reached(now, silent) {

@@ -1,4 +1,4 @@
-package participation
+package campaignwork
 
 import (
 	"time"

@@ -1,4 +1,4 @@
-package participation
+package campaignwork
 
 import (
 	"encoding/hex"
@@ -39,8 +39,8 @@ func TestRecordsWithSubjects(t *testing.T) {
 	if len(claims) != maxClaims {
 		t.Errorf("%d claims are kept", len(claims))
 	}
-	record = Append(nil, []*Part{{}, {Subjects: Subjects{firmwareSubject, "a"}}})
-	parts, err := Parse(record)
+	record = AppendParts(nil, []*Part{{}, {Subjects: Subjects{firmwareSubject, "a"}}})
+	parts, err := ParseParts(record)
 	if tail := hex.EncodeToString(record[len(record)-5:]); err != nil || record[0] != 3 || tail != "00"+"02"+"00"+"0161" ||
 		parts[0].Subjects != nil || !reflect.DeepEqual(parts[1].Subjects, Subjects{firmwareSubject, "a"}) {
 		t.Errorf("%x: %v", record, err)

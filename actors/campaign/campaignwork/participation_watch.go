@@ -1,4 +1,4 @@
-package participation
+package campaignwork
 
 import (
 	"fmt"
@@ -55,7 +55,7 @@ const reportsWithin = 10 * time.Second
 // its buffered data, which might still raise an alarm and fail it. For a queue-mode device, the first call
 // starts the wait. The wait lasts for reportsWithin, or for the monitoring period (Terms.Watch) if that is
 // shorter.
-func (p *Part) hasReported(now time.Time, d *Device) bool {
+func (p *Part) hasReported(now time.Time, d *PartDevice) bool {
 	if p.passAt.IsZero() && !d.SleepsAt.IsZero() {
 		p.passAt = now.Add(min(reportsWithin, p.Terms.Watch))
 	}

@@ -1,4 +1,11 @@
-// Package participation tracks the participation of one device in one campaign, as a pure state
+// Package campaignwork connects one device to the campaigns that it has joined, as a kind of work.
+//
+// The device has one part in each of these campaigns. A part is a state machine of package campaignwork. This package
+// stores the parts, creates their operations, tells them what happens to the device, reports their progress, and holds
+// back every request that lacks a permit of its campaign. The only requests that it sends itself are the Reads of the
+// monitoring period. It knows the device's firmware job only through the interface Firmware.
+//
+// The code in participation*.go tracks the participation of one device in one campaign, as a pure state
 // machine.
 //
 //	            a permit                  success               check-in
@@ -19,4 +26,4 @@
 //
 // The package reads no clock and sends no requests. docs/formats/participant.md describes the stored
 // records.
-package participation
+package campaignwork

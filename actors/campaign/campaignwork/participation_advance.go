@@ -1,4 +1,4 @@
-package participation
+package campaignwork
 
 import (
 	"cmp"
@@ -9,9 +9,9 @@ import (
 	"dormouse/internal/util/timing"
 )
 
-// Device is a snapshot of a device's state, from which its progress in a campaign is computed. The device's
+// PartDevice is a snapshot of a device's state, from which its progress in a campaign is computed. The device's
 // endpoint passes it to [Part.Advance] after each event.
-type Device struct {
+type PartDevice struct {
 	Listens    bool
 	SleepsAt   time.Time // when the device stops listening; zero if it never does, or is not listening
 	Asked      bool      // a request for this campaign is in flight
@@ -29,7 +29,7 @@ type Device struct {
 	Job *firmware.Summary // the firmware job of this campaign; nil if there is none
 }
 
-func (d *Device) inProbation() bool { return d.Job != nil && d.Job.Stage == firmware.Probation }
+func (d *PartDevice) inProbation() bool { return d.Job != nil && d.Job.Stage == firmware.Probation }
 
 // slotPatience is how long a transfer may go without progress before it loses its slot, which is its
 // share of the campaign's limit on concurrent transfers.
@@ -37,7 +37,7 @@ const slotPatience = 2 * time.Minute
 
 // Advance recomputes the device's progress in the campaign (p.Progress) from the current time and the
 // device's state. The device's endpoint calls it after each event.
-func (p *Part) Advance(now time.Time, d *Device) {
+func (p *Part) Advance(now time.Time, d *PartDevice) {
 	switch {
 	case p.Open():
 		p.advanceOperation(now, d)
@@ -70,7 +70,7 @@ func (p *Part) Advance(now time.Time, d *Device) {
 
 // advanceOperation updates the campaign progress of a device whose operation has no outcome yet: its state,
 // its flags, and whether it still counts against the campaign's limit on concurrent transfers.
-func (p *Part) advanceOperation(now time.Time, d *Device) {
+func (p *Part) advanceOperation(now time.Time, d *PartDevice) {
 	pulls := d.Job != nil && d.Job.Pulls
 	switch {
 	case d.Job != nil && d.Job.Delivered, !now.Before(p.slotEnd(d)):
@@ -96,7 +96,7 @@ func (p *Part) advanceOperation(now time.Time, d *Device) {
 	p.setFlag(campaign.Absent, away && p.Progress.State == campaign.Asleep && !p.Progress.Has(campaign.Begun))
 }
 
-func (p *Part) slotEnd(d *Device) time.Time {
+func (p *Part) slotEnd(d *PartDevice) time.Time {
 	if d.Job != nil && d.Job.Progressed.After(p.movedAt) {
 		return d.Job.Progressed.Add(slotPatience)
 	}
@@ -106,7 +106,7 @@ func (p *Part) slotEnd(d *Device) time.Time {
 // whyStuck returns a failure message if the device still communicates but has not finished the campaign's
 // installation within the time limit Terms.SilentAfter. Otherwise it returns "". The failure is provisional:
 // the firmware job continues, and its final outcome replaces the failure.
-func (p *Part) whyStuck(d *Device) string {
+func (p *Part) whyStuck(d *PartDevice) string {
 	if d.Job == nil || !p.Progress.Has(campaign.Unheard) {
 		return ""
 	}
@@ -121,7 +121,7 @@ func (p *Part) whyStuck(d *Device) string {
 
 // judgeSilence sets the device's state in the campaign to Silent, or later to Failed, if the device has sent
 // nothing for too long. [Part.silenceLimits] gives the two deadlines.
-func (p *Part) judgeSilence(now time.Time, d *Device) {
+func (p *Part) judgeSilence(now time.Time, d *PartDevice) {
 	silent, fails := p.silenceLimits(d)
 	if !reached(now, silent) {
 		return
@@ -139,7 +139,7 @@ func (p *Part) judgeSilence(now time.Time, d *Device) {
 
 // silenceLimits returns the times at which the campaign will count the device as Silent and as Failed if it
 // sends no further message. Both times are zero if the device is allowed to be silent in its current phase.
-func (p *Part) silenceLimits(d *Device) (silent, fails time.Time) {
+func (p *Part) silenceLimits(d *PartDevice) (silent, fails time.Time) {
 	after := func(from time.Time, wait time.Duration) time.Time { return d.Defer(from, from.Add(wait)) }
 	// A queue-mode device may have slept through a later command line or the liveness probe. In that
 	// case, the deadline is its next expected check-in.
@@ -171,7 +171,7 @@ func (p *Part) silenceLimits(d *Device) (silent, fails time.Time) {
 
 // Wake returns the next time at which the device's campaign state changes through the passing of time alone,
 // so that the caller can set a timer. It returns the zero time if no timer is needed.
-func (p *Part) Wake(now time.Time, d *Device) time.Time {
+func (p *Part) Wake(now time.Time, d *PartDevice) time.Time {
 	switch p.phase {
 	case ended:
 		return time.Time{}

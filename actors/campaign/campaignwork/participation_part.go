@@ -1,4 +1,4 @@
-package participation
+package campaignwork
 
 import (
 	"time"
@@ -30,7 +30,7 @@ type Part struct {
 	Subjects Subjects
 	// Command is used to create the operation for the next attempt. It is empty if no retry is
 	// possible.
-	Command Command
+	Command PartCommand
 	// Rollout generates the command lines of the operation. It is set only while the operation of a
 	// profile campaign is open.
 	Rollout *desired.Rollout
@@ -55,9 +55,9 @@ type Part struct {
 	watch
 }
 
-// Command holds the data from which an operation is created: its command text, its extra fields and its
+// PartCommand holds the data from which an operation is created: its command text, its extra fields and its
 // creator.
-type Command struct{ Text, Extra, Creator string }
+type PartCommand struct{ Text, Extra, Creator string }
 
 // watch is the state of the monitoring period that follows a successful operation, during which the
 // device can still fail.
@@ -75,19 +75,19 @@ type watch struct {
 	passAt      time.Time     // the earliest time at which the device may pass; see hasReported
 }
 
-// New returns the initial state of a device that joins a campaign with the settings t. The caller must then
+// NewPart returns the initial state of a device that joins a campaign with the settings t. The caller must then
 // call [Part.Attempt] or [Part.Dismiss].
-func New(t campaign.Terms) *Part { return &Part{Terms: t} }
+func NewPart(t campaign.Terms) *Part { return &Part{Terms: t} }
 
 // Attempt starts a new attempt to apply the campaign's change to the device. The caller has just created the
 // operation op from the command c. The command is saved if a retry is still possible.
-func (p *Part) Attempt(op ids.Operation, c Command) {
+func (p *Part) Attempt(op ids.Operation, c PartCommand) {
 	p.phase = waiting
 	p.permits = permits{}
 	p.Progress.Operation = op
 	p.Progress.Attempt++
 	p.Progress.Flags &= campaign.Begun
-	p.Command = Command{}
+	p.Command = PartCommand{}
 	if p.Terms.Kind == campaign.Firmware && int(p.Progress.Attempt) <= len(p.Terms.RetryAfter) {
 		p.Command = c
 	}
@@ -155,7 +155,7 @@ func (p *Part) conclude(d campaign.Dismissal) {
 func (p *Part) end(s campaign.State, cause campaign.Cause, reason string) {
 	p.phase = ended
 	p.permits = permits{}
-	p.Command = Command{}
+	p.Command = PartCommand{}
 	p.Rollout = nil
 	p.check = nil
 	p.Why = ""
