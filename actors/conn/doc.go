@@ -73,4 +73,11 @@
 // a repeated notification, which is not a request, by the state of its observation.
 //
 // The stored bytes are described in docs/formats/endpoint.md, session.md and answers.md.
+//
+// The code in relaysignal.go names the signals that an endpoint exchanges with the relay of its device's TCP connection
+// (docs/formats/link.md).
+//
+// A signal is a non-confirmable datagram with a code of class 7. Most of the codes also have a meaning in RFC 8323, but
+// these signals never come from a device or reach one. They are not acknowledged. If one is lost, the next message for
+// the connection, or from it, causes it again. Nodes of different releases exchange the codes, so they must not change.
 package conn

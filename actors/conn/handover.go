@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/conn/relaysignal"
 	"dormouse/codec/coap"
 	"dormouse/codec/wire"
 )
@@ -188,7 +187,7 @@ func (c Conn) finishStream(now time.Time, fx *agenda.Effects) {
 		h.begun = now
 		h.heard = now
 	}
-	finish := coap.Message{Type: coap.NonConfirmable, Code: relaysignal.Drain, Payload: []byte(WhyConnectedAgain)}
+	finish := coap.Message{Type: coap.NonConfirmable, Code: RelayDrain, Payload: []byte(WhyConnectedAgain)}
 	fx.SendBytes(*c.Record.Path, c.encode(&finish))
 }
 
@@ -197,7 +196,7 @@ func (c Conn) finishStream(now time.Time, fx *agenda.Effects) {
 func (c Conn) DefersRequest(now time.Time, path wire.ReturnPath, request *coap.Message, fx *agenda.Effects) bool {
 	isDeferred := c.AwaitsOldStream(now, path, fx)
 	if isDeferred && path.IsStream() {
-		fx.SendBytes(path, c.encode(&coap.Message{Type: coap.NonConfirmable, Code: relaysignal.RepeatSoon, MessageID: request.MessageID}))
+		fx.SendBytes(path, c.encode(&coap.Message{Type: coap.NonConfirmable, Code: RelayRepeatSoon, MessageID: request.MessageID}))
 	}
 	return isDeferred
 }

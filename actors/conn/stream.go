@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/conn/relaysignal"
 	"dormouse/codec/coap"
 	"dormouse/codec/wire"
 )
@@ -14,7 +13,7 @@ import (
 // path of these messages has the number of the stream, and the endpoint's current stream is the one in Record.Path.
 //
 // The node sends an empty ACK for a request, or a CoAP ping, only when it has just read something from the device. Both
-// therefore mean the same as over UDP. Package relaysignal lists what else the node and the endpoint tell each other.
+// therefore mean the same as over UDP. Package conn lists what else the node and the endpoint tell each other.
 
 // tcpChannel is CoAP over TCP without any protection. A stream becomes the current one by a Register or an Update.
 type tcpChannel struct{ plainChannel }
@@ -25,17 +24,17 @@ func (ch tcpChannel) receive(c Conn, now time.Time, d Datagram, fx *agenda.Effec
 		c.heardFromStream(now, d.Message)
 	}
 	switch {
-	case d.Message.Code == relaysignal.NotWritten:
+	case d.Message.Code == RelayNotWritten:
 		return Ignored
-	case d.Message.Code == relaysignal.StillOpen:
+	case d.Message.Code == RelayStillOpen:
 		c.noteSuccessorOpen(*d.Path)
 		return Ignored
-	case d.Message.Code == relaysignal.Closed && isCurrent:
+	case d.Message.Code == RelayClosed && isCurrent:
 		c.Host.TraceEvent("connection closed", fx)
 		c.Host.PathLost(now, fx)
 		c.Host.StreamClosed(now, fx)
 		return Accepted
-	case d.Message.Code == relaysignal.Closed:
+	case d.Message.Code == RelayClosed:
 		return Ignored
 	case !isCurrent && !d.Message.Code.IsRequest():
 		c.AbortStream(*d.Path, whyReplaced, fx)
@@ -63,13 +62,13 @@ func (tlsChannel) receive(c Conn, now time.Time, d Datagram, fx *agenda.Effects)
 		c.heardFromStream(now, d.Message)
 	}
 	switch {
-	case d.Message.Code == relaysignal.NotWritten:
+	case d.Message.Code == RelayNotWritten:
 		return Ignored
-	case d.Message.Code == relaysignal.Closed && isCurrent:
+	case d.Message.Code == RelayClosed && isCurrent:
 		c.endSession(now, "by its peer", fx)
 		c.Host.StreamClosed(now, fx)
 		return Accepted
-	case d.Message.Code == relaysignal.Closed:
+	case d.Message.Code == RelayClosed:
 		return Ignored
 	case !isCurrent:
 		c.AbortStream(*d.Path, whyReplaced, fx)
@@ -94,10 +93,10 @@ func (tlsChannel) send(c Conn, path wire.ReturnPath, message []byte, fx *agenda.
 
 // heardFromStream notes a message or a signal that concerns the current TCP connection.
 func (c Conn) heardFromStream(now time.Time, m *coap.Message) {
-	if m.Code == relaysignal.Closed || m.Code == relaysignal.NotWritten {
+	if m.Code == RelayClosed || m.Code == RelayNotWritten {
 		c.Host.RequestNotWritten(m.Token)
 	}
-	if h := c.pendingHandover(); h != nil && m.Code != relaysignal.NotWritten {
+	if h := c.pendingHandover(); h != nil && m.Code != RelayNotWritten {
 		h.heard = now
 	}
 }
@@ -109,14 +108,14 @@ const (
 
 // AbortStream has the TCP connection of a path closed. why is sent to the device as the diagnostic text.
 func (c Conn) AbortStream(path wire.ReturnPath, why string, fx *agenda.Effects) {
-	fx.SendBytes(path, c.encode(&coap.Message{Type: coap.NonConfirmable, Code: relaysignal.CloseNow, Payload: []byte(why)}))
+	fx.SendBytes(path, c.encode(&coap.Message{Type: coap.NonConfirmable, Code: RelayCloseNow, Payload: []byte(why)}))
 }
 
 // PostponeNotification is called for a notification that stays unacknowledged because there is no room for its values.
 // The node of a TCP connection is told, so that it lets the device's other messages pass.
 func (c Conn) PostponeNotification(path wire.ReturnPath, m *coap.Message, fx *agenda.Effects) {
 	if path.IsStream() {
-		fx.SendBytes(path, c.encode(&coap.Message{Type: coap.NonConfirmable, Code: relaysignal.NoRoom, MessageID: m.MessageID}))
+		fx.SendBytes(path, c.encode(&coap.Message{Type: coap.NonConfirmable, Code: RelayNoRoom, MessageID: m.MessageID}))
 	}
 }
 

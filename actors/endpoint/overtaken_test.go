@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dormouse/actors/conn"
-	"dormouse/actors/conn/relaysignal"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/wire"
@@ -29,10 +28,10 @@ func TestADelayedConnectionDoesNotDisplaceANewerPath(t *testing.T) {
 		isReloaded bool
 		want       coap.Code // the response to the delayed connection, whose Update is 3 seconds old
 	}{
-		"a newer connection":                 {first: 1, age: 2 * time.Second, want: relaysignal.CloseNow},
-		"UDP":                                {first: 0, want: relaysignal.CloseNow},
-		"a newer connection, after a reload": {first: 1, isReloaded: true, want: relaysignal.CloseNow},
-		"an older connection":                {first: 1, age: 5 * time.Second, want: relaysignal.RepeatSoon},
+		"a newer connection":                 {first: 1, age: 2 * time.Second, want: conn.RelayCloseNow},
+		"UDP":                                {first: 0, want: conn.RelayCloseNow},
+		"a newer connection, after a reload": {first: 1, isReloaded: true, want: conn.RelayCloseNow},
+		"an older connection":                {first: 1, age: 5 * time.Second, want: conn.RelayRepeatSoon},
 	} {
 		w := newWaiter(t)
 		w.handle(w.updateOver(c.first, c.age))
@@ -95,10 +94,10 @@ func TestOnlyAValidRequestClosesTheCurrentConnection(t *testing.T) {
 		"a block for the previous location":       {outdatedBlock, coap.NotFound},
 		"a block of a Register":                   {asBlock(w.register(7, 0)), coap.Continue},
 		"a block of an Update":                    {asBlock(w.atLocation(7, 0)), coap.Continue},
-		"a Register":                              {w.register(7, 0), relaysignal.Drain},
-		"an Update":                               {w.atLocation(7, 0), relaysignal.Drain},
-		"an Update with parameters":               {withQuery(w.atLocation(7, 0), "lt=60"), relaysignal.Drain},
-		"a De-register":                           {withCode(w.atLocation(7, 0), coap.DELETE), relaysignal.Drain},
+		"a Register":                              {w.register(7, 0), conn.RelayDrain},
+		"an Update":                               {w.atLocation(7, 0), conn.RelayDrain},
+		"an Update with parameters":               {withQuery(w.atLocation(7, 0), "lt=60"), conn.RelayDrain},
+		"a De-register":                           {withCode(w.atLocation(7, 0), coap.DELETE), conn.RelayDrain},
 	} {
 		w.handle(c.request)
 		var sent coap.Message
@@ -137,7 +136,7 @@ func TestOnlyTheLastBlockOfAValidRequestClosesTheCurrentConnection(t *testing.T)
 		if !w.e.awake(w.now) {
 			t.Errorf("%s: an incomplete request holds back the requests for the current connection", name)
 		}
-		block(last, "5/0>", relaysignal.Drain)
+		block(last, "5/0>", conn.RelayDrain)
 		w.now = w.now.Add(time.Minute) // the old connection has not answered
 		block(last, "5/0>", c.success)
 		if objects := w.e.reg().Objects.Objects; len(objects) != 3 || w.e.at.Path.IsStream() || w.e.shard.uploads != 0 {

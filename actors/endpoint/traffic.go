@@ -3,7 +3,7 @@ package endpoint
 import (
 	"time"
 
-	"dormouse/actors/conn/relaysignal"
+	"dormouse/actors/conn"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -85,7 +85,7 @@ func (e *Endpoint) bookTraffic(now time.Time, isWriting bool, fx *Effects) {
 		s := &fx.Sends[i]
 		if length := e.lengthOnWire(&s.Path, s.Payload); length > 0 {
 			m.event.AddSent(length)
-		} else if relaysignal.Postpones(s.Payload) {
+		} else if conn.RelayPostpones(s.Payload) {
 			isRelayCopy = true
 		}
 	}

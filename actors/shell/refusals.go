@@ -1,7 +1,7 @@
 package shell
 
 import (
-	"dormouse/actors/conn/relaysignal"
+	"dormouse/actors/conn"
 	"dormouse/codec/coap"
 )
 
@@ -27,7 +27,7 @@ func isRefusal(payload []byte) bool {
 	}
 	messageType := coap.Type(payload[0] >> 4 & 3)
 	code := payload[1]
-	return code>>5 == 4 || coap.Code(code) == relaysignal.CloseNow || code == 0 && messageType == coap.Reset
+	return code>>5 == 4 || coap.Code(code) == conn.RelayCloseNow || code == 0 && messageType == coap.Reset
 }
 
 // sendRefusal sends an error response to a device once Raft has confirmed that this node still leads the shard. The

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"dormouse/actors/conn/relaysignal"
+	"dormouse/actors/conn"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
@@ -93,7 +93,7 @@ func TestAnExecuteForAVanishedConnectionWaitsForTheDevice(t *testing.T) {
 	t.Parallel()
 	isReportOfClose := func(f wire.Forward) bool {
 		var m coap.Message
-		return f.Kind != wire.ToIngress && coap.Parse(f.Datagram, &m) == nil && m.Code == relaysignal.Closed && len(m.Token) == 0
+		return f.Kind != wire.ToIngress && coap.Parse(f.Datagram, &m) == nil && m.Code == conn.RelayClosed && len(m.Token) == 0
 	}
 	nodes := transportTrio(t, app.Options{}.LosingDatagrams(isReportOfClose))
 	n := nodes[0]

@@ -3,7 +3,7 @@ package coaptcp
 import (
 	"time"
 
-	"dormouse/actors/conn/relaysignal"
+	"dormouse/actors/conn"
 	"dormouse/actors/intake"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
@@ -21,12 +21,12 @@ func (r *relay) fromEndpoint(now time.Time, sender ids.Endpoint, datagram []byte
 	switch {
 	case r.isDone:
 		answerForClosedConnection(sender, &m, out)
-	case m.Code == relaysignal.NoRoom:
+	case m.Code == conn.RelayNoRoom:
 		if isAwaited && waiting.messageID == m.MessageID && len(waiting.observation) > 0 {
 			r.inbox.postponeFirst(now, out)
 			r.advance(now, out)
 		}
-	case m.Code == relaysignal.RepeatSoon:
+	case m.Code == conn.RelayRepeatSoon:
 		if waiting != nil && waiting.messageID == m.MessageID {
 			r.inbox.nextSend = now.Add(quickRepeatPause)
 			r.inbox.isAskedFor = true
@@ -35,7 +35,7 @@ func (r *relay) fromEndpoint(now time.Time, sender ids.Endpoint, datagram []byte
 		if waiting != nil && waiting.messageID == m.MessageID {
 			r.takeAcknowledgement(now, &m, out)
 		}
-	case m.Code == relaysignal.CloseNow && (sender == r.endpoint || isAwaited):
+	case m.Code == conn.RelayCloseNow && (sender == r.endpoint || isAwaited):
 		r.inbox.clear(out)
 		r.abort(now, string(m.Payload), out)
 	case sender != r.endpoint:
@@ -43,7 +43,7 @@ func (r *relay) fromEndpoint(now time.Time, sender ids.Endpoint, datagram []byte
 		if !isAwaited {
 			answerForClosedConnection(sender, &m, out)
 		}
-	case m.Code == relaysignal.Drain: // the device's next connection is waiting for this one
+	case m.Code == conn.RelayDrain: // the device's next connection is waiting for this one
 		r.finish(now, coap.Abort, string(m.Payload), out)
 	case !r.isEnding() && r.farewell == nil: // otherwise no response could arrive, so it must not count as delivered
 		r.takeNewMessage(now, &m, out)
@@ -54,7 +54,7 @@ func (r *relay) fromEndpoint(now time.Time, sender ids.Endpoint, datagram []byte
 
 // answerForClosedConnection answers a message for a connection that its sender no longer has.
 func answerForClosedConnection(sender ids.Endpoint, m *coap.Message, out *output) {
-	if sender != 0 && (m.Code.IsRequest() || m.Code == relaysignal.Drain) {
+	if sender != 0 && (m.Code.IsRequest() || m.Code == conn.RelayDrain) {
 		out.reportClosed(sender, m.Token)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/conn/relaysignal"
+	"dormouse/actors/conn"
 	"dormouse/actors/intake"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -220,7 +220,7 @@ func (r *relay) retransmit(now time.Time, out *output) {
 		r.advance(now, out)
 	case q.isAskedFor:
 		if !r.isEnding() {
-			out.forward(m.to, &coap.Message{Type: coap.NonConfirmable, Code: relaysignal.StillOpen})
+			out.forward(m.to, &coap.Message{Type: coap.NonConfirmable, Code: conn.RelayStillOpen})
 		}
 		q.nextSend = now.Add(q.timeout)
 		q.isAskedFor = false

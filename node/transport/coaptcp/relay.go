@@ -3,7 +3,7 @@ package coaptcp
 import (
 	"time"
 
-	"dormouse/actors/conn/relaysignal"
+	"dormouse/actors/conn"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/internal/util/timing"
@@ -111,13 +111,13 @@ func (o *output) forward(to ids.Endpoint, m *coap.Message) {
 // reportClosed tells an endpoint that it no longer has the connection. unwritten is the token of the endpoint's request
 // that could not be written for that reason, or nil.
 func (o *output) reportClosed(to ids.Endpoint, unwritten []byte) {
-	o.forward(to, &coap.Message{Type: coap.NonConfirmable, Code: relaysignal.Closed, Token: unwritten})
+	o.forward(to, &coap.Message{Type: coap.NonConfirmable, Code: conn.RelayClosed, Token: unwritten})
 }
 
 // reportUnwritten tells an endpoint that its request with the given token has not been written to the connection, which
 // has not been reported closed yet.
 func (o *output) reportUnwritten(to ids.Endpoint, token []byte) {
-	o.forward(to, &coap.Message{Type: coap.NonConfirmable, Code: relaysignal.NotWritten, Token: token})
+	o.forward(to, &coap.Message{Type: coap.NonConfirmable, Code: conn.RelayNotWritten, Token: token})
 }
 
 // abort ends the connection with an Abort that says why. The messages in the inbox are still delivered.

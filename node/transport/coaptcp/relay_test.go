@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/actors/conn/relaysignal"
+	"dormouse/actors/conn"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 )
@@ -155,7 +155,7 @@ func TestOnlyASuccessfulRegisterBindsTheConnection(t *testing.T) {
 		r.acknowledge(coap.Empty)
 	}
 	r.endpoint(meter, request(coap.POST, "3/0/4"))
-	r.endpoint(meter, &coap.Message{Type: coap.NonConfirmable, Code: relaysignal.CloseNow})
+	r.endpoint(meter, &coap.Message{Type: coap.NonConfirmable, Code: conn.RelayCloseNow})
 	r.want("meter NON 7.04") // the previous device's request is not written, and it cannot close the connection
 }
 
@@ -306,7 +306,7 @@ func FuzzRelay(f *testing.F) {
 
 func TestAReplacedConnectionDeliversItsMessagesBeforeItCloses(t *testing.T) {
 	r := registeredRig(t)
-	finish := &coap.Message{Type: coap.NonConfirmable, Code: relaysignal.Drain, Payload: []byte("connected again")}
+	finish := &coap.Message{Type: coap.NonConfirmable, Code: conn.RelayDrain, Payload: []byte("connected again")}
 	r.device(notification("a"))
 	r.pass(15 * time.Second) // the shard has no leader, and the back-off grows
 	r.out = output{}
@@ -354,7 +354,7 @@ func TestAConnectionThatWasHeldBackIsReadALittleLonger(t *testing.T) {
 func TestARequestIsRepeatedSoonIfTheEndpointAsksForIt(t *testing.T) {
 	r := newRelayRig(t)
 	askToRepeat := func() {
-		r.endpoint(meter, &coap.Message{Type: coap.NonConfirmable, Code: relaysignal.RepeatSoon, MessageID: r.forwarded.MessageID})
+		r.endpoint(meter, &coap.Message{Type: coap.NonConfirmable, Code: conn.RelayRepeatSoon, MessageID: r.forwarded.MessageID})
 		r.pass(quickRepeatPause)
 	}
 	r.device(register("meter"))
@@ -396,7 +396,7 @@ func TestOnlyARequestThatWouldBindTheConnectionCarriesItsAge(t *testing.T) {
 			t.Errorf("the repetition has the age %s, want %s", age, want)
 		}
 		rig.want("meter CON 0.02")
-		rig.endpoint(meter, &coap.Message{Type: coap.NonConfirmable, Code: relaysignal.CloseNow})
+		rig.endpoint(meter, &coap.Message{Type: coap.NonConfirmable, Code: conn.RelayCloseNow})
 		if !rig.relay.isDone {
 			t.Error("the endpoint could not abort the connection")
 		}
@@ -415,7 +415,7 @@ func TestARequestThatWasWrittenIsNotReportedAsUnwritten(t *testing.T) {
 
 // The other tests spell out the codes of the signals for endpoints.
 func TestTheSignalsForARelayKeepTheirCodes(t *testing.T) {
-	got := fmt.Sprint([]coap.Code{relaysignal.RepeatSoon, relaysignal.Drain, relaysignal.CloseNow, relaysignal.NoRoom})
+	got := fmt.Sprint([]coap.Code{conn.RelayRepeatSoon, conn.RelayDrain, conn.RelayCloseNow, conn.RelayNoRoom})
 	if got != "[7.03 7.04 7.05 7.06]" {
 		t.Errorf("the codes are %s", got)
 	}
@@ -457,7 +457,7 @@ func (r *relayRig) wantPong(hasCustody bool) {
 }
 
 func (r *relayRig) haveNoRoom() {
-	r.endpoint(meter, &coap.Message{Type: coap.NonConfirmable, Code: relaysignal.NoRoom, MessageID: r.forwarded.MessageID})
+	r.endpoint(meter, &coap.Message{Type: coap.NonConfirmable, Code: conn.RelayNoRoom, MessageID: r.forwarded.MessageID})
 }
 
 func TestCustodyWaitsOnlyForEarlierMessages(t *testing.T) {
