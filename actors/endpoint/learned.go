@@ -5,7 +5,7 @@ import (
 
 	"dormouse/actors/agenda"
 	"dormouse/actors/decoding"
-	"dormouse/actors/firmware/firmwarework/installed"
+	"dormouse/actors/firmware/firmwarework"
 	"dormouse/actors/observe/observework/autoobserve"
 	"dormouse/actors/observe/renewal"
 	"dormouse/actors/replacement"
@@ -26,7 +26,7 @@ type learned struct {
 	defaultPeriods renewal.Defaults
 	attempts       basicAttempts
 	skips          decoding.Skips
-	doubted        installed.Doubts
+	doubted        firmwarework.Doubts
 
 	replacement *replacement.Record // may be nil
 	units       mapping.Units       // from format level 8 on
@@ -105,7 +105,7 @@ func (l *learned) parseSection(tag byte, f *wire.Fields) {
 	case tagSkips:
 		l.skips = decoding.ParseSkips(f)
 	case tagDoubtedPackages:
-		l.doubted = installed.ParseDoubts(f)
+		l.doubted = firmwarework.ParseDoubts(f)
 	case tagUnits:
 		l.units = mapping.ParseUnits(f)
 	case tagReplacement:

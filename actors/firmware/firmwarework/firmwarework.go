@@ -1,9 +1,3 @@
-// Package firmwarework runs the firmware job of one device, as a kind of work. A device has at most one job, which
-// updates its firmware or a list of its components and packages.
-//
-// Package firmware decides each step of a job. This package stores the job, sends its requests, fetches its image from
-// the node, and ties the job to the operation that it carries out. It knows the device's campaigns only through the
-// interface Campaigns.
 package firmwarework
 
 import (

@@ -7,7 +7,6 @@ import (
 	"dormouse/actors/campaign"
 	"dormouse/actors/command"
 	"dormouse/actors/firmware"
-	"dormouse/actors/firmware/firmwarework/installed"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -25,7 +24,7 @@ type Host interface {
 
 	Operations() Operations
 	Campaigns() Campaigns
-	Installed() installed.Tracker
+	Installed() Tracker
 	// Images returns nil if the node does not support firmware updates.
 	Images() Images
 }

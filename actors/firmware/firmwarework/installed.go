@@ -1,10 +1,4 @@
-// Package installed keeps track of the firmware, components and packages that are installed on one device. It maintains
-// the fragments c8y_Firmware, c8y_SoftwareList and c8y_Profile of the device's managed object, and the alarm for a package
-// that an update has removed without replacing it.
-//
-// The fragments show what the device has reported most recently, no matter who asked for the values. The package sends
-// no requests, and has no state apart from what its Host stores.
-package installed
+package firmwarework
 
 import (
 	"slices"
@@ -17,10 +11,10 @@ import (
 	"dormouse/internal/domain/devicetype/mapping"
 )
 
-// Host is what a Tracker needs of the device's endpoint.
-type Host interface {
+// TrackerHost is what a Tracker needs of the device's endpoint.
+type TrackerHost interface {
 	// Device returns facts from the device's registration, which it reads if necessary.
-	Device() Device
+	Device() TrackerDevice
 	// ChangeFragments sets fragments of the managed object.
 	ChangeFragments([]mapping.Change)
 	// MarkChanged sets Device.Changed.
@@ -46,8 +40,8 @@ type Host interface {
 	HasJobUninstalled(instance lwm2m.Path) bool
 }
 
-// Device holds facts from the device's registration. Its slices must not be modified.
-type Device struct {
+// TrackerDevice holds facts from the device's registration. Its slices must not be modified.
+type TrackerDevice struct {
 	Fragments string        // the fragments of the managed object, as one JSON object
 	Changed   time.Time     // when a user or an update last changed the fragments
 	Objects   []link.Object // the object list
@@ -55,15 +49,15 @@ type Device struct {
 }
 
 // lists reports whether the object list has exactly the given path.
-func (d Device) lists(p lwm2m.Path) bool {
+func (d TrackerDevice) lists(p lwm2m.Path) bool {
 	return slices.ContainsFunc(d.Objects, func(o link.Object) bool { return o.Path == p })
 }
 
 // Tracker follows what is installed on one device. It is a small value that the endpoint makes for each use.
-type Tracker struct{ host Host }
+type Tracker struct{ host TrackerHost }
 
 // NewTracker binds a Tracker to an endpoint.
-func NewTracker(host Host) Tracker { return Tracker{host} }
+func NewTracker(host TrackerHost) Tracker { return Tracker{host} }
 
 // fragment returns one of the stored fragments, or nil if it does not exist.
 func fragment(fragments, name string) []byte {

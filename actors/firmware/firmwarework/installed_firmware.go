@@ -1,4 +1,4 @@
-package installed
+package firmwarework
 
 import (
 	"encoding/json"
