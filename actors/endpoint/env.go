@@ -13,7 +13,6 @@ import (
 	"dormouse/actors/decoding"
 	"dormouse/actors/desired"
 	"dormouse/actors/history"
-	"dormouse/actors/history/timeline"
 	"dormouse/actors/observe/renewal"
 	"dormouse/actors/operations"
 	"dormouse/actors/overload"
@@ -271,7 +270,7 @@ type Shard struct {
 	// Log adds changes to the batches of the shard, for data out.
 	Log changelog.Writer
 	// Timeline adds the entries of the time index to the batches of the shard.
-	Timeline timeline.Writer
+	Timeline history.TimelineWriter
 
 	// Served is kept by whoever runs the shard: Resume, Note and Mark.
 	Served  Served
@@ -309,7 +308,7 @@ type Shard struct {
 
 // NewShard reads the highest operation ID of the shard, and what its log of changes is to hold.
 func NewShard(env *Env, id ids.Shard) (*Shard, error) {
-	s := &Shard{Env: env, ID: id, Era: env.eras.Add(1), Timeline: timeline.Writer{State: env.State, Shard: id}}
+	s := &Shard{Env: env, ID: id, Era: env.eras.Add(1), Timeline: history.TimelineWriter{State: env.State, Shard: id}}
 	s.Contact = func(e ids.Endpoint) ([]byte, bool, error) {
 		return s.Env.State.Get(id, wire.ClassContact, wire.EndpointKey(e), nil)
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/history/timeline"
+	"dormouse/actors/history"
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
@@ -69,8 +69,8 @@ func (f *lifecycleFinder) find() error {
 
 // addIndexed adds the events of one type from the time index. It reads only the events that pass the filter.
 func (f *lifecycleFinder) addIndexed(t lifecycle.Type, mayOwn func(ids.Object) bool) error {
-	list := timeline.List{Kind: timeline.LifecycleEvent, Number: uint16(t)}
-	return f.walkTimeline(list, f.kept.Oldest(Events), func(e timeline.Entry) (more bool, err error) {
+	list := history.TimelineList{Kind: history.TimelineLifecycleEvent, Number: uint16(t)}
+	return f.walkTimeline(list, f.kept.Oldest(Events), func(e history.TimelineEntry) (more bool, err error) {
 		if !mayOwn(e.Device) || !f.matches(e.Device, t, e.At()) || !f.members.contains(e.Device) {
 			return true, nil
 		}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 
 	"dormouse/actors/history"
-	"dormouse/actors/history/timeline"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 )
@@ -19,7 +18,7 @@ func (f *reportFinder) canUseTimeline(class wire.Class) (bool, error) {
 	if f.args.Count || len(f.args.Devices) > 0 {
 		return false, nil
 	}
-	return timeline.IsComplete(f.all.State, f.all.Shard, class)
+	return history.IsTimelineComplete(f.all.State, f.all.Shard, class)
 }
 
 // addReports adds the matching events, or the matching cleared alarms, to the empty list.
@@ -37,10 +36,10 @@ func (f *reportFinder) addReports() error {
 
 // addIndexedReports fills the list from the time index. It returns false if the filter is too selective for that.
 func (f *reportFinder) addIndexedReports() (isFilled bool, err error) {
-	list := timeline.List{Kind: timeline.Event, Number: uint16(f.all.Tenant)}
+	list := history.TimelineList{Kind: history.TimelineEvent, Number: uint16(f.all.Tenant)}
 	data := Events
 	if f.args.Alarms {
-		list.Kind = timeline.ClearedAlarm
+		list.Kind = history.TimelineClearedAlarm
 		data = Alarms
 	}
 	lookups := 0
@@ -49,7 +48,7 @@ func (f *reportFinder) addIndexedReports() (isFilled bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	err = f.walkTimeline(list, f.kept.Oldest(data), func(e timeline.Entry) (more bool, err error) {
+	err = f.walkTimeline(list, f.kept.Oldest(data), func(e history.TimelineEntry) (more bool, err error) {
 		if leaving[e.Device] {
 			return true, nil
 		}
@@ -70,7 +69,7 @@ func (f *reportFinder) addIndexedReports() (isFilled bool, err error) {
 
 // walkTimeline calls visit for the entries of an index list that may belong on the page, in the page's order, until
 // visit returns false. It omits the entries before the time oldest.
-func (f *reportFinder) walkTimeline(list timeline.List, oldest int64, visit func(timeline.Entry) (more bool, err error)) error {
+func (f *reportFinder) walkTimeline(list history.TimelineList, oldest int64, visit func(history.TimelineEntry) (more bool, err error)) error {
 	window := history.Window{From: max(f.args.From, oldest), To: f.args.To, Reverse: f.args.Revert}
 	if f.behind {
 		window.BeginAt(f.after.Time)
@@ -79,14 +78,14 @@ func (f *reportFinder) walkTimeline(list timeline.List, oldest int64, visit func
 		return nil
 	}
 	// Among the items of one device and time, the order of the index can differ from that of the page.
-	compareWith := func(e timeline.Entry, p position) int {
+	compareWith := func(e history.TimelineEntry, p position) int {
 		return compare(position{Key: series.Key{Device: e.Device, Time: e.Time, N: p.N}}, p, f.args.Revert)
 	}
 	f.list.cut()
 	enough := len(f.list.items) + f.list.limit
 	var failed error
 	err := f.all.State.Scan(f.all.Shard, wire.ClassTimeline, list.KeyAt(window.From), list.KeyAt(window.To), window.Reverse, func(key, _ []byte) (more bool) {
-		e, _ := timeline.ParseEntry(key)
+		e, _ := history.ParseTimelineEntry(key)
 		if f.behind && compareWith(e, f.after) < 0 {
 			return true
 		}

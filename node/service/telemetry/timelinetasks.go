@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/actors/history/timeline"
+	"dormouse/actors/history"
 	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/owner/maintenance"
@@ -34,25 +34,25 @@ func (s *Service) MaintainTimeline(ctx context.Context) {
 
 // buildTimeline indexes the records of a class that were stored below format level 6. It does so once for each shard.
 func (s *Service) buildTimeline(ctx context.Context, at owner.Here, class wire.Class) error {
-	if isComplete, err := timeline.IsComplete(s.Env.State, at.Shard(), class); err != nil || isComplete {
+	if isComplete, err := history.IsTimelineComplete(s.Env.State, at.Shard(), class); err != nil || isComplete {
 		return err
 	}
 	var start, end wire.Batch
-	timeline.MarkStarted(&start)
+	history.MarkTimelineStarted(&start)
 	if err := at.Commit(ctx, &start); err != nil { // this also waits for the last batches that were not indexed
 		return err
 	}
 	err := maintenance.Sweep(ctx, s.Env.State, at.Shard(), class, func(records []maintenance.Record) error {
 		var b wire.Batch
 		for _, r := range records {
-			timeline.Put(&b, class, r.Key, r.Value)
+			history.PutTimelineEntry(&b, class, r.Key, r.Value)
 		}
 		return at.Commit(ctx, &b)
 	})
 	if err != nil {
 		return err
 	}
-	timeline.MarkComplete(&end, class)
+	history.MarkTimelineComplete(&end, class)
 	return at.Commit(ctx, &end)
 }
 
@@ -61,10 +61,10 @@ func (s *Service) buildTimeline(ctx context.Context, at owner.Here, class wire.C
 func (s *Service) sweepTimeline(ctx context.Context, at owner.Here) error {
 	today := time.Now().UnixMilli() / millisecondsPerDay
 	for from := maintenance.Position(ctx); ; {
-		var entries []timeline.Entry
+		var entries []history.TimelineEntry
 		var next []byte
 		err := s.Env.State.Scan(at.Shard(), wire.ClassTimeline, from, nil, false, func(key, _ []byte) bool {
-			e, isEntry := timeline.ParseEntry(key)
+			e, isEntry := history.ParseTimelineEntry(key)
 			day := e.Time / millisecondsPerDay
 			switch daysToSkip := int64(uint64(today-day) % timelineSweepDays); {
 			case !isEntry:
@@ -89,10 +89,10 @@ func (s *Service) sweepTimeline(ctx context.Context, at owner.Here) error {
 	}
 }
 
-// deleteStaleEntries deletes those of the given entries that have no record; see timeline.Writer.Watch.
-func (s *Service) deleteStaleEntries(ctx context.Context, at owner.Here, entries []timeline.Entry) error {
-	for _, phase := range []func(*timeline.Writer, *wire.Batch, []timeline.Entry){(*timeline.Writer).Watch, (*timeline.Writer).DeleteWatched} {
-		var stale []timeline.Entry
+// deleteStaleEntries deletes those of the given entries that have no record; see history.TimelineWriter.Watch.
+func (s *Service) deleteStaleEntries(ctx context.Context, at owner.Here, entries []history.TimelineEntry) error {
+	for _, phase := range []func(*history.TimelineWriter, *wire.Batch, []history.TimelineEntry){(*history.TimelineWriter).Watch, (*history.TimelineWriter).DeleteWatched} {
+		var stale []history.TimelineEntry
 		for _, e := range entries {
 			if record, err := e.ReadRecord(s.Env.State, at.Shard()); err != nil {
 				return err

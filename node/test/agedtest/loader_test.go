@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"dormouse/actors/endpoint"
-	"dormouse/actors/history/timeline"
+	"dormouse/actors/history"
 	"dormouse/actors/lifecycle"
 	"dormouse/actors/operations"
 	"dormouse/codec/format"
@@ -44,7 +44,7 @@ func loadPast(t testing.TB, dir string, end time.Time, age time.Duration) map[st
 		}))
 		// Ingested tables go straight to the lowest level only where it is empty. The node's rows and the state of
 		// its time index are therefore taken out and ingested again. Its lifecycle events are replaced.
-		for class, to := range map[wire.Class][]byte{wire.ClassMeasurement: nil, wire.ClassTimeline: {byte(timeline.LifecycleEvent)}} {
+		for class, to := range map[wire.Class][]byte{wire.ClassMeasurement: nil, wire.ClassTimeline: {byte(history.TimelineLifecycleEvent)}} {
 			check(t, s.Scan(shard, class, nil, to, false, func(key, value []byte) bool {
 				kept[shard].Put(class, key, value)
 				return true
@@ -72,7 +72,7 @@ func (p *past) ingest(s *store.Store, kept *wire.Batch) error {
 	for _, put := range []func(*wire.Batch){p.putRows, p.putChunks, p.putReports, p.putRegisters, p.putOperations} {
 		put(&b)
 		err := b.Each(func(w wire.Write) error { // it does not visit the entries that are appended
-			timeline.Put(&b, w.Class, w.Key, w.Value)
+			history.PutTimelineEntry(&b, w.Class, w.Key, w.Value)
 			return nil
 		})
 		if err = cmp.Or(err, s.Ingest(p.shard, &b)); err != nil {

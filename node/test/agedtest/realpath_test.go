@@ -8,7 +8,6 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dormouse/actors/history"
-	"dormouse/actors/history/timeline"
 	"dormouse/actors/operations"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
@@ -29,7 +28,7 @@ type realPath struct {
 
 func (w *realPath) commit(err error) {
 	check(w.t, err)
-	(&timeline.Writer{State: &w.records, Shard: w.shard}).Index(&w.batch)
+	(&history.TimelineWriter{State: &w.records, Shard: w.shard}).Index(&w.batch)
 	w.records.Apply(w.shard, &w.batch)
 	w.batch = wire.Batch{}
 }

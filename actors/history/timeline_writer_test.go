@@ -1,4 +1,4 @@
-package timeline
+package history
 
 import (
 	"fmt"
@@ -13,7 +13,7 @@ import (
 
 type indexedShard struct {
 	storetest.Store
-	Writer
+	TimelineWriter
 }
 
 func newIndexedShard() *indexedShard {
@@ -33,9 +33,9 @@ func (s *indexedShard) putEvent(tenant series.Tenant, k series.Key) {
 	s.commit(func(b *wire.Batch) { b.Put(wire.ClassReport, k.Append(nil, tenant), new(series.Event).Append(nil)) })
 }
 
-func (s *indexedShard) entries() (all []Entry) {
+func (s *indexedShard) entries() (all []TimelineEntry) {
 	for _, r := range s.Records(wire.ClassTimeline) {
-		if e, ok := ParseEntry([]byte(r.Key)); ok {
+		if e, ok := ParseTimelineEntry([]byte(r.Key)); ok {
 			all = append(all, e)
 		}
 	}
@@ -44,9 +44,9 @@ func (s *indexedShard) entries() (all []Entry) {
 
 func TestGoldenBytes(t *testing.T) {
 	var b wire.Batch
-	MarkStarted(&b)
-	MarkComplete(&b, wire.ClassReport)
-	Put(&b, wire.ClassReport, series.Key{Device: 7, Time: 0x0102030405, N: 9}.Append(nil, 3), new(series.Alarm).Append(nil))
+	MarkTimelineStarted(&b)
+	MarkTimelineComplete(&b, wire.ClassReport)
+	PutTimelineEntry(&b, wire.ClassReport, series.Key{Device: 7, Time: 0x0102030405, N: 9}.Append(nil, 3), new(series.Alarm).Append(nil))
 	want := "015b01000101" + "015b0200560101" + "015b13" + "61" + "0003" + "000102030405" + "0000000000000007" + "0009" + "00"
 	if got := fmt.Sprintf("%x", b.Bytes()); got != want {
 		t.Errorf("got %s, want %s", got, want)

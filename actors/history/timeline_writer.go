@@ -1,4 +1,4 @@
-package timeline
+package history
 
 import (
 	"encoding/binary"
@@ -12,18 +12,18 @@ import (
 // waiting meanwhile. The entries of further records are left to the sweep.
 const maxRangeReads = 8192
 
-// Writer keeps the index of one shard during one leadership. It is used only on the shard's loop.
-type Writer struct {
-	State State
+// TimelineWriter keeps the index of one shard during one leadership. It is used only on the shard's loop.
+type TimelineWriter struct {
+	State TimelineState
 	Shard ids.Shard
 
-	watched map[Entry]bool // see Watch
+	watched map[TimelineEntry]bool // see Watch
 	scratch []byte
 }
 
 // Index appends to b the changes of the index that follow from the writes in b. It must see every batch of the shard.
 // It cannot fail: if a replaced or deleted record cannot be read, that record's entry stays until it is swept.
-func (w *Writer) Index(b *wire.Batch) {
+func (w *TimelineWriter) Index(b *wire.Batch) {
 	readsLeft := maxRangeReads
 	_ = b.Each(func(write wire.Write) error { // Each does not visit the writes that are appended meanwhile
 		switch {
@@ -39,7 +39,7 @@ func (w *Writer) Index(b *wire.Batch) {
 	})
 }
 
-func (w *Writer) indexPut(b *wire.Batch, write *wire.Write) {
+func (w *TimelineWriter) indexPut(b *wire.Batch, write *wire.Write) {
 	if write.Class == wire.ClassEvent {
 		if _, hasWrapped, _ := parseLifecycleEvent(write.Key, write.Value); hasWrapped {
 			w.indexDelete(b, write)
@@ -51,19 +51,19 @@ func (w *Writer) indexPut(b *wire.Batch, write *wire.Write) {
 	}
 }
 
-func (w *Writer) indexDelete(b *wire.Batch, write *wire.Write) {
+func (w *TimelineWriter) indexDelete(b *wire.Batch, write *wire.Write) {
 	if write.Class == wire.ClassEvent {
 		w.scratch, _, _ = w.State.Get(w.Shard, write.Class, write.Key, w.scratch[:0])
 		deleteEntryOf(b, write.Class, write.Key, w.scratch)
 	} else if k, tenant, err := series.ParseKey(write.Key); err == nil {
 		for _, l := range listsOf(tenant) { // two deletions are cheaper than reading which one is needed
-			b.Delete(wire.ClassTimeline, Entry{l, k}.Bytes())
+			b.Delete(wire.ClassTimeline, TimelineEntry{l, k}.Bytes())
 		}
 	}
 }
 
 // indexRangeDelete deletes the entries of up to limit records in a deleted range, and returns how many records it has read.
-func (w *Writer) indexRangeDelete(b *wire.Batch, write *wire.Write, limit int) (reads int) {
+func (w *TimelineWriter) indexRangeDelete(b *wire.Batch, write *wire.Write, limit int) (reads int) {
 	class := write.Class // capturing write would allocate for every write of every batch
 	_ = w.State.Scan(w.Shard, class, write.Key, write.Value, false, func(key, record []byte) bool {
 		deleteEntryOf(b, class, key, record)
@@ -73,8 +73,8 @@ func (w *Writer) indexRangeDelete(b *wire.Batch, write *wire.Write, limit int) (
 	return reads
 }
 
-func listsOf(t series.Tenant) [2]List {
-	return [...]List{{ClearedAlarm, uint16(t)}, {Event, uint16(t)}}
+func listsOf(t series.Tenant) [2]TimelineList {
+	return [...]TimelineList{{TimelineClearedAlarm, uint16(t)}, {TimelineEvent, uint16(t)}}
 }
 
 func deleteEntryOf(b *wire.Batch, class wire.Class, key, record []byte) {
@@ -104,16 +104,16 @@ func deleteBuckets(b *wire.Batch, write *wire.Write) bool {
 // Watch begins the removal of entries that seem to have no record. After b is committed, the caller looks the records
 // up again, and passes the entries that still have none to [Writer.DeleteWatched]. A record that is written before b
 // is found by that lookup, and a record that is written later is noticed by the Writer.
-func (w *Writer) Watch(b *wire.Batch, entries []Entry) {
-	MarkStarted(b) // the commit of an empty batch would not wait for earlier batches
-	w.watched = map[Entry]bool{}
+func (w *TimelineWriter) Watch(b *wire.Batch, entries []TimelineEntry) {
+	MarkTimelineStarted(b) // the commit of an empty batch would not wait for earlier batches
+	w.watched = map[TimelineEntry]bool{}
 	for _, e := range entries {
 		w.watched[e] = true
 	}
 }
 
 // DeleteWatched writes to b the deletion of those entries whose records have not been written since [Writer.Watch].
-func (w *Writer) DeleteWatched(b *wire.Batch, entries []Entry) {
+func (w *TimelineWriter) DeleteWatched(b *wire.Batch, entries []TimelineEntry) {
 	for _, e := range entries {
 		if w.watched[e] {
 			b.Delete(wire.ClassTimeline, e.Bytes())
