@@ -8,11 +8,11 @@ import (
 
 	"dormouse/actors/bootstrap"
 	"dormouse/actors/endpoint"
-	"dormouse/actors/keyring/plainbootstrap"
+	"dormouse/actors/keyring"
 	"dormouse/codec/ids"
 )
 
-// withGate closes a configuration to clients without DTLS, unless package plainbootstrap allows them to have its secrets.
+// withGate closes a configuration to clients without DTLS, unless package keyring allows them to have its secrets.
 func (c *Client) withGate(stored *bootstrap.Config) (*bootstrap.Config, error) {
 	if stored.Account.Mode != bootstrap.NoSec {
 		return stored, nil
@@ -40,7 +40,7 @@ func RepeatsPlainBootstrap(env *endpoint.Env, id ids.Endpoint, stored []byte) st
 		return ""
 	}
 	p, found, _ := readProvision(env, id) // a device whose configuration cannot be read is not named
-	if !found || !plainbootstrap.ExposesSecrets(&p.Device) || !p.Gate.IsUndecided() {
+	if !found || !keyring.ExposesSecrets(&p.Device) || !p.Gate.IsUndecided() {
 		return ""
 	}
 	return p.Device.Endpoint

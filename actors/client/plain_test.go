@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/actors/keyring/plainbootstrap"
+	"dormouse/actors/keyring"
 	"dormouse/codec/coap"
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
@@ -67,7 +67,7 @@ func (d *plainDevice) registers() {
 	d.says(m)
 }
 
-func (d *plainDevice) permit(p plainbootstrap.Permission) {
+func (d *plainDevice) permit(p keyring.PlainPermission) {
 	d.handle(&endpoint.PermitPlainBootstrap{Permission: p, Reply: d.check})
 }
 
@@ -136,15 +136,15 @@ func TestPlainBootstrapIsAllowedOnce(t *testing.T) {
 	if !d.namedByDoctor() {
 		t.Error("doctor does not name a rejected device")
 	}
-	d.permit(plainbootstrap.Once)
-	d.advance(plainbootstrap.AllowedTime)
+	d.permit(keyring.PlainOnce)
+	d.advance(keyring.PlainAllowedTime)
 	d.wantOpen(false, "after the permission has expired")
-	d.permit(plainbootstrap.Once)
+	d.permit(keyring.PlainOnce)
 	d.wantOpen(true, "with a permission")
 	d.advance(year)
 	d.wantOpen(true, "after a power loss")
 	d.connects()
-	d.advance(plainbootstrap.RetryTime)
+	d.advance(keyring.PlainRetryTime)
 	if d.namedByDoctor() {
 		t.Error("doctor names a device whose bootstrap was allowed")
 	}
@@ -153,7 +153,7 @@ func TestPlainBootstrapIsAllowedOnce(t *testing.T) {
 
 func TestPlainBootstrapAtEveryStart(t *testing.T) {
 	d := newDeviceInService(t)
-	d.permit(plainbootstrap.Always)
+	d.permit(keyring.PlainAlways)
 	edited := generatedKey
 	edited.Endpoint = testName
 	edited.Name = "another name"
@@ -163,7 +163,7 @@ func TestPlainBootstrapAtEveryStart(t *testing.T) {
 		d.connects()
 		d.advance(year)
 	}
-	d.permit(plainbootstrap.None)
+	d.permit(keyring.PlainNone)
 	d.wantOpen(false, "without the permission")
 	d.env.Config.PlainBootstrapAlways = true
 	d.wantOpen(true, "with the node's setting")
@@ -175,7 +175,7 @@ func TestOnlyAConfirmedTriggerIsSentAndOpensPlainBootstrap(t *testing.T) {
 	if d.isAsked(trigger, false) || !d.isAsked(trigger, true) {
 		t.Fatal("the confirmation does not decide whether the device is asked")
 	}
-	d.advance(plainbootstrap.TriggerTime)
+	d.advance(keyring.PlainTriggerTime)
 	if d.isAsked(trigger, false) {
 		t.Fatal("a confirmation covers a later operation")
 	}
@@ -184,7 +184,7 @@ func TestOnlyAConfirmedTriggerIsSentAndOpensPlainBootstrap(t *testing.T) {
 	d.isAsked(trigger, true)
 	d.wantOpen(true, "after the request")
 	d.connects()
-	d.advance(plainbootstrap.RetryTime)
+	d.advance(keyring.PlainRetryTime)
 	d.wantOpen(false, "after the bootstrap")
 }
 
@@ -204,7 +204,7 @@ func TestRotationOpensPlainBootstrapOnlyAtTheDevicesTurn(t *testing.T) {
 	d.advance(10 * time.Minute)
 	d.connects()
 	d.wantOpen(true, "within a minute after the first use")
-	d.advance(plainbootstrap.RetryTime)
+	d.advance(keyring.PlainRetryTime)
 	d.wantOpen(false, "after that minute")
 }
 
@@ -231,7 +231,7 @@ func TestPlainBootstrapProtectsTheKeysOfOtherServers(t *testing.T) {
 			d.path.Listener = 0
 			d.registers()
 		}
-		d.advance(plainbootstrap.UnseenUseTime)
+		d.advance(keyring.UnseenUseTime)
 		d.wantOpen(c.isOpen, c.name)
 	}
 }
@@ -251,6 +251,6 @@ func TestOnlyABootstrapThatStaysOpenNeedsNoPermission(t *testing.T) {
 	want(nil, "before the key's first use")
 	d.connects()
 	want(endpoint.ErrPlainBootstrapCloses, "in the minute after the first use")
-	d.permit(plainbootstrap.Always)
+	d.permit(keyring.PlainAlways)
 	want(nil, "with a lasting permission")
 }

@@ -7,7 +7,6 @@ import (
 
 	"dormouse/actors/agenda"
 	"dormouse/actors/keyring"
-	"dormouse/actors/keyring/plainbootstrap"
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
@@ -193,7 +192,7 @@ func (e *Endpoint) useKey(now time.Time, c *Credentials, serial uint64, fx *Effe
 		return false
 	}
 	if serial == c.Serial && len(before.Server.Older) > 0 {
-		e.changeGate(func(g *plainbootstrap.Gate) { g.UseNewKey(now, e.secretUsage(now, time.Time{})) }, fx)
+		e.changeGate(func(g *keyring.PlainGate) { g.UseNewKey(now, e.secretUsage(now, time.Time{})) }, fx)
 	}
 	e.ChangeKeyRing(func(r *keyring.Ring) { r.UseServerKey(serial) }, fx)
 	return len(e.KeyRing().Server.Older) < len(before.Server.Older)

@@ -6,13 +6,13 @@ import (
 	"time"
 
 	"dormouse/actors/command"
-	"dormouse/actors/keyring/plainbootstrap"
+	"dormouse/actors/keyring"
 	"dormouse/actors/operations"
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
 )
 
-// This file connects package plainbootstrap to a device's records. The gate is stored in the device configuration.
+// This file connects package keyring to a device's records. The gate is stored in the device configuration.
 
 // whyNotTriggered is the result of a request to bootstrap that the server does not send, because it would reject the bootstrap.
 const whyNotTriggered = "the device was not asked to bootstrap, because plain bootstrap is closed for it; " +
@@ -21,7 +21,7 @@ const whyNotTriggered = "the device was not asked to bootstrap, because plain bo
 // PermitPlainBootstrap is the event that records an operator's decision about a device's plain bootstrap. It requires
 // format level 8.
 type PermitPlainBootstrap struct {
-	Permission plainbootstrap.Permission
+	Permission keyring.PlainPermission
 	Reply      func(error)
 }
 
@@ -32,7 +32,7 @@ func (ev *PermitPlainBootstrap) handle(e *Endpoint, now time.Time, fx *Effects) 
 	if e.exposedConfiguration() == nil {
 		err = ErrNotFound
 	}
-	e.changeGate(func(g *plainbootstrap.Gate) { g.Permit(now, ev.Permission) }, fx)
+	e.changeGate(func(g *keyring.PlainGate) { g.Permit(now, ev.Permission) }, fx)
 	replyError(ev.Reply, err, fx)
 }
 
@@ -68,14 +68,14 @@ func (e *Endpoint) checkPlainBootstrap(now time.Time) error {
 // exposedConfiguration returns the device configuration if a plain bootstrap gives secrets to the device, and otherwise nil.
 func (e *Endpoint) exposedConfiguration() *Provision {
 	p, _ := e.provisioned() // a failed read fails the event
-	if p == nil || !plainbootstrap.ExposesSecrets(&p.Device) {
+	if p == nil || !keyring.ExposesSecrets(&p.Device) {
 		return nil
 	}
 	return p
 }
 
 // changeGate stores a change of the gate, if the device needs a gate and the format level allows it.
-func (e *Endpoint) changeGate(change func(*plainbootstrap.Gate), fx *Effects) {
+func (e *Endpoint) changeGate(change func(*keyring.PlainGate), fx *Effects) {
 	old := e.exposedConfiguration()
 	if old == nil || e.shard.Env.FormatLevel() < format.Eighth && old.Gate.IsZero() { // a new leader may not know the level yet
 		return
@@ -88,8 +88,8 @@ func (e *Endpoint) changeGate(change func(*plainbootstrap.Gate), fx *Effects) {
 }
 
 // secretUsage returns the evidence that the device has used its secrets. See IsPlainBootstrapOpen for deliveredElsewhere.
-func (e *Endpoint) secretUsage(now, deliveredElsewhere time.Time) plainbootstrap.Usage {
-	u := plainbootstrap.Usage{Heard: e.at.LastContact}
+func (e *Endpoint) secretUsage(now, deliveredElsewhere time.Time) keyring.PlainUsage {
+	u := keyring.PlainUsage{Heard: e.at.LastContact}
 	if e.at.Secured {
 		history := e.handshakeHistory()
 		c := e.mustReadCredentials()
@@ -102,7 +102,7 @@ func (e *Endpoint) secretUsage(now, deliveredElsewhere time.Time) plainbootstrap
 		u.Proven = e.RegisteredAt()
 		u.IsUsed = !u.Proven.IsZero()
 	}
-	if deliveredElsewhere.After(u.Proven) && now.Sub(deliveredElsewhere) >= plainbootstrap.UnseenUseTime {
+	if deliveredElsewhere.After(u.Proven) && now.Sub(deliveredElsewhere) >= keyring.UnseenUseTime {
 		u.IsUsed = true
 		u.Proven = now
 	}
@@ -120,12 +120,12 @@ func (e *Endpoint) IsPlainBootstrapOpen(now, deliveredElsewhere time.Time) bool 
 // OfferSecrets records that a bootstrap may give the device its secrets from now on. It must be called inside
 // Endpoint.Transact.
 func (e *Endpoint) OfferSecrets(now time.Time, fx *Effects) {
-	e.changeGate(func(g *plainbootstrap.Gate) { g.Offer(now, e.secretUsage(now, time.Time{})) }, fx)
+	e.changeGate(func(g *keyring.PlainGate) { g.Offer(now, e.secretUsage(now, time.Time{})) }, fx)
 }
 
 // NoteClosedBootstrap records that the gate has rejected a bootstrap. It must be called inside Endpoint.Transact.
 func (e *Endpoint) NoteClosedBootstrap(fx *Effects) {
-	e.changeGate(func(g *plainbootstrap.Gate) { g.WasTried = true }, fx)
+	e.changeGate(func(g *keyring.PlainGate) { g.WasTried = true }, fx)
 }
 
 // TriggersBootstrap reports whether a command text asks a device to bootstrap.
@@ -145,19 +145,19 @@ func (e *Endpoint) openForTrigger(now time.Time, fx *Effects) (isServed bool) {
 	if e.exposedConfiguration() == nil || e.shard.Env.Settings().PlainBootstrapAlways {
 		return true
 	}
-	e.changeGate(func(g *plainbootstrap.Gate) { isServed = g.Trigger(now) }, fx)
+	e.changeGate(func(g *keyring.PlainGate) { isServed = g.Trigger(now) }, fx)
 	return isServed
 }
 
 // confirmTriggers lets the requests to bootstrap open the gate, until the last of them has left the queue.
 func (e *Endpoint) confirmTriggers(fx *Effects) {
-	e.changeGate(func(g *plainbootstrap.Gate) { g.OpensAtTrigger = true }, fx)
+	e.changeGate(func(g *keyring.PlainGate) { g.OpensAtTrigger = true }, fx)
 }
 
 // endConfirmedTriggers is called after op has been removed from the queue.
 func (e *Endpoint) endConfirmedTriggers(op *operations.Operation, fx *Effects) {
 	triggers := func(op *operations.Operation) bool { return TriggersBootstrap(op.Text) }
 	if triggers(op) && !slices.ContainsFunc(e.queue, triggers) {
-		e.changeGate(func(g *plainbootstrap.Gate) { g.OpensAtTrigger = false }, fx)
+		e.changeGate(func(g *keyring.PlainGate) { g.OpensAtTrigger = false }, fx)
 	}
 }

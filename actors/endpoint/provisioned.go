@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dormouse/actors/keyring"
-	"dormouse/actors/keyring/plainbootstrap"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 )
@@ -20,7 +19,7 @@ type Provision struct {
 	Device  provision.Device // without its keys; see Open
 	Keys    []byte           // sealed where they are stored
 
-	Gate plainbootstrap.Gate // from format level 8 on; its changes leave Serial as it is
+	Gate keyring.PlainGate // from format level 8 on; its changes leave Serial as it is
 
 	ring keyring.Ring // the ended keys of a device without Credentials, encrypted as they would be there
 }
@@ -51,7 +50,7 @@ func ParseProvision(b []byte) (p Provision, err error) {
 	f := wire.NewFields(b)
 	version := f.Byte()
 	if version == provisionVersionWithGate {
-		p.Gate = plainbootstrap.Parse(&f)
+		p.Gate = keyring.ParsePlainGate(&f)
 		version = f.Byte()
 	}
 	if version == provisionVersionWithRing {

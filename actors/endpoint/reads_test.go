@@ -16,7 +16,7 @@ import (
 
 	"dormouse/actors/changelog"
 	"dormouse/actors/history"
-	"dormouse/actors/keyring/plainbootstrap"
+	"dormouse/actors/keyring"
 	"dormouse/actors/replacement"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/decoder/decoded"
@@ -165,7 +165,7 @@ func playBootstrapPermission(t *testing.T) {
 	}
 	device := provision.Device{Endpoint: testName, Mode: provision.PSK, PSKID: "id", PSKKey: provision.NewKey([]byte("0123456789abcdef")), BootstrapMode: provision.NoSec}
 	w.handle(&Announce{Device: device, Serial: 1, Reply: func(_ []string, err error) { mustSucceed(err) }})
-	for _, permission := range []plainbootstrap.Permission{plainbootstrap.Once, plainbootstrap.None} {
+	for _, permission := range []keyring.PlainPermission{keyring.PlainOnce, keyring.PlainNone} {
 		w.handle(&PermitPlainBootstrap{Permission: permission, Reply: mustSucceed})
 		w.handle(&CheckPlainBootstrap{Reply: func(error) {}})
 	}

@@ -1,13 +1,3 @@
-// Package keyring decides which of a device's pre-shared keys are valid while they are being rotated. It is a pure state
-// machine, and treats the encrypted keys as opaque bytes.
-//
-// A device has one Account at the LwM2M server and one at the bootstrap server. The newest key of each account is stored
-// elsewhere, and makes this progress:
-//
-//	Waiting ── a bootstrap begins ──▶ Offered ── it succeeds ──▶ Delivered ── a handshake ──▶ InUse
-//
-// From Offered on, the device may be holding the key. Such a key stays valid until the device uses a newer one, or an
-// operator ends it. Only an operator ends a bootstrap key, because it is the device's last way back.
 package keyring
 
 import (

@@ -3,7 +3,7 @@ package admin
 import (
 	"net/http"
 
-	"dormouse/actors/keyring/plainbootstrap"
+	"dormouse/actors/keyring"
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -140,7 +140,7 @@ func (h keyHandlers) permit(w http.ResponseWriter, r *http.Request) (answer, err
 // submitOperation queues an operation. Only a caller who may change keys can accept that it opens plain bootstrap.
 func (s *site) submitOperation(r *http.Request, wanted platform.NewOperation, key api.IdempotencyKey) (platform.Operation, error) {
 	forbidden := callerOf(r).Must(access.CredentialsWrite)
-	if forbidden != nil && api.IsConfirmed(r.Context(), plainbootstrap.EffectCode) {
+	if forbidden != nil && api.IsConfirmed(r.Context(), keyring.PlainEffectCode) {
 		return platform.Operation{}, forbidden
 	}
 	return s.in(r).CreateOperation(r.Context(), wanted, key)

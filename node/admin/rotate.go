@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"sync"
 
-	"dormouse/actors/keyring/plainbootstrap"
+	"dormouse/actors/keyring"
 	"dormouse/codec/jsontext"
 	"dormouse/codec/platform"
 	"dormouse/node/api"
@@ -100,14 +100,14 @@ func confirmPlainRotation(ctx context.Context, b api.Backend, objects []platform
 	var exposed int64
 	for _, m := range objects {
 		registration, err := b.Registration(ctx, m.ID) // after an error, the rotation of that device gives the reason
-		if err == nil && registration.Device.Identity() != "" && plainbootstrap.ExposesSecrets(&registration.Device) {
+		if err == nil && registration.Device.Identity() != "" && keyring.ExposesSecrets(&registration.Device) {
 			exposed++
 		}
 	}
 	if exposed == 0 {
 		return nil
 	}
-	return api.RequireConfirmation(ctx, plainbootstrap.TriggerEffect(exposed))
+	return api.RequireConfirmation(ctx, keyring.TriggerEffect(exposed))
 }
 
 func renew(ctx context.Context, b api.Backend, m *platform.ManagedObject, by string) error {

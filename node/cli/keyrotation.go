@@ -13,7 +13,6 @@ import (
 
 	verbs "dormouse/actors/command"
 	"dormouse/actors/keyring"
-	"dormouse/actors/keyring/plainbootstrap"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
 	"dormouse/node/service/campaigns/rollout"
@@ -258,14 +257,14 @@ func (k *keysCommand) retire() error {
 }
 
 func (k *keysCommand) allowBootstrap() error {
-	allow, result := plainbootstrap.Once, "One unencrypted bootstrap is allowed for %s within the next 24 hours."
+	allow, result := keyring.PlainOnce, "One unencrypted bootstrap is allowed for %s within the next 24 hours."
 	switch {
 	case k.always && k.revoke:
 		return wrong("--always cannot be combined with --revoke")
 	case k.always:
-		allow, result = plainbootstrap.Always, "The unencrypted bootstrap stays open for %s."
+		allow, result = keyring.PlainAlways, "The unencrypted bootstrap stays open for %s."
 	case k.revoke:
-		allow, result = plainbootstrap.None, "The permission for unencrypted bootstrap was taken back for %s."
+		allow, result = keyring.PlainNone, "The permission for unencrypted bootstrap was taken back for %s."
 	}
 	err := k.requireSelection()
 	if err != nil {

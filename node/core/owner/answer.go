@@ -8,7 +8,7 @@ import (
 	"fmt"
 
 	"dormouse/actors/endpoint"
-	"dormouse/actors/keyring/claim"
+	"dormouse/actors/keyring"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/errortext/publicerror"
@@ -44,7 +44,7 @@ var sentinelErrors = []struct {
 	kind string
 	err  error
 }{
-	{"claim taken", claim.ErrTaken}, {"claim reserved", claim.ErrReserved}, {"claim pending", claim.ErrPending},
+	{"claim taken", keyring.ErrTaken}, {"claim reserved", keyring.ErrReserved}, {"claim pending", keyring.ErrPending},
 	{"endpoint credentials", endpoint.ErrCredentials}, {"endpoint suspended", endpoint.ErrSuspended}, {"endpoint full", endpoint.ErrFull}, {"endpoint busy", endpoint.ErrBusy},
 	{"endpoint overtaken", endpoint.ErrOvertaken},
 }

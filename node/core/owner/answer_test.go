@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"dormouse/actors/endpoint"
-	"dormouse/actors/keyring/claim"
+	"dormouse/actors/keyring"
 	"dormouse/codec/platform"
 	"dormouse/internal/util/errortext/publicerror"
 	"dormouse/internal/util/msgcode"
@@ -25,7 +25,7 @@ func TestRefusalsTravel(t *testing.T) {
 	for _, sentinel := range []error{
 		api.ErrBadRequest, api.ErrNotFound, api.ErrConflict, api.ErrUnprocessable, api.ErrKeyReused, api.ErrLimit,
 		api.ErrBusy, api.ErrFull, api.ErrUnknown, platform.ErrSyntax, platform.ErrBounds, platform.ErrShape,
-		claim.ErrTaken, claim.ErrReserved, claim.ErrPending, endpoint.ErrCredentials, endpoint.ErrFull, endpoint.ErrBusy,
+		keyring.ErrTaken, keyring.ErrReserved, keyring.ErrPending, endpoint.ErrCredentials, endpoint.ErrFull, endpoint.ErrBusy,
 	} {
 		for _, err := range []error{sentinel, fmt.Errorf("trying: %w", sentinel), api.Refuse(sentinel, "A %s.", "sentence")} {
 			got := travel(err)

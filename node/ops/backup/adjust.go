@@ -7,7 +7,7 @@ import (
 	"dormouse/actors/changelog"
 	"dormouse/actors/client"
 	"dormouse/actors/endpoint"
-	"dormouse/actors/keyring/claim"
+	"dormouse/actors/keyring"
 	"dormouse/actors/session"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -309,7 +309,7 @@ func (r *restore) addMissingClaims(name string, identities []string) error {
 		}
 		// Shards are backed up at slightly different moments, so a backup can contain a new device without its claims.
 		if !found {
-			r.batch(shard).Put(wire.ClassClaim, key, (&claim.Claim{Identity: identity, Endpoint: name}).Append(nil))
+			r.batch(shard).Put(wire.ClassClaim, key, (&keyring.Claim{Identity: identity, Endpoint: name}).Append(nil))
 		}
 	}
 	return nil

@@ -17,7 +17,7 @@ import (
 	"dormouse/actors/connector"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/firmware"
-	"dormouse/actors/keyring/claim"
+	"dormouse/actors/keyring"
 	"dormouse/actors/observe"
 	"dormouse/actors/operations"
 	"dormouse/actors/session"
@@ -169,7 +169,7 @@ func TestDeviceBetweenTwoMoments(t *testing.T) {
 		if signpost := get(1, wire.ClassCID, cid[:]); bytes.Equal(signpost, deviceKey) == dropped {
 			t.Errorf("dropped %t: the signpost is %x", dropped, signpost)
 		}
-		got, err := claim.Parse(get(p.store.Shards().OfIdentity(identity), wire.ClassClaim, wire.ClaimKey(identity)))
+		got, err := keyring.ParseClaim(get(p.store.Shards().OfIdentity(identity), wire.ClassClaim, wire.ClaimKey(identity)))
 		if got.Endpoint != "name" {
 			t.Errorf("the claim is %+v, %v", got, err)
 		}

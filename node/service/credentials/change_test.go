@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 
 	"dormouse/actors/endpoint"
-	"dormouse/actors/keyring/claim"
+	"dormouse/actors/keyring"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
@@ -28,7 +28,7 @@ func TestAddLookUpRemove(t *testing.T) {
 		if got := n.claimed("id a"); got != "urn:a" {
 			t.Errorf("claimed by %q", got)
 		}
-		pass(claim.ReserveFor)
+		pass(keyring.ReserveFor)
 		again, created, err := n.Add(background, of("urn:a", "id a", "key a"), false)
 		if err != nil || created || again != c {
 			t.Errorf("the same again: %+v, %v, %v; want %+v", again, created, err, c)
@@ -237,7 +237,7 @@ func TestNobodyWaits(t *testing.T) {
 		if err := third(n.Add(background, of("b", "i", "1"), false)); !errors.Is(err, api.ErrBusy) || n.claimed("i") != "a?" {
 			t.Errorf("%v, claimed by %q", err, n.claimed("i"))
 		}
-		pass(claim.ReserveFor)
+		pass(keyring.ReserveFor)
 		n.add("b", "i", "1", false)
 		n.knows("i", "1@b")
 		n.check()

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/actors/keyring/claim"
+	"dormouse/actors/keyring"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/core/owner/maintenance"
@@ -53,7 +53,7 @@ func TestCrashBetweenSteps(t *testing.T) {
 				if !n.all(tc.before) && !n.all(tc.after) {
 					t.Errorf("%s after %d commits: neither what was nor what was to be", name, after)
 				}
-				if pass(claim.ReserveFor); after%2 == 0 {
+				if pass(keyring.ReserveFor); after%2 == 0 {
 					n.sweepAll()
 					n.check()
 				}
@@ -88,16 +88,16 @@ func TestSweep(t *testing.T) {
 		n.add("has", "i", "1", false)
 		n.add("other", "j", "1", false)
 		for identity, name := range map[string]string{"i": "has", "j": "has", "k": "none", "l": "late"} {
-			until := begin(t).Add(claim.ReserveFor)
+			until := begin(t).Add(keyring.ReserveFor)
 			if identity == "l" {
 				until = until.Add(1e9)
 			}
-			c := claim.Claim{Identity: identity, Endpoint: name, Until: until}
+			c := keyring.Claim{Identity: identity, Endpoint: name, Until: until}
 			n.storeClaim(c)
 		}
-		n.storeClaim(claim.Claim{Identity: "m", Endpoint: "other"}) // left by a removal
+		n.storeClaim(keyring.Claim{Identity: "m", Endpoint: "other"}) // left by a removal
 		n.disk.Put(3, wire.ClassClaim, []byte("damaged"), []byte{9})
-		pass(claim.ReserveFor)
+		pass(keyring.ReserveFor)
 		failed := 0
 		for shard := range ids.Shard(shards) {
 			if err := n.Sweep(background, n.at(shard)); err != nil {
@@ -126,7 +126,7 @@ func (s slowScans) Scan(shard ids.Shard, class wire.Class, from, to []byte, reve
 func TestSweepPausesBetweenClaims(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
 		for i := range 2*256 + 1 {
-			c := claim.Claim{Identity: fmt.Sprint(i), Endpoint: "late", Until: begin(t).Add(claim.ReserveFor)}
+			c := keyring.Claim{Identity: fmt.Sprint(i), Endpoint: "late", Until: begin(t).Add(keyring.ReserveFor)}
 			n.disk.Put(0, wire.ClassClaim, []byte(c.Identity), c.Append(nil))
 		}
 		n.env.State = slowScans{n.env.State}
@@ -138,7 +138,7 @@ func TestSweepPausesBetweenClaims(t *testing.T) {
 	})
 }
 
-func (n *node) storeClaim(c claim.Claim) {
+func (n *node) storeClaim(c keyring.Claim) {
 	i := n.env.Key.Identity([]byte(c.Identity))
 	n.disk.Put(n.env.Shards.OfIdentity(i), wire.ClassClaim, wire.ClaimKey(i), c.Append(nil))
 }

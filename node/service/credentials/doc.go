@@ -7,7 +7,7 @@
 //
 // Two shards are written one after the other. What a crash leaves between them
 // is a claim whose endpoint does not have the identity: it opens nothing, blocks
-// nobody for longer than claim.ReserveFor, and goes at the sweep.
+// nobody for longer than keyring.ReserveFor, and goes at the sweep.
 //
 // It promises that no identity is two endpoints', that keys are sealed where they
 // are stored and appear in no list, error or log, and that an unknown identity

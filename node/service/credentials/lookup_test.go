@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/actors/keyring/claim"
+	"dormouse/actors/keyring"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
@@ -41,8 +41,8 @@ func TestUnknownIdentitiesTakeTheSameSteps(t *testing.T) {
 		n.add("itself", "itself", "key", false)
 		i := n.env.Key.Identity([]byte("itself")) // an endpoint that is called like its identity, without a claim
 		n.disk.Delete(n.env.Shards.OfIdentity(i), wire.ClassClaim, wire.ClaimKey(i))
-		n.storeClaim(claim.Claim{Identity: "of nobody", Endpoint: "c"})
-		n.storeClaim(claim.Claim{Identity: "of another's", Endpoint: "b"})
+		n.storeClaim(keyring.Claim{Identity: "of nobody", Endpoint: "c"})
+		n.storeClaim(keyring.Claim{Identity: "of another's", Endpoint: "b"})
 		n.knows("known", "key@a") // and the decoy is made
 		for _, identity := range []string{"known", "unknown", "", "itself", "of nobody", "of another's", strings.Repeat("x", 65535), "\x00\xff"} {
 			n.disk.reads, seal.opened = 0, 0
@@ -150,7 +150,7 @@ func (n *node) provisioned(name, identity, key string) {
 	p := endpoint.Provision{Serial: 7, Device: d.WithoutKeys()}
 	p.SealKeys(n.env.Seal, wire.EndpointKey(e), &d)
 	n.disk.Put(n.env.Shards.Of(e), wire.ClassProvision, wire.EndpointKey(e), p.Append(nil))
-	n.storeClaim(claim.Claim{Identity: identity, Endpoint: name})
+	n.storeClaim(keyring.Claim{Identity: identity, Endpoint: name})
 }
 
 // TestBootstrapAccounts: they are found on the bootstrap server's listeners alone, at

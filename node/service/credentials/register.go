@@ -9,7 +9,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
-	"dormouse/actors/keyring/claim"
+	"dormouse/actors/keyring"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 	"dormouse/internal/util/msgcode"
@@ -96,7 +96,7 @@ func (s *Store) decidedAlready(d *provision.Device, identities []string, serial,
 			continue // whoever reserves sees to it
 		}
 		if has, err := s.has(c); err == nil && has {
-			return &identityFault{identity, claim.ErrTaken}
+			return &identityFault{identity, keyring.ErrTaken}
 		}
 	}
 	return nil
@@ -108,7 +108,7 @@ func patiently(ctx context.Context, try func(again bool) error) error {
 	end := time.Now().Add(patience)
 	for pause := firstPause; ; pause = min(2*pause, lastPause) {
 		err := try(pause > firstPause)
-		inTheWay := errors.Is(err, claim.ErrReserved) || errors.Is(err, claim.ErrPending) || errors.Is(err, errEntered)
+		inTheWay := errors.Is(err, keyring.ErrReserved) || errors.Is(err, keyring.ErrPending) || errors.Is(err, errEntered)
 		if !inTheWay || time.Now().After(end) {
 			return err
 		}
@@ -164,9 +164,9 @@ func translateDevice(d *provision.Device, err error) error {
 		return "endpointId " + reason + "."
 	}
 	t := translator{
-		{claim.ErrTaken, api.ErrConflict, reject("belongs to another endpoint")},
-		{claim.ErrReserved, api.ErrBusy, reject("is currently being assigned to another endpoint. Try again")},
-		{claim.ErrPending, api.ErrBusy, reject("is currently being changed. Try again")},
+		{keyring.ErrTaken, api.ErrConflict, reject("belongs to another endpoint")},
+		{keyring.ErrReserved, api.ErrBusy, reject("is currently being assigned to another endpoint. Try again")},
+		{keyring.ErrPending, api.ErrBusy, reject("is currently being changed. Try again")},
 		{endpoint.ErrSupersededKey, api.ErrConflict, reinstatement.reject(d.Endpoint)},
 		{endpoint.ErrKeptBootstrapKey, api.ErrConflict, keptBootstrapKey.reject(d.Endpoint)},
 		{endpoint.ErrTenant, api.ErrConflict, msgcode.RejectValue("endpointId", d.Endpoint, "is already registered")},

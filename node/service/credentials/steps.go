@@ -10,7 +10,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
-	"dormouse/actors/keyring/claim"
 	"dormouse/codec/ids"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
@@ -47,7 +46,7 @@ func (s *Store) give(ctx context.Context, at owner.Here, name string, identities
 	}
 	replied := make(chan answer, 1)
 	a, open := s.ask(ctx, at, name, c(
-		time.Now().Add(claim.ReserveFor/2), // the reservations that were just made are good for longer
+		time.Now().Add(keyring.ReserveFor/2), // the reservations that were just made are good for longer
 		func(before []string, err error) { replied <- answer{before, err} },
 	), replied)
 	if open {

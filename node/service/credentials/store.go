@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/actors/keyring/claim"
+	"dormouse/actors/keyring"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -46,7 +46,7 @@ type common struct {
 
 	mu     sync.Mutex // guards what follows; held for a look only
 	busy   map[ids.Endpoint]struct{}
-	tables []claim.Table // by shard
+	tables []keyring.ClaimTable // by shard
 }
 
 var _ api.Credentials = (*Store)(nil)
@@ -55,7 +55,7 @@ var _ api.Credentials = (*Store)(nil)
 // are. env.Seal must be set when the first method is called.
 func New(env *endpoint.Env, state endpoint.State, door *owner.Door, logger *slog.Logger) *Store {
 	return &Store{common: &common{
-		env: env, state: state, door: door, logger: logger, tables: make([]claim.Table, env.Shards), busy: map[ids.Endpoint]struct{}{},
+		env: env, state: state, door: door, logger: logger, tables: make([]keyring.ClaimTable, env.Shards), busy: map[ids.Endpoint]struct{}{},
 	}}
 }
 
@@ -119,22 +119,22 @@ func (s *Store) provisionOf(state endpoint.State, e ids.Endpoint) (p endpoint.Pr
 }
 
 // claim is what is committed of the claim at an identity's hash, zero for none.
-func (s *Store) claim(i ids.Identity) (claim.Claim, error) { return s.claimIn(s.state, i) }
+func (s *Store) claim(i ids.Identity) (keyring.Claim, error) { return s.claimIn(s.state, i) }
 
-func (s *Store) claimIn(state endpoint.State, i ids.Identity) (c claim.Claim, err error) {
+func (s *Store) claimIn(state endpoint.State, i ids.Identity) (c keyring.Claim, err error) {
 	value, found, err := state.Get(s.env.Shards.OfIdentity(i), wire.ClassClaim, wire.ClaimKey(i), nil)
 	if err == nil && found {
-		c, err = claim.Parse(value)
+		c, err = keyring.ParseClaim(value)
 	}
 	if err != nil {
-		return claim.Claim{}, fmt.Errorf("credentials: cannot read the reservation of identity %016x: %w", uint64(i), err)
+		return keyring.Claim{}, fmt.Errorf("credentials: cannot read the reservation of identity %016x: %w", uint64(i), err)
 	}
 	return c, nil
 }
 
 // has says that the endpoint of a claim, whosever it is, has the identity: for one of
 // its connections, or for the notice of an older key.
-func (s *Store) has(c claim.Claim) (bool, error) {
+func (s *Store) has(c keyring.Claim) (bool, error) {
 	if c.IsZero() {
 		return false, nil
 	}

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"dormouse/actors/keyring/claim"
+	"dormouse/actors/keyring"
 	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/owner/maintenance"
@@ -30,7 +30,7 @@ func (s *Store) Sweep(ctx context.Context, at owner.Here) error {
 			if !isLeft {
 				continue
 			}
-			if err := s.decide(ctx, at, identity, s.has, claim.Sweep); err != nil {
+			if err := s.decide(ctx, at, identity, s.has, keyring.Sweep); err != nil {
 				return fmt.Errorf("credentials: cannot clean up the reservation of an identity: %w", err)
 			}
 		}
@@ -41,11 +41,11 @@ func (s *Store) Sweep(ctx context.Context, at owner.Here) error {
 
 // left returns the identity of a stored claim, and reports whether a sweep would change the claim now.
 func (s *Store) left(record []byte, now time.Time) (identity string, isLeft bool, err error) {
-	c, err := claim.Parse(record)
+	c, err := keyring.ParseClaim(record)
 	if err != nil {
 		return "", false, err
 	}
 	has, err := s.has(c)
-	_, changed := claim.Sweep(now, c, has)
+	_, changed := keyring.Sweep(now, c, has)
 	return c.Identity, changed && err == nil, err
 }

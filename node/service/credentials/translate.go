@@ -6,7 +6,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
-	"dormouse/actors/keyring/claim"
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 )
@@ -51,9 +50,9 @@ func (t translator) translate(err error) error {
 // translate is the error of a change of credentials.
 func translate(n platform.NewCredentials, err error) error {
 	return translator{
-		{claim.ErrTaken, api.ErrConflict, fmt.Sprintf("lwm2mPskId %q belongs to another endpoint.", n.Identity)},
-		{claim.ErrReserved, api.ErrBusy, fmt.Sprintf("lwm2mPskId %q is currently being assigned to another endpoint. Try again.", n.Identity)},
-		{claim.ErrPending, api.ErrBusy, fmt.Sprintf("lwm2mPskId %q is currently being changed. Try again.", n.Identity)},
+		{keyring.ErrTaken, api.ErrConflict, fmt.Sprintf("lwm2mPskId %q belongs to another endpoint.", n.Identity)},
+		{keyring.ErrReserved, api.ErrBusy, fmt.Sprintf("lwm2mPskId %q is currently being assigned to another endpoint. Try again.", n.Identity)},
+		{keyring.ErrPending, api.ErrBusy, fmt.Sprintf("lwm2mPskId %q is currently being changed. Try again.", n.Identity)},
 		{endpoint.ErrSupersededKey, api.ErrConflict, reinstatement.reject(n.Endpoint)},
 		{endpoint.ErrKeptBootstrapKey, api.ErrConflict, keptBootstrapKey.reject(n.Endpoint)},
 		{endpoint.ErrTenant, api.ErrConflict, fmt.Sprintf("endpointId %q is already in use.", n.Endpoint)},

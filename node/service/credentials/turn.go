@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/actors/keyring/claim"
+	"dormouse/actors/keyring"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
@@ -23,14 +23,14 @@ import (
 // as long as this node has led the shard all the time.
 
 // question says what a decision must know of endpoints beside the claim.
-type question func(before claim.Claim) (has bool, err error)
+type question func(before keyring.Claim) (has bool, err error)
 
-// decision is what becomes of a claim (claim.Sweep and the like).
-type decision func(now time.Time, before claim.Claim, has bool) (after claim.Claim, changed bool)
+// decision is what becomes of a claim (keyring.Sweep and the like).
+type decision func(now time.Time, before keyring.Claim, has bool) (after keyring.Claim, changed bool)
 
 // decide lets the owner of an identity's shard change its claim, and waits for
 // the commit. It gives up waiting when ctx is done; what was asked goes on, in a
-// goroutine: there are at most claim.MaxPending for each shard.
+// goroutine: there are at most keyring.MaxPending for each shard.
 func (s *Store) decide(ctx context.Context, at owner.Here, identity string, q question, d decision) error {
 	i := s.env.Key.Identity([]byte(identity))
 	shard := at.Shard()
@@ -60,7 +60,7 @@ func (s *Store) end(shard ids.Shard, i ids.Identity) {
 
 // carry takes the steps of a decision.
 func (s *Store) carry(at owner.Here, i ids.Identity, q question, d decision) error {
-	var before claim.Claim
+	var before keyring.Claim
 	var led *endpoint.Shard
 	err := s.turn(at, func(_ time.Time, sh *endpoint.Shard, _ *endpoint.Effects) (err error) {
 		led = sh
@@ -127,8 +127,8 @@ var (
 	settleClaim  = owner.NewVoid("settleClaim", owner.Again, (*Store).settle)
 )
 
-// Reserve claims an identity for an endpoint. The errors of claim.Reserve and
-// claim.ErrPending refuse.
+// Reserve claims an identity for an endpoint. The errors of keyring.Reserve and
+// keyring.ErrPending refuse.
 func (s *Store) Reserve(ctx context.Context, identity, endpoint string) (Reservation, error) {
 	return reserveClaim.Call(ctx, s, claimArgs{Identity: []byte(identity), Endpoint: endpoint})
 }
@@ -137,8 +137,8 @@ func (s *Store) reserve(ctx context.Context, at owner.Here, a *claimArgs) (Reser
 	identity, name := string(a.Identity), a.Endpoint
 	var r Reservation
 	var refused error
-	err := s.decide(ctx, at, identity, s.has, func(now time.Time, before claim.Claim, had bool) (after claim.Claim, changed bool) {
-		after, refused = claim.Reserve(now, before, identity, name, had)
+	err := s.decide(ctx, at, identity, s.has, func(now time.Time, before keyring.Claim, had bool) (after keyring.Claim, changed bool) {
+		after, refused = keyring.Reserve(now, before, identity, name, had)
 		r = Reservation{Fresh: before.Endpoint != name, Until: after.Until}
 		return after, refused == nil
 	})
@@ -156,13 +156,13 @@ func (s *Store) Settle(ctx context.Context, identity, endpoint string, until tim
 
 func (s *Store) settle(ctx context.Context, at owner.Here, a *claimArgs) error {
 	identity, name := string(a.Identity), a.Endpoint
-	its := func(claim.Claim) (bool, error) {
-		return s.has(claim.Claim{Identity: identity, Endpoint: name})
+	its := func(keyring.Claim) (bool, error) {
+		return s.has(keyring.Claim{Identity: identity, Endpoint: name})
 	}
-	return s.decide(ctx, at, identity, its, func(_ time.Time, before claim.Claim, has bool) (after claim.Claim, changed bool) {
+	return s.decide(ctx, at, identity, its, func(_ time.Time, before keyring.Claim, has bool) (after keyring.Claim, changed bool) {
 		if !before.Confirmed() && !before.Until.Equal(a.Until) {
 			return before, false
 		}
-		return claim.Settle(before, identity, name, has)
+		return keyring.Settle(before, identity, name, has)
 	})
 }

@@ -7,7 +7,7 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/actors/endpoint"
-	"dormouse/actors/keyring/plainbootstrap"
+	"dormouse/actors/keyring"
 	"dormouse/actors/operations"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
@@ -93,7 +93,7 @@ func (f *Fleet) CreateOperation(ctx context.Context, n platform.NewOperation, on
 func (f *Fleet) createOperation(ctx context.Context, at owner.Here, a *createOperationArgs) (platform.Operation, error) {
 	n, key := a.Operation, a.Key
 	if a.OpensPlainBootstrap {
-		ctx = api.WithConfirmed(ctx, plainbootstrap.EffectCode)
+		ctx = api.WithConfirmed(ctx, keyring.PlainEffectCode)
 	}
 	ctx, unlock, err := f.lockKey(ctx, key)
 	if err != nil {
@@ -142,7 +142,7 @@ func (f *Fleet) queueOperation(ctx context.Context, at owner.Here, n platform.Ne
 		return f.createAgentOperation(ctx, at, n, once(key, f.env.RecordTime(time.Now())), receipt)
 	}
 	submit := newSubmit(n)
-	submit.OpensPlainBootstrap = api.IsConfirmed(ctx, plainbootstrap.EffectCode)
+	submit.OpensPlainBootstrap = api.IsConfirmed(ctx, keyring.PlainEffectCode)
 	submit.Once, submit.Receipt = once(key, f.env.RecordTime(time.Now())), receipt
 	return f.awaitOperation(ctx, at, e, func(reply func(operations.Operation, error)) endpoint.Event {
 		submit.Reply = func(op operations.Operation, err error) {

@@ -11,7 +11,6 @@ import (
 	"dormouse/actors/command"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
-	"dormouse/actors/keyring/plainbootstrap"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
@@ -31,10 +30,10 @@ type keyChangeArgs struct {
 	AllowLockout bool     `json:"allowLockout,omitempty"`
 
 	// These fields require format level 8.
-	WaitsForBackup       bool                      `json:"waitsForBackup,omitempty"`
-	OpensPlainBootstrap  bool                      `json:"opensPlainBootstrap,omitempty"`
-	Permits              plainbootstrap.Permission `json:"permits,omitempty"`              // if set, no key changes
-	ChecksPlainBootstrap bool                      `json:"checksPlainBootstrap,omitempty"` // nothing changes, and the closed devices are rejected
+	WaitsForBackup       bool                    `json:"waitsForBackup,omitempty"`
+	OpensPlainBootstrap  bool                    `json:"opensPlainBootstrap,omitempty"`
+	Permits              keyring.PlainPermission `json:"permits,omitempty"`              // if set, no key changes
+	ChecksPlainBootstrap bool                    `json:"checksPlainBootstrap,omitempty"` // nothing changes, and the closed devices are rejected
 }
 
 func (a keyChangeArgs) Shard(env *endpoint.Env) ids.Shard {
@@ -57,7 +56,7 @@ func (f *Fleet) RotateKeys(ctx context.Context, r keyrotation.Rotation) (keyrota
 	change := keyChangeArgs{
 		BootstrapKey:        r.ChangesBootstrapKey(),
 		WaitsForBackup:      canStore && !r.WithoutBackup && !api.IsConfirmed(ctx, keyrotation.NoBackupCode),
-		OpensPlainBootstrap: canStore && api.IsConfirmed(ctx, plainbootstrap.EffectCode),
+		OpensPlainBootstrap: canStore && api.IsConfirmed(ctx, keyring.PlainEffectCode),
 	}
 	err = f.confirmRotation(ctx, r.Page, change, found.Devices)
 	if err != nil {
@@ -83,7 +82,7 @@ func (f *Fleet) confirmRotation(ctx context.Context, p keyrotation.Page, change 
 		status, err := f.KeyStatus(ctx, p.Selection)
 		if err == nil && status.BootstrapsToOpen() > 0 {
 			err = f.requireLevelOfGate()
-			effects = append(effects, plainbootstrap.TriggerEffect(status.BootstrapsToOpen()))
+			effects = append(effects, keyring.TriggerEffect(status.BootstrapsToOpen()))
 		}
 		if err != nil {
 			return err
@@ -136,7 +135,7 @@ func (f *Fleet) changePageOfKeys(ctx context.Context, p keyrotation.Page, found 
 	total.Selection = p.Selection
 	if len(found.Devices) == keyrotation.PageSize {
 		total.Next = found.Devices[keyrotation.PageSize-1].ID
-		total.Confirmed = slices.DeleteFunc([]string{keyrotation.NoBackupCode, plainbootstrap.EffectCode}, func(code string) bool {
+		total.Confirmed = slices.DeleteFunc([]string{keyrotation.NoBackupCode, keyring.PlainEffectCode}, func(code string) bool {
 			return !api.IsConfirmed(ctx, code)
 		})
 	}

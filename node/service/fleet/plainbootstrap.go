@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"dormouse/actors/endpoint"
-	"dormouse/actors/keyring/plainbootstrap"
+	"dormouse/actors/keyring"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
@@ -18,7 +18,7 @@ import (
 
 // PermitPlainBootstrap implements keyrotation.Service.
 func (f *Fleet) PermitPlainBootstrap(ctx context.Context, r keyrotation.Permit) (keyrotation.Outcome, error) {
-	if !slices.Contains([]plainbootstrap.Permission{plainbootstrap.Once, plainbootstrap.Always, plainbootstrap.None}, r.Allow) {
+	if !slices.Contains([]keyring.PlainPermission{keyring.PlainOnce, keyring.PlainAlways, keyring.PlainNone}, r.Allow) {
 		return keyrotation.Outcome{}, api.Refuse(api.ErrUnprocessable, "allow: must be once, always or none.")
 	}
 	err := f.requireLevelOfGate()
@@ -29,11 +29,11 @@ func (f *Fleet) PermitPlainBootstrap(ctx context.Context, r keyrotation.Permit) 
 	if err != nil {
 		return keyrotation.Outcome{}, err
 	}
-	if r.Allow == plainbootstrap.None || api.IsConfirmed(ctx, plainbootstrap.EffectCode) {
+	if r.Allow == keyring.PlainNone || api.IsConfirmed(ctx, keyring.PlainEffectCode) {
 		return f.changePageOfKeys(ctx, r.Page, found, keyChangeArgs{Permits: r.Allow})
 	}
 	// A device whose bootstrap is still open needs no permission for one bootstrap, so nothing is stored for it.
-	if r.Allow == plainbootstrap.Once {
+	if r.Allow == keyring.PlainOnce {
 		outcome, err := f.changePageOfKeys(ctx, r.Page, found, keyChangeArgs{ChecksPlainBootstrap: true})
 		if err != nil || len(outcome.Rejected) == 0 {
 			return outcome, err
@@ -69,14 +69,14 @@ func (f *Fleet) confirmTrigger(ctx context.Context, n *platform.NewOperation) (o
 		return false, nil
 	}
 	p, _, isConfigured, err := f.request().provisioned(n.Device)
-	if err != nil || !isConfigured || !plainbootstrap.ExposesSecrets(&p.Device) || p.Gate.IsAlwaysOpen {
+	if err != nil || !isConfigured || !keyring.ExposesSecrets(&p.Device) || p.Gate.IsAlwaysOpen {
 		return false, err
 	}
 	err = f.requireLevelOfGate()
 	if err != nil {
 		return false, err
 	}
-	return true, api.RequireConfirmation(ctx, plainbootstrap.TriggerEffect(1))
+	return true, api.RequireConfirmation(ctx, keyring.TriggerEffect(1))
 }
 
 func (f *Fleet) requireLevelOfGate() error {
@@ -90,7 +90,7 @@ func (f *Fleet) findPlainBootstrapOf(name string) (result keyResult, err error) 
 	if err != nil {
 		return result, err
 	}
-	if !isConfigured || p.Device.Endpoint != name || !plainbootstrap.ExposesSecrets(&p.Device) {
+	if !isConfigured || p.Device.Endpoint != name || !keyring.ExposesSecrets(&p.Device) {
 		return result, api.Refuse(api.ErrNotFound, "endpointId %q is not a device that receives a key by plain bootstrap.", name)
 	}
 	result.Status.PlainBootstrap = 1
@@ -112,7 +112,7 @@ func (l *searcher) collectPlainBootstraps(shard ids.Shard) error {
 		var p endpoint.Provision
 		p, malformed = endpoint.ParseProvision(record)
 		switch {
-		case !plainbootstrap.ExposesSecrets(&p.Device):
+		case !keyring.ExposesSecrets(&p.Device):
 		case q.Limit == 0:
 			found.Status.PlainBootstrap++
 		default:

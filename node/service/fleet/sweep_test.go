@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/actors/keyring/claim"
+	"dormouse/actors/keyring"
 	"dormouse/actors/operations"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -124,7 +124,7 @@ func TestSweepOfAShardThatCameLater(t *testing.T) {
 // TestSweepSettlesClaims that a crash left on PSK identities.
 func TestSweepSettlesClaims(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
-		left := claim.Claim{Identity: "i", Endpoint: "d", Until: begin}
+		left := keyring.Claim{Identity: "i", Endpoint: "d", Until: begin}
 		i := n.env.Key.Identity([]byte(left.Identity))
 		n.put(n.env.Shards.OfIdentity(i), wire.ClassClaim, wire.ClaimKey(i), left.Append(nil))
 		ctx, cancel := context.WithCancel(context.Background())

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/actors/keyring/claim"
+	"dormouse/actors/keyring"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 )
@@ -110,7 +110,7 @@ func (s *Service) readClaimant(publicKey []byte) (name string, err error) {
 	if err != nil || !found {
 		return "", err
 	}
-	c, err := claim.Parse(value)
+	c, err := keyring.ParseClaim(value)
 	if c.Identity != identity {
 		return "", err
 	}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/actors/keyring/claim"
+	"dormouse/actors/keyring"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -48,7 +48,7 @@ func (w *world) check() {
 			c, err := endpoint.ParseCredentials(value)
 			i := env.Key.Identity([]byte(c.Identity))
 			raw, _, _ := w.Get(env.Shards.OfIdentity(i), wire.ClassClaim, wire.ClaimKey(i), nil)
-			held, _ := claim.Parse(raw)
+			held, _ := keyring.ParseClaim(raw)
 			if err != nil || held.Endpoint != c.Endpoint {
 				w.Errorf("%s has %s, which is claimed by %q, %v", c.Endpoint, c.Identity, held.Endpoint, err)
 			}
@@ -149,7 +149,7 @@ func TestCredentialsInDisorder(t *testing.T) {
 			w.mu.Lock()
 			w.delay = nil
 			w.mu.Unlock()
-			pass(claim.ReserveFor + time.Second)
+			pass(keyring.ReserveFor + time.Second)
 			for shard := range ids.Shard(shards) {
 				leader := w.nodes[w.leader[shard]-1]
 				at, _ := leader.router.Led(shard)
@@ -236,13 +236,13 @@ func TestClaimRefusals(t *testing.T) {
 		if _, err := c.Reserve(background, identity, name); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := c.Reserve(background, identity, other); !errors.Is(err, claim.ErrReserved) {
+		if _, err := c.Reserve(background, identity, other); !errors.Is(err, keyring.ErrReserved) {
 			t.Error(err)
 		}
 		if _, _, err := w.nodes[0].backend.Credentials().Add(background, credentialsOfNode(name, identity, "k"), false); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := c.Reserve(background, identity, other); !errors.Is(err, claim.ErrTaken) {
+		if _, err := c.Reserve(background, identity, other); !errors.Is(err, keyring.ErrTaken) {
 			t.Error(err)
 		}
 	})

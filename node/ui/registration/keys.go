@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/actors/keyring/plainbootstrap"
+	"dormouse/actors/keyring"
 	"dormouse/codec/platform"
 	"dormouse/node/api/access"
 	"dormouse/node/client"
@@ -169,8 +169,8 @@ func showBootstrapPermit(v *web.Visit) (web.View, error) {
 
 func permitBootstrap(v *web.Visit) (string, error) {
 	c := keyrotation.Client{API: v.API(), Selections: []keyrotation.Selection{{Endpoint: v.URL.Query().Get("endpoint")}}}
-	ctx := client.Confirm(v.Context(), plainbootstrap.EffectCode) // the page has shown this effect
-	_, err := c.PermitPlainBootstrap(ctx, plainbootstrap.Once)
+	ctx := client.Confirm(v.Context(), keyring.PlainEffectCode) // the page has shown this effect
+	_, err := c.PermitPlainBootstrap(ctx, keyring.PlainOnce)
 	return web.Root + "devices/refused?saved", err
 }
 

@@ -9,7 +9,6 @@ import (
 	"context"
 
 	"dormouse/actors/keyring"
-	"dormouse/actors/keyring/plainbootstrap"
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
@@ -23,7 +22,7 @@ const (
 	PermitPath = "/service/lwm2m-agent/keys/plain-bootstrap"
 )
 
-// The codes with which a user confirms the effects of a request. Package plainbootstrap has a third one.
+// The codes with which a user confirms the effects of a request. Package keyring has a third one.
 const (
 	NoBackupCode = "no-backup"
 	LockOutCode  = "lock-out"
@@ -57,7 +56,7 @@ func (r Rotation) ChangesBootstrapKey() bool { return r.BootstrapKey == nil || *
 // Permit is the request for PermitPath.
 type Permit struct {
 	Page
-	Allow plainbootstrap.Permission `json:"allow"`
+	Allow keyring.PlainPermission `json:"allow"`
 }
 
 // Retirement is the request for RetirePath.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"dormouse/actors/command"
-	"dormouse/actors/keyring/plainbootstrap"
+	"dormouse/actors/keyring"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
 	"dormouse/internal/util/timing"
@@ -79,7 +79,7 @@ func (c Client) plainFirst(ctx context.Context) ([]Selection, error) {
 
 // PermitPlainBootstrap records a decision about the devices' plain bootstrap. After an error, the outcome is that of the
 // completed pages.
-func (c Client) PermitPlainBootstrap(ctx context.Context, allow plainbootstrap.Permission) (Outcome, error) {
+func (c Client) PermitPlainBootstrap(ctx context.Context, allow keyring.PlainPermission) (Outcome, error) {
 	return c.changeAll(ctx, PermitPath, true, func(p Page) any { return Permit{p, allow} })
 }
 

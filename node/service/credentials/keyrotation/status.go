@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"dormouse/actors/keyring"
-	"dormouse/actors/keyring/plainbootstrap"
 	"dormouse/internal/domain/provision"
 	"dormouse/internal/domain/search"
 )
@@ -61,7 +60,7 @@ func (s *Status) Count(r keyring.Ring) {
 func (s *Status) CountKeyPair(state keyring.State) { s.addState(search.KeyStates[state], 1) }
 
 // CountBootstrap counts a device if its bootstrap has a weakness that no rotation removes.
-func (s *Status) CountBootstrap(d *provision.Device, gate plainbootstrap.Gate) {
+func (s *Status) CountBootstrap(d *provision.Device, gate keyring.PlainGate) {
 	switch {
 	case d.Identity() == "" && d.BootstrapIdentity() != "":
 		s.OnlyBootstrapKey++

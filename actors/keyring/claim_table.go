@@ -1,4 +1,4 @@
-package claim
+package keyring
 
 import (
 	"errors"
@@ -13,16 +13,16 @@ const MaxPending = 1024
 // MaxPending are.
 var ErrPending = errors.New("claim: another change of the identity is in progress")
 
-// Table remembers the claims of one shard whose writes are proposed and not
+// ClaimTable remembers the claims of one shard whose writes are proposed and not
 // settled. A turn reads what is committed, so a second one must not decide by
 // what the first is about to change. The shard's goroutine owns it; the zero
 // Table is ready.
-type Table struct {
+type ClaimTable struct {
 	pending map[ids.Identity]struct{}
 }
 
 // Begin marks a claim until End. ErrPending refuses.
-func (t *Table) Begin(i ids.Identity) error {
+func (t *ClaimTable) Begin(i ids.Identity) error {
 	if _, found := t.pending[i]; found || len(t.pending) >= MaxPending {
 		return ErrPending
 	}
@@ -34,4 +34,4 @@ func (t *Table) Begin(i ids.Identity) error {
 }
 
 // End says that what was written since Begin is committed, or never will be.
-func (t *Table) End(i ids.Identity) { delete(t.pending, i) }
+func (t *ClaimTable) End(i ids.Identity) { delete(t.pending, i) }

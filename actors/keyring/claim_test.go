@@ -1,4 +1,4 @@
-package claim
+package keyring
 
 import (
 	"encoding/hex"
@@ -28,19 +28,19 @@ func TestClaimsBothWaysAndCut(t *testing.T) {
 		if got := hex.EncodeToString(raw); got != tc.hex {
 			t.Errorf("%s: %s, want %s", tc.name, got, tc.hex)
 		}
-		got, err := Parse(raw)
+		got, err := ParseClaim(raw)
 		if err != nil || got.Identity != tc.claim.Identity || got.Endpoint != tc.claim.Endpoint || !got.Until.Equal(tc.claim.Until) {
 			t.Errorf("%s: %+v, %v", tc.name, got, err)
 		}
 		for n := range raw {
-			if got, err := Parse(raw[:n]); !errors.Is(err, ErrRecord) || !got.IsZero() {
+			if got, err := ParseClaim(raw[:n]); !errors.Is(err, ErrRecord) || !got.IsZero() {
 				t.Errorf("%s cut at %d: %+v, %v", tc.name, n, got, err)
 			}
 		}
-		if _, err := Parse(append(raw, 0)); !errors.Is(err, ErrRecord) {
+		if _, err := ParseClaim(append(raw, 0)); !errors.Is(err, ErrRecord) {
 			t.Errorf("%s and a byte more: %v", tc.name, err)
 		}
-		if _, err := Parse(append([]byte{2}, raw[1:]...)); !errors.Is(err, ErrRecord) {
+		if _, err := ParseClaim(append([]byte{2}, raw[1:]...)); !errors.Is(err, ErrRecord) {
 			t.Errorf("%s of version 2: %v", tc.name, err)
 		}
 	}
@@ -52,11 +52,11 @@ func FuzzParse(f *testing.F) {
 		f.Add(raw)
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		c, err := Parse(data)
+		c, err := ParseClaim(data)
 		if err != nil {
 			return
 		}
-		again, err := Parse(c.Append(nil))
+		again, err := ParseClaim(c.Append(nil))
 		if err != nil || again.Identity != c.Identity || again.Endpoint != c.Endpoint || !again.Until.Equal(c.Until) {
 			t.Fatalf("%x: %+v became %+v, %v", data, c, again, err)
 		}
@@ -137,7 +137,7 @@ func TestSettleAndSweep(t *testing.T) {
 }
 
 func TestTable(t *testing.T) {
-	var table Table
+	var table ClaimTable
 	if err := table.Begin(1); err != nil {
 		t.Fatal(err)
 	}

@@ -1,22 +1,4 @@
-// Package claim decides to whom a PSK identity belongs, over all shards and
-// tenants: at most one endpoint at a time. A claim lies in the shard of the
-// identity's own hash, the credentials in that of the endpoint, and no write
-// covers both. So the claim is reserved first, then the endpoint is changed,
-// and then the claim is settled by what the endpoint has come to:
-//
-//	      reserve                    endpoint has it: settle
-//	none ────────▶ reserved until t ────────────────────────▶ confirmed
-//	  ▲                │   ▲                                      │
-//	  │    settle      │   └──────────── reserve ─────────────────┤
-//	  └────────────────┴──────────────────────────────────────────┘
-//	            endpoint has it not: settle, or another's reserve
-//
-// It promises that an endpoint whose credentials name an identity has the claim
-// on it, whatever step a crash falls between, as long as nobody changes an
-// endpoint's credentials after his reservation has run out. Whether the endpoint
-// "has it", the caller reads from its credentials and says. Nothing here reads a
-// clock or a store.
-package claim
+package keyring
 
 import (
 	"errors"
@@ -64,8 +46,8 @@ func (c *Claim) Append(dst []byte) []byte {
 	return wire.AppendTime(wire.AppendText(wire.AppendText(append(dst, version), c.Identity), c.Endpoint), c.Until)
 }
 
-// Parse reads what Append wrote. ErrRecord is wrapped.
-func Parse(b []byte) (c Claim, err error) {
+// ParseClaim reads what Append wrote. ErrRecord is wrapped.
+func ParseClaim(b []byte) (c Claim, err error) {
 	f := wire.NewFields(b)
 	v := f.Byte()
 	c.Identity, c.Endpoint, c.Until = f.Text(), f.Text(), f.Time()

@@ -1,13 +1,4 @@
-// Package plainbootstrap decides when the bootstrap server gives a device's secrets to a client that has not authenticated.
-// Such a client only has to name the endpoint, so the server serves it only while the device needs it:
-//
-//	open ── the device uses its key ──▶ open for RetryTime ──▶ closed
-//	  ▲                                                          │
-//	  └──── a bootstrap begins ◀──── an operator allows it ◀─────┘
-//
-// The use of a key is derived from records that the device has anyway, so the Gate itself holds only the operator's
-// decisions and the time of the last disclosure. The package is pure: it reads no clock and does not access the store.
-package plainbootstrap
+package keyring
 
 import (
 	"slices"
@@ -18,12 +9,12 @@ import (
 )
 
 const (
-	// RetryTime is how long after the first use of a key a device may fetch it again, because it may not have saved it.
-	RetryTime = time.Minute
-	// TriggerTime is how long a device has for beginning a bootstrap that the server has asked for.
-	TriggerTime = 10 * time.Minute
-	// AllowedTime is how long a device has for beginning the one bootstrap that an operator has allowed.
-	AllowedTime = 24 * time.Hour
+	// PlainRetryTime is how long after the first use of a key a device may fetch it again, because it may not have saved it.
+	PlainRetryTime = time.Minute
+	// PlainTriggerTime is how long a device has for beginning a bootstrap that the server has asked for.
+	PlainTriggerTime = 10 * time.Minute
+	// PlainAllowedTime is how long a device has for beginning the one bootstrap that an operator has allowed.
+	PlainAllowedTime = 24 * time.Hour
 	// UnseenUseTime is how long after a finished bootstrap a key counts as used, if the key is for another LwM2M server.
 	UnseenUseTime = 24 * time.Hour
 )
@@ -39,26 +30,26 @@ func ExposesSecrets(d *provision.Device) bool {
 	return d.Identity() != "" || slices.ContainsFunc(d.Servers, hasKey)
 }
 
-// Permission is an operator's decision about a device's plain bootstrap. The values are those of the API.
-type Permission string
+// PlainPermission is an operator's decision about a device's plain bootstrap. The values are those of the API.
+type PlainPermission string
 
 // The values of Permission.
 const (
-	Once   Permission = "once"
-	Always Permission = "always"
-	None   Permission = "none" // takes the other permissions back
+	PlainOnce   PlainPermission = "once"
+	PlainAlways PlainPermission = "always"
+	PlainNone   PlainPermission = "none" // takes the other permissions back
 )
 
-// Usage says what the server has seen of a device since it got its secrets.
-type Usage struct {
+// PlainUsage says what the server has seen of a device since it got its secrets.
+type PlainUsage struct {
 	IsUsed bool
 	First  time.Time // the first use, or the zero time if that is not known
 	Proven time.Time // the newest handshake, or other evidence that the secrets work
 	Heard  time.Time // the newest message
 }
 
-// Gate is the stored state of one device. The zero value is open until the device has used its secrets.
-type Gate struct {
+// PlainGate is the stored state of one device. The zero value is open until the device has used its secrets.
+type PlainGate struct {
 	IsAlwaysOpen   bool
 	OpensAtTrigger bool      // an operator has confirmed the queued requests to bootstrap
 	WasTried       bool      // a bootstrap was rejected since the operator's last decision
@@ -68,30 +59,30 @@ type Gate struct {
 }
 
 // IsZero reports whether there is nothing to store.
-func (g *Gate) IsZero() bool { return *g == Gate{} }
+func (g *PlainGate) IsZero() bool { return *g == PlainGate{} }
 
 // IsUndecided reports whether a device that has asked for several bootstraps needs an operator's decision. Either the
 // gate has rejected it, or its bootstraps are older than the gate.
-func (g *Gate) IsUndecided() bool { return g.WasTried || g.IsZero() }
+func (g *PlainGate) IsUndecided() bool { return g.WasTried || g.IsZero() }
 
 // IsOpen reports whether a plain bootstrap may begin.
-func (g *Gate) IsOpen(now time.Time, u Usage) bool {
+func (g *PlainGate) IsOpen(now time.Time, u PlainUsage) bool {
 	// The distance counts in both directions, so that a clock that is set back does not open the gate.
-	mayRetry := now.Sub(g.RetriesFrom).Abs() < RetryTime || now.Sub(u.First).Abs() < RetryTime
+	mayRetry := now.Sub(g.RetriesFrom).Abs() < PlainRetryTime || now.Sub(u.First).Abs() < PlainRetryTime
 	return g.StaysOpen(u) || g.isAllowed(now) || mayRetry
 }
 
 // StaysOpen reports whether the gate is open without a time limit.
-func (g *Gate) StaysOpen(u Usage) bool { return g.IsAlwaysOpen || g.awaitsUse(u) }
+func (g *PlainGate) StaysOpen(u PlainUsage) bool { return g.IsAlwaysOpen || g.awaitsUse(u) }
 
-func (g *Gate) isAllowed(now time.Time) bool {
+func (g *PlainGate) isAllowed(now time.Time) bool {
 	left := g.AllowedUntil.Sub(now)
-	return left > 0 && left <= 2*AllowedTime // more means that the clock was set back
+	return left > 0 && left <= 2*PlainAllowedTime // more means that the clock was set back
 }
 
 // awaitsUse reports whether the device may have no working server account. A bootstrap deletes the old account, so a
 // device that has lost power since then depends on another bootstrap, however late it returns.
-func (g *Gate) awaitsUse(u Usage) bool {
+func (g *PlainGate) awaitsUse(u PlainUsage) bool {
 	if g.OfferedAt.IsZero() {
 		return !u.IsUsed
 	}
@@ -100,7 +91,7 @@ func (g *Gate) awaitsUse(u Usage) bool {
 }
 
 // Offer records that a plain bootstrap begins. A bootstrap during RetryTime does not keep the gate open for longer.
-func (g *Gate) Offer(now time.Time, u Usage) {
+func (g *PlainGate) Offer(now time.Time, u PlainUsage) {
 	if g.isAllowed(now) || g.awaitsUse(u) {
 		g.WasTried = false
 		g.AllowedUntil = time.Time{}
@@ -110,30 +101,30 @@ func (g *Gate) Offer(now time.Time, u Usage) {
 }
 
 // UseNewKey records the first handshake with a rotated key. The usage is that before the handshake.
-func (g *Gate) UseNewKey(now time.Time, u Usage) {
+func (g *PlainGate) UseNewKey(now time.Time, u PlainUsage) {
 	if !g.OfferedAt.IsZero() && g.awaitsUse(u) {
 		g.RetriesFrom = now
 	}
 }
 
 // Permit records an operator's decision.
-func (g *Gate) Permit(now time.Time, p Permission) {
+func (g *PlainGate) Permit(now time.Time, p PlainPermission) {
 	g.WasTried = false
 	switch p {
-	case Once:
-		g.AllowedUntil = now.Add(AllowedTime)
-	case Always:
+	case PlainOnce:
+		g.AllowedUntil = now.Add(PlainAllowedTime)
+	case PlainAlways:
 		g.IsAlwaysOpen = true
-	case None:
+	case PlainNone:
 		g.IsAlwaysOpen = false
 		g.OpensAtTrigger = false
-		g.AllowedUntil = now.Add(-AllowedTime) // not the zero time, which would mean that nobody has decided
+		g.AllowedUntil = now.Add(-PlainAllowedTime) // not the zero time, which would mean that nobody has decided
 	}
 }
 
 // Trigger is called before the server asks the device to bootstrap, and reports whether that bootstrap will be served.
-func (g *Gate) Trigger(now time.Time) bool {
-	until := now.Add(TriggerTime)
+func (g *PlainGate) Trigger(now time.Time) bool {
+	until := now.Add(PlainTriggerTime)
 	if g.OpensAtTrigger && (!g.isAllowed(now) || g.AllowedUntil.Before(until)) {
 		g.AllowedUntil = until
 	}

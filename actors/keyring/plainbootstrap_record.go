@@ -1,4 +1,4 @@
-package plainbootstrap
+package keyring
 
 import "dormouse/codec/wire"
 
@@ -10,7 +10,7 @@ const (
 )
 
 // Append appends the stored form (docs/formats/provision.md).
-func (g *Gate) Append(dst []byte) []byte {
+func (g *PlainGate) Append(dst []byte) []byte {
 	var flags byte
 	if g.IsAlwaysOpen {
 		flags |= flagAlwaysOpen
@@ -26,13 +26,13 @@ func (g *Gate) Append(dst []byte) []byte {
 	return wire.AppendTime(dst, g.RetriesFrom)
 }
 
-// Parse reads what Append wrote. If the bytes are malformed, it marks f as failed.
-func Parse(f *wire.Fields) Gate {
+// ParsePlainGate reads what Append wrote. If the bytes are malformed, it marks f as failed.
+func ParsePlainGate(f *wire.Fields) PlainGate {
 	flags := f.Byte()
 	if flags&^knownFlags != 0 {
 		f.Fail()
 	}
-	return Gate{
+	return PlainGate{
 		IsAlwaysOpen: flags&flagAlwaysOpen != 0, OpensAtTrigger: flags&flagOpensAtTrigger != 0, WasTried: flags&flagWasTried != 0,
 		AllowedUntil: f.Time(), OfferedAt: f.Time(), RetriesFrom: f.Time(),
 	}

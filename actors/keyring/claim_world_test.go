@@ -1,4 +1,4 @@
-package claim
+package keyring
 
 import (
 	"math/rand/v2"

@@ -1,4 +1,4 @@
-package plainbootstrap
+package keyring
 
 import (
 	"fmt"
@@ -6,20 +6,20 @@ import (
 	"dormouse/codec/platform"
 )
 
-// EffectCode is the code with which a user confirms that a request opens plain bootstrap.
-const EffectCode = "plain-bootstrap"
+// PlainEffectCode is the code with which a user confirms that a request opens plain bootstrap.
+const PlainEffectCode = "plain-bootstrap"
 
 // TriggerEffect describes the effect of asking devices to bootstrap.
 func TriggerEffect(devices int64) platform.Effect {
-	return effect(devices, fmt.Sprintf("for one bootstrap, which must begin within %.0f minutes after the device is asked", TriggerTime.Minutes()))
+	return effect(devices, fmt.Sprintf("for one bootstrap, which must begin within %.0f minutes after the device is asked", PlainTriggerTime.Minutes()))
 }
 
 // Effect describes the effect of giving the permission Once or Always to devices.
-func (p Permission) Effect(devices int64) platform.Effect {
-	if p == Always {
+func (p PlainPermission) Effect(devices int64) platform.Effect {
+	if p == PlainAlways {
 		return effect(devices, "permanently")
 	}
-	return effect(devices, fmt.Sprintf("for one bootstrap, which must begin within %.0f hours", AllowedTime.Hours()))
+	return effect(devices, fmt.Sprintf("for one bootstrap, which must begin within %.0f hours", PlainAllowedTime.Hours()))
 }
 
 func effect(devices int64, period string) platform.Effect {
@@ -28,7 +28,7 @@ func effect(devices int64, period string) platform.Effect {
 		subject = "1 device"
 	}
 	return platform.Effect{
-		Code: EffectCode, Counts: map[string]int64{"devices": devices},
+		Code: PlainEffectCode, Counts: map[string]int64{"devices": devices},
 		Message: fmt.Sprintf("The unencrypted bootstrap of %s would be opened %s. "+
 			"While it is open, anybody who knows the endpoint name can obtain the device's key.", subject, period),
 	}
