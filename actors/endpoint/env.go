@@ -13,7 +13,7 @@ import (
 	"dormouse/actors/decoding"
 	"dormouse/actors/desired"
 	"dormouse/actors/history"
-	"dormouse/actors/observe/renewal"
+	"dormouse/actors/observe"
 	"dormouse/actors/operations"
 	"dormouse/actors/overload"
 	"dormouse/actors/session"
@@ -287,7 +287,7 @@ type Shard struct {
 
 	connScratch conn.Scratch
 	meter       trafficMeter
-	renewals    renewal.Pacer
+	renewals    observe.RenewalPacer
 
 	effects *Effects // of the event that is being handled, nil between events
 

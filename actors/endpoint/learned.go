@@ -6,8 +6,8 @@ import (
 	"dormouse/actors/agenda"
 	"dormouse/actors/decoding"
 	"dormouse/actors/firmware/firmwarework"
+	"dormouse/actors/observe"
 	"dormouse/actors/observe/observework/autoobserve"
-	"dormouse/actors/observe/renewal"
 	"dormouse/actors/replacement"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
@@ -23,7 +23,7 @@ type learned struct {
 
 	endDevice      EndDevice
 	heldAlarms     mapping.Held
-	defaultPeriods renewal.Defaults
+	defaultPeriods observe.RenewalDefaults
 	attempts       basicAttempts
 	skips          decoding.Skips
 	doubted        firmwarework.Doubts
@@ -99,7 +99,7 @@ func (l *learned) parseSection(tag byte, f *wire.Fields) {
 	case tagHeldAlarms:
 		l.heldAlarms = mapping.ParseHeld(f)
 	case tagDefaultPeriods:
-		l.defaultPeriods = renewal.ParseDefaults(f)
+		l.defaultPeriods = observe.ParseRenewalDefaults(f)
 	case tagBasicAttempts:
 		copy(l.attempts[:], f.Rest())
 	case tagSkips:

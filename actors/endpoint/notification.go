@@ -9,7 +9,6 @@ import (
 	"dormouse/actors/conn"
 	"dormouse/actors/observe"
 	"dormouse/actors/observe/observework"
-	"dormouse/actors/observe/renewal"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
@@ -73,7 +72,7 @@ func (e *Endpoint) takeResponse(now time.Time, d *Datagram, fx *Effects) {
 	_, observed := m.Observe()
 	if ours && observed && m.Type != coap.Acknowledgement && e.observer().PredatesRestart() {
 		// After the restore of a backup, the notification's observation may have replaced one that the server knows.
-		noteHint(e, now, renewal.Outage, e.shard.resumed, fx)
+		noteHint(e, now, observe.OutageHint, e.shard.resumed, fx)
 	}
 }
 
@@ -131,7 +130,7 @@ func (e *Endpoint) notification(now time.Time, d *Datagram, i int, fx *Effects) 
 	}
 	e.acknowledge(d, fx)
 	needsPlan, hint, lostBefore := e.observer().NoteNewest(now, i, m)
-	if hint != renewal.NoHint {
+	if hint != observe.NoHint {
 		noteHint(e, now, hint, lostBefore, fx)
 	}
 	if needsPlan {

@@ -10,7 +10,6 @@ import (
 	"dormouse/actors/observe"
 	"dormouse/actors/observe/observework"
 	"dormouse/actors/observe/observework/autoobserve"
-	"dormouse/actors/observe/renewal"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
@@ -43,7 +42,7 @@ func (h observeHost) Status() observework.Status {
 	}
 }
 
-func (h observeHost) Learned() (*autoobserve.History, *renewal.Defaults) {
+func (h observeHost) Learned() (*autoobserve.History, *observe.RenewalDefaults) {
 	l := h.e.reg().learn()
 	return &l.observe, &l.defaultPeriods
 }
@@ -168,7 +167,7 @@ func (t *observeRead) stopped(e *Endpoint, now time.Time, end agenda.End) {
 // noteHint marks the device's observations as possibly lost for the reason in hint, so that the server can renew them.
 // It affects only observations that were last confirmed before the given cutoff. For a gateway, it also covers the
 // devices behind it.
-func noteHint(e *Endpoint, now time.Time, hint renewal.Hint, before time.Time, fx *Effects) {
+func noteHint(e *Endpoint, now time.Time, hint observe.RenewalHint, before time.Time, fx *Effects) {
 	if !e.known || !e.at.Registered {
 		return
 	}
@@ -180,7 +179,7 @@ func noteHint(e *Endpoint, now time.Time, hint renewal.Hint, before time.Time, f
 // device has restarted.
 func noteFullHandshake(e *Endpoint, now time.Time, fx *Effects) {
 	// The extra nanosecond includes observations that were confirmed at this very instant.
-	noteHint(e, now, renewal.Handshake, now.Add(time.Nanosecond), fx)
+	noteHint(e, now, observe.HandshakeHint, now.Add(time.Nanosecond), fx)
 }
 
 // noteServerRestart marks the device's observations as possibly lost if this is its first contact since a server
@@ -198,6 +197,6 @@ func noteServerRestart(e *Endpoint, now, heard time.Time, fx *Effects) {
 	// Only a device that has resumed its session or has a Connection ID is affected. Any other reconnects with a full
 	// handshake or a Register, which are handled elsewhere.
 	if heard.Before(restarted) && !restarted.After(now) && (e.isSilentSinceHandshake || e.conn().Peer().CanRoam) {
-		noteHint(e, now, renewal.Restart, restarted, fx)
+		noteHint(e, now, observe.RestartHint, restarted, fx)
 	}
 }

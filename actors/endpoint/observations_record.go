@@ -7,7 +7,6 @@ import (
 	"dormouse/actors/observe"
 	"dormouse/actors/observe/observework"
 	"dormouse/actors/observe/observework/autoobserve"
-	"dormouse/actors/observe/renewal"
 	"dormouse/internal/domain/devicetype"
 )
 
@@ -135,7 +134,7 @@ func (c *Contact) LacksSilenceTimer(now time.Time, s *Config) bool {
 // other messages. Either a notification is long overdue, or a repeated Observe was not confirmed.
 func (c *Contact) MissesNotifications() bool {
 	isFailing := func(m observe.Mark) bool {
-		return m.Renewal.IsFailing(&renewal.Facts{Heard: c.LastContact, Confirmed: m.At})
+		return m.Renewal.IsFailing(&observe.RenewalFacts{Heard: c.LastContact, Confirmed: m.At})
 	}
 	return c.Registered && !c.Suspended && slices.ContainsFunc(c.Marks, isFailing)
 }

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"dormouse/actors/observe"
-	"dormouse/actors/observe/renewal"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
@@ -145,11 +144,11 @@ func (c *dtlsClient) step(step string) string {
 		since := c.now
 		c.env.NodeUpSince = func(ids.Node) time.Time { return since }
 	case "stored-at-level-4": // it has no state of renewals
-		c.rewriteContact(func(stored *Contact) { stored.Marks[0].Renewal = renewal.State{} })
+		c.rewriteContact(func(stored *Contact) { stored.Marks[0].Renewal = observe.RenewalState{} })
 	case "stored-at-level-5": // it has not learned its usual interval
 		c.rewriteContact(func(stored *Contact) {
 			f := wire.NewFields(stored.Marks[0].Renewal.Append(nil))
-			stored.Marks[0].Renewal = renewal.Parse(&f)
+			stored.Marks[0].Renewal = observe.ParseRenewalState(&f)
 		})
 	case "wait": // it answers at once whenever it is asked
 		d, _ := time.ParseDuration(argument)
@@ -409,8 +408,8 @@ func TestWatchingAPeriodCostsMessagesNothing(t *testing.T) {
 func TestGoldenContactWithRenewals(t *testing.T) {
 	at := time.UnixMilli(1000)
 	c := Contact{LastContact: at, LastUpdate: at, Marks: []observe.Mark{{Sequence: 7, At: at}, {Sequence: 8, At: at, Seen: observe.Seen{1}}}}
-	c.Marks[0].Renewal.SetPeriod(time.Minute, &renewal.Facts{Now: at, Confirmed: at})
-	c.Marks[0].Renewal.NoteHint(renewal.Handshake, &renewal.Facts{Now: at})
+	c.Marks[0].Renewal.SetPeriod(time.Minute, &observe.RenewalFacts{Now: at, Confirmed: at})
+	c.Marks[0].Renewal.NoteHint(observe.HandshakeHint, &observe.RenewalFacts{Now: at})
 	const want = "020410d00f00" + "000000000000" + "0210" + "07d00f00" + "303c04" + "08d00f0100000001" + "00"
 	var parsed Contact
 	if got := c.Append(nil); hex.EncodeToString(got) != want || parsed.Parse(got) != nil || !slices.Equal(parsed.Marks, c.Marks) {

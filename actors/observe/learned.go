@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/observe/renewal"
 	"dormouse/codec/wire"
 )
 
@@ -36,7 +35,7 @@ func ParseLearnedMarks(f *wire.Fields, heard time.Time) (marks []Mark) {
 			m.At = at
 		}
 		m.Seen = parseSeen(f)
-		m.Renewal = renewal.ParseLearned(f)
+		m.Renewal = ParseLearned(f)
 		m.Incomplete = BlockDigest(f.Uvarint())
 		marks = append(marks, m)
 	}

@@ -1,7 +1,3 @@
-// Package observe holds what an endpoint's server observes: the set of
-// observations with their tokens, their stored form, and what was last heard
-// of each. It promises that an observation is found by its token and by its
-// set of paths in any order. When to send what is the endpoint's affair.
 package observe
 
 import (
@@ -9,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/observe/renewal"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
@@ -42,7 +37,7 @@ type Mark struct {
 	At         time.Time
 	Seen       Seen
 	// Renewal says whether the observation has gone quiet, and how often it was renewed.
-	Renewal renewal.State
+	Renewal RenewalState
 }
 
 // Set holds the observations of a device, oldest first.

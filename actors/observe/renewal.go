@@ -3,14 +3,13 @@ package observe
 import (
 	"slices"
 
-	"dormouse/actors/observe/renewal"
 	"dormouse/codec/wire"
 )
 
 // AnyRenewal reports whether any [Mark] (the record of an observation's newest notification) has state about
 // renewing the observation. If so, the marks must be encoded with [AppendRenewalMarks].
 func AnyRenewal(marks []Mark) bool {
-	return slices.ContainsFunc(marks, func(m Mark) bool { return m.Renewal != renewal.State{} })
+	return slices.ContainsFunc(marks, func(m Mark) bool { return m.Renewal != RenewalState{} })
 }
 
 // AppendRenewalMarks appends the encoded marks, which record each observation's newest notification, to dst.
@@ -28,7 +27,7 @@ func AppendRenewalMarks(dst []byte, marks []Mark) []byte {
 func ParseRenewalMarks(f *wire.Fields) (marks []Mark) {
 	for f.Len() > 0 {
 		m := parseSeenMark(f)
-		m.Renewal = renewal.Parse(f)
+		m.Renewal = ParseRenewalState(f)
 		marks = append(marks, m)
 	}
 	return marks

@@ -6,7 +6,6 @@ import (
 
 	"dormouse/actors/observe"
 	"dormouse/actors/observe/observework/autoobserve"
-	"dormouse/actors/observe/renewal"
 	"dormouse/internal/domain/devicetype"
 )
 
@@ -43,7 +42,7 @@ func (r Record) Quiet(marks []observe.Mark, now, heard time.Time, isAwake, never
 		}
 		pmax := r.maxPeriod(o)
 		overdue := m.At.Add(2 * pmax)
-		isUnusual := isAwake && neverSleeps && m.Renewal.IsQuiet(&renewal.Facts{Now: now, Confirmed: m.At})
+		isUnusual := isAwake && neverSleeps && m.Renewal.IsQuiet(&observe.RenewalFacts{Now: now, Confirmed: m.At})
 		quiet[i] = isUnusual || m.Renewal.IsSuspected(now) || pmax > 0 && now.After(overdue) && (isAwake || heard.After(overdue))
 	}
 	return quiet

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/actors/observe"
-	"dormouse/actors/observe/renewal"
 )
 
 // PredatesRestart reports whether an observation was last confirmed before this node started serving the shard.
@@ -15,7 +14,7 @@ func (w Work) PredatesRestart() bool {
 }
 
 // NoteHint applies a hint to the observations of a registered device that were last confirmed before the given time.
-func (w Work) NoteHint(now time.Time, hint renewal.Hint, before time.Time) {
+func (w Work) NoteHint(now time.Time, hint observe.RenewalHint, before time.Time) {
 	facts := w.renewalFacts(now)
 	marks := w.marks()
 	for i := range marks {
@@ -32,7 +31,7 @@ func (w Work) NoteHint(now time.Time, hint renewal.Hint, before time.Time) {
 func DoubtMarks(now time.Time, marks []observe.Mark) {
 	for i := range marks {
 		if m := &marks[i]; isConfirmed(now, m) {
-			m.Renewal.NoteHint(renewal.Outage, &renewal.Facts{Now: now})
+			m.Renewal.NoteHint(observe.OutageHint, &observe.RenewalFacts{Now: now})
 		}
 	}
 }

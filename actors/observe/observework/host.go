@@ -7,7 +7,6 @@ import (
 	"dormouse/actors/command"
 	"dormouse/actors/observe"
 	"dormouse/actors/observe/observework/autoobserve"
-	"dormouse/actors/observe/renewal"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
@@ -44,7 +43,7 @@ type Records interface {
 	RecordChanged()
 	// Learned returns Record.History and Record.DefaultPeriods for a change. Most devices have neither, so the first call
 	// allocates them.
-	Learned() (*autoobserve.History, *renewal.Defaults)
+	Learned() (*autoobserve.History, *observe.RenewalDefaults)
 }
 
 // Status is what the work can know about a device without reading its registration record.
@@ -77,7 +76,7 @@ type Reach struct {
 	Heard        time.Time     // the time of the last message
 	Window       time.Duration // how long the device stays awake after a message; 0 if it never sleeps
 	// Pacer is nil unless the device is not in queue mode, never sleeps, and has a DTLS session or an open connection.
-	Pacer *renewal.Pacer
+	Pacer *observe.RenewalPacer
 }
 
 // Planner provides the input of the plan, and takes the alarms about what the plan cannot achieve.

@@ -6,7 +6,6 @@ import (
 	"dormouse/actors/agenda"
 	"dormouse/actors/observe"
 	"dormouse/actors/observe/observework/autoobserve"
-	"dormouse/actors/observe/renewal"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 )
@@ -40,7 +39,7 @@ func (w Work) OrderOf(now time.Time, i int, m *coap.Message) Order {
 // needsPlan is true if a Pending observation has turned out to exist after all, or a unit has begun to repeat. The
 // caller must then call Replan, after it has stored the values. If m shows that the device had lost the observation,
 // the caller must pass on the hint to the observations that were last confirmed before lostBefore.
-func (w Work) NoteNewest(now time.Time, i int, m *coap.Message) (needsPlan bool, hint renewal.Hint, lostBefore time.Time) {
+func (w Work) NoteNewest(now time.Time, i int, m *coap.Message) (needsPlan bool, hint observe.RenewalHint, lostBefore time.Time) {
 	w.host.DropBlocks(now, i)
 	last := w.mark(i)
 	facts := w.renewalFacts(now)

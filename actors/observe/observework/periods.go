@@ -7,7 +7,6 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/actors/observe"
-	"dormouse/actors/observe/renewal"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
 )
@@ -19,7 +18,7 @@ import (
 // NoteValue remembers the value of the resource p if that resource is a default period. For any other resource, it reads
 // no record.
 func (w Work) NoteValue(p lwm2m.Path, v lwm2m.Value) {
-	if !renewal.IsDefaultPeriod(p) {
+	if !observe.IsDefaultPeriod(p) {
 		return
 	}
 	seconds, _ := v.As(lwm2m.KindInteger) // any other value makes the period unknown
@@ -47,7 +46,7 @@ func (c Commands) ChangedValues(line *command.Line, paths []lwm2m.Path) {
 	}
 	for _, v := range line.Values {
 		isWritten := slices.ContainsFunc(paths, func(p lwm2m.Path) bool { return p.Contains(v.Path) })
-		if isWritten && renewal.IsDefaultPeriod(v.Path) {
+		if isWritten && observe.IsDefaultPeriod(v.Path) {
 			seconds, _ := strconv.ParseInt(v.Text, 10, 64) // 0 if the text is not a number
 			c.w.NoteValue(v.Path, lwm2m.Integer(seconds))
 		}

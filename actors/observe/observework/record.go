@@ -5,7 +5,6 @@ import (
 
 	"dormouse/actors/observe"
 	"dormouse/actors/observe/observework/autoobserve"
-	"dormouse/actors/observe/renewal"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 )
@@ -16,8 +15,8 @@ type Record struct {
 	Observations *observe.Set
 	Attributes   *[]Attributes
 
-	History        *autoobserve.History // the requests that the device has rejected; nil if it is empty
-	DefaultPeriods renewal.Defaults     // what the device has reported of /1/x/2 and /1/x/3
+	History        *autoobserve.History    // the requests that the device has rejected; nil if it is empty
+	DefaultPeriods observe.RenewalDefaults // what the device has reported of /1/x/2 and /1/x/3
 
 	// The work only reads the remaining fields.
 

@@ -6,7 +6,6 @@ import (
 
 	"dormouse/actors/agenda"
 	"dormouse/actors/observe"
-	"dormouse/actors/observe/renewal"
 	"dormouse/codec/exchange"
 	"dormouse/internal/util/timing"
 )
@@ -24,9 +23,9 @@ const (
 )
 
 // renewalFacts returns the facts that all observations of the device share.
-func (w Work) renewalFacts(now time.Time) renewal.Facts {
+func (w Work) renewalFacts(now time.Time) observe.RenewalFacts {
 	reach := w.host.Reach(now)
-	return renewal.Facts{Now: now, Serving: w.host.Status().Serving, Heard: reach.Heard, Window: reach.Window}
+	return observe.RenewalFacts{Now: now, Serving: w.host.Status().Serving, Heard: reach.Heard, Window: reach.Window}
 }
 
 // TimerFired implements agenda.Work.
@@ -74,15 +73,15 @@ func (w Work) RenewQuiet(now time.Time, fx *agenda.Effects) {
 
 // startLearning has an observation learn its usual interval. One that a release before 0.5.0 stored has been through the
 // restarts of an upgrade without that protection, and is therefore in doubt.
-func startLearning(m *observe.Mark, facts *renewal.Facts) {
+func startLearning(m *observe.Mark, facts *observe.RenewalFacts) {
 	m.Renewal.StartLearning()
 	if !m.At.IsZero() && m.At.Before(facts.Now) {
-		m.Renewal.NoteHint(renewal.Outage, facts)
+		m.Renewal.NoteHint(observe.OutageHint, facts)
 	}
 }
 
 // renewIfDue advances the state s of observation i, which is not being renewed yet.
-func (w Work) renewIfDue(now time.Time, i int, s *renewal.State, facts *renewal.Facts, fx *agenda.Effects) {
+func (w Work) renewIfDue(now time.Time, i int, s *observe.RenewalState, facts *observe.RenewalFacts, fx *agenda.Effects) {
 	w.watchListeningDevice(s, facts, fx)
 	before := *s
 	isDue := s.Advance(facts)
@@ -103,7 +102,7 @@ func (w Work) renewIfDue(now time.Time, i int, s *renewal.State, facts *renewal.
 
 // watchListeningDevice plans a renewal if a device that listens has been quiet for too long, and otherwise sets the timer
 // for the next look.
-func (w Work) watchListeningDevice(s *renewal.State, facts *renewal.Facts, fx *agenda.Effects) {
+func (w Work) watchListeningDevice(s *observe.RenewalState, facts *observe.RenewalFacts, fx *agenda.Effects) {
 	now := facts.Now
 	pacer := w.host.Reach(now).Pacer
 	switch {
@@ -118,14 +117,14 @@ func (w Work) watchListeningDevice(s *renewal.State, facts *renewal.Facts, fx *a
 // IsTimerLate reports whether the stored timer of a listening device fires later than watchListeningDevice would have it.
 func IsTimerLate(now, timer time.Time, marks []observe.Mark) bool {
 	return slices.ContainsFunc(marks, func(m observe.Mark) bool {
-		at := m.Renewal.QuietAt(&renewal.Facts{Now: now, Serving: now, Confirmed: m.At})
+		at := m.Renewal.QuietAt(&observe.RenewalFacts{Now: now, Serving: now, Confirmed: m.At})
 		return !at.IsZero() && (timer.IsZero() || timer.After(timing.Max(at, now.Add(listeningCheck))))
 	})
 }
 
 // repeatRenewal has an unanswered renewal sent again if a handshake has called for that, or sets the timer for the time
 // of that repetition.
-func (w Work) repeatRenewal(now time.Time, s *renewal.State, fx *agenda.Effects) {
+func (w Work) repeatRenewal(now time.Time, s *observe.RenewalState, fx *agenda.Effects) {
 	isDue := s.Repeat(now)
 	if isDue {
 		w.host.AskAgain(now) // unless the device has sent a message, which has already led to the request
@@ -136,7 +135,7 @@ func (w Work) repeatRenewal(now time.Time, s *renewal.State, fx *agenda.Effects)
 }
 
 // setRenewalTimer sets the timer if no message from the device can be relied on to bring the next decision.
-func (w Work) setRenewalTimer(s *renewal.State, facts *renewal.Facts, fx *agenda.Effects) {
+func (w Work) setRenewalTimer(s *observe.RenewalState, facts *observe.RenewalFacts, fx *agenda.Effects) {
 	now, isEndDevice, neverSleeps := facts.Now, w.host.Status().IsEndDevice, facts.Window == 0
 	if at := s.RenewAt(facts); !at.IsZero() {
 		reach := w.host.Reach(now)

@@ -1,4 +1,4 @@
-package renewal
+package observe
 
 import (
 	"encoding/hex"
@@ -36,25 +36,25 @@ func TestThePaceFollowsTheLongestRecentGap(t *testing.T) {
 func TestTheAllowanceLimitsRenewals(t *testing.T) {
 	for _, tc := range []struct {
 		name                 string
-		state                State
-		hint                 Hint
+		state                RenewalState
+		hint                 RenewalHint
 		hoursBetweenHints    int
 		inFirstDay, in30Days int
 	}{
-		{"no hint", State{}, NoHint, 1, 0, 4},
-		{"a usual interval", State{pace: oneSecond}, NoHint, 1, 2, 6},
-		{"a handshake before each message", State{}, Handshake, 1, 2, 6},
-		{"long sessions", State{}, Handshake, 3, 3, 7},
-		{"a count from release 0.4.0", State{renewed: instantOf(start), spent: 20}, Handshake, 1, 0, 4},
-		{"outages", State{}, Outage, 12, 2, 60},
+		{"no hint", RenewalState{}, NoHint, 1, 0, 4},
+		{"a usual interval", RenewalState{pace: oneSecond}, NoHint, 1, 2, 6},
+		{"a handshake before each message", RenewalState{}, HandshakeHint, 1, 2, 6},
+		{"long sessions", RenewalState{}, HandshakeHint, 3, 3, 7},
+		{"a count from release 0.4.0", RenewalState{renewed: instantOf(start), spent: 20}, HandshakeHint, 1, 0, 4},
+		{"outages", RenewalState{}, OutageHint, 12, 2, 60},
 	} {
-		s, f, inFirstDay, all := tc.state, &Facts{Confirmed: start, Window: time.Minute}, 0, 0
+		s, f, inFirstDay, all := tc.state, &RenewalFacts{Confirmed: start, Window: time.Minute}, 0, 0
 		for hour := 1; hour <= 30*24; hour++ {
 			f.Now = start.Add(time.Duration(hour) * time.Hour)
 			if tc.hint != NoHint && hour%tc.hoursBetweenHints == 0 {
 				s.NoteHint(tc.hint, f)
 			}
-			if f.Heard, f.Now = f.Now, f.Now.Add(Grace); s.Advance(f) {
+			if f.Heard, f.Now = f.Now, f.Now.Add(RenewalGrace); s.Advance(f) {
 				s.Confirm()
 				f.Confirmed, all = f.Now, all+1
 			}
@@ -69,7 +69,7 @@ func TestTheAllowanceLimitsRenewals(t *testing.T) {
 }
 
 func TestGoldenLearnedStates(t *testing.T) {
-	s := State{flags: notified | learningFlags, pace: slowestPace}
+	s := RenewalState{flags: notified | learningFlags, pace: slowestPace}
 	if got := hex.EncodeToString(s.AppendLearned(nil)); got != "025a70" {
 		t.Errorf("the state is stored as %s", got)
 	}
@@ -83,7 +83,7 @@ func TestGoldenLearnedStates(t *testing.T) {
 }
 
 func TestGoldenStatesAndCuts(t *testing.T) {
-	for want, s := range map[string]State{
+	for want, s := range map[string]RenewalState{
 		"00":               {},
 		"100a":             {period: 10},
 		"ff0a0102ac020304": {period: 10, hintWait: 1, silenceWait: 2, renewed: 300, spent: 3, repetitions: 4, flags: basicFlags},
@@ -95,7 +95,7 @@ func TestGoldenStatesAndCuts(t *testing.T) {
 		}
 		for n := range b {
 			f := wire.NewFields(b[:n])
-			if Parse(&f); f.Err() == nil {
+			if ParseRenewalState(&f); f.Err() == nil {
 				t.Errorf("% x is accepted", b[:n])
 			}
 		}

@@ -1,4 +1,4 @@
-package renewal
+package observe
 
 import (
 	"encoding/hex"
@@ -12,7 +12,7 @@ import (
 )
 
 func TestDefaultPeriodsOfSeveralAccounts(t *testing.T) {
-	d := Defaults{{0, 5, 60}, {1, 0, 600}}
+	d := RenewalDefaults{{0, 5, 60}, {1, 0, 600}}
 	for _, tc := range []struct {
 		listed     []uint16
 		pmin, pmax time.Duration
@@ -28,17 +28,17 @@ func TestDefaultPeriodsOfSeveralAccounts(t *testing.T) {
 }
 
 func TestGoldenDefaultsAndCuts(t *testing.T) {
-	var d Defaults
+	var d RenewalDefaults
 	if !d.Set(lwm2m.NewPath(1, 2, 2), 5) || !d.Set(lwm2m.NewPath(1, 2, 3), 300) || d.Set(lwm2m.NewPath(1, 2, 3), 300) {
 		t.Error("only a new value is a change")
 	}
 	b := d.Append(nil)
-	if f := wire.NewFields(b); hex.EncodeToString(b) != "000205ac02" || !slices.Equal(ParseDefaults(&f), d) {
+	if f := wire.NewFields(b); hex.EncodeToString(b) != "000205ac02" || !slices.Equal(ParseRenewalDefaults(&f), d) {
 		t.Errorf("the record is %x", b)
 	}
 	for n := 1; n < len(b); n++ {
 		f := wire.NewFields(b[:n])
-		if ParseDefaults(&f); f.Err() == nil {
+		if ParseRenewalDefaults(&f); f.Err() == nil {
 			t.Errorf("% x is accepted", b[:n])
 		}
 	}

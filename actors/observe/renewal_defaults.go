@@ -1,4 +1,4 @@
-package renewal
+package observe
 
 import (
 	"encoding/binary"
@@ -17,9 +17,9 @@ const serverObject, minPeriodResource, maxPeriodResource = 1, 2, 3
 // maxAccounts is the number of server accounts of one device whose default periods are remembered.
 const maxAccounts = 8
 
-// Defaults holds what the server knows of a device's Default Minimum Period (/1/x/2) and Default Maximum
+// RenewalDefaults holds what the server knows of a device's Default Minimum Period (/1/x/2) and Default Maximum
 // Period (/1/x/3). The device applies them to observations without a pmin or pmax (OMA Core 5.1.2).
-type Defaults []account
+type RenewalDefaults []account
 
 // account holds the default periods of one instance of the Server object in seconds. 0 means none or unknown.
 type account struct {
@@ -34,7 +34,7 @@ func IsDefaultPeriod(p lwm2m.Path) bool {
 
 // Set records the value of the resource p, for which IsDefaultPeriod must be true, and reports whether d has
 // changed. A value that is not a positive number of seconds makes the period unknown.
-func (d *Defaults) Set(p lwm2m.Path, seconds int64) (changed bool) {
+func (d *RenewalDefaults) Set(p lwm2m.Path, seconds int64) (changed bool) {
 	i := slices.IndexFunc(*d, func(a account) bool { return a.instance == p.Instance() })
 	if i < 0 {
 		if seconds <= 0 || len(*d) == maxAccounts {
@@ -55,7 +55,7 @@ func (d *Defaults) Set(p lwm2m.Path, seconds int64) (changed bool) {
 }
 
 // Forget makes the periods at and below p unknown, and reports whether d has changed.
-func (d *Defaults) Forget(p lwm2m.Path) (changed bool) {
+func (d *RenewalDefaults) Forget(p lwm2m.Path) (changed bool) {
 	for _, a := range slices.Clone(*d) {
 		for _, resource := range [...]uint16{minPeriodResource, maxPeriodResource} {
 			if period := lwm2m.NewPath(serverObject, a.instance, resource); p.Contains(period) && d.Set(period, 0) {
@@ -69,8 +69,8 @@ func (d *Defaults) Forget(p lwm2m.Path) (changed bool) {
 // Periods returns the default pmin and pmax of a device with the given object list, or 0 for a period that is
 // unknown. The server cannot tell which of several server accounts is its own. It therefore assumes the longest
 // periods, and knows of no pmax unless each listed account has one.
-func (d Defaults) Periods(list *link.ObjectList) (pmin, pmax time.Duration) {
-	var listed Defaults
+func (d RenewalDefaults) Periods(list *link.ObjectList) (pmin, pmax time.Duration) {
+	var listed RenewalDefaults
 	for _, o := range list.Objects {
 		if o.Path.Len() == 2 && o.Path.Object() == serverObject {
 			a := account{}
@@ -94,7 +94,7 @@ func (d Defaults) Periods(list *link.ObjectList) (pmin, pmax time.Duration) {
 }
 
 // Append appends the encoded Defaults to dst (docs/formats/endpoint.md). An empty list appends nothing.
-func (d Defaults) Append(dst []byte) []byte {
+func (d RenewalDefaults) Append(dst []byte) []byte {
 	for _, a := range d {
 		dst = binary.BigEndian.AppendUint16(dst, a.instance)
 		dst = binary.AppendUvarint(binary.AppendUvarint(dst, uint64(a.pmin)), uint64(a.pmax))
@@ -102,9 +102,9 @@ func (d Defaults) Append(dst []byte) []byte {
 	return dst
 }
 
-// ParseDefaults decodes what Defaults.Append encoded, reading up to the end of f. If the bytes are malformed,
+// ParseRenewalDefaults decodes what Defaults.Append encoded, reading up to the end of f. If the bytes are malformed,
 // it marks f as failed.
-func ParseDefaults(f *wire.Fields) (d Defaults) {
+func ParseRenewalDefaults(f *wire.Fields) (d RenewalDefaults) {
 	for f.Len() > 0 && !f.CutOff() && len(d) < maxAccounts {
 		instance := f.Uint16()
 		pmin := f.Uvarint()

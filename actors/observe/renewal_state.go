@@ -1,4 +1,4 @@
-package renewal
+package observe
 
 import (
 	"math"
@@ -8,9 +8,9 @@ import (
 )
 
 const (
-	// Grace is the time that a device is given after a hint to register or to send its queued notifications, before its
+	// RenewalGrace is the time that a device is given after a hint to register or to send its queued notifications, before its
 	// observations are renewed.
-	Grace = 3 * time.Second
+	RenewalGrace = 3 * time.Second
 
 	// allowance is the number of renewals that an observation can have without any of them proving a loss. Each week
 	// without a renewal gives one back, so there are at most eight in 30 days.
@@ -25,9 +25,9 @@ const (
 	week = 7 * day
 )
 
-// State holds the renewal state of one observation. The zero value is a confirmed observation that has
+// RenewalState holds the renewal state of one observation. The zero value is a confirmed observation that has
 // no pmax and has never been renewed.
-type State struct {
+type RenewalState struct {
 	period uint32 // the effective pmax in seconds; 0 if there is none
 
 	// hintWait and silenceWait are the times at which the wait after a hint and the wait for an overdue notification
@@ -62,10 +62,10 @@ const (
 	learningFlags = retried | patient | steady
 )
 
-func (s *State) has(f flags) bool { return s.flags&f != 0 }
+func (s *RenewalState) has(f flags) bool { return s.flags&f != 0 }
 
 // isFruitless reports whether silence has caused a renewal, and no notification has arrived since.
-func (s *State) isFruitless() bool { return s.has(onTrial) && !s.has(notified) }
+func (s *RenewalState) isFruitless() bool { return s.has(onTrial) && !s.has(notified) }
 
 // instant is a time in Unix seconds, rounded up. The value 0 means that no time is set.
 type instant uint32
@@ -76,9 +76,9 @@ func instantOf(t time.Time) instant {
 
 func (i instant) time() time.Time { return time.Unix(int64(i), 0) }
 
-// Facts contains the information about an observation and its device on which renewal decisions are
+// RenewalFacts contains the information about an observation and its device on which renewal decisions are
 // based.
-type Facts struct {
+type RenewalFacts struct {
 	Now time.Time
 	// Confirmed is the time of the last notification, or of the response that started the observation.
 	Confirmed time.Time
@@ -94,7 +94,7 @@ type Facts struct {
 
 // SurelyAwakeUntil returns the latest time at which a renewal is sent to a sleeping device without another message from
 // it. Many devices fall asleep well before their Window ends.
-func (f *Facts) SurelyAwakeUntil() time.Time { return f.Heard.Add(f.Window / 3) }
+func (f *RenewalFacts) SurelyAwakeUntil() time.Time { return f.Heard.Add(f.Window / 3) }
 
 // Notified records a notification that has arrived at f.Now. f.Confirmed is the time of the preceding confirmation, or
 // zero if the observation was pending.
@@ -102,7 +102,7 @@ func (f *Facts) SurelyAwakeUntil() time.Time { return f.Heard.Add(f.Window / 3) 
 // If the notifications have returned after a renewal, the result is the hint for the device's other observations that
 // have been quiet since before that renewal. That takes two notifications, because some clients send one after each
 // Observe request.
-func (s *State) Notified(f *Facts) (forOthers Hint) {
+func (s *RenewalState) Notified(f *RenewalFacts) (forOthers RenewalHint) {
 	gap := f.Now.Sub(f.Confirmed)
 	isOverdue := s.silenceWait != 0 && f.Now.After(s.silenceWait.time())
 	isOnTime := gap <= s.expectedGap() || s.pace.interval() == 0 && f.Window != 0 && !isOverdue // pmax rests during sleep
@@ -131,21 +131,21 @@ func (s *State) Notified(f *Facts) (forOthers Hint) {
 
 // noteReturn ends a trial in which two notifications have come in time, with the given gap between them. For a value that
 // changes rarely and irregularly, that may be a coincidence, so nothing is refunded.
-func (s *State) noteReturn(gap time.Duration) (forOthers Hint) {
+func (s *RenewalState) noteReturn(gap time.Duration) (forOthers RenewalHint) {
 	if s.IsLearning() {
 		s.flags ^= patient
 	}
 	usual := s.pace.interval()
 	isRegular := s.has(steady) && s.pace.matches(gap)
 	if s.maxPeriod() == 0 && usual > frequent && !isRegular {
-		return Sibling
+		return SiblingHint
 	}
 	s.spent -= min(s.spent, refund)
-	return Outage
+	return OutageHint
 }
 
 // Confirm records that the device has responded to an Observe request, which ends any suspicion.
-func (s *State) Confirm() {
+func (s *RenewalState) Confirm() {
 	if !s.isFruitless() {
 		s.flags &^= onTrial
 	}
@@ -156,9 +156,9 @@ func (s *State) Confirm() {
 
 // Reset is called when the server makes the observation again for another reason, such as a Register. A State that is
 // learning keeps its usual interval and its allowance, because the device's habits have not changed.
-func (s *State) Reset() {
+func (s *RenewalState) Reset() {
 	if !s.IsLearning() {
-		*s = State{}
+		*s = RenewalState{}
 	}
 	s.Confirm()
 	s.period = 0
@@ -166,24 +166,24 @@ func (s *State) Reset() {
 
 // IsRenewing reports whether the observation has been renewed but the device has not confirmed the
 // renewal yet. The device may still have the original observation.
-func (s *State) IsRenewing() bool { return s.has(renewing) }
+func (s *RenewalState) IsRenewing() bool { return s.has(renewing) }
 
 // RenewedAt returns a time less than a second before the last renewal.
-func (s *State) RenewedAt() time.Time { return s.renewed.time().Add(-time.Second) }
+func (s *RenewalState) RenewedAt() time.Time { return s.renewed.time().Add(-time.Second) }
 
 // IsSuspected reports whether a hint or a long silence suggests that the device has lost the observation.
-func (s *State) IsSuspected(now time.Time) bool { return s.hintWait != 0 || s.isSilentAt(now) }
+func (s *RenewalState) IsSuspected(now time.Time) bool { return s.hintWait != 0 || s.isSilentAt(now) }
 
-func (s *State) isSilentAt(t time.Time) bool {
+func (s *RenewalState) isSilentAt(t time.Time) bool {
 	return s.silenceWait != 0 && !t.Before(s.silenceWait.time())
 }
 
 // IsFailing reports whether the device is active but sends no notifications for this observation. The result is true if
 // f.Heard is after the deadline for an overdue notification or for confirming a renewal, or if a renewal has not made the
 // device respect its pmax. A hint alone is not enough evidence.
-func (s *State) IsFailing(f *Facts) bool {
+func (s *RenewalState) IsFailing(f *RenewalFacts) bool {
 	if s.IsRenewing() {
-		return f.Heard.After(s.renewed.time().Add(Grace))
+		return f.Heard.After(s.renewed.time().Add(RenewalGrace))
 	}
 	missesPeriod := s.maxPeriod() != 0 && f.Heard.Sub(f.Confirmed) > quietPeriods*s.maxPeriod()
 	return s.isSilentAt(f.Heard) || s.isFruitless() && missesPeriod
@@ -192,12 +192,12 @@ func (s *State) IsFailing(f *Facts) bool {
 // Advance checks for a long silence, and reports whether the observation must be renewed now. If so, it
 // counts the renewal and clears the pmax until the next call of SetPeriod. While the renewal is unconfirmed,
 // call [State.Repeat] instead.
-func (s *State) Advance(f *Facts) (renew bool) {
+func (s *RenewalState) Advance(f *RenewalFacts) (renew bool) {
 	s.noteSilence(f)
 	if at := s.RenewAt(f); at.IsZero() || f.Now.Before(at) {
 		return false
 	}
-	next := State{renewed: instantOf(f.Now), flags: renewing | s.flags&learningFlags, pace: s.pace}
+	next := RenewalState{renewed: instantOf(f.Now), flags: renewing | s.flags&learningFlags, pace: s.pace}
 	weeks := max(f.Now.Sub(s.renewed.time())/week, 0)
 	next.spent = uint8(max(int(min(s.spent, allowance))-int(weeks), 0))
 	if !s.has(afterOutage) {
@@ -218,7 +218,7 @@ func (s *State) Advance(f *Facts) (renew bool) {
 
 // RenewAt returns the time at which the observation will be renewed unless a notification arrives
 // first. It returns the zero time if nothing suggests that the observation was lost.
-func (s *State) RenewAt(f *Facts) time.Time {
+func (s *RenewalState) RenewAt(f *RenewalFacts) time.Time {
 	if s.silenceWait == 0 {
 		return s.hintDueAt(f)
 	}
@@ -226,7 +226,7 @@ func (s *State) RenewAt(f *Facts) time.Time {
 }
 
 // affordableAt returns the first time, from the end of a wait on, at which less than limit of the allowance is spent.
-func (s *State) affordableAt(wait instant, limit uint8) time.Time {
+func (s *RenewalState) affordableAt(wait instant, limit uint8) time.Time {
 	if s.spent < limit {
 		return wait.time()
 	}

@@ -1,4 +1,4 @@
-package renewal
+package observe
 
 import "time"
 
@@ -19,17 +19,17 @@ const (
 
 // planRepetition schedules a repetition of the unconfirmed renewal after a handshake, unless one is scheduled
 // already or the device may be asleep.
-func (s *State) planRepetition(f *Facts) {
+func (s *RenewalState) planRepetition(f *RenewalFacts) {
 	if s.hintWait != 0 || f.Window != 0 {
 		return
 	}
 	pause := repetitionPause * (1<<min(s.repetitions, maxRepetitions) - 1)
-	s.hintWait = max(instantOf(f.Now.Add(Grace)), instantOf(s.renewed.time().Add(pause)))
+	s.hintWait = max(instantOf(f.Now.Add(RenewalGrace)), instantOf(s.renewed.time().Add(pause)))
 }
 
 // RepeatAt returns the time at which the unconfirmed renewal will be repeated because of a handshake. It returns
 // the zero time if no such repetition is scheduled.
-func (s *State) RepeatAt() time.Time {
+func (s *RenewalState) RepeatAt() time.Time {
 	if !s.IsRenewing() || s.hintWait == 0 {
 		return time.Time{}
 	}
@@ -37,7 +37,7 @@ func (s *State) RepeatAt() time.Time {
 }
 
 // Repeat reports whether the unconfirmed renewal must be repeated now. If so, it counts the repetition.
-func (s *State) Repeat(now time.Time) bool {
+func (s *RenewalState) Repeat(now time.Time) bool {
 	if at := s.RepeatAt(); at.IsZero() || now.Before(at) {
 		return false
 	}
@@ -48,4 +48,4 @@ func (s *State) Repeat(now time.Time) bool {
 
 // CheckAt returns the time at which the server first checks that the request of the last renewal is still in
 // flight. A restart of the server ends the retransmissions of that request, which must then be sent again.
-func (s *State) CheckAt() time.Time { return s.renewed.time().Add(firstCheck) }
+func (s *RenewalState) CheckAt() time.Time { return s.renewed.time().Add(firstCheck) }

@@ -1,4 +1,4 @@
-package renewal
+package observe
 
 import (
 	"time"
@@ -11,7 +11,7 @@ import (
 
 // QuietAt returns the time at which the silence of a listening device calls for a renewal. It returns the zero time if
 // nothing is known about when the next notification should come, or if the renewal has already been planned.
-func (s *State) QuietAt(f *Facts) time.Time {
+func (s *RenewalState) QuietAt(f *RenewalFacts) time.Time {
 	if s.expectedGap() == 0 || s.silenceWait != 0 {
 		return time.Time{}
 	}
@@ -20,21 +20,21 @@ func (s *State) QuietAt(f *Facts) time.Time {
 }
 
 // IsQuiet reports whether the time of QuietAt has come.
-func (s *State) IsQuiet(f *Facts) bool {
+func (s *RenewalState) IsQuiet(f *RenewalFacts) bool {
 	at := s.QuietAt(f)
 	return !at.IsZero() && !f.Now.Before(at)
 }
 
 // PlanRenewal has the observation renewed at the given time, within its allowance, unless a notification arrives first.
-func (s *State) PlanRenewal(at time.Time) { s.silenceWait = instantOf(at.Truncate(time.Second)) }
+func (s *RenewalState) PlanRenewal(at time.Time) { s.silenceWait = instantOf(at.Truncate(time.Second)) }
 
-// Pacer spreads the renewals that the server starts on its own for the devices of one shard.
-type Pacer struct{ next time.Time }
+// RenewalPacer spreads the renewals that the server starts on its own for the devices of one shard.
+type RenewalPacer struct{ next time.Time }
 
 const renewalsPerSecond = 20
 
 // Reserve returns the time for one more renewal.
-func (p *Pacer) Reserve(now time.Time) time.Time {
+func (p *RenewalPacer) Reserve(now time.Time) time.Time {
 	if p.next.Before(now) || p.next.Sub(now) > day { // the clock may have been set back
 		p.next = now
 	}

@@ -1,4 +1,4 @@
-package renewal
+package observe
 
 import (
 	"cmp"
@@ -28,7 +28,7 @@ func seconds(d time.Duration) uint32 { return uint32(min(max(d/time.Second, 0), 
 // SetPeriod sets the observation's effective pmax, or 0 if it has none. A changed pmax could make the
 // observation look lost almost immediately. If it would be overdue within one period, the device is therefore
 // given two full periods from now to send a notification.
-func (s *State) SetPeriod(period time.Duration, f *Facts) {
+func (s *RenewalState) SetPeriod(period time.Duration, f *RenewalFacts) {
 	if s.period == seconds(period) {
 		return
 	}
@@ -40,7 +40,7 @@ func (s *State) SetPeriod(period time.Duration, f *Facts) {
 }
 
 // maxPeriod returns the pmax, or 0 if there is none or the device usually exceeds it by far.
-func (s *State) maxPeriod() time.Duration {
+func (s *RenewalState) maxPeriod() time.Duration {
 	period := time.Duration(s.period) * time.Second
 	if s.pace.interval() > quietIntervals*period {
 		return 0
@@ -49,7 +49,7 @@ func (s *State) maxPeriod() time.Duration {
 }
 
 // expectedGap returns the time within which a working observation notifies, or 0 if that is unknown.
-func (s *State) expectedGap() time.Duration {
+func (s *RenewalState) expectedGap() time.Duration {
 	if interval := cmp.Or(s.pace.interval(), s.maxPeriod()); interval != 0 {
 		return interval*3/2 + time.Second
 	}
@@ -57,7 +57,7 @@ func (s *State) expectedGap() time.Duration {
 }
 
 // extraWait returns the time that the flag patient adds to each wait.
-func (s *State) extraWait() time.Duration {
+func (s *RenewalState) extraWait() time.Duration {
 	if s.has(patient) {
 		return s.expectedGap()
 	}
@@ -65,7 +65,7 @@ func (s *State) extraWait() time.Duration {
 }
 
 // stretch lengthens a tolerated silence according to the outcome of the last renewal.
-func (s *State) stretch(silence time.Duration) time.Duration {
+func (s *RenewalState) stretch(silence time.Duration) time.Duration {
 	switch {
 	case !s.isFruitless():
 		return silence + s.extraWait()
@@ -76,7 +76,7 @@ func (s *State) stretch(silence time.Duration) time.Duration {
 }
 
 // toleratedSilence returns how long the observation may be quiet, regardless of its pmax.
-func (s *State) toleratedSilence() time.Duration {
+func (s *RenewalState) toleratedSilence() time.Duration {
 	usual := s.pace.interval()
 	if usual == 0 {
 		return max(longestSilence, s.expectedGap())
@@ -86,7 +86,7 @@ func (s *State) toleratedSilence() time.Duration {
 
 // PeriodMissedAt returns the time at which the observation has been quiet for too long for its pmax. It returns the zero
 // time if no pmax applies.
-func (s *State) PeriodMissedAt(f *Facts) time.Time {
+func (s *RenewalState) PeriodMissedAt(f *RenewalFacts) time.Time {
 	if s.maxPeriod() == 0 {
 		return time.Time{}
 	}
@@ -94,12 +94,12 @@ func (s *State) PeriodMissedAt(f *Facts) time.Time {
 }
 
 // OverdueAt returns the time at which the observation has been quiet for too long.
-func (s *State) OverdueAt(f *Facts) time.Time {
+func (s *RenewalState) OverdueAt(f *RenewalFacts) time.Time {
 	return earliest(s.PeriodMissedAt(f), f.Confirmed.Add(s.toleratedSilence()))
 }
 
 // noteSilence starts the wait for a renewal if the silence calls for one.
-func (s *State) noteSilence(f *Facts) {
+func (s *RenewalState) noteSilence(f *RenewalFacts) {
 	if s.silenceWait != 0 {
 		return
 	}
@@ -119,7 +119,7 @@ func (s *State) noteSilence(f *Facts) {
 
 // deadlineByPace returns the time by which a notification must arrive, given the device's last message. It returns the
 // zero time if that message came too early to raise a suspicion.
-func (s *State) deadlineByPace(f *Facts) time.Time {
+func (s *RenewalState) deadlineByPace(f *RenewalFacts) time.Time {
 	usual := s.pace.interval()
 	overdue := f.Confirmed.Add(s.toleratedSilence())
 	// The message may be the first after a sleep or an outage, so the device gets the time to notify.
@@ -136,7 +136,7 @@ func (s *State) deadlineByPace(f *Facts) time.Time {
 	case usual < f.Window:
 		wait = min(wait, f.Window)
 	default: // it notifies at most once in a wake-up
-		wait = min(Grace, f.Window/3)
+		wait = min(RenewalGrace, f.Window/3)
 	}
 	return timing.Max(overdue, f.Heard.Add(wait))
 }

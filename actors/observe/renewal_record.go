@@ -1,4 +1,4 @@
-package renewal
+package observe
 
 import (
 	"encoding/binary"
@@ -9,7 +9,7 @@ import (
 
 // numbers returns pointers to the optional numeric fields of the stored form, in their stored order. A
 // field is omitted from the stored form if it is 0.
-func (s *State) numbers() [4]*uint32 {
+func (s *RenewalState) numbers() [4]*uint32 {
 	return [...]*uint32{&s.period, (*uint32)(&s.hintWait), (*uint32)(&s.silenceWait), (*uint32)(&s.renewed)}
 }
 
@@ -18,7 +18,7 @@ func (s *State) numbers() [4]*uint32 {
 const presentShift = 4
 
 // Append appends the encoded State to dst (docs/formats/endpoint.md).
-func (s *State) Append(dst []byte) []byte {
+func (s *RenewalState) Append(dst []byte) []byte {
 	head := len(dst)
 	dst = append(dst, byte(s.flags&basicFlags))
 	for i, n := range s.numbers() {
@@ -33,8 +33,8 @@ func (s *State) Append(dst []byte) []byte {
 	return dst
 }
 
-// Parse decodes a State that State.Append encoded. If the bytes are malformed, it marks f as failed.
-func Parse(f *wire.Fields) (s State) {
+// ParseRenewalState decodes a State that State.Append encoded. If the bytes are malformed, it marks f as failed.
+func ParseRenewalState(f *wire.Fields) (s RenewalState) {
 	head := f.Byte()
 	s.flags = flags(head) & basicFlags
 	for i, n := range s.numbers() {
@@ -55,13 +55,13 @@ func Parse(f *wire.Fields) (s State) {
 }
 
 // AppendLearned is Append followed by what the State has learned.
-func (s *State) AppendLearned(dst []byte) []byte {
+func (s *RenewalState) AppendLearned(dst []byte) []byte {
 	return append(s.Append(dst), byte(s.pace), byte(s.flags&learningFlags))
 }
 
 // ParseLearned decodes a State that State.AppendLearned encoded. If the bytes are malformed, it marks f as failed.
-func ParseLearned(f *wire.Fields) State {
-	s := Parse(f)
+func ParseLearned(f *wire.Fields) RenewalState {
+	s := ParseRenewalState(f)
 	s.pace = pace(f.Byte())
 	more := flags(f.Byte())
 	if s.pace > slowestPace || more&^learningFlags != 0 || more != 0 && !s.IsLearning() {

@@ -1,4 +1,4 @@
-package renewal
+package observe
 
 import (
 	"math"
@@ -71,13 +71,13 @@ func (p pace) including(pause time.Duration) pace {
 }
 
 // IsLearning reports whether the observation learns its usual interval.
-func (s *State) IsLearning() bool { return s.pace != notLearning }
+func (s *RenewalState) IsLearning() bool { return s.pace != notLearning }
 
 // StartLearning makes the observation learn its usual interval from now on.
-func (s *State) StartLearning() { s.pace = max(s.pace, unknownPace) }
+func (s *RenewalState) StartLearning() { s.pace = max(s.pace, unknownPace) }
 
 // HasUsualInterval reports whether the observation has sent enough notifications for a usual interval.
-func (s *State) HasUsualInterval() bool { return s.pace.interval() != 0 }
+func (s *RenewalState) HasUsualInterval() bool { return s.pace.interval() != 0 }
 
 // ForgetUsualInterval is for an observation whose earlier notifications say nothing about the next one.
-func (s *State) ForgetUsualInterval() { s.pace = min(s.pace, unknownPace) }
+func (s *RenewalState) ForgetUsualInterval() { s.pace = min(s.pace, unknownPace) }

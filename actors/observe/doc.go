@@ -1,4 +1,9 @@
-// Package renewal detects observations that a device may have lost, and decides when the server renews them.
+// Package observe holds what an endpoint's server observes: the set of
+// observations with their tokens, their stored form, and what was last heard
+// of each. It promises that an observation is found by its token and by its
+// set of paths in any order. When to send what is the endpoint's affair.
+//
+// The code in renewal*.go detects observations that a device may have lost, and decides when the server renews them.
 //
 // A device can lose an observation without telling the server. There is one rule for all causes: if the device is heard,
 // but an observation has been quiet for much longer than is usual for it, the observation is renewed (silence.go). What
@@ -17,4 +22,4 @@
 // A hint, such as a DTLS handshake, only brings a renewal forward (hints.go).
 //
 // The package uses no clock and performs no I/O. It stores times in whole seconds.
-package renewal
+package observe

@@ -1,22 +1,22 @@
-package renewal
+package observe
 
 import "time"
 
-// A Hint is an event after which a device may have lost its observations. It has an observation renewed after [Grace],
+// A RenewalHint is an event after which a device may have lost its observations. It has an observation renewed after [Grace],
 // without waiting for a long silence.
-type Hint uint8
+type RenewalHint uint8
 
 const (
-	NoHint Hint = iota
-	// Handshake is a DTLS handshake that has not resumed a session. Some healthy devices make one at each wake-up.
-	Handshake
-	// Sibling is a probable loss of another observation of the device.
-	Sibling
-	// Restart is the device's first contact since this node began to serve it, if that needed no full handshake.
+	NoHint RenewalHint = iota
+	// HandshakeHint is a DTLS handshake that has not resumed a session. Some healthy devices make one at each wake-up.
+	HandshakeHint
+	// SiblingHint is a probable loss of another observation of the device.
+	SiblingHint
+	// RestartHint is the device's first contact since this node began to serve it, if that needed no full handshake.
 	// The renewal needs no allowance.
-	Restart
-	// Outage is evidence that the device has lost or replaced observations. The renewal needs no allowance.
-	Outage
+	RestartHint
+	// OutageHint is evidence that the device has lost or replaced observations. The renewal needs no allowance.
+	OutageHint
 )
 
 const (
@@ -27,27 +27,27 @@ const (
 )
 
 // NoteHint records a hint that has come after the observation's last confirmation.
-func (s *State) NoteHint(h Hint, f *Facts) {
+func (s *RenewalState) NoteHint(h RenewalHint, f *RenewalFacts) {
 	if s.IsRenewing() {
-		if h == Handshake {
+		if h == HandshakeHint {
 			s.planRepetition(f)
 		}
 		return
 	}
-	if h == Restart && s.hintWait.time().After(f.Serving.Add(Grace)) { // a handshake has come before that contact
+	if h == RestartHint && s.hintWait.time().After(f.Serving.Add(RenewalGrace)) { // a handshake has come before that contact
 		return
 	}
 	if !s.AwaitsGrace(f) {
-		s.hintWait = instantOf(f.Now.Add(Grace))
+		s.hintWait = instantOf(f.Now.Add(RenewalGrace))
 	}
 	// A handshake after a restart needs no allowance either, but only once a day for an observation without notifications.
-	if h == Outage || h == Restart || f.Confirmed.Before(f.Serving) && (s.has(notified) || f.Now.Sub(s.renewed.time()) >= day) {
+	if h == OutageHint || h == RestartHint || f.Confirmed.Before(f.Serving) && (s.has(notified) || f.Now.Sub(s.renewed.time()) >= day) {
 		s.flags |= afterOutage
 	}
 }
 
 // hintDueAt returns the time at which a hint has the observation renewed, or the zero time if there is no hint.
-func (s *State) hintDueAt(f *Facts) time.Time {
+func (s *RenewalState) hintDueAt(f *RenewalFacts) time.Time {
 	switch {
 	case s.hintWait == 0:
 		return time.Time{}
@@ -60,14 +60,14 @@ func (s *State) hintDueAt(f *Facts) time.Time {
 }
 
 // AwaitsGrace reports whether the observation will be renewed as soon as the [Grace] after a hint ends.
-func (s *State) AwaitsGrace(f *Facts) bool {
+func (s *RenewalState) AwaitsGrace(f *RenewalFacts) bool {
 	return s.hintWait != 0 && !s.hintDueAt(f).After(s.hintWait.time())
 }
 
 // IsPostponed reports whether the allowance delays the renewal that a hint has called for, and no missing notification
 // would reveal the loss either. The argument heard is the time of the device's last message, which counts only if it came
 // more than wakeUp after the hint. A device that performs a handshake at each wake-up therefore never qualifies.
-func (s *State) IsPostponed(heard time.Time, wakeUp time.Duration) bool {
+func (s *RenewalState) IsPostponed(heard time.Time, wakeUp time.Duration) bool {
 	return s.spent >= hintAllowance && s.hintWait != 0 && !s.IsRenewing() && s.expectedGap() == 0 &&
 		heard.After(s.hintWait.time().Add(wakeUp))
 }

@@ -1,4 +1,4 @@
-package renewal
+package observe
 
 import (
 	"maps"
@@ -48,7 +48,7 @@ func burstGap(isPause bool, pause, gap time.Duration) time.Duration {
 
 // healthyValue is an observed value of a device that never loses an observation.
 type healthyValue struct {
-	State
+	RenewalState
 	kind              string
 	confirmed, next   time.Time
 	changes, renewals int
@@ -56,8 +56,8 @@ type healthyValue struct {
 
 // runHealthyDevice simulates 30 days of a device that sends an Update each hour.
 func runHealthyDevice(random *rand.Rand, values []*healthyValue, window time.Duration, shakesHands, listens bool) {
-	f := &Facts{Now: start, Window: window}
-	hint := func(h Hint, before time.Time) {
+	f := &RenewalFacts{Now: start, Window: window}
+	hint := func(h RenewalHint, before time.Time) {
 		for _, v := range values {
 			if f.Confirmed = v.confirmed; v.confirmed.Before(before) {
 				v.NoteHint(h, f)
@@ -67,7 +67,7 @@ func runHealthyDevice(random *rand.Rand, values []*healthyValue, window time.Dur
 	for update := start; f.Now.Before(start.Add(30 * day)); {
 		if f.Now.Equal(update) {
 			if shakesHands {
-				hint(Handshake, f.Now)
+				hint(HandshakeHint, f.Now)
 			}
 			f.Heard, update = f.Now, update.Add(time.Hour)
 		}
@@ -125,7 +125,7 @@ func TestAHealthyDevicePaysForAtMostEightRenewalsIn30Days(t *testing.T) {
 }
 
 func TestPacerSpreadsRenewals(t *testing.T) {
-	var p Pacer
+	var p RenewalPacer
 	var last time.Time
 	for range 60*renewalsPerSecond + 1 {
 		last = p.Reserve(start)
