@@ -7,7 +7,7 @@ import (
 	"dormouse/actors/decoding"
 	"dormouse/actors/firmware/firmwarework"
 	"dormouse/actors/observe"
-	"dormouse/actors/observe/observework/autoobserve"
+	"dormouse/actors/observe/observework"
 	"dormouse/actors/replacement"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
@@ -19,7 +19,7 @@ import (
 type learned struct {
 	owners   *mapping.Owners // which instances keep the plain series names; may be nil
 	refusals agenda.BackoffCounts
-	observe  autoobserve.History // the observations and attributes that the device has rejected
+	observe  observework.AutoHistory // the observations and attributes that the device has rejected
 
 	endDevice      EndDevice
 	heldAlarms     mapping.Held
@@ -93,7 +93,7 @@ func (l *learned) parseSection(tag byte, f *wire.Fields) {
 	case tagRefusals:
 		l.refusals = agenda.ParseBackoffCounts(f)
 	case tagHistory:
-		l.observe = autoobserve.Parse(f)
+		l.observe = observework.ParseAutoHistory(f)
 	case tagEndDevice:
 		l.endDevice = EndDevice{f.Text(), f.Text(), f.Uint16()}
 	case tagHeldAlarms:

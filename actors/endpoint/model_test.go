@@ -14,7 +14,7 @@ import (
 	"dormouse/actors/contactcache"
 	"dormouse/actors/firmware"
 	"dormouse/actors/observe"
-	"dormouse/actors/observe/observework/autoobserve"
+	"dormouse/actors/observe/observework"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/format"
@@ -344,7 +344,7 @@ func (m *trial) heal() {
 		}
 	}
 	h := m.e.reg().history()
-	if h != nil && slices.ContainsFunc(h.Refusals, func(r autoobserve.Refusal) bool { return h.IsBusy(r.Key) }) { // no Register ends the pause after three lost Observes
+	if h != nil && slices.ContainsFunc(h.Refusals, func(r observework.Refusal) bool { return h.IsBusy(r.AutoKey) }) { // no Register ends the pause after three lost Observes
 		m.pass(time.Hour)
 	}
 	m.register() // an automatic observation that a command has cancelled waits for it

@@ -9,7 +9,6 @@ import (
 	"dormouse/actors/gateway/gatewaywork"
 	"dormouse/actors/observe"
 	"dormouse/actors/observe/observework"
-	"dormouse/actors/observe/observework/autoobserve"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
@@ -42,7 +41,7 @@ func (h observeHost) Status() observework.Status {
 	}
 }
 
-func (h observeHost) Learned() (*autoobserve.History, *observe.RenewalDefaults) {
+func (h observeHost) Learned() (*observework.AutoHistory, *observe.RenewalDefaults) {
 	l := h.e.reg().learn()
 	return &l.observe, &l.defaultPeriods
 }

@@ -6,7 +6,6 @@ import (
 
 	"dormouse/actors/observe"
 	"dormouse/actors/observe/observework"
-	"dormouse/actors/observe/observework/autoobserve"
 	"dormouse/internal/domain/devicetype"
 )
 
@@ -31,7 +30,7 @@ func (r *Registration) observeRecord() observework.Record {
 }
 
 // history returns the observations and attributes that the device has rejected, or nil if there are none.
-func (r *Registration) history() *autoobserve.History {
+func (r *Registration) history() *observework.AutoHistory {
 	if r.learned == nil || r.learned.observe.IsEmpty() {
 		return nil
 	}
@@ -47,7 +46,7 @@ func configuredPeriods(configuration *Provision) observework.Periods {
 }
 
 // AutoObserved describes how a resource that is marked for automatic observation is observed, or why it is not.
-type AutoObserved = autoobserve.Status
+type AutoObserved = observework.AutoStatus
 
 // AutoObserved returns the status of each resource that the given device types want observed automatically. The
 // configuration may be nil if the device has none.
@@ -87,7 +86,7 @@ func (r *Registration) ExplainMarked(marked []devicetype.Marked, configuration *
 func (r *Registration) ExplainCurrent(marked []devicetype.Marked, configuration *Provision, quiet []bool) []AutoObserved {
 	all := r.ExplainMarked(marked, configuration)
 	if r.Registered {
-		autoobserve.MarkQuiet(all, r.Observations, quiet)
+		observework.MarkQuiet(all, r.Observations, quiet)
 	}
 	return all
 }

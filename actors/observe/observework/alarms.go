@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/actors/agenda"
-	"dormouse/actors/observe/observework/autoobserve"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 	"dormouse/internal/domain/devicetype"
@@ -19,7 +18,7 @@ const (
 	AttributesRefusedAlarm = "c8y_LWM2MAttributesRefused"
 )
 
-// alarmKinds has the order of autoobserve.AlarmTexts and of autoobserve.History.Alarms.
+// alarmKinds has the order of observework.AlarmTexts and of observework.AutoHistory.Alarms.
 var alarmKinds = [...]mapping.Alarm{
 	{Type: NotObservedAlarm, Severity: "MINOR"},
 	{Type: AttributesRefusedAlarm, Severity: "WARNING"},
@@ -27,19 +26,19 @@ var alarmKinds = [...]mapping.Alarm{
 
 // updateAlarms raises and clears the alarms about marked resources. An alarm whose text has changed is cleared and
 // raised again.
-func (w Work) updateAlarms(now time.Time, wanted *autoobserve.Wanted, steps []autoobserve.Step, fx *agenda.Effects) {
+func (w Work) updateAlarms(now time.Time, wanted *Wanted, steps []AutoStep, fx *agenda.Effects) {
 	r := w.record()
-	lacksRoom := slices.ContainsFunc(steps, func(s autoobserve.Step) bool { return s.NoRoom })
+	lacksRoom := slices.ContainsFunc(steps, func(s AutoStep) bool { return s.NoRoom })
 	if r.History.IsEmpty() && !lacksRoom {
 		return
 	}
 	// If only an alarm rule wants a resource, that rule reports the device as one that it cannot evaluate.
-	statuses := autoobserve.Explain(wanted, r.History, steps, *r.Observations, r.attributesInEffect)
-	statuses = slices.DeleteFunc(statuses, func(s autoobserve.Status) bool {
+	statuses := Explain(wanted, r.History, steps, *r.Observations, r.attributesInEffect)
+	statuses = slices.DeleteFunc(statuses, func(s AutoStatus) bool {
 		return s.Refused == "" && isMarkedForRule(wanted.Marked, s.Path)
 	})
 	var alarms []mapping.Alarm
-	for i, text := range autoobserve.AlarmTexts(statuses) {
+	for i, text := range AlarmTexts(statuses) {
 		if r.UnderMaintenance {
 			text = ""
 		}

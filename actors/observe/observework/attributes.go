@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"dormouse/actors/observe"
-	"dormouse/actors/observe/observework/autoobserve"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
 )
@@ -25,7 +24,7 @@ type Attributes struct {
 }
 
 // Values returns Text without the attributes that are to be removed.
-func (a *Attributes) Values() string { return autoobserve.Text(autoobserve.Values(a.list())) }
+func (a *Attributes) Values() string { return AttributesText(AttributeValues(a.list())) }
 
 // list returns Text as a list.
 func (a *Attributes) list() []query.Attribute { return parseQuery(a.Text) }
@@ -33,7 +32,7 @@ func (a *Attributes) list() []query.Attribute { return parseQuery(a.Text) }
 // removals returns the attributes that are to be removed.
 func (a *Attributes) removals() []query.Attribute {
 	all := a.list()
-	return autoobserve.Except(all, autoobserve.Values(all))
+	return Except(all, AttributeValues(all))
 }
 
 // manualList returns the attributes that users have set.
@@ -46,10 +45,10 @@ func (a *Attributes) manualList() []query.Attribute {
 
 // set replaces the request, and the list of the attributes that users have set.
 func (a *Attributes) set(request, manual []query.Attribute) {
-	a.Text = autoobserve.Text(request)
+	a.Text = AttributesText(request)
 	a.Auto = len(manual) == 0
-	a.manual = autoobserve.Text(manual)
-	if autoobserve.Same(request, manual) {
+	a.manual = AttributesText(manual)
+	if SameAttributes(request, manual) {
 		a.manual = ""
 	}
 }
@@ -98,7 +97,7 @@ func (r Record) deleteEmptyAttributes() {
 
 // hasRejected reports whether the device has rejected a request that writes list to the path p.
 func (r Record) hasRejected(p lwm2m.Path, list []query.Attribute) bool {
-	return r.History.Refused(autoobserve.AttributesKey(p, list)) != nil
+	return r.History.Refused(AttributesKey(p, list)) != nil
 }
 
 // confirmedAttributes returns the attributes that the device has confirmed for the path p.
@@ -107,7 +106,7 @@ func (r Record) confirmedAttributes(p lwm2m.Path) []query.Attribute {
 	if a == nil || a.Pending {
 		return nil
 	}
-	values := autoobserve.Values(a.list())
+	values := AttributeValues(a.list())
 	if r.hasRejected(p, values) {
 		return nil
 	}
@@ -118,7 +117,7 @@ func (r Record) confirmedAttributes(p lwm2m.Path) []query.Attribute {
 func (r Record) queryAttributes(p lwm2m.Path) (list []query.Attribute) {
 	for i := range *r.Observations {
 		if o := &(*r.Observations)[i]; o.Query != "" && slices.Contains(o.Paths, p) {
-			list = autoobserve.Combine(list, autoobserve.Values(parseQuery(o.Query)))
+			list = Combine(list, AttributeValues(parseQuery(o.Query)))
 		}
 	}
 	return list
@@ -136,7 +135,7 @@ func (r Record) overrides(p lwm2m.Path) (manual []query.Attribute) {
 	if len(inQuery) == 0 {
 		return manual
 	}
-	return autoobserve.Override(manual, inQuery)
+	return Override(manual, inQuery)
 }
 
 // attributesInEffect returns confirmedAttributes and overrides. Both include the attributes that the device has
@@ -146,5 +145,5 @@ func (r Record) attributesInEffect(p lwm2m.Path) (confirmed, overrides []query.A
 		return r.confirmedAttributes(p), r.overrides(p)
 	}
 	inQuery := r.queryAttributes(p)
-	return autoobserve.Combine(r.confirmedAttributes(p), inQuery), autoobserve.Override(r.overrides(p), inQuery)
+	return Combine(r.confirmedAttributes(p), inQuery), Override(r.overrides(p), inQuery)
 }

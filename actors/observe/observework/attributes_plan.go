@@ -6,13 +6,12 @@ import (
 
 	"dormouse/actors/agenda"
 	"dormouse/actors/observe"
-	"dormouse/actors/observe/observework/autoobserve"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
 )
 
 // planAttributes has the attributes of each path written if they differ from those that are wanted.
-func (w Work) planAttributes(now time.Time, steps []autoobserve.Step, fx *agenda.Effects) {
+func (w Work) planAttributes(now time.Time, steps []AutoStep, fx *agenda.Effects) {
 	r := w.record()
 	planned := map[lwm2m.Path][]query.Attribute{}
 	for i := range steps {
@@ -66,14 +65,14 @@ func (w Work) wantAttributes(now time.Time, a *Attributes, planned []query.Attri
 	r := w.record()
 	manual := a.manualList()
 	current := a.list()
-	want := r.History.Offer(a.Path, autoobserve.Combine(planned, r.overrides(a.Path)))
-	if write := r.History.Replace(a.Path, current, want); !autoobserve.Same(write, current) {
+	want := r.History.Offer(a.Path, Combine(planned, r.overrides(a.Path)))
+	if write := r.History.Replace(a.Path, current, want); !SameAttributes(write, current) {
 		a.onDevice = !a.Pending && len(current) > 0 && !r.hasRejected(a.Path, current)
 		a.set(write, manual)
 		a.Pending = true
 	}
-	if refusal := r.History.Refused(autoobserve.AttributesKey(a.Path, want)); refusal != nil {
-		next := r.History.NotBefore(refusal.Key)
+	if refusal := r.History.Refused(AttributesKey(a.Path, want)); refusal != nil {
+		next := r.History.NotBefore(refusal.AutoKey)
 		a.Pending = !next.After(now)
 		if !a.Pending {
 			w.host.SetTimer(now, next, fx)

@@ -6,7 +6,6 @@ import (
 
 	"dormouse/actors/agenda"
 	"dormouse/actors/command"
-	"dormouse/actors/observe/observework/autoobserve"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
 )
@@ -32,7 +31,7 @@ func (w Work) sendAttributes(now time.Time, i int, fx *agenda.Effects) {
 	case !a.onDevice:
 		t.isPreparation = true
 		write = []query.Attribute{{Name: "pmin", Value: "0"}}
-		a.set(autoobserve.WithRemoval(a.list(), "pmin"), a.manualList())
+		a.set(WithRemoval(a.list(), "pmin"), a.manualList())
 		w.host.RecordChanged()
 	}
 	a.onDevice = false
@@ -48,10 +47,10 @@ func (t *attributesTask) Answered(w Work, now time.Time, end agenda.End, fx *age
 		return // the entry stays Pending
 	}
 	a, values := &(*r.Attributes)[i], parseQuery(t.sent.Values())
-	key := autoobserve.AttributesKey(a.Path, values)
+	key := AttributesKey(a.Path, values)
 	removals := a.removals()
 	w.host.RecordChanged()
-	switch periods := autoobserve.Periods(removals); {
+	switch periods := AutoPeriods(removals); {
 	case t.isPreparation && end.Succeeded():
 		a.onDevice = true
 	case !t.isPreparation && !end.Succeeded() && len(periods) > 0 && len(periods) < len(removals):
@@ -73,19 +72,19 @@ func (t *attributesTask) Answered(w Work, now time.Time, end agenda.End, fx *age
 
 func (t *attributesTask) Stopped(w Work, now time.Time, end agenda.End) {
 	if isRefusalByCutOff(end) {
-		w.noteAttributesRefused(now, autoobserve.AttributesKey(t.sent.Path, t.sent.list()), end)
+		w.noteAttributesRefused(now, AttributesKey(t.sent.Path, t.sent.list()), end)
 	}
 }
 
 // attributesFailed handles a request that has ended without setting the attributes of the path p.
-func (w Work) attributesFailed(now time.Time, p lwm2m.Path, key autoobserve.Key, end agenda.End, fx *agenda.Effects) {
+func (w Work) attributesFailed(now time.Time, p lwm2m.Path, key AutoKey, end agenda.End, fx *agenda.Effects) {
 	detail := "the attributes of " + p.String() + " could not be restored: " + end.Describe()
 	fx.AddNotice(agenda.ObservationEnded, w.record().Name, detail)
 	w.noteAttributesRefused(now, key, end)
 }
 
-func (w Work) noteAttributesRefused(now time.Time, key autoobserve.Key, end agenda.End) {
+func (w Work) noteAttributesRefused(now time.Time, key AutoKey, end agenda.End) {
 	refusal := refusalOf(now, end)
-	refusal.Key = key
+	refusal.AutoKey = key
 	w.editHistory().Add(refusal, firstPause(end))
 }

@@ -7,7 +7,6 @@ import (
 	"dormouse/actors/agenda"
 	"dormouse/actors/command"
 	"dormouse/actors/observe"
-	"dormouse/actors/observe/observework/autoobserve"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
@@ -60,7 +59,7 @@ func (c Commands) Token(line *command.Line) (token ids.Token, found bool) {
 	}
 	// A token may be registered again only with the same options (RFC 7641 section 3.3.1).
 	o := c.w.observation(i)
-	changesQuery := IsObserve(line) && c.w.record().TakesObserveQuery() && autoobserve.Text(line.Attributes) != o.Query
+	changesQuery := IsObserve(line) && c.w.record().TakesObserveQuery() && AttributesText(line.Attributes) != o.Query
 	return o.Token, !o.Pending && !changesQuery
 }
 
@@ -102,7 +101,7 @@ func (c Commands) Observed(
 	o := w.observation(i)
 	o.Token = token
 	o.Format = request.Accept
-	o.Query = autoobserve.Text(line.Attributes)
+	o.Query = AttributesText(line.Attributes)
 	o.Since = now
 	o.Pending = false
 	o.Auto = false
@@ -139,7 +138,7 @@ func (c Commands) cancel(now time.Time, i int, fx *agenda.Effects) {
 	o := *w.observation(i)
 	w.removeObservation(now, i)
 	if o.Auto {
-		w.editHistory().Add(autoobserve.Refusal{Key: autoobserve.KeyOf(&o), Reason: autoobserve.Canceled, At: now}, 0)
+		w.editHistory().Add(Refusal{AutoKey: AutoKeyOf(&o), Reason: Canceled, At: now}, 0)
 	}
 	w.Replan(now, fx)
 }

@@ -7,7 +7,6 @@ import (
 
 	"dormouse/actors/agenda"
 	"dormouse/actors/command"
-	"dormouse/actors/observe/observework/autoobserve"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
 )
@@ -17,13 +16,13 @@ var errManyAttributes = errors.New("the device has attributes on too many paths"
 // nextPreparation returns the next Write-Attributes request that an observe line needs, or a nil list if it needs none.
 // The list also names the other attributes of the path, because they may have to be adjusted to those of the line.
 func (c Commands) nextPreparation(line *command.Line) (lwm2m.Path, []query.Attribute) {
-	own := autoobserve.Values(line.Attributes)
+	own := AttributeValues(line.Attributes)
 	if !IsObserve(line) || len(own) == 0 || c.w.record().TakesObserveQuery() {
 		return lwm2m.Path{}, nil
 	}
 	for _, p := range command.PathSet(line.Paths) {
 		confirmed := c.w.record().confirmedAttributes(p)
-		if write := autoobserve.Combine(confirmed, own); !autoobserve.Same(write, confirmed) {
+		if write := Combine(confirmed, own); !SameAttributes(write, confirmed) {
 			return p, write
 		}
 	}
@@ -47,15 +46,15 @@ func (c Commands) PreparedObserve(now time.Time, line *command.Line) error {
 	}
 	a.set(write, a.manualList())
 	a.Pending = false
-	c.w.history().Accepted(now, autoobserve.AttributesKey(p, write), 0)
+	c.w.history().Accepted(now, AttributesKey(p, write), 0)
 	return nil
 }
 
 // attributesToWrite returns the attributes of a writeattr line, and the period that has to be adjusted to them.
 func (c Commands) attributesToWrite(line *command.Line) []query.Attribute {
 	confirmed := c.w.record().confirmedAttributes(line.Paths[0])
-	combined := autoobserve.Combine(confirmed, line.Attributes)
-	return slices.Concat(line.Attributes, autoobserve.Except(combined, slices.Concat(confirmed, line.Attributes)))
+	combined := Combine(confirmed, line.Attributes)
+	return slices.Concat(line.Attributes, Except(combined, slices.Concat(confirmed, line.Attributes)))
 }
 
 // WroteAttributes handles the success of a writeattr line.
@@ -75,7 +74,7 @@ func (c Commands) recordWrite(line *command.Line) {
 	r := c.w.record()
 	for i := range *r.Observations {
 		if o := &(*r.Observations)[i]; !r.TakesObserveQuery() && slices.Contains(o.Paths, p) {
-			o.Query = autoobserve.Text(slices.DeleteFunc(parseQuery(o.Query), isNamed))
+			o.Query = AttributesText(slices.DeleteFunc(parseQuery(o.Query), isNamed))
 		}
 	}
 }
@@ -89,10 +88,10 @@ func (c Commands) setManualAttributes(p lwm2m.Path, asked, written []query.Attri
 	}
 	before := a.list()
 	merged := query.MergeAttributes(before, written)
-	if r.hasRejected(p, before) && !autoobserve.Same(merged, written) {
+	if r.hasRejected(p, before) && !SameAttributes(merged, written) {
 		a.Pending = true // the device has only what was written now
 	}
-	a.set(merged, autoobserve.SetByHand(a.manualList(), asked, before))
+	a.set(merged, SetByHand(a.manualList(), asked, before))
 	r.deleteEmptyAttributes()
-	r.History.Accepted(time.Time{}, autoobserve.AttributesKey(p, written), 0)
+	r.History.Accepted(time.Time{}, AttributesKey(p, written), 0)
 }

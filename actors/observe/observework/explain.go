@@ -5,25 +5,24 @@ import (
 	"time"
 
 	"dormouse/actors/observe"
-	"dormouse/actors/observe/observework/autoobserve"
 	"dormouse/internal/domain/devicetype"
 )
 
 // The methods in this file answer the API's questions about a stored record. They need no endpoint, and change nothing.
 
 // Explain says for each marked resource how it is observed, or why it is not.
-func (r Record) Explain(marked []devicetype.Marked, periods Periods) []autoobserve.Status {
+func (r Record) Explain(marked []devicetype.Marked, periods Periods) []AutoStatus {
 	wanted := r.wanted(marked, periods)
 	set := *r.Observations
 	if !r.Registered {
 		set = nil
 	}
-	return autoobserve.Explain(wanted, r.History, autoobserve.Plan(wanted, r.History), set, r.attributesInEffect)
+	return Explain(wanted, r.History, AutoPlan(wanted, r.History), set, r.attributesInEffect)
 }
 
 // LacksPlanned reports whether the plan for the marked resources has an observation that is neither made nor Pending.
 func (r Record) LacksPlanned(marked []devicetype.Marked) bool {
-	return slices.ContainsFunc(autoobserve.Plan(r.wanted(marked, Periods{}), r.History), func(s autoobserve.Step) bool {
+	return slices.ContainsFunc(AutoPlan(r.wanted(marked, Periods{}), r.History), func(s AutoStep) bool {
 		return !s.Covered && !s.NoRoom && r.indexOf(s.Path) < 0
 	})
 }

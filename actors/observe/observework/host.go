@@ -6,7 +6,6 @@ import (
 	"dormouse/actors/agenda"
 	"dormouse/actors/command"
 	"dormouse/actors/observe"
-	"dormouse/actors/observe/observework/autoobserve"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
@@ -43,7 +42,7 @@ type Records interface {
 	RecordChanged()
 	// Learned returns Record.History and Record.DefaultPeriods for a change. Most devices have neither, so the first call
 	// allocates them.
-	Learned() (*autoobserve.History, *observe.RenewalDefaults)
+	Learned() (*AutoHistory, *observe.RenewalDefaults)
 }
 
 // Status is what the work can know about a device without reading its registration record.

@@ -5,7 +5,6 @@ import (
 
 	"dormouse/actors/agenda"
 	"dormouse/actors/observe"
-	"dormouse/actors/observe/observework/autoobserve"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 )
@@ -81,7 +80,7 @@ func (w Work) EndedByDevice(now time.Time, i int, m *coap.Message, fx *agenda.Ef
 		w.removeObservation(now, i)
 	case !o.Pending: // otherwise m is a retransmission
 		// The response to the next Observe will tell the true reason.
-		w.noteRefused(now, i, autoobserve.Refusal{At: now, Code: m.Code, Reason: autoobserve.Busy}, maxAge(m))
+		w.noteRefused(now, i, Refusal{At: now, Code: m.Code, Reason: Busy}, maxAge(m))
 	}
 	w.Replan(now, fx)
 }

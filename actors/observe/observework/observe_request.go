@@ -7,7 +7,6 @@ import (
 	"dormouse/actors/agenda"
 	"dormouse/actors/command"
 	"dormouse/actors/observe"
-	"dormouse/actors/observe/observework/autoobserve"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
@@ -68,7 +67,7 @@ func (w Work) sendObserve(now time.Time, i int, fx *agenda.Effects) {
 	if err != nil {
 		fx.AddNotice(agenda.ObservationEnded, w.record().Name, err.Error())
 		if o.Auto {
-			w.noteRefused(now, i, autoobserve.Refusal{At: now, Reason: autoobserve.Rejected}, 0)
+			w.noteRefused(now, i, Refusal{At: now, Reason: Rejected}, 0)
 			w.Replan(now, fx)
 		} else {
 			w.removeObservation(now, i)
@@ -101,7 +100,7 @@ func (t *observeTask) Answered(w Work, now time.Time, end agenda.End, fx *agenda
 		w.observeFailed(now, i, end, fx)
 		return
 	}
-	key := autoobserve.KeyOf(o)
+	key := AutoKeyOf(o)
 	o.Pending = false
 	o.Since = now
 	o.Format = t.format
@@ -155,7 +154,7 @@ func (w Work) observeFailed(now time.Time, i int, end agenda.End, fx *agenda.Eff
 	pause := firstPause(end)
 	if m := w.mark(i); m.Renewal.IsRenewing() && end.Lost() {
 		// The device has accepted this request before, so an empty ACK does not mean that it needs a pause.
-		refusal.Reason = autoobserve.Silent
+		refusal.Reason = Silent
 		pause = 0
 	}
 	if refusal.Code == coap.NotAcceptable || refusal.Code == coap.UnsupportedContentFormat {
@@ -165,9 +164,9 @@ func (w Work) observeFailed(now time.Time, i int, end agenda.End, fx *agenda.Eff
 	if mayStillObserve(&refusal) {
 		w.queueCancellation(*w.observation(i))
 	}
-	if w.history().NeedsRead(refusal.Key) {
+	if w.history().NeedsRead(refusal.AutoKey) {
 		w.followPlan(now, fx)
-		isReading := w.host.Read(now, refusal.Path, &probeTask{key: refusal.Key}, fx)
+		isReading := w.host.Read(now, refusal.Path, &probeTask{key: refusal.AutoKey}, fx)
 		if isReading {
 			return
 		}
@@ -177,13 +176,13 @@ func (w Work) observeFailed(now time.Time, i int, end agenda.End, fx *agenda.Eff
 
 // mayStillObserve reports whether r is a refusal after which Zephyr keeps the observation all the same. Zephyr makes
 // the observation before it finds that the values do not fit into a response.
-func mayStillObserve(r *autoobserve.Refusal) bool {
-	return r.Code == coap.InternalServerError && r.Reason == autoobserve.Failed && r.Path.Len() < 3
+func mayStillObserve(r *Refusal) bool {
+	return r.Code == coap.InternalServerError && r.Reason == Failed && r.Path.Len() < 3
 }
 
 // probeTask is the Read of a resource whose Observe has failed. If the Read succeeds, the device lacks room for the
 // observation.
-type probeTask struct{ key autoobserve.Key }
+type probeTask struct{ key AutoKey }
 
 func (t *probeTask) Answered(w Work, now time.Time, end agenda.End, fx *agenda.Effects) {
 	if !end.Lost() {

@@ -8,7 +8,6 @@ import (
 	"dormouse/actors/agenda"
 	"dormouse/actors/firmware"
 	"dormouse/actors/observe"
-	"dormouse/actors/observe/observework/autoobserve"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
 	"dormouse/internal/domain/devicetype"
@@ -35,7 +34,7 @@ func (w Work) ReplanWithoutAlarms(now time.Time, fx *agenda.Effects) { w.followP
 
 // followPlan makes the plan, and edits the observations and attributes to match it. It returns the plan's input and its
 // steps, or nil if there is nothing to plan.
-func (w Work) followPlan(now time.Time, fx *agenda.Effects) (*autoobserve.Wanted, []autoobserve.Step) {
+func (w Work) followPlan(now time.Time, fx *agenda.Effects) (*Wanted, []AutoStep) {
 	r := w.record()
 	if !r.Registered {
 		return nil, nil
@@ -48,7 +47,7 @@ func (w Work) followPlan(now time.Time, fx *agenda.Effects) (*autoobserve.Wanted
 	r.History.Tidy(now, *r.Observations)
 	wanted := w.record().wanted(marked, periods)
 	wanted.Extra = extra
-	steps := autoobserve.Plan(wanted, w.history())
+	steps := AutoPlan(wanted, w.history())
 	w.silenceUnits(steps)
 	w.planObservations(now, steps, fx)
 	w.planAttributes(now, steps, fx)
@@ -56,10 +55,10 @@ func (w Work) followPlan(now time.Time, fx *agenda.Effects) (*autoobserve.Wanted
 }
 
 // wanted returns the input of the plan, without its extra paths.
-func (r Record) wanted(marked []devicetype.Marked, periods Periods) *autoobserve.Wanted {
-	wanted := &autoobserve.Wanted{Marked: marked, Periods: periods.attributes()}
+func (r Record) wanted(marked []devicetype.Marked, periods Periods) *Wanted {
+	wanted := &Wanted{Marked: marked, Periods: periods.attributes()}
 	for i := range *r.Observations {
-		if o := &(*r.Observations)[i]; !o.Auto && r.History.Refused(autoobserve.KeyOf(o)) == nil {
+		if o := &(*r.Observations)[i]; !o.Auto && r.History.Refused(AutoKeyOf(o)) == nil {
 			wanted.ByHand = append(wanted.ByHand, *o)
 		}
 	}
@@ -79,13 +78,13 @@ func (p Periods) attributes() (list []query.Attribute) {
 }
 
 // plannedSteps holds the steps for which the server requests an observation, by their paths.
-type plannedSteps map[lwm2m.Path]*autoobserve.Step
+type plannedSteps map[lwm2m.Path]*AutoStep
 
 // hasDropped reports whether o was made by an earlier plan, and is not part of this one.
 func (p plannedSteps) hasDropped(o *observe.Observation) bool { return o.Auto && p[o.Paths[0]] == nil }
 
 // planObservations adds the observations that the plan has, and ends those that it no longer has.
-func (w Work) planObservations(now time.Time, steps []autoobserve.Step, fx *agenda.Effects) {
+func (w Work) planObservations(now time.Time, steps []AutoStep, fx *agenda.Effects) {
 	planned := plannedSteps{}
 	for i := range steps {
 		if s := &steps[i]; !s.Covered && (!s.NoRoom || s.Probe) {
@@ -131,13 +130,13 @@ func (w Work) schedulePending(now time.Time, planned plannedSteps, fx *agenda.Ef
 		}
 		switch s := planned[o.Paths[0]]; {
 		case !o.Auto:
-			w.pauseObservation(now, i, w.history().NotBefore(autoobserve.KeyOf(o)), fx)
+			w.pauseObservation(now, i, w.history().NotBefore(AutoKeyOf(o)), fx)
 		case s.Probe && w.record().deviceHasRoom(): // the request would not test the device's limit
 			w.pauseObservation(now, i, nextRegister, fx)
 		default:
 			w.pauseObservation(now, i, s.NotBefore, fx)
 		}
-		if !w.mark(i).At.After(now) || w.history().IsBusy(autoobserve.KeyOf(o)) {
+		if !w.mark(i).At.After(now) || w.history().IsBusy(AutoKeyOf(o)) {
 			coming = append(coming, o.Paths...)
 		}
 	}

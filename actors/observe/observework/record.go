@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"dormouse/actors/observe"
-	"dormouse/actors/observe/observework/autoobserve"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 )
@@ -15,7 +14,7 @@ type Record struct {
 	Observations *observe.Set
 	Attributes   *[]Attributes
 
-	History        *autoobserve.History    // the requests that the device has rejected; nil if it is empty
+	History        *AutoHistory            // the requests that the device has rejected; nil if it is empty
 	DefaultPeriods observe.RenewalDefaults // what the device has reported of /1/x/2 and /1/x/3
 
 	// The work only reads the remaining fields.

@@ -5,12 +5,11 @@ import (
 
 	"dormouse/actors/agenda"
 	"dormouse/actors/observe"
-	"dormouse/actors/observe/observework/autoobserve"
 	"dormouse/codec/exchange"
 )
 
 // editHistory returns the history of refusals for a change. Unlike history, it never returns nil.
-func (w Work) editHistory() *autoobserve.History {
+func (w Work) editHistory() *AutoHistory {
 	w.host.RecordChanged()
 	history, _ := w.host.Learned()
 	return history
@@ -37,35 +36,35 @@ func isRefusalByCutOff(end agenda.End) bool {
 }
 
 // refusalOf describes the end of a request that has not succeeded. The caller adds the key.
-func refusalOf(now time.Time, end agenda.End) autoobserve.Refusal {
-	refusal := autoobserve.Refusal{At: now, Reason: autoobserve.Rejected}
+func refusalOf(now time.Time, end agenda.End) Refusal {
+	refusal := Refusal{At: now, Reason: Rejected}
 	switch end.Outcome {
 	case exchange.Answered:
 		refusal.Code = end.Response.Code
-		refusal.Reason = autoobserve.ReasonOf(end.Response.Code)
+		refusal.Reason = ReasonOf(end.Response.Code)
 	case exchange.NotAnswered:
-		refusal.Reason = autoobserve.Busy
+		refusal.Reason = Busy
 	case exchange.NotAcknowledged:
-		refusal.Reason = autoobserve.Silent
+		refusal.Reason = Silent
 	}
 	if end.InterruptedTooOften() {
-		refusal.Reason = autoobserve.Busy
+		refusal.Reason = Busy
 	}
 	return refusal
 }
 
 // noteRefused records that the device has not made observation i, or has ended it. It returns the refusal as the
 // history has stored it.
-func (w Work) noteRefused(now time.Time, i int, refusal autoobserve.Refusal, pause time.Duration) autoobserve.Refusal {
+func (w Work) noteRefused(now time.Time, i int, refusal Refusal, pause time.Duration) Refusal {
 	o := w.observation(i)
 	w.host.DropBlocks(now, i)
 	o.Pending = true
-	refusal.Key = autoobserve.KeyOf(o)
+	refusal.AutoKey = AutoKeyOf(o)
 	refusal.Held = w.record().countEstablished()
 	return w.editHistory().Add(refusal, pause)
 }
 
 // noteAccepted tells the history of refusals that the device now has the observation o.
 func (r Record) noteAccepted(now time.Time, o *observe.Observation) {
-	r.History.Accepted(now, autoobserve.KeyOf(o), r.countEstablished())
+	r.History.Accepted(now, AutoKeyOf(o), r.countEstablished())
 }

@@ -4,7 +4,6 @@ import (
 	"strconv"
 	"time"
 
-	"dormouse/actors/observe/observework/autoobserve"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
 	"dormouse/internal/domain/devicetype"
@@ -18,7 +17,7 @@ import (
 const unitPeriod = 21 * 24 * time.Hour
 
 // silenceUnits gives unitPeriod to the planned observations of units that notify periodically, or have done so.
-func (w Work) silenceUnits(steps []autoobserve.Step) {
+func (w Work) silenceUnits(steps []AutoStep) {
 	r := w.record()
 	for i := range steps {
 		s := &steps[i]

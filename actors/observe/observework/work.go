@@ -6,7 +6,6 @@ import (
 
 	"dormouse/actors/agenda"
 	"dormouse/actors/observe"
-	"dormouse/actors/observe/observework/autoobserve"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 )
@@ -31,7 +30,7 @@ type Task interface {
 // The following four methods read the registration record if it is not in memory.
 
 func (w Work) record() Record                         { return w.host.Record() }
-func (w Work) history() *autoobserve.History          { return w.record().History }
+func (w Work) history() *AutoHistory                  { return w.record().History }
 func (w Work) observations() observe.Set              { return *w.record().Observations }
 func (w Work) observation(i int) *observe.Observation { return &w.observations()[i] }
 
@@ -104,7 +103,7 @@ func (w Work) Deregistered() {
 	*r.Observations, *w.host.Marks() = nil, nil
 	for i := range *r.Attributes {
 		a := &(*r.Attributes)[i]
-		a.set(autoobserve.Except(a.list(), a.manualList()), nil)
+		a.set(Except(a.list(), a.manualList()), nil)
 	}
 	r.deleteEmptyAttributes()
 }

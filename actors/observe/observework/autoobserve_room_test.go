@@ -1,4 +1,4 @@
-package autoobserve
+package observework
 
 import (
 	"testing"
@@ -10,10 +10,10 @@ import (
 
 func TestValueTakesTheRoomOfItsInstanceAtOnce(t *testing.T) {
 	now := time.Unix(1e9, 0)
-	value := Key{Path: lwm2m.NewPath(3303, 0, 5700)}
-	var h History
+	value := AutoKey{Path: lwm2m.NewPath(3303, 0, 5700)}
+	var h AutoHistory
 	for try := 1; try <= quickTries+1; try++ {
-		h.Add(Refusal{Key: value, Reason: Failed, Code: coap.InternalServerError, Held: 2, At: now}, time.Minute)
+		h.Add(Refusal{AutoKey: value, Reason: Failed, Code: coap.InternalServerError, Held: 2, At: now}, time.Minute)
 		h.RoomFreed(lwm2m.NewPath(3303, 0))
 		if waits := h.NotBefore(value).After(now); waits != (try > quickTries) {
 			t.Errorf("after %d failures, the request waits: %v", try, waits)

@@ -1,4 +1,4 @@
-package autoobserve
+package observework
 
 import (
 	"encoding/binary"
@@ -16,7 +16,7 @@ const (
 
 // Append appends the stored encoding of the History to dst (docs/formats/endpoint.md). It appends
 // nothing for an empty History.
-func (h *History) Append(dst []byte) []byte {
+func (h *AutoHistory) Append(dst []byte) []byte {
 	if h.IsEmpty() {
 		return dst
 	}
@@ -41,16 +41,16 @@ func (h *History) Append(dst []byte) []byte {
 	return h.Cancels.Append(dst)
 }
 
-// Parse decodes a History that Append encoded, consuming the rest of f. Errors are recorded in f.
-func Parse(f *wire.Fields) History {
-	h := History{Alarms: [2]uint32{uint32(f.Uvarint()), uint32(f.Uvarint())}}
+// ParseAutoHistory decodes a History that Append encoded, consuming the rest of f. Errors are recorded in f.
+func ParseAutoHistory(f *wire.Fields) AutoHistory {
+	h := AutoHistory{Alarms: [2]uint32{uint32(f.Uvarint()), uint32(f.Uvarint())}}
 	n := f.Uvarint()
 	if n > uint64(f.Len()) {
 		f.Fail()
-		return History{}
+		return AutoHistory{}
 	}
 	for range n {
-		r := Refusal{Key: Key{Kind: Kind(f.Byte())}, Reason: Reason(f.Byte()), Code: coap.Code(f.Byte())}
+		r := Refusal{AutoKey: AutoKey{Kind: AutoKind(f.Byte())}, Reason: Reason(f.Byte()), Code: coap.Code(f.Byte())}
 		flags := f.Byte()
 		r.Resolved = flags&flagResolved != 0
 		r.Read = flags&flagRead != 0

@@ -1,4 +1,4 @@
-package autoobserve
+package observework
 
 import (
 	"cmp"
@@ -22,8 +22,8 @@ type Wanted struct {
 	ByHand  observe.Set       // observations that users created, except those that the device rejects
 }
 
-// Step is one planned observation in the result of Plan.
-type Step struct {
+// AutoStep is one planned observation in the result of Plan.
+type AutoStep struct {
 	Path       lwm2m.Path
 	Attributes []query.Attribute
 	NotBefore  time.Time // the end of the retry delay after a failure; zero if there is no delay
@@ -42,7 +42,7 @@ type Step struct {
 	resources int // the number of marked resources covered, each multiplied by its weight
 }
 
-// Plan returns the observations to create on a device, so that each resource marked for automatic observation
+// AutoPlan returns the observations to create on a device, so that each resource marked for automatic observation
 // is covered by exactly one Step. The steps are sorted by path, and followed by those for w.Extra. However, a
 // resource that holds a unit comes before the other resources of its instance, so that the unit is known when
 // their first values arrive.
@@ -53,7 +53,7 @@ type Step struct {
 // with Marked.ValuesAlone. Plan departs from these defaults if
 // the failures recorded in h require it. The resources of an object that carries a meter payload never share
 // an observation.
-func Plan(w *Wanted, h *History) (steps []Step) {
+func AutoPlan(w *Wanted, h *AutoHistory) (steps []AutoStep) {
 	p := newPlanner(w, h)
 	objects := make([]layout, len(w.Marked))
 	for i := range w.Marked {
@@ -64,7 +64,7 @@ func Plan(w *Wanted, h *History) (steps []Step) {
 		steps = p.appendSteps(steps, &objects[i])
 	}
 	for _, path := range w.Extra {
-		if !slices.ContainsFunc(steps, func(s Step) bool { return s.Path == path }) {
+		if !slices.ContainsFunc(steps, func(s AutoStep) bool { return s.Path == path }) {
 			steps = append(steps, p.step(path, nil, 0))
 		}
 	}
@@ -74,14 +74,14 @@ func Plan(w *Wanted, h *History) (steps []Step) {
 
 type planner struct {
 	*Wanted
-	history *History
+	history *AutoHistory
 	refused map[lwm2m.Path]*Refusal // the unresolved failures of observations in history, by path
 	// noInstances contains the objects for which the device rejected the observation of an instance
 	// with 4.05 (Method Not Allowed). The server does not try to observe their other instances.
 	noInstances map[uint16]bool
 }
 
-func newPlanner(w *Wanted, h *History) planner {
+func newPlanner(w *Wanted, h *AutoHistory) planner {
 	p := planner{Wanted: w, history: h}
 	if h.IsEmpty() {
 		return p
@@ -89,7 +89,7 @@ func newPlanner(w *Wanted, h *History) planner {
 	p.refused = map[lwm2m.Path]*Refusal{}
 	p.noInstances = map[uint16]bool{}
 	for i := range h.Refusals {
-		if r := &h.Refusals[i]; r.Kind == Observation && !r.Resolved {
+		if r := &h.Refusals[i]; r.Kind == AutoObservation && !r.Resolved {
 			p.refused[r.Path] = r
 			if r.Path.IsInstance() && r.Code == coap.MethodNotAllowed && r.Reason == Rejected {
 				p.noInstances[r.Path.Object()] = true
@@ -256,7 +256,7 @@ func (p planner) merge(objects []layout) {
 const maxSteps = 2 * observe.MaxObservations
 
 // appendSteps appends one Step for each observation in the layout l.
-func (p planner) appendSteps(steps []Step, l *layout) []Step {
+func (p planner) appendSteps(steps []AutoStep, l *layout) []AutoStep {
 	common := commonAttributes(l.Resources)
 	all := 0
 	for _, r := range l.Resources {
@@ -267,7 +267,7 @@ func (p planner) appendSteps(steps []Step, l *layout) []Step {
 	}
 	for i, shared := range l.shared {
 		if len(steps) >= maxSteps {
-			steps = append(steps, Step{Path: l.instance(i), NoRoom: true})
+			steps = append(steps, AutoStep{Path: l.instance(i), NoRoom: true})
 			continue
 		}
 		if shared {
@@ -318,10 +318,10 @@ func weight(r devicetype.MarkedResource) int {
 	return 1 << 12
 }
 
-func (p planner) step(path lwm2m.Path, attributes []query.Attribute, resources int) Step {
-	return Step{
+func (p planner) step(path lwm2m.Path, attributes []query.Attribute, resources int) AutoStep {
+	return AutoStep{
 		Path: path, Attributes: Combine(p.Periods, attributes), resources: resources,
-		Covered: p.covered(path), NotBefore: p.history.NotBefore(Key{Path: path}),
+		Covered: p.covered(path), NotBefore: p.history.NotBefore(AutoKey{Path: path}),
 	}
 }
 
@@ -329,20 +329,20 @@ func (p planner) step(path lwm2m.Path, attributes []query.Attribute, resources i
 // that cover the most resources and, among equals, those with the fewest failed attempts. The first
 // observation beyond the device's limit is marked as the probe, which tests whether that limit still applies
 // (see Step.Probe).
-func (p planner) markExcessSteps(steps []Step) {
-	tries := func(s *Step) int {
+func (p planner) markExcessSteps(steps []AutoStep) {
+	tries := func(s *AutoStep) int {
 		if r := p.refused[s.Path]; r != nil {
 			return r.Tries
 		}
 		return 0
 	}
-	var order []*Step
+	var order []*AutoStep
 	for i := range steps {
 		if !steps[i].Covered && !steps[i].NoRoom {
 			order = append(order, &steps[i])
 		}
 	}
-	slices.SortStableFunc(order, func(a, b *Step) int {
+	slices.SortStableFunc(order, func(a, b *AutoStep) int {
 		return cmp.Or(cmp.Compare(b.resources, a.resources), cmp.Compare(tries(a), tries(b)))
 	})
 	room := p.history.limitRefusal()

@@ -1,4 +1,4 @@
-package autoobserve
+package observework
 
 import (
 	"slices"
@@ -20,25 +20,27 @@ var (
 	resourceNames = []string{"gt", "lt", "st", "edge"}
 )
 
-// Text formats a list of attributes as a query string, such as "pmin=5&pmax=10".
-func Text(list []query.Attribute) string { return strings.Join(query.AppendAttributes(nil, list), "&") }
+// AttributesText formats a list of attributes as a query string, such as "pmin=5&pmax=10".
+func AttributesText(list []query.Attribute) string {
+	return strings.Join(query.AppendAttributes(nil, list), "&")
+}
 
-// Same reports whether two lists have the same attributes, in any order.
-func Same(a, b []query.Attribute) bool { return len(a) == len(b) && len(Except(a, b)) == 0 }
+// SameAttributes reports whether two lists have the same attributes, in any order.
+func SameAttributes(a, b []query.Attribute) bool { return len(a) == len(b) && len(Except(a, b)) == 0 }
 
 // Except returns the attributes in the first list that the second list lacks or gives a different value.
 func Except(list, other []query.Attribute) []query.Attribute {
 	return filter(list, func(a query.Attribute) bool { return !slices.Contains(other, a) })
 }
 
-// Values returns the attributes in list that set a value, leaving out the entries that remove an
+// AttributeValues returns the attributes in list that set a value, leaving out the entries that remove an
 // attribute.
-func Values(list []query.Attribute) []query.Attribute {
+func AttributeValues(list []query.Attribute) []query.Attribute {
 	return filter(list, func(a query.Attribute) bool { return !a.Remove })
 }
 
-// Periods returns only the pmin and pmax attributes in list.
-func Periods(list []query.Attribute) []query.Attribute { return only(list, periodNames) }
+// AutoPeriods returns only the pmin and pmax attributes in list.
+func AutoPeriods(list []query.Attribute) []query.Attribute { return only(list, periodNames) }
 
 func filter(list []query.Attribute, keep func(query.Attribute) bool) (kept []query.Attribute) {
 	for _, a := range list {
@@ -77,7 +79,7 @@ func Combine(weaker, stronger []query.Attribute) []query.Attribute {
 	list := query.MergeAttributes(weaker, stronger)
 	resource := lwm2m.NewPath(0, 0, 0)
 	if len(weaker) > 0 && len(stronger) > 0 && query.CheckAttributes(resource, list) != nil {
-		list = query.MergeAttributes(Periods(weaker), stronger)
+		list = query.MergeAttributes(AutoPeriods(weaker), stronger)
 	}
 	if most := period(list, "pmax"); most == 0 || most >= period(list, "pmin") {
 		return list
@@ -101,7 +103,7 @@ func Combine(weaker, stronger []query.Attribute) []query.Attribute {
 // that attribute. It then still takes effect when the result is merged with a third, even weaker list.
 func Override(weaker, stronger []query.Attribute) []query.Attribute {
 	bare := filter(weaker, func(a query.Attribute) bool { return a.Remove && index(stronger, a.Name) < 0 })
-	return append(bare, Combine(Values(weaker), stronger)...)
+	return append(bare, Combine(AttributeValues(weaker), stronger)...)
 }
 
 // thresholds returns 1 if any of the resources has attributes, such as gt or lt, that a shared
@@ -145,15 +147,15 @@ func commonAttributes(resources []devicetype.MarkedResource) (common []query.Att
 
 // AttributesKey returns the Key that identifies a Write-Attributes request for path p in a History. The
 // order of the attributes does not matter.
-func AttributesKey(p lwm2m.Path, list []query.Attribute) Key {
-	sorted := slices.SortedFunc(slices.Values(Values(list)), func(a, b query.Attribute) int { return strings.Compare(a.Name, b.Name) })
-	return Key{Kind: Attributes, Path: p, Text: Text(sorted)}
+func AttributesKey(p lwm2m.Path, list []query.Attribute) AutoKey {
+	sorted := slices.SortedFunc(slices.Values(AttributeValues(list)), func(a, b query.Attribute) int { return strings.Compare(a.Name, b.Name) })
+	return AutoKey{Kind: AutoAttributes, Path: p, Text: AttributesText(sorted)}
 }
 
 // Offer returns the notification attributes to write to path p. It returns all wanted attributes or, if the
 // device has rejected those, the largest fallback subset that it has not rejected. If the device has rejected
 // every subset, Offer returns the smallest, which is retried after its backoff delay.
-func (h *History) Offer(p lwm2m.Path, want []query.Attribute) []query.Attribute {
+func (h *AutoHistory) Offer(p lwm2m.Path, want []query.Attribute) []query.Attribute {
 	for _, class := range [][]string{firstAttributes, periodNames} {
 		if r := h.Refused(AttributesKey(p, want)); r == nil || r.Reason != Rejected {
 			break
@@ -169,11 +171,11 @@ func (h *History) Offer(p lwm2m.Path, want []query.Attribute) []query.Attribute 
 // argument earlier to those in the argument want. A device keeps any attribute that a request does not
 // mention, so the result explicitly removes the attributes that are no longer wanted. The attributes of LwM2M
 // 1.0 come first, because Zephyr reads only the first five.
-func (h *History) Replace(p lwm2m.Path, earlier, want []query.Attribute) (write []query.Attribute) {
+func (h *AutoHistory) Replace(p lwm2m.Path, earlier, want []query.Attribute) (write []query.Attribute) {
 	held := earlier
 	if r := h.Refused(AttributesKey(p, earlier)); r != nil && r.Reason == Rejected {
 		// The device would reject the removal of an attribute that it does not support.
-		held = append(Except(earlier, Values(earlier)), Periods(Values(earlier))...)
+		held = append(Except(earlier, AttributeValues(earlier)), AutoPeriods(AttributeValues(earlier))...)
 	}
 	for _, a := range held {
 		if index(want, a.Name) < 0 {
@@ -204,7 +206,7 @@ func WithRemoval(write []query.Attribute, name string) []query.Attribute {
 func SetByHand(before, write, held []query.Attribute) []query.Attribute {
 	after := filter(before, func(a query.Attribute) bool { return index(write, a.Name) < 0 })
 	for _, a := range write {
-		planned := index(Values(held), a.Name) >= 0 && index(Values(before), a.Name) < 0
+		planned := index(AttributeValues(held), a.Name) >= 0 && index(AttributeValues(before), a.Name) < 0
 		if !a.Remove || planned || slices.Contains(before, a) {
 			after = append(after, a)
 		}

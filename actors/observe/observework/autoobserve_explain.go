@@ -1,4 +1,4 @@
-package autoobserve
+package observework
 
 import (
 	"fmt"
@@ -23,9 +23,9 @@ const (
 	StateCanceled = "CANCELED"
 )
 
-// Status describes how a resource that is marked for automatic observation is observed, or why it is
+// AutoStatus describes how a resource that is marked for automatic observation is observed, or why it is
 // not observed.
-type Status struct {
+type AutoStatus struct {
 	Path  lwm2m.Path
 	State string
 	Via   lwm2m.Path // the path that is observed or requested: the resource, its instance or its object
@@ -47,8 +47,8 @@ type Status struct {
 // argument steps is the result of [Plan], and the argument set holds the device's current observations. The
 // callback attributesAt returns a path's notification attributes: those that the device has, and those that
 // users have set manually.
-func Explain(w *Wanted, h *History, steps []Step, set observe.Set, attributesAt func(lwm2m.Path) (held, byHand []query.Attribute)) (all []Status) {
-	planned := map[lwm2m.Path]*Step{}
+func Explain(w *Wanted, h *AutoHistory, steps []AutoStep, set observe.Set, attributesAt func(lwm2m.Path) (held, byHand []query.Attribute)) (all []AutoStatus) {
+	planned := map[lwm2m.Path]*AutoStep{}
 	observed := map[lwm2m.Path]*observe.Observation{}
 	for i := range steps {
 		planned[steps[i].Path] = &steps[i]
@@ -66,7 +66,7 @@ func Explain(w *Wanted, h *History, steps []Step, set observe.Set, attributesAt 
 				if r.Unit {
 					continue
 				}
-				s := Status{Path: lwm2m.NewPath(m.Object, instance, r.ID)}
+				s := AutoStatus{Path: lwm2m.NewPath(m.Object, instance, r.ID)}
 				if via, o := nearest(observed, s.Path); o != nil {
 					s.State = StateObserved
 					s.Via = via
@@ -87,7 +87,7 @@ func Explain(w *Wanted, h *History, steps []Step, set observe.Set, attributesAt 
 // MarkQuiet updates the result of Explain, setting StateQuiet for each resource that depends on an
 // observation whose notifications have stopped. quiet[i] is true if the device may have lost the
 // observation set[i].
-func MarkQuiet(all []Status, set observe.Set, quiet []bool) {
+func MarkQuiet(all []AutoStatus, set observe.Set, quiet []bool) {
 	isQuiet := map[lwm2m.Path]bool{} // false if a confirmed observation also covers the path
 	for i := range set {
 		for _, p := range set[i].Paths {
@@ -117,7 +117,7 @@ func nearest[T any](entries map[lwm2m.Path]*T, p lwm2m.Path) (lwm2m.Path, *T) {
 
 // explainAttributes fills in the attribute fields of s by comparing the resource's own attributes with
 // those of the observation that covers it. step is nil if that observation is not part of the plan.
-func (s *Status) explainAttributes(h *History, step *Step, own, held, byHand []query.Attribute) {
+func (s *AutoStatus) explainAttributes(h *AutoHistory, step *AutoStep, own, held, byHand []query.Attribute) {
 	var planned []query.Attribute
 	if step != nil {
 		planned = step.Attributes
@@ -131,17 +131,17 @@ func (s *Status) explainAttributes(h *History, step *Step, own, held, byHand []q
 		offer = nil
 		s.Next = r.Next
 	}
-	s.Attributes, s.Refused, s.changing = Text(held), Text(Except(want, offer)), !Same(held, offer)
+	s.Attributes, s.Refused, s.changing = AttributesText(held), AttributesText(Except(want, offer)), !SameAttributes(held, offer)
 	if s.Via != s.Path {
-		s.Unshared = Text(Except(own, want))
+		s.Unshared = AttributesText(Except(own, want))
 	}
 }
 
 // explainGap fills in the state, the cause and the retry time of a resource that no observation covers.
 // step is the planned observation that would cover the resource.
-func (s *Status) explainGap(h *History, step *Step) {
+func (s *AutoStatus) explainGap(h *AutoHistory, step *AutoStep) {
 	s.Via = step.Path
-	r := h.Refused(Key{Path: step.Path})
+	r := h.Refused(AutoKey{Path: step.Path})
 	room := h.limitRefusal()
 	switch {
 	case step.NoRoom && room != nil:
@@ -187,7 +187,7 @@ func (r *Refusal) cause() string {
 
 // Sentences describes a resource's observation status in complete sentences for a user. The argument valued
 // is true if the resource has a last known value.
-func (s *Status) Sentences(valued bool) string {
+func (s *AutoStatus) Sentences(valued bool) string {
 	var text string
 	switch {
 	case s.State == StateWaiting:
@@ -224,16 +224,16 @@ const maxNamed = 30
 
 // AlarmTexts returns the texts of two alarms: the first about resources that are not observed, and the
 // second about attributes that the device rejects. An empty text means that the alarm is not needed.
-func AlarmTexts(all []Status) [2]string {
+func AlarmTexts(all []AutoStatus) [2]string {
 	return [2]string{
-		alarmText(all, "Not observed: %s. Cause: %s.", func(s *Status) string { return s.Cause }),
-		alarmText(all, "Observed without some attributes: %s. The device rejected %s.", func(s *Status) string { return s.Refused }),
+		alarmText(all, "Not observed: %s. Cause: %s.", func(s *AutoStatus) string { return s.Cause }),
+		alarmText(all, "Observed without some attributes: %s. The device rejected %s.", func(s *AutoStatus) string { return s.Refused }),
 	}
 }
 
 // alarmText builds the text of an alarm, with one sentence for each distinct cause. sentence is a
 // format string that takes the affected paths and the cause. Temporary problems are left out.
-func alarmText(all []Status, sentence string, causeOf func(*Status) string) string {
+func alarmText(all []AutoStatus, sentence string, causeOf func(*AutoStatus) string) string {
 	var causes, said []string
 	paths := map[string][]string{}
 	count := 0

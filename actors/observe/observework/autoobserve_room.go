@@ -1,4 +1,4 @@
-package autoobserve
+package observework
 
 import (
 	"time"
@@ -14,21 +14,21 @@ import (
 
 // limitRefusal returns the recorded failure that revealed how many observations the device supports, or nil if no
 // limit is known. The limit is in the failure's Held field.
-func (h *History) limitRefusal() *Refusal {
+func (h *AutoHistory) limitRefusal() *Refusal {
 	return h.first(func(r *Refusal) bool { return r.Kind == Room })
 }
 
 // HasRoom reports whether the device is expected to accept one more observation. The argument held is the
 // number of observations that it already has.
-func (h *History) HasRoom(held int) bool {
+func (h *AutoHistory) HasRoom(held int) bool {
 	room := h.limitRefusal()
 	return room == nil || held < room.Held
 }
 
 // judgeFailure refines the Reason of an observation that has just failed with 5.00, based on earlier
 // failures. It may also set or discard the device's assumed limit of observations.
-func (h *History) judgeFailure(r *Refusal, wait time.Duration) {
-	if old := h.Refused(r.Key); old != nil && old.Read {
+func (h *AutoHistory) judgeFailure(r *Refusal, wait time.Duration) {
+	if old := h.Refused(r.AutoKey); old != nil && old.Read {
 		r.Read = true
 		r.Reason = old.Reason
 	}
@@ -51,18 +51,18 @@ func (h *History) judgeFailure(r *Refusal, wait time.Duration) {
 	}
 }
 
-func (h *History) fullAt(held int) *Refusal {
+func (h *AutoHistory) fullAt(held int) *Refusal {
 	return h.first(func(r *Refusal) bool {
-		return r.Kind == Observation && r.Reason == Full && r.Held == held && !r.Resolved
+		return r.Kind == AutoObservation && r.Reason == Full && r.Held == held && !r.Resolved
 	})
 }
 
 // setObservationLimit records that the device supports at most r.Held observations. It forgets the failed observations of
 // whole objects and instances that were attempted while the device was at that limit, because they may
 // succeed when it has fewer observations.
-func (h *History) setObservationLimit(r Refusal) {
+func (h *AutoHistory) setObservationLimit(r Refusal) {
 	h.forget(func(old Refusal) bool {
-		return old.Kind == Observation && old.Reason == Failed && old.Path.Len() < 3 && old.Held >= r.Held
+		return old.Kind == AutoObservation && old.Reason == Failed && old.Path.Len() < 3 && old.Held >= r.Held
 	})
 	r.Kind = Room
 	r.Tries = 1
@@ -71,14 +71,14 @@ func (h *History) setObservationLimit(r Refusal) {
 
 // NeedsRead reports whether the server must read the resource to find out why the observation k failed:
 // because the device lacks capacity, or because it cannot read the value.
-func (h *History) NeedsRead(k Key) bool {
+func (h *AutoHistory) NeedsRead(k AutoKey) bool {
 	r := h.Refused(k)
-	return r != nil && k.Kind == Observation && k.Path.Len() >= 3 && r.Reason == Failed && !r.Read && r.Held > 0 && h.limitRefusal() == nil
+	return r != nil && k.Kind == AutoObservation && k.Path.Len() >= 3 && r.Reason == Failed && !r.Read && r.Held > 0 && h.limitRefusal() == nil
 }
 
 // ReadEnded records the result of the Read that NeedsRead asked for. readable is true if the device
 // returned the value. The Read counts as one more attempt.
-func (h *History) ReadEnded(k Key, readable bool) {
+func (h *AutoHistory) ReadEnded(k AutoKey, readable bool) {
 	if r := h.Refused(k); r != nil {
 		r.Read = true
 		r.Tries++
@@ -91,7 +91,7 @@ func (h *History) ReadEnded(k Key, readable bool) {
 // Conclude infers the device's maximum number of observations once no observation is left to request. The
 // argument held is the number that the device now has. If no limit was known, and an earlier failure
 // indicates that this number is the limit, Conclude records it and returns true.
-func (h *History) Conclude(held int) bool {
+func (h *AutoHistory) Conclude(held int) bool {
 	witness := h.fullAt(held)
 	if witness == nil || h.limitRefusal() != nil {
 		return false
@@ -102,11 +102,11 @@ func (h *History) Conclude(held int) bool {
 
 // RoomFreed lets the observations below p be requested again at once if they may have failed for lack of room. It is called
 // when the observation of p, which they replace, has been cancelled.
-func (h *History) RoomFreed(p lwm2m.Path) {
+func (h *AutoHistory) RoomFreed(p lwm2m.Path) {
 	for i := 0; h != nil && i < len(h.Refusals); i++ {
 		r := &h.Refusals[i]
 		mayLackRoom := r.Reason == Full || r.Reason == Failed
-		if r.Kind == Observation && mayLackRoom && r.Tries <= quickTries && r.Path != p && p.Contains(r.Path) {
+		if r.Kind == AutoObservation && mayLackRoom && r.Tries <= quickTries && r.Path != p && p.Contains(r.Path) {
 			r.Next = r.At
 		}
 	}

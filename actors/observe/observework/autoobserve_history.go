@@ -1,4 +1,4 @@
-package autoobserve
+package observework
 
 import (
 	"slices"
@@ -10,9 +10,9 @@ import (
 	"dormouse/internal/util/timing"
 )
 
-// History records which Observe and Write-Attributes requests a device has rejected, and the related
+// AutoHistory records which Observe and Write-Attributes requests a device has rejected, and the related
 // state. It persists across registrations. A nil History can be read and behaves like an empty one.
-type History struct {
+type AutoHistory struct {
 	Refusals []Refusal
 	// Cancels lists the observations that the server has abandoned but not yet cancelled on the device,
 	// where they still use capacity.
@@ -22,14 +22,14 @@ type History struct {
 	Alarms [2]uint32
 }
 
-// Kind is the type of request that a device rejected.
-type Kind uint8
+// AutoKind is the type of request that a device rejected.
+type AutoKind uint8
 
 // The kinds of requests. The numeric values of Kind and Reason are stored, so they must not change.
 const (
-	Observation Kind = iota
-	Composite        // a composite observation; Key.Path is the first of its paths
-	Attributes
+	AutoObservation AutoKind = iota
+	AutoComposite            // a composite observation; Key.Path is the first of its paths
+	AutoAttributes
 	Room // any observation beyond Refusal.Held; Key.Path is the path that revealed the limit
 )
 
@@ -62,24 +62,24 @@ func ReasonOf(code coap.Code) Reason {
 	return Rejected
 }
 
-// Key identifies a request in a History.
-type Key struct {
-	Kind Kind
+// AutoKey identifies a request in a History.
+type AutoKey struct {
+	Kind AutoKind
 	Path lwm2m.Path
 	Text string // the attributes as a query string, if Kind is Attributes
 }
 
-// KeyOf returns the Key of the request that establishes the observation o.
-func KeyOf(o *observe.Observation) Key {
+// AutoKeyOf returns the Key of the request that establishes the observation o.
+func AutoKeyOf(o *observe.Observation) AutoKey {
 	if o.Composite {
-		return Key{Kind: Composite, Path: o.Paths[0]}
+		return AutoKey{Kind: AutoComposite, Path: o.Paths[0]}
 	}
-	return Key{Path: o.Paths[0]}
+	return AutoKey{Path: o.Paths[0]}
 }
 
 // Refusal records the most recent failure of one request to a device.
 type Refusal struct {
-	Key
+	AutoKey
 	Reason Reason
 	Code   coap.Code // the response code; coap.Empty if there was no response
 	Held   int       // the number of observations that the device had at the time
@@ -104,11 +104,11 @@ const (
 )
 
 // IsEmpty reports whether the History contains nothing that needs to be stored.
-func (h *History) IsEmpty() bool {
+func (h *AutoHistory) IsEmpty() bool {
 	return h == nil || len(h.Refusals)+len(h.Cancels) == 0 && h.Alarms == [2]uint32{}
 }
 
-func (h *History) first(match func(*Refusal) bool) *Refusal {
+func (h *AutoHistory) first(match func(*Refusal) bool) *Refusal {
 	for i := 0; h != nil && i < len(h.Refusals); i++ {
 		if r := &h.Refusals[i]; match(r) {
 			return r
@@ -119,30 +119,32 @@ func (h *History) first(match func(*Refusal) bool) *Refusal {
 
 // Refused returns the recorded failure of the request k. It returns nil if no failure is recorded, or
 // if the device has since accepted the request.
-func (h *History) Refused(k Key) *Refusal {
-	return h.first(func(r *Refusal) bool { return r.Key == k && !r.Resolved })
+func (h *AutoHistory) Refused(k AutoKey) *Refusal {
+	return h.first(func(r *Refusal) bool { return r.AutoKey == k && !r.Resolved })
 }
 
 // IsBusy reports whether the request k failed only because the device postponed it or did not
 // acknowledge it.
-func (h *History) IsBusy(k Key) bool {
+func (h *AutoHistory) IsBusy(k AutoKey) bool {
 	r := h.Refused(k)
 	return r != nil && (r.Reason == Busy || r.Reason == Silent)
 }
 
-func (h *History) forget(match func(Refusal) bool) { h.Refusals = slices.DeleteFunc(h.Refusals, match) }
+func (h *AutoHistory) forget(match func(Refusal) bool) {
+	h.Refusals = slices.DeleteFunc(h.Refusals, match)
+}
 
 // Add records that an Observe or Write-Attributes request has just failed, at the time r.At. It returns r
 // with the attempt count (Tries) and the retry time (Next) filled in. The argument wait is the retry delay
 // that the device asked for, or the default delay. The caller may set r.Tries to include attempts that were
 // not passed to Add.
-func (h *History) Add(r Refusal, wait time.Duration) Refusal {
+func (h *AutoHistory) Add(r Refusal, wait time.Duration) Refusal {
 	r.Tries = max(r.Tries, h.triesBefore(&r)+1)
-	if r.Kind == Observation && r.Reason == Failed {
+	if r.Kind == AutoObservation && r.Reason == Failed {
 		h.judgeFailure(&r, wait)
 	}
 	r.Next = r.At.Add(r.pause(wait))
-	h.forget(func(old Refusal) bool { return old.Key == r.Key })
+	h.forget(func(old Refusal) bool { return old.AutoKey == r.AutoKey })
 	h.Refusals = append(h.Refusals[:min(len(h.Refusals), maxRefusals-1)], r)
 	return r
 }
@@ -150,7 +152,7 @@ func (h *History) Add(r Refusal, wait time.Duration) Refusal {
 // NotBefore returns the earliest time at which the request k may be sent, or the zero time if there is no
 // restriction. A full History may have dropped the record of this request's failure. In that case, every
 // request must wait until an hour after the latest recorded failure.
-func (h *History) NotBefore(k Key) (at time.Time) {
+func (h *AutoHistory) NotBefore(k AutoKey) (at time.Time) {
 	if r := h.Refused(k); r != nil {
 		at = r.Next
 	}
@@ -166,19 +168,19 @@ func (h *History) NotBefore(k Key) (at time.Time) {
 //
 //   - observations of the same values through another path
 //   - writes of different attributes to the same path
-func (h *History) triesBefore(r *Refusal) (tries int) {
+func (h *AutoHistory) triesBefore(r *Refusal) (tries int) {
 	if r.Reason == Canceled {
 		return 0
 	}
 	for i := range h.Refusals {
 		switch old := &h.Refusals[i]; {
 		case old.Kind != r.Kind:
-		case old.Key == r.Key && !old.Resolved:
+		case old.AutoKey == r.AutoKey && !old.Resolved:
 			tries = max(tries, old.Tries)
 		case r.At.Sub(old.At) >= time.Hour:
 		case old.Path == r.Path:
 			tries = max(tries, old.Tries)
-		case r.Kind != Observation:
+		case r.Kind != AutoObservation:
 		case old.Path.Contains(r.Path):
 			tries = max(tries, 1)
 		case r.Path.Contains(old.Path):
@@ -228,16 +230,16 @@ func (r *Refusal) willRetrySoon() bool { return r.Reason != Canceled && !r.isPer
 
 // Accepted records that the device accepted the request k. held is the number of observations that the
 // device has afterwards.
-func (h *History) Accepted(now time.Time, k Key, held int) {
+func (h *AutoHistory) Accepted(now time.Time, k AutoKey, held int) {
 	if h == nil {
 		return
 	}
-	h.forget(func(r Refusal) bool { return r.Key == k && r.Reason == Silent }) // lost datagrams must not lengthen later delays
+	h.forget(func(r Refusal) bool { return r.AutoKey == k && r.Reason == Silent }) // lost datagrams must not lengthen later delays
 	for i := range h.Refusals {
 		switch r := &h.Refusals[i]; {
-		case r.Key == k:
+		case r.AutoKey == k:
 			r.Resolved = true
-		case k.Kind == Attributes || held <= r.Held:
+		case k.Kind == AutoAttributes || held <= r.Held:
 		case r.Kind == Room: // the device has more capacity than assumed, and perhaps even more than this
 			r.Held = held
 			r.Tries = 0
@@ -251,7 +253,7 @@ func (h *History) Accepted(now time.Time, k Key, held int) {
 // Registered gives rejected requests a new chance after the device has sent a Register, because the device
 // may behave differently now. It shortens the retry delays, and forgets failures that are older than a week.
 // While an alarm about incomplete observation is open, it forgets failures after only a day.
-func (h *History) Registered(now time.Time) {
+func (h *AutoHistory) Registered(now time.Time) {
 	if h == nil {
 		return
 	}
@@ -267,7 +269,7 @@ func (h *History) Registered(now time.Time) {
 // Hasten allows failed requests to be retried immediately. It is called when the device has changed and may
 // now accept them. A request that has failed at least quickTries times still waits until an hour after its
 // last failure.
-func (h *History) Hasten() {
+func (h *AutoHistory) Hasten() {
 	for i := 0; h != nil && i < len(h.Refusals); i++ {
 		r := &h.Refusals[i]
 		next := r.At
@@ -281,25 +283,25 @@ func (h *History) Hasten() {
 // Tidy deletes recorded failures that have become irrelevant. The argument set holds the device's
 // observations. If observing a whole object or instance failed at least a day ago, and the device also
 // rejects all the narrower observations below it, Tidy forgets that failure so that the whole is tried again.
-func (h *History) Tidy(now time.Time, set observe.Set) {
+func (h *AutoHistory) Tidy(now time.Time, set observe.Set) {
 	if h == nil {
 		return
 	}
-	old := &History{Refusals: slices.Clone(h.Refusals)}
+	old := &AutoHistory{Refusals: slices.Clone(h.Refusals)}
 	h.forget(func(r Refusal) bool {
 		if r.Resolved {
 			return now.Sub(r.At) >= time.Hour
 		}
-		return r.Kind == Observation && now.Sub(r.At) >= day && old.refusesAllBelow(r.Path, set)
+		return r.Kind == AutoObservation && now.Sub(r.At) >= day && old.refusesAllBelow(r.Path, set)
 	})
 }
 
 // refusesAllBelow reports whether set has observations below p, and the device has rejected all of
 // them.
-func (h *History) refusesAllBelow(p lwm2m.Path, set observe.Set) (all bool) {
+func (h *AutoHistory) refusesAllBelow(p lwm2m.Path, set observe.Set) (all bool) {
 	for i := range set {
 		if o := &set[i]; o.Paths[0] != p && p.Contains(o.Paths[0]) {
-			all = h.Refused(KeyOf(o)) != nil
+			all = h.Refused(AutoKeyOf(o)) != nil
 			if !all {
 				break
 			}

@@ -1,4 +1,4 @@
-package autoobserve
+package observework
 
 import (
 	"encoding/hex"
@@ -48,10 +48,10 @@ func object(id uint16, instances int, attributes ...string) devicetype.Marked {
 }
 
 func refusal(p string, code coap.Code) Refusal {
-	return Refusal{Key: Key{Path: path(p)}, Code: code, Reason: ReasonOf(code), At: start, Tries: 1}
+	return Refusal{AutoKey: AutoKey{Path: path(p)}, Code: code, Reason: ReasonOf(code), At: start, Tries: 1}
 }
 
-func room(n int) Refusal { return Refusal{Key: Key{Kind: Room}, Held: n, Reason: Full} }
+func room(n int) Refusal { return Refusal{AutoKey: AutoKey{Kind: Room}, Held: n, Reason: Full} }
 
 func TestPlan(t *testing.T) {
 	unit := object(7, 1, "", "")
@@ -90,8 +90,8 @@ func TestPlan(t *testing.T) {
 			nil, "/10266/0/1 /10266/1/1="},
 	} {
 		var got []string
-		for _, s := range Plan(&tc.wanted, &History{Refusals: tc.refusals}) {
-			text := strings.TrimSuffix(s.Path.String()+":"+Text(s.Attributes), ":")
+		for _, s := range AutoPlan(&tc.wanted, &AutoHistory{Refusals: tc.refusals}) {
+			text := strings.TrimSuffix(s.Path.String()+":"+AttributesText(s.Attributes), ":")
 			got = append(got, text+map[bool]string{true: "!"}[s.NoRoom]+map[bool]string{true: "?"}[s.Probe]+map[bool]string{true: "="}[s.Covered])
 		}
 		if strings.Join(got, " ") != tc.want {
@@ -105,10 +105,10 @@ func TestValueWaitsForAUnitThatFailedOnlyBriefly(t *testing.T) {
 	sensor.Resources = []devicetype.MarkedResource{{ID: 5700}, {ID: 5701, Unit: true}}
 	wanted := &Wanted{Marked: []devicetype.Marked{sensor}}
 	for _, reason := range []Reason{Silent, Busy} {
-		var h History
+		var h AutoHistory
 		for try := 1; try <= quickTries; try++ {
-			failure := h.Add(Refusal{Key: Key{Path: path("/3303/0/5701")}, Reason: reason, At: start}, time.Minute)
-			steps := Plan(wanted, &h)
+			failure := h.Add(Refusal{AutoKey: AutoKey{Path: path("/3303/0/5701")}, Reason: reason, At: start}, time.Minute)
+			steps := AutoPlan(wanted, &h)
 			if try < quickTries && (len(steps) != 2 || !steps[1].NotBefore.Equal(failure.Next)) {
 				t.Errorf("reason %d, attempt %d: the value does not wait for its unit: %+v", reason, try, steps)
 			}
@@ -124,7 +124,7 @@ func TestPausesGrow(t *testing.T) {
 		coap.ServiceUnavailable: {time.Minute, 4 * time.Minute, time.Hour, 6 * time.Hour, day, day},
 		coap.NotFound:           {day, day},
 	} {
-		h, r := &History{}, refusal("/7/0/1", code)
+		h, r := &AutoHistory{}, refusal("/7/0/1", code)
 		for i, pause := range want {
 			next := h.Add(r, time.Minute).Next
 			if next.Sub(r.At) != pause {
@@ -137,10 +137,10 @@ func TestPausesGrow(t *testing.T) {
 
 func TestOnlyLostRequestsAreForgottenAfterASuccess(t *testing.T) {
 	for reason, tries := range map[Reason]int{Silent: 1, Busy: 4} {
-		h, r := &History{}, Refusal{Key: Key{Path: path("/7/0/1")}, Reason: reason, At: start}
+		h, r := &AutoHistory{}, Refusal{AutoKey: AutoKey{Path: path("/7/0/1")}, Reason: reason, At: start}
 		for range 3 {
 			h.Add(r, 0)
-			h.Accepted(start, r.Key, 1)
+			h.Accepted(start, r.AutoKey, 1)
 		}
 		if got := h.Add(r, 0).Tries; got != tries {
 			t.Errorf("reason %d: %d tries, want %d", reason, got, tries)
@@ -149,11 +149,11 @@ func TestOnlyLostRequestsAreForgottenAfterASuccess(t *testing.T) {
 }
 
 func TestFullHistoryRests(t *testing.T) {
-	h := &History{}
+	h := &AutoHistory{}
 	for i := range maxRefusals + 10 {
 		h.Add(refusal("/7/"+strconv.Itoa(i), coap.ServiceUnavailable), time.Second)
 	}
-	if at := h.NotBefore(Key{Path: path("/8")}); len(h.Refusals) != maxRefusals || at.Sub(start) != time.Hour {
+	if at := h.NotBefore(AutoKey{Path: path("/8")}); len(h.Refusals) != maxRefusals || at.Sub(start) != time.Hour {
 		t.Errorf("%d refusals, the next request after %v", len(h.Refusals), at.Sub(start))
 	}
 }
@@ -164,7 +164,7 @@ func TestRefusalsAreForgotten(t *testing.T) {
 		alarm uint32
 		kept  int
 	}{{6 * day, 0, 1}, {week, 0, 0}, {day - 1, 1, 1}, {day, 1, 0}} {
-		h := &History{Refusals: []Refusal{refusal("/7", coap.MethodNotAllowed)}, Alarms: [2]uint32{tc.alarm}}
+		h := &AutoHistory{Refusals: []Refusal{refusal("/7", coap.MethodNotAllowed)}, Alarms: [2]uint32{tc.alarm}}
 		if h.Registered(start.Add(tc.age)); len(h.Refusals) != tc.kept {
 			t.Errorf("%+v: %d kept", tc, len(h.Refusals))
 		}
@@ -181,7 +181,7 @@ func TestCombine(t *testing.T) {
 		{"pmin=5&st=1", "st", "pmin=5"},
 		{"pmin=5&gt=10", "lt=20", "pmin=5&lt=20"},
 	} {
-		if got := Text(Combine(list(tc[0]), list(tc[1]))); got != tc[2] {
+		if got := AttributesText(Combine(list(tc[0]), list(tc[1]))); got != tc[2] {
 			t.Errorf("%s under %s is %s, want %s", tc[0], tc[1], got, tc[2])
 		}
 	}
@@ -189,12 +189,12 @@ func TestCombine(t *testing.T) {
 
 const storedHistory = "07000202008001020080c0e285e36880b095d8e3680300030000000905636f6e3d310303a002010a80c0e285e36880c0e285e368020003000000040900000000000000ffff000001010003"
 
-func sampleHistory() *History {
-	return &History{
+func sampleHistory() *AutoHistory {
+	return &AutoHistory{
 		Alarms: [2]uint32{7, 0},
 		Refusals: []Refusal{
-			{Key: Key{Kind: Attributes, Path: path("/3/0/9"), Text: "con=1"}, Code: coap.BadRequest, Tries: 2, At: start, Next: start.Add(day), Resolved: true},
-			{Key: Key{Kind: Room, Path: path("/3/0")}, Reason: Full, Code: coap.InternalServerError, Held: 10, Tries: 1, At: start, Next: start, Read: true},
+			{AutoKey: AutoKey{Kind: AutoAttributes, Path: path("/3/0/9"), Text: "con=1"}, Code: coap.BadRequest, Tries: 2, At: start, Next: start.Add(day), Resolved: true},
+			{AutoKey: AutoKey{Kind: Room, Path: path("/3/0")}, Reason: Full, Code: coap.InternalServerError, Held: 10, Tries: 1, At: start, Next: start, Read: true},
 		},
 		Cancels: observe.Set{{Token: ids.Token{9}, Paths: []lwm2m.Path{path("/3")}, Format: lwm2m.FormatNone, Auto: true}},
 	}
@@ -206,12 +206,12 @@ func TestStoredHistory(t *testing.T) {
 		t.Errorf("%s, want %s", got, storedHistory)
 	}
 	f := wire.NewFields(raw)
-	if got := Parse(&f); f.Err() != nil || !reflect.DeepEqual(&got, sampleHistory()) {
+	if got := ParseAutoHistory(&f); f.Err() != nil || !reflect.DeepEqual(&got, sampleHistory()) {
 		t.Errorf("%+v, %v", got, f.Err())
 	}
 	for n := range raw {
 		f := wire.NewFields(raw[:n])
-		if h := Parse(&f); f.Err() == nil && (len(h.Refusals) != 2 || len(h.Cancels) != 0) {
+		if h := ParseAutoHistory(&f); f.Err() == nil && (len(h.Refusals) != 2 || len(h.Cancels) != 0) {
 			t.Errorf("cut at %d: %+v", n, h)
 		}
 	}
@@ -221,12 +221,12 @@ func FuzzParse(f *testing.F) {
 	f.Add(sampleHistory().Append(nil))
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		fields := wire.NewFields(raw)
-		h := Parse(&fields)
+		h := ParseAutoHistory(&fields)
 		if fields.Err() != nil || h.IsEmpty() {
 			return
 		}
 		fields = wire.NewFields(h.Append(nil))
-		if again := Parse(&fields); fields.Err() != nil || !reflect.DeepEqual(again, h) {
+		if again := ParseAutoHistory(&fields); fields.Err() != nil || !reflect.DeepEqual(again, h) {
 			t.Errorf("%+v, then %+v, %v", h, again, fields.Err())
 		}
 	})
@@ -236,9 +236,9 @@ func BenchmarkPlan(b *testing.B) {
 	for _, instances := range []int{4, 40, 400, 4000} {
 		b.Run(strconv.Itoa(instances), func(b *testing.B) {
 			w := &Wanted{Marked: []devicetype.Marked{object(7, instances, "st=1", "", "")}}
-			h := &History{Refusals: []Refusal{room(10), refusal("/7", coap.MethodNotAllowed), refusal("/7/0", coap.MethodNotAllowed)}}
+			h := &AutoHistory{Refusals: []Refusal{room(10), refusal("/7", coap.MethodNotAllowed), refusal("/7/0", coap.MethodNotAllowed)}}
 			for b.Loop() {
-				Plan(w, h)
+				AutoPlan(w, h)
 			}
 		})
 	}

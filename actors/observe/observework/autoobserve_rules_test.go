@@ -1,4 +1,4 @@
-package autoobserve
+package observework
 
 import (
 	"testing"
@@ -12,7 +12,7 @@ func TestARuleDisplacesNoRecording(t *testing.T) {
 		{Object: 3300, Instances: []uint16{0, 1}, Resources: []devicetype.MarkedResource{{ID: 5700, ForRule: true}}},
 		{Object: 3304, Instances: []uint16{0}, Resources: []devicetype.MarkedResource{{ID: 5700}}},
 	}, ByHand: make([]observe.Observation, observe.MaxObservations-1)}
-	if steps := Plan(w, nil); len(steps) != 2 || !steps[0].NoRoom || steps[1].NoRoom {
+	if steps := AutoPlan(w, nil); len(steps) != 2 || !steps[0].NoRoom || steps[1].NoRoom {
 		t.Errorf("%+v", steps)
 	}
 }
