@@ -6,7 +6,7 @@ import (
 	"math"
 	"time"
 
-	"dormouse/actors/operations/operationtext"
+	"dormouse/actors/operations"
 	"dormouse/codec/platform"
 )
 
@@ -197,7 +197,7 @@ func (j *Job) whyWaits(now time.Time, away *platform.Waiting) (why string, until
 }
 
 // formatTime formats a time in UTC, to the minute, for use in a message.
-func formatTime(t time.Time) string { return operationtext.FormatTime(t) }
+func formatTime(t time.Time) string { return operations.FormatTime(t) }
 
 // formatRoughDuration formats a duration for use in a message, rounded to minutes or, from two hours on, to hours.
 func formatRoughDuration(d time.Duration) string {

@@ -3,7 +3,7 @@ package firmware
 import (
 	"regexp"
 
-	"dormouse/actors/operations/operationtext"
+	"dormouse/actors/operations"
 	"dormouse/codec/platform"
 	"dormouse/internal/util/errortext"
 )
@@ -27,9 +27,9 @@ func SplitText(text string) []platform.TextPart {
 	text = errortext.Plain(text)
 	opening := outcomeOpening.FindString(text)
 	// The verb that says which version the device runs becomes a part of its own, and comes with its past tense.
-	parts := operationtext.Mark([]platform.TextPart{{Text: opening}}, versionVerb, func(verb *platform.TextPart) {
+	parts := operations.MarkTimes([]platform.TextPart{{Text: opening}}, versionVerb, func(verb *platform.TextPart) {
 		verb.Past = pastTenses[verb.Text]
 	})
-	parts = append(parts, operationtext.Split(text[len(opening):])...)
-	return operationtext.Mark(parts, settingName, func(name *platform.TextPart) { name.Setting = name.Text })
+	parts = append(parts, operations.SplitTimes(text[len(opening):])...)
+	return operations.MarkTimes(parts, settingName, func(name *platform.TextPart) { name.Setting = name.Text })
 }

@@ -7,4 +7,9 @@
 //	PENDING ──start──▶ EXECUTING ──answers to all lines──▶ SUCCESSFUL | FAILED
 //	   ▲                   │
 //	   └──── no answer ────┘   (delivered once: counts against the cap of a wake-up)
+//
+// The code in text.go defines how the sentences about an operation write a time, and recovers these times.
+//
+// Some of the sentences are stored, for example the outcome of a firmware update, and others are joined from stored
+// sentences. They have no structured form, so [Split] must keep recognizing what earlier releases have written.
 package operations

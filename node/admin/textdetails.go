@@ -8,7 +8,7 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/actors/firmware"
-	"dormouse/actors/operations/operationtext"
+	"dormouse/actors/operations"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 )
@@ -62,11 +62,11 @@ func (p *parameters) operationEncoder() func([]byte, *platform.Operation, string
 // textDetailsOf recovers the values in the texts of an operation, with the help of the packages that wrote the texts.
 func textDetailsOf(op *platform.Operation) (d platform.TextDetails) {
 	if op.Waiting != nil {
-		d.Waiting = usefulParts(op.Waiting.Text, operationtext.Split)
+		d.Waiting = usefulParts(op.Waiting.Text, operations.SplitTimes)
 	}
 	status, hasStatus := op.Fragments.FirmwareStatus()
 	d.FirmwareText = usefulParts(status.Text, firmware.SplitText)
-	d.FirmwareWaiting = usefulParts(status.Waiting, operationtext.Split)
+	d.FirmwareWaiting = usefulParts(status.Waiting, operations.SplitTimes)
 	if hasStatus || op.Fragments.Get(platform.FirmwareFragment) != nil ||
 		op.Fragments.Get(platform.SoftwareFragment) != nil {
 		d.FailureReason = usefulParts(op.Failure, firmware.SplitText)
@@ -85,7 +85,7 @@ func usefulParts(text string, split func(string) []platform.TextPart) []platform
 	for _, part := range parts {
 		joined.WriteString(part.Text)
 	}
-	if joined.String() == text && !slices.ContainsFunc(parts, operationtext.HasValue) {
+	if joined.String() == text && !slices.ContainsFunc(parts, operations.HasValue) {
 		return nil
 	}
 	return parts

@@ -8,7 +8,6 @@ import (
 	"dormouse/actors/command"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/operations"
-	"dormouse/actors/operations/operationtext"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/checkin"
@@ -176,7 +175,7 @@ func (v view) explainSleep(r *records, now time.Time, why, queueNote string) *pl
 }
 
 // formatMinute formats a time for a sentence that users read.
-func formatMinute(t time.Time) string { return operationtext.FormatTime(t) }
+func formatMinute(t time.Time) string { return operations.FormatTime(t) }
 
 // countOlderOperations counts the device's unfinished operations that are ahead of op in the
 // queue.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"dormouse/actors/firmware"
-	"dormouse/actors/operations/operationtext"
+	"dormouse/actors/operations"
 	"dormouse/codec/platform"
 	"dormouse/node/ui/web/words"
 )
@@ -27,7 +27,7 @@ func TestUpdateView(t *testing.T) {
 		if err := json.Unmarshal([]byte("{"+c.operation+"}"), &o); err != nil {
 			t.Fatal(err)
 		}
-		o.TextDetails.FirmwareWaiting = operationtext.Split(o.progress().Waiting)
+		o.TextDetails.FirmwareWaiting = operations.SplitTimes(o.progress().Waiting)
 		u := o.view("", clock)
 		var phases []string
 		for _, p := range u.Phases {

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dormouse/actors/campaign"
-	"dormouse/actors/operations/operationtext"
+	"dormouse/actors/operations"
 )
 
 // These constants define when a campaign may open its next wave. In the current wave, gatePercent percent of
@@ -55,7 +55,7 @@ func (c *Course) gateOf(wave int, now time.Time) gate {
 	case all.Passed == 0 && all.Unjoined == 0 && c.Plan.Targets.Dynamic:
 		return gate{waits: "The next wave is waiting for new devices to match the campaign's targets."}
 	case w.Passed > 0 && now.Before(soaked):
-		return gate{until: soaked, waits: fmt.Sprintf("The wave's soak time lasts until %s, so the next wave cannot open earlier.", operationtext.FormatTime(soaked))}
+		return gate{until: soaked, waits: fmt.Sprintf("The wave's soak time lasts until %s, so the next wave cannot open earlier.", operations.FormatTime(soaked))}
 	case wave == 0 && c.Plan.Canary.Gate != Auto, wave > 0 && c.Plan.Waves[wave-1].Gate == Manual:
 		return gate{passed: true, person: true, waits: "The wave has passed. The next wave must be opened manually."}
 	}

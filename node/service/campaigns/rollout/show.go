@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"dormouse/actors/campaign"
-	"dormouse/actors/operations/operationtext"
+	"dormouse/actors/operations"
 )
 
 // Show returns the API representation of the campaign. It leaves out fields such as the ID and the creator,
@@ -120,7 +120,7 @@ func (c *Course) describe(v *Campaign) string {
 	case Draft:
 		return "The campaign is a draft. No device is changed until you start the campaign."
 	case Scheduled:
-		return "The campaign starts at " + operationtext.FormatTime(c.Plan.Start) + "."
+		return "The campaign starts at " + operations.FormatTime(c.Plan.Start) + "."
 	case Paused:
 		return c.Pause.Sentence()
 	case Stopping:

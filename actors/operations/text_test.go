@@ -1,4 +1,4 @@
-package operationtext
+package operations
 
 import (
 	"slices"
@@ -20,7 +20,7 @@ func TestSplitRecoversFormattedTimes(t *testing.T) {
 		"2026-13-01 13:30 UTC":     {{Text: "2026-13-01 13:30 UTC"}},
 		"At 2026-03-01T13:30:00Z.": {{Text: "At 2026-03-01T13:30:00Z."}},
 	} {
-		if got := Split(sentence); !slices.Equal(got, want) {
+		if got := SplitTimes(sentence); !slices.Equal(got, want) {
 			t.Errorf("%q: got %+v, want %+v", sentence, got, want)
 		}
 	}

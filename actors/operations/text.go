@@ -1,8 +1,4 @@
-// Package operationtext defines how the sentences about an operation write a time, and recovers these times.
-//
-// Some of the sentences are stored, for example the outcome of a firmware update, and others are joined from stored
-// sentences. They have no structured form, so [Split] must keep recognizing what earlier releases have written.
-package operationtext
+package operations
 
 import (
 	"regexp"
@@ -18,16 +14,16 @@ var timePattern = regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d UTC`)
 // FormatTime formats a time for a sentence, in UTC and to the minute.
 func FormatTime(t time.Time) string { return t.UTC().Format(timeLayout) }
 
-// Split divides a sentence into the times that [FormatTime] has written and the text between them.
-func Split(sentence string) []platform.TextPart {
-	return Mark([]platform.TextPart{{Text: sentence}}, timePattern, func(part *platform.TextPart) {
+// SplitTimes divides a sentence into the times that [FormatTime] has written and the text between them.
+func SplitTimes(sentence string) []platform.TextPart {
+	return MarkTimes([]platform.TextPart{{Text: sentence}}, timePattern, func(part *platform.TextPart) {
 		part.Time, _ = time.Parse(timeLayout, part.Text) // an impossible date remains plain text
 	})
 }
 
-// Mark makes each match of pattern in the given parts a part of its own, and calls setValue for the new part.
+// MarkTimes makes each match of pattern in the given parts a part of its own, and calls setValue for the new part.
 // It does not divide parts that already have a value, and it drops empty parts.
-func Mark(parts []platform.TextPart, pattern *regexp.Regexp, setValue func(*platform.TextPart)) []platform.TextPart {
+func MarkTimes(parts []platform.TextPart, pattern *regexp.Regexp, setValue func(*platform.TextPart)) []platform.TextPart {
 	var marked []platform.TextPart
 	addText := func(text string) {
 		if text != "" {
