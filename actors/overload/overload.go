@@ -1,7 +1,3 @@
-// Package overload defines which work an overloaded node postpones or rejects, and in which order. Load
-// is measured as the backlog of a loop (a goroutine that serves several shards): the events that are
-// queued, plus the events whose writes are not yet committed. The package uses no clock or lock.
-// docs/storms.md explains the design.
 package overload
 
 import (

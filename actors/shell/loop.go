@@ -10,7 +10,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"dormouse/actors/contactcache"
-	"dormouse/actors/overload/waitingroom"
+	"dormouse/actors/overload"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/stage"
 )
@@ -85,7 +85,7 @@ type loop struct {
 	closing        bool
 }
 
-func newLoop(s *Shell, contacts *contactcache.Pool, room *waitingroom.Room) *loop {
+func newLoop(s *Shell, contacts *contactcache.Pool, room *overload.WaitingRoom) *loop {
 	l := &loop{
 		shell: s, options: &s.options, inbox: newInbox(s.options.Inbox), contacts: contacts,
 		shards: make([]*shard, s.options.Env.Shards), clears: make(map[wire.Sign][]func()), epoch: time.Now().Add(-1), nextMarks: math.MaxInt64,

@@ -10,7 +10,7 @@ import (
 
 	"dormouse/actors/contactcache"
 	"dormouse/actors/endpoint"
-	"dormouse/actors/overload/waitingroom"
+	"dormouse/actors/overload"
 	"dormouse/codec/ids"
 )
 
@@ -57,7 +57,7 @@ func New(o Options) (*Shell, error) {
 			s.free()
 			return nil, err
 		}
-		room, err := waitingroom.New(o.RoomBytes / o.Loops)
+		room, err := overload.NewWaitingRoom(o.RoomBytes / o.Loops)
 		s.loops = append(s.loops, newLoop(s, contacts, room))
 		if err != nil {
 			s.free()

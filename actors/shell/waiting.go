@@ -5,7 +5,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/overload"
-	"dormouse/actors/overload/waitingroom"
 	"dormouse/codec/ids"
 )
 
@@ -15,7 +14,7 @@ import (
 // datagrams from unknown senders each have a separate queue.
 
 // MaxWait is the longest time that a datagram may wait in the overload queue before it is dropped.
-const MaxWait = waitingroom.MaxWait
+const MaxWait = overload.MaxWait
 
 const (
 	// maxUnknownSenderDatagrams is the maximum number of datagrams from unknown senders that may be queued during
@@ -34,7 +33,7 @@ const (
 
 // lines holds the queues in which messages wait while a loop is overloaded.
 type lines struct {
-	room      *waitingroom.Room
+	room      *overload.WaitingRoom
 	commands  []message // all messages other than datagrams; never dropped, because the inbox limits them
 	strangers []message
 	commits   overload.CommitWindow
@@ -172,7 +171,7 @@ func (l *loop) enqueue(m *message) {
 		return
 	}
 	c := s.cells.first(id.Handle())
-	entry := waitingroom.Entry{Handle: id.Handle(), Urgent: d.Late || c.awaitsDevice(), Held: s.holdsBack(d, l.clock)}
+	entry := overload.WaitingEntry{Handle: id.Handle(), Urgent: d.Late || c.awaitsDevice(), Held: s.holdsBack(d, l.clock)}
 	if !l.lines.room.Has(entry.Handle) {
 		var remembered bool // Options.Tenant takes a second or more to load a large fleet
 		entry.Tenant, remembered = s.RememberedTenant(id)

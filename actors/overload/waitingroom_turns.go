@@ -1,4 +1,4 @@
-package waitingroom
+package overload
 
 // turns schedules queues round robin, with one datagram per turn. A queue from which several datagrams
 // were taken at once skips a corresponding number of turns (deficit round robin). The zero value is

@@ -1,4 +1,4 @@
-package waitingroom
+package overload
 
 import (
 	"bytes"
@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-func newRoom(t *testing.T, size int) *Room {
-	r, err := New(size)
+func newRoom(t *testing.T, size int) *WaitingRoom {
+	r, err := NewWaitingRoom(size)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -20,7 +20,7 @@ func newRoom(t *testing.T, size int) *Room {
 }
 
 // drain returns the places in the order in which they leave.
-func drain(r *Room) (places []string) {
+func drain(r *WaitingRoom) (places []string) {
 	for r.Devices() > 0 {
 		places = append(places, string(r.Next(nil)))
 	}
@@ -39,7 +39,7 @@ func TestOrder(t *testing.T) {
 	} {
 		r := newRoom(t, 1<<20)
 		for _, word := range strings.Fields(c.come) {
-			r.Add(Entry{Handle: uint32(word[1]), Tenant: word[:1], Urgent: len(word) > 2, Record: []byte(word)})
+			r.Add(WaitingEntry{Handle: uint32(word[1]), Tenant: word[:1], Urgent: len(word) > 2, Record: []byte(word)})
 		}
 		if got := strings.Join(drain(r), " "); got != c.leave {
 			t.Errorf("%s: %s, want %s", name, got, c.leave)
@@ -49,7 +49,7 @@ func TestOrder(t *testing.T) {
 
 func TestADeviceThatComesAgainWaitsAgain(t *testing.T) {
 	r := newRoom(t, 1<<20)
-	add := func(n uint32) { r.Add(Entry{Handle: n, Record: fmt.Append(nil, n)}) }
+	add := func(n uint32) { r.Add(WaitingEntry{Handle: n, Record: fmt.Append(nil, n)}) }
 	add(1)
 	add(2)
 	r.Take(nil, 1)
@@ -63,9 +63,9 @@ func TestADeviceThatComesAgainWaitsAgain(t *testing.T) {
 // then wait for the older datagrams that the other leader forwards, like any other held datagrams.
 func TestADeviceThatWasAlreadyWaitingIsHeldToo(t *testing.T) {
 	r := newRoom(t, 1<<20)
-	r.Add(Entry{Handle: 1, Record: []byte("a")})
-	r.Add(Entry{Handle: 2, Record: []byte("x")})
-	r.Add(Entry{Handle: 1, Held: true, Record: []byte("b")})
+	r.Add(WaitingEntry{Handle: 1, Record: []byte("a")})
+	r.Add(WaitingEntry{Handle: 2, Record: []byte("x")})
+	r.Add(WaitingEntry{Handle: 1, Held: true, Record: []byte("b")})
 	for _, want := range []string{"x", ""} {
 		if got := string(r.Next(nil)); got != want {
 			t.Fatalf("during the hold, Next returned %q, want %q", got, want)
@@ -81,13 +81,13 @@ func TestAFullRoomRefusesWhatIsNew(t *testing.T) {
 	const cells = 900
 	r := newRoom(t, cells*cellSize)
 	for n := range uint32(2 * cells) {
-		r.Add(Entry{Handle: n, Tenant: "loud", Record: fmt.Append(nil, n)})
+		r.Add(WaitingEntry{Handle: n, Tenant: "loud", Record: fmt.Append(nil, n)})
 	}
-	if r.Devices() != 800 || !r.Has(0) || !r.Add(Entry{Handle: 5000, Tenant: "quiet", Record: []byte("q")}) {
+	if r.Devices() != 800 || !r.Has(0) || !r.Add(WaitingEntry{Handle: 5000, Tenant: "quiet", Record: []byte("q")}) {
 		t.Errorf("%d places, and none for the quiet tenant", r.Devices())
 	}
 	taken := 1
-	for r.Add(Entry{Handle: 5000, Record: []byte("q")}) {
+	for r.Add(WaitingEntry{Handle: 5000, Record: []byte("q")}) {
 		taken++
 	}
 	if taken != maxDatagrams {
@@ -98,7 +98,7 @@ func TestAFullRoomRefusesWhatIsNew(t *testing.T) {
 func TestExpire(t *testing.T) {
 	r := newRoom(t, 1<<20)
 	for n, second := range []time.Duration{0, 1, 5, 30} {
-		r.Add(Entry{Handle: uint32(n % 3), Tenant: fmt.Sprint(n % 2), Arrived: second * time.Second, Record: []byte{'0' + byte(n)}})
+		r.Add(WaitingEntry{Handle: uint32(n % 3), Tenant: fmt.Sprint(n % 2), Arrived: second * time.Second, Record: []byte{'0' + byte(n)}})
 	}
 	if dropped, longest := r.Expire(MaxWait); dropped != 0 || longest != MaxWait {
 		t.Errorf("%d dropped, longest %v", dropped, longest)
@@ -113,7 +113,7 @@ func TestAMillionDevicesFitWithTheirRetransmissions(t *testing.T) {
 	const scale = 100
 	r, record := newRoom(t, 768<<20/scale), make([]byte, 130)
 	for n := range uint32(5_000_000 / scale) {
-		if !r.Add(Entry{Handle: n % (1_000_000 / scale), Record: record}) {
+		if !r.Add(WaitingEntry{Handle: n % (1_000_000 / scale), Record: record}) {
 			t.Fatalf("datagram %d found no room", n)
 		}
 	}
@@ -142,7 +142,7 @@ func TestAgainstAModel(t *testing.T) {
 				r.Advance(func(h uint32) bool { return h == handle })
 			default:
 				record := append([]byte{byte(handle)}, bytes.Repeat([]byte{byte(step)}, random.IntN(400))...)
-				if r.Add(Entry{Handle: handle, Tenant: fmt.Sprint(handle % 3), Urgent: step%9 == 0, Record: record}) {
+				if r.Add(WaitingEntry{Handle: handle, Tenant: fmt.Sprint(handle % 3), Urgent: step%9 == 0, Record: record}) {
 					model[handle] = append(model[handle], record...)
 				}
 			}

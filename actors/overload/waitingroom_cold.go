@@ -1,10 +1,10 @@
-package waitingroom
+package overload
 
 import "slices"
 
 // Warmed ends the disadvantage of the cold devices (see Entry.Cold) that the predicate selects. Each of them
 // gets the position in its tenant's usual line that it would have had from the start.
-func (r *Room) Warmed(which func(handle uint32) bool) {
+func (r *WaitingRoom) Warmed(which func(handle uint32) bool) {
 	for _, t := range r.byIndex {
 		var warmed []ticket
 		t.lines[cold].tickets = slices.DeleteFunc(t.lines[cold].tickets, func(one ticket) bool {
@@ -22,7 +22,7 @@ func (r *Room) Warmed(which func(handle uint32) bool) {
 }
 
 // HasWarm reports whether any device that is neither cold nor held may be waiting.
-func (r *Room) HasWarm() bool {
+func (r *WaitingRoom) HasWarm() bool {
 	return slices.ContainsFunc(r.byIndex, func(t *tenant) bool { return len(t.order) > 0 })
 }
 

@@ -1,4 +1,4 @@
-package waitingroom
+package overload
 
 import (
 	"encoding/binary"

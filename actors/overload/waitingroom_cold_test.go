@@ -1,4 +1,4 @@
-package waitingroom
+package overload
 
 import (
 	"math"
@@ -19,7 +19,7 @@ func TestOrderOfColdDevices(t *testing.T) {
 		r := newRoom(t, 1<<20)
 		r.serial = math.MaxUint32 - 2 // the serial numbers wrap around
 		for word := range strings.FieldsSeq(c.come) {
-			r.Add(Entry{Handle: uint32(word[1]), Tenant: word[:1], Cold: word[2:] == "*", Urgent: word[2:] == "!", Record: []byte(word)})
+			r.Add(WaitingEntry{Handle: uint32(word[1]), Tenant: word[:1], Cold: word[2:] == "*", Urgent: word[2:] == "!", Record: []byte(word)})
 		}
 		r.Warmed(func(handle uint32) bool { return strings.ContainsRune(c.warmed, rune(handle)) })
 		if got := strings.Join(drain(r), " "); got != c.leave {
@@ -30,7 +30,7 @@ func TestOrderOfColdDevices(t *testing.T) {
 
 func TestColdDevicesExpire(t *testing.T) {
 	r := newRoom(t, 1<<20)
-	r.Add(Entry{Handle: 1, Cold: true, Record: []byte("a")})
+	r.Add(WaitingEntry{Handle: 1, Cold: true, Record: []byte("a")})
 	if r.HasWarm() {
 		t.Error("a cold device counts as warm")
 	}

@@ -1,17 +1,4 @@
-// Package waitingroom implements the overload queue, which holds the datagrams that a node cannot
-// process yet.
-//
-//	tenant A  urgent  ─ ○
-//	          crowded ─ ○
-//	          usual   ─ ○ ─ ○ ─ ○ ─ ○      ○ is a place: the datagrams of one device, oldest first
-//	          cold    ─ ○ ─ ○
-//	tenant B  usual   ─ ○ ─ ○
-//
-// Each waiting device has one place (a queue slot) in one of its tenant's lines. Tenants are served
-// round robin, and so are the lines of each tenant, except for the cold line, which comes last. All datagrams in a place leave together, so a
-// device's datagrams stay in order. Queued datagrams are never evicted: a full queue rejects new ones.
-// The package does not parse the datagrams, reads no clock and does no locking.
-package waitingroom
+package overload
 
 import "time"
 
@@ -33,9 +20,9 @@ const (
 // datagrams, so that they still fit when many of the tenant's devices wake at once.
 const tenantShare = 8
 
-// Room is the overload queue. It has one queue slot, called a place, for each waiting device. Devices
+// WaitingRoom is the overload queue. It has one queue slot, called a place, for each waiting device. Devices
 // are identified by their handles, and times are durations since an arbitrary fixed instant.
-type Room struct {
+type WaitingRoom struct {
 	cells     cells
 	places    map[uint32]place
 	turns     turns[*tenant]
@@ -54,8 +41,8 @@ type place struct {
 	line      uint8
 }
 
-// Entry is a datagram to be added to the overload queue.
-type Entry struct {
+// WaitingEntry is a datagram to be added to the overload queue.
+type WaitingEntry struct {
 	Handle uint32
 	Tenant string // used only if the device has no queue slot yet
 	Urgent bool   // moves the device's slot to the tenant's urgent line
@@ -67,34 +54,34 @@ type Entry struct {
 	Record  []byte // the datagram's data, which must not be empty; Add copies it
 }
 
-// New returns an overload queue with the given capacity in bytes. The capacity uses physical memory
+// NewWaitingRoom returns an overload queue with the given capacity in bytes. The capacity uses physical memory
 // only while it holds datagrams. The caller must close the Room.
-func New(bytes int) (*Room, error) {
+func NewWaitingRoom(bytes int) (*WaitingRoom, error) {
 	c, err := newCells(bytes)
-	return &Room{cells: c}, err
+	return &WaitingRoom{cells: c}, err
 }
 
 // Close releases the queue's memory.
-func (r *Room) Close() { r.cells.close() }
+func (r *WaitingRoom) Close() { r.cells.close() }
 
 // Devices returns the number of devices that have queued datagrams.
-func (r *Room) Devices() int { return len(r.places) }
+func (r *WaitingRoom) Devices() int { return len(r.places) }
 
 // Datagrams returns the total number of queued datagrams.
-func (r *Room) Datagrams() int { return r.datagrams }
+func (r *WaitingRoom) Datagrams() int { return r.datagrams }
 
 // Bytes returns the amount of memory that the queued datagrams occupy.
-func (r *Room) Bytes() int { return r.cells.used * cellSize }
+func (r *WaitingRoom) Bytes() int { return r.cells.used * cellSize }
 
 // Has reports whether the device with the given handle has queued datagrams.
-func (r *Room) Has(handle uint32) bool {
+func (r *WaitingRoom) Has(handle uint32) bool {
 	_, found := r.places[handle]
 	return found
 }
 
 // Add appends the entry's record to its device's queue slot, creating the slot if necessary. It returns
 // false, and drops the record, if the slot or the tenant's share of the memory is full.
-func (r *Room) Add(e Entry) bool {
+func (r *WaitingRoom) Add(e WaitingEntry) bool {
 	p, found := r.places[e.Handle]
 	if !found {
 		r.serial++
@@ -139,7 +126,7 @@ func (r *Room) Add(e Entry) bool {
 
 // putInLine stores a device's queue slot p, and appends it to one of its tenant's waiting lines. It also adds
 // that line and the tenant to the round-robin schedule, as far as the line takes part in it.
-func (r *Room) putInLine(handle uint32, p place, line uint8) {
+func (r *WaitingRoom) putInLine(handle uint32, p place, line uint8) {
 	p.line = line
 	r.places[handle] = p
 	t := r.byIndex[p.tenant]
@@ -154,7 +141,7 @@ func (r *Room) putInLine(handle uint32, p place, line uint8) {
 }
 
 // tenantIndex returns the index of the named tenant in r.byIndex, adding the tenant if necessary.
-func (r *Room) tenantIndex(name string) uint32 {
+func (r *WaitingRoom) tenantIndex(name string) uint32 {
 	if r.places == nil {
 		r.places = map[uint32]place{}
 		r.tenants = map[string]*tenant{}
@@ -170,7 +157,7 @@ func (r *Room) tenantIndex(name string) uint32 {
 
 // Advance gives priority to the waiting devices that the predicate selects, by moving their queued datagrams
 // to the urgent line. This also releases datagrams that were being held back.
-func (r *Room) Advance(which func(handle uint32) bool) {
+func (r *WaitingRoom) Advance(which func(handle uint32) bool) {
 	for handle, p := range r.places {
 		if p.line != urgent && which(handle) {
 			r.putInLine(handle, p, urgent)
@@ -180,7 +167,7 @@ func (r *Room) Advance(which func(handle uint32) bool) {
 
 // Handles returns, in random order, the handles of the devices that have queued datagrams and that the
 // predicate selects.
-func (r *Room) Handles(which func(handle uint32) bool) (handles []uint32) {
+func (r *WaitingRoom) Handles(which func(handle uint32) bool) (handles []uint32) {
 	for handle := range r.places {
 		if which(handle) {
 			handles = append(handles, handle)
@@ -191,11 +178,11 @@ func (r *Room) Handles(which func(handle uint32) bool) (handles []uint32) {
 
 // HasTurns reports whether Next may find a device to serve. If it returns false, Next is certain to
 // find none.
-func (r *Room) HasTurns() bool { return len(r.turns.order) > 0 }
+func (r *WaitingRoom) HasTurns() bool { return len(r.turns.order) > 0 }
 
 // Next dequeues all datagrams of the next device in round-robin order, and appends their records to dst. It
 // returns dst unchanged if no device can be served.
-func (r *Room) Next(dst []byte) []byte {
+func (r *WaitingRoom) Next(dst []byte) []byte {
 	for {
 		t, found := r.turns.next()
 		if !found {
@@ -215,7 +202,7 @@ func (r *Room) Next(dst []byte) []byte {
 
 // Take dequeues all datagrams of the given device, ignoring the round-robin order, and appends their records
 // to dst. It returns dst unchanged if the device has no queued datagrams.
-func (r *Room) Take(dst []byte, handle uint32) []byte {
+func (r *WaitingRoom) Take(dst []byte, handle uint32) []byte {
 	p, found := r.places[handle]
 	if found {
 		dst = r.cells.read(dst, p.chain)
@@ -226,7 +213,7 @@ func (r *Room) Take(dst []byte, handle uint32) []byte {
 
 // Expire drops the queue slots that have waited longer than MaxWait. It returns the number of dropped
 // datagrams, and the longest waiting time among the slots that remain at the heads of the lines.
-func (r *Room) Expire(now time.Duration) (dropped int, longest time.Duration) {
+func (r *WaitingRoom) Expire(now time.Duration) (dropped int, longest time.Duration) {
 	for _, t := range r.byIndex {
 		for i := range t.lines {
 			for l := &t.lines[i]; !l.empty(); l.pop() {
@@ -245,20 +232,20 @@ func (r *Room) Expire(now time.Duration) (dropped int, longest time.Duration) {
 	return dropped, longest
 }
 
-func (r *Room) placeOf(t ticket) (p place, valid bool) {
+func (r *WaitingRoom) placeOf(t ticket) (p place, valid bool) {
 	p, found := r.places[t.handle]
 	return p, found && p.serial == t.serial
 }
 
 // remove deletes a device's queue slot and frees its cells. After the last slot is removed, it discards
 // the maps as well, because Go maps never shrink.
-func (r *Room) remove(handle uint32, p place) {
+func (r *WaitingRoom) remove(handle uint32, p place) {
 	delete(r.places, handle)
 	r.cells.free(p.chain)
 	r.byIndex[p.tenant].bytes -= cellsFor(int(p.size)) * cellSize
 	r.datagrams -= int(p.datagrams)
 	if len(r.places) == 0 {
 		r.cells.reset()
-		*r = Room{cells: r.cells}
+		*r = WaitingRoom{cells: r.cells}
 	}
 }
