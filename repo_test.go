@@ -95,7 +95,7 @@ func TestImportDiamond(t *testing.T) {
 		// Its benchmark measures a node as a process, against the echo.
 		"node/transport/download": {"bench/device/secure", "bench/server", "bench/echo"},
 		// So are its DTLS sessions and bootstraps.
-		"node/app": {"bench/device", "bench/load", "bench/api/provision"},
+		"node/app": {"bench/device", "bench/load", "bench/api"},
 		// And its firmware updates.
 		"node/test/updates": {"bench/api", "bench/device", "bench/server/nodes", "bench/server"},
 		// And its campaigns.
@@ -103,7 +103,7 @@ func TestImportDiamond(t *testing.T) {
 		// The goals of data out are measured with nodes as processes.
 		"node/service/dataout/dataouttest": {"bench/api", "bench/chaos", "bench/load", "bench/server"},
 		// So is a store that has aged.
-		"node/test/agedtest": {"bench/api", "bench/load", "bench/api/provision", "bench/server"},
+		"node/test/agedtest": {"bench/api", "bench/load", "bench/api", "bench/server"},
 		// Its cases must find the faults of simulated devices.
 		"node/cli/devicecheck": {"bench/device"},
 		// Pages show simulated devices.

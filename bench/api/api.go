@@ -1,4 +1,3 @@
-// Package api asks a server's HTTP API what drivers of devices need to know.
 package api
 
 import (

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"dormouse/bench/api"
-	"dormouse/bench/api/provision"
 	"dormouse/bench/chaos/history"
 	"dormouse/bench/chaos/swarm"
 	"dormouse/bench/device/secure"
@@ -98,7 +97,7 @@ func (r *run) setup(ctx context.Context) (targets []target, err error) {
 	ctx, cancel := context.WithTimeout(ctx, setupPatience)
 	defer cancel()
 	list := r.swarm.Credentials()
-	if err := provision.Post(ctx, r.cluster.api(0), len(list), func(i int) secure.Credential { return list[i] }); err != nil {
+	if err := api.PostCredentials(ctx, r.cluster.api(0), len(list), func(i int) secure.Credential { return list[i] }); err != nil {
 		return nil, err
 	}
 	if err := r.swarm.Setup(ctx); err != nil {

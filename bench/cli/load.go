@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/bench/api/provision"
+	"dormouse/bench/api"
 	"dormouse/bench/load"
 	"dormouse/bench/server"
 )
@@ -235,7 +235,7 @@ func (f *loadFlags) shake(ctx context.Context, g *load.Generator, meter server.M
 		return nil
 	}
 	if f.provision {
-		if err := provision.Post(ctx, f.api, f.options.Devices, g.Credential); err != nil {
+		if err := api.PostCredentials(ctx, f.api, f.options.Devices, g.Credential); err != nil {
 			return err
 		}
 	}

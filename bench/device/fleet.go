@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/bench/api/provision"
+	"dormouse/bench/api"
 	"dormouse/bench/device/secure"
 )
 
@@ -64,19 +64,19 @@ func RunFleet(ctx context.Context, o FleetOptions, out io.Writer) (err error) {
 	case o.Security.Certificates != nil:
 		security, certificates := *o.Security, *o.Security.Certificates // the caller's stay as they are
 		o.Security, security.Certificates = &security, &certificates
-		undo, failed := provision.Complete(ctx, o.Provision, &certificates)
+		undo, failed := api.CompleteCertificates(ctx, o.Provision, &certificates)
 		if failed != nil {
 			return failed
 		}
 		defer func() { err = errors.Join(err, undo()) }()
 		if o.Provision != "" {
-			if err := provision.RegisterX509(ctx, o.Provision, o.N, o.endpoint); err != nil {
+			if err := api.RegisterX509(ctx, o.Provision, o.N, o.endpoint); err != nil {
 				return err
 			}
 		}
 	case o.Provision != "":
 		of := func(i int) secure.Credential { return o.Security.Of(o.endpoint(i)) }
-		if err := provision.Post(ctx, o.Provision, o.N, of); err != nil {
+		if err := api.PostCredentials(ctx, o.Provision, o.N, of); err != nil {
 			return err
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"testing"
 
-	"dormouse/bench/api/provision"
+	"dormouse/bench/api"
 	"dormouse/bench/crowd"
 	"dormouse/bench/server/servertest"
 )
@@ -103,7 +103,7 @@ func openSeveral(t *testing.T, a, b *servertest.Server, o Options) *Generator {
 		}
 	})
 	for _, s := range []*servertest.Server{a, b} {
-		if err := provision.Post(t.Context(), s.API(), o.Devices, g.Credential); err != nil {
+		if err := api.PostCredentials(t.Context(), s.API(), o.Devices, g.Credential); err != nil {
 			t.Fatal(err)
 		}
 	}

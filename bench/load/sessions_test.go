@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/bench/api/provision"
+	"dormouse/bench/api"
 	"dormouse/bench/device/secure"
 	"dormouse/bench/server/servertest"
 	"dormouse/codec/dtlsrec"
@@ -30,7 +30,7 @@ func openSecure(t *testing.T, o Options) (*Generator, *servertest.Server) {
 			t.Error(err)
 		}
 	})
-	if err := provision.Post(t.Context(), s.API(), o.Devices, g.Credential); err != nil {
+	if err := api.PostCredentials(t.Context(), s.API(), o.Devices, g.Credential); err != nil {
 		t.Fatal(err)
 	}
 	return g, s

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"dormouse/bench/api"
-	"dormouse/bench/api/provision"
 	"dormouse/bench/load"
 	"dormouse/bench/server/nodes"
 	"dormouse/internal/util/timing"
@@ -107,7 +106,7 @@ func (f *fleet) join(ctx context.Context, count int) (err error) {
 	if err := f.configure(ctx); err != nil {
 		return err
 	}
-	if err := provision.Post(ctx, f.base(), f.size, f.devices.Credential); err != nil {
+	if err := api.PostCredentials(ctx, f.base(), f.size, f.devices.Credential); err != nil {
 		return err
 	}
 	for from := 0; from < f.size; from += joinBatch {

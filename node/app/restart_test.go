@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"dormouse/bench/api/provision"
+	"dormouse/bench/api"
 	"dormouse/bench/device/secure"
 	"dormouse/bench/load"
 	"dormouse/codec/platform"
@@ -28,8 +28,8 @@ func TestRestart(t *testing.T) {
 	t.Setenv(auditVariable, log)
 	p := must[*process](t)(launch(t, data))
 	t.Cleanup(func() { check(t, p.stop()) })
-	api := apptest.NewAPI(p.http)
-	defer api.Close()
+	caller := apptest.NewAPI(p.http)
+	defer caller.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), within)
 	defer cancel()
 
@@ -37,13 +37,13 @@ func TestRestart(t *testing.T) {
 		Target: p.coaps, Devices: devices, Security: &load.Security{ClassicEvery: 2},
 	}))
 	defer g.Close()
-	check(t, provision.Post(ctx, api.Base, devices, g.Credential))
+	check(t, api.PostCredentials(ctx, caller.Base, devices, g.Credential))
 	must[load.Result](t)(g.Handshake(ctx, 0, devices, 64))
 	must[load.Result](t)(g.Register(ctx, 0, devices, 256))
 	mice := []*mouse{
-		newMouse(t, api, p.coaps, "mouse-cid", secure.Options{}),
-		newMouse(t, api, p.coaps, "mouse-own-cid", secure.Options{CIDLength: 4}),
-		newMouse(t, api, p.coaps, "mouse-classic", secure.Options{NoCID: true}),
+		newMouse(t, caller, p.coaps, "mouse-cid", secure.Options{}),
+		newMouse(t, caller, p.coaps, "mouse-own-cid", secure.Options{CIDLength: 4}),
+		newMouse(t, caller, p.coaps, "mouse-classic", secure.Options{NoCID: true}),
 	}
 	for _, m := range mice {
 		check(t, m.register("at=0")) // it listens always
@@ -53,7 +53,7 @@ func TestRestart(t *testing.T) {
 		check(t, p.kill())
 		p = relaunch(t, data, p.addresses())
 		for _, m := range mice {
-			check(t, reach(api, m, fmt.Sprintf("read /3/0/%d", k)))
+			check(t, reach(caller, m, fmt.Sprintf("read /3/0/%d", k)))
 			check(t, m.update())
 		}
 		r := must[load.Result](t)(g.Once(ctx, load.Update, 0, devices, 256))

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/bench/api/provision"
+	"dormouse/bench/api"
 	"dormouse/bench/chaos/history"
 	"dormouse/bench/crowd"
 	"dormouse/bench/device/secure"
@@ -133,7 +133,7 @@ func TestAgainstAServer(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	list := s.Credentials()
-	if err := provision.Post(ctx, server.API(), len(list), func(i int) secure.Credential { return list[i] }); err != nil {
+	if err := api.PostCredentials(ctx, server.API(), len(list), func(i int) secure.Credential { return list[i] }); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.Setup(ctx); err != nil {

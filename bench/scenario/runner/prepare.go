@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"dormouse/bench/api"
-	"dormouse/bench/api/provision"
 	"dormouse/bench/crowd"
 	"dormouse/bench/device/secure"
 	"dormouse/bench/scenario"
@@ -108,7 +107,7 @@ func (r *run) prepareCertificates(ctx context.Context) (removeCA func(), err err
 	if r.Certificates != nil {
 		*r.naming.Certificates = *r.Certificates
 	}
-	undo, err := provision.Complete(ctx, r.API, r.naming.Certificates)
+	undo, err := api.CompleteCertificates(ctx, r.API, r.naming.Certificates)
 	return func() {
 		if err := undo(); err != nil {
 			fmt.Fprintln(r.Live.To, err)
@@ -132,14 +131,14 @@ func (r *run) provision(ctx context.Context) error {
 		}
 		if g.Security.UsesCertificates() {
 			fmt.Fprintf(r.Live.To, "registering the %d devices of group %s\n", g.Devices, g.Name)
-			if err := provision.RegisterX509(ctx, r.API, g.Devices, func(n int) string { return r.naming.Endpoint(g, n) }); err != nil {
+			if err := api.RegisterX509(ctx, r.API, g.Devices, func(n int) string { return r.naming.Endpoint(g, n) }); err != nil {
 				return err
 			}
 			continue
 		}
 		fmt.Fprintf(r.Live.To, "uploading the %d keys of group %s\n", g.Devices, g.Name)
 		key := func(n int) secure.Credential { return r.Credentials.Of(r.naming.Endpoint(g, n)) }
-		if err := provision.Post(ctx, r.API, g.Devices, key); err != nil {
+		if err := api.PostCredentials(ctx, r.API, g.Devices, key); err != nil {
 			return err
 		}
 	}

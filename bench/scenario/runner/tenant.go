@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"dormouse/bench/api"
-	"dormouse/bench/api/provision"
 	"dormouse/bench/scenario"
 )
 
@@ -37,5 +36,5 @@ func (r *run) prepareTenant(ctx context.Context, g *scenario.Group) (context.Con
 		return ctx, nil
 	}
 	fmt.Fprintf(r.Live.To, "registering the %d devices of group %s\n", g.Devices, g.Name)
-	return ctx, provision.RegisterPlain(ctx, r.API, g.Devices, func(n int) string { return r.naming.Endpoint(g, n) })
+	return ctx, api.RegisterPlain(ctx, r.API, g.Devices, func(n int) string { return r.naming.Endpoint(g, n) })
 }

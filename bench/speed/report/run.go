@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"dormouse/bench/api/provision"
+	"dormouse/bench/api"
 	"dormouse/bench/echo"
 	"dormouse/bench/load"
 	"dormouse/bench/server"
@@ -88,7 +88,7 @@ func (r *runner) with(ctx context.Context, s setup, f func(*server.Process, *loa
 	}
 	defer func() { err = errors.Join(err, g.Close()) }()
 	if s.dtls {
-		if err := provision.Post(ctx, p.API(), s.devices, g.Credential); err != nil {
+		if err := api.PostCredentials(ctx, p.API(), s.devices, g.Credential); err != nil {
 			return err
 		}
 	}

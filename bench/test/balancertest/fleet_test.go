@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"dormouse/bench/api"
-	"dormouse/bench/api/provision"
 	"dormouse/bench/chaos/history"
 	"dormouse/bench/chaos/swarm"
 	"dormouse/bench/device/coapstream"
@@ -57,7 +56,7 @@ func (c *cluster) startFleet() *fleet {
 	check(c.t, err)
 	c.t.Cleanup(func() { f.stop(); check(c.t, s.Close()) })
 	credentials := s.Credentials()
-	check(c.t, provision.Post(ctx, base, dtlsDevices, func(i int) secure.Credential { return credentials[i] }))
+	check(c.t, api.PostCredentials(ctx, base, dtlsDevices, func(i int) secure.Credential { return credentials[i] }))
 	for i := range dtlsDevices {
 		f.names = append(f.names, s.Endpoint(i))
 	}
@@ -68,10 +67,10 @@ func (c *cluster) startFleet() *fleet {
 	})
 
 	var certificates secure.Certificates
-	_, err = provision.Complete(ctx, base, &certificates)
+	_, err = api.CompleteCertificates(ctx, base, &certificates)
 	check(c.t, err)
 	tlsName := func(i int) string { return fmt.Sprint("tls-", i) }
-	check(c.t, provision.RegisterX509(ctx, base, streamDevices, tlsName))
+	check(c.t, api.RegisterX509(ctx, base, streamDevices, tlsName))
 	connect := func(name string, o coapstream.Options) {
 		o.Goroutines = &running
 		d := &streamDevice{name: name, number: uint32(len(f.names)), log: f.log}

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/bench/api/provision"
+	"dormouse/bench/api"
 	"dormouse/bench/chaos/lab"
 	"dormouse/bench/chaos/lab/labtest"
 	"dormouse/bench/device/secure"
@@ -83,7 +83,7 @@ func (b balancer) connectSecurely() (devices []*device) {
 		name := fmt.Sprint("secure-", i)
 		return secure.Credential{Endpoint: name, Identity: name, Key: secure.DeriveKey("test", name)}
 	}
-	check(b.t, provision.Post(b.t.Context(), b.nodes[0].API(), deviceCount, credential))
+	check(b.t, api.PostCredentials(b.t.Context(), b.nodes[0].API(), deviceCount, credential))
 	for i := range deviceCount {
 		c := credential(i)
 		tunnel := securetest.Tunnel(b.t, publicCoAPS, secure.Options{Identity: c.Identity, Key: c.Key, NoCID: true})

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"dormouse/bench/api"
-	"dormouse/bench/api/provision"
 	"dormouse/bench/load"
 	"dormouse/bench/server"
 	"dormouse/codec/lwm2m"
@@ -92,7 +91,7 @@ func (n *node) join(size int, dtls bool) {
 	n.t.Cleanup(func() { check(n.t, devices.Close()) })
 	n.devices, n.size = devices, size
 	if dtls {
-		check(n.t, provision.Post(n.t.Context(), n.API(), size, devices.Credential))
+		check(n.t, api.PostCredentials(n.t.Context(), n.API(), size, devices.Credential))
 	}
 	for from := 0; from < size; from += joinBatch {
 		to := min(from+joinBatch, size)

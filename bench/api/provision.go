@@ -1,6 +1,4 @@
-// Package provision tells a server the credentials of devices before they come,
-// through its API.
-package provision
+package api
 
 import (
 	"bytes"
@@ -12,29 +10,28 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/bench/api"
 	"dormouse/bench/device/secure"
 	"dormouse/codec/platform"
 	"dormouse/internal/util/timing"
 )
 
 const (
-	workers    = 128 // requests at the same time: a server commits together what comes together
-	timeout    = 30 * time.Second
-	maxRefusal = 200 // bytes of an answer that are shown
+	provisionWorkers = 128 // requests at the same time: a server commits together what comes together
+	provisionTimeout = 30 * time.Second
+	maxRefusal       = 200 // bytes of an answer that are shown
 
 	// A cluster answers 503 while a shard changes its leader. The waits between tries double.
 	firstWait, longestWait = 50 * time.Millisecond, 30 * time.Second
 )
 
-var client = &http.Client{Timeout: timeout, Transport: &http.Transport{MaxIdleConnsPerHost: workers}}
+var provisionClient = &http.Client{Timeout: provisionTimeout, Transport: &http.Transport{MaxIdleConnsPerHost: provisionWorkers}}
 
-// Post posts the credentials of n devices to the API at base
+// PostCredentials posts the credentials of n devices to the API at base
 // ("http://127.0.0.1:8080"). Those that the server has already change nothing;
 // where it has others of the same name or identity, and for all else that is no
 // success, the first error ends it.
 // A 503 is tried again for about a minute. It names no key.
-func Post(ctx context.Context, base string, n int, of func(i int) secure.Credential) error {
+func PostCredentials(ctx context.Context, base string, n int, of func(i int) secure.Credential) error {
 	url := strings.TrimSuffix(base, "/") + platform.CredentialsPath
 	return forEach(ctx, n, func(ctx context.Context, i int) error {
 		c := of(i)
@@ -57,7 +54,7 @@ func forEach(ctx context.Context, n int, do func(ctx context.Context, i int) err
 	defer cancel(nil)
 	next := make(chan int)
 	var running sync.WaitGroup
-	for range min(workers, n) {
+	for range min(provisionWorkers, n) {
 		running.Go(func() {
 			for i := range next {
 				if err := do(ctx, i); err != nil {
@@ -80,8 +77,8 @@ func post(ctx context.Context, url, endpoint string, body []byte) (status int, e
 		return 0, fmt.Errorf("provision: cannot upload the key of %s: %w", endpoint, err)
 	}
 	r.Header.Set("Content-Type", "application/json")
-	api.Authorize(r)
-	answer, err := client.Do(r)
+	Authorize(r)
+	answer, err := provisionClient.Do(r)
 	if err != nil {
 		return 0, fmt.Errorf("provision: cannot upload the key of %s: %w", endpoint, err)
 	}

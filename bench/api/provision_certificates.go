@@ -1,4 +1,4 @@
-package provision
+package api
 
 import (
 	"cmp"
@@ -11,7 +11,6 @@ import (
 	"net/url"
 	"strings"
 
-	"dormouse/bench/api"
 	"dormouse/bench/device/secure"
 	"dormouse/codec/platform"
 	"dormouse/internal/util/pemfile"
@@ -19,10 +18,10 @@ import (
 
 const serverCertificatesPath = "/service/lwm2m-agent/serverCertificates"
 
-// Complete fills in what c lacks, with the API at base ("" for none). Devices without anchors get
+// CompleteCertificates fills in what c lacks, with the API at base ("" for none). Devices without anchors get
 // the servers' certificates. Devices without a certificate or a CA get a new CA, which the
 // caller's tenant trusts until undo is called.
-func Complete(ctx context.Context, base string, c *secure.Certificates) (undo func() error, err error) {
+func CompleteCertificates(ctx context.Context, base string, c *secure.Certificates) (undo func() error, err error) {
 	base = strings.TrimSuffix(base, "/")
 	needsCA := c.Given == nil && c.Authority == nil
 	switch {
@@ -45,7 +44,7 @@ func Complete(ctx context.Context, base string, c *secure.Certificates) (undo fu
 		return nil, fmt.Errorf("provision: cannot add a trusted CA to the server: %w", err)
 	}
 	return func() error {
-		if _, err := api.Call(context.WithoutCancel(ctx), http.MethodDelete, address, nil); err != nil {
+		if _, err := Call(context.WithoutCancel(ctx), http.MethodDelete, address, nil); err != nil {
 			return fmt.Errorf("provision: cannot remove the CA %q: %w", c.Authority.Certificate.Subject.CommonName, err)
 		}
 		return nil
@@ -83,7 +82,7 @@ func trust(ctx context.Context, base string, ca *x509.Certificate) (string, erro
 }
 
 func callJSON(ctx context.Context, method, address string, body []byte, answer any) error {
-	b, err := api.Call(ctx, method, address, body)
+	b, err := Call(ctx, method, address, body)
 	if err != nil {
 		return err
 	}

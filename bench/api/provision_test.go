@@ -1,4 +1,4 @@
-package provision_test
+package api_test
 
 import (
 	"context"
@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/bench/api/provision"
+	"dormouse/bench/api"
 	"dormouse/bench/device/secure"
 	"dormouse/bench/server/servertest"
 )
@@ -42,24 +42,24 @@ func TestPost(t *testing.T) {
 	s := listen(t)
 	good := secure.Credentials{Seed: "a"}
 	for range 2 {
-		if err := provision.Post(t.Context(), s.API()+"/", 100, of(good)); err != nil {
+		if err := api.PostCredentials(t.Context(), s.API()+"/", 100, of(good)); err != nil {
 			t.Fatal(err)
 		}
 	}
 	key := "0123456789abcdef"
-	err := provision.Post(t.Context(), s.API(), 100, of(secure.Credentials{Key: []byte(key)}))
+	err := api.PostCredentials(t.Context(), s.API(), 100, of(secure.Credentials{Key: []byte(key)}))
 	if err == nil || !strings.Contains(err.Error(), "409") || strings.Contains(err.Error(), key) {
 		t.Errorf("another key: %v", err)
 	}
-	if err := provision.Post(t.Context(), s.API()+"/nowhere", 1, of(good)); err == nil || !strings.Contains(err.Error(), "404") {
+	if err := api.PostCredentials(t.Context(), s.API()+"/nowhere", 1, of(good)); err == nil || !strings.Contains(err.Error(), "404") {
 		t.Errorf("no API: %v", err)
 	}
-	if err := provision.Post(t.Context(), "::", 1, of(good)); err == nil {
+	if err := api.PostCredentials(t.Context(), "::", 1, of(good)); err == nil {
 		t.Error("no address")
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Nanosecond)
 	defer cancel()
-	if err := provision.Post(ctx, s.API(), 100, of(good)); !errors.Is(err, context.DeadlineExceeded) {
+	if err := api.PostCredentials(ctx, s.API(), 100, of(good)); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("without time: %v", err)
 	}
 }
@@ -72,7 +72,7 @@ func TestPostTriesAgainAfter503(t *testing.T) {
 		}
 	}))
 	defer server.Close()
-	err := provision.Post(t.Context(), server.URL, 1, of(secure.Credentials{}))
+	err := api.PostCredentials(t.Context(), server.URL, 1, of(secure.Credentials{}))
 	if err != nil || tries.Load() != 2 {
 		t.Errorf("%d tries: %v", tries.Load(), err)
 	}
