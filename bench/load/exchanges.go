@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/bench/crowd"
-	"dormouse/bench/crowd/wheel"
 	"dormouse/codec/coap"
 )
 
@@ -48,7 +47,7 @@ type exchanges struct {
 
 	slots []slot
 	free  []int32
-	wheel *wheel.Wheel
+	wheel *crowd.Wheel
 	out   []datagram
 	m     coap.Message
 	from  crowd.Server // of the message that is being taken
@@ -63,7 +62,7 @@ type exchanges struct {
 // newExchanges are none yet, and n at most.
 func newExchanges(now time.Time, kind Kind, n int, f *fleet, w *writer, t *tally) *exchanges {
 	e := &exchanges{
-		kind: kind, fleet: f, writer: w, tally: t, wheel: wheel.New(now),
+		kind: kind, fleet: f, writer: w, tally: t, wheel: crowd.NewWheel(now),
 		random: rand.New(rand.NewPCG(w.options.Seed, 2)),
 		slots:  make([]slot, n), free: make([]int32, 0, n),
 		failed: func(uint32, coap.Code) {},
@@ -98,7 +97,7 @@ func (e *exchanges) begin(now, due time.Time, device uint32) {
 	}
 	e.fleet.devices[device].slot = i
 	s.wait = time.Duration(float64(ackTimeout) * (1 + e.random.Float64()*(ackRandomFactor-1)))
-	e.wheel.Add(now, s.wait, wheel.Alarm{Slot: i, Number: s.number})
+	e.wheel.Add(now, s.wait, crowd.Alarm{Slot: i, Number: s.number})
 	s.server = e.route.first(device)
 	e.out = append(e.out, datagram{From: e.fleet.source(device), To: s.server, Payload: s.datagram})
 	e.tally.begun++
@@ -106,7 +105,7 @@ func (e *exchanges) begin(now, due time.Time, device uint32) {
 
 // tick repeats what was not acknowledged, and gives up after the last time.
 func (e *exchanges) tick(now time.Time) {
-	e.wheel.Advance(now, func(a wheel.Alarm) {
+	e.wheel.Advance(now, func(a crowd.Alarm) {
 		s := &e.slots[a.Slot]
 		switch {
 		case !s.busy || s.number != a.Number:
@@ -162,7 +161,7 @@ func (e *exchanges) empty(now time.Time, to source) {
 	case e.m.Type == coap.Acknowledgement:
 		s.acked = true
 		s.number++ // silences the alarm; the token is compared without it, see response
-		e.wheel.Add(now, min(responseTimeout, wheel.Span), wheel.Alarm{Slot: i, Number: s.number})
+		e.wheel.Add(now, min(responseTimeout, crowd.WheelSpan), crowd.Alarm{Slot: i, Number: s.number})
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/bench/crowd/wheel"
+	"dormouse/bench/crowd"
 	"dormouse/codec/coap"
 	"dormouse/internal/testkit/suite"
 )
@@ -124,7 +124,7 @@ func TestRepetition(t *testing.T) {
 		first := r.start(0)
 		var at []time.Duration
 		for r.inFlight() > 0 && r.now.Before(zero.Add(2*time.Minute)) {
-			r.now = r.now.Add(wheel.Step)
+			r.now = r.now.Add(crowd.WheelStep)
 			r.tick(r.now)
 			for _, m := range r.sent() {
 				if m.MessageID != first.MessageID || !m.Is(first.Token) || m.Path() != first.Path() {
@@ -141,7 +141,7 @@ func TestRepetition(t *testing.T) {
 		for i, when := range at {
 			gap := when - last
 			low, high := ackTimeout<<i, time.Duration(float64(ackTimeout)*ackRandomFactor)<<i
-			if gap < low || gap > high+2*wheel.Step || i > 0 && (gap < 2*wait-4*wheel.Step || gap > 2*wait+4*wheel.Step) {
+			if gap < low || gap > high+2*crowd.WheelStep || i > 0 && (gap < 2*wait-4*crowd.WheelStep || gap > 2*wait+4*crowd.WheelStep) {
 				t.Errorf("seed %d: gap %d is %v, want %v to %v and twice %v", seed, i, gap, low, high, wait)
 			}
 			wait, last = gap, when

@@ -6,7 +6,6 @@ import (
 
 	"dormouse/bench/chaos/history"
 	"dormouse/bench/crowd"
-	"dormouse/bench/crowd/wheel"
 	"dormouse/codec/coap"
 )
 
@@ -35,13 +34,13 @@ type slot struct {
 }
 
 type exchanges struct {
-	wheel *wheel.Wheel
+	wheel *crowd.Wheel
 	slots []slot
 	spare []int32 // places in slots
 	m     coap.Message
 }
 
-func newExchanges(w *wheel.Wheel) exchanges { return exchanges{wheel: w} }
+func newExchanges(w *crowd.Wheel) exchanges { return exchanges{wheel: w} }
 
 // busy is how many exchanges and handshakes are under way.
 func (s *Swarm) busy() int { return len(s.slots) - len(s.spare) + len(s.shaking) }
@@ -83,12 +82,12 @@ func (s *Swarm) try(now time.Time, at int32) {
 	s.counts.Tries++
 	s.noteValue(now, history.ValueSent, x)
 	s.out = append(s.out, crowd.Datagram{From: s.source(x.device), To: s.server(x.device, x.node), Payload: x.datagram})
-	s.wheel.Add(now, x.wait, wheel.Alarm{Slot: at, Number: x.number})
+	s.wheel.Add(now, x.wait, crowd.Alarm{Slot: at, Number: x.number})
 }
 
 // tick repeats what was not answered.
 func (s *Swarm) tick(now time.Time) {
-	s.wheel.Advance(now, func(a wheel.Alarm) {
+	s.wheel.Advance(now, func(a crowd.Alarm) {
 		x := &s.slots[a.Slot]
 		if !x.busy || x.number != a.Number {
 			return
@@ -175,7 +174,7 @@ func (s *Swarm) empty(now time.Time, from crowd.Server, i uint32) {
 	default:
 		x.acked = true
 		x.number++ // silences the alarm; see response
-		s.wheel.Add(now, separateAfter, wheel.Alarm{Slot: at, Number: x.number})
+		s.wheel.Add(now, separateAfter, crowd.Alarm{Slot: at, Number: x.number})
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 
 	"dormouse/bench/chaos/history"
 	"dormouse/bench/crowd"
-	"dormouse/bench/crowd/wheel"
 	"dormouse/bench/device/secure"
 )
 
@@ -80,7 +79,7 @@ func Open(o Options) (*Swarm, error) {
 	for i := range s.devices {
 		s.devices[i].slot, s.devices[i].mid = free, uint16(s.random.Uint32())
 	}
-	s.exchanges = newExchanges(wheel.New(time.Now()))
+	s.exchanges = newExchanges(crowd.NewWheel(time.Now()))
 	s.shaker = newShaker()
 	return s, nil
 }

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"dormouse/bench/crowd"
-	"dormouse/bench/crowd/wheel"
 	"dormouse/bench/device/secure"
 	"dormouse/bench/scenario"
 	"dormouse/bench/scenario/results"
@@ -46,7 +45,7 @@ type Fleet struct {
 	options  Options
 	recorder *results.Recorder
 	random   *rand.Rand
-	wheel    *wheel.Wheel
+	wheel    *crowd.Wheel
 	epoch    time.Time
 	now      time.Duration // since epoch, like all times in this package
 
@@ -94,7 +93,7 @@ type device struct {
 // New makes the devices. They do nothing before Begin.
 func New(now time.Time, s *scenario.Scenario, o Options, r *results.Recorder) *Fleet {
 	f := &Fleet{
-		options: o, recorder: r, random: rand.New(rand.NewPCG(o.Seed, 0)), wheel: wheel.New(now), epoch: now,
+		options: o, recorder: r, random: rand.New(rand.NewPCG(o.Seed, 0)), wheel: crowd.NewWheel(now), epoch: now,
 		devices: make([]device, 0, s.Devices()), updating: map[*device]bool{},
 	}
 	for _, described := range s.Groups {
@@ -133,7 +132,7 @@ func (f *Fleet) clock() time.Time { return f.epoch.Add(f.now) }
 // Tick does what is due, and returns how long nothing more will be.
 func (f *Fleet) Tick(now time.Time) (idle time.Duration) {
 	f.now = now.Sub(f.epoch)
-	f.wheel.Advance(now, func(a wheel.Alarm) {
+	f.wheel.Advance(now, func(a crowd.Alarm) {
 		if d := &f.devices[a.Slot]; d.alarm == a.Number && d.job != nil {
 			f.ring(d)
 		}
@@ -144,7 +143,7 @@ func (f *Fleet) Tick(now time.Time) (idle time.Duration) {
 	for _, g := range f.groups {
 		f.refresh(g)
 	}
-	idle = wheel.Step
+	idle = crowd.WheelStep
 	for _, s := range f.streams {
 		idle = min(idle, f.feed(s))
 	}

@@ -3,7 +3,7 @@ package virtual
 import (
 	"time"
 
-	"dormouse/bench/crowd/wheel"
+	"dormouse/bench/crowd"
 	"dormouse/bench/device/secure"
 	"dormouse/bench/scenario"
 	"dormouse/bench/scenario/results"
@@ -195,7 +195,7 @@ func (f *Fleet) record(j *job, failure string) {
 func (f *Fleet) arm(d *device, wait time.Duration) {
 	d.alarm++
 	d.job.deadline = f.now + wait
-	f.wheel.Add(f.clock(), wait, wheel.Alarm{Slot: d.index, Number: d.alarm})
+	f.wheel.Add(f.clock(), wait, crowd.Alarm{Slot: d.index, Number: d.alarm})
 }
 
 func (f *Fleet) ring(d *device) {

@@ -1,13 +1,12 @@
-// Package wheel tells thousands of exchanges when each of them is to be repeated.
-package wheel
+package crowd
 
 import "time"
 
-// Step is how exactly alarms are timed, Span the longest wait: more than the
+// WheelStep is how exactly alarms are timed, Span the longest wait: more than the
 // 48 s of a last repetition of CoAP. The repetitions of one step leave as a burst.
 const (
-	Step = 4 * time.Millisecond
-	Span = steps * Step
+	WheelStep = 4 * time.Millisecond
+	WheelSpan = steps * WheelStep
 
 	steps = 12_800
 )
@@ -29,12 +28,12 @@ type Wheel struct {
 	spare []Alarm
 }
 
-// New makes a wheel that begins to turn at a time.
-func New(epoch time.Time) *Wheel { return &Wheel{epoch: epoch} }
+// NewWheel makes a wheel that begins to turn at a time.
+func NewWheel(epoch time.Time) *Wheel { return &Wheel{epoch: epoch} }
 
 // Add sets an alarm at the first step that ends after a wait, at most the span.
 func (w *Wheel) Add(now time.Time, wait time.Duration, a Alarm) {
-	due := max(int64((now.Sub(w.epoch)+wait)/Step)+1, w.at)
+	due := max(int64((now.Sub(w.epoch)+wait)/WheelStep)+1, w.at)
 	due = min(due, w.at+steps-1)
 	w.lists[due%steps] = append(w.lists[due%steps], a)
 	w.set++
@@ -42,7 +41,7 @@ func (w *Wheel) Add(now time.Time, wait time.Duration, a Alarm) {
 
 // Advance calls f for all alarms up to now; f may set others.
 func (w *Wheel) Advance(now time.Time, f func(Alarm)) {
-	for last := int64(now.Sub(w.epoch) / Step); w.at <= last; {
+	for last := int64(now.Sub(w.epoch) / WheelStep); w.at <= last; {
 		if w.set == 0 {
 			w.at = last + 1
 			return
@@ -63,5 +62,5 @@ func (w *Wheel) Next() time.Time {
 	if w.set == 0 {
 		return time.Time{}
 	}
-	return w.epoch.Add(time.Duration(w.at) * Step)
+	return w.epoch.Add(time.Duration(w.at) * WheelStep)
 }

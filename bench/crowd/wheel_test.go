@@ -1,4 +1,4 @@
-package wheel
+package crowd
 
 import (
 	"math/rand/v2"
@@ -13,7 +13,7 @@ var zero = time.Unix(1_000_000, 0)
 func TestWheel(t *testing.T) {
 	const seed = 20
 	random := rand.New(rand.NewPCG(seed, 0))
-	w := New(zero)
+	w := NewWheel(zero)
 	due := map[Alarm]time.Time{}
 	now := zero
 	for n := uint32(0); n < 20_000 || len(due) > 0; {
@@ -33,7 +33,7 @@ func TestWheel(t *testing.T) {
 			if !set {
 				t.Fatalf("seed %d: %v goes off, but was not set or went off before", seed, a)
 			}
-			if at.After(now) || at.Before(before.Add(-Step)) {
+			if at.After(now) || at.Before(before.Add(-WheelStep)) {
 				t.Fatalf("seed %d: %v was due %v, between %v and %v", seed, a, at.Sub(zero), before.Sub(zero), now.Sub(zero))
 			}
 			delete(due, a)
@@ -50,11 +50,11 @@ func TestWheel(t *testing.T) {
 // A wait beyond the span is cut to it: an alarm that comes early is worse than
 // none only where it is believed, and no caller waits so long.
 func TestWheelSpan(t *testing.T) {
-	w := New(zero)
+	w := NewWheel(zero)
 	w.Add(zero, time.Hour, Alarm{1, 1})
-	span := Step * (steps - 1)
+	span := WheelStep * (steps - 1)
 	went := 0
-	w.Advance(zero.Add(span-Step), func(Alarm) { went++ })
+	w.Advance(zero.Add(span-WheelStep), func(Alarm) { went++ })
 	if went != 0 {
 		t.Error("it went off early")
 	}
@@ -67,11 +67,11 @@ func TestWheelSpan(t *testing.T) {
 // An alarm that is set while others go off, for the step that has just passed,
 // belongs to the next one.
 func TestWheelIsSetWhileItTurns(t *testing.T) {
-	w := New(zero)
+	w := NewWheel(zero)
 	w.Add(zero, 0, Alarm{1, 0})
 	var order []uint32
 	for step := range 5 {
-		now := zero.Add(time.Duration(step+1) * Step)
+		now := zero.Add(time.Duration(step+1) * WheelStep)
 		w.Advance(now, func(a Alarm) {
 			order = append(order, a.Number)
 			w.Add(now.Add(-time.Second), 0, Alarm{1, a.Number + 1})
