@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/bench/device/access"
-	"dormouse/bench/device/manner"
 	"dormouse/bench/device/objects"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -163,7 +162,7 @@ func (c *Client) inventory() []link.Discovered {
 // device stays for a while: its answer may be lost.
 func (c *Client) finishBootstrap(now time.Time) exchange.Answer {
 	_, found := c.server(now)
-	if !found || c.product.manner.QueueBinding == manner.RefusesQ && c.hasQueueBinding(now) {
+	if !found || c.product.manner.QueueBinding == RefusesQ && c.hasQueueBinding(now) {
 		return exchange.Answer{Code: coap.NotAcceptable}
 	}
 	if !c.enrolled {

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"dormouse/bench/device/access"
-	"dormouse/bench/device/manner"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
@@ -45,9 +44,9 @@ func (c *Client) createInstance(r request, nodes []lwm2m.Node, named bool) (id u
 			access.Create(c.tree, r.path, nodes, r.now)
 		}
 		return 0, m.CreateWithoutValues
-	case !empty && !named && inTLV && m.CreateWithoutID == manner.NeedsID:
+	case !empty && !named && inTLV && m.CreateWithoutID == NeedsID:
 		return 0, coap.NotImplemented
-	case !empty && !named && m.CreateWithoutID == manner.TakesZero:
+	case !empty && !named && m.CreateWithoutID == TakesZero:
 		if !inTLV {
 			return 0, coap.BadRequest
 		}

@@ -16,4 +16,15 @@
 // Send, block-wise transfer, queue mode.
 //
 // Options.Like gives a device the manners of a real client. A device has one server.
+//
+// The code in manner_clients.go and manner.go says in which ways real LwM2M clients differ from the simulated device:
+// their formats, bounds and habits. It is data only; package device acts on it.
+//
+// docs/simulated-clients.md names the version and the build of each client, and what is left out.
+//
+// The code in coapstream_conn.go and coapstream_translator.go connects a simulated device to a server by CoAP over TCP or TLS (RFC 8323).
+//
+// The simulated devices read and write datagrams. A Conn converts these to frames and back, drops retransmissions and
+// empty messages, and answers the server's signals. It does not reconnect. A device that opens a new Conn and retransmits
+// its request thereby sends the request again.
 package device

@@ -3,7 +3,6 @@ package device
 import (
 	"cmp"
 
-	"dormouse/bench/device/manner"
 	"dormouse/bench/device/objects"
 	"dormouse/codec/coap"
 	"dormouse/codec/content"
@@ -27,7 +26,7 @@ const (
 var Likes = []Like{Zephyr, AnjayLite, Anjay, Wakaama, Leshan}
 
 // withManner gives the options that are not set the values of a client.
-func (o Options) withManner(m *manner.Manner) Options {
+func (o Options) withManner(m *Manner) Options {
 	o.Version = cmp.Or(o.Version, m.Version)
 	o.BlockSize = cmp.Or(o.BlockSize, m.BlockSize)
 	o.Firmware.Dialect = cmp.Or(o.Firmware.Dialect, m.Firmware)

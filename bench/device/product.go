@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/bench/device/manner"
 	"dormouse/bench/device/objects"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
@@ -16,7 +15,7 @@ import (
 // may run on several goroutines.
 type Product struct {
 	options Options
-	manner  *manner.Manner
+	manner  *Manner
 	models  map[lwm2m.Version]*generation
 }
 
@@ -33,7 +32,7 @@ type generation struct {
 
 // NewProduct prepares devices. The error is a sentence about an option.
 func NewProduct(o Options) (*Product, error) {
-	m, found := manner.Find(string(o.Like))
+	m, found := FindManner(string(o.Like))
 	if !found {
 		return nil, fmt.Errorf("device: cannot imitate the client %q: it must be one of %v", o.Like, Likes)
 	}
@@ -62,7 +61,7 @@ func NewProduct(o Options) (*Product, error) {
 
 // newGeneration finds the formats of a device: those that were given, else those of its manner,
 // else those of its version.
-func newGeneration(profile *objects.Profile, given []lwm2m.Format, m *manner.Manner) *generation {
+func newGeneration(profile *objects.Profile, given []lwm2m.Format, m *Manner) *generation {
 	v := profile.Version()
 	if given != nil || m.Formats == nil {
 		formats := supported(v, given)

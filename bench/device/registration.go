@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/bench/device/manner"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/link"
@@ -53,7 +52,7 @@ func (c *Client) terms(now time.Time) terms {
 	if m.RaisesLifetime && t.lifetime != 0 {
 		t.lifetime = max(t.lifetime, c.product.options.Lifetime)
 	}
-	if m.QueueBinding != manner.KeepsQ && c.hasQueueBinding(now) {
+	if m.QueueBinding != KeepsQ && c.hasQueueBinding(now) {
 		t.binding = strings.ReplaceAll(t.binding, "Q", "")
 	}
 	return t
@@ -62,7 +61,7 @@ func (c *Client) terms(now time.Time) terms {
 // termsChanged reports that the device has something to tell in an Update at once.
 func (c *Client) termsChanged(now time.Time) bool {
 	t := c.terms(now)
-	if c.product.manner.NewList != manner.AtOnce {
+	if c.product.manner.NewList != AtOnce {
 		t.structure = c.agreed.structure
 	}
 	return t != c.agreed
@@ -117,7 +116,7 @@ func (c *Client) register(now time.Time) {
 		Lifetime: c.offered.lifetime, HasLifetime: true,
 		Version: c.Version(), Binding: c.offered.binding,
 		HasBinding: c.offered.binding != "U" || !slices.Contains(m.OmitsBindingIn, c.Version()),
-		Queue:      c.Version() != lwm2m.V1_0 && c.product.options.Queue || m.QueueBinding == manner.TurnsQIntoFlag && c.hasQueueBinding(now),
+		Queue:      c.Version() != lwm2m.V1_0 && c.product.options.Queue || m.QueueBinding == TurnsQIntoFlag && c.hasQueueBinding(now),
 	}
 	c.phase = registering
 	c.ask(now, toRegister, &exchange.Request{
@@ -135,7 +134,7 @@ func (c *Client) update(now time.Time) {
 		Binding: c.offered.binding, HasBinding: c.offered.binding != c.agreed.binding,
 	}
 	req := &exchange.Request{Method: coap.POST, Path: c.location, Queries: r.Queries(), Format: lwm2m.FormatNone}
-	if c.offered.structure != c.agreed.structure && c.product.manner.NewList != manner.WithNextRegister {
+	if c.offered.structure != c.agreed.structure && c.product.manner.NewList != WithNextRegister {
 		req.Format, req.Payload = lwm2m.FormatLink, c.objectList()
 	}
 	c.ask(now, toUpdate, req)

@@ -6,8 +6,6 @@ import (
 	"net/netip"
 	"strings"
 	"time"
-
-	"dormouse/bench/device/coapstream"
 )
 
 // The schemes of CoAP over TCP and TLS (RFC 8323 section 8).
@@ -44,7 +42,7 @@ func (o *FleetOptions) checkTCP() error {
 // tcpLine is the place of a device's TCP connection.
 type tcpLine struct {
 	server      netip.AddrPort
-	conn        *coapstream.Conn // nil until the device has something to send
+	conn        *StreamConn // nil until the device has something to send
 	isConnected bool
 }
 
@@ -62,8 +60,8 @@ func (g *guard) sendOverTCP(m *member, messages [][]byte) {
 	}
 }
 
-func (g *guard) connect(m *member) *coapstream.Conn {
-	o := coapstream.Options{Server: m.tcp.server, Goroutines: g.readers, Listen: func(e coapstream.Event) {
+func (g *guard) connect(m *member) *StreamConn {
+	o := StreamOptions{Server: m.tcp.server, Goroutines: g.readers, Listen: func(e StreamEvent) {
 		select {
 		case m.worker.in <- arrival{member: m, event: &e}:
 		case <-m.worker.stopped:
@@ -73,19 +71,19 @@ func (g *guard) connect(m *member) *coapstream.Conn {
 		endpoint := m.client.Endpoint()
 		o.TLS = func() (*tls.Config, error) { return g.security.Certificates.TLSConfig(endpoint) }
 	}
-	return coapstream.Open(g.ctx, o)
+	return OpenStream(g.ctx, o)
 }
 
 // takeTCPEvent handles an event of a device's connection, and returns the messages that the device sends in response.
-func (g *guard) takeTCPEvent(m *member, e *coapstream.Event) [][]byte {
+func (g *guard) takeTCPEvent(m *member, e *StreamEvent) [][]byte {
 	switch {
 	case e.Conn != m.tcp.conn: // the device has given up that connection
-	case e.Kind == coapstream.Received:
+	case e.Kind == StreamReceived:
 		return m.client.Handle(time.Now(), e.Datagram)
-	case e.Kind == coapstream.Connected:
+	case e.Kind == StreamConnected:
 		m.tcp.isConnected = true
 		g.tell(m, Connected, "")
-	case e.Kind == coapstream.Closed:
+	case e.Kind == StreamClosed:
 		g.disconnect(m, e.Err.Error())
 	}
 	return nil

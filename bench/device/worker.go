@@ -8,7 +8,6 @@ import (
 	"syscall"
 	"time"
 
-	"dormouse/bench/device/coapstream"
 	"dormouse/bench/device/fota"
 	"dormouse/bench/device/secure"
 )
@@ -46,7 +45,7 @@ type arrival struct {
 	with   Contact // of the handshake
 	err    error
 	piece  *fota.Piece
-	event  *coapstream.Event // of a TCP connection
+	event  *StreamEvent // of a TCP connection
 }
 
 // worker owns some devices: their state changes in its goroutine alone.

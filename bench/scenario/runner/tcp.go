@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"dormouse/bench/crowd"
-	"dormouse/bench/device/coapstream"
+	"dormouse/bench/device"
 	"dormouse/bench/device/secure"
 	"dormouse/bench/scenario"
 	"dormouse/bench/scenario/virtual"
@@ -33,13 +33,13 @@ type connections struct {
 	firstTLS     int
 	certificates *secure.Certificates
 
-	current    map[int]*coapstream.Conn // by device
+	current    map[int]*device.StreamConn // by device
 	events     chan deviceEvent
 	goroutines sync.WaitGroup
 }
 
 type deviceEvent struct {
-	coapstream.Event
+	device.StreamEvent
 	device int
 }
 
@@ -92,7 +92,7 @@ func (r *run) prepareTCP(ctx context.Context) (closeAll func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	c := &connections{
 		ctx: ctx, servers: slices.Concat(r.TCP, r.TLS), firstTLS: len(r.TCP), certificates: r.naming.Certificates,
-		current: map[int]*coapstream.Conn{}, events: make(chan deviceEvent, maxTCPEvents),
+		current: map[int]*device.StreamConn{}, events: make(chan deviceEvent, maxTCPEvents),
 	}
 	places := make([]crowd.Server, len(c.servers))
 	for i := range places {
@@ -108,17 +108,17 @@ func (r *run) prepareTCP(ctx context.Context) (closeAll func()) {
 	}
 }
 
-func (c *connections) Open(device int, server crowd.Server, endpoint string) {
-	o := coapstream.Options{Server: c.servers[server], Goroutines: &c.goroutines, Listen: func(e coapstream.Event) {
+func (c *connections) Open(theDevice int, server crowd.Server, endpoint string) {
+	o := device.StreamOptions{Server: c.servers[server], Goroutines: &c.goroutines, Listen: func(e device.StreamEvent) {
 		select {
-		case c.events <- deviceEvent{e, device}:
+		case c.events <- deviceEvent{e, theDevice}:
 		case <-c.ctx.Done():
 		}
 	}}
 	if int(server) >= c.firstTLS {
 		o.TLS = func() (*tls.Config, error) { return c.certificates.TLSConfig(endpoint) }
 	}
-	c.current[device] = coapstream.Open(c.ctx, o)
+	c.current[theDevice] = device.OpenStream(c.ctx, o)
 }
 
 func (c *connections) Send(device int, message []byte) { c.current[device].Send(message) }
@@ -137,12 +137,12 @@ func (c *connections) deliver(fleet *virtual.Fleet) (hasConnected bool) {
 	for range len(c.events) {
 		switch e := <-c.events; {
 		case e.Conn != c.current[e.device]: // the device has given up that connection
-		case e.Kind == coapstream.Connected:
+		case e.Kind == device.StreamConnected:
 			hasConnected = true
 			fleet.Connected(time.Now(), e.device)
-		case e.Kind == coapstream.Received:
+		case e.Kind == device.StreamReceived:
 			fleet.ReceiveOverTCP(time.Now(), e.device, e.Datagram)
-		case e.Kind == coapstream.Stalled:
+		case e.Kind == device.StreamStalled:
 			fleet.Stalled(time.Now(), e.device)
 		default:
 			fleet.Disconnected(time.Now(), e.device, e.Err.Error())

@@ -12,7 +12,7 @@ import (
 	"dormouse/bench/api"
 	"dormouse/bench/chaos/history"
 	"dormouse/bench/chaos/swarm"
-	"dormouse/bench/device/coapstream"
+	"dormouse/bench/device"
 	"dormouse/bench/device/secure"
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
@@ -71,7 +71,7 @@ func (c *cluster) startFleet() *fleet {
 	check(c.t, err)
 	tlsName := func(i int) string { return fmt.Sprint("tls-", i) }
 	check(c.t, api.RegisterX509(ctx, base, streamDevices, tlsName))
-	connect := func(name string, o coapstream.Options) {
+	connect := func(name string, o device.StreamOptions) {
 		o.Goroutines = &running
 		d := &streamDevice{name: name, number: uint32(len(f.names)), log: f.log}
 		f.names = append(f.names, name)
@@ -82,11 +82,11 @@ func (c *cluster) startFleet() *fleet {
 		})
 	}
 	for i := range streamDevices {
-		connect(fmt.Sprint("tcp-", i), coapstream.Options{Server: plain})
+		connect(fmt.Sprint("tcp-", i), device.StreamOptions{Server: plain})
 	}
 	f.awaitValues()
 	for i := range streamDevices {
-		connect(tlsName(i), coapstream.Options{Server: secured, TLS: func() (*tls.Config, error) { return certificates.TLSConfig(tlsName(i)) }})
+		connect(tlsName(i), device.StreamOptions{Server: secured, TLS: func() (*tls.Config, error) { return certificates.TLSConfig(tlsName(i)) }})
 	}
 	f.awaitValues()
 	return f
@@ -100,19 +100,19 @@ type streamDevice struct {
 }
 
 // useConnection connects, registers, and sends each value once, until a request fails.
-func (d *streamDevice) useConnection(ctx context.Context, o coapstream.Options) {
+func (d *streamDevice) useConnection(ctx context.Context, o device.StreamOptions) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	responses := make(chan coap.Code, 1)
-	o.Listen = func(e coapstream.Event) {
+	o.Listen = func(e device.StreamEvent) {
 		var m coap.Message
-		if e.Kind == coapstream.Closed {
+		if e.Kind == device.StreamClosed {
 			cancel()
-		} else if e.Kind == coapstream.Received && coap.Parse(e.Datagram, &m) == nil && m.Code.IsResponse() {
+		} else if e.Kind == device.StreamReceived && coap.Parse(e.Datagram, &m) == nil && m.Code.IsResponse() {
 			responses <- m.Code
 		}
 	}
-	conn := coapstream.Open(ctx, o)
+	conn := device.OpenStream(ctx, o)
 	post := func(path string, format lwm2m.Format, payload string, query ...string) bool {
 		m := coap.Message{Type: coap.Confirmable, Code: coap.POST, MessageID: uint16(d.value), Token: fmt.Append(nil, d.value), Payload: []byte(payload)}
 		m.AddString(coap.OptUriPath, path)

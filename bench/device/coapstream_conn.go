@@ -1,9 +1,4 @@
-// Package coapstream connects a simulated device to a server by CoAP over TCP or TLS (RFC 8323).
-//
-// The simulated devices read and write datagrams. A Conn converts these to frames and back, drops retransmissions and
-// empty messages, and answers the server's signals. It does not reconnect. A device that opens a new Conn and retransmits
-// its request thereby sends the request again.
-package coapstream
+package device
 
 import (
 	"bytes"
@@ -25,8 +20,8 @@ import (
 )
 
 const (
-	// ConnectTimeout limits the time from Open until the server's CSM, including the TLS handshake.
-	ConnectTimeout = time.Minute
+	// StreamConnectTimeout limits the time from Open until the server's CSM, including the TLS handshake.
+	StreamConnectTimeout = time.Minute
 	// MaxDatagram is the length of the longest datagram in an Event.
 	MaxDatagram = 2048
 
@@ -35,38 +30,38 @@ const (
 	receiveBuffer = 4 << 10         // the socket's buffer is as small as that of a constrained device
 )
 
-// Options configure a Conn.
-type Options struct {
+// StreamOptions configure a Conn.
+type StreamOptions struct {
 	Server netip.AddrPort
 	// TLS returns the configuration for the handshake. It is nil for a connection without TLS.
 	TLS func() (*tls.Config, error)
 	// Listen receives the events of the connection. It is called from the connection's goroutines, and may block.
-	Listen func(Event)
+	Listen func(StreamEvent)
 	// Goroutines counts the connection's goroutines, so that its owner can wait for them.
 	Goroutines *sync.WaitGroup
 }
 
-// Event is something that has happened on a connection.
-type Event struct {
-	Conn     *Conn
-	Kind     EventKind
+// StreamEvent is something that has happened on a connection.
+type StreamEvent struct {
+	Conn     *StreamConn
+	Kind     StreamEventKind
 	Datagram []byte // with Received; it belongs to the listener
 	Err      error  // with Closed; it says why
 }
 
-// EventKind tells events apart.
-type EventKind uint8
+// StreamEventKind tells events apart.
+type StreamEventKind uint8
 
 const (
-	Connected EventKind = iota // the server's CSM has arrived
-	Received                   // there is a datagram for the device
-	Stalled                    // Stall has sent all of its Pings
-	Closed                     // the connection has ended, or could not be made
+	StreamConnected StreamEventKind = iota // the server's CSM has arrived
+	StreamReceived                         // there is a datagram for the device
+	StreamStalled                          // Stall has sent all of its Pings
+	StreamClosed                           // the connection has ended, or could not be made
 )
 
-// Conn is one connection. Its methods are safe for concurrent use, and never block.
-type Conn struct {
-	options Options
+// StreamConn is one connection. Its methods are safe for concurrent use, and never block.
+type StreamConn struct {
+	options StreamOptions
 	ctx     context.Context // ends with the connection, and has the reason as its cause
 	end     context.CancelCauseFunc
 
@@ -79,25 +74,25 @@ type Conn struct {
 	isStalled        bool
 }
 
-// Open begins to connect, and returns at once. The connection lasts until it fails, Close is called or ctx ends.
-func Open(ctx context.Context, o Options) *Conn {
+// OpenStream begins to connect, and returns at once. The connection lasts until it fails, Close is called or ctx ends.
+func OpenStream(ctx context.Context, o StreamOptions) *StreamConn {
 	capabilities := &coap.Message{Code: coap.CSM}
 	capabilities.Add(coap.OptBlockWiseTransfer, nil)
-	c := &Conn{options: o, unwritten: encodeFrame(capabilities)}
+	c := &StreamConn{options: o, unwritten: encodeFrame(capabilities)}
 	c.translator.messageIDs.Last = uint16(rand.Uint32()) // the device remembers the IDs of its previous connection
 	c.ctx, c.end = context.WithCancelCause(ctx)
 	o.Goroutines.Go(func() {
 		c.end(c.serve())
-		c.tell(Event{Kind: Closed, Err: context.Cause(c.ctx)})
+		c.tell(StreamEvent{Kind: StreamClosed, Err: context.Cause(c.ctx)})
 	})
 	return c
 }
 
 // Close ends the connection, and discards what has not been written.
-func (c *Conn) Close() { c.end(net.ErrClosed) }
+func (c *StreamConn) Close() { c.end(net.ErrClosed) }
 
 // Send queues a datagram of the device, and keeps no part of it. It may be called before the connection has been made.
-func (c *Conn) Send(datagram []byte) {
+func (c *StreamConn) Send(datagram []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	frame, acknowledgement := c.translator.fromDevice(datagram)
@@ -109,7 +104,7 @@ func (c *Conn) Send(datagram []byte) {
 
 // Stall imitates a device that no longer reads. To give the server something to write, it sends as many Pings as cause
 // about unread bytes of Pongs. A stalled connection notices its end only when it writes.
-func (c *Conn) Stall(unread int) {
+func (c *StreamConn) Stall(unread int) {
 	const pingsPerBatch, pause = 100, 50 * time.Millisecond
 	batch := bytes.Repeat(encodeFrame(&coap.Message{Code: coap.Ping, Token: make([]byte, 8)}), pingsPerBatch)
 	c.mu.Lock()
@@ -122,18 +117,18 @@ func (c *Conn) Stall(unread int) {
 				return
 			}
 		}
-		c.tell(Event{Kind: Stalled})
+		c.tell(StreamEvent{Kind: StreamStalled})
 	})
 }
 
-func (c *Conn) tell(e Event) {
+func (c *StreamConn) tell(e StreamEvent) {
 	e.Conn = c
 	c.options.Listen(e)
 }
 
 // serve connects, and reads until the connection ends. It returns the reason.
-func (c *Conn) serve() error {
-	timeout := time.AfterFunc(ConnectTimeout, func() { c.end(errors.New("the server did not respond within a minute")) })
+func (c *StreamConn) serve() error {
+	timeout := time.AfterFunc(StreamConnectTimeout, func() { c.end(errors.New("the server did not respond within a minute")) })
 	defer timeout.Stop()
 	stream, err := c.connect()
 	if err != nil {
@@ -149,7 +144,7 @@ func (c *Conn) serve() error {
 			return describeError(err)
 		}
 		if frame.Code == coap.CSM && timeout.Stop() {
-			c.tell(Event{Kind: Connected})
+			c.tell(StreamEvent{Kind: StreamConnected})
 		}
 		if err := c.takeFrame(frame); err != nil {
 			return err
@@ -158,7 +153,7 @@ func (c *Conn) serve() error {
 }
 
 // connect returns a stream whose socket is closed when the connection ends.
-func (c *Conn) connect() (net.Conn, error) {
+func (c *StreamConn) connect() (net.Conn, error) {
 	dialer := net.Dialer{KeepAlive: -1, Control: limitReceiveBuffer}
 	socket, err := dialer.DialContext(c.ctx, "tcp", c.options.Server.String())
 	if err != nil {
@@ -222,7 +217,7 @@ func readFrame(stream io.Reader) (coap.Frame, error) {
 }
 
 // takeFrame handles one frame of the server. On a stalled connection, it blocks until the connection ends.
-func (c *Conn) takeFrame(frame coap.Frame) error {
+func (c *StreamConn) takeFrame(frame coap.Frame) error {
 	c.mu.Lock()
 	isStalled := c.isStalled
 	datagram := c.translator.toDevice(frame)
@@ -236,19 +231,19 @@ func (c *Conn) takeFrame(frame coap.Frame) error {
 		c.queue(answer)
 		return err
 	case frame.Code != coap.Empty:
-		c.tell(Event{Kind: Received, Datagram: datagram})
+		c.tell(StreamEvent{Kind: StreamReceived, Datagram: datagram})
 	}
 	return nil
 }
 
-func (c *Conn) queue(frames []byte) {
+func (c *StreamConn) queue(frames []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.queueLocked(frames)
 }
 
 // queueLocked has frames written by a goroutine that exists only while there is something to write.
-func (c *Conn) queueLocked(frames []byte) {
+func (c *StreamConn) queueLocked(frames []byte) {
 	if len(c.unwritten)+len(frames) > maxUnwritten {
 		c.end(errors.New("the server does not read what the device sends"))
 		return
@@ -260,7 +255,7 @@ func (c *Conn) queueLocked(frames []byte) {
 	}
 }
 
-func (c *Conn) write() {
+func (c *StreamConn) write() {
 	for {
 		c.mu.Lock()
 		frames := c.unwritten
@@ -280,7 +275,7 @@ func (c *Conn) write() {
 			return
 		}
 		for _, datagram := range acknowledgements {
-			c.tell(Event{Kind: Received, Datagram: datagram})
+			c.tell(StreamEvent{Kind: StreamReceived, Datagram: datagram})
 		}
 	}
 }

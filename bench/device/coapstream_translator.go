@@ -1,4 +1,4 @@
-package coapstream
+package device
 
 import (
 	"bytes"

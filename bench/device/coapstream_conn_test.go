@@ -1,4 +1,4 @@
-package coapstream
+package device
 
 import (
 	"net"
@@ -12,9 +12,9 @@ import (
 // peer is a connection as seen from both ends: the server's socket, and the events of the device.
 type peer struct {
 	*testing.T
-	conn   *Conn
+	conn   *StreamConn
 	server net.Conn
-	events chan Event
+	events chan StreamEvent
 }
 
 func connect(t *testing.T) *peer {
@@ -25,9 +25,9 @@ func connect(t *testing.T) *peer {
 	defer listener.Close()
 	var goroutines sync.WaitGroup
 	t.Cleanup(goroutines.Wait)
-	p := &peer{T: t, events: make(chan Event, 16)}
-	p.conn = Open(t.Context(), Options{
-		Server: listener.Addr().(*net.TCPAddr).AddrPort(), Listen: func(e Event) { p.events <- e }, Goroutines: &goroutines,
+	p := &peer{T: t, events: make(chan StreamEvent, 16)}
+	p.conn = OpenStream(t.Context(), StreamOptions{
+		Server: listener.Addr().(*net.TCPAddr).AddrPort(), Listen: func(e StreamEvent) { p.events <- e }, Goroutines: &goroutines,
 	})
 	if p.server, err = listener.Accept(); err != nil {
 		t.Fatal(err)
@@ -35,7 +35,7 @@ func connect(t *testing.T) *peer {
 	t.Cleanup(func() { _ = p.server.Close() })
 	p.serverReads(coap.CSM)
 	p.serverWrites(coap.Message{Code: coap.CSM})
-	p.expect(Connected)
+	p.expect(StreamConnected)
 	return p
 }
 
@@ -62,7 +62,7 @@ func (p *peer) deviceSends(m coap.Message) {
 	p.conn.Send(datagram)
 }
 
-func (p *peer) expect(want EventKind) Event {
+func (p *peer) expect(want StreamEventKind) StreamEvent {
 	p.Helper()
 	e := <-p.events
 	if e.Kind != want {
@@ -74,7 +74,7 @@ func (p *peer) expect(want EventKind) Event {
 func (p *peer) deviceReceives(wantType coap.Type, wantCode coap.Code) (messageID uint16) {
 	p.Helper()
 	var m coap.Message
-	if err := coap.Parse(p.expect(Received).Datagram, &m); err != nil || m.Type != wantType || m.Code != wantCode {
+	if err := coap.Parse(p.expect(StreamReceived).Datagram, &m); err != nil || m.Type != wantType || m.Code != wantCode {
 		p.Fatalf("the device received %v %v, %v; want %v %v", m.Type, m.Code, err, wantType, wantCode)
 	}
 	return m.MessageID
@@ -113,7 +113,7 @@ func TestServerRequestsAndNotifications(t *testing.T) {
 func TestAbortEndsTheConnectionWithItsReason(t *testing.T) {
 	p := connect(t)
 	p.serverWrites(coap.Message{Code: coap.Abort, Payload: []byte("too long")})
-	if err := p.expect(Closed).Err; !strings.Contains(err.Error(), "too long") {
+	if err := p.expect(StreamClosed).Err; !strings.Contains(err.Error(), "too long") {
 		t.Error(err)
 	}
 }
@@ -123,7 +123,7 @@ func TestStalledConnectionPingsAndDeliversNothing(t *testing.T) {
 	p.conn.Stall(1)
 	p.serverWrites(coap.Message{Code: coap.GET})
 	p.serverReads(coap.Ping)
-	p.expect(Stalled)
+	p.expect(StreamStalled)
 	p.conn.Close()
-	p.expect(Closed)
+	p.expect(StreamClosed)
 }

@@ -1,4 +1,4 @@
-package manner
+package device
 
 import (
 	"dormouse/codec/coap"
@@ -10,8 +10,8 @@ import (
 // basicAttributes are those of LwM2M 1.0.
 var basicAttributes = []string{"pmin", "pmax", "gt", "lt", "st"}
 
-// All are the clients whose manners are known. Nobody may change them.
-var All = []Manner{
+// Manners are the clients whose manners are known. Nobody may change them.
+var Manners = []Manner{
 	{
 		Name: "zephyr", Version: lwm2m.V1_1, BlockSize: 512, Firmware: fota.Zephyr,
 

@@ -1,8 +1,4 @@
-// Package manner says in which ways real LwM2M clients differ from the simulated device:
-// their formats, bounds and habits. It is data only; package device acts on it.
-//
-// docs/simulated-clients.md names the version and the build of each client, and what is left out.
-package manner
+package device
 
 import (
 	"slices"
@@ -110,10 +106,10 @@ const (
 	NeedsID                   // TLV gets 5.01
 )
 
-// Find returns the manner of that name. The empty name has the zero Manner.
-func Find(name string) (m *Manner, found bool) {
-	if i := slices.IndexFunc(All, func(m Manner) bool { return m.Name == name }); i >= 0 {
-		return &All[i], true
+// FindManner returns the manner of that name. The empty name has the zero Manner.
+func FindManner(name string) (m *Manner, found bool) {
+	if i := slices.IndexFunc(Manners, func(m Manner) bool { return m.Name == name }); i >= 0 {
+		return &Manners[i], true
 	}
 	return &Manner{}, name == ""
 }
