@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dormouse/bench/device/lot"
-	"dormouse/bench/device/objects/watermeter"
+	"dormouse/bench/device/objects"
 	"dormouse/codec/lwm2m"
 )
 
@@ -27,11 +27,11 @@ const (
 )
 
 var (
-	pathFirstInterval  = watermeter.Flow.Child(6003)
-	pathOldestInterval = watermeter.Flow.Child(6004)
-	pathLastDelivered  = watermeter.Flow.Child(6005)
-	pathLatestInterval = watermeter.Flow.Child(6006)
-	pathLatestPayload  = watermeter.Flow.Child(6029)
+	pathFirstInterval  = objects.MeterFlow.Child(6003)
+	pathOldestInterval = objects.MeterFlow.Child(6004)
+	pathLastDelivered  = objects.MeterFlow.Child(6005)
+	pathLatestInterval = objects.MeterFlow.Child(6006)
+	pathLatestPayload  = objects.MeterFlow.Child(6029)
 )
 
 func (m Meter) validate() error {
@@ -44,7 +44,7 @@ func (m Meter) validate() error {
 
 // meter is the state of a Meter. Its numbers are Unix seconds.
 type meter struct {
-	watermeter.Household
+	objects.Household
 	began, recorded int64 // it has the readings between them
 	sentAfter       int64 // what 6005 was at the last upload
 	notBefore       time.Time
@@ -53,28 +53,28 @@ type meter struct {
 // installMeter gives the device a meter that has recorded nothing yet.
 func (c *Client) installMeter(now time.Time) {
 	o := c.product.options.Meter
-	today := watermeter.Midnight(now.Unix())
-	began := today - int64(o.Days)*watermeter.Day
-	c.meter = &meter{Household: watermeter.Household{Seed: c.seed}, began: began, recorded: began, notBefore: now}
+	today := objects.MeterMidnight(now.Unix())
+	began := today - int64(o.Days)*objects.MeterDay
+	c.meter = &meter{Household: objects.Household{Seed: c.seed}, began: began, recorded: began, notBefore: now}
 	if o.Leaks > 0 && lot.Leaks.Hits(c.seed, o.Leaks) {
-		c.meter.LeaksFrom = today - leakDays*watermeter.Day
+		c.meter.LeaksFrom = today - leakDays*objects.MeterDay
 	}
 	c.tree.Set(pathMinPeriod, lwm2m.Integer(0)) // only uploads are notified
 	c.tree.Set(pathMaxPeriod, lwm2m.Integer(0))
-	c.tree.Set(pathFirstInterval, lwm2m.Time(began+watermeter.Period))
-	c.tree.Set(pathOldestInterval, lwm2m.Time(began+watermeter.Period))
+	c.tree.Set(pathFirstInterval, lwm2m.Time(began+objects.MeterPeriod))
+	c.tree.Set(pathOldestInterval, lwm2m.Time(began+objects.MeterPeriod))
 	c.tree.Set(pathLastDelivered, lwm2m.Time(began))
 	c.tree.Set(pathLatestInterval, lwm2m.Time(began))
-	c.setPayload(watermeter.NoNews)
+	c.setPayload(objects.MeterNoNews)
 }
 
 // isOfPayload reports an observation that counts as a delivery. One of an instance or object does not.
 func (w *watch) isOfPayload() bool {
-	return !w.Composite && (w.Paths[0] == watermeter.Delivery || w.Paths[0] == pathLatestPayload)
+	return !w.Composite && (w.Paths[0] == objects.MeterDelivery || w.Paths[0] == pathLatestPayload)
 }
 
 func (c *Client) setPayload(v lwm2m.Value) {
-	c.tree.Set(watermeter.Delivery.Child(0), v)
+	c.tree.Set(objects.MeterDelivery.Child(0), v)
 	c.tree.Set(pathLatestPayload, v)
 }
 
@@ -88,7 +88,7 @@ func (c *Client) meterDeadline() time.Time {
 	if m == nil || c.phase != registered || c.offline || c.busy() || !slices.ContainsFunc(c.watches, (*watch).isOfPayload) {
 		return time.Time{}
 	}
-	if midnight := time.Unix(m.recorded+watermeter.Day, 0); c.lastDelivered() >= m.recorded && midnight.After(m.notBefore) {
+	if midnight := time.Unix(m.recorded+objects.MeterDay, 0); c.lastDelivered() >= m.recorded && midnight.After(m.notBefore) {
 		return midnight
 	}
 	return m.notBefore
@@ -102,10 +102,10 @@ func (c *Client) runMeter(now time.Time) {
 	m := c.meter
 	o := &c.product.options
 	m.notBefore = now.Add(o.Every)
-	if m.recorded+watermeter.Day <= now.Unix() {
-		m.recorded += watermeter.Day
+	if m.recorded+objects.MeterDay <= now.Unix() {
+		m.recorded += objects.MeterDay
 		c.tree.Set(pathLatestInterval, lwm2m.Time(m.recorded))
-		if slices.Contains(o.Meter.Misses, uint16((m.recorded-m.began)/watermeter.Day)) {
+		if slices.Contains(o.Meter.Misses, uint16((m.recorded-m.began)/objects.MeterDay)) {
 			c.tree.Set(pathLastDelivered, lwm2m.Time(m.recorded))
 			c.tell(now, Event{Kind: MissedDay})
 			return

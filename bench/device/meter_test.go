@@ -6,16 +6,16 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/bench/device/objects/watermeter"
+	"dormouse/bench/device/objects"
 	"dormouse/codec/coap"
 )
 
 func TestMeter(t *testing.T) {
-	began := watermeter.Midnight(epoch.Unix()) - 4*watermeter.Day
-	day := func(n int64) int64 { return began + n*watermeter.Day }
+	began := objects.MeterMidnight(epoch.Unix()) - 4*objects.MeterDay
+	day := func(n int64) int64 { return began + n*objects.MeterDay }
 	for _, path := range []string{"10262/0/2", "10266/1/6029"} {
 		w := meet(t, Options{Meter: Meter{Days: 4, Misses: []uint16{2}, Leaks: 1}})
-		house := watermeter.Household{Seed: 1, LeaksFrom: day(1)}
+		house := objects.Household{Seed: 1, LeaksFrom: day(1)}
 		// expect takes the days after which, and up to which, each upload has readings.
 		expect := func(within time.Duration, uploads ...[2]int64) {
 			t.Helper()

@@ -11,4 +11,9 @@
 // device's seed and the time: they cost no memory, and the past can be read too.
 //
 // It does not know who may do what: that is bench/device/access.
+//
+// The code in watermeter.go is what a simulated water meter measures, and how it packs that: as
+// instance 1 of OMA's object 10266, in the layout of the reference firmware
+// (ots-m2m/sew-lwm2m-reference-design). It shares no code with the server's parser but CBOR.
+// All times are Unix seconds.
 package objects
