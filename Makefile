@@ -22,7 +22,7 @@ GOFLAGS += $(if $(findstring -gcflags,$(GOFLAGS)),,-gcflags=all=-dwarf=false)
 # each, run at a time, however few processors there are. Those that take longest come first.
 PACKAGES ?= ./...
 TOGETHER ?= -p 4 -parallel 8
-LONGEST  ?= ./node/app ./bench/chaos ./node/test/conformance ./node/admin ./node/ops/peers ./node/test/interop ./deploy ./bench/server/nodes ./cluster/members ./cluster/sim ./node/test/updates
+LONGEST  ?= ./node/app ./bench/chaos ./node/test/conformance ./node/admin ./node/ops/peers ./node/test/interop ./deploy ./bench/server ./cluster/members ./cluster/sim ./node/test/updates
 ORDERED   = $(if $(filter ./...,$(PACKAGES)),$(addprefix dormouse/,$(LONGEST:./%=%)) $$($(GO) list ./... | grep -v -e /node/browser -e /dataouttest),$$($(GO) list $(PACKAGES)))
 
 # $(call select,SUITE) is the command that prints the arguments with which `go test` runs a suite.

@@ -91,13 +91,13 @@ func TestImportDiamond(t *testing.T) {
 		// The node is judged by devices that share nothing with it but codec.
 		"node/test/conformance": {"bench/device"},
 		// Foreign clients download for a device that has a DTLS session, and follow nodes that are killed.
-		"node/test/interop": {"bench/device/secure", "bench/server/nodes", "bench/server"},
+		"node/test/interop": {"bench/device/secure", "bench/server", "bench/server"},
 		// Its benchmark measures a node as a process, against the echo.
 		"node/transport/download": {"bench/device/secure", "bench/server", "bench/echo"},
 		// So are its DTLS sessions and bootstraps.
 		"node/app": {"bench/device", "bench/load", "bench/api"},
 		// And its firmware updates.
-		"node/test/updates": {"bench/api", "bench/device", "bench/server/nodes", "bench/server"},
+		"node/test/updates": {"bench/api", "bench/device", "bench/server", "bench/server"},
 		// And its campaigns.
 		"node/test/campaignsim": {"bench/device"},
 		// The goals of data out are measured with nodes as processes.

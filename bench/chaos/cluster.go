@@ -15,7 +15,6 @@ import (
 	"dormouse/bench/chaos/lab"
 	"dormouse/bench/chaos/syncs"
 	"dormouse/bench/server"
-	"dormouse/bench/server/nodes"
 	"dormouse/codec/platform"
 	"dormouse/internal/util/timing"
 )
@@ -31,7 +30,7 @@ type node struct {
 // lives.
 type cluster struct {
 	dir   string
-	all   *nodes.Nodes
+	all   *server.Nodes
 	nodes []*node
 	lab   *lab.Lab          // where nodes are that can be cut off; nil: on the machine's loopback
 	lacks map[string]string // by the fault: why there can be none of it
@@ -54,7 +53,7 @@ func start(ctx context.Context, o Options) (c *cluster, err error) {
 	for range o.Nodes {
 		c.nodes = append(c.nodes, &node{})
 	}
-	c.all, err = nodes.Start(ctx, nodes.Options{
+	c.all, err = server.StartNodes(ctx, server.NodesOptions{
 		Program: o.Program, Flags: o.Flags, Count: o.Nodes, Dir: c.dir, Log: o.Log, Addresses: c.meeting(o.Nodes),
 		Node: func(i int) (server.Options, error) {
 			data, err := c.disk(o, i)

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"dormouse/bench/chaos/swarm"
-	"dormouse/bench/server/nodes"
+	"dormouse/bench/server"
 )
 
 // Options of a Run. Program is needed.
@@ -74,8 +74,8 @@ func (o Options) withDefaults() (Options, error) {
 	switch {
 	case o.Program == "":
 		return o, fmt.Errorf("chaos: no server program is specified")
-	case o.Nodes < 1 || o.Nodes > nodes.Most:
-		return o, fmt.Errorf("chaos: the number of nodes is %d, but must be between 1 and %d", o.Nodes, nodes.Most)
+	case o.Nodes < 1 || o.Nodes > server.MostNodes:
+		return o, fmt.Errorf("chaos: the number of nodes is %d, but must be between 1 and %d", o.Nodes, server.MostNodes)
 	case o.Devices < 1 || o.Devices > swarm.MaxDevices:
 		return o, fmt.Errorf("chaos: the number of devices is %d, but must be between 1 and %d", o.Devices, swarm.MaxDevices)
 	case o.Orders < 0 || o.Orders > 10_000:

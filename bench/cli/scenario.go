@@ -26,7 +26,6 @@ import (
 	"dormouse/bench/scenario/runner"
 	"dormouse/bench/scenario/virtual"
 	"dormouse/bench/server"
-	"dormouse/bench/server/nodes"
 )
 
 var runCommand = command{
@@ -139,8 +138,8 @@ func (f *runFlags) read(files []string) (s *scenario.Scenario, err error) {
 		return nil, errors.New("specify exactly one scenario file")
 	case f.spawn != "" && (named || o.API != "" || o.Meter.PID != 0):
 		return nil, errors.New("--spawn cannot be combined with --server, --api or --pid")
-	case f.nodes < 1 || f.nodes > nodes.Most || f.nodes > 1 && o.Meter.Data != "":
-		return nil, fmt.Errorf("--nodes must be between 1 and %d, and must be 1 if --data is used", nodes.Most)
+	case f.nodes < 1 || f.nodes > server.MostNodes || f.nodes > 1 && o.Meter.Data != "":
+		return nil, fmt.Errorf("--nodes must be between 1 and %d, and must be 1 if --data is used", server.MostNodes)
 	case named && (f.nodes != 1 || f.cpu >= 0):
 		return nil, errors.New("--nodes and --spawn-cpu require --spawn")
 	case f.spawn == "" && !named && !f.check && !f.keys:
@@ -196,8 +195,8 @@ func (f *runFlags) run(ctx context.Context, stdout io.Writer, s *scenario.Scenar
 		if f.cpu >= 0 {
 			node.Begin = server.OnCPU(f.cpu)
 		}
-		var cluster *nodes.Nodes
-		cluster, err = nodes.Start(ctx, nodes.Options{Program: words[0], Flags: words[1:], Count: f.nodes, Node: func(int) (server.Options, error) { return node, nil }})
+		var cluster *server.Nodes
+		cluster, err = server.StartNodes(ctx, server.NodesOptions{Program: words[0], Flags: words[1:], Count: f.nodes, Node: func(int) (server.Options, error) { return node, nil }})
 		defer func() { err = errors.Join(err, cluster.Close()) }()
 		if err != nil {
 			return err

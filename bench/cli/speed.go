@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"dormouse/bench/echo"
-	"dormouse/bench/server/nodes"
+	"dormouse/bench/server"
 	"dormouse/bench/speed"
 )
 
@@ -84,8 +84,8 @@ func compareClusters(ctx context.Context, o speed.Options, list string, rate int
 	var sizes []int
 	for text := range strings.SplitSeq(list, ",") {
 		n, err := strconv.Atoi(strings.TrimSpace(text))
-		if err != nil || n < 1 || n > nodes.Most {
-			return statusError{statusUsage, fmt.Errorf("--cluster-sizes: %q is not a number between 1 and %d", text, nodes.Most)}
+		if err != nil || n < 1 || n > server.MostNodes {
+			return statusError{statusUsage, fmt.Errorf("--cluster-sizes: %q is not a number between 1 and %d", text, server.MostNodes)}
 		}
 		sizes = append(sizes, n)
 	}

@@ -4,4 +4,7 @@
 //
 // It knows of the server its flags, its API's /metrics, and that it answers
 // CoAP.
+//
+// The code in nodes*.go starts the nodes of a cluster as processes on the loopback, and
+// asks them for what the cluster knows of itself.
 package server

@@ -11,7 +11,7 @@ import (
 
 	"dormouse/bench/api"
 	"dormouse/bench/load"
-	"dormouse/bench/server/nodes"
+	"dormouse/bench/server"
 	"dormouse/internal/util/timing"
 )
 
@@ -92,7 +92,7 @@ func (f *fleet) join(ctx context.Context, count int) (err error) {
 	if f.sends == Webhook {
 		flags = append([]string{"--outbound-targets", webhookHost}, flags...)
 	}
-	if f.nodes, err = nodes.Start(ctx, nodes.Options{Program: f.command[0], Flags: flags, Count: count, Dir: f.options.Dir}); err != nil {
+	if f.nodes, err = server.StartNodes(ctx, server.NodesOptions{Program: f.command[0], Flags: flags, Count: count, Dir: f.options.Dir}); err != nil {
 		return err
 	}
 	var addresses []netip.AddrPort

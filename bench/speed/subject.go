@@ -7,14 +7,14 @@ import (
 
 	"dormouse/bench/api"
 	"dormouse/bench/load"
-	"dormouse/bench/server/nodes"
+	"dormouse/bench/server"
 )
 
 // subject is a program under measurement, with its devices. It starts when it is first measured.
 type subject struct {
 	options *Options
 	command []string
-	nodes   *nodes.Nodes
+	nodes   *server.Nodes
 	devices *load.Generator
 }
 
@@ -61,7 +61,7 @@ func (s *subject) run(ctx context.Context, g Goal) (r load.Result, err error) {
 // start starts the nodes, and registers the devices.
 func (s *subject) start(ctx context.Context, count int) (r load.Result, err error) {
 	o := s.options
-	if s.nodes, err = nodes.Start(ctx, nodes.Options{Program: s.command[0], Flags: s.command[1:], Count: count, Dir: o.Dir}); err != nil {
+	if s.nodes, err = server.StartNodes(ctx, server.NodesOptions{Program: s.command[0], Flags: s.command[1:], Count: count, Dir: o.Dir}); err != nil {
 		return r, err
 	}
 	addresses := s.nodes.CoAP()

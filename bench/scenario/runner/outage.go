@@ -8,7 +8,7 @@ import (
 
 	"dormouse/bench/scenario"
 	"dormouse/bench/scenario/results"
-	"dormouse/bench/server/nodes"
+	"dormouse/bench/server"
 )
 
 // outage is the kill of the first node in one phase. A goroutine kills the node and waits for the
@@ -120,7 +120,7 @@ func (r *run) killNode(o *outage) error {
 // awaitRecovery returns the time at which the node listened again, or the shards had new leaders.
 func (r *run) awaitRecovery(ctx context.Context, o *outage) (time.Time, error) {
 	if o.phase.StayDown {
-		return nodes.AwaitFailover(ctx, r.API, 0)
+		return server.AwaitFailover(ctx, r.API, 0)
 	}
 	err := r.Process.AwaitListening(ctx)
 	return time.Now(), err

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"dormouse/bench/load"
-	"dormouse/bench/server/nodes"
+	"dormouse/bench/server"
 )
 
 // replicatedLoads are those under which a cluster is measured: few under way,
@@ -40,7 +40,7 @@ const (
 // minute does good to all of them.
 func (r *runner) replicated(ctx context.Context) (err error) {
 	o := r.options
-	n, err := nodes.Start(ctx, nodes.Options{
+	n, err := server.StartNodes(ctx, server.NodesOptions{
 		Program: o.Program, Flags: append([]string{"--cache", cache}, o.Flags...), Count: o.Nodes, Dir: o.Dir, Log: o.Progress,
 	})
 	defer func() { err = errors.Join(err, n.Close()) }()
@@ -92,7 +92,7 @@ func (r *runner) replicatedRow(what, way string, t load.Traffic, goal float64) r
 // between are the bytes that nodes sent one another so far.
 type between struct{ datagrams, streams float64 }
 
-func bytesBetween(ctx context.Context, n *nodes.Nodes) (b between, err error) {
+func bytesBetween(ctx context.Context, n *server.Nodes) (b between, err error) {
 	if b.datagrams, err = n.Counter(ctx, "dormouse_link_sent_bytes_total"); err != nil {
 		return b, err
 	}
@@ -101,7 +101,7 @@ func bytesBetween(ctx context.Context, n *nodes.Nodes) (b between, err error) {
 }
 
 // measured runs the rounds of rows that take turns, with echoes around each.
-func (r *runner) measured(ctx context.Context, n *nodes.Nodes, g *load.Generator, list []row) error {
+func (r *runner) measured(ctx context.Context, n *server.Nodes, g *load.Generator, list []row) error {
 	var echoes []time.Duration
 	results, sent := make([][]load.Result, len(list)), make([]between, len(list))
 	for i := range list {

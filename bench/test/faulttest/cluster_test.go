@@ -19,7 +19,6 @@ import (
 	"dormouse/bench/api"
 	"dormouse/bench/chaos/lab"
 	"dormouse/bench/server"
-	"dormouse/bench/server/nodes"
 	"dormouse/internal/util/timing"
 )
 
@@ -72,7 +71,7 @@ const gossipPort = 7946
 // startCluster starts the nodes on loopback, or in l if it is not nil. In labFlags, HOST stands for a node's address.
 func startCluster(t *testing.T, count int, l *lab.Lab, labFlags ...string) *cluster {
 	c := &cluster{t: t, program: os.Getenv("FAULTS")}
-	o := nodes.Options{Program: c.program, Count: count, Flags: []string{"--shards", fmt.Sprint(shards), "--low-space", "256MiB", "--full-space", "64MiB"}}
+	o := server.NodesOptions{Program: c.program, Count: count, Flags: []string{"--shards", fmt.Sprint(shards), "--low-space", "256MiB", "--full-space", "64MiB"}}
 	if l != nil {
 		for i := range count {
 			o.Addresses = append(o.Addresses, netip.AddrPortFrom(lab.Address(i), gossipPort))
@@ -87,7 +86,7 @@ func startCluster(t *testing.T, count int, l *lab.Lab, labFlags ...string) *clus
 		}
 		o.Flags = append(o.Flags, "--firmware-http", "off", "--firmware-https", "off")
 	}
-	all, err := nodes.Start(t.Context(), o)
+	all, err := server.StartNodes(t.Context(), o)
 	t.Cleanup(func() {
 		for i, n := range all.List() {
 			if t.Failed() {

@@ -21,7 +21,7 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/bench/server/nodes"
+	"dormouse/bench/server"
 	"dormouse/bench/server/servertest"
 	"dormouse/node/app/apptest"
 )
@@ -113,7 +113,7 @@ func TestStreamsOutliveTheirNodes(t *testing.T) {
 	}
 	t.Setenv("NODE_OPTIONS", os.Getenv("NODE_OPTIONS")+" --experimental-websocket --experimental-eventsource --no-warnings")
 	program := servertest.Build(t)
-	cluster, err := nodes.Start(t.Context(), nodes.Options{Program: program, Count: 3, Dir: t.TempDir(), Flags: []string{"--shards", "4"}})
+	cluster, err := server.StartNodes(t.Context(), server.NodesOptions{Program: program, Count: 3, Dir: t.TempDir(), Flags: []string{"--shards", "4"}})
 	t.Cleanup(func() { _ = cluster.Close() }) // one is dead
 	must(err)
 	var addresses []string

@@ -16,7 +16,7 @@ import (
 	"dormouse/bench/api"
 	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
-	"dormouse/bench/server/nodes"
+	"dormouse/bench/server"
 	"dormouse/bench/server/servertest"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
@@ -81,7 +81,7 @@ func TestCampaignInRealTime(t *testing.T) {
 // trial is three nodes, their devices and one campaign.
 type trial struct {
 	*testing.T
-	nodes   *nodes.Nodes
+	nodes   *server.Nodes
 	clients []*rest.Client
 	dead    int // the node that is down, or -1
 	journal journal
@@ -111,7 +111,7 @@ func startTrial(t *testing.T, devices int64) *trial {
 		startsPerMinute: devices / 3, running: max(devices/80, 6), perCell: 2, unheard: max(devices/50, 10),
 	}
 	var err error
-	c.nodes, err = nodes.Start(t.Context(), nodes.Options{Program: servertest.Build(t), Count: 3, Dir: t.TempDir(), Flags: []string{
+	c.nodes, err = server.StartNodes(t.Context(), server.NodesOptions{Program: servertest.Build(t), Count: 3, Dir: t.TempDir(), Flags: []string{
 		"--read-after-register", "on", "--awake-time", trialAwake.String(), "--firmware-probation", "2s",
 	}})
 	t.Cleanup(func() {

@@ -19,7 +19,6 @@ import (
 	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
 	"dormouse/bench/server"
-	"dormouse/bench/server/nodes"
 	"dormouse/bench/server/servertest"
 	"dormouse/codec/coap"
 	"dormouse/codec/platform"
@@ -59,7 +58,7 @@ func TestMegabyteInRealTime(t *testing.T) {
 // cluster is three nodes behind a balancer, and one device.
 type cluster struct {
 	*testing.T
-	nodes    *nodes.Nodes
+	nodes    *server.Nodes
 	alive    *server.Process
 	balancer *balancer
 }
@@ -68,7 +67,7 @@ func startCluster(t *testing.T, program string, o fota.Options) *cluster {
 	c := &cluster{T: t}
 	front, err := net.ListenUDP("udp", loopback)
 	c.must(err)
-	c.nodes, err = nodes.Start(t.Context(), nodes.Options{Program: program, Count: 3, Dir: t.TempDir(), Flags: []string{
+	c.nodes, err = server.StartNodes(t.Context(), server.NodesOptions{Program: program, Count: 3, Dir: t.TempDir(), Flags: []string{
 		"--accept-unknown", "--shards", "4", "--firmware-url", "coap://" + front.LocalAddr().String(),
 	}})
 	t.Cleanup(func() { _ = c.nodes.Close() }) // one is dead

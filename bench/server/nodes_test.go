@@ -1,4 +1,4 @@
-package nodes
+package server
 
 import (
 	"context"
@@ -21,7 +21,7 @@ func TestAimedUpdates(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	dir := t.TempDir()
-	n, err := Start(ctx, Options{Program: servertest.Build(t), Count: 3, Dir: dir})
+	n, err := StartNodes(ctx, NodesOptions{Program: servertest.Build(t), Count: 3, Dir: dir})
 	defer func() {
 		if err := n.Close(); err != nil {
 			t.Error(err)
@@ -109,7 +109,7 @@ func TestFlags(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	all, err := n.flags(Options{Count: 3, Flags: []string{"--cache", "1MiB"}, Addresses: within})
+	all, err := n.flags(NodesOptions{Count: 3, Flags: []string{"--cache", "1MiB"}, Addresses: within})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -129,14 +129,14 @@ func TestFlags(t *testing.T) {
 	if err != nil || len(key) != 65 {
 		t.Errorf("a key of %d characters, %v", len(key), err)
 	}
-	if alone, err := n.flags(Options{Count: 1}); err != nil || len(alone) != 1 || len(alone[0]) > 0 {
+	if alone, err := n.flags(NodesOptions{Count: 1}); err != nil || len(alone) != 1 || len(alone[0]) > 0 {
 		t.Errorf("one alone: %q, %v", alone, err)
 	}
 }
 
 func TestRefused(t *testing.T) {
 	for _, count := range []int{0, 10} {
-		n, err := Start(t.Context(), Options{Program: "nobody", Count: count, Dir: t.TempDir()})
+		n, err := StartNodes(t.Context(), NodesOptions{Program: "nobody", Count: count, Dir: t.TempDir()})
 		if err == nil {
 			t.Errorf("%d nodes are started", count)
 		}

@@ -1,4 +1,4 @@
-package nodes
+package server
 
 import (
 	"context"
@@ -13,12 +13,11 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/bench/server"
 	"dormouse/internal/util/ports"
 )
 
-// Options of Start. Program and Count are needed.
-type Options struct {
+// NodesOptions of Start. Program and Count are needed.
+type NodesOptions struct {
 	Program string   // of the nodes
 	Flags   []string // of each, beside those that make it a node of the cluster
 	Count   int      // 1 to 9; one is alone, and no cluster
@@ -28,18 +27,18 @@ type Options struct {
 	// Where nodes hear one another, each with PortsOfNode ports; nil: on the loopback.
 	Addresses []netip.AddrPort
 	// Node has what a node needs besides, Data, Host and Begin of it; nil: nothing.
-	Node func(i int) (server.Options, error)
+	Node func(i int) (Options, error)
 	// Answers is called when a node answers for the first time, and the next one is
 	// started behind it; nil: at once.
-	Answers func(ctx context.Context, i int, p *server.Process) error
+	Answers func(ctx context.Context, i int, p *Process) error
 }
 
-// Most is how many nodes there may be.
-const Most = 9
+// MostNodes is how many nodes there may be.
+const MostNodes = 9
 
 // Nodes are processes, in one directory.
 type Nodes struct {
-	list []*server.Process
+	list []*Process
 	dir  string
 
 	reserved []*ports.Block
@@ -48,16 +47,16 @@ type Nodes struct {
 // patience is how long a cluster may take until it stands.
 const patience = 60 * time.Second
 
-// askEvery is how often it is asked meanwhile.
-const askEvery = 20 * time.Millisecond
+// askNodesEvery is how often it is asked meanwhile.
+const askNodesEvery = 20 * time.Millisecond
 
-// Start starts nodes one after another, and waits until all know one another,
+// StartNodes starts nodes one after another, and waits until all know one another,
 // and every shard is led by whom it should be. Close must be called, also after
 // an error.
-func Start(ctx context.Context, o Options) (n *Nodes, err error) {
+func StartNodes(ctx context.Context, o NodesOptions) (n *Nodes, err error) {
 	n = &Nodes{}
-	if o.Count < 1 || o.Count > Most {
-		return n, fmt.Errorf("nodes: the number of nodes is %d, but must be between 1 and %d", o.Count, Most)
+	if o.Count < 1 || o.Count > MostNodes {
+		return n, fmt.Errorf("nodes: the number of nodes is %d, but must be between 1 and %d", o.Count, MostNodes)
 	}
 	if n.dir, err = os.MkdirTemp(o.Dir, "dormouse-nodes-"); err != nil {
 		return n, fmt.Errorf("nodes: cannot create a directory: %w", err)
@@ -78,8 +77,8 @@ func Start(ctx context.Context, o Options) (n *Nodes, err error) {
 }
 
 // start starts the next node.
-func (n *Nodes) start(ctx context.Context, o Options, i int, flags []string) (err error) {
-	var node server.Options
+func (n *Nodes) start(ctx context.Context, o NodesOptions, i int, flags []string) (err error) {
+	var node Options
 	if o.Node != nil {
 		if node, err = o.Node(i); err != nil {
 			return err
@@ -92,7 +91,7 @@ func (n *Nodes) start(ctx context.Context, o Options, i int, flags []string) (er
 			return fmt.Errorf("cannot create a directory: %w", err)
 		}
 	}
-	p, err := server.Start(ctx, node)
+	p, err := Start(ctx, node)
 	if err != nil {
 		return err
 	}
@@ -106,7 +105,7 @@ func (n *Nodes) start(ctx context.Context, o Options, i int, flags []string) (er
 func name(i int) string { return fmt.Sprintf("node-%d", i) }
 
 // flags are those of each node: the first one founds the cluster.
-func (n *Nodes) flags(o Options) (all [][]string, err error) {
+func (n *Nodes) flags(o NodesOptions) (all [][]string, err error) {
 	if o.Count == 1 {
 		return [][]string{o.Flags}, nil
 	}
@@ -154,7 +153,7 @@ func (n *Nodes) keyFile(name string) (path string, err error) {
 }
 
 // List are the processes, in the order of their starts.
-func (n *Nodes) List() []*server.Process { return n.list }
+func (n *Nodes) List() []*Process { return n.list }
 
 // CoAP are where the nodes hear devices in the clear.
 func (n *Nodes) CoAP() (list []netip.AddrPort) {
@@ -205,7 +204,7 @@ func (n *Nodes) Memory() (sum int64, err error) {
 // Counter is the sum of a metric of all nodes.
 func (n *Nodes) Counter(ctx context.Context, metric string) (sum float64, err error) {
 	for _, p := range n.list {
-		v, err := server.Counter(ctx, p.API(), metric)
+		v, err := Counter(ctx, p.API(), metric)
 		if err != nil {
 			return 0, err
 		}

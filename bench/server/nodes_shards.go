@@ -1,4 +1,4 @@
-package nodes
+package server
 
 import (
 	"context"
@@ -49,7 +49,7 @@ func (n *Nodes) settled(ctx context.Context) error {
 		if err == nil {
 			return nil
 		}
-		if !timing.Sleep(ctx, askEvery) {
+		if !timing.Sleep(ctx, askNodesEvery) {
 			return fmt.Errorf("nodes: the cluster did not become ready: %w; the last error was: %w", ctx.Err(), err)
 		}
 	}
