@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/bench/speed/report"
+	"dormouse/bench/speed"
 )
 
 var reportCommand = command{
@@ -40,7 +40,7 @@ every 30 s.`,
 }
 
 func defineReport(flags *flag.FlagSet) func(context.Context, io.Writer) error {
-	var o report.Options
+	var o speed.ReportOptions
 	spawn := flags.String("spawn", "bin/dormouse", "command that starts the server: the program and its flags, separated by spaces")
 	flags.DurationVar(&o.Duration, "duration", 5*time.Second, "duration of each measurement")
 	flags.IntVar(&o.Rounds, "rounds", 3, "number of measurements for each row of the table")
@@ -71,7 +71,7 @@ func defineReport(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 		if !*quiet {
 			o.Progress = os.Stderr
 		}
-		r, err := report.Run(ctx, o)
+		r, err := speed.RunReport(ctx, o)
 		return errors.Join(err, r.WriteText(stdout), writeFile(*file, r.WriteJSON))
 	}
 }

@@ -1,17 +1,3 @@
-// Package speed holds dormouse to its goals of CPU time per exchange. It measures a program
-// and, in turns with it, another one, with a bare UDP echo at full load beside them.
-//
-// The first rows are of sleepers: DTLS devices whose endpoints have left the node's memory.
-// One fleet serves all their rows and rounds of a Case, unless Options.Fresh is set:
-//
-//	each round   other ─ program ─ echo ─ all sleep again
-//
-// The other rows are of plain devices that stay awake. Each round has new data:
-//
-//	round 1   program ─ echo ─ other
-//	round 2   other ─ echo ─ program
-//
-// Medians of the rounds count. Package report has more kinds of exchanges, for one program.
 package speed
 
 import (

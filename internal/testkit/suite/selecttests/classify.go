@@ -19,7 +19,7 @@ var readersOfShort = []string{marker, "testing.Short", "rapid.Check", "rapid.Mak
 // endToEnd lists the packages that belong to the integration suite as a whole. Their tests drive a complete node
 // with simulated devices, or start processes.
 var endToEnd = []string{
-	"bench/chaos", "bench/chaos/lab", "bench/chaos/syncs", "bench/cli", "bench/echo", "bench/speed/report", "bench/server",
+	"bench/chaos", "bench/chaos/lab", "bench/chaos/syncs", "bench/cli", "bench/echo", "bench/speed", "bench/server",
 	"node/client", "node/test/conformance", "node/test/interop", "node/test/updates", "node/test/campaignsim", "node/test/agedtest",
 }
 

@@ -1,4 +1,4 @@
-package report
+package speed
 
 import (
 	"context"
@@ -173,5 +173,5 @@ func (r *runner) astray() {
 	for i := range right.Rounds {
 		ratios[i] = 100 * (float64(wrong.Rounds[i].ServerCPU)/max(1, float64(right.Rounds[i].ServerCPU)) - 1)
 	}
-	r.fact("%s: what a wrong node adds, at %.0f/s", median(ratios), most, "%", wrong.Load, wrong.Rate)
+	r.fact("%s: what a wrong node adds, at %.0f/s", reportMedian(ratios), most, "%", wrong.Load, wrong.Rate)
 }

@@ -1,4 +1,4 @@
-package report
+package speed
 
 import (
 	"cmp"
@@ -9,8 +9,8 @@ import (
 	"dormouse/bench/load"
 )
 
-// Options of Run. Program is mandatory.
-type Options struct {
+// ReportOptions of Run. Program is mandatory.
+type ReportOptions struct {
 	Program string   // of the server
 	Flags   []string // added to those of every row
 	Dir     string   // where data directories are made; "": that of temporary files
@@ -62,7 +62,7 @@ const (
 )
 
 // rows of the table, in order.
-func rows(o Options) []row {
+func rows(o ReportOptions) []row {
 	population, awake := o.Population, min(awakeDevices, o.Population)
 	closed := func(kind load.Kind, hot int) load.Traffic {
 		return load.Traffic{Kind: kind, Hot: hot, InFlight: inFlight}
@@ -117,7 +117,7 @@ func (r *row) load() string {
 	return fmt.Sprintf("%d in flight", r.traffic.InFlight)
 }
 
-func (o Options) withDefaults() (Options, error) {
+func (o ReportOptions) withDefaults() (ReportOptions, error) {
 	o.Duration = cmp.Or(o.Duration, 5*time.Second)
 	o.Rounds = cmp.Or(o.Rounds, 3)
 	o.Population = cmp.Or(o.Population, 20_000)

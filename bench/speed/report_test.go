@@ -1,4 +1,4 @@
-package report
+package speed
 
 import (
 	"bytes"
@@ -25,13 +25,13 @@ func TestMain(m *testing.M) {
 }
 
 // small is a Run that takes a second, with an echo that costs what is told.
-func small(t *testing.T, echo Echo) Options {
+func small(t *testing.T, echo Echo) ReportOptions {
 	t.Helper()
 	program, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Options{
+	return ReportOptions{
 		Program: program, Dir: t.TempDir(), Duration: 20 * time.Millisecond, Rounds: 2, Echo: echo,
 		Population: 100, Registrations: 200, MillionDevices: 200, SessionDevices: 100, LongDevices: 50, LongRate: 1000, LongDuration: 100 * time.Millisecond, Settle: 40 * time.Millisecond,
 	}
@@ -48,7 +48,7 @@ func TestRun(t *testing.T) {
 		return time.Microsecond, nil
 	})
 	o.Rows, o.DTLS, o.Sessions, o.Million, o.Long, o.Progress = true, true, true, true, true, &progress
-	r, err := Run(context.Background(), o)
+	r, err := RunReport(context.Background(), o)
 	if err != nil {
 		t.Fatalf("%v\n%s", err, &progress)
 	}
@@ -84,21 +84,21 @@ func TestRun(t *testing.T) {
 func TestRunFails(t *testing.T) {
 	broken := errors.New("no echo here")
 	for name, tt := range map[string]struct {
-		change func(*Options)
+		change func(*ReportOptions)
 		part   string
 	}{
-		"program":  {func(o *Options) { o.Program = "" }, "no server program is specified"},
-		"rounds":   {func(o *Options) { o.Rounds = -1 }, "number of rounds (-1)"},
-		"duration": {func(o *Options) { o.Duration = -1 }, "--duration (-1ns)"},
-		"server":   {func(o *Options) { o.Flags = []string{"--fail"} }, "failing as told"},
-		"echo": {func(o *Options) {
+		"program":  {func(o *ReportOptions) { o.Program = "" }, "no server program is specified"},
+		"rounds":   {func(o *ReportOptions) { o.Rounds = -1 }, "number of rounds (-1)"},
+		"duration": {func(o *ReportOptions) { o.Duration = -1 }, "--duration (-1ns)"},
+		"server":   {func(o *ReportOptions) { o.Flags = []string{"--fail"} }, "failing as told"},
+		"echo": {func(o *ReportOptions) {
 			o.Echo = func(context.Context, load.Traffic) (time.Duration, error) { return 0, broken }
 		}, "no echo here"},
 	} {
 		o := small(t, cheap)
 		o.Rows = true
 		tt.change(&o)
-		if _, err := Run(context.Background(), o); err == nil || !strings.Contains(err.Error(), tt.part) {
+		if _, err := RunReport(context.Background(), o); err == nil || !strings.Contains(err.Error(), tt.part) {
 			t.Errorf("%s: %v, want %q", name, err, tt.part)
 		}
 	}
@@ -106,7 +106,7 @@ func TestRunFails(t *testing.T) {
 	cancel()
 	o := small(t, cheap)
 	o.Million = true
-	if _, err := Run(ctx, o); !errors.Is(err, context.Canceled) {
+	if _, err := RunReport(ctx, o); !errors.Is(err, context.Canceled) {
 		t.Errorf("without time: %v", err)
 	}
 }
@@ -153,7 +153,7 @@ func TestFailedExchangesMakeARowWorthless(t *testing.T) {
 		rounds []load.Result
 		faulty bool
 	}{{[]load.Result{good, good}, false}, {[]load.Result{good, bad}, true}, {[]load.Result{lost}, true}, {[]load.Result{broken}, true}} {
-		r := Row{Rounds: tt.rounds}
+		r := ReportRow{Rounds: tt.rounds}
 		if err := r.fault(); (err != nil) != tt.faulty {
 			t.Errorf("%v: %v", tt.rounds, err)
 		}
@@ -161,7 +161,7 @@ func TestFailedExchangesMakeARowWorthless(t *testing.T) {
 }
 
 var sample = Report{
-	Rows: []Row{
+	Rows: []ReportRow{
 		{Name: "Update, awake", Population: 20_000, Cache: "256MiB", Load: "256 in flight", Echo: 5 * time.Microsecond,
 			ServerCPU: 15 * time.Microsecond, Multiple: 3, Goal: 3, Rate: 40_000, P50: 5 * time.Millisecond, P99: 9 * time.Millisecond, RSS: 99 << 20},
 		{Name: "Update, from sleep", Load: "256 in flight", Multiple: 5.1, Goal: 5, Woken: 1.1},

@@ -1,4 +1,4 @@
-package report
+package speed
 
 import (
 	"fmt"
@@ -8,8 +8,8 @@ import (
 	"dormouse/bench/load"
 )
 
-// Row is one line of the table: medians of its rounds.
-type Row struct {
+// ReportRow is one line of the table: medians of its rounds.
+type ReportRow struct {
 	Name       string          `json:"name"`
 	Population int             `json:"population"` // registered devices
 	Cache      string          `json:"cache"`      // of the server's store
@@ -28,16 +28,16 @@ type Row struct {
 }
 
 // newRow condenses rounds, with one echo more than rounds around them.
-func newRow(r row, echoes []time.Duration, rounds []load.Result) Row {
-	line := Row{
+func newRow(r row, echoes []time.Duration, rounds []load.Result) ReportRow {
+	line := ReportRow{
 		Name: r.name, Population: r.population, Cache: r.cache, Load: r.load(), Goal: r.goal,
-		Echo: median(echoes), Echoes: echoes, Rounds: rounds, RSS: rounds[len(rounds)-1].ServerRSS,
+		Echo: reportMedian(echoes), Echoes: echoes, Rounds: rounds, RSS: rounds[len(rounds)-1].ServerRSS,
 	}
 	multiples := make([]float64, len(rounds))
 	for i, round := range rounds {
 		multiples[i] = float64(round.ServerCPU) / max(float64(echoes[i]+echoes[i+1])/2, 1)
 	}
-	line.Multiple = median(multiples)
+	line.Multiple = reportMedian(multiples)
 	line.ServerCPU = medianOf(rounds, func(r load.Result) time.Duration { return r.ServerCPU })
 	line.Rate = medianOf(rounds, func(r load.Result) float64 { return r.Rate })
 	line.P50 = medianOf(rounds, func(r load.Result) time.Duration { return r.Latency.Median })
@@ -45,24 +45,24 @@ func newRow(r row, echoes []time.Duration, rounds []load.Result) Row {
 	return line
 }
 
-// mostFailed is the share of exchanges that may fail in a row that counts.
-const mostFailed = 0.001
+// reportMostFailed is the share of exchanges that may fail in a row that counts.
+const reportMostFailed = 0.001
 
 // fault is why the row means nothing: cheap refusals are no work, and broken
 // ciphers none that counts.
-func (r *Row) fault() error {
+func (r *ReportRow) fault() error {
 	for _, round := range r.Rounds {
 		if s := round.Sessions; s != nil && s.ReusedNonces > 0 {
 			return fmt.Errorf("the server reused DTLS nonces: %v", s)
 		}
-		if round.Failed() > mostFailed {
+		if round.Failed() > reportMostFailed {
 			return fmt.Errorf("%.1f %% of the exchanges failed: %s", 100*round.Failed(), round.String())
 		}
 	}
 	return nil
 }
 
-func median[T time.Duration | float64](list []T) T {
+func reportMedian[T time.Duration | float64](list []T) T {
 	sorted := slices.Sorted(slices.Values(list))
 	n := len(sorted)
 	if n%2 == 1 {
@@ -76,10 +76,10 @@ func medianOf[T time.Duration | float64](rounds []load.Result, f func(load.Resul
 	for i, r := range rounds {
 		list[i] = f(r)
 	}
-	return median(list)
+	return reportMedian(list)
 }
 
-func (r *Row) String() string {
+func (r *ReportRow) String() string {
 	text := fmt.Sprintf("%s, %d devices, %s: %.2f µs, %.1f × the echo's %.2f µs", r.Name, r.Population, r.Load,
 		microseconds(r.ServerCPU), r.Multiple, microseconds(r.Echo))
 	if r.Goal > 0 {

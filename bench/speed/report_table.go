@@ -1,4 +1,4 @@
-package report
+package speed
 
 import (
 	"encoding/json"
@@ -11,8 +11,8 @@ import (
 
 // Report is what a Run measured.
 type Report struct {
-	Rows  []Row  `json:"rows"`
-	Facts []Fact `json:"facts"`
+	Rows  []ReportRow `json:"rows"`
+	Facts []Fact      `json:"facts"`
 }
 
 // Fact is a figure that is no multiple of the echo.

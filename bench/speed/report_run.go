@@ -1,4 +1,4 @@
-package report
+package speed
 
 import (
 	"context"
@@ -27,13 +27,13 @@ func bareEcho(ctx context.Context, t load.Traffic) (time.Duration, error) {
 
 // runner is a Run under way.
 type runner struct {
-	options Options
+	options ReportOptions
 	report  Report
 }
 
-// Run measures all that is asked for. What was measured before an error is in
+// RunReport measures all that is asked for. What was measured before an error is in
 // the report.
-func Run(ctx context.Context, o Options) (Report, error) {
+func RunReport(ctx context.Context, o ReportOptions) (Report, error) {
 	o, err := o.withDefaults()
 	if err != nil {
 		return Report{}, err
@@ -157,7 +157,7 @@ func (r *runner) measure(ctx context.Context, row row, p *server.Process, g *loa
 }
 
 // beyond tells what DTLS adds to the row of the same name.
-func (r *runner) beyond(row row, line *Row) {
+func (r *runner) beyond(row row, line *ReportRow) {
 	for _, plain := range r.report.Rows {
 		if row.dtls && plain.Name+overDTLS == line.Name && plain.Population == line.Population && plain.Load == line.Load {
 			r.fact("%s: beyond %s", microseconds(line.ServerCPU-plain.ServerCPU), row.beyond, "µs", line.Name, plain.Name)
