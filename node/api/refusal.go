@@ -14,7 +14,6 @@ import (
 	"dormouse/internal/domain/filter"
 	"dormouse/internal/domain/search"
 	"dormouse/internal/util/errortext"
-	"dormouse/internal/util/errortext/publicerror"
 	"dormouse/internal/util/msgcode"
 	"dormouse/node/api/access"
 )
@@ -140,7 +139,7 @@ func Judge(err error) (Verdict, string) {
 		}
 		return v, v.sentence
 	}
-	return internalErrorVerdict, cmp.Or(publicerror.Sentence(err), internalErrorVerdict.sentence)
+	return internalErrorVerdict, cmp.Or(errortext.PublicSentence(err), internalErrorVerdict.sentence)
 }
 
 // accessErrors are the kinds of errors whose text is a whole sentence, but lacks the capital letter and the full stop.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/util/errortext/publicerror"
+	"dormouse/internal/util/errortext"
 
 	"github.com/cockroachdb/pebble/v2"
 )
@@ -42,7 +42,7 @@ func explainDamage(err error) error {
 }
 
 // errUnreadable is the error of a read that meets damage. Unlike a DamageError, it may be shown to any tenant.
-var errUnreadable = publicerror.With(fmt.Errorf("%w; run dormouse doctor", ErrDamaged),
+var errUnreadable = errortext.WithPublicSentence(fmt.Errorf("%w; run dormouse doctor", ErrDamaged),
 	"Some of the stored data is damaged. The command dormouse doctor tells the cluster's administrator what to do.")
 
 // WithAdvice turns the ErrDamaged of a read into a DamageError, for a node that cannot go on. It returns other

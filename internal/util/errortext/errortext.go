@@ -1,6 +1,3 @@
-// Package errortext rewrites error messages for display to users. Error messages begin with the name of
-// their package, which is useful in a log but meaningless to a user. The package works on texts and
-// does not modify error values, so errors.Is is not affected.
 package errortext
 
 import (

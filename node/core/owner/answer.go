@@ -11,7 +11,7 @@ import (
 	"dormouse/actors/keyring"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/util/errortext/publicerror"
+	"dormouse/internal/util/errortext"
 	"dormouse/internal/util/msgcode"
 	"dormouse/node/api"
 )
@@ -77,7 +77,7 @@ func decodeError(from ids.Node, kind, sentence string) error {
 	}
 	err := fmt.Errorf("owner: node %s responded with the error %q: %s", from, kind, sentence)
 	if kind == "" { // the other node has failed, and the sentence is the one that it would show to its own clients
-		return publicerror.With(err, sentence)
+		return errortext.WithPublicSentence(err, sentence)
 	}
 	return err
 }

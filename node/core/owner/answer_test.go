@@ -10,7 +10,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
 	"dormouse/codec/platform"
-	"dormouse/internal/util/errortext/publicerror"
+	"dormouse/internal/util/errortext"
 	"dormouse/internal/util/msgcode"
 	"dormouse/node/api"
 )
@@ -75,7 +75,7 @@ func TestOnlyThePublicCauseOfAFailureTravels(t *testing.T) {
 		want string
 	}{
 		{private, "An internal error occurred. See the node's log for details."},
-		{fmt.Errorf("listing: %w", publicerror.With(private, sentence)), sentence},
+		{fmt.Errorf("listing: %w", errortext.WithPublicSentence(private, sentence)), sentence},
 	} {
 		_, received := parseAnswer(7, d.appendErrorAnswer(nil, 3, c.err))
 		for _, err := range []error{c.err, received} {

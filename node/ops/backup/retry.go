@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/util/errortext/publicerror"
+	"dormouse/internal/util/errortext"
 	"dormouse/node/api"
 	"dormouse/persistence/archive"
 )
@@ -50,7 +50,7 @@ func (r *run) copyOrRetry(ctx context.Context, shard ids.Shard) (archive.Shard, 
 // explainFailure returns the error of a backup whose last attempt to copy a shard has failed with cause.
 func (r *run) explainFailure(shard ids.Shard, cause error) error {
 	e := shardError{shard: shard, cause: cause, why: cause.Error()}
-	if api.Refused(cause) || publicerror.Sentence(cause) != "" {
+	if api.Refused(cause) || errortext.PublicSentence(cause) != "" {
 		_, e.why = api.Describe(cause) // without the text of its kind, such as "the node is overloaded"
 	}
 	if errors.Is(cause, api.ErrBusy) && r.o.Outage != nil {

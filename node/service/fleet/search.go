@@ -10,7 +10,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/search"
-	"dormouse/internal/util/errortext/publicerror"
+	"dormouse/internal/util/errortext"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
@@ -279,7 +279,7 @@ func (f *Fleet) searchLeaders(ctx context.Context, a searchRequest, shards []ids
 
 // explainNoAnswer returns a sentence for users that explains why a node's part of a search is missing.
 func explainNoAnswer(err error) string {
-	return cmp.Or(publicerror.Sentence(err), "The node does not respond.")
+	return cmp.Or(errortext.PublicSentence(err), "The node does not respond.")
 }
 
 // searchRemote sends a search request to another node and returns that node's result. It waits for at

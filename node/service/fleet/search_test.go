@@ -17,7 +17,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/search"
 	"dormouse/internal/testkit/suite"
-	"dormouse/internal/util/errortext/publicerror"
+	"dormouse/internal/util/errortext"
 	"dormouse/node/api"
 	"dormouse/node/service/searchindex"
 )
@@ -300,7 +300,7 @@ func TestMissingPartOfASearchNamesItsCause(t *testing.T) {
 	const damaged = "The data is damaged."
 	for want, err := range map[string]error{
 		"The node does not respond.": context.DeadlineExceeded,
-		damaged:                      publicerror.With(errors.New("the other node has failed"), damaged),
+		damaged:                      errortext.WithPublicSentence(errors.New("the other node has failed"), damaged),
 	} {
 		got := explainNoAnswer(err)
 		if got != want {
