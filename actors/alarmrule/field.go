@@ -6,7 +6,7 @@ import (
 
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/decoder/decoded"
+	"dormouse/internal/domain/decoder"
 	"dormouse/internal/domain/reading"
 )
 
@@ -14,15 +14,15 @@ import (
 // instead of evaluating the payloads themselves.
 
 // ReadsField reports whether the alarm rule evaluates k, a field that a payload decoder produces.
-func (d *Definition) ReadsField(k decoded.Key) bool {
+func (d *Definition) ReadsField(k decoder.FieldKey) bool {
 	return d.Field == k.Name && d.Path.Matches(k.Path)
 }
 
 // FieldValues selects the readings of the rule's field from a decoded payload, and returns them as
 // input for Judge.Readings.
-func (r *Rule) FieldValues(news []decoded.News) (values []Value) {
+func (r *Rule) FieldValues(news []decoder.News) (values []Value) {
 	for _, field := range news {
-		for i := 0; i < len(field.Readings) && r.ReadsField(field.Key); i++ {
+		for i := 0; i < len(field.Readings) && r.ReadsField(field.FieldKey); i++ {
 			x := &field.Readings[i]
 			values = append(values, Value{Path: field.Path, Value: x.Value, Time: r.timeOfField(x.Time), AfterGap: x.AfterGap})
 		}
@@ -48,7 +48,7 @@ func (r *Rule) lastValues(d Device) (values []Value) {
 		return d.LastValues(r.Source().path.Object())
 	}
 	for _, f := range d.LastFields() {
-		if !r.ReadsField(f.Key) {
+		if !r.ReadsField(f.FieldKey) {
 			continue
 		}
 		v := Value{Path: f.Path, Value: f.Value, Time: r.timeOfField(f.Time)}
@@ -90,5 +90,5 @@ func WithLocation(objects []link.Object, isLocated bool) []link.Object {
 	if !isLocated {
 		return objects
 	}
-	return append(slices.Clip(objects), link.Object{Path: lwm2m.NewPath(decoded.Location)})
+	return append(slices.Clip(objects), link.Object{Path: lwm2m.NewPath(decoder.Location)})
 }

@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/checkin"
-	"dormouse/internal/domain/decoder/decoded"
+	"dormouse/internal/domain/decoder"
 	"dormouse/internal/domain/metering/counter"
 	"dormouse/internal/domain/reading"
 )
@@ -20,7 +20,7 @@ type Device interface {
 	ID() ids.Object
 	Created() time.Time
 	LastValues(object uint16) []Value // may also return the values of other objects
-	LastFields() []decoded.LastValue
+	LastFields() []decoder.LastValue
 	Rhythm() checkin.Facts
 	UnderMaintenance() bool
 	HasOpenAlarm(kind string) bool

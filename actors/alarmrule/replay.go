@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/decoder/decoded"
+	"dormouse/internal/domain/decoder"
 	"dormouse/internal/domain/reading"
 )
 
@@ -101,6 +101,6 @@ func alarmsOf(changes []Change) (alarms []Fragment) {
 type replayDevice struct{ Device }
 
 func (replayDevice) LastValues(uint16) []Value       { return nil }
-func (replayDevice) LastFields() []decoded.LastValue { return nil }
+func (replayDevice) LastFields() []decoder.LastValue { return nil }
 func (replayDevice) UnderMaintenance() bool          { return false }
 func (replayDevice) HasOpenAlarm(string) bool        { return true }

@@ -8,7 +8,7 @@ import (
 	"dormouse/actors/changelog"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/decoder/decoded"
+	"dormouse/internal/domain/decoder"
 	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/devicetype/mapping"
 	"dormouse/internal/domain/reading"
@@ -23,7 +23,7 @@ func (e *Endpoint) rules() rulework.Work { return ruleHost{hostBase{e}}.work() }
 
 func (h ruleHost) Rules(now time.Time) *alarmrule.Set { return rulesInForce(h.e, now) }
 
-func (h ruleHost) Device(now time.Time, fields *decoded.State, fx *Effects) rulework.Device {
+func (h ruleHost) Device(now time.Time, fields *decoder.State, fx *Effects) rulework.Device {
 	return judgedDevice{e: h.e, now: now, fx: fx, fields: fields}
 }
 

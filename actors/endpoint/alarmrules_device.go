@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/checkin"
-	"dormouse/internal/domain/decoder/decoded"
+	"dormouse/internal/domain/decoder"
 	"dormouse/internal/util/timing"
 )
 
@@ -18,7 +18,7 @@ type judgedDevice struct {
 	e      *Endpoint
 	now    time.Time // the time of the event, which only Rhythm needs
 	fx     *Effects
-	fields *decoded.State // the decoded fields; if nil, the committed fields are read from the store
+	fields *decoder.State // the decoded fields; if nil, the committed fields are read from the store
 }
 
 func (d judgedDevice) ID() ids.Object         { return d.e.id.Object() }
@@ -29,7 +29,7 @@ func (d judgedDevice) Objects() []link.Object {
 	return alarmrule.WithLocation(d.e.common().Objects.Objects, d.e.at.Located)
 }
 
-func (d judgedDevice) LastFields() []decoded.LastValue {
+func (d judgedDevice) LastFields() []decoder.LastValue {
 	if d.fields != nil {
 		return d.fields.Fields
 	}

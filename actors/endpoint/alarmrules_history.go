@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
-	"dormouse/internal/domain/decoder/decoded"
+	"dormouse/internal/domain/decoder"
 	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/metering/counter"
 	"dormouse/internal/domain/reading"
@@ -70,7 +70,7 @@ func (d judgedDevice) ReadingsBefore(r *alarmrule.Rule, path lwm2m.Path, at read
 	slices.Reverse(earlier)
 	if r.Field != "" && at.Stamp != 0 { // only decoded readings with timestamps have gaps
 		all := append(earlier, counter.Reading{At: at.Order(), Total: last})
-		kept := decoded.SinceLastGap(all)
+		kept := decoder.SinceLastGap(all)
 		earlier = kept[:len(kept)-1]
 		isCut = isCut || len(kept) < len(all)
 	}
@@ -83,8 +83,8 @@ func (d judgedDevice) ReadingsBefore(r *alarmrule.Rule, path lwm2m.Path, at read
 // isShared reports whether the measurement series c also receives values from a source other than the given one. A
 // source is a resource path and, optionally, the name of a field decoded from that resource. Measurements do not record
 // their source, so the values in a shared series cannot be told apart.
-func (d judgedDevice) isShared(c decoded.Column, field string, path lwm2m.Path) bool {
-	isOtherField := func(f decoded.LastValue) bool { return f.Column == c && (f.Path != path || f.Name != field) }
+func (d judgedDevice) isShared(c decoder.Column, field string, path lwm2m.Path) bool {
+	isOtherField := func(f decoder.LastValue) bool { return f.Column == c && (f.Path != path || f.Name != field) }
 	if slices.ContainsFunc(d.LastFields(), isOtherField) {
 		return true
 	}
@@ -101,11 +101,11 @@ func (d judgedDevice) isShared(c decoded.Column, field string, path lwm2m.Path) 
 
 // columnOf returns the measurement series that stores the values which rule r evaluates at path. It returns the zero
 // Column if those values are not stored as measurements.
-func (d judgedDevice) columnOf(r *alarmrule.Rule, path lwm2m.Path) (c decoded.Column) {
+func (d judgedDevice) columnOf(r *alarmrule.Rule, path lwm2m.Path) (c decoder.Column) {
 	if r.Field != "" {
 		var arrival int64
 		for _, f := range d.LastFields() {
-			if f.Path == path && r.ReadsField(f.Key) && f.Arrival > arrival { // several decoders may have had the field
+			if f.Path == path && r.ReadsField(f.FieldKey) && f.Arrival > arrival { // several decoders may have had the field
 				c = f.Column
 				arrival = f.Arrival
 			}
@@ -117,7 +117,7 @@ func (d judgedDevice) columnOf(r *alarmrule.Rule, path lwm2m.Path) (c decoded.Co
 
 // mappedColumn returns the measurement series that stores the values of the resource at path. It returns the zero
 // Column if the resource is not configured to produce measurements.
-func (d judgedDevice) mappedColumn(path lwm2m.Path) (c decoded.Column) {
+func (d judgedDevice) mappedColumn(path lwm2m.Path) (c decoder.Column) {
 	types := d.e.protocols()
 	reg := d.e.reg()
 	resource := types.Resource(path, link.VersionOf(path.Object(), reg.Objects.Version(path.Object()), reg.Version))

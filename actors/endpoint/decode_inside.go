@@ -13,7 +13,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/decoder/decoded"
+	"dormouse/internal/domain/decoder"
 	"dormouse/internal/domain/devicetype/mapping"
 	"dormouse/internal/domain/reading"
 )
@@ -29,7 +29,7 @@ func (e *Endpoint) decodesInside(decoder string) bool {
 // payload. Storing the result and removing the payload from the queue happen atomically.
 type DecodedInside struct {
 	At      decoding.Place
-	Result  *decoded.Result // if nil, the payload becomes a dead letter
+	Result  *decoder.Result // if nil, the payload becomes a dead letter
 	Failure string          // the reason, if Result is nil
 	Keep    bool            // the payload is kept, so that it can be decoded again
 	Reply   func(error)
@@ -56,8 +56,8 @@ func (ev *DecodedInside) handle(e *Endpoint, now time.Time, fx *Effects) {
 		return
 	}
 	out, receipt := e.historyOf(ev.Result, series.MaxTime)
-	e.changeFields(fx, func(s *decoded.State) {
-		var news []decoded.News
+	e.changeFields(fx, func(s *decoder.State) {
+		var news []decoder.News
 		news, out.Alarms = s.Advance(now, ev.Result)
 		ev.withdrawStopped(s, fx)
 		e.rules().EvaluateFields(now, news, s, fx)
@@ -68,7 +68,7 @@ func (ev *DecodedInside) handle(e *Endpoint, now time.Time, fx *Effects) {
 	fx.Fail(e.record(now, out, fx))
 	fx.Fail(e.clearDecodingAlarm(now, ev.At.Due, j.Path, fx))
 	if ev.Keep {
-		kept := decoded.Kept{
+		kept := decoder.Kept{
 			Tenant: ev.At.Tenant, Device: j.Device, Payload: ev.Result.Payload, Receipt: receipt, Bytes: j.Value,
 		}
 		fx.Batch.Put(wire.ClassPayload, kept.Key(), kept.Append(nil))
@@ -77,7 +77,7 @@ func (ev *DecodedInside) handle(e *Endpoint, now time.Time, fx *Effects) {
 
 // withdrawStopped removes from s the fields that the decoder script no longer produces. The removal is reported to
 // ev.Warn after the commit. If ev.Warn is nil, nothing is removed.
-func (ev *DecodedInside) withdrawStopped(s *decoded.State, fx *Effects) {
+func (ev *DecodedInside) withdrawStopped(s *decoder.State, fx *Effects) {
 	if ev.Warn == nil {
 		return
 	}
@@ -120,7 +120,7 @@ func (e *Endpoint) clearDecodingAlarm(now, queued time.Time, p lwm2m.Path, fx *E
 // the measurements and events from the earlier decoding. Nothing happens if the payload is no longer stored.
 type DecodedAgain struct {
 	Key    []byte // in wire.ClassPayload
-	Result *decoded.Result
+	Result *decoder.Result
 	Reply  func(error)
 }
 
@@ -135,7 +135,7 @@ func (ev *DecodedAgain) replace(e *Endpoint, now time.Time, fx *Effects) error {
 	if err != nil || !found || !e.known {
 		return err
 	}
-	kept, malformed := decoded.ParseKept(ev.Key, record)
+	kept, malformed := decoder.ParseKept(ev.Key, record)
 	r, err := e.recorder(now, fx)
 	err = cmp.Or(malformed, err)
 	if err != nil {
@@ -154,7 +154,7 @@ func (ev *DecodedAgain) replace(e *Endpoint, now time.Time, fx *Effects) error {
 	fx.Fail(e.record(now, out, fx))
 	fx.Fail(r.Uphold(corrections, &fx.Batch))
 	fx.Batch.Put(wire.ClassPayload, ev.Key, kept.Append(nil))
-	e.changeFields(fx, func(s *decoded.State) { s.Revise(ev.Result) })
+	e.changeFields(fx, func(s *decoder.State) { s.Revise(ev.Result) })
 	e.recorded()
 	e.recording = nil // the recorder caches records that this batch rewrites
 	return nil
@@ -166,7 +166,7 @@ const maxNeighbours, maxNeighbourBytes = 2048, 1 << 20
 // receiptsAround iterates over the stored payloads near k, and yields for each the encoded list of measurements and
 // events decoded from it. It goes backwards from k and then, if withLater is true, forwards. Each direction is limited
 // by maxNeighbours and maxNeighbourBytes.
-func (e *Endpoint) receiptsAround(k *decoded.Kept, withLater bool, fx *Effects) iter.Seq[[]byte] {
+func (e *Endpoint) receiptsAround(k *decoder.Kept, withLater bool, fx *Effects) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		goesOn := true
 		for i, span := range [][2][]byte{{k.Prefix(), k.Key()}, {wire.PrefixEnd(k.Key()), wire.PrefixEnd(k.Prefix())}} {
@@ -176,7 +176,7 @@ func (e *Endpoint) receiptsAround(k *decoded.Kept, withLater bool, fx *Effects) 
 			count := 0
 			size := 0
 			visit := func(key, record []byte) bool {
-				other, _ := decoded.ParseKept(key, record) // a damaged record yields an empty receipt
+				other, _ := decoder.ParseKept(key, record) // a damaged record yields an empty receipt
 				goesOn = goesOn && yield(other.Receipt)
 				count++
 				size += len(record)
@@ -190,7 +190,7 @@ func (e *Endpoint) receiptsAround(k *decoded.Kept, withLater bool, fx *Effects) 
 // historyOf converts a decoder's result into measurements and events that are ready to store. It also returns an
 // encoded list of them, which allows replacing them later. Timestamps older than the retention period become the
 // arrival time, unless they are at or after `taken` (Unix milliseconds).
-func (e *Endpoint) historyOf(r *decoded.Result, taken int64) (*mapping.Result, []byte) {
+func (e *Endpoint) historyOf(r *decoder.Result, taken int64) (*mapping.Result, []byte) {
 	out := &mapping.Result{Measurements: slices.Clone(r.Measurements), Events: slices.Clone(r.Events)}
 	// Timestamps at or after taken were recent enough when the payload arrived.
 	e.restampOld(r.Arrival(), taken, out)
@@ -209,14 +209,14 @@ func (e *Endpoint) historyOf(r *decoded.Result, taken int64) (*mapping.Result, [
 
 // readFields loads the latest values that decoders have extracted from the device's payloads. A damaged record is
 // treated as empty, so that it does not block further decoding.
-func (e *Endpoint) readFields(fx *Effects) *decoded.State {
+func (e *Endpoint) readFields(fx *Effects) *decoder.State {
 	record, _, err := e.shard.state().Get(e.shard.ID, wire.ClassFields, wire.EndpointKey(e.id), nil)
 	fx.Fail(err)
-	s, _ := decoded.ParseState(record)
+	s, _ := decoder.ParseState(record)
 	return &s
 }
 
-func (e *Endpoint) changeFields(fx *Effects, change func(*decoded.State)) {
+func (e *Endpoint) changeFields(fx *Effects, change func(*decoder.State)) {
 	s := e.readFields(fx)
 	change(s)
 	fx.Batch.Put(wire.ClassFields, wire.EndpointKey(e.id), s.Append(nil))
@@ -224,7 +224,7 @@ func (e *Endpoint) changeFields(fx *Effects, change func(*decoded.State)) {
 
 // followFixes records the geographic positions that a decoder has extracted from a payload. It adds an event for each
 // position, updates the device's current location and evaluates the alarm rules.
-func (e *Endpoint) followFixes(now time.Time, fixes []decoded.Fix, out *mapping.Result, fx *Effects) {
+func (e *Endpoint) followFixes(now time.Time, fixes []decoder.Fix, out *mapping.Result, fx *Effects) {
 	if len(fixes) == 0 {
 		return
 	}
@@ -233,7 +233,7 @@ func (e *Endpoint) followFixes(now time.Time, fixes []decoded.Fix, out *mapping.
 		return
 	}
 	var nodes []lwm2m.Node
-	var newest decoded.Fix
+	var newest decoder.Fix
 	for _, f := range fixes {
 		out.Events = append(out.Events, f.Event)
 		if f.Nodes != nil {
@@ -284,7 +284,7 @@ func (e *Endpoint) dropFields(b *wire.Batch) error {
 func (e *Endpoint) dropPayloads(b *wire.Batch) error {
 	// Only a device with decoded fields can have stored payloads.
 	found, err := e.hasFields()
-	if prefix := decoded.KeptPrefix(e.reg().Tenant, e.id.Object()); found {
+	if prefix := decoder.KeptPrefix(e.reg().Tenant, e.id.Object()); found {
 		b.DeleteRange(wire.ClassPayload, prefix, wire.PrefixEnd(prefix))
 	}
 	return err

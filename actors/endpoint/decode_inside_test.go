@@ -14,7 +14,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/decoder/decoded"
+	"dormouse/internal/domain/decoder"
 	"dormouse/internal/testkit/seedtest"
 	"dormouse/internal/testkit/suite"
 )
@@ -33,12 +33,12 @@ func (m *meter) expectNoError(err error) {
 }
 
 // logResult is a measurement and an event with the same value at each time.
-func (m *meter) logResult(p decoded.Payload, times []int64, value int) *decoded.Result {
+func (m *meter) logResult(p decoder.Payload, times []int64, value int) *decoder.Result {
 	var items []string
 	for _, ms := range times {
 		items = append(items, fmt.Sprintf(`{"t":%d,"n":%d}`, ms, value))
 	}
-	o, err := decoded.ParseOutput([]byte(`{"lists":{"[]":{"time":"t"}},"fields":{"[].n":{` + measured + `,"event":{"type":"e","text":"{value}"}}}}`))
+	o, err := decoder.ParseOutput([]byte(`{"lists":{"[]":{"time":"t"}},"fields":{"[].n":{` + measured + `,"event":{"type":"e","text":"{value}"}}}}`))
 	m.expectNoError(err)
 	r, _, err := o.Script(p, []byte(`{"data":[`+strings.Join(items, ",")+`]}`))
 	m.expectNoError(err)
@@ -49,7 +49,7 @@ func (m *meter) logResult(p decoded.Payload, times []int64, value int) *decoded.
 func (m *meter) decodeOldest(times []int64, value int) {
 	at, err := decoding.ParsePlace(m.store.classes[wire.ClassDecoding][0].Key)
 	m.expectNoError(err)
-	p := decoded.Payload{ID: at.ID, Decoder: "d", Path: temperaturePath, At: at.Due}
+	p := decoder.Payload{ID: at.ID, Decoder: "d", Path: temperaturePath, At: at.Due}
 	for range 2 {
 		m.handle(&DecodedInside{At: at, Result: m.logResult(p, times, value), Keep: true, Reply: m.expectNoError})
 	}
@@ -116,7 +116,7 @@ func TestDecodingAgainLeavesEachReadingOnce(t *testing.T) {
 		for range 3 {
 			shift, want := random.Int64N(3)*step, map[string]int{}
 			for i, record := range slices.Clone(m.store.classes[wire.ClassPayload]) {
-				k, err := decoded.ParseKept(record.Key, record.Value)
+				k, err := decoder.ParseKept(record.Key, record.Value)
 				m.expectNoError(err)
 				value := random.IntN(3)
 				for _, ms := range timesOf(spans[i], shift) {
@@ -141,11 +141,11 @@ func TestDecodingAgainKeepsLaterCorrections(t *testing.T) {
 		m.receive(m.post("dp", lwm2m.FormatSenMLCBOR, m.pack(1, m.now, time.Second)))
 		m.decodeOldest([]int64{at}, value)
 	}
-	var result *decoded.Result
+	var result *decoder.Result
 	decodeAgain := func(payload, value int, want string) {
 		t.Helper()
 		record := m.store.classes[wire.ClassPayload][payload]
-		k, err := decoded.ParseKept(record.Key, record.Value)
+		k, err := decoder.ParseKept(record.Key, record.Value)
 		m.expectNoError(err)
 		result = m.logResult(k.Payload, []int64{at}, value)
 		m.handle(&DecodedAgain{Key: record.Key, Result: result, Reply: m.expectNoError})

@@ -10,7 +10,6 @@ import (
 	"dormouse/actors/history"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/decoder"
-	"dormouse/internal/domain/decoder/decoded"
 )
 
 func TestAlarmOfAMappingOutlastsMaintenance(t *testing.T) {
@@ -69,7 +68,7 @@ func TestAlarmsOfDecodersOutlastMaintenance(t *testing.T) {
 		end     = `{"c8y_RequiredAvailability":{"responseInterval":60}}`
 		failure = decodingFailed + "/40000/0/1 MAJOR ACTIVE "
 	)
-	output, err := decoded.ParseOutput([]byte(`{"fields":{"n":{` + hotAlarm + `}}}`))
+	output, err := decoder.ParseOutput([]byte(`{"fields":{"n":{` + hotAlarm + `}}}`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -125,7 +124,7 @@ func TestAlarmsOfDecodersOutlastMaintenance(t *testing.T) {
 			case result == "fails":
 				r.handle(&DecodedInside{At: at, Failure: "no", Reply: mustSucceed})
 			default:
-				payload := decoded.Payload{ID: at.ID, Decoder: "d", Path: lwm2m.NewPath(40000, 0, 1), At: at.Due}
+				payload := decoder.Payload{ID: at.ID, Decoder: "d", Path: lwm2m.NewPath(40000, 0, 1), At: at.Due}
 				fields, _, err := output.Script(payload, []byte(`{"data":{"n":`+result+`}}`))
 				mustSucceed(err)
 				r.handle(&DecodedInside{At: at, Result: fields, Reply: mustSucceed})

@@ -19,7 +19,7 @@ import (
 	"dormouse/actors/keyring"
 	"dormouse/actors/replacement"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/decoder/decoded"
+	"dormouse/internal/domain/decoder"
 	"dormouse/internal/domain/provision"
 	"dormouse/internal/testkit/suite"
 )
@@ -203,7 +203,7 @@ func playDecodingAgain(t *testing.T) {
 	m.send(m.pack(1, m.now, time.Second))
 	m.decodeOldest(times, 1)
 	record := m.store.classes[wire.ClassPayload][0]
-	kept, err := decoded.ParseKept(record.Key, record.Value)
+	kept, err := decoder.ParseKept(record.Key, record.Value)
 	m.expectNoError(err)
 	m.handle(&DecodedAgain{Key: record.Key, Result: m.logResult(kept.Payload, times, 2), Reply: m.expectNoError})
 }

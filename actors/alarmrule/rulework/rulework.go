@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/decoder/decoded"
+	"dormouse/internal/domain/decoder"
 )
 
 // Host is what the rules need of the device's endpoint.
@@ -23,7 +23,7 @@ type Host interface {
 	// Rules returns the rules that apply to the device, or nil if there are none.
 	Rules(now time.Time) *alarmrule.Set
 	// Device returns the device as the rules see it. If fields is not nil, it replaces the stored decoded fields.
-	Device(now time.Time, fields *decoded.State, fx *agenda.Effects) Device
+	Device(now time.Time, fields *decoder.State, fx *agenda.Effects) Device
 
 	// SetFlags changes the rules' flags in the contact record.
 	SetFlags(Flags)
@@ -104,7 +104,7 @@ func (w Work) EvaluateValues(now time.Time, nodes []lwm2m.Node, readings func() 
 
 // EvaluateFields evaluates the readings of a decoded payload. after already has them as last values, but has not been
 // committed yet.
-func (w Work) EvaluateFields(now time.Time, news []decoded.News, after *decoded.State, fx *agenda.Effects) {
+func (w Work) EvaluateFields(now time.Time, news []decoder.News, after *decoder.State, fx *agenda.Effects) {
 	for _, r := range w.host.Rules(now).Rules() {
 		values := r.FieldValues(news)
 		if len(values) == 0 {

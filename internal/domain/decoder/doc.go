@@ -6,4 +6,14 @@
 //
 // No response can cause a panic. A response that cannot be stored completely results in an error that
 // names the invalid field. The package performs no I/O and does not read the clock.
+//
+// The code in decoded*.go converts the data that a decoder script or the built-in meter decoder extracts from a
+// payload into measurements, events, alarms and positions (docs/decoder-output.md).
+//
+//	a script's JSON ── Output.Script ─┐           ┌─▶ measurements, events, fixes
+//	                                  ├─▶ Result ─┤
+//	a meter's bytes ── Output.Meter ──┘           └─▶ State.Advance ─▶ alarms, readings for rules, last values
+//
+// The same payload always produces the same Result, so that repeated payloads can be recognized. The
+// package reads no clock and performs no I/O.
 package decoder

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"dormouse/codec/model"
-	"dormouse/internal/domain/decoder/decoded"
+	"dormouse/internal/domain/decoder"
 	"dormouse/node/service/decoders/decoderfile"
 )
 
@@ -43,7 +43,7 @@ func hideDecoderURL(body object) { hideURL(body, variablePrefix("decoder", body)
 
 func prepareDecoder(s *session, wanted, stored *item) error {
 	s.decoders[wanted.name] = true
-	if _, err := decoded.ParseOutput(encode(wanted.body["output"])); err != nil { // the server names a less exact field
+	if _, err := decoder.ParseOutput(encode(wanted.body["output"])); err != nil { // the server names a less exact field
 		return err
 	}
 	request := toObject(wanted.body)

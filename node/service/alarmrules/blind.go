@@ -11,7 +11,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/decoder/decoded"
+	"dormouse/internal/domain/decoder"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 )
@@ -130,7 +130,7 @@ func (s *Service) explainBlind(r *alarmrule.Rule, d *device, why alarmrule.Blind
 
 // decodedSentence returns a sentence that lists some of the fields that decoders have extracted from a
 // device's payloads. The list helps the user to notice a misspelt field name in an alarm rule.
-func decodedSentence(fields []decoded.LastValue) string {
+func decodedSentence(fields []decoder.LastValue) string {
 	const shown = 10
 	var names []string
 	for _, f := range fields {

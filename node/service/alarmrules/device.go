@@ -17,7 +17,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/checkin"
-	"dormouse/internal/domain/decoder/decoded"
+	"dormouse/internal/domain/decoder"
 	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/reading"
 	"dormouse/internal/domain/search/devicetexts"
@@ -44,7 +44,7 @@ type lazily struct {
 	whole  *endpoint.Registration
 	groups []ids.Object
 	values []alarmrule.Value
-	fields *decoded.State
+	fields *decoder.State
 	alarms []*series.Alarm
 	err    error // the error of the first read that failed
 }
@@ -113,11 +113,11 @@ func (d *device) Objects() []link.Object {
 	return alarmrule.WithLocation(d.registration().Objects.Objects, d.contact.Located)
 }
 
-func (d *device) LastFields() []decoded.LastValue {
+func (d *device) LastFields() []decoder.LastValue {
 	if d.fields == nil {
 		record, _, err := d.env.State.Get(d.shard, wire.ClassFields, wire.EndpointKey(d.id), nil)
 		d.fail(err)
-		state, _ := decoded.ParseState(record) // ignore a damaged record, as the device's endpoint does
+		state, _ := decoder.ParseState(record) // ignore a damaged record, as the device's endpoint does
 		d.fields = &state
 	}
 	return d.fields.Fields

@@ -276,7 +276,7 @@ func (t *previewRun) recordedPaths(d *device) map[[3]string]lwm2m.Path {
 	paths := map[[3]string]lwm2m.Path{}
 	if t.rule.Field != "" {
 		for _, f := range d.LastFields() {
-			if c := f.Column; t.rule.ReadsField(f.Key) && c.Series != "" {
+			if c := f.Column; t.rule.ReadsField(f.FieldKey) && c.Series != "" {
 				paths[[3]string{c.Type, c.Fragment, c.Series}] = f.Path
 				t.part.Series = cmp.Or(t.part.Series, c.Fragment+"."+c.Series)
 			}

@@ -3,7 +3,7 @@
 //
 //	endpoint ── value, in the batch that acknowledges it ──▶ queue (actors/decoding)
 //	leader of the shard: Run ── POST ──▶ service ──▶ endpoint.Decoded: recorded, and removed
-//	                         └─ lane ──▶ worker ──▶ internal/domain/decoder/decoded ──▶ endpoint.DecodedInside: also kept
+//	                         └─ lane ──▶ worker ──▶ internal/domain/decoder ──▶ endpoint.DecodedInside: also kept
 //
 // The leader of a device's shard sends each value at least once, and uses the same ID for every
 // attempt. A decoder that hangs does not delay other decoders, and no response uses more memory than

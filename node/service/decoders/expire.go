@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/decoder/decoded"
+	"dormouse/internal/domain/decoder"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/owner/maintenance"
 )
@@ -50,7 +50,7 @@ func (s *Service) shouldKeepRecord(key, record []byte) (stays bool, skipTo []byt
 		_, found, err := s.loadTarget(tenant, name)
 		return found, nil, err
 	}
-	k, err := decoded.ParseKept(key, record)
+	k, err := decoder.ParseKept(key, record)
 	if err != nil {
 		return true, nil, err
 	}

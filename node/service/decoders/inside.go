@@ -10,7 +10,7 @@ import (
 
 	"dormouse/codec/format"
 	"dormouse/codec/omameter"
-	"dormouse/internal/domain/decoder/decoded"
+	"dormouse/internal/domain/decoder"
 	"dormouse/node/api"
 	"dormouse/node/service/decoders/script"
 )
@@ -133,7 +133,7 @@ func (r *insideRecord) present(d *api.Decoder) {
 type insideDecoder struct {
 	*insideRecord
 	program *script.Program // nil for a built-in decoder
-	output  *decoded.Output
+	output  *decoder.Output
 }
 
 func (r *insideRecord) prepare() (d *insideDecoder, err error) {
@@ -141,21 +141,21 @@ func (r *insideRecord) prepare() (d *insideDecoder, err error) {
 	if r.Builtin == "" {
 		d.program = script.NewProgram(string(r.Script))
 	}
-	d.output, err = decoded.ParseOutput(r.Output)
+	d.output, err = decoder.ParseOutput(r.Output)
 	return d, err
 }
 
 // outcome is the result of decoding one payload with a script or a built-in decoder.
 type outcome struct {
 	script.Result
-	result   *decoded.Result // nil if Failure is set
+	result   *decoder.Result // nil if Failure is set
 	warnings []string
 }
 
 // decodeInside decodes one payload with a script or built-in decoder. The argument queue selects the tenant's
 // queue in the pool of script workers, which serves its queues round-robin. A bad payload or a failing script
 // is reported in o.Failure; the error result is only for other problems.
-func (s *Service) decodeInside(ctx context.Context, d *insideDecoder, p decoded.Payload, value []byte, queue string) (o outcome, err error) {
+func (s *Service) decodeInside(ctx context.Context, d *insideDecoder, p decoder.Payload, value []byte, queue string) (o outcome, err error) {
 	if d.program == nil {
 		o.result, err = d.output.Meter(p, value)
 		if err == nil {

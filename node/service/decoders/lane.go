@@ -12,7 +12,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/decoder/decoded"
+	"dormouse/internal/domain/decoder"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
@@ -135,7 +135,7 @@ func (s *Service) drain(ctx context.Context, at owner.Here, q decoding.Queue) (f
 		if err != nil || stuck[j.Device] {
 			return nil, err
 		}
-		o, err := s.decodeInside(ctx, to.inside, decoded.Payload{ID: p.ID, Decoder: q.Decoder, Path: j.Path, At: j.At, Old: j.Old}, j.Value, q.Decoder)
+		o, err := s.decodeInside(ctx, to.inside, decoder.Payload{ID: p.ID, Decoder: q.Decoder, Path: j.Path, At: j.At, Old: j.Old}, j.Value, q.Decoder)
 		if err != nil {
 			return nil, err
 		}

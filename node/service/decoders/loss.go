@@ -9,7 +9,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/decoder/decoded"
+	"dormouse/internal/domain/decoder"
 	"dormouse/node/api/access"
 	"dormouse/node/api/configcheck"
 	"dormouse/node/core/owner"
@@ -165,9 +165,9 @@ var countKept = owner.New("countKeptPayloads", owner.Again, (*Service).countKept
 
 func (s *Service) countKept(ctx context.Context, at owner.Here, a *keptArgs) (count keptCount, err error) {
 	for _, tenant := range a.Tenants {
-		prefix := decoded.KeptPrefix(tenant, 0)
+		prefix := decoder.KeptPrefix(tenant, 0)
 		err = s.eachRecord(ctx, at.Shard(), wire.ClassPayload, prefix, prefix, func(key, record []byte) (skipTo []byte, err error) {
-			k, err := decoded.ParseKept(key, record)
+			k, err := decoder.ParseKept(key, record)
 			switch {
 			case err != nil:
 				return nil, err

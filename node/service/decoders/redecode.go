@@ -12,7 +12,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/decoder/decoded"
+	"dormouse/internal/domain/decoder"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -31,7 +31,7 @@ type progress struct {
 // selected device, or of the whole tenant.
 func (p *progress) prefix(tenant string) []byte {
 	device, _ := ids.ParseObject(cmp.Or(p.Device, "0")) // cannot fail: Redecode has validated the ID
-	return decoded.KeptPrefix(tenant, device)
+	return decoder.KeptPrefix(tenant, device)
 }
 
 // addTo merges one shard's re-decoding progress into the decoder's API representation d. It does
@@ -53,7 +53,7 @@ func (p *progress) addTo(d *api.Decoder) {
 // readProgress returns a shard's re-decoding progress for the named decoder, or nil if re-decoding was
 // never requested in that shard.
 func (s *Service) readProgress(shard ids.Shard, name string) (p *progress, err error) {
-	record, found, err := s.o.Env.State.Get(shard, wire.ClassPayload, decoded.ProgressKey(s.tenant, name), nil)
+	record, found, err := s.o.Env.State.Get(shard, wire.ClassPayload, decoder.ProgressKey(s.tenant, name), nil)
 	if found {
 		err = json.Unmarshal(record, &p)
 	}
@@ -63,7 +63,7 @@ func (s *Service) readProgress(shard ids.Shard, name string) (p *progress, err e
 func (s *Service) saveProgress(ctx context.Context, at owner.Here, name string, p *progress) error {
 	record, err := json.Marshal(p)
 	return at.Write(ctx, func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) error {
-		fx.Batch.Put(wire.ClassPayload, decoded.ProgressKey(s.tenant, name), record)
+		fx.Batch.Put(wire.ClassPayload, decoder.ProgressKey(s.tenant, name), record)
 		return err
 	})
 }
@@ -131,9 +131,9 @@ func (s *Service) startRedecode(ctx context.Context, at owner.Here, a *redecodeA
 
 // splitKey parses a key of wire.ClassPayload and returns its tenant. If the key belongs to a
 // re-decoding progress record, isProgress is true and decoder is the decoder's name.
-func splitKey(key []byte) (tenant, decoder string, isProgress bool) {
+func splitKey(key []byte) (tenant, theDecoder string, isProgress bool) {
 	name, _, _ := bytes.Cut(key, []byte{0})
-	rest, isProgress := bytes.CutPrefix(key, decoded.ProgressKey(string(name), ""))
+	rest, isProgress := bytes.CutPrefix(key, decoder.ProgressKey(string(name), ""))
 	return string(name), string(rest), isProgress
 }
 
@@ -170,7 +170,7 @@ func (s *Service) redecode(ctx context.Context, at owner.Here, name string) erro
 	}
 	saved := time.Now()
 	err = s.eachRecord(ctx, at.Shard(), wire.ClassPayload, p.prefix(s.tenant), p.Next, func(key, record []byte) ([]byte, error) {
-		k, err := decoded.ParseKept(key, record)
+		k, err := decoder.ParseKept(key, record)
 		p.Next = key
 		if err == nil && time.Since(saved) > time.Second {
 			saved, err = time.Now(), s.saveProgress(ctx, at, name, p)
@@ -200,7 +200,7 @@ const yieldPause, maxYields = 10 * time.Millisecond, 100
 
 // replaceResults decodes one stored payload again, asks the device's endpoint to replace the earlier
 // results, and counts the success or failure in p.
-func (s *Service) replaceResults(ctx context.Context, at owner.Here, k *decoded.Kept, p *progress) error {
+func (s *Service) replaceResults(ctx context.Context, at owner.Here, k *decoder.Kept, p *progress) error {
 	for i := 0; i < maxYields && s.lanes.isRunning(lane{Queue: s.queueOf(k.Decoder), shard: at.Shard()}); i++ {
 		timing.Sleep(ctx, yieldPause)
 	}

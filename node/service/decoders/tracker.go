@@ -10,7 +10,7 @@ import (
 
 	"dormouse/actors/decoding"
 	"dormouse/codec/ids"
-	"dormouse/internal/domain/decoder/decoded"
+	"dormouse/internal/domain/decoder"
 	"dormouse/node/api"
 	"dormouse/node/core/outbound"
 )
@@ -175,7 +175,7 @@ func (w *callTracker) addWarning(q decoding.Queue, id, warning string) {
 	recent := w.callsOf(q).recent
 	for i := range recent {
 		if call := &recent[i]; call.ID == id {
-			call.Warnings = new(decoded.WithWarnings(*cmp.Or(call.Warnings, new([]string)), warning))
+			call.Warnings = new(decoder.WithWarnings(*cmp.Or(call.Warnings, new([]string)), warning))
 		}
 	}
 }

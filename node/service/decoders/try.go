@@ -13,7 +13,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/decoder"
-	"dormouse/internal/domain/decoder/decoded"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 )
@@ -40,7 +39,7 @@ func (s *Service) TryDecoder(ctx context.Context, tenant, name string, v api.Try
 	}
 	id := ids.NextOperation(0, time.Now(), 0)
 	if at := cmp.Or(v.Time, id.Time()).UTC(); to.inside != nil {
-		t, err = s.tryInside(ctx, to.inside, s.overriddenScript(name, &v), decoded.Payload{ID: id, Decoder: to.name, Path: request.Path, At: at}, request.Value)
+		t, err = s.tryInside(ctx, to.inside, s.overriddenScript(name, &v), decoder.Payload{ID: id, Decoder: to.name, Path: request.Path, At: at}, request.Value)
 	} else {
 		t, err = s.tryService(ctx, to, "try-"+id.String(), &request, at)
 	}
@@ -96,7 +95,7 @@ func (s *Service) overriddenScript(name string, v *api.TryValue) *insideDecoder 
 // tryInside decodes a user's test value with the script or built-in decoder d, waiting for a worker if
 // necessary. The argument saved is the decoder's stored version, or nil. If it is given, tryInside runs that
 // version too, and warns about results that the stored version produces but d does not.
-func (s *Service) tryInside(ctx context.Context, d, saved *insideDecoder, p decoded.Payload, value []byte) (api.Tried, error) {
+func (s *Service) tryInside(ctx context.Context, d, saved *insideDecoder, p decoder.Payload, value []byte) (api.Tried, error) {
 	o, err := s.decodeInside(ctx, d, p, value, trialQueue)
 	t := api.Tried{Duration: o.Took.Milliseconds(), Failure: o.Failure, Log: o.Log, Warnings: o.warnings}
 	if json.Valid(o.JSON) {
@@ -113,13 +112,13 @@ func (s *Service) tryInside(ctx context.Context, d, saved *insideDecoder, p deco
 		t.Warnings = append(t.Warnings, "The decoder's output definition lists fields that this payload does not contain: "+strings.Join(absent, ", ")+".")
 	}
 	if d.program != nil {
-		proposed, question := decoded.Propose(d.Output, s.o.Level(), p, o.JSON)
+		proposed, question := decoder.Propose(d.Output, s.o.Level(), p, o.JSON)
 		t.ProposedOutput = proposed
-		t.Warnings = decoded.WithWarnings(t.Warnings, question)
+		t.Warnings = decoder.WithWarnings(t.Warnings, question)
 	}
 	if saved != nil {
 		if before, _ := s.decodeInside(ctx, saved, p, value, trialQueue); before.result != nil { // if the stored version fails, no results can be lost
-			t.Warnings = decoded.WithWarnings(t.Warnings, o.result.LostSince(before.result))
+			t.Warnings = decoder.WithWarnings(t.Warnings, o.result.LostSince(before.result))
 		}
 	}
 	return t, nil

@@ -1,4 +1,4 @@
-package decoded
+package decoder
 
 import (
 	"cmp"
@@ -59,7 +59,7 @@ func (b *builder) addIntervals(field string, block *omameter.Block, seen map[int
 		if it.when.Stamped {
 			b.intervals.extend(at, block.Period)
 		}
-		for n, number := range block.Values[i][:min(len(block.Values[i]), MaxItems+1)] {
+		for n, number := range block.Values[i][:min(len(block.Values[i]), MaxResultItems+1)] {
 			name := field
 			if n > 0 {
 				name += "_" + strconv.Itoa(n)

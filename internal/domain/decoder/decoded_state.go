@@ -1,4 +1,4 @@
-package decoded
+package decoder
 
 import (
 	"cmp"
@@ -24,8 +24,8 @@ type State struct {
 	meters []meter
 }
 
-// Key identifies a decoded field of a device.
-type Key struct {
+// FieldKey identifies a decoded field of a device.
+type FieldKey struct {
 	Decoder string
 	Path    lwm2m.Path // the resource that carried the payload
 	Name    string
@@ -33,7 +33,7 @@ type Key struct {
 
 // LastValue is the most recent reading of a decoded field.
 type LastValue struct {
-	Key
+	FieldKey
 	Value lwm2m.Value // the numeric value; the zero Value if it is not a number
 	reading.Time
 	Column Column
@@ -55,7 +55,7 @@ func hash(text string) uint64 {
 // News holds the new readings of a decoded field, sorted oldest first. Old and repeated readings are
 // excluded.
 type News struct {
-	Key
+	FieldKey
 	Readings []Reading
 }
 
@@ -63,14 +63,14 @@ type News struct {
 // field. It returns the new readings, which alarm rules must evaluate. It also returns the alarms to raise or
 // clear according to the mappings in the decoder's output settings.
 func (s *State) Advance(now time.Time, r *Result) (news []News, alarms []mapping.Alarm) {
-	places := make(map[Key]int, len(s.Fields))
+	places := make(map[FieldKey]int, len(s.Fields))
 	for i := range s.Fields {
-		places[s.Fields[i].Key] = i
+		places[s.Fields[i].FieldKey] = i
 	}
 	var decided alarmChanges
 	for _, f := range r.Fields {
-		last := LastValue{Key: Key{r.Decoder, r.source, f.Name}}
-		i, known := places[last.Key]
+		last := LastValue{FieldKey: FieldKey{r.Decoder, r.source, f.Name}}
+		i, known := places[last.FieldKey]
 		if known {
 			last = s.Fields[i]
 		}
@@ -87,7 +87,7 @@ func (s *State) Advance(now time.Time, r *Result) (news []News, alarms []mapping
 		if newest.when.Stamped {
 			last.own, last.peak = newest.Time, max(last.peak, newest.Stamp)
 		}
-		news = append(news, News{last.Key, fresh})
+		news = append(news, News{last.FieldKey, fresh})
 		if known {
 			s.Fields[i] = last
 		} else {
@@ -227,16 +227,16 @@ func (s *State) trim() {
 // result r. It discards each last value that came from that payload but that r does not contain. Such a field
 // has no numeric value until its next reading, because the values in r are not passed to alarm rules.
 func (s *State) Revise(r *Result) {
-	fields := make(map[Key]*Field, len(r.Fields))
+	fields := make(map[FieldKey]*Field, len(r.Fields))
 	for _, f := range r.Fields {
-		fields[Key{r.Decoder, r.source, f.Name}] = f
+		fields[FieldKey{r.Decoder, r.source, f.Name}] = f
 	}
 	for i := range s.Fields {
 		last := &s.Fields[i]
 		if last.payload != r.ID {
 			continue
 		}
-		f := cmp.Or(fields[last.Key], new(Field))
+		f := cmp.Or(fields[last.FieldKey], new(Field))
 		last.Column = cmp.Or(f.column, last.Column)
 		if !slices.ContainsFunc(f.readings, func(x Reading) bool { return x.Value == last.Value }) {
 			last.Value = lwm2m.Value{}

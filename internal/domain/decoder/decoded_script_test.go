@@ -1,4 +1,4 @@
-package decoded
+package decoder
 
 import (
 	"encoding/json"
@@ -144,7 +144,7 @@ func TestFailedScripts(t *testing.T) {
 	for returned, want := range map[string]string{
 		``: "returned nothing", `5`: "returned 5", `null`: "no data", `{"level":1}`: "no data", `{"data":null}`: "no data",
 		`{"data":{"n":1},"errors":["bad CRC",{"at":2}]}`: `bad CRC; {"at":2}`, `{"data":{"n":1},"errors":"short"}`: "short",
-		`{"data":{"n":1},"errors":[]}`: "<nil>", logOf(MaxItems): "<nil>", logOf(MaxItems + 1): "more than 10000 items",
+		`{"data":{"n":1},"errors":[]}`: "<nil>", logOf(MaxResultItems): "<nil>", logOf(MaxResultItems + 1): "more than 10000 items",
 	} {
 		if _, _, err := outputOf(t, timedLog).Script(payloadAt(noon, 0), []byte(returned)); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%.60s: %v, want %s", returned, err, want)

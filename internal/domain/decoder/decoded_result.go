@@ -1,4 +1,4 @@
-package decoded
+package decoder
 
 import (
 	"cmp"
@@ -20,10 +20,10 @@ import (
 // The size limits for the data decoded from one payload, which has to fit into a single atomic write to the
 // store.
 const (
-	MaxItems    = 10_000  // measurements and events together; also the number of distinct fields
-	maxBytes    = 4 << 20 // the total size of their names and texts
-	maxWarnings = 10
-	maxText     = 200 // the length of a warning, in bytes
+	MaxResultItems = 10_000  // measurements and events together; also the number of distinct fields
+	maxBytes       = 4 << 20 // the total size of their names and texts
+	maxWarnings    = 10
+	maxText        = 200 // the length of a warning, in bytes
 )
 
 // Payload holds the metadata of a payload to be decoded: its origin, its time and its decoder.
@@ -282,7 +282,7 @@ func takes(s *series.Shape, c Column) bool {
 }
 
 func (b *builder) isFull() bool {
-	return max(len(b.Measurements)+len(b.Events)+len(b.Fixes), len(b.Fields)) > MaxItems || b.bytes > maxBytes
+	return max(len(b.Measurements)+len(b.Events)+len(b.Fixes), len(b.Fields)) > MaxResultItems || b.bytes > maxBytes
 }
 
 func compareTimes(a, b mapping.Time) int {
@@ -293,7 +293,7 @@ func compareTimes(a, b mapping.Time) int {
 // if the result exceeds its limits.
 func (b *builder) finish() (*Result, error) {
 	if b.isFull() {
-		return nil, fmt.Errorf("the result has more than %d items, or more than %d MiB of names and texts", MaxItems, maxBytes>>20)
+		return nil, fmt.Errorf("the result has more than %d items, or more than %d MiB of names and texts", MaxResultItems, maxBytes>>20)
 	}
 	for _, f := range b.Fields {
 		slices.SortStableFunc(f.readings, func(a, b Reading) int { return compareTimes(a.when, b.when) })
