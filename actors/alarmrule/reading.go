@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/reading"
 )
 
@@ -41,7 +41,7 @@ func (s *sample) isTimed() bool { return s.Order() != s.Arrival }
 // numberOf returns the number that a measurement would record for the value v at path p, or NaN if the
 // value is not numeric.
 func numberOf(p lwm2m.Path, v lwm2m.Value) float64 {
-	if x, ok := mapping.Float(p, v); ok {
+	if x, ok := devicetype.Float(p, v); ok {
 		return x
 	}
 	return none

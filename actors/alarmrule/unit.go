@@ -5,7 +5,6 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // comparesUnits reports whether the rule's limits are in the unit of the resource that it reads.
@@ -56,7 +55,7 @@ func (r *Rule) withSensorUnits(values []Value) []Value {
 		units := v.Path.Prefix(2).Child(devicetype.SensorUnits)
 		k := slices.IndexFunc(values, func(other Value) bool { return other.Path == units })
 		if k >= 0 && (devicetype.IsInSensorUnits(v.Path.Resource()) || r.LabelOf(v.Path).UnitFromDevice) {
-			v.Unit = lwm2m.ParseUnit(mapping.UnitText(values[k].Value))
+			v.Unit = lwm2m.ParseUnit(devicetype.UnitText(values[k].Value))
 		}
 	}
 	return values

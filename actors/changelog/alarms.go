@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 )
 
 // Every reader of the change log that has received an alarm must also receive the alarm's end. Readers
@@ -111,7 +111,7 @@ func (s *Subject) LogAlarm(b *wire.Batch, action Action, a *series.Alarm) {
 
 // blankAlarm returns the text and the additional JSON fields of an alarm state, with secrets redacted.
 func (s *Subject) blankAlarm(alarmType string, state series.AlarmState) (text string, other []byte) {
-	return BlankURLs(mapping.BlankAlarmText(alarmType, state.Text, s.Model)), blankURLsOfJSON(state.Other)
+	return BlankURLs(devicetype.BlankAlarmText(alarmType, state.Text, s.Model)), blankURLsOfJSON(state.Other)
 }
 
 // ParseAlarm decodes a change log entry that [Subject.LogAlarm] wrote, and returns the name of the alarm's

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"dormouse/codec/series"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 )
 
 // Ages tells how old a device's measurements, events and alarms may be. Each method returns the earliest timestamp that
@@ -20,22 +20,22 @@ const shortestAge = 24 * time.Hour
 
 // restampOld replaces timestamps that are older than the retention period with the arrival time. It updates the given
 // measurements, events and alarms in place. Timestamps at or after `taken`, in Unix milliseconds, are always kept.
-func (e *Endpoint) restampOld(arrival time.Time, taken int64, out *mapping.Result) {
+func (e *Endpoint) restampOld(arrival time.Time, taken int64, out *devicetype.MappingResult) {
 	if e.shard.Env.Ages == nil {
 		return
 	}
 	// Each kind of data has its own retention period, and package mapping checks only the tenant's longest one.
 	var ages Ages
-	isOld := func(t *mapping.Time) bool {
+	isOld := func(t *devicetype.Time) bool {
 		old := t.Stamped && arrival.Sub(t.At) > shortestAge
 		if old && ages == nil {
 			ages = e.shard.Env.Ages(e.common().Tenant, e.id.Object())
 		}
 		return old
 	}
-	restamp := func(t *mapping.Time, earliest int64) {
+	restamp := func(t *devicetype.Time, earliest int64) {
 		if t.At.UnixMilli() < min(earliest, taken) {
-			*t = mapping.Time{At: arrival, Device: t.At, Unproven: t.Unproven}
+			*t = devicetype.Time{At: arrival, Device: t.At, Unproven: t.Unproven}
 		}
 	}
 	for i := range out.Measurements {

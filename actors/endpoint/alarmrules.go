@@ -10,7 +10,6 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/decoder"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/domain/devicetype/mapping"
 	"dormouse/internal/domain/reading"
 )
 
@@ -107,7 +106,7 @@ const sameReading = 10 * time.Second
 // isAskedAgain reports whether n merely repeats a recent reading because the server requested the same resource twice.
 // For example, after a device registers, an Observe request and a Read request may both return the same value.
 func isAskedAgain(e *Endpoint, arrival time.Time, n *lwm2m.Node, from *origin) bool {
-	if n.At != 0 || from.source != changelog.ObserveResponse && from.cause != mapping.Surveyed || !e.readValues() {
+	if n.At != 0 || from.source != changelog.ObserveResponse && from.cause != devicetype.Surveyed || !e.readValues() {
 		return false
 	}
 	last, known := e.values[n.Path]

@@ -11,7 +11,6 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/domain/devicetype/mapping"
 	"dormouse/internal/util/timing"
 )
 
@@ -85,7 +84,7 @@ func (e *Endpoint) lastBacklog() *backlog {
 func (e *Endpoint) dropBacklog() {
 	e.backlog = e.backlog.next
 	e.shard.backlogs--
-	e.shard.mapped = mapping.Result{}
+	e.shard.mapped = devicetype.MappingResult{}
 }
 
 // takesBacklog reports whether there is capacity for a message that is so large that it must be stored in parts. It

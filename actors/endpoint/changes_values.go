@@ -5,7 +5,7 @@ import (
 
 	"dormouse/actors/changelog"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/reading"
 )
 
@@ -21,7 +21,7 @@ type stampedPath struct {
 
 // note records whether a measurement or event derived from the value at path p was a duplicate. The value itself counts
 // as a duplicate only if all calls for it say so. Values without a device timestamp are ignored.
-func (r recognized) note(p lwm2m.Path, when mapping.Time, repeated bool) {
+func (r recognized) note(p lwm2m.Path, when devicetype.Time, repeated bool) {
 	at := when.Device
 	if when.Stamped {
 		at = when.At
@@ -37,7 +37,7 @@ func (r recognized) note(p lwm2m.Path, when mapping.Time, repeated bool) {
 
 // noteEvent records whether the event x was a duplicate of a stored event. For a position event, the result also
 // applies to its latitude, longitude and altitude values.
-func (r recognized) noteEvent(x *mapping.Event, repeated bool) {
+func (r recognized) noteEvent(x *devicetype.MappedEvent, repeated bool) {
 	r.note(x.Path, x.Time, repeated)
 	if x.Position != nil {
 		for resource := range uint16(3) {
@@ -47,7 +47,7 @@ func (r recognized) noteEvent(x *mapping.Event, repeated bool) {
 }
 
 func (r recognized) has(p lwm2m.Path, at time.Time) bool {
-	if mapping.IsTimestamp(p) { // a timestamp resource is treated like the other values of its instance
+	if devicetype.IsTimestamp(p) { // a timestamp resource is treated like the other values of its instance
 		p = p.Prefix(2)
 	}
 	return r[stampedPath{p, at.UnixMilli()}]

@@ -16,7 +16,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/decoder"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/util/timing"
 )
 
@@ -28,7 +28,7 @@ const (
 
 // decode queues the raw payloads in out.Jobs for their decoders. If a payload cannot be queued, it raises an alarm. The
 // alarm is cleared when a later payload is queued for the same decoder.
-func (e *Endpoint) decode(arrival, storedAt time.Time, out *mapping.Result, fx *Effects) {
+func (e *Endpoint) decode(arrival, storedAt time.Time, out *devicetype.MappingResult, fx *Effects) {
 	if len(out.Jobs) == 0 {
 		return
 	}
@@ -67,8 +67,8 @@ func (e *Endpoint) decode(arrival, storedAt time.Time, out *mapping.Result, fx *
 			out.Alarms[at].Count++
 			continue
 		}
-		alarm := mapping.Alarm{
-			Time: mapping.Time{At: arrival}, Path: one.Path, Type: decoderFull + one.Decoder, Status: status, Count: 1,
+		alarm := devicetype.MappedAlarm{
+			Time: devicetype.Time{At: arrival}, Path: one.Path, Type: decoderFull + one.Decoder, Status: status, Count: 1,
 		}
 		if err != nil {
 			fx.AddNotice(ReportFailed, e.name(), err.Error())
@@ -96,7 +96,7 @@ func (e *Endpoint) decode(arrival, storedAt time.Time, out *mapping.Result, fx *
 
 // resourceName returns the name of a resource for the text of an alarm, or its path if it has no name.
 func resourceName(e *Endpoint, p lwm2m.Path) string {
-	return mapping.NameOf(e.protocols(), p, e.versionOf(p.Object()))
+	return devicetype.NameOf(e.protocols(), p, e.versionOf(p.Object()))
 }
 
 // hasAlarms reports whether the device may have an alarm that is not cleared.
@@ -181,8 +181,8 @@ func (e *Endpoint) failJob(now time.Time, at *decoding.Place, j *decoding.Job, f
 // decodingAlarm raises an alarm that says that a payload of the resource p could not be decoded. An empty text clears
 // the alarm instead.
 func (e *Endpoint) decodingAlarm(now, at time.Time, p lwm2m.Path, text string, fx *Effects) {
-	a := mapping.Alarm{
-		Time: mapping.Time{At: at}, Path: p, Type: decodingFailed + p.Prefix(3).String(),
+	a := devicetype.MappedAlarm{
+		Time: devicetype.Time{At: at}, Path: p, Type: decodingFailed + p.Prefix(3).String(),
 		Severity: "MAJOR", Status: series.Active.String(), Text: text, Count: 1, Lasting: true,
 	}
 	if text == "" {
@@ -191,7 +191,7 @@ func (e *Endpoint) decodingAlarm(now, at time.Time, p lwm2m.Path, text string, f
 		}
 		a.Status = series.Cleared.String()
 	}
-	if err := e.record(now, &mapping.Result{Alarms: []mapping.Alarm{a}}, fx); err != nil {
+	if err := e.record(now, &devicetype.MappingResult{Alarms: []devicetype.MappedAlarm{a}}, fx); err != nil {
 		fx.AddNotice(ReportFailed, e.name(), err.Error())
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/domain/devicetype/mapping"
 	"dormouse/internal/domain/search"
 	"dormouse/internal/domain/search/devicetexts"
 )
@@ -37,9 +36,9 @@ type decoderChoice struct {
 // device model that is still unknown, the payload is stored, and a later call adds it back. fragmentsBefore holds the
 // device's JSON properties from before the current message.
 func chooseDecoders(
-	e *Endpoint, arrival time.Time, out *mapping.Result, fragmentsBefore string, from *origin, fx *Effects,
+	e *Endpoint, arrival time.Time, out *devicetype.MappingResult, fragmentsBefore string, from *origin, fx *Effects,
 ) {
-	if len(out.Jobs)+len(out.Changes) == 0 && from.cause != mapping.Surveyed {
+	if len(out.Jobs)+len(out.Changes) == 0 && from.cause != devicetype.Surveyed {
 		return
 	}
 	c := decoderChoice{e: e, fx: fx}
@@ -49,8 +48,8 @@ func chooseDecoders(
 		c.failOn(err)
 	}
 	earlier, heldPaths := c.releaseHeld(arrival)
-	var undecided []mapping.Job
-	out.Jobs = slices.DeleteFunc(out.Jobs, func(j mapping.Job) bool {
+	var undecided []devicetype.DecoderJob
+	out.Jobs = slices.DeleteFunc(out.Jobs, func(j devicetype.DecoderJob) bool {
 		m := mappingAt(e, j.Path)
 		a := m.Decoder(j.Decoder)
 		switch {
@@ -69,14 +68,14 @@ func chooseDecoders(
 	}
 	if len(undecided) > 0 && (e.at.Unread || len(heldPaths) == 0) { // a device that may have no model gets only one event
 		p := undecided[len(undecided)-1].Path
-		out.Events = append(out.Events, mapping.Event{
-			Time: mapping.Time{At: arrival}, Path: p, Type: notDecodedYet,
+		out.Events = append(out.Events, devicetype.MappedEvent{
+			Time: devicetype.Time{At: arrival}, Path: p, Type: notDecodedYet,
 			Text: "A payload of " + p.String() + " arrived before the device reported its model, " +
 				"which a decoder's filter needs. " +
 				"The payload is kept, and is decoded when the model is known.",
 		})
 	}
-	var recovered []mapping.Job
+	var recovered []devicetype.DecoderJob
 	if e.common().Settings.Fragments != fragmentsBefore && e.protocols().HasDeviceFilters() {
 		before := devicetexts.Describe([]byte(e.reg().Name), []byte(fragmentsBefore))
 		recovered = c.jobsOfLastValues(&before, heldPaths)
@@ -108,7 +107,7 @@ func (c *decoderChoice) selects(m *devicetype.Mapping, a *devicetype.Action) boo
 
 // holdAll stores the payloads of the jobs until the device's model is known. A payload that goes to several decoders is
 // stored only once, which requires its jobs to be adjacent in the slice.
-func (c *decoderChoice) holdAll(arrival time.Time, jobs []mapping.Job) {
+func (c *decoderChoice) holdAll(arrival time.Time, jobs []devicetype.DecoderJob) {
 	c.fx.Replies = append(c.fx.Replies, c.e.shard.ForgetLost)
 	for len(jobs) > 0 {
 		first := jobs[0]
@@ -123,7 +122,7 @@ func (c *decoderChoice) holdAll(arrival time.Time, jobs []mapping.Job) {
 	}
 }
 
-func isSamePayload(a, b *mapping.Job) bool {
+func isSamePayload(a, b *devicetype.DecoderJob) bool {
 	return a.Path == b.Path && a.At.Equal(b.At) && a.Old == b.Old && bytes.Equal(a.Bytes, b.Bytes)
 }
 
@@ -148,7 +147,7 @@ func (c *decoderChoice) failOn(err error) {
 // releaseHeld returns decoding jobs for the payloads that were waiting for the device's model and can now be decoded,
 // oldest first. Payloads whose decoder still cannot be chosen keep waiting, as do those whose decoder has left the mapping
 // without a successor. The second result lists the resource paths of all payloads that were waiting before the call.
-func (c *decoderChoice) releaseHeld(arrival time.Time) (jobs []mapping.Job, paths []lwm2m.Path) {
+func (c *decoderChoice) releaseHeld(arrival time.Time) (jobs []devicetype.DecoderJob, paths []lwm2m.Path) {
 	room := c.e.shard.Decoding()
 	device := c.e.id.Object()
 	kinds, err := room.HeldKinds(device)
@@ -184,8 +183,8 @@ func (c *decoderChoice) releaseHeld(arrival time.Time) (jobs []mapping.Job, path
 		}
 		for _, a := range v.decided {
 			if (len(j.Value) > 0 || a.DecodeEmpty) && c.selectsOrSkips(m, a, h.Path) {
-				jobs = append(jobs, mapping.Job{
-					Time: mapping.Time{At: j.At}, Path: j.Path, Decoder: a.Decoder, Bytes: j.Value, Old: j.Old,
+				jobs = append(jobs, devicetype.DecoderJob{
+					Time: devicetype.Time{At: j.At}, Path: j.Path, Decoder: a.Decoder, Bytes: j.Value, Old: j.Old,
 				})
 			}
 		}
@@ -290,7 +289,7 @@ func (c *decoderChoice) describe(m *devicetype.Mapping) *search.Device {
 
 // jobsOfLastValues returns decoding jobs for stored resource values that were skipped only because the device's model
 // was unknown. `before` describes the device as it was before the current message. Resources in heldPaths are left out.
-func (c *decoderChoice) jobsOfLastValues(before *search.Device, heldPaths []lwm2m.Path) (jobs []mapping.Job) {
+func (c *decoderChoice) jobsOfLastValues(before *search.Device, heldPaths []lwm2m.Path) (jobs []devicetype.DecoderJob) {
 	if !c.e.readValues() {
 		c.fx.Fail(errValues)
 	}
@@ -318,10 +317,10 @@ func (c *decoderChoice) jobsOfLastValues(before *search.Device, heldPaths []lwm2
 	return jobs
 }
 
-func (c *decoderChoice) jobOfLastValue(p lwm2m.Path, a *devicetype.Action) (j mapping.Job, found bool) {
+func (c *decoderChoice) jobOfLastValue(p lwm2m.Path, a *devicetype.Action) (j devicetype.DecoderJob, found bool) {
 	record, found, err := c.e.shard.state().Get(c.e.shard.ID, wire.ClassValue, wire.ValueKey(c.e.id, p), nil)
 	c.fx.Fail(err)
 	last, malformed := ParseLastValue(record)
-	j = mapping.Job{Time: mapping.Time{At: last.Time()}, Path: p, Decoder: a.Decoder, Bytes: mapping.Payload(last.Value)}
+	j = devicetype.DecoderJob{Time: devicetype.Time{At: last.Time()}, Path: p, Decoder: a.Decoder, Bytes: devicetype.Payload(last.Value)}
 	return j, found && malformed == nil && (len(j.Bytes) > 0 || a.DecodeEmpty)
 }

@@ -14,7 +14,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/decoder"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/reading"
 )
 
@@ -190,8 +190,8 @@ func (e *Endpoint) receiptsAround(k *decoder.Kept, withLater bool, fx *Effects) 
 // historyOf converts a decoder's result into measurements and events that are ready to store. It also returns an
 // encoded list of them, which allows replacing them later. Timestamps older than the retention period become the
 // arrival time, unless they are at or after `taken` (Unix milliseconds).
-func (e *Endpoint) historyOf(r *decoder.Result, taken int64) (*mapping.Result, []byte) {
-	out := &mapping.Result{Measurements: slices.Clone(r.Measurements), Events: slices.Clone(r.Events)}
+func (e *Endpoint) historyOf(r *decoder.Result, taken int64) (*devicetype.MappingResult, []byte) {
+	out := &devicetype.MappingResult{Measurements: slices.Clone(r.Measurements), Events: slices.Clone(r.Events)}
 	// Timestamps at or after taken were recent enough when the payload arrived.
 	e.restampOld(r.Arrival(), taken, out)
 	var receipt history.Receipt
@@ -224,7 +224,7 @@ func (e *Endpoint) changeFields(fx *Effects, change func(*decoder.State)) {
 
 // followFixes records the geographic positions that a decoder has extracted from a payload. It adds an event for each
 // position, updates the device's current location and evaluates the alarm rules.
-func (e *Endpoint) followFixes(now time.Time, fixes []decoder.Fix, out *mapping.Result, fx *Effects) {
+func (e *Endpoint) followFixes(now time.Time, fixes []decoder.Fix, out *devicetype.MappingResult, fx *Effects) {
 	if len(fixes) == 0 {
 		return
 	}
@@ -245,7 +245,7 @@ func (e *Endpoint) followFixes(now time.Time, fixes []decoder.Fix, out *mapping.
 	e.saveContact = true
 	from := &origin{source: changelog.Decoder, storedAt: now, readings: e.gatherReadings(now, nodes)}
 	if n := newest.Nodes[0]; e.judge(now, n.Path, n.At, from).Kind != reading.Old {
-		e.changeFragments([]mapping.Change{{Fragment: "c8y_Position", Raw: newest.Event.Position}})
+		e.changeFragments([]devicetype.MappedChange{{Fragment: "c8y_Position", Raw: newest.Event.Position}})
 	}
 	evaluateRules(e, now, nodes, from, fx)
 	for _, n := range newest.Nodes {

@@ -6,7 +6,6 @@ import (
 	"dormouse/actors/decoding"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // The server stops holding the payloads of a device that seems to have no model. It only counts them from then
@@ -37,7 +36,7 @@ func (c *decoderChoice) selectsOrSkips(m *devicetype.Mapping, a *devicetype.Acti
 // settleSkips determines how many of the payloads that were skipped while the device's model was unknown should have
 // been decoded. It adds that number to c.lost, and removes the counters that it has resolved. The payloads in
 // `recovered` will still be decoded, so they do not count as lost.
-func (c *decoderChoice) settleSkips(recovered []mapping.Job) {
+func (c *decoderChoice) settleSkips(recovered []devicetype.DecoderJob) {
 	before := len(c.skips())
 	kept := slices.DeleteFunc(c.skips(), func(s decoding.Skip) bool {
 		m := mappingAt(c.e, s.Path)

@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 )
 
 // A device may have a profile, which is a named set of settings, as its desired state. The code calls it the kept
@@ -110,11 +110,11 @@ func (e profileWork) setDesired(now time.Time, state desired.State, due bool, fx
 	switch was := e.at.Desired; {
 	case was == state:
 	case state == desired.GivenUp:
-		e.recordAlarm(now, DriftAlarm, mapping.Alarm{
+		e.recordAlarm(now, DriftAlarm, devicetype.MappedAlarm{
 			Severity: "MINOR", Status: series.Active.String(), Text: givenUpText(e.own.profile.Kept), Lasting: true,
 		}, fx)
 	case was == desired.GivenUp:
-		e.recordAlarm(now, DriftAlarm, mapping.Alarm{Status: series.Cleared.String()}, fx)
+		e.recordAlarm(now, DriftAlarm, devicetype.MappedAlarm{Status: series.Cleared.String()}, fx)
 	}
 	e.saveContact = e.saveContact || e.at.Desired != state || e.at.DesiredDue != due
 	e.at.Desired = state
@@ -168,6 +168,6 @@ func (e profileWork) dropOnMove(now time.Time, fx *Effects) {
 func (e profileWork) TimerFired(now time.Time, fx *Effects) {
 	if e.at.Desired == desired.None && e.at.DesiredDue {
 		e.at.DesiredDue = false
-		e.recordAlarm(now, DriftAlarm, mapping.Alarm{Status: series.Cleared.String()}, fx)
+		e.recordAlarm(now, DriftAlarm, devicetype.MappedAlarm{Status: series.Cleared.String()}, fx)
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/provision"
 )
 
@@ -26,8 +26,8 @@ type Endpoint struct {
 	at    Contact
 	whole *Registration // nil: not read yet; see reg
 
-	template *template       // of its kind when it woke, nil for none; see common
-	owners   *mapping.Owners // a copy of the template's owners, until the registration is read; nil: not needed yet
+	template *template          // of its kind when it woke, nil for none; see common
+	owners   *devicetype.Owners // a copy of the template's owners, until the registration is read; nil: not needed yet
 
 	connection conn.State // see conn
 

@@ -24,7 +24,6 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/domain/devicetype/mapping"
 	"dormouse/internal/domain/provision"
 )
 
@@ -279,10 +278,10 @@ type Shard struct {
 	spared  time.Time // up to when places are taken: spare
 	data    *history.Keeper
 	room    *decoding.Room
-	mapped  mapping.Result  // scratch
-	message history.Message // scratch
-	device  *mappedDevice   // scratch
-	reader  reader          // scratch
+	mapped  devicetype.MappingResult // scratch
+	message history.Message          // scratch
+	device  *mappedDevice            // scratch
+	reader  reader                   // scratch
 	flags   flagCache
 
 	connScratch conn.Scratch

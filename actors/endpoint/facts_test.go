@@ -9,7 +9,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/testkit/suite"
 )
 
@@ -223,9 +223,9 @@ func TestAlarmsOfUndefinedResources(t *testing.T) {
 	// An earlier release has raised one that has no cause any more.
 	known := lwm2m.NewPath(40000, 0, 5601)
 	r.handle(&Record{Reply: func(error) {}, Do: func(now time.Time, rec *history.Recorder, b *wire.Batch) error {
-		r.e.reg().Mapped.Problems = append(r.e.reg().Mapped.Problems, mapping.Problem{Path: known})
+		r.e.reg().Mapped.Problems = append(r.e.reg().Mapped.Problems, devicetype.Problem{Path: known})
 		r.e.saveRegistration = true
-		_, _, err := rec.Raise(now, false, &series.Alarm{Report: series.Report{Type: mapping.NoMappingFound + known.String()}, Status: series.Active}, b)
+		_, _, err := rec.Raise(now, false, &series.Alarm{Report: series.Report{Type: devicetype.NoMappingFound + known.String()}, Status: series.Active}, b)
 		return err
 	}})
 	if open := r.stored("alarms"); len(open) != 2 {

@@ -10,7 +10,7 @@ import (
 	"dormouse/actors/operations"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/provision"
 )
 
@@ -61,8 +61,8 @@ func (h firmwareHost) Settings() firmware.Settings {
 	return firmware.ReadSettings(h.e.defaults().fill(&h.e.reg().Settings))
 }
 
-func (h firmwareHost) RecordEvent(now time.Time, event mapping.Event, fx *Effects) {
-	err := h.e.record(now, &mapping.Result{Events: []mapping.Event{event}}, fx)
+func (h firmwareHost) RecordEvent(now time.Time, event devicetype.MappedEvent, fx *Effects) {
+	err := h.e.record(now, &devicetype.MappingResult{Events: []devicetype.MappedEvent{event}}, fx)
 	if err != nil {
 		fx.AddNotice(ReportFailed, h.e.name(), err.Error())
 	}

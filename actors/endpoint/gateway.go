@@ -11,7 +11,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // Package gatewaywork runs the end devices of a gateway. This file connects it to the gateway's endpoint, and
@@ -129,7 +128,7 @@ func (h gatewayHost) DecodeSend(m *coap.Message, types lwm2m.Types) {
 	_, _, _ = reader.Decode([]lwm2m.Path{{}}, m) // the payload was checked when it arrived
 }
 
-func (h gatewayHost) Record(now time.Time, r *mapping.Result, fx *Effects) error {
+func (h gatewayHost) Record(now time.Time, r *devicetype.MappingResult, fx *Effects) error {
 	return h.e.record(now, r, fx)
 }
 
@@ -152,7 +151,7 @@ func showValuesToGateway(e *Endpoint, now time.Time, values []lwm2m.Node, from *
 		}, fx)
 	}
 	// Values from the automatic observation of object /25 are stored only if a device type or an alarm rule needs them.
-	if from.cause != mapping.AutoObserved || from.paths[0] != gateway.Path {
+	if from.cause != devicetype.AutoObserved || from.paths[0] != gateway.Path {
 		return false
 	}
 	isGatewayObject := func(m devicetype.Marked) bool { return m.Object == gateway.Object }

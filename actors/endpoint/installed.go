@@ -10,7 +10,7 @@ import (
 	"dormouse/actors/firmware/firmwarework"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/reading"
 )
 
@@ -33,7 +33,9 @@ func (h installedHost) Device() firmwarework.TrackerDevice {
 	}
 }
 
-func (h installedHost) ChangeFragments(changes []mapping.Change) { h.e.changeFragments(changes) }
+func (h installedHost) ChangeFragments(changes []devicetype.MappedChange) {
+	h.e.changeFragments(changes)
+}
 
 func (h installedHost) MarkChanged(now time.Time) {
 	h.e.reg().Settings.Changed = now.Truncate(time.Millisecond)
@@ -45,14 +47,14 @@ func (h installedHost) SetDoubts(d firmwarework.Doubts) {
 	h.e.saveRegistration = true
 }
 
-func (h installedHost) RecordAlarm(now time.Time, alarmType string, a mapping.Alarm, fx *Effects) {
+func (h installedHost) RecordAlarm(now time.Time, alarmType string, a devicetype.MappedAlarm, fx *Effects) {
 	h.e.recordAlarm(now, alarmType, a, fx)
 }
 
 func (h installedHost) MayHaveAlarms() bool { return h.e.hasAlarms() || holdsAlarms(h.e) }
 
 func (h installedHost) HasAlarm(typePrefix string, fx *Effects) bool {
-	isHeld := func(a mapping.Alarm) bool { return strings.HasPrefix(a.Type, typePrefix) }
+	isHeld := func(a devicetype.MappedAlarm) bool { return strings.HasPrefix(a.Type, typePrefix) }
 	isOpen := func(a *series.Alarm) bool { return strings.HasPrefix(a.Type, typePrefix) }
 	return holdsAlarms(h.e) && slices.ContainsFunc(h.e.reg().learned.heldAlarms, isHeld) ||
 		slices.ContainsFunc(openAlarms(h.e, fx), isOpen)
@@ -111,7 +113,7 @@ type installedMessageHost struct {
 	now time.Time // the time of the event
 }
 
-func (h installedMessageHost) RecordAlarm(arrival time.Time, alarmType string, a mapping.Alarm, fx *Effects) {
+func (h installedMessageHost) RecordAlarm(arrival time.Time, alarmType string, a devicetype.MappedAlarm, fx *Effects) {
 	h.e.recordAlarmAt(h.now, arrival, alarmType, a, fx)
 }
 

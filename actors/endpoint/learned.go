@@ -11,25 +11,25 @@ import (
 	"dormouse/actors/replacement"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 )
 
 // learned holds the optional fields of a Registration, such as counts of rejected requests. Most devices need none of
 // them, so they are allocated separately to save memory.
 type learned struct {
-	owners   *mapping.Owners // which instances keep the plain series names; may be nil
+	owners   *devicetype.Owners // which instances keep the plain series names; may be nil
 	refusals agenda.BackoffCounts
 	observe  observework.AutoHistory // the observations and attributes that the device has rejected
 
 	endDevice      EndDevice
-	heldAlarms     mapping.Held
+	heldAlarms     devicetype.Held
 	defaultPeriods observe.RenewalDefaults
 	attempts       basicAttempts
 	skips          decoding.Skips
 	doubted        firmwarework.Doubts
 
 	replacement *replacement.Record // may be nil
-	units       mapping.Units       // from format level 8 on
+	units       devicetype.Units    // from format level 8 on
 }
 
 // learn returns the registration's optional fields for modification. It allocates them on first use.
@@ -43,12 +43,12 @@ func (r *Registration) learn() *learned {
 // IsFirstInstance reports whether the measurements from path p are stored under a series name without an instance
 // suffix. The suffix tells apart several instances of an object, such as two temperature sensors.
 func (r *Registration) IsFirstInstance(p lwm2m.Path) bool {
-	return cmp.Or(r.owners(), new(mapping.Owners)).IsFirst(p)
+	return cmp.Or(r.owners(), new(devicetype.Owners)).IsFirst(p)
 }
 
 // owners returns the record of which object instances use series names without an instance suffix, or nil if there is
 // no such record.
-func (r *Registration) owners() *mapping.Owners {
+func (r *Registration) owners() *devicetype.Owners {
 	if r.learned == nil {
 		return nil
 	}
@@ -56,7 +56,7 @@ func (r *Registration) owners() *mapping.Owners {
 }
 
 // StatedUnits returns the units in which the device has stated its last known values.
-func (r *Registration) StatedUnits() mapping.Units {
+func (r *Registration) StatedUnits() devicetype.Units {
 	if r.learned == nil {
 		return nil
 	}
@@ -86,7 +86,7 @@ func (l *learned) parseSection(tag byte, f *wire.Fields) {
 	switch tag {
 	case tagOwners:
 		var err error
-		l.owners, err = mapping.ParseOwners(f.Rest())
+		l.owners, err = devicetype.ParseOwners(f.Rest())
 		if err != nil {
 			f.Fail()
 		}
@@ -97,7 +97,7 @@ func (l *learned) parseSection(tag byte, f *wire.Fields) {
 	case tagEndDevice:
 		l.endDevice = EndDevice{f.Text(), f.Text(), f.Uint16()}
 	case tagHeldAlarms:
-		l.heldAlarms = mapping.ParseHeld(f)
+		l.heldAlarms = devicetype.ParseHeld(f)
 	case tagDefaultPeriods:
 		l.defaultPeriods = observe.ParseRenewalDefaults(f)
 	case tagBasicAttempts:
@@ -107,7 +107,7 @@ func (l *learned) parseSection(tag byte, f *wire.Fields) {
 	case tagDoubtedPackages:
 		l.doubted = firmwarework.ParseDoubts(f)
 	case tagUnits:
-		l.units = mapping.ParseUnits(f)
+		l.units = devicetype.ParseUnits(f)
 	case tagReplacement:
 		record, err := replacement.Parse(f.Rest())
 		l.replacement = &record

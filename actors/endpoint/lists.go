@@ -187,7 +187,7 @@ func (l *lists) omits(p lwm2m.Path) bool {
 	return !l.whole.history && !l.partial && l.covers(p.Prefix(3)) && !l.isNewer(p, l.whole.at)
 }
 
-// gone implements mapping.Device.Gone. It reports whether the value at p, or its object instance, no longer exists.
+// gone implements devicetype.Device.Gone. It reports whether the value at p, or its object instance, no longer exists.
 func (l *lists) gone(p lwm2m.Path) bool {
 	if _, known := l.e.values[p]; p.Len() == 3 && !known && l.instances[p.Prefix(2)] {
 		return false // p is a multiple-instance resource that a mapping problem refers to

@@ -10,12 +10,11 @@ import (
 	"dormouse/codec/series"
 	"dormouse/internal/domain/decoder"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // followMaintenance remembers the alarm x while its device is under maintenance, so that it can be raised afterwards.
 // Only alarms about ongoing conditions are remembered. If x has the status cleared, the remembered alarm is dropped.
-func (e *Endpoint) followMaintenance(r *history.Recorder, x *mapping.Alarm) error {
+func (e *Endpoint) followMaintenance(r *history.Recorder, x *devicetype.MappedAlarm) error {
 	if e.common().Settings.Interval >= 0 {
 		return nil
 	}
@@ -26,8 +25,8 @@ func (e *Endpoint) followMaintenance(r *history.Recorder, x *mapping.Alarm) erro
 		return nil
 	}
 	// Alarms for one-time occurrences are not remembered, because suppressing them is the purpose of maintenance.
-	isLasting := x.Lasting || strings.HasPrefix(x.Type, mapping.MappingFailed) ||
-		slices.ContainsFunc(e.common().Mapped.Raised, func(held mapping.Raised) bool { return held.Type == x.Type })
+	isLasting := x.Lasting || strings.HasPrefix(x.Type, devicetype.MappingFailed) ||
+		slices.ContainsFunc(e.common().Mapped.Raised, func(held devicetype.Raised) bool { return held.Type == x.Type })
 	if !isLasting {
 		return nil
 	}
@@ -56,7 +55,7 @@ func holdDecoderAlarms(e *Endpoint, r *history.Recorder, a *decoder.Answer) erro
 	for i := range a.Alarms {
 		x := &a.Alarms[i]
 		// The server cannot tell which of a decoder's alarms report ongoing conditions, so it treats all as lasting.
-		alarm := mapping.Alarm{
+		alarm := devicetype.MappedAlarm{
 			Type: x.Type, Severity: x.Severity.String(), Status: x.Status.String(), Text: x.Text, Lasting: true,
 		}
 		if len(x.Other) > 0 {
@@ -77,7 +76,7 @@ func holdsAlarms(e *Endpoint) bool {
 
 // heldAlarm returns the alarm of the given type that is postponed until the device's maintenance ends, or nil if there
 // is none.
-func heldAlarm(e *Endpoint, alarmType string) *mapping.Alarm {
+func heldAlarm(e *Endpoint, alarmType string) *devicetype.MappedAlarm {
 	if !holdsAlarms(e) {
 		return nil
 	}
@@ -94,7 +93,7 @@ func (e *Endpoint) raiseHeldAlarms(now time.Time, fx *Effects) {
 	alarmAt := func(p lwm2m.Path) *devicetype.Alarm { return mappingAt(e, p).Alarm }
 	last := func(p lwm2m.Path) (lwm2m.Value, bool) {
 		v, found := e.readLastValue(p, fx.Fail)
-		v, isComparable := mapping.InLimitUnit(e.protocols().Resource(p, e.versionOf(p.Object())), v, r.StatedUnits().Of(p).Unit)
+		v, isComparable := devicetype.InLimitUnit(e.protocols().Resource(p, e.versionOf(p.Object())), v, r.StatedUnits().Of(p).Unit)
 		return v, found && isComparable
 	}
 	alarms, state := r.learned.heldAlarms.Recheck(r.Mapped, alarmAt, last)
@@ -104,5 +103,5 @@ func (e *Endpoint) raiseHeldAlarms(now time.Time, fx *Effects) {
 	r.learned.heldAlarms = nil
 	r.Mapped = state
 	e.saveRegistration = true
-	fx.Fail(e.record(now, &mapping.Result{Alarms: alarms}, fx))
+	fx.Fail(e.record(now, &devicetype.MappingResult{Alarms: alarms}, fx))
 }

@@ -5,7 +5,7 @@ import (
 
 	"dormouse/actors/alarmrule"
 	"dormouse/codec/series"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 )
 
 // A device that stays silent for longer than its required interval is unavailable. The server raises an alarm, which
@@ -85,7 +85,7 @@ func (e *Endpoint) raiseUnavailability(now time.Time, fx *Effects) {
 	}
 	e.at.Missing = true
 	e.objectChanged()
-	e.recordAlarm(now, UnavailabilityAlarm, mapping.Alarm{
+	e.recordAlarm(now, UnavailabilityAlarm, devicetype.MappedAlarm{
 		Severity: "MAJOR", Status: "ACTIVE", Text: "The device has sent nothing within the required interval.",
 	}, fx)
 }
@@ -100,7 +100,7 @@ func (e *Endpoint) clearUnavailability(now time.Time, fx *Effects) {
 	}
 	if e.at.Missing {
 		e.objectChanged()
-		e.recordAlarm(now, UnavailabilityAlarm, mapping.Alarm{Status: series.Cleared.String()}, fx)
+		e.recordAlarm(now, UnavailabilityAlarm, devicetype.MappedAlarm{Status: series.Cleared.String()}, fx)
 	}
 	e.at.Missing = false
 	e.at.Overdue = false

@@ -14,7 +14,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/domain/devicetype/mapping"
 	"dormouse/internal/util/timing"
 )
 
@@ -80,8 +79,8 @@ func (h observeHost) ConfiguredPeriods() observework.Periods {
 	return configuredPeriods(configuration)
 }
 
-func (h observeHost) RecordAlarms(now time.Time, alarms []mapping.Alarm, fx *Effects) error {
-	return h.e.record(now, &mapping.Result{Alarms: alarms}, fx)
+func (h observeHost) RecordAlarms(now time.Time, alarms []devicetype.MappedAlarm, fx *Effects) error {
+	return h.e.record(now, &devicetype.MappingResult{Alarms: alarms}, fx)
 }
 
 func (h observeHost) Device(now time.Time) *command.Device { return h.e.device(now) }

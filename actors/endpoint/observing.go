@@ -8,7 +8,7 @@ import (
 	"dormouse/actors/command"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 )
 
 // effectOf keeps what a line's success changes of the endpoint: values,
@@ -37,7 +37,7 @@ func (e *Endpoint) effectOf(
 	switch t.line.Verb {
 	case command.Read, command.ReadComposite:
 	case command.Observe, command.ObserveComposite:
-		from.source, from.cause = changelog.ObserveResponse, mapping.Reported
+		from.source, from.cause = changelog.ObserveResponse, devicetype.Reported
 	default:
 		from.paths = nil
 	}

@@ -9,14 +9,14 @@ import (
 	"dormouse/actors/firmware"
 	"dormouse/actors/observe"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 )
 
 // origin describes how the values of a message reached the server: in a Read response, a notification or an LwM2M Send.
 // The zero value describes a Send.
 type origin struct {
 	source changelog.Source
-	cause  mapping.Cause
+	cause  devicetype.Cause
 	paths  []lwm2m.Path // the paths that were read or observed
 	// current means that these are the device's present values, even if a slow clock makes them look old.
 	current bool
@@ -24,7 +24,7 @@ type origin struct {
 	unprompted bool
 	// overtaken means that a later notification of the same observation arrived first.
 	overtaken bool
-	// stampsOnlyOrder is mapping.Device.StampsOnlyOrder. applyTimes sets it.
+	// stampsOnlyOrder is devicetype.Device.StampsOnlyOrder. applyTimes sets it.
 	stampsOnlyOrder bool
 	// unreadable lists the paths of the values that were dropped because they could not be decoded.
 	unreadable []lwm2m.Path
@@ -45,18 +45,18 @@ type origin struct {
 
 // readOf returns an origin that marks values as the response to a Read of the given paths.
 func readOf(paths ...lwm2m.Path) origin {
-	from := origin{source: changelog.ReadResponse, cause: mapping.Surveyed, paths: paths, current: true}
+	from := origin{source: changelog.ReadResponse, cause: devicetype.Surveyed, paths: paths, current: true}
 	if len(paths) > 0 && !slices.ContainsFunc(paths, func(p lwm2m.Path) bool { return p.Len() < 3 }) {
-		from.cause = mapping.Reported
+		from.cause = devicetype.Reported
 	}
 	return from
 }
 
 // originOf returns an origin that marks values as coming from a notification of the observation o.
 func originOf(o *observe.Observation) origin {
-	from := origin{source: changelog.Notification, cause: mapping.Observed, paths: o.Paths, current: true}
+	from := origin{source: changelog.Notification, cause: devicetype.Observed, paths: o.Paths, current: true}
 	if o.Auto && o.Paths[0].Len() < 3 {
-		from.cause = mapping.AutoObserved
+		from.cause = devicetype.AutoObserved
 	} else if o.Auto {
 		from = from.askedByServer()
 	}
@@ -67,7 +67,7 @@ func originOf(o *observe.Observation) origin {
 // are needed for a software update, the copy suppresses the alarm about undefined resources.
 func (from origin) askedByServer() origin {
 	if firmware.FollowsSoftware(from.paths[0]) {
-		from.cause = mapping.Surveyed
+		from.cause = devicetype.Surveyed
 	}
 	return from
 }
@@ -87,9 +87,9 @@ func (e *Endpoint) applyTimes(arrival time.Time, nodes []lwm2m.Node, timed bool,
 		from.current = from.current && !(deviceTime && from.unprompted)
 		if from.overtaken && !deviceTime {
 			isStamped := func(n lwm2m.Node) bool { return n.At != 0 }
-			from.stampsOnlyOrder = !slices.ContainsFunc(mapping.ApplyTimestamps(arrival, nodes, false), isStamped)
+			from.stampsOnlyOrder = !slices.ContainsFunc(devicetype.ApplyTimestamps(arrival, nodes, false), isStamped)
 		}
-		nodes = mapping.ApplyTimestamps(arrival, nodes, deviceTime || from.overtaken)
+		nodes = devicetype.ApplyTimestamps(arrival, nodes, deviceTime || from.overtaken)
 	}
 	return nodes
 }

@@ -6,14 +6,14 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/reading"
 )
 
 // mappedDevice gives package mapping the device state that it needs to turn resource values into measurements, events
 // and alarms. Each shard reuses a single instance to avoid allocations for every message.
 type mappedDevice struct {
-	mapping.Device
+	devicetype.Device
 	e  *Endpoint
 	fx *Effects
 
@@ -37,16 +37,16 @@ func newMappedDevice() *mappedDevice {
 
 // currentOwners returns the record of which object instances use series names without an instance suffix. The caller
 // may modify the record, and must then call saveOwners.
-func (e *Endpoint) currentOwners() *mapping.Owners {
+func (e *Endpoint) currentOwners() *devicetype.Owners {
 	r := e.common()
 	if e.whole != nil {
 		if r.owners() == nil {
-			r.learn().owners = new(mapping.Owners)
+			r.learn().owners = new(devicetype.Owners)
 		}
 		return r.owners()
 	}
 	if e.owners == nil {
-		e.owners = new(cmp.Or(r.owners(), &mapping.Owners{}).Clone())
+		e.owners = new(cmp.Or(r.owners(), &devicetype.Owners{}).Clone())
 	}
 	return e.owners
 }
@@ -55,7 +55,7 @@ func (e *Endpoint) endpointName() string { return e.reg().Name }
 
 // mappedDevice returns the device state that is needed to turn resource values into measurements, events and alarms.
 // The result is reused, so it is valid only until the next call in the same shard.
-func (e *Endpoint) mappedDevice(fx *Effects) *mapping.Device {
+func (e *Endpoint) mappedDevice(fx *Effects) *devicetype.Device {
 	if e.shard.device == nil {
 		e.shard.device = newMappedDevice()
 	}
@@ -64,7 +64,7 @@ func (e *Endpoint) mappedDevice(fx *Effects) *mapping.Device {
 	d.e = e
 	d.fx = fx
 	d.from = origin{}
-	d.Device = mapping.Device{
+	d.Device = devicetype.Device{
 		Named: d.Named, Version: d.Version, Last: d.Last, Judged: d.Judged,
 		Protocols:   e.protocols(),
 		DeviceTime:  e.flag(deviceTimeSetting),
@@ -81,7 +81,7 @@ func (e *Endpoint) mappedDevice(fx *Effects) *mapping.Device {
 // reportingDevice returns the context for turning one message into measurements, events and alarms: the device's state,
 // and when and how the message arrived. The next call of reportingDevice or mappedDevice in the same shard overwrites
 // the result.
-func (e *Endpoint) reportingDevice(arrival time.Time, from *origin, fx *Effects) *mapping.Device {
+func (e *Endpoint) reportingDevice(arrival time.Time, from *origin, fx *Effects) *devicetype.Device {
 	d := e.mappedDevice(fx)
 	e.shard.device.arrival, e.shard.device.from, e.shard.device.judged.path = arrival, *from, lwm2m.Path{}
 	d.Cause = from.cause
@@ -96,7 +96,7 @@ func (e *Endpoint) reportingDevice(arrival time.Time, from *origin, fx *Effects)
 }
 
 // AppendPaths appends to dst the path of each resource that has a non-empty last known value. It implements
-// mapping.Past.
+// devicetype.Past.
 func (d *mappedDevice) AppendPaths(dst []lwm2m.Path) []lwm2m.Path {
 	for p, empty := range d.e.resources() {
 		if !empty {
@@ -106,7 +106,7 @@ func (d *mappedDevice) AppendPaths(dst []lwm2m.Path) []lwm2m.Path {
 	return dst
 }
 
-// Compare reports whether p has a last known value, and whether that value equals v. It implements mapping.Past.
+// Compare reports whether p has a last known value, and whether that value equals v. It implements devicetype.Past.
 func (d *mappedDevice) Compare(p lwm2m.Path, v lwm2m.Value) (known, same bool) {
 	if !d.e.readValues() {
 		d.fx.Fail(errValues)
@@ -116,7 +116,7 @@ func (d *mappedDevice) Compare(p lwm2m.Path, v lwm2m.Value) (known, same bool) {
 }
 
 // Shapes returns the shapes (type and series) of the device's stored measurements. A read error fails the current
-// event. It implements mapping.Past.
+// event. It implements devicetype.Past.
 func (d *mappedDevice) Shapes() []series.Shape {
 	r, err := d.e.openRecorder(d.fx)
 	d.fx.Fail(err)
@@ -138,7 +138,7 @@ func (e *Endpoint) saveOwners() {
 // keepOwners saves the assignment of series names to object instances, so that deleting the values at the given paths
 // does not rename any series. It must be called before the deletion.
 func (e *Endpoint) keepOwners(removed []lwm2m.Path, fx *Effects) {
-	if len(removed) > 0 && mapping.KeepOwners(e.mappedDevice(fx), removed) {
+	if len(removed) > 0 && devicetype.KeepOwners(e.mappedDevice(fx), removed) {
 		e.saveOwners()
 	}
 }

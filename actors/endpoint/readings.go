@@ -7,7 +7,7 @@ import (
 
 	"dormouse/actors/changelog"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/reading"
 )
 
@@ -37,7 +37,7 @@ func (e *Endpoint) gatherReadings(arrival time.Time, nodes []lwm2m.Node) reading
 		last  knownValue
 		known bool
 	)
-	for i, n := range mapping.ApplyTimestamps(arrival, nodes, true) {
+	for i, n := range devicetype.ApplyTimestamps(arrival, nodes, true) {
 		if i == 0 || n.Path != nodes[i-1].Path {
 			last, known = e.values[n.Path]
 			r = all[n.Path]
@@ -90,7 +90,7 @@ func timeOfReading(arrival time.Time, s lwm2m.Stamp) reading.Time {
 // lastInstanceStamp returns the stored value of the timestamp resource in p's object instance. It returns 0 unless that
 // value was received at the given arrival time, that is, in the same message as p's value.
 func (e *Endpoint) lastInstanceStamp(p lwm2m.Path, arrival int64) int64 {
-	at := mapping.InstanceTime(p, func(p lwm2m.Path) (lwm2m.Value, bool) {
+	at := devicetype.InstanceTime(p, func(p lwm2m.Path) (lwm2m.Value, bool) {
 		last, known := e.values[p]
 		return last.value, known && last.Arrival == arrival
 	})

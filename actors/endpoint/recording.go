@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 )
 
 // recorder returns the writer for the device's measurements, events and alarms. Its writes also appear in the change
@@ -57,14 +57,14 @@ func (e *Endpoint) recorded() {
 
 // record adds the given measurements, events and alarms to fx.Batch. Items that exceed a storage limit are dropped and
 // reported in an alarm. If it fails with more than one item, the batch may be incomplete and must not be committed.
-func (e *Endpoint) record(now time.Time, out *mapping.Result, fx *Effects) error {
+func (e *Endpoint) record(now time.Time, out *devicetype.MappingResult, fx *Effects) error {
 	return e.recordAt(now, now, out, nil, fx)
 }
 
 // recordAt stores the measurements, events and alarms that were derived from one message. The parameter at gives the
 // message's arrival time. Duplicates of stored items are noted in the optional map seen. Limits and errors are handled
 // as in Endpoint.record.
-func (e *Endpoint) recordAt(now, at time.Time, out *mapping.Result, seen recognized, fx *Effects) error {
+func (e *Endpoint) recordAt(now, at time.Time, out *devicetype.MappingResult, seen recognized, fx *Effects) error {
 	if len(out.Measurements)+len(out.Events)+len(out.Alarms) == 0 {
 		return nil
 	}
@@ -122,18 +122,18 @@ func (e *Endpoint) recordAt(now, at time.Time, out *mapping.Result, seen recogni
 }
 
 // recordAlarm raises or clears an alarm that the server itself generates. An error does not fail the event.
-func (e *Endpoint) recordAlarm(now time.Time, kind string, a mapping.Alarm, fx *Effects) {
+func (e *Endpoint) recordAlarm(now time.Time, kind string, a devicetype.MappedAlarm, fx *Effects) {
 	e.recordAlarmAt(now, now, kind, a, fx)
 }
 
 // recordAlarmAt raises or clears an alarm that the server itself generates. The parameter at gives the alarm's
 // timestamp, normally the arrival time of the message that caused it. Errors are added to fx.Notices.
-func (e *Endpoint) recordAlarmAt(now, at time.Time, kind string, a mapping.Alarm, fx *Effects) {
+func (e *Endpoint) recordAlarmAt(now, at time.Time, kind string, a devicetype.MappedAlarm, fx *Effects) {
 	at = e.shard.Env.RecordTime(at)
 	a.Type = kind
 	a.At = at
 	a.Count = 1
-	err := e.recordAt(now, at, &mapping.Result{Alarms: []mapping.Alarm{a}}, nil, fx)
+	err := e.recordAt(now, at, &devicetype.MappingResult{Alarms: []devicetype.MappedAlarm{a}}, nil, fx)
 	if err != nil {
 		fx.AddNotice(ReportFailed, e.name(), err.Error())
 	}
@@ -167,9 +167,9 @@ var measurementBuffers = sync.Pool{New: func() any { return new(measurementBuffe
 
 // appendMeasurements converts measurements to the form in which they are stored, appends them to the first slice, and
 // returns the extended slice.
-func (e *Endpoint) appendMeasurements(all []history.Measurement, mapped []mapping.Measurement) []history.Measurement {
+func (e *Endpoint) appendMeasurements(all []history.Measurement, mapped []devicetype.MappedMeasurement) []history.Measurement {
 	all = slices.Grow(all, len(mapped))
-	var signal *mapping.Measurement // the latest one with additional fields, which depend only on the path
+	var signal *devicetype.MappedMeasurement // the latest one with additional fields, which depend only on the path
 	var other string
 	for i := range mapped {
 		x := &mapped[i]
@@ -221,7 +221,7 @@ func (ev *Record) handle(e *Endpoint, now time.Time, fx *Effects) {
 // eventCause returns a hash of the reading that produced the event x, by which a duplicate of the event can be
 // recognized. It returns 0 if the device gave no timestamp. The hash is stored as series.Event.Cause
 // (docs/formats/series.md).
-func eventCause(x *mapping.Event) uint64 {
+func eventCause(x *devicetype.MappedEvent) uint64 {
 	at := x.Device
 	if x.Stamped {
 		at = x.At

@@ -15,7 +15,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/provision"
 )
 
@@ -56,8 +56,8 @@ type Registration struct {
 
 	Looked time.Time // of the Register, or the restore, after which basics were last to be read
 
-	Events uint64        // in the life of the device so far, but for its bootstraps
-	Mapped mapping.State // which alarms its values have raised
+	Events uint64                  // in the life of the device so far, but for its bootstraps
+	Mapped devicetype.MappingState // which alarms its values have raised
 
 	learned *learned // nil: nothing
 }
@@ -285,7 +285,7 @@ func (r *Registration) parseSection(tag byte, f *wire.Fields) {
 		observework.ParseManualAttributes(f, r.Attributes)
 	case tagMapped:
 		var err error
-		r.Mapped, err = mapping.ParseState(f.Rest())
+		r.Mapped, err = devicetype.ParseMappingState(f.Rest())
 		if err != nil {
 			f.Fail()
 		}

@@ -14,7 +14,7 @@ import (
 	"dormouse/actors/operations"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/provision"
 )
 
@@ -98,7 +98,7 @@ func (e *Endpoint) wipe(now time.Time, cause dropped.Cause, also *wire.Batch, fx
 	}
 	e.campaigns().LeaveTenant(now, campaign.Deleted, fx)
 	if e.at.Missing { // nobody would clear it later
-		e.recordAlarm(now, UnavailabilityAlarm, mapping.Alarm{Status: series.Cleared.String()}, fx)
+		e.recordAlarm(now, UnavailabilityAlarm, devicetype.MappedAlarm{Status: series.Cleared.String()}, fx)
 	}
 	e.profile().drop(now, fx)
 	if e.at.Rules {

@@ -14,7 +14,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/internal/domain/attributes"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 )
 
 // ReplacementStep is the event that performs one step of replacing a device with another, or of undoing a replacement.
@@ -131,7 +131,7 @@ func (r *replacer) retire(successor replacement.Link) error {
 	e.rules().KeepOnly(now, nil, fx)
 	setSuspended(e, now, true, fx)
 	for _, a := range openAlarms(e, fx) {
-		e.recordAlarm(now, a.Type, mapping.Alarm{Status: series.Cleared.String()}, fx)
+		e.recordAlarm(now, a.Type, devicetype.MappedAlarm{Status: series.Cleared.String()}, fx)
 	}
 	r.save()
 	return nil

@@ -14,7 +14,6 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // reporter is a registered device whose tenant has mapped objects 3 and 40000. Its messages are
@@ -82,7 +81,7 @@ func (r *reporter) pack(values string) string {
 			n, _ := strconv.ParseInt(text, 10, 64)
 			return strconv.FormatInt(r.start.Unix()+n, 10)
 		}
-		if p, _ := lwm2m.ParsePath(path); mapping.IsTimestamp(p) && value != "0" {
+		if p, _ := lwm2m.ParsePath(path); devicetype.IsTimestamp(p) && value != "0" {
 			value = seconds(value)
 		}
 		record := `{"n":"` + path + `","v":` + value

@@ -6,7 +6,6 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // resource records that a value is stored for a path, which is all that is needed to handle most messages. It includes
@@ -94,7 +93,7 @@ func (e *Endpoint) listingSuffices(nodes []lwm2m.Node, from *origin) bool {
 		!from.via.Late && !slices.ContainsFunc(nodes, isTimed) && !e.mayEndInstances(nodes, from.paths)
 }
 
-func isTimed(n lwm2m.Node) bool { return n.At != 0 || mapping.IsTimestamp(n.Path) }
+func isTimed(n lwm2m.Node) bool { return n.At != 0 || devicetype.IsTimestamp(n.Path) }
 
 // resources iterates over the device's resources that have a stored value. It yields each path and whether its value is
 // empty. It does not read the store, so the values or their summary must already be in memory.

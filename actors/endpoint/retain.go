@@ -7,7 +7,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 )
 
 // By default, a last value is retained when the device rejects a read or write of it, or when a Discover omits it. An
@@ -100,6 +100,6 @@ func (e *Endpoint) dropValues(fx *Effects, gone func(lwm2m.Path) bool) {
 	e.keepOwners(list, fx)
 	for _, p := range list {
 		e.dropValue(p, fx)
-		e.keepUnits(e.common().StatedUnits().With(mapping.Stated{Path: p}))
+		e.keepUnits(e.common().StatedUnits().With(devicetype.Stated{Path: p}))
 	}
 }

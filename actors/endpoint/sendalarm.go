@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"dormouse/codec/coap"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/util/errortext"
 )
 
@@ -32,5 +32,5 @@ func reportRejectedSend(e *Endpoint, now time.Time, code coap.Code, reason strin
 	}
 	text := fmt.Sprintf("The server has rejected a Send, and has stored none of its values: %.300s. "+
 		"Correct the device or its device type, and then clear this alarm.", errortext.Plain(reason))
-	e.recordAlarm(now, SendRejectedAlarm, mapping.Alarm{Status: "ACTIVE", Severity: "MAJOR", Text: text}, fx)
+	e.recordAlarm(now, SendRejectedAlarm, devicetype.MappedAlarm{Status: "ACTIVE", Severity: "MAJOR", Text: text}, fx)
 }

@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 )
 
 // settleAlarms clears alarms that were raised by resource values and whose cause no longer exists. That happens when
@@ -21,7 +21,7 @@ func (e *Endpoint) settleAlarms(now time.Time, gone func(lwm2m.Path) bool, fx *E
 	d := e.mappedDevice(fx)
 	out := &e.shard.mapped
 	d.Gone = gone
-	if state := mapping.Settle(now, d, e.common().Mapped, out); out.Changed {
+	if state := devicetype.Settle(now, d, e.common().Mapped, out); out.Changed {
 		e.reg().Mapped = state
 		e.saveRegistration = true
 	}

@@ -15,7 +15,6 @@ import (
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // builtIn holds the built-in device types, which apply to a tenant that has not uploaded any.
@@ -38,7 +37,7 @@ func (e *Env) ProtocolsOf(tenant string) *devicetype.Set {
 // previous values.
 //
 // It returns the values with the units that alarm rules must assume, and the list to pass to keepUnits.
-func (e *Endpoint) report(arrival time.Time, nodes []lwm2m.Node, from *origin, fx *Effects) ([]lwm2m.Node, mapping.Units) {
+func (e *Endpoint) report(arrival time.Time, nodes []lwm2m.Node, from *origin, fx *Effects) ([]lwm2m.Node, devicetype.Units) {
 	if len(nodes)+len(from.unreadable) == 0 {
 		return nodes, e.common().StatedUnits()
 	}
@@ -56,7 +55,7 @@ func (e *Endpoint) report(arrival time.Time, nodes []lwm2m.Node, from *origin, f
 		d.Whole = b.counts
 		d.Units = b.units
 	}
-	if state := mapping.Map(arrival, d, nodes, e.common().Mapped, out); out.Changed {
+	if state := devicetype.Map(arrival, d, nodes, e.common().Mapped, out); out.Changed {
 		e.reg().Mapped = state
 		e.saveRegistration = true
 	}
@@ -82,7 +81,7 @@ func (e *Endpoint) keepsUnits() bool {
 }
 
 // keepUnits saves the units of the device's last known values, if they have changed.
-func (e *Endpoint) keepUnits(units mapping.Units) {
+func (e *Endpoint) keepUnits(units devicetype.Units) {
 	if !slices.Equal(units, e.common().StatedUnits()) && e.keepsUnits() {
 		e.reg().learn().units = units
 		e.saveRegistration = true
@@ -129,7 +128,7 @@ func (e *Endpoint) readLastValue(p lwm2m.Path, failed func(error)) (lwm2m.Value,
 
 // changeFragments applies changes to the JSON fields of the device's inventory entry, and saves the entry if it
 // differs. It never overwrites a name that a user gave the device.
-func (e *Endpoint) changeFragments(changes []mapping.Change) {
+func (e *Endpoint) changeFragments(changes []devicetype.MappedChange) {
 	if len(changes) == 0 {
 		return
 	}
@@ -162,7 +161,7 @@ func (e *Endpoint) changeFragments(changes []mapping.Change) {
 }
 
 // signalMembers returns the additional JSON fields of a signal strength measurement.
-func (e *Endpoint) signalMembers(x *mapping.Measurement) string {
+func (e *Endpoint) signalMembers(x *devicetype.MappedMeasurement) string {
 	fragments := storedFragments(e.reg().Settings.Fragments)
 	return string(x.AppendOther(nil, e.reg().nameIn(fragments), fragments.Get("c8y_Mobile")))
 }
@@ -177,7 +176,7 @@ func (e *Endpoint) hasSiblings(p lwm2m.Path) bool {
 // extraFields returns the optional fields of an event or alarm as a JSON object, or nil if there are none. It adds the
 // position and the device's timestamp to the given members. It also adds the path p if the device may have several
 // instances of that resource.
-func (e *Endpoint) extraFields(t mapping.Time, p lwm2m.Path, position []byte, members ...platform.Fragment) []byte {
+func (e *Endpoint) extraFields(t devicetype.Time, p lwm2m.Path, position []byte, members ...platform.Fragment) []byte {
 	f := platform.Fragments(members)
 	if e.hasSiblings(p) {
 		f = f.With("resourcePath", append(p.AppendTo([]byte{'"'}), '"'))
@@ -196,7 +195,7 @@ func (e *Endpoint) extraFields(t mapping.Time, p lwm2m.Path, position []byte, me
 
 // alarm raises or clears the alarm x, depending on its status. It raises nothing for a device that is under maintenance
 // or has been replaced.
-func (e *Endpoint) alarm(arrival time.Time, r *history.Recorder, x *mapping.Alarm, fx *Effects) error {
+func (e *Endpoint) alarm(arrival time.Time, r *history.Recorder, x *devicetype.MappedAlarm, fx *Effects) error {
 	status, ok := series.ParseStatus(x.Status)
 	if !ok {
 		return fmt.Errorf("endpoint: alarm %s has the invalid status %q", x.Type, x.Status)

@@ -8,7 +8,6 @@ import (
 	"dormouse/actors/observe"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // unitChangeMissed is the type of the alarm about measurements that may have a wrong unit. Only a user clears it.
@@ -38,7 +37,7 @@ func reportMissedUnit(e *Endpoint, n *lwm2m.Node, from *origin, fx *Effects) {
 	}
 	text := fmt.Sprintf("The unit of %s has changed from %.40s to %.40s, and the server may have learned that too late. "+
 		"Measurements before this alarm may have the wrong unit. Check them, and then clear the alarm.", n.Path.Prefix(2), previous, n.Value)
-	e.recordAlarm(from.storedAt, unitChangeMissed, mapping.Alarm{Status: "ACTIVE", Severity: "WARNING", Text: text}, fx)
+	e.recordAlarm(from.storedAt, unitChangeMissed, devicetype.MappedAlarm{Status: "ACTIVE", Severity: "WARNING", Text: text}, fx)
 }
 
 // hasValueSince reports whether a value of the sensor with the given unit resource may have arrived after a time.

@@ -9,7 +9,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/nodes"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 )
 
 // storeNotification stores the values of a notification, and returns false if its payload cannot be decoded. Values of
@@ -43,7 +43,7 @@ func (e *Endpoint) decodeNotification(
 	case err == nil:
 		e.store(now, values, from, fx)
 	case e.readValues():
-		whole := origin{via: from.via, storedAt: now, unreadable: []lwm2m.Path{mapping.CommonPath(o.Paths)}}
+		whole := origin{via: from.via, storedAt: now, unreadable: []lwm2m.Path{devicetype.CommonPath(o.Paths)}}
 		e.report(cmp.Or(from.heldSince, now), nil, &whole, fx)
 	default:
 		fx.Fail(errValues)

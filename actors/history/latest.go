@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/filter"
 	"dormouse/internal/domain/notation"
 )
@@ -24,14 +24,14 @@ const maxLatestText = 60
 
 // RaiseByReading raises an alarm that was triggered by a resource value, at the given server time. If the triggering
 // reading is set, it is stored in the alarm's [LatestFragment] field.
-func (r *Recorder) RaiseByReading(at time.Time, a *series.Alarm, latest mapping.Reading, b *wire.Batch) error {
+func (r *Recorder) RaiseByReading(at time.Time, a *series.Alarm, latest devicetype.Reading, b *wire.Batch) error {
 	_, _, err := r.raise(at, false, a, latest, MaxAlarms, b)
 	return err
 }
 
 // withLatest returns an alarm's JSON fields with [LatestFragment] set to the reading that triggered the alarm. It
 // returns them unchanged if they hold a newer reading of another resource, or if the result would be too large.
-func withLatest(other []byte, latest mapping.Reading) []byte {
+func withLatest(other []byte, latest devicetype.Reading) []byte {
 	if latest.At.IsZero() {
 		return other
 	}

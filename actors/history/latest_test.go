@@ -9,11 +9,11 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 )
 
-func batteryReading(v lwm2m.Value) mapping.Reading {
-	return mapping.Reading{Path: lwm2m.NewPath(3, 0, 9), Value: v, At: time.Date(2026, 1, 2, 4, 0, 0, 0, time.FixedZone("", 3600))}
+func batteryReading(v lwm2m.Value) devicetype.Reading {
+	return devicetype.Reading{Path: lwm2m.NewPath(3, 0, 9), Value: v, At: time.Date(2026, 1, 2, 4, 0, 0, 0, time.FixedZone("", 3600))}
 }
 
 func TestLatestValues(t *testing.T) {

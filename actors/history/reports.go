@@ -16,7 +16,7 @@ import (
 	"dormouse/actors/changelog"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 )
 
 // MaxAlarms is the maximum number of uncleared alarms per device.
@@ -92,20 +92,20 @@ func (r *Recorder) OpenAlarms() ([]*series.Alarm, error) {
 // Set stamped to true if the time comes from the device's clock. An occurrence that is no newer than the open alarm is
 // then ignored as a duplicate, and Raise returns again=true.
 func (r *Recorder) Raise(at time.Time, stamped bool, a *series.Alarm, b *wire.Batch) (now *series.Alarm, again bool, err error) {
-	return r.raise(at, stamped, a, mapping.Reading{}, MaxAlarms, b)
+	return r.raise(at, stamped, a, devicetype.Reading{}, MaxAlarms, b)
 }
 
 // RaiseBeyondBound raises an alarm at the given server time, even if the device already has [MaxAlarms] open alarms. It
 // is meant for alarms that report an exceeded limit. Callers must use only a few such alarm types.
 func (r *Recorder) RaiseBeyondBound(at time.Time, a *series.Alarm, b *wire.Batch) error {
-	_, _, err := r.raise(at, false, a, mapping.Reading{}, math.MaxInt, b)
+	_, _, err := r.raise(at, false, a, devicetype.Reading{}, math.MaxInt, b)
 	return err
 }
 
 // raise opens an alarm, or counts another occurrence if one of that type is already open. It stores the triggering
 // reading with the alarm. It returns ErrAlarms if a new alarm would exceed the given maximum; see [Recorder.Raise] for
 // the other results.
-func (r *Recorder) raise(at time.Time, stamped bool, a *series.Alarm, latest mapping.Reading, most int, b *wire.Batch) (now *series.Alarm, again bool, err error) {
+func (r *Recorder) raise(at time.Time, stamped bool, a *series.Alarm, latest devicetype.Reading, most int, b *wire.Batch) (now *series.Alarm, again bool, err error) {
 	ms := at.UnixMilli()
 	if ms < 0 || ms > series.MaxTime {
 		return nil, false, ErrTime

@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/reading"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -82,7 +82,7 @@ func (s *site) tryDecoder(w http.ResponseWriter, r *http.Request) (answer, error
 		}
 		t.Path = last.Path.String()
 		t.Time = timeOfValue(last).UTC()
-		v.Value = hex.EncodeToString(mapping.Payload(last.Value))
+		v.Value = hex.EncodeToString(devicetype.Payload(last.Value))
 		v.Path = t.Path
 		v.Time = cmp.Or(v.Time, t.Time)
 	case inNode: // an HTTP service is called with an empty payload instead

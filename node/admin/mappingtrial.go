@@ -15,7 +15,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/domain/devicetype/mapping"
 	"dormouse/internal/domain/rule"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -227,10 +226,10 @@ func (t *mappingTrial) tryText(text string) trialResult {
 // The argument device is the ID of the device that reported the value; decoders whose device filter excludes
 // that device are left out. If device is empty, these filters are ignored.
 func (t *mappingTrial) tryValue(n lwm2m.Node, first lwm2m.Path, last rule.Last, device string) trialResult {
-	result := mapping.TryBeside(t.now, t.object, t.mapping, n, first, last)
+	result := devicetype.TryBeside(t.now, t.object, t.mapping, n, first, last)
 	for _, reach := range t.reach {
 		isSelected := device == "" || reach.Filter == "" || slices.Contains(reach.Selected, device)
-		result.Jobs = slices.DeleteFunc(result.Jobs, func(j mapping.Job) bool {
+		result.Jobs = slices.DeleteFunc(result.Jobs, func(j devicetype.DecoderJob) bool {
 			return j.Decoder == reach.Decoder && (!isSelected || len(j.Bytes) == 0 && !t.mapping.Decoder(j.Decoder).DecodeEmpty)
 		})
 	}
@@ -239,7 +238,7 @@ func (t *mappingTrial) tryValue(n lwm2m.Node, first lwm2m.Path, last rule.Last, 
 
 // describeResult returns the measurements, alarms, events, fragment changes and decoder jobs of a
 // mapping result as JSON objects, each with a field "kind".
-func describeResult(r *mapping.Result) []json.RawMessage {
+func describeResult(r *devicetype.MappingResult) []json.RawMessage {
 	list := []json.RawMessage{}
 	add := func(kind string, members any) { // puts "kind" before the struct's fields
 		b, err := json.Marshal(members)

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
@@ -50,7 +50,7 @@ func (p *proof) addQueriedRecords() {
 		id := p.register(name, fmt.Sprint("Southland/North/Street ", i/3))
 		p.do(http.StatusCreated, "POST", objectPath(p.id["g"])+"/childDevices", `{"managedObject":{"id":"`+id+`"}}`)
 		p.create(platform.OperationsPath, `{"deviceId":"`+id+`","c8y_Command":{"text":"read /3"}}`)
-		p.create(platform.AlarmsPath, reportOf(id, mapping.NoMappingFound+"/3303/0/5700", `"severity":"MAJOR","text":"No mapping"`))
+		p.create(platform.AlarmsPath, reportOf(id, devicetype.NoMappingFound+"/3303/0/5700", `"severity":"MAJOR","text":"No mapping"`))
 		p.create(platform.EventsPath, reportOf(id, "Visit", `"text":"Visit"`))
 		p.create(platform.MeasurementsPath, reportOf(id, "water", `"W":{"use":{"value":7,"unit":"l"}}`))
 		check(p.t, p.admin.Provision("key-"+name, name, []byte(name+"-q7Zp2Lx9Vb4Ke")))

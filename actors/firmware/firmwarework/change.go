@@ -7,7 +7,7 @@ import (
 	"dormouse/actors/agenda"
 	"dormouse/actors/firmware"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 )
 
 // Tell passes an event to the job, if there is one.
@@ -89,5 +89,5 @@ const eventType = "dormouse_FirmwareUpdate"
 
 func (w Work) recordEvent(now time.Time, text string, fx *agenda.Effects) {
 	path := lwm2m.NewPath(firmware.FirmwareObject, 0)
-	w.host.RecordEvent(now, mapping.Event{Time: mapping.Time{At: now}, Path: path, Type: eventType, Text: text}, fx)
+	w.host.RecordEvent(now, devicetype.MappedEvent{Time: devicetype.Time{At: now}, Path: path, Type: eventType, Text: text}, fx)
 }

@@ -13,7 +13,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 )
 
 // Host is what a firmware job needs of the device's endpoint.
@@ -54,7 +54,7 @@ type Device interface {
 	DownloadURL(scheme string, t firmware.Token) string
 
 	// RecordEvent adds an event to the device's history.
-	RecordEvent(now time.Time, event mapping.Event, fx *agenda.Effects)
+	RecordEvent(now time.Time, event devicetype.MappedEvent, fx *agenda.Effects)
 	// ReplanObservations is called when the job starts or stops needing observations.
 	ReplanObservations(now time.Time, fx *agenda.Effects)
 	// ForgetRejectedObservations is called when the device has new firmware, which may accept other observations.

@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 )
 
 // TrackerHost is what a Tracker needs of the device's endpoint.
@@ -16,14 +16,14 @@ type TrackerHost interface {
 	// Device returns facts from the device's registration, which it reads if necessary.
 	Device() TrackerDevice
 	// ChangeFragments sets fragments of the managed object.
-	ChangeFragments([]mapping.Change)
+	ChangeFragments([]devicetype.MappedChange)
 	// MarkChanged sets Device.Changed.
 	MarkChanged(now time.Time)
 	// SetDoubts replaces Device.Doubts.
 	SetDoubts(Doubts)
 
 	// RecordAlarm raises or clears the alarm of the given type.
-	RecordAlarm(now time.Time, alarmType string, a mapping.Alarm, fx *agenda.Effects)
+	RecordAlarm(now time.Time, alarmType string, a devicetype.MappedAlarm, fx *agenda.Effects)
 	// MayHaveAlarms reports, without reading the alarms, whether any alarm may be open or held back by maintenance.
 	MayHaveAlarms() bool
 	// HasAlarm reports whether an alarm whose type has the given prefix is open or held back by maintenance.

@@ -9,7 +9,7 @@ import (
 	"dormouse/codec/jsontext"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 )
 
 // The version in c8y_Firmware is the one that the device has reported most recently. Pages, searches and counts show
@@ -30,7 +30,7 @@ func FirmwareVersion(fragments string) string {
 func (t Tracker) NoteFirmwareUpdate(now time.Time, j *firmware.Job, version string) {
 	url, _, _ := platform.CutPin(j.Package.URL)
 	runs := platform.FirmwareUpdate{Name: j.Package.Name, Version: version, URL: url}
-	t.host.ChangeFragments([]mapping.Change{{Fragment: platform.FirmwareFragment, Raw: runs.JSON()}})
+	t.host.ChangeFragments([]devicetype.MappedChange{{Fragment: platform.FirmwareFragment, Raw: runs.JSON()}})
 	t.host.MarkChanged(now)
 }
 
@@ -51,7 +51,7 @@ func (t Tracker) FollowFirmwareVersion(v lwm2m.Value) {
 		return
 	}
 	fields = fields.Without("url").With("version", json.RawMessage(jsontext.AppendString(nil, version)))
-	t.host.ChangeFragments([]mapping.Change{{Fragment: platform.FirmwareFragment, Raw: fields.Append(nil)}})
+	t.host.ChangeFragments([]devicetype.MappedChange{{Fragment: platform.FirmwareFragment, Raw: fields.Append(nil)}})
 }
 
 // NoteDeviceProfile sets c8y_Profile if the given fragments are those of an operation that applies a device profile. As
@@ -67,6 +67,6 @@ func (t Tracker) NoteDeviceProfile(now time.Time, operation platform.Fragments, 
 		}
 	}
 	profile = profile.With("profileExecuted", strconv.AppendBool(nil, isExecuted))
-	t.host.ChangeFragments([]mapping.Change{{Fragment: "c8y_Profile", Raw: profile.Append(nil)}})
+	t.host.ChangeFragments([]devicetype.MappedChange{{Fragment: "c8y_Profile", Raw: profile.Append(nil)}})
 	t.host.MarkChanged(now)
 }

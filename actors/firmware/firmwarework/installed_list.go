@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 )
 
 // InstalledSoftware returns the entries of c8y_SoftwareList, given the fragments of a managed object.
@@ -116,7 +116,7 @@ func (t Tracker) updateList(now time.Time, values []lwm2m.Node, isGone func(lwm2
 	before := fragment(t.host.Device().Fragments, platform.SoftwareListFragment)
 	after := firmware.UpdateInventory(before, values, isGone)
 	if after != nil {
-		t.host.ChangeFragments([]mapping.Change{{Fragment: platform.SoftwareListFragment, Raw: after}})
+		t.host.ChangeFragments([]devicetype.MappedChange{{Fragment: platform.SoftwareListFragment, Raw: after}})
 		t.followMissingPackages(now, platform.InstalledSoftwareOf(before), fx)
 	}
 }

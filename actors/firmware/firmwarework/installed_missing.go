@@ -8,7 +8,7 @@ import (
 	"dormouse/actors/agenda"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 )
 
 // An update can fail after the device has uninstalled the old version of a package. An alarm then says that the package
@@ -25,7 +25,7 @@ func (t Tracker) RaiseMissingPackage(now time.Time, name string, fx *agenda.Effe
 	}
 	text := fmt.Sprintf("The package %s is missing: an update uninstalled the previous version, "+
 		"and ended before the device reported the new version. Start the update again.", name)
-	alarm := mapping.Alarm{Severity: "MAJOR", Status: "ACTIVE", Text: text, Lasting: true}
+	alarm := devicetype.MappedAlarm{Severity: "MAJOR", Status: "ACTIVE", Text: text, Lasting: true}
 	t.host.RecordAlarm(now, missingPackageAlarm+name, alarm, fx)
 }
 
@@ -39,7 +39,7 @@ func (t Tracker) followMissingPackages(now time.Time, before []platform.Installe
 	after := t.software()
 	for _, s := range after {
 		if s.Type == platform.SoftwareOfPackage && !hasPackage(before, s.Name) && t.host.MayHaveAlarms() {
-			t.host.RecordAlarm(now, missingPackageAlarm+s.Name, mapping.Alarm{Status: series.Cleared.String()}, fx)
+			t.host.RecordAlarm(now, missingPackageAlarm+s.Name, devicetype.MappedAlarm{Status: series.Cleared.String()}, fx)
 		}
 	}
 	isGone := func(name string) bool { return !hasPackage(after, name) }

@@ -8,7 +8,7 @@ import (
 	"dormouse/actors/agenda"
 	"dormouse/actors/gateway"
 	"dormouse/codec/series"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 )
 
 // The types of a gateway's alarms about its end devices.
@@ -32,11 +32,11 @@ func (w Work) clearAlarm(now time.Time, alarmType string, fx *agenda.Effects) {
 }
 
 func (w Work) recordAlarm(now time.Time, alarmType, text, status string, fx *agenda.Effects) {
-	alarm := mapping.Alarm{
-		Time: mapping.Time{At: now}, Type: alarmType, Text: text,
+	alarm := devicetype.MappedAlarm{
+		Time: devicetype.Time{At: now}, Type: alarmType, Text: text,
 		Severity: "MAJOR", Status: status, Count: 1, Lasting: true,
 	}
-	fx.Fail(w.host.Record(now, &mapping.Result{Alarms: []mapping.Alarm{alarm}}, fx))
+	fx.Fail(w.host.Record(now, &devicetype.MappingResult{Alarms: []devicetype.MappedAlarm{alarm}}, fx))
 }
 
 // reportRejected raises the alarm for the instances of /25 that the server has rejected, or clears it if there are none.
@@ -55,8 +55,8 @@ func (w Work) reportAssumedOwners(now, since time.Time, deviceIDs []string, fx *
 		"If the gateway reassigned a prefix in that time, values may have been stored for the wrong end device. "+
 		"Affected end devices: %.500s.",
 		since.UTC().Format(time.RFC3339), strings.Join(deviceIDs, ", "))
-	event := mapping.Event{Time: mapping.Time{At: now}, Path: gateway.Path, Type: EventAssumed, Text: text}
-	fx.Fail(w.host.Record(now, &mapping.Result{Events: []mapping.Event{event}}, fx))
+	event := devicetype.MappedEvent{Time: devicetype.Time{At: now}, Path: gateway.Path, Type: EventAssumed, Text: text}
+	fx.Fail(w.host.Record(now, &devicetype.MappingResult{Events: []devicetype.MappedEvent{event}}, fx))
 }
 
 func (w Work) reportLostValues(now time.Time, prefix, why string, fx *agenda.Effects) {

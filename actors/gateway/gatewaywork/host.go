@@ -9,7 +9,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 )
 
 // Host is what this package needs of the gateway's own endpoint. Two hosts must be equal if they are the same endpoint.
@@ -72,7 +72,7 @@ type Connection interface {
 // Reporter records alarms and events of the gateway.
 type Reporter interface {
 	// Record stores alarms and events.
-	Record(now time.Time, r *mapping.Result, fx *agenda.Effects) error
+	Record(now time.Time, r *devicetype.MappingResult, fx *agenda.Effects) error
 	// MayHaveAlarm reports whether an alarm of this type may be open, or held back during maintenance.
 	MayHaveAlarm(alarmType string) bool
 	// ReportLoss logs that values were not stored, and raises an alarm even if the device is at its limit of alarms.

@@ -9,7 +9,6 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/domain/devicetype/mapping"
 )
 
 // The types of the alarms about marked resources.
@@ -19,7 +18,7 @@ const (
 )
 
 // alarmKinds has the order of observework.AlarmTexts and of observework.AutoHistory.Alarms.
-var alarmKinds = [...]mapping.Alarm{
+var alarmKinds = [...]devicetype.MappedAlarm{
 	{Type: NotObservedAlarm, Severity: "MINOR"},
 	{Type: AttributesRefusedAlarm, Severity: "WARNING"},
 }
@@ -37,7 +36,7 @@ func (w Work) updateAlarms(now time.Time, wanted *Wanted, steps []AutoStep, fx *
 	statuses = slices.DeleteFunc(statuses, func(s AutoStatus) bool {
 		return s.Refused == "" && isMarkedForRule(wanted.Marked, s.Path)
 	})
-	var alarms []mapping.Alarm
+	var alarms []devicetype.MappedAlarm
 	for i, text := range AlarmTexts(statuses) {
 		if r.UnderMaintenance {
 			text = ""

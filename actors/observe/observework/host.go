@@ -11,7 +11,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/domain/devicetype/mapping"
 	"dormouse/internal/domain/provision"
 )
 
@@ -86,7 +85,7 @@ type Planner interface {
 	// ConfiguredPeriods reads the notification periods from the device's configuration.
 	ConfiguredPeriods() Periods
 	// RecordAlarms raises and clears alarms of the device.
-	RecordAlarms(now time.Time, alarms []mapping.Alarm, fx *agenda.Effects) error
+	RecordAlarms(now time.Time, alarms []devicetype.MappedAlarm, fx *agenda.Effects) error
 }
 
 // Periods are the default pmin and pmax that an operator has configured for a device.

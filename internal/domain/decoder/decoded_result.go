@@ -13,7 +13,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/domain/devicetype/mapping"
 	"dormouse/internal/domain/reading"
 )
 
@@ -42,8 +41,8 @@ func (p *Payload) Arrival() time.Time { return p.ID.Time().UTC() }
 // immutable.
 type Result struct {
 	Payload
-	Measurements []mapping.Measurement
-	Events       []mapping.Event
+	Measurements []devicetype.MappedMeasurement
+	Events       []devicetype.MappedEvent
 	Fixes        []Fix    // sorted oldest first
 	Fields       []*Field // in the order in which they were found
 	Warnings     []string
@@ -80,13 +79,13 @@ type Reading struct {
 	AfterGap bool // preceding readings are missing
 
 	said   lwm2m.Value // the original value, before conversion to a number
-	when   mapping.Time
+	when   devicetype.Time
 	period time.Duration // the length of a meter's intervals; 0 if unknown
 }
 
 // item is a group of decoded values that share one time.
 type item struct {
-	when   mapping.Time
+	when   devicetype.Time
 	period time.Duration
 	first  int // the index in Result.Measurements at which the item's measurements begin
 }
@@ -157,29 +156,29 @@ func (b *builder) field(name string, example func() string) *Field {
 // ownTime validates a timestamp found in the decoded data, and returns the time to store. If the timestamp is
 // implausible, ownTime adds a warning and returns the time of the payload instead. Where possible, the
 // rejected timestamp is still recorded as the device's time.
-func (b *builder) ownTime(field string, at time.Time) mapping.Time {
+func (b *builder) ownTime(field string, at time.Time) devicetype.Time {
 	at = at.UTC().Truncate(time.Millisecond)
 	if reading.Trusted(at, b.Arrival()) {
-		return mapping.Time{At: at, Stamped: true}
+		return devicetype.Time{At: at, Stamped: true}
 	}
 	b.warn("%s contains a time before 2001 or more than a day in the future, so the data is stored with the time of the payload.", field)
 	if at.Unix() <= 0 || at.UnixMilli() > series.MaxTime {
 		at = time.Time{}
 	}
-	return mapping.Time{At: b.At, Device: at, Unproven: true}
+	return devicetype.Time{At: b.At, Device: at, Unproven: true}
 }
 
 // timeOf returns the time by which a decoded reading is ordered among other readings. The reading is treated
 // as having a device timestamp in two cases: if it has its own time, or if the payload's time is more than a
 // second before the payload's arrival. The second case covers payloads from a device's log.
-func (r *Result) timeOf(when mapping.Time) reading.Time {
+func (r *Result) timeOf(when devicetype.Time) reading.Time {
 	if when.Stamped || r.Arrival().Sub(when.At) > time.Second {
 		return reading.TimeOf(when.At, r.Arrival())
 	}
 	return reading.Time{Arrival: r.Arrival().UnixNano()}
 }
 
-func (b *builder) newItem(when mapping.Time) *item {
+func (b *builder) newItem(when devicetype.Time) *item {
 	return &item{when: when, first: len(b.Measurements)}
 }
 
@@ -202,9 +201,9 @@ func (b *builder) add(it *item, f *Field, v value) {
 		b.warn("%s is not a number, so it is not stored as a measurement.", f.Name)
 	}
 	if e := f.to.Event; e != nil {
-		event := mapping.Event{
+		event := devicetype.MappedEvent{
 			Time: it.when, Path: b.instance, Value: v.Value, Members: v.members,
-			Type: devicetype.Expand(e.Type, b.instance.Instance()), Text: mapping.Text(e.Text, b.instance, v.Value, f.to.Alarm),
+			Type: devicetype.Expand(e.Type, b.instance.Instance()), Text: devicetype.Text(e.Text, b.instance, v.Value, f.to.Alarm),
 		}
 		b.Events = append(b.Events, event)
 		b.bytes = b.bytes + len(event.Type) + len(event.Text)
@@ -267,7 +266,7 @@ func (b *builder) measure(it *item, f *Field, v value) {
 		i++
 	}
 	if i == len(b.Measurements) {
-		b.Measurements = append(b.Measurements, mapping.Measurement{Time: it.when, Shape: series.Shape{Type: f.column.Type}})
+		b.Measurements = append(b.Measurements, devicetype.MappedMeasurement{Time: it.when, Shape: series.Shape{Type: f.column.Type}})
 		b.bytes += len(f.column.Type)
 	}
 	m := &b.Measurements[i]
@@ -285,7 +284,7 @@ func (b *builder) isFull() bool {
 	return max(len(b.Measurements)+len(b.Events)+len(b.Fixes), len(b.Fields)) > MaxResultItems || b.bytes > maxBytes
 }
 
-func compareTimes(a, b mapping.Time) int {
+func compareTimes(a, b devicetype.Time) int {
 	return cmp.Or(a.At.Compare(b.At), a.Device.Compare(b.Device))
 }
 
@@ -313,6 +312,6 @@ func (b *builder) finish() (*Result, error) {
 			b.Fixes[i].Nodes = nil
 		}
 	}
-	slices.SortStableFunc(b.Events, func(a, b mapping.Event) int { return compareTimes(a.Time, b.Time) })
+	slices.SortStableFunc(b.Events, func(a, b devicetype.MappedEvent) int { return compareTimes(a.Time, b.Time) })
 	return &b.Result, nil
 }

@@ -16,7 +16,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/filter"
 )
 
@@ -40,7 +40,7 @@ func (o *Output) Script(p Payload, returned []byte) (r *Result, warnings []strin
 		return nil, b.Warnings, errors.New("the script returned no data: it must return {data: …}. " +
 			"Many scripts return data only for a specific fPort value")
 	}
-	b.addScope("", data, mapping.Time{At: p.At}, 0)
+	b.addScope("", data, devicetype.Time{At: p.At}, 0)
 	b.warnOfUnstored(top)
 	if len(b.Fixes) == 0 && !slices.ContainsFunc(b.Fields, func(f *Field) bool { return len(f.readings) > 0 }) {
 		b.warn("Nothing is stored, because the data has no numbers outside of arrays. Add arrays to output.lists, and text fields to output.fields.")
@@ -81,7 +81,7 @@ type leaf struct {
 // addScope converts one part of a decoder script's JSON result, which is either the top-level data or one
 // item of an array. It then converts the arrays nested in that part. The argument when is the time of the
 // values, unless the output settings name a time field for this part.
-func (b *builder) addScope(scope string, raw []byte, when mapping.Time, depth int) {
+func (b *builder) addScope(scope string, raw []byte, when devicetype.Time, depth int) {
 	var leaves []leaf
 	for _, part := range b.output.splitItem(leaf{name: scope, raw: raw, depth: depth}) {
 		leaves = b.flatten(leaves, part)
@@ -261,11 +261,11 @@ const millisFrom = 1e11
 
 // parseTime interprets the value of a time field as Unix seconds, Unix milliseconds or RFC 3339. If
 // that fails, it adds a warning and returns the time of the payload.
-func (b *builder) parseTime(field string, v value) mapping.Time {
+func (b *builder) parseTime(field string, v value) devicetype.Time {
 	at, isTime := v.asTime()
 	if !isTime {
 		b.warn("%s is missing, or is not a time in RFC 3339 or Unix seconds, so the data is stored with the time of the payload.", field)
-		return mapping.Time{At: b.At}
+		return devicetype.Time{At: b.At}
 	}
 	return b.ownTime(field, at)
 }

@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 )
 
 // noon is when payloads arrive. Its day begins at 1767225600.
@@ -39,7 +39,7 @@ func convert(t testing.TB, output string, p Payload, data string) *Result {
 }
 
 // showTime marks an own time with @.
-func showTime(t mapping.Time) string {
+func showTime(t devicetype.Time) string {
 	switch text := t.At.Format("15:04:05.999"); {
 	case t.Stamped:
 		return "@" + text

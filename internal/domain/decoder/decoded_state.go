@@ -9,7 +9,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/domain/devicetype/mapping"
 	"dormouse/internal/domain/reading"
 	"dormouse/internal/domain/rule"
 )
@@ -62,7 +61,7 @@ type News struct {
 // Advance updates a device's last known values with the decoded payload r, keeping the newest reading of each
 // field. It returns the new readings, which alarm rules must evaluate. It also returns the alarms to raise or
 // clear according to the mappings in the decoder's output settings.
-func (s *State) Advance(now time.Time, r *Result) (news []News, alarms []mapping.Alarm) {
+func (s *State) Advance(now time.Time, r *Result) (news []News, alarms []devicetype.MappedAlarm) {
 	places := make(map[FieldKey]int, len(s.Fields))
 	for i := range s.Fields {
 		places[s.Fields[i].FieldKey] = i
@@ -95,7 +94,7 @@ func (s *State) Advance(now time.Time, r *Result) (news []News, alarms []mapping
 		}
 	}
 	s.trim()
-	isHeld := func(a mapping.Alarm) bool {
+	isHeld := func(a devicetype.MappedAlarm) bool {
 		return slices.ContainsFunc(s.Fields, func(v LastValue) bool { return v.holds == a.Type && r.mayKeepAlarmOpen(&v) })
 	}
 	return news, append(slices.DeleteFunc(decided.released, isHeld), decided.raised...)
@@ -167,8 +166,8 @@ func usualStep(all []Reading) int64 {
 // alarmChanges collects the alarms that the fields of one decoded payload raise, and the alarms that those
 // fields no longer keep open.
 type alarmChanges struct {
-	raised   []mapping.Alarm
-	released []mapping.Alarm // to be cleared, unless another field keeps them open
+	raised   []devicetype.MappedAlarm
+	released []devicetype.MappedAlarm // to be cleared, unless another field keeps them open
 	budget   rule.Budget
 }
 
@@ -203,14 +202,14 @@ func (c *alarmChanges) judge(last *LastValue, x *Reading, a *devicetype.Alarm, k
 	}
 	last.holds = holds
 	if held != "" {
-		c.released = append(c.released, mapping.Alarm{Time: x.when, Type: held, Status: devicetype.Cleared})
+		c.released = append(c.released, devicetype.MappedAlarm{Time: x.when, Type: held, Status: devicetype.Cleared})
 	}
 }
 
 func (c *alarmChanges) raise(p lwm2m.Path, x *Reading, a *devicetype.Alarm, kind string, isLasting bool) {
-	raised := mapping.Alarm{Time: x.when, Path: p, Type: kind, Severity: a.Severity, Status: a.Status, Text: mapping.Text(a.Text, p, x.said, a), Count: 1, Lasting: isLasting}
+	raised := devicetype.MappedAlarm{Time: x.when, Path: p, Type: kind, Severity: a.Severity, Status: a.Status, Text: devicetype.Text(a.Text, p, x.said, a), Count: 1, Lasting: isLasting}
 	if !p.IsRoot() {
-		raised.Latest = mapping.Reading{Path: p, Value: x.said, At: time.Unix(0, x.Order())}
+		raised.Latest = devicetype.Reading{Path: p, Value: x.said, At: time.Unix(0, x.Order())}
 	}
 	c.raised = append(c.raised, raised)
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 )
 
 // Becomes returns a short description for the user of how the field is stored or used, or of why it is
@@ -60,7 +60,7 @@ func (o *Output) Absent(r *Result) []string {
 
 type object = map[string]any
 
-func timed(when mapping.Time, o object) object {
+func timed(when devicetype.Time, o object) object {
 	o["time"] = (platform.Timestamp{Time: when.At})
 	if !when.Device.IsZero() {
 		o["deviceTime"] = platform.Timestamp{Time: when.Device}

@@ -16,7 +16,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/domain/devicetype/mapping"
 	"dormouse/internal/domain/reading"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
@@ -266,7 +265,7 @@ func (t *previewRun) readHistory(d *device) (values []alarmrule.Value) {
 func (t *previewRun) usesArrivalTime(d *device) bool {
 	object := t.rule.Source().First().Object()
 	return slices.ContainsFunc(d.LastValues(object), func(v alarmrule.Value) bool {
-		return v.Path.Object() == object && mapping.IsTimestamp(v.Path) && v.Stamp == v.Arrival
+		return v.Path.Object() == object && devicetype.IsTimestamp(v.Path) && v.Stamp == v.Arrival
 	})
 }
 

@@ -10,7 +10,7 @@ import (
 
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 )
@@ -83,7 +83,7 @@ func TestARecordedDeliveryObjectIsObservedInstead(t *testing.T) {
 }
 
 // unchanged is the past of a device whose values are all the same again.
-type unchanged struct{ mapping.Past }
+type unchanged struct{ devicetype.Past }
 
 func (unchanged) Compare(lwm2m.Path, lwm2m.Value) (known, same bool) { return true, true }
 
@@ -94,8 +94,8 @@ func TestEqualPayloadsReachTheMeterDecoder(t *testing.T) {
 	for i, payload := range []string{"\x02a", "", "\x02b"} {
 		nodes = append(nodes, lwm2m.Node{Path: lwm2m.NewPath(10262, 0, 2, uint16(i)), Value: lwm2m.Opaque([]byte(payload))})
 	}
-	var out mapping.Result
-	mapping.Map(time.Now(), &mapping.Device{Protocols: acme.s.Set("acme"), Cause: mapping.Observed, Past: unchanged{}}, nodes, mapping.State{}, &out)
+	var out devicetype.MappingResult
+	devicetype.Map(time.Now(), &devicetype.Device{Protocols: acme.s.Set("acme"), Cause: devicetype.Observed, Past: unchanged{}}, nodes, devicetype.MappingState{}, &out)
 	if len(out.Jobs) != 2 {
 		t.Errorf("jobs: %+v", out.Jobs)
 	}

@@ -15,7 +15,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/domain/devicetype/mapping"
 	"dormouse/internal/domain/search"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
@@ -131,7 +130,7 @@ func (v view) readLastValue(id ids.Endpoint, path lwm2m.Path) (last endpoint.Las
 func (v view) unitOf(id ids.Endpoint, path lwm2m.Path, registry *model.Registry) (string, error) {
 	if devicetype.IsInSensorUnits(path.Resource()) {
 		last, _, err := v.readLastValue(id, path.Prefix(2).Child(devicetype.SensorUnits))
-		if unit := mapping.UnitText(last.Value); err != nil || unit != "" {
+		if unit := devicetype.UnitText(last.Value); err != nil || unit != "" {
 			return unit, err
 		}
 	}

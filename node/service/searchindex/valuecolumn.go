@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/nodes"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 )
 
 // A Resource identifies the LwM2M resource whose values a ValueColumn holds, and how to interpret them.
@@ -48,7 +48,7 @@ func Reading(path lwm2m.Path, v lwm2m.Value) (n int64, known bool) {
 		return n, n >= 0
 	}
 	n, err := strconv.ParseInt(v.String(), 10, 64)
-	return n, err == nil && !mapping.SignalUnset(float64(n))
+	return n, err == nil && !devicetype.SignalUnset(float64(n))
 }
 
 // InstancePrefix returns the common prefix of the storage keys of a device's last known values for the

@@ -13,7 +13,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/present"
@@ -39,7 +39,7 @@ func (s *Service) alarm(r *report) (platform.Alarm, error) {
 		return platform.Alarm{}, err
 	}
 	a, err := present.Alarm(stored)
-	a.Text = mapping.BlankAlarmText(a.Type, a.Text, s.Env.ModelOf(s.tenant))
+	a.Text = devicetype.BlankAlarmText(a.Type, a.Text, s.Env.ModelOf(s.tenant))
 	if err == nil {
 		a.Name, _, _, err = s.Sources.Source(s.tenant, key.Device)
 	}

@@ -9,7 +9,7 @@ import (
 	"dormouse/actors/alarmrule"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/campaignview"
@@ -197,11 +197,11 @@ func withInstance(text, path string) string {
 // mappingAlarmPath returns the resource path in the type of an alarm about a missing or failed
 // mapping. For other alarms the second result is false.
 func mappingAlarmPath(alarmType string) (path string, is bool) {
-	path, is = strings.CutPrefix(alarmType, mapping.NoMappingFound)
+	path, is = strings.CutPrefix(alarmType, devicetype.NoMappingFound)
 	if is {
 		return path, true
 	}
-	return strings.CutPrefix(alarmType, mapping.MappingFailed)
+	return strings.CutPrefix(alarmType, devicetype.MappingFailed)
 }
 
 // mappingLink returns a link to the mapping of a resource. If the object has no device type, it

@@ -5,7 +5,7 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/devicetype/mapping"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -107,7 +107,7 @@ func newestReading(values []objectview.LastValue) (newest objectview.LastValue, 
 	}
 	for _, v := range values {
 		p, _ := lwm2m.ParsePath(v.Path) // the API returns valid paths
-		if v.Type == "Time" || mapping.IsTimestamp(p) || hasResource(v, fractionalTimestampResource) {
+		if v.Type == "Time" || devicetype.IsTimestamp(p) || hasResource(v, fractionalTimestampResource) {
 			continue
 		}
 		replacesEqual := v.Time.Equal(newest.Time) && hasResource(v, sensorValueResource) &&
