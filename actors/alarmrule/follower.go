@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/domain/metering/counter"
+	"dormouse/internal/domain/metering"
 	"dormouse/internal/domain/reading"
 )
 
@@ -102,15 +102,15 @@ func (f *follower) resumeCounter() {
 	if !f.r.Counter {
 		return
 	}
-	last := counter.Reading{At: f.current.at, Total: f.current.reading}
-	var earlier []counter.Reading
+	last := metering.CounterReading{At: f.current.at, Total: f.current.reading}
+	var earlier []metering.CounterReading
 	var isStored bool
 	// Review discards the state of a new rule, so it need not read anything. Stored readings are in the device's unit.
 	if f.History != nil && f.message != nil && !f.last.isConverted {
 		earlier, isStored = f.History.ReadingsBefore(f.r, f.path, f.last.Time, last.Total)
 	}
 	if isStored && (len(earlier) > 0 || last.Total > 0) { // a series may also have begun during a glitch
-		f.current.memory = counter.Resume(earlier, last, f.r.Rollover).Memory
+		f.current.memory = metering.ResumeCounter(earlier, last, f.r.Rollover).CounterMemory
 	} else {
 		f.current.doubtReading(f.r)
 	}

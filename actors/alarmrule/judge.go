@@ -9,7 +9,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/checkin"
 	"dormouse/internal/domain/decoder"
-	"dormouse/internal/domain/metering/counter"
+	"dormouse/internal/domain/metering"
 	"dormouse/internal/domain/reading"
 )
 
@@ -33,7 +33,7 @@ type History interface {
 	// in Unix nanoseconds, all before at.Order(). isStored is false if the last known value was not stored as a
 	// measurement, or if the stored measurements may have another source, so that nothing is known about the
 	// readings before it.
-	ReadingsBefore(r *Rule, path lwm2m.Path, at reading.Time, last float64) (earlier []counter.Reading, isStored bool)
+	ReadingsBefore(r *Rule, path lwm2m.Path, at reading.Time, last float64) (earlier []metering.CounterReading, isStored bool)
 }
 
 // Judge evaluates alarm rules for one device at one point in time. It updates State and collects the

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dormouse/codec/series"
-	"dormouse/internal/domain/metering/counter"
+	"dormouse/internal/domain/metering"
 )
 
 // progress records, after a sequence of readings from one resource instance, which severity levels of an
@@ -17,7 +17,7 @@ type progress struct {
 	value    float64 // the value that the rule's measure derives from the reading
 	hasValue bool    // false after the first reading of a change rule, which has nothing to compare with
 	runs     [MaxLevels]run
-	memory   counter.Memory // zero unless the rule is for a counter
+	memory   metering.CounterMemory // zero unless the rule is for a counter
 }
 
 // isSuspect reports whether the last reading of a running total, such as a water meter's, was a jump that
@@ -60,16 +60,16 @@ func (p *progress) step(r *Rule, l *limits, at int64, number float64) {
 	case at < before.at || at-before.at > clockJump:
 		p.at = at
 		p.reading = number
-		p.memory = counter.Memory{}
+		p.memory = metering.CounterMemory{}
 		if before.reading > 0 {
 			p.doubtReading(r)
 		}
 	case r.Counter:
-		p.stepCounter(r, l, counter.Reading{At: at, Total: number})
+		p.stepCounter(r, l, metering.CounterReading{At: at, Total: number})
 	default:
 		p.at = at
 		p.reading = number
-		p.memory = counter.Memory{}
+		p.memory = metering.CounterMemory{}
 		p.evaluateChange(r, l, before.at, difference(number, before.reading))
 	}
 }
@@ -78,16 +78,16 @@ func (p *progress) step(r *Rule, l *limits, at int64, number float64) {
 // reading may be a glitch, and the rule cannot tell the return to the earlier total from consumption.
 func (p *progress) doubtReading(r *Rule) {
 	if r.Counter {
-		total := counter.State{Last: counter.Reading{At: p.at, Total: p.reading}}
+		total := metering.CounterState{Last: metering.CounterReading{At: p.at, Total: p.reading}}
 		total.DoubtLast()
-		p.memory = total.Memory
+		p.memory = total.CounterMemory
 	}
 }
 
 // stepCounter processes the next reading of a running total.
-func (p *progress) stepCounter(r *Rule, l *limits, next counter.Reading) {
-	total := counter.State{Last: counter.Reading{At: p.at, Total: p.reading}, Memory: p.memory}
-	var step counter.Step
+func (p *progress) stepCounter(r *Rule, l *limits, next metering.CounterReading) {
+	total := metering.CounterState{Last: metering.CounterReading{At: p.at, Total: p.reading}, CounterMemory: p.memory}
+	var step metering.CounterStep
 	if !p.hasValue && p.reading == 0 && next.Total > 0 && !p.isSuspect() { // a first rise from 0 needs confirmation
 		total.AddSuspect(next)
 	} else {
@@ -95,7 +95,7 @@ func (p *progress) stepCounter(r *Rule, l *limits, next counter.Reading) {
 	}
 	p.at = next.At
 	p.reading = next.Total
-	p.memory = total.Memory
+	p.memory = total.CounterMemory
 	if !step.Counts {
 		return
 	}
@@ -114,7 +114,7 @@ func (p *progress) stepCounter(r *Rule, l *limits, next counter.Reading) {
 }
 
 // evaluateBurst evaluates the rise that the counter's last reading has confirmed.
-func (p *progress) evaluateBurst(r *Rule, l *limits, step *counter.Step) {
+func (p *progress) evaluateBurst(r *Rule, l *limits, step *metering.CounterStep) {
 	begin := step.Burst.At
 	end := step.From.At
 	now := p.at

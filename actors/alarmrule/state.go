@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/metering/counter"
+	"dormouse/internal/domain/metering"
 )
 
 // State is the evaluation state of all alarm rules for one device. The zero State is empty and is not
@@ -144,7 +144,7 @@ func (p *progress) append(dst []byte) []byte {
 	if p.at == 0 {
 		return dst
 	}
-	hasMemory := p.memory != counter.Memory{}
+	hasMemory := p.memory != metering.CounterMemory{}
 	dst = append(appendWords(dst, math.Float64bits(p.reading), math.Float64bits(p.value)), flags(p.hasValue, hasMemory))
 	if hasMemory {
 		dst = binary.AppendVarint(append(dst, p.memory.Rises, p.memory.Suspects), p.memory.Trusted)
@@ -235,7 +235,7 @@ func parseProgress(f *wire.Fields) (p progress) {
 		p.memory.Trusted = f.Varint()
 		for i := range p.memory.Levels {
 			if at := f.Varint(); at != 0 {
-				p.memory.Levels[i] = counter.Reading{At: at, Total: parseFloat(f)}
+				p.memory.Levels[i] = metering.CounterReading{At: at, Total: parseFloat(f)}
 			}
 		}
 	}

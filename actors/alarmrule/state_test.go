@@ -7,7 +7,7 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
-	"dormouse/internal/domain/metering/counter"
+	"dormouse/internal/domain/metering"
 )
 
 const goldenState = "01016100000000000000010000000000000002030ce70001164401060402000000000000000640000000000000003ff00000000000000e0000123ff00000000000004000000000000000010004060a01000000"
@@ -34,7 +34,7 @@ const goldenSuspect = "010161" + "00000000000000000000000000000000" + "030ce7000
 	"12" + "0000000000000000" + "0000000000000000" + "02" + "03" + "01" + "10" + "10" + "4000000000000000" + "000000" + "00000000"
 
 func TestSuspectFallRecord(t *testing.T) {
-	p := progress{at: 9, memory: counter.Memory{Levels: [counter.MaxLevels]counter.Reading{{At: 8, Total: 2}}, Suspects: 1, Trusted: 8, Rises: 3}}
+	p := progress{at: 9, memory: metering.CounterMemory{Levels: [metering.MaxLevels]metering.CounterReading{{At: 8, Total: 2}}, Suspects: 1, Trusted: 8, Rises: 3}}
 	s := State{[]*track{{rule: "a", path: lwm2m.NewPath(3303, 1, 5700), current: p, timed: p}}}
 	record := s.Append(nil)
 	if parsed, err := ParseState(record); hex.EncodeToString(record) != goldenSuspect || err != nil || !reflect.DeepEqual(parsed, s) {

@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/internal/domain/decoder"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/domain/metering/counter"
+	"dormouse/internal/domain/metering"
 	"dormouse/internal/domain/reading"
 )
 
@@ -27,7 +27,7 @@ const (
 //
 // ReadingsBefore implements alarmrule.History.
 func (d judgedDevice) ReadingsBefore(r *alarmrule.Rule, path lwm2m.Path, at reading.Time, last float64,
-) (earlier []counter.Reading, isStored bool) {
+) (earlier []metering.CounterReading, isStored bool) {
 	column := d.columnOf(r, path)
 	if column.Series == "" || d.isShared(column, r.Field, path) {
 		return nil, false
@@ -61,7 +61,7 @@ func (d judgedDevice) ReadingsBefore(r *alarmrule.Rule, path lwm2m.Path, at read
 			ms = p.Device
 		}
 		if ms < newest && ms >= from {
-			earlier = append(earlier, counter.Reading{At: ms * millisecond, Total: value.Float64()})
+			earlier = append(earlier, metering.CounterReading{At: ms * millisecond, Total: value.Float64()})
 			newest = ms
 		}
 		return len(earlier) < earlierReadings
@@ -69,12 +69,12 @@ func (d judgedDevice) ReadingsBefore(r *alarmrule.Rule, path lwm2m.Path, at read
 	d.fx.Fail(recorder.VisitRecent(column.Type, column.Fragment, column.Series, from, to, visit))
 	slices.Reverse(earlier)
 	if r.Field != "" && at.Stamp != 0 { // only decoded readings with timestamps have gaps
-		all := append(earlier, counter.Reading{At: at.Order(), Total: last})
+		all := append(earlier, metering.CounterReading{At: at.Order(), Total: last})
 		kept := decoder.SinceLastGap(all)
 		earlier = kept[:len(kept)-1]
 		isCut = isCut || len(kept) < len(all)
 	}
-	if isCut && !slices.ContainsFunc(earlier, func(x counter.Reading) bool { return x.Total != last }) {
+	if isCut && !slices.ContainsFunc(earlier, func(x metering.CounterReading) bool { return x.Total != last }) {
 		return nil, false // the remaining readings do not show how the meter has arrived at the last known value
 	}
 	return earlier, isStored

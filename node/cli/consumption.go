@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"dormouse/internal/domain/metering"
-	"dormouse/internal/domain/metering/calendar"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/cli/cmdtree"
@@ -88,7 +87,7 @@ func (c *consumptionCommand) run() error {
 		return err
 	}
 	if c.readings && c.since != "" && !c.invocation.flags.Changed("period") {
-		c.period = string(calendar.Day)
+		c.period = string(metering.ByDay)
 	}
 	query, err := c.timeRange(time.Now())
 	if err != nil {
@@ -121,13 +120,13 @@ func (c *consumptionCommand) timeRange(now time.Time) (url.Values, error) {
 	if err != nil {
 		return nil, wrong("--zone %q is not a valid time zone: specify a zone such as Europe/Berlin, UTC or +05:45", c.zone)
 	}
-	period := calendar.Unit(c.period)
+	period := metering.CalendarUnit(c.period)
 	now = now.In(zone)
-	if period != calendar.Day && period != calendar.Month {
+	if period != metering.ByDay && period != metering.ByMonth {
 		return nil, wrong("--period %q is not valid: it must be day or month", c.period)
 	}
-	from := calendar.Month.Add(now, -1)
-	to := calendar.Month.Start(now)
+	from := metering.ByMonth.Add(now, -1)
+	to := metering.ByMonth.Start(now)
 	switch {
 	case c.month != "" && c.since+c.until != "":
 		return nil, wrong("--month cannot be combined with --since or --until")
@@ -136,8 +135,8 @@ func (c *consumptionCommand) timeRange(now time.Time) (url.Values, error) {
 		if err != nil {
 			return nil, wrong("--month %q is not valid: specify a month such as 2026-10", c.month)
 		}
-		from = calendar.StartOfDay(month.Year(), month.Month(), 1, zone)
-		to = calendar.Month.Add(from, 1)
+		from = metering.StartOfDay(month.Year(), month.Month(), 1, zone)
+		to = metering.ByMonth.Add(from, 1)
 	case c.since != "":
 		if from, err = parseStartOfPeriod("--since", c.since, period, now); err != nil {
 			return nil, err
@@ -162,7 +161,7 @@ func (c *consumptionCommand) timeRange(now time.Time) (url.Values, error) {
 
 // parseStartOfPeriod parses the value of the flag --since or --until. A relative time such as 7d means the start of
 // the period that contains that time, and a date must be the start of a period.
-func parseStartOfPeriod(flag, text string, period calendar.Unit, now time.Time) (time.Time, error) {
+func parseStartOfPeriod(flag, text string, period metering.CalendarUnit, now time.Time) (time.Time, error) {
 	if month, err := time.Parse("2006-01", text); err == nil {
 		text = month.Format(time.DateOnly)
 	}

@@ -1,6 +1,6 @@
 package decoder
 
-import "dormouse/internal/domain/metering/counter"
+import "dormouse/internal/domain/metering"
 
 // SinceLastGap shortens the stored readings of a counter, which are sorted oldest first, so that no increase spans a
 // gap. It returns the readings from the last such increase on. As in a running alarm rule, a decrease across a gap is
@@ -8,7 +8,7 @@ import "dormouse/internal/domain/metering/counter"
 //
 // The reporting period is not stored with the readings, so the shortest interval between them is taken for it. If
 // there is only one interval, the period is unknown, and that interval counts as a gap.
-func SinceLastGap(readings []counter.Reading) []counter.Reading {
+func SinceLastGap(readings []metering.CounterReading) []metering.CounterReading {
 	var period int64
 	for i := 1; i < len(readings); i++ {
 		if step := readings[i].At - readings[i-1].At; period == 0 || step < period {

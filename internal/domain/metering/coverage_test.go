@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/codec/series"
-	"dormouse/internal/domain/metering/calendar"
 )
 
 // hours returns the hours from first to last, in steps of the given length.
@@ -53,8 +52,8 @@ func TestReadingsMustReachBothEnds(t *testing.T) {
 		{"a repeat and a loss", hourly, slices.Concat(hours(1, 3, 1), []float64{3.01}, hours(4, 14, 1), hours(16, 48, 1)), "240 gap, 240", false},
 		{"a repeat after midnight", hourly, slices.Concat(hours(1, 24, 1), []float64{24.01}, hours(26, 48, 1)), "240, 240 gap", false},
 	} {
-		start := calendar.StartOfDay(2026, 10, 10, time.UTC)
-		m := newMeter(planOf(c.rules, calendar.Day, start, 2, longAfter))
+		start := StartOfDay(2026, 10, 10, time.UTC)
+		m := newMeter(planOf(c.rules, ByDay, start, 2, longAfter))
 		for _, hour := range c.hours {
 			litres := int64(10)
 			if c.rules.Kind == Total {
@@ -70,8 +69,8 @@ func TestReadingsMustReachBothEnds(t *testing.T) {
 }
 
 func TestSumOfRunningTotalsIsImplausible(t *testing.T) {
-	start := calendar.StartOfDay(2026, 10, 10, time.UTC)
-	m := newMeter(planOf(Rules{Kind: Interval, Interval: time.Hour}, calendar.Day, start, 1, longAfter))
+	start := StartOfDay(2026, 10, 10, time.UTC)
+	m := newMeter(planOf(Rules{Kind: Interval, Interval: time.Hour}, ByDay, start, 1, longAfter))
 	for hour := int64(1); hour <= 24; hour++ {
 		m.add(start.UnixMilli()+hour*3600_000, series.Int(5000+10*hour))
 	}

@@ -12,4 +12,32 @@
 // the reading. Nothing is interpolated: whatever is missing or doubtful becomes one of the [Flags] of the result.
 //
 // The package has no clock and no I/O. Times are Unix milliseconds.
+//
+// The code in calendar.go divides time into the days and months of a time zone.
+//
+// A day begins at its first local instant. That is not always midnight: where the clocks jump from 00:00 to 01:00,
+// the day begins at 01:00, and where midnight occurs twice, the day begins at the first one. The package has no clock.
+//
+// The code in counter.go interprets the readings of a running total, such as that of a water meter.
+//
+// A total only increases, so a reading that is lower than the previous reading never means negative
+// consumption. Each such decrease has one of three explanations:
+//
+//	990, 15 (rolls over at 1000)   Rollover    the increase is 25
+//	100, 0, 110                    Discarded   the 0 was a glitch, and the increase is 10
+//	130, 5, 25                     Reset       the fall counts as nothing, and the increase is 20
+//
+// Only later readings tell a glitch from a reset. Until then, the lower reading is suspect. So are a spike, a
+// rollover to exactly 0, and a jump back to a level that the total had before an assumed reset.
+//
+// One rule resolves all of them: a reading continues from the highest recent reading that does not exceed it,
+// and the other suspect readings were glitches. If it continues from a suspect reading, that reading was real,
+// and so was the rise that led to it. Such a rise is reported late, and is called a burst:
+//
+//	2, 5000, 3                     Discarded   the 5000 was a glitch, and the increase is 1
+//	2, 5000, 5000                  a burst     the increase is 4998
+//	2, 5000, 0, 5001               a burst     the 0 was a glitch, and the increase is 4999
+//	990, 0, 5 (rolls over at 1000) a burst     the 0 was a rollover, and the increase is 15
+//
+// The package has no clock and no I/O, and it does not sort readings.
 package metering

@@ -9,7 +9,6 @@ import (
 	_ "time/tzdata"
 
 	"dormouse/codec/series"
-	"dormouse/internal/domain/metering/calendar"
 )
 
 func number(t *testing.T, text string) series.Number {
@@ -57,13 +56,13 @@ func (m *Meter) add(at int64, value series.Number) {
 
 var longAfter = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 
-func planOf(r Rules, unit calendar.Unit, from time.Time, periods int, now time.Time) *Plan {
+func planOf(r Rules, unit CalendarUnit, from time.Time, periods int, now time.Time) *Plan {
 	return new(NewPlan(r, slices.Collect(unit.Periods(from, unit.Add(from, periods))), now))
 }
 
 // The first reading of each case lies at the start of October, and the last one at its end.
 func TestFallsOfATotal(t *testing.T) {
-	october := calendar.StartOfDay(2026, 10, 1, time.UTC)
+	october := StartOfDay(2026, 10, 1, time.UTC)
 	for _, c := range []struct{ totals, rollover, want string }{
 		{"100 130 5 25", "0", "50 reset"},
 		{"100 0 110", "0", "10 discarded"},
@@ -92,7 +91,7 @@ func TestFallsOfATotal(t *testing.T) {
 		{"9007199254740993 9007199254740995", "0", "2"},
 		{"0 0.0000004 0.0000015", "0", "0.000002"},
 	} {
-		plan := planOf(Rules{Kind: Total, Tolerance: Day, Rollover: amount(t, c.rollover)}, calendar.Month, october, 1, longAfter)
+		plan := planOf(Rules{Kind: Total, Tolerance: Day, Rollover: amount(t, c.rollover)}, ByMonth, october, 1, longAfter)
 		m, totals := newMeter(plan), strings.Fields(c.totals)
 		for i, total := range totals {
 			m.add(plan.Start.At+(plan.End()-plan.Start.At)*int64(i)/int64(len(totals)-1), number(t, total))
@@ -127,10 +126,10 @@ func TestBoundariesAndCounts(t *testing.T) {
 	}
 	totals, daily := Rules{Kind: Total, Tolerance: Day}, Rules{Kind: Interval, Interval: Day}
 	months := func(r Rules) *Plan {
-		return planOf(r, calendar.Month, calendar.StartOfDay(2026, 10, 1, berlin), 2, longAfter)
+		return planOf(r, ByMonth, StartOfDay(2026, 10, 1, berlin), 2, longAfter)
 	}
 	days := func(r Rules, month time.Month, day int, now time.Time) *Plan {
-		return planOf(r, calendar.Day, calendar.StartOfDay(2026, month, day, berlin), 2, now)
+		return planOf(r, ByDay, StartOfDay(2026, month, day, berlin), 2, now)
 	}
 	noon := time.Date(2026, 10, 1, 12, 0, 0, 0, berlin)
 	for _, c := range []struct {
@@ -176,7 +175,7 @@ func TestBoundariesAndCounts(t *testing.T) {
 			"10-01 00:00=1, 10-02 00:00=2, 10-03 00:00=4, 10-04 00:00=8", "2, 4"},
 		{"a corrected and an additional interval", days(daily, 10, 1, longAfter),
 			"10-02 00:00=2, 10-02 00:00=3, 10-02 12:00=1, 10-03 00:00=4", "3, 5 excess"},
-		{"a negative interval reading", planOf(daily, calendar.Day, calendar.StartOfDay(2026, 10, 1, berlin), 1, longAfter),
+		{"a negative interval reading", planOf(daily, ByDay, StartOfDay(2026, 10, 1, berlin), 1, longAfter),
 			"10-01 12:00=-2", "-2"},
 		{"other units", days(daily, 10, 1, longAfter),
 			"10-01 12:00, 10-02 00:00=2, 10-03 00:00", "2 unit, unit missing"},
@@ -192,8 +191,8 @@ func TestBoundariesAndCounts(t *testing.T) {
 }
 
 func TestSumOfPeriods(t *testing.T) {
-	from := calendar.StartOfDay(2026, 10, 1, time.UTC)
-	plan := planOf(Rules{Kind: Total}, calendar.Day, from, 3, from.AddDate(0, 0, 2))
+	from := StartOfDay(2026, 10, 1, time.UTC)
+	plan := planOf(Rules{Kind: Total}, ByDay, from, 3, from.AddDate(0, 0, 2))
 	two, missing := Result{Value: amount(t, "2"), Flags: Rollover}, Result{Flags: Missing}
 	for want, results := range map[string][]Result{
 		"6 rollover":      {two, two, two},

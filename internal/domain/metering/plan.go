@@ -4,8 +4,6 @@ import (
 	"math"
 	"slices"
 	"time"
-
-	"dormouse/internal/domain/metering/calendar"
 )
 
 // Kind says what a reading of a series means.
@@ -78,7 +76,7 @@ type Period struct {
 }
 
 // NewPlan applies the rules to one or more consecutive periods at the time now.
-func NewPlan(r Rules, periods []calendar.Period, now time.Time) Plan {
+func NewPlan(r Rules, periods []CalendarPeriod, now time.Time) Plan {
 	p := Plan{Kind: r.Kind, Rollover: r.Rollover, ByOwnInterval: r.ByOwnInterval, Start: r.boundary(periods[0].Start)}
 	for _, period := range periods {
 		planned := Period{End: r.boundary(period.End), Open: period.End.After(now)}
@@ -95,7 +93,7 @@ func (r Rules) boundary(at time.Time) Boundary {
 	if r.Kind == Total {
 		earliest := at.Add(-r.Tolerance)
 		if r.Tolerance%Day == 0 {
-			earliest = calendar.Day.Add(at, -int(r.Tolerance/Day))
+			earliest = ByDay.Add(at, -int(r.Tolerance/Day))
 		}
 		b.CoveredAfter = min(earliest.UnixMilli(), b.At-1)
 	}
@@ -103,9 +101,9 @@ func (r Rules) boundary(at time.Time) Boundary {
 }
 
 // countIntervals returns the fields Expected and Allowed of a Period.
-func (r Rules) countIntervals(p calendar.Period, now time.Time) (expected, allowed int) {
+func (r Rules) countIntervals(p CalendarPeriod, now time.Time) (expected, allowed int) {
 	if r.Interval == Day {
-		for day := range calendar.Day.Periods(p.Start, p.End) {
+		for day := range ByDay.Periods(p.Start, p.End) {
 			allowed++
 			if !day.End.After(now) {
 				expected++

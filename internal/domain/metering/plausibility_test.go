@@ -9,12 +9,11 @@ import (
 	"time"
 
 	"dormouse/codec/series"
-	"dormouse/internal/domain/metering/calendar"
 )
 
 const hourMillis = dayMillis / 24
 
-var april = calendar.StartOfDay(2026, 4, 1, time.UTC)
+var april = StartOfDay(2026, 4, 1, time.UTC)
 
 // Each meter reports hourly for three days. Its total begins at 50 000, and it uses 10 in each hour.
 func TestPlausibility(t *testing.T) {
@@ -59,7 +58,7 @@ func TestPlausibility(t *testing.T) {
 		{"an error code each day", Interval, func(hour, right int64) int64 { return during(5, 6, 0, 9999)(hour%24, right) },
 			"20218 implausible, 20218 implausible, 20218 implausible"},
 	} {
-		m := newMeter(planOf(Rules{Kind: c.kind, Tolerance: Day, Interval: time.Hour}, calendar.Day, april, 3, longAfter))
+		m := newMeter(planOf(Rules{Kind: c.kind, Tolerance: Day, Interval: time.Hour}, ByDay, april, 3, longAfter))
 		for hour := range int64(73) {
 			right := map[Kind]int64{Interval: 10, Total: 50000 + 10*hour}[c.kind]
 			m.add(april.UnixMilli()+hour*hourMillis, series.Int(c.reported(hour, right)))
@@ -96,7 +95,7 @@ func TestPlausibilityOfAMonth(t *testing.T) {
 		{"a shifted decimal point on a low dial", Total, func(d int64) int64 { return (200 + d) * (1 + 9*from(d, 30)) }, "2100 implausible"},
 	} {
 		for _, first := range []int64{-34, -120} {
-			m := newMeter(planOf(Rules{Kind: c.kind, Tolerance: Day, Interval: Day}, calendar.Month, april, 1, longAfter))
+			m := newMeter(planOf(Rules{Kind: c.kind, Tolerance: Day, Interval: Day}, ByMonth, april, 1, longAfter))
 			m.Unit = "l"
 			for day := first; day <= 30; day++ {
 				m.add(april.UnixMilli()+day*dayMillis, series.Int(c.reported(day)))
@@ -179,7 +178,7 @@ func TestFaultsInALongHistory(t *testing.T) {
 			total := number(t, strconv.FormatFloat(c.total(float64(day)), 'f', 3, 64))
 			stored = append(stored, NewReading(april.UnixMilli()+day*dayMillis, 0, total))
 		}
-		results, searches := resultsFrom(stored, planOf(Rules{Kind: Total, Tolerance: Day}, calendar.Month, april, 1, longAfter), c.unit)
+		results, searches := resultsFrom(stored, planOf(Rules{Kind: Total, Tolerance: Day}, ByMonth, april, 1, longAfter), c.unit)
 		if got := describe(results...); got != c.want || searches > 15 {
 			t.Errorf("%s in %s: %s after %d searches, want %s", c.name, c.unit, got, searches, c.want)
 		}
@@ -218,7 +217,7 @@ func TestTheTimeForWhichAReadingCounts(t *testing.T) {
 		{"a clock that is years behind", "0/-30000=100 24/-29976=110 48/-29952=130", 1, "10, 20"},
 		{"a clock that is years ahead", "0/30000=100 24/30024=110 48/30048=130", 1, "10, 20"},
 	} {
-		m := newMeter(planOf(Rules{Kind: Total, Tolerance: Day}, calendar.Day, april, 2, longAfter))
+		m := newMeter(planOf(Rules{Kind: Total, Tolerance: Day}, ByDay, april, 2, longAfter))
 		m.OwnFrom = c.ownFrom
 		at := func(hours string) int64 {
 			if hours == "" {

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dormouse/codec/series"
-	"dormouse/internal/domain/metering/counter"
 	"dormouse/internal/domain/reading"
 )
 
@@ -54,7 +53,7 @@ func isErrorCode(value float64) bool {
 	for value < math.MaxInt32/2 {
 		value *= 10
 	}
-	return counter.IsMarker(math.Round(value))
+	return IsMarker(math.Round(value))
 }
 
 // inTimeOrder takes readings in the order of the store, sorts them by the times for which they count, and keeps only

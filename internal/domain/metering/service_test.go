@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"dormouse/codec/series"
-	"dormouse/internal/domain/metering/calendar"
 )
 
 // serviceHour returns the given hour after the start of the three days that inService computes.
@@ -17,7 +16,7 @@ func serviceHour(hour int) time.Time { return time.Date(2026, 10, 1, hour, 0, 0,
 // inService returns the results of three days, and then that of the whole range. The readings are pairs of an hour and a
 // value. The service is limited by the hours from and until, unless they are 0.
 func inService(rules Rules, from, until int, readings ...int) (days []Result, sum, whole Result) {
-	plan := NewPlan(rules, slices.Collect(calendar.Day.Periods(serviceHour(0), serviceHour(72))), serviceHour(1000))
+	plan := NewPlan(rules, slices.Collect(ByDay.Periods(serviceHour(0), serviceHour(72))), serviceHour(1000))
 	results := func(p *Plan) []Result {
 		var m Meter
 		m.Begin(p)
@@ -140,8 +139,8 @@ func TestLostIntervalBesideAnExchange(t *testing.T) {
 func TestIntervalsAreCountedInService(t *testing.T) {
 	const hour, week = dayMillis / 24, 7 * 24
 	start, end := serviceHour(0).UnixMilli(), serviceHour(week).UnixMilli()
-	days := slices.Collect(calendar.Day.Periods(serviceHour(0), serviceHour(week)))
-	for _, periods := range [][]calendar.Period{days, {{Start: serviceHour(0), End: serviceHour(week)}}} {
+	days := slices.Collect(ByDay.Periods(serviceHour(0), serviceHour(week)))
+	for _, periods := range [][]CalendarPeriod{days, {{Start: serviceHour(0), End: serviceHour(week)}}} {
 		plan := NewPlan(Rules{Kind: Interval, Interval: Day}, periods, serviceHour(1000))
 		check := func(s Service, times []int64, want Flags) {
 			t.Helper()
@@ -190,7 +189,7 @@ func TestReadingAfterALongSilenceKeepsItsDifference(t *testing.T) {
 	for _, day := range []int{-72, -71, -70, 1} {
 		stored = append(stored, NewReading(serviceHour(24*day).UnixMilli(), 0, series.Int(int64(50_000+300*day))))
 	}
-	plan := NewPlan(Rules{Kind: Total, Tolerance: Day}, slices.Collect(calendar.Day.Periods(serviceHour(0), serviceHour(24))), serviceHour(1000))
+	plan := NewPlan(Rules{Kind: Total, Tolerance: Day}, slices.Collect(ByDay.Periods(serviceHour(0), serviceHour(24))), serviceHour(1000))
 	if results, _ := resultsFrom(stored, &plan, "l"); results[0].Flags != Gap || results[0].Unallocated.String() != "21300" {
 		t.Errorf("got %+v", results[0])
 	}

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"dormouse/codec/series"
-	"dormouse/internal/domain/metering/calendar"
 	"dormouse/internal/testkit/seedtest"
 	"dormouse/internal/testkit/suite"
 )
@@ -94,7 +93,7 @@ func TestHealthyHouseholdsAreRarelyFlagged(t *testing.T) {
 	flaggedDays, flaggedMonths := 0, map[[2]int]bool{}
 	for n := range households {
 		h := newHousehold(random, days)
-		plan := planOf(h.rules, calendar.Day, april, days, longAfter)
+		plan := planOf(h.rules, ByDay, april, days, longAfter)
 		m.Begin(plan)
 		m.Unit = "l"
 		for i := range h.totals {
@@ -126,7 +125,7 @@ func TestHealthyHouseholdsWithFewReadingsAreRarelyFlagged(t *testing.T) {
 		"with long gaps": func(day int) bool { return day%60 < 45 },
 	}
 	random, flagged := rand.New(rand.NewPCG(1, 0)), map[string]int{}
-	year := planOf(Rules{Kind: Total, Tolerance: 7 * Day}, calendar.Month, april, months, longAfter)
+	year := planOf(Rules{Kind: Total, Tolerance: 7 * Day}, ByMonth, april, months, longAfter)
 	for range households {
 		h := newHousehold(random, days)
 		for name, isRead := range schedules {
@@ -216,7 +215,7 @@ func TestSimulatedMetersAreRightOrFlagged(t *testing.T) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		h := newHousehold(random, days)
 		stored := h.deliver(random, h.spoil(random))
-		for unit, periods := range map[calendar.Unit]int{calendar.Day: days, calendar.Month: 3} {
+		for unit, periods := range map[CalendarUnit]int{ByDay: days, ByMonth: 3} {
 			m := newMeter(planOf(h.rules, unit, april, periods, longAfter))
 			m.Readings, m.OwnFrom, m.Unit = slices.Clone(stored), 1, "l"
 			trueTotal := func(b Boundary) int64 { // Results leaves the readings that it has used

@@ -3,8 +3,6 @@ package metering
 import (
 	"math"
 	"slices"
-
-	"dormouse/internal/domain/metering/counter"
 )
 
 // maxSurge is the time after which a lasting change of a meter's flow is accepted as its new pattern.
@@ -46,7 +44,7 @@ func hasFall(steps []step) bool {
 func stepBetween(from, to *Reading, rollover float64) step {
 	a, b := from.approximate, to.approximate
 	s := step{at: to.at, length: to.at - from.at, size: b - a, dial: a, drastic: a != b && min(a, b) < max(a, b)/2}
-	if b < a && counter.RollsOver(a, b, rollover) {
+	if b < a && RollsOver(a, b, rollover) {
 		s.size += rollover
 		s.flags = Rollover
 	}

@@ -10,7 +10,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/internal/domain/metering"
-	"dormouse/internal/domain/metering/calendar"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 )
@@ -28,7 +27,7 @@ type Query struct {
 	Unit   string
 	metering.Rules
 
-	Period   calendar.Unit
+	Period   metering.CalendarUnit
 	From, To time.Time // the start of the first period and the end of the last one, in the time zone of the query
 
 	ByGroup    bool       // one row for each group instead of each device
@@ -88,17 +87,17 @@ func ParseQuery(get func(name string) string) (Query, error) {
 	if q.WithReadings {
 		q.choosePeriod()
 	}
-	q.Period = cmp.Or(q.Period, calendar.Month)
+	q.Period = cmp.Or(q.Period, metering.ByMonth)
 	_, err = q.periods()
 	return q, err
 }
 
 // choosePeriod gives a query without a period months if its range consists of whole months, and otherwise days.
 func (q *Query) choosePeriod() {
-	if calendar.Month.Divides(q.From, q.To) {
-		q.Period = cmp.Or(q.Period, calendar.Month)
+	if metering.ByMonth.Divides(q.From, q.To) {
+		q.Period = cmp.Or(q.Period, metering.ByMonth)
 	}
-	q.Period = cmp.Or(q.Period, calendar.Day)
+	q.Period = cmp.Or(q.Period, metering.ByDay)
 }
 
 // withoutRange reads all parameters except those of the range and its time zone. The query's Period is "" if it is
@@ -109,7 +108,7 @@ func (p *parser) withoutRange() Query {
 		Series:  p.required("series", "Water.use"),
 		Unit:    p.required("unit", "l"),
 		Rules:   p.rules(),
-		Period:  calendar.Unit(p.either("period", string(calendar.Day), string(calendar.Month))),
+		Period:  metering.CalendarUnit(p.either("period", string(metering.ByDay), string(metering.ByMonth))),
 
 		ByGroup:    p.either("by", "device", "group") == "group",
 		Parent:     p.id("parent", "group"),
@@ -262,7 +261,7 @@ func FormatDuration(d time.Duration) string {
 }
 
 // periods returns the periods of the query, or an error if its range does not consist of 1 to MaxPeriods whole periods.
-func (q *Query) periods() (list []calendar.Period, err error) {
+func (q *Query) periods() (list []metering.CalendarPeriod, err error) {
 	unprocessable := func(format string, args ...any) error {
 		return api.Refuse(api.ErrUnprocessable, format, args...)
 	}

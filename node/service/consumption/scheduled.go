@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"dormouse/internal/domain/metering"
-	"dormouse/internal/domain/metering/calendar"
 	"dormouse/node/api"
 )
 
@@ -54,7 +53,7 @@ func parseReportQuery(query string) (Query, error) {
 // the parameters of the API except dateFrom, dateTo, timeZone and format. An error is a api.ErrUnprocessable.
 func CheckReportQuery(query, every string) error {
 	q, err := parseReportQuery(query)
-	if err == nil && q.Period == calendar.Month && every == string(calendar.Day) {
+	if err == nil && q.Period == metering.ByMonth && every == string(metering.ByDay) {
 		return api.Refuse(api.ErrUnprocessable, "A daily report cannot have period=month in its query.")
 	}
 	return err

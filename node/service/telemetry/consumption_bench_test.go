@@ -8,7 +8,6 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/metering"
-	"dormouse/internal/domain/metering/calendar"
 	"dormouse/node/service/consumption"
 )
 
@@ -16,7 +15,7 @@ import (
 // query, from a store on the disk. Each measurement has four values.
 func BenchmarkConsumption(b *testing.B) {
 	const devices, messages = 200, 1488
-	days := slices.Collect(calendar.Day.Periods(lastReport.Add(-messages*reportEvery), lastReport))
+	days := slices.Collect(metering.ByDay.Periods(lastReport.Add(-messages*reportEvery), lastReport))
 	for _, packed := range []bool{false, true} {
 		n := fleetData{devices, messages, packed}.open(b)
 		byShard := map[ids.Shard][]ids.Object{}

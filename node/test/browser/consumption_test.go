@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/metering/calendar"
+	"dormouse/internal/domain/metering"
 	"dormouse/node/app/apptest"
 )
 
@@ -17,7 +17,7 @@ import (
 // Sundays. It reports both the hourly use and its total, except in the hours for which isSilent returns true.
 func (n *node) waterMeter(t *testing.T, name string, litres int, isSilent func(hour int) bool) string {
 	t.Helper()
-	id, start, total := n.absentDevice(t, name), calendar.Day.Add(time.Now().UTC(), -30), 5000
+	id, start, total := n.absentDevice(t, name), metering.ByDay.Add(time.Now().UTC(), -30), 5000
 	var list []fields
 	for hour := range 30*24 + 1 {
 		at, use := start.Add(time.Duration(hour)*time.Hour), litres+hour%2

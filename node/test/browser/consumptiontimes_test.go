@@ -23,7 +23,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/metering/calendar"
+	"dormouse/internal/domain/metering"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
 	"dormouse/node/app/apptest"
@@ -42,11 +42,11 @@ func TestConsumptionExportTimes(t *testing.T) {
 		t.Skip("make consumption-export measures this")
 	}
 	now := time.Now().UTC()
-	from, to, period := calendar.Month.Add(now, -1), calendar.Month.Start(now), "period=month"
+	from, to, period := metering.ByMonth.Add(now, -1), metering.ByMonth.Start(now), "period=month"
 	if os.Getenv("RECENT") != "" {
-		from, to, period = calendar.Day.Add(now, -31), calendar.Day.Start(now), "period=day&sumPeriods=true"
+		from, to, period = metering.ByDay.Add(now, -31), metering.ByDay.Start(now), "period=day&sumPeriods=true"
 	}
-	address := fmt.Sprintf("%s?%s&dateFrom=%s&dateTo=%s&unit=l&", consumption.ExportPath, period, calendar.Day.Name(from), calendar.Day.Name(to))
+	address := fmt.Sprintf("%s?%s&dateFrom=%s&dateTo=%s&unit=l&", consumption.ExportPath, period, metering.ByDay.Name(from), metering.ByDay.Name(to))
 	for _, count := range []int{meters / 10, meters} {
 		t.Run(fmt.Sprint(count, " meters"), func(t *testing.T) {
 			f := startMeterFleet(t, count, from, to)

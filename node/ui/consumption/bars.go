@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"dormouse/internal/domain/metering/calendar"
+	"dormouse/internal/domain/metering"
 	"dormouse/node/service/consumption"
 	"dormouse/node/ui/web/chart"
 	"dormouse/node/ui/web/words"
@@ -92,16 +92,16 @@ func axisLabel(value float64, scale chart.Scale) string {
 
 // periodStart returns the start of the period that the API calls name, such as 2026-10.
 func periodStart(s settings, name string) time.Time {
-	if s.Period == calendar.Month {
+	if s.Period == metering.ByMonth {
 		name += "-01"
 	}
 	date, _ := time.Parse(time.DateOnly, name) // the API's names are valid
-	return calendar.StartOfDay(date.Year(), date.Month(), date.Day(), s.From.Location())
+	return metering.StartOfDay(date.Year(), date.Month(), date.Day(), s.From.Location())
 }
 
 // periodLabel names the period that contains t for people.
-func periodLabel(period calendar.Unit, t time.Time) string {
-	if period == calendar.Month {
+func periodLabel(period metering.CalendarUnit, t time.Time) string {
+	if period == metering.ByMonth {
 		return t.Format("Jan 2006")
 	}
 	return t.Format("2 Jan 2006")

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/metering/calendar"
+	"dormouse/internal/domain/metering"
 	"dormouse/node/api/access"
 	"dormouse/node/service/consumption"
 	"dormouse/node/ui/parts/fleetview/fleetchart"
@@ -230,7 +230,7 @@ func describeSum(s settings, whole *consumption.Total) string {
 	first := periodLabel(s.Period, s.From)
 	last := periodLabel(s.Period, s.To.Add(-time.Millisecond))
 	when := " from " + first + " to " + last
-	if first == last && s.Period == calendar.Day {
+	if first == last && s.Period == metering.ByDay {
 		when = " on " + first
 	} else if first == last {
 		when = " in " + first

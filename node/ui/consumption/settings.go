@@ -8,7 +8,6 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/metering"
-	"dormouse/internal/domain/metering/calendar"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/service/consumption"
@@ -33,7 +32,7 @@ type settings struct {
 	Interval, Tolerance, Rollover string
 	Doubt                         string // why no kind is proposed
 
-	Period   calendar.Unit
+	Period   metering.CalendarUnit
 	From, To time.Time // whole periods; To is the start of the first day after the range
 }
 
@@ -51,9 +50,9 @@ func parseSettings(q url.Values, clock words.Clock) (settings, error) {
 		s.Interval, s.Tolerance, s.Rollover = get("interval"), get("tolerance"), get("rollover")
 	}
 	now := clock.Now.In(web.ZoneOf(clock))
-	s.Period = calendar.Day
-	s.From = calendar.Day.Add(now, -defaultDays)
-	s.To = calendar.Day.Start(now)
+	s.Period = metering.ByDay
+	s.From = metering.ByDay.Add(now, -defaultDays)
+	s.To = metering.ByDay.Start(now)
 	if name := get("timeZone"); name != "" {
 		zone, err := api.LoadZone(name)
 		if err != nil {
@@ -68,8 +67,8 @@ func parseSettings(q url.Values, clock words.Clock) (settings, error) {
 // parseRange sets the range and its periods. It extends the range to whole periods, except that meter readings keep
 // their due date and get days as their periods.
 func (s *settings) parseRange(get func(name string) string, now time.Time) (err error) {
-	from := calendar.Day.Add(now, -defaultDays)
-	to := calendar.Day.Start(now)
+	from := metering.ByDay.Add(now, -defaultDays)
+	to := metering.ByDay.Start(now)
 	parse := func(text string, daysLater int) time.Time {
 		if len(text) == len("2006-01") {
 			text += "-01"
@@ -78,7 +77,7 @@ func (s *settings) parseRange(get func(name string) string, now time.Time) (err 
 		if malformed != nil {
 			err = web.InvalidInput("%.40q is not a valid date. Enter a date such as 2026-10-31.", text)
 		}
-		return calendar.Day.Add(t.In(now.Location()), daysLater)
+		return metering.ByDay.Add(t.In(now.Location()), daysLater)
 	}
 	if text := get("to"); text != "" {
 		to = parse(text, 1)
@@ -94,8 +93,8 @@ func (s *settings) parseRange(get func(name string) string, now time.Time) (err 
 	if err != nil {
 		return err
 	}
-	if get("period") == string(calendar.Month) && (calendar.Month.Divides(from, to) || !s.WithReadings) {
-		s.Period = calendar.Month
+	if get("period") == string(metering.ByMonth) && (metering.ByMonth.Divides(from, to) || !s.WithReadings) {
+		s.Period = metering.ByMonth
 	}
 	s.From = s.Period.Start(from)
 	s.To = s.Period.Add(to.Add(-time.Millisecond), 1)
@@ -127,10 +126,10 @@ func (s settings) ShowsReadings() bool {
 }
 
 // FirstDay returns the first day of the range, formatted for a date field.
-func (s settings) FirstDay() string { return calendar.Day.Name(s.From) }
+func (s settings) FirstDay() string { return metering.ByDay.Name(s.From) }
 
 // LastDay returns the last day of the range, formatted for a date field.
-func (s settings) LastDay() string { return calendar.Day.Name(s.To.Add(-time.Millisecond)) }
+func (s settings) LastDay() string { return metering.ByDay.Name(s.To.Add(-time.Millisecond)) }
 
 // Zone returns the name of the time zone.
 func (s settings) Zone() string { return s.From.Location().String() }
@@ -170,7 +169,7 @@ func (s settings) reportQuery() url.Values {
 // month of several devices, the report gets one row for each of them, like the page's table, and not one for each bar.
 func (s settings) proposedReport() url.Values {
 	q := s.reportQuery()
-	if s.Source == "" && s.From.Equal(calendar.Month.Start(s.From)) && s.To.Equal(calendar.Month.Add(s.From, 1)) {
+	if s.Source == "" && s.From.Equal(metering.ByMonth.Start(s.From)) && s.To.Equal(metering.ByMonth.Add(s.From, 1)) {
 		q.Del("period")
 		q.Set("sumPeriods", "true")
 	}
@@ -180,8 +179,8 @@ func (s settings) proposedReport() url.Values {
 // apiQuery returns all parameters for the API.
 func (s settings) apiQuery() url.Values {
 	q := s.reportQuery()
-	q.Set("dateFrom", calendar.Day.Name(s.From))
-	q.Set("dateTo", calendar.Day.Name(s.To))
+	q.Set("dateFrom", metering.ByDay.Name(s.From))
+	q.Set("dateTo", metering.ByDay.Name(s.To))
 	q.Set("timeZone", s.Zone())
 	return q
 }
@@ -197,7 +196,7 @@ func (s settings) pageQuery() url.Values {
 
 func (s settings) address() string { return web.WithQuery(pagePath, s.pageQuery()) }
 
-func (s settings) withRange(period calendar.Unit, from, to time.Time) settings {
+func (s settings) withRange(period metering.CalendarUnit, from, to time.Time) settings {
 	s.Period = period
 	s.From = from
 	s.To = to
@@ -225,9 +224,9 @@ func (s settings) inGroup(id string) settings {
 // rangeLinks returns the links to the usual ranges.
 func (s settings) rangeLinks(now time.Time) (links []web.Tab) {
 	now = now.In(s.From.Location())
-	day := calendar.Day
-	month := calendar.Month
-	add := func(name string, period calendar.Unit, from, to time.Time) {
+	day := metering.ByDay
+	month := metering.ByMonth
+	add := func(name string, period metering.CalendarUnit, from, to time.Time) {
 		here := s.Period == period && s.From.Equal(from) && s.To.Equal(to)
 		links = append(links, web.Tab{Name: name, Address: s.withRange(period, from, to).address(), Here: here})
 	}

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dormouse/internal/domain/metering"
-	"dormouse/internal/domain/metering/calendar"
 	"dormouse/node/service/consumption"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -155,8 +154,8 @@ func newPeriodRows(s settings, totals []consumption.Total) (rows []periodRow) {
 	for i := range totals {
 		start := periodStart(s, totals[i].Period)
 		r := periodRow{web.Link{Name: periodLabel(s.Period, start)}, newSumRow(s, &totals[i])}
-		if s.Period == calendar.Month {
-			r.Address = s.withRange(calendar.Day, start, calendar.Month.Add(start, 1)).address()
+		if s.Period == metering.ByMonth {
+			r.Address = s.withRange(metering.ByDay, start, metering.ByMonth.Add(start, 1)).address()
 		}
 		rows = append(rows, r)
 	}

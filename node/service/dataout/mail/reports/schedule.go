@@ -3,7 +3,7 @@ package reports
 import (
 	"time"
 
-	"dormouse/internal/domain/metering/calendar"
+	"dormouse/internal/domain/metering"
 	"dormouse/internal/util/timing"
 )
 
@@ -37,7 +37,7 @@ func (s schedule) periodOf(date time.Time, offset int) period {
 		first = time.Date(year, month+time.Month(offset), 1, 0, 0, 0, 0, time.UTC)
 		next = first.AddDate(0, 1, 0)
 	}
-	start := func(t time.Time) time.Time { return calendar.StartOfDay(t.Year(), t.Month(), t.Day(), s.zone) }
+	start := func(t time.Time) time.Time { return metering.StartOfDay(t.Year(), t.Month(), t.Day(), s.zone) }
 	return period{first.Format(s.layout()), start(first), start(next)}
 }
 

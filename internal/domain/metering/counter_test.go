@@ -1,4 +1,4 @@
-package counter
+package metering
 
 import (
 	"strings"
@@ -67,11 +67,11 @@ func TestFalls(t *testing.T) {
 		{[]float64{990, 101, 102}, 1000, 1, "reset", false},
 		{[]float64{5000, 0, 5002}, 1000, 2, "discarded", false}, // the stated maximum is too low
 	} {
-		var s State
+		var s CounterState
 		var increase float64
 		var falls string
 		for i, total := range c.totals {
-			step := s.Add(Reading{At: int64(i + 1), Total: total}, c.rollover)
+			step := s.Add(CounterReading{At: int64(i + 1), Total: total}, c.rollover)
 			if step.Counts {
 				increase += step.To - step.From.Total
 			}

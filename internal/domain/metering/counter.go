@@ -1,26 +1,4 @@
-// Package counter interprets the readings of a running total, such as that of a water meter.
-//
-// A total only increases, so a reading that is lower than the previous reading never means negative
-// consumption. Each such decrease has one of three explanations:
-//
-//	990, 15 (rolls over at 1000)   Rollover    the increase is 25
-//	100, 0, 110                    Discarded   the 0 was a glitch, and the increase is 10
-//	130, 5, 25                     Reset       the fall counts as nothing, and the increase is 20
-//
-// Only later readings tell a glitch from a reset. Until then, the lower reading is suspect. So are a spike, a
-// rollover to exactly 0, and a jump back to a level that the total had before an assumed reset.
-//
-// One rule resolves all of them: a reading continues from the highest recent reading that does not exceed it,
-// and the other suspect readings were glitches. If it continues from a suspect reading, that reading was real,
-// and so was the rise that led to it. Such a rise is reported late, and is called a burst:
-//
-//	2, 5000, 3                     Discarded   the 5000 was a glitch, and the increase is 1
-//	2, 5000, 5000                  a burst     the increase is 4998
-//	2, 5000, 0, 5001               a burst     the 0 was a glitch, and the increase is 4999
-//	990, 0, 5 (rolls over at 1000) a burst     the 0 was a rollover, and the increase is 15
-//
-// The package has no clock and no I/O, and it does not sort readings.
-package counter
+package metering
 
 import (
 	"math"
@@ -33,10 +11,10 @@ type Fall uint8
 
 // These are the possible explanations for a decrease of a counter.
 const (
-	NoFall    Fall = iota
-	Rollover       // the total has passed its maximum, and continued from 0
-	Discarded      // the total has continued from its previous level, so the suspect readings are ignored
-	Reset          // the total has continued from a suspect reading, and the jump to that counts as nothing
+	NoFall           Fall = iota
+	CounterRollover       // the total has passed its maximum, and continued from 0
+	CounterDiscarded      // the total has continued from its previous level, so the suspect readings are ignored
+	CounterReset          // the total has continued from a suspect reading, and the jump to that counts as nothing
 )
 
 // String returns "rollover", "discarded" or "reset", and "" for NoFall.
@@ -57,25 +35,25 @@ const (
 	spikeFactor = 1000
 )
 
-// Reading is the value of a meter's running total at one time. The caller chooses the unit of the time field
+// CounterReading is the value of a meter's running total at one time. The caller chooses the unit of the time field
 // At, which must not be 0 in a real reading.
-type Reading struct {
+type CounterReading struct {
 	At    int64
 	Total float64
 }
 
-// State holds the readings that are needed to interpret the next reading of a counter. The zero State
+// CounterState holds the readings that are needed to interpret the next reading of a counter. The zero State
 // has not seen any reading.
-type State struct {
-	Last Reading
-	Memory
+type CounterState struct {
+	Last CounterReading
+	CounterMemory
 }
 
-// Memory holds the earlier readings that are needed to tell a glitch from a reset after a meter's total has
+// CounterMemory holds the earlier readings that are needed to tell a glitch from a reset after a meter's total has
 // dropped or jumped. It is zero for a total that has only risen.
-type Memory struct {
+type CounterMemory struct {
 	// Levels are the readings from which the total has jumped away, newest first. Unused places are zero.
-	Levels [MaxLevels]Reading
+	Levels [MaxLevels]CounterReading
 	// Suspects counts the equal suspect readings in a row that end with the last reading, up to maxSuspects.
 	// Trusted is the time of the last reading that was not suspect. Both are 0 if the last reading is not suspect,
 	// except that [State.DoubtLast] sets Trusted to just before a reading whose predecessors are unknown.
@@ -87,11 +65,11 @@ type Memory struct {
 
 // IsSuspect reports whether the meter's last reading is an unconfirmed drop or jump of the total. Only later
 // readings show whether it was a glitch or a reset.
-func (m *Memory) IsSuspect() bool { return m.Suspects > 0 }
+func (m *CounterMemory) IsSuspect() bool { return m.Suspects > 0 }
 
-// Step is the result of adding one reading to a counter's State: the increase, and the explanation of
+// CounterStep is the result of adding one reading to a counter's State: the increase, and the explanation of
 // any decrease.
-type Step struct {
+type CounterStep struct {
 	// Previous explains the preceding suspect readings, if this reading ends them. It is NoFall if they
 	// were only a real rise.
 	Previous Fall
@@ -103,12 +81,12 @@ type Step struct {
 	// The total has increased from From.Total to To since the time From.At. After a rollover, To
 	// includes the counter's maximum. The caller computes the difference, so that it controls how
 	// decimals are rounded.
-	From Reading
+	From CounterReading
 	To   float64
 	// Burst is set if this reading confirms that the suspect reading From was a real rise. The total has then
 	// also increased from Burst.Total to BurstTo between the times Burst.At and From.At, which no earlier Step
 	// has reported. After a rollover, BurstTo includes the counter's maximum. Without a burst, both are zero.
-	Burst   Reading
+	Burst   CounterReading
 	BurstTo float64
 	// IsBurstMinimum is true if Burst is a level from before an assumed reset. The burst is exact if the
 	// readings since that level were glitches. If the reset was real, the total has increased by more.
@@ -119,17 +97,17 @@ type Step struct {
 // a glitch, so a spike directly after it counts as nothing. If the reading is 0, is negative or marks an invalid
 // value, it also becomes suspect. Any jump from such a reading counts as nothing, unless the reading has been repeated
 // often enough to be believed.
-func (s *State) DoubtLast() {
-	s.Memory = Memory{Trusted: s.Last.At - 1}
+func (s *CounterState) DoubtLast() {
+	s.CounterMemory = CounterMemory{Trusted: s.Last.At - 1}
 	if s.Last.Total <= 0 || IsMarker(s.Last.Total) {
 		s.Suspects = 1
 	}
 }
 
-// Resume returns the State after the reading last, for a caller that has not followed the meter so far. earlier
+// ResumeCounter returns the State after the reading last, for a caller that has not followed the meter so far. earlier
 // holds the readings just before last, oldest first. They show whether last is a glitch, and from which total the
 // meter has jumped away. rollover is as for [State.Add].
-func Resume(earlier []Reading, last Reading, rollover float64) (s State) {
+func ResumeCounter(earlier []CounterReading, last CounterReading, rollover float64) (s CounterState) {
 	for _, r := range earlier {
 		s.Add(r, rollover)
 	}
@@ -138,7 +116,7 @@ func Resume(earlier []Reading, last Reading, rollover float64) (s State) {
 }
 
 // AddSuspect is like Add for a reading that must not count before a later reading has confirmed it.
-func (s *State) AddSuspect(r Reading) {
+func (s *CounterState) AddSuspect(r CounterReading) {
 	if !s.IsSuspect() {
 		s.Trusted = s.Last.At
 	}
@@ -154,10 +132,10 @@ func (s *State) AddSuspect(r Reading) {
 // Add processes the counter's next reading and returns the resulting Step. Readings must be added in
 // time order. rollover is the total at which the counter wraps around to 0, or 0 if that is unknown. A
 // decrease from the top tenth of that range to the bottom tenth counts as a rollover.
-func (s *State) Add(r Reading, rollover float64) Step {
+func (s *CounterState) Add(r CounterReading, rollover float64) CounterStep {
 	if s.Last.At == 0 || IsMarker(s.Last.Total) && !s.IsSuspect() { // there is no valid reading yet
 		s.Last = r
-		return Step{}
+		return CounterStep{}
 	}
 	if !s.IsSuspect() && s.Trusted != 0 && IsSpike(s.Last.Total, r.Total) { // see DoubtLast
 		s.Suspects = 1
@@ -165,7 +143,7 @@ func (s *State) Add(r Reading, rollover float64) Step {
 	step := s.explain(r.Total, rollover)
 	if !step.Counts || s.needsConfirmation(&step, r.Total, rollover) {
 		s.AddSuspect(r)
-		return Step{}
+		return CounterStep{}
 	}
 	s.accept(r, &step)
 	return step
@@ -173,27 +151,27 @@ func (s *State) Add(r Reading, rollover float64) Step {
 
 // explain returns the Step that leads to the given total, assuming that the total is real. The Step does not
 // count if the total is an unexplained decrease.
-func (s *State) explain(total, rollover float64) Step {
+func (s *CounterState) explain(total, rollover float64) CounterStep {
 	trusted := s.trusted()
-	step := Step{Counts: true, From: s.originOf(total), To: total}
+	step := CounterStep{Counts: true, From: s.originOf(total), To: total}
 	if step.From.At == 0 {
 		if !RollsOver(trusted.Total, total, rollover) {
-			return Step{}
+			return CounterStep{}
 		}
 		step.From = trusted
 		step.To = total + rollover
-		step.Fall = Rollover
+		step.Fall = CounterRollover
 	}
 	switch confirmed := step.From.Total; {
 	case !s.IsSuspect():
 	case step.From == trusted:
-		step.Previous = Discarded
+		step.Previous = CounterDiscarded
 	case RollsOver(trusted.Total, confirmed, rollover):
-		step.Previous = Rollover
+		step.Previous = CounterRollover
 		step.Burst = trusted
 		step.BurstTo = confirmed + rollover
 	case trusted.At == 0 || confirmed < trusted.Total:
-		step.Previous = Reset
+		step.Previous = CounterReset
 	default:
 		s.explainBurst(&step, trusted)
 	}
@@ -202,27 +180,27 @@ func (s *State) explain(total, rollover float64) Step {
 
 // explainBurst adds the rise from the trusted reading to the suspect reading step.From to the Step. Of a jump
 // back to an earlier level, only the part above that level is certain to be consumption.
-func (s *State) explainBurst(step *Step, trusted Reading) {
+func (s *CounterState) explainBurst(step *CounterStep, trusted CounterReading) {
 	confirmed := step.From.Total
 	switch level := s.regainedLevel(trusted.Total, confirmed, trusted.At); {
 	case level.At == 0:
 		step.Burst = trusted
 		step.BurstTo = confirmed
 		if step.From != s.Last {
-			step.Previous = Discarded
+			step.Previous = CounterDiscarded
 		}
 	case level.Total < confirmed:
-		step.Previous = Reset
+		step.Previous = CounterReset
 		step.Burst = level
 		step.BurstTo = confirmed
 		step.IsBurstMinimum = true
 	default:
-		step.Previous = Reset
+		step.Previous = CounterReset
 	}
 }
 
 // needsConfirmation reports whether the total, to which the given Step leads, could also be a glitch.
-func (s *State) needsConfirmation(step *Step, total, rollover float64) bool {
+func (s *CounterState) needsConfirmation(step *CounterStep, total, rollover float64) bool {
 	from := step.From
 	trusted := s.trusted()
 	switch {
@@ -232,7 +210,7 @@ func (s *State) needsConfirmation(step *Step, total, rollover float64) bool {
 		return total == 0 && from == trusted
 	case trusted.At == 0 && from.Total <= 0: // see DoubtLast
 		return total > from.Total || from != s.Last || s.Suspects < maxSuspects
-	case total == from.Total && step.Previous == Reset && step.Burst.At == 0: // a glitch may repeat itself
+	case total == from.Total && step.Previous == CounterReset && step.Burst.At == 0: // a glitch may repeat itself
 		return from != s.Last || s.Suspects < maxSuspects
 	}
 	return IsSpike(from.Total, total) || s.regainedLevel(from.Total, total, s.Last.At).At != 0
@@ -240,9 +218,9 @@ func (s *State) needsConfirmation(step *Step, total, rollover float64) bool {
 
 // accept makes r the trusted reading. The only levels that stay in memory are trusted readings above r, and
 // only until the decrease from them is established.
-func (s *State) accept(r Reading, step *Step) {
+func (s *CounterState) accept(r CounterReading, step *CounterStep) {
 	trusted := s.trusted()
-	if step.Fall == Rollover && !s.IsSuspect() {
+	if step.Fall == CounterRollover && !s.IsSuspect() {
 		s.remember(trusted)
 	}
 	if r.Total < trusted.Total {
@@ -252,9 +230,9 @@ func (s *State) accept(r Reading, step *Step) {
 		s.Rises++
 	}
 	// DeleteFunc moves the remaining levels to the front of the array, and zeroes the rest.
-	_ = slices.DeleteFunc(s.Levels[:], func(l Reading) bool { return l.At > trusted.At || l.Total <= r.Total })
+	_ = slices.DeleteFunc(s.Levels[:], func(l CounterReading) bool { return l.At > trusted.At || l.Total <= r.Total })
 	if s.Levels[0].At == 0 || s.Rises >= maxRises {
-		s.Memory = Memory{}
+		s.CounterMemory = CounterMemory{}
 	}
 	s.Last = r
 	s.Suspects = 0
@@ -262,7 +240,7 @@ func (s *State) accept(r Reading, step *Step) {
 }
 
 // trusted returns the last reading that was not suspect, or the zero Reading if there is none.
-func (s *State) trusted() Reading {
+func (s *CounterState) trusted() CounterReading {
 	if !s.IsSuspect() {
 		return s.Last
 	}
@@ -271,13 +249,13 @@ func (s *State) trusted() Reading {
 			return l
 		}
 	}
-	return Reading{}
+	return CounterReading{}
 }
 
 // originOf chooses the earlier reading from which the meter's increase to the given total is measured. The
 // candidates are the trusted reading and the suspect readings after it, except markers for an invalid value. It
 // returns the highest candidate that does not exceed the total, or the zero Reading if there is none.
-func (s *State) originOf(total float64) (from Reading) {
+func (s *CounterState) originOf(total float64) (from CounterReading) {
 	if s.Last.Total <= total && !IsMarker(s.Last.Total) {
 		from = s.Last
 	}
@@ -293,19 +271,19 @@ func (s *State) originOf(total float64) (from Reading) {
 // It returns the zero Reading if there is none. For a remembered level L, the distance d = L - from must be at
 // least L/10, and the new total must lie in [L - d/10, L + d). For example, with L = 100, a rise from 0 to any
 // total from 90 to below 200 qualifies.
-func (m *Memory) regainedLevel(from, to float64, until int64) Reading {
+func (m *CounterMemory) regainedLevel(from, to float64, until int64) CounterReading {
 	for _, l := range m.Levels {
 		way := l.Total - from
 		if l.At != 0 && l.At <= until && way > 0 && way >= l.Total/10 && to >= l.Total-way/10 && to < l.Total+way {
 			return l
 		}
 	}
-	return Reading{}
+	return CounterReading{}
 }
 
 // remember adds a level, unless it is a marker for an invalid value. To make room, it drops the oldest level
 // other than the trusted reading.
-func (m *Memory) remember(level Reading) {
+func (m *CounterMemory) remember(level CounterReading) {
 	if IsMarker(level.Total) {
 		return
 	}
