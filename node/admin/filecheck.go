@@ -10,7 +10,6 @@ import (
 
 	"dormouse/actors/connector"
 	"dormouse/internal/domain/provision"
-	"dormouse/internal/domain/provision/securitystore"
 	"dormouse/node/api"
 )
 
@@ -53,9 +52,9 @@ func (s *site) checkFile(r *http.Request, u api.BulkFile, file io.Reader) (answe
 			return answer{}, refuseFile(err)
 		}
 		if form == connector.Leshan {
-			lines, err = securitystore.Leshan(whole, rules)
+			lines, err = provision.Leshan(whole, rules)
 		} else {
-			lines, err = securitystore.Wakaama(whole, rules)
+			lines, err = provision.Wakaama(whole, rules)
 		}
 	}
 	c := fileCheck{Faults: []lineFault{}}
@@ -85,7 +84,7 @@ func (s *site) checkFile(r *http.Request, u api.BulkFile, file io.Reader) (answe
 // refuseFile converts an error that concerns an import file as a whole, such as a bad header, into
 // ErrUnprocessable. It returns other errors unchanged.
 func refuseFile(err error) error {
-	if !errors.Is(err, provision.ErrHeader) && !errors.Is(err, provision.ErrTooLarge) && !errors.Is(err, securitystore.ErrFile) {
+	if !errors.Is(err, provision.ErrHeader) && !errors.Is(err, provision.ErrTooLarge) && !errors.Is(err, provision.ErrSecurityStore) {
 		return err
 	}
 	_, text, _ := strings.Cut(err.Error(), ": ")

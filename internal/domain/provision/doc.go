@@ -14,4 +14,15 @@
 // Key does not print itself, and that a bad line of a file costs no other line.
 // Absent and zero are told apart. It does no I/O but by the io.Reader that a
 // Reader is given, and does not know which names and identities others have.
+//
+// The code in securitystore*.go reads the devices out of what other LwM2M servers keep of them,
+// so that a fleet can move here with its pre-shared keys.
+//
+//	Leshan    JSON of its security API, records of its Redis store, or the file of its
+//	          demo server, which is a Java serialization stream
+//	Wakaama   the accounts file of its bootstrap server, an INI file
+//
+// It promises lines as provision.Reader gives them: judged by the same rules, a bad one
+// costs no other, and no fault quotes a value. A file that cannot be read on ends with an
+// error that says where. Raw public keys, certificates and OSCORE are faults of their line.
 package provision

@@ -12,7 +12,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
-	"dormouse/internal/domain/provision/securitystore"
 	"dormouse/node/api"
 )
 
@@ -70,9 +69,9 @@ func open(j *connector.Job, f *file, rules provision.Rules) (lines, error) {
 		return nil, err
 	}
 	if j.Form == connector.Leshan {
-		return securitystore.Leshan(whole, rules)
+		return provision.Leshan(whole, rules)
 	}
-	return securitystore.Wakaama(whole, rules)
+	return provision.Wakaama(whole, rules)
 }
 
 // sentence is the text of an error of a file for who sent it, without the name of the

@@ -11,7 +11,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/provision"
-	"dormouse/internal/domain/provision/securitystore"
 	"dormouse/internal/util/msgcode"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
@@ -35,7 +34,7 @@ var unconfirmedReasons = map[string]string{
 		"give the device a new bootstrap key as well",
 }
 
-func isFile(err error) bool { return errors.Is(err, securitystore.ErrFile) }
+func isFile(err error) bool { return errors.Is(err, provision.ErrSecurityStore) }
 
 // patiently tries again what may fare better later.
 func patiently(ctx context.Context, try func() error) error {

@@ -1,4 +1,4 @@
-package securitystore
+package provision
 
 import (
 	"bytes"
@@ -7,16 +7,14 @@ import (
 	"io"
 	"strings"
 	"unicode/utf8"
-
-	"dormouse/internal/domain/provision"
 )
 
 // Leshan reads a security store of Eclipse Leshan: the JSON that GET
 // /api/security/clients of its demo server answers, in the form of any release, the JSON
 // records of its Redis store one behind the other, or the file data/security.data. A
 // line's number is that of the device in the file, from 1.
-func Leshan(file []byte, rules provision.Rules) (*Store, error) {
-	s := &Store{judge: provision.NewJudge(rules)}
+func Leshan(file []byte, rules Rules) (*SecurityStore, error) {
+	s := &SecurityStore{judge: NewJudge(rules)}
 	if bytes.HasPrefix(file, javaMagic) {
 		f, err := openJava(file)
 		s.entry = f.next
@@ -85,7 +83,7 @@ func (f *leshanJSON) next() (entry, error) {
 	var shape *json.UnmarshalTypeError
 	switch {
 	case errors.As(err, &shape): // the decoder stands behind the value
-		return entry{number: f.number, faults: []provision.Fault{{Reason: "has a field of the wrong type: " + shape.Field}}}, nil
+		return entry{number: f.number, faults: []Fault{{Reason: "has a field of the wrong type: " + shape.Field}}}, nil
 	case err == io.EOF && !f.array:
 		return entry{}, io.EOF
 	case err != nil: // whose text may quote the file
@@ -99,9 +97,9 @@ func (e *leshanEntry) entry(number int) entry {
 	if name == "" {
 		name = e.Ep
 	}
-	out := entry{number: number, device: []provision.Text{{Name: "endpointId", Value: name}}}
+	out := entry{number: number, device: []Text{{Name: "endpointId", Value: name}}}
 	refuse := func(what string) entry {
-		out.device = append(out.device, provision.Text{Name: "securityMode", Value: "NO_SEC"}) // so that this is the only fault
+		out.device = append(out.device, Text{Name: "securityMode", Value: "NO_SEC"}) // so that this is the only fault
 		out.faults = append(out.faults, notYet(what))
 		return out
 	}
@@ -124,11 +122,11 @@ func (e *leshanEntry) entry(number int) entry {
 			i.Identity = e.ID
 			_ = json.Unmarshal(e.PSK, &i.Key) // it is a text
 		} else if json.Unmarshal(e.PSK, &i) != nil {
-			out.faults = append(out.faults, provision.Fault{Reason: "has a field of the wrong type: psk"})
+			out.faults = append(out.faults, Fault{Reason: "has a field of the wrong type: psk"})
 		}
 		out.device = psk(name, i.Identity, i.Key)
 	default:
-		out.device = append(out.device, provision.Text{Name: "securityMode", Value: "NO_SEC"})
+		out.device = append(out.device, Text{Name: "securityMode", Value: "NO_SEC"})
 	}
 	return out
 }

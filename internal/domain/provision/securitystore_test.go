@@ -1,4 +1,4 @@
-package securitystore
+package provision
 
 import (
 	"errors"
@@ -7,15 +7,13 @@ import (
 	"os"
 	"strings"
 	"testing"
-
-	"dormouse/internal/domain/provision"
 )
 
 // read is a store in words: a line for each device, and how it ended.
-func read(s *Store, err error) string {
+func read(s *SecurityStore, err error) string {
 	var b strings.Builder
 	for err == nil {
-		var line provision.Line
+		var line Line
 		if line, err = s.Next(); err != nil {
 			break
 		}
@@ -66,7 +64,7 @@ func TestLeshan(t *testing.T) {
 		`[{"endpoint":"caf` + "\xe9" + `"}]`:    "securitystore: the file is not UTF-8: save it as UTF-8\n",
 		"a;b\n":                                 "securitystore: the file is not a Leshan security store: it is neither JSON nor a Java serialization stream\n",
 	} {
-		if got := read(Leshan([]byte(file), provision.Rules{})); got != want {
+		if got := read(Leshan([]byte(file), Rules{})); got != want {
 			t.Errorf("%s\n got %s\nwant %s", file, got, want)
 		}
 	}
@@ -81,11 +79,11 @@ func TestJavaStream(t *testing.T) {
 	}
 	want := "1 urn:dev:1 PSK \"meter-1\" 010203ff\n2 urn:dev:2 PSK \"café 😀\\x00\" 09\n" +
 		"3 urn:dev:3 RPK \"\" \n4 urn:dev:4 X509 \"\" \n5 lwm2m psk_id is already used in line 1\n"
-	if got := read(Leshan(file, provision.Rules{})); got != want {
+	if got := read(Leshan(file, Rules{})); got != want {
 		t.Errorf("got %s\nwant %s", got, want)
 	}
 	for n := range file { // an end in the middle is told, whatever was read before
-		if got := read(Leshan(file[:n], provision.Rules{})); !strings.Contains(got, "securitystore: the file ") {
+		if got := read(Leshan(file[:n], Rules{})); !strings.Contains(got, "securitystore: the file ") {
 			t.Fatalf("%d bytes: %s", n, got)
 		}
 	}
@@ -141,7 +139,7 @@ func TestWakaama(t *testing.T) {
 		"36 refers to a server that has no [Server] section; securityMode is a raw public key, which is not supported yet\n" +
 		"40 securityMode is missing\n"
 	for _, file := range []string{accounts, "\xef\xbb\xbf" + strings.ReplaceAll(accounts, "\n", "\r\n")} {
-		if got := read(Wakaama([]byte(file), provision.Rules{})); got != want {
+		if got := read(Wakaama([]byte(file), Rules{})); got != want {
 			t.Errorf("got %s\nwant %s", got, want)
 		}
 	}
@@ -151,13 +149,13 @@ func TestWakaama(t *testing.T) {
 		"a;b\n":              "line 1 is not",
 		"[Endpoint]\nsecret": "line 2 is not",
 	} {
-		if _, err := Wakaama([]byte(file), provision.Rules{}); !errors.Is(err, ErrFile) || !strings.Contains(err.Error(), want) {
+		if _, err := Wakaama([]byte(file), Rules{}); !errors.Is(err, ErrSecurityStore) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", file, err)
 		}
 	}
 }
 
-func fuzz(t *testing.T, s *Store, err error) {
+func fuzz(t *testing.T, s *SecurityStore, err error) {
 	for range 100_000 {
 		if err != nil {
 			return
@@ -176,7 +174,7 @@ func FuzzLeshan(f *testing.F) {
 	f.Add([]byte(`[{"endpoint":"a","tls":{"mode":"psk","details":{"identity":"i","key":"01FF"}}}]`))
 	f.Add([]byte(`{"ep":"a","id":"i","psk":"01"}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		s, err := Leshan(b, provision.Rules{})
+		s, err := Leshan(b, Rules{})
 		fuzz(t, s, err)
 	})
 }
@@ -184,7 +182,7 @@ func FuzzLeshan(f *testing.F) {
 func FuzzWakaama(f *testing.F) {
 	f.Add([]byte(accounts))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		s, err := Wakaama(b, provision.Rules{})
+		s, err := Wakaama(b, Rules{})
 		fuzz(t, s, err)
 	})
 }

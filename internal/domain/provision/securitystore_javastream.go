@@ -1,4 +1,4 @@
-package securitystore
+package provision
 
 import (
 	"unicode/utf16"

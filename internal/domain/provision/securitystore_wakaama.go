@@ -1,12 +1,10 @@
-package securitystore
+package provision
 
 import (
 	"bytes"
 	"encoding/hex"
 	"io"
 	"strings"
-
-	"dormouse/internal/domain/provision"
 )
 
 // Wakaama reads the accounts that the bootstrap server of Eclipse Wakaama hands out: each
@@ -15,12 +13,12 @@ import (
 //
 // An account of a bootstrap server says how the device connects to it, so it becomes the
 // bootstrap account of the device; the addresses of other servers stay as they are.
-func Wakaama(file []byte, rules provision.Rules) (*Store, error) {
+func Wakaama(file []byte, rules Rules) (*SecurityStore, error) {
 	if bytes.IndexByte(file, 0) >= 0 {
 		return nil, malformed("is not UTF-8: save it as UTF-8")
 	}
 	w, err := parseINI(bytes.TrimPrefix(file, []byte("\xef\xbb\xbf")))
-	s := &Store{judge: provision.NewJudge(rules), entry: w.next}
+	s := &SecurityStore{judge: NewJudge(rules), entry: w.next}
 	return s, err
 }
 
@@ -87,7 +85,7 @@ func (w *wakaama) next() (entry, error) {
 	}
 	s := w.endpoints[0]
 	w.endpoints = w.endpoints[1:]
-	e := entry{number: s.line, device: []provision.Text{{Name: "endpointId", Value: s.get("name")}}}
+	e := entry{number: s.line, device: []Text{{Name: "endpointId", Value: s.get("name")}}}
 	var servers []*section
 	for _, k := range s.keys {
 		if k.name != "server" {
@@ -96,7 +94,7 @@ func (w *wakaama) next() (entry, error) {
 		server := w.servers[k.value]
 		switch {
 		case server == nil:
-			e.faults = append(e.faults, provision.Fault{Reason: "refers to a server that has no [Server] section"})
+			e.faults = append(e.faults, Fault{Reason: "refers to a server that has no [Server] section"})
 		case strings.EqualFold(server.get("bootstrap"), "yes"):
 			e.bootstrap(server)
 		default:
@@ -110,10 +108,10 @@ func (w *wakaama) next() (entry, error) {
 // bootstrap takes the account of a bootstrap server.
 func (e *entry) bootstrap(s *section) {
 	mode := e.mode(s)
-	e.device = append(e.device, provision.Text{Name: "bootstrapSecurityMode", Value: mode})
+	e.device = append(e.device, Text{Name: "bootstrapSecurityMode", Value: mode})
 	if mode == "PSK" {
-		e.device = append(e.device, provision.Text{Name: "bootstrapPskId", Value: e.identity(s, "bootstrap psk_id", "bootstrapPskId")},
-			provision.Text{Name: "bootstrapPskKey", Value: s.get("secret")})
+		e.device = append(e.device, Text{Name: "bootstrapPskId", Value: e.identity(s, "bootstrap psk_id", "bootstrapPskId")},
+			Text{Name: "bootstrapPskKey", Value: s.get("secret")})
 	}
 }
 
@@ -124,24 +122,24 @@ func (e *entry) lwm2m(servers []*section) {
 		before := len(e.faults)
 		mode := e.mode(s)
 		if len(e.faults) > before { // nothing else of it is of interest
-			e.device = append(e.device, provision.Text{Name: "securityMode", Value: mode})
+			e.device = append(e.device, Text{Name: "securityMode", Value: mode})
 			return
 		}
-		security := []provision.Text{{Name: "securityMode", Value: mode}}
+		security := []Text{{Name: "securityMode", Value: mode}}
 		if mode == "PSK" {
-			security = append(security, provision.Text{Name: "lwm2mPskId", Value: e.identity(s, "lwm2m psk_id", "lwm2mPskId")},
-				provision.Text{Name: "lwm2mPskKey", Value: s.get("secret")})
+			security = append(security, Text{Name: "lwm2mPskId", Value: e.identity(s, "lwm2m psk_id", "lwm2mPskId")},
+				Text{Name: "lwm2mPskKey", Value: s.get("secret")})
 		}
 		if i == 0 {
 			e.device = append(e.device, security...)
 		}
 		if len(servers) == 1 {
-			e.device = append(e.device, provision.Text{Name: "lwm2mServerUri", Value: s.get("uri")},
-				provision.Text{Name: "lwm2mShortServerId", Value: s.get("id")}, provision.Text{Name: "registrationLifetime", Value: s.get("lifetime")})
+			e.device = append(e.device, Text{Name: "lwm2mServerUri", Value: s.get("uri")},
+				Text{Name: "lwm2mShortServerId", Value: s.get("id")}, Text{Name: "registrationLifetime", Value: s.get("lifetime")})
 			return
 		}
-		e.servers = append(e.servers, append(security, provision.Text{Name: "uri", Value: s.get("uri")},
-			provision.Text{Name: "shortServerId", Value: s.get("id")}, provision.Text{Name: "lifetime", Value: s.get("lifetime")}))
+		e.servers = append(e.servers, append(security, Text{Name: "uri", Value: s.get("uri")},
+			Text{Name: "shortServerId", Value: s.get("id")}, Text{Name: "lifetime", Value: s.get("lifetime")}))
 	}
 }
 

@@ -1,10 +1,8 @@
-package securitystore
+package provision
 
 import (
 	"encoding/hex"
 	"io"
-
-	"dormouse/internal/domain/provision"
 )
 
 // leshanJava is an array of SecurityInfo, as java.io.ObjectOutputStream wrote it.
@@ -50,7 +48,7 @@ func (o *javaObject) entry(number int) entry {
 		id, _ = o.fields["identity"].(string)
 	}
 	key, _ := o.fields["preSharedKey"].([]byte)
-	out := entry{number: number, device: []provision.Text{{Name: "endpointId", Value: name}, {Name: "securityMode", Value: "NO_SEC"}}}
+	out := entry{number: number, device: []Text{{Name: "endpointId", Value: name}, {Name: "securityMode", Value: "NO_SEC"}}}
 	x509, _ := o.fields["useX509Cert"].(bool)
 	oscore, _ := o.fields["useOSCore"].(bool)
 	switch {
