@@ -13,7 +13,6 @@ import (
 	"dormouse/codec/query"
 	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/search"
-	"dormouse/internal/domain/search/devicetexts"
 	"dormouse/internal/util/timing"
 )
 
@@ -102,7 +101,7 @@ func (r *Rule) InScope(d Subject) bool {
 	var described search.Device
 	needs := r.Scope.Needs()
 	if needs != 1<<search.Group {
-		described = devicetexts.Describe(d.ManagedObject())
+		described = search.DescribeDevice(d.ManagedObject())
 	}
 	if needs.Has(search.Group) {
 		described.Groups = d.Groups()

@@ -9,7 +9,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/internal/domain/checkin"
 	"dormouse/internal/domain/reading"
-	"dormouse/internal/domain/search/radiocell"
+	"dormouse/internal/domain/search"
 	"dormouse/internal/util/timing"
 )
 
@@ -84,7 +84,7 @@ func (r *Rule) afterFloods(d Subject, since, now time.Time) time.Time {
 		return since
 	}
 	_, fragments := d.ManagedObject()
-	for _, cell := range [...]string{WholeScope, radiocell.Of(fragments)} {
+	for _, cell := range [...]string{WholeScope, search.CellOf(fragments)} {
 		if end, found := r.Flooded[cell]; found && end.IsZero() {
 			return now
 		} else if found {

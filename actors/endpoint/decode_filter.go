@@ -13,7 +13,6 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/search"
-	"dormouse/internal/domain/search/devicetexts"
 )
 
 // notDecodedYet is the type of the event for a payload that arrives before the device's model is known.
@@ -77,7 +76,7 @@ func chooseDecoders(
 	}
 	var recovered []devicetype.DecoderJob
 	if e.common().Settings.Fragments != fragmentsBefore && e.protocols().HasDeviceFilters() {
-		before := devicetexts.Describe([]byte(e.reg().Name), []byte(fragmentsBefore))
+		before := search.DescribeDevice([]byte(e.reg().Name), []byte(fragmentsBefore))
 		recovered = c.jobsOfLastValues(&before, heldPaths)
 	}
 	if e.protocols().HasDeviceFilters() {
@@ -279,7 +278,7 @@ func mappingAt(e *Endpoint, p lwm2m.Path) *devicetype.Mapping {
 func (c *decoderChoice) describe(m *devicetype.Mapping) *search.Device {
 	subject := judgedDevice{e: c.e, fx: c.fx}
 	if c.device == nil {
-		c.device = new(devicetexts.Describe(subject.ManagedObject()))
+		c.device = new(search.DescribeDevice(subject.ManagedObject()))
 	}
 	if len(m.Groups) > 0 && c.device.Groups == nil {
 		c.device.Groups = append(c.device.Groups, subject.Groups()...)

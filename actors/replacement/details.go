@@ -9,7 +9,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/attributes"
-	"dormouse/internal/domain/search/devicetexts"
+	"dormouse/internal/domain/search"
 )
 
 // Details holds the parts of a managed object that describe where a device serves. A key "attr.NAME" has the text of
@@ -34,7 +34,7 @@ func DetailsOf(stored platform.Fragments, like Details) Details {
 // AddUnset adds the fields that the old device has and the new device lacks, such as limits.warm. The default type
 // counts as no type. The new device keeps the other members of each fragment.
 func (d Details) AddUnset(old, successor platform.Fragments, fields []string) {
-	if kind, _ := successor.Text("type"); kind == "" || kind == devicetexts.DefaultType {
+	if kind, _ := successor.Text("type"); kind == "" || kind == search.DefaultType {
 		successor = successor.Without("type")
 	}
 	for _, field := range fields {

@@ -12,7 +12,7 @@ import (
 	"dormouse/actors/firmware"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/search/radiocell"
+	"dormouse/internal/domain/search"
 )
 
 // State is what the work keeps while the endpoint is in memory. The zero value means that nothing has been read or
@@ -136,7 +136,7 @@ func (w Work) deviceOf(now time.Time, p *Part) PartDevice {
 		d.SleepsAt = end.Add(time.Millisecond)
 	}
 	if p.Open() && p.Progress.Has(campaign.Begun) {
-		d.Cell = radiocell.Of([]byte(w.host.Registration().Fragments))
+		d.Cell = search.CellOf([]byte(w.host.Registration().Fragments))
 	}
 	if j := w.jobOf(p); j != nil {
 		d.Job = new(j.Summary())

@@ -23,6 +23,13 @@
 //
 // Call CheckLevel before a filter is stored or sent to another node, because the previous release
 // knows fewer terms.
+//
+// The code in devicetexts.go extracts from a device's managed object the texts that search filters match
+// against. Device searches and alarm rules both use it, so they agree on which devices a filter
+// selects.
+//
+// The code in radiocell.go derives the name of a device's radio cell from its c8y_Mobile fragment. Device
+// searches and the per-cell limits of campaigns both use this name.
 package search
 
 import "errors"

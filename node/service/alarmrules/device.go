@@ -20,7 +20,7 @@ import (
 	"dormouse/internal/domain/decoder"
 	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/reading"
-	"dormouse/internal/domain/search/devicetexts"
+	"dormouse/internal/domain/search"
 )
 
 // device provides a device's stored state to the alarm rule evaluation, by implementing alarmrule.Device. It
@@ -70,7 +70,7 @@ func (d *device) isExempt() bool {
 }
 
 func (d *device) name() string {
-	described := devicetexts.Describe(d.ManagedObject())
+	described := search.DescribeDevice(d.ManagedObject())
 	return cmp.Or(described.Name, described.Endpoint)
 }
 

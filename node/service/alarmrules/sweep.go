@@ -14,7 +14,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/search/radiocell"
+	"dormouse/internal/domain/search"
 	"dormouse/internal/util/timing"
 	"dormouse/node/core/owner"
 )
@@ -277,7 +277,7 @@ func (p *sweepRun) count(r *alarmrule.Rule, d *device) {
 		return
 	}
 	isMissing := r.IsMissing(&d.facts, p.began)
-	for _, cell := range [...]string{alarmrule.WholeScope, radiocell.Of(d.glimpse.Fragments)} {
+	for _, cell := range [...]string{alarmrule.WholeScope, search.CellOf(d.glimpse.Fragments)} {
 		if cell != "" {
 			t.Expected[cell]++
 			if isMissing {

@@ -14,7 +14,6 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/search"
-	"dormouse/internal/domain/search/devicetexts"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
@@ -152,5 +151,5 @@ func (s *Service) describeDeviceWithObject(object uint16, record []byte) (d sear
 	if err != nil || r.Released || !slices.ContainsFunc(r.Objects.Objects, func(o link.Object) bool { return o.Path.Object() == object }) {
 		return d, false
 	}
-	return devicetexts.Describe(g.Name, g.Fragments), true
+	return search.DescribeDevice(g.Name, g.Fragments), true
 }

@@ -9,7 +9,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/attributes"
 	"dormouse/internal/domain/search"
-	"dormouse/internal/domain/search/devicetexts"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/coverage"
@@ -39,7 +38,7 @@ func (f *Fleet) DescribeDevice(id ids.Object, withoutInherited bool) (coverage.D
 		groups = slices.DeleteFunc(groups, func(group ids.Object) bool { return slices.Contains(t.Groups, group) })
 	}
 	d := coverage.Device{ID: id, Replaces: device.Record.Replacement().Previous.Link, Fragments: fragments.Append(nil)}
-	d.Device = devicetexts.Describe([]byte(device.Record.Name), d.Fragments)
+	d.Device = search.DescribeDevice([]byte(device.Record.Name), d.Fragments)
 	d.Groups = groups
 	d.Attributes = attributes.Read(fragments.Get(attributes.Fragment))
 	p, err := v.pairOf(&device, false)

@@ -8,7 +8,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/filter"
 	"dormouse/internal/domain/search"
-	"dormouse/internal/domain/search/devicetexts"
 )
 
 // Entry gives access to one device in a Table. It holds a subset of the properties of the device's managed
@@ -36,7 +35,7 @@ func (e *Entry) Name() string {
 }
 
 // DeviceType is the default type of a device's managed object.
-const DeviceType = devicetexts.DefaultType
+const DeviceType = search.DefaultType
 
 func (e *Entry) kind() string {
 	return cmp.Or(e.shared(sharedType), DeviceType)

@@ -6,20 +6,20 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/internal/domain/attributes"
-	"dormouse/internal/domain/search/devicetexts"
+	"dormouse/internal/domain/search"
 	"dormouse/node/service/geo"
 )
 
 // facts holds the searchable attributes extracted from a device's registration record. Its buffers are
 // reused for the next device.
 type facts struct {
-	devicetexts.Texts // Name is empty if it equals the endpoint name
-	endpoint, tenant  []byte
-	interval          []byte // minutes of silence until the device counts as lost; empty if not set
-	position          geo.Point
-	attributes        []byte // the bytes of an attributes.Set
-	others            [][]byte
-	cut               bool // at least one attribute was too long and has been truncated
+	search.DeviceTexts // Name is empty if it equals the endpoint name
+	endpoint, tenant   []byte
+	interval           []byte // minutes of silence until the device counts as lost; empty if not set
+	position           geo.Point
+	attributes         []byte // the bytes of an attributes.Set
+	others             [][]byte
+	cut                bool // at least one attribute was too long and has been truncated
 }
 
 // Limits on the texts that a table keeps for a device. A search that depends on longer texts must read
@@ -32,7 +32,7 @@ const (
 
 // read replaces the contents of f with the attributes from the registration record g.
 func (f *facts) read(g *endpoint.Glimpse) {
-	*f = facts{Texts: f.Texts, others: f.others[:0], interval: f.interval[:0], endpoint: g.Name, tenant: g.Tenant,
+	*f = facts{DeviceTexts: f.DeviceTexts, others: f.others[:0], interval: f.interval[:0], endpoint: g.Name, tenant: g.Tenant,
 		attributes: f.attributes[:0]}
 	f.Read(g.Fragments, func(name, value []byte) {
 		if string(name) == "c8y_Position" {

@@ -1,4 +1,4 @@
-package radiocell
+package search
 
 import "testing"
 
@@ -13,7 +13,7 @@ func TestNames(t *testing.T) {
 		`{"mcc":262,"cellId":{"id":1}}`:             "",
 		`"4711"`:                                    "",
 	} {
-		if got := Of([]byte(`{"cellId":1,"c8y_Mobile":` + mobile + `,"name":"x"}`)); got != want {
+		if got := CellOf([]byte(`{"cellId":1,"c8y_Mobile":` + mobile + `,"name":"x"}`)); got != want {
 			t.Errorf("%s: %q, want %q", mobile, got, want)
 		}
 	}

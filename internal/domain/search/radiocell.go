@@ -1,16 +1,14 @@
-// Package radiocell derives the name of a device's radio cell from its c8y_Mobile fragment. Device
-// searches and the per-cell limits of campaigns both use this name.
-package radiocell
+package search
 
 import "dormouse/internal/domain/filter"
 
-// Fragment is the name of the managed object's field that describes the device's radio cell.
-const Fragment = "c8y_Mobile"
+// CellFragment is the name of the managed object's field that describes the device's radio cell.
+const CellFragment = "c8y_Mobile"
 
-// AppendName appends the name of the radio cell in a c8y_Mobile fragment to dst. The name consists of
+// AppendCellName appends the name of the radio cell in a c8y_Mobile fragment to dst. The name consists of
 // the country code, the network code and the cell ID, as in 262-01-4711, and omits codes that are
 // missing. AppendName appends nothing if the cell ID is missing.
-func AppendName(dst, fragment []byte) []byte {
+func AppendCellName(dst, fragment []byte) []byte {
 	var mcc, mnc, cell []byte
 	filter.Members(fragment, func(name, value []byte) bool {
 		switch string(name) {
@@ -45,12 +43,12 @@ func AppendName(dst, fragment []byte) []byte {
 	return append(dst, text(cell)...)
 }
 
-// Of returns the name of a device's radio cell, given the JSON fragments of its managed object. It
+// CellOf returns the name of a device's radio cell, given the JSON fragments of its managed object. It
 // returns "" if the cell is unknown.
-func Of(fragments []byte) (cell string) {
+func CellOf(fragments []byte) (cell string) {
 	filter.Members(fragments, func(name, value []byte) bool {
-		if string(name) == Fragment {
-			cell = string(AppendName(nil, value))
+		if string(name) == CellFragment {
+			cell = string(AppendCellName(nil, value))
 		}
 		return cell == ""
 	})
