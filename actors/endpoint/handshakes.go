@@ -7,7 +7,7 @@ import (
 	"dormouse/actors/agenda"
 	"dormouse/actors/conn"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/traffic/handshakes"
+	"dormouse/internal/domain/traffic"
 )
 
 // countHandshake adds a completed DTLS handshake to the device's stored handshake statistics. It must be called before
@@ -17,12 +17,12 @@ func (e *Endpoint) countHandshake(now time.Time, origin conn.Origin, fx *Effects
 	// is counted, which does not matter for a statistic.
 	history := e.handshakeHistory()
 	history.Add(
-		handshakes.Handshake{
+		traffic.CompletedHandshake{
 			At: now, Begun: e.conn().SessionBegunAt(),
 			IsResumed: origin == conn.ResumedHandshake, HasConnectionID: e.conn().HasConnectionID(),
 			Proof: e.conn().Peer().Proof,
 		},
-		handshakes.Activity{Beats: e.at.Beats, LastContact: e.at.LastContact},
+		traffic.Activity{Beats: e.at.Beats, LastContact: e.at.LastContact},
 		e.at.awakeFor(e.shard.Env.Settings()),
 	)
 	history.Write(&fx.Batch, wire.EndpointKey(e.id))
@@ -51,21 +51,21 @@ func (e *Endpoint) forgetProof(fx *Effects) {
 
 // handshakeHistory reads the device's committed history of handshakes. It returns an empty history if the record is
 // missing or malformed, and aborts the event if the store cannot be read.
-func (e *Endpoint) handshakeHistory() handshakes.History {
+func (e *Endpoint) handshakeHistory() traffic.HandshakeHistory {
 	record, _, err := e.shard.state().Get(e.shard.ID, wire.ClassHandshakes, wire.EndpointKey(e.id), nil)
 	if err != nil {
 		agenda.Abort(fmt.Errorf("endpoint %016x: cannot read the handshake history: %w", uint64(e.id), err))
 	}
-	history, _ := handshakes.Parse(record)
+	history, _ := traffic.ParseHandshakeHistory(record)
 	return history
 }
 
 // isAbandoned reports whether ev completes a full DTLS handshake that the device has probably given up on. It assumes
-// so if the device's newest session began more than handshakes.MinPatience after this handshake did. This happens when
+// so if the device's newest session began more than traffic.MinPatience after this handshake did. This happens when
 // the final handshake messages are delayed.
 func (e *Endpoint) isAbandoned(now time.Time, ev *Establish) bool {
 	// Resumed handshakes are checked with session.Resumption.Turn instead.
-	if ev.Age < handshakes.MinPatience || ev.IsResumed || ev.Path.IsStream() {
+	if ev.Age < traffic.MinPatience || ev.IsResumed || ev.Path.IsStream() {
 		return false
 	}
 	current := e.conn().SessionBegunAt()
@@ -73,7 +73,7 @@ func (e *Endpoint) isAbandoned(now time.Time, ev *Establish) bool {
 		history := e.handshakeHistory()
 		current = history.NewestBegun()
 	}
-	return current.Sub(now.Add(-ev.Age)) > handshakes.MinPatience && !current.After(now) // the clock may have been set back
+	return current.Sub(now.Add(-ev.Age)) > traffic.MinPatience && !current.After(now) // the clock may have been set back
 }
 
 // deleteHandshakes deletes the device's DTLS handshake history when the device is removed or its name is freed for

@@ -8,7 +8,7 @@ import (
 	"dormouse/actors/conn"
 	"dormouse/codec/coap"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/traffic/handshakes"
+	"dormouse/internal/domain/traffic"
 )
 
 func (m *sessionModel) handshakeRecord() []byte {
@@ -29,7 +29,7 @@ func newCountingDevice(t *testing.T) *sessionModel {
 func TestOnlyHandshakesWriteTheHandshakeHistory(t *testing.T) {
 	m := newCountingDevice(t)
 	first := m.handshakeRecord()
-	if history, err := handshakes.Parse(first); err != nil || !history.HasConnectionID() {
+	if history, err := traffic.ParseHandshakeHistory(first); err != nil || !history.HasConnectionID() {
 		t.Fatalf("%x, %v", first, err)
 	}
 	for range 4 {
@@ -45,9 +45,9 @@ func TestOnlyHandshakesWriteTheHandshakeHistory(t *testing.T) {
 	m.e.countHandshake(m.now, conn.ResumedHandshake, &fx)
 	m.commit(&fx)
 
-	history, err := handshakes.Parse(m.handshakeRecord())
-	want := handshakes.Counts{WakeUps: 6, WakeUpsWithFull: 2, Full: 2, Resumed: 1}
-	if got := history.Count(handshakes.Activity{}); err != nil || got != want || history.HasConnectionID() {
+	history, err := traffic.ParseHandshakeHistory(m.handshakeRecord())
+	want := traffic.HandshakeCounts{WakeUps: 6, WakeUpsWithFull: 2, Full: 2, Resumed: 1}
+	if got := history.Count(traffic.Activity{}); err != nil || got != want || history.HasConnectionID() {
 		t.Errorf("%+v, %v; want %+v without a Connection ID", history, err, want)
 	}
 }

@@ -1,5 +1,3 @@
-// Package traffic counts what a device exchanges with the server in the current and in the previous calendar month
-// (docs/traffic.md). The counts are part of the device's contact record, so they need no write of their own.
 package traffic
 
 import (

@@ -11,7 +11,7 @@ import (
 	"dormouse/actors/session"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/traffic/handshakes"
+	"dormouse/internal/domain/traffic"
 	"dormouse/node/ops/peers"
 	"dormouse/node/service/dataout/mail/reports"
 	"dormouse/node/service/dataout/streams/realtime"
@@ -243,7 +243,7 @@ func (r *restore) rememberProof(shard ids.Shard, key []byte, s *session.Session)
 	if err != nil {
 		return err
 	}
-	history, _ := handshakes.Parse(record) // a missing or malformed record gives an empty history
+	history, _ := traffic.ParseHandshakeHistory(record) // a missing or malformed record gives an empty history
 	if history.SetProof(s.Proof) {
 		history.Write(r.batch(shard), key)
 	}

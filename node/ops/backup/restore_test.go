@@ -25,7 +25,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/traffic/handshakes"
+	"dormouse/internal/domain/traffic"
 	"dormouse/internal/util/msgcode"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/seal"
@@ -230,7 +230,7 @@ func TestADroppedSessionLeavesItsProof(t *testing.T) {
 		p.put(0, wire.ClassContact, deviceKey, before.Append(nil))
 
 		get, _ := p.restored(t, RestoreOptions{DropSessions: true})
-		history, _ := handshakes.Parse(get(0, wire.ClassHandshakes, deviceKey))
+		history, _ := traffic.ParseHandshakeHistory(get(0, wire.ClassHandshakes, deviceKey))
 		if got := string(history.Proof()); got != want {
 			t.Errorf("at level %v, the handshake history has the proof %q, want %q", level, got, want)
 		}

@@ -9,7 +9,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/checkin"
-	"dormouse/internal/domain/traffic/handshakes"
+	handshakes "dormouse/internal/domain/traffic"
 	"dormouse/node/api"
 	"dormouse/node/core/present"
 	"dormouse/node/service/searchindex"
@@ -36,7 +36,7 @@ func (v view) describeConnection(r *records) (*platform.Connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	history, _ := handshakes.Parse(record) // a missing or malformed record gives an empty history
+	history, _ := handshakes.ParseHandshakeHistory(record) // a missing or malformed record gives an empty history
 	if !history.HasHandshakes() {
 		return c, nil
 	}

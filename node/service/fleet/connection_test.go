@@ -11,22 +11,22 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/traffic/handshakes"
+	"dormouse/internal/domain/traffic"
 	"dormouse/node/api"
 )
 
 // addDTLSMeter stores a device that has woken up every ten minutes, the last time now. Each letter of wakeUps stands for
 // a wake-up with a full handshake (F), with a resumed one (R), or without any (-).
 func (n *node) addDTLSMeter(tenant, name, wakeUps string) ids.Endpoint {
-	var history handshakes.History
+	var history traffic.HandshakeHistory
 	id := n.device(name, func(r *endpoint.Registration, c *endpoint.Contact) {
 		r.Tenant, r.Lifetime, c.Lifetime = tenant, 86400, 86400
 		c.Secured, c.Path.Listener, c.LastContact = true, wire.SecureListener, time.Time{}
 		for i, kind := range wakeUps {
 			at := time.Now().Add(time.Duration(i+1-len(wakeUps)) * 10 * time.Minute)
 			if kind != '-' {
-				before := handshakes.Activity{Beats: c.Beats, LastContact: c.LastContact}
-				history.Add(handshakes.Handshake{At: at, IsResumed: kind == 'R'}, before, 0)
+				before := traffic.Activity{Beats: c.Beats, LastContact: c.LastContact}
+				history.Add(traffic.CompletedHandshake{At: at, IsResumed: kind == 'R'}, before, 0)
 			}
 			c.Beats.Heard(c.LastContact, at, time.Minute, 0)
 			c.LastContact = at
@@ -48,7 +48,7 @@ func TestRhythmSaysHowADeviceConnects(t *testing.T) {
 			return n.device(name, func(_ *endpoint.Registration, c *endpoint.Contact) { change(c) })
 		}
 		const closed = `"disconnected":"connectionClosed"}`
-		var onlyProof handshakes.History
+		var onlyProof traffic.HandshakeHistory
 		onlyProof.SetProof([]byte("proof"))
 		upgraded := add("upgraded", func(c *endpoint.Contact) { c.Path.Listener, c.Secured = wire.SecureListener, true })
 		n.put(n.env.Shards.Of(upgraded), wire.ClassHandshakes, wire.EndpointKey(upgraded), onlyProof.Append(nil))

@@ -7,7 +7,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
-	"dormouse/internal/domain/traffic/handshakes"
+	"dormouse/internal/domain/traffic"
 )
 
 // TenantOf returns the tenant whose CA authenticated a DTLS session, given the session's Proof. The caller
@@ -77,7 +77,7 @@ func ReadLastProof(state endpoint.State, shard ids.Shard, seal endpoint.Sealer, 
 		return p, false, nil
 	}
 	stored, _, err := state.Get(shard, wire.ClassHandshakes, key, nil)
-	history, _ := handshakes.Parse(stored) // a missing or malformed record gives an empty history
+	history, _ := traffic.ParseHandshakeHistory(stored) // a missing or malformed record gives an empty history
 	if err != nil || len(history.Proof()) == 0 {
 		return p, false, err
 	}

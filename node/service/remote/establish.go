@@ -13,7 +13,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/traffic"
-	"dormouse/internal/domain/traffic/handshakes"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 )
@@ -36,7 +35,7 @@ func (r *Router) Establish(id ids.Endpoint, ev *endpoint.Establish) {
 	request := func() []byte { // each try gets its own copy, because an endpoint that fails has changed the session
 		aged := *ev
 		aged.Age += time.Since(posted)
-		if !ev.Path.IsStream() && aged.Age < handshakes.MinPatience {
+		if !ev.Path.IsStream() && aged.Age < traffic.MinPatience {
 			aged.Age = 0
 		}
 		return appendEstablish(nil, id, &aged)

@@ -4,19 +4,19 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/traffic/handshakes"
+	"dormouse/internal/domain/traffic"
 )
 
 // FullHandshakePercent returns the percentage of the device's recent wake-ups that had a full handshake, if
-// handshakes.Counts.IsMostlyFull applies to the device. Otherwise it returns 0.
+// traffic.HandshakeCounts.IsMostlyFull applies to the device. Otherwise it returns 0.
 func (e *Entry) FullHandshakePercent() int { return int(e.row.fullHandshakePercent) }
 
 // fullHandshakePercent computes the result of Entry.FullHandshakePercent from a device's records.
-func fullHandshakePercent(history *handshakes.History, c *endpoint.Contact) uint8 {
+func fullHandshakePercent(history *traffic.HandshakeHistory, c *endpoint.Contact) uint8 {
 	if !c.Secured { // the history of a device outlives its credentials
 		return 0
 	}
-	counts := history.Count(handshakes.Activity{Beats: c.Beats, LastContact: c.LastContact})
+	counts := history.Count(traffic.Activity{Beats: c.Beats, LastContact: c.LastContact})
 	if !counts.IsMostlyFull() {
 		return 0
 	}
@@ -29,7 +29,7 @@ func (a *statusReader) readFullHandshakePercent(id ids.Endpoint) (uint8, error) 
 		return 0, nil
 	}
 	record, _, err := a.state.Get(a.shard, wire.ClassHandshakes, wire.EndpointKey(id), nil)
-	history, _ := handshakes.Parse(record) // a missing or malformed record counts as an empty history
+	history, _ := traffic.ParseHandshakeHistory(record) // a missing or malformed record counts as an empty history
 	return fullHandshakePercent(&history, &a.contact), err
 }
 
@@ -37,7 +37,7 @@ func (a *statusReader) readFullHandshakePercent(id ids.Endpoint) (uint8, error) 
 // show whether it has since woken up without them.
 type handshakeSuspect struct {
 	id      ids.Endpoint
-	history handshakes.History
+	history traffic.HandshakeHistory
 }
 
 // handshakeSuspects is sorted by ID, like the contact records with which it is joined.
@@ -46,8 +46,8 @@ type handshakeSuspects []handshakeSuspect
 // scanHandshakeSuspects finds the shard's suspects with one scan, because a look-up for each device would be slow.
 func (a *statusReader) scanHandshakeSuspects() (list handshakeSuspects, err error) {
 	err = a.state.Scan(a.shard, wire.ClassHandshakes, nil, nil, false, func(key, value []byte) bool {
-		history, _ := handshakes.Parse(value) // a malformed record counts as an empty history
-		if id, ok := endpointOfKey(key); ok && history.Count(handshakes.Activity{}).IsMostlyFull() {
+		history, _ := traffic.ParseHandshakeHistory(value) // a malformed record counts as an empty history
+		if id, ok := endpointOfKey(key); ok && history.Count(traffic.Activity{}).IsMostlyFull() {
 			list = append(list, handshakeSuspect{id, history})
 		}
 		return true

@@ -1,9 +1,4 @@
-// Package handshakes counts the DTLS and TLS handshakes in a device's recent wake-ups, and decides whether the device
-// makes full handshakes too often. The history changes only at a handshake. Wake-ups without a handshake are not
-// recorded when they happen, but are estimated later from the device's check-in pattern.
-//
-// The package is pure: it reads no clock and does not access the store.
-package handshakes
+package traffic
 
 import (
 	"cmp"
@@ -35,9 +30,9 @@ const (
 // wakeUp holds the numbers of handshakes in one wake-up.
 type wakeUp struct{ full, resumed uint8 }
 
-// History holds the handshakes of a device's recent wake-ups. The zero value is the history of a device that has made
+// HandshakeHistory holds the handshakes of a device's recent wake-ups. The zero value is the history of a device that has made
 // no handshake.
-type History struct {
+type HandshakeHistory struct {
 	began           time.Time          // the first handshake of wakeUps[0]
 	newestBegun     time.Time          // when the device began its newest handshake
 	wakeUps         [MaxWakeUps]wakeUp // newest first
@@ -46,8 +41,8 @@ type History struct {
 	proof           string // of the newest handshake; see Handshake.Proof
 }
 
-// Handshake describes a completed handshake.
-type Handshake struct {
+// CompletedHandshake describes a completed handshake.
+type CompletedHandshake struct {
 	At              time.Time // when it ended
 	Begun           time.Time // zero if that is not known
 	IsResumed       bool
@@ -63,7 +58,7 @@ type Activity struct {
 
 // Add records a handshake. The argument before is the device's activity before that handshake. Handshakes within
 // awakeTime of the first one belong to the same wake-up; pass 0 for a device that always listens.
-func (h *History) Add(handshake Handshake, before Activity, awakeTime time.Duration) {
+func (h *HandshakeHistory) Add(handshake CompletedHandshake, before Activity, awakeTime time.Duration) {
 	if awakeTime == 0 {
 		awakeTime = usualAwakeTime
 	}
@@ -83,21 +78,21 @@ func (h *History) Add(handshake Handshake, before Activity, awakeTime time.Durat
 
 // Proof returns the proof of the newest handshake, which may be empty. It tells which certificate a device uses even after
 // the device has closed its session.
-func (h *History) Proof() []byte { return []byte(h.proof) }
+func (h *HandshakeHistory) Proof() []byte { return []byte(h.proof) }
 
 // SetProof replaces the proof without counting a handshake, and reports whether the proof has changed.
-func (h *History) SetProof(proof []byte) (hasChanged bool) {
+func (h *HandshakeHistory) SetProof(proof []byte) (hasChanged bool) {
 	hasChanged = h.proof != string(proof)
 	h.proof = string(proof)
 	return hasChanged
 }
 
 // HasHandshakes reports whether a handshake has been recorded. A history without one may still hold a proof.
-func (h *History) HasHandshakes() bool { return h.length > 0 }
+func (h *HandshakeHistory) HasHandshakes() bool { return h.length > 0 }
 
 // FirstHandshake returns when the device's first handshake ended. From the device's second wake-up on, that is no longer
 // known, and the result is the zero time.
-func (h *History) FirstHandshake() time.Time {
+func (h *HandshakeHistory) FirstHandshake() time.Time {
 	if h.length != 1 {
 		return time.Time{}
 	}
@@ -105,10 +100,10 @@ func (h *History) FirstHandshake() time.Time {
 }
 
 // NewestBegun returns when the device began its newest handshake, or the zero time for an empty history.
-func (h *History) NewestBegun() time.Time { return h.newestBegun }
+func (h *HandshakeHistory) NewestBegun() time.Time { return h.newestBegun }
 
 // addWakeUps adds n wake-ups without a handshake, and forgets the oldest ones that no longer fit.
-func (h *History) addWakeUps(n int) {
+func (h *HandshakeHistory) addWakeUps(n int) {
 	n = min(n, MaxWakeUps)
 	copy(h.wakeUps[n:], h.wakeUps[:])
 	clear(h.wakeUps[:n])
@@ -116,7 +111,7 @@ func (h *History) addWakeUps(n int) {
 }
 
 // estimateWakeUps returns the number of wake-ups that have followed the newest recorded one, up to MaxWakeUps.
-func (h *History) estimateWakeUps(a Activity) int {
+func (h *HandshakeHistory) estimateWakeUps(a Activity) int {
 	if h.length == 0 || !a.LastContact.After(h.began) {
 		return 0
 	}
@@ -137,19 +132,19 @@ func (h *History) estimateWakeUps(a Activity) int {
 }
 
 // HasConnectionID reports whether the newest handshake has agreed on a DTLS Connection ID.
-func (h *History) HasConnectionID() bool { return h.hasConnectionID }
+func (h *HandshakeHistory) HasConnectionID() bool { return h.hasConnectionID }
 
-// Counts summarizes a device's recent wake-ups.
-type Counts struct {
+// HandshakeCounts summarizes a device's recent wake-ups.
+type HandshakeCounts struct {
 	WakeUps         int // at most MaxWakeUps, including the estimated ones
 	WakeUpsWithFull int // those that had at least one full handshake
 	Full, Resumed   int // the handshakes in all of these wake-ups
 }
 
 // Count summarizes the history together with the wake-ups that have followed it, which it estimates from a.
-func (h History) Count(a Activity) Counts {
+func (h HandshakeHistory) Count(a Activity) HandshakeCounts {
 	h.addWakeUps(h.estimateWakeUps(a))
-	c := Counts{WakeUps: int(h.length)}
+	c := HandshakeCounts{WakeUps: int(h.length)}
 	for _, w := range h.wakeUps[:h.length] {
 		c.Full += int(w.full)
 		c.Resumed += int(w.resumed)
@@ -162,6 +157,6 @@ func (h History) Count(a Activity) Counts {
 
 // IsMostlyFull reports whether more than half of the wake-ups, and at least MinEvidence of them, had a full handshake.
 // Further wake-ups without a handshake can only change the result from true to false.
-func (c Counts) IsMostlyFull() bool {
+func (c HandshakeCounts) IsMostlyFull() bool {
 	return c.WakeUpsWithFull >= MinEvidence && 2*c.WakeUpsWithFull > c.WakeUps
 }

@@ -1,4 +1,4 @@
-package handshakes
+package traffic
 
 import (
 	"encoding/binary"
@@ -19,7 +19,7 @@ const (
 )
 
 // Write adds the History to a batch, as the record of the endpoint with the given key. An empty history has no record.
-func (h *History) Write(b *wire.Batch, key []byte) {
+func (h *HandshakeHistory) Write(b *wire.Batch, key []byte) {
 	if h.isEmpty() {
 		b.Delete(wire.ClassHandshakes, key)
 		return
@@ -27,11 +27,11 @@ func (h *History) Write(b *wire.Batch, key []byte) {
 	b.Put(wire.ClassHandshakes, key, h.Append(nil))
 }
 
-func (h *History) isEmpty() bool { return !h.HasHandshakes() && h.proof == "" }
+func (h *HandshakeHistory) isEmpty() bool { return !h.HasHandshakes() && h.proof == "" }
 
 // Append appends the encoding of the History, a record of wire.ClassHandshakes, to dst (docs/formats/endpoint.md). The
 // history must contain a handshake or a proof.
-func (h *History) Append(dst []byte) []byte {
+func (h *HandshakeHistory) Append(dst []byte) []byte {
 	var flags byte
 	if h.hasConnectionID {
 		flags = flagConnectionID
@@ -55,14 +55,14 @@ func (h *History) Append(dst []byte) []byte {
 	return dst
 }
 
-// Parse decodes what Append wrote. With ErrRecord, it returns an empty History.
-func Parse(record []byte) (History, error) {
+// ParseHandshakeHistory decodes what Append wrote. With ErrRecord, it returns an empty History.
+func ParseHandshakeHistory(record []byte) (HandshakeHistory, error) {
 	f := wire.NewFields(record)
 	version := f.Byte()
 	flags := f.Byte()
 	began := int64(f.Uvarint())
 	newest := f.Varint()
-	h := History{length: f.Byte(), hasConnectionID: flags&flagConnectionID != 0}
+	h := HandshakeHistory{length: f.Byte(), hasConnectionID: flags&flagConnectionID != 0}
 	if h.HasHandshakes() {
 		h.began = time.UnixMilli(began)
 		h.newestBegun = time.UnixMilli(began + newest)
@@ -72,7 +72,7 @@ func Parse(record []byte) (History, error) {
 		h.proof = string(f.Bytes())
 	}
 	if f.Err() != nil || version != recordVersion || flags&^knownFlags != 0 || h.isEmpty() || h.length > MaxWakeUps {
-		return History{}, ErrRecord
+		return HandshakeHistory{}, ErrRecord
 	}
 	for i, b := range counts {
 		h.wakeUps[i] = wakeUp{full: b >> 4, resumed: b & maxPerWakeUp}
