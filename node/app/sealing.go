@@ -15,7 +15,6 @@ import (
 	"dormouse/node/ops/backup"
 	"dormouse/node/ops/sealkeys"
 	"dormouse/persistence/seal"
-	"dormouse/persistence/seal/keyfile"
 	"dormouse/persistence/store"
 )
 
@@ -229,7 +228,7 @@ func (a *App) keepSealFile() (damage string) {
 		err = os.Rename(name, filepath.Join(a.config.Data, kept))
 	}
 	if err == nil {
-		err = keyfile.Write(name, a.sealKeys.file, 0o600)
+		err = seal.WriteKeyFile(name, a.sealKeys.file, 0o600)
 	}
 	a.logger.Warn("the seal key file was deleted or damaged; writing it again because the backup cannot be restored without it", "file", name, "error", err)
 	if err != nil {
@@ -241,8 +240,8 @@ func (a *App) keepSealFile() (damage string) {
 // protectSealFile corrects permissions with which the next start would reject seal.key. It returns a description of the
 // fault, or "".
 func (a *App) protectSealFile(name string) (damage string) {
-	_, err := keyfile.Read(name)
-	if !errors.Is(err, keyfile.ErrExposed) {
+	_, err := seal.ReadKeyFile(name)
+	if !errors.Is(err, seal.ErrExposed) {
 		return ""
 	}
 	damage = "the file " + sealFile + " was accessible to other users"

@@ -11,4 +11,7 @@
 // It promises that a wrong key is told from damage (ErrKey, ErrSealed), and
 // that keys and plaintexts are in no error. It does not protect against who
 // can read the process's memory.
+//
+// The code in keyfile.go reads and writes the small files that hold keys and certificates. Writes are atomic
+// and survive a power failure. Reading fails if other users have access to the key file.
 package seal

@@ -6,15 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-
-	"dormouse/persistence/seal/keyfile"
 )
 
 // Load reads a ring from a key file. A file that others may read is refused
-// (see keyfile.Read).
+// (see seal.ReadKeyFile).
 func Load(name string) (*Ring, error) {
-	text, err := keyfile.Read(name)
-	if errors.Is(err, keyfile.ErrExposed) {
+	text, err := ReadKeyFile(name)
+	if errors.Is(err, ErrExposed) {
 		return nil, fmt.Errorf("%w: %w", ErrRing, err)
 	}
 	if err != nil {
@@ -37,7 +35,7 @@ func LoadOrGenerate(name string) (r *Ring, generated bool, err error) {
 	}
 	key := make([]byte, KeySize)
 	rand.Read(key) // never fails (crypto/rand)
-	if err := keyfile.Write(name, []byte(hex.EncodeToString(key)+"\n"), 0o600); err != nil {
+	if err := WriteKeyFile(name, []byte(hex.EncodeToString(key)+"\n"), 0o600); err != nil {
 		return nil, false, fmt.Errorf("seal: cannot write a new key file: %w", err)
 	}
 	r, err = Load(name)

@@ -10,7 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"dormouse/persistence/seal/keyfile"
+	"dormouse/persistence/seal"
 )
 
 // Names of the files.
@@ -63,7 +63,7 @@ func vacant(force bool, dir string, names ...string) error {
 // Each is whole and synced before it has its name.
 func writeAll(dir string, files ...file) error {
 	for _, f := range files {
-		if err := keyfile.Write(filepath.Join(dir, f.name), f.text, f.mode); err != nil {
+		if err := seal.WriteKeyFile(filepath.Join(dir, f.name), f.text, f.mode); err != nil {
 			return fmt.Errorf("certs: cannot write %s: %w", filepath.Join(dir, f.name), err)
 		}
 	}
@@ -72,8 +72,8 @@ func writeAll(dir string, files ...file) error {
 
 // readSecret reads a file that others may not.
 func readSecret(path string) ([]byte, error) {
-	text, err := keyfile.Read(path)
-	if errors.Is(err, keyfile.ErrExposed) {
+	text, err := seal.ReadKeyFile(path)
+	if errors.Is(err, seal.ErrExposed) {
 		return nil, fmt.Errorf("%w: %w", ErrFile, err)
 	}
 	if err != nil {

@@ -1,4 +1,4 @@
-package keyfile
+package seal
 
 import (
 	"io/fs"
@@ -20,13 +20,13 @@ func TestEveryNewNameIsSynced(t *testing.T) {
 		return sync(dir)
 	}
 	path := filepath.Join(t.TempDir(), "ca", "node-1", "node.key")
-	if err := Write(path, []byte("\ufeffkey"), 0o600); err != nil {
+	if err := WriteKeyFile(path, []byte("\ufeffkey"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if !slices.Equal(durable, []string{"ca", "node-1", "node.key"}) {
 		t.Errorf("synced: %q", durable)
 	}
-	if text, err := Read(path); string(text) != "key" || err != nil {
+	if text, err := ReadKeyFile(path); string(text) != "key" || err != nil {
 		t.Errorf("read %q, %v", text, err)
 	}
 }

@@ -1,6 +1,4 @@
-// Package keyfile reads and writes the small files that hold keys and certificates. Writes are atomic
-// and survive a power failure. Reading fails if other users have access to the key file.
-package keyfile
+package seal
 
 import (
 	"bytes"
@@ -16,8 +14,8 @@ import (
 // access.
 var ErrExposed = errors.New("is accessible to other users")
 
-// Read returns the text of a key file, without the byte-order mark that some editors add.
-func Read(path string) ([]byte, error) {
+// ReadKeyFile returns the text of a key file, without the byte-order mark that some editors add.
+func ReadKeyFile(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return nil, err
@@ -43,9 +41,9 @@ func exposed(mode fs.FileMode, owner, process int) bool {
 	return mode&0o077 != 0
 }
 
-// Write atomically replaces the file at path, and creates its directory if necessary. When Write
+// WriteKeyFile atomically replaces the file at path, and creates its directory if necessary. When Write
 // returns, both the content and the directory entry are on disk.
-func Write(path string, text []byte, mode fs.FileMode) error {
+func WriteKeyFile(path string, text []byte, mode fs.FileMode) error {
 	dir := filepath.Dir(path)
 	if err := makeDir(dir); err != nil {
 		return err
