@@ -8,8 +8,8 @@ import (
 	"dormouse/actors/alarmrule"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/configcheck"
 	"dormouse/node/service/alarmrules"
 )
 
@@ -138,7 +138,7 @@ func (a alarmRules) replace(w http.ResponseWriter, r *http.Request) (answer, err
 		return answer{}, err
 	}
 	filter, _ := members.Text("filter") // Replace rejects any other value
-	warnings := a.site.reviewSelector(r, configcheck.Rules, r.PathValue("alarmRule"), &filter)
+	warnings := a.site.reviewSelector(r, api.ConfigRules, r.PathValue("alarmRule"), &filter)
 	rule, err := service.Replace(r.Context(), callerOf(r), r.PathValue("alarmRule"), members)
 	if err == nil {
 		rule.Status.Warnings = append(rule.Status.Warnings, warnings...)

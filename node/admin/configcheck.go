@@ -10,7 +10,6 @@ import (
 	"dormouse/internal/util/msgcode"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/configcheck"
 	"dormouse/node/service/dataout/subscriptions"
 )
 
@@ -18,9 +17,9 @@ const configurationCheckExample = `{"kind":"rules","added":3}`
 
 // ConfigurationCheckRoutes returns the API route with which `dormouse diff` and `dormouse apply` check their changes.
 // The checker demands the permission to change the kind of item in question.
-func ConfigurationCheckRoutes(checker configcheck.Checker) RouteSet {
+func ConfigurationCheckRoutes(checker api.ConfigChecker) RouteSet {
 	check := func(w http.ResponseWriter, r *http.Request) (answer, error) {
-		var request configcheck.Request
+		var request api.ConfigRequest
 		if err := readStrictJSON(w, r, configurationCheckExample, &request); err != nil {
 			return answer{}, err
 		}
@@ -29,7 +28,7 @@ func ConfigurationCheckRoutes(checker configcheck.Checker) RouteSet {
 	}
 	return RouteSet{func(*site) []route {
 		return inArea("lwm2m", []route{{
-			id: "checkConfiguration", method: "POST", path: configcheck.Path,
+			id: "checkConfiguration", method: "POST", path: api.ConfigCheckPath,
 			serve: need(access.InventoryRead, check), scope: denied, quotaFree: true,
 			summary: "Check a change of the configuration without making it; requires the permissions for that change",
 			body:    configurationCheckSchema, example: configurationCheckExample, answer: configurationCheckResultSchema,
@@ -38,14 +37,14 @@ func ConfigurationCheckRoutes(checker configcheck.Checker) RouteSet {
 }
 
 var (
-	configurationCheckSchema = schemaOf[configcheck.Request]("ConfigurationCheck", notes{
+	configurationCheckSchema = schemaOf[api.ConfigRequest]("ConfigurationCheck", notes{
 		"added": "The number of new items for which the tenant must have room.",
 		"name":  "The name of the item that is to be saved or removed.",
 		"item": "The complete definition of a decoder, a subscription, a report or the post-operations. Omitted " +
 			"secrets keep their values, and other omitted fields get their defaults.",
 		"remove": "True to check the removal of the named item, or of any group.",
 	}).enum("kind", "groups decoders types mappings rules profiles device-defaults post-operations subscriptions reports retention")
-	configurationCheckResultSchema = schemaOf[configcheck.Result]("ConfigurationCheckResult", notes{
+	configurationCheckResultSchema = schemaOf[api.ConfigResult]("ConfigurationCheckResult", notes{
 		"item":          "The item as the API would show it after the change.",
 		"secretsDiffer": "True if the change would replace a stored secret with a different one.",
 		"dataLoss":      "Describes the data that the change would discard.",
@@ -53,11 +52,11 @@ var (
 	})
 )
 
-// CheckItemAs adapts a function that checks a decoded item to the field Save of a configcheck.Kind. The item is
+// CheckItemAs adapts a function that checks a decoded item to the field Save of a api.ConfigKind. The item is
 // decoded as in the route that stores it.
-func CheckItemAs[T any](check func(context.Context, *access.Principal, string, T) (configcheck.Result, error),
-) func(context.Context, *access.Principal, string, json.RawMessage) (configcheck.Result, error) {
-	return func(ctx context.Context, by *access.Principal, name string, text json.RawMessage) (none configcheck.Result, err error) {
+func CheckItemAs[T any](check func(context.Context, *access.Principal, string, T) (api.ConfigResult, error),
+) func(context.Context, *access.Principal, string, json.RawMessage) (api.ConfigResult, error) {
+	return func(ctx context.Context, by *access.Principal, name string, text json.RawMessage) (none api.ConfigResult, err error) {
 		var item T
 		if err := unmarshalStrict(text, &item); err != nil {
 			return none, rejectItem(err)

@@ -11,7 +11,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/configcheck"
 	"dormouse/node/service/coverage"
 )
 
@@ -27,7 +26,7 @@ func EffectRoutes(service coverage.API) RouteSet {
 		if err != nil {
 			return answer{}, err
 		}
-		var plan configcheck.Plan
+		var plan api.ConfigPlan
 		err = decodeStrictJSON(body, example, &plan)
 		if err != nil {
 			return answer{}, err
@@ -37,7 +36,7 @@ func EffectRoutes(service coverage.API) RouteSet {
 	}
 	return RouteSet{func(*site) []route {
 		return inArea("inventory", []route{{
-			id: "previewEffects", method: "POST", path: configcheck.EffectsPath,
+			id: "previewEffects", method: "POST", path: api.EffectsPath,
 			serve: need(access.InventoryRead, preview), scope: denied, quotaFree: true,
 			summary: "Show which devices alarm rules, reports and subscriptions would lose through planned changes, and which data would be deleted",
 			body:    plannedChangesSchema, example: example, answer: effectsSchema,
@@ -46,14 +45,14 @@ func EffectRoutes(service coverage.API) RouteSet {
 }
 
 var (
-	plannedChangesSchema = schemaOf[configcheck.Plan]("PlannedChanges", notes{
+	plannedChangesSchema = schemaOf[api.ConfigPlan]("PlannedChanges", notes{
 		"items.selector": "The filter of an alarm rule or a subscription, or the query of a report.",
 		"items.rule":     "A retention rule. It stands for all stored rules that select the same data.",
 		"groups":         "The groups to remove, and the groups to create, with any unused IDs.",
 		"links":          "The devices and groups that join or leave groups.",
 		"undo":           "The new device of a replacement that is to be undone.",
 	}).enum("items.kind", "rules reports subscriptions retention")
-	effectsSchema = schemaOf[configcheck.Effects]("Effects", notes{
+	effectsSchema = schemaOf[api.ConfigEffects]("Effects", notes{
 		"effects.lost":     "The number of devices that the item stops covering.",
 		"effects.dataLoss": "Describes the data that the change would delete.",
 		"effects.counts":   "The estimated number of measurements, events, alarms and operations that would expire.",
@@ -66,11 +65,11 @@ func (s *site) reviewSelector(r *http.Request, kind, name string, selector *stri
 	if selector == nil {
 		return nil
 	}
-	return s.reviewPlan(r, configcheck.Plan{Items: []configcheck.Item{{Kind: kind, Name: name, Selector: *selector}}, SkipsExclusions: true})
+	return s.reviewPlan(r, api.ConfigPlan{Items: []api.ConfigItem{{Kind: kind, Name: name, Selector: *selector}}, SkipsExclusions: true})
 }
 
 // reviewPlan returns the warnings about a change that is about to be made.
-func (s *site) reviewPlan(r *http.Request, plan configcheck.Plan) []string {
+func (s *site) reviewPlan(r *http.Request, plan api.ConfigPlan) []string {
 	if s.coverage == nil || !maySearch(r) {
 		return nil
 	}
@@ -110,7 +109,7 @@ func (s *site) removeAndWarn(w http.ResponseWriter, r *http.Request, id ids.Obje
 
 // regroupAndWarn calls change, which carries out a plan for groups, and adds a Warning header for each item that loses devices.
 // If data would be lost, the plan needs a confirmation.
-func (s *site) regroupAndWarn(w http.ResponseWriter, r *http.Request, plan configcheck.Plan, change func() error) error {
+func (s *site) regroupAndWarn(w http.ResponseWriter, r *http.Request, plan api.ConfigPlan, change func() error) error {
 	if s.coverage == nil {
 		return change()
 	}
@@ -119,7 +118,7 @@ func (s *site) regroupAndWarn(w http.ResponseWriter, r *http.Request, plan confi
 		return err
 	}
 	var warnings []string
-	if r.Header.Get(configcheck.PreviewedHeader) == "" && s.watchFor(r).MayLoseBy(plan) {
+	if r.Header.Get(api.PreviewedHeader) == "" && s.watchFor(r).MayLoseBy(plan) {
 		warnings = s.reviewPlan(r, plan)
 	}
 	err = change()
@@ -133,12 +132,12 @@ func (s *site) regroupAndWarn(w http.ResponseWriter, r *http.Request, plan confi
 }
 
 // linkPlan describes a change of an object's children.
-func linkPlan(parent ids.Object, relation platform.Relation, removes bool, children ...ids.Object) (plan configcheck.Plan) {
+func linkPlan(parent ids.Object, relation platform.Relation, removes bool, children ...ids.Object) (plan api.ConfigPlan) {
 	if relation != platform.ChildAssets {
 		return plan
 	}
 	for _, child := range children {
-		plan.Links = append(plan.Links, configcheck.Link{Group: parent, Member: child, Removed: removes})
+		plan.Links = append(plan.Links, api.ConfigLink{Group: parent, Member: child, Removed: removes})
 	}
 	return plan
 }

@@ -10,15 +10,14 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/api/apitest"
-	"dormouse/node/api/configcheck"
 	"dormouse/node/core/system"
 	"dormouse/node/service/coverage"
 )
 
 type noEffects struct{ coverage.API }
 
-func (noEffects) Preview(context.Context, *access.Principal, configcheck.Plan) (configcheck.Effects, error) {
-	return configcheck.Effects{Effects: []configcheck.Effect{}}, nil
+func (noEffects) Preview(context.Context, *access.Principal, api.ConfigPlan) (api.ConfigEffects, error) {
+	return api.ConfigEffects{Effects: []api.ConfigEffect{}}, nil
 }
 
 // statelessFeature describes routes whose service needs no records.
@@ -31,8 +30,8 @@ func statelessFeature(routes admin.RouteSet) feature {
 }
 
 func init() {
-	signed["POST "+configcheck.EffectsPath] = "it changes nothing"
-	openWhenFull = append(openWhenFull, "POST "+configcheck.EffectsPath)
+	signed["POST "+api.EffectsPath] = "it changes nothing"
+	openWhenFull = append(openWhenFull, "POST "+api.EffectsPath)
 	features["EffectRoutes"] = statelessFeature(admin.EffectRoutes(noEffects{}))
 }
 
@@ -46,8 +45,8 @@ func (unreadableObjects) Object(context.Context, ids.Object) (platform.ManagedOb
 // losingData finds that every plan loses data.
 type losingData struct{ coverage.API }
 
-func (losingData) Confirm(ctx context.Context, _ *access.Principal, _ configcheck.Plan) error {
-	return configcheck.Confirm(ctx, configcheck.Effect{DataLoss: "the readings of the group's devices expire"})
+func (losingData) Confirm(ctx context.Context, _ *access.Principal, _ api.ConfigPlan) error {
+	return api.ConfirmConfigEffects(ctx, api.ConfigEffect{DataLoss: "the readings of the group's devices expire"})
 }
 
 func TestAFailedReadDoesNotSkipTheConfirmationOfADeletion(t *testing.T) {

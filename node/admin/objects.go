@@ -8,7 +8,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/configcheck"
 )
 
 // objectRoutes keep the managed objects.
@@ -167,7 +166,7 @@ func (s *site) deleteObject(w http.ResponseWriter, r *http.Request, id ids.Objec
 	m, err := s.in(r).Object(r.Context(), id)
 	isUnreadable := err != nil && !errors.Is(err, api.ErrNotFound)
 	if isUnreadable || m.Has("c8y_IsDeviceGroup") { // an unreadable object may be a group, whose removal can expire data
-		return answer{}, s.regroupAndWarn(w, r, configcheck.Plan{Groups: []configcheck.GroupChange{{ID: id, Removed: true}}}, remove)
+		return answer{}, s.regroupAndWarn(w, r, api.ConfigPlan{Groups: []api.GroupChange{{ID: id, Removed: true}}}, remove)
 	}
 	return answer{}, s.removeAndWarn(w, r, id, remove)
 }

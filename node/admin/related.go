@@ -14,7 +14,6 @@ import (
 	"dormouse/internal/domain/filter"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/configcheck"
 )
 
 // relationRoutes are those of children, and of parents, which are read alone.
@@ -127,7 +126,7 @@ func (s *site) addAllOrNone(r *http.Request, parent ids.Object, relation platfor
 			if !isNew[added] {
 				continue
 			}
-			if failed := b.RemoveChild(api.WithConfirmed(ctx, configcheck.ExpireData), parent, relation, added); failed != nil && !errors.Is(failed, api.ErrNotFound) {
+			if failed := b.RemoveChild(api.WithConfirmed(ctx, api.ExpireData), parent, relation, added); failed != nil && !errors.Is(failed, api.ErrNotFound) {
 				return api.Refuse(api.ErrUnknown, "Only some of the child objects were added before an error occurred, and those additions could not all be "+
 					"undone. List the children of the managed object to see which were added.")
 			}

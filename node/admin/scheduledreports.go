@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/configcheck"
 	"dormouse/node/service/consumption"
 	"dormouse/node/service/dataout/mail/reports"
 )
@@ -98,7 +98,7 @@ func (h scheduledReportHandlers) create(w http.ResponseWriter, r *http.Request) 
 	if err := readStrictJSON(w, r, scheduledReportExample, &c); err != nil {
 		return answer{}, err
 	}
-	warnings := h.site.reviewSelector(r, configcheck.Reports, c.Name, c.Query)
+	warnings := h.site.reviewSelector(r, api.ConfigReports, c.Name, c.Query)
 	made, err := h.service.Create(r.Context(), callerOf(r), c)
 	if err == nil {
 		made.Warnings = append(warnings, h.site.warnOfExclusions(r, c.Filter())...)
@@ -119,7 +119,7 @@ func (h scheduledReportHandlers) update(w http.ResponseWriter, r *http.Request) 
 	if err := readStrictJSON(w, r, scheduledReportExample, &c); err != nil {
 		return answer{}, err
 	}
-	warnings := h.site.reviewSelector(r, configcheck.Reports, r.PathValue("report"), c.Query)
+	warnings := h.site.reviewSelector(r, api.ConfigReports, r.PathValue("report"), c.Query)
 	changed, err := h.service.Update(r.Context(), callerOf(r), r.PathValue("report"), c)
 	if err == nil {
 		changed.Warnings = append(warnings, h.site.warnOfExclusions(r, c.Filter())...)

@@ -9,7 +9,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/configcheck"
 	"dormouse/node/service/dataout/subscriptions"
 	"dormouse/node/service/dataout/target"
 )
@@ -140,7 +139,7 @@ func (h subscriptionHandlers) create(w http.ResponseWriter, r *http.Request) (an
 	if err := readSubscriptionJSON(w, r, &c); err != nil {
 		return answer{}, err
 	}
-	warnings := h.site.reviewSelector(r, configcheck.Subscriptions, c.Name, c.Filter)
+	warnings := h.site.reviewSelector(r, api.ConfigSubscriptions, c.Name, c.Filter)
 	made, err := h.service.Create(r.Context(), callerOf(r), c)
 	made.Warnings = warnings
 	a, err := jsonAnswer("", made, err)
@@ -159,7 +158,7 @@ func (h subscriptionHandlers) update(w http.ResponseWriter, r *http.Request) (an
 	if err := readSubscriptionJSON(w, r, &c); err != nil {
 		return answer{}, err
 	}
-	warnings := h.site.reviewSelector(r, configcheck.Subscriptions, subscriptionName(r), c.Filter)
+	warnings := h.site.reviewSelector(r, api.ConfigSubscriptions, subscriptionName(r), c.Filter)
 	s, err := h.service.Update(r.Context(), callerOf(r), subscriptionName(r), c)
 	s.Warnings = warnings
 	return jsonAnswer("", s, err)

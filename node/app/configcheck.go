@@ -17,7 +17,6 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/configcheck"
 	"dormouse/node/core/system"
 	"dormouse/node/service/alarmrules"
 	"dormouse/node/service/campaigns"
@@ -35,11 +34,11 @@ func (a *App) newConfigurationCheck(scheduled *reports.Service, bulk *campaigns.
 	mayOverwrite := func(ctx context.Context, by *access.Principal, _ int) error { // a tenant has one record, which may be empty
 		return roomFor("postOperations")(ctx, by, 0)
 	}
-	groupUses := func(ctx context.Context, by *access.Principal, _ string) (r configcheck.Result, err error) {
+	groupUses := func(ctx context.Context, by *access.Principal, _ string) (r api.ConfigResult, err error) {
 		r.InUse, err = a.findGroupUses(ctx, access.Stored(by.Tenant), bulk)
 		return r, err
 	}
-	kinds := map[string]configcheck.Kind{
+	kinds := map[string]api.ConfigKind{
 		"groups":          {Room: a.checkRoomForGroups, Remove: groupUses},
 		"decoders":        {Room: roomFor("decoder"), Save: admin.CheckItemAs(a.decoders.CheckSave), Remove: a.decoders.CheckRemoval},
 		"types":           {Room: roomFor("deviceProtocol"), Remove: a.checkTypeRemoval},
@@ -52,7 +51,7 @@ func (a *App) newConfigurationCheck(scheduled *reports.Service, bulk *campaigns.
 		"reports":         {Room: roomFor("report"), Save: admin.CheckItemAs(scheduled.CheckSave)},
 		"retention":       {Room: roomFor("retention rule")},
 	}
-	checker := configcheck.Checker{Kinds: kinds}
+	checker := api.ConfigChecker{Kinds: kinds}
 	return serviceEntry{Name: "check of configuration files", Routes: admin.ConfigurationCheckRoutes(checker)}
 }
 
@@ -61,7 +60,7 @@ func (a *App) newCoverage(rules *alarmrules.Service, scheduled *reports.Service)
 	a.coverage = &coverage.Service{
 		Fleet:      func(tenant string) coverage.Fleet { return a.fleet.In(access.Stored(tenant)) },
 		AlarmRules: func(tenant string) *alarmrule.Set { return a.env.AlarmRules(time.Now(), access.Stored(tenant)) },
-		Stores:     map[string]coverage.Store{configcheck.Rules: rules, configcheck.Reports: scheduled, configcheck.Subscriptions: a.subscriptions},
+		Stores:     map[string]coverage.Store{api.ConfigRules: rules, api.ConfigReports: scheduled, api.ConfigSubscriptions: a.subscriptions},
 		Data:       a.reported, Retention: a.retention,
 	}
 	return serviceEntry{Name: "effects of changes", Routes: admin.EffectRoutes(a.coverage)}
@@ -75,7 +74,7 @@ func (a *App) checkRoomForGroups(ctx context.Context, by *access.Principal, adde
 }
 
 // checkTypeRemoval tells whether another tenant has mappings or alarm rules for a definition that it inherits.
-func (a *App) checkTypeRemoval(_ context.Context, by *access.Principal, name string) (r configcheck.Result, err error) {
+func (a *App) checkTypeRemoval(_ context.Context, by *access.Principal, name string) (r api.ConfigResult, err error) {
 	if by.Tenant != access.Management {
 		return r, nil
 	}
@@ -90,7 +89,7 @@ func (a *App) checkTypeRemoval(_ context.Context, by *access.Principal, name str
 				return mapped.Mapping != nil && mapped.From.Origin == devicetype.Own
 			}
 			if slices.ContainsFunc(p.Object.Resources, hasOwnMapping) || a.env.AlarmRules(time.Now(), tenant).Reads(p.Object.ID) {
-				return configcheck.Result{InUse: map[string]string{name: "other tenants use it"}}, nil
+				return api.ConfigResult{InUse: map[string]string{name: "other tenants use it"}}, nil
 			}
 		}
 	}
@@ -132,7 +131,7 @@ func (a *App) findGroupUses(ctx context.Context, tenant string, bulk *campaigns.
 }
 
 // checkSave validates post-registration commands, and compares them with the stored ones, including their secrets.
-func (p postOperations) checkSave(_ context.Context, by *access.Principal, _ string, item struct{ Text string }) (r configcheck.Result, err error) {
+func (p postOperations) checkSave(_ context.Context, by *access.Principal, _ string, item struct{ Text string }) (r api.ConfigResult, err error) {
 	stored, registry, err := p.stored(by.Tenant)
 	if err != nil {
 		return r, err

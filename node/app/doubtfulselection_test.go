@@ -9,7 +9,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/api"
-	"dormouse/node/api/configcheck"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
 	"dormouse/node/service/alarmrules"
@@ -117,5 +116,5 @@ func TestPlanOfTheLargestTreeIsPreviewed(t *testing.T) {
 	for i := range 10_000 {
 		groups = append(groups, fmt.Sprintf(`{"id":"%d","name":"%0100d"}`, i+1, i))
 	}
-	d.wantAnswer(http.StatusOK, "POST", configcheck.EffectsPath, `{"groups":[`+strings.Join(groups, ",")+`]}`, "effects")
+	d.wantAnswer(http.StatusOK, "POST", api.EffectsPath, `{"groups":[`+strings.Join(groups, ",")+`]}`, "effects")
 }

@@ -18,7 +18,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/util/localpath"
-	"dormouse/node/api/configcheck"
+	"dormouse/node/api"
 	"dormouse/node/cli/cmdtree"
 	"dormouse/node/client"
 )
@@ -224,7 +224,7 @@ func (a *nodeAPI) RoundTrip(request *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, apiError{0, err}
 	}
-	for _, text := range configcheck.HeaderWarnings(response.Header) {
+	for _, text := range api.HeaderWarnings(response.Header) {
 		a.warnings.Print(printable(text))
 	}
 	return response, nil

@@ -7,7 +7,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/util/release"
-	"dormouse/node/api/expiry"
+	"dormouse/node/api"
 )
 
 // expiryFlag holds the text of --expires, which is nil if the flag was not given.
@@ -26,7 +26,7 @@ func (e *expiryFlag) fragments(inv *invocation, start time.Time) (platform.Fragm
 	if e.text == nil {
 		return nil, nil
 	}
-	at, err := expiry.Parse(*e.text, start, nil)
+	at, err := api.ParseExpiry(*e.text, start, nil)
 	if err != nil {
 		return nil, wrong("--expires: %v", err)
 	}

@@ -12,7 +12,6 @@ import (
 	"dormouse/codec/jsontext"
 	"dormouse/codec/platform"
 	"dormouse/node/api"
-	"dormouse/node/api/configcheck"
 )
 
 // replaceCommand holds the flags of the commands that replace a device.
@@ -121,7 +120,7 @@ func (c *replaceCommand) undo() error {
 	case was.ReplacedBy == nil:
 		return c.say("%s is not replaced, so nothing was changed.", name)
 	}
-	plan := configcheck.Plan{Undo: device.id}
+	plan := api.ConfigPlan{Undo: device.id}
 	if !c.isNew {
 		plan.Undo, _ = ids.ParseObject(was.ReplacedBy.ID) // 0 if the new device is gone
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/diff"
 
-	"dormouse/node/api/configcheck"
+	"dormouse/node/api"
 	"dormouse/node/client"
 )
 
@@ -61,7 +61,7 @@ func (p *Plan) Apply(out io.Writer, allowLoss bool) error {
 		return err
 	}
 	if allowLoss {
-		p.s.ctx = client.Confirm(p.s.ctx, configcheck.ExpireData, configcheck.DiscardPayloads)
+		p.s.ctx = client.Confirm(p.s.ctx, api.ExpireData, api.DiscardPayloads)
 	}
 	for done := 0; done < len(p.changes); {
 		step := nextStep(p.changes[done:])
@@ -123,7 +123,7 @@ func (p *Plan) checkAllowed(allowLoss bool) error {
 			continue
 		}
 		added, _, _ := count(changes)
-		if _, err := p.s.check(configcheck.Request{Kind: k.name, Added: added}); isFatal(err) {
+		if _, err := p.s.check(api.ConfigRequest{Kind: k.name, Added: added}); isFatal(err) {
 			return err
 		} else if err != nil {
 			p.s.problems = append(p.s.problems, fmt.Sprintf("%s: %v", p.s.pathOf(k.name), err))

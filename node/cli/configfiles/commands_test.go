@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"dormouse/internal/testkit/suite"
-	"dormouse/node/api/configcheck"
+	"dormouse/node/api"
 	"dormouse/node/cli"
 	"dormouse/node/client"
 	"dormouse/node/service/devicetypes"
@@ -200,7 +200,7 @@ func TestApplyCompletesAfterInterruptions(t *testing.T) {
 	u.check(err)
 	proxy := httputil.NewSingleHostReverseProxy(address)
 	proxy.ModifyResponse = func(r *http.Response) error {
-		if r.Request.Method != http.MethodGet && r.Request.URL.Path != configcheck.Path && r.Request.URL.Path != configcheck.EffectsPath {
+		if r.Request.Method != http.MethodGet && r.Request.URL.Path != api.ConfigCheckPath && r.Request.URL.Path != api.EffectsPath {
 			r.StatusCode = http.StatusBadGateway
 		}
 		return nil
@@ -260,7 +260,7 @@ func TestTenantsAndPermissions(t *testing.T) {
 	reader.run(1, "apply DIR", "inventory:write", "nothing was changed")
 	reader.run(1, "export DIR/new", "cannot read the server's")
 	for _, kind := range []string{"decoders", "subscriptions", "post-operations"} {
-		if _, err := reader.request("POST", configcheck.Path, `{"kind":"`+kind+`","name":"a","item":{}}`); client.StatusCode(err) != http.StatusForbidden {
+		if _, err := reader.request("POST", api.ConfigCheckPath, `{"kind":"`+kind+`","name":"a","item":{}}`); client.StatusCode(err) != http.StatusForbidden {
 			t.Errorf("a reader's check of %s: %v", kind, err)
 		}
 	}

@@ -8,18 +8,18 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/jsontext"
-	"dormouse/node/api/configcheck"
+	"dormouse/node/api"
 )
 
 // reviewEffects asks the server what the changes do to the devices of stored items. It passes on the warnings, and marks
 // the changes that delete data.
 func (s *session) reviewEffects(changes []*change) error {
-	var plan configcheck.Plan
+	var plan api.ConfigPlan
 	affected := map[[2]string]*item{} // by the kind and the name of an effect
 	for _, c := range changes {
 		it := c.item()
 		name := it.name
-		if it.kind.name == configcheck.Groups {
+		if it.kind.name == api.ConfigGroups {
 			name = s.groups.addToPlan(&plan, c).String()
 		} else if it.kind.selector != "" {
 			planned, err := s.plannedItem(c)
@@ -33,8 +33,8 @@ func (s *session) reviewEffects(changes []*change) error {
 	if len(plan.Items)+len(plan.Groups)+len(plan.Links) == 0 {
 		return nil
 	}
-	var result configcheck.Effects
-	err := s.explain(s.Client.Do(s.ctx, http.MethodPost, configcheck.EffectsPath, plan, &result))
+	var result api.ConfigEffects
+	err := s.explain(s.Client.Do(s.ctx, http.MethodPost, api.EffectsPath, plan, &result))
 	if statusOf(err) == http.StatusForbidden {
 		s.assumeWorst(changes)
 		return nil
@@ -53,18 +53,18 @@ func (s *session) reviewEffects(changes []*change) error {
 func (s *session) assumeWorst(changes []*change) {
 	s.warn("The effects on rules and reports were not checked, because the node runs a release before 0.6.0, or you may not make these changes.")
 	for _, c := range changes {
-		if kind := c.item().kind.name; kind == configcheck.Retention || kind == configcheck.Groups && c.wanted == nil {
+		if kind := c.item().kind.name; kind == api.ConfigRetention || kind == api.ConfigGroups && c.wanted == nil {
 			c.item().loss = "the server has not confirmed that no data is deleted"
 		}
 	}
 }
 
-func (s *session) plannedItem(c *change) (configcheck.Item, error) {
+func (s *session) plannedItem(c *change) (api.ConfigItem, error) {
 	it := c.item()
-	planned := configcheck.Item{Kind: it.kind.name, Name: it.name, Removed: c.wanted == nil}
+	planned := api.ConfigItem{Kind: it.kind.name, Name: it.name, Removed: c.wanted == nil}
 	body := toObject(it.body)
 	_, err := s.translate(it.kind, body, toIDs)
-	if it.kind.name == configcheck.Retention {
+	if it.kind.name == api.ConfigRetention {
 		planned.Rule = new(parseRetention(body))
 	} else {
 		planned.Selector = textOf(body[it.kind.selector])
@@ -73,16 +73,16 @@ func (s *session) plannedItem(c *change) (configcheck.Item, error) {
 }
 
 // addToPlan describes the change of a place, and returns the ID of its group.
-func (x *groupIndex) addToPlan(plan *configcheck.Plan, c *change) ids.Object {
+func (x *groupIndex) addToPlan(plan *api.ConfigPlan, c *change) ids.Object {
 	at := x.placeOf(c.item())
 	id := x.places[at]
 	isRemoved := c.wanted == nil
 	staysElsewhere := slices.ContainsFunc(x.tree[id].Parents, func(parent ids.Object) bool { return !x.pruned[place{parent, at.name}] })
 	if !isRemoved || !staysElsewhere {
-		plan.Groups = append(plan.Groups, configcheck.GroupChange{ID: id, Name: at.name, Removed: isRemoved})
+		plan.Groups = append(plan.Groups, api.GroupChange{ID: id, Name: at.name, Removed: isRemoved})
 	}
 	if at.parent != 0 {
-		plan.Links = append(plan.Links, configcheck.Link{Group: at.parent, Member: id, Removed: isRemoved})
+		plan.Links = append(plan.Links, api.ConfigLink{Group: at.parent, Member: id, Removed: isRemoved})
 	}
 	return id
 }
@@ -97,12 +97,12 @@ func (s *session) warn(warning string) {
 
 // save sends the request of an item, and passes on the warnings in the response.
 func (s *session) save(method, path string, it *item) error {
-	if it.kind.name == configcheck.Rules {
+	if it.kind.name == api.ConfigRules {
 		path += "?withCounts=false" // in a large fleet, each rule would take seconds
 	}
 	var response json.RawMessage
 	err := s.explain(s.Client.Do(s.ctx, method, path, it.request, &response))
-	for _, warning := range configcheck.WarningsIn(response) {
+	for _, warning := range api.WarningsIn(response) {
 		if !s.warned[warning] {
 			s.warn(it.redact(fmt.Sprintf("The %s: %s", it, warning)))
 		}

@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
-	"dormouse/node/api/configcheck"
+	"dormouse/node/api"
 	"dormouse/node/client"
 	"dormouse/node/view/groupedit"
 )
@@ -69,7 +69,7 @@ var (
 
 // findGroupUses returns, by group ID, what will still refer to a group after the plan has been applied.
 func (s *session) findGroupUses() (map[string]string, error) {
-	result, checkErr := s.check(configcheck.Request{Kind: "groups", Remove: true})
+	result, checkErr := s.check(api.ConfigRequest{Kind: "groups", Remove: true})
 	dynamic, err := s.list(platform.ObjectsPath, platform.ManagedObjects, url.Values{"fragmentType": {"c8y_DeviceQueryString"}})
 	uses := map[string]string{}
 	maps.Copy(uses, result.InUse)

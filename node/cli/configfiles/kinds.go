@@ -20,7 +20,7 @@ import (
 
 // kind describes one kind of item. Its lists of fields are separated by spaces. Each function may be nil.
 type kind struct {
-	name   string // of the folder or the single file, and of the kind in a configcheck.Request
+	name   string // of the folder or the single file, and of the kind in a api.ConfigRequest
 	noun   string // for messages
 	single bool   // a tenant has at most one item, whose file is at the top of the folder
 	basic  bool   // other kinds refer to the items, so every user of the commands must be able to read them

@@ -10,7 +10,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
-	"dormouse/node/api/configcheck"
+	"dormouse/node/api"
 )
 
 // retentionSelectors lists the fields that narrow a retention rule.
@@ -58,7 +58,7 @@ func orderRetention(changes []*change) {
 	var places []int
 	var sorted []*change
 	for i, c := range changes {
-		if c.item().kind.name == configcheck.Retention {
+		if c.item().kind.name == api.ConfigRetention {
 			places = append(places, i)
 			sorted = append(sorted, c)
 		}

@@ -12,7 +12,7 @@ import (
 
 	"dormouse/codec/model"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/node/api/configcheck"
+	"dormouse/node/api"
 	"dormouse/node/client"
 )
 
@@ -149,14 +149,14 @@ func (k *kind) canonical(body object) (object, error) {
 }
 
 // check asks the server what a change would do.
-func (s *session) check(r configcheck.Request) (result configcheck.Result, err error) {
-	err = s.explain(s.Client.Do(s.ctx, http.MethodPost, configcheck.Path, r, &result))
+func (s *session) check(r api.ConfigRequest) (result api.ConfigResult, err error) {
+	err = s.explain(s.Client.Do(s.ctx, http.MethodPost, api.ConfigCheckPath, r, &result))
 	return result, err
 }
 
 // checkSave lets the server validate an item's request, and takes the canonical body from the result.
 func (s *session) checkSave(it *item) error {
-	result, err := s.check(configcheck.Request{Kind: it.kind.name, Name: it.name, Item: encode(it.request)})
+	result, err := s.check(api.ConfigRequest{Kind: it.kind.name, Name: it.name, Item: encode(it.request)})
 	it.secretsDiffer = result.SecretsDiffer
 	it.loss = result.DataLoss
 	if result.Item != nil {
@@ -166,7 +166,7 @@ func (s *session) checkSave(it *item) error {
 }
 
 func (s *session) checkRemoval(stored *item) (string, error) {
-	result, err := s.check(configcheck.Request{Kind: stored.kind.name, Name: stored.name, Remove: true})
+	result, err := s.check(api.ConfigRequest{Kind: stored.kind.name, Name: stored.name, Remove: true})
 	stored.loss = result.DataLoss
 	return result.InUse[stored.name], err
 }

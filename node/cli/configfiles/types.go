@@ -15,7 +15,6 @@ import (
 	"dormouse/codec/model"
 	"dormouse/internal/domain/devicetype"
 	"dormouse/node/api"
-	"dormouse/node/api/configcheck"
 )
 
 // fromRegistry is the value of the field "definition" that selects an object of the built-in OMA registry.
@@ -223,7 +222,7 @@ func reviewTypes(s *session, changes []*change) error {
 		}
 	}
 	reviewRulesOf(s, redefined)
-	_, err := s.check(configcheck.Request{Kind: "mappings", Added: max(added, 0)})
+	_, err := s.check(api.ConfigRequest{Kind: "mappings", Added: max(added, 0)})
 	if statusOf(err) == http.StatusForbidden { // the user may still compare, and Apply checks the permission again
 		return nil
 	}

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 
+	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/configcheck"
 	"dormouse/node/core/system"
 )
 
@@ -55,7 +55,7 @@ func (s *Service) Selectors(by *access.Principal) (map[string]string, error) {
 func (s *Service) ReplaceSelector(ctx context.Context, by *access.Principal, name, old, filter string) error {
 	stored, found, err := ruleKind.Get(s.Group, by.Tenant, name)
 	if err != nil || !found || stored.Record.Rule.Filter != old {
-		return cmp.Or(err, configcheck.ErrStale)
+		return cmp.Or(err, api.ErrStaleConfig)
 	}
 	return s.setFilter(ctx, by, stored, filter)
 }

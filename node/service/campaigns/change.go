@@ -9,7 +9,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
-	"dormouse/node/api/expiry"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/campaigns/jobs"
 	"dormouse/node/service/campaigns/rollout"
@@ -105,11 +104,11 @@ func (s *Service) checkExpiry(prototype []byte, start time.Time) error {
 	if err != nil {
 		return err
 	}
-	err = expiry.CheckSupported(&n)
+	err = api.CheckSupported(&n)
 	if err != nil {
 		return err
 	}
-	return expiry.CheckAhead(&n, s.store.Env.ScheduleTime(time.Now()), start)
+	return api.CheckExpiryAhead(&n, s.store.Env.ScheduleTime(time.Now()), start)
 }
 
 // isRepetition reports whether a job has been created with an idempotency key. Its request is valid even after the expiry.

@@ -8,19 +8,18 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/configcheck"
 )
 
 // Confirm returns an error if a plan would delete data, and the sender of the request has not confirmed that.
-func (s *Service) Confirm(ctx context.Context, by *access.Principal, plan configcheck.Plan) error {
-	if api.IsConfirmed(ctx, configcheck.ExpireData) {
+func (s *Service) Confirm(ctx context.Context, by *access.Principal, plan api.ConfigPlan) error {
+	if api.IsConfirmed(ctx, api.ExpireData) {
 		return nil
 	}
 	effects, err := s.reviewData(ctx, by.Tenant, plan)
 	if err != nil {
 		return err
 	}
-	return configcheck.Confirm(ctx, effects...)
+	return api.ConfirmConfigEffects(ctx, effects...)
 }
 
 // confirmMove is like Confirm for the move of devices to another tenant.
@@ -34,12 +33,12 @@ func (s *Service) confirmMove(ctx context.Context, from, to string, devices []id
 	if err != nil {
 		return err
 	}
-	return api.RequireConfirmation(ctx, append(configcheck.Expiring(loss), configcheck.Discarding(undecoded, "the device")...)...)
+	return api.RequireConfirmation(ctx, append(api.Expiring(loss), api.Discarding(undecoded, "the device")...)...)
 }
 
 // reviewData returns what a plan does to retention, and finds the removed groups that have a history of their own, which
 // is deleted with them.
-func (s *Service) reviewData(ctx context.Context, tenant string, plan configcheck.Plan) ([]configcheck.Effect, error) {
+func (s *Service) reviewData(ctx context.Context, tenant string, plan api.ConfigPlan) ([]api.ConfigEffect, error) {
 	effects, err := s.Retention.Review(ctx, tenant, plan)
 	if err != nil {
 		return nil, err
@@ -57,7 +56,7 @@ func (s *Service) reviewData(ctx context.Context, tenant string, plan configchec
 		}
 		if hasLoss {
 			loss := "the measurements, events and alarms of the group " + name + " itself are deleted"
-			effects = append(effects, configcheck.Effect{Kind: configcheck.Groups, Name: g.ID.String(), DataLoss: loss})
+			effects = append(effects, api.ConfigEffect{Kind: api.ConfigGroups, Name: g.ID.String(), DataLoss: loss})
 		}
 	}
 	return effects, nil

@@ -10,7 +10,6 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/configcheck"
 	"dormouse/node/service/coverage/exclusions"
 	"dormouse/node/service/groups/groupnames"
 )
@@ -24,33 +23,33 @@ const (
 // preview holds the state of one call of Preview.
 type preview struct {
 	counter
-	plan  configcheck.Plan
+	plan  api.ConfigPlan
 	after groupnames.Tree
 	moved []ids.Object // the groups that get other parents, or are removed
 }
 
 // Preview returns what a plan would do. It changes nothing.
-func (s *Service) Preview(ctx context.Context, by *access.Principal, plan configcheck.Plan) (configcheck.Effects, error) {
+func (s *Service) Preview(ctx context.Context, by *access.Principal, plan api.ConfigPlan) (api.ConfigEffects, error) {
 	if err := checkPlan(by, plan); err != nil {
-		return configcheck.Effects{}, err
+		return api.ConfigEffects{}, err
 	}
 	r, err := s.newReview(ctx, by)
 	if err != nil {
-		return configcheck.Effects{}, err
+		return api.ConfigEffects{}, err
 	}
 	p := &preview{counter: counter{review: r}, plan: plan}
 	p.planGroups()
 	for _, step := range []func() error{p.reviewStored, p.reviewSaved, p.reviewMembers, p.reviewData, p.reviewUndo} {
 		err := step()
 		if err != nil {
-			return configcheck.Effects{}, err
+			return api.ConfigEffects{}, err
 		}
 	}
-	return configcheck.Effects{Effects: r.effects}, nil
+	return api.ConfigEffects{Effects: r.effects}, nil
 }
 
 // checkPlan validates a plan, and demands the permissions for its changes.
-func checkPlan(by *access.Principal, plan configcheck.Plan) error {
+func checkPlan(by *access.Principal, plan api.ConfigPlan) error {
 	if max(len(plan.Items), len(plan.Groups), len(plan.Links)) > maxChanges {
 		return api.Refuse(api.ErrTooLarge, "A plan can have at most %d changes of each kind.", maxChanges)
 	}
@@ -60,10 +59,10 @@ func checkPlan(by *access.Principal, plan configcheck.Plan) error {
 	}
 	for _, it := range plan.Items {
 		kind, isKnown := kinds[it.Kind]
-		if !isKnown || (it.Kind == configcheck.Retention) != (it.Rule != nil) {
+		if !isKnown || (it.Kind == api.ConfigRetention) != (it.Rule != nil) {
 			return api.RefuseField(api.ErrUnprocessable, "items", "the kind must be rules, reports, subscriptions or retention, and only the last has a rule.")
 		}
-		if it.Kind != configcheck.Rules && it.Kind != configcheck.Retention { // everybody can read those two
+		if it.Kind != api.ConfigRules && it.Kind != api.ConfigRetention { // everybody can read those two
 			needs |= kind.needs
 		}
 	}
@@ -93,7 +92,7 @@ func (p *preview) planGroups() {
 	}
 }
 
-func relink(parents []ids.Object, l configcheck.Link) []ids.Object {
+func relink(parents []ids.Object, l api.ConfigLink) []ids.Object {
 	parents = slices.DeleteFunc(slices.Clone(parents), func(id ids.Object) bool { return id == l.Group })
 	if l.Removed {
 		return parents
@@ -102,7 +101,7 @@ func relink(parents []ids.Object, l configcheck.Link) []ids.Object {
 }
 
 // planned returns a stored item as it will be after the plan.
-func (p *preview) planned(stored configcheck.Item) configcheck.Item {
+func (p *preview) planned(stored api.ConfigItem) api.ConfigItem {
 	for _, it := range p.plan.Items {
 		if it.Kind == stored.Kind && it.Name == stored.Name {
 			return it
@@ -129,7 +128,7 @@ func (p *preview) reviewStored() error {
 			p.warn(stored, 0, " may lose devices, but they could not be counted.")
 		case err != nil:
 			return err
-		case lost > 0 && stored.Kind == configcheck.Rules:
+		case lost > 0 && stored.Kind == api.ConfigRules:
 			p.warn(stored, lost, " loses %d of its %s, and their open alarms of this rule are cleared.", lost, countOf(had, "device"))
 		case lost > 0:
 			p.warn(stored, lost, " loses %d of its %s.", lost, countOf(had, "device"))
@@ -158,7 +157,7 @@ func (p *preview) reviewSaved() error {
 	return nil
 }
 
-func (p *preview) reviewSelector(it configcheck.Item, s selection) error {
+func (p *preview) reviewSelector(it api.ConfigItem, s selection) error {
 	ctx, cancel := context.WithTimeout(p.ctx, countTries*countPause)
 	defer cancel()
 	if !p.plan.SkipsExclusions {
@@ -182,7 +181,7 @@ func (p *preview) reviewSelector(it configcheck.Item, s selection) error {
 }
 
 // reviewNames warns about each entry in a list of names that matches no device.
-func (p *preview) reviewNames(it configcheck.Item, s selection) error {
+func (p *preview) reviewNames(it api.ConfigItem, s selection) error {
 	for _, term := range s.terms {
 		if !isNameTerm(term) || len(term.Values) == 1 {
 			continue
@@ -203,7 +202,7 @@ func (p *preview) reviewNames(it configcheck.Item, s selection) error {
 }
 
 // reviewSuccessors warns if an item names a replaced device, but does not cover the device that has taken its place.
-func (p *preview) reviewSuccessors(it configcheck.Item, s selection) error {
+func (p *preview) reviewSuccessors(it api.ConfigItem, s selection) error {
 	candidates, err := p.mayName(s)
 	if err != nil {
 		return err

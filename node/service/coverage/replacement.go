@@ -12,7 +12,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/configcheck"
 	"dormouse/node/service/retention"
 )
 
@@ -48,7 +47,7 @@ func (s *Service) Follow(ctx context.Context, by *access.Principal, old, success
 		}
 	}
 	x.compareThresholds()
-	warnings = configcheck.Effects{Effects: r.effects}.Warnings()
+	warnings = api.ConfigEffects{Effects: r.effects}.Warnings()
 	if installed.Successor != 0 && len(x.followed) > 0 {
 		warnings = append(warnings, installed.Endpoint+" has itself been replaced. Repeat that replacement too.")
 	}
@@ -64,14 +63,14 @@ func (r *review) describeSuccessor(id ids.Object) (spare, installed Device, err 
 	return spare, installed, err
 }
 
-func (x *succession) follow(it configcheck.Item, spare *Device) {
+func (x *succession) follow(it api.ConfigItem, spare *Device) {
 	s := selectionOf(it, x.tree)
 	coversOld := s.covers(&x.old)
 	if coversOld && s.skipsReplaced {
 		x.warn(it, 1, " selects devices by their state, so it now leaves out %s, also for the time before the exchange.", x.old.Endpoint)
 	}
 	if s.treatsAlike(&x.old, &x.successor) {
-		if it.Kind == configcheck.Subscriptions && mentions(it.Selector, x.old.ID, x.old.Endpoint) && !mentions(it.Selector, x.successor.ID, x.successor.Endpoint) {
+		if it.Kind == api.ConfigSubscriptions && mentions(it.Selector, x.old.ID, x.old.Endpoint) && !mentions(it.Selector, x.successor.ID, x.successor.Endpoint) {
 			x.warn(it, 0, " mentions %s in its filter, but not %s.", x.old.Endpoint, x.successor.Endpoint)
 		}
 		if !coversOld && s.covers(spare) {
@@ -98,7 +97,7 @@ func (x *succession) follow(it configcheck.Item, spare *Device) {
 }
 
 // extend adds the new device to an item. If that is not possible, it returns a sentence with the reason.
-func (x *succession) extend(it configcheck.Item, s selection) (obstacle string) {
+func (x *succession) extend(it api.ConfigItem, s selection) (obstacle string) {
 	next := withSuccessor(it, &x.old, &x.successor)
 	extended := selectionOf(next, x.tree)
 	switch {
@@ -119,7 +118,7 @@ func (x *succession) extend(it configcheck.Item, s selection) (obstacle string) 
 	})
 }
 
-func (x *succession) change(it configcheck.Item, save func() error) (obstacle string) {
+func (x *succession) change(it api.ConfigItem, save func() error) (obstacle string) {
 	if !x.by.Permissions.Has(kinds[it.Kind].needs) {
 		return "You may not change it. An administrator can do so by repeating the replacement."
 	}
@@ -133,19 +132,19 @@ func (x *succession) change(it configcheck.Item, save func() error) (obstacle st
 
 // hasRuleFor reports whether one of the items keeps the same data as a retention rule for at least as long, but for
 // another source.
-func hasRuleFor(items []configcheck.Item, it configcheck.Item, source ids.Object) bool {
+func hasRuleFor(items []api.ConfigItem, it api.ConfigItem, source ids.Object) bool {
 	if it.Rule == nil {
 		return false
 	}
 	wanted := *it.Rule
 	wanted.Source = source.String()
-	i := slices.IndexFunc(items, func(other configcheck.Item) bool {
+	i := slices.IndexFunc(items, func(other api.ConfigItem) bool {
 		return other.Rule != nil && retention.SelectSameData(other.Rule, &wanted)
 	})
 	return i >= 0 && !items[i].Removed && items[i].Rule.MaximumAge >= wanted.MaximumAge
 }
 
-func (x *succession) followRetention(it configcheck.Item) {
+func (x *succession) followRetention(it api.ConfigItem) {
 	if selectionOf(it, nil).source != x.old.ID || hasRuleFor(x.stored, it, x.successor.ID) {
 		return
 	}
@@ -169,14 +168,14 @@ func (x *succession) followRetention(it configcheck.Item) {
 	}
 	x.followed = append(x.followed, fmt.Sprintf("%s was copied for %s.", subject(it), x.successor.Endpoint))
 	if rule.Warning != "" {
-		x.warn(configcheck.Item{Kind: it.Kind, Name: rule.ID}, 0, ": %s", rule.Warning)
+		x.warn(api.ConfigItem{Kind: it.Kind, Name: rule.ID}, 0, ": %s", rule.Warning)
 	}
 }
 
 // compareThresholds warns about the thresholds that the two devices set differently for an alarm rule.
 func (x *succession) compareThresholds() {
 	for _, rule := range x.AlarmRules(x.by.Tenant).Rules() {
-		it := configcheck.Item{Kind: configcheck.Rules, Name: rule.Name, Selector: rule.Filter}
+		it := api.ConfigItem{Kind: api.ConfigRules, Name: rule.Name, Selector: rule.Filter}
 		for _, field := range rule.ThresholdFields() {
 			was := cmp.Or(string(alarmrule.FieldAt(x.old.Fragments, field)), "not set")
 			is := cmp.Or(string(alarmrule.FieldAt(x.successor.Fragments, field)), "not set")
@@ -222,7 +221,7 @@ func (p *preview) reviewDialReadings(successor *Device) error {
 		for _, m := range list.Items {
 			text := fmt.Sprintf("The reading at the time of the exchange stays, and counts towards consumption. If its time or its device "+
 				"is wrong, delete the measurement %s.", m.ID)
-			p.effects = append(p.effects, configcheck.Effect{Kind: configcheck.Measurements, Name: m.ID, Warning: text})
+			p.effects = append(p.effects, api.ConfigEffect{Kind: api.ConfigMeasurements, Name: m.ID, Warning: text})
 		}
 	}
 	return nil

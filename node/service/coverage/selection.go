@@ -15,7 +15,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/checkin"
 	"dormouse/internal/domain/search"
-	"dormouse/node/api/configcheck"
+	"dormouse/node/api"
 	"dormouse/node/service/dataout/feed"
 	"dormouse/node/service/dataout/mail/reports"
 	"dormouse/node/service/groups/groupnames"
@@ -40,43 +40,43 @@ var statusKeys = []search.Key{
 }
 
 // searchFilter returns the part of an item's selector that is a search filter.
-func searchFilter(it configcheck.Item) string {
+func searchFilter(it api.ConfigItem) string {
 	switch it.Kind {
-	case configcheck.Rules:
+	case api.ConfigRules:
 		return it.Selector
-	case configcheck.Reports:
+	case api.ConfigReports:
 		return reports.FilterOf(it.Selector)
 	}
 	return ""
 }
 
 // withSearchFilter returns the item after rewriting its search filter.
-func withSearchFilter(it configcheck.Item, rewrite func(string) string) configcheck.Item {
+func withSearchFilter(it api.ConfigItem, rewrite func(string) string) api.ConfigItem {
 	switch it.Kind {
-	case configcheck.Rules:
+	case api.ConfigRules:
 		it.Selector = rewrite(it.Selector)
-	case configcheck.Reports:
+	case api.ConfigReports:
 		it.Selector = reports.RewriteQuery(it.Selector, rewrite)
 	}
 	return it
 }
 
 // selectionOf ignores the invalid parts of a selector, which the item's own service rejects.
-func selectionOf(it configcheck.Item, tree groupnames.Tree) selection {
+func selectionOf(it api.ConfigItem, tree groupnames.Tree) selection {
 	s := selection{groups: search.Groups{}}
 	var parsed search.Search
 	if text := searchFilter(it); text != platform.AllDevices {
 		parsed, _ = search.Parse(text)
 	}
 	switch it.Kind {
-	case configcheck.Retention:
+	case api.ConfigRetention:
 		s.source, _ = ids.ParseObject(it.Rule.Source)
-	case configcheck.Subscriptions:
+	case api.ConfigSubscriptions:
 		if deviceField.MatchString(it.Selector) {
 			s.condition = it.Selector
 			s.filter, _ = feed.ParseFilter(it.Selector)
 		}
-	case configcheck.Reports:
+	case api.ConfigReports:
 		query, _ := url.ParseQuery(it.Selector)
 		s.source, _ = ids.ParseObject(strings.TrimSpace(query.Get("source")))
 		group, err := ids.ParseObject(strings.TrimSpace(cmp.Or(query.Get("group"), query.Get("parent"))))
@@ -146,8 +146,8 @@ var comparison = regexp.MustCompile(`(^|[\s\pZ(=])(deviceId|source\.id|source\.n
 	`(\d+[lL]?\b|'(?:[^']|'')*')|'(?:[^'\\]|\\.)*'`)
 
 // withSuccessor returns an item that names the new device wherever it names the old one.
-func withSuccessor(it configcheck.Item, old, successor *Device) configcheck.Item {
-	if it.Kind == configcheck.Subscriptions {
+func withSuccessor(it api.ConfigItem, old, successor *Device) api.ConfigItem {
+	if it.Kind == api.ConfigSubscriptions {
 		it.Selector = comparison.ReplaceAllStringFunc(it.Selector, func(match string) string { return extendComparison(match, old, successor) })
 	}
 	return withSearchFilter(it, func(text string) string {
@@ -178,7 +178,7 @@ func extendComparison(match string, old, successor *Device) string {
 	if field == "" || strings.Contains(value, "*") {
 		return match
 	}
-	equal := selectionOf(configcheck.Item{Kind: configcheck.Subscriptions, Selector: field + " eq " + value}, nil)
+	equal := selectionOf(api.ConfigItem{Kind: api.ConfigSubscriptions, Selector: field + " eq " + value}, nil)
 	if !equal.covers(old) || equal.covers(successor) {
 		return match
 	}
@@ -190,7 +190,7 @@ func extendComparison(match string, old, successor *Device) string {
 }
 
 // names reports whether an item names the device individually.
-func names(it configcheck.Item, d *Device) bool {
+func names(it api.ConfigItem, d *Device) bool {
 	stranger := &Device{ID: d.ID + 1, Device: search.Device{Endpoint: "?"}}
 	return selectionOf(it, nil).source == d.ID || withSuccessor(it, d, stranger).Selector != it.Selector
 }

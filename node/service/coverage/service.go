@@ -16,7 +16,6 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/configcheck"
 	"dormouse/node/service/groups/groupnames"
 )
 
@@ -54,8 +53,8 @@ type Retention interface {
 	Rules(*access.Principal) ([]platform.RetentionRule, error)
 	PutRule(context.Context, *access.Principal, platform.RetentionRule) (platform.RetentionRule, error)
 	MayShorten(*access.Principal, platform.RetentionRule) (bool, error)
-	Review(ctx context.Context, tenant string, plan configcheck.Plan) ([]configcheck.Effect, error)
-	ReviewMove(ctx context.Context, from, to string, devices []ids.Object) (configcheck.Effect, error)
+	Review(ctx context.Context, tenant string, plan api.ConfigPlan) ([]api.ConfigEffect, error)
+	ReviewMove(ctx context.Context, from, to string, devices []ids.Object) (api.ConfigEffect, error)
 }
 
 // Service serves all tenants. Its functions take the name of a tenant.
@@ -69,11 +68,11 @@ type Service struct {
 
 // API is what the HTTP API needs of a Service.
 type API interface {
-	Preview(context.Context, *access.Principal, configcheck.Plan) (configcheck.Effects, error)
+	Preview(context.Context, *access.Principal, api.ConfigPlan) (api.ConfigEffects, error)
 	Follow(ctx context.Context, by *access.Principal, old, successor ids.Object) (followed, warnings []string, err error)
 	Watch(*access.Principal) *Watch
 	Move(ctx context.Context, id ids.Object, to string, move func() error) (warnings []string, err error)
-	Confirm(context.Context, *access.Principal, configcheck.Plan) error
+	Confirm(context.Context, *access.Principal, api.ConfigPlan) error
 }
 
 // kinds has the noun for each kind of item, and the permission that changing such an item needs.
@@ -81,10 +80,10 @@ var kinds = map[string]struct {
 	noun  string
 	needs access.Permissions
 }{
-	configcheck.Rules:         {"alarm rule", access.ProtocolWrite},
-	configcheck.Reports:       {"report", access.TenantAdmin},
-	configcheck.Subscriptions: {"subscription", access.TenantAdmin},
-	configcheck.Retention:     {"retention rule", access.TenantAdmin},
+	api.ConfigRules:         {"alarm rule", access.ProtocolWrite},
+	api.ConfigReports:       {"report", access.TenantAdmin},
+	api.ConfigSubscriptions: {"subscription", access.TenantAdmin},
+	api.ConfigRetention:     {"retention rule", access.TenantAdmin},
 }
 
 // review holds the state of one request.
@@ -94,8 +93,8 @@ type review struct {
 	by      *access.Principal
 	fleet   Fleet
 	tree    groupnames.Tree
-	stored  []configcheck.Item
-	effects []configcheck.Effect
+	stored  []api.ConfigItem
+	effects []api.ConfigEffect
 }
 
 func (s *Service) newReview(ctx context.Context, by *access.Principal) (*review, error) {
@@ -103,31 +102,31 @@ func (s *Service) newReview(ctx context.Context, by *access.Principal) (*review,
 	if err != nil {
 		return nil, err
 	}
-	r := &review{Service: s, ctx: ctx, by: by, fleet: s.Fleet(by.Tenant), stored: stored, effects: []configcheck.Effect{}}
+	r := &review{Service: s, ctx: ctx, by: by, fleet: s.Fleet(by.Tenant), stored: stored, effects: []api.ConfigEffect{}}
 	r.tree, err = r.fleet.GroupTree(ctx)
 	return r, err
 }
 
-func (s *Service) storedItems(by *access.Principal) (stored []configcheck.Item, err error) {
+func (s *Service) storedItems(by *access.Principal) (stored []api.ConfigItem, err error) {
 	for _, kind := range slices.Sorted(maps.Keys(s.Stores)) {
 		selectors, err := s.Stores[kind].Selectors(by)
 		if err != nil {
 			return nil, err
 		}
 		for _, name := range slices.Sorted(maps.Keys(selectors)) {
-			stored = append(stored, configcheck.Item{Kind: kind, Name: name, Selector: selectors[name]})
+			stored = append(stored, api.ConfigItem{Kind: kind, Name: name, Selector: selectors[name]})
 		}
 	}
 	rules, err := s.Retention.Rules(by)
 	for i := range rules {
-		stored = append(stored, configcheck.Item{Kind: configcheck.Retention, Name: rules[i].ID, Rule: &rules[i]})
+		stored = append(stored, api.ConfigItem{Kind: api.ConfigRetention, Name: rules[i].ID, Rule: &rules[i]})
 	}
 	return stored, err
 }
 
-func subject(it configcheck.Item) string { return "The " + kinds[it.Kind].noun + " " + it.Name }
+func subject(it api.ConfigItem) string { return "The " + kinds[it.Kind].noun + " " + it.Name }
 
 // warn records an effect. The format continues a sentence whose subject is the item.
-func (r *review) warn(it configcheck.Item, lost int64, format string, args ...any) {
-	r.effects = append(r.effects, configcheck.Effect{Kind: it.Kind, Name: it.Name, Lost: lost, Warning: subject(it) + fmt.Sprintf(format, args...)})
+func (r *review) warn(it api.ConfigItem, lost int64, format string, args ...any) {
+	r.effects = append(r.effects, api.ConfigEffect{Kind: it.Kind, Name: it.Name, Lost: lost, Warning: subject(it) + fmt.Sprintf(format, args...)})
 }

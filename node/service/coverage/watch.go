@@ -12,7 +12,6 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/configcheck"
 	"dormouse/node/service/groups/groupnames"
 )
 
@@ -84,14 +83,14 @@ func (w *Watch) Remove(ctx context.Context, id ids.Object, change func() error) 
 
 // MayLoseBy reports whether a plan for groups can take devices away from a stored item. Unlike a preview, it does not read
 // the groups.
-func (w *Watch) MayLoseBy(plan configcheck.Plan) bool {
+func (w *Watch) MayLoseBy(plan api.ConfigPlan) bool {
 	if w == nil || len(plan.Links)+len(plan.Groups) == 0 {
 		return false
 	}
-	removes := len(plan.Groups) > 0 || slices.ContainsFunc(plan.Links, func(l configcheck.Link) bool { return l.Removed })
+	removes := len(plan.Groups) > 0 || slices.ContainsFunc(plan.Links, func(l api.ConfigLink) bool { return l.Removed })
 	mayLose := func(term search.Word) bool { return term.Key == search.Group && (removes || term.Not) }
 	stored, err := w.service.storedItems(w.by)
-	return err != nil || slices.ContainsFunc(stored, func(it configcheck.Item) bool {
+	return err != nil || slices.ContainsFunc(stored, func(it api.ConfigItem) bool {
 		return slices.ContainsFunc(selectionOf(it, nil).terms, mayLose)
 	})
 }

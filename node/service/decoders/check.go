@@ -9,12 +9,11 @@ import (
 
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/configcheck"
 	"dormouse/node/core/system"
 )
 
 // CheckSave validates the complete definition of a decoder, and stores nothing. Omitted secrets keep their values.
-func (s *Service) CheckSave(ctx context.Context, by *access.Principal, name string, c api.DecoderChange) (r configcheck.Result, err error) {
+func (s *Service) CheckSave(ctx context.Context, by *access.Principal, name string, c api.DecoderChange) (r api.ConfigResult, err error) {
 	if err := checkName(name); err != nil {
 		return r, err
 	}
@@ -58,10 +57,10 @@ func describeShorterKeep(before, after *record) string {
 }
 
 // CheckRemoval tells whether other tenants use a decoder, and which data its removal would discard.
-func (s *Service) CheckRemoval(ctx context.Context, by *access.Principal, name string) (r configcheck.Result, err error) {
+func (s *Service) CheckRemoval(ctx context.Context, by *access.Principal, name string) (r api.ConfigResult, err error) {
 	inheritors, err := s.findInheritors(by.Tenant, name)
 	if err != nil || len(inheritors) > 0 {
-		return configcheck.Result{InUse: map[string]string{name: "other tenants use it"}}, err
+		return api.ConfigResult{InUse: map[string]string{name: "other tenants use it"}}, err
 	}
 	err = s.checkExists(by.Tenant, name)
 	if err != nil {
@@ -82,26 +81,26 @@ func (s *Service) CheckRemoval(ctx context.Context, by *access.Principal, name s
 // confirmRemoval returns an error if the removal of a decoder would lose payloads, and the sender of the request has not
 // confirmed that.
 func (s *Service) confirmRemoval(ctx context.Context, tenant, name string) error {
-	if api.IsConfirmed(ctx, configcheck.DiscardPayloads) && api.IsConfirmed(ctx, configcheck.ExpireData) {
+	if api.IsConfirmed(ctx, api.DiscardPayloads) && api.IsConfirmed(ctx, api.ExpireData) {
 		return nil
 	}
 	discarded, expiry, err := s.removalLoss(ctx, tenant, name)
 	if err != nil {
 		return err
 	}
-	effects := append(configcheck.Discarding(discarded, "the decoder "+name), configcheck.Expiring(expiry)...)
+	effects := append(api.Discarding(discarded, "the decoder "+name), api.Expiring(expiry)...)
 	return api.RequireConfirmation(ctx, effects...)
 }
 
 // confirmReplacement returns an error if a new definition of a decoder would let kept payloads expire, and the sender of
 // the request has not confirmed that.
 func (s *Service) confirmReplacement(ctx context.Context, r replacement) error {
-	if api.IsConfirmed(ctx, configcheck.ExpireData) {
+	if api.IsConfirmed(ctx, api.ExpireData) {
 		return nil
 	}
 	expiry, err := s.expiryBy(ctx, r)
 	if err != nil {
 		return err
 	}
-	return configcheck.Confirm(ctx, expiry)
+	return api.ConfirmConfigEffects(ctx, expiry)
 }

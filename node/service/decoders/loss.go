@@ -10,8 +10,8 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/decoder"
+	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/configcheck"
 	"dormouse/node/core/owner"
 )
 
@@ -37,7 +37,7 @@ func (r replacement) shortensPeriod() bool { return r.after.keepDays() < r.befor
 
 // removalLoss returns what the removal of a tenant's own decoder loses: the number of discarded payloads that have not been
 // decoded, and the expiry of kept payloads. An inherited decoder of the same name takes over both kinds of payloads.
-func (s *Service) removalLoss(ctx context.Context, tenant, name string) (discarded int, expiry configcheck.Effect, err error) {
+func (s *Service) removalLoss(ctx context.Context, tenant, name string) (discarded int, expiry api.ConfigEffect, err error) {
 	own, _, err := kind.Get(s.o.Group, tenant, name)
 	if err != nil {
 		return 0, expiry, err
@@ -58,7 +58,7 @@ func (s *Service) removalLoss(ctx context.Context, tenant, name string) (discard
 }
 
 // expiryBy returns the effect of a replacement on the kept payloads. Its DataLoss is empty if no payload is lost.
-func (s *Service) expiryBy(ctx context.Context, r replacement) (effect configcheck.Effect, err error) {
+func (s *Service) expiryBy(ctx context.Context, r replacement) (effect api.ConfigEffect, err error) {
 	if !r.shortensPeriod() {
 		return effect, nil
 	}

@@ -13,7 +13,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
-	"dormouse/node/api/expiry"
 	"dormouse/node/core/listing"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/present"
@@ -80,7 +79,7 @@ func (f *Fleet) CreateOperation(ctx context.Context, n platform.NewOperation, on
 	if err := command.CheckNotBlanked(n.Text, f.env.ModelOf(f.whose.tenant)); err != nil {
 		return platform.Operation{}, api.Refuse(api.ErrUnprocessable, "%v", err)
 	}
-	if err := expiry.CheckSupported(&n); err != nil {
+	if err := api.CheckSupported(&n); err != nil {
 		return platform.Operation{}, err
 	}
 	opens, err := f.confirmTrigger(ctx, &n)

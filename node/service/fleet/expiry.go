@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/node/api/expiry"
+	"dormouse/node/api"
 )
 
 const whyOnlyLwM2M = "only the operations of LwM2M devices can expire"
@@ -12,17 +12,17 @@ const whyOnlyLwM2M = "only the operations of LwM2M devices can expire"
 // checkNewExpiry runs at the leader, after the idempotency key has been looked up. A repeated request therefore gets its
 // operation even after the expiry.
 func (f *Fleet) checkNewExpiry(n *platform.NewOperation) error {
-	if expiry.IsSet(n) && f.isConnector(n.Device) {
-		return expiry.Refuse(whyOnlyLwM2M)
+	if api.IsExpirySet(n) && f.isConnector(n.Device) {
+		return api.RefuseExpiry(whyOnlyLwM2M)
 	}
-	return expiry.CheckAhead(n, f.env.ScheduleTime(time.Now()), time.Time{})
+	return api.CheckExpiryAhead(n, f.env.ScheduleTime(time.Now()), time.Time{})
 }
 
 // checkForAgent checks an operation for a device that is not an LwM2M device.
 func (f *Fleet) checkForAgent(n *platform.NewOperation) error {
 	err := f.requireAgent(n.Device)
-	if err == nil && expiry.IsSet(n) {
-		return expiry.Refuse(whyOnlyLwM2M)
+	if err == nil && api.IsExpirySet(n) {
+		return api.RefuseExpiry(whyOnlyLwM2M)
 	}
 	return err
 }

@@ -10,12 +10,11 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/configcheck"
 )
 
 // Retention knows what changes of groups do to stored data. Package node/service/retention documents the methods.
 type Retention interface {
-	Review(ctx context.Context, tenant string, plan configcheck.Plan) ([]configcheck.Effect, error)
+	Review(ctx context.Context, tenant string, plan api.ConfigPlan) ([]api.ConfigEffect, error)
 	BeginRegrouping(tenant string) (end func(), err error)
 }
 
@@ -24,11 +23,11 @@ type Retention interface {
 func (f *Fleet) ProtectData(r Retention) { f.retention = r }
 
 // unconfirmedLoss returns the first loss of data that changes of groups would cause, unless the request has confirmed it.
-func (f *Fleet) unconfirmedLoss(ctx context.Context, links ...configcheck.Link) (loss configcheck.Effect, err error) {
-	if f.retention == nil || api.IsConfirmed(ctx, configcheck.ExpireData) {
+func (f *Fleet) unconfirmedLoss(ctx context.Context, links ...api.ConfigLink) (loss api.ConfigEffect, err error) {
+	if f.retention == nil || api.IsConfirmed(ctx, api.ExpireData) {
 		return loss, nil
 	}
-	effects, err := f.retention.Review(ctx, access.Named(f.whose.tenant), configcheck.Plan{Links: links})
+	effects, err := f.retention.Review(ctx, access.Named(f.whose.tenant), api.ConfigPlan{Links: links})
 	if len(effects) > 0 {
 		loss = effects[0]
 	}
@@ -37,7 +36,7 @@ func (f *Fleet) unconfirmedLoss(ctx context.Context, links ...configcheck.Link) 
 
 // protectData calls change, which changes a membership, unless that would let data expire. The routes for groups ask for a confirmation
 // beforehand, so a rejection concerns concurrent changes, and larger tasks, such as an import, in which nobody can be asked.
-func (f *Fleet) protectData(ctx context.Context, r platform.Relation, l configcheck.Link, change func(context.Context) error) error {
+func (f *Fleet) protectData(ctx context.Context, r platform.Relation, l api.ConfigLink, change func(context.Context) error) error {
 	if r != platform.ChildAssets || f.retention == nil {
 		return runToEnd(ctx, change)
 	}
@@ -81,16 +80,16 @@ func (f *Fleet) confirmUndo(ctx context.Context, a *replaceArgs) error {
 // confirmLeaving requires a confirmation if a device's data is kept for a shorter time without some of its groups. The argument when
 // ends the description of the loss.
 func (f *Fleet) confirmLeaving(ctx context.Context, device ids.Object, groups []ids.Object, when string) error {
-	var links []configcheck.Link
+	var links []api.ConfigLink
 	for _, group := range groups {
-		links = append(links, configcheck.Link{Group: group, Member: device, Removed: true})
+		links = append(links, api.ConfigLink{Group: group, Member: device, Removed: true})
 	}
 	loss, err := f.unconfirmedLoss(ctx, links...)
 	if err != nil || loss.DataLoss == "" {
 		return err
 	}
 	loss.DataLoss += when
-	return configcheck.Confirm(ctx, loss)
+	return api.ConfirmConfigEffects(ctx, loss)
 }
 
 // NameOfGroup returns the name of one of the tenant's groups.

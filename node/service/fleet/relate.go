@@ -11,7 +11,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
-	"dormouse/node/api/configcheck"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/groups"
 )
@@ -20,7 +19,7 @@ import (
 // look whether that closed a circle or the parent went meanwhile. Of two calls that
 // close one together at least one sees what the other wrote.
 func (f *Fleet) AddChild(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object) error {
-	return f.protectData(ctx, r, configcheck.Link{Group: parent, Member: child}, func(ctx context.Context) error {
+	return f.protectData(ctx, r, api.ConfigLink{Group: parent, Member: child}, func(ctx context.Context) error {
 		return f.changeParent(ctx, parent, r, child, true, func() error { return f.addChild(ctx, parent, r, child) })
 	})
 }
@@ -74,7 +73,7 @@ func (f *Fleet) noCircle(parent, child ids.Object) error {
 
 // RemoveChild implements api.Relations.
 func (f *Fleet) RemoveChild(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object) error {
-	return f.protectData(ctx, r, configcheck.Link{Group: parent, Member: child, Removed: true}, func(ctx context.Context) error {
+	return f.protectData(ctx, r, api.ConfigLink{Group: parent, Member: child, Removed: true}, func(ctx context.Context) error {
 		return f.changeParent(ctx, parent, r, child, false, func() error { return f.removeChild(ctx, parent, r, child) })
 	})
 }

@@ -13,7 +13,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/api"
-	"dormouse/node/api/configcheck"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/groups"
 )
@@ -193,7 +192,7 @@ func (f *Fleet) UndoReplacement(ctx context.Context, device ids.Object, isNew bo
 		if err != nil {
 			return err
 		}
-		a.ExpiresData = api.IsConfirmed(ctx, configcheck.ExpireData)
+		a.ExpiresData = api.IsConfirmed(ctx, api.ExpireData)
 	}
 	return undoReplacement.Do(ctx, f, a)
 }
@@ -205,7 +204,7 @@ func (f *Fleet) undoReplacement(ctx context.Context, _ owner.Here, a *replaceArg
 	}
 	defer unlock()
 	if a.ExpiresData {
-		ctx = api.WithConfirmed(ctx, configcheck.ExpireData)
+		ctx = api.WithConfirmed(ctx, api.ExpireData)
 	}
 	p, err := f.request().planUndo(a)
 	if err == nil && p.old != nil {

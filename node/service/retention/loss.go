@@ -7,15 +7,15 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/node/api/configcheck"
+	"dormouse/node/api"
 	"dormouse/node/service/telemetry"
 )
 
 // findLoss searches the data within x for items whose earlier expiry needs a confirmation. It returns an effect without a kind and a name, which is
 // empty if there is no such data.
-func (s *Service) findLoss(ctx context.Context, tenant string, c change, x exposure) (configcheck.Effect, error) {
+func (s *Service) findLoss(ctx context.Context, tenant string, c change, x exposure) (api.ConfigEffect, error) {
 	if x.isEmpty() {
-		return configcheck.Effect{}, nil
+		return api.ConfigEffect{}, nil
 	}
 	now := s.Stores.Env.MaintenanceTime(time.Now())
 	found, err := s.count(ctx, tenant, c, x, now)
@@ -44,7 +44,7 @@ func (s *Service) count(ctx context.Context, tenant string, c change, x exposure
 	return found, err
 }
 
-func describeLoss(found telemetry.Expiring, now time.Time) (e configcheck.Effect) {
+func describeLoss(found telemetry.Expiring, now time.Time) (e api.ConfigEffect) {
 	if found.Total() == 0 && found.IsSample {
 		e.DataLoss = "there is too much data to examine all of it, and the part that was not examined may expire"
 	}

@@ -10,7 +10,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/configcheck"
 	"dormouse/node/service/groups"
 	"dormouse/node/service/telemetry"
 )
@@ -26,13 +25,13 @@ type change struct {
 
 // Review returns the stored data that would expire through a plan, with an effect for each of the plan's rules and groups that
 // may contribute to that. It also returns the rules that the plan leaves without effect.
-func (s *Service) Review(ctx context.Context, tenant string, plan configcheck.Plan) ([]configcheck.Effect, error) {
+func (s *Service) Review(ctx context.Context, tenant string, plan api.ConfigPlan) ([]api.ConfigEffect, error) {
 	c, causes, err := s.planRules(tenant, plan.Items)
 	if err != nil {
 		return nil, err
 	}
 	var x exposure
-	var effects []configcheck.Effect
+	var effects []api.ConfigEffect
 	if len(causes) > 0 {
 		x = expose(c.before, c.after)
 	}
@@ -59,19 +58,19 @@ func (s *Service) Review(ctx context.Context, tenant string, plan configcheck.Pl
 }
 
 // warnAboutRemovals names the rules that pruning removes before they have begun to keep data, such as the copy for a replacement.
-func warnAboutRemovals(causes []configcheck.Item) (effects []configcheck.Effect) {
+func warnAboutRemovals(causes []api.ConfigItem) (effects []api.ConfigEffect) {
 	for _, it := range causes {
 		if it.Removed {
 			text := fmt.Sprintf("Without the retention rule %s, some data is no longer kept for %s. No stored data is affected.", it.Name, days(it.Rule.MaximumAge))
-			effects = append(effects, configcheck.Effect{Kind: it.Kind, Name: it.Name, Warning: text})
+			effects = append(effects, api.ConfigEffect{Kind: it.Kind, Name: it.Name, Warning: text})
 		}
 	}
 	return effects
 }
 
 // planRules applies the retention rules among the items to the tenant's policy, and returns those that may shorten a period.
-func (s *Service) planRules(tenant string, items []configcheck.Item) (c change, causes []configcheck.Item, err error) {
-	items = slices.DeleteFunc(slices.Clone(items), func(it configcheck.Item) bool { return it.Rule == nil })
+func (s *Service) planRules(tenant string, items []api.ConfigItem) (c change, causes []api.ConfigItem, err error) {
+	items = slices.DeleteFunc(slices.Clone(items), func(it api.ConfigItem) bool { return it.Rule == nil })
 	switch {
 	case len(items) > 2*maxRules:
 		err = api.Refuse(api.ErrUnprocessable, "A tenant can have at most %d retention rules.", maxRules)
@@ -96,7 +95,7 @@ func (s *Service) planRules(tenant string, items []configcheck.Item) (c change, 
 		planned.ID = it.Name
 		c.after = c.after.with(planned)
 	}
-	if slices.ContainsFunc(items, func(it configcheck.Item) bool { return it.Removed }) {
+	if slices.ContainsFunc(items, func(it api.ConfigItem) bool { return it.Removed }) {
 		isReplaced := func(old rule) bool {
 			return slices.ContainsFunc(c.after.rules, func(r rule) bool { return SelectSameData(&r.RetentionRule, &old.RetentionRule) })
 		}
@@ -119,7 +118,7 @@ func (s *Service) planRules(tenant string, items []configcheck.Item) (c change, 
 
 // planGroups adds a plan's changes of groups to c, and the data that they may affect to x. It returns the groups and members whose
 // change may shorten a period.
-func (s *Service) planGroups(tenant string, plan configcheck.Plan, c *change, x *exposure) (causes []configcheck.Item, err error) {
+func (s *Service) planGroups(tenant string, plan api.ConfigPlan, c *change, x *exposure) (causes []api.ConfigItem, err error) {
 	if !c.before.hasGroupRules() && !c.after.hasGroupRules() {
 		return nil, nil
 	}
@@ -165,7 +164,7 @@ func (s *Service) planGroups(tenant string, plan configcheck.Plan, c *change, x 
 			own.sources = []ids.Object{id}
 		}
 		x.add(own)
-		causes = append(causes, configcheck.Item{Kind: configcheck.Groups, Name: id.String()})
+		causes = append(causes, api.ConfigItem{Kind: api.ConfigGroups, Name: id.String()})
 	}
 	return causes, nil
 }
@@ -180,12 +179,12 @@ func (p policy) withoutGroups(groups, except []ids.Object) policy {
 }
 
 // ReviewMove returns the stored data of devices that would expire if they were moved to another tenant.
-func (s *Service) ReviewMove(ctx context.Context, from, to string, devices []ids.Object) (configcheck.Effect, error) {
+func (s *Service) ReviewMove(ctx context.Context, from, to string, devices []ids.Object) (api.ConfigEffect, error) {
 	before, beforeErr := s.policyOf(from)
 	after, afterErr := s.policyOf(to)
 	err := cmp.Or(beforeErr, afterErr)
 	if err != nil {
-		return configcheck.Effect{}, err
+		return api.ConfigEffect{}, err
 	}
 	x := expose(before, after)
 	x.sources = devices

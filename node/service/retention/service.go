@@ -16,7 +16,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/configcheck"
 	"dormouse/node/core/system"
 	"dormouse/node/service/telemetry"
 )
@@ -224,14 +223,14 @@ func (s *Service) BeginRegrouping(tenant string) (end func(), err error) {
 }
 
 func (s *Service) confirmEdit(ctx context.Context, by *access.Principal, c change) error {
-	if api.IsConfirmed(ctx, configcheck.ExpireData) {
+	if api.IsConfirmed(ctx, api.ExpireData) {
 		return nil
 	}
 	loss, err := s.findLoss(ctx, by.Tenant, c, expose(c.before, c.after))
 	if err != nil {
 		return err
 	}
-	return configcheck.Confirm(ctx, loss)
+	return api.ConfirmConfigEffects(ctx, loss)
 }
 
 // ForgetTenant drops the cached retention rules of a tenant. tenant is the name as stored in records.

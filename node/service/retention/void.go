@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
-	"dormouse/node/api/configcheck"
+	"dormouse/node/api"
 	"dormouse/node/service/telemetry"
 )
 
@@ -75,12 +75,12 @@ func (p policy) overriding(r *rule, kind telemetry.Data) (found *rule) {
 }
 
 // newWarnings describes the rules that have a warning after a change, and did not have it before.
-func newWarnings(before, after policy) (effects []configcheck.Effect) {
+func newWarnings(before, after policy) (effects []api.ConfigEffect) {
 	for _, r := range after.rules {
 		isOld := slices.Contains(before.rules, r)
 		if text := after.warning(&r); text != "" && (!isOld || before.warning(&r) == "") {
 			text = "The retention rule " + r.ID + strings.TrimPrefix(text, thisRule)
-			effects = append(effects, configcheck.Effect{Kind: configcheck.Retention, Name: r.ID, Warning: text})
+			effects = append(effects, api.ConfigEffect{Kind: api.ConfigRetention, Name: r.ID, Warning: text})
 		}
 	}
 	return effects

@@ -8,8 +8,8 @@ import (
 	"dormouse/actors/replacement"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/configcheck"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/forms"
@@ -54,7 +54,7 @@ func showReplace(v *web.Visit) (web.View, error) {
 		if p.By.ID != "" {
 			p.Successor = web.Link{Name: p.By.Endpoint, Address: pageurl.Device(p.By.ID, "")}
 			successor, _ := ids.ParseObject(p.By.ID)
-			p.UndoWarnings = configcheck.Plan{Undo: successor}.Preview(v.Context(), v.API())
+			p.UndoWarnings = api.ConfigPlan{Undo: successor}.Preview(v.Context(), v.API())
 		}
 		if p.By.ID != "" && p.By.State != replacement.Completed {
 			p.Replace = forms.NewChangeForm(v, "replace", "Finish the replacement", "main", forms.HiddenInput("device", p.By.Endpoint))

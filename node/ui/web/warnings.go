@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"sync"
 
-	"dormouse/node/api/configcheck"
+	"dormouse/node/api"
 	"dormouse/node/client"
 )
 
@@ -39,5 +39,5 @@ func collectWarnings(ctx context.Context, header http.Header) {
 	}
 	collected.mu.Lock()
 	defer collected.mu.Unlock()
-	collected.texts = append(collected.texts, configcheck.HeaderWarnings(header)...)
+	collected.texts = append(collected.texts, api.HeaderWarnings(header)...)
 }

@@ -13,7 +13,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/provision"
-	"dormouse/node/api/configcheck"
+	"dormouse/node/api"
 	"dormouse/node/client"
 	"dormouse/node/service/groups/grouptable"
 )
@@ -21,9 +21,9 @@ import (
 // Request is one request to the API.
 type Request struct {
 	Method, Path string
-	Body         map[string]any   // nil if the request has no body
-	undo         *Request         // reverses the request; may be nil
-	plan         configcheck.Plan // what the request does to the tree and its members
+	Body         map[string]any // nil if the request has no body
+	undo         *Request       // reverses the request; may be nil
+	plan         api.ConfigPlan // what the request does to the tree and its members
 }
 
 // Send sends requests one after another, and stops at the first error. If the server rejects a request because of
@@ -51,7 +51,7 @@ func (r Request) send(ctx context.Context, c *client.Client) error {
 		}
 		body = bytes.NewReader(text)
 	}
-	response, err := c.Send(ctx, r.Method, r.Path, http.Header{configcheck.PreviewedHeader: {"true"}}, body)
+	response, err := c.Send(ctx, r.Method, r.Path, http.Header{api.PreviewedHeader: {"true"}}, body)
 	if err != nil {
 		return err
 	}

@@ -9,11 +9,10 @@ import (
 
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/configcheck"
 )
 
 // CheckSave validates the complete definition of a subscription, and stores nothing. Omitted secrets keep their values.
-func (s *Service) CheckSave(ctx context.Context, by *access.Principal, name string, c Change) (r configcheck.Result, err error) {
+func (s *Service) CheckSave(ctx context.Context, by *access.Principal, name string, c Change) (r api.ConfigResult, err error) {
 	if err := checkName(name); err != nil {
 		return r, err
 	}
@@ -56,7 +55,7 @@ func (s *Service) encodeSecrets(d *definition) []byte {
 }
 
 // CheckRemoval tells which messages the removal of a subscription would discard.
-func (s *Service) CheckRemoval(ctx context.Context, by *access.Principal, name string) (r configcheck.Result, err error) {
+func (s *Service) CheckRemoval(ctx context.Context, by *access.Principal, name string) (r api.ConfigResult, err error) {
 	d, err := s.findFor(by, name)
 	if err != nil {
 		return r, err

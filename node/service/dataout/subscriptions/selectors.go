@@ -3,8 +3,8 @@ package subscriptions
 import (
 	"context"
 
+	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/configcheck"
 )
 
 // Selectors returns the filters of a tenant's subscriptions. It implements coverage.Store.
@@ -21,7 +21,7 @@ func (s *Service) Selectors(by *access.Principal) (map[string]string, error) {
 func (s *Service) ReplaceSelector(ctx context.Context, by *access.Principal, name, old, filter string) error {
 	d, err := s.edit(ctx, by, name, func(d *definition) error {
 		if d.Record.Filter != old {
-			return configcheck.ErrStale
+			return api.ErrStaleConfig
 		}
 		_, err := s.applyChange(by, d, &Change{Filter: &filter})
 		return err

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"dormouse/internal/util/msgcode"
-	"dormouse/node/api/expiry"
+	"dormouse/node/api"
 	"dormouse/node/ui/web"
 )
 
@@ -15,7 +15,7 @@ func TypedExpiry(v *web.Visit, start time.Time) (time.Time, error) {
 	if typed == "" {
 		return time.Time{}, nil
 	}
-	at, err := expiry.Parse(typed, start, web.ZoneOf(v.Clock))
+	at, err := api.ParseExpiry(typed, start, web.ZoneOf(v.Clock))
 	if err != nil {
 		return at, web.InvalidInput("The expiry %v.", err)
 	}

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"dormouse/node/api/configcheck"
+	"dormouse/node/api"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -86,7 +86,7 @@ func ChangeAction(build func(*web.Visit) (APIChange, error)) web.FormAction {
 			return "", web.ErrShowFormAgain
 		}
 		answer, err := c.Send(v, v.PostFormValue("once"))
-		v.Warnings = configcheck.WarningsIn(answer)
+		v.Warnings = api.WarningsIn(answer)
 		switch {
 		case err != nil:
 			return "", err

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"dormouse/internal/domain/search"
+	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/configcheck"
 	"dormouse/node/core/system"
 	"dormouse/node/service/groups/groupnames"
 )
@@ -89,7 +89,7 @@ func (s *Service) Selectors(by *access.Principal) (map[string]string, error) {
 func (s *Service) ReplaceSelector(ctx context.Context, by *access.Principal, name, old, query string) error {
 	d, err := findDefinition(s.o.Group, by.Tenant, name)
 	if err != nil || d.Record.Query != old {
-		return cmp.Or(err, configcheck.ErrStale)
+		return cmp.Or(err, api.ErrStaleConfig)
 	}
 	err = s.applyChange(ctx, by, &d, &Change{Query: &query}, true)
 	if err != nil {

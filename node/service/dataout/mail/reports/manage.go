@@ -12,7 +12,6 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/configcheck"
 	"dormouse/node/service/dataout/mail"
 	"dormouse/node/service/groups/groupnames"
 )
@@ -54,7 +53,7 @@ func (s *Service) Update(ctx context.Context, by *access.Principal, name string,
 
 // CheckSave validates the complete definition of a report, and stores nothing. The groups and the device that its
 // query names need not exist yet.
-func (s *Service) CheckSave(ctx context.Context, by *access.Principal, name string, c Change) (r configcheck.Result, err error) {
+func (s *Service) CheckSave(ctx context.Context, by *access.Principal, name string, c Change) (r api.ConfigResult, err error) {
 	if err := checkName(name); err != nil {
 		return r, err
 	}

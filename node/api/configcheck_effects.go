@@ -1,4 +1,4 @@
-package configcheck
+package api
 
 import (
 	"context"
@@ -13,7 +13,6 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/api"
 	"dormouse/node/client"
 )
 
@@ -22,16 +21,16 @@ const EffectsPath = "/service/lwm2m-agent/configuration/effects"
 
 // These are the kinds of an Item and of an Effect.
 const (
-	Rules         = "rules"
-	Reports       = "reports"
-	Subscriptions = "subscriptions"
-	Retention     = "retention"
-	Groups        = "groups"       // only of an Effect, whose name is then the group's ID
-	Measurements  = "measurements" // likewise
+	ConfigRules         = "rules"
+	ConfigReports       = "reports"
+	ConfigSubscriptions = "subscriptions"
+	ConfigRetention     = "retention"
+	ConfigGroups        = "groups"       // only of an Effect, whose name is then the group's ID
+	ConfigMeasurements  = "measurements" // likewise
 )
 
-// Item is a stored or planned item that selects devices.
-type Item struct {
+// ConfigItem is a stored or planned item that selects devices.
+type ConfigItem struct {
 	Kind string `json:"kind"`
 	Name string `json:"name"`
 	// Selector is the filter of an alarm rule or a subscription, or the query of a report.
@@ -41,11 +40,11 @@ type Item struct {
 	Removed bool                    `json:"removed,omitempty"`
 }
 
-// Plan describes changes that are made together.
-type Plan struct {
-	Items  []Item        `json:"items,omitempty"`
+// ConfigPlan describes changes that are made together.
+type ConfigPlan struct {
+	Items  []ConfigItem  `json:"items,omitempty"`
 	Groups []GroupChange `json:"groups,omitempty"`
-	Links  []Link        `json:"links,omitempty"`
+	Links  []ConfigLink  `json:"links,omitempty"`
 	// Undo is the new device of a replacement that is to be undone.
 	Undo ids.Object `json:"undo,string,omitempty"`
 
@@ -59,15 +58,15 @@ type GroupChange struct {
 	Removed bool       `json:"removed,omitempty"`
 }
 
-// Link puts a device or a group into a group, or takes it out.
-type Link struct {
+// ConfigLink puts a device or a group into a group, or takes it out.
+type ConfigLink struct {
 	Group   ids.Object `json:"group,string"`
 	Member  ids.Object `json:"member,string"`
 	Removed bool       `json:"removed,omitempty"`
 }
 
-// Effect is something that a change does to one item, and that the user should know.
-type Effect struct {
+// ConfigEffect is something that a change does to one item, and that the user should know.
+type ConfigEffect struct {
 	Kind string `json:"kind"`
 	Name string `json:"name"`
 	Lost int64  `json:"lost,omitempty"` // the number of devices that the item stops covering
@@ -96,13 +95,13 @@ func Discarding(n int, whose string) []platform.Effect {
 	return []platform.Effect{{Code: DiscardPayloads, Message: message, Counts: map[string]int64{"payloads": int64(n)}}}
 }
 
-// Confirm returns an error if one of the effects deletes data, and the sender of the request has not confirmed that.
-func Confirm(ctx context.Context, effects ...Effect) error {
-	return api.RequireConfirmation(ctx, Expiring(effects...)...)
+// ConfirmConfigEffects returns an error if one of the effects deletes data, and the sender of the request has not confirmed that.
+func ConfirmConfigEffects(ctx context.Context, effects ...ConfigEffect) error {
+	return RequireConfirmation(ctx, Expiring(effects...)...)
 }
 
 // Expiring combines the losses of data among the effects into one harmful effect. The result is empty if there are none.
-func Expiring(effects ...Effect) []platform.Effect {
+func Expiring(effects ...ConfigEffect) []platform.Effect {
 	var losses []string
 	var deadlines []time.Time
 	counts := map[string]int64{}
@@ -124,13 +123,13 @@ func Expiring(effects ...Effect) []platform.Effect {
 	return []platform.Effect{{Code: ExpireData, Message: message, Counts: counts}}
 }
 
-// Effects is the response to a Plan.
-type Effects struct {
-	Effects []Effect `json:"effects"`
+// ConfigEffects is the response to a Plan.
+type ConfigEffects struct {
+	Effects []ConfigEffect `json:"effects"`
 }
 
 // Warnings returns the effects as sentences, except for the losses of data, which need a confirmation instead.
-func (e Effects) Warnings() (list []string) {
+func (e ConfigEffects) Warnings() (list []string) {
 	for _, effect := range e.Effects {
 		if effect.Warning != "" {
 			list = append(list, effect.Warning)
@@ -141,8 +140,8 @@ func (e Effects) Warnings() (list []string) {
 
 // Preview asks a node for the warnings about a plan. The result is empty if the node runs a release without this
 // route, or if the user may not call it.
-func (p Plan) Preview(ctx context.Context, c *client.Client) []string {
-	var effects Effects
+func (p ConfigPlan) Preview(ctx context.Context, c *client.Client) []string {
+	var effects ConfigEffects
 	err := c.Do(ctx, http.MethodPost, EffectsPath, p, &effects)
 	if status := client.StatusCode(err); err != nil && status != http.StatusNotFound && status != http.StatusForbidden {
 		return []string{"The effects of this change on rules and reports could not be checked."}
@@ -160,8 +159,8 @@ func WarningsIn(response []byte) []string {
 	return append(r.Warnings, r.Status.Warnings...)
 }
 
-// ErrStale rejects the change of a selector that is no longer the expected one.
-var ErrStale = api.Refuse(api.ErrConflict, "Somebody else has just changed it. Try again.")
+// ErrStaleConfig rejects the change of a selector that is no longer the expected one.
+var ErrStaleConfig = Refuse(ErrConflict, "Somebody else has just changed it. Try again.")
 
 // HeaderWarnings returns the texts of the Warning headers in a response of the API.
 func HeaderWarnings(header http.Header) (texts []string) {

@@ -1,5 +1,4 @@
-// Package expiry reads and checks the times at which users want their operations to expire. The endpoint enforces them.
-package expiry
+package api
 
 import (
 	"errors"
@@ -11,12 +10,11 @@ import (
 	"dormouse/actors/command"
 	"dormouse/codec/platform"
 	"dormouse/internal/util/jsonobject"
-	"dormouse/node/api"
 )
 
-// Parse reads a duration, which counts from start, or a time. A time without an offset is in the given zone. If that is
+// ParseExpiry reads a duration, which counts from start, or a time. A time without an offset is in the given zone. If that is
 // nil, such a time is an error.
-func Parse(text string, start time.Time, zone *time.Location) (time.Time, error) {
+func ParseExpiry(text string, start time.Time, zone *time.Location) (time.Time, error) {
 	text = strings.TrimSpace(text)
 	d, err := jsonobject.ParseDuration(text)
 	if err == nil && d > 0 {
@@ -35,23 +33,25 @@ func Parse(text string, start time.Time, zone *time.Location) (time.Time, error)
 	return at, nil
 }
 
-// IsSet reports whether an operation has an expiry, which need not be valid.
-func IsSet(n *platform.NewOperation) bool { return n.Fragments.Get(platform.ExpiresAtFragment) != nil }
+// IsExpirySet reports whether an operation has an expiry, which need not be valid.
+func IsExpirySet(n *platform.NewOperation) bool {
+	return n.Fragments.Get(platform.ExpiresAtFragment) != nil
+}
 
-// Refuse returns the error for an expiry that cannot be accepted. The reason is the rest of a sentence.
-func Refuse(reason string) error {
-	return api.RefuseField(api.ErrUnprocessable, platform.ExpiresAtFragment, "%s.", reason)
+// RefuseExpiry returns the error for an expiry that cannot be accepted. The reason is the rest of a sentence.
+func RefuseExpiry(reason string) error {
+	return RefuseField(ErrUnprocessable, platform.ExpiresAtFragment, "%s.", reason)
 }
 
 // CheckSupported rejects an expiry that is malformed, or that the server would not enforce.
 func CheckSupported(n *platform.NewOperation) error {
 	inCommand, _ := platform.ParseFragments(n.Fragments.Get("c8y_Command")) // a missing fragment has no fields
 	if inCommand.Get(platform.ExpiresAtFragment) != nil {
-		return Refuse("the field belongs beside c8y_Command, not inside it")
+		return RefuseExpiry("the field belongs beside c8y_Command, not inside it")
 	}
 	for _, f := range n.Fragments {
 		if f.Name != platform.ExpiresAtFragment && strings.EqualFold(f.Name, platform.ExpiresAtFragment) {
-			return Refuse("the field is misspelled as " + f.Name)
+			return RefuseExpiry("the field is misspelled as " + f.Name)
 		}
 	}
 	at, err := n.Fragments.ExpiresAt()
@@ -62,21 +62,21 @@ func CheckSupported(n *platform.NewOperation) error {
 	asText, _ := n.ForLwM2M()
 	lines, _ := command.ParseBlanked(asText.Text)
 	if slices.ContainsFunc(lines, func(l command.Line) bool { return l.Firmware != nil || l.Software != nil }) {
-		return Refuse("a firmware or software update cannot expire, because it cannot be stopped at any moment")
+		return RefuseExpiry("a firmware or software update cannot expire, because it cannot be stopped at any moment")
 	}
 	return nil
 }
 
-// CheckAhead rejects an expiry that is not later than both now and the start of the operation, which may be zero.
-func CheckAhead(n *platform.NewOperation, now, start time.Time) error {
+// CheckExpiryAhead rejects an expiry that is not later than both now and the start of the operation, which may be zero.
+func CheckExpiryAhead(n *platform.NewOperation, now, start time.Time) error {
 	at, err := n.Fragments.ExpiresAt()
 	switch {
 	case err != nil || at.IsZero():
 		return err
 	case !at.After(now):
-		return Refuse("the time " + at.UTC().Format(time.RFC3339) + " has already passed, so give a new expiry")
+		return RefuseExpiry("the time " + at.UTC().Format(time.RFC3339) + " has already passed, so give a new expiry")
 	case !at.After(start):
-		return Refuse("the operation would expire before its start")
+		return RefuseExpiry("the operation would expire before its start")
 	}
 	return nil
 }
