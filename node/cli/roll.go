@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"dormouse/node/cli/cmdtree"
-	"dormouse/node/cli/roller"
 )
 
 func init() { registerOffline(declareRoll) }
@@ -40,7 +39,7 @@ func runRoller(system System, statefulSet, listen, account string) error {
 	if host == "" || port == "" {
 		return errors.New("this command must run in a Kubernetes pod, but KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not set")
 	}
-	r, err := roller.New(statefulSet, net.JoinHostPort(host, port), account)
+	r, err := NewRoller(statefulSet, net.JoinHostPort(host, port), account)
 	if err != nil {
 		return err
 	}

@@ -1,11 +1,4 @@
-// Package roller replaces the outdated pods of a Kubernetes StatefulSet, one at a time.
-//
-// With the Parallel pod management policy, Kubernetes' own rolling update deletes a pod even while
-// another pod is down. The roller stops a running pod only while all other pods are ready, and only
-// through an eviction, which the pod disruption budget must allow. The roller keeps no state, so it may
-// restart at any time, and two rollers together stop no more pods than one would. It never modifies the
-// StatefulSet.
-package roller
+package cli
 
 import (
 	"context"
@@ -27,14 +20,14 @@ const (
 // A Roller performs rolling updates of one StatefulSet whose update strategy is OnDelete.
 type Roller struct {
 	name   string
-	api    *client
+	api    *kubernetesClient
 	probes *http.Client
 	done   atomic.Bool
 }
 
-// New returns a Roller for the named StatefulSet. address is the host and port of the Kubernetes API
+// NewRoller returns a Roller for the named StatefulSet. address is the host and port of the Kubernetes API
 // server, and account is the directory with the service account's token, ca.crt and namespace files.
-func New(name, address, account string) (*Roller, error) {
+func NewRoller(name, address, account string) (*Roller, error) {
 	api, err := newClient(address, account)
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the service account: %w", err)

@@ -1,4 +1,4 @@
-package roller
+package cli
 
 import (
 	"bytes"
@@ -23,15 +23,15 @@ const (
 
 var errNotFound = errors.New("roller: Kubernetes did not find the requested object")
 
-// client calls the Kubernetes API server with the credentials of a service account.
-type client struct {
+// kubernetesClient calls the Kubernetes API server with the credentials of a service account.
+type kubernetesClient struct {
 	http                         *http.Client
 	server, namespace, tokenFile string
 }
 
 // newClient returns a client for the Kubernetes API server at address. account is the service account's
 // directory, with the files ca.crt, namespace and token.
-func newClient(address, account string) (*client, error) {
+func newClient(address, account string) (*kubernetesClient, error) {
 	ca, err := os.ReadFile(filepath.Join(account, "ca.crt"))
 	if err != nil {
 		return nil, err
@@ -44,7 +44,7 @@ func newClient(address, account string) (*client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &client{
+	return &kubernetesClient{
 		http:   &http.Client{Timeout: apiTimeout, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}},
 		server: "https://" + address, namespace: strings.TrimSpace(string(namespace)), tokenFile: filepath.Join(account, "token"),
 	}, nil
@@ -52,7 +52,7 @@ func newClient(address, account string) (*client, error) {
 
 // readWorkload fetches the named StatefulSet and the pod of each of its replicas. A pod that does not
 // exist is returned with only its name set.
-func (c *client) readWorkload(ctx context.Context, name string) (set statefulSet, pods []pod, err error) {
+func (c *kubernetesClient) readWorkload(ctx context.Context, name string) (set statefulSet, pods []pod, err error) {
 	if err := c.call(ctx, http.MethodGet, "/apis/apps/v1/namespaces/"+c.namespace+"/statefulsets/"+name, nil, &set); err != nil {
 		return set, nil, fmt.Errorf("cannot read the StatefulSet %s: %w", name, err)
 	}
@@ -68,7 +68,7 @@ func (c *client) readWorkload(ctx context.Context, name string) (set statefulSet
 
 // evictPod evicts a pod, which succeeds only if the pod disruption budget allows it. A UID precondition
 // ensures that a newer pod with the same name is never evicted.
-func (c *client) evictPod(ctx context.Context, p pod) error {
+func (c *kubernetesClient) evictPod(ctx context.Context, p pod) error {
 	return c.call(ctx, http.MethodPost, c.podPath(p)+"/eviction", map[string]any{
 		"apiVersion": "policy/v1", "kind": "Eviction", "metadata": map[string]string{"name": p.Metadata.Name},
 		"deleteOptions": map[string]any{"preconditions": map[string]string{"uid": p.Metadata.UID}},
@@ -77,19 +77,19 @@ func (c *client) evictPod(ctx context.Context, p pod) error {
 
 // deletePod deletes a pod regardless of the pod disruption budget. It fails if the pod has changed
 // since it was read.
-func (c *client) deletePod(ctx context.Context, p pod) error {
+func (c *kubernetesClient) deletePod(ctx context.Context, p pod) error {
 	return c.call(ctx, http.MethodDelete, c.podPath(p), map[string]any{
 		"preconditions": map[string]string{"uid": p.Metadata.UID, "resourceVersion": p.Metadata.ResourceVersion},
 	}, nil)
 }
 
-func (c *client) podPath(p pod) string {
+func (c *kubernetesClient) podPath(p pod) string {
 	return "/api/v1/namespaces/" + c.namespace + "/pods/" + p.Metadata.Name
 }
 
 // call sends a request with the JSON body to the Kubernetes API server, and decodes the response into
 // result. body and result may be nil. It returns errNotFound for HTTP status 404.
-func (c *client) call(ctx context.Context, method, path string, body map[string]any, result any) error {
+func (c *kubernetesClient) call(ctx context.Context, method, path string, body map[string]any, result any) error {
 	token, err := os.ReadFile(c.tokenFile) // read it for every call, because the kubelet rotates the token
 	if err != nil {
 		return err

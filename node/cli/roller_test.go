@@ -1,4 +1,4 @@
-package roller
+package cli
 
 import (
 	"encoding/json"
@@ -259,7 +259,7 @@ func startRoller(t *testing.T, k *kubernetes, log slog.Handler) *Roller {
 		t.Fatal(err)
 	}
 	network := &http.Client{Transport: k}
-	r := &Roller{name: "db", probes: network, api: &client{http: network, server: "https://api", namespace: "iot", tokenFile: token}}
+	r := &Roller{name: "db", probes: network, api: &kubernetesClient{http: network, server: "https://api", namespace: "iot", tokenFile: token}}
 	go r.Run(t.Context(), slog.New(log))
 	return r
 }

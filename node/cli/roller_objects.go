@@ -1,4 +1,4 @@
-package roller
+package cli
 
 import (
 	"fmt"
