@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/shell"
-	"dormouse/node/core/owner/maintenance"
+	"dormouse/node/core/owner"
 	"dormouse/node/ops/metrics/vitals"
 )
 
@@ -26,7 +26,7 @@ func (a *App) sampleWaitingRoom(ctx context.Context) {
 		case <-next.C:
 			room := a.shell.Waiting()
 			stats := a.shell.Stats()
-			a.store.GiveWay(a.pressure() == maintenance.Overloaded)
+			a.store.GiveWay(a.pressure() == owner.PressureOverloaded)
 			a.vitals.RecordWaiting(time.Now(), vitals.RoomSample{Devices: room.Devices, Longest: room.Longest, Shed: stats.Shed, Expired: stats.Expired})
 		case <-ctx.Done():
 			return
@@ -35,11 +35,11 @@ func (a *App) sampleWaitingRoom(ctx context.Context) {
 }
 
 // pressure is the signal to which all background work yields.
-func (a *App) pressure() maintenance.Pressure {
+func (a *App) pressure() owner.Pressure {
 	if a.shell.Waiting().Devices > 0 || a.shell.WaitsForDisk() {
-		return maintenance.Overloaded
+		return owner.PressureOverloaded
 	}
-	return maintenance.PressureOf(a.shell.Backlog())
+	return owner.PressureOf(a.shell.Backlog())
 }
 
 func (a *App) measureWaitingRoom() {

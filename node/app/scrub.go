@@ -6,7 +6,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/node/api"
-	"dormouse/node/core/owner/maintenance"
+	"dormouse/node/core/owner"
 	"dormouse/node/ops/repair"
 )
 
@@ -15,7 +15,7 @@ func (a *App) openScrub(Options) error {
 	a.scrub = repair.New(repair.Options{
 		Dir: a.config.Data, Name: a.name(), Store: a.store, Engine: a.engine, Health: a.health, Log: a.logger,
 		Paced: func(ctx context.Context, work func(context.Context) error) error {
-			return a.door.Pacer.Run(ctx, maintenance.Scrub, work)
+			return a.door.Pacer.Run(ctx, owner.ScrubWork, work)
 		},
 		Members: func(ctx context.Context) ([]api.Node, error) {
 			nodes, err := a.cluster().Nodes(ctx)

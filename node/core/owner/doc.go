@@ -20,9 +20,29 @@
 //
 // A caller may stop waiting while the shard is still running the caller's change. To avoid data races,
 // a method must therefore return values from the shard only through Result, and must lock records with
-// package keylock.
+// package owner.
 //
 // A method may call other methods, but the calls must not form a cycle. For example, a change of
 // credentials requests a claim on the identity, and the claim in turn only reads. Two methods that call
 // each other do not compile, because their variables form an initialization cycle.
+//
+// The code in keylock.go provides per-key locks for changes that read a record, modify it and commit it.
+//
+// Such a lock must be held until the outcome of the commit is known, even if the caller has stopped waiting.
+// Otherwise the next change would read the old record, and one change would overwrite the other.
+//
+// [Set.Lock] therefore returns a context that carries the lock. The methods that submit writes,
+// owner.Here.Write and owner.Here.Tell, hold the locks of their context until the write has finished. The key
+// is unlocked only when the caller and all its writes are done.
+//
+// The code in maintenance*.go paces the work that a node does on its stored data in the background: packing, expiry,
+// thinning, sweeps, backups and the scrub.
+//
+// A [Task] is one kind of such work, and a pass is one run of a task over one shard. A pass is an ordinary
+// loop that calls [Pause] or [Checkpoint] after each step of a few milliseconds. All passes of a node share
+// one [Pacer], which gives each [Class] a share of the time that depends on the [Pressure] from devices.
+// Checkpoint also stores how far the pass has come, so that the shard's next leader continues from there.
+//
+// A pass travels in the context. With any other context, the same code runs without pauses from the
+// beginning, as is wanted when a user waits for it. owner.Door.NewMaintenance schedules the passes.
 package owner

@@ -10,7 +10,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
-	"dormouse/node/core/owner/maintenance"
 )
 
 // Cluster provides the current leader of each shard and sends requests to other nodes. Implementations
@@ -62,7 +61,7 @@ type Options struct {
 type Door struct {
 	Options
 	// Pacer paces the node's background work. Its functions may be replaced before the Door is used.
-	Pacer maintenance.Pacer
+	Pacer Pacer
 
 	targets atomic.Pointer[targets]
 	servers [16]Server // request handlers, indexed by request kind (except KindMethod)

@@ -7,7 +7,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/wire"
-	"dormouse/node/core/owner/maintenance"
 )
 
 // The position of an interrupted pass is a record of wire.ClassMeta. Its key is positionPrefix followed by the
@@ -18,9 +17,9 @@ const (
 )
 
 // NewMaintenance returns a Runner for a maintenance task. The Runner calls work for each pass over a shard, with
-// a context for the functions of package maintenance. Work that deletes by age must take the time from
+// a context for the functions of package owner. Work that deletes by age must take the time from
 // endpoint.Env.MaintenanceTime.
-func (d *Door) NewMaintenance(task maintenance.Task, work func(ctx context.Context, at Here) error) *Runner {
+func (d *Door) NewMaintenance(task Task, work func(ctx context.Context, at Here) error) *Runner {
 	created := time.Now()
 	r := &Runner{Delay: task.Delay, task: task.Name, name: "the maintenance task " + task.Name + " failed, and will be repeated"}
 	r.job = func(ctx context.Context, at Here) (time.Time, error) {
@@ -33,17 +32,17 @@ func (d *Door) NewMaintenance(task maintenance.Task, work func(ctx context.Conte
 	return d.addRunner(r)
 }
 
-// RunPaced calls work with a context in which maintenance.Pause takes its share of the node's time for maintenance. It is
+// RunPaced calls work with a context in which owner.Pause takes its share of the node's time for maintenance. It is
 // for work that has no schedule and stores no position.
 func (d *Door) RunPaced(ctx context.Context, work func(context.Context) error) error {
-	return d.Pacer.Run(ctx, maintenance.Upkeep, work)
+	return d.Pacer.Run(ctx, UpkeepWork, work)
 }
 
 // newPass prepares a pass of the runner's maintenance task over a shard.
-func (r *Runner) newPass(at Here) (*maintenance.Pass, error) {
+func (r *Runner) newPass(at Here) (*Pass, error) {
 	d := r.door
 	key := []byte(positionPrefix + r.task)
-	pass := &maintenance.Pass{Pacer: &d.Pacer, Lag: r.lag}
+	pass := &Pass{Pacer: &d.Pacer, Lag: r.lag}
 	pass.Save = func(ctx context.Context, position []byte) error {
 		return at.Write(ctx, func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) error {
 			if position == nil {

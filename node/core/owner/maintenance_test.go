@@ -14,7 +14,6 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/storetest"
 	"dormouse/internal/util/timing"
-	"dormouse/node/core/owner/maintenance"
 )
 
 // storeGate leads every shard, and commits each write at once.
@@ -52,8 +51,8 @@ func TestMaintenanceResumesAfterARestart(t *testing.T) {
 		for _, uptime := range []time.Duration{25 * time.Second, time.Minute} {
 			ctx, cancel := context.WithTimeout(t.Context(), uptime)
 			swept := 0
-			g.newDoor().NewMaintenance(maintenance.Task{Name: "test", Every: time.Hour}, func(ctx context.Context, at Here) error {
-				return maintenance.Sweep(ctx, &g.store, at.Shard(), wire.ClassOnce, func(records []maintenance.Record) error {
+			g.newDoor().NewMaintenance(Task{Name: "test", Every: time.Hour}, func(ctx context.Context, at Here) error {
+				return Sweep(ctx, &g.store, at.Shard(), wire.ClassOnce, func(records []ScannedRecord) error {
 					if timing.Sleep(ctx, 10*time.Second) {
 						swept += len(records)
 					}
@@ -73,7 +72,7 @@ func TestMaintenanceResumesAfterARestart(t *testing.T) {
 func TestMaintenanceLagsUntilItSucceeds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d, began := new(storeGate).newDoor(), time.Now()
-		go d.NewMaintenance(maintenance.Task{Name: "test", Every: time.Hour}, func(context.Context, Here) error {
+		go d.NewMaintenance(Task{Name: "test", Every: time.Hour}, func(context.Context, Here) error {
 			if time.Since(began) < 3*time.Hour {
 				return errors.New("broken")
 			}

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/internal/util/timing"
-	"dormouse/node/core/owner/maintenance"
 )
 
 // yieldStep is the interval at which YieldToDevices checks whether messages are still waiting.
@@ -18,7 +17,7 @@ const ShortYield = yieldStep
 // at most for the given duration, so work that yields between its steps still finishes under lasting load.
 // It returns false if ctx has ended.
 func (d *Door) YieldToDevices(ctx context.Context, atMost time.Duration) bool {
-	for ; atMost > 0 && d.Pacer.Pressure() >= maintenance.Waiting; atMost -= yieldStep {
+	for ; atMost > 0 && d.Pacer.Pressure() >= PressureWaiting; atMost -= yieldStep {
 		if !timing.Sleep(ctx, yieldStep) {
 			return false
 		}
@@ -27,9 +26,9 @@ func (d *Door) YieldToDevices(ctx context.Context, atMost time.Duration) bool {
 }
 
 // pressureOfBacklog is the default for the Pressure of the Pacer.
-func (d *Door) pressureOfBacklog() maintenance.Pressure {
+func (d *Door) pressureOfBacklog() Pressure {
 	if d.Env == nil || d.Env.Backlog == nil {
-		return maintenance.Calm
+		return PressureCalm
 	}
-	return maintenance.PressureOf(d.Env.Backlog())
+	return PressureOf(d.Env.Backlog())
 }

@@ -13,7 +13,6 @@ import (
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/owner/maintenance"
 	"dormouse/persistence/seal"
 	"dormouse/persistence/store"
 )
@@ -171,8 +170,8 @@ func (s *Service) serve(ctx context.Context, c call) (answer []byte, err error) 
 // also saves all descriptions, so that the next backup can skip unchanged chunks.
 func (s *Service) list(ctx context.Context, r *shardReader, from position) ([]byte, error) {
 	var l listing
-	err := s.o.Door.Pacer.Run(ctx, maintenance.Backup, func(ctx context.Context) (err error) {
-		l, err = r.list(from, func() { _ = maintenance.Pause(ctx) }) // Run reports the end of the context
+	err := s.o.Door.Pacer.Run(ctx, owner.BackupWork, func(ctx context.Context) (err error) {
+		l, err = r.list(from, func() { _ = owner.Pause(ctx) }) // Run reports the end of the context
 		return err
 	})
 	if err != nil {
@@ -195,7 +194,7 @@ func (s *Service) list(ctx context.Context, r *shardReader, from position) ([]by
 // shard.
 func (s *Service) pack(ctx context.Context, r *shardReader, at position) ([]byte, error) {
 	var packed []byte
-	err := s.o.Door.Pacer.Run(ctx, maintenance.Backup, func(context.Context) (err error) {
+	err := s.o.Door.Pacer.Run(ctx, owner.BackupWork, func(context.Context) (err error) {
 		packed, err = r.pack(at)
 		return err
 	})

@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
-	"dormouse/node/core/owner/maintenance"
+	"dormouse/node/core/owner"
 	"dormouse/node/ops/health"
 )
 
@@ -44,7 +44,7 @@ func (s *Service) Digest(shard ids.Shard, id uint64, state shards.Moment) {
 		defer state.Close()
 		var digests Digests
 		err := s.o.Paced(ctx, func(ctx context.Context) (err error) {
-			digests, err = shards.DigestState(state, shard, func(int) error { return maintenance.Pause(ctx) })
+			digests, err = shards.DigestState(state, shard, func(int) error { return owner.Pause(ctx) })
 			return err
 		})
 		s.mu.Lock()

@@ -15,7 +15,7 @@ import (
 	"dormouse/internal/util/statefile"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
-	"dormouse/node/core/owner/maintenance"
+	"dormouse/node/core/owner"
 	"dormouse/node/ops/health"
 	"dormouse/persistence/store"
 )
@@ -187,7 +187,7 @@ func (s *Service) verifyFiles(ctx context.Context) {
 			if s.State().Request != pass.Request {
 				return errSuperseded
 			}
-			return maintenance.Pause(ctx)
+			return owner.Pause(ctx)
 		})
 	})
 	if ctx.Err() != nil || errors.Is(err, errSuperseded) {

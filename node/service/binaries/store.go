@@ -9,7 +9,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/core/owner/maintenance"
+	"dormouse/node/core/owner"
 )
 
 // Stored is how many bytes a tenant has, by the name that records have for it.
@@ -71,7 +71,7 @@ func Abandoned(ctx context.Context, s endpoint.State, shard ids.Shard, now time.
 // SweepAbandoned calls drop for each upload that Abandoned would find, without a limit, until drop returns false or
 // an error. Within a maintenance task, it pauses between uploads and resumes an interrupted pass.
 func SweepAbandoned(ctx context.Context, s endpoint.State, shard ids.Shard, now time.Time, drop func(Left) (more bool, err error)) error {
-	for from := maintenance.Position(ctx); ; {
+	for from := owner.Position(ctx); ; {
 		at, found, err := next(s, shard, from)
 		if err != nil || !found {
 			return err
@@ -84,7 +84,7 @@ func SweepAbandoned(ctx context.Context, s endpoint.State, shard ids.Shard, now 
 		if from = wire.PrefixEnd(UploadKey(at.Object, at.Upload)); err != nil || !more || from == nil {
 			return err
 		}
-		if err := maintenance.Checkpoint(ctx, from); err != nil {
+		if err := owner.Checkpoint(ctx, from); err != nil {
 			return err
 		}
 	}

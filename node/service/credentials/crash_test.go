@@ -11,7 +11,7 @@ import (
 	"dormouse/actors/keyring"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/core/owner/maintenance"
+	"dormouse/node/core/owner"
 )
 
 // crash lets so many commits through, and then none: what was asked is never
@@ -131,8 +131,8 @@ func TestSweepPausesBetweenClaims(t *testing.T) {
 		}
 		n.env.State = slowScans{n.env.State}
 		pauses := 0
-		p := maintenance.Pacer{Pressure: func() maintenance.Pressure { pauses++; return maintenance.Calm }}
-		if err := p.Run(background, maintenance.Upkeep, func(ctx context.Context) error { return n.Sweep(ctx, n.at(0)) }); err != nil || pauses != 3 {
+		p := owner.Pacer{Pressure: func() owner.Pressure { pauses++; return owner.PressureCalm }}
+		if err := p.Run(background, owner.UpkeepWork, func(ctx context.Context) error { return n.Sweep(ctx, n.at(0)) }); err != nil || pauses != 3 {
 			t.Errorf("it paused %d times: %v", pauses, err)
 		}
 	})

@@ -9,7 +9,6 @@ import (
 	"dormouse/actors/keyring"
 	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/owner/maintenance"
 )
 
 // maxFaults limits how many unreadable claims one sweep reports. It passes over all of them.
@@ -21,7 +20,7 @@ const maxFaults = 10
 func (s *Store) Sweep(ctx context.Context, at owner.Here) error {
 	var faults []error
 	now := s.door.Env.MaintenanceTime(time.Now())
-	err := maintenance.Sweep(ctx, s.door.Env.State, at.Shard(), wire.ClassClaim, func(claims []maintenance.Record) error {
+	err := owner.Sweep(ctx, s.door.Env.State, at.Shard(), wire.ClassClaim, func(claims []owner.ScannedRecord) error {
 		for _, r := range claims {
 			identity, isLeft, err := s.left(r.Value, now)
 			if err != nil && len(faults) < maxFaults {

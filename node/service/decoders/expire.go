@@ -9,7 +9,6 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/decoder"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/owner/maintenance"
 )
 
 const (
@@ -23,7 +22,7 @@ const (
 func (s *Service) expirePayloads(ctx context.Context, at owner.Here) error {
 	batch := new(wire.Batch)
 	examined := 0
-	err := s.eachRecord(ctx, at.Shard(), wire.ClassPayload, nil, maintenance.Position(ctx), func(key, record []byte) ([]byte, error) {
+	err := s.eachRecord(ctx, at.Shard(), wire.ClassPayload, nil, owner.Position(ctx), func(key, record []byte) ([]byte, error) {
 		stays, skipTo, err := s.shouldKeepRecord(key, record)
 		if err == nil && !stays {
 			batch.Delete(wire.ClassPayload, key)
@@ -37,7 +36,7 @@ func (s *Service) expirePayloads(ctx context.Context, at owner.Here) error {
 		if err != nil {
 			return nil, err
 		}
-		return skipTo, maintenance.Checkpoint(ctx, key)
+		return skipTo, owner.Checkpoint(ctx, key)
 	})
 	commitErr := at.Commit(ctx, batch)
 	return cmp.Or(err, commitErr)

@@ -14,7 +14,6 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/owner/maintenance"
 	"dormouse/node/core/system"
 	"dormouse/node/service/decoders/script"
 )
@@ -81,7 +80,7 @@ func New(o Options) *Service {
 	s.lanes.running = map[lane]func(){}
 	s.redecoder = o.Door.NewRunner("cannot resume decoding stored payloads again", service.resumeRedecoding)
 	// The delay is for a new node, which may not have received all definitions yet.
-	s.expiry = o.Door.NewMaintenance(maintenance.Task{Name: "payload-expiry", Every: expireEvery, Delay: abandonAfter}, service.expirePayloads)
+	s.expiry = o.Door.NewMaintenance(owner.Task{Name: "payload-expiry", Every: expireEvery, Delay: abandonAfter}, service.expirePayloads)
 	return service
 }
 

@@ -11,7 +11,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/core/listing"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/owner/keylock"
 	"dormouse/node/core/services"
 	"dormouse/node/service/binaries"
 	"dormouse/node/service/credentials"
@@ -42,11 +41,11 @@ type common struct {
 
 	// objects orders the changes of managed objects that are no devices: a
 	// change holds the lock of its object from reading to commit.
-	objects keylock.Set[[16]byte]
+	objects owner.KeyLocks[[16]byte]
 	// keys holds a client's Idempotency-Key while its first use is under way.
-	keys keylock.Set[[16]byte]
+	keys owner.KeyLocks[[16]byte]
 	// replacing holds a tenant's name while one of its devices is being replaced.
-	replacing keylock.Set[string]
+	replacing owner.KeyLocks[string]
 
 	tenants   Tenants
 	ownerHook services.Hook

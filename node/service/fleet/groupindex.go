@@ -14,7 +14,6 @@ import (
 	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/owner/keylock"
 )
 
 // A tenant's groups are spread over all shards. One node, the tenant's group coordinator, creates and renames them
@@ -45,7 +44,7 @@ func coordinated[A owner.Args, R any](name string, tries owner.Tries,
 
 // groupIndexes holds the recently used indexes by tenant. The zero value is ready to use.
 type groupIndexes struct {
-	turns keylock.Set[string] // a tenant's lock guards the contents of its index
+	turns owner.KeyLocks[string] // a tenant's lock guards the contents of its index
 
 	mu       sync.Mutex
 	byTenant map[string]*groupIndex

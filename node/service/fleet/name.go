@@ -9,7 +9,6 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/owner/maintenance"
 	"dormouse/node/service/fleet/names"
 )
 
@@ -141,7 +140,7 @@ func (f *Fleet) takeName(ctx context.Context, at owner.Here, a *namedArgs) error
 // sweepNames frees the names of a shard whose objects do not have them.
 func (f *Fleet) sweepNames(ctx context.Context, at owner.Here) error {
 	all := f.everybody()
-	return maintenance.Sweep(ctx, f.env.State, at.Shard(), wire.ClassName, func(claims []maintenance.Record) error {
+	return owner.Sweep(ctx, f.env.State, at.Shard(), wire.ClassName, func(claims []owner.ScannedRecord) error {
 		for _, r := range claims {
 			if n, err := names.Parse(r.Value); err == nil && f.maintenanceTime().Sub(n.Stamp.Made()) >= names.TakeFor {
 				if err := all.freeName(ctx, at, &nameArgs{n}); err != nil {

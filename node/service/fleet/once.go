@@ -11,7 +11,6 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/owner/maintenance"
 )
 
 // keepKeys is how long an Idempotency-Key is remembered.
@@ -90,7 +89,7 @@ func once(key api.IdempotencyKey, now time.Time) *endpoint.Once {
 // expireKeys forgets the keys of a shard that are older than keepKeys.
 func (f *Fleet) expireKeys(ctx context.Context, at owner.Here) error {
 	limit := f.maintenanceTime().Add(-keepKeys).UnixMilli()
-	return maintenance.Sweep(ctx, f.env.State, at.Shard(), wire.ClassOnce, func(keys []maintenance.Record) error {
+	return owner.Sweep(ctx, f.env.State, at.Shard(), wire.ClassOnce, func(keys []owner.ScannedRecord) error {
 		var b wire.Batch
 		for _, r := range keys {
 			if len(r.Value) != onceRecord || int64(binary.BigEndian.Uint64(r.Value)) < limit {

@@ -12,7 +12,6 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/owner/maintenance"
 )
 
 const (
@@ -60,7 +59,7 @@ func (f *Fleet) newRecordSweeps() (all []*owner.Runner) {
 		"idempotency-key-expiry": f.expireKeys, "psk-identity-sweep": f.credentials.Sweep,
 		"upload-sweep": f.sweepUploads, "relation-sweep": f.sweepRelations, "external-id-sweep": f.sweepNames,
 	} {
-		all = append(all, f.door.NewMaintenance(maintenance.Task{Name: name, Every: sweepEvery}, sweep))
+		all = append(all, f.door.NewMaintenance(owner.Task{Name: name, Every: sweepEvery}, sweep))
 	}
 	return all
 }

@@ -9,7 +9,6 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/owner/maintenance"
 	"dormouse/node/service/groups"
 )
 
@@ -21,7 +20,7 @@ const relateFor = 10 * time.Minute
 // ends of objects that are gone, a parent's end without the child's, and the reverse.
 func (f *Fleet) sweepRelations(ctx context.Context, at owner.Here) error {
 	all := f.everybody()
-	return maintenance.Sweep(ctx, f.env.State, at.Shard(), wire.ClassRelation, func(ends []maintenance.Record) error {
+	return owner.Sweep(ctx, f.env.State, at.Shard(), wire.ClassRelation, func(ends []owner.ScannedRecord) error {
 		for _, r := range ends {
 			if l, ok := groups.ParseKey(r.Key); ok {
 				if err := all.mend(ctx, at, l, groups.ParseStamp(r.Value)); err != nil {

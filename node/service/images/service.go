@@ -19,7 +19,6 @@ import (
 	"dormouse/internal/domain/decoder"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/owner/maintenance"
 	"dormouse/node/service/binaries"
 	"dormouse/node/service/fleet"
 )
@@ -62,7 +61,7 @@ type shared struct {
 func New(o Options) *Service {
 	s := &Service{shared: &shared{o: o, env: o.Door.Env, client: newClient(o.Targets), fetches: newFetches(), probeSlots: make(chan struct{}, maxProbes)}}
 	s.Cache = newCache(newDisk(o.CacheDir, o.CacheSize, s.env.Full, o.Logger), s.readPart)
-	s.runner = o.Door.NewMaintenance(maintenance.Task{Name: "firmware-image-sweep", Every: sweepEvery, Delay: sweepEvery}, s.sweepNow)
+	s.runner = o.Door.NewMaintenance(owner.Task{Name: "firmware-image-sweep", Every: sweepEvery, Delay: sweepEvery}, s.sweepNow)
 	return s
 }
 

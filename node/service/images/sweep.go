@@ -11,7 +11,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/owner/maintenance"
 	"dormouse/node/service/binaries"
 	"dormouse/node/service/campaigns"
 )
@@ -108,7 +107,7 @@ func (s *Service) eachJob(ctx context.Context, visit func(*firmware.Job) bool) e
 			more = visit(job)
 			return more && ctx.Err() == nil
 		})
-		err = errors.Join(err, maintenance.Pause(ctx))
+		err = errors.Join(err, owner.Pause(ctx))
 		if err != nil || !more {
 			return err
 		}

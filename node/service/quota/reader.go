@@ -11,7 +11,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/core/owner/maintenance"
+	"dormouse/node/core/owner"
 )
 
 // These constants express the cost of counting a tenant's storage as a number of records read. Reading
@@ -65,7 +65,7 @@ func (r *reader) scan(class wire.Class, from, to []byte, reverse bool, f func(ke
 	for hasMore := true; hasMore && r.err == nil; {
 		if isPauseDue() {
 			r.pausedAt = r.work
-			r.fail(maintenance.Pause(r.ctx))
+			r.fail(owner.Pause(r.ctx))
 		}
 		r.work += recordsPerSeek
 		hasMore = false

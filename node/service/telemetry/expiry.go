@@ -10,7 +10,6 @@ import (
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/owner/maintenance"
 	"dormouse/node/service/binaries"
 )
 
@@ -21,7 +20,7 @@ func (s *Service) expireShard(ctx context.Context, at owner.Here) error {
 	for name, number := range tenants {
 		bucketErr := s.In(name).expireBuckets(ctx, at, number)
 		failed = cmp.Or(failed, bucketErr)
-		if maintenance.Pause(ctx) != nil {
+		if owner.Pause(ctx) != nil {
 			return ctx.Err()
 		}
 	}
@@ -51,8 +50,8 @@ func (s *Service) expireFiles(ctx context.Context, at owner.Here) error {
 	hasExpired := func(f *binaries.File, kept Kept) bool {
 		return series.BucketOf(f.Time) < series.BucketOf(kept.Oldest(Events|Alarms))
 	}
-	return maintenance.Sweep(ctx, s.Env.State, at.Shard(), wire.ClassFile, func(records []maintenance.Record) error {
-		records = slices.DeleteFunc(records, func(r maintenance.Record) bool {
+	return owner.Sweep(ctx, s.Env.State, at.Shard(), wire.ClassFile, func(records []owner.ScannedRecord) error {
+		records = slices.DeleteFunc(records, func(r owner.ScannedRecord) bool {
 			f, err := binaries.ParseFile(r.Value)
 			return err == nil && !hasExpired(&f, s.In(f.Tenant).kept())
 		})

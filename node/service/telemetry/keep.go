@@ -13,7 +13,6 @@ import (
 	"dormouse/actors/history"
 	"dormouse/codec/series"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/owner/maintenance"
 )
 
 // tasks are the service's maintenance tasks. They run independently, so that an error in one does not stop the others.
@@ -37,7 +36,7 @@ type upkeep struct {
 func (s *Service) newUpkeep() *upkeep {
 	u := new(upkeep)
 	for _, t := range tasks {
-		task := maintenance.Task{Name: t.name, Every: t.every, Delay: time.Minute}
+		task := owner.Task{Name: t.name, Every: t.every, Delay: time.Minute}
 		u.runners = append(u.runners, s.Options.Door.NewMaintenance(task, func(ctx context.Context, at owner.Here) error {
 			return t.work(s, ctx, at)
 		}))

@@ -14,7 +14,6 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/owner/maintenance"
 )
 
 // packBytes limits what one step of packing writes.
@@ -27,7 +26,7 @@ func (s *Service) packClosedBuckets(ctx context.Context, at owner.Here) error {
 		if err != nil || done {
 			return err
 		}
-		if err := maintenance.Pause(ctx); err != nil {
+		if err := owner.Pause(ctx); err != nil {
 			return err
 		}
 	}
@@ -96,7 +95,7 @@ func (s *Service) packBusySources(ctx context.Context, at owner.Here) error {
 		for sources := range slices.Chunk(busy[number], sourcesPerStep) {
 			err := writeTogether(sources, func(source ids.Object) error { return s.In(name).packSource(ctx, at, source) })
 			failed = cmp.Or(failed, err)
-			if maintenance.Pause(ctx) != nil {
+			if owner.Pause(ctx) != nil {
 				return ctx.Err()
 			}
 		}

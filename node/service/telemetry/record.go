@@ -11,7 +11,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/owner/keylock"
 	"dormouse/node/core/services"
 )
 
@@ -139,5 +138,5 @@ func refusal(err error) error {
 // changing between a read and the commit that depends on that read.
 type locks struct {
 	shards  []shardLocks // kept here rather than in Service, so that Service stays comparable
-	sources keylock.Set[ids.Object]
+	sources owner.KeyLocks[ids.Object]
 }

@@ -15,7 +15,6 @@ import (
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/owner/maintenance"
 )
 
 // thinShard deletes a shard's expired data that cannot be removed by dropping whole time buckets. For each
@@ -37,7 +36,7 @@ func (s *Service) thinShard(ctx context.Context, at owner.Here) error {
 			}
 			sourceErr := in.thinSource(ctx, at, tenants[name], r.Source, r.Since)
 			failed = cmp.Or(failed, sourceErr)
-			if err := maintenance.Pause(ctx); err != nil {
+			if err := owner.Pause(ctx); err != nil {
 				return err
 			}
 		}
@@ -82,11 +81,11 @@ func (s *Service) thin(ctx context.Context, at owner.Here, tenant series.Tenant,
 		// The position of the pass is this prefix, followed by the last source that has been thinned.
 		prefix := binary.BigEndian.AppendUint64(b.Append(nil, tenant), kept.fingerprint(b))
 		after := ids.Object(0)
-		if rest, ok := bytes.CutPrefix(maintenance.Position(ctx), prefix); ok && len(rest) == 8 {
+		if rest, ok := bytes.CutPrefix(owner.Position(ctx), prefix); ok && len(rest) == 8 {
 			after = ids.Object(binary.BigEndian.Uint64(rest))
 		}
 		err = s.thinBucket(ctx, at, &all, b, after, func(last ids.Object) error {
-			return maintenance.Checkpoint(ctx, binary.BigEndian.AppendUint64(prefix, uint64(last)))
+			return owner.Checkpoint(ctx, binary.BigEndian.AppendUint64(prefix, uint64(last)))
 		})
 		if err != nil {
 			return err

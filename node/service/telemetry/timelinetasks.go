@@ -9,7 +9,6 @@ import (
 	"dormouse/actors/history"
 	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/owner/maintenance"
 )
 
 const (
@@ -25,11 +24,11 @@ const (
 func (s *Service) MaintainTimeline(ctx context.Context) {
 	door := s.Options.Door
 	builder := func(name string, class wire.Class) *owner.Runner {
-		task := maintenance.Task{Name: name, Every: time.Minute, Delay: time.Minute}
+		task := owner.Task{Name: name, Every: time.Minute, Delay: time.Minute}
 		return door.NewMaintenance(task, func(ctx context.Context, at owner.Here) error { return s.buildTimeline(ctx, at, class) })
 	}
 	owner.RunAll(ctx, builder("event-index", wire.ClassReport), builder("lifecycle-index", wire.ClassEvent),
-		door.NewMaintenance(maintenance.Task{Name: "event-index-sweep", Every: 24 * time.Hour, Delay: time.Hour}, s.sweepTimeline))
+		door.NewMaintenance(owner.Task{Name: "event-index-sweep", Every: 24 * time.Hour, Delay: time.Hour}, s.sweepTimeline))
 }
 
 // buildTimeline indexes the records of a class that were stored below format level 6. It does so once for each shard.
@@ -42,7 +41,7 @@ func (s *Service) buildTimeline(ctx context.Context, at owner.Here, class wire.C
 	if err := at.Commit(ctx, &start); err != nil { // this also waits for the last batches that were not indexed
 		return err
 	}
-	err := maintenance.Sweep(ctx, s.Env.State, at.Shard(), class, func(records []maintenance.Record) error {
+	err := owner.Sweep(ctx, s.Env.State, at.Shard(), class, func(records []owner.ScannedRecord) error {
 		var b wire.Batch
 		for _, r := range records {
 			history.PutTimelineEntry(&b, class, r.Key, r.Value)
@@ -60,7 +59,7 @@ func (s *Service) buildTimeline(ctx context.Context, at owner.Here, class wire.C
 // entries whose age in days is a multiple of timelineSweepDays.
 func (s *Service) sweepTimeline(ctx context.Context, at owner.Here) error {
 	today := time.Now().UnixMilli() / millisecondsPerDay
-	for from := maintenance.Position(ctx); ; {
+	for from := owner.Position(ctx); ; {
 		var entries []history.TimelineEntry
 		var next []byte
 		err := s.Env.State.Scan(at.Shard(), wire.ClassTimeline, from, nil, false, func(key, _ []byte) bool {
@@ -82,7 +81,7 @@ func (s *Service) sweepTimeline(ctx context.Context, at owner.Here) error {
 		if err != nil || next == nil {
 			return err
 		}
-		if err := maintenance.Checkpoint(ctx, next); err != nil {
+		if err := owner.Checkpoint(ctx, next); err != nil {
 			return err
 		}
 		from = next

@@ -9,7 +9,6 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/owner/maintenance"
 )
 
 // silenceTimersDelay lets a new leader serve its devices first. Each one that sends a message gets its timer anyway.
@@ -18,7 +17,7 @@ const silenceTimersDelay = 45 * time.Second
 // setSilenceTimers is the job that finds the devices of a shard for which Contact.LacksSilenceTimer is true.
 func (s *Service) setSilenceTimers(ctx context.Context, at owner.Here) (time.Time, error) {
 	env := s.door.Env
-	err := maintenance.Sweep(ctx, env.State, at.Shard(), wire.ClassContact, func(records []maintenance.Record) error {
+	err := owner.Sweep(ctx, env.State, at.Shard(), wire.ClassContact, func(records []owner.ScannedRecord) error {
 		s.door.YieldToDevices(ctx, time.Second)
 		now := time.Now()
 		for _, r := range records {

@@ -11,7 +11,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/owner/maintenance"
 )
 
 // Group is a set of statuses whose candidates are listed. It is the first byte of a key in wire.ClassOperationIndex.
@@ -51,10 +50,10 @@ func Delete(b *wire.Batch, id ids.Operation) {
 // Tasks returns the maintenance tasks that keep the index.
 func Tasks(door *owner.Door) []*owner.Runner {
 	pruner := func(name string, every time.Duration, g Group) *owner.Runner {
-		task := maintenance.Task{Name: name, Every: every, Delay: time.Hour}
+		task := owner.Task{Name: name, Every: every, Delay: time.Hour}
 		return door.NewMaintenance(task, func(ctx context.Context, at owner.Here) error { return prune(ctx, door.Env.State, at, g) })
 	}
-	task := maintenance.Task{Name: "operation-index", Every: time.Minute, Delay: time.Minute}
+	task := owner.Task{Name: "operation-index", Every: time.Minute, Delay: time.Minute}
 	return []*owner.Runner{
 		door.NewMaintenance(task, func(ctx context.Context, at owner.Here) error { return extend(ctx, door.Env, at) }),
 		pruner("unfinished-index-sweep", time.Hour, Unfinished), pruner("failed-index-sweep", 24*time.Hour, NotSuccessful),
@@ -70,7 +69,7 @@ func extend(ctx context.Context, env *endpoint.Env, at owner.Here) error {
 	}
 	for {
 		from := wire.OperationKey(last + 1)
-		records, isFull, err := maintenance.ReadStep(env.State, at.Shard(), wire.ClassOperation, from, nil)
+		records, isFull, err := owner.ReadStep(env.State, at.Shard(), wire.ClassOperation, from, nil)
 		if err != nil || !isFull {
 			return err
 		}
@@ -89,7 +88,7 @@ func extend(ctx context.Context, env *endpoint.Env, at owner.Here) error {
 		}
 		operations.MarkIndexed(&b, last)
 		commitErr := at.Commit(ctx, &b)
-		pauseErr := maintenance.Pause(ctx)
+		pauseErr := owner.Pause(ctx)
 		if err := cmp.Or(commitErr, pauseErr); err != nil {
 			return err
 		}
@@ -98,7 +97,7 @@ func extend(ctx context.Context, env *endpoint.Env, at owner.Here) error {
 
 // prune deletes the entries of a group's candidates that have left the group or have been deleted.
 func prune(ctx context.Context, state endpoint.State, at owner.Here, g Group) error {
-	return maintenance.SweepPrefix(ctx, state, at.Shard(), wire.ClassOperationIndex, []byte{byte(g)}, func(entries []maintenance.Record) error {
+	return owner.SweepPrefix(ctx, state, at.Shard(), wire.ClassOperationIndex, []byte{byte(g)}, func(entries []owner.ScannedRecord) error {
 		var b wire.Batch
 		for _, entry := range entries {
 			id := idOf(entry.Key)

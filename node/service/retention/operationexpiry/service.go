@@ -10,7 +10,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/owner/maintenance"
 	"dormouse/node/service/fleet/statusindex"
 )
 
@@ -27,7 +26,7 @@ type Service struct {
 
 // Task returns the maintenance task that calls Expire.
 func (s *Service) Task() *owner.Runner {
-	return s.Door.NewMaintenance(maintenance.Task{Name: "operation-expiry", Every: time.Hour, Delay: time.Minute}, s.Expire)
+	return s.Door.NewMaintenance(owner.Task{Name: "operation-expiry", Every: time.Hour, Delay: time.Minute}, s.Expire)
 }
 
 // Expire makes one pass over a shard.
@@ -65,7 +64,7 @@ func (p *pass) cutoff(days int64) time.Time { return p.now.AddDate(0, 0, -int(da
 func (p *pass) examineDeferred(ctx context.Context) error {
 	state := p.Door.Env.State
 	shard := p.at.Shard()
-	return maintenance.SweepPrefix(ctx, state, shard, wire.ClassOperationIndex, deferredPrefix, func(entries []maintenance.Record) error {
+	return owner.SweepPrefix(ctx, state, shard, wire.ClassOperationIndex, deferredPrefix, func(entries []owner.ScannedRecord) error {
 		var b wire.Batch
 		p.policies = map[string]Policy{}
 		for _, entry := range entries {
@@ -87,7 +86,7 @@ func (p *pass) examineDeferred(ctx context.Context) error {
 func (p *pass) advance(ctx context.Context, c *cursors, i int) error {
 	shard := p.at.Shard()
 	for end := ids.NextOperation(shard, p.cutoff(c.periods[i]), 0); c.next[i] < end; {
-		records, _, err := maintenance.ReadStep(p.Door.Env.State, shard, wire.ClassOperation, wire.OperationKey(c.next[i]), wire.OperationKey(end))
+		records, _, err := owner.ReadStep(p.Door.Env.State, shard, wire.ClassOperation, wire.OperationKey(c.next[i]), wire.OperationKey(end))
 		if err != nil || len(records) == 0 {
 			return err
 		}
@@ -104,7 +103,7 @@ func (p *pass) advance(ctx context.Context, c *cursors, i int) error {
 		}
 		c.put(&b)
 		commitErr := p.at.Commit(ctx, &b)
-		pauseErr := maintenance.Pause(ctx)
+		pauseErr := owner.Pause(ctx)
 		if err := cmp.Or(commitErr, pauseErr); err != nil {
 			return err
 		}

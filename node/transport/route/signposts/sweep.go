@@ -12,7 +12,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/owner/maintenance"
 )
 
 // Shell is the part of shell.Shell that removes routing entries.
@@ -34,7 +33,7 @@ type Sweeper struct {
 func New(door *owner.Door, shell Shell) *Sweeper {
 	s := &Sweeper{door: door, shell: shell}
 	for name, class := range map[string]wire.Class{"address-sweep": wire.ClassAddress, "dtls-address-sweep": wire.ClassSecure, "connection-id-sweep": wire.ClassCID} {
-		task := maintenance.Task{Name: name, Every: 7 * 24 * time.Hour, Delay: time.Hour}
+		task := owner.Task{Name: name, Every: 7 * 24 * time.Hour, Delay: time.Hour}
 		s.tasks = append(s.tasks, door.NewMaintenance(task, func(ctx context.Context, at owner.Here) error { return s.Sweep(ctx, at, class) }))
 	}
 	return s
@@ -69,7 +68,7 @@ func signsOf(entries []entry) map[wire.Sign]ids.Endpoint {
 
 // Sweep makes one pass over a shard's routing entries of a class.
 func (s *Sweeper) Sweep(ctx context.Context, at owner.Here, class wire.Class) error {
-	return maintenance.Sweep(ctx, s.door.Env.State, at.Shard(), class, func(records []maintenance.Record) error {
+	return owner.Sweep(ctx, s.door.Env.State, at.Shard(), class, func(records []owner.ScannedRecord) error {
 		var entries []entry
 		for _, r := range records {
 			if id, err := ids.ParseEndpoint(r.Value); err == nil {

@@ -18,7 +18,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/owner/maintenance"
 	"dormouse/node/service/dataout/feed"
 	"dormouse/node/service/dataout/streams"
 )
@@ -64,7 +63,7 @@ func New(o Options) *Service {
 	for range s.env.Shards {
 		s.locks = append(s.locks, make(chan struct{}, 1))
 	}
-	s.sweeper = o.Door.NewMaintenance(maintenance.Task{Name: "realtime-session-expiry", Every: sessionLife, Delay: time.Minute}, s.sweep)
+	s.sweeper = o.Door.NewMaintenance(owner.Task{Name: "realtime-session-expiry", Every: sessionLife, Delay: time.Minute}, s.sweep)
 	return s
 }
 

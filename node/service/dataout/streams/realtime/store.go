@@ -13,7 +13,6 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/owner/maintenance"
 )
 
 // maxSessions is the maximum number of sessions per user and tenant. When it is reached, a new
@@ -147,7 +146,7 @@ func (s *Service) makeRoom(b *wire.Batch, shard ids.Shard, user []byte) error {
 // the maintenance time agrees.
 func (s *Service) sweep(ctx context.Context, at owner.Here) error {
 	now := s.env.MaintenanceTime(time.Now())
-	return maintenance.Sweep(ctx, s.env.State, at.Shard(), wire.ClassRealtime, func(records []maintenance.Record) error {
+	return owner.Sweep(ctx, s.env.State, at.Shard(), wire.ClassRealtime, func(records []owner.ScannedRecord) error {
 		return s.write(ctx, at, func(b *wire.Batch) error { // the sessions are read again under the lock
 			end := append(records[len(records)-1].Key, 0)
 			return s.env.State.Scan(at.Shard(), wire.ClassRealtime, records[0].Key, end, false, func(key, value []byte) bool {

@@ -1,4 +1,4 @@
-package maintenance
+package owner
 
 import (
 	"bytes"
@@ -33,7 +33,7 @@ const saveEvery = 5 * time.Second
 // Pass is one run of a task over one shard. It is used by one goroutine at a time.
 type Pass struct {
 	Pacer *Pacer
-	Class Class
+	Class WorkClass
 	// From is the stored position of an interrupted pass, or nil.
 	From []byte
 	// Save commits a position. With nil, it deletes the stored position.
@@ -65,7 +65,7 @@ func (p *Pass) Run(ctx context.Context, work func(context.Context) error) error 
 }
 
 // Run calls work as a pass that has no schedule and stores no position.
-func (p *Pacer) Run(ctx context.Context, class Class, work func(context.Context) error) error {
+func (p *Pacer) Run(ctx context.Context, class WorkClass, work func(context.Context) error) error {
 	pass := Pass{
 		Pacer: p, Class: class, Lag: func() time.Duration { return 0 },
 		Save: func(context.Context, []byte) error { return nil },

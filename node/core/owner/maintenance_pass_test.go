@@ -1,4 +1,4 @@
-package maintenance
+package owner
 
 import (
 	"context"
@@ -11,24 +11,24 @@ import (
 
 func TestSharesOfTime(t *testing.T) {
 	for name, tc := range map[string]struct {
-		passes         []Class // the share of the first one's class is measured
+		passes         []WorkClass // the share of the first one's class is measured
 		pressure       Pressure
 		isTransferring bool
 		lag            time.Duration
 		least, most    int32 // percent of the time
 	}{
-		"alone":                   {passes: []Class{Upkeep}, least: 19, most: 21},
-		"five tasks":              {passes: make([]Class, 5), least: 20, most: 26},
-		"devices wait":            {passes: []Class{Upkeep}, pressure: Waiting, least: 9, most: 11},
-		"overdue under load":      {passes: []Class{Upkeep}, pressure: Overloaded, lag: OverdueAfter, least: 49, most: 51},
-		"packing beside the rest": {passes: []Class{Upkeep, Scrub, Backup}, isTransferring: true, least: 19, most: 21},
-		"backup":                  {passes: []Class{Backup}, pressure: PressureOf(busyBacklog - 1), least: 99, most: 100},
-		"backup on a busy node":   {passes: []Class{Backup}, pressure: PressureOf(busyBacklog), least: 49, most: 51},
-		"backup, devices wait":    {passes: []Class{Backup}, pressure: Waiting, least: 24, most: 26},
-		"scrub":                   {passes: []Class{Scrub}, least: 19, most: 21},
-		"scrub beside packing":    {passes: []Class{Scrub, Upkeep}, least: 4, most: 6},
-		"scrub beside a backup":   {passes: []Class{Scrub, Backup}, least: 4, most: 6},
-		"scrub beside a transfer": {passes: []Class{Scrub}, isTransferring: true, least: 4, most: 6},
+		"alone":                   {passes: []WorkClass{UpkeepWork}, least: 19, most: 21},
+		"five tasks":              {passes: make([]WorkClass, 5), least: 20, most: 26},
+		"devices wait":            {passes: []WorkClass{UpkeepWork}, pressure: PressureWaiting, least: 9, most: 11},
+		"overdue under load":      {passes: []WorkClass{UpkeepWork}, pressure: PressureOverloaded, lag: OverdueAfter, least: 49, most: 51},
+		"packing beside the rest": {passes: []WorkClass{UpkeepWork, ScrubWork, BackupWork}, isTransferring: true, least: 19, most: 21},
+		"backup":                  {passes: []WorkClass{BackupWork}, pressure: PressureOf(busyBacklog - 1), least: 99, most: 100},
+		"backup on a busy node":   {passes: []WorkClass{BackupWork}, pressure: PressureOf(busyBacklog), least: 49, most: 51},
+		"backup, devices wait":    {passes: []WorkClass{BackupWork}, pressure: PressureWaiting, least: 24, most: 26},
+		"scrub":                   {passes: []WorkClass{ScrubWork}, least: 19, most: 21},
+		"scrub beside packing":    {passes: []WorkClass{ScrubWork, UpkeepWork}, least: 4, most: 6},
+		"scrub beside a backup":   {passes: []WorkClass{ScrubWork, BackupWork}, least: 4, most: 6},
+		"scrub beside a transfer": {passes: []WorkClass{ScrubWork}, isTransferring: true, least: 4, most: 6},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)

@@ -1,23 +1,13 @@
-// Package keylock provides per-key locks for changes that read a record, modify it and commit it.
-//
-// Such a lock must be held until the outcome of the commit is known, even if the caller has stopped waiting.
-// Otherwise the next change would read the old record, and one change would overwrite the other.
-//
-// [Set.Lock] therefore returns a context that carries the lock. The methods that submit writes,
-// owner.Here.Write and owner.Here.Tell, hold the locks of their context until the write has finished. The key
-// is unlocked only when the caller and all its writes are done.
-package keylock
+package owner
 
 import (
 	"context"
 	"sync"
-
-	"dormouse/node/core/owner"
 )
 
-// Set is a set of locks, one for each key. A key uses memory only while its lock is held or awaited.
+// KeyLocks is a set of locks, one for each key. A key uses memory only while its lock is held or awaited.
 // The zero value is ready to use.
-type Set[K comparable] struct {
+type KeyLocks[K comparable] struct {
 	mu      sync.Mutex // guards entries and their users
 	entries map[K]*entry
 }
@@ -34,7 +24,7 @@ type entry struct {
 //
 // A key can stay locked for as long as its shard has no majority. If ctx ends while Lock is waiting, it
 // returns the error of ctx, and the key is not locked for the caller.
-func (s *Set[K]) Lock(ctx context.Context, key K) (locked context.Context, unlock func(), err error) {
+func (s *KeyLocks[K]) Lock(ctx context.Context, key K) (locked context.Context, unlock func(), err error) {
 	s.mu.Lock()
 	if s.entries == nil {
 		s.entries = map[K]*entry{}
@@ -56,7 +46,7 @@ func (s *Set[K]) Lock(ctx context.Context, key K) (locked context.Context, unloc
 		<-e.taken
 		s.leave(key, e)
 	}}
-	return owner.Retaining(ctx, h), sync.OnceFunc(h.release), nil
+	return Retaining(ctx, h), sync.OnceFunc(h.release), nil
 }
 
 // take acquires the lock. It takes a free lock even if ctx has ended, so that the clean-up after a cancelled
@@ -76,7 +66,7 @@ func (e *entry) take(ctx context.Context) error {
 }
 
 // leave notes that a goroutine no longer holds or awaits the key's lock.
-func (s *Set[K]) leave(key K, e *entry) {
+func (s *KeyLocks[K]) leave(key K, e *entry) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	e.users--
@@ -86,7 +76,7 @@ func (s *Set[K]) leave(key K, e *entry) {
 }
 
 // Len returns the number of keys whose lock is held or awaited.
-func (s *Set[K]) Len() int {
+func (s *KeyLocks[K]) Len() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.entries)

@@ -1,4 +1,4 @@
-package maintenance
+package owner
 
 import (
 	"sync"
@@ -12,10 +12,10 @@ type Pressure int
 
 // The values of Pressure.
 const (
-	Calm       Pressure = iota
-	Busy                // messages of devices are queueing, but are served promptly
-	Waiting             // they are delayed noticeably
-	Overloaded          // they wait in the overload queue or for the disk, so even the store's compactions pause
+	PressureCalm       Pressure = iota
+	PressureBusy                // messages of devices are queueing, but are served promptly
+	PressureWaiting             // they are delayed noticeably
+	PressureOverloaded          // they wait in the overload queue or for the disk, so even the store's compactions pause
 )
 
 // busyBacklog is the number of waiting events from which a node counts as Busy.
@@ -25,32 +25,32 @@ const busyBacklog = 32
 func PressureOf(backlog int) Pressure {
 	switch {
 	case backlog >= overload.ShareTurns:
-		return Overloaded
+		return PressureOverloaded
 	case backlog >= overload.PostponeReads:
-		return Waiting
+		return PressureWaiting
 	case backlog >= busyBacklog:
-		return Busy
+		return PressureBusy
 	}
-	return Calm
+	return PressureCalm
 }
 
-// Class is a kind of background work. Transfers between nodes have no class, because they restore lost replicas, and
+// WorkClass is a kind of background work. Transfers between nodes have no class, because they restore lost replicas, and
 // therefore keep their configured rate at any pressure.
-type Class int
+type WorkClass int
 
 // The values of Class.
 const (
-	Upkeep Class = iota // packing, expiry, thinning and sweeps
-	Backup
-	Scrub
+	UpkeepWork WorkClass = iota // packing, expiry, thinning and sweeps
+	BackupWork
+	ScrubWork
 	classes
 )
 
 // rests says for how many times the duration of a step each class rests after it. No class ever stops completely.
-var rests = [classes][Overloaded + 1]time.Duration{
-	Backup: {Calm: 0, Busy: 1, Waiting: 3, Overloaded: 3},
-	Upkeep: {Calm: 4, Busy: 4, Waiting: 9, Overloaded: 9},
-	Scrub:  {Calm: 4, Busy: 4, Waiting: 19, Overloaded: 19},
+var rests = [classes][PressureOverloaded + 1]time.Duration{
+	BackupWork: {PressureCalm: 0, PressureBusy: 1, PressureWaiting: 3, PressureOverloaded: 3},
+	UpkeepWork: {PressureCalm: 4, PressureBusy: 4, PressureWaiting: 9, PressureOverloaded: 9},
+	ScrubWork:  {PressureCalm: 4, PressureBusy: 4, PressureWaiting: 19, PressureOverloaded: 19},
 }
 
 const (
@@ -78,10 +78,10 @@ type Pacer struct {
 
 // charge accounts for a step that has just ended, and returns how long its pass must rest. The rests of one class
 // follow each other, so more passes do not get more time, and no class uses up the time of another.
-func (p *Pacer) charge(class Class, now time.Time, step, lag time.Duration) time.Duration {
+func (p *Pacer) charge(class WorkClass, now time.Time, step, lag time.Duration) time.Duration {
 	pressure := p.Pressure()
-	if class == Scrub && p.hasOtherWork(now) {
-		pressure = Waiting
+	if class == ScrubWork && p.hasOtherWork(now) {
+		pressure = PressureWaiting
 	}
 	factor := rests[class][pressure]
 	if lag >= OverdueAfter {
@@ -101,5 +101,5 @@ func (p *Pacer) hasOtherWork(now time.Time) bool {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return now.Sub(p.restUntil[Upkeep]) < maxStep || now.Sub(p.restUntil[Backup]) < maxStep
+	return now.Sub(p.restUntil[UpkeepWork]) < maxStep || now.Sub(p.restUntil[BackupWork]) < maxStep
 }

@@ -1,4 +1,4 @@
-package keylock
+package owner
 
 import (
 	"context"
@@ -10,12 +10,11 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
-	"dormouse/node/core/owner"
 )
 
 // queuedGate is a shard that accepts changes, and replies only when a test says so.
 type queuedGate struct {
-	owner.Gate
+	Gate
 	fail func(error)
 }
 
@@ -28,7 +27,7 @@ func (g *queuedGate) Do(_ ids.Shard, _ func(time.Time, *endpoint.Shard, *endpoin
 
 // abandonWrite queues a write and stops waiting for it. It returns the function that ends the write.
 func abandonWrite(ctx context.Context) (finish func()) {
-	gate, door := &queuedGate{}, owner.NewDoor(owner.Options{Env: &endpoint.Env{Shards: 1}})
+	gate, door := &queuedGate{}, NewDoor(Options{Env: &endpoint.Env{Shards: 1}})
 	door.Open(gate)
 	at, _ := door.Led(0)
 	ctx, cancel := context.WithCancel(ctx)
@@ -39,7 +38,7 @@ func abandonWrite(ctx context.Context) (finish func()) {
 
 func TestLockIsHeldUntilCallerAndWritesHaveFinished(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var locks Set[string]
+		var locks KeyLocks[string]
 		ctx, unlockOuter, _ := locks.Lock(t.Context(), "outer")
 		ctx, unlockInner, _ := locks.Lock(ctx, "inner")
 		firstWrite, secondWrite := abandonWrite(ctx), abandonWrite(ctx)
@@ -66,7 +65,7 @@ func TestLockIsHeldUntilCallerAndWritesHaveFinished(t *testing.T) {
 
 func TestWaiterGivesUpWhileAWriteHasNoOutcome(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var locks Set[int]
+		var locks KeyLocks[int]
 		locked, unlock, _ := locks.Lock(t.Context(), 1)
 		finishWrite := abandonWrite(locked)
 		unlock()
@@ -93,7 +92,7 @@ func TestWaiterGivesUpWhileAWriteHasNoOutcome(t *testing.T) {
 }
 
 func TestLateWriteDoesNotFreeTheNextHolder(t *testing.T) {
-	var locks Set[int]
+	var locks KeyLocks[int]
 	stale, unlock, _ := locks.Lock(t.Context(), 1)
 	unlock()
 	_, unlock, _ = locks.Lock(t.Context(), 1)
