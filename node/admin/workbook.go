@@ -9,7 +9,7 @@ import (
 
 	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
-	"dormouse/node/core/table/workbook"
+	"dormouse/node/core/table"
 )
 
 // converting lets the process convert one workbook at a time, which limits the memory for their unpacked contents.
@@ -20,7 +20,7 @@ var converting = make(chan struct{}, 1)
 func convertWorkbook(ctx context.Context, file io.Reader, toDelete bool) (io.Reader, error) {
 	head, err := io.ReadAll(io.LimitReader(file, int64(len(provision.SheetMark))))
 	file = io.MultiReader(bytes.NewReader(head), file)
-	if err != nil || !workbook.Is(head) {
+	if err != nil || !table.IsWorkbook(head) {
 		return file, err
 	}
 	packed, err := io.ReadAll(file) // fileOf has limited its size
@@ -33,13 +33,13 @@ func convertWorkbook(ctx context.Context, file io.Reader, toDelete bool) (io.Rea
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	text, err := workbook.Convert(ctx, packed, workbook.Options{MaxSize: provision.MaxFile, ToDelete: toDelete})
+	text, err := table.ConvertWorkbook(ctx, packed, table.WorkbookOptions{MaxSize: provision.MaxFile, ToDelete: toDelete})
 	if err == nil || ctx.Err() != nil {
 		return bytes.NewReader(text), ctx.Err()
 	}
 	kind := api.ErrUnprocessable
 	message := err.Error()
-	if errors.Is(err, workbook.ErrTooLarge) {
+	if errors.Is(err, table.ErrWorkbookTooLarge) {
 		kind = api.ErrTooLarge
 	}
 	return nil, api.Refuse(kind, "%s.", strings.ToUpper(message[:1])+message[1:])

@@ -15,7 +15,7 @@ import (
 func TestWorkbookIsImported(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
-	const path = "../core/table/workbook/testdata/libreoffice.xlsx"
+	const path = "../core/table/testdata/libreoffice.xlsx"
 	file := string(must[[]byte](t)(os.ReadFile(path)))
 	n := start(t, settings(t.TempDir()), app.Options{})
 	dry := must[apptest.Reply](t)(n.api.Expect(200, "POST", bulkPath+"?dryRun=true&format=xlsx", file))

@@ -20,7 +20,7 @@ import (
 	"dormouse/internal/util/localpath"
 	"dormouse/internal/util/msgcode"
 	"dormouse/internal/util/usertext"
-	"dormouse/node/core/table/workbook"
+	"dormouse/node/core/table"
 )
 
 // bulkPath is where files of registrations go.
@@ -45,9 +45,9 @@ func (p *people) sendFile(method string, f files) error {
 	}
 	list := []part{{text, 0}}
 	if f.form == "" || f.form == "csv" || f.form == "xlsx" {
-		if workbook.Is(text) { // it is converted here, so that it can be split
-			o := workbook.Options{MaxSize: maxWorkbookText, ToDelete: method == http.MethodDelete}
-			if text, err = workbook.Convert(context.Background(), text, o); err != nil {
+		if table.IsWorkbook(text) { // it is converted here, so that it can be split
+			o := table.WorkbookOptions{MaxSize: maxWorkbookText, ToDelete: method == http.MethodDelete}
+			if text, err = table.ConvertWorkbook(context.Background(), text, o); err != nil {
 				return err
 			}
 		}

@@ -1,6 +1,3 @@
-// Package table writes tables as CSV files and Excel workbooks for use in spreadsheet programs. Text is
-// always written as text, even if a spreadsheet would otherwise interpret it as a formula. Numbers are
-// written as numbers, without losing precision.
 package table
 
 import (

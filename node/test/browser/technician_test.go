@@ -73,7 +73,7 @@ func TestMeterAtAGlance(t *testing.T) {
 
 func TestWorkbookOfDevices(t *testing.T) {
 	t.Parallel()
-	file, err := os.ReadFile("../../core/table/workbook/testdata/libreoffice.xlsx")
+	file, err := os.ReadFile("../../core/table/testdata/libreoffice.xlsx")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package workbook
+package table
 
 import (
 	"archive/zip"
@@ -75,7 +75,7 @@ func texts(values ...string) (cells string) {
 	return cells
 }
 
-func number(value string) string { return `<c s="1"><v>` + value + `</v></c>` }
+func workbookNumber(value string) string { return `<c s="1"><v>` + value + `</v></c>` }
 
 func data(rows ...string) string {
 	return "<sheetData><row>" + strings.Join(rows, "</row><row>") + "</row></sheetData>"
@@ -84,7 +84,7 @@ func data(rows ...string) string {
 // describe imports a workbook, and returns a line for each row, followed by the unknown columns and the warnings.
 func describe(t *testing.T, file []byte, toDelete bool) string {
 	t.Helper()
-	text, err := Convert(t.Context(), file, Options{MaxSize: provision.MaxFile, ToDelete: toDelete})
+	text, err := ConvertWorkbook(t.Context(), file, WorkbookOptions{MaxSize: provision.MaxFile, ToDelete: toDelete})
 	if err != nil {
 		return err.Error()
 	}
@@ -120,7 +120,7 @@ func TestWorkbooksOfOtherPrograms(t *testing.T) {
 		"libreoffice": {`9 formula "Meter 7"`, "10 error: NAME has an error"}, "openpyxl": uncalculated, "xlsxwriter": uncalculated,
 	} {
 		file, err := os.ReadFile("testdata/" + program + ".xlsx")
-		if err != nil || !Is(file) {
+		if err != nil || !IsWorkbook(file) {
 			t.Fatal(program, err)
 		}
 		wantAll(t, program, describe(t, file, false), append(formulas,
@@ -135,41 +135,41 @@ func TestWorkbooksOfOtherPrograms(t *testing.T) {
 
 func TestCells(t *testing.T) {
 	for _, c := range []struct{ column, format, cell, want string }{
-		{"attr.a", "General", number("4.90154203237518E+014"), "[a:490154203237518]"},
-		{"attr.a", "", number("999999999999999"), "[a:999999999999999]"},
-		{"attr.a", "0", number("1234567890123450"), "more than 15 digits"},
-		{"attr.a", "#,##0.00", number("490154203237518"), "[a:490154203237518]"},
-		{"attr.a", "0.00E+00", number("490154203237518"), "[a:490154203237518]"},
-		{"attr.a", "0.00E+00", number("490154000000000"), "attr.a looks like a number"},
-		{"attr.a", "", number("490154000000000"), "row 2 ends with many zeros"},
-		{"attr.a", "00000;[Red]0", number("1067"), "[a:01067]"},
-		{"attr.a", `"Süd-"00\-000`, number("4711"), "[a:Süd-04-711]"},
-		{"attr.a", `"M"00`, number("4711"), "[a:M4711]"},
-		{"attr.a", `[$-407]0.00\ [$€-407]_)`, number("-1.5"), "[a:-1.50 €]"},
-		{"attr.a", "0.0", number("9.9661000000000008"), "[a:9.9661]"},
-		{"attr.a", "0%", number("0.07"), "[a:7%]"},
-		{"attr.a", "@", number("0"), "[a:0]"},
+		{"attr.a", "General", workbookNumber("4.90154203237518E+014"), "[a:490154203237518]"},
+		{"attr.a", "", workbookNumber("999999999999999"), "[a:999999999999999]"},
+		{"attr.a", "0", workbookNumber("1234567890123450"), "more than 15 digits"},
+		{"attr.a", "#,##0.00", workbookNumber("490154203237518"), "[a:490154203237518]"},
+		{"attr.a", "0.00E+00", workbookNumber("490154203237518"), "[a:490154203237518]"},
+		{"attr.a", "0.00E+00", workbookNumber("490154000000000"), "attr.a looks like a number"},
+		{"attr.a", "", workbookNumber("490154000000000"), "row 2 ends with many zeros"},
+		{"attr.a", "00000;[Red]0", workbookNumber("1067"), "[a:01067]"},
+		{"attr.a", `"Süd-"00\-000`, workbookNumber("4711"), "[a:Süd-04-711]"},
+		{"attr.a", `"M"00`, workbookNumber("4711"), "[a:M4711]"},
+		{"attr.a", `[$-407]0.00\ [$€-407]_)`, workbookNumber("-1.5"), "[a:-1.50 €]"},
+		{"attr.a", "0.0", workbookNumber("9.9661000000000008"), "[a:9.9661]"},
+		{"attr.a", "0%", workbookNumber("0.07"), "[a:7%]"},
+		{"attr.a", "@", workbookNumber("0"), "[a:0]"},
 		{"attr.a", `0;0;0;"WM-"@\x_)`, `<c s="1" t="str"><v>007</v></c>`, "[a:WM-007x]"},
 		{"attr.a", `"WM-"0`, `<c s="1" t="str"><v>007</v></c>`, "[a:007]"},
-		{"attr.a", `"WM-"@`, number("7"), "number format"},
-		{"attr.a", `0.0,"k"`, number("4711"), "number format"},
-		{"attr.a", "#,##0,,", number("4711000"), "number format"},
-		{"attr.a", "# ?/?", number("12.5"), "number format"},
-		{"attr.a", "[<100]000;0", number("7"), "number format"},
+		{"attr.a", `"WM-"@`, workbookNumber("7"), "number format"},
+		{"attr.a", `0.0,"k"`, workbookNumber("4711"), "number format"},
+		{"attr.a", "#,##0,,", workbookNumber("4711000"), "number format"},
+		{"attr.a", "# ?/?", workbookNumber("12.5"), "number format"},
+		{"attr.a", "[<100]000;0", workbookNumber("7"), "number format"},
 		{"attr.a", "", `<c s="2"><v>46082.5</v></c>`, "[a:2026-03-01 12:00:00]"},
 		{"attr.a", "", `<c t="d"><v>2026-03-01T00:00:00</v></c>`, "[a:2026-03-01]"},
-		{"attr.a", "d-mmm", number("46082"), "saved as a date"},
+		{"attr.a", "d-mmm", workbookNumber("46082"), "saved as a date"},
 		{"attr.a", "", `<c t="str"><f>X</f><v></v></c>`, "{map[] 0 0}"},
 		{"attr.a", "", `<c t="str"><f>X</f></c>`, "formula without"},
 		{"attr.a", "", `<c><f>1-1</f><v>0</v></c>`, "[a:0]"},
-		{"attr.a", "", number("NaN"), "cannot be read"},
+		{"attr.a", "", workbookNumber("NaN"), "cannot be read"},
 		{"attr.a", "", texts("_x001F_L"), "cannot be read"},
 		{"NAME", "", texts(` a,"b"_x000D_` + "\n_x005F_x0041_\n"), `"a,\"b\"\n_x0041_"`},
 		{"NAME", "", `<c t="inlineStr"><is><r><t>a </t></r> <r><t>b</t></r><rPh><t>c</t></rPh></is></c>`, `"a b"`},
-		{"registration\nLifetime", `#,##0" s"`, number("86400"), `"registrationLifetime":86400`},
-		{"registrationLifetime", "[h]:mm", number("1"), "saved as a date or a time"},
-		{"lwm2m psk_id", "yyyy-mm-dd", number("46082"), "saved as a date"},
-		{"iccid", "", number("8.9E+19"), `2 m "" `},
+		{"registration\nLifetime", `#,##0" s"`, workbookNumber("86400"), `"registrationLifetime":86400`},
+		{"registrationLifetime", "[h]:mm", workbookNumber("1"), "saved as a date or a time"},
+		{"lwm2m psk_id", "yyyy-mm-dd", workbookNumber("46082"), "saved as a date"},
+		{"iccid", "", workbookNumber("8.9E+19"), `2 m "" `},
 		{"", "", texts("note"), "column 2, which has no name"},
 	} {
 		b := testBook{format: c.format, sheets: []string{data(texts("ID", c.column), texts("m")+c.cell)}}
@@ -201,7 +201,7 @@ func TestSheetsAndRows(t *testing.T) {
 			`<row s="1" customFormat="1"><c><v>7</v></c></row><row><c><v>8</v></c></row></sheetData>`}}, false, []string{"2 7 ", "3 8 "}},
 		"format of a header": {testBook{program: "gnumeric", format: `"M"@`, sheets: []string{`<col min="1" max="1" style="1"/>` + one}}, false, []string{"2 Mone"}},
 		"dates from 1904": {testBook{properties: `<workbookPr date1904="1"/><x15:workbookPr/>`, format: "d.m.yy",
-			sheets: []string{data(texts("ID", "attr.a"), texts("m")+number("44620"))}}, false, []string{"[a:2026-03-01]"}},
+			sheets: []string{data(texts("ID", "attr.a"), texts("m")+workbookNumber("44620"))}}, false, []string{"[a:2026-03-01]"}},
 	} {
 		wantAll(t, name, describe(t, c.book.pack(t), c.toDelete), c.want...)
 	}
@@ -222,8 +222,8 @@ func TestLimits(t *testing.T) {
 		"bytes of text":      {strings: strings.Repeat(long, 1400)},
 		"1000 sheets":        {sheets: make([]string, maxSheets+1)},
 	} {
-		_, err := Convert(t.Context(), b.pack(t), Options{MaxSize: provision.MaxFile})
-		if !errors.Is(err, ErrTooLarge) || !strings.Contains(err.Error(), want) {
+		_, err := ConvertWorkbook(t.Context(), b.pack(t), WorkbookOptions{MaxSize: provision.MaxFile})
+		if !errors.Is(err, ErrWorkbookTooLarge) || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want the limit %q", err, want)
 		}
 	}
@@ -232,13 +232,13 @@ func TestLimits(t *testing.T) {
 func TestConversionEndsWithItsContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := Convert(ctx, testBook{}.pack(t), Options{}); !errors.Is(err, context.Canceled) {
+	if _, err := ConvertWorkbook(ctx, testBook{}.pack(t), WorkbookOptions{}); !errors.Is(err, context.Canceled) {
 		t.Error(err)
 	}
 }
 
 func FuzzConvert(f *testing.F) {
-	f.Add(texts("a\nb")+number("12.5"), `[$€-407]"x"00\-0.0;0`)
+	f.Add(texts("a\nb")+workbookNumber("12.5"), `[$€-407]"x"00\-0.0;0`)
 	f.Fuzz(func(t *testing.T, cells, format string) {
 		b := testBook{format: format, sheets: []string{data(texts("ID", "attr.a"), cells)}}
 		if got := describe(t, b.pack(t), false); strings.Contains(got, ": has a quote") && !strings.Contains(cells, "quote") {
@@ -251,7 +251,7 @@ func FuzzConvert(f *testing.F) {
 func BenchmarkConvert(b *testing.B) {
 	rows := []string{texts("ID", "securityMode", "lwm2m psk_id", "lwm2m psk_key", "attr.address")}
 	for i := range 100_000 {
-		imei := number(fmt.Sprint(356938030000001 + i))
+		imei := workbookNumber(fmt.Sprint(356938030000001 + i))
 		rows = append(rows, imei+texts("PSK")+imei+texts(fmt.Sprintf("%032x", i), fmt.Sprint("Harbour Road ", i)))
 	}
 	file := testBook{sheets: []string{data(rows...)}}.pack(b)
@@ -262,7 +262,7 @@ func BenchmarkConvert(b *testing.B) {
 		}
 	}
 	for b.Loop() {
-		if _, err := Convert(b.Context(), file, Options{MaxSize: 5 * provision.MaxFile}); err != nil {
+		if _, err := ConvertWorkbook(b.Context(), file, WorkbookOptions{MaxSize: 5 * provision.MaxFile}); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -1,4 +1,4 @@
-package workbook
+package table
 
 import (
 	"archive/zip"
@@ -22,13 +22,13 @@ const (
 	maxStyles   = 100_000
 )
 
-// ErrTooLarge is wrapped by the errors for a workbook that exceeds a limit.
-var ErrTooLarge = errors.New("the workbook is too large")
+// ErrWorkbookTooLarge is wrapped by the errors for a workbook that exceeds a limit.
+var ErrWorkbookTooLarge = errors.New("the workbook is too large")
 
 var errDamaged = errors.New("the workbook is damaged or incomplete: save it again as .xlsx or as CSV")
 
 func tooLarge(what string, limit int) error {
-	return fmt.Errorf("%w: it has more than the limit of %d %s. Split it into smaller files", ErrTooLarge, limit, what)
+	return fmt.Errorf("%w: it has more than the limit of %d %s. Split it into smaller files", ErrWorkbookTooLarge, limit, what)
 }
 
 // archive is the ZIP file of a workbook. Its files are called parts.

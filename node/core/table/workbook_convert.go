@@ -1,4 +1,4 @@
-package workbook
+package table
 
 import (
 	"bytes"
@@ -18,15 +18,15 @@ const (
 	endpointField = "endpointId"
 )
 
-// Is reports whether a file that begins with head needs [Convert]. The argument must be the whole file, or at least
+// IsWorkbook reports whether a file that begins with head needs [Convert]. The argument must be the whole file, or at least
 // as long as provision.SheetMark.
-func Is(head []byte) bool {
+func IsWorkbook(head []byte) bool {
 	return bytes.HasPrefix(head, []byte(compoundMark)) ||
 		bytes.HasPrefix(head, []byte(zipMark)) && !bytes.HasPrefix(head, []byte(provision.SheetMark))
 }
 
-// Options control a conversion.
-type Options struct {
+// WorkbookOptions control a conversion.
+type WorkbookOptions struct {
 	// MaxSize limits the result, in bytes.
 	MaxSize int
 	// ToDelete says that the listed devices will be deleted. Hidden rows and a second sheet of devices are then errors
@@ -34,9 +34,9 @@ type Options struct {
 	ToDelete bool
 }
 
-// Convert returns the sheet file for the first visible sheet that has a column of endpoint names. Unless ctx has ended,
+// ConvertWorkbook returns the sheet file for the first visible sheet that has a column of endpoint names. Unless ctx has ended,
 // an error is a sentence for the user, without a capital letter and a full stop. It never quotes a cell.
-func Convert(ctx context.Context, file []byte, o Options) ([]byte, error) {
+func ConvertWorkbook(ctx context.Context, file []byte, o WorkbookOptions) ([]byte, error) {
 	b, err := openBook(ctx, file)
 	if err != nil {
 		return nil, err
