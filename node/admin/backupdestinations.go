@@ -4,18 +4,18 @@ import (
 	"net/http"
 
 	"dormouse/node/api/access"
-	"dormouse/node/ops/backup/lastbackup"
+	"dormouse/node/ops/backup"
 )
 
 // BackupDestinationRoutes returns the API routes with which the backup command notices that a destination has lost its backups.
-func BackupDestinationRoutes(service lastbackup.Destinations) RouteSet {
+func BackupDestinationRoutes(service backup.Destinations) RouteSet {
 	const example = `{"mount":"/mnt/nas","backup":"2027-01-15T08-00-00.123Z.json"}`
 	get := func(_ http.ResponseWriter, r *http.Request) (answer, error) {
 		d, err := service.Destination(r.PathValue("name"))
 		return jsonAnswer("", d, err)
 	}
 	note := func(w http.ResponseWriter, r *http.Request) (answer, error) {
-		var saved lastbackup.Saved
+		var saved backup.Saved
 		err := readStrictJSON(w, r, example, &saved)
 		if err != nil {
 			return answer{}, err
@@ -24,19 +24,19 @@ func BackupDestinationRoutes(service lastbackup.Destinations) RouteSet {
 	}
 	return RouteSet{func(*site) []route {
 		return inArea("cluster", []route{
-			{id: "getBackupDestination", method: "GET", path: lastbackup.DestinationPath + "{name}", serve: need(access.Backup, get), scope: denied,
+			{id: "getBackupDestination", method: "GET", path: backup.DestinationPath + "{name}", serve: need(access.Backup, get), scope: denied,
 				summary: "Show which backups a destination has received", answer: backupDestinationSchema},
-			{id: "noteBackupDestination", method: "POST", path: lastbackup.DestinationPath + "{name}", serve: need(access.Backup, note), scope: denied,
+			{id: "noteBackupDestination", method: "POST", path: backup.DestinationPath + "{name}", serve: need(access.Backup, note), scope: denied,
 				summary: "Record that a destination has received a backup", body: savedBackupSchema, example: example, audit: "destination.used"},
 		})
 	}}
 }
 
-var backupDestinationSchema = schemaOf[lastbackup.Destination]("BackupDestination", notes{
+var backupDestinationSchema = schemaOf[backup.Destination]("BackupDestination", notes{
 	"id":       "The name that the client has chosen for the destination.",
 	"mount":    "The mount point below which the last backup was saved.",
 	"backups":  "The names of the last 64 backups, newest first.",
 	"restored": "When the cluster's data was last restored, in Unix milliseconds.",
 })
 
-var savedBackupSchema = schemaOf[lastbackup.Saved]("SavedBackup", notes{"backup": "The name of the backup's manifest."})
+var savedBackupSchema = schemaOf[backup.Saved]("SavedBackup", notes{"backup": "The name of the backup's manifest."})

@@ -4,16 +4,16 @@ import (
 	"context"
 
 	"dormouse/node/admin"
-	"dormouse/node/ops/backup/lastbackup"
+	"dormouse/node/ops/backup"
 )
 
 type noDestinations struct{}
 
-func (noDestinations) Destination(id string) (lastbackup.Destination, error) {
-	return lastbackup.Destination{ID: id}, nil
+func (noDestinations) Destination(id string) (backup.Destination, error) {
+	return backup.Destination{ID: id}, nil
 }
 
-func (noDestinations) NoteDestination(context.Context, string, lastbackup.Saved) error { return nil }
+func (noDestinations) NoteDestination(context.Context, string, backup.Saved) error { return nil }
 
 func init() {
 	features["BackupDestinationRoutes"] = statelessFeature(admin.BackupDestinationRoutes(noDestinations{}))

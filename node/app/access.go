@@ -15,7 +15,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
-	"dormouse/node/ops/backup/lastbackup"
+	"dormouse/node/ops/backup"
 	"dormouse/node/service/devicetypes"
 	"dormouse/node/service/login"
 	"dormouse/node/service/login/logins"
@@ -27,7 +27,7 @@ import (
 // openAccess joins logins, and what tenants define, to the system group.
 func (a *App) openAccess(given Options) error {
 	group := system.New(system.Options{Store: systemStore{a}, Door: a.door})
-	a.lastBackup = lastbackup.New(group)
+	a.lastBackup = backup.NewTracker(group)
 	a.preferences = preferencestore.New(group, a.formats.Level)
 	a.protocols = devicetypes.New(group, a.formats.Level, a.logger)
 	if err := a.newDecoders(group); err != nil {

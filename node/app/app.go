@@ -23,8 +23,6 @@ import (
 	"dormouse/node/config"
 	"dormouse/node/core/owner"
 	"dormouse/node/ops/backup"
-	"dormouse/node/ops/backup/lastbackup"
-	"dormouse/node/ops/backup/restoreparts"
 	"dormouse/node/ops/certs"
 	"dormouse/node/ops/clock"
 	"dormouse/node/ops/metrics"
@@ -168,8 +166,8 @@ type App struct {
 	meter         *quota.Meter // set before the engine opens
 	storage       *quota.Service
 	backups       *backup.Service
-	restore       *restoreparts.Assembly
-	lastBackup    *lastbackup.Service
+	restore       *backup.Assembly
+	lastBackup    *backup.Tracker
 	coverage      *coverage.Service
 	registered    *searchindex.RegisteredCounter
 	preferences   *preferencestore.Store

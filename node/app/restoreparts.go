@@ -9,13 +9,12 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/api"
 	"dormouse/node/ops/backup"
-	"dormouse/node/ops/backup/restoreparts"
 	"dormouse/node/ops/peers"
 )
 
 // openRestoredPart checks whether the data is one part of a restore onto several nodes.
 func (a *App) openRestoredPart(Options) (err error) {
-	if a.restore, err = restoreparts.Open(a.store); err != nil {
+	if a.restore, err = backup.OpenAssembly(a.store); err != nil {
 		return err
 	}
 	return a.restore.CheckSettings(a.config.Cluster != "", len(a.config.Join) > 0)
@@ -41,10 +40,10 @@ func (a *App) awaitOtherParts(Options) error {
 			_ = server.Shutdown(ctx) // a client that is cut off would only have received a 503
 		}()
 	}
-	err := a.restore.Complete(a.starts, restoreparts.Options{
+	err := a.restore.Complete(a.starts, backup.AssemblyOptions{
 		Self: peers.Record{ID: a.self.ID, Name: a.name(), Zone: a.config.Zone, Addr: a.peers.Addr(), Reads: a.formats.Program()},
 		Join: a.config.Join, ClusterKeys: a.again.clusterKeys, Call: a.peers.CallRestore, Log: a.logger,
-		Audit: func(b *wire.Batch, parts []restoreparts.Record) error {
+		Audit: func(b *wire.Batch, parts []backup.PartRecord) error {
 			return backup.AuditParts(a.store, b, time.Now(), parts)
 		},
 	})

@@ -13,14 +13,14 @@ import (
 	"syscall"
 
 	"dormouse/node/api"
-	"dormouse/node/ops/backup/lastbackup"
+	"dormouse/node/ops/backup"
 	"dormouse/node/ops/s3"
 	"dormouse/persistence/archive"
 )
 
 // destination is a place that is about to receive a backup, with what the cluster remembers about it.
 type destination struct {
-	remembered lastbackup.Destination
+	remembered backup.Destination
 	directory  string // empty in S3 and for standard output
 	mount      string // the present mount point; empty in S3
 	isEmptied  bool   // it holds none of the backups that the cluster has saved there
@@ -40,7 +40,7 @@ func (r backupRun) examineDestination(place string, names []string) (d destinati
 		d.directory = place
 		d.mount = mountPoint(place)
 	}
-	body, err := r.node.do(http.MethodGet, fmt.Sprintf("%s%.16x", lastbackup.DestinationPath, sha256.Sum256([]byte(identity))), nil)
+	body, err := r.node.do(http.MethodGet, fmt.Sprintf("%s%.16x", backup.DestinationPath, sha256.Sum256([]byte(identity))), nil)
 	if err == nil {
 		err = json.Unmarshal(body, &d.remembered)
 	}
@@ -93,8 +93,8 @@ func (r backupRun) confirm(d destination, saved *archive.Manifest) (isCounted bo
 	if keyErr != nil && r.keyFile != "" { // a key in the environment may be meant for a node
 		return false, fmt.Errorf(failure, keyErr)
 	}
-	body, _ := json.Marshal(lastbackup.Saved{Mount: d.mount, Backup: saved.Name()}) // it consists of strings
-	_, err = r.node.do(http.MethodPost, lastbackup.DestinationPath+d.remembered.ID, body)
+	body, _ := json.Marshal(backup.Saved{Mount: d.mount, Backup: saved.Name()}) // it consists of strings
+	_, err = r.node.do(http.MethodPost, backup.DestinationPath+d.remembered.ID, body)
 	if err == nil {
 		body, _ := json.Marshal(api.BackupReceipt{SealKeyCopies: copies, Mark: saved.Mark}) // it consists of strings and a number
 		_, err = r.node.do(http.MethodPost, api.BackupSavedPath, body)

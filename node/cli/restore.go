@@ -17,7 +17,6 @@ import (
 	"dormouse/node/cli/cmdtree"
 	"dormouse/node/config"
 	"dormouse/node/ops/backup"
-	"dormouse/node/ops/backup/restoreparts"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/seal"
 )
@@ -48,7 +47,7 @@ additional free space for a temporary copy of that file.`,
 			f.String("config", "", "read the settings for the data directory and the seal key from the node's YAML configuration "+
 				"`FILE`; the default is DORMOUSE_CONFIG")
 			f.Func("part", "restore only part `K/N` of the backup, such as 2/6 on the second of six nodes", func(text string) (err error) {
-				o.Part, err = restoreparts.ParsePart(text)
+				o.Part, err = backup.ParseRestorePart(text)
 				return err
 			})
 			f.BoolVar(&dry, "dry-run", false, "check that the whole backup can be decrypted and read, without restoring it")

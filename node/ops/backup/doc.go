@@ -14,4 +14,20 @@
 // The original cluster kept running after the backup, and the devices remember that later state.
 // Restore therefore skips DTLS sequence numbers, and fails operations that may already have run
 // (docs/decisions/backup.md).
+//
+// The code in lastbackup*.go tracks when the cluster's last complete backup was saved. The time is stored in
+// the system group, so it is available on every node and survives restarts (docs/formats/backup.md).
+//
+// Old data may lack the record. Until it exists, the time is taken from the audit log.
+//
+// The code in restoreparts*.go forms a cluster from nodes that have each restored one part of a backup.
+//
+//	dormouse restore --part 2/3 ─▶ the system group, the shards 1, 4, 7 … and a Record, but no Raft groups
+//	each node, before it serves ── report ──▶ the node with part 1, which waits until all parts are there and match
+//	                            ◀─ founding ─ the members and the first topology
+//	each node creates the Raft groups of its shards, and starts; ordinary transfers make the other replicas
+//
+// Each shard of devices is restored by exactly one node. Every node restores the system group, whose
+// adjustments depend on neither the time nor chance, and the nodes compare a digest of it.
+// docs/decisions/backup.md gives the reasons, and docs/formats/peers.md the formats.
 package backup

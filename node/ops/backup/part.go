@@ -10,15 +10,13 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/ops/backup/lastbackup"
-	"dormouse/node/ops/backup/restoreparts"
 	"dormouse/node/ops/peers"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/store"
 )
 
 // Part selects the shards that one of several nodes restores.
-type Part = restoreparts.Part
+type Part = RestorePart
 
 // IsPartial reports whether the options select only a part of the backup.
 func (o RestoreOptions) IsPartial() bool { return o.Part != Part{} }
@@ -53,7 +51,7 @@ func (o RestoreOptions) flags() string {
 // describePart adds to b a record of which part of the backup this node has restored, and a new node ID. The node later
 // uses them to form a cluster with the nodes that restored the other parts.
 func (r *restore) describePart(b *wire.Batch) (err error) {
-	record := restoreparts.Record{Part: r.Part, Cluster: r.backup.Cluster, Backup: r.backup.Time, Flags: r.flags(), MissingKey: r.counts.MissingKey}
+	record := PartRecord{Part: r.Part, Cluster: r.backup.Cluster, Backup: r.backup.Time, Flags: r.flags(), MissingKey: r.counts.MissingKey}
 	if record.SystemDigest, err = digestSystemGroup(r.store); err != nil {
 		return err
 	}
@@ -87,7 +85,7 @@ func digestSystemGroup(s *store.Store) (string, error) {
 
 // AuditParts adds to b the audit log entry and the completion time of a restore onto several nodes. The entry sums up
 // the nodes' results, of which there must be at least one. The caller must commit b to the system shard.
-func AuditParts(s *store.Store, b *wire.Batch, now time.Time, parts []restoreparts.Record) error {
+func AuditParts(s *store.Store, b *wire.Batch, now time.Time, parts []PartRecord) error {
 	var sum Restored
 	for _, part := range parts {
 		var counts Restored
@@ -96,7 +94,7 @@ func AuditParts(s *store.Store, b *wire.Batch, now time.Time, parts []restorepar
 		}
 		sum = sum.withPart(counts)
 	}
-	lastbackup.PutRestored(b, now)
+	PutRestored(b, now)
 	return audit(s, b, now, restoredEntry(parts[0].Backup, sum))
 }
 

@@ -12,8 +12,6 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api/access"
-	"dormouse/node/ops/backup/lastbackup"
-	"dormouse/node/ops/backup/restoreparts"
 	"dormouse/node/ops/peers/formats"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/seal"
@@ -82,7 +80,7 @@ func checkRestorable(b *archive.Backup, o RestoreOptions) (archive.Secrets, erro
 	switch {
 	case err != nil:
 	case o.IsPartial() && !o.Part.IsValid():
-		err = restoreparts.ErrPart
+		err = ErrPart
 	case !format.Program().Has(b.Level):
 		err = fmt.Errorf("the backup has format level %d, but this release reads only format %v; restore the backup with the release that created it", b.Level, format.Program())
 	case o.Now.Add(clockSlack).Before(b.TrustedTime()) && !o.DropSessions:
@@ -214,7 +212,7 @@ func (r *restore) fill(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	lastbackup.Put(r.batch(ids.System), timing.Min(r.backup.Time, r.Now))
+	PutSaved(r.batch(ids.System), timing.Min(r.backup.Time, r.Now))
 	if err := r.flush(); err != nil {
 		return err
 	}
@@ -308,7 +306,7 @@ func (r *restore) finish() (err error) {
 	if r.IsPartial() {
 		err = r.describePart(&last)
 	} else {
-		lastbackup.PutRestored(&last, r.Now)
+		PutRestored(&last, r.Now)
 		err = audit(r.store, &last, r.Now, r.auditEntry())
 	}
 	if err != nil {

@@ -22,7 +22,6 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/ops/backup/lastbackup"
 	"dormouse/node/ops/clock"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/seal"
@@ -158,13 +157,13 @@ func (r *run) addClusterKeys(ctx context.Context) {
 func (r *run) newManifest() (*archive.Manifest, archive.Secrets, error) {
 	secrets := archive.Secrets{Key: r.o.Store.Key()}
 	cluster := sha256.Sum256(secrets.Key[:])
-	restored, err := lastbackup.Restored(r.o.Store)
+	restored, err := WasRestored(r.o.Store)
 	if err != nil {
 		return nil, secrets, err
 	}
 	env := cmp.Or(r.o.Door.Env, new(endpoint.Env))
 	wall := time.Now()
-	now := lastbackup.Date(env, restored, wall).UTC().Truncate(time.Millisecond)
+	now := DateSaved(env, restored, wall).UTC().Truncate(time.Millisecond)
 	m := &archive.Manifest{Time: now, Cluster: hex.EncodeToString(cluster[:8]), Restored: restored}
 	if expected := env.MaintenanceTime(wall); now.Sub(expected) > clock.Tolerance {
 		m.Expected = expected.UTC().Truncate(time.Second)

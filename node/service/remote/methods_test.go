@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"dormouse/node/core/owner"
-	_ "dormouse/node/ops/backup/lastbackup"
+	_ "dormouse/node/ops/backup"
 	_ "dormouse/node/service/connector"
 	_ "dormouse/node/service/dataout/streams/notification2"
 	_ "dormouse/node/service/dataout/streams/realtime"

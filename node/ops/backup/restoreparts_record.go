@@ -1,4 +1,4 @@
-package restoreparts
+package backup
 
 import (
 	"encoding/json"
@@ -12,8 +12,8 @@ import (
 	"dormouse/node/ops/peers"
 )
 
-// Part selects the shards that one of Count nodes restores. Number begins at 1.
-type Part struct {
+// RestorePart selects the shards that one of Count nodes restores. Number begins at 1.
+type RestorePart struct {
 	Number int `json:"number"`
 	Count  int `json:"count"`
 }
@@ -24,35 +24,35 @@ const MaxParts = stream.DefaultMaxPeers
 // ErrPart describes which parts are valid.
 var ErrPart = fmt.Errorf("a part must have the form K/N, such as 2/6, where N is the number of nodes (2 to %d), and K is from 1 to N", MaxParts)
 
-// ParsePart reads a part such as "2/6". Its only error is ErrPart.
-func ParsePart(text string) (p Part, err error) {
+// ParseRestorePart reads a part such as "2/6". Its only error is ErrPart.
+func ParseRestorePart(text string) (p RestorePart, err error) {
 	if _, err := fmt.Sscanf(text, "%d/%d", &p.Number, &p.Count); err != nil || p.String() != text || !p.IsValid() {
-		return Part{}, ErrPart
+		return RestorePart{}, ErrPart
 	}
 	return p, nil
 }
 
-func (p Part) String() string { return fmt.Sprintf("%d/%d", p.Number, p.Count) }
+func (p RestorePart) String() string { return fmt.Sprintf("%d/%d", p.Number, p.Count) }
 
 // IsValid reports whether both numbers are in their ranges.
-func (p Part) IsValid() bool {
+func (p RestorePart) IsValid() bool {
 	return p.Count >= 2 && p.Count <= MaxParts && p.Number >= 1 && p.Number <= p.Count
 }
 
 // Holds reports whether the part contains a shard. Every part contains the system group.
-func (p Part) Holds(shard ids.Shard) bool {
+func (p RestorePart) Holds(shard ids.Shard) bool {
 	return shard == ids.System || int(shard)%p.Count == p.Number-1
 }
 
-// Record describes the part that was restored into a node's store. The fields from Cluster to SystemDigest must be
+// PartRecord describes the part that was restored into a node's store. The fields from Cluster to SystemDigest must be
 // equal in all parts.
-type Record struct {
-	Part         Part      `json:"part"`
-	Cluster      string    `json:"cluster"` // as in the backup's manifest
-	Backup       time.Time `json:"backup"`
-	Flags        string    `json:"flags"` // those that change the restored data
-	MissingKey   string    `json:"missingSealKey,omitempty"`
-	SystemDigest string    `json:"systemDigest"`
+type PartRecord struct {
+	Part         RestorePart `json:"part"`
+	Cluster      string      `json:"cluster"` // as in the backup's manifest
+	Backup       time.Time   `json:"backup"`
+	Flags        string      `json:"flags"` // those that change the restored data
+	MissingKey   string      `json:"missingSealKey,omitempty"`
+	SystemDigest string      `json:"systemDigest"`
 
 	Summary json.RawMessage `json:"summary"` // what the restore has changed, for the audit log
 }
@@ -71,7 +71,7 @@ const (
 )
 
 // Put adds the record to a batch for the system group.
-func (r *Record) Put(b *wire.Batch) error { return put(b, recordKey, r) }
+func (r *PartRecord) Put(b *wire.Batch) error { return put(b, recordKey, r) }
 
 func put(b *wire.Batch, key string, value any) error {
 	text, err := json.Marshal(value)

@@ -1,4 +1,4 @@
-package lastbackup
+package backup
 
 import (
 	"encoding/hex"
@@ -20,7 +20,7 @@ func TestTimeComesFromTheAuditUntilThereIsARecord(t *testing.T) {
 	store := systemtest.New()
 	door := owner.NewDoor(owner.Options{Env: &endpoint.Env{Shards: 1, State: store, Level: func() format.Level { return level }}})
 	group := system.New(system.Options{Store: store, Door: door, Now: func() time.Time { return now }})
-	s := New(group)
+	s := NewTracker(group)
 	door.Open(nil, s)
 	check := func(err error) {
 		t.Helper()
@@ -36,7 +36,7 @@ func TestTimeComesFromTheAuditUntilThereIsARecord(t *testing.T) {
 	}
 	expect := func(want time.Time) {
 		t.Helper()
-		for _, s := range []*Service{s, New(group)} { // the second is that of a restarted node
+		for _, s := range []*Tracker{s, NewTracker(group)} { // the second is that of a restarted node
 			if got, err := s.Time(); err != nil || !got.Equal(want) {
 				t.Fatalf("got %v, %v; want %v", got, err, want)
 			}

@@ -1,4 +1,4 @@
-package lastbackup
+package backup
 
 import (
 	"context"
@@ -27,7 +27,7 @@ func markKey(mark int64) []byte {
 }
 
 var markBackup = system.NewMethod("markBackup", owner.Again,
-	func(s *Service, ctx context.Context, at owner.Here, _ *access.Principal, _ *owner.Nothing) (mark int64, err error) {
+	func(s *Tracker, ctx context.Context, at owner.Here, _ *access.Principal, _ *owner.Nothing) (mark int64, err error) {
 		err = s.group.Turn(ctx, at, nil, func(c *system.Change) error {
 			mark = c.Now.UnixMilli()
 			c.Batch.Put(wire.ClassMeta, markKey(mark), nil)
@@ -41,7 +41,7 @@ var markBackup = system.NewMethod("markBackup", owner.Again,
 //
 // If the write fails, Mark returns the newest existing mark instead, because a cluster that accepts no writes
 // must still be backed up.
-func (s *Service) Mark(ctx context.Context) (mark int64, err error) {
+func (s *Tracker) Mark(ctx context.Context) (mark int64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, markTimeout)
 	defer cancel()
 	if mark, err := markBackup.Call(ctx, s, nil, owner.Nothing{}); err == nil {
@@ -57,7 +57,7 @@ func (s *Service) Mark(ctx context.Context) (mark int64, err error) {
 
 // Has reports whether this node's data contains the given backup mark, a timestamp that Service.Mark wrote to
 // the system group at the start of a backup.
-func (s *Service) Has(mark int64) (bool, error) {
+func (s *Tracker) Has(mark int64) (bool, error) {
 	_, found, err := s.group.Get(wire.ClassMeta, markKey(mark))
 	return found, err
 }

@@ -1,4 +1,4 @@
-package lastbackup
+package backup
 
 import (
 	"encoding/binary"
@@ -15,7 +15,7 @@ var beganKey = []byte("backup began")
 
 // Began returns when the last successful backup began, or the zero time. That backup contains everything that was
 // stored before then.
-func (s *Service) Began() (time.Time, error) {
+func (s *Tracker) Began() (time.Time, error) {
 	value, found, err := s.group.Get(wire.ClassMeta, beganKey)
 	if err != nil || !found {
 		return time.Time{}, err
@@ -31,7 +31,7 @@ func (s *Service) Began() (time.Time, error) {
 
 // putBegan records the start of a backup that has just succeeded. The argument mark is the backup's mark, or 0 if the
 // client has not named it.
-func (s *Service) putBegan(c *system.Change, mark int64) (err error) {
+func (s *Tracker) putBegan(c *system.Change, mark int64) (err error) {
 	if mark == 0 {
 		mark, err = s.firstMarkSinceLastBackup()
 	}
@@ -47,7 +47,7 @@ func (s *Service) putBegan(c *system.Change, mark int64) (err error) {
 
 // firstMarkSinceLastBackup returns the mark of the oldest backup that has begun since the last success, or 0. Any of these
 // backups may be the one that has succeeded, so it is safe to assume only what the oldest one contains.
-func (s *Service) firstMarkSinceLastBackup() (first int64, err error) {
+func (s *Tracker) firstMarkSinceLastBackup() (first int64, err error) {
 	saved, err := s.Time()
 	if err != nil {
 		return 0, err

@@ -1,8 +1,4 @@
-// Package lastbackup tracks when the cluster's last complete backup was saved. The time is stored in
-// the system group, so it is available on every node and survives restarts (docs/formats/backup.md).
-//
-// Old data may lack the record. Until it exists, the time is taken from the audit log.
-package lastbackup
+package backup
 
 import (
 	"bytes"
@@ -25,15 +21,15 @@ var key = []byte("backup")
 
 const version = 1
 
-// Put adds a write to b that stores the given time as the time of the last backup. The batch b must be for
+// PutSaved adds a write to b that stores the given time as the time of the last backup. The batch b must be for
 // the system group, which holds the cluster-wide records.
-func Put(b *wire.Batch, saved time.Time) {
+func PutSaved(b *wire.Batch, saved time.Time) {
 	b.Put(wire.ClassMeta, key, wire.AppendTime([]byte{version}, saved))
 }
 
-// Service reads and records the time of the cluster's last backup. Its methods are safe for concurrent
+// Tracker reads and records the time of the cluster's last backup. Its methods are safe for concurrent
 // use.
-type Service struct {
+type Tracker struct {
 	group *system.Group
 
 	mu      sync.Mutex    // guards the fields below; held while the audit log is read
@@ -48,28 +44,28 @@ type auditedBackup struct {
 	token access.TokenID // 0 if the client used no token
 }
 
-// New returns a Service that stores its records in the given system group.
-func New(group *system.Group) *Service { return &Service{group: group} }
+// NewTracker returns a Service that stores its records in the given system group.
+func NewTracker(group *system.Group) *Tracker { return &Tracker{group: group} }
 
 // Door implements owner.Service.
-func (s *Service) Door() (*owner.Door, string) { return s.group.Door() }
+func (s *Tracker) Door() (*owner.Door, string) { return s.group.Door() }
 
 // In implements owner.Service. It returns s itself, because a backup covers all tenants.
-func (s *Service) In(string) *Service { return s }
+func (s *Tracker) In(string) *Tracker { return s }
 
 // System implements system.Service.
-func (s *Service) System() *system.Group { return s.group }
+func (s *Tracker) System() *system.Group { return s.group }
 
 type noteArgs struct {
 	Mark int64 `json:"mark,omitempty"` // from format level 8 on
 }
 
 var noteBackup = system.NewVoidMethod("noteBackup", owner.Again,
-	func(s *Service, ctx context.Context, at owner.Here, _ *access.Principal, a *noteArgs) error {
+	func(s *Tracker, ctx context.Context, at owner.Here, _ *access.Principal, a *noteArgs) error {
 		return s.group.Turn(ctx, at, nil, func(c *system.Change) error {
 			door, _ := s.Door()
-			restored, err := Restored(door.Env.State)
-			Put(&c.Batch, Date(door.Env, restored, c.Now))
+			restored, err := WasRestored(door.Env.State)
+			PutSaved(&c.Batch, DateSaved(door.Env, restored, c.Now))
 			if err != nil || door.Env.Level() < format.Eighth {
 				return err
 			}
@@ -79,7 +75,7 @@ var noteBackup = system.NewVoidMethod("noteBackup", owner.Again,
 
 // Note records the current time as the time of the last backup. The argument mark
 // is the result of Mark for that backup, or 0 if that is not known.
-func (s *Service) Note(ctx context.Context, mark int64) error {
+func (s *Tracker) Note(ctx context.Context, mark int64) error {
 	door, _ := s.Door()
 	if door.Env.Level() < format.Eighth {
 		mark = 0
@@ -89,7 +85,7 @@ func (s *Service) Note(ctx context.Context, mark int64) error {
 
 // Time returns when the last backup was saved, according to this node's replica of the system group. It
 // returns the zero time if no backup is known.
-func (s *Service) Time() (time.Time, error) {
+func (s *Tracker) Time() (time.Time, error) {
 	value, found, err := s.group.Get(wire.ClassMeta, key)
 	if err != nil {
 		return time.Time{}, err
@@ -109,7 +105,7 @@ func (s *Service) Time() (time.Time, error) {
 
 // Token returns the API token that made the last backup, or nil if the audit log names none. If the token has
 // been removed, only its ID is set.
-func (s *Service) Token() (*access.Token, error) {
+func (s *Tracker) Token() (*access.Token, error) {
 	last, err := s.searchAudit()
 	if err != nil || last.token == 0 {
 		return nil, err
@@ -124,7 +120,7 @@ func (s *Service) Token() (*access.Token, error) {
 
 // WasSent reports whether the audit log shows that a node has sent a whole backup, whether or not that counted as
 // successful. It returns false if the log cannot be read.
-func (s *Service) WasSent() bool {
+func (s *Tracker) WasSent() bool {
 	_, err := s.searchAudit()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -134,7 +130,7 @@ func (s *Service) WasSent() bool {
 // searchAudit returns the last backup according to the management tenant's audit log. It
 // reads only the entries added since the previous search. The first search may read a full log while a restarted
 // node is busiest, so it scans forward, which is the faster direction, and parses only likely entries.
-func (s *Service) searchAudit() (auditedBackup, error) {
+func (s *Tracker) searchAudit() (auditedBackup, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	err := s.group.Scan(wire.ClassAudit, access.AuditOf(access.Management), bytes.Clone(s.read), false, func(key, value []byte) (bool, error) {
@@ -165,9 +161,9 @@ func provesBackup(e *access.Entry) bool {
 // restoreVouchesFor is how long after a restore the clock of the restoring machine supports that of the node.
 const restoreVouchesFor = 35 * 24 * time.Hour
 
-// Date returns the time of a backup that is made when the wall clock shows now. It does not follow a large unconfirmed
+// DateSaved returns the time of a backup that is made when the wall clock shows now. It does not follow a large unconfirmed
 // jump, unless that is only the age of the backup from which the cluster was restored.
-func Date(env *endpoint.Env, restored int64, now time.Time) time.Time {
+func DateSaved(env *endpoint.Env, restored int64, now time.Time) time.Time {
 	if restored != 0 && now.Sub(time.UnixMilli(restored)).Abs() < restoreVouchesFor {
 		return now
 	}

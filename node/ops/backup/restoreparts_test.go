@@ -1,4 +1,4 @@
-package restoreparts
+package backup
 
 import (
 	"encoding/json"
@@ -15,11 +15,11 @@ import (
 )
 
 func TestParsePart(t *testing.T) {
-	for text, want := range map[string]Part{
+	for text, want := range map[string]RestorePart{
 		"1/2": {1, 2}, "256/256": {256, 256},
 		"": {}, "2": {}, "0/3": {}, "4/3": {}, "1/1": {}, "-1/3": {}, "1/257": {}, "1/3/5": {}, "1/3x": {},
 	} {
-		if got, err := ParsePart(text); got != want || (err == nil) != want.IsValid() {
+		if got, err := ParseRestorePart(text); got != want || (err == nil) != want.IsValid() {
 			t.Errorf("%q gives %v, %v", text, got, err)
 		}
 	}
@@ -29,8 +29,8 @@ var noon = time.Date(2027, 1, 1, 12, 0, 0, 0, time.UTC)
 
 func reportOf(n int) report {
 	return report{
-		Record: Record{Part: Part{n, 3}, Cluster: "c1", Backup: noon, SystemDigest: "d1", Summary: []byte(`{"sessions":1}`)},
-		ID:     ids.Node(n), Name: fmt.Sprint("n", n), Address: netip.MustParseAddrPort(fmt.Sprint("127.0.0.1:", n)), Reads: [2]int{1, 6},
+		PartRecord: PartRecord{Part: RestorePart{n, 3}, Cluster: "c1", Backup: noon, SystemDigest: "d1", Summary: []byte(`{"sessions":1}`)},
+		ID:         ids.Node(n), Name: fmt.Sprint("n", n), Address: netip.MustParseAddrPort(fmt.Sprint("127.0.0.1:", n)), Reads: [2]int{1, 6},
 	}
 }
 
@@ -110,7 +110,7 @@ func TestNoRestoredShardHasToMove(t *testing.T) {
 		}
 		for shard, holders := range first.Shards {
 			leader := slices.IndexFunc(nodes, func(n ring.Node) bool { return n.ID == holders.Leader() })
-			if !(Part{leader + 1, len(nodes)}).Holds(ids.Shard(shard)) || len(holders) != min(3, len(nodes)) ||
+			if !(RestorePart{leader + 1, len(nodes)}).Holds(ids.Shard(shard)) || len(holders) != min(3, len(nodes)) ||
 				!slices.Equal(slices.Sorted(slices.Values(holders)), slices.Sorted(slices.Values(next.Shards[shard]))) {
 				t.Fatalf("on %v, shard %d of %d is planned for %v, and then for %v", nodes, shard, shards, holders, next.Shards[shard])
 			}

@@ -1,4 +1,4 @@
-package lastbackup
+package backup
 
 import (
 	"bytes"
@@ -63,8 +63,8 @@ func PutRestored(b *wire.Batch, now time.Time) {
 	b.Delete(wire.ClassMeta, destinationsKey)
 }
 
-// Restored returns when the cluster's data was last restored, in Unix milliseconds, or 0.
-func Restored(state endpoint.State) (int64, error) {
+// WasRestored returns when the cluster's data was last restored, in Unix milliseconds, or 0.
+func WasRestored(state endpoint.State) (int64, error) {
 	value, found, err := state.Get(ids.System, wire.ClassMeta, restoredKey, nil)
 	if err != nil || !found {
 		return 0, err
@@ -76,7 +76,7 @@ func Restored(state endpoint.State) (int64, error) {
 }
 
 // readDestinations returns the destination with an ID, which has no backups if it is unknown, and all others.
-func (s *Service) readDestinations(id string) (wanted Destination, others []Destination, err error) {
+func (s *Tracker) readDestinations(id string) (wanted Destination, others []Destination, err error) {
 	wanted.ID = id
 	value, found, err := s.group.Get(wire.ClassMeta, destinationsKey)
 	if err != nil || !found {
@@ -95,18 +95,18 @@ func (s *Service) readDestinations(id string) (wanted Destination, others []Dest
 }
 
 // Destination returns what this node's replica knows about a destination.
-func (s *Service) Destination(id string) (Destination, error) {
+func (s *Tracker) Destination(id string) (Destination, error) {
 	d, _, err := s.readDestinations(id)
 	if err != nil {
 		return d, err
 	}
 	door, _ := s.Door()
-	d.Restored, err = Restored(door.Env.State)
+	d.Restored, err = WasRestored(door.Env.State)
 	return d, err
 }
 
 var noteDestination = system.NewVoidMethod("noteDestination", owner.Again,
-	func(s *Service, ctx context.Context, at owner.Here, _ *access.Principal, next *Destination) error {
+	func(s *Tracker, ctx context.Context, at owner.Here, _ *access.Principal, next *Destination) error {
 		return s.group.Turn(ctx, at, nil, func(c *system.Change) error {
 			d, others, err := s.readDestinations(next.ID)
 			if err != nil {
@@ -121,7 +121,7 @@ var noteDestination = system.NewVoidMethod("noteDestination", owner.Again,
 	})
 
 // NoteDestination records that a destination has received a backup.
-func (s *Service) NoteDestination(ctx context.Context, id string, saved Saved) error {
+func (s *Tracker) NoteDestination(ctx context.Context, id string, saved Saved) error {
 	if len(id) > maxID || len(saved.Mount) > maxMount || !archive.IsManifestName(saved.Backup) {
 		return api.Refuse(api.ErrUnprocessable, "The ID must have at most %d bytes, mount at most %d, and backup must be the name of a manifest.", maxID, maxMount)
 	}

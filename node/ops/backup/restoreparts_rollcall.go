@@ -1,4 +1,4 @@
-package restoreparts
+package backup
 
 import (
 	"cmp"
@@ -17,7 +17,7 @@ import (
 
 // report is what a waiting node says about itself.
 type report struct {
-	Record
+	PartRecord
 	ID      ids.Node       `json:"id"`
 	Name    string         `json:"name"`
 	Zone    string         `json:"zone"`
@@ -27,7 +27,7 @@ type report struct {
 	ClusterKeys string `json:"clusterKeys,omitempty"` // as in Options
 }
 
-func newReport(r Record, self peers.Record, clusterKeys string) report {
+func newReport(r PartRecord, self peers.Record, clusterKeys string) report {
 	return report{r, self.ID, self.Name, self.Zone, self.Addr, [2]int{int(self.Reads.Oldest), int(self.Reads.Newest)}, clusterKeys}
 }
 

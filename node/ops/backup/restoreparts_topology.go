@@ -1,4 +1,4 @@
-package restoreparts
+package backup
 
 import (
 	"slices"

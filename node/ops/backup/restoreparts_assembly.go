@@ -1,4 +1,4 @@
-package restoreparts
+package backup
 
 import (
 	"cmp"
@@ -21,17 +21,17 @@ import (
 	"dormouse/node/ops/peers"
 )
 
-const reportEvery = 500 * time.Millisecond
+const reportAssemblyEvery = 500 * time.Millisecond
 
-// Store is the node's local store.
-type Store interface {
+// PartStore is the node's local store.
+type PartStore interface {
 	peers.State
 	Shards() ids.Shards
 	Commit(batches []wire.ShardBatch, sync bool) error
 }
 
-// Options connect an Assembly to its node.
-type Options struct {
+// AssemblyOptions connect an Assembly to its node.
+type AssemblyOptions struct {
 	Self peers.Record
 	Join []string
 	// ClusterKeys is a digest of the keys for gossip. Nodes with different keys would form a split cluster.
@@ -39,15 +39,15 @@ type Options struct {
 	// Call sends a request to Serve at the node with a cluster address.
 	Call func(ctx context.Context, address string, request []byte) ([]byte, error)
 	// Audit adds the audit entry of the whole restore to a batch for the system group.
-	Audit func(b *wire.Batch, parts []Record) error
+	Audit func(b *wire.Batch, parts []PartRecord) error
 	Log   *slog.Logger
 }
 
 // Assembly is one node's role in forming a cluster from restored parts. Every node has one, because it may have to
 // reject a part. It implements peers.Restore, and is safe for concurrent use.
 type Assembly struct {
-	store  Store
-	record *Record // nil if the node has not restored a part
+	store  PartStore
+	record *PartRecord // nil if the node has not restored a part
 
 	mu        sync.Mutex // guards the fields below
 	founding  *founding  // nil until the cluster has been created
@@ -62,10 +62,10 @@ type answer struct {
 	Rejected  bool      `json:"rejected,omitempty"`
 }
 
-// Open reads whether the store holds a restored part.
-func Open(store Store) (a *Assembly, err error) {
+// OpenAssembly reads whether the store holds a restored part.
+func OpenAssembly(store PartStore) (a *Assembly, err error) {
 	a = &Assembly{store: store, obstacles: "The node is looking for the other parts."}
-	a.record, err = load[Record](store, recordKey)
+	a.record, err = load[PartRecord](store, recordKey)
 	if err == nil {
 		a.founding, err = load[founding](store, foundingKey)
 	}
@@ -120,7 +120,7 @@ func (a *Assembly) Serve(request []byte, standing func(ids.Node) peers.Standing)
 
 // Complete waits until all parts are present, and then creates the node's Raft groups. It must be called only if
 // the restore is Incomplete, and before the node opens its replicas. It fails if a running cluster rejects the part.
-func (a *Assembly) Complete(ctx context.Context, o Options) error {
+func (a *Assembly) Complete(ctx context.Context, o AssemblyOptions) error {
 	own := newReport(*a.record, o.Self, o.ClusterKeys)
 	o.Join = slices.Clone(o.Join)
 	if own.Part.Number == 1 {
@@ -136,13 +136,13 @@ func (a *Assembly) Complete(ctx context.Context, o Options) error {
 		if isComplete, err := a.advance(o, response); isComplete || err != nil {
 			return err
 		}
-		timing.Sleep(ctx, reportEvery)
+		timing.Sleep(ctx, reportAssemblyEvery)
 	}
 }
 
 // report sends a node's report to the addresses in o.Join until one of them decides. It moves that address to the
 // front, so that two nodes with part 1 do not both count this node. A node with part 1 reports to all addresses.
-func (o Options) report(ctx context.Context, own report) (answer, error) {
+func (o AssemblyOptions) report(ctx context.Context, own report) (answer, error) {
 	request, err := json.Marshal(own)
 	if err != nil {
 		return answer{}, err
@@ -173,7 +173,7 @@ func (o Options) report(ctx context.Context, own report) (answer, error) {
 }
 
 // advance acts on the response to a report or, at the node with part 1, on the roll call.
-func (a *Assembly) advance(o Options, response answer) (isComplete bool, err error) {
+func (a *Assembly) advance(o AssemblyOptions, response answer) (isComplete bool, err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.rollCall != nil {
@@ -200,18 +200,18 @@ func (a *Assembly) advance(o Options, response answer) (isComplete bool, err err
 	return true, nil
 }
 
-func (o Options) planFounding(all []report, count ids.Shards) (*founding, error) {
+func (o AssemblyOptions) planFounding(all []report, count ids.Shards) (*founding, error) {
 	var (
 		f       founding
 		members []peers.Record
 		nodes   []ring.Node
-		parts   []Record
+		parts   []PartRecord
 		system  wire.Batch
 	)
 	for _, r := range all {
 		f.Members = append(f.Members, r.ID)
 		members = append(members, r.member())
-		parts = append(parts, r.Record)
+		parts = append(parts, r.PartRecord)
 		nodes = append(nodes, ring.Node{ID: r.ID, Zone: r.Zone})
 	}
 	topology, err := firstTopology(nodes, count)
