@@ -21,7 +21,7 @@ import (
 	"dormouse/internal/util/timing"
 	"dormouse/node/config"
 	"dormouse/node/ops/backup"
-	"dormouse/node/ops/doctor/datadir"
+	"dormouse/node/ops/doctor"
 	"dormouse/node/service/dataout/feed"
 	"dormouse/node/transport/refusals/tracer"
 	"dormouse/persistence/store"
@@ -63,7 +63,7 @@ func (a *App) openStore(o Options) error {
 	if err := backup.CheckStart(a.config.Data, options.Create != nil && !a.mayFound()); err != nil {
 		return err
 	}
-	if why, refused := datadir.Refusal(a.config.Data); refused {
+	if why, refused := doctor.StartRefusal(a.config.Data); refused {
 		return why
 	}
 	if a.config.Replace && options.Create == nil {

@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
-	"dormouse/node/ops/doctor/datadir"
+	"dormouse/node/ops/doctor"
 	"dormouse/node/ops/peers"
 	"dormouse/node/ops/peers/formats"
 	"dormouse/persistence/store"
@@ -28,7 +28,7 @@ const (
 
 // checkMigration returns an error if the data is too old for this program, and may not be migrated now.
 func (a *App) checkMigration(records store.Records) error {
-	m, err := datadir.InspectMigration(a.config.Data, records)
+	m, err := doctor.InspectMigration(a.config.Data, records)
 	if err != nil || !m.AffectsOthers {
 		return err
 	}

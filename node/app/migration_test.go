@@ -22,7 +22,7 @@ import (
 	"dormouse/node/app/apptest"
 	"dormouse/node/config"
 	"dormouse/node/ops/backup"
-	"dormouse/node/ops/doctor/datadir"
+	"dormouse/node/ops/doctor"
 	"dormouse/node/ops/peers/formats"
 	"dormouse/node/ops/repair/rebuild"
 	"dormouse/node/service/retention"
@@ -215,7 +215,7 @@ func TestAClusterMigratesOnlyWhenAskedTo(t *testing.T) {
 		wantRefusal(t, c, "format level 5", "release 0.6.0", "dormouse members finalize", "--migrate")
 	}
 	a, b, c := members[0], members[1], members[2]
-	if findings := datadir.Diagnose(a.Data, 2, 1).Findings; len(findings) != 1 || !strings.Contains(findings[0].Cure, "--migrate") {
+	if findings := doctor.DiagnoseDirectory(a.Data, 2, 1).Findings; len(findings) != 1 || !strings.Contains(findings[0].Cure, "--migrate") {
 		t.Errorf("doctor finds %+v", findings)
 	}
 	migrating := func(c config.Config) config.Config {

@@ -7,7 +7,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/node/api"
-	"dormouse/node/ops/doctor/datadir"
+	"dormouse/node/ops/doctor"
 )
 
 // unfit stops this node because err makes it unfit to take part in its cluster. An error of type
@@ -15,7 +15,7 @@ import (
 // directory, so that the node refuses to start again.
 func (a *App) unfit(err error) {
 	if f, ok := errors.AsType[api.Finding](err); ok {
-		err = errors.Join(err, datadir.Refuse(a.config.Data, f))
+		err = errors.Join(err, doctor.RefuseStart(a.config.Data, f))
 	}
 	a.fail(err)
 }

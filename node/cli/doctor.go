@@ -14,7 +14,6 @@ import (
 	"dormouse/node/cli/cmdtree"
 	"dormouse/node/config"
 	"dormouse/node/ops/doctor"
-	"dormouse/node/ops/doctor/datadir"
 )
 
 // doctorStatuses maps the status of a diagnosis to the exit status of `dormouse doctor`. Any other
@@ -73,7 +72,7 @@ func (c *clusterCommand) diagnoseData(dir string) error {
 	if loaded, err := config.Load(config.System(nil)); err == nil {
 		settings = loaded.Config
 	}
-	return c.printDiagnosis(datadir.Diagnose(dir, int64(settings.LowSpace), int64(settings.FullSpace)))
+	return c.printDiagnosis(doctor.DiagnoseDirectory(dir, int64(settings.LowSpace), int64(settings.FullSpace)))
 }
 
 // diagnose fetches the cluster's health report from the node. If that fails, the report is based

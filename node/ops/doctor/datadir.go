@@ -1,6 +1,4 @@
-// Package datadir inspects the data directory of a stopped node, and reports whether a node could start
-// with it. It also manages the marker file that prevents such a start.
-package datadir
+package doctor
 
 import (
 	"errors"
@@ -13,7 +11,6 @@ import (
 	"dormouse/codec/format"
 	"dormouse/node/api"
 	"dormouse/node/ops/backup"
-	"dormouse/node/ops/doctor"
 	"dormouse/node/ops/peers/formats"
 	"dormouse/persistence/store"
 )
@@ -23,15 +20,15 @@ import (
 // would serve requests from that data until it contacted the other nodes and noticed the problem again.
 const refusedFile = "REFUSED"
 
-// Refuse writes a marker file that prevents any node from starting with the data directory dir. The argument
+// RefuseStart writes a marker file that prevents any node from starting with the data directory dir. The argument
 // why holds the reason and the remedy.
-func Refuse(dir string, why api.Finding) error {
+func RefuseStart(dir string, why api.Finding) error {
 	return os.WriteFile(filepath.Join(dir, refusedFile), []byte(why.Sentence+"\n"+why.Cure+"\n"), 0o600)
 }
 
-// Refusal reports whether Refuse has marked the data directory dir as unusable, and returns the
+// StartRefusal reports whether Refuse has marked the data directory dir as unusable, and returns the
 // recorded reason.
-func Refusal(dir string) (why api.Finding, refused bool) {
+func StartRefusal(dir string) (why api.Finding, refused bool) {
 	name := filepath.Join(dir, refusedFile)
 	text, err := os.ReadFile(name)
 	if err != nil {
@@ -44,16 +41,16 @@ func Refusal(dir string) (why api.Finding, refused bool) {
 	}, true
 }
 
-// Diagnose verifies all data in a stopped node's data directory without changing it, and checks the
+// DiagnoseDirectory verifies all data in a stopped node's data directory without changing it, and checks the
 // free disk space. lowSpace and fullSpace are the node's warning and error thresholds for free space,
 // in bytes.
-func Diagnose(dir string, lowSpace, fullSpace int64) api.Diagnosis {
+func DiagnoseDirectory(dir string, lowSpace, fullSpace int64) api.Diagnosis {
 	var findings []api.RatedFinding
 	var checked []api.Check
 	add := func(severity api.Severity, topic, code, sentence, cure string) {
 		findings = append(findings, api.RatedFinding{Severity: severity, Topic: topic, Finding: api.Finding{Code: code, Sentence: sentence, Cure: cure}})
 	}
-	if why, refused := Refusal(dir); refused {
+	if why, refused := StartRefusal(dir); refused {
 		add(api.SeverityFault, "data", why.Code, why.Sentence, why.Cure)
 	}
 	if backup.CheckStart(dir, false) != nil {
@@ -82,9 +79,9 @@ func Diagnose(dir string, lowSpace, fullSpace int64) api.Diagnosis {
 	switch room := fmt.Sprintf("The disk has %d MB free.", free/1e6); {
 	case free < 0:
 	case free < fullSpace:
-		add(api.SeverityFault, "disks", "disk_full", room+" That is less than --full-space, so the node would not accept new data.", doctor.CureOfDisk)
+		add(api.SeverityFault, "disks", "disk_full", room+" That is less than --full-space, so the node would not accept new data.", CureOfDisk)
 	case free < lowSpace:
-		add(api.SeverityWarning, "disks", "disk_low", room+" That is less than --low-space.", doctor.CureOfDisk)
+		add(api.SeverityWarning, "disks", "disk_low", room+" That is less than --low-space.", CureOfDisk)
 	default:
 		checked = append(checked, api.Check{Topic: "disks", Sentence: room})
 	}
