@@ -5,24 +5,24 @@ import (
 	"net/http"
 
 	"dormouse/node/api/access"
-	"dormouse/node/ops/health/redundancy"
+	"dormouse/node/ops/health"
 )
 
 // ProgressRoutes returns the API route that shows how far the copying of replicas has come.
-func ProgressRoutes(read func(context.Context) (redundancy.Progress, error)) RouteSet {
+func ProgressRoutes(read func(context.Context) (health.Progress, error)) RouteSet {
 	show := func(_ http.ResponseWriter, r *http.Request) (answer, error) {
 		progress, err := read(r.Context())
 		return jsonAnswer(mediaNodes, progress, err)
 	}
 	return RouteSet{func(*site) []route {
 		return inArea("cluster", []route{
-			{id: "getClusterProgress", method: "GET", path: redundancy.ProgressPath, serve: operate(show), purpose: access.ForRescue, scope: denied,
+			{id: "getClusterProgress", method: "GET", path: health.ProgressPath, serve: operate(show), purpose: access.ForRescue, scope: denied,
 				summary: "Show the progress of copying replicas for a join, a drain or a repair", answer: clusterProgressSchema},
 		})
 	}}
 }
 
-var clusterProgressSchema = schemaOf[redundancy.Progress]("ClusterProgress", notes{
+var clusterProgressSchema = schemaOf[health.Progress]("ClusterProgress", notes{
 	"replicasLeft": "The replicas that are being copied or are waiting for their turn. It is 0 if there is nothing to copy.",
 	"bytesDone":    "The bytes that have been copied, including the replicas that are finished.",
 	"bytesTotal":   "The estimated size of all finished, running and waiting copies.",

@@ -6,12 +6,12 @@ import (
 
 	"dormouse/node/admin"
 	"dormouse/node/core/system"
-	"dormouse/node/ops/health/redundancy"
+	"dormouse/node/ops/health"
 )
 
 func init() {
-	routes := admin.ProgressRoutes(func(context.Context) (redundancy.Progress, error) {
-		return redundancy.Progress{ReplicasLeft: 2, BytesDone: 10, BytesTotal: 30, SecondsLeft: 4, Receivers: []string{"node-4"}}, nil
+	routes := admin.ProgressRoutes(func(context.Context) (health.Progress, error) {
+		return health.Progress{ReplicasLeft: 2, BytesDone: 10, BytesTotal: 30, SecondsLeft: 4, Receivers: []string{"node-4"}}, nil
 	})
 	features["ProgressRoutes"] = feature{
 		declared: routes,

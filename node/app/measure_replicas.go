@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"dormouse/node/api"
-	"dormouse/node/ops/health/redundancy"
+	"dormouse/node/ops/health"
 	"dormouse/node/ops/metrics"
 )
 
@@ -24,8 +24,8 @@ func (a *App) measureReplicas() {
 			return []metrics.Series{{Value: float64(count(&layout))}}
 		})
 	}
-	gauge("replicas_missing", "Replicas that the shards should have but do not have on running nodes. Sum over all nodes.", redundancy.CountMissing)
-	gauge("shards_unavailable", "Shards without a leader or a majority, including the system group. Sum over all nodes.", redundancy.CountUnavailable)
+	gauge("replicas_missing", "Replicas that the shards should have but do not have on running nodes. Sum over all nodes.", health.CountMissing)
+	gauge("shards_unavailable", "Shards without a leader or a majority, including the system group. Sum over all nodes.", health.CountUnavailable)
 	a.metrics.GaugesBy("replicas_behind", "Voting replicas on a running node that do not respond or lag far behind, in the shards that this node leads.",
 		"follower", a.countReplicasBehind)
 	a.metrics.GaugesBy("raft_follower_lag_entries", "Committed log entries that a node has not acknowledged, summed over the shards that this node leads.",
@@ -58,7 +58,7 @@ func (a *App) countReplicasBehind() map[string]float64 {
 	}
 	counts := map[string]float64{}
 	for _, n := range layout.Nodes {
-		counts[n.Name] = float64(redundancy.CountBehind(&layout, n.Name))
+		counts[n.Name] = float64(health.CountBehind(&layout, n.Name))
 	}
 	return counts
 }

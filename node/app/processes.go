@@ -12,7 +12,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 	"dormouse/node/ops/doctor"
-	"dormouse/node/ops/health/redundancy"
+	"dormouse/node/ops/health"
 	"dormouse/node/ops/metrics/vitals"
 	"dormouse/node/ops/repair"
 	"dormouse/node/ops/sealkeys"
@@ -78,9 +78,9 @@ type processAnswer struct {
 	Report   *doctor.Report `json:"report,omitempty"`
 	SealKeys *sealkeys.Keys `json:"sealKeys,omitempty"`
 
-	Progress *redundancy.Report `json:"progress,omitempty"`
-	Scrub    *repair.Response   `json:"scrub,omitempty"`
-	Stopping bool               `json:"stopping,omitempty"` // the node has been asked to stop
+	Progress *health.RedundancyReport `json:"progress,omitempty"`
+	Scrub    *repair.Response         `json:"scrub,omitempty"`
+	Stopping bool                     `json:"stopping,omitempty"` // the node has been asked to stop
 }
 
 func noAnswer(n api.Node, why string) processAnswer {

@@ -11,7 +11,7 @@ import (
 	"dormouse/internal/util/timing"
 	"dormouse/node/admin"
 	"dormouse/node/api"
-	"dormouse/node/ops/health/redundancy"
+	"dormouse/node/ops/health"
 )
 
 const (
@@ -32,10 +32,10 @@ type shardSize struct {
 // transferMeter measures the replicas that this node receives.
 type transferMeter struct {
 	mu    sync.Mutex
-	meter redundancy.Meter
+	meter health.ProgressMeter
 }
 
-// progressRequest asks a node for its redundancy.Report (docs/formats/calls.md).
+// progressRequest asks a node for its health.RedundancyReport (docs/formats/calls.md).
 type progressRequest struct {
 	Sizes []string `json:"sizes,omitempty"` // the shards whose sizes the node should estimate
 }
@@ -51,7 +51,7 @@ func (a *App) sampleTransfers(ctx context.Context) {
 		if r := a.reportProgress(progressRequest{}); r.Received == 0 || len(r.Running) > 0 {
 			continue
 		}
-		if layout, err := a.readLayout(ctx); err == nil && len(redundancy.ListPendingShards(&layout)) == 0 {
+		if layout, err := a.readLayout(ctx); err == nil && len(health.ListPendingShards(&layout)) == 0 {
 			a.received.mu.Lock()
 			a.received.meter.EndJob()
 			a.received.mu.Unlock()
@@ -60,7 +60,7 @@ func (a *App) sampleTransfers(ctx context.Context) {
 }
 
 // reportProgress returns this node's contribution to the cluster's progress. It omits sizes that it cannot estimate.
-func (a *App) reportProgress(request progressRequest) redundancy.Report {
+func (a *App) reportProgress(request progressRequest) health.RedundancyReport {
 	sizes := map[string]int64{}
 	running := map[string]int64{}
 	for _, shard := range a.env.Shards.All() {
@@ -113,13 +113,13 @@ func (a *App) estimateShardSize(shard ids.Shard) (int64, error) {
 }
 
 // readProgress asks all nodes in parallel for their reports, and each leader for the sizes of its pending shards.
-func (a *App) readProgress(ctx context.Context) (redundancy.Progress, error) {
+func (a *App) readProgress(ctx context.Context) (health.Progress, error) {
 	layout, err := a.readLayout(ctx)
 	if err != nil {
-		return redundancy.Progress{}, err
+		return health.Progress{}, err
 	}
-	pending := redundancy.ListPendingShards(&layout)
-	answers := make([]*redundancy.Report, len(layout.Nodes))
+	pending := health.ListPendingShards(&layout)
+	answers := make([]*health.RedundancyReport, len(layout.Nodes))
 	var asking sync.WaitGroup
 	for i, n := range layout.Nodes {
 		if n.State == "joining" || n.State == "foreign" {
@@ -134,7 +134,7 @@ func (a *App) readProgress(ctx context.Context) (redundancy.Progress, error) {
 		asking.Go(func() { answers[i] = processes{a}.ask(ctx, n, processRequest{Progress: &request}).Progress })
 	}
 	asking.Wait()
-	reports := map[string]redundancy.Report{}
+	reports := map[string]health.RedundancyReport{}
 	for i, report := range answers {
 		if report != nil {
 			reports[layout.Nodes[i].Name] = *report
@@ -147,7 +147,7 @@ func (a *App) readProgress(ctx context.Context) (redundancy.Progress, error) {
 			withoutRoom = append(withoutRoom, report.Name)
 		}
 	}
-	return redundancy.SumProgress(&layout, reports, withoutRoom), nil
+	return health.SumProgress(&layout, reports, withoutRoom), nil
 }
 
 // readLayout returns the nodes, and the shards as their leaders describe them.

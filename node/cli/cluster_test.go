@@ -15,7 +15,7 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/api"
 	"dormouse/node/api/apitest"
-	"dormouse/node/ops/health/redundancy"
+	"dormouse/node/ops/health"
 )
 
 // crew is an api.Cluster in memory. A node that is drained holds one shard less
@@ -139,7 +139,7 @@ type office struct {
 
 func newOffice(t *testing.T) *office {
 	o := &office{T: t, crew: newCrew()}
-	idle := admin.ProgressRoutes(func(context.Context) (redundancy.Progress, error) { return redundancy.Progress{}, nil })
+	idle := admin.ProgressRoutes(func(context.Context) (health.Progress, error) { return health.Progress{}, nil })
 	server := httptest.NewServer(admin.NewHandler(admin.Options{
 		Access: apitest.Everybody{}, Backend: apitest.For(apitest.New()), Cluster: o.crew, Routes: []admin.RouteSet{idle},
 	}))

@@ -5,21 +5,21 @@ import (
 	"strings"
 
 	"dormouse/node/api"
-	"dormouse/node/ops/health/redundancy"
+	"dormouse/node/ops/health"
 )
 
 // describeProgress returns a line about the copying of replicas, and a line about the repair of each node that is
 // down. It returns "" if there is nothing to report.
 func (c *clusterCommand) describeProgress() string {
-	var progress redundancy.Progress
+	var progress health.Progress
 	nodes, _, err := c.nodes()
 	if err == nil {
-		_, err = c.get(redundancy.ProgressPath, &progress)
+		_, err = c.get(health.ProgressPath, &progress)
 	}
 	if err != nil {
 		return "Cannot read the progress of copying replicas: " + asSentence(err)
 	}
-	return strings.TrimSpace(progress.Describe() + "\n" + strings.Join(redundancy.DescribeRepairs(nodes), "\n"))
+	return strings.TrimSpace(progress.Describe() + "\n" + strings.Join(health.DescribeRepairs(nodes), "\n"))
 }
 
 // printNotes prints the notes that are not empty below a table. They go to standard error, because programs
@@ -50,5 +50,5 @@ func countCopies(layout *api.Layout, n api.Node) int {
 	if n.State == "joining" || n.State == "foreign" {
 		return 0
 	}
-	return redundancy.CountHeld(layout, n.Name)
+	return health.CountHeld(layout, n.Name)
 }

@@ -9,13 +9,13 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/api"
 	"dormouse/node/api/apitest"
-	"dormouse/node/ops/health/redundancy"
+	"dormouse/node/ops/health"
 )
 
 func TestCommandsShowProgressAndRepair(t *testing.T) {
 	o := newOffice(t)
-	routes := admin.ProgressRoutes(func(context.Context) (redundancy.Progress, error) {
-		return redundancy.Progress{ReplicasLeft: 2, BytesDone: 10e6, BytesTotal: 30e6, SecondsLeft: 4, Receivers: []string{"mouse-1"}}, nil
+	routes := admin.ProgressRoutes(func(context.Context) (health.Progress, error) {
+		return health.Progress{ReplicasLeft: 2, BytesDone: 10e6, BytesTotal: 30e6, SecondsLeft: 4, Receivers: []string{"mouse-1"}}, nil
 	})
 	server := httptest.NewServer(admin.NewHandler(admin.Options{
 		Access: apitest.Everybody{}, Backend: apitest.For(apitest.New()), Cluster: o.crew, Routes: []admin.RouteSet{routes},

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"dormouse/node/api"
-	"dormouse/node/ops/health/redundancy"
+	"dormouse/node/ops/health"
 )
 
 // assessTolerance returns which nodes and zones the cluster can lose now, or nil if the shards are unknown or
@@ -19,7 +19,7 @@ func (e *exam) assessTolerance() *api.Tolerance {
 			silent = append(silent, n.Name)
 		}
 	}
-	return new(redundancy.AssessTolerance(&e.layout, silent))
+	return new(health.AssessTolerance(&e.layout, silent))
 }
 
 // checkZones warns if a cluster with at least three zones would not survive the loss of one. With fewer zones,
@@ -32,7 +32,7 @@ func (e *exam) checkZones() string {
 			zones[n.Zone] = true
 		}
 	}
-	if len(zones) < 3 || e.tolerance == nil || redundancy.CountUnavailable(&e.layout) > 0 {
+	if len(zones) < 3 || e.tolerance == nil || health.CountUnavailable(&e.layout) > 0 {
 		return ""
 	}
 	needed := e.tolerance.NeededZones

@@ -7,4 +7,10 @@
 // so a fault that all nodes share moves nothing and takes no node out of service.
 //
 // The package is pure. Package node/ops/peers sends the probes.
+//
+// The code in redundancy*.go describes the actual state of a cluster's replicas: which nodes hold them, which node or
+// zone may fail, and how far the copying of replicas has come. The commands, the doctor, the cluster page and
+// the metrics share these descriptions.
+//
+// The package is pure. It only reports, and takes no part in placing or copying replicas.
 package health

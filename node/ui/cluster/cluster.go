@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"dormouse/node/api"
-	"dormouse/node/ops/health/redundancy"
+	"dormouse/node/ops/health"
 	"dormouse/node/ui/parts/clusterview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/statelook"
@@ -22,7 +22,7 @@ import (
 type clusterPage struct {
 	Sentence, Detail string
 	Diagnosis        api.Diagnosis
-	Progress         redundancy.Progress
+	Progress         health.Progress
 	Repairs          []string
 	Nodes, Folded    []nodeRow
 	LastShard, Width int
@@ -60,7 +60,7 @@ func showCluster(v *web.Visit) (web.View, error) {
 	if err := v.Get(api.DoctorPath, nil, &p.Diagnosis); err != nil {
 		return web.View{}, err
 	}
-	if err := v.Get(redundancy.ProgressPath, nil, &p.Progress); err != nil {
+	if err := v.Get(health.ProgressPath, nil, &p.Progress); err != nil {
 		return web.View{}, err
 	}
 	return web.View{Template: "cluster", Title: "Cluster", Section: "cluster", Data: p}, nil
@@ -86,7 +86,7 @@ func newClusterPage(c *clusterview.State, clock words.Clock) *clusterPage {
 	if len(p.Nodes) > maxUnfoldedNodes {
 		p.Nodes, p.Folded = p.Nodes[:maxUnfoldedNodes], p.Nodes[maxUnfoldedNodes:]
 	}
-	p.Repairs = redundancy.DescribeRepairs(c.Nodes)
+	p.Repairs = health.DescribeRepairs(c.Nodes)
 	p.Changes = noteLines(c.Changes(), clock)
 	return p
 }

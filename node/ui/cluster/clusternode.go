@@ -11,7 +11,7 @@ import (
 
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/ops/health/redundancy"
+	"dormouse/node/ops/health"
 	"dormouse/node/ui/parts/clusterview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/chart"
@@ -79,8 +79,8 @@ func showNode(v *web.Visit) (web.View, error) {
 	if n.State == "draining" {
 		p.CancelDrain = v.CliCommand("members keep " + web.ShellWord(n.Name))
 	}
-	var progress redundancy.Progress
-	if err := v.Get(redundancy.ProgressPath, nil, &progress); err != nil {
+	var progress health.Progress
+	if err := v.Get(health.ProgressPath, nil, &progress); err != nil {
 		return web.View{}, err
 	}
 	if p.Copies != int64(n.Replicas) || slices.Contains(progress.Receivers, n.Name) {

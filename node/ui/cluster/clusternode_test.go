@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dormouse/node/api"
-	"dormouse/node/ops/health/redundancy"
+	"dormouse/node/ops/health"
 	"dormouse/node/ui/web/webtest"
 	"dormouse/node/ui/web/words"
 )
@@ -28,7 +28,7 @@ func TestLoadOfADayIsDrawn(t *testing.T) {
 // The transfers of a browser test end too quickly to be seen.
 func TestProgressIsShown(t *testing.T) {
 	p := clusterPage{
-		Progress: redundancy.Progress{ReplicasLeft: 2, BytesDone: 10e6, BytesTotal: 30e6, SecondsLeft: 4},
+		Progress: health.Progress{ReplicasLeft: 2, BytesDone: 10e6, BytesTotal: 30e6, SecondsLeft: 4},
 		Repairs:  []string{"The repair is running."},
 	}
 	var html strings.Builder

@@ -9,7 +9,6 @@ import (
 
 	"dormouse/node/api"
 	"dormouse/node/ops/health"
-	"dormouse/node/ops/health/redundancy"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
@@ -61,7 +60,7 @@ func (c *State) countShards(is func(*api.ShardGroup) bool) (n int64) {
 
 // CountCopies returns the number of data shards of which a node currently holds a replica.
 func (c *State) CountCopies(name string) int64 {
-	return int64(redundancy.CountHeld(&c.Layout, name))
+	return int64(health.CountHeld(&c.Layout, name))
 }
 
 // Changes returns the history of changes to the cluster, as recorded by the node with the longest uptime.
@@ -91,10 +90,10 @@ func (c *State) NodeState(n *api.Node) statelook.Look {
 		return statelook.Look{Icon: "s-lost", Kind: "bad", Word: "Down", Means: n.Finding.Error()}
 	case n.State == "failing":
 		return statelook.Look{Icon: "s-failed", Kind: "bad", Word: "Disk failing",
-			Means: "The node cannot store or read, so it counts as down. " + redundancy.DescribeRepair(*n)}
+			Means: "The node cannot store or read, so it counts as down. " + health.DescribeRepair(*n)}
 	case n.Repair.State != "":
 		return statelook.Look{Icon: "s-lost", Kind: "bad", Word: "Down",
-			Means: "Start the node again, or remove it if it is permanently lost. " + redundancy.DescribeRepair(*n)}
+			Means: "Start the node again, or remove it if it is permanently lost. " + health.DescribeRepair(*n)}
 	case n.State == "down" && n.Replicas == 0 && copies == 0:
 		return statelook.Look{
 			Icon: "s-left", Kind: "idle", Word: "Stopped",
@@ -215,7 +214,7 @@ func (c *State) Advice() string {
 			silent = append(silent, n.Name)
 		}
 	}
-	tolerance := redundancy.AssessTolerance(&c.Layout, silent).Sentence
+	tolerance := health.AssessTolerance(&c.Layout, silent).Sentence
 	switch {
 	case len(down) > 0:
 		return "Down: " + strings.Join(down, ", ") + ". " + tolerance

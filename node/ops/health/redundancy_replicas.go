@@ -1,9 +1,4 @@
-// Package redundancy describes the actual state of a cluster's replicas: which nodes hold them, which node or
-// zone may fail, and how far the copying of replicas has come. The commands, the doctor, the cluster page and
-// the metrics share these descriptions.
-//
-// The package is pure. It only reports, and takes no part in placing or copying replicas.
-package redundancy
+package health
 
 import (
 	"slices"

@@ -1,4 +1,4 @@
-package redundancy
+package health
 
 import (
 	"encoding/json"
@@ -10,10 +10,10 @@ import (
 )
 
 func TestProgress(t *testing.T) {
-	leader := Report{Sizes: map[string]int64{"0": 100, "1": 200, "2": 400}}
-	halfway := Report{Received: 150, Rate: 10, Running: []string{"1"}, Positions: map[string]int64{"1": 50}}
+	leader := RedundancyReport{Sizes: map[string]int64{"0": 100, "1": 200, "2": 400}}
+	halfway := RedundancyReport{Received: 150, Rate: 10, Running: []string{"1"}, Positions: map[string]int64{"1": 50}}
 	const up, join = "up up up up up", "abc abd//abd abc/d/abd/d abc//abd"
-	type reports = map[string]Report
+	type reports = map[string]RedundancyReport
 	for name, tc := range map[string]struct {
 		nodes, shards string
 		reports       reports
@@ -40,7 +40,7 @@ func TestProgress(t *testing.T) {
 }
 
 func TestProgressNamesAReceiverWithoutRoom(t *testing.T) {
-	reports := map[string]Report{"a": {Sizes: map[string]int64{"0": 100}}, "d": {Rate: 10}}
+	reports := map[string]RedundancyReport{"a": {Sizes: map[string]int64{"0": 100}}, "d": {Rate: 10}}
 	got := SumProgress(layout("up up up up", "abc abc//abd"), reports, []string{"b", "d"}).Describe()
 	if !strings.HasSuffix(got, "This cannot finish while d is down or out of disk space.") {
 		t.Error(got)
@@ -48,7 +48,7 @@ func TestProgressNamesAReceiverWithoutRoom(t *testing.T) {
 }
 
 func TestMeter(t *testing.T) {
-	var m Meter
+	var m ProgressMeter
 	expect := func(what string, second, copied int64, running map[string]int64, received, rate int64) {
 		if r := m.Observe(time.Unix(second, 0), copied, running); r.Received != received || r.Rate != rate {
 			t.Errorf("%s: got %+v, want %d bytes at %d a second", what, r, received, rate)
@@ -67,7 +67,7 @@ func TestMeter(t *testing.T) {
 
 // Nodes of different releases exchange reports.
 func TestReportBytes(t *testing.T) {
-	got, err := json.Marshal(Report{1, 2, []string{"0"}, map[string]int64{"0": 3}, map[string]int64{"0": 4}})
+	got, err := json.Marshal(RedundancyReport{1, 2, []string{"0"}, map[string]int64{"0": 3}, map[string]int64{"0": 4}})
 	if err != nil || string(got) != `{"received":1,"rate":2,"running":["0"],"positions":{"0":3},"sizes":{"0":4}}` {
 		t.Errorf("got %s, %v", got, err)
 	}

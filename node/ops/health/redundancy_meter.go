@@ -1,4 +1,4 @@
-package redundancy
+package health
 
 import (
 	"maps"
@@ -9,9 +9,9 @@ import (
 // rateWindow is the period over which a Meter averages the rate.
 const rateWindow = 20 * time.Second
 
-// Report is one node's contribution to the cluster's Progress (docs/formats/calls.md). Shards are identified by
+// RedundancyReport is one node's contribution to the cluster's Progress (docs/formats/calls.md). Shards are identified by
 // their names in the API, and sizes are uncompressed bytes.
-type Report struct {
+type RedundancyReport struct {
 	Received  int64            `json:"received,omitempty"`  // since the cluster last had nothing to copy
 	Rate      int64            `json:"rate,omitempty"`      // the bytes received per second, recently
 	Running   []string         `json:"running,omitempty"`   // the shards that the node is receiving now
@@ -19,9 +19,9 @@ type Report struct {
 	Sizes     map[string]int64 `json:"sizes,omitempty"`     // the estimated sizes of shards, as far as they are needed
 }
 
-// Meter measures what one node receives during a job, which lasts until the cluster has nothing left to copy. The
+// ProgressMeter measures what one node receives during a job, which lasts until the cluster has nothing left to copy. The
 // zero value is ready for use. A Meter is not safe for concurrent use.
-type Meter struct {
+type ProgressMeter struct {
 	copied    int64 // the last value of the node's counter
 	received  int64
 	positions map[string]int64
@@ -36,7 +36,7 @@ type sample struct {
 // Observe takes a sample, and returns the node's report without Sizes. copied counts all bytes that the node has
 // copied since its start, and running has the position of each incoming transfer. Both are needed, because a short
 // transfer can fall between two samples, and because a position also advances over data that is only compared.
-func (m *Meter) Observe(now time.Time, copied int64, running map[string]int64) Report {
+func (m *ProgressMeter) Observe(now time.Time, copied int64, running map[string]int64) RedundancyReport {
 	if m.positions == nil {
 		m.positions = map[string]int64{}
 	}
@@ -55,7 +55,7 @@ func (m *Meter) Observe(now time.Time, copied int64, running map[string]int64) R
 	if n := len(m.samples); n == 0 || now.Sub(m.samples[n-1].at) >= time.Second {
 		m.samples = append(m.samples, sample{now, m.received})
 	}
-	r := Report{Received: m.received, Running: slices.Sorted(maps.Keys(running)), Positions: maps.Clone(m.positions)}
+	r := RedundancyReport{Received: m.received, Running: slices.Sorted(maps.Keys(running)), Positions: maps.Clone(m.positions)}
 	if oldest := m.samples[0]; now.Sub(oldest.at) >= time.Second {
 		r.Rate = int64(float64(m.received-oldest.received) / now.Sub(oldest.at).Seconds())
 	}
@@ -63,4 +63,4 @@ func (m *Meter) Observe(now time.Time, copied int64, running map[string]int64) R
 }
 
 // EndJob makes the Meter count from zero again.
-func (m *Meter) EndJob() { *m = Meter{copied: m.copied} }
+func (m *ProgressMeter) EndJob() { *m = ProgressMeter{copied: m.copied} }

@@ -1,4 +1,4 @@
-package redundancy
+package health
 
 import (
 	"slices"
@@ -38,7 +38,7 @@ func ListPendingShards(l *api.Layout) (pending []string) {
 
 // SumProgress combines the layout with the reports of the nodes that have responded, which are keyed by node name.
 // withoutRoom names the nodes that have too little disk space for their next replica.
-func SumProgress(l *api.Layout, reports map[string]Report, withoutRoom []string) (p Progress) {
+func SumProgress(l *api.Layout, reports map[string]RedundancyReport, withoutRoom []string) (p Progress) {
 	sizes := map[string]int64{}
 	for _, r := range reports {
 		p.BytesDone += r.Received
@@ -77,7 +77,7 @@ func SumProgress(l *api.Layout, reports map[string]Report, withoutRoom []string)
 
 // countRemaining returns the replicas and the bytes that the named node has yet to receive. isPartial is true if
 // the size of a shard is unknown.
-func countRemaining(l *api.Layout, name string, r Report, sizes map[string]int64) (replicas int, bytes int64, isPartial bool) {
+func countRemaining(l *api.Layout, name string, r RedundancyReport, sizes map[string]int64) (replicas int, bytes int64, isPartial bool) {
 	for _, s := range l.Shards {
 		isRunning := slices.Contains(r.Running, s.Shard)
 		if !isRunning && !awaits(l, &s, name) {
