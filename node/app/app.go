@@ -26,7 +26,6 @@ import (
 	"dormouse/node/ops/certs"
 	"dormouse/node/ops/clock"
 	"dormouse/node/ops/metrics"
-	"dormouse/node/ops/metrics/vitals"
 	"dormouse/node/ops/peers"
 	"dormouse/node/ops/peers/formats"
 	"dormouse/node/ops/repair"
@@ -124,7 +123,7 @@ type App struct {
 	counts      counts
 	refused     refused
 	lateTraffic fleet.LateTraffic
-	vitals      vitals.Recorder
+	vitals      metrics.VitalsRecorder
 
 	// shellTerms holds the Raft term in which the shell opened each shard. A loop that stalls across an election
 	// proposes with that term, so Raft rejects what it has decided from an outdated state.

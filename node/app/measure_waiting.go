@@ -6,7 +6,7 @@ import (
 
 	"dormouse/actors/shell"
 	"dormouse/node/core/owner"
-	"dormouse/node/ops/metrics/vitals"
+	"dormouse/node/ops/metrics"
 )
 
 // sampleWaitingEvery is the interval at which the node samples its overload queue to find peaks.
@@ -27,7 +27,7 @@ func (a *App) sampleWaitingRoom(ctx context.Context) {
 			room := a.shell.Waiting()
 			stats := a.shell.Stats()
 			a.store.GiveWay(a.pressure() == owner.PressureOverloaded)
-			a.vitals.RecordWaiting(time.Now(), vitals.RoomSample{Devices: room.Devices, Longest: room.Longest, Shed: stats.Shed, Expired: stats.Expired})
+			a.vitals.RecordWaiting(time.Now(), metrics.RoomSample{Devices: room.Devices, Longest: room.Longest, Shed: stats.Shed, Expired: stats.Expired})
 		case <-ctx.Done():
 			return
 		}

@@ -13,7 +13,7 @@ import (
 	"dormouse/node/core/owner"
 	"dormouse/node/ops/doctor"
 	"dormouse/node/ops/health"
-	"dormouse/node/ops/metrics/vitals"
+	"dormouse/node/ops/metrics"
 	"dormouse/node/ops/repair"
 	"dormouse/node/ops/sealkeys"
 )
@@ -38,7 +38,7 @@ func (a *App) recordVitals(ctx context.Context) {
 	next := time.NewTicker(vitalsEvery)
 	defer next.Stop()
 	for {
-		r := vitals.ReadProcess()
+		r := metrics.ReadProcess()
 		disk := a.store.Metrics()
 		r.Data = disk.DiskBytes
 		r.Free = disk.Available

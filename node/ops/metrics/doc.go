@@ -8,4 +8,9 @@
 //
 // It promises that a listener never blocks and that the number of time series
 // is bounded whatever the devices send.
+//
+// The code in vitals*.go records a node's recent history for the cluster pages of the web interface: its load
+// and overload queue over the last day, the latest warnings from its log, and the cluster changes that
+// it has observed. All data is kept in memory and is limited in size. The package does not replace
+// metrics or the log.
 package metrics

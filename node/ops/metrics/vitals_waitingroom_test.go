@@ -1,4 +1,4 @@
-package vitals
+package metrics
 
 import (
 	"encoding/json"
@@ -8,7 +8,7 @@ import (
 
 // Nodes of different releases exchange this JSON.
 func TestTheWaitingRoomIsRememberedForADay(t *testing.T) {
-	var r Recorder
+	var r VitalsRecorder
 	var sample RoomSample
 	now := time.Date(2027, 3, 1, 11, 0, 0, 0, time.UTC)
 	pass := func(span time.Duration, devices int, longest time.Duration) {

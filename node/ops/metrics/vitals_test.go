@@ -1,4 +1,4 @@
-package vitals
+package metrics
 
 import (
 	"log/slog"
@@ -11,11 +11,11 @@ import (
 )
 
 func TestADayOfLoadIsKept(t *testing.T) {
-	var r Recorder
+	var r VitalsRecorder
 	start := time.Unix(1_800_000_000, 0)
 	for i := range 2*24*60 + 1 {
 		passed := time.Duration(i) * time.Minute
-		r.Record(Reading{Time: start.Add(passed), Datagrams: uint64(600 * i), CPU: passed / 4})
+		r.Record(VitalsReading{Time: start.Add(passed), Datagrams: uint64(600 * i), CPU: passed / 4})
 	}
 	s := r.Status()
 	if first := s.Day[0]; len(s.Day) != maxDay || first.Time.Sub(start) != 24*time.Hour+dayStep || first.Messages != 10 || s.Load.Processor != 25 {
@@ -34,7 +34,7 @@ func TestChanges(t *testing.T) {
 }
 
 func TestTheLastWarningsAreKept(t *testing.T) {
-	var r Recorder
+	var r VitalsRecorder
 	var all strings.Builder
 	log := r.Watch(slog.New(slog.NewTextHandler(&all, nil)))
 	for range 2 * maxNotes {

@@ -1,8 +1,4 @@
-// Package vitals records a node's recent history for the cluster pages of the web interface: its load
-// and overload queue over the last day, the latest warnings from its log, and the cluster changes that
-// it has observed. All data is kept in memory and is limited in size. The package does not replace
-// metrics or the log.
-package vitals
+package metrics
 
 import (
 	"fmt"
@@ -25,8 +21,8 @@ const (
 	maxNote  = 500
 )
 
-// Reading contains the counters and gauges of a node at one point in time.
-type Reading struct {
+// VitalsReading contains the counters and gauges of a node at one point in time.
+type VitalsReading struct {
 	Time               time.Time
 	Datagrams          uint64        // datagrams received since the node started
 	CPU                time.Duration // CPU time since the node started, divided by the number of cores
@@ -34,18 +30,18 @@ type Reading struct {
 	Nodes              []api.Node
 }
 
-// Recorder stores the recent load, warnings and cluster changes of a node. The zero value is ready to
+// VitalsRecorder stores the recent load, warnings and cluster changes of a node. The zero value is ready to
 // use, and the methods are safe for concurrent use.
-type Recorder struct {
+type VitalsRecorder struct {
 	mu         sync.Mutex
-	last, step Reading // step is the reading that started the current entry of the 24-hour history
+	last, step VitalsReading // step is the reading that started the current entry of the 24-hour history
 	status     api.NodeStatus
 	room       roomHistory
 }
 
 // Record updates the node's current load and 24-hour history with a new reading, and notes how the
 // cluster's nodes have changed since the previous reading.
-func (r *Recorder) Record(now Reading) {
+func (r *VitalsRecorder) Record(now VitalsReading) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := &r.status
@@ -63,13 +59,13 @@ func (r *Recorder) Record(now Reading) {
 }
 
 // Status returns the recorded status of the node. The caller must not modify its slices.
-func (r *Recorder) Status() api.NodeStatus {
+func (r *VitalsRecorder) Status() api.NodeStatus {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.status
 }
 
-func loadBetween(from, to *Reading) api.NodeLoad {
+func loadBetween(from, to *VitalsReading) api.NodeLoad {
 	load := api.NodeLoad{Time: to.Time.UTC(), Memory: to.Memory, Data: to.Data, Free: to.Free}
 	if span := to.Time.Sub(from.Time).Seconds(); span > 0 {
 		load.Messages = float64(to.Datagrams-from.Datagrams) / span
@@ -120,7 +116,7 @@ func changes(before, now []api.Node) (list []string) {
 }
 
 // Watch returns a logger that writes to log, and also records all warnings and errors in the Recorder.
-func (r *Recorder) Watch(log *slog.Logger) *slog.Logger {
+func (r *VitalsRecorder) Watch(log *slog.Logger) *slog.Logger {
 	withoutTime := func(groups []string, a slog.Attr) slog.Attr {
 		if len(groups) == 0 && a.Key == slog.TimeKey {
 			return slog.Attr{}
@@ -133,7 +129,7 @@ func (r *Recorder) Watch(log *slog.Logger) *slog.Logger {
 
 // warnings is an io.Writer that stores each write, which must be one log line, as a warning in the
 // Recorder.
-type warnings struct{ *Recorder }
+type warnings struct{ *VitalsRecorder }
 
 func (w warnings) Write(line []byte) (int, error) {
 	w.mu.Lock()

@@ -1,4 +1,4 @@
-package vitals
+package metrics
 
 import (
 	"fmt"
@@ -10,8 +10,8 @@ import (
 
 // ReadProcess returns a Reading with the current time, and with the CPU time and resident memory of
 // this process. Values that the operating system does not provide are zero.
-func ReadProcess() Reading {
-	r := Reading{Time: time.Now()}
+func ReadProcess() VitalsReading {
+	r := VitalsReading{Time: time.Now()}
 	var usage syscall.Rusage
 	if syscall.Getrusage(syscall.RUSAGE_SELF, &usage) == nil {
 		r.CPU = time.Duration(usage.Utime.Nano()+usage.Stime.Nano()) / time.Duration(runtime.GOMAXPROCS(0))

@@ -1,4 +1,4 @@
-package vitals
+package metrics
 
 import (
 	"slices"
@@ -29,7 +29,7 @@ type roomStep struct {
 }
 
 // RecordWaiting adds a sample of the overload queue to the 24-hour history.
-func (r *Recorder) RecordWaiting(now time.Time, sample RoomSample) {
+func (r *VitalsRecorder) RecordWaiting(now time.Time, sample RoomSample) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	h := &r.room
@@ -49,7 +49,7 @@ func (r *Recorder) RecordWaiting(now time.Time, sample RoomSample) {
 
 // WaitingRoom returns the latest sample of the overload queue, together with the peaks and dropped
 // datagrams of the last 24 hours.
-func (r *Recorder) WaitingRoom() api.WaitingRoom {
+func (r *VitalsRecorder) WaitingRoom() api.WaitingRoom {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	room := api.WaitingRoom{Devices: int64(r.room.last.Devices), WaitSeconds: r.room.last.Longest.Seconds()}
