@@ -27,7 +27,6 @@ import (
 	"dormouse/node/ops/clock"
 	"dormouse/node/ops/metrics"
 	"dormouse/node/ops/peers"
-	"dormouse/node/ops/peers/formats"
 	"dormouse/node/ops/repair"
 	"dormouse/node/ops/repair/rebuild"
 	"dormouse/node/service/campaigns"
@@ -130,7 +129,7 @@ type App struct {
 	shellTerms [ids.MaxShards]atomic.Uint64
 
 	store         *store.Store
-	formats       *formats.Formats
+	formats       *peers.Formats
 	clock         *clock.Guard
 	self          wire.Node
 	founder       bool // its data began a cluster: it makes groups that are not there

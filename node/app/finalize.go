@@ -12,7 +12,6 @@ import (
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
 	"dormouse/node/ops/peers"
-	"dormouse/node/ops/peers/formats"
 )
 
 // Format returns the data format version (format level) of a standalone node, and the status of any
@@ -38,7 +37,7 @@ func (o alone) Finalize(ctx context.Context) (api.Format, error) {
 		return f, api.Refuse(api.ErrConflict, "The upgrade cannot be finalized yet: the node has not recorded the migration of its data.")
 	}
 	b := new(wire.Batch)
-	formats.Raise(b, format.Level(f.Next))
+	peers.RaiseLevel(b, format.Level(f.Next))
 	err = o.a.commitSystem(ctx, b)
 	if err == nil {
 		_, err = o.a.formats.Refresh()

@@ -7,7 +7,6 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/node/ops/peers"
-	"dormouse/node/ops/peers/formats"
 	"dormouse/node/service/retention"
 )
 
@@ -20,7 +19,7 @@ func (a *App) openFormats(Options) (err error) {
 	} else if err := a.foundFormat(); err != nil {
 		return err
 	}
-	if a.formats, err = formats.Open(format.Program(), a.store, told); err != nil {
+	if a.formats, err = peers.OpenFormats(format.Program(), a.store, told); err != nil {
 		return fmt.Errorf("app: cannot open %s: %w", a.config.Data, err)
 	}
 	a.logger.Info("this release supports the format level of the stored data", "format_level", int(a.formats.Level()), "supported", a.formats.Program().String())
@@ -37,7 +36,7 @@ func (a *App) foundFormat() error {
 		return err
 	}
 	b := new(wire.Batch)
-	formats.Found(b, format.Program().Newest)
+	peers.FoundLevel(b, format.Program().Newest)
 	retention.Found(b)
 	return a.writeNode(b)
 }

@@ -13,7 +13,6 @@ import (
 	"dormouse/internal/util/timing"
 	"dormouse/node/ops/doctor"
 	"dormouse/node/ops/peers"
-	"dormouse/node/ops/peers/formats"
 	"dormouse/persistence/store"
 )
 
@@ -59,11 +58,11 @@ func (a *App) checkMigration(records store.Records) error {
 // storeFloor records that this node runs at format.LowestInForce or above. Every node does so, not only one that
 // migrates, because a member must also be able to start while it has no replica of the system group.
 func (a *App) storeFloor() error {
-	hasFloor, err := formats.HasFloor(a.store)
+	hasFloor, err := peers.HasFloor(a.store)
 	if err != nil || hasFloor {
 		return err
 	}
-	recorded, err := formats.Recorded(a.store)
+	recorded, err := peers.Recorded(a.store)
 	if err != nil {
 		return err
 	}
@@ -72,7 +71,7 @@ func (a *App) storeFloor() error {
 			"from", int(recorded), "to", int(format.LowestInForce))
 	}
 	b := new(wire.Batch)
-	formats.PutFloor(b)
+	peers.PutFloor(b)
 	return a.writeNode(b)
 }
 
@@ -98,12 +97,12 @@ func (a *App) commitMigration(ctx context.Context) error {
 	if !s.Leads {
 		return nil
 	}
-	recorded, err := formats.Recorded(a.store)
+	recorded, err := peers.Recorded(a.store)
 	if err != nil || recorded >= format.LowestInForce {
 		return err
 	}
 	b := new(wire.Batch)
-	formats.Raise(b, format.LowestInForce)
+	peers.RaiseLevel(b, format.LowestInForce)
 	b.MarkEssential()
 	done := make(chan error, 1)
 	a.engine.ProposeIn(ids.System, s.Term, b, func(err error) { done <- err })

@@ -23,7 +23,7 @@ import (
 	"dormouse/node/config"
 	"dormouse/node/ops/backup"
 	"dormouse/node/ops/doctor"
-	"dormouse/node/ops/peers/formats"
+	"dormouse/node/ops/peers"
 	"dormouse/node/ops/repair/rebuild"
 	"dormouse/node/service/retention"
 	"dormouse/persistence/seal"
@@ -57,7 +57,7 @@ func setStoredLevel(t *testing.T, dir string, level format.Level) {
 	b := new(wire.Batch)
 	b.Delete(wire.ClassNode, []byte("floor"))
 	b.Delete(wire.ClassMeta, operationDefaultKey(t))
-	formats.Raise(b, level)
+	peers.RaiseLevel(b, level)
 	if level == format.OldestOpened {
 		b.Delete(wire.ClassMeta, []byte("format"))
 		b.Delete(wire.ClassMeta, []byte("rise"))
@@ -70,7 +70,7 @@ func setStoredLevel(t *testing.T, dir string, level format.Level) {
 func wantStoredLevel(t *testing.T, dir string, want format.Level) {
 	t.Helper()
 	inStore(t, dir, func(s *store.Store) {
-		if got := must[format.Level](t)(formats.Recorded(s)); got != want {
+		if got := must[format.Level](t)(peers.Recorded(s)); got != want {
 			t.Errorf("the recorded level is %d, want %d", got, want)
 		}
 		_, found, err := s.Get(ids.System, wire.ClassMeta, operationDefaultKey(t), nil)
@@ -230,7 +230,7 @@ func TestAClusterMigratesOnlyWhenAskedTo(t *testing.T) {
 	wantRefusal(t, migrating(a), "an older release is still running at "+c.Cluster)
 	newcomer := memberOf(t.TempDir(), "d", c.Cluster)
 	_, err := app.New(newcomer, app.Options{Store: small})
-	if err == nil || !strings.Contains(err.Error(), formats.MigrationAdvice) {
+	if err == nil || !strings.Contains(err.Error(), peers.MigrationAdvice) {
 		t.Errorf("an empty node that joins the old cluster: %v", err)
 	}
 	check(t, stop())

@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api/access"
-	"dormouse/node/ops/peers/formats"
+	"dormouse/node/ops/peers"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/seal"
 	"dormouse/persistence/store"
@@ -225,9 +225,9 @@ func (r *restore) level() format.Level { return max(r.backup.Level, format.Lowes
 // migrate raises the level of old data. The restored system group has no log yet, so its record can be written directly.
 // That record decides, because a backup that was taken during a migration has a higher level in its manifest.
 func (r *restore) migrate() error {
-	recorded, err := formats.Recorded(r.store)
+	recorded, err := peers.Recorded(r.store)
 	if err == nil && recorded < format.LowestInForce {
-		formats.Raise(r.batch(ids.System), format.LowestInForce)
+		peers.RaiseLevel(r.batch(ids.System), format.LowestInForce)
 	}
 	return err
 }

@@ -15,7 +15,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/ops/peers/formats"
+	"dormouse/node/ops/peers"
 	"dormouse/node/ops/repair/rebuild"
 	"dormouse/node/service/login"
 	"dormouse/persistence/archive"
@@ -262,17 +262,17 @@ func (r replicaStorage) Moment() (shards.Moment, error) { return r.Store.Moment(
 
 // readLevel stores the format level that the recovered data had in s.backup.Level, and migrates data of an old level.
 func (s *salvage) readLevel(losses []store.Loss) (err error) {
-	s.backup.Level, err = formats.Recorded(s.store)
+	s.backup.Level, err = peers.Recorded(s.store)
 	if err != nil {
 		return err
 	}
 	// Upgrade if the level's own record may have been lost. All older data is readable at the newest level.
 	if s.backup.Level == format.OldestOpened && mayLack(losses, wire.ClassMeta) {
 		s.backup.Level = format.Program().Newest
-		formats.Found(s.batch(ids.System), s.backup.Level)
+		peers.FoundLevel(s.batch(ids.System), s.backup.Level)
 		return s.flush()
 	}
-	err = formats.Fits(format.Program(), s.backup.Level)
+	err = peers.LevelFits(format.Program(), s.backup.Level)
 	if err != nil {
 		return err
 	}

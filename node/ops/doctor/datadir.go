@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/node/api"
 	"dormouse/node/ops/backup"
-	"dormouse/node/ops/peers/formats"
+	"dormouse/node/ops/peers"
 	"dormouse/persistence/store"
 )
 
@@ -64,7 +64,7 @@ func DiagnoseDirectory(dir string, lowSpace, fullSpace int64) api.Diagnosis {
 		if err != nil {
 			return err
 		}
-		return formats.Fits(format.Program(), migration.Recorded)
+		return peers.LevelFits(format.Program(), migration.Recorded)
 	})
 	if why, refused := migration.Refusal(); refused && err == nil {
 		add(api.SeverityFault, "data", why.Code, why.Sentence, why.Cure)
@@ -102,7 +102,7 @@ func explain(dir string, err error) (api.Severity, api.Finding) {
 		return api.SeverityUnchecked, api.Finding{Code: "no_data", Sentence: "The directory " + dir + " contains no node data.",
 			Cure: "Check the path, and check that the disk is mounted. If the data is lost, start a cluster node with --join and --replace, " +
 				"or recover a single node with dormouse restore."}
-	case errors.Is(err, formats.ErrLevel), errors.Is(err, store.ErrVersion):
+	case errors.Is(err, peers.ErrLevel), errors.Is(err, store.ErrVersion):
 		return api.SeverityFault, api.Finding{Code: "other_format", Sentence: fmt.Sprintf("This release of dormouse cannot use the data (%v).", err),
 			Cure: "Start the release that wrote the data."}
 	case errors.Is(err, fs.ErrPermission):

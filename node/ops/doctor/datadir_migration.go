@@ -6,7 +6,6 @@ import (
 	"dormouse/codec/format"
 	"dormouse/node/api"
 	"dormouse/node/ops/peers"
-	"dormouse/node/ops/peers/formats"
 	"dormouse/node/ops/repair/rebuild"
 	"dormouse/persistence/store"
 )
@@ -27,7 +26,7 @@ type Migration struct {
 
 // InspectMigration reads the Migration of the data directory dir from its records. It changes nothing.
 func InspectMigration(dir string, records store.Records) (m Migration, err error) {
-	m.Recorded, err = formats.Recorded(records)
+	m.Recorded, err = peers.Recorded(records)
 	if err != nil || m.Recorded >= format.LowestInForce {
 		return m, err
 	}
@@ -51,7 +50,7 @@ func InspectMigration(dir string, records store.Records) (m Migration, err error
 		}
 	}
 	m.AffectsOthers = len(m.Peers) > 0 || !knowsMembers
-	hasFloor, err := formats.HasFloor(records)
+	hasFloor, err := peers.HasFloor(records)
 	// Release 0.6.0 stores no floor, but it records a member outside the store only once its cluster is finalized.
 	m.hasRun = hasFloor || rebuild.Dir(dir).Member().Node != 0
 	return m, err
@@ -65,6 +64,6 @@ func (m Migration) Refusal() (why api.Finding, refused bool) {
 	return api.Finding{
 		Code:     "other_format",
 		Sentence: fmt.Sprintf("The data belongs to a cluster at format level %d, but this release runs only at level %d or higher.", m.Recorded, format.LowestInForce),
-		Cure:     formats.MigrationAdvice + " If the cluster has already been finalized, only this node needs --migrate, and the others can keep running.",
+		Cure:     peers.MigrationAdvice + " If the cluster has already been finalized, only this node needs --migrate, and the others can keep running.",
 	}, true
 }

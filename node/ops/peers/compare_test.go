@@ -12,7 +12,6 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/api"
-	"dormouse/node/ops/peers/formats"
 )
 
 func TestCompareBytes(t *testing.T) {
@@ -84,7 +83,7 @@ func TestNodeWithOlderData(t *testing.T) {
 
 // A node that lost its disk founds at the newest level. Nodes of an earlier release end if they hear that.
 func TestLoneFounderGossipsTheOldestLevel(t *testing.T) {
-	newest, err := formats.Open(format.Program(), nothing{}, format.Program().Newest)
+	newest, err := OpenFormats(format.Program(), nothing{}, format.Program().Newest)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,4 +16,12 @@
 // Options.RepairAfter, because its data is likely to come back.
 //
 // It does not look into requests or datagrams; node/app joins it to what does.
+//
+// The code in formats*.go is the format level of a cluster (codec/format) as one of its
+// nodes knows it: what all agreed on lies in the system group, and every node writes
+// at that level from the moment at which it has it. The level rises and never falls.
+//
+// It does not decide when: that is for whoever proposes Raise.
+//
+// Data below format.LowestInForce is used at that level, even before its record says so (migration.go).
 package peers

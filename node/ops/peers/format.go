@@ -10,7 +10,6 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/ops/peers/formats"
 )
 
 // mustRead is an ErrFormat where a node does not read what the cluster writes.
@@ -30,7 +29,7 @@ func (p *Peers) fits(n *node) bool {
 // compare looks at the format levels of a node that gossip told of: where it writes
 // a newer level than this one reads, this one must end; the other way round it will.
 func (p *Peers) compare(m members.Member) {
-	if err := formats.Fits(p.o.Formats.Program(), m.Writes); err != nil {
+	if err := LevelFits(p.o.Formats.Program(), m.Writes); err != nil {
 		p.o.Unfit(fmt.Errorf("peers: this node cannot run in the same cluster as node %s: %w", m.Name, err))
 		return
 	}
@@ -43,7 +42,7 @@ func (p *Peers) compare(m members.Member) {
 func (p *Peers) followFormat() {
 	rose, err := p.o.Formats.Refresh()
 	switch {
-	case errors.Is(err, formats.ErrLevel):
+	case errors.Is(err, ErrLevel):
 		p.o.Unfit(err)
 	case err != nil:
 		p.o.Log.Error("the format level cannot be read", "error", err)
@@ -177,7 +176,7 @@ func (p *Peers) finalize(ctx context.Context) (format.Level, error) {
 		return 0, err
 	}
 	b := new(wire.Batch)
-	formats.Raise(b, next)
+	RaiseLevel(b, next)
 	if err := p.commit(ctx, b); err != nil {
 		return 0, err
 	}

@@ -15,7 +15,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/ops/certs"
-	"dormouse/node/ops/peers/formats"
 )
 
 // engine leads the system group at node 1, and each shard at the node of the
@@ -83,7 +82,7 @@ func newNode(isAlive bool) *node {
 }
 
 // first is the format level of a cluster that never raised it.
-var first, _ = formats.Open(format.Program(), nothing{}, 0)
+var first, _ = OpenFormats(format.Program(), nothing{}, 0)
 
 // options are those of a node in its first life.
 func options(id ids.Node, identity stream.Identity, join ...string) Options {

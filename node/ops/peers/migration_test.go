@@ -12,7 +12,6 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/ports/portstest"
-	"dormouse/node/ops/peers/formats"
 )
 
 var stranger = stream.DialOptions{Self: wire.Node{ID: 8, Incarnation: 1}, Cluster: "mice"}
@@ -76,7 +75,7 @@ func TestCheckNoOlderNode(t *testing.T) {
 func TestANodeDoesNotJoinAClusterThatNeedsAMigration(t *testing.T) {
 	for _, level := range []format.Level{1, 6} {
 		_, err := Ask(within(t), []string{welcoming(t, "mice", welcomeAt(level))}, stranger, func(reason error) { t.Error(reason) })
-		if !errors.Is(err, ErrFormat) || !strings.Contains(err.Error(), formats.MigrationAdvice) {
+		if !errors.Is(err, ErrFormat) || !strings.Contains(err.Error(), MigrationAdvice) {
 			t.Errorf("level %d: %v", level, err)
 		}
 	}

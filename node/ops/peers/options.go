@@ -13,7 +13,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/ops/health"
-	"dormouse/node/ops/peers/formats"
 )
 
 // State reads what is committed, and here.
@@ -63,7 +62,7 @@ type Options struct {
 	State    State
 
 	// Formats is the format level that the cluster agreed on, as far as is known here.
-	Formats *formats.Formats
+	Formats *Formats
 	// Unfit is told, once or more, that this node's program does not fit to what the
 	// others write, or by a api.Finding that its data does not: the node must end.
 	// It does not wait.

@@ -16,7 +16,6 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/ops/peers/formats"
 )
 
 // known is a State of records of the system group.
@@ -60,7 +59,7 @@ func at(l format.Level) *known { return &known{records: map[string][]byte{"forma
 // on gives a node a state, a program, and ears for what it says.
 func on(t *testing.T, o Options, state *known, program format.Range) (Options, *ears) {
 	t.Helper()
-	f, err := formats.Open(program, state, 0)
+	f, err := OpenFormats(program, state, 0)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,7 +14,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
-	"dormouse/node/ops/peers/formats"
 )
 
 // Welcome is what a node that joins must know before it has any data:
@@ -106,7 +105,7 @@ func Ask(ctx context.Context, join []string, o stream.DialOptions, waits func(re
 func checkJoinable(level format.Level) error {
 	if level < format.LowestInForce {
 		return fmt.Errorf("%w: the cluster writes format level %d, but this release runs only at level %d or higher. %s",
-			ErrFormat, level, format.LowestInForce, formats.MigrationAdvice)
+			ErrFormat, level, format.LowestInForce, MigrationAdvice)
 	}
 	return nil
 }

@@ -1,11 +1,4 @@
-// Package formats is the format level of a cluster (codec/format) as one of its
-// nodes knows it: what all agreed on lies in the system group, and every node writes
-// at that level from the moment at which it has it. The level rises and never falls.
-//
-// It does not decide when: that is for whoever proposes Raise.
-//
-// Data below format.LowestInForce is used at that level, even before its record says so (migration.go).
-package formats
+package peers
 
 import (
 	"errors"
@@ -26,29 +19,29 @@ var key = []byte("format")
 
 const recordVersion = 1
 
-// State reads what is committed, and here.
-type State interface {
+// LevelState reads what is committed, and here.
+type LevelState interface {
 	Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error)
 }
 
 // Formats is the level in force here. It may be used concurrently.
 type Formats struct {
 	program format.Range
-	state   State
+	state   LevelState
 	level   atomic.Uint32
 }
 
-// Open reads the level of the data, which is told at least: what a node that joins
+// OpenFormats reads the level of the data, which is told at least: what a node that joins
 // heard, 0 for nothing. The level is never below format.LowestInForce. An ErrLevel says
 // that the program must not touch the data.
-func Open(program format.Range, state State, told format.Level) (*Formats, error) {
+func OpenFormats(program format.Range, state LevelState, told format.Level) (*Formats, error) {
 	f := &Formats{program: program, state: state}
 	level, err := Recorded(state)
 	if err != nil {
 		return nil, err
 	}
 	level = max(level, told, format.LowestInForce)
-	if err := Fits(program, level); err != nil {
+	if err := LevelFits(program, level); err != nil {
 		return nil, err
 	}
 	f.level.Store(uint32(level))
@@ -68,7 +61,7 @@ func (f *Formats) Refresh() (rose bool, err error) {
 	if err != nil || level <= f.Level() {
 		return false, err
 	}
-	if err := Fits(f.program, level); err != nil {
+	if err := LevelFits(f.program, level); err != nil {
 		return false, err
 	}
 	f.level.Store(uint32(level))
@@ -76,7 +69,7 @@ func (f *Formats) Refresh() (rose bool, err error) {
 }
 
 // Recorded returns the level in the system group's record. Data of the oldest level has no such record.
-func Recorded(state State) (format.Level, error) {
+func Recorded(state LevelState) (format.Level, error) {
 	value, found, err := state.Get(ids.System, wire.ClassMeta, key, nil)
 	switch {
 	case err != nil:
@@ -89,12 +82,14 @@ func Recorded(state State) (format.Level, error) {
 	return format.Level(value[1]), nil
 }
 
-// Raise puts the level into a batch of the system group.
-func Raise(b *wire.Batch, l format.Level) { b.Put(wire.ClassMeta, key, []byte{recordVersion, byte(l)}) }
+// RaiseLevel puts the level into a batch of the system group.
+func RaiseLevel(b *wire.Batch, l format.Level) {
+	b.Put(wire.ClassMeta, key, []byte{recordVersion, byte(l)})
+}
 
-// Fits returns an ErrLevel if a level is too new for a program. No level is too old: a node that has just founded a
+// LevelFits returns an ErrLevel if a level is too new for a program. No level is too old: a node that has just founded a
 // cluster gossips the oldest level, and must not end the nodes that hear it.
-func Fits(program format.Range, l format.Level) error {
+func LevelFits(program format.Range, l format.Level) error {
 	if l > program.Newest {
 		return fmt.Errorf("%w: the cluster writes format level %d, but this release reads only format %v; "+
 			"start the release that the cluster was upgraded to", ErrLevel, l, program)

@@ -1,4 +1,4 @@
-package formats
+package peers
 
 import (
 	"errors"
@@ -23,9 +23,9 @@ func (r *record) Get(shard ids.Shard, class wire.Class, k, _ []byte) ([]byte, bo
 	return r.value, r.value != nil, r.err
 }
 
-func TestLevelRises(t *testing.T) {
+func TestFormatsLevelRises(t *testing.T) {
 	r := &record{value: []byte{1, 7}}
-	f, err := Open(format.Range{Oldest: 1, Newest: 8}, r, 0)
+	f, err := OpenFormats(format.Range{Oldest: 1, Newest: 8}, r, 0)
 	if err != nil || f.Level() != 7 {
 		t.Fatal(f, err)
 	}
@@ -49,7 +49,7 @@ func TestLevelRises(t *testing.T) {
 // The log of the system group may replay the entries of earlier upgrades before it reaches that of the migration.
 func TestOldDataIsUsedAtTheLowestLevelInForce(t *testing.T) {
 	r := &record{}
-	f, err := Open(format.Program(), r, 0)
+	f, err := OpenFormats(format.Program(), r, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,7 +82,7 @@ func TestFloorRecord(t *testing.T) {
 	}
 }
 
-func TestProgramThatDoesNotFit(t *testing.T) {
+func TestFormatsProgramThatDoesNotFit(t *testing.T) {
 	for _, tc := range []struct {
 		program format.Range
 		told    format.Level
@@ -95,20 +95,20 @@ func TestProgramThatDoesNotFit(t *testing.T) {
 		{format.Range{Oldest: 1, Newest: 1}, 0, []byte{1}, "cannot be read"},
 		{format.Range{Oldest: 1, Newest: 1}, 0, []byte{1, 0}, "cannot be read"},
 	} {
-		_, err := Open(tc.program, &record{value: tc.value}, tc.told)
+		_, err := OpenFormats(tc.program, &record{value: tc.value}, tc.told)
 		if !errors.Is(err, ErrLevel) || !strings.Contains(err.Error(), tc.says) {
 			t.Errorf("%v, told %d, %x: %v", tc.program, tc.told, tc.value, err)
 		}
 	}
 	broken := errors.New("no disk")
-	if _, err := Open(format.Program(), &record{err: broken}, 0); !errors.Is(err, broken) || errors.Is(err, ErrLevel) {
+	if _, err := OpenFormats(format.Program(), &record{err: broken}, 0); !errors.Is(err, broken) || errors.Is(err, ErrLevel) {
 		t.Error(err)
 	}
 }
 
 func TestRaise(t *testing.T) {
 	b := new(wire.Batch)
-	Raise(b, 2)
+	RaiseLevel(b, 2)
 	var got []byte
 	if err := b.Each(func(w wire.Write) error { got = w.Value; return nil }); err != nil || string(got) != "\x01\x02" {
 		t.Errorf("%x, %v", got, err)

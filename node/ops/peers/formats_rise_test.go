@@ -1,4 +1,4 @@
-package formats
+package peers
 
 import (
 	"testing"
@@ -48,7 +48,7 @@ func TestRise(t *testing.T) {
 func TestRiseRecord(t *testing.T) {
 	written := map[string]string{}
 	b := new(wire.Batch)
-	Found(b, 2)
+	FoundLevel(b, 2)
 	Rise{3, time.UnixMilli(1)}.Put(b)
 	if err := b.Each(func(w wire.Write) error { written[string(w.Key)] += string(w.Value); return nil }); err != nil {
 		t.Fatal(err)

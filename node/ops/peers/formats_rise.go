@@ -1,4 +1,4 @@
-package formats
+package peers
 
 import (
 	"fmt"
@@ -22,11 +22,11 @@ type Rise struct {
 
 var riseKey = []byte("rise")
 
-// Found initializes the data format records of a newly founded cluster, by adding them to a batch of the
+// FoundLevel initializes the data format records of a newly founded cluster, by adding them to a batch of the
 // system Raft group. It sets the cluster's format level to the argument newest, and stores an empty [Rise]
 // record, which enables automatic upgrades of the level.
-func Found(b *wire.Batch, newest format.Level) {
-	Raise(b, newest)
+func FoundLevel(b *wire.Batch, newest format.Level) {
+	RaiseLevel(b, newest)
 	Rise{}.Put(b)
 }
 
