@@ -11,9 +11,9 @@ import (
 )
 
 // ScrubRoutes returns the API routes that verify the stored data, and that discard a replica which differs.
-func ScrubRoutes(service repair.API, discardReplica func(ctx context.Context, node string, shard ids.Shard) error) RouteSet {
+func ScrubRoutes(service repair.ScrubAPI, discardReplica func(ctx context.Context, node string, shard ids.Shard) error) RouteSet {
 	const confirmation = `{"confirm":"` + confirmLoss + `"}`
-	respondWith := func(get func(context.Context) (repair.Status, error)) func(http.ResponseWriter, *http.Request) (answer, error) {
+	respondWith := func(get func(context.Context) (repair.ScrubStatus, error)) func(http.ResponseWriter, *http.Request) (answer, error) {
 		return func(_ http.ResponseWriter, r *http.Request) (answer, error) {
 			status, err := get(r.Context())
 			return jsonAnswer("", status, err)
@@ -39,9 +39,9 @@ func ScrubRoutes(service repair.API, discardReplica func(ctx context.Context, no
 	}
 	return RouteSet{func(*site) []route {
 		return inArea("cluster", []route{
-			{id: "getScrub", method: "GET", path: repair.Path, serve: operate(respondWith(service.Status)), scope: denied,
+			{id: "getScrub", method: "GET", path: repair.ScrubPath, serve: operate(respondWith(service.Status)), scope: denied,
 				purpose: access.ForRescue, summary: "Show the progress and the findings of the running or the last scrub", answer: scrubSchema},
-			{id: "startScrub", method: "POST", path: repair.Path, serve: operate(respondWith(service.Start)), scope: denied,
+			{id: "startScrub", method: "POST", path: repair.ScrubPath, serve: operate(respondWith(service.Start)), scope: denied,
 				summary: "Make all nodes verify their files and compare their replicas now", answer: scrubSchema, audit: "scrub.started"},
 			{id: "discardReplica", method: "POST", path: "/cluster/shards/{id}/replicas/{name}/discard", serve: operate(discard), scope: denied,
 				summary: "Begin to replace a node's differing replica with a copy of the leader's; data may be lost",
@@ -50,7 +50,7 @@ func ScrubRoutes(service repair.API, discardReplica func(ctx context.Context, no
 	}}
 }
 
-var scrubSchema = schemaOf[repair.Status]("Scrub", notes{
+var scrubSchema = schemaOf[repair.ScrubStatus]("Scrub", notes{
 	"totalBytes":  "The size of the table files on all nodes.",
 	"totalShards": "The number of shards including the system group, or 0 on a single node.",
 })

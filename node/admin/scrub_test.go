@@ -13,11 +13,11 @@ import (
 
 type idleScrub struct{}
 
-func (idleScrub) Status(context.Context) (repair.Status, error) {
-	return repair.Status{Findings: []api.RatedFinding{}}, nil
+func (idleScrub) Status(context.Context) (repair.ScrubStatus, error) {
+	return repair.ScrubStatus{Findings: []api.RatedFinding{}}, nil
 }
 
-func (s idleScrub) Start(ctx context.Context) (repair.Status, error) { return s.Status(ctx) }
+func (s idleScrub) Start(ctx context.Context) (repair.ScrubStatus, error) { return s.Status(ctx) }
 
 func init() {
 	routes := admin.ScrubRoutes(idleScrub{}, func(context.Context, string, ids.Shard) error { return nil })

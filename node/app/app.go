@@ -28,7 +28,6 @@ import (
 	"dormouse/node/ops/metrics"
 	"dormouse/node/ops/peers"
 	"dormouse/node/ops/repair"
-	"dormouse/node/ops/repair/rebuild"
 	"dormouse/node/service/campaigns"
 	"dormouse/node/service/connector"
 	"dormouse/node/service/consumption"
@@ -190,9 +189,9 @@ type App struct {
 
 	consumptionExports consumption.Exports
 
-	scrub   *repair.Service
+	scrub   *repair.Scrubber
 	healing healing
-	member  rebuild.Member // as it was recorded at the start
+	member  repair.RebuildMember // as it was recorded at the start
 
 	serverCertificates *servercerts.Service
 	certificateWatch   *certwatch.Service

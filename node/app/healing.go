@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
-	"dormouse/node/ops/repair/healer"
+	"dormouse/node/ops/repair"
 )
 
 const (
@@ -30,8 +30,8 @@ type healing struct {
 	discards  sync.Map // has each ids.Shard whose replica an operator has discarded
 }
 
-func (a *App) healer() healer.Healer {
-	return healer.Healer{Self: a.self.ID, Store: a.store, Engine: a.engine, Cluster: a.peers}
+func (a *App) healer() repair.Healer {
+	return repair.Healer{Self: a.self.ID, Store: a.store, Engine: a.engine, Cluster: a.peers}
 }
 
 // heal repairs a member's damage until ctx ends.

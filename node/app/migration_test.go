@@ -24,7 +24,7 @@ import (
 	"dormouse/node/ops/backup"
 	"dormouse/node/ops/doctor"
 	"dormouse/node/ops/peers"
-	"dormouse/node/ops/repair/rebuild"
+	"dormouse/node/ops/repair"
 	"dormouse/node/service/retention"
 	"dormouse/persistence/seal"
 	"dormouse/persistence/store"
@@ -279,6 +279,6 @@ func TestAMemberWithoutItsLevelRecordNeedsNoMigration(t *testing.T) {
 	// Release 0.6.0 stores no floor. Its record of the member shows that the cluster had been finalized.
 	setStoredLevel(t, c.Data, format.OldestOpened)
 	wantRefusal(t, c, "--migrate")
-	check(t, rebuild.Dir(c.Data).Save(rebuild.Member{Node: 2, Peers: c.Join}))
+	check(t, repair.RebuildDir(c.Data).Save(repair.RebuildMember{Node: 2, Peers: c.Join}))
 	open()
 }

@@ -68,8 +68,8 @@ type processRequest struct {
 	Progress *progressRequest `json:"progress,omitempty"`
 
 	// The response to one of these has no status.
-	Scrub   *repair.Message `json:"scrub,omitempty"`
-	Discard *ids.Shard      `json:"discard,omitempty"`
+	Scrub   *repair.ScrubMessage `json:"scrub,omitempty"`
+	Discard *ids.Shard           `json:"discard,omitempty"`
 }
 
 // processAnswer is a node's response to a status or stop request (processRequest).
@@ -79,7 +79,7 @@ type processAnswer struct {
 	SealKeys *sealkeys.Keys `json:"sealKeys,omitempty"`
 
 	Progress *health.RedundancyReport `json:"progress,omitempty"`
-	Scrub    *repair.Response         `json:"scrub,omitempty"`
+	Scrub    *repair.ScrubResponse    `json:"scrub,omitempty"`
 	Stopping bool                     `json:"stopping,omitempty"` // the node has been asked to stop
 }
 

@@ -18,7 +18,7 @@ import (
 	"dormouse/node/ops/certs"
 	"dormouse/node/ops/health"
 	"dormouse/node/ops/peers"
-	"dormouse/node/ops/repair/rebuild"
+	"dormouse/node/ops/repair"
 	"dormouse/persistence/store"
 )
 
@@ -39,19 +39,19 @@ func Rebuild(c config.Config, o Options, cause error) error {
 	}
 	ctx := cmp.Or(o.Context, context.Background())
 	logger := cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
-	request := rebuild.Request{Cause: cause.Error()}
+	request := repair.RebuildRequest{Cause: cause.Error()}
 	if damage, isDescribed := errors.AsType[*store.DamageError](cause); isDescribed {
 		request.Cause = damage.What
 	}
 	for ctx.Err() == nil {
-		d := rebuild.Decision{Obstacle: errHealingOff.Error(), IsFinal: true}
+		d := repair.RebuildDecision{Obstacle: errHealingOff.Error(), IsFinal: true}
 		if c.RepairAfter != 0 {
 			d = askToRebuild(ctx, c, request)
 		}
 		switch {
 		case d.IsPermitted:
 			logger.Error("the data is damaged, so this node is rebuilding itself from the other nodes", "damage", request.Cause)
-			return rebuild.Dir(c.Data).Enter(rebuild.Moving)
+			return repair.RebuildDir(c.Data).Enter(repair.RebuildMoving)
 		case d.IsFinal:
 			return fmt.Errorf("%w. The node does not rebuild itself, because %s", cause, d.Obstacle)
 		case d.Obstacle != request.Obstacle:
@@ -63,14 +63,14 @@ func Rebuild(c config.Config, o Options, cause error) error {
 	return fmt.Errorf("%w while the node was waiting to rebuild itself", ErrInterrupted)
 }
 
-func askToRebuild(ctx context.Context, c config.Config, request rebuild.Request) rebuild.Decision {
-	dir := rebuild.Dir(c.Data)
+func askToRebuild(ctx context.Context, c config.Config, request repair.RebuildRequest) repair.RebuildDecision {
+	dir := repair.RebuildDir(c.Data)
 	if obstacle := dir.Obstacle(time.Now()); obstacle != "" {
-		return rebuild.Decision{Obstacle: obstacle, IsFinal: true}
+		return repair.RebuildDecision{Obstacle: obstacle, IsFinal: true}
 	}
 	dial, err := strangerOptions(c)
 	if err != nil {
-		return rebuild.Decision{Obstacle: fmt.Sprintf("its certificate cannot be loaded (%v)", err), IsFinal: true}
+		return repair.RebuildDecision{Obstacle: fmt.Sprintf("its certificate cannot be loaded (%v)", err), IsFinal: true}
 	}
 	member := dir.Member()
 	request.Node = member.Node
@@ -99,7 +99,7 @@ func (a *App) stopForRebuild(ctx context.Context, own health.Report) error {
 			damage = d
 		}
 	}
-	d := askToRebuild(ctx, a.config, rebuild.Request{Cause: damage.String()})
+	d := askToRebuild(ctx, a.config, repair.RebuildRequest{Cause: damage.String()})
 	if !d.IsPermitted {
 		return errors.New(d.Obstacle)
 	}
@@ -110,7 +110,7 @@ func (a *App) stopForRebuild(ctx context.Context, own health.Report) error {
 // resumeRebuild gives a node that is being rebuilt the settings of a replacement.
 func (a *App) resumeRebuild(Options) (err error) {
 	a.healing.isOff.Store(a.config.RepairAfter == 0)
-	a.member, err = rebuild.Dir(a.config.Data).Prepare()
+	a.member, err = repair.RebuildDir(a.config.Data).Prepare()
 	if a.member.Phase != "" {
 		a.config.Join = a.member.Addresses(a.config.Join)
 		a.config.Replace = true
@@ -122,7 +122,7 @@ func (a *App) resumeRebuild(Options) (err error) {
 func (a *App) protectMembership(o *store.Options) {
 	wasMember := len(a.member.Peers) > 0
 	o.HasReplicas = wasMember && a.config.Cluster != ""
-	if !a.config.Replace && (wasMember || rebuild.Dir(a.config.Data).HasDamagedFiles()) {
+	if !a.config.Replace && (wasMember || repair.RebuildDir(a.config.Data).HasDamagedFiles()) {
 		o.Create = func() (ids.Shards, ids.Key, error) {
 			return 0, ids.Key{}, store.Damage{File: "MANIFEST-*", What: "of this cluster member is missing"}.Err()
 		}
@@ -131,10 +131,10 @@ func (a *App) protectMembership(o *store.Options) {
 
 // noteNewIdentity records that the new store of a rebuild is complete enough to be kept.
 func (a *App) noteNewIdentity(Options) error {
-	if a.member.Phase != rebuild.Joining {
+	if a.member.Phase != repair.RebuildJoining {
 		return nil
 	}
-	return rebuild.Dir(a.config.Data).Enter(rebuild.Copying)
+	return repair.RebuildDir(a.config.Data).Enter(repair.RebuildCopying)
 }
 
 // recordMember completes a rebuild, and then keeps the record that the next one needs up to date, until ctx ends.
@@ -142,14 +142,14 @@ func (a *App) recordMember(ctx context.Context) {
 	if a.member.Phase != "" {
 		a.completeRebuild(ctx)
 	}
-	var saved rebuild.Member
+	var saved repair.RebuildMember
 	var savedAt time.Time
 	for a.peers != nil && ctx.Err() == nil {
 		m, isKnown := a.describeMember()
 		if isKnown && (!reflect.DeepEqual(m, saved) || time.Since(savedAt) >= rewriteMemberEvery) {
 			saved = m
 			savedAt = time.Now()
-			err := rebuild.Dir(a.config.Data).Save(m)
+			err := repair.RebuildDir(a.config.Data).Save(m)
 			if err != nil {
 				a.logger.Warn("cannot record the other nodes, which this node needs in order to rebuild itself", "error", err)
 			}
@@ -158,9 +158,9 @@ func (a *App) recordMember(ctx context.Context) {
 	}
 }
 
-func (a *App) describeMember() (m rebuild.Member, isKnown bool) {
+func (a *App) describeMember() (m repair.RebuildMember, isKnown bool) {
 	own := a.describeHealth()
-	m = rebuild.Member{Node: a.self.ID, HasDiverged: len(own.Diverged) > 0}
+	m = repair.RebuildMember{Node: a.self.ID, HasDiverged: len(own.Diverged) > 0}
 	for _, r := range a.peers.Members() {
 		if r.ID == a.self.ID {
 			isKnown = true
@@ -173,7 +173,7 @@ func (a *App) describeMember() (m rebuild.Member, isKnown bool) {
 
 // completeRebuild waits until the node has all its replicas again, and then deletes the damaged files.
 func (a *App) completeRebuild(ctx context.Context) {
-	dir := rebuild.Dir(a.config.Data)
+	dir := repair.RebuildDir(a.config.Data)
 	var verifiedAt time.Time
 	for ; ctx.Err() == nil; timing.Sleep(ctx, healEvery) {
 		_, isCopying := a.peers.Copying()

@@ -16,7 +16,7 @@ import (
 	"dormouse/node/cli/cmdtree"
 	"dormouse/node/config"
 	"dormouse/node/ops/backup"
-	"dormouse/node/ops/repair/rebuild"
+	"dormouse/node/ops/repair"
 	"dormouse/persistence/archive"
 )
 
@@ -61,7 +61,7 @@ func (inv *invocation) salvage(o backup.RestoreOptions, asJSON bool) error {
 		return wrong("--to must lie outside the damaged directory, which is to stay unchanged")
 	}
 	o.Now = time.Now()
-	loaded.Config.Data = rebuild.OwnerOf(from)
+	loaded.Config.Data = repair.OwnerOf(from)
 	o.Ring, err = configuredSealKeys(loaded.Config)
 	if err != nil {
 		return fmt.Errorf("cannot read the node's seal key; check --data, or specify the key with --seal-key-file "+

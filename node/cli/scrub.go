@@ -49,7 +49,7 @@ func (c *clusterCommand) scrub(onlyFollows bool) error {
 	if onlyFollows {
 		method = http.MethodGet
 	}
-	_, err := c.api.do(method, repair.Path, nil)
+	_, err := c.api.do(method, repair.ScrubPath, nil)
 	if err != nil {
 		return err
 	}
@@ -66,17 +66,17 @@ func (c *clusterCommand) scrub(onlyFollows bool) error {
 
 // followScrub prints the progress until the scrub has ended. The result includes every fault that was reported
 // on the way, because its node may be down at the end.
-func (c *clusterCommand) followScrub() (last repair.Status) {
+func (c *clusterCommand) followScrub() (last repair.ScrubStatus) {
 	printed := ""
 	heardAt := time.Now()
 	ranAt := time.Now()
 	for {
-		var status repair.Status
-		_, err := c.get(repair.Path, &status)
+		var status repair.ScrubStatus
+		_, err := c.get(repair.ScrubPath, &status)
 		if err == nil {
 			heardAt = time.Now()
 		} else {
-			status = repair.Status{IsRunning: time.Since(heardAt) < scrubPatience, Findings: diagnoseUnreachable(err).Findings}
+			status = repair.ScrubStatus{IsRunning: time.Since(heardAt) < scrubPatience, Findings: diagnoseUnreachable(err).Findings}
 		}
 		isUnchecked := slices.ContainsFunc(status.Findings, func(f api.RatedFinding) bool { return f.Severity == api.SeverityUnchecked })
 		for _, f := range last.Findings {
@@ -98,7 +98,7 @@ func (c *clusterCommand) followScrub() (last repair.Status) {
 	}
 }
 
-func describeScrub(s repair.Status) string {
+func describeScrub(s repair.ScrubStatus) string {
 	percent := 100 * s.VerifiedBytes / max(s.TotalBytes, 1)
 	if s.TotalBytes == 0 && !s.IsRunning {
 		percent = 100

@@ -16,7 +16,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/ops/peers"
-	"dormouse/node/ops/repair/rebuild"
+	"dormouse/node/ops/repair"
 	"dormouse/node/service/login"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/store"
@@ -50,7 +50,7 @@ func Salvage(ctx context.Context, from string, o RestoreOptions) (Salvaged, erro
 		return Salvaged{}, fmt.Errorf("this machine's clock is earlier than the last change in %s (%s); correct the clock first, "+
 			"because IDs and DTLS sequence numbers are derived from the time", from, written.UTC().Format(time.RFC3339))
 	}
-	dir := rebuild.Dir(from)
+	dir := repair.RebuildDir(from)
 	err = dir.CheckSalvage()
 	if err != nil {
 		return Salvaged{}, err
@@ -71,7 +71,7 @@ func Salvage(ctx context.Context, from string, o RestoreOptions) (Salvaged, erro
 		err = errors.Join(err, s.store.Close())
 	}
 	if err == nil {
-		err = copyKeyFiles(rebuild.OwnerOf(from), target)
+		err = copyKeyFiles(repair.OwnerOf(from), target)
 	}
 	if err != nil {
 		return Salvaged{}, errors.Join(err, target.undo())
@@ -149,7 +149,7 @@ func (s *salvage) fill(from string) error {
 	if err != nil {
 		return err
 	}
-	if rebuild.Dir(from).Member().Phase == rebuild.Copying {
+	if repair.RebuildDir(from).Member().Phase == repair.RebuildCopying {
 		losses = append(losses, store.Loss{What: "the node was rebuilding itself, and had not finished copying its shards"})
 	}
 	s.keepsChanges = !mayLack(losses, wire.ClassChange, wire.ClassReader)

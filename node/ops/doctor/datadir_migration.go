@@ -6,7 +6,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/node/api"
 	"dormouse/node/ops/peers"
-	"dormouse/node/ops/repair/rebuild"
+	"dormouse/node/ops/repair"
 	"dormouse/persistence/store"
 )
 
@@ -52,7 +52,7 @@ func InspectMigration(dir string, records store.Records) (m Migration, err error
 	m.AffectsOthers = len(m.Peers) > 0 || !knowsMembers
 	hasFloor, err := peers.HasFloor(records)
 	// Release 0.6.0 stores no floor, but it records a member outside the store only once its cluster is finalized.
-	m.hasRun = hasFloor || rebuild.Dir(dir).Member().Node != 0
+	m.hasRun = hasFloor || repair.RebuildDir(dir).Member().Node != 0
 	return m, err
 }
 

@@ -16,7 +16,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/ops/certs"
 	"dormouse/node/ops/health"
-	"dormouse/node/ops/repair/rebuild"
+	"dormouse/node/ops/repair"
 )
 
 // rebuildKey is the record with the ID of the node that was last permitted to rebuild itself.
@@ -26,25 +26,25 @@ var rebuildKey = []byte("rebuild")
 const rebuildPatience = 15 * time.Second
 
 type rebuildWaiter struct {
-	rebuild.Request
+	repair.RebuildRequest
 	askedAt time.Time
 }
 
 // AskToRebuild sends a request to the nodes at the given gossip addresses. All of them note it for doctor, and the
 // leader of the system group decides. The caller needs no store.
-func AskToRebuild(ctx context.Context, addresses []string, o stream.DialOptions, r rebuild.Request) rebuild.Decision {
+func AskToRebuild(ctx context.Context, addresses []string, o stream.DialOptions, r repair.RebuildRequest) repair.RebuildDecision {
 	ctx, cancel := context.WithTimeout(ctx, asking)
 	defer cancel()
-	decisions := make([]rebuild.Decision, len(addresses))
+	decisions := make([]repair.RebuildDecision, len(addresses))
 	var calls sync.WaitGroup
 	for i, address := range addresses {
 		calls.Go(func() { decisions[i], _ = askOneToRebuild(ctx, address, o, r) }) // a node that is down decides nothing
 	}
 	calls.Wait()
-	return cmp.Or(append(decisions, rebuild.Decision{Obstacle: "no leader of the system group can be reached"})...)
+	return cmp.Or(append(decisions, repair.RebuildDecision{Obstacle: "no leader of the system group can be reached"})...)
 }
 
-func askOneToRebuild(ctx context.Context, address string, o stream.DialOptions, r rebuild.Request) (d rebuild.Decision, err error) {
+func askOneToRebuild(ctx context.Context, address string, o stream.DialOptions, r repair.RebuildRequest) (d repair.RebuildDecision, err error) {
 	address, err = streamAddress(address)
 	if err != nil {
 		return d, err
@@ -67,7 +67,7 @@ func askOneToRebuild(ctx context.Context, address string, o stream.DialOptions, 
 }
 
 func (p *Peers) serveRebuild(ctx context.Context, body []byte) ([]byte, error) {
-	var request rebuild.Request
+	var request repair.RebuildRequest
 	err := json.Unmarshal(body, &request)
 	if err != nil {
 		return nil, fmt.Errorf("peers: cannot read a request to rebuild a node: %w", err)
@@ -94,7 +94,7 @@ func (p *Peers) serveRebuild(ctx context.Context, body []byte) ([]byte, error) {
 }
 
 // decideRebuild stores a permission before it gives it, so that the next leader knows it too.
-func (p *Peers) decideRebuild(ctx context.Context, r Record) (d rebuild.Decision, err error) {
+func (p *Peers) decideRebuild(ctx context.Context, r Record) (d repair.RebuildDecision, err error) {
 	err = p.decide(ctx)
 	if err != nil {
 		return d, err
@@ -108,7 +108,7 @@ func (p *Peers) decideRebuild(ctx context.Context, r Record) (d rebuild.Decision
 	if err != nil {
 		return d, err
 	}
-	facts := rebuild.Facts{
+	facts := repair.RebuildFacts{
 		Node: r.ID, IsLeaving: r.Removed || r.Draining, Health: p.Health(),
 		IsHealingOn: p.repairAfter() > 0,
 	}
@@ -118,7 +118,7 @@ func (p *Peers) decideRebuild(ctx context.Context, r Record) (d rebuild.Decision
 	for _, v := range views {
 		facts.Groups = append(facts.Groups, v.Status)
 	}
-	d = rebuild.Decide(facts)
+	d = repair.DecideRebuild(facts)
 	if !d.IsPermitted {
 		return d, nil
 	}

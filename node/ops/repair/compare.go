@@ -31,7 +31,7 @@ type digestJob struct {
 }
 
 // Digest is shards.Events.Compare. It computes the digests of a snapshot in the background.
-func (s *Service) Digest(shard ids.Shard, id uint64, state shards.Moment) {
+func (s *Scrubber) Digest(shard ids.Shard, id uint64, state shards.Moment) {
 	ctx, cancel := context.WithCancel(context.Background())
 	job := &digestJob{id, cancel, digest{IsRunning: true}}
 	s.mu.Lock()
@@ -54,7 +54,7 @@ func (s *Service) Digest(shard ids.Shard, id uint64, state shards.Moment) {
 }
 
 // Close ends the computation of digests, and releases their snapshots.
-func (s *Service) Close() {
+func (s *Scrubber) Close() {
 	s.mu.Lock()
 	for _, job := range s.digests {
 		job.cancel()
@@ -63,7 +63,7 @@ func (s *Service) Close() {
 	s.jobs.Wait()
 }
 
-func (s *Service) digestOf(id uint64) digest {
+func (s *Scrubber) digestOf(id uint64) digest {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, job := range s.digests {
@@ -89,7 +89,7 @@ func hasChanged(before, after shards.Status) bool {
 }
 
 // hasReturned reports whether a node that missed a comparison has started or reconnected since, and has caught up.
-func hasReturned(r Result, group shards.Status, nodes health.Model) bool {
+func hasReturned(r ScrubResult, group shards.Status, nodes health.Model) bool {
 	for id, report := range nodes.Reports {
 		if slices.Contains(r.Missing, report.Name) && report.Incarnation > r.Incarnations[report.Name] && !slices.Contains(group.Behind, id) {
 			return true
@@ -102,7 +102,7 @@ var errGroupChanged = errors.New("scrub: the group changed during the comparison
 
 // compare compares the replicas of a group that this node leads, and tells them the result. The group stays due if
 // the comparison cannot begin, or if a transfer, an election or a restart has kept a replica from taking part.
-func (s *Service) compare(ctx context.Context, group shards.Status) {
+func (s *Scrubber) compare(ctx context.Context, group shards.Status) {
 	if isBeingCopied(group, s.o.Health()) {
 		return
 	}
@@ -113,7 +113,7 @@ func (s *Service) compare(ctx context.Context, group shards.Status) {
 	replicas = slices.DeleteFunc(replicas, func(n api.Node) bool {
 		return !slices.ContainsFunc(slices.Concat(group.Voters, group.Learners), func(id ids.Node) bool { return id.String() == n.ID })
 	})
-	result := Result{Shard: group.Shard, Request: s.State().Request, Began: time.Now()}
+	result := ScrubResult{Shard: group.Shard, Request: s.State().Request, Began: time.Now()}
 	if len(replicas) > 1 {
 		err = s.collectDigests(ctx, group, replicas, &result)
 		if err != nil {
@@ -129,15 +129,15 @@ func (s *Service) compare(ctx context.Context, group shards.Status) {
 		}
 	}
 	for _, n := range replicas {
-		response := s.o.Ask(ctx, n, Message{Result: &result})
+		response := s.o.Ask(ctx, n, ScrubMessage{Result: &result})
 		if response == nil && slices.Contains(result.Differing, n.Name) {
 			result.IsDisputed = true // the replica is still in use, so the leader reports it, and tries again
-			s.update(func(state *State) { state.Shards[result.Shard] = result })
+			s.update(func(state *ScrubState) { state.Shards[result.Shard] = result })
 		}
 	}
 }
 
-func (s *Service) collectDigests(ctx context.Context, group shards.Status, replicas []api.Node, result *Result) error {
+func (s *Scrubber) collectDigests(ctx context.Context, group shards.Status, replicas []api.Node, result *ScrubResult) error {
 	before := s.o.Health()
 	id := rand.Uint64() | 1
 	proposed := make(chan error, 1)
@@ -177,11 +177,11 @@ func (s *Service) collectDigests(ctx context.Context, group shards.Status, repli
 const replicaPatience = 10 * time.Second
 
 // awaitDigest waits for as long as a replica is working.
-func (s *Service) awaitDigest(ctx context.Context, n api.Node, id uint64) digest {
+func (s *Scrubber) awaitDigest(ctx context.Context, n api.Node, id uint64) digest {
 	heardAt := time.Now()
 	for pause := 25 * time.Millisecond; n.State != "down" && ctx.Err() == nil; pause = min(2*pause, time.Second) {
 		timing.Sleep(ctx, pause)
-		response := cmp.Or(s.o.Ask(ctx, n, Message{Comparison: id}), &Response{})
+		response := cmp.Or(s.o.Ask(ctx, n, ScrubMessage{Comparison: id}), &ScrubResponse{})
 		switch d := response.Digest; {
 		case d.IsRunning && n.State != "failing":
 			heardAt = time.Now()
@@ -193,7 +193,7 @@ func (s *Service) awaitDigest(ctx context.Context, n api.Node, id uint64) digest
 }
 
 // acceptResult lets every replica know the result, so that the next leader does not repeat the comparison.
-func (s *Service) acceptResult(ctx context.Context, r Result) error {
+func (s *Scrubber) acceptResult(ctx context.Context, r ScrubResult) error {
 	if slices.Contains(r.Differing, s.o.Name) {
 		marked := make(chan error, 1)
 		s.o.Engine.MarkDifferent(r.Shard, func(err error) { marked <- err })
@@ -202,6 +202,6 @@ func (s *Service) acceptResult(ctx context.Context, r Result) error {
 			return err
 		}
 	}
-	s.update(func(state *State) { state.Shards[r.Shard] = r })
+	s.update(func(state *ScrubState) { state.Shards[r.Shard] = r })
 	return nil
 }

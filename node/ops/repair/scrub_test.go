@@ -27,16 +27,16 @@ func TestWhenFilesAreDue(t *testing.T) {
 	now := time.Now()
 	yesterday := now.Add(-24 * time.Hour)
 	for name, c := range map[string]struct {
-		state State
+		state ScrubState
 		want  bool
 	}{
-		"a new node":     {State{Since: yesterday}, false},
-		"after a week":   {State{Since: now.Add(-Every)}, true},
-		"done recently":  {State{Files: FilePass{Began: yesterday}}, false},
-		"failed":         {State{Files: FilePass{Began: yesterday, Failure: "EIO"}}, true},
-		"requested":      {State{Request: 1, Files: FilePass{Began: now}}, true},
-		"interrupted":    {State{Since: now, Running: &FilePass{}}, true},
-		"a clock jumped": {State{Files: FilePass{Began: now.AddDate(2, 0, 0)}}, true},
+		"a new node":     {ScrubState{Since: yesterday}, false},
+		"after a week":   {ScrubState{Since: now.Add(-Every)}, true},
+		"done recently":  {ScrubState{Files: FilePass{Began: yesterday}}, false},
+		"failed":         {ScrubState{Files: FilePass{Began: yesterday, Failure: "EIO"}}, true},
+		"requested":      {ScrubState{Request: 1, Files: FilePass{Began: now}}, true},
+		"interrupted":    {ScrubState{Since: now, Running: &FilePass{}}, true},
+		"a clock jumped": {ScrubState{Files: FilePass{Began: now.AddDate(2, 0, 0)}}, true},
 	} {
 		if got := c.state.areFilesDue(now); got != c.want {
 			t.Errorf("%s: due is %v", name, got)
@@ -48,20 +48,24 @@ func TestWhenFilesAreDue(t *testing.T) {
 func TestStatus(t *testing.T) {
 	now := time.Now()
 	for name, c := range map[string]struct {
-		change func(f *facts, a *State)
+		change func(f *facts, a *ScrubState)
 		want   string
 	}{
-		"complete":          {func(*facts, *State) {}, ""},
-		"old files":         {func(_ *facts, a *State) { a.Files.Request = 1 }, "running"},
-		"old comparison":    {func(_ *facts, a *State) { a.Shards[0] = Result{Request: 1, Began: now} }, "running"},
-		"no leader":         {func(f *facts, a *State) { a.Shards, f.leaders = nil, nil }, "not_compared"},
-		"a silent node":     {func(f *facts, _ *State) { f.states["b"] = nil }, "not_verified"},
-		"a missing replica": {func(_ *facts, a *State) { a.Shards[0] = Result{Request: 2, Began: now, Missing: []string{"b"}} }, "not_compared"},
-		"repaired damage":   {func(_ *facts, a *State) { a.Files.Found = []string{"x"} }, "damaged_data"},
-		"a difference":      {func(_ *facts, a *State) { a.Shards[0] = Result{Request: 2, Began: now, Differing: []string{"b"}} }, "replica_differs"},
+		"complete":       {func(*facts, *ScrubState) {}, ""},
+		"old files":      {func(_ *facts, a *ScrubState) { a.Files.Request = 1 }, "running"},
+		"old comparison": {func(_ *facts, a *ScrubState) { a.Shards[0] = ScrubResult{Request: 1, Began: now} }, "running"},
+		"no leader":      {func(f *facts, a *ScrubState) { a.Shards, f.leaders = nil, nil }, "not_compared"},
+		"a silent node":  {func(f *facts, _ *ScrubState) { f.states["b"] = nil }, "not_verified"},
+		"a missing replica": {func(_ *facts, a *ScrubState) {
+			a.Shards[0] = ScrubResult{Request: 2, Began: now, Missing: []string{"b"}}
+		}, "not_compared"},
+		"repaired damage": {func(_ *facts, a *ScrubState) { a.Files.Found = []string{"x"} }, "damaged_data"},
+		"a difference": {func(_ *facts, a *ScrubState) {
+			a.Shards[0] = ScrubResult{Request: 2, Began: now, Differing: []string{"b"}}
+		}, "replica_differs"},
 	} {
-		a := &State{Request: 2, Files: FilePass{Request: 2, Began: now}, Shards: map[ids.Shard]Result{0: {Request: 2, Began: now}}}
-		f := facts{states: map[string]*State{"a": a}, shards: []ids.Shard{0}, leaders: map[ids.Shard]string{0: "a"}}
+		a := &ScrubState{Request: 2, Files: FilePass{Request: 2, Began: now}, Shards: map[ids.Shard]ScrubResult{0: {Request: 2, Began: now}}}
+		f := facts{states: map[string]*ScrubState{"a": a}, shards: []ids.Shard{0}, leaders: map[ids.Shard]string{0: "a"}}
 		c.change(&f, a)
 		s, got := f.status(), ""
 		if s.IsRunning {
@@ -104,7 +108,7 @@ func TestWhenAComparisonIsRepeated(t *testing.T) {
 }
 
 func TestAComparisonIsRepeatedWhenAMissingNodeReturns(t *testing.T) {
-	missed := Result{Missing: []string{"down", "running"}, Incarnations: map[string]uint64{"running": 4}}
+	missed := ScrubResult{Missing: []string{"down", "running"}, Incarnations: map[string]uint64{"running": 4}}
 	for name, c := range map[string]struct {
 		report health.Report
 		behind []ids.Node

@@ -20,8 +20,8 @@ import (
 	"dormouse/persistence/store"
 )
 
-// Options connects a Service to its node.
-type Options struct {
+// ScrubOptions connects a Service to its node.
+type ScrubOptions struct {
 	Dir    string // the data directory
 	Name   string // of this node
 	Store  *store.Store
@@ -34,45 +34,45 @@ type Options struct {
 	// Members returns the nodes of the cluster, including this one.
 	Members func(context.Context) ([]api.Node, error)
 	// Ask passes a message to Service.Serve at a node, which may be this one. It returns nil if there is no response.
-	Ask func(ctx context.Context, to api.Node, m Message) *Response
+	Ask func(ctx context.Context, to api.Node, m ScrubMessage) *ScrubResponse
 	// RereadInBackup makes the next backup read all records of a shard that this node leads.
 	RereadInBackup func(context.Context, ids.Shard) error
 	// MendKeyFile repairs the file of the seal keys, and returns a description of its damage or "".
 	MendKeyFile func() string
 }
 
-// Message is what one node asks of another's Service (docs/formats/calls.md). An empty one asks for the state.
-type Message struct {
-	Request    int64   `json:"request,omitempty"`
-	Comparison uint64  `json:"comparison,omitempty,string"` // asks for the digests with this ID instead
-	Result     *Result `json:"result,omitempty"`
+// ScrubMessage is what one node asks of another's Service (docs/formats/calls.md). An empty one asks for the state.
+type ScrubMessage struct {
+	Request    int64        `json:"request,omitempty"`
+	Comparison uint64       `json:"comparison,omitempty,string"` // asks for the digests with this ID instead
+	Result     *ScrubResult `json:"result,omitempty"`
 }
 
-// Response is the response to a Message.
-type Response struct {
-	State  *State      `json:"state,omitempty"`
+// ScrubResponse is the response to a Message.
+type ScrubResponse struct {
+	State  *ScrubState `json:"state,omitempty"`
 	Leads  []ids.Shard `json:"leads,omitempty"`
 	Digest digest      `json:"digest,omitzero"`
 }
 
-// Service scrubs one node. Its methods may be called concurrently.
-type Service struct {
-	o    Options
+// Scrubber scrubs one node. Its methods may be called concurrently.
+type Scrubber struct {
+	o    ScrubOptions
 	news chan struct{}
 	jobs sync.WaitGroup // compute digests
 
 	mu        sync.Mutex // guards all below; never held during I/O
-	state     State
+	state     ScrubState
 	digests   map[ids.Shard]*digestJob
 	isUnsaved bool
 }
 
-// New returns a Service, which the caller must close after the engine and before the store.
-func New(o Options) *Service {
-	s := &Service{o: o, news: make(chan struct{}, 1), digests: map[ids.Shard]*digestJob{}}
-	state, err := statefile.Read[State](filepath.Join(o.Dir, stateFile))
+// NewScrubber returns a Service, which the caller must close after the engine and before the store.
+func NewScrubber(o ScrubOptions) *Scrubber {
+	s := &Scrubber{o: o, news: make(chan struct{}, 1), digests: map[ids.Shard]*digestJob{}}
+	state, err := statefile.Read[ScrubState](filepath.Join(o.Dir, stateFile))
 	if err != nil {
-		state = State{Since: time.Now(), Shards: map[ids.Shard]Result{}}
+		state = ScrubState{Since: time.Now(), Shards: map[ids.Shard]ScrubResult{}}
 	}
 	s.state = state
 	s.isUnsaved = err != nil
@@ -80,7 +80,7 @@ func New(o Options) *Service {
 }
 
 // State returns a copy of this node's state.
-func (s *Service) State() State {
+func (s *Scrubber) State() ScrubState {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	state := s.state
@@ -88,7 +88,7 @@ func (s *Service) State() State {
 	return state
 }
 
-func (s *Service) update(change func(*State)) {
+func (s *Scrubber) update(change func(*ScrubState)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	change(&s.state)
@@ -96,7 +96,7 @@ func (s *Service) update(change func(*State)) {
 }
 
 // save runs only on the goroutine of Run. A state that is lost merely repeats some work.
-func (s *Service) save() {
+func (s *Scrubber) save() {
 	s.mu.Lock()
 	isUnsaved := s.isUnsaved
 	s.isUnsaved = false
@@ -111,26 +111,26 @@ func (s *Service) save() {
 }
 
 // Serve handles a message from a node. It returns nil if it could not act on a result.
-func (s *Service) Serve(ctx context.Context, m Message) *Response {
+func (s *Scrubber) Serve(ctx context.Context, m ScrubMessage) *ScrubResponse {
 	if m.Comparison != 0 {
-		return &Response{Digest: s.digestOf(m.Comparison)}
+		return &ScrubResponse{Digest: s.digestOf(m.Comparison)}
 	}
 	defer timing.Wake(s.news) // this node may also have become the leader of a shard that is due
 	if m.Request > s.State().Request {
-		s.update(func(state *State) { state.Request = max(state.Request, m.Request) })
+		s.update(func(state *ScrubState) { state.Request = max(state.Request, m.Request) })
 	}
 	if m.Result == nil {
-		return &Response{State: new(s.State()), Leads: slices.DeleteFunc(s.o.Store.Shards().All(), s.isLedElsewhere)}
+		return &ScrubResponse{State: new(s.State()), Leads: slices.DeleteFunc(s.o.Store.Shards().All(), s.isLedElsewhere)}
 	}
 	err := s.acceptResult(ctx, *m.Result)
 	if err != nil {
 		s.o.Log.Error("cannot set a differing replica aside", "shard", int(m.Result.Shard), "error", err)
 		return nil
 	}
-	return &Response{}
+	return &ScrubResponse{}
 }
 
-func (s *Service) isLedElsewhere(shard ids.Shard) bool {
+func (s *Scrubber) isLedElsewhere(shard ids.Shard) bool {
 	group, _ := s.o.Engine.Status(shard)
 	return !group.Leads
 }
@@ -139,7 +139,7 @@ func (s *Service) isLedElsewhere(shard ids.Shard) bool {
 const checkEvery = time.Minute
 
 // Run does the work that is due until ctx ends.
-func (s *Service) Run(ctx context.Context) {
+func (s *Scrubber) Run(ctx context.Context) {
 	defer s.save()
 	for ctx.Err() == nil {
 		if s.State().areFilesDue(time.Now()) {
@@ -165,7 +165,7 @@ func (s *Service) Run(ctx context.Context) {
 var errSuperseded = errors.New("scrub: a new scrub was requested")
 
 // verifyFiles continues the running pass, or begins one. A new request makes it begin again.
-func (s *Service) verifyFiles(ctx context.Context) {
+func (s *Scrubber) verifyFiles(ctx context.Context) {
 	state := s.State()
 	pass := FilePass{Request: state.Request, Began: time.Now()}
 	if state.Running != nil && state.Running.Request == state.Request {
@@ -179,7 +179,7 @@ func (s *Service) verifyFiles(ctx context.Context) {
 			pass.Done = p.Done
 			pass.Total = p.Total
 			pass.Found = slices.Concat(foundBefore, p.Found)
-			s.update(func(state *State) { state.Running = new(pass) })
+			s.update(func(state *ScrubState) { state.Running = new(pass) })
 			if time.Since(savedAt) >= checkEvery {
 				s.save()
 				savedAt = time.Now()
@@ -201,7 +201,7 @@ func (s *Service) verifyFiles(ctx context.Context) {
 		pass.Found = append(pass.Found, keyDamage)
 	}
 	s.o.Log.Info("verified the files of the store", "bytes", pass.Total, "damaged_files", len(pass.Found), "error", err)
-	s.update(func(state *State) {
+	s.update(func(state *ScrubState) {
 		state.Files = pass
 		state.Running = nil
 	})

@@ -1,10 +1,3 @@
-// Package repair finds damage in data that nobody reads. Once a week, and whenever an operator asks, each node
-// verifies the checksums of all its files, and the leader of each shard compares the shard's replicas.
-//
-// There is no coordinator. Each node records what it has checked and when, and works while something is due. A
-// request is a number that all nodes are told, and it is complete when every result carries that number.
-//
-// The package repairs nothing. The store remembers damage, and a replica that differs is marked as diverged.
 package repair
 
 import (
@@ -26,13 +19,13 @@ const (
 	stateFile = "SCRUB"
 )
 
-// State is what one node knows. It is stored in the data directory, and travels as JSON.
-type State struct {
-	Since   time.Time            `json:"since"`   // the node's first start with scrubs
-	Request int64                `json:"request"` // the latest one
-	Files   FilePass             `json:"files"`   // the last one that has ended
-	Running *FilePass            `json:"running,omitempty"`
-	Shards  map[ids.Shard]Result `json:"shards"`
+// ScrubState is what one node knows. It is stored in the data directory, and travels as JSON.
+type ScrubState struct {
+	Since   time.Time                 `json:"since"`   // the node's first start with scrubs
+	Request int64                     `json:"request"` // the latest one
+	Files   FilePass                  `json:"files"`   // the last one that has ended
+	Running *FilePass                 `json:"running,omitempty"`
+	Shards  map[ids.Shard]ScrubResult `json:"shards"`
 }
 
 // FilePass is one verification of a node's files.
@@ -46,8 +39,8 @@ type FilePass struct {
 	Failure  string    `json:"failure,omitempty"` // why some files could not be read
 }
 
-// Result is the outcome of comparing the replicas of a shard. It lists nodes by their names.
-type Result struct {
+// ScrubResult is the outcome of comparing the replicas of a shard. It lists nodes by their names.
+type ScrubResult struct {
 	Shard      ids.Shard `json:"shard"`
 	Request    int64     `json:"request"`
 	Began      time.Time `json:"began"`
@@ -59,19 +52,19 @@ type Result struct {
 	Incarnations map[string]uint64 `json:"incarnations,omitempty"`
 }
 
-func (r Result) hasDifference() bool { return len(r.Differing) > 0 || r.IsDisputed }
+func (r ScrubResult) hasDifference() bool { return len(r.Differing) > 0 || r.IsDisputed }
 
-func (s State) areFilesDue(now time.Time) bool {
+func (s ScrubState) areFilesDue(now time.Time) bool {
 	return s.Running != nil || s.isDue(now, s.Files.Request, s.Files.Began, s.Files.Failure == "")
 }
 
-func (s State) isShardDue(now time.Time, shard ids.Shard) bool {
+func (s ScrubState) isShardDue(now time.Time, shard ids.Shard) bool {
 	r := s.Shards[shard]
 	return s.isDue(now, r.Request, r.Began, len(r.Missing) == 0 && !r.IsDisputed)
 }
 
 // isDue also counts a check that is dated far in the future, so that a wrong clock does not suspend scrubs.
-func (s State) isDue(now time.Time, request int64, began time.Time, wasComplete bool) bool {
+func (s ScrubState) isDue(now time.Time, request int64, began time.Time, wasComplete bool) bool {
 	if began.IsZero() {
 		began = s.Since
 	}

@@ -16,17 +16,17 @@ import (
 	"dormouse/node/ops/health"
 )
 
-// Path is the API path that starts a scrub and shows its status.
-const Path = "/cluster/scrub"
+// ScrubPath is the API path that starts a scrub and shows its status.
+const ScrubPath = "/cluster/scrub"
 
-// API is what the routes need of a Service.
-type API interface {
-	Start(context.Context) (Status, error)
-	Status(context.Context) (Status, error)
+// ScrubAPI is what the routes need of a Service.
+type ScrubAPI interface {
+	Start(context.Context) (ScrubStatus, error)
+	Status(context.Context) (ScrubStatus, error)
 }
 
-// Status describes the running or the last scrub of a cluster.
-type Status struct {
+// ScrubStatus describes the running or the last scrub of a cluster.
+type ScrubStatus struct {
 	IsRunning      bool               `json:"running"`
 	VerifiedBytes  int64              `json:"verifiedBytes"`
 	TotalBytes     int64              `json:"totalBytes"`
@@ -36,24 +36,24 @@ type Status struct {
 }
 
 // Start makes all nodes check everything again.
-func (s *Service) Start(ctx context.Context) (Status, error) {
-	f, err := s.gather(ctx, Message{})
+func (s *Scrubber) Start(ctx context.Context) (ScrubStatus, error) {
+	f, err := s.gather(ctx, ScrubMessage{})
 	if err != nil {
-		return Status{}, err
+		return ScrubStatus{}, err
 	}
-	f, err = s.gather(ctx, Message{Request: max(f.request()+1, time.Now().UnixMilli())})
+	f, err = s.gather(ctx, ScrubMessage{Request: max(f.request()+1, time.Now().UnixMilli())})
 	return f.status(), err
 }
 
 // Status asks all nodes. It also passes the latest request on to any node that has missed it.
-func (s *Service) Status(ctx context.Context) (Status, error) {
-	f, err := s.gather(ctx, Message{})
+func (s *Scrubber) Status(ctx context.Context) (ScrubStatus, error) {
+	f, err := s.gather(ctx, ScrubMessage{})
 	if err != nil {
-		return Status{}, err
+		return ScrubStatus{}, err
 	}
 	for _, state := range f.states {
 		if state != nil && state.Request < f.request() {
-			f, err = s.gather(ctx, Message{Request: f.request()})
+			f, err = s.gather(ctx, ScrubMessage{Request: f.request()})
 			break
 		}
 	}
@@ -62,23 +62,23 @@ func (s *Service) Status(ctx context.Context) (Status, error) {
 
 // facts is the input of a Status.
 type facts struct {
-	states  map[string]*State // by the node's name; nil if the node has not responded
-	shards  []ids.Shard       // to be compared
+	states  map[string]*ScrubState // by the node's name; nil if the node has not responded
+	shards  []ids.Shard            // to be compared
 	leaders map[ids.Shard]string
 	health  health.Model
 }
 
-func (s *Service) gather(ctx context.Context, m Message) (facts, error) {
+func (s *Scrubber) gather(ctx context.Context, m ScrubMessage) (facts, error) {
 	nodes, err := s.o.Members(ctx)
-	f := facts{states: map[string]*State{}, leaders: map[ids.Shard]string{}, health: s.o.Health()}
-	responses := make([]*Response, len(nodes))
+	f := facts{states: map[string]*ScrubState{}, leaders: map[ids.Shard]string{}, health: s.o.Health()}
+	responses := make([]*ScrubResponse, len(nodes))
 	var asking sync.WaitGroup
 	for i, n := range nodes {
 		asking.Go(func() { responses[i] = s.o.Ask(ctx, n, m) })
 	}
 	asking.Wait()
 	for i, n := range nodes {
-		response := cmp.Or(responses[i], &Response{})
+		response := cmp.Or(responses[i], &ScrubResponse{})
 		f.states[n.Name] = response.State
 		for _, shard := range response.Leads {
 			f.leaders[shard] = n.Name
@@ -99,8 +99,8 @@ func (f facts) request() (latest int64) {
 	return latest
 }
 
-func (f facts) status() Status {
-	s := Status{TotalShards: len(f.shards), Findings: []api.RatedFinding{}}
+func (f facts) status() ScrubStatus {
+	s := ScrubStatus{TotalShards: len(f.shards), Findings: []api.RatedFinding{}}
 	for _, name := range slices.Sorted(maps.Keys(f.states)) {
 		f.addFiles(&s, name)
 	}
@@ -149,7 +149,7 @@ const (
 	scrubAgain = "Run dormouse scrub when dormouse doctor reports no fault."
 )
 
-func (f facts) addFiles(s *Status, name string) {
+func (f facts) addFiles(s *ScrubStatus, name string) {
 	state := f.states[name]
 	if state == nil || state.Files.Began.IsZero() && state.Running == nil && f.request() == 0 {
 		s.add(api.SeverityUnchecked, "not_verified", fmt.Sprintf("The files of node %s have not been verified.", name), scrubAgain, name)
@@ -176,7 +176,7 @@ func (f facts) addFiles(s *Status, name string) {
 }
 
 // result returns the latest result of a shard, if it is from after the request.
-func (f facts) result(shard ids.Shard) (latest Result, found bool) {
+func (f facts) result(shard ids.Shard) (latest ScrubResult, found bool) {
 	request := f.request()
 	for _, state := range f.states {
 		if state == nil {
@@ -190,28 +190,28 @@ func (f facts) result(shard ids.Shard) (latest Result, found bool) {
 	return latest, found
 }
 
-func (s *Status) addDamage(what, node string) {
+func (s *ScrubStatus) addDamage(what, node string) {
 	s.add(api.SeverityFault, health.DamagedData, fmt.Sprintf("On node %s, %s.", node, what), "Check the disk. "+askDoctor, node)
 }
 
-func (s *Status) addDiffering(shard ids.Shard, node string) {
+func (s *ScrubStatus) addDiffering(shard ids.Shard, node string) {
 	sentence := fmt.Sprintf("The replica of shard %s on node %s differs from the other replicas.", api.ShardName(shard), node)
 	s.add(api.SeverityFault, health.ReplicaDiffers, sentence, askDoctor, node)
 }
 
-func (s *Status) add(severity api.Severity, code, sentence, cure string, nodes ...string) {
+func (s *ScrubStatus) add(severity api.Severity, code, sentence, cure string, nodes ...string) {
 	s.Include(api.RatedFinding{Severity: severity, Topic: "data", Nodes: nodes, Finding: api.Finding{Code: code, Sentence: sentence, Cure: cure}})
 }
 
 // Include adds a finding, unless the status has it already.
-func (s *Status) Include(f api.RatedFinding) {
+func (s *ScrubStatus) Include(f api.RatedFinding) {
 	if !slices.ContainsFunc(s.Findings, func(other api.RatedFinding) bool { return other.Finding == f.Finding }) {
 		s.Findings = append(s.Findings, f)
 	}
 }
 
 // VerifyOthers runs a scrub, and returns the first finding that concerns any node but this one.
-func (s *Service) VerifyOthers(ctx context.Context) error {
+func (s *Scrubber) VerifyOthers(ctx context.Context) error {
 	status, err := s.Start(ctx)
 	for err == nil && status.IsRunning {
 		timing.Sleep(ctx, time.Second)

@@ -1,10 +1,4 @@
-// Package rebuild lets a member whose store is damaged start again empty, and copy its shards from the other nodes.
-//
-//	damage ─▶ the system group permits ─▶ Moving ─▶ Joining ─▶ Copying ─▶ the damaged files are deleted
-//
-// The node has forgotten its Raft votes, so it returns under a new ID, like a node that is started with --replace.
-// Each phase is recorded outside the store before it begins, and can be repeated after a crash.
-package rebuild
+package repair
 
 import (
 	"fmt"
@@ -16,22 +10,22 @@ import (
 	"dormouse/node/ops/health"
 )
 
-// Request asks for the permission to rebuild a node. It travels as JSON (docs/formats/peers.md).
-type Request struct {
+// RebuildRequest asks for the permission to rebuild a node. It travels as JSON (docs/formats/peers.md).
+type RebuildRequest struct {
 	Node     ids.Node `json:"node,string"`
 	Cause    string   `json:"cause"`
 	Obstacle string   `json:"obstacle,omitempty"` // of the previous decision
 }
 
-// Decision is the response of the system group's leader.
-type Decision struct {
+// RebuildDecision is the response of the system group's leader.
+type RebuildDecision struct {
 	IsPermitted bool   `json:"permitted,omitempty"`
 	Obstacle    string `json:"obstacle,omitempty"` // completes "because …"
 	IsFinal     bool   `json:"final,omitempty"`    // waiting does not help
 }
 
-// Facts is what the leader of the system group knows when it decides.
-type Facts struct {
+// RebuildFacts is what the leader of the system group knows when it decides.
+type RebuildFacts struct {
 	Node          ids.Node
 	IsLeaving     bool // the node is being drained, or was removed
 	IsHealingOn   bool
@@ -40,26 +34,26 @@ type Facts struct {
 	Health        health.Model
 }
 
-// Decide permits a rebuild if no other one is running, and all of the node's groups are safe without it.
-func Decide(f Facts) Decision {
+// DecideRebuild permits a rebuild if no other one is running, and all of the node's groups are safe without it.
+func DecideRebuild(f RebuildFacts) RebuildDecision {
 	switch {
 	case !f.IsHealingOn:
-		return Decision{Obstacle: "--repair-after is off at the leader of the system group", IsFinal: true}
+		return RebuildDecision{Obstacle: "--repair-after is off at the leader of the system group", IsFinal: true}
 	case f.IsLeaving:
-		return Decision{Obstacle: "the node is being drained or was removed", IsFinal: true}
+		return RebuildDecision{Obstacle: "the node is being drained or was removed", IsFinal: true}
 	case f.isAnotherRunning():
-		return Decision{Obstacle: "another node is being rebuilt"}
+		return RebuildDecision{Obstacle: "another node is being rebuilt"}
 	}
 	for _, g := range f.Groups {
 		if !f.isSafeWithoutNode(g) {
-			return Decision{Obstacle: fmt.Sprintf("shard %s has no intact majority on other nodes", api.ShardName(g.Shard))}
+			return RebuildDecision{Obstacle: fmt.Sprintf("shard %s has no intact majority on other nodes", api.ShardName(g.Shard))}
 		}
 	}
-	return Decision{IsPermitted: true}
+	return RebuildDecision{IsPermitted: true}
 }
 
 // isAnotherRunning reports whether the last permitted node still has a vote, and has not returned with its old data.
-func (f Facts) isAnotherRunning() bool {
+func (f RebuildFacts) isAnotherRunning() bool {
 	report, isRunning := f.Health.Reports[f.LastPermitted]
 	if f.LastPermitted == f.Node || isRunning && !report.NeedsRebuild() {
 		return false
@@ -69,7 +63,7 @@ func (f Facts) isAnotherRunning() bool {
 
 // isSafeWithoutNode reports whether other nodes form a current majority of a group, with an intact leader. A
 // follower with a damaged table counts, because it has the log and is repaired from that leader.
-func (f Facts) isSafeWithoutNode(g shards.Status) bool {
+func (f RebuildFacts) isSafeWithoutNode(g shards.Status) bool {
 	if !g.Leads {
 		return false // nobody knows for sure who is in the group
 	}

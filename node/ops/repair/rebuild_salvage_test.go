@@ -1,4 +1,4 @@
-package rebuild
+package repair
 
 import (
 	"os"
@@ -7,13 +7,13 @@ import (
 )
 
 func TestASalvageIsDirectedToTheFilesThatARebuildHasMovedAside(t *testing.T) {
-	d := Dir(t.TempDir())
+	d := RebuildDir(t.TempDir())
 	folder := d.path(damagedFolder)
 	err := os.Mkdir(folder, 0o700)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for phase, hasStore := range map[Phase]bool{Moving: false, Joining: false, Copying: true} {
+	for phase, hasStore := range map[RebuildPhase]bool{RebuildMoving: false, RebuildJoining: false, RebuildCopying: true} {
 		err = d.Enter(phase)
 		if err != nil {
 			t.Fatal(err)

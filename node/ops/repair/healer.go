@@ -1,8 +1,4 @@
-// Package healer repairs a running member's damaged replicas from intact ones. It cuts the damaged part out of the
-// store, and then lets each affected replica fetch what differs from its leader's.
-//
-// Nothing is cut out until every affected shard has an intact leader on another node.
-package healer
+package repair
 
 import (
 	"cmp"
@@ -19,21 +15,21 @@ import (
 	"dormouse/persistence/store"
 )
 
-// Store is persistence/store.
-type Store interface {
+// HealerStore is persistence/store.
+type HealerStore interface {
 	Health() store.Health
 	CutOut(context.Context, store.Damage) error
 	MarkFilled(ids.Shard) error
 }
 
-// Engine is cluster/shards.
-type Engine interface {
+// HealerEngine is cluster/shards.
+type HealerEngine interface {
 	Status(ids.Shard) (shards.Status, bool)
 	Resync(shard ids.Shard, from ids.Node, written func() error, done func(error))
 }
 
-// Cluster is node/ops/peers.
-type Cluster interface {
+// HealerCluster is node/ops/peers.
+type HealerCluster interface {
 	ReportOf(ids.Node) health.Report
 	KnownLeader(ids.Shard) ids.Node
 }
@@ -42,9 +38,9 @@ type Cluster interface {
 // not get a new hole.
 type Healer struct {
 	Self    ids.Node
-	Store   Store
-	Engine  Engine
-	Cluster Cluster
+	Store   HealerStore
+	Engine  HealerEngine
+	Cluster HealerCluster
 }
 
 // CutOutDamage removes the damage that other nodes can replace. The error says why some remains.

@@ -1,4 +1,4 @@
-package rebuild
+package repair
 
 import (
 	"bytes"
@@ -15,39 +15,39 @@ import (
 )
 
 func TestDecide(t *testing.T) {
-	damage := func(id ids.Node, d health.Damage) func(*Facts) {
-		return func(f *Facts) {
+	damage := func(id ids.Node, d health.Damage) func(*RebuildFacts) {
+		return func(f *RebuildFacts) {
 			f.LastPermitted = id
 			f.Health.Reports[id] = health.Report{Node: id, Sequence: 1, Condition: health.Condition{Damage: []health.Damage{d}}}
 		}
 	}
-	dispute := func(f *Facts) {
+	dispute := func(f *RebuildFacts) {
 		f.Health.Reports[1] = health.Report{Node: 1, Sequence: 1, Condition: health.Condition{Disputed: []ids.Shard{0}}}
 	}
 	const permitted, waits, refused = "permitted", "waits", "refused"
 	for name, c := range map[string]struct {
-		change func(*Facts)
+		change func(*RebuildFacts)
 		want   string
 	}{
-		"the others are intact":        {func(*Facts) {}, permitted},
-		"it asks again":                {func(f *Facts) { f.LastPermitted = 3 }, permitted},
-		"an earlier rebuild has ended": {func(f *Facts) { f.LastPermitted = 9 }, permitted},
+		"the others are intact":        {func(*RebuildFacts) {}, permitted},
+		"it asks again":                {func(f *RebuildFacts) { f.LastPermitted = 3 }, permitted},
+		"an earlier rebuild has ended": {func(f *RebuildFacts) { f.LastPermitted = 9 }, permitted},
 		"a follower has a bad table":   {damage(2, health.Damage{Shards: []ids.Shard{0}}), permitted},
 		"the leader has a bad table":   {damage(1, health.Damage{Shards: []ids.Shard{0}}), waits},
 		"another may rebuild":          {damage(2, health.Damage{AffectsNode: true}), waits},
-		"another is down":              {func(f *Facts) { delete(f.Health.Reports, 2) }, waits},
-		"another lags":                 {func(f *Facts) { f.Groups[0].Behind = []ids.Node{2} }, waits},
-		"a shard has no leader":        {func(f *Facts) { f.Groups = append(f.Groups, shards.Status{Shard: 1}) }, waits},
+		"another is down":              {func(f *RebuildFacts) { delete(f.Health.Reports, 2) }, waits},
+		"another lags":                 {func(f *RebuildFacts) { f.Groups[0].Behind = []ids.Node{2} }, waits},
+		"a shard has no leader":        {func(f *RebuildFacts) { f.Groups = append(f.Groups, shards.Status{Shard: 1}) }, waits},
 		"no two replicas agree":        {dispute, waits},
-		"healing is off":               {func(f *Facts) { f.IsHealingOn = false }, refused},
-		"it was removed":               {func(f *Facts) { f.IsLeaving = true }, refused},
+		"healing is off":               {func(f *RebuildFacts) { f.IsHealingOn = false }, refused},
+		"it was removed":               {func(f *RebuildFacts) { f.IsLeaving = true }, refused},
 	} {
-		f := Facts{
+		f := RebuildFacts{
 			Node: 3, IsHealingOn: true, Groups: []shards.Status{{Leader: 1, Leads: true, Voters: []ids.Node{1, 2, 3}}},
 			Health: health.NewModel(3, health.Report{Node: 1, Sequence: 1}, health.Report{Node: 2, Sequence: 1}),
 		}
 		c.change(&f)
-		if d := Decide(f); d.IsPermitted != (c.want == permitted) || d.IsFinal != (c.want == refused) {
+		if d := DecideRebuild(f); d.IsPermitted != (c.want == permitted) || d.IsFinal != (c.want == refused) {
 			t.Errorf("%s: %+v", name, d)
 		}
 	}
@@ -55,7 +55,7 @@ func TestDecide(t *testing.T) {
 
 // Each step is repeated, as after a crash.
 func TestPhasesKeepKeysAndDamagedFiles(t *testing.T) {
-	d, now := Dir(t.TempDir()), time.Now()
+	d, now := RebuildDir(t.TempDir()), time.Now()
 	check := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -75,7 +75,7 @@ func TestPhasesKeepKeysAndDamagedFiles(t *testing.T) {
 		}
 	}
 	create := func(name string) { check(os.WriteFile(d.path(name), nil, 0o600)) }
-	member := Member{Node: 7, Peers: []string{"a:1"}}
+	member := RebuildMember{Node: 7, Peers: []string{"a:1"}}
 	check(d.Save(member))
 	content, _ := os.ReadFile(d.path(memberFile))
 	if string(content[8:]) != "\n"+`{"node":"7","peers":["a:1"]}`+"\n" {
@@ -84,12 +84,12 @@ func TestPhasesKeepKeysAndDamagedFiles(t *testing.T) {
 	create("seal.key")
 	create("000005.sst")
 	expect("000005.sst", "seal.key")
-	check(d.Enter(Moving))
+	check(d.Enter(RebuildMoving))
 	expect("seal.key", "damaged-store/000005.sst")
 	create("000002.log")
 	expect("seal.key", "damaged-store/000005.sst")
 	create("000002.log")
-	check(d.Enter(Copying))
+	check(d.Enter(RebuildCopying))
 	expect("000002.log", "seal.key", "damaged-store/000005.sst")
 	check(errors.Join(d.Finish(now), d.Save(member)))
 	expect("000002.log", "seal.key")

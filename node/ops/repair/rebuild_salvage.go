@@ -1,4 +1,4 @@
-package rebuild
+package repair
 
 import (
 	"fmt"
@@ -6,7 +6,7 @@ import (
 )
 
 // DamagedFiles returns the folder with the files of the damaged store, or "" if none are kept.
-func (d Dir) DamagedFiles() string {
+func (d RebuildDir) DamagedFiles() string {
 	if !d.HasDamagedFiles() {
 		return ""
 	}
@@ -14,12 +14,12 @@ func (d Dir) DamagedFiles() string {
 }
 
 // CheckSalvage returns an error that says where the data is if a rebuild has left the directory without a whole store.
-func (d Dir) CheckSalvage() error {
+func (d RebuildDir) CheckSalvage() error {
 	folder := d.DamagedFiles()
 	switch phase := d.Member().Phase; {
-	case folder != "" && phase == Moving:
+	case folder != "" && phase == RebuildMoving:
 		return fmt.Errorf("the node was stopped while it was moving its files into %s; move them back, and run the command again", folder)
-	case folder != "" && phase == Joining:
+	case folder != "" && phase == RebuildJoining:
 		return fmt.Errorf("the node was rebuilding itself, and its data is in %s; specify that folder with --data", folder)
 	}
 	return nil
