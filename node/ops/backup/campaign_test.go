@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/util/msgcode"
 	"dormouse/node/api"
-	"dormouse/node/service/campaigns/jobs"
+	"dormouse/node/service/campaigns"
 )
 
 // runningCampaign is a campaign that restarts devices, in the record format of release 0.4.0.
@@ -24,7 +24,7 @@ func TestRestoredCampaignIsGuardedAgainstARepeat(t *testing.T) {
 	p.put(0, wire.ClassBulk, key, []byte(runningCampaign))
 
 	get, _ := p.restored(t, RestoreOptions{})
-	c := must(jobs.Parse(get(0, wire.ClassBulk, key))).Campaign
+	c := must(campaigns.ParseJob(get(0, wire.ClassBulk, key))).Campaign
 	if err := c.CheckResume(); !errors.Is(err, api.ErrConflict) {
 		t.Fatalf("the campaign is %s, and resuming it gives %v", c.State, err)
 	}

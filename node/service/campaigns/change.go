@@ -10,7 +10,6 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/campaigns/jobs"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/service/groups/groupnames"
 )
@@ -54,11 +53,11 @@ func (s *Service) Create(ctx context.Context, r platform.BulkRequest, by string,
 	if err := s.store.CheckIDs(ctx, r.Selection.Devices); err != nil {
 		return b, err
 	}
-	r.Prototype, err = s.store.CheckOperation(ctx, r.Prototype, func(sample jobs.Selector) error { return sample.Run(ctx, &r.Selection) })
+	r.Prototype, err = s.store.CheckOperation(ctx, r.Prototype, func(sample Selector) error { return sample.Run(ctx, &r.Selection) })
 	if err != nil {
 		return b, err
 	}
-	j, err := jobs.Create.Call(ctx, s.store, jobs.RequestArgs{Address: jobs.To(s.store.Home(), 0), Request: r, By: by, Key: once})
+	j, err := CreateJob.Call(ctx, s.store, RequestArgs{Address: AddressTo(s.store.Home(), 0), Request: r, By: by, Key: once})
 	if err != nil {
 		return b, err
 	}
@@ -88,10 +87,10 @@ func (s *Service) Update(ctx context.Context, id int64, r platform.BulkRequest, 
 		}
 	}
 	if r.Prototype != nil {
-		r.Prototype, err = s.store.CheckOperation(ctx, r.Prototype, func(sample jobs.Selector) error { return sample.EarlierJob(ctx, id, jobs.Planned) })
+		r.Prototype, err = s.store.CheckOperation(ctx, r.Prototype, func(sample Selector) error { return sample.EarlierJob(ctx, id, Planned) })
 	}
 	if err == nil {
-		j, err = updateJob.Call(ctx, s, jobs.RequestArgs{Address: jobs.To(s.store.Home(), id), Request: r, By: by})
+		j, err = updateJob.Call(ctx, s, RequestArgs{Address: AddressTo(s.store.Home(), id), Request: r, By: by})
 	}
 	if err != nil {
 		return b, err
@@ -117,7 +116,7 @@ func (s *Service) isRepetition(once api.IdempotencyKey) bool {
 		return false
 	}
 	all, _ := s.store.ReadJobs(s.store.State) // after an error, the request is rejected
-	return slices.ContainsFunc(all, func(j *jobs.Job) bool { return j.Key == once })
+	return slices.ContainsFunc(all, func(j *Job) bool { return j.Key == once })
 }
 
 func changesDevices(wanted, is *platform.BulkSelection) bool {
@@ -128,9 +127,9 @@ func changesDevices(wanted, is *platform.BulkSelection) bool {
 // update applies a client's changes to a bulk operation, and returns the job that is in effect afterwards.
 // The note can always be changed in place. Once the job has begun, any other change stops it and creates a
 // replacement job for the remaining devices.
-func (s *Service) update(ctx context.Context, at owner.Here, a *jobs.RequestArgs) (j *jobs.Job, err error) {
+func (s *Service) update(ctx context.Context, at owner.Here, a *RequestArgs) (j *Job, err error) {
 	defer s.store.Wake(a.Job)
-	err = s.store.WriteJobs(ctx, at, func(now time.Time) ([]*jobs.Job, error) {
+	err = s.store.WriteJobs(ctx, at, func(now time.Time) ([]*Job, error) {
 		old, err := s.store.ReadJob(s.store.Env.State, a.Job)
 		if err != nil {
 			return nil, err
@@ -140,16 +139,16 @@ func (s *Service) update(ctx context.Context, at owner.Here, a *jobs.RequestArgs
 		s.store.RememberSecrets(j)
 		switch {
 		case j.Start.Equal(old.Start) && j.Ramp == old.Ramp && rollout.SameJSON(j.Prototype, old.Prototype): // only the note can have changed
-			return []*jobs.Job{j}, nil
-		case old.Stop != "" || old.Step() >= jobs.Watching:
+			return []*Job{j}, nil
+		case old.Stop != "" || old.Step() >= Watching:
 			return nil, api.Refuse(api.ErrConflict, "Bulk operation %d no longer creates operations, so only its note can be changed.", old.ID)
 		case !old.Begun():
 			j.Creator = a.By
-			return []*jobs.Job{j}, nil
+			return []*Job{j}, nil
 		}
-		old.Stop = jobs.Replaced
+		old.Stop = Replaced
 		old.Deleted = true
-		j = &jobs.Job{
+		j = &Job{
 			Created: now, Creator: a.By, Selection: platform.BulkSelection{Replaces: old.ID},
 			Start: j.Start, Ramp: j.Ramp, Prototype: j.Prototype, Note: j.Note, Secrets: j.Secrets,
 		}
@@ -157,7 +156,7 @@ func (s *Service) update(ctx context.Context, at owner.Here, a *jobs.RequestArgs
 		if err == nil {
 			j.ID, err = s.store.NextID(all)
 		}
-		return []*jobs.Job{old, j}, err
+		return []*Job{old, j}, err
 	})
 	return j, err
 }
@@ -171,7 +170,7 @@ func (s *Service) Cancel(ctx context.Context, id int64) error {
 		_, err := s.Campaigns().Stop(ctx, nil, id)
 		return err
 	}
-	j, err := cancelJob.Call(ctx, s, jobs.To(s.store.Home(), id))
+	j, err := cancelJob.Call(ctx, s, AddressTo(s.store.Home(), id))
 	if err != nil {
 		return err
 	}
@@ -185,12 +184,12 @@ func (s *Service) Cancel(ctx context.Context, id int64) error {
 	return err
 }
 
-func (s *Service) cancel(ctx context.Context, at owner.Here, a *jobs.Address) (*jobs.Job, error) {
+func (s *Service) cancel(ctx context.Context, at owner.Here, a *Address) (*Job, error) {
 	defer s.store.Wake(a.Job)
-	return s.store.ChangeJob(ctx, at, a.Job, func(_ time.Time, j *jobs.Job) {
+	return s.store.ChangeJob(ctx, at, a.Job, func(_ time.Time, j *Job) {
 		j.Deleted = true
-		if j.Step() != jobs.Finished {
-			j.Stop = jobs.Cancelled
+		if j.Step() != Finished {
+			j.Stop = Cancelled
 			j.Stopped = false
 		}
 	})
@@ -199,6 +198,6 @@ func (s *Service) cancel(ctx context.Context, at owner.Here, a *jobs.Address) (*
 // await waits briefly for a bulk operation's background worker to finish selecting devices or stopping the
 // job, and returns the updated job. This way, the API response for a small job already contains the resulting
 // counts.
-func (s *Service) await(ctx context.Context, j *jobs.Job) *jobs.Job {
-	return s.store.Await(ctx, j, func(j *jobs.Job) bool { return j.Step() < jobs.Creating })
+func (s *Service) await(ctx context.Context, j *Job) *Job {
+	return s.store.Await(ctx, j, func(j *Job) bool { return j.Step() < Creating })
 }

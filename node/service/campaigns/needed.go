@@ -8,7 +8,6 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/campaigns/jobs"
 )
 
 // needyJob is a bulk operation or campaign whose results still depend on its operations.
@@ -31,7 +30,7 @@ func (s *Service) NeededOperations(at owner.Here) (func(*operations.Operation) (
 		if err != nil {
 			return nil, err
 		}
-		tenant, id, found := jobs.ParseKey(prefix)
+		tenant, id, found := ParseKey(prefix)
 		if !found {
 			break
 		}
@@ -39,8 +38,8 @@ func (s *Service) NeededOperations(at owner.Here) (func(*operations.Operation) (
 		case errors.Is(err, api.ErrNotFound):
 		case err != nil:
 			return nil, err
-		case j.Step() != jobs.Finished || awaitsCorrection(j):
-			needy = append(needy, needyJob{part{s.In(tenant), at, id}, j.Step() == jobs.Finished, j.Campaign != nil})
+		case j.Step() != Finished || awaitsCorrection(j):
+			needy = append(needy, needyJob{part{s.In(tenant), at, id}, j.Step() == Finished, j.Campaign != nil})
 		}
 		from = wire.PrefixEnd(prefix)
 	}

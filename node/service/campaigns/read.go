@@ -17,7 +17,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/core/listing"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/campaigns/jobs"
 	"dormouse/node/service/campaigns/rollout"
 )
 
@@ -25,7 +24,7 @@ import (
 // on demand. For a larger job, Get returns the most recent count made in the background.
 const maxRecountOnRead = 10_000
 
-var recountJob = owner.New("countBulkOperation", owner.Again, func(s *Service, ctx context.Context, at owner.Here, a *jobs.Address) (*jobs.Job, error) {
+var recountJob = owner.New("countBulkOperation", owner.Again, func(s *Service, ctx context.Context, at owner.Here, a *Address) (*Job, error) {
 	j, err := s.store.ReadJob(s.store.Env.State, a.Job)
 	if err != nil {
 		return nil, err
@@ -41,10 +40,10 @@ func (s *Service) Get(ctx context.Context, id int64) (platform.BulkOperation, er
 	}
 	if j.Campaign != nil {
 		j = s.driver.WithFreshCounts(ctx, j)
-	} else if j.Begun() && (j.Step() != jobs.Finished || awaitsCorrection(j)) && j.Counts.Total() <= maxRecountOnRead {
-		ctx, cancel := context.WithTimeout(ctx, jobs.CountFor)
+	} else if j.Begun() && (j.Step() != Finished || awaitsCorrection(j)) && j.Counts.Total() <= maxRecountOnRead {
+		ctx, cancel := context.WithTimeout(ctx, CountFor)
 		defer cancel()
-		if counted, err := recountJob.Call(ctx, s, jobs.To(s.store.Home(), id)); err == nil {
+		if counted, err := recountJob.Call(ctx, s, AddressTo(s.store.Home(), id)); err == nil {
 			j = counted
 		}
 	}
@@ -54,7 +53,7 @@ func (s *Service) Get(ctx context.Context, id int64) (platform.BulkOperation, er
 // readShown reads the bulk operation or campaign with the given ID, as API clients may see it. For a campaign
 // that a user has removed, it returns api.ErrNotFound, even while the records are still being deleted in
 // the background.
-func (s *Service) readShown(id int64) (*jobs.Job, error) {
+func (s *Service) readShown(id int64) (*Job, error) {
 	j, err := s.store.ReadJob(s.store.State, id)
 	if err == nil && j.Campaign != nil && j.Campaign.Removed {
 		return nil, api.Refuse(api.ErrNotFound, "There is no bulk operation %d.", id)
@@ -64,7 +63,7 @@ func (s *Service) readShown(id int64) (*jobs.Job, error) {
 
 // List implements api.BulkOperations.
 func (s *Service) List(_ context.Context, f api.BulkFilter, p api.Page) (list api.List[platform.BulkOperation], err error) {
-	after, err := jobs.ParseCursor(p.Cursor)
+	after, err := ParseCursor(p.Cursor)
 	if err != nil {
 		return list, err
 	}
@@ -87,7 +86,7 @@ func (s *Service) List(_ context.Context, f api.BulkFilter, p api.Page) (list ap
 
 // matches reports whether the bulk operation or campaign j passes the list filter f. Draft campaigns and
 // removed campaigns never match.
-func matches(j *jobs.Job, f *api.BulkFilter) bool {
+func matches(j *Job, f *api.BulkFilter) bool {
 	status := j.GeneralStatus()
 	askedFor := slices.Contains(f.GeneralStatus, status)
 	switch {
@@ -102,14 +101,14 @@ func matches(j *jobs.Job, f *api.BulkFilter) bool {
 // Devices implements api.BulkOperations. It returns one page of the job's devices that have one of
 // the statuses, and supports paging only by cursor.
 func (s *Service) Devices(ctx context.Context, id int64, statuses []string, p api.Page) (list api.List[platform.BulkDevice], err error) {
-	wanted := make([]jobs.State, len(statuses))
+	wanted := make([]State, len(statuses))
 	for i, name := range statuses {
-		wanted[i] = jobs.State(slices.Index(jobs.StateNames[:], strings.ToUpper(name)))
+		wanted[i] = State(slices.Index(StateNames[:], strings.ToUpper(name)))
 		if wanted[i] < 0 {
-			return list, api.Refuse(api.ErrBadRequest, "status=%.40s is not valid: it must be one of %s.", name, strings.Join(jobs.StateNames[:], ", "))
+			return list, api.Refuse(api.ErrBadRequest, "status=%.40s is not valid: it must be one of %s.", name, strings.Join(StateNames[:], ", "))
 		}
 	}
-	after, err := jobs.ParseCursor(p.Cursor)
+	after, err := ParseCursor(p.Cursor)
 	if err != nil {
 		return list, err
 	}
@@ -141,7 +140,7 @@ func (s *Service) Devices(ctx context.Context, id int64, statuses []string, p ap
 // targets reads a page of a bulk operation's per-device records (targets) from all shards. It returns at most
 // limit records, for devices whose IDs are greater than the argument after. The last argument lists the
 // states to include; if it is empty, all states are included.
-func (s *Service) targets(ctx context.Context, j *jobs.Job, after ids.Object, limit int, in []jobs.State) (list []target, err error) {
+func (s *Service) targets(ctx context.Context, j *Job, after ids.Object, limit int, in []State) (list []target, err error) {
 	stored := j.Counts.Total() > maxRecountOnRead && len(in) > 0
 	err = listing.AskInOrder(s.store.State, s.shardsAfter(j, after), func(shard ids.Shard) ([]target, error) {
 		return listTargets.Call(ctx, s, listArgs{j.In(shard), after, limit - len(list), in, stored, j.Campaign != nil})
@@ -155,12 +154,12 @@ func (s *Service) targets(ctx context.Context, j *jobs.Job, after ids.Object, li
 // describe returns the API representation of one device in a bulk operation. It supplements the stored record
 // t with the device's name, the result of its operation, and the reason why that operation is waiting.
 func (s *Service) describe(ctx context.Context, t target) (platform.BulkDevice, error) {
-	d := platform.BulkDevice{ID: t.Device.String(), Status: jobs.StateNames[t.State], Failure: t.Reason}
+	d := platform.BulkDevice{ID: t.Device.String(), Status: StateNames[t.State], Failure: t.Reason}
 	if t.Operation != 0 {
 		if op, err := s.store.Fleet().Operation(ctx, t.Operation); !errors.Is(err, api.ErrNotFound) {
 			d.Name = op.DeviceName
 			d.Operation = op.ID.String()
-			d.Result = jobs.Shorten(op.Result)
+			d.Result = Shorten(op.Result)
 			if op.Waiting != nil {
 				d.Waiting = op.Waiting.Text
 			}
@@ -174,16 +173,16 @@ func (s *Service) describe(ctx context.Context, t target) (platform.BulkDevice, 
 
 // show returns the API representation of a bulk operation. Secrets from its command are redacted wherever
 // they can appear: in the operation template (the prototype), the note and the failure reasons.
-func (s *Service) show(j *jobs.Job) platform.BulkOperation {
+func (s *Service) show(j *Job) platform.BulkOperation {
 	b := j.Show()
 	registry := s.store.ModelOf(j)
 	text := j.CommandText()
 	b.Prototype, b.Note = command.BlankJSON(j.Prototype, registry), command.BlankNote(j.Note, text, registry)
-	if j.Step() == jobs.Creating && !j.Begun() && j.Start.Before(time.Now()) && s.store.Env.DistrustsClock(time.Now()) {
+	if j.Step() == Creating && !j.Begun() && j.Start.Before(time.Now()) && s.store.Env.DistrustsClock(time.Now()) {
 		b.Warnings = []string{endpoint.WaitsForClock}
 	}
 	rampSeconds := j.Ramp * float64(b.Progress.All-1)
-	if at := b.ExpiresAt(); !at.IsZero() && j.Step() == jobs.Creating && rampSeconds >= at.Sub(timing.Max(j.Start, j.Created)).Seconds() {
+	if at := b.ExpiresAt(); !at.IsZero() && j.Step() == Creating && rampSeconds >= at.Sub(timing.Max(j.Start, j.Created)).Seconds() {
 		b.Warnings = append(b.Warnings, "At this rate, the bulk operation expires before it has reached all devices.")
 	}
 	if len(j.Counts.Reasons) > 0 {
@@ -198,13 +197,13 @@ func (s *Service) show(j *jobs.Job) platform.BulkOperation {
 // isShownPrototype reports whether a client has sent back a bulk operation's operation template (prototype)
 // exactly as the API showed it, with secrets redacted. If so, the caller keeps the stored template, which
 // contains the real secrets.
-func (s *Service) isShownPrototype(prototype json.RawMessage, j *jobs.Job) bool {
+func (s *Service) isShownPrototype(prototype json.RawMessage, j *Job) bool {
 	return rollout.SameJSON(prototype, s.show(j).Prototype)
 }
 
 // devicesIn returns a page of the IDs of a bulk operation's devices, selected as in [Service.targets]. It
-// implements jobs.Options.Targets, with which a new job selects the devices of an earlier job.
-func (s *Service) devicesIn(ctx context.Context, tenant string, j *jobs.Job, after ids.Object, limit int, in []jobs.State) (devices []ids.Object, err error) {
+// implements campaigns.StoreOptions.Targets, with which a new job selects the devices of an earlier job.
+func (s *Service) devicesIn(ctx context.Context, tenant string, j *Job, after ids.Object, limit int, in []State) (devices []ids.Object, err error) {
 	list, err := s.In(tenant).targets(ctx, j, after, limit, in)
 	for _, t := range list {
 		devices = append(devices, t.Device)

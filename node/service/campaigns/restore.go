@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/codec/wire"
-	"dormouse/node/service/campaigns/jobs"
 )
 
 // StopRestored keeps a bulk operation that is restored from a backup from repeating its work. It takes a
@@ -20,17 +19,17 @@ func StopRestored(key, record []byte, now time.Time, reason string, repeatable f
 	if len(key) == 0 || wire.BulkKind(key[0]) != wire.BulkJob {
 		return nil, nil
 	}
-	j, err := jobs.Parse(record)
+	j, err := ParseJob(record)
 	if err == nil && j.Campaign != nil {
 		if !j.Campaign.PauseForRestore(now.UTC().Truncate(time.Millisecond), repeatable(j.Prototype)) {
 			return nil, nil
 		}
 		return j.Record()
 	}
-	if err != nil || j.Stop != "" || j.Step() >= jobs.Watching || repeatable(j.Prototype) {
+	if err != nil || j.Stop != "" || j.Step() >= Watching || repeatable(j.Prototype) {
 		return nil, err
 	}
-	j.Stop = jobs.SelectionFailed
+	j.Stop = SelectionFailed
 	j.Failure = reason
 	if j.Start.After(now) {
 		j.Failure = "the server was restored from a backup, and the bulk operation may have been cancelled or changed since"

@@ -12,7 +12,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/campaigns/jobs"
 	"dormouse/node/service/campaigns/rollout"
 )
 
@@ -40,7 +39,7 @@ func updatesIn(text string) (list []platform.FirmwareUpdate) {
 	return list
 }
 
-func updatesOf(j *jobs.Job) []platform.FirmwareUpdate {
+func updatesOf(j *Job) []platform.FirmwareUpdate {
 	n, _ := platform.ParsePrototype(j.Prototype) // the prototype was validated when the job was created
 	n, _ = n.ForLwM2M()                          // an operation for non-LwM2M agents has no command
 	return updatesIn(n.Text)
@@ -48,7 +47,7 @@ func updatesOf(j *jobs.Job) []platform.FirmwareUpdate {
 
 // awaitsCorrection reports whether the results of a bulk firmware update or campaign may still change. For
 // example, a device that was counted as failed for staying silent may come back.
-func awaitsCorrection(j *jobs.Job) bool {
+func awaitsCorrection(j *Job) bool {
 	if j.Campaign != nil {
 		return j.Campaign.Tally.MayChange()
 	}
@@ -57,10 +56,10 @@ func awaitsCorrection(j *jobs.Job) bool {
 
 // needsImages reports whether the firmware and software packages that a bulk operation installs must be kept,
 // because the job has not finished or may still be retried.
-func needsImages(j *jobs.Job, now time.Time) bool {
-	retriable := j.Counts.Of[jobs.Failed] > 0 || j.Stop == jobs.SelectionFailed
+func needsImages(j *Job, now time.Time) bool {
+	retriable := j.Counts.Of[Failed] > 0 || j.Stop == SelectionFailed
 	last := j.NextBatch()
-	return j.Step() != jobs.Finished || retriable && now.Sub(last) < keepForRetry
+	return j.Step() != Finished || retriable && now.Sub(last) < keepForRetry
 }
 
 // Rollout describes a firmware or software package that one of a tenant's bulk operations still needs.
@@ -77,19 +76,19 @@ var allTenants = []byte{byte(wire.BulkJob)}
 // EachRollout calls visit for each firmware or software package that is still needed by a bulk operation
 // stored in the shard.
 func EachRollout(from endpoint.State, shard ids.Shard, now time.Time, visit func(Rollout)) error {
-	return jobs.Each(from, shard, allTenants, mentionsUpdate, func(tenant string, j *jobs.Job) {
+	return EachJob(from, shard, allTenants, mentionsUpdate, func(tenant string, j *Job) {
 		if !needsImages(j, now) {
 			return
 		}
-		r := Rollout{Tenant: tenant, Job: j.ID, IsActive: j.Step() != jobs.Finished && j.Stop != jobs.Cancelled}
+		r := Rollout{Tenant: tenant, Job: j.ID, IsActive: j.Step() != Finished && j.Stop != Cancelled}
 		if c := j.Campaign; c != nil {
 			r.IsActive = c.State != rollout.Draft && !c.IsOver()
 		}
 		switch j.Step() {
-		case jobs.Selecting:
+		case Selecting:
 			r.Planned = 1
-		case jobs.Creating:
-			r.Planned = max(j.Counts.Of[jobs.Planned], 1)
+		case Creating:
+			r.Planned = max(j.Counts.Of[Planned], 1)
 		}
 		for _, r.Package = range updatesOf(j) {
 			visit(r)
@@ -108,9 +107,9 @@ func mentionsUpdate(record []byte) bool {
 // should run next. It skips jobs older than keepForRetry, which are recounted only when a client reads them
 // with [Service.Get].
 func (s *Service) recountOverdue(ctx context.Context, at owner.Here) (next time.Time, err error) {
-	overdue := map[*jobs.Job]string{}
-	err = jobs.Each(s.store.Env.State, at.Shard(), allTenants, func(record []byte) bool { return IsCampaign(record) || mentionsUpdate(record) }, func(tenant string, j *jobs.Job) {
-		if j.Step() == jobs.Finished && awaitsCorrection(j) && time.Since(j.NextBatch()) < keepForRetry {
+	overdue := map[*Job]string{}
+	err = EachJob(s.store.Env.State, at.Shard(), allTenants, func(record []byte) bool { return IsCampaign(record) || mentionsUpdate(record) }, func(tenant string, j *Job) {
+		if j.Step() == Finished && awaitsCorrection(j) && time.Since(j.NextBatch()) < keepForRetry {
 			overdue[j] = tenant
 		}
 	})

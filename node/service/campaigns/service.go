@@ -9,8 +9,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/campaigns/driver"
-	"dormouse/node/service/campaigns/jobs"
 )
 
 // Options holds the dependencies of a Service. All fields except Campaigns are required.
@@ -28,8 +26,8 @@ type Options struct {
 // Service implements api.BulkOperations for one tenant. Its methods may be called concurrently and
 // on any node.
 type Service struct {
-	store   *jobs.Store
-	driver  *driver.Service
+	store   *Store
+	driver  *driver
 	correct *owner.Runner
 }
 
@@ -39,8 +37,8 @@ var _ api.BulkOperations = (*Service)(nil)
 // another tenant. Bulk operations make progress only while [Service.Run] is running.
 func New(o Options) *Service {
 	s := new(Service)
-	s.store = jobs.New(jobs.Options{Door: o.Door, State: o.State, Fleet: o.Fleet, Logger: o.Logger, Drive: s.drive, Targets: s.devicesIn})
-	s.driver = driver.New(s.store, o.Campaigns)
+	s.store = NewStore(StoreOptions{Door: o.Door, State: o.State, Fleet: o.Fleet, Logger: o.Logger, Drive: s.drive, Targets: s.devicesIn})
+	s.driver = newDriver(s.store, o.Campaigns)
 	s.correct = o.Door.NewRunner("cannot count the late results of bulk operations", s.recountOverdue)
 	s.correct.Delay = recountOverdueEvery
 	return s
@@ -83,23 +81,6 @@ func (s *Service) Run(ctx context.Context) {
 // DropAll deletes all bulk operations and campaigns of the service's tenant. It is called when the
 // tenant is removed.
 func (s *Service) DropAll(ctx context.Context) error { return s.store.DropAll(ctx) }
-
-// IsCampaign reports whether the stored job record belongs to a campaign rather than a plain bulk
-// operation.
-func IsCampaign(record []byte) bool { return jobs.IsCampaign(record) }
-
-// IsDeleted reports whether the stored job record belongs to a job that its tenant has deleted.
-func IsDeleted(record []byte) bool { return jobs.IsDeleted(record) }
-
-// These aliases export a tenant's campaigns, and the interfaces that the service needs from the rest of
-// the node.
-type (
-	Fleet           = jobs.Fleet
-	Campaigns       = driver.Campaigns
-	CampaignOptions = driver.CampaignOptions
-	CampaignFleet   = driver.CampaignFleet
-	Profiles        = driver.Profiles
-)
 
 // Campaigns returns the client-facing interface to the campaigns of the service's tenant.
 func (s *Service) Campaigns() Campaigns { return s.driver.Campaigns() }

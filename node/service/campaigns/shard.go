@@ -11,7 +11,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/campaigns/jobs"
 	"dormouse/node/service/campaigns/rollout"
 )
 
@@ -28,19 +27,19 @@ var (
 // devicesAtOnce is the maximum number of devices in one shard that a bulk operation changes concurrently.
 const devicesAtOnce = 100
 
-func (s *Service) addTargets(ctx context.Context, at owner.Here, a *jobs.DeviceArgs) error {
+func (s *Service) addTargets(ctx context.Context, at owner.Here, a *DeviceArgs) error {
 	targets := make([]target, len(a.Devices))
 	for i, device := range a.Devices {
-		targets[i] = target{Device: device, State: jobs.Planned}
+		targets[i] = target{Device: device, State: Planned}
 	}
 	return part{s, at, a.Job}.compareAndSetStates(ctx, absent, targets)
 }
 
 type listArgs struct {
-	jobs.Address
-	After  ids.Object   `json:"after,omitempty"`
-	Limit  int          `json:"limit"`
-	States []jobs.State `json:"states,omitempty"` // empty means all states
+	Address
+	After  ids.Object `json:"after,omitempty"`
+	Limit  int        `json:"limit"`
+	States []State    `json:"states,omitempty"` // empty means all states
 	// Stored skips the targets whose state at the last count is not in States, without reading their
 	// operations.
 	Stored bool `json:"stored,omitempty"`
@@ -48,7 +47,7 @@ type listArgs struct {
 	Campaign bool `json:"campaign,omitempty"`
 }
 
-func (a *listArgs) wants(s jobs.State) bool {
+func (a *listArgs) wants(s State) bool {
 	return len(a.States) == 0 || slices.Contains(a.States, s)
 }
 
@@ -61,7 +60,7 @@ func (s *Service) listTargets(ctx context.Context, at owner.Here, a *listArgs) (
 	}
 	if a.Campaign {
 		err = s.driver.EachTarget(at, a.Job, a.After, func(t rollout.Target) bool {
-			if plain := (target{Device: t.Device, State: jobs.PlainStates[t.State], Operation: t.Operation, Reason: t.Reason}); a.wants(plain.State) {
+			if plain := (target{Device: t.Device, State: PlainStates[t.State], Operation: t.Operation, Reason: t.Reason}); a.wants(plain.State) {
 				found = append(found, plain)
 			}
 			return len(found) < a.Limit
@@ -89,7 +88,7 @@ func (s *Service) listTargets(ctx context.Context, at owner.Here, a *listArgs) (
 }
 
 type startArgs struct {
-	jobs.Address
+	Address
 	After     ids.Object            `json:"after,omitempty"`
 	Limit     int                   `json:"limit"`
 	Operation platform.NewOperation `json:"operation"`
@@ -100,7 +99,7 @@ type startArgs struct {
 // marked as failed.
 func (s *Service) startTargets(ctx context.Context, at owner.Here, a *startArgs) (devices []ids.Object, err error) {
 	p := part{s, at, a.Job}
-	targets, err := s.listTargets(ctx, at, &listArgs{a.Address, a.After, a.Limit, []jobs.State{jobs.Planned}, true, false})
+	targets, err := s.listTargets(ctx, at, &listArgs{a.Address, a.After, a.Limit, []State{Planned}, true, false})
 	if err != nil {
 		return nil, err
 	}
@@ -108,10 +107,10 @@ func (s *Service) startTargets(ctx context.Context, at owner.Here, a *startArgs)
 		devices = append(devices, t.Device)
 	}
 	err = s.store.HoldTargets(ctx, at, func(ctx context.Context) error {
-		return jobs.InParallel(targets, devicesAtOnce, func(i int, _ target) error { return p.start(ctx, &targets[i], a.Operation) })
+		return InParallel(targets, devicesAtOnce, func(i int, _ target) error { return p.start(ctx, &targets[i], a.Operation) })
 	})
-	refused := slices.DeleteFunc(targets, func(t target) bool { return t.State == jobs.Planned })
-	return devices, errors.Join(err, p.compareAndSetStates(ctx, jobs.Planned, refused))
+	refused := slices.DeleteFunc(targets, func(t target) bool { return t.State == Planned })
+	return devices, errors.Join(err, p.compareAndSetStates(ctx, Planned, refused))
 }
 
 // start creates the operation for one device of a bulk operation. It modifies the device's record t only if
@@ -124,19 +123,19 @@ func (p part) start(ctx context.Context, t *target, n platform.NewOperation) err
 		return nil
 	}
 	if errors.Is(err, replacement.ErrReplaced) {
-		t.State = jobs.Skipped
+		t.State = Skipped
 		t.Reason = rollout.ReplacedReason
 		return nil
 	}
-	sentence, refused := jobs.IsRefusal(err)
+	sentence, refused := IsRefusal(err)
 	if !refused {
 		return err
 	}
 	if _, err := p.store.Fleet().Object(ctx, t.Device); errors.Is(err, api.ErrNotFound) {
-		t.State = jobs.Removed
+		t.State = Removed
 	} else {
-		t.State = jobs.Failed
-		t.Reason = jobs.Shorten(sentence)
+		t.State = Failed
+		t.Reason = Shorten(sentence)
 	}
 	return nil
 }
@@ -145,7 +144,7 @@ func (p part) start(ctx context.Context, t *target, n platform.NewOperation) err
 // also copies each state into the job's record for that device (its target). With these copies, listing
 // devices by state needs to read few operations, and finished operations can be deleted without losing their
 // results.
-func (s *Service) countTargets(ctx context.Context, at owner.Here, a *jobs.Address) (c jobs.Counts, err error) {
+func (s *Service) countTargets(ctx context.Context, at owner.Here, a *Address) (c Counts, err error) {
 	p := part{s, at, a.Job}
 	if err = s.store.CatchUp(ctx, at); err != nil {
 		return c, err
@@ -161,20 +160,20 @@ func (s *Service) countTargets(ctx context.Context, at owner.Here, a *jobs.Addre
 			c.Add(t.State, t.Reason)
 			switch {
 			case t == stored:
-			case stored.State == jobs.Failed:
+			case stored.State == Failed:
 				corrected = append(corrected, t)
 			default:
 				changed = append(changed, t)
 			}
 		}
-		return true, errors.Join(p.compareAndSetStates(ctx, jobs.Pending, changed), p.compareAndSetStates(ctx, jobs.Failed, corrected))
+		return true, errors.Join(p.compareAndSetStates(ctx, Pending, changed), p.compareAndSetStates(ctx, Failed, corrected))
 	})
 	c.Trim()
 	return c, err
 }
 
 type stopArgs struct {
-	jobs.Address
+	Address
 	Cancel bool `json:"cancel,omitempty"` // also cancel PENDING operations and firmware updates
 }
 
@@ -187,18 +186,18 @@ func (s *Service) stopTargets(ctx context.Context, at owner.Here, a *stopArgs) e
 		return err
 	}
 	err := p.forEachChunk(ctx, 0, func(list []target) (bool, error) {
-		list = slices.DeleteFunc(list, func(t target) bool { return t.State != jobs.Planned })
+		list = slices.DeleteFunc(list, func(t target) bool { return t.State != Planned })
 		for i := range list {
-			list[i].State = jobs.Skipped
+			list[i].State = Skipped
 		}
-		return true, p.compareAndSetStates(ctx, jobs.Planned, list)
+		return true, p.compareAndSetStates(ctx, Planned, list)
 	})
 	if err != nil || !a.Cancel {
 		return err
 	}
 	// A separate second pass also finds the operations that were created during the first pass.
 	return p.forEachChunk(ctx, 0, func(list []target) (bool, error) {
-		return true, jobs.InParallel(list, devicesAtOnce, func(_ int, t target) error { return p.cancelOperation(ctx, t) })
+		return true, InParallel(list, devicesAtOnce, func(_ int, t target) error { return p.cancelOperation(ctx, t) })
 	})
 }
 
@@ -213,7 +212,7 @@ func (p part) cancelOperation(ctx context.Context, t target) error {
 		return err
 	}
 	_, err = p.store.Fleet().UpdateOperation(ctx, t.Operation, platform.OperationChange{Status: platform.Failed, Reason: "cancelled"})
-	if _, refused := jobs.IsRefusal(err); refused { // the operation has finished in the meantime, or the device is installing
+	if _, refused := IsRefusal(err); refused { // the operation has finished in the meantime, or the device is installing
 		return nil
 	}
 	return err

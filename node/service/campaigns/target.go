@@ -14,7 +14,6 @@ import (
 	"dormouse/internal/util/msgcode"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/present"
-	"dormouse/node/service/campaigns/jobs"
 )
 
 const targetVersion = 1
@@ -22,30 +21,30 @@ const targetVersion = 1
 // target is a bulk operation's record of one device and the state of that device's operation.
 type target struct {
 	Device    ids.Object    `json:"device"`
-	State     jobs.State    `json:"state"`
+	State     State         `json:"state"`
 	Operation ids.Operation `json:"operation,omitempty"` // 0 if no operation was created
 	Reason    string        `json:"reason,omitempty"`    // why the operation failed
 
-	Flags jobs.FailureFlags `json:"flags,omitempty"`
+	Flags FailureFlags `json:"flags,omitempty"`
 }
 
 // overdue reports whether the device's operation is a firmware update that was counted as failed because the
 // device stayed silent. That result is corrected if the device comes back.
 func (t *target) overdue() bool {
-	return t.State == jobs.Failed && (t.Flags&jobs.DeviceSilent != 0 || msgcode.OfFailure("", t.Reason) == msgcode.DeviceSilent)
+	return t.State == Failed && (t.Flags&DeviceSilent != 0 || msgcode.OfFailure("", t.Reason) == msgcode.DeviceSilent)
 }
 
 // setFailure copies the failure of the device's operation to t.
 func (t *target) setFailure(op *operations.Operation) {
-	reason, someSucceeded := present.WithLines(jobs.Shorten(op.Failure), op)
-	t.State = jobs.Failed
+	reason, someSucceeded := present.WithLines(Shorten(op.Failure), op)
+	t.State = Failed
 	t.Reason = reason
 	t.Flags = 0
 	if op.FailureCode == msgcode.DeviceSilent {
-		t.Flags |= jobs.DeviceSilent
+		t.Flags |= DeviceSilent
 	}
 	if someSucceeded {
-		t.Flags |= jobs.LinesSucceeded
+		t.Flags |= LinesSucceeded
 	}
 }
 
@@ -59,9 +58,9 @@ func parseTarget(device ids.Object, record []byte) (target, error) {
 	f := wire.NewFields(record)
 	version := f.Byte()
 	state := f.Byte()
-	flags := jobs.FailureFlags(state) & (jobs.DeviceSilent | jobs.LinesSucceeded)
-	t := target{Device: device, State: jobs.State(state &^ byte(flags)), Flags: flags, Operation: ids.Operation(f.Uint64()), Reason: string(f.Rest())}
-	if f.CutOff() || version != targetVersion || int(t.State) >= len(jobs.StateNames) {
+	flags := FailureFlags(state) & (DeviceSilent | LinesSucceeded)
+	t := target{Device: device, State: State(state &^ byte(flags)), Flags: flags, Operation: ids.Operation(f.Uint64()), Reason: string(f.Rest())}
+	if f.CutOff() || version != targetVersion || int(t.State) >= len(StateNames) {
 		return target{}, fmt.Errorf("bulkops: cannot decode the bulk operation's record of device %s: %w", device, wire.ErrFields)
 	}
 	return t, nil
@@ -80,9 +79,9 @@ func (p part) key(device ids.Object) []byte {
 }
 
 // absent is the pseudo-state of a device that is not part of a bulk operation, and so has no stored state.
-const absent jobs.State = -1
+const absent State = -1
 
-func (p part) stateOf(device ids.Object) (jobs.State, error) {
+func (p part) stateOf(device ids.Object) (State, error) {
 	record, found, err := p.store.Env.State.Get(p.at.Shard(), wire.ClassBulk, p.key(device), nil)
 	if err != nil || !found {
 		return absent, err
@@ -92,7 +91,7 @@ func (p part) stateOf(device ids.Object) (jobs.State, error) {
 }
 
 // forEachChunk reads the bulk operation's per-device records (targets) in this shard, and passes them to visit in
-// slices of up to jobs.Chunk records. It starts with the first device whose ID is greater than the argument
+// slices of up to campaigns.Chunk records. It starts with the first device whose ID is greater than the argument
 // after. It stops when visit returns false or an error.
 func (p part) forEachChunk(ctx context.Context, after ids.Object, visit func([]target) (more bool, err error)) error {
 	end := wire.PrefixEnd(wire.BulkKey(wire.BulkTarget, p.store.Tenant, p.job))
@@ -104,12 +103,12 @@ func (p part) forEachChunk(ctx context.Context, after ids.Object, visit func([]t
 			after = ids.Object(binary.BigEndian.Uint64(key[len(key)-8:]))
 			t, malformed = parseTarget(after, record)
 			list = append(list, t)
-			return malformed == nil && len(list) < jobs.Chunk
+			return malformed == nil && len(list) < Chunk
 		})
 		if err = errors.Join(err, malformed, ctx.Err()); err != nil {
 			return err
 		}
-		if more, err := visit(list); err != nil || !more || len(list) < jobs.Chunk {
+		if more, err := visit(list); err != nil || !more || len(list) < Chunk {
 			return err
 		}
 	}
@@ -128,11 +127,11 @@ func (p part) refresh(t *target) error {
 	case op != nil && op.Status == operations.Failed:
 		t.setFailure(op)
 	case op != nil:
-		t.State = jobs.State(op.Status)
+		t.State = State(op.Status)
 		t.Reason = ""
 		t.Flags = 0
 	case t.State.IsOpen():
-		t.State = jobs.Removed
+		t.State = Removed
 	}
 	return nil
 }
@@ -149,7 +148,7 @@ func (p part) readOperation(id ids.Operation) (*operations.Operation, error) {
 // compareAndSetStates stores new states for devices of a bulk operation, as a compare-and-set. Each of the given records is
 // written only if the device's stored state still equals the argument from. Pending and Executing count as
 // the same state in this comparison.
-func (p part) compareAndSetStates(ctx context.Context, from jobs.State, targets []target) error {
+func (p part) compareAndSetStates(ctx context.Context, from State, targets []target) error {
 	if len(targets) == 0 {
 		return nil
 	}
@@ -181,14 +180,14 @@ var errNotPlanned = errors.New("bulkops: the device has already been processed")
 
 func (r receipt) Check() error {
 	stored, err := r.stateOf(r.device)
-	if err == nil && stored != jobs.Planned {
+	if err == nil && stored != Planned {
 		err = errNotPlanned
 	}
 	return err
 }
 
 func (r receipt) Write(b *wire.Batch, created ids.Operation) {
-	t := target{State: jobs.Pending, Operation: created}
+	t := target{State: Pending, Operation: created}
 	b.Put(wire.ClassBulk, r.key(r.device), t.record())
 	b.Put(wire.ClassBulk, created.Append(wire.BulkKey(wire.BulkOperation, r.store.Tenant, r.job)), nil)
 }

@@ -11,14 +11,13 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/campaigns/jobs"
 )
 
 // worker executes a bulk operation that is not a campaign. Its fields are only hints that avoid repeated
 // work, so after a change of leader, a new worker can continue the job without them.
 type worker struct {
 	*Service
-	*jobs.Worker
+	*JobWorker
 
 	after      ids.Object // the last device for which an operation was created
 	progressed time.Time  // when the counts last changed
@@ -27,9 +26,9 @@ type worker struct {
 
 // drive executes a bulk operation or campaign until it has finished, or until this node stops leading the
 // shard that stores it.
-func (s *Service) drive(ctx context.Context, shared *jobs.Worker) {
-	w := &worker{Service: s.In(shared.Store.Tenant), Worker: shared, progressed: time.Now()}
-	w.Repeat(ctx, w.Changed, func(ctx context.Context, j *jobs.Job) (time.Duration, error) {
+func (s *Service) drive(ctx context.Context, shared *JobWorker) {
+	w := &worker{Service: s.In(shared.Store.Tenant), JobWorker: shared, progressed: time.Now()}
+	w.Repeat(ctx, w.Changed, func(ctx context.Context, j *Job) (time.Duration, error) {
 		if j.Campaign != nil {
 			return w.driver.Drive(ctx, shared, j), nil
 		}
@@ -38,27 +37,27 @@ func (s *Service) drive(ctx context.Context, shared *jobs.Worker) {
 }
 
 // advance performs the job's next step. If nothing is due, it returns how long to wait.
-func (w *worker) advance(ctx context.Context, j *jobs.Job) (wait time.Duration, err error) {
+func (w *worker) advance(ctx context.Context, j *Job) (wait time.Duration, err error) {
 	now := w.store.Env.ScheduleTime(time.Now())
 	latest := w.store.Env.LatestPast(time.Now())
 	isCorrected := j.ForgetFuture(now, latest)
 	if isCorrected {
-		_, err = w.store.ChangeJob(ctx, w.At, w.ID, func(now time.Time, j *jobs.Job) { j.ForgetFuture(now, latest) })
+		_, err = w.store.ChangeJob(ctx, w.At, w.ID, func(now time.Time, j *Job) { j.ForgetFuture(now, latest) })
 		return 0, err
 	}
 	step := j.Step()
 	toBatch := j.NextBatch().Sub(now)
 	toCount := time.Until(w.countAt)
 	switch {
-	case step == jobs.Selecting:
+	case step == Selecting:
 		return 0, w.selectDevices(ctx, j)
-	case step == jobs.Stopping:
+	case step == Stopping:
 		return 0, w.stop(ctx, j)
 	case !j.Begun() && toBatch > 0:
 		return min(toBatch, time.Minute), nil // check again soon, in case the clock is adjusted
 	case j.Begun() && toCount <= 0:
 		return 0, w.count(ctx, j)
-	case step == jobs.Watching:
+	case step == Watching:
 		return toCount, nil
 	case toBatch > 0:
 		return min(toBatch, toCount), nil
@@ -70,19 +69,19 @@ var errStopped = errors.New("bulkops: the job was stopped")
 
 // selectDevices determines which devices a bulk operation covers, and stores a record in the state Planned
 // for each. If the job's device selection is rejected, it stops the job and records the reason.
-func (w *worker) selectDevices(ctx context.Context, j *jobs.Job) error {
+func (w *worker) selectDevices(ctx context.Context, j *Job) error {
 	err := w.store.NewSelector(platform.MaxPageSize, func(devices []ids.Object) error {
-		if now, err := w.store.ReadJob(w.store.Env.State, w.ID); err != nil || now.Step() != jobs.Selecting {
+		if now, err := w.store.ReadJob(w.store.Env.State, w.ID); err != nil || now.Step() != Selecting {
 			return errStopped
 		}
 		byShard := w.store.DevicesByShard(devices)
-		_, err := jobs.CallEach(ctx, w.Service, addTargets, slices.Collect(maps.Keys(byShard)), jobs.WithDevices(w.ID, byShard))
+		_, err := CallEach(ctx, w.Service, addTargets, slices.Collect(maps.Keys(byShard)), WithDevices(w.ID, byShard))
 		return err
 	}).Run(ctx, &j.Selection)
-	if sentence, refused := jobs.IsRefusal(err); refused {
-		_, err = w.store.ChangeJob(ctx, w.At, w.ID, func(_ time.Time, j *jobs.Job) {
-			if j.Step() == jobs.Selecting {
-				j.Stop = jobs.SelectionFailed
+	if sentence, refused := IsRefusal(err); refused {
+		_, err = w.store.ChangeJob(ctx, w.At, w.ID, func(_ time.Time, j *Job) {
+			if j.Step() == Selecting {
+				j.Stop = SelectionFailed
 				j.Failure = sentence
 			}
 		})
@@ -94,8 +93,8 @@ func (w *worker) selectDevices(ctx context.Context, j *jobs.Job) error {
 	return w.endStep(ctx, j)
 }
 
-func (w *worker) stop(ctx context.Context, j *jobs.Job) error {
-	_, err := jobs.CallEach(ctx, w.Service, stopTargets, w.shardsOf(j), func(shard ids.Shard) stopArgs { return stopArgs{jobs.To(shard, w.ID), j.Stop == jobs.Cancelled} })
+func (w *worker) stop(ctx context.Context, j *Job) error {
+	_, err := CallEach(ctx, w.Service, stopTargets, w.shardsOf(j), func(shard ids.Shard) stopArgs { return stopArgs{AddressTo(shard, w.ID), j.Stop == Cancelled} })
 	if err != nil {
 		return err
 	}
@@ -105,12 +104,12 @@ func (w *worker) stop(ctx context.Context, j *jobs.Job) error {
 // endStep records that a bulk operation has finished selecting its devices, or has finished stopping, and
 // stores fresh device counts. The argument before is the job as it was when that step began. If the job has
 // since moved to another step, nothing is recorded.
-func (w *worker) endStep(ctx context.Context, before *jobs.Job) error {
+func (w *worker) endStep(ctx context.Context, before *Job) error {
 	sum, shards, err := w.countShards(ctx, before)
 	if err != nil {
 		return err
 	}
-	_, err = w.store.ChangeJob(ctx, w.At, w.ID, func(_ time.Time, j *jobs.Job) {
+	_, err = w.store.ChangeJob(ctx, w.At, w.ID, func(_ time.Time, j *Job) {
 		if j.Step() == before.Step() && j.Stop == before.Stop {
 			j.Selected = true
 			j.Stopped = j.Stop != ""
@@ -127,7 +126,7 @@ func (w *worker) endStep(ctx context.Context, before *jobs.Job) error {
 // across all shards.
 func (w *worker) createBatch(ctx context.Context) error {
 	var left int
-	j, err := w.store.ChangeJob(ctx, w.At, w.ID, func(now time.Time, j *jobs.Job) { left = j.TakeBatch(now) })
+	j, err := w.store.ChangeJob(ctx, w.At, w.ID, func(now time.Time, j *Job) { left = j.TakeBatch(now) })
 	if err != nil || left == 0 {
 		return err
 	}
@@ -138,7 +137,7 @@ func (w *worker) createBatch(ctx context.Context) error {
 	n.Creator = j.Creator
 	n.Fragments = n.Fragments.With("bulkOperationId", strconv.AppendInt(nil, j.ID, 10))
 	for _, shard := range w.shardsAfter(j, w.after) {
-		started, err := startTargets.Call(ctx, w.Service, startArgs{jobs.To(shard, w.ID), w.after, left, n})
+		started, err := startTargets.Call(ctx, w.Service, startArgs{AddressTo(shard, w.ID), w.after, left, n})
 		if err != nil {
 			return err
 		}
@@ -158,7 +157,7 @@ func (w *worker) createBatch(ctx context.Context) error {
 // count recounts the results of a bulk operation and schedules the next recount. The interval grows the
 // longer the results stay unchanged, and is long enough that counting takes at most a tenth of the worker's
 // time.
-func (w *worker) count(ctx context.Context, j *jobs.Job) error {
+func (w *worker) count(ctx context.Context, j *Job) error {
 	began := time.Now()
 	counted, err := w.recount(ctx, w.At, j)
 	if err != nil {
@@ -174,7 +173,7 @@ func (w *worker) count(ctx context.Context, j *jobs.Job) error {
 
 // recount counts the job's devices in all shards, commits the counts if they have changed, and returns
 // the updated job.
-func (s *Service) recount(ctx context.Context, at owner.Here, j *jobs.Job) (*jobs.Job, error) {
+func (s *Service) recount(ctx context.Context, at owner.Here, j *Job) (*Job, error) {
 	if j.Campaign != nil {
 		return s.driver.Recount(ctx, at, j)
 	}
@@ -182,7 +181,7 @@ func (s *Service) recount(ctx context.Context, at owner.Here, j *jobs.Job) (*job
 	if err != nil || sum.Of == j.Counts.Of && sum.Flags == j.Counts.Flags && maps.Equal(sum.Reasons, j.Counts.Reasons) {
 		return j, err
 	}
-	return s.store.ChangeJob(ctx, at, j.ID, func(_ time.Time, j *jobs.Job) {
+	return s.store.ChangeJob(ctx, at, j.ID, func(_ time.Time, j *Job) {
 		if !sum.OlderThan(&j.Counts) {
 			j.Counts = sum
 		}
@@ -191,9 +190,9 @@ func (s *Service) recount(ctx context.Context, at owner.Here, j *jobs.Job) (*job
 
 // countShards adds up a bulk operation's device counts from all shards. It also returns the shards that
 // contain at least one of the job's devices.
-func (s *Service) countShards(ctx context.Context, j *jobs.Job) (sum jobs.Counts, used []ids.Shard, err error) {
+func (s *Service) countShards(ctx context.Context, j *Job) (sum Counts, used []ids.Shard, err error) {
 	shards := s.shardsOf(j)
-	parts, err := jobs.CallEach(ctx, s, countTargets, shards, j.In)
+	parts, err := CallEach(ctx, s, countTargets, shards, j.In)
 	for i := range parts {
 		sum.Merge(&parts[i])
 		if parts[i].Total() > 0 {
@@ -206,7 +205,7 @@ func (s *Service) countShards(ctx context.Context, j *jobs.Job) (sum jobs.Counts
 
 // shardsOf returns the shards that may contain devices of the bulk operation j. Until the job has selected
 // its devices, the result is all shards.
-func (s *Service) shardsOf(j *jobs.Job) []ids.Shard {
+func (s *Service) shardsOf(j *Job) []ids.Shard {
 	if j.Selected {
 		return j.Shards
 	}
@@ -215,7 +214,7 @@ func (s *Service) shardsOf(j *jobs.Job) []ids.Shard {
 
 // shardsAfter returns the shards that may contain devices of the bulk operation j whose IDs are greater than
 // the given device ID.
-func (s *Service) shardsAfter(j *jobs.Job, device ids.Object) []ids.Shard {
+func (s *Service) shardsAfter(j *Job, device ids.Object) []ids.Shard {
 	shards := s.shardsOf(j)
 	first, _ := slices.BinarySearch(shards, s.store.Env.Shards.OfObject(device))
 	return shards[first:]

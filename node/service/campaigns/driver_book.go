@@ -1,4 +1,4 @@
-package driver
+package campaigns
 
 import (
 	"bytes"
@@ -30,14 +30,14 @@ const tallyVersion = 1
 
 // campaignShard gives access to the records of one campaign in one shard that this node leads.
 type campaignShard struct {
-	*Service
+	*driver
 	at  owner.Here
 	job int64
 }
 
 // EachTarget calls visit with each device record that campaign id has in a shard, in ascending order of
 // device ID. It skips the IDs up to and including the argument after, and stops when visit returns false.
-func (s *Service) EachTarget(at owner.Here, id int64, after ids.Object, visit func(rollout.Target) (more bool)) error {
+func (s *driver) EachTarget(at owner.Here, id int64, after ids.Object, visit func(rollout.Target) (more bool)) error {
 	return campaignShard{s, at, id}.eachParticipant(after, visit)
 }
 
@@ -192,7 +192,7 @@ func (p campaignShard) put(b *wire.Batch, tally *rollout.Tally, old, t *rollout.
 // withLock gives f exclusive access to a campaign's device records in one shard. It first waits until this
 // node has applied everything that was committed in the shard, and then calls f while holding the lock on
 // those records.
-func (s *Service) withLock(ctx context.Context, at owner.Here, job int64, f func(ctx context.Context, p campaignShard) error) error {
+func (s *driver) withLock(ctx context.Context, at owner.Here, job int64, f func(ctx context.Context, p campaignShard) error) error {
 	if err := s.CatchUp(ctx, at); err != nil {
 		return err
 	}
@@ -201,7 +201,7 @@ func (s *Service) withLock(ctx context.Context, at owner.Here, job int64, f func
 
 // withUpdatedTargets calls f with a campaign's device records in one shard locked and up to date. Unlike withLock, it
 // first applies the devices' pending progress reports to those records.
-func (s *Service) withUpdatedTargets(ctx context.Context, at owner.Here, job int64, f func(ctx context.Context, p campaignShard) error) error {
+func (s *driver) withUpdatedTargets(ctx context.Context, at owner.Here, job int64, f func(ctx context.Context, p campaignShard) error) error {
 	return s.withLock(ctx, at, job, func(ctx context.Context, p campaignShard) error {
 		if err := p.applyReports(ctx); err != nil {
 			return err

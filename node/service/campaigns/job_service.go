@@ -1,11 +1,4 @@
-// Package jobs contains the code that plain bulk operations (node/service/campaigns) and campaigns (package
-// driver) share: the stored job record and its ID sequence, the selection of devices, the locks, and a
-// worker for each unfinished job. The package itself sends nothing to devices.
-//
-// A tenant's jobs are all stored in one shard, the tenant's home shard. A target is a job's record of
-// one device, and is stored in that device's shard. docs/formats/bulk-operations.md describes the
-// records.
-package jobs
+package campaigns
 
 import (
 	"context"
@@ -38,16 +31,16 @@ type Fleet interface {
 	UpdateOperation(ctx context.Context, id ids.Operation, c platform.OperationChange) (platform.Operation, error)
 }
 
-// Options configures a Store. It has the dependencies from campaigns.Options, and two callbacks whose
+// StoreOptions configures a Store. It has the dependencies from campaigns.Options, and two callbacks whose
 // behaviour depends on whether a job is a campaign.
-type Options struct {
+type StoreOptions struct {
 	Door   *owner.Door
 	State  endpoint.State
 	Fleet  func(tenant string) Fleet
 	Logger *slog.Logger
 	// Drive executes one job. It returns when the job has finished or this node has stopped leading the
 	// job's shard.
-	Drive func(ctx context.Context, w *Worker)
+	Drive func(ctx context.Context, w *JobWorker)
 	// Targets returns up to limit devices of a job that are in one of the given states and whose IDs
 	// are greater than after.
 	Targets func(ctx context.Context, tenant string, j *Job, after ids.Object, limit int, in []State) ([]ids.Object, error)
@@ -62,7 +55,7 @@ type Store struct {
 
 // shared holds the state that the Stores of all tenants on a node have in common.
 type shared struct {
-	o      Options
+	o      StoreOptions
 	Env    *endpoint.Env
 	State  endpoint.State // reads from any shard, whichever node leads it
 	Logger *slog.Logger
@@ -76,9 +69,9 @@ type shared struct {
 	jobLocks, targetLocks []lock
 }
 
-// New returns the Store of the management tenant; use In for other tenants. Jobs are executed only
+// NewStore returns the Store of the management tenant; use In for other tenants. Jobs are executed only
 // while Run is running.
-func New(o Options) *Store {
+func NewStore(o StoreOptions) *Store {
 	s := &Store{shared: &shared{o: o, Env: o.Door.Env, State: o.State, Logger: o.Logger}}
 	for range s.Env.Shards {
 		s.jobLocks = append(s.jobLocks, make(lock, 1))
@@ -108,8 +101,8 @@ type Address struct {
 	Job int64     `json:"job,omitempty"`
 }
 
-// To returns the Address of a job in a shard. Depending on the call, job 0 means no job or all jobs.
-func To(shard ids.Shard, job int64) Address { return Address{shard, job} }
+// AddressTo returns the Address of a job in a shard. Depending on the call, job 0 means no job or all jobs.
+func AddressTo(shard ids.Shard, job int64) Address { return Address{shard, job} }
 
 // In returns the Address of this job in the given shard.
 func (j *Job) In(shard ids.Shard) Address { return Address{shard, j.ID} }
@@ -182,7 +175,7 @@ type DeviceArgs struct {
 // WithDevices returns an argument function for CallEach that gives each shard its own devices from
 // byShard.
 func WithDevices(job int64, byShard map[ids.Shard][]ids.Object) func(ids.Shard) DeviceArgs {
-	return func(shard ids.Shard) DeviceArgs { return DeviceArgs{To(shard, job), byShard[shard]} }
+	return func(shard ids.Shard) DeviceArgs { return DeviceArgs{AddressTo(shard, job), byShard[shard]} }
 }
 
 // GroupByShard groups the items by the shard of the device that each item refers to. Within a shard,

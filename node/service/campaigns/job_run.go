@@ -1,4 +1,4 @@
-package jobs
+package campaigns
 
 import (
 	"context"
@@ -75,9 +75,9 @@ func (s *Store) scanJobs(ctx context.Context, at owner.Here) (next time.Time, er
 	return time.Now().Add(scanInterval), err
 }
 
-// Worker identifies one bulk operation or campaign that this node executes while it leads the shard that
+// JobWorker identifies one bulk operation or campaign that this node executes while it leads the shard that
 // stores the job.
-type Worker struct {
+type JobWorker struct {
 	Store   *Store
 	At      owner.Here
 	ID      int64
@@ -85,7 +85,7 @@ type Worker struct {
 }
 
 func (s *Store) startWorker(ctx context.Context, at owner.Here, id int64) {
-	w := &Worker{s, at, id, make(chan struct{}, 1)}
+	w := &JobWorker{s, at, id, make(chan struct{}, 1)}
 	key := string(s.key(id))
 	if _, runs := s.workers.LoadOrStore(key, w.Changed); runs {
 		return
@@ -109,7 +109,7 @@ const (
 // Between calls, it sleeps for the duration that step returned, or until the channel woken receives a signal.
 // A failed step is retried with exponential backoff. Repeat returns when the job has finished, this node
 // stops leading the job's shard, or ctx is done.
-func (w *Worker) Repeat(ctx context.Context, woken <-chan struct{}, step func(context.Context, *Job) (wait time.Duration, err error)) {
+func (w *JobWorker) Repeat(ctx context.Context, woken <-chan struct{}, step func(context.Context, *Job) (wait time.Duration, err error)) {
 	for s, retry := w.Store, firstRetry; ; {
 		j, err := s.ReadJob(s.Env.State, w.ID)
 		if _, led := s.o.Door.Led(w.At.Shard()); !led || errors.Is(err, api.ErrNotFound) || err == nil && j.Step() == Finished {
@@ -148,11 +148,11 @@ func (s *Store) Wake(id int64) {
 // partway.
 func (s *Store) drop(ctx context.Context, id int64) error {
 	others := slices.DeleteFunc(s.AllShards(), func(shard ids.Shard) bool { return shard == s.Home() })
-	err := InParallel(others, CallsAtOnce, func(_ int, shard ids.Shard) error { return dropRecords.Do(ctx, s, To(shard, id)) })
+	err := InParallel(others, CallsAtOnce, func(_ int, shard ids.Shard) error { return dropRecords.Do(ctx, s, AddressTo(shard, id)) })
 	if err != nil {
 		return err
 	}
-	return dropRecords.Do(ctx, s, To(s.Home(), id))
+	return dropRecords.Do(ctx, s, AddressTo(s.Home(), id))
 }
 
 // CampaignKinds lists the kinds of records that a campaign stores in the shards of its devices.

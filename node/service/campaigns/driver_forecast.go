@@ -1,4 +1,4 @@
-package driver
+package campaigns
 
 import (
 	"context"
@@ -10,11 +10,10 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/node/core/listing"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/campaigns/jobs"
 	"dormouse/node/service/campaigns/rollout"
 )
 
-var sampleWaves = owner.New("sampleCampaignWaves", owner.Again, (*Service).sampleWaves)
+var sampleWaves = owner.New("sampleCampaignWaves", owner.Again, (*driver).sampleWaves)
 
 const (
 	// forecastSample is the approximate number of devices per wave that a forecast examines.
@@ -35,7 +34,7 @@ type forecastCache struct {
 
 // forecast returns the cached or newly computed forecast of a campaign in progress. It returns nil if
 // the campaign has no forecast, or if the forecast is not ready within awaitForecastFor.
-func (c Campaigns) forecast(ctx context.Context, j *jobs.Job) *rollout.Forecast {
+func (c Campaigns) forecast(ctx context.Context, j *Job) *rollout.Forecast {
 	course := j.Campaign
 	cache := &c.s.forecasts
 	if !course.Selected || course.IsOver() {
@@ -63,16 +62,16 @@ func (c Campaigns) forecast(ctx context.Context, j *jobs.Job) *rollout.Forecast 
 }
 
 type waveSampleArgs struct {
-	jobs.Address
+	Address
 	Waves int `json:"waves"` // the number of waves, including the canary
 	Limit int `json:"limit"` // the maximum number of devices per wave
 }
 
 // makeForecast samples the unfinished devices of each wave from all shards and computes the campaign's
 // forecast from them.
-func (c Campaigns) makeForecast(ctx context.Context, j *jobs.Job) (*rollout.Forecast, error) {
+func (c Campaigns) makeForecast(ctx context.Context, j *Job) (*rollout.Forecast, error) {
 	samples := make([][]rollout.Facts, 1+len(j.Campaign.Plan.Waves))
-	ofShards, err := jobs.CallEach(ctx, c.s, sampleWaves, j.Shards, func(shard ids.Shard) waveSampleArgs {
+	ofShards, err := CallEach(ctx, c.s, sampleWaves, j.Shards, func(shard ids.Shard) waveSampleArgs {
 		return waveSampleArgs{j.In(shard), len(samples), 1 + forecastSample/len(j.Shards)}
 	})
 	if err != nil {
@@ -88,7 +87,7 @@ func (c Campaigns) makeForecast(ctx context.Context, j *jobs.Job) (*rollout.Fore
 
 // sampleWaves samples a campaign's devices in one shard for a forecast. For each wave, it returns the
 // properties of up to a.Limit devices that may still be told to install.
-func (s *Service) sampleWaves(ctx context.Context, at owner.Here, a *waveSampleArgs) (samples [][]rollout.Facts, err error) {
+func (s *driver) sampleWaves(ctx context.Context, at owner.Here, a *waveSampleArgs) (samples [][]rollout.Facts, err error) {
 	p := campaignShard{s, at, a.Job}
 	if err := s.CatchUp(ctx, at); err != nil {
 		return nil, err

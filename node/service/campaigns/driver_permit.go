@@ -1,4 +1,4 @@
-package driver
+package campaigns
 
 import (
 	"context"
@@ -15,7 +15,6 @@ import (
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/campaigns/jobs"
 	"dormouse/node/service/campaigns/rollout"
 )
 
@@ -23,7 +22,7 @@ import (
 // requirements, exclusions and maintenance window, and forwards a whole batch of requests to the leader
 // of the home shard. Requests may be dropped on the way, because the state machine retries.
 
-var givePermits = owner.New("giveCampaignPermits", owner.Once, (*Service).givePermits)
+var givePermits = owner.New("giveCampaignPermits", owner.Once, (*driver).givePermits)
 
 const (
 	maxWaitingAsks   = 16 << 10 // the maximum number of queued permit requests on a node
@@ -66,7 +65,7 @@ func (c Campaigns) Paused(tenant string, id int64) (paused, known bool) {
 // ForwardAsks processes the queued requests of devices for their campaign's permission to update, in batches,
 // until ctx is done. A single goroutine forms the batches, so they grow when requests arrive faster or the
 // node that runs the campaign responds slowly.
-func (s *Service) ForwardAsks(ctx context.Context) {
+func (s *driver) ForwardAsks(ctx context.Context) {
 	var answering errgroup.Group
 	answering.SetLimit(askBatchesAtOnce)
 	defer answering.Wait()
@@ -92,7 +91,7 @@ func (s *Service) ForwardAsks(ctx context.Context) {
 			}
 		}
 		answering.Go(func() error {
-			err := jobs.InParallel(slices.Collect(maps.Keys(byJob)), jobs.CallsAtOnce, func(_ int, name jobName) error {
+			err := InParallel(slices.Collect(maps.Keys(byJob)), CallsAtOnce, func(_ int, name jobName) error {
 				ctx, cancel := context.WithTimeout(ctx, permitResponseTimeout)
 				defer cancel()
 				return s.In(name.tenant).answerAsks(ctx, name.id, byJob[name])
@@ -109,7 +108,7 @@ func (s *Service) ForwardAsks(ctx context.Context) {
 // device is taken out of the campaign if the campaign is over, or if the device is excluded or no longer
 // meets the requirements. The other requests are forwarded to the leader of the shard that stores the
 // campaign.
-func (s *Service) answerAsks(ctx context.Context, id int64, asks []endpoint.PermitAsk) error {
+func (s *driver) answerAsks(ctx context.Context, id int64, asks []endpoint.PermitAsk) error {
 	j, err := s.ReadJob(s.State, id)
 	if gone := errors.Is(err, api.ErrNotFound); gone || err == nil && (j.Campaign == nil || j.Campaign.IsOver()) {
 		d := stopDismissal
@@ -128,7 +127,7 @@ func (s *Service) answerAsks(ctx context.Context, id int64, asks []endpoint.Perm
 	}
 	plan := &j.Campaign.Plan
 	now := time.Now()
-	a := permitArgs{Address: jobs.To(s.Home(), id)}
+	a := permitArgs{Address: AddressTo(s.Home(), id)}
 	forwarded := asks[:0]
 	for _, ask := range asks {
 		f := facts[ask.Device]
@@ -159,7 +158,7 @@ func (s *Service) answerAsks(ctx context.Context, id int64, asks []endpoint.Perm
 
 // factsOfAsks returns the properties (rollout.Facts) of the devices that are asking the campaign for
 // permission to download or install. A device is omitted if this node no longer leads its shard.
-func (s *Service) factsOfAsks(ctx context.Context, j *jobs.Job, asks []endpoint.PermitAsk) (map[ids.Object]*rollout.Facts, error) {
+func (s *driver) factsOfAsks(ctx context.Context, j *Job, asks []endpoint.PermitAsk) (map[ids.Object]*rollout.Facts, error) {
 	devices := make([]ids.Object, len(asks))
 	for i, ask := range asks {
 		devices[i] = ask.Device
@@ -177,14 +176,14 @@ func (s *Service) factsOfAsks(ctx context.Context, j *jobs.Job, asks []endpoint.
 	return facts, nil
 }
 
-func (s *Service) answer(ask endpoint.PermitAsk, p campaign.Permit) {
+func (s *driver) answer(ask endpoint.PermitAsk, p campaign.Permit) {
 	if at, led := s.door.Led(s.Env.Shards.Of(ask.Endpoint)); led {
 		_ = at.Post(ask.Endpoint, &endpoint.PermitAnswered{PermitAsk: ask, Permit: p}) // if this fails, the endpoint repeats its request
 	}
 }
 
 type permitArgs struct {
-	jobs.Address
+	Address
 	Requests []rollout.Request `json:"requests"`
 }
 
@@ -194,7 +193,7 @@ var errNoJudge = api.Refuse(api.ErrBusy, "This node is still taking over the cam
 // at the leader of the shard that stores the campaign. It confirms its leadership and reads the campaign only
 // after the requests have arrived. It therefore sees any pause that was committed before a request was made,
 // and rejects that request.
-func (s *Service) givePermits(ctx context.Context, at owner.Here, a *permitArgs) ([]campaign.Permit, error) {
+func (s *driver) givePermits(ctx context.Context, at owner.Here, a *permitArgs) ([]campaign.Permit, error) {
 	w := s.judgeOf(a.Job)
 	if w == nil {
 		s.Led(at.Shard())
@@ -239,7 +238,7 @@ const permitCountAge = 5 * time.Second
 
 // judgeOf returns the [judge] that periodically counts and evaluates the devices of campaign id, or nil if
 // this node is not running that campaign.
-func (s *Service) judgeOf(id int64) *judge {
+func (s *driver) judgeOf(id int64) *judge {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.judges[jobName{s.Tenant, id}]

@@ -1,17 +1,4 @@
-// Package driver stores and runs campaigns, which roll out a change to many devices in waves. A campaign is a
-// job (package jobs) with a plan (package campaign). It is stored in one shard, the tenant's home shard,
-// whose leader runs it. Each device's progress is stored in that device's own shard.
-//
-// Three components run a campaign:
-//
-//   - [chores] selects the devices, enrolls them, and applies actions such as a stop to all of them.
-//   - [judge] adds up the device counts of all shards, and decides whether to pause, open the next wave or
-//     finish.
-//   - rollout.Ledger permits devices to download and install, within the campaign's limits.
-//
-// Each device's state machine writes progress reports, which its shard merges into the campaign's device
-// records, their index and their counts. docs/formats/campaigns.md describes the stored records.
-package driver
+package campaigns
 
 import (
 	"context"
@@ -27,7 +14,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/campaigns/jobs"
 	"dormouse/node/service/campaigns/rollout"
 )
 
@@ -61,9 +47,9 @@ type Profiles interface {
 	Revise(ctx context.Context, by *access.Principal, tenant string, p rollout.Profile) (revision int64, err error)
 }
 
-// Service runs the campaigns of one tenant, and implements the campaign methods that other nodes call.
-type Service struct {
-	*jobs.Store
+// driver runs the campaigns of one tenant, and implements the campaign methods that other nodes call.
+type driver struct {
+	*Store
 	*node
 }
 
@@ -86,22 +72,22 @@ type jobName struct {
 	id     int64
 }
 
-// New returns the campaign service for the store's tenant. Use In to get the service for another
+// newDriver returns the campaign service for the store's tenant. Use In to get the service for another
 // tenant.
-func New(store *jobs.Store, o CampaignOptions) *Service {
+func newDriver(store *Store, o CampaignOptions) *driver {
 	door, _ := store.Door()
-	return &Service{store, &node{o: o, door: door, judges: map[jobName]*judge{}, asks: make(chan endpoint.PermitAsk, maxWaitingAsks)}}
+	return &driver{store, &node{o: o, door: door, judges: map[jobName]*judge{}, asks: make(chan endpoint.PermitAsk, maxWaitingAsks)}}
 }
 
 // In implements owner.Service.
-func (s *Service) In(tenant string) *Service { return &Service{s.Store.In(tenant), s.node} }
+func (s *driver) In(tenant string) *driver { return &driver{s.Store.In(tenant), s.node} }
 
 // Campaigns implements rollout.Service for one tenant.
-type Campaigns struct{ s *Service }
+type Campaigns struct{ s *driver }
 
 var _ rollout.Service = Campaigns{}
 
 // Campaigns returns the client-facing interface to the campaigns of the service's tenant.
-func (s *Service) Campaigns() Campaigns { return Campaigns{s} }
+func (s *driver) Campaigns() Campaigns { return Campaigns{s} }
 
-func (s *Service) campaignFleet() CampaignFleet { return s.o.Fleet(s.Tenant) }
+func (s *driver) campaignFleet() CampaignFleet { return s.o.Fleet(s.Tenant) }

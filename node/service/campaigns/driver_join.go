@@ -1,4 +1,4 @@
-package driver
+package campaigns
 
 import (
 	"cmp"
@@ -14,11 +14,10 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/campaigns/jobs"
 	"dormouse/node/service/campaigns/rollout"
 )
 
-var joinParticipants = owner.New("joinCampaignTargets", owner.Again, (*Service).joinParticipants)
+var joinParticipants = owner.New("joinCampaignTargets", owner.Again, (*driver).joinParticipants)
 
 // These constants limit how many devices' state machines a campaign calls concurrently: endpointsAtOnce
 // devices per shard, in shardsAtOnce shards. The calls share a queue with incoming datagrams, and would
@@ -31,7 +30,7 @@ const (
 // joinArgs is a cursor that records which devices of a shard have joined a campaign: all devices in the
 // waves before Wave, and the devices of Wave with IDs up to After.
 type joinArgs struct {
-	jobs.Address
+	Address
 	Wave  int        `json:"wave,omitempty"`
 	After ids.Object `json:"after,omitempty"`
 }
@@ -41,7 +40,7 @@ type joinArgs struct {
 //
 // It leaves the devices' progress reports to be processed by the campaign's next count, so the cost of a call
 // does not depend on how many devices have joined.
-func (s *Service) joinParticipants(ctx context.Context, at owner.Here, a *joinArgs) (next joinArgs, err error) {
+func (s *driver) joinParticipants(ctx context.Context, at owner.Here, a *joinArgs) (next joinArgs, err error) {
 	next = *a
 	j, err := s.ReadJob(s.State, a.Job)
 	if err != nil || j.Campaign.State != rollout.Running {
@@ -68,7 +67,7 @@ func (s *Service) joinParticipants(ctx context.Context, at owner.Here, a *joinAr
 // join enrolls the devices in the campaign by passing the campaign's operation and settings to each device's
 // state machine. If a device rejects them, join stores that outcome in the device's campaign record. The
 // caller must hold the lock on these records (see withLock).
-func (p campaignShard) join(ctx context.Context, j *jobs.Job, devices []ids.Object) (err error) {
+func (p campaignShard) join(ctx context.Context, j *Job, devices []ids.Object) (err error) {
 	var n platform.NewOperation // stays empty for a profile, for which the endpoint builds the command
 	if j.Campaign.Plan.Profile == nil {
 		n, err = j.Operation()
@@ -83,7 +82,7 @@ func (p campaignShard) join(ctx context.Context, j *jobs.Job, devices []ids.Obje
 	var mu sync.Mutex // guards refused and verdicts
 	var refused []ids.Object
 	verdicts := map[ids.Object]campaign.Progress{}
-	err = jobs.InParallel(devices, endpointsAtOnce, func(_ int, device ids.Object) error {
+	err = InParallel(devices, endpointsAtOnce, func(_ int, device ids.Object) error {
 		terms, err := p.termsFor(j.Campaign, terms, device)
 		if err != nil {
 			return err
@@ -125,7 +124,7 @@ func (p campaignShard) termsFor(c *rollout.Course, terms campaign.Terms, device 
 // device's final state: removed, skipped or failed. Temporary errors and quota errors are returned as errors,
 // so that the device stays in the planned state.
 func progressOfJoinError(kind campaign.Kind, err error) (campaign.Progress, error) {
-	sentence, refused := jobs.IsRefusal(err)
+	sentence, refused := IsRefusal(err)
 	switch {
 	case errors.Is(err, errJoined):
 		return campaign.Progress{}, nil
@@ -136,7 +135,7 @@ func progressOfJoinError(kind campaign.Kind, err error) (campaign.Progress, erro
 	case errors.Is(err, api.ErrNotFound):
 		return campaign.Progress{State: campaign.Removed, Cause: campaign.Deleted}, nil
 	case errors.Is(err, api.ErrUnprocessable) && kind == campaign.Firmware: // the package is not for this type of device
-		return campaign.Progress{State: campaign.Skipped, Cause: campaign.Unfit, Reason: jobs.Shorten(sentence)}, nil
+		return campaign.Progress{State: campaign.Skipped, Cause: campaign.Unfit, Reason: Shorten(sentence)}, nil
 	}
-	return campaign.Progress{State: campaign.Failed, Cause: campaign.Refused, Reason: jobs.Shorten(sentence)}, nil
+	return campaign.Progress{State: campaign.Failed, Cause: campaign.Refused, Reason: Shorten(sentence)}, nil
 }

@@ -1,4 +1,4 @@
-package driver
+package campaigns
 
 import (
 	"cmp"
@@ -11,14 +11,13 @@ import (
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/campaigns/jobs"
 	"dormouse/node/service/campaigns/rollout"
 )
 
-// worker executes one campaign while this node leads the shard that stores the campaign.
-type worker struct {
-	*Service
-	*jobs.Worker
+// driverWorker executes one campaign while this node leads the shard that stores the campaign.
+type driverWorker struct {
+	*driver
+	*JobWorker
 }
 
 // Drive runs a campaign until it has finished or this node stops leading the shard that stores it. For a
@@ -26,19 +25,19 @@ type worker struct {
 //
 // Tasks that visit many devices (see [chores]) can take minutes. They therefore run concurrently with the
 // periodic counting and evaluation of the devices' results (see [judge]).
-func (s *Service) Drive(ctx context.Context, shared *jobs.Worker, j *jobs.Job) time.Duration {
+func (s *driver) Drive(ctx context.Context, shared *JobWorker, j *Job) time.Duration {
 	if j.Campaign.State == rollout.Draft {
 		return time.Hour
 	}
-	w := &worker{s, shared}
+	w := &driverWorker{s, shared}
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	defer running.Wait()
 	defer cancel()
 
 	name := jobName{w.Tenant, w.ID}
-	c := &chores{worker: w, due: make(chan struct{}, 1)}
-	jd := &judge{worker: w, chores: c.due, done: ctx.Done(), ledger: rollout.NewLedger(time.Now(), j.Campaign), judged: make(chan struct{})}
+	c := &chores{driverWorker: w, due: make(chan struct{}, 1)}
+	jd := &judge{driverWorker: w, chores: c.due, done: ctx.Done(), ledger: rollout.NewLedger(time.Now(), j.Campaign), judged: make(chan struct{})}
 	w.mu.Lock()
 	w.judges[name] = jd
 	w.mu.Unlock()
@@ -54,7 +53,7 @@ func (s *Service) Drive(ctx context.Context, shared *jobs.Worker, j *jobs.Job) t
 // enrolling them, and applying actions such as a stop to all of them. Its fields only avoid repeated work, so
 // a new leader can start without them.
 type chores struct {
-	*worker
+	*driverWorker
 	due chan struct{} // signals that the judge has finished a count; has a capacity of 1
 
 	lookedUp time.Time
@@ -71,7 +70,7 @@ const stopSweepInterval = time.Minute
 // step performs the campaign's next pending task by calling advance, and handles any error. If a quota or a
 // full disk blocks the campaign, step stores the reason in Course.Held so that operators can see it and fix
 // it.
-func (w *chores) step(ctx context.Context, j *jobs.Job) (rest time.Duration, err error) {
+func (w *chores) step(ctx context.Context, j *Job) (rest time.Duration, err error) {
 	rest, err = w.advance(ctx, j)
 	if errors.Is(err, errGroupGone) {
 		rest = time.Hour
@@ -92,7 +91,7 @@ func (w *chores) step(ctx context.Context, j *jobs.Job) (rest time.Duration, err
 
 // advance performs the campaign's next pending task, and returns how long to wait before the next call. A
 // task is selecting devices, enrolling them, or applying an action such as a stop to all of them.
-func (w *chores) advance(ctx context.Context, j *jobs.Job) (rest time.Duration, err error) {
+func (w *chores) advance(ctx context.Context, j *Job) (rest time.Duration, err error) {
 	c := j.Campaign
 	toLookUp := time.Until(w.lookedUp.Add(time.Duration(c.Plan.Targets.Every)))
 	looksAgain := c.Plan.Targets.Dynamic && c.Selected && !c.IsOver()
@@ -123,7 +122,7 @@ func (w *chores) advance(ctx context.Context, j *jobs.Job) (rest time.Duration, 
 	return time.Hour, nil
 }
 
-var errStopped = errors.New("bulkops: the job was stopped")
+var errDriverStopped = errors.New("bulkops: the job was stopped")
 
 // errGroupGone reports that a device group that the campaign depends on was deleted. The campaign's
 // background tasks then wait until its devices have been counted again.
@@ -132,8 +131,8 @@ var errGroupGone = errors.New("bulkops: a group that the campaign uses no longer
 // pauseIfGroupDeleted checks whether err, the error of a campaign's background task, was caused by the deletion of
 // one of the campaign's device groups. If so, it pauses the campaign and returns errGroupGone. Otherwise it
 // returns err, or the error of the check itself.
-func (w *chores) pauseIfGroupDeleted(ctx context.Context, j *jobs.Job, err error) error {
-	if _, refused := jobs.IsRefusal(err); !refused {
+func (w *chores) pauseIfGroupDeleted(ctx context.Context, j *Job, err error) error {
+	if _, refused := IsRefusal(err); !refused {
 		return err
 	}
 	gone, failure := w.pauseForGroups(ctx, j)
@@ -147,21 +146,21 @@ func (w *chores) pauseIfGroupDeleted(ctx context.Context, j *jobs.Job, err error
 // devices.
 func (w *chores) commit(ctx context.Context, change func(*rollout.Course)) error {
 	defer timing.Wake(w.Changed)
-	_, err := w.ChangeJob(ctx, w.At, w.ID, func(_ time.Time, j *jobs.Job) { change(j.Campaign) })
+	_, err := w.ChangeJob(ctx, w.At, w.ID, func(_ time.Time, j *Job) { change(j.Campaign) })
 	return err
 }
 
 // lookUp runs the search that selects the campaign's devices, and handles a rejection of that search. If the
 // initial search is rejected, the campaign is stopped with the outcome Broken. If a repeated search (for
 // dynamic targets) is rejected, the error is only logged, and the campaign keeps its devices.
-func (w *chores) lookUp(ctx context.Context, j *jobs.Job) error {
+func (w *chores) lookUp(ctx context.Context, j *Job) error {
 	err := w.pauseIfGroupDeleted(ctx, j, w.selectDevices(ctx, j))
 	if errors.Is(err, errGroupGone) {
 		return err
 	}
 	defer timing.Wake(w.Changed)
-	switch sentence, refused := jobs.IsRefusal(err); {
-	case errors.Is(err, errStopped):
+	switch sentence, refused := IsRefusal(err); {
+	case errors.Is(err, errDriverStopped):
 		return nil
 	case refused && !j.Campaign.Selected:
 		return w.commit(ctx, func(c *rollout.Course) {
@@ -183,17 +182,17 @@ func (w *chores) lookUp(ctx context.Context, j *jobs.Job) error {
 // join enrolls the next batch of devices from each shard in the campaign. If more devices remain, it then
 // sleeps for as long as the batch took (at most a second), so that enrolling a large wave leaves capacity for
 // messages from devices.
-func (w *chores) join(ctx context.Context, j *jobs.Job) error {
+func (w *chores) join(ctx context.Context, j *Job) error {
 	if w.waves != len(j.Campaign.Opened) { // restart, because a lookup may have added devices anywhere
 		w.waves = len(j.Campaign.Opened)
 		w.joining = nil
 		for _, shard := range j.Shards {
-			w.joining = append(w.joining, joinArgs{Address: jobs.To(shard, w.ID)})
+			w.joining = append(w.joining, joinArgs{Address: AddressTo(shard, w.ID)})
 		}
 	}
 	began := time.Now()
-	err := jobs.InParallel(w.joining, shardsAtOnce, func(i int, a joinArgs) error {
-		next, err := joinParticipants.Call(ctx, w.Service, a)
+	err := InParallel(w.joining, shardsAtOnce, func(i int, a joinArgs) error {
+		next, err := joinParticipants.Call(ctx, w.driver, a)
 		if err == nil {
 			w.joining[i] = next
 		}

@@ -1,4 +1,4 @@
-package driver
+package campaigns
 
 import (
 	"context"
@@ -11,7 +11,6 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
-	"dormouse/node/service/campaigns/jobs"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/service/groups/groupnames"
 )
@@ -22,7 +21,7 @@ import (
 // groupsFor loads the device groups that are needed to evaluate the campaign's filters and the additional
 // filters in the argument more. If any filter names a group, the result contains all of the tenant's groups.
 // It also contains the group that the campaign targets (targets.groupId), if that group still exists.
-func (s *Service) groupsFor(ctx context.Context, c *rollout.Course, more ...string) (groupnames.Tree, error) {
+func (s *driver) groupsFor(ctx context.Context, c *rollout.Course, more ...string) (groupnames.Tree, error) {
 	all := groupnames.Tree{}
 	searches, err := c.Pins.Searches(append(c.Filters(), more...))
 	if err == nil && slices.ContainsFunc(searches, func(s search.Search) bool { return s.Needs().Has(search.Group) }) {
@@ -46,7 +45,7 @@ func (s *Service) groupsFor(ctx context.Context, c *rollout.Course, more ...stri
 
 // groupsOfChange loads the device groups that are needed to start or resume a campaign, or to exclude devices
 // from it (see groupsFor). It returns nil for other actions, because they resolve no group names.
-func (s *Service) groupsOfChange(ctx context.Context, a *courseChange) (groupnames.Tree, error) {
+func (s *driver) groupsOfChange(ctx context.Context, a *courseChange) (groupnames.Tree, error) {
 	if a.Action != startCampaign && a.Action != resumeCampaign && a.Action != excludeFilter {
 		return nil, nil
 	}
@@ -60,7 +59,7 @@ func (s *Service) groupsOfChange(ctx context.Context, a *courseChange) (groupnam
 // tryGroups resolves the group names in plan p as starting a campaign would, but stores nothing. It returns a
 // temporary draft campaign that holds the resulting group IDs. The draft starts out with the exclusions and
 // group IDs of the campaign in the argument from.
-func (s *Service) tryGroups(ctx context.Context, from *rollout.Course, p *rollout.Plan) (*rollout.Course, error) {
+func (s *driver) tryGroups(ctx context.Context, from *rollout.Course, p *rollout.Plan) (*rollout.Course, error) {
 	draft := &rollout.Course{Plan: *p, State: rollout.Draft, Exclusions: from.Exclusions, Pins: from.Pins, GroupNames: from.GroupNames}
 	all, err := s.groupsFor(ctx, draft)
 	if err == nil {
@@ -71,7 +70,7 @@ func (s *Service) tryGroups(ctx context.Context, from *rollout.Course, p *rollou
 
 // pauseForGroups refreshes the IDs of the device groups that a campaign in progress depends on. If one of the
 // groups was deleted, it pauses the campaign and returns true.
-func (w *worker) pauseForGroups(ctx context.Context, j *jobs.Job) (gone bool, err error) {
+func (w *driverWorker) pauseForGroups(ctx context.Context, j *Job) (gone bool, err error) {
 	c := *j.Campaign
 	if c.State == rollout.Draft || c.IsOver() {
 		return false, nil
@@ -89,7 +88,7 @@ func (w *worker) pauseForGroups(ctx context.Context, j *jobs.Job) (gone bool, er
 	}
 	refusal := err
 	defer timing.Wake(w.Changed)
-	_, err = w.ChangeJob(ctx, w.At, w.ID, func(now time.Time, stored *jobs.Job) {
+	_, err = w.ChangeJob(ctx, w.At, w.ID, func(now time.Time, stored *Job) {
 		switch course := stored.Campaign; {
 		case !samePins(course, j.Campaign): // an operator has changed the pins in the meantime
 		case gone:

@@ -1,4 +1,4 @@
-package driver
+package campaigns
 
 import (
 	"context"
@@ -16,17 +16,16 @@ import (
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/campaigns/jobs"
 	"dormouse/node/service/campaigns/rollout"
 )
 
-var countParticipants = owner.New("countCampaignTargets", owner.Again, (*Service).countParticipants)
+var countParticipants = owner.New("countCampaignTargets", owner.Again, (*driver).countParticipants)
 
 // judge periodically counts a campaign's devices by state, and commits the resulting decisions, such as
 // pausing or opening a wave. Only after that commit does it pass the counts to the rollout.Ledger, which
 // uses them to permit further devices to update.
 type judge struct {
-	*worker
+	*driverWorker
 	chores chan<- struct{}
 	done   <-chan struct{} // closed when this node stops running the campaign
 
@@ -49,7 +48,7 @@ const (
 // advance counts the campaign's devices and evaluates the result once. It passes the counts to the
 // rollout.Ledger, raises or clears the alarm for a paused campaign, and returns how long to wait before the
 // next count.
-func (w *judge) advance(ctx context.Context, j *jobs.Job) (wait time.Duration, err error) {
+func (w *judge) advance(ctx context.Context, j *Job) (wait time.Duration, err error) {
 	if rest := time.Until(w.rested); rest > 0 {
 		timing.Sleep(ctx, rest)
 		return 0, nil
@@ -132,7 +131,7 @@ func (w *judge) awaitCount(ctx context.Context, since time.Time) {
 
 // Recount counts the devices of an ended campaign again, commits any changes and returns the updated
 // job.
-func (s *Service) Recount(ctx context.Context, at owner.Here, j *jobs.Job) (*jobs.Job, error) {
+func (s *driver) Recount(ctx context.Context, at owner.Here, j *Job) (*Job, error) {
 	j, _, err := s.Campaigns().countAndJudge(ctx, at, j, nil)
 	return j, err
 }
@@ -140,7 +139,7 @@ func (s *Service) Recount(ctx context.Context, at owner.Here, j *jobs.Job) (*job
 // countAndJudge counts the campaign's devices in all shards, evaluates the campaign and commits any changes.
 // It returns the committed campaign record, and the subset of grants (permissions to download or install)
 // that devices have used.
-func (c Campaigns) countAndJudge(ctx context.Context, at owner.Here, j *jobs.Job, grants []rollout.Grant) (*jobs.Job, []rollout.Grant, error) {
+func (c Campaigns) countAndJudge(ctx context.Context, at owner.Here, j *Job, grants []rollout.Grant) (*Job, []rollout.Grant, error) {
 	sum, err := c.count(ctx, j, grants)
 	if err != nil {
 		return nil, nil, err
@@ -171,15 +170,15 @@ func (c Campaigns) countAndJudge(ctx context.Context, at owner.Here, j *jobs.Job
 	if reflect.DeepEqual(&tried, j.Campaign) {
 		return j, sum.Used, nil
 	}
-	judged, err := c.s.ChangeJob(ctx, at, j.ID, func(now time.Time, j *jobs.Job) { decide(now, j.Campaign) })
+	judged, err := c.s.ChangeJob(ctx, at, j.ID, func(now time.Time, j *Job) { decide(now, j.Campaign) })
 	return judged, sum.Used, err
 }
 
 // count adds up the campaign's device counts from all shards. It also finds out which of the grants
 // (permissions to download or install) the devices have used.
-func (c Campaigns) count(ctx context.Context, j *jobs.Job, grants []rollout.Grant) (sum census, err error) {
-	byShard := jobs.GroupByShard(c.s.Env.Shards, grants, func(g rollout.Grant) ids.Object { return g.Device })
-	parts, err := jobs.CallEach(ctx, c.s, countParticipants, j.Shards, func(shard ids.Shard) censusArgs { return censusArgs{j.In(shard), byShard[shard]} })
+func (c Campaigns) count(ctx context.Context, j *Job, grants []rollout.Grant) (sum census, err error) {
+	byShard := GroupByShard(c.s.Env.Shards, grants, func(g rollout.Grant) ids.Object { return g.Device })
+	parts, err := CallEach(ctx, c.s, countParticipants, j.Shards, func(shard ids.Shard) censusArgs { return censusArgs{j.In(shard), byShard[shard]} })
 	for i := range parts {
 		sum.Tally.Merge(&parts[i].Tally)
 		sum.Used = append(sum.Used, parts[i].Used...)
@@ -188,7 +187,7 @@ func (c Campaigns) count(ctx context.Context, j *jobs.Job, grants []rollout.Gran
 }
 
 type censusArgs struct {
-	jobs.Address
+	Address
 	Grants []rollout.Grant `json:"grants,omitempty"`
 }
 
@@ -200,7 +199,7 @@ type census struct {
 
 // countParticipants counts a campaign's devices in one shard, after applying their pending progress reports.
 // The result also lists the grants (permissions to download or install) that these devices have used.
-func (s *Service) countParticipants(ctx context.Context, at owner.Here, a *censusArgs) (c census, err error) {
+func (s *driver) countParticipants(ctx context.Context, at owner.Here, a *censusArgs) (c census, err error) {
 	err = s.withUpdatedTargets(ctx, at, a.Job, func(ctx context.Context, p campaignShard) (err error) {
 		for _, g := range a.Grants {
 			t, err := p.readParticipant(g.Device)
@@ -220,7 +219,7 @@ func (s *Service) countParticipants(ctx context.Context, at owner.Here, a *censu
 // updatePauseAlarm keeps the alarm for a paused campaign up to date. It raises the alarm once for each pause, and
 // clears the alarm when the pause ends. If an operator clears the alarm earlier, it is not raised again for
 // that pause.
-func (w *judge) updatePauseAlarm(ctx context.Context, j *jobs.Job) error {
+func (w *judge) updatePauseAlarm(ctx context.Context, j *Job) error {
 	var paused time.Time
 	if p := j.Campaign.Pause; p != nil {
 		paused = p.Time
@@ -250,7 +249,7 @@ func (w *judge) updatePauseAlarm(ctx context.Context, j *jobs.Job) error {
 		_, err = alarms.CreateAlarm(ctx, a)
 	}
 	if err == nil {
-		_, err = w.ChangeJob(ctx, w.At, w.ID, func(_ time.Time, j *jobs.Job) { j.Alarmed = paused })
+		_, err = w.ChangeJob(ctx, w.At, w.ID, func(_ time.Time, j *Job) { j.Alarmed = paused })
 	}
 	return err
 }

@@ -1,4 +1,4 @@
-package jobs
+package campaigns
 
 import (
 	"context"
@@ -29,7 +29,7 @@ func (s *Store) ReadJob(from endpoint.State, id int64) (*Job, error) {
 		return nil, err
 	}
 	if found {
-		j, err := Parse(record)
+		j, err := ParseJob(record)
 		if err != nil {
 			return nil, err
 		}
@@ -49,20 +49,20 @@ func (s *Store) ReadJobs(from endpoint.State) ([]*Job, error) {
 // ReadJobsWhere returns the tenant's jobs whose raw records satisfy wanted, oldest first. The other
 // records are not parsed.
 func (s *Store) ReadJobsWhere(from endpoint.State, wanted func(record []byte) bool) (list []*Job, err error) {
-	err = Each(from, s.Home(), wire.BulkPrefix(wire.BulkJob, s.Tenant), wanted, func(_ string, j *Job) {
+	err = EachJob(from, s.Home(), wire.BulkPrefix(wire.BulkJob, s.Tenant), wanted, func(_ string, j *Job) {
 		s.unseal(j)
 		list = append(list, j)
 	})
 	return list, err
 }
 
-// Each calls visit for every job in the shard whose key starts with prefix and whose raw record
+// EachJob calls visit for every job in the shard whose key starts with prefix and whose raw record
 // satisfies wanted. It stops at the first record that cannot be parsed.
-func Each(from endpoint.State, shard ids.Shard, prefix []byte, wanted func(record []byte) bool, visit func(tenant string, j *Job)) (err error) {
+func EachJob(from endpoint.State, shard ids.Shard, prefix []byte, wanted func(record []byte) bool, visit func(tenant string, j *Job)) (err error) {
 	scanned := from.Scan(shard, wire.ClassBulk, prefix, wire.PrefixEnd(prefix), false, func(key, record []byte) bool {
 		if tenant, _, ok := ParseKey(key); ok && wanted(record) {
 			var j *Job
-			j, err = Parse(record)
+			j, err = ParseJob(record)
 			if err == nil {
 				visit(tenant, j)
 			}
@@ -125,9 +125,9 @@ func (s *Store) Await(ctx context.Context, j *Job, busy func(*Job) bool) *Job {
 // maxUnfinished is the maximum number of scheduled or running jobs that a tenant can have.
 const maxUnfinished = 100
 
-// Create is the remote call that stores a new bulk operation or campaign. It runs at the leader of the shard
+// CreateJob is the remote call that stores a new bulk operation or campaign. It runs at the leader of the shard
 // that stores the tenant's jobs.
-var Create = owner.New("createBulkOperation", owner.Keyed, (*Store).create)
+var CreateJob = owner.New("createBulkOperation", owner.Keyed, (*Store).create)
 
 // RequestArgs holds the arguments of the calls that create a job or update a plain bulk operation.
 type RequestArgs struct {

@@ -1,4 +1,4 @@
-package driver
+package campaigns
 
 import (
 	"context"
@@ -8,13 +8,12 @@ import (
 	"dormouse/actors/campaign"
 	"dormouse/codec/ids"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/campaigns/jobs"
 	"dormouse/node/service/campaigns/rollout"
 )
 
 // This file finds out what the failed and silent devices of a campaign have in common.
 
-var sampleTraits = owner.New("sampleCampaignTraits", owner.Again, (*Service).sampleTraits)
+var sampleTraits = owner.New("sampleCampaignTraits", owner.Again, (*driver).sampleTraits)
 
 // traitSample holds properties, such as hardware and firmware version, of a sample of a campaign's devices,
 // grouped by the devices' results. It covers either one shard or all shards.
@@ -43,8 +42,8 @@ func needsSample(before, now *rollout.Tally) bool {
 }
 
 // sampleAllShards merges the samples of all shards of a campaign.
-func (c Campaigns) sampleAllShards(ctx context.Context, j *jobs.Job) (all traitSample, err error) {
-	parts, err := jobs.CallEach(ctx, c.s, sampleTraits, j.Shards, j.In)
+func (c Campaigns) sampleAllShards(ctx context.Context, j *Job) (all traitSample, err error) {
+	parts, err := CallEach(ctx, c.s, sampleTraits, j.Shards, j.In)
 	for _, p := range parts {
 		all.Bad = append(all.Bad, p.Bad...)
 		all.Succeeded = append(all.Succeeded, p.Succeeded...)
@@ -69,7 +68,7 @@ func (s *traitSample) failingHardware(t *rollout.Tally) *rollout.Shared {
 // sampleTraits returns properties, such as the hardware model, of a sample of the campaign's failed,
 // successful and untried devices in one shard. It reads the device records without locking or updating them,
 // because it runs right after a count has brought them up to date.
-func (s *Service) sampleTraits(ctx context.Context, at owner.Here, a *jobs.Address) (sample traitSample, err error) {
+func (s *driver) sampleTraits(ctx context.Context, at owner.Here, a *Address) (sample traitSample, err error) {
 	p := campaignShard{s, at, a.Job}
 	var devices []ids.Object
 	for _, bin := range slices.Concat(rollout.BadBins, rollout.SucceededBins, rollout.UntriedBins) {

@@ -1,4 +1,4 @@
-package jobs
+package campaigns
 
 import (
 	"bytes"
@@ -111,7 +111,7 @@ func (j *Job) Operation() (platform.NewOperation, error) {
 func (s *Store) Reseal(ctx context.Context, shard ids.Shard) (count int, err error) {
 	outdated := map[*Job]string{}
 	isSealed := func(record []byte) bool { return bytes.Contains(record, []byte(`"sealed"`)) }
-	err = Each(s.Env.State, shard, []byte{byte(wire.BulkJob)}, isSealed, func(tenant string, j *Job) {
+	err = EachJob(s.Env.State, shard, []byte{byte(wire.BulkJob)}, isSealed, func(tenant string, j *Job) {
 		if j.Sealed == nil || s.Env.Seal.Current(j.Sealed) {
 			return
 		}

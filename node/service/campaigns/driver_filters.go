@@ -1,4 +1,4 @@
-package driver
+package campaigns
 
 import (
 	"context"
@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"dormouse/internal/domain/search"
-	"dormouse/node/service/campaigns/jobs"
 	"dormouse/node/service/campaigns/rollout"
 )
 
@@ -28,7 +27,7 @@ func (c Campaigns) RewriteFilters(ctx context.Context, rewrite func(filter strin
 		if reflect.DeepEqual(plan, draft.Plan) {
 			continue
 		}
-		change := courseChange{Address: jobs.To(c.s.Home(), j.ID), Action: setPlan, By: j.Creator, Plan: &plan, Prototype: j.Prototype, Revision: draft.Revision}
+		change := courseChange{Address: AddressTo(c.s.Home(), j.ID), Action: setPlan, By: j.Creator, Plan: &plan, Prototype: j.Prototype, Revision: draft.Revision}
 		if _, err := changeCampaign.Call(ctx, c.s, change); err != nil {
 			return err
 		}

@@ -1,4 +1,4 @@
-package driver
+package campaigns
 
 import (
 	"encoding/json"
@@ -11,7 +11,6 @@ import (
 	"dormouse/actors/campaign"
 	"dormouse/codec/ids"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/campaigns/jobs"
 	"dormouse/node/service/campaigns/rollout"
 )
 
@@ -36,7 +35,7 @@ func TestCampaignRecordIsGolden(t *testing.T) {
 	}
 	plan.Stop.Early = false
 	at := time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC)
-	j := &jobs.Job{ID: 7, Created: at, Creator: "t/u", Prototype: []byte(`{"c8y_Firmware":{"version":"2"}}`), Shards: []ids.Shard{3}, Alarmed: at, Campaign: &rollout.Course{
+	j := &Job{ID: 7, Created: at, Creator: "t/u", Prototype: []byte(`{"c8y_Firmware":{"version":"2"}}`), Shards: []ids.Shard{3}, Alarmed: at, Campaign: &rollout.Course{
 		Plan: plan, State: rollout.Paused, Revision: 4, Started: at, Selected: true, Opened: []time.Time{at},
 		Pause: &rollout.Pause{Kind: rollout.ByPerson, By: "t/u", Time: at, Reason: "r"}, Held: "h",
 		Pins: rollout.Pins{"-group:V*": {"v*": {5, 6}}}, GroupNames: rollout.GroupNames{5: "V1", 6: "W"},
@@ -57,10 +56,10 @@ func TestCampaignRecordIsGolden(t *testing.T) {
 	if got, err := j.Record(); err != nil || string(got) != record {
 		t.Errorf("%s, %v", got, err)
 	}
-	if got, err := jobs.Parse([]byte(record)); err != nil || !reflect.DeepEqual(got, j) {
+	if got, err := ParseJob([]byte(record)); err != nil || !reflect.DeepEqual(got, j) {
 		t.Errorf("%+v, %v", got, err)
 	}
-	if _, err := jobs.Parse([]byte("\x01" + record[1:])); err == nil {
+	if _, err := ParseJob([]byte("\x01" + record[1:])); err == nil {
 		t.Error("a campaign is read with the version of a plain job")
 	}
 
@@ -72,14 +71,14 @@ func TestCampaignRecordIsGolden(t *testing.T) {
 	if got, err := j.Record(); err != nil || string(got) != early {
 		t.Errorf("with the early stop: %s, %v", got, err)
 	}
-	if got, err := jobs.Parse([]byte(early)); err != nil || !reflect.DeepEqual(got, j) {
+	if got, err := ParseJob([]byte(early)); err != nil || !reflect.DeepEqual(got, j) {
 		t.Errorf("with the early stop: %+v, %v", got, err)
 	}
 }
 
 // The JSON is that of docs/formats/calls.md.
 func TestCampaignCallsAreGolden(t *testing.T) {
-	to, grants, traits := jobs.To(3, 7), []rollout.Grant{{Device: 5, Number: 1<<60 + 1}}, rollout.Traits{Hardware: "B"}
+	to, grants, traits := AddressTo(3, 7), []rollout.Grant{{Device: 5, Number: 1<<60 + 1}}, rollout.Traits{Hardware: "B"}
 	ask := campaign.PermitRequest{Device: 5, Start: true, Slot: true, Install: true, Place: true, Bytes: 9, Listens: 2}
 	target := rollout.Target{Device: 5, Wave: 1, Traits: traits, SetAside: true, Excluded: true, Progress: campaign.Progress{
 		State: campaign.Failed, Flags: campaign.Told, Attempt: 1, Operation: 9, Permit: 2, Cell: "c", Cause: campaign.Alarm, Reason: "r",

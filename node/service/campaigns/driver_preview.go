@@ -1,4 +1,4 @@
-package driver
+package campaigns
 
 import (
 	"cmp"
@@ -20,11 +20,10 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/campaigns/jobs"
 	"dormouse/node/service/campaigns/rollout"
 )
 
-var examineDevices = owner.New("examineCampaignDevices", owner.Again, (*Service).examineDevices)
+var examineDevices = owner.New("examineCampaignDevices", owner.Again, (*driver).examineDevices)
 
 const (
 	// previewSample is the maximum number of devices that a preview examines.
@@ -150,9 +149,9 @@ func (c Campaigns) linkedDevices(ctx context.Context, group ids.Object) (all []i
 		case visited[m.ID], m.ID == c.s.Env.Key.Connector(c.s.Tenant):
 		case m.ID != group && m.Has("c8y_IsDevice"):
 			all = append(all, m.ID)
-		case jobs.IsSmartGroup(m):
+		case IsSmartGroup(m):
 			err = s.Members(ctx, m, visited)
-		case jobs.IsGroup(m):
+		case IsGroup(m):
 			devices, others, failure := c.s.campaignFleet().GroupMembers(ctx, m.ID)
 			visited[m.ID] = true
 			all = append(all, devices...)
@@ -174,11 +173,11 @@ func (c Campaigns) sampleFilter(ctx context.Context, text string) (sample []ids.
 	if err != nil {
 		return nil, 0, err
 	}
-	found, err := jobs.FindWithoutGaps(ctx, c.s.Fleet().Find, search, api.Page{Size: previewSample})
+	found, err := FindWithoutGaps(ctx, c.s.Fleet().Find, search, api.Page{Size: previewSample})
 	if err != nil {
 		return nil, 0, err
 	}
-	sample, err = jobs.IDsOf(found.Devices)
+	sample, err = IDsOf(found.Devices)
 	if found.Cursor == "" {
 		return sample, int64(len(sample)), err
 	}
@@ -186,7 +185,7 @@ func (c Campaigns) sampleFilter(ctx context.Context, text string) (sample []ids.
 }
 
 type examineArgs struct {
-	jobs.Address
+	Address
 	Devices  []ids.Object     `json:"devices"`
 	Requires string           `json:"requires,omitempty"`
 	Waves    []rollout.Wave   `json:"waves,omitempty"`
@@ -200,13 +199,13 @@ type examineArgs struct {
 // The leader of each shard evaluates its own devices.
 func (c Campaigns) examine(ctx context.Context, course *rollout.Course, devices []ids.Object) ([]rollout.Facts, error) {
 	p, byShard := &course.Plan, c.s.DevicesByShard(devices)
-	facts, err := jobs.CallEach(ctx, c.s, examineDevices, slices.Sorted(maps.Keys(byShard)), func(shard ids.Shard) examineArgs {
-		return examineArgs{jobs.To(shard, 0), byShard[shard], p.Requires, p.Waves, p.Profile, course.Exclusions, course.Pins}
+	facts, err := CallEach(ctx, c.s, examineDevices, slices.Sorted(maps.Keys(byShard)), func(shard ids.Shard) examineArgs {
+		return examineArgs{AddressTo(shard, 0), byShard[shard], p.Requires, p.Waves, p.Profile, course.Exclusions, course.Pins}
 	})
 	return slices.Concat(facts...), err
 }
 
-func (s *Service) examineDevices(ctx context.Context, at owner.Here, a *examineArgs) ([]rollout.Facts, error) {
+func (s *driver) examineDevices(ctx context.Context, at owner.Here, a *examineArgs) ([]rollout.Facts, error) {
 	p := rollout.Plan{Requires: a.Requires, Waves: a.Waves, Profile: a.Profile}
 	return s.factsForPlan(ctx, at, &rollout.Course{Plan: p, Exclusions: a.Exclusions, Pins: a.Pins}, a.Devices)
 }
@@ -215,7 +214,7 @@ func (s *Service) examineDevices(ctx context.Context, at owner.Here, a *examineA
 // each device matches. If the campaign applies a settings profile, it also records the first object instance
 // that the profile needs and the device lacks. That check is skipped for a report-only profile, which writes
 // nothing and therefore suits every device.
-func (s *Service) factsForPlan(ctx context.Context, at owner.Here, c *rollout.Course, devices []ids.Object) ([]rollout.Facts, error) {
+func (s *driver) factsForPlan(ctx context.Context, at owner.Here, c *rollout.Course, devices []ids.Object) ([]rollout.Facts, error) {
 	p := &c.Plan
 	searches, err := c.ActivePins().Searches(p.Filters(c.Exclusions))
 	if err != nil {
@@ -242,7 +241,7 @@ func (s *Service) factsForPlan(ctx context.Context, at owner.Here, c *rollout.Co
 
 // missingInstance returns the path of the first object instance that the profile revision needs but the
 // device has not registered. It returns "" if no instance is missing or the device has no registration.
-func (s *Service) missingInstance(at owner.Here, device ids.Object, r *desired.Revision) (string, error) {
+func (s *driver) missingInstance(at owner.Here, device ids.Object, r *desired.Revision) (string, error) {
 	record, found, err := s.Env.State.Get(at.Shard(), wire.ClassRegistration, wire.EndpointKey(device.Endpoint()), nil)
 	if err != nil || !found {
 		return "", err
@@ -263,7 +262,7 @@ func (s *Service) missingInstance(at owner.Here, device ids.Object, r *desired.R
 
 // warnOfRivals returns warnings for the preview of a new campaign of the given kind. Each warning names a
 // campaign in progress that could lose devices to the new campaign. Only the newest such campaigns are named.
-func (c Campaigns) warnOfRivals(kind campaign.Kind, all []*jobs.Job) (warnings []string) {
+func (c Campaigns) warnOfRivals(kind campaign.Kind, all []*Job) (warnings []string) {
 	for _, j := range slices.Backward(all) {
 		other := j.Campaign
 		underWay := other != nil && other.State != rollout.Draft && !other.IsOver()

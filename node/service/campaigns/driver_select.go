@@ -1,4 +1,4 @@
-package driver
+package campaigns
 
 import (
 	"cmp"
@@ -16,7 +16,6 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/campaigns/jobs"
 	"dormouse/node/service/campaigns/rollout"
 )
 
@@ -24,8 +23,8 @@ import (
 // if its targets are dynamic.
 
 var (
-	selectParticipants = owner.New("selectCampaignTargets", owner.Again, (*Service).selectParticipants)
-	setCanary          = owner.NewVoid("setCampaignCanary", owner.Again, (*Service).setCanary)
+	selectParticipants = owner.New("selectCampaignTargets", owner.Again, (*driver).selectParticipants)
+	setCanary          = owner.NewVoid("setCampaignCanary", owner.Again, (*driver).setCanary)
 )
 
 // lookUp returns the sorted, distinct IDs of all devices in a campaign's selection. It calls the callback
@@ -51,7 +50,7 @@ func collectInto(all *[]ids.Object, wanted func() error) func([]ids.Object) erro
 // filterByShard passes all devices that match a search filter to the selector's callback. It searches
 // one shard at a time, which is cheaper for a large fleet, because each page of a search scans all
 // devices of the shards that it covers.
-func (c Campaigns) filterByShard(ctx context.Context, s jobs.Selector, text string, pinned search.Groups) error {
+func (c Campaigns) filterByShard(ctx context.Context, s Selector, text string, pinned search.Groups) error {
 	parsed, err := searchByID(text)
 	if err != nil {
 		return err
@@ -79,11 +78,11 @@ func searchByID(filter string) (search.Search, error) {
 // selectDevices determines which devices belong to the campaign. The first call creates a record for each
 // device and chooses the canary devices. Later calls, for a campaign with dynamic targets, add newly matching
 // devices and remove those that no longer match.
-func (w *chores) selectDevices(ctx context.Context, j *jobs.Job) error {
+func (w *chores) selectDevices(ctx context.Context, j *Job) error {
 	wanted := func() error {
 		now, err := w.ReadJob(w.Env.State, w.ID)
 		if err == nil && now.Campaign.IsOver() {
-			err = errStopped
+			err = errDriverStopped
 		}
 		return err
 	}
@@ -94,21 +93,21 @@ func (w *chores) selectDevices(ctx context.Context, j *jobs.Job) error {
 	byShard := w.DevicesByShard(devices)
 	shards := slices.DeleteFunc(w.AllShards(), func(shard ids.Shard) bool { return byShard[shard] == nil && !slices.Contains(j.Shards, shard) })
 	if !slices.Equal(shards, j.Shards) { // record the shards before they get targets, so that no count or sweep misses one
-		if _, err := w.ChangeJob(ctx, w.At, w.ID, func(_ time.Time, j *jobs.Job) { j.Shards = shards }); err != nil {
+		if _, err := w.ChangeJob(ctx, w.At, w.ID, func(_ time.Time, j *Job) { j.Shards = shards }); err != nil {
 			return err
 		}
 	}
 	var mu sync.Mutex // guards picker and fit
 	var picker rollout.Picker
 	var fit int64
-	err = jobs.InParallel(shards, shardsAtOnce, func(_ int, shard ids.Shard) error {
+	err = InParallel(shards, shardsAtOnce, func(_ int, shard ids.Shard) error {
 		for after, rest := ids.Object(0), byShard[shard]; after != math.MaxUint64; {
-			a := selectArgs{jobs.To(shard, w.ID), after, math.MaxUint64, rest[:min(len(rest), jobs.Chunk)]}
+			a := selectArgs{AddressTo(shard, w.ID), after, math.MaxUint64, rest[:min(len(rest), Chunk)]}
 			rest = rest[len(a.Devices):]
 			if len(rest) > 0 {
-				a.UpTo = a.Devices[jobs.Chunk-1]
+				a.UpTo = a.Devices[Chunk-1]
 			}
-			found, err := selectParticipants.Call(ctx, w.Service, a)
+			found, err := selectParticipants.Call(ctx, w.driver, a)
 			if err != nil {
 				return err
 			}
@@ -129,9 +128,9 @@ func (w *chores) selectDevices(ctx context.Context, j *jobs.Job) error {
 	for _, f := range picker.Candidates(j.Campaign.Plan.Canary.Size(fit)) {
 		canary = append(canary, f.ID)
 	}
-	_, err = jobs.CallEach(ctx, w.Service, setCanary, shards, jobs.WithDevices(w.ID, w.DevicesByShard(canary)))
+	_, err = CallEach(ctx, w.driver, setCanary, shards, WithDevices(w.ID, w.DevicesByShard(canary)))
 	if err == nil {
-		_, err = w.ChangeJob(ctx, w.At, w.ID, func(_ time.Time, j *jobs.Job) { j.Campaign.EndSelection() })
+		_, err = w.ChangeJob(ctx, w.At, w.ID, func(_ time.Time, j *Job) { j.Campaign.EndSelection() })
 	}
 	return err
 }
@@ -139,7 +138,7 @@ func (w *chores) selectDevices(ctx context.Context, j *jobs.Job) error {
 // selectArgs passes a range of the devices that a campaign has selected to their shard. The field Devices
 // holds all selected devices with After < ID <= UpTo.
 type selectArgs struct {
-	jobs.Address
+	Address
 	After   ids.Object   `json:"after,omitempty"`
 	UpTo    ids.Object   `json:"upTo"`
 	Devices []ids.Object `json:"devices,omitempty"`
@@ -155,7 +154,7 @@ type selected struct {
 // selectParticipants creates the campaign records for one ID range of selected devices in a shard. When a
 // campaign repeats its selection, selectParticipants also takes out the devices in that range that are no
 // longer selected, unless their update has begun.
-func (s *Service) selectParticipants(ctx context.Context, at owner.Here, a *selectArgs) (found selected, err error) {
+func (s *driver) selectParticipants(ctx context.Context, at owner.Here, a *selectArgs) (found selected, err error) {
 	j, err := s.ReadJob(s.State, a.Job)
 	if err != nil {
 		return found, err
@@ -205,7 +204,7 @@ var errRetryLooksUp = api.Refuse(api.ErrBusy, "Another campaign that retries the
 // markRetried keeps a retry campaign from changing a device twice. It sets Facts.RetriedBy for each device
 // that the original campaign, or another retry of it, has changed or may still change. That includes a device
 // that fell silent during a command, because the device continues that command when it returns.
-func (p campaignShard) markRetried(j *jobs.Job, facts map[ids.Object]*rollout.Facts) error {
+func (p campaignShard) markRetried(j *Job, facts map[ids.Object]*rollout.Facts) error {
 	c := j.Campaign
 	if c.Origin == 0 {
 		return nil
@@ -219,7 +218,7 @@ func (p campaignShard) markRetried(j *jobs.Job, facts map[ids.Object]*rollout.Fa
 			return errRetryLooksUp
 		}
 		var targets []rollout.Target
-		targets, err = campaignShard{p.Service, p.at, other.ID}.readParticipants(slices.Collect(maps.Keys(facts)))
+		targets, err = campaignShard{p.driver, p.at, other.ID}.readParticipants(slices.Collect(maps.Keys(facts)))
 		for _, t := range targets {
 			if t.State <= campaign.Succeeded || t.Cause == campaign.Silence && c.Plan.Kind() == campaign.Command {
 				facts[t.Device].RetriedBy = other.ID
@@ -232,7 +231,7 @@ func (p campaignShard) markRetried(j *jobs.Job, facts map[ids.Object]*rollout.Fa
 // looksUpFirst reports whether campaign j must wait for another campaign (the argument other) to select its
 // devices. That is the case if the other campaign has begun its selection before j and has not finished, or
 // is about to begin. If both selected at once, neither would see which devices the other has taken.
-func looksUpFirst(other, j *jobs.Job) bool {
+func looksUpFirst(other, j *Job) bool {
 	o := other.Campaign
 	started := j.Campaign.Started
 	if o.State == rollout.Scheduled {
@@ -271,7 +270,7 @@ func (p campaignShard) factsOf(ctx context.Context, c *rollout.Course, devices [
 // newParticipant returns the initial campaign record for a selected device, with its wave assigned. f holds
 // the device's properties, and is nil if the device no longer exists. The record is marked as removed in that
 // case, and as skipped if the device does not meet the plan's requirements.
-func newParticipant(now time.Time, j *jobs.Job, device ids.Object, f *rollout.Facts) rollout.Target {
+func newParticipant(now time.Time, j *Job, device ids.Object, f *rollout.Facts) rollout.Target {
 	c := j.Campaign
 	t := rollout.Target{Device: device}
 	t.Since = now
@@ -296,7 +295,7 @@ func newParticipant(now time.Time, j *jobs.Job, device ids.Object, f *rollout.Fa
 
 // setCanary makes a.Devices the only devices of this shard in the campaign's canary, the group that is
 // updated first. Any devices that an earlier leader had chosen instead are moved back to their regular waves.
-func (s *Service) setCanary(ctx context.Context, at owner.Here, a *jobs.DeviceArgs) error {
+func (s *driver) setCanary(ctx context.Context, at owner.Here, a *DeviceArgs) error {
 	j, err := s.ReadJob(s.State, a.Job)
 	if err != nil || j.Campaign.Selected {
 		return err
@@ -324,7 +323,7 @@ func (s *Service) setCanary(ctx context.Context, at owner.Here, a *jobs.DeviceAr
 // checkFilters validates a campaign's device search filters in advance. It rejects a filter that a node
 // running an earlier release would misinterpret, and a filter that would fail later, when it is evaluated for
 // a device.
-func (s *Service) checkFilters(filters ...string) error {
+func (s *driver) checkFilters(filters ...string) error {
 	level := s.Env.FormatLevel()
 	searches, err := rollout.Pins{}.Searches(filters)
 	if err != nil {

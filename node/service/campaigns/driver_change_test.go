@@ -1,4 +1,4 @@
-package driver
+package campaigns
 
 import (
 	"errors"

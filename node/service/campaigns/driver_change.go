@@ -1,4 +1,4 @@
-package driver
+package campaigns
 
 import (
 	"bytes"
@@ -17,7 +17,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/campaigns/jobs"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/service/groups/groupnames"
 )
@@ -25,7 +24,7 @@ import (
 // This file contains the changes that clients make to a campaign. They are applied in the tenant's home
 // shard.
 
-var changeCampaign = owner.New("changeCampaign", owner.Keyed, (*Service).changeCourse)
+var changeCampaign = owner.New("changeCampaign", owner.Keyed, (*driver).changeCourse)
 
 // action identifies the change that a client requests for a campaign.
 type action string
@@ -42,7 +41,7 @@ const (
 )
 
 type courseChange struct {
-	jobs.Address
+	Address
 	Action action `json:"action"`
 	By     string `json:"by,omitempty"`
 	Text   string `json:"text,omitempty"` // the reason for a pause, or the filter to exclude
@@ -71,7 +70,7 @@ var errChanged = api.Refuse(api.ErrConflict, "The campaign was changed at the sa
 // apply performs the requested action, such as start or pause, on the campaign in j. Replacing the plan and
 // starting a draft are prepared from an earlier read of the campaign. For these actions, apply returns
 // errChanged if the campaign has changed since that read.
-func (a *courseChange) apply(now time.Time, j *jobs.Job) error {
+func (a *courseChange) apply(now time.Time, j *Job) error {
 	c := j.Campaign
 	if (a.Action == setPlan || a.Action == startCampaign && c.State == rollout.Draft) && a.Revision != c.Revision {
 		return errChanged
@@ -138,13 +137,13 @@ func (a *courseChange) pinGroups(c *rollout.Course, all groupnames.Tree) error {
 
 // changeCourse applies a client's action, such as start or pause, to a campaign, commits it, and wakes the
 // campaign's worker. It runs at the leader of the shard that stores the campaign.
-func (s *Service) changeCourse(ctx context.Context, at owner.Here, a *courseChange) (j *jobs.Job, err error) {
+func (s *driver) changeCourse(ctx context.Context, at owner.Here, a *courseChange) (j *Job, err error) {
 	defer s.Wake(a.Job)
 	groups, err := s.groupsOfChange(ctx, a)
 	if err != nil {
 		return nil, err
 	}
-	err = s.WriteJobs(ctx, at, func(now time.Time) (_ []*jobs.Job, err error) {
+	err = s.WriteJobs(ctx, at, func(now time.Time) (_ []*Job, err error) {
 		j, err = s.Campaigns().read(s.Env.State, a.Job)
 		if err == nil {
 			parentErr := s.followParents(j, a.Action)
@@ -155,7 +154,7 @@ func (s *Service) changeCourse(ctx context.Context, at owner.Here, a *courseChan
 		if err == nil && a.Action == setPlan {
 			s.RememberSecrets(j)
 		}
-		return []*jobs.Job{j}, err
+		return []*Job{j}, err
 	})
 	return j, err
 }
@@ -167,7 +166,7 @@ func (s *Service) changeCourse(ctx context.Context, at owner.Here, a *courseChan
 // campaigns. With a newer rank, the retry would undo what a campaign started after the parent has installed.
 //
 // Removing a parent is rejected until its retries have selected their devices.
-func (s *Service) followParents(j *jobs.Job, a action) error {
+func (s *driver) followParents(j *Job, a action) error {
 	if a != startCampaign && a != removeCampaign {
 		return nil
 	}
@@ -175,7 +174,7 @@ func (s *Service) followParents(j *jobs.Job, a action) error {
 	for _, other := range all {
 		c := other.Campaign
 		switch {
-		case a == removeCampaign && other.Selection.FailedParent == j.ID && other.Step() == jobs.Selecting:
+		case a == removeCampaign && other.Selection.FailedParent == j.ID && other.Step() == Selecting:
 			return api.Refuse(api.ErrConflict, "Cannot remove this campaign because campaign %d retries its failed devices and has not selected them yet. "+
 				"Start or remove that campaign first.", other.ID)
 		case a != startCampaign || other.ID != j.Selection.FailedParent:
@@ -191,7 +190,7 @@ func (s *Service) followParents(j *jobs.Job, a action) error {
 
 // sameChange reports whether other is also a campaign and has the same operation prototype and profile
 // as the campaign j.
-func sameChange(other, j *jobs.Job) bool {
+func sameChange(other, j *Job) bool {
 	return other.Campaign != nil && bytes.Equal(other.Prototype, j.Prototype) && reflect.DeepEqual(other.Campaign.Plan.Profile, j.Campaign.Plan.Profile)
 }
 
@@ -199,12 +198,12 @@ func sameChange(other, j *jobs.Job) bool {
 // returns the updated campaign. It waits briefly for the campaign's worker, so that the result for a small
 // campaign already shows the action's effects.
 func (c Campaigns) change(ctx context.Context, id int64, a courseChange) (rollout.Campaign, error) {
-	a.Address = jobs.To(c.s.Home(), id)
+	a.Address = AddressTo(c.s.Home(), id)
 	j, err := changeCampaign.Call(ctx, c.s, a)
 	if err != nil {
 		return rollout.Campaign{}, err
 	}
-	j = c.s.Await(ctx, j, func(j *jobs.Job) bool {
+	j = c.s.Await(ctx, j, func(j *Job) bool {
 		c := j.Campaign
 		return a.Action != pauseCampaign && (!c.Started.IsZero() && !c.Counted || len(c.Sweeps) > 0)
 	})
@@ -252,14 +251,14 @@ func (c Campaigns) prepare(ctx context.Context, by *access.Principal, p *rollout
 }
 
 // pin validates a campaign's operation template against the first few selected devices, and returns the
-// template with its firmware package resolved (see jobs.Store.CheckOperation). If a search filter selects the
+// template with its firmware package resolved (see campaigns.Store.CheckOperation). If a search filter selects the
 // devices, only devices that also meet the plan's requirements are used for the validation.
 func (c Campaigns) pin(ctx context.Context, p *rollout.Plan, prototype json.RawMessage) (json.RawMessage, error) {
 	what := p.Selection()
 	if what.Filter != "" && p.Requires != "" && p.Requires != platform.AllDevices {
 		what.Filter = strings.TrimPrefix(what.Filter, platform.AllDevices) + " " + p.Requires
 	}
-	return c.s.CheckOperation(ctx, prototype, func(sample jobs.Selector) error { return sample.Run(ctx, &what) })
+	return c.s.CheckOperation(ctx, prototype, func(sample Selector) error { return sample.Run(ctx, &what) })
 }
 
 // Create implements rollout.Service.
@@ -273,7 +272,7 @@ func (c Campaigns) Create(ctx context.Context, by *access.Principal, p rollout.P
 
 func (c Campaigns) create(ctx context.Context, by *access.Principal, p *rollout.Plan, prototype json.RawMessage, once api.IdempotencyKey) (rollout.Campaign, error) {
 	r := platform.BulkRequest{Selection: platform.BulkSelection{FailedParent: p.Targets.FailedParent}, Prototype: prototype}
-	j, err := jobs.Create.Call(ctx, c.s.Store, jobs.RequestArgs{Address: jobs.To(c.s.Home(), 0), Request: r, By: by.Actor(), Key: once, Plan: p})
+	j, err := CreateJob.Call(ctx, c.s.Store, RequestArgs{Address: AddressTo(c.s.Home(), 0), Request: r, By: by.Actor(), Key: once, Plan: p})
 	if err != nil {
 		return rollout.Campaign{}, err
 	}
@@ -288,7 +287,7 @@ func (c Campaigns) Retry(ctx context.Context, by *access.Principal, id int64, on
 		return rollout.Campaign{}, err
 	}
 	j = c.s.WithFreshCounts(ctx, j)
-	if j.Counts.Of[jobs.Failed] == 0 {
+	if j.Counts.Of[Failed] == 0 {
 		return rollout.Campaign{}, api.Refuse(api.ErrConflict, "There is nothing to retry because no device in campaign %d has failed.", id)
 	}
 	p, err := c.planWithCurrentNames(ctx, j.Campaign)
@@ -387,7 +386,7 @@ func (c Campaigns) Start(ctx context.Context, by *access.Principal, id int64) (r
 
 // Pause implements rollout.Service.
 func (c Campaigns) Pause(ctx context.Context, by *access.Principal, id int64, reason string) (rollout.Campaign, error) {
-	return c.change(ctx, id, courseChange{Action: pauseCampaign, By: by.Actor(), Text: jobs.Shorten(reason)})
+	return c.change(ctx, id, courseChange{Action: pauseCampaign, By: by.Actor(), Text: Shorten(reason)})
 }
 
 // Resume implements rollout.Service. If the campaign paused because a group was deleted, a group with

@@ -1,4 +1,4 @@
-package driver
+package campaigns
 
 import (
 	"context"
@@ -17,13 +17,12 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/core/listing"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/campaigns/jobs"
 	"dormouse/node/service/campaigns/rollout"
 )
 
 var (
-	recountCampaign  = owner.New("countCampaign", owner.Again, (*Service).recountCampaign)
-	listParticipants = owner.New("listCampaignTargets", owner.Again, (*Service).listParticipants)
+	recountCampaign  = owner.New("countCampaign", owner.Again, (*driver).recountCampaign)
+	listParticipants = owner.New("listCampaignTargets", owner.Again, (*driver).listParticipants)
 )
 
 const (
@@ -38,7 +37,7 @@ const (
 	awaitCountFor = 250 * time.Millisecond
 )
 
-func (c Campaigns) read(from endpoint.State, id int64) (*jobs.Job, error) {
+func (c Campaigns) read(from endpoint.State, id int64) (*Job, error) {
 	j, err := c.s.ReadJob(from, id)
 	if errors.Is(err, api.ErrNotFound) || err == nil && (j.Campaign == nil || j.Campaign.Removed) {
 		return nil, api.Refuse(api.ErrNotFound, "Campaign %d does not exist.", id)
@@ -47,7 +46,7 @@ func (c Campaigns) read(from endpoint.State, id int64) (*jobs.Job, error) {
 }
 
 // show returns the API representation of a campaign, with the secrets in its command redacted.
-func (c Campaigns) show(j *jobs.Job) rollout.Campaign {
+func (c Campaigns) show(j *Job) rollout.Campaign {
 	v := j.Campaign.Show(c.s.Env.ScheduleTime(time.Now()))
 	if (v.State == rollout.Scheduled || v.State == rollout.Running) && c.s.Env.DistrustsClock(time.Now()) {
 		v.Text += " " + endpoint.WaitsForClock
@@ -77,37 +76,37 @@ func (c Campaigns) Get(ctx context.Context, id int64) (rollout.Campaign, error) 
 
 // WithFreshCounts returns the campaign's job with device counts that are recent enough to show to a
 // client. If new counts are not available quickly, it returns j unchanged.
-func (s *Service) WithFreshCounts(ctx context.Context, j *jobs.Job) *jobs.Job {
+func (s *driver) WithFreshCounts(ctx context.Context, j *Job) *Job {
 	return s.Campaigns().countedSince(ctx, j, shownCountAge)
 }
 
 // countedSince returns the campaign's job with a device count that is no older than age. If such a
 // count is not available quickly, it returns the job with its existing count.
-func (c Campaigns) countedSince(ctx context.Context, j *jobs.Job, age time.Duration) *jobs.Job {
-	if j.Campaign.Removed || j.Campaign.State == rollout.Draft || j.Step() == jobs.Finished && !j.Campaign.Tally.MayChange() {
+func (c Campaigns) countedSince(ctx context.Context, j *Job, age time.Duration) *Job {
+	if j.Campaign.Removed || j.Campaign.State == rollout.Draft || j.Step() == Finished && !j.Campaign.Tally.MayChange() {
 		return j
 	}
-	ctx, cancel := context.WithTimeout(ctx, jobs.CountFor)
+	ctx, cancel := context.WithTimeout(ctx, CountFor)
 	defer cancel()
-	if counted, err := recountCampaign.Call(ctx, c.s, recountArgs{jobs.To(c.s.Home(), j.ID), age}); err == nil {
+	if counted, err := recountCampaign.Call(ctx, c.s, recountArgs{AddressTo(c.s.Home(), j.ID), age}); err == nil {
 		return counted
 	}
 	return j
 }
 
 type recountArgs struct {
-	jobs.Address
+	Address
 	Age time.Duration `json:"age,omitempty"`
 }
 
 // recountCampaign returns a campaign's stored record after waiting briefly for device counts that are no
 // older than a.Age. It runs at the leader of the shard that stores the campaign. A finished campaign is no
 // longer counted periodically, so recountCampaign counts its devices itself if the counts can still change.
-func (s *Service) recountCampaign(ctx context.Context, at owner.Here, a *recountArgs) (*jobs.Job, error) {
+func (s *driver) recountCampaign(ctx context.Context, at owner.Here, a *recountArgs) (*Job, error) {
 	if w := s.judgeOf(a.Job); w != nil {
 		patience := awaitCountFor
 		if a.Age == 0 { // the caller has just changed the campaign and wants to see the effect
-			patience = jobs.CountFor / 2
+			patience = CountFor / 2
 		}
 		waiting, cancel := context.WithTimeout(ctx, patience)
 		defer cancel()
@@ -117,7 +116,7 @@ func (s *Service) recountCampaign(ctx context.Context, at owner.Here, a *recount
 		return nil, err
 	}
 	j, err := s.Campaigns().read(s.Env.State, a.Job)
-	if err != nil || j.Step() != jobs.Finished || !j.Campaign.Tally.MayChange() {
+	if err != nil || j.Step() != Finished || !j.Campaign.Tally.MayChange() {
 		return j, err
 	}
 	return s.Recount(ctx, at, j)
@@ -127,12 +126,12 @@ func (s *Service) recountCampaign(ctx context.Context, at owner.Here, a *recount
 // campaigns in progress. It therefore skips the records of plain bulk operations without parsing them, and
 // parses finished campaigns only if the caller asks for them.
 func (c Campaigns) List(_ context.Context, states []rollout.State, p api.Page) (list api.List[rollout.Campaign], err error) {
-	after, err := jobs.ParseCursor(p.Cursor)
+	after, err := ParseCursor(p.Cursor)
 	if err != nil {
 		return list, err
 	}
 	wantsEnded := len(states) == 0 || slices.Contains(states, rollout.Ended)
-	all, err := c.s.ReadJobsWhere(c.s.State, func(record []byte) bool { return jobs.IsCampaign(record) && (wantsEnded || !jobs.IsFinished(record)) })
+	all, err := c.s.ReadJobsWhere(c.s.State, func(record []byte) bool { return IsCampaign(record) && (wantsEnded || !IsFinished(record)) })
 	pager := listing.Pager[rollout.Campaign]{Page: p, List: &list}
 	for _, j := range slices.Backward(all) {
 		switch {
@@ -170,7 +169,7 @@ func (c Campaigns) Devices(ctx context.Context, id int64, f rollout.DeviceFilter
 	var found []listedTarget
 	shards := slices.DeleteFunc(slices.Clone(j.Shards), func(shard ids.Shard) bool { return shard < first })
 	err = listing.AskInOrder(c.s.State, shards, func(shard ids.Shard) ([]listedTarget, error) {
-		a := participantsArgs{jobs.To(shard, id), f, nil, p.Size + 1 - len(found)}
+		a := participantsArgs{AddressTo(shard, id), f, nil, p.Size + 1 - len(found)}
 		if shard == first {
 			a.After = after
 		}
@@ -235,7 +234,7 @@ func (c Campaigns) describe(ctx context.Context, t *rollout.Target) (rollout.Dev
 }
 
 type participantsArgs struct {
-	jobs.Address
+	Address
 	Filter rollout.DeviceFilter `json:"filter"`
 	After  []byte               `json:"after,omitempty"`
 	Limit  int                  `json:"limit"`
@@ -243,7 +242,7 @@ type participantsArgs struct {
 
 // listParticipants returns up to a.Limit of a campaign's device records in one shard. Without a filter, it
 // lists them in order of device ID. With a filter, it uses the index of devices by state and wave.
-func (s *Service) listParticipants(ctx context.Context, at owner.Here, a *participantsArgs) (found []listedTarget, err error) {
+func (s *driver) listParticipants(ctx context.Context, at owner.Here, a *participantsArgs) (found []listedTarget, err error) {
 	p := campaignShard{s, at, a.Job}
 	if err := s.CatchUp(ctx, at); err != nil {
 		return nil, err

@@ -1,4 +1,4 @@
-package driver
+package campaigns
 
 import (
 	"context"
@@ -16,7 +16,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/services"
-	"dormouse/node/service/campaigns/jobs"
 	"dormouse/node/service/campaigns/rollout"
 )
 
@@ -24,18 +23,18 @@ import (
 // ignores them.
 
 var (
-	sweepParticipants   = owner.New("sweepCampaignTargets", owner.Again, (*Service).sweepParticipants)
-	excludeParticipants = owner.NewVoid("excludeCampaignTargets", owner.Again, (*Service).excludeParticipants)
+	sweepParticipants   = owner.New("sweepCampaignTargets", owner.Again, (*driver).sweepParticipants)
+	excludeParticipants = owner.NewVoid("excludeCampaignTargets", owner.Again, (*driver).excludeParticipants)
 )
 
 var stopDismissal = campaign.Dismissal{State: campaign.Cancelled, Cause: campaign.Stopped}
 
 // sweep applies one action, such as a stop or an exclusion, to the campaign's devices by scanning their
 // records in all shards.
-func (w *chores) sweep(ctx context.Context, j *jobs.Job, sweep rollout.Sweep) error {
-	return jobs.InParallel(j.Shards, shardsAtOnce, func(_ int, shard ids.Shard) (err error) {
-		for a := (sweepArgs{Address: jobs.To(shard, w.ID), Sweep: sweep}); ; {
-			a.After, err = sweepParticipants.Call(ctx, w.Service, a)
+func (w *chores) sweep(ctx context.Context, j *Job, sweep rollout.Sweep) error {
+	return InParallel(j.Shards, shardsAtOnce, func(_ int, shard ids.Shard) (err error) {
+		for a := (sweepArgs{Address: AddressTo(shard, w.ID), Sweep: sweep}); ; {
+			a.After, err = sweepParticipants.Call(ctx, w.driver, a)
 			if err != nil || a.After == 0 {
 				return err
 			}
@@ -44,7 +43,7 @@ func (w *chores) sweep(ctx context.Context, j *jobs.Job, sweep rollout.Sweep) er
 }
 
 type sweepArgs struct {
-	jobs.Address
+	Address
 	rollout.Sweep
 	After ids.Object `json:"after,omitempty"`
 }
@@ -66,14 +65,14 @@ func (a *sweepArgs) concerns(t *rollout.Target) bool {
 // sweepParticipants applies a campaign-wide action, such as a stop or an exclusion, to the next chunk of the
 // campaign's devices in a shard. It returns the chunk's last device, after which the next call continues, or
 // 0 at the end of the shard.
-func (s *Service) sweepParticipants(ctx context.Context, at owner.Here, a *sweepArgs) (last ids.Object, err error) {
+func (s *driver) sweepParticipants(ctx context.Context, at owner.Here, a *sweepArgs) (last ids.Object, err error) {
 	err = s.withUpdatedTargets(ctx, at, a.Job, func(ctx context.Context, p campaignShard) error {
 		var devices []ids.Object
 		err := p.eachParticipant(a.After, func(t rollout.Target) bool {
 			if a.concerns(&t) {
 				devices = append(devices, t.Device)
 			}
-			if len(devices) == jobs.Chunk {
+			if len(devices) == Chunk {
 				last = t.Device
 			}
 			return last == 0
@@ -93,7 +92,7 @@ func (s *Service) sweepParticipants(ctx context.Context, at owner.Here, a *sweep
 		if err := p.dismiss(ctx, devices, forget); err != nil || last != 0 {
 			return err
 		}
-		return p.DeleteRecords(ctx, at, a.Job, jobs.CampaignKinds...)
+		return p.DeleteRecords(ctx, at, a.Job, CampaignKinds...)
 	})
 	return last, err
 }
@@ -118,10 +117,10 @@ func (p campaignShard) excludeMatching(ctx context.Context, devices []ids.Object
 			matching = append(matching, f.ID)
 		}
 	}
-	return p.exclude(ctx, matching, jobs.Shorten("The device was excluded by the filter "+filter+"."))
+	return p.exclude(ctx, matching, Shorten("The device was excluded by the filter "+filter+"."))
 }
 
-func (s *Service) excludeParticipants(ctx context.Context, at owner.Here, a *jobs.DeviceArgs) error {
+func (s *driver) excludeParticipants(ctx context.Context, at owner.Here, a *DeviceArgs) error {
 	return s.withUpdatedTargets(ctx, at, a.Job, func(ctx context.Context, p campaignShard) error {
 		return p.exclude(ctx, a.Devices, "The device was excluded by its ID.")
 	})
@@ -149,7 +148,7 @@ func (p campaignShard) dismiss(ctx context.Context, devices []ids.Object, d camp
 		return err
 	}
 	takesPart := make([]bool, len(targets))
-	err = jobs.InParallel(targets, endpointsAtOnce, func(i int, t rollout.Target) (err error) {
+	err = InParallel(targets, endpointsAtOnce, func(i int, t rollout.Target) (err error) {
 		if t.Joined() && !t.Final() {
 			takesPart[i], err = p.campaignFleet().DismissFromCampaign(ctx, p.at, t.Device, p.job, d)
 		}
@@ -191,7 +190,7 @@ func (c Campaigns) ChangeOwner(_ context.Context, at owner.Here, change services
 	var failure error
 	prefix := wire.BulkPrefix(wire.BulkTally, change.From)
 	err := s.Env.State.Scan(at.Shard(), wire.ClassBulk, prefix, wire.PrefixEnd(prefix), false, func(key, _ []byte) bool {
-		_, id, _ := jobs.ParseKey(key)
+		_, id, _ := ParseKey(key)
 		waiting = append(waiting, id)
 		return true
 	})
@@ -232,7 +231,7 @@ func (c Campaigns) Exclude(ctx context.Context, _ *access.Principal, id int64, e
 	}
 	devices := slices.Compact(slices.Sorted(slices.Values(e.Devices)))
 	byShard := c.s.DevicesByShard(devices)
-	err = jobs.InParallel(devices, jobs.CallsAtOnce, func(_ int, device ids.Object) error {
+	err = InParallel(devices, CallsAtOnce, func(_ int, device ids.Object) error {
 		_, found, err := c.s.State.Get(c.s.Env.Shards.OfObject(device), wire.ClassBulk, device.Append(wire.BulkKey(wire.BulkParticipant, c.s.Tenant, id)), nil)
 		if err == nil && !found {
 			err = api.RefuseField(api.ErrUnprocessable, "deviceIds", "the device %s is not part of this campaign.", device)
@@ -240,7 +239,7 @@ func (c Campaigns) Exclude(ctx context.Context, _ *access.Principal, id int64, e
 		return err
 	})
 	if err == nil {
-		_, err = jobs.CallEach(ctx, c.s, excludeParticipants, slices.Collect(maps.Keys(byShard)), jobs.WithDevices(id, byShard))
+		_, err = CallEach(ctx, c.s, excludeParticipants, slices.Collect(maps.Keys(byShard)), WithDevices(id, byShard))
 	}
 	if err != nil {
 		return v, err

@@ -1,4 +1,4 @@
-package jobs
+package campaigns
 
 import (
 	"bytes"
@@ -252,9 +252,9 @@ func IsFinished(record []byte) bool { return len(record) > 1 && record[1] == 1 }
 // operation.
 func IsCampaign(record []byte) bool { return len(record) > 0 && record[0] == campaignVersion }
 
-// Parse decodes a record that Job.Record encoded. It returns an error that wraps wire.ErrFields if the
+// ParseJob decodes a record that Job.Record encoded. It returns an error that wraps wire.ErrFields if the
 // record is malformed.
-func Parse(record []byte) (*Job, error) {
+func ParseJob(record []byte) (*Job, error) {
 	j := new(Job)
 	if len(record) < 2 || json.Unmarshal(record[2:], j) != nil || record[0] != j.version() {
 		return nil, fmt.Errorf("bulkops: cannot decode the stored record of a bulk operation or campaign: %w", wire.ErrFields)
@@ -264,7 +264,7 @@ func Parse(record []byte) (*Job, error) {
 
 // IsDeleted reports whether the stored job record belongs to a job that its tenant has deleted.
 func IsDeleted(record []byte) bool {
-	j, err := Parse(record)
+	j, err := ParseJob(record)
 	return err == nil && j.Deleted
 }
 
