@@ -13,7 +13,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/campaigns/rollout"
-	"dormouse/node/service/coverage/exclusions"
+	"dormouse/node/service/coverage"
 )
 
 // campaignHandlers holds the HTTP handlers of the campaign routes. Unlike most routes, these do not have
@@ -363,7 +363,7 @@ func (h campaignHandlers) start(w http.ResponseWriter, r *http.Request) (answer,
 		if err != nil {
 			return c, err
 		}
-		var review exclusions.Result
+		var review coverage.FilterResult
 		if c.State == rollout.Draft {
 			review = h.site.reviewSelection(r, filtersOf(&c.Plan)...)
 		}

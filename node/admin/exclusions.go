@@ -10,7 +10,7 @@ import (
 	"dormouse/actors/command"
 	"dormouse/codec/platform"
 	"dormouse/node/api/access"
-	"dormouse/node/service/coverage/exclusions"
+	"dormouse/node/service/coverage"
 )
 
 // warningsNote describes the field "warnings" in the OpenAPI document.
@@ -28,7 +28,7 @@ func maySearch(r *http.Request, filters ...string) bool {
 // keys. It returns an error if the filter is doubtful and the request does not confirm it. The caller must have the
 // permissions to search with the filter.
 func (s *site) confirmSelection(r *http.Request, filter string) (warnings []string, err error) {
-	return exclusions.Confirm(r.Context(), s.in(r).Find, filter)
+	return coverage.ConfirmFilter(r.Context(), s.in(r).Find, filter)
 }
 
 // confirmOperation is like confirmSelection for a request that sends an operation to the selected devices. An operation
@@ -56,8 +56,8 @@ func onlyReads(prototype json.RawMessage) bool {
 
 // reviewSelection returns the doubtful parts of the filters of an action, and rejects nothing. The result has no details
 // about devices unless the caller may search with the filters, which another user may have stored.
-func (s *site) reviewSelection(r *http.Request, filters ...string) exclusions.Result {
-	result := exclusions.CheckAction(r.Context(), s.in(r).Find, filters...)
+func (s *site) reviewSelection(r *http.Request, filters ...string) coverage.FilterResult {
+	result := coverage.CheckAction(r.Context(), s.in(r).Find, filters...)
 	if !maySearch(r, filters...) {
 		return result.Redacted()
 	}
@@ -72,7 +72,7 @@ func (s *site) warnOfExclusions(r *http.Request, filters ...string) []string {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), briefCheck)
 	defer cancel()
-	return exclusions.Check(ctx, s.in(r).Find, filters...).Warnings
+	return coverage.CheckFilter(ctx, s.in(r).Find, filters...).Warnings
 }
 
 // confirmSpared is like confirmOperation for a filter that selects the devices to leave alone.
@@ -80,7 +80,7 @@ func (s *site) confirmSpared(r *http.Request, filter string, prototype json.RawM
 	if !maySearch(r, filter) {
 		return nil, nil
 	}
-	result := exclusions.CheckSpared(r.Context(), s.in(r).Find, filter)
+	result := coverage.CheckSpared(r.Context(), s.in(r).Find, filter)
 	if onlyReads(prototype) {
 		return result.Warnings, nil
 	}

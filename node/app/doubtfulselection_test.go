@@ -13,7 +13,7 @@ import (
 	"dormouse/node/cli"
 	"dormouse/node/service/alarmrules"
 	"dormouse/node/service/campaigns/rollout"
-	"dormouse/node/service/coverage/exclusions"
+	"dormouse/node/service/coverage"
 	"dormouse/node/service/credentials/keyrotation"
 )
 
@@ -23,7 +23,7 @@ func TestDoubtfulSelectionsNeedAConfirmation(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	d := newDistricts(t)
-	const code = exclusions.UnmatchedExclusion
+	const code = coverage.UnmatchedExclusion
 	draft := rollout.Path + "/" + d.post(rollout.Path, `{"targets":{"filter":"-hw:M20O"},`+rebootPrototype+`}`)
 	for _, r := range [][3]string{
 		{"POST", platform.BulkOperationsPath, `{"filter":"-North/Harbour",` + rebootPrototype + `}`},
@@ -70,7 +70,7 @@ func TestReadsNeedNoConfirmationOfTheirSelection(t *testing.T) {
 	d.do("POST", draft+"/exclude", `{"filter":"hw:X"}`)
 	d.do("POST", draft+"/start", `{}`)
 
-	const code = exclusions.UnmatchedExclusion
+	const code = coverage.UnmatchedExclusion
 	for _, operation := range []string{
 		`{"c8y_Command":{"text":"read /3/0/0\nexecute /3/0/4"}}`,
 		`{"c8y_Command":{"text":"read /3/0/0"},"c8y_Restart":{}}`,
@@ -104,7 +104,7 @@ func TestActionsSelectByExactNames(t *testing.T) {
 	d.command(cli.Done, "groups add South/Harbour", "")
 	bulk(http.StatusCreated, "group:Harbour", `"filter"`)
 	d.command(cli.Done, "groups assign South/Harbour s1", "")
-	bulk(http.StatusConflict, "group:Harbour", exclusions.AmbiguousName)
+	bulk(http.StatusConflict, "group:Harbour", coverage.AmbiguousName)
 	bulk(http.StatusCreated, "group:North/Harbour", `"filter"`)
 }
 

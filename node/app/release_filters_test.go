@@ -17,7 +17,7 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/internal/testkit/searchtest"
 	"dormouse/node/app/apptest"
-	"dormouse/node/service/coverage/exclusions"
+	"dormouse/node/service/coverage"
 )
 
 // sampleTerms returns a term of each kind that the filter language has.
@@ -97,7 +97,7 @@ func (c caller) acceptsInBulkOperation(filter string) bool {
 	c.t.Helper()
 	body := fmt.Sprintf(`{"filter":%q,"startDate":%q,"operationPrototype":{"c8y_Command":{"text":"read /3/0/0"}}}`,
 		"type:* "+filter, time.Now().Add(24*time.Hour).UTC().Format(time.RFC3339))
-	r := must[apptest.Reply](c.t)(c.api.Do(http.MethodPost, platform.BulkOperationsPath, body, platform.ConfirmHeader, exclusions.UnmatchedExclusion))
+	r := must[apptest.Reply](c.t)(c.api.Do(http.MethodPost, platform.BulkOperationsPath, body, platform.ConfirmHeader, coverage.UnmatchedExclusion))
 	if r.Status == http.StatusUnprocessableEntity && (strings.Contains(filter, "4711") || filter == "CN=pump") {
 		return true // the format level allows the term, but no group has the sample ID, or an action needs quotes
 	}

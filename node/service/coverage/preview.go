@@ -10,7 +10,6 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/service/coverage/exclusions"
 	"dormouse/node/service/groups/groupnames"
 )
 
@@ -161,7 +160,7 @@ func (p *preview) reviewSelector(it api.ConfigItem, s selection) error {
 	ctx, cancel := context.WithTimeout(p.ctx, countTries*countPause)
 	defer cancel()
 	if !p.plan.SkipsExclusions {
-		for _, warning := range exclusions.Check(ctx, p.fleet.Find, searchFilter(it)).Warnings {
+		for _, warning := range CheckFilter(ctx, p.fleet.Find, searchFilter(it)).Warnings {
 			p.warn(it, 0, ": %s", warning)
 		}
 	}

@@ -1,6 +1,3 @@
-// Package coverage works out what a change does to the devices that a tenant's alarm rules, reports, subscriptions and
-// retention rules select. `dormouse diff`, `dormouse apply`, the changes of groups, a replacement and the web interface
-// all show its results. It stores nothing itself.
 package coverage
 
 import (

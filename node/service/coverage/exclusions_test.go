@@ -1,4 +1,4 @@
-package exclusions
+package coverage
 
 import (
 	"context"
@@ -31,7 +31,7 @@ func find(_ context.Context, s search.Search, _ api.Page) (found api.Found, err 
 }
 
 // want requires one warning that contains a text, or none if the text is empty. An action must need the given code.
-func want(t *testing.T, filter string, got Result, text, code string) {
+func want(t *testing.T, filter string, got FilterResult, text, code string) {
 	t.Helper()
 	if len(got.Warnings) != min(len(text), 1) || !strings.Contains(strings.Join(got.Warnings, ""), text) {
 		t.Errorf("%q: %q; want %q", filter, got.Warnings, text)
@@ -55,7 +55,7 @@ func TestCheck(t *testing.T) {
 		"-North/Hospital": "North/Hospital", `-"group:Hospital"`: "group:Hospital", "-ward\u200b": "ward<U+200B>",
 		"-endpoint:north": "-endpoint:north", "-/3/0/1:M20O": "M20O", "-/3303/0/5070:>8": "5070",
 	} {
-		want(t, filter, Check(t.Context(), find, filter, filter), warning, UnmatchedExclusion)
+		want(t, filter, CheckFilter(t.Context(), find, filter, filter), warning, UnmatchedExclusion)
 	}
 }
 
@@ -80,12 +80,12 @@ func TestRedactedResultNamesNoDevice(t *testing.T) {
 }
 
 func TestConfirm(t *testing.T) {
-	_, err := Confirm(api.WithConfirmed(t.Context(), AmbiguousName), find, "north-1 -hw:M20O")
+	_, err := ConfirmFilter(api.WithConfirmed(t.Context(), AmbiguousName), find, "north-1 -hw:M20O")
 	effects := api.UnconfirmedEffects(err)
 	if len(effects) != 1 || effects[0].Code != UnmatchedExclusion || effects[0].Counts["devices"] != 2 {
 		t.Errorf("consent to another effect: %v, %+v", err, effects)
 	}
-	warnings, err := Confirm(t.Context(), find, "south -hw:M20O")
+	warnings, err := ConfirmFilter(t.Context(), find, "south -hw:M20O")
 	if err != nil || len(warnings) != 1 {
 		t.Errorf("a filter that selects no device: %q, %v", warnings, err)
 	}
@@ -120,7 +120,7 @@ func TestIncompleteSearchIsDoubtful(t *testing.T) {
 				}
 				return find(ctx, s, p)
 			}
-			want(t, name, Check(ctx, withGaps, "-ward"), c.warning, UnmatchedExclusion)
+			want(t, name, CheckFilter(ctx, withGaps, "-ward"), c.warning, UnmatchedExclusion)
 		})
 	}
 }

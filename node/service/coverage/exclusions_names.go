@@ -1,4 +1,4 @@
-package exclusions
+package coverage
 
 import (
 	"fmt"

@@ -1,4 +1,4 @@
-package exclusions
+package coverage
 
 import (
 	"context"
@@ -30,15 +30,15 @@ var consequences = map[string]string{
 	AmbiguousName:      "To be exact, write endpoint:NAME for a device, or the path or the ID of a group.",
 }
 
-// Result describes the doubtful parts of filters.
-type Result struct {
+// FilterResult describes the doubtful parts of filters.
+type FilterResult struct {
 	// Warnings has a message for each such part, and for each part that could not be checked.
 	Warnings []string
 
 	doubts map[string][]string // the warnings that an action must confirm, by their code
 }
 
-func (r *Result) doubt(code, format string, args ...any) {
+func (r *FilterResult) doubt(code, format string, args ...any) {
 	if r.doubts == nil {
 		r.doubts = map[string][]string{}
 	}
@@ -48,20 +48,20 @@ func (r *Result) doubt(code, format string, args ...any) {
 }
 
 // RequireConfirmation returns an error unless the request has confirmed all doubts.
-func (r Result) RequireConfirmation(ctx context.Context) error {
+func (r FilterResult) RequireConfirmation(ctx context.Context) error {
 	return api.RequireConfirmation(ctx, r.effects()...)
 }
 
 // Redacted returns the result for a user who may not search with the filters. It needs the same confirmations, but
 // reveals no names or numbers of devices and groups.
-func (r Result) Redacted() (redacted Result) {
+func (r FilterResult) Redacted() (redacted FilterResult) {
 	for _, code := range slices.Sorted(maps.Keys(r.doubts)) {
 		redacted.doubt(code, "%s", summaries[code])
 	}
 	return redacted
 }
 
-func (r Result) effects() (list []platform.Effect) {
+func (r FilterResult) effects() (list []platform.Effect) {
 	for _, code := range slices.Sorted(maps.Keys(r.doubts)) {
 		list = append(list, platform.Effect{
 			Code:    code,
@@ -72,9 +72,9 @@ func (r Result) effects() (list []platform.Effect) {
 	return list
 }
 
-// Confirm checks the filter of an action that selects its devices once, and returns the warnings. It returns an error
+// ConfirmFilter checks the filter of an action that selects its devices once, and returns the warnings. It returns an error
 // unless the request has confirmed all doubts, or the filter selects no device.
-func Confirm(ctx context.Context, find Finder, filter string) (warnings []string, err error) {
+func ConfirmFilter(ctx context.Context, find FilterFinder, filter string) (warnings []string, err error) {
 	result := CheckAction(ctx, find, filter)
 	if result.RequireConfirmation(ctx) == nil {
 		return result.Warnings, nil

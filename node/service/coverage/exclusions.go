@@ -1,9 +1,4 @@
-// Package exclusions finds the parts of a search filter that may select more devices than were meant, although their
-// syntax is valid: -hw:M20O is as valid as -hw:M200, and meter-1 also matches meter-10.
-//
-// The package searches for each such value among all devices that the caller can see. An action needs a confirmation for
-// what it finds. Invalid terms and missing groups are left to the service that uses the filter, which rejects them.
-package exclusions
+package coverage
 
 import (
 	"context"
@@ -20,21 +15,21 @@ import (
 // retryDelay is the pause before a search is repeated because the server is still reading its devices.
 const retryDelay = 100 * time.Millisecond
 
-// Finder searches the devices that the caller can see. It is the method Find of api.Search.
-type Finder func(context.Context, search.Search, api.Page) (api.Found, error)
+// FilterFinder searches the devices that the caller can see. It is the method Find of api.Search.
+type FilterFinder func(context.Context, search.Search, api.Page) (api.Found, error)
 
-// Check examines the exclusions in filters that select devices. It waits until ctx ends if the server is still reading
+// CheckFilter examines the exclusions in filters that select devices. It waits until ctx ends if the server is still reading
 // its devices.
-func Check(ctx context.Context, find Finder, filters ...string) Result {
+func CheckFilter(ctx context.Context, find FilterFinder, filters ...string) FilterResult {
 	c := checker{ctx: ctx, find: find}
 	for _, filter := range filters {
 		c.checkExclusions(validTerms(filter))
 	}
-	return c.Result
+	return c.FilterResult
 }
 
 // CheckAction is like Check for the filters of an action. It also examines the names that the filters include.
-func CheckAction(ctx context.Context, find Finder, filters ...string) Result {
+func CheckAction(ctx context.Context, find FilterFinder, filters ...string) FilterResult {
 	c := checker{ctx: ctx, find: find}
 	for _, filter := range filters {
 		terms := validTerms(filter)
@@ -42,11 +37,11 @@ func CheckAction(ctx context.Context, find Finder, filters ...string) Result {
 		c.checkNames(terms)
 		c.checkGroupNames(terms)
 	}
-	return c.Result
+	return c.FilterResult
 }
 
 // CheckSpared is like Check for a filter that selects the devices to leave alone.
-func CheckSpared(ctx context.Context, find Finder, filter string) Result {
+func CheckSpared(ctx context.Context, find FilterFinder, filter string) FilterResult {
 	c := checker{ctx: ctx, find: find}
 	terms := slices.DeleteFunc(validTerms(filter), func(w search.Word) bool { return !hasFreeValues(w) })
 	for _, w := range singleValues(terms) {
@@ -57,7 +52,7 @@ func CheckSpared(ctx context.Context, find Finder, filter string) Result {
 	if len(terms) > 1 && len(c.Warnings) == 0 {
 		c.check(textOf(terms...), terms...)
 	}
-	return c.Result
+	return c.FilterResult
 }
 
 // hasFreeValues reports whether a term can have a typing mistake that the parser does not notice. The terms about a
@@ -94,9 +89,9 @@ func hasAttribute(name string) search.Word {
 
 // checker holds the state of one check.
 type checker struct {
-	Result
+	FilterResult
 	ctx  context.Context
-	find Finder
+	find FilterFinder
 	seen []string // the exclusions that have been checked
 
 	isCurrent bool // the searches wait for the current statuses of the devices
