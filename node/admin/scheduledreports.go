@@ -10,13 +10,13 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/consumption"
-	"dormouse/node/service/dataout/mail/reports"
+	"dormouse/node/service/dataout/mail"
 )
 
 // scheduledReportHandlers holds the HTTP handlers of the routes for reports that are sent by email.
 type scheduledReportHandlers struct {
 	site    *site
-	service *reports.Service
+	service *mail.Reports
 }
 
 const (
@@ -27,16 +27,16 @@ const (
 
 // ScheduledReportRoutes returns the API routes that manage the reports which are sent by email on a schedule. All
 // routes require the TenantAdmin permission. The service's store writes the audit entries for changed definitions.
-func ScheduledReportRoutes(service *reports.Service) RouteSet {
-	const one = reports.Path + "/{report}"
+func ScheduledReportRoutes(service *mail.Reports) RouteSet {
+	const one = mail.ReportsPath + "/{report}"
 	admin := func(do handler) guarded { return need(access.TenantAdmin, do) }
 	return RouteSet{func(s *site) []route {
 		h := scheduledReportHandlers{s, service}
 		return inArea("reports", []route{
-			{id: "listReports", method: "GET", path: reports.Path, serve: admin(withInput(pagingOf, h.list)), scope: denied,
+			{id: "listReports", method: "GET", path: mail.ReportsPath, serve: admin(withInput(pagingOf, h.list)), scope: denied,
 				summary: "List the reports that are sent by email, with the state of their delivery",
 				query:   pagingParams, answer: pageSchema("reports", scheduledReportSchema)},
-			{id: "createReport", method: "POST", path: reports.Path, serve: admin(h.create), scope: denied,
+			{id: "createReport", method: "POST", path: mail.ReportsPath, serve: admin(h.create), scope: denied,
 				summary: "Create a report; the latest period that is due is sent soon afterwards",
 				body:    scheduledReportChangeSchema, example: scheduledReportExample,
 				status: http.StatusCreated, answer: scheduledReportSchema},
@@ -55,7 +55,7 @@ func ScheduledReportRoutes(service *reports.Service) RouteSet {
 }
 
 var (
-	scheduledReportChangeSchema = withReportEnums(schemaOf[reports.Change]("ReportChange", notes{
+	scheduledReportChangeSchema = withReportEnums(schemaOf[mail.ReportChange]("ReportChange", notes{
 		"": "A new report requires name, type and to. The fields that describe the state of the delivery are ignored.",
 		"query": "The parameters of the export in the form of a URL's query string, without the time range, the time " +
 			"zone and the format.",
@@ -65,16 +65,16 @@ var (
 		"format":   "The format of the attached file. The default is xlsx.",
 		"to":       "The recipients, whose domains the setting --mail-domains must allow.",
 	}))
-	scheduledReportSchema = withReportEnums(schemaOf[reports.Report]("Report", notes{
+	scheduledReportSchema = withReportEnums(schemaOf[mail.Report]("Report", notes{
 		"lastPeriod": "The latest period that was sent on schedule, such as 2026-10 or 2026-10-25.",
 		"warnings":   warningsNote,
 		"lastError":  "What went wrong in the latest scheduled attempt. Omitted if that attempt succeeded.",
 		"nextTime":   "When nextPeriod is sent or tried again. A time in the past means as soon as possible.",
 	})).enum("state", "scheduled waiting sending failing paused suspended")
-	sendReportSchema = schemaOf[reports.SendRequest]("ReportSendRequest", notes{
+	sendReportSchema = schemaOf[mail.SendRequest]("ReportSendRequest", notes{
 		"period": "A day or a month that has ended. The default is the latest period that is due.",
 	})
-	sentReportSchema = schemaOf[reports.Sent]("SentReport", notes{
+	sentReportSchema = schemaOf[mail.ReportSent]("SentReport", notes{
 		"attached": "False if the email has a link instead of the file.",
 		"warning":  "Names the recipients that the mail server has not accepted, or says why it has rejected the file.",
 	})
@@ -89,12 +89,12 @@ func (h scheduledReportHandlers) list(_ http.ResponseWriter, r *http.Request, g 
 	if err != nil {
 		return answer{}, err
 	}
-	list, err := cutSorted(g.page(), all, func(one *reports.Report) string { return one.Name })
-	return pageOf(r, "reports", "", g, list, appendJSON[reports.Report], err)
+	list, err := cutSorted(g.page(), all, func(one *mail.Report) string { return one.Name })
+	return pageOf(r, "reports", "", g, list, appendJSON[mail.Report], err)
 }
 
 func (h scheduledReportHandlers) create(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var c reports.Change
+	var c mail.ReportChange
 	if err := readStrictJSON(w, r, scheduledReportExample, &c); err != nil {
 		return answer{}, err
 	}
@@ -105,7 +105,7 @@ func (h scheduledReportHandlers) create(w http.ResponseWriter, r *http.Request) 
 	}
 	a, err := jsonAnswer("", made, err)
 	a.status = http.StatusCreated
-	a.location = baseOf(r) + reports.Path + "/" + url.PathEscape(c.Name)
+	a.location = baseOf(r) + mail.ReportsPath + "/" + url.PathEscape(c.Name)
 	return a, err
 }
 
@@ -115,7 +115,7 @@ func (h scheduledReportHandlers) get(_ http.ResponseWriter, r *http.Request) (an
 }
 
 func (h scheduledReportHandlers) update(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var c reports.Change
+	var c mail.ReportChange
 	if err := readStrictJSON(w, r, scheduledReportExample, &c); err != nil {
 		return answer{}, err
 	}
@@ -132,7 +132,7 @@ func (h scheduledReportHandlers) remove(_ http.ResponseWriter, r *http.Request) 
 }
 
 func (h scheduledReportHandlers) send(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var body reports.SendRequest
+	var body mail.SendRequest
 	if r.ContentLength != 0 {
 		if err := readStrictJSON(w, r, sendReportExample, &body); err != nil {
 			return answer{}, err
@@ -141,7 +141,7 @@ func (h scheduledReportHandlers) send(w http.ResponseWriter, r *http.Request) (a
 	// A large export outlasts the listener's deadlines. Requests from pages have none, so the errors are ignored.
 	control := http.NewResponseController(w)
 	_ = control.SetReadDeadline(time.Time{})
-	_ = control.SetWriteDeadline(time.Now().Add(reports.AttemptTimeout + writeTimeout))
+	_ = control.SetWriteDeadline(time.Now().Add(mail.AttemptTimeout + writeTimeout))
 	sent, err := h.service.SendNow(r.Context(), callerOf(r), r.PathValue("report"), body.Period)
 	return jsonAnswer("", sent, err)
 }

@@ -11,7 +11,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/core/system"
 	"dormouse/node/service/dataout/mail"
-	scheduled "dormouse/node/service/dataout/mail/reports"
 )
 
 // acceptingMailer accepts every email without sending it.
@@ -29,22 +28,22 @@ func init() {
 	features["ScheduledReportRoutes"] = feature{
 		declared: admin.ScheduledReportRoutes(nil),
 		serve: func(_ *testing.T, group *system.Group) admin.RouteSet {
-			alarms := scheduled.AlarmExporter{
-				Source: func(string) scheduled.AlarmSource { return nil },
-				WriteTable: func(context.Context, io.Writer, scheduled.AlarmSource, api.AlarmFilter, scheduled.Export) error {
+			alarms := mail.AlarmExporter{
+				Source: func(string) mail.AlarmSource { return nil },
+				WriteTable: func(context.Context, io.Writer, mail.AlarmSource, api.AlarmFilter, mail.ReportExport) error {
 					return nil
 				},
 			}
-			return admin.ScheduledReportRoutes(scheduled.New(scheduled.Options{
-				Group: group, Mail: acceptingMailer{}, Exporters: map[string]scheduled.Exporter{scheduled.TypeAlarms: alarms},
+			return admin.ScheduledReportRoutes(mail.NewReports(mail.ReportOptions{
+				Group: group, Mail: acceptingMailer{}, Exporters: map[string]mail.ReportExporter{mail.TypeAlarms: alarms},
 				Suspended: func() map[string]bool { return nil },
 			}))
 		},
 		populate: func(w *world, route string) map[string]string {
-			if strings.Contains(route, scheduled.Path) {
+			if strings.Contains(route, mail.ReportsPath) {
 				door, _ := w.people.System().Door()
 				door.Env.Level = func() format.Level { return format.Eighth }
-				w.want(201, "POST", scheduled.Path, alarmReport)
+				w.want(201, "POST", mail.ReportsPath, alarmReport)
 			}
 			return map[string]string{"report": "daily"}
 		},
@@ -53,8 +52,8 @@ func init() {
 }
 
 func TestReportRequests(t *testing.T) {
-	w, _ := inhabited(t, scheduled.Path)
-	const one = scheduled.Path + "/daily"
+	w, _ := inhabited(t, mail.ReportsPath)
+	const one = mail.ReportsPath + "/daily"
 	read := w.want(200, "GET", one, "").body
 	if !strings.Contains(read, `"every":"month","after":"1h","timeZone":"UTC","format":"xlsx"`) {
 		t.Errorf("the defaults are missing in %s", read)
@@ -67,7 +66,7 @@ func TestReportRequests(t *testing.T) {
 		status                    int
 		method, path, body, cause string
 	}{
-		{409, "POST", scheduled.Path, alarmReport, "already exists"},
+		{409, "POST", mail.ReportsPath, alarmReport, "already exists"},
 		{422, "PUT", one, `{"evry":"day"}`, "evry"},
 		{422, "PUT", one, `{"to":"ops@example.com"}`, "to contains a string"},
 		{422, "PUT", one, `{"query":"severity=GRAVE"}`, "is not one of"},
@@ -75,7 +74,7 @@ func TestReportRequests(t *testing.T) {
 		{422, "PUT", one, `{"query":"group=North"}`, "numeric ID"},
 		{422, "PUT", one, `{"query":"dateFrom=2026-01-01"}`, "does not have the parameter"},
 		{422, "POST", one + "/send", `{"period":"2999-01-01"}`, "a day that has ended"},
-		{404, "POST", scheduled.Path + "/other/send", "", "does not exist"},
+		{404, "POST", mail.ReportsPath + "/other/send", "", "does not exist"},
 	} {
 		if got := w.want(c.status, c.method, c.path, c.body).body; !strings.Contains(got, c.cause) {
 			t.Errorf("%s %s: %s", c.method, c.body, got)

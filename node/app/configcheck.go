@@ -21,11 +21,11 @@ import (
 	"dormouse/node/service/alarmrules"
 	"dormouse/node/service/campaigns"
 	"dormouse/node/service/coverage"
-	"dormouse/node/service/dataout/mail/reports"
+	"dormouse/node/service/dataout/mail"
 )
 
 // newConfigurationCheck connects the route that checks changes of a configuration to the services that store it.
-func (a *App) newConfigurationCheck(scheduled *reports.Service, bulk *campaigns.Service) serviceEntry {
+func (a *App) newConfigurationCheck(scheduled *mail.Reports, bulk *campaigns.Service) serviceEntry {
 	roomFor := func(kind string) func(context.Context, *access.Principal, int) error {
 		return func(_ context.Context, by *access.Principal, added int) error {
 			return a.access.System().CheckRoom(by, kind, added)
@@ -56,7 +56,7 @@ func (a *App) newConfigurationCheck(scheduled *reports.Service, bulk *campaigns.
 }
 
 // newCoverage creates the service that works out what changes do to stored selections of devices.
-func (a *App) newCoverage(rules *alarmrules.Service, scheduled *reports.Service) serviceEntry {
+func (a *App) newCoverage(rules *alarmrules.Service, scheduled *mail.Reports) serviceEntry {
 	a.coverage = &coverage.Service{
 		Fleet:      func(tenant string) coverage.Fleet { return a.fleet.In(access.Stored(tenant)) },
 		AlarmRules: func(tenant string) *alarmrule.Set { return a.env.AlarmRules(time.Now(), access.Stored(tenant)) },

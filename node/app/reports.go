@@ -14,22 +14,22 @@ import (
 	"dormouse/node/core/services"
 	"dormouse/node/core/table"
 	"dormouse/node/service/consumption"
-	"dormouse/node/service/dataout/mail/reports"
+	"dormouse/node/service/dataout/mail"
 	"dormouse/node/view/alarmlist"
 )
 
 // newReports creates the service that sends reports by email, and returns it with its entry in the list of services.
 // The service's records are definitions in the system group, which are deleted together with their tenant.
-func (a *App) newReports() (*reports.Service, serviceEntry) {
-	mail, _ := a.mailServer() // openSubscriptions has checked the server's files
-	s := reports.New(reports.Options{
-		Group: a.access.System(), Mail: mail, BaseURL: a.config.PublicURL,
+func (a *App) newReports() (*mail.Reports, serviceEntry) {
+	message, _ := a.mailServer() // openSubscriptions has checked the server's files
+	s := mail.NewReports(mail.ReportOptions{
+		Group: a.access.System(), Mail: message, BaseURL: a.config.PublicURL,
 		Tenants: a.allTenants, Suspended: a.tenants.Suspended,
 		ResolveGroups: func(ctx context.Context, tenant string, searches ...search.Search) ([]search.Groups, error) {
 			return a.fleet.In(tenant).ResolveGroups(ctx, searches...)
 		},
-		Exporters: map[string]reports.Exporter{
-			reports.TypeConsumption: reports.ConsumptionExporter{
+		Exporters: map[string]mail.ReportExporter{
+			mail.TypeConsumption: mail.ConsumptionExporter{
 				Path:       consumption.ExportPath,
 				CheckQuery: consumption.CheckReportQuery,
 				CheckDevice: func(ctx context.Context, tenant string, id ids.Object) error {
@@ -40,16 +40,16 @@ func (a *App) newReports() (*reports.Service, serviceEntry) {
 					_, err := a.fleet.In(access.Stored(tenant)).GroupWithSubgroups(ctx, id)
 					return err
 				},
-				WriteFile: func(ctx context.Context, w io.Writer, e reports.Export) (string, error) {
+				WriteFile: func(ctx context.Context, w io.Writer, e mail.ReportExport) (string, error) {
 					summary, err := a.consumption(e.Tenant).WriteReport(ctx, w, e.Query, e.From, e.To, e.Zone, e.Format, e.MayWait)
 					if errors.Is(err, consumption.ErrAwaited) {
-						err = reports.ErrAwaited
+						err = mail.ErrAwaited
 					}
 					return summary, err
 				},
 			},
-			reports.TypeAlarms: reports.AlarmExporter{
-				Source: func(tenant string) reports.AlarmSource { return a.reported(tenant) },
+			mail.TypeAlarms: mail.AlarmExporter{
+				Source: func(tenant string) mail.AlarmSource { return a.reported(tenant) },
 				WithSubgroups: func(ctx context.Context, tenant string, group ids.Object) ([]ids.Object, error) {
 					return a.fleet.In(access.Stored(tenant)).GroupWithSubgroups(ctx, group)
 				},
@@ -65,9 +65,9 @@ func (a *App) newReports() (*reports.Service, serviceEntry) {
 }
 
 // writeAlarmTable writes the file of an alarm report.
-func writeAlarmTable(ctx context.Context, w io.Writer, s reports.AlarmSource, f api.AlarmFilter, e reports.Export) (err error) {
+func writeAlarmTable(ctx context.Context, w io.Writer, s mail.AlarmSource, f api.AlarmFilter, e mail.ReportExport) (err error) {
 	var t table.Writer
-	if e.Format == reports.CSV {
+	if e.Format == mail.CSV {
 		t = table.Download(w)
 	} else if t, err = table.Excel(w, alarmlist.Sheet); err != nil {
 		return err

@@ -10,17 +10,17 @@ import (
 
 	"dormouse/node/app/apptest"
 	"dormouse/node/service/dataout/dataouttest"
-	"dormouse/node/service/dataout/mail/reports"
+	"dormouse/node/service/dataout/mail"
 )
 
 // A new monthly report on three nodes delivers exactly one email, and no other after all nodes are killed and
 // restarted, or after a restore.
 func TestReportInACluster(t *testing.T) {
 	server := dataouttest.StartSMTP(t, "starttls")
-	mail, key, backups := server.Settings, keyFile(t, 1), t.TempDir()
+	message, key, backups := server.Settings, keyFile(t, 1), t.TempDir()
 	member := func(name string) *mate {
-		return newMate(t, name, "--seal-key-file", key, "--mail-server", mail.Server, "--mail-ca", mail.CAFile,
-			"--mail-user", mail.User, "--mail-password-file", mail.PasswordFile, "--mail-from", mail.From,
+		return newMate(t, name, "--seal-key-file", key, "--mail-server", message.Server, "--mail-ca", message.CAFile,
+			"--mail-user", message.User, "--mail-password-file", message.PasswordFile, "--mail-from", message.From,
 			"--mail-domains", "example.com")
 	}
 	one, two, three := member("one"), member("two"), member("three")
@@ -33,12 +33,12 @@ func TestReportInACluster(t *testing.T) {
 	}
 	// The delay puts the next due time two weeks ahead, so that no further period becomes due during the test.
 	after := fmt.Sprint((time.Now().UTC().Day()+14)%28, "d")
-	addAndAwait := func(at *mate, name string) (r reports.Report) {
+	addAndAwait := func(at *mate, name string) (r mail.Report) {
 		t.Helper()
 		at.tell("reports", "add", name, "--type", "consumption", "--query", "series=W.use&unit=l&kind=total",
 			"--after", after, "--to", name+"@example.com")
 		check(t, apptest.Eventually(func() error {
-			if err := at.get(reports.Path+"/"+name, &r); err != nil || r.LastPeriod == "" {
+			if err := at.get(mail.ReportsPath+"/"+name, &r); err != nil || r.LastPeriod == "" {
 				return fmt.Errorf("the report is %+v with the error %+v: %v", r, r.LastError, err)
 			}
 			return nil
@@ -67,8 +67,8 @@ func TestReportInACluster(t *testing.T) {
 	addAndAwait(three, "south")
 	expectRecipients("north south")
 	for _, m := range []*mate{one, two, three} {
-		var r reports.Report
-		if check(t, m.get(reports.Path+"/north", &r)); !r.LastSent.Equal(sent.LastSent) || !r.NextTime.After(time.Now()) {
+		var r mail.Report
+		if check(t, m.get(mail.ReportsPath+"/north", &r)); !r.LastSent.Equal(sent.LastSent) || !r.NextTime.After(time.Now()) {
 			t.Errorf("after the restart, the report is %+v", r)
 		}
 	}

@@ -9,13 +9,13 @@ import (
 	"time"
 
 	"dormouse/node/cli/cmdtree"
-	"dormouse/node/service/dataout/mail/reports"
+	"dormouse/node/service/dataout/mail"
 )
 
 // reportsCommand holds the flags of `dormouse reports`.
 type reportsCommand struct {
 	*invocation
-	definition reports.Definition
+	definition mail.ReportDefinition
 	period     string
 	json       bool
 }
@@ -46,9 +46,9 @@ The nodes must have been started with a mail server. See docs/scheduled-reports.
 					"instead of the latest period that is due")
 			}},
 			{Use: "pause NAME", Short: "stop sending a report until it is resumed",
-				Run: func() error { return r.update(reports.Change{Paused: new(true)}, "paused") }},
+				Run: func() error { return r.update(mail.ReportChange{Paused: new(true)}, "paused") }},
 			{Use: "resume NAME", Short: "resume a paused report, beginning with the latest period that is due",
-				Run: func() error { return r.update(reports.Change{Paused: new(false)}, "resumed") }},
+				Run: func() error { return r.update(mail.ReportChange{Paused: new(false)}, "resumed") }},
 			{Use: "remove NAME", Short: "remove a report", Run: r.remove},
 		},
 	}
@@ -70,10 +70,10 @@ func (r *reportsCommand) declareDefinitionFlags(f *flagSet) {
 
 func (r *reportsCommand) name() string { return r.arguments[0] }
 
-func (r *reportsCommand) path() string { return reports.Path + "/" + url.PathEscape(r.name()) }
+func (r *reportsCommand) path() string { return mail.ReportsPath + "/" + url.PathEscape(r.name()) }
 
 // readChange returns a request with the fields whose flags were given, and reports whether there are any.
-func (r *reportsCommand) readChange() (c reports.Change, given bool) {
+func (r *reportsCommand) readChange() (c mail.ReportChange, given bool) {
 	ifGiven := func(flag string, value *string) *string {
 		if !r.flags.Changed(flag) {
 			return nil
@@ -82,7 +82,7 @@ func (r *reportsCommand) readChange() (c reports.Change, given bool) {
 		return value
 	}
 	d := &r.definition
-	c = reports.Change{
+	c = mail.ReportChange{
 		Type: ifGiven("type", &d.Type), Query: ifGiven("query", &d.Query), Every: ifGiven("every", &d.Every),
 		After: ifGiven("after", &d.After), TimeZone: ifGiven("time-zone", &d.TimeZone),
 		Format: ifGiven("format", &d.Format), To: d.To,
@@ -99,8 +99,8 @@ func (r *reportsCommand) add() error {
 		return wrong("--to is required, for example --to ops@example.com")
 	}
 	c.Name = r.name()
-	var made reports.Report
-	if err := r.api.client().Do(context.Background(), http.MethodPost, reports.Path, c, &made); err != nil {
+	var made mail.Report
+	if err := r.api.client().Do(context.Background(), http.MethodPost, mail.ReportsPath, c, &made); err != nil {
 		return r.api.explain(err)
 	}
 	r.printWarnings(made.Warnings)
@@ -116,8 +116,8 @@ func (r *reportsCommand) change() error {
 }
 
 // update sends a change, and prints a confirmation that ends with the argument outcome.
-func (r *reportsCommand) update(c reports.Change, outcome string) error {
-	var changed reports.Report
+func (r *reportsCommand) update(c mail.ReportChange, outcome string) error {
+	var changed mail.Report
 	if err := r.api.client().Do(context.Background(), http.MethodPut, r.path(), c, &changed); err != nil {
 		return r.api.explain(err)
 	}
@@ -134,10 +134,10 @@ func (r *reportsCommand) remove() error {
 
 func (r *reportsCommand) list() error {
 	const head = "NAME\tTYPE\tEVERY\tSTATE\tLAST\tNEXT\tTO\tLAST ERROR"
-	return printTable(r.invocation, reports.Path, "reports", head, all, func(one reports.Report) []string {
+	return printTable(r.invocation, mail.ReportsPath, "reports", head, all, func(one mail.Report) []string {
 		return []string{
 			shown(one.Name), one.Type, one.Every, one.State, orNone(one.LastPeriod), orNone(one.NextPeriod),
-			strings.Join(one.To, ","), orNone(printable(cmp.Or(one.LastError, new(reports.Problem)).Message)),
+			strings.Join(one.To, ","), orNone(printable(cmp.Or(one.LastError, new(mail.ReportProblem)).Message)),
 		}
 	})
 }
@@ -146,7 +146,7 @@ func (r *reportsCommand) show() error {
 	if r.json {
 		return r.printJSON(r.api.do(http.MethodGet, r.path(), nil))
 	}
-	var one reports.Report
+	var one mail.Report
 	if err := r.api.client().Get(context.Background(), r.path(), nil, &one); err != nil {
 		return r.api.explain(err)
 	}
@@ -170,8 +170,8 @@ func (r *reportsCommand) show() error {
 }
 
 func (r *reportsCommand) send() error {
-	var sent reports.Sent
-	request := reports.SendRequest{Period: r.period}
+	var sent mail.ReportSent
+	request := mail.SendRequest{Period: r.period}
 	err := r.api.withoutTimeout().client().Do(context.Background(), http.MethodPost, r.path()+"/send", request, &sent)
 	if err != nil {
 		return r.api.explain(err)

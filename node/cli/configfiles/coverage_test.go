@@ -19,7 +19,7 @@ import (
 	"dormouse/node/cli"
 	"dormouse/node/client"
 	"dormouse/node/service/alarmrules"
-	"dormouse/node/service/dataout/mail/reports"
+	"dormouse/node/service/dataout/mail"
 	"dormouse/node/service/dataout/subscriptions"
 )
 
@@ -83,7 +83,7 @@ func (u *user) covered() map[string][]string {
 	for _, rule := range u.listOf(alarmrules.Path, "alarmRules") {
 		covered[fmt.Sprint("alarm rule ", rule["name"])] = slices.Collect(maps.Values(u.find(rule["filter"].(string))))
 	}
-	for _, report := range u.listOf(reports.Path, "reports") {
+	for _, report := range u.listOf(mail.ReportsPath, "reports") {
 		item := fmt.Sprint("report ", report["name"])
 		query, _ := url.ParseQuery(report["query"].(string))
 		addNamed(item, query.Get("source"))

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/node/service/dataout/mail/reports"
+	"dormouse/node/service/dataout/mail"
 	"dormouse/node/service/dataout/target"
 )
 
@@ -118,7 +118,7 @@ func reviewReports(s *session, changes []*change) error {
 		}
 		for _, f := range c.wanted.refs.filters {
 			search, resolved, err := s.resolve(f.text)
-			groupErr := reports.CheckResolved(&search, resolved)
+			groupErr := mail.CheckResolved(&search, resolved)
 			if err = cmp.Or(err, groupErr); err != nil {
 				s.report(c.wanted, invalid(f.field, "%v", err))
 			}

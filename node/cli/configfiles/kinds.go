@@ -14,7 +14,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/service/alarmrules"
-	"dormouse/node/service/dataout/mail/reports"
+	"dormouse/node/service/dataout/mail"
 	"dormouse/node/service/dataout/subscriptions"
 )
 
@@ -120,7 +120,7 @@ var kinds = []*kind{
 		references: translateRule, prepare: prepareRule, review: reviewRules,
 	},
 	{
-		name: "reports", noun: "report", path: reports.Path, list: "reports", selector: "query",
+		name: "reports", noun: "report", path: mail.ReportsPath, list: "reports", selector: "query",
 		fields:  "name type query every after timeZone format to paused",
 		status:  "pauseReason state lastPeriod lastSent lastError nextPeriod nextTime warnings",
 		texts:   "name after timeZone",

@@ -15,7 +15,7 @@ import (
 	"dormouse/internal/util/yamlfile"
 	"dormouse/node/api"
 	"dormouse/node/service/alarmrules"
-	"dormouse/node/service/dataout/mail/reports"
+	"dormouse/node/service/dataout/mail"
 	"dormouse/node/service/dataout/subscriptions"
 )
 
@@ -25,7 +25,7 @@ func TestTheTableKnowsEveryField(t *testing.T) {
 		"profiles":      jsonFields[profile.Profile](),
 		"subscriptions": append(jsonFields[subscriptions.Subscription](), jsonFields[subscriptions.Change]()...),
 		"rules":         jsonFields[alarmrules.Rule](),
-		"reports":       append(jsonFields[reports.Report](), jsonFields[reports.Change]()...),
+		"reports":       append(jsonFields[mail.Report](), jsonFields[mail.ReportChange]()...),
 		"retention":     jsonFields[platform.RetentionRule](),
 	} {
 		k := kindOf(name + "/a.yaml")

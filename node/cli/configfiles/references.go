@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
-	"dormouse/node/service/dataout/mail/reports"
+	"dormouse/node/service/dataout/mail"
 )
 
 // In a file, the ID of a group is written as its path with a leading slash, and the ID of a device as its endpoint
@@ -193,7 +193,7 @@ func translateQuery(body object, t *translator) {
 			converted = t.convert("query", trimmed)
 		}
 		if converted != value {
-			pairs[i] = name + "=" + reports.EscapeValue(converted)
+			pairs[i] = name + "=" + mail.EscapeValue(converted)
 		}
 	}
 	body["query"] = strings.Join(pairs, "&")

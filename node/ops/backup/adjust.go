@@ -13,7 +13,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/traffic"
 	"dormouse/node/ops/peers"
-	"dormouse/node/service/dataout/mail/reports"
+	"dormouse/node/service/dataout/mail"
 	"dormouse/node/service/dataout/streams/realtime"
 	"dormouse/node/service/dataout/subscriptions"
 )
@@ -111,7 +111,7 @@ func (r *restore) pauseSubscription(shard ids.Shard, key, value []byte) error {
 // pauseReport pauses a restored report, so that a copy of a cluster sends no emails to the recipients of the
 // original.
 func (r *restore) pauseReport(shard ids.Shard, key, value []byte) error {
-	paused, err := reports.PauseRestored(key, value)
+	paused, err := mail.PauseRestored(key, value)
 	if paused != nil && err == nil {
 		r.batch(shard).Put(wire.ClassDefinition, key, paused)
 		r.counts.ReportsPaused++

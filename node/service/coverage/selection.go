@@ -17,7 +17,7 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/service/dataout/feed"
-	"dormouse/node/service/dataout/mail/reports"
+	"dormouse/node/service/dataout/mail"
 	"dormouse/node/service/groups/groupnames"
 )
 
@@ -45,7 +45,7 @@ func searchFilter(it api.ConfigItem) string {
 	case api.ConfigRules:
 		return it.Selector
 	case api.ConfigReports:
-		return reports.FilterOf(it.Selector)
+		return mail.FilterOf(it.Selector)
 	}
 	return ""
 }
@@ -56,7 +56,7 @@ func withSearchFilter(it api.ConfigItem, rewrite func(string) string) api.Config
 	case api.ConfigRules:
 		it.Selector = rewrite(it.Selector)
 	case api.ConfigReports:
-		it.Selector = reports.RewriteQuery(it.Selector, rewrite)
+		it.Selector = mail.RewriteQuery(it.Selector, rewrite)
 	}
 	return it
 }

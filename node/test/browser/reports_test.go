@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"dormouse/node/config"
-	"dormouse/node/service/dataout/mail/reports"
+	"dormouse/node/service/dataout/mail"
 )
 
 // mayDefineReports lets a node accept recipients. No email leaves it, because nothing can listen on port 0.
@@ -17,7 +17,7 @@ func mayDefineReports(c *config.Config) {
 // addPausedReport gives a node the report "monthly".
 func (n *node) addPausedReport(t *testing.T) {
 	t.Helper()
-	n.store(t, http.MethodPost, reports.Path, fields{
+	n.store(t, http.MethodPost, mail.ReportsPath, fields{
 		"name": "monthly", "type": "consumption", "query": "series=c8y_Water.volume&unit=m3&kind=total&period=day",
 		"timeZone": "Europe/Berlin", "to": []string{"ops@example.com"}, "paused": true,
 	})
@@ -39,8 +39,8 @@ func TestReportForms(t *testing.T) {
 	r.submit(t, add, form, 200, "Monthly consumption", "q", "group:North")
 	r.submit(t, page, form, 200, "Saved.", "every", "day")
 	r.submit(t, page, form, 200, "admin has paused it", "do", "pause")
-	var stored reports.Report
-	n.readJSON(t, reports.Path+"/north", &stored)
+	var stored mail.Report
+	n.readJSON(t, mail.ReportsPath+"/north", &stored)
 	if stored.Query != "q=group:North&series=W.use&unit=%25&kind=total&period=day" || stored.Every != "day" || len(stored.To) != 2 {
 		t.Errorf("the forms have stored %+v", stored)
 	}

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"dormouse/codec/platform"
-	"dormouse/node/service/dataout/mail/reports"
+	"dormouse/node/service/dataout/mail"
 )
 
 // openTrackedForm returns the fields of a page's form as a browser would post them if nothing were edited.
@@ -35,32 +35,32 @@ func TestSavingAReportKeepsAChangeMadeMeanwhile(t *testing.T) {
 	t.Parallel()
 	n := start(t, mayDefineReports)
 	const page, query = "/ui/reports/monthly", "series=W.use&unit=l&kind=total"
-	n.store(t, http.MethodPost, reports.Path, fields{
+	n.store(t, http.MethodPost, mail.ReportsPath, fields{
 		"name": "monthly", "type": "consumption", "query": query, "to": []string{"old@example.com"}, "paused": true,
 	})
 	r := reader(t, n)
 	form := r.openTrackedForm(t, page, "save")
-	n.store(t, http.MethodPut, reports.Path+"/monthly", fields{"query": "q=meter&" + query, "to": []string{"new@example.com"}})
+	n.store(t, http.MethodPut, mail.ReportsPath+"/monthly", fields{"query": "q=meter&" + query, "to": []string{"new@example.com"}})
 	r.submit(t, page, form, http.StatusOK, "Saved.", "format", "csv")
-	var stored reports.Report
-	n.readJSON(t, reports.Path+"/monthly", &stored)
+	var stored mail.Report
+	n.readJSON(t, mail.ReportsPath+"/monthly", &stored)
 	if stored.Query != "q=meter&series=W.use&unit=l&kind=total" || stored.Format != "csv" ||
 		!slices.Equal(stored.To, []string{"new@example.com"}) {
 		t.Errorf("the form has stored %+v", stored)
 	}
 
 	form = r.openTrackedForm(t, page, "save")
-	n.store(t, http.MethodPut, reports.Path+"/monthly", fields{"query": query + "&rollover=1000"})
+	n.store(t, http.MethodPut, mail.ReportsPath+"/monthly", fields{"query": query + "&rollover=1000"})
 	r.submit(t, page, form, http.StatusUnprocessableEntity, "“Devices” has been emptied", "unit", "m3")
 
 	form = r.openTrackedForm(t, page, "save")
-	n.store(t, http.MethodPut, reports.Path+"/monthly", fields{"to": []string{"third@example.com"}})
+	n.store(t, http.MethodPut, mail.ReportsPath+"/monthly", fields{"to": []string{"third@example.com"}})
 	r.submit(t, page, form, http.StatusUnprocessableEntity, "changed to “third@example.com”", "to", "mine@example.com")
 
 	form = r.openTrackedForm(t, page, "save")
-	n.store(t, http.MethodPut, reports.Path+"/monthly", fields{"type": "alarms", "query": "severity=MAJOR"})
+	n.store(t, http.MethodPut, mail.ReportsPath+"/monthly", fields{"type": "alarms", "query": "severity=MAJOR"})
 	r.submit(t, page, form, http.StatusUnprocessableEntity, "type has been changed")
-	if n.readJSON(t, reports.Path+"/monthly", &stored); stored.Query != "severity=MAJOR" {
+	if n.readJSON(t, mail.ReportsPath+"/monthly", &stored); stored.Query != "severity=MAJOR" {
 		t.Errorf("the form for another type has stored %+v", stored)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"unicode"
 
 	"dormouse/node/api/access"
-	"dormouse/node/service/dataout/mail/reports"
+	"dormouse/node/service/dataout/mail"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/forms"
 	"dormouse/node/view/groupedit"
@@ -19,7 +19,7 @@ import (
 // queryInputs holds, by the type of report, the fields for the common parameters of its query. The name of each
 // field is that of its parameter. All other parameters share the field "more".
 var queryInputs = map[string][]forms.Input{
-	reports.TypeConsumption: {
+	mail.TypeConsumption: {
 		{Name: "q", Label: "Devices", Hint: "A search filter, such as group:North. Leave it empty for all devices."},
 		{Name: "series", Label: "Series", Required: true, Hint: "The fragment and the series, such as W.use."},
 		{Name: "unit", Label: "Unit", Required: true, Hint: "Readings in another unit are skipped and flagged."},
@@ -34,15 +34,15 @@ var queryInputs = map[string][]forms.Input{
 			{Value: "", Label: "Leave them out"}, {Value: "true", Label: "Include them, in one row for each meter"},
 		}, Hint: "Only for running totals."},
 	},
-	reports.TypeAlarms: {
+	mail.TypeAlarms: {
 		{Name: "group", Label: "Group", Type: "select", Hint: "Subgroups are included."},
 		{Name: "severity", Label: "Severities", Hint: "For example, CRITICAL,MAJOR. Leave it empty for all severities."},
 	},
 }
 
 var moreHints = map[string]string{
-	reports.TypeConsumption: "For example, period=day&rollover=100000.",
-	reports.TypeAlarms:      "For example, type=c8y_Leak&status=ACTIVE.",
+	mail.TypeConsumption: "For example, period=day&rollover=100000.",
+	mail.TypeAlarms:      "For example, type=c8y_Leak&status=ACTIVE.",
 }
 
 // splitQuery distributes the parameters of a query over the fields of the form. It drops the parameters that a
@@ -60,7 +60,7 @@ func splitQuery(reportType, query string) []forms.Input {
 	var more []string
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		for _, value := range slices.DeleteFunc(values[name], func(value string) bool { return value == "" }) {
-			more = append(more, reports.EscapeValue(name)+"="+reports.EscapeValue(value))
+			more = append(more, mail.EscapeValue(name)+"="+mail.EscapeValue(value))
 		}
 	}
 	return append(inputs, forms.Input{
@@ -73,28 +73,28 @@ func joinQuery(reportType string, posted func(name string) string) string {
 	var pairs []string
 	for _, in := range queryInputs[reportType] {
 		if value := posted(in.Name); value != "" {
-			pairs = append(pairs, in.Name+"="+reports.EscapeValue(value))
+			pairs = append(pairs, in.Name+"="+mail.EscapeValue(value))
 		}
 	}
 	return strings.Trim(strings.Join(append(pairs, posted("more")), "&"), "&")
 }
 
 // definitionInputs returns the fields of the form that edits d.
-func definitionInputs(v *web.Visit, d *reports.Definition) (inputs []forms.Input, err error) {
+func definitionInputs(v *web.Visit, d *mail.ReportDefinition) (inputs []forms.Input, err error) {
 	inputs = splitQuery(d.Type, d.Query)
 	if i := slices.IndexFunc(inputs, func(in forms.Input) bool { return in.Name == "group" }); i >= 0 {
 		inputs[i].Options, err = groupOptions(v, inputs[i].Value)
 	}
 	return append(inputs, forms.HiddenInput("type", d.Type),
 		forms.Input{Name: "every", Label: "One email for", Type: "select", Value: d.Every, Options: []forms.InputOption{
-			{Value: reports.Month, Label: "Each month"}, {Value: reports.Day, Label: "Each day"},
+			{Value: mail.ReportMonth, Label: "Each month"}, {Value: mail.ReportDay, Label: "Each day"},
 		}},
 		forms.Input{Name: "after", Label: "Delay after the period", Value: d.After,
 			Hint: "Leave time for late uploads, such as 30h for meters that report once a day."},
 		forms.Input{Name: "timeZone", Label: "Time zone", Value: d.TimeZone,
 			Hint: "Days and months begin at midnight in this zone, such as Europe/Berlin."},
 		forms.Input{Name: "format", Label: "File", Type: "select", Value: d.Format, Options: []forms.InputOption{
-			{Value: reports.Excel, Label: "Excel"}, {Value: reports.CSV, Label: "CSV"},
+			{Value: mail.Excel, Label: "Excel"}, {Value: mail.CSV, Label: "CSV"},
 		}},
 		forms.Input{Name: "to", Label: "Recipients", Value: strings.Join(d.To, ", "), Required: true,
 			Hint: "Up to 20 email addresses, separated by commas."},
@@ -126,10 +126,10 @@ func showNewReport(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	wanted := v.URL.Query()
-	d := reports.Definition{Type: reports.TypeConsumption, Query: wanted.Get("query"), After: "1h", TimeZone: wanted.Get("timeZone")}
+	d := mail.ReportDefinition{Type: mail.TypeConsumption, Query: wanted.Get("query"), After: "1h", TimeZone: wanted.Get("timeZone")}
 	p := newReportPage{Title: "Add a consumption report"}
-	if cmp.Or(v.PostForm.Get("type"), wanted.Get("type")) == reports.TypeAlarms {
-		d.Type = reports.TypeAlarms
+	if cmp.Or(v.PostForm.Get("type"), wanted.Get("type")) == mail.TypeAlarms {
+		d.Type = mail.TypeAlarms
 		p.Title = "Add an alarm report"
 	}
 	if zone := v.Clock.Zone; d.TimeZone == "" && zone != nil && strings.Contains(zone.String(), "/") {
@@ -159,18 +159,18 @@ func postedDefinition(posted func(name string) string) map[string]any {
 func addReport(v *web.Visit) (forms.APIChange, error) {
 	body := postedDefinition(v.FormText)
 	body["name"] = v.FormText("name")
-	return forms.APIChange{Method: http.MethodPost, Path: reports.Path, Body: body, Next: pageOf(v.FormText("name"))}, nil
+	return forms.APIChange{Method: http.MethodPost, Path: mail.ReportsPath, Body: body, Next: pageOf(v.FormText("name"))}, nil
 }
 
 // changeReport applies the edited fields to the report's current definition.
 func changeReport(v *web.Visit) (forms.APIChange, error) {
-	var r reports.Report
+	var r mail.Report
 	if err := v.Get(apiPath(v), nil, &r); err != nil {
 		return forms.APIChange{}, err
 	}
-	current, err := definitionInputs(v, &r.Definition)
+	current, err := definitionInputs(v, &r.ReportDefinition)
 	if err == nil {
-		err = checkConflicts(v, &r.Definition, current)
+		err = checkConflicts(v, &r.ReportDefinition, current)
 	}
 	if err != nil {
 		return forms.APIChange{}, err
@@ -187,7 +187,7 @@ func changeReport(v *web.Visit) (forms.APIChange, error) {
 
 // checkConflicts returns an error if the user's edits cannot be merged with the report's current definition d, whose
 // fields are in current. The parameters of the query depend on each other, so they count as one field.
-func checkConflicts(v *web.Visit, d *reports.Definition, current []forms.Input) error {
+func checkConflicts(v *web.Visit, d *mail.ReportDefinition, current []forms.Input) error {
 	if v.FormText("type") != d.Type {
 		return forms.Conflict(v, "The report's type has been changed")
 	}

@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"strings"
 
-	"dormouse/node/service/dataout/mail/reports"
+	"dormouse/node/service/dataout/mail"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/statelook"
@@ -14,25 +14,25 @@ import (
 )
 
 var stateLooks = map[string]statelook.Look{
-	reports.Scheduled: {Icon: "s-on", Kind: "ok", Word: "Scheduled"},
-	reports.Waiting:   {Icon: "s-asleep", Kind: "sleep", Word: "Waiting for readings"},
-	reports.Sending:   {Icon: "s-on", Kind: "ok", Word: "Sending"},
-	reports.Failing:   {Icon: "s-failed", Kind: "bad", Word: "Failing"},
-	reports.Paused:    {Icon: "s-held", Kind: "idle", Word: "Paused"},
-	reports.Suspended: {Icon: "s-held", Kind: "idle", Word: "Suspended"},
+	mail.ReportScheduled: {Icon: "s-on", Kind: "ok", Word: "Scheduled"},
+	mail.ReportWaiting:   {Icon: "s-asleep", Kind: "sleep", Word: "Waiting for readings"},
+	mail.ReportSending:   {Icon: "s-on", Kind: "ok", Word: "Sending"},
+	mail.ReportFailing:   {Icon: "s-failed", Kind: "bad", Word: "Failing"},
+	mail.ReportPaused:    {Icon: "s-held", Kind: "idle", Word: "Paused"},
+	mail.ReportSuspended: {Icon: "s-held", Kind: "idle", Word: "Suspended"},
 }
 
 // reportView holds what the pages show of one report.
 type reportView struct {
-	reports.Report
+	mail.Report
 	Address, Content, Recipients string
 	Look                         statelook.Look
 	Sent, Next, FailedAt         words.Moment
 }
 
-func newReportView(r *reports.Report, clock words.Clock) reportView {
+func newReportView(r *mail.Report, clock words.Clock) reportView {
 	content := "Monthly "
-	if r.Every == reports.Day {
+	if r.Every == mail.ReportDay {
 		content = "Daily "
 	}
 	view := reportView{
@@ -52,7 +52,9 @@ func newReportView(r *reports.Report, clock words.Clock) reportView {
 func pageOf(name string) string { return web.Root + "reports/" + url.PathEscape(name) }
 
 // apiPath returns the API's address of the report that the visited page shows.
-func apiPath(v *web.Visit) string { return reports.Path + "/" + url.PathEscape(v.PathValue("report")) }
+func apiPath(v *web.Visit) string {
+	return mail.ReportsPath + "/" + url.PathEscape(v.PathValue("report"))
+}
 
 type listPage struct {
 	Sentence string
@@ -60,8 +62,8 @@ type listPage struct {
 }
 
 func showReports(v *web.Visit) (web.View, error) {
-	var list struct{ Reports []reports.Report }
-	err := v.Get(reports.Path, url.Values{"pageSize": {"2000"}}, &list)
+	var list struct{ Reports []mail.Report }
+	err := v.Get(mail.ReportsPath, url.Values{"pageSize": {"2000"}}, &list)
 	p := listPage{Sentence: "No reports are sent by email"}
 	for i := range list.Reports {
 		p.Rows = append(p.Rows, newReportView(&list.Reports[i], v.Clock))
@@ -73,29 +75,29 @@ func showReports(v *web.Visit) (web.View, error) {
 type reportPage struct {
 	reportView
 	Saved        bool
-	JustSent     *reports.Sent // the result of the button "Send now"
-	Period       string        // as the user has entered it for that button
+	JustSent     *mail.ReportSent // the result of the button "Send now"
+	Period       string           // as the user has entered it for that button
 	Save, Remove *forms.ChangeForm
 }
 
 func showReport(v *web.Visit) (web.View, error) {
-	var r reports.Report
+	var r mail.Report
 	if err := v.Get(apiPath(v), nil, &r); err != nil {
 		return web.View{}, err
 	}
-	inputs, err := definitionInputs(v, &r.Definition)
+	inputs, err := definitionInputs(v, &r.ReportDefinition)
 	p := reportPage{
 		reportView: newReportView(&r, v.Clock), Saved: v.JustSaved(), Period: v.PostForm.Get("period"),
 		Save:   forms.NewChangeForm(v, "save", "Save", "main", forms.TrackEdits(inputs)...),
 		Remove: forms.NewChangeForm(v, "remove", "Remove the report", "red"),
 	}
-	p.JustSent, _ = v.FormResult.(*reports.Sent)
+	p.JustSent, _ = v.FormResult.(*mail.ReportSent)
 	return web.View{Template: "report", Title: "Report " + r.Name, Section: "reports", Data: p}, err
 }
 
 func sendReport(v *web.Visit) (string, error) {
-	sent := new(reports.Sent)
-	if err := v.Do(http.MethodPost, apiPath(v)+"/send", reports.SendRequest{Period: v.FormText("period")}, sent); err != nil {
+	sent := new(mail.ReportSent)
+	if err := v.Do(http.MethodPost, apiPath(v)+"/send", mail.SendRequest{Period: v.FormText("period")}, sent); err != nil {
 		return "", err
 	}
 	v.FormResult = sent
@@ -104,7 +106,7 @@ func sendReport(v *web.Visit) (string, error) {
 
 func setPaused(paused bool) web.FormAction {
 	return func(v *web.Visit) (string, error) {
-		return pageOf(v.PathValue("report")), v.Do(http.MethodPut, apiPath(v), reports.Change{Paused: &paused}, nil)
+		return pageOf(v.PathValue("report")), v.Do(http.MethodPut, apiPath(v), mail.ReportChange{Paused: &paused}, nil)
 	}
 }
 

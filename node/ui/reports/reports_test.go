@@ -7,18 +7,18 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/node/service/dataout/mail/reports"
+	"dormouse/node/service/dataout/mail"
 	"dormouse/node/ui/web/webtest"
 	"dormouse/node/ui/web/words"
 )
 
 func TestFormKeepsTheQuery(t *testing.T) {
 	for _, c := range []struct{ reportType, query, want string }{
-		{reports.TypeConsumption, "q=group:North&series=W.use&unit=l&kind=total", ""},
-		{reports.TypeConsumption, `q=group:"R%26D" name:a%2Bb%3B&series=W.use&unit=%25&kind=total&period=day&rollover=1000`, ""},
-		{reports.TypeConsumption, "series=W.use&dateFrom=2026-10-01&format=csv&tolerance=", "series=W.use"},
-		{reports.TypeAlarms, "severity=MAJOR&severity=MINOR&type=a&type=b", "severity=MAJOR,MINOR&type=a&type=b"},
-		{reports.TypeAlarms, "", ""},
+		{mail.TypeConsumption, "q=group:North&series=W.use&unit=l&kind=total", ""},
+		{mail.TypeConsumption, `q=group:"R%26D" name:a%2Bb%3B&series=W.use&unit=%25&kind=total&period=day&rollover=1000`, ""},
+		{mail.TypeConsumption, "series=W.use&dateFrom=2026-10-01&format=csv&tolerance=", "series=W.use"},
+		{mail.TypeAlarms, "severity=MAJOR&severity=MINOR&type=a&type=b", "severity=MAJOR,MINOR&type=a&type=b"},
+		{mail.TypeAlarms, "", ""},
 	} {
 		posted := url.Values{}
 		for _, in := range splitQuery(c.reportType, c.query) {
@@ -36,14 +36,14 @@ func TestFormKeepsTheQuery(t *testing.T) {
 
 func TestPagesShowTheDelivery(t *testing.T) {
 	now := time.Date(2026, 11, 2, 12, 0, 0, 0, time.UTC)
-	view := newReportView(&reports.Report{
-		Name: "north", Definition: reports.Definition{Type: reports.TypeAlarms, Every: reports.Day, To: []string{"ops@example.com"}},
-		State: reports.Failing, LastPeriod: "2026-10-31", LastSent: now.Add(-30 * time.Hour),
-		NextPeriod: "2026-11-01", NextTime: now.Add(time.Hour), LastError: &reports.Problem{Time: now, Message: "554 <b>no</b>"},
+	view := newReportView(&mail.Report{
+		Name: "north", ReportDefinition: mail.ReportDefinition{Type: mail.TypeAlarms, Every: mail.ReportDay, To: []string{"ops@example.com"}},
+		State: mail.ReportFailing, LastPeriod: "2026-10-31", LastSent: now.Add(-30 * time.Hour),
+		NextPeriod: "2026-11-01", NextTime: now.Add(time.Hour), LastError: &mail.ReportProblem{Time: now, Message: "554 <b>no</b>"},
 	}, words.Clock{Now: now})
 	for template, page := range map[string]any{
 		"reports": listPage{Rows: []reportView{view}},
-		"report":  reportPage{reportView: view, JustSent: &reports.Sent{Period: "2026-10-01"}},
+		"report":  reportPage{reportView: view, JustSent: &mail.ReportSent{Period: "2026-10-01"}},
 	} {
 		var b strings.Builder
 		if err := webtest.RenderPage(&b, template, page); err != nil {

@@ -16,7 +16,6 @@ import (
 	"testing"
 
 	"dormouse/node/service/dataout/mail"
-	"dormouse/node/service/dataout/mail/reports"
 )
 
 // keepOldData lets the node accept data with the fixed dates of a test.
@@ -45,10 +44,10 @@ func (in *installation) addMeter(name, groupName string) (device, group string) 
 }
 
 // sendOctober sends October 2025 of the report "r", and returns the response and the email.
-func sendOctober(in *installation, server *SMTP) (sent reports.Sent, m Mail) {
+func sendOctober(in *installation, server *SMTP) (sent mail.ReportSent, m Mail) {
 	in.t.Helper()
 	before := len(server.Mails())
-	must(in.t, json.Unmarshal([]byte(in.call(http.StatusOK, http.MethodPost, reports.Path+"/r/send", `{"period":"2025-10"}`)), &sent))
+	must(in.t, json.Unmarshal([]byte(in.call(http.StatusOK, http.MethodPost, mail.ReportsPath+"/r/send", `{"period":"2025-10"}`)), &sent))
 	m = server.await(before + 1)[before]
 	if len(m.Defects) > 0 || m.Header["Auto-Submitted"] != "auto-generated" || sent.Attached != (len(m.Attachments) == 1) {
 		in.t.Fatalf("the response is %+v, and the email is %+v", sent, m)
@@ -60,7 +59,7 @@ func sendOctober(in *installation, server *SMTP) (sent reports.Sent, m Mail) {
 func (in *installation) awaitReport(text string) {
 	in.t.Helper()
 	Eventually(in.t, func() error {
-		if got := in.call(http.StatusOK, http.MethodGet, reports.Path+"/r", ""); !strings.Contains(got, text) {
+		if got := in.call(http.StatusOK, http.MethodGet, mail.ReportsPath+"/r", ""); !strings.Contains(got, text) {
 			return fmt.Errorf("%s is not in %s", text, got)
 		}
 		return nil
@@ -95,9 +94,9 @@ func TestConsumptionReportByMail(t *testing.T) {
 	for wrong, cause := range map[[2]string]string{
 		{"example.com", "example.org"}: "--mail-domains", {"North", "Nroth"}: "does not exist", {"&kind=total", ""}: "kind",
 	} {
-		expectText(t, in.call(422, http.MethodPost, reports.Path, strings.Replace(definition, wrong[0], wrong[1], 1)), cause)
+		expectText(t, in.call(422, http.MethodPost, mail.ReportsPath, strings.Replace(definition, wrong[0], wrong[1], 1)), cause)
 	}
-	in.create(reports.Path, definition)
+	in.create(mail.ReportsPath, definition)
 	in.call(http.StatusOK, http.MethodPut, "/inventory/managedObjects/"+group, `{"name":"Nord & Süd"}`)
 
 	_, m := sendOctober(in, server)
@@ -108,7 +107,7 @@ func TestConsumptionReportByMail(t *testing.T) {
 		t.Errorf("the file has a device of another group:\n%s", file.Content)
 	}
 
-	in.call(http.StatusOK, http.MethodPut, reports.Path+"/r", `{"format":"xlsx"}`)
+	in.call(http.StatusOK, http.MethodPut, mail.ReportsPath+"/r", `{"format":"xlsx"}`)
 	_, m = sendOctober(in, server)
 	expectText(t, unzip(t, m.Attachments[0].Content), "=Mühlenweg 3", "<v>4711</v>")
 
@@ -122,13 +121,13 @@ func TestConsumptionReportByMail(t *testing.T) {
 
 	const query = `{"query":"series=W.use&unit=l&kind=total&%s"}`
 	for _, missing := range []string{"source=999999", "by=group&parent=999999"} {
-		expectText(t, in.call(422, http.MethodPut, reports.Path+"/r", fmt.Sprintf(query, missing)), "999999")
+		expectText(t, in.call(422, http.MethodPut, mail.ReportsPath+"/r", fmt.Sprintf(query, missing)), "999999")
 	}
-	in.call(http.StatusOK, http.MethodPut, reports.Path+"/r", fmt.Sprintf(query, "source="+north))
-	in.call(http.StatusOK, http.MethodPut, reports.Path+"/r", fmt.Sprintf(query, `q=-group:\"Nord %26 Süd\"`))
+	in.call(http.StatusOK, http.MethodPut, mail.ReportsPath+"/r", fmt.Sprintf(query, "source="+north))
+	in.call(http.StatusOK, http.MethodPut, mail.ReportsPath+"/r", fmt.Sprintf(query, `q=-group:\"Nord %26 Süd\"`))
 
 	in.call(http.StatusNoContent, http.MethodDelete, "/inventory/managedObjects/"+group+"?cascade=false", "")
-	in.call(http.StatusOK, http.MethodPut, reports.Path+"/r", `{"paused":false}`)
+	in.call(http.StatusOK, http.MethodPut, mail.ReportsPath+"/r", `{"paused":false}`)
 	in.awaitReport(`Süd\" does not exist`)
 	server.await(4)
 }
@@ -184,7 +183,7 @@ func TestAlarmReportByMail(t *testing.T) {
 				a.device, a.name, a.severity, time))
 		}
 	}
-	in.create(reports.Path, `{"name":"r","type":"alarms","query":"severity=major&group=`+group+`","timeZone":"Europe/Berlin",`+
+	in.create(mail.ReportsPath, `{"name":"r","type":"alarms","query":"severity=major&group=`+group+`","timeZone":"Europe/Berlin",`+
 		`"format":"csv","paused":true,"to":["a@example.com","gone@example.com"]}`)
 	sent, m := sendOctober(in, server)
 	expectText(t, sent.Warning, "gone@example.com: 550")
@@ -197,11 +196,11 @@ func TestAlarmReportByMail(t *testing.T) {
 	must(t, os.Remove(filepath.Join(server.dir, "no-attachments")))
 
 	server.Stop()
-	expectText(t, in.call(http.StatusServiceUnavailable, http.MethodPost, reports.Path+"/r/send", ""), "cannot be reached")
-	in.call(http.StatusOK, http.MethodPut, reports.Path+"/r", `{"paused":false}`)
+	expectText(t, in.call(http.StatusServiceUnavailable, http.MethodPost, mail.ReportsPath+"/r/send", ""), "cannot be reached")
+	in.call(http.StatusOK, http.MethodPut, mail.ReportsPath+"/r", `{"paused":false}`)
 	in.awaitReport(`"state":"failing"`)
 	server.Start()
-	in.call(http.StatusOK, http.MethodPut, reports.Path+"/r", `{"to":["a@example.com"]}`)
+	in.call(http.StatusOK, http.MethodPut, mail.ReportsPath+"/r", `{"to":["a@example.com"]}`)
 	in.awaitReport(`"lastPeriod"`)
 	scheduled := server.Mails()[2]
 	if !regexp.MustCompile(`^<report\.\w+\.\d{4}-\d\d@example\.com>$`).MatchString(scheduled.Header["Message-ID"]) || len(scheduled.Defects) > 0 {
@@ -209,5 +208,5 @@ func TestAlarmReportByMail(t *testing.T) {
 	}
 
 	in.call(http.StatusNoContent, http.MethodDelete, "/inventory/managedObjects/"+group+"?cascade=false", "")
-	expectText(t, in.call(422, http.MethodPost, reports.Path+"/r/send", ""), group)
+	expectText(t, in.call(422, http.MethodPost, mail.ReportsPath+"/r/send", ""), group)
 }

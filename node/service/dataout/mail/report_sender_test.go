@@ -1,4 +1,4 @@
-package reports
+package mail
 
 import (
 	"context"
@@ -11,14 +11,13 @@ import (
 	"time"
 
 	"dormouse/internal/util/timing"
-	"dormouse/node/service/dataout/mail"
 )
 
 const soon = 5 * time.Second
 
 func TestEachPeriodIsSentOnce(t *testing.T) {
-	inWorld(t, func(w *world) {
-		w.add(Day)
+	reportInWorld(t, func(w *reportWorld) {
+		w.add(ReportDay)
 		w.wait(soon)
 		m := w.expectMails("1999-12-31")[0]
 		const content = "acme q=group:North&series=W.use 1999-12-31T00:00:00Z 2000-01-01T00:00:00Z\n"
@@ -27,9 +26,9 @@ func TestEachPeriodIsSentOnce(t *testing.T) {
 			t.Errorf("the email is %+v with %q", m, m.Attachment.Content)
 		}
 		w.restart()
-		w.update(Change{TimeZone: new("+00:00"), To: []string{"c@example.com"}})
+		w.update(ReportChange{TimeZone: new("+00:00"), To: []string{"c@example.com"}})
 		w.wait(time.Hour)
-		w.expectState(Scheduled, "1999-12-31", "")
+		w.expectState(ReportScheduled, "1999-12-31", "")
 
 		w.stop()
 		w.wait(12*time.Hour - time.Minute)
@@ -48,31 +47,31 @@ func TestEachPeriodIsSentOnce(t *testing.T) {
 }
 
 func TestTwoLeadersSendOneEmail(t *testing.T) {
-	inWorld(t, func(w *world) {
+	reportInWorld(t, func(w *reportWorld) {
 		w.set(func() {
 			w.export = func(ctx context.Context, _ io.Writer) error { timing.Sleep(ctx, 5*claimLife); return ctx.Err() }
 		})
 		w.startNode()
-		w.add(Month)
+		w.add(ReportMonth)
 		w.wait(3 * claimLife)
-		w.expectState(Sending, "", "")
+		w.expectState(ReportSending, "", "")
 		w.wait(20 * claimLife)
 		w.expectMails("1999-12")
 	})
 }
 
 func TestFailuresAreRetriedWithGrowingPauses(t *testing.T) {
-	inWorld(t, func(w *world) {
+	reportInWorld(t, func(w *reportWorld) {
 		var attempts atomic.Int32
 		w.set(func() {
-			w.respond = func(context.Context, sentMail) (mail.Receipt, error) {
+			w.respond = func(context.Context, sentMail) (Receipt, error) {
 				attempts.Add(1)
-				return mail.Receipt{}, errors.New("the mail server cannot be reached")
+				return Receipt{}, errors.New("the mail server cannot be reached")
 			}
 		})
-		w.add(Month)
+		w.add(ReportMonth)
 		w.wait(12 * time.Minute)
-		w.expectState(Failing, "", "cannot be reached")
+		w.expectState(ReportFailing, "", "cannot be reached")
 		if attempts.Load() != 7 { // after 0, 10, 30, 70, 150, 310 and 630 seconds
 			t.Errorf("%d attempts", attempts.Load())
 		}
@@ -80,24 +79,24 @@ func TestFailuresAreRetriedWithGrowingPauses(t *testing.T) {
 		w.restart()
 		w.wait(time.Minute)
 		w.expectMails()
-		w.update(Change{To: []string{"c@example.com"}}) // a correction ends the pause
+		w.update(ReportChange{To: []string{"c@example.com"}}) // a correction ends the pause
 		w.wait(soon)
 		w.expectMails("1999-12")
-		w.expectState(Scheduled, "1999-12", "")
+		w.expectState(ReportScheduled, "1999-12", "")
 	})
 }
 
 func TestOnlyAnUnrecordedEmailIsRepeated(t *testing.T) {
 	for _, stops := range []bool{false, true} {
-		inWorld(t, func(w *world) {
+		reportInWorld(t, func(w *reportWorld) {
 			w.set(func() {
-				w.respond = func(context.Context, sentMail) (mail.Receipt, error) {
+				w.respond = func(context.Context, sentMail) (Receipt, error) {
 					w.store.full.Store(true)
 					w.set(func() { w.respond = nil })
-					return mail.Receipt{}, nil
+					return Receipt{}, nil
 				}
 			})
-			w.add(Month)
+			w.add(ReportMonth)
 			w.wait(soon)
 			if stops {
 				w.restart()
@@ -105,7 +104,7 @@ func TestOnlyAnUnrecordedEmailIsRepeated(t *testing.T) {
 			w.wait(3 * claimLife)
 			w.store.full.Store(false)
 			w.wait(3 * claimLife)
-			w.expectState(Scheduled, "1999-12", "")
+			w.expectState(ReportScheduled, "1999-12", "")
 			if !stops {
 				w.expectMails("1999-12")
 			} else if mails := w.expectMails("1999-12", "1999-12"); mails[0].ID != mails[1].ID || mails[0].ID == "" {
@@ -116,36 +115,36 @@ func TestOnlyAnUnrecordedEmailIsRepeated(t *testing.T) {
 }
 
 func TestStoppingNodeFinishesItsEmail(t *testing.T) {
-	inWorld(t, func(w *world) {
+	reportInWorld(t, func(w *reportWorld) {
 		w.set(func() {
-			w.respond = func(ctx context.Context, _ sentMail) (mail.Receipt, error) {
+			w.respond = func(ctx context.Context, _ sentMail) (Receipt, error) {
 				timing.Sleep(ctx, 2*soon)
-				return mail.Receipt{}, ctx.Err()
+				return Receipt{}, ctx.Err()
 			}
 		})
-		w.add(Month)
+		w.add(ReportMonth)
 		w.wait(soon)
 		w.stop()
-		w.expectState(Scheduled, "1999-12", "")
+		w.expectState(ReportScheduled, "1999-12", "")
 	})
 }
 
 func TestChangeDuringTheExport(t *testing.T) {
 	for name, c := range map[string]struct {
-		change func(w *world)
+		change func(w *reportWorld)
 		to     []string // of the only email; nil if none may be sent
 	}{
-		"removed":     {func(w *world) { w.check(w.Remove(w.t.Context(), w.admin, "north")) }, nil},
-		"paused":      {func(w *world) { w.update(Change{Paused: new(true)}) }, nil},
-		"readdressed": {func(w *world) { w.update(Change{To: []string{"c@example.com"}}) }, []string{"c@example.com"}},
-		"restarted":   {(*world).restart, []string{"a@example.com", "b@example.com"}},
+		"removed":     {func(w *reportWorld) { w.check(w.Remove(w.t.Context(), w.admin, "north")) }, nil},
+		"paused":      {func(w *reportWorld) { w.update(ReportChange{Paused: new(true)}) }, nil},
+		"readdressed": {func(w *reportWorld) { w.update(ReportChange{To: []string{"c@example.com"}}) }, []string{"c@example.com"}},
+		"restarted":   {(*reportWorld).restart, []string{"a@example.com", "b@example.com"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inWorld(t, func(w *world) {
+			reportInWorld(t, func(w *reportWorld) {
 				w.set(func() {
 					w.export = func(ctx context.Context, _ io.Writer) error { timing.Sleep(ctx, 8*time.Second); return ctx.Err() }
 				})
-				w.add(Month)
+				w.add(ReportMonth)
 				w.wait(soon)
 				c.change(w)
 				w.wait(claimLife / 2)
@@ -161,33 +160,33 @@ func TestChangeDuringTheExport(t *testing.T) {
 
 func TestDeferredRecipientGetsTheEmailLater(t *testing.T) {
 	for _, deferrals := range []int32{2, 100} {
-		inWorld(t, func(w *world) {
+		reportInWorld(t, func(w *reportWorld) {
 			var attempts atomic.Int32
 			w.set(func() {
-				w.respond = func(_ context.Context, m sentMail) (r mail.Receipt, err error) {
+				w.respond = func(_ context.Context, m sentMail) (r Receipt, err error) {
 					if attempts.Add(1) > deferrals {
 						return r, nil
 					}
 					if len(m.to) == 1 {
 						err = errors.New("451 try later")
 					}
-					return mail.Receipt{Problem: "451 try later", Deferred: []string{"b@example.com"}}, err
+					return Receipt{Problem: "451 try later", Deferred: []string{"b@example.com"}}, err
 				}
 			})
-			w.add(Month)
+			w.add(ReportMonth)
 			w.wait(soon)
-			w.expectState(Scheduled, "1999-12", "451")
+			w.expectState(ReportScheduled, "1999-12", "451")
 			w.restart()
 			w.wait(5 * time.Hour)
 			if deferrals > maxDeferredAttempts {
 				w.expectMails("1999-12")
-				w.expectState(Scheduled, "1999-12", "451")
+				w.expectState(ReportScheduled, "1999-12", "451")
 				if r, _ := w.Get("acme", "north"); attempts.Load() != maxDeferredAttempts || r.NextPeriod != "2000-01" {
 					t.Errorf("after %d attempts, the report is %+v", attempts.Load(), r)
 				}
 				return
 			}
-			w.expectState(Scheduled, "1999-12", "")
+			w.expectState(ReportScheduled, "1999-12", "")
 			if m := w.expectMails("1999-12", "1999-12"); !slices.Equal(m[1].to, []string{"b@example.com"}) || m[0].ID != m[1].ID {
 				t.Errorf("the emails are %+v", m)
 			}
@@ -196,16 +195,16 @@ func TestDeferredRecipientGetsTheEmailLater(t *testing.T) {
 }
 
 func TestPausedOrSuspendedReportWaits(t *testing.T) {
-	inWorld(t, func(w *world) {
+	reportInWorld(t, func(w *reportWorld) {
 		w.set(func() { w.suspended = true })
-		w.add(Month)
+		w.add(ReportMonth)
 		w.wait(2 * checkEvery)
-		w.expectState(Suspended, "", "")
-		w.update(Change{Paused: new(true)})
+		w.expectState(ReportSuspended, "", "")
+		w.update(ReportChange{Paused: new(true)})
 		w.set(func() { w.suspended = false })
 		w.wait(2 * checkEvery)
-		w.expectState(Paused, "", "")
-		w.update(Change{Paused: new(false)})
+		w.expectState(ReportPaused, "", "")
+		w.update(ReportChange{Paused: new(false)})
 		w.wait(soon)
 		w.expectMails("1999-12")
 	})
@@ -213,11 +212,11 @@ func TestPausedOrSuspendedReportWaits(t *testing.T) {
 
 func TestLargeFileIsReplacedByALink(t *testing.T) {
 	for _, size := range []int{maxAttachment, maxAttachment + 1} {
-		inWorld(t, func(w *world) {
+		reportInWorld(t, func(w *reportWorld) {
 			w.set(func() {
 				w.export = func(_ context.Context, to io.Writer) error { _, err := to.Write(make([]byte, size)); return err }
 			})
-			w.add(Month)
+			w.add(ReportMonth)
 			w.wait(soon)
 			m := w.expectMails("1999-12")[0]
 			hasLink := strings.Contains(m.Body, "larger than 10 MiB.\nSign in to dormouse to download it:\n"+
@@ -225,13 +224,13 @@ func TestLargeFileIsReplacedByALink(t *testing.T) {
 			if large := size > maxAttachment; hasLink != large || (m.Attachment == nil) != large || !strings.Contains(m.Body, "\nTotal: 7 l\n") {
 				t.Errorf("for %d bytes, the email says\n%s", size, m.Body)
 			}
-			w.expectState(Scheduled, "1999-12", "")
+			w.expectState(ReportScheduled, "1999-12", "")
 		})
 	}
 }
 
 func TestFailedExportSendsNothing(t *testing.T) {
-	inWorld(t, func(w *world) {
+	reportInWorld(t, func(w *reportWorld) {
 		w.set(func() {
 			w.export = func(ctx context.Context, to io.Writer) error {
 				io.WriteString(to, "the first half")
@@ -239,25 +238,25 @@ func TestFailedExportSendsNothing(t *testing.T) {
 				return ctx.Err()
 			}
 		})
-		w.add(Month)
+		w.add(ReportMonth)
 		w.wait(exportTimeout + soon)
-		w.expectState(Failing, "", "did not finish within 15 minutes")
+		w.expectState(ReportFailing, "", "did not finish within 15 minutes")
 		w.set(func() { w.groups = nil })
 		w.wait(time.Minute)
-		w.expectState(Failing, "", `The group "North" does not exist`)
+		w.expectState(ReportFailing, "", `The group "North" does not exist`)
 		w.expectMails()
-		w.update(Change{Paused: new(true)}) // possible although the query is no longer valid
+		w.update(ReportChange{Paused: new(true)}) // possible although the query is no longer valid
 	})
 }
 
 func TestRejectionStaysVisibleAfterARetry(t *testing.T) {
-	inWorld(t, func(w *world) {
+	reportInWorld(t, func(w *reportWorld) {
 		var attempts atomic.Int32
 		w.set(func() {
-			w.respond = func(context.Context, sentMail) (r mail.Receipt, err error) {
+			w.respond = func(context.Context, sentMail) (r Receipt, err error) {
 				switch attempts.Add(1) {
 				case 1:
-					r = mail.Receipt{Problem: "550; 451", Rejected: "550", Deferred: []string{"b@example.com"}}
+					r = Receipt{Problem: "550; 451", Rejected: "550", Deferred: []string{"b@example.com"}}
 				case 2:
 					err = errors.New("452")
 				}
@@ -270,7 +269,7 @@ func TestRejectionStaysVisibleAfterARetry(t *testing.T) {
 				t.Fatalf("the last error is %+v, want %s", r.LastError, want)
 			}
 		}
-		w.add(Day)
+		w.add(ReportDay)
 		w.wait(soon)
 		expectError("550; 451")
 		w.wait(firstBackoff)
@@ -281,27 +280,27 @@ func TestRejectionStaysVisibleAfterARetry(t *testing.T) {
 		w.expectMails("1999-12-31", "1999-12-31")
 		expectError("550")
 		w.wait(13 * time.Hour)
-		w.expectState(Scheduled, "2000-01-01", "")
+		w.expectState(ReportScheduled, "2000-01-01", "")
 	})
 }
 
 func TestSlowExportLeavesTimeForASlowMailServer(t *testing.T) {
-	inWorld(t, func(w *world) {
+	reportInWorld(t, func(w *reportWorld) {
 		w.set(func() {
 			w.export = func(ctx context.Context, _ io.Writer) error { timing.Sleep(ctx, 14*time.Minute); return ctx.Err() }
-			w.respond = func(ctx context.Context, _ sentMail) (mail.Receipt, error) {
+			w.respond = func(ctx context.Context, _ sentMail) (Receipt, error) {
 				timing.Sleep(ctx, 10*time.Minute)
-				return mail.Receipt{}, ctx.Err()
+				return Receipt{}, ctx.Err()
 			}
 		})
-		w.add(Month)
+		w.add(ReportMonth)
 		w.wait(25 * time.Minute)
 		w.expectMails("1999-12")
 	})
 }
 
 func TestEmailNamesTheSkippedPeriods(t *testing.T) {
-	when, err := (&record{Definition: Definition{Every: Month, After: "0s", TimeZone: "UTC"}}).schedule()
+	when, err := (&record{ReportDefinition: ReportDefinition{Every: ReportMonth, After: "0s", TimeZone: "UTC"}}).schedule()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package reports
+package mail
 
 import (
 	"testing"
@@ -6,18 +6,18 @@ import (
 )
 
 func TestReportWaitsForReadings(t *testing.T) {
-	inWorld(t, func(w *world) {
+	reportInWorld(t, func(w *reportWorld) {
 		w.set(func() { w.awaited = true })
-		w.add(Day)
+		w.add(ReportDay)
 		w.wait(3*time.Hour + soon)
 		w.restart()
 		w.expectMails()
-		w.expectState(Waiting, "", "")
+		w.expectState(ReportWaiting, "", "")
 
 		w.set(func() { w.awaited = false })
-		w.wait(maxBackoff)
+		w.wait(maxReportBackoff)
 		w.expectMails("1999-12-31")
-		w.expectState(Scheduled, "1999-12-31", "")
+		w.expectState(ReportScheduled, "1999-12-31", "")
 	})
 }
 
@@ -25,8 +25,8 @@ func TestWaitForReadingsIsBounded(t *testing.T) {
 	for every, c := range map[string]struct {
 		period string
 		wait   time.Duration // from noon after the end of the period
-	}{Day: {"1999-12-31", 12 * time.Hour}, Month: {"1999-12", 60 * time.Hour}} {
-		inWorld(t, func(w *world) {
+	}{ReportDay: {"1999-12-31", 12 * time.Hour}, ReportMonth: {"1999-12", 60 * time.Hour}} {
+		reportInWorld(t, func(w *reportWorld) {
 			w.set(func() { w.awaited = true })
 			w.add(every)
 			w.wait(c.wait - soon)

@@ -1,4 +1,4 @@
-package reports
+package mail
 
 import (
 	"errors"
@@ -12,7 +12,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
-	"dormouse/node/service/dataout/mail"
 )
 
 // These constants limit the reports that a tenant can define.
@@ -25,7 +24,7 @@ const (
 // record is the definition of a report as it is stored in JSON (docs/formats/reports.md).
 type record struct {
 	ID uint64 `json:"id,string"` // random, so a report that reuses a name gets a different ID
-	Definition
+	ReportDefinition
 	PauseReason string `json:"paused,omitempty"` // empty unless the report is paused
 }
 
@@ -33,13 +32,13 @@ var kind = system.NewKind("report", access.TenantAdmin, maxReports, (*record).ch
 
 // defaults holds the values of the fields that a new report may omit. The delay lets the readings of a period's last
 // moment arrive before the report is sent.
-var defaults = Definition{Every: Month, After: "1h", TimeZone: "UTC", Format: Excel}
+var defaults = ReportDefinition{Every: ReportMonth, After: "1h", TimeZone: "UTC", Format: Excel}
 
 func (r *record) auditView() any {
 	return struct {
-		Definition
+		ReportDefinition
 		Paused string `json:"paused,omitempty"`
-	}{r.Definition, r.PauseReason}
+	}{r.ReportDefinition, r.PauseReason}
 }
 
 // check validates what does not depend on a node's settings or on the tenant's data. Each error begins with the name
@@ -59,17 +58,17 @@ func (r *record) check() error {
 	if _, err := r.schedule(); err != nil {
 		return err
 	}
-	if err := mail.CheckAddresses(r.To); err != nil {
+	if err := CheckAddresses(r.To); err != nil {
 		return fmt.Errorf("to: %w", err)
 	}
 	return nil
 }
 
 // schedule parses the fields that say when the report is sent.
-func (d *Definition) schedule() (s schedule, err error) {
-	s.monthly = d.Every == Month
-	if !s.monthly && d.Every != Day {
-		return s, fmt.Errorf("every: must be %s or %s, not %.40q", Day, Month, d.Every)
+func (d *ReportDefinition) schedule() (s schedule, err error) {
+	s.monthly = d.Every == ReportMonth
+	if !s.monthly && d.Every != ReportDay {
+		return s, fmt.Errorf("every: must be %s or %s, not %.40q", ReportDay, ReportMonth, d.Every)
 	}
 	s.after, err = parseDelay(d.After)
 	if err != nil || s.after < 0 || s.after > maxAfter {
@@ -91,7 +90,7 @@ func parseDelay(text string) (time.Duration, error) {
 }
 
 // apply copies the fields that a request sets into the record. An empty text selects the field's default.
-func (r *record) apply(c *Change, actor string) {
+func (r *record) apply(c *ReportChange, actor string) {
 	for _, field := range []struct {
 		stored, wanted *string
 		byDefault      string

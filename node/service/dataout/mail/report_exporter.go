@@ -1,4 +1,4 @@
-package reports
+package mail
 
 import (
 	"context"
@@ -11,8 +11,8 @@ import (
 	"dormouse/codec/ids"
 )
 
-// Export selects the content of one email.
-type Export struct {
+// ReportExport selects the content of one email.
+type ReportExport struct {
 	Tenant   string // as in the API
 	Query    string
 	Every    string
@@ -26,7 +26,7 @@ type Export struct {
 var ErrAwaited = errors.New("reports: data of the period has not arrived yet")
 
 // parameters returns the query together with the parameters that the links of all exporters need.
-func (e Export) parameters() url.Values {
+func (e ReportExport) parameters() url.Values {
 	values, _ := url.ParseQuery(e.Query) // record.check has validated the query
 	values.Set("dateFrom", e.From.Format(time.DateOnly))
 	values.Set("timeZone", e.Zone.String())
@@ -34,16 +34,16 @@ func (e Export) parameters() url.Values {
 	return values
 }
 
-// Exporter produces the files of one type of report. Its errors should be of the kinds that api.Judge can
+// ReportExporter produces the files of one type of report. Its errors should be of the kinds that api.Judge can
 // explain, because users read them.
-type Exporter interface {
+type ReportExporter interface {
 	// Check validates the query of a report that is being saved.
 	Check(ctx context.Context, tenant, query, every string) error
 	// Write writes the file. It must give up when w returns an error. The summary is empty, or consists of whole lines
 	// for the text of the email.
-	Write(ctx context.Context, w io.Writer, e Export) (summary string, err error)
+	Write(ctx context.Context, w io.Writer, e ReportExport) (summary string, err error)
 	// Link returns the path and the query string at which a person can download the file.
-	Link(e Export) string
+	Link(e ReportExport) string
 }
 
 // ConsumptionExporter is the Exporter for reports of TypeConsumption.
@@ -52,7 +52,7 @@ type ConsumptionExporter struct {
 	// CheckDevice and CheckGroup return api.ErrNotFound if the tenant has no object with the ID.
 	CheckDevice, CheckGroup func(ctx context.Context, tenant string, id ids.Object) error
 
-	WriteFile func(ctx context.Context, w io.Writer, e Export) (summary string, err error)
+	WriteFile func(ctx context.Context, w io.Writer, e ReportExport) (summary string, err error)
 	Path      string // at which a person can download the export
 }
 
@@ -70,12 +70,12 @@ func (x ConsumptionExporter) Check(ctx context.Context, tenant, query, every str
 }
 
 // Write implements Exporter.
-func (x ConsumptionExporter) Write(ctx context.Context, w io.Writer, e Export) (summary string, err error) {
+func (x ConsumptionExporter) Write(ctx context.Context, w io.Writer, e ReportExport) (summary string, err error) {
 	return x.WriteFile(ctx, w, e)
 }
 
 // Link implements Exporter.
-func (x ConsumptionExporter) Link(e Export) string {
+func (x ConsumptionExporter) Link(e ReportExport) string {
 	values := e.parameters()
 	values.Set("dateTo", e.To.Format(time.DateOnly))
 	if values.Get("period") == "" {

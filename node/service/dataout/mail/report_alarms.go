@@ -1,4 +1,4 @@
-package reports
+package mail
 
 import (
 	"context"
@@ -32,7 +32,7 @@ type AlarmExporter struct {
 	// WithSubgroups returns a group together with its subgroups, or api.ErrNotFound.
 	WithSubgroups func(ctx context.Context, tenant string, group ids.Object) ([]ids.Object, error)
 	// WriteTable writes the matching alarms in the format and the time zone of e.
-	WriteTable func(ctx context.Context, w io.Writer, s AlarmSource, f api.AlarmFilter, e Export) error
+	WriteTable func(ctx context.Context, w io.Writer, s AlarmSource, f api.AlarmFilter, e ReportExport) error
 }
 
 var alarmParameters = []string{"group", "severity", "status", "type"}
@@ -79,7 +79,7 @@ func (x AlarmExporter) Check(ctx context.Context, tenant, query, _ string) error
 }
 
 // Write implements Exporter.
-func (x AlarmExporter) Write(ctx context.Context, w io.Writer, e Export) (summary string, err error) {
+func (x AlarmExporter) Write(ctx context.Context, w io.Writer, e ReportExport) (summary string, err error) {
 	f, err := x.parse(ctx, e.Tenant, e.Query)
 	if err != nil {
 		return "", err
@@ -89,7 +89,7 @@ func (x AlarmExporter) Write(ctx context.Context, w io.Writer, e Export) (summar
 
 // Link implements Exporter. The API cannot select alarms by their first occurrence, so the linked file also has the
 // alarms that were raised after the period.
-func (AlarmExporter) Link(e Export) string {
+func (AlarmExporter) Link(e ReportExport) string {
 	return platform.AlarmsPath + "?" + e.parameters().Encode()
 }
 

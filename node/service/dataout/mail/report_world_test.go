@@ -1,4 +1,4 @@
-package reports
+package mail
 
 import (
 	"context"
@@ -23,13 +23,12 @@ import (
 	"dormouse/node/core/owner"
 	"dormouse/node/core/system"
 	"dormouse/node/core/system/systemtest"
-	"dormouse/node/service/dataout/mail"
 )
 
-// world runs services on one system group in memory, in simulated time that begins on 1 January 2000 at 12:00 UTC.
+// reportWorld runs services on one system group in memory, in simulated time that begins on 1 January 2000 at 12:00 UTC.
 // It plays the SMTP server and the exporters.
-type world struct {
-	*Service
+type reportWorld struct {
+	*Reports
 	t     *testing.T
 	store *fullStore
 	group *system.Group
@@ -41,12 +40,12 @@ type world struct {
 	suspended bool
 	awaited   bool // readings of every period have not arrived
 	groups    []string
-	respond   func(ctx context.Context, m sentMail) (mail.Receipt, error) // nil accepts every email
-	export    func(ctx context.Context, w io.Writer) error                // nil writes a small file
+	respond   func(ctx context.Context, m sentMail) (Receipt, error) // nil accepts every email
+	export    func(ctx context.Context, w io.Writer) error           // nil writes a small file
 }
 
 type sentMail struct {
-	mail.Message
+	Message
 	to []string
 }
 
@@ -64,24 +63,24 @@ func (s *fullStore) Propose(term uint64, b *wire.Batch, done func(error)) {
 	s.Store.Propose(term, b, done)
 }
 
-func inWorld(t *testing.T, scenario func(w *world)) {
+func reportInWorld(t *testing.T, scenario func(w *reportWorld)) {
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t: t, store: &fullStore{Store: systemtest.New()}, admin: system.NodeIn("acme"), groups: []string{"North"}}
+		w := &reportWorld{t: t, store: &fullStore{Store: systemtest.New()}, admin: system.NodeIn("acme"), groups: []string{"North"}}
 		w.wait(12 * time.Hour)
 		gate := nodetest.New(new(storetest.Store), nil)
 		door := owner.NewDoor(owner.Options{Env: gate.Env, Logger: slog.New(slog.DiscardHandler)})
 		w.group = system.New(system.Options{Store: w.store, Door: door})
 		door.Open(gate, w.group)
-		w.Service, w.stop = w.startNode()
+		w.Reports, w.stop = w.startNode()
 		scenario(w)
 	})
 }
 
 // startNode runs a further service, which believes that it leads all shards.
-func (w *world) startNode() (s *Service, stop func()) {
-	s = New(Options{
+func (w *reportWorld) startNode() (s *Reports, stop func()) {
+	s = NewReports(ReportOptions{
 		Group: w.group, Mail: w, BaseURL: "https://iot.example.com/",
-		Exporters: map[string]Exporter{TypeConsumption: w, TypeAlarms: w}, ResolveGroups: w.resolveGroups,
+		Exporters: map[string]ReportExporter{TypeConsumption: w, TypeAlarms: w}, ResolveGroups: w.resolveGroups,
 		Tenants: func() ([]string, error) { return []string{"", "acme"}, nil },
 		Suspended: func() map[string]bool {
 			w.mu.Lock()
@@ -97,25 +96,25 @@ func (w *world) startNode() (s *Service, stop func()) {
 	return s, stop
 }
 
-func (w *world) restart() {
+func (w *reportWorld) restart() {
 	w.stop()
-	w.Service, w.stop = w.startNode()
+	w.Reports, w.stop = w.startNode()
 }
 
 // wait advances the simulated time.
-func (w *world) wait(d time.Duration) {
+func (w *reportWorld) wait(d time.Duration) {
 	<-time.After(d)
 	synctest.Wait()
 }
 
 // set changes the fields that the services read concurrently.
-func (w *world) set(change func()) {
+func (w *reportWorld) set(change func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	change()
 }
 
-func (w *world) check(err error) {
+func (w *reportWorld) check(err error) {
 	w.t.Helper()
 	if err != nil {
 		w.t.Fatal(err)
@@ -123,23 +122,23 @@ func (w *world) check(err error) {
 }
 
 // add creates the report "north" with two recipients.
-func (w *world) add(every string) {
+func (w *reportWorld) add(every string) {
 	w.t.Helper()
-	_, err := w.Create(w.t.Context(), w.admin, Change{
+	_, err := w.Create(w.t.Context(), w.admin, ReportChange{
 		Name: "north", Type: new(TypeConsumption), Query: new("q=group:North&series=W.use"), Every: &every,
 		Format: new(CSV), To: []string{"a@example.com", "b@example.com"},
 	})
 	w.check(err)
 }
 
-func (w *world) update(c Change) {
+func (w *reportWorld) update(c ReportChange) {
 	w.t.Helper()
 	_, err := w.Update(w.t.Context(), w.admin, "north", c)
 	w.check(err)
 }
 
 // expectMails checks the periods of all emails that the SMTP server has accepted, and returns the emails.
-func (w *world) expectMails(periods ...string) (mails []sentMail) {
+func (w *reportWorld) expectMails(periods ...string) (mails []sentMail) {
 	w.t.Helper()
 	w.set(func() { mails = slices.Clone(w.mails) })
 	var got []string
@@ -153,7 +152,7 @@ func (w *world) expectMails(periods ...string) (mails []sentMail) {
 }
 
 // expectState checks the report "north". The argument lastError is a part of the message, or "" for no error.
-func (w *world) expectState(state, lastPeriod, lastError string) {
+func (w *reportWorld) expectState(state, lastPeriod, lastError string) {
 	w.t.Helper()
 	r, err := w.Get("acme", "north")
 	w.check(err)
@@ -164,13 +163,13 @@ func (w *world) expectState(state, lastPeriod, lastError string) {
 	}
 }
 
-func (w *world) CheckRecipients(to []string) error {
-	return (&mail.Server{Domains: mail.Domains{"example.com"}}).CheckRecipients(to)
+func (w *reportWorld) CheckRecipients(to []string) error {
+	return (&Server{Domains: Domains{"example.com"}}).CheckRecipients(to)
 }
 
-func (w *world) Send(ctx context.Context, to []string, message *mail.Message) (r mail.Receipt, err error) {
+func (w *reportWorld) Send(ctx context.Context, to []string, message *Message) (r Receipt, err error) {
 	m := sentMail{*message, to}
-	var respond func(context.Context, sentMail) (mail.Receipt, error)
+	var respond func(context.Context, sentMail) (Receipt, error)
 	if w.set(func() { respond = w.respond }); respond != nil {
 		r, err = respond(ctx, m)
 	}
@@ -180,11 +179,13 @@ func (w *world) Send(ctx context.Context, to []string, message *mail.Message) (r
 	return r, err
 }
 
-func (w *world) Check(context.Context, string, string, string) error { return nil }
+func (w *reportWorld) Check(context.Context, string, string, string) error { return nil }
 
-func (w *world) Link(e Export) string { return "/download?from=" + e.From.Format(time.DateOnly) }
+func (w *reportWorld) Link(e ReportExport) string {
+	return "/download?from=" + e.From.Format(time.DateOnly)
+}
 
-func (w *world) Write(ctx context.Context, to io.Writer, e Export) (string, error) {
+func (w *reportWorld) Write(ctx context.Context, to io.Writer, e ReportExport) (string, error) {
 	var awaited bool
 	w.set(func() { awaited = w.awaited })
 	if awaited && e.MayWait {
@@ -201,7 +202,7 @@ func (w *world) Write(ctx context.Context, to io.Writer, e Export) (string, erro
 	return "", err
 }
 
-func (w *world) resolveGroups(context.Context, string, ...search.Search) ([]search.Groups, error) {
+func (w *reportWorld) resolveGroups(context.Context, string, ...search.Search) ([]search.Groups, error) {
 	groups := search.Groups{}
 	w.set(func() {
 		for _, name := range w.groups {

@@ -1,4 +1,4 @@
-package reports
+package mail
 
 import (
 	"context"
@@ -31,7 +31,7 @@ const (
 
 // Run sends the reports whose home shard this node leads, until ctx is done. A node sends one scheduled report at a
 // time.
-func (s *Service) Run(ctx context.Context) {
+func (s *Reports) Run(ctx context.Context) {
 	s.running = ctx
 	var watching sync.WaitGroup
 	watching.Go(func() { s.watchDefinitions(ctx) })
@@ -40,7 +40,7 @@ func (s *Service) Run(ctx context.Context) {
 }
 
 // watchDefinitions keeps s.defined up to date, and wakes the runner after each change.
-func (s *Service) watchDefinitions(ctx context.Context) {
+func (s *Reports) watchDefinitions(ctx context.Context) {
 	for loaded := ""; ctx.Err() == nil; timing.Sleep(ctx, watchEvery) {
 		mark, err := s.o.Group.DefinitionsMark()
 		if err == nil && mark != loaded {
@@ -57,7 +57,7 @@ func (s *Service) watchDefinitions(ctx context.Context) {
 	}
 }
 
-func (s *Service) loadDefinitions() error {
+func (s *Reports) loadDefinitions() error {
 	tenants, err := s.o.Tenants()
 	if err != nil {
 		return err
@@ -75,13 +75,13 @@ func (s *Service) loadDefinitions() error {
 }
 
 // homeOf returns the shard whose leader sends a report. This spreads the exports over the nodes of a cluster.
-func (s *Service) homeOf(d *definition) ids.Shard {
+func (s *Reports) homeOf(d *definition) ids.Shard {
 	return ids.Shard(d.Record.ID % uint64(s.door.Env.Shards))
 }
 
 // sendDue is the owner.Job of a home shard. It sends the one report that has been due for the longest time, so that
 // the reports of other shards get their turn in between.
-func (s *Service) sendDue(ctx context.Context, at owner.Here) (next time.Time, failed error) {
+func (s *Reports) sendDue(ctx context.Context, at owner.Here) (next time.Time, failed error) {
 	wall := time.Now()
 	now := s.door.Env.ScheduleTime(wall)
 	next = now.Add(checkEvery)
@@ -113,7 +113,7 @@ func (s *Service) sendDue(ctx context.Context, at owner.Here) (next time.Time, f
 
 // attempt claims the next email of a report, sends it and commits the outcome. It returns false if the claim was
 // denied, which happens while this node's replica or clock is behind or ahead of the system group's leader.
-func (s *Service) attempt(ctx context.Context, d *definition) (claimed bool, err error) {
+func (s *Reports) attempt(ctx context.Context, d *definition) (claimed bool, err error) {
 	a := attemptArgs{Tenant: d.tenant, Name: d.Name, Claim: rand.Uint64() | 1, Revision: d.Revision}
 	g, err := claimReport.Call(ctx, s, nil, a)
 	if err != nil || g.Period == "" {
@@ -131,7 +131,7 @@ func (s *Service) attempt(ctx context.Context, d *definition) (claimed bool, err
 }
 
 // sendClaimed exports and sends the email that a claim has granted, and keeps the claim valid in the meantime.
-func (s *Service) sendClaimed(running context.Context, d *definition, a attemptArgs, g grant) outcome {
+func (s *Reports) sendClaimed(running context.Context, d *definition, a attemptArgs, g grant) outcome {
 	held, release := context.WithTimeout(context.WithoutCancel(running), AttemptTimeout)
 	var renewing sync.WaitGroup
 	defer renewing.Wait()
@@ -174,7 +174,7 @@ func (s *Service) sendClaimed(running context.Context, d *definition, a attemptA
 
 // mayWait reports whether a scheduled email may be postponed for readings that have not arrived. A period that some
 // recipients have already received is never postponed.
-func (s *Service) mayWait(d *definition, when schedule, p period) bool {
+func (s *Reports) mayWait(d *definition, when schedule, p period) bool {
 	before, err := loadProgress(s.o.Group, d)
 	return err == nil && before.LastPeriod != p.label && s.door.Env.FormatLevel() >= format.Eighth &&
 		s.door.Env.ScheduleTime(time.Now()).Before(when.waitsUntil(p))
@@ -182,7 +182,7 @@ func (s *Service) mayWait(d *definition, when schedule, p period) bool {
 
 // explain returns the text of a failed export for the report's last error. It returns "" if the export was only
 // interrupted.
-func (s *Service) explain(ctx context.Context, d *definition, err error) string {
+func (s *Reports) explain(ctx context.Context, d *definition, err error) string {
 	switch ctx.Err() {
 	case context.Canceled:
 		return ""
@@ -198,7 +198,7 @@ func (s *Service) explain(ctx context.Context, d *definition, err error) string 
 
 // keepClaim renews a claim until ctx is done. It calls abort if the claim is lost, or shortly before the claim would
 // expire because it cannot be renewed.
-func (s *Service) keepClaim(ctx context.Context, a attemptArgs, abort func()) {
+func (s *Reports) keepClaim(ctx context.Context, a attemptArgs, abort func()) {
 	expiry := time.AfterFunc(claimLife-renewEvery, abort)
 	defer expiry.Stop()
 	a.Revision = 0 // a change to the report must not interrupt an email that is being transmitted
@@ -214,7 +214,7 @@ func (s *Service) keepClaim(ctx context.Context, a attemptArgs, abort func()) {
 
 // commitOutcome records the end of an attempt. It keeps trying until the node stops, because an email whose
 // acceptance is not recorded will be sent again.
-func (s *Service) commitOutcome(running context.Context, a attemptArgs) {
+func (s *Reports) commitOutcome(running context.Context, a attemptArgs) {
 	for {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(running), owner.Patience)
 		err := finishReport.Do(ctx, s, nil, a)

@@ -1,4 +1,4 @@
-package reports
+package mail
 
 import (
 	"context"
@@ -25,13 +25,13 @@ func progressPrefix(tenant string) []byte { return []byte(tenant + "\x00report p
 func progressKey(tenant, name string) []byte { return append(progressPrefix(tenant), name...) }
 
 // encodeProgress returns a stored value with the layout of a definition whose revision is 0.
-func encodeProgress(p progress) ([]byte, error) {
+func encodeProgress(p reportProgress) ([]byte, error) {
 	text, err := json.Marshal(p)
 	return append([]byte{progressVersion, 0}, text...), err
 }
 
 // loadProgress is readProgress without what a clock that was ahead has recorded.
-func loadProgress(g *system.Group, d *definition) (progress, error) {
+func loadProgress(g *system.Group, d *definition) (reportProgress, error) {
 	p, err := readProgress(g, d)
 	if when, invalid := d.Record.schedule(); invalid == nil {
 		door, _ := g.Door()
@@ -42,7 +42,7 @@ func loadProgress(g *system.Group, d *definition) (progress, error) {
 
 // storeCorrection removes a send time in the future from the stored progress. Otherwise the email would count as already
 // sent once that time arrives.
-func (s *Service) storeCorrection(ctx context.Context, d *definition) error {
+func (s *Reports) storeCorrection(ctx context.Context, d *definition) error {
 	stored, err := readProgress(s.o.Group, d)
 	if err != nil || !stored.LastSent.After(s.door.Env.LatestPast(time.Now())) {
 		return err
@@ -53,13 +53,13 @@ func (s *Service) storeCorrection(ctx context.Context, d *definition) error {
 
 // readProgress reads the progress of a report from this node's replica. It ignores the progress of an earlier report
 // with the same name.
-func readProgress(g *system.Group, d *definition) (p progress, err error) {
+func readProgress(g *system.Group, d *definition) (p reportProgress, err error) {
 	value, found, err := g.Get(wire.ClassDefinition, progressKey(d.tenant, d.Name))
 	if found && (len(value) < 2 || value[0] != progressVersion || json.Unmarshal(value[2:], &p) != nil) {
 		err = fmt.Errorf("cannot decode the stored progress of the report %q: %w", d.Name, wire.ErrFields)
 	}
 	if p.ID != d.Record.ID {
-		p = progress{ID: d.Record.ID}
+		p = reportProgress{ID: d.Record.ID}
 	}
 	return p, err
 }
@@ -82,16 +82,16 @@ type grant struct {
 
 // All four methods can be repeated safely, because the number of the claim identifies the attempt.
 var (
-	claimReport  = system.NewMethod("claimReport", owner.Again, (*Service).claimAtLeader)
-	renewClaim   = system.NewMethod("renewReportClaim", owner.Again, (*Service).renewAtLeader)
-	finishReport = system.NewVoidMethod("finishReport", owner.Again, (*Service).finishAtLeader)
-	dropProgress = system.NewVoidMethod("dropReportProgress", owner.Again, (*Service).dropAtLeader)
+	claimReport  = system.NewMethod("claimReport", owner.Again, (*Reports).claimAtLeader)
+	renewClaim   = system.NewMethod("renewReportClaim", owner.Again, (*Reports).renewAtLeader)
+	finishReport = system.NewVoidMethod("finishReport", owner.Again, (*Reports).finishAtLeader)
+	dropProgress = system.NewVoidMethod("dropReportProgress", owner.Again, (*Reports).dropAtLeader)
 )
 
 // editProgress lets edit change the progress of a report in one transaction. It does nothing if the report has been
 // removed, or has another revision than the caller expects.
-func (s *Service) editProgress(ctx context.Context, at owner.Here, a *attemptArgs,
-	edit func(now time.Time, d *definition, p *progress) (changed bool),
+func (s *Reports) editProgress(ctx context.Context, at owner.Here, a *attemptArgs,
+	edit func(now time.Time, d *definition, p *reportProgress) (changed bool),
 ) error {
 	return s.o.Group.Turn(ctx, at, nil, func(c *system.Change) error {
 		d, err := findDefinition(c.Group, a.Tenant, a.Name)
@@ -121,8 +121,8 @@ func (s *Service) editProgress(ctx context.Context, at owner.Here, a *attemptArg
 
 // claimAtLeader reserves the next email of a report for one attempt, if that email is due. The decision is made here,
 // because the replica of the calling node may not have the latest progress.
-func (s *Service) claimAtLeader(ctx context.Context, at owner.Here, _ *access.Principal, a *attemptArgs) (g grant, err error) {
-	err = s.editProgress(ctx, at, a, func(now time.Time, d *definition, p *progress) bool {
+func (s *Reports) claimAtLeader(ctx context.Context, at owner.Here, _ *access.Principal, a *attemptArgs) (g grant, err error) {
+	err = s.editProgress(ctx, at, a, func(now time.Time, d *definition, p *reportProgress) bool {
 		when, err := d.Record.schedule()
 		if err != nil || d.Record.PauseReason != "" {
 			return false
@@ -142,8 +142,8 @@ func (s *Service) claimAtLeader(ctx context.Context, at owner.Here, _ *access.Pr
 }
 
 // renewAtLeader extends a claim, and reports whether the attempt still holds it.
-func (s *Service) renewAtLeader(ctx context.Context, at owner.Here, _ *access.Principal, a *attemptArgs) (held bool, err error) {
-	err = s.editProgress(ctx, at, a, func(now time.Time, _ *definition, p *progress) bool {
+func (s *Reports) renewAtLeader(ctx context.Context, at owner.Here, _ *access.Principal, a *attemptArgs) (held bool, err error) {
+	err = s.editProgress(ctx, at, a, func(now time.Time, _ *definition, p *reportProgress) bool {
 		held = p.Claim == a.Claim
 		p.NotBefore = now.Add(claimLife)
 		return held
@@ -152,11 +152,11 @@ func (s *Service) renewAtLeader(ctx context.Context, at owner.Here, _ *access.Pr
 }
 
 // finishAtLeader records the outcome of an attempt, and releases its claim.
-func (s *Service) finishAtLeader(ctx context.Context, at owner.Here, _ *access.Principal, a *attemptArgs) error {
+func (s *Reports) finishAtLeader(ctx context.Context, at owner.Here, _ *access.Principal, a *attemptArgs) error {
 	if a.Outcome == nil {
 		return errors.New("the end of an attempt was reported without its outcome")
 	}
-	return s.editProgress(ctx, at, a, func(now time.Time, _ *definition, p *progress) bool {
+	return s.editProgress(ctx, at, a, func(now time.Time, _ *definition, p *reportProgress) bool {
 		*p = p.end(a.Claim, *a.Outcome, now)
 		return true
 	})
@@ -164,7 +164,7 @@ func (s *Service) finishAtLeader(ctx context.Context, at owner.Here, _ *access.P
 
 // dropAtLeader deletes the progress of all reports that a tenant has removed. This includes progress that was left
 // behind because a node failed in the middle of an earlier removal.
-func (s *Service) dropAtLeader(ctx context.Context, at owner.Here, _ *access.Principal, tenant *string) error {
+func (s *Reports) dropAtLeader(ctx context.Context, at owner.Here, _ *access.Principal, tenant *string) error {
 	return s.o.Group.Turn(ctx, at, nil, func(c *system.Change) error {
 		prefix := progressPrefix(*tenant)
 		return c.Scan(wire.ClassDefinition, prefix, nil, false, func(key, _ []byte) (bool, error) {

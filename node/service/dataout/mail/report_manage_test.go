@@ -1,4 +1,4 @@
-package reports
+package mail
 
 import (
 	"context"
@@ -17,9 +17,9 @@ import (
 )
 
 func TestRejectionsNameTheCause(t *testing.T) {
-	inWorld(t, func(w *world) {
-		w.add(Month)
-		for cause, c := range map[string]Change{
+	reportInWorld(t, func(w *reportWorld) {
+		w.add(ReportMonth)
+		for cause, c := range map[string]ReportChange{
 			"name: a report cannot":  {Name: "south"},
 			"type: must be":          {Type: new("alarm")},
 			"every: must be":         {Every: new("week")},
@@ -41,14 +41,14 @@ func TestRejectionsNameTheCause(t *testing.T) {
 				t.Errorf("%s: %v", cause, err)
 			}
 		}
-		w.update(Change{Query: new("?q=group:Gone,North -group:Gone*"), After: new(" 2d ")})
+		w.update(ReportChange{Query: new("?q=group:Gone,North -group:Gone*"), After: new(" 2d ")})
 	})
 }
 
 func TestCreationIsGuarded(t *testing.T) {
-	inWorld(t, func(w *world) {
+	reportInWorld(t, func(w *reportWorld) {
 		create := func(by *access.Principal, name string) error {
-			_, err := w.Create(w.t.Context(), by, Change{
+			_, err := w.Create(w.t.Context(), by, ReportChange{
 				Name: name, Type: new(TypeAlarms), To: []string{"a@example.com"}, Paused: new(true),
 			})
 			return err
@@ -73,8 +73,8 @@ func TestCreationIsGuarded(t *testing.T) {
 }
 
 func TestSendNowLeavesTheScheduleAlone(t *testing.T) {
-	inWorld(t, func(w *world) {
-		w.add(Month)
+	reportInWorld(t, func(w *reportWorld) {
+		w.add(ReportMonth)
 		w.wait(soon)
 		for _, label := range []string{"", "1999-10"} {
 			if sent, err := w.SendNow(w.t.Context(), w.admin, "north", label); err != nil || !sent.Attached {
@@ -84,7 +84,7 @@ func TestSendNowLeavesTheScheduleAlone(t *testing.T) {
 		if mails := w.expectMails("1999-12", "1999-12", "1999-10"); mails[1].ID != "" {
 			t.Errorf("an extra email has the ID %q, so a mail program could hide it as a duplicate", mails[1].ID)
 		}
-		w.expectState(Scheduled, "1999-12", "")
+		w.expectState(ReportScheduled, "1999-12", "")
 		for _, label := range []string{"2000-01", "1999-12-31", "0001-01", "last"} {
 			if _, err := w.SendNow(w.t.Context(), w.admin, "north", label); !errors.Is(err, api.ErrUnprocessable) {
 				t.Errorf("%s: %v", label, err)
@@ -103,8 +103,8 @@ func TestSendNowLeavesTheScheduleAlone(t *testing.T) {
 }
 
 func TestReportFollowsARenamedGroup(t *testing.T) {
-	inWorld(t, func(w *world) {
-		w.add(Month)
+	reportInWorld(t, func(w *reportWorld) {
+		w.add(ReportMonth)
 		w.wait(soon)
 		rename := strings.NewReplacer("group:North", `group:"R&D + 5%"`).Replace
 		w.check(w.RewriteFilters(w.t.Context(), "acme", rename))
@@ -118,7 +118,7 @@ func TestReportFollowsARenamedGroup(t *testing.T) {
 }
 
 // storedRecords returns the definitions of the tenant "acme" by their keys.
-func (w *world) storedRecords() map[string]string {
+func (w *reportWorld) storedRecords() map[string]string {
 	all := map[string]string{}
 	w.check(w.group.Scan(wire.ClassDefinition, []byte("acme\x00"), nil, false, func(key, value []byte) (bool, error) {
 		all[string(key)] = string(value)
@@ -128,19 +128,19 @@ func (w *world) storedRecords() map[string]string {
 }
 
 func TestRemovalLeavesNoRecords(t *testing.T) {
-	inWorld(t, func(w *world) {
-		w.add(Month)
+	reportInWorld(t, func(w *reportWorld) {
+		w.add(ReportMonth)
 		w.wait(soon)
 		w.check(w.Remove(w.t.Context(), w.admin, "north"))
 		if left := w.storedRecords(); len(left) > 0 {
 			t.Errorf("the removed report has left %q", left)
 		}
-		w.add(Month)
+		w.add(ReportMonth)
 		w.wait(soon)
 		if mails := w.expectMails("1999-12", "1999-12"); mails[0].ID == mails[1].ID {
 			t.Error("a new report has the Message-ID of its predecessor")
 		}
-		w.update(Change{Every: new(Day)})
+		w.update(ReportChange{Every: new(ReportDay)})
 		at, _ := w.door.Led(ids.System)
 		w.check(w.group.Turn(w.t.Context(), at, nil, func(c *system.Change) error { return c.DropDefinitions("acme") }))
 		w.wait(time.Minute)
@@ -160,8 +160,8 @@ func TestStoredBytes(t *testing.T) {
 	}
 
 	at := time.Date(2026, 11, 2, 5, 0, 0, 0, time.UTC)
-	value, _ := encodeProgress(progress{
-		35, "2026-10", "2026-09", at, &Problem{at, "451"}, []string{"b@example.com"}, "550", "2026-10", 7, 2, 3, 9, at,
+	value, _ := encodeProgress(reportProgress{
+		35, "2026-10", "2026-09", at, &ReportProblem{at, "451"}, []string{"b@example.com"}, "550", "2026-10", 7, 2, 3, 9, at,
 	})
 	const want = "\x01\x00" + `{"id":"35","lastPeriod":"2026-10","previous":"2026-09","lastSent":"2026-11-02T05:00:00Z",` +
 		`"lastError":{"time":"2026-11-02T05:00:00Z","message":"451"},"deferred":["b@example.com"],` +

@@ -1,12 +1,12 @@
-package reports
+package mail
 
 import (
 	"encoding/json"
 	"time"
 )
 
-// Path is the address of the list of reports in the API.
-const Path = "/service/lwm2m-agent/reports"
+// ReportsPath is the address of the list of reports in the API.
+const ReportsPath = "/service/lwm2m-agent/reports"
 
 // These constants are the values of Definition.Type.
 const (
@@ -16,8 +16,8 @@ const (
 
 // These constants are the values of Definition.Every.
 const (
-	Day   = "day"
-	Month = "month"
+	ReportDay   = "day"
+	ReportMonth = "month"
 )
 
 // These constants are the values of Definition.Format.
@@ -28,16 +28,16 @@ const (
 
 // These constants are the values of Report.State.
 const (
-	Scheduled = "scheduled"
-	Waiting   = "waiting" // a period is due, but meters have yet to upload its last readings
-	Sending   = "sending"
-	Failing   = "failing"
-	Paused    = "paused"
-	Suspended = "suspended" // the tenant is suspended
+	ReportScheduled = "scheduled"
+	ReportWaiting   = "waiting" // a period is due, but meters have yet to upload its last readings
+	ReportSending   = "sending"
+	ReportFailing   = "failing"
+	ReportPaused    = "paused"
+	ReportSuspended = "suspended" // the tenant is suspended
 )
 
-// Definition says what a report contains, and when and to whom it is sent.
-type Definition struct {
+// ReportDefinition says what a report contains, and when and to whom it is sent.
+type ReportDefinition struct {
 	Type     string   `json:"type"`
 	Query    string   `json:"query"` // URL-encoded parameters of the export, without its time range
 	Every    string   `json:"every"`
@@ -50,29 +50,29 @@ type Definition struct {
 // Report is a report as the API shows it.
 type Report struct {
 	Name string `json:"name"`
-	Definition
+	ReportDefinition
 	Paused      bool   `json:"paused"`
 	PauseReason string `json:"pauseReason,omitempty"`
 	State       string `json:"state"`
 
-	LastPeriod string    `json:"lastPeriod,omitempty"` // the latest period that was sent on schedule
-	LastSent   time.Time `json:"lastSent,omitzero"`
-	LastError  *Problem  `json:"lastError,omitempty"`
-	NextPeriod string    `json:"nextPeriod,omitempty"`
-	NextTime   time.Time `json:"nextTime,omitzero"` // when NextPeriod is sent or tried again
+	LastPeriod string         `json:"lastPeriod,omitempty"` // the latest period that was sent on schedule
+	LastSent   time.Time      `json:"lastSent,omitzero"`
+	LastError  *ReportProblem `json:"lastError,omitempty"`
+	NextPeriod string         `json:"nextPeriod,omitempty"`
+	NextTime   time.Time      `json:"nextTime,omitzero"` // when NextPeriod is sent or tried again
 
 	// Warnings names the exclusions that match no device. Only the response to a change has them.
 	Warnings []string `json:"warnings,omitempty"`
 }
 
-// Problem describes what went wrong in the latest attempt to send a report.
-type Problem struct {
+// ReportProblem describes what went wrong in the latest attempt to send a report.
+type ReportProblem struct {
 	Time    time.Time `json:"time"`
 	Message string    `json:"message"`
 }
 
-// Change is the body of a request that creates or changes a report. A nil field keeps its value or its default.
-type Change struct {
+// ReportChange is the body of a request that creates or changes a report. A nil field keeps its value or its default.
+type ReportChange struct {
 	Name     string   `json:"name,omitempty"`
 	Type     *string  `json:"type,omitempty"`
 	Query    *string  `json:"query,omitempty"`
@@ -95,7 +95,7 @@ type Change struct {
 }
 
 // Filter returns the search filter that the change sets, or "" if it sets none.
-func (c *Change) Filter() string {
+func (c *ReportChange) Filter() string {
 	if c.Query == nil {
 		return ""
 	}
@@ -107,8 +107,8 @@ type SendRequest struct {
 	Period string `json:"period,omitempty"` // by default, the latest period that is due
 }
 
-// Sent describes an email that the SMTP server has accepted for at least one recipient.
-type Sent struct {
+// ReportSent describes an email that the SMTP server has accepted for at least one recipient.
+type ReportSent struct {
 	Period   string `json:"period"`
 	Attached bool   `json:"attached"`          // false if the email has a link instead of the file
 	Warning  string `json:"warning,omitempty"` // names rejected recipients, or says why the file was rejected

@@ -1,4 +1,4 @@
-package reports
+package mail
 
 import (
 	"context"
@@ -12,12 +12,11 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/service/dataout/mail"
 	"dormouse/node/service/groups/groupnames"
 )
 
 // Create adds a report to the caller's tenant. The latest period that is due is sent soon afterwards.
-func (s *Service) Create(ctx context.Context, by *access.Principal, c Change) (Report, error) {
+func (s *Reports) Create(ctx context.Context, by *access.Principal, c ReportChange) (Report, error) {
 	if err := checkName(c.Name); err != nil {
 		return Report{}, err
 	}
@@ -34,7 +33,7 @@ func (s *Service) Create(ctx context.Context, by *access.Principal, c Change) (R
 }
 
 // Update changes the named report. A period that has been sent is not sent again.
-func (s *Service) Update(ctx context.Context, by *access.Principal, name string, c Change) (Report, error) {
+func (s *Reports) Update(ctx context.Context, by *access.Principal, name string, c ReportChange) (Report, error) {
 	if c.Name != "" && c.Name != name {
 		return Report{}, invalidField("name", "a report cannot be renamed. Create a new report instead")
 	}
@@ -53,7 +52,7 @@ func (s *Service) Update(ctx context.Context, by *access.Principal, name string,
 
 // CheckSave validates the complete definition of a report, and stores nothing. The groups and the device that its
 // query names need not exist yet.
-func (s *Service) CheckSave(ctx context.Context, by *access.Principal, name string, c Change) (r api.ConfigResult, err error) {
+func (s *Reports) CheckSave(ctx context.Context, by *access.Principal, name string, c ReportChange) (r api.ConfigResult, err error) {
 	if err := checkName(name); err != nil {
 		return r, err
 	}
@@ -61,14 +60,14 @@ func (s *Service) CheckSave(ctx context.Context, by *access.Principal, name stri
 	if err := s.applyChange(ctx, by, &d, &c, false); err != nil {
 		return r, err
 	}
-	r.Item, err = json.Marshal(Report{Name: name, Definition: d.Record.Definition, Paused: d.Record.PauseReason != ""})
+	r.Item, err = json.Marshal(Report{Name: name, ReportDefinition: d.Record.ReportDefinition, Paused: d.Record.PauseReason != ""})
 	return r, err
 }
 
 // applyChange writes a request's fields to d and validates them. The query and the recipients are checked only if
 // they change, so that a report can be paused although its group or its domain is gone. If mustExist is false, the
 // query may name groups and devices that do not exist.
-func (s *Service) applyChange(ctx context.Context, by *access.Principal, d *definition, c *Change, mustExist bool) error {
+func (s *Reports) applyChange(ctx context.Context, by *access.Principal, d *definition, c *ReportChange, mustExist bool) error {
 	if err := by.Must(readsContent); err != nil {
 		return err
 	}
@@ -114,7 +113,7 @@ func isUserError(err error) bool {
 }
 
 // Remove deletes the named report. No email of the report is begun after Remove has returned.
-func (s *Service) Remove(ctx context.Context, by *access.Principal, name string) error {
+func (s *Reports) Remove(ctx context.Context, by *access.Principal, name string) error {
 	if err := kind.Remove(ctx, s.o.Group, by, name, 0); err != nil {
 		return err
 	}
@@ -126,7 +125,7 @@ func (s *Service) Remove(ctx context.Context, by *access.Principal, name string)
 }
 
 // Get returns a tenant's report with the state of its delivery.
-func (s *Service) Get(tenant, name string) (Report, error) {
+func (s *Reports) Get(tenant, name string) (Report, error) {
 	d, err := findDefinition(s.o.Group, tenant, name)
 	if err != nil {
 		return Report{}, err
@@ -135,7 +134,7 @@ func (s *Service) Get(tenant, name string) (Report, error) {
 }
 
 // List returns a tenant's reports, sorted by name.
-func (s *Service) List(tenant string) ([]Report, error) {
+func (s *Reports) List(tenant string) ([]Report, error) {
 	defined, err := listDefinitions(s.o.Group, tenant)
 	list := make([]Report, len(defined))
 	if err != nil {
@@ -150,7 +149,7 @@ func (s *Service) List(tenant string) ([]Report, error) {
 	return list, nil
 }
 
-func (s *Service) present(d *definition) (Report, error) {
+func (s *Reports) present(d *definition) (Report, error) {
 	p, err := loadProgress(s.o.Group, d)
 	if err != nil {
 		return Report{}, err
@@ -160,27 +159,27 @@ func (s *Service) present(d *definition) (Report, error) {
 		return Report{}, err
 	}
 	r := Report{
-		Name: d.Name, Definition: d.Record.Definition, Paused: d.Record.PauseReason != "", PauseReason: d.Record.PauseReason,
-		State: Scheduled, LastPeriod: p.LastPeriod, LastSent: p.LastSent, LastError: p.LastError,
+		Name: d.Name, ReportDefinition: d.Record.ReportDefinition, Paused: d.Record.PauseReason != "", PauseReason: d.Record.PauseReason,
+		State: ReportScheduled, LastPeriod: p.LastPeriod, LastSent: p.LastSent, LastError: p.LastError,
 	}
 	wall := time.Now()
 	now := s.door.Env.ScheduleTime(wall)
 	next := p.nextTask(d, when, now)
 	switch {
 	case r.Paused:
-		r.State = Paused
+		r.State = ReportPaused
 	case s.isSuspended(d):
-		r.State = Suspended
+		r.State = ReportSuspended
 	case p.isClaimed(now):
-		r.State = Sending
+		r.State = ReportSending
 		r.NextPeriod = p.Period
 	default:
 		r.NextPeriod = next.period.label
 		r.NextTime = next.due.UTC()
 		if p.isFailing() {
-			r.State = Failing
+			r.State = ReportFailing
 		} else if p.Waits > 0 && p.Period == next.period.label && p.Period != p.LastPeriod {
-			r.State = Waiting
+			r.State = ReportWaiting
 		} else if s.door.Env.DistrustsClock(wall) {
 			r.LastError = newProblem(wall.UTC(), endpoint.WaitsForClock)
 		}
@@ -188,33 +187,33 @@ func (s *Service) present(d *definition) (Report, error) {
 	return r, nil
 }
 
-func (s *Service) isSuspended(d *definition) bool { return s.o.Suspended()[access.Stored(d.tenant)] }
+func (s *Reports) isSuspended(d *definition) bool { return s.o.Suspended()[access.Stored(d.tenant)] }
 
 // SendNow sends one period of a report immediately, even if the report is paused, and returns when the SMTP server
 // has responded. An empty label selects the latest period that is due. The email is an additional one: it has a new
 // Message-ID, and changes neither the schedule nor the report's last period and last error.
-func (s *Service) SendNow(ctx context.Context, by *access.Principal, name, label string) (Sent, error) {
+func (s *Reports) SendNow(ctx context.Context, by *access.Principal, name, label string) (ReportSent, error) {
 	if err := by.Must(access.TenantAdmin | readsContent); err != nil {
-		return Sent{}, err
+		return ReportSent{}, err
 	}
 	d, err := findDefinition(s.o.Group, by.Tenant, name)
 	if err != nil {
-		return Sent{}, err
+		return ReportSent{}, err
 	}
 	when, err := d.Record.schedule()
 	if err != nil {
-		return Sent{}, err
+		return ReportSent{}, err
 	}
 	p := when.latestDue(s.door.Env.ScheduleTime(time.Now()))
 	if label != "" {
 		named, ok := when.parse(label, 0)
 		if !ok || named.from.Year() < 1970 || named.to.After(time.Now()) {
-			return Sent{}, invalidField("period", "must be a %s that has ended, such as %s, not %.40q", d.Record.Every, p.label, label)
+			return ReportSent{}, invalidField("period", "must be a %s that has ended, such as %s, not %.40q", d.Record.Every, p.label, label)
 		}
 		p = named
 	}
 	if _, busy := s.requested.LoadOrStore(by.Tenant, true); busy {
-		return Sent{}, api.Refuse(api.ErrLimit, "This node is already sending a report on request for the tenant. "+
+		return ReportSent{}, api.Refuse(api.ErrLimit, "This node is already sending a report on request for the tenant. "+
 			"Try again when that report has been sent.")
 	}
 	defer s.requested.Delete(by.Tenant)
@@ -225,17 +224,17 @@ func (s *Service) SendNow(ctx context.Context, by *access.Principal, name, label
 	e, err := s.prepare(exporting, &d, when, p, false)
 	if isUserError(err) { // the status 404 of a removed group would wrongly say that the report does not exist
 		_, message := api.Judge(err)
-		return Sent{}, invalid("The report was not sent. %s", message)
+		return ReportSent{}, invalid("The report was not sent. %s", message)
 	}
 	if err != nil {
-		return Sent{}, err
+		return ReportSent{}, err
 	}
 	receipt, err := s.deliver(ctx, e, d.Record.To)
-	if errors.Is(err, mail.ErrUnconfirmed) {
-		return Sent{}, api.Refuse(api.ErrUnknown, "The mail server has not confirmed the report, but may still deliver it.")
+	if errors.Is(err, ErrUnconfirmed) {
+		return ReportSent{}, api.Refuse(api.ErrUnknown, "The mail server has not confirmed the report, but may still deliver it.")
 	}
 	if err != nil {
-		return Sent{}, api.Refuse(api.ErrBusy, "The report was not sent, because %v.", err)
+		return ReportSent{}, api.Refuse(api.ErrBusy, "The report was not sent, because %v.", err)
 	}
-	return Sent{Period: p.label, Attached: e.file != nil, Warning: receipt.Problem}, nil
+	return ReportSent{Period: p.label, Attached: e.file != nil, Warning: receipt.Problem}, nil
 }

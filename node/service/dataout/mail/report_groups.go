@@ -1,4 +1,4 @@
-package reports
+package mail
 
 import (
 	"cmp"
@@ -26,7 +26,7 @@ func FilterOf(query string) string {
 // checkGroups returns an error if a term of the report's search filter selects only groups that do not exist. The
 // report would otherwise be an empty table, which its recipients could mistake for a period without consumption.
 // A negated term must have all its groups, because the report would otherwise include devices that it should exclude.
-func (s *Service) checkGroups(ctx context.Context, d *definition) error {
+func (s *Reports) checkGroups(ctx context.Context, d *definition) error {
 	parsed, err := search.Parse(FilterOf(d.Record.Query))
 	if err != nil || !parsed.Needs().Has(search.Group) {
 		return err
@@ -57,7 +57,7 @@ func CheckResolved(parsed *search.Search, resolved search.Groups) error {
 
 // RewriteFilters applies rewrite to the search filter of each of a tenant's reports, so that the reports follow a
 // renamed group. The method is a services.FilterRewriter.
-func (s *Service) RewriteFilters(ctx context.Context, tenant string, rewrite func(filter string) string) error {
+func (s *Reports) RewriteFilters(ctx context.Context, tenant string, rewrite func(filter string) string) error {
 	list, err := listDefinitions(s.o.Group, access.Named(tenant))
 	if err != nil {
 		return err
@@ -76,7 +76,7 @@ func (s *Service) RewriteFilters(ctx context.Context, tenant string, rewrite fun
 }
 
 // Selectors returns the queries of a tenant's reports. It implements coverage.Store.
-func (s *Service) Selectors(by *access.Principal) (map[string]string, error) {
+func (s *Reports) Selectors(by *access.Principal) (map[string]string, error) {
 	list, err := listDefinitions(s.o.Group, by.Tenant)
 	queries := map[string]string{}
 	for _, d := range list {
@@ -86,12 +86,12 @@ func (s *Service) Selectors(by *access.Principal) (map[string]string, error) {
 }
 
 // ReplaceSelector implements coverage.Store.
-func (s *Service) ReplaceSelector(ctx context.Context, by *access.Principal, name, old, query string) error {
+func (s *Reports) ReplaceSelector(ctx context.Context, by *access.Principal, name, old, query string) error {
 	d, err := findDefinition(s.o.Group, by.Tenant, name)
 	if err != nil || d.Record.Query != old {
 		return cmp.Or(err, api.ErrStaleConfig)
 	}
-	err = s.applyChange(ctx, by, &d, &Change{Query: &query}, true)
+	err = s.applyChange(ctx, by, &d, &ReportChange{Query: &query}, true)
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-package reports
+package mail
 
 import (
 	"context"
@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-
-	"dormouse/node/service/dataout/mail"
 )
 
 // maxAttachment is the size, in bytes, above which an email has a link instead of the file.
@@ -25,7 +23,7 @@ type email struct {
 	id     string // see mail.Message.ID
 	link   string // from which the file can be downloaded; only a path if the node has no public URL
 	// file is nil if the email has only the link, and whyNoFile then completes "is not attached, because".
-	file      *mail.Attachment
+	file      *Attachment
 	whyNoFile string
 	summary   string // see Exporter.Write
 	skipped   string // the earlier periods for which no scheduled email was sent, or ""
@@ -70,13 +68,13 @@ func (b *limitedBuffer) Write(data []byte) (int, error) {
 
 // prepare exports one period of a report. It stops exporting as soon as the file is too large to be attached, except
 // for consumption, whose summary needs all devices. If that export fails later, the email has only the link.
-func (s *Service) prepare(ctx context.Context, d *definition, when schedule, p period, mayWait bool) (*email, error) {
+func (s *Reports) prepare(ctx context.Context, d *definition, when schedule, p period, mayWait bool) (*email, error) {
 	if err := s.checkGroups(ctx, d); err != nil {
 		return nil, err
 	}
 	r := &d.Record
 	exporter := s.o.Exporters[d.Record.Type]
-	export := Export{Tenant: d.tenant, Query: r.Query, Every: r.Every, From: p.from, To: p.to, Zone: when.zone, Format: r.Format}
+	export := ReportExport{Tenant: d.tenant, Query: r.Query, Every: r.Every, From: p.from, To: p.to, Zone: when.zone, Format: r.Format}
 	export.MayWait = mayWait
 	e := &email{report: d, period: p, link: strings.TrimSuffix(s.o.BaseURL, "/") + exporter.Link(export)}
 	file := limitedBuffer{discards: r.Type == TypeConsumption}
@@ -91,16 +89,16 @@ func (s *Service) prepare(ctx context.Context, d *definition, when schedule, p p
 		return nil, err
 	default:
 		name := d.Name + "-" + p.label + "." + r.Format
-		e.file = &mail.Attachment{Name: name, MediaType: mediaTypes[r.Format], Content: file.content}
+		e.file = &Attachment{Name: name, MediaType: mediaTypes[r.Format], Content: file.content}
 	}
 	return e, nil
 }
 
 // deliver sends an email. If the SMTP server rejects the content, as servers with a lower size limit do, deliver
 // removes the file from e and sends the link instead.
-func (s *Service) deliver(ctx context.Context, e *email, to []string) (mail.Receipt, error) {
+func (s *Reports) deliver(ctx context.Context, e *email, to []string) (Receipt, error) {
 	receipt, err := s.o.Mail.Send(ctx, to, e.compose())
-	if e.file == nil || !mail.IsContentRejected(err) {
+	if e.file == nil || !IsContentRejected(err) {
 		return receipt, err
 	}
 	warning := err.Error() + ", so the email was sent with a link instead of the file"
@@ -112,7 +110,7 @@ func (s *Service) deliver(ctx context.Context, e *email, to []string) (mail.Rece
 }
 
 // compose writes the email. Its headers contain only validated names and fixed words.
-func (e *email) compose() *mail.Message {
+func (e *email) compose() *Message {
 	d := e.report
 	r := &e.report.Record
 	title := "Consumption"
@@ -125,7 +123,7 @@ func (e *email) compose() *mail.Message {
 	fmt.Fprintf(&b, "From:      %s\nTo:        %s\nTime zone: %s\n",
 		e.period.from.Format(timeLayout), e.period.to.Format(timeLayout), e.period.from.Location())
 	if r.Query != "" {
-		fmt.Fprintf(&b, "Selection: %s\n", mail.OneLine(r.Query, 500))
+		fmt.Fprintf(&b, "Selection: %s\n", OneLine(r.Query, 500))
 	}
 	if e.summary != "" {
 		b.WriteString("\n" + e.summary)
@@ -144,7 +142,7 @@ func (e *email) compose() *mail.Message {
 	}
 	fmt.Fprintf(&b, "\nYou are receiving this email because of the report %s in the tenant %s, which is sent every %s.\n",
 		d.Name, d.tenant, r.Every)
-	return &mail.Message{
+	return &Message{
 		ID: e.id, Subject: fmt.Sprintf("[dormouse %s] %s: %s in %s", d.tenant, d.Name, title, e.period.label),
 		Body: b.String(), Attachment: e.file,
 	}

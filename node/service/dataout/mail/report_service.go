@@ -1,4 +1,4 @@
-package reports
+package mail
 
 import (
 	"context"
@@ -9,22 +9,21 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/system"
-	"dormouse/node/service/dataout/mail"
 )
 
-// Mailer submits emails. It is implemented by *mail.Server, which may be nil.
-type Mailer interface {
+// ReportMailer submits emails. It is implemented by *mail.Server, which may be nil.
+type ReportMailer interface {
 	CheckRecipients(to []string) error
-	Send(ctx context.Context, to []string, m *mail.Message) (mail.Receipt, error)
+	Send(ctx context.Context, to []string, m *Message) (Receipt, error)
 }
 
-// Options configure a Service. All fields except BaseURL are required. The functions name tenants in their stored
+// ReportOptions configure a Service. All fields except BaseURL are required. The functions name tenants in their stored
 // form (see access.Stored).
-type Options struct {
+type ReportOptions struct {
 	Group     *system.Group
-	Mail      Mailer
-	BaseURL   string              // of the web interface, for links
-	Exporters map[string]Exporter // by the type of report
+	Mail      ReportMailer
+	BaseURL   string                    // of the web interface, for links
+	Exporters map[string]ReportExporter // by the type of report
 
 	Tenants   func() ([]string, error)
 	Suspended func() map[string]bool
@@ -32,9 +31,9 @@ type Options struct {
 	ResolveGroups func(ctx context.Context, tenant string, searches ...search.Search) ([]search.Groups, error)
 }
 
-// Service manages and sends the reports of all tenants. Its methods are safe for concurrent use.
-type Service struct {
-	o      Options
+// Reports manages and sends the reports of all tenants. Its methods are safe for concurrent use.
+type Reports struct {
+	o      ReportOptions
 	door   *owner.Door
 	logger *slog.Logger
 	runner *owner.Runner
@@ -44,9 +43,9 @@ type Service struct {
 	requested sync.Map                     // has a key for each tenant for which SendNow is running
 }
 
-// New returns a Service. It sends nothing on schedule until Run is called.
-func New(o Options) *Service {
-	s := &Service{o: o}
+// NewReports returns a Service. It sends nothing on schedule until Run is called.
+func NewReports(o ReportOptions) *Reports {
+	s := &Reports{o: o}
 	s.door, _ = o.Group.Door()
 	s.logger = s.door.Logger
 	if s.logger == nil {
@@ -58,10 +57,10 @@ func New(o Options) *Service {
 }
 
 // Door implements owner.Service.
-func (s *Service) Door() (*owner.Door, string) { return s.door, "" }
+func (s *Reports) Door() (*owner.Door, string) { return s.door, "" }
 
 // In implements owner.Service. It returns s itself, because one Service serves all tenants.
-func (s *Service) In(string) *Service { return s }
+func (s *Reports) In(string) *Reports { return s }
 
 // System implements system.Service.
-func (s *Service) System() *system.Group { return s.o.Group }
+func (s *Reports) System() *system.Group { return s.o.Group }

@@ -1,4 +1,4 @@
-package reports
+package mail
 
 import (
 	"slices"
@@ -13,21 +13,21 @@ const (
 	// a crash of that node adds.
 	claimLife = time.Minute
 	// The pause after a failed attempt starts at firstBackoff and doubles up to maxBackoff.
-	firstBackoff = 10 * time.Second
-	maxBackoff   = time.Hour
+	firstBackoff     = 10 * time.Second
+	maxReportBackoff = time.Hour
 	// maxDeferredAttempts limits the attempts for recipients that the SMTP server keeps deferring. With the pauses
 	// above, the last attempt is made after about three and a half hours.
 	maxDeferredAttempts = 12
 )
 
-// progress is the stored state of a report's delivery (docs/formats/reports.md). Its methods are pure.
-type progress struct {
-	ID         uint64    `json:"id,string"` // of the report's record
-	LastPeriod string    `json:"lastPeriod,omitempty"`
-	Previous   string    `json:"previous,omitempty"` // the period that was sent before LastPeriod
-	LastSent   time.Time `json:"lastSent,omitzero"`
-	LastError  *Problem  `json:"lastError,omitempty"`
-	Deferred   []string  `json:"deferred,omitempty"` // recipients that are still to receive LastPeriod
+// reportProgress is the stored state of a report's delivery (docs/formats/reports.md). Its methods are pure.
+type reportProgress struct {
+	ID         uint64         `json:"id,string"` // of the report's record
+	LastPeriod string         `json:"lastPeriod,omitempty"`
+	Previous   string         `json:"previous,omitempty"` // the period that was sent before LastPeriod
+	LastSent   time.Time      `json:"lastSent,omitzero"`
+	LastError  *ReportProblem `json:"lastError,omitempty"`
+	Deferred   []string       `json:"deferred,omitempty"` // recipients that are still to receive LastPeriod
 	// Rejected explains which recipients will never receive LastPeriod. It is kept while the deferred recipients are
 	// retried, so that their success does not hide the rejections.
 	Rejected string `json:"rejected,omitempty"`
@@ -44,8 +44,8 @@ type progress struct {
 
 // withoutFuture forgets what a clock that was ahead has recorded after the time latest. An email of that time lacked
 // data, so its period is sent again when it is really due.
-func (p progress) withoutFuture(s schedule, latest time.Time) progress {
-	if p.NotBefore.After(latest.Add(maxBackoff)) {
+func (p reportProgress) withoutFuture(s schedule, latest time.Time) reportProgress {
+	if p.NotBefore.After(latest.Add(maxReportBackoff)) {
 		p.NotBefore = time.Time{}
 	}
 	if !p.LastSent.After(latest) {
@@ -69,7 +69,7 @@ type task struct {
 }
 
 // nextTask returns the next email of the report d, which has the schedule s.
-func (p progress) nextTask(d *definition, s schedule, now time.Time) task {
+func (p reportProgress) nextTask(d *definition, s schedule, now time.Time) task {
 	next := s.next(p.LastPeriod, now)
 	t := task{next, d.Record.To, s.dueAt(next)}
 	if last, ok := s.parse(p.LastPeriod, 0); ok && t.due.After(now) {
@@ -86,10 +86,10 @@ func (p progress) nextTask(d *definition, s schedule, now time.Time) task {
 }
 
 // isClaimed reports whether a node is sending the report at the given time.
-func (p progress) isClaimed(now time.Time) bool { return p.Claim != 0 && p.NotBefore.After(now) }
+func (p reportProgress) isClaimed(now time.Time) bool { return p.Claim != 0 && p.NotBefore.After(now) }
 
 // begin returns the progress after an attempt has claimed a period.
-func (p progress) begin(claim uint64, label string, revision uint64, now time.Time) progress {
+func (p reportProgress) begin(claim uint64, label string, revision uint64, now time.Time) reportProgress {
 	if p.Period != label || p.Revision != revision {
 		p.Period = label
 		p.Revision = revision
@@ -115,7 +115,7 @@ type outcome struct {
 }
 
 // end returns the progress after the attempt with the given claim has ended.
-func (p progress) end(claim uint64, o outcome, now time.Time) progress {
+func (p reportProgress) end(claim uint64, o outcome, now time.Time) reportProgress {
 	if p.Claim != claim { // the claim has expired, or this outcome has been recorded already
 		if o.Accepted && o.Period == p.Period && o.Period != p.LastPeriod {
 			p.LastPeriod = o.Period
@@ -151,21 +151,23 @@ func (p progress) end(claim uint64, o outcome, now time.Time) progress {
 		p.Rejected = o.Rejected
 	}
 	if p.LastPeriod == o.Period && (len(p.Deferred) == 0 || p.Attempts >= maxDeferredAttempts) {
-		return progress{ID: p.ID, LastPeriod: p.LastPeriod, LastSent: p.LastSent, LastError: p.LastError}
+		return reportProgress{ID: p.ID, LastPeriod: p.LastPeriod, LastSent: p.LastSent, LastError: p.LastError}
 	}
 	p.NotBefore = now.Add(backoff(p.Attempts))
 	return p
 }
 
 // backoff returns the pause after the given number of attempts, which is at least 1.
-func backoff(attempts int) time.Duration { return min(firstBackoff<<min(attempts-1, 16), maxBackoff) }
+func backoff(attempts int) time.Duration {
+	return min(firstBackoff<<min(attempts-1, 16), maxReportBackoff)
+}
 
 // newProblem returns nil if the message is empty.
-func newProblem(now time.Time, message string) *Problem {
+func newProblem(now time.Time, message string) *ReportProblem {
 	if message == "" {
 		return nil
 	}
-	return &Problem{now, message}
+	return &ReportProblem{now, message}
 }
 
 // joinProblems joins two explanations, either of which may be empty.
@@ -174,7 +176,7 @@ func joinProblems(a, b string) string {
 }
 
 // isFailing reports whether the latest attempt has reached no recipient, so that the period is still to be sent.
-func (p progress) isFailing() bool {
+func (p reportProgress) isFailing() bool {
 	return p.LastError != nil && (p.Attempts > 0 || p.Waits == 0) && p.Period != "" && p.Period != p.LastPeriod
 }
 
