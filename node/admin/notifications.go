@@ -9,7 +9,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/listing"
-	"dormouse/node/service/dataout/streams/notification2"
+	"dormouse/node/service/dataout/streams"
 )
 
 const (
@@ -27,33 +27,33 @@ type (
 )
 
 var (
-	notificationSchema = schemaOf[notification2.Subscription]("NotificationSubscription", notes{
+	notificationSchema = schemaOf[streams.NotificationSubscription]("NotificationSubscription", notes{
 		"subscriptionFilter.typeFilter": "The type to filter by, or several types in the form 'a' or 'b'.",
 		"nonPersistent":                 "Not supported: the value true is rejected.",
 	}).enum("context", "mo tenant")
-	notificationTokenRequestSchema = schemaOf[notification2.TokenRequest]("NotificationTokenRequest", notes{
+	notificationTokenRequestSchema = schemaOf[streams.TokenRequest]("NotificationTokenRequest", notes{
 		"shared": "Not supported: the value true is rejected.", "nonPersistent": "Not supported: the value true is rejected.", "signed": "Tokens are always signed, so the value false is rejected.",
 	})
 
 	contextParameter  = parameter{name: "context", schema: tree{"type": "string", "enum": []string{"mo", "tenant"}}, description: "The context of the subscriptions."}
-	tokenParameter    = parameter{name: "token", schema: tree{"type": "string"}, description: "Required. A token obtained from " + notification2.TokenPath + "."}
+	tokenParameter    = parameter{name: "token", schema: tree{"type": "string"}, description: "Required. A token obtained from " + streams.TokenPath + "."}
 	consumerParameter = parameter{name: "consumer", schema: tree{"type": "string"}, description: "This parameter has no effect, because shared tokens are not supported."}
 )
 
 // NotificationRoutes returns the routes of Cumulocity's Notifications 2.0 API.
-func NotificationRoutes(service *notification2.Service) RouteSet {
+func NotificationRoutes(service *streams.Notifications) RouteSet {
 	return RouteSet{func(s *site) []route { return notifications{s, service}.routes() }}
 }
 
 // notifications holds the HTTP handlers of the Notifications 2.0 API.
 type notifications struct {
 	site    *site
-	service *notification2.Service
+	service *streams.Notifications
 }
 
 func (n notifications) routes() []route {
-	const path = notification2.SubscriptionsPath
-	consumer := route{id: "openNotificationConsumer", method: "GET", path: notification2.ConsumerPath, limit: unlimited, status: http.StatusSwitchingProtocols,
+	const path = streams.SubscriptionsPath
+	consumer := route{id: "openNotificationConsumer", method: "GET", path: streams.ConsumerPath, limit: unlimited, status: http.StatusSwitchingProtocols,
 		required: "token",
 		serve:    publicRaw(n.site.selfAnswering("notification2", n.consume)), scope: denied, parameters: []parameter{tokenParameter, consumerParameter},
 		summary: "Open a subscriber's WebSocket, authenticated by the notification token"}
@@ -66,7 +66,7 @@ func (n notifications) routes() []route {
 			parameters: []parameter{contextParameter,
 				{name: "subscription", schema: tree{"type": "string"}, description: "List only the subscriptions with this name."},
 				{name: "typeFilter", schema: tree{"type": "string"}, description: "List only the subscriptions whose typeFilter contains this type."}}},
-		{id: "createNotificationSubscription", method: "POST", path: path, serve: need(notification2.Needs, n.create), scope: denied, status: http.StatusCreated,
+		{id: "createNotificationSubscription", method: "POST", path: path, serve: need(streams.NotificationNeeds, n.create), scope: denied, status: http.StatusCreated,
 			summary: "Create a subscription of Notifications 2.0", body: notificationSchema, example: notificationExample, answer: notificationSchema},
 		{id: "deleteNotificationSubscriptions", method: "DELETE", path: path, serve: need(access.TenantAdmin, n.removeSelected), scope: denied,
 			summary: "Delete the subscriptions of a source, or all subscriptions whose context is tenant", query: "source", parameters: []parameter{contextParameter}},
@@ -74,10 +74,10 @@ func (n notifications) routes() []route {
 			summary: "Show a subscription of Notifications 2.0", answer: notificationSchema},
 		{id: "deleteNotificationSubscription", method: "DELETE", path: path + "/{notification}", serve: need(access.TenantAdmin, n.remove), scope: denied,
 			summary: "Delete a subscription of Notifications 2.0"},
-		{id: "createNotificationToken", method: "POST", path: notification2.TokenPath, serve: need(notification2.Needs, n.makeToken), scope: denied, quotaFree: true,
+		{id: "createNotificationToken", method: "POST", path: streams.TokenPath, serve: need(streams.NotificationNeeds, n.makeToken), scope: denied, quotaFree: true,
 			summary: "Create the token with which a subscriber connects", body: notificationTokenRequestSchema, example: notificationTokenExample,
 			answer: schemaOf[notificationToken]("NotificationToken", nil)},
-		{id: "unsubscribeNotificationSubscriber", method: "POST", path: notification2.UnsubscribePath, serve: need(access.TenantAdmin, n.unsubscribe), scope: denied, quotaFree: true,
+		{id: "unsubscribeNotificationSubscriber", method: "POST", path: streams.UnsubscribePath, serve: need(access.TenantAdmin, n.unsubscribe), scope: denied, quotaFree: true,
 			required: "token",
 			summary:  "Unsubscribe the subscriber that a token identifies, and discard its undelivered notifications", parameters: []parameter{tokenParameter},
 			answer: schemaOf[unsubscribeResult]("UnsubscribeResult", nil).enum("result", "DONE")},
@@ -85,24 +85,24 @@ func (n notifications) routes() []route {
 	})
 }
 
-func appendNotification(dst []byte, sub *notification2.Subscription, base string) []byte {
+func appendNotification(dst []byte, sub *streams.NotificationSubscription, base string) []byte {
 	shown := *sub
-	shown.Self = base + notification2.SubscriptionsPath + "/" + sub.ID
+	shown.Self = base + streams.SubscriptionsPath + "/" + sub.ID
 	if sub.Source.ID != "" {
 		shown.Source.Self = base + platform.ObjectsPath + "/" + sub.Source.ID
 	}
 	return appendJSON(dst, &shown, base)
 }
 
-func notificationAnswer(r *http.Request, status int, sub *notification2.Subscription) answer {
+func notificationAnswer(r *http.Request, status int, sub *streams.NotificationSubscription) answer {
 	return answer{status: status, media: "subscription", body: appendNotification(nil, sub, baseOf(r))}
 }
 
 // parseNotificationSelection parses the query parameters context and source, which select Notifications
 // 2.0 subscriptions. It records any error in q.
-func parseNotificationSelection(q *parameters) notification2.Selection {
-	want := notification2.Selection{Context: q.text("context"), Source: q.text("source")}
-	if want.Context != "" && want.Context != notification2.ContextObject && want.Context != notification2.ContextTenant {
+func parseNotificationSelection(q *parameters) streams.NotificationSelection {
+	want := streams.NotificationSelection{Context: q.text("context"), Source: q.text("source")}
+	if want.Context != "" && want.Context != streams.ContextObject && want.Context != streams.ContextTenant {
 		q.fault("context=%.40s is not valid: it must be \"mo\" or \"tenant\"", want.Context)
 	}
 	if _, err := ids.ParseObject(want.Source); err != nil && want.Source != "" {
@@ -121,8 +121,8 @@ func (n notifications) list(_ http.ResponseWriter, r *http.Request) (answer, err
 		return answer{}, q.err
 	}
 	all, err := n.service.List(callerOf(r).Tenant, want)
-	var list api.List[notification2.Subscription]
-	pager := listing.Pager[notification2.Subscription]{Page: g.page(), List: &list}
+	var list api.List[streams.NotificationSubscription]
+	pager := listing.Pager[streams.NotificationSubscription]{Page: g.page(), List: &list}
 	for i, more := 0, true; i < len(all) && more; i++ {
 		if g.cursor != "" && all[i].ID <= g.cursor {
 			more = pager.Before()
@@ -134,11 +134,11 @@ func (n notifications) list(_ http.ResponseWriter, r *http.Request) (answer, err
 }
 
 func (n notifications) create(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var sub notification2.Subscription
+	var sub streams.NotificationSubscription
 	if err := readStrictJSON(w, r, notificationExample, &sub); err != nil {
 		return answer{}, err
 	}
-	if err := notification2.Check(&sub); err != nil {
+	if err := streams.CheckNotificationSubscription(&sub); err != nil {
 		return answer{}, err
 	}
 	if source, err := ids.ParseObject(sub.Source.ID); err == nil {
@@ -148,7 +148,7 @@ func (n notifications) create(w http.ResponseWriter, r *http.Request) (answer, e
 	}
 	err := n.service.Create(r.Context(), callerOf(r), &sub)
 	a := notificationAnswer(r, http.StatusCreated, &sub)
-	a.location = baseOf(r) + notification2.SubscriptionsPath + "/" + sub.ID
+	a.location = baseOf(r) + streams.SubscriptionsPath + "/" + sub.ID
 	return a, err
 }
 
@@ -170,8 +170,8 @@ func (n notifications) remove(_ http.ResponseWriter, r *http.Request) (answer, e
 func (n notifications) removeSelected(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	want := parseNotificationSelection(q)
-	want.Context = cmp.Or(want.Context, notification2.ContextObject)
-	if (want.Context == notification2.ContextObject) != (want.Source != "") {
+	want.Context = cmp.Or(want.Context, streams.ContextObject)
+	if (want.Context == streams.ContextObject) != (want.Source != "") {
 		q.fault("specify which subscriptions to delete with either source=ID or context=tenant")
 	}
 	if q.err != nil {
@@ -187,7 +187,7 @@ func (n notifications) removeSelected(_ http.ResponseWriter, r *http.Request) (a
 // makeToken creates the token with which a Notifications 2.0 subscriber connects. It writes its own
 // audit entry, because a route's automatic audit entry would contain the token.
 func (n notifications) makeToken(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var want notification2.TokenRequest
+	var want streams.TokenRequest
 	if err := readStrictJSON(w, r, notificationTokenExample, &want); err != nil {
 		return answer{}, err
 	}
@@ -197,7 +197,7 @@ func (n notifications) makeToken(w http.ResponseWriter, r *http.Request) (answer
 	}
 	token, err := n.service.MakeToken(g, &want)
 	if err == nil {
-		n.site.audit(r, access.Record{Activity: "notificationToken.created", What: notification2.TokenPath, After: want})
+		n.site.audit(r, access.Record{Activity: "notificationToken.created", What: streams.TokenPath, After: want})
 	}
 	return jsonAnswer("notificationtoken", notificationToken{token}, err)
 }

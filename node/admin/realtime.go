@@ -11,7 +11,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/dataout/streams"
-	"dormouse/node/service/dataout/streams/realtime"
 	"dormouse/node/service/login/signin"
 )
 
@@ -20,19 +19,19 @@ var bayeuxSchema = schemaFromJSON("BayeuxMessages", `{"type": "array", "items": 
 
 // RealtimeRoutes returns the routes of Cumulocity's realtime notification API, which uses the Bayeux
 // protocol.
-func RealtimeRoutes(service *realtime.Service) RouteSet {
+func RealtimeRoutes(service *streams.Realtime) RouteSet {
 	return RouteSet{func(s *site) []route {
 		return inArea("notification", slices.Concat(
-			bayeux{s, service, false}.routes(realtime.Path, "Realtime", "realtime notifications"),
-			bayeux{s, service, true}.routes(realtime.AgentPath, "Agent", "notifying agents of new operations"),
-			bayeux{s, service, false}.routes(realtime.OlderPath, "OlderRealtime", "realtime notifications to older clients")))
+			bayeux{s, service, false}.routes(streams.RealtimePath, "Realtime", "realtime notifications"),
+			bayeux{s, service, true}.routes(streams.AgentPath, "Agent", "notifying agents of new operations"),
+			bayeux{s, service, false}.routes(streams.OlderRealtimePath, "OlderRealtime", "realtime notifications to older clients")))
 	}}
 }
 
 // bayeux holds the HTTP handlers for one path of the realtime API, which uses the Bayeux protocol.
 type bayeux struct {
 	site    *site
-	service *realtime.Service
+	service *streams.Realtime
 	agent   bool
 }
 
@@ -76,8 +75,10 @@ func (b bayeux) openSocket(w http.ResponseWriter, r *http.Request) error {
 	if err := b.site.checkSocketOrigin(r); err != nil {
 		return err
 	}
-	return b.service.ServeSocket(w, r, realtime.Peer{Agent: b.agent, Source: b.site.source(r),
-		Login: func(ctx context.Context, c realtime.Credentials) (streams.Grant, error) { return b.login(ctx, r, c) }})
+	return b.service.ServeSocket(w, r, streams.RealtimePeer{Agent: b.agent, Source: b.site.source(r),
+		Login: func(ctx context.Context, c streams.RealtimeCredentials) (streams.Grant, error) {
+			return b.login(ctx, r, c)
+		}})
 }
 
 // isFromOtherOrigin reports whether a browser sent the WebSocket request on behalf of a page from
@@ -99,7 +100,7 @@ func (s *site) checkSocketOrigin(r *http.Request) error {
 
 // login authenticates a WebSocket client with the credentials from its Bayeux handshake, as site.login
 // does for an HTTP request.
-func (b bayeux) login(ctx context.Context, r *http.Request, c realtime.Credentials) (streams.Grant, error) {
+func (b bayeux) login(ctx context.Context, r *http.Request, c streams.RealtimeCredentials) (streams.Grant, error) {
 	authorization, err := socketAuthorization(r, c)
 	if err != nil {
 		return streams.Grant{}, err
@@ -118,7 +119,7 @@ func (b bayeux) login(ctx context.Context, r *http.Request, c realtime.Credentia
 // header. A token from the Bayeux handshake is accepted from any origin. Credentials that a browser attaches
 // automatically are accepted only from the node's own web pages, to prevent cross-site requests. A session
 // cookie also needs its XSRF token.
-func socketAuthorization(r *http.Request, c realtime.Credentials) (string, error) {
+func socketAuthorization(r *http.Request, c streams.RealtimeCredentials) (string, error) {
 	header := r.Header.Get("Authorization")
 	session := signin.Of(r)
 	switch plain, err := base64.StdEncoding.DecodeString(c.Token); {
@@ -132,5 +133,5 @@ func socketAuthorization(r *http.Request, c realtime.Credentials) (string, error
 	case session != "" && signin.Proves(session, c.XSRFToken):
 		return signin.Authorization(session), nil
 	}
-	return "", realtime.ErrNoCredentials
+	return "", streams.ErrNoCredentials
 }

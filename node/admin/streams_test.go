@@ -8,15 +8,13 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/core/system"
 	"dormouse/node/service/dataout/streams"
-	"dormouse/node/service/dataout/streams/notification2"
-	"dormouse/node/service/dataout/streams/realtime"
 	"dormouse/node/service/dataout/streams/streamstest"
 )
 
 // endless are the routes whose answers never end. The tests of node/service/dataout/streams cover them.
 var endless = []string{
-	"GET " + streams.Path, "GET " + realtime.Path, "GET " + realtime.AgentPath, "GET " + realtime.OlderPath,
-	"GET " + notification2.ConsumerPath, "GET " + notification2.ConsumerPath + "/{empty...}",
+	"GET " + streams.Path, "GET " + streams.RealtimePath, "GET " + streams.AgentPath, "GET " + streams.OlderRealtimePath,
+	"GET " + streams.ConsumerPath, "GET " + streams.ConsumerPath + "/{empty...}",
 }
 
 func init() {
@@ -42,18 +40,18 @@ func init() {
 			if !strings.Contains(route, "/notification2/") {
 				return map[string]string{"notification": "1"}
 			}
-			created := w.want(201, "POST", notification2.SubscriptionsPath, `{"context":"tenant","subscription":"all"}`)
-			fill := map[string]string{"notification": member(w.T, created.body, "id"), "DELETE " + notification2.SubscriptionsPath: "context=tenant"}
-			if route == "POST "+notification2.UnsubscribePath {
-				fill[route] = "token=" + member(w.T, w.want(200, "POST", notification2.TokenPath, `{"subscriber":"a","subscription":"all"}`).body, "token")
+			created := w.want(201, "POST", streams.SubscriptionsPath, `{"context":"tenant","subscription":"all"}`)
+			fill := map[string]string{"notification": member(w.T, created.body, "id"), "DELETE " + streams.SubscriptionsPath: "context=tenant"}
+			if route == "POST "+streams.UnsubscribePath {
+				fill[route] = "token=" + member(w.T, w.want(200, "POST", streams.TokenPath, `{"subscriber":"a","subscription":"all"}`).body, "token")
 			}
 			return fill
 		},
 	}
-	for _, path := range []string{realtime.Path, realtime.AgentPath, realtime.OlderPath} {
+	for _, path := range []string{streams.RealtimePath, streams.AgentPath, streams.OlderRealtimePath} {
 		signed["POST "+path], signed["POST "+path+"/{messageType...}"] = "it only reads", "it only reads"
 		openWhenFull = append(openWhenFull, "POST "+path, "POST "+path+"/{messageType...}")
 	}
-	signed["POST "+notification2.UnsubscribePath] = "node/core/system writes the entry, and here the subscriber has never connected"
-	openWhenFull = append(openWhenFull, "POST "+notification2.TokenPath, "POST "+notification2.UnsubscribePath)
+	signed["POST "+streams.UnsubscribePath] = "node/core/system writes the entry, and here the subscriber has never connected"
+	openWhenFull = append(openWhenFull, "POST "+streams.TokenPath, "POST "+streams.UnsubscribePath)
 }

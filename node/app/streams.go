@@ -4,8 +4,6 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/admin"
 	"dormouse/node/service/dataout/streams"
-	"dormouse/node/service/dataout/streams/notification2"
-	"dormouse/node/service/dataout/streams/realtime"
 )
 
 // newStreamHub creates the hub that distributes changes to server-sent event streams, realtime sessions
@@ -19,7 +17,7 @@ func (a *App) newStreamHub() *streams.Hub {
 // newRealtime creates the service for Cumulocity IoT's realtime notifications, and returns its entry in the
 // node's list of services.
 func (a *App) newRealtime(hub *streams.Hub) serviceEntry {
-	s := realtime.New(realtime.Options{Door: a.door, State: a.allShards(), Hub: hub})
+	s := streams.NewRealtime(streams.RealtimeOptions{Door: a.door, State: a.allShards(), Hub: hub})
 	return serviceEntry{
 		Name: "realtime sessions", Methods: s, Run: s.Run, Routes: admin.RealtimeRoutes(s),
 		RemoveTenant: s.RemoveTenant, Records: records{wire.ClassRealtime: ofTenant},
@@ -30,7 +28,7 @@ func (a *App) newRealtime(hub *streams.Hub) serviceEntry {
 // node's list of services. The entry declares no record classes, because other services store the data: as
 // tenant definitions, and as read positions in the change log.
 func (a *App) newNotifications(hub *streams.Hub) serviceEntry {
-	s := notification2.New(notification2.Options{Group: a.access.System(), Log: a.changes, State: a.allShards(), Hub: hub, Seal: a.ring})
+	s := streams.NewNotifications(streams.NotificationOptions{Group: a.access.System(), Log: a.changes, State: a.allShards(), Hub: hub, Seal: a.ring})
 	return serviceEntry{
 		Name: "Notifications 2.0", Methods: s, Routes: admin.NotificationRoutes(s), ForgetTenant: s.ForgetTenant,
 		Caches: caches{"notification subscriptions": ofTenant, "claims of consumers": ofHint},

@@ -14,7 +14,7 @@ import (
 	"dormouse/internal/domain/traffic"
 	"dormouse/node/ops/peers"
 	"dormouse/node/service/dataout/mail"
-	"dormouse/node/service/dataout/streams/realtime"
+	"dormouse/node/service/dataout/streams"
 	"dormouse/node/service/dataout/subscriptions"
 )
 
@@ -122,7 +122,7 @@ func (r *restore) pauseReport(shard ids.Shard, key, value []byte) error {
 // adjustRealtimeSession keeps a restored real-time session available to its client, regardless of the
 // backup's age. It deletes the session if it had already expired at the time of the backup.
 func (r *restore) adjustRealtimeSession(shard ids.Shard, key, value []byte) error {
-	if kept := realtime.RestoreSession(value, r.backup.Time, r.Now); kept != nil {
+	if kept := streams.RestoreSession(value, r.backup.Time, r.Now); kept != nil {
 		r.batch(shard).Put(wire.ClassRealtime, key, kept)
 	} else {
 		r.batch(shard).Delete(wire.ClassRealtime, key)

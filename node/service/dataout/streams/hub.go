@@ -1,13 +1,3 @@
-// Package streams delivers changes to clients that connect to any node to pull them. It contains the
-// code that all three streaming protocols share, and implements the simplest protocol, server-sent
-// events. The other two are in the packages realtime and notification2.
-//
-//	feed.Log ─▶ recent pages, shared ─▶ Follower, one for each client ─▶ protocol
-//
-// A Follower returns every change after its position, and keeps the changes of each shard in order. It
-// holds only one page of the log at a time, so the backlog of a slow client stays on disk rather than
-// in memory. A Hub limits the number of clients, and disconnects a client when its login ends. It also
-// holds the leases that make the shards log the changes that live clients need.
 package streams
 
 import (

@@ -15,25 +15,25 @@ import (
 	"dormouse/actors/changelog"
 	"dormouse/codec/wire"
 	"dormouse/node/api/access"
-	"dormouse/node/service/dataout/streams/notification2"
+	"dormouse/node/service/dataout/streams"
 )
 
 const (
-	subscriptions = notification2.SubscriptionsPath
+	subscriptions = streams.SubscriptionsPath
 	allAlarms     = `{"context":"tenant","subscription":"s","subscriptionFilter":{"apis":["alarms"]}}`
 )
 
 func (w *world) makeToken(user string) string {
 	w.Helper()
 	var made struct{ Token string }
-	w.check(json.Unmarshal([]byte(w.want(200, user, "POST", notification2.TokenPath, `{"subscriber":"c","subscription":"s","expiresInMinutes":600}`)), &made))
+	w.check(json.Unmarshal([]byte(w.want(200, user, "POST", streams.TokenPath, `{"subscriber":"c","subscription":"s","expiresInMinutes":600}`)), &made))
 	return made.Token
 }
 
 // consume connects with a token, which must be answered with the status.
 func (w *world) consume(token string, want int) *socket {
 	w.Helper()
-	s, status := w.dial(notification2.ConsumerPath + "/?token=" + token)
+	s, status := w.dial(streams.ConsumerPath + "/?token=" + token)
 	if status != want {
 		w.Fatalf("a consumer gets %d, want %d", status, want)
 	}
@@ -97,8 +97,8 @@ func TestConsumerGetsWhatItHasNotAcknowledged(t *testing.T) {
 		}
 		s = w.consume(token, 101)
 		s.wantFrames("")
-		w.want(422, "other/ann", "POST", notification2.UnsubscribePath+"?token="+token, "")
-		w.contains(w.want(200, "acme/bob", "POST", notification2.UnsubscribePath+"?token="+token, ""), "DONE")
+		w.want(422, "other/ann", "POST", streams.UnsubscribePath+"?token="+token, "")
+		w.contains(w.want(200, "acme/bob", "POST", streams.UnsubscribePath+"?token="+token, ""), "DONE")
 		if pass(2 * time.Second); s.ended() == nil || w.store.Count(wire.ClassReader) != 0 {
 			w.Fatal("the subscriber has not ended")
 		}
@@ -217,7 +217,7 @@ func TestNotificationRefusals(t *testing.T) {
 			w.contains(w.want(422, "acme/ann", "POST", subscriptions, `{"subscription":"s",`+members+`}`), cause)
 		}
 		for _, member := range []string{`"shared":true`, `"nonPersistent":true`, `"signed":false`, `"type":"lwm2m"`, `"expiresInMinutes":0`, `"subscriber":"a/b"`} {
-			w.want(422, "acme/ann", "POST", notification2.TokenPath, `{"subscriber":"c","subscription":"s",`+member+`}`)
+			w.want(422, "acme/ann", "POST", streams.TokenPath, `{"subscriber":"c","subscription":"s",`+member+`}`)
 		}
 		w.want(404, "acme/ann", "POST", subscriptions, `{"context":"mo","source":{"id":"100"},"subscription":"s"}`)
 		w.want(404, "acme/ann", "POST", subscriptions, `{"context":"mo","source":{"id":"100","type":"pump","c8y_IsDevice":{}},"subscription":"s"}`) // a whole object is read

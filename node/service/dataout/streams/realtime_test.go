@@ -15,7 +15,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/api/access"
-	"dormouse/node/service/dataout/streams/realtime"
+	"dormouse/node/service/dataout/streams"
 	"dormouse/node/service/login/signin"
 )
 
@@ -63,7 +63,7 @@ func handshakeWith(token, xsrf string) string {
 
 func (w *world) post(user, body string) string {
 	w.Helper()
-	return w.want(200, user, "POST", realtime.Path+"/", body)
+	return w.want(200, user, "POST", streams.RealtimePath+"/", body)
 }
 
 func (w *world) shakeHands(user string, channels ...string) string {
@@ -162,7 +162,7 @@ func TestSessionOutlivesARestore(t *testing.T) {
 		for shard := range ids.Shard(4) {
 			var b wire.Batch
 			w.check(w.store.Scan(shard, wire.ClassRealtime, nil, nil, false, func(key, value []byte) bool {
-				b.Put(wire.ClassRealtime, key, realtime.RestoreSession(value, backup, time.Now()))
+				b.Put(wire.ClassRealtime, key, streams.RestoreSession(value, backup, time.Now()))
 				return true
 			}))
 			readers, err := changelog.AllReaders(w.store, shard)
@@ -198,10 +198,10 @@ func TestSessionBelongsToItsUser(t *testing.T) {
 				w.equal(w.sum(w.post(user, meta(request, id, "/alarms/*"))), "402::Unknown client")
 			}
 		}
-		w.want(401, "", "POST", realtime.Path, meta("connect", id, ""))
-		w.want(401, "", "POST", realtime.OlderPath, meta("connect", id, ""))
-		w.contains(w.want(200, "acme/ann", "POST", realtime.OlderPath, meta("subscribe", id, "/alarms/*")), `"successful":true`)
-		s, _ := w.dial(realtime.Path)
+		w.want(401, "", "POST", streams.RealtimePath, meta("connect", id, ""))
+		w.want(401, "", "POST", streams.OlderRealtimePath, meta("connect", id, ""))
+		w.contains(w.want(200, "acme/ann", "POST", streams.OlderRealtimePath, meta("subscribe", id, "/alarms/*")), `"successful":true`)
+		s, _ := w.dial(streams.RealtimePath)
 		s.say(meta("connect", id, ""))
 		w.equal(w.sum(s.take()...), "402::Unknown client")
 
@@ -234,7 +234,7 @@ func TestSessionsEnd(t *testing.T) {
 
 func TestBayeuxSocket(t *testing.T) {
 	inWorld(t, func(w *world) {
-		s, _ := w.dial(realtime.Path)
+		s, _ := w.dial(streams.RealtimePath)
 		s.say(handshakeWith(token("acme/ann"), ""))
 		id := w.parseBayeux(s.take()...)[0].ClientID
 		s.say(meta("subscribe", id, "/alarms/*"))
@@ -249,11 +249,11 @@ func TestBayeuxSocket(t *testing.T) {
 			w.Fatalf("the socket has ended with %v", s.ended())
 		}
 		w.raise("acme", 1, "b")
-		s, _ = w.dial(realtime.Path)
+		s, _ = w.dial(streams.RealtimePath)
 		s.say(meta("connect", id, "")) // without a login, as CometD does
 		w.equal(w.sum(s.take()...), "/alarms/1 CREATE b")
 
-		next, _ := w.dial(realtime.Path)
+		next, _ := w.dial(streams.RealtimePath)
 		next.say(meta("connect", id, ""))
 		next.take()
 		w.raise("acme", 1, "c")
@@ -265,7 +265,7 @@ func TestBayeuxSocket(t *testing.T) {
 		if pass(10 * time.Second); websocket.CloseStatus(next.ended()) != websocket.StatusPolicyViolation {
 			w.Fatalf("the socket has ended with %v", next.ended())
 		}
-		s, _ = w.dial(realtime.Path)
+		s, _ = w.dial(streams.RealtimePath)
 		s.say(meta("connect", id, ""))
 		w.equal(w.sum(s.take()...), "402::Unknown client")
 	})
@@ -291,26 +291,26 @@ func TestLoginOfASocket(t *testing.T) {
 			{"", proof, denied, []string{"Cookie", cookie, "Origin", local}},
 			{"", "", denied, []string{"Authorization", "Basic " + token("acme/ann"), "Origin", local}},
 		} {
-			s, _ := w.dial(realtime.Path, c.header...)
+			s, _ := w.dial(streams.RealtimePath, c.header...)
 			s.say(handshakeWith(c.token, c.xsrf))
 			if got := w.sum(s.take()...); got != c.want || (s.ended() != nil) != (got == denied) {
 				w.Errorf("%+v: %s, and the socket has ended with %v", c, got, s.ended())
 			}
 		}
-		if _, status := w.dial(realtime.Path, "Origin", "https://example.com"); status != http.StatusForbidden {
+		if _, status := w.dial(streams.RealtimePath, "Origin", "https://example.com"); status != http.StatusForbidden {
 			w.Errorf("a page of the internet gets %d", status)
 		}
-		w.want(403, "", "POST", realtime.Path, meta("handshake", "", ""), "Cookie", cookie)
-		w.want(200, "", "POST", realtime.Path, meta("handshake", "", ""), "Cookie", cookie, signin.ProofHeader, proof)
+		w.want(403, "", "POST", streams.RealtimePath, meta("handshake", "", ""), "Cookie", cookie)
+		w.want(200, "", "POST", streams.RealtimePath, meta("handshake", "", ""), "Cookie", cookie, signin.ProofHeader, proof)
 
 		for range 64 {
-			w.dial(realtime.Path)
+			w.dial(streams.RealtimePath)
 		}
-		if _, status := w.dial(realtime.Path); status != http.StatusServiceUnavailable {
+		if _, status := w.dial(streams.RealtimePath); status != http.StatusServiceUnavailable {
 			w.Errorf("one stranger too many gets %d", status)
 		}
 		pass(12 * time.Second)
-		if _, status := w.dial(realtime.Path); status != http.StatusSwitchingProtocols {
+		if _, status := w.dial(streams.RealtimePath); status != http.StatusSwitchingProtocols {
 			w.Errorf("strangers have kept their places: %d", status)
 		}
 	})

@@ -16,8 +16,6 @@ import (
 	"dormouse/node/core/system"
 	"dormouse/node/service/dataout/feed"
 	"dormouse/node/service/dataout/streams"
-	"dormouse/node/service/dataout/streams/notification2"
-	"dormouse/node/service/dataout/streams/realtime"
 	"dormouse/node/service/login"
 	"dormouse/persistence/seal"
 )
@@ -29,8 +27,8 @@ type Node struct {
 	Door          *owner.Door
 	Log           *feed.Log
 	Hub           *streams.Hub
-	Realtime      *realtime.Service
-	Notifications *notification2.Service
+	Realtime      *streams.Realtime
+	Notifications *streams.Notifications
 	// Stop stops the services and waits until all streams have ended. Starting a new Node on the same
 	// store afterwards simulates a restart.
 	Stop func()
@@ -54,8 +52,8 @@ func Start(t *testing.T, store *storetest.Store, group *system.Group, committed 
 	n.Door = owner.NewDoor(owner.Options{Env: n.Env, Logger: logger})
 	n.Log = feed.New(feed.Options{Door: n.Door, Renderer: feed.Renderer{Cluster: "test"}})
 	n.Hub = streams.New(streams.Options{Log: n.Log, Users: login.New(login.Options{Group: group}), Logger: logger})
-	n.Realtime = realtime.New(realtime.Options{Door: n.Door, State: store, Hub: n.Hub})
-	n.Notifications = notification2.New(notification2.Options{Group: group, Log: n.Log, State: store, Hub: n.Hub, Seal: ring})
+	n.Realtime = streams.NewRealtime(streams.RealtimeOptions{Door: n.Door, State: store, Hub: n.Hub})
+	n.Notifications = streams.NewNotifications(streams.NotificationOptions{Group: group, Log: n.Log, State: store, Hub: n.Hub, Seal: ring})
 	n.Door.Open(n.Node, n.Log, n.Realtime, n.Notifications)
 
 	ctx, cancel := context.WithCancel(context.Background())

@@ -1,4 +1,4 @@
-package realtime
+package streams
 
 import (
 	"context"
@@ -9,7 +9,6 @@ import (
 	"dormouse/actors/changelog"
 	"dormouse/node/api"
 	"dormouse/node/service/dataout/feed"
-	"dormouse/node/service/dataout/streams"
 	"dormouse/node/service/groups"
 )
 
@@ -31,7 +30,7 @@ var errTakenOver = api.Refuse(api.ErrForbidden, "Another connection has taken ov
 // hold. Before it returns, it commits the session's position after these messages. The argument holder is 0
 // for long polling. Otherwise it identifies the calling WebSocket, and poll fails if another connection has
 // taken over the session.
-func (s *Service) poll(ctx context.Context, c *client, id clientID, holder uint64, hold time.Duration) ([][]byte, error) {
+func (s *Realtime) poll(ctx context.Context, c *client, id clientID, holder uint64, hold time.Duration) ([][]byte, error) {
 	deadline := time.Now().Add(hold)
 	for {
 		edited := s.edits.watch(id)
@@ -42,7 +41,7 @@ func (s *Service) poll(ctx context.Context, c *client, id clientID, holder uint6
 		if holder != 0 && stored.Holder != holder {
 			return nil, errTakenOver
 		}
-		p := &poll{Service: s, id: id, session: stored, edited: edited}
+		p := &poll{Realtime: s, id: id, session: stored, edited: edited}
 		messages, err := p.run(ctx, c, deadline)
 		if !isChanged(err) {
 			return messages, err
@@ -52,13 +51,13 @@ func (s *Service) poll(ctx context.Context, c *client, id clientID, holder uint6
 
 // poll holds the state of one attempt to collect messages for a specific revision of a Bayeux session.
 type poll struct {
-	*Service
+	*Realtime
 	id      clientID
 	session *session
 	edited  context.Context
 
 	subscriptions []subscription
-	follower      *streams.Follower
+	follower      *Follower
 	messages      [][]byte
 	bytes         int
 }
@@ -95,7 +94,7 @@ func (p *poll) run(ctx context.Context, c *client, deadline time.Time) ([][]byte
 // changes for such sessions only under expiring leases, which may have run out. If the renewal fails, the
 // poll continues with the shards that it can read, and the streams.Hub retries later.
 func (p *poll) renewLeases(ctx context.Context, c *client, kinds changelog.Kinds) {
-	if p.session.idle(time.Now()) > streams.Linger {
+	if p.session.idle(time.Now()) > Linger {
 		ctx, cancel := context.WithTimeout(ctx, reloadInterval)
 		defer cancel()
 		_ = p.o.Hub.Lease(ctx, c.grant.Identity, kinds)
@@ -112,7 +111,7 @@ func (p *poll) collect(ctx context.Context, wait time.Duration) error {
 		if !ok {
 			return err
 		}
-		above := streams.Ancestry{Parents: groups.Graph{State: p.o.State, Shards: p.env.Shards}.Parents, DevicesOnly: p.session.Agent}
+		above := Ancestry{Parents: groups.Graph{State: p.o.State, Shards: p.env.Shards}.Parents, DevicesOnly: p.session.Agent}
 		had := len(p.messages)
 		for i := range b.Messages {
 			if p.messages, err = appendDeliveries(p.messages, p.subscriptions, &b.Messages[i], &above); err != nil {

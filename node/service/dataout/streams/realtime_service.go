@@ -1,11 +1,4 @@
-// Package realtime implements the realtime notifications of Cumulocity IoT, which use Bayeux 1.0 over
-// long polling or WebSocket.
-//
-// A session is a single record in a shard, which holds its user, its channels and its position in the
-// change log. Any node can therefore serve any request of a session, and sessions survive restarts. The
-// position is committed before messages are sent. Because Bayeux has no acknowledgements, a client
-// loses the messages that were in transit when its connection broke, but no others.
-package realtime
+package streams
 
 import (
 	"context"
@@ -19,37 +12,36 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/dataout/feed"
-	"dormouse/node/service/dataout/streams"
 )
 
 // These constants are the URL paths of the Bayeux endpoints. Path serves ordinary sessions, and
 // AgentPath serves device agents that wait for operations.
 const (
-	Path      = "/notification/realtime"
-	AgentPath = "/notification/operations"
-	OlderPath = "/cep/realtime" // an alias of Path for older clients
+	RealtimePath      = "/notification/realtime"
+	AgentPath         = "/notification/operations"
+	OlderRealtimePath = "/cep/realtime" // an alias of Path for older clients
 )
 
 // requestTimeout limits the time to process one request, excluding the time that a /meta/connect
 // request waits for messages.
 const requestTimeout = 20 * time.Second
 
-// Options holds the dependencies of a Service. All fields are required.
-type Options struct {
+// RealtimeOptions holds the dependencies of a Service. All fields are required.
+type RealtimeOptions struct {
 	Door *owner.Door
 	// State reads any shard, regardless of which node is its leader.
 	State endpoint.State
-	Hub   *streams.Hub
+	Hub   *Hub
 }
 
-// Service serves the Bayeux sessions of all tenants. Its methods may be called concurrently.
-type Service struct {
+// Realtime serves the Bayeux sessions of all tenants. Its methods may be called concurrently.
+type Realtime struct {
 	*shared
 	tenant string // the tenant on whose behalf calls to shard leaders run
 }
 
 type shared struct {
-	o         Options
+	o         RealtimeOptions
 	env       *endpoint.Env
 	sweeper   *owner.Runner
 	locks     []chan struct{} // one lock per shard; see write
@@ -57,9 +49,9 @@ type shared struct {
 	strangers unauthenticatedSockets
 }
 
-// New returns a realtime notification Service with the given dependencies.
-func New(o Options) *Service {
-	s := &Service{shared: &shared{o: o, env: o.Door.Env}}
+// NewRealtime returns a realtime notification Service with the given dependencies.
+func NewRealtime(o RealtimeOptions) *Realtime {
+	s := &Realtime{shared: &shared{o: o, env: o.Door.Env}}
 	for range s.env.Shards {
 		s.locks = append(s.locks, make(chan struct{}, 1))
 	}
@@ -68,22 +60,22 @@ func New(o Options) *Service {
 }
 
 // Run periodically deletes expired Bayeux sessions until ctx is done.
-func (s *Service) Run(ctx context.Context) { s.sweeper.Run(ctx) }
+func (s *Realtime) Run(ctx context.Context) { s.sweeper.Run(ctx) }
 
 // Door implements owner.Service.
-func (s *Service) Door() (*owner.Door, string) { return s.o.Door, s.tenant }
+func (s *Realtime) Door() (*owner.Door, string) { return s.o.Door, s.tenant }
 
 // In implements owner.Service.
-func (s *Service) In(tenant string) *Service { return &Service{s.shared, tenant} }
+func (s *Realtime) In(tenant string) *Realtime { return &Realtime{s.shared, tenant} }
 
 // Hub returns the streams.Hub that issues and checks the grants (authorizations) that the service
 // accepts.
-func (s *Service) Hub() *streams.Hub { return s.o.Hub }
+func (s *Realtime) Hub() *Hub { return s.o.Hub }
 
 // client describes the sender of a Bayeux request: its login, and the endpoint and transport that it
 // uses.
 type client struct {
-	grant         streams.Grant
+	grant         Grant
 	agent, socket bool
 	// end caches the end of the change log for the current request, as read after the shards had
 	// started to log endKinds. A request with many subscribe messages then does not query the shards
@@ -95,7 +87,7 @@ type client struct {
 // Answer processes a long-polling Bayeux request and returns the response body. The argument agent is true if
 // the request was sent to AgentPath. Answer calls readBody only after the request has passed the login check
 // and the limit on open streams (see streams.Hub.Admit).
-func (s *Service) Answer(ctx context.Context, g streams.Grant, agent bool, readBody func() ([]byte, error)) ([]byte, error) {
+func (s *Realtime) Answer(ctx context.Context, g Grant, agent bool, readBody func() ([]byte, error)) ([]byte, error) {
 	ctx, release, err := s.o.Hub.Admit(ctx, g, 0)
 	if err != nil {
 		return nil, err
@@ -129,7 +121,7 @@ func (s *Service) Answer(ctx context.Context, g streams.Grant, agent bool, readB
 
 // connect handles a Bayeux /meta/connect request, which waits for messages for at most the duration hold. It
 // returns the session's pending messages, followed by the response to the request.
-func (s *Service) connect(ctx context.Context, c *client, q *request, hold time.Duration) [][]byte {
+func (s *Realtime) connect(ctx context.Context, c *client, q *request, hold time.Duration) [][]byte {
 	var messages [][]byte
 	id, err := parseClientID(q.ClientID)
 	if err == nil {
@@ -140,7 +132,7 @@ func (s *Service) connect(ctx context.Context, c *client, q *request, hold time.
 
 // handle executes one Bayeux request. For a handshake, it creates a session and stores its ID in
 // q.ClientID. For a connect, it only checks that the session is valid, and does not wait for messages.
-func (s *Service) handle(ctx context.Context, c *client, q *request) error {
+func (s *Realtime) handle(ctx context.Context, c *client, q *request) error {
 	if q.Channel == metaHandshake {
 		id := newClientID(&c.grant.Identity)
 		err := s.edit(ctx, id, edit{Create: &session{Grant: c.grant, Agent: c.agent, Socket: c.socket}})
@@ -176,7 +168,7 @@ func (s *Service) handle(ctx context.Context, c *client, q *request) error {
 
 // loadOwn loads the Bayeux session with the given ID on behalf of client c. It returns errUnknownClient if
 // the session belongs to another user, or was opened at a different URL (Path or AgentPath) than c is using.
-func (s *Service) loadOwn(c *client, id clientID) (*session, error) {
+func (s *Realtime) loadOwn(c *client, id clientID) (*session, error) {
 	stored, err := s.load(id)
 	if err == nil && (stored.Grant.Identity != c.grant.Identity || stored.Agent != c.agent) {
 		return nil, errUnknownClient
@@ -186,7 +178,7 @@ func (s *Service) loadOwn(c *client, id clientID) (*session, error) {
 
 // checkPermission returns an error unless the client's login is still valid and currently allows it to read the
 // given kinds of changes.
-func (s *Service) checkPermission(c *client, kinds changelog.Kinds) error {
+func (s *Realtime) checkPermission(c *client, kinds changelog.Kinds) error {
 	by, err := s.o.Hub.Check(&c.grant)
 	if err != nil {
 		return err
@@ -196,7 +188,7 @@ func (s *Service) checkPermission(c *client, kinds changelog.Kinds) error {
 
 // subscribe handles a /meta/subscribe request. It adds the requested channels to the session, starting
 // at the current end of the change log.
-func (s *Service) subscribe(ctx context.Context, c *client, id clientID, q *request) error {
+func (s *Realtime) subscribe(ctx context.Context, c *client, id clientID, q *request) error {
 	names, err := q.channels()
 	if err != nil {
 		return err

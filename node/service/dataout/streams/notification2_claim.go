@@ -1,4 +1,4 @@
-package notification2
+package streams
 
 import (
 	"context"
@@ -26,7 +26,7 @@ const (
 	claimPatience = 2 * time.Second
 )
 
-var claimMethod = owner.NewVoid("claimConsumer", owner.Again, func(s *Service, _ context.Context, _ owner.Here, a *claim) error {
+var claimMethod = owner.NewVoid("claimConsumer", owner.Again, func(s *Notifications, _ context.Context, _ owner.Here, a *claim) error {
 	return s.claims.decide(a, time.Now())
 })
 
@@ -75,7 +75,7 @@ func (t *claimTable) decide(c *claim, now time.Time) error {
 
 // awaitClaim acquires the claim that makes a consumer the only consumer of its subscriber. It returns
 // api.ErrConflict if another consumer still holds the claim after claimPatience.
-func (s *Service) awaitClaim(ctx context.Context, c claim) error {
+func (s *Notifications) awaitClaim(ctx context.Context, c claim) error {
 	for end := time.Now().Add(claimPatience); ; time.Sleep(claimPatience / 40) {
 		if err := claimMethod.Do(ctx, s, c); !errors.Is(err, api.ErrConflict) || time.Now().After(end) {
 			return err

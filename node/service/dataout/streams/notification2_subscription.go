@@ -1,4 +1,4 @@
-package notification2
+package streams
 
 import (
 	"crypto/sha256"
@@ -11,25 +11,24 @@ import (
 	"strings"
 
 	"dormouse/codec/ids"
-	"dormouse/node/service/dataout/streams"
 )
 
-// Subscription selects the changes that are sent to all subscribers of its Name. The same JSON encoding
+// NotificationSubscription selects the changes that are sent to all subscribers of its Name. The same JSON encoding
 // is used in the API and in storage.
-type Subscription struct {
-	ID              string   `json:"id,omitempty"`
-	Self            string   `json:"self,omitempty"`
-	Context         string   `json:"context"`
-	Source          Source   `json:"source,omitzero"`
-	Name            string   `json:"subscription"`
-	Filter          Filter   `json:"subscriptionFilter,omitzero"`
-	FragmentsToCopy []string `json:"fragmentsToCopy,omitempty"`
-	NonPersistent   bool     `json:"nonPersistent,omitempty"`
+type NotificationSubscription struct {
+	ID              string             `json:"id,omitempty"`
+	Self            string             `json:"self,omitempty"`
+	Context         string             `json:"context"`
+	Source          NotificationSource `json:"source,omitzero"`
+	Name            string             `json:"subscription"`
+	Filter          NotificationFilter `json:"subscriptionFilter,omitzero"`
+	FragmentsToCopy []string           `json:"fragmentsToCopy,omitempty"`
+	NonPersistent   bool               `json:"nonPersistent,omitempty"`
 }
 
-// Source identifies the managed object whose changes a subscription in the context ContextObject
+// NotificationSource identifies the managed object whose changes a subscription in the context ContextObject
 // selects.
-type Source struct {
+type NotificationSource struct {
 	ID   string `json:"id"`
 	Name string `json:"name,omitempty"`
 	Self string `json:"self,omitempty"`
@@ -37,13 +36,13 @@ type Source struct {
 
 // UnmarshalJSON implements json.Unmarshaler. It ignores unknown fields, because Cumulocity IoT clients
 // send the whole managed object as the source.
-func (s *Source) UnmarshalJSON(b []byte) error {
-	type source Source
+func (s *NotificationSource) UnmarshalJSON(b []byte) error {
+	type source NotificationSource
 	return json.Unmarshal(b, (*source)(s))
 }
 
-// Filter restricts a subscription to the changes of certain APIs, such as alarms, and to certain types.
-type Filter struct {
+// NotificationFilter restricts a subscription to the changes of certain APIs, such as alarms, and to certain types.
+type NotificationFilter struct {
 	APIs       []string `json:"apis,omitempty"`
 	TypeFilter string   `json:"typeFilter,omitempty"`
 }
@@ -70,7 +69,7 @@ func checkName(member, name string) error {
 
 // deriveID computes a subscription's ID from its context, source and name. Subscriptions that
 // Cumulocity IoT regards as duplicates therefore get the same ID.
-func (s *Subscription) deriveID() string {
+func (s *NotificationSubscription) deriveID() string {
 	sum := sha256.Sum256([]byte(s.Context + "/" + s.Source.ID + "/" + s.Name))
 	return strconv.FormatUint(binary.BigEndian.Uint64(sum[:])>>12, 10) // 52 bits, which fit into a JavaScript number
 }
@@ -78,13 +77,13 @@ func (s *Subscription) deriveID() string {
 // rule is the validated and parsed form of a Subscription.
 type rule struct {
 	source    ids.Object // 0 selects the whole tenant
-	apis      []streams.API
+	apis      []API
 	types     []string // nil matches all types
 	fragments []string // nil copies all fragments
 }
 
 // compile validates a subscription and converts it into the rule that matches changes.
-func (s *Subscription) compile() (r rule, err error) {
+func (s *NotificationSubscription) compile() (r rule, err error) {
 	if err := checkName("subscription", s.Name); err != nil {
 		return r, err
 	}
@@ -119,7 +118,7 @@ func (s *Subscription) compile() (r rule, err error) {
 // checkNames rejects a subscription whose typeFilter or fragmentsToCopy contains a wildcard, a list or
 // a path instead of a plain name, because that would never match. This check is separate from compile,
 // because stored subscriptions may contain such values.
-func (s *Subscription) checkNames() error {
+func (s *NotificationSubscription) checkNames() error {
 	if text := s.Filter.TypeFilter; strings.ContainsAny(text, "*,") && !strings.Contains(text, "'") || strings.Contains(text, "*'") {
 		return fmt.Errorf("typeFilter %.60q must not contain wildcards or commas: list the types as in 'a' or 'b', or omit typeFilter for all types", text)
 	}
@@ -133,17 +132,17 @@ func (s *Subscription) checkNames() error {
 
 // parseAPIs returns the APIs that the names in subscriptionFilter.apis select. An empty list and "*"
 // both select all APIs. wholeTenant is true in the tenant context, which offers fewer APIs.
-func parseAPIs(names []string, wholeTenant bool) (list []streams.API, err error) {
+func parseAPIs(names []string, wholeTenant bool) (list []API, err error) {
 	if len(names) == 0 {
 		names = []string{"*"}
 	}
-	if len(names) > 2*len(streams.APIs) {
+	if len(names) > 2*len(APIs) {
 		return nil, errors.New("the field \"apis\" has too many entries")
 	}
 	for _, name := range names {
 		var offered []string
 		had := len(list)
-		for _, api := range streams.APIs {
+		for _, api := range APIs {
 			if wholeTenant && (api.WithChildren || api.Name == "measurements") {
 				continue
 			}

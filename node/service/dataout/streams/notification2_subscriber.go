@@ -1,4 +1,4 @@
-package notification2
+package streams
 
 import (
 	"cmp"
@@ -36,7 +36,7 @@ var errUnsubscribed = api.Refuse(api.ErrNotFound, "The subscriber was unsubscrib
 
 // openSubscriber returns the subscriber that a token names, and creates the subscriber if it does not
 // exist.
-func (s *Service) openSubscriber(ctx context.Context, t *ticket) (subscriber, error) {
+func (s *Notifications) openSubscriber(ctx context.Context, t *ticket) (subscriber, error) {
 	d, found, err := subscriberKind.Get(s.o.Group, t.grant.Tenant, t.name())
 	if err != nil || found {
 		return d.Record, err
@@ -55,7 +55,7 @@ func (s *Service) openSubscriber(ctx context.Context, t *ticket) (subscriber, er
 
 // checkSubscriber returns errUnsubscribed if the named subscriber has been deleted, or has been
 // replaced by a subscriber other than b.
-func (s *Service) checkSubscriber(tenant, name string, b subscriber) error {
+func (s *Notifications) checkSubscriber(tenant, name string, b subscriber) error {
 	d, _, err := subscriberKind.Get(s.o.Group, tenant, name)
 	if err == nil && d.Record != b {
 		return errUnsubscribed
@@ -65,7 +65,7 @@ func (s *Service) checkSubscriber(tenant, name string, b subscriber) error {
 
 // updateReaders updates the log readers of all subscribers of a subscription name, so that the shards
 // log the kinds of changes that these subscribers need.
-func (s *Service) updateReaders(ctx context.Context, tenant, subscription string) error {
+func (s *Notifications) updateReaders(ctx context.Context, tenant, subscription string) error {
 	all, err := subscriberKind.List(s.o.Group, tenant, "", maxSubscribers)
 	for _, d := range all {
 		if err == nil && strings.HasPrefix(d.Name, subscription+"/") {
@@ -81,7 +81,7 @@ func (s *Service) updateReaders(ctx context.Context, tenant, subscription string
 // updateReader makes a subscriber's change log reader match the subscriber's subscriptions, and returns the
 // kinds of changes that they select. If no subscription is left, it removes the reader, which discards the
 // undelivered messages. If the subscriptions change during the update, it repeats the update.
-func (s *Service) updateReader(ctx context.Context, tenant, name string, b subscriber) (changelog.Kinds, error) {
+func (s *Notifications) updateReader(ctx context.Context, tenant, name string, b subscriber) (changelog.Kinds, error) {
 	subscription, _, _ := strings.Cut(name, "/")
 	for done, first := changelog.Kinds(0), true; ; first = false {
 		t, err := s.topicOf(tenant, subscription)
@@ -108,7 +108,7 @@ func (s *Service) updateReader(ctx context.Context, tenant, name string, b subsc
 
 // Unsubscribe deletes the subscriber that a token names, together with its backlog of messages. The
 // token must belong to the caller's tenant.
-func (s *Service) Unsubscribe(ctx context.Context, by *access.Principal, token string) error {
+func (s *Notifications) Unsubscribe(ctx context.Context, by *access.Principal, token string) error {
 	t, err := s.openToken(token)
 	if err == nil && t.grant.Tenant != by.Tenant {
 		err = errBadToken
@@ -128,7 +128,7 @@ func (s *Service) Unsubscribe(ctx context.Context, by *access.Principal, token s
 // removeSubscriber deletes the named subscriber and its change log reader. It deletes the reader first, so
 // that a failure never leaves an orphaned reader. It deletes the reader once more at the end, because a
 // connected client may have recreated the reader in the meantime.
-func (s *Service) removeSubscriber(ctx context.Context, by *access.Principal, name string) error {
+func (s *Notifications) removeSubscriber(ctx context.Context, by *access.Principal, name string) error {
 	d, found, err := subscriberKind.Get(s.o.Group, by.Tenant, name)
 	if err != nil || !found {
 		return err

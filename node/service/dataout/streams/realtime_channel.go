@@ -1,4 +1,4 @@
-package realtime
+package streams
 
 import (
 	"slices"
@@ -9,7 +9,6 @@ import (
 	"dormouse/codec/jsontext"
 	"dormouse/node/api"
 	"dormouse/node/service/dataout/feed"
-	"dormouse/node/service/dataout/streams"
 )
 
 // gapChannel is the Bayeux channel on which every session is notified of lost changes. It is an
@@ -18,8 +17,8 @@ const gapChannel = "/gaps"
 
 // channel is a parsed Bayeux channel name, which selects the changes that a client subscribes to.
 type channel struct {
-	streams.API            // has no Name for an agent's channel, and no Kind if there is nothing to subscribe to
-	source      ids.Object // the managed object; 0 for the wildcard *
+	API               // has no Name for an agent's channel, and no Kind if there is nothing to subscribe to
+	source ids.Object // the managed object; 0 for the wildcard *
 }
 
 // parseChannel parses a Bayeux channel name such as /alarms/123 or /alarms/*. If agent is true, it
@@ -30,9 +29,9 @@ func parseChannel(name string, agent bool) (c channel, err error) {
 	case name == gapChannel, name == "/applications/*" && !agent: // accepted, although dormouse never has application changes
 		return c, nil
 	case agent:
-		c.API = streams.API{Kind: changelog.Operations, WithChildren: true}
+		c.API = API{Kind: changelog.Operations, WithChildren: true}
 	case known:
-		c.API, known = streams.FindAPI(api)
+		c.API, known = FindAPI(api)
 		rest = source
 	}
 	if rest != "*" {
@@ -68,13 +67,13 @@ func (s *subscription) covers(m *feed.Message) bool {
 // There is one exception, which avoids duplicates. If both /alarms/123 and /alarms/* select the change, only
 // the specific channel gets a message, because Bayeux clients pass that message to their wildcard listeners
 // as well.
-func appendDeliveries(dst [][]byte, subscriptions []subscription, m *feed.Message, above *streams.Ancestry) ([][]byte, error) {
-	lost := streams.LostKinds(m)
+func appendDeliveries(dst [][]byte, subscriptions []subscription, m *feed.Message, above *Ancestry) ([][]byte, error) {
+	lost := LostKinds(m)
 	inherited, err := wasDueOnFormer(subscriptions, m, lost, above)
 	if err != nil {
 		return nil, err
 	}
-	var served []streams.API
+	var served []API
 	for _, wildcards := range []bool{false, true} {
 		for i := range subscriptions {
 			s := &subscriptions[i]
@@ -98,7 +97,7 @@ func appendDeliveries(dst [][]byte, subscriptions []subscription, m *feed.Messag
 
 // wasDueOnFormer reports whether a channel that the client has since unsubscribed from would have
 // delivered the message.
-func wasDueOnFormer(subscriptions []subscription, m *feed.Message, lost changelog.Kinds, above *streams.Ancestry) (bool, error) {
+func wasDueOnFormer(subscriptions []subscription, m *feed.Message, lost changelog.Kinds, above *Ancestry) (bool, error) {
 	for i := range subscriptions {
 		s := &subscriptions[i]
 		if s.until == nil || s.Kind&(m.Kind|lost) == 0 || !s.covers(m) {
@@ -113,7 +112,7 @@ func wasDueOnFormer(subscriptions []subscription, m *feed.Message, lost changelo
 
 // nameFor returns the Bayeux channel name on which c delivers the change m, or "" if c does not select that
 // change. The caller must ensure that m is the kind of change, such as an alarm, that the channel carries.
-func (c *channel) nameFor(m *feed.Message, above *streams.Ancestry) (string, error) {
+func (c *channel) nameFor(m *feed.Message, above *Ancestry) (string, error) {
 	source := m.Device
 	switch {
 	case c.Name == "" && m.Action != changelog.Created:
@@ -139,11 +138,11 @@ func (c *channel) dataOf(m *feed.Message) []byte {
 	}
 	data := m.Data
 	if m.Action == changelog.Deleted {
-		if id := streams.Member(m, "id"); id != nil {
+		if id := Member(m, "id"); id != nil {
 			data = id
 		}
 	}
-	return append(append([]byte(`{"realtimeAction":"`+streams.ActionName(m.Action)+`","data":`), data...), '}')
+	return append(append([]byte(`{"realtimeAction":"`+ActionName(m.Action)+`","data":`), data...), '}')
 }
 
 func newDelivery(channel, id string, data []byte) []byte {

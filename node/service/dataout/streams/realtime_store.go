@@ -1,4 +1,4 @@
-package realtime
+package streams
 
 import (
 	"bytes"
@@ -20,8 +20,8 @@ import (
 const maxSessions = 256
 
 var (
-	editMethod = owner.NewVoid("editRealtimeSession", owner.Again, (*Service).editHere)
-	dropMethod = owner.NewVoid("dropRealtimeSessions", owner.Again, (*Service).dropHere)
+	editMethod = owner.NewVoid("editRealtimeSession", owner.Again, (*Realtime).editHere)
+	dropMethod = owner.NewVoid("dropRealtimeSessions", owner.Again, (*Realtime).dropHere)
 )
 
 type inShard struct {
@@ -39,7 +39,7 @@ type editArgs struct {
 
 // load reads a Bayeux session from the leader of its shard. It returns errUnknownClient if the session
 // does not exist or has expired.
-func (s *Service) load(id clientID) (*session, error) {
+func (s *Realtime) load(id clientID) (*session, error) {
 	return readSession(s.o.State, id.shard(s.env.Shards), id.key())
 }
 
@@ -57,7 +57,7 @@ func readSession(state endpoint.State, shard ids.Shard, key []byte) (*session, e
 
 // edit commits a change to a Bayeux session at the leader of its shard. Unless the change only advances
 // the position, it also wakes this node's polls of that session.
-func (s *Service) edit(ctx context.Context, id clientID, e edit) error {
+func (s *Realtime) edit(ctx context.Context, id clientID, e edit) error {
 	e.Revision = rand.Uint64() | 1
 	err := editMethod.Do(ctx, s.In(access.Stored(id.tenant)), editArgs{inShard{id.shard(s.env.Shards)}, id.key(), e})
 	if e.Advance == 0 {
@@ -67,7 +67,7 @@ func (s *Service) edit(ctx context.Context, id clientID, e edit) error {
 }
 
 // editHere runs at the leader of a session's shard, and creates, changes or deletes the session.
-func (s *Service) editHere(ctx context.Context, at owner.Here, a *editArgs) error {
+func (s *Realtime) editHere(ctx context.Context, at owner.Here, a *editArgs) error {
 	return s.write(ctx, at, func(b *wire.Batch) error {
 		e := &a.Edit
 		now := time.Now()
@@ -92,7 +92,7 @@ func (s *Service) editHere(ctx context.Context, at owner.Here, a *editArgs) erro
 // write calls the callback decide to fill a batch, and commits that batch to the shard. It holds the shard's
 // lock during both steps. Reads see only committed data, so without the lock, the callback could overlook
 // another caller's uncommitted write.
-func (s *Service) write(ctx context.Context, at owner.Here, decide func(*wire.Batch) error) error {
+func (s *Realtime) write(ctx context.Context, at owner.Here, decide func(*wire.Batch) error) error {
 	lock := s.locks[at.Shard()]
 	select {
 	case lock <- struct{}{}:
@@ -115,7 +115,7 @@ func (s *Service) write(ctx context.Context, at owner.Here, decide func(*wire.Ba
 
 // scan calls f with the key and the idle time of each session in a shard whose key starts with prefix.
 // A session that cannot be decoded is reported as expired.
-func (s *Service) scan(shard ids.Shard, prefix []byte, f func(key []byte, idle time.Duration)) error {
+func (s *Realtime) scan(shard ids.Shard, prefix []byte, f func(key []byte, idle time.Duration)) error {
 	return s.env.State.Scan(shard, wire.ClassRealtime, prefix, wire.PrefixEnd(prefix), false, func(key, value []byte) bool {
 		stored, _ := parseSession(value)
 		f(key, cmp.Or(stored, new(session)).idle(time.Now()))
@@ -125,7 +125,7 @@ func (s *Service) scan(shard ids.Shard, prefix []byte, f func(key []byte, idle t
 
 // makeRoom adds the deletion of a user's longest-idle session to b if that user already has
 // maxSessions. user is the key prefix of the user's sessions.
-func (s *Service) makeRoom(b *wire.Batch, shard ids.Shard, user []byte) error {
+func (s *Realtime) makeRoom(b *wire.Batch, shard ids.Shard, user []byte) error {
 	var oldest []byte
 	count := 0
 	longest := time.Duration(0)
@@ -144,7 +144,7 @@ func (s *Service) makeRoom(b *wire.Batch, shard ids.Shard, user []byte) error {
 
 // sweep deletes the expired Bayeux sessions of a shard. A session expires by the wall clock, but its record stays until
 // the maintenance time agrees.
-func (s *Service) sweep(ctx context.Context, at owner.Here) error {
+func (s *Realtime) sweep(ctx context.Context, at owner.Here) error {
 	now := s.env.MaintenanceTime(time.Now())
 	return owner.Sweep(ctx, s.env.State, at.Shard(), wire.ClassRealtime, func(records []owner.ScannedRecord) error {
 		return s.write(ctx, at, func(b *wire.Batch) error { // the sessions are read again under the lock
@@ -161,7 +161,7 @@ func (s *Service) sweep(ctx context.Context, at owner.Here) error {
 
 // hasSessions reports whether a shard may have sessions in the given key range. It also returns true if
 // the store cannot be read.
-func (s *Service) hasSessions(shard ids.Shard, from, to []byte) (found bool) {
+func (s *Realtime) hasSessions(shard ids.Shard, from, to []byte) (found bool) {
 	err := s.env.State.Scan(shard, wire.ClassRealtime, from, to, false, func(_, _ []byte) bool {
 		found = true
 		return false
@@ -171,14 +171,14 @@ func (s *Service) hasSessions(shard ids.Shard, from, to []byte) (found bool) {
 
 // RemoveTenant deletes all Bayeux sessions of a tenant. tenant must be in its stored form (see
 // access.Stored).
-func (s *Service) RemoveTenant(ctx context.Context, tenant string) error {
+func (s *Realtime) RemoveTenant(ctx context.Context, tenant string) error {
 	_, err := owner.AskShards(s.env.Shards, func(shard ids.Shard) (owner.Nothing, error) {
 		return dropMethod.Call(ctx, s.In(tenant), inShard{shard})
 	})
 	return err
 }
 
-func (s *Service) dropHere(ctx context.Context, at owner.Here, _ *inShard) error {
+func (s *Realtime) dropHere(ctx context.Context, at owner.Here, _ *inShard) error {
 	return s.write(ctx, at, func(b *wire.Batch) error {
 		from := tenantPrefix(s.tenant)
 		if to := wire.PrefixEnd(from); s.hasSessions(at.Shard(), from, to) {

@@ -1,4 +1,4 @@
-package realtime
+package streams
 
 import (
 	"crypto/rand"
@@ -16,7 +16,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/dataout/feed"
-	"dormouse/node/service/dataout/streams"
 )
 
 const (
@@ -46,7 +45,7 @@ type clientID struct {
 	tenant string // the tenant's ID in the API
 }
 
-func newClientID(who *streams.Identity) clientID {
+func newClientID(who *Identity) clientID {
 	id := clientID{tenant: who.Tenant}
 	sum := sha256.Sum256([]byte(who.Tenant + "/" + who.Home + "/" + who.User))
 	copy(id.user[:], sum[:])
@@ -85,16 +84,16 @@ func tenantPrefix(stored string) []byte { return append([]byte(stored), 0) }
 
 // session is the stored state of a Bayeux client (docs/formats/realtime.md).
 type session struct {
-	Grant    streams.Grant `json:"grant"`
-	Agent    bool          `json:"agent,omitempty"`  // the session was opened at /notification/operations
-	Socket   bool          `json:"socket,omitempty"` // the handshake was made over a WebSocket
-	Holder   uint64        `json:"holder,omitempty"` // identifies the WebSocket that receives the messages
-	Revision uint64        `json:"revision"`         // a random number that changes with every edit
-	Seen     int64         `json:"seen"`             // time of the last edit, in Unix milliseconds
-	Channels []string      `json:"channels,omitempty"`
-	Position cursors       `json:"position,omitempty"` // the log position after the delivered messages; nil without channels
-	Starts   []start       `json:"starts,omitempty"`
-	Former   []former      `json:"former,omitempty"`
+	Grant    Grant    `json:"grant"`
+	Agent    bool     `json:"agent,omitempty"`  // the session was opened at /notification/operations
+	Socket   bool     `json:"socket,omitempty"` // the handshake was made over a WebSocket
+	Holder   uint64   `json:"holder,omitempty"` // identifies the WebSocket that receives the messages
+	Revision uint64   `json:"revision"`         // a random number that changes with every edit
+	Seen     int64    `json:"seen"`             // time of the last edit, in Unix milliseconds
+	Channels []string `json:"channels,omitempty"`
+	Position cursors  `json:"position,omitempty"` // the log position after the delivered messages; nil without channels
+	Starts   []start  `json:"starts,omitempty"`
+	Former   []former `json:"former,omitempty"`
 }
 
 // former records Bayeux channels from which a client has unsubscribed, and the range of the change log that
@@ -159,7 +158,7 @@ func RestoreSession(value []byte, backup, now time.Time) []byte {
 	// These are positions in the old cluster's log.
 	s.Starts = nil
 	s.Former = nil
-	s.Seen = now.Add(-streams.Linger).UnixMilli() // makes the first poll renew the leases
+	s.Seen = now.Add(-Linger).UnixMilli() // makes the first poll renew the leases
 	return s.marshal()
 }
 

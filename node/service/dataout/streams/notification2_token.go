@@ -1,4 +1,4 @@
-package notification2
+package streams
 
 import (
 	"cmp"
@@ -11,12 +11,11 @@ import (
 
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/service/dataout/streams"
 )
 
-// Needs is the set of permissions that the user who created a token must have for as long as the token
+// NotificationNeeds is the set of permissions that the user who created a token must have for as long as the token
 // is in use.
-const Needs = access.TenantAdmin | access.InventoryRead | access.OperationRead | access.DataRead
+const NotificationNeeds = access.TenantAdmin | access.InventoryRead | access.OperationRead | access.DataRead
 
 const (
 	defaultMinutes = 24 * 60
@@ -70,7 +69,7 @@ type claims struct {
 
 // ticket is the decoded content of a valid token.
 type ticket struct {
-	grant                    streams.Grant
+	grant                    Grant
 	subscription, subscriber string
 }
 
@@ -81,7 +80,7 @@ var base64URL = base64.RawURLEncoding.Strict()
 
 // MakeToken creates a token with which the subscriber named in q can connect. g is the login of the user who
 // requests the token. The token is valid until it expires or that login becomes invalid.
-func (s *Service) MakeToken(g streams.Grant, q *TokenRequest) (string, error) {
+func (s *Notifications) MakeToken(g Grant, q *TokenRequest) (string, error) {
 	if err := q.check(); err != nil {
 		return "", api.Refuse(api.ErrUnprocessable, "%v.", err)
 	}
@@ -100,7 +99,7 @@ var errBadToken = api.Refuse(access.ErrUnauthorized, "The token is missing or ma
 
 // openToken decodes a token, and verifies that it is authentic and has not expired. The caller must
 // still check that the token's grant is valid.
-func (s *Service) openToken(token string) (t ticket, err error) {
+func (s *Notifications) openToken(token string) (t ticket, err error) {
 	parts := strings.SplitN(token, ".", 3)
 	if len(parts) != 3 {
 		return t, errBadToken

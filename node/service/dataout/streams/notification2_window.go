@@ -1,4 +1,4 @@
-package notification2
+package streams
 
 import (
 	"slices"

@@ -1,4 +1,4 @@
-package realtime
+package streams
 
 import (
 	"context"
@@ -11,7 +11,6 @@ import (
 
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/service/dataout/streams"
 )
 
 // A WebSocket is unauthenticated until its Bayeux handshake. These constants limit the number and the
@@ -60,13 +59,13 @@ func (s *unauthenticatedSockets) admit(source netip.Addr) (leave func(), err err
 	}), nil
 }
 
-// Peer describes the client that opens a WebSocket.
-type Peer struct {
+// RealtimePeer describes the client that opens a WebSocket.
+type RealtimePeer struct {
 	Agent  bool // the client connected to AgentPath
 	Source netip.Addr
 	// Login authenticates the client with the credentials from its Bayeux handshake or, if there are
 	// none, with those of the HTTP request. It returns ErrNoCredentials if neither has credentials.
-	Login func(context.Context, Credentials) (streams.Grant, error)
+	Login func(context.Context, RealtimeCredentials) (Grant, error)
 }
 
 // ErrNoCredentials reports that a WebSocket client has sent no credentials. It matches
@@ -76,9 +75,9 @@ var ErrNoCredentials = api.Refuse(access.ErrUnauthorized, "The handshake contain
 // socket holds the state of one Bayeux WebSocket connection. The fields above mu belong to the
 // goroutine that handles incoming messages.
 type socket struct {
-	*Service
-	peer     Peer
-	conn     *streams.Socket
+	*Realtime
+	peer     RealtimePeer
+	conn     *Socket
 	ctx      context.Context
 	end      context.CancelCauseFunc
 	loggedIn func() // stops the login timeout and stops counting the socket as unauthenticated
@@ -95,8 +94,8 @@ type socket struct {
 
 // ServeSocket upgrades the request to a WebSocket and serves Bayeux on it until the connection ends. It
 // returns an error only if it has not written a response.
-func (s *Service) ServeSocket(w http.ResponseWriter, r *http.Request, peer Peer) error {
-	if err := streams.CheckUpgrade(r); err != nil {
+func (s *Realtime) ServeSocket(w http.ResponseWriter, r *http.Request, peer RealtimePeer) error {
+	if err := CheckUpgrade(r); err != nil {
 		return err
 	}
 	done, err := s.o.Hub.Enter()
@@ -111,11 +110,11 @@ func (s *Service) ServeSocket(w http.ResponseWriter, r *http.Request, peer Peer)
 	defer leave()
 	closing, closeConn := context.WithCancelCause(context.Background())
 	defer closeConn(nil)
-	conn, ok := streams.Accept(closing, w, r, maxRequest)
+	conn, ok := Accept(closing, w, r, maxRequest)
 	if !ok {
 		return nil
 	}
-	k := &socket{Service: s, peer: peer, conn: conn, release: func() {}, stopPush: func() {}}
+	k := &socket{Realtime: s, peer: peer, conn: conn, release: func() {}, stopPush: func() {}}
 	k.ctx, k.end = context.WithCancelCause(context.Background())
 	late := time.AfterFunc(loginTimeout, func() { k.end(errNoLogin) })
 	k.loggedIn = func() {
@@ -129,7 +128,7 @@ func (s *Service) ServeSocket(w http.ResponseWriter, r *http.Request, peer Peer)
 		case frame := <-frames:
 			k.handleFrame(frame)
 		case <-s.o.Hub.Running().Done():
-			k.end(streams.ErrStopping)
+			k.end(ErrStopping)
 		case <-k.ctx.Done():
 		}
 	}
@@ -245,17 +244,17 @@ func (k *socket) login(ctx context.Context, q *request) error {
 
 // resume returns the stored login of a session whose previous WebSocket has disconnected. It is needed
 // because clients send no credentials when they reconnect.
-func (k *socket) resume(clientID string) (streams.Grant, error) {
+func (k *socket) resume(clientID string) (Grant, error) {
 	id, err := parseClientID(clientID)
 	if err != nil {
-		return streams.Grant{}, err
+		return Grant{}, err
 	}
 	stored, err := k.load(id)
 	if err != nil {
-		return streams.Grant{}, err
+		return Grant{}, err
 	}
-	if _, err := k.o.Hub.Check(&stored.Grant); !stored.Socket || streams.IsRefused(err) {
-		return streams.Grant{}, errUnknownClient
+	if _, err := k.o.Hub.Check(&stored.Grant); !stored.Socket || IsRefused(err) {
+		return Grant{}, errUnknownClient
 	}
 	return stored.Grant, nil
 }

@@ -1,4 +1,4 @@
-package notification2
+package streams
 
 import (
 	"encoding/json"
@@ -10,7 +10,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/service/dataout/feed"
-	"dormouse/node/service/dataout/streams"
 	"dormouse/node/service/groups"
 )
 
@@ -40,7 +39,7 @@ func TestFramesOfATopic(t *testing.T) {
 	} {
 		var all topic
 		for _, members := range c.subscriptions {
-			s := Subscription{Name: "s"}
+			s := NotificationSubscription{Name: "s"}
 			jsonErr := json.Unmarshal([]byte("{"+members+"}"), &s)
 			r, err := s.compile()
 			if jsonErr != nil || err != nil {
@@ -49,7 +48,7 @@ func TestFramesOfATopic(t *testing.T) {
 			all.add(r)
 		}
 		m := feed.Message{ID: "id", Tenant: "acme", Kind: c.kind, Action: c.action, Device: 1, Parents: []ids.Object{2}, Data: []byte(data)}
-		frame, err := all.frameFor(&m, &streams.Ancestry{Parents: parents})
+		frame, err := all.frameFor(&m, &Ancestry{Parents: parents})
 		if got := strings.TrimPrefix(string(frame), "id\n"); err != nil || got != c.want {
 			t.Errorf("%v, %v: %q, %v", c.subscriptions, c.kind, got, err)
 		}
@@ -58,12 +57,12 @@ func TestFramesOfATopic(t *testing.T) {
 
 func TestNamesThatMatchNothingAreRefused(t *testing.T) {
 	for text, good := range map[string]bool{"c8y_Door": true, "'a,b' or 'c'": true, "*": false, "c8y_*": false, "'c8y_*'": false, "a,b": false} {
-		if err := Check(&Subscription{Name: "s", Context: ContextTenant, Filter: Filter{TypeFilter: text}}); (err == nil) != good {
+		if err := CheckNotificationSubscription(&NotificationSubscription{Name: "s", Context: ContextTenant, Filter: NotificationFilter{TypeFilter: text}}); (err == nil) != good {
 			t.Errorf("typeFilter %s: %v", text, err)
 		}
 	}
 	for name, good := range map[string]bool{"c8y_Temperature": true, "c8y_Temperature.T": false, "*": false, "a,b": false, "": false} {
-		if err := Check(&Subscription{Name: "s", Context: ContextTenant, FragmentsToCopy: []string{name}}); (err == nil) != good {
+		if err := CheckNotificationSubscription(&NotificationSubscription{Name: "s", Context: ContextTenant, FragmentsToCopy: []string{name}}); (err == nil) != good {
 			t.Errorf("fragmentsToCopy %q: %v", name, err)
 		}
 	}

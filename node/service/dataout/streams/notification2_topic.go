@@ -1,4 +1,4 @@
-package notification2
+package streams
 
 import (
 	"encoding/json"
@@ -10,7 +10,6 @@ import (
 	"dormouse/actors/changelog"
 	"dormouse/codec/ids"
 	"dormouse/node/service/dataout/feed"
-	"dormouse/node/service/dataout/streams"
 )
 
 // topic combines the rules of all subscriptions that have the same name. The zero topic has no
@@ -37,8 +36,8 @@ func (t *topic) add(r rule) {
 // frameFor returns the WebSocket frame that notifies a subscriber of message m, or nil if none of the
 // topic's subscriptions selects m. A change that several subscriptions select is sent once, with the
 // union of their fragments.
-func (t *topic) frameFor(m *feed.Message, above *streams.Ancestry) (frame []byte, err error) {
-	if lost := streams.LostKinds(m); lost != 0 || m.Kind == 0 {
+func (t *topic) frameFor(m *feed.Message, above *Ancestry) (frame []byte, err error) {
+	if lost := LostKinds(m); lost != 0 || m.Kind == 0 {
 		if lost&t.kinds == 0 {
 			return nil, nil
 		}
@@ -67,15 +66,15 @@ func (t *topic) frameFor(m *feed.Message, above *streams.Ancestry) (frame []byte
 		}
 		data = keepFragments(data, fragments)
 	}
-	api := streams.APIs[slices.IndexFunc(streams.APIs, func(a streams.API) bool { return a.Kind == m.Kind })]
-	return fmt.Appendf(nil, "%s\n/%s/%s/%s\n%s\n\n%s", m.ID, m.Tenant, api.Name, m.Device, streams.ActionName(m.Action), data), nil
+	api := APIs[slices.IndexFunc(APIs, func(a API) bool { return a.Kind == m.Kind })]
+	return fmt.Appendf(nil, "%s\n/%s/%s/%s\n%s\n\n%s", m.ID, m.Tenant, api.Name, m.Device, ActionName(m.Action), data), nil
 }
 
 // wants reports whether the subscription's rule selects the change m. The caller must already have checked
 // that m concerns the subscription's source object or one of that object's descendants.
 func (r *rule) wants(m *feed.Message) bool {
 	own := r.source == 0 || r.source == m.Device
-	if !slices.ContainsFunc(r.apis, func(a streams.API) bool { return a.Kind == m.Kind && (own || a.WithChildren) }) {
+	if !slices.ContainsFunc(r.apis, func(a API) bool { return a.Kind == m.Kind && (own || a.WithChildren) }) {
 		return false
 	}
 	if m.Kind == changelog.Devices && (r.source == 0) != (m.Action == changelog.Created) {
@@ -85,7 +84,7 @@ func (r *rule) wants(m *feed.Message) bool {
 		return true
 	}
 	var typ string
-	return json.Unmarshal(streams.Member(m, "type"), &typ) == nil && slices.Contains(r.types, typ)
+	return json.Unmarshal(Member(m, "type"), &typ) == nil && slices.Contains(r.types, typ)
 }
 
 // standardMembers lists the JSON fields that are not fragments. They are always sent, regardless of

@@ -1,4 +1,4 @@
-package notification2
+package streams
 
 import (
 	"context"
@@ -15,7 +15,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/dataout/feed"
-	"dormouse/node/service/dataout/streams"
 	"dormouse/node/service/groups"
 )
 
@@ -40,11 +39,11 @@ var errNoSubscription = api.Refuse(api.ErrNotFound, "The last subscription with 
 // consumer is the server side of the WebSocket connection on which a subscriber receives and
 // acknowledges notifications.
 type consumer struct {
-	*Service
+	*Notifications
 	ticket
 	record subscriber
 	claim  claim
-	conn   *streams.Socket
+	conn   *Socket
 	end    context.CancelCauseFunc
 
 	mu       sync.Mutex // guards progress
@@ -61,20 +60,20 @@ type progress struct {
 // ServeConsumer upgrades the request to a WebSocket and sends the notifications of the token's
 // subscriber until the connection ends. It returns an error only if it has not written a response. Once
 // the client's connection is established, the subscriber is guaranteed to receive all later changes.
-func (s *Service) ServeConsumer(w http.ResponseWriter, r *http.Request, token string) error {
+func (s *Notifications) ServeConsumer(w http.ResponseWriter, r *http.Request, token string) error {
 	t, err := s.openToken(token)
 	if err != nil {
 		return err
 	}
-	ctx, release, err := s.o.Hub.Admit(context.WithoutCancel(r.Context()), t.grant, Needs)
+	ctx, release, err := s.o.Hub.Admit(context.WithoutCancel(r.Context()), t.grant, NotificationNeeds)
 	if err != nil {
 		return err
 	}
 	defer release()
-	if err := streams.CheckUpgrade(r); err != nil {
+	if err := CheckUpgrade(r); err != nil {
 		return err
 	}
-	c := &consumer{Service: s, ticket: t, claim: claim{Subscriber: t.grant.Tenant + "/" + t.name(), Holder: rand.Uint64()}}
+	c := &consumer{Notifications: s, ticket: t, claim: claim{Subscriber: t.grant.Tenant + "/" + t.name(), Holder: rand.Uint64()}}
 	ctx, c.end = context.WithCancelCause(ctx)
 	defer c.end(nil)
 	starting, cancel := context.WithTimeout(ctx, stepTimeout)
@@ -96,7 +95,7 @@ func (s *Service) ServeConsumer(w http.ResponseWriter, r *http.Request, token st
 		return err
 	}
 	var accepted bool
-	c.conn, accepted = streams.Accept(ctx, w, r, maxLine)
+	c.conn, accepted = Accept(ctx, w, r, maxLine)
 	if !accepted {
 		f.Close()
 		return nil
@@ -116,7 +115,7 @@ func (c *consumer) finish() {
 	defer cancel()
 	_ = c.save(ctx) // if this fails, some messages are delivered again
 	c.claim.Release = true
-	_ = claimMethod.Do(ctx, c.Service, c.claim) // if this fails, the claim expires by itself
+	_ = claimMethod.Do(ctx, c.Notifications, c.claim) // if this fails, the claim expires by itself
 }
 
 func (c *consumer) currentProgress() *progress {
@@ -134,7 +133,7 @@ func (c *consumer) setProgress(p *progress) {
 // openFollower starts following the change log for the kinds of changes that the subscriber's
 // subscriptions currently select, and returns the follower and these kinds. The follower continues
 // after the messages that this consumer has already sent, or initially from the stored cursors.
-func (c *consumer) openFollower(ctx context.Context) (*streams.Follower, changelog.Kinds, error) {
+func (c *consumer) openFollower(ctx context.Context) (*Follower, changelog.Kinds, error) {
 	kinds, err := c.updateReader(ctx, c.grant.Tenant, c.name(), c.record)
 	if err != nil {
 		return nil, 0, err
@@ -166,7 +165,7 @@ func (c *consumer) openFollower(ctx context.Context) (*streams.Follower, changel
 // deliver sends notifications to the WebSocket client until an error occurs, and returns that error. It
 // starts by reading the change log through f, which follows the given kinds of changes. Whenever the
 // subscribed kinds change, deliver opens a new Follower for them. It closes every Follower, including f.
-func (c *consumer) deliver(ctx context.Context, f *streams.Follower, kinds changelog.Kinds) error {
+func (c *consumer) deliver(ctx context.Context, f *Follower, kinds changelog.Kinds) error {
 	for {
 		err := c.deliverKinds(ctx, f, kinds)
 		f.Close()
@@ -182,7 +181,7 @@ func (c *consumer) deliver(ctx context.Context, f *streams.Follower, kinds chang
 // deliverKinds reads changes from f and sends them to the client as notifications. The argument kinds is the
 // set of kinds of changes that f follows. As soon as the subscriptions need a different set, deliverKinds
 // returns nil, so that the caller can open a new Follower.
-func (c *consumer) deliverKinds(ctx context.Context, f *streams.Follower, kinds changelog.Kinds) error {
+func (c *consumer) deliverKinds(ctx context.Context, f *Follower, kinds changelog.Kinds) error {
 	for {
 		quiet, cancel := context.WithTimeout(context.Background(), saveInterval)
 		b, ok, err := f.Next(ctx, quiet.Done())
@@ -204,9 +203,9 @@ func (c *consumer) deliverKinds(ctx context.Context, f *streams.Follower, kinds 
 
 // sendBatch sends the client those messages of a batch that the topic's subscriptions select. end is
 // the log position at which the batch ends.
-func (c *consumer) sendBatch(ctx context.Context, t *topic, b streams.Batch, end changelog.Cursor) error {
+func (c *consumer) sendBatch(ctx context.Context, t *topic, b Batch, end changelog.Cursor) error {
 	p := c.currentProgress()
-	above := streams.Ancestry{Parents: groups.Graph{State: c.o.State, Shards: c.o.Log.Shards()}.Parents}
+	above := Ancestry{Parents: groups.Graph{State: c.o.State, Shards: c.o.Log.Shards()}.Parents}
 	for i := range b.Messages {
 		m := &b.Messages[i]
 		frame, err := t.frameFor(m, &above)
@@ -267,7 +266,7 @@ func repeat(ctx context.Context, f func(context.Context) error) error {
 // renew extends the lease that makes this connection the only consumer of its subscriber. It returns an error
 // if another consumer holds the lease, or if the subscriber or its last subscription has been deleted.
 func (c *consumer) renew(ctx context.Context) error {
-	if err := claimMethod.Do(ctx, c.Service, c.claim); errors.Is(err, api.ErrConflict) {
+	if err := claimMethod.Do(ctx, c.Notifications, c.claim); errors.Is(err, api.ErrConflict) {
 		return err
 	}
 	if c.currentProgress() != nil { // deliver cannot notice the deletion while it is waiting for acknowledgements

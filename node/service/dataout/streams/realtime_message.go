@@ -1,4 +1,4 @@
-package realtime
+package streams
 
 import (
 	"bytes"
@@ -10,7 +10,6 @@ import (
 
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/service/dataout/streams"
 )
 
 const (
@@ -42,12 +41,12 @@ type request struct {
 		Timeout *float64 `json:"timeout"` // in milliseconds
 	} `json:"advice"`
 	Ext struct {
-		Login Credentials `json:"com.cumulocity.authn"`
+		Login RealtimeCredentials `json:"com.cumulocity.authn"`
 	} `json:"ext"`
 }
 
-// Credentials holds the login that a WebSocket client sends in its Bayeux handshake.
-type Credentials struct {
+// RealtimeCredentials holds the login that a WebSocket client sends in its Bayeux handshake.
+type RealtimeCredentials struct {
 	Token     string `json:"token"` // tenant/user:password in base64, or a bearer token
 	XSRFToken string `json:"xsrfToken"`
 }
@@ -156,7 +155,7 @@ func (q *request) answer(err error) []byte {
 // or connect request.
 func adviceAfter(channel string, err error, v api.Verdict) *advice {
 	switch {
-	case streams.IsRefused(err) || v.Retry == "" && v.Kind != nil:
+	case IsRefused(err) || v.Retry == "" && v.Kind != nil:
 		return &advice{Reconnect: "none"}
 	case channel == metaHandshake:
 		return &advice{Reconnect: "handshake", Interval: 1000}

@@ -1,4 +1,4 @@
-package realtime
+package streams
 
 import (
 	"encoding/json"
@@ -10,7 +10,6 @@ import (
 
 	"dormouse/actors/changelog"
 	"dormouse/node/service/dataout/feed"
-	"dormouse/node/service/dataout/streams"
 )
 
 func at(number uint64) cursors {
@@ -23,7 +22,7 @@ func TestGoldenSession(t *testing.T) {
 		`"starts":[{"position":"AAAAAAAAAAkAAQ==","channels":["/7"]}],` +
 		`"former":[{"position":null,"channels":["/6"],"until":"AAAAAAAAAAkAAQ=="}]}`
 	want := &session{
-		Grant: streams.Grant{Identity: streams.Identity{Tenant: "acme", TenantCreated: 1, Home: "acme", User: "ann", UserCreated: 2}, Scope: 128, Token: 3},
+		Grant: Grant{Identity: Identity{Tenant: "acme", TenantCreated: 1, Home: "acme", User: "ann", UserCreated: 2}, Scope: 128, Token: 3},
 		Agent: true, Socket: true, Holder: 4, Revision: 5, Seen: 6, Channels: []string{"/7"}, Position: at(8), Starts: []start{{at(9), []string{"/7"}}},
 		Former: []former{{start{nil, []string{"/6"}}, at(9)}},
 	}
