@@ -10,7 +10,7 @@ import (
 	"dormouse/internal/domain/attributes"
 	"dormouse/node/admin"
 	"dormouse/node/service/dataout/mail"
-	"dormouse/node/service/dataout/subscriptions/commands"
+	"dormouse/node/service/dataout/subscriptions"
 )
 
 // mailServer returns the SMTP server that the node's settings configure, or nil if mail is disabled.
@@ -51,9 +51,9 @@ func (a *App) deviceAttributes(ctx context.Context, tenant string, devices []ids
 // commandsAPI returns the API through which commands received over MQTT are executed. It has its own
 // HTTP handler, because the node may have no HTTP listener. The handler is built when the first command
 // arrives after the node has started.
-func (a *App) commandsAPI() *commands.API {
+func (a *App) commandsAPI() *subscriptions.CommandAPI {
 	handler := sync.OnceValue(func() http.Handler { return admin.NewHandler(a.apiOptions()) })
-	return &commands.API{
+	return &subscriptions.CommandAPI{
 		Login: a.access.LoginByToken, Admit: a.access.Admit,
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if !a.serves.Load() {

@@ -9,7 +9,6 @@ import (
 	"dormouse/internal/util/timing"
 	"dormouse/node/api/access"
 	"dormouse/node/service/dataout/feed"
-	"dormouse/node/service/dataout/subscriptions/commands"
 	"dormouse/node/service/dataout/target"
 )
 
@@ -56,7 +55,7 @@ func (s *shared) receiveCommands(ctx context.Context, d *definition, h *health) 
 		<-ctx.Done()
 		return
 	}
-	submitter := &commands.Submitter{
+	submitter := &CommandSubmitter{
 		API: s.o.API, Tenant: access.Named(d.tenant), Token: c.CommandToken, Source: s.o.Log.Renderer.Source(d.tenant),
 		Delayed: func(reason string) { report("a command failed and is being retried: "+reason, true) },
 	}

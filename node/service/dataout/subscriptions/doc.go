@@ -18,4 +18,11 @@
 //
 // The package does not fence a former leader, because the worst that such a node can do is send
 // duplicates.
+//
+// The code in commands_submitter.go and commands_request.go converts messages from an MQTT broker into device operations.
+//
+// Each command is passed to the regular API handler and authorized by an API token, so that token's
+// permissions and the tenant's quotas apply. The command's requestId serves as the Idempotency-Key, so
+// a command that the broker delivers twice runs only once. The package has no queue of its own, because
+// the broker queues the commands.
 package subscriptions

@@ -14,7 +14,6 @@ import (
 	"dormouse/node/core/system"
 	"dormouse/node/service/dataout/feed"
 	"dormouse/node/service/dataout/mail"
-	"dormouse/node/service/dataout/subscriptions/commands"
 	"dormouse/node/service/dataout/target"
 )
 
@@ -26,9 +25,9 @@ type Options struct {
 	Log   *feed.Log
 	State endpoint.State // reads any shard, on whichever node holds it
 	Guard *outbound.Guard
-	Node  string        // this node's name, unique in the cluster
-	Mail  *mail.Server  // nil if the operator has not configured a mail server
-	API   *commands.API // executes the commands that are received over MQTT
+	Node  string       // this node's name, unique in the cluster
+	Mail  *mail.Server // nil if the operator has not configured a mail server
+	API   *CommandAPI  // executes the commands that are received over MQTT
 	// Open opens a target. It defaults to target.Open, and tests can replace it.
 	Open func(target.Config, target.Env) (target.Target, error)
 

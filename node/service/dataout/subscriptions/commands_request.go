@@ -1,4 +1,4 @@
-package commands
+package subscriptions
 
 import (
 	"bytes"
@@ -31,7 +31,7 @@ func answerOf(err error) *answerError {
 
 // request calls the API handler in-process, as the principal that is stored in ctx. It returns the body
 // of a successful response, or an error for any other status.
-func (a *API) request(ctx context.Context, method, path, idempotencyKey string, body []byte) ([]byte, error) {
+func (a *CommandAPI) request(ctx context.Context, method, path, idempotencyKey string, body []byte) ([]byte, error) {
 	r, err := http.NewRequestWithContext(ctx, method, "http://localhost"+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, api.ErrNotFound

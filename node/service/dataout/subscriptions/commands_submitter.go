@@ -1,10 +1,4 @@
-// Package commands converts messages from an MQTT broker into device operations.
-//
-// Each command is passed to the regular API handler and authorized by an API token, so that token's
-// permissions and the tenant's quotas apply. The command's requestId serves as the Idempotency-Key, so
-// a command that the broker delivers twice runs only once. The package has no queue of its own, because
-// the broker queues the commands.
-package commands
+package subscriptions
 
 import (
 	"context"
@@ -27,8 +21,8 @@ import (
 	"dormouse/node/service/dataout/target"
 )
 
-// TypeRefused is the CloudEvent type of the message that explains why a command was rejected.
-const TypeRefused = "dormouse.command.refused"
+// TypeCommandRefused is the CloudEvent type of the message that explains why a command was rejected.
+const TypeCommandRefused = "dormouse.command.refused"
 
 const (
 	maxCommand   = 64 << 10 // bytes in the payload of a command
@@ -40,8 +34,8 @@ const (
 	maxFaults = 5
 )
 
-// API provides in-process access to the node's HTTP API.
-type API struct {
+// CommandAPI provides in-process access to the node's HTTP API.
+type CommandAPI struct {
 	Handler http.Handler
 	// Login returns the principal that an API token authenticates, acting in the user's own tenant.
 	Login func(access.Secret) (access.Principal, error)
@@ -52,7 +46,7 @@ type API struct {
 
 // Authorize returns the principal that an API token authenticates. It returns a readable error if the
 // token is not valid for the tenant or lacks the permission to create operations.
-func (a *API) Authorize(tenant, token string) (access.Principal, error) {
+func (a *CommandAPI) Authorize(tenant, token string) (access.Principal, error) {
 	p, err := a.Login(access.Secret(token))
 	switch {
 	case errors.Is(err, access.ErrUnauthorized) || err == nil && p.Home != tenant:
@@ -63,9 +57,9 @@ func (a *API) Authorize(tenant, token string) (access.Principal, error) {
 	return p, err
 }
 
-// Submitter creates device operations from the commands that one subscription receives.
-type Submitter struct {
-	API    *API
+// CommandSubmitter creates device operations from the commands that one subscription receives.
+type CommandSubmitter struct {
+	API    *CommandAPI
 	Tenant string // the tenant's ID in the API
 	Token  string
 	Source string // the feed.Message.Source of rejection messages
@@ -82,12 +76,12 @@ type refusal struct {
 
 // CheckToken returns an error if the Submitter's API token is not currently allowed to create
 // operations.
-func (s *Submitter) CheckToken() error {
+func (s *CommandSubmitter) CheckToken() error {
 	_, err := s.authorize()
 	return err
 }
 
-func (s *Submitter) authorize() (access.Principal, error) {
+func (s *CommandSubmitter) authorize() (access.Principal, error) {
 	p, err := s.API.Authorize(s.Tenant, s.Token)
 	if err != nil {
 		err = fmt.Errorf("commandToken: %w", err)
@@ -102,7 +96,7 @@ func (s *Submitter) authorize() (access.Principal, error) {
 //   - The command is rejected: the result is the rejection message to publish.
 //   - The outcome is undecided, because ctx has ended or the API token has become invalid: the result is an
 //     error.
-func (s *Submitter) Submit(ctx context.Context, c target.Command) (*feed.Message, error) {
+func (s *CommandSubmitter) Submit(ctx context.Context, c target.Command) (*feed.Message, error) {
 	body, requestID, invalid := parseCommand(c)
 	faults := 0
 	for pause := firstRetry; ; pause = min(2*pause, maxRetry) {
@@ -163,17 +157,17 @@ func parseCommand(c target.Command) (body platform.Fragments, requestID string, 
 	return body, requestID, err
 }
 
-func (s *Submitter) newRefusal(r refusal) *feed.Message {
+func (s *CommandSubmitter) newRefusal(r refusal) *feed.Message {
 	data, _ := json.Marshal(r) // cannot fail
 	return &feed.Message{
-		ID: "refused-" + strings.ToLower(rand.Text()[:16]), Source: s.Source, Tenant: s.Tenant, Type: TypeRefused,
+		ID: "refused-" + strings.ToLower(rand.Text()[:16]), Source: s.Source, Tenant: s.Tenant, Type: TypeCommandRefused,
 		Time: time.Now().Truncate(time.Millisecond), Data: data,
 	}
 }
 
 // createOperation creates an operation through the API for the device that the command's topic names.
 // It rejects a command whose deviceId field names a different device.
-func (a *API) createOperation(ctx context.Context, c target.Command, body platform.Fragments, requestID string) error {
+func (a *CommandAPI) createOperation(ctx context.Context, c target.Command, body platform.Fragments, requestID string) error {
 	device, err := a.findDevice(ctx, c)
 	if err != nil {
 		return err
@@ -188,7 +182,7 @@ func (a *API) createOperation(ctx context.Context, c target.Command, body platfo
 // findDevice returns the ID of the device that a command's topic names, either by ID or by endpoint
 // name. A device ID takes precedence over an endpoint name with the same digits, so a device cannot
 // intercept another device's commands through its choice of name.
-func (a *API) findDevice(ctx context.Context, c target.Command) (string, error) {
+func (a *CommandAPI) findDevice(ctx context.Context, c target.Command) (string, error) {
 	id, err := ids.ParseObject(c.Device)
 	isID := err == nil && !c.Encoded && id.String() == c.Device
 	if isID {

@@ -1,4 +1,4 @@
-package commands
+package subscriptions
 
 import (
 	"context"
@@ -18,7 +18,7 @@ import (
 var restart = target.Command{Device: "7", Payload: []byte(`{"requestId":"r","c8y_Restart":{}}`)}
 
 // newSubmitter has an API that answers POSTs with some statuses in turn, and then with the last.
-func newSubmitter(t *testing.T, posts *int, statuses ...int) *Submitter {
+func newSubmitter(t *testing.T, posts *int, statuses ...int) *CommandSubmitter {
 	handler := func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodPost {
 			return
@@ -30,7 +30,7 @@ func newSubmitter(t *testing.T, posts *int, statuses ...int) *Submitter {
 		w.WriteHeader(statuses[min(*posts, len(statuses)-1)])
 		*posts++
 	}
-	return &Submitter{Tenant: "acme", Delayed: func(string) {}, API: &API{
+	return &CommandSubmitter{Tenant: "acme", Delayed: func(string) {}, API: &CommandAPI{
 		Handler: http.HandlerFunc(handler), Admit: func(*access.Principal) error { return nil },
 		Login: func(access.Secret) (access.Principal, error) {
 			return access.Principal{Tenant: "acme", Home: "acme", User: "ann", Permissions: access.OperationCreate}, nil
