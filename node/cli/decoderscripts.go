@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"dormouse/node/api"
-	"dormouse/node/service/decoders/decoderfile"
+	"dormouse/node/service/decoders"
 )
 
 // scriptFlags declares the flags --script, --port and --output, which the add and try subcommands
@@ -39,10 +39,10 @@ func (d *decodersCommand) readScriptFlags() (members map[string]any, err error) 
 		}
 	}
 	if d.scriptFile != "" {
-		members["script"], err = readDecoderFile(d.invocation, d.scriptFile, decoderfile.Script)
+		members["script"], err = readDecoderFile(d.invocation, d.scriptFile, decoders.ReadScript)
 	}
 	if d.outputFile != "" && err == nil {
-		members["output"], err = readDecoderFile(d.invocation, d.outputFile, decoderfile.Output)
+		members["output"], err = readDecoderFile(d.invocation, d.outputFile, decoders.ReadOutput)
 	}
 	return members, err
 }

@@ -7,13 +7,13 @@ import (
 
 	"dormouse/codec/model"
 	"dormouse/internal/domain/decoder"
-	"dormouse/node/service/decoders/decoderfile"
+	"dormouse/node/service/decoders"
 )
 
 var decoderSecrets = []string{"secret", "authorization"}
 
 func readScript(data []byte) (string, []model.Note, error) {
-	script, err := decoderfile.Script(data)
+	script, err := decoders.ReadScript(data)
 	return script, nil, err
 }
 
@@ -31,7 +31,7 @@ func decoderFromAPI(body object) {
 			body[field] = referTo(variablePrefix("decoder", body), field)
 		}
 	}
-	if script, err := decoderfile.Script([]byte(textOf(body["script"]))); err == nil {
+	if script, err := decoders.ReadScript([]byte(textOf(body["script"]))); err == nil {
 		body["script"] = script
 	}
 	if len(objectOf(body["output"])) == 0 {

@@ -10,4 +10,7 @@
 // MaxAnswer. Requests are sent only to addresses that the operator allows (node/core/outbound).
 //
 // Decoders are stored as definitions in node/core/system. Their secrets are encrypted and are never shown.
+//
+// The code in decoderfile.go reads a decoder's script and output settings from text as users save or paste it.
+// It normalizes the character encoding and line endings. The content is validated by the node.
 package decoders

@@ -11,7 +11,7 @@ import (
 
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/service/decoders/decoderfile"
+	"dormouse/node/service/decoders"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words/prose"
@@ -189,11 +189,11 @@ func formToScript(form url.Values) (body map[string]any, err error) {
 		switch text := strings.TrimSpace(form.Get(name)); {
 		case !form.Has(name):
 		case name == "script":
-			body[name], err = decoderfile.Script([]byte(form.Get(name)))
+			body[name], err = decoders.ReadScript([]byte(form.Get(name)))
 		case name == "output" && text == "":
 			body[name] = json.RawMessage("{}")
 		case name == "output":
-			body[name], err = decoderfile.Output([]byte(form.Get(name)))
+			body[name], err = decoders.ReadOutput([]byte(form.Get(name)))
 		default:
 			body[name], err = strconv.Atoi(cmp.Or(text, scriptFields[name].Placeholder))
 			if err != nil {

@@ -1,4 +1,4 @@
-package decoderfile
+package decoders
 
 import (
 	"encoding/json"
@@ -33,7 +33,7 @@ var scripts = []fileCase{
 
 func TestScript(t *testing.T) {
 	for _, c := range scripts {
-		got, err := Script([]byte(c.file))
+		got, err := ReadScript([]byte(c.file))
 		c.check(t, got, err)
 	}
 }
@@ -49,7 +49,7 @@ var outputs = []fileCase{
 
 func TestOutput(t *testing.T) {
 	for _, c := range outputs {
-		got, err := Output([]byte(c.file))
+		got, err := ReadOutput([]byte(c.file))
 		c.check(t, string(got), err)
 	}
 }
@@ -59,10 +59,10 @@ func FuzzFiles(f *testing.F) {
 		f.Add([]byte(c.file))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if script, _ := Script(data); !utf8.ValidString(script) || strings.Contains(script, "\r") {
+		if script, _ := ReadScript(data); !utf8.ValidString(script) || strings.Contains(script, "\r") {
 			t.Errorf("the script is %q", script)
 		}
-		if output, err := Output(data); err == nil && (!json.Valid(output) || !utf8.Valid(output)) {
+		if output, err := ReadOutput(data); err == nil && (!json.Valid(output) || !utf8.Valid(output)) {
 			t.Errorf("the output is %q", output)
 		}
 	})

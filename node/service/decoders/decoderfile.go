@@ -1,6 +1,4 @@
-// Package decoderfile reads a decoder's script and output settings from text as users save or paste it.
-// It normalizes the character encoding and line endings. The content is validated by the node.
-package decoderfile
+package decoders
 
 import (
 	"bytes"
@@ -15,12 +13,12 @@ import (
 	"dormouse/internal/util/yamlfile"
 )
 
-// Script converts the content of a decoder script file to UTF-8 with LF line endings.
-func Script(data []byte) (string, error) { return readText(data, scriptComments) }
+// ReadScript converts the content of a decoder script file to UTF-8 with LF line endings.
+func ReadScript(data []byte) (string, error) { return readText(data, scriptComments) }
 
-// Output parses a decoder's output settings, an object written in JSON or YAML, and returns them as
+// ReadOutput parses a decoder's output settings, an object written in JSON or YAML, and returns them as
 // JSON.
-func Output(data []byte) (json.RawMessage, error) {
+func ReadOutput(data []byte) (json.RawMessage, error) {
 	text, err := readText(data, yamlComments)
 	if err != nil {
 		return nil, err
