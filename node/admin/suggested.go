@@ -5,14 +5,14 @@ import (
 
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/service/devicetypes/suggest"
+	"dormouse/node/service/devicetypes"
 )
 
 var (
-	registrySchema = listSchema("RegistryObjects", "objects", schemaOf[suggest.RegistryObject]("RegistryObject", notes{
+	registrySchema = listSchema("RegistryObjects", "objects", schemaOf[devicetypes.RegistryObject]("RegistryObject", notes{
 		"records": "The names of the resources for which the operation recordObject creates mappings, in the object's newest version.",
 	}))
-	recordedSchema = schemaOf[suggest.Recorded]("RecordedObject", notes{
+	recordedSchema = schemaOf[devicetypes.Recorded]("RecordedObject", notes{
 		"deviceProtocols":                  "The resulting device types. If no version was requested, there is one for the newest version of each major version number.",
 		"deviceProtocols.created":          "True if the definition is copied from the registry. False if the tenant already has a definition, which is kept.",
 		"deviceProtocols.resources":        "The resources that are recorded. Empty if the object has no numeric readings.",
@@ -27,7 +27,7 @@ var (
 // Protocols manages the device types of all tenants, including those that are created from the built-in registry.
 type Protocols interface {
 	api.Protocols
-	suggest.Recorder
+	devicetypes.Recorder
 }
 
 // suggestedRoutes returns the API routes that list the built-in registry of LwM2M objects and create
@@ -37,7 +37,7 @@ func (s *site) suggestedRoutes() []route {
 		return nil
 	}
 	list := func(http.ResponseWriter, *http.Request) (answer, error) {
-		return jsonAnswer(mediaProtocols, map[string]any{"objects": suggest.Registry()}, nil)
+		return jsonAnswer(mediaProtocols, map[string]any{"objects": devicetypes.Registry()}, nil)
 	}
 	record := func(_ http.ResponseWriter, r *http.Request) (answer, error) {
 		q := parseQuery(r.URL.RawQuery)
@@ -54,9 +54,9 @@ func (s *site) suggestedRoutes() []route {
 		return jsonAnswer(mediaProtocols, result, err)
 	}
 	return inArea("lwm2m", []route{
-		{id: "listRegistryObjects", method: "GET", path: suggest.RegistryPath, serve: need(access.ProtocolRead, list), scope: neutral,
+		{id: "listRegistryObjects", method: "GET", path: devicetypes.RegistryPath, serve: need(access.ProtocolRead, list), scope: neutral,
 			summary: "List the LwM2M objects in the built-in registry", answer: registrySchema},
-		{id: "recordObject", method: "POST", path: suggest.RecordPath("{objectId}"), serve: need(access.ProtocolWrite, record), scope: denied,
+		{id: "recordObject", method: "POST", path: devicetypes.RecordPath("{objectId}"), serve: need(access.ProtocolWrite, record), scope: denied,
 			summary: "Create a device type from an object in the built-in registry, and observe " +
 				"and record its numeric readings; existing mappings are kept",
 			query: "version dryRun", answer: recordedSchema},

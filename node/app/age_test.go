@@ -18,15 +18,15 @@ import (
 	"dormouse/internal/testkit/seedtest"
 	"dormouse/node/api"
 	"dormouse/node/service/alarmrules"
-	"dormouse/node/service/devicetypes/suggest"
+	"dormouse/node/service/devicetypes"
 )
 
 var firstDay = time.Date(2027, 1, 1, 12, 0, 0, 0, time.UTC)
 
 // configure records temperatures and the payloads of water meters, and adds an alarm rule and a post-operation.
 func (n *agingNode) configure() {
-	n.post(suggest.RecordPath("10266"), "")
-	n.post(suggest.RecordPath("3303"), "")
+	n.post(devicetypes.RecordPath("10266"), "")
+	n.post(devicetypes.RecordPath("3303"), "")
 	n.do(http.MethodPut, api.ProtocolsPath+"/3303/resources/5700", `{"measurement":{"type":"heat{instance}","series":"heat.T","unit":"C"}}`)
 	n.post(alarmrules.Path, `{"name":"warm","path":"/3303/0/5700","observe":false,"levels":[{"severity":"CRITICAL","above":1000}]}`)
 	n.do(http.MethodPut, platform.PostOperationsPath, `{"text":"execute /3/0/12"}`)

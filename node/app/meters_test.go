@@ -14,7 +14,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/service/devicetypes/suggest"
+	"dormouse/node/service/devicetypes"
 )
 
 // A meter misses the second of four days. The server asks for it, and gets later days again with it.
@@ -23,7 +23,7 @@ func TestAMeterFillsItsGap(t *testing.T) {
 	t.Parallel()
 	n := start(t, settings(t.TempDir()), app.Options{})
 	for _, object := range []string{"10262", "10266"} {
-		must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodPost, suggest.RecordPath(object), ""))
+		must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodPost, devicetypes.RecordPath(object), ""))
 	}
 	fleet := simulated.FleetOptions{Address: n.CoAP()[0].String(), Name: "water", Grace: time.Millisecond}
 	fleet.Version, fleet.Every, fleet.Meter = lwm2m.V1_0, 20*time.Millisecond, simulated.Meter{Days: 4, Misses: []uint16{2}}

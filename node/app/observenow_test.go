@@ -9,7 +9,7 @@ import (
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/service/devicetypes/suggest"
+	"dormouse/node/service/devicetypes"
 )
 
 // Devices that listen are observed as soon as their object is recorded, whichever node owns them.
@@ -25,7 +25,7 @@ func TestRecordedObjectIsObservedAtOnce(t *testing.T) {
 	for i := range 2 * shardsOfATrio {
 		devices = append(devices, nodes[i%len(nodes)].device(t, fmt.Sprint("thermometer-", i)))
 	}
-	if _, err := nodes[2].api.Expect(http.StatusOK, http.MethodPost, suggest.RecordPath("3303"), ""); err != nil {
+	if _, err := nodes[2].api.Expect(http.StatusOK, http.MethodPost, devicetypes.RecordPath("3303"), ""); err != nil {
 		t.Fatal(err)
 	}
 	for _, d := range devices {
@@ -41,7 +41,7 @@ func TestInheritedMappingIsObservedAtOnce(t *testing.T) {
 	s.addTenant(seller)
 	s.create(seller, registrations, `{"endpointId":"meter","securityMode":"NO_SEC"}`)
 	d := s.node.device(t, "meter")
-	caller{t, s.api}.do(http.MethodPost, suggest.RecordPath("3303"), "")
+	caller{t, s.api}.do(http.MethodPost, devicetypes.RecordPath("3303"), "")
 	if !pollFor(func() bool { return d.Token(lwm2m.NewPath(3303, 0, 5700)) != nil }) {
 		t.Error("the device of the tenant that inherits the mapping is not observed")
 	}

@@ -20,7 +20,7 @@ import (
 	"dormouse/node/app/apptest"
 	"dormouse/node/service/alarmrules"
 	"dormouse/node/service/campaigns/rollout"
-	"dormouse/node/service/devicetypes/suggest"
+	"dormouse/node/service/devicetypes"
 )
 
 // A workRow is one kind of pending work in TestPendingWorkSurvivesDisruptions.
@@ -169,7 +169,7 @@ func queueGatewayValues(s *pendingScene, w *pendingWork) {
 func queueMeterGap(s *pendingScene, w *pendingWork) {
 	const request = "PUT 10266/1/6005"
 	for _, object := range []string{"10262", "10266"} {
-		s.as(seller).post(suggest.RecordPath(object), "")
+		s.as(seller).post(devicetypes.RecordPath(object), "")
 	}
 	s.definitions = append(s.definitions, api.ProtocolsPath+"/10262", api.ProtocolsPath+"/10266", api.DecodersPath+"/oma-meter")
 	w.device.change(func() { w.device.stallsAt = request })

@@ -13,7 +13,7 @@ import (
 	"dormouse/codec/model"
 	"dormouse/node/api"
 	"dormouse/node/cli/cmdtree"
-	"dormouse/node/service/devicetypes/suggest"
+	"dormouse/node/service/devicetypes"
 )
 
 // typesCommand holds the flags of `dormouse types`.
@@ -189,11 +189,11 @@ func (t *typesCommand) addRegistryObject(id string) error {
 	if t.version != "" {
 		query.Set("version", t.version)
 	}
-	body, err := t.api.do(http.MethodPost, suggest.RecordPath(id)+"?"+query.Encode(), nil)
+	body, err := t.api.do(http.MethodPost, devicetypes.RecordPath(id)+"?"+query.Encode(), nil)
 	if err != nil || t.json {
 		return t.printJSON(body, err)
 	}
-	var recorded suggest.Recorded
+	var recorded devicetypes.Recorded
 	if err := json.Unmarshal(body, &recorded); err != nil {
 		return fmt.Errorf("cannot read the server's response: %w", err)
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"dormouse/codec/model"
-	"dormouse/node/service/devicetypes/ddffiles"
+	"dormouse/node/service/devicetypes"
 )
 
 // maxTypeFiles is the maximum number of definition files read from one folder or ZIP file. A tenant
@@ -66,7 +66,7 @@ func (t *typesCommand) additionsOf(argument string) (list []addition, err error)
 		return nil, wrong("--version can be used only with an object of the built-in registry, because a definition file specifies its " +
 			"own versions")
 	}
-	found := ddffiles.Collection{MaxFiles: maxTypeFiles}
+	found := devicetypes.DDFCollection{MaxFiles: maxTypeFiles}
 	if info, statErr := os.Stat(argument); statErr == nil && info.IsDir() && argument != "-" {
 		err = found.AddFolder(argument)
 	} else if text, readErr := t.read(argument); readErr != nil {
@@ -95,7 +95,7 @@ type definition struct {
 // add calls store for the definition file f, and records the file's objects. It returns an error
 // instead if an earlier file defines the same object version differently, because the order of the
 // files must not decide which definition wins.
-func (taken definitions) add(f ddffiles.File, store func() error) error {
+func (taken definitions) add(f devicetypes.DDFFile, store func() error) error {
 	read, err := model.ReadDDF(f.Text)
 	if err != nil {
 		return store() // the server reports the errors in the file

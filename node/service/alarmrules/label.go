@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/omameter"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/node/service/devicetypes/suggest"
+	"dormouse/node/service/devicetypes"
 )
 
 // maxCachedLabels is the maximum number of resource labels (name and unit) that a node caches for one alarm
@@ -78,18 +78,18 @@ func (s *Service) labelOf(d *alarmrule.Definition, p lwm2m.Path) (l alarmrule.La
 	r := models.Resource(p.Object(), lwm2m.Version{}, p.Resource())
 	if r == nil { // for example, the object is in the registry, but the tenant has not added its definition
 		if objectName != "" {
-			l.Name = strings.TrimSpace(suggest.Phrase(objectName)+" "+instance) + ": resource " + strconv.Itoa(int(p.Resource()))
+			l.Name = strings.TrimSpace(devicetypes.Phrase(objectName)+" "+instance) + ": resource " + strconv.Itoa(int(p.Resource()))
 		}
 		return l
 	}
-	l = alarmrule.Label{Name: suggest.ResourceLabel(objectName, instance, r.ID, r.Name), Unit: suggest.Unit(r.Units), IsBoolean: r.Type == lwm2m.KindBoolean}
+	l = alarmrule.Label{Name: devicetypes.ResourceLabel(objectName, instance, r.ID, r.Name), Unit: devicetypes.SuggestUnit(r.Units), IsBoolean: r.Type == lwm2m.KindBoolean}
 	if p.IsResourceInstance() {
 		l.Name += " " + strconv.Itoa(int(p.ResourceInstance()))
 	}
 	if to.Measurement != nil {
 		l.Unit = cmp.Or(to.Measurement.Unit, l.Unit)
 	}
-	l.UnitFromDevice = (to.UnitFromDevice || l.Unit == "" && suggest.HasSensorUnits(r.ID)) && !models.Secret(p.Prefix(2).Child(devicetype.SensorUnits))
+	l.UnitFromDevice = (to.UnitFromDevice || l.Unit == "" && devicetypes.HasSensorUnits(r.ID)) && !models.Secret(p.Prefix(2).Child(devicetype.SensorUnits))
 	return l
 }
 
@@ -106,11 +106,11 @@ func (s *Service) fieldLabel(field, objectName string, to *devicetype.Mapping) a
 	}
 	for _, decoder := range append(decoders, omameter.Name) { // always try the meter decoder, because a meter's payloads may arrive at another path
 		if m := s.FieldMeasurement(s.tenant, decoder, field); m != nil {
-			return alarmrule.Label{Name: suggest.SeriesLabel(m.Fragment, m.Series), Unit: m.Unit}
+			return alarmrule.Label{Name: devicetypes.SeriesLabel(m.Fragment, m.Series), Unit: m.Unit}
 		}
 	}
 	if strings.Trim(field, "0123456789_") == "" && objectName != "" { // the meter decoder's fields have numbers instead of names
-		return alarmrule.Label{Name: suggest.Phrase(objectName)}
+		return alarmrule.Label{Name: devicetypes.Phrase(objectName)}
 	}
-	return alarmrule.Label{Name: suggest.Phrase(strings.NewReplacer("[]", "", ".", " ").Replace(field))}
+	return alarmrule.Label{Name: devicetypes.Phrase(strings.NewReplacer("[]", "", ".", " ").Replace(field))}
 }

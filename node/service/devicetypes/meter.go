@@ -9,7 +9,6 @@ import (
 	"dormouse/internal/domain/devicetype"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/service/devicetypes/suggest"
 )
 
 // PutDecoder is a function that creates or changes a decoder, like the method of the same name in
@@ -22,9 +21,9 @@ func (s *Service) CreateDecodersWith(put PutDecoder) { s.putDecoder = put }
 
 // ensureMeterDecoder creates the built-in decoder for meter payloads in the caller's tenant, if the planned
 // mappings refer to it. It does nothing if the tenant already has or inherits a decoder of that name.
-func (s *Service) ensureMeterDecoder(ctx context.Context, by *access.Principal, plan suggest.Recorded) error {
-	if !slices.ContainsFunc(plan.Types, func(t suggest.RecordedType) bool {
-		return slices.ContainsFunc(t.Resources, func(r suggest.RecordedResource) bool { return r.Decoder == omameter.Name })
+func (s *Service) ensureMeterDecoder(ctx context.Context, by *access.Principal, plan Recorded) error {
+	if !slices.ContainsFunc(plan.Types, func(t RecordedType) bool {
+		return slices.ContainsFunc(t.Resources, func(r RecordedResource) bool { return r.Decoder == omameter.Name })
 	}) {
 		return nil
 	}

@@ -13,17 +13,16 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
-	"dormouse/node/service/devicetypes/suggest"
 )
 
-var _ suggest.Recorder = (*Service)(nil)
+var _ Recorder = (*Service)(nil)
 
 // Record sets up a tenant to store the values of an LwM2M object, by creating the device type and the
-// suggested mappings. It implements suggest.Recorder.
+// suggested mappings. It implements devicetypes.Recorder.
 //
 // Record never replaces an existing definition or mapping, so it cannot overwrite a concurrent change. If
 // such a change causes a conflict, Record plans the edits again and retries once.
-func (s *Service) Record(ctx context.Context, by *access.Principal, object uint16, v lwm2m.Version, dryRun bool) (suggest.Recorded, error) {
+func (s *Service) Record(ctx context.Context, by *access.Principal, object uint16, v lwm2m.Version, dryRun bool) (Recorded, error) {
 	for retried := false; ; retried = true {
 		result, edits, err := s.planRecording(by.Tenant, object, v)
 		if err != nil || dryRun || len(edits) == 0 {
@@ -41,7 +40,7 @@ func (s *Service) Record(ctx context.Context, by *access.Principal, object uint1
 
 // planRecording works out which device types and mappings [Service.Record] must create so that a tenant
 // stores the values of an object. It returns the summary for the caller and the edits to apply.
-func (s *Service) planRecording(tenant string, object uint16, v lwm2m.Version) (result suggest.Recorded, edits []system.Edit, err error) {
+func (s *Service) planRecording(tenant string, object uint16, v lwm2m.Version) (result Recorded, edits []system.Edit, err error) {
 	set := s.Set(access.Stored(tenant))
 	objects, err := definitionsToRecord(set, object, v)
 	if err != nil {
@@ -53,7 +52,7 @@ func (s *Service) planRecording(tenant string, object uint16, v lwm2m.Version) (
 	}
 	for _, o := range objects {
 		key := devicetype.KeyOf(o)
-		t := suggest.RecordedType{ObjectID: o.ID, Version: o.Version.String(), Name: o.Name, Resources: []suggest.RecordedResource{}}
+		t := RecordedType{ObjectID: o.ID, Version: o.Version.String(), Name: o.Name, Resources: []RecordedResource{}}
 		t.Created = set.Protocol(o.ID, o.Version) == nil
 		if t.Created {
 			edits = append(edits, definitions.Creating(key.String(), definition{devicetype.Definition{Object: o, Created: now(), Updated: now()}}))
@@ -68,13 +67,13 @@ func (s *Service) planRecording(tenant string, object uint16, v lwm2m.Version) (
 // planMappings returns the edits that create the suggested mappings for the unmapped resources of the device
 // type p, and lists the suggested resources in t. The argument taken is the set of measurement series names
 // that are already in use. planMappings adds the names that it assigns.
-func planMappings(t *suggest.RecordedType, p *devicetype.Protocol, taken map[string]bool) (edits []system.Edit) {
-	resources := suggest.Payloads(p.Object)
-	mappingOf := suggest.PayloadMapping
+func planMappings(t *RecordedType, p *devicetype.Protocol, taken map[string]bool) (edits []system.Edit) {
+	resources := SuggestPayloads(p.Object)
+	mappingOf := PayloadMapping
 	if resources == nil {
-		resources = suggest.Resources(p.Object)
+		resources = SuggestResources(p.Object)
 		mappingOf = func(r *model.Resource) devicetype.Mapping {
-			m := suggest.Mapping(p.Object, r, func(series string) bool { return taken[series] })
+			m := SuggestMapping(p.Object, r, func(series string) bool { return taken[series] })
 			// Several values of one instance are cheaper in one notification.
 			m.ObserveAlone = len(resources) == 1
 			return m
@@ -82,7 +81,7 @@ func planMappings(t *suggest.RecordedType, p *devicetype.Protocol, taken map[str
 	}
 	for _, r := range resources {
 		m := p.Resource(r.ID).Mapping
-		resource := suggest.RecordedResource{ID: r.ID, Name: r.Name, Kept: m != nil}
+		resource := RecordedResource{ID: r.ID, Name: r.Name, Kept: m != nil}
 		if m == nil {
 			m = new(mappingOf(r))
 			edits = append(edits, mappings.Creating(mappingName(devicetype.KeyOf(p.Object), r.ID), mapping{*m}))

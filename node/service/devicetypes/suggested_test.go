@@ -12,11 +12,11 @@ import (
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
+	"dormouse/node/service/devicetypes"
 	"dormouse/node/service/devicetypes/devicetypestest"
-	"dormouse/node/service/devicetypes/suggest"
 )
 
-func (c client) record(object uint16, v lwm2m.Version) []suggest.RecordedType {
+func (c client) record(object uint16, v lwm2m.Version) []devicetypes.RecordedType {
 	c.Helper()
 	result, err := c.s.Record(c.Context(), c.by, object, v, false)
 	if err != nil {
@@ -31,9 +31,9 @@ func TestRecordEveryObject(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	_, acme, _ := meterClients(t)
-	for _, o := range suggest.Registry() {
+	for _, o := range devicetypes.Registry() {
 		for _, recorded := range acme.record(o.ObjectID, lwm2m.Version{}) {
-			if (len(recorded.Resources) == 0) != strings.Contains(recorded.Text, "nothing is recorded") || len(recorded.Resources) > suggest.MaxResources {
+			if (len(recorded.Resources) == 0) != strings.Contains(recorded.Text, "nothing is recorded") || len(recorded.Resources) > devicetypes.MaxSuggestedResources {
 				t.Errorf("%+v", recorded)
 			}
 		}

@@ -9,7 +9,7 @@ import (
 	"dormouse/actors/alarmrule"
 	"dormouse/internal/domain/search"
 	"dormouse/node/service/alarmrules"
-	"dormouse/node/service/devicetypes/suggest"
+	"dormouse/node/service/devicetypes"
 	"dormouse/node/ui/parts/deviceview/recording"
 	"dormouse/node/ui/parts/fleetview/fleetchart"
 	"dormouse/node/ui/web"
@@ -141,7 +141,7 @@ func loadRuleRecordOffer(v *web.Visit) *ruleRecordOffer {
 	}
 	path := pattern.First()
 	t, err := recording.Record(v, strconv.Itoa(int(path.Object())), "", true)
-	wouldChange := func(r suggest.RecordedResource) bool { return r.ID == path.Resource() && !r.Kept }
+	wouldChange := func(r devicetypes.RecordedResource) bool { return r.ID == path.Resource() && !r.Kept }
 	if err == nil && (t.Created || slices.ContainsFunc(t.Resources, wouldChange)) {
 		return &ruleRecordOffer{t.Name, t.Describe()}
 	}

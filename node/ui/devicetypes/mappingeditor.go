@@ -12,7 +12,7 @@ import (
 	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/rule"
 	"dormouse/node/api/access"
-	"dormouse/node/service/devicetypes/suggest"
+	"dormouse/node/service/devicetypes"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
@@ -118,19 +118,19 @@ func describeMappingOrigin(t *typeinfo.DeviceType, r *typeinfo.TypeResource) str
 
 // suggestedFields returns the default form values for the parts that a mapping does not have yet.
 func suggestedFields(t *typeinfo.DeviceType, r *typeinfo.TypeResource) url.Values {
-	object, resource := suggest.Names(uint16(t.ObjectID), t.Name, uint16(r.ID), r.Name)
+	object, resource := devicetypes.SuggestNames(uint16(t.ObjectID), t.Name, uint16(r.ID), r.Name)
 	alarmType := object + resource
 	instance := ""
 	if t.MultipleInstances {
 		alarmType = alarmType + "_" + devicetype.Placeholder
 		instance = devicetype.Placeholder
 	}
-	label := suggest.ResourceLabel(t.Name, instance, uint16(r.ID), r.Name)
+	label := devicetypes.ResourceLabel(t.Name, instance, uint16(r.ID), r.Name)
 	event := strings.TrimSpace(label + " is " + devicetype.ValuePlaceholder + " " + objectview.FormatUnit(r.Units))
 	f := url.Values{
 		"m.type":     {object},
 		"m.series":   {object + "." + resource},
-		"m.unit":     {suggest.Unit(r.Units)},
+		"m.unit":     {devicetypes.SuggestUnit(r.Units)},
 		"a.severity": {"MAJOR"},
 		"a.status":   {"ACTIVE"},
 		"a.type":     {alarmType},
@@ -143,7 +143,7 @@ func suggestedFields(t *typeinfo.DeviceType, r *typeinfo.TypeResource) url.Value
 	hasUnits := slices.ContainsFunc(t.Resources, func(r typeinfo.TypeResource) bool {
 		return r.ID == devicetype.SensorUnits
 	})
-	if hasUnits && suggest.HasSensorUnits(uint16(r.ID)) && f.Get("m.unit") == "" {
+	if hasUnits && devicetypes.HasSensorUnits(uint16(r.ID)) && f.Get("m.unit") == "" {
 		f.Set("m.deviceUnit", "on")
 	}
 	return f

@@ -10,7 +10,7 @@ import (
 
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/service/devicetypes/suggest"
+	"dormouse/node/service/devicetypes"
 	"dormouse/node/ui/parts/deviceview/recording"
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
@@ -142,7 +142,7 @@ func describeResourceType(r *typeinfo.TypeResource) string {
 	if r.MultipleInstances && kind != "" {
 		kind = "Multiple " + kind
 	}
-	return strings.Trim(kind+", "+suggest.Unit(r.Units), ", ")
+	return strings.Trim(kind+", "+devicetypes.SuggestUnit(r.Units), ", ")
 }
 
 func describeOperations(operations string) string {

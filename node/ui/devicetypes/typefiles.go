@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"dormouse/codec/model"
-	"dormouse/node/service/devicetypes/ddffiles"
+	"dormouse/node/service/devicetypes"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -27,14 +27,14 @@ const (
 func previewTypeFiles(v *web.Visit) (string, error) {
 	var chosen []*multipart.FileHeader
 	if form := v.MultipartForm; form != nil {
-		unwanted := func(f *multipart.FileHeader) bool { return !ddffiles.IsWanted(f.Filename) }
+		unwanted := func(f *multipart.FileHeader) bool { return !devicetypes.IsWantedDDF(f.Filename) }
 		chosen = slices.Concat(form.File["file"], slices.DeleteFunc(slices.Clone(form.File["folder"]), unwanted))
 	}
 	if len(chosen) == 0 {
 		return "", web.InvalidInput(
 			"Choose an XML object definition, or a folder or ZIP file that contains such definitions.")
 	}
-	found := ddffiles.Collection{MaxFiles: maxUploadFiles}
+	found := devicetypes.DDFCollection{MaxFiles: maxUploadFiles}
 	for _, head := range chosen {
 		f, err := head.Open()
 		if err != nil {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/node/service/devicetypes/suggest"
+	"dormouse/node/service/devicetypes"
 	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
@@ -73,4 +73,4 @@ func NewValueView(v *LastValue, unit, device string, c words.Clock) ValueView {
 
 // FormatUnit converts a unit of an object definition to its usual symbol, such as Cel to °C. It returns "" if
 // the definition has a whole sentence instead of a unit.
-func FormatUnit(u string) string { return words.Unit(suggest.Unit(u)) }
+func FormatUnit(u string) string { return words.Unit(devicetypes.SuggestUnit(u)) }

@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/omameter"
 	"dormouse/node/api/access"
-	"dormouse/node/service/devicetypes/suggest"
+	"dormouse/node/service/devicetypes"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
@@ -19,7 +19,7 @@ import (
 
 // registryObjects returns the objects of the built-in registry, as the API lists them. The list never
 // changes.
-var registryObjects = sync.OnceValue(suggest.Registry)
+var registryObjects = sync.OnceValue(devicetypes.Registry)
 
 // RecordOffer is a button that starts recording an object of the registry, by creating the suggested mappings
 // for the object.
@@ -28,7 +28,7 @@ type RecordOffer struct {
 	Name, Records string // Records names the resources, and is "" if there are none
 }
 
-func newRecordOffer(o *suggest.RegistryObject) RecordOffer {
+func newRecordOffer(o *devicetypes.RegistryObject) RecordOffer {
 	return RecordOffer{int(o.ObjectID), o.Name, strings.Join(o.Records, ", ")}
 }
 
@@ -65,13 +65,13 @@ var RegistryOffers = sync.OnceValue(func() []OfferGroup {
 
 // Record asks the API to store the suggested mappings of an object. version may be "". With dryRun, the API
 // only reports what it would store.
-func Record(v *web.Visit, object, version string, dryRun bool) (*suggest.RecordedType, error) {
+func Record(v *web.Visit, object, version string, dryRun bool) (*devicetypes.RecordedType, error) {
 	query := web.NonEmptyQuery("dryRun", strconv.FormatBool(dryRun), "version", version)
 	if _, err := strconv.ParseUint(object, 10, 16); err != nil {
 		return nil, web.InvalidInput("“%s” is not a valid object ID. Enter a number such as 3303.", object)
 	}
-	var result suggest.Recorded
-	if err := v.Do(http.MethodPost, suggest.RecordPath(object)+"?"+query.Encode(), nil, &result); err != nil {
+	var result devicetypes.Recorded
+	if err := v.Do(http.MethodPost, devicetypes.RecordPath(object)+"?"+query.Encode(), nil, &result); err != nil {
 		return nil, err
 	}
 	return &result.Types[len(result.Types)-1], nil
@@ -79,7 +79,7 @@ func Record(v *web.Visit, object, version string, dryRun bool) (*suggest.Recorde
 
 // recordedAddress returns the URL of the page of a device type for which Record has just stored mappings. The
 // URL parameter "recorded" lists the resources that got a new mapping.
-func recordedAddress(t *suggest.RecordedType) string {
+func recordedAddress(t *devicetypes.RecordedType) string {
 	var added []string
 	for _, r := range t.Resources {
 		if !r.Kept {
@@ -101,7 +101,7 @@ func RecordedNote(v *web.Visit) string {
 	}
 	added := strings.Split(v.URL.Query().Get("recorded"), ",")
 	// Leave out the resources whose mapping has been removed in the meantime.
-	t.Resources = slices.DeleteFunc(t.Resources, func(r suggest.RecordedResource) bool { return !r.Kept })
+	t.Resources = slices.DeleteFunc(t.Resources, func(r devicetypes.RecordedResource) bool { return !r.Kept })
 	for i, r := range t.Resources {
 		t.Resources[i].Kept = !slices.Contains(added, strconv.Itoa(int(r.ID)))
 	}
@@ -139,7 +139,7 @@ func RecordOfDevice(v *web.Visit) (string, error) {
 	}
 	if !v.Can(access.DataRead) ||
 		!slices.ContainsFunc(t.Resources,
-			func(r suggest.RecordedResource) bool { return r.Series != "" || r.Decoder != "" }) {
+			func(r devicetypes.RecordedResource) bool { return r.Series != "" || r.Decoder != "" }) {
 		return recordedAddress(t), nil
 	}
 	return pageurl.Device(device, "measurements"), nil
@@ -165,7 +165,7 @@ func (s *SeriesSources) RecordOffers() (offers []RecordOffer) {
 func (s *SeriesSources) UndefinedObjects() []int {
 	return slices.DeleteFunc(slices.Clone(s.unknown), func(id int) bool {
 		return slices.ContainsFunc(registryObjects(),
-			func(o suggest.RegistryObject) bool { return int(o.ObjectID) == id })
+			func(o devicetypes.RegistryObject) bool { return int(o.ObjectID) == id })
 	})
 }
 

@@ -7,7 +7,7 @@ import (
 	"dormouse/actors/alarmrule"
 	"dormouse/node/api"
 	"dormouse/node/service/campaigns/rollout"
-	"dormouse/node/service/devicetypes/suggest"
+	"dormouse/node/service/devicetypes"
 	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
@@ -79,7 +79,7 @@ func alarmGroupTitle(g *api.AlarmGroup) (title, example string) {
 	}
 	title = AlarmTypeName(g.Type)
 	if title == g.Type {
-		title = cmp.Or(suggest.Phrase(g.Type), g.Type)
+		title = cmp.Or(devicetypes.Phrase(g.Type), g.Type)
 	}
 	return prose.Clip(title, 120), example
 }

@@ -3,7 +3,7 @@ package prose
 import (
 	"strings"
 
-	"dormouse/node/service/devicetypes/suggest"
+	"dormouse/node/service/devicetypes"
 )
 
 // TypeName returns a readable name for a built-in type of alarm, event or object. For example,
@@ -18,7 +18,7 @@ func TypeName(kind string) string {
 		return "LwM2M device"
 	}
 	identifier, subject, _ := strings.Cut(rest, "_")
-	name := suggest.Phrase(namespace + "_" + identifier)
+	name := devicetypes.Phrase(namespace + "_" + identifier)
 	switch {
 	case name == "":
 		return kind

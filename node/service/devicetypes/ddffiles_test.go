@@ -1,4 +1,4 @@
-package ddffiles
+package devicetypes
 
 import (
 	"archive/zip"
@@ -31,7 +31,7 @@ func pack(t *testing.T, header zip.FileHeader, text string, names ...string) []b
 var deflated = zip.FileHeader{Method: zip.Deflate}
 
 func TestZIPFilesOfWindowsAndMacOS(t *testing.T) {
-	c := Collection{MaxFiles: 4}
+	c := DDFCollection{MaxFiles: 4}
 	err := c.Add("z", pack(t, deflated, "x", "m/", "m/b.xml", "__MACOSX/m/._b.xml", "m/.DS_Store", `w\A.XML`, `w\.git\c.xml`, "w/Z\x84hler.xml", "./a.xml", "LWM2M.xsd"))
 	if got := fmt.Sprintf("%s", c.Files); err != nil || got != "[{z/./a.xml x} {z/m/b.xml x} {z/w/Z?hler.xml x} {z/w/A.XML x}]" {
 		t.Errorf("%s, %v", got, err)
@@ -49,7 +49,7 @@ func TestZIPFilesThatAreRefused(t *testing.T) {
 		"more than 20 files":          pack(t, deflated, "x", strings.Fields(strings.Repeat("a.xml ", 21))...),
 		"larger than 64 MiB in total": pack(t, deflated, strings.Repeat(" ", model.MaxDDFBytes), strings.Fields(strings.Repeat("a.xml ", 17))...),
 	} {
-		if err := (&Collection{MaxFiles: 20}).Add("z", file); err == nil || !strings.Contains(err.Error(), want) {
+		if err := (&DDFCollection{MaxFiles: 20}).Add("z", file); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}
@@ -63,12 +63,12 @@ func TestFolder(t *testing.T) {
 	}
 	os.Symlink(".d", "link")
 	for _, folder := range []string{".d", "link"} {
-		c := Collection{MaxFiles: 2}
+		c := DDFCollection{MaxFiles: 2}
 		if err := c.AddFolder(folder); err != nil || fmt.Sprintf("%s", c.Files) != fmt.Sprintf("[{%s/a.xml x} {%[1]s/old/b.XML x}]", folder) {
 			t.Errorf("%s, %v", c.Files, err)
 		}
 	}
-	if err := (&Collection{MaxFiles: 2}).AddFolder("."); err != errNone {
+	if err := (&DDFCollection{MaxFiles: 2}).AddFolder("."); err != errNone {
 		t.Errorf("with only hidden files: %v", err)
 	}
 }

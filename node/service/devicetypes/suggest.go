@@ -1,8 +1,4 @@
-// Package suggest proposes mappings for an LwM2M object, based only on the object's definition. It
-// decides which resources are worth charting, what their measurement series are called, and where their
-// unit comes from. It also declares the API paths and JSON types for storing such mappings, but stores
-// nothing itself.
-package suggest
+package devicetypes
 
 import (
 	"regexp"
@@ -16,9 +12,9 @@ import (
 	"dormouse/internal/domain/devicetype"
 )
 
-// MaxResources is the maximum number of resources per object for which a measurement series is
+// MaxSuggestedResources is the maximum number of resources per object for which a measurement series is
 // suggested.
-const MaxResources = 8
+const MaxSuggestedResources = 8
 
 // sensorValue is the ID of the reusable resource Sensor Value, which holds a sensor's reading.
 const sensorValue = 5700
@@ -44,11 +40,11 @@ var inSensorUnits = []uint16{sensorValue, 5702, 5703, 5704, 5900}
 // thresholds and identifiers.
 var notMeasured = regexp.MustCompile(`(?i:^m(in|ax)(imum)?\b|threshold|\brange\b|\blimit\b|calibration|accuracy|fractional time|measurement quality|framenumber)|ID\b`)
 
-// Resources returns the resources of an LwM2M object that are worth charting, in ascending order of ID.
+// SuggestResources returns the resources of an LwM2M object that are worth charting, in ascending order of ID.
 // For a sensor object, that is its Sensor Value. For other objects, these are the read-only numbers and
 // the states of outputs. If there are more than MaxResources, mandatory resources and resources with a
 // unit are preferred.
-func Resources(o *model.Object) []*model.Resource {
+func SuggestResources(o *model.Object) []*model.Resource {
 	ids, fixed := handPickedResources[o.ID]
 	if !fixed && IsNumber(o.Resource(sensorValue)) {
 		ids = []uint16{sensorValue}
@@ -61,7 +57,7 @@ func Resources(o *model.Object) []*model.Resource {
 		}
 	}
 	slices.SortStableFunc(list, func(a, b *model.Resource) int { return weight(b) - weight(a) })
-	list = list[:min(len(list), MaxResources)]
+	list = list[:min(len(list), MaxSuggestedResources)]
 	slices.SortFunc(list, func(a, b *model.Resource) int { return int(a.ID) - int(b.ID) })
 	return list
 }
@@ -86,22 +82,22 @@ func weight(r *model.Resource) (w int) {
 	if r.Mandatory {
 		w += 2
 	}
-	if Unit(r.Units) != "" {
+	if SuggestUnit(r.Units) != "" {
 		w++
 	}
 	return w
 }
 
-// Mapping returns the mapping that observes a resource and stores its values as measurements. If the callback
+// SuggestMapping returns the mapping that observes a resource and stores its values as measurements. If the callback
 // taken reports that another resource already uses the series name, the IDs of the object and the resource
 // are appended to the name.
-func Mapping(o *model.Object, r *model.Resource, taken func(series string) bool) devicetype.Mapping {
-	fragment, series := Names(o.ID, o.Name, r.ID, r.Name)
+func SuggestMapping(o *model.Object, r *model.Resource, taken func(series string) bool) devicetype.Mapping {
+	fragment, series := SuggestNames(o.ID, o.Name, r.ID, r.Name)
 	if taken(fragment + "." + series) {
 		series += "_of_" + strconv.Itoa(int(o.ID)) + "_" + strconv.Itoa(int(r.ID))
 	}
 	return devicetype.Mapping{
-		Measurement: &devicetype.Measurement{Type: fragment, Fragment: fragment, Series: series, Unit: Unit(r.Units)},
+		Measurement: &devicetype.Measurement{Type: fragment, Fragment: fragment, Series: series, Unit: SuggestUnit(r.Units)},
 		AutoObserve: true, UnitFromDevice: HasSensorUnits(r.ID) && o.Resource(devicetype.SensorUnits) != nil,
 	}
 }
@@ -110,9 +106,9 @@ func Mapping(o *model.Object, r *model.Resource, taken func(series string) bool)
 // Units).
 func HasSensorUnits(resource uint16) bool { return slices.Contains(inSensorUnits, resource) }
 
-// Names derives the measurement fragment and series for a resource from the names of the object and the
+// SuggestNames derives the measurement fragment and series for a resource from the names of the object and the
 // resource, such as Temperature and SensorValue.
-func Names(object uint16, objectName string, resource uint16, resourceName string) (fragment, series string) {
+func SuggestNames(object uint16, objectName string, resource uint16, resourceName string) (fragment, series string) {
 	return camelCase(objectName, "Object", object), camelCase(resourceName, "Resource", resource)
 }
 
@@ -149,9 +145,9 @@ func camelCase(name, kind string, id uint16) string {
 // unit".
 var notAUnit = regexp.MustCompile(`(?i)\S+\s+\S+\s+\S+\s+\S|\b(defined|resource|see|depends|5701)\b|^(n/a|none|-+)$`)
 
-// Unit converts the Units text of a resource definition to a measurement unit. It returns "" if the
+// SuggestUnit converts the Units text of a resource definition to a measurement unit. It returns "" if the
 // text does not name a unit.
-func Unit(units string) string {
+func SuggestUnit(units string) string {
 	units = strings.TrimSpace(units)
 	switch {
 	case notAUnit.MatchString(units) || len(units) > 32:

@@ -1,4 +1,4 @@
-package suggest
+package devicetypes
 
 import (
 	"dormouse/codec/lwm2m"
@@ -7,10 +7,10 @@ import (
 	"dormouse/internal/domain/devicetype"
 )
 
-// Payloads returns the opaque resources into which an OMA meter object packs its readings or events, in
+// SuggestPayloads returns the opaque resources into which an OMA meter object packs its readings or events, in
 // ascending order of ID. It returns nil for other objects. For a meter object, callers should record these
 // resources rather than those that [Resources] suggests, which hold only metadata about the payloads.
-func Payloads(o *model.Object) (list []*model.Resource) {
+func SuggestPayloads(o *model.Object) (list []*model.Resource) {
 	latest, isMeter := omameter.Latest(o.ID)
 	for i := range o.Resources {
 		if r := &o.Resources[i]; isMeter && r.Type == lwm2m.KindOpaque && (r.ID == latest || r.ID == omameter.History) {

@@ -1,4 +1,4 @@
-package suggest
+package devicetypes
 
 import (
 	"context"
@@ -46,9 +46,9 @@ func Registry() (list []RegistryObject) {
 		last.Name = o.Name
 		last.Versions = append(last.Versions, o.Version.String())
 		last.Records = []string{}
-		resources := Payloads(o)
+		resources := SuggestPayloads(o)
 		if resources == nil {
-			resources = Resources(o)
+			resources = SuggestResources(o)
 		}
 		for _, r := range resources {
 			last.Records = append(last.Records, r.Name)

@@ -1,8 +1,4 @@
-// Package ddffiles collects LwM2M object definition files (DDF) from folders and ZIP files.
-//
-// It collects every file whose name ends in .xml, at any depth, except hidden files and macOS metadata.
-// It does not parse the files, and writes nothing to disk.
-package ddffiles
+package devicetypes
 
 import (
 	"archive/zip"
@@ -20,30 +16,30 @@ import (
 	"dormouse/codec/model"
 )
 
-// MaxBytes is the maximum total size of the unpacked files in a Collection, and also the maximum size
+// MaxDDFBytes is the maximum total size of the unpacked files in a Collection, and also the maximum size
 // of a ZIP file.
-const MaxBytes = 64 << 20
+const MaxDDFBytes = 64 << 20
 
 var errNone = errors.New("it contains no .xml file")
 
-// File is a collected file that may contain object definitions. If the file is larger than
+// DDFFile is a collected file that may contain object definitions. If the file is larger than
 // model.MaxDDFBytes, Text is truncated to one byte more than that limit, so that the parser rejects it.
-type File struct {
+type DDFFile struct {
 	Name string
 	Text []byte
 }
 
-// Collection accumulates up to MaxFiles object definition files. Its errors are written for users, and
+// DDFCollection accumulates up to MaxFiles object definition files. Its errors are written for users, and
 // refer to the folder or ZIP file being added as "it".
-type Collection struct {
+type DDFCollection struct {
 	MaxFiles int
-	Files    []File
+	Files    []DDFFile
 	bytes    int
 }
 
-// IsWanted reports whether a file should be collected, because it ends in .xml and is not hidden. name
+// IsWantedDDF reports whether a file should be collected, because it ends in .xml and is not hidden. name
 // is the file's slash-separated path within its folder or ZIP file.
-func IsWanted(name string) bool {
+func IsWantedDDF(name string) bool {
 	return strings.EqualFold(path.Ext(name), ".xml") && !slices.ContainsFunc(strings.Split(name, "/"), isHidden)
 }
 
@@ -59,12 +55,12 @@ func IsZIP(text []byte) bool {
 
 // Add adds a file to the collection. If text is a ZIP file, Add unpacks it and adds the XML files that
 // it contains.
-func (c *Collection) Add(name string, text []byte) error {
+func (c *DDFCollection) Add(name string, text []byte) error {
 	switch {
 	case !IsZIP(text):
 		return c.read(name, func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(text)), nil })
-	case len(text) > MaxBytes:
-		return fmt.Errorf("the ZIP file is larger than %d MiB", MaxBytes>>20)
+	case len(text) > MaxDDFBytes:
+		return fmt.Errorf("the ZIP file is larger than %d MiB", MaxDDFBytes>>20)
 	}
 	archive, err := zip.NewReader(bytes.NewReader(text), int64(len(text)))
 	if err != nil {
@@ -77,7 +73,7 @@ func (c *Collection) Add(name string, text []byte) error {
 		inner := strings.ToValidUTF8(strings.ReplaceAll(f.Name, `\`, "/"), "?")
 		const encrypted = 1 // bit 0 of the ZIP entry's flags
 		switch {
-		case !IsWanted(inner) || !f.Mode().IsRegular():
+		case !IsWantedDDF(inner) || !f.Mode().IsRegular():
 		case f.Flags&encrypted != 0:
 			return errors.New("the ZIP file is password-protected; unpack it and add the folder")
 		case f.Method != zip.Store && f.Method != zip.Deflate:
@@ -96,14 +92,14 @@ func (c *Collection) Add(name string, text []byte) error {
 
 // AddFolder adds all XML files below a folder to the collection. It follows symbolic links to files,
 // but not symbolic links to folders.
-func (c *Collection) AddFolder(folder string) error {
+func (c *DDFCollection) AddFolder(folder string) error {
 	before := len(c.Files)
 	err := filepath.WalkDir(folder+string(filepath.Separator), func(name string, entry fs.DirEntry, err error) error {
 		inner, _ := filepath.Rel(folder, name)
 		switch {
 		case inner != "." && entry.IsDir() && isHidden(entry.Name()):
 			return fs.SkipDir
-		case err != nil || entry.IsDir() || !IsWanted(entry.Name()):
+		case err != nil || entry.IsDir() || !IsWantedDDF(entry.Name()):
 			return err
 		}
 		if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() {
@@ -119,7 +115,7 @@ func (c *Collection) AddFolder(folder string) error {
 
 // read opens one file and appends it to the collection. It fails if the collection would exceed
 // MaxFiles or MaxBytes.
-func (c *Collection) read(name string, open func() (io.ReadCloser, error)) error {
+func (c *DDFCollection) read(name string, open func() (io.ReadCloser, error)) error {
 	if len(c.Files) == c.MaxFiles {
 		return fmt.Errorf("there are more than %d files; add them in smaller batches", c.MaxFiles)
 	}
@@ -133,9 +129,9 @@ func (c *Collection) read(name string, open func() (io.ReadCloser, error)) error
 		return fmt.Errorf("%q cannot be read: %w", name, err)
 	}
 	c.bytes += len(text)
-	if c.bytes > MaxBytes {
-		return fmt.Errorf("the files are larger than %d MiB in total; add them in smaller batches", MaxBytes>>20)
+	if c.bytes > MaxDDFBytes {
+		return fmt.Errorf("the files are larger than %d MiB in total; add them in smaller batches", MaxDDFBytes>>20)
 	}
-	c.Files = append(c.Files, File{name, text})
+	c.Files = append(c.Files, DDFFile{name, text})
 	return nil
 }
