@@ -13,7 +13,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/api/access"
 	"dormouse/node/core/present"
-	"dormouse/node/service/fleet/names"
+	"dormouse/node/service/fleet"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/store"
 )
@@ -143,16 +143,16 @@ func (r *restore) indexTimer(shard ids.Shard, key, value []byte) error {
 
 // claimExternalID recreates the record that leads from an external ID to its object, unless a newer one exists.
 func (r *restore) claimExternalID(_ ids.Shard, _, value []byte) error {
-	name, err := names.Parse(value)
+	name, err := fleet.ParseName(value)
 	if err != nil {
 		return err
 	}
 	identity := name.Identity(r.store.Key())
 	shard := r.store.Shards().OfIdentity(identity)
-	stored, _, err := r.store.Get(shard, wire.ClassName, names.ClaimKey(identity), nil)
-	claim, _ := names.Parse(stored) // a missing claim counts as the oldest
+	stored, _, err := r.store.Get(shard, wire.ClassName, fleet.NameClaimKey(identity), nil)
+	claim, _ := fleet.ParseName(stored) // a missing claim counts as the oldest
 	if err == nil && claim.Stamp < name.Stamp {
-		r.batch(shard).Put(wire.ClassName, names.ClaimKey(identity), value)
+		r.batch(shard).Put(wire.ClassName, fleet.NameClaimKey(identity), value)
 	}
 	return err
 }

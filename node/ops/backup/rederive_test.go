@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/node/service/fleet/names"
+	"dormouse/node/service/fleet"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/store"
 )
@@ -24,9 +24,9 @@ func TestSalvageKeepsIntactRecordsVisible(t *testing.T) {
 	op := operations.Operation{ID: 9, Endpoint: device, Status: operations.Pending, Text: "read /3/0/0"}
 	p.put(0, wire.ClassRegistration, deviceKey, (&endpoint.Registration{Name: "meter", Tenant: "acme"}).Append(nil))
 	p.put(0, wire.ClassContact, deviceKey, (&endpoint.Contact{Data: mark.Append(nil), Timer: 5000}).Append(nil))
-	name := names.Name{Tenant: "acme", ExternalID: platform.ExternalID{Type: "imei", ID: "42", Object: device.Object()}, Stamp: 1}
+	name := fleet.Name{Tenant: "acme", ExternalID: platform.ExternalID{Type: "imei", ID: "42", Object: device.Object()}, Stamp: 1}
 	identity := name.Identity(p.store.Key())
-	p.put(0, wire.ClassExternal, names.Key(name.Object, identity), name.Append(nil))
+	p.put(0, wire.ClassExternal, fleet.NameKey(name.Object, identity), name.Append(nil))
 	p.put(0, wire.ClassMeasurement, series.Key{Device: device.Object(), Time: 1000}.Append(nil, 3), row.Append(nil))
 	p.put(0, wire.ClassMeasurement, series.Key{Device: 6, Time: 1000}.Append(nil, 4), row.Append(nil))
 	p.put(0, wire.ClassOperation, wire.OperationKey(op.ID), op.Append(nil))
@@ -52,7 +52,7 @@ func TestSalvageKeepsIntactRecordsVisible(t *testing.T) {
 		{0, wire.ClassActive, wire.DeviceOperationKey(device, op.ID), true},
 		{0, wire.ClassTimeline, []byte{0, byte(wire.ClassReport)}, false},
 		{0, wire.ClassTimer, wire.TimerKey(time.UnixMilli(5000), device), true},
-		{p.store.Shards().OfIdentity(identity), wire.ClassName, names.ClaimKey(identity), true},
+		{p.store.Shards().OfIdentity(identity), wire.ClassName, fleet.NameClaimKey(identity), true},
 		{ids.System, wire.ClassTenant, []byte("acme"), true},
 	} {
 		if _, found := get(c.shard, c.class, c.key); found != c.want {

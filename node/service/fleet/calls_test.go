@@ -11,7 +11,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/binaries"
-	"dormouse/node/service/fleet/names"
 	"dormouse/node/service/groups"
 )
 
@@ -24,7 +23,7 @@ var full = []any{
 	platform.NewOperation{Device: 1<<64 - 1, Text: "text", Retry: true, Fragments: mustParseFragments(`{"a":null}`), Creator: "t/u"},
 	platform.OperationChange{Status: platform.Failed, Reason: "reason", Fragments: mustParseFragments(`{"a":null}`)},
 	api.OperationFilter{Device: 1<<64 - 1, HasDevice: true, Status: platform.Failed, FragmentType: "fragment", From: timeAt(1), To: timeAt(2), Revert: true, Also: [3]platform.Status{platform.Pending}, ForLimitedUser: true},
-	names.Name{Tenant: "tenant", ExternalID: platform.ExternalID{Type: "type", ID: "id", Object: 1<<64 - 1}, Stamp: 1<<64 - 1},
+	Name{Tenant: "tenant", ExternalID: platform.ExternalID{Type: "type", ID: "id", Object: 1<<64 - 1}, Stamp: 1<<64 - 1},
 	linkArgs{groups.Link{Object: 1<<64 - 1, Relation: platform.AdditionParents, Other: 1<<64 - 1}, 1<<64 - 1},
 	platform.NewCredentials{Endpoint: "endpoint", Identity: "identity", Key: []byte{0, 255}},
 	platform.Credentials{Endpoint: "endpoint", Identity: "identity", Updated: timeAt(1)},
@@ -76,8 +75,8 @@ func TestArgumentsAreGolden(t *testing.T) {
 		`{"id":5}`:            objectArgs{ID: 5},
 		`{"id":5,"by":"t/u"}`: objectArgs{ID: 5, By: "t/u"},
 		`{"operation":{"device":7,"text":"read /3","creator":"t/u"}}`: createOperationArgs{Operation: platform.NewOperation{Device: 7, Text: "read /3", Creator: "t/u"}},
-		`{"tenant":"t","type":"k","id":"x","object":5,"stamp":6}`:     nameArgs{names.Name{Tenant: "t", ExternalID: platform.ExternalID{Type: "k", ID: "x", Object: 5}, Stamp: 6}},
-		`{"type":"k","id":"x","object":5,"stamp":0}`:                  namedArgs{names.Name{Tenant: "", ExternalID: platform.ExternalID{Type: "k", ID: "x", Object: 5}, Stamp: 0}},
+		`{"tenant":"t","type":"k","id":"x","object":5,"stamp":6}`:     nameArgs{Name{Tenant: "t", ExternalID: platform.ExternalID{Type: "k", ID: "x", Object: 5}, Stamp: 6}},
+		`{"type":"k","id":"x","object":5,"stamp":0}`:                  namedArgs{Name{Tenant: "", ExternalID: platform.ExternalID{Type: "k", ID: "x", Object: 5}, Stamp: 0}},
 		`{"link":{"object":5,"relation":4,"other":6},"stamp":7}`:      linkArgs{groups.Link{Object: 5, Relation: platform.AssetParents, Other: 6}, 7},
 		`{"shard":3,"change":{"type":"t"},"key":{"name":"AQAAAAAAAAAAAAAAAAAAAA==","body":"AgAAAAAAAAAAAAAAAAAAAA=="}}`: createObjectArgs{
 			3, platform.ObjectChange{Type: pointerTo("t")}, api.IdempotencyKey{Name: [16]byte{1}, Body: [16]byte{2}}},

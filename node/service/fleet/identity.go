@@ -9,12 +9,11 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
-	"dormouse/node/service/fleet/names"
 	"dormouse/node/service/groups"
 )
 
 // A device has its endpoint name as an external ID, for which nothing is stored; it is found
-// before a name of the same text that somebody gave another object. All others are node/service/fleet/names.
+// before a name of the same text that somebody gave another object. All others are node/service/fleet.
 
 // ExternalID implements api.Identity. Two names may have one hash, of which the
 // records say whose it is.
@@ -25,7 +24,7 @@ func (f *Fleet) ExternalID(_ context.Context, kind, id string) (platform.Externa
 			return platform.ExternalID{Type: kind, ID: id, Object: device}, err
 		}
 	}
-	n := names.Name{Tenant: f.whose.tenant, ExternalID: platform.ExternalID{Type: kind, ID: id}}
+	n := Name{Tenant: f.whose.tenant, ExternalID: platform.ExternalID{Type: kind, ID: id}}
 	claim, err := v.claimed(n.Identity(f.env.Key))
 	if err == nil && claim.Same(&n) {
 		var has bool
@@ -44,21 +43,21 @@ func noName(kind, id string) error {
 }
 
 // claimed is the claim at a hash, zero for none.
-func (v view) claimed(i ids.Identity) (names.Name, error) {
-	value, found, err := v.get(v.env.Shards.OfIdentity(i), wire.ClassName, names.ClaimKey(i))
+func (v view) claimed(i ids.Identity) (Name, error) {
+	value, found, err := v.get(v.env.Shards.OfIdentity(i), wire.ClassName, NameClaimKey(i))
 	if err != nil || !found {
-		return names.Name{}, err
+		return Name{}, err
 	}
-	return names.Parse(value)
+	return ParseName(value)
 }
 
 // named reports that the object of a claim has the name.
-func (v view) named(claim *names.Name) (bool, error) {
-	value, found, err := v.get(v.env.Shards.OfObject(claim.Object), wire.ClassExternal, names.Key(claim.Object, claim.Identity(v.env.Key)))
+func (v view) named(claim *Name) (bool, error) {
+	value, found, err := v.get(v.env.Shards.OfObject(claim.Object), wire.ClassExternal, NameKey(claim.Object, claim.Identity(v.env.Key)))
 	if err != nil || !found {
 		return false, err
 	}
-	n, err := names.Parse(value)
+	n, err := ParseName(value)
 	return n == *claim, err
 }
 
@@ -82,13 +81,13 @@ func (f *Fleet) ExternalIDs(_ context.Context, object ids.Object) (list []platfo
 }
 
 // namesOf are those that somebody gave an object.
-func (v view) namesOf(object ids.Object) (list []names.Name, err error) {
+func (v view) namesOf(object ids.Object) (list []Name, err error) {
 	var failed error
 	prefix := wire.ObjectKey(object)
 	err = v.state.Scan(v.env.Shards.OfObject(object), wire.ClassExternal, prefix, wire.PrefixEnd(prefix), false, func(_, value []byte) bool {
-		n, err := names.Parse(value)
+		n, err := ParseName(value)
 		list, failed = append(list, n), err
-		return err == nil && len(list) < names.MaxNames
+		return err == nil && len(list) < MaxNames
 	})
 	return list, errors.Join(err, failed)
 }
@@ -101,7 +100,7 @@ func (f *Fleet) AddExternalID(ctx context.Context, e platform.ExternalID) error 
 		}
 		return err
 	}
-	n := names.Name{Tenant: f.whose.tenant, ExternalID: e, Stamp: groups.NewStamp(time.Now(), f.env.Random())}
+	n := Name{Tenant: f.whose.tenant, ExternalID: e, Stamp: groups.NewStamp(time.Now(), f.env.Random())}
 	return runToEnd(ctx, func(ctx context.Context) error {
 		if err := claimName.Do(ctx, f, nameArgs{n}); err != nil {
 			return err
@@ -121,7 +120,7 @@ func taken(e platform.ExternalID) error {
 }
 
 // free removes the claim to a name that its object does not have; the sweep does else.
-func (f *Fleet) free(ctx context.Context, n names.Name) {
+func (f *Fleet) free(ctx context.Context, n Name) {
 	if err := freeName.Do(ctx, f, nameArgs{n}); err != nil {
 		f.logger.Debug("cannot release the reservation of an external ID; the periodic cleanup will release it", "object", n.Object, "error", err)
 	}
@@ -133,7 +132,7 @@ func (f *Fleet) RemoveExternalID(ctx context.Context, kind, id string) error {
 	if err != nil {
 		return err
 	}
-	n := names.Name{Tenant: f.whose.tenant, ExternalID: e}
+	n := Name{Tenant: f.whose.tenant, ExternalID: e}
 	claim, err := f.request().claimed(n.Identity(f.env.Key))
 	if err != nil {
 		return err

@@ -9,18 +9,17 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/fleet/names"
 )
 
 // nameArgs are a name that is claimed, at the shard of its hash.
-type nameArgs struct{ names.Name }
+type nameArgs struct{ Name }
 
 func (a nameArgs) Shard(env *endpoint.Env) ids.Shard {
 	return env.Shards.OfIdentity(a.Identity(env.Key))
 }
 
 // namedArgs are a name at the shard of its object.
-type namedArgs struct{ names.Name }
+type namedArgs struct{ Name }
 
 func (a namedArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.Object) }
 
@@ -35,7 +34,7 @@ var (
 // nameLock keeps those apart who decide on a claim here.
 func nameLock(i ids.Identity) (name [16]byte) {
 	name[8] = byte(wire.ClassName)
-	copy(name[:], names.ClaimKey(i))
+	copy(name[:], NameClaimKey(i))
 	return name
 }
 
@@ -53,7 +52,7 @@ func (f *Fleet) claimName(ctx context.Context, at owner.Here, a *nameArgs) error
 	if err != nil || before == n {
 		return err
 	}
-	if before != (names.Name{}) {
+	if before != (Name{}) {
 		switch has, err := f.everybodys().named(&before); {
 		case err != nil:
 			return err
@@ -61,12 +60,12 @@ func (f *Fleet) claimName(ctx context.Context, at owner.Here, a *nameArgs) error
 			return api.RefuseField(api.ErrConflict, "externalId", "%q of type %s cannot be used, because another external ID has the same hash. Choose a different ID.", n.ID, n.Type)
 		case has:
 			return taken(before.ExternalID)
-		case time.Since(before.Stamp.Made()) < names.TakeFor:
+		case time.Since(before.Stamp.Made()) < TakeNameFor:
 			return api.RefuseField(api.ErrBusy, "externalId", "%q of type %s is currently being assigned to a managed object. Try again.", n.ID, n.Type)
 		}
 	}
 	return f.write(ctx, at, func(fx *endpoint.Effects) {
-		fx.Batch.Put(wire.ClassName, names.ClaimKey(i), n.Append(nil))
+		fx.Batch.Put(wire.ClassName, NameClaimKey(i), n.Append(nil))
 	})
 }
 
@@ -86,7 +85,7 @@ func (f *Fleet) freeName(ctx context.Context, at owner.Here, a *nameArgs) error 
 	if has, err := f.everybodys().named(&n); err != nil || has {
 		return err
 	}
-	return f.write(ctx, at, func(fx *endpoint.Effects) { fx.Batch.Delete(wire.ClassName, names.ClaimKey(i)) })
+	return f.write(ctx, at, func(fx *endpoint.Effects) { fx.Batch.Delete(wire.ClassName, NameClaimKey(i)) })
 }
 
 // giveName gives an object a name that was claimed for it.
@@ -107,13 +106,13 @@ func (f *Fleet) giveName(ctx context.Context, at owner.Here, a *namedArgs) error
 	switch {
 	case err != nil:
 		return err
-	case len(has) >= names.MaxNames:
-		return api.Refuse(api.ErrLimit, "A managed object cannot have more than %d external IDs.", names.MaxNames)
-	case time.Since(n.Stamp.Made()) > names.GiveWithin:
+	case len(has) >= MaxNames:
+		return api.Refuse(api.ErrLimit, "A managed object cannot have more than %d external IDs.", MaxNames)
+	case time.Since(n.Stamp.Made()) > GiveNameWithin:
 		return api.Refuse(api.ErrBusy, "The request took too long. Try again.")
 	}
 	return f.write(ctx, at, func(fx *endpoint.Effects) {
-		fx.Batch.Put(wire.ClassExternal, names.Key(n.Object, n.Identity(f.env.Key)), n.Append(nil))
+		fx.Batch.Put(wire.ClassExternal, NameKey(n.Object, n.Identity(f.env.Key)), n.Append(nil))
 	})
 }
 
@@ -133,7 +132,7 @@ func (f *Fleet) takeName(ctx context.Context, at owner.Here, a *namedArgs) error
 		return err
 	}
 	return f.write(ctx, at, func(fx *endpoint.Effects) {
-		fx.Batch.Delete(wire.ClassExternal, names.Key(n.Object, n.Identity(f.env.Key)))
+		fx.Batch.Delete(wire.ClassExternal, NameKey(n.Object, n.Identity(f.env.Key)))
 	})
 }
 
@@ -142,7 +141,7 @@ func (f *Fleet) sweepNames(ctx context.Context, at owner.Here) error {
 	all := f.everybody()
 	return owner.Sweep(ctx, f.env.State, at.Shard(), wire.ClassName, func(claims []owner.ScannedRecord) error {
 		for _, r := range claims {
-			if n, err := names.Parse(r.Value); err == nil && f.maintenanceTime().Sub(n.Stamp.Made()) >= names.TakeFor {
+			if n, err := ParseName(r.Value); err == nil && f.maintenanceTime().Sub(n.Stamp.Made()) >= TakeNameFor {
 				if err := all.freeName(ctx, at, &nameArgs{n}); err != nil {
 					return err
 				}

@@ -10,7 +10,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
-	"dormouse/node/service/fleet/names"
 	"dormouse/node/service/groups"
 )
 
@@ -64,7 +63,7 @@ func TestGivenExternalIDs(t *testing.T) {
 func TestClaimsThatCrashesLeft(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
 		a, b := thing(t, n.Fleet, "a"), thing(t, n.Fleet, "b")
-		left := names.Name{ExternalID: platform.ExternalID{Type: "k", ID: "x", Object: a}, Stamp: groups.NewStamp(time.Now(), 1)}
+		left := Name{ExternalID: platform.ExternalID{Type: "k", ID: "x", Object: a}, Stamp: groups.NewStamp(time.Now(), 1)}
 		noFault(t, claimName.Do(t.Context(), n.Fleet, nameArgs{left})) // and its node dies
 		e := platform.ExternalID{Type: "k", ID: "x", Object: b}
 		if err := n.AddExternalID(t.Context(), e); !errors.Is(err, api.ErrBusy) {
@@ -73,7 +72,7 @@ func TestClaimsThatCrashesLeft(t *testing.T) {
 		if _, err := n.ExternalID(t.Context(), "k", "x"); !errors.Is(err, api.ErrNotFound) {
 			t.Errorf("a claim alone leads somewhere: %v", err)
 		}
-		pass(names.TakeFor)
+		pass(TakeNameFor)
 		if err := giveName.Do(t.Context(), n.Fleet, namedArgs{left}); !errors.Is(err, api.ErrBusy) {
 			t.Errorf("a name was given after it was anybody's: %v", err)
 		}

@@ -15,7 +15,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/services"
-	"dormouse/node/service/fleet/names"
 	"dormouse/node/service/groups"
 )
 
@@ -137,7 +136,7 @@ type references struct {
 	tenant string
 	Links  []groups.Link  `json:"links,omitempty"`
 	Stamps []groups.Stamp `json:"stamps,omitempty"` // one for each link
-	Names  []names.Name   `json:"names,omitempty"`
+	Names  []Name         `json:"names,omitempty"`
 }
 
 // maxReferences is the maximum number of an object's parent-child relations that are deleted immediately when

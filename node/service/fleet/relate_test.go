@@ -12,7 +12,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
-	"dormouse/node/service/fleet/names"
 	"dormouse/node/service/groups"
 )
 
@@ -174,7 +173,7 @@ func TestUnreadIsNotGone(t *testing.T) {
 	_, relating := relate.Call(t.Context(), n.Fleet, linkArgs{groups.Link{Object: top, Relation: platform.ChildAssets, Other: child}, groups.NewStamp(time.Now(), 0)})
 	_, related := n.Related(t.Context(), top, platform.ChildAssets, api.Page{Size: 1})
 	_, externalIDs := n.ExternalIDs(t.Context(), top)
-	name := giveName.Do(t.Context(), n.Fleet, namedArgs{names.Name{ExternalID: platform.ExternalID{Type: "a", ID: "b", Object: top}}})
+	name := giveName.Do(t.Context(), n.Fleet, namedArgs{Name{ExternalID: platform.ExternalID{Type: "a", ID: "b", Object: top}}})
 	for what, err := range map[string]error{"relate": relating, "Related": related, "ExternalIDs": externalIDs, "giveName": name} {
 		if !errors.Is(err, errBroken) || errors.Is(err, api.ErrNotFound) {
 			t.Errorf("%s: %v", what, err)

@@ -11,7 +11,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
-	"dormouse/node/service/fleet/names"
 )
 
 // disconnectDuring runs a request whose client disconnects while the first write is still queued.
@@ -87,7 +86,7 @@ func TestClaimOutlivesATimeout(t *testing.T) {
 func TestRefusedExternalIDCanBeAssignedAgainAtOnce(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
 		name := platform.ExternalID{Type: "k", ID: "x", Object: thing(t, n.Fleet, "a")}
-		time.AfterFunc(names.GiveWithin+time.Second, n.gate.Pause())
+		time.AfterFunc(GiveNameWithin+time.Second, n.gate.Pause())
 		first := n.AddExternalID(t.Context(), name)
 		second := n.AddExternalID(t.Context(), name)
 		if !errors.Is(first, api.ErrBusy) || second != nil {

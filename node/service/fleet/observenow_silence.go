@@ -1,4 +1,4 @@
-package observenow
+package fleet
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 const silenceTimersDelay = 45 * time.Second
 
 // setSilenceTimers is the job that finds the devices of a shard for which Contact.LacksSilenceTimer is true.
-func (s *Service) setSilenceTimers(ctx context.Context, at owner.Here) (time.Time, error) {
+func (s *ObserveNow) setSilenceTimers(ctx context.Context, at owner.Here) (time.Time, error) {
 	env := s.door.Env
 	err := owner.Sweep(ctx, env.State, at.Shard(), wire.ClassContact, func(records []owner.ScannedRecord) error {
 		s.door.YieldToDevices(ctx, time.Second)

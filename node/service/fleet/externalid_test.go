@@ -1,4 +1,4 @@
-package names
+package fleet
 
 import (
 	"encoding/hex"
@@ -16,15 +16,15 @@ func TestNamesBothWaysAndCut(t *testing.T) {
 	if got := hex.EncodeToString(raw); got != "01"+"0102030405060708"+"0000000000000005"+"027431"+"016b"+"03782f79" {
 		t.Errorf("%s", got)
 	}
-	if again, err := Parse(raw); err != nil || again != sample {
+	if again, err := ParseName(raw); err != nil || again != sample {
 		t.Errorf("%+v, %v", again, err)
 	}
 	for n := range raw {
-		if _, err := Parse(raw[:n]); !errors.Is(err, ErrRecord) {
+		if _, err := ParseName(raw[:n]); !errors.Is(err, ErrNameRecord) {
 			t.Errorf("cut at %d: %v", n, err)
 		}
 	}
-	if _, err := Parse(append([]byte{2}, raw[1:]...)); !errors.Is(err, ErrRecord) {
+	if _, err := ParseName(append([]byte{2}, raw[1:]...)); !errors.Is(err, ErrNameRecord) {
 		t.Errorf("version 2: %v", err)
 	}
 }
@@ -48,11 +48,11 @@ func TestIdentity(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	f.Add(sample.Append(nil))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		n, err := Parse(data)
+		n, err := ParseName(data)
 		if err != nil {
 			return
 		}
-		if again, err := Parse(n.Append(nil)); err != nil || again != n {
+		if again, err := ParseName(n.Append(nil)); err != nil || again != n {
 			t.Fatalf("%x: %+v became %+v, %v", data, n, again, err)
 		}
 	})

@@ -1,10 +1,4 @@
-// Package observenow starts newly configured automatic observations immediately on devices that are
-// currently listening. Without it, the observations would start at each device's next check-in, which
-// can be a day away for an always-on device. The package stores nothing, so after a change of leader
-// the observations start at that check-in instead.
-//
-// It also gives listening devices the timer that notices their silence, if an older release has left them without one.
-package observenow
+package fleet
 
 import (
 	"context"
@@ -44,9 +38,9 @@ const (
 	parallelCalls = 16
 )
 
-// Service makes listening devices start their automatic observations, in the shards that this node
+// ObserveNow makes listening devices start their automatic observations, in the shards that this node
 // leads. Its methods may be called concurrently.
-type Service struct {
+type ObserveNow struct {
 	*state
 	tenant string // the tenant's name as it appears in stored records
 }
@@ -68,25 +62,25 @@ type request struct {
 	served *devicetype.Set // the tenant's device types when the request was last served; nil until then
 }
 
-// New returns a Service. It processes requests only while Run is running.
-func New(door *owner.Door) *Service {
-	s := &Service{state: &state{door: door, pending: map[ids.Shard][]request{}}}
+// NewObserveNow returns a Service. It processes requests only while Run is running.
+func NewObserveNow(door *owner.Door) *ObserveNow {
+	s := &ObserveNow{state: &state{door: door, pending: map[ids.Shard][]request{}}}
 	s.runner = door.NewRunner("cannot start new observations immediately; they will start at each device's next check-in", s.startObservations)
 	return s
 }
 
 // Run processes the requests for the shards that this node leads, until ctx is done.
-func (s *Service) Run(ctx context.Context) {
+func (s *ObserveNow) Run(ctx context.Context) {
 	timers := s.door.NewRunner("cannot check which listening devices have gone quiet", s.setSilenceTimers)
 	timers.Delay = silenceTimersDelay
 	owner.RunAll(ctx, s.runner, timers)
 }
 
 // Door returns the router for calls to shard leaders, and the service's tenant. It implements owner.Service.
-func (s *Service) Door() (*owner.Door, string) { return s.door, s.tenant }
+func (s *ObserveNow) Door() (*owner.Door, string) { return s.door, s.tenant }
 
 // In returns the Service for the given tenant. It implements owner.Service.
-func (s *Service) In(tenant string) *Service { return &Service{s.state, tenant} }
+func (s *ObserveNow) In(tenant string) *ObserveNow { return &ObserveNow{s.state, tenant} }
 
 type startArgs struct {
 	In     ids.Shard `json:"shard"`
@@ -96,12 +90,12 @@ type startArgs struct {
 // Shard returns the shard whose leader must serve the call. It implements owner.Args.
 func (a startArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
 
-var startMethod = owner.NewVoid("startObserving", owner.Again, (*Service).enqueue)
+var startMethod = owner.NewVoid("startObserving", owner.Again, (*ObserveNow).enqueue)
 
 // Start asks the leader of each shard to start the automatic observations on the tenant's listening
 // devices that have one of the objects. It does not wait for the devices, and skips leaders that do not
 // respond.
-func (s *Service) Start(ctx context.Context, tenant string, objects []uint16) {
+func (s *ObserveNow) Start(ctx context.Context, tenant string, objects []uint16) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), callTimeout)
 	defer cancel()
 	var calls errgroup.Group
@@ -114,7 +108,7 @@ func (s *Service) Start(ctx context.Context, tenant string, objects []uint16) {
 	_ = calls.Wait() // devices in a failed shard start at their next check-in
 }
 
-func (s *Service) enqueue(_ context.Context, at owner.Here, a *startArgs) error {
+func (s *ObserveNow) enqueue(_ context.Context, at owner.Here, a *startArgs) error {
 	s.mu.Lock()
 	list := slices.DeleteFunc(s.pending[at.Shard()], func(r request) bool { return r.tenant == s.tenant && r.object == a.Object })
 	if len(list) < maxPending {
@@ -129,7 +123,7 @@ func (s *Service) enqueue(_ context.Context, at owner.Here, a *startArgs) error 
 // takeReady returns the shard's requests to start observations that must be served now. This node cannot tell whether
 // it has already received the changed mappings, so a request is served at once, and again whenever the tenant's device
 // types change within maxLag. The result waiting reports whether any requests remain in the queue.
-func (s *Service) takeReady(shard ids.Shard) (ready []request, waiting bool) {
+func (s *ObserveNow) takeReady(shard ids.Shard) (ready []request, waiting bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	list := s.pending[shard]
@@ -147,7 +141,7 @@ func (s *Service) takeReady(shard ids.Shard) (ready []request, waiting bool) {
 
 // startObservations is the background job that processes a shard's queued requests to start observations. It
 // makes each matching device that is awake update its observations. It returns the time of its next run.
-func (s *Service) startObservations(ctx context.Context, at owner.Here) (next time.Time, err error) {
+func (s *ObserveNow) startObservations(ctx context.Context, at owner.Here) (next time.Time, err error) {
 	ready, waiting := s.takeReady(at.Shard())
 	next = time.Now().Add(24 * time.Hour)
 	if waiting {
@@ -170,7 +164,7 @@ func (s *Service) startObservations(ctx context.Context, at owner.Here) (next ti
 // findListening scans up to scanChunk devices of a shard, and returns those that are awake and match one of
 // the requests. The argument from is the key at which the scan starts. The result next is the key at which to
 // continue, or nil at the end of the shard.
-func (s *Service) findListening(shard ids.Shard, from []byte, requests []request) (devices []ids.Endpoint, next []byte, err error) {
+func (s *ObserveNow) findListening(shard ids.Shard, from []byte, requests []request) (devices []ids.Endpoint, next []byte, err error) {
 	env := s.door.Env
 	now := time.Now()
 	read := 0
