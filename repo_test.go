@@ -242,7 +242,7 @@ var homes = []home{
 	{module: "golang.org/x/term", home: []string{"node/cli", "bench/cli"}},
 	{module: "golang.org/x/crypto", home: []string{"node/api/access"}},
 	{module: "golang.org/x/sync", home: []string{"node", "bench/test/faulttest", "bench/speed"}},
-	{module: "golang.org/x/text", home: []string{"codec/model", "internal/domain/provision", "internal/domain/attributes", "node/cli/configfiles", "node/service/coverage", "node/service/groups/groupnames", "node/ops/s3"}},
+	{module: "golang.org/x/text", home: []string{"codec/model", "internal/domain/provision", "internal/domain/attributes", "node/cli/configfiles", "node/service/coverage", "node/service/groups", "node/ops/s3"}},
 	{module: "golang.org/x/net", home: []string{"node/transport/download", "node/ui/web"}},
 	{module: "golang.org/x/sys", home: []string{"node/transport/ingress", "cluster/link", "cluster/stream", "internal/util/arrival", "persistence/store", "node/service/decoders/script", "bench"}},
 	{module: "modernc.org/quickjs", home: []string{"node/service/decoders/script"}},

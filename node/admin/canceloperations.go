@@ -13,7 +13,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
-	"dormouse/node/service/groups/groupnames"
+	"dormouse/node/service/groups"
 )
 
 const cancelExample = `{"q":"state:lost","before":"2027-01-01T00:00:00Z"}`
@@ -39,7 +39,7 @@ func (s *site) cancelOperations(w http.ResponseWriter, r *http.Request) (answer,
 	if err := checkFilterPermission(r, wanted.Q); err != nil {
 		return answer{}, err
 	}
-	search, err := groupnames.ParseSelection("No operations were cancelled: ", "waiting:>0 "+wanted.Q)
+	search, err := groups.ParseSelection("No operations were cancelled: ", "waiting:>0 "+wanted.Q)
 	switch {
 	case err != nil:
 		return answer{}, err

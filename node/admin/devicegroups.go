@@ -9,29 +9,29 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 )
 
 // defaultGroupPageSize is the number of device groups in a page if the request has no pageSize.
 const defaultGroupPageSize = 200
 
 // groupStore is a function that returns a tenant's device groups. Its methods are the handlers of the routes.
-type groupStore func(tenant string) grouptable.Store
+type groupStore func(tenant string) groups.TableStore
 
 // DeviceGroupRoutes returns the API routes that list device groups with their counts, and that create groups. Its
 // argument looks up the groups of a tenant.
-func DeviceGroupRoutes(of func(tenant string) grouptable.Store) RouteSet {
+func DeviceGroupRoutes(of func(tenant string) groups.TableStore) RouteSet {
 	return RouteSet{func(*site) []route {
 		return inArea("lwm2m", []route{
-			{id: "listDeviceGroups", method: "GET", path: grouptable.Path,
+			{id: "listDeviceGroups", method: "GET", path: groups.TablePath,
 				serve: need(access.InventoryRead, groupStore(of).list), scope: filtered,
 				summary: "List device groups with the numbers of their devices by state and of their open alarms",
 				query:   "cursor", parameters: deviceGroupParameters, answer: deviceGroupsSchema},
-			{id: "createDeviceGroup", method: "POST", path: grouptable.Path,
+			{id: "createDeviceGroup", method: "POST", path: groups.TablePath,
 				serve: need(access.InventoryWrite, groupStore(of).create), scope: denied,
 				summary: "Create the device group with a path and any missing groups above it, unless the group exists",
 				body:    newDeviceGroupSchema, example: newDeviceGroupExample, status: http.StatusCreated,
-				answer: schemaOf[grouptable.Location]("DeviceGroup", nil), audit: "group.created"},
+				answer: schemaOf[groups.Location]("DeviceGroup", nil), audit: "group.created"},
 		})
 	}}
 }
@@ -58,7 +58,7 @@ var (
 		{name: "pageSize", schema: tree{"type": "integer", "minimum": 1},
 			description: "The maximum number of groups in the page. The default is 200, and at most 2000 are returned."},
 	}
-	deviceGroupsSchema = schemaOf[grouptable.Table]("DeviceGroups", notes{
+	deviceGroupsSchema = schemaOf[groups.Table]("DeviceGroups", notes{
 		"groups": "The groups, sorted by name, each followed by its subgroups. A group with several parents is " +
 			"listed below each of them.",
 		"groups.path":      "The names of the group and of the groups above it, separated by slashes.",
@@ -89,7 +89,7 @@ var (
 var errNoDeviceGroups = api.Refuse(api.ErrNotFound, "This server does not support device groups.")
 
 // deviceGroups returns the device groups that the caller may see.
-func (s *site) deviceGroups(r *http.Request) (grouptable.Source, error) {
+func (s *site) deviceGroups(r *http.Request) (groups.TableSource, error) {
 	if s.groups == nil {
 		return nil, errNoDeviceGroups
 	}
@@ -123,7 +123,7 @@ func (s *site) selectedGroups(r *http.Request, q *parameters) (groups []ids.Obje
 
 func (of groupStore) list(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
-	query := grouptable.Query{
+	query := groups.TableQuery{
 		Parent: q.deviceGroupID("parent"), Depth: q.groupDepth(),
 		Size:       int(min(q.integer("pageSize", defaultGroupPageSize, 1, math.MaxInt64), platform.MaxPageSize)),
 		WithCounts: q.text("withCounts") == "" || q.bool("withCounts"),
@@ -148,15 +148,15 @@ func (of groupStore) list(_ http.ResponseWriter, r *http.Request) (answer, error
 	return jsonAnswer("", table, err)
 }
 
-// groupDepth parses the query parameter "depth" as a value for grouptable.Query.Depth.
+// groupDepth parses the query parameter "depth" as a value for groups.TableQuery.Depth.
 func (p *parameters) groupDepth() int {
 	switch text := p.text("depth"); text {
 	case "":
 		return 1
 	case "all":
-		return grouptable.AllLevels
+		return groups.AllLevels
 	case "auto":
-		return grouptable.AutoDepth
+		return groups.AutoDepth
 	default:
 		depth, err := strconv.ParseUint(text, 10, 31)
 		if err != nil || depth == 0 {
@@ -173,7 +173,7 @@ func (of groupStore) create(w http.ResponseWriter, r *http.Request) (answer, err
 	}
 	parent, _ := ids.ParseObject(wanted.Parent)
 	if wanted.Parent != "" && parent == 0 {
-		return answer{}, grouptable.NoGroup(wanted.Parent)
+		return answer{}, groups.NoGroup(wanted.Parent)
 	}
 	made, err := of(callerOf(r).Tenant).EnsureGroupBelow(r.Context(), parent, wanted.Path)
 	a, err := jsonAnswer("", made, err)

@@ -8,17 +8,17 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/node/admin"
 	"dormouse/node/core/system"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 )
 
 // fixedGroups has the group North with the subgroup Harbour.
 type fixedGroups struct{}
 
-var fixedTree = grouptable.NewTree(map[ids.Object]grouptable.Group{
+var fixedTree = groups.NewTableTree(map[ids.Object]groups.TableGroup{
 	1: {Name: "North"}, 2: {Name: "Harbour", Parents: []ids.Object{1}},
 })
 
-func (fixedGroups) GroupTable(_ context.Context, q grouptable.Query) (grouptable.Table, error) {
+func (fixedGroups) GroupTable(_ context.Context, q groups.TableQuery) (groups.Table, error) {
 	return fixedTree.Table(q, nil), nil
 }
 
@@ -26,11 +26,11 @@ func (fixedGroups) GroupWithSubgroups(_ context.Context, id ids.Object) ([]ids.O
 	return fixedTree.WithSubgroups(id), nil
 }
 
-func (fixedGroups) EnsureGroupBelow(context.Context, ids.Object, string) (grouptable.Location, error) {
+func (fixedGroups) EnsureGroupBelow(context.Context, ids.Object, string) (groups.Location, error) {
 	return fixedTree.Locate(2), nil
 }
 
-var fixedGroupRoutes = admin.DeviceGroupRoutes(func(string) grouptable.Store { return fixedGroups{} })
+var fixedGroupRoutes = admin.DeviceGroupRoutes(func(string) groups.TableStore { return fixedGroups{} })
 
 func init() {
 	features["DeviceGroupRoutes"] = feature{
@@ -47,7 +47,7 @@ func TestDeviceGroupParameters(t *testing.T) {
 		"depth=-1": "all or auto", "cursor=-1": "paging cursor", "pageSize=0": "pageSize", "withCounts=maybe": "withCounts",
 		"withDigest=maybe": "withDigest",
 	} {
-		if r := w.want(400, "GET", grouptable.Path+"?"+query, ""); !strings.Contains(r.body, cause) {
+		if r := w.want(400, "GET", groups.TablePath+"?"+query, ""); !strings.Contains(r.body, cause) {
 			t.Errorf("%s: %s", query, r.body)
 		}
 	}
@@ -58,10 +58,10 @@ func TestDeviceGroupParameters(t *testing.T) {
 		"depth=2&pageSize=1&cursor=1":   `{"groups":[{"id":"2","name":"Harbour","path":"North/Harbour","parentId":"1","level":1,`,
 		"parent=1&depth=auto&cursor=99": `{"groups":[],"parent":{"id":"1",`,
 	} {
-		if r := w.want(200, "GET", grouptable.Path+"?"+query, ""); !strings.Contains(r.body, want) {
+		if r := w.want(200, "GET", groups.TablePath+"?"+query, ""); !strings.Contains(r.body, want) {
 			t.Errorf("%s: %s", query, r.body)
 		}
 	}
-	w.want(404, "POST", grouptable.Path, `{"path":"Pier","parent":"North"}`)
-	w.want(422, "POST", grouptable.Path, `{"name":"Pier"}`)
+	w.want(404, "POST", groups.TablePath, `{"path":"Pier","parent":"North"}`)
+	w.want(422, "POST", groups.TablePath, `{"name":"Pier"}`)
 }

@@ -11,7 +11,7 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/service/groups/groupnames"
+	"dormouse/node/service/groups"
 )
 
 // defaultDevicePageSize is the number of devices in a page if the request has no pageSize.
@@ -90,7 +90,7 @@ func (s *site) findDevices(_ http.ResponseWriter, r *http.Request) (answer, erro
 	isForAction := q.bool("forAction")
 	isStrict := q.bool("strict") || isForAction
 	if isStrict && q.err == nil {
-		parsed, q.err = groupnames.ParseSelection("Correct the filter first: ", q.text("q"))
+		parsed, q.err = groups.ParseSelection("Correct the filter first: ", q.text("q"))
 		parsed.Current = true
 	}
 	parsed.WithValues = q.resources("values")

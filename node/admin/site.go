@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/model"
 	"dormouse/node/api"
 	"dormouse/node/service/coverage"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 )
 
 // Options is what the HTTP face needs. Backend is mandatory.
@@ -51,7 +51,7 @@ type Options struct {
 	// devices are all that there is.
 	Telemetry func(tenant string) api.Telemetry
 	// Groups returns the device groups of a tenant, which the parameter "group" selects. If it is nil, that parameter gets 404.
-	Groups func(tenant string) grouptable.Source
+	Groups func(tenant string) groups.TableSource
 	// Refusals are the devices that were refused, as far as a tenant may know; nil: 404.
 	Refusals func(ctx context.Context, tenant string) (api.Refusals, error)
 	// PostOperations is what runs on devices after they registered; nil: 404.
@@ -140,7 +140,7 @@ type site struct {
 	bulk           func(tenant string) api.Bulk
 	cancelJob      func(ctx context.Context, tenant string, id int64) error
 	reported       func(tenant string) api.Telemetry
-	groups         func(tenant string) grouptable.Source
+	groups         func(tenant string) groups.TableSource
 	postOperations api.PostOperations
 	protocols      Protocols
 	model          func(tenant string) *model.Registry

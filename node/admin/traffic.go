@@ -9,7 +9,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/api/access"
-	"dormouse/node/service/groups/groupnames"
+	"dormouse/node/service/groups"
 	"dormouse/node/service/traffic"
 )
 
@@ -46,7 +46,7 @@ func (of trafficSource) get(_ http.ResponseWriter, r *http.Request) (answer, err
 	q := parseQuery(r.URL.RawQuery)
 	search := q.permittedSearch(r)
 	if q.err == nil {
-		search, q.err = groupnames.ParseSelection("Correct the filter first: ", q.text("q"))
+		search, q.err = groups.ParseSelection("Correct the filter first: ", q.text("q"))
 	}
 	query := q.trafficQuery()
 	if q.err != nil {

@@ -15,7 +15,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 )
 
 // formFiller opens pages and posts their forms without a browser.
@@ -133,7 +133,7 @@ func TestLimitedUserSeesOnlyOwnGroups(t *testing.T) {
 		t.Errorf("the export is %q", file)
 	}
 	for _, path := range []string{
-		grouptable.Path + "?parent=", platform.AlarmsPath + "?format=csv&group=", platform.AlarmsPath + "/count?group=",
+		groups.TablePath + "?parent=", platform.AlarmsPath + "?format=csv&group=", platform.AlarmsPath + "/count?group=",
 		api.AlarmGroupsPath + "?group=",
 	} {
 		if own := string(ann.do(http.MethodGet, path+d.harbour, "")); strings.Contains(own, d.north) {
@@ -147,7 +147,7 @@ func TestLimitedUserSeesOnlyOwnGroups(t *testing.T) {
 			}
 		}
 	}
-	must[apptest.Reply](t)(ann.api.Expect(http.StatusForbidden, http.MethodPost, grouptable.Path, `{"path":"West"}`))
+	must[apptest.Reply](t)(ann.api.Expect(http.StatusForbidden, http.MethodPost, groups.TablePath, `{"path":"West"}`))
 
 	f := newFormFiller(t, d.node, "ann", tenantPassword)
 	pages := f.open("/ui/", "<h1>Groups</h1>") + f.open("/ui/groups/"+d.harbour, "1 device. 1 open alarm.")

@@ -22,7 +22,7 @@ import (
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 )
 
 // districts is a node with two districts. North contains n1, the gateway g, and the subgroup Harbour with n2. South
@@ -75,8 +75,8 @@ func (d *districts) command(status int, line, want string) string {
 func (d *districts) awaitTable(query string, want ...string) {
 	d.t.Helper()
 	check(d.t, apptest.Eventually(func() error {
-		var table grouptable.Table
-		check(d.t, json.Unmarshal(d.do(http.MethodGet, grouptable.Path+query, ""), &table))
+		var table groups.Table
+		check(d.t, json.Unmarshal(d.do(http.MethodGet, groups.TablePath+query, ""), &table))
 		var got []string
 		for _, g := range table.Groups {
 			got = append(got, fmt.Sprintf("%s %d %d %d", g.Path, g.Devices, g.Subgroups, g.Alarms["major"]))
@@ -183,7 +183,7 @@ func TestGroupCommands(t *testing.T) {
 	d.command(cli.Done, "groups remove North", "was removed")
 	d.awaitTable("?depth=all", "Docks 0 0 0", "Harbour 1 0 1", "South 3 0 3")
 	d.command(cli.Done, "devices list g", `\bg\b`)
-	if top := d.list(platform.ObjectsPath, "&type="+grouptable.TopType); len(top) != 3 {
+	if top := d.list(platform.ObjectsPath, "&type="+groups.TopType); len(top) != 3 {
 		t.Errorf("%d groups have the type of a top-level group", len(top))
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"dormouse/node/cli"
 	"dormouse/node/service/alarmrules"
 	"dormouse/node/service/campaigns/rollout"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 )
 
 func TestSelectionsNeverWiden(t *testing.T) {
@@ -120,7 +120,7 @@ func TestNamesAndPathsAreLimitedOnEveryWayIn(t *testing.T) {
 	_, err := d.api.Expect(http.StatusUnprocessableEntity, "PUT", device, fmt.Sprintf(`{"name":"%01025d"}`, 0))
 	check(t, err)
 	deep := strings.TrimSpace(d.command(cli.Done, "groups add "+strings.Repeat("a/", 14)+"Deep", ""))
-	_, err = d.api.Expect(http.StatusUnprocessableEntity, "POST", grouptable.Path, `{"parent":"`+deep+`","path":"b/c"}`)
+	_, err = d.api.Expect(http.StatusUnprocessableEntity, "POST", groups.TablePath, `{"parent":"`+deep+`","path":"b/c"}`)
 	check(t, err)
 	d.command(cli.Failed, "groups move North Deep", "more than 16 names")
 	d.command(cli.Done, "groups move South Deep", "")

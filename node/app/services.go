@@ -11,7 +11,7 @@ import (
 	"dormouse/node/core/services"
 	"dormouse/node/service/credentials/keyrotation"
 	"dormouse/node/service/geo"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 	"dormouse/node/service/traffic"
 	"dormouse/node/transport/route/signposts"
 )
@@ -122,7 +122,7 @@ func (a *App) listServices() serviceList {
 		{Name: "columns of the device list", Routes: admin.ResourceRoutes(func(tenant string) api.ResourceFinder { return a.fleet.In(access.Stored(tenant)) })},
 		{Name: "traffic", Run: a.sampleStrayRecords, Routes: admin.TrafficRoutes(func(tenant string) traffic.Source { return a.fleet.In(access.Stored(tenant)) })},
 		{Name: "map", Routes: admin.MapRoutes(func(tenant string) geo.Source { return a.fleet.In(access.Stored(tenant)) })},
-		{Name: "device groups", Routes: admin.DeviceGroupRoutes(func(tenant string) grouptable.Store { return a.fleet.In(access.Stored(tenant)) })},
+		{Name: "device groups", Routes: admin.DeviceGroupRoutes(func(tenant string) groups.TableStore { return a.fleet.In(access.Stored(tenant)) })},
 		bulkOperations, campaigns,
 		a.desiredStateEntry(),
 		{Name: "replacement of devices", Routes: admin.ReplacementRoutes(func(tenant string) admin.DeviceReplacer { return a.fleet.In(access.Stored(tenant)) })},

@@ -14,7 +14,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/ops/certs"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 	"dormouse/node/service/profiles"
 	"dormouse/node/service/settings/options"
 )
@@ -59,7 +59,7 @@ func (a *App) apiOptions() admin.Options {
 		PartlyReady: a.partialReadiness, Serving: a.servingConditions,
 		Logger: a.logger, Served: a.served, Version: a.version, Upkeep: upkeep{a}, Processes: processes{a}, Doctor: examiner{a},
 		Coverage: a.coverage, CancelJob: a.cancelJob,
-		Groups:        func(tenant string) grouptable.Source { return a.fleet.In(access.Stored(tenant)) },
+		Groups:        func(tenant string) groups.TableSource { return a.fleet.In(access.Stored(tenant)) },
 		TenantOptions: options.New(a.access.System()), Storage: a.storage,
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
 	"dormouse/node/cli/cmdtree"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 	"dormouse/node/view/groupedit"
 )
 
@@ -47,7 +47,7 @@ North/Harbour, an ID, or a name that only one group has. DEVICE is the endpoint 
 }
 
 // loadGroup reads all groups without their counts, and finds the one that a command-line argument names.
-func (inv *invocation) loadGroup(text string) (tree groupedit.Tree, group grouptable.Location, err error) {
+func (inv *invocation) loadGroup(text string) (tree groupedit.Tree, group groups.Location, err error) {
 	tree, err = groupedit.Load(context.Background(), inv.api.client())
 	if err == nil {
 		group, err = tree.Find(text)
@@ -74,10 +74,10 @@ const (
 )
 
 // readGroupPage reads one page of the table of groups. It fails if the counts remain incomplete.
-func (inv *invocation) readGroupPage(query url.Values) (grouptable.Table, error) {
+func (inv *invocation) readGroupPage(query url.Values) (groups.Table, error) {
 	for try := 1; ; try++ {
-		var page grouptable.Table
-		switch err := inv.ask(http.MethodGet, grouptable.Path+"?"+query.Encode(), nil, &page); {
+		var page groups.Table
+		switch err := inv.ask(http.MethodGet, groups.TablePath+"?"+query.Encode(), nil, &page); {
 		case err != nil || page.None():
 			return page, err
 		case len(page.Missing) > 0:
@@ -90,7 +90,7 @@ func (inv *invocation) readGroupPage(query url.Values) (grouptable.Table, error)
 }
 
 // readGroupRows reads the rows of all groups, or of one group and its subgroups.
-func (inv *invocation) readGroupRows(parent string) (rows []grouptable.Row, err error) {
+func (inv *invocation) readGroupRows(parent string) (rows []groups.TableRow, err error) {
 	query := url.Values{"depth": {"all"}, "pageSize": {strconv.Itoa(platform.MaxPageSize)}}
 	if parent != "" {
 		query.Set("parent", parent)
@@ -112,7 +112,7 @@ func (inv *invocation) readGroupRows(parent string) (rows []grouptable.Row, err 
 }
 
 func (inv *invocation) listGroups(asJSON bool) (err error) {
-	var parent grouptable.Location
+	var parent groups.Location
 	if len(inv.arguments) > 0 {
 		if _, parent, err = inv.loadGroup(inv.arguments[0]); err != nil {
 			return err
@@ -154,8 +154,8 @@ func listCounts(counts map[string]int64, order []string) string {
 }
 
 func (inv *invocation) addGroup() error {
-	var made grouptable.Location
-	if err := inv.ask(http.MethodPost, grouptable.Path, map[string]string{"path": inv.arguments[0]}, &made); err != nil {
+	var made groups.Location
+	if err := inv.ask(http.MethodPost, groups.TablePath, map[string]string{"path": inv.arguments[0]}, &made); err != nil {
 		return err
 	}
 	_, err := fmt.Fprintln(inv.Out, made.ID)
@@ -178,7 +178,7 @@ func (inv *invocation) moveGroup() error {
 	if err != nil {
 		return err
 	}
-	parent := grouptable.Location{}
+	parent := groups.Location{}
 	destination := "the top level"
 	if inv.arguments[1] != "/" {
 		if parent, err = tree.Find(inv.arguments[1]); err != nil {

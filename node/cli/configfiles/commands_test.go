@@ -18,7 +18,7 @@ import (
 	"dormouse/node/cli"
 	"dormouse/node/client"
 	"dormouse/node/service/devicetypes"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 )
 
 func TestCopyToAnEmptyServer(t *testing.T) {
@@ -174,7 +174,7 @@ func TestDataLossAndPruning(t *testing.T) {
 		u.run(0, line)
 	}
 	u.call("POST", "/service/lwm2m-agent/preferences/views", `{"name":"a","page":"devices","query":"q=group:Viewed"}`)
-	targeted := u.call("POST", grouptable.Path, `{"path":"Targeted"}`)["id"]
+	targeted := u.call("POST", groups.TablePath, `{"path":"Targeted"}`)["id"]
 	u.call("POST", "/service/lwm2m-agent/campaigns", fmt.Sprintf(
 		`{"name":"a","operationPrototype":{"c8y_Command":{"text":"read /3/0"}},"targets":{"groupId":%q}}`, targeted))
 	u.dir = t.TempDir()

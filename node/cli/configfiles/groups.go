@@ -11,8 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/provision"
-	"dormouse/node/service/groups/groupnames"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 	"dormouse/node/view/groupedit"
 )
 
@@ -25,7 +24,7 @@ type place struct {
 
 // groupIndex holds the server's groups, and the planned ones with provisional IDs.
 type groupIndex struct {
-	tree   groupnames.Tree
+	tree   groups.Tree
 	places map[place]ids.Object
 	paths  map[ids.Object]string // of each group's first place
 
@@ -96,7 +95,7 @@ const maxDepth = 1000
 func identifyGroup(body object) (path string, err error) {
 	names := splitPath(textOf(body["path"]))
 	if len(names) > maxDepth {
-		return "", invalid("path", "must have at most %d names", grouptable.MaxPathNames)
+		return "", invalid("path", "must have at most %d names", groups.MaxPathNames)
 	}
 	if len(names) == 0 || slices.Contains(names, "") {
 		return "", invalid("path", "must consist of names that are separated by slashes, such as North/Harbour")
@@ -108,7 +107,7 @@ func identifyGroup(body object) (path string, err error) {
 }
 
 func loadGroups(s *session, _ *kind) (bodies []object, err error) {
-	s.groups = groupIndex{tree: groupnames.Tree{}, places: map[place]ids.Object{}, paths: map[ids.Object]string{}, pruned: map[place]bool{}}
+	s.groups = groupIndex{tree: groups.Tree{}, places: map[place]ids.Object{}, paths: map[ids.Object]string{}, pruned: map[place]bool{}}
 	x := &s.groups
 	rows, err := groupedit.Load(s.ctx, s.Client)
 	hasSubgroups := map[string]bool{} // of two groups with the same path, the one with subgroups is preferred
@@ -200,8 +199,8 @@ func (x *groupIndex) checkPlace(at place, id ids.Object, above int) error {
 	case id == 0:
 		return invalid("sameAs", "that group is neither in the folder nor on the server")
 	case x.places[at] == id:
-	case above >= grouptable.MaxPathNames || len(at.name) > platform.MaxName:
-		return invalid("path", "must have at most %d names, each of at most %d bytes", grouptable.MaxPathNames, platform.MaxName)
+	case above >= groups.MaxPathNames || len(at.name) > platform.MaxName:
+		return invalid("path", "must have at most %d names, each of at most %d bytes", groups.MaxPathNames, platform.MaxName)
 	case !exists:
 	case g.Name != at.name || len(g.Parents) == 0 || at.parent == 0:
 		return invalid("sameAs", "must be the path of a group with the same name, and neither path may be at the top level")
@@ -210,7 +209,7 @@ func (x *groupIndex) checkPlace(at place, id ids.Object, above int) error {
 	case slices.Contains(x.tree.WithSubgroups([]ids.Object{id}), at.parent):
 		return invalid("sameAs", "a group cannot be below itself")
 	default:
-		return x.tree.CheckDepth(id, []ids.Object{at.parent}, grouptable.MaxPathNames)
+		return x.tree.CheckDepth(id, []ids.Object{at.parent}, groups.MaxPathNames)
 	}
 	return nil
 }
@@ -234,8 +233,8 @@ func reviewGroups(s *session, changes []*change) error {
 func saveGroup(s *session, wanted, _ *item) (err error) {
 	x := &s.groups
 	at := x.placeOf(wanted)
-	made := grouptable.Location{}
-	path := grouptable.Path
+	made := groups.Location{}
+	path := groups.TablePath
 	body := object{"path": at.name}
 	switch hasSlash := strings.Contains(at.name, "/"); { // only the inventory's routes accept a slash in a name
 	case wanted.body["sameAs"] != nil:
@@ -243,10 +242,10 @@ func saveGroup(s *session, wanted, _ *item) (err error) {
 		return s.explain(groupedit.Send(s.ctx, s.Client, groupedit.Assign(at.parent.String(), x.places[at].String())))
 	case hasSlash && at.parent == 0:
 		path = platform.ObjectsPath
-		body = object{"name": at.name, "type": grouptable.TopType, "c8y_IsDeviceGroup": object{}}
+		body = object{"name": at.name, "type": groups.TopType, "c8y_IsDeviceGroup": object{}}
 	case hasSlash:
 		path = objectPath(at.parent) + "/childAssets"
-		body = object{"name": at.name, "type": grouptable.SubgroupType, "c8y_IsDeviceGroup": object{}}
+		body = object{"name": at.name, "type": groups.SubgroupType, "c8y_IsDeviceGroup": object{}}
 	case at.parent != 0:
 		body["parent"] = at.parent.String()
 	}

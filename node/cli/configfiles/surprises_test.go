@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"dormouse/internal/testkit/suite"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 )
 
 // A node that dies between creating and linking the group M/NAME leaves it at the top level.
@@ -13,7 +13,7 @@ func TestApplyCompletesAHalfCreatedGroup(t *testing.T) {
 	suite.Integration(t)
 	for _, c := range []struct{ name, earlier, later string }{{"X", "A", "Z"}, {"Z", "A", "Z/sub"}, {"A", "A/sub", "M/A/sub"}} {
 		u := startNode(t)
-		add := func(path string) any { return u.call("POST", grouptable.Path, `{"path":"`+path+`"}`)["id"] }
+		add := func(path string) any { return u.call("POST", groups.TablePath, `{"path":"`+path+`"}`)["id"] }
 		add(c.earlier)
 		u.call("DELETE", fmt.Sprint("/inventory/managedObjects/", add("M"), "/childAssets/", add("M/"+c.name)), "")
 		u.dir = t.TempDir()

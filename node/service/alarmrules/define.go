@@ -21,7 +21,7 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/system"
-	"dormouse/node/service/groups/groupnames"
+	"dormouse/node/service/groups"
 )
 
 // parse validates the JSON fields of an alarm rule in a request, and converts them to the record to store. It
@@ -42,7 +42,7 @@ func (s *Service) parse(ctx context.Context, members platform.Fragments, name st
 	scope := record.prepare().Scope
 	// An unchanged filter is accepted, so that a rule can still be edited after one of its groups has been removed.
 	if _, stored, err := s.find(record.Rule.Name); err != nil || stored.Record.Rule.Filter != record.Rule.Filter {
-		if _, err := groupnames.ParseSelection("filter: ", record.Rule.Filter); err != nil {
+		if _, err := groups.ParseSelection("filter: ", record.Rule.Filter); err != nil {
 			return record, err
 		}
 		if err := search.CheckLevel(scope.String(), s.env.FormatLevel()); err != nil {

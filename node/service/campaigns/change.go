@@ -11,7 +11,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/campaigns/rollout"
-	"dormouse/node/service/groups/groupnames"
+	"dormouse/node/service/groups"
 )
 
 // These remote calls apply clients' changes to a bulk operation. They run on the leader of the shard that
@@ -26,7 +26,7 @@ func (s *Service) Create(ctx context.Context, r platform.BulkRequest, by string,
 	if err := search.CheckLevel(r.Selection.Filter, s.store.Env.FormatLevel()); err != nil {
 		return b, err
 	}
-	if _, err := groupnames.ParseSelection("filter: ", r.Selection.Filter); err != nil {
+	if _, err := groups.ParseSelection("filter: ", r.Selection.Filter); err != nil {
 		return b, err
 	}
 	if id := r.Selection.FailedParent; id != 0 {

@@ -18,7 +18,7 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/campaigns/rollout"
-	"dormouse/node/service/groups/groupnames"
+	"dormouse/node/service/groups"
 )
 
 // This file contains the changes that clients make to a campaign. They are applied in the tenant's home
@@ -117,7 +117,7 @@ func (a *courseChange) apply(now time.Time, j *Job) error {
 // pinGroups resolves the group names in a campaign's filters when the campaign is started, resumed or given
 // an exclusion, and stores the group IDs in the campaign. If a group was deleted and recreated, the campaign
 // adopts the new group only when an operator resumes from the pause that reported the deletion.
-func (a *courseChange) pinGroups(c *rollout.Course, all groupnames.Tree) error {
+func (a *courseChange) pinGroups(c *rollout.Course, all groups.Tree) error {
 	switch {
 	case a.Action == excludeFilter && !c.IsOver():
 		return c.PinExclusion(all, a.Text)

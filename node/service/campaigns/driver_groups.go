@@ -12,7 +12,7 @@ import (
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
 	"dormouse/node/service/campaigns/rollout"
-	"dormouse/node/service/groups/groupnames"
+	"dormouse/node/service/groups"
 )
 
 // This file tracks the device groups that a campaign depends on. An unknown group must never be treated
@@ -21,8 +21,8 @@ import (
 // groupsFor loads the device groups that are needed to evaluate the campaign's filters and the additional
 // filters in the argument more. If any filter names a group, the result contains all of the tenant's groups.
 // It also contains the group that the campaign targets (targets.groupId), if that group still exists.
-func (s *driver) groupsFor(ctx context.Context, c *rollout.Course, more ...string) (groupnames.Tree, error) {
-	all := groupnames.Tree{}
+func (s *driver) groupsFor(ctx context.Context, c *rollout.Course, more ...string) (groups.Tree, error) {
+	all := groups.Tree{}
 	searches, err := c.Pins.Searches(append(c.Filters(), more...))
 	if err == nil && slices.ContainsFunc(searches, func(s search.Search) bool { return s.Needs().Has(search.Group) }) {
 		all, err = s.Fleet().GroupTree(ctx)
@@ -36,7 +36,7 @@ func (s *driver) groupsFor(ctx context.Context, c *rollout.Course, more ...strin
 	}
 	group, err := s.ReadGroup(ctx, id)
 	if err == nil {
-		all[id] = groupnames.Group{Name: group.Name, Parents: all[id].Parents}
+		all[id] = groups.Group{Name: group.Name, Parents: all[id].Parents}
 	} else if errors.Is(err, api.ErrUnprocessable) && c.State != rollout.Draft {
 		err = nil
 	}
@@ -45,7 +45,7 @@ func (s *driver) groupsFor(ctx context.Context, c *rollout.Course, more ...strin
 
 // groupsOfChange loads the device groups that are needed to start or resume a campaign, or to exclude devices
 // from it (see groupsFor). It returns nil for other actions, because they resolve no group names.
-func (s *driver) groupsOfChange(ctx context.Context, a *courseChange) (groupnames.Tree, error) {
+func (s *driver) groupsOfChange(ctx context.Context, a *courseChange) (groups.Tree, error) {
 	if a.Action != startCampaign && a.Action != resumeCampaign && a.Action != excludeFilter {
 		return nil, nil
 	}

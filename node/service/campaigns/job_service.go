@@ -14,7 +14,7 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/groups/groupnames"
+	"dormouse/node/service/groups"
 )
 
 // Fleet gives jobs access to one tenant's devices and their operations. Package node/service/fleet implements
@@ -23,7 +23,7 @@ type Fleet interface {
 	Find(ctx context.Context, s search.Search, p api.Page) (api.Found, error)
 	Objects(ctx context.Context, s filter.Selection, p api.Page) (api.List[platform.ManagedObject], error)
 	Object(ctx context.Context, id ids.Object) (platform.ManagedObject, error)
-	GroupTree(ctx context.Context) (groupnames.Tree, error)
+	GroupTree(ctx context.Context) (groups.Tree, error)
 
 	CheckOperation(ctx context.Context, n platform.NewOperation) (platform.NewOperation, error)
 	QueueWithReceipt(ctx context.Context, at owner.Here, n platform.NewOperation, r endpoint.Receipt) error

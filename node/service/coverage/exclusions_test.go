@@ -11,11 +11,11 @@ import (
 	"dormouse/internal/domain/attributes"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
-	"dormouse/node/service/groups/groupnames"
+	"dormouse/node/service/groups"
 )
 
 func find(_ context.Context, s search.Search, _ api.Page) (found api.Found, err error) {
-	tree := groupnames.Tree{1: {Name: "North"}, 2: {Name: "Hospital", Parents: []ids.Object{1}}, 3: {Name: "Empty"}}
+	tree := groups.Tree{1: {Name: "North"}, 2: {Name: "Hospital", Parents: []ids.Object{1}}, 3: {Name: "Empty"}}
 	groups, err := tree.Resolve(&s)
 	for _, d := range []search.Device{
 		{Endpoint: "ward", Hardware: "M200", Groups: []ids.Object{2}, Attributes: attributes.Read([]byte(`{"use":"care"}`))},

@@ -10,7 +10,7 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/service/groups/groupnames"
+	"dormouse/node/service/groups"
 )
 
 // maxChanges limits each list of a plan, and maxReplaced the replaced devices that are examined for an item.
@@ -23,7 +23,7 @@ const (
 type preview struct {
 	counter
 	plan  api.ConfigPlan
-	after groupnames.Tree
+	after groups.Tree
 	moved []ids.Object // the groups that get other parents, or are removed
 }
 
@@ -69,14 +69,14 @@ func checkPlan(by *access.Principal, plan api.ConfigPlan) error {
 }
 
 func (p *preview) planGroups() {
-	p.after = groupnames.Tree{}
+	p.after = groups.Tree{}
 	maps.Copy(p.after, p.tree)
 	for _, g := range p.plan.Groups {
 		if g.Removed {
 			delete(p.after, g.ID)
 			p.moved = append(p.moved, g.ID)
 		} else if !p.after.Has(g.ID) {
-			p.after[g.ID] = groupnames.Group{Name: g.Name}
+			p.after[g.ID] = groups.Group{Name: g.Name}
 		}
 	}
 	for _, l := range p.plan.Links {

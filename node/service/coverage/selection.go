@@ -18,7 +18,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/service/dataout/feed"
 	"dormouse/node/service/dataout/mail"
-	"dormouse/node/service/groups/groupnames"
+	"dormouse/node/service/groups"
 )
 
 // selection is the meaning of an item's selector in one tree of groups. A device must meet all of its parts.
@@ -62,7 +62,7 @@ func withSearchFilter(it api.ConfigItem, rewrite func(string) string) api.Config
 }
 
 // selectionOf ignores the invalid parts of a selector, which the item's own service rejects.
-func selectionOf(it api.ConfigItem, tree groupnames.Tree) selection {
+func selectionOf(it api.ConfigItem, tree groups.Tree) selection {
 	s := selection{groups: search.Groups{}}
 	var parsed search.Search
 	if text := searchFilter(it); text != platform.AllDevices {
@@ -90,7 +90,7 @@ func selectionOf(it api.ConfigItem, tree groupnames.Tree) selection {
 	return s
 }
 
-func (s *selection) add(w search.Word, tree groupnames.Tree) {
+func (s *selection) add(w search.Word, tree groups.Tree) {
 	if w.Key == search.State {
 		replaced := search.Device{State: slices.Index(checkin.States, checkin.Suspended)}
 		s.skipsReplaced = s.skipsReplaced || !matches(&replaced, nil, w)

@@ -13,7 +13,7 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/service/groups/groupnames"
+	"dormouse/node/service/groups"
 )
 
 // Device is what an item can select a device by, apart from the device's changing status.
@@ -27,7 +27,7 @@ type Device struct {
 
 // Fleet gives access to one tenant's devices. Package node/service/fleet documents the methods.
 type Fleet interface {
-	GroupTree(context.Context) (groupnames.Tree, error)
+	GroupTree(context.Context) (groups.Tree, error)
 	NameOfGroup(id ids.Object) (name string, found bool, err error)
 	Find(context.Context, search.Search, api.Page) (api.Found, error)
 	CountResolved(context.Context, search.Search, search.Groups) (api.FoundCount, error)
@@ -89,7 +89,7 @@ type review struct {
 	ctx     context.Context
 	by      *access.Principal
 	fleet   Fleet
-	tree    groupnames.Tree
+	tree    groups.Tree
 	stored  []api.ConfigItem
 	effects []api.ConfigEffect
 }

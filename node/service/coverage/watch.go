@@ -12,7 +12,7 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/service/groups/groupnames"
+	"dormouse/node/service/groups"
 )
 
 const (
@@ -154,7 +154,7 @@ func (w *Watch) countPending(ctx context.Context) error {
 		return err
 	}
 	// Reading all groups takes long, and most edits do not need them.
-	loadTree := sync.OnceValues(func() (groupnames.Tree, error) { return w.service.Fleet(w.by.Tenant).GroupTree(ctx) })
+	loadTree := sync.OnceValues(func() (groups.Tree, error) { return w.service.Fleet(w.by.Tenant).GroupTree(ctx) })
 	for _, it := range stored {
 		withoutTree := selectionOf(it, nil)
 		concerns := func(e edit) bool {

@@ -16,7 +16,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
-	"dormouse/node/service/groups/groupnames"
+	"dormouse/node/service/groups"
 )
 
 // Upload parses an LwM2M object definition file and stores all of its objects or none. If an object's ID
@@ -219,7 +219,7 @@ func (s *Service) planMapping(ctx context.Context, tenant string, object uint16,
 		return m, e, err
 	}
 	for _, a := range m.Actions {
-		if _, err := groupnames.ParseSelection("filter: ", a.Filter); err != nil {
+		if _, err := groups.ParseSelection("filter: ", a.Filter); err != nil {
 			return m, e, err
 		}
 		if err := search.CheckLevel(a.Filter, s.level()); err != nil {

@@ -10,7 +10,7 @@ import (
 	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 )
 
 const (
@@ -50,7 +50,7 @@ func (f *Fleet) isIn(m *platform.ManagedObject, parent ids.Object, name string) 
 			return true, nil
 		}
 	}
-	return len(above) == 0 && (parent == 0 || m.Type != grouptable.TopType), nil
+	return len(above) == 0 && (parent == 0 || m.Type != groups.TopType), nil
 }
 
 func (f *Fleet) join(ctx context.Context, parent, group ids.Object) error {

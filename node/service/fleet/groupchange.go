@@ -12,7 +12,7 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/services"
-	"dormouse/node/service/groups/groupnames"
+	"dormouse/node/service/groups"
 )
 
 // This file applies the limits of groups, and protects stored filters, when an existing group changes.
@@ -52,7 +52,7 @@ func (f *Fleet) changeGroup(ctx context.Context, a *groupArgs) (platform.Managed
 	case !isGroupAfter(m.Fragments, a.Change):
 		err = f.checkGroupRemoval(ctx, a.ID, false)
 		if err == nil {
-			err = f.keepPaths(ctx, a.ID, func(t groupnames.Tree) { delete(t, a.ID) })
+			err = f.keepPaths(ctx, a.ID, func(t groups.Tree) { delete(t, a.ID) })
 		}
 	case !m.Has(isGroup):
 		var x *groupIndex
@@ -129,7 +129,7 @@ func (f *Fleet) changeParent(ctx context.Context, parent ids.Object, r platform.
 			return cmp.Or(cycleErr, err)
 		}
 	}
-	err := f.keepPaths(ctx, child, func(t groupnames.Tree) {
+	err := f.keepPaths(ctx, child, func(t groups.Tree) {
 		g := t[child]
 		g.Parents = slices.DeleteFunc(slices.Clone(g.Parents), func(id ids.Object) bool { return id == parent })
 		if joins {
@@ -155,7 +155,7 @@ var checkGroupDepth = coordinated("checkGroupDepth", owner.Again, func(f *Fleet,
 	defer f.lockGroups(ctx)()
 	x, err := f.loadGroupIndex(ctx)
 	if err == nil {
-		err = groupnames.Tree(x.groups).CheckDepth(a.ID, []ids.Object{a.Parent}, MaxGroupDepth)
+		err = groups.Tree(x.groups).CheckDepth(a.ID, []ids.Object{a.Parent}, MaxGroupDepth)
 	}
 	return owner.Nothing{}, err
 })
@@ -166,16 +166,16 @@ func (f *Fleet) checkDepthAsGroup(x *groupIndex, id ids.Object) error {
 	if err != nil {
 		return err
 	}
-	return groupnames.Tree(x.groups).CheckDepth(id, parents, MaxGroupDepth)
+	return groups.Tree(x.groups).CheckDepth(id, parents, MaxGroupDepth)
 }
 
 // keepPaths replaces the paths in stored filters that a change of one group's position would break. The function
 // change applies that change to a copy of the tree. The groups are read only if a filter has a path.
-func (f *Fleet) keepPaths(ctx context.Context, group ids.Object, change func(groupnames.Tree)) error {
+func (f *Fleet) keepPaths(ctx context.Context, group ids.Object, change func(groups.Tree)) error {
 	if f.rewriteFilters == nil {
 		return nil
 	}
-	var before, after groupnames.Tree
+	var before, after groups.Tree
 	var loadErr error
 	err := f.rewriteFilters(ctx, f.whose.tenant, func(filter string) string {
 		s, _ := search.Parse(filter) // an invalid filter has no group values

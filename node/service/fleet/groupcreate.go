@@ -11,7 +11,7 @@ import (
 	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 )
 
 // This file has the two ways to create a device group: by its path, and as a managed object.
@@ -112,9 +112,9 @@ func (f *Fleet) makeGroup(ctx context.Context, x *groupIndex, parent ids.Object,
 	if err != nil {
 		return 0, err
 	}
-	c := platform.ObjectChange{Name: &name, Type: new(grouptable.TopType), Fragments: platform.Fragments{{Name: isGroup, Raw: json.RawMessage("{}")}}}
+	c := platform.ObjectChange{Name: &name, Type: new(groups.TopType), Fragments: platform.Fragments{{Name: isGroup, Raw: json.RawMessage("{}")}}}
 	if parent != 0 {
-		c.Type = new(grouptable.SubgroupType)
+		c.Type = new(groups.SubgroupType)
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), makeGroupTimeout)
 	defer cancel()

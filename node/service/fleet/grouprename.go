@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/core/services"
-	"dormouse/node/service/groups/groupnames"
+	"dormouse/node/service/groups"
 )
 
 // OnGroupRename sets the function that updates the group names in a tenant's stored search filters when a
@@ -19,7 +19,7 @@ func (f *Fleet) OnGroupRename(rewrite services.FilterRewriter) { f.rewriteFilter
 
 // renameGroup renames a device group and updates the stored search filters that refer to it by name. It adds
 // the new name to the filters, applies the change c to the group, and then removes the old name from the
-// filters (see groupnames.Rename). If the change's outcome is unknown, or the node stops midway, the filters
+// filters (see groups.Rename). If the change's outcome is unknown, or the node stops midway, the filters
 // keep both names and still match the group. The rename is rejected if it would change a filter's selection.
 func (f *Fleet) renameGroup(ctx context.Context, id ids.Object, oldName string, c platform.ObjectChange) (m platform.ManagedObject, err error) {
 	tree, err := f.GroupTree(ctx)
@@ -30,7 +30,7 @@ func (f *Fleet) renameGroup(ctx context.Context, id ids.Object, oldName string, 
 	if err != nil {
 		return m, err
 	}
-	r := groupnames.NewRename(tree, id, oldName, *c.Name)
+	r := groups.NewRename(tree, id, oldName, *c.Name)
 	prepared := map[string]string{}  // by original filter
 	originals := map[string]string{} // by prepared filter
 	for _, filter := range filters {

@@ -9,28 +9,28 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 	"dormouse/node/service/searchindex"
 )
 
-var _ grouptable.Store = (*Fleet)(nil)
+var _ groups.TableStore = (*Fleet)(nil)
 
 // GroupTable returns one page of the tenant's groups. If the query asks for counts, every node scans its in-memory
-// device tables once, however many groups the page has. GroupTable implements grouptable.Source.
-func (f *Fleet) GroupTable(ctx context.Context, q grouptable.Query) (grouptable.Table, error) {
-	groups, err := f.loadGroupTree(ctx)
+// device tables once, however many groups the page has. GroupTable implements groups.TableSource.
+func (f *Fleet) GroupTable(ctx context.Context, q groups.TableQuery) (groups.Table, error) {
+	groupIDs, err := f.loadGroupTree(ctx)
 	if err != nil {
-		return grouptable.Table{}, err
+		return groups.Table{}, err
 	}
-	tree := groups.arranged()
+	tree := groupIDs.arranged()
 	if q.Parent != 0 && !tree.Has(q.Parent) {
-		return grouptable.Table{}, grouptable.NoGroup(q.Parent.String())
+		return groups.Table{}, groups.NoGroup(q.Parent.String())
 	}
-	table, err := f.tableWithCounts(ctx, q, groups, tree)
+	table, err := f.tableWithCounts(ctx, q, groupIDs, tree)
 	if err != nil || !q.WithDigest {
 		return table, err
 	}
-	covered := slices.Sorted(maps.Keys(groups))
+	covered := slices.Sorted(maps.Keys(groupIDs))
 	if q.Parent != 0 {
 		covered = tree.WithSubgroups(q.Parent)
 	}
@@ -39,13 +39,13 @@ func (f *Fleet) GroupTable(ctx context.Context, q grouptable.Query) (grouptable.
 }
 
 // tableWithCounts returns the page that a query selects, and counts its devices if the query asks for that.
-func (f *Fleet) tableWithCounts(ctx context.Context, q grouptable.Query, groups groupTree, tree *grouptable.Tree) (grouptable.Table, error) {
-	if !q.WithCounts || len(groups) == 0 {
+func (f *Fleet) tableWithCounts(ctx context.Context, q groups.TableQuery, groupIDs groupTree, tree *groups.TableTree) (groups.Table, error) {
+	if !q.WithCounts || len(groupIDs) == 0 {
 		return tree.Table(q, nil), nil
 	}
-	all, gaps, err := f.searchCluster(ctx, search.Search{}, searchRequest{ByGroup: true, Tree: groups})
+	all, gaps, err := f.searchCluster(ctx, search.Search{}, searchRequest{ByGroup: true, Tree: groupIDs})
 	if err != nil {
-		return grouptable.Table{}, err
+		return groups.Table{}, err
 	}
 	table := tree.Table(q, all.ByGroup)
 	table.Gaps = gaps
@@ -53,34 +53,34 @@ func (f *Fleet) tableWithCounts(ctx context.Context, q grouptable.Query, groups 
 	return table, nil
 }
 
-// GroupWithSubgroups returns the sorted IDs of a group and of all groups below it. It implements grouptable.Source.
+// GroupWithSubgroups returns the sorted IDs of a group and of all groups below it. It implements groups.TableSource.
 func (f *Fleet) GroupWithSubgroups(ctx context.Context, group ids.Object) ([]ids.Object, error) {
-	groups, err := f.loadGroupTree(ctx)
+	groupIDs, err := f.loadGroupTree(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if groups.lacks(group) {
-		return nil, grouptable.NoGroup(group.String())
+	if groupIDs.lacks(group) {
+		return nil, groups.NoGroup(group.String())
 	}
-	return groups.arranged().WithSubgroups(group), nil
+	return groupIDs.arranged().WithSubgroups(group), nil
 }
 
 // EnsureGroupBelow is like EnsureGroup, but the path begins below a parent group, unless the parent is 0. A name
-// in another letter case is a different group. It implements grouptable.Store.
-func (f *Fleet) EnsureGroupBelow(ctx context.Context, parent ids.Object, path string) (grouptable.Location, error) {
-	var none grouptable.Location
+// in another letter case is a different group. It implements groups.TableStore.
+func (f *Fleet) EnsureGroupBelow(ctx context.Context, parent ids.Object, path string) (groups.Location, error) {
+	var none groups.Location
 	names, err := splitGroupPath(path)
 	if err != nil {
 		return none, err
 	}
-	made := grouptable.Location{Name: names[len(names)-1], Path: strings.Join(names, "/")}
+	made := groups.Location{Name: names[len(names)-1], Path: strings.Join(names, "/")}
 	if parent != 0 {
 		above, err := f.request().newGroupLocator().pathsOf(parent)
 		if err != nil {
 			return none, err
 		}
 		if len(above) == 0 {
-			return none, grouptable.NoGroup(parent.String())
+			return none, groups.NoGroup(parent.String())
 		}
 		made.Path = above[0] + "/" + made.Path
 		if strings.Count(made.Path, "/") >= MaxGroupDepth {
@@ -95,13 +95,13 @@ func (f *Fleet) EnsureGroupBelow(ctx context.Context, parent ids.Object, path st
 	return made, nil
 }
 
-// arranged returns the groups in the form that package grouptable uses.
-func (t groupTree) arranged() *grouptable.Tree {
-	groups := make(map[ids.Object]grouptable.Group, len(t))
+// arranged returns the groups in the form that package groups uses.
+func (t groupTree) arranged() *groups.TableTree {
+	groupIDs := make(map[ids.Object]groups.TableGroup, len(t))
 	for id, g := range t {
-		groups[id] = grouptable.Group{Name: g.Name, Parents: g.Parents}
+		groupIDs[id] = groups.TableGroup{Name: g.Name, Parents: g.Parents}
 	}
-	return grouptable.NewTree(groups)
+	return groups.NewTableTree(groupIDs)
 }
 
 // countInGroups adds a device to the counts of its groups. The searcher's fields must describe that device.

@@ -17,7 +17,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/core/scope"
 	"dormouse/node/service/groups"
-	"dormouse/node/service/groups/grouptable"
 	"dormouse/persistence/store"
 )
 
@@ -40,7 +39,7 @@ func TestGroupsWithTheSameNameAreCountedApart(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		query := grouptable.Query{Depth: grouptable.AllLevels, Size: 10, WithCounts: true}
+		query := groups.TableQuery{Depth: groups.AllLevels, Size: 10, WithCounts: true}
 
 		table, err := n.GroupTable(ctx, query)
 		got := ""
@@ -86,7 +85,7 @@ func TestMembersDigestCoversEveryMemberOfEverySubgroup(t *testing.T) {
 
 		digests := func() (byParent [3]string) {
 			for i, parent := range []ids.Object{0, north, south} {
-				table, err := n.GroupTable(ctx, grouptable.Query{Parent: parent, Depth: 1, Size: 1, WithDigest: true})
+				table, err := n.GroupTable(ctx, groups.TableQuery{Parent: parent, Depth: 1, Size: 1, WithDigest: true})
 				noFault(t, err)
 				byParent[i] = table.MembersDigest
 			}
@@ -174,7 +173,7 @@ func TestLoadingGroupsReadsNoDevices(t *testing.T) {
 			f, counter := n.In(tenant), &deviceReadCounter{State: n}
 			f.state = counter
 			tree, err := f.loadGroupTree(t.Context())
-			rows := tree.arranged().Table(grouptable.Query{Depth: 1, Size: 100}, nil).Groups
+			rows := tree.arranged().Table(groups.TableQuery{Depth: 1, Size: 100}, nil).Groups
 			if err != nil || len(rows) != 1 || rows[0].Subgroups != streets || counter.reads > 0 {
 				t.Errorf("%q has the groups %+v after %d reads of devices: %v", tenant, rows, counter.reads, err)
 			}
@@ -186,10 +185,10 @@ func TestLoadingGroupsReadsNoDevices(t *testing.T) {
 // districts. The limited user sees one district.
 func BenchmarkGroupTable(b *testing.B) {
 	devices, _ := strconv.Atoi(cmp.Or(os.Getenv("FLEET"), "10000"))
-	groups, _ := strconv.Atoi(cmp.Or(os.Getenv("GROUPS_OF_FLEET"), "100"))
+	groupIDs, _ := strconv.Atoi(cmp.Or(os.Getenv("GROUPS_OF_FLEET"), "100"))
 	n, ctx := newNode(), b.Context()
 	var streets []ids.Object
-	for i := range groups {
+	for i := range groupIDs {
 		streets = append(streets, n.mustEnsureGroup(b, fmt.Sprintf("District %d/Street %d", i%10, i)))
 	}
 	district := n.mustEnsureGroup(b, "District 0")
@@ -205,8 +204,8 @@ func BenchmarkGroupTable(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	read := func(b *testing.B, f *Fleet, withCounts bool) grouptable.Table {
-		table, err := f.GroupTable(ctx, grouptable.Query{Depth: grouptable.AutoDepth, Size: 200, WithCounts: withCounts})
+	read := func(b *testing.B, f *Fleet, withCounts bool) groups.Table {
+		table, err := f.GroupTable(ctx, groups.TableQuery{Depth: groups.AutoDepth, Size: 200, WithCounts: withCounts})
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -218,7 +217,7 @@ func BenchmarkGroupTable(b *testing.B) {
 	runWithCPUTime(b, "all", func(b *testing.B) { read(b, n.Fleet, true) })
 	runWithCPUTime(b, "without-counts", func(b *testing.B) { read(b, n.Fleet, false) })
 	runWithCPUTime(b, "digest", func(b *testing.B) {
-		_, err := n.GroupTable(ctx, grouptable.Query{Depth: 1, Size: 1, WithDigest: true})
+		_, err := n.GroupTable(ctx, groups.TableQuery{Depth: 1, Size: 1, WithDigest: true})
 		if err != nil {
 			b.Fatal(err)
 		}

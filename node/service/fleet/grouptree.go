@@ -10,13 +10,13 @@ import (
 	"dormouse/internal/domain/filter"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
-	"dormouse/node/service/groups/groupnames"
+	"dormouse/node/service/groups"
 )
 
 // groupTree holds the device groups of a tenant by ID.
 type groupTree map[ids.Object]groupNode
 
-type groupNode = groupnames.Group
+type groupNode = groups.Group
 
 func (t groupTree) lacks(id ids.Object) bool {
 	_, known := t[id]
@@ -60,7 +60,7 @@ func (f *Fleet) resolveGroups(ctx context.Context, s *search.Search, withTree bo
 	if err != nil || !named {
 		return nil, t, err
 	}
-	groups, err := groupnames.Tree(t).Resolve(s)
+	groups, err := groups.Tree(t).Resolve(s)
 	return groups, t, err
 }
 
@@ -68,7 +68,7 @@ func (f *Fleet) resolveGroups(ctx context.Context, s *search.Search, withTree bo
 func (t groupTree) namedBy(s *search.Search) search.Groups {
 	named := search.Groups{}
 	for _, v := range s.GroupValues() {
-		named[v.Name()] = groupnames.Tree(t).Match(&v)
+		named[v.Name()] = groups.Tree(t).Match(&v)
 	}
 	return named
 }
@@ -92,7 +92,7 @@ func (f *Fleet) ResolveGroups(ctx context.Context, searches ...search.Search) ([
 		return all, err
 	}
 	for i := range all {
-		all[i], err = groupnames.Tree(t).Resolve(&searches[i])
+		all[i], err = groups.Tree(t).Resolve(&searches[i])
 		if err != nil {
 			return all, err
 		}
@@ -101,9 +101,9 @@ func (f *Fleet) ResolveGroups(ctx context.Context, searches ...search.Search) ([
 }
 
 // GroupTree returns the names and parents of all groups of the tenant.
-func (f *Fleet) GroupTree(ctx context.Context) (groupnames.Tree, error) {
+func (f *Fleet) GroupTree(ctx context.Context) (groups.Tree, error) {
 	t, err := f.loadGroupTree(ctx)
-	return groupnames.Tree(t), err
+	return groups.Tree(t), err
 }
 
 // loadGroupTree reads all of the tenant's groups, page by page. A Fleet that is narrowed to a scope

@@ -13,7 +13,7 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/service/credentials/keyrotation"
-	"dormouse/node/service/groups/groupnames"
+	"dormouse/node/service/groups"
 )
 
 // keyQuery makes a search read the credentials of the matching devices. Unlike the roster, these records are never stale.
@@ -63,7 +63,7 @@ func (f *Fleet) findKeys(ctx context.Context, s keyrotation.Selection, q keyQuer
 	if s.Endpoint != "" {
 		return f.findKeyOf(s.Endpoint, &q)
 	}
-	search, err := groupnames.ParseSelection("Correct the filter first: ", s.Filter)
+	search, err := groups.ParseSelection("Correct the filter first: ", s.Filter)
 	if err != nil {
 		return keyResult{}, err
 	}

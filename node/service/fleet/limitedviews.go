@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"dormouse/node/api/access"
-	"dormouse/node/service/groups/groupnames"
+	"dormouse/node/service/groups"
 )
 
 // LimitedViews stores the saved views of users who are limited to device groups.
@@ -21,7 +21,7 @@ func (f *Fleet) SetLimitedViews(views LimitedViews) { f.limitedViews = views }
 
 // renameInLimitedViews updates the saved views of limited users after a group has been renamed. Each view is
 // rewritten as if the tenant had only the groups of its owner, so the result reveals nothing about other groups.
-func (f *Fleet) renameInLimitedViews(ctx context.Context, r *groupnames.Rename) error {
+func (f *Fleet) renameInLimitedViews(ctx context.Context, r *groups.Rename) error {
 	if f.limitedViews == nil {
 		return nil
 	}

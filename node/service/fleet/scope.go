@@ -16,7 +16,6 @@ import (
 	"dormouse/node/core/listing"
 	"dormouse/node/core/scope"
 	"dormouse/node/service/groups"
-	"dormouse/node/service/groups/groupnames"
 	"dormouse/node/service/searchindex"
 )
 
@@ -49,7 +48,7 @@ func (f *Fleet) ResolveScope(ctx context.Context, assigned access.DeviceScope) (
 	if err != nil {
 		return nil, err
 	}
-	return scope.New(groupnames.Tree(tree).WithSubgroups(roots)), nil
+	return scope.New(groups.Tree(tree).WithSubgroups(roots)), nil
 }
 
 // existingGroups returns those of a user's assigned groups that have not been deleted since they were assigned.

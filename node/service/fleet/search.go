@@ -15,7 +15,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/geo"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 	"dormouse/node/service/searchindex"
 )
 
@@ -155,7 +155,7 @@ func (f *Fleet) searchOnce(ctx context.Context, s search.Search, request searchR
 	if request.Summary {
 		request.Tree = f.tryLoadGroupTree(ctx)
 	} else if request.ByGroup { // the caller has set the tree
-		all.ByGroup = grouptable.Counts{}
+		all.ByGroup = groups.Counts{}
 	} else if request.Groups == nil {
 		needsTree := request.Count || request.WithGroups
 		request.Groups, all.tree, err = f.resolveGroups(ctx, &s, needsTree)

@@ -12,7 +12,7 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/service/geo"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 	"dormouse/node/service/searchindex"
 	"dormouse/node/service/searchindex/loosesearch"
 	"dormouse/node/service/traffic"
@@ -68,7 +68,7 @@ type searchResult struct {
 	Summary  *overviewPart      `json:"summary,omitempty"`
 	Grid     *geo.Grid          `json:"grid,omitempty"`
 
-	ByGroup grouptable.Counts `json:"byGroup,omitempty"`
+	ByGroup groups.Counts `json:"byGroup,omitempty"`
 
 	Traffic []traffic.Candidate `json:"traffic,omitempty"`
 	Keys    keyResult           `json:"keys,omitzero"`
@@ -118,7 +118,7 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 	result.Node = f.nodeName(0)
 	l.device.Node = result.Node
 	if a.ByGroup {
-		l.byGroup = grouptable.NewCounter(a.Tree.arranged())
+		l.byGroup = groups.NewCounter(a.Tree.arranged())
 		l.needs = l.needs | 1<<search.Group
 	}
 	columns := searchindex.ColumnsOf(l.needs)
@@ -277,8 +277,8 @@ type searcher struct {
 
 	classes searchindex.Classes // device classes of the current table, for a census
 
-	byGroup *grouptable.Counter // nil unless args.ByGroup is set
-	matched []ids.Object        // the devices of the current table, if args.Traffic or args.Keys is set
+	byGroup *groups.Counter // nil unless args.ByGroup is set
+	matched []ids.Object    // the devices of the current table, if args.Traffic or args.Keys is set
 
 	loose *loosesearch.Matcher // nil unless args.Loose is set; it has taken the plain terms out of search
 	rank  int                  // how well device matches these terms

@@ -9,13 +9,13 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/app/apptest"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 )
 
 // assignToGroup adds devices to the group with a path, which it creates if necessary. It returns the group's ID.
 func (n *node) assignToGroup(t *testing.T, groupPath string, devices ...string) string {
 	t.Helper()
-	group := n.store(t, http.MethodPost, grouptable.Path, fields{"path": groupPath})
+	group := n.store(t, http.MethodPost, groups.TablePath, fields{"path": groupPath})
 	for _, id := range devices {
 		n.store(t, http.MethodPost, platform.ObjectsPath+"/"+group+"/childAssets", fields{"managedObject": fields{"id": id}})
 	}

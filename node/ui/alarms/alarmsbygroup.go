@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/forms"
@@ -25,9 +25,9 @@ func (p *fleetAlarmsPage) addDeviceGroups(v *web.Visit) {
 	}
 	limited, cancel := web.WithTimeout(v, web.SidebarTimeout)
 	defer cancel()
-	var table grouptable.Table
+	var table groups.Table
 	query := url.Values{"depth": {"auto"}, "withCounts": {"false"}, "pageSize": {strconv.Itoa(maxGroupChoices)}}
-	_ = limited.Get(grouptable.Path, query, &table)
+	_ = limited.Get(groups.TablePath, query, &table)
 	selected := p.Choice.Group
 	choices := []forms.Choice{{Name: "Any group"}}
 	for _, g := range table.Groups {
@@ -53,8 +53,8 @@ func readMembersDigest(v *web.Visit, group string) (string, error) {
 	if group == "" && !v.IsLimited() {
 		return "all", nil
 	}
-	var table grouptable.Table
+	var table groups.Table
 	query := web.NonEmptyQuery("parent", group, "withDigest", "true", "withCounts", "false", "pageSize", "1")
-	err := v.Get(grouptable.Path, query, &table)
+	err := v.Get(groups.TablePath, query, &table)
 	return table.MembersDigest, err
 }

@@ -13,7 +13,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/webtest"
@@ -61,7 +61,7 @@ func TestMembersAreReadBeforeTheAlarms(t *testing.T) {
 	v := &web.Visit{Site: site, Request: httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/ui/alarms?group=7", nil)}
 	v.User = &access.Principal{Permissions: access.DataRead | access.DataWrite}
 	_, err := showFleetAlarms(v)
-	if err == nil || !slices.Equal(paths, []string{grouptable.Path, api.AlarmGroupsPath}) {
+	if err == nil || !slices.Equal(paths, []string{groups.TablePath, api.AlarmGroupsPath}) {
 		t.Errorf("the page requested %v, and the error is %v", paths, err)
 	}
 }
@@ -71,7 +71,7 @@ func TestDeviceThatJoinsDuringTheActionCausesAWarning(t *testing.T) {
 	alarms := 120
 	api := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
-		case grouptable.Path:
+		case groups.TablePath:
 			fmt.Fprintf(w, `{"membersDigest":"%d"}`, members)
 		case platform.AlarmsPath + "/count":
 			fmt.Fprint(w, alarms)

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"dormouse/node/api/access"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/pageurl"
@@ -17,7 +17,7 @@ import (
 const removesGroups = access.InventoryWrite | access.DeviceAdmin
 
 // loadGroup reads all groups without their counts, and finds the one that the page's URL names.
-func loadGroup(v *web.Visit) (all groupedit.Tree, group grouptable.Location, err error) {
+func loadGroup(v *web.Visit) (all groupedit.Tree, group groups.Location, err error) {
 	id, err := groupID(v)
 	if err == nil {
 		all, err = groupedit.Load(v.Context(), v.API())
@@ -29,7 +29,7 @@ func loadGroup(v *web.Visit) (all groupedit.Tree, group grouptable.Location, err
 }
 
 // plan translates a posted form into the requests that change a group.
-type plan func(v *web.Visit, all groupedit.Tree, group grouptable.Location) ([]groupedit.Request, error)
+type plan func(v *web.Visit, all groupedit.Tree, group groups.Location) ([]groupedit.Request, error)
 
 // changeGroup returns the action that sends the requests of a plan, or shows them as curl commands.
 func changeGroup(build plan) web.FormAction {
@@ -62,9 +62,9 @@ func curlCommands(v *web.Visit, requests []groupedit.Request) string {
 // creation returns the request that creates the group with a path, after which the browser opens the group's page.
 func creation(path string) forms.APIChange {
 	return forms.APIChange{
-		Method: http.MethodPost, Path: grouptable.Path, Body: map[string]any{"path": path},
+		Method: http.MethodPost, Path: groups.TablePath, Body: map[string]any{"path": path},
 		OnAnswer: func(answer []byte) (string, error) {
-			var made grouptable.Location
+			var made groups.Location
 			err := json.Unmarshal(answer, &made)
 			return pageurl.Group(made.ID), err
 		},
@@ -81,7 +81,7 @@ func addSubgroup(v *web.Visit) (forms.APIChange, error) {
 	return c, err
 }
 
-func renameGroup(v *web.Visit, all groupedit.Tree, group grouptable.Location) ([]groupedit.Request, error) {
+func renameGroup(v *web.Visit, all groupedit.Tree, group groups.Location) ([]groupedit.Request, error) {
 	return all.Rename(group, v.FormText("name"))
 }
 
@@ -117,8 +117,8 @@ func showMoveForm(v *web.Visit) (web.View, error) {
 	return web.View{Template: "group-move", Title: "Move " + group.Name, Section: "groups", Data: p}, nil
 }
 
-func moveGroup(v *web.Visit, all groupedit.Tree, group grouptable.Location) (_ []groupedit.Request, err error) {
-	var parent grouptable.Location
+func moveGroup(v *web.Visit, all groupedit.Tree, group groups.Location) (_ []groupedit.Request, err error) {
+	var parent groups.Location
 	if id := v.FormText("parent"); id != "" {
 		if parent, err = all.ByID(id); err != nil {
 			return nil, err
@@ -128,7 +128,7 @@ func moveGroup(v *web.Visit, all groupedit.Tree, group grouptable.Location) (_ [
 }
 
 // planRemoval returns the group that the page's URL names, and the requests that remove it.
-func planRemoval(v *web.Visit) (group grouptable.Location, requests []groupedit.Request, err error) {
+func planRemoval(v *web.Visit) (group groups.Location, requests []groupedit.Request, err error) {
 	if err := v.User.Must(removesGroups); err != nil {
 		return group, nil, err
 	}

@@ -5,7 +5,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/node/api/access"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/forms"
@@ -37,7 +37,7 @@ type foldedForm struct {
 func groupID(v *web.Visit) (string, error) {
 	id, err := ids.ParseObject(v.PathValue("group"))
 	if err != nil || id == 0 {
-		return "", grouptable.NoGroup(v.PathValue("group"))
+		return "", groups.NoGroup(v.PathValue("group"))
 	}
 	return id.String(), nil
 }
@@ -74,7 +74,7 @@ func showGroup(v *web.Visit) (web.View, error) {
 }
 
 // describeGroup summarizes the counts of a group, as in "3 devices, 1 late or lost. 2 open alarms."
-func describeGroup(g *grouptable.Row) string {
+func describeGroup(g *groups.TableRow) string {
 	if g.Devices == 0 {
 		return "This group has no devices."
 	}

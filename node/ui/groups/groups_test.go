@@ -4,22 +4,22 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 	"dormouse/node/ui/web/webtest"
 )
 
-var north = grouptable.Row{
-	Location: grouptable.Location{ID: "1", Name: "<North>"}, Subgroups: 1, Devices: 3,
+var north = groups.TableRow{
+	Location: groups.Location{ID: "1", Name: "<North>"}, Subgroups: 1, Devices: 3,
 	States: map[string]int64{"late": 1, "asleep": 2, "lost": 0}, Alarms: map[string]int64{"major": 2, "minor": 0},
 }
 
 func TestTreeLinksEachCountToItsList(t *testing.T) {
-	harbour := grouptable.Row{Location: grouptable.Location{ID: "2", Name: "Harbour"}, Level: 1, Subgroups: 4}
+	harbour := groups.TableRow{Location: groups.Location{ID: "2", Name: "Harbour"}, Level: 1, Subgroups: 4}
 	for canReadAlarms, alarmLink := range map[bool]string{
 		true: `href="/ui/alarms?group=1&amp;severity=MAJOR"`, false: `href="/ui/devices?q=groupid%3A1&#43;alarm%3Amajor"`,
 	} {
 		var page strings.Builder
-		rows := newRows([]grouptable.Row{north, harbour}, canReadAlarms)
+		rows := newRows([]groups.TableRow{north, harbour}, canReadAlarms)
 		if err := webtest.RenderPart(&page, "group-tree", tree{Rows: rows}); err != nil {
 			t.Fatal(err)
 		}
@@ -39,7 +39,7 @@ func TestTreeLinksEachCountToItsList(t *testing.T) {
 }
 
 func TestDescribeGroup(t *testing.T) {
-	for want, group := range map[string]grouptable.Row{
+	for want, group := range map[string]groups.TableRow{
 		"3 devices, 1 late or lost. 2 open alarms.": north,
 		"1 device. No open alarms.":                 {Devices: 1},
 		"This group has no devices.":                {},

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"dormouse/codec/ids"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/deviceview/deviceselection"
 	"dormouse/node/ui/parts/fleetview"
@@ -56,7 +56,7 @@ func findDevice(v *web.Visit, text string) (string, error) {
 		"Enter one device on each line.", text)
 }
 
-func assignDevices(v *web.Visit, _ groupedit.Tree, group grouptable.Location) (list []groupedit.Request, err error) {
+func assignDevices(v *web.Visit, _ groupedit.Tree, group groups.Location) (list []groupedit.Request, err error) {
 	devices, err := readDevices(v)
 	for _, d := range devices {
 		list = append(list, groupedit.Assign(group.ID, d.id))
@@ -66,7 +66,7 @@ func assignDevices(v *web.Visit, _ groupedit.Tree, group grouptable.Location) (l
 
 // unassignDevices skips a device that is not in the group, so that the form can be sent again after a failure. It
 // rejects a device that is only in a subgroup, because that device would stay in the group's lists.
-func unassignDevices(v *web.Visit, all groupedit.Tree, group grouptable.Location) ([]groupedit.Request, error) {
+func unassignDevices(v *web.Visit, all groupedit.Tree, group groups.Location) ([]groupedit.Request, error) {
 	devices, err := readDevices(v)
 	if err != nil {
 		return nil, err

@@ -8,7 +8,7 @@ import (
 
 	"dormouse/internal/domain/search"
 	"dormouse/node/api/access"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/web"
@@ -48,18 +48,18 @@ type tree struct {
 }
 
 // loadTable reads the groups below a parent, or below the top for "", with their counts.
-func loadTable(v *web.Visit, parent string) (table grouptable.Table, err error) {
+func loadTable(v *web.Visit, parent string) (table groups.Table, err error) {
 	query := web.NonEmptyQuery("parent", parent, "cursor", v.URL.Query().Get("after"))
 	query.Set("depth", "auto")
 	query.Set("pageSize", strconv.Itoa(maxRows))
 	begun := time.Now()
-	err = v.Get(grouptable.Path, query, &table)
+	err = v.Get(groups.TablePath, query, &table)
 	v.SetRefreshPause(pausePerLoad * time.Since(begun)) // each refresh scans all devices
 	return table, err
 }
 
 // newTree builds the rows of a table, and the notes and links around them.
-func newTree(v *web.Visit, table *grouptable.Table) tree {
+func newTree(v *web.Visit, table *groups.Table) tree {
 	t := tree{Rows: newRows(table.Groups, v.CanInScope(access.DataRead)), Missing: fleetview.DescribeGaps(table.Gaps)}
 	if !table.AsOf.IsZero() && v.Clock.Now.Sub(table.AsOf) > noticeableAge {
 		t.AsOf = v.Clock.Moment(table.AsOf)
@@ -76,7 +76,7 @@ func newTree(v *web.Visit, table *grouptable.Table) tree {
 	return t
 }
 
-func newRows(groups []grouptable.Row, canReadAlarms bool) (rows []groupRow) {
+func newRows(groups []groups.TableRow, canReadAlarms bool) (rows []groupRow) {
 	for i := range groups {
 		g := &groups[i]
 		row := newRow(g, canReadAlarms)
@@ -90,7 +90,7 @@ func newRows(groups []grouptable.Row, canReadAlarms bool) (rows []groupRow) {
 
 // newRow builds the row of a group. If the user may not read alarms, the alarm counts link to the devices that have
 // such alarms.
-func newRow(g *grouptable.Row, canReadAlarms bool) groupRow {
+func newRow(g *groups.TableRow, canReadAlarms bool) groupRow {
 	inGroup := pageurl.GroupFilter(g.ID)
 	row := groupRow{
 		ID: g.ID, Name: g.Name, Address: pageurl.Group(g.ID), Indent: min(g.Level, maxIndent),

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"dormouse/internal/domain/search"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/forms"
@@ -47,9 +47,9 @@ func groupOfFilter(v *web.Visit) string {
 	if id == "" {
 		return fleetview.SelectedGroup(search)
 	}
-	var table grouptable.Table
+	var table groups.Table
 	query := url.Values{"parent": {id}, "withCounts": {"false"}, "pageSize": {"1"}}
-	if err := v.Get(grouptable.Path, query, &table); err != nil {
+	if err := v.Get(groups.TablePath, query, &table); err != nil {
 		return "" // the user can still enter the group
 	}
 	return table.Parent.Path
@@ -89,7 +89,7 @@ func findGroupOfForm(v *web.Visit, kind string) (id, confirmation string, err er
 	}
 	tree, err := groupedit.Load(v.Context(), v.API())
 	if err == nil {
-		var group grouptable.Location
+		var group groups.Location
 		group, err = tree.Find(name)
 		if err == nil {
 			id = group.ID
@@ -108,7 +108,7 @@ func findGroupOfForm(v *web.Visit, kind string) (id, confirmation string, err er
 // createGroup creates the group with the given path and returns its ID. If the user has asked for the command
 // instead, it returns a placeholder.
 func createGroup(v *web.Visit, path string) (id string, err error) {
-	create := forms.APIChange{Method: http.MethodPost, Path: grouptable.Path, Body: map[string]any{"path": path}}
+	create := forms.APIChange{Method: http.MethodPost, Path: groups.TablePath, Body: map[string]any{"path": path}}
 	if forms.WantsCommand(v) {
 		v.Command = create.Curl(v) + "\n"
 		return "ID_OF_THE_NEW_GROUP", nil

@@ -15,7 +15,7 @@ import (
 	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
 	"dormouse/node/client"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 )
 
 // Request is one request to the API.
@@ -98,7 +98,7 @@ func (t Tree) checkNameIsFree(parent, group, name string) error {
 }
 
 // Rename returns the requests that give a group a new name.
-func (t Tree) Rename(group grouptable.Location, name string) ([]Request, error) {
+func (t Tree) Rename(group groups.Location, name string) ([]Request, error) {
 	if err := CheckName(name); err != nil {
 		return nil, err
 	}
@@ -116,7 +116,7 @@ func (t Tree) Rename(group grouptable.Location, name string) ([]Request, error) 
 //
 // Move rejects a parent that would close a cycle. The server checks this again when it adds the group to the parent,
 // which covers a concurrent change.
-func (t Tree) Move(group, parent grouptable.Location) (requests []Request, err error) {
+func (t Tree) Move(group, parent groups.Location) (requests []Request, err error) {
 	if t.WithSubgroups(group.ID)[parent.ID] {
 		return nil, rejection(http.StatusConflict,
 			"The group “%s” cannot be moved into itself or into one of its subgroups.", group.Path)
@@ -125,9 +125,9 @@ func (t Tree) Move(group, parent grouptable.Location) (requests []Request, err e
 		return nil, err
 	}
 	if depth := strings.Count(parent.Path, "/") + 1; parent.ID != "" && depth > strings.Count(group.Path, "/") &&
-		depth+t.height(group.ID) > grouptable.MaxPathNames {
+		depth+t.height(group.ID) > groups.MaxPathNames {
 		return nil, rejection(http.StatusUnprocessableEntity, "The group “%s” cannot be moved there, because a path "+
-			"would then have more than %d names.", group.Path, grouptable.MaxPathNames)
+			"would then have more than %d names.", group.Path, groups.MaxPathNames)
 	}
 	retype := setField(group.ID, "type", typeBelow(parent.ID))
 	retype.undo = new(setField(group.ID, "type", typeBelow(cmp.Or(t.Parents(group.ID)...))))
@@ -150,14 +150,14 @@ func (t Tree) Move(group, parent grouptable.Location) (requests []Request, err e
 // typeBelow returns the type of a group with the given parent, which is empty for a topmost group.
 func typeBelow(parent string) string {
 	if parent == "" {
-		return grouptable.TopType
+		return groups.TopType
 	}
-	return grouptable.SubgroupType
+	return groups.SubgroupType
 }
 
 // Remove returns the requests that delete a group but keep its devices and subgroups. A subgroup without another
 // parent becomes a topmost group, so Remove returns an error if another topmost group has that subgroup's name.
-func (t Tree) Remove(group grouptable.Location) (requests []Request, err error) {
+func (t Tree) Remove(group groups.Location) (requests []Request, err error) {
 	for _, row := range t {
 		if row.ParentID == group.ID && len(t.Parents(row.ID)) == 1 {
 			if t.checkNameIsFree("", group.ID, row.Name) != nil {
@@ -165,8 +165,8 @@ func (t Tree) Remove(group grouptable.Location) (requests []Request, err error) 
 					"would move to the top level, where a group with that name already exists. Rename or move the "+
 					"subgroup first.", group.Path, row.Name)
 			}
-			promote := setField(row.ID, "type", grouptable.TopType)
-			promote.undo = new(setField(row.ID, "type", grouptable.SubgroupType))
+			promote := setField(row.ID, "type", groups.TopType)
+			promote.undo = new(setField(row.ID, "type", groups.SubgroupType))
 			requests = append(requests, promote)
 		}
 	}

@@ -7,11 +7,11 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 )
 
 // sample has the group Pier below two parents, and three groups named Harbour.
-var sample = Tree(grouptable.NewTree(map[ids.Object]grouptable.Group{
+var sample = Tree(groups.NewTableTree(map[ids.Object]groups.TableGroup{
 	1: {Name: "North"},
 	2: {Name: "Harbour", Parents: []ids.Object{1}},
 	3: {Name: "Pier", Parents: []ids.Object{2, 5}},
@@ -20,7 +20,7 @@ var sample = Tree(grouptable.NewTree(map[ids.Object]grouptable.Group{
 	6: {Name: "Harbour", Parents: []ids.Object{5}},
 	7: {Name: "1"},
 	8: {Name: "South", Parents: []ids.Object{1}},
-}).Table(grouptable.Query{Depth: grouptable.AllLevels, Size: 50}, nil).Groups)
+}).Table(groups.TableQuery{Depth: groups.AllLevels, Size: 50}, nil).Groups)
 
 func TestFind(t *testing.T) {
 	for text, want := range map[string]string{
@@ -38,7 +38,7 @@ func TestFind(t *testing.T) {
 }
 
 func TestChanges(t *testing.T) {
-	group := func(id string) grouptable.Location {
+	group := func(id string) groups.Location {
 		g, _ := sample.ByID(id)
 		return g
 	}
@@ -61,7 +61,7 @@ func TestChanges(t *testing.T) {
 			"POST 1/childAssets map[managedObject:map[id:3]]; PUT 3 map[type:c8y_DeviceSubgroup]; " +
 				"DELETE 2/childAssets/3; DELETE 5/childAssets/3."},
 		{"move to the present parent", describe(sample.Move(group("2"), group("1"))), "PUT 2 map[type:c8y_DeviceSubgroup]."},
-		{"move to the top", describe(sample.Move(group("2"), grouptable.Location{})),
+		{"move to the top", describe(sample.Move(group("2"), groups.Location{})),
 			"PUT 2 map[type:c8y_DeviceGroup]; DELETE 1/childAssets/2."},
 		{"move into itself", describe(sample.Move(group("1"), group("1"))), "cannot be moved into itself"},
 		{"move below itself", describe(sample.Move(group("5"), group("4"))), "cannot be moved into itself"},

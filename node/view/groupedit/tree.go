@@ -17,7 +17,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/provision"
 	"dormouse/node/client"
-	"dormouse/node/service/groups/grouptable"
+	"dormouse/node/service/groups"
 )
 
 // maxNamedGroups limits the groups that the error about an ambiguous name lists.
@@ -25,12 +25,12 @@ const maxNamedGroups = 5
 
 // Tree holds the rows of all groups that the caller may see, without counts. A group has one row for each of its
 // parents.
-type Tree []grouptable.Row
+type Tree []groups.TableRow
 
 // Load reads all groups from the API.
 func Load(ctx context.Context, c *client.Client) (t Tree, err error) {
 	query := url.Values{"depth": {"all"}, "withCounts": {"false"}, "pageSize": {strconv.Itoa(platform.MaxPageSize)}}
-	for row, err := range client.List[grouptable.Row](ctx, c, grouptable.Path, "groups", query) {
+	for row, err := range client.List[groups.TableRow](ctx, c, groups.TablePath, "groups", query) {
 		if err != nil {
 			return nil, err
 		}
@@ -49,7 +49,7 @@ func rejection(status int, format string, args ...any) error {
 // Find returns the group that a user has named. The text is a group's full path or its ID, or else the end of a
 // path, such as the name alone. Spaces around names do not matter, and case matters only if it tells two groups
 // apart. The error has the status 404 if no group matches, and 422 if several match.
-func (t Tree) Find(text string) (grouptable.Location, error) {
+func (t Tree) Find(text string) (groups.Location, error) {
 	wanted := normalizePath(text)
 	for _, matches := range []func(path, id string) bool{
 		func(path, _ string) bool { return path == wanted },
@@ -60,7 +60,7 @@ func (t Tree) Find(text string) (grouptable.Location, error) {
 			return strings.HasSuffix(strings.ToLower(path), "/"+strings.ToLower(wanted))
 		},
 	} {
-		var found []grouptable.Location
+		var found []groups.Location
 		seen := map[string]bool{}
 		for _, row := range t {
 			if wanted != "" && !seen[row.ID] && matches(normalizePath(row.Path), row.ID) {
@@ -71,15 +71,15 @@ func (t Tree) Find(text string) (grouptable.Location, error) {
 		if len(found) == 1 {
 			return found[0], nil
 		} else if len(found) > 1 {
-			return grouptable.Location{}, ambiguous(text, found)
+			return groups.Location{}, ambiguous(text, found)
 		}
 	}
-	return grouptable.Location{}, rejection(http.StatusNotFound, "There is no group “%.100s”.", text)
+	return groups.Location{}, rejection(http.StatusNotFound, "There is no group “%.100s”.", text)
 }
 
 func normalizePath(path string) string { return strings.Join(provision.GroupNames(path), "/") }
 
-func ambiguous(text string, found []grouptable.Location) error {
+func ambiguous(text string, found []groups.Location) error {
 	var choices []string
 	for _, g := range found[:min(len(found), maxNamedGroups)] {
 		choices = append(choices, fmt.Sprintf("%s (ID %s)", g.Path, g.ID))
@@ -89,11 +89,11 @@ func ambiguous(text string, found []grouptable.Location) error {
 }
 
 // ByID returns the group with the given ID, or an error with the status 404.
-func (t Tree) ByID(id string) (grouptable.Location, error) {
-	if at := slices.IndexFunc(t, func(r grouptable.Row) bool { return r.ID == id }); at >= 0 {
+func (t Tree) ByID(id string) (groups.Location, error) {
+	if at := slices.IndexFunc(t, func(r groups.TableRow) bool { return r.ID == id }); at >= 0 {
 		return t[at].Location, nil
 	}
-	return grouptable.Location{}, rejection(http.StatusNotFound, "There is no device group with ID %.40q.", id)
+	return groups.Location{}, rejection(http.StatusNotFound, "There is no device group with ID %.40q.", id)
 }
 
 // Parents returns the IDs of the groups directly above a group. For a topmost group, it returns one empty string.
@@ -120,9 +120,9 @@ func (t Tree) WithSubgroups(id string) map[string]bool {
 	return below
 }
 
-// height returns the number of levels that a group and its subgroups take, up to grouptable.MaxPathNames.
+// height returns the number of levels that a group and its subgroups take, up to groups.MaxPathNames.
 func (t Tree) height(id string) (levels int) {
-	for level := map[string]bool{id: true}; len(level) > 0 && levels < grouptable.MaxPathNames; levels++ {
+	for level := map[string]bool{id: true}; len(level) > 0 && levels < groups.MaxPathNames; levels++ {
 		below := map[string]bool{}
 		for _, row := range t {
 			if level[row.ParentID] {

@@ -4,12 +4,12 @@ import (
 	"testing"
 
 	"dormouse/internal/domain/search"
-	"dormouse/node/service/groups/groupnames"
+	"dormouse/node/service/groups"
 )
 
 // A retry copies the filters of its parent, whose groups may have been renamed since its start.
 func TestCurrentFilter(t *testing.T) {
-	names := groupnames.Tree{1: {Name: "Clinic"}, 2: {Name: "Hospital"}, 3: {Name: "Harbour"}}
+	names := groups.Tree{1: {Name: "Clinic"}, 2: {Name: "Hospital"}, 3: {Name: "Harbour"}}
 	for _, c := range []struct {
 		filter string
 		pinned search.Groups

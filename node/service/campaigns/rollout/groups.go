@@ -12,7 +12,7 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/internal/util/msgcode"
 	"dormouse/node/api"
-	"dormouse/node/service/groups/groupnames"
+	"dormouse/node/service/groups"
 )
 
 // GroupNames maps the IDs of device groups to their names.
@@ -56,7 +56,7 @@ func (p Pins) Searches(filters []string) (searches []search.Search, err error) {
 // CurrentFilter updates the group names in a campaign's search filter after groups have been renamed. It
 // identifies the groups by the IDs that p records for the filter, and takes their current names from the
 // argument all.
-func (p Pins) CurrentFilter(filter string, all groupnames.Tree) string {
+func (p Pins) CurrentFilter(filter string, all groups.Tree) string {
 	return all.Unpin(filter, p[filter])
 }
 
@@ -107,21 +107,21 @@ func (c *Course) ActivePins() Pins {
 // argument all lists the groups that currently exist. FollowGroups resolves names that have no IDs yet, adds
 // new groups that match a wildcard name, and records each group's current name. It returns an error if a name
 // matches no group, or if a stored group has been deleted.
-func (c *Course) FollowGroups(all groupnames.Tree) error {
+func (c *Course) FollowGroups(all groups.Tree) error {
 	return c.pin(all, c.Filters(), c.TargetGroup(), pinning{})
 }
 
 // RenewGroups updates the IDs of the device groups that the campaign's filters refer to. Unlike FollowGroups,
 // it accepts a group that was deleted and recreated: any new groups with the deleted group's last known name
 // replace that group.
-func (c *Course) RenewGroups(all groupnames.Tree) error {
+func (c *Course) RenewGroups(all groups.Tree) error {
 	return c.pin(all, c.Filters(), c.TargetGroup(), pinning{replace: true})
 }
 
 // PinExclusion resolves the group names in a filter that excludes devices from the campaign, and stores the
 // group IDs. IDs that were stored for the same filter earlier are kept, so repeating an exclusion never
 // excludes fewer devices.
-func (c *Course) PinExclusion(all groupnames.Tree, filter string) error {
+func (c *Course) PinExclusion(all groups.Tree, filter string) error {
 	return c.pin(all, []string{filter}, 0, pinning{byName: true})
 }
 
@@ -156,7 +156,7 @@ const maxNamedDeletedGroups = 5
 // pin resolves the group names in a campaign's filters to group IDs, and checks that the group with the ID
 // target still exists. It stores the results in c.Pins and c.GroupNames. It replaces these maps instead of
 // modifying them, because copies of a Course share them.
-func (c *Course) pin(all groupnames.Tree, filters []string, target ids.Object, how pinning) error {
+func (c *Course) pin(all groups.Tree, filters []string, target ids.Object, how pinning) error {
 	pins := Pins{}
 	names := GroupNames{}
 	maps.Copy(pins, c.Pins)
@@ -204,7 +204,7 @@ func (c *Course) pin(all groupnames.Tree, filters []string, target ids.Object, h
 // existingPinnedGroups checks which of the campaign's device groups, given by their IDs in pinned, still exist. It
 // returns the existing groups, and an error message for each deleted group. If replace is true and other
 // groups now have a deleted group's name, it returns those groups instead of the error message.
-func (c *Course) existingPinnedGroups(all groupnames.Tree, pinned []ids.Object, replace bool) (there []ids.Object, lost []string) {
+func (c *Course) existingPinnedGroups(all groups.Tree, pinned []ids.Object, replace bool) (there []ids.Object, lost []string) {
 	for _, id := range pinned {
 		if _, found := all[id]; found {
 			there = append(there, id)
@@ -227,7 +227,7 @@ func (c *Course) existingPinnedGroups(all groupnames.Tree, pinned []ids.Object, 
 }
 
 // namesakes returns the groups whose name is the one that a campaign has recorded for a deleted group.
-func namesakes(all groupnames.Tree, recorded string) (found []ids.Object) {
+func namesakes(all groups.Tree, recorded string) (found []ids.Object) {
 	for id, g := range all {
 		if strings.EqualFold(campaign.ClipReason(g.Name), recorded) {
 			found = append(found, id)

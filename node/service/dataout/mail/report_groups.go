@@ -11,7 +11,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
-	"dormouse/node/service/groups/groupnames"
+	"dormouse/node/service/groups"
 )
 
 // filterParameter is the parameter of a report's query that holds a search filter for devices.
@@ -48,7 +48,7 @@ func CheckResolved(parsed *search.Search, resolved search.Groups) error {
 		}
 		for _, v := range w.Values {
 			if !exists(v) && !(w.Not && v.Open) {
-				return groupnames.Missing(&v)
+				return groups.Missing(&v)
 			}
 		}
 	}

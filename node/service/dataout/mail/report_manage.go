@@ -12,7 +12,7 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/service/groups/groupnames"
+	"dormouse/node/service/groups"
 )
 
 // Create adds a report to the caller's tenant. The latest period that is due is sent soon afterwards.
@@ -87,7 +87,7 @@ func (s *Reports) applyChange(ctx context.Context, by *access.Principal, d *defi
 	}
 	err := s.o.Exporters[r.Type].Check(ctx, d.tenant, r.Query, r.Every)
 	if err == nil || !mustExist && errors.Is(err, api.ErrNotFound) {
-		_, err = groupnames.ParseSelection("", FilterOf(r.Query))
+		_, err = groups.ParseSelection("", FilterOf(r.Query))
 	}
 	if err == nil {
 		err = search.CheckLevel(FilterOf(r.Query), s.o.Group.FormatLevel())

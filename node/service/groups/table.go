@@ -1,9 +1,4 @@
-// Package grouptable computes the table of a tenant's device groups: the tree of groups, and for each group the
-// number of its devices by state and of their open alarms by severity. A group's counts include its subgroups, and
-// include each device once, even if the device is in several of those subgroups.
-//
-// The package does no I/O. Package node/service/fleet reads the groups, and feeds a Counter with the devices of each shard.
-package grouptable
+package groups
 
 import (
 	"context"
@@ -13,8 +8,8 @@ import (
 	"dormouse/node/api"
 )
 
-// Path is the API path of the table of groups.
-const Path = "/service/lwm2m-agent/groups"
+// TablePath is the API path of the table of groups.
+const TablePath = "/service/lwm2m-agent/groups"
 
 // The types of the managed objects of groups. Applications for Cumulocity IoT show only objects of TopType at the
 // top of their tree.
@@ -23,18 +18,18 @@ const (
 	SubgroupType = "c8y_DeviceSubgroup"
 )
 
-// Source provides the device groups of one tenant.
-type Source interface {
+// TableSource provides the device groups of one tenant.
+type TableSource interface {
 	// GroupTable returns one page of the table. It returns api.ErrNotFound if q.Parent is not a group.
-	GroupTable(ctx context.Context, q Query) (Table, error)
+	GroupTable(ctx context.Context, q TableQuery) (Table, error)
 	// GroupWithSubgroups returns the sorted IDs of a group and of all groups below it. It returns
 	// api.ErrNotFound if the ID is not that of a group.
 	GroupWithSubgroups(ctx context.Context, group ids.Object) ([]ids.Object, error)
 }
 
-// Store provides and creates the device groups of one tenant.
-type Store interface {
-	Source
+// TableStore provides and creates the device groups of one tenant.
+type TableStore interface {
+	TableSource
 	// EnsureGroupBelow returns the group with a path below a parent group, or below the top of the tree if the
 	// parent is 0. It creates the groups on the path that do not exist yet.
 	EnsureGroupBelow(ctx context.Context, parent ids.Object, path string) (Location, error)
@@ -46,8 +41,8 @@ const (
 	AutoDepth = -2 // list as many whole levels as fit into one page, but at least one level
 )
 
-// Query selects the rows of a Table.
-type Query struct {
+// TableQuery selects the rows of a Table.
+type TableQuery struct {
 	Parent       ids.Object // 0 selects the topmost groups
 	Depth        int        // the number of levels to list, or AllLevels or AutoDepth
 	Offset, Size int        // the rows to skip, and the maximum number of rows
@@ -58,9 +53,9 @@ type Query struct {
 // Table is one page of the table of groups. Each group is followed by its subgroups, and siblings are sorted by
 // name. A group with several parents has a row below each of them, and its subgroups follow only the first row.
 type Table struct {
-	Groups    []Row      `json:"groups"`
+	Groups    []TableRow `json:"groups"`
 	Cursor    string     `json:"cursor,omitempty"` // the Query.Offset of the next page, in decimal
-	Parent    *Row       `json:"parent,omitempty"`
+	Parent    *TableRow  `json:"parent,omitempty"`
 	Ancestors []Location `json:"ancestors,omitempty"` // the groups above Parent, beginning at the top
 	AsOf      time.Time  `json:"asOf,omitzero"`
 	api.Gaps
@@ -77,8 +72,8 @@ type Location struct {
 	Path string `json:"path"`
 }
 
-// Row describes one group in a Table.
-type Row struct {
+// TableRow describes one group in a Table.
+type TableRow struct {
 	Location
 	ParentID  string           `json:"parentId,omitempty"`
 	Level     int              `json:"level"`     // 0 for the first level that the table lists

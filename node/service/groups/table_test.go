@@ -1,4 +1,4 @@
-package grouptable
+package groups
 
 import (
 	"encoding/json"
@@ -12,7 +12,7 @@ import (
 )
 
 // sample has the group Pier below two parents, two groups named Harbour, and a parent that is not a group.
-var sample = NewTree(map[ids.Object]Group{
+var sample = NewTableTree(map[ids.Object]TableGroup{
 	1: {Name: "North"},
 	2: {Name: "Harbour", Parents: []ids.Object{1}},
 	3: {Name: "Pier", Parents: []ids.Object{2, 5}},
@@ -29,20 +29,20 @@ func TestRows(t *testing.T) {
 	const whole = "North -North/Harbour --North/Harbour/Pier ---North/Harbour/Pier/Crane " +
 		"south -south/Harbour -south/Pier Zone 9 Zone 10"
 	for _, c := range []struct {
-		query        Query
+		query        TableQuery
 		rows, cursor string
 	}{
-		{Query{Depth: 1, Size: 4}, top, ""},
-		{Query{Depth: 2, Size: 50}, twoLevels, ""},
-		{Query{Depth: AllLevels, Size: 50}, whole, ""},
-		{Query{Depth: AllLevels, Size: 2, Offset: 3}, "---North/Harbour/Pier/Crane south", "5"},
-		{Query{Depth: 1, Size: 2, Offset: 40}, "", ""},
-		{Query{Depth: AutoDepth, Size: 50}, whole, ""},
-		{Query{Depth: AutoDepth, Size: 7}, twoLevels, ""},
-		{Query{Depth: AutoDepth, Size: 6}, top, ""},
-		{Query{Depth: AutoDepth, Size: 1}, "North", "1"},
-		{Query{Parent: 5, Depth: AllLevels, Size: 50}, "south/Harbour south/Pier -south/Pier/Crane", ""},
-		{Query{Parent: 4, Depth: AutoDepth, Size: 50}, "", ""},
+		{TableQuery{Depth: 1, Size: 4}, top, ""},
+		{TableQuery{Depth: 2, Size: 50}, twoLevels, ""},
+		{TableQuery{Depth: AllLevels, Size: 50}, whole, ""},
+		{TableQuery{Depth: AllLevels, Size: 2, Offset: 3}, "---North/Harbour/Pier/Crane south", "5"},
+		{TableQuery{Depth: 1, Size: 2, Offset: 40}, "", ""},
+		{TableQuery{Depth: AutoDepth, Size: 50}, whole, ""},
+		{TableQuery{Depth: AutoDepth, Size: 7}, twoLevels, ""},
+		{TableQuery{Depth: AutoDepth, Size: 6}, top, ""},
+		{TableQuery{Depth: AutoDepth, Size: 1}, "North", "1"},
+		{TableQuery{Parent: 5, Depth: AllLevels, Size: 50}, "south/Harbour south/Pier -south/Pier/Crane", ""},
+		{TableQuery{Parent: 4, Depth: AutoDepth, Size: 50}, "", ""},
 	} {
 		table := sample.Table(c.query, nil)
 		var rows []string
@@ -56,7 +56,7 @@ func TestRows(t *testing.T) {
 }
 
 func TestParentAndAncestors(t *testing.T) {
-	got, _ := json.Marshal(sample.Table(Query{Parent: 3, Depth: 1, Size: 5}, nil))
+	got, _ := json.Marshal(sample.Table(TableQuery{Parent: 3, Depth: 1, Size: 5}, nil))
 	const want = `{"groups":[{"id":"4","name":"Crane","path":"North/Harbour/Pier/Crane","parentId":"3",` +
 		`"level":0,"subgroups":0,"devices":0}],` +
 		`"parent":{"id":"3","name":"Pier","path":"North/Harbour/Pier","parentId":"2","level":0,"subgroups":1,"devices":0},` +
@@ -70,15 +70,15 @@ func TestParentAndAncestors(t *testing.T) {
 }
 
 func TestCyclesAndLongChainsEnd(t *testing.T) {
-	cycle := NewTree(map[ids.Object]Group{1: {"a", []ids.Object{2}}, 2: {"b", []ids.Object{1}}})
-	if table := cycle.Table(Query{Parent: 1, Depth: AllLevels, Size: 9}, nil); len(table.Groups) != 2 {
+	cycle := NewTableTree(map[ids.Object]TableGroup{1: {"a", []ids.Object{2}}, 2: {"b", []ids.Object{1}}})
+	if table := cycle.Table(TableQuery{Parent: 1, Depth: AllLevels, Size: 9}, nil); len(table.Groups) != 2 {
 		t.Errorf("a cycle gives %+v", table)
 	}
-	chain := map[ids.Object]Group{}
+	chain := map[ids.Object]TableGroup{}
 	for id := ids.Object(1); id <= 20; id++ {
-		chain[id] = Group{id.String(), []ids.Object{id - 1}}
+		chain[id] = TableGroup{id.String(), []ids.Object{id - 1}}
 	}
-	path := NewTree(chain).Table(Query{Parent: 20, Depth: 1, Size: 1}, nil).Parent.Path
+	path := NewTableTree(chain).Table(TableQuery{Parent: 20, Depth: 1, Size: 1}, nil).Parent.Path
 	if path != "…/5/6/7/8/9/10/11/12/13/14/15/16/17/18/19/20" {
 		t.Errorf("a long path is %s", path)
 	}
@@ -98,7 +98,7 @@ func TestEachDeviceCountsOncePerGroup(t *testing.T) {
 	counts.Merge(another.Counts())
 
 	got := map[string]string{}
-	for _, r := range sample.Table(Query{Depth: AllLevels, Size: 50, WithCounts: true}, counts).Groups {
+	for _, r := range sample.Table(TableQuery{Depth: AllLevels, Size: 50, WithCounts: true}, counts).Groups {
 		got[r.Path] = fmt.Sprint(r.Devices, r.States["late"], r.States["lost"],
 			r.Alarms["critical"], r.Alarms["major"], r.Alarms["warning"])
 	}

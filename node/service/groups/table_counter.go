@@ -1,4 +1,4 @@
-package grouptable
+package groups
 
 import (
 	"dormouse/codec/ids"
@@ -12,7 +12,7 @@ type Count struct {
 }
 
 // copyTo fills in the counts of a row.
-func (c Count) copyTo(r *Row) {
+func (c Count) copyTo(r *TableRow) {
 	r.States = map[string]int64{}
 	r.Alarms = map[string]int64{}
 	for i, name := range search.States {
@@ -44,7 +44,7 @@ func (c Counts) Merge(other Counts) {
 // Counter adds devices to the counts of their groups and of all groups above those. It is not safe for concurrent
 // use.
 type Counter struct {
-	tree    *Tree
+	tree    *TableTree
 	tallies map[ids.Object]*tally
 	chains  map[ids.Object][]*tally // for a group, the tallies of the group and of its ancestors
 	devices int64                   // the number of calls of Add
@@ -56,7 +56,7 @@ type tally struct {
 }
 
 // NewCounter returns a Counter for the groups of a tree.
-func NewCounter(t *Tree) *Counter {
+func NewCounter(t *TableTree) *Counter {
 	return &Counter{tree: t, tallies: map[ids.Object]*tally{}, chains: map[ids.Object][]*tally{}}
 }
 

@@ -1,8 +1,4 @@
-// Package groupnames decides which device groups a search filter refers to, and keeps the selections of stored
-// filters intact when groups change. Searches, bulk operations, campaigns, alarm rules, decoders and reports all
-// resolve their groups with [Tree.Match]. The package only computes: node/service/fleet reads and changes the groups, and
-// each service stores its own filters.
-package groupnames
+package groups
 
 import (
 	"maps"

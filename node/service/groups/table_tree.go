@@ -1,4 +1,4 @@
-package grouptable
+package groups
 
 import (
 	"cmp"
@@ -15,21 +15,21 @@ import (
 // begins with an ellipsis.
 const MaxPathNames = 16
 
-// Group is a device group as it is stored.
-type Group struct {
+// TableGroup is a device group as it is stored.
+type TableGroup struct {
 	Name    string
 	Parents []ids.Object // may include objects that are not groups
 }
 
-// Tree holds the device groups of a tenant with their relations. It is immutable.
-type Tree struct {
-	groups   map[ids.Object]Group
+// TableTree holds the device groups of a tenant with their relations. It is immutable.
+type TableTree struct {
+	groups   map[ids.Object]TableGroup
 	children map[ids.Object][]ids.Object // sorted by name; the key 0 has the topmost groups
 }
 
-// NewTree arranges groups as a tree. A group is topmost if none of its parents is among the groups.
-func NewTree(groups map[ids.Object]Group) *Tree {
-	t := &Tree{groups: make(map[ids.Object]Group, len(groups)), children: map[ids.Object][]ids.Object{}}
+// NewTableTree arranges groups as a tree. A group is topmost if none of its parents is among the groups.
+func NewTableTree(groups map[ids.Object]TableGroup) *TableTree {
+	t := &TableTree{groups: make(map[ids.Object]TableGroup, len(groups)), children: map[ids.Object][]ids.Object{}}
 	isUnknown := func(id ids.Object) bool { _, known := groups[id]; return !known }
 	for id, g := range groups {
 		g.Parents = slices.DeleteFunc(slices.Clone(g.Parents), isUnknown)
@@ -50,20 +50,20 @@ func NewTree(groups map[ids.Object]Group) *Tree {
 }
 
 // Has reports whether the tree has a group with the given ID.
-func (t *Tree) Has(id ids.Object) bool {
+func (t *TableTree) Has(id ids.Object) bool {
 	_, known := t.groups[id]
 	return known
 }
 
 // WithSubgroups returns the sorted IDs of a group and of all groups below it.
-func (t *Tree) WithSubgroups(id ids.Object) []ids.Object {
+func (t *TableTree) WithSubgroups(id ids.Object) []ids.Object {
 	all := reachable(id, func(id ids.Object) []ids.Object { return t.children[id] })
 	slices.Sort(all)
 	return all
 }
 
 // withAncestors returns the IDs of a group and of all groups above it, each once.
-func (t *Tree) withAncestors(id ids.Object) []ids.Object {
+func (t *TableTree) withAncestors(id ids.Object) []ids.Object {
 	return reachable(id, func(id ids.Object) []ids.Object { return t.groups[id].Parents })
 }
 
@@ -90,7 +90,7 @@ type place struct {
 }
 
 // placeOf returns the occurrence of a group that is reached through the first parent of each group.
-func (t *Tree) placeOf(id ids.Object) *place {
+func (t *TableTree) placeOf(id ids.Object) *place {
 	p := &place{id: id}
 	seen := map[ids.Object]bool{id: true}
 	for top := p; ; top = top.above {
@@ -104,7 +104,7 @@ func (t *Tree) placeOf(id ids.Object) *place {
 }
 
 // placesBelow lists the given number of levels below a place, each group followed by its subgroups.
-func (t *Tree) placesBelow(top *place, depth int) (list []*place) {
+func (t *TableTree) placesBelow(top *place, depth int) (list []*place) {
 	expanded := map[ids.Object]bool{}
 	var descend func(id ids.Object, from *place, level int)
 	descend = func(id ids.Object, from *place, level int) {
@@ -127,7 +127,7 @@ func (t *Tree) placesBelow(top *place, depth int) (list []*place) {
 }
 
 // selectPlaces lists the places that a query selects, on all pages.
-func (t *Tree) selectPlaces(top *place, q Query) []*place {
+func (t *TableTree) selectPlaces(top *place, q TableQuery) []*place {
 	switch q.Depth {
 	case AllLevels:
 		return t.placesBelow(top, math.MaxInt)
@@ -149,10 +149,10 @@ func (t *Tree) selectPlaces(top *place, q Query) []*place {
 
 // Table returns the page that a query selects. The parent of the query must be 0 or a group of the tree. The
 // counts are used only if the query asks for them.
-func (t *Tree) Table(q Query, counts Counts) Table {
-	table := Table{Groups: []Row{}}
-	row := func(p *place) Row {
-		r := Row{Location: t.location(p), Level: p.level, Subgroups: len(t.children[p.id])}
+func (t *TableTree) Table(q TableQuery, counts Counts) Table {
+	table := Table{Groups: []TableRow{}}
+	row := func(p *place) TableRow {
+		r := TableRow{Location: t.location(p), Level: p.level, Subgroups: len(t.children[p.id])}
 		if p.above != nil {
 			r.ParentID = p.above.id.String()
 		}
@@ -183,9 +183,9 @@ func (t *Tree) Table(q Query, counts Counts) Table {
 }
 
 // Locate returns the name and the path of a group. The path leads through the first parent of each group.
-func (t *Tree) Locate(id ids.Object) Location { return t.location(t.placeOf(id)) }
+func (t *TableTree) Locate(id ids.Object) Location { return t.location(t.placeOf(id)) }
 
-func (t *Tree) location(p *place) Location {
+func (t *TableTree) location(p *place) Location {
 	l := Location{ID: p.id.String(), Name: t.groups[p.id].Name}
 	var names []string
 	for ; p != nil && len(names) < MaxPathNames; p = p.above {

@@ -1,4 +1,4 @@
-package groupnames
+package groups
 
 import (
 	"slices"
