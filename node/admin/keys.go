@@ -8,27 +8,27 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/campaigns/rollout"
-	"dormouse/node/service/credentials/keyrotation"
+	"dormouse/node/service/credentials"
 )
 
 const keySelectionExample = `{"filter":"*"}`
 
 // KeyRoutes returns the API routes that track, rotate and retire the pre-shared keys of a selection of devices.
-func KeyRoutes(of func(tenant string) keyrotation.Service) RouteSet {
+func KeyRoutes(of func(tenant string) credentials.RotationService) RouteSet {
 	const changes = access.CredentialsWrite | access.InventoryRead
 	return RouteSet{func(s *site) []route {
 		h := keyHandlers{s, of}
 		return inArea("lwm2m", []route{
-			{id: "getKeyStatus", method: "GET", path: keyrotation.StatusPath, serve: need(access.CredentialsRead|access.InventoryRead, h.status),
+			{id: "getKeyStatus", method: "GET", path: credentials.RotationStatusPath, serve: need(access.CredentialsRead|access.InventoryRead, h.status),
 				scope: denied, summary: "Count devices by the state of their pre-shared keys", query: "q", answer: keyStatusSchema,
 				parameters: []parameter{{name: "endpointId", schema: tree{"type": "string"}, description: "Counts only this device."}}},
-			{id: "rotateKeys", method: "POST", path: keyrotation.RotatePath, serve: need(changes|access.OperationCreate, h.rotate), scope: denied,
+			{id: "rotateKeys", method: "POST", path: credentials.RotatePath, serve: need(changes|access.OperationCreate, h.rotate), scope: denied,
 				summary: "Generate new keys for up to 2000 devices; the command deliverkeys then brings them to the devices",
 				body:    keyRotationSchema, example: keySelectionExample, answer: keyOutcomeSchema, audit: "credentials.rotated", quotaFree: true},
-			{id: "retireKeys", method: "POST", path: keyrotation.RetirePath, serve: need(changes, h.retire), scope: denied,
+			{id: "retireKeys", method: "POST", path: credentials.RetirePath, serve: need(changes, h.retire), scope: denied,
 				summary: "End the older keys of up to 2000 devices, together with their sessions",
 				body:    keyRetirementSchema, example: keySelectionExample, answer: keyOutcomeSchema, audit: "credentials.retired", quotaFree: true},
-			{id: "permitPlainBootstrap", method: "POST", path: keyrotation.PermitPath, serve: need(changes, h.permit), scope: denied,
+			{id: "permitPlainBootstrap", method: "POST", path: credentials.PermitPath, serve: need(changes, h.permit), scope: denied,
 				summary: "Let up to 2000 devices fetch their keys by unencrypted bootstrap again, or take that permission back",
 				body:    plainBootstrapSchema, example: `{"filter":"*","allow":"none"}`, answer: keyOutcomeSchema,
 				audit: "credentials.allowed", quotaFree: true},
@@ -37,7 +37,7 @@ func KeyRoutes(of func(tenant string) keyrotation.Service) RouteSet {
 }
 
 var (
-	keyStatusSchema = schemaOf[keyrotation.Status]("KeyStatus", notes{
+	keyStatusSchema = schemaOf[credentials.RotationStatus]("KeyStatus", notes{
 		"old":               "The number of devices for which an older key is still valid.",
 		"states":            "The number of devices for each value of the filter key:.",
 		"keyFromEdit":       "The devices whose key was changed by an import or an edit, so that it may be on a leaked list.",
@@ -50,17 +50,17 @@ var (
 		"losingBootstrap":   "The further devices that could no longer bootstrap after a retirement.",
 		"unprovenBootstrap": "The devices that have accepted their new bootstrap key, but have not used it.",
 	})
-	keyRotationSchema = schemaOf[keyrotation.Rotation]("KeyRotation", notes{
+	keyRotationSchema = schemaOf[credentials.Rotation]("KeyRotation", notes{
 		"bootstrapKey":  "The default is true. With false, the bootstrap key stays valid, and whoever has it can obtain the new key.",
 		"withoutBackup": "Delivers the keys without waiting for a backup. This needs the confirmation no-backup.",
 	})
-	plainBootstrapSchema = schemaOf[keyrotation.Permit]("PlainBootstrapPermit", notes{
+	plainBootstrapSchema = schemaOf[credentials.Permit]("PlainBootstrapPermit", notes{
 		"allow": "The value once allows one bootstrap within 24 hours, always allows every bootstrap, and none takes both back.",
 	}).enum("allow", "once always none")
-	keyRetirementSchema = schemaOf[keyrotation.Retirement]("KeyRetirement", notes{
+	keyRetirementSchema = schemaOf[credentials.Retirement]("KeyRetirement", notes{
 		"allowLockout": "Also ends the keys that a device still needs. Otherwise such a device is listed as rejected.",
 	})
-	keyOutcomeSchema = schemaOf[keyrotation.Outcome]("KeyChange", notes{
+	keyOutcomeSchema = schemaOf[credentials.RotationOutcome]("KeyChange", notes{
 		"next":           "If present, repeat the request with this value as its field after.",
 		"confirmed":      "The codes that the request for the next page must have in its header Dormouse-Confirm.",
 		"awaitingBackup": "The number of changed devices whose keys are not delivered until a successful backup contains them.",
@@ -71,10 +71,10 @@ var (
 
 type keyHandlers struct {
 	site *site
-	of   func(tenant string) keyrotation.Service
+	of   func(tenant string) credentials.RotationService
 }
 
-func checkKeySelection(r *http.Request, s keyrotation.Selection) error {
+func checkKeySelection(r *http.Request, s credentials.RotationSelection) error {
 	if (s.Filter == "") == (s.Endpoint == "") {
 		return api.Refuse(api.ErrUnprocessable, "Select the devices with either a filter or an endpointId. The filter * selects all devices.")
 	}
@@ -89,11 +89,11 @@ func checkKeySelection(r *http.Request, s keyrotation.Selection) error {
 
 func (h keyHandlers) status(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
-	selection := keyrotation.Selection{Filter: q.text("q"), Endpoint: q.text("endpointId")}
+	selection := credentials.RotationSelection{Filter: q.text("q"), Endpoint: q.text("endpointId")}
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	if selection == (keyrotation.Selection{}) {
+	if selection == (credentials.RotationSelection{}) {
 		selection.Filter = platform.AllDevices
 	}
 	err := checkKeySelection(r, selection)
@@ -108,8 +108,8 @@ func (h keyHandlers) status(_ http.ResponseWriter, r *http.Request) (answer, err
 }
 
 func (h keyHandlers) rotate(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var request keyrotation.Rotation
-	err := h.readChange(w, r, &request, &request.Page)
+	var request credentials.Rotation
+	err := h.readChange(w, r, &request, &request.RotationPage)
 	if err != nil {
 		return answer{}, err
 	}
@@ -118,8 +118,8 @@ func (h keyHandlers) rotate(w http.ResponseWriter, r *http.Request) (answer, err
 }
 
 func (h keyHandlers) retire(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var request keyrotation.Retirement
-	err := h.readChange(w, r, &request, &request.Page)
+	var request credentials.Retirement
+	err := h.readChange(w, r, &request, &request.RotationPage)
 	if err != nil {
 		return answer{}, err
 	}
@@ -128,8 +128,8 @@ func (h keyHandlers) retire(w http.ResponseWriter, r *http.Request) (answer, err
 }
 
 func (h keyHandlers) permit(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var request keyrotation.Permit
-	err := h.readChange(w, r, &request, &request.Page)
+	var request credentials.Permit
+	err := h.readChange(w, r, &request, &request.RotationPage)
 	if err != nil {
 		return answer{}, err
 	}
@@ -147,10 +147,10 @@ func (s *site) submitOperation(r *http.Request, wanted platform.NewOperation, ke
 }
 
 // readChange decodes a request, and checks the page that is part of it.
-func (h keyHandlers) readChange(w http.ResponseWriter, r *http.Request, request any, page *keyrotation.Page) error {
+func (h keyHandlers) readChange(w http.ResponseWriter, r *http.Request, request any, page *credentials.RotationPage) error {
 	err := readStrictJSON(w, r, keySelectionExample, request)
 	if err == nil {
-		err = checkKeySelection(r, page.Selection)
+		err = checkKeySelection(r, page.RotationSelection)
 	}
 	if err == nil && page.After == 0 {
 		// The filter may select keys even if it selects no device, so a doubtful filter always needs a confirmation.

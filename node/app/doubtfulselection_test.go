@@ -14,7 +14,7 @@ import (
 	"dormouse/node/service/alarmrules"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/service/coverage"
-	"dormouse/node/service/credentials/keyrotation"
+	"dormouse/node/service/credentials"
 )
 
 const rebootPrototype = `"operationPrototype":{"c8y_Command":{"text":"execute /3/0/4"}}`
@@ -30,14 +30,14 @@ func TestDoubtfulSelectionsNeedAConfirmation(t *testing.T) {
 		{"POST", draft + "/exclude", `{"filter":"Harbour"}`},
 		{"POST", draft + "/start", `{}`},
 		{"POST", api.CancelOperationsPath, `{"q":"-hw:M20O"}`},
-		{"POST", keyrotation.RotatePath, `{"filter":"-hw:M20O"}`},
-		{"POST", keyrotation.RetirePath, `{"filter":"-hw:M20O"}`},
+		{"POST", credentials.RotatePath, `{"filter":"-hw:M20O"}`},
+		{"POST", credentials.RetirePath, `{"filter":"-hw:M20O"}`},
 		{"GET", platform.DevicesPath + "?forAction=true&q=-hw:M20O", ""},
 	} {
 		d.wantAnswer(http.StatusConflict, r[0], r[1], r[2], `"code":"`+code+`"`)
 		d.do(r[0], r[1], r[2], platform.ConfirmHeader, code)
 	}
-	d.wantAnswer(http.StatusUnprocessableEntity, "POST", keyrotation.RotatePath, `{"filter":"sort:name"}`, "at least one condition")
+	d.wantAnswer(http.StatusUnprocessableEntity, "POST", credentials.RotatePath, `{"filter":"sort:name"}`, "at least one condition")
 
 	const advice = "hw:M20O” currently excludes no device.*--confirm " + code
 	d.command(cli.Failed, "bulk run --yes --filter=-hw:M20O execute /3/0/4", advice)

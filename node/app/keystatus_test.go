@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/app"
 	"dormouse/node/cli"
-	"dormouse/node/service/credentials/keyrotation"
+	"dormouse/node/service/credentials"
 )
 
 func TestKeyStatusOmitsNoKey(t *testing.T) {
@@ -23,7 +23,7 @@ func TestKeyStatusOmitsNoKey(t *testing.T) {
 	api.do("POST", registrations, `{"endpointId":"other","securityMode":"NO_SEC","lwm2mServerUri":"coap://h",`+
 		`"bootstrapSecurityMode":"PSK","bootstrapPskId":"b","bootstrapPskKey":`+key+`}`)
 	run := typed(t, n)
-	status := func() (s keyrotation.Status) {
+	status := func() (s credentials.RotationStatus) {
 		out, _ := run(0, "", "credentials", "status", "--json")
 		check(t, json.Unmarshal([]byte(out), &s))
 		return s
@@ -64,7 +64,7 @@ func TestLeakedListCannotBringBackABootstrapKeyThatWasReplacedByHand(t *testing.
 		}
 	}
 	reinstated := func() int64 {
-		var s keyrotation.Status
+		var s credentials.RotationStatus
 		out, _ := run(cli.Done, "", "credentials", "status", "--json")
 		check(t, json.Unmarshal([]byte(out), &s))
 		return s.States["reinstated"]
@@ -92,7 +92,7 @@ func TestStatusNamesWhatARotationHasNotAchieved(t *testing.T) {
 	api.do("POST", registrations, `{"endpointId":"listed","securityMode":"PSK_GENERATED","bootstrapSecurityMode":"NO_SEC","servers":[`+
 		`{"uri":"coaps://h","shortServerId":1},`+
 		`{"uri":"coaps://g","shortServerId":2,"security":{"securityMode":"PSK","lwm2mPskId":"g","lwm2mPskKey":`+key+`}}]}`)
-	status := func(name string) (s keyrotation.Status) {
+	status := func(name string) (s credentials.RotationStatus) {
 		out, _ := run(cli.Done, "", "credentials", "status", name, "--json")
 		check(t, json.Unmarshal([]byte(out), &s))
 		return s

@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/app"
 	"dormouse/node/cli"
-	"dormouse/node/service/credentials/keyrotation"
+	"dormouse/node/service/credentials"
 )
 
 func TestOpeningPlainBootstrapNeedsAConfirmation(t *testing.T) {
@@ -83,7 +83,7 @@ func TestDefaultRotationChangesBothKeysAndWaitsForABackup(t *testing.T) {
 	check(t, json.Unmarshal(added, &meter))
 	wantWaiting := func(want int64, when string) {
 		t.Helper()
-		var s keyrotation.Status
+		var s credentials.RotationStatus
 		out, _ := run(cli.Done, "", "credentials", "status", "--json")
 		check(t, json.Unmarshal([]byte(out), &s))
 		if s.AwaitingBackup != want || s.BootstrapKeyStaysValid != 0 {

@@ -6,7 +6,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/config"
-	"dormouse/node/service/credentials/resumption"
+	"dormouse/node/service/credentials"
 	"dormouse/node/transport/dtls"
 )
 
@@ -15,7 +15,7 @@ func (a *App) allowResumption(o *dtls.Options) {
 	if !a.config.Resumption.IsOn() {
 		return
 	}
-	finder := &resumption.Finder{Env: a.env, State: a.allShards(), MaxAge: a.config.Resumption.MaxAge}
+	finder := &credentials.SessionFinder{Env: a.env, State: a.allShards(), MaxAge: a.config.Resumption.MaxAge}
 	o.Resume = finder.Find
 	o.NewSessionID = a.newSessionID
 	commit := o.Commit

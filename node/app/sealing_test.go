@@ -18,7 +18,7 @@ import (
 	"dormouse/node/cli"
 	"dormouse/node/config"
 	"dormouse/node/ops/backup"
-	"dormouse/node/service/credentials/keyrotation"
+	"dormouse/node/service/credentials"
 	"dormouse/persistence/seal"
 )
 
@@ -180,7 +180,7 @@ func TestDevicesGetKeysAgainAfterTheSealKeyWasLost(t *testing.T) {
 		t.Errorf("the export has the key %d times before the import, and %d times after it", before, after)
 	}
 	out, _ := run(cli.Done, "", "credentials", "status", "--json")
-	var status keyrotation.Status
+	var status credentials.RotationStatus
 	check(t, json.Unmarshal([]byte(out), &status))
 	if status.States["reinstated"] != 2 {
 		t.Errorf("the status hides that the list has brought back a replaced key: %s", out)

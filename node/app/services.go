@@ -9,7 +9,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/services"
-	"dormouse/node/service/credentials/keyrotation"
+	"dormouse/node/service/credentials"
 	"dormouse/node/service/geo"
 	"dormouse/node/service/groups"
 	"dormouse/node/service/traffic"
@@ -96,7 +96,7 @@ func (a *App) listServices() serviceList {
 		{Name: "failed handshakes", Run: a.recordHandshakeFailures},
 		{
 			Name: "keys", Methods: a.credentials, RemoveTenant: a.fleet.ReleaseAll,
-			Routes: admin.KeyRoutes(func(tenant string) keyrotation.Service { return a.fleet.In(access.Stored(tenant)) }),
+			Routes: admin.KeyRoutes(func(tenant string) credentials.RotationService { return a.fleet.In(access.Stored(tenant)) }),
 			Records: records{
 				wire.ClassCredentials: {Moved: follows, Removed: deleted, CleanedUp: deleted, TenantRemoved: deleted},
 				wire.ClassClaim:       {Moved: follows, Removed: deleted, CleanedUp: deleted, TenantRemoved: deleted},

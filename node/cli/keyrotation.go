@@ -16,7 +16,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
 	"dormouse/node/service/campaigns/rollout"
-	"dormouse/node/service/credentials/keyrotation"
+	"dormouse/node/service/credentials"
 )
 
 // keysCommand holds the flags of `dormouse credentials rotate`, `status` and `retire`.
@@ -47,7 +47,7 @@ func keyVerbs(inv *invocation) []command {
 			Flags: func(f *flagSet) {
 				k.selectionFlags(f)
 				f.BoolVar(&k.dryRun, "dry-run", false, "only say how many devices would be locked out")
-				f.BoolVar(&k.yes, "yes", false, "end the keys even if devices still need them; the same as --confirm "+keyrotation.LockOutCode)
+				f.BoolVar(&k.yes, "yes", false, "end the keys even if devices still need them; the same as --confirm "+credentials.LockOutCode)
 			}},
 		{Use: "allow-bootstrap [DEVICE...]", Short: "let devices fetch their keys by unencrypted bootstrap again", Run: k.allowBootstrap, Once: "group filter",
 			Long: "The unencrypted bootstrap closes a minute after a device has first used its key. The command opens it for one bootstrap " +
@@ -75,10 +75,10 @@ func (k *keysCommand) rotateFlags(f *flagSet) {
 }
 
 // selections converts the arguments and flags. Without any, the result selects all devices.
-func (k *keysCommand) selections() (list []keyrotation.Selection, err error) {
+func (k *keysCommand) selections() (list []credentials.RotationSelection, err error) {
 	if len(k.arguments) == 0 {
 		search, err := k.selected.search(k.invocation)
-		return []keyrotation.Selection{{Filter: cmp.Or(search.String(), platform.AllDevices)}}, err
+		return []credentials.RotationSelection{{Filter: cmp.Or(search.String(), platform.AllDevices)}}, err
 	}
 	if k.selected.isSet() {
 		return nil, wrong("DEVICE cannot be combined with --group or --filter")
@@ -88,7 +88,7 @@ func (k *keysCommand) selections() (list []keyrotation.Selection, err error) {
 		if err != nil {
 			return nil, err
 		}
-		s := keyrotation.Selection{Endpoint: name}
+		s := credentials.RotationSelection{Endpoint: name}
 		if !slices.Contains(list, s) {
 			list = append(list, s)
 		}
@@ -111,11 +111,11 @@ func (k *keysCommand) endpointOf(argument string) (string, error) {
 	return cmp.Or(object.Lwm2mEndpoint, argument), err
 }
 
-func (k *keysCommand) count() (keyrotation.Client, keyrotation.Status, error) {
+func (k *keysCommand) count() (credentials.RotationClient, credentials.RotationStatus, error) {
 	selections, err := k.selections()
-	c := keyrotation.Client{API: k.api.client(), Selections: selections}
+	c := credentials.RotationClient{API: k.api.client(), Selections: selections}
 	if err != nil {
-		return c, keyrotation.Status{}, err
+		return c, credentials.RotationStatus{}, err
 	}
 	status, err := c.Status(context.Background())
 	k.printWarnings(status.Warnings)
@@ -130,7 +130,7 @@ func (k *keysCommand) requireSelection() error {
 }
 
 // countForChange is count for a command that needs an explicit selection with at least one key.
-func (k *keysCommand) countForChange() (c keyrotation.Client, status keyrotation.Status, err error) {
+func (k *keysCommand) countForChange() (c credentials.RotationClient, status credentials.RotationStatus, err error) {
 	err = k.requireSelection()
 	if err != nil {
 		return c, status, err
@@ -184,7 +184,7 @@ func (k *keysCommand) printCampaigns() {
 
 // checkedPlan rejects invalid flags before any key has changed.
 func (k *keysCommand) checkedPlan() (map[string]any, error) {
-	plan := mergeMembers(keyrotation.Plan(), k.plan.members)
+	plan := mergeMembers(credentials.PlanRotation(), k.plan.members)
 	plan["targets"] = map[string]any{"filter": platform.AllDevices} // the real targets are known after the rotation
 	body, err := json.Marshal(plan)
 	if err == nil {
@@ -202,7 +202,7 @@ func (k *keysCommand) rotate() error {
 	if err != nil {
 		return err
 	}
-	outcome, err := c.Rotate(context.Background(), keyrotation.Rotation{BootstrapKey: &k.bootstrapKey, WithoutBackup: k.withoutBackup})
+	outcome, err := c.Rotate(context.Background(), credentials.Rotation{BootstrapKey: &k.bootstrapKey, WithoutBackup: k.withoutBackup})
 	if err != nil {
 		return k.interrupted(outcome, err, c.HowToFinish())
 	}
@@ -239,9 +239,9 @@ func (k *keysCommand) retire() error {
 	if k.dryRun {
 		return nil
 	}
-	allowsLockout := k.yes || slices.Contains(k.api.confirmed, keyrotation.LockOutCode)
+	allowsLockout := k.yes || slices.Contains(k.api.confirmed, credentials.LockOutCode)
 	if status.Harms() > 0 && !allowsLockout {
-		lockout := []platform.Effect{{Code: keyrotation.LockOutCode, Message: fmt.Sprintf("An older key is still needed by %s. "+
+		lockout := []platform.Effect{{Code: credentials.LockOutCode, Message: fmt.Sprintf("An older key is still needed by %s. "+
 			"The filter key:oldBootstrap selects only the devices that have finished.", countOf(status.Harms(), "device"))}}
 		allowsLockout = k.api.askUser != nil && k.api.askUser(lockout)
 		if !allowsLockout {
@@ -274,7 +274,7 @@ func (k *keysCommand) allowBootstrap() error {
 	if err != nil {
 		return err
 	}
-	c := keyrotation.Client{API: k.api.client(), Selections: selections}
+	c := credentials.RotationClient{API: k.api.client(), Selections: selections}
 	outcome, err := c.PermitPlainBootstrap(context.Background(), allow)
 	if outcome.Changed > 0 {
 		_ = k.say(result, countOf(outcome.Changed, "device"))
@@ -286,14 +286,14 @@ func (k *keysCommand) allowBootstrap() error {
 }
 
 // interrupted prints advice on how to finish, unless it is certain that no key has changed.
-func (k *keysCommand) interrupted(done keyrotation.Outcome, err error, advice string) error {
+func (k *keysCommand) interrupted(done credentials.RotationOutcome, err error, advice string) error {
 	if done.IsPartial(err) {
 		_ = k.say("The command has stopped, and may have changed the keys of some devices. %s", advice)
 	}
 	return k.api.explain(err)
 }
 
-func (k *keysCommand) reportRejected(outcome keyrotation.Outcome) error {
+func (k *keysCommand) reportRejected(outcome credentials.RotationOutcome) error {
 	for _, r := range outcome.Rejected {
 		_ = k.say("%s: %s", shown(r.Endpoint), r.Reason)
 	}
@@ -309,8 +309,8 @@ func (s exportSelection) warnOfMissingKeys(inv *invocation) {
 	if err != nil { // the export reports it
 		return
 	}
-	selection := keyrotation.Selection{Filter: cmp.Or(search.String(), platform.AllDevices)}
-	c := keyrotation.Client{API: inv.api.client(), Selections: []keyrotation.Selection{selection}}
+	selection := credentials.RotationSelection{Filter: cmp.Or(search.String(), platform.AllDevices)}
+	c := credentials.RotationClient{API: inv.api.client(), Selections: []credentials.RotationSelection{selection}}
 	status, err := c.Status(context.Background())
 	if err == nil && status.Harms() > 0 {
 		inv.printWarnings([]string{fmt.Sprintf("The export has only the newest keys, but %s may still need an older key. "+

@@ -15,4 +15,14 @@
 // reading a record that is there and one that is not: some microseconds, in a
 // handshake whose answer waits for a sync. It does not count or limit look-ups:
 // that is node/transport/dtls.
+//
+// The code in rotation*.go defines the API for rotating and retiring the pre-shared keys of many devices, and the sequences
+// of requests that the command line and the web interface share.
+//
+// A rotation has two steps. First each selected device gets new keys, which wait on the server. Then an ordinary campaign
+// sends the command deliverkeys. Package keyring has the rules for one device, and docs/leaked-keys.md is the guide.
+//
+// The code in resumption_owners.go and resumption.go finds the DTLS session that a device wants to resume, on whichever nodes its records are, and
+// decides whether the device may still use it. It changes nothing. The endpoint checks the session again when the
+// handshake is complete.
 package credentials

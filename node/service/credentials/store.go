@@ -17,7 +17,6 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/credentials/keyrotation"
 )
 
 // Reservation is what Reserve made.
@@ -160,7 +159,7 @@ func (s *Store) describe(c *endpoint.Credentials) api.DescribedCredentials {
 	described := api.DescribedCredentials{Credentials: show(c)}
 	if c.HasPreSharedKey() {
 		ring := c.Ring()
-		described.Rotation = keyrotation.Describe(ring, s.env.AwaitsBackup(&ring))
+		described.Rotation = DescribeRotation(ring, s.env.AwaitsBackup(&ring))
 	}
 	return described
 }

@@ -17,7 +17,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/credentials"
-	"dormouse/node/service/credentials/keyrotation"
 )
 
 // keyChangesAtOnce lets the changes of a page share their commits.
@@ -46,29 +45,29 @@ func (a keyChangeArgs) Shard(env *endpoint.Env) ids.Shard {
 // A repeated rotation only replaces keys that are still waiting.
 var changeKeys = owner.New("changeKeys", owner.Again, (*Fleet).changeKeys)
 
-// RotateKeys implements keyrotation.Service.
-func (f *Fleet) RotateKeys(ctx context.Context, r keyrotation.Rotation) (keyrotation.Outcome, error) {
-	found, err := f.findKeys(ctx, r.Selection, keyQuery{After: r.After, Limit: keyrotation.PageSize})
+// RotateKeys implements credentials.RotationService.
+func (f *Fleet) RotateKeys(ctx context.Context, r credentials.Rotation) (credentials.RotationOutcome, error) {
+	found, err := f.findKeys(ctx, r.RotationSelection, keyQuery{After: r.After, Limit: credentials.RotationPageSize})
 	if err != nil {
-		return keyrotation.Outcome{}, err
+		return credentials.RotationOutcome{}, err
 	}
 	canStore := f.env.FormatLevel() >= format.Eighth
 	change := keyChangeArgs{
 		BootstrapKey:        r.ChangesBootstrapKey(),
-		WaitsForBackup:      canStore && !r.WithoutBackup && !api.IsConfirmed(ctx, keyrotation.NoBackupCode),
+		WaitsForBackup:      canStore && !r.WithoutBackup && !api.IsConfirmed(ctx, credentials.NoBackupCode),
 		OpensPlainBootstrap: canStore && api.IsConfirmed(ctx, keyring.PlainEffectCode),
 	}
-	err = f.confirmRotation(ctx, r.Page, change, found.Devices)
+	err = f.confirmRotation(ctx, r.RotationPage, change, found.Devices)
 	if err != nil {
-		return keyrotation.Outcome{}, err
+		return credentials.RotationOutcome{}, err
 	}
-	return f.changePageOfKeys(ctx, r.Page, found, change)
+	return f.changePageOfKeys(ctx, r.RotationPage, found, change)
 }
 
 // confirmRotation returns an error unless the user has accepted the harmful effects of a page of a rotation.
-func (f *Fleet) confirmRotation(ctx context.Context, p keyrotation.Page, change keyChangeArgs, devices []keyHolder) error {
+func (f *Fleet) confirmRotation(ctx context.Context, p credentials.RotationPage, change keyChangeArgs, devices []keyHolder) error {
 	var effects []platform.Effect
-	if change.BootstrapKey && !change.WaitsForBackup && !api.IsConfirmed(ctx, keyrotation.NoBackupCode) {
+	if change.BootstrapKey && !change.WaitsForBackup && !api.IsConfirmed(ctx, credentials.NoBackupCode) {
 		hasAny, err := f.hasAnyBootstrapKey(devices)
 		if err != nil {
 			return err
@@ -79,7 +78,7 @@ func (f *Fleet) confirmRotation(ctx context.Context, p keyrotation.Page, change 
 	}
 	// The first page asks for the whole selection. A later page without the confirmation leaves the plain bootstrap closed.
 	if p.After == 0 && !change.OpensPlainBootstrap && !f.env.Settings().PlainBootstrapAlways {
-		status, err := f.KeyStatus(ctx, p.Selection)
+		status, err := f.KeyStatus(ctx, p.RotationSelection)
 		if err == nil && status.BootstrapsToOpen() > 0 {
 			err = f.requireLevelOfGate()
 			effects = append(effects, keyring.TriggerEffect(status.BootstrapsToOpen()))
@@ -107,35 +106,35 @@ func (f *Fleet) noBackupEffect() platform.Effect {
 	if f.env.FormatLevel() < format.Eighth {
 		message += " A rotation can wait for a backup only after you have run dormouse members finalize."
 	}
-	return platform.Effect{Code: keyrotation.NoBackupCode, Message: message}
+	return platform.Effect{Code: credentials.NoBackupCode, Message: message}
 }
 
-// RetireKeys implements keyrotation.Service.
-func (f *Fleet) RetireKeys(ctx context.Context, r keyrotation.Retirement) (keyrotation.Outcome, error) {
-	found, err := f.findKeys(ctx, r.Selection, keyQuery{Terms: "key:old", After: r.After, Limit: keyrotation.PageSize})
+// RetireKeys implements credentials.RotationService.
+func (f *Fleet) RetireKeys(ctx context.Context, r credentials.Retirement) (credentials.RotationOutcome, error) {
+	found, err := f.findKeys(ctx, r.RotationSelection, keyQuery{Terms: "key:old", After: r.After, Limit: credentials.RotationPageSize})
 	if err != nil {
-		return keyrotation.Outcome{}, err
+		return credentials.RotationOutcome{}, err
 	}
-	allowsLockout := r.AllowLockout || api.IsConfirmed(ctx, keyrotation.LockOutCode)
-	return f.changePageOfKeys(ctx, r.Page, found, keyChangeArgs{Retires: true, AllowLockout: allowsLockout})
+	allowsLockout := r.AllowLockout || api.IsConfirmed(ctx, credentials.LockOutCode)
+	return f.changePageOfKeys(ctx, r.RotationPage, found, keyChangeArgs{Retires: true, AllowLockout: allowsLockout})
 }
 
-func (f *Fleet) changePageOfKeys(ctx context.Context, p keyrotation.Page, found keyResult, change keyChangeArgs) (keyrotation.Outcome, error) {
+func (f *Fleet) changePageOfKeys(ctx context.Context, p credentials.RotationPage, found keyResult, change keyChangeArgs) (credentials.RotationOutcome, error) {
 	byShard := map[ids.Shard][]string{}
 	for _, d := range found.Devices {
 		shard := f.env.Shards.OfObject(d.ID)
 		byShard[shard] = append(byShard[shard], d.Endpoint)
 	}
 	const shardsAtOnce = 8
-	total, err := sumOutcomes(slices.Collect(maps.Values(byShard)), shardsAtOnce, func(names []string) (keyrotation.Outcome, error) {
+	total, err := sumOutcomes(slices.Collect(maps.Values(byShard)), shardsAtOnce, func(names []string) (credentials.RotationOutcome, error) {
 		args := change
 		args.Endpoints = names
 		return changeKeys.Call(ctx, f, args)
 	})
-	total.Selection = p.Selection
-	if len(found.Devices) == keyrotation.PageSize {
-		total.Next = found.Devices[keyrotation.PageSize-1].ID
-		total.Confirmed = slices.DeleteFunc([]string{keyrotation.NoBackupCode, keyring.PlainEffectCode}, func(code string) bool {
+	total.RotationSelection = p.RotationSelection
+	if len(found.Devices) == credentials.RotationPageSize {
+		total.Next = found.Devices[credentials.RotationPageSize-1].ID
+		total.Confirmed = slices.DeleteFunc([]string{credentials.NoBackupCode, keyring.PlainEffectCode}, func(code string) bool {
 			return !api.IsConfirmed(ctx, code)
 		})
 	}
@@ -143,8 +142,8 @@ func (f *Fleet) changePageOfKeys(ctx context.Context, p keyrotation.Page, found 
 }
 
 // sumOutcomes calls change for each item, for several at once.
-func sumOutcomes[T any](items []T, atOnce int, change func(T) (keyrotation.Outcome, error)) (total keyrotation.Outcome, err error) {
-	outcomes := make([]keyrotation.Outcome, len(items))
+func sumOutcomes[T any](items []T, atOnce int, change func(T) (credentials.RotationOutcome, error)) (total credentials.RotationOutcome, err error) {
+	outcomes := make([]credentials.RotationOutcome, len(items))
 	var group errgroup.Group
 	group.SetLimit(atOnce)
 	for i, item := range items {
@@ -160,7 +159,7 @@ func sumOutcomes[T any](items []T, atOnce int, change func(T) (keyrotation.Outco
 	return total, err
 }
 
-func (f *Fleet) changeKeys(ctx context.Context, at owner.Here, a *keyChangeArgs) (keyrotation.Outcome, error) {
+func (f *Fleet) changeKeys(ctx context.Context, at owner.Here, a *keyChangeArgs) (credentials.RotationOutcome, error) {
 	change := f.rotateKeysOf
 	if a.Retires {
 		change = f.retireKeysOf
@@ -171,19 +170,19 @@ func (f *Fleet) changeKeys(ctx context.Context, at owner.Here, a *keyChangeArgs)
 	if a.ChecksPlainBootstrap {
 		change = f.checkPlainBootstrapOf
 	}
-	return sumOutcomes(a.Endpoints, keyChangesAtOnce, func(name string) (keyrotation.Outcome, error) {
+	return sumOutcomes(a.Endpoints, keyChangesAtOnce, func(name string) (credentials.RotationOutcome, error) {
 		outcome, err := change(ctx, at, f.env.Key.Endpoint(name), a)
 		switch {
 		case errors.Is(err, api.ErrNotFound): // the device has just been deleted or moved
-			return keyrotation.Outcome{}, nil
+			return credentials.RotationOutcome{}, nil
 		case errors.Is(err, keyring.ErrTooMany), errors.Is(err, endpoint.ErrKeyNeeded), errors.Is(err, endpoint.ErrPlainBootstrapCloses):
-			return keyrotation.Outcome{Rejected: []keyrotation.Rejection{{Endpoint: name, Reason: err.Error()}}}, nil
+			return credentials.RotationOutcome{Rejected: []credentials.RotationRejection{{Endpoint: name, Reason: err.Error()}}}, nil
 		}
 		return outcome, err
 	})
 }
 
-func (f *Fleet) rotateKeysOf(ctx context.Context, at owner.Here, id ids.Endpoint, a *keyChangeArgs) (keyrotation.Outcome, error) {
+func (f *Fleet) rotateKeysOf(ctx context.Context, at owner.Here, id ids.Endpoint, a *keyChangeArgs) (credentials.RotationOutcome, error) {
 	ev := &endpoint.RotateKeys{
 		Tenant: f.whose.tenant, Key: credentials.NewKey(),
 		WaitsForBackup: a.WaitsForBackup, OpensPlainBootstrap: a.OpensPlainBootstrap,
@@ -200,7 +199,7 @@ func (f *Fleet) rotateKeysOf(ctx context.Context, at owner.Here, id ids.Endpoint
 			return ev
 		})
 	})
-	outcome := keyrotation.Outcome{Changed: 1}
+	outcome := credentials.RotationOutcome{Changed: 1}
 	if rotated.Ring.CanDeliver() {
 		outcome.Deliverable = []string{id.Object().String()}
 	}
@@ -216,15 +215,15 @@ func (f *Fleet) rotateKeysOf(ctx context.Context, at owner.Here, id ids.Endpoint
 	return outcome, err
 }
 
-func (f *Fleet) retireKeysOf(ctx context.Context, at owner.Here, id ids.Endpoint, a *keyChangeArgs) (keyrotation.Outcome, error) {
-	return keyrotation.Outcome{Changed: 1}, at.Tell(ctx, id, func(reply func(error)) endpoint.Event {
+func (f *Fleet) retireKeysOf(ctx context.Context, at owner.Here, id ids.Endpoint, a *keyChangeArgs) (credentials.RotationOutcome, error) {
+	return credentials.RotationOutcome{Changed: 1}, at.Tell(ctx, id, func(reply func(error)) endpoint.Event {
 		return &endpoint.RetireKeys{Tenant: f.whose.tenant, AllowsLockout: a.AllowLockout, Reply: reply}
 	})
 }
 
 // rotateAndDeliver gives one device a new key, and queues the command that delivers it.
 func (f *Fleet) rotateAndDeliver(ctx context.Context, id ids.Object, name, by string) error {
-	outcome, err := f.RotateKeys(ctx, keyrotation.Rotation{Page: keyrotation.Page{Selection: keyrotation.Selection{Endpoint: name}}})
+	outcome, err := f.RotateKeys(ctx, credentials.Rotation{RotationPage: credentials.RotationPage{RotationSelection: credentials.RotationSelection{Endpoint: name}}})
 	if err != nil {
 		return err
 	}

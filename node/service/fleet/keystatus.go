@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
-	"dormouse/node/service/credentials/keyrotation"
+	"dormouse/node/service/credentials"
 	"dormouse/node/service/groups"
 )
 
@@ -29,8 +29,8 @@ type keyQuery struct {
 
 // keyResult is the result of a keyQuery.
 type keyResult struct {
-	Status  keyrotation.Status `json:"status"`
-	Devices []keyHolder        `json:"devices,omitempty"`
+	Status  credentials.RotationStatus `json:"status"`
+	Devices []keyHolder                `json:"devices,omitempty"`
 }
 
 type keyHolder struct {
@@ -49,14 +49,14 @@ func (r *keyResult) keepFirst(limit int) {
 	r.Devices = r.Devices[:min(limit, len(r.Devices))]
 }
 
-// KeyStatus implements keyrotation.Service.
-func (f *Fleet) KeyStatus(ctx context.Context, s keyrotation.Selection) (keyrotation.Status, error) {
+// KeyStatus implements credentials.RotationService.
+func (f *Fleet) KeyStatus(ctx context.Context, s credentials.RotationSelection) (credentials.RotationStatus, error) {
 	found, err := f.findKeys(ctx, s, keyQuery{})
 	return found.Status, err
 }
 
 // findKeys runs a query for a selection. It fails rather than leave out a shard.
-func (f *Fleet) findKeys(ctx context.Context, s keyrotation.Selection, q keyQuery) (keyResult, error) {
+func (f *Fleet) findKeys(ctx context.Context, s credentials.RotationSelection, q keyQuery) (keyResult, error) {
 	if s.Endpoint != "" && q.IsForPlain {
 		return f.findPlainBootstrapOf(s.Endpoint)
 	}
@@ -67,7 +67,7 @@ func (f *Fleet) findKeys(ctx context.Context, s keyrotation.Selection, q keyQuer
 	if err != nil {
 		return keyResult{}, err
 	}
-	aboutKeys, others := keyrotation.SplitFilter(search)
+	aboutKeys, others := credentials.SplitFilter(search)
 	others.Current = q.After == 0
 	if q.IsForPlain {
 		others.Words = search.Words

@@ -13,51 +13,51 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/credentials/keyrotation"
+	"dormouse/node/service/credentials"
 )
 
-// PermitPlainBootstrap implements keyrotation.Service.
-func (f *Fleet) PermitPlainBootstrap(ctx context.Context, r keyrotation.Permit) (keyrotation.Outcome, error) {
+// PermitPlainBootstrap implements credentials.RotationService.
+func (f *Fleet) PermitPlainBootstrap(ctx context.Context, r credentials.Permit) (credentials.RotationOutcome, error) {
 	if !slices.Contains([]keyring.PlainPermission{keyring.PlainOnce, keyring.PlainAlways, keyring.PlainNone}, r.Allow) {
-		return keyrotation.Outcome{}, api.Refuse(api.ErrUnprocessable, "allow: must be once, always or none.")
+		return credentials.RotationOutcome{}, api.Refuse(api.ErrUnprocessable, "allow: must be once, always or none.")
 	}
 	err := f.requireLevelOfGate()
 	if err != nil {
-		return keyrotation.Outcome{}, err
+		return credentials.RotationOutcome{}, err
 	}
-	found, err := f.findKeys(ctx, r.Selection, keyQuery{After: r.After, Limit: keyrotation.PageSize, IsForPlain: true})
+	found, err := f.findKeys(ctx, r.RotationSelection, keyQuery{After: r.After, Limit: credentials.RotationPageSize, IsForPlain: true})
 	if err != nil {
-		return keyrotation.Outcome{}, err
+		return credentials.RotationOutcome{}, err
 	}
 	if r.Allow == keyring.PlainNone || api.IsConfirmed(ctx, keyring.PlainEffectCode) {
-		return f.changePageOfKeys(ctx, r.Page, found, keyChangeArgs{Permits: r.Allow})
+		return f.changePageOfKeys(ctx, r.RotationPage, found, keyChangeArgs{Permits: r.Allow})
 	}
 	// A device whose bootstrap is still open needs no permission for one bootstrap, so nothing is stored for it.
 	if r.Allow == keyring.PlainOnce {
-		outcome, err := f.changePageOfKeys(ctx, r.Page, found, keyChangeArgs{ChecksPlainBootstrap: true})
+		outcome, err := f.changePageOfKeys(ctx, r.RotationPage, found, keyChangeArgs{ChecksPlainBootstrap: true})
 		if err != nil || len(outcome.Rejected) == 0 {
 			return outcome, err
 		}
 	}
-	return keyrotation.Outcome{Selection: r.Selection}, f.confirmPermit(ctx, r)
+	return credentials.RotationOutcome{RotationSelection: r.RotationSelection}, f.confirmPermit(ctx, r)
 }
 
-func (f *Fleet) confirmPermit(ctx context.Context, r keyrotation.Permit) error {
-	found, err := f.findKeys(ctx, r.Selection, keyQuery{After: r.After, IsForPlain: true})
+func (f *Fleet) confirmPermit(ctx context.Context, r credentials.Permit) error {
+	found, err := f.findKeys(ctx, r.RotationSelection, keyQuery{After: r.After, IsForPlain: true})
 	if err != nil || found.Status.PlainBootstrap == 0 {
 		return err
 	}
 	return api.RequireConfirmation(ctx, r.Allow.Effect(found.Status.PlainBootstrap))
 }
 
-func (f *Fleet) permitPlainBootstrapOf(ctx context.Context, at owner.Here, id ids.Endpoint, a *keyChangeArgs) (keyrotation.Outcome, error) {
-	return keyrotation.Outcome{Changed: 1}, f.tell(ctx, at, id.Object(), func(reply func(error)) endpoint.Event {
+func (f *Fleet) permitPlainBootstrapOf(ctx context.Context, at owner.Here, id ids.Endpoint, a *keyChangeArgs) (credentials.RotationOutcome, error) {
+	return credentials.RotationOutcome{Changed: 1}, f.tell(ctx, at, id.Object(), func(reply func(error)) endpoint.Event {
 		return &endpoint.PermitPlainBootstrap{Permission: a.Permits, Reply: reply}
 	})
 }
 
-func (f *Fleet) checkPlainBootstrapOf(ctx context.Context, at owner.Here, id ids.Endpoint, _ *keyChangeArgs) (keyrotation.Outcome, error) {
-	return keyrotation.Outcome{Changed: 1}, f.tell(ctx, at, id.Object(), func(reply func(error)) endpoint.Event {
+func (f *Fleet) checkPlainBootstrapOf(ctx context.Context, at owner.Here, id ids.Endpoint, _ *keyChangeArgs) (credentials.RotationOutcome, error) {
+	return credentials.RotationOutcome{Changed: 1}, f.tell(ctx, at, id.Object(), func(reply func(error)) endpoint.Event {
 		return &endpoint.CheckPlainBootstrap{Reply: reply}
 	})
 }

@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/checkin"
 	"dormouse/node/core/present"
-	"dormouse/node/service/credentials/keyrotation"
+	"dormouse/node/service/credentials"
 )
 
 // explainWait returns the reason why an LwM2M device's operation is still pending, and its position in
@@ -38,7 +38,7 @@ func (v view) explainWait(op *operations.Operation, r *records, now time.Time) (
 	w.Position = older + 1
 	awaitsBackup, err := v.awaitsBackup(op, r)
 	if awaitsBackup || err != nil {
-		return &platform.Waiting{Reason: platform.WaitsForBackup, Text: keyrotation.BackupRemark, Position: w.Position}, err
+		return &platform.Waiting{Reason: platform.WaitsForBackup, Text: credentials.BackupRemark, Position: w.Position}, err
 	}
 	return w, v.explainHold(w, op, r)
 }

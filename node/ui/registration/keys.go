@@ -14,7 +14,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api/access"
 	"dormouse/node/client"
-	"dormouse/node/service/credentials/keyrotation"
+	"dormouse/node/service/credentials"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words"
@@ -28,8 +28,8 @@ const withoutBackup = "without-backup"
 
 // keysPage shows the keys of the devices that the query parameter q or endpoint selects.
 type keysPage struct {
-	keyrotation.Selection
-	Status          keyrotation.Status
+	credentials.RotationSelection
+	Status          credentials.RotationStatus
 	CanChange, Done bool
 }
 
@@ -44,12 +44,12 @@ func loadKeys(v *web.Visit) (p keysPage, err error) {
 	return p, err
 }
 
-func (p keysPage) client(v *web.Visit) keyrotation.Client {
-	s := p.Selection
-	if s == (keyrotation.Selection{}) {
+func (p keysPage) client(v *web.Visit) credentials.RotationClient {
+	s := p.RotationSelection
+	if s == (credentials.RotationSelection{}) {
 		s.Filter = platform.AllDevices
 	}
-	return keyrotation.Client{API: v.API(), Selections: []keyrotation.Selection{s}}
+	return credentials.RotationClient{API: v.API(), Selections: []credentials.RotationSelection{s}}
 }
 
 // Address returns the URL of one of the three pages for the same selection.
@@ -104,7 +104,7 @@ func rotateKeys(v *web.Visit) (string, error) {
 		return "", err
 	}
 	c := p.client(v)
-	outcome, err := c.Rotate(v.Context(), keyrotation.Rotation{WithoutBackup: v.URL.Query().Has(withoutBackup)})
+	outcome, err := c.Rotate(v.Context(), credentials.Rotation{WithoutBackup: v.URL.Query().Has(withoutBackup)})
 	if err != nil {
 		return "", interruption(c, outcome, err)
 	}
@@ -112,7 +112,7 @@ func rotateKeys(v *web.Visit) (string, error) {
 	if len(outcome.Deliverable) == 0 {
 		return p.Address(""), nil
 	}
-	campaigns, err := c.Deliver(v.Context(), keyrotation.Plan(), outcome)
+	campaigns, err := c.Deliver(v.Context(), credentials.PlanRotation(), outcome)
 	if err != nil {
 		return "", interruption(c, outcome, err)
 	}
@@ -123,7 +123,7 @@ func rotateKeys(v *web.Visit) (string, error) {
 }
 
 // interruption adds advice to the error of a rotation that may have changed some keys.
-func interruption(c keyrotation.Client, done keyrotation.Outcome, err error) error {
+func interruption(c credentials.RotationClient, done credentials.RotationOutcome, err error) error {
 	if !done.IsPartial(err) {
 		return err
 	}
@@ -168,13 +168,13 @@ func showBootstrapPermit(v *web.Visit) (web.View, error) {
 }
 
 func permitBootstrap(v *web.Visit) (string, error) {
-	c := keyrotation.Client{API: v.API(), Selections: []keyrotation.Selection{{Endpoint: v.URL.Query().Get("endpoint")}}}
+	c := credentials.RotationClient{API: v.API(), Selections: []credentials.RotationSelection{{Endpoint: v.URL.Query().Get("endpoint")}}}
 	ctx := client.Confirm(v.Context(), keyring.PlainEffectCode) // the page has shown this effect
 	_, err := c.PermitPlainBootstrap(ctx, keyring.PlainOnce)
 	return web.Root + "devices/refused?saved", err
 }
 
-func rejectionsOf(outcome keyrotation.Outcome) []string {
+func rejectionsOf(outcome credentials.RotationOutcome) []string {
 	if len(outcome.Rejected) == 0 {
 		return nil
 	}

@@ -1,4 +1,4 @@
-package keyrotation
+package credentials
 
 import (
 	"testing"
@@ -17,7 +17,7 @@ func TestDescribeSaysWhatABootstrapKeyWaitsFor(t *testing.T) {
 		{false, true, keyring.StateWaiting.Text()},
 	} {
 		r.Delivery.HasBegun = c.wasAsked
-		got := Describe(r, c.awaitsBackup).Text
+		got := DescribeRotation(r, c.awaitsBackup).Text
 		if got != c.want {
 			t.Errorf("the text is %q, want %q", got, c.want)
 		}

@@ -1,4 +1,4 @@
-package keyrotation
+package credentials
 
 import (
 	"fmt"
@@ -9,8 +9,8 @@ import (
 	"dormouse/internal/domain/search"
 )
 
-// Status counts the selected devices that have a pre-shared key.
-type Status struct {
+// RotationStatus counts the selected devices that have a pre-shared key.
+type RotationStatus struct {
 	Devices int64            `json:"devices"`
 	Old     int64            `json:"old"`
 	States  map[string]int64 `json:"states,omitempty"`
@@ -33,7 +33,7 @@ type Status struct {
 }
 
 // Count adds one device.
-func (s *Status) Count(r keyring.Ring) {
+func (s *RotationStatus) Count(r keyring.Ring) {
 	s.Devices++
 	s.addState(search.KeyStates[r.State()], 1)
 	if r.KeepsBootstrapKey {
@@ -57,10 +57,10 @@ func (s *Status) Count(r keyring.Ring) {
 }
 
 // CountKeyPair adds the state of a device whose only pre-shared key is for bootstrap. It does not count as one of Devices.
-func (s *Status) CountKeyPair(state keyring.State) { s.addState(search.KeyStates[state], 1) }
+func (s *RotationStatus) CountKeyPair(state keyring.State) { s.addState(search.KeyStates[state], 1) }
 
 // CountBootstrap counts a device if its bootstrap has a weakness that no rotation removes.
-func (s *Status) CountBootstrap(d *provision.Device, gate keyring.PlainGate) {
+func (s *RotationStatus) CountBootstrap(d *provision.Device, gate keyring.PlainGate) {
 	switch {
 	case d.Identity() == "" && d.BootstrapIdentity() != "":
 		s.OnlyBootstrapKey++
@@ -77,10 +77,10 @@ func (s *Status) CountBootstrap(d *provision.Device, gate keyring.PlainGate) {
 
 // BootstrapsToOpen returns the number of devices whose plain bootstrap a rotation must open, unless the cluster's settings
 // keep it open for all devices.
-func (s Status) BootstrapsToOpen() int64 { return s.PlainBootstrap - s.AlwaysOpen }
+func (s RotationStatus) BootstrapsToOpen() int64 { return s.PlainBootstrap - s.AlwaysOpen }
 
 // Add adds the counts of other devices.
-func (s *Status) Add(other Status) {
+func (s *RotationStatus) Add(other RotationStatus) {
 	s.Devices += other.Devices
 	s.Old += other.Old
 	s.BootstrapKeyStaysValid += other.BootstrapKeyStaysValid
@@ -99,33 +99,33 @@ func (s *Status) Add(other Status) {
 	}
 }
 
-func (s *Status) addState(name string, n int64) {
+func (s *RotationStatus) addState(name string, n int64) {
 	if s.States == nil {
 		s.States = map[string]int64{}
 	}
 	s.States[name] += n
 }
 
-// Row is one line of a table of states.
-type Row struct {
+// RotationRow is one line of a table of states.
+type RotationRow struct {
 	Count        int64
 	Filter, Text string
 	IsOld        bool
 }
 
 // Rows returns the states that have devices.
-func (s Status) Rows() (rows []Row) {
+func (s RotationStatus) Rows() (rows []RotationRow) {
 	for state := range keyring.States {
 		name := search.KeyStates[state]
 		if s.States[name] > 0 {
-			rows = append(rows, Row{s.States[name], "key:" + name, state.Text(), state.HasOlderKey()})
+			rows = append(rows, RotationRow{s.States[name], "key:" + name, state.Text(), state.HasOlderKey()})
 		}
 	}
 	return rows
 }
 
 // Headline returns the most important count, without a full stop.
-func (s Status) Headline() string {
+func (s RotationStatus) Headline() string {
 	if s.Devices > 0 && s.States[search.KeyStates[keyring.StateUnchanged]] == s.Devices {
 		return "No key has been rotated"
 	}
@@ -134,7 +134,7 @@ func (s Status) Headline() string {
 
 // Remarks returns sentences about what a rotation waits for, and about the keys that stay valid although they do not
 // count as older keys.
-func (s Status) Remarks() (list sentences) {
+func (s RotationStatus) Remarks() (list sentences) {
 	list.add(s.AwaitingBackup, awaitingBackupRemark)
 	list.add(s.States[search.KeyStates[keyring.StateUnchanged]], "The key of %s has not been rotated, and stays valid.")
 	list.add(s.States[search.KeyStates[keyring.StateReinstated]], "An earlier key may be valid again for %s.")
@@ -149,10 +149,10 @@ func (s Status) Remarks() (list sentences) {
 }
 
 // Harms returns the number of devices that need one of the keys that a retirement would end.
-func (s Status) Harms() int64 { return s.LockedOut + s.LosingBootstrap }
+func (s RotationStatus) Harms() int64 { return s.LockedOut + s.LosingBootstrap }
 
 // Consequences describes what a retirement would do.
-func (s Status) Consequences() sentences {
+func (s RotationStatus) Consequences() sentences {
 	list := sentences{fmt.Sprintf("Retiring the older keys of %s will lock out %s.", devices(s.Old), devices(s.LockedOut))}
 	list.add(s.LosingBootstrap, "%s will stay connected, but will be unable to bootstrap.")
 	list.add(s.UnprovenBootstrap, "The new bootstrap key was accepted, but not yet used, by %s.")
@@ -160,7 +160,7 @@ func (s Status) Consequences() sentences {
 }
 
 // Remarks returns sentences about what a rotation has not achieved.
-func (o Outcome) Remarks() (list sentences) {
+func (o RotationOutcome) Remarks() (list sentences) {
 	list.add(o.AwaitingBackup, awaitingBackupRemark)
 	list.add(o.Changed-int64(len(o.Deliverable)), "No key can be delivered to %s without bootstrap. The filter key:noBootstrap selects them.")
 	list.addKeptBootstrapKeys(o.BootstrapKeyStaysValid)

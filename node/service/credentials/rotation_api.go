@@ -1,9 +1,4 @@
-// Package keyrotation defines the API for rotating and retiring the pre-shared keys of many devices, and the sequences
-// of requests that the command line and the web interface share.
-//
-// A rotation has two steps. First each selected device gets new keys, which wait on the server. Then an ordinary campaign
-// sends the command deliverkeys. Package keyring has the rules for one device, and docs/leaked-keys.md is the guide.
-package keyrotation
+package credentials
 
 import (
 	"context"
@@ -16,10 +11,10 @@ import (
 
 // The paths of the API.
 const (
-	StatusPath = "/service/lwm2m-agent/keys/status"
-	RotatePath = "/service/lwm2m-agent/keys/rotate"
-	RetirePath = "/service/lwm2m-agent/keys/retire"
-	PermitPath = "/service/lwm2m-agent/keys/plain-bootstrap"
+	RotationStatusPath = "/service/lwm2m-agent/keys/status"
+	RotatePath         = "/service/lwm2m-agent/keys/rotate"
+	RetirePath         = "/service/lwm2m-agent/keys/retire"
+	PermitPath         = "/service/lwm2m-agent/keys/plain-bootstrap"
 )
 
 // The codes with which a user confirms the effects of a request. Package keyring has a third one.
@@ -28,24 +23,24 @@ const (
 	LockOutCode  = "lock-out"
 )
 
-// PageSize is the number of devices that one request changes.
-const PageSize = 2000
+// RotationPageSize is the number of devices that one request changes.
+const RotationPageSize = 2000
 
-// Selection names devices with exactly one of its fields.
-type Selection struct {
+// RotationSelection names devices with exactly one of its fields.
+type RotationSelection struct {
 	Filter   string `json:"filter,omitempty"`
 	Endpoint string `json:"endpointId,omitempty"`
 }
 
-// Page is the part of a selection that follows a device.
-type Page struct {
-	Selection
+// RotationPage is the part of a selection that follows a device.
+type RotationPage struct {
+	RotationSelection
 	After ids.Object `json:"after,string,omitempty"`
 }
 
 // Rotation is the request for RotatePath.
 type Rotation struct {
-	Page
+	RotationPage
 	BootstrapKey  *bool `json:"bootstrapKey,omitempty"` // nil means true
 	WithoutBackup bool  `json:"withoutBackup,omitempty"`
 }
@@ -55,22 +50,22 @@ func (r Rotation) ChangesBootstrapKey() bool { return r.BootstrapKey == nil || *
 
 // Permit is the request for PermitPath.
 type Permit struct {
-	Page
+	RotationPage
 	Allow keyring.PlainPermission `json:"allow"`
 }
 
 // Retirement is the request for RetirePath.
 type Retirement struct {
-	Page
+	RotationPage
 	AllowLockout bool `json:"allowLockout,omitempty"`
 }
 
-// Outcome is the response to a Rotation, a Retirement or a Permit.
-type Outcome struct {
-	Selection
-	Changed  int64       `json:"changed"`
-	Rejected []Rejection `json:"rejected,omitempty"`
-	Next     ids.Object  `json:"next,string,omitempty"`
+// RotationOutcome is the response to a Rotation, a Retirement or a Permit.
+type RotationOutcome struct {
+	RotationSelection
+	Changed  int64               `json:"changed"`
+	Rejected []RotationRejection `json:"rejected,omitempty"`
+	Next     ids.Object          `json:"next,string,omitempty"`
 	// Confirmed lists the accepted effects, which the request for the next page must confirm as well.
 	Confirmed []string `json:"confirmed,omitempty"`
 
@@ -81,14 +76,14 @@ type Outcome struct {
 	Deliverable            []string `json:"deliverable,omitempty"`
 }
 
-// Rejection names a device whose keys were not changed.
-type Rejection struct {
+// RotationRejection names a device whose keys were not changed.
+type RotationRejection struct {
 	Endpoint string `json:"endpointId"`
 	Reason   string `json:"reason"`
 }
 
 // Add adds the counts and lists of another outcome.
-func (o *Outcome) Add(other Outcome) {
+func (o *RotationOutcome) Add(other RotationOutcome) {
 	o.Changed += other.Changed
 	o.BootstrapKeyStaysValid += other.BootstrapKeyStaysValid
 	o.PlainBootstrap += other.PlainBootstrap
@@ -97,12 +92,12 @@ func (o *Outcome) Add(other Outcome) {
 	o.Deliverable = append(o.Deliverable, other.Deliverable...)
 }
 
-// Service serves the API for one tenant. A request that fails may be repeated.
-type Service interface {
-	KeyStatus(context.Context, Selection) (Status, error)
-	RotateKeys(context.Context, Rotation) (Outcome, error)
-	RetireKeys(context.Context, Retirement) (Outcome, error)
-	PermitPlainBootstrap(context.Context, Permit) (Outcome, error)
+// RotationService serves the API for one tenant. A request that fails may be repeated.
+type RotationService interface {
+	KeyStatus(context.Context, RotationSelection) (RotationStatus, error)
+	RotateKeys(context.Context, Rotation) (RotationOutcome, error)
+	RetireKeys(context.Context, Retirement) (RotationOutcome, error)
+	PermitPlainBootstrap(context.Context, Permit) (RotationOutcome, error)
 }
 
 // BootstrapRemark is said whenever a key has changed without the device's bootstrap key.
@@ -116,8 +111,8 @@ const BackupRemark = "The delivery waits until a successful backup contains the 
 const requestRemark = "The new bootstrap key waits until the server has asked the device to bootstrap. The server does so at the " +
 	"device's turn and next contact, and a listening device is asked up to 15 seconds after the backup."
 
-// Describe returns nil for a device whose keys have never changed.
-func Describe(r keyring.Ring, awaitsBackup bool) *api.KeyRotation {
+// DescribeRotation returns nil for a device whose keys have never changed.
+func DescribeRotation(r keyring.Ring, awaitsBackup bool) *api.KeyRotation {
 	if r.IsZero() {
 		return nil
 	}

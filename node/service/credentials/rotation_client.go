@@ -1,4 +1,4 @@
-package keyrotation
+package credentials
 
 import (
 	"context"
@@ -20,21 +20,21 @@ import (
 // maxTries limits the attempts for one page while a shard has no leader.
 const maxTries = 10
 
-// Client acts on the devices of either one filter or several endpoint names.
-type Client struct {
+// RotationClient acts on the devices of either one filter or several endpoint names.
+type RotationClient struct {
 	API        *client.Client
-	Selections []Selection
+	Selections []RotationSelection
 }
 
 // Status counts the devices. It fails if one of the names has no pre-shared key.
-func (c Client) Status(ctx context.Context) (total Status, err error) {
+func (c RotationClient) Status(ctx context.Context) (total RotationStatus, err error) {
 	for _, s := range c.Selections {
 		query := url.Values{"q": {s.Filter}}
 		if s.Endpoint != "" {
 			query = url.Values{"endpointId": {s.Endpoint}}
 		}
-		var status Status
-		err := c.API.Get(ctx, StatusPath, query, &status)
+		var status RotationStatus
+		err := c.API.Get(ctx, RotationStatusPath, query, &status)
 		if err != nil {
 			return total, err
 		}
@@ -47,24 +47,24 @@ func (c Client) Status(ctx context.Context) (total Status, err error) {
 //
 // A request that fails may have changed some devices. It is repeated only for a stable selection, because the outcome
 // would otherwise lack the devices that the selection has lost in between, and no campaign would deliver their keys.
-func (c Client) Rotate(ctx context.Context, r Rotation) (Outcome, error) {
+func (c RotationClient) Rotate(ctx context.Context, r Rotation) (RotationOutcome, error) {
 	var err error
 	c.Selections, err = c.plainFirst(ctx)
 	if err != nil {
-		return Outcome{}, err
+		return RotationOutcome{}, err
 	}
-	return c.changeAll(ctx, RotatePath, c.isStable(), func(p Page) any { return Rotation{p, r.BootstrapKey, r.WithoutBackup} })
+	return c.changeAll(ctx, RotatePath, c.isStable(), func(p RotationPage) any { return Rotation{p, r.BootstrapKey, r.WithoutBackup} })
 }
 
 // plainFirst returns the selections, beginning with those that need a confirmation because of a plain bootstrap. If the
 // user withholds it, no key has changed yet.
-func (c Client) plainFirst(ctx context.Context) ([]Selection, error) {
+func (c RotationClient) plainFirst(ctx context.Context) ([]RotationSelection, error) {
 	if len(c.Selections) == 1 {
 		return c.Selections, nil
 	}
-	var plain, others []Selection
+	var plain, others []RotationSelection
 	for _, s := range c.Selections {
-		status, err := Client{API: c.API, Selections: []Selection{s}}.Status(ctx)
+		status, err := RotationClient{API: c.API, Selections: []RotationSelection{s}}.Status(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -79,12 +79,12 @@ func (c Client) plainFirst(ctx context.Context) ([]Selection, error) {
 
 // PermitPlainBootstrap records a decision about the devices' plain bootstrap. After an error, the outcome is that of the
 // completed pages.
-func (c Client) PermitPlainBootstrap(ctx context.Context, allow keyring.PlainPermission) (Outcome, error) {
-	return c.changeAll(ctx, PermitPath, true, func(p Page) any { return Permit{p, allow} })
+func (c RotationClient) PermitPlainBootstrap(ctx context.Context, allow keyring.PlainPermission) (RotationOutcome, error) {
+	return c.changeAll(ctx, PermitPath, true, func(p RotationPage) any { return Permit{p, allow} })
 }
 
 // HowToFinish tells the user what to do after an error of Rotate or Deliver.
-func (c Client) HowToFinish() string {
+func (c RotationClient) HowToFinish() string {
 	if c.isStable() {
 		return "Repeat the rotation to finish it."
 	}
@@ -96,19 +96,19 @@ func (c Client) HowToFinish() string {
 var stableTerms = []search.Key{search.Free, search.Endpoint, search.Group, search.Type, search.Attribute, search.Firmware, search.Hardware, search.Revision}
 
 // isStable reports whether the selections name the same devices before and after a rotation.
-func (c Client) isStable() bool {
+func (c RotationClient) isStable() bool {
 	parsed, _ := search.ParseSelection(c.Selections[0].Filter) // the server rejects an invalid filter
 	return !slices.ContainsFunc(parsed.Words, func(w search.Word) bool { return !slices.Contains(stableTerms, w.Key) })
 }
 
 // Retire ends the older keys of the devices. After an error, the outcome is that of the completed pages.
-func (c Client) Retire(ctx context.Context, allowLockout bool) (Outcome, error) {
-	return c.changeAll(ctx, RetirePath, true, func(p Page) any { return Retirement{p, allowLockout} })
+func (c RotationClient) Retire(ctx context.Context, allowLockout bool) (RotationOutcome, error) {
+	return c.changeAll(ctx, RetirePath, true, func(p RotationPage) any { return Retirement{p, allowLockout} })
 }
 
-func (c Client) changeAll(ctx context.Context, path string, mayRepeat bool, request func(Page) any) (total Outcome, err error) {
+func (c RotationClient) changeAll(ctx context.Context, path string, mayRepeat bool, request func(RotationPage) any) (total RotationOutcome, err error) {
 	for _, s := range c.Selections {
-		page := Page{Selection: s}
+		page := RotationPage{RotationSelection: s}
 		pageCtx := ctx
 		for {
 			outcome, err := c.changePage(pageCtx, path, request(page), mayRepeat)
@@ -126,7 +126,7 @@ func (c Client) changeAll(ctx context.Context, path string, mayRepeat bool, requ
 	return total, nil
 }
 
-func (c Client) changePage(ctx context.Context, path string, request any, mayRepeat bool) (outcome Outcome, err error) {
+func (c RotationClient) changePage(ctx context.Context, path string, request any, mayRepeat bool) (outcome RotationOutcome, err error) {
 	for range maxTries {
 		err = c.API.Do(ctx, http.MethodPost, path, request, &outcome)
 		if !mayRepeat || client.StatusCode(err) != http.StatusServiceUnavailable {
@@ -137,10 +137,10 @@ func (c Client) changePage(ctx context.Context, path string, request any, mayRep
 	return outcome, err
 }
 
-// Plan returns the default plan of the campaign that delivers keys, without its targets. A device proves its success by
+// PlanRotation returns the default plan of the campaign that delivers keys, without its targets. A device proves its success by
 // using the key, so the waves need no monitoring period and no approval. A delivery takes a few kilobytes, so radio cells need
 // no limit of their own, which would make many sleeping devices keep a leaked key until a later contact.
-func Plan() map[string]any {
+func PlanRotation() map[string]any {
 	type object = map[string]any
 	return object{
 		"name": "Key rotation", "operationPrototype": object{"c8y_Command": object{"text": command.DeliverKeys.String()}},
@@ -151,7 +151,7 @@ func Plan() map[string]any {
 
 // Deliver starts the campaigns for the devices of a rotation, usually one, and returns their IDs. It sets the targets of
 // the plan. After an error, it returns the campaigns that it has started.
-func (c Client) Deliver(ctx context.Context, plan map[string]any, rotated Outcome) (started []int64, err error) {
+func (c RotationClient) Deliver(ctx context.Context, plan map[string]any, rotated RotationOutcome) (started []int64, err error) {
 	for _, targets := range c.targets(rotated) {
 		plan["targets"] = targets
 		var made struct{ ID int64 }
@@ -170,7 +170,7 @@ func (c Client) Deliver(ctx context.Context, plan map[string]any, rotated Outcom
 
 // targets returns the targets of each campaign. A campaign can list only platform.MaxBulkDevices devices. For more, a
 // stable filter is used again, whereas the devices of any other selection are divided among several campaigns.
-func (c Client) targets(rotated Outcome) (list []map[string]any) {
+func (c RotationClient) targets(rotated RotationOutcome) (list []map[string]any) {
 	filter := c.Selections[0].Filter
 	if len(rotated.Deliverable) > platform.MaxBulkDevices && filter != "" && c.isStable() {
 		search, _ := search.ParseSelection(filter) // the server has accepted it
@@ -192,7 +192,7 @@ func SplitFilter(s search.Search) (aboutKeys, others search.Search) {
 }
 
 // IsPartial reports whether keys may have changed although a Client has returned this outcome with the error err.
-func (o Outcome) IsPartial(err error) bool {
+func (o RotationOutcome) IsPartial(err error) bool {
 	status := client.StatusCode(err)
 	isRejected := status >= http.StatusBadRequest && status < http.StatusInternalServerError
 	return o.Changed > 0 || !isRejected

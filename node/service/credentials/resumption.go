@@ -1,7 +1,4 @@
-// Package resumption finds the DTLS session that a device wants to resume, on whichever nodes its records are, and
-// decides whether the device may still use it. It changes nothing. The endpoint checks the session again when the
-// handshake is complete.
-package resumption
+package credentials
 
 import (
 	"cmp"
@@ -15,8 +12,8 @@ import (
 	"dormouse/node/transport/dtls"
 )
 
-// Finder looks up sessions by their IDs.
-type Finder struct {
+// SessionFinder looks up sessions by their IDs.
+type SessionFinder struct {
 	Env *endpoint.Env
 	// State reads all shards.
 	State endpoint.State
@@ -27,10 +24,12 @@ type Finder struct {
 }
 
 // Remember notes that a device has completed a handshake at this node, and is likely to resume that session.
-func (f *Finder) Remember(id ids.SessionID, name string) { f.owners.put(id, f.Env.Key.Endpoint(name)) }
+func (f *SessionFinder) Remember(id ids.SessionID, name string) {
+	f.owners.put(id, f.Env.Key.Endpoint(name))
+}
 
 // Find implements dtls.Options.Resume. It makes up to three reads, which may block.
-func (f *Finder) Find(id ids.SessionID) (s *session.Resumption, name string, err error) {
+func (f *SessionFinder) Find(id ids.SessionID) (s *session.Resumption, name string, err error) {
 	owner, s, err := f.readSession(id)
 	if err != nil {
 		return nil, "", err
@@ -48,7 +47,7 @@ func (f *Finder) Find(id ids.SessionID) (s *session.Resumption, name string, err
 }
 
 // findOwner returns the endpoint to which a session ID was issued.
-func (f *Finder) findOwner(id ids.SessionID) (ids.Endpoint, error) {
+func (f *SessionFinder) findOwner(id ids.SessionID) (ids.Endpoint, error) {
 	cid := id.CID()
 	if !f.Env.Key.IssuedSessionID(id) || uint16(cid.Shard()) >= uint16(f.Env.Shards) {
 		return 0, dtls.ErrUnknownSession
@@ -68,7 +67,7 @@ func (f *Finder) findOwner(id ids.SessionID) (ids.Endpoint, error) {
 }
 
 // readSession returns the resumable session with the given ID, and its endpoint.
-func (f *Finder) readSession(id ids.SessionID) (ids.Endpoint, *session.Resumption, error) {
+func (f *SessionFinder) readSession(id ids.SessionID) (ids.Endpoint, *session.Resumption, error) {
 	owner, err := f.findOwner(id)
 	if err != nil {
 		return 0, nil, err
@@ -88,7 +87,7 @@ func (f *Finder) readSession(id ids.SessionID) (ids.Endpoint, *session.Resumptio
 }
 
 // checkCredentials returns the name of the endpoint if a full handshake with the session's credentials would succeed now.
-func (f *Finder) checkCredentials(now time.Time, owner ids.Endpoint, s *session.Resumption) (name string, err error) {
+func (f *SessionFinder) checkCredentials(now time.Time, owner ids.Endpoint, s *session.Resumption) (name string, err error) {
 	record, found, err := f.read(owner, wire.ClassCredentials)
 	if !found {
 		return "", cmp.Or(err, dtls.ErrRefusedSession)
@@ -108,6 +107,6 @@ func (f *Finder) checkCredentials(now time.Time, owner ids.Endpoint, s *session.
 	return credentials.Endpoint, nil
 }
 
-func (f *Finder) read(owner ids.Endpoint, class wire.Class) (record []byte, found bool, err error) {
+func (f *SessionFinder) read(owner ids.Endpoint, class wire.Class) (record []byte, found bool, err error) {
 	return f.State.Get(f.Env.Shards.Of(owner), class, wire.EndpointKey(owner), nil)
 }

@@ -1,4 +1,4 @@
-package keyrotation
+package credentials
 
 import (
 	"net/http"
@@ -13,7 +13,7 @@ import (
 )
 
 func TestCampaignsReachExactlyTheRotatedDevices(t *testing.T) {
-	var rotated Outcome
+	var rotated RotationOutcome
 	for i := range platform.MaxBulkDevices + 1 {
 		rotated.Deliverable = append(rotated.Deliverable, strconv.Itoa(i))
 	}
@@ -23,7 +23,7 @@ func TestCampaignsReachExactlyTheRotatedDevices(t *testing.T) {
 		"key:unchanged":          "",
 		"group:North state:late": "",
 	} {
-		targets := Client{Selections: []Selection{{Filter: filter}}}.targets(rotated)
+		targets := RotationClient{Selections: []RotationSelection{{Filter: filter}}}.targets(rotated)
 		if want != "" {
 			if len(targets) != 1 || targets[0]["filter"] != want {
 				t.Errorf("%s: the filter is %q, want %q", filter, targets[0]["filter"], want)
@@ -55,7 +55,7 @@ func (b *busyOnce) RoundTrip(*http.Request) (*http.Response, error) {
 }
 
 func TestFailedRequestIsRepeatedOnlyIfItSelectsTheSameDevices(t *testing.T) {
-	for selection, wantSuccess := range map[Selection]bool{
+	for selection, wantSuccess := range map[RotationSelection]bool{
 		{Endpoint: "meter"}: true, {Filter: "group:North"}: true, {Filter: "key:unchanged"}: false,
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -63,7 +63,7 @@ func TestFailedRequestIsRepeatedOnlyIfItSelectsTheSameDevices(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			_, err = Client{API: api, Selections: []Selection{selection}}.Rotate(t.Context(), Rotation{})
+			_, err = RotationClient{API: api, Selections: []RotationSelection{selection}}.Rotate(t.Context(), Rotation{})
 			if (err == nil) != wantSuccess {
 				t.Errorf("%+v: got %v", selection, err)
 			}
