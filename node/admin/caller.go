@@ -8,7 +8,7 @@ import (
 
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/service/login/logins"
+	"dormouse/node/service/login"
 )
 
 // Headers of a login: who acts for another tenant than his own may name it, and a client
@@ -38,7 +38,7 @@ func (s *site) login(r *http.Request, m *route) (*http.Request, error) {
 	}
 	request := access.Request{
 		Authorization: authorization, Tenant: r.Header.Get(tenantHeader), Source: s.source(r),
-		Code: access.Secret(r.Header.Get(logins.CodeHeader)), Run: r.Header.Get(logins.RunHeader),
+		Code: access.Secret(r.Header.Get(login.CodeHeader)), Run: r.Header.Get(login.RunHeader),
 	}
 	if m != nil {
 		request.Purpose = m.purpose

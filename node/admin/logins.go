@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"dormouse/node/api/access"
-	"dormouse/node/service/login/logins"
+	"dormouse/node/service/login"
 )
 
 const (
@@ -15,20 +15,20 @@ const (
 )
 
 // LoginRoutes returns the API routes for second factors and login policies.
-func LoginRoutes(service logins.Service) RouteSet {
+func LoginRoutes(service login.Factors) RouteSet {
 	const ofUser, ofTenant = "/user/{tenant}/users/{id}/secondFactor", "/user/{tenant}/loginPolicy"
 	h := loginHandlers{service}
 	return RouteSet{func(s *site) []route {
 		return inArea("user", []route{
-			{id: "getOwnSecondFactor", method: "GET", path: logins.FactorPath, serve: authenticated(h.showOwn), scope: neutral,
+			{id: "getOwnSecondFactor", method: "GET", path: login.FactorPath, serve: authenticated(h.showOwn), scope: neutral,
 				summary: "Show whether you have a second factor", answer: factorSchema, purpose: access.ForEnrolment},
-			{id: "enrolSecondFactor", method: "POST", path: logins.FactorPath, serve: authenticated(h.enrol), scope: neutral,
+			{id: "enrolSecondFactor", method: "POST", path: login.FactorPath, serve: authenticated(h.enrol), scope: neutral,
 				summary: "Generate a TOTP secret, which takes effect when you confirm it", answer: enrolmentSchema,
 				purpose: access.ForEnrolment, quotaFree: true},
-			{id: "confirmSecondFactor", method: "POST", path: logins.ConfirmPath, serve: authenticated(h.confirm), scope: neutral,
+			{id: "confirmSecondFactor", method: "POST", path: login.ConfirmFactorPath, serve: authenticated(h.confirm), scope: neutral,
 				summary: "Confirm your new secret with a code, which ends your other sessions", body: factorProofSchema,
 				example: factorProofExample, answer: recoveryCodesSchema, purpose: access.ForEnrolment, quotaFree: true},
-			{id: "removeSecondFactor", method: "POST", path: logins.RemovePath, serve: authenticated(h.remove), scope: neutral,
+			{id: "removeSecondFactor", method: "POST", path: login.RemoveFactorPath, serve: authenticated(h.remove), scope: neutral,
 				summary: "Remove your own second factor", body: factorProofSchema, example: removalExample, quotaFree: true},
 			{id: "getSecondFactor", method: "GET", path: ofUser, serve: need(access.UserRead, withInput(s.actingFor, h.show)), scope: denied,
 				summary: "Show whether a user has a second factor", answer: factorSchema},
@@ -47,10 +47,10 @@ const policyProperties = `"requireSecondFactor": {"type": "boolean"}, "minPasswo
 	"sessionIdleTime": {"type": "string"}, "sessionMaxAge": {"type": "string"}`
 
 var (
-	factorSchema        = schemaOf[logins.FactorStatus]("SecondFactor", notes{"required": "Whether the tenant's login policy requires it."})
-	enrolmentSchema     = schemaOf[logins.Enrolment]("SecondFactorSecret", notes{"uri": "The content of the QR code for an authenticator app."})
-	factorProofSchema   = schemaOf[logins.Confirmation]("SecondFactorConfirmation", nil)
-	recoveryCodesSchema = schemaOf[logins.RecoveryCodes]("RecoveryCodes", notes{"recoveryCodes": "Each works once. They are not shown again."})
+	factorSchema        = schemaOf[login.FactorStatus]("SecondFactor", notes{"required": "Whether the tenant's login policy requires it."})
+	enrolmentSchema     = schemaOf[login.Enrolment]("SecondFactorSecret", notes{"uri": "The content of the QR code for an authenticator app."})
+	factorProofSchema   = schemaOf[login.FactorConfirmation]("SecondFactorConfirmation", nil)
+	recoveryCodesSchema = schemaOf[login.RecoveryCodes]("RecoveryCodes", notes{"recoveryCodes": "Each works once. They are not shown again."})
 	policySchema        = schemaFromJSON("LoginPolicy", `{"type": "object", "description": "0 and 0s stand for the defaults.",
 		"properties": {`+policyProperties+`}}`)
 	policyChangeSchema = schemaFromJSON("LoginPolicyChange", `{"type": "object", "properties": {`+policyProperties+`,
@@ -58,7 +58,7 @@ var (
 		"rejectCommonPasswords": {"type": "boolean", "description": "Has no effect, because common passwords are always rejected."}}}`)
 )
 
-type loginHandlers struct{ service logins.Service }
+type loginHandlers struct{ service login.Factors }
 
 func (h loginHandlers) showOwn(w http.ResponseWriter, r *http.Request) (answer, error) {
 	return h.show(w, r, callerOf(r))
@@ -75,7 +75,7 @@ func (h loginHandlers) enrol(_ http.ResponseWriter, r *http.Request) (answer, er
 }
 
 func (h loginHandlers) confirm(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var c logins.Confirmation
+	var c login.FactorConfirmation
 	err := readStrictJSON(w, r, factorProofExample, &c)
 	if err != nil {
 		return answer{}, err
@@ -85,7 +85,7 @@ func (h loginHandlers) confirm(w http.ResponseWriter, r *http.Request) (answer, 
 }
 
 func (h loginHandlers) remove(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var c logins.Confirmation
+	var c login.FactorConfirmation
 	err := readStrictJSON(w, r, removalExample, &c)
 	if err != nil {
 		return answer{}, err
@@ -108,7 +108,7 @@ func (h loginHandlers) changePolicy(w http.ResponseWriter, r *http.Request, by *
 		return answer{}, err
 	}
 	var change struct {
-		logins.PolicyChange
+		login.PolicyChange
 		RejectCommonPasswords bool `json:"rejectCommonPasswords"` // has no effect, because they are always rejected
 	}
 	change.Policy = policy
@@ -121,7 +121,7 @@ func (h loginHandlers) changePolicy(w http.ResponseWriter, r *http.Request, by *
 
 // askForCode tells a client whose password was right that its code was missing or wrong.
 func askForCode(w http.ResponseWriter, err error) {
-	if errors.Is(err, logins.ErrCodeRequired) || errors.Is(err, logins.ErrWrongCode) {
-		w.Header().Set(logins.CodeHeader, "required")
+	if errors.Is(err, login.ErrCodeRequired) || errors.Is(err, login.ErrWrongCode) {
+		w.Header().Set(login.CodeHeader, "required")
 	}
 }

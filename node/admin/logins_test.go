@@ -7,35 +7,35 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
-	"dormouse/node/service/login/logins"
+	"dormouse/node/service/login"
 )
 
 // anyCode accepts every request. The real service needs a code that no example can contain.
 type anyCode struct{}
 
-func (anyCode) Factor(*access.Principal, string) (logins.FactorStatus, error) {
-	return logins.FactorStatus{}, nil
+func (anyCode) Factor(*access.Principal, string) (login.FactorStatus, error) {
+	return login.FactorStatus{}, nil
 }
 
-func (anyCode) BeginEnrolment(_ context.Context, by *access.Principal) (logins.Enrolment, error) {
-	return logins.NewEnrolment("dormouse", by.User)
+func (anyCode) BeginEnrolment(_ context.Context, by *access.Principal) (login.Enrolment, error) {
+	return login.NewEnrolment("dormouse", by.User)
 }
 
-func (anyCode) ConfirmEnrolment(context.Context, *access.Principal, logins.Confirmation) (logins.RecoveryCodes, error) {
-	return logins.RecoveryCodes{Codes: []string{"aaaa-bbbb-cccc-dddd"}}, nil
+func (anyCode) ConfirmEnrolment(context.Context, *access.Principal, login.FactorConfirmation) (login.RecoveryCodes, error) {
+	return login.RecoveryCodes{Codes: []string{"aaaa-bbbb-cccc-dddd"}}, nil
 }
 
 func (anyCode) RemoveFactor(context.Context, *access.Principal, string) error { return nil }
 func (anyCode) ResetFactor(context.Context, *access.Principal, string) error  { return nil }
-func (anyCode) LoginPolicy(string) (logins.Policy, error)                     { return logins.Policy{}, nil }
-func (anyCode) SetLoginPolicy(context.Context, *access.Principal, logins.PolicyChange) error {
+func (anyCode) LoginPolicy(string) (login.Policy, error)                      { return login.Policy{}, nil }
+func (anyCode) SetLoginPolicy(context.Context, *access.Principal, login.PolicyChange) error {
 	return nil
 }
 
 func init() {
-	signed["POST "+logins.FactorPath] = "the secret has no effect until it is confirmed"
+	signed["POST "+login.FactorPath] = "the secret has no effect until it is confirmed"
 	for _, route := range []string{
-		"POST " + logins.ConfirmPath, "POST " + logins.RemovePath, "PUT /user/{tenant}/loginPolicy", "DELETE /user/{tenant}/users/{id}/secondFactor",
+		"POST " + login.ConfirmFactorPath, "POST " + login.RemoveFactorPath, "PUT /user/{tenant}/loginPolicy", "DELETE /user/{tenant}/users/{id}/secondFactor",
 	} {
 		signed[route] = "node/service/login writes the entry together with the record; here a stand-in replaces it"
 	}

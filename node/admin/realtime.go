@@ -11,7 +11,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/dataout/streams"
-	"dormouse/node/service/login/signin"
+	"dormouse/node/service/login"
 )
 
 var bayeuxSchema = schemaFromJSON("BayeuxMessages", `{"type": "array", "items": {"type": "object", "required": ["channel"], "additionalProperties": true, "properties": {
@@ -121,7 +121,7 @@ func (b bayeux) login(ctx context.Context, r *http.Request, c streams.RealtimeCr
 // cookie also needs its XSRF token.
 func socketAuthorization(r *http.Request, c streams.RealtimeCredentials) (string, error) {
 	header := r.Header.Get("Authorization")
-	session := signin.Of(r)
+	session := login.SessionOf(r)
 	switch plain, err := base64.StdEncoding.DecodeString(c.Token); {
 	case err == nil && strings.Contains(string(plain), ":"):
 		return "Basic " + c.Token, nil
@@ -130,8 +130,8 @@ func socketAuthorization(r *http.Request, c streams.RealtimeCredentials) (string
 	case isFromOtherOrigin(r):
 	case header != "":
 		return header, nil
-	case session != "" && signin.Proves(session, c.XSRFToken):
-		return signin.Authorization(session), nil
+	case session != "" && login.Proves(session, c.XSRFToken):
+		return login.Authorization(session), nil
 	}
 	return "", streams.ErrNoCredentials
 }

@@ -5,7 +5,7 @@ import (
 
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/service/login/signin"
+	"dormouse/node/service/login"
 )
 
 // The API paths at which Cumulocity web clients sign in and out.
@@ -34,18 +34,18 @@ func (s *site) sessionRoutes() []route {
 // token.
 func authorizationOf(r *http.Request) (string, error) {
 	header := r.Header.Get("Authorization")
-	session := signin.Of(r)
+	session := login.SessionOf(r)
 	if header != "" || session == "" {
 		return header, nil
 	}
 	switch r.Method {
 	case http.MethodGet, http.MethodHead, http.MethodOptions:
 	default:
-		if !signin.Proves(session, r.Header.Get(signin.ProofHeader)) {
-			return "", api.Refuse(api.ErrForbidden, "A request that uses a session cookie to change data must have the header %s, set to the value of the cookie XSRF-TOKEN.", signin.ProofHeader)
+		if !login.Proves(session, r.Header.Get(login.ProofHeader)) {
+			return "", api.Refuse(api.ErrForbidden, "A request that uses a session cookie to change data must have the header %s, set to the value of the cookie XSRF-TOKEN.", login.ProofHeader)
 		}
 	}
-	return signin.Authorization(session), nil
+	return login.Authorization(session), nil
 }
 
 // signIn starts a browser session and sets its cookies. It reads Cumulocity's login form, with the
@@ -63,7 +63,7 @@ func (s *site) signIn(w http.ResponseWriter, r *http.Request) (answer, error) {
 	if tenant := q.text("tenant_id"); tenant != "" && name != "" {
 		name = tenant + "/" + name
 	}
-	session, err := signin.Begin(r.Context(), s.access, signin.Person{
+	session, err := login.BeginSession(r.Context(), s.access, login.Person{
 		Name: name, Password: access.Secret(r.PostForm.Get("password")), Source: s.source(r), Browser: r.UserAgent(),
 		Code: access.Secret(r.PostForm.Get("tfa_code")),
 	})
@@ -71,15 +71,15 @@ func (s *site) signIn(w http.ResponseWriter, r *http.Request) (answer, error) {
 		askForCode(w, err)
 		return answer{}, err
 	}
-	signin.Keep(w, session, Encrypted(r))
+	login.KeepSession(w, session, Encrypted(r))
 	return answer{status: http.StatusOK, form: "text/plain", body: []byte{}}, nil
 }
 
 func (s *site) signOut(w http.ResponseWriter, r *http.Request) (answer, error) {
-	if err := signin.End(r.Context(), s.access, callerOf(r), false); err != nil {
+	if err := login.EndSession(r.Context(), s.access, callerOf(r), false); err != nil {
 		return answer{}, err
 	}
-	signin.Keep(w, "", Encrypted(r))
+	login.KeepSession(w, "", Encrypted(r))
 	return answer{status: http.StatusOK, form: "text/plain", body: []byte{}}, nil
 }
 

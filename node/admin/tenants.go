@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/service/login/logins"
+	"dormouse/node/service/login"
 )
 
 // tenantRoutes are those of tenants.
@@ -151,8 +151,8 @@ func (s *site) createTenant(w http.ResponseWriter, r *http.Request) (answer, err
 		if err := access.CheckPassword(first.Name, first.Password); err != nil {
 			return answer{}, unprocessable(err)
 		}
-		if logins.IsCommon(string(first.Password)) {
-			return answer{}, logins.ErrCommonPassword
+		if login.IsCommonPassword(string(first.Password)) {
+			return answer{}, login.ErrCommonPassword
 		}
 	}
 	n := access.NewTenant{ID: deref(c.ID), Name: deref(c.Company), Quotas: deref(own.Quotas)}

@@ -18,8 +18,6 @@ import (
 	"dormouse/node/ops/backup"
 	"dormouse/node/service/devicetypes"
 	"dormouse/node/service/login"
-	"dormouse/node/service/login/logins"
-	"dormouse/node/service/login/oidc"
 	"dormouse/node/service/settings/preferencestore"
 	"dormouse/persistence/store"
 )
@@ -52,8 +50,8 @@ func (a *App) openAccess(given Options) error {
 		if c.OIDCAudience == "" {
 			return errors.New("app: oidc-audience is required with oidc-issuer; without it, tokens issued for other applications would be accepted")
 		}
-		names := oidc.Names(c.OIDCNames)
-		o.Bearer = oidc.New(oidc.Options{Issuer: c.OIDCIssuer, Audience: c.OIDCAudience, TenantClaim: c.OIDCTenantClaim, UserClaim: c.OIDCUserClaim, Names: &names})
+		names := login.OIDCNames(c.OIDCNames)
+		o.Bearer = login.NewOIDCVerifier(login.OIDCOptions{Issuer: c.OIDCIssuer, Audience: c.OIDCAudience, TenantClaim: c.OIDCTenantClaim, UserClaim: c.OIDCUserClaim, Names: &names})
 	}
 	a.access = login.New(o)
 	return nil
@@ -120,7 +118,7 @@ func (a *App) keepAccess(ctx context.Context) {
 		next := sweepAccessEvery
 		if _, leads := (systemStore{a}).Lead(); leads {
 			err := a.firstAdmin(ctx)
-			if errors.Is(err, logins.ErrCommonPassword) {
+			if errors.Is(err, login.ErrCommonPassword) {
 				a.fail(errors.New("app: the password in admin-password is very common; choose another one, or remove the setting to get a random password"))
 				return
 			}

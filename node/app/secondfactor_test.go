@@ -19,13 +19,13 @@ import (
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
-	"dormouse/node/service/login/logins"
+	"dormouse/node/service/login"
 )
 
 // enrolAdmin returns the recovery codes.
 func enrolAdmin(t *testing.T, n node) []string {
-	var enrolment logins.Enrolment
-	check(t, json.Unmarshal(caller{t, n.api}.do("POST", logins.FactorPath, ""), &enrolment))
+	var enrolment login.Enrolment
+	check(t, json.Unmarshal(caller{t, n.api}.do("POST", login.FactorPath, ""), &enrolment))
 	codes, _ := typed(t, n)(0, "", "second-factor", "confirm", must[string](t)(totp.GenerateCode(enrolment.Secret, time.Now())))
 	return strings.Fields(codes)
 }

@@ -8,22 +8,21 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/core/scope"
 	"dormouse/node/service/login"
-	"dormouse/node/service/login/sso"
 )
 
 // newSingleSignOn creates the service for signing in through the OpenID Connect provider. It returns
 // nil if single sign-on is not configured.
-func (a *App) newSingleSignOn() *sso.Service {
+func (a *App) newSingleSignOn() *login.SSO {
 	c := a.config.SingleSignOn
 	if c.ClientID == "" {
 		return nil
 	}
-	grants := map[string]sso.Grant{}
+	grants := map[string]login.SSOGrant{}
 	settings := a.signOnSettings()
 	for _, g := range settings.Grants {
 		grants[g.Group] = g
 	}
-	return sso.New(sso.Options{
+	return login.NewSSO(login.SSOOptions{
 		Issuer: a.config.OIDCIssuer, ClientID: c.ClientID, ClientSecret: c.ClientSecret.Reveal(),
 		Scopes: strings.Fields(strings.ReplaceAll(c.Scopes, ",", " ")), GroupsClaim: c.GroupsClaim, Grants: grants, SessionLife: c.Session,
 		PreviousIssuers: settings.Issuers[1:],

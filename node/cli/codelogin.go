@@ -15,8 +15,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/client"
-	"dormouse/node/service/login/logins"
-	"dormouse/node/service/login/signin"
+	"dormouse/node/service/login"
 )
 
 // CodeVariable names the environment variable with the code of the user's second factor.
@@ -55,8 +54,8 @@ func (c *codeLogin) authorize(request *http.Request, user string) bool {
 			request.Header.Set("X-Dormouse-Tenant", parts[0])
 		}
 	} else if c.code != "" {
-		request.Header.Set(logins.CodeHeader, c.code)
-		request.Header.Set(logins.RunHeader, c.run)
+		request.Header.Set(login.CodeHeader, c.code)
+		request.Header.Set(login.RunHeader, c.run)
 	}
 	return c.session != "" || c.code != ""
 }
@@ -74,7 +73,7 @@ func (a *nodeAPI) sendWithCode(request *http.Request) (*http.Response, error) {
 	}
 	hasCode := a.second.authorize(request, a.user)
 	response, err := a.send(request)
-	if err != nil || response.Header.Get(logins.CodeHeader) == "" {
+	if err != nil || response.Header.Get(login.CodeHeader) == "" {
 		return response, err
 	}
 	response.Body.Close()
@@ -100,7 +99,7 @@ func (a *nodeAPI) send(request *http.Request) (*http.Response, error) {
 }
 
 func errWrongCode() error {
-	_, sentence := api.Judge(logins.ErrWrongCode)
+	_, sentence := api.Judge(login.ErrWrongCode)
 	return errors.New(sentence)
 }
 
@@ -131,7 +130,7 @@ func (a *nodeAPI) beginSession(ctx context.Context) error {
 		return err
 	}
 	defer response.Body.Close()
-	if code == "" || response.Header.Get(logins.CodeHeader) != "" {
+	if code == "" || response.Header.Get(login.CodeHeader) != "" {
 		return errWrongCode()
 	}
 	if response.StatusCode >= http.StatusBadRequest && response.StatusCode < http.StatusInternalServerError {
@@ -140,7 +139,7 @@ func (a *nodeAPI) beginSession(ctx context.Context) error {
 		return a.explain(&client.Error{Status: response.StatusCode, Body: string(body)})
 	}
 	a.second.code = code // without a session, the response to the request itself names the cause
-	a.second.session = string(signin.InResponse(response))
+	a.second.session = string(login.SessionInResponse(response))
 	return nil
 }
 

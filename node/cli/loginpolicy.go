@@ -8,7 +8,7 @@ import (
 
 	"dormouse/node/api/access"
 	"dormouse/node/cli/cmdtree"
-	"dormouse/node/service/login/logins"
+	"dormouse/node/service/login"
 )
 
 // policyCommand holds the flags of `dormouse login-policy`.
@@ -43,13 +43,13 @@ func (c *policyCommand) setFlags(f *flagSet) {
 	c.change.declare(f, "session-idle-time", "sessionIdleTime", asText, "end a session that is not used for this `DURATION`; 0s means never")
 	c.change.declare(f, "session-max-age", "sessionMaxAge", asText, "end every session after this `DURATION`; 0s means the default of 7d")
 	f.BoolVar(&c.yes, "yes", false, "accept that a required second factor stops the programs that use passwords; "+
-		"the same as --confirm "+logins.RequireFactorEffect)
+		"the same as --confirm "+login.RequireFactorEffect)
 }
 
-func (c *policyCommand) read() (p logins.Policy, err error) {
+func (c *policyCommand) read() (p login.Policy, err error) {
 	_, err = c.users() // it finds the tenant
 	if err == nil {
-		err = c.ask(http.MethodGet, logins.PolicyPath(c.tenant), nil, &p)
+		err = c.ask(http.MethodGet, login.PolicyPath(c.tenant), nil, &p)
 	}
 	return p, err
 }
@@ -62,7 +62,7 @@ func (c *policyCommand) show() error {
 	return err
 }
 
-func (c *policyCommand) print(p logins.Policy) {
+func (c *policyCommand) print(p login.Policy) {
 	idle := "no limit"
 	age := "default"
 	if p.SessionIdleTime != 0 {
@@ -87,7 +87,7 @@ func (c *policyCommand) set() error {
 	if c.yes {
 		change["confirm"] = true
 	}
-	err = c.ask(http.MethodPut, logins.PolicyPath(c.tenant), change, &p)
+	err = c.ask(http.MethodPut, login.PolicyPath(c.tenant), change, &p)
 	if err == nil {
 		c.print(p)
 	}
@@ -96,7 +96,7 @@ func (c *policyCommand) set() error {
 
 // minPasswordLength returns what the tenant's policy demands, or 0 if that cannot be read.
 func (inv *invocation) minPasswordLength() int {
-	var policy logins.Policy
+	var policy login.Policy
 	path, err := inv.users()
 	if err == nil {
 		_ = inv.ask(http.MethodGet, strings.TrimSuffix(path, "users")+"loginPolicy", nil, &policy) // the node checks the password in any case

@@ -10,7 +10,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/cli/cmdtree"
-	"dormouse/node/service/login/logins"
+	"dormouse/node/service/login"
 )
 
 func init() { register(declareSecondFactor) }
@@ -31,8 +31,8 @@ func declareSecondFactor(inv *invocation) command {
 }
 
 func (inv *invocation) enrolFactor() error {
-	var e logins.Enrolment
-	err := inv.ask(http.MethodPost, logins.FactorPath, nil, &e)
+	var e login.Enrolment
+	err := inv.ask(http.MethodPost, login.FactorPath, nil, &e)
 	if err != nil {
 		return err
 	}
@@ -62,8 +62,8 @@ func (inv *invocation) confirmFactor() error {
 	if err != nil {
 		return err
 	}
-	var recovery logins.RecoveryCodes
-	err = inv.ask(http.MethodPost, logins.ConfirmPath, logins.Confirmation{Password: password, Code: inv.arguments[0]}, &recovery)
+	var recovery login.RecoveryCodes
+	err = inv.ask(http.MethodPost, login.ConfirmFactorPath, login.FactorConfirmation{Password: password, Code: inv.arguments[0]}, &recovery)
 	if err != nil {
 		return err
 	}
@@ -73,8 +73,8 @@ func (inv *invocation) confirmFactor() error {
 }
 
 func (inv *invocation) showFactor() error {
-	var status logins.FactorStatus
-	err := inv.ask(http.MethodGet, logins.FactorPath, nil, &status)
+	var status login.FactorStatus
+	err := inv.ask(http.MethodGet, login.FactorPath, nil, &status)
 	switch {
 	case err != nil:
 	case status.Enrolled:
@@ -93,7 +93,7 @@ func (inv *invocation) listFactors() error {
 	}
 	rows := [][]string{{"USER", "SECOND FACTOR"}}
 	for u, err := range listed[listedUser](inv.api, path, url.Values{}, platform.UsersList, all) {
-		var status logins.FactorStatus
+		var status login.FactorStatus
 		if err == nil {
 			err = inv.ask(http.MethodGet, path+"/"+url.PathEscape(u.UserName)+"/secondFactor", nil, &status)
 		}
@@ -115,7 +115,7 @@ func (inv *invocation) listFactors() error {
 func (inv *invocation) removeFactor() error {
 	password, err := inv.api.password()
 	if err == nil {
-		err = inv.ask(http.MethodPost, logins.RemovePath, logins.Confirmation{Password: password}, nil)
+		err = inv.ask(http.MethodPost, login.RemoveFactorPath, login.FactorConfirmation{Password: password}, nil)
 	}
 	if err != nil {
 		return err

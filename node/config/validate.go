@@ -15,7 +15,7 @@ import (
 	"dormouse/codec/link"
 	"dormouse/codec/wire"
 	"dormouse/node/api/access"
-	"dormouse/node/service/login/logins"
+	"dormouse/node/service/login"
 )
 
 // validate answers with a sentence for every key that is wrong.
@@ -282,7 +282,7 @@ func (c *Config) checkReset() string {
 	if c.ResetAdmin && c.Cluster != "" && c.AdminPassword == "" {
 		return "to reset the password in a cluster, admin-password must be set to the same value on all nodes"
 	}
-	if c.ResetAdmin && logins.IsCommon(c.AdminPassword.Reveal()) {
+	if c.ResetAdmin && login.IsCommonPassword(c.AdminPassword.Reveal()) {
 		return "the password in admin-password is very common; choose another one"
 	}
 	return ""

@@ -13,7 +13,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/api/preferences"
-	"dormouse/node/service/login/sso"
+	"dormouse/node/service/login"
 	"dormouse/node/ui/web"
 )
 
@@ -47,7 +47,7 @@ type Options struct {
 	// Preferences reads a user's stored preferences. If it is nil, preferences are kept in a cookie.
 	Preferences func(*access.Principal) (preferences.Preferences, error)
 	// SingleSignOn is nil if people sign in only with passwords.
-	SingleSignOn *sso.Service
+	SingleSignOn *login.SSO
 	// PublicURL is the URL at which browsers reach the pages. If it is "", the URL is derived from each
 	// request.
 	PublicURL string

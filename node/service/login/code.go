@@ -9,7 +9,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/login/logins"
 )
 
 const (
@@ -49,7 +48,7 @@ func (s *Service) completeLogin(ctx context.Context, r *access.Request, login *a
 // admitToRescue returns ErrMustEnrol, unless the request serves to recover a cluster in which nobody can enrol.
 func (s *Service) admitToRescue(ctx context.Context, r *access.Request, u *access.User) error {
 	if r.Purpose != access.ForRescue {
-		return logins.ErrMustEnrol
+		return ErrMustEnrol
 	}
 	proof := s.rescues.Proof(u, "", r.Source)
 	if s.remembers(s.rescues, proof) { // the system group is recovered before the other shards
@@ -59,16 +58,16 @@ func (s *Service) admitToRescue(ctx context.Context, r *access.Request, u *acces
 	defer cancel()
 	err := extendSessions.Do(ctx, s, nil, nil) // without sessions, this only finds the leader
 	if !lacksLeader(err) {
-		return logins.ErrMustEnrol
+		return ErrMustEnrol
 	}
 	s.remember(s.rescues, proof)
 	return nil
 }
 
 // proveCode checks the code of a request, and counts it like a password if it is wrong.
-func (s *Service) proveCode(ctx context.Context, r *access.Request, u *access.User, f logins.Factor) error {
+func (s *Service) proveCode(ctx context.Context, r *access.Request, u *access.User, f Factor) error {
 	if r.Code == "" {
-		return logins.ErrCodeRequired
+		return ErrCodeRequired
 	}
 	if r.Purpose == access.ForRescue && r.Run != "" && s.remembers(s.rescues, s.rescueOf(r, u)) {
 		return nil
@@ -88,7 +87,7 @@ func (s *Service) proveCode(ctx context.Context, r *access.Request, u *access.Us
 	a.end(ctx, isValid, err)
 	if err == nil && !isValid {
 		s.failed(ctx, r.Source)
-		return logins.ErrWrongCode
+		return ErrWrongCode
 	}
 	if isValid {
 		s.upkeep.forgetMissingCode(account{u.Tenant, u.Name})
@@ -106,17 +105,17 @@ type codeUse struct {
 	User     string     `json:"user"`
 	Enrolled int64      `json:"enrolled"` // identifies the factor against which the code was checked
 	Source   netip.Addr `json:"source,omitzero"`
-	logins.Use
+	FactorUse
 }
 
 // useCode checks a code against this node's replica, and then has the leader use it up for the whole cluster.
-func (s *Service) useCode(ctx context.Context, r *access.Request, u *access.User, f logins.Factor) (isValid bool, err error) {
+func (s *Service) useCode(ctx context.Context, r *access.Request, u *access.User, f Factor) (isValid bool, err error) {
 	secret, err := s.openSecret(factorKey(u.Tenant, u.Name), &f)
 	if err != nil {
 		return false, err
 	}
-	use := codeUse{Tenant: u.Tenant, User: u.Name, Enrolled: f.Enrolled.UnixMilli(), Use: logins.Identify(secret, string(r.Code), s.o.Now())}
-	isValid = f.Spend(use.Use)
+	use := codeUse{Tenant: u.Tenant, User: u.Name, Enrolled: f.Enrolled.UnixMilli(), FactorUse: Identify(secret, string(r.Code), s.o.Now())}
+	isValid = f.Spend(use.FactorUse)
 	if !isValid || s.upkeep.hasCode(use) {
 		return false, nil
 	}
@@ -146,7 +145,7 @@ func (s *Service) spendCode(ctx context.Context, at owner.Here, _ *access.Princi
 		if err != nil || f.Enrolled.UnixMilli() != use.Enrolled {
 			return err
 		}
-		isValid = f.Spend(use.Use)
+		isValid = f.Spend(use.FactorUse)
 		if !isValid {
 			return nil
 		}

@@ -18,7 +18,6 @@ import (
 	"dormouse/internal/util/jsonobject"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/service/login/logins"
 	"dormouse/persistence/seal"
 )
 
@@ -52,7 +51,7 @@ func (w *world) enrol(by access.Principal) (nextCode func() string, recovery []s
 		w.wantError(err, nil)
 		return code
 	}
-	codes, err := w.ConfirmEnrolment(w.Context(), &by, logins.Confirmation{Password: annPassword, Code: nextCode()})
+	codes, err := w.ConfirmEnrolment(w.Context(), &by, FactorConfirmation{Password: annPassword, Code: nextCode()})
 	w.wantError(err, nil)
 	return nextCode, codes.Codes
 }
@@ -87,7 +86,7 @@ func TestEnrolmentEndsOtherSessionsAndKeepsTokens(t *testing.T) {
 	w.wantLogin(own, nil)
 	w.wantLogin(token, nil)
 	w.wantLogin(other, access.ErrUnauthorized)
-	w.wantLogin(annLogin, logins.ErrCodeRequired)
+	w.wantLogin(annLogin, ErrCodeRequired)
 
 	admin := w.login("acme/management/admin:" + adminPassword)
 	w.wantError(w.ResetFactor(t.Context(), &admin, "ann"), nil)
@@ -125,7 +124,7 @@ func TestFactorWhoseSealKeyIsLostMustBeReset(t *testing.T) {
 	nextCode, _ := w.enrol(w.login(annLogin))
 	isLost.Store(true)
 	w.wantError(w.tryCode(w.node, nextCode(), access.Request{}), api.ErrConflict)
-	w.wantLogin(annLogin, logins.ErrCodeRequired)
+	w.wantLogin(annLogin, ErrCodeRequired)
 	admin := w.login("acme/management/admin:" + adminPassword)
 	w.wantError(w.ResetFactor(t.Context(), &admin, "ann"), nil)
 	w.wantLogin(annLogin, nil)
@@ -182,7 +181,7 @@ func TestCodeWorksOnceInTheCluster(t *testing.T) {
 		for range w.nodes {
 			counts[<-results]++
 		}
-		if counts[nil] != 1 || counts[logins.ErrWrongCode] != 2 {
+		if counts[nil] != 1 || counts[ErrWrongCode] != 2 {
 			t.Errorf("%s: %v", code, counts)
 		}
 	}
@@ -192,7 +191,7 @@ func TestWrongCodesLockDespiteTheRightPassword(t *testing.T) {
 	w := newWorld(t, 1, withFactors)
 	_, recovery := w.enrol(w.login(annLogin))
 	for range access.UserPolicy.Free + 1 {
-		w.wantError(w.tryCode(w.node, "12345", access.Request{}), logins.ErrWrongCode)
+		w.wantError(w.tryCode(w.node, "12345", access.Request{}), ErrWrongCode)
 	}
 	w.wantError(w.tryCode(w.node, recovery[0], access.Request{}), access.ErrThrottled)
 	w.pass(time.Minute)
@@ -211,10 +210,10 @@ func TestWithoutMajorityACodeAuthorizesOnlyOneRescue(t *testing.T) {
 		for range 2 {
 			w.wantError(w.tryCode(w.node, code, access.Request{Purpose: access.ForRescue, Run: "a"}), nil)
 		}
-		w.wantError(w.tryCode(w.node, code, access.Request{Purpose: access.ForRescue, Run: "b"}), logins.ErrWrongCode)
+		w.wantError(w.tryCode(w.node, code, access.Request{Purpose: access.ForRescue, Run: "b"}), ErrWrongCode)
 		w.sys.lead(w.nodes[1])
 		w.sendReports(t.Context(), time.Minute)
-		w.wantError(w.tryCode(w.nodes[1], code, access.Request{}), logins.ErrWrongCode)
+		w.wantError(w.tryCode(w.nodes[1], code, access.Request{}), ErrWrongCode)
 	})
 }
 
@@ -224,8 +223,8 @@ func TestPolicyLimitsExistingSessions(t *testing.T) {
 	idle := w.tokenOfAnn(true)
 	token := w.tokenOfAnn(false)
 	ann := w.login(annLogin)
-	policy := logins.Policy{SessionIdleTime: jsonobject.Duration(10 * time.Minute), SessionMaxAge: jsonobject.Duration(time.Hour)}
-	w.wantError(w.SetLoginPolicy(t.Context(), &ann, logins.PolicyChange{Policy: policy}), nil)
+	policy := Policy{SessionIdleTime: jsonobject.Duration(10 * time.Minute), SessionMaxAge: jsonobject.Duration(time.Hour)}
+	w.wantError(w.SetLoginPolicy(t.Context(), &ann, PolicyChange{Policy: policy}), nil)
 	for range 6 {
 		w.pass(9 * time.Minute)
 		w.wantLogin(busy, nil)
@@ -236,8 +235,8 @@ func TestPolicyLimitsExistingSessions(t *testing.T) {
 	w.wantLogin(busy, access.ErrUnauthorized)
 
 	policy.RequireSecondFactor = true
-	w.wantError(w.SetLoginPolicy(t.Context(), &ann, logins.PolicyChange{Policy: policy, Confirm: true}), nil)
-	w.wantLogin(annLogin, logins.ErrMustEnrol)
+	w.wantError(w.SetLoginPolicy(t.Context(), &ann, PolicyChange{Policy: policy, Confirm: true}), nil)
+	w.wantLogin(annLogin, ErrMustEnrol)
 	w.wantLogin(token, nil)
 	w.wantLogin("management/admin:"+adminPassword, nil)
 	w.wantAudited("acme/ann", "loginPolicy.changed")
@@ -287,13 +286,13 @@ func TestRequiredFactorDoesNotPreventARescue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 1, withFactors)
 		ann := w.login(annLogin)
-		w.wantError(w.SetLoginPolicy(t.Context(), &ann, logins.PolicyChange{Policy: logins.Policy{RequireSecondFactor: true}, Confirm: true}), nil)
+		w.wantError(w.SetLoginPolicy(t.Context(), &ann, PolicyChange{Policy: Policy{RequireSecondFactor: true}, Confirm: true}), nil)
 		rescue := access.Request{Purpose: access.ForRescue}
-		w.wantError(w.tryCode(w.node, "", rescue), logins.ErrMustEnrol)
+		w.wantError(w.tryCode(w.node, "", rescue), ErrMustEnrol)
 		for _, leader := range []*node{nil, w.node} {
 			w.sys.lead(leader)
 			w.wantError(w.tryCode(w.node, "", rescue), nil)
-			w.wantLogin(annLogin, logins.ErrMustEnrol)
+			w.wantLogin(annLogin, ErrMustEnrol)
 		}
 	})
 }
@@ -302,7 +301,7 @@ func TestPasswordThatNoCodeFollowsIsCounted(t *testing.T) {
 	w := newWorld(t, 1, withFactors)
 	nextCode, _ := w.enrol(w.login(annLogin))
 	for range 3 {
-		w.wantLogin(annLogin, logins.ErrCodeRequired)
+		w.wantLogin(annLogin, ErrCodeRequired)
 	}
 	w.wantError(w.tryCode(w.node, nextCode(), access.Request{}), nil)
 	list, _ := w.upkeep.takeReports()
@@ -332,7 +331,7 @@ func TestResetOfTheAdministratorEndsSessionsAndTokens(t *testing.T) {
 	admin := w.login("management/admin:" + adminPassword)
 	_, session, err := w.MakeToken(t.Context(), &admin, access.NewToken{Scope: admin.Permissions, Expires: w.now().Add(time.Hour), Session: true})
 	w.wantError(err, nil)
-	w.wantError(w.SetLoginPolicy(t.Context(), &admin, logins.PolicyChange{Policy: logins.Policy{MinPasswordLength: 30}}), nil)
+	w.wantError(w.SetLoginPolicy(t.Context(), &admin, PolicyChange{Policy: Policy{MinPasswordLength: 30}}), nil)
 	newToken := func() string {
 		_, text, err := w.MakeToken(t.Context(), &admin, access.NewToken{Scope: admin.Permissions, Expires: w.now().Add(time.Hour)})
 		w.wantError(err, nil)
@@ -340,7 +339,7 @@ func TestResetOfTheAdministratorEndsSessionsAndTokens(t *testing.T) {
 	}
 	token := newToken()
 	_, err = w.Again(t.Context(), "password")
-	w.wantError(err, logins.ErrCommonPassword)
+	w.wantError(err, ErrCommonPassword)
 	w.pass(time.Second)
 	_, err = w.Again(t.Context(), "shorter than the policy")
 	w.wantError(err, nil)
@@ -359,13 +358,13 @@ func TestResetOfTheAdministratorEndsSessionsAndTokens(t *testing.T) {
 func TestRequiringTheFactorNeedsConsentOnlyIfAPasswordStops(t *testing.T) {
 	w := newWorld(t, 1, withFactors)
 	ann := w.login(annLogin)
-	require := logins.PolicyChange{Policy: logins.Policy{RequireSecondFactor: true}}
+	require := PolicyChange{Policy: Policy{RequireSecondFactor: true}}
 	effects := api.UnconfirmedEffects(w.SetLoginPolicy(t.Context(), &ann, require))
 	if len(effects) != 1 || effects[0].Counts["users"] != 1 {
 		t.Fatalf("got %+v", effects)
 	}
-	w.wantError(w.SetLoginPolicy(api.WithConfirmed(t.Context(), logins.RequireFactorEffect), &ann, require), nil)
-	w.wantError(w.SetLoginPolicy(t.Context(), &ann, logins.PolicyChange{}), nil)
+	w.wantError(w.SetLoginPolicy(api.WithConfirmed(t.Context(), RequireFactorEffect), &ann, require), nil)
+	w.wantError(w.SetLoginPolicy(t.Context(), &ann, PolicyChange{}), nil)
 	w.enrol(ann)
 	w.wantError(w.SetLoginPolicy(t.Context(), &ann, require), nil)
 }
@@ -374,10 +373,10 @@ func TestCommonPasswordsAreRejected(t *testing.T) {
 	w := newWorld(t, 1, withFactors)
 	ann := w.login(annLogin)
 	_, err := w.CreateUser(t.Context(), &ann, access.NewUser{Name: "bob", Password: "password"})
-	w.wantError(err, logins.ErrCommonPassword)
+	w.wantError(err, ErrCommonPassword)
 	_, err = w.ChangeUser(t.Context(), &ann, "ann", access.UserChange{Password: new(access.Secret("Password1"))}, 0)
-	w.wantError(err, logins.ErrCommonPassword)
-	w.wantError(w.ChangePassword(t.Context(), &ann, annPassword, "12345678"), logins.ErrCommonPassword)
+	w.wantError(err, ErrCommonPassword)
+	w.wantError(w.ChangePassword(t.Context(), &ann, annPassword, "12345678"), ErrCommonPassword)
 }
 
 func TestEnablingAUserRevivesNoSession(t *testing.T) {

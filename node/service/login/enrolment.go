@@ -10,11 +10,10 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/login/logins"
 	"dormouse/persistence/seal"
 )
 
-func (s *Service) factor(tenant, user string) (f logins.Factor, err error) {
+func (s *Service) factor(tenant, user string) (f Factor, err error) {
 	err = s.readRecord(factorKey(tenant, user), &f)
 	return f, err
 }
@@ -23,7 +22,7 @@ func (s *Service) sealSecret(key []byte, secret string) []byte {
 	return s.o.Sealer().Seal(nil, []byte(secret), endpoint.SealPlace(wire.ClassDefinition, key))
 }
 
-func (s *Service) openSecret(key []byte, f *logins.Factor) (string, error) {
+func (s *Service) openSecret(key []byte, f *Factor) (string, error) {
 	secret, err := s.o.Sealer().Open(nil, f.Secret, endpoint.SealPlace(wire.ClassDefinition, key))
 	if errors.Is(err, seal.ErrKey) {
 		return "", api.Refuse(api.ErrConflict, "The second factor cannot be checked, because its seal key is lost. "+
@@ -36,17 +35,17 @@ func (s *Service) openSecret(key []byte, f *logins.Factor) (string, error) {
 }
 
 // Factor describes the second factor of a user, or for "" that of the caller.
-func (s *Service) Factor(by *access.Principal, name string) (logins.FactorStatus, error) {
+func (s *Service) Factor(by *access.Principal, name string) (FactorStatus, error) {
 	tenant, name, err := s.whose(by, name, access.UserRead)
 	if err != nil {
-		return logins.FactorStatus{}, err
+		return FactorStatus{}, err
 	}
 	f, err := s.factor(tenant, name)
 	if err != nil {
-		return logins.FactorStatus{}, err
+		return FactorStatus{}, err
 	}
 	policy, err := s.LoginPolicy(tenant)
-	return logins.FactorStatus{Enrolled: f.IsEnrolled(), Since: f.Enrolled, RecoveryCodes: len(f.Recovery), Required: policy.RequireSecondFactor}, err
+	return FactorStatus{Enrolled: f.IsEnrolled(), Since: f.Enrolled, RecoveryCodes: len(f.Recovery), Required: policy.RequireSecondFactor}, err
 }
 
 // mayChangeOwnFactor returns an error unless the caller is a person who has logged in with a password.
@@ -81,20 +80,20 @@ func (s *Service) confirmPassword(ctx context.Context, by *access.Principal, pas
 }
 
 // BeginEnrolment gives the caller a new secret, which has no effect until ConfirmEnrolment.
-func (s *Service) BeginEnrolment(ctx context.Context, by *access.Principal) (logins.Enrolment, error) {
+func (s *Service) BeginEnrolment(ctx context.Context, by *access.Principal) (Enrolment, error) {
 	err := s.mayChangeOwnFactor(by)
 	if err != nil {
-		return logins.Enrolment{}, err
+		return Enrolment{}, err
 	}
 	return beginEnrolment.Call(ctx, s, by, owner.Nothing{})
 }
 
-func (s *Service) beginEnrolment(ctx context.Context, at owner.Here, by *access.Principal, _ *owner.Nothing) (logins.Enrolment, error) {
+func (s *Service) beginEnrolment(ctx context.Context, at owner.Here, by *access.Principal, _ *owner.Nothing) (Enrolment, error) {
 	management, _, err := s.tenant(access.Management)
 	if err != nil {
-		return logins.Enrolment{}, err
+		return Enrolment{}, err
 	}
-	enrolment, err := logins.NewEnrolment(logins.Issuer(s.o.PublicHost, management.Created), by.Actor())
+	enrolment, err := NewEnrolment(Issuer(s.o.PublicHost, management.Created), by.Actor())
 	if err != nil {
 		return enrolment, err
 	}
@@ -104,12 +103,12 @@ func (s *Service) beginEnrolment(ctx context.Context, at owner.Here, by *access.
 			return err
 		}
 		key := factorKey(by.Home, by.User)
-		c.putRecord(key, logins.Factor{Secret: c.sealSecret(key, enrolment.Secret)})
+		c.putRecord(key, Factor{Secret: c.sealSecret(key, enrolment.Secret)})
 		return nil
 	})
 }
 
-func (c *change) unenrolledCaller() (u access.User, f logins.Factor, err error) {
+func (c *change) unenrolledCaller() (u access.User, f Factor, err error) {
 	u, err = c.Self(c.By)
 	if err != nil {
 		return u, f, err
@@ -129,15 +128,15 @@ type factorChange struct {
 }
 
 // ConfirmEnrolment puts the caller's new secret into effect, and ends the caller's other sessions.
-func (s *Service) ConfirmEnrolment(ctx context.Context, by *access.Principal, c logins.Confirmation) (logins.RecoveryCodes, error) {
+func (s *Service) ConfirmEnrolment(ctx context.Context, by *access.Principal, c FactorConfirmation) (RecoveryCodes, error) {
 	err := s.confirmPassword(ctx, by, c.Password)
 	if err != nil {
-		return logins.RecoveryCodes{}, err
+		return RecoveryCodes{}, err
 	}
 	return confirmEnrolment.Call(ctx, s, by, factorChange{Code: c.Code, Session: by.Session})
 }
 
-func (s *Service) confirmEnrolment(ctx context.Context, at owner.Here, by *access.Principal, want *factorChange) (codes logins.RecoveryCodes, err error) {
+func (s *Service) confirmEnrolment(ctx context.Context, at owner.Here, by *access.Principal, want *factorChange) (codes RecoveryCodes, err error) {
 	err = s.turn(ctx, at, by, func(c *change) error {
 		u, f, err := c.unenrolledCaller()
 		if err != nil {
@@ -151,7 +150,7 @@ func (s *Service) confirmEnrolment(ctx context.Context, at owner.Here, by *acces
 		if err != nil {
 			return err
 		}
-		isValid := f.Spend(logins.Identify(secret, want.Code, c.Now))
+		isValid := f.Spend(Identify(secret, want.Code, c.Now))
 		if !isValid {
 			return api.Refuse(api.ErrUnprocessable, "The code is wrong. Check that the app has the newest secret, and that its clock is right.")
 		}
@@ -234,10 +233,10 @@ func (s *Service) Reseal(ctx context.Context, tenants []string) (count int, err 
 }
 
 // outdatedFactors returns the factors that use an older seal key, by the keys of their records.
-func (s *Service) outdatedFactors(tenant string) (map[string]logins.Factor, error) {
-	outdated := map[string]logins.Factor{}
+func (s *Service) outdatedFactors(tenant string) (map[string]Factor, error) {
+	outdated := map[string]Factor{}
 	return outdated, s.group.Scan(wire.ClassDefinition, factorKey(tenant, ""), nil, false, func(key, value []byte) (bool, error) {
-		var f logins.Factor
+		var f Factor
 		err := parseRecord(key, value, &f)
 		if err == nil && !s.o.Sealer().Current(f.Secret) {
 			outdated[string(key)] = f

@@ -8,7 +8,6 @@ import (
 
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/login/logins"
 )
 
 // maxFailureSources limits the addresses in one summary.
@@ -48,9 +47,9 @@ func (s *Service) noteFailure(login *access.Login, source netip.Addr, err error)
 		switch {
 		case isLocked:
 			f.WhileLocked++
-		case err == logins.ErrCodeRequired:
+		case err == ErrCodeRequired:
 			f.MissingCodes++
-		case err == logins.ErrWrongCode:
+		case err == ErrWrongCode:
 			f.WrongCodes++
 		default:
 			f.WrongPasswords++

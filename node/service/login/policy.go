@@ -9,17 +9,16 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/login/logins"
 )
 
 // LoginPolicy returns the policy of a tenant.
-func (s *Service) LoginPolicy(tenant string) (p logins.Policy, err error) {
+func (s *Service) LoginPolicy(tenant string) (p Policy, err error) {
 	err = s.readRecord(policyKey(tenant), &p)
 	return p, err
 }
 
 // SetLoginPolicy replaces the policy of the tenant in which the caller acts. It also shortens the existing sessions.
-func (s *Service) SetLoginPolicy(ctx context.Context, by *access.Principal, c logins.PolicyChange) error {
+func (s *Service) SetLoginPolicy(ctx context.Context, by *access.Principal, c PolicyChange) error {
 	needs := access.TenantAdmin
 	if by.Tenant == access.Management { // the policy applies to the platform's administrators
 		needs |= access.PlatformAdmin
@@ -60,13 +59,13 @@ func (s *Service) confirmRequirement(ctx context.Context, tenant string) error {
 		return err
 	}
 	return api.RequireConfirmation(ctx, platform.Effect{
-		Code: logins.RequireFactorEffect, Counts: map[string]int64{"users": users},
+		Code: RequireFactorEffect, Counts: map[string]int64{"users": users},
 		Message: fmt.Sprintf("The number of users who have a password but no second factor is %d. They could do nothing but set one up, "+
 			"and all programs and scripts that log in with their passwords would stop working. Give those programs tokens first.", users),
 	})
 }
 
-func (s *Service) setLoginPolicy(ctx context.Context, at owner.Here, by *access.Principal, want *logins.PolicyChange) error {
+func (s *Service) setLoginPolicy(ctx context.Context, at owner.Here, by *access.Principal, want *PolicyChange) error {
 	return s.turn(ctx, at, by, func(c *change) error {
 		_, found, err := c.tenant(by.Tenant)
 		if !found {

@@ -13,7 +13,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/api/access"
-	"dormouse/node/service/login/logins"
 	"dormouse/persistence/seal"
 )
 
@@ -31,7 +30,7 @@ func WithoutRecoveryCodes(key, value []byte) ([]byte, error) {
 	if !bytes.HasPrefix(key, factorKey(string(tenant), "")) {
 		return nil, nil
 	}
-	var f logins.Factor
+	var f Factor
 	err := parseRecord(key, value, &f)
 	if err != nil || len(f.Recovery) == 0 {
 		return nil, err
@@ -85,7 +84,7 @@ func (d Damage) mendTenant(tenant string, users []string, b *wire.Batch, m *Mend
 	}
 	for _, user := range users {
 		key := factorKey(tenant, user)
-		var stored logins.Factor
+		var stored Factor
 		err = d.read(key, &stored)
 		if err != nil {
 			return err
@@ -94,12 +93,12 @@ func (d Damage) mendTenant(tenant string, users []string, b *wire.Batch, m *Mend
 		isInDoubt := d.Touches(wire.ClassDefinition, key, key) && !history.isCertain(isAudited)
 		if !stored.IsEnrolled() && (hadFactor || isInDoubt) {
 			unknownSecret := d.Sealer.Seal(nil, []byte(rand.Text()), endpoint.SealPlace(wire.ClassDefinition, key))
-			b.Put(wire.ClassDefinition, key, encodeRecord(logins.Factor{Secret: unknownSecret, Enrolled: d.Now}))
+			b.Put(wire.ClassDefinition, key, encodeRecord(Factor{Secret: unknownSecret, Enrolled: d.Now}))
 			m.LockedUsers = append(m.LockedUsers, tenant+"/"+user)
 		}
 	}
 	key := policyKey(tenant)
-	var stored logins.Policy
+	var stored Policy
 	err = d.read(key, &stored)
 	if err != nil {
 		return err
@@ -128,7 +127,7 @@ func (d Damage) read(key []byte, record any) error {
 // loginHistory is what a tenant's audit log says, after its last gap, about second factors and the login policy.
 type loginHistory struct {
 	factors  map[string]bool // whether a user has a factor
-	policy   *logins.Policy  // nil if no entry shows it
+	policy   *Policy         // nil if no entry shows it
 	hasGap   bool            // entries were pruned or lost before the ones that were read
 	lacksEnd bool            // newer entries may have been lost
 }
@@ -166,7 +165,7 @@ func (h *loginHistory) note(e *access.Entry) {
 	case "user.created", "user.removed", "user.secondFactorRemoved":
 		h.factors[user] = false
 	case "loginPolicy.changed":
-		h.policy = &logins.Policy{RequireSecondFactor: true}
+		h.policy = &Policy{RequireSecondFactor: true}
 		_ = json.Unmarshal(e.After, h.policy) // if it is unreadable, the requirement stays
 	}
 }

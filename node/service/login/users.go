@@ -9,7 +9,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/system"
-	"dormouse/node/service/login/logins"
 	"dormouse/node/service/settings/preferencestore"
 )
 
@@ -101,8 +100,8 @@ func (s *Service) newHash(ctx context.Context, user string, password access.Secr
 	if err := access.CheckPassword(user, password); err != nil {
 		return "", system.Refusal(err)
 	}
-	if logins.IsCommon(string(password)) {
-		return "", logins.ErrCommonPassword
+	if IsCommonPassword(string(password)) {
+		return "", ErrCommonPassword
 	}
 	return s.hash(ctx, password)
 }

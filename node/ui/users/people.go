@@ -8,7 +8,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/api/access"
-	"dormouse/node/service/login/logins"
+	"dormouse/node/service/login"
 	"dormouse/node/ui/parts/auditlog"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/forms"
@@ -137,7 +137,7 @@ type userPage struct {
 	Tokens                         []tokenRow
 	RecentChanges                  []auditlog.Line
 	Save, Password, Unlock, Delete *forms.ChangeForm
-	Factor                         logins.FactorStatus
+	Factor                         login.FactorStatus
 	ResetFactor                    *forms.ChangeForm
 	Saved                          bool
 }

@@ -7,7 +7,7 @@ import (
 
 	"dormouse/internal/util/jsonobject"
 	"dormouse/node/api/access"
-	"dormouse/node/service/login/logins"
+	"dormouse/node/service/login"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/forms"
 )
@@ -19,10 +19,10 @@ type policyPage struct {
 }
 
 func showPolicy(v *web.Visit) (web.View, error) {
-	var policy logins.Policy
+	var policy login.Policy
 	err := v.User.Must(access.TenantAdmin)
 	if err == nil {
-		err = v.Get(logins.PolicyPath(v.User.Tenant), nil, &policy)
+		err = v.Get(login.PolicyPath(v.User.Tenant), nil, &policy)
 	}
 	p := policyPage{Tabs: v.SectionTabs(v.Site.Catalog.PeopleTabs), Saved: v.JustSaved()}
 	p.Save = forms.NewChangeForm(v, "save", "Save", "main",
@@ -49,7 +49,7 @@ func limitText(d jsonobject.Duration) string {
 
 func savePolicy(v *web.Visit) (forms.APIChange, error) {
 	length, err := forms.ParseNumber(v, "length", "Minimum length")
-	return forms.APIChange{Method: http.MethodPut, Path: logins.PolicyPath(v.User.Tenant), Body: map[string]any{
+	return forms.APIChange{Method: http.MethodPut, Path: login.PolicyPath(v.User.Tenant), Body: map[string]any{
 		"requireSecondFactor": v.FormText("factor") == "true", "minPasswordLength": length,
 		"sessionIdleTime": cmp.Or(v.FormText("idle"), "0s"), "sessionMaxAge": cmp.Or(v.FormText("age"), "0s"),
 	}}, err

@@ -10,7 +10,7 @@ import (
 	"regexp"
 
 	"dormouse/node/api/access"
-	"dormouse/node/service/login/signin"
+	"dormouse/node/service/login"
 )
 
 // If a session ends while a page is open, the user's input is preserved. With scripts, session.js opens a
@@ -177,7 +177,7 @@ func (s *Site) signInAgain(w http.ResponseWriter, r *http.Request, k *keptForm) 
 		var session access.Secret
 		session, status = s.signInWithPassword(w, r, &k.signInPage)
 		if session != "" {
-			r = signin.With(r, session)
+			r = login.WithSession(r, session)
 		}
 	}
 	v, err := s.authenticate(r)
@@ -197,16 +197,16 @@ func (s *Site) signInAgain(w http.ResponseWriter, r *http.Request, k *keptForm) 
 // forgetInvalidSession deletes the cookie of a session that has been rejected, because each further use of it would count
 // as a failed login.
 func forgetInvalidSession(w http.ResponseWriter, r *http.Request) {
-	if signin.Of(r) != "" {
-		signin.Keep(w, "", isEncrypted(r))
+	if login.SessionOf(r) != "" {
+		login.KeepSession(w, "", isEncrypted(r))
 	}
 }
 
 // isFromOtherSession reports whether htmx sent the request from a page that was opened in a different
 // session.
 func isFromOtherSession(r *http.Request) bool {
-	proof := r.Header.Get(signin.ProofHeader)
-	return proof != "" && r.Header.Get("HX-Request") != "" && !signin.Proves(signin.Of(r), proof)
+	proof := r.Header.Get(login.ProofHeader)
+	return proof != "" && r.Header.Get("HX-Request") != "" && !login.Proves(login.SessionOf(r), proof)
 }
 
 // showSignedIn shows the last page of a single sign-on that takes place in a second browser tab. Meanwhile,

@@ -14,8 +14,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/api/preferences"
-	"dormouse/node/service/login/logins"
-	"dormouse/node/service/login/signin"
+	"dormouse/node/service/login"
 	"dormouse/node/ui/web/words"
 )
 
@@ -148,13 +147,13 @@ func (s *Site) authenticate(r *http.Request) (*Visit, error) {
 	if user, isForStream := r.Context().Value(streamUserKey{}).(*access.Principal); isForStream {
 		return s.NewVisit(r, user), nil
 	}
-	session := signin.Of(r)
+	session := login.SessionOf(r)
 	if session == "" {
 		return nil, access.ErrUnauthorized
 	}
 	s.awaitNewSession(r)
 	principal, err := s.Access.Login(r.Context(), access.Request{
-		Authorization: signin.Authorization(session), Source: s.Source(r), Purpose: purposeOf(r),
+		Authorization: login.Authorization(session), Source: s.Source(r), Purpose: purposeOf(r),
 	})
 	if err == nil {
 		err = s.Access.Admit(&principal)
@@ -243,8 +242,8 @@ func isTooLarge(err error) bool {
 
 // hasValidXSRFToken reports whether the form or a header carries the XSRF token of the session.
 func hasValidXSRFToken(v *Visit) bool {
-	token := cmp.Or(v.PostFormValue("proof"), v.Header.Get(signin.ProofHeader))
-	return signin.Proves(signin.Of(v.Request), token)
+	token := cmp.Or(v.PostFormValue("proof"), v.Header.Get(login.ProofHeader))
+	return login.Proves(login.SessionOf(v.Request), token)
 }
 
 // handleLoginError responds to a request whose authentication failed. A user without a valid session is
@@ -252,7 +251,7 @@ func hasValidXSRFToken(v *Visit) bool {
 // posted form is preserved by keepForm, and an htmx request gets the status 401, so that session.js can open
 // its sign-in dialog. For any other error, handleLoginError shows an error page.
 func (s *Site) handleLoginError(w http.ResponseWriter, r *http.Request, err error) {
-	if errors.Is(err, logins.ErrMustEnrol) {
+	if errors.Is(err, login.ErrMustEnrol) {
 		http.Redirect(w, r, Root+SecondFactorPage, http.StatusSeeOther)
 		return
 	}

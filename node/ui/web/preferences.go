@@ -9,7 +9,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/api/preferences"
-	"dormouse/node/service/login/signin"
+	"dormouse/node/service/login"
 	"dormouse/node/ui/web/words"
 )
 
@@ -71,7 +71,7 @@ func rememberBrowserZone(w http.ResponseWriter, r *http.Request, zone string) {
 func (s *Site) NewVisit(r *http.Request, user *access.Principal) *Visit {
 	v := &Visit{Request: r, Site: s, User: user, Query: r.URL.RawQuery}
 	if user != nil {
-		v.proof = signin.Proof(signin.Of(r))
+		v.proof = login.Proof(login.SessionOf(r))
 	}
 	if user != nil && s.Preferences != nil {
 		var err error

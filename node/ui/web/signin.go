@@ -9,8 +9,7 @@ import (
 	"dormouse/internal/util/errortext"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/service/login/logins"
-	"dormouse/node/service/login/signin"
+	"dormouse/node/service/login"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -68,11 +67,11 @@ func (s *Site) signInWithPassword(
 	w http.ResponseWriter, r *http.Request, p *signInPage,
 ) (session access.Secret, status int) {
 	p.Name = r.PostFormValue("name")
-	session, err := signin.Begin(r.Context(), s.Access, signin.Person{
+	session, err := login.BeginSession(r.Context(), s.Access, login.Person{
 		Name: p.Name, Password: access.Secret(r.PostFormValue("password")), Source: s.Source(r), Browser: r.UserAgent(),
 		Code: access.Secret(r.PostFormValue("code")),
 	})
-	p.AsksCode = errors.Is(err, logins.ErrCodeRequired) || r.PostFormValue("code") != ""
+	p.AsksCode = errors.Is(err, login.ErrCodeRequired) || r.PostFormValue("code") != ""
 	if err != nil {
 		p.Wrong, status = signInFailure(err)
 		return "", status
@@ -92,7 +91,7 @@ const newSessionCookie = "dormouse-new"
 // setSessionCookies sets the cookies of a new session, and waits until the session has been replicated to this
 // node.
 func (s *Site) setSessionCookies(w http.ResponseWriter, r *http.Request, session access.Secret, secure bool) {
-	signin.Keep(w, session, secure)
+	login.KeepSession(w, session, secure)
 	http.SetCookie(w, &http.Cookie{
 		Name: newSessionCookie, Value: "yes", Path: Root, MaxAge: 5, HttpOnly: true, Secure: secure,
 		SameSite: http.SameSiteLaxMode,
@@ -106,7 +105,7 @@ func (s *Site) setSessionCookies(w http.ResponseWriter, r *http.Request, session
 // a few seconds old.
 func (s *Site) awaitNewSession(r *http.Request) {
 	if _, err := r.Cookie(newSessionCookie); err == nil && s.AwaitSession != nil {
-		s.AwaitSession(r.Context(), signin.Of(r))
+		s.AwaitSession(r.Context(), login.SessionOf(r))
 	}
 }
 
@@ -116,10 +115,10 @@ func signInFailure(err error) (string, int) {
 	if t, is := errors.AsType[*access.Throttled](err); is {
 		return "Too many sign-in attempts. Try again in " + words.Duration(t.After) + ".", http.StatusTooManyRequests
 	}
-	if errors.Is(err, logins.ErrCodeRequired) {
+	if errors.Is(err, login.ErrCodeRequired) {
 		return "You have a second factor. Enter your password together with its code.", http.StatusUnauthorized
 	}
-	if errors.Is(err, logins.ErrWrongCode) || errors.Is(err, api.ErrConflict) {
+	if errors.Is(err, login.ErrWrongCode) || errors.Is(err, api.ErrConflict) {
 		_, sentence := api.Judge(err)
 		return sentence, http.StatusUnauthorized
 	}
@@ -150,11 +149,11 @@ func (s *Site) signOut(w http.ResponseWriter, r *http.Request) {
 		}))
 		return
 	}
-	if err := signin.End(v.Context(), s.Access, v.User, v.PostFormValue("all") == "yes"); err != nil {
+	if err := login.EndSession(v.Context(), s.Access, v.User, v.PostFormValue("all") == "yes"); err != nil {
 		s.Render(w, v, errorView(AsError(err)))
 		return
 	}
-	signin.Keep(w, "", isEncrypted(r))
+	login.KeepSession(w, "", isEncrypted(r))
 	http.Redirect(w, r, Root+"signin", http.StatusSeeOther)
 }
 

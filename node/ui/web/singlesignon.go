@@ -10,8 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/node/service/login/signin"
-	"dormouse/node/service/login/sso"
+	"dormouse/node/service/login"
 )
 
 const (
@@ -38,7 +37,7 @@ const (
 
 // attempt is a single sign-on in progress, as it is stored in the browser's cookie.
 type attempt struct {
-	sso.Attempt
+	login.SSOAttempt
 	To string // the page that was asked for
 }
 
@@ -123,7 +122,7 @@ func (s *Site) finishSingleSignOn(w http.ResponseWriter, r *http.Request) {
 		_ = json.Unmarshal(text, &a)
 	}
 	to := cmp.Or(LocalAddress(a.To), Root)
-	session, err := s.SingleSignOn.Finish(r.Context(), a.Attempt, answer, s.Source(r), signin.BrowserName(r.UserAgent()))
+	session, err := s.SingleSignOn.Finish(r.Context(), a.SSOAttempt, answer, s.Source(r), login.BrowserName(r.UserAgent()))
 	if err != nil {
 		s.showSingleSignOnError(w, r, to, err)
 		return

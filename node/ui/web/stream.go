@@ -16,7 +16,7 @@ import (
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/service/login/signin"
+	"dormouse/node/service/login"
 )
 
 // An event stream keeps the live parts of one page up to date. It renders the page again with the page's own
@@ -270,11 +270,11 @@ func (s *Site) serveStream(w http.ResponseWriter, r *http.Request) {
 // refresh renders the page again. It checks the session first, and returns an error if that has
 // ended.
 func (p *Stream) refresh(ctx context.Context, r *http.Request, address string) error {
-	if signin.Of(r) == "" {
+	if login.SessionOf(r) == "" {
 		return access.ErrUnauthorized
 	}
 	principal, err := p.site.Access.Login(ctx, access.Request{
-		Authorization: signin.Authorization(signin.Of(r)), Source: p.site.Source(r), Purpose: access.ForRefresh,
+		Authorization: login.Authorization(login.SessionOf(r)), Source: p.site.Source(r), Purpose: access.ForRefresh,
 	})
 	if err != nil {
 		return err

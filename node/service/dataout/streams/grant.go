@@ -11,7 +11,7 @@ import (
 
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/service/login/logins"
+	"dormouse/node/service/login"
 )
 
 // Users provides the user, tenant and token records that are needed to check a Grant. Package node/service/login
@@ -19,7 +19,7 @@ import (
 type Users interface {
 	AwaitCurrent(context.Context) error
 	Self(by *access.Principal) (access.User, error)
-	Factor(by *access.Principal, user string) (logins.FactorStatus, error)
+	Factor(by *access.Principal, user string) (login.FactorStatus, error)
 	Tenant(by *access.Principal, id string) (access.Tenant, error)
 	Tokens(by *access.Principal, user string) ([]access.Token, error)
 }

@@ -16,7 +16,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/api/access"
 	"dormouse/node/service/dataout/streams"
-	"dormouse/node/service/login/signin"
+	"dormouse/node/service/login"
 )
 
 type bayeuxMessage struct {
@@ -275,7 +275,7 @@ func TestLoginOfASocket(t *testing.T) {
 	inWorld(t, func(w *world) {
 		_, bearer := w.tokenOfAnn(access.DataRead, false)
 		_, session := w.tokenOfAnn(access.DataRead, true)
-		cookie, proof := "authorization="+session, signin.Proof(access.Secret(session))
+		cookie, proof := "authorization="+session, login.Proof(access.Secret(session))
 		const ours, local, denied = "http://localhost", "http://localhost:4200", "403::Handshake denied"
 		for _, c := range []struct {
 			token, xsrf, want string
@@ -301,7 +301,7 @@ func TestLoginOfASocket(t *testing.T) {
 			w.Errorf("a page of the internet gets %d", status)
 		}
 		w.want(403, "", "POST", streams.RealtimePath, meta("handshake", "", ""), "Cookie", cookie)
-		w.want(200, "", "POST", streams.RealtimePath, meta("handshake", "", ""), "Cookie", cookie, signin.ProofHeader, proof)
+		w.want(200, "", "POST", streams.RealtimePath, meta("handshake", "", ""), "Cookie", cookie, login.ProofHeader, proof)
 
 		for range 64 {
 			w.dial(streams.RealtimePath)

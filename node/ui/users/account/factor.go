@@ -5,14 +5,14 @@ import (
 	"net/http"
 	"strings"
 
-	"dormouse/node/service/login/logins"
+	"dormouse/node/service/login"
 	"dormouse/node/ui/web"
 )
 
 // factorPage has no menus, because a user who must still enrol may see nothing else.
 type factorPage struct {
-	logins.FactorStatus
-	logins.Enrolment // set between the two steps of an enrolment
+	login.FactorStatus
+	login.Enrolment // set between the two steps of an enrolment
 
 	QRPath   string // the dark modules, as an SVG path
 	QRSize   int
@@ -25,9 +25,9 @@ func showFactor(v *web.Visit) (web.View, error) {
 	if v.FormError != nil {
 		p.Problem = v.FormError.Message
 	}
-	err := v.Get(logins.FactorPath, nil, &p.FactorStatus)
+	err := v.Get(login.FactorPath, nil, &p.FactorStatus)
 	if err == nil && !p.Enrolled && v.PostForm.Has("uri") {
-		p.Enrolment = logins.Enrolment{Secret: v.PostForm.Get("secret"), URI: v.PostForm.Get("uri")}
+		p.Enrolment = login.Enrolment{Secret: v.PostForm.Get("secret"), URI: v.PostForm.Get("uri")}
 		err = p.drawQRCode()
 	}
 	if err != nil {
@@ -52,8 +52,8 @@ func (p *factorPage) drawQRCode() error {
 }
 
 func enrolFactor(v *web.Visit) (string, error) {
-	var e logins.Enrolment
-	err := v.Do(http.MethodPost, logins.FactorPath, nil, &e)
+	var e login.Enrolment
+	err := v.Do(http.MethodPost, login.FactorPath, nil, &e)
 	if err != nil {
 		return "", err
 	}
@@ -63,8 +63,8 @@ func enrolFactor(v *web.Visit) (string, error) {
 }
 
 func confirmFactor(v *web.Visit) (string, error) {
-	var recovery logins.RecoveryCodes
-	err := v.Do(http.MethodPost, logins.ConfirmPath, logins.Confirmation{Password: v.PostFormValue("password"), Code: v.FormText("code")}, &recovery)
+	var recovery login.RecoveryCodes
+	err := v.Do(http.MethodPost, login.ConfirmFactorPath, login.FactorConfirmation{Password: v.PostFormValue("password"), Code: v.FormText("code")}, &recovery)
 	if err != nil {
 		return "", err
 	}
@@ -73,5 +73,5 @@ func confirmFactor(v *web.Visit) (string, error) {
 }
 
 func removeFactor(v *web.Visit) (string, error) {
-	return "", v.Do(http.MethodPost, logins.RemovePath, logins.Confirmation{Password: v.PostFormValue("password")}, nil)
+	return "", v.Do(http.MethodPost, login.RemoveFactorPath, login.FactorConfirmation{Password: v.PostFormValue("password")}, nil)
 }

@@ -1,11 +1,4 @@
-// Package sso signs users in through an OpenID Connect provider, using the authorization code flow with
-// PKCE (OpenID Connect Core 1.0 section 3.1, RFC 7636).
-//
-// Begin returns the provider's authorization URL and an Attempt, which the browser stores until it is
-// redirected back. Any node can therefore Finish a sign-in that another node began. The operator maps
-// the provider's groups to a tenant and roles. The package stores none of the provider's tokens, and
-// does not contact the provider between sign-ins.
-package sso
+package login
 
 import (
 	"context"
@@ -29,9 +22,9 @@ import (
 	"dormouse/node/api/access"
 )
 
-// Options configure a Service. All fields except PreviousIssuers, ClientSecret, Scopes and Transport
+// SSOOptions configure a Service. All fields except PreviousIssuers, ClientSecret, Scopes and Transport
 // are required.
-type Options struct {
+type SSOOptions struct {
 	Issuer, ClientID string
 	PreviousIssuers  []string // earlier addresses of the provider, whose users sign in through Issuer
 	ClientSecret     string   // "" for a public client
@@ -39,7 +32,7 @@ type Options struct {
 	// GroupsClaim is the name of the claim that lists the user's groups. Dots select fields of nested
 	// objects.
 	GroupsClaim string
-	Grants      map[string]Grant // keyed by group name
+	Grants      map[string]SSOGrant // keyed by group name
 	SessionLife time.Duration
 	// LookUpGroup finds a tenant's device group, or returns api.ErrNotFound. It is called only for
 	// grants that have a DeviceGroup.
@@ -53,8 +46,8 @@ type Options struct {
 	Transport     http.RoundTripper
 }
 
-// Grant specifies the tenant and the roles that the members of one of the provider's groups receive.
-type Grant = access.SignOnGrant
+// SSOGrant specifies the tenant and the roles that the members of one of the provider's groups receive.
+type SSOGrant = access.SignOnGrant
 
 const (
 	// maxInFlight is the maximum number of sign-in requests that may wait for the provider at the same
@@ -69,13 +62,13 @@ const (
 	maxAnswerBytes = 1 << 20
 )
 
-// Service signs users in through one OpenID Connect provider. It is safe for concurrent use.
-type Service struct {
-	o         Options
+// SSO signs users in through one OpenID Connect provider. It is safe for concurrent use.
+type SSO struct {
+	o         SSOOptions
 	client    *http.Client
 	keyClient *http.Client // reads the provider's configuration and keys
 	inFlight  chan struct{}
-	log       refusalLog
+	log       ssoRefusalLog
 
 	mu         sync.Mutex // guards the fields below, and is held during discovery
 	provider   *oidc.Provider
@@ -83,13 +76,13 @@ type Service struct {
 	discovered time.Time
 }
 
-// New returns a single sign-on service. It does not contact the provider until the first sign-in.
-func New(o Options) *Service {
+// NewSSO returns a single sign-on service. It does not contact the provider until the first sign-in.
+func NewSSO(o SSOOptions) *SSO {
 	if o.Transport == nil {
 		o.Transport = http.DefaultTransport
 	}
 	bounded := boundedTransport{o.Transport}
-	return &Service{
+	return &SSO{
 		o: o, inFlight: make(chan struct{}, maxInFlight),
 		client:    &http.Client{Timeout: requestTimeout, Transport: bounded},
 		keyClient: &http.Client{Timeout: requestTimeout, Transport: keySetFilter{bounded}},
@@ -109,9 +102,9 @@ func (t boundedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return response, err
 }
 
-// Attempt holds the secrets of one sign-in between Begin and Finish. They must be disclosed only to the
+// SSOAttempt holds the secrets of one sign-in between Begin and Finish. They must be disclosed only to the
 // browser that started the sign-in.
-type Attempt struct {
+type SSOAttempt struct {
 	State, Nonce, Verifier string
 	RedirectURL            string
 }
@@ -119,13 +112,13 @@ type Attempt struct {
 // Begin starts a sign-in, and returns the provider's URL to which the browser should be redirected. The
 // provider later sends the browser back to redirectURL. If askAgain is true, the provider prompts for a
 // login even if the user already has a session there. Error messages are written for the user.
-func (s *Service) Begin(redirectURL string, askAgain bool) (address string, a Attempt, err error) {
+func (s *SSO) Begin(redirectURL string, askAgain bool) (address string, a SSOAttempt, err error) {
 	provider, release, err := s.acquireProvider()
 	if err != nil {
 		return "", a, err
 	}
 	defer release()
-	a = Attempt{State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(), RedirectURL: redirectURL}
+	a = SSOAttempt{State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(), RedirectURL: redirectURL}
 	options := []oauth2.AuthCodeOption{oidc.Nonce(a.Nonce), oauth2.S256ChallengeOption(a.Verifier)}
 	if askAgain {
 		options = append(options, oauth2.SetAuthURLParam("prompt", "login"))
@@ -136,7 +129,7 @@ func (s *Service) Begin(redirectURL string, askAgain bool) (address string, a At
 // Finish completes a sign-in, and returns the secret of the user's new session. The argument answer holds the
 // query parameters with which the provider redirected the browser back. The argument browser is a label for
 // the session. Error messages are written for the user.
-func (s *Service) Finish(ctx context.Context, a Attempt, answer url.Values, source netip.Addr, browser string) (access.Secret, error) {
+func (s *SSO) Finish(ctx context.Context, a SSOAttempt, answer url.Values, source netip.Addr, browser string) (access.Secret, error) {
 	in := access.ExternalSignIn{Source: source, Browser: browser}
 	session, err := s.finish(ctx, a, answer, &in)
 	if errors.Is(err, api.ErrForbidden) && s.o.NoteRejection != nil {
@@ -146,7 +139,7 @@ func (s *Service) Finish(ctx context.Context, a Attempt, answer url.Values, sour
 }
 
 // finish implements Finish, and adds what it learns about the person to in.
-func (s *Service) finish(ctx context.Context, a Attempt, answer url.Values, in *access.ExternalSignIn) (access.Secret, error) {
+func (s *SSO) finish(ctx context.Context, a SSOAttempt, answer url.Values, in *access.ExternalSignIn) (access.Secret, error) {
 	switch issuer := answer.Get("iss"); {
 	case a.State == "" || a.Nonce == "" || answer.Get("state") != a.State:
 		return "", api.Refuse(api.ErrBadRequest, "This sign-in is no longer valid: it took too long, was already completed, "+
@@ -188,7 +181,7 @@ func (s *Service) finish(ctx context.Context, a Attempt, answer url.Values, in *
 // acquireProvider returns the identity provider's configuration, and fetches it if the cached copy is too
 // old. It also takes one of the maxInFlight slots that limit concurrent requests to the provider. If it
 // succeeds, the caller must call release to free the slot.
-func (s *Service) acquireProvider() (_ *oidc.Provider, release func(), err error) {
+func (s *SSO) acquireProvider() (_ *oidc.Provider, release func(), err error) {
 	select {
 	case s.inFlight <- struct{}{}:
 	default:
@@ -208,7 +201,7 @@ func (s *Service) acquireProvider() (_ *oidc.Provider, release func(), err error
 	return s.provider, release, nil
 }
 
-func (s *Service) config(provider *oidc.Provider, redirectURL string) *oauth2.Config {
+func (s *SSO) config(provider *oidc.Provider, redirectURL string) *oauth2.Config {
 	scopes := slices.DeleteFunc(slices.Clone(s.o.Scopes), func(scope string) bool { return scope == oidc.ScopeOpenID })
 	c := &oauth2.Config{
 		ClientID: s.o.ClientID, ClientSecret: s.o.ClientSecret, Endpoint: provider.Endpoint(), RedirectURL: redirectURL,
@@ -223,7 +216,7 @@ func (s *Service) config(provider *oidc.Provider, redirectURL string) *oauth2.Co
 // identify exchanges the authorization code for tokens, and returns the person described by the
 // verified ID token. If the token lacks groups or names, identify fetches them from the userinfo
 // endpoint.
-func (s *Service) identify(ctx context.Context, a Attempt, code string) (*person, error) {
+func (s *SSO) identify(ctx context.Context, a SSOAttempt, code string) (*person, error) {
 	provider, release, err := s.acquireProvider()
 	if err != nil {
 		return nil, err
@@ -242,7 +235,7 @@ func (s *Service) identify(ctx context.Context, a Attempt, code string) (*person
 	if hasGroups && p.hasName() || provider.UserInfoEndpoint() == "" {
 		return p, nil
 	}
-	var more claims
+	var more ssoClaims
 	info, err := provider.UserInfo(ctx, oauth2.StaticTokenSource(token))
 	if err == nil {
 		err = info.Claims(&more)
@@ -261,7 +254,7 @@ func (s *Service) identify(ctx context.Context, a Attempt, code string) (*person
 
 // verifyIDToken validates the ID token in a token response as required by OpenID Connect Core 1.0
 // section 3.1.3.7, and returns the person that it describes.
-func (s *Service) verifyIDToken(ctx context.Context, provider *oidc.Provider, token *oauth2.Token, nonce string) (*person, error) {
+func (s *SSO) verifyIDToken(ctx context.Context, provider *oidc.Provider, token *oauth2.Token, nonce string) (*person, error) {
 	raw, _ := token.Extra("id_token").(string)
 	if raw == "" {
 		return nil, s.refuseToken("the token response contains no ID token")

@@ -1,4 +1,4 @@
-package logins
+package login
 
 import (
 	"crypto/rand"
@@ -69,15 +69,15 @@ func hashOf(code string) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// Use names one code of a factor, with one of its fields.
-type Use struct {
+// FactorUse names one code of a factor, with one of its fields.
+type FactorUse struct {
 	Step     int64  `json:"step,omitempty"`
 	Recovery string `json:"recovery,omitempty"`
 }
 
 // Identify finds out which code the user has typed. Anything but a code of the current time step or of its neighbours is
 // taken for a recovery code. Only Factor.Spend tells whether the code is valid.
-func Identify(secret, typed string, now time.Time) Use {
+func Identify(secret, typed string, now time.Time) FactorUse {
 	code := strings.Map(func(r rune) rune {
 		if unicode.IsSpace(r) || r == '-' {
 			return -1
@@ -88,14 +88,14 @@ func Identify(secret, typed string, now time.Time) Use {
 	for step := current + 1; step >= current-1; step-- {
 		matches, _ := hotp.ValidateCustom(code, uint64(step), secret, hotp.ValidateOpts{Digits: otp.DigitsSix}) // it fails for another length
 		if matches {
-			return Use{Step: step}
+			return FactorUse{Step: step}
 		}
 	}
-	return Use{Recovery: hashOf(code)}
+	return FactorUse{Recovery: hashOf(code)}
 }
 
 // Spend uses up a code, and reports whether it was valid.
-func (f *Factor) Spend(u Use) bool {
+func (f *Factor) Spend(u FactorUse) bool {
 	if u.Recovery != "" {
 		before := len(f.Recovery)
 		f.Recovery = slices.DeleteFunc(slices.Clone(f.Recovery), func(hash string) bool { return hash == u.Recovery })

@@ -1,4 +1,4 @@
-package logins
+package login
 
 import (
 	"encoding/json"
@@ -31,9 +31,9 @@ var lookAlikes = strings.NewReplacer("@", "a", "0", "o", "$", "s", "3", "e", "1"
 var ErrCommonPassword = api.Refuse(api.ErrUnprocessable,
 	"The password is very common, and therefore easy to guess. Choose another one, such as several unrelated words.")
 
-// IsCommon reports whether a password is among the first that an attacker would try. It also recognizes the usual
+// IsCommonPassword reports whether a password is among the first that an attacker would try. It also recognizes the usual
 // disguises: capitals, look-alike characters, repetition, and a few digits or signs at the end.
-func IsCommon(password string) bool {
+func IsCommonPassword(password string) bool {
 	const maxSuffix, maxTrivial = 6, 3
 	whole := strings.ToLower(password)
 	if whole == "" {

@@ -1,4 +1,4 @@
-package sso
+package login
 
 import (
 	"cmp"
@@ -21,27 +21,27 @@ const maxSubjectBytes = 255
 // about that user.
 type person struct {
 	access.Identity
-	claims claims
+	claims ssoClaims
 }
 
-// claims holds the JSON fields of an ID token, of a userinfo response, or of an object nested in
+// ssoClaims holds the JSON fields of an ID token, of a userinfo response, or of an object nested in
 // either.
-type claims map[string]json.RawMessage
+type ssoClaims map[string]json.RawMessage
 
 // text returns the value of a string claim, or "" if the claim is absent or not a string.
-func (c claims) text(name string) (s string) {
+func (c ssoClaims) text(name string) (s string) {
 	_ = json.Unmarshal(c[name], &s) // s stays empty on an error
 	return s
 }
 
 // find returns the claim at a dot-separated path such as realm_access.roles, or nil if there is none. A
 // claim's name may itself contain dots, as in https://example.com/groups.
-func (c claims) find(path string) json.RawMessage {
+func (c ssoClaims) find(path string) json.RawMessage {
 	if value := c[path]; value != nil && string(value) != "null" {
 		return value
 	}
 	for i := range len(path) {
-		var inner claims
+		var inner ssoClaims
 		if path[i] == '.' && json.Unmarshal(c[path[:i]], &inner) == nil {
 			if value := inner.find(path[i+1:]); value != nil {
 				return value
@@ -52,7 +52,7 @@ func (c claims) find(path string) json.RawMessage {
 }
 
 // addMissing fills in the group, name and email claims that c lacks, by copying them from the argument more.
-func (c claims) addMissing(more claims, groupsClaim string) {
+func (c ssoClaims) addMissing(more ssoClaims, groupsClaim string) {
 	for _, path := range []string{groupsClaim, "preferred_username", "name", "given_name", "family_name"} {
 		if c.find(path) == nil {
 			c[path] = more.find(path)
@@ -91,7 +91,7 @@ func parseGroups(claim json.RawMessage) (groups []string, ok bool) {
 // grantFor maps a person's groups to a tenant and to the rights there; see combine. It rejects the person
 // if the groups map to no tenant or to several tenants, because any choice among several could be
 // wrong.
-func (s *Service) grantFor(p *person) (rights, error) {
+func (s *SSO) grantFor(p *person) (rights, error) {
 	who := cmp.Or(p.label("email"), p.label("preferred_username"), p.label("name"), cleanText(p.Subject))
 	refuse := func(why string, args ...any) (rights, error) {
 		return rights{}, s.refuse(api.ErrForbidden, "The identity provider authenticated you as "+who+", but "+fmt.Sprintf(why, args...), "the subject is "+p.Subject)
@@ -106,7 +106,7 @@ func (s *Service) grantFor(p *person) (rights, error) {
 	case !ok:
 		return refuse("its claim “%s” is not a list of groups. Contact the operator of this server.", s.o.GroupsClaim)
 	}
-	grants := map[string][]Grant{}
+	grants := map[string][]SSOGrant{}
 	for _, group := range groups {
 		if grant, mapped := s.o.Grants[group]; mapped {
 			grants[grant.Tenant] = append(grants[grant.Tenant], grant)

@@ -1,4 +1,4 @@
-package sso
+package login
 
 import (
 	"cmp"
@@ -17,15 +17,15 @@ import (
 // needed because anyone can cause a rejection without authenticating.
 const maxLogLines = 30
 
-// refusalLog limits the rate at which rejected sign-ins are logged, by counting the log lines of the
+// ssoRefusalLog limits the rate at which rejected sign-ins are logged, by counting the log lines of the
 // current minute.
-type refusalLog struct {
+type ssoRefusalLog struct {
 	mu    sync.Mutex
 	since time.Time
 	lines int
 }
 
-func (l *refusalLog) allow() bool {
+func (l *ssoRefusalLog) allow() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if time.Since(l.since) >= time.Minute {
@@ -38,7 +38,7 @@ func (l *refusalLog) allow() bool {
 
 // refuse logs a rejected sign-in, and returns an error of the given kind. The argument sentence is the
 // error's message for the user, and detail appears only in the log.
-func (s *Service) refuse(kind error, sentence, detail string) error {
+func (s *SSO) refuse(kind error, sentence, detail string) error {
 	if s.log.allow() {
 		s.o.Logger.Warn("rejected a single sign-on attempt", "reason", sentence, "detail", fmt.Sprintf("%.500s", detail))
 	}
@@ -47,13 +47,13 @@ func (s *Service) refuse(kind error, sentence, detail string) error {
 
 const tellOperator = " Contact the operator of this server; the details are in the server's log."
 
-func (s *Service) refuseToken(detail string) error {
+func (s *SSO) refuseToken(detail string) error {
 	return s.refuse(api.ErrForbidden, "The response of the identity provider cannot be verified."+tellOperator, detail)
 }
 
 // refuseForFailure returns the error to show to the user when a request to the identity provider has failed.
 // The argument tried describes the request for the log.
-func (s *Service) refuseForFailure(tried string, err error) error {
+func (s *SSO) refuseForFailure(tried string, err error) error {
 	if refused, is := errors.AsType[*oauth2.RetrieveError](err); is && refused.ErrorCode != "" {
 		return s.refuseForProvider(refused.ErrorCode, refused.ErrorDescription)
 	}
@@ -81,7 +81,7 @@ var providerErrors = map[string]string{
 
 // refuseForProvider returns the error for the user when the identity provider has responded with an
 // error code. The message explains the code and quotes the provider's description.
-func (s *Service) refuseForProvider(code, description string) error {
+func (s *SSO) refuseForProvider(code, description string) error {
 	sentence := cmp.Or(providerErrors[code], "The identity provider rejected the sign-in."+tellOperator)
 	description = cleanText(description)
 	if description != "" {

@@ -1,4 +1,4 @@
-package logins
+package login
 
 import (
 	"strings"
@@ -39,7 +39,7 @@ func TestPasswordPolicy(t *testing.T) {
 		"password": true, "password123": true, "P@ssw0rd2027!": true, "1234567890": true, "aaaaaaaaaaaa": true, "passwordpassword": true,
 		"qwertyuiop": true, "äöüßéèêñç": false, "seven green valves": false, "8302946175938": false,
 	} {
-		if IsCommon(password) != want {
+		if IsCommonPassword(password) != want {
 			t.Errorf("%q: want common to be %t", password, want)
 		}
 	}

@@ -1,4 +1,4 @@
-package sso
+package login
 
 import (
 	"context"
@@ -24,7 +24,7 @@ import (
 	"dormouse/node/api/access"
 )
 
-const issuer = "https://id.example"
+const ssoIssuer = "https://id.example"
 
 // unusableKeys precede the good key in every key set.
 const unusableKeys = `{"kty":"EC","crv":"secp256k1","x":"AA","y":"AA"},{"kty":"OKP","crv":"X25519","x":"AA"},{"kty":"RSA"},{"kty":"new"},{"kty":"oct","k":"AA"},7`
@@ -48,7 +48,7 @@ func (p *fakeProvider) RoundTrip(r *http.Request) (*http.Response, error) {
 		key, _ := jose.JSONWebKey{Key: p.key.Public()}.MarshalJSON()
 		fmt.Fprintf(w, `{"keys":[%s,%s]}`, unusableKeys, key)
 	case "/token":
-		claims := map[string]any{"iss": issuer, "aud": "web", "sub": "S|1", "nonce": p.nonce, "exp": time.Now().Unix() + 60}
+		claims := map[string]any{"iss": ssoIssuer, "aud": "web", "sub": "S|1", "nonce": p.nonce, "exp": time.Now().Unix() + 60}
 		if err := json.Unmarshal([]byte("{"+p.claims+"}"), &claims); err != nil {
 			return nil, err
 		}
@@ -61,7 +61,7 @@ func (p *fakeProvider) RoundTrip(r *http.Request) (*http.Response, error) {
 		w.WriteString(p.userinfo)
 	default:
 		fmt.Fprintf(w, `{"issuer":"%[1]s","authorization_endpoint":"%[1]s/auth","token_endpoint":"%[1]s/token","jwks_uri":"%[1]s/keys",
-			"userinfo_endpoint":"%[1]s/userinfo","id_token_signing_alg_values_supported":["ES256"]}`, issuer)
+			"userinfo_endpoint":"%[1]s/userinfo","id_token_signing_alg_values_supported":["ES256"]}`, ssoIssuer)
 	}
 	return w.Result(), nil
 }
@@ -72,10 +72,10 @@ func newKey() *ecdsa.PrivateKey {
 }
 
 // newService returns a service whose sessions are a description of the sign-in.
-func newService(p *fakeProvider, groupsClaim string) *Service {
-	return New(Options{
-		Issuer: issuer, ClientID: "web", GroupsClaim: groupsClaim, Transport: p,
-		Grants: map[string]Grant{"a": {Tenant: "acme", Roles: access.RoleReader}, "7": {Tenant: "acme", Roles: access.RoleOperator}, "b": {Tenant: "beta", Roles: access.RoleReader}},
+func newService(p *fakeProvider, groupsClaim string) *SSO {
+	return NewSSO(SSOOptions{
+		Issuer: ssoIssuer, ClientID: "web", GroupsClaim: groupsClaim, Transport: p,
+		Grants: map[string]SSOGrant{"a": {Tenant: "acme", Roles: access.RoleReader}, "7": {Tenant: "acme", Roles: access.RoleOperator}, "b": {Tenant: "beta", Roles: access.RoleReader}},
 		Logger: slog.New(slog.DiscardHandler),
 		SignIn: func(_ context.Context, in access.ExternalSignIn) (access.Secret, error) {
 			return access.Secret(in.Tenant + "/" + in.Name + " " + in.Roles.String() + "."), nil

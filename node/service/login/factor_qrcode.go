@@ -1,4 +1,4 @@
-package logins
+package login
 
 import "github.com/boombuler/barcode/qr"
 

@@ -1,4 +1,4 @@
-package sso
+package login
 
 import (
 	"bytes"

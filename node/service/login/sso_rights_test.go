@@ -1,4 +1,4 @@
-package sso
+package login
 
 import (
 	"context"
@@ -14,7 +14,7 @@ import (
 )
 
 func TestSignInLimitedToDeviceGroups(t *testing.T) {
-	grants := map[string]Grant{
+	grants := map[string]SSOGrant{
 		"staff":       {Tenant: "acme", Roles: access.RoleReader},
 		"north":       {Tenant: "acme", Roles: access.RoleOperator, DeviceGroup: 1},
 		"south":       {Tenant: "acme", Roles: access.RoleReader, DeviceGroup: 2},

@@ -1,8 +1,4 @@
-// Package signin manages the sessions of browsers. A session is a token in the system group, so it is
-// valid on every node and survives restarts until it is ended. The browser stores the token in a cookie
-// that scripts cannot read. A request that changes data must also carry an XSRF token, which proves
-// that one of the server's own pages sent the request.
-package signin
+package login
 
 import (
 	"context"
@@ -26,8 +22,8 @@ const (
 	ProofHeader   = "X-XSRF-TOKEN"
 )
 
-// Life is the lifetime of a session. Using the session does not extend it.
-const Life = 7 * 24 * time.Hour
+// SessionLife is the lifetime of a session. Using the session does not extend it.
+const SessionLife = 7 * 24 * time.Hour
 
 // Person contains the credentials and client details of a person who signs in.
 type Person struct {
@@ -38,9 +34,9 @@ type Person struct {
 	Code     access.Secret // of the second factor
 }
 
-// Begin checks a person's user name and password, creates a session, and returns the session's token.
+// BeginSession checks a person's user name and password, creates a session, and returns the session's token.
 // It returns access.ErrUnauthorized if the name or password is wrong.
-func Begin(ctx context.Context, people api.Access, p Person) (access.Secret, error) {
+func BeginSession(ctx context.Context, people api.Access, p Person) (access.Secret, error) {
 	basic := "Basic " + base64.StdEncoding.EncodeToString([]byte(p.Name+":"+string(p.Password)))
 	by, err := people.Login(ctx, access.Request{Authorization: basic, Source: p.Source, Code: p.Code, Purpose: access.ForEnrolment})
 	if err != nil {
@@ -48,13 +44,13 @@ func Begin(ctx context.Context, people api.Access, p Person) (access.Secret, err
 	}
 	by = *by.InScope()  // each request of the session is limited to the user's device groups again
 	by.Tenant = by.Home // the session belongs to the user's home tenant
-	_, text, err := people.MakeToken(ctx, &by, access.NewToken{Label: BrowserName(p.Browser), Scope: by.Permissions, Expires: time.Now().Add(Life), Session: true})
+	_, text, err := people.MakeToken(ctx, &by, access.NewToken{Label: BrowserName(p.Browser), Scope: by.Permissions, Expires: time.Now().Add(SessionLife), Session: true})
 	return text, err
 }
 
-// End signs a user out. It ends the user's current session or, if the argument all is true, every session of
+// EndSession signs a user out. It ends the user's current session or, if the argument all is true, every session of
 // that user.
-func End(ctx context.Context, people api.Access, by *access.Principal, all bool) error {
+func EndSession(ctx context.Context, people api.Access, by *access.Principal, all bool) error {
 	home := *by
 	home.Tenant = home.Home
 	if !all {
@@ -72,10 +68,10 @@ func End(ctx context.Context, people api.Access, by *access.Principal, all bool)
 	return err
 }
 
-// Keep sets the session cookie and the XSRF cookie in a response. The argument text is the session token. If
+// KeepSession sets the session cookie and the XSRF cookie in a response. The argument text is the session token. If
 // it is "", Keep deletes both cookies.
-func Keep(w http.ResponseWriter, text access.Secret, secure bool) {
-	age := int(Life / time.Second)
+func KeepSession(w http.ResponseWriter, text access.Secret, secure bool) {
+	age := int(SessionLife / time.Second)
 	proof := ""
 	if text == "" {
 		age = -1
@@ -91,8 +87,8 @@ func Keep(w http.ResponseWriter, text access.Secret, secure bool) {
 	}
 }
 
-// Of returns the session token from a request's cookie, or "" if the request has no session cookie.
-func Of(r *http.Request) access.Secret {
+// SessionOf returns the session token from a request's cookie, or "" if the request has no session cookie.
+func SessionOf(r *http.Request) access.Secret {
 	c, err := r.Cookie(sessionCookie)
 	if err != nil {
 		return ""
@@ -100,8 +96,8 @@ func Of(r *http.Request) access.Secret {
 	return access.Secret(c.Value)
 }
 
-// InResponse returns the session token that Keep has put into a response, or "".
-func InResponse(r *http.Response) access.Secret {
+// SessionInResponse returns the session token that Keep has put into a response, or "".
+func SessionInResponse(r *http.Response) access.Secret {
 	for _, c := range r.Cookies() {
 		if c.Name == sessionCookie {
 			return access.Secret(c.Value)
@@ -110,8 +106,8 @@ func InResponse(r *http.Response) access.Secret {
 	return ""
 }
 
-// With returns a copy of a request in which the session cookie holds the given session token.
-func With(r *http.Request, text access.Secret) *http.Request {
+// WithSession returns a copy of a request in which the session cookie holds the given session token.
+func WithSession(r *http.Request, text access.Secret) *http.Request {
 	other := r.Clone(r.Context())
 	other.Header.Del("Cookie")
 	other.AddCookie(&http.Cookie{Name: sessionCookie, Value: string(text)})

@@ -1,6 +1,4 @@
-// Package logins has the rules for the second factor of a user and for the login policy of a tenant, together with
-// their part of the API. It reads no clock and stores nothing; package node/service/login does both.
-package logins
+package login
 
 import (
 	"context"
@@ -14,9 +12,9 @@ import (
 
 // The paths of the caller's own second factor.
 const (
-	FactorPath  = platform.CurrentUserPath + "/secondFactor"
-	ConfirmPath = FactorPath + "/confirm"
-	RemovePath  = FactorPath + "/remove"
+	FactorPath        = platform.CurrentUserPath + "/secondFactor"
+	ConfirmFactorPath = FactorPath + "/confirm"
+	RemoveFactorPath  = FactorPath + "/remove"
 )
 
 // PolicyPath returns the path of a tenant's policy.
@@ -55,8 +53,8 @@ type Enrolment struct {
 	URI    string `json:"uri"`
 }
 
-// Confirmation is the request for ConfirmPath. RemovePath needs only the password.
-type Confirmation struct {
+// FactorConfirmation is the request for ConfirmPath. RemovePath needs only the password.
+type FactorConfirmation struct {
 	Password string `json:"password"`
 	Code     string `json:"code,omitempty"`
 }
@@ -76,11 +74,11 @@ type PolicyChange struct {
 	Confirm bool `json:"confirm,omitempty"`
 }
 
-// Service serves the API. Package node/service/login documents the methods.
-type Service interface {
+// Factors serves the API. Package node/service/login documents the methods.
+type Factors interface {
 	Factor(by *access.Principal, user string) (FactorStatus, error)
 	BeginEnrolment(context.Context, *access.Principal) (Enrolment, error)
-	ConfirmEnrolment(context.Context, *access.Principal, Confirmation) (RecoveryCodes, error)
+	ConfirmEnrolment(context.Context, *access.Principal, FactorConfirmation) (RecoveryCodes, error)
 	RemoveFactor(ctx context.Context, by *access.Principal, password string) error
 	ResetFactor(ctx context.Context, by *access.Principal, user string) error
 	LoginPolicy(tenant string) (Policy, error)

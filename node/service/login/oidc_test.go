@@ -1,4 +1,4 @@
-package oidc
+package login
 
 import (
 	"context"
@@ -81,11 +81,11 @@ func TestVerify(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v := New(Options{Issuer: p.URL, Audience: "dormouse", TenantClaim: "tenant", UserClaim: "sub"})
-	byMail := New(Options{Issuer: p.URL, Audience: "dormouse", TenantClaim: "tenant", UserClaim: "email"})
+	v := NewOIDCVerifier(OIDCOptions{Issuer: p.URL, Audience: "dormouse", TenantClaim: "tenant", UserClaim: "sub"})
+	byMail := NewOIDCVerifier(OIDCOptions{Issuer: p.URL, Audience: "dormouse", TenantClaim: "tenant", UserClaim: "email"})
 	good := p.sign(t, p.key, nil)
 	for name, tc := range map[string]struct {
-		v     *Verifier
+		v     *OIDCVerifier
 		token access.Secret
 		want  string // tenant/user, "" where it is refused
 	}{
@@ -113,15 +113,15 @@ func TestVerify(t *testing.T) {
 func TestClaimsOfProviders(t *testing.T) {
 	const guid = "9188040d-6c67-4c5b-b112-36a304b66dad"
 	p := newProvider(t)
-	fixed, byDomain := &Names{Tenant: "acme", Users: map[string]string{"auth0|Ab": "bob"}}, &Names{Tenants: map[string]string{"example.com": "acme"}}
+	fixed, byDomain := &OIDCNames{Tenant: "acme", Users: map[string]string{"auth0|Ab": "bob"}}, &OIDCNames{Tenants: map[string]string{"example.com": "acme"}}
 	for _, c := range []struct {
 		tenantClaim, userClaim string
-		names                  *Names
+		names                  *OIDCNames
 		claims                 map[string]any
 		want                   string
 	}{
 		{"tid", "oid", nil, map[string]any{"tid": guid, "oid": guid}, "not a valid tenant ID; set --oidc-tenant"},
-		{"tid", "oid", &Names{Tenants: map[string]string{guid: "acme"}}, map[string]any{"tid": guid, "oid": guid}, "acme/" + guid},
+		{"tid", "oid", &OIDCNames{Tenants: map[string]string{guid: "acme"}}, map[string]any{"tid": guid, "oid": guid}, "acme/" + guid},
 		{"tenant", "sub", fixed, map[string]any{"tenant": "management"}, "acme/ann"},
 		{"hd", "email", byDomain, map[string]any{"hd": "example.com", "email": "a@example.com", "email_verified": "true"}, "acme/a@example.com"},
 		{"hd", "email", byDomain, map[string]any{"hd": "example.com", "email": "a@example.com", "email_verified": "false"}, "email_verified is not true"},
@@ -138,7 +138,7 @@ func TestClaimsOfProviders(t *testing.T) {
 		{"", "sub", fixed, map[string]any{"aud": "graph"}, `expected audience "dormouse"`},
 		{"", "sub", fixed, map[string]any{"exp": 1}, "expired"},
 	} {
-		v := New(Options{Issuer: p.URL, Audience: "dormouse", TenantClaim: c.tenantClaim, UserClaim: c.userClaim, Names: c.names})
+		v := NewOIDCVerifier(OIDCOptions{Issuer: p.URL, Audience: "dormouse", TenantClaim: c.tenantClaim, UserClaim: c.userClaim, Names: c.names})
 		tenant, user, err := v.Verify(t.Context(), p.sign(t, p.key, c.claims), time.Now())
 		if tenant+"/"+user != c.want && (!errors.Is(err, access.ErrUnauthorized) || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%v: %s/%s, %v; want %s", c.claims, tenant, user, err, c.want)
@@ -151,7 +151,7 @@ func TestClaimsOfProviders(t *testing.T) {
 func TestProviderIsDown(t *testing.T) {
 	p := newProvider(t)
 	token := p.sign(t, p.key, nil)
-	v := New(Options{Issuer: p.URL, Audience: "dormouse", TenantClaim: "tenant", UserClaim: "sub"})
+	v := NewOIDCVerifier(OIDCOptions{Issuer: p.URL, Audience: "dormouse", TenantClaim: "tenant", UserClaim: "sub"})
 	now := time.Now()
 	ask := func() error { _, _, err := v.Verify(context.Background(), token, now); return err }
 	p.down.Store(true)
@@ -169,7 +169,7 @@ func TestProviderIsDown(t *testing.T) {
 
 func TestKeysAgeAndFetchesAreLimited(t *testing.T) {
 	p := newProvider(t)
-	v := New(Options{Issuer: p.URL, Audience: "dormouse", TenantClaim: "tenant", UserClaim: "sub"})
+	v := NewOIDCVerifier(OIDCOptions{Issuer: p.URL, Audience: "dormouse", TenantClaim: "tenant", UserClaim: "sub"})
 	now := time.Now()
 	token := p.sign(t, p.key, map[string]any{"exp": now.Add(24 * time.Hour).Unix()})
 	for _, step := range []struct {

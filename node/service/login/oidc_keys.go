@@ -1,4 +1,4 @@
-package oidc
+package login
 
 import (
 	"context"
@@ -43,7 +43,7 @@ func (s *keySet) signed(ctx context.Context, token string) bool {
 // currentKeys returns the provider's signing keys, and fetches them again if they are older than
 // refreshAfter. While one request refreshes the keys, other requests continue with the old keys, unless
 // those have reached maxAge.
-func (v *Verifier) currentKeys(now time.Time) (*keySet, error) {
+func (v *OIDCVerifier) currentKeys(now time.Time) (*keySet, error) {
 	set := v.keys.Load()
 	if set == nil || now.Sub(set.fetched) >= maxAge {
 		return v.refresh(now)
@@ -57,7 +57,7 @@ func (v *Verifier) currentKeys(now time.Time) (*keySet, error) {
 
 // refresh fetches the provider's signing keys, and returns the keys or the error. If the last fetch was
 // less than fetchEvery ago, it returns the result of that fetch instead.
-func (v *Verifier) refresh(now time.Time) (*keySet, error) {
+func (v *OIDCVerifier) refresh(now time.Time) (*keySet, error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.refreshLocked(now)
@@ -67,7 +67,7 @@ func (v *Verifier) refresh(now time.Time) (*keySet, error) {
 	return v.keys.Load(), nil
 }
 
-func (v *Verifier) refreshLocked(now time.Time) {
+func (v *OIDCVerifier) refreshLocked(now time.Time) {
 	if now.Sub(v.tried).Abs() < fetchEvery {
 		return
 	}
@@ -81,7 +81,7 @@ func (v *Verifier) refreshLocked(now time.Time) {
 
 // fetch downloads the provider's OpenID configuration and then its signing keys. The result is shared
 // by all requests, so the fetch does not use the context of any one request.
-func (v *Verifier) fetch(now time.Time) (*keySet, error) {
+func (v *OIDCVerifier) fetch(now time.Time) (*keySet, error) {
 	provider, err := oidc.NewProvider(oidc.ClientContext(context.Background(), v.client), v.o.Issuer)
 	if err != nil {
 		return nil, err

@@ -1,4 +1,4 @@
-package oidc
+package login
 
 import (
 	"encoding/json"
@@ -10,8 +10,8 @@ import (
 	"dormouse/node/api/access"
 )
 
-// Names configures how the claims of a token are mapped to a tenant and a user.
-type Names struct {
+// OIDCNames configures how the claims of a token are mapped to a tenant and a user.
+type OIDCNames struct {
 	// Tenant, if set, is the tenant of all tokens, and the tenant claim is ignored.
 	Tenant string
 	// Tenants maps values of the tenant claim to tenant IDs. If the map is not empty, all other values
@@ -41,7 +41,7 @@ func refuse(format string, args ...any) error {
 
 // tenantOf returns the ID of the tenant that a token's claims identify, or an error that wraps
 // access.ErrUnauthorized.
-func (v *Verifier) tenantOf(c claims) (string, error) {
+func (v *OIDCVerifier) tenantOf(c claims) (string, error) {
 	names := v.o.Names
 	claim := v.o.TenantClaim
 	value := c.text(claim)
@@ -64,7 +64,7 @@ func (v *Verifier) tenantOf(c claims) (string, error) {
 
 // userOf returns the name of the user that a token's claims identify. It rejects unverified e-mail
 // addresses, and values that could give two different people the same user name.
-func (v *Verifier) userOf(c claims) (string, error) {
+func (v *OIDCVerifier) userOf(c claims) (string, error) {
 	claim := v.o.UserClaim
 	value := c.text(claim)
 	name := value

@@ -1,4 +1,4 @@
-package sso
+package login
 
 import (
 	"context"
@@ -14,13 +14,13 @@ type rights struct {
 	tenant       string
 	roles        access.Roles
 	deviceGroups []ids.Object // nil for the whole tenant
-	grants       []Grant      // the settings that count
+	grants       []SSOGrant   // the settings that count
 }
 
 // combine merges one or more grants of the same tenant. If any grant covers the whole tenant, only such
 // grants count, and their roles add up. Otherwise the person gets all of the device groups with the lowest
 // of the roles. Either way, no role applies to devices for which it was not granted.
-func combine(grants []Grant) rights {
+func combine(grants []SSOGrant) rights {
 	whole := rights{tenant: grants[0].Tenant}
 	limited := rights{tenant: grants[0].Tenant, roles: access.AllRoles}
 	for _, g := range grants {
@@ -41,7 +41,7 @@ func combine(grants []Grant) rights {
 
 // scopeFor looks up the device groups to which a person is limited. A group that does not exist is left
 // out, so the person may end up with a limit to no group at all.
-func (s *Service) scopeFor(ctx context.Context, r rights) (none access.DeviceScope, err error) {
+func (s *SSO) scopeFor(ctx context.Context, r rights) (none access.DeviceScope, err error) {
 	if r.deviceGroups == nil {
 		return none, nil
 	}

@@ -1,12 +1,4 @@
-// Package oidc knows whose the bearer tokens of an OpenID Connect provider are: JWTs
-// that it signed for this server's audience (OpenID Connect Core 1.0 section 3.1.3.7).
-// Which tenant and user are meant two of their claims say. It decides nothing of what
-// they may do, and makes no users.
-//
-// The provider is asked for its keys when the first token comes, when they are five minutes
-// old, and when a token is signed by none of them; but never twice in ten seconds. If it does
-// not answer for an hour, nobody logs in by its tokens; everybody else does.
-package oidc
+package login
 
 import (
 	"context"
@@ -21,15 +13,15 @@ import (
 	"dormouse/node/api/access"
 )
 
-// Options of a Verifier.
-type Options struct {
+// OIDCOptions of a Verifier.
+type OIDCOptions struct {
 	Issuer   string // URL of the provider, as its tokens have it
 	Audience string // that tokens must be for: the ID of a client at the provider
 	// TenantClaim and UserClaim name the claims. Whoever can choose what stands in them
 	// can log in as somebody else.
 	TenantClaim, UserClaim string
 	// Names translates what the claims say; it may be nil.
-	Names *Names
+	Names *OIDCNames
 	// Transport, where set, is how the provider is reached.
 	Transport http.RoundTripper
 }
@@ -37,9 +29,9 @@ type Options struct {
 // patience bounds a request to the provider.
 const patience = 5 * time.Second
 
-// Verifier may be used concurrently.
-type Verifier struct {
-	o      Options
+// OIDCVerifier may be used concurrently.
+type OIDCVerifier struct {
+	o      OIDCOptions
 	client *http.Client
 	keys   atomic.Pointer[keySet] // nil before the first fetch
 
@@ -48,17 +40,17 @@ type Verifier struct {
 	failure error // of the last fetch
 }
 
-// New makes one; the provider is asked nothing yet.
-func New(o Options) *Verifier {
+// NewOIDCVerifier makes one; the provider is asked nothing yet.
+func NewOIDCVerifier(o OIDCOptions) *OIDCVerifier {
 	if o.Names == nil {
-		o.Names = &Names{}
+		o.Names = &OIDCNames{}
 	}
-	return &Verifier{o: o, client: &http.Client{Timeout: patience, Transport: o.Transport}}
+	return &OIDCVerifier{o: o, client: &http.Client{Timeout: patience, Transport: o.Transport}}
 }
 
 // Verify is login.Verifier. access.ErrUnauthorized says that the token is none of the
 // provider's for this server, or is over. It is wrapped with the reason, which never has the token.
-func (v *Verifier) Verify(ctx context.Context, token access.Secret, now time.Time) (tenant, user string, err error) {
+func (v *OIDCVerifier) Verify(ctx context.Context, token access.Secret, now time.Time) (tenant, user string, err error) {
 	known, err := v.check(ctx, string(token), now)
 	if err != nil {
 		return "", "", err
@@ -82,7 +74,7 @@ func unreachable() error {
 }
 
 // check verifies signature, issuer, audience and expiry.
-func (v *Verifier) check(ctx context.Context, token string, now time.Time) (*oidc.IDToken, error) {
+func (v *OIDCVerifier) check(ctx context.Context, token string, now time.Time) (*oidc.IDToken, error) {
 	verify := func(set *keySet) (*oidc.IDToken, error) {
 		config := oidc.Config{ClientID: v.o.Audience, SupportedSigningAlgs: set.algorithms, Now: func() time.Time { return now }}
 		return oidc.NewVerifier(v.o.Issuer, &oidc.StaticKeySet{PublicKeys: set.keys}, &config).Verify(ctx, token)
