@@ -13,7 +13,6 @@ import (
 	"dormouse/node/core/system"
 	"dormouse/node/service/pki"
 	"dormouse/node/service/pki/catest"
-	"dormouse/node/service/pki/certwatch"
 )
 
 func init() {
@@ -24,7 +23,7 @@ func init() {
 			node := nodetest.New(store, func(ids.Shard, *wire.Batch) error { return nil })
 			door := owner.NewDoor(owner.Options{Env: node.Env, Logger: logger})
 			door.Open(node)
-			return admin.CertificateUsageRoutes(certwatch.New(certwatch.Options{
+			return admin.CertificateUsageRoutes(pki.NewWatch(pki.WatchOptions{
 				Door: door, Local: store, State: store, Logger: logger, Trust: pki.New(pki.Options{Group: group, Env: catest.NewStore(t, group).Env}),
 			}))
 		},

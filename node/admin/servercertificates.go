@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"dormouse/node/api/access"
-	"dormouse/node/service/pki/servercerts"
+	"dormouse/node/service/pki"
 )
 
 // serverCertificateHandlers holds the HTTP handlers that manage the certificates of the LwM2M and
 // bootstrap servers.
-type serverCertificateHandlers struct{ service *servercerts.Service }
+type serverCertificateHandlers struct{ service *pki.ServerCertificates }
 
 const (
 	serverCertificateExample = `{"name":"plant","server":"lwm2m","hosts":["lwm2m.example.com"]}`
@@ -24,15 +24,15 @@ const (
 // ServerCertificateRoutes returns the API routes for the certificates that the servers present to
 // devices. Any device can see these certificates, so any user may read them. The underlying definition
 // store writes the audit entries.
-func ServerCertificateRoutes(service *servercerts.Service) RouteSet {
-	const one = servercerts.Path + "/{serverCertificate}"
+func ServerCertificateRoutes(service *pki.ServerCertificates) RouteSet {
+	const one = pki.ServerCertificatesPath + "/{serverCertificate}"
 	h := serverCertificateHandlers{service}
 	return RouteSet{func(*site) []route {
 		return inArea("certificates", []route{
-			{id: "listServerCertificates", method: "GET", path: servercerts.Path, serve: need(access.InventoryRead, h.list), scope: denied,
+			{id: "listServerCertificates", method: "GET", path: pki.ServerCertificatesPath, serve: need(access.InventoryRead, h.list), scope: denied,
 				summary: "List the server certificates; the cluster generates the first two automatically when they are needed",
 				answer:  listSchema("ServerCertificates", "certificates", serverCertificateSchema)},
-			{id: "createServerCertificate", method: "POST", path: servercerts.Path, serve: need(access.PlatformAdmin, h.create), scope: denied, quotaFree: true,
+			{id: "createServerCertificate", method: "POST", path: pki.ServerCertificatesPath, serve: need(access.PlatformAdmin, h.create), scope: denied, quotaFree: true,
 				summary: "Add a server certificate with its key, or let the cluster generate a certificate", body: newServerCertificateSchema, example: serverCertificateExample,
 				status: http.StatusCreated, answer: serverCertificateSchema},
 			{id: "getServerCertificate", method: "GET", path: one, serve: need(access.InventoryRead, h.get), scope: denied,
@@ -42,20 +42,20 @@ func ServerCertificateRoutes(service *servercerts.Service) RouteSet {
 			{id: "makeServerCertificateDefault", method: "POST", path: one + "/default", serve: need(access.PlatformAdmin, h.makeDefault), scope: denied, quotaFree: true,
 				summary: "Make this the default certificate, which is presented to devices whose SNI does not select another certificate", answer: serverCertificateSchema},
 			{id: "downloadServerCertificate", method: "GET", path: one + "/files/{certificateFile}", serve: need(access.InventoryRead, h.download), scope: denied,
-				summary: "Download one of the certificate's files: " + strings.Join(servercerts.Files, ", "), text: mediaPEM + " " + mediaOctetStream, anyAccept: true},
+				summary: "Download one of the certificate's files: " + strings.Join(pki.ServerFiles, ", "), text: mediaPEM + " " + mediaOctetStream, anyAccept: true},
 		})
 	}}
 }
 
 var (
-	newServerCertificateSchema = schemaOf[servercerts.NewCertificate]("NewServerCertificate", notes{
+	newServerCertificateSchema = schemaOf[pki.NewServerCertificate]("NewServerCertificate", notes{
 		"":            "Specify either hosts to generate a certificate, or certificate and privateKey to import a certificate.",
 		"hosts":       "The host names and IP addresses for which the cluster's CA issues the certificate.",
 		"certificate": "The certificate as PEM or base64-encoded DER. The certificates of its issuers may be included, in any order.",
 		"privateKey":  "The unencrypted P-256 private key, in SEC1 or PKCS#8 format. The API never returns the key.",
 		"default":     "Make this the default certificate of its server. Devices that have pinned the previous default can then no longer connect.",
 	}).enum("server", "lwm2m bootstrap")
-	serverCertificateSchema = schemaOf[servercerts.View]("ServerCertificate", notes{
+	serverCertificateSchema = schemaOf[pki.ServerView]("ServerCertificate", notes{
 		"notAfter":             "The earliest expiry time in the certificate chain.",
 		"certificate":          "The certificate in PEM format.",
 		"ca":                   "The last issuer in the certificate chain, in PEM format.",
@@ -68,14 +68,14 @@ var (
 
 func (h serverCertificateHandlers) list(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	set, err := h.service.All(r.Context())
-	views := make([]servercerts.View, len(set))
+	views := make([]pki.ServerView, len(set))
 	for i, c := range set {
 		views[i] = set.View(c, time.Now())
 	}
 	return jsonAnswer("", map[string]any{"certificates": views}, err)
 }
 
-func (h serverCertificateHandlers) find(r *http.Request, name string) (servercerts.Set, *servercerts.Certificate, error) {
+func (h serverCertificateHandlers) find(r *http.Request, name string) (pki.ServerSet, *pki.ServerCertificate, error) {
 	set, err := h.service.All(r.Context())
 	if err != nil {
 		return nil, nil, err
@@ -97,7 +97,7 @@ func (h serverCertificateHandlers) get(_ http.ResponseWriter, r *http.Request) (
 }
 
 func (h serverCertificateHandlers) create(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var n servercerts.NewCertificate
+	var n pki.NewServerCertificate
 	if err := readStrictJSON(w, r, serverCertificateExample, &n); err != nil {
 		return answer{}, err
 	}
@@ -106,7 +106,7 @@ func (h serverCertificateHandlers) create(w http.ResponseWriter, r *http.Request
 	}
 	a, err := h.show(r, n.Name)
 	a.status = http.StatusCreated
-	a.location = baseOf(r) + servercerts.Path + "/" + url.PathEscape(n.Name)
+	a.location = baseOf(r) + pki.ServerCertificatesPath + "/" + url.PathEscape(n.Name)
 	return a, err
 }
 

@@ -40,8 +40,6 @@ import (
 	"dormouse/node/service/fleet"
 	"dormouse/node/service/login"
 	"dormouse/node/service/pki"
-	"dormouse/node/service/pki/certwatch"
-	"dormouse/node/service/pki/servercerts"
 	"dormouse/node/service/profiles/revisions"
 	"dormouse/node/service/quota"
 	"dormouse/node/service/remote"
@@ -193,8 +191,8 @@ type App struct {
 	healing healing
 	member  repair.RebuildMember // as it was recorded at the start
 
-	serverCertificates *servercerts.Service
-	certificateWatch   *certwatch.Service
+	serverCertificates *pki.ServerCertificates
+	certificateWatch   *pki.Watch
 	trust              *pki.Service
 
 	announce     func(user, password string)

@@ -26,7 +26,6 @@ import (
 	"dormouse/node/app/apptest"
 	"dormouse/node/service/pki"
 	"dormouse/node/service/pki/pkitest"
-	"dormouse/node/service/pki/servercerts"
 )
 
 // sendJSON makes a request with a JSON body, and returns the body of its answer.
@@ -62,7 +61,7 @@ type certifiedMouse struct {
 func newCertifiedMouse(t *testing.T, api *apptest.API, server netip.AddrPort, ca *pkitest.Pair, name string) certifiedMouse {
 	t.Helper()
 	sendJSON(t, api, http.StatusCreated, "POST", registrations, map[string]string{"endpointId": name, "securityMode": "X509"})
-	pinned := must[[]*x509.Certificate](t)(pemfile.Certificates(sendJSON(t, api, http.StatusOK, "GET", servercerts.Path+"/lwm2m/files/certificate.der", nil)))
+	pinned := must[[]*x509.Certificate](t)(pemfile.Certificates(sendJSON(t, api, http.StatusOK, "GET", pki.ServerCertificatesPath+"/lwm2m/files/certificate.der", nil)))
 	m := certifiedMouse{mouse: &mouse{t: t, name: name, server: server}, pair: ca.Issue(name)}
 	m.options = secure.Options{KeyPair: &secure.KeyPair{Chain: [][]byte{m.pair.Raw}, Key: m.pair.Key}, Trust: secure.Trust{Anchors: pinned, Pinned: true}}
 	t.Cleanup(func() { _ = m.conn.Close() })
@@ -199,7 +198,7 @@ func TestCertificatesSurvive(t *testing.T) {
 	revokeCertificate(t, n.api, outcast.pair)
 	sendJSON(t, n.api, http.StatusCreated, "POST", pki.OwnCAPath, nil)
 	all := func() (state []byte) {
-		for _, path := range []string{pki.Path("management"), pki.RevocationsPath, servercerts.Path} {
+		for _, path := range []string{pki.Path("management"), pki.RevocationsPath, pki.ServerCertificatesPath} {
 			state = append(state, bytes.ReplaceAll(sendJSON(t, n.api, http.StatusOK, "GET", path, nil), []byte(n.api.Base), nil)...)
 		}
 		return state
@@ -238,7 +237,7 @@ func TestCertificatesSurvive(t *testing.T) {
 	wantTheSame("the rotation")
 	// These two sign with the keys of the tenant's CA and of the cluster's.
 	sendJSON(t, n.api, http.StatusCreated, "POST", pki.OwnCAPath+"/renew", nil)
-	sendJSON(t, n.api, http.StatusCreated, "POST", servercerts.Path, servercerts.NewCertificate{Name: "plant", Server: servercerts.LwM2M, Hosts: []string{"plant.example.com"}})
+	sendJSON(t, n.api, http.StatusCreated, "POST", pki.ServerCertificatesPath, pki.NewServerCertificate{Name: "plant", Server: pki.LwM2MServer, Hosts: []string{"plant.example.com"}})
 	// The bootstrap server signs with its key, and writes the only one that the LwM2M server takes from this device.
 	herded(t, fleetUnder(t, n.api, ca, "written-", "coaps://"+n.bootstraps)).await(t, "written-0: registered at")
 }
@@ -291,7 +290,7 @@ func TestARemovedTenantLeavesNoCertificates(t *testing.T) {
 // fleetUnder is one simulated device with a certificate from the factory, which knows only the bootstrap server's.
 func fleetUnder(t *testing.T, api *apptest.API, ca *pkitest.Pair, prefix, uri string) simulated.FleetOptions {
 	t.Helper()
-	anchors := must[[]*x509.Certificate](t)(pemfile.Certificates(sendJSON(t, api, http.StatusOK, "GET", servercerts.Path+"/bootstrap/files/certificate.pem", nil)))
+	anchors := must[[]*x509.Certificate](t)(pemfile.Certificates(sendJSON(t, api, http.StatusOK, "GET", pki.ServerCertificatesPath+"/bootstrap/files/certificate.pem", nil)))
 	o := simulated.FleetOptions{Prefix: prefix, Security: &simulated.Security{Certificates: &secure.Certificates{
 		Authority: &secure.Authority{Certificate: ca.Certificate, Key: ca.Key}, Trust: secure.Trust{Anchors: anchors},
 	}}}

@@ -6,17 +6,15 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/api/access"
 	"dormouse/node/ops/doctor"
-	"dormouse/node/service/pki/ca"
-	"dormouse/node/service/pki/certwatch"
-	"dormouse/node/service/pki/servercerts"
+	"dormouse/node/service/pki"
 )
 
 // newCertificateWatch creates the service that counts expiring certificates and raises alarms for their
 // tenants. It returns the service's entry in the node's list of services.
 func (a *App) newCertificateWatch() serviceEntry {
-	a.certificateWatch = certwatch.New(certwatch.Options{
+	a.certificateWatch = pki.NewWatch(pki.WatchOptions{
 		Door: a.door, Local: a.store, State: a.allShards(), Trust: a.trust, Servers: a.serverCertificates.Stored, ESTValidity: a.config.ESTValidity,
-		Tenants: a.allTenants, Alarms: func(tenant string) certwatch.Alarms { return a.telemetry.In(tenant) }, Logger: a.logger,
+		Tenants: a.allTenants, Alarms: func(tenant string) pki.WatchAlarms { return a.telemetry.In(tenant) }, Logger: a.logger,
 	})
 	return serviceEntry{
 		Name: "ends of certificates", Methods: a.certificateWatch, Run: a.certificateWatch.Run, Routes: admin.CertificateUsageRoutes(a.certificateWatch),
@@ -38,8 +36,8 @@ func (e examiner) readDeviceCertificates(ctx context.Context) (facts doctor.DTLS
 		list, complete, err := e.a.certificateWatch.Findings(ctx, tenant)
 		facts.Unread = facts.Unread || err != nil || !complete
 		for _, f := range list {
-			ending := doctor.Ending{Tenant: tenant, End: f.End, Sentence: f.Sentence, Cure: f.Cure, OfDevices: f.Type == certwatch.DevicesAlarm}
-			if f.Type == certwatch.ServerAlarm {
+			ending := doctor.Ending{Tenant: tenant, End: f.End, Sentence: f.Sentence, Cure: f.Cure, OfDevices: f.Type == pki.DevicesAlarm}
+			if f.Type == pki.ServerAlarm {
 				ending.Tenant = ""
 			}
 			facts.Endings = append(facts.Endings, ending)
@@ -54,7 +52,7 @@ func (e examiner) readDeviceCertificates(ctx context.Context) (facts doctor.DTLS
 func (a *App) reportOwnCertificates(r *doctor.Report) {
 	set, _ := a.serverCertificates.Stored() // readDeviceCertificates reports the error
 	host := a.config.PublicHost
-	named := map[servercerts.Server]bool{}
+	named := map[pki.Server]bool{}
 	for _, c := range set {
 		named[c.Server] = named[c.Server] || c.IsFor(host)
 		if !c.HasKey() {
@@ -63,11 +61,11 @@ func (a *App) reportOwnCertificates(r *doctor.Report) {
 	}
 	tenants, _ := a.allTenants() // readDeviceCertificates reports this error too
 	for _, stored := range tenants {
-		if own, _ := a.authorities().Get(access.Named(stored), ca.Devices); own != nil && !own.HasKey() {
+		if own, _ := a.authorities().Get(access.Named(stored), pki.DeviceCA); own != nil && !own.HasKey() {
 			r.LockedCAs = append(r.LockedCAs, access.Named(stored))
 		}
 	}
-	for _, server := range []servercerts.Server{servercerts.LwM2M, servercerts.Bootstrap} {
+	for _, server := range []pki.Server{pki.LwM2MServer, pki.BootstrapServer} {
 		if isNamed, hasAny := named[server]; hasAny && !isNamed && host != "" {
 			r.UnnamedHosts = append(r.UnnamedHosts, doctor.UnnamedHost{Server: string(server), Host: host})
 		}

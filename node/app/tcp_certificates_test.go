@@ -15,15 +15,15 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/app"
-	"dormouse/node/service/pki/certwatch"
+	"dormouse/node/service/pki"
 )
 
 func TestADisconnectedTLSDeviceStillCountsForItsCA(t *testing.T) {
 	t.Parallel()
 	n := start(t, withTCP(settings(t.TempDir())), app.Options{})
 	countDevices := func() (devices int64) {
-		var usage certwatch.Usage
-		check(t, json.Unmarshal(sendJSON(t, n.api, http.StatusOK, "GET", certwatch.UsagePath("management"), nil), &usage))
+		var usage pki.Usage
+		check(t, json.Unmarshal(sendJSON(t, n.api, http.StatusOK, "GET", pki.UsagePath("management"), nil), &usage))
 		for _, c := range usage.Certificates {
 			devices += c.Devices
 		}
@@ -32,10 +32,10 @@ func TestADisconnectedTLSDeviceStillCountsForItsCA(t *testing.T) {
 
 	conn := n.meterDialer(t, "TLS")()
 	d := device(t, newTCPAdapter(t, conn).address, "meter")
-	session := certwatch.SessionPath(n.object(t, d).ID.String())
+	session := pki.SessionPath(n.object(t, d).ID.String())
 	check(t, conn.Close())
 	hasEnded := func() bool {
-		return strings.Contains(string(sendJSON(t, n.api, http.StatusOK, "GET", session, nil)), certwatch.NoKeyPair)
+		return strings.Contains(string(sendJSON(t, n.api, http.StatusOK, "GET", session, nil)), pki.NoKeyPair)
 	}
 	if !pollFor(hasEnded) {
 		t.Fatal("the session has not ended with its connection")

@@ -19,8 +19,8 @@ import (
 	"dormouse/internal/util/pemfile"
 	"dormouse/node/app/apptest"
 	"dormouse/node/config"
+	"dormouse/node/service/pki"
 	"dormouse/node/service/pki/pkitest"
-	"dormouse/node/service/pki/servercerts"
 )
 
 // withTCP adds listeners for TCP and TLS to a node's settings.
@@ -44,7 +44,7 @@ func (n node) dialTLS(t *testing.T, p *pkitest.Pair) net.Conn {
 		InsecureSkipVerify: true, // the certificate is compared below
 	}))
 	t.Cleanup(func() { _ = conn.Close() })
-	file := sendJSON(t, n.api, http.StatusOK, "GET", servercerts.Path+"/lwm2m/files/certificate.der", nil)
+	file := sendJSON(t, n.api, http.StatusOK, "GET", pki.ServerCertificatesPath+"/lwm2m/files/certificate.der", nil)
 	if !conn.ConnectionState().PeerCertificates[0].Equal(must[[]*x509.Certificate](t)(pemfile.Certificates(file))[0]) {
 		t.Fatal("the node has presented another certificate than that of the LwM2M server")
 	}

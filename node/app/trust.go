@@ -14,7 +14,6 @@ import (
 	"dormouse/internal/domain/provision"
 	"dormouse/node/api/access"
 	"dormouse/node/service/pki"
-	"dormouse/node/service/pki/servercerts"
 	"dormouse/node/transport/dtls"
 	"dormouse/node/transport/refusals"
 )
@@ -100,7 +99,7 @@ func (a *App) hasServerCertificate(name string) bool {
 	defer cancel()
 	set, err := a.serverCertificates.All(ctx)
 	c := set.Find(name)
-	return err != nil || c != nil && c.Server == servercerts.LwM2M
+	return err != nil || c != nil && c.Server == pki.LwM2MServer
 }
 
 // certificateForBootstrap implements client.Certificates. It returns the server certificate, public
@@ -110,7 +109,7 @@ func (a *App) certificateForBootstrap(name, host string, atBootstrap bool) (out 
 	if err != nil {
 		return out, err
 	}
-	c, sni, err := set.ForDevice(servercerts.ServerOf(atBootstrap), name, host, time.Now())
+	c, sni, err := set.ForDevice(pki.ServerOf(atBootstrap), name, host, time.Now())
 	if err != nil {
 		return out, fmt.Errorf("%w: %w", bootstrap.ErrUnconfigured, err)
 	}

@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"dormouse/internal/util/pemfile"
-	"dormouse/node/service/pki/certwatch"
+	"dormouse/node/service/pki"
 )
 
 // readUsage fetches the certificate usage of a tenant, given the API path of the tenant's trusted
 // certificates. It prints a warning if some shards did not respond.
-func (c *certificatesCommand) readUsage(path string) (usage certwatch.Usage, err error) {
+func (c *certificatesCommand) readUsage(path string) (usage pki.Usage, err error) {
 	err = c.ask(http.MethodGet, strings.TrimSuffix(path, "trusted-certificates")+"certificate-usage", nil, &usage)
 	if usage.MissingShards > 0 {
 		fmt.Fprintf(c.Err, "Some devices are missing from this result, because %d of the shards did not respond.\n", usage.MissingShards)

@@ -10,7 +10,7 @@ import (
 
 	"dormouse/internal/util/pemfile"
 	"dormouse/node/cli/cmdtree"
-	"dormouse/node/service/pki/servercerts"
+	"dormouse/node/service/pki"
 )
 
 // serverCertificatesCommand holds the flags of `dormouse server-certificates`.
@@ -38,7 +38,7 @@ See docs/certificates.md for details.
 			{Use: "show NAME", Short: "show a certificate, with the values for a device's Security object", Run: s.show, Flags: func(f *flagSet) {
 				f.BoolVar(&s.json, "json", false, "print the API response as JSON")
 			}},
-			{Use: "export NAME PART", Short: "print one part of a server certificate; PART is one of " + strings.Join(servercerts.Files, ", "), Run: s.export},
+			{Use: "export NAME PART", Short: "print one part of a server certificate; PART is one of " + strings.Join(pki.ServerFiles, ", "), Run: s.export},
 			{Use: "add NAME", Short: "add your own certificate, or let the cluster create a certificate for the host names that " +
 				"you specify", Run: s.add, Flags: func(f *flagSet) {
 				f.StringVar(&s.certificateFile, "certificate", "", "the `FILE` with the certificate and its issuers, as PEM or DER")
@@ -56,12 +56,12 @@ See docs/certificates.md for details.
 }
 
 func (s *serverCertificatesCommand) path() string {
-	return servercerts.Path + "/" + url.PathEscape(s.arguments[0])
+	return pki.ServerCertificatesPath + "/" + url.PathEscape(s.arguments[0])
 }
 
 func (s *serverCertificatesCommand) list() error {
-	var answer struct{ Certificates []servercerts.View }
-	if err := s.ask(http.MethodGet, servercerts.Path, nil, &answer); err != nil {
+	var answer struct{ Certificates []pki.ServerView }
+	if err := s.ask(http.MethodGet, pki.ServerCertificatesPath, nil, &answer); err != nil {
 		return err
 	}
 	rows := [][]string{{"NAME", "SERVER", "DEFAULT", "ENDS", "HOSTS", "WARNINGS"}}
@@ -73,7 +73,7 @@ func (s *serverCertificatesCommand) list() error {
 }
 
 func (s *serverCertificatesCommand) show() error {
-	var v servercerts.View
+	var v pki.ServerView
 	if err := s.ask(http.MethodGet, s.path(), nil, &v); err != nil {
 		return err
 	}
@@ -92,8 +92,8 @@ func (s *serverCertificatesCommand) show() error {
 }
 
 func (s *serverCertificatesCommand) export() error {
-	if !slices.Contains(servercerts.Files, s.arguments[1]) {
-		return wrong("PART must be one of %s", strings.Join(servercerts.Files, ", "))
+	if !slices.Contains(pki.ServerFiles, s.arguments[1]) {
+		return wrong("PART must be one of %s", strings.Join(pki.ServerFiles, ", "))
 	}
 	out, terminal := s.fileOutput()
 	if terminal && strings.HasSuffix(s.arguments[1], ".der") {
@@ -119,22 +119,22 @@ func (s *serverCertificatesCommand) add() (err error) {
 	if (s.certificateFile == "") == (len(s.hosts) == 0) {
 		return wrong("specify either --certificate (with --key) to add your own certificate, or --hosts to create a new certificate")
 	}
-	n := servercerts.NewCertificate{Name: s.arguments[0], Server: servercerts.ServerOf(s.bootstrap), Default: s.isDefault, Hosts: s.hosts}
+	n := pki.NewServerCertificate{Name: s.arguments[0], Server: pki.ServerOf(s.bootstrap), Default: s.isDefault, Hosts: s.hosts}
 	if n.Certificate, err = s.readPEMFile(s.certificateFile); err != nil {
 		return err
 	}
 	if n.PrivateKey, err = s.readPEMFile(s.keyFile); err != nil {
 		return err
 	}
-	var v servercerts.View
-	if err := s.ask(http.MethodPost, servercerts.Path, n, &v); err != nil {
+	var v pki.ServerView
+	if err := s.ask(http.MethodPost, pki.ServerCertificatesPath, n, &v); err != nil {
 		return err
 	}
 	return s.say("%s", strings.Join(append([]string{"The certificate " + v.Name + " was added."}, v.Warnings...), " "))
 }
 
 func (s *serverCertificatesCommand) makeDefault() error {
-	var v servercerts.View
+	var v pki.ServerView
 	if err := s.ask(http.MethodPost, s.path()+"/default", nil, &v); err != nil {
 		return err
 	}

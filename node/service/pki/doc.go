@@ -16,4 +16,26 @@
 //
 // This package does not check that a client has the private key, because node/transport/dtls has already done
 // that.
+//
+// The code in ca.go and ca_keypair.go manages the certificate authorities that a cluster operates: one for the cluster's own
+// servers, and optionally one per tenant for that tenant's devices. The authorities are stored as
+// definitions in the system group, with encrypted keys, so every node can issue certificates. This
+// package does not decide who receives a certificate or which certificates the servers trust.
+//
+// The code in watch*.go counts the devices that use each trusted CA, and raises alarms before certificates
+// expire.
+//
+//	contact records ─▶ a count at each shard's leader ─▶ Usage ─┐
+//	trusted CAs, and the servers' certificates ─────────────────┴▶ Findings ─▶ alarms, doctor
+//
+// The package stores nothing except the alarms. It knows the certificate of a device's newest session with
+// the LwM2M server, unless the server has ended that session. Nothing is counted for a tenant that has no trusted CA.
+//
+// The code in servercerts*.go manages the certificates that the LwM2M server and the bootstrap server present
+// to devices. The cluster generates a certificate for each server when one is first needed, and an
+// operator may add others. The certificates are stored as definitions of the management tenant, with
+// encrypted keys, so all nodes present the same certificates.
+//
+// Devices may have pinned a certificate. A new certificate therefore never replaces a valid older one
+// unless an operator requests it.
 package pki

@@ -9,12 +9,11 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
-	"dormouse/node/service/pki/ca"
 	"dormouse/node/transport/refusals"
 )
 
 // A tenant's own CA consists of two definitions that always change together: its key pair in
-// node/service/pki/ca, and a trusted certificate that is marked as Own. A device in the security mode
+// node/service/pki, and a trusted certificate that is marked as Own. A device in the security mode
 // EST is accepted only with a certificate from this CA.
 
 // OwnCAPath is the API path of the CA that dormouse operates for the caller's tenant.
@@ -24,18 +23,18 @@ const OwnCAPath = "/certificate-authority"
 // renewal keeps the same key, so frequent renewals would not improve security.
 const ownCAYears = 20
 
-func (s *Service) authorities() ca.Store { return ca.Store{Group: s.o.Group, Env: s.o.Env} }
+func (s *Service) authorities() AuthorityStore { return AuthorityStore{Group: s.o.Group, Env: s.o.Env} }
 
 // CreateOwnCA creates a CA for the caller's tenant and adds it to the tenant's trusted certificates. It
 // returns api.ErrConflict if the tenant already has its own CA.
 func (s *Service) CreateOwnCA(ctx context.Context, by *access.Principal) (Certificate, error) {
-	if old, err := s.authorities().Get(by.Tenant, ca.Devices); err != nil {
+	if old, err := s.authorities().Get(by.Tenant, DeviceCA); err != nil {
 		return Certificate{}, err
 	} else if old != nil {
 		return Certificate{}, api.Refuse(api.ErrConflict, "The tenant already has its own CA, with the fingerprint %s.", Fingerprint(old.Certificate))
 	}
 	now := time.Now()
-	made, err := s.authorities().New(ca.Devices, by.Tenant+" devices", now, now.AddDate(ownCAYears, 0, 0))
+	made, err := s.authorities().New(DeviceCA, by.Tenant+" devices", now, now.AddDate(ownCAYears, 0, 0))
 	if err != nil {
 		return Certificate{}, err
 	}
@@ -47,7 +46,7 @@ func (s *Service) CreateOwnCA(ctx context.Context, by *access.Principal) (Certif
 // RenewOwnCA replaces the certificate of the tenant's own CA with one that expires later. The CA keeps
 // its name and key, so existing device certificates and sessions stay valid.
 func (s *Service) RenewOwnCA(ctx context.Context, by *access.Principal) (Certificate, error) {
-	old, err := s.authorities().Get(by.Tenant, ca.Devices)
+	old, err := s.authorities().Get(by.Tenant, DeviceCA)
 	if err != nil {
 		return Certificate{}, err
 	} else if old == nil {
@@ -66,7 +65,7 @@ func (s *Service) RenewOwnCA(ctx context.Context, by *access.Principal) (Certifi
 	return s.storeOwnCA(ctx, by, renewed, trusted.record, certificateKind.Removing(trusted.fingerprint, trusted.revision))
 }
 
-func (s *Service) storeOwnCA(ctx context.Context, by *access.Principal, a *ca.Authority, r record, also ...system.Edit) (Certificate, error) {
+func (s *Service) storeOwnCA(ctx context.Context, by *access.Principal, a *Authority, r record, also ...system.Edit) (Certificate, error) {
 	r.DER = a.Certificate.Raw
 	fingerprint := Fingerprint(a.Certificate)
 	if err := s.define(ctx, by, append(also, a.Edit(), certificateKind.Creating(fingerprint, r))...); err != nil {
@@ -78,11 +77,11 @@ func (s *Service) storeOwnCA(ctx context.Context, by *access.Principal, a *ca.Au
 // EnsureOwnCA returns the CA that dormouse operates for a tenant, and creates the CA if necessary. The result
 // trusted is false if the CA is disabled, revoked or expired, in which case the certificates that it issues
 // would be rejected.
-func (s *Service) EnsureOwnCA(ctx context.Context, tenant string) (own *ca.Authority, trusted bool, err error) {
-	own, err = s.authorities().Get(tenant, ca.Devices)
+func (s *Service) EnsureOwnCA(ctx context.Context, tenant string) (own *Authority, trusted bool, err error) {
+	own, err = s.authorities().Get(tenant, DeviceCA)
 	if own == nil && err == nil {
 		_, failed := s.CreateOwnCA(ctx, system.NodeIn(tenant))
-		own, err = s.authorities().Get(tenant, ca.Devices)
+		own, err = s.authorities().Get(tenant, DeviceCA)
 		if own == nil && err == nil { // creation may fail because another request created the CA first
 			err = errors.Join(errors.New("trust: the tenant's own CA cannot be created at the moment"), failed)
 		}
@@ -104,7 +103,7 @@ func (s *Service) IsRevoked(tenant string, c *x509.Certificate) (bool, error) {
 // removeOwnCA deletes the certificate and the private key of the CA that dormouse operates for a tenant, in
 // one transaction. The caller passes the edit that removes the certificate as the argument trusted.
 func (s *Service) removeOwnCA(ctx context.Context, by *access.Principal, trusted system.Edit) error {
-	own, err := s.authorities().Get(by.Tenant, ca.Devices)
+	own, err := s.authorities().Get(by.Tenant, DeviceCA)
 	if err != nil {
 		return err
 	} else if own == nil {

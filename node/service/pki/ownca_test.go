@@ -10,7 +10,6 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/node/api"
 	"dormouse/node/service/pki"
-	"dormouse/node/service/pki/ca"
 	"dormouse/node/transport/dtls"
 )
 
@@ -18,7 +17,7 @@ import (
 func (w *world) enroll(tenant, name string) dtls.Client {
 	own, _, err := w.EnsureOwnCA(w.Context(), tenant)
 	w.must(err)
-	key, err := ca.NewKey()
+	key, err := pki.NewKey()
 	w.must(err)
 	c, err := own.Issue(x509.Certificate{Subject: pkix.Name{CommonName: name}, NotAfter: time.Now().Add(day)}, key.Public(), time.Now())
 	w.must(err)

@@ -22,19 +22,18 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/pki/certwatch"
+	"dormouse/node/service/pki"
 	"dormouse/node/service/pki/pkitest"
-	"dormouse/node/service/pki/servercerts"
 )
 
-// These tests are those of package certwatch. They stand here, because they need real sessions.
+// These tests are those of package pki. They stand here, because they need real sessions.
 
 const oneDay = 24 * time.Hour
 
-// watched is a world with a certwatch.Service, and the alarms of acme.
+// watched is a world with a pki.Watch, and the alarms of acme.
 type watched struct {
 	*world
-	watch *certwatch.Service
+	watch *pki.Watch
 
 	mu     sync.Mutex
 	alarms []platform.Alarm
@@ -45,10 +44,10 @@ type watched struct {
 func newWatched(t *testing.T, estValidity time.Duration) *watched {
 	w, logger := &watched{world: newWorld(t)}, slog.New(slog.DiscardHandler)
 	door := owner.NewDoor(owner.Options{Env: w.node.Env, Logger: logger})
-	w.watch = certwatch.New(certwatch.Options{
+	w.watch = pki.NewWatch(pki.WatchOptions{
 		Door: door, Local: countedState{w.options.State, w}, State: w.options.State, Trust: w.Service, ESTValidity: estValidity, Logger: logger,
-		Servers: func() (servercerts.Set, error) { return nil, nil }, Tenants: func() ([]string, error) { return []string{"acme"}, nil },
-		Alarms: func(string) certwatch.Alarms { return w },
+		Servers: func() (pki.ServerSet, error) { return nil, nil }, Tenants: func() ([]string, error) { return []string{"acme"}, nil },
+		Alarms: func(string) pki.WatchAlarms { return w },
 	})
 	door.Open(w.node, w.watch)
 	return w

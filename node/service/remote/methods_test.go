@@ -11,7 +11,7 @@ import (
 	_ "dormouse/node/service/dataout/streams"
 	_ "dormouse/node/service/dataout/subscriptions"
 	_ "dormouse/node/service/login"
-	_ "dormouse/node/service/pki/certwatch"
+	_ "dormouse/node/service/pki"
 	_ "dormouse/node/service/quota"
 	_ "dormouse/node/service/telemetry"
 	_ "dormouse/node/service/telemetry/losses"

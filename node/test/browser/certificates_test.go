@@ -15,7 +15,6 @@ import (
 	"dormouse/node/app/apptest"
 	"dormouse/node/service/pki"
 	"dormouse/node/service/pki/pkitest"
-	"dormouse/node/service/pki/servercerts"
 )
 
 func endingIn(days int) pkitest.Option {
@@ -30,7 +29,7 @@ func (n *node) certificates(t *testing.T) {
 	n.store(t, http.MethodPost, pki.Path("management"), fields{"certInPemFormat": pkitest.NewCA("Pilot 2019", nil, endingIn(40)).PEM(), "status": "DISABLED"})
 	n.expect(t, http.StatusCreated, http.MethodPost, pki.OwnCAPath, "")
 	n.expect(t, http.StatusNoContent, http.MethodPut, pki.RevocationsPath, `{"crls":[{"serialNumberInHex":"5c1e07a9d2"}]}`)
-	n.store(t, http.MethodPost, servercerts.Path, fields{"name": "plant", "server": "lwm2m", "hosts": []string{"plant.example.com"}})
+	n.store(t, http.MethodPost, pki.ServerCertificatesPath, fields{"name": "plant", "server": "lwm2m", "hosts": []string{"plant.example.com"}})
 }
 
 // handshake registers a device, and lets OpenSSL hold a session for it until the test ends. It returns the device's page.
@@ -104,7 +103,7 @@ func TestCertificates(t *testing.T) {
 	w.fill("Hosts", "plant.example.com")
 	w.press("Add")
 	w.see("For the LwM2M server")
-	r.await(t, servercerts.Path+"/plant/files/ca.pem", "BEGIN CERTIFICATE")
+	r.await(t, pki.ServerCertificatesPath+"/plant/files/ca.pem", "BEGIN CERTIFICATE")
 	r.await(t, page+"/certificate.pem", root.PEM())
 	w.visit("/ui/certificates/servers/plant/default")
 	w.press("Make it the default")

@@ -18,7 +18,6 @@ import (
 	"dormouse/node/app/apptest"
 	"dormouse/node/service/pki"
 	"dormouse/node/service/pki/pkitest"
-	"dormouse/node/service/pki/servercerts"
 )
 
 func post(t testing.TB, api *apptest.API, path string, members map[string]string) {
@@ -37,8 +36,8 @@ func trustCA(t testing.TB, api *apptest.API, ca *pkitest.Pair) {
 // serversCA returns the CA of the LwM2M server's certificate, as PEM.
 func serversCA(t *testing.T, n node) string {
 	t.Helper()
-	var view servercerts.View
-	reply, err := n.Expect(http.StatusOK, http.MethodGet, servercerts.Path+"/lwm2m", "")
+	var view pki.ServerView
+	reply, err := n.Expect(http.StatusOK, http.MethodGet, pki.ServerCertificatesPath+"/lwm2m", "")
 	if err == nil {
 		err = json.Unmarshal(reply.Body, &view)
 	}

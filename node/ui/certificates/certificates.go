@@ -13,7 +13,6 @@ import (
 	"dormouse/internal/util/pemfile"
 	"dormouse/node/api/access"
 	"dormouse/node/service/pki"
-	"dormouse/node/service/pki/certwatch"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/pageurl"
@@ -66,13 +65,13 @@ func inTrustTenant(v *web.Visit, path string, flags ...string) string {
 	return strings.TrimSuffix(deviceview.CertificatesAddress+path+"?"+strings.Join(flags, "&"), "?")
 }
 
-func newTrustedCA(v *web.Visit, c *pki.Certificate, usage *certwatch.Usage) trustedCA {
+func newTrustedCA(v *web.Visit, c *pki.Certificate, usage *pki.Usage) trustedCA {
 	path := "/trusted/" + c.Fingerprint
 	row := trustedCA{
 		Certificate: *c, Address: inTrustTenant(v, path), Download: inTrustTenant(v, path+"/certificate.pem"),
 		State: statelook.Look{Icon: "s-done", Kind: "ok", Word: "Enabled"},
 		End: deviceview.NewCertificateEnd(v.Clock, c.NotAfter.Time,
-			c.NotAfter.Sub(v.Clock.Now) < certwatch.CANotice),
+			c.NotAfter.Sub(v.Clock.Now) < pki.CANotice),
 		Devices: words.Number(usage.Devices(c.Fingerprint)),
 	}
 	if usage.MissingShards > 0 {
@@ -130,13 +129,13 @@ func listTrustedCAs(v *web.Visit, tenant string) ([]pki.Certificate, error) {
 }
 
 func showCertificates(v *web.Visit) (web.View, error) {
-	var usage certwatch.Usage
+	var usage pki.Usage
 	tenant := trustTenant(v)
 	list, err := listTrustedCAs(v, tenant)
 	if err != nil {
 		return web.View{}, err
 	}
-	if err := v.Get(certwatch.UsagePath(tenant), nil, &usage); err != nil {
+	if err := v.Get(pki.UsagePath(tenant), nil, &usage); err != nil {
 		return web.View{}, err
 	}
 	p := certificatesPage{

@@ -8,8 +8,7 @@ import (
 
 	"dormouse/internal/util/pemfile"
 	"dormouse/node/api/access"
-	"dormouse/node/service/pki/certwatch"
-	"dormouse/node/service/pki/servercerts"
+	"dormouse/node/service/pki"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/forms"
@@ -24,7 +23,7 @@ type serverCertificatesPage struct {
 }
 
 type serverCertificateRow struct {
-	servercerts.View
+	pki.ServerView
 	Address, Files string // Files is the API path to which a file name is appended
 	End            deviceview.CertificateEnd
 	Parts          []serverCertificatePart
@@ -38,16 +37,16 @@ func showServerCertificates(v *web.Visit) (web.View, error) {
 		certificatesHeader: newCertificatesHeader(v, "The servers' certificates"),
 		CanChange:          v.Can(access.PlatformAdmin),
 	}
-	var list struct{ Certificates []servercerts.View }
-	if err := v.Get(servercerts.Path, nil, &list); err != nil {
+	var list struct{ Certificates []pki.ServerView }
+	if err := v.Get(pki.ServerCertificatesPath, nil, &list); err != nil {
 		return web.View{}, err
 	}
 	for _, c := range list.Certificates {
 		name := "/" + url.PathEscape(c.Name)
 		p.Rows = append(p.Rows, serverCertificateRow{
-			View: c, Address: serverCertificatesAddress + name, Files: servercerts.Path + name + "/files/",
+			ServerView: c, Address: serverCertificatesAddress + name, Files: pki.ServerCertificatesPath + name + "/files/",
 			End: deviceview.NewCertificateEnd(v.Clock, c.NotAfter,
-				c.NotAfter.Sub(v.Clock.Now) < certwatch.ServerNotice),
+				c.NotAfter.Sub(v.Clock.Now) < pki.ServerNotice),
 			Parts: []serverCertificatePart{
 				{"Certificate", "certificate usage 3 or 1", "certificate", c.Object0.Certificate},
 				{"CA", "certificate usage 2 or 0", "ca", c.Object0.CA},
@@ -69,21 +68,23 @@ func addServerCertificate(v *web.Visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	wanted := servercerts.NewCertificate{
-		Name: v.FormText("name"), Server: servercerts.Server(v.FormText("server")),
+	wanted := pki.NewServerCertificate{
+		Name: v.FormText("name"), Server: pki.Server(v.FormText("server")),
 		Hosts:       strings.Fields(strings.ReplaceAll(v.FormText("hosts"), ",", " ")),
 		Certificate: pemfile.Text(chain), PrivateKey: pemfile.Text(key),
 	}
-	return serverCertificatesAddress + "?saved", v.Do(http.MethodPost, servercerts.Path, wanted, nil)
+	return serverCertificatesAddress + "?saved", v.Do(http.MethodPost, pki.ServerCertificatesPath, wanted, nil)
 }
 
 // serverCertificateStep returns a page that asks for confirmation and then sends an API request about one server
 // certificate. The certificate's name replaces %s in the question.
 func serverCertificateStep(method, suffix, button, question, effect string) web.Page {
-	path := func(v *web.Visit) string { return servercerts.Path + "/" + url.PathEscape(v.PathValue("name")) }
+	path := func(v *web.Visit) string {
+		return pki.ServerCertificatesPath + "/" + url.PathEscape(v.PathValue("name"))
+	}
 	return web.Page{
 		Show: func(v *web.Visit) (web.View, error) {
-			var c servercerts.View
+			var c pki.ServerView
 			if err := v.Get(path(v), nil, &c); err != nil {
 				return web.View{}, err
 			}

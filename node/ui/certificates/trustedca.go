@@ -10,7 +10,6 @@ import (
 
 	"dormouse/node/api/access"
 	"dormouse/node/service/pki"
-	"dormouse/node/service/pki/certwatch"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words"
@@ -25,10 +24,10 @@ func trustedCAAddress(v *web.Visit, flags ...string) string {
 	return inTrustTenant(v, "/trusted/"+url.PathEscape(v.PathValue("fingerprint")), flags...)
 }
 
-func loadTrustedCA(v *web.Visit) (c pki.Certificate, usage certwatch.Usage, err error) {
+func loadTrustedCA(v *web.Visit) (c pki.Certificate, usage pki.Usage, err error) {
 	err = v.Get(trustedCAPath(v), nil, &c)
 	if err == nil {
-		err = v.Get(certwatch.UsagePath(trustTenant(v)), nil, &usage)
+		err = v.Get(pki.UsagePath(trustTenant(v)), nil, &usage)
 	}
 	return c, usage, err
 }

@@ -17,8 +17,6 @@ import (
 	"dormouse/internal/util/pemfile"
 	"dormouse/node/api/access"
 	"dormouse/node/service/pki"
-	"dormouse/node/service/pki/ca"
-	"dormouse/node/service/pki/servercerts"
 )
 
 // EventType is the type of the event that is recorded for a device whenever it is issued a certificate.
@@ -30,7 +28,7 @@ const EventType = "c8y_LWM2MCertificateIssued"
 type Registrar struct {
 	Trust    *pki.Service
 	Validity time.Duration // the validity period of issued device certificates
-	Servers  func() (servercerts.Set, error)
+	Servers  func() (pki.ServerSet, error)
 	// Record stores an event for the tenant with the given stored name.
 	Record func(ctx context.Context, tenant string, e platform.Event) error
 }
@@ -41,7 +39,7 @@ type Registrar struct {
 // A device that authenticated with a certificate from another CA, such as its manufacturer's, may enrol only
 // if its configured security mode is EST. This opt-in is required because the newly issued certificate stays
 // valid even if the manufacturer's certificate is revoked.
-func (g *Registrar) authorityFor(ctx context.Context, r *endpoint.ESTRequest) (*ca.Authority, error) {
+func (g *Registrar) authorityFor(ctx context.Context, r *endpoint.ESTRequest) (*pki.Authority, error) {
 	proof, err := pki.ParseProof(r.Proof)
 	switch {
 	case err != nil || proof.Kind == pki.RawKey:
@@ -110,7 +108,7 @@ func (g *Registrar) Enroll(ctx context.Context, r *endpoint.ESTRequest, request 
 // second certificate, the result is deterministic: within one time window, every node issues the same
 // certificate for the same name and key. The window is one day, or 1/16 of the certificate's validity if that
 // is shorter.
-func issue(authority *ca.Authority, name string, request *x509.CertificateRequest, now time.Time, validity time.Duration) (*x509.Certificate, error) {
+func issue(authority *pki.Authority, name string, request *x509.CertificateRequest, now time.Time, validity time.Duration) (*x509.Certificate, error) {
 	start := now.Truncate(max(time.Second, min(24*time.Hour, validity/16)))
 	end := start.Add(validity)
 	serial := sha256.Sum256(fmt.Appendf(nil, "%x %q %x %d %d", authority.Certificate.Raw, name, request.RawSubjectPublicKeyInfo, start.Unix(), end.Unix()))

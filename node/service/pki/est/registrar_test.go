@@ -6,14 +6,14 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/node/service/pki/ca"
+	"dormouse/node/service/pki"
 	"dormouse/node/service/pki/catest"
 )
 
 func TestARepeatedRequestGetsTheSameCertificate(t *testing.T) {
 	const year = 365 * 24 * time.Hour
 	morning := time.Date(2030, 1, 1, 6, 0, 0, 0, time.UTC)
-	authority := must(catest.NewStore(t, nil).New(ca.Devices, "acme", morning, morning.Add(2*year)))
+	authority := must(catest.NewStore(t, nil).New(pki.DeviceCA, "acme", morning, morning.Add(2*year)))
 	request := must(x509.ParseCertificateRequest(newRequest(elliptic.P256(), x509.CertificateRequest{})))
 	otherKey := must(x509.ParseCertificateRequest(newRequest(elliptic.P256(), x509.CertificateRequest{})))
 	first := must(issue(authority, "meter", request, morning, year))

@@ -38,7 +38,7 @@ func NewCertificateEnd(clock words.Clock, end time.Time, soon bool) CertificateE
 
 // sessionCertificate describes the certificate of a device's DTLS session, for one line of the device's page.
 type sessionCertificate struct {
-	// These fields come from the API. Importing their type from package certwatch would make every
+	// These fields come from the API. Importing their type from package pki would make every
 	// page of a device depend on the endpoint.
 	Kind        string    `json:"kind"`
 	NotAfter    time.Time `json:"notAfter"`

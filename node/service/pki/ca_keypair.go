@@ -1,4 +1,4 @@
-package ca
+package pki
 
 import (
 	"crypto"
@@ -100,11 +100,11 @@ func (p *KeyPair) AuditView() map[string]any {
 	if err != nil {
 		return map[string]any{}
 	}
-	return map[string]any{"subject": chain[0].Subject.String(), "notAfter": chain[0].NotAfter, "sha256": Fingerprint(chain[0])}
+	return map[string]any{"subject": chain[0].Subject.String(), "notAfter": chain[0].NotAfter, "sha256": AuthorityFingerprint(chain[0])}
 }
 
-// Fingerprint returns the SHA-256 of a certificate in hex.
-func Fingerprint(c *x509.Certificate) string {
+// AuthorityFingerprint returns the SHA-256 of a certificate in hex.
+func AuthorityFingerprint(c *x509.Certificate) string {
 	sum := sha256.Sum256(c.Raw)
 	return hex.EncodeToString(sum[:])
 }

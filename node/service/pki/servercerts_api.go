@@ -1,4 +1,4 @@
-package servercerts
+package pki
 
 import (
 	"crypto/x509"
@@ -10,15 +10,14 @@ import (
 
 	"dormouse/internal/util/pemfile"
 	"dormouse/node/api"
-	"dormouse/node/service/pki/ca"
 )
 
-// Path is the base path of the API routes for server certificates.
-const Path = "/service/lwm2m-agent/serverCertificates"
+// ServerCertificatesPath is the base path of the API routes for server certificates.
+const ServerCertificatesPath = "/service/lwm2m-agent/serverCertificates"
 
-// NewCertificate is the request to add a server certificate. It sets either Hosts, for a certificate
+// NewServerCertificate is the request to add a server certificate. It sets either Hosts, for a certificate
 // that the cluster generates, or Certificate and PrivateKey.
-type NewCertificate struct {
+type NewServerCertificate struct {
 	Name        string   `json:"name"`
 	Server      Server   `json:"server"`
 	Default     bool     `json:"default,omitempty"`
@@ -27,8 +26,8 @@ type NewCertificate struct {
 	PrivateKey  string   `json:"privateKey,omitempty"`
 }
 
-// View is the API representation of a server certificate.
-type View struct {
+// ServerView is the API representation of a server certificate.
+type ServerView struct {
 	Name        string    `json:"name"`
 	Server      Server    `json:"server"`
 	Default     bool      `json:"default"`
@@ -54,11 +53,11 @@ type Object0 struct {
 }
 
 // View returns the API representation of the certificate c, which must be in the set.
-func (s Set) View(c *Certificate, now time.Time) View {
+func (s ServerSet) View(c *ServerCertificate, now time.Time) ServerView {
 	leaf := c.Leaf()
-	v := View{
+	v := ServerView{
 		Name: c.Name, Server: c.Server, Default: c.Default, Hosts: append([]string{}, c.Hosts()...), Subject: leaf.Subject.String(), Issuer: leaf.Issuer.String(),
-		NotBefore: leaf.NotBefore, NotAfter: c.End(), SHA256: ca.Fingerprint(leaf), Certificate: pemfile.Encode(leaf),
+		NotBefore: leaf.NotBefore, NotAfter: c.End(), SHA256: AuthorityFingerprint(leaf), Certificate: pemfile.Encode(leaf),
 		Object0:  Object0{Certificate: hex.EncodeToString(leaf.Raw), RawPublicKey: hex.EncodeToString(leaf.RawSubjectPublicKeyInfo), SNI: s.SNI(c, now)},
 		Warnings: s.warnings(c, now),
 	}
@@ -71,7 +70,7 @@ func (s Set) View(c *Certificate, now time.Time) View {
 
 // warnings returns the reasons why devices may not be offered a server certificate, or may not accept
 // it (RFC 7925 section 4.4).
-func (s Set) warnings(c *Certificate, now time.Time) (list []string) {
+func (s ServerSet) warnings(c *ServerCertificate, now time.Time) (list []string) {
 	warnIf := func(applies bool, warning string) {
 		if applies {
 			list = append(list, warning)
@@ -87,15 +86,15 @@ func (s Set) warnings(c *Certificate, now time.Time) (list []string) {
 	return list
 }
 
-// Files lists the file names that Certificate.File accepts.
-var Files = []string{"certificate.pem", "certificate.der", "ca.pem", "ca.der", "public-key.pem", "public-key.der"}
+// ServerFiles lists the file names that Certificate.File accepts.
+var ServerFiles = []string{"certificate.pem", "certificate.der", "ca.pem", "ca.der", "public-key.pem", "public-key.der"}
 
 // File returns the certificate, its CA or its public key in PEM or DER, as selected by a name from
 // Files. It returns api.ErrNotFound for other names, and for the CA if the chain does not include
 // one.
-func (c *Certificate) File(name string) ([]byte, error) {
-	if !slices.Contains(Files, name) {
-		return nil, api.Refuse(api.ErrNotFound, "Unknown file name. The files available for a server certificate are %s.", strings.Join(Files, ", "))
+func (c *ServerCertificate) File(name string) ([]byte, error) {
+	if !slices.Contains(ServerFiles, name) {
+		return nil, api.Refuse(api.ErrNotFound, "Unknown file name. The files available for a server certificate are %s.", strings.Join(ServerFiles, ", "))
 	}
 	part, encoding, _ := strings.Cut(name, ".")
 	block := pem.Block{Type: "CERTIFICATE", Bytes: c.Leaf().Raw}

@@ -1,4 +1,4 @@
-package certwatch
+package pki
 
 import (
 	"context"
@@ -31,9 +31,9 @@ const (
 
 var alarmTypes = []string{TrustedCAAlarm, OwnCAAlarm, ServerAlarm, DevicesAlarm}
 
-// Alarms is the subset of api.Telemetry that the service uses to raise and update a tenant's expiry
+// WatchAlarms is the subset of api.Telemetry that the service uses to raise and update a tenant's expiry
 // alarms.
-type Alarms interface {
+type WatchAlarms interface {
 	Alarms(ctx context.Context, f api.AlarmFilter, p api.Page) (api.List[platform.Alarm], error)
 	CreateAlarm(ctx context.Context, a platform.Alarm) (platform.Alarm, error)
 	UpdateAlarm(ctx context.Context, id string, c platform.AlarmChange) (platform.Alarm, error)
@@ -42,7 +42,7 @@ type Alarms interface {
 // Run periodically updates each tenant's certificate expiry alarms, until ctx is cancelled. The alarms are on
 // the tenant's connector device, the inventory entry that represents the server. Only the node that leads
 // that device's shard updates them.
-func (s *Service) Run(ctx context.Context) {
+func (s *Watch) Run(ctx context.Context) {
 	var quiet map[string]time.Time
 	for timing.Sleep(ctx, watchEvery) {
 		quiet = s.watchTenants(ctx, quiet)
@@ -52,7 +52,7 @@ func (s *Service) Run(ctx context.Context) {
 // watchTenants updates the certificate expiry alarms of each tenant that this node is responsible for. The
 // map quiet records when each tenant was last found to have neither expiring certificates nor open alarms, so
 // that its alarms need not be read every time. The result is the map to pass to the next call.
-func (s *Service) watchTenants(ctx context.Context, quiet map[string]time.Time) (stillQuiet map[string]time.Time) {
+func (s *Watch) watchTenants(ctx context.Context, quiet map[string]time.Time) (stillQuiet map[string]time.Time) {
 	env := s.o.Door.Env
 	tenants, err := s.o.Tenants()
 	if err != nil {
@@ -84,7 +84,7 @@ func (s *Service) watchTenants(ctx context.Context, quiet map[string]time.Time) 
 // setAlarms raises, updates and clears the certificate expiry alarms on a device so that they match the
 // expiring certificates in list. If the argument complete is false, some shards did not report their devices,
 // so an existing alarm about device certificates is left unchanged.
-func setAlarms(ctx context.Context, alarms Alarms, device ids.Object, list []Finding, complete bool) error {
+func setAlarms(ctx context.Context, alarms WatchAlarms, device ids.Object, list []Finding, complete bool) error {
 	open, err := alarms.Alarms(ctx, api.AlarmFilter{
 		ReportFilter: api.ReportFilter{Sources: []ids.Object{device}, Types: alarmTypes},
 		Statuses:     []series.Status{series.Active, series.Acknowledged},

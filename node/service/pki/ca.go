@@ -1,8 +1,4 @@
-// Package ca manages the certificate authorities that a cluster operates: one for the cluster's own
-// servers, and optionally one per tenant for that tenant's devices. The authorities are stored as
-// definitions in the system group, with encrypted keys, so every node can issue certificates. This
-// package does not decide who receives a certificate or which certificates the servers trust.
-package ca
+package pki
 
 import (
 	"context"
@@ -21,21 +17,21 @@ import (
 	"dormouse/node/core/system"
 )
 
-// Use specifies whether an authority issues certificates for servers or for devices. It is also the
+// AuthorityUse specifies whether an authority issues certificates for servers or for devices. It is also the
 // name of the authority's stored definition.
-type Use string
+type AuthorityUse string
 
 // These are the possible uses of an authority.
 const (
-	Servers Use = "servers" // exists only in the management tenant
-	Devices Use = "devices"
+	ServerCA AuthorityUse = "servers" // exists only in the management tenant
+	DeviceCA AuthorityUse = "devices"
 )
 
 // backdate is how far in the past the validity of a new certificate starts. It allows for devices whose
 // clocks are slow or are set to local time.
 const backdate = 24 * time.Hour
 
-var kind = system.NewKind("certificate authority", access.TenantAdmin, 2, func(p *KeyPair) error {
+var authorityKind = system.NewKind("certificate authority", access.TenantAdmin, 2, func(p *KeyPair) error {
 	_, err := p.Certificates()
 	return err
 }).Showing(func(p *KeyPair) any { return p.AuditView() })
@@ -46,21 +42,21 @@ type Authority struct {
 	Certificate *x509.Certificate
 	Revision    uint64 // the revision of the stored definition; 0 if not yet stored
 
-	use  Use
+	use  AuthorityUse
 	pair KeyPair
 	seal endpoint.Sealer
 }
 
-// Store reads and creates the certificate authorities in the system group. Its methods take tenant
+// AuthorityStore reads and creates the certificate authorities in the system group. Its methods take tenant
 // names as they appear in the API, and are safe for concurrent use.
-type Store struct {
+type AuthorityStore struct {
 	Group *system.Group
 	Env   *endpoint.Env
 }
 
 // Get returns a tenant's certificate authority for the given use, or nil if the tenant has none.
-func (s Store) Get(tenant string, use Use) (*Authority, error) {
-	d, found, err := kind.Get(s.Group, tenant, string(use))
+func (s AuthorityStore) Get(tenant string, use AuthorityUse) (*Authority, error) {
+	d, found, err := authorityKind.Get(s.Group, tenant, string(use))
 	if !found {
 		return nil, err
 	}
@@ -73,7 +69,7 @@ func (s Store) Get(tenant string, use Use) (*Authority, error) {
 
 // New creates a self-signed certificate authority with a new key, valid until end. The authority is not
 // stored until the caller applies its Edit.
-func (s Store) New(use Use, name string, now, end time.Time) (*Authority, error) {
+func (s AuthorityStore) New(use AuthorityUse, name string, now, end time.Time) (*Authority, error) {
 	key, err := NewKey()
 	if err != nil {
 		return nil, err
@@ -119,14 +115,14 @@ func (a Authority) selfSigned(template *x509.Certificate, key crypto.Signer, end
 // Applying the write fails with api.ErrConflict if the authority was created or changed concurrently.
 func (a *Authority) Edit() system.Edit {
 	if a.Revision == 0 {
-		return kind.Creating(string(a.use), a.pair)
+		return authorityKind.Creating(string(a.use), a.pair)
 	}
-	return kind.Storing(string(a.use), a.pair, a.Revision)
+	return authorityKind.Storing(string(a.use), a.pair, a.Revision)
 }
 
 // Removal returns the write that deletes the authority and its private key from the cluster-wide
 // configuration (the system group).
-func (a *Authority) Removal() system.Edit { return kind.Removing(string(a.use), a.Revision) }
+func (a *Authority) Removal() system.Edit { return authorityKind.Removing(string(a.use), a.Revision) }
 
 // Issue signs a certificate for a public key. template provides the names, the extended key usage and
 // the expiry, which Issue limits to the authority's own expiry. If the template has no serial number, a
@@ -165,9 +161,9 @@ func sign(template, issuer *x509.Certificate, public crypto.PublicKey, key crypt
 // Reseal re-encrypts the private keys of the given tenants' CAs with the current seal key, the key that
 // protects stored secrets. It returns the number of private keys that still used an old seal key. Tenant
 // names may be given in their stored form or as the API shows them.
-func (s Store) Reseal(ctx context.Context, tenants []string) (count int, err error) {
+func (s AuthorityStore) Reseal(ctx context.Context, tenants []string) (count int, err error) {
 	for _, tenant := range tenants {
-		n, err := Reseal(ctx, s, kind, access.Named(tenant), func(p *KeyPair) *KeyPair { return p })
+		n, err := ResealAuthority(ctx, s, authorityKind, access.Named(tenant), func(p *KeyPair) *KeyPair { return p })
 		count += n
 		if err != nil {
 			return count, err
@@ -176,10 +172,10 @@ func (s Store) Reseal(ctx context.Context, tenants []string) (count int, err err
 	return count, nil
 }
 
-// Reseal re-encrypts the private keys in a tenant's stored records of kind k with the current seal key, the
+// ResealAuthority re-encrypts the private keys in a tenant's stored records of kind k with the current seal key, the
 // key that protects stored secrets. It returns the number of private keys that still used an old seal key.
 // The function pairOf must return the KeyPair within a record.
-func Reseal[T any](ctx context.Context, s Store, k *system.Kind[T], tenant string, pairOf func(*T) *KeyPair) (count int, err error) {
+func ResealAuthority[T any](ctx context.Context, s AuthorityStore, k *system.Kind[T], tenant string, pairOf func(*T) *KeyPair) (count int, err error) {
 	all, _, err := k.All(s.Group, tenant, nil)
 	for name, d := range all {
 		changed, err := pairOf(&d.Record).Reseal(s.Env.Seal)

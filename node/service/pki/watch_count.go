@@ -1,4 +1,4 @@
-package certwatch
+package pki
 
 import (
 	"cmp"
@@ -15,7 +15,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/pki"
 )
 
 const (
@@ -65,7 +64,7 @@ func keepEarliestExpiring(list []endingSession) []endingSession {
 	return list[:min(len(list), MaxListed)]
 }
 
-func caKey(id pki.CAID) string { return hex.EncodeToString(id[:]) }
+func caKey(id CAID) string { return hex.EncodeToString(id[:]) }
 
 // shardCache holds the most recent session counts of one shard, for all tenants.
 type shardCache struct {
@@ -84,11 +83,11 @@ type countArgs struct {
 // Shard returns the shard whose leader must serve the call. It implements owner.Args.
 func (a countArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
 
-var countCertificates = owner.New("countCertificates", owner.Again, (*Service).countShard)
+var countCertificates = owner.New("countCertificates", owner.Again, (*Watch).countShard)
 
 // countShard returns a tenant's session counts for one shard. It runs on the shard's leader, and
 // rescans the shard only if the cached counts are too old.
-func (s *Service) countShard(_ context.Context, at owner.Here, a *countArgs) (shardCount, error) {
+func (s *Watch) countShard(_ context.Context, at owner.Here, a *countArgs) (shardCount, error) {
 	c := &s.shards[at.Shard()]
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -107,7 +106,7 @@ func (s *Service) countShard(_ context.Context, at owner.Here, a *countArgs) (sh
 // scanSessions reads the newest session of each device in a shard, and counts each tenant's sessions
 // that were authenticated by a certificate. It also returns the number of records read. It skips sessions
 // that cannot be decrypted, because their devices cannot use them either.
-func (s *Service) scanSessions(shard ids.Shard) (tenants map[string]shardCount, records int, err error) {
+func (s *Watch) scanSessions(shard ids.Shard) (tenants map[string]shardCount, records int, err error) {
 	if err := s.o.Trust.Refresh(); err != nil {
 		return nil, 0, err
 	}
@@ -120,7 +119,7 @@ func (s *Service) scanSessions(shard ids.Shard) (tenants map[string]shardCount, 
 		if records%recordsPerTurn == 0 {
 			runtime.Gosched()
 		}
-		p, found, _ := pki.ReadLastProof(s.o.Local, shard, s.o.Door.Env.Seal, key, value)
+		p, found, _ := ReadLastProof(s.o.Local, shard, s.o.Door.Env.Seal, key, value)
 		if !found {
 			return true
 		}
@@ -154,9 +153,9 @@ func (s *Service) scanSessions(shard ids.Shard) (tenants map[string]shardCount, 
 // endsSoon reports whether the certificate of a device's session expires soon enough to warn about it. The
 // warning period is shorter for certificates from the tenant's own CA, so that the device can renew its
 // certificate through EST before a warning is raised.
-func (s *Service) endsSoon(p *pki.Proof, now time.Time) bool {
+func (s *Watch) endsSoon(p *Proof, now time.Time) bool {
 	notice := DeviceNotice
-	if p.Kind == pki.ByTenantsOwnCA {
+	if p.Kind == ByTenantsOwnCA {
 		notice = min(maxESTNotice, s.o.ESTValidity/estNoticeDivisor)
 	}
 	return p.NotAfter.Sub(now) < notice

@@ -1,4 +1,4 @@
-package certwatch
+package pki
 
 import (
 	"cmp"
@@ -11,7 +11,6 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/pki"
 )
 
 // askTimeout is how long a count of sessions waits for the responses of the shards' leaders.
@@ -52,16 +51,16 @@ func (u *Usage) Devices(fingerprint string) int64 {
 	return 0
 }
 
-func isUsable(c *pki.Certificate) bool {
-	return c.Status == pki.Enabled && c.DisabledAbove == "" && !c.Revoked
+func isUsable(c *Certificate) bool {
+	return c.Status == Enabled && c.DisabledAbove == "" && !c.Revoked
 }
 
 // effectiveCertificates picks one certificate to represent each trusted CA, and returns them keyed by caKey. A CA has
 // several certificates if it was renewed with the same key. Among the usable certificates, effectiveCertificates prefers a
 // currently valid one, then an expired one, and last one that is not valid yet. It breaks ties by the latest
 // expiry.
-func effectiveCertificates(all []pki.Certificate, now time.Time) map[string]pki.Certificate {
-	rank := func(c *pki.Certificate) int {
+func effectiveCertificates(all []Certificate, now time.Time) map[string]Certificate {
+	rank := func(c *Certificate) int {
 		switch {
 		case now.Before(c.NotBefore.Time):
 			return 0
@@ -70,7 +69,7 @@ func effectiveCertificates(all []pki.Certificate, now time.Time) map[string]pki.
 		}
 		return 2
 	}
-	found := map[string]pki.Certificate{}
+	found := map[string]Certificate{}
 	for _, c := range all {
 		other, known := found[caKey(c.CA)]
 		if isUsable(&c) && (!known || cmp.Or(rank(&c)-rank(&other), c.NotAfter.Compare(other.NotAfter.Time)) > 0) {
@@ -82,7 +81,7 @@ func effectiveCertificates(all []pki.Certificate, now time.Time) map[string]pki.
 
 // count adds up a tenant's counts of certificate-based DTLS sessions over all shards. The result missing is
 // the number of shards whose leader did not respond.
-func (s *Service) count(ctx context.Context, tenant string, authorities map[string]pki.Certificate, forAlarms bool) (sum shardCount, missing int) {
+func (s *Watch) count(ctx context.Context, tenant string, authorities map[string]Certificate, forAlarms bool) (sum shardCount, missing int) {
 	if len(authorities) == 0 {
 		return sum, 0
 	}
@@ -113,7 +112,7 @@ func (s *Service) count(ctx context.Context, tenant string, authorities map[stri
 
 // Usage counts a tenant's devices for each trusted CA, and lists the devices whose certificates expire
 // first.
-func (s *Service) Usage(ctx context.Context, tenant string) (Usage, error) {
+func (s *Watch) Usage(ctx context.Context, tenant string) (Usage, error) {
 	all, err := s.o.Trust.List(tenant)
 	if err != nil {
 		return Usage{}, err
@@ -140,7 +139,7 @@ func (s *Service) Usage(ctx context.Context, tenant string) (Usage, error) {
 	return u, nil
 }
 
-func (s *Service) readRecord(class wire.Class, device ids.Object) (value []byte, found bool, err error) {
+func (s *Watch) readRecord(class wire.Class, device ids.Object) (value []byte, found bool, err error) {
 	id := device.Endpoint()
 	if value, found, err = s.o.State.Get(s.o.Door.Env.Shards.Of(id), class, wire.EndpointKey(id), nil); err != nil {
 		err = fmt.Errorf("certwatch: cannot read the device %s: %w", device, err)
@@ -150,9 +149,9 @@ func (s *Service) readRecord(class wire.Class, device ids.Object) (value []byte,
 
 // These are the values of Session.Kind.
 const (
-	NoKeyPair   = "none"
-	RawKey      = "rawPublicKey"
-	Certificate = "certificate"
+	NoKeyPair     = "none"
+	ByRawKey      = "rawPublicKey"
+	ByCertificate = "certificate"
 )
 
 // Session describes the credential with which a device authenticated its current DTLS session.
@@ -166,23 +165,23 @@ type Session struct {
 
 // Session describes the credential of a device's current DTLS session. The caller must already have
 // checked that the device belongs to the tenant.
-func (s *Service) Session(tenant string, device ids.Object) (Session, error) {
+func (s *Watch) Session(tenant string, device ids.Object) (Session, error) {
 	value, found, err := s.readRecord(wire.ClassContact, device)
-	var p pki.Proof
+	var p Proof
 	if found && err == nil {
 		env := s.o.Door.Env
 		id := device.Endpoint()
-		p, found, err = pki.ReadProof(s.o.State, env.Shards.Of(id), env.Seal, wire.EndpointKey(id), value)
+		p, found, err = ReadProof(s.o.State, env.Shards.Of(id), env.Seal, wire.EndpointKey(id), value)
 	}
 	if err != nil || !found {
 		return Session{Kind: NoKeyPair}, err
-	} else if p.Kind == pki.RawKey {
-		return Session{Kind: RawKey}, nil
+	} else if p.Kind == RawKey {
+		return Session{Kind: ByRawKey}, nil
 	}
 	all, err := s.o.Trust.List(tenant)
 	now := time.Now()
 	p.NotAfter = s.o.Trust.EndOf(&p, now)
-	session := Session{Kind: Certificate, NotAfter: p.NotAfter, EndsSoon: s.endsSoon(&p, now)}
+	session := Session{Kind: ByCertificate, NotAfter: p.NotAfter, EndsSoon: s.endsSoon(&p, now)}
 	if of, inUse := s.o.Trust.TenantOf(&p); inUse && of == tenant {
 		ca := effectiveCertificates(all, now)[caKey(p.CA)]
 		session.CA = ca.Name

@@ -1,4 +1,4 @@
-package servercerts
+package pki
 
 import (
 	"bytes"
@@ -18,7 +18,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
-	"dormouse/node/service/pki/ca"
 )
 
 const (
@@ -35,7 +34,7 @@ var (
 	validHost = regexp.MustCompile(`^(\*\.)?[A-Za-z0-9_-]{1,63}(\.[A-Za-z0-9_-]{1,63})*$`)
 )
 
-func refuse(format string, args ...any) error {
+func refuseServerCertificate(format string, args ...any) error {
 	return api.Refuse(api.ErrUnprocessable, format, args...)
 }
 
@@ -49,29 +48,31 @@ func inManagement(by *access.Principal) *access.Principal {
 
 // Add stores a new server certificate. The certificate is either supplied by the operator with its key,
 // or issued by the cluster's CA for n.Hosts.
-func (s *Service) Add(ctx context.Context, by *access.Principal, n NewCertificate) error {
+func (s *ServerCertificates) Add(ctx context.Context, by *access.Principal, n NewServerCertificate) error {
 	switch {
 	case !validName.MatchString(n.Name):
-		return refuse("name: must consist of 1 to 64 letters, digits, dots, hyphens or underscores, and must begin with a letter or digit.")
-	case n.Server != LwM2M && n.Server != Bootstrap:
-		return refuse("server: must be %s or %s.", LwM2M, Bootstrap)
+		return refuseServerCertificate("name: must consist of 1 to 64 letters, digits, dots, hyphens or underscores, and must begin with a letter or digit.")
+	case n.Server != LwM2MServer && n.Server != BootstrapServer:
+		return refuseServerCertificate("server: must be %s or %s.", LwM2MServer, BootstrapServer)
 	case (len(n.Hosts) > 0) == (n.Certificate != "" || n.PrivateKey != ""):
-		return refuse("Specify either a certificate with its private key, or the hosts for which the cluster should generate a certificate.")
+		return refuseServerCertificate("Specify either a certificate with its private key, or the hosts for which the cluster should generate a certificate.")
 	}
-	return s.change(ctx, func(set Set) error {
+	return s.change(ctx, func(set ServerSet) error {
 		now := time.Now()
 		chain, key, err := s.obtain(n, now)
 		if err != nil {
 			return err
 		}
-		if other := set.first(func(c *Certificate) bool { return c.Server != n.Server && pemfile.Matches(key, c.Leaf().PublicKey) }); other != nil {
-			return refuse("privateKey: the certificate %q already uses this key. The bootstrap server and the LwM2M server must use different keys.", other.Name)
+		if other := set.first(func(c *ServerCertificate) bool {
+			return c.Server != n.Server && pemfile.Matches(key, c.Leaf().PublicKey)
+		}); other != nil {
+			return refuseServerCertificate("privateKey: the certificate %q already uses this key. The bootstrap server and the LwM2M server must use different keys.", other.Name)
 		}
-		pair, err := ca.SealKeyPair(s.store.Env.Seal, chain, key)
+		pair, err := SealKeyPair(s.store.Env.Seal, chain, key)
 		if err != nil {
 			return err
 		}
-		edits := []system.Edit{kind.Creating(n.Name, record{pair, n.Server, n.Default, now})}
+		edits := []system.Edit{serverCertificatesKind.Creating(n.Name, serverRecord{pair, n.Server, n.Default, now})}
 		if old := set.Default(n.Server); n.Default && old.Name != n.Name {
 			edits = append(edits, old.asDefault(false))
 		}
@@ -82,11 +83,11 @@ func (s *Service) Add(ctx context.Context, by *access.Principal, n NewCertificat
 
 // obtain returns the chain and private key for a new server certificate. It parses them from the
 // request, or generates them if the request lists hosts.
-func (s *Service) obtain(n NewCertificate, now time.Time) ([]*x509.Certificate, crypto.Signer, error) {
+func (s *ServerCertificates) obtain(n NewServerCertificate, now time.Time) ([]*x509.Certificate, crypto.Signer, error) {
 	if len(n.Hosts) == 0 {
 		return read(n, now)
 	}
-	authority, err := s.store.Get(access.Management, ca.Servers)
+	authority, err := s.store.Get(access.Management, ServerCA)
 	if err != nil {
 		return nil, nil, err
 	} else if authority == nil {
@@ -101,9 +102,9 @@ func (s *Service) obtain(n NewCertificate, now time.Time) ([]*x509.Certificate, 
 
 // generate creates a private key, and a certificate for the given hosts that authority signs. The first
 // host is also used as the common name, because some devices check only that field.
-func generate(authority *ca.Authority, hosts []string, now time.Time) ([]*x509.Certificate, crypto.Signer, error) {
+func generate(authority *Authority, hosts []string, now time.Time) ([]*x509.Certificate, crypto.Signer, error) {
 	if len(hosts) > maxHosts {
-		return nil, nil, refuse("hosts: has %d entries, but the limit is %d.", len(hosts), maxHosts)
+		return nil, nil, refuseServerCertificate("hosts: has %d entries, but the limit is %d.", len(hosts), maxHosts)
 	}
 	template := x509.Certificate{NotAfter: now.AddDate(validityYears, 0, 0), ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}
 	for i, host := range hosts {
@@ -113,13 +114,13 @@ func generate(authority *ca.Authority, hosts []string, now time.Time) ([]*x509.C
 		} else if validHost.MatchString(host) && len(host) <= 253 {
 			template.DNSNames = append(template.DNSNames, host)
 		} else {
-			return nil, nil, refuse("hosts: %.100q is not a valid host name or IP address. Omit the scheme and the port.", host)
+			return nil, nil, refuseServerCertificate("hosts: %.100q is not a valid host name or IP address. Omit the scheme and the port.", host)
 		}
 		if i == 0 {
 			template.Subject = pkix.Name{CommonName: host}
 		}
 	}
-	key, err := ca.NewKey()
+	key, err := NewKey()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -129,23 +130,23 @@ func generate(authority *ca.Authority, hosts []string, now time.Time) ([]*x509.C
 
 // read parses and validates the chain and private key that an operator supplied. The key may be in the
 // same PEM text as the certificate.
-func read(n NewCertificate, now time.Time) ([]*x509.Certificate, crypto.Signer, error) {
+func read(n NewServerCertificate, now time.Time) ([]*x509.Certificate, crypto.Signer, error) {
 	chain, err := pemfile.Chain([]byte(n.Certificate))
 	if err == nil {
 		err = checkChain(chain, now)
 	}
 	if err != nil {
-		return nil, nil, refuse("certificate: %v.", err)
+		return nil, nil, refuseServerCertificate("certificate: %v.", err)
 	}
 	if n.PrivateKey == "" && strings.Contains(n.Certificate, "PRIVATE KEY") {
 		n.PrivateKey = n.Certificate
 	}
 	key, err := pemfile.PrivateKey([]byte(n.PrivateKey))
 	if err != nil {
-		return nil, nil, refuse("privateKey: %v.", err)
+		return nil, nil, refuseServerCertificate("privateKey: %v.", err)
 	}
 	if !pemfile.Matches(key, chain[0].PublicKey) {
-		return nil, nil, refuse("privateKey: does not match the certificate %q.", chain[0].Subject)
+		return nil, nil, refuseServerCertificate("privateKey: does not match the certificate %q.", chain[0].Subject)
 	}
 	return chain, key, nil
 }
@@ -177,14 +178,14 @@ func checkChain(chain []*x509.Certificate, now time.Time) error {
 	return nil
 }
 
-func (c *Certificate) asDefault(is bool) system.Edit {
+func (c *ServerCertificate) asDefault(is bool) system.Edit {
 	r := c.record
 	r.Default = is
-	return kind.Storing(c.Name, r, c.revision)
+	return serverCertificatesKind.Storing(c.Name, r, c.revision)
 }
 
 // Get returns the server certificate with the given name, or api.ErrNotFound if there is none.
-func (s Set) Get(name string) (*Certificate, error) {
+func (s ServerSet) Get(name string) (*ServerCertificate, error) {
 	if c := s.Find(name); c != nil {
 		return c, nil
 	}
@@ -192,8 +193,8 @@ func (s Set) Get(name string) (*Certificate, error) {
 }
 
 // MakeDefault makes the named certificate the default for its server, replacing the previous default.
-func (s *Service) MakeDefault(ctx context.Context, by *access.Principal, name string) error {
-	return s.change(ctx, func(set Set) error {
+func (s *ServerCertificates) MakeDefault(ctx context.Context, by *access.Principal, name string) error {
+	return s.change(ctx, func(set ServerSet) error {
 		c, err := set.Get(name)
 		if err != nil {
 			return err
@@ -209,14 +210,14 @@ func (s *Service) MakeDefault(ctx context.Context, by *access.Principal, name st
 
 // Remove deletes a server certificate and its private key. Existing sessions that were established with
 // it continue. A default certificate cannot be removed.
-func (s *Service) Remove(ctx context.Context, by *access.Principal, name string) error {
-	return s.change(ctx, func(set Set) error {
+func (s *ServerCertificates) Remove(ctx context.Context, by *access.Principal, name string) error {
+	return s.change(ctx, func(set ServerSet) error {
 		c, err := set.Get(name)
 		if err != nil {
 			return err
 		} else if c.Default {
 			return api.Refuse(api.ErrConflict, "Cannot remove the certificate %q because it is its server's default. Make another certificate the default first.", name)
 		}
-		return kind.Remove(ctx, s.store.Group, inManagement(by), name, c.revision)
+		return serverCertificatesKind.Remove(ctx, s.store.Group, inManagement(by), name, c.revision)
 	})
 }

@@ -1,4 +1,4 @@
-package certwatch
+package pki
 
 import (
 	"cmp"
@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"dormouse/node/api/access"
-	"dormouse/node/service/pki"
 )
 
 const (
@@ -57,12 +56,12 @@ func describeEnd(end, now time.Time) string {
 // Starting from certificate c, it returns the last renewal that continues the CA's validity without
 // interruption. If a further renewal becomes valid only later, the result gap is a sentence that tells the
 // user so. The argument all lists the trusted certificates, and must be sorted by NotBefore.
-func followRenewals(c pki.Certificate, all []pki.Certificate) (last pki.Certificate, gap string) {
+func followRenewals(c Certificate, all []Certificate) (last Certificate, gap string) {
 	for _, next := range all {
 		if next.CA != c.CA || !isUsable(&next) || !next.NotAfter.After(c.NotAfter.Time) {
 			continue
 		}
-		if !pki.Continues(next.NotBefore.Time, c.NotAfter.Time) {
+		if !Continues(next.NotBefore.Time, c.NotAfter.Time) {
 			return c, " Its renewed certificate is not valid before " + next.NotBefore.UTC().Format(timeLayout) + "."
 		}
 		c = next
@@ -73,14 +72,14 @@ func followRenewals(c pki.Certificate, all []pki.Certificate) (last pki.Certific
 // Findings returns a tenant's certificates that expire soon or have expired, earliest expiry first. Server
 // certificates are reported to the management tenant. If the result complete is false, some shard did not
 // respond, and device certificates may be missing from the list.
-func (s *Service) Findings(ctx context.Context, tenant string) (list []Finding, complete bool, err error) {
+func (s *Watch) Findings(ctx context.Context, tenant string) (list []Finding, complete bool, err error) {
 	all, err := s.o.Trust.List(tenant)
 	if err != nil {
 		return nil, false, err
 	}
 	now := time.Now()
 	authorities := effectiveCertificates(all, now)
-	slices.SortStableFunc(all, func(a, b pki.Certificate) int { return a.NotBefore.Compare(b.NotBefore.Time) })
+	slices.SortStableFunc(all, func(a, b Certificate) int { return a.NotBefore.Compare(b.NotBefore.Time) })
 	for _, c := range authorities {
 		c, gap := followRenewals(c, all)
 		switch end := c.NotAfter.Time; {

@@ -1,11 +1,4 @@
-// Package servercerts manages the certificates that the LwM2M server and the bootstrap server present
-// to devices. The cluster generates a certificate for each server when one is first needed, and an
-// operator may add others. The certificates are stored as definitions of the management tenant, with
-// encrypted keys, so all nodes present the same certificates.
-//
-// Devices may have pinned a certificate. A new certificate therefore never replaces a valid older one
-// unless an operator requests it.
-package servercerts
+package pki
 
 import (
 	"context"
@@ -20,37 +13,36 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
-	"dormouse/node/service/pki/ca"
 )
 
 const (
-	maxCertificates = 32
+	maxServerCertificates = 32
 	// makeTimeout is how long a handshake waits for the initial server certificates to be generated.
 	makeTimeout   = 10 * time.Second
 	awaitInterval = 20 * time.Millisecond
 )
 
-// record is the stored form of a Certificate.
-type record struct {
-	ca.KeyPair
+// serverRecord is the stored form of a Certificate.
+type serverRecord struct {
+	KeyPair
 	Server  Server    `json:"server"`
 	Default bool      `json:"default,omitempty"`
 	Added   time.Time `json:"added"`
 }
 
-var kind = system.NewKind("server certificate", access.PlatformAdmin, maxCertificates, func(r *record) error {
+var serverCertificatesKind = system.NewKind("server certificate", access.PlatformAdmin, maxServerCertificates, func(r *serverRecord) error {
 	_, err := r.Certificates()
 	return err
-}).Showing(func(r *record) any {
+}).Showing(func(r *serverRecord) any {
 	view := r.AuditView()
 	view["server"] = r.Server
 	view["default"] = r.Default
 	return view
 })
 
-// Service reads and changes the server certificates. It is safe for concurrent use.
-type Service struct {
-	store ca.Store
+// ServerCertificates reads and changes the server certificates. It is safe for concurrent use.
+type ServerCertificates struct {
+	store AuthorityStore
 	hosts []string      // the hosts for which the initial certificates are generated
 	turn  chan struct{} // a lock that is held while this node changes a certificate
 	cache atomic.Pointer[cachedSet]
@@ -58,18 +50,18 @@ type Service struct {
 
 type cachedSet struct {
 	mark string // the value of system.Group.DefinitionsMark before the set was read
-	set  Set
+	set  ServerSet
 }
 
-// New returns the server certificate service. hosts lists the names and addresses at which devices
+// NewServerCertificates returns the server certificate service. hosts lists the names and addresses at which devices
 // reach the cluster.
-func New(store ca.Store, hosts []string) *Service {
-	return &Service{store: store, hosts: hosts, turn: make(chan struct{}, 1)}
+func NewServerCertificates(store AuthorityStore, hosts []string) *ServerCertificates {
+	return &ServerCertificates{store: store, hosts: hosts, turn: make(chan struct{}, 1)}
 }
 
 // Stored returns the server certificates that have been replicated to this node. Unlike [Service.All], it
 // never waits or generates certificates, so the result is empty until some node has called All.
-func (s *Service) Stored() (Set, error) {
+func (s *ServerCertificates) Stored() (ServerSet, error) {
 	mark, err := s.store.Group.DefinitionsMark()
 	if err != nil {
 		return nil, err
@@ -77,12 +69,12 @@ func (s *Service) Stored() (Set, error) {
 	if cached := s.cache.Load(); cached != nil && cached.mark == mark {
 		return cached.set, nil
 	}
-	list, err := kind.List(s.store.Group, access.Management, "", maxCertificates)
+	list, err := serverCertificatesKind.List(s.store.Group, access.Management, "", maxServerCertificates)
 	if err != nil {
 		return nil, err
 	}
-	slices.SortStableFunc(list, func(a, b system.Defined[record]) int { return a.Record.Added.Compare(b.Record.Added) })
-	set := make(Set, len(list))
+	slices.SortStableFunc(list, func(a, b system.Defined[serverRecord]) int { return a.Record.Added.Compare(b.Record.Added) })
+	set := make(ServerSet, len(list))
 	for i, d := range list {
 		if set[i], err = s.open(d); err != nil {
 			return nil, err
@@ -94,12 +86,12 @@ func (s *Service) Stored() (Set, error) {
 
 // open parses a stored server certificate and decrypts its private key. A decryption failure is
 // recorded in the certificate instead of being returned.
-func (s *Service) open(d system.Defined[record]) (*Certificate, error) {
+func (s *ServerCertificates) open(d system.Defined[serverRecord]) (*ServerCertificate, error) {
 	chain, err := d.Record.Certificates()
 	if err != nil {
 		return nil, err
 	}
-	c := &Certificate{Name: d.Name, Server: d.Record.Server, Default: d.Record.Default, Chain: chain, revision: d.Revision, record: d.Record}
+	c := &ServerCertificate{Name: d.Name, Server: d.Record.Server, Default: d.Record.Default, Chain: chain, revision: d.Revision, record: d.Record}
 	key, err := d.Record.OpenKey(s.store.Env.Seal)
 	c.keyErr = err
 	if err == nil {
@@ -110,11 +102,11 @@ func (s *Service) open(d system.Defined[record]) (*Certificate, error) {
 
 // All returns all server certificates. If none exist yet, it first generates a default certificate for
 // each server.
-func (s *Service) All(ctx context.Context) (Set, error) {
+func (s *ServerCertificates) All(ctx context.Context) (ServerSet, error) {
 	if set, err := s.Stored(); err != nil || len(set) > 0 {
 		return set, err
 	}
-	if err := s.change(ctx, func(Set) error { return nil }); err != nil {
+	if err := s.change(ctx, func(ServerSet) error { return nil }); err != nil {
 		return nil, err
 	}
 	return s.Stored()
@@ -122,7 +114,7 @@ func (s *Service) All(ctx context.Context) (Set, error) {
 
 // change calls f with the current server certificates, while holding the lock that serializes this
 // node's changes. It generates the initial certificates first if none exist.
-func (s *Service) change(ctx context.Context, f func(Set) error) error {
+func (s *ServerCertificates) change(ctx context.Context, f func(ServerSet) error) error {
 	select {
 	case s.turn <- struct{}{}:
 		defer func() { <-s.turn }()
@@ -141,24 +133,24 @@ func (s *Service) change(ctx context.Context, f func(Set) error) error {
 
 // generateInitialCertificates generates the cluster's CA and a default certificate for each server, stores them
 // atomically, and returns the resulting set.
-func (s *Service) generateInitialCertificates(ctx context.Context) (Set, error) {
+func (s *ServerCertificates) generateInitialCertificates(ctx context.Context) (ServerSet, error) {
 	now := time.Now()
 	by := system.NodeIn(access.Management)
-	authority, err := s.store.New(ca.Servers, "dormouse servers", now, now.AddDate(validityYears, 0, 0))
+	authority, err := s.store.New(ServerCA, "dormouse servers", now, now.AddDate(validityYears, 0, 0))
 	if err != nil {
 		return nil, err
 	}
 	edits := []system.Edit{authority.Edit()}
-	for _, server := range []Server{LwM2M, Bootstrap} {
+	for _, server := range []Server{LwM2MServer, BootstrapServer} {
 		chain, key, err := generate(authority, s.hosts, now)
 		if err != nil {
 			return nil, err
 		}
-		pair, err := ca.SealKeyPair(s.store.Env.Seal, chain, key)
+		pair, err := SealKeyPair(s.store.Env.Seal, chain, key)
 		if err != nil {
 			return nil, err
 		}
-		edits = append(edits, kind.Creating(string(server), record{pair, server, true, now}))
+		edits = append(edits, serverCertificatesKind.Creating(string(server), serverRecord{pair, server, true, now}))
 	}
 	if _, err := s.store.Group.Define(ctx, by, edits...); err != nil && !errors.Is(err, api.ErrConflict) {
 		return nil, err
@@ -168,7 +160,7 @@ func (s *Service) generateInitialCertificates(ctx context.Context) (Set, error) 
 
 // awaitInitialCertificates waits until the initial server certificates have been replicated to this node, and returns
 // them.
-func (s *Service) awaitInitialCertificates(ctx context.Context) (Set, error) {
+func (s *ServerCertificates) awaitInitialCertificates(ctx context.Context) (ServerSet, error) {
 	for {
 		if set, err := s.Stored(); err != nil || len(set) > 0 {
 			return set, err
@@ -181,7 +173,7 @@ func (s *Service) awaitInitialCertificates(ctx context.Context) (Set, error) {
 
 // ForHandshake returns the certificate and key that a server presents to a client that sent the given server
 // name indication.
-func (s *Service) ForHandshake(server Server, sni string) (*tls.Certificate, error) {
+func (s *ServerCertificates) ForHandshake(server Server, sni string) (*tls.Certificate, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), makeTimeout)
 	defer cancel()
 	set, err := s.All(ctx)
@@ -194,6 +186,6 @@ func (s *Service) ForHandshake(server Server, sni string) (*tls.Certificate, err
 
 // Reseal re-encrypts the server certificates' private keys with the current seal key, the key that protects
 // stored secrets. It returns the number of private keys that still used an old seal key.
-func (s *Service) Reseal(ctx context.Context) (int, error) {
-	return ca.Reseal(ctx, s.store, kind, access.Management, func(r *record) *ca.KeyPair { return &r.KeyPair })
+func (s *ServerCertificates) Reseal(ctx context.Context) (int, error) {
+	return ResealAuthority(ctx, s.store, serverCertificatesKind, access.Management, func(r *serverRecord) *KeyPair { return &r.KeyPair })
 }

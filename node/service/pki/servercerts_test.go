@@ -1,4 +1,4 @@
-package servercerts_test
+package pki_test
 
 import (
 	"bytes"
@@ -14,9 +14,8 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
-	"dormouse/node/service/pki/ca"
+	"dormouse/node/service/pki"
 	"dormouse/node/service/pki/catest"
-	"dormouse/node/service/pki/servercerts"
 )
 
 var operator = system.NodeIn(access.Management)
@@ -28,12 +27,12 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-func newService(store ca.Store) *servercerts.Service {
-	return servercerts.New(store, []string{"iot.example.com", "192.0.2.1"})
+func newService(store pki.AuthorityStore) *pki.ServerCertificates {
+	return pki.NewServerCertificates(store, []string{"iot.example.com", "192.0.2.1"})
 }
 
 // shown returns the name of the certificate that a handshake gets.
-func shown(t *testing.T, s *servercerts.Service, server servercerts.Server, sni string) string {
+func shown(t *testing.T, s *pki.ServerCertificates, server pki.Server, sni string) string {
 	leaf := must(s.ForHandshake(server, sni)).Leaf
 	for _, c := range must(s.All(t.Context())) {
 		if c.Leaf().Equal(leaf) {
@@ -44,14 +43,14 @@ func shown(t *testing.T, s *servercerts.Service, server servercerts.Server, sni 
 }
 
 // ownCertificate is one that an operator brings, its CA first.
-func ownCertificate(store ca.Store, name string, template x509.Certificate) servercerts.NewCertificate {
+func ownCertificate(store pki.AuthorityStore, name string, template x509.Certificate) pki.NewServerCertificate {
 	now := time.Now()
-	authority, key := must(store.New(ca.Servers, "operator", now, now.Add(time.Hour))), must(ca.NewKey())
+	authority, key := must(store.New(pki.ServerCA, "operator", now, now.Add(time.Hour))), must(pki.NewKey())
 	if template.NotAfter.IsZero() {
 		template.NotAfter = now.Add(time.Hour)
 	}
-	return servercerts.NewCertificate{
-		Name: name, Server: servercerts.LwM2M, Certificate: pemfile.Encode(authority.Certificate, must(authority.Issue(template, key.Public(), now))),
+	return pki.NewServerCertificate{
+		Name: name, Server: pki.LwM2MServer, Certificate: pemfile.Encode(authority.Certificate, must(authority.Issue(template, key.Public(), now))),
 		PrivateKey: string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must(x509.MarshalPKCS8PrivateKey(key))})),
 	}
 }
@@ -62,12 +61,12 @@ func TestNodesMakeTheSameFirstCertificates(t *testing.T) {
 	var nodes sync.WaitGroup
 	for i := range got {
 		nodes.Go(func() {
-			got[i] = bytes.Join(must(newService(store).ForHandshake(servercerts.LwM2M, "")).Certificate, nil)
+			got[i] = bytes.Join(must(newService(store).ForHandshake(pki.LwM2MServer, "")).Certificate, nil)
 		})
 	}
 	nodes.Wait()
 	set := must(newService(store).Stored())
-	server, bootstrap := set.Default(servercerts.LwM2M), set.Default(servercerts.Bootstrap)
+	server, bootstrap := set.Default(pki.LwM2MServer), set.Default(pki.BootstrapServer)
 	for _, sent := range got {
 		if !bytes.Equal(sent, server.Leaf().Raw) {
 			t.Error("a node sends another certificate, or the root too")
@@ -88,9 +87,9 @@ func TestNodesMakeTheSameFirstCertificates(t *testing.T) {
 func TestChoiceBySNI(t *testing.T) {
 	store := catest.NewStore(t, nil)
 	s := newService(store)
-	for _, n := range []servercerts.NewCertificate{
-		{Name: "renewed", Server: servercerts.LwM2M, Hosts: []string{"iot.example.com"}},
-		{Name: "plant", Server: servercerts.LwM2M, Hosts: []string{"plant.example.com"}},
+	for _, n := range []pki.NewServerCertificate{
+		{Name: "renewed", Server: pki.LwM2MServer, Hosts: []string{"iot.example.com"}},
+		{Name: "plant", Server: pki.LwM2MServer, Hosts: []string{"plant.example.com"}},
 		ownCertificate(store, "any", x509.Certificate{DNSNames: []string{"*.example.com"}}),
 	} {
 		if err := s.Add(t.Context(), operator, n); err != nil {
@@ -100,10 +99,10 @@ func TestChoiceBySNI(t *testing.T) {
 	want := func(choices map[string]string) {
 		t.Helper()
 		for sni, name := range choices {
-			if got := shown(t, s, servercerts.LwM2M, sni); got != name {
+			if got := shown(t, s, pki.LwM2MServer, sni); got != name {
 				t.Errorf("SNI %q gets %s, want %s", sni, got, name)
 			}
-			if got := shown(t, s, servercerts.Bootstrap, sni); got != "bootstrap" {
+			if got := shown(t, s, pki.BootstrapServer, sni); got != "bootstrap" {
 				t.Errorf("SNI %q gets %s at the bootstrap server", sni, got)
 			}
 		}
@@ -113,7 +112,7 @@ func TestChoiceBySNI(t *testing.T) {
 	if v := set.View(set.Find("renewed"), time.Now()); len(v.Warnings) != 1 || v.Object0.SNI != "" {
 		t.Errorf("a certificate that nobody gets has the warnings %q and the SNI %q", v.Warnings, v.Object0.SNI)
 	}
-	if got := set.Choose(servercerts.LwM2M, "x.example.com", time.Now().Add(2*time.Hour)); got.Name != "any" {
+	if got := set.Choose(pki.LwM2MServer, "x.example.com", time.Now().Add(2*time.Hour)); got.Name != "any" {
 		t.Errorf("the only certificate of a host has expired, and the host gets %s", got.Name)
 	}
 
@@ -122,7 +121,7 @@ func TestChoiceBySNI(t *testing.T) {
 		{"plant", "iot.example.com"}: "plant/plant.example.com", {"renewed", "iot.example.com"}: "", {"any", "192.0.2.1"}: "", {"bootstrap", "a"}: "",
 	} {
 		got := ""
-		if c, sni, err := set.ForDevice(servercerts.LwM2M, asked[0], asked[1], time.Now()); err == nil {
+		if c, sni, err := set.ForDevice(pki.LwM2MServer, asked[0], asked[1], time.Now()); err == nil {
 			got = c.Name + "/" + sni
 		}
 		if got != want {
@@ -137,7 +136,7 @@ func TestChoiceBySNI(t *testing.T) {
 		t.Fatal(err)
 	}
 	want(map[string]string{"": "any", "iot.example.com": "any"})
-	if got := must(s.Stored()).Choose(servercerts.LwM2M, "iot.example.com", time.Now().Add(2*time.Hour)); got.Name != "renewed" {
+	if got := must(s.Stored()).Choose(pki.LwM2MServer, "iot.example.com", time.Now().Add(2*time.Hour)); got.Name != "renewed" {
 		t.Errorf("the default has expired, and its host gets %s", got.Name)
 	}
 }
@@ -148,25 +147,25 @@ func TestRefusalsNameTheCause(t *testing.T) {
 	if err := s.Add(t.Context(), operator, good); err != nil {
 		t.Fatal(err)
 	}
-	changed := func(f func(*servercerts.NewCertificate)) servercerts.NewCertificate {
+	changed := func(f func(*pki.NewServerCertificate)) pki.NewServerCertificate {
 		n := good
 		n.Name = "other"
 		f(&n)
 		return n
 	}
-	for cause, n := range map[string]servercerts.NewCertificate{
+	for cause, n := range map[string]pki.NewServerCertificate{
 		"already":                 good,
-		"name:":                   changed(func(n *servercerts.NewCertificate) { n.Name = `a"b` }),
-		"server:":                 changed(func(n *servercerts.NewCertificate) { n.Server = "" }),
-		"either":                  changed(func(n *servercerts.NewCertificate) { n.Hosts = []string{"a"} }),
-		"must use different keys": changed(func(n *servercerts.NewCertificate) { n.Server = servercerts.Bootstrap }),
-		"does not match the certificate": changed(func(n *servercerts.NewCertificate) {
+		"name:":                   changed(func(n *pki.NewServerCertificate) { n.Name = `a"b` }),
+		"server:":                 changed(func(n *pki.NewServerCertificate) { n.Server = "" }),
+		"either":                  changed(func(n *pki.NewServerCertificate) { n.Hosts = []string{"a"} }),
+		"must use different keys": changed(func(n *pki.NewServerCertificate) { n.Server = pki.BootstrapServer }),
+		"does not match the certificate": changed(func(n *pki.NewServerCertificate) {
 			n.PrivateKey = ownCertificate(store, "", x509.Certificate{}).PrivateKey
 		}),
-		"but the input is a private key": changed(func(n *servercerts.NewCertificate) { n.Certificate = n.PrivateKey }),
+		"but the input is a private key": changed(func(n *pki.NewServerCertificate) { n.Certificate = n.PrivateKey }),
 		"expired on":                     ownCertificate(store, "old", x509.Certificate{NotAfter: time.Now().Add(-time.Hour)}),
 		"must include serverAuth":        ownCertificate(store, "client", x509.Certificate{ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}),
-		"Omit the scheme":                {Name: "url", Server: servercerts.LwM2M, Hosts: []string{"coaps://a:5684"}},
+		"Omit the scheme":                {Name: "url", Server: pki.LwM2MServer, Hosts: []string{"coaps://a:5684"}},
 	} {
 		if err := s.Add(t.Context(), operator, n); err == nil || !strings.Contains(err.Error(), cause) {
 			t.Errorf("%v, want %q", err, cause)
@@ -178,7 +177,7 @@ func TestKeysSurviveANewSealKey(t *testing.T) {
 	store := catest.NewStore(t, nil)
 	must(newService(store).All(t.Context()))
 	store.Env.Seal = catest.Ring(t, 2)
-	if _, err := newService(store).ForHandshake(servercerts.LwM2M, ""); err == nil {
+	if _, err := newService(store).ForHandshake(pki.LwM2MServer, ""); err == nil {
 		t.Error("a key opens without its seal key")
 	}
 	store.Env.Seal = catest.Ring(t, 2, 1)
@@ -187,7 +186,7 @@ func TestKeysSurviveANewSealKey(t *testing.T) {
 	}
 	store.Env.Seal = catest.Ring(t, 2)
 	s := newService(store)
-	if err := s.Add(t.Context(), operator, servercerts.NewCertificate{Name: "new", Server: servercerts.LwM2M, Hosts: []string{"a"}}); err != nil || shown(t, s, servercerts.LwM2M, "") != "lwm2m" {
+	if err := s.Add(t.Context(), operator, pki.NewServerCertificate{Name: "new", Server: pki.LwM2MServer, Hosts: []string{"a"}}); err != nil || shown(t, s, pki.LwM2MServer, "") != "lwm2m" {
 		t.Error(err)
 	}
 }

@@ -1,4 +1,4 @@
-package servercerts
+package pki
 
 import (
 	"bytes"
@@ -18,42 +18,42 @@ type Server string
 
 // These are the two servers that present certificates to devices.
 const (
-	LwM2M     Server = "lwm2m"
-	Bootstrap Server = "bootstrap"
+	LwM2MServer     Server = "lwm2m"
+	BootstrapServer Server = "bootstrap"
 )
 
 // ServerOf returns Bootstrap if bootstrap is true, and LwM2M otherwise.
 func ServerOf(bootstrap bool) Server {
 	if bootstrap {
-		return Bootstrap
+		return BootstrapServer
 	}
-	return LwM2M
+	return LwM2MServer
 }
 
-// Certificate is a certificate, with its chain and key, that the LwM2M server or the bootstrap server
+// ServerCertificate is a certificate, with its chain and key, that the LwM2M server or the bootstrap server
 // presents to devices. It is immutable.
-type Certificate struct {
+type ServerCertificate struct {
 	Name    string
 	Server  Server
 	Default bool                // the server presents it unless the client's SNI selects another
 	Chain   []*x509.Certificate // the certificate, then its issuers
 
 	revision uint64
-	record   record
+	record   serverRecord
 	tls      *tls.Certificate
 	keyErr   error // the error from decrypting the key, if tls is nil
 }
 
 // Leaf returns the server's own certificate, the first in the chain. It is the value of the Security
 // object's resource /0/x/4 for the certificate usages 1 and 3.
-func (c *Certificate) Leaf() *x509.Certificate { return c.Chain[0] }
+func (c *ServerCertificate) Leaf() *x509.Certificate { return c.Chain[0] }
 
 // HasKey reports whether this node can decrypt the certificate's private key.
-func (c *Certificate) HasKey() bool { return c.keyErr == nil }
+func (c *ServerCertificate) HasKey() bool { return c.keyErr == nil }
 
 // CA returns the last issuer in the chain, or nil if the chain has no issuer. It is the value of the
 // Security object's resource /0/x/4 for the certificate usages 0 and 2.
-func (c *Certificate) CA() *x509.Certificate {
+func (c *ServerCertificate) CA() *x509.Certificate {
 	if len(c.Chain) == 1 {
 		return nil
 	}
@@ -61,13 +61,13 @@ func (c *Certificate) CA() *x509.Certificate {
 }
 
 // End returns the earliest expiry time of all certificates in the chain.
-func (c *Certificate) End() time.Time {
+func (c *ServerCertificate) End() time.Time {
 	return slices.MinFunc(c.Chain, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }).NotAfter
 }
 
 // Hosts returns the DNS names and IP addresses for which the certificate is valid. As devices do, it
 // uses the common name only if the certificate has no such alternative names.
-func (c *Certificate) Hosts() []string {
+func (c *ServerCertificate) Hosts() []string {
 	leaf := c.Leaf()
 	hosts := slices.Clone(leaf.DNSNames)
 	for _, ip := range leaf.IPAddresses {
@@ -80,7 +80,7 @@ func (c *Certificate) Hosts() []string {
 }
 
 // IsFor reports whether the certificate is valid for a host, by an exact name or a wildcard.
-func (c *Certificate) IsFor(host string) bool {
+func (c *ServerCertificate) IsFor(host string) bool {
 	host = strings.TrimSuffix(host, ".")
 	_, parent, _ := strings.Cut(host, ".")
 	return slices.ContainsFunc(c.Hosts(), func(name string) bool { return strings.EqualFold(name, host) || strings.EqualFold(name, "*."+parent) })
@@ -97,20 +97,20 @@ func sentChain(chain []*x509.Certificate) (der [][]byte) {
 	return der
 }
 
-// Set is an immutable snapshot of all server certificates, oldest first.
-type Set []*Certificate
+// ServerSet is an immutable snapshot of all server certificates, oldest first.
+type ServerSet []*ServerCertificate
 
 // Find returns the server certificate with the given name, or nil if there is none.
-func (s Set) Find(name string) *Certificate {
-	return s.first(func(c *Certificate) bool { return c.Name == name })
+func (s ServerSet) Find(name string) *ServerCertificate {
+	return s.first(func(c *ServerCertificate) bool { return c.Name == name })
 }
 
 // Default returns a server's default certificate, or nil if it has none yet.
-func (s Set) Default(server Server) *Certificate {
-	return s.first(func(c *Certificate) bool { return c.Server == server && c.Default })
+func (s ServerSet) Default(server Server) *ServerCertificate {
+	return s.first(func(c *ServerCertificate) bool { return c.Server == server && c.Default })
 }
 
-func (s Set) first(wanted func(*Certificate) bool) *Certificate {
+func (s ServerSet) first(wanted func(*ServerCertificate) bool) *ServerCertificate {
 	if i := slices.IndexFunc(s, wanted); i >= 0 {
 		return s[i]
 	}
@@ -122,8 +122,8 @@ func (s Set) first(wanted func(*Certificate) bool) *Certificate {
 //
 // Among several matching certificates, it prefers one that is currently valid, then the default, and then the
 // oldest. The oldest is preferred because devices may be configured to trust exactly that certificate.
-func (s Set) Choose(server Server, sni string, now time.Time) *Certificate {
-	var best *Certificate
+func (s ServerSet) Choose(server Server, sni string, now time.Time) *ServerCertificate {
+	var best *ServerCertificate
 	for _, c := range s {
 		if c.Server == server && sni != "" && c.IsFor(sni) && (best == nil || c.rank(now) < best.rank(now)) {
 			best = c
@@ -133,7 +133,7 @@ func (s Set) Choose(server Server, sni string, now time.Time) *Certificate {
 }
 
 // rank returns the certificate's priority for Choose. A lower value is preferred.
-func (c *Certificate) rank(now time.Time) (n int) {
+func (c *ServerCertificate) rank(now time.Time) (n int) {
 	if now.Before(c.Leaf().NotBefore) || now.After(c.End()) {
 		n += 2
 	}
@@ -146,7 +146,7 @@ func (c *Certificate) rank(now time.Time) (n int) {
 // SNI returns a host name that makes the server select certificate c when a client sends it as the
 // server name indication, or "" if there is no such name. This is the value of the Security object's
 // resource /0/x/14. An SNI is never an IP address (RFC 6066 section 3).
-func (s Set) SNI(c *Certificate, now time.Time) string {
+func (s ServerSet) SNI(c *ServerCertificate, now time.Time) string {
 	for _, host := range c.Hosts() {
 		if !isAddress(host) && !strings.Contains(host, "*") && s.Choose(c.Server, host, now) == c {
 			return host
@@ -161,7 +161,7 @@ func (s Set) SNI(c *Certificate, now time.Time) string {
 // ForDevice also returns the server name indication (SNI) that the device must send to get that certificate,
 // or "" if none is needed. It fails if the certificate does not exist, or if no SNI would make the server
 // present it.
-func (s Set) ForDevice(server Server, name, host string, now time.Time) (c *Certificate, sni string, err error) {
+func (s ServerSet) ForDevice(server Server, name, host string, now time.Time) (c *ServerCertificate, sni string, err error) {
 	byHost := s.Default(server)
 	if !isAddress(host) {
 		byHost = s.Choose(server, host, now)
