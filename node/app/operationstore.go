@@ -8,12 +8,12 @@ import (
 	"dormouse/node/core/owner"
 	"dormouse/node/service/campaigns"
 	"dormouse/node/service/fleet/statusindex"
-	"dormouse/node/service/retention/operationexpiry"
+	"dormouse/node/service/retention"
 )
 
 // newOperationStore returns the service entry for the maintenance of stored operations.
 func (a *App) newOperationStore(bulk *campaigns.Service) serviceEntry {
-	expiry := operationexpiry.Service{
+	expiry := retention.OperationExpiry{
 		Door: a.door, Tenants: a.allTenants, Policy: a.retention.OperationPolicy, TenantOf: a.fleet.TenantOfLocal, NeededIn: bulk.NeededOperations,
 	}
 	tasks := append(statusindex.Tasks(a.door), expiry.Task())

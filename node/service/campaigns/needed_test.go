@@ -9,7 +9,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
-	"dormouse/node/service/retention/operationexpiry"
+	"dormouse/node/service/retention"
 )
 
 // expireOperations lets two days pass, and deletes the operations that ended more than a day ago.
@@ -19,10 +19,10 @@ func (w *world) expireOperations(job int64, wantLeft int) {
 	pass(48 * time.Hour)
 	w.jobs, w.stop = w.Start()
 	door, _ := w.jobs.Door()
-	s := operationexpiry.Service{
+	s := retention.OperationExpiry{
 		Door: door, TenantOf: w.Fleet.TenantOfLocal, NeededIn: w.jobs.NeededOperations,
 		Tenants: func() ([]string, error) { return []string{""}, nil },
-		Policy:  func(string) (operationexpiry.Policy, error) { return operationexpiry.Policy{DefaultDays: 1}, nil },
+		Policy:  func(string) (retention.OperationPolicy, error) { return retention.OperationPolicy{DefaultDays: 1}, nil },
 	}
 	for shard := range ids.Shard(w.Env.Shards) {
 		at, _ := door.Led(shard)

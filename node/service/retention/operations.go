@@ -11,7 +11,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/api/access"
-	"dormouse/node/service/retention/operationexpiry"
 	"dormouse/node/service/telemetry"
 )
 
@@ -37,13 +36,13 @@ func (s *Service) Defaults() (platform.RetentionDefaults, error) {
 }
 
 // OperationPolicy returns how long a tenant keeps finished operations. tenant is the name as stored in records.
-func (s *Service) OperationPolicy(tenant string) (operationexpiry.Policy, error) {
+func (s *Service) OperationPolicy(tenant string) (OperationPolicy, error) {
 	p, err := s.policyOf(access.Named(tenant))
 	return p.forOperations(), err
 }
 
-func (p policy) forOperations() operationexpiry.Policy {
-	result := operationexpiry.Policy{DefaultDays: p.defaults.OperationMaximumAge, BySpecificity: p.bySpecificity}
+func (p policy) forOperations() OperationPolicy {
+	result := OperationPolicy{DefaultDays: p.defaults.OperationMaximumAge, BySpecificity: p.bySpecificity}
 	for _, r := range p.rules {
 		if r.DataType == platform.RetainedOperations {
 			result.Rules = append(result.Rules, r.RetentionRule)

@@ -1,4 +1,4 @@
-package operationexpiry
+package retention
 
 import (
 	"slices"
@@ -9,8 +9,8 @@ import (
 	"dormouse/codec/platform"
 )
 
-// Policy determines how long one tenant keeps finished operations.
-type Policy struct {
+// OperationPolicy determines how long one tenant keeps finished operations.
+type OperationPolicy struct {
 	DefaultDays int64                    // for operations that match no rule; 0 keeps them
 	Rules       []platform.RetentionRule // only those for operations
 	// BySpecificity selects the order of rules that is in force from format level 8 on.
@@ -19,7 +19,7 @@ type Policy struct {
 
 // daysOf returns the retention period of an operation, or 0 if it is kept. With BySpecificity, each matching rule that
 // another one narrows is ignored, and the longest of the rest applies. Otherwise the shortest matching rule applies.
-func (p *Policy) daysOf(op *operations.Operation) int64 {
+func (p *OperationPolicy) daysOf(op *operations.Operation) int64 {
 	var matching []*platform.RetentionRule
 	for i := range p.Rules {
 		if matches(&p.Rules[i], op) {
@@ -50,7 +50,7 @@ func narrows(a, b *platform.RetentionRule) bool {
 }
 
 // Cutoff returns the time, in Unix milliseconds, such that a finished operation has expired if it ended earlier.
-func (p *Policy) Cutoff(op *operations.Operation, now time.Time) int64 {
+func (p *OperationPolicy) Cutoff(op *operations.Operation, now time.Time) int64 {
 	days := p.daysOf(op)
 	if days == 0 {
 		return 0
@@ -59,7 +59,7 @@ func (p *Policy) Cutoff(op *operations.Operation, now time.Time) int64 {
 }
 
 // CoversAll reports whether every finished operation expires at some time.
-func (p *Policy) CoversAll() bool {
+func (p *OperationPolicy) CoversAll() bool {
 	return p.DefaultDays > 0 || slices.ContainsFunc(p.Rules, func(r platform.RetentionRule) bool { return r.Source == "*" && r.Fragment == "*" })
 }
 

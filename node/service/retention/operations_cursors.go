@@ -1,4 +1,4 @@
-package operationexpiry
+package retention
 
 import (
 	"bytes"
@@ -33,7 +33,7 @@ type cursors struct {
 }
 
 // loadCursors returns a shard's cursors for the current rules.
-func (s *Service) loadCursors(shard ids.Shard, now time.Time) (c cursors, err error) {
+func (s *OperationExpiry) loadCursors(shard ids.Shard, now time.Time) (c cursors, err error) {
 	tenants, err := s.Tenants()
 	if err != nil {
 		return c, err

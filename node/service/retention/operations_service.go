@@ -1,4 +1,4 @@
-package operationexpiry
+package retention
 
 import (
 	"cmp"
@@ -13,11 +13,11 @@ import (
 	"dormouse/node/service/fleet/statusindex"
 )
 
-// Service deletes the expired operations of the shards that a node leads. Tenants are given in their stored form.
-type Service struct {
+// OperationExpiry deletes the expired operations of the shards that a node leads. Tenants are given in their stored form.
+type OperationExpiry struct {
 	Door    *owner.Door
 	Tenants func() ([]string, error)
-	Policy  func(tenant string) (Policy, error)
+	Policy  func(tenant string) (OperationPolicy, error)
 	// TenantOf returns the tenant of a device, or of another managed object that has operations.
 	TenantOf func(ids.Object) (tenant string, found bool, err error)
 	// NeededIn returns a function that reports whether a bulk operation or campaign needs an operation of the shard.
@@ -25,14 +25,14 @@ type Service struct {
 }
 
 // Task returns the maintenance task that calls Expire.
-func (s *Service) Task() *owner.Runner {
+func (s *OperationExpiry) Task() *owner.Runner {
 	return s.Door.NewMaintenance(owner.Task{Name: "operation-expiry", Every: time.Hour, Delay: time.Minute}, s.Expire)
 }
 
 // Expire makes one pass over a shard.
-func (s *Service) Expire(ctx context.Context, at owner.Here) error {
+func (s *OperationExpiry) Expire(ctx context.Context, at owner.Here) error {
 	env := s.Door.Env
-	p := pass{Service: s, at: at, now: env.MaintenanceTime(time.Now()).UTC()}
+	p := pass{OperationExpiry: s, at: at, now: env.MaintenanceTime(time.Now()).UTC()}
 	c, err := s.loadCursors(at.Shard(), p.now)
 	if err == nil {
 		err = p.examineDeferred(ctx)
@@ -51,11 +51,11 @@ func (s *Service) Expire(ctx context.Context, at owner.Here) error {
 
 // pass is the state of one call of Expire.
 type pass struct {
-	*Service
+	*OperationExpiry
 	at       owner.Here
 	now      time.Time
 	isNeeded func(*operations.Operation) (bool, error) // nil until the first operation is due
-	policies map[string]Policy                         // read again in each step, so that a removed rule soon stops deleting
+	policies map[string]OperationPolicy                // read again in each step, so that a removed rule soon stops deleting
 }
 
 func (p *pass) cutoff(days int64) time.Time { return p.now.AddDate(0, 0, -int(days)) }
@@ -66,7 +66,7 @@ func (p *pass) examineDeferred(ctx context.Context) error {
 	shard := p.at.Shard()
 	return owner.SweepPrefix(ctx, state, shard, wire.ClassOperationIndex, deferredPrefix, func(entries []owner.ScannedRecord) error {
 		var b wire.Batch
-		p.policies = map[string]Policy{}
+		p.policies = map[string]OperationPolicy{}
 		for _, entry := range entries {
 			record, _, err := state.Get(shard, wire.ClassOperation, entry.Key[len(deferredPrefix):], nil)
 			if err != nil {
@@ -91,7 +91,7 @@ func (p *pass) advance(ctx context.Context, c *cursors, i int) error {
 			return err
 		}
 		var b wire.Batch
-		p.policies = map[string]Policy{}
+		p.policies = map[string]OperationPolicy{}
 		for _, r := range records {
 			id := ids.Operation(binary.BigEndian.Uint64(r.Key))
 			if isDeferred, err := p.examine(&b, r.Value); err != nil {

@@ -1,4 +1,4 @@
-package operationexpiry
+package retention
 
 import (
 	"fmt"
@@ -20,8 +20,8 @@ import (
 type world struct {
 	*testing.T
 	storetest.Store
-	service  Service
-	policies map[string]Policy
+	service  OperationExpiry
+	policies map[string]OperationPolicy
 	tenants  map[ids.Object]string
 	needed   ids.Operation
 	last     ids.Operation
@@ -38,13 +38,13 @@ func (w *world) EstimatedTime() time.Time                { return time.Now() }
 func scenario(t *testing.T, play func(*world)) {
 	synctest.Test(t, func(t *testing.T) {
 		<-time.After(time.Until(time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC).Truncate(startOverEvery)))
-		w := &world{T: t, policies: map[string]Policy{}, tenants: map[ids.Object]string{2: "acme", 3: "acme"}}
+		w := &world{T: t, policies: map[string]OperationPolicy{}, tenants: map[ids.Object]string{2: "acme", 3: "acme"}}
 		n := nodetest.New(w, func(s ids.Shard, b *wire.Batch) error { w.Apply(s, b); return nil })
 		n.Env.Shards, n.Env.Clock = 1, w
-		w.service = Service{
+		w.service = OperationExpiry{
 			Door:     owner.NewDoor(owner.Options{Env: n.Env, Logger: slog.New(slog.DiscardHandler)}),
 			Tenants:  func() ([]string, error) { return []string{"", "acme"}, nil },
-			Policy:   func(tenant string) (Policy, error) { return w.policies[tenant], nil },
+			Policy:   func(tenant string) (OperationPolicy, error) { return w.policies[tenant], nil },
 			TenantOf: func(id ids.Object) (string, bool, error) { w.examined++; return w.tenants[id], true, nil },
 			NeededIn: func(owner.Here) (func(*operations.Operation) (bool, error), error) {
 				return func(op *operations.Operation) (bool, error) { return op.ID == w.needed, nil }, nil
@@ -75,13 +75,13 @@ func (w *world) expireAfter(d time.Duration, left int) {
 	}
 }
 
-func rule(source, fragment string, days int64) platform.RetentionRule {
+func operationsRule(source, fragment string, days int64) platform.RetentionRule {
 	return platform.RetentionRule{Source: source, Fragment: fragment, MaximumAge: days}
 }
 
 func TestThePeriodCountsFromTheEnd(t *testing.T) {
 	scenario(t, func(w *world) {
-		w.policies["acme"] = Policy{DefaultDays: 5}
+		w.policies["acme"] = OperationPolicy{DefaultDays: 5}
 		w.create(2, operations.Failed, "")
 		slow := w.create(2, operations.Pending, "")
 		w.needed = w.create(2, operations.Successful, "").ID
@@ -100,7 +100,7 @@ func TestThePeriodCountsFromTheEnd(t *testing.T) {
 
 func TestTheShortestMatchingRuleReplacesTheDefault(t *testing.T) {
 	scenario(t, func(w *world) {
-		w.policies["acme"] = Policy{DefaultDays: 5, Rules: []platform.RetentionRule{rule("3", "*", 9), rule("*", "c8y_Restart", 1)}}
+		w.policies["acme"] = OperationPolicy{DefaultDays: 5, Rules: []platform.RetentionRule{operationsRule("3", "*", 9), operationsRule("*", "c8y_Restart", 1)}}
 		w.create(1, operations.Successful, `{"c8y_Restart":{}}`)
 		w.create(2, operations.Successful, "")
 		w.create(3, operations.Successful, "")
@@ -113,7 +113,7 @@ func TestTheShortestMatchingRuleReplacesTheDefault(t *testing.T) {
 }
 
 func TestTheLongestOfTheMostSpecificRulesApplies(t *testing.T) {
-	p := Policy{BySpecificity: true, Rules: []platform.RetentionRule{rule("*", "*", 5), rule("3", "*", 9), rule("*", "c8y_Restart", 1)}}
+	p := OperationPolicy{BySpecificity: true, Rules: []platform.RetentionRule{operationsRule("*", "*", 5), operationsRule("3", "*", 9), operationsRule("*", "c8y_Restart", 1)}}
 	const restart = `{"c8y_Restart":{}}`
 	for op, want := range map[*operations.Operation]int64{{Device: 1}: 5, {Device: 1, Extra: restart}: 1, {Device: 3}: 9, {Device: 3, Extra: restart}: 9} {
 		if got := p.daysOf(op); got != want {
@@ -128,7 +128,7 @@ func TestKeptHistoryIsReadAgainOnlyAfterAChangeOrAMonth(t *testing.T) {
 		startOverEvery: func(w *world) { w.tenants[1] = "acme" },
 	} {
 		scenario(t, func(w *world) {
-			w.policies["acme"] = Policy{Rules: []platform.RetentionRule{rule("*", "*", 1)}}
+			w.policies["acme"] = OperationPolicy{Rules: []platform.RetentionRule{operationsRule("*", "*", 1)}}
 			for range 1000 {
 				w.create(1, operations.Successful, "")
 			}
@@ -145,7 +145,7 @@ func TestKeptHistoryIsReadAgainOnlyAfterAChangeOrAMonth(t *testing.T) {
 
 func TestExpiryFollowsTheMaintenanceTime(t *testing.T) {
 	scenario(t, func(w *world) {
-		w.policies[""], w.behind = Policy{DefaultDays: 400}, 730*day
+		w.policies[""], w.behind = OperationPolicy{DefaultDays: 400}, 730*day
 		w.create(1, operations.Successful, "")
 		w.expireAfter(730*day, 1)
 		w.expireAfter(401*day, 0)
