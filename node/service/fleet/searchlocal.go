@@ -14,7 +14,6 @@ import (
 	"dormouse/node/service/geo"
 	"dormouse/node/service/groups"
 	"dormouse/node/service/searchindex"
-	"dormouse/node/service/searchindex/loosesearch"
 	"dormouse/node/service/traffic"
 )
 
@@ -100,7 +99,7 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 	l := &searcher{view: v, args: a, search: s, needs: s.Needs(), now: time.Now(), result: &result, tables: map[ids.Shard]*searchindex.Table{}}
 	s.Loose = a.Loose
 	if s.Loose {
-		l.loose, l.search = loosesearch.Split(s)
+		l.loose, l.search = searchindex.SplitLoose(s)
 	}
 	for _, text := range a.Values {
 		path, err := lwm2m.ParsePath(text)
@@ -280,8 +279,8 @@ type searcher struct {
 	byGroup *groups.Counter // nil unless args.ByGroup is set
 	matched []ids.Object    // the devices of the current table, if args.Traffic or args.Keys is set
 
-	loose *loosesearch.Matcher // nil unless args.Loose is set; it has taken the plain terms out of search
-	rank  int                  // how well device matches these terms
+	loose *searchindex.LooseMatcher // nil unless args.Loose is set; it has taken the plain terms out of search
+	rank  int                       // how well device matches these terms
 }
 
 // scanTable runs the search over one shard's in-memory device table. It counts all matching devices, and

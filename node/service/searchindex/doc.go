@@ -11,4 +11,10 @@
 // group memberships that have just changed. The exception is device states, which are as of Table.AsOf.
 // An LwM2M Update causes no reads or writes for the roster. The package does not deal with query
 // execution, other nodes or HTTP.
+//
+// The code in loose.go matches and ranks devices by a text that a person remembers or reads from a label, such as a
+// street or the last digits of a serial number.
+//
+// Unlike a search filter, it looks anywhere in a device's name, endpoint name, serial number and attributes, and it
+// treats ß as ss. It only suggests devices, and never selects them for an action. It needs no index.
 package searchindex

@@ -12,7 +12,7 @@ import (
 	"dormouse/internal/domain/attributes"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
-	"dormouse/node/service/searchindex/loosesearch"
+	"dormouse/node/service/searchindex"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/parts/fleetview/devicerow"
 	"dormouse/node/ui/web"
@@ -23,18 +23,18 @@ import (
 
 // looseMatcher returns the matcher for the plain terms of a search. It returns nil if there are none, or if the
 // search is invalid.
-func looseMatcher(v *web.Visit, typed string) *loosesearch.Matcher {
+func looseMatcher(v *web.Visit, typed string) *searchindex.LooseMatcher {
 	search, err := search.Parse(typed)
 	if err != nil || len(search.Unknown) > 0 {
 		return nil
 	}
-	m, _ := loosesearch.Split(search)
+	m, _ := searchindex.SplitLoose(search)
 	return m
 }
 
 // addLooseMatches adds one page of the devices that have the typed text anywhere, with the best matches first. Each row
 // shows the serial number and the attributes in which the text was found.
-func (p *searchPage) addLooseMatches(v *web.Visit, m *loosesearch.Matcher, size int) (found api.Found, err error) {
+func (p *searchPage) addLooseMatches(v *web.Visit, m *searchindex.LooseMatcher, size int) (found api.Found, err error) {
 	err = v.Get(platform.DevicesPath, web.NonEmptyQuery("q", p.Typed, "loose", "true", "withAttributes", "true",
 		"pageSize", strconv.Itoa(size), "cursor", v.URL.Query().Get("after")), &found)
 	preferInService(found.Devices)

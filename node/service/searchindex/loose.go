@@ -1,9 +1,4 @@
-// Package loosesearch matches and ranks devices by a text that a person remembers or reads from a label, such as a
-// street or the last digits of a serial number.
-//
-// Unlike a search filter, it looks anywhere in a device's name, endpoint name, serial number and attributes, and it
-// treats ß as ss. It only suggests devices, and never selects them for an action. It needs no index.
-package loosesearch
+package searchindex
 
 import (
 	"bytes"
@@ -36,17 +31,17 @@ const minInfix = 3
 // separator precedes and follows each of a device's texts in Matcher.texts.
 const separator = 0
 
-// A Matcher looks for the plain terms of one search. It is not safe for concurrent use.
-type Matcher struct {
+// A LooseMatcher looks for the plain terms of one search. It is not safe for concurrent use.
+type LooseMatcher struct {
 	terms  [][][]byte // the folded alternatives of each term
 	joined []byte     // the texts of the current device
 	texts  []byte     // the same texts, folded
 }
 
-// Split returns a Matcher for the terms of s that have no key and are not negated, and a search with the other terms.
+// SplitLoose returns a Matcher for the terms of s that have no key and are not negated, and a search with the other terms.
 // The Matcher is nil if there are no such terms.
-func Split(s search.Search) (*Matcher, search.Search) {
-	m := &Matcher{}
+func SplitLoose(s search.Search) (*LooseMatcher, search.Search) {
+	m := &LooseMatcher{}
 	rest := s
 	rest.Words = nil
 	for _, w := range s.Words {
@@ -71,10 +66,10 @@ func Split(s search.Search) (*Matcher, search.Search) {
 }
 
 // Clone returns a Matcher for the same terms, which another goroutine can use.
-func (m *Matcher) Clone() *Matcher { return &Matcher{terms: m.terms} }
+func (m *LooseMatcher) Clone() *LooseMatcher { return &LooseMatcher{terms: m.terms} }
 
 // Rank reports whether the device has all terms. A lower rank means a better match.
-func (m *Matcher) Rank(d *search.Device) (rank int, matches bool) {
+func (m *LooseMatcher) Rank(d *search.Device) (rank int, matches bool) {
 	if len(m.terms) == 0 {
 		return wholeText, true
 	}
@@ -90,12 +85,12 @@ func (m *Matcher) Rank(d *search.Device) (rank int, matches bool) {
 }
 
 // OccursIn reports whether the text has any of the terms.
-func (m *Matcher) OccursIn(text string) bool {
+func (m *LooseMatcher) OccursIn(text string) bool {
 	m.setTexts("", text)
 	return slices.ContainsFunc(m.terms, func(term [][]byte) bool { return m.rankTerm(term) != absent })
 }
 
-func (m *Matcher) setTexts(values attributes.Set, texts ...string) {
+func (m *LooseMatcher) setTexts(values attributes.Set, texts ...string) {
 	joined := append(m.joined[:0], separator)
 	for _, text := range texts {
 		joined = append(append(joined, text...), separator)
@@ -108,7 +103,7 @@ func (m *Matcher) setTexts(values attributes.Set, texts ...string) {
 }
 
 // rankTerm returns the rank of the best occurrence of any of the alternatives in m.texts.
-func (m *Matcher) rankTerm(alternatives [][]byte) int {
+func (m *LooseMatcher) rankTerm(alternatives [][]byte) int {
 	best := absent
 	end := len(m.texts) - 1
 	for _, typed := range alternatives {
