@@ -14,7 +14,7 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/api"
 	"dormouse/node/core/system"
-	"dormouse/node/service/profiles/revisions"
+	"dormouse/node/service/profiles"
 )
 
 // oneKeeper stands for all devices of a tenant. The tests of node/app have real ones.
@@ -47,7 +47,7 @@ func init() {
 			env := &endpoint.Env{Model: model.Core(), Level: func() format.Level { return format.Eighth }}
 			k := &oneKeeper{}
 			_ = k.KeepProfile(context.Background(), 0, desired.Revision{Profile: "old", Number: 1}, true) // it cannot fail
-			return admin.DesiredStateRoutes(func(string) admin.KeepingDevices { return k }, &revisions.Store{Group: group, Env: env})
+			return admin.DesiredStateRoutes(func(string) admin.KeepingDevices { return k }, &profiles.Revisions{Group: group, Env: env})
 		},
 		populate: func(*world, string) map[string]string { return nil },
 	}

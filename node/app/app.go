@@ -40,7 +40,7 @@ import (
 	"dormouse/node/service/fleet"
 	"dormouse/node/service/login"
 	"dormouse/node/service/pki"
-	"dormouse/node/service/profiles/revisions"
+	"dormouse/node/service/profiles"
 	"dormouse/node/service/quota"
 	"dormouse/node/service/remote"
 	"dormouse/node/service/retention"
@@ -166,7 +166,7 @@ type App struct {
 	coverage      *coverage.Service
 	registered    *searchindex.RegisteredCounter
 	preferences   *preferencestore.Store
-	revisions     *revisions.Store
+	revisions     *profiles.Revisions
 	downloads     downloads
 	web           *certs.Web                     // nil: HTTP is without TLS
 	front         *dtls.Front                    // nil: no DTLS listener
@@ -348,7 +348,7 @@ func (a *App) openFleet(Options) error {
 	if err := a.openSubscriptions(); err != nil {
 		return err
 	}
-	a.revisions = &revisions.Store{Group: a.access.System(), Env: a.env}
+	a.revisions = &profiles.Revisions{Group: a.access.System(), Env: a.env}
 	a.services = a.listServices()
 	a.fleet.OnOwnerChange(a.services.ChangeOwner)
 	a.fleet.OnGroupRename(a.services.RewriteFilters)

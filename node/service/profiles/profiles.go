@@ -1,8 +1,3 @@
-// Package profiles stores device profiles (compare.Profile), the reference values with which devices
-// are compared.
-//
-// Profiles are records of the system group, so every node has a copy and every change appears in the
-// audit log.
 package profiles
 
 import (

@@ -1,4 +1,4 @@
-package revisions
+package profiles
 
 import (
 	"context"
@@ -16,7 +16,6 @@ import (
 	"dormouse/node/core/owner"
 	"dormouse/node/core/system"
 	"dormouse/node/core/system/systemtest"
-	"dormouse/node/service/profiles"
 )
 
 func TestRevisionsStayWhileTheyAreNeeded(t *testing.T) {
@@ -25,14 +24,14 @@ func TestRevisionsStayWhileTheyAreNeeded(t *testing.T) {
 	door := owner.NewDoor(owner.Options{Env: env})
 	g := system.New(system.Options{Store: systemtest.New(), Door: door})
 	door.Open(nil, g)
-	s := &Store{Group: g, Env: env, Needed: func(context.Context, string) (map[int64]bool, error) { return map[int64]bool{2: true}, nil }}
+	s := &Revisions{Group: g, Env: env, Needed: func(context.Context, string) (map[int64]bool, error) { return map[int64]bool{2: true}, nil }}
 	ann := &access.Principal{Tenant: access.Management, Home: access.Management, User: "ann", Permissions: access.InventoryWrite | access.OperationCreate}
 	values := func(n int64) []profile.Setting {
 		return []profile.Setting{{Path: lwm2m.NewPath(1, 0, 2), Value: lwm2m.Integer(n)}}
 	}
 	revise := func(by *access.Principal, name string, value, want int64) error {
 		t.Helper()
-		if err := profiles.New(g).Put(ctx, ann, profile.Profile{Name: name, Values: values(value)}); err != nil {
+		if err := New(g).Put(ctx, ann, profile.Profile{Name: name, Values: values(value)}); err != nil {
 			t.Fatal(err)
 		}
 		r, err := s.Current(ctx, by, "", name)
@@ -44,7 +43,7 @@ func TestRevisionsStayWhileTheyAreNeeded(t *testing.T) {
 	err := errors.Join(revise(nil, "a", 1, 0), revise(ann, "a", 1, 1), revise(ann, "b", 1, 2), revise(ann, "a", 1, 1), revise(ann, "b", 2, 3))
 	var more []system.Edit
 	for n := int64(4); n <= maxRevisions; n++ {
-		more = append(more, kind.Creating(recordName(n), desired.Revision{Profile: "b", Number: n, Values: values(n)}))
+		more = append(more, revisionKind.Creating(recordName(n), desired.Revision{Profile: "b", Number: n, Values: values(n)}))
 	}
 	_, filled := g.Define(ctx, ann, more...)
 	if err = errors.Join(err, filled, revise(ann, "b", 1, maxRevisions+1)); err != nil {

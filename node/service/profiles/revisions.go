@@ -1,11 +1,4 @@
-// Package revisions stores revisions of settings profiles: snapshots of the values that a profile had
-// when it was assigned to a campaign or a device. A revision never changes, so editing or deleting a
-// profile does not affect any device.
-//
-// Revisions are stored in the system group, which is replicated to all nodes, and are deleted with
-// their tenant. Each device stores a copy of its own revision. Only campaigns therefore depend on the
-// stored revisions, and revisions that no campaign needs may be deleted.
-package revisions
+package profiles
 
 import (
 	"context"
@@ -22,7 +15,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
 	"dormouse/node/service/campaigns/rollout"
-	"dormouse/node/service/profiles"
 )
 
 const (
@@ -35,16 +27,16 @@ const (
 	maxAttempts = 10
 )
 
-var kind = system.NewKind("profile revision", access.OperationCreate, maxRevisions, (*desired.Revision).Check).
+var revisionKind = system.NewKind("profile revision", access.OperationCreate, maxRevisions, (*desired.Revision).Check).
 	Showing(func(r *desired.Revision) any { return map[string]any{"profile": r.Profile, "values": len(r.Values)} })
 
 // recordName returns the name under which a revision is stored. The number is padded with zeros, so
 // that the names sort in numeric order.
 func recordName(number int64) string { return fmt.Sprintf("%09d", number) }
 
-// Store reads and writes the profile revisions of all tenants. Its methods take a tenant's name as it
+// Revisions reads and writes the profile revisions of all tenants. Its methods take a tenant's name as it
 // appears in stored records, and may be called concurrently.
-type Store struct {
+type Revisions struct {
 	Group *system.Group
 	Env   *endpoint.Env
 	// Needed returns the numbers of the revisions that the tenant's campaigns refer to.
@@ -53,15 +45,15 @@ type Store struct {
 
 // Get reads a tenant's profile revision from this node's replica of the system group. found is false if
 // the revision does not exist there.
-func (s *Store) Get(tenant string, number int64) (r desired.Revision, found bool, err error) {
-	d, found, err := kind.Get(s.Group, access.Named(tenant), recordName(number))
+func (s *Revisions) Get(tenant string, number int64) (r desired.Revision, found bool, err error) {
+	d, found, err := revisionKind.Get(s.Group, access.Named(tenant), recordName(number))
 	return d.Record, found, err
 }
 
 // Current returns the revision (immutable snapshot) that has a settings profile's current values, and stores
 // that revision if it is new. If the principal (by) is nil, Current is a dry run: it stores nothing, and
 // returns a new revision with the number 0.
-func (s *Store) Current(ctx context.Context, by *access.Principal, tenant, profile string) (desired.Revision, error) {
+func (s *Revisions) Current(ctx context.Context, by *access.Principal, tenant, profile string) (desired.Revision, error) {
 	r, err := s.presentValues(tenant, profile)
 	if err != nil {
 		return r, err
@@ -79,7 +71,7 @@ func (s *Store) Current(ctx context.Context, by *access.Principal, tenant, profi
 
 // presentValues returns the profile's current values as a revision that is not stored and has no
 // number.
-func (s *Store) presentValues(tenant, profile string) (r desired.Revision, err error) {
+func (s *Revisions) presentValues(tenant, profile string) (r desired.Revision, err error) {
 	p, err := s.profile(tenant, profile)
 	if errors.Is(err, api.ErrNotFound) {
 		err = api.Refuse(api.ErrUnprocessable, "The profile %.80q does not exist.", profile)
@@ -93,15 +85,15 @@ func (s *Store) presentValues(tenant, profile string) (r desired.Revision, err e
 	return r, err
 }
 
-func (s *Store) profile(tenant, name string) (profile.Profile, error) {
-	return profiles.New(s.Group).Get(&access.Principal{Tenant: access.Named(tenant)}, name)
+func (s *Revisions) profile(tenant, name string) (profile.Profile, error) {
+	return New(s.Group).Get(&access.Principal{Tenant: access.Named(tenant)}, name)
 }
 
 // numberOf returns a revision number for the profile values in r. If the profile's newest stored revision has
 // the same values, numberOf returns that revision's number. Otherwise it stores r under the next free number.
 // If the principal (by) is nil, it returns 0 instead of storing r.
-func (s *Store) numberOf(ctx context.Context, by *access.Principal, tenant string, r desired.Revision) (int64, error) {
-	all, err := kind.List(s.Group, access.Named(tenant), "", maxRevisions)
+func (s *Revisions) numberOf(ctx context.Context, by *access.Principal, tenant string, r desired.Revision) (int64, error) {
+	all, err := revisionKind.List(s.Group, access.Named(tenant), "", maxRevisions)
 	if err != nil {
 		return 0, err
 	}
@@ -123,14 +115,14 @@ func (s *Store) numberOf(ctx context.Context, by *access.Principal, tenant strin
 		}
 	}
 	r.Number++
-	_, err = s.Group.Define(ctx, by, kind.Creating(recordName(r.Number), r))
+	_, err = s.Group.Define(ctx, by, revisionKind.Creating(recordName(r.Number), r))
 	return r.Number, err
 }
 
 // makeRoom deletes up to removedAtOnce old profile revisions that no campaign needs. It keeps the newest
 // revision of each existing profile, because a campaign may be about to use it. It also keeps the revision
 // with the highest number, so that numbers are never reused.
-func (s *Store) makeRoom(ctx context.Context, by *access.Principal, tenant string, all []system.Defined[desired.Revision], newest map[string]*desired.Revision) error {
+func (s *Revisions) makeRoom(ctx context.Context, by *access.Principal, tenant string, all []system.Defined[desired.Revision], newest map[string]*desired.Revision) error {
 	needed, err := s.Needed(ctx, tenant)
 	if err != nil {
 		return err
@@ -141,7 +133,7 @@ func (s *Store) makeRoom(ctx context.Context, by *access.Principal, tenant strin
 			continue
 		}
 		if _, err := s.profile(tenant, d.Record.Profile); errors.Is(err, api.ErrNotFound) || newest[d.Record.Profile].Number != d.Record.Number {
-			edits = append(edits, kind.Removing(d.Name, 0))
+			edits = append(edits, revisionKind.Removing(d.Name, 0))
 		}
 	}
 	if len(edits) == 0 {
@@ -156,7 +148,7 @@ func (s *Store) makeRoom(ctx context.Context, by *access.Principal, tenant strin
 
 // Values implements campaigns.Profiles. It returns the revision that p names, or the profile's current
 // values if p names no revision.
-func (s *Store) Values(tenant string, p rollout.Profile) (desired.Revision, error) {
+func (s *Revisions) Values(tenant string, p rollout.Profile) (desired.Revision, error) {
 	if p.Revision == 0 {
 		return s.presentValues(tenant, p.Name)
 	}
@@ -169,7 +161,7 @@ func (s *Store) Values(tenant string, p rollout.Profile) (desired.Revision, erro
 
 // Revise implements campaigns.Profiles. It returns the revision number that a campaign should use: the
 // revision that p names, which must exist, or else the revision with the profile's current values.
-func (s *Store) Revise(ctx context.Context, by *access.Principal, tenant string, p rollout.Profile) (revision int64, err error) {
+func (s *Revisions) Revise(ctx context.Context, by *access.Principal, tenant string, p rollout.Profile) (revision int64, err error) {
 	if p.Revision == 0 {
 		r, err := s.Current(ctx, by, tenant, p.Name)
 		return r.Number, err
