@@ -42,7 +42,7 @@ func TestEveryChangeHasAnAuthor(t *testing.T) {
 	suite.Integration(t)
 	options := admin.Options{Cluster: calm{}, Telemetry: func(string) api.Telemetry { return nil }, Protocols: devicetypestest.New(), Retention: retention.New(nil)}
 	options.Profiles = profiles.New(nil)
-	options.Defaults = settings.Store{}
+	options.Defaults = settings.Defaults{}
 	options.Routes = declaredRoutes()
 	for _, route := range admin.Routes(options) {
 		if route.Method == http.MethodGet {

@@ -28,7 +28,6 @@ import (
 	"dormouse/node/service/devicetypes/devicetypestest"
 	"dormouse/node/service/profiles"
 	"dormouse/node/service/settings"
-	"dormouse/node/service/settings/options"
 	"dormouse/node/service/telemetry/telemetrytest"
 )
 
@@ -92,7 +91,7 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 	defer func() { room.full = page == whenFull }()
 	w = newWorld(t, func(o *admin.Options) {
 		o.Access, o.Cluster, o.Metrics, o.Retention = all, calm{}, http.NotFoundHandler(), newRetention(all.System())
-		o.Defaults = settings.Store{Group: all.System()}
+		o.Defaults = settings.Defaults{Group: all.System()}
 		for _, f := range features {
 			o.Routes = append(o.Routes, f.serve(t, all.System()))
 		}
@@ -109,7 +108,7 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 		}
 		o.PostOperations, o.Storage = new(commands), room
 		o.Upkeep, o.Processes, o.Doctor = untouched{}, calm{}, calm{}
-		o.TenantOptions = options.New(all.System())
+		o.TenantOptions = settings.NewOptions(all.System())
 		ours, theirs := o.Backend, apitest.For(apitest.New())
 		o.Backend = func(tenant string) api.Backend {
 			if tenant == "acme" {

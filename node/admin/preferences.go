@@ -6,7 +6,7 @@ import (
 
 	"dormouse/node/api"
 	"dormouse/node/api/preferences"
-	"dormouse/node/service/settings/preferencestore"
+	"dormouse/node/service/settings"
 )
 
 const (
@@ -18,11 +18,11 @@ const (
 )
 
 // ownPreferences holds the HTTP handlers for the calling user's preferences and saved views.
-type ownPreferences struct{ store *preferencestore.Store }
+type ownPreferences struct{ store *settings.Preferences }
 
 // PreferenceRoutes returns the API routes with which users read and change their own preferences and
 // saved views.
-func PreferenceRoutes(store *preferencestore.Store) RouteSet {
+func PreferenceRoutes(store *settings.Preferences) RouteSet {
 	return RouteSet{ownPreferences{store}.routes}
 }
 

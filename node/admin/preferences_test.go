@@ -10,14 +10,14 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/api/preferences"
 	"dormouse/node/core/system"
-	"dormouse/node/service/settings/preferencestore"
+	"dormouse/node/service/settings"
 )
 
 func init() {
 	features["PreferenceRoutes"] = feature{
 		declared: admin.PreferenceRoutes(nil),
 		serve: func(_ *testing.T, group *system.Group) admin.RouteSet {
-			return admin.PreferenceRoutes(preferencestore.New(group, func() format.Level { return format.Eighth }))
+			return admin.PreferenceRoutes(settings.NewPreferences(group, func() format.Level { return format.Eighth }))
 		},
 		populate: func(w *world, route string) map[string]string {
 			if strings.Contains(route, preferences.Path) {

@@ -19,7 +19,6 @@ import (
 	"dormouse/node/service/profiles"
 	"dormouse/node/service/retention"
 	"dormouse/node/service/settings"
-	"dormouse/node/service/settings/options"
 )
 
 // allFeatures are options with every route. Their handlers are not to be called.
@@ -27,7 +26,7 @@ func allFeatures() admin.Options {
 	return admin.Options{
 		Access: apitest.Everybody{}, Cluster: calm{}, Processes: calm{}, Doctor: calm{}, Metrics: http.NotFoundHandler(),
 		Protocols: devicetypestest.New(), Decoders: new(apitest.Decoders), Retention: retention.New(nil), Upkeep: untouched{},
-		Profiles: profiles.New(nil), Storage: new(storage), Defaults: settings.Store{}, TenantOptions: options.New(nil),
+		Profiles: profiles.New(nil), Storage: new(storage), Defaults: settings.Defaults{}, TenantOptions: settings.NewOptions(nil),
 		Telemetry: func(string) api.Telemetry { return nil },
 		Refusals:  func(context.Context, string) (api.Refusals, error) { return api.Refusals{}, nil },
 		Routes:    declaredRoutes(),

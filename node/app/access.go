@@ -18,7 +18,7 @@ import (
 	"dormouse/node/ops/backup"
 	"dormouse/node/service/devicetypes"
 	"dormouse/node/service/login"
-	"dormouse/node/service/settings/preferencestore"
+	"dormouse/node/service/settings"
 	"dormouse/persistence/store"
 )
 
@@ -26,7 +26,7 @@ import (
 func (a *App) openAccess(given Options) error {
 	group := system.New(system.Options{Store: systemStore{a}, Door: a.door})
 	a.lastBackup = backup.NewTracker(group)
-	a.preferences = preferencestore.New(group, a.formats.Level)
+	a.preferences = settings.NewPreferences(group, a.formats.Level)
 	a.protocols = devicetypes.New(group, a.formats.Level, a.logger)
 	if err := a.newDecoders(group); err != nil {
 		return err

@@ -45,7 +45,7 @@ import (
 	"dormouse/node/service/remote"
 	"dormouse/node/service/retention"
 	"dormouse/node/service/searchindex"
-	"dormouse/node/service/settings/preferencestore"
+	"dormouse/node/service/settings"
 	"dormouse/node/service/telemetry"
 	"dormouse/node/transport/coaptcp"
 	"dormouse/node/transport/dtls"
@@ -165,7 +165,7 @@ type App struct {
 	lastBackup    *backup.Tracker
 	coverage      *coverage.Service
 	registered    *searchindex.RegisteredCounter
-	preferences   *preferencestore.Store
+	preferences   *settings.Preferences
 	revisions     *profiles.Revisions
 	downloads     downloads
 	web           *certs.Web                     // nil: HTTP is without TLS

@@ -115,7 +115,7 @@ func (a *App) lookAtTenants() {
 	}
 }
 
-func (a *App) deviceDefaults() settings.Store { return settings.Store{Group: a.access.System()} }
+func (a *App) deviceDefaults() settings.Defaults { return settings.Defaults{Group: a.access.System()} }
 
 // keepTenants looks again and again, and counts what those with a quota have.
 func (a *App) keepTenants(ctx context.Context) {

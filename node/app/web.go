@@ -16,7 +16,7 @@ import (
 	"dormouse/node/ops/certs"
 	"dormouse/node/service/groups"
 	"dormouse/node/service/profiles"
-	"dormouse/node/service/settings/options"
+	"dormouse/node/service/settings"
 )
 
 // serveHTTP is the last step of a start: devices do not wait until somebody can log in.
@@ -60,7 +60,7 @@ func (a *App) apiOptions() admin.Options {
 		Logger: a.logger, Served: a.served, Version: a.version, Upkeep: upkeep{a}, Processes: processes{a}, Doctor: examiner{a},
 		Coverage: a.coverage, CancelJob: a.cancelJob,
 		Groups:        func(tenant string) groups.TableSource { return a.fleet.In(access.Stored(tenant)) },
-		TenantOptions: options.New(a.access.System()), Storage: a.storage,
+		TenantOptions: settings.NewOptions(a.access.System()), Storage: a.storage,
 	}
 }
 

@@ -1,5 +1,5 @@
 // Package preferences defines and validates a user's settings for the web interface: time zone, theme, keyboard
-// shortcuts, the columns of the device list, and saved views. Package preferencestore stores them, so that the
+// shortcuts, the columns of the device list, and saved views. Package settings stores them, so that the
 // web interface does not depend on the server's storage.
 package preferences
 

@@ -9,7 +9,7 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/system"
-	"dormouse/node/service/settings/preferencestore"
+	"dormouse/node/service/settings"
 )
 
 // Users lists the users of the tenant that he acts in, by name.
@@ -258,7 +258,7 @@ func (s *Service) removeUser(ctx context.Context, at owner.Here, by *access.Prin
 		if err != nil {
 			return err
 		}
-		preferencestore.Delete(c.Change, u.Tenant, u.Name)
+		settings.DeletePreferences(c.Change, u.Tenant, u.Name)
 		if u.IsExternal() {
 			c.Batch.Delete(wire.ClassDefinition, access.IdentityKey(u.Tenant, u.Identity))
 			c.Batch.Delete(wire.ClassDefinition, grantsKey(u.Tenant, u.Name))

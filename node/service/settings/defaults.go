@@ -1,5 +1,3 @@
-// Package settings stores each tenant's default device settings, which apply to devices that have no
-// value of their own. Each default is one definition in node/core/system, named after the setting.
 package settings
 
 import (
@@ -28,7 +26,7 @@ type record struct {
 	Value json.RawMessage `json:"value"`
 }
 
-var kind = system.NewKind("deviceDefault", access.TenantAdmin, len(endpoint.Defaultable), func(r *record) error {
+var defaultsKind = system.NewKind("deviceDefault", access.TenantAdmin, len(endpoint.Defaultable), func(r *record) error {
 	_, err := Canonical(r.Name, r.Value)
 	return err
 })
@@ -71,16 +69,16 @@ func describeAllowedValues(name string) string {
 	return "true or false"
 }
 
-// Store implements api.DeviceDefaults. It keeps the default device settings in the system group, the Raft
+// Defaults implements api.DeviceDefaults. It keeps the default device settings in the system group, the Raft
 // group that is replicated to every node.
-type Store struct{ Group *system.Group }
+type Defaults struct{ Group *system.Group }
 
-var _ api.DeviceDefaults = Store{}
+var _ api.DeviceDefaults = Defaults{}
 
 // Defaults returns the default device settings that a tenant has stored. It implements
 // api.DeviceDefaults.
-func (s Store) Defaults(tenant string) (values platform.Fragments, err error) {
-	list, err := kind.List(s.Group, tenant, "", len(endpoint.Defaultable))
+func (s Defaults) Defaults(tenant string) (values platform.Fragments, err error) {
+	list, err := defaultsKind.List(s.Group, tenant, "", len(endpoint.Defaultable))
 	for _, d := range list {
 		values = append(values, platform.Fragment{Name: d.Name, Raw: d.Record.Value})
 	}
@@ -89,7 +87,7 @@ func (s Store) Defaults(tenant string) (values platform.Fragments, err error) {
 
 // ChangeDefaults validates and stores the given default settings of the caller's tenant, either all or
 // none. A null value removes a default. The method implements api.DeviceDefaults.
-func (s Store) ChangeDefaults(ctx context.Context, by *access.Principal, change platform.Fragments) error {
+func (s Defaults) ChangeDefaults(ctx context.Context, by *access.Principal, change platform.Fragments) error {
 	stored, err := s.Defaults(by.Tenant)
 	if err != nil {
 		return err
@@ -102,9 +100,9 @@ func (s Store) ChangeDefaults(ctx context.Context, by *access.Principal, change 
 		case value != nil && c.Name == firmware.VerifyVersionSetting && s.Group.FormatLevel() < format.Eighth:
 			return format.Require(s.Group.FormatLevel(), format.Eighth, "set a default for "+c.Name)
 		case value != nil:
-			edits = append(edits, kind.Storing(c.Name, record{c.Name, value}, 0))
+			edits = append(edits, defaultsKind.Storing(c.Name, record{c.Name, value}, 0))
 		case stored.Get(c.Name) != nil:
-			edits = append(edits, kind.Removing(c.Name, 0))
+			edits = append(edits, defaultsKind.Removing(c.Name, 0))
 		}
 	}
 	if len(edits) > 0 {
@@ -143,7 +141,7 @@ func (c *Cache) Of(tenant string) *endpoint.Defaults {
 // Refresh reloads the default device settings of all tenants from the store, if any stored definition has
 // changed since the last load. The callback tenants must return the tenant names in the form used in stored
 // records. After an error, the cache is unchanged.
-func (c *Cache) Refresh(from Store, tenants func() ([]string, error)) error {
+func (c *Cache) Refresh(from Defaults, tenants func() ([]string, error)) error {
 	mark, err := from.Group.DefinitionsMark()
 	if last := c.last.Load(); err != nil || last != nil && last.mark == mark {
 		return err

@@ -1,4 +1,4 @@
-package preferencestore
+package settings
 
 import (
 	"context"
@@ -17,7 +17,7 @@ import (
 //
 // It skips users who are limited to device groups, because rewrite may insert the name of a group that they
 // must not see. RewriteLimitedViews handles their views.
-func (s *Store) RewriteFilters(ctx context.Context, tenant string, rewrite func(filter string) string) error {
+func (s *Preferences) RewriteFilters(ctx context.Context, tenant string, rewrite func(filter string) string) error {
 	return s.eachUser(tenant, func(user *access.Principal, assigned access.DeviceScope) error {
 		if assigned.Limited() {
 			return nil
@@ -28,7 +28,7 @@ func (s *Store) RewriteFilters(ctx context.Context, tenant string, rewrite func(
 
 // RewriteLimitedViews is like RewriteFilters, for the users who are limited to device groups. It applies the
 // function that rewriterFor returns for a user's groups, and skips the user if that function is nil.
-func (s *Store) RewriteLimitedViews(ctx context.Context, tenant string,
+func (s *Preferences) RewriteLimitedViews(ctx context.Context, tenant string,
 	rewriterFor func(access.DeviceScope) (func(filter string) string, error)) error {
 	return s.eachUser(tenant, func(user *access.Principal, assigned access.DeviceScope) error {
 		if !assigned.Limited() {
@@ -43,7 +43,7 @@ func (s *Store) RewriteLimitedViews(ctx context.Context, tenant string,
 }
 
 // eachUser calls visit for each of a tenant's users who has preferences, and stops at the first error.
-func (s *Store) eachUser(tenant string, visit func(*access.Principal, access.DeviceScope) error) error {
+func (s *Preferences) eachUser(tenant string, visit func(*access.Principal, access.DeviceScope) error) error {
 	var users []string
 	tenant = access.Named(tenant)
 	prefix := recordKey(tenant, "")
@@ -68,7 +68,7 @@ func (s *Store) eachUser(tenant string, visit func(*access.Principal, access.Dev
 }
 
 // scopeOf returns the device groups to which a user is limited. A user without a stored record has no limit.
-func (s *Store) scopeOf(tenant, name string) (access.DeviceScope, error) {
+func (s *Preferences) scopeOf(tenant, name string) (access.DeviceScope, error) {
 	record, found, err := s.group.Get(wire.ClassUser, access.UserKey(tenant, name))
 	if err != nil || !found {
 		return access.DeviceScope{}, err
@@ -79,7 +79,7 @@ func (s *Store) scopeOf(tenant, name string) (access.DeviceScope, error) {
 
 // rewriteViews applies rewrite to the device filter of each of one user's saved views, and stores the
 // views that change.
-func (s *Store) rewriteViews(ctx context.Context, user *access.Principal, rewrite func(filter string) string) error {
+func (s *Preferences) rewriteViews(ctx context.Context, user *access.Principal, rewrite func(filter string) string) error {
 	p, _, err := s.read(user)
 	if err != nil {
 		return err
@@ -100,7 +100,7 @@ func (s *Store) rewriteViews(ctx context.Context, user *access.Principal, rewrit
 }
 
 // Filters returns the device filters of the saved views of all of a tenant's users.
-func (s *Store) Filters(ctx context.Context, tenant string) (filters []string, err error) {
+func (s *Preferences) Filters(ctx context.Context, tenant string) (filters []string, err error) {
 	err = s.eachUser(tenant, func(user *access.Principal, _ access.DeviceScope) error {
 		return s.rewriteViews(ctx, user, func(filter string) string {
 			filters = append(filters, filter)

@@ -1,8 +1,4 @@
-// Package preferencestore stores each user's preferences and saved views.
-//
-// Each user has one record in the system group. The record is deleted together with the user or the tenant.
-// Changes are not recorded in the audit log, because they affect no other user.
-package preferencestore
+package settings
 
 import (
 	"bytes"
@@ -24,25 +20,27 @@ import (
 	"dormouse/node/core/system"
 )
 
-// Store reads and changes the preferences of the calling user. It is safe for concurrent use.
-type Store struct {
+// Preferences reads and changes the preferences of the calling user. It is safe for concurrent use.
+type Preferences struct {
 	group *system.Group
 	level func() format.Level
 }
 
-// New returns a Store that keeps preferences in the system group g. level must return the cluster's
+// NewPreferences returns a Store that keeps preferences in the system group g. level must return the cluster's
 // current format level.
-func New(g *system.Group, level func() format.Level) *Store { return &Store{g, level} }
+func NewPreferences(g *system.Group, level func() format.Level) *Preferences {
+	return &Preferences{g, level}
+}
 
 // Door returns the router for calls to the node that applies changes. It implements owner.Service.
-func (s *Store) Door() (*owner.Door, string) { return s.group.Door() }
+func (s *Preferences) Door() (*owner.Door, string) { return s.group.Door() }
 
 // In implements owner.Service. It returns s itself, because all tenants share one Store.
-func (s *Store) In(string) *Store { return s }
+func (s *Preferences) In(string) *Preferences { return s }
 
 // System returns the system group, the cluster-wide store that holds the preferences. It implements
 // system.Service.
-func (s *Store) System() *system.Group { return s.group }
+func (s *Preferences) System() *system.Group { return s.group }
 
 const recordVersion = 1
 
@@ -52,7 +50,7 @@ func recordKey(tenant, user string) []byte { return []byte(tenant + "\x00prefere
 
 // read returns a user's preferences from this node's replica of the system group, or the defaults if
 // there is no record. revision is the number of times that the record has been changed.
-func (s *Store) read(by *access.Principal) (p preferences.Preferences, revision uint64, err error) {
+func (s *Preferences) read(by *access.Principal) (p preferences.Preferences, revision uint64, err error) {
 	value, found, err := s.group.Get(wire.ClassDefinition, recordKey(by.Home, by.User))
 	if err != nil {
 		return p, 0, err
@@ -71,21 +69,21 @@ func (s *Store) read(by *access.Principal) (p preferences.Preferences, revision 
 }
 
 // Get returns the user's preferences, or the defaults if the user has chosen nothing.
-func (s *Store) Get(by *access.Principal) (preferences.Preferences, error) {
+func (s *Preferences) Get(by *access.Principal) (preferences.Preferences, error) {
 	p, _, err := s.read(by)
 	return p, err
 }
 
 // Change applies a partial update to the calling user's preferences, and returns the updated
 // preferences.
-func (s *Store) Change(ctx context.Context, by *access.Principal, c preferences.Change) (preferences.Preferences, error) {
+func (s *Preferences) Change(ctx context.Context, by *access.Principal, c preferences.Change) (preferences.Preferences, error) {
 	got, err := s.call(ctx, by, edit{Change: &c})
 	return got.Preferences, err
 }
 
 // SaveView stores a view for the calling user, replacing any view with the same page and name, and
 // returns the stored view.
-func (s *Store) SaveView(ctx context.Context, by *access.Principal, n preferences.NewView) (preferences.View, error) {
+func (s *Preferences) SaveView(ctx context.Context, by *access.Principal, n preferences.NewView) (preferences.View, error) {
 	query, _ := url.ParseQuery(strings.TrimPrefix(n.Query, "?")) // SaveView rejects a malformed query
 	if err := search.CheckLevel(query.Get(preferences.FilterParameter), s.level()); err != nil {
 		return preferences.View{}, err
@@ -96,20 +94,20 @@ func (s *Store) SaveView(ctx context.Context, by *access.Principal, n preference
 
 // PinView sets whether one of the calling user's saved views is shown on the overview page, and returns
 // the updated view.
-func (s *Store) PinView(ctx context.Context, by *access.Principal, id uint64, pinned bool) (preferences.View, error) {
+func (s *Preferences) PinView(ctx context.Context, by *access.Principal, id uint64, pinned bool) (preferences.View, error) {
 	got, err := s.call(ctx, by, edit{View: id, Pinned: &pinned})
 	return got.View, err
 }
 
 // DeleteView deletes one of the calling user's saved views. It returns api.ErrNotFound if the user
 // has no view with that ID.
-func (s *Store) DeleteView(ctx context.Context, by *access.Principal, id uint64) error {
+func (s *Preferences) DeleteView(ctx context.Context, by *access.Principal, id uint64) error {
 	_, err := s.call(ctx, by, edit{View: id})
 	return err
 }
 
-// Delete removes a user's preferences as part of the transaction c, which deletes the user.
-func Delete(c *system.Change, tenant, user string) {
+// DeletePreferences removes a user's preferences as part of the transaction c, which deletes the user.
+func DeletePreferences(c *system.Change, tenant, user string) {
 	c.Batch.Delete(wire.ClassDefinition, recordKey(tenant, user))
 }
 
@@ -131,11 +129,11 @@ type editResult struct {
 	View        preferences.View        `json:"view,omitzero"`
 }
 
-var editMethod = system.NewMethod("editPreferences", owner.Once, (*Store).applyEdit)
+var editMethod = system.NewMethod("editPreferences", owner.Once, (*Preferences).applyEdit)
 
 // call sends an edit of a user's preferences to the node that applies it, the leader of the system group. It
 // then waits until the changed record has been replicated to this node.
-func (s *Store) call(ctx context.Context, by *access.Principal, e edit) (editResult, error) {
+func (s *Preferences) call(ctx context.Context, by *access.Principal, e edit) (editResult, error) {
 	got, err := editMethod.Call(ctx, s, by, e)
 	if err == nil {
 		system.AwaitLocal(ctx, func() bool {
@@ -148,7 +146,7 @@ func (s *Store) call(ctx context.Context, by *access.Principal, e edit) (editRes
 
 // applyEdit applies an edit to a user's stored preferences. It runs on the system group's leader, and
 // writes nothing if the preferences stay the same.
-func (s *Store) applyEdit(ctx context.Context, at owner.Here, by *access.Principal, e *edit) (got editResult, err error) {
+func (s *Preferences) applyEdit(ctx context.Context, at owner.Here, by *access.Principal, e *edit) (got editResult, err error) {
 	err = s.group.Turn(ctx, at, by, func(c *system.Change) (err error) {
 		if _, found, err := c.Get(wire.ClassUser, access.UserKey(by.Home, by.User)); err != nil {
 			return err

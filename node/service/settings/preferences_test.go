@@ -1,4 +1,4 @@
-package preferencestore
+package settings
 
 import (
 	"errors"
@@ -19,7 +19,7 @@ import (
 func TestRecordLivesUntilItsTenantGoes(t *testing.T) {
 	door := owner.NewDoor(owner.Options{Env: &endpoint.Env{}})
 	g := system.New(system.Options{Store: systemtest.New(), Door: door})
-	s := New(g, func() format.Level { return format.Eighth })
+	s := NewPreferences(g, func() format.Level { return format.Eighth })
 	door.Open(nil, s)
 	turn := func(f func(*system.Change) error) {
 		at, _ := door.Led(ids.System)

@@ -1,6 +1,4 @@
-// Package options stores the tenant options of the Cumulocity IoT API, which are strings that clients
-// save under a category and a key. No option affects the behaviour of the server.
-package options
+package settings
 
 import (
 	"context"
@@ -17,7 +15,7 @@ const (
 	maxValue   = 16 << 10 // bytes
 )
 
-var kind = system.NewKind("tenant option", access.TenantAdmin, maxOptions, check)
+var optionKind = system.NewKind("tenant option", access.TenantAdmin, maxOptions, check)
 
 func check(o *api.Option) error {
 	switch {
@@ -31,16 +29,16 @@ func check(o *api.Option) error {
 	return nil
 }
 
-// Store implements api.TenantOptions. It is safe for concurrent use.
-type Store struct{ group *system.Group }
+// Options implements api.TenantOptions. It is safe for concurrent use.
+type Options struct{ group *system.Group }
 
-// New returns a Store that keeps tenant options in the system group.
-func New(g *system.Group) Store { return Store{g} }
+// NewOptions returns a Store that keeps tenant options in the system group.
+func NewOptions(g *system.Group) Options { return Options{g} }
 
 // List returns up to limit options of the caller's tenant, sorted by name. The argument after is the last
 // name of the previous page. List implements api.TenantOptions.
-func (s Store) List(by *access.Principal, after string, limit int) (list []api.Option, err error) {
-	found, err := kind.List(s.group, by.Tenant, after, limit)
+func (s Options) List(by *access.Principal, after string, limit int) (list []api.Option, err error) {
+	found, err := optionKind.List(s.group, by.Tenant, after, limit)
 	for _, d := range found {
 		list = append(list, d.Record)
 	}
@@ -49,8 +47,8 @@ func (s Store) List(by *access.Principal, after string, limit int) (list []api.O
 
 // Get returns the option of the caller's tenant with the given name, or api.ErrNotFound. It
 // implements api.TenantOptions.
-func (s Store) Get(by *access.Principal, name string) (api.Option, error) {
-	d, found, err := kind.Get(s.group, by.Tenant, name)
+func (s Options) Get(by *access.Principal, name string) (api.Option, error) {
+	d, found, err := optionKind.Get(s.group, by.Tenant, name)
 	if err == nil && !found {
 		err = api.Refuse(api.ErrNotFound, "There is no option %q.", name)
 	}
@@ -58,13 +56,13 @@ func (s Store) Get(by *access.Principal, name string) (api.Option, error) {
 }
 
 // Put creates or replaces an option of the caller's tenant. It implements api.TenantOptions.
-func (s Store) Put(ctx context.Context, by *access.Principal, o api.Option) error {
-	_, err := kind.Put(ctx, s.group, by, o.Name(), o, 0)
+func (s Options) Put(ctx context.Context, by *access.Principal, o api.Option) error {
+	_, err := optionKind.Put(ctx, s.group, by, o.Name(), o, 0)
 	return err
 }
 
 // Remove deletes the option of the caller's tenant with the given name. It implements
 // api.TenantOptions.
-func (s Store) Remove(ctx context.Context, by *access.Principal, name string) error {
-	return kind.Remove(ctx, s.group, by, name, 0)
+func (s Options) Remove(ctx context.Context, by *access.Principal, name string) error {
+	return optionKind.Remove(ctx, s.group, by, name, 0)
 }
