@@ -4,7 +4,7 @@
 //	batch that drops the work ── Put ──▶ note in the shard ──▶ event and alarm of the tenant ── Delete
 //
 // The note is written in the same batch that drops the work, so a crash cannot separate the two. The
-// package performs no I/O. Package node/service/telemetry/losses reads the notes and notifies the
+// package performs no I/O. Package node/service/telemetry reads the notes and notifies the
 // tenant. The stored format is described in docs/formats/dropped.md.
 package dropped
 

@@ -11,7 +11,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/service/telemetry/losses"
+	"dormouse/node/service/telemetry"
 )
 
 func (s *sale) as(tenant string) caller {
@@ -33,8 +33,8 @@ func TestPayloadsOfALeavingDeviceRaiseAnAlarm(t *testing.T) {
 			t.Parallel()
 			s := newSale(t)
 			leave(s)
-			s.as(seller).await(platform.AlarmsPath+"?type="+losses.DataLostAlarm, reason+": 1 unfinished operation, 1 undecoded payload.")
-			if got := s.as(buyer).list(platform.EventsPath, "&type="+losses.DroppedEvent); len(got) > 0 {
+			s.as(seller).await(platform.AlarmsPath+"?type="+telemetry.DataLostAlarm, reason+": 1 unfinished operation, 1 undecoded payload.")
+			if got := s.as(buyer).list(platform.EventsPath, "&type="+telemetry.DroppedEvent); len(got) > 0 {
 				t.Errorf("the buyer reads %s", got)
 			}
 		})
@@ -53,7 +53,7 @@ func TestTenantIsToldOfARemovedInheritedMapping(t *testing.T) {
 	s.addTenant(buyer) // has no devices
 	s.create(seller, registrations, `{"endpointId":"meter","securityMode":"NO_SEC"}`)
 	s.node.device(t, "meter")
-	management, alarms := s.as("management"), platform.AlarmsPath+"?type="+losses.MappingRemovedAlarm+"3303"
+	management, alarms := s.as("management"), platform.AlarmsPath+"?type="+telemetry.MappingRemovedAlarm+"3303"
 	expectAlarms := func(after, want string) {
 		t.Helper()
 		if err := expectText(s.as(seller), alarms, want); err != nil {

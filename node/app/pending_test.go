@@ -25,7 +25,7 @@ import (
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
 	"dormouse/node/config"
-	"dormouse/node/service/telemetry/losses"
+	"dormouse/node/service/telemetry"
 )
 
 // A disruption happens to a node while the work of all rows is pending.
@@ -288,7 +288,7 @@ func (s *pendingScene) outcome(w *pendingWork) error {
 	if w.dropped == "" {
 		return w.ended(s.as(w.tenant))
 	}
-	for _, raw := range s.as(seller).list(platform.EventsPath, "&type="+losses.DroppedEvent) {
+	for _, raw := range s.as(seller).list(platform.EventsPath, "&type="+telemetry.DroppedEvent) {
 		var event struct {
 			Note map[string]any `json:"dormouse_WorkDropped"`
 		}

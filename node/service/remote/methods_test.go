@@ -14,7 +14,6 @@ import (
 	_ "dormouse/node/service/pki"
 	_ "dormouse/node/service/quota"
 	_ "dormouse/node/service/telemetry"
-	_ "dormouse/node/service/telemetry/losses"
 )
 
 // TestMethodsAreDocumented: their names are a released format.

@@ -10,8 +10,6 @@ import (
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/telemetry/newest"
-	"dormouse/node/service/telemetry/readahead"
 )
 
 // prepareEvery is the interval at which a shard's leader checks for tenants whose newest measurements
@@ -22,8 +20,8 @@ const prepareEvery = time.Minute
 // current, the caller must pass every commit to the returned function before anyone else is told of the
 // commit. Follow must be called before [Service.In] and before the first request.
 func (s *Service) Follow() (wrote func([]wire.ShardBatch)) {
-	s.newest = newest.New(s.Env.State, s.Env.Shards)
-	s.ahead = readahead.New(s.Env.Shards)
+	s.newest = NewNewestIndex(s.Env.State, s.Env.Shards)
+	s.ahead = NewReadAheadIndex(s.Env.Shards)
 	return func(batches []wire.ShardBatch) {
 		s.newest.Wrote(batches)
 		s.ahead.Wrote(batches)
@@ -72,7 +70,7 @@ func (s *Service) findNewest(ctx context.Context, at owner.Here, a *findArgs, te
 }
 
 // isCoveredBy reports whether the index has the keys of all measurements that may belong on the page.
-func (f *finder) isCoveredBy(recent *newest.Keys) bool {
+func (f *finder) isCoveredBy(recent *NewestKeys) bool {
 	return recent.Floor == series.Key{} || f.isBehind(recent.Floor)
 }
 
@@ -84,7 +82,7 @@ func (f *finder) isBehind(k series.Key) bool {
 
 // candidates returns the keys from the index of the newest measurements that may belong on the
 // requested page, in list order.
-func (f *finder) candidates(recent *newest.Keys) []series.Key {
+func (f *finder) candidates(recent *NewestKeys) []series.Key {
 	keys := recent.List
 	for len(keys) > 0 && (keys[0].Time >= f.window.To || f.isKnown(position{Key: keys[0]})) {
 		keys = keys[1:]
@@ -112,7 +110,7 @@ const freeMisses, missesPerItem = 32, 4
 // lookUp tries to fill the list of measurements from the in-memory index of the newest ones. The result
 // complete is true if the index was sufficient. Otherwise f must be discarded, and a new finder must scan the
 // store.
-func (f *finder) lookUp(recent *newest.Keys) (complete bool, err error) {
+func (f *finder) lookUp(recent *NewestKeys) (complete bool, err error) {
 	keys := f.candidates(recent)
 	var (
 		gone     []series.Key

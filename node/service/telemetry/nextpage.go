@@ -9,7 +9,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/telemetry/readahead"
 )
 
 const (
@@ -41,9 +40,9 @@ func (s *Service) findAhead(ctx context.Context, at owner.Here, a *findArgs, ten
 	period := f.after.Time - f.after.Time%aheadPeriod
 	w.From = max(w.From, period)
 	w.To = min(w.To, period+aheadPeriod)
-	q := readahead.Query{
-		List:  readahead.List{Tenant: tenant, Type: a.Type, Fragment: a.Fragment, Series: a.Series, Reverse: a.Revert},
-		After: f.after.Key, Before: endOf(w), Need: a.Limit,
+	q := ReadAheadQuery{
+		ReadAheadList: ReadAheadList{Tenant: tenant, Type: a.Type, Fragment: a.Fragment, Series: a.Series, Reverse: a.Revert},
+		After:         f.after.Key, Before: endOf(w), Need: a.Limit,
 	}
 	keys, err := s.ahead.Next(a.In, q, func(add func(series.Key) int64) error {
 		_, err := s.findWith(ctx, at, a, tenant, func(f *finder) error { return f.scanKeys(w, add) })
@@ -71,7 +70,7 @@ func endOf(w history.Window) series.Key {
 	return series.Key{Time: w.To}
 }
 
-// scanKeys is the readahead.Scan of a window within one time bucket. It includes expired measurements, because the
+// scanKeys is the telemetry.ReadAheadScan of a window within one time bucket. It includes expired measurements, because the
 // retention rules may change before the keys are used.
 func (f *finder) scanKeys(w history.Window, add func(series.Key) (lastTime int64)) error {
 	var failed error
@@ -103,7 +102,7 @@ func (f *finder) onPage(keys []series.Key) []series.Key {
 }
 
 // lookUpAhead fills the list from keys that were read ahead, and reports whether they were sufficient.
-func (f *finder) lookUpAhead(ahead *readahead.Keys) (complete bool, err error) {
+func (f *finder) lookUpAhead(ahead *ReadAheadKeys) (complete bool, err error) {
 	keys := f.onPage(ahead.List)
 	most := freeMisses + maxLookUpsPerItem*f.args.Limit
 	if err := f.addAt(keys[:min(len(keys), most)]); err != nil || f.list.full() {

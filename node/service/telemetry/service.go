@@ -13,8 +13,6 @@ import (
 	"dormouse/node/core/owner"
 	"dormouse/node/service/binaries"
 	"dormouse/node/service/groups"
-	"dormouse/node/service/telemetry/newest"
-	"dormouse/node/service/telemetry/readahead"
 )
 
 // Sources provides information about the managed objects to which measurements, events and alarms
@@ -75,8 +73,8 @@ type Service struct {
 	upkeep    *upkeep
 	ancestry  *ancestry
 	transfers *owner.Runner
-	newest    *newest.Index    // nil unless Follow was called
-	ahead     *readahead.Index // likewise
+	newest    *NewestIndex    // nil unless Follow was called
+	ahead     *ReadAheadIndex // likewise
 
 	alarmCounts *listing.Counts[api.AlarmGroups] // by alarmCountsKey
 }

@@ -1,4 +1,4 @@
-package readahead
+package telemetry
 
 import (
 	"errors"
@@ -12,7 +12,7 @@ import (
 
 func keyAt(ms int64) series.Key { return series.Key{Device: 1, Time: ms} }
 
-func commitRow(x *Index, tenant series.Tenant, ms int64) {
+func commitRow(x *ReadAheadIndex, tenant series.Tenant, ms int64) {
 	var b wire.Batch
 	b.Put(wire.ClassMeasurement, keyAt(ms).Append(nil, tenant), nil)
 	x.Wrote([]wire.ShardBatch{{Batch: &b}})
@@ -20,8 +20,8 @@ func commitRow(x *Index, tenant series.Tenant, ms int64) {
 
 func TestLongListTakesFewScans(t *testing.T) {
 	const total, page = 60_000, 1000
-	x, scans := New(32), 0
-	q := Query{Before: series.Key{Time: total + 1}, Need: page}
+	x, scans := NewReadAheadIndex(32), 0
+	q := ReadAheadQuery{Before: series.Key{Time: total + 1}, Need: page}
 	for q.After.Time < total {
 		keys, err := x.Next(0, q, func(add func(series.Key) int64) error {
 			scans++
@@ -41,7 +41,7 @@ func TestLongListTakesFewScans(t *testing.T) {
 }
 
 func TestCommitsDuringAndAfterTheScanAreAdded(t *testing.T) {
-	x, q := New(1), Query{After: keyAt(10), Before: keyAt(20), Need: 5}
+	x, q := NewReadAheadIndex(1), ReadAheadQuery{After: keyAt(10), Before: keyAt(20), Need: 5}
 	broken := errors.New("the disk is broken")
 	fail := func(func(series.Key) int64) error { return broken }
 	if _, err := x.Next(0, q, fail); !errors.Is(err, broken) {
@@ -60,9 +60,9 @@ func TestCommitsDuringAndAfterTheScanAreAdded(t *testing.T) {
 }
 
 func TestStretchesAreLimitedAndExpire(t *testing.T) {
-	for x, want := range map[*Index]int{New(1): maxStretches, New(1024): maxLongLists} {
+	for x, want := range map[*ReadAheadIndex]int{NewReadAheadIndex(1): maxStretches, NewReadAheadIndex(1024): maxLongLists} {
 		for tenant := range series.Tenant(100) {
-			if _, err := x.Next(0, Query{List: List{Tenant: tenant}, Before: keyAt(9)}, func(func(series.Key) int64) error { return nil }); err != nil {
+			if _, err := x.Next(0, ReadAheadQuery{ReadAheadList: ReadAheadList{Tenant: tenant}, Before: keyAt(9)}, func(func(series.Key) int64) error { return nil }); err != nil {
 				t.Fatal(err)
 			}
 		}

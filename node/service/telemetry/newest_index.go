@@ -1,16 +1,4 @@
-// Package newest keeps an in-memory index of the keys of the newest measurements, for each tenant in each
-// shard. The store orders measurements by device, so finding the newest ones there would need one seek per
-// device.
-//
-// The list of keys for one tenant in one shard is called a head. The first query, or [Index.Prepare], fills
-// it with one scan over the devices. After that, each commit adds the keys of its measurements, and the
-// oldest keys are dropped.
-//
-// [Index.Keys] returns a snapshot of a head together with a lower limit, the floor. The snapshot has the key
-// of every measurement that is newer than the floor and was committed before the call. It may also have keys
-// of deleted measurements, so the index does not need to know about deletions, moves or retention. The index
-// stores nothing on disk.
-package newest
+package telemetry
 
 import (
 	"cmp"
@@ -29,9 +17,9 @@ import (
 // recently used tenant is evicted.
 const maxHeads = 64
 
-// Index tracks the keys of the newest measurements for each tenant in each shard of a node. Its methods
+// NewestIndex tracks the keys of the newest measurements for each tenant in each shard of a node. Its methods
 // may be called concurrently.
-type Index struct {
+type NewestIndex struct {
 	state  history.State
 	shards []shardHeads
 }
@@ -44,15 +32,15 @@ type shardHeads struct {
 	heads []*head    // the most recently used head is last
 }
 
-// New returns an empty Index over state. The caller must pass every commit to that state to the index's
+// NewNewestIndex returns an empty Index over state. The caller must pass every commit to that state to the index's
 // Wrote method.
-func New(state history.State, shards ids.Shards) *Index {
-	return &Index{state: state, shards: make([]shardHeads, shards)}
+func NewNewestIndex(state history.State, shards ids.Shards) *NewestIndex {
+	return &NewestIndex{state: state, shards: make([]shardHeads, shards)}
 }
 
 // Wrote adds the keys of the measurements in a commit to the index. It must be called before the commit
 // is acknowledged to anyone.
-func (x *Index) Wrote(batches []wire.ShardBatch) {
+func (x *NewestIndex) Wrote(batches []wire.ShardBatch) {
 	for _, b := range batches {
 		if int(b.Shard) < len(x.shards) && b.Batch != nil && x.shards[b.Shard].followed.Load() {
 			x.shards[b.Shard].note(b.Batch)
@@ -100,8 +88,8 @@ func (s *shardHeads) dropLocked(h *head) {
 	s.heads = slices.DeleteFunc(s.heads, func(other *head) bool { return other == h })
 }
 
-// Keys is a snapshot of the keys of one tenant's newest measurements in one shard.
-type Keys struct {
+// NewestKeys is a snapshot of the keys of one tenant's newest measurements in one shard.
+type NewestKeys struct {
 	// List holds the keys, newest first. Callers must not modify it.
 	List []series.Key
 	// Floor marks the end of List: the measurement with this key and older measurements may be missing
@@ -115,7 +103,7 @@ type Keys struct {
 
 // Keys returns the keys of the tenant's newest measurements in the shard. If the tenant is not indexed
 // yet, Keys first scans the store.
-func (x *Index) Keys(ctx context.Context, shard ids.Shard, tenant series.Tenant) (*Keys, error) {
+func (x *NewestIndex) Keys(ctx context.Context, shard ids.Shard, tenant series.Tenant) (*NewestKeys, error) {
 	s := &x.shards[shard]
 	for {
 		h, created := s.getOrCreateHead(tenant)
@@ -156,7 +144,7 @@ func (s *shardHeads) getOrCreateHead(tenant series.Tenant) (h *head, created boo
 
 // keysOf returns a snapshot of the measurement keys in h. It returns nil if h has been evicted from the
 // index, because an evicted list is no longer updated and may lack new measurements.
-func (s *shardHeads) keysOf(h *head) *Keys {
+func (s *shardHeads) keysOf(h *head) *NewestKeys {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !slices.Contains(s.heads, h) {
@@ -164,13 +152,13 @@ func (s *shardHeads) keysOf(h *head) *Keys {
 	}
 	h.trim()
 	h.shared = true
-	return &Keys{List: h.sorted, Floor: h.floor, shard: s, head: h, edits: h.edits}
+	return &NewestKeys{List: h.sorted, Floor: h.floor, shard: s, head: h, edits: h.edits}
 }
 
 // fill scans the store and adds the tenant's newest measurement keys to the new list h. The scan needs no
 // snapshot of the store, because measurements that are committed meanwhile are added to h anyway. If the scan
 // fails, h is removed from the index.
-func (x *Index) fill(ctx context.Context, shard ids.Shard, h *head) error {
+func (x *NewestIndex) fill(ctx context.Context, shard ids.Shard, h *head) error {
 	defer close(h.filled)
 	s := &x.shards[shard]
 	all := history.Everyone{State: x.state, Shard: shard, Tenant: h.tenant}
@@ -193,7 +181,7 @@ func (x *Index) fill(ctx context.Context, shard ids.Shard, h *head) error {
 
 // Prepare indexes the tenant's measurements in the shard in advance, so that no query has to wait for
 // the scan. It does nothing if the tenant is already indexed or the shard already has maxHeads tenants.
-func (x *Index) Prepare(ctx context.Context, shard ids.Shard, tenant series.Tenant) (err error) {
+func (x *NewestIndex) Prepare(ctx context.Context, shard ids.Shard, tenant series.Tenant) (err error) {
 	s := &x.shards[shard]
 	s.mu.Lock()
 	missing := len(s.heads) < maxHeads && s.findLocked(tenant) == nil
@@ -207,7 +195,7 @@ func (x *Index) Prepare(ctx context.Context, shard ids.Shard, tenant series.Tena
 // Forget removes the keys of deleted measurements from the index. The argument gone lists the keys that the
 // caller found to be deleted after taking the snapshot k, and may be reordered. If the tenant's list loses
 // most of its keys, the list is dropped and rebuilt when it is next needed.
-func (k *Keys) Forget(gone []series.Key) {
+func (k *NewestKeys) Forget(gone []series.Key) {
 	if len(gone) == 0 {
 		return
 	}

@@ -1,4 +1,4 @@
-package newest
+package telemetry
 
 import (
 	"cmp"
@@ -29,9 +29,9 @@ type head struct {
 	edits  int // how many times noted has been merged into sorted
 }
 
-// compare orders measurement keys newest first, and breaks ties by descending device ID and sequence number.
+// compareNewest orders measurement keys newest first, and breaks ties by descending device ID and sequence number.
 // This is the order in which the measurements of all devices are listed.
-func compare(a, b series.Key) int {
+func compareNewest(a, b series.Key) int {
 	if a.Time != b.Time {
 		return cmp.Compare(b.Time, a.Time)
 	}
@@ -39,7 +39,7 @@ func compare(a, b series.Key) int {
 }
 
 func (h *head) add(k series.Key) {
-	if compare(k, h.floor) >= 0 {
+	if compareNewest(k, h.floor) >= 0 {
 		return
 	}
 	h.noted = append(h.noted, k)
@@ -63,13 +63,13 @@ func (h *head) trim() {
 	if len(h.noted) == 0 {
 		return
 	}
-	slices.SortFunc(h.noted, compare)
+	slices.SortFunc(h.noted, compareNewest)
 	old := h.sorted
 	noted := h.noted
 	merged := slices.Grow(h.spare[:0], min(len(old)+len(noted), headKeys))
 	for len(old)+len(noted) > 0 {
 		var k series.Key
-		if len(old) == 0 || len(noted) > 0 && compare(noted[0], old[0]) < 0 {
+		if len(old) == 0 || len(noted) > 0 && compareNewest(noted[0], old[0]) < 0 {
 			k = noted[0]
 			noted = noted[1:]
 		} else {
@@ -98,9 +98,9 @@ func (h *head) trim() {
 // remove deletes the given measurement keys from the sorted list. It leaves the buffer of newly written keys
 // alone, so a measurement that was deleted and then written again stays indexed.
 func (h *head) remove(gone []series.Key) {
-	slices.SortFunc(gone, compare)
+	slices.SortFunc(gone, compareNewest)
 	h.sorted = slices.DeleteFunc(slices.Clone(h.sorted), func(k series.Key) bool {
-		_, found := slices.BinarySearchFunc(gone, k, compare)
+		_, found := slices.BinarySearchFunc(gone, k, compareNewest)
 		return found
 	})
 }

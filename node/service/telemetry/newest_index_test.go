@@ -1,4 +1,4 @@
-package newest
+package telemetry
 
 import (
 	"context"
@@ -13,15 +13,15 @@ import (
 	"dormouse/internal/testkit/storetest"
 )
 
-// shard is one shard of a store, with its index.
-type shard struct {
+// newestShard is one shard of a store, with its index.
+type newestShard struct {
 	storetest.Store
-	*Index
+	*NewestIndex
 }
 
-func newShard() *shard {
-	s := new(shard)
-	s.Index = New(&s.Store, 1)
+func newShard() *newestShard {
+	s := new(newestShard)
+	s.NewestIndex = NewNewestIndex(&s.Store, 1)
 	return s
 }
 
@@ -33,13 +33,13 @@ func rowsAt(tenant series.Tenant, keys ...series.Key) []wire.ShardBatch {
 	return []wire.ShardBatch{{Batch: &b}}
 }
 
-func (s *shard) put(tenant series.Tenant, keys ...series.Key) {
+func (s *newestShard) put(tenant series.Tenant, keys ...series.Key) {
 	batches := rowsAt(tenant, keys...)
 	s.Apply(0, batches[0].Batch)
 	s.Wrote(batches)
 }
 
-func (s *shard) keys(t testing.TB, tenant series.Tenant) *Keys {
+func (s *newestShard) keys(t testing.TB, tenant series.Tenant) *NewestKeys {
 	t.Helper()
 	keys, err := s.Keys(t.Context(), 0, tenant)
 	if err != nil {
@@ -66,7 +66,7 @@ func TestFillDuringCommits(t *testing.T) {
 		early := s.keys(t, 0).List
 		copied := slices.Clone(early)
 		writer.Wait()
-		slices.SortFunc(all, compare)
+		slices.SortFunc(all, compareNewest)
 		if got := s.keys(t, 0); !slices.Equal(got.List, all[:headKeys]) || got.Floor != all[headKeys] || !slices.Equal(early, copied) {
 			t.Fatalf("seed %d: wrong keys, or floor %v instead of %v", seed, got.Floor, all[headKeys])
 		}

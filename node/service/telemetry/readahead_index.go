@@ -1,11 +1,4 @@
-// Package readahead remembers which measurements come next in a list of all devices' measurements. The store orders
-// measurements by device, so finding the next ones in time takes a scan over all devices. With this package, one
-// scan serves many pages.
-//
-// The keys that a scan has found are called a stretch. Every commit adds the keys of its measurements to the stretches
-// in which they lie, so a stretch never lacks a measurement. A stretch may have keys of measurements that have been
-// deleted or moved, or that do not match its filter. The caller must therefore read and check each measurement.
-package readahead
+package telemetry
 
 import (
 	"slices"
@@ -31,8 +24,8 @@ const (
 	maxIdle = 2 * time.Minute
 )
 
-// Index holds the stretches of a node. Its methods may be called concurrently.
-type Index struct {
+// ReadAheadIndex holds the stretches of a node. Its methods may be called concurrently.
+type ReadAheadIndex struct {
 	shards  []shard
 	maxKeys int // of one stretch
 }
@@ -44,13 +37,13 @@ type shard struct {
 	stretches []*stretch // the most recently used one is last
 }
 
-// New returns an empty Index. The caller must pass every commit to its Wrote method.
-func New(shards ids.Shards) *Index {
-	return &Index{shards: make([]shard, shards), maxKeys: max(firstKeys, maxListKeys/int(shards))}
+// NewReadAheadIndex returns an empty Index. The caller must pass every commit to its Wrote method.
+func NewReadAheadIndex(shards ids.Shards) *ReadAheadIndex {
+	return &ReadAheadIndex{shards: make([]shard, shards), maxKeys: max(firstKeys, maxListKeys/int(shards))}
 }
 
 // Wrote adds the measurements of a commit. It must be called before the commit is acknowledged to anyone.
-func (x *Index) Wrote(batches []wire.ShardBatch) {
+func (x *ReadAheadIndex) Wrote(batches []wire.ShardBatch) {
 	for _, b := range batches {
 		if int(b.Shard) < len(x.shards) && b.Batch != nil && x.shards[b.Shard].followed.Load() {
 			x.shards[b.Shard].addBatch(b.Batch)
@@ -72,12 +65,12 @@ func (s *shard) addBatch(b *wire.Batch) {
 	})
 }
 
-// Scan passes the keys of a query's stored measurements to add, in any order. It must see all commits from before
+// ReadAheadScan passes the keys of a query's stored measurements to add, in any order. It must see all commits from before
 // it was called. It may skip the times that come after the result of add in the list's order.
-type Scan func(add func(series.Key) (lastTime int64)) error
+type ReadAheadScan func(add func(series.Key) (lastTime int64)) error
 
-// Keys is the answer to a Query.
-type Keys struct {
+// ReadAheadKeys is the answer to a Query.
+type ReadAheadKeys struct {
 	// List has the keys of all measurements between Query.After and End that were committed before the query, in the
 	// list's order. Callers must not modify it.
 	List []series.Key
@@ -89,7 +82,7 @@ type Keys struct {
 }
 
 // Next returns the keys that follow q.After in a shard. It calls scan unless a stretch has enough of them.
-func (x *Index) Next(in ids.Shard, q Query, scan Scan) (*Keys, error) {
+func (x *ReadAheadIndex) Next(in ids.Shard, q ReadAheadQuery, scan ReadAheadScan) (*ReadAheadKeys, error) {
 	s := &x.shards[in]
 	keys, r := s.findOrCreate(q, x.maxKeys)
 	if keys != nil {
@@ -113,12 +106,12 @@ func (x *Index) Next(in ids.Shard, q Query, scan Scan) (*Keys, error) {
 }
 
 // findOrCreate returns either the keys for q, or a new stretch that the caller must fill.
-func (s *shard) findOrCreate(q Query, maxKeys int) (*Keys, *stretch) {
+func (s *shard) findOrCreate(q ReadAheadQuery, maxKeys int) (*ReadAheadKeys, *stretch) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var exhausted *stretch
 	for _, r := range s.stretches {
-		if !r.filled || r.List != q.List || q.Compare(q.After, r.After) < 0 || q.Compare(q.After, r.Before) >= 0 {
+		if !r.filled || r.ReadAheadList != q.ReadAheadList || q.Compare(q.After, r.After) < 0 || q.Compare(q.After, r.Before) >= 0 {
 			continue
 		}
 		if keys := s.keysLocked(r, q); len(keys.List) >= q.Need || keys.End == q.Before {
@@ -129,7 +122,7 @@ func (s *shard) findOrCreate(q Query, maxKeys int) (*Keys, *stretch) {
 		}
 		exhausted = r
 	}
-	r := &stretch{Query: q, capacity: max(firstKeys, q.Need)}
+	r := &stretch{ReadAheadQuery: q, capacity: max(firstKeys, q.Need)}
 	if exhausted != nil {
 		r.capacity = max(r.capacity, min(growth*len(exhausted.sorted), maxKeys))
 		s.dropLocked(exhausted)
@@ -152,9 +145,9 @@ func (s *shard) makeRoomLocked(keys int) {
 	}
 }
 
-func (s *shard) keysLocked(r *stretch, q Query) *Keys {
+func (s *shard) keysLocked(r *stretch, q ReadAheadQuery) *ReadAheadKeys {
 	list, end := r.between(q.After, q.Before)
-	return &Keys{List: list, End: end, shard: s, stretch: r}
+	return &ReadAheadKeys{List: list, End: end, shard: s, stretch: r}
 }
 
 func (s *shard) dropLocked(r *stretch) {
@@ -162,7 +155,7 @@ func (s *shard) dropLocked(r *stretch) {
 }
 
 // Discard drops the stretch from which the keys came. Call it when most of them have turned out to be useless.
-func (k *Keys) Discard() {
+func (k *ReadAheadKeys) Discard() {
 	k.shard.mu.Lock()
 	defer k.shard.mu.Unlock()
 	k.shard.dropLocked(k.stretch)

@@ -1,13 +1,4 @@
-// Package losses notifies tenants when the server has dropped their work or lost their data. It creates
-// events and alarms on the tenant's connector device (the inventory entry that represents the server). It
-// never drops any work itself.
-//
-// Code that drops work stores a record of the loss, a [dropped.Note]. This package turns each note into an
-// event and then deletes the note. If the node crashes between these two steps, the event is repeated.
-//
-// The package also notifies tenants when their devices' values are no longer recorded because of a change by
-// the management tenant.
-package losses
+package telemetry
 
 import (
 	"context"
@@ -49,49 +40,49 @@ const (
 	unknownTenantFor = time.Hour
 )
 
-// Reports is the interface through which the service stores the events and alarms of one tenant.
-type Reports interface {
+// LossReports is the interface through which the service stores the events and alarms of one tenant.
+type LossReports interface {
 	CreateEvent(context.Context, platform.Event) (platform.Event, error)
 	CreateAlarm(context.Context, platform.Alarm) (platform.Alarm, error)
 }
 
-// Options holds the dependencies of a Service. All fields are required. The functions take tenant names
+// LossOptions holds the dependencies of a Service. All fields are required. The functions take tenant names
 // in their stored form (see access.Stored).
-type Options struct {
+type LossOptions struct {
 	Door    *owner.Door
-	Reports func(tenant string) Reports
+	Reports func(tenant string) LossReports
 	// Created returns the time at which a tenant was created, or an error if the tenant does not exist.
 	Created func(tenant string) (time.Time, error)
 }
 
-// Service reports dropped work and lost data to tenants, for the shards that this node leads. Its
+// Losses reports dropped work and lost data to tenants, for the shards that this node leads. Its
 // methods are safe for concurrent use.
-type Service struct {
-	o      Options
+type Losses struct {
+	o      LossOptions
 	runner *owner.Runner
 }
 
-// New returns a Service that reports losses to tenants. Call Run to start it.
-func New(o Options) *Service {
-	s := &Service{o: o}
+// NewLosses returns a Service that reports losses to tenants. Call Run to start it.
+func NewLosses(o LossOptions) *Losses {
+	s := &Losses{o: o}
 	s.runner = o.Door.NewRunner("cannot yet notify tenants of dropped data", s.reportShard)
 	return s
 }
 
 // Run notifies tenants of the work that the server has dropped, until ctx is done.
-func (s *Service) Run(ctx context.Context) { s.runner.Run(ctx) }
+func (s *Losses) Run(ctx context.Context) { s.runner.Run(ctx) }
 
 // Door returns the router for calls to shard leaders, and an empty tenant name. It implements
 // owner.Service.
-func (s *Service) Door() (*owner.Door, string) { return s.o.Door, "" }
+func (s *Losses) Door() (*owner.Door, string) { return s.o.Door, "" }
 
 // In returns s, because one Service serves all tenants. It implements owner.Service.
-func (s *Service) In(string) *Service { return s }
+func (s *Losses) In(string) *Losses { return s }
 
 // ChangeOwner commits the removal of a device or its move to another tenant. It then wakes the background job
 // of the device's shard, so that any work that the change has dropped is reported immediately. The method is
 // a services.Hook.
-func (s *Service) ChangeOwner(_ context.Context, at owner.Here, _ services.Change, commit func(services.Write) error) error {
+func (s *Losses) ChangeOwner(_ context.Context, at owner.Here, _ services.Change, commit func(services.Write) error) error {
 	defer s.runner.Wake(at.Shard())
 	return commit(nil)
 }
@@ -99,7 +90,7 @@ func (s *Service) ChangeOwner(_ context.Context, at owner.Here, _ services.Chang
 // reportShard notifies tenants of their dropped work, based on the records (dropped.Note) stored in one
 // shard, and deletes the records that it has reported. A record that cannot be reported is kept for the next
 // run, and does not block the others. reportShard returns the time at which to check the shard again.
-func (s *Service) reportShard(ctx context.Context, at owner.Here) (next time.Time, failed error) {
+func (s *Losses) reportShard(ctx context.Context, at owner.Here) (next time.Time, failed error) {
 	from := []byte(dropped.Prefix)
 	for end := wire.PrefixEnd(from); ctx.Err() == nil; {
 		var keys, records [][]byte
@@ -141,7 +132,7 @@ func commit(ctx context.Context, at owner.Here, b *wire.Batch) error {
 // report notifies a tenant of dropped work. The argument record is a stored dropped.Note, for which report
 // creates an event and, if the note requires it, an alarm. The result done is true if the record may be
 // deleted, because it was reported or because its tenant no longer exists.
-func (s *Service) report(ctx context.Context, record []byte) (done bool, err error) {
+func (s *Losses) report(ctx context.Context, record []byte) (done bool, err error) {
 	note, err := dropped.Parse(record)
 	if err != nil {
 		return false, err
@@ -167,7 +158,7 @@ func (s *Service) report(ctx context.Context, record []byte) (done bool, err err
 
 // raise raises a major alarm on a tenant's connector device. If an alarm of that type is already open,
 // its count is incremented instead.
-func (s *Service) raise(ctx context.Context, tenant, alarmType, text string) error {
+func (s *Losses) raise(ctx context.Context, tenant, alarmType, text string) error {
 	_, err := s.o.Reports(tenant).CreateAlarm(ctx, platform.Alarm{
 		Source: s.o.Door.Env.Key.Connector(tenant), Type: alarmType, Text: text, Severity: series.Major, Status: series.Active, Time: time.Now(),
 	})

@@ -1,4 +1,4 @@
-package losses
+package telemetry
 
 import (
 	"context"
@@ -33,7 +33,7 @@ const (
 //
 // A tenant receives an alarm only if it has a device with that object. If the search for such devices fails,
 // every tenant in the map receives the alarm. MappingsRemoved returns an error if some alarm could not be raised.
-func (s *Service) MappingsRemoved(ctx context.Context, object uint16, lost map[string][]string) (unraised error) {
+func (s *Losses) MappingsRemoved(ctx context.Context, object uint16, lost map[string][]string) (unraised error) {
 	affected, err := s.findTenantsWith(ctx, object)
 	ctx, cancel := context.WithTimeout(ctx, mappingAlarmTimeout)
 	defer cancel()
@@ -63,7 +63,7 @@ func (s *Service) MappingsRemoved(ctx context.Context, object uint16, lost map[s
 
 // findTenantsWith returns the tenants that have a device whose registration lists the given LwM2M object. A
 // tenant appears once for each shard in which it has such a device.
-func (s *Service) findTenantsWith(ctx context.Context, object uint16) ([]string, error) {
+func (s *Losses) findTenantsWith(ctx context.Context, object uint16) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, mappingAlarmTimeout)
 	defer cancel()
 	lists, err := owner.AskLeaders(s.o.Door, func(shard ids.Shard) ([]string, error) {
@@ -80,11 +80,11 @@ type objectArgs struct {
 // Shard returns the shard whose leader must serve the call. It implements owner.Args.
 func (a objectArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
 
-var tenantsWithObject = owner.New("tenantsWithObject", owner.Again, (*Service).scanForObject)
+var tenantsWithObject = owner.New("tenantsWithObject", owner.Again, (*Losses).scanForObject)
 
 // scanForObject scans the registrations in one shard and returns the sorted tenants that have a device
 // with the object a.Object. It runs on the shard's leader, on behalf of findTenantsWith.
-func (s *Service) scanForObject(ctx context.Context, at owner.Here, a *objectArgs) (tenants []string, err error) {
+func (s *Losses) scanForObject(ctx context.Context, at owner.Here, a *objectArgs) (tenants []string, err error) {
 	found := map[string]bool{}
 	err = s.o.Door.Env.State.Scan(at.Shard(), wire.ClassRegistration, nil, nil, false, func(_, record []byte) bool {
 		var glimpse endpoint.Glimpse

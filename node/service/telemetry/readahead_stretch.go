@@ -1,4 +1,4 @@
-package readahead
+package telemetry
 
 import (
 	"cmp"
@@ -9,15 +9,15 @@ import (
 	"dormouse/codec/wire"
 )
 
-// List identifies a list of measurements. Queries for equal lists share their stretches.
-type List struct {
+// ReadAheadList identifies a list of measurements. Queries for equal lists share their stretches.
+type ReadAheadList struct {
 	Tenant                 series.Tenant
 	Type, Fragment, Series string // the filter that the Scan applies
 	Reverse                bool   // the newest measurement comes first
 }
 
 // Compare orders two keys as the list does: by time, device and sequence number.
-func (l *List) Compare(a, b series.Key) int {
+func (l *ReadAheadList) Compare(a, b series.Key) int {
 	if l.Reverse {
 		a, b = b, a
 	}
@@ -27,9 +27,9 @@ func (l *List) Compare(a, b series.Key) int {
 	return cmp.Or(cmp.Compare(a.Device, b.Device), cmp.Compare(a.N, b.N))
 }
 
-// Query asks for the next keys of a list.
-type Query struct {
-	List
+// ReadAheadQuery asks for the next keys of a list.
+type ReadAheadQuery struct {
+	ReadAheadList
 	// After and Before are exclusive. A key with only a Time stands for the beginning of that millisecond.
 	After, Before series.Key
 	Need          int // the number of keys that is enough
@@ -37,7 +37,7 @@ type Query struct {
 
 // stretch has the keys of all measurements between After and Before. Before moves closer when there are too many.
 type stretch struct {
-	Query
+	ReadAheadQuery
 	capacity int
 	filled   bool // the scan has finished
 	used     time.Time
