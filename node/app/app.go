@@ -49,7 +49,6 @@ import (
 	"dormouse/node/service/telemetry"
 	"dormouse/node/transport/coaptcp"
 	"dormouse/node/transport/dtls"
-	"dormouse/node/transport/dtls/handshakerate"
 	"dormouse/node/transport/ingress"
 	"dormouse/node/transport/route"
 	"dormouse/node/transport/route/addressguard"
@@ -171,7 +170,7 @@ type App struct {
 	web           *certs.Web                     // nil: HTTP is without TLS
 	front         *dtls.Front                    // nil: no DTLS listener
 	hellos        route.Hellos                   // likewise
-	handshakeRate *handshakerate.Governor        // likewise
+	handshakeRate *dtls.Governor                 // likewise
 	sockets       *ingress.Sockets               // nil: no CoAP listener
 	tcp           atomic.Pointer[coaptcp.Server] // other nodes may send to it before it is set
 	registers     *route.RegisterQueue

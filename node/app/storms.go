@@ -8,7 +8,7 @@ import (
 
 	"dormouse/actors/overload"
 	"dormouse/codec/ids"
-	"dormouse/node/transport/dtls/handshakerate"
+	"dormouse/node/transport/dtls"
 	"dormouse/node/transport/route"
 )
 
@@ -20,9 +20,9 @@ func helloQueueBytes() int { return int(min(128<<20, debug.SetMemoryLimit(-1)/8)
 // be reduced.
 func (a *App) slowsHandshakes() bool { return a.shell.Backlog() >= overload.SlowHandshakes }
 
-func (a *App) newHandshakeRate() *handshakerate.Governor {
-	meter := handshakerate.Meter{Root: os.DirFS("/"), Processors: func() int { return runtime.GOMAXPROCS(0) }}
-	g := &handshakerate.Governor{Front: a.front, Meter: meter, Behind: a.slowsHandshakes}
+func (a *App) newHandshakeRate() *dtls.Governor {
+	meter := dtls.CPUMeter{Root: os.DirFS("/"), Processors: func() int { return runtime.GOMAXPROCS(0) }}
+	g := &dtls.Governor{Front: a.front, Meter: meter, Behind: a.slowsHandshakes}
 	g.Fix(a.config.HandshakeRate)
 	return g
 }

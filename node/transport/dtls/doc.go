@@ -32,4 +32,8 @@
 //
 // An identity that nobody knows goes on with a key that nobody has, so that it
 // fails as a wrong key does: by the same alert, at the same message.
+//
+// The code in rate*.go chooses how many DTLS handshakes a node starts per second, based on the free
+// CPU. A Meter measures the CPU, Next computes the rate, and a Governor connects the two. The rate is
+// enforced by node/transport/dtls, not by this package. docs/storms.md explains the design.
 package dtls

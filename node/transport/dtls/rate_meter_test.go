@@ -1,4 +1,4 @@
-package handshakerate
+package dtls
 
 import (
 	"fmt"
@@ -11,12 +11,12 @@ import (
 )
 
 // meterOf has four processors, and files by name and content.
-func meterOf(files ...string) Meter {
+func meterOf(files ...string) CPUMeter {
 	root := fstest.MapFS{}
 	for i := 0; i < len(files); i += 2 {
 		root[files[i]] = &fstest.MapFile{Data: []byte(files[i+1])}
 	}
-	return Meter{Root: root, Processors: func() int { return 4 }}
+	return CPUMeter{Root: root, Processors: func() int { return 4 }}
 }
 
 // counters are the files of a process that has used some ticks, on CPUs with so many idle ones.
@@ -72,14 +72,14 @@ func TestFree(t *testing.T) {
 	} {
 		from := meterOf(counters(c.allowed, 0, 0, make([]int, len(c.idle))...)...).Read(start)
 		to := meterOf(counters(c.allowed, c.used, 100, c.idle...)...).Read(start.Add(time.Second))
-		if got := Free(from, to, c.cores); math.Abs(got-c.want) > 1e-9 {
+		if got := FreeCPU(from, to, c.cores); math.Abs(got-c.want) > 1e-9 {
 			t.Errorf("%s: %v is free, want %v", c.name, got, c.want)
 		}
 	}
 }
 
 func TestThisMachineCanBeRead(t *testing.T) {
-	m := Meter{Root: os.DirFS("/"), Processors: runtime.NumCPU}
+	m := CPUMeter{Root: os.DirFS("/"), Processors: runtime.NumCPU}
 	r := m.Read(time.Now())
 	if cores := m.Cores(); cores <= 0 || cores > float64(runtime.NumCPU()) || r.Idle > r.Total {
 		t.Errorf("%v cores, %+v", cores, r)
@@ -92,8 +92,8 @@ func FuzzMeter(f *testing.F) {
 	f.Fuzz(func(t *testing.T, stat, status, own, cgroup, quota string) {
 		m := meterOf("proc/stat", stat, "proc/self/status", status, "proc/self/stat", own, "proc/self/cgroup", cgroup, "sys/fs/cgroup/cpu.max", quota)
 		cores, to := m.Cores(), m.Read(time.Unix(1, 0))
-		free := Free(Reading{At: time.Unix(0, 0), CPUs: to.CPUs}, to, cores)
-		if rate := Next(1000, Load{Cores: cores, Free: free, Waiting: 1}); !(free >= 0 && free <= 1) || rate < 1 {
+		free := FreeCPU(CPUReading{At: time.Unix(0, 0), CPUs: to.CPUs}, to, cores)
+		if rate := NextRate(1000, CPULoad{Cores: cores, Free: free, Waiting: 1}); !(free >= 0 && free <= 1) || rate < 1 {
 			t.Errorf("%v of %v cores are free, and the rate is %d", free, cores, rate)
 		}
 	})

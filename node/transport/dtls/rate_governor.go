@@ -1,4 +1,4 @@
-package handshakerate
+package dtls
 
 import (
 	"cmp"
@@ -11,8 +11,8 @@ import (
 // spans 50 kernel clock ticks, or five typical accounting periods of a container's CPU quota.
 const period = 500 * time.Millisecond
 
-// Front is the component that enforces the handshake rate. Package node/transport/dtls implements it.
-type Front interface {
+// GovernedFront is the component that enforces the handshake rate. Package node/transport/dtls implements it.
+type GovernedFront interface {
 	Waiting() int
 	SetRate(perSecond int)
 }
@@ -21,14 +21,14 @@ type Front interface {
 // if there is one, and otherwise the rate that [Next] computes from the CPU load. Its methods are safe for
 // concurrent use.
 type Governor struct {
-	Front  Front
-	Meter  Meter
+	Front  GovernedFront
+	Meter  CPUMeter
 	Behind func() bool // provides Load.Behind
 
 	mu    sync.Mutex // guards the fields below, and serializes calls of SetRate
 	fixed int        // the operator's fixed rate; 0 if none is set
 	rate  int        // the current automatic rate; 0 before the first call of Fix
-	last  Reading    // the previous CPU reading; zero while no hello is waiting
+	last  CPUReading // the previous CPU reading; zero while no hello is waiting
 }
 
 // Fix sets a fixed handshake rate, in handshakes per second. A value of 0 makes the rate adapt to the
@@ -37,7 +37,7 @@ func (g *Governor) Fix(perSecond int) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.rate == 0 || g.fixed != perSecond {
-		g.fixed, g.rate, g.last = perSecond, Base(g.Meter.Cores()), Reading{}
+		g.fixed, g.rate, g.last = perSecond, BaseRate(g.Meter.Cores()), CPUReading{}
 	}
 	g.Front.SetRate(cmp.Or(g.fixed, g.rate))
 }
@@ -72,9 +72,9 @@ func (g *Governor) decide(now time.Time) {
 		return
 	}
 	cores := g.Meter.Cores()
-	g.rate = Next(g.rate, Load{Cores: cores, Free: Free(from, g.last, cores), Waiting: waiting, Behind: g.Behind()})
+	g.rate = NextRate(g.rate, CPULoad{Cores: cores, Free: FreeCPU(from, g.last, cores), Waiting: waiting, Behind: g.Behind()})
 	g.Front.SetRate(g.rate)
 	if waiting == 0 {
-		g.last = Reading{}
+		g.last = CPUReading{}
 	}
 }

@@ -1,4 +1,4 @@
-package handshakerate
+package dtls
 
 import (
 	"fmt"
@@ -13,15 +13,15 @@ import (
 // tick is the unit of times in /proc (USER_HZ).
 const tick = 10 * time.Millisecond
 
-// Meter reads from Linux's /proc and /sys how much CPU is available to this process. A value that
+// CPUMeter reads from Linux's /proc and /sys how much CPU is available to this process. A value that
 // cannot be read is treated as imposing no limit.
-type Meter struct {
+type CPUMeter struct {
 	Root       fs.FS      // the file system that contains proc and sys
 	Processors func() int // returns GOMAXPROCS
 }
 
-// Reading holds the CPU usage counters at one instant.
-type Reading struct {
+// CPUReading holds the CPU usage counters at one instant.
+type CPUReading struct {
 	At   time.Time
 	Used time.Duration // the CPU time used by this process
 
@@ -31,9 +31,9 @@ type Reading struct {
 	Idle, Total uint64
 }
 
-// Free returns the fraction of the given cores, from 0 to 1, that was unused between two readings. CPU
+// FreeCPU returns the fraction of the given cores, from 0 to 1, that was unused between two readings. CPU
 // time counts as free only if the process was below its own limit and the machine was idle too.
-func Free(from, to Reading, cores float64) float64 {
+func FreeCPU(from, to CPUReading, cores float64) float64 {
 	free := cores - (to.Used-from.Used).Seconds()/max(to.At.Sub(from.At), tick).Seconds()
 	if to.Total > from.Total && to.CPUs == from.CPUs {
 		idle := max(to.Idle, from.Idle) - from.Idle // the iowait counter can decrease
@@ -44,7 +44,7 @@ func Free(from, to Reading, cores float64) float64 {
 
 // Cores returns the number of CPU cores that the process may use, taking cgroup limits into account.
 // GOMAXPROCS alone is not enough, because it rounds a container's limit up, to at least two.
-func (m Meter) Cores() float64 {
+func (m CPUMeter) Cores() float64 {
 	cores := float64(m.Processors())
 	for line := range strings.Lines(m.text("proc/self/cgroup")) {
 		parts := strings.SplitN(strings.TrimSpace(line), ":", 3) // number:controllers:path
@@ -66,7 +66,7 @@ func (m Meter) Cores() float64 {
 
 // quota returns the CPU limit of a Linux control group, in cores. The result limited is false if the group
 // has no limit. The argument unified is true for cgroup version 2.
-func (m Meter) quota(unified bool, group string) (cores float64, limited bool) {
+func (m CPUMeter) quota(unified bool, group string) (cores float64, limited bool) {
 	var text string
 	if unified {
 		text = m.text("sys/fs/cgroup", group, "cpu.max")
@@ -85,8 +85,8 @@ func (m Meter) quota(unified bool, group string) (cores float64, limited bool) {
 
 // Read returns the current CPU counters of the process and of the CPUs that it may run on. The file
 // formats are described in proc(5).
-func (m Meter) Read(now time.Time) Reading {
-	r := Reading{At: now}
+func (m CPUMeter) Read(now time.Time) CPUReading {
+	r := CPUReading{At: now}
 	stat := m.text("proc/self/stat")
 	if own := strings.Fields(stat[strings.LastIndexByte(stat, ')')+1:]); len(own) > 12 {
 		r.Used = time.Duration(number(own[11])+number(own[12])) * tick // utime, stime
@@ -124,7 +124,7 @@ func inList(list string, cpu int) bool {
 }
 
 // text returns the content of the file at the joined path, or "" if the file cannot be read.
-func (m Meter) text(name ...string) string {
+func (m CPUMeter) text(name ...string) string {
 	b, _ := fs.ReadFile(m.Root, path.Join(name...))
 	return string(b)
 }

@@ -1,4 +1,4 @@
-package handshakerate
+package dtls
 
 import (
 	"math/rand/v2"
@@ -6,14 +6,14 @@ import (
 )
 
 func TestNext(t *testing.T) {
-	storm := func(free float64) Load { return Load{Cores: 2, Free: free, Waiting: 1} }
+	storm := func(free float64) CPULoad { return CPULoad{Cores: 2, Free: free, Waiting: 1} }
 	for _, c := range []struct {
 		name       string
 		rate, want int
-		load       Load
+		load       CPULoad
 	}{
-		{"nobody waits", 500, 2000, Load{Cores: 2}},
-		{"half a core", 2000, 500, Load{Cores: 0.5}},
+		{"nobody waits", 500, 2000, CPULoad{Cores: 2}},
+		{"half a core", 2000, 500, CPULoad{Cores: 0.5}},
 		{"much is free", 2000, 2500, storm(0.6)},
 		{"all is free", 2000, 3000, storm(1)},
 		{"the highest rate", 7000, 8000, storm(1)},
@@ -23,11 +23,11 @@ func TestNext(t *testing.T) {
 		{"nothing is free", 2000, 1600, storm(0)},
 		{"the lowest rate", 550, 500, storm(0)},
 		{"back towards the base rate", 600, 800, storm(0.4)},
-		{"a long queue keeps the base rate", 500, 2000, Load{Cores: 2, Waiting: 40_000}},
-		{"a shorter one is served in time", 500, 1000, Load{Cores: 2, Waiting: 2000}},
-		{"the backlog rules", 2000, 2000, Load{Cores: 2, Waiting: 1, Behind: true}},
+		{"a long queue keeps the base rate", 500, 2000, CPULoad{Cores: 2, Waiting: 40_000}},
+		{"a shorter one is served in time", 500, 1000, CPULoad{Cores: 2, Waiting: 2000}},
+		{"the backlog rules", 2000, 2000, CPULoad{Cores: 2, Waiting: 1, Behind: true}},
 	} {
-		if got := Next(c.rate, c.load); got != c.want {
+		if got := NextRate(c.rate, c.load); got != c.want {
 			t.Errorf("%s: %d after %d, want %d", c.name, got, c.rate, c.want)
 		}
 	}
@@ -48,10 +48,10 @@ func TestRateSettles(t *testing.T) {
 		{"a small container", 0.5, 0.25, 400e-6, 330, 420},
 		{"a large machine", 32, 0, 50e-6, 128_000, 128_000},
 	} {
-		rate, random := Base(c.cores), rand.New(rand.NewPCG(1, 2))
+		rate, random := BaseRate(c.cores), rand.New(rand.NewPCG(1, 2))
 		for step := range 100 {
 			used := (c.others+c.cost*float64(rate))/c.cores + (random.Float64()-0.5)*0.06
-			rate = Next(rate, Load{Cores: c.cores, Free: max(0, 1-used), Waiting: 1})
+			rate = NextRate(rate, CPULoad{Cores: c.cores, Free: max(0, 1-used), Waiting: 1})
 			if step >= 12 && (rate < c.least || rate > c.most) {
 				t.Errorf("%s: %d at step %d, want %d to %d", c.name, rate, step, c.least, c.most)
 				break

@@ -1,7 +1,4 @@
-// Package handshakerate chooses how many DTLS handshakes a node starts per second, based on the free
-// CPU. A Meter measures the CPU, Next computes the rate, and a Governor connects the two. The rate is
-// enforced by node/transport/dtls, not by this package. docs/storms.md explains the design.
-package handshakerate
+package dtls
 
 // perCore is the base rate in handshakes per second for each core. At this rate, the handshakes and the
 // Registers that follow them use a third to a half of the core.
@@ -30,8 +27,8 @@ const (
 	longestWait = 2
 )
 
-// Load describes the node's load since the previous adjustment of the handshake rate.
-type Load struct {
+// CPULoad describes the node's load since the previous adjustment of the handshake rate.
+type CPULoad struct {
 	Cores float64 // the cores that the node may use; a container's limit can be fractional
 	Free  float64 // the unused fraction of Cores, from 0 to 1
 
@@ -39,15 +36,15 @@ type Load struct {
 	Behind  bool // the node's backlog is already slowing handshakes down
 }
 
-// Base returns the initial handshake rate per second for a node with the given number of cores. It
+// BaseRate returns the initial handshake rate per second for a node with the given number of cores. It
 // applies at the start of each connection storm.
-func Base(cores float64) int { return max(maxRateFactor, int(cores*perCore)) }
+func BaseRate(cores float64) int { return max(maxRateFactor, int(cores*perCore)) }
 
-// Next returns the handshake rate for the next period, given the current rate and the measured load. It
+// NextRate returns the handshake rate for the next period, given the current rate and the measured load. It
 // estimates the CPU cost of a handshake as if handshakes caused all of the load. That estimate is too high,
 // so the rate approaches its target in several steps and does not overshoot.
-func Next(rate int, l Load) int {
-	base := Base(l.Cores)
+func NextRate(rate int, l CPULoad) int {
+	base := BaseRate(l.Cores)
 	switch {
 	case l.Waiting == 0:
 		return base

@@ -1,4 +1,4 @@
-package handshakerate
+package dtls
 
 import (
 	"testing"
