@@ -23,7 +23,7 @@ import (
 	"dormouse/node/ops/backup"
 	"dormouse/node/ops/doctor"
 	"dormouse/node/service/dataout/feed"
-	"dormouse/node/transport/refusals/tracer"
+	"dormouse/node/transport/refusals"
 	"dormouse/persistence/store"
 	"dormouse/persistence/timers"
 )
@@ -169,7 +169,7 @@ func (a *App) environment() (*endpoint.Env, error) {
 		Revision: func(tenant string, number int64) (desired.Revision, bool, error) {
 			return a.revisions.Get(tenant, number)
 		},
-		Tracer: tracer.New(), Clock: a.clock, NodeUpSince: a.nodeUpSince, LastBackupBegan: a.lastBackupBegan,
+		Tracer: refusals.NewTracer(), Clock: a.clock, NodeUpSince: a.nodeUpSince, LastBackupBegan: a.lastBackupBegan,
 	}, nil
 }
 

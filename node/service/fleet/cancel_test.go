@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
-	"dormouse/node/transport/refusals/tracer"
+	"dormouse/node/transport/refusals"
 )
 
 // cancelledContext returns the context of a caller that has stopped waiting.
@@ -113,7 +113,7 @@ func TestRepeatAfterCancelledRequestFindsItsKey(t *testing.T) {
 // The shard runs these turns while the callers return, so the race detector sees any shared result.
 func TestCancelledCallsShareNoResultWithTheShard(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
-		n.env.Tracer = tracer.New()
+		n.env.Tracer = refusals.NewTracer()
 		id := n.device("d", sleeper).Object()
 		n.gate.Pause()()
 		for range 20 {

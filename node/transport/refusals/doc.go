@@ -6,4 +6,8 @@
 // The records exist only in memory. Beyond a few rejections per second, traffic from unknown devices
 // costs no more than taking a lock, and it never uses more memory than the size limits of the lists
 // allow.
+//
+// The code in tracer.go stores the message logs of devices whose messages are being recorded. It wraps a
+// trace.Book for concurrent use. The logs exist only in the memory of the node that leads a device's
+// shard and are not replicated, so they start empty after a leader change or a restart.
 package refusals

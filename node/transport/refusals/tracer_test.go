@@ -1,4 +1,4 @@
-package tracer
+package refusals
 
 import (
 	"bytes"
@@ -13,7 +13,7 @@ import (
 // TestFresh: a fleet that comes at once is not recorded, but for the first of it.
 func TestFresh(t *testing.T) {
 	now := time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC)
-	tracer, places := New(), 0
+	tracer, places := NewTracer(), 0
 	for range 1000 {
 		if tracer.Fresh(now) {
 			places++
@@ -26,7 +26,7 @@ func TestFresh(t *testing.T) {
 
 // TestNothingSecretStays: what comes in is blanked.
 func TestNothingSecretStays(t *testing.T) {
-	tracer := New()
+	tracer := NewTracer()
 	now := time.Now()
 	tracer.Add(ids.Endpoint(1), 1, &trace.Message{At: now, Raw: []byte("\x40\x03\x00\x01\xb10\x010\x015\xffkey")}, model.Core())
 	since, found, more := tracer.Of(1, 1, 0, 10)

@@ -1,7 +1,4 @@
-// Package tracer stores the message logs of devices whose messages are being recorded. It wraps a
-// trace.Book for concurrent use. The logs exist only in the memory of the node that leads a device's
-// shard and are not replicated, so they start empty after a leader change or a restart.
-package tracer
+package refusals
 
 import (
 	"sync"
@@ -25,8 +22,8 @@ type Tracer struct {
 	fresh []time.Time // when automatic recording started for each new device, in ascending order
 }
 
-// New returns a Tracer that has no recorded messages.
-func New() *Tracer { return &Tracer{book: trace.NewBook(trace.MaxBytes)} }
+// NewTracer returns a Tracer that has no recorded messages.
+func NewTracer() *Tracer { return &Tracer{book: trace.NewBook(trace.MaxBytes)} }
 
 // Fresh reports whether the node may automatically start recording the messages of one more new device. If
 // so, it counts that device towards the limit of maxFresh per 24 hours.
