@@ -23,7 +23,7 @@ func (a *App) guardAddress(path wire.ReturnPath, m *coap.Message) {
 	a.addressGuard.Heard(path, id)
 }
 
-// guardedNode implements addressguard.Node.
+// guardedNode implements route.AddressNode.
 type guardedNode struct{ a *App }
 
 func (n guardedNode) HasSeveralTenants() bool {

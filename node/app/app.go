@@ -51,8 +51,6 @@ import (
 	"dormouse/node/transport/dtls"
 	"dormouse/node/transport/ingress"
 	"dormouse/node/transport/route"
-	"dormouse/node/transport/route/addressguard"
-	"dormouse/node/transport/route/waiting"
 	"dormouse/persistence/seal"
 	"dormouse/persistence/store"
 	"dormouse/persistence/timers"
@@ -134,7 +132,7 @@ type App struct {
 	peers         *peers.Peers // nil: the node is alone
 	door          *owner.Door
 	router        *remote.Router // nil: the node is alone
-	room          *waiting.Room  // likewise
+	room          *route.Room    // likewise
 	identity      *certs.Identity
 	welcome       *peers.Welcome // what the cluster told new data, nil for old
 	ring          *seal.Ring
@@ -175,8 +173,8 @@ type App struct {
 	tcp           atomic.Pointer[coaptcp.Server] // other nodes may send to it before it is set
 	registers     *route.RegisterQueue
 	announcements route.Announcements
-	addressGuard  addressguard.Guard
-	sharedSockets addressguard.Sharing
+	addressGuard  route.AddressGuard
+	sharedSockets route.AddressSharing
 	weakKeys      weakKeys
 	tenantReader  *route.TenantReader
 	links         *links        // of forwarded

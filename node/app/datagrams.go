@@ -12,7 +12,6 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/transport/ingress"
 	"dormouse/node/transport/route"
-	"dormouse/node/transport/route/waiting"
 )
 
 // receiver gives each batch, which is of one socket, to a router or to a guard;
@@ -172,7 +171,7 @@ func (a *App) told(f *wire.Forward) (nothing bool) {
 // there is one.
 func (a *App) elsewhere(shard ids.Shard, d *endpoint.Datagram) bool {
 	f := wire.Forward{Kind: wire.ToOwner, DTLS: d.Sealed, Hops: d.Hops, Path: d.Path, Endpoint: d.Endpoint, Hinted: d.Hinted, Datagram: d.Raw()}
-	if waited := time.Since(d.Arrived); waited >= waiting.NotableWait {
+	if waited := time.Since(d.Arrived); waited >= route.NotableWait {
 		f.Waited = waited
 	}
 	if f.Late() {
@@ -185,9 +184,9 @@ func (a *App) elsewhere(shard ids.Shard, d *endpoint.Datagram) bool {
 const leaderlessShare = 8
 
 // newRoom is where datagrams wait for a leader of their shard.
-func (a *App) newRoom() *waiting.Room {
+func (a *App) newRoom() *route.Room {
 	var own *links // made by the room's goroutine, which alone uses it
-	return waiting.New(waiting.Options{
+	return route.NewRoom(route.RoomOptions{
 		Owner:    others{a}.Owner,
 		Forward:  a.peers.Forward,
 		Patience: shell.MaxWait, Bytes: int(a.memory.WaitingRoom / leaderlessShare), Datagrams: math.MaxInt,

@@ -6,7 +6,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/transport/route/signposts"
+	"dormouse/node/transport/route"
 )
 
 // WakeTask makes one maintenance task due now, so that it need not share its time with the others.
@@ -14,7 +14,7 @@ func (a *App) WakeTask(name string) { a.door.WakeTask(name) }
 
 // SweepSignposts makes one pass over the routing entries of a class, in the shards that the node leads.
 func (a *App) SweepSignposts(ctx context.Context, class wire.Class) (err error) {
-	sweeper := signposts.New(a.door, a.shell)
+	sweeper := route.NewSweeper(a.door, a.shell)
 	for shard := range ids.Shard(a.env.Shards) {
 		if at, isLeader := a.door.Led(shard); isLeader {
 			err = errors.Join(err, sweeper.Sweep(ctx, at, class))

@@ -5,7 +5,7 @@ import (
 	"dormouse/cluster/provider"
 	"dormouse/cluster/shards"
 	"dormouse/cluster/stream"
-	"dormouse/node/transport/route/waiting"
+	"dormouse/node/transport/route"
 )
 
 // measureCluster registers what is between nodes.
@@ -59,15 +59,15 @@ func (a *App) measureLink() {
 
 func (a *App) measureRoom() {
 	a.metrics.Gauge("datagrams_waiting", "Datagrams that are waiting until their shard has a leader.", func() float64 { return float64(a.room.Stats().Waiting) })
-	register(a.metrics.Counter, a.room.Stats, []metric[waiting.Stats, uint64]{
+	register(a.metrics.Counter, a.room.Stats, []metric[route.RoomStats, uint64]{
 		{"datagrams_held_total", "Datagrams that had to wait because their shard had no leader.",
-			func(s waiting.Stats) uint64 { return s.Held }},
+			func(s route.RoomStats) uint64 { return s.Held }},
 		{"datagrams_held_left_total", "Waiting datagrams that were delivered after their shard got a leader.",
-			func(s waiting.Stats) uint64 { return s.Released }},
+			func(s route.RoomStats) uint64 { return s.Released }},
 		{"datagrams_held_expired_total", "Datagrams dropped because their shard did not get a leader in time.",
-			func(s waiting.Stats) uint64 { return s.Expired }},
+			func(s route.RoomStats) uint64 { return s.Expired }},
 		{"datagrams_held_full_total", "Datagrams dropped because too many were already waiting for a shard leader.",
-			func(s waiting.Stats) uint64 { return s.Full }},
+			func(s route.RoomStats) uint64 { return s.Full }},
 	})
 }
 

@@ -13,7 +13,7 @@ import (
 	"dormouse/node/service/geo"
 	"dormouse/node/service/groups"
 	"dormouse/node/service/traffic"
-	"dormouse/node/transport/route/signposts"
+	"dormouse/node/transport/route"
 )
 
 // These aliases keep the service tables below short.
@@ -68,7 +68,7 @@ var (
 // late, because the earlier services may still add to it.
 func (a *App) listServices() serviceList {
 	hub := a.newStreamHub()
-	sweeper := signposts.New(a.door, a.shell)
+	sweeper := route.NewSweeper(a.door, a.shell)
 	bulkService, bulkOperations, campaigns := a.newBulkOperations()
 	ruleService, alarmRules := a.newAlarmRules()
 	reportService, scheduledReports := a.newReports()

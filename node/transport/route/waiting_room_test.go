@@ -1,4 +1,4 @@
-package waiting
+package route
 
 import (
 	"fmt"
@@ -26,12 +26,12 @@ type place struct {
 const self = 1
 
 // in runs a test in a bubble of time.
-func in(t *testing.T, o Options, f func(p *place)) {
+func in(t *testing.T, o RoomOptions, f func(p *place)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		p := &place{t: t, leads: map[ids.Shard]ids.Node{}}
 		o.Owner, o.Here, o.Forward = p.owner, p.take, p.forward
-		p.Room = New(o)
+		p.Room = NewRoom(o)
 		p.Start()
 		defer p.Close()
 		f(p)
@@ -86,7 +86,7 @@ func (p *place) want(want ...string) {
 	p.sent = nil
 }
 
-func (p *place) stats(want Stats) {
+func (p *place) stats(want RoomStats) {
 	p.t.Helper()
 	if got := p.Stats(); got != want {
 		p.t.Errorf("%+v, want %+v", got, want)
@@ -94,18 +94,18 @@ func (p *place) stats(want Stats) {
 }
 
 func TestWhoHasAnOwnerDoesNotWait(t *testing.T) {
-	in(t, Options{}, func(p *place) {
+	in(t, RoomOptions{}, func(p *place) {
 		p.lead(3, 9)
 		p.comes(3, "a")
 		p.want("9 a after 2")
-		p.stats(Stats{})
+		p.stats(RoomStats{})
 	})
 }
 
 // TestAHandOverUsesUpNoLinks: the former leader sends a datagram on although it has crossed
 // all its links, but only for that shard and only for a moment.
 func TestAHandOverUsesUpNoLinks(t *testing.T) {
-	in(t, Options{}, func(p *place) {
+	in(t, RoomOptions{}, func(p *place) {
 		spent := wire.Forward{Hops: wire.MaxHops, Datagram: []byte("a")}
 		p.lead(3, 9)
 		p.lead(4, 8)
@@ -122,7 +122,7 @@ func TestAHandOverUsesUpNoLinks(t *testing.T) {
 // TestTheyLeaveWithTheNews: in their order, here or elsewhere, and their links are
 // counted anew.
 func TestTheyLeaveWithTheNews(t *testing.T) {
-	in(t, Options{}, func(p *place) {
+	in(t, RoomOptions{}, func(p *place) {
 		for _, word := range []string{"a", "b", "c"} {
 			p.comes(3, word)
 			p.comes(4, "x"+word)
@@ -132,13 +132,13 @@ func TestTheyLeaveWithTheNews(t *testing.T) {
 		p.want("here a", "here b", "here c")
 		p.lead(4, 9)
 		p.want("9 xa after 0", "9 xb after 0", "9 xc after 0")
-		p.stats(Stats{Held: 6, Released: 6})
+		p.stats(RoomStats{Held: 6, Released: 6})
 	})
 }
 
 // TestNewsThatAreLost: who leads is asked now and then.
 func TestNewsThatAreLost(t *testing.T) {
-	in(t, Options{}, func(p *place) {
+	in(t, RoomOptions{}, func(p *place) {
 		p.comes(3, "a")
 		synctest.Wait()
 		p.mu.Lock()
@@ -151,33 +151,33 @@ func TestNewsThatAreLost(t *testing.T) {
 }
 
 func TestNobodyLeadsInTime(t *testing.T) {
-	in(t, Options{}, func(p *place) {
+	in(t, RoomOptions{}, func(p *place) {
 		p.comes(3, "a")
 		<-time.After(time.Second)
 		p.comes(3, "b")
 		<-time.After(time.Second)
 		p.lead(3, 9)
 		p.want("9 b after 0")
-		p.stats(Stats{Held: 2, Released: 1, Expired: 1})
+		p.stats(RoomStats{Held: 2, Released: 1, Expired: 1})
 	})
 }
 
 func TestTheRoomIsFull(t *testing.T) {
-	in(t, Options{Datagrams: 2}, func(p *place) {
+	in(t, RoomOptions{Datagrams: 2}, func(p *place) {
 		if !p.comes(3, "a") || !p.comes(4, "b") || p.comes(3, "c") {
 			t.Error("the third one is not the one that is dropped")
 		}
 		p.lead(3, 9)
 		p.lead(4, 9)
 		p.want("9 a after 0", "9 b after 0")
-		p.stats(Stats{Held: 2, Released: 2, Full: 1})
+		p.stats(RoomStats{Held: 2, Released: 2, Full: 1})
 	})
 }
 
 // TestWhoComesWhileTheyLeave stands behind them, though it might go at once; and
 // where the leadership ends again all wait on, in their order.
 func TestWhoComesWhileTheyLeave(t *testing.T) {
-	in(t, Options{}, func(p *place) {
+	in(t, RoomOptions{}, func(p *place) {
 		p.here = func(fwd *wire.Forward) {
 			if string(fwd.Datagram) == "a" {
 				p.comes(3, "c")
@@ -191,7 +191,7 @@ func TestWhoComesWhileTheyLeave(t *testing.T) {
 		p.want("here a", "here b")
 		p.lead(3, 9)
 		p.want("9 c after 0", "9 a' after 0", "9 b' after 0")
-		p.stats(Stats{Held: 5, Released: 5})
+		p.stats(RoomStats{Held: 5, Released: 5})
 	})
 }
 
@@ -203,7 +203,7 @@ func (p *place) lead3(n ids.Node) {
 
 // TestClose waits for those who wait, and takes nobody else.
 func TestClose(t *testing.T) {
-	in(t, Options{}, func(p *place) {
+	in(t, RoomOptions{}, func(p *place) {
 		p.comes(3, "a")
 		p.comes(4, "b")
 		ended := make(chan struct{})
@@ -221,14 +221,14 @@ func TestClose(t *testing.T) {
 		if waited := time.Since(begun); waited > DefaultPatience+lookEvery {
 			t.Errorf("Close took %v", waited)
 		}
-		p.stats(Stats{Held: 2, Released: 1, Expired: 1, Full: 1})
+		p.stats(RoomStats{Held: 2, Released: 1, Expired: 1, Full: 1})
 	})
-	New(Options{}).Close()
+	NewRoom(RoomOptions{}).Close()
 }
 
 // The wait travels with a datagram, and counts against its patience.
 func TestTheWaitIsPassedOn(t *testing.T) {
-	in(t, Options{Patience: time.Minute}, func(p *place) {
+	in(t, RoomOptions{Patience: time.Minute}, func(p *place) {
 		var waits []time.Duration
 		p.here = func(fwd *wire.Forward) { waits = append(waits, fwd.Waited) }
 		for _, before := range []time.Duration{55 * time.Second, 20 * time.Second, 0} {
@@ -244,7 +244,7 @@ func TestTheWaitIsPassedOn(t *testing.T) {
 }
 
 func TestALongPatienceDoesNotHoldUpTheClose(t *testing.T) {
-	in(t, Options{Patience: time.Minute}, func(p *place) {
+	in(t, RoomOptions{Patience: time.Minute}, func(p *place) {
 		began := time.Now()
 		p.comes(3, "a")
 		p.Pass(4, wire.Forward{Waited: 30 * time.Second, Datagram: []byte("b")})

@@ -1,13 +1,4 @@
-// Package addressguard keeps the requests for an unencrypted device from reaching another device.
-//
-// A request does not name its device, so whoever uses the address carries it out. The signpost of an address names the
-// device that has announced itself from there last. Before a request leaves, a Guard compares that device with the
-// request's device. The check needs no state of its own, so it also holds if the address has had many users, if a
-// device has been moved to another tenant, and if an earlier release has written the signpost.
-//
-// With exclusive addresses, the shell tells a device when it loses its address. In a cluster with one tenant, most
-// requests therefore need no check.
-package addressguard
+package route
 
 import (
 	"bytes"
@@ -35,8 +26,8 @@ const (
 	creationWait, creationPoll = 500 * time.Millisecond, 50 * time.Millisecond
 )
 
-// Node is what a Guard needs of its node. The methods are called concurrently, and only those that return an error may block.
-type Node interface {
+// AddressNode is what a Guard needs of its node. The methods are called concurrently, and only those that return an error may block.
+type AddressNode interface {
 	HasSeveralTenants() bool
 	// Holder returns the endpoint that a signpost names, or 0 if there is no such signpost.
 	Holder(sign wire.Sign) (ids.Endpoint, error)
@@ -49,9 +40,9 @@ type Node interface {
 	Displace(id ids.Endpoint, ev *endpoint.AddressTaken)
 }
 
-// Guard implements shell.AddressGuard.
-type Guard struct {
-	Node Node // nil if the guard is switched off
+// AddressGuard implements shell.AddressGuard.
+type AddressGuard struct {
+	Node AddressNode // nil if the guard is switched off
 	// IsExclusive is true if the devices of one tenant may share an address only with different alternate paths.
 	IsExclusive bool
 	// Started is when the node started. Before that, a device may have lost its address without being told.
@@ -65,7 +56,7 @@ type Guard struct {
 
 // HoldRequest reports whether it has taken over a request. It sends the request once it knows that no other device
 // would carry it out. If it cannot find that out, it drops the request.
-func (g *Guard) HoldRequest(r endpoint.GuardedRequest) bool {
+func (g *AddressGuard) HoldRequest(r endpoint.GuardedRequest) bool {
 	mayBeUntold := g.IsExclusive && (r.Root != "" || r.LastUpdate.Before(g.Started))
 	if !mayBeUntold && !g.Node.HasSeveralTenants() {
 		return false
@@ -77,7 +68,7 @@ func (g *Guard) HoldRequest(r endpoint.GuardedRequest) bool {
 	return true
 }
 
-func (g *Guard) checkRequest(r endpoint.GuardedRequest, since time.Time) {
+func (g *AddressGuard) checkRequest(r endpoint.GuardedRequest, since time.Time) {
 	sign := wire.AddressSign(r.Path.Peer)
 	holder, err := g.Node.Holder(sign)
 	if err != nil {
@@ -106,7 +97,7 @@ func (g *Guard) checkRequest(r endpoint.GuardedRequest, since time.Time) {
 
 // AddressChanged tells the previous user of an address if it must not share it with the new user. The device is then
 // shown as disconnected before there is a request for it.
-func (g *Guard) AddressChanged(sign wire.Sign, previous, holder ids.Endpoint, arrived time.Time) {
+func (g *AddressGuard) AddressChanged(sign wire.Sign, previous, holder ids.Endpoint, arrived time.Time) {
 	if !g.Node.HasSeveralTenants() {
 		return
 	}
@@ -118,7 +109,7 @@ func (g *Guard) AddressChanged(sign wire.Sign, previous, holder ids.Endpoint, ar
 }
 
 // Rejected is like Heard for a request that a device's actor has rejected.
-func (g *Guard) Rejected(r *endpoint.Refused, id ids.Endpoint) {
+func (g *AddressGuard) Rejected(r *endpoint.Refused, id ids.Endpoint) {
 	switch {
 	case r.Known:
 		g.takeAddress(r.Path, id, &endpoint.Registration{Tenant: r.Tenant})
@@ -130,10 +121,10 @@ func (g *Guard) Rejected(r *endpoint.Refused, id ids.Endpoint) {
 // Heard records that a device has sent a request that does not claim its address: a De-register, or a Register, an Update
 // or a Bootstrap-Request that is rejected. The device uses the address all the same, so it takes the address from the
 // previous user. It need not exist.
-func (g *Guard) Heard(path wire.ReturnPath, id ids.Endpoint) { g.takeAddress(path, id, nil) }
+func (g *AddressGuard) Heard(path wire.ReturnPath, id ids.Endpoint) { g.takeAddress(path, id, nil) }
 
 // takeAddress implements Heard. The argument assumed, which may be nil, describes a device that has no record.
-func (g *Guard) takeAddress(path wire.ReturnPath, id ids.Endpoint, assumed *endpoint.Registration) {
+func (g *AddressGuard) takeAddress(path wire.ReturnPath, id ids.Endpoint, assumed *endpoint.Registration) {
 	if g.Node == nil || !path.Peer.IsValid() || path.Secure() || path.IsStream() {
 		return
 	}
@@ -160,7 +151,7 @@ func (g *Guard) takeAddress(path wire.ReturnPath, id ids.Endpoint, assumed *endp
 
 // mayShare reports whether a device keeps its address although sender, which may be nil, has used it without
 // registering. A sender without an alternate path may never have had the chance to register one.
-func (g *Guard) mayShare(own, sender *endpoint.Registration) bool {
+func (g *AddressGuard) mayShare(own, sender *endpoint.Registration) bool {
 	if sender == nil || own.Tenant != sender.Tenant {
 		return false
 	}
@@ -177,7 +168,7 @@ const (
 )
 
 // classify compares holder, which may be 0, with id.
-func (g *Guard) classify(id, holder ids.Endpoint) (lastUser, error) {
+func (g *AddressGuard) classify(id, holder ids.Endpoint) (lastUser, error) {
 	switch holder {
 	case 0:
 		return unknown, nil
@@ -199,12 +190,12 @@ func (g *Guard) classify(id, holder ids.Endpoint) (lastUser, error) {
 	return harmless, nil
 }
 
-func (g *Guard) displace(id ids.Endpoint, sign wire.Sign, at time.Time, withheld []byte) {
+func (g *AddressGuard) displace(id ids.Endpoint, sign wire.Sign, at time.Time, withheld []byte) {
 	g.Node.Displace(id, &endpoint.AddressTaken{Sign: sign, At: at, IsCompared: true, Withheld: withheld, Reply: func(error) {}})
 }
 
 // start runs a check in the background, unless limit checks are in progress.
-func (g *Guard) start(limit int, check func()) {
+func (g *AddressGuard) start(limit int, check func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.isClosed || g.checks >= limit {
@@ -220,7 +211,7 @@ func (g *Guard) start(limit int, check func()) {
 }
 
 // Close waits for the checks in progress. Later requests that need a check are dropped.
-func (g *Guard) Close() {
+func (g *AddressGuard) Close() {
 	g.mu.Lock()
 	g.isClosed = true
 	g.mu.Unlock()

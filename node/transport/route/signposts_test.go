@@ -1,4 +1,4 @@
-package signposts
+package route
 
 import (
 	"bytes"
@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/storetest"
 	"dormouse/node/core/nodetest"
-	"dormouse/node/core/owner"
+	coreowner "dormouse/node/core/owner"
 )
 
 // recordingShell notes which signs it is told to clear.
@@ -57,8 +57,8 @@ func TestSweepSparesWhatADeviceMayUse(t *testing.T) {
 		}
 		return nil
 	})
-	door, shell := owner.NewDoor(owner.Options{Env: n.Env, Logger: slog.New(slog.DiscardHandler)}), &recordingShell{onWatch: func() { isWatching = true }}
-	s := New(door, shell)
+	door, shell := coreowner.NewDoor(coreowner.Options{Env: n.Env, Logger: slog.New(slog.DiscardHandler)}), &recordingShell{onWatch: func() { isWatching = true }}
+	s := NewSweeper(door, shell)
 	door.Open(n, s)
 	at, _ := door.Led(1)
 	err := s.Sweep(t.Context(), at, wire.ClassSecure)

@@ -1,4 +1,4 @@
-package addressguard
+package route
 
 import (
 	"maps"
@@ -16,9 +16,9 @@ const (
 	minRegains = 3
 )
 
-// Sharing finds the devices that seem to share a socket on purpose, because they lose and regain the same address again
+// AddressSharing finds the devices that seem to share a socket on purpose, because they lose and regain the same address again
 // and again. Its methods may be called concurrently.
-type Sharing struct {
+type AddressSharing struct {
 	mu      sync.Mutex
 	devices map[string]regains
 }
@@ -29,7 +29,7 @@ type regains struct {
 }
 
 // NoteRegain records that the named device has returned to an address that another device had taken from it.
-func (s *Sharing) NoteRegain(name string, now time.Time) {
+func (s *AddressSharing) NoteRegain(name string, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.devices == nil {
@@ -43,7 +43,7 @@ func (s *Sharing) NoteRegain(name string, now time.Time) {
 }
 
 // Devices returns the sorted names of the devices that seem to share a socket.
-func (s *Sharing) Devices(now time.Time) (names []string) {
+func (s *AddressSharing) Devices(now time.Time) (names []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.forgetOld(now)
@@ -56,6 +56,6 @@ func (s *Sharing) Devices(now time.Time) (names []string) {
 	return names
 }
 
-func (s *Sharing) forgetOld(now time.Time) {
+func (s *AddressSharing) forgetOld(now time.Time) {
 	maps.DeleteFunc(s.devices, func(_ string, r regains) bool { return now.Sub(r.last) > sharingMemory })
 }

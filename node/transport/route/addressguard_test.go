@@ -1,4 +1,4 @@
-package addressguard
+package route
 
 import (
 	"errors"
@@ -17,7 +17,7 @@ const asker, other ids.Endpoint = 1, 2
 
 // oneAddress is a node on which asker belongs to the tenant "own".
 type oneAddress struct {
-	Node
+	AddressNode
 	holder        ids.Endpoint
 	tenant        string // of other
 	ownRoot, root string // the alternate paths of asker and other
@@ -64,7 +64,7 @@ func TestRequestLeavesOnlyIfTheLastUserIsOfItsTenant(t *testing.T) {
 		"unreadable":                  {oneAddress{holder: other, err: errors.New("no leader")}, ""},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			g, start := Guard{Node: &c.node}, time.Now()
+			g, start := AddressGuard{Node: &c.node}, time.Now()
 			g.HoldRequest(endpoint.GuardedRequest{Endpoint: asker})
 			if g.Close(); c.node.outcome != c.want || time.Since(start) > maxDelay {
 				t.Errorf("%s: the request is %q after %v, want %q", name, c.node.outcome, time.Since(start), c.want)
@@ -86,7 +86,7 @@ func TestExclusiveAddressesAreCheckedOnlyIfTheDeviceMayNotHaveBeenTold(t *testin
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			node := &oneAddress{holder: other, tenant: "own", ownRoot: c.ownRoot, root: c.root, hasOneTenant: true}
-			g := Guard{Node: node, IsExclusive: true, Started: time.Now()}
+			g := AddressGuard{Node: node, IsExclusive: true, Started: time.Now()}
 			recipient := endpoint.Recipient{LastUpdate: time.Now().Add(-c.updateAge), Root: c.ownRoot}
 			isChecked := g.HoldRequest(endpoint.GuardedRequest{Endpoint: asker, Recipient: recipient})
 			g.Close()
@@ -98,7 +98,7 @@ func TestExclusiveAddressesAreCheckedOnlyIfTheDeviceMayNotHaveBeenTold(t *testin
 }
 
 func TestADeviceSharesItsSocketIfItKeepsRegainingItsAddress(t *testing.T) {
-	var s Sharing
+	var s AddressSharing
 	now := time.Unix(1e9, 0)
 	s.NoteRegain("by chance", now)
 	for range minRegains {
@@ -130,7 +130,7 @@ func TestASenderTakesTheAddressUnlessItMayShareIt(t *testing.T) {
 		"another tenant":           {oneAddress{holder: asker, tenant: "other"}, false, taken},
 		"deleted":                  {oneAddress{holder: asker, misses: 1}, false, taken},
 	} {
-		g := Guard{Node: &c.node, IsExclusive: c.isExclusive}
+		g := AddressGuard{Node: &c.node, IsExclusive: c.isExclusive}
 		g.Heard(wire.ReturnPath{Peer: netip.MustParseAddrPort("127.0.0.1:5683")}, other)
 		g.Close()
 		if c.node.outcome != c.want {

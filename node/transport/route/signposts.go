@@ -1,4 +1,4 @@
-package signposts
+package route
 
 import (
 	"context"
@@ -11,39 +11,39 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/core/owner"
+	coreowner "dormouse/node/core/owner"
 )
 
-// Shell is the part of shell.Shell that removes routing entries.
-type Shell interface {
+// SweeperShell is the part of shell.Shell that removes routing entries.
+type SweeperShell interface {
 	WatchSigns(shard ids.Shard, signs map[wire.Sign]ids.Endpoint, done func(error)) error
 	ClearWatchedSigns(shard ids.Shard, signs []wire.Sign) error
 }
 
 // Sweeper removes the stale routing entries of the shards that a node leads.
 type Sweeper struct {
-	door  *owner.Door
-	shell Shell
-	tasks []*owner.Runner
+	door  *coreowner.Door
+	shell SweeperShell
+	tasks []*coreowner.Runner
 
 	watching sync.Mutex // held from WatchSigns to ClearWatchedSigns, because a shard watches one set at a time
 }
 
-// New returns a Sweeper, whose methods must be passed to owner.Door.Open.
-func New(door *owner.Door, shell Shell) *Sweeper {
+// NewSweeper returns a Sweeper, whose methods must be passed to owner.Door.Open.
+func NewSweeper(door *coreowner.Door, shell SweeperShell) *Sweeper {
 	s := &Sweeper{door: door, shell: shell}
 	for name, class := range map[string]wire.Class{"address-sweep": wire.ClassAddress, "dtls-address-sweep": wire.ClassSecure, "connection-id-sweep": wire.ClassCID} {
-		task := owner.Task{Name: name, Every: 7 * 24 * time.Hour, Delay: time.Hour}
-		s.tasks = append(s.tasks, door.NewMaintenance(task, func(ctx context.Context, at owner.Here) error { return s.Sweep(ctx, at, class) }))
+		task := coreowner.Task{Name: name, Every: 7 * 24 * time.Hour, Delay: time.Hour}
+		s.tasks = append(s.tasks, door.NewMaintenance(task, func(ctx context.Context, at coreowner.Here) error { return s.Sweep(ctx, at, class) }))
 	}
 	return s
 }
 
 // Run runs the sweeps until ctx is done.
-func (s *Sweeper) Run(ctx context.Context) { owner.RunAll(ctx, s.tasks...) }
+func (s *Sweeper) Run(ctx context.Context) { coreowner.RunAll(ctx, s.tasks...) }
 
 // Door implements owner.Service.
-func (s *Sweeper) Door() (*owner.Door, string) { return s.door, "" }
+func (s *Sweeper) Door() (*coreowner.Door, string) { return s.door, "" }
 
 // In implements owner.Service. Routing entries belong to no tenant.
 func (s *Sweeper) In(string) *Sweeper { return s }
@@ -67,8 +67,8 @@ func signsOf(entries []entry) map[wire.Sign]ids.Endpoint {
 }
 
 // Sweep makes one pass over a shard's routing entries of a class.
-func (s *Sweeper) Sweep(ctx context.Context, at owner.Here, class wire.Class) error {
-	return owner.Sweep(ctx, s.door.Env.State, at.Shard(), class, func(records []owner.ScannedRecord) error {
+func (s *Sweeper) Sweep(ctx context.Context, at coreowner.Here, class wire.Class) error {
+	return coreowner.Sweep(ctx, s.door.Env.State, at.Shard(), class, func(records []coreowner.ScannedRecord) error {
 		var entries []entry
 		for _, r := range records {
 			if id, err := ids.ParseEndpoint(r.Value); err == nil {
@@ -82,7 +82,7 @@ func (s *Sweeper) Sweep(ctx context.Context, at owner.Here, class wire.Class) er
 		s.watching.Lock()
 		defer s.watching.Unlock()
 		done := make(chan error, 1)
-		if err := owner.Settled(ctx, done, s.shell.WatchSigns(at.Shard(), signsOf(entries), func(err error) { done <- err })); err != nil {
+		if err := coreowner.Settled(ctx, done, s.shell.WatchSigns(at.Shard(), signsOf(entries), func(err error) { done <- err })); err != nil {
 			return err
 		}
 		if entries, err = s.findUnused(ctx, entries, true); err != nil {
@@ -100,7 +100,7 @@ func (s *Sweeper) findUnused(ctx context.Context, entries []entry, settle bool) 
 		shard := shards.Of(e.Endpoint)
 		byShard[shard] = append(byShard[shard], e)
 	}
-	parts, err := owner.AskShards(shards, func(shard ids.Shard) ([]entry, error) {
+	parts, err := coreowner.AskShards(shards, func(shard ids.Shard) ([]entry, error) {
 		if len(byShard[shard]) == 0 {
 			return nil, nil
 		}
@@ -118,9 +118,9 @@ type findArgs struct {
 // Shard implements owner.Args.
 func (a findArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
 
-var findUnusedMethod = owner.New("findUnusedSignposts", owner.Again, (*Sweeper).findUnusedHere)
+var findUnusedMethod = coreowner.New("findUnusedSignposts", coreowner.Again, (*Sweeper).findUnusedHere)
 
-func (s *Sweeper) findUnusedHere(ctx context.Context, at owner.Here, a *findArgs) (unused []entry, err error) {
+func (s *Sweeper) findUnusedHere(ctx context.Context, at coreowner.Here, a *findArgs) (unused []entry, err error) {
 	if !a.Settle {
 		return s.filterUnused(a.Entries), nil
 	}
@@ -130,7 +130,7 @@ func (s *Sweeper) findUnusedHere(ctx context.Context, at owner.Here, a *findArgs
 		return nil, err
 	}
 	// The records are read on the shard's loop, because a node that has lost the shard may be deleting its replica.
-	return owner.Result(func(unused *[]entry) error {
+	return coreowner.Result(func(unused *[]entry) error {
 		return at.Write(ctx, func(time.Time, *endpoint.Shard, *endpoint.Effects) error {
 			*unused = s.filterUnused(a.Entries)
 			return nil

@@ -1,4 +1,4 @@
-package waiting
+package route
 
 import (
 	"sync"
@@ -15,9 +15,9 @@ const (
 	// DefaultPatience is shorter than the 2 s after which a CoAP client repeats at
 	// the earliest (RFC 7252 section 4.8: ACK_TIMEOUT, times at least 1): later the
 	// repetition is on its way, and the datagram would but be its duplicate.
-	DefaultPatience  = 1500 * time.Millisecond
-	DefaultDatagrams = 4096
-	DefaultBytes     = 2 << 20
+	DefaultPatience      = 1500 * time.Millisecond
+	DefaultRoomDatagrams = 4096
+	DefaultRoomBytes     = 2 << 20
 )
 
 // NotableWait is the least wait that a datagram takes along (wire.Forward.Waited). After a shorter
@@ -34,9 +34,9 @@ const (
 // nothing says that there are news: those may be lost, as all between nodes.
 const lookEvery = 50 * time.Millisecond
 
-// Options of a Room. The functions must be given, and must not wait. They may be
+// RoomOptions of a Room. The functions must be given, and must not wait. They may be
 // called concurrently, but Here.
-type Options struct {
+type RoomOptions struct {
 	// Owner says who takes events of the shard: this node (here), or another one.
 	// known is false where nobody is known to, or this node does not take them yet.
 	Owner func(shard ids.Shard) (n ids.Node, here, known bool)
@@ -51,8 +51,8 @@ type Options struct {
 	Bytes     int           // of them, each counts for 256 more; default DefaultBytes
 }
 
-// Stats are counters, and what waits now.
-type Stats struct {
+// RoomStats are counters, and what waits now.
+type RoomStats struct {
 	Held     uint64 // datagrams that had to wait
 	Released uint64 // of them, those that left
 	Expired  uint64 // of them, those that were dropped because nobody was found in time
@@ -62,7 +62,7 @@ type Stats struct {
 
 // Room lets datagrams wait. Its methods may be called concurrently.
 type Room struct {
-	o     Options
+	o     RoomOptions
 	news  chan struct{} // one token: look
 	ended chan struct{} // closed when run has returned; nil before Start
 
@@ -78,16 +78,16 @@ type Room struct {
 	held, released, expired, full atomic.Uint64
 }
 
-// New makes an empty room. What waits leaves after Start.
-func New(o Options) *Room {
+// NewRoom makes an empty room. What waits leaves after Start.
+func NewRoom(o RoomOptions) *Room {
 	if o.Patience == 0 {
 		o.Patience = DefaultPatience
 	}
 	if o.Datagrams == 0 {
-		o.Datagrams = DefaultDatagrams
+		o.Datagrams = DefaultRoomDatagrams
 	}
 	if o.Bytes == 0 {
-		o.Bytes = DefaultBytes
+		o.Bytes = DefaultRoomBytes
 	}
 	return &Room{
 		o: o, news: make(chan struct{}, 1), yielded: map[ids.Shard]time.Time{},
@@ -140,11 +140,11 @@ func (r *Room) News() {
 }
 
 // Stats may be called at any time.
-func (r *Room) Stats() Stats {
+func (r *Room) Stats() RoomStats {
 	r.mu.Lock()
 	waiting := r.hall.count
 	r.mu.Unlock()
-	return Stats{r.held.Load(), r.released.Load(), r.expired.Load(), r.full.Load(), waiting}
+	return RoomStats{r.held.Load(), r.released.Load(), r.expired.Load(), r.full.Load(), waiting}
 }
 
 // Start lets what waits leave.
