@@ -13,7 +13,6 @@ import (
 	"dormouse/node/ui/data"
 	"dormouse/node/ui/dataout"
 	"dormouse/node/ui/devices"
-	"dormouse/node/ui/devices/search"
 	"dormouse/node/ui/devicetypes"
 	"dormouse/node/ui/firmware"
 	"dormouse/node/ui/groups"
@@ -78,7 +77,6 @@ func areas() []web.Area {
 		profiles.Area(),
 		registration.Area(),
 		reports.Area(),
-		search.Area(),
 		settings.Area(),
 	}
 }

@@ -1,5 +1,3 @@
-// Package devices has the device list with its columns and groups, and the map. It also has the tabs
-// of a device for its end devices, events, location, attributes and messages, and the pages that replace and delete a device.
 package devices
 
 import (
@@ -19,6 +17,8 @@ func Area() web.Area {
 	return web.Area{
 		Templates: templates,
 		Pages: map[string]web.Page{
+			"find":                 {InScope: true, Show: showSearch},
+			"e/{endpoint...}":      {InScope: true, Show: redirectToDevice},
 			"devices/{id}/delete":  {Show: showDeletion, Actions: map[string]web.FormAction{"delete": deleteDevice}},
 			"devices/{id}/replace": {Show: showReplace, Actions: replaceActions},
 			"devices/columns": {InScope: true, Show: showColumnsForm, Actions: map[string]web.FormAction{

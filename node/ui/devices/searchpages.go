@@ -1,4 +1,4 @@
-package search
+package devices
 
 import (
 	"net/url"
