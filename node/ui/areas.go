@@ -36,7 +36,6 @@ import (
 	"dormouse/node/ui/reports"
 	"dormouse/node/ui/settings"
 	"dormouse/node/ui/users"
-	"dormouse/node/ui/users/account"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/statelook"
@@ -56,7 +55,6 @@ func areas() []web.Area {
 		settings.AuditWording(),
 	}
 	return []web.Area{
-		account.Area(),
 		alarms.Area(),
 		audit.Area(vocabulary),
 		campaigns.Area(),

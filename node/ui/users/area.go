@@ -1,4 +1,3 @@
-// Package users has the pages of users, tokens and tenants.
 package users
 
 import (
@@ -25,7 +24,24 @@ func Area(vocabulary auditlog.Vocabulary) web.Area {
 	}}
 	return web.Area{
 		Templates: templates,
+		SettingsTabs: web.Menu{
+			{Order: 40, Name: "Your account", Address: "me"},
+		},
 		Pages: map[string]web.Page{
+			"me": {
+				InScope: true,
+				Show:    showMe, Actions: map[string]web.FormAction{"password": changePassword, "taste": savePreferences},
+			},
+			web.SecondFactorPage: {
+				InScope: true,
+				Show:    showFactor,
+				Actions: map[string]web.FormAction{"enrol": enrolFactor, "confirm": confirmFactor, "remove": removeFactor},
+			},
+			"views": {
+				InScope: true,
+				Show:    showViews,
+				Actions: map[string]web.FormAction{"save": saveView, "pin": pinView, "delete": deleteView},
+			},
 			"people":                        users,
 			"people/users/{user}":           user,
 			"tenants/{tenant}/users":        users,
@@ -53,6 +69,11 @@ func Area(vocabulary auditlog.Vocabulary) web.Area {
 			},
 		},
 		SearchItems: web.Menu{
+			{
+				Order: 170, Name: "Your password and sessions", Address: "me",
+				Keywords: "sign out logout theme time zone second factor totp 2fa",
+			},
+			{Order: 171, Name: "Your saved views", Address: "views", Keywords: "pinned bookmarks"},
 			{
 				Order: 110, Name: "Users and roles", Address: "people", Needs: access.UserRead,
 				Keywords: "people accounts rights permissions",
