@@ -234,7 +234,7 @@ var homes = []home{
 	{module: "github.com/standard-webhooks/standard-webhooks/libraries", home: []string{"node/service/dataout/dataouttest"}},
 	{module: "github.com/minio/minio-go/v7", home: []string{"node/ops/s3"}},
 	{module: "github.com/wneessen/go-mail", home: []string{"node/service/dataout/mail"}},
-	{module: "github.com/tdewolff/minify/v2", home: []string{"node/ui/web/assets"}},
+	{module: "github.com/tdewolff/minify/v2", home: []string{"node/ui/web"}},
 	{module: "github.com/pquerna/otp", home: []string{"node/service/login"}, tests: []string{"node/service/login", "node/app"}},
 	{module: "github.com/boombuler/barcode", home: []string{"node/service/login"}},
 	{module: "github.com/ccojocar/zxcvbn-go", home: []string{"node/service/login"}},

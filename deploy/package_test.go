@@ -98,7 +98,7 @@ func TestSBOMNamesScriptsOfPages(t *testing.T) {
 			versions["../"+o.Location] = c.Version
 		}
 	}
-	scripts, err := filepath.Glob("../node/ui/web/assets/static/*.min.js")
+	scripts, err := filepath.Glob("../node/ui/web/static/*.min.js")
 	check(t, err)
 	for _, script := range scripts {
 		if version := versions[script]; version == "" || !strings.Contains(read(t, script), version) {

@@ -37,9 +37,6 @@ import (
 	"dormouse/node/ui/settings"
 	"dormouse/node/ui/users"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/statelook"
-	"dormouse/node/ui/web/timerange"
 )
 
 // areas lists all areas of the web interface. No page is served unless its area is in this list.
@@ -90,12 +87,9 @@ func sharedTemplates() []fs.FS {
 		fleetview.Templates,
 		fleetchart.Templates,
 		fleetsummary.Templates,
-		forms.Templates,
 		objectview.Templates,
 		operationview.Templates,
 		rejections.Templates,
-		statelook.Templates,
-		timerange.Templates,
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/node/ui/web/assets"
+	"dormouse/node/ui/web"
 )
 
 // readFiles returns the contents of the files that match a pattern, by their paths with slashes.
@@ -64,7 +64,7 @@ func TestTemplates(t *testing.T) {
 			checkUse(file, m[1]+m[2])
 		}
 		for _, m := range asked.FindAllStringSubmatch(text, -1) {
-			assets.Address(m[1]) // panics if there is no such file
+			web.AssetAddress(m[1]) // panics if there is no such file
 		}
 		for _, never := range []string{" style=", "<style", "onclick=", "hx-on", "javascript:"} {
 			if strings.Contains(text, never) {

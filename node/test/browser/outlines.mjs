@@ -1,4 +1,4 @@
-// Makes node/ui/web/assets/static/outlines.json from countries-50m.json of the npm package world-atlas 2.0.2:
+// Makes node/ui/web/static/outlines.json from countries-50m.json of the npm package world-atlas 2.0.2:
 //
 //   node outlines.mjs countries-50m.json > ../ui/internal/kit/assets/static/outlines.json
 //

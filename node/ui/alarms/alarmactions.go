@@ -10,7 +10,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words"
 )
 
@@ -83,13 +82,13 @@ func confirmClearAlarms(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	c := forms.Confirmation{
+	c := web.Confirmation{
 		Question: "Clear " + words.Count(n, "alarm") + "?", Button: "Clear " + words.Count(n, "alarm"), Count: n,
 		Effect: "The cleared alarms move to the alarm history of their devices. " +
 			"Alarms that were raised, or whose severity or status changed, after you opened the list stay open. " +
 			"So do alarms on its other pages that have been repeated or edited.",
 		Back: web.Link{Name: "Alarms", Address: choice.Address("")},
-		Command: forms.CurlCommand(v, http.MethodPut, choice.ChangePath("CLEARED"),
+		Command: web.CurlCommand(v, http.MethodPut, choice.ChangePath("CLEARED"),
 			map[string]any{"status": "CLEARED"}),
 	}
 	if uncounted != "" {
@@ -108,5 +107,5 @@ func confirmClearAlarms(v *web.Visit) (web.View, error) {
 	if c.Obstacle != "" {
 		c.Question = "Clear alarms"
 	}
-	return forms.ConfirmationView(v, access.DataWrite, "alarms", c)
+	return web.ConfirmationView(v, access.DataWrite, "alarms", c)
 }

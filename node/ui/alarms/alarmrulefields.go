@@ -12,14 +12,12 @@ import (
 
 	"dormouse/actors/alarmrule"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words/prose"
 )
 
 // ruleFields describes the form fields of an alarm rule. Each key is the name of the JSON field, as it appears in
 // the API's error messages. The fields of a level are listed without their levelPrefix.
-var ruleFields = map[string]forms.FieldSpec{
+var ruleFields = map[string]web.FieldSpec{
 	"name": {Label: "Name", Hint: "Use only letters, digits and hyphens."},
 	"filter": {
 		Label: "Devices", Placeholder: "all",
@@ -40,23 +38,23 @@ var ruleFields = map[string]forms.FieldSpec{
 		Hint: "The difference between two readings is converted to a rate of change per this period.",
 	},
 	"counter": {
-		Label: "The value is a counter", Kind: forms.SwitchValue,
+		Label: "The value is a counter", Kind: web.SwitchValue,
 		Hint: "Select this for a running total. " +
 			"A single drop, a reset or a rollover of the counter then does not affect the alarm.",
 	},
 	"rollover": {
-		Label: "The counter rolls over at", Kind: forms.NumberValue,
+		Label: "The counter rolls over at", Kind: web.NumberValue,
 		Hint: "Optional. The value at which the counter wraps to 0, such as 100000 for five digits.",
 	},
-	"area.lat":    {Label: "Latitude", Kind: forms.NumberValue},
-	"area.lng":    {Label: "Longitude", Kind: forms.NumberValue},
-	"area.radius": {Label: "Radius in metres", Kind: forms.NumberValue},
+	"area.lat":    {Label: "Latitude", Kind: web.NumberValue},
+	"area.lng":    {Label: "Longitude", Kind: web.NumberValue},
+	"area.radius": {Label: "Radius in metres", Kind: web.NumberValue},
 	"area.polygon": {
-		Label: "Corners", Lines: true, Kind: forms.ListValue,
+		Label: "Corners", Lines: true, Kind: web.ListValue,
 		Hint: "Enter one corner per line as latitude, longitude (such as 54.32, 10.13), in order around the area.",
 	},
 	"hysteresis": {
-		Label: "Hysteresis", Placeholder: "0", Kind: forms.NumberValue,
+		Label: "Hysteresis", Placeholder: "0", Kind: web.NumberValue,
 		Hint: "How far the value must return past the limit. " +
 			"With an upper limit of 30 and a hysteresis of 2, the alarm clears at 28.",
 	},
@@ -69,19 +67,19 @@ var ruleFields = map[string]forms.FieldSpec{
 		Hint:  "Optional. After a longer gap, such as 3h, a level's duration and its count of readings start again.",
 	},
 	"hold": {
-		Label: "A value lasts until the next one", Kind: forms.SwitchValue,
+		Label: "A value lasts until the next one", Kind: web.SwitchValue,
 		Hint: "Select this for sensors that report only changes, such as door contacts. " +
 			"Otherwise the rule needs another reading to confirm that a condition has lasted.",
 	},
 	"observed": {
-		Label: "Observe the resource", Kind: forms.SwitchValue,
+		Label: "Observe the resource", Kind: web.SwitchValue,
 		Hint: "The server asks the devices to report the value of this resource.",
 	},
 	"observe": {
 		Label: "With the attributes", Hint: "Notification attributes for the observation, such as pmin=60&pmax=3600.",
 	},
 	"flood": {
-		Label: "Flood threshold", Placeholder: strconv.Itoa(alarmrule.DefaultFlood), Kind: forms.NumberValue,
+		Label: "Flood threshold", Placeholder: strconv.Itoa(alarmrule.DefaultFlood), Kind: web.NumberValue,
 		Hint: "If at least this many devices are silent, and they are more than half of the rule's devices in one " +
 			"radio cell or overall, the rule raises one alarm instead of one per device. 0 turns this off.",
 	},
@@ -93,17 +91,17 @@ var ruleFields = map[string]forms.FieldSpec{
 
 	"severity": {
 		Label: "Severity",
-		Options: []forms.InputOption{
+		Options: []web.InputOption{
 			{Value: "WARNING", Label: "Warning"},
 			{Value: "MINOR", Label: "Minor"},
 			{Value: "MAJOR", Label: "Major"},
 			{Value: "CRITICAL", Label: "Critical"},
 		},
 	},
-	"above":       {Label: "Above", Kind: forms.NumberValue},
-	"below":       {Label: "Below", Kind: forms.NumberValue},
+	"above":       {Label: "Above", Kind: web.NumberValue},
+	"below":       {Label: "Below", Kind: web.NumberValue},
 	"for":         {Label: "For"},
-	"times":       {Label: "Readings", Kind: forms.NumberValue},
+	"times":       {Label: "Readings", Kind: web.NumberValue},
 	"above.field": {Label: "Field for Above"},
 	"below.field": {Label: "Field for Below"},
 }
@@ -163,7 +161,7 @@ func packLevels(form url.Values) (used int) {
 		used++
 	}
 	used = max(used, 1)
-	left := slices.Clone(statelook.SeverityOrder)
+	left := slices.Clone(web.SeverityOrder)
 	for i := range alarmrule.MaxLevels {
 		name := levelPrefix(i) + "severity"
 		if i >= used {
@@ -201,11 +199,11 @@ func (r *ruleFormReader) members(prefix string, names ...string) map[string]any 
 		text := strings.TrimSpace(r.form.Get(prefix + name))
 		switch kind := cmp.Or(ruleFields[prefix+name].Kind, ruleFields[name].Kind); {
 		case text == "":
-		case kind == forms.SwitchValue:
+		case kind == web.SwitchValue:
 			members[name] = true
-		case kind == forms.ListValue:
+		case kind == web.ListValue:
 			members[name] = r.corners(text)
-		case kind == forms.NumberValue:
+		case kind == web.NumberValue:
 			var ok bool
 			members[name], ok = parseDecimal(text)
 			if !ok {

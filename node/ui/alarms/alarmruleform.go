@@ -11,7 +11,6 @@ import (
 	"dormouse/node/service/alarmrules"
 	"dormouse/node/ui/parts/fleetview/fleetchart"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words/prose"
 )
 
@@ -20,7 +19,7 @@ type ruleFormPage struct {
 	About   string
 	Presets []web.Tab
 	Notes   []fleetchart.LinkedNote
-	Hidden  []forms.Choice
+	Hidden  []web.Choice
 	Parts   []ruleFormPart
 	Record  *ruleRecordOffer
 	Preview *rulePreview
@@ -41,23 +40,23 @@ type ruleFormPart struct {
 // fieldRow is a group of fields. They are laid out side by side if the row has a legend, and stacked otherwise.
 type fieldRow struct {
 	Legend string
-	Fields []forms.FieldView
+	Fields []web.FieldView
 }
 
 func ruleDigest(r *alarmrules.Rule) string {
-	return forms.DigestOf(map[string]any{"rule": r.Definition})
+	return web.DigestOf(map[string]any{"rule": r.Definition})
 }
 
 // saveRule creates or replaces a rule. If the stored rule has changed since the form was opened, the first attempt
 // fails with a conflict, and saving again overwrites the change.
-func saveRule(v *web.Visit) (forms.APIChange, error) {
+func saveRule(v *web.Visit) (web.APIChange, error) {
 	body, err := formToRule(v.PostForm)
-	change := forms.APIChange{Method: http.MethodPost, Path: alarmrules.Path, Body: body, Next: alarmRulesAddress}
+	change := web.APIChange{Method: http.MethodPost, Path: alarmrules.Path, Body: body, Next: alarmRulesAddress}
 	if err != nil || v.PathValue("rule") == "" {
 		return change, err
 	}
 	stored, err := alarmRule(v)
-	if err == nil && ruleDigest(stored) != v.FormText("shown") && !forms.WantsCommand(v) {
+	if err == nil && ruleDigest(stored) != v.FormText("shown") && !web.WantsCommand(v) {
 		v.PostForm.Set("shown", ruleDigest(stored))
 		err = &web.Error{
 			Status:  http.StatusConflict,
@@ -81,7 +80,7 @@ func showRuleForm(v *web.Visit) (web.View, error) {
 	// A posted form keeps the user's input, even if the rule or the alarm no longer exists.
 	if v.PostForm.Has("measure") {
 		p.typed = v.PostForm
-		if v.FormError == nil && !forms.WantsCommand(v) {
+		if v.FormError == nil && !web.WantsCommand(v) {
 			if p.Preview, err = previewRule(v); err != nil {
 				v.FormError = web.AsError(err)
 			}
@@ -100,10 +99,10 @@ func showRuleForm(v *web.Visit) (web.View, error) {
 			Text: "The value will be recorded from now on. The rule has not been saved yet.",
 		})
 	}
-	p.Hidden = forms.HiddenFields(p.typed, "measure")
+	p.Hidden = web.HiddenFields(p.typed, "measure")
 	if !isNew {
 		title = "Change " + v.PathValue("rule")
-		p.Hidden = forms.HiddenFields(p.typed, "measure", "name", "shown")
+		p.Hidden = web.HiddenFields(p.typed, "measure", "name", "shown")
 	}
 	p.addFields(isNew)
 	if p.problem != "" && p.wrong == "" {
@@ -213,10 +212,10 @@ func (p *ruleFormPage) row(legend, prefix, names string) fieldRow {
 	row := fieldRow{Legend: legend}
 	for name := range strings.FieldsSeq(names) {
 		// Numbers use text inputs too, because the numeric keypads of phones have no minus sign.
-		f := forms.FieldView{
+		f := web.FieldView{
 			FieldSpec: ruleFields[name], Name: prefix + name, Value: p.typed.Get(prefix + name), Type: "text",
 		}
-		if f.Kind == forms.SwitchValue {
+		if f.Kind == web.SwitchValue {
 			f.Type = "checkbox"
 		}
 		if f.Name == p.wrong || strings.HasPrefix(p.wrong, f.Name+"[") ||
@@ -241,9 +240,9 @@ func newRuleFormPart(name, hint string, rows []fieldRow) ruleFormPart {
 			case f.Name == "observed" && f.Value == "":
 				set = append(set, "Not observed")
 			case f.Name == "observed", f.Value == "", f.Options != nil:
-			case f.Kind == forms.ListValue:
+			case f.Kind == web.ListValue:
 				part.Open = true
-			case f.Kind == forms.SwitchValue:
+			case f.Kind == web.SwitchValue:
 				set = append(set, f.Label)
 			default:
 				set = append(set, f.Label+": "+prose.ClipForSentence(f.Value))

@@ -11,7 +11,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/fleetview/fleetchart"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 )
 
 // Water meters report either a running total or the consumption in each interval (see docs/meters.md). The leak
@@ -31,9 +30,9 @@ func adaptLeakPreset(v *web.Visit, form url.Values) fleetchart.LinkedNote {
 	}
 	const rare = " It ignores meters whose readings are more than 3 hours apart, because they cannot show that the water has stopped."
 	if !hasIntervals {
-		other := forms.Choice{Name: "My meters report consumption per interval", Value: "?preset=leak&meter=intervals"}
+		other := web.Choice{Name: "My meters report consumption per interval", Value: "?preset=leak&meter=intervals"}
 		return fleetchart.LinkedNote{
-			Text: "This rule is for meters that report a running total." + rare, Links: []forms.Choice{other},
+			Text: "This rule is for meters that report a running total." + rare, Links: []web.Choice{other},
 		}
 	}
 	form.Set("measure", "value")
@@ -41,10 +40,10 @@ func adaptLeakPreset(v *web.Visit, form url.Values) fleetchart.LinkedNote {
 	form.Set("field", "10266_"+instance)
 	form.Del("per")
 	form.Del("counter")
-	other := forms.Choice{Name: "My meters report a running total", Value: "?preset=leak&meter=total"}
+	other := web.Choice{Name: "My meters report a running total", Value: "?preset=leak&meter=total"}
 	return fleetchart.LinkedNote{
 		Text:  "This rule is for meters that report consumption per interval, using the OMA meter objects." + rare,
-		Links: []forms.Choice{other},
+		Links: []web.Choice{other},
 	}
 }
 

@@ -15,8 +15,6 @@ import (
 	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words/prose"
 )
 
@@ -95,11 +93,11 @@ func ruleFormOfAlarm(v *web.Visit, id string) (form url.Values, notes []fleetcha
 			difference = "The mapping also raises its alarm when the value is exactly " + above + below +
 				". A rule raises an alarm only when the value is beyond its limit."
 		}
-		link := forms.Choice{Name: "Open the mapping", Value: pageurl.Mapping(t.ObjectID, t.Version, r.ID)}
+		link := web.Choice{Name: "Open the mapping", Value: web.MappingURL(t.ObjectID, t.Version, r.ID)}
 		notes = []fleetchart.LinkedNote{
 			{
 				Text:  "The mapping continues to raise its own alarm until you turn that alarm off in the mapping.",
-				Links: []forms.Choice{link},
+				Links: []web.Choice{link},
 			},
 		}
 	}

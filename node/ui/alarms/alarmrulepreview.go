@@ -13,9 +13,6 @@ import (
 	"dormouse/node/ui/parts/deviceview/recording"
 	"dormouse/node/ui/parts/fleetview/fleetchart"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
-	"dormouse/node/ui/web/statelook"
-	"dormouse/node/ui/web/timerange"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -33,7 +30,7 @@ type rulePreview struct {
 type previewAlarmRow struct {
 	Device          web.Link
 	Path            string // set only if the rule's path has a wildcard
-	Severity        statelook.Look
+	Severity        web.Look
 	Raised, Cleared words.Moment
 }
 
@@ -57,9 +54,9 @@ func previewRule(v *web.Visit) (*rulePreview, error) {
 		if !path.HasStar() {
 			a.Path = ""
 		}
-		device := web.Link{Name: a.Name, Address: pageurl.Device(a.Device, "measurements")}
+		device := web.Link{Name: a.Name, Address: web.DeviceURL(a.Device, "measurements")}
 		p.Rows = append(p.Rows, previewAlarmRow{
-			device, a.Path, statelook.Severities[a.Worst], v.Clock.Moment(a.Raised.Time),
+			device, a.Path, web.SeverityLooks[a.Worst], v.Clock.Moment(a.Raised.Time),
 			v.Clock.Moment(a.Cleared.Time),
 		})
 	}
@@ -103,7 +100,7 @@ func (p *rulePreview) describe() {
 func (p *rulePreview) addChart(v *web.Visit, path alarmrule.Pattern) {
 	search, _ := search.Parse(v.FormText("filter")) // the API has already validated the filter
 	q := url.Values{"series": {p.Series}}
-	span := timerange.UntilNow(timerange.Index("7d"), v.Clock.Now)
+	span := web.RangeUntilNow(web.RangeIndex("7d"), v.Clock.Now)
 	if path.HasStar() {
 		q.Set("instances", "all")
 	}
@@ -117,7 +114,7 @@ func (p *rulePreview) addChart(v *web.Visit, path alarmrule.Pattern) {
 		for _, side := range []string{"above", "below"} {
 			if x, ok := parseDecimal(v.FormText(levelPrefix(i) + side)); ok {
 				limits = append(limits, fleetchart.LimitLine{
-					Severity: statelook.Severities[v.FormText(levelPrefix(i)+"severity")], Side: side, Value: x,
+					Severity: web.SeverityLooks[v.FormText(levelPrefix(i)+"severity")], Side: side, Value: x,
 				})
 			}
 		}

@@ -17,8 +17,6 @@ import (
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -26,8 +24,8 @@ import (
 const (
 	alarmRulesAddress = web.Root + "alarms/rules"
 	// ruleChangeNeeds are the permissions to add, change and remove alarm rules.
-	ruleChangeNeeds = pageurl.DataPermissions | access.ProtocolWrite
-	shelveNeeds     = pageurl.DataPermissions | access.DataWrite
+	ruleChangeNeeds = web.DataPermissions | access.ProtocolWrite
+	shelveNeeds     = web.DataPermissions | access.DataWrite
 	// maxListedShelves limits the shelving periods shown per rule in the list. The rule's own page shows all of
 	// them.
 	maxListedShelves = 3
@@ -195,29 +193,29 @@ func showShelveForm(v *web.Visit) (web.View, error) {
 	if err = cmp.Or(permissionErr, err); err != nil {
 		return web.View{}, err
 	}
-	scope := forms.Input{Name: "deviceId", Label: "Devices", Type: "radio", Value: v.URL.Query().Get("device")}
+	scope := web.Input{Name: "deviceId", Label: "Devices", Type: "radio", Value: v.URL.Query().Get("device")}
 	if scope.Value != "" {
-		scope.Options = []forms.InputOption{
+		scope.Options = []web.InputOption{
 			{
 				Value: scope.Value, Label: "Only " + nameOrID(v, scope.Value),
 				Hint: "The rule still raises alarms for other devices.",
 			},
 		}
 	}
-	scope.Options = append(scope.Options, forms.InputOption{
+	scope.Options = append(scope.Options, web.InputOption{
 		Value: "", Label: "All devices", Hint: "The rule raises no alarms for any device.",
 	})
-	form := forms.NewChangeForm(v, "shelve", "Shelve", "main", scope, forms.Input{
+	form := web.NewChangeForm(v, "shelve", "Shelve", "main", scope, web.Input{
 		Name: "for", Label: "For", Value: "8h", Required: true,
 		Hint: "A duration such as 30m, 8h or 7d. The maximum is 30d.",
 	})
 	return web.View{Template: "shelve-form", Title: "Shelve " + r.Name, Section: "alarms", Data: form}, nil
 }
 
-func shelveRule(v *web.Visit) (forms.APIChange, error) {
+func shelveRule(v *web.Visit) (web.APIChange, error) {
 	length, err := jsonobject.ParseDuration(v.FormText("for"))
 	if err != nil || length == 0 { // the API treats 0 as a request to end the shelving period
-		return forms.APIChange{}, web.InvalidInput("“%s” is not a valid duration. "+
+		return web.APIChange{}, web.InvalidInput("“%s” is not a valid duration. "+
 			"Enter a duration such as 30m, 8h or 7d.", prose.ClipForSentence(v.FormText("for")))
 	}
 	name := v.PathValue("rule")
@@ -225,7 +223,7 @@ func shelveRule(v *web.Visit) (forms.APIChange, error) {
 	if id := v.FormText("deviceId"); id != "" {
 		body["deviceId"] = id
 	}
-	return forms.APIChange{
+	return web.APIChange{
 		Method: http.MethodPost, Path: alarmrules.PathOf(name) + "/shelve", Body: body, Next: alarmRuleAddress(name),
 	}, nil
 }
@@ -240,7 +238,7 @@ func confirmRemoveRule(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	return forms.ConfirmationView(v, ruleChangeNeeds, "alarms", forms.Confirmation{
+	return web.ConfirmationView(v, ruleChangeNeeds, "alarms", web.Confirmation{
 		Question: "Remove the alarm rule " + r.Name + "?", Button: "Remove the rule",
 		Back: web.Link{Name: r.Name, Address: alarmRuleAddress(r.Name)},
 		Effect: "Removing the rule clears its open alarms, and no new ones are raised. " +

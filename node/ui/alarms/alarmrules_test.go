@@ -17,8 +17,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/webtest"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -29,7 +27,7 @@ func parseTestRule(text string) (string, error) {
 	return prose.EncodeJSON(d), cmp.Or(malformed, err)
 }
 
-func fieldsOfRuleForm(p ruleFormPage) (fields []forms.FieldView) {
+func fieldsOfRuleForm(p ruleFormPage) (fields []web.FieldView) {
 	p.addFields(true)
 	for _, part := range p.Parts {
 		for _, row := range part.Rows {
@@ -149,7 +147,7 @@ func TestListOfRules(t *testing.T) {
 	s := webtest.NewSite(web.Options{
 		API: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, answer) }),
 	})
-	v := &web.Visit{Request: httptest.NewRequest("GET", alarmRulesAddress, nil), Site: s, User: &access.Principal{Permissions: pageurl.DataPermissions}}
+	v := &web.Visit{Request: httptest.NewRequest("GET", alarmRulesAddress, nil), Site: s, User: &access.Principal{Permissions: web.DataPermissions}}
 	shown, err := showAlarmRules(v)
 	if err != nil {
 		t.Fatal(err)

@@ -17,8 +17,6 @@ import (
 	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -43,7 +41,7 @@ type alarmsPage struct {
 type alarmRow struct {
 	ID, Text, Type string
 	TypeName       string
-	Severity       statelook.Look
+	Severity       web.Look
 	Status         string
 	Count          int64
 	First, Last    words.Moment
@@ -138,7 +136,7 @@ func (p *alarmsPage) newRow(v *web.Visit, a *fleetsummary.Alarm) alarmRow {
 func newAlarmRow(v *web.Visit, a *fleetsummary.Alarm, shelves *shelfFinder) alarmRow {
 	c := v.Clock
 	r := alarmRow{
-		ID: a.ID, Text: withInstance(a.Text, a.ResourcePath), Type: a.Type, Severity: statelook.Severities[a.Severity],
+		ID: a.ID, Text: withInstance(a.Text, a.ResourcePath), Type: a.Type, Severity: web.SeverityLooks[a.Severity],
 		Status: a.Status, Count: a.Count, Last: c.Moment(a.Time),
 	}
 	r.TypeName = fleetsummary.AlarmTypeName(a.Type)
@@ -168,7 +166,7 @@ func ruleLinks(v *web.Visit, a *fleetsummary.Alarm) (links []web.Link) {
 		rule = name
 		shelve = "/shelve"
 	}
-	if rule != "" && v.Can(pageurl.DataPermissions) {
+	if rule != "" && v.Can(web.DataPermissions) {
 		links = append(links, web.Link{Name: "Open the rule", Address: alarmRuleAddress(rule)})
 	}
 	if rule != "" && v.Can(shelveNeeds) && a.Status != "CLEARED" {
@@ -215,7 +213,7 @@ func mappingLink(v *web.Visit, path string, d *deviceview.Device) (address, labe
 		return web.Root + "types", "Upload the device type for object " + object
 	}
 	id, _ := strconv.Atoi(resource) // the page selects another resource if this ID does not exist
-	return pageurl.Mapping(t.ObjectID, t.Version, id), "Edit the mapping in the device type"
+	return web.MappingURL(t.ObjectID, t.Version, id), "Edit the mapping in the device type"
 }
 
 // typeOfObject loads the device type of an object, in the object version that the device registered.

@@ -9,8 +9,6 @@ import (
 	"dormouse/node/service/groups"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/pageurl"
 )
 
 // maxGroupChoices limits the device groups that the filter of the alarm list offers. The pages of all other groups
@@ -29,18 +27,18 @@ func (p *fleetAlarmsPage) addDeviceGroups(v *web.Visit) {
 	query := url.Values{"depth": {"auto"}, "withCounts": {"false"}, "pageSize": {strconv.Itoa(maxGroupChoices)}}
 	_ = limited.Get(groups.TablePath, query, &table)
 	selected := p.Choice.Group
-	choices := []forms.Choice{{Name: "Any group"}}
+	choices := []web.Choice{{Name: "Any group"}}
 	for _, g := range table.Groups {
-		choices = append(choices, forms.Choice{Value: g.ID, Name: g.Path, Chosen: g.ID == selected})
+		choices = append(choices, web.Choice{Value: g.ID, Name: g.Path, Chosen: g.ID == selected})
 	}
 	if selected != "" {
-		at := slices.IndexFunc(choices, func(c forms.Choice) bool { return c.Chosen })
+		at := slices.IndexFunc(choices, func(c web.Choice) bool { return c.Chosen })
 		if at < 0 {
 			group, _ := fleetview.ReadGroup(limited, selected)
 			at = len(choices)
-			choices = append(choices, forms.Choice{Value: selected, Name: cmp.Or(group.Name, selected), Chosen: true})
+			choices = append(choices, web.Choice{Value: selected, Name: cmp.Or(group.Name, selected), Chosen: true})
 		}
-		p.DeviceGroup = web.Link{Name: choices[at].Name, Address: pageurl.Group(selected)}
+		p.DeviceGroup = web.Link{Name: choices[at].Name, Address: web.GroupURL(selected)}
 	}
 	if len(choices) > 1 {
 		p.DeviceGroups = choices

@@ -9,7 +9,6 @@ import (
 	"dormouse/node/service/alarmrules"
 	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 )
 
 // shelfFinder determines which alarms on a page are shelved. It loads the rules at most once, and only if the page
@@ -24,7 +23,7 @@ func (f *shelfFinder) shelvedUntil(v *web.Visit, a *fleetsummary.Alarm) (end tim
 	if flooded, isFlood := strings.CutPrefix(a.Type, alarmrule.FloodPrefix); isFlood {
 		name = flooded
 	}
-	if name == "" || a.Status != "ACKNOWLEDGED" || !v.Can(pageurl.DataPermissions) {
+	if name == "" || a.Status != "ACKNOWLEDGED" || !v.Can(web.DataPermissions) {
 		return end
 	}
 	if f.rules == nil {

@@ -8,8 +8,6 @@ import (
 	"dormouse/node/service/alarmrules"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/pageurl"
 )
 
 //go:embed *.html
@@ -19,7 +17,7 @@ var templates embed.FS
 func Area() web.Area {
 	ruleForm := web.Page{Show: showRuleForm, FormTimeout: alarmrules.PreviewTime + web.PageTimeout,
 		Actions: map[string]web.FormAction{
-			"preview": web.ShowFormAgain, "record": recordForRule, "save": forms.ChangeAction(saveRule),
+			"preview": web.ShowFormAgain, "record": recordForRule, "save": web.ChangeAction(saveRule),
 		}}
 	actions := map[string]web.FormAction{"unshelve": endShelf}
 	return web.Area{
@@ -31,7 +29,7 @@ func Area() web.Area {
 			"alarms/rules":             {Show: showAlarmRules, Actions: actions},
 			"alarms/rules/{rule}":      {Show: showAlarmRule, Actions: actions},
 			"alarms/rules/{rule}/shelve": {
-				Show: showShelveForm, Actions: map[string]web.FormAction{"shelve": forms.ChangeAction(shelveRule)},
+				Show: showShelveForm, Actions: map[string]web.FormAction{"shelve": web.ChangeAction(shelveRule)},
 			},
 			"alarms/rules/{rule}/remove": {
 				Show: confirmRemoveRule, Actions: map[string]web.FormAction{"confirm": removeRule},
@@ -49,7 +47,7 @@ func Area() web.Area {
 			"alarms.csv":  {Send: sendAlarmFile("csv"), InScope: true},
 			"alarms.xlsx": {Send: sendAlarmFile("xlsx"), InScope: true},
 			"alarms/clear": {InScope: true, Show: confirmClearAlarms, Actions: map[string]web.FormAction{
-				"confirm": forms.RequireTypedCount(setStatusOfMatchingAlarms("CLEARED")),
+				"confirm": web.RequireTypedCount(setStatusOfMatchingAlarms("CLEARED")),
 			}},
 		},
 		MainMenu: web.Menu{
@@ -60,7 +58,7 @@ func Area() web.Area {
 		},
 		SearchItems: web.Menu{
 			{
-				Order: 31, Name: "Alarm rules", Address: "alarms/rules", Needs: pageurl.DataPermissions,
+				Order: 31, Name: "Alarm rules", Address: "alarms/rules", Needs: web.DataPermissions,
 				Keywords: "threshold limit geofence shelve",
 			},
 		},

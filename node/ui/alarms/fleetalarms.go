@@ -16,9 +16,6 @@ import (
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/pageurl"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -35,10 +32,10 @@ func parseAlarmFilter(q url.Values) (fleetsummary.AlarmFilter, error) {
 			Status:  http.StatusBadRequest,
 			Message: "The URL parameter “status” must be ACTIVE, ACKNOWLEDGED or CLEARED.",
 		}
-	case c.Severity != "" && !slices.Contains(statelook.SeverityOrder, c.Severity):
+	case c.Severity != "" && !slices.Contains(web.SeverityOrder, c.Severity):
 		return c, &web.Error{
 			Status:  http.StatusBadRequest,
-			Message: "The URL parameter “severity” must be one of " + strings.Join(statelook.SeverityOrder, ", ") + ".",
+			Message: "The URL parameter “severity” must be one of " + strings.Join(web.SeverityOrder, ", ") + ".",
 		}
 	case !fleetsummary.CanSelectType(c.Type):
 		return c, &web.Error{
@@ -53,10 +50,10 @@ func parseAlarmFilter(q url.Values) (fleetsummary.AlarmFilter, error) {
 type fleetAlarmsPage struct {
 	Sentence, Detail string
 	Choice           fleetsummary.AlarmFilter
-	Severities       []forms.Choice
-	Types            []forms.Choice
+	Severities       []web.Choice
+	Types            []web.Choice
 	HasAllTypes      bool // Types is complete, so the user need not type one
-	DeviceGroups     []forms.Choice
+	DeviceGroups     []web.Choice
 	DeviceGroup      web.Link // the selected device group, if there is one
 	Groups           alarmGroups
 	Tabs             []web.Tab
@@ -111,8 +108,8 @@ func showFleetAlarms(v *web.Visit) (web.View, error) {
 	p := newFleetAlarmsPage(choice, &all, chosen, v.Clock)
 	p.addDeviceGroups(v)
 	p.CanChange = v.CanInScope(access.DataWrite)
-	p.CanSeeRules = v.Can(pageurl.DataPermissions)
-	p.AckRequest = forms.CurlCommand(v, http.MethodPut, choice.ChangePath("ACKNOWLEDGED"),
+	p.CanSeeRules = v.Can(web.DataPermissions)
+	p.AckRequest = web.CurlCommand(v, http.MethodPut, choice.ChangePath("ACKNOWLEDGED"),
 		map[string]any{"status": "ACKNOWLEDGED"})
 	// Cleared alarms are stored among the events, so that list is too costly to refresh.
 	if choice.Status != "CLEARED" || web.StreamOf(v.Request) == nil {
@@ -131,14 +128,14 @@ func showFleetAlarms(v *web.Visit) (web.View, error) {
 func newFleetAlarmsPage(choice fleetsummary.AlarmFilter, all, chosen *api.AlarmGroups, c words.Clock) *fleetAlarmsPage {
 	p := &fleetAlarmsPage{
 		Choice: choice,
-		Severities: forms.NewChoices([]string{choice.Severity}, "", "Any severity",
+		Severities: web.NewChoices([]string{choice.Severity}, "", "Any severity",
 			"CRITICAL", "Critical", "MAJOR", "Major", "MINOR", "Minor", "WARNING", "Warning"),
 	}
 	p.addHeading(all, chosen)
 	found, active := choice.Count(chosen)
 	p.FoundCount = found
 	p.ActiveCount = active
-	statuses := forms.NewChoices([]string{choice.Status},
+	statuses := web.NewChoices([]string{choice.Status},
 		"", "Open", "ACTIVE", "New", "ACKNOWLEDGED", "Acknowledged", "CLEARED", "Cleared")
 	for _, o := range statuses {
 		other := fleetsummary.AlarmFilter{Status: o.Value, Severity: choice.Severity, Type: choice.Type, Group: choice.Group}
@@ -207,9 +204,9 @@ func describeAll(alarms int64) string {
 // addTypes adds the options for the type of alarm: the chosen type, and the types of the open alarms.
 func (p *fleetAlarmsPage) addTypes(all *api.AlarmGroups) {
 	add := func(kind string) {
-		listed := slices.ContainsFunc(p.Types, func(c forms.Choice) bool { return c.Value == kind })
+		listed := slices.ContainsFunc(p.Types, func(c web.Choice) bool { return c.Value == kind })
 		if kind != "" && fleetsummary.CanSelectType(kind) && !listed && len(p.Types) < web.RowsPerList {
-			p.Types = append(p.Types, forms.Choice{
+			p.Types = append(p.Types, web.Choice{
 				Value: kind, Name: fleetsummary.AlarmTypeName(kind), Chosen: kind == p.Choice.Type,
 			})
 		}

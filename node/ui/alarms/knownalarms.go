@@ -13,7 +13,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 )
 
 // knownAlarms describes the alarms that a list has presented to the user. "Acknowledge all" and "Clear all" change only
@@ -49,9 +48,9 @@ func (k knownAlarms) Fields() url.Values {
 }
 
 // HiddenFields returns Fields for the template "hidden-fields".
-func (k knownAlarms) HiddenFields() []forms.Choice {
+func (k knownAlarms) HiddenFields() []web.Choice {
 	fields := k.Fields()
-	return forms.HiddenFields(fields, slices.Sorted(maps.Keys(fields))...)
+	return web.HiddenFields(fields, slices.Sorted(maps.Keys(fields))...)
 }
 
 // parseKnownAlarms reads the fields of a list. If a confirmation page was opened without a list, the alarms that it

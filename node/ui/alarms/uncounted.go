@@ -8,7 +8,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 )
 
@@ -30,7 +29,7 @@ func formatCounts(choice fleetsummary.AlarmFilter, summary *api.AlarmGroups) str
 // countActiveAlarmsOf returns the numbers of a device's active alarms, in the format of formatCounts.
 func countActiveAlarmsOf(v *web.Visit, device string) (string, error) {
 	counts := url.Values{}
-	for _, severity := range statelook.SeverityOrder {
+	for _, severity := range web.SeverityOrder {
 		n, err := countAlarms(v, web.NonEmptyQuery("source", device, "status", "ACTIVE", "severity", severity))
 		if err != nil {
 			return "", err
@@ -49,7 +48,7 @@ func countActiveAlarmsOf(v *web.Visit, device string) (string, error) {
 func (k knownAlarms) describeUncounted(v *web.Visit, selection url.Values, to string) (string, error) {
 	counts, _ := url.ParseQuery(k.counted)
 	var surplus []string
-	for _, severity := range statelook.SeverityOrder {
+	for _, severity := range web.SeverityOrder {
 		counted, err := strconv.ParseInt(counts.Get(countKey(severity, to)), 10, 64)
 		if err != nil { // the list did not select this severity, or had only one page
 			continue

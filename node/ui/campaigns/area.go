@@ -7,7 +7,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 )
 
 //go:embed *.html
@@ -38,7 +37,7 @@ func Area() web.Area {
 			},
 			"firmware/campaigns/{campaign}/exclude": {
 				Show:    showExclusionForm,
-				Actions: map[string]web.FormAction{"exclude": forms.ChangeAction(excludeFromCampaign)},
+				Actions: map[string]web.FormAction{"exclude": web.ChangeAction(excludeFromCampaign)},
 			},
 			"firmware/campaigns/{campaign}/devices": {Show: showCampaignDevices},
 			"firmware/campaigns/new": {Show: showCampaignForm, Actions: map[string]web.FormAction{

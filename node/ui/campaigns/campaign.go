@@ -15,7 +15,6 @@ import (
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/deviceview/deviceselection"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 )
 
@@ -177,10 +176,10 @@ func planFacts(v *web.Visit, c *rollout.Campaign) (facts []planFact) {
 		add("New devices", "Devices that match the filter later are added until the campaign ends.", "")
 	}
 	if c.Requires != "" {
-		add("Only to", rollout.DescribeFilter(c.Requires), pageurl.Devices(c.Requires))
+		add("Only to", rollout.DescribeFilter(c.Requires), web.DevicesURL(c.Requires))
 	}
 	for _, filter := range c.Exclusions {
-		add("Not to", rollout.DescribeFilter(filter), pageurl.Devices(filter))
+		add("Not to", rollout.DescribeFilter(filter), web.DevicesURL(filter))
 	}
 	for _, fold := range campaignFolds {
 		add(fold.name, fold.describe(&c.Plan), "")
@@ -206,14 +205,14 @@ func describeTargets(v *web.Visit, t *rollout.Targets) web.Link {
 	if t.FailedParent != 0 { // the page of a bulk operation leads to its campaign
 		return web.Link{
 			Name:    fmt.Sprint("the devices that failed in campaign or bulk operation ", t.FailedParent),
-			Address: pageurl.Bulk(t.FailedParent),
+			Address: web.BulkURL(t.FailedParent),
 		}
 	}
 	if t.Filter == "" && t.Group == 0 {
 		return web.Link{Name: "individually selected devices"}
 	}
 	if t.Filter != "" && t.Filter != platform.AllDevices {
-		return web.Link{Name: rollout.DescribeFilter(t.Filter), Address: pageurl.Devices(t.Filter)}
+		return web.Link{Name: rollout.DescribeFilter(t.Filter), Address: web.DevicesURL(t.Filter)}
 	}
 	b := platform.BulkOperation{Filter: t.Filter}
 	if t.Group != 0 {

@@ -13,7 +13,6 @@ import (
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 	"dormouse/node/view/hazard"
@@ -24,7 +23,7 @@ import (
 type campaignButton struct {
 	Label, Style string
 	Address, Do  string
-	Inputs       []forms.Input // hidden inputs that are posted with the action
+	Inputs       []web.Input // hidden inputs that are posted with the action
 }
 
 // campaignButtons returns the buttons for the campaign's current state, with the main button last. The
@@ -33,7 +32,7 @@ func campaignButtons(c *rollout.Campaign, loaded time.Time) (list []campaignButt
 	link := func(label, style, below string) {
 		list = append(list, campaignButton{Label: label, Style: style, Address: campaignview.Address(c.ID) + below})
 	}
-	post := func(label, style, do string, inputs ...forms.Input) {
+	post := func(label, style, do string, inputs ...web.Input) {
 		list = append(list, campaignButton{Label: label, Style: style, Do: do, Inputs: inputs})
 	}
 	switch c.State {
@@ -49,14 +48,14 @@ func campaignButtons(c *rollout.Campaign, loaded time.Time) (list []campaignButt
 		post("Pause", "", "pause")
 		if c.NextWave > 0 && c.WaitsForPerson {
 			post("Open "+campaignview.WaveName(c.WaveToOpen()), "main", "next",
-				forms.HiddenInput("wave", strconv.Itoa(c.NextWave)))
+				web.HiddenInput("wave", strconv.Itoa(c.NextWave)))
 		}
 	case rollout.Paused:
 		link("Stop permanently…", "danger", "/stop")
-		seen := forms.HiddenInput("pause", pauseStamp(c))
+		seen := web.HiddenInput("pause", pauseStamp(c))
 		switch cause := campaignview.SuspectCause(c); {
 		case c.MayRepeat():
-			post("Resume, even if devices get the change twice", "", "resume", seen, forms.HiddenInput("rerun", "true"))
+			post("Resume, even if devices get the change twice", "", "resume", seen, web.HiddenInput("rerun", "true"))
 		case c.Pause == nil || c.Pause.Kind == rollout.ByPerson || c.Pause.Kind == rollout.ByRestore ||
 			c.Pause.Kind == rollout.ByGroup:
 			post("Resume", "main", "resume", seen)
@@ -65,13 +64,13 @@ func campaignButtons(c *rollout.Campaign, loaded time.Time) (list []campaignButt
 		default:
 			post("Resume with all devices", "", "resume", seen)
 			post("Resume without "+campaignview.TraitName(cause.Shared), "main", "resume", seen,
-				forms.HiddenInput("without", cause.Shared.Filter))
+				web.HiddenInput("without", cause.Shared.Filter))
 		}
 	case rollout.Ended:
 		link("Remove…", "danger", "/remove")
 		if c.Counts.Failed > 0 {
 			post("Try the failed ones again", "", "retry",
-				forms.HiddenInput("once", fmt.Sprint("retry-", c.ID, "-", loaded.UnixNano())))
+				web.HiddenInput("once", fmt.Sprint("retry-", c.ID, "-", loaded.UnixNano())))
 		}
 	}
 	return list
@@ -143,8 +142,8 @@ func openNextWave(v *web.Visit) (string, error) {
 }
 
 // retryCampaign creates a draft campaign for the devices that have failed, and redirects to the draft.
-var retryCampaign = forms.ChangeAction(func(v *web.Visit) (forms.APIChange, error) {
-	return forms.APIChange{
+var retryCampaign = web.ChangeAction(func(v *web.Visit) (web.APIChange, error) {
+	return web.APIChange{
 		Method: http.MethodPost, Path: campaignPath(v) + "/retry", OnAnswer: createdCampaignAddress,
 	}, nil
 })
@@ -164,7 +163,7 @@ func removeCampaign(v *web.Visit) (string, error) {
 
 // confirmOnCampaign returns a page that asks the user to confirm an action on the campaign that the URL
 // names.
-func confirmOnCampaign(ask func(*web.Visit, *rollout.Campaign) forms.Confirmation) func(*web.Visit) (web.View, error) {
+func confirmOnCampaign(ask func(*web.Visit, *rollout.Campaign) web.Confirmation) func(*web.Visit) (web.View, error) {
 	return func(v *web.Visit) (web.View, error) {
 		c, err := loadCampaign(v)
 		if err != nil {
@@ -172,12 +171,12 @@ func confirmOnCampaign(ask func(*web.Visit, *rollout.Campaign) forms.Confirmatio
 		}
 		asked := ask(v, c)
 		asked.Back = web.Link{Name: c.Name, Address: campaignview.Address(c.ID)}
-		return forms.ConfirmationView(v, access.OperationCreate, "campaigns", asked)
+		return web.ConfirmationView(v, access.OperationCreate, "campaigns", asked)
 	}
 }
 
-var confirmCampaignStop = confirmOnCampaign(func(v *web.Visit, c *rollout.Campaign) forms.Confirmation {
-	asked := forms.Confirmation{
+var confirmCampaignStop = confirmOnCampaign(func(v *web.Visit, c *rollout.Campaign) web.Confirmation {
+	asked := web.Confirmation{
 		Question: "Stop " + c.Name + " permanently?", Button: "Stop permanently",
 		Command: v.CliCommand(fmt.Sprint("campaigns stop ", c.ID)),
 		Effect: "This cancels the campaign for up to " +
@@ -190,8 +189,8 @@ var confirmCampaignStop = confirmOnCampaign(func(v *web.Visit, c *rollout.Campai
 	return asked
 })
 
-var confirmCampaignRemoval = confirmOnCampaign(func(v *web.Visit, c *rollout.Campaign) forms.Confirmation {
-	asked := forms.Confirmation{
+var confirmCampaignRemoval = confirmOnCampaign(func(v *web.Visit, c *rollout.Campaign) web.Confirmation {
+	asked := web.Confirmation{
 		Question: "Remove " + c.Name + "?", Button: "Remove the campaign",
 		Command: v.CliCommand(fmt.Sprint("campaigns remove ", c.ID)),
 		Effect: "This deletes the campaign's plan and results, and cannot be undone. " +
@@ -203,23 +202,23 @@ var confirmCampaignRemoval = confirmOnCampaign(func(v *web.Visit, c *rollout.Cam
 	return asked
 })
 
-var confirmNextWave = confirmOnCampaign(func(v *web.Visit, c *rollout.Campaign) forms.Confirmation {
+var confirmNextWave = confirmOnCampaign(func(v *web.Visit, c *rollout.Campaign) web.Confirmation {
 	wave := c.NextWave
 	if wave < 1 || wave >= len(c.Progress) || v.URL.Query().Get("wave") != strconv.Itoa(wave) {
-		return forms.Confirmation{
+		return web.Confirmation{
 			Question: "Open a wave of " + c.Name + "?",
 			Obstacle: "That wave cannot be opened, because it is not the next wave. " +
 				"See the campaign's page for its current progress.",
 		}
 	}
 	opens := c.WaveToOpen()
-	return forms.Confirmation{
+	return web.Confirmation{
 		Question: "Open " + campaignview.WaveName(opens) + " of " + c.Name + " now?",
 		Button:   "Open " + campaignview.WaveName(opens),
 		Effect: strings.TrimSpace(campaignview.DescribeGate(&c.Progress[wave-1], v.Clock) +
 			" If you open the wave now, the change is sent to up to " +
 			words.Count(c.Progress[opens].Counts.Planned, "more device") + "."),
-		Command: forms.CurlCommand(v, http.MethodPost, campaignPath(v)+"/next", map[string]any{"wave": wave}),
+		Command: web.CurlCommand(v, http.MethodPost, campaignPath(v)+"/next", map[string]any{"wave": wave}),
 	}
 })
 
@@ -227,7 +226,7 @@ var confirmNextWave = confirmOnCampaign(func(v *web.Visit, c *rollout.Campaign) 
 type campaignStepPage struct {
 	Back            web.Link
 	Heading, Effect string
-	Form            *forms.ChangeForm
+	Form            *web.ChangeForm
 	Preview         *campaignPreview
 }
 
@@ -251,10 +250,10 @@ func confirmCampaignStart(v *web.Visit) (web.View, error) {
 			return web.View{}, err
 		}
 	}
-	inputs := append(forms.ConfirmInputs(preview.Fit, planWarning(&c.Plan)),
-		forms.HiddenInput("previewed", digestOfDraft(c)))
+	inputs := append(web.ConfirmInputs(preview.Fit, planWarning(&c.Plan)),
+		web.HiddenInput("previewed", digestOfDraft(c)))
 	p.Preview = newCampaignPreview(&preview, v.Clock)
-	p.Form = forms.NewChangeForm(v, "start", "Start", "main", inputs...)
+	p.Form = web.NewChangeForm(v, "start", "Start", "main", inputs...)
 	return web.View{Template: "campaign-step", Title: p.Heading, Section: "campaigns", Data: p}, nil
 }
 
@@ -289,15 +288,15 @@ func planWarning(p *rollout.Plan) string {
 	return prose.Clip(strings.Join(hazard.Warnings(p.Commands(), hazard.Unknown), " "), 500)
 }
 
-// checkStart returns an error unless the user has typed the confirmation that forms.ConfirmInputs asks
+// checkStart returns an error unless the user has typed the confirmation that web.ConfirmInputs asks
 // for.
 func checkStart(v *web.Visit, p *rollout.Plan) error {
 	warning := planWarning(p)
-	shown, err := forms.ParseNumber(v, "count", "count")
-	if err != nil || forms.WantsCommand(v) || warning == "" && shown < forms.MinCountToConfirm {
+	shown, err := web.ParseNumber(v, "count", "count")
+	if err != nil || web.WantsCommand(v) || warning == "" && shown < web.MinCountToConfirm {
 		return err
 	}
-	if typed, err := forms.ParseNumber(v, "confirm", ""); err != nil || typed != shown {
+	if typed, err := web.ParseNumber(v, "confirm", ""); err != nil || typed != shown {
 		return web.InvalidInput("The campaign was not started. %s",
 			strings.TrimSpace(warning+" To confirm, type the number of devices ("+words.Number(shown)+")."))
 	}
@@ -307,12 +306,12 @@ func checkStart(v *web.Visit, p *rollout.Plan) error {
 // digestOfDraft returns a hash of the plan and the exclusions of a stored campaign, to detect changes
 // after the preview.
 func digestOfDraft(c *rollout.Campaign) string {
-	return forms.DigestOf(map[string]any{"plan": c.Plan, "exclusions": c.Exclusions})
+	return web.DigestOf(map[string]any{"plan": c.Plan, "exclusions": c.Exclusions})
 }
 
-var startDraft = forms.ChangeAction(func(v *web.Visit) (forms.APIChange, error) {
+var startDraft = web.ChangeAction(func(v *web.Visit) (web.APIChange, error) {
 	c, err := loadCampaign(v)
-	if err == nil && c.State == rollout.Draft && digestOfDraft(c) != v.FormText("previewed") && !forms.WantsCommand(v) {
+	if err == nil && c.State == rollout.Draft && digestOfDraft(c) != v.FormText("previewed") && !web.WantsCommand(v) {
 		err = &web.Error{
 			Status: http.StatusConflict,
 			Message: "The campaign was not started, because the draft has changed since you previewed it. " +
@@ -322,7 +321,7 @@ var startDraft = forms.ChangeAction(func(v *web.Visit) (forms.APIChange, error) 
 	if err == nil {
 		err = checkStart(v, &c.Plan)
 	}
-	return forms.APIChange{Method: http.MethodPost, Path: campaignPath(v) + "/start", Next: campaignPageAddress(v)}, err
+	return web.APIChange{Method: http.MethodPost, Path: campaignPath(v) + "/start", Next: campaignPageAddress(v)}, err
 })
 
 func showExclusionForm(v *web.Visit) (web.View, error) {
@@ -336,7 +335,7 @@ func showExclusionForm(v *web.Visit) (web.View, error) {
 		Effect: "Matching devices are permanently excluded from all waves. " +
 			"A device that was already told to install will finish installing. " +
 			"A paused campaign stays paused.",
-		Form: forms.NewChangeForm(v, "exclude", "Exclude them", "main", forms.Input{
+		Form: web.NewChangeForm(v, "exclude", "Exclude them", "main", web.Input{
 			Name: "filter", Label: "Filter", Required: true, Value: v.URL.Query().Get("q"),
 			Hint: "A search filter as in the device list, such as hw:C or cell:31007.",
 		}),
@@ -344,8 +343,8 @@ func showExclusionForm(v *web.Visit) (web.View, error) {
 	return web.View{Template: "campaign-step", Title: p.Heading, Section: "campaigns", Data: p}, nil
 }
 
-func excludeFromCampaign(v *web.Visit) (forms.APIChange, error) {
-	return forms.APIChange{
+func excludeFromCampaign(v *web.Visit) (web.APIChange, error) {
+	return web.APIChange{
 		Method: http.MethodPost, Path: campaignPath(v) + "/exclude",
 		Body: map[string]any{"filter": v.FormText("filter")},
 		Next: campaignPageAddress(v),

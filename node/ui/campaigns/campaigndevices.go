@@ -10,8 +10,6 @@ import (
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 )
 
@@ -31,14 +29,14 @@ type campaignDevicesPage struct {
 type campaignDeviceRow struct {
 	Device             web.Link
 	Traits, Wave       string
-	State              statelook.Look
+	State              web.Look
 	Phase, Says        string
 	Since              words.Moment
 	Operation, Attempt string
 }
 
 // participantStates holds the icon, style and wording for each state of a device in a campaign.
-var participantStates = map[string]statelook.Look{
+var participantStates = map[string]web.Look{
 	"planned": {Icon: "s-never", Kind: "idle", Word: "Not started", Means: "The device's wave is not open."},
 	"asleep":  {Icon: "s-asleep", Kind: "sleep", Word: "Asleep", Means: "The device continues at its next check-in."},
 	"running": {Icon: "s-sent", Kind: "ok", Word: "Running"},
@@ -60,10 +58,10 @@ func campaignDeviceRows(c *rollout.Campaign, devices []rollout.Device, clock wor
 			Phase: d.Phase, Since: clock.Moment(d.Since), Operation: d.Operation,
 		}
 		if d.Name != "" {
-			row.Device = web.Link{Name: d.Name, Address: pageurl.Device(d.ID, "")}
+			row.Device = web.Link{Name: d.Name, Address: web.DeviceURL(d.ID, "")}
 		}
 		if d.Waiting != "" && slices.Contains(campaignview.UnderWayGroup.States, d.State) {
-			row.State = statelook.Look{Icon: "s-wait", Kind: "sleep", Word: "Waiting"}
+			row.State = web.Look{Icon: "s-wait", Kind: "sleep", Word: "Waiting"}
 		} else if d.State == "planned" && d.Wave < len(c.Progress) && c.Progress[d.Wave].State != rollout.WaveClosed {
 			row.State.Means = "The device is waiting for its turn or for a retry."
 		}

@@ -15,7 +15,6 @@ import (
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/deviceview/deviceselection"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 )
 
 // campaignKind is a tab of the campaign form, with the fields that specify what the campaign sends.
@@ -134,7 +133,7 @@ func (d *campaignDraft) body() (map[string]any, error) {
 	if err != nil || d.rulesOnly {
 		return body, err
 	}
-	if forms.NormalizeText(d.typed.Get(d.main[0])) == "" {
+	if web.NormalizeText(d.typed.Get(d.main[0])) == "" {
 		return nil, web.InvalidField(d.main[0], "specify what the campaign sends to the devices.")
 	}
 	if body["software"] != nil {
@@ -157,7 +156,7 @@ func (d *campaignDraft) targets() any {
 	if len(d.ticked) > 0 {
 		return map[string]any{"deviceIds": d.ticked}
 	}
-	t := rollout.Targets{Filter: forms.NormalizeText(d.typed.Get("targets.filter"))}
+	t := rollout.Targets{Filter: web.NormalizeText(d.typed.Get("targets.filter"))}
 	if t.Filter == "" && d.keepsTargets() {
 		t = d.stored.Targets
 	} else if t.Filter == "" {

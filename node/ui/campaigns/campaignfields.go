@@ -16,18 +16,17 @@ import (
 	"dormouse/node/ui/parts/campaignview/packagerepo"
 	"dormouse/node/ui/parts/deviceview/deviceselection"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
 
 // campaignFields describes the fields of a campaign's form. Each key is the path of the corresponding
 // JSON field in the plan, except for the fields of the Software tab.
-var campaignFields = map[string]forms.FieldSpec{
+var campaignFields = map[string]web.FieldSpec{
 	"software.version": {Label: "Component or package"},
 	"software.type": {
 		Label: "Install it as", Hint: "A device that cannot install it in this way is skipped.",
-		Options: []forms.InputOption{
+		Options: []web.InputOption{
 			{Label: "A component if the device has one of that name, otherwise a package"},
 			{Value: platform.SoftwareOfComponent, Label: "A component only"},
 			{Value: platform.SoftwareOfPackage, Label: "A package only"},
@@ -39,12 +38,12 @@ var campaignFields = map[string]forms.FieldSpec{
 		Hint: "Use the same commands as in a device's shell, such as write /1/0/1 3600.",
 	},
 	"profile.name": {Label: "Profile"},
-	"profile.keep": {Label: "Afterwards", Options: []forms.InputOption{
+	"profile.keep": {Label: "Afterwards", Options: []web.InputOption{
 		{Label: "Write it once"}, {Value: "true", Label: "Keep the values: repair drift"},
 		{Value: "report", Label: "Write nothing, and report drift"},
 	}},
 	"targets.filter":  deviceselection.FilterField,
-	"targets.dynamic": {Label: "Also include devices that match later", Kind: forms.SwitchValue},
+	"targets.dynamic": {Label: "Also include devices that match later", Kind: web.SwitchValue},
 	"requires": {
 		Label: "Requirements",
 		Hint: "A search filter, such as hw:A,B -battery:<30. " +
@@ -54,17 +53,17 @@ var campaignFields = map[string]forms.FieldSpec{
 	"note": {Label: "Note", Hint: "Tell other users what this campaign is for."},
 
 	"canary.devices": {
-		Label: "Devices in the canary", Kind: forms.NumberValue,
+		Label: "Devices in the canary", Kind: web.NumberValue,
 		Hint: "The canary is a small group of devices that gets the change first. " +
 			"The default is 1 % of the devices (at least 3, at most 50). Enter 0 for no canary.",
 	},
 	"canary.gate": {
 		Label: "After the canary",
-		Options: []forms.InputOption{
+		Options: []web.InputOption{
 			{Value: "manual", Label: "Open wave 1 manually"}, {Value: "auto", Label: "Open wave 1 automatically"},
 		},
 	},
-	"waves": {Label: "Waves, one per line", Lines: true, Kind: forms.WavesValue,
+	"waves": {Label: "Waves, one per line", Lines: true, Kind: web.WavesValue,
 		Hint: "Each line is a cumulative percentage of all devices, such as 50 %, or a search filter. " +
 			"A final wave covers the remaining devices. " +
 			"To open the following wave manually, end a line with “" + manualGateMark + "”."},
@@ -83,16 +82,16 @@ var campaignFields = map[string]forms.FieldSpec{
 	},
 
 	"stop.least": {
-		Label: "Failed or silent devices that cause a pause", Kind: forms.NumberValue,
+		Label: "Failed or silent devices that cause a pause", Kind: web.NumberValue,
 		Hint: "The campaign pauses when this many devices in a wave, plus the percentage below, " +
 			"have failed or are silent.",
 	},
 	"stop.percent": {
-		Label: "Plus this percentage of devices with a result", Kind: forms.PercentValue,
+		Label: "Plus this percentage of devices with a result", Kind: web.PercentValue,
 		Hint: "This percentage is added to the number above. The resulting limit applies to each wave.",
 	},
 	"stop.early": {
-		Label: "Pause early", Kind: forms.SwitchValue,
+		Label: "Pause early", Kind: web.SwitchValue,
 		Hint: "Also apply the limit to all waves combined, and pause if the failed devices share a model or hardware " +
 			"revision on which almost no device succeeds.",
 	},
@@ -104,15 +103,15 @@ var campaignFields = map[string]forms.FieldSpec{
 		Label: "Failed after",
 		Hint:  "A device that was told to install counts as failed if it sends no message for this long.",
 	},
-	"retries": {Label: "Retries after an interrupted download", Kind: forms.NumberValue},
+	"retries": {Label: "Retries after an interrupted download", Kind: web.NumberValue},
 
-	"limits.startsPerMinute": {Label: "Starts per minute", Kind: forms.NumberValue},
-	"limits.running":         {Label: "Transfers at once", Kind: forms.NumberValue},
+	"limits.startsPerMinute": {Label: "Starts per minute", Kind: web.NumberValue},
+	"limits.running":         {Label: "Transfers at once", Kind: web.NumberValue},
 	"limits.perCell": {
-		Label: "Transfers in one radio cell", Kind: forms.NumberValue, Hint: "Enter 0 for no limit.",
+		Label: "Transfers in one radio cell", Kind: web.NumberValue, Hint: "Enter 0 for no limit.",
 	},
-	"limits.bytesPerSecond": {Label: "Bytes per second", Kind: forms.NumberValue, Hint: "Enter 0 for no limit."},
-	"limits.unheard": {Label: "Unconfirmed installations", Kind: forms.NumberValue,
+	"limits.bytesPerSecond": {Label: "Bytes per second", Kind: web.NumberValue, Hint: "Enter 0 for no limit."},
+	"limits.unheard": {Label: "Unconfirmed installations", Kind: web.NumberValue,
 		Hint: "The maximum number of devices that were told to install and have not sent a message since. " +
 			"This limits the damage from a release " +
 			"that leaves devices unable to connect. The limit grows to a tenth of the devices that have passed their " +
@@ -124,16 +123,16 @@ var campaignFields = map[string]forms.FieldSpec{
 	},
 	"window.to":   {Label: "Until"},
 	"window.zone": {Label: "Time zone for devices that report none"},
-	"window.covers": {Label: "These hours apply to", Options: []forms.InputOption{
+	"window.covers": {Label: "These hours apply to", Options: []web.InputOption{
 		{Value: rollout.CoversInstall, Label: "The installation"},
 		{Value: rollout.CoversAll, Label: "The download and the installation"},
 	}},
 	"start": {
-		Label: "Start", Kind: forms.TimeValue,
+		Label: "Start", Kind: web.TimeValue,
 		Hint: "In your time zone. If empty, the campaign begins as soon as you start it.",
 	},
 	"end": {
-		Label: "End", Kind: forms.TimeValue,
+		Label: "End", Kind: web.TimeValue,
 		Hint: "The campaign stops at this time, even if it is not finished. The default is " +
 			words.Duration(rollout.DefaultLifetime) + " after its start.",
 	},
@@ -179,7 +178,7 @@ func planTexts(p rollout.Plan, names []string, zone *time.Location) url.Values {
 		if object, _ := value.(map[string]any); nested {
 			value = object[inner]
 		}
-		text := forms.FieldText(value)
+		text := web.FieldText(value)
 		switch kind := campaignFields[name].Kind; {
 		case value == false:
 			text = ""
@@ -189,11 +188,11 @@ func planTexts(p rollout.Plan, names []string, zone *time.Location) url.Values {
 			})
 		case name == "operationPrototype":
 			text = p.Commands()
-		case kind == forms.TimeValue:
+		case kind == web.TimeValue:
 			if t, err := time.Parse(time.RFC3339, text); err == nil {
 				text = t.In(zone).Format(minuteLayout)
 			}
-		case kind == forms.WavesValue:
+		case kind == web.WavesValue:
 			text = formatWaves(p.Waves)
 		}
 		texts.Set(name, text)
@@ -209,7 +208,7 @@ func formatWaves(waves []rollout.Wave) string {
 	for i, w := range waves {
 		lines[i] = w.Filter
 		if w.Filter == "" {
-			lines[i] = forms.FieldText(w.Percent) + " %"
+			lines[i] = web.FieldText(w.Percent) + " %"
 		}
 		if w.Gate == rollout.Manual {
 			lines[i] += manualGateMark
@@ -224,7 +223,7 @@ var numbersOnly = regexp.MustCompile(`^[\d\s\p{Zs}.,;%+-]+$`)
 // parseWaves reads a wave from each line. A line such as "2,5" could mean one percentage or two, so it
 // is an error.
 func parseWaves(text string) (waves []rollout.Wave, err error) {
-	for _, line := range forms.CommandLines(text) {
+	for _, line := range web.CommandLines(text) {
 		var w rollout.Wave
 		line, manual := strings.CutSuffix(line, manualGateMark)
 		if manual {
@@ -260,17 +259,17 @@ func parseCampaignField(name, text string, zone *time.Location) (any, error) {
 	switch {
 	case text == "":
 		return nil, nil
-	case field.Kind == forms.PercentValue:
+	case field.Kind == web.PercentValue:
 		return parsePercent(text)
-	case field.Kind == forms.WavesValue:
+	case field.Kind == web.WavesValue:
 		return parseWaves(text)
-	case field.Kind == forms.TimeValue:
+	case field.Kind == web.TimeValue:
 		t, err := time.ParseInLocation(minuteLayout, text, zone)
 		if err != nil || t.Format(minuteLayout) != text {
 			return nil, fmt.Errorf("“%s” is not a valid time in the time zone %s", prose.Clip(text, 40), zone)
 		}
 		return t.Format(time.RFC3339), nil
-	case field.Kind == forms.NumberValue:
+	case field.Kind == web.NumberValue:
 		n, err := strconv.ParseUint(strings.Join(strings.Fields(text), ""), 10, 63)
 		if err != nil {
 			return nil, fmt.Errorf("“%s” is not a whole number. Use digits only", prose.Clip(text, 40))
@@ -281,9 +280,9 @@ func parseCampaignField(name, text string, zone *time.Location) (any, error) {
 		return rollout.Firmware{Name: chosen.Get("name"), Version: chosen.Get("version"), URL: chosen.Get("url")}, nil
 	case name == "operationPrototype":
 		return map[string]any{
-			"c8y_Command": map[string]string{"text": strings.Join(forms.CommandLines(text), "\n")},
+			"c8y_Command": map[string]string{"text": strings.Join(web.CommandLines(text), "\n")},
 		}, nil
-	case field.Kind == forms.SwitchValue, name == "profile.keep" && text == "true":
+	case field.Kind == web.SwitchValue, name == "profile.keep" && text == "true":
 		return true, nil
 	}
 	return text, nil
@@ -293,7 +292,7 @@ func parseCampaignField(name, text string, zone *time.Location) (any, error) {
 // Sending only these fields avoids overwriting a change that somebody else has made in the meantime.
 // Errors begin with the field's name, like the errors of the API.
 func planChanges(names []string, shown, typed url.Values, zone *time.Location) (map[string]any, error) {
-	text := func(of url.Values, name string) string { return forms.NormalizeText(of.Get(name)) }
+	text := func(of url.Values, name string) string { return web.NormalizeText(of.Get(name)) }
 	changed := map[string]bool{}
 	for _, name := range names {
 		if text(shown, name) != text(typed, name) {

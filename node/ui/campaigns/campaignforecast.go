@@ -6,8 +6,8 @@ import (
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/campaignview/desiredstate"
+	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/chart"
-	"dormouse/node/ui/web/timerange"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -17,7 +17,7 @@ type forecastChart struct {
 	Text  string
 	Line  string // an SVG path; "" if there is nothing to draw
 	Y     []string
-	Hours timerange.Axis
+	Hours web.TimeAxis
 	Rows  []forecastRow
 }
 
@@ -45,7 +45,7 @@ func newForecastChart(f *rollout.Forecast, devices int64, clock words.Clock) *fo
 	if len(f.Points) < 2 || devices == 0 {
 		return ch
 	}
-	span := timerange.Range{From: f.Points[0].Time, To: f.Points[len(f.Points)-1].Time}
+	span := web.TimeRange{From: f.Points[0].Time, To: f.Points[len(f.Points)-1].Time}
 	if !span.To.After(span.From) {
 		return ch
 	}
@@ -64,7 +64,7 @@ func newForecastChart(f *rollout.Forecast, devices int64, clock words.Clock) *fo
 		}
 	}
 	ch.Line = fmt.Sprint(ch.Line, "H", chart.Width)
-	ch.Hours = timerange.NewAxis(span, clock)
+	ch.Hours = web.NewTimeAxis(span, clock)
 	return ch
 }
 

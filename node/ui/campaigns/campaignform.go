@@ -13,7 +13,6 @@ import (
 	"dormouse/node/ui/parts/campaignview/desiredstate"
 	"dormouse/node/ui/parts/campaignview/packagerepo"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -23,7 +22,7 @@ import (
 // done.
 func checkFingerprint(v *web.Visit, body map[string]any, outcome string) error {
 	prototype, _ := body["operationPrototype"].(map[string]any)
-	if forms.DigestOf(body) != v.FormText("previewed") || prototype["c8y_Command"] != nil || forms.WantsCommand(v) {
+	if web.DigestOf(body) != v.FormText("previewed") || prototype["c8y_Command"] != nil || web.WantsCommand(v) {
 		return nil
 	}
 	var preview rollout.Preview
@@ -50,7 +49,7 @@ func saveCampaign(v *web.Visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	change := forms.APIChange{
+	change := web.APIChange{
 		Method: http.MethodPut, Path: campaignPath(v), Body: body, OnAnswer: createdCampaignAddress,
 	}
 	if d.stored == nil {
@@ -59,12 +58,12 @@ func saveCampaign(v *web.Visit) (string, error) {
 		// The idempotency key includes the plan and the fingerprint of its package or profile. If the
 		// user goes back in the browser and submits the form after either has changed, a new campaign
 		// is created.
-		v.PostForm.Set("once", v.FormText("form")+forms.DigestOf(body)+v.FormText("fingerprint"))
+		v.PostForm.Set("once", v.FormText("form")+web.DigestOf(body)+v.FormText("fingerprint"))
 		if err := checkFingerprint(v, body, "Nothing was saved or started"); err != nil {
 			return "", err
 		}
 	}
-	return forms.ChangeAction(func(*web.Visit) (forms.APIChange, error) { return change, nil })(v)
+	return web.ChangeAction(func(*web.Visit) (web.APIChange, error) { return change, nil })(v)
 }
 
 // startNewCampaign creates a draft and starts it, provided that the user has seen the preview of
@@ -78,7 +77,7 @@ func startNewCampaign(v *web.Visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if forms.DigestOf(body) != v.FormText("previewed") {
+	if web.DigestOf(body) != v.FormText("previewed") {
 		return "", &web.Error{
 			Status: http.StatusConflict,
 			Message: "The campaign was not started, because you changed the plan after the preview. " +
@@ -116,11 +115,11 @@ type campaignFormPage struct {
 	Kinds           []web.Tab
 	Lacks           *missingChoice
 	Ticked          string
-	Hidden          []forms.Input
-	Main            []forms.FieldView
-	Folds           []forms.FieldFold
+	Hidden          []web.Input
+	Main            []web.FieldView
+	Folds           []web.FieldFold
 	Preview         *campaignPreview
-	Confirm         []forms.FieldView
+	Confirm         []web.FieldView
 }
 
 // missingChoice tells the user that there is no package or profile to send yet, and links to the page
@@ -144,9 +143,9 @@ func showCampaignForm(v *web.Visit) (web.View, error) {
 		Heading: "New campaign",
 		Effect: "A few devices get the change first, and the rest follow in waves. " +
 			"The campaign pauses automatically if too many devices fail or go silent.",
-		Hidden: []forms.Input{
-			forms.HiddenInput("shown", d.shown.Encode()),
-			forms.HiddenInput("form", cmp.Or(v.FormText("form"), forms.IdempotencyInput().Value)),
+		Hidden: []web.Input{
+			web.HiddenInput("shown", d.shown.Encode()),
+			web.HiddenInput("form", cmp.Or(v.FormText("form"), web.IdempotencyInput().Value)),
 		},
 	}
 	choices, err := p.offerChanges(v, d)
@@ -170,7 +169,7 @@ func showCampaignForm(v *web.Visit) (web.View, error) {
 }
 
 // offerChanges adds the tabs for the kinds of changes. It returns the packages or profiles to choose from.
-func (p *campaignFormPage) offerChanges(v *web.Visit, d *campaignDraft) (choices []forms.InputOption, err error) {
+func (p *campaignFormPage) offerChanges(v *web.Visit, d *campaignDraft) (choices []web.InputOption, err error) {
 	if d.rulesOnly {
 		return nil, nil
 	}
@@ -204,20 +203,20 @@ func (p *campaignFormPage) offerChanges(v *web.Visit, d *campaignDraft) (choices
 		var profiles []profile.Profile
 		profiles, err = desiredstate.LoadProfiles(v)
 		for _, profile := range profiles {
-			choices = append(choices, forms.InputOption{Value: profile.Name, Label: profile.Name})
+			choices = append(choices, web.InputOption{Value: profile.Name, Label: profile.Name})
 		}
 	}
 	// The package or profile of a draft may be gone, or be named without its URL.
 	if own := d.shown.Get(d.main[0]); d.stored != nil && own != "" &&
-		!slices.ContainsFunc(choices, func(o forms.InputOption) bool { return o.Value == own }) {
-		return append([]forms.InputOption{
+		!slices.ContainsFunc(choices, func(o web.InputOption) bool { return o.Value == own }) {
+		return append([]web.InputOption{
 			{Value: own, Label: "Unchanged: " + campaignview.DescribePlanChange(&d.stored.Plan)},
 		}, choices...), err
 	}
 	if len(choices) == 0 {
 		p.Lacks = &lacks
 	}
-	return append([]forms.InputOption{{Label: "Choose one"}}, choices...), err
+	return append([]web.InputOption{{Label: "Choose one"}}, choices...), err
 }
 
 // addPreview asks the API what the posted plan would do, and returns the plan with its defaults filled
@@ -233,14 +232,14 @@ func (p *campaignFormPage) addPreview(v *web.Visit, d *campaignDraft) *rollout.P
 		return nil
 	}
 	p.Preview = newCampaignPreview(&preview, v.Clock)
-	p.Hidden = append(p.Hidden, forms.HiddenInput("previewed", forms.DigestOf(body)),
-		forms.HiddenInput("fingerprint", preview.Fingerprint))
-	for _, in := range forms.ConfirmInputs(preview.Fit, planWarning(&preview.Plan)) {
+	p.Hidden = append(p.Hidden, web.HiddenInput("previewed", web.DigestOf(body)),
+		web.HiddenInput("fingerprint", preview.Fingerprint))
+	for _, in := range web.ConfirmInputs(preview.Fit, planWarning(&preview.Plan)) {
 		if in.Type == "hidden" {
 			p.Hidden = append(p.Hidden, in)
 		} else {
-			p.Confirm = append(p.Confirm, forms.FieldView{
-				FieldSpec: forms.FieldSpec{Label: in.Label, Hint: in.Hint}, Name: in.Name, Type: in.Type,
+			p.Confirm = append(p.Confirm, web.FieldView{
+				FieldSpec: web.FieldSpec{Label: in.Label, Hint: in.Hint}, Name: in.Name, Type: in.Type,
 			})
 		}
 	}
@@ -249,7 +248,7 @@ func (p *campaignFormPage) addPreview(v *web.Visit, d *campaignDraft) *rollout.P
 
 // addFields adds the fields with the user's input, and attaches the form's error to the field that it
 // is about. Each collapsible group gets a summary of its part of the plan, unless plan is nil.
-func (p *campaignFormPage) addFields(v *web.Visit, d *campaignDraft, choices []forms.InputOption, plan *rollout.Plan) {
+func (p *campaignFormPage) addFields(v *web.Visit, d *campaignDraft, choices []web.InputOption, plan *rollout.Plan) {
 	var wrong, problem string
 	if v.FormError != nil {
 		wrong, problem = locatePlanError(d.names, v.FormError)
@@ -260,11 +259,11 @@ func (p *campaignFormPage) addFields(v *web.Visit, d *campaignDraft, choices []f
 			Message: "Nothing was saved. Correct the field “" + campaignFields[wrong].Label + "”.",
 		}
 	}
-	views := func(names []string) (list []forms.FieldView) {
+	views := func(names []string) (list []web.FieldView) {
 		for _, name := range names {
-			f := forms.FieldView{FieldSpec: campaignFields[name], Name: name, Value: d.typed.Get(name)}
-			f.Type = map[forms.ValueKind]string{
-				forms.SwitchValue: "checkbox", forms.NumberValue: "number", forms.TimeValue: "datetime-local",
+			f := web.FieldView{FieldSpec: campaignFields[name], Name: name, Value: d.typed.Get(name)}
+			f.Type = map[web.ValueKind]string{
+				web.SwitchValue: "checkbox", web.NumberValue: "number", web.TimeValue: "datetime-local",
 			}[f.Kind]
 			f.Type = cmp.Or(f.Type, "text")
 			if name == wrong {
@@ -283,7 +282,7 @@ func (p *campaignFormPage) addFields(v *web.Visit, d *campaignDraft, choices []f
 	p.Main = views(d.main)
 	p.Main[0].Options = choices
 	for _, fold := range campaignFolds {
-		f := forms.FieldFold{Name: fold.name, Fields: views(strings.Fields(fold.fields))}
+		f := web.FieldFold{Name: fold.name, Fields: views(strings.Fields(fold.fields))}
 		f.Open = d.rulesOnly || slices.Contains(strings.Fields(fold.fields), wrong)
 		if plan != nil {
 			f.Summary = fold.describe(plan)

@@ -7,7 +7,6 @@ import (
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -23,11 +22,11 @@ type waveTable struct {
 type waveRow struct {
 	Name, Devices string
 	All           web.Link
-	Bar           []statelook.BarSegment
+	Bar           []web.BarSegment
 	Cells         []countCell
 	Bad, Limit    string // the stop rule's count of devices and its limit; "" while the wave is closed
 	OverLimit     bool
-	State         statelook.Look
+	State         web.Look
 	Paused        bool // the campaign is paused at this wave
 }
 
@@ -109,21 +108,21 @@ func isPausedAt(c *rollout.Campaign, w *rollout.WaveProgress) bool {
 }
 
 // waveState returns the icon, style and wording for the state of a wave.
-func waveState(c *rollout.Campaign, w *rollout.WaveProgress, clock words.Clock) statelook.Look {
+func waveState(c *rollout.Campaign, w *rollout.WaveProgress, clock words.Clock) web.Look {
 	over := c.State == rollout.Ended || c.State == rollout.Stopping
 	switch {
 	case isPausedAt(c, w):
-		return statelook.Look{Icon: "s-late", Kind: "late", Word: "Paused " + clock.At(c.Pause.Time)}
+		return web.Look{Icon: "s-late", Kind: "late", Word: "Paused " + clock.At(c.Pause.Time)}
 	case w.State == rollout.WaveClosed && over:
-		return statelook.Look{Icon: "s-never", Kind: "idle", Word: "Never opened"}
+		return web.Look{Icon: "s-never", Kind: "idle", Word: "Never opened"}
 	case w.State == rollout.WaveClosed && c.WaitsForPerson && w.Wave == c.WaveToOpen():
-		return statelook.Look{Icon: "s-held", Kind: "late", Word: "Waiting for you"}
+		return web.Look{Icon: "s-held", Kind: "late", Word: "Waiting for you"}
 	case w.State == rollout.WaveClosed:
-		return statelook.Look{Icon: "s-never", Kind: "idle", Word: "Not open yet"}
+		return web.Look{Icon: "s-never", Kind: "idle", Word: "Not open yet"}
 	case w.State == rollout.WavePassed:
-		return statelook.Look{Icon: "s-done", Kind: "ok", Word: "Passed"}
+		return web.Look{Icon: "s-done", Kind: "ok", Word: "Passed"}
 	case over:
 		return campaignview.StateLook(c)
 	}
-	return statelook.Look{Icon: "s-sent", Kind: "ok", Word: "Open"}
+	return web.Look{Icon: "s-sent", Kind: "ok", Word: "Open"}
 }

@@ -8,7 +8,6 @@ import (
 	"dormouse/node/service/pki"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 )
 
 //go:embed *.html
@@ -41,14 +40,14 @@ func Area() web.Area {
 					"Devices that have pinned this certificate will fail their next handshake. "+
 					"Existing sessions continue."),
 			"certificates/trusted/{fingerprint}": {Show: showTrustedCA, Actions: map[string]web.FormAction{
-				"save": forms.ChangeAction(saveTrustedCA), "prove": forms.ChangeAction(proofStep("pop")),
-				"code":    forms.ChangeAction(proofStep("verification-code")),
-				"approve": forms.ChangeAction(proofStep("confirmed")),
+				"save": web.ChangeAction(saveTrustedCA), "prove": web.ChangeAction(proofStep("pop")),
+				"code":    web.ChangeAction(proofStep("verification-code")),
+				"approve": web.ChangeAction(proofStep("confirmed")),
 			}},
 			"certificates/trusted/{fingerprint}/certificate.pem": {Send: sendTrustedCA},
 			"certificates/trusted/{fingerprint}/remove": {
 				Show:    confirmTrustedCARemoval,
-				Actions: map[string]web.FormAction{"confirm": forms.RequireTypedCount(removeTrustedCA)},
+				Actions: map[string]web.FormAction{"confirm": web.RequireTypedCount(removeTrustedCA)},
 			},
 		},
 		MainMenu: web.Menu{

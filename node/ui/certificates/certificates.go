@@ -15,8 +15,6 @@ import (
 	"dormouse/node/service/pki"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 )
 
@@ -46,7 +44,7 @@ func newCertificatesHeader(v *web.Visit, sentence string) certificatesHeader {
 type trustedCA struct {
 	pki.Certificate
 	Address, Download string
-	State             statelook.Look
+	State             web.Look
 	End               deviceview.CertificateEnd
 	ValidFrom         *words.Moment // nil once the validity period has begun
 	Devices           string
@@ -69,7 +67,7 @@ func newTrustedCA(v *web.Visit, c *pki.Certificate, usage *pki.Usage) trustedCA 
 	path := "/trusted/" + c.Fingerprint
 	row := trustedCA{
 		Certificate: *c, Address: inTrustTenant(v, path), Download: inTrustTenant(v, path+"/certificate.pem"),
-		State: statelook.Look{Icon: "s-done", Kind: "ok", Word: "Enabled"},
+		State: web.Look{Icon: "s-done", Kind: "ok", Word: "Enabled"},
 		End: deviceview.NewCertificateEnd(v.Clock, c.NotAfter.Time,
 			c.NotAfter.Sub(v.Clock.Now) < pki.CANotice),
 		Devices: words.Number(usage.Devices(c.Fingerprint)),
@@ -78,17 +76,17 @@ func newTrustedCA(v *web.Visit, c *pki.Certificate, usage *pki.Usage) trustedCA 
 		row.Devices = "at least " + row.Devices
 	}
 	if c.Revoked {
-		row.State = statelook.Look{Icon: "s-failed", Kind: "bad", Word: "Revoked"}
+		row.State = web.Look{Icon: "s-failed", Kind: "bad", Word: "Revoked"}
 	} else if c.EnabledBeside != "" {
-		row.State = statelook.Look{
+		row.State = web.Look{
 			Icon: "s-late", Kind: "late", Word: "Disabled, but its key is trusted in another certificate",
 		}
 	} else if c.Status == pki.Disabled {
-		row.State = statelook.Look{Icon: "s-held", Kind: "idle", Word: "Disabled"}
+		row.State = web.Look{Icon: "s-held", Kind: "idle", Word: "Disabled"}
 	} else if c.DisabledAbove != "" {
-		row.State = statelook.Look{Icon: "s-held", Kind: "idle", Word: "Parent CA is disabled"}
+		row.State = web.Look{Icon: "s-held", Kind: "idle", Word: "Parent CA is disabled"}
 	} else if c.HasEndedAbove(v.Clock.Now) {
-		row.State = statelook.Look{Icon: "s-failed", Kind: "bad", Word: "Parent CA has expired"}
+		row.State = web.Look{Icon: "s-failed", Kind: "bad", Word: "Parent CA has expired"}
 	} else if v.Clock.Now.After(c.NotAfter.Time) {
 		row.State.Icon = "s-held"
 		row.State.Kind = "idle"
@@ -159,7 +157,7 @@ func showCertificates(v *web.Visit) (web.View, error) {
 	}
 	for _, d := range usage.EndingDevices {
 		p.Ending = append(p.Ending, endingDeviceRow{
-			web.Link{Name: d.Endpoint, Address: pageurl.Device(d.ID, "")},
+			web.Link{Name: d.Endpoint, Address: web.DeviceURL(d.ID, "")},
 			names[d.Fingerprint], deviceview.NewCertificateEnd(v.Clock, d.NotAfter, true),
 		})
 	}

@@ -11,7 +11,6 @@ import (
 	"dormouse/node/service/pki"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 )
 
 const serverCertificatesAddress = deviceview.CertificatesAddress + "/servers"
@@ -88,15 +87,15 @@ func serverCertificateStep(method, suffix, button, question, effect string) web.
 			if err := v.Get(path(v), nil, &c); err != nil {
 				return web.View{}, err
 			}
-			ask := forms.Confirmation{
+			ask := web.Confirmation{
 				Question: fmt.Sprintf(question, c.Name), Effect: effect, Button: button,
-				Command: forms.CurlCommand(v, method, path(v)+suffix, nil),
+				Command: web.CurlCommand(v, method, path(v)+suffix, nil),
 				Back:    web.Link{Name: "Server certificates", Address: serverCertificatesAddress},
 			}
 			if c.Default {
 				ask.Obstacle = "This certificate is currently the default certificate of its server."
 			}
-			return forms.ConfirmationView(v, access.PlatformAdmin, "certificates", ask)
+			return web.ConfirmationView(v, access.PlatformAdmin, "certificates", ask)
 		},
 		Actions: map[string]web.FormAction{"confirm": func(v *web.Visit) (string, error) {
 			return serverCertificatesAddress + "?saved", v.Do(method, path(v)+suffix, nil, nil)

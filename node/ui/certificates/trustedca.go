@@ -11,7 +11,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/service/pki"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -39,7 +38,7 @@ type trustedCAPage struct {
 	Begins, CodeEnd               words.Moment
 	SignCommand                   string // "" if the code has expired
 	Saved                         bool
-	Save, Prove, NewCode, Approve *forms.ChangeForm
+	Save, Prove, NewCode, Approve *web.ChangeForm
 }
 
 func showTrustedCA(v *web.Visit) (web.View, error) {
@@ -59,15 +58,15 @@ func showTrustedCA(v *web.Visit) (web.View, error) {
 		p.Save = trustedCAForm(v, &c)
 		if c.Code != "" && v.Clock.Now.Before(c.CodeUntil.Time) {
 			p.SignCommand = signCommand(&c)
-			p.Prove = forms.NewChangeForm(v, "prove", "Prove", "main", forms.Input{
+			p.Prove = web.NewChangeForm(v, "prove", "Prove", "main", web.Input{
 				Name: "signature", Label: "What the command prints", Type: "textarea", Required: true,
 			})
 		} else {
-			p.NewCode = forms.NewChangeForm(v, "code", "Make a code to sign", "main")
+			p.NewCode = web.NewChangeForm(v, "code", "Make a code to sign", "main")
 		}
 	}
 	if v.Can(access.PlatformAdmin) {
-		p.Approve = forms.NewChangeForm(v, "approve", "Approve without a proof", "")
+		p.Approve = web.NewChangeForm(v, "approve", "Approve without a proof", "")
 	}
 	return web.View{Template: "trusted-ca", Title: c.Name, Section: "certificates", Data: p}, nil
 }
@@ -83,18 +82,18 @@ func signCommand(c *pki.Certificate) string {
 	return "printf %s " + c.Code + " | openssl dgst -sha256 -sign ca.key | openssl base64 -A"
 }
 
-func trustedCAForm(v *web.Visit, c *pki.Certificate) *forms.ChangeForm {
-	form := forms.NewChangeForm(v, "save", "Save", "main",
-		forms.Input{Name: "name", Label: "Name", Value: c.Name, Required: true},
-		forms.Input{Name: "status", Label: "Status", Type: "radio", Value: c.Status, Options: []forms.InputOption{
+func trustedCAForm(v *web.Visit, c *pki.Certificate) *web.ChangeForm {
+	form := web.NewChangeForm(v, "save", "Save", "main",
+		web.Input{Name: "name", Label: "Name", Value: c.Name, Required: true},
+		web.Input{Name: "status", Label: "Status", Type: "radio", Value: c.Status, Options: []web.InputOption{
 			{Value: pki.Enabled, Label: "Enabled", Hint: "Devices with a certificate from this CA can connect."},
 			{
 				Value: pki.Disabled, Label: "Disabled",
 				Hint: "Devices with a certificate from this CA are rejected, and their sessions end.",
 			},
 		}},
-		forms.Input{Name: "registers", Label: "Auto-registration", Type: "radio",
-			Value: strconv.FormatBool(c.AutoRegistration), Options: []forms.InputOption{
+		web.Input{Name: "registers", Label: "Auto-registration", Type: "radio",
+			Value: strconv.FormatBool(c.AutoRegistration), Options: []web.InputOption{
 				{Value: "false", Label: "Off", Hint: "Only devices that you have added can connect."},
 				{
 					Value: "true", Label: "On",
@@ -103,9 +102,9 @@ func trustedCAForm(v *web.Visit, c *pki.Certificate) *forms.ChangeForm {
 			}})
 	// Hidden fields hold the values that the form showed initially. They are preserved when the form is shown again
 	// after an error.
-	for _, in := range []forms.Input{
-		forms.HiddenInput("shown-name", c.Name), forms.HiddenInput("shown-status", c.Status),
-		forms.HiddenInput("shown-registers", strconv.FormatBool(c.AutoRegistration)),
+	for _, in := range []web.Input{
+		web.HiddenInput("shown-name", c.Name), web.HiddenInput("shown-status", c.Status),
+		web.HiddenInput("shown-registers", strconv.FormatBool(c.AutoRegistration)),
 	} {
 		if v.PostForm.Get("do") == form.Do {
 			in.Value = v.PostForm.Get(in.Name)
@@ -117,7 +116,7 @@ func trustedCAForm(v *web.Visit, c *pki.Certificate) *forms.ChangeForm {
 
 // saveTrustedCA sends only the fields that the user has changed, so that saving an outdated page does not revert
 // another user's change.
-func saveTrustedCA(v *web.Visit) (forms.APIChange, error) {
+func saveTrustedCA(v *web.Visit) (web.APIChange, error) {
 	body := map[string]any{
 		"name": v.FormText("name"), "status": v.FormText("status"),
 		"autoRegistrationEnabled": v.FormText("registers") == "true",
@@ -129,16 +128,16 @@ func saveTrustedCA(v *web.Visit) (forms.APIChange, error) {
 			delete(body, member)
 		}
 	}
-	return forms.APIChange{
+	return web.APIChange{
 		Method: http.MethodPut, Path: trustedCAPath(v), Body: body, Next: trustedCAAddress(v, "saved"),
 	}, nil
 }
 
 // proofStep returns a function that builds the API request for one step of the proof of possession. step is the
 // last segment of the request's path.
-func proofStep(step string) func(*web.Visit) (forms.APIChange, error) {
-	return func(v *web.Visit) (forms.APIChange, error) {
-		c := forms.APIChange{
+func proofStep(step string) func(*web.Visit) (web.APIChange, error) {
+	return func(v *web.Visit) (web.APIChange, error) {
+		c := web.APIChange{
 			Method: http.MethodPost,
 			Path:   pki.Path(trustTenant(v)) + "-pop/" + url.PathEscape(v.PathValue("fingerprint")) + "/" + step,
 			Next:   trustedCAAddress(v, "saved"),
@@ -181,9 +180,9 @@ func confirmTrustedCARemoval(v *web.Visit) (web.View, error) {
 	if c.Own {
 		effect += " The CA's private key is deleted permanently, so each device must enrol again."
 	}
-	return forms.ConfirmationView(v, access.TenantAdmin, "certificates", forms.Confirmation{
+	return web.ConfirmationView(v, access.TenantAdmin, "certificates", web.Confirmation{
 		Question: "Remove the CA " + c.Name + "?", Effect: effect, Button: "Remove",
-		Command: forms.CurlCommand(v, http.MethodDelete, trustedCAPath(v), nil),
+		Command: web.CurlCommand(v, http.MethodDelete, trustedCAPath(v), nil),
 		Back:    web.Link{Name: c.Name, Address: trustedCAAddress(v)}, Count: n,
 	})
 }

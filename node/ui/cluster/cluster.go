@@ -14,7 +14,6 @@ import (
 	"dormouse/node/ops/health"
 	"dormouse/node/ui/parts/clusterview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 )
 
@@ -35,7 +34,7 @@ type clusterPage struct {
 // them.
 type nodeRow struct {
 	Name, Address, Where                    string
-	State                                   statelook.Look
+	State                                   web.Look
 	Messages, Processor, Memory, Data, Free string
 	Version                                 string
 	Step                                    web.Link // the next step toward removing the node

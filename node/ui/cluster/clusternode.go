@@ -15,7 +15,6 @@ import (
 	"dormouse/node/ui/parts/clusterview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/chart"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words"
 )
 
@@ -124,7 +123,7 @@ func loadCharts(day []api.NodeLoad, c words.Clock) []loadChart {
 
 // confirmNodeAction returns the function that shows the confirmation for `dormouse members VERB`.
 func confirmNodeAction(
-	verb string, question func(c *clusterview.State, name string) forms.Confirmation,
+	verb string, question func(c *clusterview.State, name string) web.Confirmation,
 ) func(*web.Visit) (web.View, error) {
 	return func(v *web.Visit) (web.View, error) {
 		c, n, err := clusterNode(v)
@@ -137,18 +136,18 @@ func confirmNodeAction(
 		q.Button = capital + " the node"
 		q.Back = web.Link{Name: "Node " + n.Name, Address: nodeAddress(n.Name)}
 		q.Command = v.CliCommand("members " + verb + " " + web.ShellWord(n.Name))
-		return forms.ConfirmationView(v, access.PlatformAdmin, "cluster", q)
+		return web.ConfirmationView(v, access.PlatformAdmin, "cluster", q)
 	}
 }
 
-func drainQuestion(c *clusterview.State, name string) forms.Confirmation {
+func drainQuestion(c *clusterview.State, name string) web.Confirmation {
 	successors, _ := c.Heirs(name)
 	effect := fmt.Sprintf("Draining moves this node's %s to %s. Devices are not affected, and you can undo the drain.",
 		words.Count(c.CountCopies(name), "shard"), words.Count(int64(len(successors)), "other node"))
-	return forms.Confirmation{Effect: effect, Obstacle: c.AgainstDrain(name)}
+	return web.Confirmation{Effect: effect, Obstacle: c.AgainstDrain(name)}
 }
 
-func stopQuestion(c *clusterview.State, name string) forms.Confirmation {
+func stopQuestion(c *clusterview.State, name string) web.Confirmation {
 	effect := "The node holds no shards."
 	if n := c.CountCopies(name); n > 0 {
 		effect = "The node is not drained. The other nodes take over, and " + words.Count(n, "shard") +
@@ -158,13 +157,13 @@ func stopQuestion(c *clusterview.State, name string) forms.Confirmation {
 		" The node's process exits, and you cannot restart it from the web interface. " +
 		"A service manager that is set to always restart it will start it again."
 	if !c.Runs(name) {
-		return forms.Confirmation{Obstacle: "The node is not running."}
+		return web.Confirmation{Obstacle: "The node is not running."}
 	}
-	return forms.Confirmation{Effect: effect, Obstacle: c.AgainstStop(name)}
+	return web.Confirmation{Effect: effect, Obstacle: c.AgainstStop(name)}
 }
 
-func removeQuestion(c *clusterview.State, name string) forms.Confirmation {
-	q := forms.Confirmation{
+func removeQuestion(c *clusterview.State, name string) web.Confirmation {
+	q := web.Confirmation{
 		Effect: "A removed node can never rejoin the cluster with its current data directory. This cannot be undone.",
 	}
 	copies := c.CountCopies(name)

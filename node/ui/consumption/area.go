@@ -6,7 +6,6 @@ import (
 
 	"dormouse/node/service/consumption"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 )
 
 //go:embed *.html
@@ -26,7 +25,7 @@ func Area() web.Area {
 		},
 		MainMenu: web.Menu{
 			{
-				Order: 28, Name: "Consumption", Address: "consumption", Needs: pageurl.DataPermissions, Icon: "bars",
+				Order: 28, Name: "Consumption", Address: "consumption", Needs: web.DataPermissions, Icon: "bars",
 				Section: "consumption", Keywords: "meters usage billing water energy monthly daily",
 			},
 		},

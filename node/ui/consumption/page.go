@@ -13,8 +13,6 @@ import (
 	"dormouse/node/service/consumption"
 	"dormouse/node/ui/parts/fleetview/fleetchart"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 )
 
@@ -25,7 +23,7 @@ type page struct {
 	Detail   string // the sentence below the headline
 	Empty    string // why there is nothing to show
 
-	Series, Units []forms.Choice
+	Series, Units []web.Choice
 	Readings      string // describes the kind of the readings
 	Proposed      bool   // the kind was not chosen by the user
 	ShowsFields   bool   // the form's further fields are unfolded
@@ -107,11 +105,11 @@ func (p *page) load(v *web.Visit) error {
 // addChoices lists the series, and the units of the chosen series. The chosen values are always among the options.
 func (p *page) addChoices(proposals *consumption.Proposals) {
 	s := &p.Settings
-	add := func(list []forms.Choice, value, name, chosen string) []forms.Choice {
-		if value == "" || slices.ContainsFunc(list, func(c forms.Choice) bool { return c.Value == value }) {
+	add := func(list []web.Choice, value, name, chosen string) []web.Choice {
+		if value == "" || slices.ContainsFunc(list, func(c web.Choice) bool { return c.Value == value }) {
 			return list
 		}
-		return append(list, forms.Choice{Value: value, Name: name, Chosen: value == chosen})
+		return append(list, web.Choice{Value: value, Name: name, Chosen: value == chosen})
 	}
 	for _, one := range append(proposals.Series, consumption.Proposal{Series: s.Series, Unit: s.Unit}) {
 		p.Series = add(p.Series, one.Series, "", s.Series)
@@ -199,7 +197,7 @@ func (p *page) loadPeriodsOfDevice(v *web.Visit, totals []consumption.Total) err
 			rows = rows[1:]
 		}
 	}
-	p.Device = pageurl.Device(s.Source, "measurements")
+	p.Device = web.DeviceURL(s.Source, "measurements")
 	if s.IsTotal() && !s.WithReadings {
 		p.Dials = s.address() + "&withReadings=true"
 	}

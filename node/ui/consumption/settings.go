@@ -13,7 +13,6 @@ import (
 	"dormouse/node/service/consumption"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 )
 
@@ -215,7 +214,7 @@ func (s settings) inGroup(id string) settings {
 	if s.selectedGroup() != "" {
 		parsed = fleetview.WithoutKey(parsed, search.Group)
 	}
-	s.Filter = strings.TrimSpace(pageurl.GroupFilter(id) + " " + parsed.String())
+	s.Filter = strings.TrimSpace(web.GroupFilter(id) + " " + parsed.String())
 	s.ByGroup = false
 	s.Parent = ""
 	return s

@@ -8,7 +8,6 @@ import (
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/deviceview/recording"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 )
 
 //go:embed *.html
@@ -29,7 +28,7 @@ func Area() web.Area {
 		},
 		MainMenu: web.Menu{
 			{
-				Order: 27, Name: "Data", Address: "data", Needs: pageurl.DataPermissions, Icon: "chart",
+				Order: 27, Name: "Data", Address: "data", Needs: web.DataPermissions, Icon: "chart",
 				Section: "data", Keywords: "chart measurements outliers",
 			},
 		},

@@ -8,7 +8,6 @@ import (
 	"dormouse/internal/util/timing"
 	"dormouse/node/service/consumption"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/timerange"
 )
 
 // dailyRange is the initial time range of the charts of daily sums.
@@ -27,20 +26,20 @@ func showsDailySums(q url.Values) bool { return q.Get("sum") == "day" }
 
 // sumLinks returns the links that switch between the values and their daily sums. A range shorter than a week has
 // too few days to compare, so in that case the link to the sums selects dailyRange.
-func sumLinks(q url.Values, s timerange.Range) []timerange.Link {
+func sumLinks(q url.Values, s web.TimeRange) []web.RangeLink {
 	query := url.Values{}
 	for _, name := range []string{"range", "from", "to", "zone", "after"} {
 		if q.Has(name) {
 			query[name] = q[name]
 		}
 	}
-	values := timerange.Link{Name: "Values", Query: "?" + query.Encode(), Here: !showsDailySums(q)}
+	values := web.RangeLink{Name: "Values", Query: "?" + query.Encode(), Here: !showsDailySums(q)}
 	query.Set("sum", "day")
-	sums := timerange.Link{Name: "Daily sums", Query: "?" + query.Encode(), Here: !values.Here}
-	if s.To.Sub(s.From) < timerange.Offered[timerange.Index(dailyRange)].Length {
-		sums.Query = timerange.QueryWith(query, "range", dailyRange)
+	sums := web.RangeLink{Name: "Daily sums", Query: "?" + query.Encode(), Here: !values.Here}
+	if s.To.Sub(s.From) < web.OfferedRanges[web.RangeIndex(dailyRange)].Length {
+		sums.Query = web.QueryWithRange(query, "range", dailyRange)
 	}
-	return []timerange.Link{values, sums}
+	return []web.RangeLink{values, sums}
 }
 
 // sumNote says why a series has no daily sums, or why they may be meaningless.
@@ -89,7 +88,7 @@ func (p *measurementsPage) selectSums(v *web.Visit, wanted []string) (drawn []st
 // loadDailySums loads the sum of each day in the user's time zone, and places it at noon of that day. A day is
 // included in full if its noon is in the range. Today is omitted, because its incomplete sum would look like a
 // drop.
-func loadDailySums(v *web.Visit, q url.Values, s timerange.Range) (*seriesTable, error) {
+func loadDailySums(v *web.Visit, q url.Values, s web.TimeRange) (*seriesTable, error) {
 	hourOf := func(t time.Time, hour int) time.Time {
 		year, month, day := t.In(v.Clock.Zone).Date()
 		return time.Date(year, month, day, hour, 0, 0, 0, v.Clock.Zone)

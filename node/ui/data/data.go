@@ -14,9 +14,6 @@ import (
 	"dormouse/node/ui/parts/fleetview/fleetchart"
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/pageurl"
-	"dormouse/node/ui/web/timerange"
 	"dormouse/node/ui/web/words"
 )
 
@@ -24,35 +21,35 @@ import (
 type dataPage struct {
 	Sentence string
 	Filter   fleetview.FilterField
-	Series   []forms.Choice
+	Series   []web.Choice
 	Devices  string                  // link to the list of these devices
 	Notes    []fleetchart.LinkedNote // notes on what the chart omits
 	Empty    *emptyData              // why there is no chart
 	Chart    *fleetchart.Chart
 
-	Span           timerange.Range
-	Ranges         []timerange.Link // nil until a series is chosen
-	From, To       string           // formatted for a date field
+	Span           web.TimeRange
+	Ranges         []web.RangeLink // nil until a series is chosen
+	From, To       string          // formatted for a date field
 	Earlier, Later string
 	Zone           string
-	Kept           []forms.Choice // hidden fields of the forms that change the time
-	KeptTime       []forms.Choice // hidden fields of the form that changes series and filter
+	Kept           []web.Choice // hidden fields of the forms that change the time
+	KeptTime       []web.Choice // hidden fields of the form that changes series and filter
 	CSV, Excel     string
 	Reload         string // URL to reload, set if the number of lines has changed since the page was loaded
 }
 
 // compareAddress returns the URL of the chart that shows a series for all devices. A range that ends now is
 // replaced by the shortest predefined range that covers it.
-func compareAddress(series string, span timerange.Range) string {
+func compareAddress(series string, span web.TimeRange) string {
 	if !span.Open {
-		return pageurl.Data(nil, "series", series,
+		return web.DataURL(nil, "series", series,
 			"from", span.From.UTC().Format(time.RFC3339), "to", span.To.UTC().Format(time.RFC3339))
 	}
 	i := 0
-	for i < len(timerange.Offered)-1 && timerange.Offered[i].Length < span.To.Sub(span.From) {
+	for i < len(web.OfferedRanges)-1 && web.OfferedRanges[i].Length < span.To.Sub(span.From) {
 		i++
 	}
-	return pageurl.Data(nil, "series", series, "range", timerange.Offered[i].Name)
+	return web.DataURL(nil, "series", series, "range", web.OfferedRanges[i].Name)
 }
 
 // showData draws the chart that the URL describes. If the URL names no series, it selects the most common one.
@@ -70,12 +67,12 @@ func showData(v *web.Visit) (web.View, error) {
 	}
 	p := &dataPage{
 		Sentence: "Data of many devices", Filter: fleetview.NewFilterField(q.Get("q"), search.Unknown),
-		Devices: pageurl.Devices(q.Get("q")), Zone: web.ZoneOf(v.Clock).String(),
+		Devices: web.DevicesURL(q.Get("q")), Zone: web.ZoneOf(v.Clock).String(),
 	}
 	for i := range p.Filter.Wrong {
 		if w := &p.Filter.Wrong[i]; w.Instead != "" {
-			corrected, _ := url.Parse(w.Address) // pageurl.Devices returns valid URLs
-			w.Address = pageurl.Data(q, "q", corrected.Query().Get("q"))
+			corrected, _ := url.Parse(w.Address) // web.DevicesURL returns valid URLs
+			w.Address = web.DataURL(q, "q", corrected.Query().Get("q"))
 		}
 	}
 	search.Unknown = nil // unknown terms are highlighted in the filter field and otherwise ignored
@@ -85,7 +82,7 @@ func showData(v *web.Visit) (web.View, error) {
 	if q.Get("range") != "" {
 		q.Set("range", p.Span.Range)
 	}
-	p.KeptTime = forms.HiddenFields(q, "range", "from", "to", "zone")
+	p.KeptTime = web.HiddenFields(q, "range", "from", "to", "zone")
 	if err := p.load(v, search, q); err != nil {
 		fault := web.AsError(err)
 		if fault.Status == http.StatusForbidden {
@@ -93,13 +90,13 @@ func showData(v *web.Visit) (web.View, error) {
 		}
 		v.FormError = fault // keep the form, so that the user can narrow the request
 	}
-	_, v.Query, _ = strings.Cut(pageurl.Data(q), "?") // a saved view names its series and its range
+	_, v.Query, _ = strings.Cut(web.DataURL(q), "?") // a saved view names its series and its range
 	lines := int64(0)
 	if p.Chart != nil {
 		lines = int64(len(p.Chart.Lines))
 	}
 	if v.ValueAtLoad("lines", lines) != lines && v.FormError == nil {
-		p.Reload = pageurl.Data(q)
+		p.Reload = web.DataURL(q)
 	}
 	return web.View{Template: "data", Title: p.Sentence, Section: "data", Data: p}, nil
 }
@@ -107,13 +104,13 @@ func showData(v *web.Visit) (web.View, error) {
 // minChartPause is the minimum time between two live updates of a chart.
 const minChartPause = 5 * time.Second
 
-// parseDataRange is like timerange.Parse, but defaults to one day and rejects unknown range names.
-func parseDataRange(q url.Values, c words.Clock) (timerange.Range, error) {
+// parseDataRange is like web.ParseTimeRange, but defaults to one day and rejects unknown range names.
+func parseDataRange(q url.Values, c words.Clock) (web.TimeRange, error) {
 	name := cmp.Or(q.Get("range"), "1d")
-	if name == timerange.Fit {
+	if name == web.FitRange {
 		name = "1d" // fleetchart.Load narrows the range to fit the values
 	}
-	span, _, err := timerange.Parse(url.Values{
+	span, _, err := web.ParseTimeRange(url.Values{
 		"range": {name}, "from": {q.Get("from")}, "to": {q.Get("to")}, "zone": {q.Get("zone")},
 	}, c)
 	switch {
@@ -123,8 +120,8 @@ func parseDataRange(q url.Values, c words.Clock) (timerange.Range, error) {
 	case q.Get("to") != "" && q.Get("from") == "":
 		err = web.InvalidInput("A time range with an end time must also have a start time.")
 	}
-	if q.Get("range") == timerange.Fit {
-		span.Range = timerange.Fit
+	if q.Get("range") == web.FitRange {
+		span.Range = web.FitRange
 	}
 	return span, err
 }
@@ -152,7 +149,7 @@ func (p *dataPage) load(v *web.Visit, search search.Search, q url.Values) error 
 		p.Notes = fleetchart.GapNotes(list.Gaps)
 		return nil
 	}
-	q.Set("series", p.Series[slices.IndexFunc(p.Series, func(o forms.Choice) bool { return o.Chosen })].Value)
+	q.Set("series", p.Series[slices.IndexFunc(p.Series, func(o web.Choice) bool { return o.Chosen })].Value)
 	c, err := fleetchart.Load(v, search, q, &p.Span)
 	q.Set("range", p.Span.Range)
 	p.addTimeControls(q, fleetchart.Query(search, q, p.Span, v.Clock), v.Clock)
@@ -175,8 +172,8 @@ func (p *dataPage) load(v *web.Visit, search search.Search, q url.Values) error 
 
 // addTimeControls fills in the links and forms that change the time, and the downloads.
 func (p *dataPage) addTimeControls(q, apiQuery url.Values, c words.Clock) {
-	p.Ranges = timerange.LinksWithFit(q, p.Span, p.Span.Range == timerange.Fit && !q.Has("from"))
-	p.Kept = forms.HiddenFields(q, append([]string{"range"}, pageurl.DataParameters...)...)
+	p.Ranges = web.RangeLinksWithFit(q, p.Span, p.Span.Range == web.FitRange && !q.Has("from"))
+	p.Kept = web.HiddenFields(q, append([]string{"range"}, web.DataParameters...)...)
 	p.From = p.Span.FormValue(p.Span.From, web.ZoneOf(c))
 	p.To = p.Span.FormValue(p.Span.To, web.ZoneOf(c))
 	p.Earlier = p.Span.ShiftedQuery(-1, q)
@@ -189,7 +186,7 @@ func (p *dataPage) addTimeControls(q, apiQuery url.Values, c words.Clock) {
 // seriesOptions returns the options for a list of series, and selects the chosen series, or else the first. The
 // signal series comes last, because nearly all devices have it. Series of additional instances come after the
 // series of first instances.
-func seriesOptions(list []fleetseries.SeriesCount, chosen string) (options []forms.Choice) {
+func seriesOptions(list []fleetseries.SeriesCount, chosen string) (options []web.Choice) {
 	isInstance := func(name string) bool {
 		return slices.ContainsFunc(list, func(first fleetseries.SeriesCount) bool {
 			return fleetseries.IsInstanceOf(name, first.Series)
@@ -211,7 +208,7 @@ func seriesOptions(list []fleetseries.SeriesCount, chosen string) (options []for
 		sorted = append(sorted, fleetseries.SeriesCount{Series: chosen})
 	}
 	for _, s := range sorted {
-		options = append(options, forms.Choice{Value: s.Series, Chosen: s.Series == chosen})
+		options = append(options, web.Choice{Value: s.Series, Chosen: s.Series == chosen})
 	}
 	fleetchart.NameSeriesChoices(options)
 	return options

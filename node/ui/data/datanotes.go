@@ -12,9 +12,6 @@ import (
 	"dormouse/node/service/telemetry/fleetseries"
 	"dormouse/node/ui/parts/fleetview/fleetchart"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/pageurl"
-	"dormouse/node/ui/web/timerange"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -35,16 +32,16 @@ func tooManyDevices(parsed search.Search, all *api.Census, q url.Values) *emptyD
 		words.Number(fleetseries.MaxDevices) +
 		". Narrow the filter, for example by group, type or name prefix."
 	for _, key := range []search.Key{search.Group, search.Type, search.Hardware, search.Firmware} {
-		var links []forms.Choice
+		var links []web.Choice
 		for value, n := range all.By[key.String()] {
 			word := (&search.Search{Words: []search.Word{{Key: key, Values: []search.Value{{Text: value}}}}}).String()
 			if n <= fleetseries.MaxDevices {
-				links = append(links, forms.Choice{
-					Name: word, Value: pageurl.Data(q, "q", strings.TrimSpace(parsed.String()+" "+word)),
+				links = append(links, web.Choice{
+					Name: word, Value: web.DataURL(q, "q", strings.TrimSpace(parsed.String()+" "+word)),
 				})
 			}
 		}
-		slices.SortFunc(links, func(a, b forms.Choice) int { return cmp.Compare(a.Name, b.Name) })
+		slices.SortFunc(links, func(a, b web.Choice) int { return cmp.Compare(a.Name, b.Name) })
 		empty.Links = append(empty.Links, links[:min(len(links), maxNarrowerFilters-len(empty.Links))]...)
 	}
 	return empty
@@ -54,9 +51,9 @@ func tooManyDevices(parsed search.Search, all *api.Census, q url.Values) *emptyD
 func noSeries(v *web.Visit, search search.Search, devices int, q url.Values) *emptyData {
 	switch {
 	case devices == 0 && len(search.Words) > 0:
-		links := []forms.Choice{
-			{Name: "See what each filter term matches", Value: pageurl.Devices(search.String())},
-			{Name: "All devices", Value: pageurl.Data(q, "q", "")},
+		links := []web.Choice{
+			{Name: "See what each filter term matches", Value: web.DevicesURL(search.String())},
+			{Name: "All devices", Value: web.DataURL(q, "q", "")},
 		}
 		return &emptyData{
 			"No matching devices", fleetchart.LinkedNote{Text: "No device matches the filter.", Links: links},
@@ -67,32 +64,32 @@ func noSeries(v *web.Visit, search search.Search, devices int, q url.Values) *em
 			fleetchart.LinkedNote{
 				Text: "This page charts one measurement series for a group or a filtered set of devices, and lists " +
 					"the outliers.",
-				Links: []forms.Choice{{Name: "Connect a device", Value: web.Root}},
+				Links: []web.Choice{{Name: "Connect a device", Value: web.Root}},
 			},
 		}
 	}
 	empty := &emptyData{Title: "No measurements yet"}
 	empty.Text = "Values are stored as measurements only if their object is recorded. " +
 		"Open a device and choose “Record this” on its Objects tab, or add a device type."
-	empty.Links = []forms.Choice{{Name: "Open a device", Value: pageurl.Devices(search.String())}}
+	empty.Links = []web.Choice{{Name: "Open a device", Value: web.DevicesURL(search.String())}}
 	if v.Can(access.ProtocolRead) {
-		empty.Links = append(empty.Links, forms.Choice{Name: "Device types", Value: web.Root + "types"})
+		empty.Links = append(empty.Links, web.Choice{Name: "Device types", Value: web.Root + "types"})
 	}
 	return empty
 }
 
 // noValues offers longer ranges for a chart that has nothing to draw.
-func noValues(c *fleetseries.Chart, span timerange.Range, q url.Values) *emptyData {
+func noValues(c *fleetseries.Chart, span web.TimeRange, q url.Values) *emptyData {
 	empty := &emptyData{Title: "No values in this time range"}
 	empty.Text = "None of these devices measured “" + fleetchart.SeriesTitle(c.Series) + "” in this time range."
 	if len(c.OtherUnits) > 0 {
 		empty.Text = "In this time range, these devices measured “" + fleetchart.SeriesTitle(c.Series) + "” only in other units."
 	}
-	for _, r := range timerange.Offered {
+	for _, r := range web.OfferedRanges {
 		if r.Length > span.To.Sub(span.From) {
-			empty.Links = append(empty.Links, forms.Choice{
+			empty.Links = append(empty.Links, web.Choice{
 				Name:  "Last " + strings.TrimPrefix(r.Words, "1 "),
-				Value: pageurl.Data(q, "range", r.Name, "from", "", "to", "", "zone", ""),
+				Value: web.DataURL(q, "range", r.Name, "from", "", "to", "", "zone", ""),
 			})
 		}
 	}
@@ -126,7 +123,7 @@ func instanceNotes(list []fleetseries.SeriesCount, q url.Values) []fleetchart.Li
 		return []fleetchart.LinkedNote{
 			{
 				Text:  "The chart includes " + text + " as " + sensors + " for the same quantity.",
-				Links: []forms.Choice{{Name: "Leave " + them + " out", Value: pageurl.Data(q, "instances", "")}},
+				Links: []web.Choice{{Name: "Leave " + them + " out", Value: web.DataURL(q, "instances", "")}},
 			},
 		}
 	}
@@ -134,7 +131,7 @@ func instanceNotes(list []fleetseries.SeriesCount, q url.Values) []fleetchart.Li
 		{
 			Text: "The chart does not include " + text + ", which may come from " + sensors +
 				" for the same quantity.",
-			Links: []forms.Choice{{Name: "Include " + them, Value: pageurl.Data(q, "instances", "all")}},
+			Links: []web.Choice{{Name: "Include " + them, Value: web.DataURL(q, "instances", "all")}},
 		},
 	}
 }

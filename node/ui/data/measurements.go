@@ -14,7 +14,6 @@ import (
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/timerange"
 	"dormouse/node/ui/web/words"
 )
 
@@ -29,17 +28,17 @@ const (
 // measurementsPage shows a chart for each series of a device, all over the same time range.
 type measurementsPage struct {
 	Top            *deviceview.Header
-	Span           timerange.Range
+	Span           web.TimeRange
 	From           string // formatted for a date field
 	To             string
 	Earlier, Later string
-	Ranges         []timerange.Link
-	Sums           []timerange.Link // to the values, and to their daily sums
-	Daily          bool             // the charts show those sums
+	Ranges         []web.RangeLink
+	Sums           []web.RangeLink // to the values, and to their daily sums
+	Daily          bool            // the charts show those sums
 	SumNotes       []sumNote
 	Rows           []seriesRow
 	Reload         string // URL to reload, set when the device has new series
-	Hours          timerange.Axis
+	Hours          web.TimeAxis
 	// NextCheckIn is when the sleeping device may deliver the values that are missing at the end of the charts.
 	NextCheckIn            *words.Moment
 	After                  string                       // the parameter "after": how many series come before this page
@@ -137,13 +136,13 @@ func (p *measurementsPage) noteNewSeries(v *web.Visit, series int) {
 // loadValues loads the values in the URL's time range. If the URL has no range, it fits the range to the device's
 // recent values. It also fills in the links to other ranges and to the downloads.
 func (p *measurementsPage) loadValues(v *web.Visit, wanted []string) (*seriesTable, error) {
-	span, given, err := timerange.Parse(v.URL.Query(), v.Clock)
+	span, given, err := web.ParseTimeRange(v.URL.Query(), v.Clock)
 	if err != nil {
 		v.FormError = web.AsError(err)
 	}
-	fit := !v.URL.Query().Has("from") && (!given || v.URL.Query().Get("range") == timerange.Fit)
+	fit := !v.URL.Query().Has("from") && (!given || v.URL.Query().Get("range") == web.FitRange)
 	if fit && showsDailySums(v.URL.Query()) { // the default range has too few days to narrow
-		span = timerange.UntilNow(timerange.Index("30d"), v.Clock.Now)
+		span = web.RangeUntilNow(web.RangeIndex("30d"), v.Clock.Now)
 	}
 	table, err := loadSeries(v, p.Top.Device.ID, wanted, span)
 	if err == nil && fit {
@@ -153,11 +152,11 @@ func (p *measurementsPage) loadValues(v *web.Visit, wanted []string) (*seriesTab
 		return nil, err
 	}
 	p.Span = span
-	if v.URL.Query().Get("range") == timerange.Fit || !given { // a double click on a chart returns to this range
-		span.Range = timerange.Fit
-		p.Span.Range = timerange.Fit
+	if v.URL.Query().Get("range") == web.FitRange || !given { // a double click on a chart returns to this range
+		span.Range = web.FitRange
+		p.Span.Range = web.FitRange
 	}
-	p.Ranges = timerange.LinksWithFit(v.URL.Query(), span, fit)
+	p.Ranges = web.RangeLinksWithFit(v.URL.Query(), span, fit)
 	p.Sums = sumLinks(v.URL.Query(), span)
 	p.Daily = showsDailySums(v.URL.Query())
 	p.From = span.FormValue(span.From, v.Clock.Zone)
@@ -190,8 +189,8 @@ func downloadAddresses(path string, query url.Values) (csv, excel string) {
 // fitToValues narrows the default time range to the period in which the table has values. If the table is empty, it
 // first looks for the device's last values in longer ranges.
 func fitToValues(
-	v *web.Visit, device string, wanted []string, table *seriesTable, span timerange.Range,
-) (_ *seriesTable, _ timerange.Range, err error) {
+	v *web.Visit, device string, wanted []string, table *seriesTable, span web.TimeRange,
+) (_ *seriesTable, _ web.TimeRange, err error) {
 	if len(table.rows) == 0 {
 		span, err = rangeOfLastValue(v, device)
 		if err == nil {
@@ -203,7 +202,7 @@ func fitToValues(
 	}
 	// Narrow up to twice, because an aggregate gives only the approximate time of its first value.
 	for range 2 {
-		narrow := timerange.Fitted(table.firstTime(wanted), v.Clock.Now)
+		narrow := web.FittedRange(table.firstTime(wanted), v.Clock.Now)
 		if !narrow.From.After(span.From) {
 			break
 		}
@@ -225,7 +224,7 @@ func (p *measurementsPage) addCharts(
 ) {
 	c := v.Clock
 	sleepStart := p.markSleep(v)
-	p.Hours = timerange.NewAxis(p.Span, c)
+	p.Hours = web.NewTimeAxis(p.Span, c)
 	origins.ExcludeNamedInstances(wanted)
 	p.Rows = groupSeries(origins, wanted, table)
 	for i := range p.Rows {
@@ -250,7 +249,7 @@ func (p *measurementsPage) markSleep(v *web.Visit) time.Time {
 
 // asleepSince returns the start of the gap at the end of a chart in which a sleeping device could
 // not report. It returns the zero time if there is no gap, or if the gap is too narrow to see.
-func asleepSince(r *deviceview.Rhythm, s timerange.Range) time.Time {
+func asleepSince(r *deviceview.Rhythm, s web.TimeRange) time.Time {
 	since := timing.Max(r.LastContact, s.From)
 	if r.State != "asleep" || !s.Open || s.To.Sub(since) < s.To.Sub(s.From)/50 {
 		return time.Time{}

@@ -8,8 +8,8 @@ import (
 
 	"dormouse/node/ui/parts/deviceview/recording"
 	"dormouse/node/ui/parts/fleetview/fleetchart"
+	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/chart"
-	"dormouse/node/ui/web/timerange"
 	"dormouse/node/ui/web/words"
 )
 
@@ -95,7 +95,7 @@ func (r *seriesRow) hasPoints() bool {
 
 // draw fills in the paths, labels, caption and tables of a chart. If sleepStart is not zero, it
 // shades the time from then on.
-func (r *seriesRow) draw(s timerange.Range, sleepStart time.Time, c words.Clock) {
+func (r *seriesRow) draw(s web.TimeRange, sleepStart time.Time, c words.Clock) {
 	var all []chart.Point
 	for _, l := range r.Lines {
 		all = append(all, l.points...)

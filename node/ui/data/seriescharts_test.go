@@ -8,7 +8,7 @@ import (
 
 	"dormouse/node/ui/parts/deviceview/recording"
 	"dormouse/node/ui/parts/objectview/typeinfo"
-	"dormouse/node/ui/web/timerange"
+	"dormouse/node/ui/web"
 )
 
 // Instances of a resource share a chart, unless their units differ or they are too many.
@@ -26,7 +26,7 @@ func TestGroupSeries(t *testing.T) {
 	}
 	var got []string
 	for _, row := range groupSeries(origins, names, table) {
-		row.draw(timerange.Fitted(noon.Now, noon.Now), time.Time{}, noon)
+		row.draw(web.FittedRange(noon.Now, noon.Now), time.Time{}, noon)
 		text := row.Unit
 		for _, l := range row.Lines {
 			text += "|" + l.Name

@@ -14,7 +14,6 @@ import (
 	"dormouse/internal/util/timing"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/chart"
-	"dormouse/node/ui/web/timerange"
 )
 
 // seriesTable is the API's response to a series query, with its rows sorted by time.
@@ -38,7 +37,7 @@ type seriesLine struct {
 
 // loadSeries reads the values of a device's series in a time range. If they are too many to draw,
 // it reads the minimum, mean and maximum of equal intervals instead.
-func loadSeries(v *web.Visit, device string, names []string, s timerange.Range) (*seriesTable, error) {
+func loadSeries(v *web.Visit, device string, names []string, s web.TimeRange) (*seriesTable, error) {
 	q := url.Values{
 		"source": {device}, "dateFrom": {s.From.UTC().Format(time.RFC3339Nano)},
 		"dateTo": {s.To.UTC().Format(time.RFC3339Nano)},
@@ -54,7 +53,7 @@ func loadSeries(v *web.Visit, device string, names []string, s timerange.Range) 
 	if err != nil || !t.Truncated && t.count() <= maxChartValues {
 		return t, err
 	}
-	interval := timerange.AggregationInterval(s.To.Sub(s.From), maxIntervalsPerPage/max(len(t.names), 1))
+	interval := web.AggregationInterval(s.To.Sub(s.From), maxIntervalsPerPage/max(len(t.names), 1))
 	q.Set("aggregationInterval", strconv.Itoa(int(interval/time.Second))+"s")
 	q.Set("aggregationFunction", "min,avg,max")
 	q.Set("timeZone", v.Clock.Zone.String())
@@ -159,19 +158,19 @@ func (t *seriesTable) firstTime(wanted []string) time.Time {
 
 // rangeOfLastValue returns the shortest predefined range that contains the device's last measurement and is at
 // least as long as the default range. If there is no such range, it returns the default range.
-func rangeOfLastValue(v *web.Visit, device string) (timerange.Range, error) {
+func rangeOfLastValue(v *web.Visit, device string) (web.TimeRange, error) {
 	var last struct {
 		Measurements []struct{ Time time.Time }
 	}
 	q := url.Values{"source": {device}, "dateFrom": {"1970-01-01"}, "revert": {"true"}, "pageSize": {"1"}}
 	if err := v.Get(platform.MeasurementsPath, q, &last); err != nil {
-		return timerange.Range{}, err
+		return web.TimeRange{}, err
 	}
-	for i := timerange.Default; i < len(timerange.Offered); i++ {
-		s := timerange.UntilNow(i, v.Clock.Now)
+	for i := web.DefaultRange; i < len(web.OfferedRanges); i++ {
+		s := web.RangeUntilNow(i, v.Clock.Now)
 		if len(last.Measurements) > 0 && !last.Measurements[0].Time.Before(s.From) {
 			return s, nil
 		}
 	}
-	return timerange.UntilNow(timerange.Default, v.Clock.Now), nil
+	return web.RangeUntilNow(web.DefaultRange, v.Clock.Now), nil
 }

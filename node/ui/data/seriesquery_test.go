@@ -5,14 +5,14 @@ import (
 	"time"
 
 	"dormouse/node/ui/parts/deviceview"
-	"dormouse/node/ui/web/timerange"
+	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
 
 var noon = words.Clock{Now: time.Date(2026, 12, 18, 12, 0, 7, 0, time.UTC), Zone: time.FixedZone("CET", 3600)}
 
 func TestHush(t *testing.T) {
-	s := timerange.UntilNow(1, noon.Now) // 6 h
+	s := web.RangeUntilNow(1, noon.Now) // 6 h
 	for _, c := range []struct {
 		state  string
 		silent time.Duration

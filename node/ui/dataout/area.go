@@ -6,7 +6,6 @@ import (
 
 	"dormouse/node/api/access"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 )
 
 //go:embed *.html
@@ -24,7 +23,7 @@ func Area() web.Area {
 		Pages: map[string]web.Page{
 			"out/{name}": {Show: showSubscription, FormTimeout: testFormTimeout, Actions: map[string]web.FormAction{
 				"pause": postToSubscription("/pause"), "resume": postToSubscription("/resume"),
-				"rewind": forms.ChangeAction(rewindSubscription), "test": testSubscription,
+				"rewind": web.ChangeAction(rewindSubscription), "test": testSubscription,
 			}},
 			"out/{name}/delete": {
 				Show: confirmSubscriptionDeletion, Actions: map[string]web.FormAction{"confirm": deleteSubscription},

@@ -10,9 +10,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/client"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/pageurl"
-	"dormouse/node/ui/web/timerange"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -46,7 +43,7 @@ type subscriptionPage struct {
 	DeadLetters []sentRow
 
 	Test      *testOutcome
-	Rewind    *forms.ChangeForm
+	Rewind    *web.ChangeForm
 	RewoundTo string
 	Saved     bool
 }
@@ -81,7 +78,7 @@ func showSubscription(v *web.Visit) (web.View, error) {
 	p := newSubscriptionPage(&s, v.Clock)
 	p.Test = postedTest(v)
 	p.Saved = v.JustSaved()
-	p.Rewind = forms.NewChangeForm(v, "rewind", "Go back", "", forms.Input{
+	p.Rewind = web.NewChangeForm(v, "rewind", "Go back", "", web.Input{
 		Name: "time", Label: "Time", Type: "datetime-local", Required: true,
 		Hint: "In the time zone " + v.Clock.Zone.String() +
 			". Changes from this time on are sent again with their original IDs. " +
@@ -138,7 +135,7 @@ func newSentRows(list []client.SentMessage, source string, clock words.Clock) (r
 		whole := prose.IndentJSON(m.Message)
 		row := sentRow{
 			ID:     m.ID,
-			Kind:   forms.OptionLabel(kindOptions, m.Kind),
+			Kind:   web.OptionLabel(kindOptions, m.Kind),
 			Reason: prose.Clip(m.Reason, maxShownMessage),
 			At:     clock.Moment(m.Time),
 			Text:   prose.Clip(whole, maxShownMessage),
@@ -150,7 +147,7 @@ func newSentRows(list []client.SentMessage, source string, clock words.Clock) (r
 			row.Device.Name = cmp.Or(m.Endpoint, m.DeviceID)
 		}
 		if m.Endpoint != "" { // only LwM2M devices have a page
-			row.Device.Address = pageurl.Device(url.PathEscape(m.DeviceID), "")
+			row.Device.Address = web.DeviceURL(url.PathEscape(m.DeviceID), "")
 		}
 		rows = append(rows, row)
 	}
@@ -164,20 +161,20 @@ func postToSubscription(below string) web.FormAction {
 	}
 }
 
-func rewindSubscription(v *web.Visit) (forms.APIChange, error) {
-	to, ok := timerange.ParseFormTime(v.FormText("time"), v.Clock.Zone)
+func rewindSubscription(v *web.Visit) (web.APIChange, error) {
+	to, ok := web.ParseFormTime(v.FormText("time"), v.Clock.Zone)
 	switch {
 	case !ok:
-		return forms.APIChange{}, web.InvalidInput(
+		return web.APIChange{}, web.InvalidInput(
 			"“%s” is not a valid time. Use the format 2027-03-01T14:30.", v.FormText("time"))
 	case to.After(v.Clock.Now):
-		return forms.APIChange{}, web.InvalidInput(
+		return web.APIChange{}, web.InvalidInput(
 			"The time must not be in the future. The current time in %s is %s.", v.Clock.Zone,
 			v.Clock.Stamp(v.Clock.Now))
 	}
 	name := v.PathValue("name")
 	exact := to.UTC().Format(time.RFC3339)
-	return forms.APIChange{
+	return web.APIChange{
 		Method: http.MethodPost, Path: subscriptionPath(name) + "/rewind", Body: map[string]any{"time": exact},
 		Next: subscriptionAddress(name) + "?rewound=" + url.QueryEscape(exact),
 	}, nil
@@ -215,7 +212,7 @@ func confirmSubscriptionDeletion(v *web.Visit) (web.View, error) {
 	effect := "No more data is sent to " + describeTarget(s.Target) +
 		". Undelivered changes are discarded, and the subscription's secrets " +
 		"and dead letters are deleted. To stop delivery temporarily, pause the subscription instead."
-	return forms.ConfirmationView(v, access.TenantAdmin, "out", forms.Confirmation{
+	return web.ConfirmationView(v, access.TenantAdmin, "out", web.Confirmation{
 		Question: "Delete the subscription " + s.Name + "?",
 		Effect:   effect,
 		Button:   "Delete it",
@@ -260,12 +257,12 @@ func confirmDeadLetterDeletion(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	return forms.ConfirmationView(v, access.TenantAdmin, "out", forms.Confirmation{
+	return web.ConfirmationView(v, access.TenantAdmin, "out", web.Confirmation{
 		Question: "Delete the dead letters of " + s.Name + "?",
 		Button:   "Delete them",
 		Effect: "The subscription has " + words.Count(int64(s.Status.DeadLetters), "dead letter") +
 			". The original measurements, events and alarms are not deleted.",
-		Command: forms.CurlCommand(v, http.MethodDelete, subscriptionPath(s.Name)+"/deadLetters", nil),
+		Command: web.CurlCommand(v, http.MethodDelete, subscriptionPath(s.Name)+"/deadLetters", nil),
 		Back:    web.Link{Name: "Dead letters", Address: subscriptionAddress(s.Name) + "/dead"},
 	})
 }

@@ -13,7 +13,6 @@ import (
 
 	"dormouse/node/client"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 )
 
 // storedFields returns the initial values of the form: those of the stored subscription, or the defaults for
@@ -28,7 +27,7 @@ func (d *subscriptionDraft) storedFields() url.Values {
 		fields.Set("rateLimit", strconv.Itoa(s.RateLimit))
 	}
 	for _, name := range d.form.fieldNames() {
-		fields.Set(name, forms.FieldText(s.Target[name]))
+		fields.Set(name, web.FieldText(s.Target[name]))
 	}
 	return fields
 }
@@ -55,14 +54,14 @@ func (d *subscriptionDraft) target() (map[string]any, error) {
 	}
 	for _, name := range d.form.fieldNames() {
 		field := d.form.field(name)
-		text := forms.NormalizeText(d.typed.Get(name))
+		text := web.NormalizeText(d.typed.Get(name))
 		if name == "password" {
 			text = d.typed.Get(name) // spaces may be part of it
 		}
 		switch {
-		case text == "" && field.Kind == forms.HeadersValue && d.typed.Has("remove-"+name):
+		case text == "" && field.Kind == web.HeadersValue && d.typed.Has("remove-"+name):
 			target[name] = map[string]string{}
-		case text == forms.NormalizeText(forms.FieldText(target[name])):
+		case text == web.NormalizeText(web.FieldText(target[name])):
 		case text == "":
 			delete(target, name)
 		default:
@@ -86,8 +85,8 @@ func (d *subscriptionDraft) body() (body map[string]any, err error) {
 	if err != nil {
 		return nil, err
 	}
-	filter := forms.NormalizeText(d.typed.Get("filter"))
-	if filter != forms.NormalizeText(d.storedFields().Get("filter")) {
+	filter := web.NormalizeText(d.typed.Get("filter"))
+	if filter != web.NormalizeText(d.storedFields().Get("filter")) {
 		body["filter"] = filter
 	}
 	if d.isMail() {
@@ -97,7 +96,7 @@ func (d *subscriptionDraft) body() (body map[string]any, err error) {
 	if len(d.typed["kinds"]) == 0 {
 		return nil, fieldError("kinds", "choose at least one kind of data")
 	}
-	if text := forms.NormalizeText(d.typed.Get("rateLimit")); text != d.storedFields().Get("rateLimit") {
+	if text := web.NormalizeText(d.typed.Get("rateLimit")); text != d.storedFields().Get("rateLimit") {
 		field := subscriptionFields["rateLimit"]
 		body["rateLimit"], err = parseField(&field, cmp.Or(text, "0"))
 		if err != nil {
@@ -164,9 +163,9 @@ func saveSubscription(v *web.Visit) (string, error) {
 		path = subscriptionPath(d.name())
 		next += "?saved"
 	}
-	if forms.WantsCommand(v) {
+	if web.WantsCommand(v) {
 		hideSecrets(body["target"].(map[string]any))
-		v.Command = forms.CurlCommand(v, method, path, body)
+		v.Command = web.CurlCommand(v, method, path, body)
 		return "", web.ErrShowFormAgain
 	}
 	if d.stored != nil && d.typed.Get("seen") != fingerprintSubscription(d.stored) {
@@ -185,7 +184,7 @@ func saveSubscription(v *web.Visit) (string, error) {
 		return "", err
 	}
 	v.Warnings = saved.Warnings
-	v.Secret = forms.FieldText(saved.Target["secret"])
+	v.Secret = web.FieldText(saved.Target["secret"])
 	if v.Secret != "" {
 		return "", web.ErrShowFormAgain
 	}

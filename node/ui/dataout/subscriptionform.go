@@ -10,7 +10,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/client"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words/prose"
 )
 
@@ -53,10 +52,10 @@ type subscriptionFormPage struct {
 	Back            web.Link
 	Types           []web.Tab // nil when an existing subscription is edited
 	Seen            string    // fingerprint of the subscription when the form was opened
-	Main            []forms.FieldView
-	Kinds           *forms.FieldView // nil for mail, which is only for alarms
-	Filter          forms.FieldView
-	Folds           []forms.FieldFold
+	Main            []web.FieldView
+	Kinds           *web.FieldView // nil for mail, which is only for alarms
+	Filter          web.FieldView
+	Folds           []web.FieldFold
 	Test            *testOutcome
 	Unsigned        bool // the test was signed with a secret that the receiver cannot know
 }
@@ -124,7 +123,7 @@ func (d *subscriptionDraft) isMail() bool { return d.form.Type == "mail" }
 
 // page builds the form. It shows the message problem next to the field named invalidField.
 func (d *subscriptionDraft) page(invalidField, problem string) subscriptionFormPage {
-	views := func(names string) (list []forms.FieldView) {
+	views := func(names string) (list []web.FieldView) {
 		for name := range strings.FieldsSeq(names) {
 			if !slices.Contains(d.fieldNames(), name) {
 				continue
@@ -140,12 +139,12 @@ func (d *subscriptionDraft) page(invalidField, problem string) subscriptionFormP
 	if kinds := views("kinds"); kinds != nil {
 		p.Kinds = &kinds[0]
 	}
-	for _, fold := range []forms.FieldFold{
+	for _, fold := range []web.FieldFold{
 		{Name: "TLS and certificates", Fields: views(d.form.tls)},
 		{Name: "Commands from the broker", Fields: views(d.form.commands)},
 		{Name: "More options", Fields: views(d.form.more + " rateLimit")},
 	} {
-		fold.Open = slices.ContainsFunc(fold.Fields, func(f forms.FieldView) bool {
+		fold.Open = slices.ContainsFunc(fold.Fields, func(f web.FieldView) bool {
 			return f.Value != "" || f.Problem != "" || d.hasSecret(f.Name)
 		})
 		if fold.Fields != nil {
@@ -176,9 +175,9 @@ func (d *subscriptionDraft) hasSecret(name string) bool {
 
 // fieldView returns a form field with the user's input. The input includes a secret that has not been saved
 // yet, because pressing "Try it" would otherwise lose that secret. The API never returns a stored secret.
-func (d *subscriptionDraft) fieldView(name string) forms.FieldView {
-	f := forms.FieldView{FieldSpec: d.form.field(name), Name: name, Value: d.typed.Get(name), Type: "text"}
-	isCurrent := func(o forms.InputOption) bool { return o.Value == f.Value }
+func (d *subscriptionDraft) fieldView(name string) web.FieldView {
+	f := web.FieldView{FieldSpec: d.form.field(name), Name: name, Value: d.typed.Get(name), Type: "text"}
+	isCurrent := func(o web.InputOption) bool { return o.Value == f.Value }
 	switch {
 	case name == "kinds":
 		f.Options = kindOptions
@@ -188,18 +187,18 @@ func (d *subscriptionDraft) fieldView(name string) forms.FieldView {
 		}
 	case f.Secret:
 		f.Type = "password"
-	case f.Kind == forms.SwitchValue && f.Options == nil:
+	case f.Kind == web.SwitchValue && f.Options == nil:
 		f.Type = "checkbox"
-	case f.Kind == forms.NumberValue:
+	case f.Kind == web.NumberValue:
 		f.Type = "number"
 	case f.Options != nil && !slices.ContainsFunc(f.Options, isCurrent):
 		// The API accepts more spellings than the form offers, so add the current value as an option.
-		f.Options = append(slices.Clip(f.Options), forms.InputOption{Value: f.Value, Label: f.Value})
+		f.Options = append(slices.Clip(f.Options), web.InputOption{Value: f.Value, Label: f.Value})
 	}
 	if d.hasSecret(name) {
 		f.Placeholder = ""
 		f.Hint = strings.TrimSpace("A value is stored. Leave this field empty to keep it. " + f.Hint)
-		f.Removable = f.Kind == forms.HeadersValue
+		f.Removable = f.Kind == web.HeadersValue
 		f.Remove = d.typed.Has("remove-" + name)
 	} else if name == "secret" {
 		f.Hint = "If you leave this empty, a secret is generated and shown once."

@@ -9,8 +9,6 @@ import (
 
 	"dormouse/node/client"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -44,7 +42,7 @@ type subscriptionRow struct {
 	ID, Name, Address string
 	Type, Where       string
 	Kinds, Filter     string
-	State             statelook.Look
+	State             web.Look
 	Lag               string
 	Late              bool     // the lag needs attention
 	Partial           string   // says that shards are missing from the figures
@@ -70,7 +68,7 @@ func showSubscriptions(v *web.Visit) (web.View, error) {
 	return web.View{Template: "subscriptions", Title: "Data forwarding", Section: "out", Data: p}, nil
 }
 
-var subscriptionStates = map[string]statelook.Look{
+var subscriptionStates = map[string]web.Look{
 	"active":    {Icon: "s-on", Kind: "ok", Word: "Active"},
 	"failing":   {Icon: "s-failed", Kind: "bad", Word: "Failing"},
 	"paused":    {Icon: "s-held", Kind: "idle", Word: "Paused"},
@@ -89,7 +87,7 @@ func newSubscriptionRow(s *client.Subscription, clock words.Clock) subscriptionR
 		Filter:  s.Filter,
 		Lag:     describeLag(status),
 		Late:    lagOf(status) >= lateLag,
-		State: cmp.Or(subscriptionStates[status.State], statelook.Look{
+		State: cmp.Or(subscriptionStates[status.State], web.Look{
 			Icon: "s-unknown", Kind: "late", Word: status.State,
 		}),
 	}
@@ -111,13 +109,13 @@ func newSubscriptionRow(s *client.Subscription, clock words.Clock) subscriptionR
 
 // describeTarget returns the URL of a target, or the recipients of its mail.
 func describeTarget(target map[string]any) string {
-	return cmp.Or(forms.FieldText(target["url"]), strings.ReplaceAll(forms.FieldText(target["to"]), "\n", ", "))
+	return cmp.Or(web.FieldText(target["url"]), strings.ReplaceAll(web.FieldText(target["to"]), "\n", ", "))
 }
 
 func describeKinds(kinds []string) string {
 	labels := make([]string, len(kinds))
 	for i, kind := range kinds {
-		labels[i] = strings.ToLower(forms.OptionLabel(kindOptions, kind))
+		labels[i] = strings.ToLower(web.OptionLabel(kindOptions, kind))
 	}
 	return strings.Join(labels, ", ")
 }

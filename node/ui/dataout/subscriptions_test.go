@@ -10,7 +10,6 @@ import (
 	"dormouse/node/client"
 	"dormouse/node/service/dataout/target"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -24,7 +23,7 @@ func TestTargetFormsAreComplete(t *testing.T) {
 		}
 		for _, member := range form.fieldNames() {
 			field := form.field(member)
-			value, _ := parseField(&field, map[forms.ValueKind]string{forms.TextValue: "a", forms.NumberValue: "1", forms.SwitchValue: "true", forms.ListValue: "a", forms.HeadersValue: "a: b"}[field.Kind])
+			value, _ := parseField(&field, map[web.ValueKind]string{web.TextValue: "a", web.NumberValue: "1", web.SwitchValue: "true", web.ListValue: "a", web.HeadersValue: "a: b"}[field.Kind])
 			text, _ := json.Marshal(map[string]any{member: value})
 			var c target.Config
 			if err := json.Unmarshal(text, &c); err != nil || field.Label == "" || field.Secret != (len(c.Names()) == 1) {

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"dormouse/node/client"
-	"dormouse/node/ui/web/forms"
+	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words/prose"
 )
 
@@ -87,7 +87,7 @@ func findTargetForm(typeName string) (targetForm, bool) {
 // targetFormOf returns the form for a subscription's type of target. The form for an unknown type has no
 // fields.
 func targetFormOf(s *client.Subscription) targetForm {
-	f, _ := findTargetForm(forms.FieldText(s.Target["type"]))
+	f, _ := findTargetForm(web.FieldText(s.Target["type"]))
 	return f
 }
 
@@ -95,7 +95,7 @@ func (f *targetForm) fieldNames() []string {
 	return strings.Fields(f.main + " " + f.tls + " " + f.more + " " + f.commands)
 }
 
-var subscriptionFields = map[string]forms.FieldSpec{
+var subscriptionFields = map[string]web.FieldSpec{
 	"name": {
 		Label: "Name", Hint: "Use letters, digits, dots, hyphens and underscores. The name cannot be changed later.",
 	},
@@ -109,7 +109,7 @@ var subscriptionFields = map[string]forms.FieldSpec{
 	},
 	"rateLimit": {
 		Label: "Maximum messages per second",
-		Kind:  forms.NumberValue,
+		Kind:  web.NumberValue,
 		Hint:  "The limit applies to the whole cluster. Leave empty for no limit.",
 	},
 
@@ -117,7 +117,7 @@ var subscriptionFields = map[string]forms.FieldSpec{
 	"user":     {Label: "User"},
 	"password": {Label: "Password", Secret: true},
 	"topic":    {Label: "Topic", Hint: "You can use the placeholders {tenant}, {kind}, {deviceId} and {endpoint}."},
-	"format": {Label: "Format", Options: []forms.InputOption{
+	"format": {Label: "Format", Options: []web.InputOption{
 		{Label: "CloudEvent, with ID, type and time"}, {Value: "data", Label: "Data only"},
 	}},
 
@@ -135,19 +135,19 @@ var subscriptionFields = map[string]forms.FieldSpec{
 	"headers": {
 		Label:       "Headers",
 		Lines:       true,
-		Kind:        forms.HeadersValue,
+		Kind:        web.HeadersValue,
 		Secret:      true,
 		Placeholder: "Authorization: Bearer …",
 		Hint:        "One header per line. The headers are stored as secrets, and new headers replace all stored ones.",
 	},
 	"batch": {
 		Label: "Maximum messages per request",
-		Kind:  forms.NumberValue,
+		Kind:  web.NumberValue,
 		Hint:  "If set, each request contains an array of messages. If empty, each request contains a single message.",
 	},
 	"connections": {
 		Label: "Concurrent requests",
-		Kind:  forms.NumberValue,
+		Kind:  web.NumberValue,
 		Hint:  "The limit applies to each node. The default is 8.",
 	},
 
@@ -161,15 +161,15 @@ var subscriptionFields = map[string]forms.FieldSpec{
 	"brokers": {
 		Label:       "More brokers",
 		Lines:       true,
-		Kind:        forms.ListValue,
+		Kind:        web.ListValue,
 		Placeholder: "kafka-2.example.com:9092",
 		Hint:        "One broker per line. They are used if the first broker is down.",
 	},
-	"sasl": {Label: "Login", Options: []forms.InputOption{
+	"sasl": {Label: "Login", Options: []web.InputOption{
 		{Label: "None"}, {Value: "plain", Label: "SASL PLAIN"}, {Value: "scram-sha-256", Label: "SCRAM-SHA-256"},
 		{Value: "scram-sha-512", Label: "SCRAM-SHA-512"},
 	}},
-	"compression": {Label: "Compression", Options: []forms.InputOption{
+	"compression": {Label: "Compression", Options: []web.InputOption{
 		{Label: "None"}, {Value: "gzip", Label: "gzip"}, {Value: "snappy", Label: "Snappy"},
 		{Value: "lz4", Label: "LZ4"}, {Value: "zstd", Label: "Zstandard"},
 	}},
@@ -180,7 +180,7 @@ var subscriptionFields = map[string]forms.FieldSpec{
 	"to": {
 		Label:       "Recipients",
 		Lines:       true,
-		Kind:        forms.ListValue,
+		Kind:        web.ListValue,
 		Placeholder: "ops@example.com",
 		Hint: "Up to 20 addresses, one per line, in domains that the server's operator allows. " +
 			"The first alarm is emailed immediately, and later alarms are sent as summaries.",
@@ -188,7 +188,7 @@ var subscriptionFields = map[string]forms.FieldSpec{
 
 	"commands": {
 		Label: "Take commands from the broker",
-		Kind:  forms.SwitchValue,
+		Kind:  web.SwitchValue,
 		Hint:  "Anyone who can publish to the command topic can control the devices.",
 	},
 	"commandToken": {
@@ -202,7 +202,7 @@ var subscriptionFields = map[string]forms.FieldSpec{
 		Hint:        "Each device's commands use a subtopic one level below this topic.",
 	},
 
-	"tls": {Label: "Use TLS", Kind: forms.SwitchValue, Options: []forms.InputOption{
+	"tls": {Label: "Use TLS", Kind: web.SwitchValue, Options: []web.InputOption{
 		{Label: "If credentials go to another machine, or the address says so"}, {Value: "true", Label: "Always"},
 		{Value: "false", Label: "Only if the address says so, even with credentials"},
 	}},
@@ -210,7 +210,7 @@ var subscriptionFields = map[string]forms.FieldSpec{
 	"verify": {
 		Label: "Check of the server's certificate",
 		Hint:  "Skip the host name check only if the CA is dedicated to this server, as with Cloud SQL.",
-		Options: []forms.InputOption{
+		Options: []web.InputOption{
 			{Label: "CA and host name"}, {Value: "ca", Label: "CA only"},
 		},
 	},
@@ -220,7 +220,7 @@ var subscriptionFields = map[string]forms.FieldSpec{
 
 // field returns the specification of a form field, with its label, hint and placeholder adapted to this type
 // of target.
-func (f *targetForm) field(name string) forms.FieldSpec {
+func (f *targetForm) field(name string) web.FieldSpec {
 	field := subscriptionFields[name]
 	switch name {
 	case "url":
@@ -238,7 +238,7 @@ func (f *targetForm) field(name string) forms.FieldSpec {
 	return field
 }
 
-var kindOptions = []forms.InputOption{
+var kindOptions = []web.InputOption{
 	{Value: "measurements", Label: "Measurements", Hint: "Numeric readings with their units"},
 	{Value: "alarms", Label: "Alarms", Hint: "Raised, changed and cleared"},
 	{Value: "events", Label: "Events", Hint: "What happened, with a text"},
@@ -251,21 +251,21 @@ var kindOptions = []forms.InputOption{
 
 // parseField converts the non-empty text of a form field into its JSON value. Its errors never contain a
 // secret.
-func parseField(f *forms.FieldSpec, text string) (any, error) {
+func parseField(f *web.FieldSpec, text string) (any, error) {
 	switch f.Kind {
-	case forms.NumberValue:
+	case web.NumberValue:
 		n, err := strconv.ParseUint(strings.Join(strings.Fields(text), ""), 10, 31)
 		if err != nil {
 			return nil, fmt.Errorf(
 				"“%s” is not valid: it must be a whole number of at most two billion", prose.Clip(text, 40))
 		}
 		return n, nil
-	case forms.SwitchValue:
+	case web.SwitchValue:
 		return text != "false", nil
-	case forms.ListValue:
+	case web.ListValue:
 		items := strings.Fields(strings.ReplaceAll(text, ",", " "))
 		return append([]string{}, items...), nil
-	case forms.HeadersValue:
+	case web.HeadersValue:
 		return parseHeaders(text)
 	}
 	return text, nil

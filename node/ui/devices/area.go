@@ -6,7 +6,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 )
 
 //go:embed *.html
@@ -48,7 +47,7 @@ func Area() web.Area {
 			{
 				Order: 22, Name: "Map", Address: "map", Needs: access.InventoryRead, Icon: "map", Section: "map",
 				Keywords: "location position track gps",
-				Link:     pageurl.MapOfFilter,
+				Link:     web.MapURLOfFilter,
 			},
 		},
 		SearchItems: web.Menu{

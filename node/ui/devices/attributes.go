@@ -12,29 +12,28 @@ import (
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/view"
 )
 
 // attributesPage shows a device's attributes and position, with forms that change them.
 type attributesPage struct {
 	Top        *deviceview.Header
-	Attributes *forms.ChangeForm // nil if the user cannot change them
-	Position   *forms.ChangeForm // nil if the user cannot change it
-	IsReported bool              // the device has object 6, so it may replace the position
+	Attributes *web.ChangeForm // nil if the user cannot change them
+	Position   *web.ChangeForm // nil if the user cannot change it
+	IsReported bool            // the device has object 6, so it may replace the position
 	Saved      bool
 }
 
 // attributeActions holds the actions of the two forms.
 var attributeActions = map[string]web.FormAction{
-	"attributes": forms.ChangeAction(changeAttributes), "position": forms.ChangeAction(changePosition),
+	"attributes": web.ChangeAction(changeAttributes), "position": web.ChangeAction(changePosition),
 }
 
 func showAttributes(v *web.Visit, top *deviceview.Header) (web.View, error) {
 	p := attributesPage{Top: top, IsReported: top.Device.HasObject("6"), Saved: v.JustSaved()}
 	if v.CanInScope(access.InventoryWrite) {
-		inputs := forms.TrackEdits(positionInputs(top.Device))
-		p.Position = forms.NewChangeForm(v, "position", "Save the position", "main", inputs...)
+		inputs := web.TrackEdits(positionInputs(top.Device))
+		p.Position = web.NewChangeForm(v, "position", "Save the position", "main", inputs...)
 		usual, err := fleetview.AttributeNames(v)
 		if err != nil {
 			return web.View{}, err
@@ -47,7 +46,7 @@ func showAttributes(v *web.Visit, top *deviceview.Header) (web.View, error) {
 // newAttributesForm returns a form with one field for each of the device's attributes, and with two fields that add
 // another attribute. As far as the limit allows, it also has empty fields for the names in usual, which other
 // devices have.
-func newAttributesForm(v *web.Visit, values map[string]string, usual []string) *forms.ChangeForm {
+func newAttributesForm(v *web.Visit, values map[string]string, usual []string) *web.ChangeForm {
 	names := slices.Collect(maps.Keys(values))
 	for _, name := range usual {
 		if values[name] == "" && len(names) < attributes.MaxCount {
@@ -61,26 +60,26 @@ func newAttributesForm(v *web.Visit, values map[string]string, usual []string) *
 	}
 	slices.Sort(names)
 	names = slices.Compact(names)
-	var inputs []forms.Input
+	var inputs []web.Input
 	for _, name := range names {
 		inputs = append(inputs, attributeInput(name, values[name]))
 	}
-	inputs = append(forms.TrackEdits(inputs),
-		forms.Input{Name: "newName", Label: "Name of a new attribute", Hint: "Letters and digits, such as address."},
-		forms.Input{Name: "newValue", Label: "Value of the new attribute"})
-	return forms.NewChangeForm(v, "attributes", "Save the attributes", "main", inputs...)
+	inputs = append(web.TrackEdits(inputs),
+		web.Input{Name: "newName", Label: "Name of a new attribute", Hint: "Letters and digits, such as address."},
+		web.Input{Name: "newValue", Label: "Value of the new attribute"})
+	return web.NewChangeForm(v, "attributes", "Save the attributes", "main", inputs...)
 }
 
 // attributeField precedes an attribute's name in the name of its form field.
 const attributeField = "attr-"
 
-func attributeInput(name, value string) forms.Input {
-	return forms.Input{Name: attributeField + name, Label: view.AttributeTitle(name), Value: value}
+func attributeInput(name, value string) web.Input {
+	return web.Input{Name: attributeField + name, Label: view.AttributeTitle(name), Value: value}
 }
 
 // changeAttributes applies the edited fields to the device's current attributes, so that an attribute that was added
 // or changed after the form was loaded stays.
-func changeAttributes(v *web.Visit) (c forms.APIChange, err error) {
+func changeAttributes(v *web.Visit) (c web.APIChange, err error) {
 	d, err := deviceview.LoadDevice(v, v.PathValue("id"))
 	if err != nil {
 		return c, err
@@ -89,10 +88,10 @@ func changeAttributes(v *web.Visit) (c forms.APIChange, err error) {
 	maps.Copy(values, d.Attributes().Map())
 	for field := range v.PostForm {
 		name, isAttribute := strings.CutPrefix(field, attributeField)
-		if !isAttribute || !attributes.IsName(name) || !forms.IsEdited(v, field) {
+		if !isAttribute || !attributes.IsName(name) || !web.IsEdited(v, field) {
 			continue
 		}
-		if err := forms.CheckConflict(v, attributeInput(name, values[name])); err != nil {
+		if err := web.CheckConflict(v, attributeInput(name, values[name])); err != nil {
 			return c, err
 		}
 		values[name] = attributes.Normalize(v.PostForm.Get(field))
@@ -129,28 +128,28 @@ var nameSeparators = strings.NewReplacer(" ", "", "_", "", "-", "")
 
 // positionInputs returns the fields for the device's position. They are plain text fields, because the numeric
 // keyboard of a phone may lack the minus sign.
-func positionInputs(d *deviceview.Device) []forms.Input {
-	latitude := forms.Input{Name: "latitude", Label: "Latitude", Hint: "Degrees north, such as 53.5438. South is negative."}
-	longitude := forms.Input{Name: "longitude", Label: "Longitude", Hint: "Degrees east, such as 9.9661. West is negative."}
+func positionInputs(d *deviceview.Device) []web.Input {
+	latitude := web.Input{Name: "latitude", Label: "Latitude", Hint: "Degrees north, such as 53.5438. South is negative."}
+	longitude := web.Input{Name: "longitude", Label: "Longitude", Hint: "Degrees east, such as 9.9661. West is negative."}
 	if d.Position.Known() {
 		lat, lng := d.Position.Point.Degrees()
 		latitude.Value = attributes.FormatDegrees(lat)
 		longitude.Value = attributes.FormatDegrees(lng)
 	}
-	return []forms.Input{latitude, longitude}
+	return []web.Input{latitude, longitude}
 }
 
 // changePosition sets the device's position, or removes it if both fields are empty. If the user has edited
 // neither field, it changes nothing.
-func changePosition(v *web.Visit) (c forms.APIChange, err error) {
+func changePosition(v *web.Visit) (c web.APIChange, err error) {
 	d, err := deviceview.LoadDevice(v, v.PathValue("id"))
 	if err != nil {
 		return c, err
 	}
-	if !forms.IsEdited(v, "latitude") && !forms.IsEdited(v, "longitude") {
-		return forms.APIChange{Method: http.MethodPut, Path: platform.ObjectsPath + "/" + d.ID, Body: map[string]any{}}, nil
+	if !web.IsEdited(v, "latitude") && !web.IsEdited(v, "longitude") {
+		return web.APIChange{Method: http.MethodPut, Path: platform.ObjectsPath + "/" + d.ID, Body: map[string]any{}}, nil
 	}
-	if err := forms.CheckConflict(v, positionInputs(d)...); err != nil {
+	if err := web.CheckConflict(v, positionInputs(d)...); err != nil {
 		return c, err
 	}
 	if v.FormText("latitude") == "" && v.FormText("longitude") == "" {
@@ -172,6 +171,6 @@ func changePosition(v *web.Visit) (c forms.APIChange, err error) {
 }
 
 // changeFragment returns the API request that replaces one fragment of a device's managed object.
-func changeFragment(device, name string, value any) forms.APIChange {
-	return forms.APIChange{Method: http.MethodPut, Path: platform.ObjectsPath + "/" + device, Body: map[string]any{name: value}}
+func changeFragment(device, name string, value any) web.APIChange {
+	return web.APIChange{Method: http.MethodPut, Path: platform.ObjectsPath + "/" + device, Body: map[string]any{name: value}}
 }

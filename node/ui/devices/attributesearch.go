@@ -7,8 +7,6 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 	"dormouse/node/view"
@@ -27,12 +25,12 @@ func countInAttributes(v *web.Visit, s search.Search) (*web.Link, error) {
 		return nil, err
 	}
 	text := words.Count(n, "device") + prose.OneOrMany(n, " has", " have") + " this text in an attribute"
-	return &web.Link{Name: text, Address: pageurl.Devices(search.String())}, nil
+	return &web.Link{Name: text, Address: web.DevicesURL(search.String())}, nil
 }
 
 // offerAttributes returns the attribute columns that a user can choose: those that devices have, and those that are
 // among the chosen column names.
-func offerAttributes(v *web.Visit, chosen []string) (choices []forms.Choice, err error) {
+func offerAttributes(v *web.Visit, chosen []string) (choices []web.Choice, err error) {
 	names, err := fleetview.AttributeNames(v)
 	for _, column := range chosen {
 		name, isAttribute := attributes.CutPrefix(column)
@@ -42,7 +40,7 @@ func offerAttributes(v *web.Visit, chosen []string) (choices []forms.Choice, err
 	}
 	for _, name := range names {
 		c := view.AttributeColumn(name)
-		choices = append(choices, forms.Choice{Value: c.Name, Name: c.Title, Chosen: slices.Contains(chosen, c.Name)})
+		choices = append(choices, web.Choice{Value: c.Name, Name: c.Title, Chosen: slices.Contains(chosen, c.Name)})
 	}
 	return choices, err
 }

@@ -6,7 +6,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 )
 
 // deletionPage asks before a device is deleted.
@@ -28,7 +27,7 @@ func showDeletion(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	p := deletionPage{Device: d, Back: pageurl.Device(d.ID, ""), Command: v.CliCommand("devices remove " + d.ID)}
+	p := deletionPage{Device: d, Back: web.DeviceURL(d.ID, ""), Command: v.CliCommand("devices remove " + d.ID)}
 	if p.EndDevices, err = countEndDevices(v, d.ID); err != nil {
 		return web.View{}, err
 	}

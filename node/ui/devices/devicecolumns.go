@@ -14,7 +14,6 @@ import (
 	"dormouse/node/ui/parts/fleetview/devicerow"
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/view"
 )
@@ -107,7 +106,7 @@ func newColumnHead(v *web.Visit, c view.Column, s search.Search, resources []api
 	}
 	sorted := s.SortedBy(next, c.Resource)
 	sorted.Attribute = c.Attribute
-	h.Address = pageurl.Devices(sorted.String())
+	h.Address = web.DevicesURL(sorted.String())
 	return h
 }
 

@@ -11,16 +11,14 @@ import (
 	"dormouse/node/api/preferences"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/view"
 )
 
 // columnsForm lets a user choose the columns of the device list.
 type columnsForm struct {
 	Back        string // link to the list as it was
-	Standard    []forms.Choice
-	Attributes  []forms.Choice
+	Standard    []web.Choice
+	Attributes  []web.Choice
 	Objects     []objectChoices
 	Find        string // the name or path that the user looks for
 	NoneFound   bool
@@ -31,7 +29,7 @@ type columnsForm struct {
 // objectChoices are the resources of one object.
 type objectChoices struct {
 	Title   string
-	Choices []forms.Choice
+	Choices []web.Choice
 }
 
 // showColumnsForm offers the standard columns and a list of resources: those already chosen, and those that the
@@ -46,9 +44,9 @@ func showColumnsForm(v *web.Visit) (web.View, error) {
 	if v.PostForm.Has("do") {
 		chosen = v.PostForm["column"]
 	}
-	f := columnsForm{Back: withColumns(pageurl.Devices(typed), v.URL.Query().Get("columns")), Find: v.FormText("find")}
+	f := columnsForm{Back: withColumns(web.DevicesURL(typed), v.URL.Query().Get("columns")), Find: v.FormText("find")}
 	for _, c := range view.Standard {
-		f.Standard = append(f.Standard, forms.Choice{
+		f.Standard = append(f.Standard, web.Choice{
 			Value: c.Name, Name: c.Title, Chosen: slices.Contains(chosen, c.Name),
 		})
 	}
@@ -94,7 +92,7 @@ func (f *columnsForm) offerResources(v *web.Visit, typed string, chosen []string
 			i = len(f.Objects)
 			f.Objects = append(f.Objects, objectChoices{Title: title})
 		}
-		f.Objects[i].Choices = append(f.Objects[i].Choices, forms.Choice{
+		f.Objects[i].Choices = append(f.Objects[i].Choices, web.Choice{
 			Value: r.Path, Name: r.Name, Chosen: slices.Contains(chosen, r.Path),
 		})
 	}
@@ -136,5 +134,5 @@ func resetColumns(v *web.Visit) (string, error) { return storeColumns(v, []strin
 // storeColumns saves the columns in the user's preferences, and returns the URL of the list with these columns.
 func storeColumns(v *web.Visit, names []string) (address string, err error) {
 	err = v.ChangePreferences(preferences.Change{DeviceColumns: &names})
-	return withColumns(pageurl.Devices(v.URL.Query().Get("q")), strings.Join(names, ",")), err
+	return withColumns(web.DevicesURL(v.URL.Query().Get("q")), strings.Join(names, ",")), err
 }

@@ -10,8 +10,6 @@ import (
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/parts/fleetview/devicerow"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -78,7 +76,7 @@ func deviceListHeadline(s search.Search, count api.FoundCount, by map[string]map
 func describeStateFilter(w *search.Word, many string) string {
 	var names []string
 	for _, value := range w.Values {
-		names = append(names, strings.ToLower(statelook.Devices[search.States[value.Place]].Word))
+		names = append(names, strings.ToLower(web.DeviceLooks[search.States[value.Place]].Word))
 	}
 	if w.Not {
 		return many + " not " + strings.Join(names, " or ")
@@ -121,13 +119,13 @@ func explainEmptyResult(v *web.Visit, s search.Search) (list []wordMatches, err 
 		rest := s
 		rest.Words = slices.Delete(slices.Clone(s.Words), i, i+1)
 		matches := wordMatches{
-			Word: one.String(), Count: words.Count(0, "device"), Address: pageurl.Devices(one.String()),
+			Word: one.String(), Count: words.Count(0, "device"), Address: web.DevicesURL(one.String()),
 		}
 		if len(s.Words) > 1 {
 			matches.Count, _ = count(one)
 			if text, hasMatches := count(rest); hasMatches {
 				matches.Rest = text
-				matches.RestAddress = pageurl.Devices(rest.String())
+				matches.RestAddress = web.DevicesURL(rest.String())
 			}
 		}
 		list = append(list, matches)
@@ -205,7 +203,7 @@ func findCommonTrait(s search.Search, state string, bad, all api.Census) *common
 		if n == bad.Total {
 			many = "All " + words.Number(n) + " " + state + " ones"
 		}
-		return &commonTrait{Many: many, What: k.what, Value: value, Address: pageurl.Devices(s.String())}
+		return &commonTrait{Many: many, What: k.what, Value: value, Address: web.DevicesURL(s.String())}
 	}
 	return nil
 }
@@ -228,7 +226,7 @@ func countLackingValues(v *web.Visit, s search.Search) (list []web.Link, err err
 		if c.Total > 0 {
 			text := words.Count(c.Total, "device") + prose.OneOrMany(c.Total, " has", " have") + " no value for " +
 				path.String()
-			list = append(list, web.Link{Name: text, Address: pageurl.Devices(lacking.String())})
+			list = append(list, web.Link{Name: text, Address: web.DevicesURL(lacking.String())})
 		}
 	}
 	return list, nil

@@ -17,8 +17,6 @@ import (
 	"dormouse/node/ui/parts/fleetview/devicerow"
 	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/view"
 )
@@ -29,9 +27,9 @@ const noticeableAge = 3 * time.Second
 // devicesPage lists the devices that match a filter.
 type devicesPage struct {
 	Sentence    string
-	Alarmed     []statelook.StateCount // the devices with open alarms, by their highest severity
-	Shared      *commonTrait           // what the late or lost devices have in common
-	Lacking     []web.Link             // the devices that have no value for a resource that the filter tests
+	Alarmed     []web.StateCount // the devices with open alarms, by their highest severity
+	Shared      *commonTrait     // what the late or lost devices have in common
+	Lacking     []web.Link       // the devices that have no value for a resource that the filter tests
 	Few         bool
 	CanAdd      bool
 	Filter      fleetview.FilterField
@@ -131,9 +129,9 @@ func showDevices(v *web.Visit) (web.View, error) {
 	p.CanAudit = v.Can(access.AuditRead)
 	p.CanKeep = desiredstate.FormAddress(v) != ""
 	p.Keeping = desiredstate.NewKeepingDevices(v, parsed, all)
-	p.Map = pageurl.MapOfFilter(v)
-	if v.CanInScope(pageurl.DataPermissions) {
-		p.Chart = pageurl.Data(nil, "q", (&search.Search{Words: parsed.Words}).String())
+	p.Map = web.MapURLOfFilter(v)
+	if v.CanInScope(web.DataPermissions) {
+		p.Chart = web.DataURL(nil, "q", (&search.Search{Words: parsed.Words}).String())
 	}
 	if v.Can(access.OperationCreate) && found.Count.Total > 1 {
 		p.Selectable = words.Count(found.Count.Total, "device")
@@ -154,7 +152,7 @@ func showDevices(v *web.Visit) (web.View, error) {
 	}
 	if !parsed.Needs().Has(search.State) { // these counts cover all states
 		p.Alarmed = devicerow.CountAlarmedDevices(all.By[api.WorstAlarm], func(selection string) string {
-			return p.Link(pageurl.Devices(strings.TrimSpace(parsed.String() + " " + selection)))
+			return p.Link(web.DevicesURL(strings.TrimSpace(parsed.String() + " " + selection)))
 		})
 	}
 	if after != "" || found.Cursor != "" { // another page may show a column that is empty here
@@ -168,7 +166,7 @@ func showDevices(v *web.Visit) (web.View, error) {
 	}
 	if totalAtLoad := v.ValueAtLoad(fleetview.CountParameter, baseline); found.Count.Total > totalAtLoad {
 		p.News = newDevicesNote{
-			Count: words.Count(found.Count.Total-totalAtLoad, "new device"), Address: p.Link(pageurl.Devices(typed)),
+			Count: words.Count(found.Count.Total-totalAtLoad, "new device"), Address: p.Link(web.DevicesURL(typed)),
 			Reload: totalAtLoad == 0,
 		}
 	}
@@ -180,7 +178,7 @@ func showDevices(v *web.Visit) (web.View, error) {
 		p.Next = web.WithQuery(web.Root+"devices", web.NonEmptyQuery("q", typed, "after", found.Cursor))
 	}
 	if after != "" {
-		p.First = pageurl.Devices(typed)
+		p.First = web.DevicesURL(typed)
 	}
 	if p.Groups, err = loadGroupNavigation(v, parsed, all.By); err != nil {
 		return web.View{}, err
@@ -215,11 +213,11 @@ func stateTabs(s search.Search, all api.Census) []web.Tab {
 	stateWords := slices.DeleteFunc(slices.Clone(s.Words), func(w search.Word) bool { return w.Key != search.State })
 	list := []web.Tab{
 		{
-			ID: "all", Name: "All", Address: pageurl.Devices(otherWords.String()), Count: fleetsummary.DescribeCount(all.Total, !all.None()),
+			ID: "all", Name: "All", Address: web.DevicesURL(otherWords.String()), Count: fleetsummary.DescribeCount(all.Total, !all.None()),
 			Here: len(stateWords) == 0,
 		},
 	}
-	for _, name := range statelook.DeviceOrder {
+	for _, name := range web.DeviceOrder {
 		word := search.Word{
 			Key: search.State, Values: []search.Value{{Text: name, Place: slices.Index(search.States, name)}},
 		}
@@ -233,7 +231,7 @@ func stateTabs(s search.Search, all api.Census) []web.Tab {
 		narrowed := otherWords
 		narrowed.Words = append(slices.Clone(otherWords.Words), word)
 		list = append(list, web.Tab{
-			ID: name, Name: statelook.Devices[name].Word, Address: pageurl.Devices(narrowed.String()),
+			ID: name, Name: web.DeviceLooks[name].Word, Address: web.DevicesURL(narrowed.String()),
 			Count: fleetsummary.DescribeCount(n, !all.None()), Here: here,
 		})
 	}

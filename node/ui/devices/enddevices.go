@@ -14,7 +14,6 @@ import (
 	"dormouse/node/ui/parts/fleetview/devicerow"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 )
 
@@ -38,7 +37,7 @@ type endDeviceRow struct {
 
 func showEndDevices(v *web.Visit, top *deviceview.Header) (_ web.View, err error) {
 	p := &endDevicesPage{
-		Top: top, List: pageurl.Devices(search.Quote(top.Device.Endpoint + "/")), WithValues: v.CanInScope(access.DataRead),
+		Top: top, List: web.DevicesURL(search.Quote(top.Device.Endpoint + "/")), WithValues: v.CanInScope(access.DataRead),
 	}
 	if p.Count, err = countEndDevices(v, top.Device.ID); err != nil {
 		return web.View{}, err
@@ -62,7 +61,7 @@ func showEndDevices(v *web.Visit, top *deviceview.Header) (_ web.View, err error
 
 // loadEndDeviceRow reads the state of an end device, and its newest value.
 func loadEndDeviceRow(v *web.Visit, d *deviceview.Device, withValue bool) (endDeviceRow, error) {
-	row := endDeviceRow{EndDevice: d.EndDevice, Address: pageurl.Device(d.ID, "")}
+	row := endDeviceRow{EndDevice: d.EndDevice, Address: web.DeviceURL(d.ID, "")}
 	if d.Name != row.DeviceID {
 		row.Name = d.Name
 	}

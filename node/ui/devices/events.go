@@ -8,7 +8,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -17,7 +16,7 @@ import (
 type eventsPage struct {
 	Top   *deviceview.Header
 	Type  string // the selected event type, or "" for all
-	Types []forms.Choice
+	Types []web.Choice
 	Rows  []eventRow
 	New   int
 	Next  string
@@ -47,7 +46,7 @@ type event struct {
 }
 
 // lifecycleEvents holds the labels of the events that the server itself creates.
-var lifecycleEvents = []forms.Choice{
+var lifecycleEvents = []web.Choice{
 	{Value: "c8y_LWM2MDeviceRegistration", Name: "Registered"},
 	{Value: "c8y_LWM2MDeviceRegistrationUpdate", Name: "Updated its registration"},
 	{Value: "c8y_LWM2MDeviceDeRegistration", Name: "Signed off"},
@@ -60,7 +59,7 @@ var lifecycleEvents = []forms.Choice{
 // lifecycleLabel returns the label of one of the server's own event types, or "" for any other
 // type.
 func lifecycleLabel(kind string) string {
-	if i := slices.IndexFunc(lifecycleEvents, func(e forms.Choice) bool { return e.Value == kind }); i >= 0 {
+	if i := slices.IndexFunc(lifecycleEvents, func(e web.Choice) bool { return e.Value == kind }); i >= 0 {
 		return lifecycleEvents[i].Name
 	}
 	return ""
@@ -114,11 +113,11 @@ func newEventRow(e *event, c words.Clock) eventRow {
 
 // eventTypes returns the options of the filter: the server's own event types, the chosen one, and
 // those in the list.
-func eventTypes(list []event, chosen string) []forms.Choice {
+func eventTypes(list []event, chosen string) []web.Choice {
 	types := slices.Clone(lifecycleEvents)
 	add := func(kind string) {
-		if kind != "" && !slices.ContainsFunc(types, func(t forms.Choice) bool { return t.Value == kind }) {
-			types = append(types, forms.Choice{Value: kind, Name: prose.TypeName(kind)})
+		if kind != "" && !slices.ContainsFunc(types, func(t web.Choice) bool { return t.Value == kind }) {
+			types = append(types, web.Choice{Value: kind, Name: prose.TypeName(kind)})
 		}
 	}
 	add(chosen)

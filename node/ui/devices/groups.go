@@ -8,7 +8,6 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 )
 
@@ -56,7 +55,7 @@ func loadGroupNavigation(
 			return g, err
 		}
 		childQuery = "type eq 'c8y_DeviceSubgroup' and bygroupid(" + selected + ")"
-		g.Page = pageurl.Group(selected)
+		g.Page = web.GroupURL(selected)
 	}
 	list, err := fleetview.QueryGroups(v, childQuery)
 	for _, o := range list {

@@ -18,8 +18,6 @@ import (
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/chart"
-	"dormouse/node/ui/web/pageurl"
-	"dormouse/node/ui/web/timerange"
 	"dormouse/node/ui/web/words"
 )
 
@@ -38,9 +36,9 @@ type locationPage struct {
 	Nearby   string    // link to the map of all devices around it
 	Map      chart.Map // for browsers without scripts
 
-	Ranges         []timerange.Link // nil if the user may not read events
-	Custom         bool             // the URL specifies a custom time range
-	From, To, Zone string           // for the form
+	Ranges         []web.RangeLink // nil if the user may not read events
+	Custom         bool            // the URL specifies a custom time range
+	From, To, Zone string          // for the form
 	Heading        string
 	Rows           []placeRow // the track, the newest first
 	Earlier        string     // link to older positions, if the track was truncated
@@ -109,7 +107,7 @@ func (p *locationPage) loadCurrent(v *web.Visit) (err error) {
 		deviceview.FormatDegrees(math.Remainder(lng-reach, 360)), deviceview.FormatDegrees(max(lat-reach, -90)),
 		deviceview.FormatDegrees(math.Remainder(lng+reach, 360)), deviceview.FormatDegrees(min(lat+reach, 90)),
 	}
-	p.Now, p.Nearby = &now, pageurl.Map("bbox", strings.Join(around, ","))
+	p.Now, p.Nearby = &now, web.MapURL("bbox", strings.Join(around, ","))
 	if v.CanInScope(access.DataRead) {
 		p.Radius, err = accuracy(v, p.Top.Device.ID)
 	}
@@ -123,7 +121,7 @@ func (p *locationPage) loadCurrent(v *web.Visit) (err error) {
 // range.
 func (p *locationPage) loadTrack(v *web.Visit) error {
 	q := v.URL.Query()
-	span, limited, err := timerange.Parse(q, v.Clock)
+	span, limited, err := web.ParseTimeRange(q, v.Clock)
 	if err != nil {
 		return err
 	}
@@ -131,8 +129,8 @@ func (p *locationPage) loadTrack(v *web.Visit) error {
 	p.Zone = v.Clock.Zone.String()
 	p.From = span.FormValue(span.From, v.Clock.Zone)
 	p.To = span.FormValue(span.To, v.Clock.Zone)
-	p.Ranges = []timerange.Link{{Name: "Latest", Query: v.URL.Path, Here: !limited}}
-	for _, link := range timerange.Links(q, span) {
+	p.Ranges = []web.RangeLink{{Name: "Latest", Query: v.URL.Path, Here: !limited}}
+	for _, link := range web.RangeLinks(q, span) {
 		link.Here = link.Here && limited
 		p.Ranges = append(p.Ranges, link)
 	}
@@ -152,7 +150,7 @@ func (p *locationPage) loadTrack(v *web.Visit) error {
 		if to.Sub(from) < time.Second {
 			from = to.Add(-time.Second) // the shortest range
 		}
-		p.Earlier = timerange.QueryWith(nil,
+		p.Earlier = web.QueryWithRange(nil,
 			"from", from.UTC().Format(time.RFC3339Nano), "to", to.UTC().Format(time.RFC3339Nano))
 		events = events[:maxTrack]
 	}

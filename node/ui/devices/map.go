@@ -11,8 +11,6 @@ import (
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/parts/fleetview/devicerow"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 )
 
@@ -33,8 +31,8 @@ type mapPage struct {
 	Matching, Placed int64  // the matching devices, and those of them with a position
 	InView           string // such as "12 devices"
 	Outside          string // the number of devices outside the view, or ""
-	States           []statelook.StateCount
-	Alarmed          []statelook.StateCount // the devices in the view with open alarms, by their highest severity
+	States           []web.StateCount
+	Alarmed          []web.StateCount // the devices in the view with open alarms, by their highest severity
 	Clusters         []clusterRow
 	Devices          []mapDeviceRow
 	Next, First      string
@@ -48,14 +46,14 @@ type clusterRow struct {
 	Bounds   string
 	Name     string // the device's name, or the number of devices in the cluster
 	Address  string // link to the device, or to the map of the cluster
-	States   []statelook.StateCount
-	Alarmed  []statelook.StateCount
+	States   []web.StateCount
+	Alarmed  []web.StateCount
 }
 
 type mapDeviceRow struct {
 	ID, Name, Address, Position string
 	StreetAddress               string // shown in place of the position, unless it is ""
-	State                       statelook.Look
+	State                       web.Look
 	Alarm                       devicerow.AlarmMark
 }
 
@@ -77,7 +75,7 @@ func showMap(v *web.Visit) (web.View, error) {
 	}
 	p := &mapPage{
 		Filter: fleetview.NewFilterField(typed, parsed.Unknown), Address: v.URL.RequestURI(),
-		All: pageurl.Map("q", typed), List: pageurl.Devices(typed),
+		All: web.MapURL("q", typed), List: web.DevicesURL(typed),
 		Placed: m.Count + m.Outside, Matching: m.Count + m.Outside + m.WithoutPosition,
 		InView:  describeDevices(m.Count, m.Gaps.None()),
 		Missing: fleetview.DescribeGaps(m.Gaps), Filtered: len(parsed.Words) > 0, CanAdd: v.Can(access.DeviceAdmin),
@@ -92,20 +90,20 @@ func showMap(v *web.Visit) (web.View, error) {
 	}
 	otherWords := fleetview.WithoutKey(parsed, search.State)
 	p.States = countStates(m.States, func(name string) string {
-		return pageurl.Map("q", strings.TrimSpace(otherWords.String()+" state:"+name), "bbox", box)
+		return web.MapURL("q", strings.TrimSpace(otherWords.String()+" state:"+name), "bbox", box)
 	})
 	p.Alarmed = devicerow.CountAlarmedDevices(m.Alarms, func(selection string) string {
-		return pageurl.Map("q", strings.TrimSpace(parsed.String()+" "+selection), "bbox", box)
+		return web.MapURL("q", strings.TrimSpace(parsed.String()+" "+selection), "bbox", box)
 	})
 	for _, c := range m.Clusters {
 		p.Clusters = append(p.Clusters, newClusterRow(&c, typed))
 	}
 	p.Devices = loadMapRows(v, &m)
 	if m.Cursor != "" {
-		p.Next = pageurl.Map("q", typed, "bbox", box, "after", m.Cursor)
+		p.Next = web.MapURL("q", typed, "bbox", box, "after", m.Cursor)
 	}
 	if after != "" {
-		p.First = pageurl.Map("q", typed, "bbox", box)
+		p.First = web.MapURL("q", typed, "bbox", box)
 	}
 	if web.StreamOf(v.Request) == nil && v.Header.Get(mapMovedHeader) == "" {
 		err = completeMapFilter(v, &p.Filter, parsed)
@@ -126,9 +124,9 @@ func loadMapRows(v *web.Visit, m *geo.Map) (rows []mapDeviceRow) {
 			continue
 		}
 		row := mapDeviceRow{
-			ID: d.ID, Name: d.Name, Address: pageurl.Device(d.ID, "location"),
+			ID: d.ID, Name: d.Name, Address: web.DeviceURL(d.ID, "location"),
 			Position: deviceview.FormatPosition(d.Position.Lat, d.Position.Lng),
-			State:    statelook.Devices[d.State], Alarm: marks[i],
+			State:    web.DeviceLooks[d.State], Alarm: marks[i],
 		}
 		if device := details[d.ID]; device != nil {
 			row.StreetAddress = device.StreetAddress()
@@ -190,12 +188,12 @@ func mapHeadline(m *geo.Map, filtered bool) string {
 
 // countStates lists the states that have devices, those that need attention first. link returns the
 // address for a state, and may be nil.
-func countStates(counts map[string]int64, link func(name string) string) (list []statelook.StateCount) {
-	for _, name := range statelook.DeviceOrder {
+func countStates(counts map[string]int64, link func(name string) string) (list []web.StateCount) {
+	for _, name := range web.DeviceOrder {
 		if counts[name] == 0 {
 			continue
 		}
-		s := statelook.StateCount{Look: statelook.Devices[name], Count: words.Number(counts[name])}
+		s := web.StateCount{Look: web.DeviceLooks[name], Count: words.Number(counts[name])}
 		if link != nil {
 			s.Address = link(name)
 		}
@@ -211,11 +209,11 @@ func newClusterRow(c *geo.Cluster, typed string) clusterRow {
 	}
 	if c.Count == 1 {
 		r.Name = c.Name
-		r.Address = pageurl.Device(c.ID, "location")
+		r.Address = web.DeviceURL(c.ID, "location")
 		return r
 	}
 	r.Bounds = c.Bounds.String()
 	r.Name = words.Count(c.Count, "device")
-	r.Address = pageurl.Map("q", typed, "bbox", r.Bounds)
+	r.Address = web.MapURL("q", typed, "bbox", r.Bounds)
 	return r
 }

@@ -12,8 +12,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/pageurl"
 )
 
 // replacePage has the form that replaces a device or, once it is replaced, the forms that finish and undo that.
@@ -25,11 +23,11 @@ type replacePage struct {
 	When          string
 	Result        replacement.View // of the form that was just sent
 	UndoWarnings  []string
-	Replace, Undo *forms.ChangeForm
+	Replace, Undo *web.ChangeForm
 }
 
 var replaceActions = map[string]web.FormAction{
-	"replace": forms.ChangeAction(replaceDevice), "undo": forms.ChangeAction(undoReplacement),
+	"replace": web.ChangeAction(replaceDevice), "undo": web.ChangeAction(undoReplacement),
 }
 
 func showReplace(v *web.Visit) (web.View, error) {
@@ -42,7 +40,7 @@ func showReplace(v *web.Visit) (web.View, error) {
 	}
 	links, err := deviceview.LoadReplacement(v, d)
 	p := replacePage{
-		Device: d, Back: pageurl.Device(d.ID, ""),
+		Device: d, Back: web.DeviceURL(d.ID, ""),
 		By: links.ReplacedBy, Successor: web.Link{Name: "a device that is no longer here"},
 	}
 	p.Result, _ = v.FormResult.(replacement.View)
@@ -50,51 +48,51 @@ func showReplace(v *web.Visit) (web.View, error) {
 		p.Replace = newReplaceForm(v)
 	} else {
 		p.When = v.Clock.Stamp(p.By.At)
-		p.Undo = forms.NewChangeForm(v, "undo", "Undo the replacement", "danger")
+		p.Undo = web.NewChangeForm(v, "undo", "Undo the replacement", "danger")
 		if p.By.ID != "" {
-			p.Successor = web.Link{Name: p.By.Endpoint, Address: pageurl.Device(p.By.ID, "")}
+			p.Successor = web.Link{Name: p.By.Endpoint, Address: web.DeviceURL(p.By.ID, "")}
 			successor, _ := ids.ParseObject(p.By.ID)
 			p.UndoWarnings = api.ConfigPlan{Undo: successor}.Preview(v.Context(), v.API())
 		}
 		if p.By.ID != "" && p.By.State != replacement.Completed {
-			p.Replace = forms.NewChangeForm(v, "replace", "Finish the replacement", "main", forms.HiddenInput("device", p.By.Endpoint))
+			p.Replace = web.NewChangeForm(v, "replace", "Finish the replacement", "main", web.HiddenInput("device", p.By.Endpoint))
 		}
 	}
 	return web.View{Template: "replace-device", Title: "Replace " + d.Name, Section: "devices", Data: p}, err
 }
 
-func newReplaceForm(v *web.Visit) *forms.ChangeForm {
-	return forms.NewChangeForm(v, "replace", "Replace the device", "main",
-		forms.Input{Name: "device", Label: "New device", Required: true, Hint: "The endpoint name of a device that you have already added."},
-		forms.Input{Name: "at", Label: "Time of the exchange", Type: "datetime-local",
+func newReplaceForm(v *web.Visit) *web.ChangeForm {
+	return web.NewChangeForm(v, "replace", "Replace the device", "main",
+		web.Input{Name: "device", Label: "New device", Required: true, Hint: "The endpoint name of a device that you have already added."},
+		web.Input{Name: "at", Label: "Time of the exchange", Type: "datetime-local",
 			Hint: "In the time zone " + web.ZoneOf(v.Clock).String() + ". The default is the current time. " +
 				"In consumption, the old device counts up to this time, and the new device from then on."},
-		forms.Input{Name: "oldReading", Label: "Final reading of the old meter",
+		web.Input{Name: "oldReading", Label: "Final reading of the old meter",
 			Hint: "The total on its dial, in the unit of its stored readings. Without both readings, the consumption around the exchange is incomplete."},
-		forms.Input{Name: "newReading", Label: "First reading of the new meter"},
-		forms.Input{Name: "series", Label: "Series of the readings", Hint: "Needed only if the old meter has several, for example Water.total."})
+		web.Input{Name: "newReading", Label: "First reading of the new meter"},
+		web.Input{Name: "series", Label: "Series of the readings", Hint: "Needed only if the old meter has several, for example Water.total."})
 }
 
-func replaceDevice(v *web.Visit) (forms.APIChange, error) {
+func replaceDevice(v *web.Visit) (web.APIChange, error) {
 	body := map[string]any{"device": v.FormText("device")}
 	if text := v.FormText("at"); text != "" {
 		at, err := platform.ParseTimeIn(text, web.ZoneOf(v.Clock))
 		if err != nil {
-			return forms.APIChange{}, web.InvalidInput("%.40q is not a valid time. Enter a time such as 2026-10-14T10:30.", text)
+			return web.APIChange{}, web.InvalidInput("%.40q is not a valid time. Enter a time such as 2026-10-14T10:30.", text)
 		}
 		body["at"] = at.In(web.ZoneOf(v.Clock)).Format(time.RFC3339)
 	}
 	dials := replacement.Request{OldReading: json.Number(v.FormText("oldReading")), NewReading: json.Number(v.FormText("newReading"))}
 	err := dials.NormalizeReadings()
 	if err != nil {
-		return forms.APIChange{}, web.InvalidInput("%v.", err)
+		return web.APIChange{}, web.InvalidInput("%v.", err)
 	}
 	for field, value := range map[string]any{"oldReading": dials.OldReading, "newReading": dials.NewReading, "series": v.FormText("series")} {
 		if v.FormText(field) != "" {
 			body[field] = value
 		}
 	}
-	return forms.APIChange{
+	return web.APIChange{
 		Method: http.MethodPut, Path: platform.DeviceAddress(v.PathValue("id"), replacement.Resource), Body: body,
 		OnAnswer: func(answer []byte) (string, error) {
 			done := replacement.View{ReplacedBy: new(replacement.Other)}
@@ -103,14 +101,14 @@ func replaceDevice(v *web.Visit) (forms.APIChange, error) {
 				v.FormResult = done
 				return "", web.ErrShowFormAgain
 			}
-			return pageurl.Device(done.ReplacedBy.ID, ""), err
+			return web.DeviceURL(done.ReplacedBy.ID, ""), err
 		},
 	}, nil
 }
 
-func undoReplacement(v *web.Visit) (forms.APIChange, error) {
+func undoReplacement(v *web.Visit) (web.APIChange, error) {
 	id := v.PathValue("id")
-	return forms.APIChange{
-		Method: http.MethodDelete, Path: platform.DeviceAddress(id, replacement.Resource), Next: pageurl.Device(id, ""),
+	return web.APIChange{
+		Method: http.MethodDelete, Path: platform.DeviceAddress(id, replacement.Resource), Next: web.DeviceURL(id, ""),
 	}, nil
 }

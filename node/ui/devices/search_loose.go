@@ -16,7 +16,6 @@ import (
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/parts/fleetview/devicerow"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -74,7 +73,7 @@ const maxDevicesToList = 250_000
 // quickly. Otherwise it lists the matches, or opens the only device that matches a single word. Several words can
 // match by accident: a house number may be found in the serial number of a neighbour.
 func showMatches(v *web.Visit, typed string) (web.View, error) {
-	toList := web.View{Redirect: pageurl.Devices(typed)}
+	toList := web.View{Redirect: web.DevicesURL(typed)}
 	m := looseMatcher(v, typed)
 	if m == nil {
 		return toList, nil
@@ -93,7 +92,7 @@ func showMatches(v *web.Visit, typed string) (web.View, error) {
 	case err != nil || opensList:
 		return toList, err
 	case found.None() && total == 1 && len(p.Rows) == 1 && len(strings.Fields(typed)) == 1:
-		return web.View{Redirect: pageurl.Device(p.Rows[0].ID, "")}, nil
+		return web.View{Redirect: web.DeviceURL(p.Rows[0].ID, "")}, nil
 	case listed > 0:
 		p.List = web.Link{Name: "Use the text as a filter", Address: toList.Redirect}
 	}

@@ -12,7 +12,6 @@ import (
 	"dormouse/node/service/traffic"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words"
 )
 
@@ -55,7 +54,7 @@ func showDeviceTraffic(v *web.Visit, top *deviceview.Header) (web.View, error) {
 type rankingPage struct {
 	Filter, File      string
 	Sentence, Problem string
-	Counters, Months  []forms.Choice
+	Counters, Months  []web.Choice
 	Heads             []string
 	Rows              []trafficRow
 }
@@ -73,12 +72,12 @@ func showRanking(v *web.Visit) (web.View, error) {
 	query := trafficQuery(v)
 	p := &rankingPage{
 		Filter: query.Get("q"), File: web.Root + "traffic.csv?" + query.Encode(),
-		Months: forms.NewChoices(query["month"], "this", "This month", "last", "Last month"),
+		Months: web.NewChoices(query["month"], "this", "This month", "last", "Last month"),
 	}
 	by := traffic.Counters[max(slices.Index(traffic.CounterNames(), v.URL.Query().Get("by")), 0)]
 	columns := []traffic.Counter{by} // a phone shows only the first column
 	for _, c := range traffic.Counters {
-		p.Counters = append(p.Counters, forms.Choice{Value: c.Name, Name: c.Title, Chosen: c.Name == by.Name})
+		p.Counters = append(p.Counters, web.Choice{Value: c.Name, Name: c.Title, Chosen: c.Name == by.Name})
 		if c.Name != by.Name && slices.Contains([]string{"bytes", "datagrams", "handshakes", "registers", "retransmissions"}, c.Name) {
 			columns = append(columns, c)
 		}

@@ -13,7 +13,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/service/decoders"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words/prose"
 )
 
@@ -23,7 +22,7 @@ const maxScriptForm = 2 << 20
 
 // scriptFields describes the form fields of a script's page. Each has the name of its JSON field, which is
 // also the name that the API's errors use.
-var scriptFields = map[string]forms.FieldSpec{
+var scriptFields = map[string]web.FieldSpec{
 	"name": {Label: "Name", Hint: "Mappings refer to the decoder by this name. You cannot change it later."},
 	"script": {
 		Label:       "Script",
@@ -78,8 +77,8 @@ type scriptPage struct {
 
 // Field returns the named form field with its current value, and with the error message if the value was
 // rejected.
-func (p *scriptPage) Field(name string) forms.FieldView {
-	f := forms.FieldView{FieldSpec: scriptFields[name], Name: name, Value: p.Typed.Get(name), Type: "text"}
+func (p *scriptPage) Field(name string) web.FieldView {
+	f := web.FieldView{FieldSpec: scriptFields[name], Name: name, Value: p.Typed.Get(name), Type: "text"}
 	if strings.HasPrefix(name, "date") {
 		f.Type = "date"
 	}

@@ -16,7 +16,6 @@ import (
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 )
 
 // mappingEditor is the form for the mapping of the selected resource. Fields holds the stored
@@ -26,9 +25,9 @@ type mappingEditor struct {
 	Name, Path, Means        string
 	CanChange, Reads, Writes bool
 	Fields                   url.Values
-	Severities, Statuses     []forms.Choice
+	Severities, Statuses     []web.Choice
 	When                     []ruleList
-	Actions                  []forms.Choice
+	Actions                  []web.Choice
 	Decoders                 []decoderOption
 	RuleGroups               [][]ruleLine
 	Origin                   string // where an inherited mapping comes from, or ""
@@ -64,13 +63,13 @@ func newMappingEditor(v *web.Visit, t *typeinfo.DeviceType, r *typeinfo.TypeReso
 	kind, _ := lwm2m.ParseKind(r.Type) // an unknown type allows all rules
 	choices := rule.Choices(kind)
 	typed := formToMapping(editor.Fields)
-	editor.Severities = forms.NewChoices(editor.Fields["a.severity"],
+	editor.Severities = web.NewChoices(editor.Fields["a.severity"],
 		"CRITICAL", "Critical", "MAJOR", "Major", "MINOR", "Minor", "WARNING", "Warning")
-	editor.Statuses = forms.NewChoices(editor.Fields["a.status"],
+	editor.Statuses = web.NewChoices(editor.Fields["a.status"],
 		"ACTIVE", "Is raised", "ACKNOWLEDGED", "Is raised, acknowledged", "CLEARED", "Is cleared")
 	editor.When = ruleLists(choices, editor.Fields.Get("a.rule"))
 	for _, name := range devicetype.Predefined {
-		editor.Actions = append(editor.Actions, forms.Choice{
+		editor.Actions = append(editor.Actions, web.Choice{
 			Value: name, Name: actionLabels[name], Chosen: slices.Contains(editor.Fields["action"], name),
 		})
 	}

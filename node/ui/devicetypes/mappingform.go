@@ -9,7 +9,7 @@ import (
 
 	"dormouse/internal/domain/rule"
 	"dormouse/node/ui/parts/objectview/typeinfo"
-	"dormouse/node/ui/web/forms"
+	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words/prose"
 )
 
@@ -94,7 +94,7 @@ type ruleLine struct {
 // ruleList holds the comparisons of one rule type, as a group of select options.
 type ruleList struct {
 	Name    string
-	Choices []forms.Choice
+	Choices []web.Choice
 }
 
 // ruleLabels holds the label of each rule type and comparison.
@@ -134,7 +134,7 @@ func ruleLists(choices []rule.Choice, key string) (lists []ruleList) {
 		l := ruleList{Name: ruleTypes[c.Type]}
 		for _, comparison := range c.Comparisons {
 			one := c.Type + " " + comparison
-			l.Choices = append(l.Choices, forms.Choice{Value: one, Name: ruleLabels[one], Chosen: one == key})
+			l.Choices = append(l.Choices, web.Choice{Value: one, Name: ruleLabels[one], Chosen: one == key})
 		}
 		lists = append(lists, l)
 	}

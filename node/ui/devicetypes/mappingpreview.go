@@ -13,7 +13,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -107,7 +106,7 @@ func previewMapping(
 			continue
 		}
 		row.Device = names[answer.Values[i].Source]
-		row.Address = pageurl.Device(answer.Values[i].Source, "")
+		row.Address = web.DeviceURL(answer.Values[i].Source, "")
 		preview.Rows = append(preview.Rows, row)
 	}
 	return preview, nil

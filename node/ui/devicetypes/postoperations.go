@@ -10,9 +10,6 @@ import (
 	"dormouse/node/client"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/pageurl"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 	"dormouse/node/view/hazard"
@@ -38,7 +35,7 @@ type lineFault struct {
 // trialStatus is the status of the operation that tries the commands on one device.
 type trialStatus struct {
 	Address string // URL to poll while the operation has not ended
-	State   statelook.Look
+	State   web.Look
 	Device  web.Link
 	Says    string // the device's response, or why there is none
 }
@@ -65,7 +62,7 @@ func showPostOperations(v *web.Visit) (web.View, error) {
 		CanWrite: v.Can(access.DeviceAdmin | access.OperationCreate),
 	}
 	p.Sentence = "No commands run after a device registers"
-	if n := len(forms.CommandLines(stored.Text)); n > 0 {
+	if n := len(web.CommandLines(stored.Text)); n > 0 {
 		p.Sentence = words.Count(int64(n), "command") + prose.OneOrMany(int64(n), " runs", " run") +
 			" after each registration"
 	}
@@ -78,9 +75,9 @@ func showPostOperations(v *web.Visit) (web.View, error) {
 		if err := v.Do(http.MethodPut, platform.PostOperationsPath+"?dryRun=true", body, &checked); err != nil {
 			return web.View{}, err
 		}
-		p.Faults, p.Checked = checked.Faults, len(checked.Faults) == 0 && len(forms.CommandLines(p.Text)) > 0
+		p.Faults, p.Checked = checked.Faults, len(checked.Faults) == 0 && len(web.CommandLines(p.Text)) > 0
 		if do := v.PostFormValue("do"); do == "try" || do == "save" && len(p.Faults) == 0 {
-			p.Warning = forms.HazardWarning(v, hazard.Interrupts)
+			p.Warning = web.HazardWarning(v, hazard.Interrupts)
 		}
 		if op := v.PostFormValue("operation"); op != "" {
 			f, err := newTrialStatus(v, op)
@@ -96,7 +93,7 @@ func showPostOperations(v *web.Visit) (web.View, error) {
 
 // postOperationsCommand returns the arguments of the dormouse command that saves the same text.
 func postOperationsCommand(text string) string {
-	lines := forms.CommandLines(text)
+	lines := web.CommandLines(text)
 	if len(lines) == 0 {
 		return "post-operations clear"
 	}
@@ -108,7 +105,7 @@ func postOperationsCommand(text string) string {
 }
 
 func savePostOperations(v *web.Visit) (string, error) {
-	if forms.MustWarn(v, hazard.Interrupts) {
+	if web.MustWarn(v, hazard.Interrupts) {
 		return "", web.ErrShowFormAgain
 	}
 	return web.Root + "types/after?saved",
@@ -121,7 +118,7 @@ func tryPostOperations(v *web.Visit) (string, error) {
 	if name == "" {
 		return "", web.InvalidInput("Enter the endpoint name of the device on which to test the commands.")
 	}
-	if forms.MustWarn(v, hazard.Interrupts) {
+	if web.MustWarn(v, hazard.Interrupts) {
 		return "", web.ErrShowFormAgain
 	}
 	device, err := v.API().DeviceID(v.Context(), name)
@@ -150,8 +147,8 @@ func newTrialStatus(v *web.Visit, id string) (*trialStatus, error) {
 		return nil, err
 	}
 	status := &trialStatus{
-		State:  statelook.Operations[op.Status],
-		Device: web.Link{Name: op.DeviceName, Address: pageurl.Device(op.DeviceID, "")},
+		State:  web.OperationLooks[op.Status],
+		Device: web.Link{Name: op.DeviceName, Address: web.DeviceURL(op.DeviceID, "")},
 		Says:   op.Command.Result,
 	}
 	if status.Says == "" {

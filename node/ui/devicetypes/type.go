@@ -14,7 +14,6 @@ import (
 	"dormouse/node/ui/parts/deviceview/recording"
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -60,7 +59,7 @@ func showType(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	here := pageurl.DeviceType(t.ObjectID, t.Version)
+	here := web.DeviceTypeURL(t.ObjectID, t.Version)
 	p := typePage{
 		Name:      t.Name,
 		About:     describeType(t, v.Clock),

@@ -14,7 +14,6 @@ import (
 	"dormouse/codec/model"
 	"dormouse/node/api"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 )
 
@@ -111,7 +110,7 @@ func createTypes(v *web.Visit) (string, error) {
 	case refusal != nil:
 		return "", &web.Error{Status: refusal.Status, Message: strings.Join(refused, " ")}
 	case len(stored) == 1:
-		return pageurl.DeviceType(stored[0].ObjectID, stored[0].Version), nil
+		return web.DeviceTypeURL(stored[0].ObjectID, stored[0].Version), nil
 	}
 	return web.Root + "types", nil
 }
@@ -136,7 +135,7 @@ func previewUpload(v *web.Visit) (*uploadPreview, error) {
 			}
 		}
 		for _, o := range answer.DeviceProtocols {
-			if other := definedIn[pageurl.DeviceType(o.ObjectID, o.Version)]; other != "" {
+			if other := definedIn[web.DeviceTypeURL(o.ObjectID, o.Version)]; other != "" {
 				answer.Faults = append(answer.Faults, noteRow{
 					Object: strconv.Itoa(o.ObjectID), Text: other + " also defines version " + o.Version + ".",
 				})
@@ -148,7 +147,7 @@ func previewUpload(v *web.Visit) (*uploadPreview, error) {
 			continue
 		}
 		for i, o := range answer.DeviceProtocols {
-			definedIn[pageurl.DeviceType(o.ObjectID, o.Version)] = f.Name
+			definedIn[web.DeviceTypeURL(o.ObjectID, o.Version)] = f.Name
 			preview.Other = preview.Other || f.Objects[i].Other != ""
 		}
 		created += f.created

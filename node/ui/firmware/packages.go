@@ -14,7 +14,6 @@ import (
 	"dormouse/node/ui/parts/campaignview/packagerepo"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 )
 
@@ -109,7 +108,7 @@ func firmwareSearch(deviceType, version string) (s search.Search) {
 
 func firmwareSearchAddress(deviceType, version string) string {
 	s := firmwareSearch(deviceType, version)
-	return pageurl.Devices(s.String())
+	return web.DevicesURL(s.String())
 }
 
 // newRunningVersions turns the device counts into a row for each of the commonest versions, and

@@ -9,7 +9,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 )
 
@@ -30,7 +29,7 @@ func (o *updateOperation) progress() *platform.FirmwareStatus {
 // updateView is a firmware update as the page shows it.
 type updateView struct {
 	ID, Name, By string
-	State        statelook.Look
+	State        web.Look
 	Began        words.Moment
 	Text, Advice string
 	Waits        string
@@ -56,7 +55,7 @@ func (o *updateOperation) isOutdated(runs string) bool {
 // phaseView is one of the five phases of an update.
 type phaseView struct {
 	Name  string
-	State statelook.Look
+	State web.Look
 	Began words.Moment
 	Took  string
 	Here  bool
@@ -66,11 +65,11 @@ var updatePhases = []string{"Prepare", "Download", "Check", "Install", "Report"}
 
 // These are the states that updates and phases have besides those of operations.
 var (
-	updateRuns      = statelook.Look{Icon: "s-sent", Kind: "ok", Word: "Under way"}
-	updateLate      = statelook.Look{Icon: "s-late", Kind: "late", Word: "Late"}
-	updateCancelled = statelook.Look{Icon: "s-left", Kind: "idle", Word: "Cancelled"}
-	phaseNotBegun   = statelook.Look{Icon: "s-never", Kind: "idle", Word: "Not started"}
-	phaseNotNeeded  = statelook.Look{Icon: "s-never", Kind: "idle", Word: "Not needed"}
+	updateRuns      = web.Look{Icon: "s-sent", Kind: "ok", Word: "Under way"}
+	updateLate      = web.Look{Icon: "s-late", Kind: "late", Word: "Late"}
+	updateCancelled = web.Look{Icon: "s-left", Kind: "idle", Word: "Cancelled"}
+	phaseNotBegun   = web.Look{Icon: "s-never", Kind: "idle", Word: "Not started"}
+	phaseNotNeeded  = web.Look{Icon: "s-never", Kind: "idle", Word: "Not needed"}
 )
 
 // updateViews builds the views of updates, which are given newest first. The current one is the
@@ -90,16 +89,16 @@ func updateViews(all []updateOperation, runs string, clock words.Clock) (current
 	return &shown, slices.Delete(others, at, at+1)
 }
 
-func (o *updateOperation) state() statelook.Look {
+func (o *updateOperation) state() web.Look {
 	switch s := o.progress(); {
 	case s.State == "CANCELLED" || o.Cancelled():
 		return updateCancelled
 	case o.Ended():
-		return statelook.Operations[o.Status]
+		return web.OperationLooks[o.Status]
 	case s.Late:
 		return updateLate
 	case s.Waiting != "" || o.Status == "PENDING":
-		return statelook.Operations["PENDING"]
+		return web.OperationLooks["PENDING"]
 	}
 	return updateRuns
 }
@@ -179,7 +178,7 @@ func (o *updateOperation) phases(clock words.Clock) []phaseView {
 			if i < current && inBegun+1 < len(begun) {
 				end = begun[inBegun+1].Began
 			}
-			p.State = statelook.Operations["SUCCESSFUL"]
+			p.State = web.OperationLooks["SUCCESSFUL"]
 			p.Began = clock.Moment(begun[inBegun].Began)
 			if end.After(begun[inBegun].Began) {
 				p.Took = words.Duration(end.Sub(begun[inBegun].Began))

@@ -6,7 +6,6 @@ import (
 
 	"dormouse/node/api/access"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 )
 
 //go:embed *.html
@@ -18,10 +17,10 @@ func Area() web.Area {
 		Templates: templates,
 		Pages: map[string]web.Page{
 			"groups": {
-				Show: showGroups, InScope: true, Actions: map[string]web.FormAction{"add": forms.ChangeAction(addGroup)},
+				Show: showGroups, InScope: true, Actions: map[string]web.FormAction{"add": web.ChangeAction(addGroup)},
 			},
 			"groups/{group}": {Show: showGroup, InScope: true, Actions: map[string]web.FormAction{
-				"add": forms.ChangeAction(addSubgroup), "rename": changeGroup(renameGroup),
+				"add": web.ChangeAction(addSubgroup), "rename": changeGroup(renameGroup),
 				"assign": changeGroup(assignDevices), "unassign": changeGroup(unassignDevices),
 			}},
 			"groups/{group}/move": {

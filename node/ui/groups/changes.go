@@ -8,8 +8,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/service/groups"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/view/groupedit"
 )
 
@@ -42,39 +40,39 @@ func changeGroup(build plan) web.FormAction {
 		if err != nil {
 			return "", err
 		}
-		if forms.WantsCommand(v) {
+		if web.WantsCommand(v) {
 			v.Command = curlCommands(v, requests)
 			return "", web.ErrShowFormAgain
 		}
 		v.Warnings = groupedit.Preview(v.Context(), v.API(), requests...)
-		return pageurl.Group(group.ID) + "?saved", groupedit.Send(v.Context(), v.API(), requests...)
+		return web.GroupURL(group.ID) + "?saved", groupedit.Send(v.Context(), v.API(), requests...)
 	}
 }
 
 func curlCommands(v *web.Visit, requests []groupedit.Request) string {
 	var lines []string
 	for _, r := range requests {
-		lines = append(lines, (&forms.APIChange{Method: r.Method, Path: r.Path, Body: r.Body}).Curl(v))
+		lines = append(lines, (&web.APIChange{Method: r.Method, Path: r.Path, Body: r.Body}).Curl(v))
 	}
 	return strings.Join(lines, "\n")
 }
 
 // creation returns the request that creates the group with a path, after which the browser opens the group's page.
-func creation(path string) forms.APIChange {
-	return forms.APIChange{
+func creation(path string) web.APIChange {
+	return web.APIChange{
 		Method: http.MethodPost, Path: groups.TablePath, Body: map[string]any{"path": path},
 		OnAnswer: func(answer []byte) (string, error) {
 			var made groups.Location
 			err := json.Unmarshal(answer, &made)
-			return pageurl.Group(made.ID), err
+			return web.GroupURL(made.ID), err
 		},
 	}
 }
 
-func addGroup(v *web.Visit) (forms.APIChange, error) { return creation(v.FormText("path")), nil }
+func addGroup(v *web.Visit) (web.APIChange, error) { return creation(v.FormText("path")), nil }
 
 // addSubgroup names the parent by its ID, because other clients can create two groups with the same path.
-func addSubgroup(v *web.Visit) (forms.APIChange, error) {
+func addSubgroup(v *web.Visit) (web.APIChange, error) {
 	parent, err := groupID(v)
 	c := creation(v.FormText("name"))
 	c.Body["parent"] = parent
@@ -88,7 +86,7 @@ func renameGroup(v *web.Visit, all groupedit.Tree, group groups.Location) ([]gro
 // movePage has the form that moves a group.
 type movePage struct {
 	Group web.Link
-	Form  *forms.ChangeForm
+	Form  *web.ChangeForm
 }
 
 // showMoveForm offers the top of the tree, and every group except the group itself and its subgroups.
@@ -100,19 +98,19 @@ func showMoveForm(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	parent := forms.Input{
+	parent := web.Input{
 		Name: "parent", Label: "New parent group", Type: "select", Value: all.Parents(group.ID)[0],
-		Options: []forms.InputOption{{Label: "None (top level)"}},
+		Options: []web.InputOption{{Label: "None (top level)"}},
 	}
 	excluded := all.WithSubgroups(group.ID)
 	for _, row := range all {
 		if !excluded[row.ID] {
-			parent.Options = append(parent.Options, forms.InputOption{Value: row.ID, Label: row.Path})
+			parent.Options = append(parent.Options, web.InputOption{Value: row.ID, Label: row.Path})
 		}
 	}
 	p := movePage{
-		Group: web.Link{Name: group.Path, Address: pageurl.Group(group.ID)},
-		Form:  forms.NewChangeForm(v, "move", "Move group", "main", parent),
+		Group: web.Link{Name: group.Path, Address: web.GroupURL(group.ID)},
+		Form:  web.NewChangeForm(v, "move", "Move group", "main", parent),
 	}
 	return web.View{Template: "group-move", Title: "Move " + group.Name, Section: "groups", Data: p}, nil
 }
@@ -144,12 +142,12 @@ func confirmRemoval(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	return forms.ConfirmationView(v, removesGroups, "groups", forms.Confirmation{
+	return web.ConfirmationView(v, removesGroups, "groups", web.Confirmation{
 		Question: "Remove the group " + group.Path + "?", Button: "Remove group",
 		Effect: "Its devices and their data are kept, and its subgroups move to the top level. Users who are limited " +
 			"to this group or to a group above it lose access to them. Alarm rules and other filters that name the " +
 			"group no longer match its devices.",
-		Back:     web.Link{Name: group.Path, Address: pageurl.Group(group.ID)},
+		Back:     web.Link{Name: group.Path, Address: web.GroupURL(group.ID)},
 		Command:  curlCommands(v, requests),
 		Warnings: groupedit.Preview(v.Context(), v.API(), requests...),
 	})

@@ -8,8 +8,6 @@ import (
 	"dormouse/node/service/groups"
 	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 )
 
@@ -30,7 +28,7 @@ type groupPage struct {
 type foldedForm struct {
 	Title string
 	Open  bool
-	Form  *forms.ChangeForm
+	Form  *web.ChangeForm
 }
 
 // groupID returns the ID in the page's URL, or an error with the status 404 if it is not a valid ID.
@@ -52,18 +50,18 @@ func showGroup(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	g := table.Parent
-	inGroup := pageurl.GroupFilter(id)
+	inGroup := web.GroupFilter(id)
 	p := groupPage{
 		Group: newRow(g, v.CanInScope(access.DataRead)), Sentence: g.Name, Detail: describeGroup(g),
-		Tree: newTree(v, &table), Saved: v.JustSaved(), Map: pageurl.Map("q", inGroup),
+		Tree: newTree(v, &table), Saved: v.JustSaved(), Map: web.MapURL("q", inGroup),
 	}
 	for _, above := range table.Ancestors {
-		p.Above = append(p.Above, web.Link{Name: above.Name, Address: pageurl.Group(above.ID)})
+		p.Above = append(p.Above, web.Link{Name: above.Name, Address: web.GroupURL(above.ID)})
 	}
 	if v.CanInScope(access.DataRead) {
 		p.Alarms = fleetsummary.AlarmFilter{Group: id}.Address("")
 	}
-	if v.Offers(web.MenuItem{Address: "consumption", Needs: pageurl.DataPermissions}) {
+	if v.Offers(web.MenuItem{Address: "consumption", Needs: web.DataPermissions}) {
 		p.Consumption = web.WithQuery(web.Root+"consumption", url.Values{"q": {inGroup}})
 	}
 	if canChangeGroups(v) {
@@ -93,18 +91,18 @@ func describeGroup(g *groups.TableRow) string {
 }
 
 func groupForms(v *web.Visit, name string) []foldedForm {
-	fold := func(do, title string, in forms.Input) foldedForm {
+	fold := func(do, title string, in web.Input) foldedForm {
 		in.Required = true
-		return foldedForm{title, v.PostForm.Get("do") == do, forms.NewChangeForm(v, do, title, "main", in)}
+		return foldedForm{title, v.PostForm.Get("do") == do, web.NewChangeForm(v, do, title, "main", in)}
 	}
 	const devicesHint = "One endpoint name or ID on each line. The devices stay in their other groups."
 	return []foldedForm{
 		fold("assign", "Assign devices",
-			forms.Input{Name: "devices", Label: "Devices to assign", Type: "textarea", Hint: devicesHint}),
+			web.Input{Name: "devices", Label: "Devices to assign", Type: "textarea", Hint: devicesHint}),
 		fold("unassign", "Unassign devices",
-			forms.Input{Name: "devices", Label: "Devices to unassign", Type: "textarea", Hint: devicesHint}),
-		fold("add", "Add a subgroup", forms.Input{Name: "name", Label: "Name of the subgroup"}),
-		fold("rename", "Rename", forms.Input{
+			web.Input{Name: "devices", Label: "Devices to unassign", Type: "textarea", Hint: devicesHint}),
+		fold("add", "Add a subgroup", web.Input{Name: "name", Label: "Name of the subgroup"}),
+		fold("rename", "Rename", web.Input{
 			Name: "name", Label: "New name", Value: name,
 			Hint: "Alarm rules, saved views and other stored filters follow the new name.",
 		}),

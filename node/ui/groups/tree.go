@@ -12,9 +12,6 @@ import (
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/pageurl"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 )
 
@@ -35,7 +32,7 @@ type groupRow struct {
 	Indent            int
 	Hidden            string // the number of subgroups, if the page does not list them
 	Devices           web.Link
-	States, Alarms    []statelook.StateCount
+	States, Alarms    []web.StateCount
 }
 
 // tree is the part of a page that shows a table of groups.
@@ -91,15 +88,15 @@ func newRows(groups []groups.TableRow, canReadAlarms bool) (rows []groupRow) {
 // newRow builds the row of a group. If the user may not read alarms, the alarm counts link to the devices that have
 // such alarms.
 func newRow(g *groups.TableRow, canReadAlarms bool) groupRow {
-	inGroup := pageurl.GroupFilter(g.ID)
+	inGroup := web.GroupFilter(g.ID)
 	row := groupRow{
-		ID: g.ID, Name: g.Name, Address: pageurl.Group(g.ID), Indent: min(g.Level, maxIndent),
-		Devices: web.Link{Name: words.Count(g.Devices, "device"), Address: pageurl.Devices(inGroup)},
+		ID: g.ID, Name: g.Name, Address: web.GroupURL(g.ID), Indent: min(g.Level, maxIndent),
+		Devices: web.Link{Name: words.Count(g.Devices, "device"), Address: web.DevicesURL(inGroup)},
 	}
-	for _, state := range statelook.DeviceOrder {
+	for _, state := range web.DeviceOrder {
 		if n := g.States[state]; n > 0 {
-			row.States = append(row.States, statelook.StateCount{
-				Look: statelook.Devices[state], Count: words.Number(n), Address: pageurl.Devices(inGroup + " state:" + state),
+			row.States = append(row.States, web.StateCount{
+				Look: web.DeviceLooks[state], Count: words.Number(n), Address: web.DevicesURL(inGroup + " state:" + state),
 			})
 		}
 	}
@@ -108,12 +105,12 @@ func newRow(g *groups.TableRow, canReadAlarms bool) groupRow {
 			continue
 		}
 		severity := strings.ToUpper(name)
-		address := pageurl.Devices(inGroup + " alarm:" + name)
+		address := web.DevicesURL(inGroup + " alarm:" + name)
 		if canReadAlarms {
 			address = fleetsummary.AlarmFilter{Group: g.ID, Severity: severity}.Address("")
 		}
-		row.Alarms = append(row.Alarms, statelook.StateCount{
-			Look: statelook.Severities[severity], Count: words.Number(g.Alarms[name]), Address: address,
+		row.Alarms = append(row.Alarms, web.StateCount{
+			Look: web.SeverityLooks[severity], Count: words.Number(g.Alarms[name]), Address: address,
 		})
 	}
 	return row
@@ -122,8 +119,8 @@ func newRow(g *groups.TableRow, canReadAlarms bool) groupRow {
 // groupsPage shows the tree of all groups that the user may see.
 type groupsPage struct {
 	Tree     tree
-	Problems *problemList      // set if this is the user's start page
-	Add      *forms.ChangeForm // nil if the user may not change groups
+	Problems *problemList    // set if this is the user's start page
+	Add      *web.ChangeForm // nil if the user may not change groups
 }
 
 func showGroups(v *web.Visit) (web.View, error) {
@@ -139,7 +136,7 @@ func showGroups(v *web.Visit) (web.View, error) {
 		v.SetRefreshPause(pausePerLoad * time.Since(begun))
 	}
 	if canChangeGroups(v) {
-		p.Add = forms.NewChangeForm(v, "add", "Add group", "main", forms.Input{
+		p.Add = web.NewChangeForm(v, "add", "Add group", "main", web.Input{
 			Name: "path", Label: "Name or path", Required: true,
 			Hint: "A path such as North/Harbour also creates the groups above the new one.",
 		})

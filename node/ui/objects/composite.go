@@ -6,7 +6,6 @@ import (
 
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 )
 
 // compositeForm builds the form that reads or observes several resources of an instance in one
@@ -25,7 +24,7 @@ func compositeForm(o *instanceView) *objectForm {
 	}
 	for _, row := range slices.Concat(o.Rows, o.More) {
 		if row.Read {
-			f.Ticks = append(f.Ticks, forms.Choice{Value: row.Path, Name: row.Name})
+			f.Ticks = append(f.Ticks, web.Choice{Value: row.Path, Name: row.Name})
 		}
 	}
 	return f

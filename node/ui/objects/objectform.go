@@ -11,7 +11,6 @@ import (
 	"dormouse/node/ui/parts/campaignview/desiredstate"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 	"dormouse/node/view/hazard"
@@ -26,7 +25,7 @@ type objectForm struct {
 	Type         string // data type of the value
 	Reads        bool   // read the value back after the write
 	Fields       []formInput
-	Ticks        []forms.Choice // checkboxes for paths
+	Ticks        []web.Choice // checkboxes for paths
 	Button       string
 	Danger       bool
 	File         bool // the form accepts a file as the value

@@ -12,7 +12,6 @@ import (
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 )
 
 // maxSidebarOperations limits the operations that are shown beside the objects.
@@ -173,14 +172,14 @@ func objectTree(objects []objectview.DeviceObject, device string, at lwm2m.Path)
 			tree = append(tree, objectview.TreeItem{
 				Name:    name,
 				Path:    object.String(),
-				Address: pageurl.Device(device, "o"+object.String()),
+				Address: web.DeviceURL(device, "o"+object.String()),
 				Here:    object == at,
 			})
 		}
 		for _, i := range o.Instances {
 			p := object.Child(uint16(i))
 			tree = append(tree, objectview.TreeItem{
-				Name: name, Path: p.String(), Address: pageurl.Device(device, "o"+p.String()), Here: p == at,
+				Name: name, Path: p.String(), Address: web.DeviceURL(device, "o"+p.String()), Here: p == at,
 			})
 		}
 	}

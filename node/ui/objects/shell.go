@@ -12,7 +12,6 @@ import (
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words/prose"
 	"dormouse/node/view/hazard"
 )
@@ -77,11 +76,11 @@ func showShell(v *web.Visit) (web.View, error) {
 	for _, o := range slices.Backward(list) {
 		p.Results = append(p.Results, newShellEntry(&o, operationview.New(&o, v.Clock)))
 	}
-	if typed := forms.ShellText(v); typed != "" {
+	if typed := web.ShellText(v); typed != "" {
 		p.Help = shellHelpFor(typed)
 		if p.Help == nil {
 			p.Expires = v.FormText("expires")
-			p.Typed, p.Wrong, p.Warning = typed, findShellError(typed), forms.HazardWarning(v, hazard.Interrupts)
+			p.Typed, p.Wrong, p.Warning = typed, findShellError(typed), web.HazardWarning(v, hazard.Interrupts)
 		} else if top.Gateway != nil && len(p.Help) > 1 {
 			p.Help = slices.DeleteFunc(p.Help, func(h shellHelp) bool { return deviceview.IsGatewayCommand(h.Name) })
 		}
@@ -109,9 +108,9 @@ func newShellEntry(o *operationview.Operation, opView operationview.View) shellE
 // enterCommand queues the posted text, unless it asks for help, has a syntax error, or contains a hazardous
 // command about which the user must be warned first.
 func enterCommand(v *web.Visit) (string, error) {
-	text := forms.ShellText(v)
+	text := web.ShellText(v)
 	if text == "" || shellHelpFor(text) != nil || findShellError(text) != nil ||
-		forms.MustWarn(v, hazard.Interrupts) {
+		web.MustWarn(v, hazard.Interrupts) {
 		return "", web.ErrShowFormAgain
 	}
 	return operationview.SubmitCommand(v, text)

@@ -16,7 +16,6 @@ import (
 	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -44,7 +43,7 @@ type deviceSummary struct {
 }
 
 type summaryAlarm struct {
-	Severity       statelook.Look
+	Severity       web.Look
 	Text           string
 	Since          words.Moment
 	IsAcknowledged bool
@@ -71,7 +70,7 @@ func loadSummary(v *web.Visit, top *deviceview.Header) *deviceSummary {
 
 // addAlarms adds the most severe open alarms, and counts the others.
 func (s *deviceSummary) addAlarms(v *web.Visit, d *deviceview.Device) error {
-	for _, severity := range statelook.SeverityOrder {
+	for _, severity := range web.SeverityOrder {
 		open := d.Alarms[strings.ToLower(severity)]
 		room := maxSummaryAlarms - len(s.Alarms)
 		s.MoreAlarms += max(open-int64(room), 0)
@@ -86,7 +85,7 @@ func (s *deviceSummary) addAlarms(v *web.Visit, d *deviceview.Device) error {
 		}
 		for _, a := range alarms {
 			s.Alarms = append(s.Alarms, summaryAlarm{
-				Severity: statelook.Severities[severity], Text: prose.Clip(cmp.Or(a.Text, a.Type), 160),
+				Severity: web.SeverityLooks[severity], Text: prose.Clip(cmp.Or(a.Text, a.Type), 160),
 				Since: v.Clock.Moment(cmp.Or(a.FirstOccurrenceTime, a.Time)), IsAcknowledged: a.Status == "ACKNOWLEDGED",
 			})
 		}

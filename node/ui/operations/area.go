@@ -9,7 +9,6 @@ import (
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 )
 
 //go:embed *.html
@@ -24,17 +23,17 @@ func Area() web.Area {
 			"bulk/{bulk}": {
 				Show: showBulk,
 				Actions: map[string]web.FormAction{
-					"cancel": forms.ChangeAction(cancelBulk), "retry": forms.ChangeAction(retryBulk),
+					"cancel": web.ChangeAction(cancelBulk), "retry": web.ChangeAction(retryBulk),
 				},
 			},
 			"bulk/new": {
-				Show: showBulkForm, Actions: map[string]web.FormAction{"start": forms.ChangeAction(startBulk)},
+				Show: showBulkForm, Actions: map[string]web.FormAction{"start": web.ChangeAction(startBulk)},
 			},
 			"connector": {
 				Show: showConnector,
 				Actions: map[string]web.FormAction{
-					"run":    forms.ChangeAction(runConnectorCommand),
-					"cancel": forms.ChangeAction(cancelConnectorOperation),
+					"run":    web.ChangeAction(runConnectorCommand),
+					"cancel": web.ChangeAction(cancelConnectorOperation),
 				},
 			},
 			"devices/{id}/operations": {
@@ -52,7 +51,7 @@ func Area() web.Area {
 			},
 			"operations/takeback": {
 				Show:    confirmCancelAll,
-				Actions: map[string]web.FormAction{"confirm": forms.RequireTypedCount(cancelAllOperations)},
+				Actions: map[string]web.FormAction{"confirm": web.RequireTypedCount(cancelAllOperations)},
 			},
 			"bulk/change": {Show: showSelectionChange, Actions: map[string]web.FormAction{"change": changeSelection}},
 		},

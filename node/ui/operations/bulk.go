@@ -17,9 +17,6 @@ import (
 	"dormouse/node/ui/parts/deviceview/deviceselection"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/pageurl"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/view/hazard"
 )
@@ -33,24 +30,24 @@ type bulkRow struct {
 	*platform.BulkOperation
 	Address, Sentence, Who string
 	Began                  words.Moment
-	Bar                    []statelook.BarSegment
+	Bar                    []web.BarSegment
 }
 
 // newBulkRow describes a bulk operation, and draws its bar of successful, failed and waiting
 // devices.
 func newBulkRow(v *web.Visit, b *platform.BulkOperation) bulkRow {
 	r := bulkRow{
-		BulkOperation: b, Address: pageurl.Bulk(b.ID), Sentence: bulkSentence(b, v.Clock),
+		BulkOperation: b, Address: web.BulkURL(b.ID), Sentence: bulkSentence(b, v.Clock),
 		Who: v.ShortActor(b.Creator), Began: v.Clock.Moment(b.Start.Time),
 	}
 	p := &b.Progress
 	before := int64(0)
-	share := func(n int64) string { return statelook.BarPercent(100 * float64(n) / float64(p.All+b.Details.Skipped)) }
+	share := func(n int64) string { return web.BarPercent(100 * float64(n) / float64(p.All+b.Details.Skipped)) }
 	kinds := []string{"ok", "bad", "sleep"}
 	waiting := p.Executing + p.Pending - b.Details.Planned
 	for i, n := range []int64{p.Successful, p.Failed, waiting} {
 		if n > 0 {
-			r.Bar = append(r.Bar, statelook.BarSegment{Kind: kinds[i], X: share(before), Width: share(n)})
+			r.Bar = append(r.Bar, web.BarSegment{Kind: kinds[i], X: share(before), Width: share(n)})
 		}
 		before += n
 	}
@@ -108,7 +105,7 @@ type bulkPage struct {
 	Reasons       []bulkReason
 	Devices       []bulkDeviceRow
 	Pager         web.Pager
-	Cancel, Retry *forms.ChangeForm
+	Cancel, Retry *web.ChangeForm
 	Expiry        string   // empty if the operations do not expire
 	RetryWarnings []string // warnings about the hazardous commands that a retry would send
 }
@@ -123,12 +120,12 @@ type bulkReason struct{ Count, Text string }
 
 type bulkDeviceRow struct {
 	Device          web.Link
-	State           statelook.Look
+	State           web.Look
 	Says, Operation string
 }
 
 // bulkStates holds the icon and label for each status of a device that has no operation in a bulk operation.
-var bulkStates = map[string]statelook.Look{
+var bulkStates = map[string]web.Look{
 	"PLANNED": {
 		Icon:  "s-never",
 		Kind:  "idle",
@@ -144,8 +141,8 @@ var bulkStates = map[string]statelook.Look{
 	"REMOVED": {Icon: "s-left", Kind: "idle", Word: "Removed", Means: "The device or its operation was deleted"},
 }
 
-func bulkState(status string) statelook.Look {
-	return cmp.Or(bulkStates[status], statelook.Operations[status])
+func bulkState(status string) web.Look {
+	return cmp.Or(bulkStates[status], web.OperationLooks[status])
 }
 
 // showBulk shows a bulk operation, its commonest failure reasons, and one page of its devices.
@@ -173,7 +170,7 @@ func showBulk(v *web.Visit) (web.View, error) {
 			d.Operation,
 		}
 		if d.Name != "" {
-			row.Device = web.Link{Name: d.Name, Address: pageurl.Device(d.ID, "")}
+			row.Device = web.Link{Name: d.Name, Address: web.DeviceURL(d.ID, "")}
 		}
 		p.Devices = append(p.Devices, row)
 	}
@@ -183,7 +180,7 @@ func showBulk(v *web.Visit) (web.View, error) {
 		p.Reasons = append(p.Reasons, bulkReason{words.Number(reasons[text]), cmp.Or(text, "No reason was reported")})
 	}
 	if v.Can(access.OperationCreate) && !b.Details.Finished && b.Status != platform.BulkDeleted {
-		p.Cancel = forms.NewChangeForm(v, "cancel", "Cancel the rest", "danger")
+		p.Cancel = web.NewChangeForm(v, "cancel", "Cancel the rest", "danger")
 	}
 	if at := b.ExpiresAt(); !at.IsZero() {
 		p.Expiry = v.Clock.Stamp(at)
@@ -192,11 +189,11 @@ func showBulk(v *web.Visit) (web.View, error) {
 	if v.Can(access.OperationCreate) && (b.Progress.Failed > 0 || stoppedEarly) {
 		p.RetryWarnings = hazard.Warnings(p.text(), hazard.Interrupts)
 		// The idempotency key "once" makes repeated clicks retry the same failures only once.
-		inputs := []forms.Input{forms.HiddenInput("once", fmt.Sprint("retry-", b.ID, "-", b.Progress.Failed))}
+		inputs := []web.Input{web.HiddenInput("once", fmt.Sprint("retry-", b.ID, "-", b.Progress.Failed))}
 		if p.Expiry != "" {
-			inputs = append(inputs, forms.Input{Name: "expires", Label: "New expiry", Hint: "A duration such as 8h, or a time."})
+			inputs = append(inputs, web.Input{Name: "expires", Label: "New expiry", Hint: "A duration such as 8h, or a time."})
 		}
-		p.Retry = forms.NewChangeForm(v, "retry", "Try the failed ones again", "", inputs...)
+		p.Retry = web.NewChangeForm(v, "retry", "Try the failed ones again", "", inputs...)
 	}
 	return web.View{Template: "bulk", Title: p.Sentence, Section: "operations", Data: p}, err
 }
@@ -208,7 +205,7 @@ func bulkTabs(b *platform.BulkOperation, chosen string) []web.Tab {
 	list := []web.Tab{
 		{
 			Name:    "All",
-			Address: pageurl.Bulk(b.ID),
+			Address: web.BulkURL(b.ID),
 			Count:   words.Number(p.All + d.Skipped + d.Removed),
 			Here:    chosen == "",
 		},
@@ -224,7 +221,7 @@ func bulkTabs(b *platform.BulkOperation, chosen string) []web.Tab {
 		if s.n > 0 || s.status == chosen {
 			list = append(list, web.Tab{
 				Name:    bulkState(s.status).Word,
-				Address: pageurl.Bulk(b.ID) + "?status=" + s.status,
+				Address: web.BulkURL(b.ID) + "?status=" + s.status,
 				Count:   words.Number(s.n),
 				Here:    s.status == chosen,
 			})
@@ -233,12 +230,12 @@ func bulkTabs(b *platform.BulkOperation, chosen string) []web.Tab {
 	return list
 }
 
-func cancelBulk(v *web.Visit) (forms.APIChange, error) {
-	return forms.APIChange{Method: http.MethodDelete, Path: bulkPath(v), Next: v.URL.EscapedPath()}, nil
+func cancelBulk(v *web.Visit) (web.APIChange, error) {
+	return web.APIChange{Method: http.MethodDelete, Path: bulkPath(v), Next: v.URL.EscapedPath()}, nil
 }
 
-func retryBulk(v *web.Visit) (forms.APIChange, error) {
-	c := forms.APIChange{
+func retryBulk(v *web.Visit) (web.APIChange, error) {
+	c := web.APIChange{
 		Method:   http.MethodPost,
 		Path:     platform.BulkOperationsPath,
 		Body:     map[string]any{"failedParentId": v.PathValue("bulk")},

@@ -17,8 +17,6 @@ import (
 	"dormouse/node/ui/parts/deviceview/deviceselection"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/view/hazard"
 )
@@ -31,7 +29,7 @@ type bulkFormPage struct {
 	Effect     string
 	MaxDevices int // the most devices that the form takes, or 0 for no limit
 	Tabs       []web.Tab
-	Form       *forms.ChangeForm // nil if there is no package or no device
+	Form       *web.ChangeForm // nil if there is no package or no device
 
 	NoPackages bool
 }
@@ -52,7 +50,7 @@ func showBulkForm(v *web.Visit) (web.View, error) {
 	firmware := params.Get("kind") == "firmware"
 	devices := words.Count(p.Count, "device")
 	p.Tabs = selectionTabs(v, cmp.Or(params.Get("kind"), "command"))
-	mainInput := forms.Input{
+	mainInput := web.Input{
 		Name:     "text",
 		Label:    "Commands, one per line",
 		Type:     "textarea",
@@ -74,26 +72,26 @@ func showBulkForm(v *web.Visit) (web.View, error) {
 		if err != nil {
 			return web.View{}, err
 		}
-		mainInput = forms.Input{
+		mainInput = web.Input{
 			Name:     "package",
 			Label:    "Package",
 			Type:     "select",
 			Required: true,
 			Value:    params.Get("package"),
-			Options:  append([]forms.InputOption{{Label: "Choose one"}}, packages...),
+			Options:  append([]web.InputOption{{Label: "Choose one"}}, packages...),
 		}
 		p.Sentence = "Update the firmware of " + devices
 		p.NoPackages = len(packages) == 0
 	}
 	if p.Count > 0 && len(p.Missing) == 0 && !p.NoPackages {
-		p.Form = forms.NewChangeForm(v, "start", "Send to "+devices, "main", bulkInputs(v, mainInput, p.Count)...)
+		p.Form = web.NewChangeForm(v, "start", "Send to "+devices, "main", bulkInputs(v, mainInput, p.Count)...)
 	}
 	return web.View{Template: "bulk-new", Title: p.Sentence, Section: "devices", Data: p}, nil
 }
 
-func bulkInputs(v *web.Visit, mainInput forms.Input, count int64) []forms.Input {
-	list := []forms.Input{
-		mainInput, forms.IdempotencyInput(),
+func bulkInputs(v *web.Visit, mainInput web.Input, count int64) []web.Input {
+	list := []web.Input{
+		mainInput, web.IdempotencyInput(),
 		{
 			Name:  "ramp",
 			Label: "Seconds between two devices",
@@ -109,25 +107,25 @@ func bulkInputs(v *web.Visit, mainInput forms.Input, count int64) []forms.Input 
 		{Name: "note", Label: "Note", Hint: "Tell other users what this bulk operation is for."},
 	}
 	if mainInput.Name == "text" { // an update cannot expire
-		list = slices.Insert(list, len(list)-1, forms.Input{
+		list = slices.Insert(list, len(list)-1, web.Input{
 			Name:  "expires",
 			Label: "Expiry",
 			Hint: "A duration from the start, such as 8h, or a time such as 2027-03-01T06:00. Nothing is sent after that. " +
 				"Leave empty to wait for every device.",
 		})
 	}
-	warning := forms.HazardWarning(v, hazard.Unknown)
-	confirm := forms.ConfirmInputs(count, warning)
+	warning := web.HazardWarning(v, hazard.Unknown)
+	confirm := web.ConfirmInputs(count, warning)
 	if warning != "" {
-		confirm = slices.Insert(confirm, 1, forms.HiddenInput("warned", warning))
+		confirm = slices.Insert(confirm, 1, web.HiddenInput("warned", warning))
 	}
 	return append(list, confirm...)
 }
 
 // startBulk builds the request that creates a bulk operation from the form.
-func startBulk(v *web.Visit) (c forms.APIChange, err error) {
+func startBulk(v *web.Visit) (c web.APIChange, err error) {
 	prototype := bulkPrototype(v)
-	c = forms.APIChange{
+	c = web.APIChange{
 		Method:   http.MethodPost,
 		Path:     platform.BulkOperationsPath,
 		Body:     map[string]any{"operationPrototype": prototype},
@@ -169,16 +167,16 @@ func startBulk(v *web.Visit) (c forms.APIChange, err error) {
 	if !expiresAt.IsZero() {
 		prototype[platform.ExpiresAtFragment] = expiresAt.Format(time.RFC3339)
 	}
-	if warning := forms.HazardWarning(v, hazard.Unknown); warning != "" && !forms.WantsCommand(v) {
-		shown, err := forms.ParseNumber(v, "count", "count")
-		typed, _ := forms.ParseNumber(v, "confirm", "")
-		if err != nil || typed != shown || forms.MustWarn(v, hazard.Unknown) {
+	if warning := web.HazardWarning(v, hazard.Unknown); warning != "" && !web.WantsCommand(v) {
+		shown, err := web.ParseNumber(v, "count", "count")
+		typed, _ := web.ParseNumber(v, "confirm", "")
+		if err != nil || typed != shown || web.MustWarn(v, hazard.Unknown) {
 			return c, web.InvalidInput(
 				"Nothing has been sent yet. %s To confirm, type the number of devices (%s).", warning,
 				words.Number(shown))
 		}
 	}
-	return c, forms.CheckTypedCount(v)
+	return c, web.CheckTypedCount(v)
 }
 
 // bulkPrototype returns the operation that each device gets: the chosen firmware update, or the
@@ -193,7 +191,7 @@ func bulkPrototype(v *web.Visit) map[string]any {
 		}
 	}
 	return map[string]any{
-		"c8y_Command": map[string]string{"text": strings.Join(forms.CommandLines(v.FormText("text")), "\n")},
+		"c8y_Command": map[string]string{"text": strings.Join(web.CommandLines(v.FormText("text")), "\n")},
 	}
 }
 
@@ -201,5 +199,5 @@ func bulkPrototype(v *web.Visit) map[string]any {
 func createdBulkAddress(answer []byte) (string, error) {
 	var made platform.BulkOperation
 	err := json.Unmarshal(answer, &made)
-	return pageurl.Bulk(made.ID), err
+	return web.BulkURL(made.ID), err
 }

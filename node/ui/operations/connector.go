@@ -13,8 +13,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -27,14 +25,14 @@ type connectorPage struct {
 	Tabs         []web.Tab
 	Rows         []connectorRow
 	Pager        web.Pager
-	Run          *forms.ChangeForm
+	Run          *web.ChangeForm
 }
 
 type connectorRow struct {
-	State                    statelook.Look
+	State                    web.Look
 	Text, Address, Says, Who string
 	Made                     words.Moment
-	Cancel                   *forms.ChangeForm
+	Cancel                   *web.ChangeForm
 }
 
 func connectorID(v *web.Visit) (string, error) {
@@ -50,7 +48,7 @@ func showConnector(v *web.Visit) (_ web.View, err error) {
 		Sentence: "The connector device has no operations in progress",
 		Tabs:     v.SectionTabs(v.Site.Catalog.SettingsTabs),
 	}
-	p.Help = slices.Collect(slices.Chunk(forms.CommandLines(connector.HelpText()), 2))
+	p.Help = slices.Collect(slices.Chunk(web.CommandLines(connector.HelpText()), 2))
 	p.ID, err = connectorID(v)
 	if err != nil {
 		return web.View{}, err
@@ -68,7 +66,7 @@ func showConnector(v *web.Visit) (_ web.View, err error) {
 		}
 	}
 	if v.Can(access.OperationCreate | access.DeviceAdmin) {
-		p.Run = forms.NewChangeForm(v, "run", "Run", "main", forms.IdempotencyInput(), forms.Input{
+		p.Run = web.NewChangeForm(v, "run", "Run", "main", web.IdempotencyInput(), web.Input{
 			Name: "text", Label: "Commands, one per line", Type: "textarea", Required: true,
 		})
 	}
@@ -79,7 +77,7 @@ func showConnector(v *web.Visit) (_ web.View, err error) {
 // page.
 func newConnectorRow(v *web.Visit, o *operationview.Operation) connectorRow {
 	r := connectorRow{
-		State:   statelook.Operations[o.Status],
+		State:   web.OperationLooks[o.Status],
 		Text:    prose.ClipForSentence(o.Command.Text),
 		Address: web.Root + "operations/" + o.ID,
 		Made:    v.Clock.Moment(o.Created),
@@ -93,27 +91,27 @@ func newConnectorRow(v *web.Visit, o *operationview.Operation) connectorRow {
 		r.State.Word = "Runs"
 	}
 	if !o.Ended() && v.Can(access.OperationCreate) {
-		r.Cancel = forms.NewChangeForm(v, "cancel", "Cancel", "mini", forms.HiddenInput("operation", o.ID))
+		r.Cancel = web.NewChangeForm(v, "cancel", "Cancel", "mini", web.HiddenInput("operation", o.ID))
 	}
 	return r
 }
 
-func runConnectorCommand(v *web.Visit) (forms.APIChange, error) {
+func runConnectorCommand(v *web.Visit) (web.APIChange, error) {
 	id, err := connectorID(v)
-	return forms.APIChange{
+	return web.APIChange{
 		Method: http.MethodPost,
 		Path:   platform.OperationsPath,
 		Next:   v.URL.Path,
 		Body: map[string]any{
 			"deviceId":    id,
-			"c8y_Command": map[string]string{"text": strings.Join(forms.CommandLines(v.FormText("text")), "\n")},
+			"c8y_Command": map[string]string{"text": strings.Join(web.CommandLines(v.FormText("text")), "\n")},
 		},
 	}, err
 }
 
-func cancelConnectorOperation(v *web.Visit) (forms.APIChange, error) {
+func cancelConnectorOperation(v *web.Visit) (web.APIChange, error) {
 	path := platform.OperationsPath + "/" + url.PathEscape(v.FormText("operation"))
-	return forms.APIChange{
+	return web.APIChange{
 		Method: http.MethodPut, Path: path, Body: map[string]any{"status": "FAILED"}, Next: v.URL.Path,
 	}, nil
 }

@@ -8,7 +8,6 @@ import (
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 )
 
@@ -90,7 +89,7 @@ func showOperation(v *web.Visit) (web.View, error) {
 		CanAsk: v.CanInScope(access.OperationCreate),
 	}
 	if d, err := deviceview.LoadDevice(v, o.DeviceID); err == nil {
-		p.Device = web.Link{Name: d.Name, Address: pageurl.Device(d.ID, "")}
+		p.Device = web.Link{Name: d.Name, Address: web.DeviceURL(d.ID, "")}
 	}
 	if o.Ended() {
 		p.Ended = v.Clock.Moment(o.Updated)

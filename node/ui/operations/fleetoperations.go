@@ -15,8 +15,6 @@ import (
 	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -129,7 +127,7 @@ func showFleetOperations(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	p.StarvedAfter = words.Duration(time.Duration(p.Sweep.StarvedAfter) * time.Second)
-	p.SweepRequest = forms.CurlCommand(v, http.MethodPut, api.SweepPath,
+	p.SweepRequest = web.CurlCommand(v, http.MethodPut, api.SweepPath,
 		map[string]any{"enabled": !p.Sweep.Enabled})
 	switch live := web.StreamOf(v.Request) != nil; {
 	case show == "":
@@ -177,7 +175,7 @@ func newFleetOperationsPage(o *api.Overview, show string, c words.Clock) *fleetO
 		}
 		if first, _, _ := strings.Cut(r.States, ","); n > 0 {
 			p.Reasons = append(p.Reasons, fleetsummary.ProblemRow{
-				State: statelook.Devices[first], Count: words.Number(n), Title: r.Title, Text: r.Text,
+				State: web.DeviceLooks[first], Count: words.Number(n), Title: r.Title, Text: r.Text,
 				Address: address, Button: "Show " + words.Count(n, "operation"),
 			})
 		}
@@ -302,7 +300,7 @@ func confirmCancelAll(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	n := reason.Count(o.Operations)
-	return forms.ConfirmationView(v, access.OperationCreate, "operations", forms.Confirmation{
+	return web.ConfirmationView(v, access.OperationCreate, "operations", web.Confirmation{
 		Question: "Cancel " + words.Count(n, "operation") + " " + reason.Title + "?",
 		Button:   "Cancel " + words.Number(n),
 		Count:    n,
@@ -310,7 +308,7 @@ func confirmCancelAll(v *web.Visit) (web.View, error) {
 			"This cannot be undone.",
 		Obstacle: strings.Join(fleetview.DescribeGaps(o.Gaps), " "),
 		Back:     web.Link{Name: "Operations", Address: fleetsummary.OperationsAddress(reason.States)},
-		Command: forms.CurlCommand(v, http.MethodPost, api.CancelOperationsPath,
+		Command: web.CurlCommand(v, http.MethodPost, api.CancelOperationsPath,
 			map[string]any{"q": "state:" + reason.States}),
 	})
 }

@@ -16,8 +16,6 @@ import (
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/deviceview/deviceselection"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 )
 
@@ -28,7 +26,7 @@ type selectionChange struct {
 	effect    string
 	style     string // style of the button
 	needs     access.Permissions
-	request   func(device, group string) forms.APIChange
+	request   func(device, group string) web.APIChange
 }
 
 var selectionChanges = []selectionChange{
@@ -55,15 +53,15 @@ var selectionChanges = []selectionChange{
 		"delete", "Delete", "Delete %s",
 		"This deletes the devices with their history and keys. Deleting a gateway also deletes its end devices. " +
 			"This cannot be undone.", "red", access.DeviceAdmin,
-		func(device, _ string) forms.APIChange {
-			return forms.APIChange{Method: http.MethodDelete, Path: platform.ObjectsPath + "/" + device}
+		func(device, _ string) web.APIChange {
+			return web.APIChange{Method: http.MethodDelete, Path: platform.ObjectsPath + "/" + device}
 		},
 	},
 }
 
-func suspensionRequest(on bool) func(device, _ string) forms.APIChange {
-	return func(device, _ string) forms.APIChange {
-		return forms.APIChange{
+func suspensionRequest(on bool) func(device, _ string) web.APIChange {
+	return func(device, _ string) web.APIChange {
+		return web.APIChange{
 			Method: http.MethodPut,
 			Path:   platform.DeviceAddress(device, "suspension"),
 			Body:   map[string]any{"suspended": on},
@@ -118,11 +116,11 @@ func showSelectionChange(v *web.Visit) (web.View, error) {
 		p.Count = int64(len(p.IDs))
 	}
 	p.Sentence = fmt.Sprintf(c.sentence, words.Count(p.Count, "device"))
-	inputs := []forms.Input{forms.HiddenInput("devices", strings.Join(p.IDs, " "))}
+	inputs := []web.Input{web.HiddenInput("devices", strings.Join(p.IDs, " "))}
 	inputs = append(inputs, groupInputs(v, c.kind)...)
 	if p.Count > 0 && p.Count <= deviceselection.MaxSelectedDevices && len(p.Missing) == 0 {
-		p.Form = forms.NewChangeForm(v, "change", p.Sentence, c.style,
-			append(inputs, forms.ConfirmInputs(p.Count, "")...)...)
+		p.Form = web.NewChangeForm(v, "change", p.Sentence, c.style,
+			append(inputs, web.ConfirmInputs(p.Count, "")...)...)
 	}
 	return web.View{Template: "bulk-new", Title: p.Sentence, Section: "devices", Data: p}, nil
 }
@@ -138,16 +136,16 @@ func changeSelection(v *web.Visit) (next string, err error) {
 			"The selection is not valid: it must consist of at most %d device IDs.",
 			deviceselection.MaxSelectedDevices)
 	}
-	if err := forms.CheckTypedCount(v); err != nil {
+	if err := web.CheckTypedCount(v); err != nil {
 		return "", err
 	}
-	if !forms.WantsCommand(v) {
+	if !web.WantsCommand(v) {
 		if err := deviceselection.Confirm(v); err != nil {
 			return "", err
 		}
 	}
 	group := ""
-	next = pageurl.Devices(v.URL.Query().Get("q"))
+	next = web.DevicesURL(v.URL.Query().Get("q"))
 	if c.kind == "group" || c.kind == "ungroup" {
 		if group, next, err = findGroupOfForm(v, c.kind); err != nil {
 			return "", err
@@ -163,11 +161,11 @@ func changeSelection(v *web.Visit) (next string, err error) {
 		}
 		devices = slices.DeleteFunc(devices, func(id string) bool { return loaded[id] != nil && loaded[id].IsReplaced() })
 	}
-	requests := make([]forms.APIChange, len(devices))
+	requests := make([]web.APIChange, len(devices))
 	for i, device := range devices {
 		requests[i] = c.request(device, group)
 	}
-	if !forms.WantsCommand(v) {
+	if !web.WantsCommand(v) {
 		if group != "" {
 			v.Warnings = previewGroupChange(v, c.kind, group, devices)
 		}
@@ -181,7 +179,7 @@ func changeSelection(v *web.Visit) (next string, err error) {
 
 // sendAll sends the requests, 16 at a time, until one fails. Deleting a device that no longer exists, or
 // removing a device from a group that it is not in, does not count as a failure.
-func sendAll(v *web.Visit, requests []forms.APIChange) error {
+func sendAll(v *web.Visit, requests []web.APIChange) error {
 	var done atomic.Int64
 	var harmful harmfulRequests
 	running, ctx := errgroup.WithContext(v.Context())

@@ -9,23 +9,22 @@ import (
 	"dormouse/node/service/groups"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/view/groupedit"
 )
 
-func joinGroupRequest(device, group string) forms.APIChange {
+func joinGroupRequest(device, group string) web.APIChange {
 	r := groupedit.Assign(group, device)
-	return forms.APIChange{Method: r.Method, Path: r.Path, Body: r.Body}
+	return web.APIChange{Method: r.Method, Path: r.Path, Body: r.Body}
 }
 
-func leaveGroupRequest(device, group string) forms.APIChange {
+func leaveGroupRequest(device, group string) web.APIChange {
 	r := groupedit.Unassign(group, device)
-	return forms.APIChange{Method: r.Method, Path: r.Path}
+	return web.APIChange{Method: r.Method, Path: r.Path}
 }
 
 // groupInputs returns the field in which a change of the given kind asks for a group, if it needs one.
-func groupInputs(v *web.Visit, kind string) []forms.Input {
-	in := forms.Input{
+func groupInputs(v *web.Visit, kind string) []web.Input {
+	in := web.Input{
 		Name: "group", Label: "Name of the group", Required: true,
 		Hint: "If several groups have the name, enter a path such as North/Harbour. ",
 	}
@@ -37,7 +36,7 @@ func groupInputs(v *web.Visit, kind string) []forms.Input {
 	default:
 		return nil
 	}
-	return []forms.Input{in}
+	return []web.Input{in}
 }
 
 // groupOfFilter returns the path or the name of the group that the device list was showing, or "".
@@ -108,8 +107,8 @@ func findGroupOfForm(v *web.Visit, kind string) (id, confirmation string, err er
 // createGroup creates the group with the given path and returns its ID. If the user has asked for the command
 // instead, it returns a placeholder.
 func createGroup(v *web.Visit, path string) (id string, err error) {
-	create := forms.APIChange{Method: http.MethodPost, Path: groups.TablePath, Body: map[string]any{"path": path}}
-	if forms.WantsCommand(v) {
+	create := web.APIChange{Method: http.MethodPost, Path: groups.TablePath, Body: map[string]any{"path": path}}
+	if web.WantsCommand(v) {
 		v.Command = create.Curl(v) + "\n"
 		return "ID_OF_THE_NEW_GROUP", nil
 	}

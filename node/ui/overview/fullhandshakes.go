@@ -2,7 +2,7 @@ package overview
 
 import (
 	"dormouse/node/api"
-	"dormouse/node/ui/web/pageurl"
+	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -26,7 +26,7 @@ func newFullHandshakeList(all api.FullHandshakes) *fullHandshakeList {
 		" make a full handshake on more than half of their wake-ups.")}
 	for _, d := range all.Devices {
 		list.Devices = append(list.Devices, fullHandshakeRow{
-			Name: d.Name, Address: pageurl.Device(d.ID, ""), Share: prose.FormatPercent(float64(d.Percent)),
+			Name: d.Name, Address: web.DeviceURL(d.ID, ""), Share: prose.FormatPercent(float64(d.Percent)),
 		})
 	}
 	if others := all.Count - int64(len(all.Devices)); others > 0 {

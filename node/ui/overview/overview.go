@@ -20,7 +20,6 @@ import (
 	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/parts/fleetview/rejections"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -227,17 +226,17 @@ func (p *overviewPage) readAlarms(v *web.Visit) error {
 	p.severeAlarms = describeSevereAlarms(&all)
 	p.OpenAlarms = fleetsummary.SummarizeAlarms(&all, v.Clock)
 	p.Problems = append(p.Problems, p.OpenAlarms.Rows...)
-	for _, severity := range statelook.SeverityOrder {
+	for _, severity := range web.SeverityOrder {
 		one := fleetsummary.AlarmFilter{Severity: severity}
 		if n, _ := one.Count(&all); n > 0 {
 			p.Alarms = append(p.Alarms, fleetsummary.CountRow{
-				State: statelook.Severities[severity], Count: words.Number(n), Address: one.Address(""),
+				State: web.SeverityLooks[severity], Count: words.Number(n), Address: one.Address(""),
 			})
 		}
 	}
 	if p.Alarms == nil {
 		p.Alarms = []fleetsummary.CountRow{
-			{State: statelook.Look{Icon: "s-done", Kind: "ok", Word: "No open alarms"}, Address: web.Root + "alarms"},
+			{State: web.Look{Icon: "s-done", Kind: "ok", Word: "No open alarms"}, Address: web.Root + "alarms"},
 		}
 	}
 	return nil

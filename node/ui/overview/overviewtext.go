@@ -10,8 +10,6 @@ import (
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -67,9 +65,9 @@ func newOverviewPage(o *api.Overview, c words.Clock) *overviewPage {
 	for _, name := range stateOrder {
 		if n := o.States[name]; n > 0 {
 			p.States = append(p.States, fleetsummary.CountRow{
-				State:   statelook.Devices[name],
+				State:   web.DeviceLooks[name],
 				Count:   fleetsummary.DescribeCount(n, hasGaps),
-				Address: pageurl.Devices("state:" + name),
+				Address: web.DevicesURL("state:" + name),
 				Note:    stateNote(o, name),
 			})
 		}

@@ -3,7 +3,6 @@ package overview
 import (
 	"dormouse/node/api/preferences"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 )
 
 // The overview shows the user's pinned views. It computes no chart itself: the browser loads each
@@ -33,7 +32,7 @@ func newPinnedList(v *web.Visit) (list pinnedList) {
 			PageName: web.ViewPageNames[saved.Page],
 			Small:    web.Root + "data/small?" + saved.Query,
 		}
-		if saved.Page == preferences.PageData && v.Can(pageurl.DataPermissions) && len(list.Charts) < maxPinnedCharts {
+		if saved.Page == preferences.PageData && v.Can(web.DataPermissions) && len(list.Charts) < maxPinnedCharts {
 			list.Charts = append(list.Charts, pinned)
 		} else {
 			list.Links = append(list.Links, pinned)

@@ -10,7 +10,6 @@ import (
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 )
 
 //go:embed *.html
@@ -36,7 +35,7 @@ func Area() web.Area {
 			}},
 			"profiles": {Show: showProfiles, Actions: map[string]web.FormAction{"forget": deleteProfile}},
 			"profiles/edit": {
-				Show: showProfile, Actions: map[string]web.FormAction{"save": forms.ChangeAction(saveProfile)},
+				Show: showProfile, Actions: map[string]web.FormAction{"save": web.ChangeAction(saveProfile)},
 			},
 		},
 		MainMenu: web.Menu{

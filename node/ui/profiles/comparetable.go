@@ -12,7 +12,6 @@ import (
 	"dormouse/node/ui/parts/campaignview/desiredstate"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -81,7 +80,7 @@ func newCompareTable(
 		Address: v.AddressWith("rows", ""), ChooseAll: v.AddressWith("choose", "all"),
 	}
 	if r.With.Device != "" {
-		t.Reference.Address = pageurl.Device(r.With.Device, "")
+		t.Reference.Address = web.DeviceURL(r.With.Device, "")
 	}
 	params := v.URL.Query()
 	writes := lastWrites(recent)

@@ -22,8 +22,6 @@ import (
 	"dormouse/node/ui/parts/deviceview/deviceselection"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words/prose"
 )
 
@@ -34,8 +32,8 @@ type desiredForm struct {
 	Selection       deviceselection.Selection
 	Ticked, OnlyOne bool // whether the devices are selected by ID, and whether there is exactly one ID
 	Editor          *profileEditor
-	Fields          []forms.FieldView
-	Hidden          []forms.Input
+	Fields          []web.FieldView
+	Hidden          []web.Input
 	Source          string // the profile that the form was filled with
 	ChooseNone      string
 	Preview         *desiredPreview
@@ -53,7 +51,7 @@ type desiredPlan struct {
 
 // digest returns a hash of the campaign plan and the values, to detect changes after the preview.
 func (p *desiredPlan) digest() string {
-	return forms.DigestOf(map[string]any{"plan": p.body, "values": p.profile.Values})
+	return web.DigestOf(map[string]any{"plan": p.body, "values": p.profile.Values})
 }
 
 // readDesiredForm reads the posted form, or fills a new one from the URL.
@@ -284,7 +282,7 @@ func setDesiredState(v *web.Visit) (string, error) {
 		}
 	}
 	inWaves := v.FormText("do") == "waves"
-	if err := forms.CheckTypedCount(v); err != nil && !inWaves {
+	if err := web.CheckTypedCount(v); err != nil && !inWaves {
 		return "", err
 	}
 	if !p.stored {
@@ -300,7 +298,7 @@ func setDesiredState(v *web.Visit) (string, error) {
 	case f.OnlyOne:
 		_, err := v.API().KeepProfile(v.Context(), f.Selection.IDs[0], p.profile.Name,
 			platform.Keep{ReportOnly: f.reportOnly})
-		return pageurl.Device(f.Selection.IDs[0], "desired"), err
+		return web.DeviceURL(f.Selection.IDs[0], "desired"), err
 	case inWaves:
 		return campaignview.NewFormAddress(v, url.Values{
 			"kind": {"profile"}, "profile": {p.profile.Name}, "keep": {v.FormText("keep")}, "q": params["q"],

@@ -14,7 +14,6 @@ import (
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/deviceview/deviceselection"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words"
 )
 
@@ -30,7 +29,7 @@ type desiredPreview struct {
 	Unchecked string
 	Warnings  []string
 	Button    string
-	Confirm   []forms.FieldView
+	Confirm   []web.FieldView
 }
 
 // showDesiredForm shows the form that sets a desired state. It adds the preview if the form was posted
@@ -41,28 +40,28 @@ func showDesiredForm(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	f.Hidden = []forms.Input{forms.HiddenInput("form", cmp.Or(v.FormText("form"), forms.IdempotencyInput().Value))}
+	f.Hidden = []web.Input{web.HiddenInput("form", cmp.Or(v.FormText("form"), web.IdempotencyInput().Value))}
 	if v.Method == http.MethodPost || v.URL.Query().Has("preview") {
 		if err := f.addPreview(v); err != nil {
 			v.FormError = cmp.Or(v.FormError, web.AsError(err))
 		}
 	}
 	if !f.Ticked {
-		f.Fields = []forms.FieldView{
+		f.Fields = []web.FieldView{
 			{FieldSpec: deviceselection.FilterField, Name: "q", Type: "text", Value: v.URL.Query().Get("q")},
 		}
 	}
-	drift := forms.FieldView{Name: "keep",
-		FieldSpec: forms.FieldSpec{Label: "If a device differs", Options: []forms.InputOption{
+	drift := web.FieldView{Name: "keep",
+		FieldSpec: web.FieldSpec{Label: "If a device differs", Options: []web.InputOption{
 			{Value: "true", Label: "Write it, and repair later drift"},
 			{Value: "report", Label: "Write nothing, and report drift"},
 		}}}
 	if f.reportOnly {
 		drift.Value = "report"
 	}
-	f.Fields = append(f.Fields, drift, forms.FieldView{
+	f.Fields = append(f.Fields, drift, web.FieldView{
 		Name: "name", Type: "text", Value: v.FormText("name"),
-		FieldSpec: forms.FieldSpec{
+		FieldSpec: web.FieldSpec{
 			Label: "Name of the profile",
 			Hint: "The settings are saved as a profile with this name. " +
 				"If empty, a name is generated from the settings.",
@@ -125,13 +124,13 @@ func (f *desiredForm) addPreview(v *web.Visit) error {
 	if unchecked > 0 {
 		p.Unchecked = words.Count(unchecked, "more device")
 	}
-	f.Preview, f.Hidden = p, append(f.Hidden, forms.HiddenInput("previewed", plan.digest()))
-	for _, in := range forms.ConfirmInputs(f.Selection.Count, "") {
+	f.Preview, f.Hidden = p, append(f.Hidden, web.HiddenInput("previewed", plan.digest()))
+	for _, in := range web.ConfirmInputs(f.Selection.Count, "") {
 		if in.Type == "hidden" {
 			f.Hidden = append(f.Hidden, in)
 		} else {
-			p.Confirm = append(p.Confirm, forms.FieldView{
-				FieldSpec: forms.FieldSpec{Label: in.Label, Hint: in.Hint}, Name: in.Name, Type: in.Type,
+			p.Confirm = append(p.Confirm, web.FieldView{
+				FieldSpec: web.FieldSpec{Label: in.Label, Hint: in.Hint}, Name: in.Name, Type: in.Type,
 			})
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"dormouse/node/ui/parts/deviceview/deviceselection"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words"
 )
 
@@ -121,7 +120,7 @@ func showProfile(v *web.Visit) (_ web.View, err error) {
 
 // saveProfile builds the request that stores the selected settings. It returns an error if saving would
 // overwrite a change that somebody else has made since the form was loaded.
-func saveProfile(v *web.Visit) (c forms.APIChange, err error) {
+func saveProfile(v *web.Visit) (c web.APIChange, err error) {
 	e := editorForFleet(v)
 	e.readForm(v.PostForm)
 	values, err := e.values()
@@ -145,7 +144,7 @@ func saveProfile(v *web.Visit) (c forms.APIChange, err error) {
 		}
 	}
 	body := map[string]any{"name": name, "values": values, "replace": exists}
-	return forms.APIChange{
+	return web.APIChange{
 		Method: http.MethodPost, Path: api.ProfilesPath, Body: body, Next: profileAddress(name) + "&saved",
 	}, nil
 }

@@ -9,7 +9,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 )
 
 //go:embed *.html
@@ -22,7 +21,7 @@ func Area() web.Area {
 		Pages: map[string]web.Page{
 			"settings": {Show: showDefaults},
 			"settings/defaults/{setting}": {
-				Show: showDefault, Actions: map[string]web.FormAction{"save": forms.ChangeAction(saveDefault)},
+				Show: showDefault, Actions: map[string]web.FormAction{"save": web.ChangeAction(saveDefault)},
 			},
 			"devices/{id}/settings": {
 				Show:    deviceview.WithHeader("settings", showDeviceSettings),
@@ -37,9 +36,9 @@ func Area() web.Area {
 			"devices/import/{operation}": {Show: showImportResult},
 			"credentials":                {Show: showKeys},
 			"credentials/rotate": {Show: showRotation, FormTimeout: keyChangeTimeout,
-				Actions: map[string]web.FormAction{"confirm": forms.RequireTypedCount(rotateKeys)}},
+				Actions: map[string]web.FormAction{"confirm": web.RequireTypedCount(rotateKeys)}},
 			"credentials/retire": {Show: showRetirement, FormTimeout: keyChangeTimeout,
-				Actions: map[string]web.FormAction{"confirm": forms.RequireTypedCount(retireKeys)}},
+				Actions: map[string]web.FormAction{"confirm": web.RequireTypedCount(retireKeys)}},
 			"credentials/allow": {Show: showBootstrapPermit, Actions: map[string]web.FormAction{"confirm": permitBootstrap}},
 			"devices/refused":   {Show: showRefused},
 			"devices/new": {Show: showRegister, Actions: map[string]web.FormAction{

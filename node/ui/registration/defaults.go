@@ -13,7 +13,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words"
 )
 
@@ -62,7 +61,7 @@ type defaultPage struct {
 	Unaffected  string // how many devices have their own value
 	// CountRequested is set if this request asks for the count. An empty Affected then means a timeout.
 	CountRequested bool
-	Form           *forms.ChangeForm
+	Form           *web.ChangeForm
 }
 
 // showDefault shows the form for one default, and how many devices a change would affect.
@@ -84,22 +83,22 @@ func showDefault(v *web.Visit) (web.View, error) {
 		p.countDevices(v)
 	}
 	if v.Can(access.TenantAdmin) {
-		p.Form = forms.NewChangeForm(v, "save", "Save", "main", p.input())
+		p.Form = web.NewChangeForm(v, "save", "Save", "main", p.input())
 	}
 	return web.View{Template: "device-default", Title: p.Label, Section: "settings", Data: p}, nil
 }
 
-func (p *defaultPage) input() forms.Input {
-	in := forms.Input{
+func (p *defaultPage) input() web.Input {
+	in := web.Input{
 		Name: "value", Label: "Default of this tenant", Value: p.Value, Type: "number",
 		Hint: "In " + p.Unit + ". Leave empty to use the server's default.",
 	}
 	if p.Choices != nil {
 		in.Type = "select"
 		in.Hint = ""
-		in.Options = []forms.InputOption{{Label: "None: use the server's default"}}
+		in.Options = []web.InputOption{{Label: "None: use the server's default"}}
 		for _, c := range p.Choices[1:] {
-			in.Options = append(in.Options, forms.InputOption{Value: c.Value, Label: c.Name})
+			in.Options = append(in.Options, web.InputOption{Value: c.Value, Label: c.Name})
 		}
 	}
 	return in
@@ -138,12 +137,12 @@ func (p *defaultPage) countDevices(v *web.Visit) {
 	}
 }
 
-func saveDefault(v *web.Visit) (forms.APIChange, error) {
+func saveDefault(v *web.Visit) (web.APIChange, error) {
 	var value any
 	if typed := v.FormText("value"); typed != "" {
 		value = typed
 	}
-	return forms.APIChange{
+	return web.APIChange{
 		Method: http.MethodPut, Path: api.DefaultsPath, Body: map[string]any{v.PathValue("setting"): value},
 		Next: web.Root + "settings?saved",
 	}, nil

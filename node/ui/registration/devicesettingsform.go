@@ -14,7 +14,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 )
 
 // changedSettings returns the fields that the user changed in the form, so that saving does not
@@ -97,7 +96,7 @@ func settingsRequest(v *web.Visit, d *deviceview.Device, registered bool, change
 	if err != nil {
 		return ""
 	}
-	return forms.CurlCommand(v, http.MethodPut, path, body)
+	return web.CurlCommand(v, http.MethodPut, path, body)
 }
 
 // saveDeviceSettings stores the changed settings, and redirects to a page that marks them as saved.

@@ -10,7 +10,6 @@ import (
 
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 )
 
@@ -20,7 +19,7 @@ type importResultPage struct {
 	Sentence  string
 	Below     string
 	When      words.Moment
-	Bar       []statelook.BarSegment
+	Bar       []web.BarSegment
 	Reasons   []failureGroup // why lines failed, the most frequent first
 	Lines     []failedLine   // the first failed lines
 	More      string         // such as "The first 100 of 250", or "" if all failed lines are shown
@@ -133,7 +132,7 @@ func newImportResultPage(
 
 // importBar draws the progress bar. The number of remaining lines is unknown, so the three outcomes
 // share a width that equals the percentage of bytes read.
-func importBar(created, duplicate, wrong, progress int64) (bar []statelook.BarSegment) {
+func importBar(created, duplicate, wrong, progress int64) (bar []web.BarSegment) {
 	all := created + duplicate + wrong
 	at := 0.0
 	if all == 0 {
@@ -148,8 +147,8 @@ func importBar(created, duplicate, wrong, progress int64) (bar []statelook.BarSe
 		}
 		width := max(float64(part.n)*float64(progress)/float64(all), 0.3) // keep a tiny share visible
 		width = min(width, 100-at)
-		bar = append(bar, statelook.BarSegment{
-			Kind: part.kind, X: statelook.BarPercent(at), Width: statelook.BarPercent(width),
+		bar = append(bar, web.BarSegment{
+			Kind: part.kind, X: web.BarPercent(at), Width: web.BarPercent(width),
 		})
 		at += width
 	}

@@ -16,7 +16,6 @@ import (
 	"dormouse/node/client"
 	"dormouse/node/service/credentials"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words"
 )
 
@@ -61,7 +60,7 @@ func (p keysPage) Address(below string) string {
 	return web.Root + "credentials" + below + "?" + query.Encode()
 }
 
-func (p keysPage) confirm(v *web.Visit, command string, c forms.Confirmation) (web.View, error) {
+func (p keysPage) confirm(v *web.Visit, command string, c web.Confirmation) (web.View, error) {
 	selection := " --filter=" + web.ShellWord(cmp.Or(p.Filter, platform.AllDevices))
 	if p.Endpoint != "" {
 		selection = " -- " + web.ShellWord(p.Endpoint)
@@ -72,7 +71,7 @@ func (p keysPage) confirm(v *web.Visit, command string, c forms.Confirmation) (w
 	if c.Count == 0 {
 		c.Obstacle = "None of the selected devices has such a key."
 	}
-	return forms.ConfirmationView(v, access.CredentialsWrite, "devices", c)
+	return web.ConfirmationView(v, access.CredentialsWrite, "devices", c)
 }
 
 func showKeys(v *web.Visit) (web.View, error) {
@@ -85,7 +84,7 @@ func showRotation(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	c := forms.Confirmation{
+	c := web.Confirmation{
 		Question: "Rotate the keys of " + words.Count(p.Status.Devices, "device") + "?", Count: p.Status.Devices, Button: "Rotate the keys",
 		Effect: "A campaign asks a few devices to fetch a new key by bootstrap, and continues if they come back. " +
 			"A device's old key stays valid until the device uses the new one.",
@@ -136,7 +135,7 @@ func showRetirement(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	return p.confirm(v, "retire", forms.Confirmation{
+	return p.confirm(v, "retire", web.Confirmation{
 		Question: "Retire the older keys of " + words.Count(p.Status.Old, "device") + "?", Count: p.Status.Old, Button: "Retire the keys",
 		Effect: strings.Join(p.Status.Consequences(), " "), Warnings: p.Status.Remarks(), Digest: strconv.FormatInt(p.Status.Harms(), 10),
 	})
@@ -158,7 +157,7 @@ func retireKeys(v *web.Visit) (string, error) {
 
 func showBootstrapPermit(v *web.Visit) (web.View, error) {
 	name := v.URL.Query().Get("endpoint")
-	return forms.ConfirmationView(v, access.CredentialsWrite, "devices", forms.Confirmation{
+	return web.ConfirmationView(v, access.CredentialsWrite, "devices", web.Confirmation{
 		Question: "Allow one unencrypted bootstrap of " + name + "?", Count: 1, Button: "Allow one bootstrap",
 		Effect: "The next client that names this endpoint within 24 hours receives the device's key, without any authentication. " +
 			"Allow this only if you know that your own device has lost its key.",

@@ -17,7 +17,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -25,7 +24,7 @@ import (
 // registerPage is the form for a new device.
 type registerPage struct {
 	Steps   []registerStep
-	Modes   []forms.Choice
+	Modes   []web.Choice
 	Summary []summaryLine // what the user must configure in the device
 	Command string        // the curl command that adds the same device, without its keys
 	Once    string        // a random key, so that a double click adds one device
@@ -120,10 +119,10 @@ func showRegister(v *web.Visit) (web.View, error) {
 func registerCommand(v *web.Visit, body map[string]any) string {
 	for name := range body {
 		if strings.HasSuffix(name, "PskKey") || name == web.PrivateKeyField {
-			body[name] = forms.Password("")
+			body[name] = web.Password("")
 		}
 	}
-	return forms.CurlCommand(v, http.MethodPost, platform.RegistrationsPath, body)
+	return web.CurlCommand(v, http.MethodPost, platform.RegistrationsPath, body)
 }
 
 // registerInput returns a function that gives the value of a field: the user's input after a POST,
@@ -138,7 +137,7 @@ func registerInput(v *web.Visit) func(name string) string {
 			return v.URL.Query().Get("endpoint")
 		case "securityMode":
 			mode := v.URL.Query().Get(name)
-			if slices.ContainsFunc(securityModes, func(c forms.Choice) bool { return c.Value == mode }) {
+			if slices.ContainsFunc(securityModes, func(c web.Choice) bool { return c.Value == mode }) {
 				return mode
 			}
 			return "PSK"
@@ -287,7 +286,7 @@ func generateKey(v *web.Visit, field string) (string, error) {
 
 // registerDevice adds the device, and redirects to its page.
 func registerDevice(v *web.Visit) (string, error) {
-	request := forms.APIChange{
+	request := web.APIChange{
 		Method: http.MethodPost, Path: platform.RegistrationsPath,
 		Body: withDetails(v, registrationBody(v.PostFormValue, v.Site.Devices(web.HostOf(v.Host)).CoAPS)),
 	}

@@ -8,7 +8,6 @@ import (
 
 	"dormouse/internal/domain/provision"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words"
 )
 
@@ -19,7 +18,7 @@ type formField struct {
 	Unit              string
 	Needs             string // such as "psk" or "bootstrap-psk": the field is shown only with that security mode
 	Value             string
-	Choices           []forms.Choice
+	Choices           []web.Choice
 	Optional          bool
 	ShowOptional      bool   // the label says "optional"
 	KeyAction         string // name of the action that generates a key for this field
@@ -61,7 +60,7 @@ func stepOf(name string) int {
 }
 
 // securityModes lists the security modes with their labels.
-var securityModes = []forms.Choice{{Value: "PSK", Name: "Pre-shared key"},
+var securityModes = []web.Choice{{Value: "PSK", Name: "Pre-shared key"},
 	{Value: "PSK_GENERATED", Name: "New key by bootstrap"},
 	{Value: "X509", Name: "Certificate"}, {Value: "EST", Name: "New certificate by EST"},
 	{Value: "RPK", Name: "Raw public key"}, {Value: "NO_SEC", Name: "None"}}
@@ -96,13 +95,13 @@ func newFormField(f *provision.Field, value string) formField {
 		r.Kind = "number"
 	case provision.KindBoolean:
 		r.Kind = "choice"
-		r.Choices = choicesWithDefault([]forms.Choice{
+		r.Choices = choicesWithDefault([]web.Choice{
 			{Value: "true", Name: "Yes"}, {Value: "false", Name: "No"},
 		}, f.Default, value)
 	case provision.KindChoice:
-		var list []forms.Choice
+		var list []web.Choice
 		for _, v := range f.Values {
-			list = append(list, forms.Choice{Value: v, Name: v})
+			list = append(list, web.Choice{Value: v, Name: v})
 		}
 		r.Kind = "choice"
 		r.Choices = choicesWithDefault(list, f.Default, value)
@@ -121,8 +120,8 @@ func newFormField(f *provision.Field, value string) formField {
 }
 
 // choicesWithDefault marks the chosen option, and puts an option for the default in front.
-func choicesWithDefault(list []forms.Choice, defaultValue, chosen string) []forms.Choice {
-	first := forms.Choice{Name: "Default"}
+func choicesWithDefault(list []web.Choice, defaultValue, chosen string) []web.Choice {
+	first := web.Choice{Name: "Default"}
 	for i := range list {
 		if list[i].Value == defaultValue {
 			first.Name += ": " + strings.ToLower(list[i].Name[:1]) + list[i].Name[1:]
@@ -132,7 +131,7 @@ func choicesWithDefault(list []forms.Choice, defaultValue, chosen string) []form
 		}
 		list[i].Chosen = list[i].Value == chosen
 	}
-	return append([]forms.Choice{first}, list...)
+	return append([]web.Choice{first}, list...)
 }
 
 // chosenSecurityModes returns the form's security modes for the LwM2M server and the bootstrap server.

@@ -8,7 +8,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/auditlog"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 )
 
 //go:embed *.html
@@ -25,10 +24,10 @@ func Area() web.Area {
 		Pages: map[string]web.Page{
 			"reports": {Show: showReports},
 			// A report's name cannot begin with an underscore, so "_new" cannot hide a report's page.
-			"reports/_new":      {Show: showNewReport, Actions: map[string]web.FormAction{"save": forms.ChangeAction(addReport)}},
+			"reports/_new":      {Show: showNewReport, Actions: map[string]web.FormAction{"save": web.ChangeAction(addReport)}},
 			"reports/_download": {Show: showDownload, InScope: true},
 			"reports/{report}": {Show: showReport, FormTimeout: sendTimeout, Actions: map[string]web.FormAction{
-				"save": forms.ChangeAction(changeReport), "send": sendReport, "remove": forms.ChangeAction(removeReport),
+				"save": web.ChangeAction(changeReport), "send": sendReport, "remove": web.ChangeAction(removeReport),
 				"pause": setPaused(true), "resume": setPaused(false),
 			}},
 		},

@@ -12,25 +12,24 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/service/dataout/mail"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/view/groupedit"
 )
 
 // queryInputs holds, by the type of report, the fields for the common parameters of its query. The name of each
 // field is that of its parameter. All other parameters share the field "more".
-var queryInputs = map[string][]forms.Input{
+var queryInputs = map[string][]web.Input{
 	mail.TypeConsumption: {
 		{Name: "q", Label: "Devices", Hint: "A search filter, such as group:North. Leave it empty for all devices."},
 		{Name: "series", Label: "Series", Required: true, Hint: "The fragment and the series, such as W.use."},
 		{Name: "unit", Label: "Unit", Required: true, Hint: "Readings in another unit are skipped and flagged."},
-		{Name: "kind", Label: "Each reading is", Type: "select", Options: []forms.InputOption{
+		{Name: "kind", Label: "Each reading is", Type: "select", Options: []web.InputOption{
 			{Value: "total", Label: "A running total"}, {Value: "interval", Label: "The consumption of one interval"},
 		}},
 		{Name: "interval", Label: "Length of the interval", Hint: "Only for readings of intervals, such as 30m or 1d."},
-		{Name: "by", Label: "Rows", Type: "select", Options: []forms.InputOption{
+		{Name: "by", Label: "Rows", Type: "select", Options: []web.InputOption{
 			{Value: "", Label: "For each device"}, {Value: "group", Label: "For each group"},
 		}},
-		{Name: "withReadings", Label: "First and last readings", Type: "select", Options: []forms.InputOption{
+		{Name: "withReadings", Label: "First and last readings", Type: "select", Options: []web.InputOption{
 			{Value: "", Label: "Leave them out"}, {Value: "true", Label: "Include them, in one row for each meter"},
 		}, Hint: "Only for running totals."},
 	},
@@ -47,7 +46,7 @@ var moreHints = map[string]string{
 
 // splitQuery distributes the parameters of a query over the fields of the form. It drops the parameters that a
 // report supplies itself, so that another page can pass its whole query string.
-func splitQuery(reportType, query string) []forms.Input {
+func splitQuery(reportType, query string) []web.Input {
 	values, _ := url.ParseQuery(query) // keeps the parameters that are valid
 	for _, name := range []string{"dateFrom", "dateTo", "timeZone", "format"} {
 		values.Del(name)
@@ -63,7 +62,7 @@ func splitQuery(reportType, query string) []forms.Input {
 			more = append(more, mail.EscapeValue(name)+"="+mail.EscapeValue(value))
 		}
 	}
-	return append(inputs, forms.Input{
+	return append(inputs, web.Input{
 		Name: "more", Label: "Further parameters", Value: strings.Join(more, "&"), Hint: moreHints[reportType],
 	})
 }
@@ -80,44 +79,44 @@ func joinQuery(reportType string, posted func(name string) string) string {
 }
 
 // definitionInputs returns the fields of the form that edits d.
-func definitionInputs(v *web.Visit, d *mail.ReportDefinition) (inputs []forms.Input, err error) {
+func definitionInputs(v *web.Visit, d *mail.ReportDefinition) (inputs []web.Input, err error) {
 	inputs = splitQuery(d.Type, d.Query)
-	if i := slices.IndexFunc(inputs, func(in forms.Input) bool { return in.Name == "group" }); i >= 0 {
+	if i := slices.IndexFunc(inputs, func(in web.Input) bool { return in.Name == "group" }); i >= 0 {
 		inputs[i].Options, err = groupOptions(v, inputs[i].Value)
 	}
-	return append(inputs, forms.HiddenInput("type", d.Type),
-		forms.Input{Name: "every", Label: "One email for", Type: "select", Value: d.Every, Options: []forms.InputOption{
+	return append(inputs, web.HiddenInput("type", d.Type),
+		web.Input{Name: "every", Label: "One email for", Type: "select", Value: d.Every, Options: []web.InputOption{
 			{Value: mail.ReportMonth, Label: "Each month"}, {Value: mail.ReportDay, Label: "Each day"},
 		}},
-		forms.Input{Name: "after", Label: "Delay after the period", Value: d.After,
+		web.Input{Name: "after", Label: "Delay after the period", Value: d.After,
 			Hint: "Leave time for late uploads, such as 30h for meters that report once a day."},
-		forms.Input{Name: "timeZone", Label: "Time zone", Value: d.TimeZone,
+		web.Input{Name: "timeZone", Label: "Time zone", Value: d.TimeZone,
 			Hint: "Days and months begin at midnight in this zone, such as Europe/Berlin."},
-		forms.Input{Name: "format", Label: "File", Type: "select", Value: d.Format, Options: []forms.InputOption{
+		web.Input{Name: "format", Label: "File", Type: "select", Value: d.Format, Options: []web.InputOption{
 			{Value: mail.Excel, Label: "Excel"}, {Value: mail.CSV, Label: "CSV"},
 		}},
-		forms.Input{Name: "to", Label: "Recipients", Value: strings.Join(d.To, ", "), Required: true,
+		web.Input{Name: "to", Label: "Recipients", Value: strings.Join(d.To, ", "), Required: true,
 			Hint: "Up to 20 email addresses, separated by commas."},
 	), err
 }
 
 // groupOptions lists the groups to choose from. The chosen group is always among them, so that saving the form never
 // widens a report whose group has been removed.
-func groupOptions(v *web.Visit, chosen string) ([]forms.InputOption, error) {
+func groupOptions(v *web.Visit, chosen string) ([]web.InputOption, error) {
 	tree, err := groupedit.Load(v.Context(), v.API())
-	options := []forms.InputOption{{Label: "All devices"}}
+	options := []web.InputOption{{Label: "All devices"}}
 	for _, group := range tree {
-		options = append(options, forms.InputOption{Value: group.ID, Label: group.Path})
+		options = append(options, web.InputOption{Value: group.ID, Label: group.Path})
 	}
-	if !slices.ContainsFunc(options, func(o forms.InputOption) bool { return o.Value == chosen }) {
-		options = append(options, forms.InputOption{Value: chosen, Label: "The group with the ID " + chosen})
+	if !slices.ContainsFunc(options, func(o web.InputOption) bool { return o.Value == chosen }) {
+		options = append(options, web.InputOption{Value: chosen, Label: "The group with the ID " + chosen})
 	}
 	return options, err
 }
 
 type newReportPage struct {
 	Title string
-	Save  *forms.ChangeForm
+	Save  *web.ChangeForm
 }
 
 // showNewReport shows the form for a new report. The URL's parameters type, query and timeZone fill it in.
@@ -137,9 +136,9 @@ func showNewReport(v *web.Visit) (web.View, error) {
 	}
 	d.TimeZone = cmp.Or(d.TimeZone, "UTC")
 	inputs, err := definitionInputs(v, &d)
-	name := forms.Input{Name: "name", Label: "Name", Required: true,
+	name := web.Input{Name: "name", Label: "Name", Required: true,
 		Hint: "Letters, digits, dots, hyphens and underscores. It appears in the subject and in the file's name."}
-	p.Save = forms.NewChangeForm(v, "save", "Add and send the latest period", "main", slices.Insert(inputs, 0, name)...)
+	p.Save = web.NewChangeForm(v, "save", "Add and send the latest period", "main", slices.Insert(inputs, 0, name)...)
 	return web.View{Template: "new-report", Title: p.Title, Section: "reports", Data: p}, err
 }
 
@@ -156,48 +155,48 @@ func postedDefinition(posted func(name string) string) map[string]any {
 	return body
 }
 
-func addReport(v *web.Visit) (forms.APIChange, error) {
+func addReport(v *web.Visit) (web.APIChange, error) {
 	body := postedDefinition(v.FormText)
 	body["name"] = v.FormText("name")
-	return forms.APIChange{Method: http.MethodPost, Path: mail.ReportsPath, Body: body, Next: pageOf(v.FormText("name"))}, nil
+	return web.APIChange{Method: http.MethodPost, Path: mail.ReportsPath, Body: body, Next: pageOf(v.FormText("name"))}, nil
 }
 
 // changeReport applies the edited fields to the report's current definition.
-func changeReport(v *web.Visit) (forms.APIChange, error) {
+func changeReport(v *web.Visit) (web.APIChange, error) {
 	var r mail.Report
 	if err := v.Get(apiPath(v), nil, &r); err != nil {
-		return forms.APIChange{}, err
+		return web.APIChange{}, err
 	}
 	current, err := definitionInputs(v, &r.ReportDefinition)
 	if err == nil {
 		err = checkConflicts(v, &r.ReportDefinition, current)
 	}
 	if err != nil {
-		return forms.APIChange{}, err
+		return web.APIChange{}, err
 	}
 	body := postedDefinition(func(name string) string {
-		i := slices.IndexFunc(current, func(in forms.Input) bool { return in.Name == name })
-		if i < 0 || forms.IsEdited(v, name) {
+		i := slices.IndexFunc(current, func(in web.Input) bool { return in.Name == name })
+		if i < 0 || web.IsEdited(v, name) {
 			return v.FormText(name)
 		}
 		return current[i].Value
 	})
-	return forms.APIChange{Method: http.MethodPut, Path: apiPath(v), Body: body}, nil
+	return web.APIChange{Method: http.MethodPut, Path: apiPath(v), Body: body}, nil
 }
 
 // checkConflicts returns an error if the user's edits cannot be merged with the report's current definition d, whose
 // fields are in current. The parameters of the query depend on each other, so they count as one field.
-func checkConflicts(v *web.Visit, d *mail.ReportDefinition, current []forms.Input) error {
+func checkConflicts(v *web.Visit, d *mail.ReportDefinition, current []web.Input) error {
 	if v.FormText("type") != d.Type {
-		return forms.Conflict(v, "The report's type has been changed")
+		return web.Conflict(v, "The report's type has been changed")
 	}
 	query := current[:len(splitQuery(d.Type, d.Query))]
-	err := forms.CheckConflict(v, query...)
+	err := web.CheckConflict(v, query...)
 	if err != nil {
 		return err
 	}
 	for i := range current {
-		err = forms.CheckConflict(v, current[i])
+		err = web.CheckConflict(v, current[i])
 		if err != nil {
 			return err
 		}

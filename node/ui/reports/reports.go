@@ -8,12 +8,10 @@ import (
 
 	"dormouse/node/service/dataout/mail"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 )
 
-var stateLooks = map[string]statelook.Look{
+var stateLooks = map[string]web.Look{
 	mail.ReportScheduled: {Icon: "s-on", Kind: "ok", Word: "Scheduled"},
 	mail.ReportWaiting:   {Icon: "s-asleep", Kind: "sleep", Word: "Waiting for readings"},
 	mail.ReportSending:   {Icon: "s-on", Kind: "ok", Word: "Sending"},
@@ -26,7 +24,7 @@ var stateLooks = map[string]statelook.Look{
 type reportView struct {
 	mail.Report
 	Address, Content, Recipients string
-	Look                         statelook.Look
+	Look                         web.Look
 	Sent, Next, FailedAt         words.Moment
 }
 
@@ -37,7 +35,7 @@ func newReportView(r *mail.Report, clock words.Clock) reportView {
 	}
 	view := reportView{
 		Report: *r, Address: pageOf(r.Name), Content: content + r.Type, Recipients: strings.Join(r.To, ", "),
-		Look: cmp.Or(stateLooks[r.State], statelook.Look{Icon: "s-unknown", Kind: "late", Word: r.State}),
+		Look: cmp.Or(stateLooks[r.State], web.Look{Icon: "s-unknown", Kind: "late", Word: r.State}),
 		Sent: clock.Moment(r.LastSent),
 	}
 	if r.NextTime.After(clock.Now) {
@@ -77,7 +75,7 @@ type reportPage struct {
 	Saved        bool
 	JustSent     *mail.ReportSent // the result of the button "Send now"
 	Period       string           // as the user has entered it for that button
-	Save, Remove *forms.ChangeForm
+	Save, Remove *web.ChangeForm
 }
 
 func showReport(v *web.Visit) (web.View, error) {
@@ -88,8 +86,8 @@ func showReport(v *web.Visit) (web.View, error) {
 	inputs, err := definitionInputs(v, &r.ReportDefinition)
 	p := reportPage{
 		reportView: newReportView(&r, v.Clock), Saved: v.JustSaved(), Period: v.PostForm.Get("period"),
-		Save:   forms.NewChangeForm(v, "save", "Save", "main", forms.TrackEdits(inputs)...),
-		Remove: forms.NewChangeForm(v, "remove", "Remove the report", "red"),
+		Save:   web.NewChangeForm(v, "save", "Save", "main", web.TrackEdits(inputs)...),
+		Remove: web.NewChangeForm(v, "remove", "Remove the report", "red"),
 	}
 	p.JustSent, _ = v.FormResult.(*mail.ReportSent)
 	return web.View{Template: "report", Title: "Report " + r.Name, Section: "reports", Data: p}, err
@@ -110,6 +108,6 @@ func setPaused(paused bool) web.FormAction {
 	}
 }
 
-func removeReport(v *web.Visit) (forms.APIChange, error) {
-	return forms.APIChange{Method: http.MethodDelete, Path: apiPath(v), Next: web.Root + "reports"}, nil
+func removeReport(v *web.Visit) (web.APIChange, error) {
+	return web.APIChange{Method: http.MethodDelete, Path: apiPath(v), Next: web.Root + "reports"}, nil
 }

@@ -7,7 +7,6 @@ import (
 
 	"dormouse/node/api/access"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 )
 
 //go:embed *.html
@@ -21,7 +20,7 @@ func Area() web.Area {
 			"settings/retention": {
 				Show: showRetention,
 				Actions: map[string]web.FormAction{
-					"save": forms.ChangeAction(saveRetention), "remove": forms.ChangeAction(removeRetention),
+					"save": web.ChangeAction(saveRetention), "remove": web.ChangeAction(removeRetention),
 				},
 			},
 		},

@@ -11,11 +11,10 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/service/retention"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words"
 )
 
-var retainedData = []forms.InputOption{
+var retainedData = []web.InputOption{
 	{Value: "MEASUREMENT", Label: "Measurements"}, {Value: "EVENT", Label: "Events"},
 	{Value: "ALARM", Label: "Cleared alarms"}, {Value: "*", Label: "All data"},
 	{Value: platform.RetainedOperations, Label: "Finished operations"},
@@ -27,7 +26,7 @@ type retentionPage struct {
 	Usual        int    // days for which data is kept if no rule applies
 	Tabs         []web.Tab
 	Rules        []retentionRow
-	Save, Remove *forms.ChangeForm // Remove is set if a rule is selected
+	Save, Remove *web.ChangeForm // Remove is set if a rule is selected
 	Saved        bool
 }
 
@@ -49,7 +48,7 @@ func showRetention(v *web.Visit) (web.View, error) {
 	var chosen platform.RetentionRule
 	for _, r := range list.RetentionRules {
 		p.Rules = append(p.Rules, retentionRow{
-			r.ID, forms.OptionLabel(retainedData, r.DataType), retentionScope(&r), words.Count(r.MaximumAge, "day"),
+			r.ID, web.OptionLabel(retainedData, r.DataType), retentionScope(&r), words.Count(r.MaximumAge, "day"),
 			r.Warning,
 		})
 		if r.ID == v.URL.Query().Get("rule") {
@@ -59,28 +58,28 @@ func showRetention(v *web.Visit) (web.View, error) {
 	if v.Can(access.TenantAdmin) {
 		p.Save = retentionForm(v, &chosen)
 		if chosen.ID != "" {
-			p.Remove = forms.NewChangeForm(v, "remove", "Remove the rule", "red", forms.HiddenInput("rule", chosen.ID))
+			p.Remove = web.NewChangeForm(v, "remove", "Remove the rule", "red", web.HiddenInput("rule", chosen.ID))
 		}
 	}
 	return web.View{Template: "retention", Title: "Retention", Section: "settings", Data: p}, err
 }
 
-func retentionForm(v *web.Visit, r *platform.RetentionRule) *forms.ChangeForm {
-	days := forms.Input{
+func retentionForm(v *web.Visit, r *platform.RetentionRule) *web.ChangeForm {
+	days := web.Input{
 		Name: "days", Label: "Days to keep", Type: "number", Required: true,
 		Hint: "If stored data would expire, you are asked to confirm that.",
 	}
 	if r.ID != "" {
 		days.Value = strconv.FormatInt(r.MaximumAge, 10)
 	}
-	return forms.NewChangeForm(v, "save", "Save the rule", "main", forms.HiddenInput("rule", r.ID),
-		forms.Input{Name: "dataType", Label: "Data", Type: "select", Value: r.DataType, Options: retainedData}, days,
-		forms.Input{
+	return web.NewChangeForm(v, "save", "Save the rule", "main", web.HiddenInput("rule", r.ID),
+		web.Input{Name: "dataType", Label: "Data", Type: "select", Value: r.DataType, Options: retainedData}, days,
+		web.Input{
 			Name: "type", Label: "Only of the type", Value: r.Type,
 			Hint: "For example, c8y_Temperature. Leave empty or enter * to match any type.",
 		},
-		forms.Input{Name: "fragmentType", Label: "Only with the fragment", Value: r.Fragment},
-		forms.Input{Name: "source", Label: "Only of the device or group with the ID", Value: r.Source})
+		web.Input{Name: "fragmentType", Label: "Only with the fragment", Value: r.Fragment},
+		web.Input{Name: "source", Label: "Only of the device or group with the ID", Value: r.Source})
 }
 
 // retentionScope describes the type, fragment and device that a rule is limited to. It returns ""
@@ -127,9 +126,9 @@ func generalPeriod(rules []platform.RetentionRule, dataType string) int64 {
 	return 0
 }
 
-func saveRetention(v *web.Visit) (forms.APIChange, error) {
-	days, err := forms.ParseNumber(v, "days", "Days to keep")
-	c := forms.APIChange{Method: http.MethodPost, Path: platform.RetentionPath, Body: map[string]any{"maximumAge": days}}
+func saveRetention(v *web.Visit) (web.APIChange, error) {
+	days, err := web.ParseNumber(v, "days", "Days to keep")
+	c := web.APIChange{Method: http.MethodPost, Path: platform.RetentionPath, Body: map[string]any{"maximumAge": days}}
 	for _, name := range []string{"dataType", "type", "fragmentType", "source"} {
 		c.Body[name] = cmp.Or(v.FormText(name), "*")
 	}
@@ -140,8 +139,8 @@ func saveRetention(v *web.Visit) (forms.APIChange, error) {
 	return c, err
 }
 
-func removeRetention(v *web.Visit) (forms.APIChange, error) {
-	return forms.APIChange{
+func removeRetention(v *web.Visit) (web.APIChange, error) {
+	return web.APIChange{
 		Method: http.MethodDelete, Path: platform.RetentionPath + "/" + url.PathEscape(v.FormText("rule")),
 	}, nil
 }

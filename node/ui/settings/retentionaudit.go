@@ -2,7 +2,7 @@ package settings
 
 import (
 	"dormouse/node/ui/parts/auditlog"
-	"dormouse/node/ui/web/forms"
+	"dormouse/node/ui/web"
 )
 
 // AuditWording returns the wording of the audit entries about retention rules.
@@ -10,7 +10,7 @@ func AuditWording() auditlog.Wording {
 	return auditlog.Wording{
 		Details: map[string]func(*auditlog.Record) string{
 			"retention rule": func(r *auditlog.Record) string {
-				return forms.OptionLabel(retainedData, r.Value("dataType")) + ", " + r.Value("maximumAge") + " days"
+				return web.OptionLabel(retainedData, r.Value("dataType")) + ", " + r.Value("maximumAge") + " days"
 			},
 		},
 	}

@@ -6,7 +6,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/auditlog"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 )
 
 //go:embed *.html
@@ -15,12 +14,12 @@ var templates embed.FS
 // Area returns the pages and menu items of this package. The vocabulary provides the wording of the
 // audit entries that these pages show.
 func Area(vocabulary auditlog.Vocabulary) web.Area {
-	users := web.Page{Show: showPeople, Actions: map[string]web.FormAction{"add": forms.ChangeAction(addUser)}}
+	users := web.Page{Show: showPeople, Actions: map[string]web.FormAction{"add": web.ChangeAction(addUser)}}
 	user := web.Page{Show: vocabulary.PassTo(showUser), Actions: map[string]web.FormAction{
-		"save": forms.ChangeAction(saveUser), "password": forms.ChangeAction(setUserPassword),
-		"unlock": forms.ChangeAction(unlockUser),
-		"delete": forms.ChangeAction(deleteUser), "revoke": forms.ChangeAction(revokeToken),
-		"enable": forms.ChangeAction(enableUser), "reset": forms.ChangeAction(resetFactor),
+		"save": web.ChangeAction(saveUser), "password": web.ChangeAction(setUserPassword),
+		"unlock": web.ChangeAction(unlockUser),
+		"delete": web.ChangeAction(deleteUser), "revoke": web.ChangeAction(revokeToken),
+		"enable": web.ChangeAction(enableUser), "reset": web.ChangeAction(resetFactor),
 	}}
 	return web.Area{
 		Templates: templates,
@@ -47,18 +46,18 @@ func Area(vocabulary auditlog.Vocabulary) web.Area {
 			"tenants/{tenant}/users":        users,
 			"tenants/{tenant}/users/{user}": user,
 			"tenants": {
-				Show: showTenants, Actions: map[string]web.FormAction{"add": forms.ChangeAction(addTenant)},
+				Show: showTenants, Actions: map[string]web.FormAction{"add": web.ChangeAction(addTenant)},
 			},
 			"tenants/{tenant}": {Show: showTenant, Actions: map[string]web.FormAction{
-				"save": forms.ChangeAction(saveTenant), "status": forms.ChangeAction(setTenantStatus),
-				"delete": forms.ChangeAction(deleteTenant),
+				"save": web.ChangeAction(saveTenant), "status": web.ChangeAction(setTenantStatus),
+				"delete": web.ChangeAction(deleteTenant),
 			}},
-			"people/policy": {Show: showPolicy, Actions: map[string]web.FormAction{"save": forms.ChangeAction(savePolicy)}},
+			"people/policy": {Show: showPolicy, Actions: map[string]web.FormAction{"save": web.ChangeAction(savePolicy)}},
 			"people/tokens": {
 				InScope: true,
 				Show:    showTokens,
 				Actions: map[string]web.FormAction{
-					"add": forms.ChangeAction(addToken), "revoke": forms.ChangeAction(revokeToken),
+					"add": web.ChangeAction(addToken), "revoke": web.ChangeAction(revokeToken),
 				},
 			},
 		},

@@ -11,12 +11,11 @@ import (
 	"dormouse/node/service/login"
 	"dormouse/node/ui/parts/auditlog"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words"
 )
 
 // roleOptions lists the roles from the lowest to the highest. Each includes those before it.
-var roleOptions = []forms.InputOption{
+var roleOptions = []web.InputOption{
 	{Value: "reader", Label: "Reader", Hint: "Can view devices and their data"},
 	{Value: "operator", Label: "Operator", Hint: "Can also send commands and clear alarms"},
 	{
@@ -28,8 +27,8 @@ var roleOptions = []forms.InputOption{
 }
 
 // grantableRoles returns the roles that the signed-in user may grant in a tenant.
-func grantableRoles(v *web.Visit, tenant string) []forms.InputOption {
-	return slices.DeleteFunc(slices.Clone(roleOptions), func(o forms.InputOption) bool {
+func grantableRoles(v *web.Visit, tenant string) []web.InputOption {
+	return slices.DeleteFunc(slices.Clone(roleOptions), func(o web.InputOption) bool {
 		role, err := access.ParseRoles(o.Value)
 		return err != nil || role.In(tenant) != nil || !v.CanInScope(role.Permissions())
 	})
@@ -51,7 +50,7 @@ type user struct {
 }
 
 // Role returns the user's highest role.
-func (u user) Role() forms.InputOption {
+func (u user) Role() web.InputOption {
 	for _, role := range slices.Backward(roleOptions) {
 		for _, r := range u.Groups.References {
 			if r.Group.Name == role.Value {
@@ -60,11 +59,11 @@ func (u user) Role() forms.InputOption {
 		}
 	}
 	if u.SingleSignOn != nil {
-		return forms.InputOption{
+		return web.InputOption{
 			Value: "", Label: "No role", Hint: "The user's groups at the identity provider no longer grant access",
 		}
 	}
-	return forms.InputOption{Value: "", Label: "No role", Hint: "Can sign in, but has no other permissions"}
+	return web.InputOption{Value: "", Label: "No role", Hint: "Can sign in, but has no other permissions"}
 }
 
 // usersTenant returns the tenant that the URL names, or else the signed-in user's own.
@@ -87,7 +86,7 @@ type peoplePage struct {
 	Tabs     []web.Tab
 	Users    []user
 	Pager    web.Pager
-	Add      *forms.ChangeForm
+	Add      *web.ChangeForm
 	Saved    bool
 }
 
@@ -109,7 +108,7 @@ func showPeople(v *web.Visit) (_ web.View, err error) {
 		p.Users[i].Address = prefix + url.PathEscape(p.Users[i].UserName)
 	}
 	if v.Can(access.UserAdmin) {
-		inputs := []forms.Input{
+		inputs := []web.Input{
 			{Name: "name", Label: "User name", Required: true},
 			{
 				Name: "password", Label: "First password", Type: "password", Required: true,
@@ -117,17 +116,17 @@ func showPeople(v *web.Visit) (_ web.View, err error) {
 			},
 			{Name: "role", Label: "Role", Type: "radio", Value: "reader", Options: grantableRoles(v, usersTenant(v))},
 		}
-		p.Add = forms.NewChangeForm(v, "add", "Add the user", "main", append(inputs, scopeInputs(v, &user{})...)...)
+		p.Add = web.NewChangeForm(v, "add", "Add the user", "main", append(inputs, scopeInputs(v, &user{})...)...)
 	}
 	return web.View{Template: "people", Title: p.Sentence, Section: "people", Data: p}, nil
 }
 
-func addUser(v *web.Visit) (forms.APIChange, error) {
+func addUser(v *web.Visit) (web.APIChange, error) {
 	body := map[string]any{
-		"userName": v.FormText("name"), "password": forms.Password(v.PostFormValue("password")),
+		"userName": v.FormText("name"), "password": web.Password(v.PostFormValue("password")),
 		"accessRoles": []string{v.FormText("role")},
 	}
-	return forms.APIChange{Method: http.MethodPost, Path: usersPath(v), Body: body}, addScope(v, body)
+	return web.APIChange{Method: http.MethodPost, Path: usersPath(v), Body: body}, addScope(v, body)
 }
 
 type userPage struct {
@@ -136,9 +135,9 @@ type userPage struct {
 	PasswordSet                    words.Moment
 	Tokens                         []tokenRow
 	RecentChanges                  []auditlog.Line
-	Save, Password, Unlock, Delete *forms.ChangeForm
+	Save, Password, Unlock, Delete *web.ChangeForm
 	Factor                         login.FactorStatus
-	ResetFactor                    *forms.ChangeForm
+	ResetFactor                    *web.ChangeForm
 	Saved                          bool
 }
 
@@ -173,10 +172,10 @@ func showUser(v *web.Visit, vocabulary auditlog.Vocabulary) (_ web.View, err err
 
 // addForms adds the forms that change a user. Users who look at their own account (self) cannot set
 // its password, unlock it or delete it here.
-func (p *userPage) addForms(v *web.Visit, roles []forms.InputOption, self bool) {
-	signIn := forms.Input{
+func (p *userPage) addForms(v *web.Visit, roles []web.InputOption, self bool) {
+	signIn := web.Input{
 		Name: "enabled", Label: "Sign-in", Type: "select", Value: "no",
-		Options: []forms.InputOption{
+		Options: []web.InputOption{
 			{Value: "yes", Label: "Allowed"}, {Value: "no", Label: "Disabled, including all tokens"},
 		},
 	}
@@ -184,19 +183,19 @@ func (p *userPage) addForms(v *web.Visit, roles []forms.InputOption, self bool) 
 		signIn.Value = "yes"
 	}
 	if p.SingleSignOn != nil { // the identity provider manages the user's other properties
-		p.Save = forms.NewChangeForm(v, "enable", "Save", "main", signIn)
+		p.Save = web.NewChangeForm(v, "enable", "Save", "main", signIn)
 		if !self {
-			p.Delete = forms.NewChangeForm(v, "delete", "Delete "+p.UserName, "red")
+			p.Delete = web.NewChangeForm(v, "delete", "Delete "+p.UserName, "red")
 		}
 		return
 	}
-	p.Save = forms.NewChangeForm(v, "save", "Save", "main", slices.Concat(
-		[]forms.Input{
+	p.Save = web.NewChangeForm(v, "save", "Save", "main", slices.Concat(
+		[]web.Input{
 			{Name: "role", Label: "Role", Type: "radio", Value: p.Role().Value, Options: roles},
-			forms.HiddenInput("was", p.Role().Value),
+			web.HiddenInput("was", p.Role().Value),
 		},
 		scopeInputs(v, &p.user),
-		[]forms.Input{
+		[]web.Input{
 			signIn,
 			{Name: "firstName", Label: "First name", Value: p.FirstName},
 			{Name: "lastName", Label: "Last name", Value: p.LastName},
@@ -205,16 +204,16 @@ func (p *userPage) addForms(v *web.Visit, roles []forms.InputOption, self bool) 
 	if self { // users change their own password on their account page, which asks for the old one
 		return
 	}
-	p.Password = forms.NewChangeForm(v, "password", "Set the password", "",
-		forms.Input{Name: "password", Label: "New password", Type: "password", Required: true})
+	p.Password = web.NewChangeForm(v, "password", "Set the password", "",
+		web.Input{Name: "password", Label: "New password", Type: "password", Required: true})
 	if p.Factor.Enrolled {
-		p.ResetFactor = forms.NewChangeForm(v, "reset", "Reset the second factor", "")
+		p.ResetFactor = web.NewChangeForm(v, "reset", "Reset the second factor", "")
 	}
-	p.Unlock = forms.NewChangeForm(v, "unlock", "Unlock", "")
-	p.Delete = forms.NewChangeForm(v, "delete", "Delete "+p.UserName, "red")
+	p.Unlock = web.NewChangeForm(v, "unlock", "Unlock", "")
+	p.Delete = web.NewChangeForm(v, "delete", "Delete "+p.UserName, "red")
 }
 
-func saveUser(v *web.Visit) (forms.APIChange, error) {
+func saveUser(v *web.Visit) (web.APIChange, error) {
 	body := map[string]any{
 		"firstName": v.FormText("firstName"), "lastName": v.FormText("lastName"), "email": v.FormText("email"),
 		"enabled": v.FormText("enabled") == "yes",
@@ -222,31 +221,31 @@ func saveUser(v *web.Visit) (forms.APIChange, error) {
 	if role := v.FormText("role"); role != v.FormText("was") {
 		body["accessRoles"] = []string{role}
 	}
-	return forms.APIChange{Method: http.MethodPut, Path: userPath(v), Body: body}, addScope(v, body)
+	return web.APIChange{Method: http.MethodPut, Path: userPath(v), Body: body}, addScope(v, body)
 }
 
-func enableUser(v *web.Visit) (forms.APIChange, error) {
-	return forms.APIChange{
+func enableUser(v *web.Visit) (web.APIChange, error) {
+	return web.APIChange{
 		Method: http.MethodPut, Path: userPath(v), Body: map[string]any{"enabled": v.FormText("enabled") == "yes"},
 	}, nil
 }
 
-func setUserPassword(v *web.Visit) (forms.APIChange, error) {
-	return forms.APIChange{
+func setUserPassword(v *web.Visit) (web.APIChange, error) {
+	return web.APIChange{
 		Method: http.MethodPut, Path: userPath(v) + "/password",
-		Body: map[string]any{"newPassword": forms.Password(v.PostFormValue("password"))},
+		Body: map[string]any{"newPassword": web.Password(v.PostFormValue("password"))},
 	}, nil
 }
 
-func unlockUser(v *web.Visit) (forms.APIChange, error) {
-	return forms.APIChange{Method: http.MethodDelete, Path: userPath(v) + "/lock"}, nil
+func unlockUser(v *web.Visit) (web.APIChange, error) {
+	return web.APIChange{Method: http.MethodDelete, Path: userPath(v) + "/lock"}, nil
 }
 
-func resetFactor(v *web.Visit) (forms.APIChange, error) {
-	return forms.APIChange{Method: http.MethodDelete, Path: userPath(v) + "/secondFactor"}, nil
+func resetFactor(v *web.Visit) (web.APIChange, error) {
+	return web.APIChange{Method: http.MethodDelete, Path: userPath(v) + "/secondFactor"}, nil
 }
 
-func deleteUser(v *web.Visit) (forms.APIChange, error) {
+func deleteUser(v *web.Visit) (web.APIChange, error) {
 	list, _ := usersAddresses(v)
-	return forms.APIChange{Method: http.MethodDelete, Path: userPath(v), Next: list}, nil
+	return web.APIChange{Method: http.MethodDelete, Path: userPath(v), Next: list}, nil
 }

@@ -9,12 +9,11 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/service/login"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 )
 
 type policyPage struct {
 	Tabs  []web.Tab
-	Save  *forms.ChangeForm
+	Save  *web.ChangeForm
 	Saved bool
 }
 
@@ -25,17 +24,17 @@ func showPolicy(v *web.Visit) (web.View, error) {
 		err = v.Get(login.PolicyPath(v.User.Tenant), nil, &policy)
 	}
 	p := policyPage{Tabs: v.SectionTabs(v.Site.Catalog.PeopleTabs), Saved: v.JustSaved()}
-	p.Save = forms.NewChangeForm(v, "save", "Save", "main",
-		forms.Input{Name: "factor", Label: "Second factor", Type: "radio", Value: strconv.FormatBool(policy.RequireSecondFactor),
-			Options: []forms.InputOption{
+	p.Save = web.NewChangeForm(v, "save", "Save", "main",
+		web.Input{Name: "factor", Label: "Second factor", Type: "radio", Value: strconv.FormatBool(policy.RequireSecondFactor),
+			Options: []web.InputOption{
 				{Value: "false", Label: "Optional", Hint: "Each user decides."},
 				{Value: "true", Label: "Required", Hint: "Programs must then use tokens instead of passwords."},
 			}},
-		forms.Input{Name: "length", Label: "Minimum length of new passwords", Type: "number", Required: true,
+		web.Input{Name: "length", Label: "Minimum length of new passwords", Type: "number", Required: true,
 			Value: strconv.Itoa(max(policy.MinPasswordLength, access.MinPassword))},
-		forms.Input{Name: "idle", Label: "End an idle session after", Value: limitText(policy.SessionIdleTime),
+		web.Input{Name: "idle", Label: "End an idle session after", Value: limitText(policy.SessionIdleTime),
 			Hint: "For example, 30m. Leave this empty for no limit."},
-		forms.Input{Name: "age", Label: "End every session after", Value: limitText(policy.SessionMaxAge),
+		web.Input{Name: "age", Label: "End every session after", Value: limitText(policy.SessionMaxAge),
 			Hint: "For example, 12h. Leave this empty for the default of 7 days."})
 	return web.View{Template: "login-policy", Title: "Login policy", Section: "people", Data: p}, err
 }
@@ -47,9 +46,9 @@ func limitText(d jsonobject.Duration) string {
 	return d.String()
 }
 
-func savePolicy(v *web.Visit) (forms.APIChange, error) {
-	length, err := forms.ParseNumber(v, "length", "Minimum length")
-	return forms.APIChange{Method: http.MethodPut, Path: login.PolicyPath(v.User.Tenant), Body: map[string]any{
+func savePolicy(v *web.Visit) (web.APIChange, error) {
+	length, err := web.ParseNumber(v, "length", "Minimum length")
+	return web.APIChange{Method: http.MethodPut, Path: login.PolicyPath(v.User.Tenant), Body: map[string]any{
 		"requireSecondFactor": v.FormText("factor") == "true", "minPasswordLength": length,
 		"sessionIdleTime": cmp.Or(v.FormText("idle"), "0s"), "sessionMaxAge": cmp.Or(v.FormText("age"), "0s"),
 	}}, err

@@ -14,7 +14,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words"
 )
 
@@ -52,7 +51,7 @@ type tenantsPage struct {
 	Tabs     []web.Tab
 	Tenants  []tenant
 	Pager    web.Pager
-	Add      *forms.ChangeForm
+	Add      *web.ChangeForm
 	Saved    bool
 }
 
@@ -62,30 +61,30 @@ func showTenants(v *web.Visit) (_ web.View, err error) {
 	if p.Pager == (web.Pager{}) { // all tenants fit on this page
 		p.Sentence = words.Count(int64(len(p.Tenants)), "tenant") + " in this cluster"
 	}
-	p.Add = forms.NewChangeForm(v, "add", "Add the tenant", "main",
-		forms.Input{
+	p.Add = web.NewChangeForm(v, "add", "Add the tenant", "main",
+		web.Input{
 			Name: "id", Label: "ID", Required: true, Hint: "The ID cannot be changed later. Users sign in as ID/name.",
 		},
-		forms.Input{Name: "company", Label: "Company"},
-		forms.Input{Name: "admin", Label: "Name of its first admin", Required: true},
-		forms.Input{Name: "password", Label: "First password", Type: "password", Required: true})
+		web.Input{Name: "company", Label: "Company"},
+		web.Input{Name: "admin", Label: "Name of its first admin", Required: true},
+		web.Input{Name: "password", Label: "First password", Type: "password", Required: true})
 	return web.View{Template: "tenants", Title: "Tenants", Section: "people", Data: p}, err
 }
 
-func addTenant(v *web.Visit) (forms.APIChange, error) {
+func addTenant(v *web.Visit) (web.APIChange, error) {
 	// Check the name first. Otherwise the API would create the tenant and then fail to create its admin.
 	if _, err := access.ParseUserName(v.FormText("admin")); err != nil {
-		return forms.APIChange{}, web.InvalidInput("The admin's user name is not valid: %s", api.SentenceOf(err))
+		return web.APIChange{}, web.InvalidInput("The admin's user name is not valid: %s", api.SentenceOf(err))
 	}
-	return forms.APIChange{Method: http.MethodPost, Path: platform.TenantsPath, Body: map[string]any{
+	return web.APIChange{Method: http.MethodPost, Path: platform.TenantsPath, Body: map[string]any{
 		"id": v.FormText("id"), "company": v.FormText("company"), "adminName": v.FormText("admin"),
-		"adminPass": forms.Password(v.PostFormValue("password")),
+		"adminPass": web.Password(v.PostFormValue("password")),
 	}}, nil
 }
 
 type tenantPage struct {
 	tenant
-	Save, Suspend, Resume, Delete *forms.ChangeForm
+	Save, Suspend, Resume, Delete *web.ChangeForm
 	Saved                         bool
 	Storage                       *storageView // nil if the node does not count storage
 }
@@ -133,35 +132,35 @@ func showTenant(v *web.Visit) (web.View, error) {
 	if err == nil && v.Get(tenantPath(v)+api.StoragePath, nil, &use) == nil {
 		p.Storage = newStorageView(use)
 	}
-	inputs := []forms.Input{{Name: "company", Label: "Company", Value: p.Company}}
+	inputs := []web.Input{{Name: "company", Label: "Company", Value: p.Company}}
 	for _, q := range quotas {
-		in := forms.Input{Name: q.name, Label: q.label + ", at most", Type: "number"}
+		in := web.Input{Name: q.name, Label: q.label + ", at most", Type: "number"}
 		if n := p.CustomProperties.Quotas[q.name]; n > 0 {
 			in.Value = strconv.FormatInt(n, 10)
 		}
 		inputs = append(inputs, in)
 	}
-	p.Save = forms.NewChangeForm(v, "save", "Save", "main", inputs...)
+	p.Save = web.NewChangeForm(v, "save", "Save", "main", inputs...)
 	if p.ID != access.Management {
-		p.Suspend = forms.NewChangeForm(v, "status", "Suspend "+p.ID, "red",
-			forms.HiddenInput("status", string(platform.TenantSuspended)))
-		p.Resume = forms.NewChangeForm(v, "status", "Resume this tenant", "",
-			forms.HiddenInput("status", string(platform.TenantActive)))
-		p.Delete = forms.NewChangeForm(v, "delete", "Delete "+p.ID, "red")
+		p.Suspend = web.NewChangeForm(v, "status", "Suspend "+p.ID, "red",
+			web.HiddenInput("status", string(platform.TenantSuspended)))
+		p.Resume = web.NewChangeForm(v, "status", "Resume this tenant", "",
+			web.HiddenInput("status", string(platform.TenantActive)))
+		p.Delete = web.NewChangeForm(v, "delete", "Delete "+p.ID, "red")
 	}
 	return web.View{Template: "tenant", Title: "Tenant " + p.ID, Section: "people", Data: p}, err
 }
 
 // saveTenant builds the request that stores the company and the quotas. It keeps the tenant's other
 // custom properties.
-func saveTenant(v *web.Visit) (c forms.APIChange, err error) {
+func saveTenant(v *web.Visit) (c web.APIChange, err error) {
 	limits := map[string]int64{}
 	for _, q := range quotas {
 		if v.FormText(q.name) == "" {
 			limits[q.name] = 0
 			continue
 		}
-		limits[q.name], err = forms.ParseNumber(v, q.name, q.label)
+		limits[q.name], err = web.ParseNumber(v, q.name, q.label)
 		if err != nil {
 			return c, err
 		}
@@ -173,18 +172,18 @@ func saveTenant(v *web.Visit) (c forms.APIChange, err error) {
 		custom[name] = value
 	}
 	custom["quotas"] = limits
-	return forms.APIChange{
+	return web.APIChange{
 		Method: http.MethodPut, Path: tenantPath(v),
 		Body: map[string]any{"company": v.FormText("company"), "customProperties": custom},
 	}, err
 }
 
-func setTenantStatus(v *web.Visit) (forms.APIChange, error) {
-	return forms.APIChange{
+func setTenantStatus(v *web.Visit) (web.APIChange, error) {
+	return web.APIChange{
 		Method: http.MethodPut, Path: tenantPath(v), Body: map[string]any{"status": v.FormText("status")},
 	}, nil
 }
 
-func deleteTenant(v *web.Visit) (forms.APIChange, error) {
-	return forms.APIChange{Method: http.MethodDelete, Path: tenantPath(v), Next: web.Root + "tenants"}, nil
+func deleteTenant(v *web.Visit) (web.APIChange, error) {
+	return web.APIChange{Method: http.MethodDelete, Path: tenantPath(v), Next: web.Root + "tenants"}, nil
 }

@@ -11,7 +11,6 @@ import (
 
 	"dormouse/node/api/access"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/ui/web/words"
 )
 
@@ -24,7 +23,7 @@ type tokensPage struct {
 	Sentence string
 	Tabs     []web.Tab
 	Tokens   []tokenRow
-	Add      *forms.ChangeForm
+	Add      *web.ChangeForm
 	Secret   string // the secret of the token that this request created
 }
 
@@ -32,7 +31,7 @@ type tokenRow struct {
 	ID, Label, Permissions string
 	Made, Ends             words.Moment
 	Expired                bool
-	Revoke                 *forms.ChangeForm
+	Revoke                 *web.ChangeForm
 }
 
 // tokenRows reads the API tokens of the named user, or those of the signed-in user if user is "". It
@@ -54,8 +53,8 @@ func tokenRows(v *web.Visit, user string) (rows []tokenRow, err error) {
 				Permissions: describePermissions(t.Permissions),
 				Ends:        v.Clock.Moment(t.Expires.Time), Made: v.Clock.Moment(t.Created.Time),
 				Expired: t.Expires.Before(v.Clock.Now),
-				Revoke: forms.NewChangeForm(v, "revoke", "Revoke permanently", "mini red",
-					forms.HiddenInput("token", t.ID)),
+				Revoke: web.NewChangeForm(v, "revoke", "Revoke permanently", "mini red",
+					web.HiddenInput("token", t.ID)),
 			})
 		}
 	}
@@ -82,13 +81,13 @@ func showTokens(v *web.Visit) (web.View, error) {
 		p.Sentence = "You have " + words.Count(int64(len(rows)), "token")
 	}
 	if !v.UsesSingleSignOn() {
-		p.Add = forms.NewChangeForm(v, "add", "Create the token", "main",
-			forms.Input{
+		p.Add = web.NewChangeForm(v, "add", "Create the token", "main",
+			web.Input{
 				Name: "label", Label: "Purpose", Required: true,
 				Hint: "For example, the name of the program that uses the token.",
 			},
-			forms.Input{Name: "days", Label: "Days until it expires", Type: "number", Value: "90", Required: true},
-			forms.Input{
+			web.Input{Name: "days", Label: "Days until it expires", Type: "number", Value: "90", Required: true},
+			web.Input{
 				Name: "role", Label: "Rights", Type: "radio", Value: "reader", Options: grantableRoles(v, v.User.Tenant),
 			})
 	}
@@ -97,8 +96,8 @@ func showTokens(v *web.Visit) (web.View, error) {
 
 // addToken builds the request that creates a token. The page shows the token's secret only once, in the
 // response to the submitted form.
-func addToken(v *web.Visit) (c forms.APIChange, err error) {
-	days, err := forms.ParseNumber(v, "days", "Days")
+func addToken(v *web.Visit) (c web.APIChange, err error) {
+	days, err := web.ParseNumber(v, "days", "Days")
 	if err != nil || days < 1 || days > maxTokenDays {
 		return c, web.InvalidInput("The token's lifetime must be between 1 and %d days.", maxTokenDays)
 	}
@@ -107,7 +106,7 @@ func addToken(v *web.Visit) (c forms.APIChange, err error) {
 		return c, web.InvalidInput("Choose the token's permissions.")
 	}
 	expires := v.Clock.Now.UTC().AddDate(0, 0, int(days)).Truncate(time.Minute)
-	return forms.APIChange{
+	return web.APIChange{
 		Method: http.MethodPost, Path: tokensPath,
 		Body: map[string]any{
 			"label": v.FormText("label"), "permissions": role.Permissions().Names(), "expires": expires,
@@ -122,6 +121,6 @@ func addToken(v *web.Visit) (c forms.APIChange, err error) {
 	}, nil
 }
 
-func revokeToken(v *web.Visit) (forms.APIChange, error) {
-	return forms.APIChange{Method: http.MethodDelete, Path: tokensPath + "/" + url.PathEscape(v.FormText("token"))}, nil
+func revokeToken(v *web.Visit) (web.APIChange, error) {
+	return web.APIChange{Method: http.MethodDelete, Path: tokensPath + "/" + url.PathEscape(v.FormText("token"))}, nil
 }

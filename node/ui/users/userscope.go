@@ -7,7 +7,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 	"dormouse/node/view/groupedit"
 )
 
@@ -61,13 +60,13 @@ const (
 )
 
 // scopeInputs returns the form fields that limit a user to device groups, with the user's current values.
-func scopeInputs(v *web.Visit, u *user) []forms.Input {
+func scopeInputs(v *web.Visit, u *user) []web.Input {
 	devices := allDevices
 	if u.DeviceGroups != nil {
 		devices = chosenGroups
 	}
-	return []forms.Input{
-		{Name: "devices", Label: "Devices", Type: "radio", Value: devices, Options: []forms.InputOption{
+	return []web.Input{
+		{Name: "devices", Label: "Devices", Type: "radio", Value: devices, Options: []web.InputOption{
 			{Value: allDevices, Label: "All devices", Hint: "Sees the whole tenant"},
 			{Value: chosenGroups, Label: "Only some groups", Hint: "For readers and operators. Includes the subgroups"},
 		}},
@@ -75,7 +74,7 @@ func scopeInputs(v *web.Visit, u *user) []forms.Input {
 			Name: "deviceGroups", Label: "Device groups", Type: "textarea", Value: strings.Join(u.GroupPaths, "\n"),
 			Hint: "For “Only some groups”: one group per line, by its path (such as North/Harbour), its name or its ID.",
 		},
-		forms.HiddenInput("devicesBefore", devices+" "+strings.Join(u.GroupPaths, " ")),
+		web.HiddenInput("devicesBefore", devices+" "+strings.Join(u.GroupPaths, " ")),
 	}
 }
 

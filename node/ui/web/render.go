@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"strings"
 
-	"dormouse/node/ui/web/assets"
 	"dormouse/node/ui/web/words"
 )
 
@@ -22,7 +21,7 @@ var layoutTemplates embed.FS
 // ParseTemplates parses the layout and the files "*.html" of each directory into one set, in which
 // templates call each other by the names that they define. It panics if a file cannot be parsed.
 func ParseTemplates(dirs ...fs.FS) *template.Template {
-	set := template.New("").Funcs(template.FuncMap{"icon": icon, "asset": assets.Address, "program": Program})
+	set := template.New("").Funcs(template.FuncMap{"icon": icon, "asset": AssetAddress, "program": Program})
 	for _, dir := range append([]fs.FS{layoutTemplates}, dirs...) {
 		template.Must(set.ParseFS(dir, "*.html"))
 	}
@@ -39,7 +38,7 @@ func icon(name string, kind ...string) template.HTML {
 		}
 	}
 	return template.HTML(`<svg class="` + template.HTMLEscapeString(class) + `" aria-hidden="true"><use href="` +
-		assets.Address("icons.svg") + `#` + template.HTMLEscapeString(name) + `"/></svg>`)
+		AssetAddress("icons.svg") + `#` + template.HTMLEscapeString(name) + `"/></svg>`)
 }
 
 // Frame is the data of every page template: the menu, the user, and the page's own data in Page.
@@ -57,7 +56,7 @@ type Frame struct {
 	Help    string // URL of the section of the manual that explains the page
 	Proof   string // the XSRF token for its forms
 	Fault   *Error
-	Command string // the curl command of a forms.ChangeForm, if the user asked for it
+	Command string // the curl command of a web.ChangeForm, if the user asked for it
 	Page    any    // the page's own data
 
 	visit     *Visit

@@ -13,7 +13,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/api/preferences"
 	"dormouse/node/service/login"
-	"dormouse/node/ui/web/assets"
 	"dormouse/node/ui/web/manual"
 )
 
@@ -117,7 +116,7 @@ func NewHandler(ctx context.Context, o Options, c *Catalog) http.Handler {
 		s.mux.Handle(Root+pattern, s.pageHandler(p))
 	}
 	s.mux.Handle(Root, s.pageHandler(Page{Show: ShowNotFound, InScope: true}))
-	s.mux.HandleFunc(assets.Root, assets.Serve)
+	s.mux.HandleFunc(AssetRoot, ServeAsset)
 	s.mux.HandleFunc(manual.ImageRoot, manual.ServeImage)
 	s.mux.HandleFunc("GET "+Root+"events", s.serveStream)
 	s.mountSignIn()

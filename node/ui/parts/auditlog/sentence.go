@@ -10,7 +10,6 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words/prose"
 )
 
@@ -148,7 +147,7 @@ func (r *Record) sentence(all Vocabulary, tenant string, o *auditedObject) Line 
 	case r.Source.ID != "" || kind == "device" || kind == "credentials":
 		line.What = cmp.Or(r.Value("name"), o.Name, r.Value("endpointId"), r.Source.ID, line.What)
 		if o.Endpoint != "" && verb != "removed" {
-			line.Address = pageurl.Device(o.ID, "")
+			line.Address = web.DeviceURL(o.ID, "")
 		}
 	case all.pagePrefix(kind) != "" && verb != "removed":
 		line.Address = web.Root + all.pagePrefix(kind) + url.PathEscape(line.What)

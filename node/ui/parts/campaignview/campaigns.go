@@ -14,7 +14,6 @@ import (
 	"dormouse/node/client"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -49,9 +48,9 @@ type Row struct {
 	ID                  int64
 	Name, Address       string
 	What, Who           string
-	State               statelook.Look
+	State               web.Look
 	Headline, Text, Sum string
-	Bar                 []statelook.BarSegment
+	Bar                 []web.BarSegment
 	Created             words.Moment
 	NeedsPerson         bool
 }

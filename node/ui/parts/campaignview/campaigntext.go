@@ -13,7 +13,6 @@ import (
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -24,28 +23,28 @@ func needsPerson(c *rollout.Campaign) bool {
 }
 
 // StateLook returns the icon, colour and label for the state of a campaign.
-func StateLook(c *rollout.Campaign) statelook.Look {
+func StateLook(c *rollout.Campaign) web.Look {
 	switch {
 	case c.State == rollout.Draft:
-		return statelook.Look{Icon: "s-never", Kind: "idle", Word: "Draft"}
+		return web.Look{Icon: "s-never", Kind: "idle", Word: "Draft"}
 	case c.State == rollout.Scheduled:
-		return statelook.Look{Icon: "s-wait", Kind: "sleep", Word: "Scheduled"}
+		return web.Look{Icon: "s-wait", Kind: "sleep", Word: "Scheduled"}
 	case c.State == rollout.Paused:
-		return statelook.Look{Icon: "s-late", Kind: "late", Word: "Paused"}
+		return web.Look{Icon: "s-late", Kind: "late", Word: "Paused"}
 	case needsPerson(c):
-		return statelook.Look{Icon: "s-held", Kind: "late", Word: "Waiting for you"}
+		return web.Look{Icon: "s-held", Kind: "late", Word: "Waiting for you"}
 	case c.State == rollout.Running:
-		return statelook.Look{Icon: "s-sent", Kind: "ok", Word: "Running"}
+		return web.Look{Icon: "s-sent", Kind: "ok", Word: "Running"}
 	case c.State == rollout.Stopping:
-		return statelook.Look{Icon: "s-left", Kind: "idle", Word: "Stopping"}
+		return web.Look{Icon: "s-left", Kind: "idle", Word: "Stopping"}
 	case c.Outcome == rollout.Completed && c.Counts.Failed > 0:
-		return statelook.Look{Icon: "s-unknown", Kind: "late", Word: "Done, with failures"}
+		return web.Look{Icon: "s-unknown", Kind: "late", Word: "Done, with failures"}
 	case c.Outcome == rollout.Completed:
-		return statelook.Look{Icon: "s-done", Kind: "ok", Word: "Done"}
+		return web.Look{Icon: "s-done", Kind: "ok", Word: "Done"}
 	case c.Outcome == rollout.Broken:
-		return statelook.Look{Icon: "s-failed", Kind: "bad", Word: "Failed"}
+		return web.Look{Icon: "s-failed", Kind: "bad", Word: "Failed"}
 	}
-	return statelook.Look{Icon: "s-left", Kind: "idle", Word: "Stopped"}
+	return web.Look{Icon: "s-left", Kind: "idle", Word: "Stopped"}
 }
 
 // Headline returns one line that describes the state of a campaign and the reason for that state.

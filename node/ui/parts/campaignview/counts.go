@@ -2,13 +2,13 @@ package campaignview
 
 import (
 	"dormouse/node/service/campaigns/rollout"
-	"dormouse/node/ui/web/statelook"
+	"dormouse/node/ui/web"
 )
 
 // countGroup is one of the categories into which pages combine the nine device counts of a campaign. Each
 // device is in exactly one group.
 type countGroup struct {
-	statelook.Look
+	web.Look
 	States []string // the API's names of the device states in this group
 	Count  func(*rollout.Counts) int64
 	InSum  bool // summarizeCounts mentions this group if it has any devices
@@ -17,27 +17,27 @@ type countGroup struct {
 // CountGroups lists the groups in the order in which they appear in a progress bar.
 var CountGroups = []countGroup{
 	{
-		statelook.Look{Icon: "s-done", Kind: "ok", Word: "Updated"}, []string{"succeeded"},
+		web.Look{Icon: "s-done", Kind: "ok", Word: "Updated"}, []string{"succeeded"},
 		func(n *rollout.Counts) int64 { return n.Succeeded }, false,
 	},
 	{
-		statelook.Look{Icon: "s-wait", Kind: "sleep", Word: "Under way"}, []string{"running", "asleep"},
+		web.Look{Icon: "s-wait", Kind: "sleep", Word: "Under way"}, []string{"running", "asleep"},
 		func(n *rollout.Counts) int64 { return n.Running + n.Asleep }, false,
 	},
 	{
-		statelook.Look{Icon: "s-late", Kind: "late", Word: "Silent"}, []string{"silent"},
+		web.Look{Icon: "s-late", Kind: "late", Word: "Silent"}, []string{"silent"},
 		func(n *rollout.Counts) int64 { return n.Silent }, true,
 	},
 	{
-		statelook.Look{Icon: "s-failed", Kind: "bad", Word: "Failed"}, []string{"failed"},
+		web.Look{Icon: "s-failed", Kind: "bad", Word: "Failed"}, []string{"failed"},
 		func(n *rollout.Counts) int64 { return n.Failed }, true,
 	},
 	{
-		statelook.Look{Icon: "s-never", Kind: "idle", Word: "Not started"}, []string{"planned"},
+		web.Look{Icon: "s-never", Kind: "idle", Word: "Not started"}, []string{"planned"},
 		func(n *rollout.Counts) int64 { return n.Planned }, false,
 	},
 	{
-		statelook.Look{Icon: "s-left", Kind: "out", Word: "Taken out"}, []string{"skipped", "cancelled", "removed"},
+		web.Look{Icon: "s-left", Kind: "out", Word: "Taken out"}, []string{"skipped", "cancelled", "removed"},
 		func(n *rollout.Counts) int64 { return n.Skipped + n.Cancelled + n.Removed }, true,
 	},
 }
@@ -58,7 +58,7 @@ func (g *countGroup) Label(c *rollout.Campaign) string {
 const minBarShare = 0.6
 
 // ProgressBar draws the counts as a bar.
-func ProgressBar(n *rollout.Counts) (bar []statelook.BarSegment) {
+func ProgressBar(n *rollout.Counts) (bar []web.BarSegment) {
 	widths := make([]float64, len(CountGroups))
 	sum := 0.0
 	for i, g := range CountGroups {
@@ -71,8 +71,8 @@ func ProgressBar(n *rollout.Counts) (bar []statelook.BarSegment) {
 	for i, width := range widths {
 		if width > 0 {
 			width *= 100 / sum
-			bar = append(bar, statelook.BarSegment{
-				Kind: CountGroups[i].Kind, X: statelook.BarPercent(x), Width: statelook.BarPercent(width),
+			bar = append(bar, web.BarSegment{
+				Kind: CountGroups[i].Kind, X: web.BarPercent(x), Width: web.BarPercent(width),
 			})
 			x += width
 		}

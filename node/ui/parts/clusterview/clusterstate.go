@@ -10,7 +10,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/ops/health"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -75,70 +74,70 @@ func (c *State) Changes() []api.Note {
 }
 
 // NodeState returns the state to show for a node. The first condition that applies decides.
-func (c *State) NodeState(n *api.Node) statelook.Look {
+func (c *State) NodeState(n *api.Node) web.Look {
 	status := c.Statuses[n.Name]
 	copies := c.CountCopies(n.Name)
 	switch {
 	case n.State == "foreign":
-		return statelook.Look{Icon: "s-failed", Kind: "bad", Word: "Not a member", Means: n.Finding.Error()}
+		return web.Look{Icon: "s-failed", Kind: "bad", Word: "Not a member", Means: n.Finding.Error()}
 	case n.State == "joining":
-		return statelook.Look{
+		return web.Look{
 			Icon: "s-wait", Kind: "sleep", Word: "Joining",
 			Means: "The cluster has not accepted this node yet. If this persists, check the node's log for the reason.",
 		}
 	case n.Finding.Code != "":
-		return statelook.Look{Icon: "s-lost", Kind: "bad", Word: "Down", Means: n.Finding.Error()}
+		return web.Look{Icon: "s-lost", Kind: "bad", Word: "Down", Means: n.Finding.Error()}
 	case n.State == "failing":
-		return statelook.Look{Icon: "s-failed", Kind: "bad", Word: "Disk failing",
+		return web.Look{Icon: "s-failed", Kind: "bad", Word: "Disk failing",
 			Means: "The node cannot store or read, so it counts as down. " + health.DescribeRepair(*n)}
 	case n.Repair.State != "":
-		return statelook.Look{Icon: "s-lost", Kind: "bad", Word: "Down",
+		return web.Look{Icon: "s-lost", Kind: "bad", Word: "Down",
 			Means: "Start the node again, or remove it if it is permanently lost. " + health.DescribeRepair(*n)}
 	case n.State == "down" && n.Replicas == 0 && copies == 0:
-		return statelook.Look{
+		return web.Look{
 			Icon: "s-left", Kind: "idle", Word: "Stopped",
 			Means: "The node holds no data. Remove it, or start it again.",
 		}
 	case n.State == "down":
-		return statelook.Look{
+		return web.Look{
 			Icon: "s-lost", Kind: "bad", Word: "Down",
 			Means: "Start the node again. " +
 				"If it is permanently lost, remove it, and the other nodes will recreate its shard copies.",
 		}
 	case n.State == "leaving":
-		return statelook.Look{
+		return web.Look{
 			Icon: "s-wait", Kind: "sleep", Word: "Stopping", Means: "The node is handing over the shards that it leads.",
 		}
 	case n.State == "draining" && copies > 0:
-		return statelook.Look{
+		return web.Look{
 			Icon: "s-wait", Kind: "sleep", Word: "Draining",
 			Means: "The node still holds " + words.Count(copies, "shard") + ".",
 		}
 	case n.State == "draining" && len(c.Shards) > 0 && slices.Contains(c.Shards[0].Voters, n.Name):
-		return statelook.Look{
+		return web.Look{
 			Icon: "s-wait", Kind: "sleep", Word: "Draining",
 			Means: "The node is still a voting member of the group that stores users and settings.",
 		}
 	case n.State == "draining":
-		return statelook.Look{
+		return web.Look{
 			Icon: "s-held", Kind: "idle", Word: "Drained", Means: "The node holds no shards, and can be stopped.",
 		}
 	case n.State == "full":
-		return statelook.Look{
+		return web.Look{
 			Icon: "s-failed", Kind: "bad", Word: "Out of disk",
 			Means: "The node's disk is full or unresponsive. Nodes with free disk space now lead its shards.",
 		}
 	case n.Fault != "":
-		return statelook.Look{Icon: "s-failed", Kind: "bad", Word: "Impaired", Means: health.Describe(n.Fault)}
+		return web.Look{Icon: "s-failed", Kind: "bad", Word: "Impaired", Means: health.Describe(n.Fault)}
 	case status.Missing != "":
-		return statelook.Look{Icon: "s-unknown", Kind: "late", Word: "Up, without statistics", Means: status.Missing}
+		return web.Look{Icon: "s-unknown", Kind: "late", Word: "Up, without statistics", Means: status.Missing}
 	}
 	for _, condition := range status.Conditions {
 		if condition.Finding.Code == api.FindingCopying {
-			return statelook.Look{Icon: "s-wait", Kind: "sleep", Word: "Catching up", Means: condition.Finding.Sentence}
+			return web.Look{Icon: "s-wait", Kind: "sleep", Word: "Catching up", Means: condition.Finding.Sentence}
 		}
 		if condition.Detail != "" {
-			return statelook.Look{
+			return web.Look{
 				Icon: "s-late", Kind: "late", Word: "Troubled: " + condition.Name, Means: condition.Detail,
 			}
 		}
@@ -146,12 +145,12 @@ func (c *State) NodeState(n *api.Node) statelook.Look {
 	if arriving := c.countShards(func(s *api.ShardGroup) bool {
 		return slices.Contains(s.Arriving(), n.Name)
 	}); arriving > 0 {
-		return statelook.Look{
+		return web.Look{
 			Icon: "s-wait", Kind: "sleep", Word: "Catching up",
 			Means: "The node is copying " + words.Count(arriving, "shard") + " from other nodes.",
 		}
 	}
-	return statelook.Look{Icon: "s-done", Kind: "ok", Word: "Healthy"}
+	return web.Look{Icon: "s-done", Kind: "ok", Word: "Healthy"}
 }
 
 // Summary describes the cluster in one line, for the overview.

@@ -5,7 +5,7 @@ import (
 
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/fleetview/fleetsummary"
-	"dormouse/node/ui/web/statelook"
+	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -40,7 +40,7 @@ func NewWaitingRoomView(c words.Clock, nodes ...api.NodeStatus) *WaitingRoomView
 	}
 	add := func(name, value, note string, late bool) {
 		row := fleetsummary.CountRow{
-			State: statelook.Look{Icon: "s-wait", Kind: "sleep", Word: name}, Count: value, Note: note,
+			State: web.Look{Icon: "s-wait", Kind: "sleep", Word: name}, Count: value, Note: note,
 		}
 		if late {
 			row.State.Icon = "s-late"

@@ -6,7 +6,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 )
 
@@ -21,7 +20,7 @@ const (
 // about to expire.
 type CertificateEnd struct {
 	At    words.Moment
-	State *statelook.Look
+	State *web.Look
 }
 
 // NewCertificateEnd describes the end of a certificate's validity. The argument soon is true if the page
@@ -29,9 +28,9 @@ type CertificateEnd struct {
 func NewCertificateEnd(clock words.Clock, end time.Time, soon bool) CertificateEnd {
 	e := CertificateEnd{At: clock.Moment(end)}
 	if clock.Now.After(end) {
-		e.State = &statelook.Look{Icon: "s-failed", Kind: "bad", Word: "Expired"}
+		e.State = &web.Look{Icon: "s-failed", Kind: "bad", Word: "Expired"}
 	} else if soon {
-		e.State = &statelook.Look{Icon: "s-late", Kind: "late", Word: "Expires soon"}
+		e.State = &web.Look{Icon: "s-late", Kind: "late", Word: "Expires soon"}
 	}
 	return e
 }

@@ -14,7 +14,6 @@ import (
 	"dormouse/node/ui/parts/campaignview/desiredstate"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -80,7 +79,7 @@ func LoadHeader(v *web.Visit, tab string) (*Header, error) {
 		return nil, err
 	}
 	top := &Header{
-		Device: d, Address: pageurl.Device(d.ID, ""), About: describeDevice(d), Status: newDeviceStatus(r, v.Clock),
+		Device: d, Address: web.DeviceURL(d.ID, ""), About: describeDevice(d), Status: newDeviceStatus(r, v.Clock),
 		Suspended: d.Registration.Suspended, Next: r.Next,
 		CanName: v.Can(access.InventoryWrite), CanAdmin: v.Can(access.DeviceAdmin),
 		CanOperate: v.CanInScope(access.OperationCreate),
@@ -116,7 +115,7 @@ func LoadHeader(v *web.Visit, tab string) (*Header, error) {
 			continue
 		}
 		shown := deviceTab{
-			Name: t.Name, Part: t.Address, Address: pageurl.Device(d.ID, t.Address), Here: t.Address == tab,
+			Name: t.Name, Part: t.Address, Address: web.DeviceURL(d.ID, t.Address), Here: t.Address == tab,
 		}
 		if t.Address == "alarms" {
 			shown.Count, shown.Means = openAlarms(d)

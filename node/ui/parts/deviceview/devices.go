@@ -12,7 +12,6 @@ import (
 	"dormouse/internal/domain/filter"
 	"dormouse/node/client"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 )
 
 // LoadDevices reads many devices with few requests, without their parents. The result omits the IDs that do not
@@ -50,7 +49,7 @@ func LoadDevices(v *web.Visit, wanted []string) (map[string]*Device, error) {
 func SourceLink(devices map[string]*Device, id, name, tab string) web.Link {
 	link := web.Link{Name: cmp.Or(name, "Object "+id)}
 	if devices[id] != nil {
-		link.Address = pageurl.Device(id, tab)
+		link.Address = web.DeviceURL(id, tab)
 	}
 	return link
 }

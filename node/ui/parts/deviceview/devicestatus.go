@@ -8,7 +8,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/fleetview/rejections"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -29,7 +28,7 @@ type Rhythm struct {
 // deviceStatus describes the state of a device, with the timeline of its check-ins.
 type deviceStatus struct {
 	Rhythm   string // the state's name in the API
-	State    statelook.Look
+	State    web.Look
 	Says     web.Phrase
 	Below    web.Phrase
 	Timeline *checkInTimeline // nil if the device has never sent a message
@@ -47,7 +46,7 @@ func LoadRhythm(v *web.Visit, device string) (*Rhythm, error) {
 
 // newDeviceStatus describes a device's state in a headline and a line of details.
 func newDeviceStatus(r *Rhythm, c words.Clock) deviceStatus {
-	s := deviceStatus{Rhythm: r.State, State: statelook.Devices[r.State], Timeline: newCheckInTimeline(r, c)}
+	s := deviceStatus{Rhythm: r.State, State: web.DeviceLooks[r.State], Timeline: newCheckInTimeline(r, c)}
 	waits := describeWaitingCount(r.Waiting)
 	heard := c.Moment(r.LastContact)
 	switch r.State {
@@ -99,7 +98,7 @@ func newDeviceStatus(r *Rhythm, c words.Clock) deviceStatus {
 // certificate may be nil.
 func (s *deviceStatus) showRejection(r *Rhythm, certificate *sessionCertificate, c words.Clock) {
 	switch {
-	case !statelook.IsInTime(r.State):
+	case !web.IsInTime(r.State):
 		return
 	case certificate != nil && certificate.Fingerprint == "":
 		s.Says = web.Phrase{Before: "Rejected: the device's certificate is revoked, or its CA is no longer trusted"}
@@ -110,7 +109,7 @@ func (s *deviceStatus) showRejection(r *Rhythm, certificate *sessionCertificate,
 	default:
 		return
 	}
-	s.State = statelook.Refused
+	s.State = web.RefusedLook
 	s.Below = web.Phrase{
 		Before: "Last heard ", At: c.Moment(r.LastContact), As: web.AsSince,
 		After: "." + describeWaitingCount(r.Waiting),

@@ -7,12 +7,10 @@ import (
 	"time"
 
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
-	"dormouse/node/ui/web/statelook"
 )
 
 // LeftState is the state of an end device that its gateway no longer lists.
-var LeftState = statelook.Look{
+var LeftState = web.Look{
 	Icon: "s-left", Kind: "idle", Word: "Left", Means: "The gateway no longer lists this end device",
 }
 
@@ -26,7 +24,7 @@ func (top *Header) showAsEndDevice(v *web.Visit, tab string, r *Rhythm) error {
 	}
 	top.Gateway = &web.Link{
 		Name:    strings.TrimSuffix(d.Endpoint, "/"+d.EndDevice.DeviceID),
-		Address: pageurl.Device(d.EndDevice.Gateway, "end-devices"),
+		Address: web.DeviceURL(d.EndDevice.Gateway, "end-devices"),
 	}
 	if v.IsLimited() && len(d.DeviceParents.References) == 0 { // the gateway is outside the user's groups
 		top.Gateway.Address = ""
@@ -36,7 +34,7 @@ func (top *Header) showAsEndDevice(v *web.Visit, tab string, r *Rhythm) error {
 			top.Gateway.Name = cmp.Or(parent.Object.Name, top.Gateway.Name)
 		}
 	}
-	unreachable := func(name string, s statelook.Look, why string) {
+	unreachable := func(name string, s web.Look, why string) {
 		top.Status.Rhythm = name
 		top.Status.State = s
 		top.Status.Says = web.Phrase{Before: why}
@@ -48,10 +46,10 @@ func (top *Header) showAsEndDevice(v *web.Visit, tab string, r *Rhythm) error {
 	}
 	if d.EndDevice.Prefix == "" {
 		unreachable("signedOff", LeftState, "This end device has left its gateway")
-	} else if g, err := LoadRhythm(v, d.EndDevice.Gateway); err == nil && !statelook.IsInTime(g.State) {
+	} else if g, err := LoadRhythm(v, d.EndDevice.Gateway); err == nil && !web.IsInTime(g.State) {
 		// If the gateway's state cannot be read, the page shows the end device's own state.
-		unreachable(g.State, statelook.Devices[g.State], "Its gateway is "+
-			strings.ToLower(statelook.Devices[g.State].Word))
+		unreachable(g.State, web.DeviceLooks[g.State], "Its gateway is "+
+			strings.ToLower(web.DeviceLooks[g.State].Word))
 	}
 	if tab == "firmware" || tab == "messages" || tab == "end-devices" {
 		return &web.Error{

@@ -6,8 +6,6 @@ import (
 	"dormouse/actors/replacement"
 	"dormouse/codec/platform"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
-	"dormouse/node/ui/web/statelook"
 )
 
 // replacementNote is a banner that links to the other device of a replacement.
@@ -38,10 +36,10 @@ func (top *Header) showReplacement(v *web.Visit) error {
 			IsNew: oldID != top.Device.ID, Other: web.Link{Name: "another device"}, When: v.Clock.Stamp(o.At), State: o.State,
 		}
 		if o.ID != "" {
-			note.Other = web.Link{Name: o.Endpoint, Address: pageurl.Device(o.ID, "")}
+			note.Other = web.Link{Name: o.Endpoint, Address: web.DeviceURL(o.ID, "")}
 		}
 		if top.CanAdmin && oldID != "" {
-			note.Page = pageurl.Device(oldID, "replace")
+			note.Page = web.DeviceURL(oldID, "replace")
 		}
 		top.Replacements = append(top.Replacements, note)
 	}
@@ -52,7 +50,7 @@ func (top *Header) showReplacement(v *web.Visit) error {
 		add(o, top.Device.ID)
 		top.CanOperate = false
 		top.Next = time.Time{}
-		top.Status.State = statelook.Replaced
+		top.Status.State = web.ReplacedLook
 		top.Status.Says = web.Phrase{Before: "Replaced, and no longer in service"}
 	}
 	return err

@@ -5,8 +5,7 @@ import (
 	"strings"
 
 	"dormouse/internal/domain/search"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/pageurl"
+	"dormouse/node/ui/web"
 )
 
 // SelectedGroup returns the group name if a search selects exactly one group, and "" otherwise.
@@ -28,7 +27,7 @@ type FilterField struct {
 	Typed    string
 	Parts    []markedText
 	Wrong    []invalidTerm
-	Complete []forms.Choice // suggested filters
+	Complete []web.Choice // suggested filters
 }
 
 type markedText struct {
@@ -56,7 +55,7 @@ func NewFilterField(typed string, unknown []search.Unknown) FilterField {
 		f.Parts = append(f.Parts, markedText{before, false}, markedText{u.Word, true})
 		w := invalidTerm{Text: u.Text, Instead: correctTerm(u)}
 		if w.Instead != "" {
-			w.Address = pageurl.Devices(strings.Replace(typed, u.Word, w.Instead, 1))
+			w.Address = web.DevicesURL(strings.Replace(typed, u.Word, w.Instead, 1))
 		}
 		f.Wrong = append(f.Wrong, w)
 		rest = after

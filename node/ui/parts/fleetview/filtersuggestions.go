@@ -7,7 +7,7 @@ import (
 
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
-	"dormouse/node/ui/web/forms"
+	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
 
@@ -22,7 +22,7 @@ const maxSuggestedValues = 8
 
 // FilterSuggestions returns filters that extend the search by one term, each with the number of
 // devices that it finds.
-func FilterSuggestions(s search.Search, all api.Census) (list []forms.Choice) {
+func FilterSuggestions(s search.Search, all api.Census) (list []web.Choice) {
 	for _, key := range completedKeys {
 		if slices.ContainsFunc(s.Words, func(w search.Word) bool { return w.Key == key }) {
 			continue
@@ -34,7 +34,7 @@ func FilterSuggestions(s search.Search, all api.Census) (list []forms.Choice) {
 		for _, value := range values[:min(len(values), maxSuggestedValues)] {
 			narrowed := s
 			narrowed.Words = append(slices.Clone(s.Words), search.Word{Key: key, Values: []search.Value{{Text: value}}})
-			list = append(list, forms.Choice{Value: narrowed.String(), Name: words.Count(counts[value], "device")})
+			list = append(list, web.Choice{Value: narrowed.String(), Name: words.Count(counts[value], "device")})
 		}
 	}
 	return list

@@ -7,7 +7,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 )
 
 // GroupLink is a link to the list of a group's devices, with an optional count.
@@ -43,12 +42,12 @@ func QueryGroups(v *web.Visit, condition string) ([]GroupObject, error) {
 // NewGroupLink returns a link to the list of the devices in the group with the given name.
 func NewGroupLink(name string) GroupLink {
 	s := search.Search{Words: []search.Word{{Key: search.Group, Values: []search.Value{{Text: name}}}}}
-	return GroupLink{Name: name, Address: pageurl.Devices(s.String())}
+	return GroupLink{Name: name, Address: web.DevicesURL(s.String())}
 }
 
 // LinkToGroup returns a link to the list of the devices in one group. The link selects the group by its ID.
 func LinkToGroup(id, name string) GroupLink {
-	return GroupLink{Name: name, Address: pageurl.Devices(pageurl.GroupFilter(id))}
+	return GroupLink{Name: name, Address: web.DevicesURL(web.GroupFilter(id))}
 }
 
 // SelectedGroupID returns the group's ID if a search selects exactly one group, and does so by ID. Otherwise it

@@ -7,7 +7,6 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 )
 
@@ -72,7 +71,7 @@ func GroupObserveFailures(all []AutoObserved, device string, c words.Clock) (lis
 		group := &list[indexByCause[a.Text]]
 		if len(group.Paths) < maxObserveFailurePaths {
 			group.Paths = append(group.Paths, TreeItem{
-				Path: a.Path, Address: pageurl.Device(device, "o"+p.Parent().String()),
+				Path: a.Path, Address: web.DeviceURL(device, "o"+p.Parent().String()),
 			})
 		} else {
 			group.More++

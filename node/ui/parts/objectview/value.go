@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dormouse/node/service/devicetypes"
-	"dormouse/node/ui/web/pageurl"
+	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -49,7 +49,7 @@ func NewValueView(v *LastValue, unit, device string, c words.Clock) ValueView {
 	case "Objlnk":
 		if object, instance, ok := strings.Cut(text, ":"); ok && object != "65535" {
 			s.Text = "/" + object + "/" + instance
-			s.Link = pageurl.Device(device, "o/"+object+"/"+instance)
+			s.Link = web.DeviceURL(device, "o/"+object+"/"+instance)
 		} else {
 			s.Text = "nothing"
 		}

@@ -58,7 +58,7 @@ func QueueCommand(v *web.Visit, device, text string) (string, error) {
 	return o.ID, nil
 }
 
-// StateKey returns the operation's key in statelook.Operations: its status, or "unknown" if it failed
+// StateKey returns the operation's key in web.OperationLooks: its status, or "unknown" if it failed
 // but the device may have carried it out.
 func (o *Operation) StateKey() string {
 	if o.Status == "FAILED" && msgcode.OfFailure(msgcode.Code(o.FailureCode), o.FailureReason) == msgcode.AnswerUnknown {

@@ -13,7 +13,6 @@ import (
 	"dormouse/node/client"
 	"dormouse/node/core/scope"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -21,7 +20,7 @@ import (
 // View is an operation as pages show it.
 type View struct {
 	ID, Text     string
-	State        statelook.Look
+	State        web.Look
 	Made         words.Moment // when the operation was created
 	Says         web.Phrase   // the sentence about the status or the result
 	More         string       // text that follows Says
@@ -49,7 +48,7 @@ type LineView struct {
 // [Load] and [LoadPage] request.
 func New(o *Operation, c words.Clock) View {
 	view := View{
-		ID: o.ID, Text: strings.TrimSpace(o.Command.Text), State: statelook.Operations[o.StateKey()],
+		ID: o.ID, Text: strings.TrimSpace(o.Command.Text), State: web.OperationLooks[o.StateKey()],
 		Made: c.Moment(o.Created), By: userNameOf(o.Creator), IsHidden: o.Hidden,
 	}
 	view.Lines = newLineViews(o)

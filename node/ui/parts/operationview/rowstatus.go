@@ -10,7 +10,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/client"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -72,7 +71,7 @@ var verbPhrases = map[command.Verb][2]string{
 // example because the operation was cancelled or its result is too old.
 func NewRowStatus(o *Operation, line int, c words.Clock) *RowStatus {
 	l := &o.Lines()[line]
-	state := statelook.Operations[o.StateKey()]
+	state := web.OperationLooks[o.StateKey()]
 	status := &RowStatus{Icon: state.Icon, Kind: state.Kind}
 	whileWaiting := verbPhrases[l.Verb][0]
 	afterSuccess := verbPhrases[l.Verb][1]
@@ -81,13 +80,13 @@ func NewRowStatus(o *Operation, line int, c words.Clock) *RowStatus {
 		case c.Now.Sub(o.Updated) > rowStatusLifetime:
 			return nil
 		case r.Error != "" && o.StateKey() != "unknown":
-			status.Icon = statelook.Operations["FAILED"].Icon
-			status.Kind = statelook.Operations["FAILED"].Kind
+			status.Icon = web.OperationLooks["FAILED"].Icon
+			status.Kind = web.OperationLooks["FAILED"].Kind
 			status.Says.Before = shortFailure(r, l)
 			return status
 		case r.Error == "" && afterSuccess != "":
-			status.Icon = statelook.Operations["SUCCESSFUL"].Icon
-			status.Kind = statelook.Operations["SUCCESSFUL"].Kind
+			status.Icon = web.OperationLooks["SUCCESSFUL"].Icon
+			status.Kind = web.OperationLooks["SUCCESSFUL"].Kind
 			status.Says = web.Phrase{Before: afterSuccess + " ", At: c.Moment(o.Updated), As: web.AsTime}
 			return status
 		case r.Error == "":

@@ -12,7 +12,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 )
 
@@ -35,7 +34,7 @@ func NewKeepingDevices(v *web.Visit, parsed search.Search, census api.Census) (k
 		if n := census.By[search.Desired.String()][s[0]]; n > 0 {
 			k.States = append(k.States, web.Link{
 				Name:    words.Number(n) + " " + s[1],
-				Address: pageurl.Devices(with(fleetview.WithoutKey(others, search.Desired), s[0])),
+				Address: web.DevicesURL(with(fleetview.WithoutKey(others, search.Desired), s[0])),
 			})
 		}
 	}

@@ -17,8 +17,6 @@ import (
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -38,7 +36,7 @@ func CompareText(raw json.RawMessage, unit string) string {
 
 // desiredStates holds the look of each drift status, by its name in the API. It covers both the statuses of a
 // whole device and those of individual values.
-var desiredStates = map[string]statelook.Look{
+var desiredStates = map[string]web.Look{
 	"same":    {Icon: "s-done", Kind: "ok", Word: "Same"},
 	"unknown": {Icon: "s-unknown", Kind: "idle", Word: "Not known"},
 	"drifted": {Icon: "s-late", Kind: "late", Word: "Drifted"},
@@ -51,7 +49,7 @@ var desiredStates = map[string]statelook.Look{
 type View struct {
 	*platform.DesiredState
 	Address, Compare string // URLs of the desired state tab, and of the comparison with the current profile
-	Standing         statelook.Look
+	Standing         web.Look
 	Headline         string
 	Says             web.Phrase
 	Rows             []desiredRow // values that need attention come first
@@ -67,7 +65,7 @@ type View struct {
 
 type desiredRow struct {
 	Name, Path, Wanted, Seen string
-	State                    statelook.Look
+	State                    web.Look
 	Since                    words.Moment
 	Received                 words.Moment // when Seen was received; set by AddReceivedTimes, for the desired state tab
 }
@@ -86,9 +84,9 @@ func Load(v *web.Visit, device string) (*View, error) {
 		return nil, err
 	}
 	d := &View{
-		DesiredState: s, Address: pageurl.Device(device, "desired"), Standing: desiredStates[s.State],
+		DesiredState: s, Address: web.DeviceURL(device, "desired"), Standing: desiredStates[s.State],
 		CanKeep: v.Can(access.OperationCreate),
-		Compare: pageurl.Device(device, "compare") + "?with=" + url.QueryEscape(profile.ProfilePrefix+s.Profile),
+		Compare: web.DeviceURL(device, "compare") + "?with=" + url.QueryEscape(profile.ProfilePrefix+s.Profile),
 	}
 	mode := map[bool]string{true: "report"}[s.Keep.ReportOnly]
 	d.Change = FormAddress(v, "device", device, "keep", mode)

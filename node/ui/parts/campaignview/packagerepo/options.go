@@ -5,7 +5,6 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
 )
 
 // PackageChoice returns the value by which a form names a version of a package.
@@ -14,17 +13,17 @@ func PackageChoice(name string, version *platform.FirmwareVersion) string {
 }
 
 // PackageOptions returns an option for each version in the firmware repository.
-func PackageOptions(v *web.Visit) ([]forms.InputOption, error) { return VersionOptions(v, Firmware) }
+func PackageOptions(v *web.Visit) ([]web.InputOption, error) { return VersionOptions(v, Firmware) }
 
 // VersionOptions returns an option for each version in a repository.
-func VersionOptions(v *web.Visit, r Repository) (list []forms.InputOption, err error) {
+func VersionOptions(v *web.Visit, r Repository) (list []web.InputOption, err error) {
 	all, err := ListPackages(v, r)
 	if err != nil {
 		return nil, err
 	}
 	for _, p := range all.Packages {
 		for _, version := range p.Versions {
-			o := forms.InputOption{Value: PackageChoice(p.Name, &version), Label: p.Name + " " + version.Version}
+			o := web.InputOption{Value: PackageChoice(p.Name, &version), Label: p.Name + " " + version.Version}
 			if p.DeviceType != "" {
 				o.Label += ", for the type " + p.DeviceType
 			}

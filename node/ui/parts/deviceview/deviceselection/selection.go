@@ -13,8 +13,6 @@ import (
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 )
 
@@ -23,17 +21,17 @@ import (
 func DescribeSource(v *web.Visit, b *platform.BulkOperation) web.Link {
 	switch {
 	case b.Filter == platform.AllDevices:
-		return web.Link{Name: "all devices", Address: pageurl.Devices("")}
+		return web.Link{Name: "all devices", Address: web.DevicesURL("")}
 	case b.Filter != "":
-		return web.Link{Name: b.Filter, Address: pageurl.Devices(b.Filter)}
+		return web.Link{Name: b.Filter, Address: web.DevicesURL(b.Filter)}
 	case b.FailedParent != 0:
 		return web.Link{
 			Name:    fmt.Sprint("the devices that failed in bulk operation ", b.FailedParent),
-			Address: pageurl.Bulk(b.FailedParent),
+			Address: web.BulkURL(b.FailedParent),
 		}
 	case b.Replaces != 0:
 		return web.Link{
-			Name: fmt.Sprint("the remaining devices of bulk operation ", b.Replaces), Address: pageurl.Bulk(b.Replaces),
+			Name: fmt.Sprint("the remaining devices of bulk operation ", b.Replaces), Address: web.BulkURL(b.Replaces),
 		}
 	case b.Group != "":
 		var group struct{ Name string }
@@ -79,7 +77,7 @@ type Selection struct {
 // filter, it stores at most limit IDs.
 func (p *Selection) Read(v *web.Visit, limit int) (err error) {
 	params := v.URL.Query()
-	p.List = pageurl.Devices(params.Get("q"))
+	p.List = web.DevicesURL(params.Get("q"))
 	if params.Has("device") {
 		err = p.readTicked(v, params["device"])
 	} else {
@@ -140,11 +138,11 @@ func Confirm(v *web.Visit) error {
 
 func (p *Selection) add(id, name string) {
 	p.IDs = append(p.IDs, id)
-	p.Devices = append(p.Devices, web.Link{Name: name, Address: pageurl.Device(id, "")})
+	p.Devices = append(p.Devices, web.Link{Name: name, Address: web.DeviceURL(id, "")})
 }
 
 // FilterField describes the field in which a form asks for a search filter.
-var FilterField = forms.FieldSpec{
+var FilterField = web.FieldSpec{
 	Label: "Which devices",
 	Hint:  "A search filter as in the device list, such as group:North fw:<4.2.1. Leave empty for all devices.",
 }

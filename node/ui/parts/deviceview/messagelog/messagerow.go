@@ -15,7 +15,6 @@ import (
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -27,7 +26,7 @@ type Row struct {
 	At          words.Moment
 	FromDevice  bool
 	What, About string
-	State       statelook.Look // set for a failure or a missing response
+	State       web.Look // set for a failure or a missing response
 	Answer      string
 	Cause       string
 	Bytes, Took string
@@ -83,9 +82,9 @@ func newMessageRow(e *trace.Explained, c words.Clock) Row {
 	}
 	switch {
 	case e.Code >= "4": // 4.xx and 5.xx are errors
-		r.State = statelook.Operations["FAILED"]
+		r.State = web.OperationLooks["FAILED"]
 	case e.Code == "" && e.Sent > 0 && e.What != "Ping":
-		r.State = statelook.Operations["PENDING"]
+		r.State = web.OperationLooks["PENDING"]
 		r.Answer = "no response"
 	}
 	if e.Sent > 1 {
@@ -107,7 +106,7 @@ func newRejectedAttemptRow(f *api.Refusal, c words.Clock) Row {
 	r := Row{
 		At: messageTime(f.Time, c), FromDevice: true, What: rejections.ListenerNames[f.Listener],
 		About: "from " + f.Address,
-		State: statelook.Operations["FAILED"], Answer: "rejected", Cause: f.Reason, Order: f.Time.UnixMicro(),
+		State: web.OperationLooks["FAILED"], Answer: "rejected", Cause: f.Reason, Order: f.Time.UnixMicro(),
 	}
 	if f.Identity != "" {
 		r.About = "key " + strconv.Quote(f.Identity) + ", " + r.About

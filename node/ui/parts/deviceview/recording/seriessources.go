@@ -13,7 +13,6 @@ import (
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 )
 
@@ -159,7 +158,7 @@ func (s *SeriesSources) MappingCandidates(v *web.Visit, device string) (list []M
 				candidate.Value = ""
 			}
 			if v.Can(access.ProtocolWrite) {
-				candidate.Address = pageurl.Mapping(t.Object, t.Version, r.ID)
+				candidate.Address = web.MappingURL(t.Object, t.Version, r.ID)
 			}
 			list = append(list, candidate)
 		}

@@ -14,7 +14,6 @@ import (
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 )
 
 // registryObjects returns the objects of the built-in registry, as the API lists them. The list never
@@ -86,7 +85,7 @@ func recordedAddress(t *devicetypes.RecordedType) string {
 			added = append(added, strconv.Itoa(int(r.ID)))
 		}
 	}
-	return pageurl.DeviceType(int(t.ObjectID), t.Version) + "?recorded=" + strings.Join(added, ",")
+	return web.DeviceTypeURL(int(t.ObjectID), t.Version) + "?recorded=" + strings.Join(added, ",")
 }
 
 // RecordedNote describes the mappings that were just created, if a record button has redirected the user to
@@ -142,7 +141,7 @@ func RecordOfDevice(v *web.Visit) (string, error) {
 			func(r devicetypes.RecordedResource) bool { return r.Series != "" || r.Decoder != "" }) {
 		return recordedAddress(t), nil
 	}
-	return pageurl.Device(device, "measurements"), nil
+	return web.DeviceURL(device, "measurements"), nil
 }
 
 // RecordOffers returns a button for each object of the device that has numeric resources to record, but

@@ -12,8 +12,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -23,7 +21,7 @@ const maxMarkText = 90
 
 // AlarmMark shows the most severe open alarm of a device in a list. The zero AlarmMark shows nothing.
 type AlarmMark struct {
-	Severity statelook.Look
+	Severity web.Look
 	Text     string // "" if the user may not read alarms
 	More     string // such as "and 2 more alarms", or ""
 	Address  string // link to the device's alarms, or ""
@@ -40,12 +38,12 @@ func NewAlarmMarks(v *web.Visit, devices []api.FoundDevice) []AlarmMark {
 			continue
 		}
 		severity := strings.ToUpper(search.Severities[worst])
-		marks[i].Severity = statelook.Severities[severity]
+		marks[i].Severity = web.SeverityLooks[severity]
 		if more := d.OpenAlarms() - 1; more > 0 {
 			marks[i].More = "and " + words.Count(more, "more alarm")
 		}
 		if v.CanInScope(access.DataRead) {
-			marks[i].Address = pageurl.Device(d.ID, "alarms")
+			marks[i].Address = web.DeviceURL(d.ID, "alarms")
 			bySeverity[severity] = append(bySeverity[severity], d.ID)
 		}
 	}
@@ -88,12 +86,12 @@ func readAlarmTexts(v *web.Visit, severity string, sources []string, texts map[s
 // CountAlarmedDevices lists, for each severity, how many devices have that severity as their highest. The
 // most severe comes first. The function link returns the URL for the filter terms that select those devices,
 // and may be nil.
-func CountAlarmedDevices(byWorst map[string]int64, link func(words string) string) (list []statelook.StateCount) {
+func CountAlarmedDevices(byWorst map[string]int64, link func(words string) string) (list []web.StateCount) {
 	for i, name := range search.Severities {
 		if byWorst[name] == 0 {
 			continue
 		}
-		s := statelook.StateCount{Look: statelook.Severities[strings.ToUpper(name)], Count: words.Number(byWorst[name])}
+		s := web.StateCount{Look: web.SeverityLooks[strings.ToUpper(name)], Count: words.Number(byWorst[name])}
 		if selection := "alarm:" + name; link != nil {
 			if i > 0 {
 				selection += " -alarm:" + strings.Join(search.Severities[:i], ",")

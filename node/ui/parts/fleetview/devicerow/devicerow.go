@@ -8,7 +8,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/fleetview/rejections"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 )
 
@@ -28,7 +27,7 @@ type Row struct {
 
 // StateCell is the state of a device in a list, with a time such as when the state began or will end.
 type StateCell struct {
-	State statelook.Look
+	State web.Look
 	Says  []web.Phrase
 }
 
@@ -66,7 +65,7 @@ func New(d *api.FoundDevice, c words.Clock) Row {
 // NewStateCell shows a device's state with the time that matters most in that state.
 func NewStateCell(d *api.FoundDevice, c words.Clock) StateCell {
 	if !d.ReplacedAt.IsZero() {
-		return StateCell{State: statelook.Replaced, Says: []web.Phrase{{Before: "since ", At: c.Moment(d.ReplacedAt), As: web.AsTime}}}
+		return StateCell{State: web.ReplacedLook, Says: []web.Phrase{{Before: "since ", At: c.Moment(d.ReplacedAt), As: web.AsTime}}}
 	}
 	since := c.Moment(d.Since)
 	heard := c.Moment(d.LastContact)
@@ -93,7 +92,7 @@ func NewStateCell(d *api.FoundDevice, c words.Clock) StateCell {
 	default:
 		says = []web.Phrase{{Before: "since ", At: since, As: web.AsTime}}
 	}
-	r := StateCell{State: statelook.Devices[d.State]}
+	r := StateCell{State: web.DeviceLooks[d.State]}
 	for _, p := range says {
 		if !p.At.Zero() {
 			r.Says = append(r.Says, p)
@@ -102,8 +101,8 @@ func NewStateCell(d *api.FoundDevice, c words.Clock) StateCell {
 	if d.Refused != "" {
 		r.Says = []web.Phrase{{Before: "rejected: " + rejections.Causes[d.Refused].Title}}
 	}
-	if d.Refused != "" && d.State == "asleep" || d.Refused == "revoked" && statelook.IsInTime(d.State) {
-		r.State = statelook.Refused
+	if d.Refused != "" && d.State == "asleep" || d.Refused == "revoked" && web.IsInTime(d.State) {
+		r.State = web.RefusedLook
 		r.Says = []web.Phrase{{Before: rejections.Causes[d.Refused].Title}}
 	}
 	return r

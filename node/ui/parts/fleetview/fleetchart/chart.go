@@ -18,8 +18,6 @@ import (
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/chart"
-	"dormouse/node/ui/web/statelook"
-	"dormouse/node/ui/web/timerange"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -31,7 +29,7 @@ type Chart struct {
 	Lines           []fleetLine // at least one
 	Limits          []LimitLine
 	Labels          []string
-	Hours           timerange.Axis
+	Hours           web.TimeAxis
 	Data            string // the points of all lines as a JSON array, for measurements.js
 	Caption         string
 	Meaning         string // what the lines and the band stand for
@@ -56,7 +54,7 @@ type fleetLine struct {
 
 // LimitLine is a horizontal line in a Chart that marks a threshold of an alarm rule.
 type LimitLine struct {
-	Severity   statelook.Look
+	Severity   web.Look
 	Side, Text string
 	Y, Value   float64
 }
@@ -124,7 +122,7 @@ func Headline(c *fleetseries.Chart, search search.Search) string {
 }
 
 // New draws a chart. It returns nil if there is nothing to draw.
-func New(c *fleetseries.Chart, span timerange.Range, clock words.Clock, limits ...LimitLine) *Chart {
+func New(c *fleetseries.Chart, span web.TimeRange, clock words.Clock, limits ...LimitLine) *Chart {
 	f := &Chart{Title: SeriesTitle(c.Series), Banded: c.Sensors > fleetseries.MaxLines, Limits: limits}
 	// Only a band includes values that are carried forward from earlier reports. Individual lines need values
 	// that were reported within the time range.
@@ -182,7 +180,7 @@ func sensorName(s fleetseries.Sensor, c *fleetseries.Chart) string {
 }
 
 // sensorAddress returns the URL of the charts of a sensor's device, for the same time range.
-func sensorAddress(s fleetseries.Sensor, span timerange.Range) string {
+func sensorAddress(s fleetseries.Sensor, span web.TimeRange) string {
 	query := url.Values{"range": {span.Range}}
 	if !span.Open {
 		query.Set("from", span.From.UTC().Format(time.RFC3339))
@@ -197,7 +195,7 @@ func (f *Chart) withUnit(v float64) string {
 
 // draw fills in the SVG paths, the value ranges of the lines, and the axes. The minimum and maximum of each
 // bucket are drawn only for the mean line of a banded chart, or if the chart has just one line.
-func (f *Chart) draw(span timerange.Range, clock words.Clock) {
+func (f *Chart) draw(span web.TimeRange, clock words.Clock) {
 	var all []chart.Point
 	for i := range f.Lines {
 		l := &f.Lines[i]
@@ -229,7 +227,7 @@ func (f *Chart) draw(span timerange.Range, clock words.Clock) {
 	for _, v := range w.Scale.Labels() {
 		f.Labels = append(f.Labels, words.Even(v, w.Scale.Step))
 	}
-	f.Hours = timerange.NewAxis(span, clock)
+	f.Hours = web.NewTimeAxis(span, clock)
 }
 
 // describeRange formats the range from the lowest to the highest value of the points. If means is true, it
@@ -259,7 +257,7 @@ var intervalWords = map[byte]string{
 }
 
 // describe fills in the extremes, and the sentences that explain the chart.
-func (f *Chart) describe(c *fleetseries.Chart, span timerange.Range, clock words.Clock) {
+func (f *Chart) describe(c *fleetseries.Chart, span web.TimeRange, clock words.Clock) {
 	extreme := func(e *fleetseries.Extreme) sensorValueView {
 		return sensorValueView{
 			Name: sensorName(e.Sensor, c), Address: sensorAddress(e.Sensor, span), Value: f.withUnit(e.Value.Float64()),
@@ -300,7 +298,7 @@ func describeComparison(c *fleetseries.Chart) (verdict, notCompared string) {
 	return verdict, notCompared
 }
 
-func (f *Chart) addOutliers(c *fleetseries.Chart, span timerange.Range, clock words.Clock) {
+func (f *Chart) addOutliers(c *fleetseries.Chart, span web.TimeRange, clock words.Clock) {
 	f.Verdict, f.NotCompared = describeComparison(c)
 	for i, o := range c.Outliers {
 		row := sensorValueView{
@@ -364,8 +362,8 @@ func meanBetween(points []fleetseries.Point, from, until time.Time) string {
 
 // Load reads the chart that the parameters of the data page describe. If the parameters name no time range
 // and at least the first quarter of span has no values, Load narrows span to start at the first value.
-func Load(v *web.Visit, search search.Search, q url.Values, span *timerange.Range) (fleetseries.Chart, error) {
-	fit := q.Get("from") == "" && cmp.Or(q.Get("range"), timerange.Fit) == timerange.Fit
+func Load(v *web.Visit, search search.Search, q url.Values, span *web.TimeRange) (fleetseries.Chart, error) {
+	fit := q.Get("from") == "" && cmp.Or(q.Get("range"), web.FitRange) == web.FitRange
 	// A bucket gives the time of its first value only approximately, so the range may have to be narrowed
 	// again with smaller buckets. It is narrowed at most twice.
 	for narrowed := 0; ; narrowed++ {
@@ -374,7 +372,7 @@ func Load(v *web.Visit, search search.Search, q url.Values, span *timerange.Rang
 		if err != nil || !fit || narrowed == 2 || len(c.Rows) == 0 {
 			return c, err
 		}
-		narrow := timerange.Fitted(timing.Min(c.Rows[0].Time, v.Clock.Now), v.Clock.Now)
+		narrow := web.FittedRange(timing.Min(c.Rows[0].Time, v.Clock.Now), v.Clock.Now)
 		if narrow.From.Sub(span.From) < span.To.Sub(span.From)/4 {
 			return c, nil
 		}
@@ -387,7 +385,7 @@ func Load(v *web.Visit, search search.Search, q url.Values, span *timerange.Rang
 func JoinsInstances(q url.Values) bool { return q.Get("instances") == "all" }
 
 // Query converts the parameters of the data page into the API's query for the chart.
-func Query(search search.Search, q url.Values, span timerange.Range, c words.Clock) url.Values {
+func Query(search search.Search, q url.Values, span web.TimeRange, c words.Clock) url.Values {
 	return web.NonEmptyQuery(
 		"q", search.String(), "series", q.Get("series"), "unit", q.Get("unit"), "withInstances",
 		strconv.FormatBool(JoinsInstances(q)),

@@ -3,11 +3,11 @@ package fleetchart
 import (
 	"testing"
 
-	"dormouse/node/ui/web/forms"
+	"dormouse/node/ui/web"
 )
 
 func TestOnlyAmbiguousChoicesShowTheirSeries(t *testing.T) {
-	options := []forms.Choice{{Value: "c8y_Water.volume"}, {Value: "c8y_Acceleration.x"}, {Value: "c8y_Acceleration.y"}}
+	options := []web.Choice{{Value: "c8y_Water.volume"}, {Value: "c8y_Acceleration.x"}, {Value: "c8y_Acceleration.y"}}
 	NameSeriesChoices(options)
 	for i, want := range []string{"Water volume", "Acceleration (c8y_Acceleration.x)", "Acceleration (c8y_Acceleration.y)"} {
 		if options[i].Name != want {

@@ -6,8 +6,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/service/telemetry/fleetseries"
 	"dormouse/node/ui/parts/fleetview"
-	"dormouse/node/ui/web/forms"
-	"dormouse/node/ui/web/pageurl"
+	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -15,7 +14,7 @@ import (
 // LinkedNote is a sentence with optional links to related pages.
 type LinkedNote struct {
 	Text  string
-	Links []forms.Choice // Value is the address
+	Links []web.Choice // Value is the address
 }
 
 // GapNotes returns a note for each part of the fleet that a response of the API leaves out.
@@ -38,7 +37,7 @@ func Notes(c *fleetseries.Chart, q url.Values) []LinkedNote {
 		notes = append(notes, LinkedNote{
 			Text: words.Count(n, "sensor") + prose.OneOrMany(n, " measures ", " measure ") + unit +
 				prose.OneOrMany(n, " and is", " and are") + " not shown, because a chart never mixes units.",
-			Links: []forms.Choice{{Name: "Show values " + unit, Value: pageurl.Data(q, "unit", other.Unit)}},
+			Links: []web.Choice{{Name: "Show values " + unit, Value: web.DataURL(q, "unit", other.Unit)}},
 		})
 	}
 	return notes

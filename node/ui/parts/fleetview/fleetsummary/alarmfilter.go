@@ -7,7 +7,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/statelook"
 )
 
 // AlarmFilter is the filter of the alarm list. An empty Status selects all alarms that are not
@@ -90,7 +89,7 @@ func (c AlarmFilter) CompleteCounts(v *web.Visit, all *api.AlarmGroups) (*api.Al
 
 // BySeverity splits the filter into one filter for each severity that it selects, beginning with the most severe.
 func (c AlarmFilter) BySeverity() (parts []AlarmFilter) {
-	for _, severity := range statelook.SeverityOrder {
+	for _, severity := range web.SeverityOrder {
 		if c.Severity == "" || c.Severity == severity {
 			part := c
 			part.Severity = severity

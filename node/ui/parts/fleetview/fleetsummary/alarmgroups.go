@@ -8,7 +8,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/service/devicetypes"
-	"dormouse/node/ui/web/statelook"
+	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -39,7 +39,7 @@ func SummarizeAlarms(all *api.AlarmGroups, c words.Clock) (s AlarmSummary) {
 // AlarmGroupRow describes the open alarms of one type and severity, and links to their list. deviceGroup is the ID
 // of the device group in which they were counted, or "".
 func AlarmGroupRow(g *api.AlarmGroup, deviceGroup string, c words.Clock) ProblemRow {
-	severity := statelook.Severities[g.Severity]
+	severity := web.SeverityLooks[g.Severity]
 	title, example := alarmGroupTitle(g)
 	text := example + severity.Word + ", since " + c.At(g.First) + "."
 	if last := c.At(g.Last); last != c.At(g.First) {

@@ -9,8 +9,7 @@ import (
 	"dormouse/internal/domain/triage"
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/fleetview/rejections"
-	"dormouse/node/ui/web/pageurl"
-	"dormouse/node/ui/web/statelook"
+	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
 
@@ -18,13 +17,13 @@ import (
 // their list.
 func DeviceProblemRow(p *api.Problem) ProblemRow {
 	r := ProblemRow{
-		ID: p.ID, State: statelook.Devices[string(p.Kind)], Count: words.Number(p.Count),
-		Address: pageurl.Devices(p.Filter), Button: "Show " + words.Count(p.Count, "device"),
+		ID: p.ID, State: web.DeviceLooks[string(p.Kind)], Count: words.Number(p.Count),
+		Address: web.DevicesURL(p.Filter), Button: "Show " + words.Count(p.Count, "device"),
 	}
 	switch {
 	case p.Cause != "":
 		says := rejections.Causes[p.Cause]
-		r.State = statelook.Operations["FAILED"]
+		r.State = web.OperationLooks["FAILED"]
 		r.Title = "rejected: " + cmp.Or(says.Title, p.Cause)
 		r.Text = says.Text
 	case p.Kind == triage.Lost:

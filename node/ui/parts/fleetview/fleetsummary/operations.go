@@ -5,7 +5,6 @@ import (
 
 	"dormouse/node/api"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/statelook"
 )
 
 // WaitReason groups unfinished operations by the state of their devices.
@@ -51,8 +50,8 @@ func OperationCountRows(c *api.OperationCounts, hasGaps bool) []CountRow {
 	}
 	row := func(status, word, count, show string) CountRow {
 		return CountRow{
-			State: statelook.Look{
-				Icon: statelook.Operations[status].Icon, Kind: statelook.Operations[status].Kind, Word: word,
+			State: web.Look{
+				Icon: web.OperationLooks[status].Icon, Kind: web.OperationLooks[status].Kind, Word: word,
 			}, Count: count, Address: OperationsAddress(show),
 		}
 	}

@@ -3,13 +3,12 @@ package fleetsummary
 import (
 	"dormouse/node/api"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/statelook"
 	"dormouse/node/ui/web/words"
 )
 
 // CountRow is a count with a link to the list that it counts.
 type CountRow struct {
-	State                statelook.Look
+	State                web.Look
 	Count, Address, Note string
 }
 
@@ -33,7 +32,7 @@ func Load(v *web.Visit) (o api.Overview, err error) {
 // ProblemRow is a group of devices, alarms or operations that need attention.
 type ProblemRow struct {
 	ID                 string // "" if the row cannot be dismissed
-	State              statelook.Look
+	State              web.Look
 	Count, Title, Text string
 	Address, Button    string
 	Aside              string // who dismissed the problem, and until when

@@ -10,7 +10,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 )
 
@@ -69,7 +68,7 @@ func NewRow(v *web.Visit, r *api.Refusal) Row {
 		row.Allow = web.Root + "credentials/allow?" + url.Values{"endpoint": {r.Endpoint}}.Encode()
 	}
 	if r.Device != "" {
-		row.Device = pageurl.Device(r.Device, "messages")
+		row.Device = web.DeviceURL(r.Device, "messages")
 	} else if v.Can(access.DeviceAdmin) {
 		row.Add = registerAddress(r)
 	}

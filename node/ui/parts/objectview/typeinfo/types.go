@@ -6,7 +6,6 @@ import (
 
 	"dormouse/node/api"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 )
 
@@ -69,7 +68,7 @@ type ListedType struct {
 func TypeRows(list []ListedType, c words.Clock) (rows []TypeRow) {
 	seen := map[string]bool{}
 	for _, t := range list {
-		address := pageurl.DeviceType(t.ObjectID, t.Version)
+		address := web.DeviceTypeURL(t.ObjectID, t.Version)
 		if seen[address] {
 			continue
 		}

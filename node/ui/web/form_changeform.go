@@ -1,4 +1,4 @@
-package forms
+package web
 
 import (
 	"crypto/rand"
@@ -12,7 +12,6 @@ import (
 	"strings"
 
 	"dormouse/node/api"
-	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words/prose"
 )
 
@@ -46,7 +45,7 @@ func IdempotencyInput() Input { return HiddenInput("once", rand.Text()) }
 // NewChangeForm builds a form whose action has the name do. If the current request has posted this form, the fields
 // keep the user's input, except for passwords. Hidden fields get their new values, except for the idempotency key
 // and the field of TrackEdits, which keep their posted values.
-func NewChangeForm(v *web.Visit, do, button, style string, inputs ...Input) *ChangeForm {
+func NewChangeForm(v *Visit, do, button, style string, inputs ...Input) *ChangeForm {
 	for i, in := range inputs {
 		restorable := in.Type != "password" && (in.Type != "hidden" || in.Name == "once" || in.Name == shownField)
 		isNewField := v.PostForm.Has(shownField) && !v.PostForm.Has(in.Name) // it must not look as if it had been cleared
@@ -75,15 +74,15 @@ type Password string
 
 // ChangeAction returns the action of a ChangeForm. The action builds the API request, and either
 // sends it or shows it as a curl command.
-func ChangeAction(build func(*web.Visit) (APIChange, error)) web.FormAction {
-	return func(v *web.Visit) (string, error) {
+func ChangeAction(build func(*Visit) (APIChange, error)) FormAction {
+	return func(v *Visit) (string, error) {
 		c, err := build(v)
 		if err != nil {
 			return "", err
 		}
 		if WantsCommand(v) {
 			v.Command = c.Curl(v)
-			return "", web.ErrShowFormAgain
+			return "", ErrShowFormAgain
 		}
 		answer, err := c.Send(v, v.PostFormValue("once"))
 		v.Warnings = api.WarningsIn(answer)
@@ -101,7 +100,7 @@ func ChangeAction(build func(*web.Visit) (APIChange, error)) web.FormAction {
 
 // Send makes the request and returns the body of the response. If idempotencyKey is not empty, the API does not carry
 // out a second request with the same key.
-func (c *APIChange) Send(v *web.Visit, idempotencyKey string) ([]byte, error) {
+func (c *APIChange) Send(v *Visit, idempotencyKey string) ([]byte, error) {
 	var body io.Reader
 	if c.Body != nil {
 		body = strings.NewReader(prose.EncodeJSON(c.Body))
@@ -119,13 +118,13 @@ func (c *APIChange) Send(v *web.Visit, idempotencyKey string) ([]byte, error) {
 }
 
 // WantsCommand reports whether the user pressed the button that shows the form as a curl command.
-func WantsCommand(v *web.Visit) bool { return v.PostForm.Has("as-command") }
+func WantsCommand(v *Visit) bool { return v.PostForm.Has("as-command") }
 
 // Curl returns the request as a curl command. The command holds no secret: curl asks for the user's
 // password.
-func (c *APIChange) Curl(v *web.Visit) string {
+func (c *APIChange) Curl(v *Visit) string {
 	line := fmt.Sprintf("curl -u %s -X %s %s",
-		web.SingleQuoted(v.Login()), c.Method, web.SingleQuoted(v.Origin()+c.Path))
+		SingleQuoted(v.Login()), c.Method, SingleQuoted(v.Origin()+c.Path))
 	if c.Body == nil {
 		return line
 	}
@@ -135,15 +134,15 @@ func (c *APIChange) Curl(v *web.Visit) string {
 			body[name] = "..." // too short for a password, so the API rejects the command until it is edited
 		}
 	}
-	return line + " \\\n  -H 'Content-Type: application/json' -d " + web.SingleQuoted(prose.EncodeJSON(body))
+	return line + " \\\n  -H 'Content-Type: application/json' -d " + SingleQuoted(prose.EncodeJSON(body))
 }
 
 // ParseNumber parses a field of the posted form as a whole number. It accepts spaces between digits,
 // because pages write large numbers that way.
-func ParseNumber(v *web.Visit, name, label string) (int64, error) {
+func ParseNumber(v *Visit, name, label string) (int64, error) {
 	n, err := strconv.ParseUint(strings.Join(strings.Fields(v.FormText(name)), ""), 10, 63)
 	if err != nil {
-		return 0, web.InvalidInput("%s: “%s” is not a whole number. Use digits only.", label, v.FormText(name))
+		return 0, InvalidInput("%s: “%s” is not a whole number. Use digits only.", label, v.FormText(name))
 	}
 	return int64(n), nil
 }

@@ -1,4 +1,4 @@
-package statelook
+package web
 
 import "strconv"
 

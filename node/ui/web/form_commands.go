@@ -1,16 +1,15 @@
-package forms
+package web
 
 import (
 	"strings"
 
-	"dormouse/node/ui/web"
 	"dormouse/node/view/hazard"
 )
 
 // HazardWarning returns a warning about those commands in the posted field "text" whose hazard level is at
 // least the given one, or "" if there are none. A form that shows the warning posts it back in the field
 // "warned", so that MustWarn can tell that the user has seen it.
-func HazardWarning(v *web.Visit, least hazard.Level) string {
+func HazardWarning(v *Visit, least hazard.Level) string {
 	const maxWarnings = 5 // more warnings than this would push the form out of view
 	warnings := hazard.Warnings(strings.Join(CommandLines(v.PostFormValue("text")), "\n"), least)
 	if len(warnings) > maxWarnings {
@@ -21,7 +20,7 @@ func HazardWarning(v *web.Visit, least hazard.Level) string {
 }
 
 // MustWarn reports whether the posted commands have a warning that the user has not seen yet.
-func MustWarn(v *web.Visit, least hazard.Level) bool {
+func MustWarn(v *Visit, least hazard.Level) bool {
 	warning := HazardWarning(v, least)
 	return warning != "" && warning != v.PostFormValue("warned")
 }
@@ -38,6 +37,6 @@ func CommandLines(text string) (lines []string) {
 }
 
 // ShellText returns the posted command text, with the browser's CR LF turned into LF.
-func ShellText(v *web.Visit) string {
+func ShellText(v *Visit) string {
 	return NormalizeText(v.PostFormValue("text"))
 }

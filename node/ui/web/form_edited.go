@@ -1,12 +1,10 @@
-package forms
+package web
 
 import (
 	"maps"
 	"net/url"
 	"slices"
 	"strings"
-
-	"dormouse/node/ui/web"
 )
 
 // shownField names the hidden field that holds the values with which a form was first shown.
@@ -25,14 +23,14 @@ func TrackEdits(inputs []Input) []Input {
 
 // IsEdited reports whether a posted field differs from the value with which it was shown. It is true if that value is
 // not known.
-func IsEdited(v *web.Visit, name string) bool {
+func IsEdited(v *Visit, name string) bool {
 	shown, _ := url.ParseQuery(v.PostForm.Get(shownField)) // keeps the values that are valid
 	return !shown.Has(name) || strings.TrimSpace(shown.Get(name)) != strings.TrimSpace(v.PostForm.Get(name))
 }
 
 // CheckConflict returns an error for the user if they have edited one of some fields that belong together, and somebody
 // else has changed one of these fields since the form was shown. The fields must have their current values.
-func CheckConflict(v *web.Visit, fields ...Input) error {
+func CheckConflict(v *Visit, fields ...Input) error {
 	if !slices.ContainsFunc(fields, func(in Input) bool { return IsEdited(v, in.Name) }) {
 		return nil
 	}
@@ -50,9 +48,9 @@ func CheckConflict(v *web.Visit, fields ...Input) error {
 
 // Conflict returns the error for a form that is outdated by a change, which is described by the beginning of a
 // sentence. The form is shown again with the stored values instead of the user's input.
-func Conflict(v *web.Visit, change string) error {
+func Conflict(v *Visit, change string) error {
 	v.PostForm.Del("do") // NewChangeForm then takes nothing from the request
-	return web.InvalidInput("%s since you opened this page, either by someone else or because you have already saved "+
+	return InvalidInput("%s since you opened this page, either by someone else or because you have already saved "+
 		"this form. The form now shows what is stored. Repeat your change if it is still needed.", change)
 }
 

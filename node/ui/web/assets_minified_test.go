@@ -1,4 +1,4 @@
-package assets
+package web
 
 import (
 	"path"

@@ -1,4 +1,4 @@
-package timerange
+package web
 
 import (
 	"fmt"
@@ -19,7 +19,7 @@ func TestTimeAxis(t *testing.T) {
 		365 * 24 * time.Hour: "2026 (Mar) May (Jul) Sep (Nov)",
 	} {
 		var got []string
-		for _, tick := range NewAxis(Range{From: noon.Now.Add(-length), To: noon.Now, Open: true}, noon).Ticks {
+		for _, tick := range NewTimeAxis(TimeRange{From: noon.Now.Add(-length), To: noon.Now, Open: true}, noon).Ticks {
 			got = append(got, fmt.Sprintf(map[bool]string{false: "%s", true: "(%s)"}[tick.Minor], tick.Label))
 		}
 		if strings.Join(got, " ") != want {
@@ -27,7 +27,7 @@ func TestTimeAxis(t *testing.T) {
 		}
 	}
 	for length := 5 * time.Second; length < 200*365*24*time.Hour; length += length / 3 {
-		if ticks := NewAxis(Range{From: noon.Now, To: noon.Now.Add(length)}, noon).Ticks; len(ticks) < 2 {
+		if ticks := NewTimeAxis(TimeRange{From: noon.Now, To: noon.Now.Add(length)}, noon).Ticks; len(ticks) < 2 {
 			t.Errorf("%v has the labels %v", length, ticks)
 		}
 	}
@@ -39,7 +39,7 @@ func TestFitted(t *testing.T) {
 		time.Minute, 5 * time.Minute, 61 * time.Minute, 7 * time.Hour, 300 * 24 * time.Hour,
 	} {
 		first := noon.Now.Add(-age)
-		if s := Fitted(first, noon.Now); s.From.After(first) || !s.To.After(noon.Now) || s.To.Sub(s.From) > age+age/10 {
+		if s := FittedRange(first, noon.Now); s.From.After(first) || !s.To.After(noon.Now) || s.To.Sub(s.From) > age+age/10 {
 			t.Errorf("values of %v are shown from %v to %v", age, s.From, s.To)
 		}
 	}
@@ -63,7 +63,7 @@ func TestSpans(t *testing.T) {
 		{"from=2026-12-03&to=2026-12-02", "2026-12-16T12:24:00Z", "2026-12-18T12:24:00Z", true, true, false},
 	} {
 		q, _ := url.ParseQuery(c.query)
-		s, given, err := Parse(q, noon)
+		s, given, err := ParseTimeRange(q, noon)
 		from, to := s.From.UTC().Format(time.RFC3339), s.To.UTC().Format(time.RFC3339)
 		if from != c.from || to != c.to || s.Open != c.open || given != c.given || (err == nil) != c.ok {
 			t.Errorf("%s: %s to %s, %v %v %v", c.query, from, to, s.Open, given, err)
@@ -75,10 +75,10 @@ func TestSpans(t *testing.T) {
 // send it all the time.
 func TestOpenSpansMoveInSteps(t *testing.T) {
 	later := noon.Now.Add(20 * time.Second)
-	if a, b := UntilNow(0, noon.Now), UntilNow(0, later); a != b {
+	if a, b := RangeUntilNow(0, noon.Now), RangeUntilNow(0, later); a != b {
 		t.Errorf("%v, %v", a, b)
 	}
-	if a, b := UntilNow(0, noon.Now), UntilNow(0, noon.Now.Add(time.Minute)); a == b {
+	if a, b := RangeUntilNow(0, noon.Now), RangeUntilNow(0, noon.Now.Add(time.Minute)); a == b {
 		t.Errorf("%v stands still", a)
 	}
 }
@@ -92,7 +92,7 @@ func TestLabels(t *testing.T) {
 		{time.Hour, 60 * 24 * time.Hour, "19 October, 13:00"},
 		{30 * 24 * time.Hour, 60 * 24 * time.Hour, "19 October"},
 	} {
-		s := Range{From: noon.Now.Add(-c.length), To: noon.Now}
+		s := TimeRange{From: noon.Now.Add(-c.length), To: noon.Now}
 		if got := s.AxisLabel(noon.Now.Add(-c.ago), noon); got != c.want {
 			t.Errorf("%v ago in %v: %q, want %q", c.ago, c.length, got, c.want)
 		}

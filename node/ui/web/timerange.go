@@ -1,4 +1,4 @@
-package timerange
+package web
 
 import (
 	"net/http"
@@ -7,20 +7,18 @@ import (
 	"time"
 
 	"dormouse/internal/util/timing"
-	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/pageurl"
 	"dormouse/node/ui/web/words"
 )
 
-// Range is the time range that a chart shows.
-type Range struct {
+// TimeRange is the time range that a chart shows.
+type TimeRange struct {
 	From, To time.Time
 	Range    string // name of the offered range; with "from" and "to", the range that a double click returns to
 	Open     bool   // the range ends now, and moves with time
 }
 
-// Offered lists the ranges that the page offers. Each ends now.
-var Offered = []struct {
+// OfferedRanges lists the ranges that the page offers. Each ends now.
+var OfferedRanges = []struct {
 	Name, Words string
 	Length      time.Duration
 }{
@@ -30,35 +28,35 @@ var Offered = []struct {
 	{"1y", "1 year", 365 * 24 * time.Hour},
 }
 
-// Default is the index in Offered of the range that a chart shows at first, which is "2 days".
-const Default = 3
+// DefaultRange is the index in Offered of the range that a chart shows at first, which is "2 days".
+const DefaultRange = 3
 
 // rangeSteps is the number of steps in a range that ends now. Such a range moves by whole steps, so
 // that a chart without new values stays the same for a while.
 const rangeSteps = 120
 
-// UntilNow returns the offered range with that index, ending now.
-func UntilNow(index int, now time.Time) Range {
-	r := Offered[index]
+// RangeUntilNow returns the offered range with that index, ending now.
+func RangeUntilNow(index int, now time.Time) TimeRange {
+	r := OfferedRanges[index]
 	step := r.Length / rangeSteps
 	to := now.Truncate(step).Add(step)
-	return Range{From: to.Add(-r.Length), To: to, Range: r.Name, Open: true}
+	return TimeRange{From: to.Add(-r.Length), To: to, Range: r.Name, Open: true}
 }
 
-// Index returns the index of the offered range with that name, or Default.
-func Index(name string) int {
-	for i, r := range Offered {
+// RangeIndex returns the index of the offered range with that name, or Default.
+func RangeIndex(name string) int {
+	for i, r := range OfferedRanges {
 		if r.Name == name {
 			return i
 		}
 	}
-	return Default
+	return DefaultRange
 }
 
-// Parse reads the parameter "range", or "from" and "to" with their "zone". If the URL has
+// ParseTimeRange reads the parameter "range", or "from" and "to" with their "zone". If the URL has
 // none of them, given is false and the result is the default range.
-func Parse(q url.Values, c words.Clock) (s Range, given bool, err error) {
-	s = UntilNow(Index(q.Get("range")), c.Now)
+func ParseTimeRange(q url.Values, c words.Clock) (s TimeRange, given bool, err error) {
+	s = RangeUntilNow(RangeIndex(q.Get("range")), c.Now)
 	if q.Get("from") == "" {
 		return s, q.Has("range"), nil
 	}
@@ -73,13 +71,13 @@ func Parse(q url.Values, c words.Clock) (s Range, given bool, err error) {
 		to, toValid = ParseFormTime(q.Get("to"), zone)
 	}
 	if !fromValid || !toValid {
-		return s, true, &web.Error{
+		return s, true, &Error{
 			Status:  http.StatusBadRequest,
 			Message: "The start or end time is not valid. Use the format 2026-01-31T12:00.",
 		}
 	}
 	if to.Sub(from) < time.Second {
-		return s, true, &web.Error{
+		return s, true, &Error{
 			Status: http.StatusBadRequest, Message: "The start of the time range must be before its end.",
 		}
 	}
@@ -100,23 +98,23 @@ func ParseFormTime(text string, zone *time.Location) (time.Time, bool) {
 }
 
 // FormValue formats a time for a date field of the browser.
-func (s Range) FormValue(t time.Time, zone *time.Location) string {
+func (s TimeRange) FormValue(t time.Time, zone *time.Location) string {
 	return t.In(zone).Format("2006-01-02T15:04")
 }
 
-// Link is a link to a time range. Key is its keyboard shortcut.
-type Link struct {
+// RangeLink is a link to a time range. Key is its keyboard shortcut.
+type RangeLink struct {
 	Name, Query string
 	Here        bool
 	Key         string
 }
 
-// Links returns a link to each offered range. The next shorter and longer ones get the
+// RangeLinks returns a link to each offered range. The next shorter and longer ones get the
 // shortcuts + and −.
-func Links(q url.Values, s Range) (links []Link) {
-	at := Index(s.Range)
-	for i, r := range Offered {
-		l := Link{Name: r.Words, Here: s.Open && i == at && !q.Has("from"), Query: QueryWith(q, "range", r.Name)}
+func RangeLinks(q url.Values, s TimeRange) (links []RangeLink) {
+	at := RangeIndex(s.Range)
+	for i, r := range OfferedRanges {
+		l := RangeLink{Name: r.Words, Here: s.Open && i == at && !q.Has("from"), Query: QueryWithRange(q, "range", r.Name)}
 		switch i - at {
 		case -1:
 			l.Key = "+"
@@ -128,24 +126,24 @@ func Links(q url.Values, s Range) (links []Link) {
 	return links
 }
 
-// LinksWithFit returns the result of Links, preceded by a link that fits the range to the available values.
+// RangeLinksWithFit returns the result of Links, preceded by a link that fits the range to the available values.
 // The argument fit is true if the current range is such a fitted range.
-func LinksWithFit(q url.Values, s Range, fit bool) []Link {
-	links := Links(q, s)
+func RangeLinksWithFit(q url.Values, s TimeRange, fit bool) []RangeLink {
+	links := RangeLinks(q, s)
 	for i := range links {
 		links[i].Here = links[i].Here && !fit
 	}
-	return append([]Link{{Name: "Fit", Query: QueryWith(q, "range", Fit), Here: fit}}, links...)
+	return append([]RangeLink{{Name: "Fit", Query: QueryWithRange(q, "range", FitRange), Here: fit}}, links...)
 }
 
-// QueryWith builds a query from pairs of name and value. It keeps those parameters of q that
+// QueryWithRange builds a query from pairs of name and value. It keeps those parameters of q that
 // select series, devices and sums.
-func QueryWith(q url.Values, pairs ...string) string {
+func QueryWithRange(q url.Values, pairs ...string) string {
 	other := url.Values{}
 	for i := 0; i < len(pairs); i += 2 {
 		other.Set(pairs[i], pairs[i+1])
 	}
-	for _, name := range append([]string{"after", "sum"}, pageurl.DataParameters...) {
+	for _, name := range append([]string{"after", "sum"}, DataParameters...) {
 		if value := q.Get(name); value != "" {
 			other.Set(name, value)
 		}
@@ -155,15 +153,15 @@ func QueryWith(q url.Values, pairs ...string) string {
 
 // ShiftedQuery returns the query for a range of the same length, moved by half its length: back for
 // -1, and forward for 1.
-func (s Range) ShiftedQuery(by int, q url.Values) string {
+func (s TimeRange) ShiftedQuery(by int, q url.Values) string {
 	length := s.To.Sub(s.From)
 	from := s.From.Add(time.Duration(by) * length / 2)
-	return QueryWith(q, "from", from.UTC().Format(time.RFC3339), "to", from.Add(length).UTC().Format(time.RFC3339),
+	return QueryWithRange(q, "from", from.UTC().Format(time.RFC3339), "to", from.Add(length).UTC().Format(time.RFC3339),
 		"range", s.Range)
 }
 
 // AxisLabel formats a time of a chart. In a range of up to a week it includes the time of day.
-func (s Range) AxisLabel(t time.Time, c words.Clock) string {
+func (s TimeRange) AxisLabel(t time.Time, c words.Clock) string {
 	text := c.At(t)
 	if s.To.Sub(s.From) <= 7*24*time.Hour && !strings.Contains(text, ":") {
 		text += ", " + c.TimeOfDay(t)
@@ -171,15 +169,15 @@ func (s Range) AxisLabel(t time.Time, c words.Clock) string {
 	return strings.ToUpper(text[:1]) + text[1:]
 }
 
-// Fit is the value of the parameter "range" for a chart that begins with its first value.
-const Fit = "fit"
+// FitRange is the value of the parameter "range" for a chart that begins with its first value.
+const FitRange = "fit"
 
-// Fitted returns a range that starts at the time of the first value and ends now. It is at least 15 seconds
+// FittedRange returns a range that starts at the time of the first value and ends now. It is at least 15 seconds
 // long, and moves in steps as the offered ranges do.
-func Fitted(first, now time.Time) Range {
+func FittedRange(first, now time.Time) TimeRange {
 	step := AggregationInterval(now.Sub(first), rangeSteps)
 	to := now.Truncate(step).Add(step)
-	return Range{From: timing.Min(first.Truncate(step), to.Add(-15*time.Second)), To: to, Range: Fit, Open: true}
+	return TimeRange{From: timing.Min(first.Truncate(step), to.Add(-15*time.Second)), To: to, Range: FitRange, Open: true}
 }
 
 // aggregationIntervals lists the intervals over which values may be aggregated.

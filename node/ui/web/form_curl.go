@@ -1,8 +1,6 @@
-package forms
-
-import "dormouse/node/ui/web"
+package web
 
 // CurlCommand returns an API request as a curl command, for the template "as-command".
-func CurlCommand(v *web.Visit, method, path string, body map[string]any) string {
+func CurlCommand(v *Visit, method, path string, body map[string]any) string {
 	return (&APIChange{Method: method, Path: path, Body: body}).Curl(v)
 }

@@ -1,4 +1,4 @@
-package forms
+package web
 
 import (
 	"crypto/sha256"
@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"dormouse/node/api/access"
-	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/ui/web/words/prose"
 )
@@ -22,7 +21,7 @@ type Confirmation struct {
 	Obstacle         string // why the action is not possible now; if set, the page has no button
 	Digest           string // posted as the field "digest", so that the action can tell what the user has been shown
 	Button, Command  string
-	Back             web.Link
+	Back             Link
 	Count            int64 // number of affected items
 
 	Typed  bool   // the user must type Count to confirm
@@ -31,23 +30,23 @@ type Confirmation struct {
 
 // ConfirmationView returns the confirmation page, or a status 403 error if the user lacks the
 // permissions. A user who is limited to device groups gets here only on a page that is declared as InScope.
-func ConfirmationView(v *web.Visit, needs access.Permissions, section string, c Confirmation) (web.View, error) {
+func ConfirmationView(v *Visit, needs access.Permissions, section string, c Confirmation) (View, error) {
 	if err := v.User.InScope().Must(needs); err != nil {
-		return web.View{}, err
+		return View{}, err
 	}
 	c.Typed = c.Count >= MinCountToConfirm
 	c.Before = v.Clock.Now.UTC().Format(time.RFC3339Nano)
-	return web.View{Template: "confirmation", Title: c.Question, Section: section, Data: c}, nil
+	return View{Template: "confirmation", Title: c.Question, Section: section, Data: c}, nil
 }
 
 // RequireTypedCount wraps the action of a confirmation page. If the action affects at least MinCountToConfirm items, it
 // runs only if the user has typed the number of items.
-func RequireTypedCount(do web.FormAction) web.FormAction {
-	return func(v *web.Visit) (string, error) {
+func RequireTypedCount(do FormAction) FormAction {
+	return func(v *Visit) (string, error) {
 		shown := v.PostFormValue("count")
 		typed := strings.Join(strings.Fields(v.PostFormValue("typed")), "")
 		if n, err := strconv.ParseInt(shown, 10, 64); err != nil || n >= MinCountToConfirm && typed != shown {
-			return "", &web.Error{
+			return "", &Error{
 				Status: http.StatusUnprocessableEntity,
 				Message: "Nothing was changed, because the number that you typed does not match. To confirm, type " +
 					shown + ".",
@@ -63,13 +62,13 @@ const MinCountToConfirm = 100
 
 // CheckTypedCount returns an error if the posted form affects at least MinCountToConfirm devices and the user has not
 // typed the number of devices. Showing the form as a curl command needs no confirmation.
-func CheckTypedCount(v *web.Visit) error {
+func CheckTypedCount(v *Visit) error {
 	shown, err := ParseNumber(v, "count", "count")
 	if err != nil || shown < MinCountToConfirm || WantsCommand(v) {
 		return err
 	}
 	if typed, _ := ParseNumber(v, "confirm", ""); typed != shown {
-		return web.InvalidInput("To confirm, type the number of devices (%s).", words.Number(shown))
+		return InvalidInput("To confirm, type the number of devices (%s).", words.Number(shown))
 	}
 	return nil
 }

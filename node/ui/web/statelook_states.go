@@ -1,4 +1,4 @@
-package statelook
+package web
 
 // Look is how pages show the state of a device, a node or an operation: an icon, a colour and a
 // word.
@@ -7,8 +7,8 @@ type Look struct {
 	Means            string // a longer explanation
 }
 
-// Devices holds the look of each device state, by its name in the API.
-var Devices = map[string]Look{
+// DeviceLooks holds the look of each device state, by its name in the API.
+var DeviceLooks = map[string]Look{
 	"awake":    {"s-awake", "ok", "Awake", "The device is reachable, and commands are sent immediately"},
 	"alwaysOn": {"s-on", "ok", "Always on", "The device does not sleep, and accepts commands at any time"},
 	"asleep": {
@@ -21,20 +21,20 @@ var Devices = map[string]Look{
 	"signedOff": {"s-left", "idle", "Signed off", "The device has deregistered"},
 }
 
-// Refused is shown for a device that the server rejects, in place of a state such as "Asleep" that would
+// RefusedLook is shown for a device that the server rejects, in place of a state such as "Asleep" that would
 // suggest that the device will check in.
-var Refused = Look{"s-failed", "bad", "Rejected", "The server rejects the device's attempts to connect"}
+var RefusedLook = Look{"s-failed", "bad", "Rejected", "The server rejects the device's attempts to connect"}
 
-// Replaced is shown for a device that is suspended because another device has taken its place.
-var Replaced = Look{"s-held", "idle", "Replaced", "Another device has taken this device's place"}
+// ReplacedLook is shown for a device that is suspended because another device has taken its place.
+var ReplacedLook = Look{"s-held", "idle", "Replaced", "Another device has taken this device's place"}
 
 // DeviceOrder is the order in which pages list the states. Those that need attention come
 // first.
 var DeviceOrder = []string{"late", "lost", "awake", "asleep", "alwaysOn", "neverSeen", "suspended", "signedOff"}
 
-// Operations holds the look of each operation status. "unknown" stands for a FAILED operation
+// OperationLooks holds the look of each operation status. "unknown" stands for a FAILED operation
 // that the device may have carried out.
-var Operations = map[string]Look{
+var OperationLooks = map[string]Look{
 	"PENDING": {
 		"s-wait", "sleep", "Waits",
 		"Waiting for the device to wake up or for earlier operations. Shows the expected time",
@@ -50,8 +50,8 @@ var Operations = map[string]Look{
 // OperationOrder is the order in which pages list the statuses of operations.
 var OperationOrder = []string{"PENDING", "EXECUTING", "SUCCESSFUL", "FAILED", "unknown"}
 
-// Severities holds the look of each alarm severity.
-var Severities = map[string]Look{
+// SeverityLooks holds the look of each alarm severity.
+var SeverityLooks = map[string]Look{
 	"CRITICAL": {Icon: "s-failed", Kind: "bad", Word: "Critical"},
 	"MAJOR":    {Icon: "s-late", Kind: "late", Word: "Major"},
 	"MINOR":    {Icon: "s-unknown", Kind: "late", Word: "Minor"},

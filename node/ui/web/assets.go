@@ -1,4 +1,4 @@
-package assets
+package web
 
 import (
 	"bytes"
@@ -18,8 +18,8 @@ import (
 	"github.com/tdewolff/minify/v2/js"
 )
 
-// Root is the path prefix of the static files.
-const Root = "/ui/static/"
+// AssetRoot is the path prefix of the static files.
+const AssetRoot = "/ui/static/"
 
 //go:embed static
 var staticFiles embed.FS
@@ -55,7 +55,7 @@ func loadAssets() (assets, byAddress map[string]*staticFile) {
 		ext := path.Ext(name)
 		f := &staticFile{
 			plain: sync.OnceValue(func() []byte { return minified(name, b) }), kind: contentTypeOf(ext),
-			address: Root + strings.TrimSuffix(name, ext) + "-" + hex.EncodeToString(sum[:6]) + ext,
+			address: AssetRoot + strings.TrimSuffix(name, ext) + "-" + hex.EncodeToString(sum[:6]) + ext,
 		}
 		f.zipped = sync.OnceValue(func() []byte {
 			var z bytes.Buffer
@@ -101,16 +101,16 @@ func contentTypeOf(ext string) string {
 	return mime.TypeByExtension(ext)
 }
 
-// Address returns the URL of a static file.
-func Address(name string) string {
+// AssetAddress returns the URL of a static file.
+func AssetAddress(name string) string {
 	if f := assets[name]; f != nil {
 		return f.address
 	}
 	panic("ui: there is no static file " + name) // TestTemplates checks every name that templates use
 }
 
-// Serve sends a static file, compressed if the browser accepts that.
-func Serve(w http.ResponseWriter, r *http.Request) {
+// ServeAsset sends a static file, compressed if the browser accepts that.
+func ServeAsset(w http.ResponseWriter, r *http.Request) {
 	f := assetsByAddress[r.URL.Path]
 	if f == nil {
 		http.NotFound(w, r)

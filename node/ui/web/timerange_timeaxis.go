@@ -1,4 +1,4 @@
-package timerange
+package web
 
 import (
 	"math"
@@ -7,13 +7,12 @@ import (
 	"time"
 
 	"dormouse/codec/series"
-	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/chart"
 	"dormouse/node/ui/web/words"
 )
 
-// Axis holds the labels below a chart.
-type Axis struct {
+// TimeAxis holds the labels below a chart.
+type TimeAxis struct {
 	Ticks   []timeTick
 	EndsNow bool
 }
@@ -33,9 +32,9 @@ const maxTicks = 9
 var tickIntervals = strings.Fields("1s 2s 5s 10s 15s 30s 1m 2m 5m 10m 15m 30m 1h 2h 3h 6h 12h " +
 	"1d 2d 4d 1w 2w 1M 2M 3M 6M 1y 2y 5y 10y 20y 50y")
 
-// NewAxis labels a range at round times of the user's zone.
-func NewAxis(span Range, c words.Clock) Axis {
-	axis := Axis{EndsNow: span.Open}
+// NewTimeAxis labels a range at round times of the user's zone.
+func NewTimeAxis(span TimeRange, c words.Clock) TimeAxis {
+	axis := TimeAxis{EndsNow: span.Open}
 	// A label beyond these positions, in percent of the width, would overlap "Now" or the edge of the chart.
 	lastOfWide := 97.0
 	lastOfNarrow := 93.0
@@ -43,7 +42,7 @@ func NewAxis(span Range, c words.Clock) Axis {
 		lastOfWide = 91
 		lastOfNarrow = 80
 	}
-	times, interval := tickTimes(span, web.ZoneOf(c))
+	times, interval := tickTimes(span, ZoneOf(c))
 	for i, t := range times {
 		x := math.Round(chart.Window{From: span.From, To: span.To}.X(t)/chart.Width*1000) / 10
 		if unit := secondsOfUnit[interval.Unit]; unit > 0 {
@@ -62,7 +61,7 @@ var secondsOfUnit = map[byte]int{'s': 1, 'm': 60, 'h': 3600}
 
 // tickTimes chooses the shortest of tickIntervals that gives at most maxTicks labels in a range. It returns
 // the times of those labels in ascending order, and the interval.
-func tickTimes(span Range, zone *time.Location) (times []time.Time, interval series.Interval) {
+func tickTimes(span TimeRange, zone *time.Location) (times []time.Time, interval series.Interval) {
 	for _, name := range tickIntervals {
 		interval, _ = series.ParseInterval(name) // the names are valid
 		times = nil
