@@ -12,7 +12,7 @@ import (
 
 	"dormouse/actors/alarmrule"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/words/prose"
+	"dormouse/node/ui/web/words"
 )
 
 // ruleFields describes the form fields of an alarm rule. Each key is the name of the JSON field, as it appears in
@@ -136,7 +136,7 @@ func ruleToForm(rule string) url.Values {
 				add(fmt.Sprintf("%s[%d]", name, i), item)
 			}
 		default:
-			form.Set(strings.TrimSuffix(name, ".default"), prose.ResourceText(raw))
+			form.Set(strings.TrimSuffix(name, ".default"), words.ResourceText(raw))
 		}
 	}
 	add("", json.RawMessage(rule))
@@ -209,7 +209,7 @@ func (r *ruleFormReader) members(prefix string, names ...string) map[string]any 
 			if !ok {
 				r.fail(prefix+name,
 					"“%s” is not a valid number. Enter a number such as 1200 or -2.5, without a comma or a unit",
-					prose.ClipForSentence(text))
+					words.ClipForSentence(text))
 			}
 		default:
 			members[name] = text
@@ -229,7 +229,7 @@ func (r *ruleFormReader) corners(text string) (corners []alarmrule.Point) {
 		} else if line != "" {
 			r.fail("area.polygon",
 				"“%s” is not a valid position. Enter a latitude and a longitude, such as 54.32, 10.13",
-				prose.ClipForSentence(line))
+				words.ClipForSentence(line))
 		}
 	}
 	return corners

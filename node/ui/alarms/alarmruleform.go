@@ -11,7 +11,7 @@ import (
 	"dormouse/node/service/alarmrules"
 	"dormouse/node/ui/parts/fleetview/fleetchart"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/words/prose"
+	"dormouse/node/ui/web/words"
 )
 
 // ruleFormPage is the form that creates or edits an alarm rule.
@@ -119,7 +119,7 @@ func (p *ruleFormPage) prefill(v *web.Visit) (err error) {
 	case v.PathValue("rule") != "":
 		var r *alarmrules.Rule
 		r, err = alarmRule(v)
-		p.typed = ruleToForm(prose.EncodeJSON(r.Definition))
+		p.typed = ruleToForm(words.EncodeJSON(r.Definition))
 		p.About = "Current rule: " + r.Status.Sentence
 		p.typed.Set("shown", ruleDigest(r))
 	case q.Has("alarm"):
@@ -220,7 +220,7 @@ func (p *ruleFormPage) row(legend, prefix, names string) fieldRow {
 		}
 		if f.Name == p.wrong || strings.HasPrefix(p.wrong, f.Name+"[") ||
 			strings.HasPrefix(f.Name, p.wrong+".") && f.Options == nil {
-			f.Problem = prose.FailureSentence(p.problem)
+			f.Problem = words.FailureSentence(p.problem)
 			p.wrong = ""
 		}
 		row.Fields = append(row.Fields, f)
@@ -245,7 +245,7 @@ func newRuleFormPart(name, hint string, rows []fieldRow) ruleFormPart {
 			case f.Kind == web.SwitchValue:
 				set = append(set, f.Label)
 			default:
-				set = append(set, f.Label+": "+prose.ClipForSentence(f.Value))
+				set = append(set, f.Label+": "+words.ClipForSentence(f.Value))
 			}
 		}
 	}

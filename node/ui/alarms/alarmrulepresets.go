@@ -15,7 +15,7 @@ import (
 	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/words/prose"
+	"dormouse/node/ui/web/words"
 )
 
 // rulePreset is a predefined alarm rule that provides the form's initial values.
@@ -59,7 +59,7 @@ func ruleFormOfAlarm(v *web.Visit, id string) (form url.Values, notes []fleetcha
 			"resource mapping.")
 	}
 	name := strings.Trim(notInRuleName.ReplaceAllString(strings.TrimPrefix(a.Type, "c8y_"), "-"), "-")
-	form = ruleToForm(prose.EncodeJSON(map[string]string{
+	form = ruleToForm(words.EncodeJSON(map[string]string{
 		"name": name, "path": path.String(), "levels[0].severity": a.Severity,
 	}))
 	var t typeinfo.DeviceType

@@ -14,7 +14,6 @@ import (
 	"dormouse/node/ui/parts/fleetview/fleetchart"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // rulePreview shows which alarms the rule in the form would have raised, and which devices it cannot evaluate.
@@ -89,7 +88,7 @@ func (p *rulePreview) describe() {
 		p.Basis = "The rule was tested on " + words.Number(int64(p.Tested)) + " of " +
 			words.Count(int64(p.Devices), "device") + "."
 		if n := int64(p.WithoutHistory); n > 0 {
-			p.Basis += " " + words.Number(n) + prose.OneOrMany(n, " has", " have") +
+			p.Basis += " " + words.Number(n) + words.OneOrMany(n, " has", " have") +
 				" no recorded values in that period."
 		}
 	}

@@ -18,7 +18,6 @@ import (
 	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 const (
@@ -86,7 +85,7 @@ func showAlarmRule(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	p, err := newAlarmRulesPage(v, alarmrule.MaxShelves, *r)
-	p.JSON = prose.EncodeJSON(r.Definition)
+	p.JSON = words.EncodeJSON(r.Definition)
 	if err == nil && web.StreamOf(v.Request) == nil {
 		p.Blind, p.Pager, err = web.LoadPagedList[alarmrules.BlindDevice](v, alarmrules.PathOf(r.Name)+"/blind", nil,
 			"devices")
@@ -182,7 +181,7 @@ func describeFlood(cells []string) string {
 		return "Flood (mass outage): most of the rule's devices are silent"
 	}
 	return "Flood (mass outage): most devices are silent in " +
-		prose.OneOrMany(int64(len(cells)), "cell ", "the cells ") + prose.ClipForSentence(strings.Join(cells, ", "))
+		words.OneOrMany(int64(len(cells)), "cell ", "the cells ") + words.ClipForSentence(strings.Join(cells, ", "))
 }
 
 // showShelveForm asks how long a rule should be shelved, during which time it raises no alarms. If the URL has the
@@ -216,7 +215,7 @@ func shelveRule(v *web.Visit) (web.APIChange, error) {
 	length, err := jsonobject.ParseDuration(v.FormText("for"))
 	if err != nil || length == 0 { // the API treats 0 as a request to end the shelving period
 		return web.APIChange{}, web.InvalidInput("“%s” is not a valid duration. "+
-			"Enter a duration such as 30m, 8h or 7d.", prose.ClipForSentence(v.FormText("for")))
+			"Enter a duration such as 30m, 8h or 7d.", words.ClipForSentence(v.FormText("for")))
 	}
 	name := v.PathValue("rule")
 	body := map[string]any{"for": length}

@@ -18,13 +18,13 @@ import (
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/webtest"
-	"dormouse/node/ui/web/words/prose"
+	"dormouse/node/ui/web/words"
 )
 
 func parseTestRule(text string) (string, error) {
 	members, malformed := platform.ParseFragments([]byte(text))
 	d, err := alarmrule.Parse(members)
-	return prose.EncodeJSON(d), cmp.Or(malformed, err)
+	return words.EncodeJSON(d), cmp.Or(malformed, err)
 }
 
 func fieldsOfRuleForm(p ruleFormPage) (fields []web.FieldView) {
@@ -62,7 +62,7 @@ func TestRuleFormKeepsEveryMember(t *testing.T) {
 			posted.Set(f.Name, strings.ReplaceAll(f.Value, "\n", "\r\n"))
 		}
 		body, unread := formToRule(posted)
-		if got, err := parseTestRule(prose.EncodeJSON(body)); got != want || unread != nil || err != nil {
+		if got, err := parseTestRule(words.EncodeJSON(body)); got != want || unread != nil || err != nil {
 			t.Errorf("got  %s (%v, %v)\nwant %s", got, unread, err, want)
 		}
 	}
@@ -97,7 +97,7 @@ func TestRuleFormMarksWhatIsWrong(t *testing.T) {
 		maps.Copy(p.typed, changes)
 		body, err := formToRule(p.typed)
 		if err == nil {
-			if _, err = parseTestRule(prose.EncodeJSON(body)); err != nil {
+			if _, err = parseTestRule(words.EncodeJSON(body)); err != nil {
 				err = api.Refuse(api.ErrUnprocessable, "%v", err)
 			}
 		}

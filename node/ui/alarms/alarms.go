@@ -18,7 +18,6 @@ import (
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // alarmsPage lists the open and the cleared alarms of a device.
@@ -146,7 +145,7 @@ func newAlarmRow(v *web.Visit, a *fleetsummary.Alarm, shelves *shelfFinder) alar
 		r.First = c.Moment(a.FirstOccurrenceTime)
 	}
 	if at, err := time.Parse(time.RFC3339, a.Latest.Time); err == nil && a.Status != "CLEARED" {
-		r.Latest = prose.ClipForSentence(prose.ResourceText(a.Latest.Value))
+		r.Latest = words.ClipForSentence(words.ResourceText(a.Latest.Value))
 		r.LatestAt = c.Moment(at)
 		if a.ResourcePath != "" && a.Latest.Path != a.ResourcePath {
 			r.Latest = withInstance(r.Latest, a.Latest.Path)

@@ -17,7 +17,6 @@ import (
 	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // parseAlarmFilter reads and checks the filter in a URL.
@@ -180,7 +179,7 @@ func (p *fleetAlarmsPage) addHeading(all, chosen *api.AlarmGroups) {
 		p.Sentence += ", " + words.Number(critical) + " critical"
 	}
 	if active > 0 {
-		p.Detail = words.Number(active) + prose.OneOrMany(active, " is", " are") + " not acknowledged yet."
+		p.Detail = words.Number(active) + words.OneOrMany(active, " is", " are") + " not acknowledged yet."
 	}
 }
 
@@ -267,7 +266,7 @@ func (p *fleetAlarmsPage) addRows(v *web.Visit) error {
 		if d := devices[a.Source.ID]; d != nil {
 			row.Attributes = d.MainAttributes(maxRowAttributes)
 		}
-		row.Text = prose.Clip(row.Text, 300)
+		row.Text = words.Clip(row.Text, 300)
 		if path, is := mappingAlarmPath(a.Type); is && showsMappings && devices[a.Source.ID] != nil {
 			row.MappingAddress, row.MappingLabel = mappingLink(v, path, devices[a.Source.ID])
 		}

@@ -14,7 +14,6 @@ import (
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 	"dormouse/node/view/hazard"
 )
 
@@ -285,7 +284,7 @@ func campaignToChange(v *web.Visit) (*rollout.Campaign, error) {
 
 // planWarning returns the warnings about the hazardous commands of a plan, or "".
 func planWarning(p *rollout.Plan) string {
-	return prose.Clip(strings.Join(hazard.Warnings(p.Commands(), hazard.Unknown), " "), 500)
+	return words.Clip(strings.Join(hazard.Warnings(p.Commands(), hazard.Unknown), " "), 500)
 }
 
 // checkStart returns an error unless the user has typed the confirmation that web.ConfirmInputs asks

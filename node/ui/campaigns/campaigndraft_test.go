@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"dormouse/node/service/campaigns/rollout"
-	"dormouse/node/ui/web/words/prose"
+	"dormouse/node/ui/web/words"
 )
 
 // The form of a draft changes what the user has changed, and leaves the rest as it is.
@@ -44,8 +44,8 @@ func TestEditedDraft(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", test.typed, err)
 		}
-		if got, err := stored.Changed([]byte(prose.EncodeJSON(body)), false); err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("%s sends %s: %v\ngot  %+v\nwant %+v", test.typed, prose.EncodeJSON(body), err, got, want)
+		if got, err := stored.Changed([]byte(words.EncodeJSON(body)), false); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s sends %s: %v\ngot  %+v\nwant %+v", test.typed, words.EncodeJSON(body), err, got, want)
 		}
 	}
 }

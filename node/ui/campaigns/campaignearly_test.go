@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dormouse/node/service/campaigns/rollout"
-	"dormouse/node/ui/web/words/prose"
+	"dormouse/node/ui/web/words"
 )
 
 func TestFormSendsTheEarlyStopAsItIsShown(t *testing.T) {
@@ -19,8 +19,8 @@ func TestFormSendsTheEarlyStopAsItIsShown(t *testing.T) {
 	} {
 		typed := maps.Clone(shown)
 		typed.Set(c.field, c.text)
-		if body, err := planChanges(names, shown, typed, time.UTC); err != nil || prose.EncodeJSON(body) != c.want {
-			t.Errorf("%s = %q gives %s (%v), want %s", c.field, c.text, prose.EncodeJSON(body), err, c.want)
+		if body, err := planChanges(names, shown, typed, time.UTC); err != nil || words.EncodeJSON(body) != c.want {
+			t.Errorf("%s = %q gives %s (%v), want %s", c.field, c.text, words.EncodeJSON(body), err, c.want)
 		}
 	}
 }

@@ -17,7 +17,6 @@ import (
 	"dormouse/node/ui/parts/deviceview/deviceselection"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // campaignFields describes the fields of a campaign's form. Each key is the path of the corresponding
@@ -247,7 +246,7 @@ var percentPattern = regexp.MustCompile(`^(\d+(?:\.\d+)?)\p{Zs}*%?$`)
 func parsePercent(text string) (float64, error) {
 	found := percentPattern.FindStringSubmatch(text)
 	if found == nil {
-		return 0, fmt.Errorf("“%s” is not a valid percentage. Enter a single value such as 2.5 %%", prose.Clip(text, 40))
+		return 0, fmt.Errorf("“%s” is not a valid percentage. Enter a single value such as 2.5 %%", words.Clip(text, 40))
 	}
 	return strconv.ParseFloat(found[1], 64)
 }
@@ -266,13 +265,13 @@ func parseCampaignField(name, text string, zone *time.Location) (any, error) {
 	case field.Kind == web.TimeValue:
 		t, err := time.ParseInLocation(minuteLayout, text, zone)
 		if err != nil || t.Format(minuteLayout) != text {
-			return nil, fmt.Errorf("“%s” is not a valid time in the time zone %s", prose.Clip(text, 40), zone)
+			return nil, fmt.Errorf("“%s” is not a valid time in the time zone %s", words.Clip(text, 40), zone)
 		}
 		return t.Format(time.RFC3339), nil
 	case field.Kind == web.NumberValue:
 		n, err := strconv.ParseUint(strings.Join(strings.Fields(text), ""), 10, 63)
 		if err != nil {
-			return nil, fmt.Errorf("“%s” is not a whole number. Use digits only", prose.Clip(text, 40))
+			return nil, fmt.Errorf("“%s” is not a whole number. Use digits only", words.Clip(text, 40))
 		}
 		return n, nil
 	case name == "firmware":
@@ -360,7 +359,7 @@ func locatePlanError(names []string, e *web.Error) (field, problem string) {
 	if at < 0 {
 		return "", ""
 	}
-	return names[at], prose.FailureSentence(web.ReplaceFieldNames(problem, campaignLabels()))
+	return names[at], words.FailureSentence(web.ReplaceFieldNames(problem, campaignLabels()))
 }
 
 // campaignLabels returns the labels of the form's fields, by their names in a plan.

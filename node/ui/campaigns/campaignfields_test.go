@@ -11,7 +11,7 @@ import (
 
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/words/prose"
+	"dormouse/node/ui/web/words"
 )
 
 var berlin = web.LoadZone("Europe/Berlin")
@@ -52,7 +52,7 @@ func TestPlanChanges(t *testing.T) {
 		typed := maps.Clone(shown)
 		typed.Set(test.field, test.text)
 		body, err := planChanges(names, shown, typed, berlin)
-		got := prose.EncodeJSON(body)
+		got := words.EncodeJSON(body)
 		if err == nil {
 			_, err = base.Changed([]byte(got), false)
 		}
@@ -82,7 +82,7 @@ func TestPlanTextsAreReadBack(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, err := plain.Changed([]byte(prose.EncodeJSON(body)), false); err != nil || !reflect.DeepEqual(got, want) {
+	if got, err := plain.Changed([]byte(words.EncodeJSON(body)), false); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v, %v\nwant %+v", got, err, want)
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/chart"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // forecastChart shows how many devices will have the change, over time.
@@ -40,7 +39,7 @@ func newForecastChart(f *rollout.Forecast, devices int64, clock words.Clock) *fo
 		return nil
 	}
 	ch := &forecastChart{
-		Text: describeForecast(f, clock), Y: []string{prose.FormatPercent(100), prose.FormatPercent(50), "0"},
+		Text: describeForecast(f, clock), Y: []string{words.FormatPercent(100), words.FormatPercent(50), "0"},
 	}
 	if len(f.Points) < 2 || devices == 0 {
 		return ch

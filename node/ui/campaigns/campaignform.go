@@ -14,7 +14,6 @@ import (
 	"dormouse/node/ui/parts/campaignview/packagerepo"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // checkFingerprint returns an error if the package or profile of a previewed plan has been replaced
@@ -73,7 +72,7 @@ func startNewCampaign(v *web.Visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	plan, err := rollout.ParsePlan([]byte(prose.EncodeJSON(body)))
+	plan, err := rollout.ParsePlan([]byte(words.EncodeJSON(body)))
 	if err != nil {
 		return "", err
 	}

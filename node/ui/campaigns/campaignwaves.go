@@ -8,7 +8,6 @@ import (
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // waveTable shows each wave with its counts.
@@ -71,7 +70,7 @@ func newWaveTable(c *rollout.Campaign, clock words.Clock) (t waveTable) {
 		t.Notes = words.Count(n, "device") + " needed no change. "
 	}
 	if n := c.Counts.Watched; n > 0 {
-		t.Notes += words.Count(n, "device") + prose.OneOrMany(n, " is", " are") +
+		t.Notes += words.Count(n, "device") + words.OneOrMany(n, " is", " are") +
 			" being monitored after the change, and can still be counted as failed."
 	}
 	if t.Judged && counted < c.Counts.Failed+c.Counts.Silent {

@@ -15,7 +15,7 @@ import (
 	"dormouse/node/service/pki/pkitest"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/words/prose"
+	"dormouse/node/ui/web/words"
 )
 
 func postCertificateForm(api http.HandlerFunc, form url.Values) *web.Visit {
@@ -34,7 +34,7 @@ func TestAnOldPageOfACASavesOnlyWhatWasChanged(t *testing.T) {
 		posted.Set("do", "save")
 		posted.Set("name", "Meters 2")
 		c.Status, c.AutoRegistration = pki.Disabled, true
-		if change, err := saveTrustedCA(postCertificateForm(nil, posted)); err != nil || prose.EncodeJSON(change.Body) != `{"name":"Meters 2"}` {
+		if change, err := saveTrustedCA(postCertificateForm(nil, posted)); err != nil || words.EncodeJSON(change.Body) != `{"name":"Meters 2"}` {
 			t.Errorf("it sends %v, %v", change.Body, err)
 		}
 	}

@@ -12,7 +12,6 @@ import (
 	"dormouse/node/service/pki"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 func trustedCAPath(v *web.Visit) string {
@@ -170,7 +169,7 @@ func confirmTrustedCARemoval(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	n := usage.Devices(c.Fingerprint)
-	effect := words.Count(n, "device") + " " + prose.OneOrMany(n, "relies", "rely") + " on this CA."
+	effect := words.Count(n, "device") + " " + words.OneOrMany(n, "relies", "rely") + " on this CA."
 	if usage.MissingShards > 0 {
 		effect += " There may be more, because " + words.Count(int64(usage.MissingShards), "shard") +
 			" did not respond."

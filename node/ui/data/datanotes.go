@@ -13,7 +13,6 @@ import (
 	"dormouse/node/ui/parts/fleetview/fleetchart"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // emptyData says why there is no chart.
@@ -114,11 +113,11 @@ func instanceNotes(list []fleetseries.SeriesCount, q url.Values) []fleetchart.Li
 		return nil
 	}
 	text := strings.Join(names[:min(n, maxNamedInstances)], ", ")
-	them := prose.OneOrMany(n, "it", "them")
+	them := words.OneOrMany(n, "it", "them")
 	if n > maxNamedInstances {
 		text += " and " + words.Number(n-maxNamedInstances) + " more"
 	}
-	sensors := prose.OneOrMany(n, "an additional sensor", "additional sensors")
+	sensors := words.OneOrMany(n, "an additional sensor", "additional sensors")
 	if fleetchart.JoinsInstances(q) {
 		return []fleetchart.LinkedNote{
 			{

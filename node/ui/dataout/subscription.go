@@ -11,7 +11,6 @@ import (
 	"dormouse/node/client"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 const (
@@ -132,13 +131,13 @@ func sentRows(v *web.Visit, path, member string, query url.Values) ([]sentRow, e
 // newSentRows converts messages into table rows. source is the API URL from which the messages were listed.
 func newSentRows(list []client.SentMessage, source string, clock words.Clock) (rows []sentRow) {
 	for _, m := range list {
-		whole := prose.IndentJSON(m.Message)
+		whole := words.IndentJSON(m.Message)
 		row := sentRow{
 			ID:     m.ID,
 			Kind:   web.OptionLabel(kindOptions, m.Kind),
-			Reason: prose.Clip(m.Reason, maxShownMessage),
+			Reason: words.Clip(m.Reason, maxShownMessage),
 			At:     clock.Moment(m.Time),
-			Text:   prose.Clip(whole, maxShownMessage),
+			Text:   words.Clip(whole, maxShownMessage),
 		}
 		if row.Text != whole {
 			row.Whole = source
@@ -195,7 +194,7 @@ func testTarget(v *web.Visit, name string, target map[string]any) error {
 	took := words.Duration(time.Duration(result.Duration) * time.Millisecond)
 	outcome := &testOutcome{
 		result.Delivered, "Delivery of the test message failed after " + took, result.Error,
-		prose.IndentJSON(result.Message),
+		words.IndentJSON(result.Message),
 	}
 	v.FormResult = outcome
 	if result.Delivered {

@@ -7,7 +7,7 @@ import (
 
 	"dormouse/internal/util/msgcode"
 	"dormouse/node/ui/parts/auditlog"
-	"dormouse/node/ui/web/words/prose"
+	"dormouse/node/ui/web/words"
 )
 
 // AuditWording returns the wording of the audit entries about subscriptions.
@@ -29,7 +29,7 @@ func rewordSubscription(r *auditlog.Record, verb string, line *auditlog.Line) {
 	case "created", "removed":
 		var target map[string]any
 		_ = json.Unmarshal([]byte(r.Value("target")), &target) // on failure, the entry only lacks its detail
-		line.Detail = prose.ClipForSentence(describeTarget(target))
+		line.Detail = words.ClipForSentence(describeTarget(target))
 		if n := r.Value("unsentChanges"); n != "" && n != "0" {
 			if r.Value("countIsIncomplete") != "" {
 				n = "at least " + n
@@ -38,17 +38,17 @@ func rewordSubscription(r *auditlog.Record, verb string, line *auditlog.Line) {
 		}
 	case "tested":
 		line.Address = "" // a target can be tested under a name that is never saved
-		line.Detail = prose.ClipForSentence(cmp.Or(r.Value("error"), r.Value("url")))
+		line.Detail = words.ClipForSentence(cmp.Or(r.Value("error"), r.Value("url")))
 	case "changed":
 		var members []string
 		var now string
 		var code msgcode.Code
 		for _, c := range r.Changes {
 			if c.Attribute == "pauseCode" {
-				code = msgcode.Code(prose.FormatJSON(c.NewValue))
+				code = msgcode.Code(words.FormatJSON(c.NewValue))
 			} else if !slices.Contains(auditlog.NoisyFields, c.Attribute) {
 				members = append(members, c.Attribute)
-				now = prose.FormatJSON(c.NewValue)
+				now = words.FormatJSON(c.NewValue)
 			}
 		}
 		switch {
@@ -62,7 +62,7 @@ func rewordSubscription(r *auditlog.Record, verb string, line *auditlog.Line) {
 			line.Did = "paused the subscription"
 			line.Detail = ""
 			if msgcode.OfSubscriptionPause(code, now) != msgcode.PausedByUser {
-				line.Detail = prose.ClipForSentence(now)
+				line.Detail = words.ClipForSentence(now)
 			}
 		}
 	}

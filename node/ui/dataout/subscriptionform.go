@@ -10,7 +10,7 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/client"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/words/prose"
+	"dormouse/node/ui/web/words"
 )
 
 // subscriptionDraft is a subscription that is being edited. It holds the stored version and the user's input.
@@ -104,7 +104,7 @@ func (d *subscriptionDraft) locateError(e *web.Error) (field, problem string) {
 	if e.Status != http.StatusUnprocessableEntity || !slices.Contains(d.fieldNames(), field) {
 		return "", ""
 	}
-	return field, prose.FailureSentence(rejected.Reason)
+	return field, words.FailureSentence(rejected.Reason)
 }
 
 // fieldNames lists all fields that the form has.

@@ -10,7 +10,6 @@ import (
 	"dormouse/node/client"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 const (
@@ -61,7 +60,7 @@ func showSubscriptions(v *web.Visit) (web.View, error) {
 	p := subscriptionsPage{Ready: targetForms[:3], More: targetForms[3:]}
 	for i := range list {
 		row := newSubscriptionRow(&list[i], v.Clock)
-		row.Error = prose.Clip(row.Error, maxListedError)
+		row.Error = words.Clip(row.Error, maxListedError)
 		p.Rows = append(p.Rows, row)
 	}
 	p.Sentence = summarizeSubscriptions(list)
@@ -171,5 +170,5 @@ func summarizeSubscriptions(list []client.Subscription) string {
 	}
 	total := int64(len(list))
 	return words.Count(total, "subscription") + ", " +
-		cmp.Or(strings.Join(parts, ", "), prose.OneOrMany(total, "up to date", "all up to date"))
+		cmp.Or(strings.Join(parts, ", "), words.OneOrMany(total, "up to date", "all up to date"))
 }

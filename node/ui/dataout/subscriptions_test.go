@@ -11,7 +11,6 @@ import (
 	"dormouse/node/service/dataout/target"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // The forms have each option of each type, and hide exactly the secrets.
@@ -56,7 +55,7 @@ func TestSubscriptionDraftBody(t *testing.T) {
 			}
 		}
 		body, err := d.body()
-		got := prose.EncodeJSON(body)
+		got := words.EncodeJSON(body)
 		if err != nil {
 			got = web.AsError(err).Message
 		}
@@ -95,7 +94,7 @@ func TestSubscriptionStatusInWords(t *testing.T) {
 	if got := summarizeSubscriptions(all); got != "5 subscriptions, 1 failing, 1 paused, 1 behind, 1 with unknown lag" {
 		t.Error(got)
 	}
-	if got := prose.IndentJSON([]byte(`{"b":18446744073709551615,"a":1}`)); got != "{\n  \"b\": 18446744073709551615,\n  \"a\": 1\n}" {
+	if got := words.IndentJSON([]byte(`{"b":18446744073709551615,"a":1}`)); got != "{\n  \"b\": 18446744073709551615,\n  \"a\": 1\n}" {
 		t.Error(got)
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 	"dormouse/node/view"
 )
 
@@ -24,7 +23,7 @@ func countInAttributes(v *web.Visit, s search.Search) (*web.Link, error) {
 	if err != nil || n == 0 {
 		return nil, err
 	}
-	text := words.Count(n, "device") + prose.OneOrMany(n, " has", " have") + " this text in an attribute"
+	text := words.Count(n, "device") + words.OneOrMany(n, " has", " have") + " this text in an attribute"
 	return &web.Link{Name: text, Address: web.DevicesURL(search.String())}, nil
 }
 

@@ -10,7 +10,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 	"dormouse/node/view"
 )
 
@@ -38,7 +37,7 @@ const maxCellLength = 40
 // tooltip has the exact value.
 func newValueCell(v *api.FoundValue, clock words.Clock) plainCell {
 	cell := plainCell{
-		Text: prose.Clip(formatFoundValue(v, clock), maxCellLength), At: clock.Moment(v.Time), Outdated: v.Outdated,
+		Text: words.Clip(formatFoundValue(v, clock), maxCellLength), At: clock.Moment(v.Time), Outdated: v.Outdated,
 	}
 	if exact, _ := view.ValueText(v); exact != cell.Text {
 		cell.Title = exact

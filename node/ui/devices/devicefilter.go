@@ -11,7 +11,6 @@ import (
 	"dormouse/node/ui/parts/fleetview/devicerow"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // describeDevices returns the start of a heading, such as "3 devices" or "At least 3 devices".
@@ -224,7 +223,7 @@ func countLackingValues(v *web.Visit, s search.Search) (list []web.Link, err err
 			return nil, err
 		}
 		if c.Total > 0 {
-			text := words.Count(c.Total, "device") + prose.OneOrMany(c.Total, " has", " have") + " no value for " +
+			text := words.Count(c.Total, "device") + words.OneOrMany(c.Total, " has", " have") + " no value for " +
 				path.String()
 			list = append(list, web.Link{Name: text, Address: web.DevicesURL(lacking.String())})
 		}

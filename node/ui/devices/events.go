@@ -9,7 +9,6 @@ import (
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // eventsPage lists the events of a device, newest first.
@@ -92,7 +91,7 @@ func showEvents(v *web.Visit, top *deviceview.Header) (web.View, error) {
 
 // newEventRow formats an event. The server's own events get their label in place of the type.
 func newEventRow(e *event, c words.Clock) eventRow {
-	r := eventRow{At: c.Moment(e.Time), What: prose.WithResource(e.Text, e.ResourcePath), Type: prose.TypeName(e.Type)}
+	r := eventRow{At: c.Moment(e.Time), What: words.WithResource(e.Text, e.ResourcePath), Type: words.TypeName(e.Type)}
 	if label := lifecycleLabel(e.Type); label != "" {
 		r.What = label
 		r.More = e.Text
@@ -117,7 +116,7 @@ func eventTypes(list []event, chosen string) []web.Choice {
 	types := slices.Clone(lifecycleEvents)
 	add := func(kind string) {
 		if kind != "" && !slices.ContainsFunc(types, func(t web.Choice) bool { return t.Value == kind }) {
-			types = append(types, web.Choice{Value: kind, Name: prose.TypeName(kind)})
+			types = append(types, web.Choice{Value: kind, Name: words.TypeName(kind)})
 		}
 	}
 	add(chosen)

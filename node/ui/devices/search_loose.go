@@ -17,7 +17,6 @@ import (
 	"dormouse/node/ui/parts/fleetview/devicerow"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // looseMatcher returns the matcher for the plain terms of a search. It returns nil if there are none, or if the
@@ -99,7 +98,7 @@ func showMatches(v *web.Visit, typed string) (web.View, error) {
 	if found.Cursor != "" {
 		p.Next = v.AddressWith("after", found.Cursor)
 	}
-	p.Sentence = words.Count(total, "device") + prose.OneOrMany(total, " matches", " match") + " “" + typed + "”"
+	p.Sentence = words.Count(total, "device") + words.OneOrMany(total, " matches", " match") + " “" + typed + "”"
 	return web.View{Template: "search-matches", Title: p.Sentence, Section: "devices", Data: p}, nil
 }
 

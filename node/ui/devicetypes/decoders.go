@@ -12,7 +12,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // decodersPage lists the scripts and services that decode values.
@@ -117,7 +116,7 @@ func tryDecoder(v *web.Visit) (string, error) {
 	if err := v.Do(http.MethodPost, decoderPath(v.PathValue("name"))+"/try", body, &tried); err != nil {
 		return "", err
 	}
-	answer := prose.IndentJSON(tried.Answer)
+	answer := words.IndentJSON(tried.Answer)
 	v.PostForm.Set("answered",
 		describeDecoderCall(tried.Status, time.Duration(tried.Duration)*time.Millisecond, tried.Failure))
 	v.PostForm.Set("answer", answer)
@@ -264,7 +263,7 @@ func describeDecoderQueue(waiting, dead *int) string {
 	}
 	s := "No values are waiting to be decoded"
 	if n := count(waiting); n > 0 {
-		s = words.Count(n, "value") + " " + prose.OneOrMany(n, "is", "are") + " waiting to be decoded"
+		s = words.Count(n, "value") + " " + words.OneOrMany(n, "is", "are") + " waiting to be decoded"
 	}
 	if n := count(dead); n > 0 {
 		return s + ", " + words.Count(n, "value") + " could not be decoded"

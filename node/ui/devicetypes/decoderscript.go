@@ -13,7 +13,7 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/service/decoders"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/words/prose"
+	"dormouse/node/ui/web/words"
 )
 
 // maxScriptForm limits the size of the script form, in bytes. It is large enough for the largest script,
@@ -151,7 +151,7 @@ func (p *scriptPage) markRejectedField(v *web.Visit) {
 	case isInner:
 		p.problem = inner + ": " + problem + "."
 	case !isQuestion:
-		p.problem = prose.FailureSentence(problem)
+		p.problem = words.FailureSentence(problem)
 	}
 	v.FormError = &web.Error{
 		Status: v.FormError.Status, Message: "Nothing was done. Correct the field “" + scriptFields[field].Label + "”.",
@@ -161,7 +161,7 @@ func (p *scriptPage) markRejectedField(v *web.Visit) {
 func scriptToForm(d *api.Decoder) url.Values {
 	form := url.Values{"script": {d.Script}}
 	if d.Output != nil {
-		form.Set("output", prose.IndentJSON(*d.Output))
+		form.Set("output", words.IndentJSON(*d.Output))
 	}
 	for name, n := range map[string]*int{"fPort": d.FPort, "keepDays": d.KeepDays} {
 		if n != nil {
@@ -196,7 +196,7 @@ func formToScript(form url.Values) (body map[string]any, err error) {
 		default:
 			body[name], err = strconv.Atoi(cmp.Or(text, scriptFields[name].Placeholder))
 			if err != nil {
-				return nil, web.InvalidField(name, "“%s” is not a whole number", prose.ClipForSentence(text))
+				return nil, web.InvalidField(name, "“%s” is not a whole number", words.ClipForSentence(text))
 			}
 		}
 		if err != nil {

@@ -11,7 +11,6 @@ import (
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // scriptTrial is the result of testing a script or a built-in decoder on one value.
@@ -64,8 +63,8 @@ func tryScript(v *web.Visit, typed url.Values) (*scriptTrial, error) {
 	if t.ResourcePath != "" {
 		typed.Del("value") // so that the next test uses the same payload
 	}
-	t.At, t.Returned, t.Stored = v.Clock.Moment(t.Time), prose.IndentJSON(t.Result), prose.IndentJSON(t.Answer)
-	t.Proposed = prose.IndentJSON(t.ProposedOutput)
+	t.At, t.Returned, t.Stored = v.Clock.Moment(t.Time), words.IndentJSON(t.Result), words.IndentJSON(t.Answer)
+	t.Proposed = words.IndentJSON(t.ProposedOutput)
 	t.Outcome = words.Count(int64(len(t.Fields)), "field") + " from " + words.Count(int64(len(t.Value)/2), "byte")
 	return t, nil
 }
@@ -78,7 +77,7 @@ func formDevice(v *web.Visit, field string) (string, error) {
 	}
 	if _, err := ids.ParseObject(text); err != nil {
 		return "", web.InvalidField(field,
-			"no device has the endpoint name or the ID “%s”", prose.ClipForSentence(text))
+			"no device has the endpoint name or the ID “%s”", words.ClipForSentence(text))
 	}
 	return text, nil
 }

@@ -12,7 +12,6 @@ import (
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // decoderFilterField is the name of the form field that holds the device filter of a decoder.
@@ -39,7 +38,7 @@ func formToDecoders(f url.Values) (actions []json.RawMessage) {
 				Filter:      strings.TrimSpace(f.Get(decoderFilterField(name))),
 				DecodeEmpty: slices.Contains(f["decodeEmpty"], name),
 			}
-			actions = append(actions, json.RawMessage(prose.EncodeJSON(d)))
+			actions = append(actions, json.RawMessage(words.EncodeJSON(d)))
 		}
 	}
 	return actions
@@ -86,7 +85,7 @@ func describeReach(r *api.DecoderReach) reachLine {
 	var named []string
 	rest := r.Devices
 	for _, model := range models[:min(len(models), maxNamedModels)] {
-		label := cmp.Or(prose.ClipForSentence(model), "unknown model")
+		label := cmp.Or(words.ClipForSentence(model), "unknown model")
 		named = append(named, words.Number(int64(r.Models[model]))+" × "+label)
 		rest -= r.Models[model]
 	}

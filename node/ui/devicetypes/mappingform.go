@@ -10,7 +10,7 @@ import (
 	"dormouse/internal/domain/rule"
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/words/prose"
+	"dormouse/node/ui/web/words"
 )
 
 // formToMapping reads a mapping from the form. It ignores the fields of parts that are switched
@@ -38,7 +38,7 @@ func formToMapping(f url.Values) typeinfo.ResourceMapping {
 	}
 	if f.Has("actions") {
 		for _, name := range f["action"] {
-			m.Actions = append(m.Actions, json.RawMessage(prose.EncodeJSON(name)))
+			m.Actions = append(m.Actions, json.RawMessage(words.EncodeJSON(name)))
 		}
 	}
 	if f.Has("decoding") {

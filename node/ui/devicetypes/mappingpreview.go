@@ -14,7 +14,6 @@ import (
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // mappingPreview shows what the mapping in the form would produce from sample values, before it is saved.
@@ -165,7 +164,7 @@ const maxPreviewValue = 40
 func newPreviewRow(t *previewValue, c words.Clock) previewRow {
 	row := previewRow{
 		Path:    t.Path,
-		Value:   prose.Clip(prose.UnquoteJSON(t.Value), maxPreviewValue),
+		Value:   words.Clip(words.UnquoteJSON(t.Value), maxPreviewValue),
 		Refused: t.Refused,
 		Came:    c.Moment(t.Time),
 	}
@@ -180,7 +179,7 @@ func (o *previewOutput) label() outputLabel {
 	switch o.Kind {
 	case "MEASUREMENT":
 		return outputLabel{
-			"chart", "", "Measurement", strings.TrimSpace(o.Series + " = " + prose.UnquoteJSON(o.Value) + " " + o.Unit),
+			"chart", "", "Measurement", strings.TrimSpace(o.Series + " = " + words.UnquoteJSON(o.Value) + " " + o.Unit),
 		}
 	case "ALARM":
 		switch {
@@ -197,6 +196,6 @@ func (o *previewOutput) label() outputLabel {
 	}
 	return outputLabel{
 		"devices", "", "Kept with the device",
-		strings.Trim(o.Fragment+"."+o.Member, ".") + " = " + prose.Clip(prose.UnquoteJSON(o.Value), maxPreviewValue),
+		strings.Trim(o.Fragment+"."+o.Member, ".") + " = " + words.Clip(words.UnquoteJSON(o.Value), maxPreviewValue),
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 	"dormouse/node/view/hazard"
 )
 
@@ -63,7 +62,7 @@ func showPostOperations(v *web.Visit) (web.View, error) {
 	}
 	p.Sentence = "No commands run after a device registers"
 	if n := len(web.CommandLines(stored.Text)); n > 0 {
-		p.Sentence = words.Count(int64(n), "command") + prose.OneOrMany(int64(n), " runs", " run") +
+		p.Sentence = words.Count(int64(n), "command") + words.OneOrMany(int64(n), " runs", " run") +
 			" after each registration"
 	}
 	if v.Method == http.MethodPost {

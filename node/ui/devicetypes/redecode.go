@@ -8,7 +8,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // requireSavedScript returns an error if the form has unsaved changes to the decoder's settings. Otherwise
@@ -56,7 +55,7 @@ func formDay(v *web.Visit, field string) (time.Time, error) {
 	day, err := time.ParseInLocation(time.DateOnly, text, cmp.Or(v.Clock.Zone, time.UTC))
 	if err != nil && text != "" {
 		return day, web.InvalidInput(
-			"%s: “%s” is not a valid date such as 2026-01-31", field, prose.ClipForSentence(text))
+			"%s: “%s” is not a valid date such as 2026-01-31", field, words.ClipForSentence(text))
 	}
 	return day, nil
 }
@@ -79,7 +78,7 @@ func describeRedecode(d *api.Decoder, clock words.Clock) string {
 	}
 	text += " (started " + clock.Moment(run.Started).Text + ")."
 	if n := int64(run.Failed); n > 0 {
-		text += " " + words.Number(n) + " failed, and " + prose.OneOrMany(n, "keeps its", "keep their") +
+		text += " " + words.Number(n) + " failed, and " + words.OneOrMany(n, "keeps its", "keep their") +
 			" old results: " + run.Failure
 	}
 	return text

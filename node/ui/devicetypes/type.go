@@ -15,7 +15,6 @@ import (
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // typePage shows one version of a device type, with the mapping of each resource.
@@ -166,7 +165,7 @@ func outputLabels(m *typeinfo.ResourceMapping) (list []outputLabel) {
 	for _, d := range decoders {
 		label := outputLabel{Icon: "out", Word: "Decoder " + d.Decoder}
 		if d.Filter != "" {
-			label.Word += ", only for “" + prose.Clip(d.Filter, maxPreviewValue) + "”"
+			label.Word += ", only for “" + words.Clip(d.Filter, maxPreviewValue) + "”"
 		}
 		list = append(list, label)
 	}

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/node/ui/web/words/prose"
+	"dormouse/node/ui/web/words"
 )
 
 // jsonSchema is the part of a JSON Schema that the API reference shows.
@@ -57,7 +57,7 @@ func (w *schemaWriter) typeOf(s *jsonSchema) (list []typeWord) {
 		return []typeWord{{Schema: path.Base(s.Ref)}}
 	}
 	text := func(text string) { list = append(list, typeWord{Text: text}) }
-	text(strings.ReplaceAll(prose.FormatJSON(s.Type), ", ", " or "))
+	text(strings.ReplaceAll(words.FormatJSON(s.Type), ", ", " or "))
 	if items := w.typeOf(s.Items); items != nil {
 		text(" of ")
 		list = append(list, items...)
@@ -118,7 +118,7 @@ func describePattern(pattern string) string {
 func (s *jsonSchema) limits() string {
 	var values []string
 	for _, v := range s.Enum {
-		values = append(values, prose.UnquoteJSON(v))
+		values = append(values, words.UnquoteJSON(v))
 	}
 	var b strings.Builder
 	for _, part := range [][2]string{

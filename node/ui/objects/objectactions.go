@@ -21,7 +21,6 @@ import (
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // maxWriteFormBytes limits a form with a file that is written to a device.
@@ -111,7 +110,7 @@ func writeCommand(path lwm2m.Path, kind string, typed map[string]string, c words
 			return "writeb " + path.String() + " " + text, err
 		}
 		if kind == "String" || text == "" || strings.ContainsAny(text, " \t\"") {
-			text = prose.EncodeJSON(text)
+			text = words.EncodeJSON(text)
 		}
 		return "write " + path.String() + " " + text, nil
 	}
@@ -184,7 +183,7 @@ func jsonValue(kind, text string) json.RawMessage {
 	if kind != "String" && json.Valid([]byte(text)) {
 		return json.RawMessage(text)
 	}
-	return json.RawMessage(prose.EncodeJSON(text))
+	return json.RawMessage(words.EncodeJSON(text))
 }
 
 // writeFileCommand stores a file in the inventory, and returns the command that writes it to the

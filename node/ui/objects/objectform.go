@@ -12,7 +12,6 @@ import (
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 	"dormouse/node/view/hazard"
 )
 
@@ -160,9 +159,9 @@ func writeForm(row *resourceView, values []objectview.LastValue, c words.Clock) 
 			n, _ := strconv.Atoi(instance)
 			highest = max(highest, n)
 			f.Fields = append(f.Fields,
-				newValueInput(r, "value."+instance, row.Name+" "+instance, prose.ResourceText(v.Value), c))
+				newValueInput(r, "value."+instance, row.Name+" "+instance, words.ResourceText(v.Value), c))
 		} else if v.Path == row.Path {
-			current = prose.ResourceText(v.Value)
+			current = words.ResourceText(v.Value)
 		}
 	}
 	if r.MultipleInstances {

@@ -14,7 +14,7 @@ import (
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/words/prose"
+	"dormouse/node/ui/web/words"
 )
 
 // maxCompletions limits the completions of a word.
@@ -167,7 +167,7 @@ func (c shellCompleter) valueCompletions(path string) (list []completion) {
 		}
 	}
 	for _, last := range c.lastValues(at) {
-		if last.Path == at.String() && last.Bytes == "" && !last.Outdated && len(last.Value) <= prose.MaxTextLength {
+		if last.Path == at.String() && last.Bytes == "" && !last.Outdated && len(last.Value) <= words.MaxTextLength {
 			list = append(list, completion{string(last.Value), "last known value"})
 		}
 	}

@@ -17,7 +17,6 @@ import (
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 const (
@@ -85,7 +84,7 @@ func (s *deviceSummary) addAlarms(v *web.Visit, d *deviceview.Device) error {
 		}
 		for _, a := range alarms {
 			s.Alarms = append(s.Alarms, summaryAlarm{
-				Severity: web.SeverityLooks[severity], Text: prose.Clip(cmp.Or(a.Text, a.Type), 160),
+				Severity: web.SeverityLooks[severity], Text: words.Clip(cmp.Or(a.Text, a.Type), 160),
 				Since: v.Clock.Moment(cmp.Or(a.FirstOccurrenceTime, a.Time)), IsAcknowledged: a.Status == "ACKNOWLEDGED",
 			})
 		}
@@ -106,7 +105,7 @@ func (s *deviceSummary) addReadings(v *web.Visit, d *deviceview.Device) error {
 	}
 	var battery, unrecorded []reading
 	for _, value := range last.Values {
-		number, err := strconv.ParseFloat(prose.ResourceText(value.Value), 64)
+		number, err := strconv.ParseFloat(words.ResourceText(value.Value), 64)
 		if err != nil {
 			continue
 		}

@@ -14,7 +14,6 @@ import (
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // connectorPage shows the tenant's connector device, which runs imports and maintenance: a form for
@@ -78,10 +77,10 @@ func showConnector(v *web.Visit) (_ web.View, err error) {
 func newConnectorRow(v *web.Visit, o *operationview.Operation) connectorRow {
 	r := connectorRow{
 		State:   web.OperationLooks[o.Status],
-		Text:    prose.ClipForSentence(o.Command.Text),
+		Text:    words.ClipForSentence(o.Command.Text),
 		Address: web.Root + "operations/" + o.ID,
 		Made:    v.Clock.Moment(o.Created),
-		Says:    prose.Clip(cmp.Or(o.FailureReason, o.Command.Result), 300),
+		Says:    words.Clip(cmp.Or(o.FailureReason, o.Command.Result), 300),
 		Who:     v.ShortActor(o.Creator),
 	}
 	if _, err := connector.Parse(o.Command.Text); err != nil { // if the text is not a command, it is a file import

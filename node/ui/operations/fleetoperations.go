@@ -16,7 +16,6 @@ import (
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 var waitReasons = []fleetsummary.WaitReason{
@@ -155,14 +154,14 @@ func newFleetOperationsPage(o *api.Overview, show string, c words.Clock) *fleetO
 		p.Sentence = "Some operations cannot be counted at the moment"
 	case waiting > 0:
 		p.Sentence = words.Count(waiting, "operation") +
-			prose.OneOrMany(waiting, " is waiting for its device", " are waiting for their devices")
+			words.OneOrMany(waiting, " is waiting for its device", " are waiting for their devices")
 	case underWay > 0:
 		p.Sentence = words.Count(underWay, "operation") + " under way"
 	default:
 		p.Sentence = "No operations are waiting"
 	}
 	if by := o.Operations.HalfOutBy; !by.IsZero() && o.Gaps.None() {
-		p.Detail = prose.OneOrMany(o.Operations.Open["asleep"], "The operation for a sleeping device",
+		p.Detail = words.OneOrMany(o.Operations.Open["asleep"], "The operation for a sleeping device",
 			"Half of the operations for sleeping devices") +
 			" should be sent by about " + c.At(by) + "."
 	}

@@ -4,7 +4,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // fullHandshakeList names the devices that make a full handshake on most of their wake-ups.
@@ -21,12 +20,12 @@ func newFullHandshakeList(all api.FullHandshakes) *fullHandshakeList {
 	if all.Count == 0 {
 		return nil
 	}
-	list := &fullHandshakeList{Sentence: words.Count(all.Count, "device") + prose.OneOrMany(all.Count,
+	list := &fullHandshakeList{Sentence: words.Count(all.Count, "device") + words.OneOrMany(all.Count,
 		" makes a full handshake on more than half of its wake-ups.",
 		" make a full handshake on more than half of their wake-ups.")}
 	for _, d := range all.Devices {
 		list.Devices = append(list.Devices, fullHandshakeRow{
-			Name: d.Name, Address: web.DeviceURL(d.ID, ""), Share: prose.FormatPercent(float64(d.Percent)),
+			Name: d.Name, Address: web.DeviceURL(d.ID, ""), Share: words.FormatPercent(float64(d.Percent)),
 		})
 	}
 	if others := all.Count - int64(len(all.Devices)); others > 0 {

@@ -21,7 +21,6 @@ import (
 	"dormouse/node/ui/parts/fleetview/rejections"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // overviewPage shows what needs attention today.
@@ -101,7 +100,7 @@ func showOverview(v *web.Visit, vocabulary auditlog.Vocabulary) (web.View, error
 	title := "Overview"
 	urgent := cmp.Or(p.severeAlarms, p.Campaigns.DescribeWaiting())
 	if n := countProblemDevices(&o); n > 0 {
-		title = words.Count(n, "device") + prose.OneOrMany(n, " needs", " need") + " attention"
+		title = words.Count(n, "device") + words.OneOrMany(n, " needs", " need") + " attention"
 	} else if urgent != "" {
 		title = urgent
 	}
@@ -206,7 +205,7 @@ func (p *overviewPage) readUnknownDevices(v *web.Visit) error {
 		}
 	}
 	if n := int64(len(unknown)); n > 0 {
-		p.UnknownDevices = words.Count(n, "unknown device") + prose.OneOrMany(n, " was", " were") +
+		p.UnknownDevices = words.Count(n, "unknown device") + words.OneOrMany(n, " was", " were") +
 			" rejected recently."
 	}
 	return err

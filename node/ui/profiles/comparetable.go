@@ -13,7 +13,6 @@ import (
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 const (
@@ -194,7 +193,7 @@ func compareCounts(c profile.Counts) string {
 		n    int
 		word string
 	}{
-		{c.Different, prose.OneOrMany(int64(c.Different), "differs", "differ")}, {c.Same, "equal"},
+		{c.Different, words.OneOrMany(int64(c.Different), "differs", "differ")}, {c.Same, "equal"},
 		{c.Unknown, "not known for this device"},
 		{c.Missing, "missing on this device"}, {c.NoReference, "not known for the reference"},
 	} {
@@ -209,7 +208,7 @@ func compareCounts(c profile.Counts) string {
 func compareSentence(c profile.Counts) string {
 	compared := words.Count(int64(c.Same+c.Different), "value")
 	text := words.Number(int64(c.Different)) + " of " + compared + " " +
-		prose.OneOrMany(int64(c.Different), "differs", "differ")
+		words.OneOrMany(int64(c.Different), "differs", "differ")
 	switch {
 	case c.Same+c.Different == 0:
 		text = "No value is known for both this device and the reference"

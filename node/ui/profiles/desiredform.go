@@ -22,7 +22,7 @@ import (
 	"dormouse/node/ui/parts/deviceview/deviceselection"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/words/prose"
+	"dormouse/node/ui/web/words"
 )
 
 // desiredForm is the form that sets the desired state of the selected devices. It saves the entered
@@ -231,7 +231,7 @@ func (f *desiredForm) nameProfile(v *web.Visit, p *desiredPlan) error {
 		return web.InvalidInput("%s", desiredstate.WhyNotKept(p.profile.Values[0].Path, f.Editor.definitions))
 	}
 	isSeparator := func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }
-	made := prose.Clip(strings.Join(strings.FieldsFunc(lines[0].Name+" "+lines[0].Value, isSeparator), " "), 38)
+	made := words.Clip(strings.Join(strings.FieldsFunc(lines[0].Name+" "+lines[0].Value, isSeparator), " "), 38)
 	if len(lines) > 1 {
 		made += fmt.Sprintf(" and %d more", len(lines)-1)
 	}

@@ -20,7 +20,7 @@ import (
 	"dormouse/node/ui/parts/deviceview/deviceselection"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/words/prose"
+	"dormouse/node/ui/web/words"
 	"dormouse/node/view/hazard"
 )
 
@@ -142,7 +142,7 @@ func (e *profileEditor) set(p lwm2m.Path, dataType, text string) *profileRow {
 	}
 	if strings.ContainsFunc(text, unicode.IsControl) {
 		row.Type = quotedType
-		row.Text = prose.EncodeJSON(text)
+		row.Text = words.EncodeJSON(text)
 	}
 	row.Hint = cmp.Or(map[string]string{
 		quotedType: "Text in quotes, as in JSON.", "Time": "A time such as 2027-01-02T03:04:05Z, or seconds since 1970.",
@@ -181,7 +181,7 @@ func (e *profileEditor) setKept(p lwm2m.Path, wanted json.RawMessage) {
 			e.setKept(p.Child(id), value)
 		}
 	} else if wanted[0] == '"' {
-		e.set(p, "String", prose.ResourceText(wanted))
+		e.set(p, "String", words.ResourceText(wanted))
 	} else {
 		e.set(p, "", string(wanted))
 	}

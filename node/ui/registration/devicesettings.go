@@ -18,7 +18,7 @@ import (
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/words/prose"
+	"dormouse/node/ui/web/words"
 )
 
 // deviceSettingsPage shows the fields of a device configuration, grouped as in the form for a new
@@ -124,7 +124,7 @@ func flatSettings(object json.RawMessage) map[string]string {
 		if raw[0] == '{' {
 			maps.Copy(flat, flatSettings(raw))
 		} else {
-			flat[name] = prose.ResourceText(raw)
+			flat[name] = words.ResourceText(raw)
 		}
 	}
 	return flat

@@ -18,7 +18,6 @@ import (
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // registerPage is the form for a new device.
@@ -205,7 +204,7 @@ func describeFieldError(reason, part string, f *formField) string {
 	if first, _, _ := strings.Cut(reason, " "); slices.Contains(reasonVerbs, first) {
 		reason = "it " + reason
 	}
-	return web.ReplaceFieldNames(prose.FailureSentence(reason), nil)
+	return web.ReplaceFieldNames(words.FailureSentence(reason), nil)
 }
 
 // reasonVerbs are the words with which a reason begins if its subject is the field, as in "must be a number". Any other

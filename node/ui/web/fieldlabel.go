@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"dormouse/internal/util/errortext"
-	"dormouse/node/ui/web/words/prose"
+	"dormouse/node/ui/web/words"
 )
 
 // commonLabels holds the form labels of those JSON fields of the API that are not listed in [RegistrationLabels].
@@ -53,5 +53,5 @@ func ReplaceFieldNames(message string, extraLabels map[string]string) string {
 		return errortext.Plain(message)
 	}
 	labelled := emptyValueReason.ReplaceAllString(b.String()+message[done:], "is missing")
-	return prose.FailureSentence(errortext.Plain(labelled))
+	return words.FailureSentence(errortext.Plain(labelled))
 }

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"dormouse/node/api"
-	"dormouse/node/ui/web/words/prose"
+	"dormouse/node/ui/web/words"
 )
 
 // ChangeForm is a form that sends one request to the API. The form has a second button, which shows the request as a
@@ -103,7 +103,7 @@ func ChangeAction(build func(*Visit) (APIChange, error)) FormAction {
 func (c *APIChange) Send(v *Visit, idempotencyKey string) ([]byte, error) {
 	var body io.Reader
 	if c.Body != nil {
-		body = strings.NewReader(prose.EncodeJSON(c.Body))
+		body = strings.NewReader(words.EncodeJSON(c.Body))
 	}
 	header := http.Header{}
 	if idempotencyKey != "" {
@@ -134,7 +134,7 @@ func (c *APIChange) Curl(v *Visit) string {
 			body[name] = "..." // too short for a password, so the API rejects the command until it is edited
 		}
 	}
-	return line + " \\\n  -H 'Content-Type: application/json' -d " + SingleQuoted(prose.EncodeJSON(body))
+	return line + " \\\n  -H 'Content-Type: application/json' -d " + SingleQuoted(words.EncodeJSON(body))
 }
 
 // ParseNumber parses a field of the posted form as a whole number. It accepts spaces between digits,

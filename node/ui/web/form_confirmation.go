@@ -10,7 +10,6 @@ import (
 
 	"dormouse/node/api/access"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // Confirmation is a page that asks the user to confirm an action that is hard to undo. Its form posts the field "do"
@@ -76,7 +75,7 @@ func CheckTypedCount(v *Visit) error {
 // DigestOf returns a hash of a request body, such as a campaign's plan. A form compares the hashes to detect that the
 // user has changed the input since the preview.
 func DigestOf(body map[string]any) string {
-	sum := sha256.Sum256([]byte(prose.EncodeJSON(body)))
+	sum := sha256.Sum256([]byte(words.EncodeJSON(body)))
 	return fmt.Sprintf("%x", sum[:8])
 }
 

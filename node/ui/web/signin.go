@@ -11,7 +11,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/service/login"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // signInPage is the data of the sign-in page.
@@ -125,7 +124,7 @@ func signInFailure(err error) (string, int) {
 	if errors.Is(err, access.ErrUnauthorized) || errors.Is(err, access.ErrForbidden) {
 		return "The user name or password is incorrect.", http.StatusUnauthorized
 	}
-	return prose.FailureSentence(errortext.Plain(err.Error())), http.StatusServiceUnavailable
+	return words.FailureSentence(errortext.Plain(err.Error())), http.StatusServiceUnavailable
 }
 
 // isEncrypted reports whether the browser uses TLS, to the node or to a proxy in front of it.

@@ -7,15 +7,15 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/node/ui/web/words/prose"
+	"dormouse/node/ui/web/words"
 )
 
 // describeChanges lists the first changed fields with their old and new values.
 func (r *Record) describeChanges() string {
 	var list []string
 	for _, c := range r.Changes {
-		before := prose.ClipForSentence(prose.FormatJSON(c.PreviousValue))
-		after := prose.ClipForSentence(prose.FormatJSON(c.NewValue))
+		before := words.ClipForSentence(words.FormatJSON(c.PreviousValue))
+		after := words.ClipForSentence(words.FormatJSON(c.NewValue))
 		switch {
 		case slices.Contains(NoisyFields, c.Attribute):
 		case c.Attribute == "passwordChanged":
@@ -41,7 +41,7 @@ func describeScope(deviceGroups json.RawMessage) string {
 	err := json.Unmarshal(deviceGroups, &groups)
 	switch {
 	case err != nil && len(deviceGroups) > 0:
-		return prose.ClipForSentence(string(deviceGroups))
+		return words.ClipForSentence(string(deviceGroups))
 	case groups == nil:
 		return "all devices"
 	case len(groups) == 0:
@@ -49,5 +49,5 @@ func describeScope(deviceGroups json.RawMessage) string {
 	case len(groups) == 1:
 		return "group " + groups[0]
 	}
-	return "groups " + prose.ClipForSentence(strings.Join(groups, ", "))
+	return "groups " + words.ClipForSentence(strings.Join(groups, ", "))
 }

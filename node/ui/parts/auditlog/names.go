@@ -10,7 +10,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/client"
-	"dormouse/node/ui/web/words/prose"
+	"dormouse/node/ui/web/words"
 )
 
 // Audit entries refer to objects by ID, but the sentences on a page should show names. A name is taken from the entry
@@ -36,7 +36,7 @@ func (o *auditedObject) label() string {
 	case version != "":
 		return "version " + version
 	case o.Type != "":
-		return "an unnamed " + prose.TypeName(o.Type)
+		return "an unnamed " + words.TypeName(o.Type)
 	case o.ID != "":
 		return "an unnamed object"
 	}
@@ -129,7 +129,7 @@ func (n *nameResolver) formerLabel(id string) (label string) {
 // label returns the shortened label of a managed object, or a general description if no label can be found.
 func (n *nameResolver) label(id string) string {
 	label := n.knownLabel(id)
-	return prose.ClipForSentence(cmp.Or(label, n.unlessOutage("an unknown object", "the object "+id)))
+	return words.ClipForSentence(cmp.Or(label, n.unlessOutage("an unknown object", "the object "+id)))
 }
 
 // objectID matches a number that may be the ID of a managed object. IDs are random 64-bit numbers, so they practically
@@ -139,7 +139,7 @@ var objectID = regexp.MustCompile(`\b[0-9]{16,20}\b`)
 // replaceIDs replaces the IDs of known managed objects in a text by their labels.
 func (n *nameResolver) replaceIDs(text string) string {
 	return objectID.ReplaceAllStringFunc(text, func(id string) string {
-		return prose.ClipForSentence(cmp.Or(n.knownLabel(id), id))
+		return words.ClipForSentence(cmp.Or(n.knownLabel(id), id))
 	})
 }
 
@@ -157,7 +157,7 @@ func (n *nameResolver) addNames(r *Record, line *Line) {
 	case kind == "campaign" && r.Value("name") == "":
 		var campaign struct{ Name string }
 		_ = n.get(path, nil, &campaign) // if the campaign has been deleted, the line shows its number
-		line.What = cmp.Or(prose.ClipForSentence(campaign.Name), line.What)
+		line.What = cmp.Or(words.ClipForSentence(campaign.Name), line.What)
 	case kind == "problemAside", kind == "device" && r.Source.ID == "":
 		line.What = n.replaceIDs(line.What)
 	case strings.HasPrefix(kind, "notification"):
@@ -179,7 +179,7 @@ func (n *nameResolver) addNames(r *Record, line *Line) {
 // sourceLabel returns the label of the managed object that an entry is about.
 func (n *nameResolver) sourceLabel(r *Record) string {
 	if o := r.object(); o.ID == r.Source.ID {
-		return prose.ClipForSentence(o.label())
+		return words.ClipForSentence(o.label())
 	}
 	return n.label(r.Source.ID)
 }
@@ -212,7 +212,7 @@ func (n *nameResolver) nameChildren(r *Record, line *Line) {
 		labels = append(labels, c.ManagedObject.label())
 	}
 	if list := strings.Join(labels, ", "); list != "" {
-		line.Did = "added " + prose.ClipForSentence(list) + " to"
+		line.Did = "added " + words.ClipForSentence(list) + " to"
 	}
 }
 
@@ -248,7 +248,7 @@ func (n *nameResolver) nameDeviceData(r *Record, path string, line *Line) {
 func (n *nameResolver) describeDeviceItem(text, device string) string {
 	var parts []string
 	if text != "" {
-		parts = append(parts, "“"+prose.ClipForSentence(text)+"”")
+		parts = append(parts, "“"+words.ClipForSentence(text)+"”")
 	}
 	if device != "" {
 		parts = append(parts, "of "+n.label(device))

@@ -10,7 +10,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/words/prose"
+	"dormouse/node/ui/web/words"
 )
 
 // Record is an entry of the audit log as the API returns it.
@@ -66,7 +66,7 @@ func (r *Record) rewordChild(line *Line, parent *auditedObject) {
 	}
 	var child auditedObject
 	if json.Unmarshal([]byte(r.Value("managedObject")), &child) == nil && child.Name != "" {
-		line.Did = "added " + prose.ClipForSentence(child.Name) + " to"
+		line.Did = "added " + words.ClipForSentence(child.Name) + " to"
 	}
 	line.What = cmp.Or(parent.Name, "the object "+r.Source.ID)
 }
@@ -210,7 +210,7 @@ func splitCamelCase(name string) string {
 func (r *Record) Value(name string) string {
 	for _, c := range r.Changes {
 		if c.Attribute == name {
-			return cmp.Or(prose.FormatJSON(c.NewValue), prose.FormatJSON(c.PreviousValue))
+			return cmp.Or(words.FormatJSON(c.NewValue), words.FormatJSON(c.PreviousValue))
 		}
 	}
 	return ""
@@ -232,7 +232,7 @@ func (r *Record) detail(all Vocabulary, kind, verb string) string {
 	case verb == "changed":
 		return r.describeChanges()
 	case kind == "bulkOperation":
-		return prose.ClipForSentence((&platform.BulkOperation{
+		return words.ClipForSentence((&platform.BulkOperation{
 			Prototype: []byte(r.Value("operationPrototype")),
 		}).Summary())
 	}
@@ -241,7 +241,7 @@ func (r *Record) detail(all Vocabulary, kind, verb string) string {
 			return describe(r)
 		}
 	}
-	return prose.ClipForSentence(cmp.Or(r.Value("lwm2mEndpoint"), r.Value("endpointId"), r.Value("roles"),
+	return words.ClipForSentence(cmp.Or(r.Value("lwm2mEndpoint"), r.Value("endpointId"), r.Value("roles"),
 		r.Value("value")))
 }
 

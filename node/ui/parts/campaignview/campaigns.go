@@ -15,7 +15,6 @@ import (
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 const (
@@ -116,7 +115,7 @@ func (a Active) DescribeWaiting() string {
 	if n == 0 {
 		return ""
 	}
-	return words.Count(n, "campaign") + prose.OneOrMany(n, " is", " are") + " waiting for you"
+	return words.Count(n, "campaign") + words.OneOrMany(n, " is", " are") + " waiting for you"
 }
 
 // Sentence says how many campaigns are waiting for the user, or else how many are under way.
@@ -127,7 +126,7 @@ func (a Active) Sentence() string {
 	case len(a.Waiting()) > 0:
 		return a.DescribeWaiting()
 	default:
-		return words.Count(n, "campaign") + prose.OneOrMany(n, " is", " are") + " under way"
+		return words.Count(n, "campaign") + words.OneOrMany(n, " is", " are") + " under way"
 	}
 }
 

@@ -14,7 +14,6 @@ import (
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // needsPerson reports whether a campaign cannot continue until a user acts.
@@ -234,7 +233,7 @@ func DescribePlanChange(p *rollout.Plan) string {
 		return "profile “" + p.Profile.Name + "”" +
 			[...]string{"", ", to be kept", ", only to report drift"}[p.Profile.Keep]
 	}
-	summary := prose.Clip((&platform.BulkOperation{Prototype: p.Prototype}).Summary(), 200)
+	summary := words.Clip((&platform.BulkOperation{Prototype: p.Prototype}).Summary(), 200)
 	if p.Kind() == campaign.Firmware {
 		return summary
 	}
@@ -249,7 +248,7 @@ func DescribeWave(w rollout.Wave) string {
 	case w.Percent >= 100:
 		return "the rest"
 	}
-	return "up to " + prose.FormatPercent(w.Percent)
+	return "up to " + words.FormatPercent(w.Percent)
 }
 
 // DescribeWaves says which waves a plan has, and when each of them opens.
@@ -291,7 +290,7 @@ func DescribeWatch(p *rollout.Plan) string {
 func DescribeStopRule(p *rollout.Plan) string {
 	text := fmt.Sprintf("The campaign pauses when a wave has %s, plus %s of the devices that have a result. "+
 		"It also pauses when all devices in a wave have failed or are silent.",
-		words.Count(p.Stop.Least, "failed or silent device"), prose.FormatPercent(p.Stop.Percent))
+		words.Count(p.Stop.Least, "failed or silent device"), words.FormatPercent(p.Stop.Percent))
 	if p.Stop.Early {
 		text += " It pauses early if all waves combined reach that limit, " +
 			"or if the change fails on one kind of hardware."

@@ -7,7 +7,6 @@ import (
 	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // WaitingRoomView shows how many devices are waiting in the overload queues of the nodes, and the peak of the
@@ -35,7 +34,7 @@ func NewWaitingRoomView(c words.Clock, nodes ...api.NodeStatus) *WaitingRoomView
 	}
 	view := &WaitingRoomView{}
 	if unknown > 0 {
-		view.Unknown = words.Count(unknown, "node") + prose.OneOrMany(unknown, " is", " are") +
+		view.Unknown = words.Count(unknown, "node") + words.OneOrMany(unknown, " is", " are") +
 			" not included. Nodes that do not respond or run an older release cannot be counted."
 	}
 	add := func(name, value, note string, late bool) {

@@ -4,7 +4,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // connectionView says how a device connects.
@@ -29,7 +28,7 @@ func newConnectionView(c *platform.Connection) *connectionView {
 	if h := c.Handshakes; h != nil {
 		view.IsMostlyFull = h.MostlyFull
 		view.Handshakes = words.Number(int64(h.Full)) + " full and " + words.Count(int64(h.Resumed), "resumed handshake") +
-			" in the last " + prose.OneOrMany(int64(h.WakeUps), "wake-up", words.Count(int64(h.WakeUps), "wake-up"))
+			" in the last " + words.OneOrMany(int64(h.WakeUps), "wake-up", words.Count(int64(h.WakeUps), "wake-up"))
 	}
 	return view
 }

@@ -15,7 +15,6 @@ import (
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // Device is a device as the API returns it, with the additional fragments that pages show.
@@ -186,7 +185,7 @@ func describeDevice(d *Device) string {
 	what := strings.TrimSpace(d.Hardware.Manufacturer + " " +
 		strings.TrimPrefix(d.Hardware.Model, d.Hardware.Manufacturer+" "))
 	if d.Type != "" && d.Type != "c8y_lwm2m" {
-		parts = append(parts, prose.TypeName(d.Type))
+		parts = append(parts, words.TypeName(d.Type))
 	}
 	if what != "" {
 		parts = append(parts, what)

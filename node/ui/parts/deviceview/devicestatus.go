@@ -9,7 +9,6 @@ import (
 	"dormouse/node/ui/parts/fleetview/rejections"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // Rhythm is a device's state and check-in times as the API returns them.
@@ -134,7 +133,7 @@ func describeWaitingCount(n int64) string {
 	if n == 0 {
 		return ""
 	}
-	return " " + words.Count(n, "operation") + prose.OneOrMany(n, " is", " are") + " waiting for the device."
+	return " " + words.Count(n, "operation") + words.OneOrMany(n, " is", " are") + " waiting for the device."
 }
 
 // DescribeSendTime says when a command that is queued now will be sent to a device in this state.

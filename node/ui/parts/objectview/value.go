@@ -8,7 +8,6 @@ import (
 	"dormouse/node/service/devicetypes"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // LastValue is the last value that a device sent for a path, as the API returns it.
@@ -37,7 +36,7 @@ const maxHexDigits = 32
 // NewValueView formats a value by its data type, and shortens a long one. Numbers keep all their
 // digits.
 func NewValueView(v *LastValue, unit, device string, c words.Clock) ValueView {
-	text := prose.ResourceText(v.Value)
+	text := words.ResourceText(v.Value)
 	s := ValueView{Text: text, Unit: FormatUnit(unit)}
 	switch v.Type {
 	case "Boolean":
@@ -64,9 +63,9 @@ func NewValueView(v *LastValue, unit, device string, c words.Clock) ValueView {
 			s.Text = "“" + v.Text + "”"
 		}
 	}
-	if r := []rune(s.Text); len(r) > prose.MaxTextLength {
+	if r := []rune(s.Text); len(r) > words.MaxTextLength {
 		s.Title = s.Text
-		s.Text = string(r[:prose.MaxTextLength]) + "…"
+		s.Text = string(r[:words.MaxTextLength]) + "…"
 	}
 	return s
 }

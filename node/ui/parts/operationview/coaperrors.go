@@ -4,7 +4,7 @@ import (
 	"dormouse/actors/command"
 	"dormouse/codec/platform"
 	"dormouse/node/client"
-	"dormouse/node/ui/web/words/prose"
+	"dormouse/node/ui/web/words"
 )
 
 // coapErrorMeanings explains the CoAP error codes that devices respond with.
@@ -48,7 +48,7 @@ func explainCode(code string, line *command.Line) string {
 // the device sent a diagnostic message, the explanation quotes it.
 func describeLineFailure(r *client.LineResult, details platform.LineDetails, line *command.Line) string {
 	if details.Status == "" {
-		return prose.FailureSentence(r.Error)
+		return words.FailureSentence(r.Error)
 	}
 	out := details.Status + "."
 	if meaning := explainCode(r.Code, line); meaning != "" {

@@ -14,7 +14,6 @@ import (
 	"dormouse/node/core/scope"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // View is an operation as pages show it.
@@ -33,7 +32,7 @@ type View struct {
 }
 
 // Short returns the command, shortened for lists.
-func (t View) Short() string { return prose.Clip(t.Text, prose.MaxTextLength) }
+func (t View) Short() string { return words.Clip(t.Text, words.MaxTextLength) }
 
 // RetryIsInScope reports whether a user who is limited to device groups may send RetryCommand.
 func (t View) RetryIsInScope() bool { return scope.AllowsCommands(t.RetryCommand) }
@@ -177,7 +176,7 @@ func describeQueuePosition(w *platform.Waiting) string {
 	if w.Position < len(ordinals) {
 		return " " + ordinals[w.Position] + " in the queue."
 	}
-	return " " + prose.Ordinal(w.Position) + " in the queue."
+	return " " + words.Ordinal(w.Position) + " in the queue."
 }
 
 // describeSuccess summarizes a successful operation. The summary is the value that was read if there is only one and it
@@ -190,7 +189,7 @@ func describeSuccess(o *Operation) string {
 	for i := range o.Results {
 		for _, raw := range resultValues(&o.Results[i]) {
 			count++
-			value = prose.ResourceText(raw)
+			value = words.ResourceText(raw)
 		}
 	}
 	lines := o.Lines()
@@ -229,7 +228,7 @@ func describeFailure(o *Operation) string {
 			return text
 		}
 	}
-	return prose.FailureSentence(o.FailureReason)
+	return words.FailureSentence(o.FailureReason)
 }
 
 // describeSucceededLines returns a sentence such as " 1 of 2 lines succeeded.", or "" if no line succeeded.
@@ -278,11 +277,11 @@ func describeLineResult(r *client.LineResult, details platform.LineDetails) stri
 	values := resultValues(r)
 	for _, resource := range details.Resources {
 		label := strings.TrimSpace(resource.Path + " " + resource.Name)
-		out = append(out, label+": "+prose.ResourceText(values[resource.Path]))
+		out = append(out, label+": "+words.ResourceText(values[resource.Path]))
 		delete(values, resource.Path)
 	}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
-		out = append(out, strings.TrimSpace(key+" "+prose.ResourceText(values[key])))
+		out = append(out, strings.TrimSpace(key+" "+words.ResourceText(values[key])))
 	}
 	return strings.Join(out, "\n")
 }

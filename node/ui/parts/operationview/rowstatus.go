@@ -11,7 +11,6 @@ import (
 	"dormouse/node/client"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // RowStatus is the status line that a table of resources shows in one row, such as the outcome of the last operation on
@@ -104,7 +103,7 @@ func NewRowStatus(o *Operation, line int, c words.Clock) *RowStatus {
 		if o.Cancelled() {
 			return nil
 		}
-		status.Says.Before = prose.FailureSentence(o.FailureReason)
+		status.Says.Before = words.FailureSentence(o.FailureReason)
 	default:
 		return nil
 	}
@@ -142,7 +141,7 @@ func describePending(what string, w *platform.Waiting, c words.Clock) web.Phrase
 		p.Before += " when the device connects"
 	}
 	if w != nil && w.Position > 1 {
-		p.After = ", " + prose.Ordinal(w.Position) + " in the queue"
+		p.After = ", " + words.Ordinal(w.Position) + " in the queue"
 	}
 	return p
 }

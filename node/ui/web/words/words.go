@@ -1,5 +1,3 @@
-// Package words puts times, figures and sizes into the words of the pages: 24 hours, the
-// person's zone, thin spaces between thousands, units behind a space. All is pure.
 package words
 
 import (

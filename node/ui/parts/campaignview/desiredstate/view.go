@@ -18,7 +18,6 @@ import (
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // CompareText formats a value with its unit. It returns "" if the value is unknown.
@@ -27,11 +26,11 @@ func CompareText(raw json.RawMessage, unit string) string {
 		return ""
 	}
 	text := cmp.Or(map[string]string{"true": "Yes", "false": "No", `""`: "(empty)"}[string(raw)],
-		prose.ResourceText(raw))
+		words.ResourceText(raw))
 	if text != strings.TrimSpace(text) { // without quotes, values that differ only in spaces would look alike
 		text = "“" + text + "”"
 	}
-	return strings.TrimSpace(prose.Clip(text, prose.MaxTextLength) + " " + objectview.FormatUnit(unit))
+	return strings.TrimSpace(words.Clip(text, words.MaxTextLength) + " " + objectview.FormatUnit(unit))
 }
 
 // desiredStates holds the look of each drift status, by its name in the API. It covers both the statuses of a
@@ -119,11 +118,11 @@ func (d *View) headline() string {
 		return fmt.Sprintf("The server has stopped repairing the drift from the profile “%s”", d.Profile)
 	case "drifted":
 		return fmt.Sprintf("%s drifted from the profile “%s”", words.Count(d.Drifted, "value")+
-			prose.OneOrMany(d.Drifted, " has", " have"), d.Profile)
+			words.OneOrMany(d.Drifted, " has", " have"), d.Profile)
 	}
 	if n := int64(len(d.Exempt)); n > 0 {
 		return fmt.Sprintf("%s of the profile “%s” %s overwritten, and no longer enforced", words.Count(n, "value"),
-			d.Profile, prose.OneOrMany(n, "is", "are"))
+			d.Profile, words.OneOrMany(n, "is", "are"))
 	}
 	if d.State == "unknown" {
 		return fmt.Sprintf("The device's current values for some settings of the profile “%s” are not known",

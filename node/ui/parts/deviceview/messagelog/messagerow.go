@@ -16,7 +16,6 @@ import (
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // Row is a row of the message log. It shows one CoAP exchange, or one rejected connection attempt.
@@ -77,7 +76,7 @@ func newMessageRow(e *trace.Explained, c words.Clock) Row {
 	order, _ := strconv.ParseInt(e.ID, 10, 64) // the API's IDs are numbers
 	r := Row{
 		ID: e.ID, At: messageTime(time.UnixMicro(order), c), FromDevice: e.From == "device",
-		What: e.What, About: prose.Clip(strings.TrimSpace(e.Path+" "+e.Detail), prose.MaxTextLength),
+		What: e.What, About: words.Clip(strings.TrimSpace(e.Path+" "+e.Detail), words.MaxTextLength),
 		Answer: strings.TrimSpace(e.Code + " " + e.Answer), Cause: e.Cause, Order: order, values: e.Values,
 	}
 	switch {

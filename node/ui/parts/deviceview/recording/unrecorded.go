@@ -7,7 +7,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/parts/objectview/typeinfo"
-	"dormouse/node/ui/web/words/prose"
+	"dormouse/node/ui/web/words"
 )
 
 // sensorUnits is the reusable resource in which a sensor names the unit of its value.
@@ -34,7 +34,7 @@ func (s *SeriesSources) UnrecordedReading(path string, values []objectview.LastV
 		name += " " + instance
 	}
 	if i := slices.IndexFunc(values, func(v objectview.LastValue) bool { return v.Path == instance+sensorUnits }); i >= 0 {
-		unit = prose.ResourceText(values[i].Value)
+		unit = words.ResourceText(values[i].Value)
 	}
 	return name, objectview.FormatUnit(unit)
 }

@@ -13,7 +13,6 @@ import (
 	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // maxMarkText limits the characters of an alarm's text in a list of devices.
@@ -75,7 +74,7 @@ func readAlarmTexts(v *web.Visit, severity string, sources []string, texts map[s
 		readAlarmTexts(v, severity, sources[half:], texts)
 	}
 	for _, a := range slices.Backward(found) {
-		texts[a.Source.ID] = prose.Clip(a.Text, maxMarkText)
+		texts[a.Source.ID] = words.Clip(a.Text, maxMarkText)
 	}
 	rest := slices.DeleteFunc(slices.Clone(sources), func(id string) bool { _, known := texts[id]; return known })
 	if next != "" && len(rest) > 0 && len(rest) < len(sources) {
@@ -113,5 +112,5 @@ func DescribeAlarmedDevices(byWorst map[string]int64, where string) string {
 	if n == 0 {
 		return ""
 	}
-	return words.Number(n) + where + prose.OneOrMany(n, " with an open alarm", " with open alarms")
+	return words.Number(n) + where + words.OneOrMany(n, " with an open alarm", " with open alarms")
 }

@@ -8,7 +8,6 @@ import (
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // LinkedNote is a sentence with optional links to related pages.
@@ -35,8 +34,8 @@ func Notes(c *fleetseries.Chart, q url.Values) []LinkedNote {
 			unit = "without a unit"
 		}
 		notes = append(notes, LinkedNote{
-			Text: words.Count(n, "sensor") + prose.OneOrMany(n, " measures ", " measure ") + unit +
-				prose.OneOrMany(n, " and is", " and are") + " not shown, because a chart never mixes units.",
+			Text: words.Count(n, "sensor") + words.OneOrMany(n, " measures ", " measure ") + unit +
+				words.OneOrMany(n, " and is", " and are") + " not shown, because a chart never mixes units.",
 			Links: []web.Choice{{Name: "Show values " + unit, Value: web.DataURL(q, "unit", other.Unit)}},
 		})
 	}

@@ -10,7 +10,6 @@ import (
 	"dormouse/node/service/devicetypes"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/ui/web/words/prose"
 )
 
 // MaxAlarmGroups limits the groups of alarms that a page shows.
@@ -47,7 +46,7 @@ func AlarmGroupRow(g *api.AlarmGroup, deviceGroup string, c words.Clock) Problem
 	}
 	acknowledged := g.Count - g.Active
 	if acknowledged > 0 {
-		text += " " + words.Number(acknowledged) + prose.OneOrMany(acknowledged, " is", " are") + " acknowledged."
+		text += " " + words.Number(acknowledged) + words.OneOrMany(acknowledged, " is", " are") + " acknowledged."
 	}
 	list := AlarmFilter{Severity: g.Severity, Type: g.Type, Group: deviceGroup}
 	button := "Show " + words.Count(g.Count, "alarm")
@@ -67,7 +66,7 @@ func alarmGroupTitle(g *api.AlarmGroup) (title, example string) {
 	if strings.HasPrefix(g.Type, rollout.AlarmType) { // its text is a whole paragraph
 		return AlarmTypeName(g.Type), ""
 	}
-	text := prose.Clip(strings.TrimSpace(g.Text), 120)
+	text := words.Clip(strings.TrimSpace(g.Text), 120)
 	if text != "" {
 		example = "For example: “" + text + "” "
 	}
@@ -81,7 +80,7 @@ func alarmGroupTitle(g *api.AlarmGroup) (title, example string) {
 	if title == g.Type {
 		title = cmp.Or(devicetypes.Phrase(g.Type), g.Type)
 	}
-	return prose.Clip(title, 120), example
+	return words.Clip(title, 120), example
 }
 
 // AlarmTypeName returns the name under which pages show a type of alarm.
@@ -92,7 +91,7 @@ func AlarmTypeName(alarmType string) string {
 	rule, instance := RuleOfAlarm(alarmType)
 	switch {
 	case rule == "":
-		return prose.TypeName(alarmType)
+		return words.TypeName(alarmType)
 	case instance == "":
 		return "Alarm rule “" + rule + "”"
 	}

@@ -1,11 +1,9 @@
-package prose
+package words
 
 import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
-
-	"dormouse/node/ui/web/words"
 )
 
 // WithResource appends the resource path to the text of an event, unless the text already
@@ -49,7 +47,7 @@ func Ordinal(n int) string {
 			end = "rd"
 		}
 	}
-	return words.Number(int64(n)) + end
+	return Number(int64(n)) + end
 }
 
 // FailureSentence capitalizes a failure reason and ends it with a full stop. For an empty reason, it returns
