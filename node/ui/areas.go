@@ -26,9 +26,6 @@ import (
 	"dormouse/node/ui/parts/clusterview"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
-	"dormouse/node/ui/parts/fleetview/fleetchart"
-	"dormouse/node/ui/parts/fleetview/fleetsummary"
-	"dormouse/node/ui/parts/fleetview/rejections"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/profiles"
@@ -85,11 +82,8 @@ func sharedTemplates() []fs.FS {
 		desiredstate.Templates,
 		deviceview.Templates,
 		fleetview.Templates,
-		fleetchart.Templates,
-		fleetsummary.Templates,
 		objectview.Templates,
 		operationview.Templates,
-		rejections.Templates,
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/api/access"
-	"dormouse/node/ui/parts/fleetview/fleetsummary"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -18,7 +18,7 @@ import (
 func setAlarmStatus(to string) web.FormAction {
 	return func(v *web.Visit) (string, error) {
 		path := alarmPath(v.PostFormValue("id"))
-		var current fleetsummary.Alarm
+		var current fleetview.Alarm
 		err := v.Get(path, nil, &current)
 		switch {
 		case web.IsNotFound(err):

@@ -9,7 +9,7 @@ import (
 
 	"dormouse/actors/alarmrule"
 	"dormouse/node/service/alarmrules"
-	"dormouse/node/ui/parts/fleetview/fleetchart"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -18,7 +18,7 @@ import (
 type ruleFormPage struct {
 	About   string
 	Presets []web.Tab
-	Notes   []fleetchart.LinkedNote
+	Notes   []fleetview.LinkedNote
 	Hidden  []web.Choice
 	Parts   []ruleFormPart
 	Record  *ruleRecordOffer
@@ -95,7 +95,7 @@ func showRuleForm(v *web.Visit) (web.View, error) {
 		p.Record = loadRuleRecordOffer(v)
 	}
 	if v.FormError == nil && v.PostForm.Get("do") == "record" {
-		p.Notes = append(p.Notes, fleetchart.LinkedNote{
+		p.Notes = append(p.Notes, fleetview.LinkedNote{
 			Text: "The value will be recorded from now on. The rule has not been saved yet.",
 		})
 	}

@@ -9,7 +9,7 @@ import (
 
 	"dormouse/codec/omameter"
 	"dormouse/node/api"
-	"dormouse/node/ui/parts/fleetview/fleetchart"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 )
 
@@ -23,7 +23,7 @@ var flowField = regexp.MustCompile(`^10266_(\d+)$`)
 
 // adaptLeakPreset adapts the leak preset to the kind of meter that the tenant uses, or to the kind that the URL
 // parameter "meter" selects. The returned note says which kind the form is for, and links to the other kind.
-func adaptLeakPreset(v *web.Visit, form url.Values) fleetchart.LinkedNote {
+func adaptLeakPreset(v *web.Visit, form url.Values) fleetview.LinkedNote {
 	instance, hasIntervals := meterFlowInstance(v)
 	if kind := v.URL.Query().Get("meter"); kind != "" {
 		hasIntervals = kind == "intervals"
@@ -31,7 +31,7 @@ func adaptLeakPreset(v *web.Visit, form url.Values) fleetchart.LinkedNote {
 	const rare = " It ignores meters whose readings are more than 3 hours apart, because they cannot show that the water has stopped."
 	if !hasIntervals {
 		other := web.Choice{Name: "My meters report consumption per interval", Value: "?preset=leak&meter=intervals"}
-		return fleetchart.LinkedNote{
+		return fleetview.LinkedNote{
 			Text: "This rule is for meters that report a running total." + rare, Links: []web.Choice{other},
 		}
 	}
@@ -41,7 +41,7 @@ func adaptLeakPreset(v *web.Visit, form url.Values) fleetchart.LinkedNote {
 	form.Del("per")
 	form.Del("counter")
 	other := web.Choice{Name: "My meters report a running total", Value: "?preset=leak&meter=total"}
-	return fleetchart.LinkedNote{
+	return fleetview.LinkedNote{
 		Text:  "This rule is for meters that report consumption per interval, using the OMA meter objects." + rare,
 		Links: []web.Choice{other},
 	}

@@ -11,8 +11,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/rule"
 	"dormouse/node/ui/parts/deviceview"
-	"dormouse/node/ui/parts/fleetview/fleetchart"
-	"dormouse/node/ui/parts/fleetview/fleetsummary"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -48,8 +47,8 @@ var notInRuleName = regexp.MustCompile(`[^A-Za-z0-9]+`)
 
 // ruleFormOfAlarm fills the form from the resource mapping that raised an alarm. The notes explain how the rule
 // would behave differently from the mapping.
-func ruleFormOfAlarm(v *web.Visit, id string) (form url.Values, notes []fleetchart.LinkedNote, err error) {
-	var a fleetsummary.Alarm
+func ruleFormOfAlarm(v *web.Visit, id string) (form url.Values, notes []fleetview.LinkedNote, err error) {
+	var a fleetview.Alarm
 	if err := v.Get(platform.AlarmsPath+"/"+url.PathEscape(id), nil, &a); err != nil {
 		return nil, nil, err
 	}
@@ -94,7 +93,7 @@ func ruleFormOfAlarm(v *web.Visit, id string) (form url.Values, notes []fleetcha
 				". A rule raises an alarm only when the value is beyond its limit."
 		}
 		link := web.Choice{Name: "Open the mapping", Value: web.MappingURL(t.ObjectID, t.Version, r.ID)}
-		notes = []fleetchart.LinkedNote{
+		notes = []fleetview.LinkedNote{
 			{
 				Text:  "The mapping continues to raise its own alarm until you turn that alarm off in the mapping.",
 				Links: []web.Choice{link},
@@ -102,7 +101,7 @@ func ruleFormOfAlarm(v *web.Visit, id string) (form url.Values, notes []fleetcha
 		}
 	}
 	if difference != "" {
-		notes = append(notes, fleetchart.LinkedNote{Text: difference})
+		notes = append(notes, fleetview.LinkedNote{Text: difference})
 	}
 	return form, notes, nil
 }

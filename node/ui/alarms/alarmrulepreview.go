@@ -11,7 +11,7 @@ import (
 	"dormouse/node/service/alarmrules"
 	"dormouse/node/service/devicetypes"
 	"dormouse/node/ui/parts/deviceview/recording"
-	"dormouse/node/ui/parts/fleetview/fleetchart"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -21,7 +21,7 @@ type rulePreview struct {
 	alarmrules.Preview
 	IsSilence                bool
 	Outcome, Basis, Coverage string
-	Chart                    *fleetchart.Chart
+	Chart                    *fleetview.Chart
 	Reasons                  map[string][]alarmrules.BlindDevice
 	Rows                     []previewAlarmRow // the newest first
 }
@@ -103,23 +103,23 @@ func (p *rulePreview) addChart(v *web.Visit, path alarmrule.Pattern) {
 	if path.HasStar() {
 		q.Set("instances", "all")
 	}
-	c, err := fleetchart.Load(v, search, q, &span)
+	c, err := fleetview.LoadChart(v, search, q, &span)
 	if err != nil {
 		p.Warnings = append(p.Warnings, "The chart cannot be shown. "+web.AsError(err).Message)
 		return
 	}
-	var limits []fleetchart.LimitLine
+	var limits []fleetview.LimitLine
 	for i := range alarmrule.MaxLevels {
 		for _, side := range []string{"above", "below"} {
 			if x, ok := parseDecimal(v.FormText(levelPrefix(i) + side)); ok {
-				limits = append(limits, fleetchart.LimitLine{
+				limits = append(limits, fleetview.LimitLine{
 					Severity: web.SeverityLooks[v.FormText(levelPrefix(i)+"severity")], Side: side, Value: x,
 				})
 			}
 		}
 	}
-	p.Chart = fleetchart.New(&c, span, v.Clock, limits...)
-	for _, note := range fleetchart.Notes(&c, q) {
+	p.Chart = fleetview.NewChart(&c, span, v.Clock, limits...)
+	for _, note := range fleetview.ChartNotes(&c, q) {
 		p.Warnings = append(p.Warnings, "About the chart: "+note.Text)
 	}
 }

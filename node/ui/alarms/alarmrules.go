@@ -15,7 +15,7 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/service/alarmrules"
 	"dormouse/node/ui/parts/deviceview"
-	"dormouse/node/ui/parts/fleetview/fleetsummary"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -113,7 +113,7 @@ func newAlarmRulesPage(v *web.Visit, maxShelves int, rules ...alarmrules.Rule) (
 			MoreShelves: max(0, len(r.Status.Shelves)-maxShelves),
 			Flood: web.Link{
 				Name:    describeFlood(r.Status.Flooded),
-				Address: fleetsummary.AlarmFilter{Type: alarmrule.FloodPrefix + r.Name}.Address(""),
+				Address: fleetview.AlarmFilter{Type: alarmrule.FloodPrefix + r.Name}.Address(""),
 			},
 		}
 		// With too many alarm types, the API omits some groups. Fall back to the count in the rule's status.
@@ -149,16 +149,16 @@ func nameOrID(v *web.Visit, id string) string {
 func openAlarmLinks(rule string, groups []api.AlarmGroup) (links []web.Link) {
 	counts := map[string]int64{}
 	for _, g := range groups {
-		if name, _ := fleetsummary.RuleOfAlarm(g.Type); name == rule {
+		if name, _ := fleetview.RuleOfAlarm(g.Type); name == rule {
 			counts[g.Type] += g.Count
 		}
 	}
 	for _, alarmType := range slices.Sorted(maps.Keys(counts)) {
 		text := words.Count(counts[alarmType], "open alarm")
-		if _, instance := fleetsummary.RuleOfAlarm(alarmType); instance != "" && len(counts) > 1 {
+		if _, instance := fleetview.RuleOfAlarm(alarmType); instance != "" && len(counts) > 1 {
 			text += " of instance " + instance
 		}
-		links = append(links, web.Link{Name: text, Address: fleetsummary.AlarmFilter{Type: alarmType}.Address("")})
+		links = append(links, web.Link{Name: text, Address: fleetview.AlarmFilter{Type: alarmType}.Address("")})
 	}
 	return links
 }

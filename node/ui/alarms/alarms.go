@@ -14,7 +14,7 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/deviceview"
-	"dormouse/node/ui/parts/fleetview/fleetsummary"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -71,12 +71,12 @@ func showAlarms(v *web.Visit, top *deviceview.Header) (web.View, error) {
 	}
 	q := web.NonEmptyQuery("source", top.Device.ID, "resolved", "false", "pageSize", strconv.Itoa(web.RowsPerList),
 		"cursor", afterOpen)
-	open, more, err := web.GetListPage[fleetsummary.Alarm](v, platform.AlarmsPath, platform.AlarmsList, q)
+	open, more, err := web.GetListPage[fleetview.Alarm](v, platform.AlarmsPath, platform.AlarmsList, q)
 	if err != nil {
 		return web.View{}, err
 	}
 	q = web.NonEmptyQuery("source", top.Device.ID, "resolved", "true", "pageSize", "50", "cursor", after)
-	past, next, err := web.GetListPage[fleetsummary.Alarm](v, platform.AlarmsPath, platform.AlarmsList, q)
+	past, next, err := web.GetListPage[fleetview.Alarm](v, platform.AlarmsPath, platform.AlarmsList, q)
 	if err != nil {
 		return web.View{}, err
 	}
@@ -124,7 +124,7 @@ func alarmSentence(n int, more bool) string {
 }
 
 // newRow builds the row of an alarm. An alarm about a mapping gets a link to that mapping.
-func (p *alarmsPage) newRow(v *web.Visit, a *fleetsummary.Alarm) alarmRow {
+func (p *alarmsPage) newRow(v *web.Visit, a *fleetview.Alarm) alarmRow {
 	r := newAlarmRow(v, a, &p.shelves)
 	if path, is := mappingAlarmPath(a.Type); is && v.Can(access.ProtocolRead) {
 		r.MappingAddress, r.MappingLabel = mappingLink(v, path, p.Top.Device)
@@ -132,13 +132,13 @@ func (p *alarmsPage) newRow(v *web.Visit, a *fleetsummary.Alarm) alarmRow {
 	return r
 }
 
-func newAlarmRow(v *web.Visit, a *fleetsummary.Alarm, shelves *shelfFinder) alarmRow {
+func newAlarmRow(v *web.Visit, a *fleetview.Alarm, shelves *shelfFinder) alarmRow {
 	c := v.Clock
 	r := alarmRow{
 		ID: a.ID, Text: withInstance(a.Text, a.ResourcePath), Type: a.Type, Severity: web.SeverityLooks[a.Severity],
 		Status: a.Status, Count: a.Count, Last: c.Moment(a.Time),
 	}
-	r.TypeName = fleetsummary.AlarmTypeName(a.Type)
+	r.TypeName = fleetview.AlarmTypeName(a.Type)
 	r.First = r.Last
 	r.ShelvedUntil = c.Moment(shelves.shelvedUntil(v, a))
 	if !a.FirstOccurrenceTime.IsZero() {
@@ -158,8 +158,8 @@ func newAlarmRow(v *web.Visit, a *fleetsummary.Alarm, shelves *shelfFinder) alar
 
 // ruleLinks returns the links to open or shelve the rule that raised an alarm. For an alarm that a mapping raised,
 // it returns a link to the form that creates a rule from it.
-func ruleLinks(v *web.Visit, a *fleetsummary.Alarm) (links []web.Link) {
-	rule, _ := fleetsummary.RuleOfAlarm(a.Type)
+func ruleLinks(v *web.Visit, a *fleetview.Alarm) (links []web.Link) {
+	rule, _ := fleetview.RuleOfAlarm(a.Type)
 	shelve := "/shelve?device=" + a.Source.ID
 	if name, isFlood := strings.CutPrefix(a.Type, alarmrule.FloodPrefix); isFlood {
 		rule = name

@@ -7,7 +7,7 @@ import (
 	"dormouse/actors/alarmrule"
 	"dormouse/internal/util/timing"
 	"dormouse/node/service/alarmrules"
-	"dormouse/node/ui/parts/fleetview/fleetsummary"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 )
 
@@ -18,8 +18,8 @@ type shelfFinder struct {
 }
 
 // shelvedUntil returns the end of the shelving period that covers an acknowledged alarm, or the zero time.
-func (f *shelfFinder) shelvedUntil(v *web.Visit, a *fleetsummary.Alarm) (end time.Time) {
-	name, _ := fleetsummary.RuleOfAlarm(a.Type)
+func (f *shelfFinder) shelvedUntil(v *web.Visit, a *fleetview.Alarm) (end time.Time) {
+	name, _ := fleetview.RuleOfAlarm(a.Type)
 	if flooded, isFlood := strings.CutPrefix(a.Type, alarmrule.FloodPrefix); isFlood {
 		name = flooded
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
-	"dormouse/node/ui/parts/fleetview/fleetsummary"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -86,7 +86,7 @@ func (k knownAlarms) changeAllPages(v *web.Visit, selection url.Values, to strin
 
 // changeRows changes the alarms whose rows are unchanged, and returns their number.
 func (k knownAlarms) changeRows(v *web.Visit, to string) (changed int64, err error) {
-	err = k.eachUnchangedRow(v, func(a *fleetsummary.Alarm) error {
+	err = k.eachUnchangedRow(v, func(a *fleetview.Alarm) error {
 		if a.Status == to {
 			return nil
 		}

@@ -14,14 +14,13 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
-	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
 
 // parseAlarmFilter reads and checks the filter in a URL.
-func parseAlarmFilter(q url.Values) (fleetsummary.AlarmFilter, error) {
-	c := fleetsummary.AlarmFilter{
+func parseAlarmFilter(q url.Values) (fleetview.AlarmFilter, error) {
+	c := fleetview.AlarmFilter{
 		Status: strings.ToUpper(q.Get("status")), Severity: strings.ToUpper(q.Get("severity")),
 		Type: strings.TrimSpace(q.Get("type")), Group: strings.TrimSpace(q.Get("group")),
 	}
@@ -36,7 +35,7 @@ func parseAlarmFilter(q url.Values) (fleetsummary.AlarmFilter, error) {
 			Status:  http.StatusBadRequest,
 			Message: "The URL parameter “severity” must be one of " + strings.Join(web.SeverityOrder, ", ") + ".",
 		}
-	case !fleetsummary.CanSelectType(c.Type):
+	case !fleetview.CanSelectType(c.Type):
 		return c, &web.Error{
 			Status:  http.StatusBadRequest,
 			Message: "The filter accepts only one alarm type, so the type must not contain a comma.",
@@ -48,7 +47,7 @@ func parseAlarmFilter(q url.Values) (fleetsummary.AlarmFilter, error) {
 // fleetAlarmsPage lists the alarms of all devices.
 type fleetAlarmsPage struct {
 	Sentence, Detail string
-	Choice           fleetsummary.AlarmFilter
+	Choice           fleetview.AlarmFilter
 	Severities       []web.Choice
 	Types            []web.Choice
 	HasAllTypes      bool // Types is complete, so the user need not type one
@@ -70,7 +69,7 @@ type fleetAlarmsPage struct {
 
 // alarmGroups is the section "By type".
 type alarmGroups struct {
-	Rows    []fleetsummary.ProblemRow
+	Rows    []fleetview.ProblemRow
 	HasMore bool
 }
 
@@ -124,7 +123,7 @@ func showFleetAlarms(v *web.Visit) (web.View, error) {
 
 // newFleetAlarmsPage builds the heading, the tabs and the groups from the counts of open alarms.
 // The counts in chosen are complete for the filter. The caller adds the rows.
-func newFleetAlarmsPage(choice fleetsummary.AlarmFilter, all, chosen *api.AlarmGroups, c words.Clock) *fleetAlarmsPage {
+func newFleetAlarmsPage(choice fleetview.AlarmFilter, all, chosen *api.AlarmGroups, c words.Clock) *fleetAlarmsPage {
 	p := &fleetAlarmsPage{
 		Choice: choice,
 		Severities: web.NewChoices([]string{choice.Severity}, "", "Any severity",
@@ -137,7 +136,7 @@ func newFleetAlarmsPage(choice fleetsummary.AlarmFilter, all, chosen *api.AlarmG
 	statuses := web.NewChoices([]string{choice.Status},
 		"", "Open", "ACTIVE", "New", "ACKNOWLEDGED", "Acknowledged", "CLEARED", "Cleared")
 	for _, o := range statuses {
-		other := fleetsummary.AlarmFilter{Status: o.Value, Severity: choice.Severity, Type: choice.Type, Group: choice.Group}
+		other := fleetview.AlarmFilter{Status: o.Value, Severity: choice.Severity, Type: choice.Type, Group: choice.Group}
 		t := web.Tab{ID: o.Name, Name: o.Name, Address: other.Address(""), Here: o.Chosen}
 		if n, _ := other.Count(chosen); o.Value != "CLEARED" {
 			t.Count = words.Number(n)
@@ -157,8 +156,8 @@ func (p *fleetAlarmsPage) addGroups(all *api.AlarmGroups, c words.Clock) {
 		g := &all.Groups[i]
 		switch {
 		case !p.Choice.Matches(g):
-		case len(p.Groups.Rows) < fleetsummary.MaxAlarmGroups:
-			p.Groups.Rows = append(p.Groups.Rows, fleetsummary.AlarmGroupRow(g, p.Choice.Group, c))
+		case len(p.Groups.Rows) < fleetview.MaxAlarmGroups:
+			p.Groups.Rows = append(p.Groups.Rows, fleetview.AlarmGroupRow(g, p.Choice.Group, c))
 		default:
 			p.Groups.HasMore = true
 		}
@@ -170,7 +169,7 @@ func (p *fleetAlarmsPage) addHeading(all, chosen *api.AlarmGroups) {
 	open := p.Choice
 	open.Status = ""
 	found, active := open.Count(chosen)
-	critical, _ := fleetsummary.AlarmFilter{Severity: "CRITICAL"}.Count(all)
+	critical, _ := fleetview.AlarmFilter{Severity: "CRITICAL"}.Count(all)
 	p.Sentence = alarmSentence(int(all.Total), false)
 	switch {
 	case found < all.Total:
@@ -204,9 +203,9 @@ func describeAll(alarms int64) string {
 func (p *fleetAlarmsPage) addTypes(all *api.AlarmGroups) {
 	add := func(kind string) {
 		listed := slices.ContainsFunc(p.Types, func(c web.Choice) bool { return c.Value == kind })
-		if kind != "" && fleetsummary.CanSelectType(kind) && !listed && len(p.Types) < web.RowsPerList {
+		if kind != "" && fleetview.CanSelectType(kind) && !listed && len(p.Types) < web.RowsPerList {
 			p.Types = append(p.Types, web.Choice{
-				Value: kind, Name: fleetsummary.AlarmTypeName(kind), Chosen: kind == p.Choice.Type,
+				Value: kind, Name: fleetview.AlarmTypeName(kind), Chosen: kind == p.Choice.Type,
 			})
 		}
 	}
@@ -242,7 +241,7 @@ func (p *fleetAlarmsPage) addRows(v *web.Visit) error {
 	q := p.Choice.APIQuery()
 	q.Set("pageSize", strconv.Itoa(web.RowsPerList))
 	q.Set("cursor", v.URL.Query().Get("after"))
-	found, next, err := web.GetListPage[fleetsummary.Alarm](v, platform.AlarmsPath, platform.AlarmsList, q)
+	found, next, err := web.GetListPage[fleetview.Alarm](v, platform.AlarmsPath, platform.AlarmsList, q)
 	if next != "" {
 		p.Next = v.AddressWith("after", next)
 	}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/node/ui/parts/fleetview/fleetsummary"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 )
 
@@ -29,9 +29,9 @@ type knownAlarms struct {
 }
 
 // rowKey identifies an alarm together with the severity and the status that its row shows.
-func rowKey(a *fleetsummary.Alarm) string { return a.ID + "." + a.Severity + "." + a.Status }
+func rowKey(a *fleetview.Alarm) string { return a.ID + "." + a.Severity + "." + a.Status }
 
-func newKnownAlarms(loaded time.Time, rows []fleetsummary.Alarm, isComplete bool) knownAlarms {
+func newKnownAlarms(loaded time.Time, rows []fleetview.Alarm, isComplete bool) knownAlarms {
 	k := knownAlarms{asOf: loaded.UTC().Format(time.RFC3339Nano), isComplete: isComplete}
 	for i := range rows {
 		if !rows[i].CreationTime.After(loaded) { // a newer alarm gets no row
@@ -86,7 +86,7 @@ func (k knownAlarms) count(v *web.Visit, selection url.Values) (n int64, err err
 	if err != nil {
 		return 0, err
 	}
-	err = k.eachUnchangedRow(v, func(a *fleetsummary.Alarm) error {
+	err = k.eachUnchangedRow(v, func(a *fleetview.Alarm) error {
 		if !a.LastUpdated.Before(countedUntil) {
 			n++
 		}
@@ -97,10 +97,10 @@ func (k knownAlarms) count(v *web.Visit, selection url.Values) (n int64, err err
 
 // eachUnchangedRow calls visit for each alarm that still has the severity and the status of its row, even if it has
 // been repeated. It ignores alarms that have been deleted.
-func (k knownAlarms) eachUnchangedRow(v *web.Visit, visit func(*fleetsummary.Alarm) error) error {
+func (k knownAlarms) eachUnchangedRow(v *web.Visit, visit func(*fleetview.Alarm) error) error {
 	for _, row := range k.rows {
 		id, _, _ := strings.Cut(row, ".")
-		var a fleetsummary.Alarm
+		var a fleetview.Alarm
 		err := v.Get(alarmPath(id), nil, &a)
 		if err == nil && rowKey(&a) == row {
 			err = visit(&a)

@@ -14,7 +14,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/groups"
-	"dormouse/node/ui/parts/fleetview/fleetsummary"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/webtest"
 )
@@ -22,7 +22,7 @@ import (
 // During a burst, the API returns alarms that are newer than the page. The list shows no rows for them.
 func TestAlarmThatIsNewerThanTheListIsNotKnown(t *testing.T) {
 	loaded := time.Now()
-	known := newKnownAlarms(loaded, []fleetsummary.Alarm{
+	known := newKnownAlarms(loaded, []fleetview.Alarm{
 		{ID: "newer", Severity: "CRITICAL", Status: "ACTIVE", CreationTime: loaded.Add(time.Millisecond)},
 		{ID: "shown", Severity: "MINOR", Status: "ACTIVE", CreationTime: loaded},
 	}, true)

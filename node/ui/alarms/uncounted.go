@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"dormouse/node/api"
-	"dormouse/node/ui/parts/fleetview/fleetsummary"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -16,7 +16,7 @@ import (
 func countKey(severity, to string) string { return severity + "." + to }
 
 // formatCounts returns the numbers of a list's alarms by severity, for each of its two buttons.
-func formatCounts(choice fleetsummary.AlarmFilter, summary *api.AlarmGroups) string {
+func formatCounts(choice fleetview.AlarmFilter, summary *api.AlarmGroups) string {
 	counts := url.Values{}
 	for _, part := range choice.BySeverity() {
 		found, active := part.Count(summary)

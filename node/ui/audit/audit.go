@@ -98,7 +98,7 @@ func auditSearch(v *web.Visit, typed string) []string {
 	if names == "" {
 		return alternatives
 	}
-	if found, err := fleetview.Find(v, names, "", 10); err == nil && len(found.Unknown) == 0 {
+	if found, err := fleetview.FindDevices(v, names, "", 10); err == nil && len(found.Unknown) == 0 {
 		for _, d := range found.Devices {
 			alternatives = append(alternatives, verbs+d.ID)
 		}

@@ -11,7 +11,7 @@ import (
 	"dormouse/internal/domain/metering"
 	"dormouse/node/api/access"
 	"dormouse/node/service/consumption"
-	"dormouse/node/ui/parts/fleetview/fleetchart"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -98,7 +98,7 @@ func (p *page) load(v *web.Visit) error {
 	}
 	p.addDownloads(v)
 	inService, err := p.loadResult(v)
-	p.Headline = fleetchart.SeriesTitle(s.Series) + subject(v, *s, cmp.Or(inService, proposals.Devices))
+	p.Headline = fleetview.SeriesTitle(s.Series) + subject(v, *s, cmp.Or(inService, proposals.Devices))
 	return err
 }
 
@@ -117,7 +117,7 @@ func (p *page) addChoices(proposals *consumption.Proposals) {
 			p.Units = add(p.Units, one.Unit, words.Unit(one.Unit), s.Unit)
 		}
 	}
-	fleetchart.NameSeriesChoices(p.Series)
+	fleetview.NameSeriesChoices(p.Series)
 }
 
 // schedulePage is the form for a new scheduled report.

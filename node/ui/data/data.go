@@ -11,7 +11,6 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/service/telemetry/fleetseries"
 	"dormouse/node/ui/parts/fleetview"
-	"dormouse/node/ui/parts/fleetview/fleetchart"
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -22,10 +21,10 @@ type dataPage struct {
 	Sentence string
 	Filter   fleetview.FilterField
 	Series   []web.Choice
-	Devices  string                  // link to the list of these devices
-	Notes    []fleetchart.LinkedNote // notes on what the chart omits
-	Empty    *emptyData              // why there is no chart
-	Chart    *fleetchart.Chart
+	Devices  string                 // link to the list of these devices
+	Notes    []fleetview.LinkedNote // notes on what the chart omits
+	Empty    *emptyData             // why there is no chart
+	Chart    *fleetview.Chart
 
 	Span           web.TimeRange
 	Ranges         []web.RangeLink // nil until a series is chosen
@@ -108,7 +107,7 @@ const minChartPause = 5 * time.Second
 func parseDataRange(q url.Values, c words.Clock) (web.TimeRange, error) {
 	name := cmp.Or(q.Get("range"), "1d")
 	if name == web.FitRange {
-		name = "1d" // fleetchart.Load narrows the range to fit the values
+		name = "1d" // fleetview.LoadChart narrows the range to fit the values
 	}
 	span, _, err := web.ParseTimeRange(url.Values{
 		"range": {name}, "from": {q.Get("from")}, "to": {q.Get("to")}, "zone": {q.Get("zone")},
@@ -130,7 +129,7 @@ func parseDataRange(q url.Values, c words.Clock) (web.TimeRange, error) {
 // q.
 func (p *dataPage) load(v *web.Visit, search search.Search, q url.Values) error {
 	p.Series = seriesOptions(nil, q.Get("series"))
-	census, err := fleetview.Count(v, search)
+	census, err := fleetview.CountDevices(v, search)
 	if err != nil {
 		return err
 	}
@@ -146,24 +145,24 @@ func (p *dataPage) load(v *web.Visit, search search.Search, q url.Values) error 
 	p.Series = seriesOptions(list.Series, q.Get("series"))
 	if len(list.Series) == 0 {
 		p.Empty = noSeries(v, search, list.Devices, q)
-		p.Notes = fleetchart.GapNotes(list.Gaps)
+		p.Notes = fleetview.GapNotes(list.Gaps)
 		return nil
 	}
 	q.Set("series", p.Series[slices.IndexFunc(p.Series, func(o web.Choice) bool { return o.Chosen })].Value)
-	c, err := fleetchart.Load(v, search, q, &p.Span)
+	c, err := fleetview.LoadChart(v, search, q, &p.Span)
 	q.Set("range", p.Span.Range)
-	p.addTimeControls(q, fleetchart.Query(search, q, p.Span, v.Clock), v.Clock)
+	p.addTimeControls(q, fleetview.ChartQuery(search, q, p.Span, v.Clock), v.Clock)
 	if err != nil {
 		return err
 	}
-	p.Sentence = fleetchart.Headline(&c, fleetview.WithGroupName(v, search))
-	p.Notes = append(fleetchart.Notes(&c, q), instanceNotes(list.Series, q)...)
+	p.Sentence = fleetview.ChartHeadline(&c, fleetview.WithGroupName(v, search))
+	p.Notes = append(fleetview.ChartNotes(&c, q), instanceNotes(list.Series, q)...)
 	if list.Truncated {
-		p.Notes = append(p.Notes, fleetchart.LinkedNote{
+		p.Notes = append(p.Notes, fleetview.LinkedNote{
 			Text: "These devices have more series than the list can show. Narrow the filter to see the other series.",
 		})
 	}
-	p.Chart = fleetchart.New(&c, p.Span, v.Clock)
+	p.Chart = fleetview.NewChart(&c, p.Span, v.Clock)
 	if p.Chart == nil {
 		p.Empty = noValues(&c, p.Span, q)
 	}
@@ -210,6 +209,6 @@ func seriesOptions(list []fleetseries.SeriesCount, chosen string) (options []web
 	for _, s := range sorted {
 		options = append(options, web.Choice{Value: s.Series, Chosen: s.Series == chosen})
 	}
-	fleetchart.NameSeriesChoices(options)
+	fleetview.NameSeriesChoices(options)
 	return options
 }

@@ -10,7 +10,7 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/service/telemetry/fleetseries"
-	"dormouse/node/ui/parts/fleetview/fleetchart"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
 )
@@ -54,7 +54,7 @@ func TestInstancesAreJoinedOnlyByChoice(t *testing.T) {
 		"series=air.PM": "false [{The chart does not include air.PM_10, air.PM_2_5,", "series=air.PM&instances=all": "true [{The chart includes air.PM_10, air.PM_2_5 as", "series=air.PM_10": "false []",
 	} {
 		q, _ := url.ParseQuery(query)
-		if got := fmt.Sprint(fleetchart.Query(search.Search{}, q, web.TimeRange{}, noon).Get("withInstances"), " ", instanceNotes(list, q)); !strings.HasPrefix(got, want) {
+		if got := fmt.Sprint(fleetview.ChartQuery(search.Search{}, q, web.TimeRange{}, noon).Get("withInstances"), " ", instanceNotes(list, q)); !strings.HasPrefix(got, want) {
 			t.Errorf("%s: %s, want %s", query, got, want)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/telemetry/fleetseries"
-	"dormouse/node/ui/parts/fleetview/fleetchart"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -18,7 +18,7 @@ import (
 // emptyData says why there is no chart.
 type emptyData struct {
 	Title string
-	fleetchart.LinkedNote
+	fleetview.LinkedNote
 }
 
 // maxNarrowerFilters limits the filters that the page offers when it has too many devices.
@@ -55,12 +55,12 @@ func noSeries(v *web.Visit, search search.Search, devices int, q url.Values) *em
 			{Name: "All devices", Value: web.DataURL(q, "q", "")},
 		}
 		return &emptyData{
-			"No matching devices", fleetchart.LinkedNote{Text: "No device matches the filter.", Links: links},
+			"No matching devices", fleetview.LinkedNote{Text: "No device matches the filter.", Links: links},
 		}
 	case devices == 0:
 		return &emptyData{
 			"No devices yet",
-			fleetchart.LinkedNote{
+			fleetview.LinkedNote{
 				Text: "This page charts one measurement series for a group or a filtered set of devices, and lists " +
 					"the outliers.",
 				Links: []web.Choice{{Name: "Connect a device", Value: web.Root}},
@@ -80,9 +80,9 @@ func noSeries(v *web.Visit, search search.Search, devices int, q url.Values) *em
 // noValues offers longer ranges for a chart that has nothing to draw.
 func noValues(c *fleetseries.Chart, span web.TimeRange, q url.Values) *emptyData {
 	empty := &emptyData{Title: "No values in this time range"}
-	empty.Text = "None of these devices measured “" + fleetchart.SeriesTitle(c.Series) + "” in this time range."
+	empty.Text = "None of these devices measured “" + fleetview.SeriesTitle(c.Series) + "” in this time range."
 	if len(c.OtherUnits) > 0 {
-		empty.Text = "In this time range, these devices measured “" + fleetchart.SeriesTitle(c.Series) + "” only in other units."
+		empty.Text = "In this time range, these devices measured “" + fleetview.SeriesTitle(c.Series) + "” only in other units."
 	}
 	for _, r := range web.OfferedRanges {
 		if r.Length > span.To.Sub(span.From) {
@@ -101,7 +101,7 @@ const maxNamedInstances = 4
 
 // instanceNotes names the series that may be additional instances of the chosen series, and offers to include or
 // exclude them. The user has to decide, because names are ambiguous: PM_10 looks like instance 10 of PM.
-func instanceNotes(list []fleetseries.SeriesCount, q url.Values) []fleetchart.LinkedNote {
+func instanceNotes(list []fleetseries.SeriesCount, q url.Values) []fleetview.LinkedNote {
 	var names []string
 	for _, s := range list {
 		if fleetseries.IsInstanceOf(s.Series, q.Get("series")) {
@@ -118,15 +118,15 @@ func instanceNotes(list []fleetseries.SeriesCount, q url.Values) []fleetchart.Li
 		text += " and " + words.Number(n-maxNamedInstances) + " more"
 	}
 	sensors := words.OneOrMany(n, "an additional sensor", "additional sensors")
-	if fleetchart.JoinsInstances(q) {
-		return []fleetchart.LinkedNote{
+	if fleetview.JoinsInstances(q) {
+		return []fleetview.LinkedNote{
 			{
 				Text:  "The chart includes " + text + " as " + sensors + " for the same quantity.",
 				Links: []web.Choice{{Name: "Leave " + them + " out", Value: web.DataURL(q, "instances", "")}},
 			},
 		}
 	}
-	return []fleetchart.LinkedNote{
+	return []fleetview.LinkedNote{
 		{
 			Text: "The chart does not include " + text + ", which may come from " + sensors +
 				" for the same quantity.",

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"dormouse/node/ui/parts/deviceview/recording"
-	"dormouse/node/ui/parts/fleetview/fleetchart"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/chart"
 	"dormouse/node/ui/web/words"
@@ -100,8 +100,8 @@ func (r *seriesRow) draw(s web.TimeRange, sleepStart time.Time, c words.Clock) {
 	for _, l := range r.Lines {
 		all = append(all, l.points...)
 	}
-	w := chart.Window{From: s.From, To: s.To, Scale: fleetchart.ScaleFor(r.Unit, all)}
-	tableRows := fleetchart.MaxSeriesRows
+	w := chart.Window{From: s.From, To: s.To, Scale: fleetview.ScaleFor(r.Unit, all)}
+	tableRows := fleetview.MaxSeriesRows
 	if r.AsBars {
 		w.Scale = chart.ScaleFromZero(all)
 		tableRows = maxDailyRows

@@ -5,15 +5,14 @@ import (
 
 	"dormouse/internal/domain/search"
 	"dormouse/node/ui/parts/fleetview"
-	"dormouse/node/ui/parts/fleetview/fleetchart"
 	"dormouse/node/ui/web"
 )
 
 // smallChart is a saved view of the page "data", embedded in the overview page.
 type smallChart struct {
 	Sentence string // what is drawn, or why nothing is
-	Notes    []fleetchart.LinkedNote
-	Chart    *fleetchart.Chart
+	Notes    []fleetview.LinkedNote
+	Chart    *fleetview.Chart
 }
 
 // showSmallChart renders only the chart of a saved view. It reports an error in Sentence rather than as an error
@@ -33,7 +32,7 @@ func loadSmallChart(v *web.Visit) (small smallChart, err error) {
 		return small, err
 	}
 	if len(search.Unknown) > 0 {
-		small.Notes = []fleetchart.LinkedNote{{Text: search.Unknown[0].Text + " The filter ignores this term."}}
+		small.Notes = []fleetview.LinkedNote{{Text: search.Unknown[0].Text + " The filter ignores this term."}}
 	}
 	span, err := parseDataRange(q, v.Clock)
 	if err != nil {
@@ -45,13 +44,13 @@ func loadSmallChart(v *web.Visit) (small smallChart, err error) {
 			Message: "This saved view does not specify a measurement series. Open the view and save it again.",
 		}
 	}
-	c, err := fleetchart.Load(v, search, q, &span)
+	c, err := fleetview.LoadChart(v, search, q, &span)
 	if err != nil {
 		return small, err
 	}
-	small.Sentence = fleetchart.Headline(&c, fleetview.WithGroupName(v, search))
-	small.Notes = append(small.Notes, fleetchart.Notes(&c, q)...)
-	small.Chart = fleetchart.New(&c, span, v.Clock)
+	small.Sentence = fleetview.ChartHeadline(&c, fleetview.WithGroupName(v, search))
+	small.Notes = append(small.Notes, fleetview.ChartNotes(&c, q)...)
+	small.Chart = fleetview.NewChart(&c, span, v.Clock)
 	if small.Chart == nil {
 		small.Sentence += ": no values in this time range"
 	}

@@ -18,7 +18,7 @@ func countInAttributes(v *web.Visit, s search.Search) (*web.Link, error) {
 	if !ok {
 		return nil, nil
 	}
-	found, err := fleetview.Find(v, search.String(), "", 1) // unlike a count, this is never cached
+	found, err := fleetview.FindDevices(v, search.String(), "", 1) // unlike a count, this is never cached
 	n := found.Count.Total
 	if err != nil || n == 0 {
 		return nil, err

@@ -11,7 +11,7 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/ui/parts/fleetview/devicerow"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -160,16 +160,16 @@ type plainCell struct {
 
 // newDeviceCell formats the cell of one device in one column. empty reports whether there is nothing to show.
 func newDeviceCell(
-	c view.Column, d *api.FoundDevice, r *devicerow.Row, clock words.Clock,
-) (cell devicerow.Cell, empty bool) {
+	c view.Column, d *api.FoundDevice, r *fleetview.DeviceRow, clock words.Clock,
+) (cell fleetview.Cell, empty bool) {
 	var plain plainCell
 	switch c.Order {
 	case search.ByState:
-		return devicerow.Cell{ID: "state-" + d.ID, Template: "state-cell", Of: r.Rhythm}, false
+		return fleetview.Cell{ID: "state-" + d.ID, Template: "state-cell", Of: r.Rhythm}, false
 	case search.Next:
-		return devicerow.Cell{ID: "strip-" + d.ID, Template: "contact-timeline", Of: r.Strip}, r.Strip.Means == ""
+		return fleetview.Cell{ID: "strip-" + d.ID, Template: "contact-timeline", Of: r.Strip}, r.Strip.Means == ""
 	case search.ByWaiting:
-		return devicerow.Cell{ID: "waits-" + d.ID, Template: "waiting-count", Of: r.Waiting}, false
+		return fleetview.Cell{ID: "waits-" + d.ID, Template: "waiting-count", Of: r.Waiting}, false
 	case search.BySeen:
 		plain.At = clock.Moment(d.LastContact)
 	case search.ByAlarms:
@@ -189,7 +189,7 @@ func newDeviceCell(
 		plain.Text = c.Text(d)
 	}
 	id := "cell-" + strings.ReplaceAll(strings.ReplaceAll(c.Name, "/", "_"), ".", "_") + "-" + d.ID
-	return devicerow.Cell{ID: id, Template: "plain-cell", Of: plain}, plain.Text == "" && plain.At.Zero()
+	return fleetview.Cell{ID: id, Template: "plain-cell", Of: plain}, plain.Text == "" && plain.At.Zero()
 }
 
 // fillTable adds the column headers and the rows to the page, and returns the columns that it shows. It omits
@@ -198,12 +198,12 @@ func (p *devicesPage) fillTable(
 	v *web.Visit, columns view.Columns, s search.Search, found *api.Found,
 ) (shown view.Columns) {
 	for i := range found.Devices {
-		p.Rows = append(p.Rows, devicerow.New(&found.Devices[i], v.Clock))
+		p.Rows = append(p.Rows, fleetview.NewDeviceRow(&found.Devices[i], v.Clock))
 	}
 	p.NameHead = newColumnHead(v, view.Column{Title: "Device", Order: search.Name}, s, nil)
 	for _, c := range columns {
 		head := newColumnHead(v, c, s, found.Resources)
-		cells := make([]devicerow.Cell, len(p.Rows))
+		cells := make([]fleetview.Cell, len(p.Rows))
 		filled := false
 		for i := range cells {
 			cell, empty := newDeviceCell(c, &found.Devices[i], &p.Rows[i], v.Clock)

@@ -101,7 +101,7 @@ func (f *columnsForm) offerResources(v *web.Visit, typed string, chosen []string
 
 // describeResource asks the API for the name of a resource. It fails if the resource cannot be a column.
 func describeResource(v *web.Visit, path string) ([]api.Resource, error) {
-	found, err := fleetview.FindWith(v, mustParseColumns(path), "", "", 1)
+	found, err := fleetview.FindDevicesWith(v, mustParseColumns(path), "", "", 1)
 	return found.Resources, err
 }
 
@@ -123,7 +123,7 @@ func saveColumns(v *web.Visit) (string, error) {
 		return "", web.InvalidInput("%s.", err)
 	}
 	// The API rejects columns for resources that hold secrets.
-	if _, err := fleetview.FindWith(v, columns, "", "", 1); err != nil {
+	if _, err := fleetview.FindDevicesWith(v, columns, "", "", 1); err != nil {
 		return "", err
 	}
 	return storeColumns(v, strings.Split(columnsParameter(columns), ","))

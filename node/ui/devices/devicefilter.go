@@ -8,7 +8,6 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/fleetview"
-	"dormouse/node/ui/parts/fleetview/devicerow"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -25,7 +24,7 @@ func describeDevices(n int64, isExact bool) string {
 // group, and how many are late or lost.
 func deviceListHeadline(s search.Search, count api.FoundCount, by map[string]map[string]int64) string {
 	byState := by[search.State.String()]
-	alarmed := devicerow.DescribeAlarmedDevices(by[api.WorstAlarm], " of them")
+	alarmed := fleetview.DescribeAlarmedDevices(by[api.WorstAlarm], " of them")
 	devices := describeDevices(count.Total, count.Exact)
 	where := ""
 	if g := fleetview.SelectedGroup(s); g != "" {
@@ -100,7 +99,7 @@ const maxDevicesToExplain = 600_000
 // explainEmptyResult helps when a filter finds nothing. For each word it counts the devices that
 // match that word alone, and those that match all other words.
 func explainEmptyResult(v *web.Visit, s search.Search) (list []wordMatches, err error) {
-	fleet, err := fleetview.Find(v, "", "", 1)
+	fleet, err := fleetview.FindDevices(v, "", "", 1)
 	if err != nil {
 		return nil, err
 	}
@@ -109,7 +108,7 @@ func explainEmptyResult(v *web.Visit, s search.Search) (list []wordMatches, err 
 		if 2*int64(len(explained))*fleet.Count.Total > maxDevicesToExplain { // each word takes two searches
 			return "not counted", true
 		}
-		found, failed := fleetview.Find(v, s.String(), "", 1)
+		found, failed := fleetview.FindDevices(v, s.String(), "", 1)
 		err = cmp.Or(err, failed)
 		return words.Count(found.Count.Total, "device"), found.Count.Total > 0
 	}
@@ -172,7 +171,7 @@ func loadCommonTrait(v *web.Visit, s search.Search, all api.Census) (*commonTrai
 	narrowed.Words = append(slices.Clone(s.Words), search.Word{
 		Key: search.State, Values: []search.Value{{Text: state, Place: slices.Index(search.States, state)}},
 	})
-	bad, err := fleetview.Count(v, narrowed)
+	bad, err := fleetview.CountDevices(v, narrowed)
 	if err != nil {
 		return nil, err
 	}
@@ -218,7 +217,7 @@ func countLackingValues(v *web.Visit, s search.Search) (list []web.Link, err err
 		if lacking.String() == s.String() {
 			continue
 		}
-		c, err := fleetview.Count(v, lacking)
+		c, err := fleetview.CountDevices(v, lacking)
 		if err != nil {
 			return nil, err
 		}

@@ -14,8 +14,6 @@ import (
 	"dormouse/node/ui/parts/campaignview/desiredstate"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
-	"dormouse/node/ui/parts/fleetview/devicerow"
-	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/view"
@@ -35,7 +33,7 @@ type devicesPage struct {
 	Filter      fleetview.FilterField
 	Groups      groupNavigation
 	Tabs        []web.Tab
-	Rows        []devicerow.Row
+	Rows        []fleetview.DeviceRow
 	NameHead    columnHead
 	Heads       []columnHead
 	Columns     string         // the URL parameter "columns", which the page's links preserve
@@ -92,7 +90,7 @@ func showDevices(v *web.Visit) (web.View, error) {
 		sorted = parsed.SortedBy(search.Name, lwm2m.Path{})
 	}
 	shown := columns.WithSearch(&sorted)
-	find := fleetview.FindWith
+	find := fleetview.FindDevicesWith
 	if fleetview.SearchesAllAttributes(parsed) {
 		find = fleetview.FindWithAttributes
 	}
@@ -107,7 +105,7 @@ func showDevices(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	all, err := fleetview.Count(v, fleetview.WithoutKey(parsed, search.State))
+	all, err := fleetview.CountDevices(v, fleetview.WithoutKey(parsed, search.State))
 	if err != nil {
 		return web.View{}, err
 	}
@@ -145,13 +143,13 @@ func showDevices(v *web.Visit) (web.View, error) {
 	p.Few = len(parsed.Words) == 0 && len(parsed.Unknown) == 0 && !parsed.Sorted &&
 		found.Count.Total < fleetview.FewDevices && after == ""
 	inFile := p.fillTable(v, shown, sorted, &found)
-	marks := devicerow.NewAlarmMarks(v, found.Devices)
+	marks := fleetview.NewAlarmMarks(v, found.Devices)
 	for i := range p.Rows {
 		p.Rows[i].Alarm = marks[i]
 		p.Rows[i].Matched = fleetview.MatchedAttributes(parsed, &found.Devices[i])
 	}
 	if !parsed.Needs().Has(search.State) { // these counts cover all states
-		p.Alarmed = devicerow.CountAlarmedDevices(all.By[api.WorstAlarm], func(selection string) string {
+		p.Alarmed = fleetview.CountAlarmedDevices(all.By[api.WorstAlarm], func(selection string) string {
 			return p.Link(web.DevicesURL(strings.TrimSpace(parsed.String() + " " + selection)))
 		})
 	}
@@ -213,7 +211,7 @@ func stateTabs(s search.Search, all api.Census) []web.Tab {
 	stateWords := slices.DeleteFunc(slices.Clone(s.Words), func(w search.Word) bool { return w.Key != search.State })
 	list := []web.Tab{
 		{
-			ID: "all", Name: "All", Address: web.DevicesURL(otherWords.String()), Count: fleetsummary.DescribeCount(all.Total, !all.None()),
+			ID: "all", Name: "All", Address: web.DevicesURL(otherWords.String()), Count: fleetview.DescribeCount(all.Total, !all.None()),
 			Here: len(stateWords) == 0,
 		},
 	}
@@ -232,7 +230,7 @@ func stateTabs(s search.Search, all api.Census) []web.Tab {
 		narrowed.Words = append(slices.Clone(otherWords.Words), word)
 		list = append(list, web.Tab{
 			ID: name, Name: web.DeviceLooks[name].Word, Address: web.DevicesURL(narrowed.String()),
-			Count: fleetsummary.DescribeCount(n, !all.None()), Here: here,
+			Count: fleetview.DescribeCount(n, !all.None()), Here: here,
 		})
 	}
 	return list
@@ -243,7 +241,7 @@ var rhythmColumns = mustParseColumns("state,next,waiting")
 
 // rowsThatLeftThePage returns fresh rows for the devices that the browser still shows but that have
 // left this page of the list. For example, a device moves to the end when it checks in.
-func rowsThatLeftThePage(v *web.Visit, live *web.Stream, current []devicerow.Row) (list []devicerow.Row) {
+func rowsThatLeftThePage(v *web.Visit, live *web.Stream, current []fleetview.DeviceRow) (list []fleetview.DeviceRow) {
 	onPage := map[string]bool{}
 	for i := range current {
 		onPage[current[i].ID] = true
@@ -268,7 +266,7 @@ func rowsThatLeftThePage(v *web.Visit, live *web.Stream, current []devicerow.Row
 				d.Hours += "0"
 			}
 		}
-		row := devicerow.New(&d, v.Clock)
+		row := fleetview.NewDeviceRow(&d, v.Clock)
 		row.HasLeftPage = true
 		for _, c := range rhythmColumns {
 			cell, _ := newDeviceCell(c, &d, &row, v.Clock)

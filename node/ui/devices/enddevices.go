@@ -11,7 +11,7 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/client"
 	"dormouse/node/ui/parts/deviceview"
-	"dormouse/node/ui/parts/fleetview/devicerow"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -31,7 +31,7 @@ type endDeviceRow struct {
 	*client.EndDevice
 	Address string
 	Name    string // "" unless a user has named the end device
-	State   devicerow.StateCell
+	State   fleetview.StateCell
 	Value   plainCell // Note holds the value's path, or "" if there is no value
 }
 
@@ -69,11 +69,11 @@ func loadEndDeviceRow(v *web.Visit, d *deviceview.Device, withValue bool) (endDe
 	if err != nil {
 		return row, err
 	}
-	row.State = devicerow.NewStateCell(&api.FoundDevice{
+	row.State = fleetview.NewStateCell(&api.FoundDevice{
 		State: r.State, Since: r.Since, AwakeUntil: r.AwakeUntil, Next: r.Next, LastContact: r.LastContact,
 	}, v.Clock)
 	if row.Prefix == "" {
-		row.State = devicerow.StateCell{
+		row.State = fleetview.StateCell{
 			State: deviceview.LeftState,
 			Says:  []web.Phrase{{Before: "last heard ", At: v.Clock.Moment(r.LastContact), As: web.AsTime}},
 		}

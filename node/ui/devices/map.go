@@ -9,7 +9,6 @@ import (
 	"dormouse/node/service/geo"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
-	"dormouse/node/ui/parts/fleetview/devicerow"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -54,7 +53,7 @@ type mapDeviceRow struct {
 	ID, Name, Address, Position string
 	StreetAddress               string // shown in place of the position, unless it is ""
 	State                       web.Look
-	Alarm                       devicerow.AlarmMark
+	Alarm                       fleetview.AlarmMark
 }
 
 // showMap shows the marker clusters and one page of the devices in the URL's bounding box. Without a bounding box
@@ -92,7 +91,7 @@ func showMap(v *web.Visit) (web.View, error) {
 	p.States = countStates(m.States, func(name string) string {
 		return web.MapURL("q", strings.TrimSpace(otherWords.String()+" state:"+name), "bbox", box)
 	})
-	p.Alarmed = devicerow.CountAlarmedDevices(m.Alarms, func(selection string) string {
+	p.Alarmed = fleetview.CountAlarmedDevices(m.Alarms, func(selection string) string {
 		return web.MapURL("q", strings.TrimSpace(parsed.String()+" "+selection), "bbox", box)
 	})
 	for _, c := range m.Clusters {
@@ -118,7 +117,7 @@ func loadMapRows(v *web.Visit, m *geo.Map) (rows []mapDeviceRow) {
 		listed = append(listed, d.ID)
 	}
 	details, _ := deviceview.LoadDevices(v, listed) // a device that cannot be read shows its position
-	marks := devicerow.NewAlarmMarks(v, m.Devices)
+	marks := fleetview.NewAlarmMarks(v, m.Devices)
 	for i, d := range m.Devices {
 		if d.Position == nil {
 			continue
@@ -154,7 +153,7 @@ func completeMapFilter(v *web.Visit, f *fleetview.FilterField, parsed search.Sea
 	for i := range f.Wrong {
 		f.Wrong[i].Address = strings.Replace(f.Wrong[i].Address, web.Root+"devices", web.Root+"map", 1)
 	}
-	all, err := fleetview.Count(v, fleetview.WithoutKey(parsed, search.State))
+	all, err := fleetview.CountDevices(v, fleetview.WithoutKey(parsed, search.State))
 	f.Complete = fleetview.FilterSuggestions(parsed, all)
 	return err
 }
@@ -168,7 +167,7 @@ func mapHeadline(m *geo.Map, filtered bool) string {
 		where = " in view"
 	}
 	onMap := describeDevices(placed, m.Gaps.None()) + " on the map"
-	if alarmed := devicerow.DescribeAlarmedDevices(m.Alarms, where); alarmed != "" {
+	if alarmed := fleetview.DescribeAlarmedDevices(m.Alarms, where); alarmed != "" {
 		onMap += ", " + alarmed
 	}
 	switch {
@@ -205,7 +204,7 @@ func countStates(counts map[string]int64, link func(name string) string) (list [
 func newClusterRow(c *geo.Cluster, typed string) clusterRow {
 	r := clusterRow{
 		Position: deviceview.FormatPosition(c.Lat, c.Lng), States: countStates(c.States, nil),
-		Alarmed: devicerow.CountAlarmedDevices(c.Alarms, nil),
+		Alarmed: fleetview.CountAlarmedDevices(c.Alarms, nil),
 	}
 	if c.Count == 1 {
 		r.Name = c.Name

@@ -7,14 +7,13 @@ import (
 
 	"dormouse/internal/domain/search"
 	"dormouse/node/ui/parts/fleetview"
-	"dormouse/node/ui/parts/fleetview/devicerow"
 	"dormouse/node/ui/web"
 )
 
 // searchPage holds the suggestions of the search field.
 type searchPage struct {
 	Typed string
-	Rows  []devicerow.Row
+	Rows  []fleetview.DeviceRow
 	Pages []web.Link
 
 	Missing  []string // notes on devices that could not be searched
@@ -45,9 +44,9 @@ func showSearch(v *web.Visit) (web.View, error) {
 		_, err := p.addLooseMatches(v, m, fleetview.MaxHits)
 		return web.View{Template: "search-results", Data: p}, err
 	}
-	found, err := fleetview.Find(v, typed, "", fleetview.MaxHits)
+	found, err := fleetview.FindDevices(v, typed, "", fleetview.MaxHits)
 	for i := range found.Devices {
-		p.Rows = append(p.Rows, devicerow.New(&found.Devices[i], v.Clock))
+		p.Rows = append(p.Rows, fleetview.NewDeviceRow(&found.Devices[i], v.Clock))
 	}
 	if err == nil {
 		err = p.addAttributeMatches(v)
@@ -68,11 +67,11 @@ func (p *searchPage) addAttributeMatches(v *web.Visit) error {
 		return nil
 	}
 	found, err := fleetview.FindWithAttributes(v, nil, search.String(), "", fleetview.MaxHits)
-	var more []devicerow.Row
+	var more []fleetview.DeviceRow
 	for i := range found.Devices {
-		row := devicerow.New(&found.Devices[i], v.Clock)
+		row := fleetview.NewDeviceRow(&found.Devices[i], v.Clock)
 		row.Matched = fleetview.MatchedAttributes(search, &found.Devices[i])
-		if at := slices.IndexFunc(p.Rows, func(r devicerow.Row) bool { return r.ID == row.ID }); at >= 0 {
+		if at := slices.IndexFunc(p.Rows, func(r fleetview.DeviceRow) bool { return r.ID == row.ID }); at >= 0 {
 			p.Rows[at] = row
 		} else {
 			more = append(more, row)

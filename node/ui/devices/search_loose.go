@@ -14,7 +14,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/service/searchindex"
 	"dormouse/node/ui/parts/fleetview"
-	"dormouse/node/ui/parts/fleetview/devicerow"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -38,7 +37,7 @@ func (p *searchPage) addLooseMatches(v *web.Visit, m *searchindex.LooseMatcher, 
 	preferInService(found.Devices)
 	for i := range found.Devices {
 		d := &found.Devices[i]
-		row := devicerow.New(d, v.Clock)
+		row := fleetview.NewDeviceRow(d, v.Clock)
 		if d.Serial != "" && d.Serial != d.Endpoint && m.OccursIn(d.Serial) {
 			row.Matched = append(row.Matched, "Serial number "+d.Serial)
 		}
@@ -121,7 +120,7 @@ func listShowsAllQuickly(v *web.Visit, typed string, matches *api.Found) (bool, 
 	case matches.Count.Total == int64(len(matches.Devices)):
 		return true, nil
 	}
-	listed, err := fleetview.Find(v, typed, "", 1)
+	listed, err := fleetview.FindDevices(v, typed, "", 1)
 	return listed.Count.Total >= matches.Count.Total, err
 }
 

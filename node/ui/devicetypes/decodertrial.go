@@ -87,6 +87,6 @@ func formDevice(v *web.Visit, field string) (string, error) {
 func suggestDevices(v *web.Visit, typed string) []api.FoundDevice {
 	quick, cancel := web.WithTimeout(v, time.Second)
 	defer cancel()
-	found, _ := fleetview.Find(quick, typed, "", fleetview.MaxHits)
+	found, _ := fleetview.FindDevices(quick, typed, "", fleetview.MaxHits)
 	return found.Devices
 }

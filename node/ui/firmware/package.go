@@ -45,7 +45,7 @@ func showPackage(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	census, err := fleetview.Count(v, firmwareSearch(pkg.DeviceType, ""))
+	census, err := fleetview.CountDevices(v, firmwareSearch(pkg.DeviceType, ""))
 	if err != nil {
 		return web.View{}, err
 	}

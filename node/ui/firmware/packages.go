@@ -70,7 +70,7 @@ func showPackages(v *web.Visit) (web.View, error) {
 		p.Tabs = append(p.Tabs, web.Tab{Name: other.Title, Address: other.Address(), Here: other == r})
 	}
 	if r.IsFirmware() {
-		census, err := fleetview.Count(v, search.Search{})
+		census, err := fleetview.CountDevices(v, search.Search{})
 		if err != nil {
 			return web.View{}, err
 		}

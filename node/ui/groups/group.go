@@ -6,7 +6,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/node/api/access"
 	"dormouse/node/service/groups"
-	"dormouse/node/ui/parts/fleetview/fleetsummary"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -59,7 +59,7 @@ func showGroup(v *web.Visit) (web.View, error) {
 		p.Above = append(p.Above, web.Link{Name: above.Name, Address: web.GroupURL(above.ID)})
 	}
 	if v.CanInScope(access.DataRead) {
-		p.Alarms = fleetsummary.AlarmFilter{Group: id}.Address("")
+		p.Alarms = fleetview.AlarmFilter{Group: id}.Address("")
 	}
 	if v.Offers(web.MenuItem{Address: "consumption", Needs: web.DataPermissions}) {
 		p.Consumption = web.WithQuery(web.Root+"consumption", url.Values{"q": {inGroup}})

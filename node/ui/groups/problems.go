@@ -4,14 +4,13 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/fleetview"
-	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/web"
 )
 
 // problemList is the section "What is wrong" for limited users, who cannot open the overview.
 type problemList struct {
-	Rows    []fleetsummary.ProblemRow
-	More    string   // see fleetsummary.AlarmSummary
+	Rows    []fleetview.ProblemRow
+	More    string   // see fleetview.AlarmSummary
 	Missing []string // notes on what the rows leave out
 }
 
@@ -27,14 +26,14 @@ func loadProblems(v *web.Visit) *problemList {
 func (p *problemList) addDevices(v *web.Visit) {
 	v, cancel := web.WithTimeout(v, web.SidebarTimeout)
 	defer cancel()
-	census, err := fleetview.Count(v, search.Search{})
+	census, err := fleetview.CountDevices(v, search.Search{})
 	switch {
 	case err != nil:
 		p.Missing = append(p.Missing, "The devices cannot be counted at the moment. "+web.AsError(err).Message)
 	case !census.Gaps.None():
 		p.Missing = append(p.Missing, "The state of some devices is currently unavailable.")
 	}
-	p.Rows = append(p.Rows, fleetsummary.DeviceProblemRows(&census)...)
+	p.Rows = append(p.Rows, fleetview.DeviceProblemRows(&census)...)
 }
 
 func (p *problemList) addAlarms(v *web.Visit) {
@@ -45,7 +44,7 @@ func (p *problemList) addAlarms(v *web.Visit) {
 		p.Missing = append(p.Missing, "The alarms cannot be loaded at the moment. "+web.AsError(err).Message)
 		return
 	}
-	summary := fleetsummary.SummarizeAlarms(&all, v.Clock)
+	summary := fleetview.SummarizeAlarms(&all, v.Clock)
 	p.Rows = append(p.Rows, summary.Rows...)
 	p.More = summary.More
 }

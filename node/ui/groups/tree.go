@@ -10,7 +10,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/service/groups"
 	"dormouse/node/ui/parts/fleetview"
-	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -107,7 +106,7 @@ func newRow(g *groups.TableRow, canReadAlarms bool) groupRow {
 		severity := strings.ToUpper(name)
 		address := web.DevicesURL(inGroup + " alarm:" + name)
 		if canReadAlarms {
-			address = fleetsummary.AlarmFilter{Group: g.ID, Severity: severity}.Address("")
+			address = fleetview.AlarmFilter{Group: g.ID, Severity: severity}.Address("")
 		}
 		row.Alarms = append(row.Alarms, web.StateCount{
 			Look: web.SeverityLooks[severity], Count: words.Number(g.Alarms[name]), Address: address,

@@ -13,7 +13,7 @@ import (
 	"dormouse/node/client"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/deviceview/recording"
-	"dormouse/node/ui/parts/fleetview/fleetsummary"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -76,7 +76,7 @@ func (s *deviceSummary) addAlarms(v *web.Visit, d *deviceview.Device) error {
 		if open == 0 || room == 0 {
 			continue
 		}
-		alarms, _, err := web.GetListPage[fleetsummary.Alarm](v, platform.AlarmsPath, platform.AlarmsList, url.Values{
+		alarms, _, err := web.GetListPage[fleetview.Alarm](v, platform.AlarmsPath, platform.AlarmsList, url.Values{
 			"source": {d.ID}, "resolved": {"false"}, "severity": {severity}, "pageSize": {strconv.Itoa(room)},
 		})
 		if err != nil {

@@ -12,13 +12,12 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
-	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
 
-var waitReasons = []fleetsummary.WaitReason{
+var waitReasons = []fleetview.WaitReason{
 	{
 		States: "asleep",
 		Tab:    "Asleep",
@@ -26,7 +25,7 @@ var waitReasons = []fleetsummary.WaitReason{
 		Text:   "These operations are sent at the device's next check-in, unless a campaign holds them back.",
 	},
 	{
-		States: fleetsummary.ListeningStates,
+		States: fleetview.ListeningStates,
 		Tab:    "Under way",
 		Title:  "under way",
 		Text: "The device is reachable. These operations await a response, are queued behind others, " +
@@ -64,13 +63,13 @@ var waitReasons = []fleetsummary.WaitReason{
 	},
 }
 
-func waitReasonOf(states string) (fleetsummary.WaitReason, error) {
+func waitReasonOf(states string) (fleetview.WaitReason, error) {
 	for _, r := range waitReasons {
 		if r.States == states {
 			return r, nil
 		}
 	}
-	return fleetsummary.WaitReason{}, &web.Error{
+	return fleetview.WaitReason{}, &web.Error{
 		Status: http.StatusBadRequest,
 		Message: "The URL parameter show=" + states +
 			" is not valid. It must be a device state by which waiting operations are listed, such as asleep or late.",
@@ -81,7 +80,7 @@ func waitReasonOf(states string) (fleetsummary.WaitReason, error) {
 type fleetOperationsPage struct {
 	Sentence, Detail string
 	Missing          []string
-	Reasons          []fleetsummary.ProblemRow
+	Reasons          []fleetview.ProblemRow
 	Tabs             []web.Tab
 	Rows             []fleetOperationRow
 	New              int // number of operations created since the page was loaded
@@ -103,7 +102,7 @@ type fleetOperationRow struct {
 // operationCounts reads the fleet overview. It returns an error with status 403 if the user may not see the
 // operation counts.
 func operationCounts(v *web.Visit) (api.Overview, error) {
-	o, err := fleetsummary.Load(v)
+	o, err := fleetview.LoadSummary(v)
 	if err == nil && o.Operations == nil {
 		err = v.User.Must(access.OperationRead)
 	}
@@ -147,7 +146,7 @@ func showFleetOperations(v *web.Visit) (web.View, error) {
 // caller adds the rows.
 func newFleetOperationsPage(o *api.Overview, show string, c words.Clock) *fleetOperationsPage {
 	p := &fleetOperationsPage{Missing: fleetview.DescribeGaps(o.Gaps)}
-	switch waiting, underWay := fleetsummary.CountOpenOperations(o.Operations); {
+	switch waiting, underWay := fleetview.CountOpenOperations(o.Operations); {
 	case o.Counting > 0:
 		p.Sentence = "The operations are being counted"
 	case len(o.Missing) > 0:
@@ -165,22 +164,22 @@ func newFleetOperationsPage(o *api.Overview, show string, c words.Clock) *fleetO
 			"Half of the operations for sleeping devices") +
 			" should be sent by about " + c.At(by) + "."
 	}
-	p.Tabs = []web.Tab{{Name: "Newest", Address: fleetsummary.OperationsAddress(""), Here: show == ""}}
+	p.Tabs = []web.Tab{{Name: "Newest", Address: fleetview.OperationsAddress(""), Here: show == ""}}
 	for _, r := range waitReasons {
 		n := r.Count(o.Operations)
-		address := fleetsummary.OperationsAddress(r.States)
+		address := fleetview.OperationsAddress(r.States)
 		if n > 0 || r.States == show {
 			p.Tabs = append(p.Tabs, web.Tab{Name: r.Tab, Address: address, Here: r.States == show})
 		}
 		if first, _, _ := strings.Cut(r.States, ","); n > 0 {
-			p.Reasons = append(p.Reasons, fleetsummary.ProblemRow{
+			p.Reasons = append(p.Reasons, fleetview.ProblemRow{
 				State: web.DeviceLooks[first], Count: words.Number(n), Title: r.Title, Text: r.Text,
 				Address: address, Button: "Show " + words.Count(n, "operation"),
 			})
 		}
 	}
 	p.Tabs = append(p.Tabs, web.Tab{
-		Name: "Failed, last 24 h", Address: fleetsummary.OperationsAddress("failed"), Here: show == "failed",
+		Name: "Failed, last 24 h", Address: fleetview.OperationsAddress("failed"), Here: show == "failed",
 	})
 	return p
 }
@@ -230,7 +229,7 @@ func (p *fleetOperationsPage) listWaiting(v *web.Visit, states string) error {
 	if _, err := waitReasonOf(states); err != nil {
 		return err
 	}
-	found, err := fleetview.Find(v, "waiting:>0 state:"+states, v.URL.Query().Get("after"), 25)
+	found, err := fleetview.FindDevices(v, "waiting:>0 state:"+states, v.URL.Query().Get("after"), 25)
 	if err != nil {
 		return err
 	}
@@ -250,7 +249,7 @@ func (p *fleetOperationsPage) listWaiting(v *web.Visit, states string) error {
 			p.Rows[len(p.Rows)-1].Behind = max(d.Waiting-int64(len(open)), 1)
 		}
 	}
-	if states != fleetsummary.ListeningStates {
+	if states != fleetview.ListeningStates {
 		p.TakeBack = web.Root + "operations/takeback?show=" + states
 	}
 	return nil
@@ -284,7 +283,7 @@ func setSweep(v *web.Visit) (string, error) {
 
 // waitReasonToCancel returns the group of operations that the URL names. The default is that of
 // lost devices.
-func waitReasonToCancel(v *web.Visit) (fleetsummary.WaitReason, error) {
+func waitReasonToCancel(v *web.Visit) (fleetview.WaitReason, error) {
 	return waitReasonOf(cmp.Or(v.URL.Query().Get("show"), "lost"))
 }
 
@@ -306,7 +305,7 @@ func confirmCancelAll(v *web.Visit) (web.View, error) {
 		Effect: "The cancelled operations are marked as failed, and are not sent when their device connects. " +
 			"This cannot be undone.",
 		Obstacle: strings.Join(fleetview.DescribeGaps(o.Gaps), " "),
-		Back:     web.Link{Name: "Operations", Address: fleetsummary.OperationsAddress(reason.States)},
+		Back:     web.Link{Name: "Operations", Address: fleetview.OperationsAddress(reason.States)},
 		Command: web.CurlCommand(v, http.MethodPost, api.CancelOperationsPath,
 			map[string]any{"q": "state:" + reason.States}),
 	})
@@ -329,5 +328,5 @@ func cancelAllOperations(v *web.Visit) (string, error) {
 				" operations were cancelled, but more remain. Press the button again to continue.",
 		}
 	}
-	return fleetsummary.OperationsAddress(reason.States), err
+	return fleetview.OperationsAddress(reason.States), err
 }

@@ -6,7 +6,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/ui/parts/fleetview/rejections"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -18,7 +18,7 @@ type gettingStartedPage struct {
 	Simulate       string // the command that starts a simulated device
 	AcceptsUnknown bool   // the node accepts that device without a device configuration
 	Alarms         string // the number of open alarms on other objects than LwM2M devices, or ""
-	rejections.List
+	fleetview.Rejections
 }
 
 // hasDevices reports whether the tenant has a device.
@@ -34,7 +34,7 @@ func showGettingStarted(v *web.Visit) (_ web.View, err error) {
 	p.Simulate = web.Program("dormouse-bench") + " device -n 1 --server '" + p.Addresses.CoAP + "'"
 	p.AcceptsUnknown = v.Site.AcceptsUnknown() && v.User.Tenant == access.Management
 	p.Alarms = describeOpenAlarms(v)
-	p.List, err = rejections.LoadRecent(v, 10)
+	p.Rejections, err = fleetview.LoadRejections(v, 10)
 	return web.View{
 		Template: "getting-started", Title: "Waiting for your first device", Section: "overview", Data: p,
 	}, err

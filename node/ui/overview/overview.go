@@ -16,9 +16,6 @@ import (
 	"dormouse/node/ui/parts/clusterview"
 	"dormouse/node/ui/parts/deviceview/messagelog"
 	"dormouse/node/ui/parts/fleetview"
-	"dormouse/node/ui/parts/fleetview/devicerow"
-	"dormouse/node/ui/parts/fleetview/fleetsummary"
-	"dormouse/node/ui/parts/fleetview/rejections"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -32,8 +29,8 @@ type overviewPage struct {
 	Reload              bool     // the browser still shows the getting-started page, and must reload
 	CanAdd, CanPutAside bool
 
-	Problems, Aside []fleetsummary.ProblemRow
-	OpenAlarms      fleetsummary.AlarmSummary
+	Problems, Aside []fleetview.ProblemRow
+	OpenAlarms      fleetview.AlarmSummary
 	UnknownDevices  string             // how many unknown devices were rejected, "" for none
 	FullHandshakes  *fullHandshakeList // nil if no device makes too many full handshakes
 	Pinned          pinnedList
@@ -44,7 +41,7 @@ type overviewPage struct {
 	CanAudit        bool
 	HasAudit        bool // the audit log could be read
 
-	States, Alarms, Operations []fleetsummary.CountRow // nil if the user may not see them
+	States, Alarms, Operations []fleetview.CountRow // nil if the user may not see them
 	Cluster                    string
 	CanOperateCluster          bool
 	WaitingRoom                *clusterview.WaitingRoomView // nil if the user may not see it
@@ -54,7 +51,7 @@ type overviewPage struct {
 
 // onlyDevice is the single device of a tenant, with its last messages.
 type onlyDevice struct {
-	devicerow.Row
+	fleetview.DeviceRow
 	Messages []messagelog.Row
 }
 
@@ -73,7 +70,7 @@ const maxChanges = 8
 
 // showOverview shows the overview, or the getting-started page if the tenant has no device.
 func showOverview(v *web.Visit, vocabulary auditlog.Vocabulary) (web.View, error) {
-	o, err := fleetsummary.Load(v)
+	o, err := fleetview.LoadSummary(v)
 	if err != nil {
 		return web.View{}, err
 	}
@@ -183,11 +180,11 @@ func (p *overviewPage) readCluster(v *web.Visit) error {
 }
 
 func (p *overviewPage) readOnlyDevice(v *web.Visit) error {
-	found, err := fleetview.Find(v, "", "", 1)
+	found, err := fleetview.FindDevices(v, "", "", 1)
 	if err != nil || len(found.Devices) == 0 {
 		return err
 	}
-	p.Only = &onlyDevice{Row: devicerow.New(&found.Devices[0], v.Clock)}
+	p.Only = &onlyDevice{DeviceRow: fleetview.NewDeviceRow(&found.Devices[0], v.Clock)}
 	log, err := messagelog.Load(v, p.Only.ID, 0, 5)
 	if err != nil && web.AsError(err).Status == http.StatusForbidden {
 		return nil
@@ -197,7 +194,7 @@ func (p *overviewPage) readOnlyDevice(v *web.Visit) error {
 }
 
 func (p *overviewPage) readUnknownDevices(v *web.Visit) error {
-	list, err := rejections.LoadRecent(v, rejections.MaxRows)
+	list, err := fleetview.LoadRejections(v, fleetview.MaxRejectionRows)
 	unknown := map[string]bool{}
 	for _, refusal := range list.Refusals {
 		if refusal.Device == "" {
@@ -223,18 +220,18 @@ func (p *overviewPage) readAlarms(v *web.Visit) error {
 		return err
 	}
 	p.severeAlarms = describeSevereAlarms(&all)
-	p.OpenAlarms = fleetsummary.SummarizeAlarms(&all, v.Clock)
+	p.OpenAlarms = fleetview.SummarizeAlarms(&all, v.Clock)
 	p.Problems = append(p.Problems, p.OpenAlarms.Rows...)
 	for _, severity := range web.SeverityOrder {
-		one := fleetsummary.AlarmFilter{Severity: severity}
+		one := fleetview.AlarmFilter{Severity: severity}
 		if n, _ := one.Count(&all); n > 0 {
-			p.Alarms = append(p.Alarms, fleetsummary.CountRow{
+			p.Alarms = append(p.Alarms, fleetview.CountRow{
 				State: web.SeverityLooks[severity], Count: words.Number(n), Address: one.Address(""),
 			})
 		}
 	}
 	if p.Alarms == nil {
-		p.Alarms = []fleetsummary.CountRow{
+		p.Alarms = []fleetview.CountRow{
 			{State: web.Look{Icon: "s-done", Kind: "ok", Word: "No open alarms"}, Address: web.Root + "alarms"},
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"dormouse/internal/domain/triage"
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/fleetview"
-	"dormouse/node/ui/parts/fleetview/fleetsummary"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -43,7 +42,7 @@ func newOverviewPage(o *api.Overview, c words.Clock) *overviewPage {
 		Detail:     strings.TrimSpace(overviewDetail(o, c) + describeFailedOperations(o.Operations, hasGaps)),
 		Missing:    fleetview.DescribeGaps(o.Gaps),
 		CheckIns:   newCheckInChart(o.CheckIns, c),
-		Operations: fleetsummary.OperationCountRows(o.Operations, hasGaps),
+		Operations: fleetview.OperationCountRows(o.Operations, hasGaps),
 		Cluster:    "The cluster is serving all devices.",
 	}
 	p.FullHandshakes = newFullHandshakeList(o.FullHandshakes)
@@ -63,9 +62,9 @@ func newOverviewPage(o *api.Overview, c words.Clock) *overviewPage {
 	stateOrder := []string{"asleep", "awake", "alwaysOn", "late", "lost", "neverSeen", "suspended", "signedOff"}
 	for _, name := range stateOrder {
 		if n := o.States[name]; n > 0 {
-			p.States = append(p.States, fleetsummary.CountRow{
+			p.States = append(p.States, fleetview.CountRow{
 				State:   web.DeviceLooks[name],
-				Count:   fleetsummary.DescribeCount(n, hasGaps),
+				Count:   fleetview.DescribeCount(n, hasGaps),
 				Address: web.DevicesURL("state:" + name),
 				Note:    stateNote(o, name),
 			})
@@ -93,7 +92,7 @@ func describeSevereAlarms(all *api.AlarmGroups) string {
 	var parts []string
 	var total int64
 	for _, severity := range []string{"CRITICAL", "MAJOR"} {
-		filter := fleetsummary.AlarmFilter{Severity: severity}
+		filter := fleetview.AlarmFilter{Severity: severity}
 		if n, _ := filter.Count(all); n > 0 {
 			parts = append(parts, words.Number(n)+" "+strings.ToLower(severity))
 			total += n
@@ -180,8 +179,8 @@ func overviewDetail(o *api.Overview, c words.Clock) string {
 
 // newProblemRow describes a group of devices by the reason why they were rejected, by an attribute that they
 // share, or else by their state.
-func newProblemRow(o *api.Overview, p *api.Problem, c words.Clock) fleetsummary.ProblemRow {
-	r := fleetsummary.DeviceProblemRow(p)
+func newProblemRow(o *api.Overview, p *api.Problem, c words.Clock) fleetview.ProblemRow {
+	r := fleetview.DeviceProblemRow(p)
 	switch {
 	case p.Shared.Word != "":
 		r.Title = string(p.Kind) + " " + fleetview.TraitLabels[p.Shared.Word].Title

@@ -13,7 +13,6 @@ import (
 	"dormouse/node/ui/parts/campaignview/desiredstate"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
-	"dormouse/node/ui/parts/fleetview/devicerow"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -28,7 +27,7 @@ type comparePage struct {
 	Table    *compareTable
 	Request  string // the API path that returns the same comparison
 
-	Devices  []devicerow.Row // devices that can be chosen as the reference
+	Devices  []fleetview.DeviceRow // devices that can be chosen as the reference
 	Profiles []compareProfile
 	Keeping  desiredstate.KeepingDevices
 	Known    string // how many settings a profile of this device would have
@@ -145,9 +144,9 @@ func (p *comparePage) listReferences(v *web.Visit) error {
 			})
 		}
 	}
-	found, err := fleetview.Find(v, typed, "", fleetview.MaxHits+1)
+	found, err := fleetview.FindDevices(v, typed, "", fleetview.MaxHits+1)
 	for i := range found.Devices {
-		if row := devicerow.New(&found.Devices[i], v.Clock); row.ID != d.ID {
+		if row := fleetview.NewDeviceRow(&found.Devices[i], v.Clock); row.ID != d.ID {
 			p.Devices = append(p.Devices, row)
 		}
 	}

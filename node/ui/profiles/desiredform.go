@@ -148,7 +148,7 @@ func (f *desiredForm) droppedSettings(
 ) (dropped map[lwm2m.Path]platform.DesiredValue, affected []string, unchecked int64, err error) {
 	devices := f.Selection.IDs
 	if !f.Ticked {
-		found, err := fleetview.Find(v, v.URL.Query().Get("q")+" desired:*", "", web.PageSize)
+		found, err := fleetview.FindDevices(v, v.URL.Query().Get("q")+" desired:*", "", web.PageSize)
 		if err != nil {
 			return nil, nil, 0, err
 		}

@@ -83,7 +83,7 @@ func versionOfProfile(p *profile.Profile) string { return p.Time.Format(time.RFC
 
 // editorForFleet returns an editor that offers the settings of the tenant's first devices.
 func editorForFleet(v *web.Visit) *profileEditor {
-	found, _ := fleetview.Find(v, "", "", deviceselection.MaxNamed) // the form also works without suggestions
+	found, _ := fleetview.FindDevices(v, "", "", deviceselection.MaxNamed) // the form also works without suggestions
 	return newProfileEditor(v, idsOfFound(&found))
 }
 

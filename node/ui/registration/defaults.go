@@ -117,7 +117,7 @@ func (p *defaultPage) countDevices(v *web.Visit) {
 	defer cancel()
 	var withOwnValue int64
 	query := "has(lwm2mEndpoint) and has(" + p.Name + ") and not(" + p.Name + " eq '')"
-	all, err := fleetview.Find(v, "", "", 1)
+	all, err := fleetview.FindDevices(v, "", "", 1)
 	if err == nil {
 		err = v.Get(platform.ObjectsPath+"/count", url.Values{"query": {query}}, &withOwnValue)
 	}
@@ -126,7 +126,7 @@ func (p *defaultPage) countDevices(v *web.Visit) {
 	}
 	// This is not a busy loop, because the API delays each response while it is counting.
 	for all.Counting > 0 && v.Context().Err() == nil {
-		all, err = fleetview.Find(v, "", "", 1)
+		all, err = fleetview.FindDevices(v, "", "", 1)
 		if err != nil {
 			return
 		}

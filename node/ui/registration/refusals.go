@@ -1,17 +1,17 @@
 package registration
 
 import (
-	"dormouse/node/ui/parts/fleetview/rejections"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 )
 
 // refusedPage lists the rejected devices.
 type refusedPage struct {
-	rejections.List
+	fleetview.Rejections
 	HasAllowed bool // the user has just allowed a bootstrap
 }
 
 func showRefused(v *web.Visit) (web.View, error) {
-	list, err := rejections.LoadRecent(v, rejections.MaxRows)
+	list, err := fleetview.LoadRejections(v, fleetview.MaxRejectionRows)
 	return web.View{Template: "refusals", Title: "Rejected devices", Section: "devices", Data: refusedPage{list, v.JustSaved()}}, err
 }

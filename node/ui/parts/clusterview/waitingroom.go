@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"dormouse/node/api"
-	"dormouse/node/ui/parts/fleetview/fleetsummary"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -12,9 +12,9 @@ import (
 // WaitingRoomView shows how many devices are waiting in the overload queues of the nodes, and the peak of the
 // last 24 hours.
 type WaitingRoomView struct {
-	Rows    []fleetsummary.CountRow // nil if no device has waited
-	Unknown string                  // says how many nodes the rows leave out, or ""
-	Late    bool                    // devices waited almost long enough to time out, or datagrams were dropped
+	Rows    []fleetview.CountRow // nil if no device has waited
+	Unknown string               // says how many nodes the rows leave out, or ""
+	Late    bool                 // devices waited almost long enough to time out, or datagrams were dropped
 }
 
 // NewWaitingRoomView combines the overload queue statistics of the given nodes. It returns nil if no node
@@ -38,7 +38,7 @@ func NewWaitingRoomView(c words.Clock, nodes ...api.NodeStatus) *WaitingRoomView
 			" not included. Nodes that do not respond or run an older release cannot be counted."
 	}
 	add := func(name, value, note string, late bool) {
-		row := fleetsummary.CountRow{
+		row := fleetview.CountRow{
 			State: web.Look{Icon: "s-wait", Kind: "sleep", Word: name}, Count: value, Note: note,
 		}
 		if late {

@@ -6,7 +6,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/api"
-	"dormouse/node/ui/parts/fleetview/rejections"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -30,9 +30,9 @@ type deviceStatus struct {
 	State    web.Look
 	Says     web.Phrase
 	Below    web.Phrase
-	Timeline *checkInTimeline // nil if the device has never sent a message
-	First    *FirstContact    // how to connect a device that was never seen, or nil
-	Refused  *rejections.Row  // the device's last connection attempt, if it was rejected
+	Timeline *checkInTimeline        // nil if the device has never sent a message
+	First    *FirstContact           // how to connect a device that was never seen, or nil
+	Refused  *fleetview.RejectionRow // the device's last connection attempt, if it was rejected
 
 	Connection *connectionView // nil if the device has never connected, or is behind a gateway
 }
@@ -116,12 +116,12 @@ func (s *deviceStatus) showRejection(r *Rhythm, certificate *sessionCertificate,
 }
 
 // rejectedAttemptSince returns a rejected attempt of the device that is newer than its last contact, or nil.
-func rejectedAttemptSince(v *web.Visit, d *Device, heard time.Time) *rejections.Row {
+func rejectedAttemptSince(v *web.Visit, d *Device, heard time.Time) *fleetview.RejectionRow {
 	var all api.Refusals
 	_ = v.Get(platform.RefusalsPath, nil, &all) // on error, the page is shown without rejected attempts
 	for _, r := range all.List {
 		if r.Device == d.ID && r.Time.After(heard) {
-			return new(rejections.NewRow(v, &r))
+			return new(fleetview.NewRejectionRow(v, &r))
 		}
 	}
 	return nil

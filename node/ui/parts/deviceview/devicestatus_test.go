@@ -5,8 +5,7 @@ import (
 	"time"
 
 	"dormouse/node/api"
-	"dormouse/node/ui/parts/fleetview/devicerow"
-	"dormouse/node/ui/parts/fleetview/rejections"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web/words"
 )
 
@@ -22,10 +21,10 @@ func TestRefusedDeviceIsNotShownAsAsleep(t *testing.T) {
 		if c.cause == "revoked" {
 			session.Fingerprint = ""
 		} else if c.cause != "" {
-			page.Refused = &rejections.Row{}
+			page.Refused = &fleetview.RejectionRow{}
 		}
 		page.showRejection(r, session, clock)
-		row := devicerow.NewStateCell(&api.FoundDevice{State: c.state, Refused: c.cause}, clock)
+		row := fleetview.NewStateCell(&api.FoundDevice{State: c.state, Refused: c.cause}, clock)
 		if row.State.Word != c.want || page.State.Word != c.want {
 			t.Errorf("%+v: the list says %s, and the page %s", c, row.State.Word, page.State.Word)
 		}

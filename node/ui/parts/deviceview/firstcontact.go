@@ -3,7 +3,7 @@ package deviceview
 import (
 	"dormouse/codec/platform"
 	"dormouse/node/api"
-	"dormouse/node/ui/parts/fleetview/rejections"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 )
 
@@ -14,7 +14,7 @@ type FirstContact struct {
 	What       string // "LwM2M server" or "Bootstrap server"
 	Identity   string // the PSK identity, or ""
 	Proof      string // the credential that a device with a key pair must present, or ""
-	Refusals   []rejections.Row
+	Refusals   []fleetview.RejectionRow
 	NearMisses []web.Phrase // unknown devices with almost the same name or identity
 
 	Attempts []api.Refusal // the API entries from which Refusals was built
@@ -60,13 +60,13 @@ func LoadFirstContact(v *web.Visit, d *Device) (*FirstContact, error) {
 		}
 		switch {
 		case r.Device == d.ID || r.Endpoint == d.Endpoint || r.Identity != "" && r.Identity == f.Identity:
-			f.Refusals = append(f.Refusals, rejections.NewRow(v, &r))
+			f.Refusals = append(f.Refusals, fleetview.NewRejectionRow(v, &r))
 			f.Attempts = append(f.Attempts, r)
 		case r.Device != "" || r.Time.Before(d.Availability.LastMessage.Time):
 			// The attempt came from another known device, or is older than this device's last message.
-		case rejections.IsNearMiss(r.Identity, f.Identity):
+		case fleetview.IsNearMiss(r.Identity, f.Identity):
 			addNearMiss("key identity", r.Identity, f.Identity)
-		case rejections.IsNearMiss(r.Endpoint, d.Endpoint):
+		case fleetview.IsNearMiss(r.Endpoint, d.Endpoint):
 			addNearMiss("endpoint name", r.Endpoint, d.Endpoint)
 		}
 	}

@@ -19,19 +19,19 @@ const FewDevices = 10
 // browser loaded the page.
 const CountParameter = "devices"
 
-// Find reads one page of the devices that match the filter terms.
-func Find(v *web.Visit, typed, after string, size int) (f api.Found, err error) {
-	return FindWith(v, nil, typed, after, size)
+// FindDevices reads one page of the devices that match the filter terms.
+func FindDevices(v *web.Visit, typed, after string, size int) (f api.Found, err error) {
+	return FindDevicesWith(v, nil, typed, after, size)
 }
 
-// FindWith is like Find, but also requests the data for the given additional columns.
-func FindWith(v *web.Visit, columns view.Columns, typed, after string, size int) (f api.Found, err error) {
+// FindDevicesWith is like Find, but also requests the data for the given additional columns.
+func FindDevicesWith(v *web.Visit, columns view.Columns, typed, after string, size int) (f api.Found, err error) {
 	err = v.Get(platform.DevicesPath, columns.Query(typed, after, size), &f)
 	return f, err
 }
 
-// Count counts the devices that match a search, both in total and by state, type and so on.
-func Count(v *web.Visit, s search.Search) (c api.Census, err error) {
+// CountDevices counts the devices that match a search, both in total and by state, type and so on.
+func CountDevices(v *web.Visit, s search.Search) (c api.Census, err error) {
 	err = v.Get(platform.DevicesPath+"/count", url.Values{"q": {s.String()}}, &c)
 	return c, err
 }

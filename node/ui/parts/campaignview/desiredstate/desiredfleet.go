@@ -50,7 +50,7 @@ func CountKeepingDevices(v *web.Visit) KeepingDevices {
 	v, cancel := web.WithTimeout(v, web.SidebarTimeout)
 	defer cancel()
 	keeping, _ := search.Parse("desired:*")
-	census, _ := fleetview.Count(v, keeping)
+	census, _ := fleetview.CountDevices(v, keeping)
 	return NewKeepingDevices(v, search.Search{}, census)
 }
 

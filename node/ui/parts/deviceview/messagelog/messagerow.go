@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/trace"
 	"dormouse/node/api"
-	"dormouse/node/ui/parts/fleetview/rejections"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
@@ -103,7 +103,7 @@ func newMessageRow(e *trace.Explained, c words.Clock) Row {
 
 func newRejectedAttemptRow(f *api.Refusal, c words.Clock) Row {
 	r := Row{
-		At: messageTime(f.Time, c), FromDevice: true, What: rejections.ListenerNames[f.Listener],
+		At: messageTime(f.Time, c), FromDevice: true, What: fleetview.ListenerNames[f.Listener],
 		About: "from " + f.Address,
 		State: web.OperationLooks["FAILED"], Answer: "rejected", Cause: f.Reason, Order: f.Time.UnixMicro(),
 	}

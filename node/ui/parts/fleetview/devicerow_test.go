@@ -1,4 +1,4 @@
-package devicerow
+package fleetview
 
 import (
 	"strings"

@@ -1,4 +1,4 @@
-package fleetsummary
+package fleetview
 
 import (
 	"dormouse/node/api"
@@ -23,8 +23,8 @@ func DescribeCount(n int64, isPartial bool) string {
 	return "at least " + words.Number(n)
 }
 
-// Load reads the API's summary of the tenant's devices.
-func Load(v *web.Visit) (o api.Overview, err error) {
+// LoadSummary reads the API's summary of the tenant's devices.
+func LoadSummary(v *web.Visit) (o api.Overview, err error) {
 	err = v.Get(api.OverviewPath, nil, &o)
 	return o, err
 }

@@ -1,4 +1,4 @@
-package rejections
+package fleetview
 
 import (
 	"testing"
@@ -23,7 +23,7 @@ func TestNearMiss(t *testing.T) {
 
 func TestEveryCauseHasWords(t *testing.T) {
 	for _, cause := range search.AllCauses {
-		if Causes[cause].Text == "" {
+		if RejectionCauses[cause].Text == "" {
 			t.Errorf("the overview has no words for the refusal %s", cause)
 		}
 	}

@@ -1,11 +1,10 @@
-package fleetchart
+package fleetview
 
 import (
 	"net/url"
 
 	"dormouse/node/api"
 	"dormouse/node/service/telemetry/fleetseries"
-	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -18,14 +17,14 @@ type LinkedNote struct {
 
 // GapNotes returns a note for each part of the fleet that a response of the API leaves out.
 func GapNotes(g api.Gaps) (notes []LinkedNote) {
-	for _, text := range fleetview.DescribeGaps(g) {
+	for _, text := range DescribeGaps(g) {
 		notes = append(notes, LinkedNote{Text: text})
 	}
 	return notes
 }
 
-// Notes says what a chart leaves out: shards that do not respond, and other units.
-func Notes(c *fleetseries.Chart, q url.Values) []LinkedNote {
+// ChartNotes says what a chart leaves out: shards that do not respond, and other units.
+func ChartNotes(c *fleetseries.Chart, q url.Values) []LinkedNote {
 	notes := GapNotes(c.Gaps)
 	for _, other := range c.OtherUnits {
 		n := int64(other.Sensors)

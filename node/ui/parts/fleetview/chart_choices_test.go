@@ -1,4 +1,4 @@
-package fleetchart
+package fleetview
 
 import (
 	"testing"

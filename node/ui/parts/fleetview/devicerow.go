@@ -1,4 +1,4 @@
-package devicerow
+package fleetview
 
 import (
 	"fmt"
@@ -6,13 +6,12 @@ import (
 	"time"
 
 	"dormouse/node/api"
-	"dormouse/node/ui/parts/fleetview/rejections"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
 
-// Row is a device as a list shows it.
-type Row struct {
+// DeviceRow is a device as a list shows it.
+type DeviceRow struct {
 	ID, Name, Endpoint, Address string
 	Matched                     []string // the values of the attributes by which a search has found the device
 	Rhythm                      StateCell
@@ -40,9 +39,9 @@ type checkInStrip struct {
 // lowBattery is the level in percent below which a battery is marked.
 const lowBattery = 10
 
-// New formats a device of a search result for the list.
-func New(d *api.FoundDevice, c words.Clock) Row {
-	r := Row{
+// NewDeviceRow formats a device of a search result for the list.
+func NewDeviceRow(d *api.FoundDevice, c words.Clock) DeviceRow {
+	r := DeviceRow{
 		ID: d.ID, Name: d.Name, Endpoint: d.Endpoint, Address: web.Root + "devices/" + d.ID,
 		Rhythm: NewStateCell(d, c), Strip: newCheckInStrip(d, c.Now),
 	}
@@ -99,11 +98,11 @@ func NewStateCell(d *api.FoundDevice, c words.Clock) StateCell {
 		}
 	}
 	if d.Refused != "" {
-		r.Says = []web.Phrase{{Before: "rejected: " + rejections.Causes[d.Refused].Title}}
+		r.Says = []web.Phrase{{Before: "rejected: " + RejectionCauses[d.Refused].Title}}
 	}
 	if d.Refused != "" && d.State == "asleep" || d.Refused == "revoked" && web.IsInTime(d.State) {
 		r.State = web.RefusedLook
-		r.Says = []web.Phrase{{Before: rejections.Causes[d.Refused].Title}}
+		r.Says = []web.Phrase{{Before: RejectionCauses[d.Refused].Title}}
 	}
 	return r
 }

@@ -1,4 +1,4 @@
-package fleetsummary
+package fleetview
 
 import (
 	"strings"

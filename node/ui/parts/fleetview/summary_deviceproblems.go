@@ -1,4 +1,4 @@
-package fleetsummary
+package fleetview
 
 import (
 	"cmp"
@@ -8,7 +8,6 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/internal/domain/triage"
 	"dormouse/node/api"
-	"dormouse/node/ui/parts/fleetview/rejections"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -22,7 +21,7 @@ func DeviceProblemRow(p *api.Problem) ProblemRow {
 	}
 	switch {
 	case p.Cause != "":
-		says := rejections.Causes[p.Cause]
+		says := RejectionCauses[p.Cause]
 		r.State = web.OperationLooks["FAILED"]
 		r.Title = "rejected: " + cmp.Or(says.Title, p.Cause)
 		r.Text = says.Text

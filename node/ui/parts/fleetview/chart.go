@@ -1,4 +1,4 @@
-package fleetchart
+package fleetview
 
 import (
 	"cmp"
@@ -14,7 +14,6 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/internal/util/timing"
 	"dormouse/node/service/telemetry/fleetseries"
-	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/chart"
@@ -104,14 +103,14 @@ func SeriesTitle(series string) string {
 	return strings.Join(title, " ")
 }
 
-// Headline names the series of a chart, the number of devices and the number of outliers.
-func Headline(c *fleetseries.Chart, search search.Search) string {
+// ChartHeadline names the series of a chart, the number of devices and the number of outliers.
+func ChartHeadline(c *fleetseries.Chart, search search.Search) string {
 	text := SeriesTitle(c.Series) + " of "
 	if 0 < c.Contributing && c.Contributing < c.Devices {
 		text += words.Number(int64(c.Contributing)) + " out of "
 	}
 	text += words.Count(int64(c.Devices), "device")
-	if group := fleetview.SelectedGroup(search); group != "" {
+	if group := SelectedGroup(search); group != "" {
 		text += " in " + group
 	}
 	if c.OutlierCount > 0 {
@@ -120,8 +119,8 @@ func Headline(c *fleetseries.Chart, search search.Search) string {
 	return text
 }
 
-// New draws a chart. It returns nil if there is nothing to draw.
-func New(c *fleetseries.Chart, span web.TimeRange, clock words.Clock, limits ...LimitLine) *Chart {
+// NewChart draws a chart. It returns nil if there is nothing to draw.
+func NewChart(c *fleetseries.Chart, span web.TimeRange, clock words.Clock, limits ...LimitLine) *Chart {
 	f := &Chart{Title: SeriesTitle(c.Series), Banded: c.Sensors > fleetseries.MaxLines, Limits: limits}
 	// Only a band includes values that are carried forward from earlier reports. Individual lines need values
 	// that were reported within the time range.
@@ -359,15 +358,15 @@ func meanBetween(points []fleetseries.Point, from, until time.Time) string {
 	return words.Decimal(mean)
 }
 
-// Load reads the chart that the parameters of the data page describe. If the parameters name no time range
+// LoadChart reads the chart that the parameters of the data page describe. If the parameters name no time range
 // and at least the first quarter of span has no values, Load narrows span to start at the first value.
-func Load(v *web.Visit, search search.Search, q url.Values, span *web.TimeRange) (fleetseries.Chart, error) {
+func LoadChart(v *web.Visit, search search.Search, q url.Values, span *web.TimeRange) (fleetseries.Chart, error) {
 	fit := q.Get("from") == "" && cmp.Or(q.Get("range"), web.FitRange) == web.FitRange
 	// A bucket gives the time of its first value only approximately, so the range may have to be narrowed
 	// again with smaller buckets. It is narrowed at most twice.
 	for narrowed := 0; ; narrowed++ {
 		var c fleetseries.Chart
-		err := v.Get(fleetseries.ChartPath, Query(search, q, *span, v.Clock), &c)
+		err := v.Get(fleetseries.ChartPath, ChartQuery(search, q, *span, v.Clock), &c)
 		if err != nil || !fit || narrowed == 2 || len(c.Rows) == 0 {
 			return c, err
 		}
@@ -383,8 +382,8 @@ func Load(v *web.Visit, search search.Search, q url.Values, span *web.TimeRange)
 // for example T_1 and T_2 together with T.
 func JoinsInstances(q url.Values) bool { return q.Get("instances") == "all" }
 
-// Query converts the parameters of the data page into the API's query for the chart.
-func Query(search search.Search, q url.Values, span web.TimeRange, c words.Clock) url.Values {
+// ChartQuery converts the parameters of the data page into the API's query for the chart.
+func ChartQuery(search search.Search, q url.Values, span web.TimeRange, c words.Clock) url.Values {
 	return web.NonEmptyQuery(
 		"q", search.String(), "series", q.Get("series"), "unit", q.Get("unit"), "withInstances",
 		strconv.FormatBool(JoinsInstances(q)),

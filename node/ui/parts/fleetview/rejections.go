@@ -1,4 +1,4 @@
-package rejections
+package fleetview
 
 import (
 	"cmp"
@@ -13,8 +13,8 @@ import (
 	"dormouse/node/ui/web/words"
 )
 
-// Row is a rejected connection attempt as pages show it.
-type Row struct {
+// RejectionRow is a rejected connection attempt as pages show it.
+type RejectionRow struct {
 	When   words.Moment
 	Who    string
 	What   string // the listener (CoAP, DTLS, TCP, TLS or bootstrap) and the number of attempts
@@ -25,15 +25,15 @@ type Row struct {
 	Device string // link to the known device that the attempt matches
 }
 
-// List holds the rows of recently rejected connection attempts.
-type List struct {
-	Refusals []Row
+// Rejections holds the rows of recently rejected connection attempts.
+type Rejections struct {
+	Refusals []RejectionRow
 	Missing  []api.Missing // nodes that did not report their rejected attempts
 }
 
-// LoadRecent reads up to limit rejected attempts, and names the nodes that did not report
+// LoadRejections reads up to limit rejected attempts, and names the nodes that did not report
 // theirs.
-func LoadRecent(v *web.Visit, limit int) (list List, err error) {
+func LoadRejections(v *web.Visit, limit int) (list Rejections, err error) {
 	var all api.Refusals
 	if err := v.Get(platform.RefusalsPath, nil, &all); err != nil {
 		if web.IsNotFound(err) {
@@ -42,16 +42,16 @@ func LoadRecent(v *web.Visit, limit int) (list List, err error) {
 		return list, err
 	}
 	for _, r := range all.List[:min(limit, len(all.List))] {
-		list.Refusals = append(list.Refusals, NewRow(v, &r))
+		list.Refusals = append(list.Refusals, NewRejectionRow(v, &r))
 	}
 	list.Missing = all.Missing
 	return list, nil
 }
 
-// NewRow describes a rejected attempt. It links to the device if that is known, and to the
+// NewRejectionRow describes a rejected attempt. It links to the device if that is known, and to the
 // form that adds it otherwise.
-func NewRow(v *web.Visit, r *api.Refusal) Row {
-	row := Row{
+func NewRejectionRow(v *web.Visit, r *api.Refusal) RejectionRow {
+	row := RejectionRow{
 		When: v.Clock.Moment(r.Time), Who: r.Endpoint, From: r.Address, Why: r.Reason, What: ListenerNames[r.Listener],
 	}
 	if row.Who == "" && r.Identity != "" {
@@ -75,8 +75,8 @@ func NewRow(v *web.Visit, r *api.Refusal) Row {
 	return row
 }
 
-// Causes holds a title and an explanation for each reason for which a known device can be rejected.
-var Causes = map[string]struct{ Title, Text string }{
+// RejectionCauses holds a title and an explanation for each reason for which a known device can be rejected.
+var RejectionCauses = map[string]struct{ Title, Text string }{
 	"wrong_key": {
 		"wrong key",
 		"The device's key does not match the key in its device configuration. " +
@@ -111,8 +111,8 @@ var Causes = map[string]struct{ Title, Text string }{
 	},
 }
 
-// MaxRows limits the rows of the page "Rejected devices".
-const MaxRows = 100
+// MaxRejectionRows limits the rows of the page "Rejected devices".
+const MaxRejectionRows = 100
 
 // ListenerNames holds the labels of the listeners that devices connect to.
 var ListenerNames = map[string]string{
