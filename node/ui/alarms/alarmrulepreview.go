@@ -10,7 +10,7 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/service/alarmrules"
 	"dormouse/node/service/devicetypes"
-	"dormouse/node/ui/parts/deviceview/recording"
+	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -136,7 +136,7 @@ func loadRuleRecordOffer(v *web.Visit) *ruleRecordOffer {
 		return nil
 	}
 	path := pattern.First()
-	t, err := recording.Record(v, strconv.Itoa(int(path.Object())), "", true)
+	t, err := deviceview.Record(v, strconv.Itoa(int(path.Object())), "", true)
 	wouldChange := func(r devicetypes.RecordedResource) bool { return r.ID == path.Resource() && !r.Kept }
 	if err == nil && (t.Created || slices.ContainsFunc(t.Resources, wouldChange)) {
 		return &ruleRecordOffer{t.Name, t.Describe()}
@@ -150,7 +150,7 @@ func recordForRule(v *web.Visit) (string, error) {
 	if err != nil {
 		return "", web.InvalidField("path", "%v", err)
 	}
-	if _, err := recording.Record(v, strconv.Itoa(int(path.First().Object())), "", false); err != nil {
+	if _, err := deviceview.Record(v, strconv.Itoa(int(path.First().Object())), "", false); err != nil {
 		return "", err
 	}
 	return "", web.ErrShowFormAgain

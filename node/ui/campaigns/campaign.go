@@ -13,7 +13,7 @@ import (
 	"dormouse/node/client"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/campaignview"
-	"dormouse/node/ui/parts/deviceview/deviceselection"
+	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -218,5 +218,5 @@ func describeTargets(v *web.Visit, t *rollout.Targets) web.Link {
 	if t.Group != 0 {
 		b.Group = t.Group.String()
 	}
-	return deviceselection.DescribeSource(v, &b)
+	return deviceview.DescribeSource(v, &b)
 }

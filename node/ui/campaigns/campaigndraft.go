@@ -13,7 +13,7 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/campaignview"
-	"dormouse/node/ui/parts/deviceview/deviceselection"
+	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
 )
 
@@ -97,7 +97,7 @@ func readCampaignDraft(v *web.Visit) (d *campaignDraft, err error) {
 		d.typed.Set("firmware", params.Get("package"))
 		d.typed.Set("profile.name", params.Get("profile"))
 		d.typed.Set("profile.keep", params.Get("keep"))
-		if filter, err := deviceselection.ParseFilter(v); err != nil { // the preview will say what is wrong
+		if filter, err := deviceview.ParseFilter(v); err != nil { // the preview will say what is wrong
 			d.typed.Set("targets.filter", params.Get("q"))
 		} else if filter != platform.AllDevices {
 			d.typed.Set("targets.filter", filter)

@@ -14,7 +14,7 @@ import (
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/campaignview/packagerepo"
-	"dormouse/node/ui/parts/deviceview/deviceselection"
+	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -41,7 +41,7 @@ var campaignFields = map[string]web.FieldSpec{
 		{Label: "Write it once"}, {Value: "true", Label: "Keep the values: repair drift"},
 		{Value: "report", Label: "Write nothing, and report drift"},
 	}},
-	"targets.filter":  deviceselection.FilterField,
+	"targets.filter":  deviceview.FilterField,
 	"targets.dynamic": {Label: "Also include devices that match later", Kind: web.SwitchValue},
 	"requires": {
 		Label: "Requirements",

@@ -6,7 +6,6 @@ import (
 
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/deviceview"
-	"dormouse/node/ui/parts/deviceview/recording"
 	"dormouse/node/ui/web"
 )
 
@@ -22,7 +21,7 @@ func Area() web.Area {
 			"devices/{id}/measurements": {
 				InScope: true,
 				Show:    deviceview.WithHeader("measurements", showMeasurements),
-				Actions: map[string]web.FormAction{"record": recording.RecordOfDevice},
+				Actions: map[string]web.FormAction{"record": deviceview.RecordOfDevice},
 			},
 			"data/small": {InScope: true, Show: showSmallChart},
 		},

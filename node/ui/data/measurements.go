@@ -10,7 +10,6 @@ import (
 	"dormouse/internal/util/timing"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/deviceview"
-	"dormouse/node/ui/parts/deviceview/recording"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
@@ -41,15 +40,15 @@ type measurementsPage struct {
 	Hours          web.TimeAxis
 	// NextCheckIn is when the sleeping device may deliver the values that are missing at the end of the charts.
 	NextCheckIn            *words.Moment
-	After                  string                       // the parameter "after": how many series come before this page
-	Hidden                 int                          // number of series on other pages
-	More                   string                       // query of the next page of series
-	CSV, Excel             string                       // downloads of what the charts show
-	SingleCSV, SingleExcel string                       // downloads of the single values, if the charts show aggregates
-	Candidates             []recording.MappingCandidate // set if the device has no series
-	UntypedObjects         []int                        // objects that have no definition
-	Offers                 []recording.RecordOffer      // objects that the user can record with one click
-	SensorsOffered         bool                         // some offers are for application objects, such as sensors
+	After                  string                        // the parameter "after": how many series come before this page
+	Hidden                 int                           // number of series on other pages
+	More                   string                        // query of the next page of series
+	CSV, Excel             string                        // downloads of what the charts show
+	SingleCSV, SingleExcel string                        // downloads of the single values, if the charts show aggregates
+	Candidates             []deviceview.MappingCandidate // set if the device has no series
+	UntypedObjects         []int                         // objects that have no definition
+	Offers                 []deviceview.RecordOffer      // objects that the user can record with one click
+	SensorsOffered         bool                          // some offers are for application objects, such as sensors
 	CanRecord              bool
 	Awaited                string                      // the objects whose first values have not come yet
 	Asked                  web.Phrase                  // when the server will request those values
@@ -67,14 +66,14 @@ func showMeasurements(v *web.Visit, top *deviceview.Header) (web.View, error) {
 	if err := v.Get(platform.ObjectsPath+"/"+top.Device.ID+"/supportedSeries", nil, &known); err != nil {
 		return web.View{}, err
 	}
-	origins, err := recording.LoadSeriesSources(v, top.Device)
+	origins, err := deviceview.LoadSeriesSources(v, top.Device)
 	if err != nil {
 		return web.View{}, err
 	}
 	shown := web.View{Template: "measurements", Title: "Measurements, " + top.Device.Name, Section: "devices", Data: p}
 	p.Offers = origins.RecordOffers()
 	p.CanRecord = v.Can(access.ProtocolWrite)
-	p.SensorsOffered = len(p.Offers) > 0 && p.Offers[0].Object >= recording.FirstApplicationObject
+	p.SensorsOffered = len(p.Offers) > 0 && p.Offers[0].Object >= deviceview.FirstApplicationObject
 	if err := p.loadAwaited(v, origins.WithoutValues(known.Series)); err != nil {
 		return web.View{}, err
 	}
@@ -115,7 +114,7 @@ func (p *measurementsPage) loadAwaited(v *web.Visit, types []typeinfo.ObjectType
 	if err != nil {
 		return err
 	}
-	names, failed := recording.SplitAwaited(types, found.AutoObserved)
+	names, failed := deviceview.SplitAwaited(types, found.AutoObserved)
 	p.Awaited = strings.Join(names, ", ")
 	p.Asked = deviceview.DescribeSendTime(p.Top.Status.Rhythm, p.Top.Next, v.Clock)
 	p.Unobserved = objectview.GroupObserveFailures(failed, p.Top.Device.ID, v.Clock)
@@ -220,7 +219,7 @@ func fitToValues(
 
 // addCharts adds the labels of the time axis, and the charts of the wanted series.
 func (p *measurementsPage) addCharts(
-	v *web.Visit, origins *recording.SeriesSources, wanted []string, table *seriesTable,
+	v *web.Visit, origins *deviceview.SeriesSources, wanted []string, table *seriesTable,
 ) {
 	c := v.Clock
 	sleepStart := p.markSleep(v)

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/node/ui/parts/deviceview/recording"
+	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/chart"
@@ -56,7 +56,7 @@ type tableRow struct {
 
 // groupSeries puts the wanted series into charts. Series share a chart if they come from the same
 // resource and have the same unit. wanted is sorted by resource.
-func groupSeries(origins *recording.SeriesSources, wanted []string, table *seriesTable) (rows []seriesRow) {
+func groupSeries(origins *deviceview.SeriesSources, wanted []string, table *seriesTable) (rows []seriesRow) {
 	for name, column := range table.columnsOf(wanted) {
 		from := origins.SourceOf(name)
 		line := chartLine{Name: from.Name, Path: from.Path, series: name}

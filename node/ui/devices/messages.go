@@ -11,7 +11,6 @@ import (
 	"dormouse/codec/trace"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/deviceview"
-	"dormouse/node/ui/parts/deviceview/messagelog"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -22,8 +21,8 @@ type messagesPage struct {
 	Top          *deviceview.Header
 	Filter       string
 	After        string // if set, the list is frozen and shows the exchanges before this ID
-	Rows         []messagelog.Row
-	Open         *messagelog.Detail
+	Rows         []deviceview.MessageRow
+	Open         *deviceview.MessageDetail
 	Gone         bool // the log no longer has the exchange that the URL names
 	FirstContact *deviceview.FirstContact
 	Recording    bool
@@ -73,7 +72,7 @@ func (p *messagesPage) addRows(v *web.Visit) error {
 	if p.Filter != "" {
 		limit = trace.Kept
 	}
-	log, err := messagelog.Load(v, p.Top.Device.ID, before, limit)
+	log, err := deviceview.LoadMessages(v, p.Top.Device.ID, before, limit)
 	if err != nil {
 		return err
 	}
@@ -83,8 +82,8 @@ func (p *messagesPage) addRows(v *web.Visit) error {
 	if !log.Since.IsZero() && v.Can(access.MessageExport) {
 		p.Export = platform.DeviceAddress(p.Top.Device.ID, "messages.pcapng")
 	}
-	p.Rows = slices.DeleteFunc(messagelog.Rows(log.Messages, p.FirstContact.Attempts, v.Clock),
-		func(r messagelog.Row) bool {
+	p.Rows = slices.DeleteFunc(deviceview.MessageRows(log.Messages, p.FirstContact.Attempts, v.Clock),
+		func(r deviceview.MessageRow) bool {
 			return before != 0 && r.Order >= before || !r.Matches(p.Filter)
 		})
 	if len(p.Rows) > web.RowsPerList {
@@ -108,12 +107,12 @@ func (p *messagesPage) loadDetail(v *web.Visit, id string) error {
 		p.Gone = id != ""
 		return nil
 	}
-	log, err := messagelog.Load(v, p.Top.Device.ID, int64(number)+1, 1)
+	log, err := deviceview.LoadMessages(v, p.Top.Device.ID, int64(number)+1, 1)
 	p.Gone = len(log.Messages) == 0 || log.Messages[0].ID != id
 	if p.Gone {
 		return err
 	}
-	p.Open = messagelog.NewDetail(&log.Messages[0], v.Clock)
+	p.Open = deviceview.NewMessageDetail(&log.Messages[0], v.Clock)
 	if id := log.Messages[0].Operation; id != "" {
 		if o, err := operationview.Load(v, id); err == nil { // it may be deleted, or hidden from this user
 			p.Open.Operation = new(operationview.New(o, v.Clock))

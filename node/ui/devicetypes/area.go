@@ -8,7 +8,7 @@ import (
 
 	"dormouse/internal/domain/rule"
 	"dormouse/node/api/access"
-	"dormouse/node/ui/parts/deviceview/recording"
+	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
 )
 
@@ -56,7 +56,7 @@ func Area() web.Area {
 			"types": {
 				Show: showTypes,
 				Actions: map[string]web.FormAction{
-					"look": previewTypeFiles, "create": createTypes, "record": recording.RecordFromRegistry,
+					"look": previewTypeFiles, "create": createTypes, "record": deviceview.RecordFromRegistry,
 				},
 				MaxUpload: maxTypeUpload,
 			},

@@ -11,7 +11,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/devicetypes"
-	"dormouse/node/ui/parts/deviceview/recording"
+	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -67,7 +67,7 @@ func showType(v *web.Visit) (web.View, error) {
 		CanRemove: t.Origin == "OWN" && v.Can(access.ProtocolWrite),
 		Command:   v.CliCommand("types remove " + strconv.Itoa(t.ObjectID) + " --version " + t.Version),
 	}
-	p.Recorded = recording.RecordedNote(v)
+	p.Recorded = deviceview.RecordedNote(v)
 	p.Wasteful = findWastefulMapping(v, t)
 	p.Removing = p.CanRemove && v.URL.Query().Has("remove")
 	at := chosenResource(t.Resources, v.URL.Query().Get("r"))

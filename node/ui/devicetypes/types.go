@@ -6,7 +6,7 @@ import (
 
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/ui/parts/deviceview/recording"
+	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -21,7 +21,7 @@ type typesPage struct {
 	CanAdd          bool
 	File            *uploadPreview // the preview of uploaded files, or nil
 	Rows            []typeinfo.TypeRow
-	Registry        []recording.OfferGroup
+	Registry        []deviceview.OfferGroup
 	Next            string // address of the next page
 }
 
@@ -34,7 +34,7 @@ func showTypes(v *web.Visit) (web.View, error) {
 	}
 	p := typesPage{CanAdd: v.Can(access.ProtocolWrite), Rows: typeinfo.TypeRows(list, v.Clock)}
 	if p.CanAdd {
-		p.Registry = recording.RegistryOffers()
+		p.Registry = deviceview.RegistryOffers()
 	}
 	if len(list) == typesPerPage && cursor != "" {
 		p.Next = web.Root + "types?after=" + url.QueryEscape(cursor)

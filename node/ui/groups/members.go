@@ -7,7 +7,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/node/service/groups"
 	"dormouse/node/ui/parts/deviceview"
-	"dormouse/node/ui/parts/deviceview/deviceselection"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/view/groupedit"
@@ -26,9 +25,9 @@ func readDevices(v *web.Visit) (devices []namedDevice, err error) {
 			lines = append(lines, line)
 		}
 	}
-	if len(lines) == 0 || len(lines) > deviceselection.MaxSelectedDevices {
+	if len(lines) == 0 || len(lines) > deviceview.MaxSelectedDevices {
 		return nil, web.InvalidInput("Enter 1 to %d devices, one on each line. To assign more devices, import a file "+
-			"with the column PATH.", deviceselection.MaxSelectedDevices)
+			"with the column PATH.", deviceview.MaxSelectedDevices)
 	}
 	for _, line := range lines {
 		id, err := findDevice(v, line)

@@ -16,7 +16,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/ui/parts/campaignview/desiredstate"
 	"dormouse/node/ui/parts/deviceview"
-	"dormouse/node/ui/parts/deviceview/recording"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
@@ -33,7 +32,7 @@ var objectActions = web.MergeActions(deviceview.HeaderActions, operationview.Act
 	"when":      setNotificationAttributes,
 	"create":    createInstance,
 	"composite": sendComposite,
-	"record":    recording.RecordOfDevice,
+	"record":    deviceview.RecordOfDevice,
 })
 
 func executeResource(v *web.Visit) (string, error) {

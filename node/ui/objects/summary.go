@@ -12,7 +12,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/client"
 	"dormouse/node/ui/parts/deviceview"
-	"dormouse/node/ui/parts/deviceview/recording"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
@@ -95,7 +94,7 @@ func (s *deviceSummary) addAlarms(v *web.Visit, d *deviceview.Device) error {
 // addReadings adds the latest measurements, the last known values of sensors that are not recorded, and the battery
 // level.
 func (s *deviceSummary) addReadings(v *web.Visit, d *deviceview.Device) error {
-	sources, err := recording.LoadSeriesSources(v, d)
+	sources, err := deviceview.LoadSeriesSources(v, d)
 	if err != nil {
 		return err
 	}
@@ -121,7 +120,7 @@ func (s *deviceSummary) addReadings(v *web.Visit, d *deviceview.Device) error {
 }
 
 // addMeasurements adds the latest value of the device's first series.
-func (s *deviceSummary) addMeasurements(v *web.Visit, device string, sources *recording.SeriesSources, hasBattery bool) error {
+func (s *deviceSummary) addMeasurements(v *web.Visit, device string, sources *deviceview.SeriesSources, hasBattery bool) error {
 	var known struct {
 		Series []string `json:"c8y_SupportedSeries"`
 	}

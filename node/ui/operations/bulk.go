@@ -14,7 +14,7 @@ import (
 	"dormouse/internal/util/msgcode"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/campaignview"
-	"dormouse/node/ui/parts/deviceview/deviceselection"
+	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -159,7 +159,7 @@ func showBulk(v *web.Visit) (web.View, error) {
 		v, bulkPath(v)+"/devices", url.Values{"status": {status}}, "devices")
 	p := &bulkPage{
 		bulkRow: newBulkRow(v, b),
-		Source:  deviceselection.DescribeSource(v, b),
+		Source:  deviceview.DescribeSource(v, b),
 		Tabs:    bulkTabs(b, status),
 		Pager:   pager,
 	}

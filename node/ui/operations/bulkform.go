@@ -14,7 +14,7 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/campaignview/desiredstate"
 	"dormouse/node/ui/parts/campaignview/packagerepo"
-	"dormouse/node/ui/parts/deviceview/deviceselection"
+	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -24,7 +24,7 @@ import (
 // bulkFormPage is the form for an action on many devices. It applies to the devices that were selected in the
 // device list, or else to all devices that match the list's filter.
 type bulkFormPage struct {
-	deviceselection.Selection
+	deviceview.Selection
 	Sentence   string
 	Effect     string
 	MaxDevices int // the most devices that the form takes, or 0 for no limit
@@ -44,7 +44,7 @@ func showBulkForm(v *web.Visit) (web.View, error) {
 		Effect: "One operation is created for each device. A sleeping device receives its operation at its " +
 			"next check-in.",
 	}
-	if err := p.Read(v, deviceselection.MaxNamed); err != nil {
+	if err := p.Read(v, deviceview.MaxNamed); err != nil {
 		return web.View{}, err
 	}
 	firmware := params.Get("kind") == "firmware"
@@ -134,7 +134,7 @@ func startBulk(v *web.Visit) (c web.APIChange, err error) {
 	if ticked := v.URL.Query()["device"]; len(ticked) > 0 {
 		c.Body["deviceIds"] = ticked
 	} else {
-		c.Body["filter"], err = deviceselection.ParseFilter(v)
+		c.Body["filter"], err = deviceview.ParseFilter(v)
 		if err != nil {
 			return c, err
 		}

@@ -14,7 +14,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/campaignview/desiredstate"
 	"dormouse/node/ui/parts/deviceview"
-	"dormouse/node/ui/parts/deviceview/deviceselection"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -108,17 +107,17 @@ func showSelectionChange(v *web.Visit) (web.View, error) {
 	if view, isDone := showGroupChange(v); isDone {
 		return view, nil
 	}
-	p := &bulkFormPage{Effect: c.effect, Tabs: selectionTabs(v, c.kind), MaxDevices: deviceselection.MaxSelectedDevices}
-	if err := p.Read(v, deviceselection.MaxSelectedDevices); err != nil {
+	p := &bulkFormPage{Effect: c.effect, Tabs: selectionTabs(v, c.kind), MaxDevices: deviceview.MaxSelectedDevices}
+	if err := p.Read(v, deviceview.MaxSelectedDevices); err != nil {
 		return web.View{}, err
 	}
-	if p.Count <= deviceselection.MaxSelectedDevices {
+	if p.Count <= deviceview.MaxSelectedDevices {
 		p.Count = int64(len(p.IDs))
 	}
 	p.Sentence = fmt.Sprintf(c.sentence, words.Count(p.Count, "device"))
 	inputs := []web.Input{web.HiddenInput("devices", strings.Join(p.IDs, " "))}
 	inputs = append(inputs, groupInputs(v, c.kind)...)
-	if p.Count > 0 && p.Count <= deviceselection.MaxSelectedDevices && len(p.Missing) == 0 {
+	if p.Count > 0 && p.Count <= deviceview.MaxSelectedDevices && len(p.Missing) == 0 {
 		p.Form = web.NewChangeForm(v, "change", p.Sentence, c.style,
 			append(inputs, web.ConfirmInputs(p.Count, "")...)...)
 	}
@@ -131,16 +130,16 @@ func changeSelection(v *web.Visit) (next string, err error) {
 	c := chosenChange(v)
 	devices := strings.Fields(v.FormText("devices"))
 	isInvalidID := func(id string) bool { _, err := ids.ParseObject(id); return err != nil }
-	if len(devices) > deviceselection.MaxSelectedDevices || slices.ContainsFunc(devices, isInvalidID) {
+	if len(devices) > deviceview.MaxSelectedDevices || slices.ContainsFunc(devices, isInvalidID) {
 		return "", web.InvalidInput(
 			"The selection is not valid: it must consist of at most %d device IDs.",
-			deviceselection.MaxSelectedDevices)
+			deviceview.MaxSelectedDevices)
 	}
 	if err := web.CheckTypedCount(v); err != nil {
 		return "", err
 	}
 	if !web.WantsCommand(v) {
-		if err := deviceselection.Confirm(v); err != nil {
+		if err := deviceview.ConfirmSelection(v); err != nil {
 			return "", err
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"dormouse/node/ui/parts/auditlog"
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/clusterview"
-	"dormouse/node/ui/parts/deviceview/messagelog"
+	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -52,7 +52,7 @@ type overviewPage struct {
 // onlyDevice is the single device of a tenant, with its last messages.
 type onlyDevice struct {
 	fleetview.DeviceRow
-	Messages []messagelog.Row
+	Messages []deviceview.MessageRow
 }
 
 // changeLine is a change that a user or the cluster made.
@@ -185,11 +185,11 @@ func (p *overviewPage) readOnlyDevice(v *web.Visit) error {
 		return err
 	}
 	p.Only = &onlyDevice{DeviceRow: fleetview.NewDeviceRow(&found.Devices[0], v.Clock)}
-	log, err := messagelog.Load(v, p.Only.ID, 0, 5)
+	log, err := deviceview.LoadMessages(v, p.Only.ID, 0, 5)
 	if err != nil && web.AsError(err).Status == http.StatusForbidden {
 		return nil
 	}
-	p.Only.Messages = messagelog.Rows(log.Messages, nil, v.Clock)
+	p.Only.Messages = deviceview.MessageRows(log.Messages, nil, v.Clock)
 	return err
 }
 

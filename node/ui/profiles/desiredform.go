@@ -19,7 +19,7 @@ import (
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/campaignview/desiredstate"
-	"dormouse/node/ui/parts/deviceview/deviceselection"
+	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -29,7 +29,7 @@ import (
 // values as a profile. The profile is assigned directly to a single device, and through a campaign to
 // several devices.
 type desiredForm struct {
-	Selection       deviceselection.Selection
+	Selection       deviceview.Selection
 	Ticked, OnlyOne bool // whether the devices are selected by ID, and whether there is exactly one ID
 	Editor          *profileEditor
 	Fields          []web.FieldView
@@ -65,7 +65,7 @@ func readDesiredForm(v *web.Visit) (*desiredForm, error) {
 		v.URL.RawQuery = params.Encode()
 	}
 	f := &desiredForm{Ticked: params.Has("device"), OnlyOne: len(params["device"]) == 1, Source: params.Get("profile")}
-	f.selectionErr = f.Selection.Read(v, deviceselection.MaxNamed)
+	f.selectionErr = f.Selection.Read(v, deviceview.MaxNamed)
 	f.Editor = newProfileEditor(v, f.Selection.IDs)
 	if v.Method != http.MethodPost {
 		f.reportOnly = params.Get("keep") == "report"

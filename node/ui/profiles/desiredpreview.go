@@ -12,7 +12,6 @@ import (
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/campaignview/desiredstate"
 	"dormouse/node/ui/parts/deviceview"
-	"dormouse/node/ui/parts/deviceview/deviceselection"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -48,7 +47,7 @@ func showDesiredForm(v *web.Visit) (web.View, error) {
 	}
 	if !f.Ticked {
 		f.Fields = []web.FieldView{
-			{FieldSpec: deviceselection.FilterField, Name: "q", Type: "text", Value: v.URL.Query().Get("q")},
+			{FieldSpec: deviceview.FilterField, Name: "q", Type: "text", Value: v.URL.Query().Get("q")},
 		}
 	}
 	drift := web.FieldView{Name: "keep",
@@ -111,7 +110,7 @@ func (f *desiredForm) addPreview(v *web.Visit) error {
 		p.Dropped = append(p.Dropped, desiredstate.NewSettingLine(d.Name, path.String(), d.Unit, d.Wanted))
 	}
 	for i, id := range affected {
-		if i == deviceselection.MaxNamed {
+		if i == deviceview.MaxNamed {
 			p.Losers = append(p.Losers, fmt.Sprintf("and %d more", len(affected)-i))
 			break
 		}

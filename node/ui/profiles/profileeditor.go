@@ -17,7 +17,6 @@ import (
 	"dormouse/internal/domain/profile"
 	"dormouse/node/ui/parts/campaignview/desiredstate"
 	"dormouse/node/ui/parts/deviceview"
-	"dormouse/node/ui/parts/deviceview/deviceselection"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -61,7 +60,7 @@ type profileRow struct {
 func newProfileEditor(v *web.Visit, devices []string) *profileEditor {
 	e := &profileEditor{definitions: v.Site.Definitions(v.User.Tenant)}
 	instances := []lwm2m.Path{lwm2m.NewPath(1, 0), lwm2m.NewPath(3, 0)}
-	for _, id := range devices[:min(len(devices), deviceselection.MaxNamed)] {
+	for _, id := range devices[:min(len(devices), deviceview.MaxNamed)] {
 		d, err := deviceview.LoadDevice(v, id)
 		if err != nil {
 			continue // the form also works without suggestions

@@ -10,7 +10,7 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/campaignview/desiredstate"
-	"dormouse/node/ui/parts/deviceview/deviceselection"
+	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -83,7 +83,7 @@ func versionOfProfile(p *profile.Profile) string { return p.Time.Format(time.RFC
 
 // editorForFleet returns an editor that offers the settings of the tenant's first devices.
 func editorForFleet(v *web.Visit) *profileEditor {
-	found, _ := fleetview.FindDevices(v, "", "", deviceselection.MaxNamed) // the form also works without suggestions
+	found, _ := fleetview.FindDevices(v, "", "", deviceview.MaxNamed) // the form also works without suggestions
 	return newProfileEditor(v, idsOfFound(&found))
 }
 

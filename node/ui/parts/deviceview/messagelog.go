@@ -1,4 +1,4 @@
-package messagelog
+package deviceview
 
 import (
 	"cmp"
@@ -18,8 +18,8 @@ import (
 	"dormouse/node/ui/web/words"
 )
 
-// Row is a row of the message log. It shows one CoAP exchange, or one rejected connection attempt.
-type Row struct {
+// MessageRow is a row of the message log. It shows one CoAP exchange, or one rejected connection attempt.
+type MessageRow struct {
 	ID, Address string // both are "" for a rejected attempt, which has no datagrams to show
 	Open        bool
 	At          words.Moment
@@ -34,15 +34,15 @@ type Row struct {
 	values []trace.Named
 }
 
-// Rows merges exchanges and rejected attempts into rows, newest first. A rejected attempt that belongs to a
+// MessageRows merges exchanges and rejected attempts into rows, newest first. A rejected attempt that belongs to a
 // recorded exchange gets no row of its own, and only sets the cause in the row of that exchange.
-func Rows(exchanges []trace.Explained, refusals []api.Refusal, c words.Clock) (rows []Row) {
+func MessageRows(exchanges []trace.Explained, refusals []api.Refusal, c words.Clock) (rows []MessageRow) {
 	for i := range exchanges {
 		rows = append(rows, newMessageRow(&exchanges[i], c))
 	}
 	for i := range refusals {
 		r := newRejectedAttemptRow(&refusals[i], c)
-		recorded := slices.IndexFunc(rows[:len(exchanges)], func(x Row) bool {
+		recorded := slices.IndexFunc(rows[:len(exchanges)], func(x MessageRow) bool {
 			delay := refusals[i].Time.Sub(time.UnixMicro(x.Order).Truncate(time.Millisecond))
 			return x.FromDevice && x.Cause != "" && delay >= 0 && delay < maxRejectionDelay
 		})
@@ -52,7 +52,7 @@ func Rows(exchanges []trace.Explained, refusals []api.Refusal, c words.Clock) (r
 			rows[recorded].Cause = r.Cause // the text of the rejection also names the remedy
 		}
 	}
-	slices.SortStableFunc(rows, func(a, b Row) int { return cmp.Compare(b.Order, a.Order) })
+	slices.SortStableFunc(rows, func(a, b MessageRow) int { return cmp.Compare(b.Order, a.Order) })
 	return rows
 }
 
@@ -72,9 +72,9 @@ func messageTime(t time.Time, c words.Clock) words.Moment {
 
 // newMessageRow builds the row of an exchange: its request, its response or the lack of one, its
 // sizes and its duration.
-func newMessageRow(e *trace.Explained, c words.Clock) Row {
+func newMessageRow(e *trace.Explained, c words.Clock) MessageRow {
 	order, _ := strconv.ParseInt(e.ID, 10, 64) // the API's IDs are numbers
-	r := Row{
+	r := MessageRow{
 		ID: e.ID, At: messageTime(time.UnixMicro(order), c), FromDevice: e.From == "device",
 		What: e.What, About: words.Clip(strings.TrimSpace(e.Path+" "+e.Detail), words.MaxTextLength),
 		Answer: strings.TrimSpace(e.Code + " " + e.Answer), Cause: e.Cause, Order: order, values: e.Values,
@@ -101,8 +101,8 @@ func newMessageRow(e *trace.Explained, c words.Clock) Row {
 	return r
 }
 
-func newRejectedAttemptRow(f *api.Refusal, c words.Clock) Row {
-	r := Row{
+func newRejectedAttemptRow(f *api.Refusal, c words.Clock) MessageRow {
+	r := MessageRow{
 		At: messageTime(f.Time, c), FromDevice: true, What: fleetview.ListenerNames[f.Listener],
 		About: "from " + f.Address,
 		State: web.OperationLooks["FAILED"], Answer: "rejected", Cause: f.Reason, Order: f.Time.UnixMicro(),
@@ -126,7 +126,7 @@ func howOften(n int) string {
 
 // Matches reports whether the row contains every word of a filter. A path matches itself and the
 // paths below it: /3 finds /3/0/9, but not /3303.
-func (r *Row) Matches(filter string) bool {
+func (r *MessageRow) Matches(filter string) bool {
 	// The text gets a space at each end, so that every path in it stands between spaces.
 	parts := []string{"", r.What, r.About, r.Answer, r.Cause}
 	for _, v := range r.values {
@@ -145,9 +145,9 @@ func (r *Row) Matches(filter string) bool {
 	return true
 }
 
-// Detail shows an exchange with its values, and its datagrams option by option.
-type Detail struct {
-	Row
+// MessageDetail shows an exchange with its values, and its datagrams option by option.
+type MessageDetail struct {
+	MessageRow
 	Secure, TCP bool
 	Blanked     bool
 	Operation   *operationview.View // the operation that caused the exchange, or nil
@@ -161,9 +161,9 @@ type messageDatagram struct {
 	Parts []trace.Part
 }
 
-// NewDetail formats the values and the datagrams of an exchange, also as one text to copy.
-func NewDetail(e *trace.Explained, c words.Clock) *Detail {
-	d := &Detail{Row: newMessageRow(e, c), Secure: e.Secure, TCP: e.TCP, Blanked: e.Blanked}
+// NewMessageDetail formats the values and the datagrams of an exchange, also as one text to copy.
+func NewMessageDetail(e *trace.Explained, c words.Clock) *MessageDetail {
+	d := &MessageDetail{MessageRow: newMessageRow(e, c), Secure: e.Secure, TCP: e.TCP, Blanked: e.Blanked}
 	for _, v := range e.Values {
 		v.Unit = objectview.FormatUnit(v.Unit)
 		d.Values = append(d.Values, v)
@@ -203,9 +203,9 @@ type messageLog struct {
 	Messages     []trace.Explained
 }
 
-// Load reads up to limit exchanges that are older than the exchange with the ID before. If before is 0, it
+// LoadMessages reads up to limit exchanges that are older than the exchange with the ID before. If before is 0, it
 // reads the newest exchanges. The ID of an exchange is its time in Unix microseconds.
-func Load(v *web.Visit, device string, before int64, limit int) (log messageLog, err error) {
+func LoadMessages(v *web.Visit, device string, before int64, limit int) (log messageLog, err error) {
 	q := url.Values{"pageSize": {strconv.Itoa(limit)}, "after": {strconv.FormatInt(before, 10)}}
 	err = v.Get(platform.DeviceAddress(device, "messages"), q, &log)
 	return log, err

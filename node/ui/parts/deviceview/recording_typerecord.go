@@ -1,4 +1,4 @@
-package recording
+package deviceview
 
 import (
 	"net/http"

@@ -1,4 +1,4 @@
-package deviceselection
+package deviceview
 
 import (
 	"cmp"
@@ -10,7 +10,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
-	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -96,7 +95,7 @@ func (p *Selection) readTicked(v *web.Visit, ticked []string) error {
 		return web.InvalidInput("You can select at most %d devices individually. "+
 			"To include more devices, use a search filter.", MaxSelectedDevices)
 	}
-	devices, err := deviceview.LoadDevices(v, ticked)
+	devices, err := LoadDevices(v, ticked)
 	if err != nil {
 		return err
 	}
@@ -126,9 +125,9 @@ func (p *Selection) readFiltered(v *web.Visit, limit int) (err error) {
 	return err
 }
 
-// Confirm returns the API's error if the devices of a posted form were selected by a doubtful filter that the user has
+// ConfirmSelection returns the API's error if the devices of a posted form were selected by a doubtful filter that the user has
 // not confirmed. A form needs it if it changes the devices one by one, so that the API never sees the filter.
-func Confirm(v *web.Visit) error {
+func ConfirmSelection(v *web.Visit) error {
 	params := v.URL.Query()
 	if params.Has("device") || params.Get("q") == "" {
 		return nil

@@ -1,4 +1,4 @@
-package recording
+package deviceview
 
 import (
 	"cmp"
@@ -9,7 +9,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
@@ -32,7 +31,7 @@ type SeriesSource struct {
 }
 
 // LoadSeriesSources reads the device type of each object that a device has registered.
-func LoadSeriesSources(v *web.Visit, d *deviceview.Device) (*SeriesSources, error) {
+func LoadSeriesSources(v *web.Visit, d *Device) (*SeriesSources, error) {
 	s := &SeriesSources{Known: map[string]SeriesSource{typeinfo.SignalSeries: {"Signal", "/4/0/2", resourceOrder(4, 2)}}}
 	if !v.CanInScope(access.ProtocolRead) {
 		return s, nil
