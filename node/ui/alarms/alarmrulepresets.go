@@ -12,7 +12,7 @@ import (
 	"dormouse/internal/domain/rule"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
-	"dormouse/node/ui/parts/objectview/typeinfo"
+	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -61,7 +61,7 @@ func ruleFormOfAlarm(v *web.Visit, id string) (form url.Values, notes []fleetvie
 	form = ruleToForm(words.EncodeJSON(map[string]string{
 		"name": name, "path": path.String(), "levels[0].severity": a.Severity,
 	}))
-	var t typeinfo.DeviceType
+	var t objectview.DeviceType
 	if d, err := deviceview.LoadDevice(v, a.Source.ID); err == nil {
 		// If the device type cannot be loaded, the user has to enter the limit.
 		t, _ = typeOfObject(v, strconv.Itoa(int(path.Object())), d)
@@ -83,7 +83,7 @@ func ruleFormOfAlarm(v *web.Visit, id string) (form url.Values, notes []fleetvie
 		if !strings.ContainsAny(strings.NewReplacer("{value}", "", "{limit}", "").Replace(text), "{}") {
 			form.Set("text", text)
 		}
-		above, below, exact := limitsOfMapping(cmp.Or(r.Mapping.Alarm.When, &typeinfo.MappedRule{}), r.Type)
+		above, below, exact := limitsOfMapping(cmp.Or(r.Mapping.Alarm.When, &objectview.MappedRule{}), r.Type)
 		form.Set("levels[0].above", above)
 		form.Set("levels[0].below", below)
 		if exact {
@@ -108,7 +108,7 @@ func ruleFormOfAlarm(v *web.Visit, id string) (form url.Values, notes []fleetvie
 
 // limitsOfMapping converts the comparison of a mapping to the limits of a rule level. Both limits are empty if the
 // comparison cannot be converted. exact reports whether the limits and the comparison match the same values.
-func limitsOfMapping(when *typeinfo.MappedRule, resourceType string) (above, below string, exact bool) {
+func limitsOfMapping(when *objectview.MappedRule, resourceType string) (above, below string, exact bool) {
 	if yes, err := strconv.ParseBool(when.Value); err == nil && resourceType == "Boolean" &&
 		(when.Rule == rule.Equals || when.Rule == rule.EqualsNot) {
 		if yes == (when.Rule == rule.Equals) {

@@ -15,7 +15,7 @@ import (
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
-	"dormouse/node/ui/parts/objectview/typeinfo"
+	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -216,9 +216,9 @@ func mappingLink(v *web.Visit, path string, d *deviceview.Device) (address, labe
 }
 
 // typeOfObject loads the device type of an object, in the object version that the device registered.
-func typeOfObject(v *web.Visit, object string, d *deviceview.Device) (found typeinfo.DeviceType, err error) {
+func typeOfObject(v *web.Visit, object string, d *deviceview.Device) (found objectview.DeviceType, err error) {
 	q := url.Values{}
-	for _, t := range typeinfo.ParseRegisteredObjects(d.Registration.Objects) {
+	for _, t := range objectview.ParseRegisteredObjects(d.Registration.Objects) {
 		if t.Version != "" && object == strconv.Itoa(t.Object) {
 			q.Set("version", t.Version)
 		}

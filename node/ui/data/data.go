@@ -11,7 +11,7 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/service/telemetry/fleetseries"
 	"dormouse/node/ui/parts/fleetview"
-	"dormouse/node/ui/parts/objectview/typeinfo"
+	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -191,7 +191,7 @@ func seriesOptions(list []fleetseries.SeriesCount, chosen string) (options []web
 			return fleetseries.IsInstanceOf(name, first.Series)
 		})
 	}
-	rank := map[string]int{typeinfo.SignalSeries: 2}
+	rank := map[string]int{objectview.SignalSeries: 2}
 	for _, s := range list {
 		if isInstance(s.Series) {
 			rank[s.Series] = 1

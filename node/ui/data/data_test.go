@@ -11,12 +11,12 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/service/telemetry/fleetseries"
 	"dormouse/node/ui/parts/fleetview"
-	"dormouse/node/ui/parts/objectview/typeinfo"
+	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 )
 
 func TestSeriesOptions(t *testing.T) {
-	list := []fleetseries.SeriesCount{{Series: typeinfo.SignalSeries}, {Series: "t.T_1"}, {Series: "t.T"}}
+	list := []fleetseries.SeriesCount{{Series: objectview.SignalSeries}, {Series: "t.T_1"}, {Series: "t.T"}}
 	for chosen, want := range map[string]string{"": "*t.T t.T_1 rssi.rssi ", "t.T_1": "t.T *t.T_1 rssi.rssi ", "a.b": "t.T t.T_1 rssi.rssi *a.b "} {
 		got := ""
 		for _, o := range seriesOptions(list, chosen) {

@@ -11,7 +11,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/objectview"
-	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -105,7 +104,7 @@ func showMeasurements(v *web.Visit, top *deviceview.Header) (web.View, error) {
 
 // loadAwaited determines, for each object that has no values yet, whether the server is waiting for values or why
 // it cannot observe the object.
-func (p *measurementsPage) loadAwaited(v *web.Visit, types []typeinfo.ObjectType) error {
+func (p *measurementsPage) loadAwaited(v *web.Visit, types []objectview.ObjectType) error {
 	if len(types) == 0 {
 		return nil
 	}

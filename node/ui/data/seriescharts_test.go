@@ -7,15 +7,15 @@ import (
 	"time"
 
 	"dormouse/node/ui/parts/deviceview"
-	"dormouse/node/ui/parts/objectview/typeinfo"
+	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 )
 
 // Instances of a resource share a chart, unless their units differ or they are too many.
 func TestGroupSeries(t *testing.T) {
 	origins := &deviceview.SeriesSources{Known: map[string]deviceview.SeriesSource{}}
-	origins.Add(typeinfo.ObjectType{Object: 3303, Name: "Temperature", Instances: []string{"/3303/0"},
-		Resources: []typeinfo.TypeResource{{ID: 5700, Mapping: &typeinfo.ResourceMapping{Measurement: &typeinfo.MappedSeries{Series: "t.v"}}}}})
+	origins.Add(objectview.ObjectType{Object: 3303, Name: "Temperature", Instances: []string{"/3303/0"},
+		Resources: []objectview.TypeResource{{ID: 5700, Mapping: &objectview.ResourceMapping{Measurement: &objectview.MappedSeries{Series: "t.v"}}}}})
 	names := []string{"t.v_10", "x.a", "t.v", "t.v_1", "t.v_2", "t.v_3", "t.v_4", "x.b"}
 	origins.Sort(names)
 	table := &seriesTable{names: names, rows: []seriesLine{{at: noon.Now}}}

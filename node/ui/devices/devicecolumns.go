@@ -12,7 +12,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/fleetview"
-	"dormouse/node/ui/parts/objectview/typeinfo"
+	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/view"
@@ -126,9 +126,9 @@ func resourceTitle(r *api.Resource) string {
 	switch id := path.Resource(); {
 	case r.Name == "":
 		return "Resource"
-	case id == typeinfo.SensorValue:
+	case id == objectview.SensorValue:
 		return object
-	case id >= typeinfo.FirstReusableResource && id <= lastReusableResource || path.Instance() > 0:
+	case id >= objectview.FirstReusableResource && id <= lastReusableResource || path.Instance() > 0:
 		return object + ": " + name
 	}
 	return name

@@ -8,7 +8,7 @@ import (
 
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/campaignview"
-	"dormouse/node/ui/parts/objectview/typeinfo"
+	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 )
 
@@ -38,9 +38,9 @@ func findPages(v *web.Visit, typed string) (hits []web.Link) {
 		offer(c.Name+", campaign "+strconv.FormatInt(c.ID, 10), campaignview.Address(c.ID), "")
 	}
 	// If the user may not read device types, the search leaves them out.
-	types, _, _ := web.GetListPage[typeinfo.ListedType](v, api.ProtocolsPath, "deviceProtocols",
+	types, _, _ := web.GetListPage[objectview.ListedType](v, api.ProtocolsPath, "deviceProtocols",
 		url.Values{"pageSize": {"2000"}})
-	for _, t := range typeinfo.TypeRows(types, v.Clock) {
+	for _, t := range objectview.TypeRows(types, v.Clock) {
 		offer(t.Name+", type "+strconv.Itoa(t.Object), t.Address, "")
 	}
 	return hits[:min(len(hits), maxPageHits)]

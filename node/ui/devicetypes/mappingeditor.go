@@ -14,7 +14,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/service/devicetypes"
 	"dormouse/node/ui/parts/objectview"
-	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
 )
 
@@ -38,8 +37,8 @@ type mappingEditor struct {
 
 // newMappingEditor builds the form for a resource's mapping, with a preview of what the mapping would produce
 // from real values.
-func newMappingEditor(v *web.Visit, t *typeinfo.DeviceType, r *typeinfo.TypeResource) (*mappingEditor, error) {
-	m := typeinfo.ResourceMapping{}
+func newMappingEditor(v *web.Visit, t *objectview.DeviceType, r *objectview.TypeResource) (*mappingEditor, error) {
+	m := objectview.ResourceMapping{}
 	if r.Mapping != nil {
 		m = *r.Mapping
 	}
@@ -102,7 +101,7 @@ var actionLabels = map[string]string{
 
 // describeMappingOrigin says from which tenant or version a mapping is inherited. It returns "" if
 // it is not inherited.
-func describeMappingOrigin(t *typeinfo.DeviceType, r *typeinfo.TypeResource) string {
+func describeMappingOrigin(t *objectview.DeviceType, r *objectview.TypeResource) string {
 	switch {
 	case r.Mapping == nil:
 		return ""
@@ -116,7 +115,7 @@ func describeMappingOrigin(t *typeinfo.DeviceType, r *typeinfo.TypeResource) str
 }
 
 // suggestedFields returns the default form values for the parts that a mapping does not have yet.
-func suggestedFields(t *typeinfo.DeviceType, r *typeinfo.TypeResource) url.Values {
+func suggestedFields(t *objectview.DeviceType, r *objectview.TypeResource) url.Values {
 	object, resource := devicetypes.SuggestNames(uint16(t.ObjectID), t.Name, uint16(r.ID), r.Name)
 	alarmType := object + resource
 	instance := ""
@@ -139,7 +138,7 @@ func suggestedFields(t *typeinfo.DeviceType, r *typeinfo.TypeResource) url.Value
 		"e.type":     {object + resource},
 		"e.text":     {event},
 	}
-	hasUnits := slices.ContainsFunc(t.Resources, func(r typeinfo.TypeResource) bool {
+	hasUnits := slices.ContainsFunc(t.Resources, func(r objectview.TypeResource) bool {
 		return r.ID == devicetype.SensorUnits
 	})
 	if hasUnits && devicetypes.HasSensorUnits(uint16(r.ID)) && f.Get("m.unit") == "" {
@@ -150,7 +149,7 @@ func suggestedFields(t *typeinfo.DeviceType, r *typeinfo.TypeResource) url.Value
 
 // mappingToForm writes a mapping into the form values f, and returns f. The fields of parts that the mapping
 // lacks keep their values, which serve as defaults if the user enables those parts.
-func mappingToForm(m *typeinfo.ResourceMapping, f url.Values) url.Values {
+func mappingToForm(m *objectview.ResourceMapping, f url.Values) url.Values {
 	tickIf := func(name string, ticked bool) {
 		if ticked {
 			f.Set(name, "on")
@@ -201,7 +200,7 @@ func mappingToForm(m *typeinfo.ResourceMapping, f url.Values) url.Values {
 }
 
 // mappingCommand returns the arguments of the dormouse command that saves the same mapping.
-func mappingCommand(t *typeinfo.DeviceType, resource int, m *typeinfo.ResourceMapping) string {
+func mappingCommand(t *objectview.DeviceType, resource int, m *objectview.ResourceMapping) string {
 	b, err := json.Marshal(m)
 	if err != nil {
 		return ""

@@ -8,33 +8,33 @@ import (
 	"strings"
 
 	"dormouse/internal/domain/rule"
-	"dormouse/node/ui/parts/objectview/typeinfo"
+	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
 
 // formToMapping reads a mapping from the form. It ignores the fields of parts that are switched
 // off, and rules without a comparison.
-func formToMapping(f url.Values) typeinfo.ResourceMapping {
+func formToMapping(f url.Values) objectview.ResourceMapping {
 	text := func(name string) string { return strings.TrimSpace(f.Get(name)) }
-	m := typeinfo.ResourceMapping{IgnoreEmpty: f.Has("ignore"), Observe: f.Has("observe")}
+	m := objectview.ResourceMapping{IgnoreEmpty: f.Has("ignore"), Observe: f.Has("observe")}
 	if m.Observe {
 		m.Attributes = text("attributes")
 		m.Alone = f.Has("alone")
 	}
 	if f.Has("measurement") {
-		m.Measurement = &typeinfo.MappedSeries{
+		m.Measurement = &objectview.MappedSeries{
 			Type: text("m.type"), Series: text("m.series"), Unit: text("m.unit"), UnitFromDevice: f.Has("m.deviceUnit"),
 		}
 	}
 	if f.Has("alarm") {
-		m.Alarm = &typeinfo.MappedAlarm{
+		m.Alarm = &objectview.MappedAlarm{
 			Severity: f.Get("a.severity"), Type: text("a.type"), Status: f.Get("a.status"), Text: text("a.text"),
 		}
 		m.Alarm.When = parseRule(f.Get("a.rule"), f.Get("a.value"))
 	}
 	if f.Has("event") {
-		m.Event = &typeinfo.MappedEvent{Type: text("e.type"), Text: text("e.text")}
+		m.Event = &objectview.MappedEvent{Type: text("e.type"), Text: text("e.text")}
 	}
 	if f.Has("actions") {
 		for _, name := range f["action"] {
@@ -51,17 +51,17 @@ func formToMapping(f url.Values) typeinfo.ResourceMapping {
 }
 
 // parseRule builds a rule from the value of a select option. It returns nil if none is chosen.
-func parseRule(key, value string) *typeinfo.MappedRule {
+func parseRule(key, value string) *objectview.MappedRule {
 	kind, comparison, ok := strings.Cut(key, " ")
 	if !ok {
 		return nil
 	}
-	return &typeinfo.MappedRule{Type: kind, Rule: comparison, Value: value}
+	return &objectview.MappedRule{Type: kind, Rule: comparison, Value: value}
 }
 
 // parseRuleGroups reads the validation rules from the form. Each rule has one value in each of
 // v.group, v.rule and v.value.
-func parseRuleGroups(f url.Values) (groups [][]typeinfo.MappedRule) {
+func parseRuleGroups(f url.Values) (groups [][]objectview.MappedRule) {
 	keys := f["v.rule"]
 	values := f["v.value"]
 	lastGroup := ""
@@ -144,12 +144,12 @@ func ruleLists(choices []rule.Choice, key string) (lists []ruleList) {
 // ruleGroups lays out the validation rules for the form. A value is valid if all rules of one group
 // hold. The group with the index extend gets an empty rule: len(groups) adds a new group, and -1
 // adds nothing.
-func ruleGroups(groups [][]typeinfo.MappedRule, choices []rule.Choice, extend int) (boxes [][]ruleLine) {
+func ruleGroups(groups [][]objectview.MappedRule, choices []rule.Choice, extend int) (boxes [][]ruleLine) {
 	groups = slices.Clone(groups)
 	if len(groups) == 0 || extend >= len(groups) {
-		groups = append(groups, []typeinfo.MappedRule{{}})
+		groups = append(groups, []objectview.MappedRule{{}})
 	} else if extend >= 0 {
-		groups[extend] = append(slices.Clone(groups[extend]), typeinfo.MappedRule{})
+		groups[extend] = append(slices.Clone(groups[extend]), objectview.MappedRule{})
 	}
 	line := 0
 	for i, group := range groups {

@@ -8,7 +8,6 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/rule"
 	"dormouse/node/ui/parts/objectview"
-	"dormouse/node/ui/parts/objectview/typeinfo"
 )
 
 // What is typed becomes the mapping that the API takes, and a switch that is off hides its fields.
@@ -50,15 +49,15 @@ func TestRuleWords(t *testing.T) {
 			}
 		}
 	}
-	boxes := ruleGroups([][]typeinfo.MappedRule{{{Type: "number", Rule: "greater", Value: "1"}}}, rule.Choices(lwm2m.KindFloat), 1)
+	boxes := ruleGroups([][]objectview.MappedRule{{{Type: "number", Rule: "greater", Value: "1"}}}, rule.Choices(lwm2m.KindFloat), 1)
 	if len(boxes) != 2 || len(boxes[0]) != 1 || boxes[1][0].Value != "" {
 		t.Errorf("%+v", boxes)
 	}
 }
 
 func TestSuggestedFields(t *testing.T) {
-	thermometer := &typeinfo.DeviceType{ListedType: typeinfo.ListedType{Name: "Temperature"}, MultipleInstances: true,
-		Resources: []typeinfo.TypeResource{{ID: 5700, Name: "Sensor Value", Units: `Defined by "Units" resource.`}, {ID: 5701}}}
+	thermometer := &objectview.DeviceType{ListedType: objectview.ListedType{Name: "Temperature"}, MultipleInstances: true,
+		Resources: []objectview.TypeResource{{ID: 5700, Name: "Sensor Value", Units: `Defined by "Units" resource.`}, {ID: 5701}}}
 	value := &thermometer.Resources[0]
 	f := suggestedFields(thermometer, value)
 	if f.Get("m.unit") != "" || !f.Has("m.deviceUnit") || f.Get("a.text") != "Temperature {instance} is {value} (limit: {limit})" {

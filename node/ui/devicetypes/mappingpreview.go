@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/ui/parts/objectview/typeinfo"
+	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -57,13 +57,13 @@ const maxPreviewDevices = 5
 // previewMapping asks the API to apply a mapping to the typed value and to the last values of a few
 // devices. It stores nothing. If the mapping is invalid, the result lists the errors.
 func previewMapping(
-	v *web.Visit, t *typeinfo.DeviceType, resource int, m *typeinfo.ResourceMapping, fields url.Values,
+	v *web.Visit, t *objectview.DeviceType, resource int, m *objectview.ResourceMapping, fields url.Values,
 ) (mappingPreview, error) {
 	preview := mappingPreview{Hidden: !v.Can(access.DataRead | access.InventoryRead)}
 	request := struct {
-		Mapping *typeinfo.ResourceMapping `json:"mapping"`
-		Value   *string                   `json:"value,omitempty"`
-		Devices []string                  `json:"devices,omitempty"`
+		Mapping *objectview.ResourceMapping `json:"mapping"`
+		Value   *string                     `json:"value,omitempty"`
+		Devices []string                    `json:"devices,omitempty"`
 	}{Mapping: m}
 	if value := fields.Get("try"); value != "" {
 		request.Value = &value

@@ -6,13 +6,13 @@ import (
 	"strconv"
 
 	"dormouse/node/api/access"
-	"dormouse/node/ui/parts/objectview/typeinfo"
+	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 )
 
 // findWastefulMapping returns the type's only mapped resource if devices notify more than its value, and otherwise nil.
-func findWastefulMapping(v *web.Visit, t *typeinfo.DeviceType) *typeinfo.TypeResource {
-	mapped := slices.DeleteFunc(slices.Clone(t.Resources), func(r typeinfo.TypeResource) bool {
+func findWastefulMapping(v *web.Visit, t *objectview.DeviceType) *objectview.TypeResource {
+	mapped := slices.DeleteFunc(slices.Clone(t.Resources), func(r objectview.TypeResource) bool {
 		return r.Mapping == nil || len(outputLabels(r.Mapping)) == 0
 	})
 	if len(mapped) != 1 || !v.Can(access.ProtocolWrite) {

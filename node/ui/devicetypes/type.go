@@ -12,7 +12,7 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/service/devicetypes"
 	"dormouse/node/ui/parts/deviceview"
-	"dormouse/node/ui/parts/objectview/typeinfo"
+	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -23,8 +23,8 @@ type typePage struct {
 	BuiltIn           string // what the server does with the object without a mapping
 	Recorded          string // result of the "record" action that redirected to this page
 	Rows              []resourceRow
-	Chosen            *mappingEditor         // nil if the type has no resources
-	Wasteful          *typeinfo.TypeResource // the resource that the page offers to observe alone, or nil
+	Chosen            *mappingEditor           // nil if the type has no resources
+	Wasteful          *objectview.TypeResource // the resource that the page offers to observe alone, or nil
 
 	CanRemove, Removing bool
 	Here                string // URL of the page without the prompt to confirm removing the type
@@ -46,8 +46,8 @@ type resourceRow struct {
 type outputLabel struct{ Icon, Kind, Word, Text string }
 
 // deviceType reads the device type that the URL names.
-func deviceType(v *web.Visit) (*typeinfo.DeviceType, error) {
-	t := &typeinfo.DeviceType{}
+func deviceType(v *web.Visit) (*objectview.DeviceType, error) {
+	t := &objectview.DeviceType{}
 	path := api.ProtocolsPath + "/" + url.PathEscape(v.PathValue("object"))
 	return t, v.Get(path, url.Values{"version": {v.PathValue("version")}}, t)
 }
@@ -62,7 +62,7 @@ func showType(v *web.Visit) (web.View, error) {
 	p := typePage{
 		Name:      t.Name,
 		About:     describeType(t, v.Clock),
-		BuiltIn:   typeinfo.BuiltInMappings[t.ObjectID],
+		BuiltIn:   objectview.BuiltInMappings[t.ObjectID],
 		Here:      here,
 		CanRemove: t.Origin == "OWN" && v.Can(access.ProtocolWrite),
 		Command:   v.CliCommand("types remove " + strconv.Itoa(t.ObjectID) + " --version " + t.Version),
@@ -105,21 +105,21 @@ func showType(v *web.Visit) (web.View, error) {
 
 // chosenResource returns the index of the resource with that ID. The default is the first mapped
 // resource, or else the first that is not executable. It returns -1 for an empty list.
-func chosenResource(list []typeinfo.TypeResource, id string) int {
+func chosenResource(list []objectview.TypeResource, id string) int {
 	if len(list) == 0 {
 		return -1
 	}
-	if i := slices.IndexFunc(list, func(r typeinfo.TypeResource) bool { return strconv.Itoa(r.ID) == id }); i >= 0 {
+	if i := slices.IndexFunc(list, func(r objectview.TypeResource) bool { return strconv.Itoa(r.ID) == id }); i >= 0 {
 		return i
 	}
-	if i := slices.IndexFunc(list, func(r typeinfo.TypeResource) bool { return r.Mapping != nil }); i >= 0 {
+	if i := slices.IndexFunc(list, func(r objectview.TypeResource) bool { return r.Mapping != nil }); i >= 0 {
 		return i
 	}
-	return max(slices.IndexFunc(list, func(r typeinfo.TypeResource) bool { return r.Operations != "E" }), 0)
+	return max(slices.IndexFunc(list, func(r objectview.TypeResource) bool { return r.Operations != "E" }), 0)
 }
 
 // describeType names a type's object and version, and says where its definition comes from.
-func describeType(t *typeinfo.DeviceType, c words.Clock) string {
+func describeType(t *objectview.DeviceType, c words.Clock) string {
 	s := "Object " + strconv.Itoa(t.ObjectID) + ", version " + t.Version + ". "
 	switch t.Origin {
 	case "OWN":
@@ -135,7 +135,7 @@ func describeType(t *typeinfo.DeviceType, c words.Clock) string {
 	return s + "This device type is built in."
 }
 
-func describeResourceType(r *typeinfo.TypeResource) string {
+func describeResourceType(r *objectview.TypeResource) string {
 	kind := r.Type
 	if r.MultipleInstances && kind != "" {
 		kind = "Multiple " + kind
@@ -148,7 +148,7 @@ func describeOperations(operations string) string {
 }
 
 // outputLabels returns a label for each output of the mapping.
-func outputLabels(m *typeinfo.ResourceMapping) (list []outputLabel) {
+func outputLabels(m *objectview.ResourceMapping) (list []outputLabel) {
 	if m.Measurement != nil {
 		list = append(list, outputLabel{Icon: "chart", Word: "Measurement"})
 	}
@@ -187,7 +187,7 @@ func alarmLabel(severity, status string) string {
 
 // describeRules turns validation rules into a text such as "at least 1 and at most 9, or equals
 // 20".
-func describeRules(groups [][]typeinfo.MappedRule) string {
+func describeRules(groups [][]objectview.MappedRule) string {
 	texts := make([]string, len(groups))
 	for i, group := range groups {
 		lines := make([]string, len(group))

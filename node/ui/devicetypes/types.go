@@ -7,7 +7,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/deviceview"
-	"dormouse/node/ui/parts/objectview/typeinfo"
+	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -20,7 +20,7 @@ type typesPage struct {
 	Sentence, About string
 	CanAdd          bool
 	File            *uploadPreview // the preview of uploaded files, or nil
-	Rows            []typeinfo.TypeRow
+	Rows            []objectview.TypeRow
 	Registry        []deviceview.OfferGroup
 	Next            string // address of the next page
 }
@@ -28,11 +28,11 @@ type typesPage struct {
 // showTypes lists one page of device types. After an upload it adds the preview of the file.
 func showTypes(v *web.Visit) (web.View, error) {
 	query := web.NonEmptyQuery("pageSize", strconv.Itoa(typesPerPage), "cursor", v.URL.Query().Get("after"))
-	list, cursor, err := web.GetListPage[typeinfo.ListedType](v, api.ProtocolsPath, "deviceProtocols", query)
+	list, cursor, err := web.GetListPage[objectview.ListedType](v, api.ProtocolsPath, "deviceProtocols", query)
 	if err != nil {
 		return web.View{}, err
 	}
-	p := typesPage{CanAdd: v.Can(access.ProtocolWrite), Rows: typeinfo.TypeRows(list, v.Clock)}
+	p := typesPage{CanAdd: v.Can(access.ProtocolWrite), Rows: objectview.TypeRows(list, v.Clock)}
 	if p.CanAdd {
 		p.Registry = deviceview.RegistryOffers()
 	}
@@ -51,7 +51,7 @@ func showTypes(v *web.Visit) (web.View, error) {
 }
 
 // typeListHeadline says how many device types there are, and how many of them have a mapping.
-func typeListHeadline(rows []typeinfo.TypeRow) string {
+func typeListHeadline(rows []objectview.TypeRow) string {
 	used := 0
 	for i := range rows {
 		if !rows[i].Idle {

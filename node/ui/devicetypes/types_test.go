@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"testing"
 
-	"dormouse/node/ui/parts/objectview/typeinfo"
+	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -17,11 +17,11 @@ func TestFormOf(t *testing.T) {
 		`{"measurement":{"type":"T","series":"T.v","unit":"C"},"alarm":{"severity":"MINOR","type":"a","status":"CLEARED","text":"b","when":{"type":"regex","rule":"matches","value":"a b"}},` +
 			`"customActions":["device:updateModelNumber",{"decoder":"x"}],"autoObserve":true,"validation":[[{"type":"number","rule":"greater","value":"1"}],[{"type":"string","rule":"equals","value":""},{"type":"string","rule":"equalsNot","value":"x"}]]}`,
 	} {
-		var m typeinfo.ResourceMapping
+		var m objectview.ResourceMapping
 		if err := json.Unmarshal([]byte(text), &m); err != nil {
 			t.Fatal(err)
 		}
-		again := formToMapping(mappingToForm(&m, suggestedFields(&typeinfo.DeviceType{Resources: []typeinfo.TypeResource{{ID: 5701}}}, &typeinfo.TypeResource{ID: 5700})))
+		again := formToMapping(mappingToForm(&m, suggestedFields(&objectview.DeviceType{Resources: []objectview.TypeResource{{ID: 5701}}}, &objectview.TypeResource{ID: 5700})))
 		if got, err := json.Marshal(again); err != nil || string(got) != text {
 			t.Errorf("\n got %s %v\nwant %s", got, err, text)
 		}
@@ -29,7 +29,7 @@ func TestFormOf(t *testing.T) {
 }
 
 func TestTypesInWords(t *testing.T) {
-	rows := typeinfo.TypeRows([]typeinfo.ListedType{
+	rows := objectview.TypeRows([]objectview.ListedType{
 		{ObjectID: 3, Version: "1.0", Name: "Device", Origin: "BUILT_IN", ResourceCount: 23}, {ObjectID: 3, Version: "1.1", Name: "Device", Origin: "BUILT_IN", ResourceCount: 23},
 		{ObjectID: 3303, Version: "1.0", Name: "Temperature", Origin: "OWN", ResourceCount: 4, MappedCount: 1}, {ObjectID: 3303, Version: "1.0", Name: "Old", Origin: "BUILT_IN"},
 	}, words.Clock{})
@@ -48,8 +48,8 @@ func TestTypesInWords(t *testing.T) {
 		uploadButtonLabel(1, 0):                                 "Create it",
 		uploadButtonLabel(2, 1):                                 "Create 2, change 1",
 		postOperationsCommand("read /3/0\n\nwrite /3/0/14 'a'"): `post-operations set 'read /3/0' 'write /3/0/14 '\''a'\'''`,
-		describeChange(plannedChange{Resource: `5700 "Value"`, Member: "type", Old: "Float", New: "Integer"}):                                                                                        `5700 "Value": type “Float” becomes “Integer”`,
-		describeRules([][]typeinfo.MappedRule{{{Type: "number", Rule: "greaterOrEqual", Value: "1"}, {Type: "number", Rule: "lower", Value: "9"}}, {{Type: "number", Rule: "equals", Value: "20"}}}): "at least 1 and less than 9, or equals 20",
+		describeChange(plannedChange{Resource: `5700 "Value"`, Member: "type", Old: "Float", New: "Integer"}):                                                                                          `5700 "Value": type “Float” becomes “Integer”`,
+		describeRules([][]objectview.MappedRule{{{Type: "number", Rule: "greaterOrEqual", Value: "1"}, {Type: "number", Rule: "lower", Value: "9"}}, {{Type: "number", Rule: "equals", Value: "20"}}}): "at least 1 and less than 9, or equals 20",
 	} {
 		if got != want {
 			t.Errorf("got  %s\nwant %s", got, want)

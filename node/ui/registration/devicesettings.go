@@ -15,7 +15,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/deviceview"
-	"dormouse/node/ui/parts/objectview/typeinfo"
+	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -245,7 +245,7 @@ func hasKey(name string, own map[string]string) bool {
 // bootstrapTrigger returns the path of the device's resource Bootstrap-Request Trigger, or "" if it
 // has none. LwM2M 1.0 lacks that resource.
 func bootstrapTrigger(d *deviceview.Device) string {
-	for _, o := range typeinfo.ParseRegisteredObjects(d.Registration.Objects) {
+	for _, o := range objectview.ParseRegisteredObjects(d.Registration.Objects) {
 		if o.Object == 1 && len(o.Instances) > 0 && d.Registration.Version != "1.0" {
 			return o.Instances[0] + "/9"
 		}

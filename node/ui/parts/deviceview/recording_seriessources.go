@@ -10,7 +10,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/objectview"
-	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -19,7 +18,7 @@ import (
 // device types.
 type SeriesSources struct {
 	Known map[string]SeriesSource // by "fragment.series"
-	types []typeinfo.ObjectType
+	types []objectview.ObjectType
 
 	unknown []int // objects that have no device type
 }
@@ -32,11 +31,11 @@ type SeriesSource struct {
 
 // LoadSeriesSources reads the device type of each object that a device has registered.
 func LoadSeriesSources(v *web.Visit, d *Device) (*SeriesSources, error) {
-	s := &SeriesSources{Known: map[string]SeriesSource{typeinfo.SignalSeries: {"Signal", "/4/0/2", resourceOrder(4, 2)}}}
+	s := &SeriesSources{Known: map[string]SeriesSource{objectview.SignalSeries: {"Signal", "/4/0/2", resourceOrder(4, 2)}}}
 	if !v.CanInScope(access.ProtocolRead) {
 		return s, nil
 	}
-	for _, t := range typeinfo.ParseRegisteredObjects(d.Registration.Objects) {
+	for _, t := range objectview.ParseRegisteredObjects(d.Registration.Objects) {
 		q := web.NonEmptyQuery("version", t.Version)
 		path := api.ProtocolsPath + "/" + strconv.Itoa(t.Object)
 		err := v.Get(path, q, &t)
@@ -59,7 +58,7 @@ func LoadSeriesSources(v *web.Visit, d *Device) (*SeriesSources, error) {
 
 // Add records the series that the mappings of a type create. The first resource that maps to a
 // series is its source.
-func (s *SeriesSources) Add(t typeinfo.ObjectType) {
+func (s *SeriesSources) Add(t objectview.ObjectType) {
 	s.types = append(s.types, t)
 	for _, r := range t.Resources {
 		if !r.IsMeasured() {

@@ -4,12 +4,11 @@ import (
 	"testing"
 
 	"dormouse/node/ui/parts/objectview"
-	"dormouse/node/ui/parts/objectview/typeinfo"
 )
 
 func TestRefusedValuesAreNotAwaited(t *testing.T) {
-	types := []typeinfo.ObjectType{{Object: 3303, Name: "Temperature", Resources: []typeinfo.TypeResource{
-		{ID: 5700, Mapping: &typeinfo.ResourceMapping{Measurement: &typeinfo.MappedSeries{Series: "t.v"}}},
+	types := []objectview.ObjectType{{Object: 3303, Name: "Temperature", Resources: []objectview.TypeResource{
+		{ID: 5700, Mapping: &objectview.ResourceMapping{Measurement: &objectview.MappedSeries{Series: "t.v"}}},
 		{ID: 5750},
 	}}}
 	for second, awaited := range map[string]int{"PENDING": 1, "REFUSED": 0, "NO_ROOM": 0} {
@@ -24,19 +23,19 @@ func TestRefusedValuesAreNotAwaited(t *testing.T) {
 }
 
 func TestOrigins(t *testing.T) {
-	all := typeinfo.ParseRegisteredObjects([]string{
+	all := objectview.ParseRegisteredObjects([]string{
 		"/1/0", "/3303/0;ver=1.1", "/3303/1;ver=1.1", "/3424", "/33000/0", "/33000/1", "/33000/2", "nonsense",
 	})
 	if len(all) != 4 || all[1].Version != "1.1" {
 		t.Fatalf("%+v", all)
 	}
 	o := &SeriesSources{Known: map[string]SeriesSource{}}
-	mapped := func(series string) *typeinfo.ResourceMapping {
-		return &typeinfo.ResourceMapping{Measurement: &typeinfo.MappedSeries{Series: series}}
+	mapped := func(series string) *objectview.ResourceMapping {
+		return &objectview.ResourceMapping{Measurement: &objectview.MappedSeries{Series: series}}
 	}
 	for i, name := range []string{"LwM2M Server", "Temperature", "Water meter", "Pump"} {
 		all[i].Name = name
-		all[i].Resources = []typeinfo.TypeResource{
+		all[i].Resources = []objectview.TypeResource{
 			{ID: 5700, Name: "Sensor Value", Mapping: mapped(name + ".a")},
 			{ID: 1, Name: "Volume", Mapping: mapped(name + ".b")},
 			{ID: 5601, Name: "Min Measured Value", Mapping: mapped(name + ".c")},
@@ -53,7 +52,7 @@ func TestOrigins(t *testing.T) {
 			t.Errorf("%s: %+v", series, got)
 		}
 	}
-	o.Add(typeinfo.ObjectType{Object: 33001, Name: "Valve", Resources: []typeinfo.TypeResource{
+	o.Add(objectview.ObjectType{Object: 33001, Name: "Valve", Resources: []objectview.TypeResource{
 		{ID: 2, Name: "Flow", Mapping: mapped("valve{instance}.flow")},
 	}})
 	o.ExcludeNamedInstances([]string{"Temperature.a", "Temperature.a_1"})

@@ -12,7 +12,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/service/devicetypes"
 	"dormouse/node/ui/parts/objectview"
-	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web"
 )
 
@@ -149,7 +148,7 @@ func RecordOfDevice(v *web.Visit) (string, error) {
 func (s *SeriesSources) RecordOffers() (offers []RecordOffer) {
 	for _, o := range registryObjects() {
 		id := int(o.ObjectID)
-		unrecorded := slices.Contains(s.unknown, id) || slices.ContainsFunc(s.types, func(t typeinfo.ObjectType) bool {
+		unrecorded := slices.Contains(s.unknown, id) || slices.ContainsFunc(s.types, func(t objectview.ObjectType) bool {
 			return t.Object == id && len(t.Instances) > 0 && !slices.ContainsFunc(t.Resources, t.IsRecorded)
 		})
 		if unrecorded && len(o.Records) > 0 {
@@ -170,10 +169,10 @@ func (s *SeriesSources) UndefinedObjects() []int {
 
 // WithoutValues returns the device's objects that are observed for measurements, but have not yet produced
 // any of the given series.
-func (s *SeriesSources) WithoutValues(series []string) (types []typeinfo.ObjectType) {
+func (s *SeriesSources) WithoutValues(series []string) (types []objectview.ObjectType) {
 	for _, t := range s.types {
 		observed := slices.ContainsFunc(t.Resources,
-			func(r typeinfo.TypeResource) bool { return r.IsMeasured() && r.Mapping.Observe })
+			func(r objectview.TypeResource) bool { return r.IsMeasured() && r.Mapping.Observe })
 		// A meter object's measurements come from a decoder, which could have produced any of the series. So
 		// the object counts as having no values only if the device has no series at all.
 		if t.Object == omameter.IntervalDelivery || omameter.HasIntervals(uint16(t.Object)) {
@@ -192,13 +191,13 @@ func (s *SeriesSources) WithoutValues(series []string) (types []typeinfo.ObjectT
 // SplitAwaited returns the names of the objects whose measurements may still arrive, and the resources that
 // are mapped to measurements but could not be observed.
 func SplitAwaited(
-	types []typeinfo.ObjectType, observed []objectview.AutoObserved,
+	types []objectview.ObjectType, observed []objectview.AutoObserved,
 ) (names []string, failed []objectview.AutoObserved) {
 	for _, t := range types {
 		measured := slices.DeleteFunc(slices.Clone(observed), func(a objectview.AutoObserved) bool {
 			p, err := lwm2m.ParsePath(a.Path)
 			return err != nil || int(p.Object()) != t.Object ||
-				!slices.ContainsFunc(t.Resources, func(r typeinfo.TypeResource) bool {
+				!slices.ContainsFunc(t.Resources, func(r objectview.TypeResource) bool {
 					return r.ID == int(p.Resource()) && (r.IsMeasured() || t.IsRecorded(r))
 				})
 		})

@@ -6,7 +6,6 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/node/ui/parts/objectview"
-	"dormouse/node/ui/parts/objectview/typeinfo"
 	"dormouse/node/ui/web/words"
 )
 
@@ -18,7 +17,7 @@ const sensorUnits = "/5701"
 // device's last known values.
 func (s *SeriesSources) UnrecordedReading(path string, values []objectview.LastValue) (name, unit string) {
 	p, err := lwm2m.ParsePath(path)
-	i := slices.IndexFunc(s.types, func(t typeinfo.ObjectType) bool { return t.Object == int(p.Object()) })
+	i := slices.IndexFunc(s.types, func(t objectview.ObjectType) bool { return t.Object == int(p.Object()) })
 	if err != nil || i < 0 || p.Object() < FirstApplicationObject {
 		return "", ""
 	}
@@ -41,12 +40,12 @@ func (s *SeriesSources) UnrecordedReading(path string, values []objectview.LastV
 
 // mainReading returns an object's resource Sensor Value, or else its first read-only number. It returns nil if there is
 // no such resource, or if the object is recorded.
-func mainReading(t *typeinfo.ObjectType) (main *typeinfo.TypeResource) {
+func mainReading(t *objectview.ObjectType) (main *objectview.TypeResource) {
 	for i := range t.Resources {
 		switch r := &t.Resources[i]; {
 		case r.IsMeasured():
 			return nil
-		case r.ID == typeinfo.SensorValue, main == nil && r.CanBecomeSeries() && r.Operations == "R":
+		case r.ID == objectview.SensorValue, main == nil && r.CanBecomeSeries() && r.Operations == "R":
 			main = r
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/internal/util/timing"
 	"dormouse/node/service/telemetry/fleetseries"
-	"dormouse/node/ui/parts/objectview/typeinfo"
+	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/chart"
 	"dormouse/node/ui/web/words"
@@ -79,7 +79,7 @@ var (
 // SeriesTitle derives a title from the name of a series. For example, c8y_Water.volume becomes "Water
 // volume", and c8y_Temperature.T becomes "Temperature".
 func SeriesTitle(series string) string {
-	if series == typeinfo.SignalSeries {
+	if series == objectview.SignalSeries {
 		return "Signal"
 	}
 	fragment, name, _ := strings.Cut(strings.TrimPrefix(series, "c8y_"), ".")

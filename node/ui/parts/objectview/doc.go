@@ -1,5 +1,7 @@
 // Package objectview reads the LwM2M objects of a device with their definitions, last known values
 // and automatic observations, and formats them.
+//
+// The code in typeinfo*.go describes device types and their mappings as the API returns them.
 package objectview
 
 import "embed"

@@ -1,4 +1,4 @@
-package typeinfo
+package objectview
 
 import "encoding/json"
 
