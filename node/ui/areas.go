@@ -22,7 +22,6 @@ import (
 	"dormouse/node/ui/overview"
 	"dormouse/node/ui/parts/auditlog"
 	"dormouse/node/ui/parts/campaignview"
-	"dormouse/node/ui/parts/campaignview/desiredstate"
 	"dormouse/node/ui/parts/clusterview"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
@@ -79,7 +78,6 @@ func sharedTemplates() []fs.FS {
 		auditlog.Templates,
 		campaignview.Templates,
 		clusterview.Templates,
-		desiredstate.Templates,
 		deviceview.Templates,
 		fleetview.Templates,
 		objectview.Templates,

@@ -13,7 +13,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/campaignview"
-	"dormouse/node/ui/parts/campaignview/packagerepo"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -182,7 +181,7 @@ func planTexts(p rollout.Plan, names []string, zone *time.Location) url.Values {
 		case value == false:
 			text = ""
 		case name == "firmware" && p.Firmware != nil:
-			text = packagerepo.PackageChoice(p.Firmware.Name, &platform.FirmwareVersion{
+			text = campaignview.PackageChoice(p.Firmware.Name, &platform.FirmwareVersion{
 				Version: p.Firmware.Version, URL: p.Firmware.URL,
 			})
 		case name == "operationPrototype":

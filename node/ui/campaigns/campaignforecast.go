@@ -5,7 +5,6 @@ import (
 
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/campaignview"
-	"dormouse/node/ui/parts/campaignview/desiredstate"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/chart"
 	"dormouse/node/ui/web/words"
@@ -70,7 +69,7 @@ func newForecastChart(f *rollout.Forecast, devices int64, clock words.Clock) *fo
 // campaignPreview says what a plan would do.
 type campaignPreview struct {
 	Sentence  string
-	Settings  []desiredstate.SettingLine
+	Settings  []campaignview.SettingLine
 	Parts     []countedReason // the devices that would not get the change, by reason
 	Warnings  []string
 	Watch     string
@@ -87,7 +86,7 @@ func newCampaignPreview(p *rollout.Preview, clock words.Clock) *campaignPreview 
 	}
 	shown := &campaignPreview{
 		Sentence: about + words.Number(p.Fit) + " of " + words.Count(p.Total, "device") + " would get the change",
-		Settings: desiredstate.SettingLines(p.Settings), Warnings: p.Warnings,
+		Settings: campaignview.SettingLines(p.Settings), Warnings: p.Warnings,
 		Watch: campaignview.DescribeWatch(&p.Plan), Forecast: newForecastChart(p.Forecast, p.Fit+p.Already, clock),
 		Estimated: p.Estimated, Already: p.Already > 0,
 	}

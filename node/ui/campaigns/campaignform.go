@@ -10,8 +10,6 @@ import (
 	"dormouse/internal/domain/profile"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/campaignview"
-	"dormouse/node/ui/parts/campaignview/desiredstate"
-	"dormouse/node/ui/parts/campaignview/packagerepo"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -190,17 +188,17 @@ func (p *campaignFormPage) offerChanges(v *web.Visit, d *campaignDraft) (choices
 		lacks = missingChoice{
 			"There is no firmware package yet.", web.Link{Name: "Upload one", Address: web.Root + "firmware"},
 		}
-		choices, err = packagerepo.PackageOptions(v)
+		choices, err = campaignview.PackageOptions(v)
 	case campaignview.SoftwareKind:
 		lacks = missingChoice{
 			"No software has been uploaded yet.",
-			web.Link{Name: "Upload software", Address: packagerepo.Software.Address()},
+			web.Link{Name: "Upload software", Address: campaignview.Software.Address()},
 		}
-		choices, err = packagerepo.VersionOptions(v, packagerepo.Software)
+		choices, err = campaignview.VersionOptions(v, campaignview.Software)
 	case campaign.Profile:
 		lacks = missingChoice{"There is no profile yet.", web.Link{Name: "Create one", Address: web.Root + "profiles"}}
 		var profiles []profile.Profile
-		profiles, err = desiredstate.LoadProfiles(v)
+		profiles, err = campaignview.LoadProfiles(v)
 		for _, profile := range profiles {
 			choices = append(choices, web.InputOption{Value: profile.Name, Label: profile.Name})
 		}

@@ -5,7 +5,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/service/campaigns/rollout"
-	"dormouse/node/ui/parts/campaignview/packagerepo"
+	"dormouse/node/ui/parts/campaignview"
 )
 
 // The Software tab of a campaign's form installs one component or package. The plan has no field for
@@ -31,7 +31,7 @@ func plannedSoftware(p *rollout.Plan) *platform.SoftwareItem {
 func setSoftwareTexts(texts url.Values, p *rollout.Plan) {
 	if i := plannedSoftware(p); i != nil {
 		texts.Set("software.version",
-			packagerepo.PackageChoice(i.Name, &platform.FirmwareVersion{Version: i.Version, URL: i.URL}))
+			campaignview.PackageChoice(i.Name, &platform.FirmwareVersion{Version: i.Version, URL: i.URL}))
 		texts.Set("software.type", i.Type)
 	}
 }

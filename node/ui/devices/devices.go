@@ -11,7 +11,7 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/ui/parts/campaignview/desiredstate"
+	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
@@ -52,7 +52,7 @@ type devicesPage struct {
 	Selectable string // the number of devices, if the user may send them commands
 	CanAudit   bool
 	CanKeep    bool
-	Keeping    desiredstate.KeepingDevices
+	Keeping    campaignview.KeepingDevices
 	Map        string // link to these devices on the map
 	Chart      string // link to the chart of these devices, if the user may read data
 }
@@ -125,8 +125,8 @@ func showDevices(v *web.Visit) (web.View, error) {
 		p.OrderAsOf = v.Clock.Moment(found.AsOf)
 	}
 	p.CanAudit = v.Can(access.AuditRead)
-	p.CanKeep = desiredstate.FormAddress(v) != ""
-	p.Keeping = desiredstate.NewKeepingDevices(v, parsed, all)
+	p.CanKeep = campaignview.KeepFormAddress(v) != ""
+	p.Keeping = campaignview.NewKeepingDevices(v, parsed, all)
 	p.Map = web.MapURLOfFilter(v)
 	if v.CanInScope(web.DataPermissions) {
 		p.Chart = web.DataURL(nil, "q", (&search.Search{Words: parsed.Words}).String())

@@ -10,7 +10,6 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/campaignview"
-	"dormouse/node/ui/parts/campaignview/packagerepo"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
@@ -20,7 +19,7 @@ import (
 // packagePage is one package with its versions.
 type packagePage struct {
 	platform.FirmwarePackage
-	Repository                     packagerepo.Repository
+	Repository                     campaignview.Repository
 	Address                        string
 	Rollout                        string // link to the form that updates many devices, or ""
 	Campaign                       string // link to the form of a campaign for the newest version, or ""
@@ -41,7 +40,7 @@ type versionRow struct {
 // showPackage lists the versions of a package, each with the devices that run it and its updates
 // under way.
 func showPackage(v *web.Visit) (web.View, error) {
-	pkg, err := packagerepo.RequestedPackage(v)
+	pkg, err := campaignview.RequestedPackage(v)
 	if err != nil {
 		return web.View{}, err
 	}
@@ -49,7 +48,7 @@ func showPackage(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	r := packagerepo.Requested(v)
+	r := campaignview.RequestedRepository(v)
 	p := packagePage{
 		FirmwarePackage: *pkg, Repository: r, Address: r.PackageAddress(pkg.ID),
 		Running: newRunningVersions(census, pkg.DeviceType),
@@ -59,7 +58,7 @@ func showPackage(v *web.Visit) (web.View, error) {
 	if v.Can(access.OperationCreate) && len(pkg.Versions) > 0 && census.Total > 0 {
 		fitting := firmwareSearch(pkg.DeviceType, "")
 		campaign := url.Values{
-			"q": {fitting.String()}, "package": {packagerepo.PackageChoice(pkg.Name, &pkg.Versions[0])},
+			"q": {fitting.String()}, "package": {campaignview.PackageChoice(pkg.Name, &pkg.Versions[0])},
 		}
 		if r.IsFirmware() {
 			p.Rollout = web.Root + "bulk/new?" + url.Values{"kind": {"firmware"}, "q": {fitting.String()}}.Encode()
@@ -98,7 +97,7 @@ func packageFields(form url.Values) map[string]any {
 }
 
 func changePackage(v *web.Visit) (string, error) {
-	p, err := packagerepo.RequestedPackage(v)
+	p, err := campaignview.RequestedPackage(v)
 	if err != nil {
 		return "", err
 	}
@@ -107,7 +106,7 @@ func changePackage(v *web.Visit) (string, error) {
 
 // packageDeletion asks before a package is deleted, or the one version that the URL names.
 type packageDeletion struct {
-	Repository packagerepo.Repository
+	Repository campaignview.Repository
 	Package    web.Link
 	Name, What string
 	UnderWay   string // how many updates use it, or "" for none
@@ -117,11 +116,11 @@ type packageDeletion struct {
 
 // loadPackageDeletion finds out what the URL asks to delete, and how many updates use it.
 func loadPackageDeletion(v *web.Visit) (d packageDeletion, err error) {
-	p, err := packagerepo.RequestedPackage(v)
+	p, err := campaignview.RequestedPackage(v)
 	if err != nil {
 		return d, err
 	}
-	r := packagerepo.Requested(v)
+	r := campaignview.RequestedRepository(v)
 	d = packageDeletion{
 		Repository: r, Package: web.Link{Name: p.Name, Address: r.PackageAddress(p.ID)}, Name: p.Name, What: "package",
 		object: p.ID, next: r.Address(),
@@ -152,7 +151,7 @@ func showPackageDeletion(v *web.Visit) (web.View, error) {
 	if !v.Can(access.InventoryWrite) {
 		return web.View{}, &web.Error{
 			Status:  http.StatusForbidden,
-			Message: "You do not have permission to delete " + packagerepo.Requested(v).Noun + ". Ask a device admin.",
+			Message: "You do not have permission to delete " + campaignview.RequestedRepository(v).Noun + ". Ask a device admin.",
 		}
 	}
 	d, err := loadPackageDeletion(v)

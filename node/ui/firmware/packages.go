@@ -11,7 +11,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/campaignview"
-	"dormouse/node/ui/parts/campaignview/packagerepo"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -19,7 +18,7 @@ import (
 
 // packagesPage lists the packages of a repository, and the firmware versions that devices run.
 type packagesPage struct {
-	Repository packagerepo.Repository
+	Repository campaignview.Repository
 	Tabs       []web.Tab
 	Sentence   string
 	Rows       []packageRow
@@ -57,8 +56,8 @@ const addPackagePermissions = access.InventoryWrite | access.BinaryWrite
 
 // showPackages lists each package with its newest version, and the versions that devices run.
 func showPackages(v *web.Visit) (web.View, error) {
-	r := packagerepo.Requested(v)
-	all, err := packagerepo.ListPackages(v, r)
+	r := campaignview.RequestedRepository(v)
+	all, err := campaignview.ListPackages(v, r)
 	if err != nil {
 		return web.View{}, err
 	}
@@ -66,7 +65,7 @@ func showPackages(v *web.Visit) (web.View, error) {
 		Repository: r, Sentence: "No " + r.Noun + " packages yet", Truncated: all.Truncated,
 		CanAdd: v.Can(addPackagePermissions),
 	}
-	for _, other := range packagerepo.All {
+	for _, other := range campaignview.Repositories {
 		p.Tabs = append(p.Tabs, web.Tab{Name: other.Title, Address: other.Address(), Here: other == r})
 	}
 	if r.IsFirmware() {

@@ -12,13 +12,13 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
-	"dormouse/node/ui/parts/campaignview/packagerepo"
+	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/web"
 )
 
 // versionForm adds a version of firmware or software, and its package if that is new.
 type versionForm struct {
-	Repository packagerepo.Repository
+	Repository campaignview.Repository
 	Typed      url.Values
 	Packages   []platform.FirmwarePackage
 	Known      bool // the URL names an existing package
@@ -27,7 +27,7 @@ type versionForm struct {
 // serveVersionForm shows and handles the upload form. It is not a web.FormAction, because it streams the file to
 // the API as the file arrives.
 func serveVersionForm(v *web.Visit, w http.ResponseWriter) error {
-	r := packagerepo.Requested(v)
+	r := campaignview.RequestedRepository(v)
 	if !v.Can(addPackagePermissions) {
 		return &web.Error{
 			Status:  http.StatusForbidden,
@@ -37,7 +37,7 @@ func serveVersionForm(v *web.Visit, w http.ResponseWriter) error {
 	if web.StreamOf(v.Request) != nil {
 		return nil // the form has no live parts
 	}
-	all, err := packagerepo.ListPackages(v, r)
+	all, err := campaignview.ListPackages(v, r)
 	if err != nil {
 		return err
 	}
@@ -96,7 +96,7 @@ func addVersion(v *web.Visit, all []platform.FirmwarePackage, file *multipart.Pa
 	field := func(name string) string { return strings.TrimSpace(v.PostForm.Get(name)) }
 	update := platform.FirmwareUpdate{Name: field("name"), Version: field("version"), URL: field("url")}
 	pkg := packageNamed(all, update.Name)
-	r := packagerepo.Requested(v)
+	r := campaignview.RequestedRepository(v)
 	if problem := checkVersion(update, file != nil, field("type"), pkg); problem != "" {
 		return "", &web.Error{Status: http.StatusUnprocessableEntity, Message: problem}
 	}

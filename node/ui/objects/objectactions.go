@@ -14,7 +14,7 @@ import (
 	"dormouse/actors/command"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
-	"dormouse/node/ui/parts/campaignview/desiredstate"
+	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/parts/operationview"
@@ -70,7 +70,7 @@ func writeValue(v *web.Visit) (string, error) {
 // state.
 func keepTypedValue(v *web.Visit, path lwm2m.Path) (string, error) {
 	// Check this before the redirect, because a secret must not end up in a URL.
-	if problem := desiredstate.WhyNotKept(path, v.Site.Definitions(v.User.Tenant)); problem != "" {
+	if problem := campaignview.WhyNotKept(path, v.Site.Definitions(v.User.Tenant)); problem != "" {
 		return "", web.InvalidInput("%s", problem)
 	}
 	params := url.Values{"device": {v.PathValue("id")}, "preview": {"yes"}}

@@ -8,7 +8,7 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/node/api/access"
-	"dormouse/node/ui/parts/campaignview/desiredstate"
+	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -56,8 +56,8 @@ func (o *instanceView) openForm(v *web.Visit, object *objectview.DeviceObject, v
 					row.Form = writeForm(row, values, v.Clock)
 					row.Form.File = row.definition.Type == "Opaque" && v.Can(access.BinaryWrite)
 					path, err := lwm2m.ParsePath(row.Path)
-					row.Form.CanKeep = err == nil && desiredstate.FormAddress(v) != "" &&
-						desiredstate.WhyNotKept(path, v.Site.Definitions(v.User.Tenant)) == ""
+					row.Form.CanKeep = err == nil && campaignview.KeepFormAddress(v) != "" &&
+						campaignview.WhyNotKept(path, v.Site.Definitions(v.User.Tenant)) == ""
 				}
 			case q.Get("run"):
 				if row.Run {

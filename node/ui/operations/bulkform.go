@@ -12,8 +12,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/api/access"
-	"dormouse/node/ui/parts/campaignview/desiredstate"
-	"dormouse/node/ui/parts/campaignview/packagerepo"
+	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
@@ -60,7 +59,7 @@ func showBulkForm(v *web.Visit) (web.View, error) {
 	p.Sentence = "Run a command on " + devices
 	if params.Get("read") == "kept" {
 		var err error
-		mainInput.Value, err = desiredstate.ReadKeptCommands(v, p.IDs)
+		mainInput.Value, err = campaignview.ReadKeptCommands(v, p.IDs)
 		if err != nil {
 			return web.View{}, err
 		}
@@ -68,7 +67,7 @@ func showBulkForm(v *web.Visit) (web.View, error) {
 			"A device that responds with a value other than the profile's is shown as drifted."
 	}
 	if firmware {
-		packages, err := packagerepo.PackageOptions(v)
+		packages, err := campaignview.PackageOptions(v)
 		if err != nil {
 			return web.View{}, err
 		}

@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/api/access"
-	"dormouse/node/ui/parts/campaignview/desiredstate"
+	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -89,7 +89,7 @@ func selectionTabs(v *web.Visit, here string) (list []web.Tab) {
 	}
 	add("bulk/new", "command", "Command", access.OperationCreate)
 	add("bulk/new", "firmware", "Firmware", access.OperationCreate)
-	add("devices/keep", "keep", "Set and keep", desiredstate.KeepPermissions)
+	add("devices/keep", "keep", "Set and keep", campaignview.KeepPermissions)
 	for _, c := range selectionChanges {
 		add("bulk/change", c.kind, c.tab, c.needs)
 	}

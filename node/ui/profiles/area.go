@@ -6,7 +6,7 @@ import (
 	"embed"
 
 	"dormouse/node/api/access"
-	"dormouse/node/ui/parts/campaignview/desiredstate"
+	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
@@ -47,7 +47,7 @@ func Area() web.Area {
 		},
 		SearchItems: web.Menu{
 			{
-				Order: 41, Name: "Set and keep a value", Address: "devices/keep", Needs: desiredstate.KeepPermissions,
+				Order: 41, Name: "Set and keep a value", Address: "devices/keep", Needs: campaignview.KeepPermissions,
 				Keywords: "write setting configure desired state profile",
 			},
 		},

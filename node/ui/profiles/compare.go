@@ -10,7 +10,6 @@ import (
 	"dormouse/internal/domain/profile"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/campaignview"
-	"dormouse/node/ui/parts/campaignview/desiredstate"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/parts/operationview"
@@ -29,7 +28,7 @@ type comparePage struct {
 
 	Devices  []fleetview.DeviceRow // devices that can be chosen as the reference
 	Profiles []compareProfile
-	Keeping  desiredstate.KeepingDevices
+	Keeping  campaignview.KeepingDevices
 	Known    string // how many settings a profile of this device would have
 	Name     string // the name that the user typed for a new profile
 	Taken    bool   // a profile already has that name
@@ -74,7 +73,7 @@ func showCompare(v *web.Visit, top *deviceview.Header) (_ web.View, err error) {
 		Top: top, With: strings.TrimSpace(params.Get("with")), ReadOnly: params.Has("all"), Saved: params.Has("saved"),
 		Name: v.PostFormValue("name"), Taken: v.FormError != nil && v.FormError.Status == http.StatusConflict,
 		Once: rand.Text(), CanAsk: v.Can(access.OperationCreate), CanSave: v.Can(access.InventoryWrite),
-		CanKeep: desiredstate.FormAddress(v) != "",
+		CanKeep: campaignview.KeepFormAddress(v) != "",
 	}
 	if p.With != "" {
 		err = p.compare(v)
@@ -129,11 +128,11 @@ func (p *comparePage) listReferences(v *web.Visit) error {
 	if _, err := p.readOperations(v, d.ID, d.Name, own.Refresh); err != nil || web.StreamOf(v.Request) != nil {
 		return err // live updates of the page do not refresh the lists
 	}
-	profiles, err := desiredstate.LoadProfiles(v)
+	profiles, err := campaignview.LoadProfiles(v)
 	if err != nil {
 		return err
 	}
-	p.Keeping = desiredstate.CountKeepingDevices(v)
+	p.Keeping = campaignview.CountKeepingDevices(v)
 	typed := strings.TrimPrefix(p.With, profile.ProfilePrefix)
 	for _, f := range profiles {
 		if strings.Contains(strings.ToLower(f.Name), strings.ToLower(typed)) {

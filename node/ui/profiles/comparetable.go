@@ -9,7 +9,7 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/internal/domain/profile"
-	"dormouse/node/ui/parts/campaignview/desiredstate"
+	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -72,7 +72,7 @@ type compareValue struct {
 // checksum of the shown paths to detect whether the rows differ from those in the browser. The argument
 // kept is the device's desired state. It is nil if the device has no desired state.
 func newCompareTable(
-	v *web.Visit, r *profile.Result, recent []operationview.Operation, kept *desiredstate.View,
+	v *web.Visit, r *profile.Result, recent []operationview.Operation, kept *campaignview.DesiredState,
 ) *compareTable {
 	t := &compareTable{
 		Reference: web.Link{Name: r.With.Name}, Sentence: compareSentence(r.Counts) + kept.Summary(),
@@ -148,9 +148,9 @@ func newCompareRow(p *profile.Property, write *operationview.Operation, kept str
 	row := compareRow{
 		ID: strings.ReplaceAll(p.Path, "/", "-"), Name: cmp.Or(p.Name, "Resource"), Path: p.Path, Command: p.Command,
 		Kept: kept,
-		Own:  compareValue{desiredstate.CompareText(p.Value, p.Unit), c.Moment(p.Time), p.Outdated},
+		Own:  compareValue{campaignview.CompareText(p.Value, p.Unit), c.Moment(p.Time), p.Outdated},
 		Wanted: compareValue{
-			desiredstate.CompareText(p.Reference, p.Unit), c.Moment(p.ReferenceTime), p.ReferenceOutdated,
+			campaignview.CompareText(p.Reference, p.Unit), c.Moment(p.ReferenceTime), p.ReferenceOutdated,
 		},
 		Differs: p.State != profile.Same && p.State != profile.NoReference,
 	}

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"crypto/rand"
 
-	"dormouse/node/ui/parts/campaignview/desiredstate"
+	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
 )
@@ -25,13 +25,13 @@ func showDesiredState(v *web.Visit, top *deviceview.Header) (web.View, error) {
 			return web.View{}, err
 		}
 	}
-	p := desiredPage{top, desiredstate.FormAddress(v, "device", top.Device.ID), rand.Text()}
+	p := desiredPage{top, campaignview.KeepFormAddress(v, "device", top.Device.ID), rand.Text()}
 	return web.View{Template: "desired", Title: "Desired state, " + top.Device.Name, Section: "devices", Data: p}, nil
 }
 
 // readKeptValues queues an operation that reads the resources of the desired state from the device.
 func readKeptValues(v *web.Visit) (string, error) {
-	text, err := desiredstate.ReadKeptCommands(v, []string{v.PathValue("id")})
+	text, err := campaignview.ReadKeptCommands(v, []string{v.PathValue("id")})
 	if err == nil && text == "" {
 		err = web.InvalidInput("There are no settings to read from the device, " +
 			"because its desired state does not contain any values.")

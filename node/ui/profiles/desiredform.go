@@ -18,7 +18,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/campaignview"
-	"dormouse/node/ui/parts/campaignview/desiredstate"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
@@ -56,7 +55,7 @@ func (p *desiredPlan) digest() string {
 
 // readDesiredForm reads the posted form, or fills a new one from the URL.
 func readDesiredForm(v *web.Visit) (*desiredForm, error) {
-	if err := v.User.Must(desiredstate.KeepPermissions); err != nil {
+	if err := v.User.Must(campaignview.KeepPermissions); err != nil {
 		return nil, err
 	}
 	params := v.URL.Query()
@@ -83,7 +82,7 @@ func readDesiredForm(v *web.Visit) (*desiredForm, error) {
 // is no source profile, it also adds the settings of that device's current desired state.
 func (f *desiredForm) fill(v *web.Visit, params url.Values) error {
 	if f.Source != "" {
-		source, err := desiredstate.LoadProfile(v, f.Source)
+		source, err := campaignview.LoadProfile(v, f.Source)
 		if err == nil {
 			err = f.Editor.setProfile(source)
 		}
@@ -121,7 +120,7 @@ func (f *desiredForm) chooseOnly(resources []string) {
 	for _, row := range f.Editor.Rows {
 		all = append(all, row.Path.Prefix(3))
 	}
-	desiredstate.AlignServerInstance(only, all)
+	campaignview.AlignServerInstance(only, all)
 	for i, p := range all {
 		f.Editor.Rows[i].Chosen = len(resources) == 0 || slices.Contains(only, p)
 	}
@@ -163,11 +162,11 @@ func (f *desiredForm) droppedSettings(
 	}
 	dropped = map[lwm2m.Path]platform.DesiredValue{}
 	for _, id := range devices {
-		paths, values, err := desiredstate.KeptValues(v, id)
+		paths, values, err := campaignview.KeptValues(v, id)
 		if err != nil {
 			return nil, nil, 0, err
 		}
-		desiredstate.AlignServerInstance(paths, append(slices.Collect(maps.Keys(dropped)), chosen...))
+		campaignview.AlignServerInstance(paths, append(slices.Collect(maps.Keys(dropped)), chosen...))
 		for i, p := range paths {
 			if values[i].State == "exempt" || slices.Contains(chosen, p) {
 				continue
@@ -226,9 +225,9 @@ func (f *desiredForm) plan(v *web.Visit) (p desiredPlan, err error) {
 // of the source profile, a name generated from the settings, and the generated name followed by a
 // number.
 func (f *desiredForm) nameProfile(v *web.Visit, p *desiredPlan) error {
-	lines := desiredstate.SettingLines(rollout.DescribeSettings(p.profile.Values, f.Editor.definitions))
+	lines := campaignview.SettingLines(rollout.DescribeSettings(p.profile.Values, f.Editor.definitions))
 	if len(lines) == 0 {
-		return web.InvalidInput("%s", desiredstate.WhyNotKept(p.profile.Values[0].Path, f.Editor.definitions))
+		return web.InvalidInput("%s", campaignview.WhyNotKept(p.profile.Values[0].Path, f.Editor.definitions))
 	}
 	isSeparator := func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }
 	made := words.Clip(strings.Join(strings.FieldsFunc(lines[0].Name+" "+lines[0].Value, isSeparator), " "), 38)
@@ -251,7 +250,7 @@ func (f *desiredForm) nameProfile(v *web.Visit, p *desiredPlan) error {
 		default:
 			p.profile.Name = fmt.Sprintf("%s (%d)", made, n)
 		}
-		stored, err := desiredstate.LoadProfile(v, p.profile.Name)
+		stored, err := campaignview.LoadProfile(v, p.profile.Name)
 		if web.IsNotFound(err) {
 			return v.User.Must(access.InventoryWrite)
 		}
@@ -289,7 +288,7 @@ func setDesiredState(v *web.Visit) (string, error) {
 		err := v.Do(http.MethodPost, api.ProfilesPath,
 			map[string]any{"name": p.profile.Name, "values": p.profile.Values}, nil)
 		// Ignore the error if the profile now exists with these values, as it does after a double click.
-		stored, _ := desiredstate.LoadProfile(v, p.profile.Name)
+		stored, _ := campaignview.LoadProfile(v, p.profile.Name)
 		if err != nil && !sameValues(stored.Values, p.profile.Values) {
 			return "", err
 		}

@@ -10,7 +10,6 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/campaignview"
-	"dormouse/node/ui/parts/campaignview/desiredstate"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -19,9 +18,9 @@ import (
 // desiredPreview describes what submitting the desired state form would do.
 type desiredPreview struct {
 	Sentence, Effect, Profile string
-	Settings                  []desiredstate.SettingLine
+	Settings                  []campaignview.SettingLine
 	// Dropped lists the settings that would be removed from the devices' desired states.
-	Dropped []desiredstate.SettingLine
+	Dropped []campaignview.SettingLine
 	// Losers names the first devices that would lose a dropped setting, followed by a count of the others.
 	Losers []string
 	// Unchecked says how many more devices have a desired state that was not checked for dropped settings.
@@ -81,7 +80,7 @@ func (f *desiredForm) addPreview(v *web.Visit) error {
 		return err
 	}
 	p := &desiredPreview{
-		Settings: desiredstate.SettingLines(rollout.DescribeSettings(plan.profile.Values, f.Editor.definitions)),
+		Settings: campaignview.SettingLines(rollout.DescribeSettings(plan.profile.Values, f.Editor.definitions)),
 		Button:   "Write and keep",
 		Effect: "Each value that differs is written as soon as the device is reachable, " +
 			"and later drift is repaired. Other settings are not changed.",
@@ -107,7 +106,7 @@ func (f *desiredForm) addPreview(v *web.Visit) error {
 	}
 	for _, path := range slices.SortedFunc(maps.Keys(dropped), lwm2m.Path.Compare) {
 		d := dropped[path]
-		p.Dropped = append(p.Dropped, desiredstate.NewSettingLine(d.Name, path.String(), d.Unit, d.Wanted))
+		p.Dropped = append(p.Dropped, campaignview.NewSettingLine(d.Name, path.String(), d.Unit, d.Wanted))
 	}
 	for i, id := range affected {
 		if i == deviceview.MaxNamed {

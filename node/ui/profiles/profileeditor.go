@@ -15,7 +15,7 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/profile"
-	"dormouse/node/ui/parts/campaignview/desiredstate"
+	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
@@ -81,7 +81,7 @@ func newProfileEditor(v *web.Visit, devices []string) *profileEditor {
 		if o := e.definitions.Object(instance.Object(), lwm2m.Version{}); o != nil {
 			for _, r := range o.Resources {
 				if p := instance.Child(r.ID); len(e.Offers) < maxOfferedResources &&
-					desiredstate.WhyNotKept(p, e.definitions) == "" {
+					campaignview.WhyNotKept(p, e.definitions) == "" {
 					e.Offers = append(e.Offers, p.String()+" "+r.Name)
 				}
 			}
@@ -232,7 +232,7 @@ func (e *profileEditor) findResource(typed string) (p lwm2m.Path, problem string
 	if err != nil || p.Len() < 3 {
 		return p, "Choose a resource from the list, or type its path, such as /1/0/1."
 	}
-	return p, desiredstate.WhyNotKept(p, e.definitions)
+	return p, campaignview.WhyNotKept(p, e.definitions)
 }
 
 // values returns the values of the selected rows. It sets Problem in each invalid row, and the returned

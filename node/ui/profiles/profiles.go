@@ -9,7 +9,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/campaigns/rollout"
-	"dormouse/node/ui/parts/campaignview/desiredstate"
+	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
@@ -27,40 +27,40 @@ func profileAddress(name string) string {
 type profileView struct {
 	Name, Address, Source string
 	Saved                 words.Moment
-	Settings              []desiredstate.SettingLine
+	Settings              []campaignview.SettingLine
 	More                  int    // the number of settings that are left out of Settings
 	Keep                  string // link to the form that assigns the profile to devices, or ""
 }
 
 func newProfileView(v *web.Visit, p *profile.Profile, limit int) profileView {
-	all := desiredstate.SettingLines(rollout.DescribeSettings(p.Values, v.Site.Definitions(v.User.Tenant)))
+	all := campaignview.SettingLines(rollout.DescribeSettings(p.Values, v.Site.Definitions(v.User.Tenant)))
 	return profileView{
 		Name: p.Name, Address: profileAddress(p.Name), Source: p.Source, Saved: v.Clock.Moment(p.Time),
 		Settings: all[:min(len(all), limit)], More: max(len(all)-limit, 0),
-		Keep: desiredstate.FormAddress(v, "profile", p.Name),
+		Keep: campaignview.KeepFormAddress(v, "profile", p.Name),
 	}
 }
 
 type profilesPage struct {
 	Sentence string
 	Rows     []profileView
-	Keeping  desiredstate.KeepingDevices
+	Keeping  campaignview.KeepingDevices
 	Keep     string // link to the form that sets a desired state, or ""
 	CanSave  bool
 }
 
 func showProfiles(v *web.Visit) (web.View, error) {
 	v.SetRefreshPause(web.MaxRefreshPause) // the page has no content that updates live
-	list, err := desiredstate.LoadProfiles(v)
+	list, err := campaignview.LoadProfiles(v)
 	if err != nil {
 		return web.View{}, err
 	}
 	p := profilesPage{
-		Sentence: "No profiles yet", Keeping: desiredstate.CountKeepingDevices(v), Keep: desiredstate.FormAddress(v),
+		Sentence: "No profiles yet", Keeping: campaignview.CountKeepingDevices(v), Keep: campaignview.KeepFormAddress(v),
 		CanSave: v.Can(access.InventoryWrite),
 	}
 	for _, listed := range list {
-		if profile, err := desiredstate.LoadProfile(v, listed.Name); err == nil {
+		if profile, err := campaignview.LoadProfile(v, listed.Name); err == nil {
 			p.Rows = append(p.Rows, newProfileView(v, profile, maxListedSettings))
 			p.Sentence = words.Count(int64(len(p.Rows)), "profile")
 		} else if !web.IsNotFound(err) {
@@ -95,7 +95,7 @@ func showProfile(v *web.Visit) (_ web.View, err error) {
 	if name := v.URL.Query().Get("name"); name == "" {
 		err = v.User.Must(access.InventoryWrite | access.DataRead)
 	} else {
-		stored, err = desiredstate.LoadProfile(v, name)
+		stored, err = campaignview.LoadProfile(v, name)
 		if err == nil {
 			p.profileView = newProfileView(v, stored, profile.MaxValues)
 			title = "Profile " + name
@@ -131,7 +131,7 @@ func saveProfile(v *web.Visit) (c web.APIChange, err error) {
 	exists := v.URL.Query().Get("name") != ""
 	if exists {
 		name = v.URL.Query().Get("name")
-		stored, err := desiredstate.LoadProfile(v, name)
+		stored, err := campaignview.LoadProfile(v, name)
 		if err != nil {
 			return c, err
 		}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/node/ui/parts/campaignview/packagerepo"
+	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/web/words"
 )
 
@@ -17,9 +17,9 @@ import (
 // records[i], and both lists are ordered newest first.
 func mergeRelatedLines(records []Record, lines []Line) (merged []Line) {
 	for i := 0; i < len(lines); {
-		line, n := mergePackageUpload(packagerepo.Firmware, records[i:], lines[i:])
+		line, n := mergePackageUpload(campaignview.Firmware, records[i:], lines[i:])
 		if n == 0 {
-			line, n = mergePackageUpload(packagerepo.Software, records[i:], lines[i:])
+			line, n = mergePackageUpload(campaignview.Software, records[i:], lines[i:])
 		}
 		if n == 0 {
 			line, n = mergeTypeChange(records[i:], lines[i:])
@@ -39,7 +39,7 @@ func sameRequester(a, b *Line, d time.Duration) bool {
 // repository. If so, it returns one line for these n entries. Otherwise n is 0. From newest to oldest, the entries
 // record the version's links to its package and its file, the creation of the version, the creation of the package if
 // it is new, and the creation of the file.
-func mergePackageUpload(r packagerepo.Repository, records []Record, lines []Line) (line Line, n int) {
+func mergePackageUpload(r campaignview.Repository, records []Record, lines []Line) (line Line, n int) {
 	// consume moves n past the next entry if that entry matches, and reports whether it did.
 	consume := func(activity, objectType string) bool {
 		matches := n < len(records) && records[n].Activity == activity &&

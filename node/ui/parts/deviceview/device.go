@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api/access"
 	"dormouse/node/client"
-	"dormouse/node/ui/parts/campaignview/desiredstate"
+	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -40,7 +40,7 @@ type Header struct {
 	Replacements []replacementNote
 
 	Certificate *sessionCertificate
-	Desired     *desiredstate.View // nil if the device has no desired state
+	Desired     *campaignview.DesiredState // nil if the device has no desired state
 
 	Next                          time.Time // estimated time of the next check-in
 	Suspended                     bool
@@ -84,7 +84,7 @@ func LoadHeader(v *web.Visit, tab string) (*Header, error) {
 		CanOperate: v.CanInScope(access.OperationCreate),
 	}
 	top.Certificate = loadSessionCertificate(v, d)
-	top.Desired, err = desiredstate.Load(v, d.ID)
+	top.Desired, err = campaignview.LoadDesiredState(v, d.ID)
 	if err != nil {
 		return nil, err
 	}

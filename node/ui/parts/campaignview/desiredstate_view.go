@@ -1,4 +1,4 @@
-package desiredstate
+package campaignview
 
 import (
 	"cmp"
@@ -14,7 +14,6 @@ import (
 	"dormouse/internal/domain/profile"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -44,8 +43,8 @@ var desiredStates = map[string]web.Look{
 	"exempt":  {Icon: "s-held", Kind: "idle", Word: "Exempt"},
 }
 
-// View is the desired state of a device, as the device's pages show it.
-type View struct {
+// DesiredState is the desired state of a device, as the device's pages show it.
+type DesiredState struct {
 	*platform.DesiredState
 	Address, Compare string // URLs of the desired state tab, and of the comparison with the current profile
 	Standing         web.Look
@@ -69,9 +68,9 @@ type desiredRow struct {
 	Received                 words.Moment // when Seen was received; set by AddReceivedTimes, for the desired state tab
 }
 
-// Load reads the desired state of a device. It returns nil if the device has no desired state, or if the user
+// LoadDesiredState reads the desired state of a device. It returns nil if the device has no desired state, or if the user
 // is not permitted to see it.
-func Load(v *web.Visit, device string) (*View, error) {
+func LoadDesiredState(v *web.Visit, device string) (*DesiredState, error) {
 	if !v.Can(access.InventoryRead | access.DataRead) {
 		return nil, nil
 	}
@@ -82,14 +81,14 @@ func Load(v *web.Visit, device string) (*View, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &View{
+	d := &DesiredState{
 		DesiredState: s, Address: web.DeviceURL(device, "desired"), Standing: desiredStates[s.State],
 		CanKeep: v.Can(access.OperationCreate),
 		Compare: web.DeviceURL(device, "compare") + "?with=" + url.QueryEscape(profile.ProfilePrefix+s.Profile),
 	}
 	mode := map[bool]string{true: "report"}[s.Keep.ReportOnly]
-	d.Change = FormAddress(v, "device", device, "keep", mode)
-	d.Anew = FormAddress(v, "device", device, "keep", mode, "profile", s.Profile, "preview", "yes")
+	d.Change = KeepFormAddress(v, "device", device, "keep", mode)
+	d.Anew = KeepFormAddress(v, "device", device, "keep", mode, "profile", s.Profile, "preview", "yes")
 	order := []string{"drifted", "missing", "unknown", "exempt", "same"}
 	slices.SortStableFunc(s.Values, func(a, b platform.DesiredValue) int {
 		return slices.Index(order, a.State) - slices.Index(order, b.State)
@@ -112,7 +111,7 @@ func Load(v *web.Visit, device string) (*View, error) {
 	return d, nil
 }
 
-func (d *View) headline() string {
+func (d *DesiredState) headline() string {
 	switch d.State {
 	case "givenUp":
 		return fmt.Sprintf("The server has stopped repairing the drift from the profile “%s”", d.Profile)
@@ -132,7 +131,7 @@ func (d *View) headline() string {
 }
 
 // describeNextAction says what the server will do next about drift on this device.
-func (d *View) describeNextAction(c words.Clock) web.Phrase {
+func (d *DesiredState) describeNextAction(c words.Clock) web.Phrase {
 	failedRepairs := ""
 	if d.Strikes > 0 {
 		failedRepairs = fmt.Sprintf("The device has reverted or rejected %s. Repairs stop after %d. ",
@@ -165,13 +164,13 @@ func (d *View) describeNextAction(c words.Clock) web.Phrase {
 }
 
 // Deviates reports whether the device is known not to have all values of its profile.
-func (d *View) Deviates() bool {
+func (d *DesiredState) Deviates() bool {
 	return d != nil && (d.State == "drifted" || d.State == "givenUp" || len(d.Exempt) > 0)
 }
 
 // Summary returns a clause to append to the heading of a comparison. It returns "" unless the device deviates
 // from its desired state.
-func (d *View) Summary() string {
+func (d *DesiredState) Summary() string {
 	if !d.Deviates() {
 		return ""
 	}
@@ -180,7 +179,7 @@ func (d *View) Summary() string {
 
 // Deviation describes how the value at a path deviates from the desired state, or returns "" if it does not.
 // d may be nil.
-func (d *View) Deviation(path string) string {
+func (d *DesiredState) Deviation(path string) string {
 	if d == nil {
 		return ""
 	}
@@ -196,7 +195,7 @@ func (d *View) Deviation(path string) string {
 
 // WriteWarning warns that an ordinary write to the path stops the enforcement of its desired value. It
 // returns "" if the path has no desired value, or is already exempt.
-func (d *View) WriteWarning(path string) string {
+func (d *DesiredState) WriteWarning(path string) string {
 	for _, p := range d.Values {
 		if p.Path == path && p.State != "exempt" {
 			return "The desired state keeps this resource at " + CompareText(p.Wanted, p.Unit) +
@@ -209,7 +208,7 @@ func (d *View) WriteWarning(path string) string {
 
 // AddReceivedTimes adds to each row the time at which its value was last received. The server does not poll
 // devices, so the status "Same" is only known to have been true at that time.
-func (d *View) AddReceivedTimes(v *web.Visit, device string) error {
+func (d *DesiredState) AddReceivedTimes(v *web.Visit, device string) error {
 	byInstance := map[lwm2m.Path][]objectview.LastValue{}
 	for i, row := range d.Rows {
 		path, err := lwm2m.ParsePath(row.Path)
@@ -235,7 +234,7 @@ func (d *View) AddReceivedTimes(v *web.Visit, device string) error {
 
 // CompareWithProfile checks whether the stored profile still exists and still matches the device's desired
 // values. It records the result in d.Deleted and d.Edited.
-func (d *View) CompareWithProfile(v *web.Visit) error {
+func (d *DesiredState) CompareWithProfile(v *web.Visit) error {
 	p, err := LoadProfile(v, d.Profile)
 	if web.IsNotFound(err) {
 		d.Deleted = true
@@ -270,9 +269,9 @@ func (d *View) CompareWithProfile(v *web.Visit) error {
 
 // KeepPermissions are the permissions that the form "Set and keep a value" needs. Creating a new profile
 // in that form also needs access.InventoryWrite.
-const KeepPermissions = campaignview.CreatePermissions | access.DataRead
+const KeepPermissions = CreatePermissions | access.DataRead
 
-// FormAddress returns the URL of the form "Set and keep a value", with the given pairs of parameter name and
+// KeepFormAddress returns the URL of the form "Set and keep a value", with the given pairs of parameter name and
 // value. It returns "" if the user cannot submit the form. These parameters fill in the form:
 //
 //	q, device     the devices, by a filter or by IDs
@@ -280,7 +279,7 @@ const KeepPermissions = campaignview.CreatePermissions | access.DataRead
 //	value/3/0/14  a setting with its value
 //	keep          "report" if nothing is to be written
 //	preview       the preview is shown at once
-func FormAddress(v *web.Visit, pairs ...string) string {
+func KeepFormAddress(v *web.Visit, pairs ...string) string {
 	if !v.Can(KeepPermissions) {
 		return ""
 	}

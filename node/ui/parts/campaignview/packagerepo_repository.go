@@ -1,4 +1,4 @@
-package packagerepo
+package campaignview
 
 import (
 	"strings"
@@ -18,12 +18,12 @@ var (
 	Firmware = Repository{"firmware", "Firmware", platform.PackageType, platform.VersionType}
 	// Software is the repository of software components and packages.
 	Software = Repository{"software", "Software", platform.SoftwarePackageType, platform.SoftwareVersionType}
-	// All lists both repositories.
-	All = []Repository{Firmware, Software}
+	// Repositories lists both repositories.
+	Repositories = []Repository{Firmware, Software}
 )
 
-// Requested returns the repository to which the requested page belongs.
-func Requested(v *web.Visit) Repository {
+// RequestedRepository returns the repository to which the requested page belongs.
+func RequestedRepository(v *web.Visit) Repository {
 	if strings.HasPrefix(v.URL.Path, Software.Address()) {
 		return Software
 	}
@@ -51,7 +51,7 @@ func ListPackages(v *web.Visit, r Repository) (*platform.FirmwarePackages, error
 
 // RequestedPackage returns the package that the URL names, with all details of its versions.
 func RequestedPackage(v *web.Visit) (*platform.FirmwarePackage, error) {
-	if Requested(v).IsFirmware() {
+	if RequestedRepository(v).IsFirmware() {
 		return v.API().FirmwarePackage(v.Context(), v.PathValue("package"))
 	}
 	return v.API().SoftwarePackage(v.Context(), v.PathValue("package"))

@@ -1,4 +1,4 @@
-package packagerepo
+package campaignview
 
 import (
 	"net/url"
