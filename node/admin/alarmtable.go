@@ -8,7 +8,7 @@ import (
 
 	"dormouse/node/api"
 	"dormouse/node/core/table"
-	"dormouse/node/view/alarmlist"
+	"dormouse/node/view"
 )
 
 // alarmTable responds with the matching alarms as a CSV file or an Excel workbook. The table has all of them, unless
@@ -26,13 +26,13 @@ func (s *site) alarmTable(
 	if form == mediaCSV {
 		t = table.Download(&body)
 		form = mediaCSV + "; charset=utf-8"
-	} else if t, err = table.Excel(&body, alarmlist.Sheet); err != nil {
+	} else if t, err = table.Excel(&body, view.AlarmSheet); err != nil {
 		return answer{}, err
 	}
 	t = tableFor(callerOf(r), t)
 	next := ""
 	if q.text("pageSize") == "" {
-		err = alarmlist.Write(r.Context(), t, s.telemetry(r), f, zone)
+		err = view.WriteAlarms(r.Context(), t, s.telemetry(r), f, zone)
 	} else {
 		next, err = s.writeAlarmPage(r, t, f, g, zone)
 	}
@@ -56,7 +56,7 @@ func (s *site) writeAlarmPage(
 	if list.Cursor != "" {
 		next = linkTo(r, g.number+1, g.size, list.Cursor)
 	}
-	headerErr := alarmlist.WriteHeader(t)
-	rowsErr := alarmlist.WriteRows(t, list.Items, zone)
+	headerErr := view.WriteAlarmHeader(t)
+	rowsErr := view.WriteAlarmRows(t, list.Items, zone)
 	return next, cmp.Or(headerErr, rowsErr)
 }

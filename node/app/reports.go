@@ -15,7 +15,7 @@ import (
 	"dormouse/node/core/table"
 	"dormouse/node/service/consumption"
 	"dormouse/node/service/dataout/mail"
-	"dormouse/node/view/alarmlist"
+	"dormouse/node/view"
 )
 
 // newReports creates the service that sends reports by email, and returns it with its entry in the list of services.
@@ -69,10 +69,10 @@ func writeAlarmTable(ctx context.Context, w io.Writer, s mail.AlarmSource, f api
 	var t table.Writer
 	if e.Format == mail.CSV {
 		t = table.Download(w)
-	} else if t, err = table.Excel(w, alarmlist.Sheet); err != nil {
+	} else if t, err = table.Excel(w, view.AlarmSheet); err != nil {
 		return err
 	}
-	err = alarmlist.Write(ctx, t, s, f, e.Zone)
+	err = view.WriteAlarms(ctx, t, s, f, e.Zone)
 	closeErr := t.Close()
 	return cmp.Or(err, closeErr)
 }

@@ -25,7 +25,7 @@ Put the filter in quotes. If it begins with a dash, put -- before it. By default
 
 func (s *deviceSearch) flags(f *flagSet) {
 	f.StringVar(&s.columns, "columns", "state,seen", "the comma-separated `COLUMNS` to print after the name, endpoint and ID: "+
-		strings.Join(view.Columns(view.Standard).Names(), ", ")+", attributes such as attr.address, or resource paths such as /3303/0/5700")
+		strings.Join(view.Columns(view.StandardColumns).Names(), ", ")+", attributes such as attr.address, or resource paths such as /3303/0/5700")
 	f.BoolVar(&s.json, "json", false, "print each device as a line of JSON")
 }
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/node/view/hazard"
+	"dormouse/node/view"
 )
 
 // hazardDelay is how long the program waits at a terminal before it sends a command that destroys data,
@@ -23,16 +23,16 @@ func (inv *invocation) yesFlag(f *flagSet) {
 // hazardDelay if a command destroys data, unless --yes was given. It does not prompt for confirmation,
 // because scripts also run at terminals and would hang.
 func (inv *invocation) warnOfHazards(text string, forMany bool) {
-	least := hazard.Destroys
+	least := view.Destroys
 	whom := "the device"
 	if forMany {
-		least = hazard.Interrupts
+		least = view.Interrupts
 		whom = "all selected devices"
 	}
-	for _, warning := range hazard.Warnings(text, least) {
+	for _, warning := range view.HazardWarnings(text, least) {
 		_ = inv.say("dormouse: warning: %s", warning)
 	}
-	if _, typed := inv.terminal(); typed && !inv.yes && hazard.Warnings(text, hazard.Destroys) != nil {
+	if _, typed := inv.terminal(); typed && !inv.yes && view.HazardWarnings(text, view.Destroys) != nil {
 		fmt.Fprintf(inv.Err, "The command will be sent to %s in %s. Press Ctrl-C to cancel.\n", whom, hazardDelay)
 		time.Sleep(hazardDelay)
 	}

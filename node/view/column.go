@@ -1,6 +1,3 @@
-// Package view defines the columns of the device list, and reads all pages of that list from the
-// API. The web page, its CSV export and the command line all use this package, so they show the same
-// data.
 package view
 
 import (
@@ -28,8 +25,8 @@ type Column struct {
 	Attribute string     // for search.ByAttribute
 }
 
-// Standard lists the predefined columns, which are all columns other than resource values and attributes.
-var Standard = []Column{
+// StandardColumns lists the predefined columns, which are all columns other than resource values and attributes.
+var StandardColumns = []Column{
 	{Name: "state", Title: "State", Order: search.ByState},
 	{Name: "next", Title: "Check-ins in 24 h, and next", Order: search.Next},
 	{Name: "seen", Title: "Last seen", Order: search.BySeen},
@@ -45,9 +42,9 @@ var Standard = []Column{
 	{Name: "serial", Title: "Serial number", Order: search.BySerial},
 }
 
-// MaxResources is the maximum number of columns that show resource values. The API can return one more
+// MaxResourceColumns is the maximum number of columns that show resource values. The API can return one more
 // value, which is reserved for the resource by which the list is sorted.
-const MaxResources = api.MaxFoundValues - 1
+const MaxResourceColumns = api.MaxFoundValues - 1
 
 // Columns are the columns of a list, from left to right.
 type Columns []Column
@@ -68,7 +65,7 @@ func ParseColumns(text string) (list Columns, err error) {
 		}
 		c, found := columnOf(&s)
 		if err != nil || !found || s.Order.Descending() {
-			return nil, fmt.Errorf("%.80q is not a valid column. The columns are %s, attributes such as attr.address, and resource paths such as /3303/0/5700", name, strings.ReplaceAll(Columns(Standard).String(), ",", ", "))
+			return nil, fmt.Errorf("%.80q is not a valid column. The columns are %s, attributes such as attr.address, and resource paths such as /3303/0/5700", name, strings.ReplaceAll(Columns(StandardColumns).String(), ",", ", "))
 		}
 		if slices.Contains(list, c) {
 			continue
@@ -80,8 +77,8 @@ func ParseColumns(text string) (list Columns, err error) {
 		if list.countAttributes() > attributes.MaxCount {
 			return nil, fmt.Errorf("cannot add %q, because a list shows at most %d attributes", name, attributes.MaxCount)
 		}
-		if resources > MaxResources {
-			return nil, fmt.Errorf("cannot add %q, because a list shows at most %d resources", name, MaxResources)
+		if resources > MaxResourceColumns {
+			return nil, fmt.Errorf("cannot add %q, because a list shows at most %d resources", name, MaxResourceColumns)
 		}
 	}
 	return list, nil
@@ -100,8 +97,8 @@ func columnOf(s *search.Search) (c Column, found bool) {
 	if s.Order.Ascending() == search.ByAttribute {
 		return AttributeColumn(s.Attribute), true
 	}
-	i := slices.IndexFunc(Standard, func(c Column) bool { return c.Sorts(s) })
-	return Standard[max(i, 0)], i >= 0
+	i := slices.IndexFunc(StandardColumns, func(c Column) bool { return c.Sorts(s) })
+	return StandardColumns[max(i, 0)], i >= 0
 }
 
 // Sorts reports whether the search s is sorted by this column, in either direction.
@@ -118,7 +115,7 @@ func (list Columns) WithSearch(s *search.Search) Columns {
 	}
 	for _, path := range s.Resources() {
 		resources := slices.DeleteFunc(slices.Clone(list), func(c Column) bool { return c.Order != search.ByValue })
-		if c := resourceColumn(path); len(resources) < MaxResources && !slices.Contains(list, c) {
+		if c := resourceColumn(path); len(resources) < MaxResourceColumns && !slices.Contains(list, c) {
 			list = append(slices.Clone(list), c)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 
 func TestParseColumns(t *testing.T) {
 	var many []string
-	for i := range MaxResources + 1 {
+	for i := range MaxResourceColumns + 1 {
 		many = append(many, fmt.Sprint("/3/0/", i))
 	}
 	for text, want := range map[string]string{

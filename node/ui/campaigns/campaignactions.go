@@ -14,7 +14,7 @@ import (
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/view/hazard"
+	"dormouse/node/view"
 )
 
 // campaignButton is a button on the page of a campaign. It either links to another page (Address), such
@@ -284,7 +284,7 @@ func campaignToChange(v *web.Visit) (*rollout.Campaign, error) {
 
 // planWarning returns the warnings about the hazardous commands of a plan, or "".
 func planWarning(p *rollout.Plan) string {
-	return words.Clip(strings.Join(hazard.Warnings(p.Commands(), hazard.Unknown), " "), 500)
+	return words.Clip(strings.Join(view.HazardWarnings(p.Commands(), view.UnknownHazard), " "), 500)
 }
 
 // checkStart returns an error unless the user has typed the confirmation that web.ConfirmInputs asks

@@ -45,7 +45,7 @@ func showColumnsForm(v *web.Visit) (web.View, error) {
 		chosen = v.PostForm["column"]
 	}
 	f := columnsForm{Back: withColumns(web.DevicesURL(typed), v.URL.Query().Get("columns")), Find: v.FormText("find")}
-	for _, c := range view.Standard {
+	for _, c := range view.StandardColumns {
 		f.Standard = append(f.Standard, web.Choice{
 			Value: c.Name, Name: c.Title, Chosen: slices.Contains(chosen, c.Name),
 		})

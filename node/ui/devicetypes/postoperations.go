@@ -11,7 +11,7 @@ import (
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/view/hazard"
+	"dormouse/node/view"
 )
 
 // postOperationsPage edits the commands that run on each device after it has registered.
@@ -76,7 +76,7 @@ func showPostOperations(v *web.Visit) (web.View, error) {
 		}
 		p.Faults, p.Checked = checked.Faults, len(checked.Faults) == 0 && len(web.CommandLines(p.Text)) > 0
 		if do := v.PostFormValue("do"); do == "try" || do == "save" && len(p.Faults) == 0 {
-			p.Warning = web.HazardWarning(v, hazard.Interrupts)
+			p.Warning = web.HazardWarning(v, view.Interrupts)
 		}
 		if op := v.PostFormValue("operation"); op != "" {
 			f, err := newTrialStatus(v, op)
@@ -104,7 +104,7 @@ func postOperationsCommand(text string) string {
 }
 
 func savePostOperations(v *web.Visit) (string, error) {
-	if web.MustWarn(v, hazard.Interrupts) {
+	if web.MustWarn(v, view.Interrupts) {
 		return "", web.ErrShowFormAgain
 	}
 	return web.Root + "types/after?saved",
@@ -117,7 +117,7 @@ func tryPostOperations(v *web.Visit) (string, error) {
 	if name == "" {
 		return "", web.InvalidInput("Enter the endpoint name of the device on which to test the commands.")
 	}
-	if web.MustWarn(v, hazard.Interrupts) {
+	if web.MustWarn(v, view.Interrupts) {
 		return "", web.ErrShowFormAgain
 	}
 	device, err := v.API().DeviceID(v.Context(), name)

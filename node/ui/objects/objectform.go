@@ -12,7 +12,7 @@ import (
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/view/hazard"
+	"dormouse/node/view"
 )
 
 // objectForm is a form that opens below a resource or an instance, for an action that needs input.
@@ -176,7 +176,7 @@ func writeForm(row *resourceView, values []objectview.LastValue, c words.Clock) 
 }
 
 func executeForm(row *resourceView) *objectForm {
-	warnings := hazard.Warnings("execute "+row.Path, hazard.Interrupts)
+	warnings := view.HazardWarnings("execute "+row.Path, view.Interrupts)
 	return &objectForm{
 		Do:           "execute",
 		Title:        "Execute " + row.Name + "?",

@@ -13,7 +13,7 @@ import (
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/view/hazard"
+	"dormouse/node/view"
 )
 
 // These limit the operations that the shell shows, the lines of each, and the characters of a line
@@ -80,7 +80,7 @@ func showShell(v *web.Visit) (web.View, error) {
 		p.Help = shellHelpFor(typed)
 		if p.Help == nil {
 			p.Expires = v.FormText("expires")
-			p.Typed, p.Wrong, p.Warning = typed, findShellError(typed), web.HazardWarning(v, hazard.Interrupts)
+			p.Typed, p.Wrong, p.Warning = typed, findShellError(typed), web.HazardWarning(v, view.Interrupts)
 		} else if top.Gateway != nil && len(p.Help) > 1 {
 			p.Help = slices.DeleteFunc(p.Help, func(h shellHelp) bool { return deviceview.IsGatewayCommand(h.Name) })
 		}
@@ -110,7 +110,7 @@ func newShellEntry(o *operationview.Operation, opView operationview.View) shellE
 func enterCommand(v *web.Visit) (string, error) {
 	text := web.ShellText(v)
 	if text == "" || shellHelpFor(text) != nil || findShellError(text) != nil ||
-		web.MustWarn(v, hazard.Interrupts) {
+		web.MustWarn(v, view.Interrupts) {
 		return "", web.ErrShowFormAgain
 	}
 	return operationview.SubmitCommand(v, text)

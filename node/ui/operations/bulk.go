@@ -18,7 +18,7 @@ import (
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/view/hazard"
+	"dormouse/node/view"
 )
 
 func bulkPath(v *web.Visit) string {
@@ -187,7 +187,7 @@ func showBulk(v *web.Visit) (web.View, error) {
 	}
 	stoppedEarly := b.Details.Failure != "" && b.Details.Skipped > 0
 	if v.Can(access.OperationCreate) && (b.Progress.Failed > 0 || stoppedEarly) {
-		p.RetryWarnings = hazard.Warnings(p.text(), hazard.Interrupts)
+		p.RetryWarnings = view.HazardWarnings(p.text(), view.Interrupts)
 		// The idempotency key "once" makes repeated clicks retry the same failures only once.
 		inputs := []web.Input{web.HiddenInput("once", fmt.Sprint("retry-", b.ID, "-", b.Progress.Failed))}
 		if p.Expiry != "" {

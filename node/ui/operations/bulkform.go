@@ -17,7 +17,7 @@ import (
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/view/hazard"
+	"dormouse/node/view"
 )
 
 // bulkFormPage is the form for an action on many devices. It applies to the devices that were selected in the
@@ -113,7 +113,7 @@ func bulkInputs(v *web.Visit, mainInput web.Input, count int64) []web.Input {
 				"Leave empty to wait for every device.",
 		})
 	}
-	warning := web.HazardWarning(v, hazard.Unknown)
+	warning := web.HazardWarning(v, view.UnknownHazard)
 	confirm := web.ConfirmInputs(count, warning)
 	if warning != "" {
 		confirm = slices.Insert(confirm, 1, web.HiddenInput("warned", warning))
@@ -166,10 +166,10 @@ func startBulk(v *web.Visit) (c web.APIChange, err error) {
 	if !expiresAt.IsZero() {
 		prototype[platform.ExpiresAtFragment] = expiresAt.Format(time.RFC3339)
 	}
-	if warning := web.HazardWarning(v, hazard.Unknown); warning != "" && !web.WantsCommand(v) {
+	if warning := web.HazardWarning(v, view.UnknownHazard); warning != "" && !web.WantsCommand(v) {
 		shown, err := web.ParseNumber(v, "count", "count")
 		typed, _ := web.ParseNumber(v, "confirm", "")
-		if err != nil || typed != shown || web.MustWarn(v, hazard.Unknown) {
+		if err != nil || typed != shown || web.MustWarn(v, view.UnknownHazard) {
 			return c, web.InvalidInput(
 				"Nothing has been sent yet. %s To confirm, type the number of devices (%s).", warning,
 				words.Number(shown))

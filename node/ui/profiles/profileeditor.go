@@ -20,7 +20,7 @@ import (
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/view/hazard"
+	"dormouse/node/view"
 )
 
 const (
@@ -112,7 +112,7 @@ func (e *profileEditor) warnings(values []profile.Setting) (list []string) {
 				fmt.Sprintf("These devices do not have instance %s, so the value is not written to them: %s.",
 					s.Path.Prefix(2), strings.Join(lacking, ", ")))
 		}
-		if hazard.IsConnectionSetting(s.Path) {
+		if view.IsConnectionSetting(s.Path) {
 			list = append(list,
 				"Devices use these settings to connect. A wrong value can disconnect them, "+
 					"and the server checks only the data type and range.")

@@ -1,5 +1,4 @@
-// Package alarmlist writes lists of alarms as tables, for the export of the API and for reports by mail.
-package alarmlist
+package view
 
 import (
 	"context"
@@ -14,26 +13,26 @@ import (
 
 // Limits on the size of one table.
 const (
-	MaxAlarms = 50_000
-	MaxBytes  = 64 << 20 // the total length of the alarms' texts, types and device names
+	MaxAlarms     = 50_000
+	MaxAlarmBytes = 64 << 20 // the total length of the alarms' texts, types and device names
 )
 
-// Sheet is the name for the sheet of an Excel workbook that holds the table.
-const Sheet = "alarms"
+// AlarmSheet is the name for the sheet of an Excel workbook that holds the table.
+const AlarmSheet = "alarms"
 
-// Source lists the alarms of a tenant. A page may be short or empty even though more pages follow.
-type Source interface {
+// AlarmSource lists the alarms of a tenant. A page may be short or empty even though more pages follow.
+type AlarmSource interface {
 	Alarms(ctx context.Context, f api.AlarmFilter, p api.Page) (api.List[platform.Alarm], error)
 }
 
-// Write writes a header and a row for each matching alarm, with times in the given zone. It does not close the
+// WriteAlarms writes a header and a row for each matching alarm, with times in the given zone. It does not close the
 // table. If the alarms exceed MaxAlarms or MaxBytes, Write returns api.ErrUnprocessable. After any error, the
 // caller must discard the table.
-func Write(ctx context.Context, t table.Writer, s Source, f api.AlarmFilter, zone *time.Location) error {
-	if err := WriteHeader(t); err != nil {
+func WriteAlarms(ctx context.Context, t table.Writer, s AlarmSource, f api.AlarmFilter, zone *time.Location) error {
+	if err := WriteAlarmHeader(t); err != nil {
 		return err
 	}
-	page := api.Page{Size: platform.MaxPageSize, MaxBytes: MaxBytes / 2, Total: true}
+	page := api.Page{Size: platform.MaxPageSize, MaxBytes: MaxAlarmBytes / 2, Total: true}
 	for alarms, bytes := 0, 0; ; page.Total = false {
 		list, err := s.Alarms(ctx, f, page)
 		if err != nil {
@@ -43,19 +42,19 @@ func Write(ctx context.Context, t table.Writer, s Source, f api.AlarmFilter, zon
 		for i := range list.Items {
 			bytes += len(list.Items[i].Text) + len(list.Items[i].Type) + len(list.Items[i].Name)
 		}
-		if list.Total > MaxAlarms || alarms > MaxAlarms || bytes > MaxBytes {
+		if list.Total > MaxAlarms || alarms > MaxAlarms || bytes > MaxAlarmBytes {
 			return api.Refuse(api.ErrUnprocessable, "Too many alarms match: an export can have at most "+
-				"%d alarms and %d MiB of text. Select a group, a status or a shorter time range.", MaxAlarms, MaxBytes>>20)
+				"%d alarms and %d MiB of text. Select a group, a status or a shorter time range.", MaxAlarms, MaxAlarmBytes>>20)
 		}
-		if err := WriteRows(t, list.Items, zone); err != nil || list.Cursor == "" {
+		if err := WriteAlarmRows(t, list.Items, zone); err != nil || list.Cursor == "" {
 			return err
 		}
 		page.Cursor = list.Cursor
 	}
 }
 
-// WriteHeader writes the names of the columns.
-func WriteHeader(t table.Writer) error {
+// WriteAlarmHeader writes the names of the columns.
+func WriteAlarmHeader(t table.Writer) error {
 	var cells []table.Cell
 	for _, name := range []string{
 		"time", "source", "device_name", "severity", "status", "type", "text", "count", "first_time", "id",
@@ -68,8 +67,8 @@ func WriteHeader(t table.Writer) error {
 	return nil
 }
 
-// WriteRows writes a row for each alarm, with times in the given zone.
-func WriteRows(t table.Writer, alarms []platform.Alarm, zone *time.Location) error {
+// WriteAlarmRows writes a row for each alarm, with times in the given zone.
+func WriteAlarmRows(t table.Writer, alarms []platform.Alarm, zone *time.Location) error {
 	timeCell := func(at time.Time) table.Cell { return table.Text(at.In(zone).Format("2006-01-02T15:04:05.000Z07:00")) }
 	for i := range alarms {
 		a := &alarms[i]

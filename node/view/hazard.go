@@ -1,7 +1,4 @@
-// Package hazard identifies device commands that can interrupt a device or destroy its data, so that
-// the web interface and the command line can ask for confirmation before sending them. It knows only
-// the objects that OMA defines, and it never blocks a command.
-package hazard
+package view
 
 import (
 	"fmt"
@@ -12,14 +9,14 @@ import (
 	"dormouse/codec/lwm2m"
 )
 
-// Level rates how much harm a device command can do.
-type Level int
+// Hazard rates how much harm a device command can do.
+type Hazard int
 
 // These are the hazard levels, in increasing order of severity.
 const (
-	// Unknown applies to an Execute or Delete whose effect is not known. It warrants confirmation only
+	// UnknownHazard applies to an Execute or Delete whose effect is not known. It warrants confirmation only
 	// if many devices are affected.
-	Unknown Level = iota + 1
+	UnknownHazard Hazard = iota + 1
 	// Interrupts applies to a command that temporarily takes the device out of service.
 	Interrupts
 	// Destroys applies to a command that erases data or can leave the device unable to reconnect to the
@@ -28,7 +25,7 @@ const (
 )
 
 type hazard struct {
-	level  Level
+	level  Hazard
 	effect string // the text that follows the verb and the path in a warning
 }
 
@@ -54,10 +51,10 @@ var connectionObjects = []uint16{0, 1, 2, 11, 21}
 // its server.
 func IsConnectionSetting(p lwm2m.Path) bool { return slices.Contains(connectionObjects, p.Object()) }
 
-// Warnings parses a text of device commands, and returns a warning for each hazardous command. The argument
+// HazardWarnings parses a text of device commands, and returns a warning for each hazardous command. The argument
 // least is the lowest hazard level that causes a warning. Text that cannot be parsed produces no warnings,
 // because the API rejects it anyway.
-func Warnings(text string, least Level) (sentences []string) {
+func HazardWarnings(text string, least Hazard) (sentences []string) {
 	lines, _ := command.Parse(text)
 	for i := range lines {
 		verb, path := actionOf(&lines[i])
@@ -96,12 +93,12 @@ func classify(verb string, path lwm2m.Path) hazard {
 	case verb == "delete" && IsConnectionSetting(path):
 		return hazard{Destroys, "removes settings that the device needs to connect, so it may be unable to reconnect"}
 	case verb == "delete":
-		return hazard{Unknown, "removes the instance and all of its data from the device"}
+		return hazard{UnknownHazard, "removes the instance and all of its data from the device"}
 	case verb == "execute":
 		if known, ok := executes[[2]uint16{path.Object(), path.Resource()}]; ok {
 			return known
 		}
-		return hazard{Unknown, "starts an action on the device that the server cannot undo"}
+		return hazard{UnknownHazard, "starts an action on the device that the server cannot undo"}
 	}
 	return hazard{}
 }

@@ -1,4 +1,4 @@
-package alarmlist
+package view
 
 import (
 	"context"
@@ -34,7 +34,7 @@ func TestWriteFollowsAllPages(t *testing.T) {
 	}
 	var file strings.Builder
 	out, page := table.CSV(&file), api.List[platform.Alarm]{Items: []platform.Alarm{leak}}
-	err := Write(t.Context(), out, pages{page, {}, page}, api.AlarmFilter{}, time.FixedZone("", 3600))
+	err := WriteAlarms(t.Context(), out, pages{page, {}, page}, api.AlarmFilter{}, time.FixedZone("", 3600))
 	const row = `2026-10-25T07:30:00.000+01:00,7,'=n1,MAJOR,ACTIVE,leak,"Leak, 3 l/h",2,` +
 		"2026-10-25T06:30:00.000+01:00,a\r\n"
 	const want = "time,source,device_name,severity,status,type,text,count,first_time,id\r\n" + row + row
@@ -46,11 +46,11 @@ func TestWriteFollowsAllPages(t *testing.T) {
 func TestWriteRejectsTooManyAlarms(t *testing.T) {
 	long := platform.Alarm{Text: strings.Repeat("x", 1<<20)}
 	large := api.List[platform.Alarm]{}
-	for range MaxBytes>>20 + 1 {
+	for range MaxAlarmBytes>>20 + 1 {
 		large.Items = append(large.Items, long)
 	}
 	for name, source := range map[string]pages{"number": {{Total: MaxAlarms + 1}}, "size": {large}} {
-		err := Write(t.Context(), table.CSV(new(strings.Builder)), source, api.AlarmFilter{}, time.UTC)
+		err := WriteAlarms(t.Context(), table.CSV(new(strings.Builder)), source, api.AlarmFilter{}, time.UTC)
 		if !errors.Is(err, api.ErrUnprocessable) {
 			t.Errorf("%s: %v", name, err)
 		}
