@@ -41,7 +41,19 @@ func buildFrom(t testing.TB, source, pkg string) (program string) {
 	dir := t.TempDir()
 	program = filepath.Join(dir, "dormouse")
 	runGo(t, "build", "-C", source, "-trimpath", "-ldflags=-w", "-overlay", writeOverlay(t, dir, source), "-o", program, pkg)
+	statSources(t, source, pkg)
 	return program
+}
+
+// statSources looks at every file that the program is made of. The go tool notes that, and runs the test again instead of
+// showing its cached result when one of the files has changed.
+func statSources(t testing.TB, source, pkg string) {
+	t.Helper()
+	const files = `{{if not .Standard}}{{range .GoFiles}}{{println (print $.Dir "/" .)}}{{end}}{{range .EmbedFiles}}{{println (print $.Dir "/" .)}}{{end}}{{end}}`
+	for name := range strings.Lines(runGo(t, "list", "-C", source, "-deps", "-f", files, pkg)) {
+		_, err := os.Stat(strings.TrimSpace(name))
+		check(t, err)
+	}
 }
 
 // writeOverlay writes the file for go build -overlay into dir, and returns its path.

@@ -83,7 +83,9 @@ func (d *Data) Resume(t *testing.T, site Site, services *Services) {
 			t.Fatalf("the release stored the feature %q, which is not in the list of features", name)
 		}
 		if features[i].resume != nil {
+			began := time.Now()
 			features[i].resume(v)
+			t.Logf("the feature %q works, after %v", name, time.Since(began).Round(time.Millisecond))
 		}
 	}
 }

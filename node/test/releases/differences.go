@@ -20,7 +20,6 @@ var reword = strings.NewReplacer(
 
 	"has never come", "has never connected",
 	"The device downloads", "The device is downloading",
-	"has asked for no byte since", "has not requested any data since",
 	"Not begun.", "Not started yet.",
 	"passed the watch, which proves too little: a person must open the next wave.",
 	"passed the monitoring period, which is not enough to continue automatically. Open the next wave manually.",
@@ -43,8 +42,10 @@ func (d *Data) mayDiffer(at, name string, want, got map[string]any) bool {
 		return isPostponed(want[name], got[name])
 	case "since": // after a restart, the quiet observations of a device are renewed when it is heard
 		return strings.Contains(at, ".observations[") && isPostponed(want[name], got[name])
-	case "c8y_Connection": // a restore does not trust the addresses of unencrypted devices
-		return d.Restored
+	case "c8y_Connection": // a restore does not trust the addresses of unencrypted devices, and the puller may be gone
+		return d.Restored || want["name"] == "puller"
+	case "waiting": // the reason why an update waits changes once the node has got no response from the puller
+		return strings.HasSuffix(at, ".dormouse_Firmware")
 	case "c8y_ActiveAlarmsStatus": // the connector device counts the alarm that isGapAlarm describes
 		return d.Restored && want["com_cumulocity_model_Agent"] != nil
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
+	"dormouse/node/app/apptest"
 	"dormouse/node/service/dataout/subscriptions"
 )
 
@@ -47,19 +48,22 @@ func (v *visit) storeRealtimeSession() {
 	const handshake = `[{"channel":"/meta/handshake","version":"1.0","supportedConnectionTypes":["long-polling"]}]`
 	check(v.t, json.Unmarshal(v.do(http.MethodPost, realtimePath, handshake), &responses))
 	v.Notes["realtime client"] = responses[0].ClientID
-	v.expectRealtime(fmt.Sprintf(`"channel":"/meta/subscribe","subscription":"/events/%s"`, v.Devices["meter"].ID), `"successful":true`)
+	v.awaitRealtime(fmt.Sprintf(`"channel":"/meta/subscribe","subscription":"/events/%s"`, v.Devices["meter"].ID), `"successful":true`)
 }
 
 func (v *visit) resumeRealtimeSession() {
 	v.post(platform.EventsPath, `{%s,"type":"realtime","text":"The session continues"}`, v.sourceAndTime(v.Devices["meter"].ID, 0))
-	v.expectRealtime(`"channel":"/meta/connect","connectionType":"long-polling"`, "The session continues")
+	v.awaitRealtime(`"channel":"/meta/connect","connectionType":"long-polling"`, "The session continues")
 }
 
-// expectRealtime sends a message of the realtime session, whose response must contain a text.
-func (v *visit) expectRealtime(fields, want string) {
+// awaitRealtime repeats a message of the realtime session until a response contains a text.
+func (v *visit) awaitRealtime(fields, want string) {
 	v.t.Helper()
-	response := v.do(http.MethodPost, realtimePath, fmt.Sprintf(`[{"clientId":%q,%s}]`, v.Notes["realtime client"], fields))
-	if !strings.Contains(string(response), want) {
-		v.t.Errorf("the realtime session got %s, which does not contain %s", response, want)
-	}
+	check(v.t, apptest.Eventually(func() error {
+		response := v.do(http.MethodPost, realtimePath, fmt.Sprintf(`[{"clientId":%q,%s}]`, v.Notes["realtime client"], fields))
+		if !strings.Contains(string(response), want) {
+			return fmt.Errorf("the realtime session got %s, which does not contain %s", response, want)
+		}
+		return nil
+	}))
 }

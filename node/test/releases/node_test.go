@@ -162,14 +162,21 @@ func (n *node) stop() {
 	check(n.t, n.status)
 }
 
+func (n *node) hasEnded() bool {
+	select {
+	case <-n.ended:
+		return true
+	default:
+		return false
+	}
+}
+
 // await waits until a condition holds, and fails at once if the process ends.
 func (n *node) await(condition func() error) {
 	n.t.Helper()
 	check(n.t, apptest.Eventually(func() error {
-		select {
-		case <-n.ended:
+		if n.hasEnded() {
 			n.t.Fatalf("%s has ended: %v", n.name, n.status)
-		default:
 		}
 		return condition()
 	}))
@@ -204,11 +211,16 @@ func (n *node) awaitLevel(level int) {
 	})
 }
 
-// start starts all nodes, and waits until each of them sees three voters and the planned leader in every shard.
+// start starts all nodes, and waits for their leaders.
 func (c cluster) start(flags ...string) {
 	for _, n := range c {
 		n.start(flags...)
 	}
+	c.awaitLeaders()
+}
+
+// awaitLeaders waits until each node is ready, and sees three voters and the planned leader in every shard.
+func (c cluster) awaitLeaders() {
 	for _, n := range c {
 		n.awaitReady()
 		n.await(func() error {

@@ -51,23 +51,25 @@ type fixture struct {
 	program program
 }
 
-// TestFixtures runs every scenario with the fixture of every release.
+// TestFixtures opens the fixtures of all releases with today's program.
 func TestFixtures(t *testing.T) {
 	suite.Integration(t)
 	if os.Getenv(programVariable) == "" {
 		t.Setenv(programVariable, shiftedtest.Build(t))
 	}
 	scenarios := []struct {
-		name string
-		run  func(*testing.T, fixture)
+		name     string
+		archives string // a pattern
+		run      func(*testing.T, fixture)
 	}{
-		{"cluster", openKilledCluster},
-		{"single", openSingleNode},
-		{"backup", restoreBackup},
-		{"later", openTenYearsLater},
+		{"cluster", "*", openKilledCluster},
+		{"single", "*", openSingleNode},
+		{"backup", "*", restoreBackup},
+		{"later", "*", openTenYearsLater},
+		{"killed", "level[16]-*", killSingleNodeWhileItStarts}, // the oldest and the newest level that is migrated
 	}
 	for _, scenario := range scenarios {
-		for _, archive := range must[[]string](t)(filepath.Glob("testdata/*")) {
+		for _, archive := range must[[]string](t)(filepath.Glob("testdata/" + scenario.archives)) {
 			t.Run(scenario.name+"-"+strings.TrimSuffix(filepath.Base(archive), ".tar.zst"), func(t *testing.T) {
 				t.Parallel()
 				if !isolated(t) {
@@ -108,6 +110,7 @@ func useNode(t *testing.T, n *node, d *Data) {
 	services := Serve(t, n.site())
 	n.start()
 	n.awaitReady()
+	n.awaitLevel(levelAfterOpening(d))
 	d.Compare(t, "after the first start", n.api)
 
 	management := caller{t, n.api}
@@ -123,12 +126,25 @@ func useNode(t *testing.T, n *node, d *Data) {
 	d.Resume(t, n.site(), services)
 }
 
-// openKilledCluster starts today's program on the directories of a cluster whose nodes were all killed.
+// openKilledCluster starts today's program on the directories of a cluster whose nodes were all killed. An older
+// cluster opens only with --migrate, which can be interrupted.
 func openKilledCluster(t *testing.T, f fixture) {
 	d, c := f.load(t, "cluster"), newCluster(t, f.program, f.folder)
 	services := Serve(t, c[0].site())
-	c.start()
+	var flags []string
+	if d.Level < levelAfterOpening(d) {
+		for _, n := range c {
+			expectRefusal(t, n)
+		}
+		killMigratingMember(c[0])
+		flags = []string{"--migrate"}
+	}
+	c.start(flags...)
+	c[2].stop()
+	c[2].start() // one start with --migrate is enough
+	c.awaitLeaders()
 	for _, n := range c {
+		n.awaitLevel(levelAfterOpening(d))
 		d.Compare(t, "at node "+n.name, n.api)
 	}
 	caller{t, c[0].api}.awaitStatus(http.StatusOK, http.MethodPost, "/cluster/format/finalize")
