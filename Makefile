@@ -41,7 +41,7 @@ export TEST_PROGRAMS ?= $(if $(or $(XDG_CACHE_HOME),$(HOME)),$(or $(XDG_CACHE_HO
 
 # The race detector runs in the packages that start goroutines or use package sync. Those that
 # are left out look at nodes from outside, or run them by a clock of their own.
-RACE = $(filter-out %/conformance/ %/interop/ %/browser/ %/sim/ %/dataouttest/,$(sort $(dir $(shell \
+RACE = $(filter-out %/conformance/ %/interop/ %/browser/ %/sim/ %/dataouttest/ %/releases/,$(sort $(dir $(shell \
 	grep -rlE --include='*.go' --exclude-dir=node_modules --exclude-dir=testdata '^[[:space:]]*go [a-zA-Z]|\.Go\b|^[[:space:]]"sync["/]' ./actors ./node ./cluster))))
 
 # In these packages, it also runs the integration tests. Those of the other packages are long simulations

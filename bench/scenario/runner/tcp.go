@@ -108,17 +108,17 @@ func (r *run) prepareTCP(ctx context.Context) (closeAll func()) {
 	}
 }
 
-func (c *connections) Open(theDevice int, server crowd.Server, endpoint string) {
+func (c *connections) Open(index int, server crowd.Server, endpoint string) {
 	o := device.StreamOptions{Server: c.servers[server], Goroutines: &c.goroutines, Listen: func(e device.StreamEvent) {
 		select {
-		case c.events <- deviceEvent{e, theDevice}:
+		case c.events <- deviceEvent{e, index}:
 		case <-c.ctx.Done():
 		}
 	}}
 	if int(server) >= c.firstTLS {
 		o.TLS = func() (*tls.Config, error) { return c.certificates.TLSConfig(endpoint) }
 	}
-	c.current[theDevice] = device.OpenStream(c.ctx, o)
+	c.current[index] = device.OpenStream(c.ctx, o)
 }
 
 func (c *connections) Send(device int, message []byte) { c.current[device].Send(message) }

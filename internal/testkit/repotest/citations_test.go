@@ -29,17 +29,17 @@ func findBlindCitation(comment string) string {
 }
 
 // Comments cite OMA, an RFC or a page of docs, or they state the fact. Files of the first
-// release are left as they are.
+// release are left as they are, also if they have moved.
 func TestCitationsCanBeLookedUp(t *testing.T) {
 	suite.Integration(t)
 	t.Chdir(root)
-	listing, err := exec.Command("git", "ls-tree", "-r", "--name-only", firstRelease).Output()
+	listing, err := exec.Command("git", "diff", "--name-only", "--diff-filter=A", "-M", "-l0", firstRelease, "--", "*.go").Output()
 	if err != nil {
 		t.Skipf("commit %s is not in this clone: git fetch --unshallow brings it", firstRelease)
 	}
-	old := strings.Fields(string(listing))
+	added := strings.Fields(string(listing))
 	each(t, func(s source) {
-		if slices.Contains(old, s.path) {
+		if !slices.Contains(added, s.path) {
 			return
 		}
 		for _, group := range s.file.Comments {

@@ -1,7 +1,6 @@
 package repotest
 
 import (
-	"go/ast"
 	"regexp"
 	"strings"
 	"testing"
@@ -26,10 +25,12 @@ func TestHelpListsEveryTarget(t *testing.T) {
 // `make integration` finds its tests by reading the test files. It would miss a test that a helper in
 // another file skips or shortens.
 func TestOnlyTestFilesDependOnShort(t *testing.T) {
-	eachSelector(t, []string{"actors", "bench", "cluster", "codec", "deploy", "internal", "node", "persistence"}, func(s source, x *ast.SelectorExpr, _ bool) {
-		name := qualifier(x) + "." + x.Sel.Name
-		if (name == "testing.Short" || name == "suite.Integration") && s.dir() != "internal/testkit/suite" {
-			t.Errorf("%s: call %s from a test file instead", positions.Position(x.Pos()), name)
+	each(t, func(s source) {
+		if s.test || s.dir() == "internal/testkit/suite" {
+			return
+		}
+		for _, at := range append(calls(s, "testing", "Short"), calls(s, "suite", "Integration")...) {
+			t.Errorf("%s: call it from a test file instead", at)
 		}
 	})
 }

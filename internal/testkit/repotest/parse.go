@@ -1,6 +1,5 @@
-// Package repotest tests the repository as a whole: the boundaries between its packages, the links in its manual,
-// and its compatibility with earlier releases. The rules for imports between the layers are in repo_test.go, in
-// the top folder.
+// Package repotest tests the repository as a whole: the layers of its packages, the habits of its code, the links
+// in its manual, and its compatibility with the last release.
 package repotest
 
 import (

@@ -26,9 +26,9 @@ func TestPlain(t *testing.T) {
 	}
 }
 
-// A sentinel that begins with the name of its package loses that name, alone and wrapped.
+// A sentinel that begins with the name of its package or subject loses that name, alone and wrapped.
 func TestEverySentinelIsPlain(t *testing.T) {
-	sentinel, found := regexp.MustCompile(`errors\.New\("((\w+): [^"]*)"`), 0
+	sentinel, found := regexp.MustCompile(`errors\.New\("(([a-z0-9]+): [^"]*)"`), 0
 	for _, layer := range []string{"codec", "actors", "persistence", "cluster", "node", "internal"} {
 		err := filepath.WalkDir("../../../"+layer, func(path string, entry fs.DirEntry, err error) error {
 			if err == nil && (entry.Name() == "node_modules" || entry.IsDir() && strings.HasSuffix(path, "test")) {
@@ -40,9 +40,6 @@ func TestEverySentinelIsPlain(t *testing.T) {
 			source, err := os.ReadFile(path)
 			for _, match := range sentinel.FindAllStringSubmatch(string(source), -1) {
 				text, name := match[1], match[2]
-				if name != filepath.Base(filepath.Dir(path)) {
-					continue
-				}
 				found++
 				if plain := Plain(text + ": why: " + text); strings.Contains(" "+plain, " "+name+": ") && !strings.Contains(text+":", " "+name+":") {
 					t.Errorf("%s: %q stays %q: add %s to the packages in errortext.go", path, text, plain, name)

@@ -1,6 +1,6 @@
 // Makes node/ui/web/static/outlines.json from countries-50m.json of the npm package world-atlas 2.0.2:
 //
-//   node outlines.mjs countries-50m.json > ../ui/internal/kit/assets/static/outlines.json
+//   node outlines.mjs countries-50m.json > ../../ui/web/static/outlines.json
 //
 // The result has "land", the closed rings of all coasts, and "borders", the lines that two
 // countries share. Each line is simplified, and written as an encoded polyline in hundredths of a

@@ -1,2 +1,2 @@
-// Package webtest renders templates in the tests of the packages below node/ui/internal.
+// Package webtest renders templates in the tests of the pages.
 package webtest

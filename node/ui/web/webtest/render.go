@@ -7,18 +7,21 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 
 	"dormouse/node/ui/web"
 )
 
-// templateDirs returns the directories with the templates of the kit and of the package under test. It
+// templateDirs returns the directories with the shared templates and with those of the package under test. It
 // reads them from the source tree, in which a test runs in the directory of its package.
 func templateDirs() (dirs []fs.FS) {
-	kit, _ := filepath.Glob("../../internal/kit/*/*.html") // both patterns are valid
+	here, _ := os.Getwd() // without a working directory, no template is found and the test fails
+	ui := here[:strings.LastIndex(here, "/node/ui")] + "/node/ui"
+	shared, _ := filepath.Glob(ui + "/parts/*/*.html") // both patterns are valid
 	own, _ := filepath.Glob("*.html")
 	var names []string
-	for _, file := range slices.Concat(kit, own) {
+	for _, file := range slices.Concat(shared, own) {
 		names = append(names, filepath.Dir(file))
 	}
 	for _, name := range slices.Compact(names) {
