@@ -23,7 +23,7 @@ GOFLAGS += $(if $(findstring -gcflags,$(GOFLAGS)),,-gcflags=all=-dwarf=false)
 PACKAGES ?= ./...
 TOGETHER ?= -p 4 -parallel 8
 LONGEST  ?= ./node/app ./bench/chaos ./node/test/conformance ./node/admin ./node/ops/peers ./node/test/interop ./deploy ./bench/server ./cluster/members ./cluster/sim ./node/test/updates
-ORDERED   = $(if $(filter ./...,$(PACKAGES)),$(addprefix dormouse/,$(LONGEST:./%=%)) $$($(GO) list ./... | grep -v -e /node/browser -e /dataouttest),$$($(GO) list $(PACKAGES)))
+ORDERED   = $(if $(filter ./...,$(PACKAGES)),$(addprefix dormouse/,$(LONGEST:./%=%)) $$($(GO) list ./... | grep -v -e /test/browser -e /test/releases -e /dataouttest),$$($(GO) list $(PACKAGES)))
 
 # $(call select,SUITE) is the command that prints the arguments with which `go test` runs a suite.
 select = $(GO) run ./internal/testkit/suite/selecttests $(1) $(ORDERED)
@@ -211,8 +211,14 @@ openapi: build
 upgrade:
 	UPGRADE=yes $(GOTEST) -count=1 -parallel 2 -run '^Test(UpgradeFromRelease|StatesBetweenReleases|FiltersBetweenReleases)$$' -timeout 30m ./node/app
 
+## releases: Opens the data directories and backups that all releases have written. Its first
+##   run takes a few minutes, because it builds a program whose clock it can set.
+.PHONY: releases
+releases:
+	$(LESS_GC) $(GOTEST) -count=1 -timeout 30m $(ARGS) ./node/test/releases
+
 ## fixture: Writes the fixture of the last release in .ci/releases, with that release's own
-##   program. `make integration` opens the fixtures of all releases.
+##   program.
 .PHONY: fixture
 fixture:
 	release=$$(GO="$(GO)" .ci/build-release) && FIXTURE="$$(tail -n 1 .ci/releases)" FIXTURE_PROGRAM="$$release/dormouse" \
