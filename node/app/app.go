@@ -175,7 +175,7 @@ type App struct {
 	announcements route.Announcements
 	addressGuard  route.AddressGuard
 	sharedSockets route.AddressSharing
-	weakKeys      weakKeys
+	weakKeys      pki.WeakKeys
 	tenantReader  *route.TenantReader
 	links         *links        // of forwarded
 	admin         *admin.Server // nil: no HTTP listener

@@ -3,14 +3,11 @@ package app
 import (
 	"cmp"
 	"context"
-	"crypto/subtle"
-	"fmt"
 	"math"
 	"slices"
 	"time"
 
 	"dormouse/actors/alarmrule"
-	"dormouse/actors/command"
 	"dormouse/codec/model"
 	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/search"
@@ -46,7 +43,7 @@ func (a *App) newConfigurationCheck(scheduled *mail.Reports, bulk *campaigns.Ser
 		"rules":           {Room: roomFor("alarmRule")},
 		"profiles":        {Room: roomFor("device profile")},
 		"device-defaults": {Room: roomFor("deviceDefault")},
-		"post-operations": {Room: mayOverwrite, Save: admin.CheckItemAs(postOperations{a}.checkSave)},
+		"post-operations": {Room: mayOverwrite, Save: admin.CheckItemAs(a.postOperations().CheckSave)},
 		"subscriptions":   {Room: roomFor("subscription"), Save: admin.CheckItemAs(a.subscriptions.CheckSave), Remove: a.subscriptions.CheckRemoval},
 		"reports":         {Room: roomFor("report"), Save: admin.CheckItemAs(scheduled.CheckSave)},
 		"retention":       {Room: roomFor("retention rule")},
@@ -128,22 +125,4 @@ func (a *App) findGroupUses(ctx context.Context, tenant string, bulk *campaigns.
 		}
 	}
 	return uses, nil
-}
-
-// checkSave validates post-registration commands, and compares them with the stored ones, including their secrets.
-func (p postOperations) checkSave(_ context.Context, by *access.Principal, _ string, item struct{ Text string }) (r api.ConfigResult, err error) {
-	stored, registry, err := p.stored(by.Tenant)
-	if err != nil {
-		return r, err
-	}
-	text := restoreSecrets(plainLines(item.Text), stored, registry)
-	if faults := p.CheckPostOperations(text); len(faults) > 0 {
-		field := fmt.Sprintf("commands[%d]", max(faults[0].Line-1, 0))
-		return r, api.RefuseField(api.ErrUnprocessable, field, "%s.", faults[0].Text)
-	}
-	if err := command.CheckNotBlanked(text, registry); err != nil {
-		return r, api.RefuseField(api.ErrUnprocessable, "commands", "%v.", err)
-	}
-	r.SecretsDiffer = subtle.ConstantTimeCompare([]byte(text), []byte(stored)) == 0
-	return r, nil
 }

@@ -177,14 +177,15 @@ func (a *App) report() *doctor.Report {
 			}
 		}
 	}
-	r.WeakKeys = a.weakKeys.list()
+	r.WeakKeys = a.weakKeys.List()
 	a.reportOwnCertificates(r)
-	r.Observations = a.findQuietObservations()
+	devices := doctor.DeviceScan{Env: a.env, Leads: a.shell.Leads}
+	r.Observations = devices.QuietObservations()
 	r.StrayRecords = a.counts.strayHistory.Recent(a.totalStrayRecords())
 	r.SharedSockets = a.sharedSockets.Devices(time.Now())
-	r.PlainBootstraps = a.findRepeatedPlainBootstraps()
-	r.FirmwareObstacles = a.findFirmwareObstacles()
-	r.Downloads = a.probeDownloads()
+	r.PlainBootstraps = devices.RepeatedPlainBootstraps()
+	r.FirmwareObstacles = devices.FirmwareObstacles()
+	r.Downloads = a.downloads.prober.Probe()
 	r.Sent = time.Now()
 	return r
 }

@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/wire"
 	"dormouse/node/ops/certs"
+	"dormouse/node/ops/doctor"
 	"dormouse/node/service/images"
 	"dormouse/node/transport/download"
 	"dormouse/node/transport/ingress"
@@ -26,9 +27,8 @@ type downloads struct {
 	*images.Service
 	*download.Server
 	download.Addresses
-	certificate  *certs.Web        // nil if HTTPS is off
-	listenErrors map[string]string // why a listener could not be opened, by URL scheme
-	probes       probes
+	certificate *certs.Web // nil if HTTPS is off
+	prober      doctor.DownloadProber
 }
 
 // newDownloads creates the firmware image service and the download server, and connects both to the firmware
@@ -65,7 +65,8 @@ func (a *App) openDownloads(Options) (err error) {
 		Listeners: map[string][]netip.AddrPort{"coap": a.CoAP(), "coaps": a.CoAPS()},
 		Public:    a.config.Downloads.URLs, PublicHost: a.config.PublicHost,
 	}
-	a.downloads.listenErrors = map[string]string{}
+	a.downloads.prober.Addresses = &a.downloads.Addresses
+	a.downloads.prober.ListenErrors = map[string]string{}
 	plain, secure := a.config.DownloadListeners()
 	if plain != "" {
 		a.listenForDownloads("http", plain, nil)
@@ -86,7 +87,7 @@ func (a *App) listenForDownloads(scheme, address string, secure *tls.Config) {
 	at, err := a.downloads.Listen(address, secure)
 	if err != nil {
 		a.logger.Warn("this node cannot serve firmware over "+scheme+"; set --firmware-"+scheme+" to another address or to off", "error", err)
-		a.downloads.listenErrors[scheme] = rootCause(err)
+		a.downloads.prober.ListenErrors[scheme] = doctor.RootCause(err)
 		return
 	}
 	a.downloads.Listeners[scheme] = []netip.AddrPort{at}

@@ -37,7 +37,7 @@ func (a *App) resealAll(ctx context.Context) (count int, first error) {
 	if err != nil {
 		return count, err
 	}
-	add(postOperations{a}.reseal(ctx, tenants))
+	add(a.postOperations().Reseal(ctx, tenants))
 	add(a.decoders.Reseal(ctx, tenants))
 	add(a.access.Reseal(ctx, tenants))
 	add(a.subscriptions.Reseal(ctx))

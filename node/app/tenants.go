@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/codec/model"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/filter"
@@ -82,7 +83,7 @@ func (a *App) lookAtTenants() {
 		if t.Status == access.Suspended {
 			suspended[access.Stored(t.ID)] = true
 		}
-		if text, err := a.postOperationsOf(t.ID); err != nil {
+		if text, err := a.postOperations().Commands(t.ID); err != nil {
 			a.logger.Warn("cannot read the post-operations of a tenant", "tenant", t.ID, "error", err)
 			after[access.Stored(t.ID)] = a.tenants.After(access.Stored(t.ID))
 		} else if text != "" {
@@ -171,3 +172,10 @@ func (a *App) operationsOf(ctx context.Context, tenant string) (count int64, err
 	}
 	return count, nil
 }
+
+func (a *App) postOperations() settings.PostOperations {
+	return settings.PostOperations{Group: a.access.System(), Env: a.env}
+}
+
+// modelOf returns the object definitions of a tenant, which also determine which resources are secret.
+func (a *App) modelOf(tenant string) *model.Registry { return a.env.ModelOf(access.Stored(tenant)) }

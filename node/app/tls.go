@@ -44,7 +44,7 @@ func (a *App) establishTLS(ctx context.Context, h coaptcp.Handshake) (name strin
 		kind = dtls.NotCommitted
 	}
 	if err == nil {
-		a.weakKeys.noteHandshake(credential.Endpoint, h.Chain[0])
+		a.weakKeys.NoteHandshake(credential.Endpoint, h.Chain[0])
 		return credential.Endpoint, nil
 	}
 	if errors.Is(err, endpoint.ErrOvertaken) { // the device is not at fault, and is connected

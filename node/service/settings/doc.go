@@ -8,4 +8,6 @@
 //
 // The code in options.go stores the tenant options of the Cumulocity IoT API, which are strings that clients
 // save under a category and a key. No option affects the behaviour of the server.
+//
+// [PostOperations] stores the commands that a tenant runs on each device after it registers.
 package settings

@@ -1,12 +1,14 @@
-package app
+package settings
 
 import (
 	"context"
+	"crypto/subtle"
 	"errors"
 	"fmt"
 	"strings"
 
 	"dormouse/actors/command"
+	"dormouse/actors/endpoint"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/node/api"
@@ -14,10 +16,13 @@ import (
 	"dormouse/node/core/system"
 )
 
-// postOperations implements api.PostOperations. Each tenant can store one text with commands that are run
+// PostOperations implements api.PostOperations. Each tenant can store one text with commands that are run
 // on every device after a full LwM2M Register. A changed text takes effect when the node next refreshes its
 // cache of tenants, which it does periodically.
-type postOperations struct{ a *App }
+type PostOperations struct {
+	Group *system.Group
+	Env   *endpoint.Env // provides the object definitions and the seal key
+}
 
 type postOperationsRecord struct {
 	Text    string        `json:"text"`
@@ -88,28 +93,29 @@ func registersAgain(l *command.Line) bool {
 	return false
 }
 
-func (a *App) postOperationsOf(tenant string) (string, error) {
-	d, _, err := postOperationsKind.Get(a.access.System(), tenant, postOperationsName)
+// Commands returns the commands that a tenant's devices run after each Register, including their secrets.
+func (p PostOperations) Commands(tenant string) (string, error) {
+	d, _, err := postOperationsKind.Get(p.Group, tenant, postOperationsName)
 	if err != nil {
 		return "", err
 	}
-	return postOperations{a}.textOf(tenant, &d.Record)
+	return p.textOf(tenant, &d.Record)
 }
 
 // stored returns the post-registration commands of a tenant, and the registry of object definitions
 // that identifies the secrets in those commands.
-func (p postOperations) stored(tenant string) (string, *model.Registry, error) {
-	d, _, err := postOperationsKind.Get(p.a.access.System(), tenant, postOperationsName)
+func (p PostOperations) stored(tenant string) (string, *model.Registry, error) {
+	d, _, err := postOperationsKind.Get(p.Group, tenant, postOperationsName)
 	text, sealErr := p.textOf(tenant, &d.Record)
 	if sealErr != nil { // the user can still see and replace the redacted commands
 		text = d.Record.Text
 	}
-	return text, p.a.modelOf(tenant).WithSecrets(d.Record.Secrets), err
+	return text, p.Env.ModelOf(access.Stored(tenant)).WithSecrets(d.Record.Secrets), err
 }
 
 // PostOperations returns the commands that the caller's tenant runs after each Register, with secrets
 // redacted. It implements api.PostOperations.
-func (p postOperations) PostOperations(by *access.Principal) (string, error) {
+func (p PostOperations) PostOperations(by *access.Principal) (string, error) {
 	text, registry, err := p.stored(by.Tenant)
 	return command.Blank(text, registry), err
 }
@@ -117,7 +123,7 @@ func (p postOperations) PostOperations(by *access.Principal) (string, error) {
 // SetPostOperations validates and stores the commands that the caller's tenant runs after each Register.
 // Clients read these commands with secrets redacted; a line that is sent back in that form keeps its stored
 // secret. The method implements api.PostOperations.
-func (p postOperations) SetPostOperations(ctx context.Context, by *access.Principal, text string) error {
+func (p PostOperations) SetPostOperations(ctx context.Context, by *access.Principal, text string) error {
 	stored, registry, err := p.stored(by.Tenant)
 	if err != nil {
 		return err
@@ -130,7 +136,7 @@ func (p postOperations) SetPostOperations(ctx context.Context, by *access.Princi
 	if err != nil {
 		return api.Refuse(api.ErrUnprocessable, "%v", err)
 	}
-	_, err = postOperationsKind.Put(ctx, p.a.access.System(), by, postOperationsName, p.recordOf(by.Tenant, text, registry), 0)
+	_, err = postOperationsKind.Put(ctx, p.Group, by, postOperationsName, p.recordOf(by.Tenant, text, registry), 0)
 	return err
 }
 
@@ -160,9 +166,6 @@ func restoreSecrets(text, stored string, registry *model.Registry) string {
 	return strings.Join(lines, "\n")
 }
 
-// modelOf returns the object definitions of a tenant, which also determine which resources are secret.
-func (a *App) modelOf(tenant string) *model.Registry { return a.env.ModelOf(access.Stored(tenant)) }
-
 // plainLines normalizes a text for storage. It removes a byte order mark and trailing white space, and
 // converts CRLF line endings to LF.
 func plainLines(text string) string {
@@ -171,11 +174,29 @@ func plainLines(text string) string {
 
 // CheckPostOperations returns the faults in a text of post-registration commands, line by line, without
 // storing anything. It implements api.PostOperations.
-func (p postOperations) CheckPostOperations(text string) []api.LineFault {
+func (p PostOperations) CheckPostOperations(text string) []api.LineFault {
 	text = plainLines(text)
 	faults := faultyLines(text)
 	if err := checkPostOperations(&postOperationsRecord{Text: text}); err != nil && len(faults) == 0 {
 		faults = append(faults, api.LineFault{Text: err.Error()})
 	}
 	return faults
+}
+
+// CheckSave validates post-registration commands, and compares them with the stored ones, including their secrets.
+func (p PostOperations) CheckSave(_ context.Context, by *access.Principal, _ string, item struct{ Text string }) (r api.ConfigResult, err error) {
+	stored, registry, err := p.stored(by.Tenant)
+	if err != nil {
+		return r, err
+	}
+	text := restoreSecrets(plainLines(item.Text), stored, registry)
+	if faults := p.CheckPostOperations(text); len(faults) > 0 {
+		field := fmt.Sprintf("commands[%d]", max(faults[0].Line-1, 0))
+		return r, api.RefuseField(api.ErrUnprocessable, field, "%s.", faults[0].Text)
+	}
+	if err := command.CheckNotBlanked(text, registry); err != nil {
+		return r, api.RefuseField(api.ErrUnprocessable, "commands", "%v.", err)
+	}
+	r.SecretsDiffer = subtle.ConstantTimeCompare([]byte(text), []byte(stored)) == 0
+	return r, nil
 }

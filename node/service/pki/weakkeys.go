@@ -1,4 +1,4 @@
-package app
+package pki
 
 import (
 	"crypto/rsa"
@@ -14,13 +14,14 @@ const (
 	maxWeakKeys = 100
 )
 
-// weakKeys holds the names of the devices whose last TLS handshake with this node has used a short RSA key.
-type weakKeys struct {
+// WeakKeys holds the names of the devices whose last TLS handshake with this node has used a short RSA key.
+type WeakKeys struct {
 	mu      sync.Mutex
 	devices []string // sorted
 }
 
-func (w *weakKeys) noteHandshake(device string, c *x509.Certificate) {
+// NoteHandshake records the certificate with which a device has completed a handshake.
+func (w *WeakKeys) NoteHandshake(device string, c *x509.Certificate) {
 	key, isRSA := c.PublicKey.(*rsa.PublicKey)
 	isWeak := isRSA && key.N.BitLen() < minRSABits
 	w.mu.Lock()
@@ -33,7 +34,8 @@ func (w *weakKeys) noteHandshake(device string, c *x509.Certificate) {
 	}
 }
 
-func (w *weakKeys) list() []string {
+// List returns the sorted names of the devices. It is safe for concurrent use, like NoteHandshake.
+func (w *WeakKeys) List() []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return slices.Clone(w.devices)

@@ -1,4 +1,4 @@
-package app
+package doctor
 
 import (
 	"context"
@@ -12,12 +12,12 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/node/ops/doctor"
+	"dormouse/node/transport/download"
 )
 
 const (
 	// probeTimeout is the timeout for checking that one firmware download address is reachable. It is well
-	// below nodeStatusTimeout, the timeout for a node's status request, so that a cluster health check does not time
+	// below the timeout for a node's status request, so that a cluster health check does not time
 	// out.
 	probeTimeout = time.Second
 	// udpProbeTimeout is how long a UDP probe waits for a response or an ICMP error. A probe that
@@ -28,29 +28,32 @@ const (
 	probeEvery = 5 * time.Second
 )
 
-// probes caches the result of the most recent probe of the firmware download addresses.
-type probes struct {
+// DownloadProber checks that a node can reach the firmware download addresses that it gives to devices. Set its exported
+// fields before the first call of Probe.
+type DownloadProber struct {
+	Addresses    *download.Addresses
+	ListenErrors map[string]string // why a listener could not be opened, by URL scheme
+
 	mu     sync.Mutex // guards the fields below, and is held during a probe
 	at     time.Time
-	result doctor.Downloads
+	result Downloads
 }
 
-// probeDownloads returns the firmware download addresses that this node gives to devices, and whether
+// Probe returns the firmware download addresses that this node gives to devices, and whether
 // the node itself can reach each address. The result is cached for probeEvery.
-func (a *App) probeDownloads() doctor.Downloads {
-	p := &a.downloads.probes
+func (p *DownloadProber) Probe() Downloads {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if time.Since(p.at) < probeEvery {
 		return p.result
 	}
-	d := a.downloadAddresses()
+	d := p.downloadAddresses()
 	var trying sync.WaitGroup
 	for i, o := range d.Offers {
 		if d.ShouldProbe(o) {
 			trying.Go(func() {
 				if err := probe(o.Scheme, o.Address); err != nil {
-					d.Offers[i].ProbeError = rootCause(err)
+					d.Offers[i].ProbeError = RootCause(err)
 				}
 			})
 		}
@@ -64,11 +67,11 @@ func (a *App) probeDownloads() doctor.Downloads {
 // downloadAddresses returns, for each URL scheme, the firmware download address that this node gives to devices, and the
 // setting from which the address comes. It repeats the logic of download.Addresses.URL for the default case,
 // in which no download server is configured for the device.
-func (a *App) downloadAddresses() doctor.Downloads {
-	addresses := &a.downloads.Addresses
-	d := doctor.Downloads{LocalDevices: !slices.ContainsFunc(slices.Concat(a.CoAP(), a.CoAPS()), isRemote)}
+func (p *DownloadProber) downloadAddresses() Downloads {
+	addresses := p.Addresses
+	d := Downloads{LocalDevices: !slices.ContainsFunc(slices.Concat(addresses.Listeners["coap"], addresses.Listeners["coaps"]), isRemote)}
 	for _, scheme := range []string{"coap", "coaps", "http", "https"} {
-		o := doctor.Offer{Scheme: scheme, ListenError: a.downloads.listenErrors[scheme]}
+		o := Offer{Scheme: scheme, ListenError: p.ListenErrors[scheme]}
 		listeners := addresses.Listeners[scheme]
 		public := slices.IndexFunc(addresses.Public, func(base string) bool { return strings.HasPrefix(base, scheme+"://") })
 		switch {
@@ -126,9 +129,9 @@ func probe(scheme, address string) error {
 	return err
 }
 
-// rootCause returns the cause of a network error as text without any addresses, so that the same
+// RootCause returns the cause of a network error as text without any addresses, so that the same
 // problem produces the same text on all nodes.
-func rootCause(err error) string {
+func RootCause(err error) string {
 	if dns, ok := errors.AsType[*net.DNSError](err); ok {
 		if dns.IsNotFound {
 			return "no such host"

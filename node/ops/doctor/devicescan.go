@@ -1,0 +1,107 @@
+package doctor
+
+import (
+	"dormouse/actors/client"
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+)
+
+// DeviceScan reads the stored records of the devices in the shards that one node leads, to find the problems that the
+// node adds to its [Report]. Each scan stops at a limit, and then marks its result as partial.
+type DeviceScan struct {
+	Env   *endpoint.Env
+	Leads func(ids.Shard) bool // reports whether this node leads a shard
+}
+
+// maxDevicesDiagnosed is the maximum number of devices that a node examines for stalled observations during
+// one health check.
+const maxDevicesDiagnosed = 100_000
+
+// QuietObservations counts the devices that have an observation whose notifications have stopped or whose
+// renewal is postponed, in the shards that this node leads. The result is marked as partial if a read fails or
+// maxDevicesDiagnosed is reached.
+func (s DeviceScan) QuietObservations() (found Observations) {
+	left := maxDevicesDiagnosed
+	var contact endpoint.Contact
+	for _, shard := range s.Env.Shards.All() {
+		if left <= 0 || !s.Leads(shard) {
+			continue
+		}
+		err := s.Env.State.Scan(shard, wire.ClassContact, nil, nil, false, func(key, record []byte) bool {
+			switch id, err := ids.ParseEndpoint(key); {
+			case err != nil || contact.Parse(record) != nil:
+			case contact.MissesNotifications():
+				found.Quiet++
+				found.Example = id.Object().String()
+			case contact.AwaitsRenewal():
+				found.Postponed++
+				found.PostponedExample = id.Object().String()
+			}
+			left--
+			return left > 0
+		})
+		found.Partial = found.Partial || err != nil || left <= 0
+	}
+	return found
+}
+
+// maxBootstrapsReported limits the endpoint names that a node adds to its report.
+const maxBootstrapsReported = 1000
+
+// RepeatedPlainBootstraps returns the devices of this node's shards that seem to depend on a closed plain bootstrap.
+func (s DeviceScan) RepeatedPlainBootstraps() (found PlainBootstraps) {
+	if s.Env.Settings().PlainBootstrapAlways {
+		return found
+	}
+	left := maxDevicesDiagnosed
+	hasRoom := func() bool { return left > 0 && len(found.Endpoints) < maxBootstrapsReported }
+	for _, shard := range s.Env.Shards.All() {
+		if !hasRoom() || !s.Leads(shard) {
+			continue
+		}
+		err := s.Env.State.Scan(shard, wire.ClassBootstrap, nil, nil, false, func(key, record []byte) bool {
+			id, _ := ids.ParseEndpoint(key) // every key of this class is an ID
+			name := client.RepeatsPlainBootstrap(s.Env, id, record)
+			if name != "" {
+				found.Endpoints = append(found.Endpoints, name)
+			}
+			left--
+			return hasRoom()
+		})
+		found.Partial = found.Partial || err != nil || !hasRoom()
+	}
+	return found
+}
+
+// maxFirmwareDiagnosed is lower than maxDevicesDiagnosed, because several records of each device are read.
+const maxFirmwareDiagnosed = 10_000
+
+// FirmwareObstacles returns the devices of this node's shards whose next firmware update would probably fail.
+func (s DeviceScan) FirmwareObstacles() (found FirmwareObstacles) {
+	left := maxFirmwareDiagnosed
+	var contact endpoint.Contact
+	for _, shard := range s.Env.Shards.All() {
+		if left <= 0 || !s.Leads(shard) {
+			continue
+		}
+		err := s.Env.State.Scan(shard, wire.ClassContact, nil, nil, false, func(key, record []byte) bool {
+			left--
+			id, _ := ids.ParseEndpoint(key) // every key of this class is an ID
+			if contact.Parse(record) != nil {
+				return left > 0
+			}
+			device, err := s.Env.FindFirmwareObstacles(id, &contact)
+			found.Partial = found.Partial || err != nil
+			if device.NeedsPlainDownload {
+				found.PlainDownload = append(found.PlainDownload, device.Endpoint)
+			}
+			if device.FailsVersionCheck {
+				found.OtherVersion = append(found.OtherVersion, device.Endpoint)
+			}
+			return left > 0
+		})
+		found.Partial = found.Partial || err != nil || left <= 0
+	}
+	return found
+}
