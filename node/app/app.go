@@ -50,6 +50,7 @@ import (
 	"dormouse/node/transport/coaptcp"
 	"dormouse/node/transport/dtls"
 	"dormouse/node/transport/ingress"
+	"dormouse/node/transport/refusals"
 	"dormouse/node/transport/route"
 	"dormouse/persistence/seal"
 	"dormouse/persistence/store"
@@ -114,7 +115,8 @@ type App struct {
 	metrics     *metrics.Registry
 	listen      metrics.Listener
 	counts      counts
-	refused     refused
+	refused     *refusals.Book
+	rejections  *refusals.Recorder // writes to refused
 	lateTraffic fleet.LateTraffic
 	vitals      metrics.VitalsRecorder
 
@@ -233,7 +235,7 @@ func New(c config.Config, o Options) (a *App, err error) {
 		config: c, logger: o.Logger, version: o.Version, level: o.Level, sending: o.Sending, wrapJobDevices: o.wrapJobDevices, metrics: metrics.New(),
 		again:    reloading{read: o.Settings, inForce: c},
 		announce: o.Announce, governs: make(chan struct{}, 1), hasAdmin: make(chan struct{}),
-		starts: o.Context, refused: newRefused(o.Logger),
+		starts: o.Context, refused: refusals.New(o.Logger),
 		failed: make(chan error, 1), leading: make(chan error, ids.MaxShards), cancel: func() {},
 	}
 	a.logger = a.vitals.Watch(o.Logger)
@@ -268,6 +270,7 @@ func (a *App) openShell(o Options) (err error) {
 		return err
 	}
 	a.env.Audit = o.Audit
+	a.rejections = a.newRejections()
 	options := shell.Options{
 		Env:      a.env,
 		Load:     a.loader(),
@@ -304,7 +307,7 @@ func (a *App) openShell(o Options) (err error) {
 	a.door.Pacer.Pressure = a.pressure
 	a.door.Pacer.IsTransferring = func() bool { return len(a.engine.Transfers()) > 0 }
 	a.door.Handle(owner.KindProcess, processes{a}.serve)
-	a.door.Handle(owner.KindRefusals, a.serveKnocked)
+	a.door.Handle(owner.KindRefusals, a.refused.Serve)
 	if a.peers != nil {
 		a.router = remote.New(a.door)
 		a.room = a.newRoom()

@@ -47,7 +47,7 @@ func (a *App) notify(list []endpoint.Notice) {
 	for _, n := range list {
 		a.counts.notices[n.Kind].Add(1)
 		if n.Refused != nil && n.Refused.Why != endpoint.WhyNoRegistration {
-			a.turned(n.Kind, n.Refused)
+			a.rejections.RequestRejected(n.Kind, n.Refused)
 		}
 		if r := n.Refused; r != nil && r.IsAboutSender {
 			a.addressGuard.Rejected(r, a.env.Key.Endpoint(r.Name))

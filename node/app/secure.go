@@ -15,7 +15,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/service/fleet"
 	"dormouse/node/transport/dtls"
-	"dormouse/node/transport/refusals"
 	"dormouse/node/transport/route"
 )
 
@@ -139,14 +138,12 @@ func (a *App) frontEvents() dtls.Events {
 		},
 		HandshakeFailed: func(f dtls.Failed) {
 			a.counts.failed[f.Kind].Add(1)
-			a.failedHandshake(f)
+			a.rejections.HandshakeFailed(f)
 			a.logger.Debug("handshake failed", "peer", f.Path.Peer.String(), "kind", f.Kind.String(), "error", f.Err)
 		},
 		Refused: func(r dtls.Refused) {
 			a.counts.refused[r.Kind].Add(1)
-			if cause, is := helloCauses[r.Kind]; is {
-				a.refused.Note(cause, func() refusals.Refused { return refusals.Refused{Path: r.Path} })
-			}
+			a.rejections.HelloRejected(r)
 		},
 	}
 }

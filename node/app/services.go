@@ -93,7 +93,7 @@ func (a *App) listServices() serviceList {
 		{Name: "traffic of handshakes", Run: func(ctx context.Context) { a.lateTraffic.Run(ctx, a.fleet) }},
 		{Name: "rate of handshakes", Run: a.governHandshakes},
 		{Name: "server certificates", Routes: admin.ServerCertificateRoutes(a.serverCertificates), Caches: caches{"server certificates": ofNode}},
-		{Name: "failed handshakes", Run: a.recordHandshakeFailures},
+		{Name: "failed handshakes", Run: a.rejections.Run},
 		{
 			Name: "keys", Methods: a.credentials, RemoveTenant: a.fleet.ReleaseAll,
 			Routes: admin.KeyRoutes(func(tenant string) credentials.RotationService { return a.fleet.In(access.Stored(tenant)) }),

@@ -50,7 +50,7 @@ func (a *App) establishTLS(ctx context.Context, h coaptcp.Handshake) (name strin
 	if errors.Is(err, endpoint.ErrOvertaken) { // the device is not at fault, and is connected
 		return "", endpoint.ErrOvertaken
 	}
-	a.failedHandshake(dtls.Failed{Path: h.Path, Kind: kind, Endpoint: credential.Endpoint, Err: err})
+	a.rejections.HandshakeFailed(dtls.Failed{Path: h.Path, Kind: kind, Endpoint: credential.Endpoint, Err: err})
 	if kind == dtls.BadCertificate {
 		return "", errCertificateRejected
 	}

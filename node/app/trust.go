@@ -2,20 +2,16 @@ package app
 
 import (
 	"context"
-	"crypto/x509/pkix"
-	"errors"
 	"fmt"
 	"time"
 
 	"dormouse/actors/bootstrap"
 	"dormouse/actors/client"
-	"dormouse/actors/endpoint"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 	"dormouse/node/api/access"
 	"dormouse/node/service/pki"
 	"dormouse/node/transport/dtls"
-	"dormouse/node/transport/refusals"
 )
 
 // certificatesTimeout is the maximum time to wait for the DTLS server certificates, which are created
@@ -55,40 +51,13 @@ func (a *App) registerByCA(ctx context.Context, tenant string, d provision.Devic
 // concern.
 func (a *App) authenticate(path wire.ReturnPath, c dtls.Client) (dtls.Credential, error) {
 	credential, err := a.trust.Authenticate(path.Bootstrap(), c)
-	if r, isRefusal := errors.AsType[*pki.Refusal](err); isRefusal {
-		a.refused.Note(r.Cause, func() refusals.Refused {
-			d := refusals.Refused{Path: path, Endpoint: r.Endpoint, Subject: r.Subject, Tenant: r.Tenant, Why: r.Detail}
-			if r.Known {
-				d.Device = a.env.Key.Endpoint(r.Endpoint).Object().String()
-			}
-			return d
-		})
+	r, isRejected := pki.RejectionOf(err)
+	if isRejected {
+		a.rejections.CertificateRejected(path, r)
 	} else if err != nil {
 		a.logger.Warn("cannot authenticate a device by its certificate or raw public key", "error", err)
 	}
 	return credential, err
-}
-
-// describeCertificateRefusal adds certificate details to the record of a rejected device request. If the device's DTLS
-// session was authenticated by a certificate, it returns a possibly more specific cause, the certificate's
-// subject and an explanation. For other sessions, it returns the original cause and explanation, and an empty
-// subject.
-func describeCertificateRefusal(cause refusals.Cause, r *endpoint.Refused) (_ refusals.Cause, subject, detail string) {
-	p, err := pki.ParseProof([]byte(r.Proof))
-	if err != nil || p.Kind == pki.RawKey {
-		return cause, "", r.Why
-	}
-	subject = pkix.Name{CommonName: r.Name}.String()
-	switch cause {
-	case refusals.ForeignName:
-		if r.Asked == "" { // an Update or a De-register names a location, not an endpoint
-			return cause, subject, r.Why
-		}
-		return refusals.OtherName, subject, fmt.Sprintf("The certificate's CN is %.100q, but the device uses the endpoint name %.100q (ep).", r.Name, r.Asked)
-	case refusals.UnknownCA, refusals.Expired, refusals.Revoked:
-		return cause, subject, "The device's session has been ended."
-	}
-	return cause, subject, r.Why
 }
 
 // hasServerCertificate reports whether the LwM2M server has a certificate with the given name. It

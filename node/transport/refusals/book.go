@@ -37,9 +37,9 @@ type Refused struct {
 	Why      string // the reason if the cause is Other, or an additional sentence for a cause about certificates
 }
 
-// owner is the key of a rejection list. It consists of the tenant, and of whether the list is for
+// listKey is the key of a rejection list. It consists of the tenant, and of whether the list is for
 // unknown devices.
-type owner struct {
+type listKey struct {
 	tenant  string
 	strange bool
 }
@@ -51,12 +51,12 @@ type Book struct {
 
 	mu     sync.Mutex
 	closed bool
-	pages  map[owner][]*api.Refusal // each list is ordered newest first
+	pages  map[listKey][]*api.Refusal // each list is ordered newest first
 	told   [causes]causeLimiter
 }
 
 // New returns an empty Book that logs rejections to log.
-func New(log *slog.Logger) *Book { return &Book{log: log, pages: map[owner][]*api.Refusal{}} }
+func New(log *slog.Logger) *Book { return &Book{log: log, pages: map[listKey][]*api.Refusal{}} }
 
 // Note records and logs that a device was rejected for the cause c. about returns the details. If the
 // cause has exceeded its rate limit, the rejection is only counted and about is not called.
@@ -76,7 +76,7 @@ func (b *Book) Note(c Cause, about func() Refused) {
 		Subject: clean(d.Subject, maxWhy),
 	}
 	r.First = r.Time
-	whose := owner{d.Tenant, d.Device == ""}
+	whose := listKey{d.Tenant, d.Device == ""}
 	b.logOrDefer(now, t, r)
 	b.keep(whose, r)
 }
@@ -104,7 +104,7 @@ func listener(p *wire.ReturnPath) string {
 
 // keep inserts the rejection r at the front of the list with the key whose, and creates the list if
 // necessary. b.mu must be held.
-func (b *Book) keep(whose owner, r *api.Refusal) {
+func (b *Book) keep(whose listKey, r *api.Refusal) {
 	if _, found := b.pages[whose]; !found && len(b.pages) >= maxPages {
 		b.dropOldestList()
 	}
@@ -117,7 +117,7 @@ func (b *Book) keep(whose owner, r *api.Refusal) {
 
 // dropOldestList deletes the rejection list that was updated least recently. b.mu must be held.
 func (b *Book) dropOldestList() {
-	var oldest owner
+	var oldest listKey
 	var at time.Time
 	for whose, list := range b.pages {
 		if at.IsZero() || list[0].Time.Before(at) {
@@ -192,12 +192,12 @@ func join(a, b api.Refusal) api.Refusal {
 func (b *Book) Of(tenant string, strangers bool) []api.Refusal {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	list := copied(b.pages[owner{tenant, false}])
+	list := copied(b.pages[listKey{tenant, false}])
 	if tenant != "" {
-		list = append(list, copied(b.pages[owner{tenant, true}])...)
+		list = append(list, copied(b.pages[listKey{tenant, true}])...)
 	}
 	if strangers {
-		list = append(list, copied(b.pages[owner{"", true}])...)
+		list = append(list, copied(b.pages[listKey{"", true}])...)
 	}
 	return list
 }

@@ -3,6 +3,8 @@
 //	rejection ─▶ Book.Note ─▶ a log line, at most one per minute and cause
 //	                      └▶ the last 100 entries, for unknown devices and for each tenant's devices
 //
+// A [Recorder] turns what the protocol layers report into such entries, and a [Collector] reads the lists of all nodes.
+//
 // The records exist only in memory. Beyond a few rejections per second, traffic from unknown devices
 // costs no more than taking a lock, and it never uses more memory than the size limits of the lists
 // allow.

@@ -1,8 +1,9 @@
-package app
+package refusals
 
 import (
 	"context"
 	"encoding/json"
+	"log/slog"
 	"slices"
 	"sync"
 	"time"
@@ -11,8 +12,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
-	"dormouse/node/ops/peers"
-	"dormouse/node/transport/refusals"
 )
 
 // refusalsRequest is the JSON request with which a node fetches another node's list of rejected devices
@@ -22,17 +21,33 @@ type refusalsRequest struct {
 	Strangers bool   `json:"strangers,omitempty"`
 }
 
-// refusalsCallTimeout is the timeout for one call to another node about rejected devices.
-const refusalsCallTimeout = 3 * time.Second
+// callTimeout is the timeout for one call to another node about rejected devices.
+const callTimeout = 3 * time.Second
 
-// knocked collects the rejected connection attempts of devices from all nodes, and returns those that the
+// Peer is another node of the cluster.
+type Peer struct {
+	ID    ids.Node
+	Name  string
+	Alive bool
+}
+
+// Collector combines the books of all nodes into the list of rejected devices that the API shows.
+type Collector struct {
+	Book    *Book
+	Door    *owner.Door
+	Devices Devices
+	Logger  *slog.Logger
+	Peers   func() ([]Peer, error) // nil if the node runs alone
+}
+
+// Collect collects the rejected connection attempts of devices from all nodes, and returns those that the
 // tenant may see. A tenant sees its own devices, and the management tenant also sees unknown devices. The
 // result's Missing field lists the nodes that did not respond.
-func (a *App) knocked(ctx context.Context, tenant string) (all api.Refusals, err error) {
+func (c Collector) Collect(ctx context.Context, tenant string) (all api.Refusals, err error) {
 	want := refusalsRequest{access.Stored(tenant), tenant == access.Management}
-	lists := [][]api.Refusal{a.refused.Of(want.Tenant, want.Strangers)}
-	if a.peers != nil {
-		nodes, err := a.peers.Nodes()
+	lists := [][]api.Refusal{c.Book.Of(want.Tenant, want.Strangers)}
+	if c.Peers != nil {
+		nodes, err := c.Peers()
 		if err != nil {
 			return all, err
 		}
@@ -44,9 +59,7 @@ func (a *App) knocked(ctx context.Context, tenant string) (all api.Refusals, err
 		missing := make([]string, len(nodes))
 		var asked sync.WaitGroup
 		for i := range nodes {
-			if nodes[i].ID != a.self.ID {
-				asked.Go(func() { told[i], missing[i] = a.fetchRefusals(ctx, &nodes[i], request) })
-			}
+			asked.Go(func() { told[i], missing[i] = c.fetchRefusals(ctx, nodes[i], request) })
 		}
 		asked.Wait()
 		for i, why := range missing {
@@ -56,7 +69,7 @@ func (a *App) knocked(ctx context.Context, tenant string) (all api.Refusals, err
 		}
 		lists = append(lists, told...)
 	}
-	all.List = a.dropStaleRefusals(want.Tenant, refusals.Merge(lists...))
+	all.List = c.dropStaleRefusals(want.Tenant, Merge(lists...))
 	return all, nil
 }
 
@@ -64,15 +77,14 @@ func (a *App) knocked(ctx context.Context, tenant string) (all api.Refusals, err
 // that the tenant no longer owns, or has added again since the attempt. Such stale entries exist because each
 // node keeps its own list, and is not told when a device is moved or deleted. An entry is kept if the
 // device's shard cannot be read.
-func (a *App) dropStaleRefusals(tenant string, list []api.Refusal) []api.Refusal {
-	fleet := a.fleet.In(tenant)
+func (c Collector) dropStaleRefusals(tenant string, list []api.Refusal) []api.Refusal {
 	var unread error
 	return slices.DeleteFunc(list, func(r api.Refusal) bool {
 		id, err := ids.ParseObject(r.Device)
 		if err != nil || unread != nil { // an unknown device, or a read has failed and the next would wait just as long
 			return false
 		}
-		since, found, err := fleet.OwnedSince(id)
+		since, found, err := c.Devices.OwnedSince(tenant, id)
 		unread = err
 		return err == nil && (!found || r.Time.Before(since.Truncate(time.Millisecond)))
 	})
@@ -80,29 +92,29 @@ func (a *App) dropStaleRefusals(tenant string, list []api.Refusal) []api.Refusal
 
 // fetchRefusals fetches the list of rejected devices from another node. If that fails, missing is a
 // sentence that explains why.
-func (a *App) fetchRefusals(ctx context.Context, n *peers.NodeView, request []byte) (list []api.Refusal, missing string) {
+func (c Collector) fetchRefusals(ctx context.Context, n Peer, request []byte) (list []api.Refusal, missing string) {
 	if !n.Alive {
 		return nil, "The node is down or unreachable."
 	}
-	ctx, cancel := context.WithTimeout(ctx, refusalsCallTimeout)
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	answer, err := a.door.Ask(ctx, n.ID, owner.KindRefusals, request)
+	answer, err := c.Door.Ask(ctx, n.ID, owner.KindRefusals, request)
 	if err == nil {
 		err = json.Unmarshal(answer, &list)
 	}
 	if err == nil {
 		return list, ""
 	}
-	a.logger.Debug("cannot fetch the list of refusals from another node", "node", n.Name, "error", err)
+	c.Logger.Debug("cannot fetch the list of refusals from another node", "node", n.Name, "error", err)
 	return nil, "The node does not respond."
 }
 
-// serveKnocked responds to another node's request for this node's list of rejected devices.
-func (a *App) serveKnocked(_ context.Context, request, dst []byte) (ids.Shard, []byte, error) {
+// Serve responds to another node's request for this node's list of rejected devices.
+func (b *Book) Serve(_ context.Context, request, dst []byte) (ids.Shard, []byte, error) {
 	var want refusalsRequest
 	if err := json.Unmarshal(request, &want); err != nil {
 		return 0, nil, owner.RequestError("the request for the list of refusals is malformed")
 	}
-	answer, err := owner.Encode(dst, a.refused.Of(want.Tenant, want.Strangers))
+	answer, err := owner.Encode(dst, b.Of(want.Tenant, want.Strangers))
 	return 0, answer, err
 }
