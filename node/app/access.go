@@ -11,7 +11,6 @@ import (
 	"dormouse/cluster/shards"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/util/timing"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
@@ -96,65 +95,24 @@ func (g systemStore) Propose(term uint64, b *wire.Batch, done func(error)) {
 	})
 }
 
-const (
-	// sweepAccessEvery is how often tokens, locks and audit entries that are over are
-	// looked for.
-	sweepAccessEvery = 10 * time.Minute
-	// accessAgain is how soon a leader tries again what it could not do.
-	accessAgain = time.Second
-	// firstWithin bounds how long a node that founds a cluster waits for its first
-	// administrator before it serves.
-	firstWithin = 10 * time.Second
-)
+// firstWithin bounds how long a node that founds a cluster waits for its first
+// administrator before it serves.
+const firstWithin = 10 * time.Second
 
-// keepAccess makes the first administrator and sweeps what is over, where the system
-// group is led.
+// keepAccess runs the login.Keeper, and ends the node if the configured password is not acceptable.
 func (a *App) keepAccess(ctx context.Context) {
-	if _, leads := (systemStore{a}).Lead(); a.config.ResetAdmin && !leads {
-		a.logger.Warn("--reset-admin has not changed the password, because this node resets it only when it becomes the leader of the system group. " +
-			"To reset the password now, start all nodes with that flag and the same --admin-password; otherwise restart this node without the flag")
+	keeper := login.Keeper{
+		Service: a.access, Elected: a.governs, Announce: a.announce, HasAdmin: a.hasAdmin,
+		Password: access.Secret(a.config.AdminPassword.Reveal()), Reset: a.config.ResetAdmin,
+		Leads: func() bool {
+			_, leads := systemStore{a}.Lead()
+			return leads
+		},
 	}
-	for {
-		next := sweepAccessEvery
-		if _, leads := (systemStore{a}).Lead(); leads {
-			err := a.firstAdmin(ctx)
-			if errors.Is(err, login.ErrCommonPassword) {
-				a.fail(errors.New("app: the password in admin-password is very common; choose another one, or remove the setting to get a random password"))
-				return
-			}
-			if err == nil {
-				err = a.access.Sweep(ctx)
-			}
-			if err != nil && ctx.Err() == nil {
-				next = accessAgain
-				a.logger.Debug("creating the first administrator or deleting expired login records failed", "error", err)
-			}
-		}
-		if !timing.SleepOrWake(ctx, next, a.governs) {
-			return
-		}
+	err := keeper.Run(ctx)
+	if errors.Is(err, login.ErrCommonPassword) {
+		a.fail(errors.New("app: the password in admin-password is very common; choose another one, or remove the setting to get a random password"))
 	}
-}
-
-// firstAdmin makes management/admin where nobody can log in as a platform-admin, and
-// tells of a random password once.
-func (a *App) firstAdmin(ctx context.Context) error {
-	give := a.access.First
-	if a.config.ResetAdmin && !a.adminReset {
-		give = a.access.Again
-	}
-	password, err := give(ctx, access.Secret(a.config.AdminPassword.Reveal()))
-	if password != "" {
-		a.announce(access.Management+"/"+login.AdminName, string(password))
-	}
-	if err == nil {
-		if a.config.ResetAdmin && !a.adminReset {
-			a.logger.Warn("--reset-admin has reset the password of management/admin and revoked its tokens, for all nodes: remove the flag before the next start")
-		}
-		a.adminReset = true
-		a.administered.Do(func() { close(a.hasAdmin) })
-	}
-	return err
 }
 
 // awaitAdmin lets a node that founds a cluster, or is alone, serve when somebody can log

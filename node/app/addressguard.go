@@ -27,7 +27,7 @@ func (a *App) guardAddress(path wire.ReturnPath, m *coap.Message) {
 type guardedNode struct{ a *App }
 
 func (n guardedNode) HasSeveralTenants() bool {
-	return n.a.tenants.added.Load() || !n.a.onlyManagement()
+	return n.a.tenants.WasAdded() || !n.a.onlyManagement()
 }
 
 func (n guardedNode) Send(path wire.ReturnPath, datagram []byte) {

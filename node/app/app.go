@@ -194,11 +194,9 @@ type App struct {
 	certificateWatch   *pki.Watch
 	trust              *pki.Service
 
-	announce     func(user, password string)
-	governs      chan struct{} // this node leads the system group since just now
-	hasAdmin     chan struct{} // closed when somebody can log in
-	administered sync.Once     // it is
-	adminReset   bool          // he was given his password; of keepAccess alone
+	announce func(user, password string)
+	governs  chan struct{} // this node leads the system group since just now
+	hasAdmin chan struct{} // closed when somebody can log in
 
 	serves  atomic.Bool     // Start has read the certificates
 	starts  context.Context // of Options, for New and Start
@@ -328,11 +326,12 @@ func (a *App) openFleet(Options) error {
 	a.serverCertificates = a.newServerCertificates()
 	state := a.allShards()
 	a.credentials = credentials.New(a.env, state, a.door, a.logger)
-	a.fleet = fleet.New(a.env, state, a.door, a.credentials, a.logger)
-	a.fleet.Govern(fleet.Tenants{Exists: a.hasTenant, Single: a.onlyManagement, Queue: a.tenants.queues.Quota})
+	a.fleet = fleet.New(a.env, state, a.door, a.credentials, a.logger, fleet.Options{
+		Tenants:   fleet.Tenants{Exists: a.hasTenant, Single: a.onlyManagement, Queue: a.tenants.operations.Quota},
+		Limits:    &fleet.BinaryLimits{File: int64(a.config.MaxBinary), Stored: a.storedQuota},
+		Connector: a.connector, LimitedViews: a.preferences, HasServerCertificate: a.serverCertificates.HasLwM2MCertificate,
+	})
 	a.openTrust()
-	a.fleet.Limit(a.limits())
-	a.fleet.Connect(a.connector)
 	if err := a.newDownloads(state); err != nil {
 		return err
 	}
@@ -353,7 +352,6 @@ func (a *App) openFleet(Options) error {
 	a.fleet.OnOwnerChange(a.services.ChangeOwner)
 	a.fleet.OnGroupRename(a.services.RewriteFilters)
 	a.fleet.ProtectFilters(a.services.Filters)
-	a.fleet.SetLimitedViews(a.preferences)
 	a.door.Open(a.shell, a.services.Methods()...)
 	return nil
 }

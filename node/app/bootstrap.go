@@ -14,10 +14,12 @@ import (
 func (a *App) loader() func(*endpoint.Shard, ids.Endpoint) (shell.Cell, error) {
 	env := &bootstrap.Env{
 		Configs: &client.Configs{
-			Env:          a.env,
-			Server:       func(secure bool) string { return a.publicURI(secure, a.CoAP, a.CoAPS) },
-			Bootstrap:    func(secure bool) string { return a.publicURI(secure, a.BootstrapCoAP, a.BootstrapCoAPS) },
-			Certificates: a.certificateForBootstrap,
+			Env:       a.env,
+			Server:    func(secure bool) string { return a.publicURI(secure, a.CoAP, a.CoAPS) },
+			Bootstrap: func(secure bool) string { return a.publicURI(secure, a.BootstrapCoAP, a.BootstrapCoAPS) },
+			Certificates: func(name, host string, atBootstrap bool) (client.ServerCertificate, error) {
+				return a.serverCertificates.ForBootstrap(name, host, atBootstrap)
+			},
 		},
 		Random: a.env.Random,
 	}

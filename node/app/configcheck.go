@@ -4,13 +4,9 @@ import (
 	"cmp"
 	"context"
 	"math"
-	"slices"
 	"time"
 
 	"dormouse/actors/alarmrule"
-	"dormouse/codec/model"
-	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/domain/search"
 	"dormouse/node/admin"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -19,6 +15,7 @@ import (
 	"dormouse/node/service/campaigns"
 	"dormouse/node/service/coverage"
 	"dormouse/node/service/dataout/mail"
+	"dormouse/node/service/groups"
 )
 
 // newConfigurationCheck connects the route that checks changes of a configuration to the services that store it.
@@ -35,10 +32,15 @@ func (a *App) newConfigurationCheck(scheduled *mail.Reports, bulk *campaigns.Ser
 		r.InUse, err = a.findGroupUses(ctx, access.Stored(by.Tenant), bulk)
 		return r, err
 	}
+	typeUses := func(_ context.Context, by *access.Principal, name string) (api.ConfigResult, error) {
+		return a.protocols.CheckRemoval(by, name, a.allTenants, func(tenant string, object uint16) bool {
+			return a.env.AlarmRules(time.Now(), tenant).Reads(object)
+		})
+	}
 	kinds := map[string]api.ConfigKind{
 		"groups":          {Room: a.checkRoomForGroups, Remove: groupUses},
 		"decoders":        {Room: roomFor("decoder"), Save: admin.CheckItemAs(a.decoders.CheckSave), Remove: a.decoders.CheckRemoval},
-		"types":           {Room: roomFor("deviceProtocol"), Remove: a.checkTypeRemoval},
+		"types":           {Room: roomFor("deviceProtocol"), Remove: typeUses},
 		"mappings":        {Room: roomFor("resourceMapping")},
 		"rules":           {Room: roomFor("alarmRule")},
 		"profiles":        {Room: roomFor("device profile")},
@@ -70,59 +72,21 @@ func (a *App) checkRoomForGroups(ctx context.Context, by *access.Principal, adde
 	return a.fleet.In(access.Stored(by.Tenant)).CheckRoomForGroups(ctx, added)
 }
 
-// checkTypeRemoval tells whether another tenant has mappings or alarm rules for a definition that it inherits.
-func (a *App) checkTypeRemoval(_ context.Context, by *access.Principal, name string) (r api.ConfigResult, err error) {
-	if by.Tenant != access.Management {
-		return r, nil
-	}
-	tenants, err := a.allTenants()
-	for _, tenant := range tenants {
-		for _, p := range a.protocols.Set(tenant).Protocols() {
-			if p.Origin != devicetype.Management || devicetype.KeyOf(p.Object).String() != name {
-				continue
-			}
-			hasOwnMapping := func(defined model.Resource) bool {
-				mapped := p.Resource(defined.ID)
-				return mapped.Mapping != nil && mapped.From.Origin == devicetype.Own
-			}
-			if slices.ContainsFunc(p.Object.Resources, hasOwnMapping) || a.env.AlarmRules(time.Now(), tenant).Reads(p.Object.ID) {
-				return api.ConfigResult{InUse: map[string]string{name: "other tenants use it"}}, nil
-			}
-		}
-	}
-	return r, err
-}
-
 // findGroupUses returns, by group ID, the uses of a tenant's groups that are not part of its configuration files.
-// The texts name no user, because the caller may lack the permission to list users.
 func (a *App) findGroupUses(ctx context.Context, tenant string, bulk *campaigns.Service) (map[string]string, error) {
 	tree, treeErr := a.fleet.In(tenant).GroupTree(ctx)
 	filters, campaignErr := bulk.In(tenant).Campaigns().Filters()
 	targets, bulkErr := bulk.In(tenant).Campaigns().ScheduledTargets()
-	filters = append(filters, targets...)
 	views, viewErr := a.preferences.Filters(ctx, tenant)
 	users, userErr := a.access.Users(system.NodeIn(tenant), "", math.MaxInt)
 	if err := cmp.Or(treeErr, campaignErr, bulkErr, viewErr, userErr); err != nil {
 		return nil, err
 	}
-	for _, text := range views {
-		filters = append(filters, search.StoredFilter{Owner: "a saved view", Text: text})
-	}
-	uses := map[string]string{}
-	for _, f := range filters {
-		for _, id := range tree.NamedBy(f) {
-			uses[id.String()] = "the filter of " + f.Owner + " names it"
-		}
-	}
+	refs := groups.References{Filters: append(filters, targets...), Views: views, Users: users}
 	for _, grant := range a.config.SingleSignOn.Groups {
 		if grant.Tenant == access.Named(tenant) && grant.DeviceGroup != 0 {
-			uses[grant.DeviceGroup.String()] = "the setting --oidc-group names it"
+			refs.SignOnGroups = append(refs.SignOnGroups, grant.DeviceGroup)
 		}
 	}
-	for i := range users {
-		for _, id := range users[i].Scope.IDs() {
-			uses[id] = "a user is limited to it"
-		}
-	}
-	return uses, nil
+	return tree.Uses(refs), nil
 }

@@ -157,7 +157,7 @@ func (a *App) environment() (*endpoint.Env, error) {
 		Config: c, State: a.store, Key: a.store.Key(), Shards: a.store.Shards(), Model: model.Core(),
 		Random: unpredictable, Full: func() bool { return a.store.Space() == store.Full }, KeepsStarved: a.keepsStarved,
 		Files: func(r endpoint.FileRequest) { a.fleet.Bring(r) },
-		Seal:  a.ring, Level: a.formats.Level, Suspended: a.tenants.Suspended, Quota: a.tenants.rooms.Quota,
+		Seal:  a.ring, Level: a.formats.Level, Suspended: a.tenants.Suspended, Quota: a.tenants.devices.Quota,
 		Decode:        func(id ids.Shard) { a.decoders.Look(id) },
 		DecodesInside: func(tenant, name string) bool { return a.decoders.DecodesInside(tenant, name) },
 		After:         a.tenants.After, Defaults: a.tenants.defaults.Of, Protocols: func(tenant string) *devicetype.Set { return a.protocols.Set(tenant) },

@@ -1,13 +1,9 @@
 package app
 
 import (
-	"context"
 	"net/http"
 	"sync"
 
-	"dormouse/codec/ids"
-	"dormouse/codec/platform"
-	"dormouse/internal/domain/attributes"
 	"dormouse/node/admin"
 	"dormouse/node/service/dataout/mail"
 	"dormouse/node/service/dataout/subscriptions"
@@ -24,28 +20,6 @@ func (a *App) mailServer() (*mail.Server, error) {
 		From: c.From, Domains: c.Domains, Period: c.Period, BaseURL: a.config.PublicURL,
 	}
 	return s, s.CheckFiles()
-}
-
-// deviceAttributes implements mail.AttributeReader. It reads the devices concurrently, so that a shard without a
-// leader does not withhold the attributes of the other devices.
-func (a *App) deviceAttributes(ctx context.Context, tenant string, devices []ids.Object) map[ids.Object]attributes.Set {
-	objects := make(chan platform.ManagedObject, len(devices))
-	for _, id := range devices {
-		go func() {
-			m, _ := a.fleet.In(tenant).Object(ctx, id) // a device that cannot be read has no attributes
-			objects <- m
-		}()
-	}
-	found := map[ids.Object]attributes.Set{}
-	for range devices {
-		select {
-		case m := <-objects:
-			found[m.ID] = attributes.Read(m.Fragments.Get(attributes.Fragment))
-		case <-ctx.Done():
-			return found
-		}
-	}
-	return found
 }
 
 // commandsAPI returns the API through which commands received over MQTT are executed. It has its own

@@ -2,12 +2,7 @@ package app
 
 import (
 	"context"
-	"net/url"
-	"slices"
-	"time"
 
-	"dormouse/codec/platform"
-	"dormouse/internal/domain/filter"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 )
@@ -25,13 +20,8 @@ func (a *App) removeTenantRecords(ctx context.Context, tenant string) error {
 // name has left behind. It deletes nothing if devices have already registered under that tenant name, so that
 // those devices keep their data.
 func (a *App) clearTenantName(ctx context.Context, id string) error {
-	all, err := filter.Language{}.Selection(url.Values{})
-	if err != nil {
-		return err
-	}
-	objects, err := a.backend(id).Objects(ctx, all, api.Page{Size: 2})
-	connector := a.bulk(id).Connector()
-	if err != nil || slices.ContainsFunc(objects.Items, func(m platform.ManagedObject) bool { return m.ID != connector }) {
+	isInUse, err := a.fleet.In(access.Stored(id)).HasObjects(ctx)
+	if err != nil || isInUse {
 		return err
 	}
 	err = a.services.RemoveTenant(ctx, access.Stored(id))
@@ -42,19 +32,4 @@ func (a *App) clearTenantName(ctx context.Context, id string) error {
 // removeDecoding deletes the payloads that are waiting for a tenant's decoders.
 func (a *App) removeDecoding(ctx context.Context, tenant string) error {
 	return a.decoders.In(tenant).DropAll(ctx, a.allShards())
-}
-
-// forgetRemovedTenants clears the cached data of every tenant that has been removed since the previous call,
-// even if a tenant of the same name has been created again. The map created holds the creation time of every
-// current tenant.
-func (a *App) forgetRemovedTenants(created map[string]time.Time) {
-	before := a.tenants.created.Swap(&created)
-	if before == nil {
-		return
-	}
-	for tenant, then := range *before {
-		if !then.Equal(created[tenant]) {
-			a.services.ForgetTenant(tenant)
-		}
-	}
 }

@@ -213,7 +213,7 @@ func withEndpointErrors(done func(error)) func(error) {
 // measurements what was committed.
 func (a *App) wrote(batches []wire.ShardBatch) {
 	a.meter.Wrote(batches)
-	a.tenants.noteWritten(batches)
+	a.tenants.NoteWritten(batches)
 	if a.roster != nil {
 		a.roster.Wrote(batches)
 		a.registered.Wrote(batches)

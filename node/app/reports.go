@@ -1,7 +1,6 @@
 package app
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -9,10 +8,8 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/search"
 	"dormouse/node/admin"
-	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/services"
-	"dormouse/node/core/table"
 	"dormouse/node/service/consumption"
 	"dormouse/node/service/dataout/mail"
 	"dormouse/node/view"
@@ -53,7 +50,7 @@ func (a *App) newReports() (*mail.Reports, serviceEntry) {
 				WithSubgroups: func(ctx context.Context, tenant string, group ids.Object) ([]ids.Object, error) {
 					return a.fleet.In(access.Stored(tenant)).GroupWithSubgroups(ctx, group)
 				},
-				WriteTable: writeAlarmTable,
+				WriteTable: view.WriteAlarmReport,
 			},
 		},
 	})
@@ -62,17 +59,4 @@ func (a *App) newReports() (*mail.Reports, serviceEntry) {
 		Filters:        services.FiltersOf(s.RewriteFilters, search.StoredFilter{Owner: "a scheduled report", Stops: true}),
 		RewriteFilters: s.RewriteFilters, Caches: caches{"definitions of reports": ofTenant},
 	}
-}
-
-// writeAlarmTable writes the file of an alarm report.
-func writeAlarmTable(ctx context.Context, w io.Writer, s mail.AlarmSource, f api.AlarmFilter, e mail.ReportExport) (err error) {
-	var t table.Writer
-	if e.Format == mail.CSV {
-		t = table.Download(w)
-	} else if t, err = table.Excel(w, view.AlarmSheet); err != nil {
-		return err
-	}
-	err = view.WriteAlarms(ctx, t, s, f, e.Zone)
-	closeErr := t.Close()
-	return cmp.Or(err, closeErr)
 }

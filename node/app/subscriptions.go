@@ -23,7 +23,7 @@ func (a *App) openSubscriptions() error {
 		return fmt.Errorf("app: %w", err)
 	}
 	a.subscriptions = subscriptions.New(subscriptions.Options{
-		Mail: mail, Attributes: a.deviceAttributes, API: a.commandsAPI(),
+		Mail: mail, Attributes: a.fleet.AttributesOf, API: a.commandsAPI(),
 		Door: a.door, Group: a.access.System(), Log: a.changes, State: a.allShards(),
 		Guard: &outbound.Guard{Targets: targets}, Node: a.self.ID.String(),
 		Tenants: a.allTenants, Suspended: a.tenants.Suspended, Alarms: connectorAlarms{a},

@@ -27,10 +27,6 @@ type BinaryLimits struct {
 	Stored func(tenant string) int64
 }
 
-// Limit sets the bounds of binaries. It is called before the first request; without it
-// there is none.
-func (f *Fleet) Limit(l BinaryLimits) { f.limits = l }
-
 // NewBinary implements api.Binaries.
 func (f *Fleet) NewBinary(ctx context.Context) (api.Upload, error) {
 	o, err := f.freeID(f.home(api.IdempotencyKey{}))

@@ -138,7 +138,7 @@ func TestUploadsThatBreakOff(t *testing.T) {
 
 func TestBinaryLimits(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
-		n.Limit(BinaryLimits{File: 10, Stored: func(tenant string) int64 { return map[string]int64{"t1": 15}[tenant] }})
+		n.limits = BinaryLimits{File: 10, Stored: func(tenant string) int64 { return map[string]int64{"t1": 15}[tenant] }}
 		for i, tc := range []struct {
 			tenant string
 			length int

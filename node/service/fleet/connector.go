@@ -26,10 +26,6 @@ type Connector interface {
 	Drop(at owner.Here, tenant string, id ids.Operation) error
 }
 
-// Connect gives the fleet the connector devices; without them their operations are
-// refused. It is called before the first request.
-func (f *Fleet) Connect(c Connector) { f.connector = c }
-
 // Of the managed object of a connector device.
 const (
 	connectorType = "c8y_lwm2m_connector"

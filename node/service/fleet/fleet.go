@@ -55,8 +55,8 @@ type common struct {
 	listFilters services.FilterLister
 	// retention is nil unless ProtectData has set it.
 	retention Retention
-	// limitedViews is nil unless SetLimitedViews has set it.
-	limitedViews LimitedViews
+
+	limitedViews LimitedViews // may be nil
 
 	hasServerCertificate func(name string) bool // may be nil
 
@@ -81,15 +81,35 @@ type common struct {
 
 var _ api.Backend = (*Fleet)(nil)
 
+// Options are the optional dependencies of a Fleet. The services that are themselves built on the Fleet cannot be
+// passed here. They are connected afterwards, by OnOwnerChange, OnGroupRename, ProtectFilters, ProtectData and
+// SetFirmwareImages.
+type Options struct {
+	Tenants Tenants
+	// Limits are the size limits of binaries. If it is nil, there are none.
+	Limits *BinaryLimits
+	// Connector runs the operations of connector devices. If it is nil, those operations are rejected.
+	Connector Connector
+	// LimitedViews are the saved views that follow a renamed group only if their owner can see that group.
+	LimitedViews LimitedViews
+	// HasServerCertificate reports whether the LwM2M server has a certificate with the given name. It must
+	// create the initial server certificates if they do not exist yet.
+	HasServerCertificate func(name string) bool
+}
+
 // New joins the API to the owners of shards and to the credentials of endpoints, as
 // management sees it. state reads all shards, wherever they are.
-func New(env *endpoint.Env, state endpoint.State, door *owner.Door, c *credentials.Store, logger *slog.Logger) *Fleet {
+func New(env *endpoint.Env, state endpoint.State, door *owner.Door, c *credentials.Store, logger *slog.Logger, o Options) *Fleet {
 	f := &Fleet{view{env: env, state: state, whole: state, outages: newOutages()}, &common{
 		door: door, credentials: c, logger: logger, ownerHook: dropHistory, sorting: make(chan struct{}, maxOrdered),
-		limits: BinaryLimits{File: math.MaxInt64},
+		limits:    BinaryLimits{File: math.MaxInt64},
+		connector: o.Connector, limitedViews: o.LimitedViews, hasServerCertificate: o.HasServerCertificate,
 	}}
+	if o.Limits != nil {
+		f.limits = *o.Limits
+	}
 	f.operationSweep, f.recordSweeps = door.NewRunner("sweep", daily(f.sweepOperations)), f.newRecordSweeps()
-	f.Govern(Tenants{})
+	f.setTenants(o.Tenants)
 	return f
 }
 

@@ -6,11 +6,6 @@ import (
 	"dormouse/internal/domain/provision"
 )
 
-// UseServerCertificates sets the callback that reports whether the LwM2M server has a certificate with a
-// given name. As a side effect, the callback must create the initial server certificates if they do not exist
-// yet. Call UseServerCertificates before the Fleet is used.
-func (f *Fleet) UseServerCertificates(has func(name string) bool) { f.hasServerCertificate = has }
-
 // RegisterUnclaimed adds a device only if no tenant uses its endpoint name in any way. Otherwise it
 // returns api.ErrConflict.
 func (f *Fleet) RegisterUnclaimed(ctx context.Context, d provision.Device) error {

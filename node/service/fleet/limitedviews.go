@@ -15,10 +15,6 @@ type LimitedViews interface {
 		rewriterFor func(access.DeviceScope) (func(filter string) string, error)) error
 }
 
-// SetLimitedViews sets the views that follow a renamed group only if their owner can see that group. Call it
-// before the node starts serving requests.
-func (f *Fleet) SetLimitedViews(views LimitedViews) { f.limitedViews = views }
-
 // renameInLimitedViews updates the saved views of limited users after a group has been renamed. Each view is
 // rewritten as if the tenant had only the groups of its owner, so the result reveals nothing about other groups.
 func (f *Fleet) renameInLimitedViews(ctx context.Context, r *groups.Rename) error {

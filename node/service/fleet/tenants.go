@@ -1,5 +1,15 @@
 package fleet
 
+import (
+	"context"
+	"net/url"
+	"slices"
+
+	"dormouse/codec/platform"
+	"dormouse/internal/domain/filter"
+	"dormouse/node/api"
+)
+
 // Tenants is what a fleet asks of tenants: this node's copy of what there is of them, which
 // may be a moment old. The functions are called concurrently and must not block; without
 // one there is no bound.
@@ -14,8 +24,8 @@ type Tenants struct {
 	Queue func(tenant string, has bool) bool
 }
 
-// Govern sets what the fleet asks of tenants. It is called before the first request.
-func (f *Fleet) Govern(t Tenants) {
+// setTenants stores t, with defaults for the functions that it lacks.
+func (f *Fleet) setTenants(t Tenants) {
 	if t.Exists == nil {
 		t.Exists = func(string) bool { return true }
 	}
@@ -26,4 +36,18 @@ func (f *Fleet) Govern(t Tenants) {
 		t.Queue = func(string, bool) bool { return true }
 	}
 	f.tenants, f.single = t, t.Single
+}
+
+// HasObjects reports whether the tenant has any managed object other than its connector device.
+func (f *Fleet) HasObjects(ctx context.Context) (bool, error) {
+	all, err := filter.Language{}.Selection(url.Values{})
+	if err != nil {
+		return false, err
+	}
+	objects, err := f.Objects(ctx, all, api.Page{Size: 2})
+	if err != nil {
+		return false, err
+	}
+	connector := f.env.Key.Connector(f.whose.tenant)
+	return slices.ContainsFunc(objects.Items, func(m platform.ManagedObject) bool { return m.ID != connector }), nil
 }

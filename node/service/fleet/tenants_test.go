@@ -105,7 +105,7 @@ func (n *node) move(device ids.Object, tenant string) (err error) {
 func TestQueueOfATenant(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
 		has := 0
-		n.Govern(Tenants{Queue: func(tenant string, more bool) bool {
+		n.setTenants(Tenants{Queue: func(tenant string, more bool) bool {
 			if more && tenant == "t1" {
 				has++
 			}

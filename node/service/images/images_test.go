@@ -35,8 +35,7 @@ type rig struct {
 func newRig(t *testing.T, targets decoder.Targets) *rig {
 	n, logger := telemetrytest.New(nil, nil), slog.New(slog.DiscardHandler)
 	door := owner.NewDoor(owner.Options{Env: n.Env, Logger: logger})
-	f := fleet.New(n.Env, n, door, nil, logger)
-	f.Limit(fleet.BinaryLimits{File: 1 << 20})
+	f := fleet.New(n.Env, n, door, nil, logger, fleet.Options{Limits: &fleet.BinaryLimits{File: 1 << 20}})
 	s := New(Options{Door: door, State: n, Fleet: f, Logger: logger, Targets: targets, CacheDir: t.TempDir()})
 	door.Open(n, f, s)
 	t.Cleanup(s.fetches.stop)

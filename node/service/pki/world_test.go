@@ -113,7 +113,7 @@ func newWorld(t *testing.T) *world {
 	term, _ := records.Lead()
 	records.Propose(term, &tenants, w.must)
 	group := system.New(system.Options{Store: failingGroup{records, w}, Door: door})
-	w.fleet = fleet.New(env, store, door, credentials.New(env, store, door, logger), logger)
+	w.fleet = fleet.New(env, store, door, credentials.New(env, store, door, logger), logger, fleet.Options{})
 	w.fleet.Follow(func(ids.Node) string { return "n1" })
 	door.Open(w.node, group)
 	w.options = pki.Options{Group: group, Env: env, State: failingState{store, w}, Register: func(ctx context.Context, tenant string, d provision.Device) error {

@@ -12,4 +12,6 @@
 //
 // The package never rejects data that devices report, and a shard that cannot be counted does not block
 // a request. docs/quotas.md describes the rules and their tolerances.
+//
+// [Counts] enforces the two other quotas of a tenant: the number of devices, and of unfinished operations.
 package quota

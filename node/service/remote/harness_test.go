@@ -137,7 +137,7 @@ func (w *world) newNode(id ids.Node) *node {
 		w.Fatal(err)
 	}
 	n.keys = credentials.New(n.env, n.router.State(), n.router.Door, logger)
-	n.fleet = fleet.New(n.env, n.router.State(), n.router.Door, n.keys, logger)
+	n.fleet = fleet.New(n.env, n.router.State(), n.router.Door, n.keys, logger, fleet.Options{})
 	n.router.Join(n.shell, n.fleet)
 	n.router.Open(n.shell, n.fleet, n.keys)
 	n.backend = n.fleet
@@ -357,7 +357,7 @@ func (w *world) single() *fleet.Fleet {
 	logger := slog.New(slog.DiscardHandler)
 	door := owner.NewDoor(owner.Options{Env: &env, Logger: logger})
 	c := credentials.New(&env, w, door, logger)
-	f := fleet.New(&env, w, door, c, logger)
+	f := fleet.New(&env, w, door, c, logger, fleet.Options{})
 	door.Open(nodetest.New(w, func(ids.Shard, *wire.Batch) error { return errors.ErrUnsupported }), f, c)
 	return f
 }

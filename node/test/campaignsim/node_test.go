@@ -93,7 +93,7 @@ func (w *world) newNode(number int) *node {
 	logger := slog.New(slog.DiscardHandler)
 	n.door = owner.NewDoor(owner.Options{Cluster: n, Env: n.env, Logger: logger})
 	keys := credentials.New(n.env, w.disk, n.door, logger)
-	n.fleet = fleet.New(n.env, w.disk, n.door, keys, logger)
+	n.fleet = fleet.New(n.env, w.disk, n.door, keys, logger, fleet.Options{})
 	n.roster = n.fleet.Follow(ids.Node.String)
 	n.telemetry = telemetry.New(telemetry.Options{
 		Door: n.door, Env: n.env, Sources: n.fleet, Files: n.fleet,

@@ -61,7 +61,7 @@ func New(t testing.TB) *Node {
 	n.Env.Seal = ring
 	logger := slog.New(slog.DiscardHandler)
 	n.door = owner.NewDoor(owner.Options{Env: n.Env, Logger: logger})
-	n.Fleet = fleet.New(n.Env, n.records, n.door, credentials.New(n.Env, n.records, n.door, logger), logger)
+	n.Fleet = fleet.New(n.Env, n.records, n.door, credentials.New(n.Env, n.records, n.door, logger), logger, fleet.Options{})
 	n.Fleet.Follow(func(ids.Node) string { return "n1" })
 	n.door.Open(n)
 	return n

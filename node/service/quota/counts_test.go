@@ -1,4 +1,4 @@
-package app
+package quota
 
 import (
 	"errors"
@@ -9,9 +9,9 @@ import (
 // TestRooms: a tenant with a quota has no more once its devices were counted, and what
 // was added while they were is added.
 func TestRooms(t *testing.T) {
-	var r rooms
+	var r Counts
 	now := time.Unix(1_800_000_000, 0)
-	r.allow(map[string]int64{"lamps": 3})
+	r.Allow(map[string]int64{"lamps": 3})
 	for _, tenant := range []string{"", "lamps"} { // one has no bound, the other one was not counted
 		if !r.Quota(tenant, false) {
 			t.Errorf("%q may have none", tenant)
@@ -38,7 +38,7 @@ func TestRooms(t *testing.T) {
 	if r.Quota("lamps", false) {
 		t.Error("what could not be counted is none")
 	}
-	r.allow(map[string]int64{"lamps": 4})
+	r.Allow(map[string]int64{"lamps": 4})
 	if !r.Quota("lamps", false) {
 		t.Error("a higher quota does not count")
 	}
