@@ -130,11 +130,11 @@ func (s *Service) startRedecode(ctx context.Context, at owner.Here, a *redecodeA
 }
 
 // splitKey parses a key of wire.ClassPayload and returns its tenant. If the key belongs to a
-// re-decoding progress record, isProgress is true and decoder is the decoder's name.
+// re-decoding progress record, isProgress is true and name is the decoder's name.
 func splitKey(key []byte) (tenant, name string, isProgress bool) {
-	name, _, _ := bytes.Cut(key, []byte{0})
-	rest, isProgress := bytes.CutPrefix(key, decoder.ProgressKey(string(name), ""))
-	return string(name), string(rest), isProgress
+	first, _, _ := bytes.Cut(key, []byte{0})
+	rest, isProgress := bytes.CutPrefix(key, decoder.ProgressKey(string(first), ""))
+	return string(first), string(rest), isProgress
 }
 
 // resumeRedecoding starts a decoding goroutine (a lane) for each unfinished re-decoding request in a
