@@ -1,15 +1,14 @@
-// Package admin is the HTTP face of a node: the platform's inventory and
-// device control API, the last values and credentials of devices, and what an
-// operator looks at (/livez, /readyz, /servez, /metrics, /version, /debug/pprof), on one listener.
+// Package admin serves the HTTP API of a node. One listener has the REST API, which follows that of Cumulocity IoT,
+// and the routes for operators (/livez, /readyz, /servez, /metrics, /version and /debug/pprof).
 //
-// It promises the platform's shapes and status codes, bounds on everything
-// that a client sends, and an answer only after Backend has said that the fact
-// is durable. It decides nothing about devices: that is Backend's.
+// The package uses the JSON shapes and status codes of Cumulocity IoT, and limits everything that a client sends.
+// It responds to a change only after [api.Backend] has reported the change as durable, and it leaves all decisions
+// about devices to the Backend.
 //
 //	request ──▶ admission (Host, Origin, in flight) ──▶ login ──▶ resource (method, permission) ──▶ parse ──▶ Backend
 //	                                                                        │                            │
 //	answer  ◀───────────── JSON shape, links ◀──────────────────────────────┴──── refusal → status ◀─────┘
 //
-// Nobody gets anything without a login but /livez, /readyz, /servez and /version: a route
-// cannot be declared without who may ask for it.
+// Only /livez, /readyz, /servez and /version are served without a login. A route cannot be declared without saying
+// who may call it.
 package admin

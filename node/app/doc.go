@@ -1,9 +1,9 @@
-// Package app puts a node together and takes it apart.
+// Package app builds a running node from its components, and shuts them down again.
 //
 //	sockets ─▶ route ─▶ shell ─▶ endpoints ─▶ committer ─▶ store
 //	                      ▲                       │
 //	HTTP ─▶ admin ─▶ fleet┘◀────── reads ─────────┘
 //
-// What is acquired first is given back last: the sockets stop, the shell
-// drains, the committer writes what it has, the store is closed.
+// Components stop in the reverse order of their start: the sockets stop, the shell drains, the committer writes
+// what it still holds, and the store is closed.
 package app

@@ -72,7 +72,7 @@ func areas() []web.Area {
 	}
 }
 
-// sharedTemplates lists the templates of the kit, which the pages of any area may call.
+// sharedTemplates lists the templates of package web and of the packages in parts, which the pages of any area may call.
 func sharedTemplates() []fs.FS {
 	return []fs.FS{
 		auditlog.Templates,

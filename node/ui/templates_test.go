@@ -31,7 +31,7 @@ func readFiles(t *testing.T, pattern string) map[string]string {
 const templateFiles = "internal/*/*/*.html"
 
 // Each template is in the catalog under a name of its own. A template or a page uses only templates of its
-// own package and of the kit, and only static files that exist.
+// own package, of package web and of the parts, and only static files that exist.
 func TestTemplates(t *testing.T) {
 	var (
 		defined = regexp.MustCompile(`\{\{-? ?define "([^"]+)"`)

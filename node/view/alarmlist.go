@@ -26,7 +26,7 @@ type AlarmSource interface {
 }
 
 // WriteAlarms writes a header and a row for each matching alarm, with times in the given zone. It does not close the
-// table. If the alarms exceed MaxAlarms or MaxBytes, Write returns api.ErrUnprocessable. After any error, the
+// table. If the alarms exceed MaxAlarms or MaxAlarmBytes, WriteAlarms returns api.ErrUnprocessable. After any error, the
 // caller must discard the table.
 func WriteAlarms(ctx context.Context, t table.Writer, s AlarmSource, f api.AlarmFilter, zone *time.Location) error {
 	if err := WriteAlarmHeader(t); err != nil {

@@ -14,7 +14,7 @@ import (
 	"dormouse/node/core/table"
 )
 
-// pages is a Source that returns fixed pages.
+// pages is an AlarmSource that returns fixed pages.
 type pages []api.List[platform.Alarm]
 
 func (p pages) Alarms(_ context.Context, _ api.AlarmFilter, page api.Page) (api.List[platform.Alarm], error) {

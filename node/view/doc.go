@@ -1,10 +1,9 @@
-// Package view defines the columns of the device list, and reads all pages of that list from the
-// API. The web page, its CSV export and the command line all use this package, so they show the same
-// data.
+// Package view defines how devices, alarms and hazardous commands are presented, so that the web interface, the
+// command line and the exports all show the same.
 //
-// The code in alarmlist.go writes lists of alarms as tables, for the export of the API and for reports by mail.
-//
-// The code in hazard.go identifies device commands that can interrupt a device or destroy its data, so that
-// the web interface and the command line can ask for confirmation before sending them. It knows only
-// the objects that OMA defines, and it never blocks a command.
+//   - [Column] defines a column of the device list, and the package reads all pages of that list from the API.
+//   - [WriteAlarms] writes a list of alarms as a table, for the export of the API and for reports by email.
+//   - [HazardWarnings] identifies device commands that can interrupt a device or destroy its data, so that a user
+//     can be asked for confirmation before they are sent. It knows only the objects that OMA defines, and it never
+//     blocks a command.
 package view

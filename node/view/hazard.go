@@ -30,7 +30,7 @@ type hazard struct {
 }
 
 // executes gives the hazard of each known executable resource, keyed by object ID and resource ID.
-// Level 0 means harmless.
+// The value 0 means harmless.
 var executes = map[[2]uint16]hazard{
 	{1, 4}: {Interrupts, "is Disable: the device disconnects from this server for a while (one day by default)"},
 	{1, 8}: {},

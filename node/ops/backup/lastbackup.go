@@ -44,7 +44,7 @@ type auditedBackup struct {
 	token access.TokenID // 0 if the client used no token
 }
 
-// NewTracker returns a Service that stores its records in the given system group.
+// NewTracker returns a Tracker that stores its records in the given system group.
 func NewTracker(group *system.Group) *Tracker { return &Tracker{group: group} }
 
 // Door implements owner.Service.

@@ -51,7 +51,7 @@ type Saved struct {
 	Backup string `json:"backup"`
 }
 
-// Destinations is what the HTTP API needs of a Service.
+// Destinations is what the HTTP API needs of a Tracker.
 type Destinations interface {
 	Destination(id string) (Destination, error)
 	NoteDestination(ctx context.Context, id string, saved Saved) error

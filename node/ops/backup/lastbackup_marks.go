@@ -19,7 +19,7 @@ import (
 // empty value.
 const markPrefix = "backup/"
 
-// markTimeout is how long a starting backup waits for the commit of its timestamp record (see Service.Mark).
+// markTimeout is how long a starting backup waits for the commit of its timestamp record (see Tracker.Mark).
 const markTimeout = 3 * time.Second
 
 func markKey(mark int64) []byte {
@@ -55,7 +55,7 @@ func (s *Tracker) Mark(ctx context.Context) (mark int64, err error) {
 	return mark, err
 }
 
-// Has reports whether this node's data contains the given backup mark, a timestamp that Service.Mark wrote to
+// Has reports whether this node's data contains the given backup mark, a timestamp that Tracker.Mark wrote to
 // the system group at the start of a backup.
 func (s *Tracker) Has(mark int64) (bool, error) {
 	_, found, err := s.group.Get(wire.ClassMeta, markKey(mark))

@@ -63,7 +63,7 @@ type founding struct {
 	System  []byte     `json:"system"`  // a batch that each member adds to its copy of the system group
 }
 
-// These are the keys of a node's Record and founding, in wire.ClassNode. Each value is recordVersion followed by JSON.
+// These are the keys of a node's PartRecord and founding, in wire.ClassNode. Each value is recordVersion followed by JSON.
 const (
 	recordKey     = "part"
 	foundingKey   = "founding"

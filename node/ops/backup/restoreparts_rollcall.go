@@ -24,7 +24,7 @@ type report struct {
 	Address netip.AddrPort `json:"address"`
 	Reads   [2]int         `json:"reads"` // the oldest and the newest format level
 
-	ClusterKeys string `json:"clusterKeys,omitempty"` // as in Options
+	ClusterKeys string `json:"clusterKeys,omitempty"` // as in AssemblyOptions
 }
 
 func newReport(r PartRecord, self peers.Record, clusterKeys string) report {

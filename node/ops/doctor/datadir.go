@@ -26,7 +26,7 @@ func RefuseStart(dir string, why api.Finding) error {
 	return os.WriteFile(filepath.Join(dir, refusedFile), []byte(why.Sentence+"\n"+why.Cure+"\n"), 0o600)
 }
 
-// StartRefusal reports whether Refuse has marked the data directory dir as unusable, and returns the
+// StartRefusal reports whether RefuseStart has marked the data directory dir as unusable, and returns the
 // recorded reason.
 func StartRefusal(dir string) (why api.Finding, refused bool) {
 	name := filepath.Join(dir, refusedFile)

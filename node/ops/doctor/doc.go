@@ -1,10 +1,17 @@
-// Package doctor diagnoses a cluster from the reports of its nodes, and describes each problem that it finds
-// together with a remedy (docs/doctor.md).
+// Package doctor diagnoses the problems of a cluster or of a stopped node, and describes each problem together with
+// a remedy (docs/doctor.md).
 //
-// Diagnose is a pure function. Its input, the Facts, is gathered by node/app, or by node/cli if the server is
-// too old to do so. Checks are grouped into topics, such as disks or clocks. A topic counts as checked only
-// if all of its input was available, and missing input is itself reported as a problem.
+// # A running cluster
 //
-// The code in datadir.go and datadir_migration.go inspects the data directory of a stopped node, and reports whether a node could start
-// with it. It also manages the marker file that prevents such a start.
+// [Diagnose] is a pure function of the [Facts], which are gathered from the reports of the nodes. Checks are
+// grouped into topics, such as disks or clocks. A topic counts as checked only if all of its input was available,
+// and missing input is itself reported as a problem.
+//
+// Two checks that add to a node's [Report] perform I/O: [DeviceScan] reads the records of the devices, and
+// [DownloadProber] connects to the firmware download addresses.
+//
+// # A stopped node
+//
+// [DiagnoseDirectory] inspects a data directory, and reports whether a node could start with it. [RefuseStart]
+// writes the marker file that prevents such a start, and [StartRefusal] reads it.
 package doctor

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// rateWindow is the period over which a Meter averages the rate.
+// rateWindow is the period over which a ProgressMeter averages the rate.
 const rateWindow = 20 * time.Second
 
 // RedundancyReport is one node's contribution to the cluster's Progress (docs/formats/calls.md). Shards are identified by
@@ -20,7 +20,7 @@ type RedundancyReport struct {
 }
 
 // ProgressMeter measures what one node receives during a job, which lasts until the cluster has nothing left to copy. The
-// zero value is ready for use. A Meter is not safe for concurrent use.
+// zero value is ready for use. A ProgressMeter is not safe for concurrent use.
 type ProgressMeter struct {
 	copied    int64 // the last value of the node's counter
 	received  int64
@@ -62,5 +62,5 @@ func (m *ProgressMeter) Observe(now time.Time, copied int64, running map[string]
 	return r
 }
 
-// EndJob makes the Meter count from zero again.
+// EndJob makes the ProgressMeter count from zero again.
 func (m *ProgressMeter) EndJob() { *m = ProgressMeter{copied: m.copied} }

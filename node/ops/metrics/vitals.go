@@ -115,7 +115,7 @@ func changes(before, now []api.Node) (list []string) {
 	return list
 }
 
-// Watch returns a logger that writes to log, and also records all warnings and errors in the Recorder.
+// Watch returns a logger that writes to log, and also records all warnings and errors in the VitalsRecorder.
 func (r *VitalsRecorder) Watch(log *slog.Logger) *slog.Logger {
 	withoutTime := func(groups []string, a slog.Attr) slog.Attr {
 		if len(groups) == 0 && a.Key == slog.TimeKey {
@@ -128,7 +128,7 @@ func (r *VitalsRecorder) Watch(log *slog.Logger) *slog.Logger {
 }
 
 // warnings is an io.Writer that stores each write, which must be one log line, as a warning in the
-// Recorder.
+// VitalsRecorder.
 type warnings struct{ *VitalsRecorder }
 
 func (w warnings) Write(line []byte) (int, error) {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// ReadProcess returns a Reading with the current time, and with the CPU time and resident memory of
+// ReadProcess returns a VitalsReading with the current time, and with the CPU time and resident memory of
 // this process. Values that the operating system does not provide are zero.
 func ReadProcess() VitalsReading {
 	r := VitalsReading{Time: time.Now()}

@@ -1,6 +1,6 @@
-// Package peers makes a node one of many: it knows the other nodes and how to
-// reach them, which of them leads a shard, and moves shards to where the topology
-// wants them.
+// Package peers makes a node a member of a cluster. [Peers] knows the other nodes, how to reach them and which of
+// them leads each shard, and it moves shards to the nodes that the topology assigns them to. It does not look into
+// requests or datagrams; node/app connects it to the code that does.
 //
 //	gossip (cluster/members) ──▶ who is there ──▶ peers of the mesh and of the link
 //	mesh (cluster/stream)    ──▶ frames of the engine (cluster/shards), leads, states
@@ -10,18 +10,17 @@
 //	leader of ids.System: node records ──placement.Planner──▶ topology, agreed like every other record
 //	leader of a shard:    group as it is ──placement.Cluster.Moves──▶ one change at a time
 //
-// Gossip says who is there and where, and nothing more: what is agreed lies in the
-// system group, whose state every node has. A node is in the topology from its
-// first hello until it is removed; one that fails keeps its replicas for
-// Options.RepairAfter, because its data is likely to come back.
+// # Membership
 //
-// It does not look into requests or datagrams; node/app joins it to what does.
+// Gossip only tells which nodes are running, and at which addresses. Everything that the nodes must agree on is in
+// the system group, whose state every node holds. A node is in the topology from its first hello until it is
+// removed. A node that fails keeps its replicas for Options.RepairAfter, because its data is likely to come back.
 //
-// The code in formats*.go is the format level of a cluster (codec/format) as one of its
-// nodes knows it: what all agreed on lies in the system group, and every node writes
-// at that level from the moment at which it has it. The level rises and never falls.
+// # The format level
 //
-// It does not decide when: that is for whoever proposes Raise.
+// [Formats] is this node's view of the cluster-wide data format version (codec/format). The agreed level is stored
+// in the system group, and a node writes at that level as soon as it has the record. The level never falls, and the
+// caller of [RaiseLevel] decides when it rises.
 //
-// Data below format.LowestInForce is used at that level, even before its record says so (migration.go).
+// Data below format.LowestInForce is used at that level, even before its record says so (formats_migration.go).
 package peers

@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/wire"
 )
 
-// record is a State of one record.
+// record is a LevelState of one record.
 type record struct {
 	value []byte
 	err   error

@@ -54,7 +54,7 @@ type RebuildDir string
 
 func (d RebuildDir) path(name string) string { return filepath.Join(string(d), name) }
 
-// Member returns the zero Member if there is no valid record. A running node then writes a new one.
+// Member returns the zero RebuildMember if there is no valid record. A running node then writes a new one.
 func (d RebuildDir) Member() RebuildMember {
 	m, _ := statefile.Read[RebuildMember](d.path(memberFile))
 	return m

@@ -20,7 +20,7 @@ import (
 	"dormouse/persistence/store"
 )
 
-// ScrubOptions connects a Service to its node.
+// ScrubOptions connects a Scrubber to its node.
 type ScrubOptions struct {
 	Dir    string // the data directory
 	Name   string // of this node
@@ -33,7 +33,7 @@ type ScrubOptions struct {
 	Paced func(ctx context.Context, work func(context.Context) error) error
 	// Members returns the nodes of the cluster, including this one.
 	Members func(context.Context) ([]api.Node, error)
-	// Ask passes a message to Service.Serve at a node, which may be this one. It returns nil if there is no response.
+	// Ask passes a message to Scrubber.Serve at a node, which may be this one. It returns nil if there is no response.
 	Ask func(ctx context.Context, to api.Node, m ScrubMessage) *ScrubResponse
 	// RereadInBackup makes the next backup read all records of a shard that this node leads.
 	RereadInBackup func(context.Context, ids.Shard) error
@@ -41,14 +41,14 @@ type ScrubOptions struct {
 	MendKeyFile func() string
 }
 
-// ScrubMessage is what one node asks of another's Service (docs/formats/calls.md). An empty one asks for the state.
+// ScrubMessage is what one node asks of another's Scrubber (docs/formats/calls.md). An empty one asks for the state.
 type ScrubMessage struct {
 	Request    int64        `json:"request,omitempty"`
 	Comparison uint64       `json:"comparison,omitempty,string"` // asks for the digests with this ID instead
 	Result     *ScrubResult `json:"result,omitempty"`
 }
 
-// ScrubResponse is the response to a Message.
+// ScrubResponse is the response to a ScrubMessage.
 type ScrubResponse struct {
 	State  *ScrubState `json:"state,omitempty"`
 	Leads  []ids.Shard `json:"leads,omitempty"`
@@ -67,7 +67,7 @@ type Scrubber struct {
 	isUnsaved bool
 }
 
-// NewScrubber returns a Service, which the caller must close after the engine and before the store.
+// NewScrubber returns a Scrubber, which the caller must close after the engine and before the store.
 func NewScrubber(o ScrubOptions) *Scrubber {
 	s := &Scrubber{o: o, news: make(chan struct{}, 1), digests: map[ids.Shard]*digestJob{}}
 	state, err := statefile.Read[ScrubState](filepath.Join(o.Dir, stateFile))

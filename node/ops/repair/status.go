@@ -19,7 +19,7 @@ import (
 // ScrubPath is the API path that starts a scrub and shows its status.
 const ScrubPath = "/cluster/scrub"
 
-// ScrubAPI is what the routes need of a Service.
+// ScrubAPI is what the routes need of a Scrubber.
 type ScrubAPI interface {
 	Start(context.Context) (ScrubStatus, error)
 	Status(context.Context) (ScrubStatus, error)
@@ -60,7 +60,7 @@ func (s *Scrubber) Status(ctx context.Context) (ScrubStatus, error) {
 	return f.status(), err
 }
 
-// facts is the input of a Status.
+// facts is the input of a ScrubStatus.
 type facts struct {
 	states  map[string]*ScrubState // by the node's name; nil if the node has not responded
 	shards  []ids.Shard            // to be compared

@@ -1,4 +1,4 @@
-// Package s3 keeps the objects of a backup repository below a prefix of an S3 bucket. It finds the endpoint and
+// Package s3 stores a backup repository in an S3 bucket, below a prefix. It finds the endpoint and
 // the credentials as the AWS tools do, repeats failed requests, and describes failures without quoting the server,
 // whose responses can contain credentials.
 package s3

@@ -251,7 +251,7 @@ func (c Campaigns) prepare(ctx context.Context, by *access.Principal, p *rollout
 }
 
 // pin validates a campaign's operation template against the first few selected devices, and returns the
-// template with its firmware package resolved (see campaigns.Store.CheckOperation). If a search filter selects the
+// template with its firmware package resolved (see Store.CheckOperation). If a search filter selects the
 // devices, only devices that also meet the plan's requirements are used for the validation.
 func (c Campaigns) pin(ctx context.Context, p *rollout.Plan, prototype json.RawMessage) (json.RawMessage, error) {
 	what := p.Selection()

@@ -38,7 +38,7 @@ const (
 )
 
 // AskPermit queues a device's request for its campaign's permission to download or install.
-// [Service.ForwardAsks] processes the queue. AskPermit is a callback for endpoint.Env and never blocks: if
+// [driver.ForwardAsks] processes the queue. AskPermit is a callback for endpoint.Env and never blocks: if
 // the queue is full, the request is dropped.
 func (c Campaigns) AskPermit(ask endpoint.PermitAsk) {
 	select {

@@ -31,7 +31,7 @@ type Fleet interface {
 	UpdateOperation(ctx context.Context, id ids.Operation, c platform.OperationChange) (platform.Operation, error)
 }
 
-// StoreOptions configures a Store. It has the dependencies from campaigns.Options, and two callbacks whose
+// StoreOptions configures a Store. It has the dependencies from Options, and two callbacks whose
 // behaviour depends on whether a job is a campaign.
 type StoreOptions struct {
 	Door   *owner.Door
@@ -62,7 +62,7 @@ type shared struct {
 
 	runner  *owner.Runner
 	working sync.WaitGroup
-	workers sync.Map // maps a job's key to the Changed channel of its Worker
+	workers sync.Map // maps a job's key to the Changed channel of its JobWorker
 
 	// These slices hold one lock per shard. Code that runs on a shard's loop sees only committed
 	// records, so a read-modify-write must hold the shard's lock from the read until the commit.

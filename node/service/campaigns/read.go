@@ -202,7 +202,7 @@ func (s *Service) isShownPrototype(prototype json.RawMessage, j *Job) bool {
 }
 
 // devicesIn returns a page of the IDs of a bulk operation's devices, selected as in [Service.targets]. It
-// implements campaigns.StoreOptions.Targets, with which a new job selects the devices of an earlier job.
+// implements StoreOptions.Targets, with which a new job selects the devices of an earlier job.
 func (s *Service) devicesIn(ctx context.Context, tenant string, j *Job, after ids.Object, limit int, in []State) (devices []ids.Object, err error) {
 	list, err := s.In(tenant).targets(ctx, j, after, limit, in)
 	for _, t := range list {

@@ -91,7 +91,7 @@ func (p part) stateOf(device ids.Object) (State, error) {
 }
 
 // forEachChunk reads the bulk operation's per-device records (targets) in this shard, and passes them to visit in
-// slices of up to campaigns.Chunk records. It starts with the first device whose ID is greater than the argument
+// slices of up to Chunk records. It starts with the first device whose ID is greater than the argument
 // after. It stops when visit returns false or an error.
 func (p part) forEachChunk(ctx context.Context, after ids.Object, visit func([]target) (more bool, err error)) error {
 	end := wire.PrefixEnd(wire.BulkKey(wire.BulkTarget, p.store.Tenant, p.job))

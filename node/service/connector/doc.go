@@ -1,14 +1,14 @@
-// Package connector is the connector device of each tenant at work: it takes commands and
-// files of registrations as operations, and carries them out.
+// Package connector runs the commands and the bulk registration files that are sent to a tenant's connector device,
+// the inventory entry that represents the server. Each command or file arrives as an operation, and becomes a job
+// (actors/connector).
 //
 //	HTTP ── Upload ──▶ begin, piece…, commit ─┐   in the shard of the device
 //	operation ── Submit ──────────────────────┴▶ job ── Run ──▶ lines, many at a time ──▶ Devices, over all nodes
 //	                                              ▲                                            │
 //	                                              └── outcomes, in order, with every second ◀──┘
 //
-// Jobs of a tenant are done one after the other, by whoever leads the shard of its
-// connector device; the next leader goes on behind the last outcome that is kept. It
-// promises an outcome for each line, that a device which a job registered is told as
-// created though the node died meanwhile, and memory for one piece of a file and for what
-// is under way, however long the file is. What jobs are is actors/connector.
+// The leader of the connector device's shard runs the tenant's jobs one after the other. A new leader continues
+// after the last stored outcome. Every line of a file gets an outcome, and a device that a job has registered is
+// reported as created even if the node crashed in between. However long a file is, only one piece of it and the
+// lines in progress are in memory.
 package connector

@@ -28,7 +28,7 @@ func CheckFilter(ctx context.Context, find FilterFinder, filters ...string) Filt
 	return c.FilterResult
 }
 
-// CheckAction is like Check for the filters of an action. It also examines the names that the filters include.
+// CheckAction is like CheckFilter for the filters of an action. It also examines the names that the filters include.
 func CheckAction(ctx context.Context, find FilterFinder, filters ...string) FilterResult {
 	c := checker{ctx: ctx, find: find}
 	for _, filter := range filters {
@@ -40,7 +40,7 @@ func CheckAction(ctx context.Context, find FilterFinder, filters ...string) Filt
 	return c.FilterResult
 }
 
-// CheckSpared is like Check for a filter that selects the devices to leave alone.
+// CheckSpared is like CheckFilter for a filter that selects the devices to leave alone.
 func CheckSpared(ctx context.Context, find FilterFinder, filter string) FilterResult {
 	c := checker{ctx: ctx, find: find}
 	terms := slices.DeleteFunc(validTerms(filter), func(w search.Word) bool { return !hasFreeValues(w) })

@@ -191,7 +191,7 @@ func SplitFilter(s search.Search) (aboutKeys, others search.Search) {
 	return aboutKeys, others
 }
 
-// IsPartial reports whether keys may have changed although a Client has returned this outcome with the error err.
+// IsPartial reports whether keys may have changed although a RotationClient has returned this outcome with the error err.
 func (o RotationOutcome) IsPartial(err error) bool {
 	status := client.StatusCode(err)
 	isRejected := status >= http.StatusBadRequest && status < http.StatusInternalServerError

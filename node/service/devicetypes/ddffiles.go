@@ -16,7 +16,7 @@ import (
 	"dormouse/codec/model"
 )
 
-// MaxDDFBytes is the maximum total size of the unpacked files in a Collection, and also the maximum size
+// MaxDDFBytes is the maximum total size of the unpacked files in a DDFCollection, and also the maximum size
 // of a ZIP file.
 const MaxDDFBytes = 64 << 20
 
@@ -114,7 +114,7 @@ func (c *DDFCollection) AddFolder(folder string) error {
 }
 
 // read opens one file and appends it to the collection. It fails if the collection would exceed
-// MaxFiles or MaxBytes.
+// MaxFiles or MaxDDFBytes.
 func (c *DDFCollection) read(name string, open func() (io.ReadCloser, error)) error {
 	if len(c.Files) == c.MaxFiles {
 		return fmt.Errorf("there are more than %d files; add them in smaller batches", c.MaxFiles)

@@ -20,7 +20,7 @@ const MaxSuggestedResources = 8
 const sensorValue = 5700
 
 // handPickedResources maps an LwM2M object ID to a hand-picked list of resources to record, for the objects where the
-// automatic selection in [Resources] gives poor results. Most of these objects configure the device or hold
+// automatic selection in [SuggestResources] gives poor results. Most of these objects configure the device or hold
 // keys. In the Device object only the battery level is observed, because observing the whole instance would
 // report every tick of the device's clock.
 var handPickedResources = map[uint16][]uint16{
@@ -42,7 +42,7 @@ var notMeasured = regexp.MustCompile(`(?i:^m(in|ax)(imum)?\b|threshold|\brange\b
 
 // SuggestResources returns the resources of an LwM2M object that are worth charting, in ascending order of ID.
 // For a sensor object, that is its Sensor Value. For other objects, these are the read-only numbers and
-// the states of outputs. If there are more than MaxResources, mandatory resources and resources with a
+// the states of outputs. If there are more than MaxSuggestedResources, mandatory resources and resources with a
 // unit are preferred.
 func SuggestResources(o *model.Object) []*model.Resource {
 	ids, fixed := handPickedResources[o.ID]

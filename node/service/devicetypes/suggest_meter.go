@@ -9,7 +9,7 @@ import (
 
 // SuggestPayloads returns the opaque resources into which an OMA meter object packs its readings or events, in
 // ascending order of ID. It returns nil for other objects. For a meter object, callers should record these
-// resources rather than those that [Resources] suggests, which hold only metadata about the payloads.
+// resources rather than those that [SuggestResources] suggests, which hold only metadata about the payloads.
 func SuggestPayloads(o *model.Object) (list []*model.Resource) {
 	latest, isMeter := omameter.Latest(o.ID)
 	for i := range o.Resources {
@@ -20,7 +20,7 @@ func SuggestPayloads(o *model.Object) (list []*model.Resource) {
 	return list
 }
 
-// PayloadMapping returns the mapping that passes a resource from Payloads to the built-in meter
+// PayloadMapping returns the mapping that passes a resource from SuggestPayloads to the built-in meter
 // decoder. The history resource is not observed, because a meter sends it only on request.
 func PayloadMapping(r *model.Resource) devicetype.Mapping {
 	return devicetype.Mapping{Actions: []devicetype.Action{{Decoder: omameter.Name}}, IgnoreEmpty: true, AutoObserve: r.ID != omameter.History}

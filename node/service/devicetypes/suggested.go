@@ -18,7 +18,7 @@ import (
 var _ Recorder = (*Service)(nil)
 
 // Record sets up a tenant to store the values of an LwM2M object, by creating the device type and the
-// suggested mappings. It implements devicetypes.Recorder.
+// suggested mappings. It implements Recorder.
 //
 // Record never replaces an existing definition or mapping, so it cannot overwrite a concurrent change. If
 // such a change causes a conflict, Record plans the edits again and retries once.

@@ -56,7 +56,7 @@ func (n *Name) Append(dst []byte) []byte {
 	return wire.AppendText(wire.AppendText(wire.AppendText(dst, n.Tenant), n.Type), n.ID)
 }
 
-// ParseName reads what Append wrote. ErrRecord is wrapped.
+// ParseName reads what Append wrote. ErrNameRecord is wrapped.
 func ParseName(b []byte) (n Name, err error) {
 	f := wire.NewFields(b)
 	v := f.Byte()

@@ -13,7 +13,7 @@ import (
 )
 
 // A device has its endpoint name as an external ID, for which nothing is stored; it is found
-// before a name of the same text that somebody gave another object. All others are node/service/fleet.
+// before a name of the same text that somebody gave another object. All others are in externalid.go.
 
 // ExternalID implements api.Identity. Two names may have one hash, of which the
 // records say whose it is.

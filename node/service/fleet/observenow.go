@@ -32,7 +32,7 @@ const (
 	// this node. lagPoll is the interval at which that is checked.
 	maxLag  = 10 * time.Second
 	lagPoll = 50 * time.Millisecond
-	// callTimeout is how long [Service.Start] waits for the shard leaders, and parallelCalls is the number of
+	// callTimeout is how long [ObserveNow.Start] waits for the shard leaders, and parallelCalls is the number of
 	// leaders that it calls at a time.
 	callTimeout   = 2 * time.Second
 	parallelCalls = 16
@@ -62,7 +62,7 @@ type request struct {
 	served *devicetype.Set // the tenant's device types when the request was last served; nil until then
 }
 
-// NewObserveNow returns a Service. It processes requests only while Run is running.
+// NewObserveNow returns an ObserveNow. It processes requests only while Run is running.
 func NewObserveNow(door *owner.Door) *ObserveNow {
 	s := &ObserveNow{state: &state{door: door, pending: map[ids.Shard][]request{}}}
 	s.runner = door.NewRunner("cannot start new observations immediately; they will start at each device's next check-in", s.startObservations)
@@ -79,7 +79,7 @@ func (s *ObserveNow) Run(ctx context.Context) {
 // Door returns the router for calls to shard leaders, and the service's tenant. It implements owner.Service.
 func (s *ObserveNow) Door() (*owner.Door, string) { return s.door, s.tenant }
 
-// In returns the Service for the given tenant. It implements owner.Service.
+// In returns the ObserveNow for the given tenant. It implements owner.ObserveNow.
 func (s *ObserveNow) In(tenant string) *ObserveNow { return &ObserveNow{s.state, tenant} }
 
 type startArgs struct {

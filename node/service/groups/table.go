@@ -35,7 +35,7 @@ type TableStore interface {
 	EnsureGroupBelow(ctx context.Context, parent ids.Object, path string) (Location, error)
 }
 
-// Special values of Query.Depth.
+// Special values of TableQuery.Depth.
 const (
 	AllLevels = -1 // list every group below the parent
 	AutoDepth = -2 // list as many whole levels as fit into one page, but at least one level
@@ -54,7 +54,7 @@ type TableQuery struct {
 // name. A group with several parents has a row below each of them, and its subgroups follow only the first row.
 type Table struct {
 	Groups    []TableRow `json:"groups"`
-	Cursor    string     `json:"cursor,omitempty"` // the Query.Offset of the next page, in decimal
+	Cursor    string     `json:"cursor,omitempty"` // the TableQuery.Offset of the next page, in decimal
 	Parent    *TableRow  `json:"parent,omitempty"`
 	Ancestors []Location `json:"ancestors,omitempty"` // the groups above Parent, beginning at the top
 	AsOf      time.Time  `json:"asOf,omitzero"`

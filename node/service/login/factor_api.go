@@ -53,13 +53,13 @@ type Enrolment struct {
 	URI    string `json:"uri"`
 }
 
-// FactorConfirmation is the request for ConfirmPath. RemovePath needs only the password.
+// FactorConfirmation is the request for ConfirmFactorPath. RemoveFactorPath needs only the password.
 type FactorConfirmation struct {
 	Password string `json:"password"`
 	Code     string `json:"code,omitempty"`
 }
 
-// RecoveryCodes is the response for ConfirmPath.
+// RecoveryCodes is the response for ConfirmFactorPath.
 type RecoveryCodes struct {
 	Codes []string `json:"recoveryCodes"`
 }
@@ -74,7 +74,7 @@ type PolicyChange struct {
 	Confirm bool `json:"confirm,omitempty"`
 }
 
-// Factors serves the API. Package node/service/login documents the methods.
+// Factors serves the API. Service documents the methods.
 type Factors interface {
 	Factor(by *access.Principal, user string) (FactorStatus, error)
 	BeginEnrolment(context.Context, *access.Principal) (Enrolment, error)

@@ -27,7 +27,7 @@ const sequences = "01234567890123456789 09876543210 abcdefghijklmnopqrstuvwxyz q
 
 var lookAlikes = strings.NewReplacer("@", "a", "0", "o", "$", "s", "3", "e", "1", "i")
 
-// ErrCommonPassword rejects a new password for which IsCommon is true.
+// ErrCommonPassword rejects a new password for which IsCommonPassword is true.
 var ErrCommonPassword = api.Refuse(api.ErrUnprocessable,
 	"The password is very common, and therefore easy to guess. Choose another one, such as several unrelated words.")
 

@@ -13,7 +13,7 @@ import (
 	"dormouse/node/api/access"
 )
 
-// OIDCOptions of a Verifier.
+// OIDCOptions of an OIDCVerifier.
 type OIDCOptions struct {
 	Issuer   string // URL of the provider, as its tokens have it
 	Audience string // that tokens must be for: the ID of a client at the provider
@@ -48,7 +48,7 @@ func NewOIDCVerifier(o OIDCOptions) *OIDCVerifier {
 	return &OIDCVerifier{o: o, client: &http.Client{Timeout: patience, Transport: o.Transport}}
 }
 
-// Verify is login.Verifier. access.ErrUnauthorized says that the token is none of the
+// Verify implements Verifier. access.ErrUnauthorized says that the token is none of the
 // provider's for this server, or is over. It is wrapped with the reason, which never has the token.
 func (v *OIDCVerifier) Verify(ctx context.Context, token access.Secret, now time.Time) (tenant, user string, err error) {
 	known, err := v.check(ctx, string(token), now)

@@ -69,7 +69,7 @@ func EndSession(ctx context.Context, people api.Access, by *access.Principal, al
 }
 
 // KeepSession sets the session cookie and the XSRF cookie in a response. The argument text is the session token. If
-// it is "", Keep deletes both cookies.
+// it is "", KeepSession deletes both cookies.
 func KeepSession(w http.ResponseWriter, text access.Secret, secure bool) {
 	age := int(SessionLife / time.Second)
 	proof := ""
@@ -96,7 +96,7 @@ func SessionOf(r *http.Request) access.Secret {
 	return access.Secret(c.Value)
 }
 
-// SessionInResponse returns the session token that Keep has put into a response, or "".
+// SessionInResponse returns the session token that KeepSession has put into a response, or "".
 func SessionInResponse(r *http.Response) access.Secret {
 	for _, c := range r.Cookies() {
 		if c.Name == sessionCookie {

@@ -22,7 +22,7 @@ import (
 	"dormouse/node/api/access"
 )
 
-// SSOOptions configure a Service. All fields except PreviousIssuers, ClientSecret, Scopes and Transport
+// SSOOptions configure an SSO. All fields except PreviousIssuers, ClientSecret, Scopes and Transport
 // are required.
 type SSOOptions struct {
 	Issuer, ClientID string
@@ -37,8 +37,7 @@ type SSOOptions struct {
 	// LookUpGroup finds a tenant's device group, or returns api.ErrNotFound. It is called only for
 	// grants that have a DeviceGroup.
 	LookUpGroup func(ctx context.Context, tenant string, id ids.Object) (access.ScopeGroup, error)
-	// SignIn stores the outcome of a sign-in and starts the user's session, like SignInExternal in
-	// node/service/login.
+	// SignIn stores the outcome of a sign-in and starts the user's session, like the method Service.SignInExternal.
 	SignIn func(context.Context, access.ExternalSignIn) (access.Secret, error)
 	// NoteRejection records a rejected sign-in in the audit log. It may be nil.
 	NoteRejection func(access.ExternalSignIn)

@@ -13,7 +13,7 @@ import (
 )
 
 // A tenant's own CA consists of two definitions that always change together: its key pair in
-// node/service/pki, and a trusted certificate that is marked as Own. A device in the security mode
+// the AuthorityStore, and a trusted certificate that is marked as Own. A device in the security mode
 // EST is accepted only with a certificate from this CA.
 
 // OwnCAPath is the API path of the CA that dormouse operates for the caller's tenant.

@@ -86,11 +86,11 @@ func (s ServerSet) warnings(c *ServerCertificate, now time.Time) (list []string)
 	return list
 }
 
-// ServerFiles lists the file names that Certificate.File accepts.
+// ServerFiles lists the file names that ServerCertificate.File accepts.
 var ServerFiles = []string{"certificate.pem", "certificate.der", "ca.pem", "ca.der", "public-key.pem", "public-key.der"}
 
 // File returns the certificate, its CA or its public key in PEM or DER, as selected by a name from
-// Files. It returns api.ErrNotFound for other names, and for the CA if the chain does not include
+// ServerFiles. It returns api.ErrNotFound for other names, and for the CA if the chain does not include
 // one.
 func (c *ServerCertificate) File(name string) ([]byte, error) {
 	if !slices.Contains(ServerFiles, name) {

@@ -22,7 +22,7 @@ const (
 	BootstrapServer Server = "bootstrap"
 )
 
-// ServerOf returns Bootstrap if bootstrap is true, and LwM2M otherwise.
+// ServerOf returns BootstrapServer if bootstrap is true, and LwM2MServer otherwise.
 func ServerOf(bootstrap bool) Server {
 	if bootstrap {
 		return BootstrapServer

@@ -22,7 +22,7 @@ const (
 	awaitInterval = 20 * time.Millisecond
 )
 
-// serverRecord is the stored form of a Certificate.
+// serverRecord is the stored form of a ServerCertificate.
 type serverRecord struct {
 	KeyPair
 	Server  Server    `json:"server"`
@@ -59,7 +59,7 @@ func NewServerCertificates(store AuthorityStore, hosts []string) *ServerCertific
 	return &ServerCertificates{store: store, hosts: hosts, turn: make(chan struct{}, 1)}
 }
 
-// Stored returns the server certificates that have been replicated to this node. Unlike [Service.All], it
+// Stored returns the server certificates that have been replicated to this node. Unlike [ServerCertificates.All], it
 // never waits or generates certificates, so the result is empty until some node has called All.
 func (s *ServerCertificates) Stored() (ServerSet, error) {
 	mark, err := s.store.Group.DefinitionsMark()

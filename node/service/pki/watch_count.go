@@ -45,7 +45,7 @@ func reuseTime(records int, forAlarms bool) time.Duration {
 // shardCount holds a tenant's counts of certificate-based sessions in one shard: the devices per CA,
 // and the devices whose certificates expire soon (docs/formats/calls.md).
 type shardCount struct {
-	Devices map[string]int64 `json:"devices,omitempty"` // by pki.CAID in hex
+	Devices map[string]int64 `json:"devices,omitempty"` // by CAID in hex
 	Ending  int64            `json:"ending,omitempty"`
 	First   []endingSession  `json:"first,omitempty"` // the MaxListed sessions that expire first
 }

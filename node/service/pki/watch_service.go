@@ -19,7 +19,7 @@ func UsagePath(tenant string) string {
 // SessionPath returns the API path of the Session description for the device with the given ID.
 func SessionPath(id string) string { return platform.ObjectsPath + "/" + id + "/sessionCertificate" }
 
-// WatchOptions configure a Service. All fields are required.
+// WatchOptions configure a Watch. All fields are required.
 type WatchOptions struct {
 	Door        *owner.Door
 	Local       endpoint.State // this node's store

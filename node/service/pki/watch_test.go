@@ -26,7 +26,7 @@ import (
 	"dormouse/node/service/pki/pkitest"
 )
 
-// These tests are those of package pki. They stand here, because they need real sessions.
+// These tests of Watch use real sessions.
 
 const oneDay = 24 * time.Hour
 

@@ -1,5 +1,10 @@
-// Package searchindex keeps a compact table of the searchable attributes of the devices in each shard on
-// this node. A table stays in memory only while it is being queried.
+// Package searchindex keeps the in-memory index with which a node searches and sorts the devices of its shards. It
+// does not deal with query execution, other nodes or HTTP.
+//
+// # Tables
+//
+// The [Roster] holds a compact [Table] of the searchable attributes for each shard on this node. A table stays in
+// memory only while it is being queried.
 //
 //	Keep, or the first query ── the shard's registrations ──▶ Table     about 90 bytes per device
 //	a commit ── changed registrations ──▶ their rows are reloaded before the next query
@@ -7,14 +12,14 @@
 //	a list sorted by a resource ── last known values ──▶ ValueColumn, updated by commits
 //	no query for some minutes ──▶ the table is saved to a file, which the next query loads
 //
-// A table reflects at least everything that was committed before it was requested, including names and
-// group memberships that have just changed. The exception is device states, which are as of Table.AsOf.
-// An LwM2M Update causes no reads or writes for the roster. The package does not deal with query
-// execution, other nodes or HTTP.
+// A table reflects at least everything that was committed before it was requested, including names and group
+// memberships that have just changed. The exception is device states, which are as of Table.AsOf. An LwM2M Update
+// causes no reads or writes for the roster.
 //
-// The code in loose.go matches and ranks devices by a text that a person remembers or reads from a label, such as a
-// street or the last digits of a serial number.
+// # Loose matching
 //
-// Unlike a search filter, it looks anywhere in a device's name, endpoint name, serial number and attributes, and it
-// treats ß as ss. It only suggests devices, and never selects them for an action. It needs no index.
+// [LooseMatcher] matches and ranks devices by a text that a person remembers or reads from a label, such as a
+// street or the last digits of a serial number. Unlike a search filter, it looks anywhere in a device's name,
+// endpoint name, serial number and attributes, and it treats ß as ss. It only suggests devices, and never selects
+// them for an action. It needs no index of its own.
 package searchindex

@@ -28,7 +28,7 @@ const (
 // number, would match too many devices there.
 const minInfix = 3
 
-// separator precedes and follows each of a device's texts in Matcher.texts.
+// separator precedes and follows each of a device's texts in LooseMatcher.texts.
 const separator = 0
 
 // A LooseMatcher looks for the plain terms of one search. It is not safe for concurrent use.
@@ -38,8 +38,8 @@ type LooseMatcher struct {
 	texts  []byte     // the same texts, folded
 }
 
-// SplitLoose returns a Matcher for the terms of s that have no key and are not negated, and a search with the other terms.
-// The Matcher is nil if there are no such terms.
+// SplitLoose returns a LooseMatcher for the terms of s that have no key and are not negated, and a search with the
+// other terms. The LooseMatcher is nil if there are no such terms.
 func SplitLoose(s search.Search) (*LooseMatcher, search.Search) {
 	m := &LooseMatcher{}
 	rest := s
@@ -65,7 +65,7 @@ func SplitLoose(s search.Search) (*LooseMatcher, search.Search) {
 	return m, rest
 }
 
-// Clone returns a Matcher for the same terms, which another goroutine can use.
+// Clone returns a LooseMatcher for the same terms, which another goroutine can use.
 func (m *LooseMatcher) Clone() *LooseMatcher { return &LooseMatcher{terms: m.terms} }
 
 // Rank reports whether the device has all terms. A lower rank means a better match.

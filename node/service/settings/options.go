@@ -32,7 +32,7 @@ func check(o *api.Option) error {
 // Options implements api.TenantOptions. It is safe for concurrent use.
 type Options struct{ group *system.Group }
 
-// NewOptions returns a Store that keeps tenant options in the system group.
+// NewOptions returns a store that keeps tenant options in the system group.
 func NewOptions(g *system.Group) Options { return Options{g} }
 
 // List returns up to limit options of the caller's tenant, sorted by name. The argument after is the last

@@ -26,7 +26,7 @@ type Preferences struct {
 	level func() format.Level
 }
 
-// NewPreferences returns a Store that keeps preferences in the system group g. level must return the cluster's
+// NewPreferences returns a store that keeps preferences in the system group g. level must return the cluster's
 // current format level.
 func NewPreferences(g *system.Group, level func() format.Level) *Preferences {
 	return &Preferences{g, level}
@@ -35,7 +35,7 @@ func NewPreferences(g *system.Group, level func() format.Level) *Preferences {
 // Door returns the router for calls to the node that applies changes. It implements owner.Service.
 func (s *Preferences) Door() (*owner.Door, string) { return s.group.Door() }
 
-// In implements owner.Service. It returns s itself, because all tenants share one Store.
+// In implements owner.Service. It returns s itself, because all tenants share one store.
 func (s *Preferences) In(string) *Preferences { return s }
 
 // System returns the system group, the cluster-wide store that holds the preferences. It implements

@@ -46,7 +46,7 @@ type LossReports interface {
 	CreateAlarm(context.Context, platform.Alarm) (platform.Alarm, error)
 }
 
-// LossOptions holds the dependencies of a Service. All fields are required. The functions take tenant names
+// LossOptions holds the dependencies of Losses. All fields are required. The functions take tenant names
 // in their stored form (see access.Stored).
 type LossOptions struct {
 	Door    *owner.Door
@@ -62,7 +62,7 @@ type Losses struct {
 	runner *owner.Runner
 }
 
-// NewLosses returns a Service that reports losses to tenants. Call Run to start it.
+// NewLosses returns the service that reports losses to tenants. Call Run to start it.
 func NewLosses(o LossOptions) *Losses {
 	s := &Losses{o: o}
 	s.runner = o.Door.NewRunner("cannot yet notify tenants of dropped data", s.reportShard)
@@ -76,7 +76,7 @@ func (s *Losses) Run(ctx context.Context) { s.runner.Run(ctx) }
 // owner.Service.
 func (s *Losses) Door() (*owner.Door, string) { return s.o.Door, "" }
 
-// In returns s, because one Service serves all tenants. It implements owner.Service.
+// In returns s, because one instance serves all tenants. It implements owner.Service.
 func (s *Losses) In(string) *Losses { return s }
 
 // ChangeOwner commits the removal of a device or its move to another tenant. It then wakes the background job

@@ -32,7 +32,7 @@ type shardHeads struct {
 	heads []*head    // the most recently used head is last
 }
 
-// NewNewestIndex returns an empty Index over state. The caller must pass every commit to that state to the index's
+// NewNewestIndex returns an empty NewestIndex over state. The caller must pass every commit to that state to the index's
 // Wrote method.
 func NewNewestIndex(state history.State, shards ids.Shards) *NewestIndex {
 	return &NewestIndex{state: state, shards: make([]shardHeads, shards)}

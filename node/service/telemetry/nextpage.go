@@ -70,7 +70,7 @@ func endOf(w history.Window) series.Key {
 	return series.Key{Time: w.To}
 }
 
-// scanKeys is the telemetry.ReadAheadScan of a window within one time bucket. It includes expired measurements, because the
+// scanKeys is the ReadAheadScan of a window within one time bucket. It includes expired measurements, because the
 // retention rules may change before the keys are used.
 func (f *finder) scanKeys(w history.Window, add func(series.Key) (lastTime int64)) error {
 	var failed error

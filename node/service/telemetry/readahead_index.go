@@ -37,7 +37,7 @@ type shard struct {
 	stretches []*stretch // the most recently used one is last
 }
 
-// NewReadAheadIndex returns an empty Index. The caller must pass every commit to its Wrote method.
+// NewReadAheadIndex returns an empty ReadAheadIndex. The caller must pass every commit to its Wrote method.
 func NewReadAheadIndex(shards ids.Shards) *ReadAheadIndex {
 	return &ReadAheadIndex{shards: make([]shard, shards), maxKeys: max(firstKeys, maxListKeys/int(shards))}
 }
@@ -69,12 +69,12 @@ func (s *shard) addBatch(b *wire.Batch) {
 // it was called. It may skip the times that come after the result of add in the list's order.
 type ReadAheadScan func(add func(series.Key) (lastTime int64)) error
 
-// ReadAheadKeys is the answer to a Query.
+// ReadAheadKeys is the answer to a ReadAheadQuery.
 type ReadAheadKeys struct {
-	// List has the keys of all measurements between Query.After and End that were committed before the query, in the
-	// list's order. Callers must not modify it.
+	// List has the keys of all measurements between ReadAheadQuery.After and End that were committed before the query,
+	// in the list's order. Callers must not modify it.
 	List []series.Key
-	// End is Query.Before, or an earlier position if List has at least Query.Need keys.
+	// End is ReadAheadQuery.Before, or an earlier position if List has at least ReadAheadQuery.Need keys.
 	End series.Key
 
 	shard   *shard

@@ -12,7 +12,7 @@ import (
 // ReadAheadList identifies a list of measurements. Queries for equal lists share their stretches.
 type ReadAheadList struct {
 	Tenant                 series.Tenant
-	Type, Fragment, Series string // the filter that the Scan applies
+	Type, Fragment, Series string // the filter that the ReadAheadScan applies
 	Reverse                bool   // the newest measurement comes first
 }
 

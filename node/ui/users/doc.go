@@ -1,4 +1,3 @@
-// Package users has the pages of users, tokens and tenants.
-//
-// The code in account*.go has the pages on which users manage their own password, preferences and saved views.
+// Package users has the pages that manage user accounts. Administrators manage users, tokens and tenants there, and
+// each user manages their own password, second factor, preferences and saved views.
 package users

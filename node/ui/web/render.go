@@ -56,7 +56,7 @@ type Frame struct {
 	Help    string // URL of the section of the manual that explains the page
 	Proof   string // the XSRF token for its forms
 	Fault   *Error
-	Command string // the curl command of a web.ChangeForm, if the user asked for it
+	Command string // the curl command of a ChangeForm, if the user asked for it
 	Page    any    // the page's own data
 
 	visit     *Visit

@@ -28,7 +28,7 @@ var OfferedRanges = []struct {
 	{"1y", "1 year", 365 * 24 * time.Hour},
 }
 
-// DefaultRange is the index in Offered of the range that a chart shows at first, which is "2 days".
+// DefaultRange is the index in OfferedRanges of the range that a chart shows at first, which is "2 days".
 const DefaultRange = 3
 
 // rangeSteps is the number of steps in a range that ends now. Such a range moves by whole steps, so
@@ -43,7 +43,7 @@ func RangeUntilNow(index int, now time.Time) TimeRange {
 	return TimeRange{From: to.Add(-r.Length), To: to, Range: r.Name, Open: true}
 }
 
-// RangeIndex returns the index of the offered range with that name, or Default.
+// RangeIndex returns the index of the offered range with that name, or DefaultRange.
 func RangeIndex(name string) int {
 	for i, r := range OfferedRanges {
 		if r.Name == name {
@@ -126,7 +126,7 @@ func RangeLinks(q url.Values, s TimeRange) (links []RangeLink) {
 	return links
 }
 
-// RangeLinksWithFit returns the result of Links, preceded by a link that fits the range to the available values.
+// RangeLinksWithFit returns the result of RangeLinks, preceded by a link that fits the range to the available values.
 // The argument fit is true if the current range is such a fitted range.
 func RangeLinksWithFit(q url.Values, s TimeRange, fit bool) []RangeLink {
 	links := RangeLinks(q, s)

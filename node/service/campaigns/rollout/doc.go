@@ -16,5 +16,5 @@
 //   - A slot is one of the concurrent transfers that Limits.Running allows. A place is one of the
 //     unconfirmed installations that Limits.Unheard allows.
 //
-// Package driver stores and runs campaigns. docs/campaigns.md is the manual.
+// Package campaigns stores and runs campaigns. docs/campaigns.md is the manual.
 package rollout

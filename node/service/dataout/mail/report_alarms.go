@@ -21,7 +21,7 @@ type AlarmSource interface {
 	Alarms(ctx context.Context, f api.AlarmFilter, p api.Page) (api.List[platform.Alarm], error)
 }
 
-// AlarmExporter is the Exporter for reports of TypeAlarms. Its functions name tenants as the API does.
+// AlarmExporter is the ReportExporter for reports of TypeAlarms. Its functions name tenants as the API does.
 //
 // A report lists the alarms whose time from the first to the last occurrence overlaps its period. Selecting by the
 // alarm's time alone would not do, because that time moves with each repetition: an alarm that keeps repeating would
@@ -72,13 +72,13 @@ func (x AlarmExporter) parse(ctx context.Context, tenant, query string) (f api.A
 	return f, err
 }
 
-// Check implements Exporter.
+// Check implements ReportExporter.
 func (x AlarmExporter) Check(ctx context.Context, tenant, query, _ string) error {
 	_, err := x.parse(ctx, tenant, query)
 	return err
 }
 
-// Write implements Exporter.
+// Write implements ReportExporter.
 func (x AlarmExporter) Write(ctx context.Context, w io.Writer, e ReportExport) (summary string, err error) {
 	f, err := x.parse(ctx, e.Tenant, e.Query)
 	if err != nil {
@@ -87,7 +87,7 @@ func (x AlarmExporter) Write(ctx context.Context, w io.Writer, e ReportExport) (
 	return "", x.WriteTable(ctx, w, alarmsOfPeriod{x.Source(e.Tenant), e.From, e.To}, f, e)
 }
 
-// Link implements Exporter. The API cannot select alarms by their first occurrence, so the linked file also has the
+// Link implements ReportExporter. The API cannot select alarms by their first occurrence, so the linked file also has the
 // alarms that were raised after the period.
 func (AlarmExporter) Link(e ReportExport) string {
 	return platform.AlarmsPath + "?" + e.parameters().Encode()

@@ -8,19 +8,19 @@ import (
 // ReportsPath is the address of the list of reports in the API.
 const ReportsPath = "/service/lwm2m-agent/reports"
 
-// These constants are the values of Definition.Type.
+// These constants are the values of ReportDefinition.Type.
 const (
 	TypeConsumption = "consumption"
 	TypeAlarms      = "alarms"
 )
 
-// These constants are the values of Definition.Every.
+// These constants are the values of ReportDefinition.Every.
 const (
 	ReportDay   = "day"
 	ReportMonth = "month"
 )
 
-// These constants are the values of Definition.Format.
+// These constants are the values of ReportDefinition.Format.
 const (
 	CSV   = "csv"
 	Excel = "xlsx"

@@ -20,12 +20,12 @@ var mediaTypes = map[string]string{
 type email struct {
 	report *definition
 	period period
-	id     string // see mail.Message.ID
+	id     string // see Message.ID
 	link   string // from which the file can be downloaded; only a path if the node has no public URL
 	// file is nil if the email has only the link, and whyNoFile then completes "is not attached, because".
 	file      *Attachment
 	whyNoFile string
-	summary   string // see Exporter.Write
+	summary   string // see ReportExporter.Write
 	skipped   string // the earlier periods for which no scheduled email was sent, or ""
 }
 

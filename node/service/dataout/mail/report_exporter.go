@@ -19,10 +19,10 @@ type ReportExport struct {
 	From, To time.Time // the start of the period and of the next period
 	Zone     *time.Location
 	Format   string
-	MayWait  bool // the Exporter may return ErrAwaited
+	MayWait  bool // the ReportExporter may return ErrAwaited
 }
 
-// ErrAwaited is returned by an Exporter if data of the period is still expected to arrive.
+// ErrAwaited is returned by a ReportExporter if data of the period is still expected to arrive.
 var ErrAwaited = errors.New("reports: data of the period has not arrived yet")
 
 // parameters returns the query together with the parameters that the links of all exporters need.
@@ -46,7 +46,7 @@ type ReportExporter interface {
 	Link(e ReportExport) string
 }
 
-// ConsumptionExporter is the Exporter for reports of TypeConsumption.
+// ConsumptionExporter is the ReportExporter for reports of TypeConsumption.
 type ConsumptionExporter struct {
 	CheckQuery func(query, every string) error
 	// CheckDevice and CheckGroup return api.ErrNotFound if the tenant has no object with the ID.
@@ -56,7 +56,7 @@ type ConsumptionExporter struct {
 	Path      string // at which a person can download the export
 }
 
-// Check implements Exporter.
+// Check implements ReportExporter.
 func (x ConsumptionExporter) Check(ctx context.Context, tenant, query, every string) error {
 	err := x.CheckQuery(query, every)
 	values, _ := url.ParseQuery(query) // CheckQuery has validated the query, including the syntax of its IDs
@@ -69,12 +69,12 @@ func (x ConsumptionExporter) Check(ctx context.Context, tenant, query, every str
 	return err
 }
 
-// Write implements Exporter.
+// Write implements ReportExporter.
 func (x ConsumptionExporter) Write(ctx context.Context, w io.Writer, e ReportExport) (summary string, err error) {
 	return x.WriteFile(ctx, w, e)
 }
 
-// Link implements Exporter.
+// Link implements ReportExporter.
 func (x ConsumptionExporter) Link(e ReportExport) string {
 	values := e.parameters()
 	values.Set("dateTo", e.To.Format(time.DateOnly))

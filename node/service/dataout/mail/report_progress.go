@@ -12,7 +12,7 @@ const (
 	// claimLife is how long a claim stays valid unless the sending node renews it. It is also the longest delay that
 	// a crash of that node adds.
 	claimLife = time.Minute
-	// The pause after a failed attempt starts at firstBackoff and doubles up to maxBackoff.
+	// The pause after a failed attempt starts at firstBackoff and doubles up to maxReportBackoff.
 	firstBackoff     = 10 * time.Second
 	maxReportBackoff = time.Hour
 	// maxDeferredAttempts limits the attempts for recipients that the SMTP server keeps deferring. With the pauses

@@ -11,14 +11,14 @@ import (
 	"dormouse/node/core/system"
 )
 
-// ReportMailer submits emails. It is implemented by *mail.Server, which may be nil.
+// ReportMailer submits emails. It is implemented by *Server, which may be nil.
 type ReportMailer interface {
 	CheckRecipients(to []string) error
 	Send(ctx context.Context, to []string, m *Message) (Receipt, error)
 }
 
-// ReportOptions configure a Service. All fields except BaseURL are required. The functions name tenants in their stored
-// form (see access.Stored).
+// ReportOptions configure a Reports service. All fields except BaseURL are required. The functions name tenants in
+// their stored form (see access.Stored).
 type ReportOptions struct {
 	Group     *system.Group
 	Mail      ReportMailer
@@ -43,7 +43,7 @@ type Reports struct {
 	requested sync.Map                     // has a key for each tenant for which SendNow is running
 }
 
-// NewReports returns a Service. It sends nothing on schedule until Run is called.
+// NewReports returns a Reports service. It sends nothing on schedule until Run is called.
 func NewReports(o ReportOptions) *Reports {
 	s := &Reports{o: o}
 	s.door, _ = o.Group.Door()
@@ -59,7 +59,7 @@ func NewReports(o ReportOptions) *Reports {
 // Door implements owner.Service.
 func (s *Reports) Door() (*owner.Door, string) { return s.door, "" }
 
-// In implements owner.Service. It returns s itself, because one Service serves all tenants.
+// In implements owner.Service. It returns s itself, because one instance serves all tenants.
 func (s *Reports) In(string) *Reports { return s }
 
 // System implements system.Service.

@@ -33,7 +33,7 @@ var subscriptionKind = system.NewKind("notification subscription", access.Tenant
 	return err
 })
 
-// NotificationOptions holds the dependencies of a Service. All fields are required.
+// NotificationOptions holds the dependencies of Notifications. All fields are required.
 type NotificationOptions struct {
 	Group *system.Group
 	Log   *feed.Log
@@ -52,7 +52,7 @@ type Notifications struct {
 	views map[string]*view // keyed by the tenant's ID in the API
 }
 
-// NewNotifications returns a Notifications 2.0 Service with the given dependencies.
+// NewNotifications returns a Notifications 2.0 service with the given dependencies.
 func NewNotifications(o NotificationOptions) *Notifications {
 	return &Notifications{o: o, views: map[string]*view{}}
 }
@@ -67,7 +67,7 @@ func (s *Notifications) Door() (*owner.Door, string) {
 // between nodes already identify the tenant.
 func (s *Notifications) In(string) *Notifications { return s }
 
-// Hub returns the streams.Hub that issues and checks the grants (authorizations) that the service's
+// Hub returns the Hub that issues and checks the grants (authorizations) that the service's
 // tokens contain.
 func (s *Notifications) Hub() *Hub { return s.o.Hub }
 

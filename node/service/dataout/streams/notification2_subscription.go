@@ -47,7 +47,7 @@ type NotificationFilter struct {
 	TypeFilter string   `json:"typeFilter,omitempty"`
 }
 
-// These constants are the values of Subscription.Context. A subscription covers either one managed
+// These constants are the values of NotificationSubscription.Context. A subscription covers either one managed
 // object or the whole tenant.
 const (
 	ContextObject = "mo"
@@ -74,7 +74,7 @@ func (s *NotificationSubscription) deriveID() string {
 	return strconv.FormatUint(binary.BigEndian.Uint64(sum[:])>>12, 10) // 52 bits, which fit into a JavaScript number
 }
 
-// rule is the validated and parsed form of a Subscription.
+// rule is the validated and parsed form of a NotificationSubscription.
 type rule struct {
 	source    ids.Object // 0 selects the whole tenant
 	apis      []API

@@ -54,7 +54,7 @@ func (q *TokenRequest) check() error {
 }
 
 // tokenHeader is the JWT header of every Notifications 2.0 token. A token has the form of a JWT because
-// clients read its claims. Its third part is not a signature, but the user's encrypted login (streams.Grant).
+// clients read its claims. Its third part is not a signature, but the user's encrypted login (Grant).
 // The encryption also authenticates the header and the claims, as associated data. Tokens therefore need no
 // storage, and every node can verify them.
 const tokenHeader = `{"alg":"HS256","typ":"JWT"}` // clients reject an unknown algorithm

@@ -92,7 +92,7 @@ func (p *poll) run(ctx context.Context, c *client, deadline time.Time) ([][]byte
 
 // renewLeases restarts change logging for a Bayeux session that has been idle for a long time. Shards log
 // changes for such sessions only under expiring leases, which may have run out. If the renewal fails, the
-// poll continues with the shards that it can read, and the streams.Hub retries later.
+// poll continues with the shards that it can read, and the Hub retries later.
 func (p *poll) renewLeases(ctx context.Context, c *client, kinds changelog.Kinds) {
 	if p.session.idle(time.Now()) > Linger {
 		ctx, cancel := context.WithTimeout(ctx, reloadInterval)

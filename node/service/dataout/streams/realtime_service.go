@@ -14,19 +14,19 @@ import (
 	"dormouse/node/service/dataout/feed"
 )
 
-// These constants are the URL paths of the Bayeux endpoints. Path serves ordinary sessions, and
+// These constants are the URL paths of the Bayeux endpoints. RealtimePath serves ordinary sessions, and
 // AgentPath serves device agents that wait for operations.
 const (
 	RealtimePath      = "/notification/realtime"
 	AgentPath         = "/notification/operations"
-	OlderRealtimePath = "/cep/realtime" // an alias of Path for older clients
+	OlderRealtimePath = "/cep/realtime" // an alias of RealtimePath for older clients
 )
 
 // requestTimeout limits the time to process one request, excluding the time that a /meta/connect
 // request waits for messages.
 const requestTimeout = 20 * time.Second
 
-// RealtimeOptions holds the dependencies of a Service. All fields are required.
+// RealtimeOptions holds the dependencies of Realtime. All fields are required.
 type RealtimeOptions struct {
 	Door *owner.Door
 	// State reads any shard, regardless of which node is its leader.
@@ -49,7 +49,7 @@ type shared struct {
 	strangers unauthenticatedSockets
 }
 
-// NewRealtime returns a realtime notification Service with the given dependencies.
+// NewRealtime returns a realtime notification service with the given dependencies.
 func NewRealtime(o RealtimeOptions) *Realtime {
 	s := &Realtime{shared: &shared{o: o, env: o.Door.Env}}
 	for range s.env.Shards {
@@ -68,7 +68,7 @@ func (s *Realtime) Door() (*owner.Door, string) { return s.o.Door, s.tenant }
 // In implements owner.Service.
 func (s *Realtime) In(tenant string) *Realtime { return &Realtime{s.shared, tenant} }
 
-// Hub returns the streams.Hub that issues and checks the grants (authorizations) that the service
+// Hub returns the Hub that issues and checks the grants (authorizations) that the service
 // accepts.
 func (s *Realtime) Hub() *Hub { return s.o.Hub }
 
@@ -86,7 +86,7 @@ type client struct {
 
 // Answer processes a long-polling Bayeux request and returns the response body. The argument agent is true if
 // the request was sent to AgentPath. Answer calls readBody only after the request has passed the login check
-// and the limit on open streams (see streams.Hub.Admit).
+// and the limit on open streams (see Hub.Admit).
 func (s *Realtime) Answer(ctx context.Context, g Grant, agent bool, readBody func() ([]byte, error)) ([]byte, error) {
 	ctx, release, err := s.o.Hub.Admit(ctx, g, 0)
 	if err != nil {
@@ -167,7 +167,7 @@ func (s *Realtime) handle(ctx context.Context, c *client, q *request) error {
 }
 
 // loadOwn loads the Bayeux session with the given ID on behalf of client c. It returns errUnknownClient if
-// the session belongs to another user, or was opened at a different URL (Path or AgentPath) than c is using.
+// the session belongs to another user, or was opened at a different URL (RealtimePath or AgentPath) than c is using.
 func (s *Realtime) loadOwn(c *client, id clientID) (*session, error) {
 	stored, err := s.load(id)
 	if err == nil && (stored.Grant.Identity != c.grant.Identity || stored.Agent != c.agent) {

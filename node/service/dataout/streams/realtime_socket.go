@@ -214,7 +214,7 @@ func (k *socket) handleRequest(ctx context.Context, q *request) {
 }
 
 // login authenticates the WebSocket's client, and reserves one of the node's stream slots for it (see
-// streams.Hub.Admit). It does so for the socket's first request and for every Bayeux handshake, and does
+// Hub.Admit). It does so for the socket's first request and for every Bayeux handshake, and does
 // nothing for other requests.
 func (k *socket) login(ctx context.Context, q *request) error {
 	if k.client != nil && q.Channel != metaHandshake {

@@ -67,14 +67,14 @@ type CommandSubmitter struct {
 	Delayed func(reason string)
 }
 
-// refusal is the JSON data of a TypeRefused message, which tells the sender why a command was rejected.
+// refusal is the JSON data of a TypeCommandRefused message, which tells the sender why a command was rejected.
 type refusal struct {
 	RequestID string `json:"requestId,omitempty"`
 	Status    int    `json:"status"` // an HTTP status code
 	Message   string `json:"message"`
 }
 
-// CheckToken returns an error if the Submitter's API token is not currently allowed to create
+// CheckToken returns an error if the CommandSubmitter's API token is not currently allowed to create
 // operations.
 func (s *CommandSubmitter) CheckToken() error {
 	_, err := s.authorize()

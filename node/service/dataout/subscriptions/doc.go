@@ -1,28 +1,30 @@
-// Package subscriptions forwards a tenant's changes to external servers (docs/data-out.md).
+// Package subscriptions runs the subscriptions that forward a tenant's changes to external servers, such as
+// webhooks and MQTT brokers (docs/data-out.md).
 //
-// A subscription consists of a definition in the system group (the Raft group that all nodes hold), and
-// a reader of the change log in every shard. The leader of a shard keeps the shard's readers consistent
-// with the definitions, and delivers messages from its local store:
+// # Delivery
+//
+// A subscription consists of a definition in the system group (the Raft group that all nodes hold), and a reader of
+// the change log in every shard. The leader of a shard keeps the shard's readers consistent with the definitions,
+// and delivers messages from its local store:
 //
 //	definition ─▶ entry (one for each node) ─▶ sender ─▶ target.Target
 //	                                             │ schedule decides, with a lane for each led shard
 //	                      feed.Log.Read ─────────┴─▶ feed.Log.SaveCursor, with dead letters
 //
-// The package gives these guarantees:
+// [Service] gives these guarantees:
 //
-//   - Every change that is committed after Create has returned is delivered at least once, is stored as
-//     a dead letter, or falls into a gap that is reported.
+//   - Every change that is committed after Create has returned is delivered at least once, is stored as a dead
+//     letter, or falls into a gap that is reported.
 //   - Each shard has at most one batch in flight, so messages are first delivered in log order.
 //   - A failing target uses no memory, because unacknowledged messages are read from the log again.
 //   - A stored secret is sent only to the server for which it was entered.
 //
-// The package does not fence a former leader, because the worst that such a node can do is send
-// duplicates.
+// A former leader is not fenced, because the worst that such a node can do is send duplicates.
 //
-// The code in commands_submitter.go and commands_request.go converts messages from an MQTT broker into device operations.
+// # Commands from an MQTT broker
 //
-// Each command is passed to the regular API handler and authorized by an API token, so that token's
-// permissions and the tenant's quotas apply. The command's requestId serves as the Idempotency-Key, so
-// a command that the broker delivers twice runs only once. The package has no queue of its own, because
-// the broker queues the commands.
+// A subscription can also receive commands from its broker, which a [CommandSubmitter] converts into device
+// operations. Each command is passed to the regular API handler and authorized by an API token, so that token's
+// permissions and the tenant's quotas apply. The command's requestId serves as the Idempotency-Key, so a command
+// that the broker delivers twice runs only once. Commands are queued by the broker, not by the node.
 package subscriptions

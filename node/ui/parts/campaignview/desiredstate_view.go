@@ -288,7 +288,7 @@ func KeepFormAddress(v *web.Visit, pairs ...string) string {
 
 // AlignServerInstance rewrites the Server object (/1) entries of paths to use the instance ID that others
 // uses. It does so only if each list refers to exactly one Server instance. The server treats those two
-// instances as the same, as package compare does. For example, /1/0/1 becomes /1/1/1 if others contains
+// instances as the same, as package profile does. For example, /1/0/1 becomes /1/1/1 if others contains
 // /1/1/2.
 func AlignServerInstance(paths, others []lwm2m.Path) {
 	serverInstances := func(list []lwm2m.Path) (ids []uint16) {

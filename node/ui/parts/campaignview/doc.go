@@ -1,11 +1,11 @@
-// Package campaignview describes campaigns in words and progress bars, for their own pages and for
-// other pages that mention a campaign.
+// Package campaignview loads and describes campaigns and the changes that they roll out, for the pages of several
+// areas.
 //
-// The code in packagerepo_options.go and packagerepo_repository.go reads the packages of the firmware and software repositories, and offers them as
-// options of a form.
-//
-// The code in desiredstate*.go reads and describes the desired state of devices, and the profiles that define it. A
-// device "keeps" a profile or a value if that profile or value is part of the device's desired state.
+//   - [Row], [Headline] and [ProgressBar] describe a campaign in words and as a bar.
+//   - [Repository] stands for the firmware or the software repository, whose packages [PackageOptions] offers as
+//     the options of a form.
+//   - [DesiredState] describes the desired state of a device, and [LoadProfiles] reads the profiles that define it.
+//     A device "keeps" a profile or a value if that profile or value is part of the device's desired state.
 package campaignview
 
 import "embed"

@@ -14,7 +14,7 @@ import (
 // attributeSample is the number of devices from which AttributeNames collects the names.
 const attributeSample = 100
 
-// FindWithAttributes is like FindWith, but also requests the attributes of the devices.
+// FindWithAttributes is like FindDevicesWith, but also requests the attributes of the devices.
 func FindWithAttributes(
 	v *web.Visit, columns view.Columns, typed, after string, size int,
 ) (f api.Found, err error) {

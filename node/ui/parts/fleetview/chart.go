@@ -359,7 +359,7 @@ func meanBetween(points []fleetseries.Point, from, until time.Time) string {
 }
 
 // LoadChart reads the chart that the parameters of the data page describe. If the parameters name no time range
-// and at least the first quarter of span has no values, Load narrows span to start at the first value.
+// and at least the first quarter of span has no values, LoadChart narrows span to start at the first value.
 func LoadChart(v *web.Visit, search search.Search, q url.Values, span *web.TimeRange) (fleetseries.Chart, error) {
 	fit := q.Get("from") == "" && cmp.Or(q.Get("range"), web.FitRange) == web.FitRange
 	// A bucket gives the time of its first value only approximately, so the range may have to be narrowed

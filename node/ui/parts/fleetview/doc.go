@@ -1,15 +1,12 @@
-// Package fleetview finds and counts devices and groups, and provides the field in which users type
-// a search filter.
+// Package fleetview loads and formats what the pages of several areas show about many devices at once.
 //
-// The code in devicerow_alarmmarks.go and devicerow.go formats a device as a row of a list, with its state, its recent check-ins and its
-// most severe alarm.
-//
-// The code in summary*.go reads the API's summary of the fleet, and counts its operations and alarms. It defines
-// the rows in which pages show these counts, and the filter with which pages select alarms and link to them.
-//
-// The code in chart*.go loads and draws the chart of one measurement series over many devices.
-//
-// The code in rejections_doc.go and rejections.go reads the connection attempts that the server has rejected, and explains them.
+//   - [FindDevices] and [CountDevices] search the fleet, [QueryGroups] finds groups, and [FilterField] is the field
+//     in which users type a search filter.
+//   - [DeviceRow] is a device as a row of a list, with its state, its recent check-ins and its most severe alarm.
+//   - [LoadSummary] reads the API's summary of the fleet. [CountRow] and [ProblemRow] show counts of its devices,
+//     operations and alarms, and [AlarmFilter] selects alarms and links to them.
+//   - [Chart] draws one measurement series over many devices.
+//   - [Rejections] lists and explains the connection attempts that the server has rejected.
 package fleetview
 
 import "embed"

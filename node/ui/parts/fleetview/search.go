@@ -24,7 +24,7 @@ func FindDevices(v *web.Visit, typed, after string, size int) (f api.Found, err 
 	return FindDevicesWith(v, nil, typed, after, size)
 }
 
-// FindDevicesWith is like Find, but also requests the data for the given additional columns.
+// FindDevicesWith is like FindDevices, but also requests the data for the given additional columns.
 func FindDevicesWith(v *web.Visit, columns view.Columns, typed, after string, size int) (f api.Found, err error) {
 	err = v.Get(platform.DevicesPath, columns.Query(typed, after, size), &f)
 	return f, err

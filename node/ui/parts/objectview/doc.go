@@ -1,7 +1,8 @@
-// Package objectview reads the LwM2M objects of a device with their definitions, last known values
-// and automatic observations, and formats them.
+// Package objectview loads and formats LwM2M objects for the pages of several areas.
 //
-// The code in typeinfo*.go describes device types and their mappings as the API returns them.
+// [DeviceObjects] has the objects of one device with their definitions, [LastValue] is a last known value, and
+// [AutoObserveStatus] describes the automatic observations. [DeviceType] and [ResourceMapping] describe device
+// types and their mappings as the API returns them.
 package objectview
 
 import "embed"

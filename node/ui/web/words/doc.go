@@ -1,6 +1,6 @@
-// Package words puts times, figures and sizes into the words of the pages: 24 hours, the
-// person's zone, thin spaces between thousands, units behind a space. All is pure.
+// Package words formats times, numbers and other values as text for the pages of the web interface.
 //
-// The code in prose*.go turns values into text for people to read. It formats JSON values, chooses between singular
-// and plural, and shortens long texts. Package words formats numbers and times.
+// Times use the 24-hour clock and the user's time zone. Numbers have thin spaces between thousands, and a space
+// before the unit. The package also formats JSON values, chooses between singular and plural, and shortens long
+// texts. All functions are pure.
 package words
