@@ -13,7 +13,7 @@ const (
 	MaxRefusals  = 5
 	BackoffPause = time.Hour
 	// maxCounts is the maximum number of different requests that are tracked for one device. Beyond
-	// that, the oldest Count is dropped.
+	// that, the oldest BackoffCount is dropped.
 	maxCounts = 32
 )
 
@@ -29,8 +29,8 @@ func (c BackoffCount) expired(now time.Time) bool { return now.Sub(c.Last).Abs()
 // BackoffCounts holds the rejection counts of one device, sorted by the time of the last rejection.
 type BackoffCounts []BackoffCount
 
-// Of returns the Count for a request, or the zero Count if the request is not tracked. N is 0 if the
-// last rejection was at least Pause ago.
+// Of returns the BackoffCount for a request, or the zero BackoffCount if the request is not tracked. N is 0 if the
+// last rejection was at least BackoffPause ago.
 func (list BackoffCounts) Of(now time.Time, request string) (c BackoffCount) {
 	key := crc32.ChecksumIEEE([]byte(request))
 	if i := slices.IndexFunc(list, func(c BackoffCount) bool { return c.Request == key }); i >= 0 {
@@ -58,7 +58,7 @@ func (list BackoffCounts) Append(dst []byte) []byte {
 	return dst
 }
 
-// ParseBackoffCounts decodes the Counts that Append encoded, consuming the rest of f. Errors are recorded in f.
+// ParseBackoffCounts decodes the BackoffCounts that Append encoded, consuming the rest of f. Errors are recorded in f.
 func ParseBackoffCounts(f *wire.Fields) (list BackoffCounts) {
 	for f.Len() > 0 {
 		list = append(list, BackoffCount{uint32(f.Uint16())<<16 | uint32(f.Uint16()), f.Byte(), f.Time()})

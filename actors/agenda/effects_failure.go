@@ -13,8 +13,8 @@ func (e *Effects) Fail(err error) {
 	}
 }
 
-// Abort fails the running event with err, and returns directly to Run. It does nothing if err is nil. Outside of Run,
-// it is an ordinary panic.
+// Abort fails the running event with err, and returns directly to RunHandler. It does nothing if err is nil. Outside of
+// RunHandler, it is an ordinary panic.
 func Abort(err error) {
 	if err != nil {
 		panic(aborted{err})

@@ -18,7 +18,7 @@ type Queue interface {
 	Unfinished() []*operations.Operation
 	// Find returns the unfinished operation with the given ID, or nil.
 	Find(ids.Operation) *operations.Operation
-	// Stored reads an operation of the device from the store, whatever its status. The error is agenda.ErrNotFound if
+	// Stored reads an operation of the device from the store, whatever its status. The error is ErrNotFound if
 	// there is no such operation.
 	Stored(ids.Operation) (*operations.Operation, error)
 	// Lines returns the parsed command of an operation, or nil if the command cannot be parsed.

@@ -1,5 +1,5 @@
-// Package bootstrap is the LwM2M bootstrap server's session with one client, as
-// a state machine (OMA Core 6.1, Transport 6.4.1):
+// Package bootstrap implements the LwM2M bootstrap server's session with one client as a state machine (OMA Core 6.1,
+// Transport 6.4.1).
 //
 //	Handle(now, event) → effects
 //

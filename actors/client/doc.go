@@ -1,5 +1,5 @@
-// Package client is all that the server runs for one LwM2M client: the endpoint, and
-// beside it the bootstrap, each with the listeners that it belongs to.
+// Package client combines the two state machines that the server runs for one LwM2M client, the endpoint and the
+// bootstrap session, each of which serves its own listeners.
 //
 //	                 ┌── listener of the LwM2M server ────▶ endpoint.Endpoint
 //	event ──▶ Client ┤

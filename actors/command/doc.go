@@ -1,6 +1,6 @@
-// Package command is the shell language of the platform: text of one or more
-// lines, each of which becomes one request to an LwM2M client, and the answer
-// to that request as a result that can be shown and stored.
+// Package command parses the commands that users send to devices, such as "read /3/0", and formats their results. A
+// command is a text of one or more lines in the shell language of Cumulocity IoT. Each line becomes one LwM2M request,
+// and the response becomes a result that can be shown and stored.
 //
 //	read /o[/i[/r[/ri]]]                    observe /p [attributes]
 //	cread /p [/p…]                          cobserve /p [/p…] [attributes]

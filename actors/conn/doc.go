@@ -1,5 +1,5 @@
-// Package conn is the server's connection to one device: everything between a datagram and the LwM2M meaning of the
-// CoAP message in it. It owns the DTLS session, the message IDs, the detection of duplicate requests, the stored
+// Package conn implements the server's connection to one device: everything between a datagram and the LwM2M meaning of
+// the CoAP message in it. It owns the DTLS session, the message IDs, the detection of duplicate requests, the stored
 // responses and the validation of a new address. It knows nothing of registrations, values or operations, and it cannot
 // import package endpoint.
 //
@@ -74,7 +74,9 @@
 //
 // The stored bytes are described in docs/formats/endpoint.md, session.md and answers.md.
 //
-// The code in relaysignal.go names the signals that an endpoint exchanges with the relay of its device's TCP connection
+// # Signals for TCP connections
+//
+// An endpoint exchanges signals, such as [RelayClosed] and [RelayDrain], with the relay of its device's TCP connection
 // (docs/formats/link.md).
 //
 // A signal is a non-confirmable datagram with a code of class 7. Most of the codes also have a meaning in RFC 8323, but

@@ -21,7 +21,8 @@ import (
 //	                                                   ◀── Closed
 //	the repetition                   ──▶ handled
 //
-// StillOpen keeps a delayed request from a connection that the device has abandoned from closing a working connection.
+// RelayStillOpen keeps a delayed request from a connection that the device has abandoned from closing a working
+// connection.
 
 const (
 	// maxHandoverSilence is how long the old connection may deliver nothing. Its node has then probably died.

@@ -13,7 +13,7 @@ import (
 // path of these messages has the number of the stream, and the endpoint's current stream is the one in Record.Path.
 //
 // The node sends an empty ACK for a request, or a CoAP ping, only when it has just read something from the device. Both
-// therefore mean the same as over UDP. Package conn lists what else the node and the endpoint tell each other.
+// therefore mean the same as over UDP. relaysignal.go lists what else the node and the endpoint tell each other.
 
 // tcpChannel is CoAP over TCP without any protection. A stream becomes the current one by a Register or an Update.
 type tcpChannel struct{ plainChannel }

@@ -1,6 +1,5 @@
-// Package connector is the connector device of a tenant as decisions and bytes: the
-// commands that it takes, the jobs that they and files of registrations make, and what
-// is told of them.
+// Package connector defines the commands, jobs and reports of a tenant's connector device, which is the inventory entry
+// that represents the server. The jobs result from its commands and from imported files of devices.
 //
 //	text ── Parse ──▶ Commands ─┐
 //	                            ├─▶ Job ── Add(Outcome) ──▶ Job ── Show ──▶ operation

@@ -140,7 +140,7 @@ func (s *Setting) Overwritten(now time.Time, values profile.Values) {
 //
 // An object that is listed without instances is assumed to have all instances. If the device and the profile
 // each have one instance of the Server object, the two are matched regardless of their IDs, as in package
-// compare.
+// profile.
 func (k *Kept) List(now time.Time, objects []link.Object) {
 	k.alignServer(objects)
 	for s := range k.all() {

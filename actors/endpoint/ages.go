@@ -24,7 +24,7 @@ func (e *Endpoint) restampOld(arrival time.Time, taken int64, out *devicetype.Ma
 	if e.shard.Env.Ages == nil {
 		return
 	}
-	// Each kind of data has its own retention period, and package mapping checks only the tenant's longest one.
+	// Each kind of data has its own retention period, and devicetype.Map checks only the tenant's longest one.
 	var ages Ages
 	isOld := func(t *devicetype.Time) bool {
 		old := t.Stamped && arrival.Sub(t.At) > shortestAge

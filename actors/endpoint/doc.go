@@ -1,6 +1,5 @@
-// Package endpoint is what the server knows of one LwM2M client and what it
-// does about it: its registration, awake window, observations, operations and
-// last values, as one state machine.
+// Package endpoint implements the server's state machine for one LwM2M client: its registration, awake window,
+// observations, operations and last known values.
 //
 //	Handle(now, event) → effects
 //

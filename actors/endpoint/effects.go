@@ -18,7 +18,7 @@ type (
 	NoticeKind = agenda.NoticeKind
 )
 
-// The kinds of notices. Package effects describes each of them.
+// The kinds of notices. Package agenda describes each of them.
 const (
 	Registered          = agenda.DeviceRegistered
 	Replaced            = agenda.Replaced

@@ -18,8 +18,8 @@ const firmwareObject = firmware.FirmwareObject
 
 var firmwareVersionPath = firmwarework.FirmwareVersionPath
 
-// installedHost gives package installed, which tracks a device's software, access to the device's state. It implements
-// firmwarework.TrackerHost, where the methods are documented.
+// installedHost gives a firmwarework.Tracker, which tracks a device's software, access to the device's state. It
+// implements firmwarework.TrackerHost, where the methods are documented.
 type installedHost struct{ hostBase }
 
 func (e *Endpoint) installed() firmwarework.Tracker {

@@ -10,7 +10,7 @@ import (
 	"dormouse/internal/domain/reading"
 )
 
-// mappedDevice gives package mapping the device state that it needs to turn resource values into measurements, events
+// mappedDevice gives devicetype.Map the device state that it needs to turn resource values into measurements, events
 // and alarms. Each shard reuses a single instance to avoid allocations for every message.
 type mappedDevice struct {
 	devicetype.Device

@@ -105,7 +105,7 @@ func TestDroppedObservationsReturn(t *testing.T) {
 	}
 }
 
-// Package renewal tests the same limit with many more kinds of values.
+// Package observe tests the same limit with many more kinds of values.
 func TestBurstsCostAtMostEightRenewalsIn30Days(t *testing.T) {
 	suite.Integration(t)
 	for seed := range uint64(4) {

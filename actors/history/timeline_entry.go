@@ -110,7 +110,7 @@ func (e TimelineEntry) ReadRecord(state TimelineState, shard ids.Shard) ([]byte,
 }
 
 // PutTimelineEntry writes the index entry of a record to b. It writes nothing for a record that is not indexed. Only code that
-// stores records without a [Writer], or indexes existing records, needs to call it.
+// stores records without a [TimelineWriter], or indexes existing records, needs to call it.
 func PutTimelineEntry(b *wire.Batch, class wire.Class, key, record []byte) {
 	if !isIndexed(class) {
 		return

@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/wire"
 )
 
-// maxRangeReads limits the records that a Writer reads for the range deletions of one batch, because devices are
+// maxRangeReads limits the records that a TimelineWriter reads for the range deletions of one batch, because devices are
 // waiting meanwhile. The entries of further records are left to the sweep.
 const maxRangeReads = 8192
 
@@ -102,8 +102,8 @@ func deleteBuckets(b *wire.Batch, write *wire.Write) bool {
 }
 
 // Watch begins the removal of entries that seem to have no record. After b is committed, the caller looks the records
-// up again, and passes the entries that still have none to [Writer.DeleteWatched]. A record that is written before b
-// is found by that lookup, and a record that is written later is noticed by the Writer.
+// up again, and passes the entries that still have none to [TimelineWriter.DeleteWatched]. A record that is written
+// before b is found by that lookup, and a record that is written later is noticed by the TimelineWriter.
 func (w *TimelineWriter) Watch(b *wire.Batch, entries []TimelineEntry) {
 	MarkTimelineStarted(b) // the commit of an empty batch would not wait for earlier batches
 	w.watched = map[TimelineEntry]bool{}
@@ -112,7 +112,8 @@ func (w *TimelineWriter) Watch(b *wire.Batch, entries []TimelineEntry) {
 	}
 }
 
-// DeleteWatched writes to b the deletion of those entries whose records have not been written since [Writer.Watch].
+// DeleteWatched writes to b the deletion of those entries whose records have not been written since
+// [TimelineWriter.Watch].
 func (w *TimelineWriter) DeleteWatched(b *wire.Batch, entries []TimelineEntry) {
 	for _, e := range entries {
 		if w.watched[e] {

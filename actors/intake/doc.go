@@ -1,6 +1,5 @@
-// Package intake reads a CoAP message of a device as far as is needed to know
-// what it is for, and how it is refused where it is for nothing. It asks for no
-// state, and keeps none: what it refuses costs nobody memory.
+// Package intake classifies a device's CoAP message by its purpose, and decides how to reject a message that has none.
+// It asks for no state, and keeps none: what it refuses costs nobody memory.
 //
 //	POST /rd, POST and DELETE /rd/LOC   registration (OMA Core 6.2)
 //	POST /dp                            Send (OMA Core 6.4.4)

@@ -16,7 +16,7 @@ var ErrPending = errors.New("claim: another change of the identity is in progres
 // ClaimTable remembers the claims of one shard whose writes are proposed and not
 // settled. A turn reads what is committed, so a second one must not decide by
 // what the first is about to change. The shard's goroutine owns it; the zero
-// Table is ready.
+// ClaimTable is ready.
 type ClaimTable struct {
 	pending map[ids.Identity]struct{}
 }

@@ -1,19 +1,24 @@
-// Package keyring decides which of a device's pre-shared keys are valid while they are being rotated. It is a pure state
-// machine, and treats the encrypted keys as opaque bytes.
+// Package keyring holds the rules for the pre-shared keys of devices: which keys are valid, which device owns a PSK
+// identity, and who may fetch the keys. All three are pure state machines, which read no clock and do not access the
+// store.
 //
-// A device has one Account at the LwM2M server and one at the bootstrap server. The newest key of each account is stored
-// elsewhere, and makes this progress:
+// # Valid keys during a rotation
+//
+// A [Ring] decides which of a device's keys are valid while they are being rotated. It treats the encrypted keys as
+// opaque bytes. A device has one [Account] at the LwM2M server and one at the bootstrap server. The newest key of each
+// account is stored elsewhere, and makes this [Progress]:
 //
 //	Waiting ── a bootstrap begins ──▶ Offered ── it succeeds ──▶ Delivered ── a handshake ──▶ InUse
 //
 // From Offered on, the device may be holding the key. Such a key stays valid until the device uses a newer one, or an
 // operator ends it. Only an operator ends a bootstrap key, because it is the device's last way back.
 //
-// The code in claim*.go decides to whom a PSK identity belongs, over all shards and
-// tenants: at most one endpoint at a time. A claim lies in the shard of the
-// identity's own hash, the credentials in that of the endpoint, and no write
-// covers both. So the claim is reserved first, then the endpoint is changed,
-// and then the claim is settled by what the endpoint has come to:
+// # Claims on identities
+//
+// A PSK identity belongs to at most one endpoint at a time, across all shards and tenants. The [Claim] that records the
+// owner is stored in the shard of the identity's hash, whereas the credentials are stored in the endpoint's shard, and
+// no write covers both. The caller therefore first reserves the claim ([Reserve]), then changes the endpoint, and
+// finally settles the claim ([Settle]) according to whether the endpoint's credentials now name the identity:
 //
 //	      reserve                    endpoint has it: settle
 //	none ────────▶ reserved until t ────────────────────────▶ confirmed
@@ -22,19 +27,18 @@
 //	  └────────────────┴──────────────────────────────────────────┘
 //	            endpoint has it not: settle, or another's reserve
 //
-// It promises that an endpoint whose credentials name an identity has the claim
-// on it, whatever step a crash falls between, as long as nobody changes an
-// endpoint's credentials after his reservation has run out. Whether the endpoint
-// "has it", the caller reads from its credentials and says. Nothing here reads a
-// clock or a store.
+// An endpoint whose credentials name an identity always has the claim on it, even after a crash between any two steps,
+// provided that no caller changes the credentials after its reservation has expired.
 //
-// The code in plainbootstrap*.go decides when the bootstrap server gives a device's secrets to a client that has not authenticated.
-// Such a client only has to name the endpoint, so the server serves it only while the device needs it:
+// # Bootstrap without authentication
 //
-//	open ── the device uses its key ──▶ open for RetryTime ──▶ closed
-//	  ▲                                                          │
-//	  └──── a bootstrap begins ◀──── an operator allows it ◀─────┘
+// A [PlainGate] decides when the bootstrap server gives a device's secrets to a client that has not authenticated. Such
+// a client only has to name the endpoint, so the server serves it only while the device needs it:
 //
-// The use of a key is derived from records that the device has anyway, so the Gate itself holds only the operator's
-// decisions and the time of the last disclosure. The package is pure: it reads no clock and does not access the store.
+//	open ── the device uses its key ──▶ open for PlainRetryTime ──▶ closed
+//	  ▲                                                               │
+//	  └──── a bootstrap begins ◀──── an operator allows it ◀──────────┘
+//
+// The use of a key is derived from records that the device has anyway, so the gate itself holds only the operator's
+// decisions and the time of the last disclosure.
 package keyring

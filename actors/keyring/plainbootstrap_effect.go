@@ -14,7 +14,7 @@ func TriggerEffect(devices int64) platform.Effect {
 	return effect(devices, fmt.Sprintf("for one bootstrap, which must begin within %.0f minutes after the device is asked", PlainTriggerTime.Minutes()))
 }
 
-// Effect describes the effect of giving the permission Once or Always to devices.
+// Effect describes the effect of giving the permission PlainOnce or PlainAlways to devices.
 func (p PlainPermission) Effect(devices int64) platform.Effect {
 	if p == PlainAlways {
 		return effect(devices, "permanently")

@@ -33,7 +33,7 @@ func ExposesSecrets(d *provision.Device) bool {
 // PlainPermission is an operator's decision about a device's plain bootstrap. The values are those of the API.
 type PlainPermission string
 
-// The values of Permission.
+// The values of PlainPermission.
 const (
 	PlainOnce   PlainPermission = "once"
 	PlainAlways PlainPermission = "always"
@@ -55,7 +55,7 @@ type PlainGate struct {
 	WasTried       bool      // a bootstrap was rejected since the operator's last decision
 	AllowedUntil   time.Time // one bootstrap may begin until then
 	OfferedAt      time.Time // the start of the last bootstrap whose secrets the device needed
-	RetriesFrom    time.Time // the start of RetryTime
+	RetriesFrom    time.Time // the start of PlainRetryTime
 }
 
 // IsZero reports whether there is nothing to store.
@@ -90,7 +90,7 @@ func (g *PlainGate) awaitsUse(u PlainUsage) bool {
 	return !u.Proven.After(g.OfferedAt) && !u.Heard.After(g.OfferedAt.Add(exchange.ExchangeLifetime))
 }
 
-// Offer records that a plain bootstrap begins. A bootstrap during RetryTime does not keep the gate open for longer.
+// Offer records that a plain bootstrap begins. A bootstrap during PlainRetryTime does not keep the gate open for longer.
 func (g *PlainGate) Offer(now time.Time, u PlainUsage) {
 	if g.isAllowed(now) || g.awaitsUse(u) {
 		g.WasTried = false

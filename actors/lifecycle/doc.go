@@ -1,5 +1,5 @@
-// Package lifecycle is the events in the life of a device (platform 5): that it
-// registered, left, or was given its servers by bootstrap.
+// Package lifecycle defines the events that record when a device registers, leaves, or receives its server accounts by
+// bootstrap.
 //
 //	class e: endpoint(8) ring(1) place(1) → event
 //

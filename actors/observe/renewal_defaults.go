@@ -93,7 +93,7 @@ func (d RenewalDefaults) Periods(list *link.ObjectList) (pmin, pmax time.Duratio
 	return pmin, pmax
 }
 
-// Append appends the encoded Defaults to dst (docs/formats/endpoint.md). An empty list appends nothing.
+// Append appends the encoded RenewalDefaults to dst (docs/formats/endpoint.md). An empty list appends nothing.
 func (d RenewalDefaults) Append(dst []byte) []byte {
 	for _, a := range d {
 		dst = binary.BigEndian.AppendUint16(dst, a.instance)
@@ -102,8 +102,8 @@ func (d RenewalDefaults) Append(dst []byte) []byte {
 	return dst
 }
 
-// ParseRenewalDefaults decodes what Defaults.Append encoded, reading up to the end of f. If the bytes are malformed,
-// it marks f as failed.
+// ParseRenewalDefaults decodes what RenewalDefaults.Append encoded, reading up to the end of f. If the bytes are
+// malformed, it marks f as failed.
 func ParseRenewalDefaults(f *wire.Fields) (d RenewalDefaults) {
 	for f.Len() > 0 && !f.CutOff() && len(d) < maxAccounts {
 		instance := f.Uint16()

@@ -2,8 +2,8 @@ package observe
 
 import "time"
 
-// A RenewalHint is an event after which a device may have lost its observations. It has an observation renewed after [Grace],
-// without waiting for a long silence.
+// A RenewalHint is an event after which a device may have lost its observations. It has an observation renewed after
+// [RenewalGrace], without waiting for a long silence.
 type RenewalHint uint8
 
 const (
@@ -59,7 +59,7 @@ func (s *RenewalState) hintDueAt(f *RenewalFacts) time.Time {
 	return s.affordableAt(s.hintWait, hintAllowance)
 }
 
-// AwaitsGrace reports whether the observation will be renewed as soon as the [Grace] after a hint ends.
+// AwaitsGrace reports whether the observation will be renewed as soon as the [RenewalGrace] after a hint ends.
 func (s *RenewalState) AwaitsGrace(f *RenewalFacts) bool {
 	return s.hintWait != 0 && !s.hintDueAt(f).After(s.hintWait.time())
 }

@@ -10,7 +10,7 @@ import (
 type pace uint8
 
 const (
-	notLearning pace = iota // the device has not been heard since a release before 0.5.0 stored the State
+	notLearning pace = iota // the device has not been heard since a release before 0.5.0 stored the RenewalState
 	unknownPace             // there have not been two notifications in a row
 	oneSecond               // the shortest interval
 

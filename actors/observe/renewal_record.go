@@ -17,7 +17,7 @@ func (s *RenewalState) numbers() [4]*uint32 {
 // optional number. The lower bits hold the flags.
 const presentShift = 4
 
-// Append appends the encoded State to dst (docs/formats/endpoint.md).
+// Append appends the encoded RenewalState to dst (docs/formats/endpoint.md).
 func (s *RenewalState) Append(dst []byte) []byte {
 	head := len(dst)
 	dst = append(dst, byte(s.flags&basicFlags))
@@ -33,7 +33,8 @@ func (s *RenewalState) Append(dst []byte) []byte {
 	return dst
 }
 
-// ParseRenewalState decodes a State that State.Append encoded. If the bytes are malformed, it marks f as failed.
+// ParseRenewalState decodes a RenewalState that RenewalState.Append encoded. If the bytes are malformed, it marks f as
+// failed.
 func ParseRenewalState(f *wire.Fields) (s RenewalState) {
 	head := f.Byte()
 	s.flags = flags(head) & basicFlags
@@ -54,12 +55,13 @@ func ParseRenewalState(f *wire.Fields) (s RenewalState) {
 	return s
 }
 
-// AppendLearned is Append followed by what the State has learned.
+// AppendLearned is Append followed by what the RenewalState has learned.
 func (s *RenewalState) AppendLearned(dst []byte) []byte {
 	return append(s.Append(dst), byte(s.pace), byte(s.flags&learningFlags))
 }
 
-// ParseLearned decodes a State that State.AppendLearned encoded. If the bytes are malformed, it marks f as failed.
+// ParseLearned decodes a RenewalState that RenewalState.AppendLearned encoded. If the bytes are malformed, it marks f
+// as failed.
 func ParseLearned(f *wire.Fields) RenewalState {
 	s := ParseRenewalState(f)
 	s.pace = pace(f.Byte())

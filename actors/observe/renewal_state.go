@@ -50,7 +50,7 @@ const (
 	onTrial                       // silence has caused a renewal, and the next two notifications will show whether rightly
 	afterOutage                   // the renewal that a hint has called for needs no allowance
 
-	// Only a State that is learning has the remaining flags.
+	// Only a RenewalState that is learning has the remaining flags.
 
 	retried // the current silence has caused more than one renewal
 	// patient lengthens the waits, and changes with each proven loss. Otherwise a healthy device whose bursts always begin
@@ -154,8 +154,8 @@ func (s *RenewalState) Confirm() {
 	s.flags &^= renewing | notified | afterOutage
 }
 
-// Reset is called when the server makes the observation again for another reason, such as a Register. A State that is
-// learning keeps its usual interval and its allowance, because the device's habits have not changed.
+// Reset is called when the server makes the observation again for another reason, such as a Register. A RenewalState
+// that is learning keeps its usual interval and its allowance, because the device's habits have not changed.
 func (s *RenewalState) Reset() {
 	if !s.IsLearning() {
 		*s = RenewalState{}
@@ -191,7 +191,7 @@ func (s *RenewalState) IsFailing(f *RenewalFacts) bool {
 
 // Advance checks for a long silence, and reports whether the observation must be renewed now. If so, it
 // counts the renewal and clears the pmax until the next call of SetPeriod. While the renewal is unconfirmed,
-// call [State.Repeat] instead.
+// call [RenewalState.Repeat] instead.
 func (s *RenewalState) Advance(f *RenewalFacts) (renew bool) {
 	s.noteSilence(f)
 	if at := s.RenewAt(f); at.IsZero() || f.Now.Before(at) {

@@ -1,10 +1,12 @@
-// Package overload defines which work an overloaded node postpones or rejects, and in which order. Load
-// is measured as the backlog of a loop (a goroutine that serves several shards): the events that are
-// queued, plus the events whose writes are not yet committed. The package uses no clock or lock.
-// docs/storms.md explains the design.
+// Package overload decides which work an overloaded node postpones or rejects, and in which order.
 //
-// The code in waitingroom*.go implements the overload queue, which holds the datagrams that a node cannot
-// process yet.
+// Load is measured as the backlog of a loop (a goroutine that serves several shards): the events that are queued, plus
+// the events whose writes are not yet committed. The package reads no clock and does no locking. docs/storms.md
+// explains the design.
+//
+// # The overload queue
+//
+// A [WaitingRoom] holds the datagrams that a node cannot process yet, without parsing them.
 //
 //	tenant A  urgent  ─ ○
 //	          crowded ─ ○
@@ -12,8 +14,7 @@
 //	          cold    ─ ○ ─ ○
 //	tenant B  usual   ─ ○ ─ ○
 //
-// Each waiting device has one place (a queue slot) in one of its tenant's lines. Tenants are served
-// round robin, and so are the lines of each tenant, except for the cold line, which comes last. All datagrams in a place leave together, so a
-// device's datagrams stay in order. Queued datagrams are never evicted: a full queue rejects new ones.
-// The package does not parse the datagrams, reads no clock and does no locking.
+// Each waiting device has one place (a queue slot) in one of its tenant's lines. Tenants are served round robin, and so
+// are the lines of each tenant, except for the cold line, which comes last. All datagrams in a place leave together, so
+// a device's datagrams stay in order. Queued datagrams are never evicted: a full queue rejects new ones.
 package overload

@@ -36,7 +36,7 @@ type place struct {
 	chain
 	since     time.Duration
 	serial    uint32
-	tenant    uint32 // index in Room.byIndex; not a pointer, so that the garbage collector need not scan places
+	tenant    uint32 // index in WaitingRoom.byIndex; not a pointer, so that the garbage collector need not scan places
 	datagrams uint8
 	line      uint8
 }
@@ -46,16 +46,16 @@ type WaitingEntry struct {
 	Handle uint32
 	Tenant string // used only if the device has no queue slot yet
 	Urgent bool   // moves the device's slot to the tenant's urgent line
-	Held   bool   // keeps the device's slot from being served until Room.Advance
+	Held   bool   // keeps the device's slot from being served until WaitingRoom.Advance
 	// Cold says that the device is about to become cheaper to serve. Its slot lets the tenant's other devices
-	// go first until Room.Warmed. Like Tenant, it is used only if the device has no queue slot yet.
+	// go first until WaitingRoom.Warmed. Like Tenant, it is used only if the device has no queue slot yet.
 	Cold    bool
 	Arrived time.Duration
 	Record  []byte // the datagram's data, which must not be empty; Add copies it
 }
 
 // NewWaitingRoom returns an overload queue with the given capacity in bytes. The capacity uses physical memory
-// only while it holds datagrams. The caller must close the Room.
+// only while it holds datagrams. The caller must close the WaitingRoom.
 func NewWaitingRoom(bytes int) (*WaitingRoom, error) {
 	c, err := newCells(bytes)
 	return &WaitingRoom{cells: c}, err

@@ -2,7 +2,7 @@ package overload
 
 import "slices"
 
-// Warmed ends the disadvantage of the cold devices (see Entry.Cold) that the predicate selects. Each of them
+// Warmed ends the disadvantage of the cold devices (see WaitingEntry.Cold) that the predicate selects. Each of them
 // gets the position in its tenant's usual line that it would have had from the start.
 func (r *WaitingRoom) Warmed(which func(handle uint32) bool) {
 	for _, t := range r.byIndex {

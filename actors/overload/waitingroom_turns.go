@@ -50,11 +50,11 @@ func (t *turns[Q]) next() (q Q, found bool) {
 // Each tenant has these five waiting lines in the overload queue, and each waiting device is in one of them.
 // A device can move to a line that is listed later.
 const (
-	cold = iota // the slot is served only while the tenant has nothing else to serve; see Entry.Cold
+	cold = iota // the slot is served only while the tenant has nothing else to serve; see WaitingEntry.Cold
 	usual
 	crowded // the slot is filling up, so the device would lose datagrams if it waited longer
 	urgent
-	held // the slot is not served until Room.Advance releases it
+	held // the slot is not served until WaitingRoom.Advance releases it
 )
 
 // tenant holds one tenant's waiting lines in the overload queue. Scheduling has two levels: tenants are

@@ -1,7 +1,7 @@
-// Package session is a DTLS session that sleeps: what a device and we agreed
-// on in a handshake, which numbers we may still send with, and which records
-// were accepted. It is a state machine without clock or I/O, owned by the actor
-// of the endpoint, and comes back from two stored parts:
+// Package session holds an established DTLS session in a form that can be stored while the device sleeps. A session
+// consists of what the handshake agreed on, the sequence numbers that the server may still use, and the records that it
+// has accepted. It is a state machine without clock or I/O, owned by the actor of the endpoint, and comes back from two
+// stored parts:
 //
 //	secret  made once, when the handshake ends, sealed by the caller
 //	state   a few bytes, written with the contact whenever Dirty says so

@@ -1,6 +1,5 @@
-// Package shell runs endpoints: it brings datagrams, commands and timers to
-// the state machine that owns them, and carries out what it wants in the one
-// order that is allowed.
+// Package shell runs the endpoints: it delivers datagrams, commands and timers to their state machines, commits their
+// writes, and only then carries out their effects.
 //
 //	Deliver ─┐            ┌───────────────── loop (one goroutine) ────────────────┐
 //	Post ────┼─▶ inbox ──▶│ event ─▶ cell's actor ─▶ Effects ─▶ batch of the shard │──▶ Propose

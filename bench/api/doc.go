@@ -1,5 +1,4 @@
-// Package api asks a server's HTTP API what drivers of devices need to know.
-//
-// The code in provision*.go tells a server the credentials of devices before they come,
-// through its API.
+// Package api makes the calls to a server's HTTP API that benchmarks and simulations need. It prepares a run, for
+// example by storing the credentials of devices before they connect ([PostCredentials]), and reads back what the server
+// has recorded.
 package api

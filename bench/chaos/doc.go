@@ -1,5 +1,5 @@
-// Package chaos runs a cluster of dormouse nodes under load while it kills,
-// stops and troubles them, and has the history of the run judged:
+// Package chaos runs a cluster of dormouse nodes under load, injects failures such as killed and stopped nodes, and
+// checks the history of the run.
 //
 //	nodes (processes) ◀── injector: one fault at a time
 //	  ▲   ▲

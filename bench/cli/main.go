@@ -1,6 +1,5 @@
-// Package cli is dormouse-bench: what one needs to try and to measure a
-// dormouse from outside. Each sub-command is a file of this package with an
-// entry in the table below; what it does is a package of its own.
+// Package cli implements the commands of dormouse-bench, which try out and measure a dormouse server from outside. Each
+// sub-command is a file of this package with an entry in the table below; what it does is a package of its own.
 package cli
 
 import (

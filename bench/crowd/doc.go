@@ -1,9 +1,8 @@
-// Package crowd is one UDP socket that is that of very many devices at once:
-// each has an address of its own in 127.0.0.0/8, and any of them speaks to any of
-// a few servers. What the kernel has no room for is lost, as on a network.
+// Package crowd lets very many simulated devices exchange datagrams through one UDP socket.
 //
-// The servers must be on this machine for that; one elsewhere is reached from
-// source 0, which is this machine's address.
+// Each device of a [Socket] has its own address in 127.0.0.0/8, and can send to any of a few servers. The servers must
+// run on this machine for that. A server elsewhere is reached from source 0, which is this machine's own address.
+// Datagrams for which the kernel has no room are lost, as on a network.
 //
-// The code in wheel.go tells thousands of exchanges when each of them is to be repeated.
+// A [Wheel] times the retransmissions of thousands of exchanges.
 package crowd

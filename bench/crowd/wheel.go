@@ -2,7 +2,7 @@ package crowd
 
 import "time"
 
-// WheelStep is how exactly alarms are timed, Span the longest wait: more than the
+// WheelStep is how exactly alarms are timed, WheelSpan the longest wait: more than the
 // 48 s of a last repetition of CoAP. The repetitions of one step leave as a burst.
 const (
 	WheelStep = 4 * time.Millisecond

@@ -20,9 +20,9 @@ import (
 )
 
 const (
-	// StreamConnectTimeout limits the time from Open until the server's CSM, including the TLS handshake.
+	// StreamConnectTimeout limits the time from OpenStream until the server's CSM, including the TLS handshake.
 	StreamConnectTimeout = time.Minute
-	// MaxDatagram is the length of the longest datagram in an Event.
+	// MaxDatagram is the length of the longest datagram in a StreamEvent.
 	MaxDatagram = 2048
 
 	maxFrame      = MaxDatagram - 2 // the header of a datagram is at most two bytes longer than that of a frame
@@ -30,7 +30,7 @@ const (
 	receiveBuffer = 4 << 10         // the socket's buffer is as small as that of a constrained device
 )
 
-// StreamOptions configure a Conn.
+// StreamOptions configure a StreamConn.
 type StreamOptions struct {
 	Server netip.AddrPort
 	// TLS returns the configuration for the handshake. It is nil for a connection without TLS.
@@ -45,8 +45,8 @@ type StreamOptions struct {
 type StreamEvent struct {
 	Conn     *StreamConn
 	Kind     StreamEventKind
-	Datagram []byte // with Received; it belongs to the listener
-	Err      error  // with Closed; it says why
+	Datagram []byte // with StreamReceived; it belongs to the listener
+	Err      error  // with StreamClosed; it says why
 }
 
 // StreamEventKind tells events apart.

@@ -1,7 +1,7 @@
-// Package device is a simulated LwM2M client of version 1.0, 1.1 or 1.2 over
-// CoAP: what a faithful device says and answers, as a state machine that is given
-// messages and the time, and a Fleet that runs many of them over sockets, in the
-// clear or with DTLS between the two.
+// Package device simulates complete LwM2M clients of versions 1.0, 1.1 and 1.2.
+//
+// A client is a state machine that is given messages and the time, and has one server. A [Fleet] runs many clients over
+// sockets, with or without DTLS.
 //
 //	waiting ──Register──▶ registering ──2.01──▶ registered ──Disable, Stop──▶ leaving
 //	   ▲ ▲                    │                    │  │  ▲                       │
@@ -10,21 +10,19 @@
 //	   ▲                                                        for a while: waiting, for good: gone
 //	   └────────────────────────────────────────────────────────────────────────┘
 //
-// Its parts are packages: objects is what the device has, access what a server
-// may do with it, report when it tells of its values, fota its firmware object.
-// Here is what lies between them and the wire: registration, requests and their answers, notifications,
-// Send, block-wise transfer, queue mode.
+// This package implements the protocol: registration, requests and their responses, notifications, Send, block-wise
+// transfer and queue mode. The other parts of a device are subpackages. Package objects holds its data, access carries
+// out a server's requests on that data, report decides when it notifies, and fota is its firmware object.
 //
-// Options.Like gives a device the manners of a real client. A device has one server.
+// # Imitating real clients
 //
-// The code in manner_clients.go and manner.go says in which ways real LwM2M clients differ from the simulated device:
-// their formats, bounds and habits. It is data only; package device acts on it.
+// Options.Like makes a device behave like a real LwM2M client. A [Manner] is the data that describes such a client's
+// formats, limits and habits. docs/simulated-clients.md names the version and the build of each client, and what is
+// left out.
 //
-// docs/simulated-clients.md names the version and the build of each client, and what is left out.
+// # TCP and TLS
 //
-// The code in coapstream_conn.go and coapstream_translator.go connects a simulated device to a server by CoAP over TCP or TLS (RFC 8323).
-//
-// The simulated devices read and write datagrams. A Conn converts these to frames and back, drops retransmissions and
-// empty messages, and answers the server's signals. It does not reconnect. A device that opens a new Conn and retransmits
-// its request thereby sends the request again.
+// The simulated devices read and write datagrams. For CoAP over TCP or TLS (RFC 8323), a [StreamConn] converts these to
+// frames and back, drops retransmissions and empty messages, and answers the server's signals. It does not reconnect. A
+// device that opens a new StreamConn and retransmits its request thereby sends the request again.
 package device

@@ -1,7 +1,6 @@
-// Package echo measures what a bare UDP echo costs on this machine at this
-// moment: the yardstick for a server's CPU per exchange. The server is a
-// process of its own, written as one writes it in Go without further thought,
-// so that its CPU is measured apart from the client's:
+// Package echo measures the current CPU cost of a bare UDP echo on this machine, as a baseline for a server's cost per
+// exchange. The server is a process of its own, written as one writes it in Go without further thought, so that its CPU
+// is measured apart from the client's:
 //
 //	Run ── starts ─▶ process: Serve
 //	 │ client: UDP datagrams, N in flight or at a fixed rate

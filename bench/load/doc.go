@@ -1,7 +1,6 @@
-// Package load is very many simulated devices that cost next to nothing, so
-// that what is measured is the server: they register, and then update, send or
-// notify in turn, as fast as a number of exchanges in flight allows (closed
-// loop) or at a fixed rate, whatever the server does (open loop).
+// Package load generates load with very many minimal simulated devices, which cost so little that a measurement shows
+// the server's cost. The devices register, and then update, send or notify in turn. They do so either as fast as a
+// given number of exchanges in flight allows (closed loop), or at a fixed rate regardless of the server (open loop).
 //
 //	work (who is next) ─▶ exchanges (one per slot) ─▶ socket ─▶ server
 //	pace (when)              ▲    │ wheel: repetitions    │

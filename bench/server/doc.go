@@ -1,10 +1,8 @@
-// Package server is a dormouse as a process of its own, seen from outside:
-// started on addresses that are free, watched in /proc while it works, killed
-// and started again on the same data. Linux alone has what it reads.
+// Package server runs dormouse nodes as separate processes, and observes them from outside.
 //
-// It knows of the server its flags, its API's /metrics, and that it answers
-// CoAP.
+// [Start] starts one [Process] on free addresses. The process can be killed, and started again on the same data. Its
+// use of resources is read from /proc, which only Linux provides. [StartNodes] starts a cluster on the loopback
+// interface, and [Nodes] asks the cluster about its own state.
 //
-// The code in nodes*.go starts the nodes of a cluster as processes on the loopback, and
-// asks them for what the cluster knows of itself.
+// The package relies only on the server's flags, its HTTP API including /metrics, and its responses to CoAP.
 package server

@@ -16,7 +16,7 @@ import (
 	"dormouse/internal/util/ports"
 )
 
-// NodesOptions of Start. Program and Count are needed.
+// NodesOptions of StartNodes. Program and Count are needed.
 type NodesOptions struct {
 	Program string   // of the nodes
 	Flags   []string // of each, beside those that make it a node of the cluster

@@ -9,7 +9,7 @@ import (
 	"dormouse/bench/load"
 )
 
-// ReportOptions of Run. Program is mandatory.
+// ReportOptions of RunReport. Program is mandatory.
 type ReportOptions struct {
 	Program string   // of the server
 	Flags   []string // added to those of every row

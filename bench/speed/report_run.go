@@ -25,7 +25,7 @@ func bareEcho(ctx context.Context, t load.Traffic) (time.Duration, error) {
 	return r.CPUPerExchange, err
 }
 
-// runner is a Run under way.
+// runner is a call of RunReport that is under way.
 type runner struct {
 	options ReportOptions
 	report  Report

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Report is what a Run measured.
+// Report is what RunReport measured.
 type Report struct {
 	Rows  []ReportRow `json:"rows"`
 	Facts []Fact      `json:"facts"`

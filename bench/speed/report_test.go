@@ -24,7 +24,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// small is a Run that takes a second, with an echo that costs what is told.
+// small is a run that takes a second, with an echo that costs what is told.
 func small(t *testing.T, echo Echo) ReportOptions {
 	t.Helper()
 	program, err := os.Executable()

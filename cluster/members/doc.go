@@ -1,7 +1,6 @@
-// Package members says which nodes are there: who joined, who left, who failed,
-// and what each tells of itself. It finds a dead node within three seconds
-// (three nodes on a LAN; see profile.go for the arithmetic), keeps strangers
-// out by key and label, and finds its way back after a cut.
+// Package members tracks by gossip which nodes have joined the cluster, left it or failed, and what each node announces
+// about itself. It finds a dead node within three seconds (three nodes on a LAN; see profile.go for the arithmetic),
+// keeps strangers out by key and label, and finds its way back after a cut.
 //
 //	memberlist ──callbacks──▶ tracker (latest of each name) ──▶ one goroutine: view ──▶ Listener.Changed(events, all)
 //	     ▲                                                                     └──────▶ Listener.Conflict

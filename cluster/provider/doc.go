@@ -1,6 +1,5 @@
-// Package provider makes protoactor work between nodes: over the membership
-// that cluster/members sees and the placement that cluster/ring decides, not
-// over protoactor's own.
+// Package provider carries protoactor's calls between nodes. It uses the membership of cluster/members and the
+// placement of cluster/ring instead of protoactor's own.
 //
 //	Call ──▶ queue of the peer (bounded) ──▶ line ──TLS──▶ door ──▶ gate/node ──▶ window ──▶ Serve (bounded)
 //	  ▲                                                                                        │

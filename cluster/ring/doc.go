@@ -1,8 +1,7 @@
-// Package ring says which nodes should hold each shard, and which of them
-// should lead it. It decides and does nothing: it is given the topology so far
-// and the nodes, and returns the next topology, the same on every node and in
-// whatever order the nodes were named. Raft disposes: Group.Next says by which
-// single change a shard's group comes nearer to what the topology wants.
+// Package ring plans which nodes should hold a replica of each shard, and which of them should lead it. It decides and
+// does nothing: it is given the topology so far and the nodes, and returns the next topology, the same on every node
+// and in whatever order the nodes were named. Raft disposes: Group.Next says by which single change a shard's group
+// comes nearer to what the topology wants.
 //
 //	nodes ─┐                                   Topology, agreed by the system group
 //	       ├─▶ Replan ─▶ version 8 ─▶ shard 0: n3 n1 n7        first: preferred leader

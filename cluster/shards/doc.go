@@ -1,8 +1,7 @@
-// Package shards makes proposed batches durable on a majority of a shard's nodes,
-// in order, shard by shard, and says when they are. It is the one place that a
-// change has to pass before anything of it may be seen: effects run from the
-// callback of Propose, never before. It does not know what the records mean, and
-// reads none.
+// Package shards replicates each shard with Raft: it stores proposed batches in order on a majority of the shard's
+// nodes, and reports when they are committed. It is the one place that a change has to pass before anything of it may
+// be seen: effects run from the callback of Propose, never before. It does not know what the records mean, and reads
+// none.
 //
 //	Propose ─▶ inbox (bounded) ─┐                            ┌─▶ frames to the other nodes
 //	frames of other nodes ──────┼─▶ turn: all groups ─▶ pass ┼─▶ one write of all groups, one sync

@@ -1,5 +1,5 @@
-// Package stream is the mesh of TCP connections between nodes: what has to come
-// in order, or is too long for a datagram.
+// Package stream maintains the TCP connections between nodes, for messages that must arrive in order or are too long
+// for a datagram.
 //
 //	Send ──▶ queue of the peer (bounded) ──▶ connection of frames ──▶ Frame, in order, one goroutine a peer
 //	Call ──▶ queue of the peer (bounded) ──▶ connection of calls  ──▶ Serve, many at a time ──▶ answer, over the same

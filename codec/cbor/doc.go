@@ -1,8 +1,6 @@
-// Package cbor reads and writes the subset of CBOR (RFC 8949) that LwM2M
-// uses, one data item at a time: SenML CBOR, LwM2M CBOR and single values
-// stand on it. It promises that no length is believed before the bytes are
-// there, that nothing recurses deeper than MaxDepth, and that integers of 64
-// bits stay exact.
+// Package cbor reads and writes the subset of CBOR (RFC 8949) that LwM2M uses, one data item at a time. The codecs for
+// SenML CBOR, LwM2M CBOR and single values are built on it. It promises that no length is believed before the bytes are
+// there, that nothing recurses deeper than MaxDepth, and that integers of 64 bits stay exact.
 //
 // It is its own reader because a library that decodes into Go values cannot
 // serve here: LwM2M CBOR has arrays as map keys, which no Go map can hold, the

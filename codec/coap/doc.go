@@ -1,6 +1,5 @@
-// Package coap is the CoAP message of RFC 7252: fields, options by number,
-// parse and append. It promises that a parsed message aliases the datagram and
-// allocates nothing beyond its options. What to do with a message (when to
+// Package coap parses and encodes CoAP messages (RFC 7252), with their fields and numbered options. It promises that a
+// parsed message aliases the datagram and allocates nothing beyond its options. What to do with a message (when to
 // repeat it, whom to answer) is codec/exchange.
 //
 //	 0                   1                   2                   3

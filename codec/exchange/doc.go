@@ -1,7 +1,6 @@
-// Package exchange is the message layer of CoAP and its block-wise transfers
-// as state machines: who is asked again and when, which answer belongs to which
-// request, what is a repetition. They are given the time and the message and
-// return what is to be sent; they know no socket, no peer address and no clock.
+// Package exchange implements CoAP's message layer and block-wise transfers as state machines. They decide when to
+// retransmit, match responses to requests, and detect duplicates. They are given the time and the message and return
+// what is to be sent; they know no socket, no peer address and no clock.
 //
 // Client is the side that asks a device (RFC 7252 section 4, RFC 7959, 8132):
 //

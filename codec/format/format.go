@@ -1,6 +1,5 @@
-// Package format is the level at which a cluster writes what outlives a process or
-// passes between nodes: one number for all formats together, so that nodes of two
-// releases agree on it (docs/formats/versions.md).
+// Package format defines the format level, which is the cluster-wide version of all data that is stored or sent between
+// nodes. One number covers all formats, so that nodes of two releases can agree on it (docs/formats/versions.md).
 //
 // A program reads the data of all levels from [OldestOpened] on. It writes at the level that the cluster has agreed on,
 // which is never below [LowestInForce]. Each format says itself which version of its bytes belongs to a level.

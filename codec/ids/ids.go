@@ -1,5 +1,5 @@
-// Package ids makes ownership arithmetic: every identifier that leaves a node
-// tells, without a look-up, which shard owns what it names.
+// Package ids encodes identifiers so that any node can compute, without a lookup, which shard owns the thing that they
+// name.
 //
 //	endpoint hash   64 bits = SipHash-2-4 of the endpoint name under the cluster's secret key
 //	identity hash   64 bits = the same of a PSK identity, under a key of its own

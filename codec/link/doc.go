@@ -1,6 +1,5 @@
-// Package link is the CoRE link format (application/link-format, RFC 6690) as
-// LwM2M uses it: the object list of a Register or Update, and the answer to a
-// Discover.
+// Package link reads and writes the CoRE link format (application/link-format, RFC 6690), which LwM2M uses for the
+// object list of a Register or Update, and for the response to a Discover.
 //
 //	</lwm2m>;rt="oma.lwm2m";ct="60 110",</lwm2m/1>;ver=1.1,</lwm2m/1/0>,</lwm2m/3/0>
 //	 target   parameters                 next link

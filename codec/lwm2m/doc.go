@@ -1,5 +1,5 @@
-// Package lwm2m holds the words every other package speaks: paths, values,
-// nodes, enabler versions and content formats of OMA Lightweight M2M.
+// Package lwm2m defines the basic types of OMA Lightweight M2M that all other packages use: paths, values, nodes,
+// enabler versions and content formats.
 //
 // It promises small comparable values without I/O, and integers that never
 // pass through a float. It does not know any wire format: those live beside

@@ -1,5 +1,5 @@
-// Package model knows what LwM2M objects look like: their resources, data
-// types, operations and units, by object ID and object version.
+// Package model provides the definitions of LwM2M objects, by object ID and object version: their resources, data
+// types, operations and units.
 //
 // Core is the built-in registry: the objects of the OMA and the common IPSO
 // objects. Uploaded definitions (ReadDDF) are laid over it with With, which

@@ -1,7 +1,6 @@
-// Package nodes holds what every payload format of LwM2M does alike: gather
-// decoded values under a base path, convert them to the type that the object
-// model gives, resolve names, numbers and times, and cut a sorted list of
-// nodes into the levels of a tree.
+// Package nodes provides the steps that all LwM2M payload formats share. It gathers decoded values under a base path,
+// converts them to the type that the object model gives, resolves names, numbers and times, and divides a sorted list
+// of nodes into the levels of a tree.
 //
 // It promises that nothing it returns lies outside the base, exceeds MaxNodes
 // or holds text that is not UTF-8, and that integers and times stay exact. It

@@ -1,7 +1,7 @@
-// Package platform holds the JSON shapes of the platform's public API: managed
-// objects, their relations, external IDs and binaries, operations, collections
-// with their paging, users, tenants, audit records, errors, and the last values
-// of a device. It parses and appends bytes; it knows no HTTP and no store.
+// Package platform defines the JSON formats of the public API of Cumulocity IoT ("the platform"), which dormouse
+// follows. It covers managed objects, their relations, external IDs and binaries, operations, collections with their
+// paging, users, tenants, audit records, errors, and the last values of a device. It parses and appends bytes; it knows
+// no HTTP and no store.
 //
 //	managed object  {"id","self","type","name","owner","creationTime","lastUpdated", fragment…, references…}
 //	operation       {"id","self","deviceId","status","creationTime","c8y_Command":{"text","result"}, fragment…}

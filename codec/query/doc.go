@@ -1,7 +1,6 @@
-// Package query is what LwM2M puts into Uri-Query options: the parameters of a
-// Register or Update, and the notification attributes of a Write-Attributes;
-// and beside them the argument list of an Execute, the third small grammar of
-// names and values.
+// Package query reads and writes LwM2M's three small lists of names and values: the parameters of a Register or Update,
+// the notification attributes of a Write-Attributes, and the arguments of an Execute. The first two are carried in
+// Uri-Query options.
 //
 //	ep=node&lt=86400&lwm2m=1.1&b=U&Q     Registration
 //	pmin=10&pmax=60&gt                   []Attribute: a bare name removes

@@ -1,6 +1,5 @@
-// Package senml is SenML (RFC 8428) as LwM2M uses it (OMA Core 7.5.6 and
-// 7.5.4): packs of records in JSON (110, 320) and CBOR (112, 322), values on
-// the way up and down, and lists of paths in composite requests.
+// Package senml reads and writes SenML (RFC 8428) as LwM2M uses it (OMA Core 7.5.6 and 7.5.4). Packs of records in JSON
+// (110, 320) and CBOR (112, 322) carry values in both directions, and the lists of paths in composite requests.
 //
 //	[{"bn":"/3/0/","bt":1320067464,"n":"0","vs":"Dormouse"},{"n":"9","v":95}]
 //	   base name   base time        name   value

@@ -1,6 +1,6 @@
-// Package tlv is the binary format application/vnd.oma.lwm2m+tlv (OMA Core
-// 7.5.5, in 1.0 section 6.4.3). The bytes do not say what type a value has:
-// with the object model they become what it says, without it Opaque.
+// Package tlv reads and writes LwM2M's binary TLV format, application/vnd.oma.lwm2m+tlv (OMA Core 7.5.5, in 1.0 section
+// 6.4.3). The bytes do not say what type a value has: with the object model they become what it says, without it
+// Opaque.
 //
 //	 7 6   5   4 3     2 1 0
 //	+----+----+------+--------+--------+---------------+-------

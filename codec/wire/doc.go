@@ -1,5 +1,4 @@
-// Package wire holds what nodes and their stores exchange: batches of record
-// writes, as they are proposed to a shard, kept in its log and applied to its
-// state; and datagrams of devices that one node forwards to another. It knows
-// no store and no network.
+// Package wire encodes the batches of writes that shards replicate and store, and the datagrams that one node forwards
+// to another. A batch has the same form when it is proposed, kept in the log and applied to the state. It knows no
+// store and no network.
 package wire

@@ -16,16 +16,16 @@ import (
 	"dormouse/node/client"
 )
 
-// EffectsPath is the API path that tells what a Plan would do to a tenant's stored selections of devices.
+// EffectsPath is the API path that tells what a ConfigPlan would do to a tenant's stored selections of devices.
 const EffectsPath = "/service/lwm2m-agent/configuration/effects"
 
-// These are the kinds of an Item and of an Effect.
+// These are the kinds of a ConfigItem and of a ConfigEffect.
 const (
 	ConfigRules         = "rules"
 	ConfigReports       = "reports"
 	ConfigSubscriptions = "subscriptions"
 	ConfigRetention     = "retention"
-	ConfigGroups        = "groups"       // only of an Effect, whose name is then the group's ID
+	ConfigGroups        = "groups"       // only of a ConfigEffect, whose name is then the group's ID
 	ConfigMeasurements  = "measurements" // likewise
 )
 
@@ -123,7 +123,7 @@ func Expiring(effects ...ConfigEffect) []platform.Effect {
 	return []platform.Effect{{Code: ExpireData, Message: message, Counts: counts}}
 }
 
-// ConfigEffects is the response to a Plan.
+// ConfigEffects is the response to a ConfigPlan.
 type ConfigEffects struct {
 	Effects []ConfigEffect `json:"effects"`
 }

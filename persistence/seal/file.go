@@ -9,7 +9,7 @@ import (
 )
 
 // Load reads a ring from a key file. A file that others may read is refused
-// (see seal.ReadKeyFile).
+// (see ReadKeyFile).
 func Load(name string) (*Ring, error) {
 	text, err := ReadKeyFile(name)
 	if errors.Is(err, ErrExposed) {

@@ -10,7 +10,7 @@ import (
 	"syscall"
 )
 
-// ErrExposed is wrapped by the error that Read returns when a key file's permissions give other users
+// ErrExposed is wrapped by the error that ReadKeyFile returns when a key file's permissions give other users
 // access.
 var ErrExposed = errors.New("is accessible to other users")
 
@@ -41,7 +41,7 @@ func exposed(mode fs.FileMode, owner, process int) bool {
 	return mode&0o077 != 0
 }
 
-// WriteKeyFile atomically replaces the file at path, and creates its directory if necessary. When Write
+// WriteKeyFile atomically replaces the file at path, and creates its directory if necessary. When WriteKeyFile
 // returns, both the content and the directory entry are on disk.
 func WriteKeyFile(path string, text []byte, mode fs.FileMode) error {
 	dir := filepath.Dir(path)

@@ -100,8 +100,7 @@ func (s *Store) changeHoles(change func(*holeSet)) error {
 }
 
 // CutOut deletes the damaged part of a table, with all other versions of those records. Reads there fail until the
-// caller has copied the records from another node and has called MarkFilled for each shard. Releases before format
-// level 7 would not notice that the records are missing.
+// caller has copied the records from another node and has called MarkFilled for each shard.
 func (s *Store) CutOut(ctx context.Context, d Damage) error {
 	if d.AffectsNode || d.span.isEmpty() {
 		return d.Err()

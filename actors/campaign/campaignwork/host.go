@@ -49,7 +49,7 @@ type Device interface {
 	Registration() Registration
 	// Contact needs no read.
 	Contact(now time.Time) Contact
-	// Availability returns the fields of a campaignwork.PartDevice that are the same for all parts. It leaves out Asked,
+	// Availability returns the fields of a PartDevice that are the same for all parts. It leaves out Asked,
 	// Cell, Job and SleepsAt.
 	Availability(now time.Time) PartDevice
 

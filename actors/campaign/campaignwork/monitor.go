@@ -13,7 +13,7 @@ import (
 	"dormouse/internal/util/timing"
 )
 
-// After a successful change, a campaign monitors the device for a while. Package campaignwork calls this period the
+// After a successful change, a campaign monitors the device for a while. A Part calls this period the
 // watch. The functions in this file pass on what the device does during that period.
 
 // followMonitoring shows a part the device's objects, its drift from the campaign's profile, and its alarms. At the end

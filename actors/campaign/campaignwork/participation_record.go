@@ -70,7 +70,7 @@ func appendRestored(dst []byte, t *campaign.Terms) []byte {
 	return wire.AppendText(append(dst, 1), t.FirmwareAtBackup)
 }
 
-// ParseParts decodes the parts that Append encoded. The result does not reference b.
+// ParseParts decodes the parts that AppendParts encoded. The result does not reference b.
 func ParseParts(b []byte) (parts []*Part, err error) {
 	f := wire.NewFields(b)
 	version := f.Byte()

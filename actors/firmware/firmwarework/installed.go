@@ -17,9 +17,9 @@ type TrackerHost interface {
 	Device() TrackerDevice
 	// ChangeFragments sets fragments of the managed object.
 	ChangeFragments([]devicetype.MappedChange)
-	// MarkChanged sets Device.Changed.
+	// MarkChanged sets TrackerDevice.Changed.
 	MarkChanged(now time.Time)
-	// SetDoubts replaces Device.Doubts.
+	// SetDoubts replaces TrackerDevice.Doubts.
 	SetDoubts(Doubts)
 
 	// RecordAlarm raises or clears the alarm of the given type.

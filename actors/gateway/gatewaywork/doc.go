@@ -1,4 +1,4 @@
-// Package gatewaywork runs the end devices of an LwM2M gateway (object 25).
+// Package gatewaywork maintains the end devices behind one LwM2M gateway (object 25), as a kind of work.
 //
 // Each end device is an endpoint with records of its own in the gateway's shard, but it has no actor and no connection.
 // The gateway's endpoint loads the end device and runs it inside its own events, so the writes of both form one batch.

@@ -17,7 +17,7 @@ const (
 	AttributesRefusedAlarm = "c8y_LWM2MAttributesRefused"
 )
 
-// alarmKinds has the order of observework.AlarmTexts and of observework.AutoHistory.Alarms.
+// alarmKinds has the order of AlarmTexts and of AutoHistory.Alarms.
 var alarmKinds = [...]devicetype.MappedAlarm{
 	{Type: NotObservedAlarm, Severity: "MINOR"},
 	{Type: AttributesRefusedAlarm, Severity: "WARNING"},

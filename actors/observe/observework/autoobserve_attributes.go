@@ -145,7 +145,7 @@ func commonAttributes(resources []devicetype.MarkedResource) (common []query.Att
 	return append(periods, common...)
 }
 
-// AttributesKey returns the Key that identifies a Write-Attributes request for path p in a History. The
+// AttributesKey returns the AutoKey that identifies a Write-Attributes request for path p in an AutoHistory. The
 // order of the attributes does not matter.
 func AttributesKey(p lwm2m.Path, list []query.Attribute) AutoKey {
 	sorted := slices.SortedFunc(slices.Values(AttributeValues(list)), func(a, b query.Attribute) int { return strings.Compare(a.Name, b.Name) })

@@ -43,8 +43,8 @@ type AutoStatus struct {
 	unanswered bool // the last request got no response, and is repeated at the device's next message
 }
 
-// Explain returns the Status of each resource that is marked for automatic observation, sorted by path. The
-// argument steps is the result of [Plan], and the argument set holds the device's current observations. The
+// Explain returns the AutoStatus of each resource that is marked for automatic observation, sorted by path. The
+// argument steps is the result of [AutoPlan], and the argument set holds the device's current observations. The
 // callback attributesAt returns a path's notification attributes: those that the device has, and those that
 // users have set manually.
 func Explain(w *Wanted, h *AutoHistory, steps []AutoStep, set observe.Set, attributesAt func(lwm2m.Path) (held, byHand []query.Attribute)) (all []AutoStatus) {
@@ -172,7 +172,7 @@ func (s *AutoStatus) explainGap(h *AutoHistory, step *AutoStep) {
 	}
 }
 
-// cause describes the rejection to a user, as a clause for Status.Cause.
+// cause describes the rejection to a user, as a clause for AutoStatus.Cause.
 func (r *Refusal) cause() string {
 	switch {
 	case r.Code.IsSuccess():

@@ -11,7 +11,7 @@ import (
 )
 
 // AutoHistory records which Observe and Write-Attributes requests a device has rejected, and the related
-// state. It persists across registrations. A nil History can be read and behaves like an empty one.
+// state. It persists across registrations. A nil AutoHistory can be read and behaves like an empty one.
 type AutoHistory struct {
 	Refusals []Refusal
 	// Cancels lists the observations that the server has abandoned but not yet cancelled on the device,
@@ -25,12 +25,12 @@ type AutoHistory struct {
 // AutoKind is the type of request that a device rejected.
 type AutoKind uint8
 
-// The kinds of requests. The numeric values of Kind and Reason are stored, so they must not change.
+// The kinds of requests. The numeric values of AutoKind and Reason are stored, so they must not change.
 const (
 	AutoObservation AutoKind = iota
-	AutoComposite            // a composite observation; Key.Path is the first of its paths
+	AutoComposite            // a composite observation; AutoKey.Path is the first of its paths
 	AutoAttributes
-	Room // any observation beyond Refusal.Held; Key.Path is the path that revealed the limit
+	Room // any observation beyond Refusal.Held; AutoKey.Path is the path that revealed the limit
 )
 
 // Reason is the server's interpretation of why a request to a device failed.
@@ -62,14 +62,14 @@ func ReasonOf(code coap.Code) Reason {
 	return Rejected
 }
 
-// AutoKey identifies a request in a History.
+// AutoKey identifies a request in an AutoHistory.
 type AutoKey struct {
 	Kind AutoKind
 	Path lwm2m.Path
-	Text string // the attributes as a query string, if Kind is Attributes
+	Text string // the attributes as a query string, if Kind is AutoAttributes
 }
 
-// AutoKeyOf returns the Key of the request that establishes the observation o.
+// AutoKeyOf returns the AutoKey of the request that establishes the observation o.
 func AutoKeyOf(o *observe.Observation) AutoKey {
 	if o.Composite {
 		return AutoKey{Kind: AutoComposite, Path: o.Paths[0]}
@@ -96,14 +96,14 @@ type Refusal struct {
 const (
 	// quickTries is the number of attempts after which the retry delay is an hour or more.
 	quickTries = 3
-	// maxRefusals is the maximum number of refusals in a History.
+	// maxRefusals is the maximum number of refusals in an AutoHistory.
 	maxRefusals = 2 * observe.MaxObservations
 
 	day  = 24 * time.Hour
 	week = 7 * day
 )
 
-// IsEmpty reports whether the History contains nothing that needs to be stored.
+// IsEmpty reports whether the AutoHistory contains nothing that needs to be stored.
 func (h *AutoHistory) IsEmpty() bool {
 	return h == nil || len(h.Refusals)+len(h.Cancels) == 0 && h.Alarms == [2]uint32{}
 }
@@ -150,7 +150,7 @@ func (h *AutoHistory) Add(r Refusal, wait time.Duration) Refusal {
 }
 
 // NotBefore returns the earliest time at which the request k may be sent, or the zero time if there is no
-// restriction. A full History may have dropped the record of this request's failure. In that case, every
+// restriction. A full AutoHistory may have dropped the record of this request's failure. In that case, every
 // request must wait until an hour after the latest recorded failure.
 func (h *AutoHistory) NotBefore(k AutoKey) (at time.Time) {
 	if r := h.Refused(k); r != nil {
@@ -192,7 +192,7 @@ func (h *AutoHistory) triesBefore(r *Refusal) (tries int) {
 
 // pause returns the delay before the request is retried. For temporary failures, the delay starts at
 // wait and grows with the number of attempts. A permanent rejection is retried after a day, unless
-// History.Hasten shortens the delay.
+// AutoHistory.Hasten shortens the delay.
 func (r *Refusal) pause(wait time.Duration) time.Duration {
 	switch {
 	case !r.temporary():

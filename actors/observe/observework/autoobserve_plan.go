@@ -14,7 +14,7 @@ import (
 	"dormouse/internal/util/timing"
 )
 
-// Wanted describes the resources that the server wants to observe on a device. It is the input of Plan.
+// Wanted describes the resources that the server wants to observe on a device. It is the input of AutoPlan.
 type Wanted struct {
 	Marked  []devicetype.Marked
 	Periods []query.Attribute // the device's default pmin and pmax
@@ -22,7 +22,7 @@ type Wanted struct {
 	ByHand  observe.Set       // observations that users created, except those that the device rejects
 }
 
-// AutoStep is one planned observation in the result of Plan.
+// AutoStep is one planned observation in the result of AutoPlan.
 type AutoStep struct {
 	Path       lwm2m.Path
 	Attributes []query.Attribute
@@ -43,14 +43,14 @@ type AutoStep struct {
 }
 
 // AutoPlan returns the observations to create on a device, so that each resource marked for automatic observation
-// is covered by exactly one Step. The steps are sorted by path, and followed by those for w.Extra. However, a
+// is covered by exactly one AutoStep. The steps are sorted by path, and followed by those for w.Extra. However, a
 // resource that holds a unit comes before the other resources of its instance, so that the unit is known when
 // their first values arrive.
 //
 // By default, several resources share one observation of their instance, and several instances share one
 // observation of their object. If any resource has notification attributes, each resource of its object is
 // observed separately, because thresholds apply only to a single resource. The same applies to an object
-// with Marked.ValuesAlone. Plan departs from these defaults if
+// with Marked.ValuesAlone. AutoPlan departs from these defaults if
 // the failures recorded in h require it. The resources of an object that carries a meter payload never share
 // an observation.
 func AutoPlan(w *Wanted, h *AutoHistory) (steps []AutoStep) {
@@ -252,10 +252,10 @@ func (p planner) merge(objects []layout) {
 }
 
 // maxSteps limits the planning work for a device with a very large number of instances. Once a plan has
-// this many steps, each further instance becomes a single Step with NoRoom set.
+// this many steps, each further instance becomes a single AutoStep with NoRoom set.
 const maxSteps = 2 * observe.MaxObservations
 
-// appendSteps appends one Step for each observation in the layout l.
+// appendSteps appends one AutoStep for each observation in the layout l.
 func (p planner) appendSteps(steps []AutoStep, l *layout) []AutoStep {
 	common := commonAttributes(l.Resources)
 	all := 0
@@ -328,7 +328,7 @@ func (p planner) step(path lwm2m.Path, attributes []query.Attribute, resources i
 // markExcessSteps sets NoRoom on the planned observations that exceed the device's or the server's limit. It keeps those
 // that cover the most resources and, among equals, those with the fewest failed attempts. The first
 // observation beyond the device's limit is marked as the probe, which tests whether that limit still applies
-// (see Step.Probe).
+// (see AutoStep.Probe).
 func (p planner) markExcessSteps(steps []AutoStep) {
 	tries := func(s *AutoStep) int {
 		if r := p.refused[s.Path]; r != nil {

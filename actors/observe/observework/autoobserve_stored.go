@@ -14,8 +14,8 @@ const (
 	flagRead
 )
 
-// Append appends the stored encoding of the History to dst (docs/formats/endpoint.md). It appends
-// nothing for an empty History.
+// Append appends the stored encoding of the AutoHistory to dst (docs/formats/endpoint.md). It appends
+// nothing for an empty AutoHistory.
 func (h *AutoHistory) Append(dst []byte) []byte {
 	if h.IsEmpty() {
 		return dst
@@ -41,7 +41,7 @@ func (h *AutoHistory) Append(dst []byte) []byte {
 	return h.Cancels.Append(dst)
 }
 
-// ParseAutoHistory decodes a History that Append encoded, consuming the rest of f. Errors are recorded in f.
+// ParseAutoHistory decodes an AutoHistory that Append encoded, consuming the rest of f. Errors are recorded in f.
 func ParseAutoHistory(f *wire.Fields) AutoHistory {
 	h := AutoHistory{Alarms: [2]uint32{uint32(f.Uvarint()), uint32(f.Uvarint())}}
 	n := f.Uvarint()

@@ -2,13 +2,13 @@
 // the only code that changes these lists, and the marks that describe the last notification of each observation.
 //
 // The work has two halves. The first half only edits the device's records, and sets Pending on every observation and
-// every entry of attributes for which the device needs a request. The second half, Work.Next, sends these requests one
-// at a time, and records how each of them ends:
+// every entry of attributes for which the device needs a request. The second half, [Work.Next], sends these requests
+// one at a time, and records how each of them ends:
 //
-//	plan of package autoobserve (plan.go) ──┐
-//	Register (work.go) ─────────────────────┼─▶ Pending ── Next ──▶ accepted
-//	quiet observation (renewal.go) ─────────┘      ▲         │
-//	                                               └─ pause ─┴─ rejected (refusals.go)
+//	automatic observations (plan.go) ──┐
+//	Register (work.go) ────────────────┼─▶ Pending ── Next ──▶ accepted
+//	quiet observation (renewal.go) ────┘      ▲         │
+//	                                          └─ pause ─┴─ rejected (refusals.go)
 //
 // An observation that the plan has made is Auto, and ends when the plan drops it. A user's commands make and cancel the
 // other observations (commands.go). Such a command is sent as an operation, and this package only records its outcome.
@@ -19,16 +19,14 @@
 // The stored state is split between two records. The marks are in the contact record, which is always in memory.
 // Everything else is in the registration record, which most messages must not read: see Records.Record.
 //
-// The code in autoobserve*.go decides which observations the server creates on a device to cover the resources
-// that the device type marks for automatic observation.
+// # Automatic observations
 //
-// Plan is a pure function of the marked resources and of the device's History of rejected requests. It
-// covers several resources with one observation where possible, splits an observation that the device
-// rejects, and merges observations when the device has no capacity for more. Explain reports the
-// outcome for each marked resource. The device's endpoint sends the requests and records each response
-// in the History.
+// [AutoPlan] decides which observations cover the resources that the device type marks for automatic observation. It is
+// a pure function of the marked resources and of the device's [AutoHistory], which records the rejected requests. It
+// covers several resources with one observation where possible, splits an observation that the device rejects, and
+// merges observations when the device has no capacity for more. [Explain] reports the outcome for each marked resource.
 //
-// Small clients have limits that they do not announce. Zephyr and Anjay Lite support ten observations,
-// and respond to the next one with 5.00. Zephyr also responds with 5.00 if the values do not fit into
-// 30 records. Other clients can only observe single resources.
+// Small clients have limits that they do not announce. Zephyr and Anjay Lite support ten observations, and respond to
+// the next one with 5.00. Zephyr also responds with 5.00 if the values do not fit into 30 records. Other clients can
+// only observe single resources.
 package observework

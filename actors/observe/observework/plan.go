@@ -13,8 +13,8 @@ import (
 	"dormouse/internal/domain/devicetype"
 )
 
-// Replan brings the observations, the attributes and the alarms about them up to date with the plan of package
-// autoobserve. It sends no request: Next does that for whatever is Pending afterwards.
+// Replan brings the observations, the attributes and the alarms about them up to date with the result of
+// [AutoPlan]. It sends no request: Next does that for whatever is Pending afterwards.
 func (w Work) Replan(now time.Time, fx *agenda.Effects) {
 	wanted, steps := w.followPlan(now, fx)
 	if wanted == nil || w.dueObservation(now) >= 0 || w.dueAttributes() >= 0 {

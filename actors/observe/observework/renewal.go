@@ -10,7 +10,7 @@ import (
 	"dormouse/internal/util/timing"
 )
 
-// Package renewal decides when a quiet observation is renewed. Its state is part of the observation's mark in the
+// Package observe decides when a quiet observation is renewed. Its state is part of the observation's mark in the
 // contact record, so an ordinary message reads and writes no further record for it. To renew an observation, this file
 // makes it Pending, and Work.Next sends the request.
 

@@ -1,6 +1,5 @@
-// Package history is what happened in a chaos run, as a list of events, and
-// Check, which judges it: a pure function, which knows of the run nothing but
-// the events.
+// Package history records the events of a chaos run, and checks them against the server's guarantees. Check is a pure
+// function of these events.
 //
 // All times are of one clock, that of the process which drove the run. What is
 // judged is what platform clients and devices may rely on:

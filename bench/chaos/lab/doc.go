@@ -1,6 +1,5 @@
-// Package lab is a network and a mount table that a run has to itself, so that
-// it can cut the one and fill disks of the other, and nothing of the machine's is
-// touched:
+// Package lab gives a chaos run its own network and mount table, so that it can cut links and fill disks without
+// affecting the machine.
 //
 //	devices, clients ── 127.0.0.1, 127.1.0.1 ... ── hub ──┬── node 0, 127.0.1.1
 //	                                                      ├── node 1, 127.0.1.2

@@ -1,5 +1,5 @@
-// Package swarm is the devices of a chaos run: many, light, on one goroutine and
-// one socket, and strict about what a server owes them.
+// Package swarm simulates the devices of a chaos run, which strictly check the server's behaviour. They are
+// lightweight, and share one goroutine and one socket.
 //
 //	turns (who is next) ─▶ exchanges ─▶ sessions ─▶ socket ─▶ any node
 //	                          ▲  │ wheel: repetitions   │

@@ -1,5 +1,4 @@
-// Package syncs stands between a program and its disk: fsync and fdatasync take
-// as long as the bench wants, as on a disk that is slow for a while.
+// Package syncs simulates a temporarily slow disk by delaying a program's calls of fsync and fdatasync.
 //
 //	node ── fsync ──▶ kernel ── seccomp notification ──▶ Gate ── after Delay ──▶ "go on"
 //

@@ -1,6 +1,5 @@
-// Package access is what a server may do with the objects of a simulated device:
-// Read, Write, Execute, Create, Delete and Discover, with the codes of OMA
-// Transport 6.7 as answers.
+// Package access carries out a server's requests on the objects of a simulated device: Read, Write, Execute, Create,
+// Delete and Discover. It responds with the codes of OMA Transport 6.7.
 //
 //	4.01  the objects of credentials (/0, /21, /23)      4.04  what does not exist
 //	4.05  an operation that the definition does not allow  4.00  a value or a set of values that is wrong

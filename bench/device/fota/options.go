@@ -1,5 +1,5 @@
-// Package fota is the firmware object (5) of a simulated device: it takes a push,
-// asks for a pull, installs, and fails in the ways that real clients do.
+// Package fota implements the Firmware Update object (5) of a simulated device, which receives or pulls an image,
+// installs it, and can fail as real clients do.
 //
 // An image is hashed and not kept. One whose first line is "version=2.0" makes the
 // device report that version once it is installed.

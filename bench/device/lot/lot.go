@@ -1,5 +1,5 @@
-// Package lot draws the traits of a simulated device from its seed. The same seed always gives
-// the same traits, and no trait depends on another.
+// Package lot derives the random traits of a simulated device from its seed. The same seed always gives the same
+// traits, and no trait depends on another.
 package lot
 
 import "math/rand/v2"

@@ -7,7 +7,7 @@ import (
 	"dormouse/codec/lwm2m"
 )
 
-// A meter takes a reading each Period, and uploads those of a Day at once.
+// A meter takes a reading each MeterPeriod, and uploads those of a MeterDay at once.
 const (
 	MeterPeriod = 1800
 	MeterDay    = 86400
@@ -24,10 +24,10 @@ var MeterNoNews = lwm2m.Opaque([]byte{cborMark})
 
 const (
 	cborMark   = 0x02
-	leakLitres = 6 // in each Period
+	leakLitres = 6 // in each MeterPeriod
 )
 
-// mostLitres is what a household uses at most in a Period, by the hour in UTC.
+// mostLitres is what a household uses at most in a MeterPeriod, by the hour in UTC.
 var mostLitres = [24]uint64{2, 0, 0, 0, 0, 4, 40, 60, 30, 12, 8, 12, 20, 12, 8, 8, 12, 24, 40, 44, 30, 24, 12, 4}
 
 // Household is the user of one meter.
@@ -36,7 +36,7 @@ type Household struct {
 	LeaksFrom int64 // from then on the flow is never 0; 0: it does not leak
 }
 
-// Litres returns the use in the Period that ends at a time. It is always the same.
+// Litres returns the use in the MeterPeriod that ends at a time. It is always the same.
 func (h Household) Litres(end int64) uint64 {
 	litres := rand.NewPCG(h.Seed, uint64(end)).Uint64() % (mostLitres[(end-MeterPeriod)%MeterDay/3600] + 1)
 	if h.LeaksFrom != 0 && end > h.LeaksFrom {

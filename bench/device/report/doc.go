@@ -1,6 +1,5 @@
-// Package report decides when a simulated device tells a server about its
-// values: the notification attributes that are attached to paths, and the
-// observations to which they apply (OMA Core 5.1.2, 6.4).
+// Package report decides when a simulated device sends notifications, based on its observations and their notification
+// attributes (OMA Core 5.1.2, 6.4).
 //
 //	sample or write ──▶ condition (any change; gt, lt, st, edge) ──yes──▶ pending
 //	                                                                        │

@@ -1,7 +1,6 @@
-// Package secure is the client's side of DTLS 1.2 with pre-shared keys or certificates: Handshake
-// makes a session, and Link is its records from then on, with or without
-// Connection ID (RFC 9146). Pion leads the handshake and is gone after it; the
-// records are those of codec/dtlsrec under the keys that it leaves, so that a
+// Package secure implements DTLS 1.2 for simulated devices, with pre-shared keys or certificates. Handshake creates a
+// session, and Link handles its records from then on, with or without Connection ID (RFC 9146). Pion leads the
+// handshake and is gone after it; the records are those of codec/dtlsrec under the keys that it leaves, so that a
 // session that sleeps is some two hundred bytes and no goroutine.
 //
 //	caller            Handshake              pion

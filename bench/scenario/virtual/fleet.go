@@ -1,5 +1,5 @@
-// Package virtual is the devices of a scenario as one state machine. It is given
-// datagrams and the time, and returns datagrams; it has no goroutine or socket.
+// Package virtual simulates all devices of a load test scenario as one state machine. It is given datagrams and the
+// time, and returns datagrams; it has no goroutine or socket.
 //
 //	stream (when, who) ─▶ job ─▶ handshake, if needed ─▶ request ─▶ results
 //	                       ▲──── 5.03: wait for Max-Age ────┘

@@ -1,19 +1,24 @@
-// Package decoder implements the protocol between the server and external decoder services. The server
-// sends a device's resource value as bytes, and the service responds with measurements, events, alarms
-// and last known values.
+// Package decoder defines the input and output of payload decoders, which turn a device's bytes into measurements,
+// events and alarms. The package performs no I/O and does not read the clock.
+//
+// # External services
+//
+// The server sends a device's resource value to a decoder service as bytes, and the service responds with measurements,
+// events, alarms and last known values.
 //
 //	Request.Append ─▶ POST …/decode, Sign ─▶ service ─▶ ParseAnswer ─▶ Answer
 //
-// No response can cause a panic. A response that cannot be stored completely results in an error that
-// names the invalid field. The package performs no I/O and does not read the clock.
+// No response can cause a panic. If a response cannot be stored completely, [ParseAnswer] returns an error that names
+// the invalid field.
 //
-// The code in decoded*.go converts the data that a decoder script or the built-in meter decoder extracts from a
-// payload into measurements, events, alarms and positions (docs/decoder-output.md).
+// # Scripts and the built-in meter decoder
+//
+// An [Output] converts the data that a decoder script or the built-in meter decoder extracts from a payload into
+// measurements, events, alarms and positions (docs/decoder-output.md).
 //
 //	a script's JSON ── Output.Script ─┐           ┌─▶ measurements, events, fixes
 //	                                  ├─▶ Result ─┤
 //	a meter's bytes ── Output.Meter ──┘           └─▶ State.Advance ─▶ alarms, readings for rules, last values
 //
-// The same payload always produces the same Result, so that repeated payloads can be recognized. The
-// package reads no clock and performs no I/O.
+// The same payload always produces the same [Result], so that repeated payloads can be recognized.
 package decoder

@@ -5,7 +5,7 @@ import (
 	"dormouse/codec/series"
 )
 
-// seriesKey holds the arguments of devicetype.Set.SeriesName.
+// seriesKey holds the arguments of Set.SeriesName.
 type seriesKey struct {
 	to    *Measurement
 	path  lwm2m.Path

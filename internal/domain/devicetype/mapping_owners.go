@@ -253,7 +253,7 @@ func (m *mapper) hasSeries(one series.Series) bool {
 	return m.existing[one]
 }
 
-// seriesName returns the measurement series for the value at p, as computed by devicetype.Set.SeriesName.
+// seriesName returns the measurement series for the value at p, as computed by Set.SeriesName.
 // The argument first is true for the instance whose series name has no suffix.
 func (m *mapper) seriesName(p lwm2m.Path, to *Measurement, first bool) series.Series {
 	return m.names.get(m.device.Protocols, seriesKey{to, p, first}).series

@@ -58,7 +58,7 @@ type Device struct {
 	Units map[lwm2m.Path]lwm2m.Value
 	// StatedUnits holds the units of the last known values from before this message.
 	StatedUnits Units
-	// ForgetsUnits is true if the caller cannot store Result.Units.
+	// ForgetsUnits is true if the caller cannot store MappingResult.Units.
 	ForgetsUnits bool
 	// Cause tells why the device sent the message.
 	Cause Cause
@@ -143,7 +143,7 @@ type MappedAlarm struct {
 	Count                        int     // added to the count of the one open alarm of this type; 0 only opens the alarm
 	Latest                       Reading // the newest value that raised the alarm; zero when clearing or for a mapping problem
 	// Lasting is set for an alarm that stands for a state, which a later reading or event would end. It is not set for
-	// the alarms that the mappings of resources raise, because those are listed in State.Raised.
+	// the alarms that the mappings of resources raise, because those are listed in MappingState.Raised.
 	Lasting bool
 	// Fragments holds the additional fields that an HTTP decoder has given the alarm, as a JSON object. It may be empty.
 	Fragments string
@@ -185,7 +185,7 @@ type Value struct {
 }
 
 // MappingResult holds the measurements, events, alarms and other output that the function [Map] produces from one
-// message. A Result is meant to be reused: the next call of Map overwrites it and reuses its memory.
+// message. A MappingResult is meant to be reused: the next call of Map overwrites it and reuses its memory.
 type MappingResult struct {
 	Measurements []MappedMeasurement
 	Events       []MappedEvent
@@ -198,7 +198,7 @@ type MappingResult struct {
 	// WithUnits holds the message's values, each with the unit that alarm rules must assume for it. It is empty if the
 	// values already have those units.
 	WithUnits []lwm2m.Node
-	// Changed is true if the returned State differs from the previous State.
+	// Changed is true if the returned MappingState differs from the previous MappingState.
 	Changed bool
 	// OwnersChanged is true if the stored encoding of Device.Owners has changed.
 	OwnersChanged bool
@@ -206,7 +206,7 @@ type MappingResult struct {
 	mapper mapper // working memory, reused between calls
 }
 
-// maxKept is the largest capacity, in measurements or values, that a Result keeps for the next message.
+// maxKept is the largest capacity, in measurements or values, that a MappingResult keeps for the next message.
 // Larger buffers are released.
 const maxKept = 2000
 

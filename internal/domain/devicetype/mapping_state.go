@@ -10,7 +10,7 @@ import (
 )
 
 // MappingState records which mapping alarms of a device are open, and is carried from one message to the next.
-// The zero State has no open alarms. Map never modifies the State that it is given.
+// The zero MappingState has no open alarms. Map never modifies the MappingState that it is given.
 type MappingState struct {
 	Problems []Problem // at most MaxProblems
 	Raised   []Raised  // at most MaxRaised
@@ -21,8 +21,8 @@ type MappingState struct {
 	Lost bool
 }
 
-// The maximum numbers of open mapping alarms that are tracked for one device, in the lists State.Problems and
-// State.Raised.
+// The maximum numbers of open mapping alarms that are tracked for one device, in the lists MappingState.Problems and
+// MappingState.Raised.
 const (
 	MaxProblems = 20
 	MaxRaised   = 100
@@ -41,7 +41,7 @@ type Raised struct {
 	Path lwm2m.Path
 }
 
-// ErrState is returned for a stored State or Owners that is truncated, malformed or written in a later
+// ErrState is returned for a stored MappingState or Owners that is truncated, malformed or written in a later
 // format version.
 var ErrState = errors.New("mapping: malformed state")
 
@@ -53,7 +53,7 @@ const (
 )
 
 // Append appends the stored encoding of the state to dst (docs/formats/protocols.md). It appends
-// nothing for the zero State.
+// nothing for the zero MappingState.
 func (s *MappingState) Append(dst []byte) []byte {
 	var flags byte
 	if s.More {
@@ -80,7 +80,7 @@ func (s *MappingState) Append(dst []byte) []byte {
 	return dst
 }
 
-// ParseMappingState decodes the encoding written by State.Append, and returns ErrState for malformed data. The
+// ParseMappingState decodes the encoding written by MappingState.Append, and returns ErrState for malformed data. The
 // result does not refer to b.
 func ParseMappingState(b []byte) (s MappingState, err error) {
 	if len(b) == 0 {
@@ -115,8 +115,8 @@ func (s *MappingState) equal(o *MappingState) bool {
 	return s.More == o.More && s.Lost == o.Lost && slices.Equal(s.Problems, o.Problems) && slices.Equal(s.Raised, o.Raised)
 }
 
-// rememberRaised records in the device's [State] that a value of p has raised an alarm of the given type. If the
-// limit of MaxRaised entries has been reached, it sets the overflow flag State.Lost instead.
+// rememberRaised records in the device's [MappingState] that a value of p has raised an alarm of the given type. If the
+// limit of MaxRaised entries has been reached, it sets the overflow flag MappingState.Lost instead.
 func (m *mapper) rememberRaised(type_ string, p lwm2m.Path) {
 	r := Raised{type_, p}
 	switch {
@@ -143,7 +143,7 @@ func (m *mapper) forgetRaised(type_ string, p lwm2m.Path) bool {
 	return !held && (i >= 0 || m.state.Lost)
 }
 
-// forgetAll removes the alarm of the given type from State.Raised, whichever resources raised it.
+// forgetAll removes the alarm of the given type from MappingState.Raised, whichever resources raised it.
 func (m *mapper) forgetAll(type_ string) {
 	other := func(r Raised) bool { return r.Type == type_ }
 	if slices.ContainsFunc(m.state.Raised, other) {

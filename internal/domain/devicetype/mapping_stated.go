@@ -73,7 +73,7 @@ func ParseUnits(f *wire.Fields) (u Units) {
 
 // resolveUnit returns the unit in which the device has stated the value n, or 0. That is the unit in the value's own
 // record, otherwise the one in an earlier record of the resource, and otherwise the one in resource 5701. Unless the
-// value is old, the unit is recorded in Result.Units.
+// value is old, the unit is recorded in MappingResult.Units.
 func (m *mapper) resolveUnit(n *lwm2m.Node) lwm2m.Unit {
 	s := m.Units.Of(n.Path)
 	switch {

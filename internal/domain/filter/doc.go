@@ -1,6 +1,5 @@
-// Package filter is the query language of the platform's inventory, and the
-// plain parameters beside it: which managed objects a list is to show, in which
-// order, and which page of them.
+// Package filter parses and evaluates the query language and the other list parameters of the inventory API, which
+// follows Cumulocity IoT. They select which managed objects a list shows, in which order, and which page of them.
 //
 //	$filter=(name eq 'x*' and not(has(c8y_IsDevice))) $orderby=creationTime desc,name
 //	c8y_Hardware.model eq 'A' or count gt 5f          $filter= may be left out

@@ -42,7 +42,7 @@ type CounterReading struct {
 	Total float64
 }
 
-// CounterState holds the readings that are needed to interpret the next reading of a counter. The zero State
+// CounterState holds the readings that are needed to interpret the next reading of a counter. The zero CounterState
 // has not seen any reading.
 type CounterState struct {
 	Last CounterReading
@@ -56,7 +56,7 @@ type CounterMemory struct {
 	Levels [MaxLevels]CounterReading
 	// Suspects counts the equal suspect readings in a row that end with the last reading, up to maxSuspects.
 	// Trusted is the time of the last reading that was not suspect. Both are 0 if the last reading is not suspect,
-	// except that [State.DoubtLast] sets Trusted to just before a reading whose predecessors are unknown.
+	// except that [CounterState.DoubtLast] sets Trusted to just before a reading whose predecessors are unknown.
 	Suspects uint8
 	Trusted  int64
 	// Rises counts the increases since the last reset or rollover. It is 0 if no level is remembered.
@@ -67,13 +67,13 @@ type CounterMemory struct {
 // readings show whether it was a glitch or a reset.
 func (m *CounterMemory) IsSuspect() bool { return m.Suspects > 0 }
 
-// CounterStep is the result of adding one reading to a counter's State: the increase, and the explanation of
+// CounterStep is the result of adding one reading to a counter's CounterState: the increase, and the explanation of
 // any decrease.
 type CounterStep struct {
 	// Previous explains the preceding suspect readings, if this reading ends them. It is NoFall if they
 	// were only a real rise.
 	Previous Fall
-	// Fall is Rollover if this reading has rolled over, and NoFall otherwise.
+	// Fall is CounterRollover if this reading has rolled over, and NoFall otherwise.
 	Fall Fall
 	// Counts is true if From and To describe an increase. It is false for the first reading and for an
 	// unexplained decrease.
@@ -84,7 +84,7 @@ type CounterStep struct {
 	From CounterReading
 	To   float64
 	// Burst is set if this reading confirms that the suspect reading From was a real rise. The total has then
-	// also increased from Burst.Total to BurstTo between the times Burst.At and From.At, which no earlier Step
+	// also increased from Burst.Total to BurstTo between the times Burst.At and From.At, which no earlier CounterStep
 	// has reported. After a rollover, BurstTo includes the counter's maximum. Without a burst, both are zero.
 	Burst   CounterReading
 	BurstTo float64
@@ -93,8 +93,8 @@ type CounterStep struct {
 	IsBurstMinimum bool
 }
 
-// DoubtLast is for a State whose only reading comes from a meter with an unknown earlier total. That reading may be
-// a glitch, so a spike directly after it counts as nothing. If the reading is 0, is negative or marks an invalid
+// DoubtLast is for a CounterState whose only reading comes from a meter with an unknown earlier total. That reading may
+// be a glitch, so a spike directly after it counts as nothing. If the reading is 0, is negative or marks an invalid
 // value, it also becomes suspect. Any jump from such a reading counts as nothing, unless the reading has been repeated
 // often enough to be believed.
 func (s *CounterState) DoubtLast() {
@@ -104,9 +104,9 @@ func (s *CounterState) DoubtLast() {
 	}
 }
 
-// ResumeCounter returns the State after the reading last, for a caller that has not followed the meter so far. earlier
-// holds the readings just before last, oldest first. They show whether last is a glitch, and from which total the
-// meter has jumped away. rollover is as for [State.Add].
+// ResumeCounter returns the CounterState after the reading last, for a caller that has not followed the meter so far.
+// earlier holds the readings just before last, oldest first. They show whether last is a glitch, and from which total
+// the meter has jumped away. rollover is as for [CounterState.Add].
 func ResumeCounter(earlier []CounterReading, last CounterReading, rollover float64) (s CounterState) {
 	for _, r := range earlier {
 		s.Add(r, rollover)
@@ -129,7 +129,7 @@ func (s *CounterState) AddSuspect(r CounterReading) {
 	s.Last = r
 }
 
-// Add processes the counter's next reading and returns the resulting Step. Readings must be added in
+// Add processes the counter's next reading and returns the resulting CounterStep. Readings must be added in
 // time order. rollover is the total at which the counter wraps around to 0, or 0 if that is unknown. A
 // decrease from the top tenth of that range to the bottom tenth counts as a rollover.
 func (s *CounterState) Add(r CounterReading, rollover float64) CounterStep {
@@ -149,8 +149,8 @@ func (s *CounterState) Add(r CounterReading, rollover float64) CounterStep {
 	return step
 }
 
-// explain returns the Step that leads to the given total, assuming that the total is real. The Step does not
-// count if the total is an unexplained decrease.
+// explain returns the CounterStep that leads to the given total, assuming that the total is real. The CounterStep does
+// not count if the total is an unexplained decrease.
 func (s *CounterState) explain(total, rollover float64) CounterStep {
 	trusted := s.trusted()
 	step := CounterStep{Counts: true, From: s.originOf(total), To: total}
@@ -178,7 +178,7 @@ func (s *CounterState) explain(total, rollover float64) CounterStep {
 	return step
 }
 
-// explainBurst adds the rise from the trusted reading to the suspect reading step.From to the Step. Of a jump
+// explainBurst adds the rise from the trusted reading to the suspect reading step.From to the CounterStep. Of a jump
 // back to an earlier level, only the part above that level is certain to be consumption.
 func (s *CounterState) explainBurst(step *CounterStep, trusted CounterReading) {
 	confirmed := step.From.Total
@@ -199,7 +199,7 @@ func (s *CounterState) explainBurst(step *CounterStep, trusted CounterReading) {
 	}
 }
 
-// needsConfirmation reports whether the total, to which the given Step leads, could also be a glitch.
+// needsConfirmation reports whether the total, to which the given CounterStep leads, could also be a glitch.
 func (s *CounterState) needsConfirmation(step *CounterStep, total, rollover float64) bool {
 	from := step.From
 	trusted := s.trusted()
@@ -239,7 +239,7 @@ func (s *CounterState) accept(r CounterReading, step *CounterStep) {
 	s.Trusted = 0
 }
 
-// trusted returns the last reading that was not suspect, or the zero Reading if there is none.
+// trusted returns the last reading that was not suspect, or the zero CounterReading if there is none.
 func (s *CounterState) trusted() CounterReading {
 	if !s.IsSuspect() {
 		return s.Last
@@ -254,7 +254,7 @@ func (s *CounterState) trusted() CounterReading {
 
 // originOf chooses the earlier reading from which the meter's increase to the given total is measured. The
 // candidates are the trusted reading and the suspect readings after it, except markers for an invalid value. It
-// returns the highest candidate that does not exceed the total, or the zero Reading if there is none.
+// returns the highest candidate that does not exceed the total, or the zero CounterReading if there is none.
 func (s *CounterState) originOf(total float64) (from CounterReading) {
 	if s.Last.Total <= total && !IsMarker(s.Last.Total) {
 		from = s.Last
@@ -268,7 +268,7 @@ func (s *CounterState) originOf(total float64) (from CounterReading) {
 }
 
 // regainedLevel returns the newest level, up to the time until, to which a rise of a meter's total jumps back.
-// It returns the zero Reading if there is none. For a remembered level L, the distance d = L - from must be at
+// It returns the zero CounterReading if there is none. For a remembered level L, the distance d = L - from must be at
 // least L/10, and the new total must lie in [L - d/10, L + d). For example, with L = 100, a rise from 0 to any
 // total from 90 to below 200 qualifies.
 func (m *CounterMemory) regainedLevel(from, to float64, until int64) CounterReading {

@@ -24,7 +24,7 @@ type entry struct {
 }
 
 // Next is the next device; io.EOF behind the last. After any other error, which wraps
-// ErrFile, nothing follows.
+// ErrSecurityStore, nothing follows.
 func (s *SecurityStore) Next() (Line, error) {
 	e, err := s.entry()
 	if err != nil {

@@ -1,35 +1,34 @@
-// Package search parses and evaluates the search filters that users type to find devices. A filter is a
-// list of terms, which the code calls words:
+// Package search parses and evaluates the search filters that users type to find devices. A filter is a list of terms,
+// which the code calls words:
 //
 //	state:late cell:262-01-4711 -fw:4.2.1 battery:<10 kiel sort:-/3303/0/5700
 //
-// The grammar is:
+// # Grammar
 //
 //	search → {word}                                separated by spaces; all must match
 //	word   → ["-"] [key ":"] value {"," value}     one of the values must match; - negates the term
 //	value  → ["<" | "<=" | ">" | ">=" | "="] text
 //
-// Text in double quotes is literal, including spaces, commas and colons, and a quotation mark inside it
-// is doubled. A term without a key matches the beginning of any word in the device's name, endpoint
-// name or serial number. Text before a colon is treated as a key only if it is a known key or a near
-// misspelling of one, because endpoint names also contain colons. A resource path used as a key tests
-// the resource's last known value, as in /3/0/9:<20. The key attr.NAME tests one of the
-// device's attributes, and the key attr looks for a text in all of them. The key endpoint compares the
-// whole endpoint name, including its letter case.
+// Text in double quotes is literal, including spaces, commas and colons, and a quotation mark inside it is doubled. A
+// term without a key matches the beginning of any word in the device's name, endpoint name or serial number. Text
+// before a colon is treated as a key only if it is a known key or a near misspelling of one, because endpoint names
+// also contain colons. A resource path used as a key tests the resource's last known value, as in /3/0/9:<20. The key
+// attr.NAME tests one of the device's attributes, and the key attr looks for a text in all of them. The key endpoint
+// compares the whole endpoint name, including its letter case.
 //
-// Parse fails only if a filter exceeds the limits. An invalid term is listed in Search.Unknown with a
-// suggestion, and is left out of the search. Matching reads nothing but the given Device, and never
-// panics.
+// [Parse] fails only if a filter exceeds the limits. An invalid term is listed in Search.Unknown with a suggestion,
+// and is left out of the search.
 //
-// Call CheckLevel before a filter is stored or sent to another node, because the previous release
-// knows fewer terms.
+// Call [CheckLevel] before a filter is stored or sent to another node, because the previous release knows fewer terms.
 //
-// The code in devicetexts.go extracts from a device's managed object the texts that search filters match
-// against. Device searches and alarm rules both use it, so they agree on which devices a filter
-// selects.
+// # Matching
 //
-// The code in radiocell.go derives the name of a device's radio cell from its c8y_Mobile fragment. Device
-// searches and the per-cell limits of campaigns both use this name.
+// Matching reads nothing but the given [Device], and never panics. [DescribeDevice] extracts the texts that filters
+// match against from a device's managed object. Device searches and alarm rules both use it, so they agree on which
+// devices a filter selects.
+//
+// [CellOf] derives the name of a device's radio cell from its c8y_Mobile fragment. Device searches and the per-cell
+// limits of campaigns both use this name.
 package search
 
 import "errors"

@@ -7,7 +7,7 @@ const CellFragment = "c8y_Mobile"
 
 // AppendCellName appends the name of the radio cell in a c8y_Mobile fragment to dst. The name consists of
 // the country code, the network code and the cell ID, as in 262-01-4711, and omits codes that are
-// missing. AppendName appends nothing if the cell ID is missing.
+// missing. AppendCellName appends nothing if the cell ID is missing.
 func AppendCellName(dst, fragment []byte) []byte {
 	var mcc, mnc, cell []byte
 	filter.Members(fragment, func(name, value []byte) bool {

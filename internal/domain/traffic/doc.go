@@ -1,9 +1,14 @@
-// Package traffic counts what a device exchanges with the server in the current and in the previous calendar month
-// (docs/traffic.md). The counts are part of the device's contact record, so they need no write of their own.
+// Package traffic counts the traffic between one device and the server, including its handshakes (docs/traffic.md). It
+// reads no clock and does not access the store.
 //
-// The code in handshakes_history.go and handshakes_record.go counts the DTLS and TLS handshakes in a device's recent wake-ups, and decides whether the device
+// # Monthly usage
+//
+// [Usage] holds the counts of the current and of the previous calendar month. They are part of the device's contact
+// record, so they need no write of their own.
+//
+// # Handshakes
+//
+// A [HandshakeHistory] counts the DTLS and TLS handshakes in a device's recent wake-ups, and decides whether the device
 // makes full handshakes too often. The history changes only at a handshake. Wake-ups without a handshake are not
 // recorded when they happen, but are estimated later from the device's check-in pattern.
-//
-// The package is pure: it reads no clock and does not access the store.
 package traffic

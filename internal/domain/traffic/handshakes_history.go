@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// MaxWakeUps is the number of recent wake-ups that a History covers.
+	// MaxWakeUps is the number of recent wake-ups that a HandshakeHistory covers.
 	MaxWakeUps = 16
 	// MinEvidence is the number of wake-ups that must have had a full handshake before a device is said to make them
 	// too often. A new device that is restarted a few times during its installation stays below this number.
@@ -38,7 +38,7 @@ type HandshakeHistory struct {
 	wakeUps         [MaxWakeUps]wakeUp // newest first
 	length          uint8              // the number of valid entries in wakeUps
 	hasConnectionID bool
-	proof           string // of the newest handshake; see Handshake.Proof
+	proof           string // of the newest handshake; see CompletedHandshake.Proof
 }
 
 // CompletedHandshake describes a completed handshake.

@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/wire"
 )
 
-// ErrRecord is returned for bytes that are not the encoding of a History.
+// ErrRecord is returned for bytes that are not the encoding of a HandshakeHistory.
 var ErrRecord = errors.New("the record of handshakes is malformed")
 
 const (
@@ -18,7 +18,8 @@ const (
 	knownFlags            = flagConnectionID | flagProof
 )
 
-// Write adds the History to a batch, as the record of the endpoint with the given key. An empty history has no record.
+// Write adds the HandshakeHistory to a batch, as the record of the endpoint with the given key. An empty history has no
+// record.
 func (h *HandshakeHistory) Write(b *wire.Batch, key []byte) {
 	if h.isEmpty() {
 		b.Delete(wire.ClassHandshakes, key)
@@ -29,8 +30,8 @@ func (h *HandshakeHistory) Write(b *wire.Batch, key []byte) {
 
 func (h *HandshakeHistory) isEmpty() bool { return !h.HasHandshakes() && h.proof == "" }
 
-// Append appends the encoding of the History, a record of wire.ClassHandshakes, to dst (docs/formats/endpoint.md). The
-// history must contain a handshake or a proof.
+// Append appends the encoding of the HandshakeHistory, a record of wire.ClassHandshakes, to dst
+// (docs/formats/endpoint.md). The history must contain a handshake or a proof.
 func (h *HandshakeHistory) Append(dst []byte) []byte {
 	var flags byte
 	if h.hasConnectionID {
@@ -55,7 +56,7 @@ func (h *HandshakeHistory) Append(dst []byte) []byte {
 	return dst
 }
 
-// ParseHandshakeHistory decodes what Append wrote. With ErrRecord, it returns an empty History.
+// ParseHandshakeHistory decodes what Append wrote. With ErrRecord, it returns an empty HandshakeHistory.
 func ParseHandshakeHistory(record []byte) (HandshakeHistory, error) {
 	f := wire.NewFields(record)
 	version := f.Byte()

@@ -1,5 +1,5 @@
-// Package searchtest provides sample terms of the device filter language, for tests that compare the
-// current parser with the parser of the previous release.
+// Package searchtest provides sample terms of the search filters, for tests that compare the current parser with the
+// parser of the previous release.
 package searchtest
 
 import "strings"

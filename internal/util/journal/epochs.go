@@ -35,7 +35,7 @@ func (e Epoch) key(dst []byte, kind byte) []byte {
 	return binary.BigEndian.AppendUint64(append(dst, kind), uint64(e))
 }
 
-// Begin adds the command that begins an epoch. It needs format level 6.
+// Begin adds the command that begins an epoch.
 func Begin(b *wire.Batch, now time.Time) {
 	b.Delete(wire.ClassJournal, binary.AppendVarint([]byte{commandBegin, epochVersion}, now.UnixMilli()))
 }

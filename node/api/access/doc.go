@@ -1,6 +1,6 @@
-// Package access decides who may do what: tenants, their users, the roles and
-// permissions of these, passwords and tokens, and how attacks on them are slowed.
-// It is records and rules, given the time, random bytes and committed state.
+// Package access defines tenants, users, roles and permissions, and decides who may do what. It also has the rules for
+// passwords and tokens, and for slowing down attacks on them. It is records and rules, given the time, random bytes and
+// committed state.
 //
 //	Authorization ─▶ ParseAuthorization ─▶ Login{Tenant, Home, User, Password} or a token
 //	roles of the user ─▶ Roles.Permissions  ∩  scope of the token ─▶ Principal

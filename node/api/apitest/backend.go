@@ -1,5 +1,4 @@
-// Package apitest is an backend.Backend in memory: what the contract means,
-// in the shortest form, for the tests of whatever stands above it. It has no
+// Package apitest provides a minimal in-memory api.Backend, for testing the code that calls a Backend. It has no
 // devices, so operations stay PENDING until a test moves them.
 package apitest
 

@@ -1,7 +1,6 @@
-// Package listing reads long lists a page at a time: streams of IDs as they lie
-// in the store, and pages cut out of what is visited in order. It promises that
-// a list takes the memory of its page and of a chunk for each stream, whatever
-// its length. It knows no list and no HTTP.
+// Package listing reads long lists one page at a time. It provides streams of IDs in their stored order, and cuts pages
+// out of items that are visited in order. It promises that a list takes the memory of its page and of a chunk for each
+// stream, whatever its length. It knows no list and no HTTP.
 package listing
 
 import (

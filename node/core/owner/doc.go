@@ -1,15 +1,18 @@
-// Package owner runs each change on the node that leads the affected shard. That node is called the
+// Package owner runs changes and background work on the node that leads the affected shard. That node is called the
 // shard's owner.
 //
 //	(*Fleet).Suspend ─▶ Method.Do ─▶ this node leads: run with a Here, which permits writes
 //	                              └▶ another node leads: the same there, through Door.Serve
 //
-// A package declares a Method as a function of its service that takes a Here (a write handle for the
-// shard) and a struct of arguments. The same struct is serialized as the request to another node. A
-// single node runs the same code as a cluster node, and leads all shards. Background work, such as a
-// cleanup sweep, is a Job, which a Runner calls for each shard that this node leads.
+// A package declares a [Method] as a function of its service that takes a [Here] (a write handle for the shard) and a
+// struct of arguments. The same struct is serialized as the request to another node. A single node runs the same code
+// as a cluster node, and leads all shards.
 //
-// The package guarantees the following:
+// A method may call other methods, but the calls must not form a cycle. For example, a change of credentials requests a
+// claim on the identity, and the claim in turn only reads. Two methods that call each other do not compile, because
+// their variables form an initialization cycle.
+//
+// # Guarantees
 //
 //   - If another node rejects a call, the caller receives the same error as for a local rejection.
 //   - A call with an unknown outcome is retried only if the method's Tries policy allows it. Otherwise
@@ -18,31 +21,27 @@
 //     receives api.ErrBusy.
 //   - A node never forwards another node's request. Instead, it responds with the probable leader.
 //
-// A caller may stop waiting while the shard is still running the caller's change. To avoid data races,
-// a method must therefore return values from the shard only through Result, and must lock records with
-// package owner.
+// # Results and locks
 //
-// A method may call other methods, but the calls must not form a cycle. For example, a change of
-// credentials requests a claim on the identity, and the claim in turn only reads. Two methods that call
-// each other do not compile, because their variables form an initialization cycle.
+// A caller may stop waiting while the shard is still running the caller's change. To avoid data races, a method must
+// therefore return values from the shard only through [Result], and must lock records with [KeyLocks].
 //
-// The code in keylock.go provides per-key locks for changes that read a record, modify it and commit it.
+// A change that reads a record, modifies it and commits it must hold the record's lock until the outcome of the commit
+// is known, even if the caller has stopped waiting. Otherwise the next change would read the old record, and one change
+// would overwrite the other. [KeyLocks.Lock] therefore returns a context that carries the lock. The methods that submit
+// writes, [Here.Write] and [Here.Tell], hold the locks of their context until the write has finished. The key is
+// unlocked only when the caller and all its writes are done.
 //
-// Such a lock must be held until the outcome of the commit is known, even if the caller has stopped waiting.
-// Otherwise the next change would read the old record, and one change would overwrite the other.
+// # Background work
 //
-// [Set.Lock] therefore returns a context that carries the lock. The methods that submit writes,
-// owner.Here.Write and owner.Here.Tell, hold the locks of their context until the write has finished. The key
-// is unlocked only when the caller and all its writes are done.
+// Background work is a [Job], which a [Runner] calls for each shard that this node leads.
 //
-// The code in maintenance*.go paces the work that a node does on its stored data in the background: packing, expiry,
-// thinning, sweeps, backups and the scrub.
+// Work on the stored data is also paced: packing, expiry, thinning, sweeps, backups and the scrub. A [Task] is one kind
+// of such work, and a pass is one run of a task over one shard. [Door.NewMaintenance] schedules the passes. A pass is
+// an ordinary loop that calls [Pause] or [Checkpoint] after each step of a few milliseconds. All passes of a node share
+// one [Pacer], which gives each [WorkClass] a share of the time that depends on the [Pressure] from devices. Checkpoint
+// also stores how far the pass has come, so that the shard's next leader continues from there.
 //
-// A [Task] is one kind of such work, and a pass is one run of a task over one shard. A pass is an ordinary
-// loop that calls [Pause] or [Checkpoint] after each step of a few milliseconds. All passes of a node share
-// one [Pacer], which gives each [Class] a share of the time that depends on the [Pressure] from devices.
-// Checkpoint also stores how far the pass has come, so that the shard's next leader continues from there.
-//
-// A pass travels in the context. With any other context, the same code runs without pauses from the
-// beginning, as is wanted when a user waits for it. owner.Door.NewMaintenance schedules the passes.
+// A pass travels in the context. With any other context, the same code runs without pauses from the beginning, as is
+// wanted when a user waits for it.
 package owner

@@ -91,7 +91,7 @@ type hold struct {
 }
 
 // Retain keeps the key locked until the returned function is called. If the lock has already been
-// freed, Retain does not acquire it again. It implements owner.Resource.
+// freed, Retain does not acquire it again. It implements Resource.
 func (h *hold) Retain() (release func()) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -17,7 +17,7 @@ const (
 )
 
 // NewMaintenance returns a Runner for a maintenance task. The Runner calls work for each pass over a shard, with
-// a context for the functions of package owner. Work that deletes by age must take the time from
+// a context for [Pause] and [Checkpoint]. Work that deletes by age must take the time from
 // endpoint.Env.MaintenanceTime.
 func (d *Door) NewMaintenance(task Task, work func(ctx context.Context, at Here) error) *Runner {
 	created := time.Now()
@@ -32,7 +32,7 @@ func (d *Door) NewMaintenance(task Task, work func(ctx context.Context, at Here)
 	return d.addRunner(r)
 }
 
-// RunPaced calls work with a context in which owner.Pause takes its share of the node's time for maintenance. It is
+// RunPaced calls work with a context in which Pause takes its share of the node's time for maintenance. It is
 // for work that has no schedule and stores no position.
 func (d *Door) RunPaced(ctx context.Context, work func(context.Context) error) error {
 	return d.Pacer.Run(ctx, UpkeepWork, work)

@@ -18,7 +18,7 @@ const (
 	PressureOverloaded          // they wait in the overload queue or for the disk, so even the store's compactions pause
 )
 
-// busyBacklog is the number of waiting events from which a node counts as Busy.
+// busyBacklog is the number of waiting events from which a node counts as PressureBusy.
 const busyBacklog = 32
 
 // PressureOf returns the pressure for the number of events that are waiting in the busiest loop.
@@ -38,7 +38,7 @@ func PressureOf(backlog int) Pressure {
 // therefore keep their configured rate at any pressure.
 type WorkClass int
 
-// The values of Class.
+// The values of WorkClass.
 const (
 	UpkeepWork WorkClass = iota // packing, expiry, thinning and sweeps
 	BackupWork

@@ -77,8 +77,7 @@ type Change struct {
 // that all writes are committed atomically.
 //
 // The recorder r stores measurements, events and alarms for the object in its new tenant, or in its last
-// tenant if it is being removed. While the cluster uses data format level 1, there is no recorder and Write
-// functions are not called.
+// tenant if it is being removed.
 type Write func(now time.Time, r *history.Recorder, b *wire.Batch) error
 
 // Hook is a function that a service provides to update its own data when a managed object is moved to another

@@ -1,13 +1,18 @@
-// Package table writes tables as CSV files and Excel workbooks for use in spreadsheet programs. Text is
-// always written as text, even if a spreadsheet would otherwise interpret it as a formula. Numbers are
-// written as numbers, without losing precision.
+// Package table writes and reads the files of spreadsheet programs.
 //
-// The code in workbook*.go converts the list of devices in an .xlsx workbook (ECMA-376, part 1, section 18) into a sheet
-// file, which provision.Reader reads like any CSV file. An import therefore has the same rules for both formats.
+// # Writing
 //
-// A cell whose value the spreadsheet may have damaged, such as a number of 20 digits, becomes a provision.CellFault,
-// so that its row is rejected with the cause.
+// [CSV] and [Excel] write a table as a CSV file or an Excel workbook. Text is always written as text, even if a
+// spreadsheet would otherwise interpret it as a formula. Numbers are written as numbers, without losing precision.
+//
+// # Reading workbooks
+//
+// [ConvertWorkbook] converts the list of devices in an .xlsx workbook (ECMA-376, part 1, section 18) into a sheet file,
+// which provision.Reader reads like any CSV file. An import therefore has the same rules for both formats.
+//
+// A cell whose value the spreadsheet may have damaged, such as a number of 20 digits, becomes a provision.CellFault, so
+// that its row is rejected with the cause.
 //
 // The package reads the XML itself, because it needs the type, the stored value and the number format of each cell
-// while it streams the rows. It writes no temporary file, because a workbook may contain keys.
+// while it streams the rows. The conversion writes no temporary file, because a workbook may contain keys.
 package table

@@ -18,8 +18,8 @@ const (
 	endpointField = "endpointId"
 )
 
-// IsWorkbook reports whether a file that begins with head needs [Convert]. The argument must be the whole file, or at least
-// as long as provision.SheetMark.
+// IsWorkbook reports whether a file that begins with head needs [ConvertWorkbook]. The argument must be the whole file,
+// or at least as long as provision.SheetMark.
 func IsWorkbook(head []byte) bool {
 	return bytes.HasPrefix(head, []byte(compoundMark)) ||
 		bytes.HasPrefix(head, []byte(zipMark)) && !bytes.HasPrefix(head, []byte(provision.SheetMark))

@@ -1,6 +1,5 @@
-// Package browser holds tests of the web interface as people meet it: Chromium, a real node,
-// and simulated devices. Every page that a test opens must be free of console errors, of
-// violations of the Content-Security-Policy, and of requests that fail.
+// Package browser tests the web interface in Chromium, with a real node and simulated devices. Every page that a test
+// opens must be free of console errors, of violations of the Content-Security-Policy, and of requests that fail.
 //
 // Chromium and axe-core (npm ci in this folder) are needed; without them the tests are left
 // out, except in CI.

@@ -1,5 +1,5 @@
-// Package campaignsim consists of tests of campaigns. The real service and the real endpoints of two
-// nodes meet the simulated clients of bench/device, on a simulated clock, network and disk.
+// Package campaignsim tests campaigns in a simulation. The real service and the real endpoints of two nodes meet the
+// simulated clients of bench/device, on a simulated clock, network and disk.
 //
 // The seed decides the devices and the faults. It does not decide the order of goroutines, so the tests
 // expect only what holds in every order.

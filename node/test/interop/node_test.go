@@ -1,5 +1,5 @@
-// Package interop holds tests of a whole node against clients that others
-// wrote, so that our own reading of the specifications does not check itself.
+// Package interop tests a whole node against third-party LwM2M clients, which were written from an independent reading
+// of the specifications.
 //
 // Two kinds run live: libcoap's command-line clients, which know CoAP and
 // nothing of LwM2M, in the clear and by the DTLS of OpenSSL and of GnuTLS, and

@@ -1,5 +1,5 @@
-// Package updates consists of tests of firmware updates. Most run the real endpoint
-// against the simulated client, on a simulated clock, network and disk.
+// Package updates tests firmware updates. Most run the real endpoint against the simulated client, on a simulated
+// clock, network and disk.
 package updates
 
 import (

@@ -14,7 +14,7 @@ import (
 
 // This file makes the abbreviated handshake that resumes a session (RFC 6347 section 4.2.4, figure 2):
 //
-//	client                  dtlsfront                         caller
+//	client                  Front                             caller
 //	ClientHello       ──▶   cookie good                  ◀──  Resume
 //	                  ◀──   ServerHello [CCS] Finished
 //	[CCS] Finished    ──▶   checked against the keys

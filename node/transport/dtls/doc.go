@@ -1,12 +1,13 @@
-// Package dtls makes DTLS 1.2 handshakes with pre-shared keys, certificates and raw
-// public keys. It is fed the datagrams of handshakes, keeps nothing of a peer that has not
-// shown that it receives at its address (but for a bounded number of hellos in fragments),
-// and hands over the secrets of a finished handshake.
-// The last flight leaves when these are stored: a client that saw it has a
-// session that outlives this process. Records of established sessions, and what
-// sessions there are, it does not know.
+// Package dtls performs the server's side of DTLS 1.2 handshakes, with pre-shared keys, certificates and raw public
+// keys.
 //
-//	client                  dtlsfront                         caller
+// A [Front] is given the datagrams of handshakes, and hands over the secrets of each finished handshake. It knows
+// neither which sessions exist nor their records. It keeps no state for a peer until the peer has shown that it
+// receives datagrams at its address, except for a limited number of fragmented ClientHellos.
+//
+// # A full handshake
+//
+//	client                  Front                             caller
 //	ClientHello       ──▶   cookie by HMAC, nothing kept
 //	                  ◀──   HelloVerifyRequest
 //	ClientHello       ──▶   cookie good; waits in a storm
@@ -22,18 +23,22 @@
 //	                  ◀──   [CCS] Finished               ◀──  done(nil)
 //	Finished again    ──▶   answered again, for Timeout
 //
-// What has a star belongs to ECDHE_ECDSA alone, and is never optional there.
+// The starred steps belong only to ECDHE_ECDSA, where they are mandatory. The last flight is sent only after the
+// secrets have been stored, so a client that has received it has a session that outlives this process.
 //
-// A client may instead resume an earlier session by its ID. The server's Finished then comes
-// first, and the client has its session before that is stored: see abbreviated.go.
+// A handshake with an unknown identity continues with a key that nobody has. It therefore fails like one with a wrong
+// key: with the same alert, at the same message.
 //
-// Whatever the client repeats is answered by what was sent before. By itself the front
-// repeats only a flight of several datagrams, and that of a resumed session. See docs/decisions/dtls-cookie.md.
+// # Resumption and retransmission
 //
-// An identity that nobody knows goes on with a key that nobody has, so that it
-// fails as a wrong key does: by the same alert, at the same message.
+// A client may instead resume an earlier session by its ID. The server's Finished then comes first, and the client has
+// its session before that is stored: see abbreviated.go.
 //
-// The code in rate*.go chooses how many DTLS handshakes a node starts per second, based on the free
-// CPU. A Meter measures the CPU, Next computes the rate, and a Governor connects the two. The rate is
-// enforced by node/transport/dtls, not by this package. docs/storms.md explains the design.
+// When the client repeats a message, the Front repeats its earlier response. On its own initiative, it repeats only a
+// flight of several datagrams, and the flight of a resumed session. See docs/decisions/dtls-cookie.md.
+//
+// # The handshake rate
+//
+// The number of handshakes that a Front starts per second depends on the free CPU. A [CPUMeter] measures the CPU,
+// [NextRate] computes the rate, and a [Governor] connects the two to the Front. docs/storms.md explains the design.
 package dtls

@@ -6,7 +6,7 @@ const perCore = 1000
 
 // These are the CPU utilization thresholds that control the DTLS handshake rate. The rate rises below
 // raiseBelow and falls above lowerAbove. In between it stays constant, so that measurement noise does not
-// affect it. The rate drops below its initial value (see Base) only above scarceAbove.
+// affect it. The rate drops below its initial value (see BaseRate) only above scarceAbove.
 const (
 	raiseBelow  = 0.5
 	lowerAbove  = 0.65
@@ -14,9 +14,10 @@ const (
 )
 
 const (
-	// maxRateFactor limits the handshake rate to the range from Base/span to Base*span. The lower limit lets devices
-	// connect even if other processes use all of the CPU. The upper limit keeps the rate from rising
-	// indefinitely when ClientHellos are waiting for something other than CPU time.
+	// maxRateFactor limits the handshake rate to the range from BaseRate/maxRateFactor to
+	// BaseRate*maxRateFactor. The lower limit lets devices connect even if other processes use all of the CPU. The
+	// upper limit keeps the rate from rising indefinitely when ClientHellos are waiting for something other than CPU
+	// time.
 	maxRateFactor = 4
 	// maxRaise is the largest factor by which the handshake rate may rise in one adjustment. The CPU cost of
 	// a handshake shows up only some time after it has started, so larger steps could overshoot.

@@ -11,19 +11,19 @@ import (
 // spans 50 kernel clock ticks, or five typical accounting periods of a container's CPU quota.
 const period = 500 * time.Millisecond
 
-// GovernedFront is the component that enforces the handshake rate. Package node/transport/dtls implements it.
+// GovernedFront is the component that enforces the handshake rate. [Front] implements it.
 type GovernedFront interface {
 	Waiting() int
 	SetRate(perSecond int)
 }
 
-// Governor controls how many DTLS handshakes per second a [Front] starts. It uses the operator's fixed rate
-// if there is one, and otherwise the rate that [Next] computes from the CPU load. Its methods are safe for
+// Governor controls how many DTLS handshakes per second a [GovernedFront] starts. It uses the operator's fixed rate
+// if there is one, and otherwise the rate that [NextRate] computes from the CPU load. Its methods are safe for
 // concurrent use.
 type Governor struct {
 	Front  GovernedFront
 	Meter  CPUMeter
-	Behind func() bool // provides Load.Behind
+	Behind func() bool // provides CPULoad.Behind
 
 	mu    sync.Mutex // guards the fields below, and serializes calls of SetRate
 	fixed int        // the operator's fixed rate; 0 if none is set

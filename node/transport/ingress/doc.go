@@ -1,9 +1,7 @@
-// Package ingress is a node's UDP sockets: it hands over datagrams with the way
-// back to whoever sent them, and sends datagrams along such ways. It moves them
-// in batches, one system call each (recvmmsg, sendmmsg), and allocates nothing
-// per datagram. It knows no CoAP, keeps no state per peer and promises no
-// delivery: what the kernel has no room for is counted and forgotten, because a
-// CoAP peer repeats.
+// Package ingress reads and writes a node's UDP sockets. It delivers each datagram with the return path to its sender,
+// and sends datagrams along such paths. It moves them in batches, one system call each (recvmmsg, sendmmsg), and
+// allocates nothing per datagram. It knows no CoAP, keeps no state per peer and promises no delivery: what the kernel
+// has no room for is counted and forgotten, because a CoAP peer repeats.
 //
 //	          ┌ Listen ──────────────────────────────────────────────┐
 //	socket 0 ─┤ reader: recvmmsg ─▶ []In{Path, Payload} ─▶ receive() │

@@ -15,7 +15,7 @@ import (
 const (
 	// maxChecks limits the checks in progress. Further requests are dropped, and their endpoints retransmit them.
 	maxChecks = 4096
-	// maxSenderChecks is the number of checks in progress from which a Guard starts only those for requests.
+	// maxSenderChecks is the number of checks in progress from which an AddressGuard starts only those for requests.
 	maxSenderChecks = maxChecks / 2
 	// maxEarlyChecks is a smaller limit for optional checks, which the device's next request repeats anyway.
 	maxEarlyChecks = 64
@@ -26,7 +26,8 @@ const (
 	creationWait, creationPoll = 500 * time.Millisecond, 50 * time.Millisecond
 )
 
-// AddressNode is what a Guard needs of its node. The methods are called concurrently, and only those that return an error may block.
+// AddressNode is what an AddressGuard needs of its node. The methods are called concurrently, and only those that
+// return an error may block.
 type AddressNode interface {
 	HasSeveralTenants() bool
 	// Holder returns the endpoint that a signpost names, or 0 if there is no such signpost.

@@ -10,7 +10,7 @@ import (
 const (
 	// sharingMemory is how long a device counts as sharing its socket after the last sign of that.
 	sharingMemory = 24 * time.Hour
-	// maxSharing limits the devices that a Sharing remembers.
+	// maxSharing limits the devices that an AddressSharing remembers.
 	maxSharing = 100
 	// minRegains is more than a NAT is likely to cause by chance.
 	minRegains = 3

@@ -1,5 +1,8 @@
-// Package route reads a datagram as far as is needed to know whose it is, and
-// answers what needs no owner: pings, malformed messages, unknown paths.
+// Package route determines which device a datagram belongs to, and passes it on to that device's endpoint.
+//
+// A [Router] parses a datagram only as far as that requires. It responds itself to messages that need no endpoint:
+// pings, malformed messages and requests for unknown paths. A signpost is a stored routing entry that maps a source
+// address or a Connection ID to an endpoint.
 //
 //	plain CoAP (Router)
 //	request  POST /rd?ep=NAME       the endpoint of that name
@@ -16,37 +19,36 @@
 //	TCP and TLS (Router.Forwarded)
 //	any message                                    the endpoint that node/transport/coaptcp has named
 //
-// It keeps nothing of a peer, but for the Registers that wait in a storm (RegisterQueue)
-// and the tenants of endpoints under overload (TenantCache).
+// Routing keeps no state for a peer, except for the Registers that wait during a storm ([RegisterQueue]) and the
+// tenants of endpoints under overload ([TenantCache]).
 //
-// The code in addressguard.go and addressguard_sharing.go keeps the requests for an unencrypted device from reaching another device.
+// # Waiting for a leader
 //
-// A request does not name its device, so whoever uses the address carries it out. The signpost of an address names the
-// device that has announced itself from there last. Before a request leaves, a Guard compares that device with the
-// request's device. The check needs no state of its own, so it also holds if the address has had many users, if a
-// device has been moved to another tenant, and if an earlier release has written the signpost.
+// A [Room] holds the datagrams of a shard while no leader is known: between two leaderships, or until a newly elected
+// leader accepts events. It holds a limited number of datagrams, each for a limited time.
+//
+// Each datagram either leaves once, or is dropped and counted. The datagrams of a shard leave in the order of their
+// arrival, and before those that arrive while they are leaving. A Room does not retransmit, and does not know whether
+// the node to which it sends still leads the shard. That node has a Room too.
+//
+// # Addresses that change hands
+//
+// A request does not name its device, so whichever unencrypted device uses the address carries it out. The signpost of
+// an address names the device that has announced itself from there last. Before a request leaves, an [AddressGuard]
+// compares that device with the request's device. The check needs no state of its own, so it also holds if the address
+// has had many users, if a device has been moved to another tenant, and if an earlier release has written the signpost.
 //
 // With exclusive addresses, the shell tells a device when it loses its address. In a cluster with one tenant, most
 // requests therefore need no check.
 //
-// The code in signposts.go sweeps the routing entries (signposts) that no device uses any more. An endpoint removes its own
-// entries, but nobody waits for that, so an entry stays behind if a node fails or is overloaded at that moment.
+// # Unused signposts
 //
-// An entry and its device usually belong to different shards, and the device can return to an address at any time. The
-// sweep therefore removes an entry in three steps:
+// An endpoint removes its own signposts, but nobody waits for that, so a signpost stays behind if a node fails or is
+// overloaded at that moment. A [Sweeper] removes such entries. An entry and its device usually belong to different
+// shards, and the device can return to an address at any time. The sweep therefore takes three steps:
 //
 //  1. The entry's shard starts to watch for requests to set the entry.
 //  2. The device's shard commits a write, and then checks the device's records. They now include every event that
 //     asked for the entry before step 1, because an event hands over its batch before it asks for an entry.
 //  3. The entry's shard removes the entry, unless it has been asked to set the entry since step 1.
-//
-// The code in waiting_hall.go and waiting_room.go is the room in which datagrams of devices wait while nobody is
-// known to lead their shard: between two leaderships, or until a leader that was
-// elected takes events.
-//
-// It promises that a datagram leaves once or is dropped and counted, and that those
-// of a shard leave in the order in which they came, also before what comes while
-// they leave. It holds a bounded number of them, each for a bounded time. It does
-// not repeat, and it does not know whether a leader that it sends to still leads:
-// that one has a room too.
 package route

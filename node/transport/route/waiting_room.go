@@ -10,7 +10,7 @@ import (
 	"dormouse/internal/util/timing"
 )
 
-// Defaults of Options.
+// Defaults of RoomOptions.
 const (
 	// DefaultPatience is shorter than the 2 s after which a CoAP client repeats at
 	// the earliest (RFC 7252 section 4.8: ACK_TIMEOUT, times at least 1): later the
@@ -47,8 +47,8 @@ type RoomOptions struct {
 	Forward func(to ids.Node, fwd wire.Forward) bool
 
 	Patience  time.Duration // of a datagram; default DefaultPatience
-	Datagrams int           // that wait at a time; default DefaultDatagrams
-	Bytes     int           // of them, each counts for 256 more; default DefaultBytes
+	Datagrams int           // that wait at a time; default DefaultRoomDatagrams
+	Bytes     int           // of them, each counts for 256 more; default DefaultRoomBytes
 }
 
 // RoomStats are counters, and what waits now.
@@ -69,7 +69,7 @@ type Room struct {
 	left  int          // datagrams that run has let go
 	lines atomic.Int32 // of hall, so that nobody locks while nothing waits
 
-	mu       sync.Mutex // guards what follows; never held during a call of Options
+	mu       sync.Mutex // guards what follows; never held during a call of RoomOptions
 	hall     hall
 	closed   bool
 	closedAt time.Time

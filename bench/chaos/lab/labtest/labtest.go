@@ -1,4 +1,4 @@
-// Package labtest runs tests in a lab.
+// Package labtest runs tests in the private network and mount table of package lab.
 package labtest
 
 import (

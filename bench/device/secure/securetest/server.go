@@ -1,6 +1,5 @@
-// Package securetest is a DTLS server in miniature, for the tests of those that
-// speak with one: with pre-shared keys, with or without Connection IDs. Its
-// sessions move with their clients (RFC 9146 section 6) and end with it.
+// Package securetest provides a minimal DTLS server for testing DTLS clients. It uses pre-shared keys, with or without
+// Connection IDs. Its sessions move with their clients (RFC 9146 section 6) and end with it.
 package securetest
 
 import (
