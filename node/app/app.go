@@ -28,6 +28,7 @@ import (
 	"dormouse/node/ops/metrics"
 	"dormouse/node/ops/peers"
 	"dormouse/node/ops/repair"
+	"dormouse/node/ops/sealkeys"
 	"dormouse/node/service/campaigns"
 	"dormouse/node/service/connector"
 	"dormouse/node/service/consumption"
@@ -138,7 +139,7 @@ type App struct {
 	identity      *certs.Identity
 	welcome       *peers.Welcome // what the cluster told new data, nil for old
 	ring          *seal.Ring
-	sealKeys      sealKeys
+	sealKeys      *sealkeys.Keeper
 	env           *endpoint.Env
 	shell         *shell.Shell
 	services      serviceList
@@ -237,6 +238,7 @@ func New(c config.Config, o Options) (a *App, err error) {
 		failed: make(chan error, 1), leading: make(chan error, ids.MaxShards), cancel: func() {},
 	}
 	a.logger = a.vitals.Watch(o.Logger)
+	a.sealKeys = a.newSealKeys()
 	if a.announce == nil {
 		a.announce = func(string, string) {}
 	}

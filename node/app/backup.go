@@ -13,7 +13,7 @@ import (
 // nodes, and registers its metrics.
 func (a *App) openBackups(Options) error {
 	a.backups = backup.New(backup.Options{
-		Door: a.door, Store: a.store, Ring: a.ring, Level: a.formats.Level, SealChecks: a.readSealCheck, ClusterKeys: a.requiredSealKeys,
+		Door: a.door, Store: a.store, Ring: a.ring, Level: a.formats.Level, SealChecks: a.sealKeys.Checks, ClusterKeys: a.sealKeys.RequiredByCluster,
 		Propose: a.engine.Propose, Outage: func() string { return api.DescribeOutage(a.ready()) },
 	})
 	a.backups.UseHistory(backupHistory{a})
@@ -44,13 +44,13 @@ func (h backupHistory) Has(mark int64) (bool, error)            { return h.a.las
 // Backup reads a backup request, and writes a backup of all shards to the writer to. It implements
 // api.Cluster.
 func (o alone) Backup(ctx context.Context, request io.Reader, to io.Writer) error {
-	o.a.keepSealFile()
+	o.a.sealKeys.MendFile()
 	return o.a.backups.Take(ctx, request, to)
 }
 
 // Backup reads a backup request, and writes a backup of all shards to the writer to. It implements
 // api.Cluster.
 func (o among) Backup(ctx context.Context, request io.Reader, to io.Writer) error {
-	o.a.keepSealFile()
+	o.a.sealKeys.MendFile()
 	return o.a.backups.Take(ctx, request, to)
 }

@@ -94,7 +94,7 @@ func (a *App) admitData(records store.Records) error {
 	if err != nil {
 		return err
 	}
-	return a.checkSealKeys(records)
+	return a.sealKeys.Admit(records)
 }
 
 // logMemory tells the operator how large the node's caches may become, and which memory limit applies.

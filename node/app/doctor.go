@@ -23,8 +23,8 @@ import (
 type examiner struct{ a *App }
 
 func (e examiner) NoteBackup(ctx context.Context, receipt api.BackupReceipt) error {
-	e.a.noteSealKeyCopies(receipt.SealKeyCopies)
-	err := e.a.requireSealKeyCopies(ctx)
+	e.a.sealKeys.NoteCopies(receipt.SealKeyCopies)
+	err := e.a.sealKeys.RequireCopies(ctx)
 	if err != nil {
 		return err
 	}

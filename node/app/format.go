@@ -7,6 +7,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/node/ops/peers"
+	"dormouse/node/ops/sealkeys"
 	"dormouse/node/service/retention"
 )
 
@@ -31,7 +32,7 @@ func (a *App) foundFormat() error {
 	if err != nil || self.ID != 0 {
 		return err
 	}
-	checks, err := a.readSealCheck() // of data from before nodes had names
+	checks, err := sealkeys.ReadChecks(a.store) // of data from before nodes had names
 	if err != nil || len(checks) > 0 {
 		return err
 	}

@@ -134,9 +134,7 @@ func httpPort(address string) uint16 {
 
 // welcomed is what a node that joins must know.
 func (a *App) welcomed() peers.Welcome {
-	a.sealKeys.mu.Lock()
-	defer a.sealKeys.mu.Unlock()
-	checks := sealChecks(a.ring, a.sealKeys.now.Required)
+	checks := a.sealKeys.ChecksForJoining()
 	return peers.Welcome{Shards: a.store.Shards(), Key: a.store.Key(), Check: checks[0], MoreChecks: checks[1:]}
 }
 

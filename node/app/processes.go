@@ -230,7 +230,7 @@ func (p processes) answer(r processRequest) processAnswer {
 		status.Day = nil
 		status.Warnings = nil
 	}
-	answer := processAnswer{NodeStatus: status, SealKeys: new(p.a.sealKeys.state()), Stopping: p.a.isAskedToStop.Load()}
+	answer := processAnswer{NodeStatus: status, SealKeys: new(p.a.sealKeys.State()), Stopping: p.a.isAskedToStop.Load()}
 	if r.Progress != nil && p.a.serves.Load() {
 		answer.Progress = new(p.a.reportProgress(*r.Progress))
 	}

@@ -28,7 +28,7 @@ type reloading struct {
 func (a *App) Reload() error {
 	a.again.mu.Lock()
 	defer a.again.mu.Unlock()
-	err := errors.Join(a.reloadSettings(), a.reloadCertificate(), a.reloadWeb(), a.reloadDownloads(), a.reloadClusterKeys(), a.reloadSealKeys())
+	err := errors.Join(a.reloadSettings(), a.reloadCertificate(), a.reloadWeb(), a.reloadDownloads(), a.reloadClusterKeys(), a.sealKeys.Reload())
 	if err != nil {
 		a.logger.Error("some settings, keys or certificates could not be reloaded", "error", err)
 		return err

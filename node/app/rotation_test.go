@@ -16,6 +16,7 @@ import (
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
+	"dormouse/node/ops/sealkeys"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/seal"
 )
@@ -147,7 +148,7 @@ func TestReloadTakesSealKeys(t *testing.T) {
 	n := start(t, c, app.Options{Logger: slog.New(slog.NewTextHandler(&log, nil))})
 	m := newMouse(t, n.api, n.CoAPS()[0], "mouse", secure.Options{})
 	writeKeys(t, c.SealKeyFile, 2)
-	if err := n.Reload(); !errors.Is(err, app.ErrSealKey) {
+	if err := n.Reload(); !errors.Is(err, sealkeys.ErrWrongKey) {
 		t.Errorf("without the old key: %v", err)
 	}
 	writeKeys(t, c.SealKeyFile, 2, 1)

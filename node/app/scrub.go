@@ -25,7 +25,7 @@ func (a *App) openScrub(Options) error {
 			return processes{a}.ask(ctx, to, processRequest{Scrub: &m}).Scrub
 		},
 		RereadInBackup: func(ctx context.Context, shard ids.Shard) error { return a.backups.Reread(ctx, shard) },
-		MendKeyFile:    a.keepSealFile,
+		MendKeyFile:    a.sealKeys.MendFile,
 	})
 	return nil
 }

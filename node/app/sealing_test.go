@@ -18,6 +18,7 @@ import (
 	"dormouse/node/cli"
 	"dormouse/node/config"
 	"dormouse/node/ops/backup"
+	"dormouse/node/ops/sealkeys"
 	"dormouse/node/service/credentials"
 	"dormouse/persistence/seal"
 )
@@ -77,7 +78,7 @@ func TestSealKeyIsMadeOnce(t *testing.T) {
 		t.Errorf("%v; %s", err, log)
 	}
 	before := must[[]string](t)(filepath.Glob(filepath.Join(data, "[0-9M]*"))) // tables, logs and manifests
-	if _, err = once(sealed(t, data, keyOf(1))); !errors.Is(err, app.ErrSealKey) {
+	if _, err = once(sealed(t, data, keyOf(1))); !errors.Is(err, sealkeys.ErrWrongKey) {
 		t.Errorf("with another key: %v", err)
 	}
 	check(t, os.Rename(file, file+".away"))
@@ -115,7 +116,7 @@ func TestSealKeyRotation(t *testing.T) {
 		{[]string{keyOf(2)}, true, ""},
 	} {
 		log, err := runUntil(sealed(t, data, c.keys...), c.says)
-		if (err == nil) != c.ok || err != nil && !errors.Is(err, app.ErrSealKey) || !strings.Contains(log, c.says) {
+		if (err == nil) != c.ok || err != nil && !errors.Is(err, sealkeys.ErrWrongKey) || !strings.Contains(log, c.says) {
 			t.Errorf("with %.4s: %v; %s", c.keys, err, log)
 		}
 		for _, key := range c.keys {

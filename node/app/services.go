@@ -208,6 +208,6 @@ func (a *App) listServices() serviceList {
 		{Name: "record of the membership", Run: a.recordMember},
 		{Name: "figures of the node", Run: a.recordVitals},
 		{Name: "figures of the waiting room", Run: a.sampleWaitingRoom},
-		{Name: "keys at rest", Run: a.rotateSealKeys},
+		{Name: "keys at rest", Run: func(ctx context.Context) { a.sealKeys.Rotate(ctx, a.resealAll) }},
 	}
 }

@@ -27,7 +27,7 @@ func (a *App) close() error {
 	}
 	a.closeTCP()
 	a.handOver()
-	a.keepSealFile() // the keys in memory may be the last copy
+	a.sealKeys.MendFile() // the keys in memory may be the last copy
 	if a.backups != nil {
 		a.backups.Close()
 	}

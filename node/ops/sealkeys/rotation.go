@@ -1,6 +1,6 @@
-// Package sealkeys decides when a node switches to a new seal key (the key for encryption at rest), and
-// when the node stops needing the old key (docs/decisions/keys-at-rest.md). It uses no clock and no
-// I/O: node/app queries the members and carries out the steps.
+// Package sealkeys manages a node's seal keys, which encrypt its stored secrets (docs/decisions/keys-at-rest.md).
+// A [Keeper] loads the keys, protects their file and rotates them. The pure function [Next] decides when a node
+// switches to a new key, and when it stops needing the old one.
 //
 // A node takes each step only after all members have taken the previous step:
 //
@@ -10,7 +10,9 @@
 // without a key that is needed to decrypt a secret.
 package sealkeys
 
-import "slices"
+import (
+	"slices"
+)
 
 // Keys describes the seal keys of one node and its progress in a key rotation. Keys are identified by
 // their fingerprints (docs/formats/calls.md).
