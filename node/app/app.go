@@ -144,8 +144,7 @@ type App struct {
 	shell         *shell.Shell
 	services      serviceList
 	fleet         *fleet.Fleet
-	received      transferMeter           // see sampleTransfers
-	shardSizes    sync.Map                // ids.Shard -> shardSize
+	transfers     *peers.Transfers
 	roster        *searchindex.Roster     // set before the engine starts
 	noteNewest    func([]wire.ShardBatch) // likewise
 	telemetry     *telemetry.Service

@@ -43,14 +43,7 @@ func (h backupHistory) Has(mark int64) (bool, error)            { return h.a.las
 
 // Backup reads a backup request, and writes a backup of all shards to the writer to. It implements
 // api.Cluster.
-func (o alone) Backup(ctx context.Context, request io.Reader, to io.Writer) error {
-	o.a.sealKeys.MendFile()
-	return o.a.backups.Take(ctx, request, to)
-}
-
-// Backup reads a backup request, and writes a backup of all shards to the writer to. It implements
-// api.Cluster.
-func (o among) Backup(ctx context.Context, request io.Reader, to io.Writer) error {
-	o.a.sealKeys.MendFile()
-	return o.a.backups.Take(ctx, request, to)
+func (c clusterAPI) Backup(ctx context.Context, request io.Reader, to io.Writer) error {
+	c.a.sealKeys.MendFile()
+	return c.a.backups.Take(ctx, request, to)
 }

@@ -15,6 +15,7 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/ops/certs"
 	"dormouse/node/ops/doctor"
+	"dormouse/node/ops/peers"
 	"dormouse/node/service/dataout/subscriptions"
 )
 
@@ -147,7 +148,7 @@ func (a *App) report() *doctor.Report {
 	build := release.Current()
 	r := &doctor.Report{
 		Received: time.Now(),
-		Program:  fmt.Sprintf("%s (commit %.12s, formats %s)", build.Version, cmp.Or(build.Revision, "unknown"), levels(a.formats.Program())),
+		Program:  fmt.Sprintf("%s (commit %.12s, formats %s)", build.Version, cmp.Or(build.Revision, "unknown"), peers.DescribeLevels(a.formats.Program())),
 	}
 	r.ClockDifference, r.FutureDate, r.MaintenanceLags = a.clock.Difference(), a.clock.FutureDate(), a.door.MaintenanceLags()
 	r.HoldsSchedules = a.env.DistrustsClock(time.Now())

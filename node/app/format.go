@@ -2,7 +2,7 @@ package app
 
 import (
 	"fmt"
-	"strings"
+	"time"
 
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
@@ -42,18 +42,12 @@ func (a *App) foundFormat() error {
 	return a.writeNode(b)
 }
 
-// reason is what an ErrFormat says, for people.
-func reason(err error) string {
-	if _, text, found := strings.Cut(err.Error(), peers.ErrFormat.Error()+": "); found {
-		return text
-	}
-	return err.Error()
+func (a *App) upgrader() peers.Upgrader {
+	return peers.Upgrader{Formats: a.formats, Engine: a.engine, Peers: a.peers, Clock: a.clock, FinalizeAfter: a.finalizeAfter, Log: a.logger}
 }
 
-// levels is a range as the API shows it: "1" or "1-2".
-func levels(r format.Range) string {
-	if r.Oldest == r.Newest {
-		return fmt.Sprint(r.Oldest)
-	}
-	return fmt.Sprintf("%d-%d", r.Oldest, r.Newest)
+func (a *App) finalizeAfter() time.Duration {
+	a.again.mu.Lock()
+	defer a.again.mu.Unlock()
+	return a.again.inForce.FinalizeAfter
 }

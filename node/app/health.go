@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dormouse/cluster/shards"
-	"dormouse/codec/ids"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
 	"dormouse/node/ops/doctor"
@@ -92,19 +91,4 @@ func (a *App) measureFaults() {
 		state := a.scrub.State()
 		return min(time.Since(state.Since), time.Since(state.Files.Began)).Seconds()
 	})
-}
-
-// addReplicaHealth adds what the model says about one node to the description of a shard.
-func addReplicaHealth(g *api.ShardGroup, s shards.Status, id ids.Node, model health.Model, name func(ids.Node) string) {
-	if model.HasDiverged(id, s.Shard) {
-		g.Differing = append(g.Differing, name(id))
-	}
-	if model.Reports[id].IsDamaged(s.Shard) && slices.Contains(g.Holders(), name(id)) {
-		g.Damaged = append(g.Damaged, name(id))
-	}
-	for _, other := range model.CutOff(id) {
-		if id < other && slices.Contains(s.Voters, id) && slices.Contains(s.Voters, other) {
-			g.BrokenLinks = append(g.BrokenLinks, [2]string{name(id), name(other)})
-		}
-	}
 }

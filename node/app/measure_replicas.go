@@ -40,14 +40,7 @@ func (a *App) reportedLayout() (layout api.Layout, err error) {
 	if layout.Nodes, err = a.cluster().Nodes(context.Background()); err != nil {
 		return layout, err
 	}
-	if a.peers == nil {
-		layout.Shards, err = alone{a}.Shards(context.Background())
-		return layout, err
-	}
-	views, err := a.peers.ReportedShards()
-	if err == nil {
-		layout.Shards, err = among{a}.describeShards(views)
-	}
+	layout.Shards, err = a.cluster().ReportedShards()
 	return layout, err
 }
 

@@ -1,29 +1,22 @@
 package app
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"dormouse/codec/format"
-	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/util/timing"
 	"dormouse/node/ops/doctor"
 	"dormouse/node/ops/peers"
 	"dormouse/persistence/store"
 )
 
-// This file takes the steps of a migration, which package formats describes.
+// This file has the steps of a migration that belong to the start of a node. Package peers describes all steps.
 
-const (
-	// migrateEvery is the pause between two attempts to commit a migration.
-	migrateEvery = 100 * time.Millisecond
-	// migrateWithin limits how long a single node delays its start for that commit, which a full disk can prevent.
-	migrateWithin = 10 * time.Second
-)
+// migrateWithin limits how long a single node delays its start to commit a migration, which a full disk can prevent.
+const migrateWithin = 10 * time.Second
 
 // checkMigration returns an error if the data is too old for this program, and may not be migrated now.
 func (a *App) checkMigration(records store.Records) error {
@@ -73,42 +66,4 @@ func (a *App) storeFloor() error {
 	b := new(wire.Batch)
 	peers.PutFloor(b)
 	return a.writeNode(b)
-}
-
-// completeMigration returns once the system group has recorded format.LowestInForce or a higher level, or when ctx
-// ends. This node commits that level if it leads the group.
-func (a *App) completeMigration(ctx context.Context) {
-	hasWarned := false
-	for !a.formats.IsMigrated() {
-		err := a.commitMigration(ctx)
-		if err != nil && ctx.Err() == nil && !hasWarned {
-			hasWarned = true
-			a.logger.Warn("cannot record the migrated format level yet, and will try again", "error", err)
-		}
-		if !timing.Sleep(ctx, migrateEvery) {
-			return
-		}
-	}
-}
-
-func (a *App) commitMigration(ctx context.Context) error {
-	// The level is read within a term and proposed for that term, so that it never replaces another leader's higher level.
-	s, _ := a.engine.Status(ids.System)
-	if !s.Leads {
-		return nil
-	}
-	recorded, err := peers.Recorded(a.store)
-	if err != nil || recorded >= format.LowestInForce {
-		return err
-	}
-	b := new(wire.Batch)
-	peers.RaiseLevel(b, format.LowestInForce)
-	b.MarkEssential()
-	done := make(chan error, 1)
-	a.engine.ProposeIn(ids.System, s.Term, b, func(err error) { done <- err })
-	err = timing.Await(ctx, done)
-	if err == nil {
-		a.logger.Info("the migration is complete", "format_level", int(format.LowestInForce))
-	}
-	return err
 }

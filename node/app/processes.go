@@ -14,6 +14,7 @@ import (
 	"dormouse/node/ops/doctor"
 	"dormouse/node/ops/health"
 	"dormouse/node/ops/metrics"
+	"dormouse/node/ops/peers"
 	"dormouse/node/ops/repair"
 	"dormouse/node/ops/sealkeys"
 )
@@ -65,7 +66,7 @@ type processRequest struct {
 	Stop    bool `json:"stop,omitempty"`
 	Report  bool `json:"report,omitempty"`
 
-	Progress *progressRequest `json:"progress,omitempty"`
+	Progress *peers.ProgressRequest `json:"progress,omitempty"`
 
 	// The response to one of these has no status.
 	Scrub   *repair.ScrubMessage `json:"scrub,omitempty"`
@@ -232,7 +233,7 @@ func (p processes) answer(r processRequest) processAnswer {
 	}
 	answer := processAnswer{NodeStatus: status, SealKeys: new(p.a.sealKeys.State()), Stopping: p.a.isAskedToStop.Load()}
 	if r.Progress != nil && p.a.serves.Load() {
-		answer.Progress = new(p.a.reportProgress(*r.Progress))
+		answer.Progress = new(p.a.transfers.Report(*r.Progress))
 	}
 	switch {
 	case r.Report && p.a.serves.Load():

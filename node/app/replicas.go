@@ -177,7 +177,7 @@ func (a *App) lead() error {
 	// From this commit on, an older release rejects the data. It therefore precedes the first request and datagram.
 	ctx, cancel := context.WithTimeout(a.starts, migrateWithin)
 	defer cancel()
-	a.completeMigration(ctx)
+	a.upgrader().CompleteMigration(ctx)
 	return errors.Join(faults...)
 }
 

@@ -197,7 +197,7 @@ func (a *App) listServices() serviceList {
 		{Name: "trusted certificates", Methods: a.trust, Routes: admin.TrustRoutes(a.trust), Caches: caches{"trusted certificates and revocations": ofTenant}},
 		{Name: "tenants", Run: a.keepTenants, Caches: caches{"device defaults": ofTenant, "counts for quotas": ofHint}},
 		{Name: "quota of stored bytes", Methods: a.storage, Run: a.storage.Run, Caches: caches{"counts of stored bytes": ofHint}},
-		{Name: "format level", Run: a.watchUpgrades, Records: records{wire.ClassMeta: ofNode}},
+		{Name: "format level", Run: a.upgrader().Run, Records: records{wire.ClassMeta: ofNode}},
 		a.newClockService(),
 		{Name: "journal for backups", Run: a.backups.Run, Records: records{wire.ClassJournal: ofHint}},
 		a.newProgressService(),

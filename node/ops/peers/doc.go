@@ -16,11 +16,14 @@
 // the system group, whose state every node holds. A node is in the topology from its first hello until it is
 // removed. A node that fails keeps its replicas for Options.RepairAfter, because its data is likely to come back.
 //
+// [Alone] and [Among] present the nodes and shards to the API, and [Transfers] reports how far the copying of
+// replicas has come.
+//
 // # The format level
 //
 // [Formats] is this node's view of the cluster-wide data format version (codec/format). The agreed level is stored
 // in the system group, and a node writes at that level as soon as it has the record. The level never falls, and the
-// caller of [RaiseLevel] decides when it rises.
+// [Upgrader] decides when it rises.
 //
 // Data below format.LowestInForce is used at that level, even before its record says so (formats_migration.go).
 package peers

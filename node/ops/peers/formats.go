@@ -96,3 +96,11 @@ func LevelFits(program format.Range, l format.Level) error {
 	}
 	return nil
 }
+
+// DescribeLevels returns a range as the API shows it: "1" or "1-2".
+func DescribeLevels(r format.Range) string {
+	if r.Oldest == r.Newest {
+		return fmt.Sprint(r.Oldest)
+	}
+	return fmt.Sprintf("%d-%d", r.Oldest, r.Newest)
+}

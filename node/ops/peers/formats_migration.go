@@ -1,11 +1,14 @@
 package peers
 
 import (
+	"context"
 	"fmt"
+	"time"
 
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/timing"
 )
 
 // A migration raises old data to format.LowestInForce. It rewrites nothing, because every reader follows the version
@@ -42,4 +45,45 @@ func HasFloor(state LevelState) (bool, error) {
 func (f *Formats) IsMigrated() bool {
 	level, err := Recorded(f.state)
 	return err == nil && level >= format.LowestInForce
+}
+
+// migrateEvery is the pause between two attempts to commit a migration.
+const migrateEvery = 100 * time.Millisecond
+
+// CompleteMigration returns once the system group has recorded format.LowestInForce or a higher level, or when ctx
+// ends. This node commits that level if it leads the group.
+func (u Upgrader) CompleteMigration(ctx context.Context) {
+	hasWarned := false
+	for !u.Formats.IsMigrated() {
+		err := u.commitMigration(ctx)
+		if err != nil && ctx.Err() == nil && !hasWarned {
+			hasWarned = true
+			u.Log.Warn("cannot record the migrated format level yet, and will try again", "error", err)
+		}
+		if !timing.Sleep(ctx, migrateEvery) {
+			return
+		}
+	}
+}
+
+func (u Upgrader) commitMigration(ctx context.Context) error {
+	// The level is read within a term and proposed for that term, so that it never replaces another leader's higher level.
+	s, _ := u.Engine.Status(ids.System)
+	if !s.Leads {
+		return nil
+	}
+	recorded, err := Recorded(u.Formats.state)
+	if err != nil || recorded >= format.LowestInForce {
+		return err
+	}
+	b := new(wire.Batch)
+	RaiseLevel(b, format.LowestInForce)
+	b.MarkEssential()
+	done := make(chan error, 1)
+	u.Engine.ProposeIn(ids.System, s.Term, b, func(err error) { done <- err })
+	err = timing.Await(ctx, done)
+	if err == nil {
+		u.Log.Info("the migration is complete", "format_level", int(format.LowestInForce))
+	}
+	return err
 }
