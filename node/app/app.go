@@ -187,7 +187,7 @@ type App struct {
 	consumptionExports consumption.Exports
 
 	scrub   *repair.Scrubber
-	healing healing
+	healing *repair.SelfRepair
 	member  repair.RebuildMember // as it was recorded at the start
 
 	serverCertificates *pki.ServerCertificates

@@ -14,7 +14,7 @@ import (
 func (a *App) openBackups(Options) error {
 	a.backups = backup.New(backup.Options{
 		Door: a.door, Store: a.store, Ring: a.ring, Level: a.formats.Level, SealChecks: a.sealKeys.Checks, ClusterKeys: a.sealKeys.RequiredByCluster,
-		Propose: a.engine.Propose, Outage: func() string { return api.DescribeOutage(a.ready()) },
+		Propose: a.engine.Propose, Outage: func() string { return api.DescribeOutage(a.readiness().Ready()) },
 	})
 	a.backups.UseHistory(backupHistory{a})
 	a.metrics.Counter("backup_read_bytes_total", "Uncompressed bytes of records that the backups requested from this node have read.",

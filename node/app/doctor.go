@@ -9,14 +9,11 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/codec/wire"
 	"dormouse/internal/util/release"
 	"dormouse/node/api"
-	"dormouse/node/api/access"
 	"dormouse/node/ops/certs"
 	"dormouse/node/ops/doctor"
 	"dormouse/node/ops/peers"
-	"dormouse/node/service/dataout/subscriptions"
 )
 
 // examiner implements api.Doctor. It collects the facts about the cluster that package doctor
@@ -59,7 +56,7 @@ func (e examiner) Diagnose(ctx context.Context) (api.Diagnosis, error) {
 	if format, err := cluster.Format(ctx); err == nil {
 		facts.Format = format
 	}
-	facts.Backup = e.readBackup()
+	facts.Backup = doctor.ReadBackup(e.a.lastBackup, e.a.access.System())
 	asking.Wait()
 	// After a recovery, read the shards again so that their state is newer than the nodes' reports.
 	// Otherwise a node that became a voter in between would appear to be outdated.
@@ -72,73 +69,12 @@ func (e examiner) Diagnose(ctx context.Context) (api.Diagnosis, error) {
 	return doctor.Diagnose(facts), nil
 }
 
-// maxTenantsAsked is the maximum number of tenants whose subscriptions a diagnosis reads concurrently.
-const maxTenantsAsked = 8
-
-// readSubscriptions returns the status of the subscriptions of all tenants. incomplete is true if some
-// subscriptions could not be read.
 func (e examiner) readSubscriptions(ctx context.Context) (all []doctor.Subscription, incomplete bool) {
 	ctx, cancel := context.WithTimeout(ctx, nodeStatusTimeout)
 	defer cancel()
 	tenants, err := e.a.allTenants()
-	incomplete = err != nil
-	var (
-		asking sync.WaitGroup
-		mu     sync.Mutex
-		slots  = make(chan struct{}, maxTenantsAsked)
-	)
-	for _, stored := range tenants {
-		slots <- struct{}{}
-		asking.Go(func() {
-			defer func() { <-slots }()
-			tenant := access.Named(stored)
-			list, err := e.a.subscriptions.List(ctx, tenant)
-			mu.Lock()
-			defer mu.Unlock()
-			incomplete = incomplete || err != nil
-			for _, s := range list {
-				all = append(all, subscriptionFacts(tenant, &s))
-			}
-		})
-	}
-	asking.Wait()
-	return all, incomplete
-}
-
-// subscriptionFacts converts the status of a subscription to the form that package doctor evaluates.
-func subscriptionFacts(tenant string, subscription *subscriptions.Subscription) doctor.Subscription {
-	s := subscription.Status
-	facts := doctor.Subscription{
-		Tenant: tenant, Name: subscription.Name, State: s.State, Reason: s.PauseReason, Warning: s.Warning, Partial: s.UnreachableShards > 0,
-		Lag: time.Duration(s.Lag * float64(time.Second)), Left: time.Duration(s.HoursLeft * float64(time.Hour)),
-		PausedByServer: s.State == subscriptions.Paused && !s.IsPausedByPerson(),
-		Unencrypted:    subscription.Target.IsUnencryptedByDefault(),
-	}
-	if s.State == subscriptions.Failing && s.LastError != nil {
-		facts.Reason = s.LastError.Message
-	}
-	return facts
-}
-
-// readBackup returns the facts about the last backup, or nil if they cannot be read.
-func (e examiner) readBackup() *doctor.Backup {
-	last, err := e.a.lastBackup.Time()
-	if err != nil {
-		return nil
-	}
-	token, err := e.a.lastBackup.Token()
-	if err != nil {
-		return nil
-	}
-	return &doctor.Backup{Last: last, Founded: e.foundingTime(), Token: token, WasSent: e.a.lastBackup.WasSent()}
-}
-
-// foundingTime returns the time at which the cluster created its first tenant, or the zero time if that
-// cannot be read.
-func (e examiner) foundingTime() time.Time {
-	value, _, _ := e.a.access.System().Get(wire.ClassTenant, access.TenantKey(access.Management))
-	tenant, _ := access.ParseTenant(access.Management, value)
-	return tenant.Created
+	all, incomplete = doctor.ReadSubscriptions(ctx, e.a.subscriptions, tenants)
+	return all, incomplete || err != nil
 }
 
 // report returns this node's contribution to the cluster's health report: its version, settings,

@@ -1,14 +1,11 @@
 package app
 
 import (
-	"errors"
-	"fmt"
 	"time"
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/intake"
 	"dormouse/actors/shell"
-	"dormouse/node/api"
 	"dormouse/node/transport/dtls"
 	"dormouse/node/transport/ingress"
 	"dormouse/persistence/store"
@@ -157,34 +154,4 @@ func (a *App) measureSockets() {
 		{"datagrams_truncated_total", "Datagrams from devices that were too long.",
 			func(s ingress.Stats) uint64 { return s.Truncated }},
 	})
-}
-
-// ready names what must be well for the node to serve.
-func (a *App) ready() []api.Condition {
-	space := a.store.Space()
-	disk := api.Condition{Name: "disk", Ready: space != store.Full}
-	switch space {
-	case store.Full:
-		disk.Detail = "The disk is full. New registrations and data are rejected; updates are accepted as long as there is space for them."
-	case store.Low:
-		disk.Detail = "The disk is getting full."
-	}
-	if since, stuck := a.store.Stuck(); stuck {
-		disk.Ready = false
-		disk.Detail = fmt.Sprintf("The disk hangs: a disk operation that began at %s has been blocked for seconds. "+
-			"This node cannot serve requests until the disk responds again.", since.UTC().Format(time.RFC3339))
-		disk.Finding = api.Finding{Code: api.FindingDiskHangs, Sentence: disk.Detail, Cure: "Check the disk."}
-	}
-	conditions := []api.Condition{a.storeCondition(), disk}
-	if a.peers == nil {
-		return conditions
-	}
-	c := api.Condition{Name: "cluster", Ready: true}
-	if err := a.peers.Ready(); err != nil {
-		c.Ready, c.Detail = false, err.Error()
-		c.Finding, _ = errors.AsType[api.Finding](err)
-	} else if f, copying := a.peers.Copying(); copying {
-		c.Ready, c.Detail, c.Finding = false, f.Error(), f
-	}
-	return append(append(conditions, c), a.outOfService()...)
 }

@@ -43,7 +43,7 @@ func (a *App) measureHealth() {
 	a.metrics.GaugeOf("build_info", "Always 1; the labels identify the running build.",
 		metrics.Labels{"version": build.Version, "revision": build.Revision, "goversion": build.Go}, func() float64 { return 1 })
 	a.metrics.Gauge("ready", "1 if /readyz responds with 200, otherwise 0.", func() float64 {
-		return float64(bit(!slices.ContainsFunc(a.ready(), func(c api.Condition) bool { return !c.Ready })))
+		return float64(bit(!slices.ContainsFunc(a.readiness().Ready(), func(c api.Condition) bool { return !c.Ready })))
 	})
 	a.metrics.Gauge("format_level", "Format level (data format version) that the cluster writes.", func() float64 { return float64(a.formats.Level()) })
 	a.metrics.Gauge("shards_led", "Shards that this node leads, not counting the system group.", func() float64 { return countOf(a.env.Shards.All(), a.shell.Leads) })

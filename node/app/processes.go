@@ -218,14 +218,14 @@ func (p processes) answer(r processRequest) processAnswer {
 		return p.a.serveScrub(*r.Scrub)
 	}
 	if r.Discard != nil {
-		return processAnswer{NodeStatus: api.NodeStatus{Missing: p.a.discardHere(*r.Discard)}}
+		return processAnswer{NodeStatus: api.NodeStatus{Missing: p.a.healing.Discard(*r.Discard)}}
 	}
 	if r.Stop {
 		p.a.isAskedToStop.Store(true)
 		time.AfterFunc(stopDelay, func() { p.a.fail(ErrStopAsked) })
 	}
 	status := p.a.vitals.Status()
-	status.Name, status.Version, status.Conditions = p.a.name(), p.a.version, p.a.ready()
+	status.Name, status.Version, status.Conditions = p.a.name(), p.a.version, p.a.readiness().Ready()
 	status.Cluster, status.WaitingRoom = p.a.config.ClusterName, new(p.a.vitals.WaitingRoom())
 	if !r.Details {
 		status.Day = nil

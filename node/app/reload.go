@@ -81,7 +81,7 @@ func (a *App) obey(c config.Config) error {
 	}
 	if a.peers != nil {
 		a.peers.SetRepairAfter(c.RepairAfter)
-		a.healing.isOff.Store(c.RepairAfter == 0)
+		a.healing.SetOff(c.RepairAfter == 0)
 	}
 	if a.level != nil {
 		a.level.Set(c.LogLevel)

@@ -10,7 +10,7 @@ import (
 	"dormouse/node/ops/repair"
 )
 
-// openScrub creates the service that verifies files and compares replicas.
+// openScrub creates the services that verify files, compare replicas and repair damage.
 func (a *App) openScrub(Options) error {
 	a.scrub = repair.NewScrubber(repair.ScrubOptions{
 		Dir: a.config.Data, Name: a.name(), Store: a.store, Engine: a.engine, Health: a.health, Log: a.logger,
@@ -27,6 +27,29 @@ func (a *App) openScrub(Options) error {
 		RereadInBackup: func(ctx context.Context, shard ids.Shard) error { return a.backups.Reread(ctx, shard) },
 		MendKeyFile:    a.sealKeys.MendFile,
 	})
+	a.healing = &repair.SelfRepair{
+		Self: a.self.ID, Name: a.name(), Store: a.store, Engine: a.engine, Scrub: a.scrub, Health: a.health, Log: a.logger, Fail: a.fail,
+		AskToRebuild: func(ctx context.Context, r repair.RebuildRequest) repair.RebuildDecision {
+			return askToRebuild(ctx, a.config, r)
+		},
+	}
+	if a.peers != nil {
+		a.healing.Cluster = a.peers
+	}
+	a.healing.SetOff(a.config.RepairAfter == 0)
+	return nil
+}
+
+// discard asks a node to replace its differing replica of a shard.
+func (a *App) discard(ctx context.Context, node string, shard ids.Shard) error {
+	n, _, err := processes{a}.find(ctx, node)
+	if err != nil {
+		return err
+	}
+	answer := processes{a}.ask(ctx, n, processRequest{Discard: &shard})
+	if answer.Missing != "" {
+		return api.Refuse(api.ErrConflict, "%s", answer.Missing)
+	}
 	return nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/services"
+	"dormouse/node/ops/peers"
 	"dormouse/node/service/credentials"
 	"dormouse/node/service/geo"
 	"dormouse/node/service/groups"
@@ -202,9 +203,9 @@ func (a *App) listServices() serviceList {
 		{Name: "journal for backups", Run: a.backups.Run, Records: records{wire.ClassJournal: ofHint}},
 		a.newProgressService(),
 		{Name: "time of the last backup", Methods: a.lastBackup, Routes: admin.BackupDestinationRoutes(a.lastBackup)},
-		{Name: "probes of the disk", Run: a.probeDisk},
+		{Name: "probes of the disk", Run: func(ctx context.Context) { a.healing.ProbeDisk(ctx, peers.StallAfter) }},
 		{Name: "scrub", Run: a.scrub.Run, Routes: admin.ScrubRoutes(a.scrub, a.discard)},
-		{Name: "healing", Run: a.heal},
+		{Name: "healing", Run: a.healing.Run},
 		{Name: "record of the membership", Run: a.recordMember},
 		{Name: "figures of the node", Run: a.recordVitals},
 		{Name: "figures of the waiting room", Run: a.sampleWaitingRoom},

@@ -42,23 +42,3 @@ func errClusterMissing(dir string) error {
 		"--cluster-cert, --cluster-key, --cluster-ca and --cluster-key-file as before. "+
 		"If the other nodes are lost, start it in the same way and then run dormouse doctor", dir)
 }
-
-// storeCondition returns the readiness condition of the store. The store is not ready if any of its
-// files were deleted or replaced while it is open.
-func (a *App) storeCondition() api.Condition {
-	path, lost := a.store.Lost()
-	if !lost {
-		return api.Condition{Name: "store", Ready: true}
-	}
-	f := api.Finding{
-		Code:     api.FindingLostFiles,
-		Sentence: fmt.Sprintf("Node %s rejects writes, because %s was deleted or replaced while the node was running.", a.name(), path),
-		Cure: "Do not stop the node yet, because only the files that it has open contain all data. Run now: dormouse backup NEW_FILE. " +
-			"Then stop the node, move the data directory away, and restore that backup with the node's seal key.",
-	}
-	if a.peers != nil {
-		f.Cure = "If the other nodes are healthy and this node does not rebuild itself within a minute, stop it, move its data directory away, " +
-			"and start it empty with --join and --replace. Otherwise: " + f.Cure
-	}
-	return api.Condition{Name: "store", Detail: f.Error(), Finding: f}
-}

@@ -10,6 +10,9 @@
 // Two checks that add to a node's [Report] perform I/O: [DeviceScan] reads the records of the devices, and
 // [DownloadProber] connects to the firmware download addresses.
 //
+// [ReadSubscriptions] and [ReadBackup] gather facts, and [Readiness] evaluates the conditions behind the probes
+// /readyz and /servez.
+//
 // # A stopped node
 //
 // [DiagnoseDirectory] inspects a data directory, and reports whether a node could start with it. [RefuseStart]

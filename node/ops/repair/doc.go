@@ -13,6 +13,7 @@
 //
 // The [Healer] cuts the damaged part out of the store, and then lets each affected replica fetch what differs from
 // its leader's. Nothing is cut out until every affected shard has an intact leader on another node.
+// [SelfRepair] decides when the Healer runs, and when the node stops for a rebuild.
 //
 // # Rebuilding a member
 //
