@@ -19,10 +19,12 @@ import (
 	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/provision"
 	"dormouse/internal/util/timing"
+	"dormouse/node/api/access"
 	"dormouse/node/config"
 	"dormouse/node/ops/backup"
 	"dormouse/node/ops/doctor"
 	"dormouse/node/service/dataout/feed"
+	"dormouse/node/service/settings"
 	"dormouse/node/transport/refusals"
 	"dormouse/persistence/store"
 	"dormouse/persistence/timers"
@@ -201,3 +203,16 @@ func (q queue) Due(now time.Time, limit int) ([]shell.Due, time.Time, error) {
 
 func (q queue) Armed(d shell.Due) bool { return q.Queue.Armed(timers.Due(d)) }
 func (q queue) Handled(d shell.Due)    { q.Queue.Handled(timers.Due(d)) }
+
+func (a *App) upkeep() settings.Upkeep { return settings.Upkeep{Group: a.access.System(), Env: a.env} }
+
+// keepsStarved reports whether a tenant has turned off the automatic failing of operations that have
+// been EXECUTING for too long. It is a callback for endpoint.Env. If the setting cannot be read, it
+// returns true, so that no operation is failed.
+func (a *App) keepsStarved(stored string) bool {
+	enabled, err := a.upkeep().FailsStarvedOperations(access.Named(stored))
+	if err != nil {
+		a.logger.Warn("cannot read a tenant's setting for failing stalled operations automatically", "tenant", access.Named(stored), "error", err)
+	}
+	return !enabled
+}

@@ -8,20 +8,19 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/internal/util/release"
 	"dormouse/node/api"
+	"dormouse/node/ops/health"
 	"dormouse/node/ops/metrics"
 )
 
 // serveMetrics registers the health metrics on which alerts are based, and opens the listener given by
 // --metrics, if any. It is called after the node has started and loaded its certificates.
 func (a *App) serveMetrics(ctx context.Context) error {
-	a.measureReplicas()
+	a.metrics.MeasureMembers(metrics.Members{Name: a.name(), Cluster: a.cluster(), Engine: a.engine, Peers: a.peers})
 	a.measureDevices(ctx)
 	a.measureHealth()
 	a.measureFaults()
-	a.measureMembers()
 	a.measureMaintenance()
 	a.measureCertificates()
-	a.measureRepair()
 	if a.config.Metrics == "" {
 		return nil
 	}
@@ -46,9 +45,9 @@ func (a *App) measureHealth() {
 		return float64(bit(!slices.ContainsFunc(a.readiness().Ready(), func(c api.Condition) bool { return !c.Ready })))
 	})
 	a.metrics.Gauge("format_level", "Format level (data format version) that the cluster writes.", func() float64 { return float64(a.formats.Level()) })
-	a.metrics.Gauge("shards_led", "Shards that this node leads, not counting the system group.", func() float64 { return countOf(a.env.Shards.All(), a.shell.Leads) })
+	a.metrics.Gauge("shards_led", "Shards that this node leads, not counting the system group.", func() float64 { return metrics.Count(a.env.Shards.All(), a.shell.Leads) })
 	a.metrics.Gauge("shards_without_leader", "Shards for which this node knows no leader, including the system group.", func() float64 {
-		return countOf(a.env.Shards.All(), a.leaderless)
+		return metrics.Count(a.env.Shards.All(), a.leaderless)
 	})
 }
 
@@ -58,15 +57,6 @@ func (a *App) leaderless(shard ids.Shard) bool {
 		return !status.Leads
 	}
 	return a.peers.KnownLeader(shard) == 0
-}
-
-func (a *App) measureMembers() {
-	for _, state := range []string{"alone", "up", "full", "failing", "draining", "leaving", "down", "joining", "foreign"} {
-		a.metrics.GaugeOf("cluster_nodes", "Number of cluster nodes in each state, as seen by this node.", metrics.Labels{"state": state}, func() float64 {
-			nodes, _ := a.cluster().Nodes(context.Background()) // empty while the members cannot be read
-			return countOf(nodes, func(n api.Node) bool { return n.State == state })
-		})
-	}
 }
 
 func (a *App) measureCertificates() {
@@ -82,11 +72,32 @@ func (a *App) measureCertificates() {
 	}
 }
 
-func countOf[T any](list []T, matches func(T) bool) (n float64) {
-	for _, item := range list {
-		if matches(item) {
-			n++
+func (a *App) measureFaults() {
+	a.metrics.GaugesBy("node_fault", "1 while this node has a kind of fault that dormouse doctor explains, otherwise 0.", "kind", func() map[string]float64 {
+		values := map[string]float64{}
+		faults := a.health().Faults(a.self.ID)
+		for _, kind := range health.Kinds {
+			values[kind] = float64(bit(slices.Contains(faults, kind)))
 		}
-	}
-	return n
+		return values
+	})
+	a.metrics.Gauge("scrub_age_seconds", "Time since this node began its last verification of all files, or since its first start.", func() float64 {
+		state := a.scrub.State()
+		return min(time.Since(state.Since), time.Since(state.Files.Began)).Seconds()
+	})
+}
+
+// measureDevices registers the number of registered devices, which is counted until ctx is done.
+func (a *App) measureDevices(ctx context.Context) {
+	counter := a.registered
+	a.sweeping.Go(func() { counter.Run(ctx) })
+	a.metrics.GaugeSeries("devices_registered", "Devices with a current LwM2M registration, in the shards that this node leads. Sum over all nodes.", nil,
+		func() []metrics.Series {
+			ctx, cancel := context.WithTimeout(ctx, metrics.ScrapePatience)
+			defer cancel()
+			if count, known := counter.Count(ctx); known {
+				return []metrics.Series{{Value: float64(count)}}
+			}
+			return nil
+		})
 }

@@ -43,15 +43,15 @@ func (a *App) pressure() owner.Pressure {
 }
 
 func (a *App) measureWaitingRoom() {
-	register(a.metrics.Gauge, a.shell.Waiting, []metric[shell.Waiting, int64]{
-		{"waiting_room_devices", "Devices that have datagrams in the overload queue.",
-			func(w shell.Waiting) int64 { return int64(w.Devices) }},
-		{"waiting_room_datagrams", "Datagrams in the overload queue.",
-			func(w shell.Waiting) int64 { return int64(w.Datagrams) }},
-		{"waiting_room_bytes", "Memory used by the overload queue.",
-			func(w shell.Waiting) int64 { return int64(w.Bytes) }},
-		{"waiting_room_limit_bytes", "Memory limit of the overload queue.",
-			func(w shell.Waiting) int64 { return int64(w.MaxBytes) }},
+	metrics.Register(a.metrics.Gauge, a.shell.Waiting, []metrics.Stat[shell.Waiting, int64]{
+		{Name: "waiting_room_devices", Help: "Devices that have datagrams in the overload queue.",
+			Read: func(w shell.Waiting) int64 { return int64(w.Devices) }},
+		{Name: "waiting_room_datagrams", Help: "Datagrams in the overload queue.",
+			Read: func(w shell.Waiting) int64 { return int64(w.Datagrams) }},
+		{Name: "waiting_room_bytes", Help: "Memory used by the overload queue.",
+			Read: func(w shell.Waiting) int64 { return int64(w.Bytes) }},
+		{Name: "waiting_room_limit_bytes", Help: "Memory limit of the overload queue.",
+			Read: func(w shell.Waiting) int64 { return int64(w.MaxBytes) }},
 	})
 	a.metrics.Gauge("waiting_room_wait_seconds", "How long the oldest datagram in the overload queue has been waiting.",
 		func() float64 { return a.shell.Waiting().Longest.Seconds() })

@@ -8,4 +8,5 @@
 //     the user or the tenant. Changes are not recorded in the audit log, because they affect no other user.
 //   - [Options] stores the tenant options of the Cumulocity IoT API, which are strings that clients save under a
 //     category and a key. No option affects the behaviour of the server.
+//   - [Upkeep] stores the maintenance settings of a tenant, and the problems that its users have dismissed.
 package settings

@@ -1,24 +1,25 @@
-package app
+package metrics
 
 import (
 	"dormouse/cluster/link"
 	"dormouse/cluster/provider"
 	"dormouse/cluster/shards"
 	"dormouse/cluster/stream"
+	"dormouse/node/ops/peers"
 	"dormouse/node/transport/route"
 )
 
-// measureCluster registers what is between nodes.
-func (a *App) measureCluster() {
-	a.measureCommands()
-	a.measureLink()
-	a.measureRoom()
-	a.measureMesh()
-	a.measureGroups()
+// MeasureCluster registers the metrics of the traffic between the nodes of a cluster.
+func (r *Registry) MeasureCluster(p *peers.Peers, room *route.Room, engine *shards.Engine) {
+	r.measureCommands(p)
+	r.measureLink(p)
+	r.measureRoom(room)
+	r.measureMesh(p)
+	r.measureGroups(engine)
 }
 
-func (a *App) measureCommands() {
-	register(a.metrics.Counter, func() provider.Stats { return a.peers.Actors().Stats() }, []metric[provider.Stats, int64]{
+func (r *Registry) measureCommands(p *peers.Peers) {
+	Register(r.Counter, func() provider.Stats { return p.Actors().Stats() }, []Stat[provider.Stats, int64]{
 		{"node_commands_total", "Commands sent to other nodes.",
 			func(s provider.Stats) int64 { return s.Calls }},
 		{"node_commands_served_total", "Commands processed for other nodes.",
@@ -34,8 +35,8 @@ func (a *App) measureCommands() {
 	})
 }
 
-func (a *App) measureLink() {
-	register(a.metrics.Counter, a.peers.LinkStats, []metric[link.Stats, uint64]{
+func (r *Registry) measureLink(p *peers.Peers) {
+	Register(r.Counter, p.LinkStats, []Stat[link.Stats, uint64]{
 		{"link_datagrams_sent_total", "Datagrams from or to devices, and routing hints, forwarded to other nodes.",
 			func(s link.Stats) uint64 { return s.Sent }},
 		{"link_frames_sent_total", "Frames with device datagrams sent to other nodes.",
@@ -49,17 +50,15 @@ func (a *App) measureLink() {
 		{"link_received_bytes_total", "Bytes received from other nodes in frames with device datagrams.",
 			func(s link.Stats) uint64 { return s.ReceivedBytes }},
 	})
-	a.metrics.Counter("datagrams_sent_direct_total", "Datagrams sent directly to devices that had contacted another node with the same address.",
-		func() float64 { return float64(a.counts.direct.Load()) })
 	for _, why := range link.Drops() {
-		a.metrics.CounterOf("link_dropped_total", "Datagrams or frames that were dropped between nodes, by reason.", "kind", why.String(),
-			func() float64 { return float64(a.peers.LinkStats().Dropped[why]) })
+		r.CounterOf("link_dropped_total", "Datagrams or frames that were dropped between nodes, by reason.", "kind", why.String(),
+			func() float64 { return float64(p.LinkStats().Dropped[why]) })
 	}
 }
 
-func (a *App) measureRoom() {
-	a.metrics.Gauge("datagrams_waiting", "Datagrams that are waiting until their shard has a leader.", func() float64 { return float64(a.room.Stats().Waiting) })
-	register(a.metrics.Counter, a.room.Stats, []metric[route.RoomStats, uint64]{
+func (r *Registry) measureRoom(room *route.Room) {
+	r.Gauge("datagrams_waiting", "Datagrams that are waiting until their shard has a leader.", func() float64 { return float64(room.Stats().Waiting) })
+	Register(r.Counter, room.Stats, []Stat[route.RoomStats, uint64]{
 		{"datagrams_held_total", "Datagrams that had to wait because their shard had no leader.",
 			func(s route.RoomStats) uint64 { return s.Held }},
 		{"datagrams_held_left_total", "Waiting datagrams that were delivered after their shard got a leader.",
@@ -71,10 +70,10 @@ func (a *App) measureRoom() {
 	})
 }
 
-func (a *App) measureMesh() {
-	a.metrics.Gauge("mesh_peers", "Number of other nodes that this node knows.", func() float64 { return float64(a.peers.MeshStats().Peers) })
-	a.metrics.Gauge("mesh_peers_reached", "Number of other nodes to which this node is connected.", func() float64 { return float64(a.peers.MeshStats().Reached) })
-	register(a.metrics.Counter, a.peers.MeshStats, []metric[stream.Stats, uint64]{
+func (r *Registry) measureMesh(p *peers.Peers) {
+	r.Gauge("mesh_peers", "Number of other nodes that this node knows.", func() float64 { return float64(p.MeshStats().Peers) })
+	r.Gauge("mesh_peers_reached", "Number of other nodes to which this node is connected.", func() float64 { return float64(p.MeshStats().Reached) })
+	Register(r.Counter, p.MeshStats, []Stat[stream.Stats, uint64]{
 		{"mesh_frames_sent_total", "Frames sent to other nodes over TCP.",
 			func(s stream.Stats) uint64 { return s.Sent }},
 		{"mesh_sent_bytes_total", "Bytes of Raft messages, shard snapshots and calls sent to other nodes. Commands use other connections, and are not counted.",
@@ -104,8 +103,8 @@ func (a *App) measureMesh() {
 	})
 }
 
-func (a *App) measureGroups() {
-	register(a.metrics.Counter, a.engine.Stats, []metric[shards.Stats, int64]{
+func (r *Registry) measureGroups(engine *shards.Engine) {
+	Register(r.Counter, engine.Stats, []Stat[shards.Stats, int64]{
 		{"raft_proposals_total", "Raft proposals that this node completed as a leader, including those with nothing to write.",
 			func(s shards.Stats) int64 { return s.Proposals }},
 		{"raft_proposals_failed_total", "Raft proposals that the store rejected, that reached a node other than the leader, or whose outcome a leader change left unknown.",
@@ -127,7 +126,7 @@ func (a *App) measureGroups() {
 		{"raft_states_sent_bytes_total", "Bytes of shard snapshots, and of their digests, sent to other nodes.",
 			func(s shards.Stats) int64 { return s.Served }},
 	})
-	register(a.metrics.Gauge, a.engine.Stats, []metric[shards.Stats, int64]{
+	Register(r.Gauge, engine.Stats, []Stat[shards.Stats, int64]{
 		{"raft_log_retained_bytes", "Uncompressed size of the Raft log that is kept on disk for absent or lagging replicas.",
 			func(s shards.Stats) int64 { return s.Retained }},
 	})
