@@ -31,7 +31,7 @@ func (n guardedNode) HasSeveralTenants() bool {
 }
 
 func (n guardedNode) Send(path wire.ReturnPath, datagram []byte) {
-	n.a.send([]shell.Out{{Path: path, Payload: datagram}})
+	n.a.egress.Send([]shell.Out{{Path: path, Payload: datagram}})
 }
 
 func (n guardedNode) Registration(id ids.Endpoint) (*endpoint.Registration, error) {

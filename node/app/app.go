@@ -179,7 +179,8 @@ type App struct {
 	sharedSockets route.AddressSharing
 	weakKeys      pki.WeakKeys
 	tenantReader  *route.TenantReader
-	links         *links        // of forwarded
+	egress        route.Egress
+	dispatcher    route.Dispatcher
 	admin         *admin.Server // nil: no HTTP listener
 
 	subscriptions *subscriptions.Service
@@ -203,8 +204,6 @@ type App struct {
 	version string
 	level   *slog.LevelVar
 	again   reloading
-	sending func([]byte)                  // of Options
-	tap     func(wire.ReturnPath, []byte) // lets a test without sockets receive all datagrams; usually nil
 
 	wrapJobDevices func(connector.Devices) connector.Devices // see Options
 
@@ -230,7 +229,7 @@ func New(c config.Config, o Options) (a *App, err error) {
 		o.Context = context.Background()
 	}
 	a = &App{
-		config: c, logger: o.Logger, version: o.Version, level: o.Level, sending: o.Sending, wrapJobDevices: o.wrapJobDevices, metrics: metrics.New(),
+		config: c, logger: o.Logger, version: o.Version, level: o.Level, wrapJobDevices: o.wrapJobDevices, metrics: metrics.New(),
 		again:    reloading{read: o.Settings, inForce: c},
 		announce: o.Announce, governs: make(chan struct{}, 1), hasAdmin: make(chan struct{}),
 		starts: o.Context, refused: refusals.New(o.Logger),
@@ -270,11 +269,12 @@ func (a *App) openShell(o Options) (err error) {
 	}
 	a.env.Audit = o.Audit
 	a.rejections = a.newRejections()
+	a.connectDatagrams(o)
 	options := shell.Options{
 		Env:      a.env,
 		Load:     a.loader(),
 		Propose:  a.propose,
-		Send:     a.send,
+		Send:     a.egress.Send,
 		Stray:    a.stray,
 		Timers:   func(id ids.Shard) shell.Timers { return queue{timers.New(a.store, id)} },
 		Notify:   a.notify,
@@ -310,12 +310,13 @@ func (a *App) openShell(o Options) (err error) {
 	if a.peers != nil {
 		a.router = remote.New(a.door)
 		a.room = a.newRoom()
-		options.Elsewhere, options.Disowned, options.RemoteSign = a.elsewhere, a.disowned, a.router.RemoteSign
+		options.Elsewhere, options.Disowned, options.RemoteSign = a.room.PassDatagram, a.egress.Disowned, a.router.RemoteSign
 		options.RemoteClaim, options.RemoteDisplace = a.router.RemoteClaim, a.router.RemoteDisplace
 		options.ConfirmLead, options.AwaitHandOver = others{a}.Read, true
 		options.System, options.Gate = a.peers.System(), a.peers.Gate()
 	}
 	a.shell, err = shell.New(options)
+	a.egress.Shell = a.shell
 	tenants := &route.TenantCache{State: a.store, Shards: a.env.Shards}
 	a.registers, a.tenantReader = a.newRegisterQueue(tenants), route.NewTenantReader(tenants)
 	return err
@@ -404,7 +405,7 @@ func (a *App) serve() error {
 		}
 	}
 	if a.sockets != nil {
-		if err := a.sockets.Serve(a.receiver()); err != nil {
+		if err := a.sockets.Serve(a.dispatcher.Receiver()); err != nil {
 			return err
 		}
 	}

@@ -1,7 +1,6 @@
 package app
 
 import (
-	"bytes"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -18,7 +17,6 @@ import (
 	"dormouse/node/ops/doctor"
 	"dormouse/node/service/images"
 	"dormouse/node/transport/download"
-	"dormouse/node/transport/ingress"
 )
 
 // downloads groups the components that serve firmware to devices. Together, the embedded types
@@ -44,7 +42,7 @@ func (a *App) newDownloads(state endpoint.State) (err error) {
 		CacheDir: filepath.Join(a.config.Data, "firmware-cache"), CacheSize: int64(c.Cache),
 	})
 	a.downloads.Server = download.New(download.Options{
-		Images: a.downloads.Service, Report: a.fleet.ReportDownload, Send: a.sendBlocks, Logger: a.logger,
+		Images: a.downloads.Service, Report: a.fleet.ReportDownload, Send: a.egress.SendBlocks, Logger: a.logger,
 		Find: func(t firmware.Token) (firmware.Download, bool, error) {
 			return firmware.FindDownload(state, a.env.Shards, t)
 		},
@@ -131,22 +129,6 @@ func (a *App) reloadDownloads() error {
 // download passes a firmware request that arrived over unencrypted CoAP to the download server.
 func (a *App) download(path wire.ReturnPath, m *coap.Message) {
 	a.downloads.CoAP(endpoint.DownloadClient{Path: path}, m)
-}
-
-// sendBlocks sends blocks of firmware images to the devices that requested them. A block for unencrypted CoAP
-// is sent directly. A block for DTLS is handed to the actor that holds the device's session, which encrypts
-// it. Errors are ignored, because the device repeats its request.
-func (a *App) sendBlocks(answers []endpoint.DownloadAnswer) {
-	out := outs.Get().(*[]ingress.Out)
-	for _, answer := range answers {
-		if to := answer.Client; to.Endpoint != 0 {
-			_ = a.shell.Post(to.Endpoint, &endpoint.DownloadAnswer{Client: to, Message: bytes.Clone(answer.Message)})
-		} else {
-			*out = append(*out, ingress.Out{Path: to.Path, Payload: answer.Message})
-		}
-	}
-	a.flush(out)
-	outs.Put(out)
 }
 
 func (a *App) measureDownloads() {

@@ -20,7 +20,7 @@ type Socketless struct {
 
 // StartSocketless starts the node, which passes all its datagrams to sent.
 func (a *App) StartSocketless(sent func(wire.ReturnPath, []byte)) (Socketless, error) {
-	a.tap = sent
+	a.egress.Tap = sent
 	if err := a.Start(); err != nil {
 		return Socketless{}, err
 	}

@@ -26,6 +26,7 @@ func (a *App) openSockets(Options) (err error) {
 	if err != nil {
 		return fmt.Errorf("app: cannot listen for CoAP: %w", err)
 	}
+	a.egress.Sockets = a.sockets
 	return nil
 }
 

@@ -38,7 +38,7 @@ func (a *App) measure() {
 	}
 	if a.peers != nil {
 		a.metrics.Counter("datagrams_sent_direct_total", "Datagrams sent directly to devices that had contacted another node with the same address.",
-			func() float64 { return float64(a.counts.direct.Load()) })
+			func() float64 { return float64(a.egress.SentDirectly()) })
 		a.metrics.MeasureCluster(a.peers, a.room, a.engine)
 	}
 }

@@ -103,7 +103,7 @@ func (a *App) openPeers(o Options) error {
 			return fmt.Errorf("app: the setting \"advertise\" is not a valid IP address and port: %w", err)
 		}
 	}
-	forwarded := a.forwarded
+	forwarded := a.dispatcher.Forwarded
 	if o.wrapForwarded != nil {
 		forwarded = o.wrapForwarded(forwarded)
 	}

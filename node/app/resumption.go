@@ -1,9 +1,6 @@
 package app
 
 import (
-	"crypto/rand"
-
-	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/config"
 	"dormouse/node/service/credentials"
@@ -17,7 +14,7 @@ func (a *App) allowResumption(o *dtls.Options) {
 	}
 	finder := &credentials.SessionFinder{Env: a.env, State: a.allShards(), MaxAge: a.config.Resumption.MaxAge}
 	o.Resume = finder.Find
-	o.NewSessionID = a.newSessionID
+	o.NewSessionID = a.sessionIDs().NewSessionID
 	commit := o.Commit
 	o.Commit = func(e dtls.Established, done func(error)) {
 		if e.Resumption != nil && (e.IsResumed || a.wantsToResume(e)) {
@@ -38,14 +35,6 @@ func (a *App) wantsToResume(e dtls.Established) bool {
 		return false
 	}
 	return !e.HasCID || e.OfferedSessionID || a.config.Resumption.Mode == config.ResumeAlways
-}
-
-// newSessionID makes the ID of a DTLS session. It does not check that the signpost is free, because a collision is rare
-// and costs another device only one full handshake.
-func (a *App) newSessionID() ids.SessionID {
-	var random [12]byte
-	rand.Read(random[:]) // never fails
-	return a.env.Key.NewSessionID(a.randomLedShard(), random)
 }
 
 func (a *App) measureResumptions() {

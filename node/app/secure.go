@@ -9,7 +9,6 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/session"
 	"dormouse/codec/dtlsrec"
-	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/traffic"
 	"dormouse/node/api"
@@ -26,12 +25,12 @@ func (a *App) openFront(o Options) (err error) {
 	a.hellos = route.NewHellos()
 	a.lateTraffic = fleet.NewLateTraffic()
 	options := dtls.Options{
-		Keys: a.keys, Send: a.answer, Commit: a.establish, Transient: isTransient, MaxHalfOpen: a.config.MaxHandshakes,
+		Keys: a.credentials.HandshakeKeys, Send: a.egress.Answer, Commit: a.establish, Transient: isTransient, MaxHalfOpen: a.config.MaxHandshakes,
 		QueueBytes: helloQueueBytes(), Busy: a.slowsHandshakes,
 		Events: a.frontEvents(), Audit: o.Audit, Certificate: a.handshakeCertificate, Authenticate: a.authenticate,
 	}
 	if a.config.ConnectionIDs {
-		options.NewCID = a.newCID
+		options.NewCID = a.sessionIDs().NewCID
 		options.Stays = func(path wire.ReturnPath) bool { return path.Bootstrap() }
 	}
 	a.allowResumption(&options)
@@ -42,57 +41,13 @@ func (a *App) openFront(o Options) (err error) {
 	return nil
 }
 
+func (a *App) sessionIDs() route.SessionIDs {
+	return route.SessionIDs{Env: a.env, Leads: a.shell.Leads}
+}
+
 // isTransient reports that a shard had no leader, or that its leader had no room or no time.
 func isTransient(err error) bool {
 	return errors.Is(err, api.ErrBusy) || errors.Is(err, api.ErrUnknown) || errors.Is(err, endpoint.ErrBusy) || errors.Is(err, context.DeadlineExceeded)
-}
-
-// keys returns the pre-shared keys of an identity, at the server that the path leads to.
-func (a *App) keys(path wire.ReturnPath, identity []byte) (all []dtls.Credential, err error) {
-	lookup := a.credentials.KnownKeys
-	if path.Bootstrap() {
-		lookup = a.credentials.KnownBootstrapKeys
-	}
-	keys, ended, err := lookup(identity)
-	for _, k := range keys {
-		all = append(all, dtls.Credential{Key: k.Secret, Endpoint: k.Endpoint, Serial: k.Serial})
-	}
-	for _, k := range ended {
-		all = append(all, dtls.Credential{Key: k.Secret, Endpoint: k.Endpoint, IsEnded: true})
-	}
-	return all, err
-}
-
-// maxCIDTries bounds the search for a Connection ID that no session has: with a
-// million sessions in a shard one in 4000 is taken.
-const maxCIDTries = 4
-
-// maxShardTries bounds the search for a shard that is led here: with fewer than one
-// in fifty of them the signpost may lie elsewhere, at the price of a call.
-const maxShardTries = 100
-
-// newCID makes a Connection ID of a shard that this node leads, if there is one. A
-// shard that cannot be read gives whichever comes first, as does one where none is
-// found: it would cut an older session off.
-func (a *App) newCID() (cid ids.CID) {
-	for range maxCIDTries {
-		shard := a.randomLedShard()
-		cid = a.env.Key.NewCID(shard, a.env.Random())
-		sign := wire.CIDSign(cid)
-		if _, taken, err := a.store.Get(shard, sign.Class, sign.Key(), nil); err != nil || !taken {
-			break
-		}
-	}
-	return cid
-}
-
-// randomLedShard returns a shard that this node leads, or any shard if it finds none.
-func (a *App) randomLedShard() ids.Shard {
-	shard := ids.Shard(a.env.Random() % uint32(a.env.Shards))
-	for tries := 0; tries < maxShardTries && !a.shell.Leads(shard); tries++ {
-		shard = ids.Shard(a.env.Random() % uint32(a.env.Shards))
-	}
-	return shard
 }
 
 // establish takes a finished handshake to the endpoint that it was made as.

@@ -55,7 +55,7 @@ func (a *App) knowsHandle(handle uint32) bool { return a.tenantReader.Knows(hand
 
 func (a *App) newRegisterQueue(tenants *route.TenantCache) *route.RegisterQueue {
 	return route.NewRegisterQueue(route.RegisterOptions{
-		Shell: a.shell, Backlog: a.shell.Backlog, Known: a.knowsHandle, Tenant: tenants.Tenant, Answer: a.answer, Count: a.counts.fault,
+		Shell: a.shell, Backlog: a.shell.Backlog, Known: a.knowsHandle, Tenant: tenants.Tenant, Answer: a.egress.Answer, Count: a.counts.fault,
 		Leads: func(id ids.Endpoint) bool { return a.shell.Leads(a.env.Shards.Of(id)) },
 	})
 }

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"dormouse/actors/intake"
-	"dormouse/actors/shell"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/node/service/pki"
 	"dormouse/node/transport/coaptcp"
 	"dormouse/node/transport/refusals"
 	"dormouse/node/transport/route"
@@ -22,15 +22,18 @@ import (
 func (a *App) openTCP(Options) error {
 	c := &a.config.TCP
 	routers := sync.Pool{New: func() any { return a.newRouter() }}
+	clients := pki.TLSClients{
+		Authenticate: a.authenticate, Post: a.postEstablish, Transient: isTransient, Failed: a.rejections.HandshakeFailed, WeakKeys: &a.weakKeys,
+	}
 	server, err := coaptcp.Listen(coaptcp.Options{
-		Addresses: c.CoAP, SecureAddresses: c.CoAPS, Node: a.pathNode(), Key: a.env.Key,
+		Addresses: c.CoAP, SecureAddresses: c.CoAPS, Node: a.egress.PathNode(), Key: a.env.Key,
 		MaxConnections: a.maxTCPConnections(), PingAfter: c.Ping,
 		Forward: func(path wire.ReturnPath, to ids.Endpoint, datagram []byte, age time.Duration) {
 			r := routers.Get().(*route.Router)
 			r.Forwarded(&wire.Forward{Path: path, Endpoint: to, Datagram: datagram, Waited: age})
 			routers.Put(r)
 		},
-		AwaitTurn: a.front.AwaitTurn, Certificate: a.handshakeCertificate, Establish: a.establishTLS,
+		AwaitTurn: a.front.AwaitTurn, Certificate: a.handshakeCertificate, Establish: clients.Establish,
 		Faulted: a.connectionFaulted,
 		Rejected: func(path wire.ReturnPath, m *coap.Message, fault intake.Fault) {
 			a.counts.fault(fault)
@@ -62,23 +65,6 @@ func (a *App) maxTCPConnections() int {
 	a.logger.Warn("the limit of open files allows fewer TCP connections than --max-tcp-connections; raise it with ulimit -n",
 		"files", files.Cur, "connections", available)
 	return int(available)
-}
-
-// sendToStream passes a datagram from an endpoint to one of this node's TCP connections.
-func (a *App) sendToStream(path wire.ReturnPath, sender ids.Endpoint, datagram []byte) {
-	if server := a.tcp.Load(); server != nil {
-		server.Send(path, sender, datagram)
-	}
-}
-
-// reportsUnreachableStream tells the sender of a datagram if its TCP connection is at another node that is down, and
-// reports whether it has done so. The datagram must then not be forwarded.
-func (a *App) reportsUnreachableStream(o shell.Out) bool {
-	server := a.tcp.Load()
-	if !o.Path.IsStream() || server == nil || !a.peers.IsDown(o.Path.Node) {
-		return false
-	}
-	return server.ReportUnreachable(o.Path, o.Endpoint, o.Payload)
 }
 
 // closeTCP releases the devices' connections. Their last messages need the other nodes, so it must be called while this

@@ -19,6 +19,8 @@
 //	TCP and TLS (Router.Forwarded)
 //	any message                                    the endpoint that node/transport/coaptcp has named
 //
+// A [Dispatcher] feeds the Router and the Guard from the sockets and from other nodes. An [Egress] sends datagrams to devices.
+//
 // Routing keeps no state for a peer, except for the Registers that wait during a storm ([RegisterQueue]) and the
 // tenants of endpoints under overload ([TenantCache]).
 //

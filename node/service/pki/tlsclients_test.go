@@ -1,4 +1,4 @@
-package app
+package pki
 
 import (
 	"context"
@@ -6,17 +6,16 @@ import (
 	"testing"
 
 	"dormouse/actors/endpoint"
-	"dormouse/node/service/pki"
 	"dormouse/node/transport/refusals"
 )
 
 // A client may give up for good after an alert, so a cause that is the server's must not produce one.
 func TestOnlyALastingCauseFailsATLSHandshake(t *testing.T) {
 	for cause, want := range map[error]error{
-		&pki.Refusal{Cause: refusals.Revoked}:           errCertificateRejected,
-		&pki.Refusal{Cause: refusals.Suspended}:         errTLSSuspended,
+		&Refusal{Cause: refusals.Revoked}:               errCertificateRejected,
+		&Refusal{Cause: refusals.Suspended}:             errTLSSuspended,
 		fmt.Errorf("commit: %w", endpoint.ErrSuspended): errTLSSuspended,
-		&pki.Refusal{Cause: refusals.DiskFull}:          errTLSUnavailable,
+		&Refusal{Cause: refusals.DiskFull}:              errTLSUnavailable,
 		endpoint.ErrFull:                                errTLSUnavailable,
 		endpoint.ErrCredentials:                         errTLSUnavailable,
 		context.DeadlineExceeded:                        errTLSUnavailable,

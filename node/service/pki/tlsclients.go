@@ -1,4 +1,4 @@
-package app
+package pki
 
 import (
 	"context"
@@ -8,8 +8,8 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/session"
 	"dormouse/codec/dtlsrec"
+	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
-	"dormouse/node/service/pki"
 	"dormouse/node/transport/coaptcp"
 	"dormouse/node/transport/dtls"
 	"dormouse/node/transport/refusals"
@@ -29,28 +29,41 @@ const (
 	maxEstablishPause = time.Second
 )
 
-// establishTLS implements coaptcp.Options.Establish. It applies the rules of DTLS to the client's certificate.
-func (a *App) establishTLS(ctx context.Context, h coaptcp.Handshake) (name string, err error) {
+// TLSClients admits the devices that connect with CoAP over TLS: it authenticates a client's certificate, and commits the
+// session to the device. All fields are required.
+type TLSClients struct {
+	Authenticate func(wire.ReturnPath, dtls.Client) (dtls.Credential, error)
+	// Post takes a session to the device with the given endpoint name, without blocking.
+	Post func(name string, ev *endpoint.Establish)
+	// Transient reports whether another attempt may succeed after an error.
+	Transient func(error) bool
+	// Failed records a client that was not admitted.
+	Failed   func(dtls.Failed)
+	WeakKeys *WeakKeys
+}
+
+// Establish implements coaptcp.Options.Establish. It applies the rules of DTLS to the client's certificate.
+func (c TLSClients) Establish(ctx context.Context, h coaptcp.Handshake) (name string, err error) {
 	var credential dtls.Credential
 	kind := dtls.BadCertificate
 	err = dtls.CheckChain(h.Chain)
 	if err == nil {
-		credential, err = a.authenticateAndCommit(ctx, h)
+		credential, err = c.authenticateAndCommit(ctx, h)
 		pause := minEstablishPause
-		for err != nil && isTransient(err) && timing.Sleep(ctx, pause) {
+		for err != nil && c.Transient(err) && timing.Sleep(ctx, pause) {
 			pause = min(2*pause, maxEstablishPause)
-			credential, err = a.authenticateAndCommit(ctx, h)
+			credential, err = c.authenticateAndCommit(ctx, h)
 		}
 		kind = dtls.NotCommitted
 	}
 	if err == nil {
-		a.weakKeys.NoteHandshake(credential.Endpoint, h.Chain[0])
+		c.WeakKeys.NoteHandshake(credential.Endpoint, h.Chain[0])
 		return credential.Endpoint, nil
 	}
 	if errors.Is(err, endpoint.ErrOvertaken) { // the device is not at fault, and is connected
 		return "", endpoint.ErrOvertaken
 	}
-	a.rejections.HandshakeFailed(dtls.Failed{Path: h.Path, Kind: kind, Endpoint: credential.Endpoint, Err: err})
+	c.Failed(dtls.Failed{Path: h.Path, Kind: kind, Endpoint: credential.Endpoint, Err: err})
 	if kind == dtls.BadCertificate {
 		return "", errCertificateRejected
 	}
@@ -59,7 +72,7 @@ func (a *App) establishTLS(ctx context.Context, h coaptcp.Handshake) (name strin
 
 // rejectionFor returns what a TLS client is told about an error of authenticateAndCommit.
 func rejectionFor(err error) *coaptcp.Rejection {
-	refusal, isRefused := errors.AsType[*pki.Refusal](err)
+	refusal, isRefused := errors.AsType[*Refusal](err)
 	switch {
 	case errors.Is(err, endpoint.ErrSuspended), isRefused && refusal.Cause == refusals.Suspended:
 		return errTLSSuspended
@@ -69,8 +82,8 @@ func rejectionFor(err error) *coaptcp.Rejection {
 	return errTLSUnavailable
 }
 
-func (a *App) authenticateAndCommit(ctx context.Context, h coaptcp.Handshake) (dtls.Credential, error) {
-	credential, err := a.authenticate(h.Path, dtls.Client{Chain: h.Chain})
+func (c TLSClients) authenticateAndCommit(ctx context.Context, h coaptcp.Handshake) (dtls.Credential, error) {
+	credential, err := c.Authenticate(h.Path, dtls.Client{Chain: h.Chain})
 	if err != nil {
 		return credential, err
 	}
@@ -79,7 +92,7 @@ func (a *App) authenticateAndCommit(ctx context.Context, h coaptcp.Handshake) (d
 		return credential, err
 	}
 	done := make(chan error, 1)
-	a.postEstablish(credential.Endpoint, &endpoint.Establish{
+	c.Post(credential.Endpoint, &endpoint.Establish{
 		Session: s, Path: h.Path, Serial: credential.Serial, Age: time.Since(h.Accepted), Traffic: h.Traffic,
 		Reply: func(err error) { done <- err },
 	})
