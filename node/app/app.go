@@ -25,6 +25,7 @@ import (
 	"dormouse/node/ops/backup"
 	"dormouse/node/ops/certs"
 	"dormouse/node/ops/clock"
+	"dormouse/node/ops/doctor"
 	"dormouse/node/ops/metrics"
 	"dormouse/node/ops/peers"
 	"dormouse/node/ops/repair"
@@ -207,8 +208,7 @@ type App struct {
 
 	wrapJobDevices func(connector.Devices) connector.Devices // see Options
 
-	stopChecks    sync.Mutex // lets one request to stop a node see the result of the previous one
-	isAskedToStop atomic.Bool
+	processes *doctor.Processes
 
 	failed   chan error // gets the first fault that ends the node
 	sweeping sync.WaitGroup
@@ -305,7 +305,8 @@ func (a *App) openShell(o Options) (err error) {
 	a.door = owner.NewDoor(door)
 	a.door.Pacer.Pressure = a.pressure
 	a.door.Pacer.IsTransferring = func() bool { return len(a.engine.Transfers()) > 0 }
-	a.door.Handle(owner.KindProcess, processes{a}.serve)
+	a.processes = a.newProcesses()
+	a.door.Handle(owner.KindProcess, a.processes.Serve)
 	a.door.Handle(owner.KindRefusals, a.refused.Serve)
 	if a.peers != nil {
 		a.router = remote.New(a.door)

@@ -28,7 +28,7 @@ func (a *App) newBulkOperations() (s *campaigns.Service, bulk, entry serviceEntr
 	a.jobs = s
 	a.env.AskPermit = s.Campaigns().AskPermit
 	a.env.CampaignPaused = s.Campaigns().Paused
-	a.revisions.Needed = neededRevisions(s)
+	a.revisions.Needed = s.NeededRevisions
 	bulk = serviceEntry{
 		Name: "bulk operations", Methods: s, Run: s.Run, ChangeOwner: s.Campaigns().ChangeOwner,
 		Routes:       admin.BulkOperationRoutes(func(tenant string) api.BulkOperations { return s.In(access.Stored(tenant)) }),

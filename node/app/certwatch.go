@@ -25,7 +25,7 @@ func (a *App) newCertificateWatch() serviceEntry {
 // readDeviceCertificates collects the facts about DTLS certificates that the doctor command evaluates.
 // It only reads, and never creates a missing server certificate.
 func (e examiner) readDeviceCertificates(ctx context.Context) (facts doctor.DTLS) {
-	ctx, cancel := context.WithTimeout(ctx, nodeStatusTimeout)
+	ctx, cancel := context.WithTimeout(ctx, doctor.StatusTimeout)
 	defer cancel()
 	tenants, err := e.a.allTenants()
 	servers, _ := e.a.serverCertificates.Stored() // Findings reports the error below

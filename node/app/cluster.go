@@ -6,6 +6,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/node/admin"
 	"dormouse/node/api"
+	"dormouse/node/ops/doctor"
 	"dormouse/node/ops/health"
 	"dormouse/node/ops/peers"
 )
@@ -62,7 +63,7 @@ func (a *App) newProgressService() serviceEntry {
 	a.transfers = &peers.Transfers{
 		Store: a.store, Engine: a.engine, Cluster: a.cluster(), Health: a.health,
 		Ask: func(ctx context.Context, n api.Node, r peers.ProgressRequest) *health.RedundancyReport {
-			return processes{a}.ask(ctx, n, processRequest{Progress: &r}).Progress
+			return a.processes.Ask(ctx, n, doctor.NodeRequest{Progress: &r}).Progress
 		},
 	}
 	return serviceEntry{Name: "progress of copying replicas", Run: a.transfers.Run, Routes: admin.ProgressRoutes(a.transfers.Progress)}

@@ -2,15 +2,11 @@ package app
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
-	"time"
 
-	"dormouse/codec/ids"
 	"dormouse/internal/domain/decoder"
 	"dormouse/internal/domain/search"
-	"dormouse/internal/util/timing"
 	"dormouse/node/core/system"
 	"dormouse/node/service/decoders"
 )
@@ -49,28 +45,6 @@ func (a *App) resolveGroupsOfDecoders(ctx context.Context, tenant string, s sear
 		return nil, err
 	}
 	return groups[0], nil
-}
-
-// decoderGroupsEvery is how often the node looks up the device groups that decoders name in their device
-// filters.
-const decoderGroupsEvery = 10 * time.Second
-
-// followGroupsOfDecoders periodically looks up the device groups that decoders name in their device filters,
-// until ctx is done. Only one node does this work: the current leader of the system group, the Raft group
-// that holds the cluster-wide data.
-func (a *App) followGroupsOfDecoders(ctx context.Context) {
-	for timing.Sleep(ctx, decoderGroupsEvery) {
-		if _, isLeader := a.door.Led(ids.System); !isLeader {
-			continue
-		}
-		tenants, err := a.allTenants()
-		for _, tenant := range tenants {
-			err = errors.Join(err, a.protocols.FollowGroups(ctx, tenant))
-		}
-		if err != nil && ctx.Err() == nil {
-			a.logger.Warn("cannot resolve the group names in the device filters of decoders", "error", err)
-		}
-	}
 }
 
 func (a *App) measureDecoders() {

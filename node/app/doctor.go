@@ -30,7 +30,7 @@ func (e examiner) NoteBackup(ctx context.Context, receipt api.BackupReceipt) err
 }
 
 // Diagnose collects facts from all nodes and returns the cluster's health report. The nodes are queried
-// concurrently, so any number of unresponsive nodes delay the result by at most two timeouts (nodeStatusTimeout).
+// concurrently, so any number of unresponsive nodes delay the result by at most two timeouts (doctor.StatusTimeout).
 func (e examiner) Diagnose(ctx context.Context) (api.Diagnosis, error) {
 	cluster := e.a.cluster()
 	nodes, err := cluster.Nodes(ctx)
@@ -42,7 +42,7 @@ func (e examiner) Diagnose(ctx context.Context) (api.Diagnosis, error) {
 	for i, n := range nodes {
 		asking.Go(func() {
 			asked := time.Now()
-			answer := processes(e).ask(ctx, n, processRequest{Report: true})
+			answer := e.a.processes.Ask(ctx, n, doctor.NodeRequest{Report: true})
 			facts.Nodes[i] = doctor.Node{Node: n, Status: answer.NodeStatus, Report: answer.Report, SealKeys: answer.SealKeys, Asked: asked, Answered: time.Now()}
 		})
 	}
@@ -70,7 +70,7 @@ func (e examiner) Diagnose(ctx context.Context) (api.Diagnosis, error) {
 }
 
 func (e examiner) readSubscriptions(ctx context.Context) (all []doctor.Subscription, incomplete bool) {
-	ctx, cancel := context.WithTimeout(ctx, nodeStatusTimeout)
+	ctx, cancel := context.WithTimeout(ctx, doctor.StatusTimeout)
 	defer cancel()
 	tenants, err := e.a.allTenants()
 	all, incomplete = doctor.ReadSubscriptions(ctx, e.a.subscriptions, tenants)

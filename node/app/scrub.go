@@ -7,6 +7,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
+	"dormouse/node/ops/doctor"
 	"dormouse/node/ops/repair"
 )
 
@@ -22,7 +23,7 @@ func (a *App) openScrub(Options) error {
 			return slices.DeleteFunc(nodes, func(n api.Node) bool { return n.State == "joining" || n.State == "foreign" }), err
 		},
 		Ask: func(ctx context.Context, to api.Node, m repair.ScrubMessage) *repair.ScrubResponse {
-			return processes{a}.ask(ctx, to, processRequest{Scrub: &m}).Scrub
+			return a.processes.Ask(ctx, to, doctor.NodeRequest{Scrub: &m}).Scrub
 		},
 		RereadInBackup: func(ctx context.Context, shard ids.Shard) error { return a.backups.Reread(ctx, shard) },
 		MendKeyFile:    a.sealKeys.MendFile,
@@ -38,23 +39,4 @@ func (a *App) openScrub(Options) error {
 	}
 	a.healing.SetOff(a.config.RepairAfter == 0)
 	return nil
-}
-
-// discard asks a node to replace its differing replica of a shard.
-func (a *App) discard(ctx context.Context, node string, shard ids.Shard) error {
-	n, _, err := processes{a}.find(ctx, node)
-	if err != nil {
-		return err
-	}
-	answer := processes{a}.ask(ctx, n, processRequest{Discard: &shard})
-	if answer.Missing != "" {
-		return api.Refuse(api.ErrConflict, "%s", answer.Missing)
-	}
-	return nil
-}
-
-func (a *App) serveScrub(m repair.ScrubMessage) processAnswer {
-	ctx, cancel := context.WithTimeout(context.Background(), nodeStatusTimeout)
-	defer cancel()
-	return processAnswer{Scrub: a.scrub.Serve(ctx, m)}
 }

@@ -8,6 +8,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/node/api"
+	"dormouse/node/ops/doctor"
 	"dormouse/node/ops/sealkeys"
 )
 
@@ -68,7 +69,7 @@ func (a *App) sealKeysOfOthers(ctx context.Context) (others []sealkeys.Keys, com
 	answers := make([]*sealkeys.Keys, len(nodes))
 	var asking sync.WaitGroup
 	for i, n := range nodes {
-		asking.Go(func() { answers[i] = processes{a}.ask(ctx, n, processRequest{}).SealKeys })
+		asking.Go(func() { answers[i] = a.processes.Ask(ctx, n, doctor.NodeRequest{}).SealKeys })
 	}
 	asking.Wait()
 	for _, keys := range answers {

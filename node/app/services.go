@@ -11,6 +11,7 @@ import (
 	"dormouse/node/core/services"
 	"dormouse/node/ops/peers"
 	"dormouse/node/service/credentials"
+	"dormouse/node/service/devicetypes"
 	"dormouse/node/service/geo"
 	"dormouse/node/service/groups"
 	"dormouse/node/service/traffic"
@@ -73,6 +74,7 @@ func (a *App) listServices() serviceList {
 	bulkService, bulkOperations, campaigns := a.newBulkOperations()
 	ruleService, alarmRules := a.newAlarmRules()
 	reportService, scheduledReports := a.newReports()
+	typeUpkeep := devicetypes.Upkeep{Service: a.protocols, Door: a.door, Tenants: a.allTenants, Logger: a.logger}
 	return serviceList{
 		{
 			Name: "endpoints", Run: a.registers.Run, ChangeOwner: a.forgetRefusal,
@@ -144,10 +146,10 @@ func (a *App) listServices() serviceList {
 			Records: records{wire.ClassDecoding: ofOwnership, wire.ClassFields: ofDevice, wire.ClassPayload: ofOwnership},
 			Caches:  caches{"recent calls": {Moved: stays, Removed: stays, CleanedUp: stays, TenantRemoved: deleted}},
 		},
-		{Name: "groups in the filters of decoders", Run: a.followGroupsOfDecoders, RewriteFilters: a.protocols.RewriteFilters,
+		{Name: "groups in the filters of decoders", Run: typeUpkeep.FollowGroupsOfDecoders, RewriteFilters: a.protocols.RewriteFilters,
 			Filters: services.FiltersOf(a.protocols.RewriteFilters, search.StoredFilter{Owner: "a decoder in a mapping"})},
 		{Name: "changes of many mappings", Routes: admin.MappingRoutes(a.protocols)},
-		{Name: "alarms about inherited mappings", Run: a.raiseOverdueMappingAlarms},
+		{Name: "alarms about inherited mappings", Run: typeUpkeep.RaiseOverdueMappingAlarms},
 		{
 			Name: "measurements, events and alarms", Methods: a.telemetry,
 			Run:         func(ctx context.Context) { a.telemetry.Keep(ctx, a.logger) },
@@ -204,7 +206,7 @@ func (a *App) listServices() serviceList {
 		a.newProgressService(),
 		{Name: "time of the last backup", Methods: a.lastBackup, Routes: admin.BackupDestinationRoutes(a.lastBackup)},
 		{Name: "probes of the disk", Run: func(ctx context.Context) { a.healing.ProbeDisk(ctx, peers.StallAfter) }},
-		{Name: "scrub", Run: a.scrub.Run, Routes: admin.ScrubRoutes(a.scrub, a.discard)},
+		{Name: "scrub", Run: a.scrub.Run, Routes: admin.ScrubRoutes(a.scrub, a.processes.Discard)},
 		{Name: "healing", Run: a.healing.Run},
 		{Name: "record of the membership", Run: a.recordMember},
 		{Name: "figures of the node", Run: a.recordVitals},

@@ -10,6 +10,8 @@
 // Two checks that add to a node's [Report] perform I/O: [DeviceScan] reads the records of the devices, and
 // [DownloadProber] connects to the firmware download addresses.
 //
+// [Processes] carries the requests with which one node asks another for its status or its report, or tells it to stop.
+//
 // [ReadSubscriptions] and [ReadBackup] gather facts, and [Readiness] evaluates the conditions behind the probes
 // /readyz and /servez.
 //

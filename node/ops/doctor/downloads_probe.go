@@ -17,7 +17,7 @@ import (
 
 const (
 	// probeTimeout is the timeout for checking that one firmware download address is reachable. It is well
-	// below the timeout for a node's status request, so that a cluster health check does not time
+	// below StatusTimeout, the timeout for a node's status request, so that a cluster health check does not time
 	// out.
 	probeTimeout = time.Second
 	// udpProbeTimeout is how long a UDP probe waits for a response or an ICMP error. A probe that

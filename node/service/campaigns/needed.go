@@ -2,6 +2,7 @@ package campaigns
 
 import (
 	"bytes"
+	"context"
 	"errors"
 
 	"dormouse/actors/operations"
@@ -72,4 +73,22 @@ func (j *needyJob) needs(op *operations.Operation) (bool, error) {
 	}
 	t, err := parseTarget(op.Device, record)
 	return t.overdue(), err
+}
+
+// NeededRevisions lists the profile revisions (snapshots of a named set of device settings) that a tenant's campaigns
+// still refer to.
+func (s *Service) NeededRevisions(ctx context.Context, tenant string) (map[int64]bool, error) {
+	needed := map[int64]bool{}
+	for page := (api.Page{Size: 100}); ; {
+		list, err := s.In(tenant).Campaigns().List(ctx, nil, page)
+		for _, c := range list.Items {
+			if c.Profile != nil {
+				needed[c.Profile.Revision] = true
+			}
+		}
+		page.Cursor = list.Cursor
+		if err != nil || page.Cursor == "" {
+			return needed, err
+		}
+	}
 }
