@@ -40,6 +40,9 @@ func TestEverySentinelIsPlain(t *testing.T) {
 			source, err := os.ReadFile(path)
 			for _, match := range sentinel.FindAllStringSubmatch(string(source), -1) {
 				text, name := match[1], match[2]
+				if name == "query" || name == "target" || name == "x509" { // two fields of requests, and a library
+					continue
+				}
 				found++
 				if plain := Plain(text + ": why: " + text); strings.Contains(" "+plain, " "+name+": ") && !strings.Contains(text+":", " "+name+":") {
 					t.Errorf("%s: %q stays %q: add %s to the packages in errortext.go", path, text, plain, name)
