@@ -7,6 +7,7 @@ import (
 	"dormouse/actors/command"
 	"dormouse/actors/firmware"
 	"dormouse/actors/firmware/firmwarework"
+	"dormouse/actors/firmware/installed"
 	"dormouse/actors/operations"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
@@ -32,7 +33,7 @@ func (h resumedJobHost) work() firmwarework.Resumption {
 
 func (h firmwareHost) Operations() firmwarework.Operations { return jobOperations{queueView{h.e}} }
 func (h firmwareHost) Campaigns() firmwarework.Campaigns   { return jobCampaigns{h.e} }
-func (h firmwareHost) Installed() firmwarework.Tracker     { return h.e.installed() }
+func (h firmwareHost) Installed() installed.Tracker        { return h.e.installed() }
 
 func (h firmwareHost) HasJob() bool { return h.e.at.Updating }
 func (h firmwareHost) SetHasJob(has bool) {

@@ -7,7 +7,7 @@ import (
 
 	"dormouse/actors/changelog"
 	"dormouse/actors/firmware"
-	"dormouse/actors/firmware/firmwarework"
+	"dormouse/actors/firmware/installed"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 	"dormouse/internal/domain/devicetype"
@@ -16,19 +16,19 @@ import (
 
 const firmwareObject = firmware.FirmwareObject
 
-var firmwareVersionPath = firmwarework.FirmwareVersionPath
+var firmwareVersionPath = installed.FirmwareVersionPath
 
-// installedHost gives a firmwarework.Tracker, which tracks a device's software, access to the device's state. It
-// implements firmwarework.TrackerHost, where the methods are documented.
+// installedHost gives a installed.Tracker, which tracks a device's software, access to the device's state. It
+// implements installed.Host, where the methods are documented.
 type installedHost struct{ hostBase }
 
-func (e *Endpoint) installed() firmwarework.Tracker {
-	return firmwarework.NewTracker(installedHost{hostBase{e}})
+func (e *Endpoint) installed() installed.Tracker {
+	return installed.NewTracker(installedHost{hostBase{e}})
 }
 
-func (h installedHost) Device() firmwarework.TrackerDevice {
+func (h installedHost) Device() installed.Device {
 	r := h.e.reg()
-	return firmwarework.TrackerDevice{
+	return installed.Device{
 		Fragments: r.Settings.Fragments, Changed: r.Settings.Changed, Objects: r.Objects.Objects, Doubts: r.doubts(),
 	}
 }
@@ -42,7 +42,7 @@ func (h installedHost) MarkChanged(now time.Time) {
 	h.e.saveRegistration = true
 }
 
-func (h installedHost) SetDoubts(d firmwarework.Doubts) {
+func (h installedHost) SetDoubts(d installed.Doubts) {
 	h.e.reg().learn().doubted = d
 	h.e.saveRegistration = true
 }
@@ -91,7 +91,7 @@ func (h installedHost) HasJobUninstalled(instance lwm2m.Path) bool {
 // noteSoftware updates the device's list of installed software from the values of a message. It does nothing if the
 // message says nothing new about components or packages, or if a newer notification has already arrived.
 func noteSoftware(e *Endpoint, arrival time.Time, nodes []lwm2m.Node, from *origin, fx *Effects) {
-	m := firmwarework.TrackerMessage{Values: nodes, Requested: from.paths}
+	m := installed.Message{Values: nodes, Requested: from.paths}
 	for i := range nodes {
 		n := &nodes[i]
 		if firmware.IsSoftware(n.Path) && n.Path.Len() >= 3 && e.judge(arrival, n.Path, n.At, from).Kind != reading.Old {
@@ -102,7 +102,7 @@ func noteSoftware(e *Endpoint, arrival time.Time, nodes []lwm2m.Node, from *orig
 		slices.ContainsFunc(from.paths, firmware.IsSoftware)
 	if (len(m.News) > 0 || m.IsComplete) && !from.overtaken {
 		host := installedMessageHost{installedHost{hostBase{e}}, from.storedAt}
-		firmwarework.NewTracker(host).FollowMessage(arrival, &m, fx)
+		installed.NewTracker(host).FollowMessage(arrival, &m, fx)
 	}
 }
 
@@ -117,7 +117,7 @@ func (h installedMessageHost) RecordAlarm(arrival time.Time, alarmType string, a
 	h.e.recordAlarmAt(h.now, arrival, alarmType, a, fx)
 }
 
-func (r *Registration) doubts() firmwarework.Doubts {
+func (r *Registration) doubts() installed.Doubts {
 	if r.learned == nil {
 		return nil
 	}

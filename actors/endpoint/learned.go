@@ -5,7 +5,7 @@ import (
 
 	"dormouse/actors/agenda"
 	"dormouse/actors/decoding"
-	"dormouse/actors/firmware/firmwarework"
+	"dormouse/actors/firmware/installed"
 	"dormouse/actors/observe"
 	"dormouse/actors/observe/observework"
 	"dormouse/actors/replacement"
@@ -26,7 +26,7 @@ type learned struct {
 	defaultPeriods observe.RenewalDefaults
 	attempts       basicAttempts
 	skips          decoding.Skips
-	doubted        firmwarework.Doubts
+	doubted        installed.Doubts
 
 	replacement *replacement.Record // may be nil
 	units       devicetype.Units    // from format level 8 on
@@ -105,7 +105,7 @@ func (l *learned) parseSection(tag byte, f *wire.Fields) {
 	case tagSkips:
 		l.skips = decoding.ParseSkips(f)
 	case tagDoubtedPackages:
-		l.doubted = firmwarework.ParseDoubts(f)
+		l.doubted = installed.ParseDoubts(f)
 	case tagUnits:
 		l.units = devicetype.ParseUnits(f)
 	case tagReplacement:

@@ -6,7 +6,7 @@ import (
 
 	"dormouse/actors/agenda"
 	"dormouse/actors/firmware"
-	"dormouse/actors/firmware/firmwarework"
+	"dormouse/actors/firmware/installed"
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
 )
@@ -40,11 +40,11 @@ func (w Work) Next(now time.Time, fx *agenda.Effects) bool {
 		return false
 	}
 	path, _ := p.WantsRead(now)
-	r := monitorRead{part: p, path: cmp.Or(path, firmwarework.FirmwareVersionPath), checksProfile: p.ChecksProfile(now)}
+	r := monitorRead{part: p, path: cmp.Or(path, installed.FirmwareVersionPath), checksProfile: p.ChecksProfile(now)}
 	if !r.checksProfile && path.Len() == 1 && p.WatchesVersion(path) {
 		r.firstObject = path
 		if path.Object() == deviceObject {
-			r.path = firmwarework.FirmwareVersionPath
+			r.path = installed.FirmwareVersionPath
 		}
 	}
 	send := w.prepareRead(now, r)
@@ -79,7 +79,7 @@ func (w Work) readEnded(now time.Time, r monitorRead, result ReadResult, fx *age
 	switch {
 	case result.Unheard() && !isIgnored, result.IsWrongFormat:
 		// The Read is repeated at the next wake-up, or in the next format.
-	case readsSoftware && (result.Succeeded() || isNotFound && r.path == firmwarework.FirmwareVersionPath):
+	case readsSoftware && (result.Succeeded() || isNotFound && r.path == installed.FirmwareVersionPath):
 		w.readNextSoftwareObject(now, r, fx)
 	default:
 		lwm2m.SortNodes(result.Values)

@@ -6,7 +6,7 @@ import (
 
 	"dormouse/actors/agenda"
 	"dormouse/actors/firmware"
-	"dormouse/actors/firmware/firmwarework"
+	"dormouse/actors/firmware/installed"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 )
@@ -21,7 +21,7 @@ const deviceObject = 3
 
 // firstSoftwareObject returns the object at which the Reads for a part begin.
 func (w Work) firstSoftwareObject(p *Part) lwm2m.Path {
-	if p.Subjects.HasFirmware() && firmwarework.FirmwareVersion(w.host.Registration().Fragments) != "" {
+	if p.Subjects.HasFirmware() && installed.FirmwareVersion(w.host.Registration().Fragments) != "" {
 		return lwm2m.NewPath(deviceObject)
 	}
 	return w.softwareObjectAfter(deviceObject)
@@ -54,9 +54,9 @@ func (w Work) readNextSoftwareObject(now time.Time, r monitorRead, fx *agenda.Ef
 // softwareVersions returns the text that must stay the same during the monitoring period of a part.
 func (w Work) softwareVersions(p *Part, firstObject lwm2m.Path) string {
 	fragments := w.host.Registration().Fragments
-	versions := p.Subjects.Among(firmwarework.InstalledSoftware(fragments))
+	versions := p.Subjects.Among(installed.Software(fragments))
 	if firstObject == lwm2m.NewPath(deviceObject) {
-		return "the firmware " + firmwarework.FirmwareVersion(fragments) + " with " + versions
+		return "the firmware " + installed.FirmwareVersion(fragments) + " with " + versions
 	}
 	return versions
 }

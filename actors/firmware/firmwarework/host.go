@@ -7,6 +7,7 @@ import (
 	"dormouse/actors/campaign"
 	"dormouse/actors/command"
 	"dormouse/actors/firmware"
+	"dormouse/actors/firmware/installed"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -24,7 +25,7 @@ type Host interface {
 
 	Operations() Operations
 	Campaigns() Campaigns
-	Installed() Tracker
+	Installed() installed.Tracker
 	// Images returns nil if the node does not support firmware updates.
 	Images() Images
 }

@@ -1,4 +1,4 @@
-package firmwarework
+package installed
 
 import (
 	"encoding/json"

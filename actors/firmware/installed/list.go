@@ -1,4 +1,4 @@
-package firmwarework
+package installed
 
 import (
 	"slices"
@@ -13,13 +13,13 @@ import (
 	"dormouse/internal/domain/devicetype"
 )
 
-// InstalledSoftware returns the entries of c8y_SoftwareList, given the fragments of a managed object.
-func InstalledSoftware(fragments string) []platform.InstalledSoftware {
+// Software returns the entries of c8y_SoftwareList, given the fragments of a managed object.
+func Software(fragments string) []platform.InstalledSoftware {
 	return platform.InstalledSoftwareOf(fragment(fragments, platform.SoftwareListFragment))
 }
 
 func (t Tracker) software() []platform.InstalledSoftware {
-	return InstalledSoftware(t.host.Device().Fragments)
+	return Software(t.host.Device().Fragments)
 }
 
 // Runs reports whether the software list has a component or package in the given version.
@@ -37,8 +37,8 @@ func hasPackage(list []platform.InstalledSoftware, name string) bool {
 	})
 }
 
-// TrackerMessage is a message of the device that concerns its components (object 33629) or packages (object 9).
-type TrackerMessage struct {
+// Message is a message of the device that concerns its components (object 33629) or packages (object 9).
+type Message struct {
 	Values    []lwm2m.Node // all values of the message
 	News      []lwm2m.Node // the values of those two objects that are not older than the last known values
 	Requested []lwm2m.Path // the paths that were read or observed
@@ -47,14 +47,14 @@ type TrackerMessage struct {
 }
 
 // covers reports whether the message is the complete response to a Read of the whole instance.
-func (m *TrackerMessage) covers(instance lwm2m.Path) bool {
+func (m *Message) covers(instance lwm2m.Path) bool {
 	return m.IsComplete && slices.ContainsFunc(m.Requested, func(p lwm2m.Path) bool { return p.Contains(instance) })
 }
 
 // FollowMessage updates the software list from the values of a message. An instance that the response to a Read omits
 // is removed from the list, unless the response has no values of that object at all and the device's registration
 // contradicts it. A package that is in doubt after a restore needs stronger evidence; see unclearInstances.
-func (t Tracker) FollowMessage(now time.Time, m *TrackerMessage, fx *agenda.Effects) {
+func (t Tracker) FollowMessage(now time.Time, m *Message, fx *agenda.Effects) {
 	unclear := t.unclearInstances(m)
 	usable := m.News
 	if len(unclear) > 0 {

@@ -1,4 +1,4 @@
-package firmwarework
+package installed
 
 import (
 	"slices"
@@ -34,7 +34,7 @@ func ParseDoubts(f *wire.Fields) (d Doubts) {
 // With adds the installed packages that the given update commands would have replaced. fragments are those of the
 // device's managed object.
 func (d Doubts) With(fragments string, updates []string) Doubts {
-	list := InstalledSoftware(fragments)
+	list := Software(fragments)
 	for _, text := range updates {
 		lines, _ := command.ParseBlanked(text) // an error gives no lines
 		for _, l := range lines {
@@ -56,7 +56,7 @@ func (t Tracker) HasDoubts() bool { return len(t.host.Device().Doubts) > 0 }
 
 // unclearInstances returns the instances of doubted packages for which a message shows neither that the package is
 // there nor that it is gone. Such a package stays in the software list, and stays in doubt.
-func (t Tracker) unclearInstances(m *TrackerMessage) (unclear []lwm2m.Path) {
+func (t Tracker) unclearInstances(m *Message) (unclear []lwm2m.Path) {
 	if !t.HasDoubts() {
 		return nil
 	}
@@ -74,7 +74,7 @@ func (t Tracker) unclearInstances(m *TrackerMessage) (unclear []lwm2m.Path) {
 
 // isUnclear reports whether a message refers to an instance of object 9, but does not show which package is installed
 // there.
-func (t Tracker) isUnclear(instance lwm2m.Path, m *TrackerMessage) bool {
+func (t Tracker) isUnclear(instance lwm2m.Path, m *Message) bool {
 	own := slices.DeleteFunc(slices.Clone(m.News), func(n lwm2m.Node) bool { return !instance.Contains(n.Path) })
 	if len(own) == 0 { // if the instance was requested by itself, its part of a split Read got 4.04
 		return slices.Contains(m.Requested, instance) && !t.confirmsAbsence(instance)
@@ -84,7 +84,7 @@ func (t Tracker) isUnclear(instance lwm2m.Path, m *TrackerMessage) bool {
 
 // showsAllPackages reports whether the response to a Read shows the contents of every instance of object 9 that the
 // device lists.
-func (t Tracker) showsAllPackages(m *TrackerMessage) bool {
+func (t Tracker) showsAllPackages(m *Message) bool {
 	packages := lwm2m.NewPath(firmware.PackageObject)
 	isEmpty := !slices.ContainsFunc(m.News, func(n lwm2m.Node) bool { return packages.Contains(n.Path) })
 	if isEmpty && slices.Contains(m.Requested, packages) {

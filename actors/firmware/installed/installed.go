@@ -1,4 +1,4 @@
-package firmwarework
+package installed
 
 import (
 	"slices"
@@ -11,10 +11,10 @@ import (
 	"dormouse/internal/domain/devicetype"
 )
 
-// TrackerHost is what a Tracker needs of the device's endpoint.
-type TrackerHost interface {
+// Host is what a Tracker needs of the device's endpoint.
+type Host interface {
 	// Device returns facts from the device's registration, which it reads if necessary.
-	Device() TrackerDevice
+	Device() Device
 	// ChangeFragments sets fragments of the managed object.
 	ChangeFragments([]devicetype.MappedChange)
 	// MarkChanged sets TrackerDevice.Changed.
@@ -40,8 +40,8 @@ type TrackerHost interface {
 	HasJobUninstalled(instance lwm2m.Path) bool
 }
 
-// TrackerDevice holds facts from the device's registration. Its slices must not be modified.
-type TrackerDevice struct {
+// Device holds facts from the device's registration. Its slices must not be modified.
+type Device struct {
 	Fragments string        // the fragments of the managed object, as one JSON object
 	Changed   time.Time     // when a user or an update last changed the fragments
 	Objects   []link.Object // the object list
@@ -49,15 +49,15 @@ type TrackerDevice struct {
 }
 
 // lists reports whether the object list has exactly the given path.
-func (d TrackerDevice) lists(p lwm2m.Path) bool {
+func (d Device) lists(p lwm2m.Path) bool {
 	return slices.ContainsFunc(d.Objects, func(o link.Object) bool { return o.Path == p })
 }
 
 // Tracker follows what is installed on one device. It is a small value that the endpoint makes for each use.
-type Tracker struct{ host TrackerHost }
+type Tracker struct{ host Host }
 
 // NewTracker binds a Tracker to an endpoint.
-func NewTracker(host TrackerHost) Tracker { return Tracker{host} }
+func NewTracker(host Host) Tracker { return Tracker{host} }
 
 // fragment returns one of the stored fragments, or nil if it does not exist.
 func fragment(fragments, name string) []byte {
