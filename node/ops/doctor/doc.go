@@ -7,13 +7,13 @@
 // grouped into topics, such as disks or clocks. A topic counts as checked only if all of its input was available,
 // and missing input is itself reported as a problem.
 //
-// Two checks that add to a node's [Report] perform I/O: [DeviceScan] reads the records of the devices, and
-// [DownloadProber] connects to the firmware download addresses.
+// [DeviceScan] (the records of the devices), [DownloadProber] (the firmware download addresses), [ReadSubscriptions]
+// and [ReadBackup] gather some of these facts.
 //
-// [Processes] carries the requests with which one node asks another for its status or its report, or tells it to stop.
+// # A running node
 //
-// [ReadSubscriptions] and [ReadBackup] gather facts, and [Readiness] evaluates the conditions behind the probes
-// /readyz and /servez.
+// [Readiness] evaluates the conditions behind the probes /readyz and /servez. [Processes] carries the requests with
+// which one node asks another for its status or its [Report], or tells it to stop.
 //
 // # A stopped node
 //

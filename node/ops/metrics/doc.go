@@ -11,6 +11,8 @@
 //
 // A [Listener] never blocks, and the number of time series is limited, whatever the devices send.
 //
+// The files stats.go, cluster.go and members.go define the metrics that are read from other components at a scrape.
+//
 // # Recent history
 //
 // [VitalsRecorder] keeps what the cluster pages show of a node: its load and overload queue over the last day, the

@@ -19,6 +19,9 @@
 // [Alone] and [Among] present the nodes and shards to the API, and [Transfers] reports how far the copying of
 // replicas has come.
 //
+// The [MemberRecorder] keeps a list of the other nodes outside the store, so that a node that has lost its store can
+// find its cluster.
+//
 // # The format level
 //
 // [Formats] is this node's view of the cluster-wide data format version (codec/format). The agreed level is stored

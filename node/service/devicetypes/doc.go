@@ -8,6 +8,8 @@
 //	deviceProtocol   3303/1.1       the object definition (docs/formats/protocols.md)
 //	resourceMapping  3303/1.1/5700  the mapping of one resource
 //
+// [Upkeep] runs the periodic work for the device types of all tenants, on the leader of the system group.
+//
 // # Suggested mappings
 //
 // [SuggestResources] and [SuggestMapping] propose mappings for an LwM2M object, based only on the object's

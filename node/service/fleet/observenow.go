@@ -79,7 +79,7 @@ func (s *ObserveNow) Run(ctx context.Context) {
 // Door returns the router for calls to shard leaders, and the service's tenant. It implements owner.Service.
 func (s *ObserveNow) Door() (*owner.Door, string) { return s.door, s.tenant }
 
-// In returns the ObserveNow for the given tenant. It implements owner.ObserveNow.
+// In returns the ObserveNow for the given tenant. It implements owner.Service.
 func (s *ObserveNow) In(tenant string) *ObserveNow { return &ObserveNow{s.state, tenant} }
 
 type startArgs struct {

@@ -19,7 +19,8 @@
 // so for only one tenant. Once one tenant has such a proof, the CA admits no new devices for other tenants until
 // they have a proof too.
 //
-// [WeakKeys] remembers the devices whose last TLS handshake with this node used a short RSA key.
+// [TLSClients] admits the devices that connect with CoAP over TLS, and [WeakKeys] remembers those whose last
+// handshake with this node used a short RSA key.
 //
 // # The cluster's own CAs
 //

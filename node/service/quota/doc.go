@@ -1,4 +1,8 @@
-// Package quota counts the bytes that each tenant stores, and enforces the tenant's storage quota.
+// Package quota enforces each tenant's limits on stored bytes, devices and unfinished operations.
+//
+// # Storage
+//
+// [Service] counts the bytes that each tenant stores.
 //
 //	commit ──▶ meter: which parts of a shard have changed
 //	request ─▶ Service.Reserve ─▶ account: last count + what this node has admitted since
@@ -10,8 +14,10 @@
 // is read while the caller waits. A large part is read in the background, and the larger it is, the
 // less often.
 //
-// The package never rejects data that devices report, and a shard that cannot be counted does not block
+// The service never rejects data that devices report, and a shard that cannot be counted does not block
 // a request. docs/quotas.md describes the rules and their tolerances.
 //
-// [Counts] enforces the two other quotas of a tenant: the number of devices, and of unfinished operations.
+// # Devices and operations
+//
+// [Counts] limits the number of a tenant's devices, and of its unfinished operations.
 package quota
