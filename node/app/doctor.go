@@ -47,7 +47,7 @@ func (e examiner) Diagnose(ctx context.Context) (api.Diagnosis, error) {
 		})
 	}
 	asking.Go(func() { facts.Subscriptions, facts.SubscriptionsUnread = e.readSubscriptions(ctx) })
-	asking.Go(func() { facts.DTLS = e.readDeviceCertificates(ctx) })
+	asking.Go(func() { facts.DTLS = e.a.certificateSources().ReadDTLS(ctx) })
 	facts.TenantsKeepingOperations = e.a.tenantsKeepingOperations()
 	// A fact that cannot be read keeps its zero value, and the diagnosis reports it as not checked.
 	if shards, err := cluster.Shards(ctx); err == nil {
@@ -115,7 +115,7 @@ func (a *App) report() *doctor.Report {
 		}
 	}
 	r.WeakKeys = a.weakKeys.List()
-	a.reportOwnCertificates(r)
+	a.certificateSources().AddToReport(r)
 	devices := doctor.DeviceScan{Env: a.env, Leads: a.shell.Leads}
 	r.Observations = devices.QuietObservations()
 	r.StrayRecords = a.counts.strayHistory.Recent(a.totalStrayRecords())

@@ -88,3 +88,10 @@ func (a *App) postOperations() settings.PostOperations {
 
 // modelOf returns the object definitions of a tenant, which also determine which resources are secret.
 func (a *App) modelOf(tenant string) *model.Registry { return a.env.ModelOf(access.Stored(tenant)) }
+
+// storedQuota is how many bytes a tenant may store, by the name that records have for it;
+// 0 is no bound, as for a tenant that nobody made.
+func (a *App) storedQuota(tenant string) int64 {
+	quotas, _ := a.access.QuotasOf(tenant) // an error comes with empty quotas
+	return quotas.Stored
+}
