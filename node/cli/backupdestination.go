@@ -20,10 +20,10 @@ import (
 
 // destination is a place that is about to receive a backup, with what the cluster remembers about it.
 type destination struct {
-	remembered backup.Destination
-	directory  string // empty in S3 and for standard output
-	mount      string // the present mount point; empty in S3
-	isEmptied  bool   // it holds none of the backups that the cluster has saved there
+	remembered backup.Destination // its ID is empty for standard output
+	directory  string             // empty in S3 and for standard output
+	mount      string             // the present mount point; empty in S3
+	isEmptied  bool               // it holds none of the backups that the cluster has saved there
 }
 
 // examineDestination compares a directory or an S3 prefix, which holds the named backups, with the cluster's memory
@@ -93,8 +93,10 @@ func (r backupRun) confirm(d destination, saved *archive.Manifest) (isCounted bo
 	if keyErr != nil && r.keyFile != "" { // a key in the environment may be meant for a node
 		return false, fmt.Errorf(failure, keyErr)
 	}
-	body, _ := json.Marshal(backup.Saved{Mount: d.mount, Backup: saved.Name()}) // it consists of strings
-	_, err = r.node.do(http.MethodPost, backup.DestinationPath+d.remembered.ID, body)
+	if d.remembered.ID != "" {
+		body, _ := json.Marshal(backup.Saved{Mount: d.mount, Backup: saved.Name()}) // it consists of strings
+		_, err = r.node.do(http.MethodPost, backup.DestinationPath+d.remembered.ID, body)
+	}
 	if err == nil {
 		body, _ := json.Marshal(api.BackupReceipt{SealKeyCopies: copies, Mark: saved.Mark}) // it consists of strings and a number
 		_, err = r.node.do(http.MethodPost, api.BackupSavedPath, body)
