@@ -2,10 +2,8 @@ package devices
 
 import (
 	"net/http"
-	"slices"
 	"strings"
 
-	"dormouse/internal/domain/search"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 )
@@ -48,38 +46,7 @@ func showSearch(v *web.Visit) (web.View, error) {
 	for i := range found.Devices {
 		p.Rows = append(p.Rows, fleetview.NewDeviceRow(&found.Devices[i], v.Clock))
 	}
-	if err == nil {
-		err = p.addAttributeMatches(v)
-	}
 	return web.View{Template: "search-results", Data: p}, err
-}
-
-// minAttributeHits is the number of suggestions that are reserved for devices that match by their attributes, so
-// that a customer number is found even if many device names contain the same digits.
-const minAttributeHits = fleetview.MaxHits / 2
-
-// addAttributeMatches suggests the devices that have the typed text in their attributes, after those that have the
-// text in their names. It serves clusters that do not support loose searches yet.
-func (p *searchPage) addAttributeMatches(v *web.Visit) error {
-	byName, _ := search.Parse(p.Typed) // the API has accepted this text
-	search, ok := fleetview.InAttributes(byName)
-	if !ok {
-		return nil
-	}
-	found, err := fleetview.FindWithAttributes(v, nil, search.String(), "", fleetview.MaxHits)
-	var more []fleetview.DeviceRow
-	for i := range found.Devices {
-		row := fleetview.NewDeviceRow(&found.Devices[i], v.Clock)
-		row.Matched = fleetview.MatchedAttributes(search, &found.Devices[i])
-		if at := slices.IndexFunc(p.Rows, func(r fleetview.DeviceRow) bool { return r.ID == row.ID }); at >= 0 {
-			p.Rows[at] = row
-		} else {
-			more = append(more, row)
-		}
-	}
-	byNames := min(len(p.Rows), fleetview.MaxHits-min(len(more), minAttributeHits))
-	p.Rows = append(p.Rows[:byNames], more[:min(len(more), fleetview.MaxHits-byNames)]...)
-	return err
 }
 
 // redirectToDevice serves links from other systems, which know a device only by its endpoint name.
