@@ -46,12 +46,6 @@ type Outcome struct {
 	Code msgcode.Code // the meaning of the remark in Reason, if any
 }
 
-// DiffersIn stands in the reason of such a Duplicate, before the columns.
-const DiffersIn = ", and differs: "
-
-// RemainsIn stands in the reason of an Updated line whose PATH has changed, before the number of the device's other groups.
-const RemainsIn = ". The device also remains in "
-
 // ResultsHeader is the first line of a file of results; AppendRow appends the others.
 const ResultsHeader = "line;endpoint id;result;column;reason\r\n"
 

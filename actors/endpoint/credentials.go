@@ -177,11 +177,6 @@ func (c *Credentials) Open(s Sealer, key []byte) ([]byte, error) {
 	return c.open(s, key, c.Key)
 }
 
-// OpenFormer is the key of Former, which there must be.
-func (c *Credentials) OpenFormer(s Sealer, key []byte) ([]byte, error) {
-	return c.open(s, key, c.Former.Key)
-}
-
 func (c *Credentials) open(s Sealer, place, sealed []byte) ([]byte, error) {
 	plain, err := s.Open(nil, sealed, SealPlace(wire.ClassCredentials, place))
 	if err != nil {

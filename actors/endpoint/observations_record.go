@@ -9,12 +9,6 @@ import (
 	"dormouse/internal/domain/devicetype"
 )
 
-// These are the types of the alarms about problems with resources that the server should observe automatically.
-const (
-	NotObservedAlarm       = observework.NotObservedAlarm
-	AttributesRefusedAlarm = observework.AttributesRefusedAlarm
-)
-
 // observeRecord returns a view of the registration fields that are needed to manage observations. The view points into
 // r, so changes to its observations also change r.
 func (r *Registration) observeRecord() observework.Record {

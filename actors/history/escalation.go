@@ -26,10 +26,6 @@ func (r *Recorder) TakeEscalations() (list []*series.Alarm) {
 	return list
 }
 
-// TakeEscalated returns the most severe alarm whose severity has risen since the last call, or nil if there is none. It
-// discards all other pending escalations.
-func (r *Recorder) TakeEscalated() *series.Alarm { return append(r.TakeEscalations(), nil)[0] }
-
 // noteOpened records a newly opened alarm for TakeOpened. Only the newest alarm of each type and
 // severity is kept.
 func (r *Recorder) noteOpened(a series.Alarm) {

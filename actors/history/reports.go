@@ -46,16 +46,6 @@ func (p *Place) Alarms() (alarms []*series.Alarm, err error) {
 	return alarms, nil
 }
 
-// DropAlarms writes to b the deletion of a removed device's uncleared alarms, which nobody could clear
-// any more. It writes nothing if the device has no such alarms.
-func (p *Place) DropAlarms(b *wire.Batch) error {
-	alarms, err := p.Alarms()
-	if err == nil && len(alarms) > 0 {
-		b.DeleteRange(wire.ClassAlarm, p.prefix(), wire.PrefixEnd(p.prefix()))
-	}
-	return err
-}
-
 // Alarm returns the device's uncleared alarm of the given type, or nil if there is no such alarm. The
 // first call loads all uncleared alarms. The result belongs to the recorder and must not be modified.
 func (r *Recorder) Alarm(kind string) (*series.Alarm, error) {

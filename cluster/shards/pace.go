@@ -69,10 +69,6 @@ func (e *Engine) SetTransferRate(bytesPerSecond int64) {
 	e.rate.Store(bytesPerSecond)
 }
 
-// TransferRate returns the combined rate limit for this node's snapshot transfers, in bytes per second. It is negative
-// if there is no limit.
-func (e *Engine) TransferRate() int64 { return e.rate.Load() }
-
 // pace blocks until the rate limiter b allows n more bytes, or until the engine stops. While it waits, it periodically
 // calls keepAlive, which may be nil.
 func (e *Engine) pace(b *budget, n int, keepAlive func()) {

@@ -139,13 +139,6 @@ func (d *Directory) newest() (*Manifest, error) {
 	})
 }
 
-// Newest returns the manifest of the most recent readable backup, on which the next incremental backup
-// builds. It returns an empty manifest if there is no such backup.
-func (d *Directory) Newest() *Manifest {
-	m, _ := d.newest() // Save reports the error
-	return m
-}
-
 // Save is like Add, for a source that takes the list of stored chunks as a slice.
 func (d *Directory) Save(fetch Fetch) (r Received, err error) {
 	return d.Add(context.Background(), func(_ *Manifest, have iter.Seq[ID]) (io.ReadCloser, error) { return fetch(slices.Collect(have)) })

@@ -137,9 +137,6 @@ const (
 	New
 )
 
-// Orders lists the names of the orders Next, Name and New, as typed after "sort:".
-var Orders = [...]string{Next: "next", Name: "name", New: "new"}
-
 // Severities lists the values that the search key "alarm:" accepts, from most to least severe.
 var Severities = [...]string{"critical", "major", "minor", "warning"}
 

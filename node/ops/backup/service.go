@@ -34,8 +34,6 @@ type Options struct {
 	Propose func(shard ids.Shard, b *wire.Batch, done func(error))
 	// Outage returns the description of a lost majority, or "" if this node knows of none. It may be nil.
 	Outage func() string
-	// Backlog is not used. Backups yield to devices through the Pacer of the Door.
-	Backlog func() int
 }
 
 // Service creates backups, and serves snapshots of this node's shards to backups that other nodes

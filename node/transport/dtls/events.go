@@ -81,10 +81,6 @@ var failureNames = [failures]string{
 // FailureKinds is the number of kinds, for tables of counters.
 const FailureKinds = int(failures)
 
-// Failures is the number of those kinds that a front has without Options.Keys and
-// Options.Certificate.
-const Failures = int(Broken) + 1
-
 func (f Failure) String() string { return failureNames[f] }
 
 // Refused says that a datagram began or continued no handshake.
