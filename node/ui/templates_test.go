@@ -10,13 +10,15 @@ import (
 	"dormouse/node/ui/web"
 )
 
-// readFiles returns the contents of the files that match a pattern, by their paths with slashes.
-func readFiles(t *testing.T, pattern string) map[string]string {
+// readFiles returns the contents of the files with an extension in all areas and parts, by their paths with slashes.
+func readFiles(t *testing.T, extension string) map[string]string {
 	t.Helper()
-	names, err := filepath.Glob(pattern)
-	if err != nil || len(names) == 0 {
-		t.Fatalf("no file matches %s: %v", pattern, err)
+	areas, _ := filepath.Glob("*/*" + extension) // both patterns are valid
+	parts, _ := filepath.Glob("parts/*/*" + extension)
+	if len(areas) == 0 || len(parts) == 0 {
+		t.Fatalf("no %s files were found", extension)
 	}
+	names := append(areas, parts...)
 	texts := map[string]string{}
 	for _, name := range names {
 		b, err := os.ReadFile(name)
@@ -28,8 +30,6 @@ func readFiles(t *testing.T, pattern string) map[string]string {
 	return texts
 }
 
-const templateFiles = "internal/*/*/*.html"
-
 // Each template is in the catalog under a name of its own. A template or a page uses only templates of its
 // own package, of package web and of the parts, and only static files that exist.
 func TestTemplates(t *testing.T) {
@@ -39,7 +39,7 @@ func TestTemplates(t *testing.T) {
 		shown   = regexp.MustCompile(`\bTemplate: +"([a-z-]+)"`)
 		asked   = regexp.MustCompile(`asset "([^"]+)"`)
 	)
-	files, homes := readFiles(t, templateFiles), map[string]string{}
+	files, homes := readFiles(t, ".html"), map[string]string{}
 	for file, text := range files {
 		for _, m := range defined.FindAllStringSubmatch(text, -1) {
 			if other := homes[m[1]]; other != "" {
@@ -55,8 +55,8 @@ func TestTemplates(t *testing.T) {
 		switch home := homes[name]; {
 		case home == "":
 			t.Errorf("%s: there is no template %q", file, name)
-		case !strings.HasPrefix(home, "internal/kit/") && filepath.Dir(home) != filepath.Dir(file):
-			t.Errorf("%s uses the template %q of another area, in %s: move it to the kit", file, name, home)
+		case !strings.HasPrefix(home, "web/") && !strings.HasPrefix(home, "parts/") && filepath.Dir(home) != filepath.Dir(file):
+			t.Errorf("%s uses the template %q of another area, in %s: move it to a package of parts", file, name, home)
 		}
 	}
 	for file, text := range files {
@@ -72,7 +72,7 @@ func TestTemplates(t *testing.T) {
 			}
 		}
 	}
-	for file, text := range readFiles(t, "internal/*/*/*.go") {
+	for file, text := range readFiles(t, ".go") {
 		for _, m := range shown.FindAllStringSubmatch(text, -1) {
 			checkUse(file, m[1])
 		}
@@ -80,7 +80,7 @@ func TestTemplates(t *testing.T) {
 }
 
 func TestNoPageNamesTheBuildDirectory(t *testing.T) {
-	for file, text := range readFiles(t, templateFiles) {
+	for file, text := range readFiles(t, ".html") {
 		if found := regexp.MustCompile(`bin/dormouse|go run \./`).FindString(text); found != "" {
 			t.Errorf(`%s shows %q, which an installed node lacks: use {{program "dormouse"}}`, file, found)
 		}

@@ -1,8 +1,6 @@
 package ui
 
 import (
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"testing"
@@ -11,16 +9,8 @@ import (
 // The manual says that operators add devices, that the server rejects them, and that users sign in. Only devices register.
 func TestPagesUseTheWordsOfTheManual(t *testing.T) {
 	other := regexp.MustCompile(`[>}](Register|Refused|People)[ <]`)
-	files, err := filepath.Glob("internal/*/*/*.html")
-	if err != nil || len(files) == 0 {
-		t.Fatalf("no templates: %v", err)
-	}
-	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if found := other.FindSubmatch(text); found != nil {
+	for file, text := range readFiles(t, ".html") {
+		if found := other.FindStringSubmatch(text); found != nil {
 			t.Errorf("%s has the label %q", file, found[1])
 		}
 	}

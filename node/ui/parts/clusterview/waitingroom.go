@@ -35,7 +35,7 @@ func NewWaitingRoomView(c words.Clock, nodes ...api.NodeStatus) *WaitingRoomView
 	view := &WaitingRoomView{}
 	if unknown > 0 {
 		view.Unknown = words.Count(unknown, "node") + words.OneOrMany(unknown, " is", " are") +
-			" not included. Nodes that do not respond or run an older release cannot be counted."
+			" not included. Nodes that do not respond cannot be counted."
 	}
 	add := func(name, value, note string, late bool) {
 		row := fleetview.CountRow{

@@ -30,7 +30,7 @@ func TestWaitingRoomOfAllNodes(t *testing.T) {
 		"": {old},
 		title + "No devices are waiting, and no peak was recorded in the last 24 hours.": {calm, calm},
 		title + "No devices are waiting, and no peak was recorded in the last 24 hours. " +
-			"1 node is not included. Nodes that do not respond or run an older release " +
+			"1 node is not included. Nodes that do not respond " +
 			"cannot be counted.": {calm, old},
 		title + "Devices waiting now 300 for up to 4 s Peak in 24 hours 500 08:00 " +
 			"Longest wait in 24 hours 5 s 08:00": {busy},
