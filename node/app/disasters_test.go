@@ -117,6 +117,27 @@ func TestDisasterFirstNodeLosesItsDisk(t *testing.T) {
 	a.replace(b)
 }
 
+// A member whose record has changed, as it does in an upgrade, must not announce that change to a second cluster.
+func TestDisasterFirstNodeLosesItsDiskWhileAllAreDown(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel() // it waits more than it works
+	a, b, c := threeWithDevice(t)
+	for _, m := range []*mate{a, b, c} {
+		m.kill()
+	}
+	a.wipe()
+	a.start()
+	a.serves()
+
+	for _, m := range []*mate{b, c} {
+		m.startWith("--cluster", m.gossip(), "--node", m.name, "--zone", m.name)
+	}
+	a.gaveUp("belongs to a second cluster")
+	b.serves()
+	c.serves()
+	a.replace(b)
+}
+
 func TestDisasterTwoNodesOfOneName(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel() // it waits more than it works
