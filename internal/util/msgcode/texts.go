@@ -12,7 +12,7 @@ var texts = map[Code]string{
 	MayHaveRun:     "The server was restored from a backup, and checks whether the update has run since.",
 	MayRepeat: "Devices may have run the operation after the backup. If the campaign continues, a command runs on them a second time, " +
 		"and a device that has got a newer version since is downgraded.",
-	ChecksDevices: "When you resume, a device that shows signs of an update since the backup does not get the update again.",
+	ChecksDevices:  "When you resume, a device that shows signs of an update since the backup does not get the update again.",
 	PausedByUser:   "has paused it",
 	Differs:        ", and differs: ",
 	InOtherGroups:  ". The device also remains in ",
