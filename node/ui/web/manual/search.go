@@ -32,8 +32,9 @@ const (
 type section struct {
 	Hit
 	lines    []string
-	lower    string // all lines, in lower case
-	forUsers bool   // false in the chapter Development
+	forUsers bool // false in the chapter Development
+
+	title, heading, body searchable
 }
 
 var (
@@ -44,6 +45,7 @@ var (
 
 // sections returns the searchable sections of all manual pages. The first call renders all pages.
 var sections = sync.OnceValue(func() (all []section) {
+	cache := stemCache{}
 	for _, name := range slices.Sorted(maps.Keys(pages())) {
 		page := Find(name)
 		forUsers := ChapterOf(name) != development
@@ -57,7 +59,9 @@ var sections = sync.OnceValue(func() (all []section) {
 			}
 			text := withoutTags(lineEnds.Replace("</h" + body))
 			s.lines = strings.Split(text, "\n")
-			s.lower = strings.ToLower(text)
+			s.title = cache.prepare(s.Title)
+			s.heading = cache.prepare(cmp.Or(s.Heading, s.Title))
+			s.body = cache.prepare(text)
 			all = append(all, s)
 		}
 	}
@@ -66,35 +70,33 @@ var sections = sync.OnceValue(func() (all []section) {
 
 func withoutTags(text string) string { return html.UnescapeString(anyTag.ReplaceAllString(text, "")) }
 
-// Search returns up to MaxHits sections of the manual that contain every word of the query, best match
-// first. Matching ignores case and includes parts of longer words. Matches in a heading score highest.
-// The chapter Development is searched only if withDevelopment is set.
+// Search returns up to MaxHits sections of the manual that contain every word of the query, best match first.
+// Matching ignores case, and includes parts of longer words, other forms of a word and its usual synonyms. Matches in a
+// heading score highest. The chapter Development is searched only if withDevelopment is set.
 func Search(query string, withDevelopment bool) (hits []Hit) {
-	words := strings.Fields(strings.ToLower(query))
-	words = words[:min(len(words), maxWords)]
-	for i, word := range words {
-		words[i] = cmp.Or(strings.Trim(word, `"'?,.`), word)
-	}
+	terms := parseTerms(query)
+	var found []section
 	for _, s := range sections() {
 		if !s.forUsers && !withDevelopment {
 			continue
 		}
-		s.score = s.rate(words)
+		s.score = s.rate(terms)
 		if s.score > 0 {
-			s.Excerpt = s.excerpt(words)
-			hits = append(hits, s.Hit)
+			found = append(found, s)
 		}
 	}
-	slices.SortStableFunc(hits, func(a, b Hit) int { return b.score - a.score })
-	return hits[:min(len(hits), MaxHits)]
+	slices.SortStableFunc(found, func(a, b section) int { return b.score - a.score })
+	for _, s := range found[:min(len(found), MaxHits)] {
+		s.Excerpt = s.excerpt(terms)
+		hits = append(hits, s.Hit)
+	}
+	return hits
 }
 
-// rate returns the section's relevance score for the search words, or 0 if any word does not occur.
-func (s *section) rate(words []string) (score int) {
-	heading := strings.ToLower(cmp.Or(s.Heading, s.Title))
-	title := strings.ToLower(s.Title)
-	for _, word := range words {
-		n := 10*min(strings.Count(heading, word), 1) + 3*min(strings.Count(title, word), 1) + min(strings.Count(s.lower, word), 5)
+// rate returns the section's relevance score for the terms, or 0 if any term does not occur.
+func (s *section) rate(terms []term) (score int) {
+	for _, t := range terms {
+		n := 10*s.heading.weigh(t, 1) + 3*s.title.weigh(t, 1) + s.body.weigh(t, 5)
 		if n == 0 {
 			return 0
 		}
@@ -103,22 +105,21 @@ func (s *section) rate(words []string) (score int) {
 	return score
 }
 
-// excerpt returns the first of the section's lines that contain the most search words. A long line is
-// shortened to the part around the first matching word.
-func (s *section) excerpt(words []string) string {
+// excerpt returns the first of the section's lines that contain the most terms. A long line is shortened to the part
+// around the first matching word.
+func (s *section) excerpt(terms []term) string {
+	cache := stemCache{}
 	best := ""
 	most := -1
 	for _, line := range s.lines {
-		lower := strings.ToLower(line)
-		if n := len(slices.DeleteFunc(slices.Clone(words), func(w string) bool { return !strings.Contains(lower, w) })); n > most && strings.TrimSpace(line) != "" {
+		n := cache.prepare(line).countTerms(terms)
+		if n > most && strings.TrimSpace(line) != "" {
 			best = line
 			most = n
 		}
 	}
 	parts := strings.Fields(best)
-	first := slices.IndexFunc(parts, func(part string) bool {
-		return slices.ContainsFunc(words, func(w string) bool { return strings.Contains(strings.ToLower(part), w) })
-	})
+	first := slices.IndexFunc(parts, func(part string) bool { return cache.prepare(part).countTerms(terms) > 0 })
 	if lead := 12; first > lead && len(best) > maxExcerpt {
 		parts = append([]string{"…"}, parts[first-lead:]...)
 	}

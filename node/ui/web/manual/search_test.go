@@ -38,3 +38,35 @@ func TestDevelopmentIsSearchedOnlyOnRequest(t *testing.T) {
 		}
 	}
 }
+
+func TestTermsMatchOtherFormsAndSynonyms(t *testing.T) {
+	for _, c := range []struct {
+		query, text string
+		want        int
+	}{
+		{"revoking", "Revoke a certificate", 1},
+		{"certificates", "Revoke a certificate", 1},
+		{"retries", "The node will retry.", 1},
+		{"removing", "Deleted devices", 1},
+		{"2FA", "A second factor", 1},
+		{"k8s", "Kubernetes", 1},
+		{"revoke", "Revoke a certificate", 2},
+		{"minbattery", "fwUpdateMinBattery", 2},
+		{"ota", "The firmware's key", 1},
+		{"reboots", "A retention rule", 0},
+	} {
+		if got := (stemCache{}).prepare(c.text).weigh(parseTerms(c.query)[0], 1); got != c.want {
+			t.Errorf("%q in %q weighs %d, want %d", c.query, c.text, got, c.want)
+		}
+	}
+}
+
+func TestEachWordHasOneRowOfSynonyms(t *testing.T) {
+	for _, row := range synonyms {
+		for _, word := range row {
+			if got := withSynonyms(stem(word)); got[0] != stem(row[0]) {
+				t.Errorf("%q belongs to %q, but also to %q", word, row, got)
+			}
+		}
+	}
+}
