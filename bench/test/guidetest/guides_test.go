@@ -22,10 +22,10 @@ const root = "../../.."
 type guide struct {
 	page  string   // the file name below docs
 	flags string   // the flags of the node that the prerequisites ask for
+	from  string   // the heading at which the steps begin, if the page has other examples before them
 	until string   // the heading at which the steps end, if the page continues with other examples
 	tools []string // other programs that the steps run
 	mails string   // a text in the Excel workbook that the steps send to mailServerAddress
-	then  string   // a page whose examples continue from the steps
 }
 
 var guides = []guide{
@@ -59,7 +59,7 @@ func TestGuides(t *testing.T) {
 	suite.Integration(t)
 	programs := buildPrograms(t)
 	for _, g := range guides {
-		t.Run("page-"+g.page, func(t *testing.T) {
+		t.Run("page-"+g.page+strings.TrimLeft(g.from, "#"), func(t *testing.T) {
 			t.Parallel()
 			needTools(t, g.tools...)
 			if !enterNamespace(t) {
@@ -70,18 +70,12 @@ func TestGuides(t *testing.T) {
 			if g.mails != "" {
 				box = openMailbox(t)
 			}
-			steps := r.stepsUntil(g.until)
+			steps := r.stepsBetween(g.from, g.until)
 			if !startsNode.MatchString(steps[0].commands) {
 				r.startNode("dormouse " + g.flags)
 			}
 			for _, s := range steps {
 				r.follow(s)
-			}
-			if g.then != "" {
-				r.page = "docs/" + g.then
-				for _, s := range r.stepsUntil("") {
-					r.follow(s)
-				}
 			}
 			if box != nil {
 				box.wantWorkbook(t, g.mails)
@@ -108,7 +102,7 @@ func TestREADME(t *testing.T) {
 
 	r.follow(step{commands: "mkdir bin && ln -s '" + programs + "'/* bin && export GO=true"})
 
-	steps := r.stepsUntil("## Install it")
+	steps := r.stepsBetween("", "## Install it")
 	demo, rest, _ := strings.Cut(steps[0].commands, "\n")
 	run, test, _ := strings.Cut(rest, "\n")
 	if !strings.HasPrefix(demo, "make demo") || !strings.HasPrefix(run, "make run") || !strings.HasPrefix(test, "make test") {
@@ -138,19 +132,28 @@ var (
 	trailingComment = regexp.MustCompile(`\s+# .*`)
 )
 
-func (r *reader) stepsUntil(heading string) []step {
+// stepsBetween returns the steps between two headings. An empty heading stands for the page's start or end.
+func (r *reader) stepsBetween(from, until string) []step {
 	page := readFile(r.t, filepath.Join(root, r.page))
-	if heading != "" {
-		var found bool
-		if page, _, found = strings.Cut(page, "\n"+heading+"\n"); !found {
-			r.t.Fatalf("%s has no heading %q", r.page, heading)
-		}
+	if from != "" {
+		page = page[r.findHeading(page, from):]
+	}
+	if until != "" {
+		page = page[:r.findHeading(page, until)]
 	}
 	steps := parseSteps(page)
 	if len(steps) < 2 {
 		r.t.Fatalf("%s has only %d steps", r.page, len(steps))
 	}
 	return steps
+}
+
+func (r *reader) findHeading(page, heading string) int {
+	at := strings.Index(page, "\n"+heading+"\n")
+	if at < 0 {
+		r.t.Fatalf("%s has no heading %q", r.page, heading)
+	}
+	return at
 }
 
 // follow runs a step and checks its output. A reader takes some seconds from one step to the next, in which
