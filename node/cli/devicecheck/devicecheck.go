@@ -1,11 +1,3 @@
-// Package devicecheck runs test cases of the OMA Enabler Test Specification (ETS) against one
-// registered device. For each case, it reports the expected behaviour, the actual behaviour and the
-// messages that were exchanged.
-//
-// The package sends raw CoAP requests as operations, so that the server's fallbacks cannot hide a fault
-// of the device. Messages that the device sends on its own initiative are read from the server's
-// message log. Each case undoes its changes, even if the case fails or the run is interrupted. Only a
-// firmware installation and a bootstrap are permanent.
 package devicecheck
 
 import (
