@@ -29,4 +29,8 @@
 // Small clients have limits that they do not announce. Zephyr and Anjay Lite support ten observations, and respond to
 // the next one with 5.00. Zephyr also responds with 5.00 if the values do not fit into 30 records. Other clients can
 // only observe single resources.
+//
+// The plan does not use Observe-Composite to save room, because Anjay Lite uses up one observation for each path of a
+// composite observation. It cancels a replaced observation only after the new one works, unless the device needs the
+// room. If a device rejects attributes, the server tries only those of LwM2M 1.0, and then only pmin and pmax.
 package observework
