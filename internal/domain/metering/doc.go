@@ -1,4 +1,4 @@
-// Package metering computes a meter's consumption per day or month from its readings (docs/consumption-rules.md). It
+// Package metering computes a meter's consumption per day or month from its readings (docs/consumption.md). It
 // has no clock and no I/O.
 //
 // A [Plan] holds the rules and the periods of a query, and a [Meter] applies a Plan to the readings of one device.
@@ -20,6 +20,14 @@
 // Periods are the days or months of a time zone ([CalendarPeriod]). A day begins at its first local instant. That is
 // not always midnight: where the clocks jump from 00:00 to 01:00, the day begins at 01:00, and where midnight occurs
 // twice, the day begins at the first one.
+//
+// # Meters with little history
+//
+// A meter is mostly idle if it has counted on fewer than 14 days, and on at most half of the days with readings,
+// within 30 days on each side of a reading. Such rare steps may all be faults, so they justify no more than the small
+// amount per day (scale.go), which is 1000 for an unknown unit. If the meter has counted on at least 14 days of the
+// 400 days before the range, its usual day is at least the median of those days. A step that exceeds both the small
+// amount and a tenth of the total never becomes a usual step.
 //
 // # Running totals
 //
