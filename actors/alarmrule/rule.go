@@ -1,12 +1,3 @@
-// Package alarmrule evaluates alarm rules for devices (docs/alarm-rules.md). A rule converts each
-// reading into one number, and compares that number with the rule's levels.
-//
-//	readings of a message ──▶ Judge.Readings ─┐
-//	                                          ├──▶ the device's next State, and Changes of its alarms
-//	time, rules, scope    ──▶ Judge.Review   ─┘
-//
-// The devices' endpoints, the periodic sweep over all devices and the rule preview all use these two
-// methods. The package reads no clock and performs no I/O.
 package alarmrule
 
 import (

@@ -150,7 +150,7 @@ func TestAlarmRuleFromPreviewToRemoval(t *testing.T) {
 		t.Errorf("the subscription has heard %q", hook.all())
 	}
 
-	guide := regexp.MustCompile("(?s)```json\n(.*?)```").FindAllSubmatch(must[[]byte](t)(os.ReadFile("../../docs/alarm-rules.md")), -1)
+	guide := regexp.MustCompile("(?s)```json\n(.*?)```").FindAllSubmatch(must[[]byte](t)(os.ReadFile("../../docs/alarms.md")), -1)
 	for _, rule := range guide[:5] {
 		says("rules add -", string(rule[1]), "was saved")
 	}
