@@ -19,6 +19,9 @@
 //   - A failing target uses no memory, because unacknowledged messages are read from the log again.
 //   - A stored secret is sent only to the server for which it was entered.
 //
+// The size of a batch adapts to a slow target, so that the target needs about a second for it. Kafka and PostgreSQL
+// always receive full batches, and a webhook receives as many messages as its batch option allows.
+//
 // A former leader is not fenced, because the worst that such a node can do is send duplicates.
 //
 // # Commands from an MQTT broker
