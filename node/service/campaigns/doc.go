@@ -34,6 +34,11 @@
 //   - judge adds up the device counts of all shards, and decides whether to pause, open the next wave or finish.
 //   - [rollout.Ledger] permits devices to download and install, within the campaign's limits.
 //
+// The judge recounts before a device is permitted to begin or install, and when somebody views the campaign. At
+// other times it counts less often, so a campaign may pause up to a minute after the failure that reaches its limit.
+// A transfer that moves to another radio cell is not interrupted, because many clients would lose the partial
+// download. A cell can therefore exceed its limit.
+//
 // Each device's state machine writes progress reports, which its shard merges into the campaign's device records,
 // their index and their counts. docs/formats/campaigns.md describes the stored records.
 package campaigns
