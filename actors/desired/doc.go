@@ -11,6 +11,11 @@
 // within a week. Strikes are reset after a week without drift. So a device receives at most three
 // writes without such a week, and never two within a day.
 //
+// The server reads each object instance of the profile once, and reads a resource separately if the response omits
+// it. It ignores buffered readings from before the last write. Writing one setting can reset another, so a repair is
+// followed by a Read of the other settings, and the state is unknown until they arrive. A write without a response
+// is not issued again: a Read shows whether it took effect. Each shard repairs about one device per second.
+//
 // A Rollout applies a profile to a device on behalf of a campaign. The server may keep enforcing the
 // profile afterwards.
 //
