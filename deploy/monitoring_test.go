@@ -14,7 +14,10 @@ import (
 	"dormouse/internal/testkit/suite"
 )
 
-type rule struct{ Alert, Expr string }
+type rule struct {
+	Alert, Expr string
+	Annotations struct{ Description string }
+}
 
 func alertRules(t *testing.T) []rule {
 	var file struct{ Groups []struct{ Rules []rule } }
@@ -42,13 +45,13 @@ func dashboardQueries(t *testing.T) (queries []string) {
 func TestEveryAlertFires(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
-	tests, manual := read(t, "monitoring/alerts_test.yaml"), read(t, "../docs/alerts.md")
+	tests := read(t, "monitoring/alerts_test.yaml")
 	for _, r := range alertRules(t) {
 		if !regexp.MustCompile(`alertname: ` + r.Alert + `\s+eval_time: \w+\s+exp_alerts:\s+- exp_labels`).MatchString(tests) {
 			t.Errorf("%s fires in no test", r.Alert)
 		}
-		if !strings.Contains(manual, "`"+r.Alert+"`") {
-			t.Errorf("docs/alerts.md does not say what to do about %s", r.Alert)
+		if r.Annotations.Description == "" {
+			t.Errorf("%s has no description that says what to do", r.Alert)
 		}
 	}
 	run(t, nil, tool(t, "promtool"), "check", "config", "monitoring/prometheus.yaml")
@@ -80,7 +83,7 @@ func TestMetricsExist(t *testing.T) {
 		`dormouse_http_requests_total{method="GET",route="/readyz",status="200"}`)
 	metrics := n.metrics()
 
-	texts := append(dashboardQueries(t), read(t, "../docs/monitoring.md"))
+	texts := append(dashboardQueries(t), read(t, "../docs/monitoring.md"), read(t, "../docs/overload.md"))
 	for _, r := range alertRules(t) {
 		texts = append(texts, r.Expr)
 	}

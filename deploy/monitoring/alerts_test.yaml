@@ -12,7 +12,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse, instance: n1}
-            exp_annotations: {summary: "Prometheus cannot reach n1."}
+            exp_annotations:
+              summary: "Prometheus cannot reach n1."
+              description: "Read the node's log, and start the node."
 
   - interval: 1m
     input_series:
@@ -24,7 +26,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: critical}
-            exp_annotations: {summary: "Prometheus cannot reach any dormouse node."}
+            exp_annotations:
+              summary: "Prometheus cannot reach any dormouse node."
+              description: "Check the nodes and the scrape job. The job's name must contain `dormouse`."
 
   - interval: 1m
     input_series:
@@ -36,7 +40,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse, instance: n1}
-            exp_annotations: {summary: "n1 is not ready."}
+            exp_annotations:
+              summary: "n1 is not ready."
+              description: "Request `/readyz` from the node. The response gives the cause."
 
   - interval: 1m
     input_series:
@@ -48,7 +54,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse, instance: n1}
-            exp_annotations: {summary: "n1 keeps restarting."}
+            exp_annotations:
+              summary: "n1 keeps restarting."
+              description: "Read the node's log, and check whether the kernel is killing the process because it runs out of memory."
 
   - interval: 1m
     input_series:
@@ -60,7 +68,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: critical, job: dormouse, instance: n1}
-            exp_annotations: {summary: "n1 sees no leader for some shards. Devices in these shards get no responses."}
+            exp_annotations:
+              summary: "n1 sees no leader for some shards. Devices in these shards get no responses."
+              description: "Restart the missing nodes, which /readyz lists, or repair the network between the nodes. If the nodes are permanently lost, see docs/disasters.md#most-nodes-are-down."
 
   - interval: 1m
     input_series:
@@ -72,7 +82,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse}
-            exp_annotations: {summary: "A node of dormouse is down. If another node fails, shards can become unavailable."}
+            exp_annotations:
+              summary: "A node of dormouse is down. If another node fails, shards can become unavailable."
+              description: "Find the node with `dormouse members list`, and start or replace it. See docs/cluster.md#replacing-a-lost-node."
 
   - interval: 1m
     input_series:
@@ -86,7 +98,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse, instance: n1}
-            exp_annotations: {summary: "The disk of n1 will be full within a day."}
+            exp_annotations:
+              summary: "The disk of n1 will be full within a day."
+              description: "Enlarge the disk, or shorten the retention period. Never delete files in the data directory. See docs/monitoring.md#a-disk-is-full."
 
   - interval: 1m
     input_series:
@@ -98,7 +112,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse, instance: n1}
-            exp_annotations: {summary: "The disk of n1 has less free space than --low-space."}
+            exp_annotations:
+              summary: "The disk of n1 has less free space than --low-space."
+              description: "Enlarge the disk, or shorten the retention period. Never delete files in the data directory. See docs/monitoring.md#a-disk-is-full."
 
   - interval: 1m
     input_series:
@@ -110,7 +126,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: critical, job: dormouse, instance: n1}
-            exp_annotations: {summary: "The disk of n1 is full."}
+            exp_annotations:
+              summary: "The disk of n1 is full."
+              description: "Enlarge the disk, or shorten the retention period. Never delete files in the data directory. See docs/monitoring.md#a-disk-is-full."
 
   - interval: 1m
     input_series:
@@ -122,7 +140,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: critical, job: dormouse, instance: n1}
-            exp_annotations: {summary: "The disk of n1 is not responding."}
+            exp_annotations:
+              summary: "The disk of n1 is not responding."
+              description: "Check the disk, or replace the node. In a cluster, other nodes take over its shards in the meantime."
 
   - interval: 1m
     input_series:
@@ -138,7 +158,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse, instance: n1}
-            exp_annotations: {summary: "Writes on n1 take more than half a second."}
+            exp_annotations:
+              summary: "Writes on n1 take more than half a second."
+              description: "Devices start to retransmit when a response takes 2 seconds. Give the node a faster disk, or a disk that it does not share."
 
   - interval: 1m
     input_series:
@@ -154,7 +176,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse, instance: n1}
-            exp_annotations: {summary: "n1 drops more than 1 % of its datagrams."}
+            exp_annotations:
+              summary: "n1 drops more than 1 % of its datagrams."
+              description: "Raise the kernel setting `net.core.rmem_max` to 4 MiB. If that is not enough, add CPU cores or nodes."
 
   - interval: 1m
     input_series:
@@ -168,13 +192,17 @@ tests:
         eval_time: 65m
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse, instance: n1}
-            exp_annotations: {summary: "Within the last day, devices have waited 30 s or more in the overload queue of n1."}
+            exp_annotations:
+              summary: "Within the last day, devices have waited 30 s or more in the overload queue of n1."
+              description: "Clients start to give up after 62 seconds. Spread out the times at which devices report, or add CPU cores or nodes. See docs/scale.md#devices-that-wake-together."
       - {alertname: DormouseDatagramsExpired, eval_time: 1h, exp_alerts: []}
       - alertname: DormouseDatagramsExpired
         eval_time: 65m
         exp_alerts:
           - exp_labels: {severity: critical, job: dormouse, instance: n1}
-            exp_annotations: {summary: "n1 has dropped datagrams that had waited in its overload queue for 60 s."}
+            exp_annotations:
+              summary: "n1 has dropped datagrams that had waited in its overload queue for 60 s."
+              description: "Spread out the times at which devices report, or add CPU cores or nodes. If DormouseSlowCommits is also firing, check the disk."
       - {alertname: DormouseDatagramsExpired, eval_time: 3h, exp_alerts: []}
 
   - interval: 1m
@@ -187,7 +215,9 @@ tests:
         eval_time: 65m
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse, instance: n1}
-            exp_annotations: {summary: "n1 has dropped messages that devices had sent over TCP or TLS."}
+            exp_annotations:
+              summary: "n1 has dropped messages that devices had sent over TCP or TLS."
+              description: "Notifications among these messages are lost. Look for a full disk, an overload or a shard without a leader at that time."
 
   - interval: 1m
     input_series:
@@ -199,7 +229,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: critical, job: dormouse}
-            exp_annotations: {summary: "dormouse has stopped receiving datagrams from devices."}
+            exp_annotations:
+              summary: "dormouse has stopped receiving datagrams from devices."
+              description: "Check the load balancer, the firewall and DNS. Remove this rule if all your devices report at the same time of day."
 
   - interval: 1m
     input_series:
@@ -213,7 +245,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse}
-            exp_annotations: {summary: "Most DTLS handshakes with dormouse fail."}
+            exp_annotations:
+              summary: "Most DTLS handshakes with dormouse fail."
+              description: "Run `dormouse refusals`, which lists the rejected devices and the reasons."
 
   - interval: 1m
     input_series:
@@ -227,7 +261,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse}
-            exp_annotations: {summary: "dormouse drops many DTLS records that match no session, probably because a NAT or a load balancer has changed the ports of devices without a Connection ID."}
+            exp_annotations:
+              summary: "dormouse drops many DTLS records that match no session, probably because a NAT or a load balancer has changed the ports of devices without a Connection ID."
+              description: "Check whether a NAT or the load balancer has changed the ports of devices without a Connection ID."
 
   - interval: 1m
     input_series:
@@ -241,7 +277,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse, instance: n1}
-            exp_annotations: {summary: "n1 fails more than 5 % of HTTP requests."}
+            exp_annotations:
+              summary: "n1 fails more than 5 % of HTTP requests."
+              description: "Check the status codes. 503 means that the node is overloaded or a shard has no leader, and 507 means that the disk is full. The log gives the cause of each 500 response."
 
   - interval: 1m
     input_series:
@@ -253,7 +291,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse, instance: n1}
-            exp_annotations: {summary: "An internal error (panic) occurred on n1 while it was handling a device."}
+            exp_annotations:
+              summary: "An internal error (panic) occurred on n1 while it was handling a device."
+              description: "Other devices are not affected. Report the panic as a bug, and include the stack trace from the log."
 
   - interval: 1m
     input_series:
@@ -265,7 +305,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse, instance: n1}
-            exp_annotations: {summary: "A certificate of n1 expires within 14 days."}
+            exp_annotations:
+              summary: "A certificate of n1 expires within 14 days."
+              description: "Find the certificate in the `certificate` label of dormouse_certificate_expiry_timestamp_seconds, replace the file, and run `dormouse reload`. A self-signed certificate is renewed by the reload alone."
 
   - interval: 1m
     input_series:
@@ -277,7 +319,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse}
-            exp_annotations: {summary: "No backup of dormouse has succeeded for two days."}
+            exp_annotations:
+              summary: "No backup of dormouse has succeeded for two days."
+              description: "Check the job that runs `dormouse backup`."
 
   - interval: 1h
     input_series:
@@ -289,7 +333,9 @@ tests:
         eval_time: 49h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse}
-            exp_annotations: {summary: "No backup of dormouse has succeeded for two days."}
+            exp_annotations:
+              summary: "No backup of dormouse has succeeded for two days."
+              description: "Check the job that runs `dormouse backup`."
 
   - interval: 1m
     input_series:
@@ -303,13 +349,17 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse, instance: n1}
-            exp_annotations: {summary: "The clock of n1 is more than an hour away from its maintenance time."}
+            exp_annotations:
+              summary: "The clock of n1 is more than an hour away from its maintenance time."
+              description: "Correct or confirm the clock. See docs/disasters.md#correcting-or-confirming-the-clock."
       - {alertname: DormouseMaintenanceBehind, eval_time: 1h, exp_alerts: []}
       - alertname: DormouseMaintenanceBehind
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse, instance: n1, task: packing}
-            exp_annotations: {summary: "The maintenance task packing is more than a day behind on n1."}
+            exp_annotations:
+              summary: "The maintenance task packing is more than a day behind on n1."
+              description: "Search the node's log for errors of that task. If there are none, add processors or nodes."
 
   - interval: 1m
     input_series:
@@ -321,7 +371,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse}
-            exp_annotations: {summary: "A tenant of dormouse has used up its storage quota. Data from its devices is still being stored."}
+            exp_annotations:
+              summary: "A tenant of dormouse has used up its storage quota. Data from its devices is still being stored."
+              description: "Find the tenant with `dormouse tenants list`. Raise its quota, shorten its retention period, or suspend it."
 
   - interval: 1m
     input_series:
@@ -341,13 +393,17 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse, tenant: acme, subscription: plant}
-            exp_annotations: {summary: "The subscription plant of acme is more than 5 minutes behind."}
+            exp_annotations:
+              summary: "The subscription plant of acme is more than 5 minutes behind."
+              description: "Run `dormouse doctor` to see whether the target is failing or slow. The subscription's page in the web interface shows how much longer the change log will keep the undelivered changes."
       - {alertname: DormouseSubscriptionPaused, eval_time: 2h, exp_alerts: []}
       - alertname: DormouseSubscriptionPaused
         eval_time: 8h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse, tenant: acme, subscription: archive}
-            exp_annotations: {summary: "The subscription archive of acme is paused, and changes have waited for 6 hours."}
+            exp_annotations:
+              summary: "The subscription archive of acme is paused, and changes have waited for 6 hours."
+              description: "Resume or remove the subscription. Lower the rule's threshold if your change log holds less than 12 hours of changes."
 
   - interval: 1m
     input_series:
@@ -361,13 +417,17 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: critical, job: dormouse, tenant: acme, subscription: plant}
-            exp_annotations: {summary: "The subscription plant of acme has lost changes that it had not delivered yet."}
+            exp_annotations:
+              summary: "The subscription plant of acme has lost changes that it had not delivered yet."
+              description: "The target receives a message of type `dormouse.gap` that gives the affected time range. Fetch the measurements, events and alarms of that period through the HTTP API. To prevent another gap, repair the target, or raise `--changes-size`."
       - {alertname: DormouseSubscriptionGap, eval_time: 3h, exp_alerts: []}
       - alertname: DormouseSubscriptionGap
         eval_time: 250m
         exp_alerts:
           - exp_labels: {severity: critical, job: dormouse, tenant: acme, subscription: restored}
-            exp_annotations: {summary: "The subscription restored of acme has lost changes that it had not delivered yet."}
+            exp_annotations:
+              summary: "The subscription restored of acme has lost changes that it had not delivered yet."
+              description: "The target receives a message of type `dormouse.gap` that gives the affected time range. Fetch the measurements, events and alarms of that period through the HTTP API. To prevent another gap, repair the target, or raise `--changes-size`."
       - {alertname: DormouseSubscriptionGap, eval_time: 6h, exp_alerts: []}
 
   - interval: 1m
@@ -388,7 +448,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: critical, job: dormouse}
-            exp_annotations: {summary: "No node of dormouse can serve some of the shards."}
+            exp_annotations:
+              summary: "No node of dormouse can serve some of the shards."
+              description: "Run `dormouse doctor`, and start the nodes that it names."
 
   - interval: 1m
     input_series:
@@ -404,7 +466,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse}
-            exp_annotations: {summary: "Shards of dormouse have fewer replicas than they should."}
+            exp_annotations:
+              summary: "Shards of dormouse have fewer replicas than they should."
+              description: "Run `dormouse members list`, which shows the nodes that are down and the state of their repair."
 
   - interval: 1m
     input_series:
@@ -418,7 +482,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse}
-            exp_annotations: {summary: "The replicas of a failed node of dormouse cannot be rebuilt."}
+            exp_annotations:
+              summary: "The replicas of a failed node of dormouse cannot be rebuilt."
+              description: "Run `dormouse doctor`, which names the obstacle and its remedy."
 
   - interval: 1m
     input_series:
@@ -432,7 +498,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse, follower: n3}
-            exp_annotations: {summary: "Replicas on node n3 of dormouse lag behind their leaders."}
+            exp_annotations:
+              summary: "Replicas on node n3 of dormouse lag behind their leaders."
+              description: "Check the node's disk, load and network. Do not stop another node in the meantime."
 
   - interval: 1m
     input_series:
@@ -446,7 +514,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse}
-            exp_annotations: {summary: "Shards of dormouse keep losing their leaders."}
+            exp_annotations:
+              summary: "Shards of dormouse keep losing their leaders."
+              description: "Look for a node with a slow disk, too little CPU or an unreliable network."
 
   - interval: 1m
     input_series:
@@ -464,7 +534,9 @@ tests:
         eval_time: 4h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse}
-            exp_annotations: {summary: "dormouse has lost more than 20 % of its registered devices within an hour."}
+            exp_annotations:
+              summary: "dormouse has lost more than 20 % of its registered devices within an hour."
+              description: "Check the devices' network and the load balancer. The overview shows what the lost devices have in common."
 
   - interval: 1m
     input_series:
@@ -476,7 +548,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: critical, job: dormouse, instance: n1, kind: disk_fails}
-            exp_annotations: {summary: "The disk of n1 returns errors or has lost files."}
+            exp_annotations:
+              summary: "The disk of n1 returns errors or has lost files."
+              description: "Run `dormouse doctor`, and check the disk."
 
   - interval: 1m
     input_series:
@@ -488,7 +562,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: critical, job: dormouse, instance: n1, kind: damaged_data}
-            exp_annotations: {summary: "A data file of n1 is damaged."}
+            exp_annotations:
+              summary: "A data file of n1 is damaged."
+              description: "Run `dormouse doctor`. A member of a cluster repairs itself, whereas a single node must be salvaged or restored. See docs/disasters.md#files-are-damaged-or-missing."
 
   - interval: 1m
     input_series:
@@ -500,7 +576,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: critical, job: dormouse, instance: n1, kind: replica_differs}
-            exp_annotations: {summary: "A replica on n1 differs from the other replicas."}
+            exp_annotations:
+              summary: "A replica on n1 differs from the other replicas."
+              description: "Run `dormouse doctor`, which prints the commands that save and discard the replica. See docs/disasters.md#replicas-that-differ."
 
   - interval: 1m
     input_series:
@@ -512,7 +590,9 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse, instance: n1, kind: channel_broken}
-            exp_annotations: {summary: "n1 has the fault channel_broken."}
+            exp_annotations:
+              summary: "n1 has the fault channel_broken."
+              description: "Run `dormouse doctor`, and see docs/cluster.md#half-broken-machines."
 
   - interval: 1m
     input_series:
@@ -524,4 +604,6 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse, instance: n1}
-            exp_annotations: {summary: "n1 has not verified its files for two weeks."}
+            exp_annotations:
+              summary: "n1 has not verified its files for two weeks."
+              description: "Run `dormouse scrub --status`, and check the load of the node."
