@@ -40,5 +40,9 @@
 // # The handshake rate
 //
 // The number of handshakes that a Front starts per second depends on the free CPU. A [CPUMeter] measures the CPU,
-// [NextRate] computes the rate, and a [Governor] connects the two to the Front. docs/storms.md explains the design.
+// [NextRate] computes the rate, and a [Governor] connects the two to the Front.
+//
+// While ClientHellos are waiting, the rate rises to at most four times the base rate if the CPU usage is below 50%, and
+// falls back above 65%. Above 80%, it falls as low as a quarter of the base rate, provided that no ClientHello then
+// waits for more than 2 seconds. Twice the rate is allowed while fewer than 256 ClientHellos are waiting.
 package dtls
