@@ -14,4 +14,15 @@
 //
 // The package has no clock and does no I/O. Package node/ops/peers supplies the facts and carries out the decisions,
 // and so does the simulation in this package's tests.
+//
+// # The waiting time and special cases
+//
+// The waiting time begins again whenever the node is seen running, and does not advance while the system group has no
+// leader. A change of that leader delays the repair by at most a tenth of the waiting time, and by no more than a
+// minute. In a partition, only the side with the majority of the system group repairs. Replicas that have already been
+// assigned are still copied if repair is turned off.
+//
+// A failed node still counts when the share of a new node is calculated. In a cluster that places its shards by zones,
+// the nodes without a zone together count as one zone. With only two zones, repair puts all three replicas into one
+// zone if it has no other choice.
 package placement

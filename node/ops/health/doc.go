@@ -14,4 +14,11 @@
 // The files redundancy*.go describe the actual state of the replicas: which nodes hold them, which node or zone may
 // fail ([AssessTolerance]), and how far the copying of replicas has come ([Progress]). The commands, the doctor,
 // the cluster page and the metrics share these descriptions, which take no part in placing or copying replicas.
+//
+// # When a fault of a disk counts
+//
+// A member makes a synced write and an uncached read at least once a second, so it also notices a fault while it is
+// idle. A disk hangs once an operation has taken 3 seconds, and recovers after 10 seconds without an operation of a
+// second. A disk fails from an I/O error until 20 seconds after the last error. The thresholds for slow disks are in
+// diskjudge.go, and those for links are in channel.go.
 package health
