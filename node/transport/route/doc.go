@@ -53,4 +53,24 @@
 //  2. The device's shard commits a write, and then checks the device's records. They now include every event that
 //     asked for the entry before step 1, because an event hands over its batch before it asks for an entry.
 //  3. The entry's shard removes the entry, unless it has been asked to set the entry since step 1.
+//
+// # Which device gets an unencrypted Send
+//
+// A Send belongs to the device whose Register or Update arrived last at the cluster from the same address, even if that
+// request is then delayed. While that request is unanswered, for up to 30 seconds after its last transmission, the
+// receiving node passes the Sends from the address to the same device. After a change of leader, the new leader drops a
+// late Send that arrived before the registration that now uses its address. It also drops a Register, or an Update or
+// Send from a new address, that had waited for a second or more.
+//
+// Values or requests can still reach the wrong device, until the right device sends its next Update, if:
+//
+//   - the new user of an address has sent no readable Register or Update from it;
+//   - a request of the previous user is delayed in the network, and arrives after that of the new user;
+//   - in a cluster, the requests of both users arrive within about 10 ms, or within up to 3 seconds if the clocks
+//     differ that much;
+//   - the address changes hands within 30 seconds of an unanswered request, and its datagrams reach different nodes;
+//   - a request leaves before the server has responded to the new user's Register or Update;
+//   - within one tenant, the previous user's last Update is handled only after the new user's request has arrived.
+//
+// A Send that has not been processed yet when its address changes hands is dropped.
 package route
