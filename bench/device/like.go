@@ -10,7 +10,7 @@ import (
 )
 
 // Like names a real client whose formats, bounds and habits a device has.
-// docs/simulated-clients.md says what each does.
+// [Manners] says what each does.
 type Like string
 
 // Clients that a device can be like.

@@ -1,6 +1,6 @@
 // Package scenario reads the YAML files that describe a load test: groups of
 // devices, phases of load, and the thresholds that the server must meet.
-// docs/scenarios.md is the reference of the format.
+// docs/load-tests.md is the reference of the format.
 //
 //	file ─▶ scenario ─▶ runner ◀─▶ sockets ◀─▶ any LwM2M server
 //	                      ▲▼
