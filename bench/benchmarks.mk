@@ -1,4 +1,4 @@
-# The Makefile in the top folder includes these targets, so run them from there. docs/benchmarks.md explains them.
+# The Makefile in the top folder includes these targets, so run them from there. docs/figures.md has their methods and results.
 
 ### Benchmarks of messages
 .PHONY: bench bench-nodes bench-stages bench-million bench-five-million bench-dataout report pulls scenario
