@@ -15,7 +15,7 @@ import (
 const VerifyVersionSetting = "fwUpdateVerifyVersion"
 
 // Settings holds the firmware update options that are configured in a device's inventory entry. They are described in
-// docs/firmware-reference.md.
+// docs/firmware.md.
 type Settings struct {
 	disabled     bool
 	method       string // PUSH, PULL or BOTH; if "", /5/0/9 decides

@@ -33,7 +33,7 @@ var runCommand = command{
 	operands: "SCENARIO.yaml",
 	summary:  "run a load test from a scenario file against any LwM2M server",
 	details: `Simulates the device groups of a scenario and runs its phases, shows live statistics,
-and checks the scenario's thresholds. docs/scenarios.md describes the file format.
+and checks the scenario's thresholds. docs/load-tests.md describes the file format.
   dormouse-bench run storm.yaml --spawn bin/dormouse --html storm.html
   dormouse-bench run plain.yaml --server coap://127.0.0.1:5683 --pid 4711 --json other.json
   dormouse-bench run storm.yaml --check

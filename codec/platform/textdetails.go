@@ -10,7 +10,7 @@ const TextDetailsFragment = "dormouse_TextDetails"
 const TextDetailsParameter = "withTextDetails"
 
 // TextDetails holds the values that the texts of an operation contain, so that a client can format them without
-// parsing the texts (docs/command-reference.md). A list of parts is empty if its text can be shown as it is.
+// parsing the texts (docs/commands.md). A list of parts is empty if its text can be shown as it is.
 type TextDetails struct {
 	Waiting         []TextPart    `json:"waiting,omitempty"`         // the parts of Waiting.Text
 	FailureReason   []TextPart    `json:"failureReason,omitempty"`   // only for a firmware or software update

@@ -14,7 +14,7 @@ import (
 )
 
 // Some requests have the same effect as a route that requires more permissions than their own route.
-// The checks in this file require the permissions of that other route. docs/access-reference.md lists these
+// The checks in this file require the permissions of that other route. docs/logins.md lists these
 // cases.
 
 // connectorChanges authorizes a new operation for the connector device, the managed object that represents

@@ -29,7 +29,7 @@ type Doctor interface {
 	NoteBackup(ctx context.Context, receipt BackupReceipt) error
 }
 
-// Diagnosis is the health report that `dormouse doctor` and the cluster page display (docs/doctor.md).
+// Diagnosis is the health report that `dormouse doctor` and the cluster page display (docs/monitoring.md).
 type Diagnosis struct {
 	Status   Severity       `json:"status"`   // the highest severity among the findings
 	Findings []RatedFinding `json:"findings"` // most severe first

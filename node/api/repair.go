@@ -1,6 +1,6 @@
 package api
 
-// Repair describes the automatic rebuilding of the replicas of a node that is down (docs/repair.md). It is the zero
+// Repair describes the automatic rebuilding of the replicas of a node that is down (docs/cluster.md). It is the zero
 // value for a node that is running or that has been drained.
 type Repair struct {
 	State string `json:"state"` // waiting, running, blocked, done or off

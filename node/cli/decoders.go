@@ -36,7 +36,7 @@ func declareDecoders(inv *invocation) command {
 		Use: "decoders", Short: "manage the scripts and services that decode payloads", Topic: cmdtree.Devices, Once: "script output",
 		Long: `A decoder turns a packed payload from a device into data such as measurements and events. To use a decoder, name it in the
 mapping of a resource; the server then passes each value of that resource to the decoder.
-See docs/decoder-scripts.md for scripts, and docs/decoders.md for HTTP services.
+See docs/decoders.md for details.
 
   dormouse decoders try tank 00640100 --script tank.js
   dormouse decoders add tank --script tank.js --port 7 --output tank.json

@@ -19,7 +19,7 @@ var disconnectionPhrases = map[platform.Disconnection]string{
 
 // fullHandshakeAdvice follows a statement that devices make full handshakes on most of their wake-ups.
 const fullHandshakeAdvice = "Full handshakes drain batteries. A DTLS device avoids them by keeping its session while it " +
-	"sleeps, with a Connection ID or session resumption (see docs/resumption.md), and a TLS device by staying connected."
+	"sleeps, with a Connection ID or session resumption (see docs/cellular.md), and a TLS device by staying connected."
 
 // showConnection prints how a device connects. It prints nothing for a device that has never connected.
 func (inv *invocation) showConnection(id ids.Object) error {

@@ -29,7 +29,7 @@ func trafficVerbs(inv *invocation) []command {
 	return []command{{
 		Use: "traffic", Short: "rank devices by their bytes, datagrams, handshakes, Registers or retransmissions", Run: t.run, Once: "group filter",
 		Long: "The counts are those of a calendar month in UTC. UP is the direction from the device to the server. " +
-			"docs/traffic.md says what is counted.",
+			"docs/cellular.md says what is counted.",
 		Flags: func(f *flagSet) {
 			f.StringVar(&t.selected.group, "group", "", "rank only the devices"+groupFlagHelp)
 			f.StringVar(&t.selected.filter, "filter", "", "rank only the devices that match this search `FILTER`, such as type:water")

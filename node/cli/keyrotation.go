@@ -51,7 +51,7 @@ func keyVerbs(inv *invocation) []command {
 			}},
 		{Use: "allow-bootstrap [DEVICE...]", Short: "let devices fetch their keys by unencrypted bootstrap again", Run: k.allowBootstrap, Once: "group filter",
 			Long: "The unencrypted bootstrap closes a minute after a device has first used its key. The command opens it for one bootstrap " +
-				"within 24 hours. While it is open, anybody who knows the endpoint name can obtain the key. See docs/plain-bootstrap.md.",
+				"within 24 hours. While it is open, anybody who knows the endpoint name can obtain the key. See docs/leaked-keys.md.",
 			Flags: func(f *flagSet) {
 				k.selectionFlags(f)
 				f.BoolVar(&k.always, "always", false, "keep it open, for devices that bootstrap at every start")

@@ -27,7 +27,7 @@ func declareReports(inv *invocation) command {
 	return command{
 		Use: "reports", Short: "send consumption and alarms by email on a schedule", Topic: cmdtree.Devices,
 		Long: `A report is an email with the consumption or the alarms of one day or month, attached as a CSV or Excel file.
-The nodes must have been started with a mail server. See docs/scheduled-reports.md for details.
+The nodes must have been started with a mail server. See docs/mail.md for details.
 
   dormouse reports add north --type consumption --query 'q=group:North&series=W.use&unit=l&kind=total' \
     --after 30h --time-zone Europe/Berlin --to ops@example.com

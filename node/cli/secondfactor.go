@@ -19,7 +19,7 @@ func declareSecondFactor(inv *invocation) command {
 	return command{
 		Use: "second-factor", Short: "protect your login with codes from an authenticator app", Topic: cmdtree.Access,
 		Long: "Once you have a second factor, each command asks for a code, or reads it from " + CodeVariable + ". A code works " +
-			"only once, so create a token for further commands: dormouse tokens add LABEL. See docs/second-factor.md.",
+			"only once, so create a token for further commands: dormouse tokens add LABEL. See docs/logins.md.",
 		Verbs: []command{
 			{Use: "enrol", Short: "generate a secret for the app, and print it", Run: inv.enrolFactor},
 			{Use: "confirm CODE", Short: "put the secret into effect, and print your recovery codes", Run: inv.confirmFactor},

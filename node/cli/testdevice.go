@@ -31,7 +31,7 @@ func declareTestDevice(inv *invocation) command {
 		Use: "test-device [DEVICE]", Short: "run the OMA conformance test cases against a device", Topic: cmdtree.Devices,
 		Long: `DEVICE is the endpoint name or the ID of a registered device. For each failed test case, the command prints the expected result,
 the actual result, and the bytes of the exchanged messages. The tests do not change the device unless you allow that with
---write, --reboot, --firmware, --firmware-uri or --bootstrap. See docs/test-device.md for details.
+--write, --reboot, --firmware, --firmware-uri or --bootstrap. See docs/troubleshooting.md for details.
 
   dormouse test-device meter-1
   dormouse test-device meter-1 --write --reboot > report.txt

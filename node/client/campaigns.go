@@ -24,7 +24,7 @@ func (c *Client) PreviewCampaign(ctx context.Context, plan any) (*CampaignPrevie
 }
 
 // CreateCampaign creates a draft campaign. The plan is sent as JSON: pass a map or a json.RawMessage
-// with the fields described in docs/campaign-reference.md. The node uses defaults for absent fields.
+// with the fields described in docs/campaigns.md. The node uses defaults for absent fields.
 // Repeating a call with the same idempotencyKey does not create a second draft; pass "" to send no key.
 func (c *Client) CreateCampaign(ctx context.Context, plan any, idempotencyKey string) (*Campaign, error) {
 	return call[Campaign](ctx, c, http.MethodPost, campaignsPath, idempotencyKey, plan)

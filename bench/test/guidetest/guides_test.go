@@ -1,6 +1,7 @@
 package guidetest
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -29,27 +30,27 @@ type guide struct {
 }
 
 var guides = []guide{
-	{page: "alarm-rules.md", flags: "--accept-unknown"},
-	{page: "attributes.md", until: "## Names and values"},
-	{page: "billing-readings.md", tools: []string{"curl", "jq"}},
-	{page: "bulk-operations.md", flags: "--accept-unknown"},
-	{page: "cellular.md", tools: []string{"curl"}},
-	{page: "certificates.md", tools: []string{"openssl"}},
-	{page: "commands.md", tools: []string{"curl", "jq"}},
-	{page: "compare.md", flags: "--accept-unknown"},
-	{page: "configuration-files.md", until: "## What can go wrong"},
-	{page: "data.md", then: "data-reference.md", tools: []string{"curl", "jq"}},
-	{page: "decoder-scripts.md"},
-	{page: "desired-state.md", flags: "--accept-unknown"},
-	{page: "device-types.md", flags: "--accept-unknown", until: "## Recording a standard object"},
+	{page: "alarms.md", from: "## Creating an alarm rule", until: "## Fields of a rule", flags: "--accept-unknown"},
+	{page: "backup.md", from: "## Recovering deleted devices"},
+	{page: "campaigns.md", from: "## Bulk operations", until: "## The API", flags: "--accept-unknown"},
+	{page: "cellular.md", until: "## The awake time", tools: []string{"curl"}},
+	{page: "certificates.md", until: "## Before a certificate expires", tools: []string{"openssl"}},
+	{page: "commands.md", from: "## Your first commands", until: "## Commands", tools: []string{"curl", "jq"}},
+	{page: "configuration-files.md", until: "## The folder"},
+	{page: "consumption.md", from: "## Meter readings for billing", until: "## Flags", tools: []string{"curl", "jq"}},
+	{page: "data.md", until: "## Storage quotas", tools: []string{"curl", "jq"}},
+	{page: "decoders.md", from: "## Decoding with a script", until: "## Entry points and input"},
+	{page: "desired-state.md", from: "## Comparing and copying settings", until: "## Profiles", flags: "--accept-unknown"},
+	{page: "desired-state.md", from: "## Keeping a profile on a device", until: "## States", flags: "--accept-unknown"},
+	{page: "device-types.md", from: "## Record a temperature", until: "## Recording a standard object", flags: "--accept-unknown"},
 	{page: "devices.md", until: "## Adding a device over HTTP"},
-	{page: "firmware.md", flags: "--accept-unknown --firmware-probation 10s", until: "## Starting and cancelling updates"},
+	{page: "firmware.md", from: "## A first update", until: "## Starting and cancelling updates", flags: "--accept-unknown --firmware-probation 10s"},
 	{page: "gateways.md", flags: "--accept-unknown"},
-	{page: "groups.md", until: "## What can go wrong"},
-	{page: "import.md"},
-	{page: "meters.md", flags: "--accept-unknown"},
+	{page: "groups.md", from: "## Creating groups", until: "## In the web interface"},
+	{page: "import.md", until: "## Devices that already exist"},
+	{page: "import.md", from: "### Import and find two meters", until: "### Names and values"},
+	{page: "meters.md", until: "## Objects", flags: "--accept-unknown"},
 	{page: "migrating.md", tools: []string{"jq"}},
-	{page: "recovering-devices.md"},
 	{page: "replacing-devices.md"},
 	{page: "software.md"},
 	{page: "water-utility.md", mails: "004711"},
@@ -58,8 +59,8 @@ var guides = []guide{
 func TestGuides(t *testing.T) {
 	suite.Integration(t)
 	programs := buildPrograms(t)
-	for _, g := range guides {
-		t.Run("page-"+g.page+strings.TrimLeft(g.from, "#"), func(t *testing.T) {
+	for i, g := range guides {
+		t.Run(fmt.Sprintf("%s-%d", g.page, i), func(t *testing.T) {
 			t.Parallel()
 			needTools(t, g.tools...)
 			if !enterNamespace(t) {
@@ -247,7 +248,7 @@ func buildPrograms(t *testing.T) (folder string) {
 	}
 	// Reading the pages here makes the go tool run the test again when one of them changes.
 	readFile(t, filepath.Join(root, "README.md"))
-	for _, g := range guides {
+	for i, g := range guides {
 		readFile(t, filepath.Join(root, "docs", g.page))
 	}
 	t.Setenv(variable, folder)

@@ -14,7 +14,7 @@
 // # Scripts and the built-in meter decoder
 //
 // An [Output] converts the data that a decoder script or the built-in meter decoder extracts from a payload into
-// measurements, events, alarms and positions (docs/decoder-output.md).
+// measurements, events, alarms and positions (docs/decoders.md).
 //
 //	a script's JSON ── Output.Script ─┐           ┌─▶ measurements, events, fixes
 //	                                  ├─▶ Result ─┤

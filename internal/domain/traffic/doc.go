@@ -1,4 +1,4 @@
-// Package traffic counts the traffic between one device and the server, including its handshakes (docs/traffic.md). It
+// Package traffic counts the traffic between one device and the server, including its handshakes (docs/cellular.md). It
 // reads no clock and does not access the store.
 //
 // # Monthly usage

@@ -1,5 +1,5 @@
 // Package doctor diagnoses the problems of a cluster or of a stopped node, and describes each problem together with
-// a remedy (docs/doctor.md).
+// a remedy (docs/monitoring.md).
 //
 // # A running cluster
 //

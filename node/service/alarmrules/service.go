@@ -1,4 +1,4 @@
-// Package alarmrules stores and manages the alarm rules of tenants (docs/alarm-rules.md). Package alarmrule
+// Package alarmrules stores and manages the alarm rules of tenants (docs/alarms.md). Package alarmrule
 // contains the evaluation logic, and each device's state machine evaluates its own readings. This service
 // does the remaining work:
 //

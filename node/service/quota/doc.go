@@ -15,7 +15,7 @@
 // less often.
 //
 // The service never rejects data that devices report, and a shard that cannot be counted does not block
-// a request. docs/quotas.md describes the rules and their tolerances.
+// a request. docs/data.md describes the rules and their tolerances.
 //
 // # Devices and operations
 //

@@ -2,7 +2,7 @@
 //
 // Random steps act on a node from outside, by CoAP and HTTP, and on the model. After each step
 // the lists, pages, counts, series and tables of every tenant must agree with the model. The
-// model follows docs/data.md, docs/device-types.md and docs/ownership.md, and shares no code with
+// model follows docs/data.md, docs/device-types.md and docs/devices.md, and shares no code with
 // the node. Where the docs leave a choice, it accepts each outcome and goes on with the one it sees.
 //
 // A failure is shrunk and printed as a scenario. These variables change a run:

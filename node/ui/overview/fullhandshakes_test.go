@@ -21,7 +21,7 @@ func TestOverviewNamesDevicesWithFullHandshakes(t *testing.T) {
 	}
 	page := render(api.FullHandshakes{Count: 3, Devices: []api.FullHandshakeDevice{{ID: "7", Name: "<meter>", Percent: 75}}})
 	for _, want := range []string{
-		"3 devices make a full handshake", "drains batteries", `href="/ui/help/resumption"`,
+		"3 devices make a full handshake", "drains batteries", `href="/ui/help/cellular#dtls-session-resumption"`,
 		`<a href="/ui/devices/7">&lt;meter&gt;</a> (75`, "and 2 more",
 	} {
 		if !strings.Contains(page, want) {

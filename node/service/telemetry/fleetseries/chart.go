@@ -1,6 +1,6 @@
 // Package fleetseries aggregates one measurement series over many devices for a chart. It computes a
 // band of minimum, mean and maximum, lines for individual sensors, and the outliers
-// (docs/many-devices.md).
+// (docs/web.md).
 //
 // A sensor is one series of one device in one unit. The leader of each shard reduces its sensors to a
 // Part, and the Service on the node that received the query merges the parts. The package does not read

@@ -24,7 +24,7 @@ func TestStatusSaysHowTheDeviceConnects(t *testing.T) {
 		}, "DTLS with Connection ID: 1 full and 3 resumed handshakes in the last 9 wake-ups.", "battery"},
 		{&platform.Connection{
 			Transport: platform.TransportDTLS, Handshakes: &platform.Handshakes{MostlyFull: true},
-		}, `href="/ui/help/resumption"`, "connection open"},
+		}, `href="/ui/help/cellular#dtls-session-resumption"`, "connection open"},
 		{&platform.Connection{
 			Transport: platform.TransportTLS, Handshakes: &platform.Handshakes{MostlyFull: true},
 		}, "Keeping the connection open", "resumption"},

@@ -9,10 +9,10 @@ import (
 func TestSearch(t *testing.T) {
 	for query, want := range map[string]string{
 		"Revoke a certificate": "/certificates#revoke-a-certificate",
-		"silence":              "/alarm-rule-reference#silence",
+		"silence":              "/alarms#silence",
 		"glossary":             "/glossary",
 		`"boot loops"`:         "/firmware#boot-loops",
-		"fwUpdateMinBattery":   "/firmware-reference#device-settings",
+		"fwUpdateMinBattery":   "/firmware#device-settings",
 	} {
 		if hits := Search(query, false); len(hits) == 0 || hits[0].Address != Root+want {
 			t.Errorf("%s finds %+v", query, hits)
@@ -29,7 +29,7 @@ func TestSearch(t *testing.T) {
 }
 
 func TestDevelopmentIsSearchedOnlyOnRequest(t *testing.T) {
-	for query, prefix := range map[string]string{"golden bytes": "/formats/", "pebble": "/decisions/", "make bench": "/benchmarks"} {
+	for query, prefix := range map[string]string{"golden bytes": "/formats/", "pebble": "/decisions/", "make bench": "/figures"} {
 		for _, asked := range []bool{false, true} {
 			found := slices.ContainsFunc(Search(query, asked), func(h Hit) bool { return strings.HasPrefix(h.Address, Root+prefix) })
 			if found != asked {
