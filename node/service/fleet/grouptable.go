@@ -99,7 +99,7 @@ func (f *Fleet) EnsureGroupBelow(ctx context.Context, parent ids.Object, path st
 func (t groupTree) arranged() *groups.TableTree {
 	groupIDs := make(map[ids.Object]groups.TableGroup, len(t))
 	for id, g := range t {
-		groupIDs[id] = groups.TableGroup{Name: g.Name, Parents: g.Parents}
+		groupIDs[id] = groups.TableGroup(g)
 	}
 	return groups.NewTableTree(groupIDs)
 }
