@@ -10,8 +10,6 @@ import (
 	"dormouse/internal/testkit/suite"
 )
 
-const firstRelease = "7c5ddad81311"
-
 var (
 	listNumber    = regexp.MustCompile(`(?i)\b(platform|issue|fault) #?\d+\b`)
 	sectionNumber = regexp.MustCompile(`(?i)(§ ?|\bsections? )\d+(\.\d+)*`)
@@ -33,9 +31,12 @@ func findBlindCitation(comment string) string {
 func TestCitationsCanBeLookedUp(t *testing.T) {
 	suite.Integration(t)
 	t.Chdir(root)
-	listing, err := exec.Command("git", "diff", "--name-only", "--diff-filter=A", "-M", "-l0", firstRelease, "--", "*.go").Output()
+	listing, err := exec.Command(".ci/lint", "--list").Output()
 	if err != nil {
-		t.Skipf("commit %s is not in this clone: git fetch --unshallow brings it", firstRelease)
+		t.Fatal(err)
+	}
+	if !strings.HasSuffix(string(listing), ".go\n") {
+		t.Skip(string(listing)) // the clone lacks the first release
 	}
 	added := strings.Fields(string(listing))
 	each(t, func(s source) {
