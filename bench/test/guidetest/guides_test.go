@@ -248,7 +248,7 @@ func buildPrograms(t *testing.T) (folder string) {
 	}
 	// Reading the pages here makes the go tool run the test again when one of them changes.
 	readFile(t, filepath.Join(root, "README.md"))
-	for i, g := range guides {
+	for _, g := range guides {
 		readFile(t, filepath.Join(root, "docs", g.page))
 	}
 	t.Setenv(variable, folder)

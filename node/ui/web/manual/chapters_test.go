@@ -17,7 +17,7 @@ func TestEveryPageIsInOneChapter(t *testing.T) {
 			listed[page.Address] = true
 		}
 	}
-	if want := []string{"Start", "Concepts", "Devices", "Data", "Updates", "Operate", "Reference", development}; !slices.Equal(titles, want) {
+	if want := []string{"Start", "Devices", "Data", "Updates", "Operate", "Reference", development}; !slices.Equal(titles, want) {
 		t.Errorf("the chapters are %q, want %q", titles, want)
 	}
 	for name := range pages() {
@@ -29,8 +29,8 @@ func TestEveryPageIsInOneChapter(t *testing.T) {
 
 func TestChapterOf(t *testing.T) {
 	for name, want := range map[string]string{
-		Index: "", "backup": "Operate", "concepts/queue-mode": "Concepts",
-		"formats/backup": development, "decisions/backup": development, "benchmarks": development,
+		Index: "", "backup": "Operate", "commands": "Devices",
+		"formats/backup": development, "decisions/backup": development, "figures": development,
 	} {
 		if got := ChapterOf(name); got != want {
 			t.Errorf("%s is in %q, want %q", name, got, want)
