@@ -182,7 +182,8 @@ func explainChange(name string, err error) error {
 
 // Recover implements api.Cluster.
 func (o Among) Recover(ctx context.Context, shard ids.Shard) error {
-	if o.Peers.ForgetLostLeader(ctx, shard); ctx.Err() != nil {
+	o.Peers.ForgetLostLeader(ctx, shard)
+	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 	if s, here := o.Engine.Status(shard); here && s.Leader == 0 {

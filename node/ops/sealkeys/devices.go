@@ -68,7 +68,8 @@ func (d Devices) sealedBefore(shard ids.Shard, class wire.Class) (old []ids.Endp
 			return true
 		}
 		var id ids.Endpoint
-		if id, err = ids.ParseEndpoint(key); err == nil {
+		id, err = ids.ParseEndpoint(key)
+		if err == nil {
 			old = append(old, id)
 		}
 		return err == nil && len(old) < resealAhead

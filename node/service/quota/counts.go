@@ -87,7 +87,8 @@ func (r *Counts) counted(tenant string, count int64, err error, begun, now time.
 	if its == nil {
 		return
 	}
-	if its.next = now.Add(max(countEvery, countShare*now.Sub(begun))); err == nil {
+	its.next = now.Add(max(countEvery, countShare*now.Sub(begun)))
+	if err == nil {
 		its.has, its.known = count+its.added, true
 	}
 }

@@ -126,7 +126,8 @@ func (e *Egress) sendBack(o shell.Out) bool {
 	}
 	if e.IsDirect && !o.AwaitedByIngress && e.Sockets != nil && e.Sockets.Has(path) {
 		e.direct.Add(1)
-		if f.Datagram = nil; news != nil {
+		f.Datagram = nil
+		if news != nil {
 			e.Peers.Forward(path.Node, f)
 		}
 		return false
