@@ -34,6 +34,9 @@ type Options struct {
 	Host  netip.Addr            // where it is to listen; the zero one: 127.0.0.1
 	Begin func(*exec.Cmd) error // starts its process each time; nil: as it is
 
+	// APIPort is the port of the HTTP API, for a server that has its Host to itself. 0 selects a free port.
+	APIPort uint16
+
 	Data string    // its directory; "": one that is made in Dir, and removed by Close
 	Dir  string    // "": that of temporary files
 	Log  io.Writer // gets what it prints; nil: it is kept for the error where the server ends early
@@ -85,6 +88,9 @@ func (p *Process) reservePorts() (err error) {
 		return netip.AddrPortFrom(cmp.Or(p.options.Host, ports.Loopback), p.reserved.Address(i).Port())
 	}
 	p.coap, p.coaps, p.api = address(0), address(1), address(2).String()
+	if p.options.APIPort != 0 {
+		p.api = netip.AddrPortFrom(address(2).Addr(), p.options.APIPort).String()
+	}
 	return nil
 }
 

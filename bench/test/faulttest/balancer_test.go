@@ -44,7 +44,7 @@ func (b balancer) execute(script string) string {
 }
 
 func startBalancer(t *testing.T, l *lab.Lab) balancer {
-	b := balancer{startCluster(t, 3, l, "--coaps=HOST:5784", "--metrics=HOST:9783"), l, filepath.Join(t.TempDir(), "log")}
+	b := balancer{startCluster(t, 3, l, "--coaps=HOST:5784"), l, filepath.Join(t.TempDir(), "log")}
 	// The devices are in the lab's hub. It hands the nodes' datagrams to the load balancer, as their default route would.
 	routing := exec.Command("sh", "-ec", `echo 1 >/proc/sys/net/ipv4/conf/all/accept_local
 		ip route add default via `+lab.Address(balancerHost).String()+` dev node3 onlink table 7
@@ -57,7 +57,7 @@ func startBalancer(t *testing.T, l *lab.Lab) balancer {
 	check(t, err)
 	defer log.Close()
 	script := exec.CommandContext(t.Context(), "../../../deploy/nftables/dormouse-balancer")
-	script.Env = append(os.Environ(), "PUBLIC="+publicCoAPS.Addr().String(), "CHECK_URL=http://NODE:9783/servez",
+	script.Env = append(os.Environ(), "PUBLIC="+publicCoAPS.Addr().String(), fmt.Sprintf("CHECK_URL=http://NODE:%d/servez", labAPIPort),
 		fmt.Sprintf("NODES=%v %v %v", lab.Address(0), lab.Address(1), lab.Address(2)))
 	script.Stdout = log
 	script.Stderr = log

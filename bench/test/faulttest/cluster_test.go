@@ -68,6 +68,9 @@ func nameOf(node int) string { return fmt.Sprint("node-", node) }
 
 const gossipPort = 7946
 
+// labAPIPort is the same for all nodes of a lab, as a load balancer expects.
+const labAPIPort = 9783
+
 // startCluster starts the nodes on loopback, or in l if it is not nil. In labFlags, HOST stands for a node's address.
 func startCluster(t *testing.T, count int, l *lab.Lab, labFlags ...string) *cluster {
 	c := &cluster{t: t, program: os.Getenv("FAULTS")}
@@ -77,7 +80,7 @@ func startCluster(t *testing.T, count int, l *lab.Lab, labFlags ...string) *clus
 			o.Addresses = append(o.Addresses, netip.AddrPortFrom(lab.Address(i), gossipPort))
 		}
 		o.Node = func(i int) (server.Options, error) {
-			return server.Options{Host: lab.Address(i), Begin: func(command *exec.Cmd) error {
+			return server.Options{Host: lab.Address(i), APIPort: labAPIPort, Begin: func(command *exec.Cmd) error {
 				for _, flag := range labFlags {
 					command.Args = append(command.Args, strings.ReplaceAll(flag, "HOST", lab.Address(i).String()))
 				}
