@@ -135,6 +135,7 @@ func TestDisasterFirstNodeLosesItsDiskWhileAllAreDown(t *testing.T) {
 	a.gaveUp("belongs to a second cluster")
 	b.serves()
 	c.serves()
+	a.flags = append(a.flags, "--zone", a.name)
 	a.replace(b)
 }
 
