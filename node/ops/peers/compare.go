@@ -85,6 +85,15 @@ func countMembers(records []Record) (n int) {
 	return n
 }
 
+func listedIn(records []Record, id ids.Node) bool {
+	return slices.ContainsFunc(records, func(r Record) bool { return r.ID == id })
+}
+
+// hasOtherMembers reports whether the records list a current member besides the node self.
+func hasOtherMembers(records []Record, self ids.Node) bool {
+	return slices.ContainsFunc(records, func(r Record) bool { return r.ID != self && !r.Removed })
+}
+
 func namedIn(records []Record, name string, address netip.AddrPort) bool {
 	return slices.ContainsFunc(records, func(r Record) bool { return r.Name == name || r.Addr == address })
 }
@@ -111,7 +120,7 @@ func (p *Peers) compareAll(ctx context.Context) {
 	}
 	var calls sync.WaitGroup
 	for _, n := range met {
-		foreign := len(records) > 0 && n.Topology > 0 && !slices.ContainsFunc(records, func(r Record) bool { return r.ID == n.ID })
+		foreign := len(records) > 0 && n.Topology > 0 && !listedIn(records, n.ID)
 		if foreign || !n.compared || !p.mesh.Connected(n.ID) {
 			calls.Go(func() {
 				if err := p.compareWith(ctx, n.Member, records, foreign); err != nil {
@@ -216,7 +225,7 @@ func (p *Peers) stopIfSecondCluster(ctx context.Context, c *stream.Client, m mem
 	if err != nil {
 		return err
 	}
-	alone := !slices.ContainsFunc(records, func(r Record) bool { return r.ID != p.o.Self.ID && !r.Removed })
+	alone := !hasOtherMembers(records, p.o.Self.ID)
 	second := answer.Named && !namedIn(records, m.Name, m.Addr) && answer.Members >= countMembers(records)
 	if alone && len(p.o.Join) > 0 {
 		second = second || m.Topology > max(t.Version, 1) || m.Topology == t.Version && len(p.members.List()) > 2

@@ -70,9 +70,7 @@ func (p *Peers) sayHello(ctx context.Context, r Record) (err error) {
 // mayGreet reports whether the node self may send its hello to another node. A node that knows further members of its
 // cluster greets only members. A second cluster would accept the hello, and then treat the node's replicas as its own.
 func mayGreet(records []Record, self, other ids.Node) bool {
-	isListed := slices.ContainsFunc(records, func(r Record) bool { return r.ID == other })
-	knowsOthers := slices.ContainsFunc(records, func(r Record) bool { return r.ID != self && !r.Removed })
-	return isListed || !knowsOthers
+	return listedIn(records, other) || !hasOtherMembers(records, self)
 }
 
 func (p *Peers) askHello(ctx context.Context, to ids.Node, request []byte) error {
