@@ -18,19 +18,19 @@ var _ groups.TableStore = (*Fleet)(nil)
 // GroupTable returns one page of the tenant's groups. If the query asks for counts, every node scans its in-memory
 // device tables once, however many groups the page has. GroupTable implements groups.TableSource.
 func (f *Fleet) GroupTable(ctx context.Context, q groups.TableQuery) (groups.Table, error) {
-	groupIDs, err := f.loadGroupTree(ctx)
+	loaded, err := f.loadGroupTree(ctx)
 	if err != nil {
 		return groups.Table{}, err
 	}
-	tree := groupIDs.arranged()
+	tree := loaded.arranged()
 	if q.Parent != 0 && !tree.Has(q.Parent) {
 		return groups.Table{}, groups.NoGroup(q.Parent.String())
 	}
-	table, err := f.tableWithCounts(ctx, q, groupIDs, tree)
+	table, err := f.tableWithCounts(ctx, q, loaded, tree)
 	if err != nil || !q.WithDigest {
 		return table, err
 	}
-	covered := slices.Sorted(maps.Keys(groupIDs))
+	covered := slices.Sorted(maps.Keys(loaded))
 	if q.Parent != 0 {
 		covered = tree.WithSubgroups(q.Parent)
 	}
@@ -39,11 +39,11 @@ func (f *Fleet) GroupTable(ctx context.Context, q groups.TableQuery) (groups.Tab
 }
 
 // tableWithCounts returns the page that a query selects, and counts its devices if the query asks for that.
-func (f *Fleet) tableWithCounts(ctx context.Context, q groups.TableQuery, groupIDs groupTree, tree *groups.TableTree) (groups.Table, error) {
-	if !q.WithCounts || len(groupIDs) == 0 {
+func (f *Fleet) tableWithCounts(ctx context.Context, q groups.TableQuery, loaded groupTree, tree *groups.TableTree) (groups.Table, error) {
+	if !q.WithCounts || len(loaded) == 0 {
 		return tree.Table(q, nil), nil
 	}
-	all, gaps, err := f.searchCluster(ctx, search.Search{}, searchRequest{ByGroup: true, Tree: groupIDs})
+	all, gaps, err := f.searchCluster(ctx, search.Search{}, searchRequest{ByGroup: true, Tree: loaded})
 	if err != nil {
 		return groups.Table{}, err
 	}
@@ -55,14 +55,14 @@ func (f *Fleet) tableWithCounts(ctx context.Context, q groups.TableQuery, groupI
 
 // GroupWithSubgroups returns the sorted IDs of a group and of all groups below it. It implements groups.TableSource.
 func (f *Fleet) GroupWithSubgroups(ctx context.Context, group ids.Object) ([]ids.Object, error) {
-	groupIDs, err := f.loadGroupTree(ctx)
+	loaded, err := f.loadGroupTree(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if groupIDs.lacks(group) {
+	if loaded.lacks(group) {
 		return nil, groups.NoGroup(group.String())
 	}
-	return groupIDs.arranged().WithSubgroups(group), nil
+	return loaded.arranged().WithSubgroups(group), nil
 }
 
 // EnsureGroupBelow is like EnsureGroup, but the path begins below a parent group, unless the parent is 0. A name
@@ -97,11 +97,11 @@ func (f *Fleet) EnsureGroupBelow(ctx context.Context, parent ids.Object, path st
 
 // arranged returns the groups in the form that package groups uses.
 func (t groupTree) arranged() *groups.TableTree {
-	groupIDs := make(map[ids.Object]groups.TableGroup, len(t))
+	rows := make(map[ids.Object]groups.TableGroup, len(t))
 	for id, g := range t {
-		groupIDs[id] = groups.TableGroup(g)
+		rows[id] = groups.TableGroup(g)
 	}
-	return groups.NewTableTree(groupIDs)
+	return groups.NewTableTree(rows)
 }
 
 // countInGroups adds a device to the counts of its groups. The searcher's fields must describe that device.
