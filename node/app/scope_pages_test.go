@@ -64,7 +64,7 @@ func pageExample(pattern string) string {
 	page := strings.NewReplacer("devices/{id}", "devices/{device}", "{endpoint...}", "{endpoint}",
 		"consumption.csv", "consumption.csv"+waterUse, "consumption.xlsx", "consumption.xlsx"+waterUse,
 		"_download", "_download?file=/alarm/alarms",
-		"{$}", "", "{object}", "3", "{instance}", "0", "{page...}", "limited-users", "{tag}", "alarm").Replace(pattern)
+		"{$}", "", "{object}", "3", "{instance}", "0", "{page...}", "api", "{tag}", "alarm").Replace(pattern)
 	return ui.Root + wildcards.ReplaceAllStringFunc(page, func(name string) string {
 		if strings.Contains("{device} {group} {endpoint} {operation} {gateway} {shared} {waiting}", name) {
 			return name
