@@ -12,8 +12,8 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/api"
-	"dormouse/node/cli/cmdtree"
 )
 
 // alarmsCommand holds the flags of `dormouse alarms`.

@@ -17,9 +17,9 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/internal/util/localpath"
 	"dormouse/node/api"
-	"dormouse/node/cli/cmdtree"
 	"dormouse/node/client"
 )
 

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/node/cli/cmdtree"
+	"dormouse/internal/util/cmdtree"
 )
 
 // askTimeout is how long `dormouse ask` waits for a result if --timeout is not given.

@@ -15,8 +15,8 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/api"
-	"dormouse/node/cli/cmdtree"
 	"dormouse/node/ops/backup"
 	"dormouse/node/ops/s3"
 	"dormouse/persistence/archive"

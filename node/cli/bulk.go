@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/internal/util/timing"
-	"dormouse/node/cli/cmdtree"
 )
 
 // bulkCommand holds the flags of `dormouse bulk`.

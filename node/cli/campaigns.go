@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"dormouse/node/cli/cmdtree"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/client"
 	"dormouse/node/service/campaigns/rollout"
 )

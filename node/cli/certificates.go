@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/internal/util/pemfile"
-	"dormouse/node/cli/cmdtree"
 	"dormouse/node/service/pki"
 )
 

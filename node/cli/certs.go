@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"dormouse/node/cli/cmdtree"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/ops/certs"
 )
 

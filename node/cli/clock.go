@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"time"
 
-	"dormouse/node/cli/cmdtree"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/ops/clock"
 	"dormouse/persistence/archive"
 )

@@ -10,8 +10,8 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/api"
-	"dormouse/node/cli/cmdtree"
 )
 
 // pollEvery is how often drain --wait looks, and pollFaults is how many looks in

@@ -3,7 +3,7 @@ package cli
 import (
 	"io"
 
-	"dormouse/node/cli/cmdtree"
+	"dormouse/internal/util/cmdtree"
 )
 
 // Statuses of a command.

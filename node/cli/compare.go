@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/profile"
-	"dormouse/node/cli/cmdtree"
+	"dormouse/internal/util/cmdtree"
 )
 
 func init() { register(declareCompare) }

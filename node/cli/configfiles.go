@@ -7,8 +7,8 @@ import (
 	"net/http"
 	"time"
 
+	"dormouse/internal/util/cmdtree"
 	"dormouse/internal/util/errortext"
-	"dormouse/node/cli/cmdtree"
 	"dormouse/node/cli/configfiles"
 	"dormouse/node/client"
 )

@@ -13,8 +13,8 @@ import (
 
 	"dormouse/internal/domain/metering"
 	"dormouse/internal/domain/search"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/api"
-	"dormouse/node/cli/cmdtree"
 	"dormouse/node/service/consumption"
 )
 

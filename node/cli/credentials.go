@@ -11,8 +11,8 @@ import (
 	"unicode/utf8"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/api"
-	"dormouse/node/cli/cmdtree"
 )
 
 // generated is the length of a key that is made here, in bytes: AES-128's.

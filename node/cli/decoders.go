@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/api"
-	"dormouse/node/cli/cmdtree"
 )
 
 // decodersCommand holds the flags of `dormouse decoders`.

@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/jsontext"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/provision"
-	"dormouse/node/cli/cmdtree"
+	"dormouse/internal/util/cmdtree"
 )
 
 func init() { register(declareDevices) }

@@ -5,7 +5,7 @@
 // request was rejected or no node responded, and 2 if the command line is invalid.
 //
 // Each command is declared in its own file, which calls register from init. profiles.go is a short example, and
-// node/cli/cmdtree explains the declaration.
+// internal/util/cmdtree explains the declaration.
 //
 // # Rolling updates on Kubernetes
 //

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/api"
-	"dormouse/node/cli/cmdtree"
 	"dormouse/node/config"
 	"dormouse/node/ops/doctor"
 )

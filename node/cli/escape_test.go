@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/node/cli/cmdtree"
+	"dormouse/internal/util/cmdtree"
 )
 
 const hostileText = "a\x1b[2J\u009b\u202e\r\x7f"

@@ -2,7 +2,7 @@ package cli
 
 import (
 	"dormouse/codec/platform"
-	"dormouse/node/cli/cmdtree"
+	"dormouse/internal/util/cmdtree"
 )
 
 func init() { register(declareEvents) }

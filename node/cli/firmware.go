@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/node/cli/cmdtree"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/client"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
-	"dormouse/node/cli/cmdtree"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/service/groups"
 	"dormouse/node/view/groupedit"
 )

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/api/access"
-	"dormouse/node/cli/cmdtree"
 	"dormouse/node/service/login"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/cli/cmdtree"
+	"dormouse/internal/util/cmdtree"
 )
 
 // operationsCommand holds the flags of `dormouse operations`.

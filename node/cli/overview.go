@@ -12,8 +12,8 @@ import (
 	"dormouse/codec/series"
 	"dormouse/internal/domain/search"
 	"dormouse/internal/domain/triage"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/api"
-	"dormouse/node/cli/cmdtree"
 )
 
 func init() { register(declareOverview) }

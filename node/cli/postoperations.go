@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
-	"dormouse/node/cli/cmdtree"
+	"dormouse/internal/util/cmdtree"
 )
 
 func init() { register(declarePostOperations) }

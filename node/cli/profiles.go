@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"dormouse/internal/domain/profile"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/api"
-	"dormouse/node/cli/cmdtree"
 )
 
 func init() { register(declareProfiles) }

@@ -7,8 +7,8 @@ import (
 	"net/url"
 	"strings"
 
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/api"
-	"dormouse/node/cli/cmdtree"
 )
 
 func init() {

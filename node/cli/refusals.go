@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/api"
-	"dormouse/node/cli/cmdtree"
 )
 
 func init() { register(declareRefusals) }

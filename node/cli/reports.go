@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/node/cli/cmdtree"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/service/dataout/mail"
 )
 

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
-	"dormouse/node/cli/cmdtree"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/config"
 	"dormouse/node/ops/backup"
 	"dormouse/persistence/archive"

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
-	"dormouse/node/cli/cmdtree"
+	"dormouse/internal/util/cmdtree"
 )
 
 func init() { register(declareRetention) }

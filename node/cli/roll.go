@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"dormouse/node/cli/cmdtree"
+	"dormouse/internal/util/cmdtree"
 )
 
 func init() { registerOffline(declareRoll) }

@@ -12,8 +12,8 @@ import (
 
 	"dormouse/actors/alarmrule"
 	"dormouse/codec/jsontext"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/internal/util/yamlfile"
-	"dormouse/node/cli/cmdtree"
 	"dormouse/node/service/alarmrules"
 )
 

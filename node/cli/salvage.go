@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"dormouse/node/cli/cmdtree"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/config"
 	"dormouse/node/ops/backup"
 	"dormouse/node/ops/repair"

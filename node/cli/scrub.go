@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/api"
-	"dormouse/node/cli/cmdtree"
 	"dormouse/node/ops/repair"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/node/cli/cmdtree"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/service/login"
 )
 

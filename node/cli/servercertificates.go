@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/internal/util/cmdtree"
 	"dormouse/internal/util/pemfile"
-	"dormouse/node/cli/cmdtree"
 	"dormouse/node/service/pki"
 )
 

@@ -4,7 +4,7 @@ import (
 	"net/http"
 
 	"dormouse/codec/platform"
-	"dormouse/node/cli/cmdtree"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/client"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"dormouse/actors/changelog"
-	"dormouse/node/cli/cmdtree"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/client"
 	"dormouse/node/service/dataout/subscriptions"
 )

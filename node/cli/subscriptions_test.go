@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/admin"
 	"dormouse/node/api/apitest"
-	"dormouse/node/cli/cmdtree"
 	"dormouse/node/service/dataout/feed"
 	"dormouse/node/service/dataout/subscriptions/subscriptionstest"
 )

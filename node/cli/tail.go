@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"dormouse/actors/changelog"
-	"dormouse/node/cli/cmdtree"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/client"
 )
 

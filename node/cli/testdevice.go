@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"dormouse/node/cli/cmdtree"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/cli/devicecheck"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/node/cli/cmdtree"
+	"dormouse/internal/util/cmdtree"
 )
 
 const tokensPath = "/service/lwm2m-agent/tokens"

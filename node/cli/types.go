@@ -11,8 +11,8 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/api"
-	"dormouse/node/cli/cmdtree"
 	"dormouse/node/service/devicetypes"
 )
 

@@ -3,8 +3,8 @@ package program
 import (
 	"fmt"
 
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/cli"
-	"dormouse/node/cli/cmdtree"
 	"dormouse/node/config"
 )
 

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"dormouse/internal/testkit/suite"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/cli"
-	"dormouse/node/cli/cmdtree"
 )
 
 // outline is a cmdtree.Page that collects the verbs and their flags.

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
+	"dormouse/internal/util/cmdtree"
 	"dormouse/internal/util/release"
 	"dormouse/node/cli"
-	"dormouse/node/cli/cmdtree"
 )
 
 // Main runs the program with the arguments of the process, and exits with the program's status code.

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"strings"
 
+	"dormouse/internal/util/cmdtree"
 	"dormouse/internal/util/release"
 	"dormouse/node/cli"
-	"dormouse/node/cli/cmdtree"
 	"dormouse/node/config"
 )
 

@@ -9,8 +9,8 @@ import (
 	"net/http"
 	"time"
 
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/cli"
-	"dormouse/node/cli/cmdtree"
 	"dormouse/node/config"
 )
 

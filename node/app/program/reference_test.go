@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/node/cli/cmdtree"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/node/config"
 )
 

@@ -9,10 +9,10 @@ import (
 	"os/signal"
 	"syscall"
 
+	"dormouse/internal/util/cmdtree"
 	"dormouse/internal/util/release"
 	"dormouse/node/app"
 	"dormouse/node/cli"
-	"dormouse/node/cli/cmdtree"
 	"dormouse/node/config"
 	"dormouse/persistence/store"
 )

@@ -12,7 +12,7 @@ import (
 
 	"dormouse/codec/jsontext"
 	"dormouse/internal/util/errortext"
-	"dormouse/node/config"
+	"dormouse/internal/util/usertext"
 )
 
 // UsageError indicates that a command line is invalid. It makes the program exit with status 2.
@@ -128,7 +128,7 @@ func checkSiblingFlags(cmd *cobra.Command, given []givenFlag) {
 // refuseCommand prints an error for an unknown command name, with a suggestion if a similar name
 // exists, and returns the exit status for a usage error.
 func refuseCommand(root *cobra.Command, name string) Exit {
-	root.PrintErrf("dormouse: unknown command %q%s\nRun dormouse help to list the commands.\n", name, config.Suggest(name, childNames(root)))
+	root.PrintErrf("dormouse: unknown command %q%s\nRun dormouse help to list the commands.\n", name, usertext.Suggest(name, childNames(root)))
 	return statusUsage
 }
 
@@ -139,7 +139,7 @@ func explainMissingVerb(cmd *cobra.Command, arguments []string) error {
 	if len(arguments) == 0 {
 		return Usagef("a subcommand is required; specify one of %s", strings.Join(verbs, ", "))
 	}
-	return Usagef("unknown subcommand %q: it must be one of %s%s", arguments[0], strings.Join(verbs, ", "), config.Suggest(arguments[0], verbs))
+	return Usagef("unknown subcommand %q: it must be one of %s%s", arguments[0], strings.Join(verbs, ", "), usertext.Suggest(arguments[0], verbs))
 }
 
 // explainFlagError converts a flag parsing error from pflag to a UsageError. It rewords errors about

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"dormouse/codec/series"
-	"dormouse/node/config"
+	"dormouse/internal/util/usertext"
 )
 
 // commandLine holds the words that follow a command's name, separated into flags and arguments. This package
@@ -63,7 +63,7 @@ func splitLine(cmd *cobra.Command, words []string) (line commandLine, err error)
 		case flag == nil:
 			var names []string
 			known.VisitAll(func(f *pflag.Flag) { names = append(names, "--"+f.Name) })
-			return line, Usagef("unknown flag --%s%s", name, config.Suggest("--"+name, names))
+			return line, Usagef("unknown flag --%s%s", name, usertext.Suggest("--"+name, names))
 		case hasValue:
 		case isBoolean(flag):
 			value = "true"
