@@ -1,6 +1,8 @@
 package admin
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -42,11 +44,11 @@ func (s *site) bulkRoutes() []route {
 		{id: "importDevices", method: "POST", path: api.BulkPath, serve: need(access.DeviceAdmin, s.uploadDevices), scope: denied,
 			summary: "Import devices from a file of at most 10 MB; the returned operation shows the progress. With " +
 				"dryRun, the response has status 200 and lists the errors in the first 20 lines",
-			query: "dryRun update", parameters: formatParameter("The format of the file. The default, csv, also recognizes an .xlsx workbook.", "csv", "leshan", "wakaama", "xlsx"),
+			query: "dryRun update encoding", parameters: formatParameter("The format of the file. The default, csv, also recognizes an .xlsx workbook.", "csv", "leshan", "wakaama", "xlsx"),
 			form: file, status: http.StatusAccepted, answer: operationSchema,
 			otherAnswers: answers{http.StatusOK: schemaOf[fileCheck]("FileCheck", nil)}, audit: "devices.imported", anyAccept: true, limit: noTimeout},
 		{id: "deleteDevices", method: "DELETE", path: api.BulkPath, serve: need(access.DeviceAdmin, s.uploadDevices), scope: denied,
-			summary: "Delete the devices whose endpoint names are listed in a file", form: file, status: http.StatusAccepted, answer: operationSchema,
+			summary: "Delete the devices whose endpoint names are listed in a file", query: "encoding", form: file, status: http.StatusAccepted, answer: operationSchema,
 			audit: "devices.removed", anyAccept: true, limit: noTimeout},
 		{id: "getDeviceFileResults", method: "GET", path: api.BulkPath + "/{operation}/results", serve: needRaw(access.OperationRead, http.HandlerFunc(s.bulkResults)), scope: denied,
 			summary: "List the result for each line of an uploaded device file", query: "withCodes", text: mediaCSV, limit: noTimeout},
@@ -70,10 +72,11 @@ func (s *site) uploadDevices(w http.ResponseWriter, r *http.Request) (answer, er
 			return answer{}, api.Refuse(api.ErrBadRequest, "format=%s is not valid: it must be xlsx, csv, leshan or wakaama.", name)
 		}
 	}
-	file, name, err := fileOf(w, r)
-	if err == nil && u.Form == connector.CSV {
-		file, err = convertWorkbook(r.Context(), file, u.Remove)
+	sent, err := fileOf(w, r)
+	if err != nil {
+		return answer{}, err
 	}
+	file, err := readDeviceFile(r.Context(), sent, u, cmp.Or(r.URL.Query().Get("encoding"), sent.charset))
 	if err != nil {
 		return answer{}, err
 	}
@@ -85,8 +88,8 @@ func (s *site) uploadDevices(w http.ResponseWriter, r *http.Request) (answer, er
 			return answer{}, err
 		}
 	}
-	u.File = name
-	id, err := s.bulk(callerOf(r).Tenant).Upload(r.Context(), u, file)
+	u.File = sent.name
+	id, err := s.bulk(callerOf(r).Tenant).Upload(r.Context(), u, bytes.NewReader(file))
 	if err != nil {
 		return answer{}, err
 	}
@@ -102,25 +105,32 @@ func (s *site) uploadDevices(w http.ResponseWriter, r *http.Request) (answer, er
 // around is what a form has around its file, bytes.
 const around = 64 << 10
 
+// sentFile is the file of a request, with the name and the charset that its headers give, if any.
+type sentFile struct {
+	uploaded
+	name, charset string
+}
+
 // fileOf is the file of a request: its body, or the part of a form that is a file.
-func fileOf(w http.ResponseWriter, r *http.Request) (file io.Reader, name string, err error) {
+func fileOf(w http.ResponseWriter, r *http.Request) (sentFile, error) {
 	if r.ContentLength > provision.MaxFile+around {
-		return nil, "", api.Refuse(api.ErrTooLarge, "The file is larger than the limit of %d bytes. Split it into smaller files.", provision.MaxFile)
+		return sentFile{}, api.Refuse(api.ErrTooLarge, "The file is larger than the limit of %d bytes. Split it into smaller files.", provision.MaxFile)
 	}
 	r.Body = http.MaxBytesReader(w, r.Body, provision.MaxFile+around)
 	control := http.NewResponseController(w)
 	kind, params, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	if err != nil || kind != "multipart/form-data" {
-		return uploaded{r.Body, control, provision.MaxFile}, "", nil
+		return sentFile{uploaded{r.Body, control, provision.MaxFile}, "", params["charset"]}, nil
 	}
 	parts := multipart.NewReader(r.Body, params["boundary"])
 	for {
 		part, err := parts.NextPart()
 		if err != nil {
-			return nil, "", api.Refuse(api.ErrBadRequest, "The multipart form does not contain a file.")
+			return sentFile{}, api.Refuse(api.ErrBadRequest, "The multipart form does not contain a file.")
 		}
 		if part.FileName() != "" || part.FormName() == platform.FilePart {
-			return uploaded{part, control, provision.MaxFile}, part.FileName(), nil
+			_, ofPart, _ := mime.ParseMediaType(part.Header.Get("Content-Type")) // a part need not have a type
+			return sentFile{uploaded{part, control, provision.MaxFile}, part.FileName(), ofPart["charset"]}, nil
 		}
 	}
 }

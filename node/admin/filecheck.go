@@ -1,11 +1,13 @@
 package admin
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 
 	"dormouse/actors/connector"
@@ -35,27 +37,21 @@ type lineFault struct {
 
 // checkFile performs a dry run of a device import. It lists the errors in the first maxCheckedLines
 // lines of the file, and adds no devices. It does not check whether names are already in use.
-func (s *site) checkFile(r *http.Request, u api.BulkFile, file io.Reader) (answer, error) {
-	form := u.Form
+func (s *site) checkFile(r *http.Request, u api.BulkFile, file []byte) (answer, error) {
 	rules := s.in(r).Rules()
 	var lines interface {
 		Next() (provision.Line, error)
 	}
 	var csv *provision.Reader
 	var err error
-	if form == connector.CSV {
-		csv, err = provision.NewReader(file, provision.Options{Rules: rules, Partial: u.Update})
+	switch u.Form {
+	case connector.CSV:
+		csv, err = provision.NewReader(bytes.NewReader(file), provision.Options{Rules: rules, Partial: u.Update})
 		lines = csv
-	} else {
-		var whole []byte
-		if whole, err = io.ReadAll(file); err != nil {
-			return answer{}, refuseFile(err)
-		}
-		if form == connector.Leshan {
-			lines, err = provision.Leshan(whole, rules)
-		} else {
-			lines, err = provision.Wakaama(whole, rules)
-		}
+	case connector.Leshan:
+		lines, err = provision.Leshan(file, rules)
+	default:
+		lines, err = provision.Wakaama(file, rules)
 	}
 	c := fileCheck{Faults: []lineFault{}}
 	for err == nil && c.Lines < maxCheckedLines {
@@ -84,7 +80,8 @@ func (s *site) checkFile(r *http.Request, u api.BulkFile, file io.Reader) (answe
 // refuseFile converts an error that concerns an import file as a whole, such as a bad header, into
 // ErrUnprocessable. It returns other errors unchanged.
 func refuseFile(err error) error {
-	if !errors.Is(err, provision.ErrHeader) && !errors.Is(err, provision.ErrTooLarge) && !errors.Is(err, provision.ErrSecurityStore) {
+	ofFile := []error{provision.ErrNotText, provision.ErrHeader, provision.ErrTooLarge, provision.ErrSecurityStore}
+	if !slices.ContainsFunc(ofFile, func(kind error) bool { return errors.Is(err, kind) }) {
 		return err
 	}
 	_, text, _ := strings.Cut(err.Error(), ": ")

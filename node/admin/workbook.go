@@ -1,12 +1,12 @@
 package admin
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"io"
 	"strings"
 
+	"dormouse/actors/connector"
 	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
 	"dormouse/node/core/table"
@@ -15,18 +15,22 @@ import (
 // converting lets the process convert one workbook at a time, which limits the memory for their unpacked contents.
 var converting = make(chan struct{}, 1)
 
-// convertWorkbook returns an uploaded list of devices in a form that provision.Reader can read. It recognizes a
-// workbook by its first bytes, and returns the contents of any other file unchanged.
-func convertWorkbook(ctx context.Context, file io.Reader, toDelete bool) (io.Reader, error) {
-	head, err := io.ReadAll(io.LimitReader(file, int64(len(provision.SheetMark))))
-	file = io.MultiReader(bytes.NewReader(head), file)
-	if err != nil || !table.IsWorkbook(head) {
-		return file, err
-	}
-	packed, err := io.ReadAll(file) // fileOf has limited its size
+// readDeviceFile returns an uploaded file of devices in a form that package provision can read: a workbook as a sheet
+// file, and text in UTF-8. The argument encoding is the encoding that the request names, or "".
+func readDeviceFile(ctx context.Context, file io.Reader, u api.BulkFile, encoding string) ([]byte, error) {
+	content, err := io.ReadAll(file) // fileOf has limited its size
 	if err != nil {
 		return nil, err
 	}
+	if u.Form == connector.CSV && table.IsWorkbook(content) {
+		return convertWorkbook(ctx, content, u.Remove)
+	}
+	text, err := provision.Decode(content, encoding)
+	return text, refuseFile(err)
+}
+
+// convertWorkbook returns the sheet file for a workbook.
+func convertWorkbook(ctx context.Context, packed []byte, toDelete bool) ([]byte, error) {
 	select {
 	case converting <- struct{}{}:
 		defer func() { <-converting }()
@@ -35,7 +39,7 @@ func convertWorkbook(ctx context.Context, file io.Reader, toDelete bool) (io.Rea
 	}
 	text, err := table.ConvertWorkbook(ctx, packed, table.WorkbookOptions{MaxSize: provision.MaxFile, ToDelete: toDelete})
 	if err == nil || ctx.Err() != nil {
-		return bytes.NewReader(text), ctx.Err()
+		return text, ctx.Err()
 	}
 	kind := api.ErrUnprocessable
 	message := err.Error()

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/codec/textfile"
 	"dormouse/internal/util/cmdtree"
 	"dormouse/internal/util/localpath"
 	"dormouse/node/api"
@@ -130,6 +131,9 @@ func (a *nodeAPI) trust(file string) error {
 		return fmt.Errorf("%s: %w", CAVariable, err)
 	}
 	text, err := os.ReadFile(file)
+	if err == nil {
+		text, err = textfile.Decode(text)
+	}
 	if err != nil {
 		return fmt.Errorf("cannot read the CA certificate file that %s names: %w", CAVariable, err)
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/codec/textfile"
 	"dormouse/internal/util/cmdtree"
 )
 
@@ -125,15 +126,19 @@ func (s System) operationText(words []string) (string, error) {
 		return "", wrong("no device command was specified: pass a command such as 'read /3/0/9'")
 	case len(words) == 1 && words[0] == "-":
 		text, err := io.ReadAll(io.LimitReader(s.In, maxCommandBytes+1))
+		if len(text) > maxCommandBytes {
+			return "", wrong("the commands on standard input exceed the limit of %d bytes", maxCommandBytes)
+		}
+		if err == nil {
+			text, err = textfile.Decode(text)
+		}
 		switch {
 		case err != nil:
 			return "", fmt.Errorf("cannot read the device commands from standard input: %w", err)
-		case len(text) > maxCommandBytes:
-			return "", wrong("the commands on standard input exceed the limit of %d bytes", maxCommandBytes)
 		case strings.TrimSpace(string(text)) == "":
 			return "", wrong("standard input does not contain any commands")
 		}
-		return strings.TrimPrefix(strings.TrimSpace(string(text)), "\ufeff"), nil
+		return strings.TrimSpace(string(text)), nil
 	case strings.ContainsAny(strings.TrimSpace(words[0]), " \t\n"):
 		for i := range words {
 			words[i] = strings.TrimSpace(words[i])

@@ -18,6 +18,7 @@ import (
 
 	"dormouse/internal/domain/metering"
 	"dormouse/internal/domain/search"
+	"dormouse/node/core/table"
 	"dormouse/node/service/consumption"
 )
 
@@ -239,7 +240,7 @@ func copyCSV(to io.Writer, from io.Reader, toFile bool) error {
 		case err != nil:
 			return err
 		case !toFile:
-			line = strings.TrimSuffix(strings.TrimPrefix(line, "\ufeff"), "\r\n") + "\n"
+			line = strings.TrimSuffix(strings.TrimPrefix(line, table.ByteOrderMark), "\r\n") + "\n"
 		}
 		if _, err := io.WriteString(to, line); err != nil {
 			return err

@@ -63,6 +63,7 @@ To read a certificate or key from a file, write @FILE as the value, for example 
 					"imported, with the reason. docs/device-fields.md lists the columns of a CSV file or an .xlsx workbook.",
 				Flags: func(f *flagSet) {
 					f.StringVar(&file.form, "format", "csv", "the `FORMAT` of the file: csv or xlsx (which are told apart automatically), leshan (a Leshan security store) or wakaama (the accounts of a Wakaama bootstrap server)")
+					file.encodingFlag(f)
 					f.BoolVar(&file.update, "update", false, "also update devices that already exist; an empty cell leaves the "+
 						"existing value unchanged")
 				}},
@@ -73,7 +74,7 @@ To read a certificate or key from a file, write @FILE as the value, for example 
 			}},
 			{Use: "remove-all FILE", Short: "delete the devices that are listed in a CSV or .xlsx file", Long: "If FILE is a dash (-), the list " +
 				"is read from standard input.",
-				Run: func() error { return p.sendFile(http.MethodDelete, files{form: "csv"}) }},
+				Run: func() error { return p.sendFile(http.MethodDelete, files{form: "csv", encoding: file.encoding}) }, Flags: file.encodingFlag},
 		}, slices.Concat(replaceVerbs(p), desiredVerbs(p), trafficVerbs(p))...),
 	}
 }

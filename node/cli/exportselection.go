@@ -13,7 +13,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/provision"
 	"dormouse/internal/domain/search"
-	"dormouse/internal/util/usertext"
 	"dormouse/node/api"
 	"dormouse/node/view"
 )
@@ -125,7 +124,7 @@ func (s exportSelection) exportDevices(inv *invocation, keys bool) error {
 		return err
 	}
 	defer file.Close()
-	in := csv.NewReader(usertext.Decode(file))
+	in := csv.NewReader(file)
 	in.Comma = ';'
 	out := csv.NewWriter(inv.tableOutput())
 	out.Comma = ';'

@@ -16,10 +16,10 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/codec/textfile"
 	"dormouse/internal/domain/provision"
 	"dormouse/internal/util/localpath"
 	"dormouse/internal/util/msgcode"
-	"dormouse/internal/util/usertext"
 	"dormouse/node/core/table"
 )
 
@@ -31,9 +31,10 @@ const maxWorkbookText = 5 * provision.MaxFile
 
 // files are the verbs of `dormouse devices` that take or give many at a time.
 type files struct {
-	form   string // of what is imported
-	update bool   // registered devices are changed
-	keys   bool   // are exported, too
+	form     string // of what is imported
+	encoding string // of what is imported; "" for Unicode
+	update   bool   // registered devices are changed
+	keys     bool   // are exported, too
 }
 
 // sendFile uploads a file, a CSV in as many parts as it needs, and prints the lines that
@@ -43,14 +44,18 @@ func (p *people) sendFile(method string, f files) error {
 	if err != nil {
 		return err
 	}
+	isTable := f.form == "" || f.form == "csv" || f.form == "xlsx"
+	if isTable && table.IsWorkbook(text) { // the file is converted here, so that it can be split
+		o := table.WorkbookOptions{MaxSize: maxWorkbookText, ToDelete: method == http.MethodDelete}
+		text, err = table.ConvertWorkbook(context.Background(), text, o)
+	} else {
+		text, err = decodeDeviceFile(text, f.encoding)
+	}
+	if err != nil {
+		return err
+	}
 	list := []part{{text, 0}}
-	if f.form == "" || f.form == "csv" || f.form == "xlsx" {
-		if table.IsWorkbook(text) { // it is converted here, so that it can be split
-			o := table.WorkbookOptions{MaxSize: maxWorkbookText, ToDelete: method == http.MethodDelete}
-			if text, err = table.ConvertWorkbook(context.Background(), text, o); err != nil {
-				return err
-			}
-		}
+	if isTable {
 		list = parts(text, provision.MaxFile)
 	}
 	bad := 0
@@ -70,6 +75,26 @@ func (p *people) sendFile(method string, f files) error {
 		return fmt.Errorf("%s of the file could not be processed", countOf(int64(bad), "line"))
 	}
 	return nil
+}
+
+// encodingFlag declares the flag that names the encoding of a file of devices.
+func (f *files) encodingFlag(flags *flagSet) {
+	flags.StringVar(&f.encoding, "encoding", "", "the `ENCODING` of a text file that is not UTF-8 and has no byte order mark, "+
+		"such as windows-1252 or windows-1250")
+}
+
+// decodeDeviceFile is provision.Decode with errors in the words of the command line.
+func decodeDeviceFile(file []byte, encoding string) ([]byte, error) {
+	text, err := provision.Decode(file, encoding)
+	if err == nil {
+		return text, nil
+	}
+	message := strings.TrimPrefix(err.Error(), "provision: ")
+	_, isInvalid := errors.AsType[*textfile.Error](err)
+	if isInvalid {
+		message += ", with --encoding"
+	}
+	return nil, errors.New(message)
 }
 
 func (p *people) read(name string) ([]byte, error) {
@@ -203,10 +228,9 @@ func parts(text []byte, most int) (list []part) {
 	if len(text) <= most {
 		return []part{{text, 0}}
 	}
-	text, _ = io.ReadAll(usertext.Decode(bytes.NewReader(text))) // bytes in memory can be read
-	r, err := provision.NewReader(bytes.NewReader(text), provision.Options{Names: true})
+	r, err := provision.NewReader(bytes.NewReader(text), provision.Options{Names: true, MaxFile: int64(len(text))})
 	if err != nil {
-		return []part{{text[:min(len(text), most)], 0}} // the node says what is wrong with the header
+		return []part{{bytes.ToValidUTF8(text[:most], nil), 0}} // the node says what is wrong with the header
 	}
 	header, text := text[:r.HeaderEnd()], text[r.HeaderEnd():]
 	var body []byte

@@ -25,6 +25,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/client"
+	"dormouse/node/core/table"
 )
 
 // incompleteMark is appended to the output of an export that has failed. It contains an unclosed quote,
@@ -128,7 +129,7 @@ func (m *measurementsCommand) exportPages(ctx context.Context, query url.Values,
 			_, text, _ = bytes.Cut(text, []byte("\n")) // every page repeats the header
 		}
 		if !forExcel {
-			text = bytes.ReplaceAll(bytes.TrimPrefix(text, []byte("\ufeff")), []byte("\r\n"), []byte("\n"))
+			text = bytes.ReplaceAll(bytes.TrimPrefix(text, []byte(table.ByteOrderMark)), []byte("\r\n"), []byte("\n"))
 		}
 		if _, err := to.Write(text); err != nil {
 			return fmt.Errorf("cannot write the exported measurements: %w", err)

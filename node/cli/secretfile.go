@@ -1,10 +1,9 @@
 package cli
 
 import (
-	"bytes"
-	"io"
+	"fmt"
 
-	"dormouse/internal/util/usertext"
+	"dormouse/codec/textfile"
 )
 
 // readSecretFile returns the content of a file as UTF-8 without a byte order mark, whichever encoding a
@@ -12,10 +11,15 @@ import (
 // a terminal.
 func (inv *invocation) readSecretFile(file, prompt string) (text []byte, err error) {
 	if file == "-" {
-		text, err = inv.wholeSecret(prompt)
-	} else {
-		text, err = inv.read(file)
+		return inv.wholeSecret(prompt)
 	}
-	text, _ = io.ReadAll(usertext.Decode(bytes.NewReader(text))) // reading from memory cannot fail
-	return bytes.TrimPrefix(text, []byte("\ufeff")), err
+	text, err = inv.read(file)
+	if err != nil {
+		return nil, err
+	}
+	text, err = textfile.Decode(text)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read %s: %w", shown(file), err)
+	}
+	return text, nil
 }

@@ -1,13 +1,15 @@
 package cli
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"strings"
 
 	"golang.org/x/term"
+
+	"dormouse/codec/textfile"
 )
 
 // maxSecret limits the length of a password or key, in bytes.
@@ -34,10 +36,13 @@ func (s System) secret(prompt string) (string, error) {
 	} else {
 		line, err = readLine(s.In)
 	}
-	if err != nil && !errors.Is(err, io.EOF) {
+	if err == nil || errors.Is(err, io.EOF) {
+		line, err = textfile.Decode(bytes.TrimSuffix(line, []byte("\r")))
+	}
+	if err != nil {
 		return "", fmt.Errorf("cannot read the password or key from standard input: %w", err)
 	}
-	return strings.TrimPrefix(strings.TrimSuffix(string(line), "\r"), "\ufeff"), nil
+	return string(line), nil
 }
 
 // readLine reads one line of at most maxSecret bytes from r. It reads byte by byte, so that the
@@ -57,7 +62,11 @@ func readLine(r io.Reader) (line []byte, err error) {
 // At a terminal, it prompts for a single line without echo.
 func (s System) wholeSecret(prompt string) ([]byte, error) {
 	if _, isTerminal := s.terminal(); !isTerminal {
-		return io.ReadAll(io.LimitReader(s.In, maxSecret))
+		text, err := io.ReadAll(io.LimitReader(s.In, maxSecret))
+		if err != nil {
+			return nil, err
+		}
+		return textfile.Decode(text)
 	}
 	line, err := s.secret(prompt)
 	return []byte(line), err

@@ -2,14 +2,43 @@ package provision
 
 import (
 	"bytes"
+	"errors"
+	"fmt"
 	"regexp"
 	"strings"
+
+	"dormouse/codec/textfile"
 )
+
+// ErrNotText is wrapped by the errors of Decode.
+var ErrNotText = errors.New("provision: the file cannot be read")
+
+// Decode returns the text of a file of devices in UTF-8 (see textfile.DecodeAs). The argument encoding may be empty.
+// Leshan's binary security store is returned unchanged.
+func Decode(file []byte, encoding string) ([]byte, error) {
+	if bytes.HasPrefix(file, javaMagic) {
+		return file, nil
+	}
+	if what := notText(file); what != "" {
+		return nil, fmt.Errorf("%w, because it is %s", ErrNotText, what)
+	}
+	text, err := textfile.DecodeAs(file, encoding)
+	_, isInvalid := errors.AsType[*textfile.Error](err)
+	switch {
+	case isInvalid:
+		return nil, fmt.Errorf("%w, because %w, or name its encoding, such as windows-1252 (Western Europe) or "+
+			"windows-1250 (Central Europe)", ErrNotText, err)
+	case err != nil:
+		return nil, fmt.Errorf("%w, because %w", ErrNotText, err)
+	}
+	return text, nil
+}
 
 // notText recognizes workbooks and gzip files by their first bytes, and returns the file's type with
 // advice for the user. It returns "" for other files.
 func notText(head []byte) string {
 	switch {
+	case bytes.HasPrefix(head, []byte(SheetMark)):
 	case bytes.HasPrefix(head, []byte("PK\x03\x04")):
 		return "a workbook (.xlsx or .ods): save it as CSV"
 	case bytes.HasPrefix(head, []byte("\xd0\xcf\x11\xe0")):

@@ -15,10 +15,24 @@ import (
 
 // importPage is the form that uploads a file of devices.
 type importPage struct {
-	Format  string
-	Update  bool
-	Preview *importPreview // nil unless the user has checked a readable file
-	Wrong   string         // why the file cannot be read at all
+	Format   string
+	Encoding string // "" for Unicode
+	Update   bool
+	Preview  *importPreview // nil unless the user has checked a readable file
+	Wrong    string         // why the file cannot be read at all
+}
+
+// encodingChoice is an option of the field that names the encoding of a file.
+type encodingChoice struct{ Name, Region string }
+
+// Encodings lists the legacy code pages in which spreadsheets save CSV files.
+func (importPage) Encodings() []encodingChoice {
+	return []encodingChoice{
+		{"windows-1252", "Western European"}, {"windows-1250", "Central European"}, {"windows-1251", "Cyrillic"},
+		{"windows-1253", "Greek"}, {"windows-1254", "Turkish"}, {"windows-1255", "Hebrew"}, {"windows-1256", "Arabic"},
+		{"windows-1257", "Baltic"}, {"windows-1258", "Vietnamese"}, {"windows-874", "Thai"}, {"shift_jis", "Japanese"},
+		{"gbk", "Simplified Chinese"}, {"big5", "Traditional Chinese"}, {"euc-kr", "Korean"}, {"macintosh", "Western European on a Mac"},
+	}
 }
 
 // importPreview is the API's dry run of the first lines of a file.
@@ -52,7 +66,7 @@ func showImport(v *web.Visit) (web.View, error) {
 			Status: http.StatusForbidden, Message: "You do not have permission to add devices. Ask a device admin.",
 		}
 	}
-	p := importPage{Format: v.PostFormValue("format"), Update: v.PostFormValue("update") != ""}
+	p := importPage{Format: v.PostFormValue("format"), Encoding: v.PostFormValue("encoding"), Update: v.PostFormValue("update") != ""}
 	if v.PostFormValue("do") == "check" && v.FormError == nil {
 		p.Preview = &importPreview{}
 		if err := sendImportFile(v, "dryRun=true&", p.Preview); err != nil {
@@ -85,6 +99,9 @@ func sendImportFile(v *web.Visit, parameters string, result any) error {
 	defer file.Close()
 	if v.PostFormValue("update") != "" {
 		parameters += "update=true&"
+	}
+	if encoding := v.PostFormValue("encoding"); encoding != "" {
+		parameters += "encoding=" + url.QueryEscape(encoding) + "&"
 	}
 	return v.PostFile(api.BulkPath+"?"+parameters+url.Values{"format": {v.PostFormValue("format")}}.Encode(),
 		filepath.Base(head.Filename), file, result)

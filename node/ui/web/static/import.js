@@ -13,6 +13,9 @@
   /** The file that was sent last from this page. @type {File | null} */
   let sent = null;
 
+  /** The encoding that the user named for that file, or "". */
+  let sentEncoding = "";
+
   /**
    * previewFile has the server check a chosen file, and shows the result. Of a large CSV file it sends
    * only the first lines.
@@ -26,17 +29,20 @@
     if (!file || !form || !chosen || !(format instanceof HTMLSelectElement)) return;
     sent = file;
     chosen.textContent = file.name + ", " + (file.size < 1e6 ? Math.ceil(file.size / 1000) + " kB" : (file.size / 1e6).toFixed(1) + " MB");
+    const encoding = String(new FormData(form).get("encoding") || "");
+    sentEncoding = encoding;
+    const head = new Uint8Array(await file.slice(0, previewBytes).arrayBuffer());
     const isWorkbook = await file.slice(0, 4).text() === "PK\x03\x04";
-    const whole = format.value !== "csv" || isWorkbook || file.size <= previewBytes;
-    const bytes = new Uint8Array(await (whole ? file : file.slice(0, previewBytes)).arrayBuffer());
-    const wide = bytes[0] > 0xfd || !bytes[0] || !bytes[1]; // UTF-16
-    const end = whole || wide ? bytes.length : Math.max(bytes.lastIndexOf(10), bytes.lastIndexOf(13)) + 1;
+    // UTF-16 and UTF-32, which have zero bytes, cannot be cut behind the byte of a line break.
+    const whole = format.value !== "csv" || isWorkbook || file.size <= previewBytes || head.includes(0);
+    const end = whole ? file.size : Math.max(head.lastIndexOf(10), head.lastIndexOf(13)) + 1;
     const data = new FormData();
     data.set("proof", /** @type {HTMLInputElement} */ (form.elements.namedItem("proof")).value);
     data.set("do", "check");
     data.set("format", format.value);
+    data.set("encoding", encoding);
     if (new FormData(form).has("update")) data.set("update", "on");
-    data.set("file", new Blob([bytes.subarray(0, end)]), file.name);
+    data.set("file", file.slice(0, end), file.name);
     const answer = await fetch("/ui/devices/import", { method: "POST", body: data });
     const page = new DOMParser().parseFromString(await answer.text(), "text/html");
     const from = page.getElementById("looks"), to = document.getElementById("looks");
@@ -64,12 +70,23 @@
     return list;
   }
 
-  /** @param {File} file */
+  /**
+   * decodeFile returns the text of a file, and whether that is Unicode. A file in a legacy code page whose name
+   * is not known is returned with one character for each byte, so that its lines can be copied unchanged.
+   * @param {File} file
+   */
   async function decodeFile(file) {
-    const bytes = await file.arrayBuffer();
-    const [a, b] = new Uint8Array(bytes.slice(0, 2));
-    const text = new TextDecoder(a === 0xff || b === 0 ? "utf-16le" : a === 0xfe || a === 0 ? "utf-16be" : "utf-8").decode(bytes);
-    return /^[^\r\n]*\r+[^\r\n]/.test(text) ? text.replace(/\r/g, "\n") : text; // lines that end with CR alone
+    const bytes = new Uint8Array(await file.arrayBuffer());
+    const marked = bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : bytes[0] === 0xef && bytes[1] === 0xbb ? "utf-8" : "";
+    let text, isUnicode = true;
+    try {
+      text = new TextDecoder(marked || file === sent && sentEncoding || "utf-8", { fatal: true }).decode(bytes);
+    } catch {
+      text = Array.from(bytes, (b) => String.fromCharCode(b)).join("");
+      isUnicode = false;
+    }
+    if (/^[^\r\n]*\r+[^\r\n]/.test(text)) text = text.replace(/\r\n?/g, "\n"); // lines that end with CR alone
+    return { text, isUnicode };
   }
 
   /**
@@ -81,10 +98,12 @@
   async function downloadFailedLines(file, results) {
     const outcome = await (await fetch(results)).text();
     const bad = new Set(splitRecords(outcome).filter((r) => /^\d+;("([^"]|"")*"|[^;]*);error;/.test(r.text)).map((r) => parseInt(r.text, 10)));
-    const all = splitRecords(await decodeFile(file));
+    const { text, isUnicode } = await decodeFile(file);
     const first = parseInt(splitRecords(outcome)[1].text, 10); // all lines before this one are the header
+    const lines = splitRecords(text).filter((r) => r.line < first || bad.has(r.line)).map((r) => r.text).join("");
+    const content = isUnicode ? "\ufeff" + lines : Uint8Array.from(lines, (c) => c.charCodeAt(0));
     const a = document.createElement("a");
-    a.href = URL.createObjectURL(new Blob(["\ufeff", ...all.filter((r) => r.line < first || bad.has(r.line)).map((r) => r.text)], { type: "text/csv" }));
+    a.href = URL.createObjectURL(new Blob([content], { type: "text/csv" }));
     a.download = file.name.replace(/(\.[a-z]+)?$/i, "-to-change.csv");
     a.click();
     setTimeout(() => URL.revokeObjectURL(a.href), 10000);

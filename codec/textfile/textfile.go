@@ -1,0 +1,97 @@
+// Package textfile converts the bytes of a file that a user has saved into UTF-8 text. It never guesses an encoding,
+// because the same byte means a different letter in each legacy code page.
+package textfile
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/htmlindex"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/encoding/unicode/utf32"
+)
+
+// Error rejects a file that is not text in the expected encoding.
+type Error struct {
+	Line     int    // the first line that cannot be read, from 1
+	Encoding string // the encoding in which the file was read
+}
+
+func (e *Error) Error() string {
+	return fmt.Sprintf("line %d is not valid %s: save the file as UTF-8", e.Line, e.Encoding)
+}
+
+// marks are the byte order marks. Those of UTF-32 come first, because one of them begins like a mark of UTF-16.
+var marks = []struct {
+	bytes, name string
+	encoding    encoding.Encoding
+}{
+	{"\xff\xfe\x00\x00", "UTF-32", utf32.UTF32(utf32.LittleEndian, utf32.IgnoreBOM)},
+	{"\x00\x00\xfe\xff", "UTF-32", utf32.UTF32(utf32.BigEndian, utf32.IgnoreBOM)},
+	{"\xff\xfe", "UTF-16", unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)},
+	{"\xfe\xff", "UTF-16", unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)},
+	{"\xef\xbb\xbf", "UTF-8", unicode.UTF8},
+}
+
+// Decode is [DecodeAs] for a file whose encoding nobody has named.
+func Decode(file []byte) ([]byte, error) { return DecodeAs(file, "") }
+
+// DecodeAs returns the text of a file in UTF-8, without a byte order mark, and with LF or CR LF at the ends of its
+// lines. The result may share memory with file.
+//
+// A byte order mark decides the encoding. Without one, the file has the named encoding, which is a label of the WHATWG
+// Encoding Standard such as windows-1250, or UTF-8 if name is empty. A file with invalid bytes or with NUL characters,
+// which is what UTF-16 looks like without its mark, is rejected with an [*Error].
+func DecodeAs(file []byte, name string) ([]byte, error) {
+	from, name, err := encodingOf(file, strings.TrimSpace(name))
+	if err != nil {
+		return nil, err
+	}
+	isConverted := from != unicode.UTF8
+	if isConverted {
+		file, err = from.NewDecoder().Bytes(file)
+		if err != nil {
+			return nil, fmt.Errorf("the file cannot be converted from %s to UTF-8: %w", name, err)
+		}
+	}
+	text := withLineFeeds(bytes.TrimLeft(file, "\ufeff"))
+	number := 0
+	for line := range bytes.Lines(text) {
+		number++
+		isReplaced := isConverted && bytes.ContainsRune(line, utf8.RuneError) // this is how decoders report invalid bytes
+		if isReplaced || !utf8.Valid(line) || bytes.IndexByte(line, 0) >= 0 {
+			return nil, &Error{Line: number, Encoding: name}
+		}
+	}
+	return text, nil
+}
+
+// encodingOf returns the encoding of a file, and its name for messages.
+func encodingOf(file []byte, name string) (encoding.Encoding, string, error) {
+	for _, mark := range marks {
+		if bytes.HasPrefix(file, []byte(mark.bytes)) {
+			return mark.encoding, mark.name, nil
+		}
+	}
+	if name == "" {
+		return unicode.UTF8, "UTF-8", nil
+	}
+	named, err := htmlindex.Get(name)
+	if err != nil {
+		return nil, "", fmt.Errorf("the encoding %.40q is unknown: use a name such as windows-1250, or save the file as UTF-8", name)
+	}
+	return named, name, nil
+}
+
+// withLineFeeds converts the line endings of a text whose first line ends with CR alone, which is what Excel writes
+// for "CSV (Macintosh)". It returns any other text unchanged.
+func withLineFeeds(text []byte) []byte {
+	end := bytes.IndexAny(text, "\r\n")
+	if end < 0 || bytes.HasPrefix(bytes.TrimLeft(text[end:], "\r"), []byte("\n")) {
+		return text
+	}
+	return bytes.ReplaceAll(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")), []byte("\r"), []byte("\n"))
+}
