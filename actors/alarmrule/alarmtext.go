@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 	"dormouse/internal/domain/devicetype"
+	"dormouse/internal/util/human"
 )
 
 // Label contains the display name and unit of the value that an alarm rule evaluates, for use in alarm
@@ -111,7 +112,7 @@ func (f *follower) describeValue(value float64) (state, limit string) {
 	l := f.label()
 	switch {
 	case f.r.Measure == OfChange:
-		return l.Name + " changes by " + withUnit(value, l.Unit) + " in " + exactDuration(time.Duration(f.r.Per)), withUnit(f.limit, l.Unit)
+		return l.Name + " changes by " + withUnit(value, l.Unit) + " in " + human.ExactDuration(time.Duration(f.r.Per)), withUnit(f.limit, l.Unit)
 	case l.IsBoolean && value == 0:
 		return l.Name + " is No", ""
 	case l.IsBoolean:
@@ -127,9 +128,9 @@ func describeRun(l *Level, x *run, at int64) string {
 	switch length := time.Duration(at - x.since); {
 	case !x.holds:
 	case l.For != 0:
-		return " for at least " + exactDuration(time.Duration(l.For))
+		return " for at least " + human.ExactDuration(time.Duration(l.For))
 	case l.Times > 1 && length >= time.Minute:
-		return " for at least " + roughDuration(length)
+		return " for at least " + human.RoughDuration(length)
 	case l.Times > 1:
 		return fmt.Sprintf(" for at least %d readings in a row", l.Times)
 	}
@@ -146,36 +147,5 @@ func (f *follower) silenceText(since time.Time, limit time.Duration) string {
 	if !f.path.IsRoot() {
 		state = f.label().Name + " has not been reported"
 	}
-	return f.r.Name + ": " + state + " for at least " + roughDuration(limit) + ", since " + since.UTC().Format("2006-01-02 15:04 UTC") + "."
-}
-
-// timeUnits lists the units in which alarm texts express durations, from largest to smallest.
-var timeUnits = [...]struct {
-	length time.Duration
-	name   string
-}{{24 * time.Hour, "day"}, {time.Hour, "hour"}, {time.Minute, "minute"}, {time.Second, "second"}}
-
-// exactDuration formats d without rounding, in the largest unit that divides it evenly, such as "90
-// minutes".
-func exactDuration(d time.Duration) string {
-	for _, u := range timeUnits {
-		switch {
-		case d == u.length:
-			return "1 " + u.name
-		case d%u.length == 0:
-			return fmt.Sprintf("%d %ss", d/u.length, u.name)
-		}
-	}
-	return formatNumber(d.Seconds()) + " seconds"
-}
-
-// roughDuration formats d rounded down to the largest unit that fits into d at least twice, such as "23
-// hours".
-func roughDuration(d time.Duration) string {
-	for _, u := range timeUnits {
-		if d >= 2*u.length {
-			return exactDuration(d.Truncate(u.length))
-		}
-	}
-	return exactDuration(d.Truncate(time.Second))
+	return f.r.Name + ": " + state + " for at least " + human.RoughDuration(limit) + ", since " + since.UTC().Format("2006-01-02 15:04 UTC") + "."
 }

@@ -7,6 +7,7 @@ import (
 	"dormouse/codec/content"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/util/human"
 )
 
 // packMark names the newest Bootstrap-Pack-Request, whose repetitions are answered and
@@ -30,7 +31,7 @@ func (s *Session) packRequested(now time.Time, d *Datagram, fx *Effects) {
 	s.packed = mark
 	a, n, refused := s.pack(d)
 	if refused != nil {
-		s.answer(d, exchange.Answer{Code: refused.code, Format: lwm2m.FormatNone, Payload: []byte(clip(refused.reason))}, fx)
+		s.answer(d, exchange.Answer{Code: refused.code, Format: lwm2m.FormatNone, Payload: []byte(human.Truncate(refused.reason, maxDiagnostic))}, fx)
 		if !again && refused != needsWrites {
 			s.notice(Failure, refused.code.String()+" "+refused.reason, fx)
 		}

@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/exchange"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/util/human"
 )
 
 // requestPath is that of a Bootstrap-Request, and of the Finish.
@@ -237,20 +238,9 @@ func (s *Session) reply(now time.Time, d *Datagram, a exchange.Answer, fx *Effec
 
 // refuse begins nothing, and leaves a session that goes on as it is.
 func (s *Session) refuse(now time.Time, d *Datagram, r refusal, fx *Effects) {
-	s.reply(now, d, exchange.Answer{Code: r.code, Format: lwm2m.FormatNone, Payload: []byte(clip(r.reason))}, fx)
+	s.reply(now, d, exchange.Answer{Code: r.code, Format: lwm2m.FormatNone, Payload: []byte(human.Truncate(r.reason, maxDiagnostic))}, fx)
 	s.notice(Failure, r.code.String()+" "+r.reason, fx)
 }
 
 // maxDiagnostic keeps an error's text within a small datagram.
 const maxDiagnostic = 200
-
-func clip(text string) string {
-	if len(text) <= maxDiagnostic {
-		return text
-	}
-	n := maxDiagnostic
-	for n > 0 && !utf8.RuneStart(text[n]) {
-		n--
-	}
-	return text[:n]
-}

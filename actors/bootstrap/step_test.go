@@ -8,6 +8,7 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/util/human"
 )
 
 // hand is one session, answered request by request.
@@ -324,10 +325,10 @@ func TestAnswersOfNoSense(t *testing.T) {
 }
 
 func TestClip(t *testing.T) {
-	if got := clip(strings.Repeat("ä", 150)); len(got) != maxDiagnostic {
+	if got := human.Truncate(strings.Repeat("ä", 150), maxDiagnostic); len(got) != maxDiagnostic {
 		t.Errorf("%d bytes", len(got))
 	}
-	if got := clip("x" + strings.Repeat("ä", 150)); len(got) != maxDiagnostic-1 {
+	if got := human.Truncate("x"+strings.Repeat("ä", 150), maxDiagnostic); len(got) != maxDiagnostic-1 {
 		t.Errorf("%d bytes", len(got))
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"unicode/utf8"
+
+	"dormouse/internal/util/human"
 )
 
 // SyntaxError says where a command text is wrong and what was expected there.
@@ -27,14 +29,4 @@ func errorAt(text string, offset, number int, format string, args ...any) *Synta
 }
 
 // shown cuts a piece of input to what an error may repeat of it.
-func shown(s string) string {
-	const most = 60
-	if len(s) <= most {
-		return s
-	}
-	cut := most
-	for cut > 0 && !utf8.RuneStart(s[cut]) {
-		cut--
-	}
-	return s[:cut] + "…"
-}
+func shown(s string) string { return human.ClipBytes(s, 60) }

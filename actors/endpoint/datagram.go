@@ -2,7 +2,6 @@ package endpoint
 
 import (
 	"time"
-	"unicode/utf8"
 
 	"dormouse/actors/conn"
 	"dormouse/actors/intake"
@@ -10,6 +9,7 @@ import (
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/traffic"
+	"dormouse/internal/util/human"
 )
 
 // maxBody bounds what a device may send in blocks: object lists and Sends.
@@ -117,7 +117,7 @@ func (e *Endpoint) reply(now time.Time, d *Datagram, a exchange.Answer, fx *Effe
 // refuse answers with an error, its reason as the diagnostic payload
 // (RFC 7252 section 5.5.2). Nothing is stored for strangers.
 func (e *Endpoint) refuse(now time.Time, d *Datagram, code coap.Code, kind NoticeKind, reason string, fx *Effects) {
-	e.reply(now, d, exchange.Answer{Code: code, Format: lwm2m.FormatNone, Payload: []byte(clip(reason, maxDiagnostic))}, fx)
+	e.reply(now, d, exchange.Answer{Code: code, Format: lwm2m.FormatNone, Payload: []byte(human.Truncate(reason, maxDiagnostic))}, fx)
 	fx.AddNotice(kind, e.name(), code.String()+" "+reason)
 	if kind == RegisterRefused || kind == UpdateRefused {
 		e.describeRefusal(d, reason, fx)
@@ -126,14 +126,3 @@ func (e *Endpoint) refuse(now time.Time, d *Datagram, code coap.Code, kind Notic
 
 // maxDiagnostic keeps an error's text within a small datagram.
 const maxDiagnostic = 200
-
-// clip cuts s to at most n bytes, between runes.
-func clip(s string, n int) string {
-	if len(s) <= n {
-		return s
-	}
-	for n > 0 && !utf8.RuneStart(s[n]) {
-		n--
-	}
-	return s[:n]
-}

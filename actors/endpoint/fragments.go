@@ -10,6 +10,7 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
 )
 
 // maxFragments bounds what clients keep with a device, in bytes.
@@ -119,7 +120,7 @@ func milliseconds(raw json.RawMessage, least, most int64) (d time.Duration, give
 	}
 	ms, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || ms < least || ms > most {
-		return 0, false, fmt.Errorf("%s is not valid: it must be a number of milliseconds from %d to %d", clip(text, 40), least, most)
+		return 0, false, fmt.Errorf("%s is not valid: it must be a number of milliseconds from %d to %d", human.Truncate(text, 40), least, most)
 	}
 	return time.Duration(ms) * time.Millisecond, true, nil
 }

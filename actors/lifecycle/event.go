@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"time"
-	"unicode/utf8"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/human"
 )
 
 // ErrEvent is returned for stored bytes, and for IDs, that are no event's.
@@ -97,7 +97,7 @@ func Key(id ids.Endpoint, r Ring, number uint64) []byte {
 
 func (e *Event) append(dst []byte) []byte {
 	dst = binary.AppendUvarint(append(dst, eventVersion, byte(e.Type)), e.Number)
-	return append(wire.AppendTime(dst, e.At), clip(e.Text)...)
+	return append(wire.AppendTime(dst, e.At), human.Truncate(e.Text, maxText)...)
 }
 
 // Parse reads what Put wrote.
@@ -110,15 +110,4 @@ func Parse(b []byte) (e Event, err error) {
 		return Event{}, ErrEvent
 	}
 	return e, nil
-}
-
-func clip(text string) string {
-	if len(text) <= maxText {
-		return text
-	}
-	n := maxText
-	for n > 0 && !utf8.RuneStart(text[n]) {
-		n--
-	}
-	return text[:n]
 }

@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/internal/util/cmdtree"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 )
 
@@ -170,7 +171,7 @@ func (a *alarmsCommand) change(to series.Status, from []string) error {
 }
 
 func (a *alarmsCommand) sayChanged(n int64, to series.Status) {
-	_ = a.say("%s %s.", countOf(n, "alarm"), strings.ToLower(to.String()))
+	_ = a.say("%s %s.", human.Count(n, "alarm"), strings.ToLower(to.String()))
 }
 
 // changeByID sets the status of the alarms whose IDs are the command's arguments. It changes nothing if
@@ -250,12 +251,4 @@ func (a *alarmsCommand) putStatus(to series.Status, query url.Values, matched in
 		return matched, nil
 	}
 	return strconv.ParseInt(reported, 10, 64)
-}
-
-// countOf formats a number with its noun, such as "1 alarm" or "2 alarms".
-func countOf(n int64, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprint(n, " ", noun)
 }

@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/textfile"
 	"dormouse/internal/util/cmdtree"
+	"dormouse/internal/util/human"
 )
 
 // askTimeout is how long `dormouse ask` waits for a result if --timeout is not given.
@@ -71,7 +72,7 @@ The exit status is 0 if the device responded successfully to all commands, 1 if 
 const groupFlagHelp = " in this `GROUP` and its subgroups; specify the group's name, path or ID"
 
 func (a *askCommand) setTimeout(text string) (err error) {
-	a.timeout, err = time.ParseDuration(text)
+	a.timeout, err = human.ParseDuration(text)
 	if err == nil && a.timeout <= 0 {
 		err = errors.New("the duration must be greater than 0")
 	}

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/provision"
+	"dormouse/internal/util/human"
 )
 
 // maxConcurrentRequests is the maximum number of API requests that `dormouse ask` has in flight at
@@ -72,7 +73,7 @@ func (a *askCommand) printGroupSummary(answered, waiting, failed int) error {
 	switch {
 	case a.noWait:
 		_ = a.say("The operation was queued for %s. To see the results, run: dormouse "+
-			"operations list", countOf(int64(answered+waiting), "device"))
+			"operations list", human.Count(int64(answered+waiting), "device"))
 		if failed == 0 {
 			return nil
 		}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"dormouse/internal/util/cmdtree"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/ops/backup"
 	"dormouse/node/ops/s3"
@@ -226,9 +227,9 @@ func (r backupRun) toRepository(ctx context.Context, location archive.Location, 
 
 // reportSavedBackup tells the user that a backup has been saved.
 func (s System) reportSavedBackup(saved archive.Received, to string) {
-	fmt.Fprintf(s.Err, "Saved %s to %s; %s of encrypted data written.\n", describeBackup(saved.Manifest), to, formatSize(saved.Bytes))
+	fmt.Fprintf(s.Err, "Saved %s to %s; %s of encrypted data written.\n", describeBackup(saved.Manifest), to, human.Bytes(saved.Bytes))
 	if p := saved.Progress; p.Reused > 0 {
-		fmt.Fprintf(s.Err, "The nodes read %s of data, and skipped %s that had not changed.\n", formatSize(p.Read), formatSize(p.Reused))
+		fmt.Fprintf(s.Err, "The nodes read %s of data, and skipped %s that had not changed.\n", human.Bytes(p.Read), human.Bytes(p.Reused))
 	}
 	needs := "To restore this backup, you need the seal key with the fingerprint %s. The key is not included in the backup.\n"
 	if len(saved.Keys) > 1 {
@@ -239,16 +240,7 @@ func (s System) reportSavedBackup(saved archive.Received, to string) {
 
 func describeBackup(m *archive.Manifest) string {
 	devices, bytes := m.Totals()
-	return fmt.Sprintf("the backup of %s (devices: %d, data: %s)", m.Time.Format(time.RFC3339), devices, formatSize(bytes))
-}
-
-func formatSize(bytes int64) string {
-	size := float64(bytes) / 1000
-	unit := 0
-	for ; size >= 1000; unit++ {
-		size /= 1000
-	}
-	return fmt.Sprintf("%.1f %cB", size, "kMGTPE"[unit])
+	return fmt.Sprintf("the backup of %s (devices: %d, data: %s)", m.Time.Format(time.RFC3339), devices, human.Bytes(bytes))
 }
 
 // listBackups prints a table of the backups at path and, if verify is true, checks their checksums. It
@@ -273,7 +265,7 @@ func (s System) listBackups(location archive.Location, path string, verify bool,
 			faults = append(faults, fmt.Errorf("%s: %w", path, fault))
 		}
 		devices, bytes := m.Totals()
-		faults = append(faults, table.row(m.Time.Format(time.RFC3339), fmt.Sprint(devices), formatSize(bytes),
+		faults = append(faults, table.row(m.Time.Format(time.RFC3339), fmt.Sprint(devices), human.Bytes(bytes),
 			fmt.Sprint(m.DeviceShards()), shown(strings.Join(m.Keys, ",")), path))
 	})
 	progress.end()

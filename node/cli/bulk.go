@@ -14,6 +14,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/util/cmdtree"
+	"dormouse/internal/util/human"
 	"dormouse/internal/util/timing"
 )
 
@@ -81,7 +82,7 @@ func (b *bulkCommand) startFlags(f *flagSet) {
 func (b *bulkCommand) scheduleFlags(f *flagSet) {
 	f.Func("start", "do not start before this `TIME`, such as 2027-03-01T02:00+01:00", b.setOnce("startDate"))
 	f.Func("every", "wait for this `DURATION` between one device and the next, such as 500ms (default 1ms)", func(text string) error {
-		d, err := time.ParseDuration(text)
+		d, err := human.ParseDuration(text)
 		b.body["creationRamp"] = d.Seconds()
 		return err
 	})
@@ -90,8 +91,9 @@ func (b *bulkCommand) scheduleFlags(f *flagSet) {
 }
 
 func (b *bulkCommand) resultFlags(f *flagSet) {
-	f.DurationVar(&b.wait, "wait", 0, "wait up to this `DURATION` for the result; the exit status is then 1 if a device failed, or 3 "+
-		"if some devices have not responded yet")
+	f.Var(human.DurationFlag(&b.wait, 0), "wait",
+		"wait up to this `DURATION` for the result; the exit status is then 1 if a device failed, or 3 "+
+			"if some devices have not responded yet")
 	f.BoolVar(&b.json, "json", false, "print the progress as JSON")
 }
 

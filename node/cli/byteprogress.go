@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"dormouse/internal/util/human"
 	"dormouse/persistence/archive"
 )
 
@@ -93,21 +94,15 @@ func (p *byteProgress) update(done, total int64) {
 
 func describeByteProgress(earlier, now progressSample, total int64) string {
 	if total <= 0 {
-		return formatSize(now.done) + " done."
+		return human.Bytes(now.done) + " done."
 	}
 	total = max(total, now.done)
-	text := fmt.Sprintf("%s of %s done (%d%%)", formatSize(now.done), formatSize(total), now.done*100/total)
+	text := fmt.Sprintf("%s of %s done (%d%%)", human.Bytes(now.done), human.Bytes(total), now.done*100/total)
 	if now.done <= earlier.done || now.done == total {
 		return text + "."
 	}
-	left := int64(now.at.Sub(earlier.at).Seconds() * float64(total-now.done) / float64(now.done-earlier.done))
-	switch {
-	case left < 120:
-		return fmt.Sprintf("%s, about %d s left.", text, max(left, 1))
-	case left < 3600:
-		return fmt.Sprintf("%s, about %d min left.", text, (left+30)/60)
-	}
-	return fmt.Sprintf("%s, about %d h %d min left.", text, left/3600, left/60%60)
+	left := now.at.Sub(earlier.at).Seconds() * float64(total-now.done) / float64(now.done-earlier.done)
+	return fmt.Sprintf("%s, about %s left.", text, human.Duration(time.Duration(max(left, 1))*time.Second))
 }
 
 // end removes the line from the terminal, so that other text can be printed. A later update draws it again.

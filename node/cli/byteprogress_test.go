@@ -22,9 +22,9 @@ func TestByteProgress(t *testing.T) {
 		}
 		for got, want := range map[string]string{
 			show(false, 1, 10e6):  "",
-			show(false, 9, 10e6):  "Restoring: 2.0 MB of 10.0 MB done (20%), about 8 s left.\nRestoring: 6.0 MB of 10.0 MB done (60%), about 4 s left.\n",
-			show(false, 2, 600e6): "Restoring: 2.0 MB of 600.0 MB done (0%), about 10 min left.\n",
-			show(false, 2, 4e9):   "Restoring: 2.0 MB of 4.0 GB done (0%), about 1 h 6 min left.\n",
+			show(false, 9, 10e6):  "Restoring: 2.0 MB of 10 MB done (20%), about 8 s left.\nRestoring: 6.0 MB of 10 MB done (60%), about 4 s left.\n",
+			show(false, 2, 600e6): "Restoring: 2.0 MB of 600 MB done (0%), about 10 min left.\n",
+			show(false, 2, 4e9):   "Restoring: 2.0 MB of 4.0 GB done (0%), about 67 min left.\n",
 			show(false, 2, 1e6):   "Restoring: 2.0 MB of 2.0 MB done (100%).\n",
 			show(true, 1, 0):      "\rRestoring: 1.0 MB done.\r                       \r",
 		} {

@@ -40,7 +40,10 @@ func (c *campaignsCommand) showFlags(f *flagSet) {
 
 func (c *campaignsCommand) limitWait(text string) error {
 	d, err := jsonobject.ParseDuration(text)
-	if err != nil || d == 0 {
+	if err != nil {
+		return wrong("%v", err)
+	}
+	if d == 0 {
 		return wrong("%q is not a valid duration: specify a value such as 10m or 2d", text)
 	}
 	c.wait = true

@@ -9,6 +9,7 @@ import (
 
 	"dormouse/internal/util/cmdtree"
 	"dormouse/internal/util/errortext"
+	"dormouse/internal/util/human"
 	"dormouse/node/cli/configfiles"
 	"dormouse/node/client"
 )
@@ -86,7 +87,7 @@ func (c *configurationCommand) printProblems(err error) error {
 		return err
 	}
 	_ = c.say("%v", problems)
-	return errors.New("found " + countOf(int64(len(problems)), "problem") + "; nothing was changed")
+	return errors.New("found " + human.Count(int64(len(problems)), "problem") + "; nothing was changed")
 }
 
 func (c *configurationCommand) export() error {
@@ -94,7 +95,7 @@ func (c *configurationCommand) export() error {
 	if err != nil {
 		return c.printProblems(err)
 	}
-	return c.say("Exported %s to %s.", countOf(int64(items), "item"), c.arguments[0])
+	return c.say("Exported %s to %s.", human.Count(int64(items), "item"), c.arguments[0])
 }
 
 func (c *configurationCommand) diff() error {

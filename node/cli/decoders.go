@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"dormouse/internal/util/cmdtree"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 )
 
@@ -58,7 +59,8 @@ See docs/decoders.md for details.
 				f.StringVar(&d.authorizationFile, "authorization-file", "", "send the content of this `FILE` to the service as the "+
 					"Authorization header, such as \"Bearer TOKEN\"; "+
 					"a dash (-) reads standard input, and an empty file removes the header")
-				f.DurationVar(&d.timeout, "timeout", 0, "wait up to this `DURATION` for the service to respond, at most 1m (default 10s)")
+				f.Var(human.DurationFlag(&d.timeout, 0), "timeout",
+					"wait up to this `DURATION` for the service to respond, at most 1m (default 10s)")
 				f.BoolVar(&d.replace, "replace", false, "change the existing decoder with this name; settings that you do not specify "+
 					"keep their values")
 			}},
@@ -112,7 +114,7 @@ func describeDecoder(d api.Decoder) string {
 		text += fmt.Sprintf(", port %d", *d.FPort)
 	}
 	if d.KeepDays != nil {
-		text += ", keeps payloads for " + countOf(int64(*d.KeepDays), "day")
+		text += ", keeps payloads for " + human.Count(int64(*d.KeepDays), "day")
 	}
 	return text
 }
@@ -284,7 +286,7 @@ func (d *decodersCommand) retry() error {
 		}
 		count += sent.Retried
 	}
-	return d.say("%s sent to the decoder again.", countOf(int64(count), "value"))
+	return d.say("%s sent to the decoder again.", human.Count(int64(count), "value"))
 }
 
 func (d *decodersCommand) remove() error {

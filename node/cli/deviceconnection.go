@@ -7,6 +7,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 )
 
@@ -56,7 +57,7 @@ func printConnection(out io.Writer, c *platform.Connection) {
 	if h == nil {
 		return
 	}
-	text := fmt.Sprintf("%d full and %d resumed in the last %s", h.Full, h.Resumed, countOf(int64(h.WakeUps), "wake-up"))
+	text := fmt.Sprintf("%d full and %d resumed in the last %s", h.Full, h.Resumed, human.Count(int64(h.WakeUps), "wake-up"))
 	switch {
 	case h.MostlyFull && c.Transport == platform.TransportTLS:
 		text += ". Full handshakes drain batteries. Keeping the connection open would avoid them."

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
 	"dormouse/node/core/table"
 	"dormouse/node/service/traffic"
 )
@@ -100,7 +101,7 @@ func (t *trafficCommand) read(visit func([]traffic.Device) error) error {
 	if err != nil {
 		return err
 	}
-	_ = t.say("The traffic of %d of %s in %s.", len(ranking.Devices), countOf(ranking.Count, "device"), ranking.Month)
+	_ = t.say("The traffic of %d of %s in %s.", len(ranking.Devices), human.Count(ranking.Count, "device"), ranking.Month)
 	return visit(ranking.Devices)
 }
 
@@ -133,6 +134,6 @@ func printTraffic(out io.Writer, key string, c platform.Traffic) {
 		return
 	}
 	fmt.Fprintf(out, "%s: \"%d bytes in %s from the device, %d bytes in %s to it, %s, %s, %s\"\n", key,
-		c.BytesFromDevice, countOf(c.DatagramsFromDevice, "datagram"), c.BytesToDevice, countOf(c.DatagramsToDevice, "datagram"),
-		countOf(c.Handshakes, "handshake"), countOf(c.Registers, "Register"), countOf(c.Retransmissions, "retransmission"))
+		c.BytesFromDevice, human.Count(c.DatagramsFromDevice, "datagram"), c.BytesToDevice, human.Count(c.DatagramsToDevice, "datagram"),
+		human.Count(c.Handshakes, "handshake"), human.Count(c.Registers, "Register"), human.Count(c.Retransmissions, "retransmission"))
 }

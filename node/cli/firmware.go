@@ -11,6 +11,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/util/cmdtree"
+	"dormouse/internal/util/human"
 	"dormouse/node/client"
 )
 
@@ -75,8 +76,9 @@ func (f *firmwareCommand) withDeviceArgument(do func(target) error) func() error
 }
 
 func (f *firmwareCommand) progressFlags(flags *flagSet) {
-	flags.DurationVar(&f.wait, "wait", 0, "report the progress for up to this `DURATION`; the exit status is then 1 if the update "+
-		"failed, or 3 if it has not finished")
+	flags.Var(human.DurationFlag(&f.wait, 0), "wait",
+		"report the progress for up to this `DURATION`; the exit status is then 1 if the update "+
+			"failed, or 3 if it has not finished")
 	f.jsonFlag(flags)
 }
 

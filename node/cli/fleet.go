@@ -18,6 +18,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/textfile"
 	"dormouse/internal/domain/provision"
+	"dormouse/internal/util/human"
 	"dormouse/internal/util/localpath"
 	"dormouse/internal/util/msgcode"
 	"dormouse/node/core/table"
@@ -72,7 +73,7 @@ func (p *people) sendFile(method string, f files) error {
 		bad += n
 	}
 	if bad > 0 {
-		return fmt.Errorf("%s of the file could not be processed", countOf(int64(bad), "line"))
+		return fmt.Errorf("%s of the file could not be processed", human.Count(int64(bad), "line"))
 	}
 	return nil
 }

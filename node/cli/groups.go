@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
 	"dormouse/internal/util/cmdtree"
+	"dormouse/internal/util/human"
 	"dormouse/node/service/groups"
 	"dormouse/node/view/groupedit"
 )
@@ -234,7 +235,7 @@ func (inv *invocation) assignDevices() error {
 	if err := inv.changeGroups(requests, err); err != nil {
 		return err
 	}
-	return inv.say("%s assigned to %s.", countOf(int64(len(requests)), "device"), shown(group.Path))
+	return inv.say("%s assigned to %s.", human.Count(int64(len(requests)), "device"), shown(group.Path))
 }
 
 // unassignDevices changes nothing if a device is only in a subgroup, because that device would stay in the group's
@@ -268,5 +269,5 @@ func (inv *invocation) unassignDevices() error {
 	if err := inv.changeGroups(requests, nil); err != nil {
 		return err
 	}
-	return inv.say("%s unassigned from %s.", countOf(int64(len(requests)), "device"), shown(group.Path))
+	return inv.say("%s unassigned from %s.", human.Count(int64(len(requests)), "device"), shown(group.Path))
 }

@@ -15,6 +15,7 @@ import (
 	"dormouse/actors/keyring"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
+	"dormouse/internal/util/human"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/service/credentials"
 )
@@ -206,7 +207,7 @@ func (k *keysCommand) rotate() error {
 	if err != nil {
 		return k.interrupted(outcome, err, c.HowToFinish())
 	}
-	_ = k.say("New keys are waiting for %s. No old key has been ended yet.", countOf(outcome.Changed, "device"))
+	_ = k.say("New keys are waiting for %s. No old key has been ended yet.", human.Count(outcome.Changed, "device"))
 	k.printWarnings(outcome.Remarks())
 	if outcome.BootstrapKeyStaysValid > 0 {
 		_ = k.say("If the bootstrap keys have leaked too, rotate the same devices again without --bootstrap-key=false. " +
@@ -242,7 +243,7 @@ func (k *keysCommand) retire() error {
 	allowsLockout := k.yes || slices.Contains(k.api.confirmed, credentials.LockOutCode)
 	if status.Harms() > 0 && !allowsLockout {
 		lockout := []platform.Effect{{Code: credentials.LockOutCode, Message: fmt.Sprintf("An older key is still needed by %s. "+
-			"The filter key:oldBootstrap selects only the devices that have finished.", countOf(status.Harms(), "device"))}}
+			"The filter key:oldBootstrap selects only the devices that have finished.", human.Count(status.Harms(), "device"))}}
 		allowsLockout = k.api.askUser != nil && k.api.askUser(lockout)
 		if !allowsLockout {
 			return fmt.Errorf("no key was ended. %w", errUnconfirmed(lockout))
@@ -252,7 +253,7 @@ func (k *keysCommand) retire() error {
 	if err != nil {
 		return k.interrupted(outcome, err, "Repeat the command to finish.")
 	}
-	_ = k.say("The older keys of %s have been ended.", countOf(outcome.Changed, "device"))
+	_ = k.say("The older keys of %s have been ended.", human.Count(outcome.Changed, "device"))
 	return k.reportRejected(outcome)
 }
 
@@ -277,7 +278,7 @@ func (k *keysCommand) allowBootstrap() error {
 	c := credentials.RotationClient{API: k.api.client(), Selections: selections}
 	outcome, err := c.PermitPlainBootstrap(context.Background(), allow)
 	if outcome.Changed > 0 {
-		_ = k.say(result, countOf(outcome.Changed, "device"))
+		_ = k.say(result, human.Count(outcome.Changed, "device"))
 	}
 	if err == nil && outcome.Changed == 0 {
 		return errors.New("none of the selected devices receives a key by unencrypted bootstrap")
@@ -298,7 +299,7 @@ func (k *keysCommand) reportRejected(outcome credentials.RotationOutcome) error 
 		_ = k.say("%s: %s", shown(r.Endpoint), r.Reason)
 	}
 	if len(outcome.Rejected) > 0 {
-		return fmt.Errorf("the keys of %s were not changed", countOf(int64(len(outcome.Rejected)), "device"))
+		return fmt.Errorf("the keys of %s were not changed", human.Count(int64(len(outcome.Rejected)), "device"))
 	}
 	return nil
 }
@@ -314,7 +315,7 @@ func (s exportSelection) warnOfMissingKeys(inv *invocation) {
 	status, err := c.Status(context.Background())
 	if err == nil && status.Harms() > 0 {
 		inv.printWarnings([]string{fmt.Sprintf("The export has only the newest keys, but %s may still need an older key. "+
-			"See dormouse credentials status.", countOf(status.Harms(), "device"))})
+			"See dormouse credentials status.", human.Count(status.Harms(), "device"))})
 	}
 }
 

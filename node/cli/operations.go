@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -15,6 +14,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/util/cmdtree"
+	"dormouse/internal/util/human"
 )
 
 // operationsCommand holds the flags of `dormouse operations`.
@@ -97,15 +97,7 @@ func parseTimeOrAge(text string, now time.Time, zone *time.Location) (time.Time,
 	if t, err := platform.ParseTimeIn(text, zone); err == nil {
 		return t, nil
 	}
-	age, err := time.ParseDuration(text)
-	if days, inDays := strings.CutSuffix(text, "d"); inDays { // ParseDuration has no unit for days
-		const mostDays = 100_000 // more would overflow
-		n, notNumber := strconv.ParseFloat(days, 64)
-		if notNumber == nil && n > 0 && n <= mostDays {
-			age = time.Duration(n * float64(24*time.Hour))
-			err = nil
-		}
-	}
+	age, err := human.ParseDuration(text)
 	if err != nil || age <= 0 {
 		return time.Time{}, wrong("%q is not a valid time: specify a timestamp such as 2026-01-31T12:00:00Z, a date, or a relative "+
 			"time such as 2h or 7d", text)
@@ -174,7 +166,7 @@ func abbreviate(text string) string {
 	line, rest, _ := strings.Cut(strings.TrimSpace(text), "\n")
 	line = printable(strings.TrimSuffix(line, "\r"))
 	if utf8.RuneCountInString(line) > most {
-		return string([]rune(line)[:most]) + "…"
+		return human.Clip(line, most)
 	}
 	if n := strings.Count(rest, "\n") + 1; rest != "" {
 		return fmt.Sprintf("%s … and %d more", line, n)

@@ -13,6 +13,7 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/internal/domain/triage"
 	"dormouse/internal/util/cmdtree"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 )
 
@@ -51,7 +52,7 @@ func (inv *invocation) overview(asJSON bool) error {
 		return err
 	}
 	for _, m := range o.Missing {
-		_ = inv.say("The devices of %s are missing from this overview: %s", countOf(int64(len(m.Shards)), "shard"), printable(m.Reason))
+		_ = inv.say("The devices of %s are missing from this overview: %s", human.Count(int64(len(m.Shards)), "shard"), printable(m.Reason))
 	}
 	var incomplete error
 	if len(o.Missing) > 0 {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"dormouse/internal/util/cmdtree"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 )
 
@@ -86,7 +87,7 @@ func (c *clusterCommand) recoverAll() (err error) {
 				refusals = errors.Join(refusals, err)
 				continue
 			} else if err != nil {
-				return fmt.Errorf("%s recovered, but then the recovery of shard %s failed: %w", countOf(int64(recovered), "shard"), g.Shard, err)
+				return fmt.Errorf("%s recovered, but then the recovery of shard %s failed: %w", human.Count(int64(recovered), "shard"), g.Shard, err)
 			}
 			recovered++
 		}

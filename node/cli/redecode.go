@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 )
 
@@ -73,7 +74,7 @@ func (d *decodersCommand) awaitRedecode() error {
 // its stored payloads again. The fields d.Redecoding and d.LastRedecode must not be nil.
 func describeRedecode(d *api.Decoder) string {
 	run := d.LastRedecode
-	text := countOf(int64(run.Replaced), "payload") + " decoded again"
+	text := human.Count(int64(run.Replaced), "payload") + " decoded again"
 	switch {
 	case *d.Redecoding:
 		text += " so far"

@@ -15,6 +15,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/internal/util/cmdtree"
+	"dormouse/internal/util/human"
 	"dormouse/node/config"
 	"dormouse/node/ops/backup"
 	"dormouse/persistence/archive"
@@ -203,7 +204,7 @@ func configuredSealKeys(c config.Config) (*seal.Ring, error) {
 func (s System) printRestoreSummary(b *archive.Backup, o backup.RestoreOptions, done backup.Restored, l *config.Loaded) {
 	what := describeBackup(b.Manifest)
 	if o.IsPartial() {
-		what = fmt.Sprintf("part %v (%s) of %s", o.Part, formatSize(o.Bytes(b.Manifest)), what)
+		what = fmt.Sprintf("part %v (%s) of %s", o.Part, human.Bytes(o.Bytes(b.Manifest)), what)
 	}
 	fmt.Fprintf(s.Out, "Restored %s into %s.\n", what, l.Config.Data)
 	s.printAdjustments(done, " after the backup was made")
@@ -224,7 +225,7 @@ func (s System) printAdjustments(done backup.Restored, when string) {
 	if done.DevicesWithLostKeys > 0 {
 		fmt.Fprintf(s.Err, "The pre-shared keys of %s were discarded. Set them again, for example with dormouse devices import --update. "+
 			"Use a list with the current keys, because the server no longer recognizes those that you had replaced.\n",
-			countOf(int64(done.DevicesWithLostKeys), "device"))
+			human.Count(int64(done.DevicesWithLostKeys), "device"))
 	}
 	fmt.Fprintf(s.Out, "DTLS sessions: %d restored, %d dropped.\n", done.Sessions, done.SessionsDropped)
 	fmt.Fprintf(s.Out, "Queued operations: %d stay queued", done.Operations)
@@ -251,7 +252,7 @@ func (s System) printAdjustments(done backup.Restored, when string) {
 	}
 	if done.UsersWithoutRecoveryCodes > 0 {
 		fmt.Fprintf(s.Out, ".\nSecond factors: the recovery codes of %s ended because they may have been used%s; setting up a factor "+
-			"again gives new codes", countOf(int64(done.UsersWithoutRecoveryCodes), "user"), when)
+			"again gives new codes", human.Count(int64(done.UsersWithoutRecoveryCodes), "user"), when)
 	}
 	fmt.Fprintln(s.Out, ".")
 }

@@ -13,6 +13,7 @@ import (
 	"dormouse/actors/alarmrule"
 	"dormouse/codec/jsontext"
 	"dormouse/internal/util/cmdtree"
+	"dormouse/internal/util/human"
 	"dormouse/internal/util/yamlfile"
 	"dormouse/node/service/alarmrules"
 )
@@ -151,15 +152,15 @@ func (c *rulesCommand) try() error {
 	}
 	p := &answer.value
 	out := columns{out: c.Out}
-	outcome := "The rule would have raised " + countOf(int64(p.Total), "alarm") + "."
-	switch atOnce := "Adding the rule would immediately raise " + countOf(int64(p.AtOnce), "alarm") + ", based on the last known values."; {
+	outcome := "The rule would have raised " + human.Count(int64(p.Total), "alarm") + "."
+	switch atOnce := "Adding the rule would immediately raise " + human.Count(int64(p.AtOnce), "alarm") + ", based on the last known values."; {
 	case p.Tested == 0:
 		outcome = "There is no stored data to test the rule against. " + atOnce
 	case p.AtOnce > 0:
 		outcome += " " + atOnce
 	}
 	_, err = fmt.Fprintf(c.Out, "%s\nIn scope: %s. Blind: %d. Tested: %d. Without history: %d.\n%s\n",
-		jsontext.EscapeControls(p.Sentence), countOf(int64(p.Devices), "device"), p.Blind, p.Tested, p.WithoutHistory, outcome)
+		jsontext.EscapeControls(p.Sentence), human.Count(int64(p.Devices), "device"), p.Blind, p.Tested, p.WithoutHistory, outcome)
 	if len(p.Alarms) > 0 {
 		_ = out.row("DEVICE", "PATH", "WORST", "RAISED", "CLEARED") // only buffered, so it cannot fail
 	}
@@ -204,7 +205,7 @@ func (c *rulesCommand) save(method string) error {
 		return err
 	}
 	s := &saved.Status
-	err = c.say("The rule %s was saved: %s\nIn scope: %s. Open alarms: %d.", saved.Name, jsontext.EscapeControls(s.Sentence), countOf(int64(s.Devices), "device"), s.Open)
+	err = c.say("The rule %s was saved: %s\nIn scope: %s. Open alarms: %d.", saved.Name, jsontext.EscapeControls(s.Sentence), human.Count(int64(s.Devices), "device"), s.Open)
 	if s.Blind > 0 {
 		_ = c.say("The rule cannot be evaluated yet for %d of these devices. To see why, run: dormouse rules blind %s", s.Blind, saved.Name)
 	}

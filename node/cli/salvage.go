@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"dormouse/internal/util/cmdtree"
+	"dormouse/internal/util/human"
 	"dormouse/node/config"
 	"dormouse/node/ops/backup"
 	"dormouse/node/ops/repair"
@@ -79,7 +80,7 @@ func (inv *invocation) salvage(o backup.RestoreOptions, asJSON bool) error {
 	if asJSON {
 		return json.NewEncoder(inv.Out).Encode(done)
 	}
-	fmt.Fprintf(inv.Out, "Copied %s from %s into %s.\n\n", countOf(done.Records, "record"), from, o.Dir)
+	fmt.Fprintf(inv.Out, "Copied %s from %s into %s.\n\n", human.Count(done.Records, "record"), from, o.Dir)
 	printLosses(inv.Out, done)
 	printMendedLogins(inv.Out, done)
 	inv.printAdjustments(done.Restored, "")

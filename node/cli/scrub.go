@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dormouse/internal/util/cmdtree"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/ops/repair"
 )
@@ -56,7 +57,7 @@ func (c *clusterCommand) scrub(onlyFollows bool) error {
 	status := c.followScrub()
 	var checked []api.Check
 	if len(status.Findings) == 0 {
-		checked = append(checked, api.Check{Topic: "files", Sentence: "All files are intact. Their tables hold " + formatSize(status.TotalBytes) + "."})
+		checked = append(checked, api.Check{Topic: "files", Sentence: "All files are intact. Their tables hold " + human.Bytes(status.TotalBytes) + "."})
 	}
 	if len(status.Findings) == 0 && status.TotalShards > 0 {
 		checked = append(checked, api.Check{Topic: "replicas", Sentence: "The replicas of each shard and of the system group are equal."})

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/util/cmdtree"
+	"dormouse/internal/util/human"
 	"dormouse/node/service/login"
 )
 
@@ -79,7 +80,7 @@ func (inv *invocation) showFactor() error {
 	case err != nil:
 	case status.Enrolled:
 		fmt.Fprintf(inv.Out, "You have had a second factor since %s, and have %s.\n",
-			status.Since.UTC().Format(time.DateOnly), countOf(int64(status.RecoveryCodes), "unused recovery code"))
+			status.Since.UTC().Format(time.DateOnly), human.Count(int64(status.RecoveryCodes), "unused recovery code"))
 	default:
 		fmt.Fprintln(inv.Out, "You have no second factor.")
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"dormouse/internal/util/cmdtree"
+	"dormouse/internal/util/human"
 	"dormouse/node/cli/devicecheck"
 )
 
@@ -52,9 +53,11 @@ The exit status is 0 if no test case failed, 1 if a test case failed or the node
 				"firmware is installed")
 			f.Func("case", "run only the test cases with these `NUMBERS`, such as 201,203, and the test cases that they depend on", t.addCases)
 			f.BoolVar(&t.list, "list", false, "list all test cases without running them")
-			f.DurationVar(&o.Timeout, "timeout", 2*time.Minute, "wait up to this `DURATION` for the device to respond or to restart")
-			f.DurationVar(&o.Tolerance, "tolerance", 2*time.Second, "accept notifications that arrive up to this `DURATION` early or "+
-				"late; increase the value for slow networks")
+			f.Var(human.DurationFlag(&o.Timeout, 2*time.Minute), "timeout",
+				"wait up to this `DURATION` for the device to respond or to restart")
+			f.Var(human.DurationFlag(&o.Tolerance, 2*time.Second), "tolerance",
+				"accept notifications that arrive up to this `DURATION` early or "+
+					"late; increase the value for slow networks")
 			f.BoolVar(&t.verbose, "verbose", false, "print the messages of all test cases, not only of the failed ones")
 			f.BoolVar(&t.json, "json", false, "print the report as JSON")
 		},

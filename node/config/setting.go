@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/internal/domain/decoder"
+	"dormouse/internal/util/human"
 )
 
 // setting is one line of the table below: a name that is the flag, the key of
@@ -237,7 +238,7 @@ func texts(name, form, help string, field func(*Config) *string) setting {
 func durations(name, help string, field func(*Config) *time.Duration) setting {
 	return setting{name: name, form: "DUR", help: help,
 		set:  func(c *Config, s string) error { return parseDuration(field(c), s) },
-		show: func(c *Config) string { return showDuration(*field(c)) }}
+		show: func(c *Config) string { return human.CompactDuration(*field(c)) }}
 }
 
 func numbers(name, help string, field func(*Config) *int) setting {

@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/human"
 	"dormouse/node/api/access"
 	"dormouse/node/service/login"
 )
@@ -194,7 +195,7 @@ func between(d, low, high time.Duration) string {
 	if d >= low && d <= high {
 		return ""
 	}
-	return fmt.Sprintf("%s is out of range: it must be between %s and %s", showDuration(d), showDuration(low), showDuration(high))
+	return fmt.Sprintf("%s is out of range: it must be between %s and %s", human.CompactDuration(d), human.CompactDuration(low), human.CompactDuration(high))
 }
 
 func atLeast(n, low int) string {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/internal/util/human"
 	"dormouse/internal/util/localpath"
 )
 
@@ -66,24 +67,12 @@ func parseBool(to *bool, s string) error {
 
 // parseDuration parses a non-negative duration such as 3m or 1h30m into *to. The value 0 needs no unit.
 func parseDuration(to *time.Duration, s string) error {
-	d, err := time.ParseDuration(s)
-	if err != nil || d < 0 {
-		return fmt.Errorf("%q is not a valid duration: use a value such as 90s, 3m or 1h30m", s)
+	d, err := human.ParseDuration(s)
+	if err != nil {
+		return err
 	}
 	*to = d
 	return nil
-}
-
-// showDuration formats a duration without trailing zero units, for example as 3m rather than 3m0s.
-func showDuration(d time.Duration) string {
-	s := d.String()
-	if strings.HasSuffix(s, "m0s") {
-		s = strings.TrimSuffix(s, "0s")
-	}
-	if strings.HasSuffix(s, "h0m") {
-		s = strings.TrimSuffix(s, "0m")
-	}
-	return s
 }
 
 func parseNumber(to *int, s string) error {
@@ -107,7 +96,7 @@ func showAwakeTime(c *Config) string {
 	if c.AwakeTime < 0 {
 		return auto
 	}
-	return showDuration(c.AwakeTime)
+	return human.CompactDuration(c.AwakeTime)
 }
 
 func setRepairAfter(c *Config, s string) error {
@@ -115,8 +104,11 @@ func setRepairAfter(c *Config, s string) error {
 		c.RepairAfter = 0
 		return nil
 	}
-	d, err := time.ParseDuration(s)
-	if err != nil || d < 10*time.Second {
+	d, err := human.ParseDuration(s)
+	if err != nil {
+		return fmt.Errorf("%w; the setting also accepts off", err)
+	}
+	if d < 10*time.Second {
 		return fmt.Errorf("%q is not valid: use a duration of at least 10s, such as 30m, or off", s)
 	}
 	c.RepairAfter = d
@@ -127,7 +119,7 @@ func showRepairAfter(c *Config) string {
 	if c.RepairAfter == 0 {
 		return off
 	}
-	return showDuration(c.RepairAfter)
+	return human.CompactDuration(c.RepairAfter)
 }
 
 func setFinalizeAfter(c *Config, s string) error {
@@ -142,7 +134,7 @@ func showFinalizeAfter(c *Config) string {
 	if c.FinalizeAfter == 0 {
 		return never
 	}
-	return showDuration(c.FinalizeAfter)
+	return human.CompactDuration(c.FinalizeAfter)
 }
 
 func setCache(c *Config, s string) (err error) {

@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/reading"
+	"dormouse/internal/util/human"
 )
 
 // The size limits for the data decoded from one payload, which has to fit into a single atomic write to the
@@ -124,16 +125,9 @@ func (b *builder) warn(format string, args ...any) {
 	if len(b.Warnings) == maxWarnings {
 		return
 	}
-	if text := shorten(fmt.Sprintf(format, args...), maxText); !slices.Contains(b.Warnings, text) {
+	if text := human.ClipBytes(fmt.Sprintf(format, args...), maxText); !slices.Contains(b.Warnings, text) {
 		b.Warnings = append(b.Warnings, text)
 	}
-}
-
-func shorten(text string, most int) string {
-	if len(text) > most {
-		return strings.ToValidUTF8(text[:most], "") + "…"
-	}
-	return text
 }
 
 // field returns the decoded [Field] with the given name, creating it on first use, and increments its count
@@ -141,7 +135,7 @@ func shorten(text string, most int) string {
 func (b *builder) field(name string, example func() string) *Field {
 	f := b.fields[name]
 	if f == nil {
-		f = &Field{Name: name, Example: shorten(example(), maxText), byDefault: true}
+		f = &Field{Name: name, Example: human.ClipBytes(example(), maxText), byDefault: true}
 		if m := b.output.fields[name]; m != nil {
 			f.to = *m
 			f.byDefault = false

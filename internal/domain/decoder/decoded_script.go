@@ -18,6 +18,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/filter"
+	"dormouse/internal/util/human"
 )
 
 // Script converts the JSON that a script's decodeUplink function returned into a Result. It fails if
@@ -25,7 +26,7 @@ import (
 func (o *Output) Script(p Payload, returned []byte) (r *Result, warnings []string, err error) {
 	var top map[string]json.RawMessage
 	if json.Unmarshal(returned, &top) != nil {
-		return nil, nil, fmt.Errorf("the script returned %s, but it must return {data: …}", cmp.Or(shorten(string(returned), 40), "nothing"))
+		return nil, nil, fmt.Errorf("the script returned %s, but it must return {data: …}", cmp.Or(human.ClipBytes(string(returned), 40), "nothing"))
 	}
 	b := o.newBuilder(p)
 	data := top["data"]
@@ -35,7 +36,7 @@ func (o *Output) Script(p Payload, returned []byte) (r *Result, warnings []strin
 	}
 	switch failures := messages(top["errors"]); {
 	case len(failures) > 0:
-		return nil, b.Warnings, errors.New("the script reported an error: " + shorten(strings.Join(failures, "; "), maxText))
+		return nil, b.Warnings, errors.New("the script reported an error: " + human.ClipBytes(strings.Join(failures, "; "), maxText))
 	case len(data) == 0 || string(data) == "null":
 		return nil, b.Warnings, errors.New("the script returned no data: it must return {data: …}. " +
 			"Many scripts return data only for a specific fPort value")
@@ -97,7 +98,7 @@ func (b *builder) addScope(scope string, raw []byte, when devicetype.Time, depth
 		when = b.parseTime(timeField, find(timeField))
 	}
 	if label := find(b.output.labels[scope]); label.Kind() != lwm2m.KindNone {
-		leaves = b.relabel(leaves, scope, shorten(strings.TrimSpace(label.String()), maxLabel))
+		leaves = b.relabel(leaves, scope, human.ClipBytes(strings.TrimSpace(label.String()), maxLabel))
 	}
 	if p := b.output.position; p[0] != "" && scopeOf(p[0]) == scope {
 		b.locate(when, [3]value{find(p[0]), find(p[1]), find(p[2])})
@@ -168,7 +169,7 @@ func (b *builder) flatten(leaves []leaf, l leaf) []leaf {
 		case i == unit:
 			continue
 		case i == number:
-			m.unit = shorten(strings.TrimSpace(unquote(members[unit].raw)), maxLabel)
+			m.unit = human.ClipBytes(strings.TrimSpace(unquote(members[unit].raw)), maxLabel)
 			if l.name != scopeOf(l.name) && !b.output.mentionsField(m.name) {
 				m.name = l.name
 			}

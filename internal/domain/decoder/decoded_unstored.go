@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/util/human"
 )
 
 // A decoded reading that is not stored causes a warning, unless the output settings deliberately drop
@@ -127,7 +128,7 @@ func listing(text string, names []string) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return shorten(text+": "+strings.Join(names, ", ")+".", maxText)
+	return human.ClipBytes(text+": "+strings.Join(names, ", ")+".", maxText)
 }
 
 // WithWarnings returns the warnings of a decoder call, followed by the non-empty additional warnings. If the

@@ -5,6 +5,7 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/notation"
+	"dormouse/internal/util/human"
 )
 
 // maxQuotedValue is the maximum length in bytes of a value that is quoted in the text of an alarm or
@@ -32,8 +33,5 @@ func message(text string, n *lwm2m.Node, alarm *Alarm) string {
 }
 
 func clip(text string) string {
-	if len(text) > maxQuotedValue {
-		return strings.ToValidUTF8(text[:maxQuotedValue], "") + "…"
-	}
-	return strings.ToValidUTF8(text, "\uFFFD")
+	return strings.ToValidUTF8(human.ClipBytes(text, maxQuotedValue), "\uFFFD")
 }

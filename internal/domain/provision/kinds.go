@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"dormouse/codec/wire"
+	"dormouse/internal/util/human"
 )
 
 // check is what the value of one field is held against.
@@ -63,7 +64,7 @@ func address[T any](at func(*T) *string) ops[T] {
 func (c check) uri(s string) string {
 	scheme, _, _ := strings.Cut(s, "://")
 	if !c.knows(strings.ToLower(scheme)) || scheme == s {
-		return "must begin with " + list(c.Schemes, "://")
+		return "must begin with " + listSchemes(c.Schemes)
 	}
 	u, err := url.Parse(s)
 	switch {
@@ -95,22 +96,6 @@ func (c check) knows(scheme string) bool {
 	return false
 }
 
-// list is "a", "a or b", "a, b or c", each with an end.
-func list(words []string, end string) string {
-	var b strings.Builder
-	for i, w := range words {
-		switch {
-		case i == 0:
-		case i == len(words)-1:
-			b.WriteString(" or ")
-		default:
-			b.WriteString(", ")
-		}
-		b.WriteString(w + end)
-	}
-	return b.String()
-}
-
 func choice[T any, S ~string](at func(*T) *S) ops[T] {
 	return ops[T]{
 		parse: func(c check, t *T, s string) string {
@@ -124,7 +109,7 @@ func choice[T any, S ~string](at func(*T) *S) ops[T] {
 				*at(t) = S(c.Default)
 				return ""
 			}
-			return "must be " + list(c.Values, "")
+			return "must be " + human.Or(c.Values)
 		},
 		text:   func(t *T) (string, bool) { return string(*at(t)), *at(t) != "" },
 		clear:  func(t *T) { *at(t) = "" },
@@ -189,4 +174,13 @@ func octets[T any](at func(*T) *[]byte) ops[T] {
 func unbase64(s string) ([]byte, error) {
 	s = strings.NewReplacer("-", "+", "_", "/").Replace(strings.TrimRight(s, "="))
 	return base64.RawStdEncoding.DecodeString(s)
+}
+
+// listSchemes lists URI schemes as in "coap:// or coaps://".
+func listSchemes(schemes []string) string {
+	prefixes := make([]string, len(schemes))
+	for i, scheme := range schemes {
+		prefixes[i] = scheme + "://"
+	}
+	return human.Or(prefixes)
 }

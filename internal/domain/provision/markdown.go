@@ -67,7 +67,7 @@ func (f *Field) value() string {
 	case KindBoolean:
 		return "`true`, `false`"
 	case KindURI:
-		return "URI, " + list(f.Schemes, "://")
+		return "URI, " + listSchemes(f.Schemes)
 	case KindBytes:
 		return fmt.Sprintf("hex or base64, up to %d bytes", f.Max)
 	case KindPEM:

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
 )
 
 // Rules are what the settings of a node say about fields.
@@ -146,7 +147,7 @@ func (s *situation) need(n Need, given bool) string {
 	case n == NeedBootstrapRPK && !given && s.bootstrapMode == RPK && s.mode != RPK:
 		return "is required for a bootstrap with RPK"
 	case given && s.mode != "" && needModes[n] != nil && !slices.Contains(needModes[n], string(s.mode)):
-		return "must not be specified for the security mode " + string(s.mode) + ": it applies only to " + list(needModes[n], "")
+		return "must not be specified for the security mode " + string(s.mode) + ": it applies only to " + human.Or(needModes[n])
 	}
 	return ""
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/internal/util/human"
 	"dormouse/internal/util/usertext"
 )
 
@@ -213,6 +214,9 @@ func read(key Key, t text) (v Value, suggest, why string) {
 		ok = err == nil
 	case Seen:
 		v.Age, ok = parseAge(v.Text)
+		if !ok && v.Op != Equal {
+			suggest = suggestAge(strings.TrimSuffix(t.said, v.Text), v.Text)
+		}
 		ok = ok && v.Op != Equal
 	case Group:
 		if id := v.GroupID(); id != 0 { // leading zeros would not survive Search.String
@@ -283,6 +287,19 @@ func parseAge(s string) (time.Duration, bool) {
 		return 0, false
 	}
 	return time.Duration(n) * unit, true
+}
+
+// suggestAge returns the operator and the form of a duration that parseAge accepts, such as ">90m" for "1h30m", or ""
+// if there is none. Filters are stored and sent to other nodes as they were typed, so they allow only the form that
+// every release can parse.
+func suggestAge(operator, typed string) string {
+	age, err := human.ParseDuration(typed)
+	text := human.SingleUnitDuration(age)
+	_, valid := parseAge(text)
+	if err != nil || !valid {
+		return ""
+	}
+	return operator + text
 }
 
 // maxAge is the longest duration that parseAge accepts, about 292 years.

@@ -71,7 +71,7 @@ func TestOrders(t *testing.T) {
 func TestUnknownWords(t *testing.T) {
 	for typed, suggest := range map[string]string{
 		"batery:<10": "battery", "stat:late": "state", "statE:lat": "late", "state:sleep": "asleep", "state:aslep": "asleep", "gruop:x": "group", "firmware:4": "fw", "version:>4": "fw", "status:late": "state",
-		"battery:low": "", "battery:": "", "battery:<": "", "fw:": "", "fw:<": "", "fw:<4*": "", "seen:2d": "", "seen:>2": "", "seen:>2y": "", "seen:>99999999999w": "", "seen:>-2d": "", "waiting:>x": "",
+		"battery:low": "", "battery:": "", "battery:<": "", "fw:": "", "fw:<": "", "fw:<4*": "", "seen:2d": "", "seen:>2": "", "seen:>2y": "", "seen:>1h30m": ">90m", "seen:<2weeks": "<14d", "seen:>99999999999w": "", "seen:>-2d": "", "waiting:>x": "",
 		"sort:batery": "battery", "sort:-batery": "-battery", "sort:/3/0": "", "sort:/3/0/x": "", "sort:--name": "", "sort:name*": "name", "sort:-": "", "sort:<name": "name",
 		"batery<10": "battery", "firmware<4": "fw", "temperature>30": "", "<": "", "<30": "", "battery<": "",
 		"sort:nam": "name", "alarm:mayor": "major", "alarm:>major": "", "type:<x": "", "state:late*": "", "node:>n1": "", "waiting:>0,x": "",

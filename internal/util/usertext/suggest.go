@@ -7,7 +7,7 @@ import "strings"
 func Suggest(name string, known []string) string {
 	best, least := "", 1+max(2, len(name)/3)
 	for _, k := range known {
-		d := distance(name, k)
+		d := Distance(name, k)
 		if strings.HasPrefix(k, name) || strings.HasPrefix(name, k) {
 			d = min(d, 2)
 		}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"dormouse/internal/util/human"
 )
 
 // Certificate describes a TLS certificate that a node currently uses, or a CA in the chain of such a
@@ -69,7 +71,7 @@ func (e *exam) checkCertificates() string {
 			// expired certificate.
 			e.add(fault, "certificate_expired", fmt.Sprintf("%s expired on %s.", k.subject(), moment(end)), k.cure("send SIGHUP to {nodes}."), nodes[k]...)
 		} else {
-			e.add(warning, "certificate_expiring", fmt.Sprintf("%s expires in %s, on %s.", k.subject(), formatDuration(end.Sub(e.Now)), moment(end)), k.cure("run: dormouse reload"), nodes[k]...)
+			e.add(warning, "certificate_expiring", fmt.Sprintf("%s expires in %s, on %s.", k.subject(), human.RoughDuration(end.Sub(e.Now)), moment(end)), k.cure("run: dormouse reload"), nodes[k]...)
 		}
 	}
 	e.checkDTLS()

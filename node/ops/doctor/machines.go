@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 )
 
@@ -78,7 +79,7 @@ func (e *exam) checkClocks() string {
 			}
 		}
 	}
-	sentence := fmt.Sprintf("The clock of node %s is %s ahead of the clock of node %s.", ahead, formatDuration(skew), behind)
+	sentence := fmt.Sprintf("The clock of node %s is %s ahead of the clock of node %s.", ahead, human.Duration(skew), behind)
 	const cure = "Synchronize the clocks of all machines with a time service (NTP). With systemd, run: timedatectl set-ntp true"
 	switch {
 	case skew >= skewRefused:
@@ -88,5 +89,5 @@ func (e *exam) checkClocks() string {
 	case len(e.reported) == 1:
 		return "The node's clock shows " + moment(e.Now) + ". There is no other node's clock to compare it with."
 	}
-	return "The nodes' clocks differ by less than " + formatDuration(skewWarningThreshold) + "."
+	return "The nodes' clocks differ by less than " + human.Duration(skewWarningThreshold) + "."
 }

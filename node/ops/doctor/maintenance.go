@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/ops/clock"
 )
 
@@ -22,15 +23,15 @@ func (e *exam) checkMaintenanceTime() {
 		switch d := n.Report.ClockDifference; {
 		case n.Report.HoldsSchedules:
 			e.add(warning, "clock_ahead", fmt.Sprintf("The clock of {nodes} is %s ahead of the maintenance time. The reports, bulk operations and "+
-				"campaigns that this jump has made due are waiting, and old data is deleted later than usual.", formatDuration(d)), cure, n.Name)
+				"campaigns that this jump has made due are waiting, and old data is deleted later than usual.", human.RoughDuration(d)), cure, n.Name)
 		case d > clock.Tolerance:
 			e.add(warning, "clock_ahead", fmt.Sprintf("The clock of {nodes} is %s ahead of the maintenance time, so old data is deleted later than usual. "+
-				"Either the clock is wrong, or the data was not in use for that long.", formatDuration(d)), cure, n.Name)
+				"Either the clock is wrong, or the data was not in use for that long.", human.RoughDuration(d)), cure, n.Name)
 		case d < -clock.Gross:
 			e.add(fault, "clock_behind", fmt.Sprintf("The clock of {nodes} has been set back by %s. New readings are dated as if it had not.",
-				formatDuration(d.Abs())), cure, n.Name)
+				human.RoughDuration(d.Abs())), cure, n.Name)
 		case d < -clock.Tolerance:
-			e.add(warning, "clock_behind", fmt.Sprintf("The clock of {nodes} is %s behind the time that it has already shown.", formatDuration(-d)), cure, n.Name)
+			e.add(warning, "clock_behind", fmt.Sprintf("The clock of {nodes} is %s behind the time that it has already shown.", human.RoughDuration(-d)), cure, n.Name)
 		}
 	}
 }
@@ -41,7 +42,7 @@ func (e *exam) checkMaintenanceLag() {
 		for _, task := range slices.Sorted(maps.Keys(n.Report.MaintenanceLags)) {
 			if lag := n.Report.MaintenanceLags[task]; lag > maxMaintenanceLag {
 				e.add(warning, "maintenance_behind", fmt.Sprintf("The maintenance task %q is %s behind on {nodes}, so the data takes more space than it should.",
-					task, formatDuration(lag)), "Search the node's log for errors of that task. If there are none, add processors or nodes.", n.Name)
+					task, human.RoughDuration(lag)), "Search the node's log for errors of that task. If there are none, add processors or nodes.", n.Name)
 			}
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 )
 
@@ -63,7 +64,7 @@ func describeWaiting(w *api.WaitingRoom) string {
 	}
 	now := "No device is waiting now."
 	if w.Devices > 0 {
-		now = fmt.Sprintf("Devices waiting now: %d, for up to %s.", w.Devices, formatDuration(w.Wait()))
+		now = fmt.Sprintf("Devices waiting now: %d, for up to %s.", w.Devices, human.Duration(w.Wait()))
 	}
-	return fmt.Sprintf("%s In the last 24 hours, the number of devices waiting at one node peaked at %.0f on %s, and the longest wait was %s.", now, w.PeakDevices.Value, moment(w.PeakDevices.Time), formatDuration(w.PeakWait()))
+	return fmt.Sprintf("%s In the last 24 hours, the number of devices waiting at one node peaked at %.0f on %s, and the longest wait was %s.", now, w.PeakDevices.Value, moment(w.PeakDevices.Time), human.Duration(w.PeakWait()))
 }

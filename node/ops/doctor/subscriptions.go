@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 )
 
@@ -77,7 +78,7 @@ func (e *exam) checkSubscriptions() string {
 	if len(e.Subscriptions) == 0 {
 		return ""
 	}
-	return "No subscription is failing or lagging by " + formatDuration(maxLag) + " or more."
+	return "No subscription is failing or lagging by " + human.RoughDuration(maxLag) + " or more."
 }
 
 // checkSubscriptionEncryption adds one finding for the subscriptions that deliver to another machine without TLS.
@@ -125,12 +126,12 @@ func (s *Subscription) describeProblem() (severity api.Severity, code, sentence,
 			command("show") + "."
 	}
 	if s.Lag >= time.Second { // no change is waiting if only the commands fail
-		sentence += " Its oldest undelivered change has been waiting for " + formatDuration(s.Lag) + "."
+		sentence += " Its oldest undelivered change has been waiting for " + human.RoughDuration(s.Lag) + "."
 	}
 	if !s.isLosing() {
 		return warning, code, sentence, cure
 	}
-	loss := " That change will be deleted from the change log in about " + formatDuration(s.Left) + "."
+	loss := " That change will be deleted from the change log in about " + human.RoughDuration(s.Left) + "."
 	if s.Left == 0 {
 		loss = " That change has already been deleted from the change log."
 	}

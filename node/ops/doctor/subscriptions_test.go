@@ -35,7 +35,7 @@ func TestSubscriptions(t *testing.T) {
 		"paused by its target": {list: []Subscription{{Name: "plant", State: "paused", Reason: "410 Gone", PausedByServer: true, Left: day}}, want: []string{"warning subscription_paused|410 Gone|subscriptions resume plant"}},
 		"paused":               {list: one("paused", "restored", time.Hour, 3*day), want: []string{"warning subscription_paused|restored|subscriptions resume plant"}},
 		"losing soon": {list: one("paused", "restored", 2*day, day),
-			want: []string{"fault subscription_losing|2 days|in about 24 hours|subscriptions resume plant|--changes-size"}},
+			want: []string{"fault subscription_losing|2 days|in about 1 day|subscriptions resume plant|--changes-size"}},
 		"losing now": {list: one("suspended", "", 5*time.Second, 0), want: []string{"fault subscription_losing|has already been deleted from the change log|End the tenant's suspension"}},
 		"a lost session": {list: []Subscription{{Name: "plant", State: "active", Left: day, Warning: "It is lost."}},
 			want: []string{"warning subscription_session|plant|It is lost.|requestId"}},

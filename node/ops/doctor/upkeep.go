@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/api/access"
 	"dormouse/node/ops/sealkeys"
 )
@@ -71,7 +72,7 @@ func (e *exam) checkBackupToken(t *access.Token) {
 		e.add(warning, "backup_token_expired", fmt.Sprintf("The token %s, which made the last backup, has expired or was removed.", t.ID), cure)
 	case left <= backupTokenNotice:
 		e.add(warning, "backup_token_expiring", fmt.Sprintf("The token %q of %s/%s, which made the last backup, expires in %s, on %s.",
-			t.Label, t.Tenant, t.User, formatDuration(left), moment(t.Expires)), cure)
+			t.Label, t.Tenant, t.User, human.RoughDuration(left), moment(t.Expires)), cure)
 	}
 }
 
@@ -113,7 +114,7 @@ func (e *exam) checkBackup() string {
 	case b.Last.Sub(e.Now) > time.Hour:
 		e.add(warning, "future_backup", "The last backup is dated "+moment(b.Last)+", which is in the future.", "Correct or confirm the clock, and then make a new backup.")
 	case e.Now.Sub(b.Last) > maxBackupAge:
-		e.add(warning, "old_backup", fmt.Sprintf("The last backup is %s old. It was saved on %s.", formatDuration(e.Now.Sub(b.Last)), moment(b.Last)), cure)
+		e.add(warning, "old_backup", fmt.Sprintf("The last backup is %s old. It was saved on %s.", human.RoughDuration(e.Now.Sub(b.Last)), moment(b.Last)), cure)
 	default:
 		return "The last backup was saved on " + moment(b.Last) + "."
 	}

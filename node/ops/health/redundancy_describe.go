@@ -3,7 +3,9 @@ package health
 import (
 	"fmt"
 	"strings"
+	"time"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 )
 
@@ -12,13 +14,13 @@ func (p Progress) Describe() string {
 	if p.ReplicasLeft == 0 {
 		return ""
 	}
-	text := fmt.Sprintf("Copying %s to %s", formatCount(p.ReplicasLeft, "more replica"), strings.Join(p.Receivers, ", "))
+	text := fmt.Sprintf("Copying %s to %s", human.Count(p.ReplicasLeft, "more replica"), strings.Join(p.Receivers, ", "))
 	if p.BytesTotal > 0 && !p.Partial { // a partial total would make the job look nearly done
-		text += fmt.Sprintf(": %s of about %s done", formatBytes(p.BytesDone), formatBytes(p.BytesTotal))
+		text += fmt.Sprintf(": %s of about %s done", human.Bytes(p.BytesDone), human.Bytes(p.BytesTotal))
 	}
 	switch {
 	case len(p.WaitsFor) > 0:
-		return text + ". This cannot finish while " + joinAlternatives(p.WaitsFor) + " is down or out of disk space."
+		return text + ". This cannot finish while " + human.Or(p.WaitsFor) + " is down or out of disk space."
 	case p.Partial:
 		return text + ". The time left is unknown, because some nodes do not report their sizes or their progress."
 	case p.SecondsLeft == 0:
@@ -37,7 +39,7 @@ func DescribeRepair(n api.Node) string {
 		}
 		return subject + " starts in about " + formatSeconds(int64(max(1, r.StartsIn))) + ", unless the node returns first."
 	case api.RepairRunning:
-		return subject + " is running, with " + formatCount(r.Remaining, "replica") + " left to rebuild."
+		return subject + " is running, with " + human.Count(r.Remaining, "replica") + " left to rebuild."
 	case api.RepairBlocked:
 		return subject + " is blocked. " + r.Obstacle.Error()
 	case api.RepairDone:
@@ -58,30 +60,6 @@ func DescribeRepairs(nodes []api.Node) (notes []string) {
 	return notes
 }
 
-func formatCount(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
-
-// formatBytes formats a size in decimal units, with up to three significant digits.
-func formatBytes(bytes int64) string {
-	size := float64(bytes)
-	unit := 0
-	for ; size >= 999.5; unit++ {
-		size /= 1000
-	}
-	return fmt.Sprintf("%.3g %s", size, []string{"B", "kB", "MB", "GB", "TB", "PB", "EB"}[unit])
-}
-
 func formatSeconds(seconds int64) string {
-	switch minutes := (seconds + 30) / 60; {
-	case seconds < 120:
-		return fmt.Sprintf("%d s", seconds)
-	case minutes < 120:
-		return fmt.Sprintf("%d min", minutes)
-	default:
-		return fmt.Sprintf("%d h %d min", minutes/60, minutes%60)
-	}
+	return human.Duration(time.Duration(seconds) * time.Second)
 }

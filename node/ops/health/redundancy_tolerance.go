@@ -3,8 +3,8 @@ package health
 import (
 	"maps"
 	"slices"
-	"strings"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 )
 
@@ -73,16 +73,7 @@ func describeLosses(noun string, expendable, needed []string) string {
 	case len(needed) == 0:
 		return "can" + loss + "any one " + noun + "."
 	case len(expendable) < len(needed):
-		return "can" + loss + noun + " " + joinAlternatives(expendable) + ", but of no other " + noun + "."
+		return "can" + loss + noun + " " + human.Or(expendable) + ", but of no other " + noun + "."
 	}
-	return "can" + loss + "any one " + noun + " except " + joinAlternatives(needed) + "."
-}
-
-// joinAlternatives formats one or more names as "a, b or c".
-func joinAlternatives(names []string) string {
-	last := len(names) - 1
-	if last == 0 {
-		return names[0]
-	}
-	return strings.Join(names[:last], ", ") + " or " + names[last]
+	return "can" + loss + "any one " + noun + " except " + human.Or(needed) + "."
 }

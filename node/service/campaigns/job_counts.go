@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 
 	"dormouse/actors/campaign"
+	"dormouse/internal/util/human"
 	"dormouse/internal/util/msgcode"
 )
 
@@ -38,12 +38,7 @@ const (
 
 // Shorten truncates a failure reason or an operation's result to maxText bytes, and appends an ellipsis
 // if it removed anything.
-func Shorten(text string) string {
-	if len(text) <= maxText {
-		return text
-	}
-	return strings.ToValidUTF8(text[:maxText], "") + "…"
-}
+func Shorten(text string) string { return human.ClipBytes(text, maxText) }
 
 // Counts holds the number of a job's devices in each state, and the number of failed devices for each
 // failure reason.

@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/internal/domain/metering"
 	"dormouse/internal/domain/search"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/service/telemetry/fleetseries"
 )
@@ -163,7 +164,7 @@ func (s *SeriesSample) proposal() Proposal {
 	p := Proposal{Series: s.Series, Unit: s.Unit, Devices: s.Devices}
 	if len(intervals) > 0 {
 		byVotes := func(a, b time.Duration) int { return cmp.Compare(intervals[a], intervals[b]) }
-		p.Interval = FormatDuration(slices.MaxFunc(slices.Sorted(maps.Keys(intervals)), byVotes))
+		p.Interval = human.SingleUnitDuration(slices.MaxFunc(slices.Sorted(maps.Keys(intervals)), byVotes))
 	}
 	looksTotal := kinds[metering.Total] > 0
 	looksInterval := kinds[metering.Interval] > 0

@@ -2,7 +2,6 @@ package consumption
 
 import (
 	"cmp"
-	"strconv"
 	"strings"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/internal/domain/metering"
 	"dormouse/internal/domain/search"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 )
 
@@ -170,11 +170,11 @@ func (p *parser) rules() metering.Rules {
 	rollover := p.text("rollover")
 	switch r.Kind {
 	case metering.Interval:
-		var valid bool
-		r.Interval, valid = parseDuration(interval)
+		var err error
+		r.Interval, err = human.ParseDuration(interval)
 		if interval == "" {
 			p.fail("kind=interval requires the time between two readings, such as interval=30m.")
-		} else if !valid || !metering.IsValidInterval(r.Interval) {
+		} else if err != nil || !metering.IsValidInterval(r.Interval) {
 			p.fail("interval=%.40s is not valid: it must divide an hour, such as 15m or 1h, or be 1d.", interval)
 		}
 		if tolerance != "" || rollover != "" {
@@ -198,10 +198,10 @@ func (p *parser) tolerance(text string) time.Duration {
 	if text == "" {
 		return DefaultTolerance
 	}
-	d, valid := parseDuration(text)
-	if !valid || d < 0 || d > metering.Reach {
+	d, err := human.ParseDuration(text)
+	if err != nil || d > metering.Reach {
 		p.fail("tolerance=%.40s is not valid: it must be a duration of at most %s, such as 2h or 3d.",
-			text, FormatDuration(metering.Reach))
+			text, human.SingleUnitDuration(metering.Reach))
 	}
 	return d
 }
@@ -230,34 +230,6 @@ func (p *parser) time(name, example string, zone *time.Location) time.Time {
 		p.fail("%s=%.40s is not valid: it must be a date such as %s.", name, text, example)
 	}
 	return t.In(zone)
-}
-
-// parseDuration parses a number of days such as 3d, or a duration such as 30m or 1h30m.
-func parseDuration(text string) (d time.Duration, valid bool) {
-	if digits, isDays := strings.CutSuffix(text, "d"); isDays {
-		days, err := strconv.ParseUint(digits, 10, 16)
-		return time.Duration(days) * metering.Day, err == nil
-	}
-	d, err := time.ParseDuration(text)
-	return d, err == nil
-}
-
-// FormatDuration formats a whole number of seconds as the parameters interval and tolerance accept it, such as 30m.
-func FormatDuration(d time.Duration) string {
-	unit := time.Second
-	symbol := "s"
-	switch {
-	case d%metering.Day == 0:
-		unit = metering.Day
-		symbol = "d"
-	case d%time.Hour == 0:
-		unit = time.Hour
-		symbol = "h"
-	case d%time.Minute == 0:
-		unit = time.Minute
-		symbol = "m"
-	}
-	return strconv.FormatInt(int64(d/unit), 10) + symbol
 }
 
 // periods returns the periods of the query, or an error if its range does not consist of 1 to MaxPeriods whole periods.

@@ -3,7 +3,6 @@ package coverage
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -123,11 +122,4 @@ func (c *counter) compare(before, after selection) (had, lost int64, err error) 
 	}
 	kept, err := c.count(before, after)
 	return had, had - kept, err
-}
-
-func countOf(n int64, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }

@@ -8,6 +8,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/search"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/groups"
@@ -128,9 +129,9 @@ func (p *preview) reviewStored() error {
 		case err != nil:
 			return err
 		case lost > 0 && stored.Kind == api.ConfigRules:
-			p.warn(stored, lost, " loses %d of its %s, and their open alarms of this rule are cleared.", lost, countOf(had, "device"))
+			p.warn(stored, lost, " loses %d of its %s, and their open alarms of this rule are cleared.", lost, human.Count(had, "device"))
 		case lost > 0:
-			p.warn(stored, lost, " loses %d of its %s.", lost, countOf(had, "device"))
+			p.warn(stored, lost, " loses %d of its %s.", lost, human.Count(had, "device"))
 		}
 	}
 	return nil
@@ -290,7 +291,7 @@ func (p *preview) reviewMembers() error {
 			}
 		}
 		if lost > 0 {
-			p.warn(it, lost, " loses %s.", countOf(lost, "device"))
+			p.warn(it, lost, " loses %s.", human.Count(lost, "device"))
 		}
 	}
 	return nil

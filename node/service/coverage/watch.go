@@ -10,6 +10,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/search"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/groups"
@@ -130,11 +131,11 @@ func (w *Watch) Warnings(ctx context.Context) (warnings []string) {
 		warnings = append(warnings, "The effects on rules and reports could not be checked for all devices.")
 	}
 	for _, item := range slices.Sorted(maps.Keys(w.lost)) {
-		warnings = append(warnings, item+" loses "+countOf(w.lost[item], "device")+".")
+		warnings = append(warnings, item+" loses "+human.Count(w.lost[item], "device")+".")
 	}
 	if len(warnings) > maxWarnings {
 		rest := int64(len(warnings) - maxWarnings)
-		warnings = append(warnings[:maxWarnings], "Devices have also left "+countOf(rest, "more item")+".")
+		warnings = append(warnings[:maxWarnings], "Devices have also left "+human.Count(rest, "more item")+".")
 	}
 	return warnings
 }

@@ -7,6 +7,7 @@ import (
 	"dormouse/actors/keyring"
 	"dormouse/internal/domain/provision"
 	"dormouse/internal/domain/search"
+	"dormouse/internal/util/human"
 )
 
 // RotationStatus counts the selected devices that have a pre-shared key.
@@ -129,7 +130,7 @@ func (s RotationStatus) Headline() string {
 	if s.Devices > 0 && s.States[search.KeyStates[keyring.StateUnchanged]] == s.Devices {
 		return "No key has been rotated"
 	}
-	return fmt.Sprintf("An older key is still valid for %d of %s with a pre-shared key", s.Old, devices(s.Devices))
+	return fmt.Sprintf("An older key is still valid for %d of %s with a pre-shared key", s.Old, human.Count(s.Devices, "device"))
 }
 
 // Remarks returns sentences about what a rotation waits for, and about the keys that stay valid although they do not
@@ -153,7 +154,7 @@ func (s RotationStatus) Harms() int64 { return s.LockedOut + s.LosingBootstrap }
 
 // Consequences describes what a retirement would do.
 func (s RotationStatus) Consequences() sentences {
-	list := sentences{fmt.Sprintf("Retiring the older keys of %s will lock out %s.", devices(s.Old), devices(s.LockedOut))}
+	list := sentences{fmt.Sprintf("Retiring the older keys of %s will lock out %s.", human.Count(s.Old, "device"), human.Count(s.LockedOut, "device"))}
 	list.add(s.LosingBootstrap, "%s will stay connected, but will be unable to bootstrap.")
 	list.add(s.UnprovenBootstrap, "The new bootstrap key was accepted, but not yet used, by %s.")
 	return list
@@ -178,17 +179,10 @@ type sentences []string
 // add adds a sentence about a number of devices, unless there are none.
 func (s *sentences) add(n int64, format string) {
 	if n > 0 {
-		*s = append(*s, fmt.Sprintf(format, devices(n)))
+		*s = append(*s, fmt.Sprintf(format, human.Count(n, "device")))
 	}
 }
 
 func (s *sentences) addKeptBootstrapKeys(n int64) {
 	s.add(n, "The bootstrap key of %s was not replaced during the last key change, and stays valid. Whoever has it can obtain the new key.")
-}
-
-func devices(n int64) string {
-	if n == 1 {
-		return "1 device"
-	}
-	return fmt.Sprintf("%d devices", n)
 }

@@ -15,6 +15,7 @@ import (
 	"dormouse/actors/decoding"
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/decoder"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/outbound"
@@ -300,7 +301,7 @@ func parseTimeout(raw string) (d time.Duration, err error) {
 	if json.Unmarshal([]byte(raw), &number) == nil && number > 0 && number < 1e6 {
 		d = time.Duration(number * float64(time.Second))
 	} else if json.Unmarshal([]byte(raw), &text) == nil {
-		d, _ = time.ParseDuration(text)
+		d, _ = human.ParseDuration(text)
 	}
 	if d < minTimeout || d > maxTimeout {
 		return 0, fmt.Errorf("%.40s is not valid: it must be a number of seconds up to %d, or a duration such as \"500ms\"", raw, int(maxTimeout.Seconds()))

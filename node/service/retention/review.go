@@ -8,6 +8,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/groups"
@@ -61,7 +62,7 @@ func (s *Service) Review(ctx context.Context, tenant string, plan api.ConfigPlan
 func warnAboutRemovals(causes []api.ConfigItem) (effects []api.ConfigEffect) {
 	for _, it := range causes {
 		if it.Removed {
-			text := fmt.Sprintf("Without the retention rule %s, some data is no longer kept for %s. No stored data is affected.", it.Name, days(it.Rule.MaximumAge))
+			text := fmt.Sprintf("Without the retention rule %s, some data is no longer kept for %s. No stored data is affected.", it.Name, human.Count(it.Rule.MaximumAge, "day"))
 			effects = append(effects, api.ConfigEffect{Kind: it.Kind, Name: it.Name, Warning: text})
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/service/telemetry"
 )
@@ -22,7 +23,7 @@ const thisRule = "This rule"
 func (p policy) warning(r *rule) string {
 	switch mayNameGroup := r.source() != 0 && r.Members == nil && r.DataType != platform.RetainedOperations; {
 	case mayNameGroup && p.bySpecificity:
-		return thisRule + " keeps the data of the group's devices for at least " + days(r.MaximumAge) + ", but lets none of it expire earlier until you save the rule again."
+		return thisRule + " keeps the data of the group's devices for at least " + human.Count(r.MaximumAge, "day") + ", but lets none of it expire earlier until you save the rule again."
 	case mayNameGroup:
 		return thisRule + " does not apply to the group's devices until the cluster's upgrade is finalized."
 	}
@@ -44,7 +45,7 @@ func (p policy) warning(r *rule) string {
 			continue
 		}
 		void = append(void, name)
-		period := days(other.MaximumAge)
+		period := human.Count(other.MaximumAge, "day")
 		if other.MaximumAge < r.MaximumAge {
 			period = "only " + period
 		}
@@ -84,13 +85,6 @@ func newWarnings(before, after policy) (effects []api.ConfigEffect) {
 		}
 	}
 	return effects
-}
-
-func days(n int64) string {
-	if n == 1 {
-		return "1 day"
-	}
-	return fmt.Sprintf("%d days", n)
 }
 
 // covers reports whether a field of a rule matches a value.

@@ -158,7 +158,7 @@ func TestRuleFloodAlarm(t *testing.T) {
 	r := reader(t, n)
 	r.await(t, "/ui/alarms", `"`+page+`"`)
 	form := r.openForm(t, page)
-	r.submit(t, page, form, 422, "“8” is not a valid duration", "do", "shelve", "for", "8")
+	r.submit(t, page, form, 422, "the number 8 needs a unit", "do", "shelve", "for", "8")
 	r.submit(t, page, form, 422, `value="31d"`, "for", "31d")
 	r.submit(t, page, form, 200, "Shelved for all devices", "for", "1h")
 }

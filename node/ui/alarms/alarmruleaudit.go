@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"dormouse/actors/alarmrule"
+	"dormouse/internal/util/human"
 	"dormouse/node/ui/parts/auditlog"
-	"dormouse/node/ui/web/words"
 )
 
 // AuditWording returns the wording of the audit entries about alarm rules.
@@ -53,7 +53,7 @@ func rewordShelf(r *auditlog.Record, verb string, line *auditlog.Line) {
 		}
 		if !slices.Contains(before, s) {
 			line.Did = "shelved the alarm rule"
-			line.Detail = words.Duration(s.Until.Sub(r.Time).Round(time.Second)) + " " + whom
+			line.Detail = human.Duration(s.Until.Sub(r.Time).Round(time.Second)) + " " + whom
 		} else if !slices.Contains(after, s) && s.Until.After(r.Time) {
 			line.Did = "ended a shelving period of the alarm rule"
 			line.Detail = whom

@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/alarmrule"
 	"dormouse/internal/domain/search"
+	"dormouse/internal/util/human"
 	"dormouse/node/service/alarmrules"
 	"dormouse/node/service/devicetypes"
 	"dormouse/node/ui/parts/deviceview"
@@ -88,7 +89,7 @@ func (p *rulePreview) describe() {
 		p.Basis = "The rule was tested on " + words.Number(int64(p.Tested)) + " of " +
 			words.Count(int64(p.Devices), "device") + "."
 		if n := int64(p.WithoutHistory); n > 0 {
-			p.Basis += " " + words.Number(n) + words.OneOrMany(n, " has", " have") +
+			p.Basis += " " + words.Number(n) + human.OneOrMany(n, " has", " have") +
 				" no recorded values in that period."
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dormouse/actors/alarmrule"
+	"dormouse/internal/util/human"
 	"dormouse/internal/util/jsonobject"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -181,7 +182,7 @@ func describeFlood(cells []string) string {
 		return "Flood (mass outage): most of the rule's devices are silent"
 	}
 	return "Flood (mass outage): most devices are silent in " +
-		words.OneOrMany(int64(len(cells)), "cell ", "the cells ") + words.ClipForSentence(strings.Join(cells, ", "))
+		human.OneOrMany(len(cells), "cell ", "the cells ") + words.ClipForSentence(strings.Join(cells, ", "))
 }
 
 // showShelveForm asks how long a rule should be shelved, during which time it raises no alarms. If the URL has the
@@ -213,7 +214,10 @@ func showShelveForm(v *web.Visit) (web.View, error) {
 
 func shelveRule(v *web.Visit) (web.APIChange, error) {
 	length, err := jsonobject.ParseDuration(v.FormText("for"))
-	if err != nil || length == 0 { // the API treats 0 as a request to end the shelving period
+	if err != nil {
+		return web.APIChange{}, web.InvalidInput("%s", words.FailureSentence(err.Error()))
+	}
+	if length == 0 { // the API treats 0 as a request to end the shelving period
 		return web.APIChange{}, web.InvalidInput("“%s” is not a valid duration. "+
 			"Enter a duration such as 30m, 8h or 7d.", words.ClipForSentence(v.FormText("for")))
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/deviceview"
@@ -178,7 +179,7 @@ func (p *fleetAlarmsPage) addHeading(all, chosen *api.AlarmGroups) {
 		p.Sentence += ", " + words.Number(critical) + " critical"
 	}
 	if active > 0 {
-		p.Detail = words.Number(active) + words.OneOrMany(active, " is", " are") + " not acknowledged yet."
+		p.Detail = words.Number(active) + human.OneOrMany(active, " is", " are") + " not acknowledged yet."
 	}
 }
 
@@ -265,7 +266,7 @@ func (p *fleetAlarmsPage) addRows(v *web.Visit) error {
 		if d := devices[a.Source.ID]; d != nil {
 			row.Attributes = d.MainAttributes(maxRowAttributes)
 		}
-		row.Text = words.Clip(row.Text, 300)
+		row.Text = human.Clip(row.Text, 300)
 		if path, is := mappingAlarmPath(a.Type); is && showsMappings && devices[a.Source.ID] != nil {
 			row.MappingAddress, row.MappingLabel = mappingLink(v, path, devices[a.Source.ID])
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
 	"dormouse/node/api/access"
 	"dormouse/node/client"
 	"dormouse/node/service/campaigns/rollout"
@@ -194,7 +195,7 @@ func planFacts(v *web.Visit, c *rollout.Campaign) (facts []planFact) {
 	if c.State == rollout.Ended {
 		add("Ended", stamp(c.Ended), "")
 	} else {
-		add("Stops", cmp.Or(stamp(c.End), words.Duration(rollout.DefaultLifetime)+" after its start")+
+		add("Stops", cmp.Or(stamp(c.End), human.Duration(rollout.DefaultLifetime)+" after its start")+
 			" at the latest", "")
 	}
 	return facts

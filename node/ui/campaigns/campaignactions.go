@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dormouse/actors/campaign"
+	"dormouse/internal/util/human"
 	"dormouse/node/api/access"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/campaignview"
@@ -284,7 +285,7 @@ func campaignToChange(v *web.Visit) (*rollout.Campaign, error) {
 
 // planWarning returns the warnings about the hazardous commands of a plan, or "".
 func planWarning(p *rollout.Plan) string {
-	return words.Clip(strings.Join(view.HazardWarnings(p.Commands(), view.UnknownHazard), " "), 500)
+	return human.Clip(strings.Join(view.HazardWarnings(p.Commands(), view.UnknownHazard), " "), 500)
 }
 
 // checkStart returns an error unless the user has typed the confirmation that web.ConfirmInputs asks

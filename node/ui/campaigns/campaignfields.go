@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/deviceview"
@@ -132,7 +133,7 @@ var campaignFields = map[string]web.FieldSpec{
 	"end": {
 		Label: "End", Kind: web.TimeValue,
 		Hint: "The campaign stops at this time, even if it is not finished. The default is " +
-			words.Duration(rollout.DefaultLifetime) + " after its start.",
+			human.Duration(rollout.DefaultLifetime) + " after its start.",
 	},
 }
 
@@ -245,7 +246,7 @@ var percentPattern = regexp.MustCompile(`^(\d+(?:\.\d+)?)\p{Zs}*%?$`)
 func parsePercent(text string) (float64, error) {
 	found := percentPattern.FindStringSubmatch(text)
 	if found == nil {
-		return 0, fmt.Errorf("“%s” is not a valid percentage. Enter a single value such as 2.5 %%", words.Clip(text, 40))
+		return 0, fmt.Errorf("“%s” is not a valid percentage. Enter a single value such as 2.5 %%", human.Clip(text, 40))
 	}
 	return strconv.ParseFloat(found[1], 64)
 }
@@ -264,13 +265,13 @@ func parseCampaignField(name, text string, zone *time.Location) (any, error) {
 	case field.Kind == web.TimeValue:
 		t, err := time.ParseInLocation(minuteLayout, text, zone)
 		if err != nil || t.Format(minuteLayout) != text {
-			return nil, fmt.Errorf("“%s” is not a valid time in the time zone %s", words.Clip(text, 40), zone)
+			return nil, fmt.Errorf("“%s” is not a valid time in the time zone %s", human.Clip(text, 40), zone)
 		}
 		return t.Format(time.RFC3339), nil
 	case field.Kind == web.NumberValue:
 		n, err := strconv.ParseUint(strings.Join(strings.Fields(text), ""), 10, 63)
 		if err != nil {
-			return nil, fmt.Errorf("“%s” is not a whole number. Use digits only", words.Clip(text, 40))
+			return nil, fmt.Errorf("“%s” is not a whole number. Use digits only", human.Clip(text, 40))
 		}
 		return n, nil
 	case name == "firmware":

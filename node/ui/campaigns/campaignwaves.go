@@ -3,6 +3,7 @@ package campaigns
 import (
 	"strings"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/client"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/campaignview"
@@ -70,7 +71,7 @@ func newWaveTable(c *rollout.Campaign, clock words.Clock) (t waveTable) {
 		t.Notes = words.Count(n, "device") + " needed no change. "
 	}
 	if n := c.Counts.Watched; n > 0 {
-		t.Notes += words.Count(n, "device") + words.OneOrMany(n, " is", " are") +
+		t.Notes += words.Count(n, "device") + human.OneOrMany(n, " is", " are") +
 			" being monitored after the change, and can still be counted as failed."
 	}
 	if t.Judged && counted < c.Counts.Failed+c.Counts.Silent {

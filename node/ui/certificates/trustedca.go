@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"strconv"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/api/access"
 	"dormouse/node/service/pki"
 	"dormouse/node/ui/web"
@@ -169,7 +170,7 @@ func confirmTrustedCARemoval(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	n := usage.Devices(c.Fingerprint)
-	effect := words.Count(n, "device") + " " + words.OneOrMany(n, "relies", "rely") + " on this CA."
+	effect := words.Count(n, "device") + " " + human.OneOrMany(n, "relies", "rely") + " on this CA."
 	if usage.MissingShards > 0 {
 		effect += " There may be more, because " + words.Count(int64(usage.MissingShards), "shard") +
 			" did not respond."

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/ops/health"
 	"dormouse/node/ui/parts/clusterview"
@@ -119,10 +120,10 @@ func newNodeRow(c *clusterview.State, n *api.Node) nodeRow {
 	if load := status.Load; !load.Time.IsZero() {
 		r.Messages = words.Number(int64(math.Round(load.Messages))) + "/s"
 		r.Processor = fmt.Sprintf("%.0f %%", load.Processor)
-		r.Memory = words.Bytes(load.Memory)
-		r.Data = words.Bytes(load.Data)
+		r.Memory = human.Bytes(load.Memory)
+		r.Data = human.Bytes(load.Data)
 		if load.Free >= 0 {
-			r.Free = words.Bytes(load.Free)
+			r.Free = human.Bytes(load.Free)
 		}
 	}
 	switch {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"dormouse/internal/domain/search"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/telemetry/fleetseries"
@@ -113,11 +114,11 @@ func instanceNotes(list []fleetseries.SeriesCount, q url.Values) []fleetview.Lin
 		return nil
 	}
 	text := strings.Join(names[:min(n, maxNamedInstances)], ", ")
-	them := words.OneOrMany(n, "it", "them")
+	them := human.OneOrMany(n, "it", "them")
 	if n > maxNamedInstances {
 		text += " and " + words.Number(n-maxNamedInstances) + " more"
 	}
-	sensors := words.OneOrMany(n, "an additional sensor", "additional sensors")
+	sensors := human.OneOrMany(n, "an additional sensor", "additional sensors")
 	if fleetview.JoinsInstances(q) {
 		return []fleetview.LinkedNote{
 			{

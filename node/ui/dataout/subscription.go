@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/api/access"
 	"dormouse/node/client"
 	"dormouse/node/ui/web"
@@ -111,7 +112,7 @@ func newSubscriptionPage(s *client.Subscription, clock words.Clock) subscription
 		Delivered:       words.Count(int64(status.Delivered), "message"),
 		Gaps:            int64(status.Gaps),
 		Dead:            int64(status.DeadLetters),
-		Left:            "about " + words.Duration(left),
+		Left:            "about " + human.Duration(left),
 		TakesCommands:   s.Target["commands"] == true,
 		// The oldest undelivered change has used up at least half of the log's retention time.
 		LosingSoon: lagOf(status) >= max(left, time.Minute),
@@ -135,9 +136,9 @@ func newSentRows(list []client.SentMessage, source string, clock words.Clock) (r
 		row := sentRow{
 			ID:     m.ID,
 			Kind:   web.OptionLabel(kindOptions, m.Kind),
-			Reason: words.Clip(m.Reason, maxShownMessage),
+			Reason: human.Clip(m.Reason, maxShownMessage),
 			At:     clock.Moment(m.Time),
-			Text:   words.Clip(whole, maxShownMessage),
+			Text:   human.Clip(whole, maxShownMessage),
 		}
 		if row.Text != whole {
 			row.Whole = source
@@ -191,7 +192,7 @@ func testTarget(v *web.Visit, name string, target map[string]any) error {
 	if err != nil {
 		return err
 	}
-	took := words.Duration(time.Duration(result.Duration) * time.Millisecond)
+	took := human.Duration(time.Duration(result.Duration) * time.Millisecond)
 	outcome := &testOutcome{
 		result.Delivered, "Delivery of the test message failed after " + took, result.Error,
 		words.IndentJSON(result.Message),

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/client"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -60,7 +61,7 @@ func showSubscriptions(v *web.Visit) (web.View, error) {
 	p := subscriptionsPage{Ready: targetForms[:3], More: targetForms[3:]}
 	for i := range list {
 		row := newSubscriptionRow(&list[i], v.Clock)
-		row.Error = words.Clip(row.Error, maxListedError)
+		row.Error = human.Clip(row.Error, maxListedError)
 		p.Rows = append(p.Rows, row)
 	}
 	p.Sentence = summarizeSubscriptions(list)
@@ -133,11 +134,11 @@ func describeLag(s *client.SubscriptionStatus) string {
 	case lag < minLag:
 		return "Up to date"
 	case s.Trend == "falling":
-		return words.Duration(lag) + " behind, catching up"
+		return human.Duration(lag) + " behind, catching up"
 	case s.Trend == "rising":
-		return words.Duration(lag) + " behind, lag increasing"
+		return human.Duration(lag) + " behind, lag increasing"
 	default:
-		return words.Duration(lag) + " behind"
+		return human.Duration(lag) + " behind"
 	}
 }
 
@@ -170,5 +171,5 @@ func summarizeSubscriptions(list []client.Subscription) string {
 	}
 	total := int64(len(list))
 	return words.Count(total, "subscription") + ", " +
-		cmp.Or(strings.Join(parts, ", "), words.OneOrMany(total, "up to date", "all up to date"))
+		cmp.Or(strings.Join(parts, ", "), human.OneOrMany(total, "up to date", "all up to date"))
 }

@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"strings"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/client"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/words"
 )
 
 // targetForm describes the form for one type of target. It lists fields by their names in JSON.
@@ -257,7 +257,7 @@ func parseField(f *web.FieldSpec, text string) (any, error) {
 		n, err := strconv.ParseUint(strings.Join(strings.Fields(text), ""), 10, 31)
 		if err != nil {
 			return nil, fmt.Errorf(
-				"“%s” is not valid: it must be a whole number of at most two billion", words.Clip(text, 40))
+				"“%s” is not valid: it must be a whole number of at most two billion", human.Clip(text, 40))
 		}
 		return n, nil
 	case web.SwitchValue:

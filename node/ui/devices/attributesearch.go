@@ -5,6 +5,7 @@ import (
 
 	"dormouse/internal/domain/attributes"
 	"dormouse/internal/domain/search"
+	"dormouse/internal/util/human"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -23,7 +24,7 @@ func countInAttributes(v *web.Visit, s search.Search) (*web.Link, error) {
 	if err != nil || n == 0 {
 		return nil, err
 	}
-	text := words.Count(n, "device") + words.OneOrMany(n, " has", " have") + " this text in an attribute"
+	text := words.Count(n, "device") + human.OneOrMany(n, " has", " have") + " this text in an attribute"
 	return &web.Link{Name: text, Address: web.DevicesURL(search.String())}, nil
 }
 

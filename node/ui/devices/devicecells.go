@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/internal/domain/search"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web/words"
@@ -37,7 +38,7 @@ const maxCellLength = 40
 // tooltip has the exact value.
 func newValueCell(v *api.FoundValue, clock words.Clock) plainCell {
 	cell := plainCell{
-		Text: words.Clip(formatFoundValue(v, clock), maxCellLength), At: clock.Moment(v.Time), Outdated: v.Outdated,
+		Text: human.Clip(formatFoundValue(v, clock), maxCellLength), At: clock.Moment(v.Time), Outdated: v.Outdated,
 	}
 	if exact, _ := view.ValueText(v); exact != cell.Text {
 		cell.Title = exact

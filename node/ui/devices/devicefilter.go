@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dormouse/internal/domain/search"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
@@ -222,7 +223,7 @@ func countLackingValues(v *web.Visit, s search.Search) (list []web.Link, err err
 			return nil, err
 		}
 		if c.Total > 0 {
-			text := words.Count(c.Total, "device") + words.OneOrMany(c.Total, " has", " have") + " no value for " +
+			text := words.Count(c.Total, "device") + human.OneOrMany(c.Total, " has", " have") + " no value for " +
 				path.String()
 			list = append(list, web.Link{Name: text, Address: web.DevicesURL(lacking.String())})
 		}

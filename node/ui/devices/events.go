@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -105,7 +106,7 @@ func newEventRow(e *event, c words.Clock) eventRow {
 		if name == "" || name == e.ID { // the file has no name of its own
 			name = "File"
 		}
-		r.File = &eventFile{name, words.Bytes(f.Length), platform.EventFileAddress(e.ID)}
+		r.File = &eventFile{name, human.Bytes(f.Length), platform.EventFileAddress(e.ID)}
 	}
 	return r
 }

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/attributes"
 	"dormouse/internal/domain/search"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/service/searchindex"
 	"dormouse/node/ui/parts/fleetview"
@@ -97,7 +98,7 @@ func showMatches(v *web.Visit, typed string) (web.View, error) {
 	if found.Cursor != "" {
 		p.Next = v.AddressWith("after", found.Cursor)
 	}
-	p.Sentence = words.Count(total, "device") + words.OneOrMany(total, " matches", " match") + " “" + typed + "”"
+	p.Sentence = words.Count(total, "device") + human.OneOrMany(total, " matches", " match") + " “" + typed + "”"
 	return web.View{Template: "search-matches", Title: p.Sentence, Section: "devices", Data: p}, nil
 }
 

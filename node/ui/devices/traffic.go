@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
 	"dormouse/node/core/table"
 	"dormouse/node/service/traffic"
 	"dormouse/node/ui/parts/deviceview"
@@ -23,7 +24,7 @@ type trafficRow struct {
 
 func formatCounter(c traffic.Counter, t *platform.Traffic) string {
 	if c.IsBytes {
-		return words.Bytes(c.Of(t))
+		return human.Bytes(c.Of(t))
 	}
 	return words.Number(c.Of(t))
 }
@@ -45,7 +46,7 @@ func showDeviceTraffic(v *web.Visit, top *deviceview.Header) (web.View, error) {
 		}
 	}
 	if millis := rhythm.Connection.RoundTripMillis; millis != 0 {
-		p.RoundTrip = words.Duration(time.Duration(millis) * time.Millisecond)
+		p.RoundTrip = human.Duration(time.Duration(millis) * time.Millisecond)
 	}
 	return web.View{Template: "device-traffic", Title: "Traffic, " + top.Device.Name, Section: "devices", Data: p}, err
 }

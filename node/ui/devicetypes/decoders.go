@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/web"
@@ -129,7 +130,7 @@ func tryDecoder(v *web.Visit) (string, error) {
 // describeDecoderCall returns the outcome of a call, such as "200 after 12 ms", with the reason if
 // it failed.
 func describeDecoderCall(status int, took time.Duration, failure string) string {
-	after := " after " + words.Duration(took)
+	after := " after " + human.Duration(took)
 	switch {
 	case failure != "" && status != 0:
 		return strconv.Itoa(status) + after + ": " + failure
@@ -226,7 +227,7 @@ func loadDecoder(v *web.Visit) (decoderPage, error) {
 	}
 	for _, d := range dead {
 		p.Dead = append(p.Dead, deadRow{
-			d.ID, v.Clock.Moment(d.Time), d.Device, d.Path, d.Value, words.Bytes(int64(d.Bytes)), d.Failure,
+			d.ID, v.Clock.Moment(d.Time), d.Device, d.Path, d.Value, human.Bytes(int64(d.Bytes)), d.Failure,
 		})
 	}
 	p.More = len(dead) == 50 && cursor != ""
@@ -238,8 +239,8 @@ func newCallRow(c *api.DecoderCall, clock words.Clock) callRow {
 		At:     clock.Moment(c.Time),
 		Device: c.Device,
 		Path:   c.Path,
-		Bytes:  words.Bytes(int64(c.Bytes)),
-		Took:   words.Duration(time.Duration(c.Duration) * time.Millisecond),
+		Bytes:  human.Bytes(int64(c.Bytes)),
+		Took:   human.Duration(time.Duration(c.Duration) * time.Millisecond),
 		Says:   cmp.Or(c.Failure, c.Answer),
 		Again:  c.Attempt > 1,
 		Failed: c.Failure != "",
@@ -263,7 +264,7 @@ func describeDecoderQueue(waiting, dead *int) string {
 	}
 	s := "No values are waiting to be decoded"
 	if n := count(waiting); n > 0 {
-		s = words.Count(n, "value") + " " + words.OneOrMany(n, "is", "are") + " waiting to be decoded"
+		s = words.Count(n, "value") + " " + human.OneOrMany(n, "is", "are") + " waiting to be decoded"
 	}
 	if n := count(dead); n > 0 {
 		return s + ", " + words.Count(n, "value") + " could not be decoded"

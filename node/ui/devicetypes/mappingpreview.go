@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/objectview"
@@ -164,7 +165,7 @@ const maxPreviewValue = 40
 func newPreviewRow(t *previewValue, c words.Clock) previewRow {
 	row := previewRow{
 		Path:    t.Path,
-		Value:   words.Clip(words.UnquoteJSON(t.Value), maxPreviewValue),
+		Value:   human.Clip(words.UnquoteJSON(t.Value), maxPreviewValue),
 		Refused: t.Refused,
 		Came:    c.Moment(t.Time),
 	}
@@ -192,10 +193,10 @@ func (o *previewOutput) label() outputLabel {
 	case "EVENT":
 		return outputLabel{"ops", "", "Event", o.Text}
 	case "DECODER":
-		return outputLabel{"out", "", "To decoder " + o.Decoder, words.Bytes(int64(len(o.Bytes)))}
+		return outputLabel{"out", "", "To decoder " + o.Decoder, human.Bytes(int64(len(o.Bytes)))}
 	}
 	return outputLabel{
 		"devices", "", "Kept with the device",
-		strings.Trim(o.Fragment+"."+o.Member, ".") + " = " + words.Clip(words.UnquoteJSON(o.Value), maxPreviewValue),
+		strings.Trim(o.Fragment+"."+o.Member, ".") + " = " + human.Clip(words.UnquoteJSON(o.Value), maxPreviewValue),
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
 	"dormouse/node/api/access"
 	"dormouse/node/client"
 	"dormouse/node/ui/parts/operationview"
@@ -62,7 +63,7 @@ func showPostOperations(v *web.Visit) (web.View, error) {
 	}
 	p.Sentence = "No commands run after a device registers"
 	if n := len(web.CommandLines(stored.Text)); n > 0 {
-		p.Sentence = words.Count(int64(n), "command") + words.OneOrMany(int64(n), " runs", " run") +
+		p.Sentence = words.Count(int64(n), "command") + human.OneOrMany(int64(n), " runs", " run") +
 			" after each registration"
 	}
 	if v.Method == http.MethodPost {

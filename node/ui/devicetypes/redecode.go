@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -78,7 +79,7 @@ func describeRedecode(d *api.Decoder, clock words.Clock) string {
 	}
 	text += " (started " + clock.Moment(run.Started).Text + ")."
 	if n := int64(run.Failed); n > 0 {
-		text += " " + words.Number(n) + " failed, and " + words.OneOrMany(n, "keeps its", "keep their") +
+		text += " " + words.Number(n) + " failed, and " + human.OneOrMany(n, "keeps its", "keep their") +
 			" old results: " + run.Failure
 	}
 	return text

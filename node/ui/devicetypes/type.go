@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/devicetypes"
@@ -165,7 +166,7 @@ func outputLabels(m *objectview.ResourceMapping) (list []outputLabel) {
 	for _, d := range decoders {
 		label := outputLabel{Icon: "out", Word: "Decoder " + d.Decoder}
 		if d.Filter != "" {
-			label.Word += ", only for “" + words.Clip(d.Filter, maxPreviewValue) + "”"
+			label.Word += ", only for “" + human.Clip(d.Filter, maxPreviewValue) + "”"
 		}
 		list = append(list, label)
 	}

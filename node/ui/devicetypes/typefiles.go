@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"dormouse/codec/model"
+	"dormouse/internal/util/human"
 	"dormouse/node/service/devicetypes"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/words"
 )
 
 const (
@@ -58,7 +58,7 @@ func previewTypeFiles(v *web.Visit) (string, error) {
 		if size > maxTypeUpload {
 			return "", web.InvalidInput(
 				"These files exceed this page's limit of %s. Upload them in smaller batches.",
-				words.Bytes(maxTypeUpload))
+				human.Bytes(maxTypeUpload))
 		}
 	}
 	v.PostForm["packed"] = packed

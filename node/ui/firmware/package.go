@@ -8,6 +8,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
+	"dormouse/internal/util/human"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/fleetview"
@@ -73,7 +74,7 @@ func showPackage(v *web.Visit) (web.View, error) {
 			Source: operationview.WithoutSecrets(version.URL),
 		}
 		if version.File != nil {
-			row.Size = words.Bytes(version.File.Size)
+			row.Size = human.Bytes(version.File.Size)
 		}
 		if n := census.By[search.Firmware.String()][version.Version]; n > 0 && r.IsFirmware() {
 			row.Devices = web.Link{

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -131,10 +132,10 @@ func (o *updateOperation) view(runs string, clock words.Clock) updateView {
 	}
 	if s.Size > 0 && s.State != "ALREADY" {
 		u.Width = meterWidth(s.Bytes, s.Size)
-		u.Bytes = words.Bytes(s.Bytes) + " of " + words.Bytes(s.Size)
+		u.Bytes = human.Bytes(s.Bytes) + " of " + human.Bytes(s.Size)
 	}
 	if s.BytesPerSecond >= 1 {
-		u.Rate = words.Bytes(int64(s.BytesPerSecond)) + "/s"
+		u.Rate = human.Bytes(int64(s.BytesPerSecond)) + "/s"
 	}
 	if !o.Ended() {
 		u.Ends = clock.Moment(s.EstimatedEnd.Round(time.Minute))
@@ -181,7 +182,7 @@ func (o *updateOperation) phases(clock words.Clock) []phaseView {
 			p.State = web.OperationLooks["SUCCESSFUL"]
 			p.Began = clock.Moment(begun[inBegun].Began)
 			if end.After(begun[inBegun].Began) {
-				p.Took = words.Duration(end.Sub(begun[inBegun].Began))
+				p.Took = human.Duration(end.Sub(begun[inBegun].Began))
 			}
 		} else if i < current || o.Status == "SUCCESSFUL" {
 			p.State = phaseNotNeeded

@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"dormouse/actors/command"
+	"dormouse/internal/util/human"
 	"dormouse/node/api/access"
 	"dormouse/node/core/scope"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/words"
 	"dormouse/node/view"
 )
 
@@ -98,8 +98,8 @@ func newShellEntry(o *operationview.Operation, opView operationview.View) shellE
 	e.LinesShowOutcome = o.StateKey() == "SUCCESSFUL"
 	for i := range e.Lines {
 		l := &e.Lines[i]
-		l.Text = words.Clip(l.Text, shellResult)
-		l.Result = words.Clip(l.Result, shellResult)
+		l.Text = human.Clip(l.Text, shellResult)
+		l.Result = human.Clip(l.Result, shellResult)
 		e.LinesShowOutcome = e.LinesShowOutcome || l.Failed && o.StateKey() == "FAILED" && !o.HasExpired()
 	}
 	return e

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
 	"dormouse/node/api/access"
 	"dormouse/node/client"
 	"dormouse/node/ui/parts/deviceview"
@@ -83,7 +84,7 @@ func (s *deviceSummary) addAlarms(v *web.Visit, d *deviceview.Device) error {
 		}
 		for _, a := range alarms {
 			s.Alarms = append(s.Alarms, summaryAlarm{
-				Severity: web.SeverityLooks[severity], Text: words.Clip(cmp.Or(a.Text, a.Type), 160),
+				Severity: web.SeverityLooks[severity], Text: human.Clip(cmp.Or(a.Text, a.Type), 160),
 				Since: v.Clock.Moment(cmp.Or(a.FirstOccurrenceTime, a.Time)), IsAcknowledged: a.Status == "ACKNOWLEDGED",
 			})
 		}

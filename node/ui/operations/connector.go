@@ -9,6 +9,7 @@ import (
 
 	"dormouse/actors/connector"
 	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/operationview"
@@ -80,7 +81,7 @@ func newConnectorRow(v *web.Visit, o *operationview.Operation) connectorRow {
 		Text:    words.ClipForSentence(o.Command.Text),
 		Address: web.Root + "operations/" + o.ID,
 		Made:    v.Clock.Moment(o.Created),
-		Says:    words.Clip(cmp.Or(o.FailureReason, o.Command.Result), 300),
+		Says:    human.Clip(cmp.Or(o.FailureReason, o.Command.Result), 300),
 		Who:     v.ShortActor(o.Creator),
 	}
 	if _, err := connector.Parse(o.Command.Text); err != nil { // if the text is not a command, it is a file import

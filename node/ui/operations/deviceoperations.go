@@ -4,6 +4,7 @@ import (
 	"net/url"
 	"strconv"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/operationview"
@@ -93,7 +94,7 @@ func showOperation(v *web.Visit) (web.View, error) {
 	}
 	if o.Ended() {
 		p.Ended = v.Clock.Moment(o.Updated)
-		p.Took = words.Duration(o.Updated.Sub(o.Created))
+		p.Took = human.Duration(o.Updated.Sub(o.Created))
 		if len(p.Lines) > 0 {
 			p.RetryCommand = o.TextToRepeat()
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/deviceview"
@@ -124,7 +125,7 @@ func showFleetOperations(v *web.Visit) (web.View, error) {
 	if err := v.Get(api.SweepPath, nil, &p.Sweep); err != nil {
 		return web.View{}, err
 	}
-	p.StarvedAfter = words.Duration(time.Duration(p.Sweep.StarvedAfter) * time.Second)
+	p.StarvedAfter = human.Duration(time.Duration(p.Sweep.StarvedAfter) * time.Second)
 	p.SweepRequest = web.CurlCommand(v, http.MethodPut, api.SweepPath,
 		map[string]any{"enabled": !p.Sweep.Enabled})
 	switch live := web.StreamOf(v.Request) != nil; {
@@ -153,14 +154,14 @@ func newFleetOperationsPage(o *api.Overview, show string, c words.Clock) *fleetO
 		p.Sentence = "Some operations cannot be counted at the moment"
 	case waiting > 0:
 		p.Sentence = words.Count(waiting, "operation") +
-			words.OneOrMany(waiting, " is waiting for its device", " are waiting for their devices")
+			human.OneOrMany(waiting, " is waiting for its device", " are waiting for their devices")
 	case underWay > 0:
 		p.Sentence = words.Count(underWay, "operation") + " under way"
 	default:
 		p.Sentence = "No operations are waiting"
 	}
 	if by := o.Operations.HalfOutBy; !by.IsZero() && o.Gaps.None() {
-		p.Detail = words.OneOrMany(o.Operations.Open["asleep"], "The operation for a sleeping device",
+		p.Detail = human.OneOrMany(o.Operations.Open["asleep"], "The operation for a sleeping device",
 			"Half of the operations for sleeping devices") +
 			" should be sent by about " + c.At(by) + "."
 	}

@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -20,7 +21,7 @@ func newFullHandshakeList(all api.FullHandshakes) *fullHandshakeList {
 	if all.Count == 0 {
 		return nil
 	}
-	list := &fullHandshakeList{Sentence: words.Count(all.Count, "device") + words.OneOrMany(all.Count,
+	list := &fullHandshakeList{Sentence: words.Count(all.Count, "device") + human.OneOrMany(all.Count,
 		" makes a full handshake on more than half of its wake-ups.",
 		" make a full handshake on more than half of their wake-ups.")}
 	for _, d := range all.Devices {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/auditlog"
@@ -97,7 +98,7 @@ func showOverview(v *web.Visit, vocabulary auditlog.Vocabulary) (web.View, error
 	title := "Overview"
 	urgent := cmp.Or(p.severeAlarms, p.Campaigns.DescribeWaiting())
 	if n := countProblemDevices(&o); n > 0 {
-		title = words.Count(n, "device") + words.OneOrMany(n, " needs", " need") + " attention"
+		title = words.Count(n, "device") + human.OneOrMany(n, " needs", " need") + " attention"
 	} else if urgent != "" {
 		title = urgent
 	}
@@ -202,7 +203,7 @@ func (p *overviewPage) readUnknownDevices(v *web.Visit) error {
 		}
 	}
 	if n := int64(len(unknown)); n > 0 {
-		p.UnknownDevices = words.Count(n, "unknown device") + words.OneOrMany(n, " was", " were") +
+		p.UnknownDevices = words.Count(n, "unknown device") + human.OneOrMany(n, " was", " were") +
 			" rejected recently."
 	}
 	return err

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dormouse/internal/domain/triage"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
@@ -101,7 +102,7 @@ func describeSevereAlarms(all *api.AlarmGroups) string {
 	if total == 0 {
 		return ""
 	}
-	return strings.Join(parts, " and ") + words.OneOrMany(total, " alarm is open", " alarms are open")
+	return strings.Join(parts, " and ") + human.OneOrMany(total, " alarm is open", " alarms are open")
 }
 
 // describeFailedOperations returns a sentence with a leading space, or "" if no operation failed.
@@ -128,13 +129,13 @@ func overviewSentence(o *api.Overview) string {
 	case len(o.Missing) > 0 && bad == 0:
 		return "The state of some devices is currently unavailable"
 	case len(o.Missing) > 0:
-		return "At least " + words.Count(bad, "device") + words.OneOrMany(bad, " needs", " need") + " attention"
+		return "At least " + words.Count(bad, "device") + human.OneOrMany(bad, " needs", " need") + " attention"
 	case o.Total == 1 && bad == 1:
 		return "Your first device needs attention"
 	case o.Total == 1:
 		return "Your first device"
 	case bad > 0:
-		return fmt.Sprintf("%s of %s %s attention", words.Number(bad), all, words.OneOrMany(bad, "needs", "need"))
+		return fmt.Sprintf("%s of %s %s attention", words.Number(bad), all, human.OneOrMany(bad, "needs", "need"))
 	case dismissed > 0:
 		return "No device needs attention, apart from " + words.Number(dismissed) + " in dismissed groups"
 	case inTime == o.Total:
@@ -168,7 +169,7 @@ func overviewDetail(o *api.Overview, c words.Clock) string {
 	}
 	dismissed := countDismissedDevices(o)
 	if dismissed > 0 && countProblemDevices(o) > 0 {
-		parts = append(parts, words.Number(dismissed)+words.OneOrMany(dismissed, " more is", " more are")+" in dismissed groups.")
+		parts = append(parts, words.Number(dismissed)+human.OneOrMany(dismissed, " more is", " more are")+" in dismissed groups.")
 	}
 	if n := o.States["asleep"]; n > 1 && !o.HalfAwakeBy.IsZero() {
 		parts = append(parts, words.Number(n)+" devices are asleep. "+
@@ -223,7 +224,7 @@ func describeTrait(o *api.Overview, p *api.Problem, c words.Clock) string {
 
 // describeUngrouped returns the text for late or lost devices that have no common trait.
 func describeUngrouped(o *api.Overview, p *api.Problem, c words.Clock) string {
-	text := words.OneOrMany(p.Count, "Since ", "The earliest since ") + c.At(p.Since) + "."
+	text := human.OneOrMany(p.Count, "Since ", "The earliest since ") + c.At(p.Since) + "."
 	switch {
 	case p.Count < triage.MinShared, !o.Gaps.None(): // too little is known to look for a common trait
 	case p.Count*10 >= o.Total*9: // at least 90 % of all devices

@@ -9,6 +9,7 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/internal/domain/profile"
+	"dormouse/internal/util/human"
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
@@ -193,7 +194,7 @@ func compareCounts(c profile.Counts) string {
 		n    int
 		word string
 	}{
-		{c.Different, words.OneOrMany(int64(c.Different), "differs", "differ")}, {c.Same, "equal"},
+		{c.Different, human.OneOrMany(int64(c.Different), "differs", "differ")}, {c.Same, "equal"},
 		{c.Unknown, "not known for this device"},
 		{c.Missing, "missing on this device"}, {c.NoReference, "not known for the reference"},
 	} {
@@ -208,7 +209,7 @@ func compareCounts(c profile.Counts) string {
 func compareSentence(c profile.Counts) string {
 	compared := words.Count(int64(c.Same+c.Different), "value")
 	text := words.Number(int64(c.Different)) + " of " + compared + " " +
-		words.OneOrMany(int64(c.Different), "differs", "differ")
+		human.OneOrMany(int64(c.Different), "differs", "differ")
 	switch {
 	case c.Same+c.Different == 0:
 		text = "No value is known for both this device and the reference"

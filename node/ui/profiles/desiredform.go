@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/profile"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/campaigns/rollout"
@@ -21,7 +22,6 @@ import (
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/words"
 )
 
 // desiredForm is the form that sets the desired state of the selected devices. It saves the entered
@@ -230,7 +230,7 @@ func (f *desiredForm) nameProfile(v *web.Visit, p *desiredPlan) error {
 		return web.InvalidInput("%s", campaignview.WhyNotKept(p.profile.Values[0].Path, f.Editor.definitions))
 	}
 	isSeparator := func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }
-	made := words.Clip(strings.Join(strings.FieldsFunc(lines[0].Name+" "+lines[0].Value, isSeparator), " "), 38)
+	made := human.Clip(strings.Join(strings.FieldsFunc(lines[0].Name+" "+lines[0].Value, isSeparator), " "), 38)
 	if len(lines) > 1 {
 		made += fmt.Sprintf(" and %d more", len(lines)-1)
 	}

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -110,7 +111,7 @@ func newImportResultPage(
 		p.Sentence = words.Number(done.Created) + " of " + lines + " added"
 	}
 	if p.Ended {
-		p.Below += ", took " + words.Duration(op.Updated.Sub(op.Created))
+		p.Below += ", took " + human.Duration(op.Updated.Sub(op.Created))
 		if len(failed) == 0 {
 			p.Failure = op.FailureReason
 		}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/web"
@@ -107,14 +108,14 @@ var storedLabels = map[string]string{
 }
 
 func newStorageView(use api.StorageUse) *storageView {
-	s := &storageView{Sentence: words.Bytes(use.Bytes), Full: use.Full, Counting: !use.Complete}
+	s := &storageView{Sentence: human.Bytes(use.Bytes), Full: use.Full, Counting: !use.Complete}
 	if use.Quota > 0 {
-		s.Sentence += " of " + words.Bytes(use.Quota)
+		s.Sentence += " of " + human.Bytes(use.Quota)
 	}
 	largest := func(a, b string) int { return cmp.Or(cmp.Compare(use.ByKind[b], use.ByKind[a]), cmp.Compare(a, b)) }
 	for _, kind := range slices.SortedFunc(maps.Keys(use.ByKind), largest) {
 		if bytes := use.ByKind[kind]; bytes > 0 {
-			s.Kinds = append(s.Kinds, storedKind{cmp.Or(storedLabels[kind], kind), words.Bytes(bytes)})
+			s.Kinds = append(s.Kinds, storedKind{cmp.Or(storedLabels[kind], kind), human.Bytes(bytes)})
 		}
 	}
 	return s

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/api/preferences"
@@ -198,7 +199,7 @@ func (s *Site) handleForm(w http.ResponseWriter, v *Visit, p Page) bool {
 	case isTooLarge(err):
 		v.FormError = &Error{
 			Status:  http.StatusRequestEntityTooLarge,
-			Message: "The submitted data exceeds this page's limit of " + words.Bytes(limit) + ".",
+			Message: "The submitted data exceeds this page's limit of " + human.Bytes(limit) + ".",
 		}
 	case err != nil:
 		v.FormError = &Error{Status: http.StatusBadRequest, Message: "The form cannot be read: " + err.Error() + "."}

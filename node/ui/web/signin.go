@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"dormouse/internal/util/errortext"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/login"
@@ -112,7 +113,7 @@ func (s *Site) awaitNewSession(r *http.Request) {
 // wrong password get the same message.
 func signInFailure(err error) (string, int) {
 	if t, is := errors.AsType[*access.Throttled](err); is {
-		return "Too many sign-in attempts. Try again in " + words.Duration(t.After) + ".", http.StatusTooManyRequests
+		return "Too many sign-in attempts. Try again in " + human.Duration(t.After) + ".", http.StatusTooManyRequests
 	}
 	if errors.Is(err, login.ErrCodeRequired) {
 		return "You have a second factor. Enter your password together with its code.", http.StatusUnauthorized

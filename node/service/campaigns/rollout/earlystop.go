@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"dormouse/internal/domain/search"
+	"dormouse/internal/util/human"
 )
 
 // StopRule.Early adds two reasons for pausing a campaign to the stop rule, which otherwise evaluates
@@ -122,9 +123,9 @@ func (c *Course) findEarlyPause() *Pause {
 		p.Shared = s
 		p.Reason = fmt.Sprintf("%d of %s that failed or went silent match the filter %s, and almost no device with that hardware succeeded. "+
 			"To continue without that hardware, exclude it and resume the campaign.",
-			s.Count, devices(s.Of), s.Filter)
+			s.Count, human.Count(s.Of, "device"), s.Filter)
 	case rule.trips(all.Bad, all.installed()):
-		p.Reason = fmt.Sprintf("Across all open waves, %d of the %s with a result so far failed or went silent.", all.Bad, devices(all.Bad+all.installed()))
+		p.Reason = fmt.Sprintf("Across all open waves, %d of the %s with a result so far failed or went silent.", all.Bad, human.Count(all.Bad+all.installed(), "device"))
 	default:
 		return nil
 	}

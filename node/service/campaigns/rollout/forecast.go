@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/actors/campaign"
+	"dormouse/internal/util/human"
 	"dormouse/internal/util/timing"
 )
 
@@ -95,10 +96,7 @@ func (c *Course) Forecast(now time.Time, samples [][]Facts, bytes int64) *Foreca
 }
 
 func thatAre(n int64) string {
-	if n == 1 {
-		return "1 device that is"
-	}
-	return fmt.Sprintf("%d devices that are", n)
+	return human.Count(n, "device") + human.OneOrMany(n, " that is", " that are")
 }
 
 // forecaster holds the state of the simulation that computes one forecast.

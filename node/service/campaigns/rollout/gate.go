@@ -7,6 +7,7 @@ import (
 
 	"dormouse/actors/campaign"
 	"dormouse/actors/operations"
+	"dormouse/internal/util/human"
 )
 
 // These constants define when a campaign may open its next wave. In the current wave, gatePercent percent of
@@ -45,13 +46,13 @@ func (c *Course) gateOf(wave int, now time.Time) gate {
 	case wave == 0 && c.Plan.Canary.Devices != nil && *c.Plan.Canary.Devices == 0:
 		return gate{passed: true}
 	case lacking > 0:
-		return gate{waits: fmt.Sprintf("The next wave is waiting for the result of %s. A device counts as successful only after its monitoring period.", more(lacking))}
+		return gate{waits: fmt.Sprintf("The next wave is waiting for the result of %s. A device counts as successful only after its monitoring period.", human.Count(lacking, "more device"))}
 	case w.Passed < proofs && toCome > 0:
-		return gate{waits: fmt.Sprintf("The next wave is waiting for %s to pass the monitoring period.", more(proofs-w.Passed))}
+		return gate{waits: fmt.Sprintf("The next wave is waiting for %s to pass the monitoring period.", human.Count(proofs-w.Passed, "more device"))}
 	case all.Passed == 0 && underWay > 0:
 		return gate{waits: "The next wave is waiting for at least one device to pass the monitoring period."}
 	case w.Passed < proofs, w.Passed == 0 && (wave == 0 || w.hasTried()), all.Passed == 0 && needsProof:
-		return gate{person: true, waits: fmt.Sprintf("%s passed the monitoring period, which is not enough to continue automatically. Open the next wave manually.", devices(w.Passed))}
+		return gate{person: true, waits: fmt.Sprintf("%s passed the monitoring period, which is not enough to continue automatically. Open the next wave manually.", human.Count(w.Passed, "device"))}
 	case all.Passed == 0 && all.Unjoined == 0 && c.Plan.Targets.Dynamic:
 		return gate{waits: "The next wave is waiting for new devices to match the campaign's targets."}
 	case w.Passed > 0 && now.Before(soaked):
@@ -66,11 +67,4 @@ func (c *Course) gateOf(wave int, now time.Time) gate {
 // than by a percentage.
 func (p *Plan) hasFilterWave(wave int) bool {
 	return slices.ContainsFunc(p.Waves[:wave], func(w Wave) bool { return w.Filter != "" })
-}
-
-func more(n int64) string {
-	if n == 1 {
-		return "1 more device"
-	}
-	return fmt.Sprintf("%d more devices", n)
 }

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/actors/campaign"
 	"dormouse/actors/operations"
+	"dormouse/internal/util/human"
 )
 
 // Show returns the API representation of the campaign. It leaves out fields such as the ID and the creator,
@@ -102,7 +103,7 @@ func (c *Course) commonestCauses() string {
 	}
 	list := c.causes(c.Tally.Bad, true)
 	for _, cause := range list[:min(len(list), namedCauses)] {
-		fmt.Fprintf(&text, " %s: %s", cause.Text, devices(cause.Count))
+		fmt.Fprintf(&text, " %s: %s", cause.Text, human.Count(cause.Count, "device"))
 		if s := cause.Shared; s != nil {
 			fmt.Fprintf(&text, "; %d of the %d devices examined match %s", s.Count, s.Of, s.Filter)
 		}
@@ -115,7 +116,7 @@ func (c *Course) commonestCauses() string {
 // waiting for.
 func (c *Course) describe(v *Campaign) string {
 	n := &v.Counts
-	result := fmt.Sprintf("%d of %s succeeded, and %d failed.", n.Succeeded, devices(n.Total), n.Failed)
+	result := fmt.Sprintf("%d of %s succeeded, and %d failed.", n.Succeeded, human.Count(n.Total, "device"), n.Failed)
 	switch c.State {
 	case Draft:
 		return "The campaign is a draft. No device is changed until you start the campaign."

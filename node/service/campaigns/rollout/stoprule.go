@@ -3,6 +3,8 @@ package rollout
 import (
 	"fmt"
 	"math"
+
+	"dormouse/internal/util/human"
 )
 
 // networkPercent is the percentage of network failures in a wave at which a campaign pauses. Such failures
@@ -52,11 +54,11 @@ func (c *Course) findPause() *Pause {
 		judged := w.Bad + w.installed()
 		switch {
 		case rule.trips(w.Bad, w.installed()):
-			return &Pause{Kind: ByStopRule, Wave: wave, Reason: fmt.Sprintf("In %s, %d of the %s with a result so far failed or went silent.", name, w.Bad, devices(judged))}
+			return &Pause{Kind: ByStopRule, Wave: wave, Reason: fmt.Sprintf("In %s, %d of the %s with a result so far failed or went silent.", name, w.Bad, human.Count(judged, "device"))}
 		case StopRule{Percent: networkPercent, Least: rule.Least}.trips(w.Network, judged):
-			return &Pause{Kind: ByNetwork, Wave: wave, Reason: fmt.Sprintf("In %s, %d of %s lost the connection during the download.", name, w.Network, devices(judged+w.Network))}
+			return &Pause{Kind: ByNetwork, Wave: wave, Reason: fmt.Sprintf("In %s, %d of %s lost the connection during the download.", name, w.Network, human.Count(judged+w.Network, "device"))}
 		case w.Bad+w.Network > 0 && w.installed() == 0 && w.Open() == w.Absent:
-			return &Pause{Kind: ByStopRule, Wave: wave, Reason: fmt.Sprintf("In %s, no device succeeded, and %s failed or went silent.", name, devices(w.Bad+w.Network))}
+			return &Pause{Kind: ByStopRule, Wave: wave, Reason: fmt.Sprintf("In %s, no device succeeded, and %s failed or went silent.", name, human.Count(w.Bad+w.Network, "device"))}
 		}
 	}
 	if p := c.findEarlyPause(); p != nil {
@@ -67,7 +69,7 @@ func (c *Course) findPause() *Pause {
 	all := c.Tally.All()
 	held := all.UnheardBad + all.failedInPlace()
 	if all.Open() > 0 && held >= max(c.Plan.Limits.Unheard, (all.Passed+all.Watched)/10) {
-		reason := fmt.Sprintf("%s failed or went silent, so the limit of unconfirmed installations (limits.unheard) prevents further devices from installing.", devices(held))
+		reason := fmt.Sprintf("%s failed or went silent, so the limit of unconfirmed installations (limits.unheard) prevents further devices from installing.", human.Count(held, "device"))
 		return &Pause{Kind: ByUnheard, Wave: len(c.Opened) - 1, Reason: reason}
 	}
 	return nil
@@ -78,11 +80,4 @@ func waveInSentence(wave int) string {
 		return "the canary"
 	}
 	return fmt.Sprintf("wave %d", wave)
-}
-
-func devices(n int64) string {
-	if n == 1 {
-		return "1 device"
-	}
-	return fmt.Sprintf("%d devices", n)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dormouse/internal/domain/attributes"
+	"dormouse/internal/util/human"
 )
 
 // maxListedTypes is the maximum number of alarm types that an email lists. The most frequent types come
@@ -63,7 +64,7 @@ func (s *Server) compose(sub *Subscription, sum *summary, withNames bool) letter
 		fmt.Fprintf(&b, "All open alarms: %s\n\n", s.link("alarms"))
 	}
 	fmt.Fprintf(&b, "You are receiving this email because of the subscription %s in the tenant %s.\n", sub.Name, sub.Tenant)
-	fmt.Fprintf(&b, "At most one email is sent every %s. An acknowledged alarm triggers no email until it is cleared.\n", showPeriod(s.Period))
+	fmt.Fprintf(&b, "At most one email is sent every %s. An acknowledged alarm triggers no email until it is cleared.\n", human.ExactDuration(s.Period))
 	return letter{fmt.Sprintf("[dormouse %s] %s", sub.Tenant, sum.subject()), b.String()}
 }
 
@@ -164,10 +165,3 @@ func (s *Server) writeAlarm(b *strings.Builder, a *alarm, ofDevice attributes.Se
 func (s *Server) link(page string) string { return strings.TrimSuffix(s.BaseURL, "/") + "/ui/" + page }
 
 func showTime(t time.Time) string { return t.UTC().Format(timeLayout) }
-
-func showPeriod(d time.Duration) string {
-	if d > time.Minute && d%time.Minute == 0 {
-		return fmt.Sprintf("%d minutes", d/time.Minute)
-	}
-	return fmt.Sprintf("%g s", d.Seconds())
-}

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"net/url"
 	"regexp"
-	"strconv"
 	"strings"
 	"time"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
@@ -70,8 +70,8 @@ func (d *ReportDefinition) schedule() (s schedule, err error) {
 	if !s.monthly && d.Every != ReportDay {
 		return s, fmt.Errorf("every: must be %s or %s, not %.40q", ReportDay, ReportMonth, d.Every)
 	}
-	s.after, err = parseDelay(d.After)
-	if err != nil || s.after < 0 || s.after > maxAfter {
+	s.after, err = human.ParseDuration(d.After)
+	if err != nil || s.after > maxAfter {
 		return s, fmt.Errorf("after: must be a duration from 0s to 28d, such as 90m, 30h or 2d, not %.40q", d.After)
 	}
 	if s.zone, err = api.LoadZone(d.TimeZone); err != nil {
@@ -80,13 +80,19 @@ func (d *ReportDefinition) schedule() (s schedule, err error) {
 	return s, nil
 }
 
-// parseDelay parses a duration such as 1h30m, or a whole number of days such as 2d.
-func parseDelay(text string) (time.Duration, error) {
-	if number, isDays := strings.CutSuffix(text, "d"); isDays {
-		days, err := strconv.ParseUint(number, 10, 8)
-		return time.Duration(days) * 24 * time.Hour, err
+// normalizeDurations rewrites the durations in a report's query so that every release can parse them. The rest of the
+// query stays as it was typed.
+func normalizeDurations(query string) string {
+	pairs := strings.Split(query, "&")
+	for i, pair := range pairs {
+		name, value, _ := strings.Cut(pair, "=")
+		typed, _ := url.QueryUnescape(value) // check rejects an invalid query
+		normal := human.NormalizeDuration(typed)
+		if (name == "interval" || name == "tolerance") && normal != typed {
+			pairs[i] = name + "=" + url.QueryEscape(normal)
+		}
 	}
-	return time.ParseDuration(text)
+	return strings.Join(pairs, "&")
 }
 
 // apply copies the fields that a request sets into the record. An empty text selects the field's default.
@@ -106,7 +112,8 @@ func (r *record) apply(c *ReportChange, actor string) {
 			*field.stored = field.byDefault
 		}
 	}
-	r.Query = strings.TrimPrefix(r.Query, "?")
+	r.After = human.NormalizeDuration(r.After)
+	r.Query = normalizeDurations(strings.TrimPrefix(r.Query, "?"))
 	if c.To != nil {
 		r.To = make([]string, len(c.To))
 		for i, address := range c.To {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dormouse/actors/campaign"
+	"dormouse/internal/util/human"
 	"dormouse/node/api/access"
 	"dormouse/node/client"
 	"dormouse/node/service/campaigns/rollout"
@@ -115,7 +116,7 @@ func (a Active) DescribeWaiting() string {
 	if n == 0 {
 		return ""
 	}
-	return words.Count(n, "campaign") + words.OneOrMany(n, " is", " are") + " waiting for you"
+	return words.Count(n, "campaign") + human.OneOrMany(n, " is", " are") + " waiting for you"
 }
 
 // Sentence says how many campaigns are waiting for the user, or else how many are under way.
@@ -126,7 +127,7 @@ func (a Active) Sentence() string {
 	case len(a.Waiting()) > 0:
 		return a.DescribeWaiting()
 	default:
-		return words.Count(n, "campaign") + words.OneOrMany(n, " is", " are") + " under way"
+		return words.Count(n, "campaign") + human.OneOrMany(n, " is", " are") + " under way"
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/actors/campaign"
 	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
@@ -233,7 +234,7 @@ func DescribePlanChange(p *rollout.Plan) string {
 		return "profile “" + p.Profile.Name + "”" +
 			[...]string{"", ", to be kept", ", only to report drift"}[p.Profile.Keep]
 	}
-	summary := words.Clip((&platform.BulkOperation{Prototype: p.Prototype}).Summary(), 200)
+	summary := human.Clip((&platform.BulkOperation{Prototype: p.Prototype}).Summary(), 200)
 	if p.Kind() == campaign.Firmware {
 		return summary
 	}
@@ -272,7 +273,7 @@ func DescribeWaves(p *rollout.Plan) string {
 		}
 	}
 	if p.Soak > 0 {
-		text += " Waves open at least " + words.Duration(time.Duration(p.Soak)) + " apart."
+		text += " Waves open at least " + human.Duration(time.Duration(p.Soak)) + " apart."
 	}
 	return text
 }
@@ -282,7 +283,7 @@ func DescribeWatch(p *rollout.Plan) string {
 	if p.Watch == 0 {
 		return "Devices are not monitored after the change."
 	}
-	return "Each device is monitored for " + words.Duration(time.Duration(p.Watch)) + " after the change. " +
+	return "Each device is monitored for " + human.Duration(time.Duration(p.Watch)) + " after the change. " +
 		p.WatchAlarms.Sentence()
 }
 
@@ -307,7 +308,7 @@ func DescribeLimits(p *rollout.Plan) string {
 		text += ", " + words.Number(l.PerCell) + " per radio cell"
 	}
 	if l.BytesPerSecond > 0 {
-		text += ", " + words.Bytes(l.BytesPerSecond) + " per second"
+		text += ", " + human.Bytes(l.BytesPerSecond) + " per second"
 	}
 	return text + ", and " + words.Count(l.Unheard, "device") + " with an unconfirmed installation."
 }

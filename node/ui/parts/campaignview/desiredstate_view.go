@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/profile"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/objectview"
@@ -29,7 +30,7 @@ func CompareText(raw json.RawMessage, unit string) string {
 	if text != strings.TrimSpace(text) { // without quotes, values that differ only in spaces would look alike
 		text = "“" + text + "”"
 	}
-	return strings.TrimSpace(words.Clip(text, words.MaxTextLength) + " " + objectview.FormatUnit(unit))
+	return strings.TrimSpace(human.Clip(text, words.MaxTextLength) + " " + objectview.FormatUnit(unit))
 }
 
 // desiredStates holds the look of each drift status, by its name in the API. It covers both the statuses of a
@@ -117,11 +118,11 @@ func (d *DesiredState) headline() string {
 		return fmt.Sprintf("The server has stopped repairing the drift from the profile “%s”", d.Profile)
 	case "drifted":
 		return fmt.Sprintf("%s drifted from the profile “%s”", words.Count(d.Drifted, "value")+
-			words.OneOrMany(d.Drifted, " has", " have"), d.Profile)
+			human.OneOrMany(d.Drifted, " has", " have"), d.Profile)
 	}
 	if n := int64(len(d.Exempt)); n > 0 {
 		return fmt.Sprintf("%s of the profile “%s” %s overwritten, and no longer enforced", words.Count(n, "value"),
-			d.Profile, words.OneOrMany(n, "is", "are"))
+			d.Profile, human.OneOrMany(n, "is", "are"))
 	}
 	if d.State == "unknown" {
 		return fmt.Sprintf("The device's current values for some settings of the profile “%s” are not known",

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/ops/health"
 	"dormouse/node/ui/web"
@@ -167,12 +168,12 @@ func (c *State) Summary() string {
 			troubled++
 		}
 	}
-	nodes := fmt.Sprintf("%d of %d nodes %s responding", responding, len(c.Nodes), words.OneOrMany(responding, "is", "are"))
+	nodes := fmt.Sprintf("%d of %d nodes %s responding", responding, len(c.Nodes), human.OneOrMany(responding, "is", "are"))
 	switch {
 	case len(c.Nodes) == 1:
 		nodes = "The only node is " + strings.ToLower(c.NodeState(&c.Nodes[0]).Word)
 	case troubled > 0:
-		nodes += ", and " + words.Count(troubled, "node") + words.OneOrMany(troubled, " reports", " report") + " a problem"
+		nodes += ", and " + words.Count(troubled, "node") + human.OneOrMany(troubled, " reports", " report") + " a problem"
 	}
 	return nodes + ". " + words.Count(int64(math.Round(messages)), "message") + " a second."
 }
@@ -184,14 +185,14 @@ func (c *State) Headline() string {
 	lacking := c.countShards(c.LacksCopy)
 	switch {
 	case unserved > 0:
-		return fmt.Sprintf("%d of %d shards %s not served", unserved, all, words.OneOrMany(unserved, "is", "are"))
+		return fmt.Sprintf("%d of %d shards %s not served", unserved, all, human.OneOrMany(unserved, "is", "are"))
 	case len(c.Shards) > 0 && !c.Served(&c.Shards[0]):
 		return "Devices are served, but users and settings cannot be changed"
 	case len(c.Nodes) == 1:
 		return "One node serves all devices"
 	case lacking > 0:
 		return fmt.Sprintf("All %d shards are served, but %d of them %s a copy", all, lacking,
-			words.OneOrMany(lacking, "lacks", "lack"))
+			human.OneOrMany(lacking, "lacks", "lack"))
 	}
 	return fmt.Sprintf("All %d shards are served", all)
 }

@@ -3,6 +3,7 @@ package clusterview
 import (
 	"cmp"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
@@ -34,7 +35,7 @@ func NewWaitingRoomView(c words.Clock, nodes ...api.NodeStatus) *WaitingRoomView
 	}
 	view := &WaitingRoomView{}
 	if unknown > 0 {
-		view.Unknown = words.Count(unknown, "node") + words.OneOrMany(unknown, " is", " are") +
+		view.Unknown = words.Count(unknown, "node") + human.OneOrMany(unknown, " is", " are") +
 			" not included. Nodes that do not respond cannot be counted."
 	}
 	add := func(name, value, note string, late bool) {
@@ -52,14 +53,14 @@ func NewWaitingRoomView(c words.Clock, nodes ...api.NodeStatus) *WaitingRoomView
 		wait := ""
 		where := ""
 		if room.Devices > 0 {
-			wait = "for up to " + words.Duration(room.Wait())
+			wait = "for up to " + human.Duration(room.Wait())
 		}
 		if len(nodes) > 1 {
 			where = ", on a single node"
 		}
 		add("Devices waiting now", words.Number(room.Devices), wait, room.Wait() >= api.LongWait)
 		add("Peak in 24 hours", words.Number(int64(peak.Value)), c.At(peak.Time)+where, false)
-		add("Longest wait in 24 hours", words.Duration(room.PeakWait()),
+		add("Longest wait in 24 hours", human.Duration(room.PeakWait()),
 			c.At(cmp.Or(room.PeakWaitSeconds.Time, peak.Time)), room.PeakWait() >= api.LongWait)
 	}
 	if dropped := room.Dropped(); dropped.Count > 0 {

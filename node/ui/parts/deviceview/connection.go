@@ -2,6 +2,7 @@ package deviceview
 
 import (
 	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -28,7 +29,7 @@ func newConnectionView(c *platform.Connection) *connectionView {
 	if h := c.Handshakes; h != nil {
 		view.IsMostlyFull = h.MostlyFull
 		view.Handshakes = words.Number(int64(h.Full)) + " full and " + words.Count(int64(h.Resumed), "resumed handshake") +
-			" in the last " + words.OneOrMany(int64(h.WakeUps), "wake-up", words.Count(int64(h.WakeUps), "wake-up"))
+			" in the last " + human.OneOrMany(int64(h.WakeUps), "wake-up", words.Count(int64(h.WakeUps), "wake-up"))
 	}
 	return view
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
@@ -68,7 +69,7 @@ func newDeviceStatus(r *Rhythm, c words.Clock) deviceStatus {
 	case "late":
 		s.Says = web.Phrase{Before: "Late since ", At: c.Moment(r.Since), As: web.AsTime}
 		if r.Usual > 0 {
-			s.Says.After = ". Usually checks in every " + words.Duration(time.Duration(r.Usual)*time.Second)
+			s.Says.After = ". Usually checks in every " + human.Duration(time.Duration(r.Usual)*time.Second)
 		}
 		s.Below = web.Phrase{Before: "Last heard ", At: heard, As: web.AsSince, After: "." + waits}
 	case "lost":
@@ -133,7 +134,7 @@ func describeWaitingCount(n int64) string {
 	if n == 0 {
 		return ""
 	}
-	return " " + words.Count(n, "operation") + words.OneOrMany(n, " is", " are") + " waiting for the device."
+	return " " + words.Count(n, "operation") + human.OneOrMany(n, " is", " are") + " waiting for the device."
 }
 
 // DescribeSendTime says when a command that is queued now will be sent to a device in this state.

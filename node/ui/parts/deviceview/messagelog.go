@@ -10,6 +10,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/codec/trace"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/parts/objectview"
@@ -76,7 +77,7 @@ func newMessageRow(e *trace.Explained, c words.Clock) MessageRow {
 	order, _ := strconv.ParseInt(e.ID, 10, 64) // the API's IDs are numbers
 	r := MessageRow{
 		ID: e.ID, At: messageTime(time.UnixMicro(order), c), FromDevice: e.From == "device",
-		What: e.What, About: words.Clip(strings.TrimSpace(e.Path+" "+e.Detail), words.MaxTextLength),
+		What: e.What, About: human.Clip(strings.TrimSpace(e.Path+" "+e.Detail), words.MaxTextLength),
 		Answer: strings.TrimSpace(e.Code + " " + e.Answer), Cause: e.Cause, Order: order, values: e.Values,
 	}
 	switch {
@@ -95,7 +96,7 @@ func newMessageRow(e *trace.Explained, c words.Clock) MessageRow {
 	if e.Duration != nil {
 		r.Bytes += " + " + strconv.Itoa(e.Answered)
 		if !r.FromDevice { // the server's own responses are recorded with the request's time, so have no duration
-			r.Took = words.Duration(time.Duration(*e.Duration) * time.Millisecond)
+			r.Took = human.Duration(time.Duration(*e.Duration) * time.Millisecond)
 		}
 	}
 	return r

@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"dormouse/internal/domain/search"
+	"dormouse/internal/util/human"
 	"dormouse/internal/util/timing"
 	"dormouse/node/service/telemetry/fleetseries"
 	"dormouse/node/ui/parts/objectview"
@@ -287,7 +288,7 @@ func describeComparison(c *fleetseries.Chart) (verdict, notCompared string) {
 	if rest := int64(c.Sensors - c.Compared); rest > 0 {
 		verdict += " among " + words.Number(int64(c.Compared)) + " of " + words.Count(int64(c.Sensors), "sensor")
 		notCompared = words.Count(rest, "sensor") +
-			words.OneOrMany(rest, " did not report in this time range, and was",
+			human.OneOrMany(rest, " did not report in this time range, and was",
 				" did not report in this time range, and were") + " not compared."
 	}
 	if c.OutlierCount > 0 {
@@ -310,7 +311,7 @@ func (f *Chart) addOutliers(c *fleetseries.Chart, span web.TimeRange, clock word
 		f.Outliers = append(f.Outliers, row)
 	}
 	if more := c.OutlierCount - len(c.Outliers); more > 0 {
-		f.MoreOutliers = words.Number(int64(more)) + words.OneOrMany(int64(more), " more is", " more are") +
+		f.MoreOutliers = words.Number(int64(more)) + human.OneOrMany(int64(more), " more is", " more are") +
 			" not listed, because the table shows only the most extreme outliers."
 	}
 }

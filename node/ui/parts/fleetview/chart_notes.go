@@ -3,6 +3,7 @@ package fleetview
 import (
 	"net/url"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/service/telemetry/fleetseries"
 	"dormouse/node/ui/web"
@@ -33,8 +34,8 @@ func ChartNotes(c *fleetseries.Chart, q url.Values) []LinkedNote {
 			unit = "without a unit"
 		}
 		notes = append(notes, LinkedNote{
-			Text: words.Count(n, "sensor") + words.OneOrMany(n, " measures ", " measure ") + unit +
-				words.OneOrMany(n, " and is", " and are") + " not shown, because a chart never mixes units.",
+			Text: words.Count(n, "sensor") + human.OneOrMany(n, " measures ", " measure ") + unit +
+				human.OneOrMany(n, " and is", " and are") + " not shown, because a chart never mixes units.",
 			Links: []web.Choice{{Name: "Show values " + unit, Value: web.DataURL(q, "unit", other.Unit)}},
 		})
 	}

@@ -8,6 +8,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/web"
@@ -73,7 +74,7 @@ func readAlarmTexts(v *web.Visit, severity string, sources []string, texts map[s
 		readAlarmTexts(v, severity, sources[half:], texts)
 	}
 	for _, a := range slices.Backward(found) {
-		texts[a.Source.ID] = words.Clip(a.Text, maxMarkText)
+		texts[a.Source.ID] = human.Clip(a.Text, maxMarkText)
 	}
 	rest := slices.DeleteFunc(slices.Clone(sources), func(id string) bool { _, known := texts[id]; return known })
 	if next != "" && len(rest) > 0 && len(rest) < len(sources) {
@@ -111,5 +112,5 @@ func DescribeAlarmedDevices(byWorst map[string]int64, where string) string {
 	if n == 0 {
 		return ""
 	}
-	return words.Number(n) + where + words.OneOrMany(n, " with an open alarm", " with open alarms")
+	return words.Number(n) + where + human.OneOrMany(n, " with an open alarm", " with open alarms")
 }

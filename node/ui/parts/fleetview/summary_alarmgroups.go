@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"dormouse/actors/alarmrule"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/service/devicetypes"
@@ -46,7 +47,7 @@ func AlarmGroupRow(g *api.AlarmGroup, deviceGroup string, c words.Clock) Problem
 	}
 	acknowledged := g.Count - g.Active
 	if acknowledged > 0 {
-		text += " " + words.Number(acknowledged) + words.OneOrMany(acknowledged, " is", " are") + " acknowledged."
+		text += " " + words.Number(acknowledged) + human.OneOrMany(acknowledged, " is", " are") + " acknowledged."
 	}
 	list := AlarmFilter{Severity: g.Severity, Type: g.Type, Group: deviceGroup}
 	button := "Show " + words.Count(g.Count, "alarm")
@@ -66,7 +67,7 @@ func alarmGroupTitle(g *api.AlarmGroup) (title, example string) {
 	if strings.HasPrefix(g.Type, rollout.AlarmType) { // its text is a whole paragraph
 		return AlarmTypeName(g.Type), ""
 	}
-	text := words.Clip(strings.TrimSpace(g.Text), 120)
+	text := human.Clip(strings.TrimSpace(g.Text), 120)
 	if text != "" {
 		example = "For example: “" + text + "” "
 	}
@@ -80,7 +81,7 @@ func alarmGroupTitle(g *api.AlarmGroup) (title, example string) {
 	if title == g.Type {
 		title = cmp.Or(devicetypes.Phrase(g.Type), g.Type)
 	}
-	return words.Clip(title, 120), example
+	return human.Clip(title, 120), example
 }
 
 // AlarmTypeName returns the name under which pages show a type of alarm.

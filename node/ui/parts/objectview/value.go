@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/service/devicetypes"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -56,7 +57,7 @@ func NewValueView(v *LastValue, unit, device string, c words.Clock) ValueView {
 		s.Code = true
 		if len(text) > maxHexDigits {
 			s.Title = text
-			s.Text = text[:maxHexDigits] + "… " + words.Bytes(int64(len(text)/2))
+			s.Text = text[:maxHexDigits] + "… " + human.Bytes(int64(len(text)/2))
 		}
 		if v.Text != "" {
 			s.Title = text

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
 	"dormouse/node/client"
 	"dormouse/node/core/scope"
 	"dormouse/node/ui/web"
@@ -32,7 +33,7 @@ type View struct {
 }
 
 // Short returns the command, shortened for lists.
-func (t View) Short() string { return words.Clip(t.Text, words.MaxTextLength) }
+func (t View) Short() string { return human.Clip(t.Text, words.MaxTextLength) }
 
 // RetryIsInScope reports whether a user who is limited to device groups may send RetryCommand.
 func (t View) RetryIsInScope() bool { return scope.AllowsCommands(t.RetryCommand) }
@@ -202,7 +203,7 @@ func describeSuccess(o *Operation) string {
 		text = words.Count(int64(count), "value")
 	}
 	if took := o.Updated.Sub(o.Created); took >= 0 && took < 2*time.Minute {
-		text += ", " + words.Duration(took)
+		text += ", " + human.Duration(took)
 	}
 	return text + "."
 }

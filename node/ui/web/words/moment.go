@@ -1,6 +1,10 @@
 package words
 
-import "time"
+import (
+	"time"
+
+	"dormouse/internal/util/human"
+)
 
 // Clock formats times relative to Now, in the user's time zone. The zero Zone is UTC.
 type Clock struct {
@@ -75,7 +79,7 @@ func (c Clock) Since(t time.Time) string {
 	case d >= 0 && d < time.Second || d < 0 && d > -time.Second:
 		return "now"
 	case d > 0:
-		return Duration(d) + " ago"
+		return human.Duration(d) + " ago"
 	}
-	return "in " + Duration(d)
+	return "in " + human.Duration(d)
 }

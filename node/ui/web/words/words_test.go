@@ -11,24 +11,8 @@ func TestFigures(t *testing.T) {
 			t.Errorf("Number(%d) = %q, want %q", n, got, want)
 		}
 	}
-	for n, want := range map[int64]string{0: "0 B", 999: "999 B", 1000: "1.0 kB", 1234: "1.2 kB", 9960: "10 kB", 999_499: "999 kB", 999_999: "1.0 MB", 1_200_000_000: "1.2 GB", 5e15: "5000 TB"} {
-		if got := Bytes(n); got != want {
-			t.Errorf("Bytes(%d) = %q, want %q", n, got, want)
-		}
-	}
 	if one, two := Count(1, "device"), Count(10000, "device"); one != "1 device" || two != "10\u202f000 devices" {
 		t.Errorf("%q, %q", one, two)
-	}
-}
-
-func TestDurations(t *testing.T) {
-	for d, want := range map[time.Duration]string{
-		118 * time.Millisecond: "118 ms", 48 * time.Second: "48 s", 119 * time.Second: "119 s", 18 * time.Minute: "18 min",
-		200 * time.Minute: "3 h 20 min", 4 * time.Hour: "4 h", 26 * time.Hour: "26 h", 5 * 24 * time.Hour: "5 days", -18 * time.Minute: "18 min",
-	} {
-		if got := Duration(d); got != want {
-			t.Errorf("Duration(%v) = %q, want %q", d, got, want)
-		}
 	}
 }
 
