@@ -2,17 +2,17 @@ package cli
 
 import (
 	"errors"
-	"flag"
 	"math"
 	"strconv"
 
 	"dormouse/bench/device/objects"
+	"dormouse/internal/util/cmdtree"
 )
 
 // maxSpeed bounds --speed, in km/h.
 const maxSpeed = 100_000
 
-func defineArea(flags *flag.FlagSet, a *objects.Area) {
+func defineArea(flags *cmdtree.FlagSet, a *objects.Area) {
 	flags.Func("around", "area in which the devices are located, as latitude,longitude,radius in km, "+
 		"such as 54.32,10.13,20 (default: in Düsseldorf)", func(s string) error {
 		wrong := errors.New("must be a latitude, a longitude and a radius of up to 20000 km, such as 54.32,10.13,20")

@@ -4,11 +4,11 @@ import (
 	"crypto"
 	"crypto/x509"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 
 	"dormouse/bench/device/secure"
+	"dormouse/internal/util/cmdtree"
 	"dormouse/internal/util/pemfile"
 )
 
@@ -20,13 +20,13 @@ type certificateFlags struct {
 	certificate, key, ca, caKey, serverCA, serverName string
 }
 
-func (f *certificateFlags) define(flags *flag.FlagSet) {
-	flags.StringVar(&f.ca, "ca", "", "certificate `file` of a CA that the server trusts, used to issue the device certificates "+
+func (f *certificateFlags) define(flags *cmdtree.FlagSet) {
+	flags.StringVar(&f.ca, "ca", "", "certificate `FILE` of a CA that the server trusts, used to issue the device certificates "+
 		"(default: a new CA, which is added to the server through the API for this run)")
-	flags.StringVar(&f.caKey, "ca-key", "", "private key `file` for --ca")
-	flags.StringVar(&f.serverCA, "server-ca", "", "`file` with the CA or server certificate that devices with certificates use "+
+	flags.StringVar(&f.caKey, "ca-key", "", "private key `FILE` for --ca")
+	flags.StringVar(&f.serverCA, "server-ca", "", "`FILE` with the CA or server certificate that devices with certificates use "+
 		"to verify the server (default: fetched from the API)")
-	flags.StringVar(&f.serverName, "sni", "", "server `name` that devices with certificates request (SNI) and require in the "+
+	flags.StringVar(&f.serverName, "sni", "", "server `NAME` that devices with certificates request (SNI) and require in the "+
 		"server's certificate (default: any name)")
 }
 

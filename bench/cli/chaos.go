@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -13,22 +12,26 @@ import (
 
 	"dormouse/bench/chaos"
 	"dormouse/bench/chaos/lab"
+	"dormouse/internal/util/cmdtree"
 )
 
 var chaosCommand = command{
-	name:    "chaos",
-	summary: "kill and pause nodes under load, and check that nothing is lost",
-	details: `Starts a cluster of --nodes nodes (a single node runs standalone) and registers
+	use:   "chaos",
+	short: "kill and pause nodes under load, and check that nothing is lost",
+	long: `The command starts a cluster of --nodes nodes (a single node runs standalone) and registers
 --devices devices, some of them over DTLS with Connection ID. It then injects faults
 into one node after another for the time set by --for. Meanwhile, devices send
 datagrams and clients submit operations to random nodes. At the end, the command asks
 every node about every operation, and checks the registration of every device. All
 events are recorded in a history, which is checked against consistency rules. If a
 rule was violated, the report names the rule and the exit status is 1.
+
   dormouse-bench chaos --spawn bin/dormouse --nodes 3 --devices 20000 --for 10m
   dormouse-bench chaos --spawn bin/dormouse --nodes 1 --devices 200 --for 30s --every 5s
   dormouse-bench chaos --spawn bin/dormouse --nodes 3 --faults kill,stop,cut,slow,full,disk
-Faults:
+
+These are the faults:
+
   kill  a node is killed with kill -9, and restarted after 1 s to 4 s
   stop  a node is paused with SIGSTOP for 5 s
   cut   for 6 s to 12 s, the network drops the traffic in one direction between a
@@ -39,9 +42,11 @@ Faults:
   away  for 6 s to 12 s, the webhook of --data-out fails: in turn, it rejects
         connections, hangs, responds with 500, or disconnects without responding
   away-kill  the same as away, and a node is killed at the same time
+
 With --data-out, the command runs a webhook that subscribes to all values. Every value
 that was acknowledged to a device must reach the webhook. A device's values must first
 arrive in order, and a redelivered value must have the same ID and body.
+
 For the faults cut and full, the whole run uses its own network and mount namespaces.
 The nodes then have the addresses 127.0.1.1, 127.0.1.2 and so on, and each has an
 in-memory disk. This requires ip (iproute2), and either root or user namespaces. The
@@ -50,6 +55,7 @@ and listed in the report.
 Devices are allowed to wait while a disk is slow or full, or while the link between
 two nodes is cut. When a node is cut off from all others, the other nodes must keep
 serving devices.
+
 In the report, "until all is well" is the recovery time. It runs from a fault, or from
 its end, until the last datagram was sent that a continuously running node did not
 respond to. --recovery sets the limit for this time. "Wait of a device" includes CoAP
@@ -64,7 +70,7 @@ type chaosFlags struct {
 	quiet, json                   bool
 }
 
-func defineChaos(flags *flag.FlagSet) func(context.Context, io.Writer) error {
+func defineChaos(flags *cmdtree.FlagSet) func(context.Context, io.Writer) error {
 	var f chaosFlags
 	o := &f.options
 	flags.StringVar(&f.spawn, "spawn", "bin/dormouse", "command that starts each node: the program and any extra flags, separated by spaces")
@@ -86,8 +92,8 @@ func defineChaos(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 		"before its first retransmission")
 	flags.DurationVar(&o.Recovery, "recovery", 5*time.Second, "maximum time allowed from a fault until exchanges succeed again")
 	flags.Uint64Var(&o.Seed, "seed", 0, "random seed; reuse a seed to repeat the same sequence of faults (default: a new seed for each run)")
-	flags.StringVar(&f.report, "report", "", "also write the report to this `file`, as JSON")
-	flags.StringVar(&f.events, "history", "", "write every event to this `file`, as one JSON object per line")
+	flags.StringVar(&f.report, "report", "", "also write the report to this `FILE`, as JSON")
+	flags.StringVar(&f.events, "history", "", "write every event to this `FILE`, as one JSON object per line")
 	flags.BoolVar(&f.quiet, "quiet", false, "do not print progress")
 	flags.BoolVar(&f.json, "json", false, "print the report as JSON")
 	return f.run
@@ -117,7 +123,7 @@ func (f *chaosFlags) run(ctx context.Context, stdout io.Writer) (err error) {
 		case err != nil || status == 0:
 			return err
 		default:
-			return errWithin(status)
+			return fmt.Errorf("the run ended with status %d", status) // it has printed what it found
 		}
 	}
 	if f.events != "" {
@@ -135,30 +141,14 @@ func (f *chaosFlags) run(ctx context.Context, stdout io.Writer) (err error) {
 	return f.print(stdout, r)
 }
 
-// errWithin is the status of a run in namespaces, which has said what it found.
-type errWithin int
-
-func (e errWithin) Error() string { return fmt.Sprintf("the run ended with status %d", int(e)) }
-
 func (f *chaosFlags) print(stdout io.Writer, r *chaos.Report) error {
 	write := r.WriteText
 	if f.json {
 		write = r.WriteJSON
 	}
-	err := write(stdout)
-	if f.report != "" {
-		err = errors.Join(err, writeReport(f.report, r))
-	}
+	err := errors.Join(write(stdout), writeFile(f.report, r.WriteJSON))
 	if err == nil && !r.OK() {
 		return errBroken
 	}
 	return err
-}
-
-func writeReport(name string, r *chaos.Report) error {
-	file, err := os.Create(name)
-	if err != nil {
-		return fmt.Errorf("writing --report: %w", err)
-	}
-	return errors.Join(r.WriteJSON(file), file.Close())
 }

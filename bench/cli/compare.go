@@ -3,34 +3,35 @@ package cli
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"strings"
 
 	"dormouse/bench/scenario"
 	"dormouse/bench/scenario/results"
+	"dormouse/internal/util/cmdtree"
 )
 
 var compareCommand = command{
-	name:     "compare",
-	operands: "BASELINE.json OTHER.json...",
-	summary:  "compare the results of several runs of a scenario side by side",
-	details: `Shows up to four result files written by "run --json" side by side. Each figure is
+	use:   "compare BASELINE-FILE [OTHER-FILE...]",
+	short: "compare the results of several runs of a scenario side by side",
+	long: `The command shows up to four result files written by "run --json" side by side. Each figure is
 shown with its ratio to the same figure in the first file, which is the baseline.
 If you pass only one file, its results are shown without a comparison.
+
   dormouse-bench compare before.json after.json --html both.html --tolerance 20%
+
 The exit status is 3 if the rate, the p99 latency or the failure rate of an action is
 worse than the baseline by more than --tolerance, or if a figure has grown by more
 than --growth allows.`,
 	define: defineCompare,
 }
 
-func defineCompare(flags *flag.FlagSet) func(context.Context, io.Writer) error {
-	html := flags.String("html", "", "write a report with charts to this `file`")
+func defineCompare(flags *cmdtree.FlagSet) func(context.Context, io.Writer) error {
+	html := flags.String("html", "", "write a report with charts to this `FILE`")
 	tolerance := -1.0
 	flags.Func("tolerance", "fail if a run is worse than the first run by more than this "+
-		"`percentage`, such as 20%", func(s string) (err error) {
+		"`PERCENTAGE`, such as 20%", func(s string) (err error) {
 		tolerance, err = scenario.Share.Parse(s)
 		return err
 	})
@@ -47,7 +48,7 @@ func defineCompare(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 			err = errors.New("--growth requires at least two result files")
 		}
 		if err = errors.Join(err, checkOutputs(flags.Args(), *html)); err != nil {
-			return statusError{statusUsage, err}
+			return cmdtree.Usagef("%v", err)
 		}
 		if err := errors.Join(writeHTML(*html, reports...), results.WriteText(stdout, reports...)); err != nil {
 			return err
@@ -68,7 +69,7 @@ func defineCompare(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 			}
 		}
 		if len(worse) > 0 {
-			return statusError{statusMissed, errors.New("these figures are worse than the baseline:\n  " + strings.Join(worse, "\n  "))}
+			return cmdtree.StatusError{Status: statusMissed, Message: "these figures are worse than the baseline:\n  " + strings.Join(worse, "\n  ")}
 		}
 		return nil
 	}
@@ -76,7 +77,7 @@ func defineCompare(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 
 // readReports labels the runs by their files if their own labels do not differ.
 func readReports(files []string) (reports []*results.Report, err error) {
-	if len(files) < 1 || len(files) > results.MaxRuns {
+	if len(files) > results.MaxRuns {
 		return nil, fmt.Errorf("specify 1 to %d result files written by dormouse-bench run --json", results.MaxRuns)
 	}
 	labels := map[string]bool{}

@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"flag"
 	"io"
 	"os"
 	"os/exec"
@@ -12,12 +11,13 @@ import (
 	"syscall"
 
 	"dormouse/bench/demo"
+	"dormouse/internal/util/cmdtree"
 )
 
 var demoCommand = command{
-	name:    "demo",
-	summary: "start a temporary node with a simulated town of water meters",
-	details: `Starts a node on free ports of 127.0.0.1, and prints a link and a login. The node
+	use:   "demo",
+	short: "start a temporary node with a simulated town of water meters",
+	long: `The command starts a node on free ports of 127.0.0.1, and prints a link and a login. The node
 serves a simulated town of 200 sleeping water meters with two months of readings, a
 leak, weak batteries, a silent meter, and a campaign that stops at a bad release.
 
@@ -27,7 +27,7 @@ does not affect any other server.`,
 	define: defineDemo,
 }
 
-func defineDemo(flags *flag.FlagSet) func(context.Context, io.Writer) error {
+func defineDemo(flags *cmdtree.FlagSet) func(context.Context, io.Writer) error {
 	program := flags.String("program", "", "path of the program dormouse (default: next to dormouse-bench, or else in the PATH)")
 	return func(ctx context.Context, stdout io.Writer) error {
 		path, err := findServer(*program)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"slices"
@@ -16,16 +15,18 @@ import (
 	"dormouse/codec/lwm2m"
 
 	"dormouse/bench/device"
+	"dormouse/internal/util/cmdtree"
 )
 
 var deviceCommand = command{
-	name:    "device",
-	summary: "simulate LwM2M devices that register, respond and report values",
-	details: `Runs simulated LwM2M clients in one process, each with its own socket. The devices
+	use:   "device",
+	short: "simulate LwM2M devices that register, respond and report values",
+	long: `The command runs simulated LwM2M clients in one process, each with its own socket. The devices
 register, send Updates before their lifetime expires, respond to all operations on
 about twenty objects, and send notifications. They de-register when you interrupt the
 command. With up to twenty devices, every event is printed. With more devices, a
 summary is printed every ten seconds.
+
   dormouse-bench device -n 10 --dtls --provision http://127.0.0.1:8080 --rebind-every 1
   dormouse-bench device -n 10 --x509 --provision http://127.0.0.1:8080
   dormouse-bench device -n 10 --dtls --cid=false --provision http://127.0.0.1:8080 \
@@ -35,6 +36,7 @@ summary is printed every ten seconds.
   dormouse-bench device --certificate meter-1.pem --key meter-1.key --server-ca ca.pem
   dormouse-bench device -n 10 --meter-days 8 --meter-misses 3 --meter-leaks 20%
   dormouse-bench device --end-devices 3 --send /3303/0/5700
+
 With --dtls, a device performs a handshake when it has a message to send and no session.
 The device keeps its session even when the server restarts. It starts a new session only
 if the server ends the current one with an alert or does not acknowledge a request.
@@ -53,7 +55,7 @@ type deviceFlags struct {
 	certificates                    certificateFlags
 }
 
-func defineDevice(flags *flag.FlagSet) func(context.Context, io.Writer) error {
+func defineDevice(flags *cmdtree.FlagSet) func(context.Context, io.Writer) error {
 	var o device.FleetOptions
 	var f deviceFlags
 	flags.IntVar(&o.N, "n", 1, "number of devices to simulate")
@@ -66,9 +68,9 @@ func defineDevice(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 	flags.BoolVar(&f.reconnect, "reconnect-on-wake", false, "use a new port and a new DTLS handshake at each wake-up, "+
 		"like a device whose NAT mapping has expired; requires --queue")
 	flags.BoolVar(&f.x509, "x509", false, "use DTLS 1.2 with certificates; implied by --certificate and --ca")
-	flags.StringVar(&f.certificates.certificate, "certificate", "", "`file` with the certificate chain of a single device; "+
+	flags.StringVar(&f.certificates.certificate, "certificate", "", "`FILE` with the certificate chain of a single device; "+
 		"the certificate's common name is used as the endpoint name")
-	flags.StringVar(&f.certificates.key, "key", "", "private key `file` for --certificate")
+	flags.StringVar(&f.certificates.key, "key", "", "private key `FILE` for --certificate")
 	f.certificates.define(flags)
 	flags.StringVar(&o.Provision, "provision", "", `URL of the server's API, such as "http://127.0.0.1:8080"; the devices' keys are uploaded to it before the devices start`)
 	flags.StringVar(&o.Bootstrap, "bootstrap", "", "URI of a bootstrap server that tells the devices where to register, "+

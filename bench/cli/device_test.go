@@ -33,7 +33,7 @@ func TestDeviceCommand(t *testing.T) {
 		{"device --x509 --server coap+tcp://127.0.0.1:1", 1, "is unencrypted"},
 		{"device --resume --server coaps+tcp://127.0.0.1:1", 1, "only devices on DTLS"},
 		{"device --dtls --suite none", 1, "it must be ccm8"},
-		{"device --dtls --provision http://127.0.0.1:1", 1, "provision: cannot upload the key of device-0"},
+		{"device --dtls --provision http://127.0.0.1:1", 1, "cannot upload the key of device-0"},
 		{"device --x509", 1, "you must specify --server-ca"},
 		{"device --server-ca ca.pem", 1, "require --x509"},
 		{"device --certificate a.pem", 1, "--certificate must be used with --key"},
@@ -41,7 +41,7 @@ func TestDeviceCommand(t *testing.T) {
 		{"device --ca device.go --ca-key device.go", 1, "device.go: "},
 		{"device --x509 --suite cbc --cid=false", 1, "(pion) does not support this suite"},
 		{"device --lifetime long", 2, "invalid value"},
-		{"device -n 3 rest", 2, "unexpected argument"},
+		{"device -n 3 rest", 2, "takes no arguments"},
 	}
 	for _, test := range tests {
 		var stdout, stderr bytes.Buffer

@@ -3,13 +3,13 @@ package cli
 import (
 	"encoding/hex"
 	"errors"
-	"flag"
 	"fmt"
 	"slices"
 	"strings"
 
 	"dormouse/bench/device/secure"
 	"dormouse/codec/dtlsrec"
+	"dormouse/internal/util/cmdtree"
 )
 
 // Where dormouse listens by default, on this machine.
@@ -27,7 +27,7 @@ type dtlsFlags struct {
 	rebind              int
 }
 
-func (f *dtlsFlags) define(flags *flag.FlagSet) {
+func (f *dtlsFlags) define(flags *cmdtree.FlagSet) {
 	flags.BoolVar(&f.on, "dtls", false, "use DTLS 1.2 with pre-shared keys")
 	f.defineKeys(flags)
 	flags.StringVar(&f.suite, "suite", "ccm8", "cipher suites to offer, in order of preference: ccm8, ccm, "+
@@ -37,7 +37,7 @@ func (f *dtlsFlags) define(flags *flag.FlagSet) {
 		"to simulate NAT rebinding; 0 means never")
 }
 
-func (f *dtlsFlags) defineKeys(flags *flag.FlagSet) {
+func (f *dtlsFlags) defineKeys(flags *cmdtree.FlagSet) {
 	flags.StringVar(&f.identity, "psk-identity", "{endpoint}", "PSK identity of each device; "+
 		"{endpoint} is replaced with the device's endpoint name")
 	flags.StringVar(&f.key, "psk-key", "", "pre-shared key for all devices, in hex (default: "+

@@ -2,19 +2,19 @@ package cli
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"io"
 	"os"
 	"time"
 
 	"dormouse/bench/echo"
+	"dormouse/internal/util/cmdtree"
 )
 
 var echoCommand = command{
-	name:    "echo",
-	summary: "measure the CPU cost of a bare UDP echo on this machine, as a baseline",
-	details: `Starts a plain UDP echo server in a separate process, exchanges datagrams with it
+	use:   "echo",
+	short: "measure the CPU cost of a bare UDP echo on this machine, as a baseline",
+	long: `The command starts a plain UDP echo server in a separate process, exchanges datagrams with it
 over loopback, and prints the CPU time (user and system) that the server used per
 exchange. Use the result as the baseline for other server benchmarks. Measure both
 on the same machine within the same minute, because clock speeds, other workloads
@@ -22,7 +22,7 @@ and kernels affect the results.`,
 	define: defineEcho,
 }
 
-func defineEcho(flags *flag.FlagSet) func(context.Context, io.Writer) error {
+func defineEcho(flags *cmdtree.FlagSet) func(context.Context, io.Writer) error {
 	var o echo.Options
 	flags.DurationVar(&o.Duration, "duration", 5*time.Second, "how long to measure, after a warm-up of one tenth of this time")
 	flags.IntVar(&o.InFlight, "in-flight", 256, "number of datagrams to keep in flight")

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -11,7 +10,6 @@ import (
 	"strings"
 
 	"dormouse/bench/scenario/results"
-	"dormouse/internal/util/localpath"
 )
 
 // readFile puts the name of the file before an error of read.
@@ -75,20 +73,3 @@ func writeHTML(name string, reports ...*results.Report) error {
 
 // baseName is the name of a file without its directory and extension.
 func baseName(file string) string { return strings.TrimSuffix(filepath.Base(file), filepath.Ext(file)) }
-
-// checkPaths returns an error if a URL is given in place of a path. All operands are paths, and so are the flags whose
-// usage text has the placeholder `file` or `directory`.
-func checkPaths(flags *flag.FlagSet) (err error) {
-	for _, operand := range flags.Args() {
-		err = errors.Join(err, localpath.Check(operand))
-	}
-	flags.Visit(func(f *flag.Flag) {
-		if placeholder, _ := flag.UnquoteUsage(f); placeholder != "file" && placeholder != "directory" {
-			return
-		}
-		if problem := localpath.Check(f.Value.String()); problem != nil {
-			err = errors.Join(err, fmt.Errorf("--%s: %w", f.Name, problem))
-		}
-	})
-	return err
-}

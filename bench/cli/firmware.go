@@ -1,17 +1,17 @@
 package cli
 
 import (
-	"flag"
 	"fmt"
 	"slices"
 	"strconv"
 
 	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
+	"dormouse/internal/util/cmdtree"
 )
 
 // defineFirmware adds the flags that say how simulated devices take an update.
-func defineFirmware(flags *flag.FlagSet, o *fota.Options) {
+func defineFirmware(flags *cmdtree.FlagSet, o *fota.Options) {
 	flags.Func("firmware", "firmware delivery methods that the devices support, such as push,coap,coaps,http,https (default push); "+
 		"after installing a package whose first line is version=2.0, a device reports that version", func(s string) error {
 		ways := split(s)
@@ -45,7 +45,7 @@ func defineFirmware(flags *flag.FlagSet, o *fota.Options) {
 }
 
 // defineSoftware adds the flags that give simulated devices components and packages.
-func defineSoftware(flags *flag.FlagSet, o *device.Software) {
+func defineSoftware(flags *cmdtree.FlagSet, o *device.Software) {
 	flags.Func("components", "names of the firmware components in object 33629, such as application,modem; "+
 		"an image that contains the line needs=modem is linked to the component modem", func(s string) error {
 		o.Components = splitNames(s)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"net/netip"
@@ -16,34 +15,41 @@ import (
 	"dormouse/bench/api"
 	"dormouse/bench/load"
 	"dormouse/bench/server"
+	"dormouse/internal/util/cmdtree"
 )
 
 var loadCommand = command{
-	name:    "load",
-	summary: "generate load with many devices that register, update, send or notify",
-	details: `Registers -n devices with a server, and then has them take turns sending Updates,
+	use:   "load",
+	short: "generate load with many devices that register, update, send or notify",
+	long: `The command registers -n devices with a server, and then has them take turns sending Updates,
 Sends or notifications. By default, --in-flight exchanges are in progress at all times.
 With --rate, a fixed number of exchanges starts each second even if the server falls
 behind, and latency is measured from the time when each exchange was due. The command
 prints the latencies and the number of responses by code. For a server on this machine,
 it also prints the CPU time per exchange, the memory usage and the disk usage.
+
   dormouse-bench load --spawn bin/dormouse -n 20000 --kind update
   dormouse-bench load --spawn "bin/dormouse --max-awake 1000" -n 20000
   dormouse-bench load --target 127.0.0.1:5783 --pid $(pidof dormouse) -n 1000 --kind send --rate 2000
   dormouse-bench load --spawn bin/dormouse -n 20000 --dtls --rebind-every 1
+
 Each device has its own IP address between 127.1.0.1 and 127.255.255.254. All devices
 share one port, so they need only one socket. If the server is on another machine, all
 devices share one address, and only --kind register and --kind update are supported.
 Start a dormouse node with --exclusive-addresses tenants if devices share an address.
 Otherwise each Update also takes the address from another device, which is much slower.
+
 --kind notify first sets up observations through the server's API. If there are more
 devices than the server's --max-awake, each Update comes from a sleeping device. Use
 --hot N to send only from the first N devices, which then stay awake.
+
 With several --server addresses, the devices are distributed across the nodes of a
 cluster. With --spray, each exchange goes to a random node, and its second
 retransmission goes to a different node. A DTLS session without a Connection ID always
 stays on the node that established it.
+
   dormouse-bench load --server 10.0.0.1:5783,10.0.0.2:5783 --spray -n 20000
+
 With --dtls, the devices first perform their handshakes, which are also measured, and
 then register. --kind handshake stops after the handshakes. With --spawn or --provision,
 the devices' keys are uploaded to the server. If the server ends or loses a session, the
@@ -67,7 +73,7 @@ type loadFlags struct {
 	quiet, json              bool
 }
 
-func defineLoad(flags *flag.FlagSet) func(context.Context, io.Writer) error {
+func defineLoad(flags *cmdtree.FlagSet) func(context.Context, io.Writer) error {
 	var f loadFlags
 	flags.IntVar(&f.options.Devices, "n", 1000, "number of devices to register")
 	flags.StringVar(&f.kind, "kind", "update", "traffic to measure: update, send or notify; "+
@@ -94,7 +100,7 @@ func defineLoad(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 	flags.StringVar(&f.api, "api", "http://127.0.0.1:8080", "URL of the server's API for --kind notify and --provision, "+
 		"if --spawn is not used")
 	flags.IntVar(&f.pid, "pid", 0, "process ID of the server whose CPU and memory usage is measured, if --spawn is not used")
-	flags.StringVar(&f.data, "data", "", "the server's data `directory` (default with --spawn: a temporary directory)")
+	flags.StringVar(&f.data, "data", "", "the server's data `DIRECTORY` (default with --spawn: a temporary directory)")
 	flags.StringVar(&f.spawn, "spawn", "", "start the server with this command: the program and its flags, separated by spaces")
 	flags.DurationVar(&f.options.Every, "every", time.Second, "time between two progress lines")
 	flags.BoolVar(&f.quiet, "quiet", false, "do not print progress")

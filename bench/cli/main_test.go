@@ -36,17 +36,17 @@ func TestRun(t *testing.T) {
 		status         int
 		stdout, stderr string // parts
 	}{
-		{"", 2, "", "usage: dormouse-bench COMMAND"},
-		{"--help", 0, "usage: dormouse-bench COMMAND", ""},
+		{"", 2, "", "dormouse-bench COMMAND [FLAGS]"},
+		{"--help", 0, "dormouse-bench COMMAND [FLAGS]", ""},
 		{"--version", 0, "(commit ", ""},
 		{"help", 0, "  echo ", ""},
 		{"help echo", 0, "-in-flight", ""},
-		{"echo -h", 0, "usage: dormouse-bench echo", ""},
+		{"echo -h", 0, "dormouse-bench echo [FLAGS]", ""},
 		{"help nothing", 2, "", `unknown command "nothing"`},
 		{"nothing", 2, "", `unknown command "nothing"`},
-		{"echo --nothing", 2, "", "flag provided but not defined: -nothing"},
+		{"echo --nothing", 2, "", "unknown flag --nothing"},
 		{"echo --payload many", 2, "", "invalid value"},
-		{"echo rest", 2, "", `unexpected argument "rest"`},
+		{"echo rest", 2, "", "takes no arguments"},
 		{"echo --payload 1", 1, "", "payload size is 1 bytes"},
 		{"load --kind sing", 1, "", `unknown kind "sing"`},
 		{"load --target nowhere", 1, "", "reading --target"},
@@ -86,19 +86,32 @@ func matches(got, part string) bool {
 }
 
 func TestCommandsAreExplained(t *testing.T) {
-	seen := map[string]bool{}
 	for _, c := range commands {
-		if c.name == "" || c.summary == "" || c.details == "" || c.define == nil || seen[c.name] || len(c.summary) > 80 {
-			t.Errorf("the entry of %q is not complete, or there are two", c.name)
+		name := strings.Fields(c.use)[0]
+		var out bytes.Buffer
+		status := run(t.Context(), []string{"help", name}, &out, &out)
+		if status != 0 || !strings.Contains(out.String(), "dormouse-bench "+c.use) || c.long == "" && name != "version" {
+			t.Errorf("help %s: status %d, %s", name, status, &out)
 		}
-		seen[c.name] = true
+	}
+}
+
+func TestFlagsTakeOneDashOrTwoAndStandAnywhere(t *testing.T) {
+	const file = "../scenario/examples/plain.yaml"
+	for _, line := range []string{"run " + file + " --devices 7 --check", "run -devices 7 " + file + " -check", "run -check=true --devices=7 -- " + file} {
+		var out bytes.Buffer
+		status := run(t.Context(), strings.Fields(line), &out, &out)
+		if status != 0 || !strings.Contains(out.String(), "group sensors: 7 devices") {
+			t.Errorf("%s: status %d, %s", line, status, &out)
+		}
 	}
 }
 
 func TestCommandsRejectURLsAsPaths(t *testing.T) {
 	for _, line := range []string{
-		"run", "compare", "compare --html", "run --json", "run --profile", "chaos --report", "chaos --history", "load --data",
-		"report --dir", "report --json", "speed --dir", "speed --json", "speed --profiles", "device --ca",
+		"run", "compare", "compare a.json", "compare a.json --html", "run a.yaml --json", "run a.yaml --profile",
+		"run a.yaml --data", "chaos --report", "chaos --history", "load --data", "report --dir", "report --json",
+		"speed --dir", "speed --json", "speed --profiles", "device --ca",
 	} {
 		var out bytes.Buffer
 		status := run(t.Context(), append(strings.Fields(line), "s3://bucket/a"), &out, &out)

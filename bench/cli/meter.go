@@ -2,20 +2,20 @@ package cli
 
 import (
 	"errors"
-	"flag"
 
 	"dormouse/bench/device"
 	"dormouse/bench/scenario"
+	"dormouse/internal/util/cmdtree"
 )
 
 // defineMeter adds the flags that make simulated devices water meters.
-func defineMeter(flags *flag.FlagSet, m *device.Meter) {
+func defineMeter(flags *cmdtree.FlagSet, m *device.Meter) {
 	flags.IntVar(&m.Days, "meter-days", 0, "simulate water meters (objects 10262 and 10266) whose readings start this many days ago; "+
 		"the meters catch up by one day in each --notify-every interval")
-	flags.Func("meter-misses", "`days` on which a meter's upload is lost, numbered from 1, such as 3,4", func(s string) error {
+	flags.Func("meter-misses", "`DAYS` on which a meter's upload is lost, numbered from 1, such as 3,4", func(s string) error {
 		return parseNumbers("day", s, func(n uint16) { m.Misses = append(m.Misses, n) })
 	})
-	flags.Func("meter-leaks", "`percentage` of the meters that have had a leak for three days, "+
+	flags.Func("meter-leaks", "`PERCENTAGE` of the meters that have had a leak for three days, "+
 		"such as 20% (default: none)", func(s string) (err error) {
 		m.Leaks, err = scenario.Share.Parse(s)
 		if err != nil || m.Leaks > 1 {

@@ -2,13 +2,13 @@ package cli
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"slices"
 	"time"
 
 	"dormouse/bench/scenario"
 	"dormouse/bench/scenario/runner"
+	"dormouse/internal/util/cmdtree"
 )
 
 // profileFlags ask for a CPU profile of one phase of a scenario.
@@ -17,9 +17,9 @@ type profileFlags struct {
 	length      time.Duration
 }
 
-func (f *profileFlags) define(flags *flag.FlagSet) {
-	flags.StringVar(&f.file, "profile", "", "write a CPU profile of the node that --spawn starts to this `file`; requires --profile-phase")
-	flags.StringVar(&f.phase, "profile-phase", "", "`name` of the phase with which the CPU profile begins; "+
+func (f *profileFlags) define(flags *cmdtree.FlagSet) {
+	flags.StringVar(&f.file, "profile", "", "write a CPU profile of the node that --spawn starts to this `FILE`; requires --profile-phase")
+	flags.StringVar(&f.phase, "profile-phase", "", "`NAME` of the phase with which the CPU profile begins; "+
 		"if the phase restarts the node, the profile begins when the node listens again")
 	flags.DurationVar(&f.length, "profile-for", 20*time.Second, "length of the CPU profile, in whole seconds")
 }

@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -11,12 +10,13 @@ import (
 	"time"
 
 	"dormouse/bench/speed"
+	"dormouse/internal/util/cmdtree"
 )
 
 var reportCommand = command{
-	name:    "report",
-	summary: "measure the server's CPU time per exchange, relative to a bare UDP echo",
-	details: `Runs a series of benchmarks and prints a table. The table shows the server's CPU time
+	use:   "report",
+	short: "measure the server's CPU time per exchange, relative to a bare UDP echo",
+	long: `The command runs a series of benchmarks and prints a table. The table shows the server's CPU time
 for one Register, Update, Send and notification, including durable storage, as a
 multiple of the CPU time of a bare UDP echo measured in the same minute. Each row also
 shows the number of devices, the cache size and the load. The column "woken" shows how
@@ -25,26 +25,30 @@ an empty data directory and is measured several times, alternating with the echo
 table shows the medians. The DTLS rows use a Connection ID and AES-128-CCM-8, and their
 extra cost compared with plain CoAP is listed below the table. A DTLS row is invalid if
 the server used a nonce twice.
+
 --sessions creates 100 000 DTLS sessions, lets them sleep, and prints the memory and
 disk space per session. It then registers the devices and prints the same figures per
 registration.
+
 --nodes N starts a cluster on this machine, and prints the total CPU time of all nodes
 per exchange and the bytes sent between the nodes. It measures three cases: datagrams
 arrive at the node that owns the device, at a random node, or at a non-owning node.
+
 --million registers a million devices, which takes a few minutes and 1 GiB of disk space.
 It prints the memory usage, the disk space per device, the time to the first response
 after a kill and after a clean stop, and the cost of Updates from sleeping devices.
+
 --long sends 12 000 Updates per second for ten minutes, and prints the memory usage
 every 30 s.`,
 	define: defineReport,
 }
 
-func defineReport(flags *flag.FlagSet) func(context.Context, io.Writer) error {
+func defineReport(flags *cmdtree.FlagSet) func(context.Context, io.Writer) error {
 	var o speed.ReportOptions
 	spawn := flags.String("spawn", "bin/dormouse", "command that starts the server: the program and its flags, separated by spaces")
 	flags.DurationVar(&o.Duration, "duration", 5*time.Second, "duration of each measurement")
 	flags.IntVar(&o.Rounds, "rounds", 3, "number of measurements for each row of the table")
-	flags.StringVar(&o.Dir, "dir", "", "`directory` in which the data directories are created; "+
+	flags.StringVar(&o.Dir, "dir", "", "`DIRECTORY` in which the data directories are created; "+
 		"it must be on a disk that really syncs writes (default: the temporary directory)")
 	flags.BoolVar(&o.Rows, "rows", true, "measure and print the main table")
 	flags.IntVar(&o.Population, "devices", 20_000, "number of registered devices in each row of the table")
@@ -60,7 +64,7 @@ func defineReport(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 	flags.IntVar(&o.LongRate, "long-rate", 12_000, "Updates per second for --long")
 	flags.DurationVar(&o.LongDuration, "long-duration", 10*time.Minute, "duration of the --long measurement")
 	quiet := flags.Bool("quiet", false, "do not print progress to standard error")
-	file := flags.String("json", "", "also write all results to this `file`, as JSON")
+	file := flags.String("json", "", "also write all results to this `FILE`, as JSON")
 	return func(ctx context.Context, stdout io.Writer) error {
 		words := strings.Fields(*spawn)
 		if len(words) == 0 {

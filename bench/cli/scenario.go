@@ -6,7 +6,6 @@ import (
 	"encoding/csv"
 	"encoding/hex"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -26,17 +25,19 @@ import (
 	"dormouse/bench/scenario/runner"
 	"dormouse/bench/scenario/virtual"
 	"dormouse/bench/server"
+	"dormouse/internal/util/cmdtree"
 )
 
 var runCommand = command{
-	name:     "run",
-	operands: "SCENARIO.yaml",
-	summary:  "run a load test from a scenario file against any LwM2M server",
-	details: `Simulates the device groups of a scenario and runs its phases, shows live statistics,
+	use:   "run SCENARIO-FILE",
+	short: "run a load test from a scenario file against any LwM2M server",
+	long: `The command simulates the device groups of a scenario and runs its phases, shows live statistics,
 and checks the scenario's thresholds. docs/load-tests.md describes the file format.
+
   dormouse-bench run storm.yaml --spawn bin/dormouse --html storm.html
   dormouse-bench run plain.yaml --server coap://127.0.0.1:5683 --pid 4711 --json other.json
   dormouse-bench run storm.yaml --check
+
 The exit status is 0 if all thresholds are met, 1 if the run failed or was interrupted,
 2 if the command line or the scenario file is invalid, and 3 if a threshold is missed.`,
 	define: defineRun,
@@ -52,7 +53,7 @@ type runFlags struct {
 	check, keys, quiet       bool
 }
 
-func defineRun(flags *flag.FlagSet) func(context.Context, io.Writer) error {
+func defineRun(flags *cmdtree.FlagSet) func(context.Context, io.Writer) error {
 	var f runFlags
 	o := &f.options
 	flags.Func("server", "server `URI`, such as coap://host:5683, coaps://host:5684, "+
@@ -66,28 +67,28 @@ func defineRun(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 	flags.StringVar(&o.API, "api", "", "`URL` of the dormouse API, "+
 		"used to upload the devices' keys and to start observations and firmware updates")
 	flags.IntVar(&o.Meter.PID, "pid", 0, "process ID of a server on this machine, used to measure its CPU and memory usage")
-	flags.StringVar(&o.Meter.Data, "data", "", "the server's data `directory`, "+
+	flags.StringVar(&o.Meter.Data, "data", "", "the server's data `DIRECTORY`, "+
 		"used to measure disk usage (default with --spawn: a temporary directory)")
 	flags.BoolVar(&o.OwnPorts, "own-ports", false, "use a separate socket for each device even on loopback; "+
 		"required if the server runs in a container")
-	flags.Func("devices", "`number` of devices in the first group, overriding the scenario file", f.setDevices)
+	flags.Func("devices", "`NUMBER` of devices in the first group, overriding the scenario file", f.setDevices)
 	flags.StringVar(&o.Prefix, "prefix", "bench-", "prefix of the endpoint names, "+
 		"which is followed by the group name and the device's number")
 	f.dtls.defineKeys(flags)
 	f.certificates.define(flags)
 	flags.Uint64Var(&o.Seed, "seed", 0, "random seed for arrival times, packet loss and message IDs (default: a new seed for each run)")
 	flags.StringVar(&f.label, "label", "", "name of this run in reports (default: the server's address)")
-	flags.StringVar(&f.json, "json", "", "write the results to this JSON `file`, which other programs and dormouse-bench compare can read")
-	flags.StringVar(&f.html, "html", "", "write a report with charts to this `file`")
+	flags.StringVar(&f.json, "json", "", "write the results to this JSON `FILE`, which other programs and dormouse-bench compare can read")
+	flags.StringVar(&f.html, "html", "", "write a report with charts to this `FILE`")
 	f.profile.define(flags)
 	flags.BoolVar(&f.check, "check", false, "only check the scenario, and print what it would do")
 	flags.BoolVar(&f.keys, "keys", false, "only print the keys of the DTLS devices as CSV, so that you can import them into another server")
 	flags.BoolVar(&f.quiet, "quiet", false, "do not show live statistics")
 	return func(ctx context.Context, stdout io.Writer) error {
-		s, err := f.read(flags.Args())
+		s, err := f.read(flags.Arg(0))
 		switch {
 		case err != nil:
-			return statusError{statusUsage, err}
+			return cmdtree.Usagef("%v", err)
 		case f.check:
 			_, err = fmt.Fprint(stdout, s)
 			return err
@@ -130,12 +131,10 @@ func (f *runFlags) setDevices(text string) error {
 }
 
 // read checks the command line and reads the scenario.
-func (f *runFlags) read(files []string) (s *scenario.Scenario, err error) {
+func (f *runFlags) read(file string) (s *scenario.Scenario, err error) {
 	o := &f.options
 	f.spawn, o.API = strings.TrimSpace(f.spawn), strings.TrimSuffix(o.API, "/")
 	switch named := len(o.CoAP)+len(o.CoAPS)+len(o.TCP)+len(o.TLS) > 0; {
-	case len(files) != 1:
-		return nil, errors.New("specify exactly one scenario file")
 	case f.spawn != "" && (named || o.API != "" || o.Meter.PID != 0):
 		return nil, errors.New("--spawn cannot be combined with --server, --api or --pid")
 	case f.nodes < 1 || f.nodes > server.MostNodes || f.nodes > 1 && o.Meter.Data != "":
@@ -151,14 +150,14 @@ func (f *runFlags) read(files []string) (s *scenario.Scenario, err error) {
 	if o.Certificates, _, err = f.certificates.read(); err != nil {
 		return nil, err
 	}
-	if s, err = readFile(files[0], f.readScenario); err != nil {
+	if s, err = readFile(file, f.readScenario); err != nil {
 		return nil, err
 	}
-	s.Name = cmp.Or(s.Name, baseName(files[0]))
+	s.Name = cmp.Or(s.Name, baseName(file))
 	if o.Profile, err = f.profile.read(s, f.spawn != ""); err != nil {
 		return nil, err
 	}
-	return s, checkOutputs(files, f.json, f.html, f.profile.file)
+	return s, checkOutputs([]string{file}, f.json, f.html, f.profile.file)
 }
 
 func (f *runFlags) readScenario(r io.Reader) (*scenario.Scenario, error) {
@@ -230,7 +229,7 @@ func (f *runFlags) run(ctx context.Context, stdout io.Writer, s *scenario.Scenar
 	report.Label = cmp.Or(f.label, slices.Concat(o.CoAP, o.CoAPS, o.TCP, o.TLS)[0].String())
 	err = errors.Join(err, writeFile(f.json, report.WriteJSON), writeHTML(f.html, report), results.WriteText(stdout, report))
 	if err == nil && report.Missed() > 0 {
-		return statusError{statusMissed, fmt.Errorf("%d of %d thresholds were not met", report.Missed(), len(report.Verdicts))}
+		return cmdtree.StatusError{Status: statusMissed, Message: fmt.Sprintf("%d of %d thresholds were not met", report.Missed(), len(report.Verdicts))}
 	}
 	return err
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -16,25 +15,28 @@ import (
 	"dormouse/bench/echo"
 	"dormouse/bench/server"
 	"dormouse/bench/speed"
+	"dormouse/internal/util/cmdtree"
 )
 
 var speedCommand = command{
-	name:    "speed",
-	summary: "check CPU time per exchange against the project's goals and another build",
-	details: `Measures the CPU time per message on one node and on three nodes, and reports which of
+	use:   "speed",
+	short: "check CPU time per exchange against the project's goals and another build",
+	long: `The command measures the CPU time per message on one node and on three nodes, and reports which of
 the project's performance goals are met. In the first rows of the table, each device in a
 fleet of sleeping DTLS devices sends one Send, Update or notification, and CPU time is
 counted until all devices are asleep again. In the other rows, the devices stay awake.
 Each round measures the --spawn build, the --against build and a bare UDP echo in turn.
 The table shows the medians of all rounds. Run the command on an otherwise idle machine.
+
   dormouse-bench speed --spawn bin/dormouse --against /usr/bin/dormouse
   dormouse-bench speed --only "Send|Update from" --rounds 1 --profiles profiles
+
 The goals in µs assume a machine on which the echo takes 4 to 5 µs per exchange with
 256 datagrams in flight.`,
 	define: defineSpeed,
 }
 
-func defineSpeed(flags *flag.FlagSet) func(context.Context, io.Writer) error {
+func defineSpeed(flags *cmdtree.FlagSet) func(context.Context, io.Writer) error {
 	o := speed.Options{Echo: echo.Run, Progress: os.Stderr}
 	spawn := flags.String("spawn", "bin/dormouse", "command that starts the server: the program and its flags, separated by spaces")
 	against := flags.String("against", "", "another build of the server to compare with, in the same format as --spawn")
@@ -48,31 +50,31 @@ func defineSpeed(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 		"round; with 0, they stay loaded in the server's memory")
 	flags.BoolVar(&o.Fresh, "fresh", false, "use new nodes and new sleeping devices for each round, "+
 		"so that every message is a device's first")
-	flags.StringVar(&o.Profiles, "profiles", "", "save the nodes' CPU profiles in this `directory`, "+
+	flags.StringVar(&o.Profiles, "profiles", "", "save the nodes' CPU profiles in this `DIRECTORY`, "+
 		"for the rows that measure sleeping devices")
 	flags.IntVar(&o.Devices, "devices", 20_000, "number of devices that register in each round of the rows in which devices stay awake")
 	flags.IntVar(&o.Hot, "hot", 1024, "how many of the --devices send Updates and notifications and therefore stay awake")
-	flags.StringVar(&o.Dir, "dir", "", "`directory` in which the data directories are created; "+
+	flags.StringVar(&o.Dir, "dir", "", "`DIRECTORY` in which the data directories are created; "+
 		"it must be on a disk that really syncs writes (default: the temporary directory)")
 	sizes := flags.String("cluster-sizes", "", "instead of the usual rows, compare a Send from sleep on clusters with these numbers of nodes, such as 3,5,9")
 	rate := flags.Int("rate-per-node", 0, "with --cluster-sizes, make this many Sends per second for each node during --duration, instead of a burst")
-	file := flags.String("json", "", "also write the results of all rounds to this `file`, as JSON")
+	file := flags.String("json", "", "also write the results of all rounds to this `FILE`, as JSON")
 
 	return func(ctx context.Context, stdout io.Writer) error {
 		o.Program = strings.Fields(*spawn)
 		o.Against = strings.Fields(*against)
 		if *rate < 0 || *rate > 0 && *sizes == "" {
-			return statusError{statusUsage, errors.New("--rate-per-node must be positive, and needs --cluster-sizes")}
+			return cmdtree.Usagef("--rate-per-node must be positive, and needs --cluster-sizes")
 		}
 		if *sizes != "" {
 			if *only != "" || o.Fresh || *rate == 0 && (*against != "" || o.Profiles != "") {
-				return statusError{statusUsage, errors.New("--cluster-sizes cannot be combined with --only or --fresh, and needs --rate-per-node for --against or --profiles")}
+				return cmdtree.Usagef("--cluster-sizes cannot be combined with --only or --fresh, and needs --rate-per-node for --against or --profiles")
 			}
 			return compareClusters(ctx, o, *sizes, *rate, stdout, *file)
 		}
 		var err error
 		if o.Goals, err = chooseGoals(*only); err != nil {
-			return statusError{statusUsage, err}
+			return cmdtree.Usagef("%v", err)
 		}
 		table, err := speed.Run(ctx, o)
 		return errors.Join(err, table.WriteText(stdout), writeFile(*file, table.WriteJSON))
@@ -85,7 +87,7 @@ func compareClusters(ctx context.Context, o speed.Options, list string, rate int
 	for text := range strings.SplitSeq(list, ",") {
 		n, err := strconv.Atoi(strings.TrimSpace(text))
 		if err != nil || n < 1 || n > server.MostNodes {
-			return statusError{statusUsage, fmt.Errorf("--cluster-sizes: %q is not a number between 1 and %d", text, server.MostNodes)}
+			return cmdtree.Usagef("--cluster-sizes: %q is not a number between 1 and %d", text, server.MostNodes)
 		}
 		sizes = append(sizes, n)
 	}

@@ -2,17 +2,17 @@ package cli
 
 import (
 	"errors"
-	"flag"
 	"strings"
 	"time"
 
 	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
 	"dormouse/bench/scenario"
+	"dormouse/internal/util/cmdtree"
 )
 
 // defineTraits adds the flags that say how simulated devices differ, and when they drift.
-func defineTraits(flags *flag.FlagSet, o *device.Options) {
+func defineTraits(flags *cmdtree.FlagSet, o *device.Options) {
 	flags.Func("models", "hardware models to report in /3/0/1, such as A,B,C; "+
 		"each device is assigned one of the models", func(s string) error {
 		o.Models = splitNames(s)
@@ -42,7 +42,7 @@ func defineTraits(flags *flag.FlagSet, o *device.Options) {
 	defineShare(flags, "drift-share", "percentage of the devices that --drift affects", &o.Drift.Share)
 }
 
-func defineShare(flags *flag.FlagSet, name, usage string, share *float64) {
+func defineShare(flags *cmdtree.FlagSet, name, usage string, share *float64) {
 	flags.Func(name, usage+", such as 2% (default: all)", func(s string) (err error) {
 		*share, err = scenario.Share.Parse(s)
 		if err != nil || *share == 0 || *share > 1 {

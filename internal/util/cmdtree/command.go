@@ -1,9 +1,9 @@
-// Package cmdtree builds the commands of the dormouse program into one spf13/cobra command tree.
+// Package cmdtree builds the commands of a program into one spf13/cobra command tree.
 //
-// Each command's source file declares a Command with its verbs (subcommands), arguments and flags, and
-// calls Register. Parsing, help, the manual page, the reference in docs and shell completion are all
-// derived from that declaration. A verb never silently ignores a flag: it rejects the flags of its
-// sibling verbs.
+// Each command's source file declares a Command with its verbs (subcommands), arguments and flags. The commands of
+// dormouse call Register, and another program lists its commands in a Tree. Parsing, help, the manual page, the
+// reference in docs and shell completion are all derived from that declaration. A verb never silently ignores a flag:
+// it rejects the flags of its sibling verbs.
 //
 // The only command that this package defines is help. The package does not depend on the HTTP API.
 package cmdtree
@@ -25,7 +25,7 @@ type System struct {
 	Getenv   func(string) string
 }
 
-// Command declares a command of the dormouse program, or a verb (subcommand) of such a command.
+// Command declares a command of a program, or a verb (subcommand) of such a command.
 type Command struct {
 	// Use is the command's name followed by its arguments, such as "add NAME [ROLE...]". Run is called
 	// only if the number of arguments matches and no argument is empty. An argument or flag whose placeholder is
@@ -69,27 +69,17 @@ type Command struct {
 // FlagSet is the set of flags of one command or verb.
 type FlagSet = pflag.FlagSet
 
-// Topic is a heading in the list of commands.
+// Topic is a heading in the list of commands. It is an index into Tree.Topics.
 type Topic int
 
-// These are the topics, in the order in which the help lists them.
-const (
-	Devices Topic = iota
-	Operations
-	Access
-	Cluster
-	Program
-)
-
-var topicTitles = []string{"Devices and their data", "Operations on devices", "Users and tenants", "Running a cluster", "This program"}
-
-// declarations holds the functions passed to Register. It is written only during package
-// initialization.
-var declarations []func(System) Command
-
-// Register adds a command to the program. Call it from an init function. The function declare is called again
-// for each command line that is run, so its local variables can hold the values of flags.
-func Register(declare func(System) Command) { declarations = append(declarations, declare) }
+// Tree declares a program and its commands. Its flags are bound to variables, so it serves only one command line.
+type Tree struct {
+	Name     string
+	Usage    []Entry  // the ways to call the program, with which its help begins
+	Hint     string   // the paragraph that follows them
+	Topics   []string // the headings in the list of commands; help is listed under the last one
+	Commands []Command
+}
 
 // These are the keys under which this package stores settings in cobra's annotations.
 const (
@@ -107,28 +97,26 @@ func MarkCommon(flags *FlagSet, names ...string) {
 	}
 }
 
-// newTree builds the cobra tree of all registered commands. A tree must be used for only one command
-// line.
-func newTree(system System) *cobra.Command {
-	root := &cobra.Command{Use: "dormouse", SilenceErrors: true, SilenceUsage: true}
+// build converts the declaration to cobra's commands.
+func (t Tree) build(system System) *cobra.Command {
+	root := &cobra.Command{Use: t.Name, SilenceErrors: true, SilenceUsage: true}
 	root.CompletionOptions.DisableDefaultCmd = true
 	root.SetOut(system.Out)
 	root.SetErr(system.Err)
 	root.SetFlagErrorFunc(explainFlagError)
-	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) { writeHelp(system.Out, cmd) })
-	for _, title := range topicTitles {
+	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) { t.writeHelp(system.Out, cmd) })
+	for _, title := range t.Topics {
 		root.AddGroup(&cobra.Group{ID: title, Title: title})
 	}
-	for _, declare := range declarations {
-		c := declare(system)
+	for _, c := range t.Commands {
 		cmd := c.build(&c)
-		cmd.GroupID = topicTitles[c.Topic]
+		cmd.GroupID = t.Topics[c.Topic]
 		if singular, plural := strings.CutSuffix(cmd.Name(), "s"); plural {
 			cmd.Aliases = []string{singular}
 		}
 		root.AddCommand(cmd)
 	}
-	addHelpCommand(root)
+	addHelpCommand(root, t.Topics[len(t.Topics)-1])
 	return root
 }
 

@@ -11,9 +11,9 @@ import (
 
 // addHelpCommand installs a replacement for cobra's help command, because the original exits with
 // status 0 for an unknown command name.
-func addHelpCommand(root *cobra.Command) {
+func addHelpCommand(root *cobra.Command, topic string) {
 	help := &cobra.Command{
-		Use: "help [COMMAND] [VERB]", Short: "list the commands, or explain one", GroupID: topicTitles[Program],
+		Use: "help [COMMAND] [VERB]", Short: "list the commands, or explain one", GroupID: topic,
 		ValidArgs: childNames(root), DisableFlagParsing: true,
 		RunE: func(_ *cobra.Command, names []string) error {
 			if len(names) == 0 {
@@ -35,13 +35,13 @@ func addHelpCommand(root *cobra.Command) {
 
 // writeHelp writes the help text for the whole program, a command or a verb to out, formatted for a
 // terminal.
-func writeHelp(out io.Writer, cmd *cobra.Command) {
+func (t Tree) writeHelp(out io.Writer, cmd *cobra.Command) {
 	page := &Text{Out: out}
 	page.Heading(1, "Usage")
 	if !cmd.HasParent() {
-		page.List([]Entry{{"dormouse [FLAGS]", "run a node of the LwM2M server"}, {"dormouse COMMAND ...", ""}})
+		page.List(t.Usage)
 		page.indent = ""
-		page.Paragraph("dormouse help COMMAND explains a command. dormouse --help also lists the flags of a node.")
+		page.Paragraph(t.Hint)
 		for _, topic := range cmd.Groups() {
 			var commands []Entry
 			for _, c := range commandsOf(topic, cmd) {
@@ -62,10 +62,10 @@ func writeHelp(out io.Writer, cmd *cobra.Command) {
 
 const commonTitle = "Flags of all commands that call a node"
 
-// WriteReference writes the reference documentation of all commands to page, grouped by topic. Each
+// WriteReference writes the reference documentation of all registered commands to page, grouped by topic. Each
 // topic gets a level 1 heading.
 func WriteReference(page Page) {
-	root := newTree(System{})
+	root := registered(System{}).build(System{})
 	page.Heading(1, commonTitle)
 	for _, cmd := range root.Commands() {
 		if common := listFlags(cmd, true); len(common) > 0 {
@@ -142,7 +142,11 @@ func listFlags(cmd *cobra.Command, common bool) (list []Entry) {
 		if !slices.Contains([]string{"", "0", "0s", "false", "[]"}, f.DefValue) {
 			text += " (default " + f.DefValue + ")"
 		}
-		list = append(list, Entry{strings.TrimSpace("--" + f.Name + " " + value), text})
+		dashes := "--"
+		if len(f.Name) == 1 {
+			dashes = "-"
+		}
+		list = append(list, Entry{strings.TrimSpace(dashes + f.Name + " " + value), text})
 	}
 	cmd.Flags().VisitAll(add)
 	cmd.PersistentFlags().VisitAll(add)
@@ -154,7 +158,8 @@ func listFlags(cmd *cobra.Command, common bool) (list []Entry) {
 // flags that are offered when the words name no command.
 func Complete(words []string, rootFlags func(*FlagSet)) []string {
 	var out strings.Builder
-	root := newTree(System{Out: &out, Err: io.Discard})
+	system := System{Out: &out, Err: io.Discard}
+	root := registered(system).build(system)
 	rootFlags(root.Flags())
 	root.SetArgs(append([]string{cobra.ShellCompNoDescRequestCmd}, words...))
 	if root.Execute() != nil {

@@ -29,7 +29,15 @@ type Exit int
 
 func (e Exit) Error() string { return fmt.Sprintf("status %d", int(e)) }
 
-// These are the exit statuses that Run uses for errors other than Exit.
+// StatusError is a failure that is printed like any other, but has an exit status of its own.
+type StatusError struct {
+	Status  int
+	Message string
+}
+
+func (e StatusError) Error() string { return e.Message }
+
+// These are the exit statuses that Run uses for all other errors.
 const (
 	statusFailed = 1
 	statusUsage  = 2
@@ -37,8 +45,8 @@ const (
 
 // Run executes the named command with the given command-line words, prints any error to system.Err, and
 // returns the exit status.
-func Run(system System, name string, words []string) int {
-	root := newTree(system)
+func (t Tree) Run(system System, name string, words []string) int {
+	root := t.build(system)
 	cmd := findChild(root, name)
 	if cmd == nil {
 		return int(refuseCommand(root, name))
@@ -52,10 +60,13 @@ func Run(system System, name string, words []string) int {
 	}
 	// Escape control characters, because the error may quote a name that a device or another user
 	// chose.
-	fmt.Fprintf(system.Err, "dormouse %s: %s\n", cmd.Name(), jsontext.EscapeControls(errortext.Plain(err.Error())))
+	fmt.Fprintf(system.Err, "%s: %s\n", cmd.CommandPath(), jsontext.EscapeControls(errortext.Plain(err.Error())))
 	if _, ok := errors.AsType[UsageError](err); ok {
-		fmt.Fprintf(system.Err, "Usage: see dormouse %s --help\n", cmd.Name())
+		fmt.Fprintf(system.Err, "Usage: see %s --help\n", cmd.CommandPath())
 		return statusUsage
+	}
+	if failure, ok := errors.AsType[StatusError](err); ok {
+		return failure.Status
 	}
 	return statusFailed
 }
@@ -128,7 +139,7 @@ func checkSiblingFlags(cmd *cobra.Command, given []givenFlag) {
 // refuseCommand prints an error for an unknown command name, with a suggestion if a similar name
 // exists, and returns the exit status for a usage error.
 func refuseCommand(root *cobra.Command, name string) Exit {
-	root.PrintErrf("dormouse: unknown command %q%s\nRun dormouse help to list the commands.\n", name, usertext.Suggest(name, childNames(root)))
+	root.PrintErrf("%s: unknown command %q%s\nRun %[1]s help to list the commands.\n", root.Name(), name, usertext.Suggest(name, childNames(root)))
 	return statusUsage
 }
 
