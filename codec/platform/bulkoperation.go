@@ -270,14 +270,6 @@ type BulkDevice struct {
 	Waiting   string `json:"waiting,omitempty"` // why the operation is PENDING
 }
 
-// Timestamp is a time.Time that is encoded to JSON in Cumulocity IoT's time format.
-type Timestamp struct{ time.Time }
-
-// MarshalJSON implements json.Marshaler.
-func (t Timestamp) MarshalJSON() ([]byte, error) {
-	return append(AppendTime([]byte{'"'}, t.Time), '"'), nil
-}
-
 // BulkOperationAddress returns the API path of the bulk operation with the given ID.
 func BulkOperationAddress(id int64) string {
 	return BulkOperationsPath + "/" + strconv.FormatInt(id, 10)

@@ -1,6 +1,7 @@
 package platform
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 )
@@ -92,4 +93,47 @@ func ParseCollection(body []byte, name string) (c Collection, err error) {
 	r.fragments = Fragments{{"self", page["self"]}, {"next", page["next"]}, {"prev", page["prev"]}}
 	c.Self, c.Next, c.Prev = r.text("self"), r.text("next"), r.text("prev")
 	return c, r.err
+}
+
+// A Page decodes a response that consists of one list, with or without paging, such as {"nodes":[…]}.
+type Page[T any] struct {
+	Items      []T
+	Next       string // the link to the next page; empty on the last page
+	Statistics PageStatistics
+}
+
+// PageStatistics says which page of a collection a response holds. The totals are present only on request.
+type PageStatistics struct {
+	CurrentPage   int64 `json:"currentPage"`
+	PageSize      int64 `json:"pageSize"`
+	TotalPages    int64 `json:"totalPages,omitempty"`
+	TotalElements int64 `json:"totalElements,omitempty"`
+}
+
+// UnmarshalJSON implements json.Unmarshaler. The items are those of the object's only array, whatever its name.
+func (p *Page[T]) UnmarshalJSON(text []byte) error {
+	var members Members
+	err := json.Unmarshal(text, &members)
+	if err != nil {
+		return err
+	}
+	*p = Page[T]{}
+	var lists []json.RawMessage
+	for name, raw := range members {
+		switch {
+		case name == "next":
+			err = cmp.Or(err, json.Unmarshal(raw, &p.Next))
+		case name == "statistics":
+			err = cmp.Or(err, json.Unmarshal(raw, &p.Statistics))
+		case raw[0] == '[':
+			lists = append(lists, raw)
+		}
+	}
+	if len(lists) > 1 {
+		return fmt.Errorf("%w: the response contains several lists", ErrShape)
+	}
+	if err != nil || len(lists) == 0 { // an empty list may be null
+		return err
+	}
+	return json.Unmarshal(lists[0], &p.Items)
 }

@@ -1,7 +1,5 @@
 package platform
 
-import "encoding/json"
-
 // Connection is the API's description of how a device connects to the server.
 type Connection struct {
 	// Transport is the transport that the device has used last.
@@ -47,32 +45,4 @@ type Handshakes struct {
 	WakeUps int `json:"wakeUps"`
 	// MostlyFull means that the device makes a full handshake on more than half of its wake-ups.
 	MostlyFull bool `json:"mostlyFull"`
-}
-
-// append appends c to dst as a JSON object.
-func (c *Connection) append(dst []byte) []byte {
-	o := newObject(dst)
-	o.text("transport", string(c.Transport))
-	if c.ConnectionID != nil {
-		o.bool("connectionId", *c.ConnectionID)
-	}
-	if c.Disconnected != "" {
-		o.text("disconnected", string(c.Disconnected))
-	}
-	if h := c.Handshakes; h != nil {
-		counts := newObject(append(o.buf, `,"handshakes":`...))
-		counts.integer("full", int64(h.Full))
-		counts.integer("resumed", int64(h.Resumed))
-		counts.integer("wakeUps", int64(h.WakeUps))
-		counts.bool("mostlyFull", h.MostlyFull)
-		o.buf = counts.close()
-	}
-	if c.Traffic != nil {
-		raw, _ := json.Marshal(c.Traffic) // numbers and plain text cannot fail
-		o.raw("traffic", raw)
-	}
-	if c.RoundTripMillis != 0 {
-		o.integer("roundTripMillis", c.RoundTripMillis)
-	}
-	return o.close()
 }

@@ -38,12 +38,25 @@ const (
 )
 
 // AppendCredentials appends {"endpointId","lwm2mPskId","lastUpdated"}.
-func AppendCredentials(dst []byte, c *Credentials) []byte {
-	o := newObject(dst)
-	o.text(endpointName, c.Endpoint)
-	o.text(identityName, c.Identity)
-	o.time("lastUpdated", c.Updated)
-	return o.close()
+func AppendCredentials(dst []byte, c *Credentials) []byte { return append(dst, Encode(c.JSON())...) }
+
+// CredentialsJSON is the form in which the API shows credentials. It never has the key.
+type CredentialsJSON struct {
+	Endpoint string    `json:"endpointId"`
+	Identity string    `json:"lwm2mPskId"`
+	Updated  Timestamp `json:"lastUpdated,omitzero"`
+}
+
+// JSON returns the credentials as the API shows them.
+func (c *Credentials) JSON() CredentialsJSON {
+	return CredentialsJSON{c.Endpoint, c.Identity, Timestamp{c.Updated}}
+}
+
+// NewCredentialsJSON is the request that sets a pre-shared key.
+type NewCredentialsJSON struct {
+	Endpoint string `json:"endpointId,omitempty"` // may be omitted if the URL has it
+	Identity string `json:"lwm2mPskId,omitempty"` // may be omitted in a rotation
+	Key      string `json:"lwm2mPskKey"`          // in hexadecimal
 }
 
 // ParseCredentials reads what AppendCredentials wrote, as a client does.
@@ -110,9 +123,5 @@ func ParseKey(digits string) ([]byte, error) {
 
 // Append appends the body of a POST.
 func (n NewCredentials) Append(dst []byte) []byte {
-	o := newObject(dst)
-	o.text(endpointName, n.Endpoint)
-	o.text(identityName, n.Identity)
-	o.text(keyName, hex.EncodeToString(n.Key))
-	return o.close()
+	return append(dst, Encode(NewCredentialsJSON{n.Endpoint, n.Identity, hex.EncodeToString(n.Key)})...)
 }

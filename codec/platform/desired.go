@@ -64,3 +64,9 @@ func (k *Keep) UnmarshalJSON(text []byte) error {
 }
 
 var errKeep = errors.New(`the field "keep" must be true or "report"; to remove the desired state, send a DELETE request`)
+
+// KeepRequest is the request that makes a profile the desired state of a device.
+type KeepRequest struct {
+	Profile string `json:"profile"`
+	Keep    Keep   `json:"keep"`
+}

@@ -31,19 +31,19 @@ func DeviceAddress(device, part string) string {
 }
 
 // Suspension is the body that suspends a device or resumes it.
-type Suspension struct{ Suspended bool }
+type Suspension struct {
+	Suspended bool `json:"suspended"`
+}
+
+// RecordingChange is the request that starts or stops the recording of a device's messages.
+type RecordingChange struct {
+	On bool `json:"recording"`
+}
 
 // ParseSuspension reads {"suspended": true}.
 func ParseSuspension(body []byte) (s Suspension, err error) {
 	s.Suspended, err = parseSwitch(body, "suspended")
 	return s, err
-}
-
-// Append appends what ParseSuspension reads.
-func (s Suspension) Append(dst []byte) []byte {
-	o := newObject(dst)
-	o.bool("suspended", s.Suspended)
-	return o.close()
 }
 
 // ParseRecording reads {"recording":true}.
@@ -57,11 +57,9 @@ func parseSwitch(body []byte, name string) (on bool, err error) {
 	return on, cmp.Or(r.err, r.fragments.Only(name))
 }
 
-// AppendMove appends what ParseMove reads.
-func AppendMove(dst []byte, tenant string) []byte {
-	o := newObject(dst)
-	o.text("tenant", tenant)
-	return o.close()
+// Move is the request that moves a device to another tenant, and its response.
+type Move struct {
+	Tenant string `json:"tenant"`
 }
 
 // ParseMove reads {"tenant": "t1"}, the tenant that a device goes to.

@@ -162,20 +162,35 @@ func TestBinary(t *testing.T) {
 	}
 }
 
-var ann = User{
-	Tenant: "t1", Name: "ann@example.org", FirstName: "Ann", LastName: "Lee", Email: "ann@example.org", Phone: "+1234567890", Enabled: true, PasswordChanged: at,
-	Roles: []Role{{"ROLE_INVENTORY_READ", "ROLE_INVENTORY_READ"}}, Custom: json.RawMessage(`{"language":"en"}`),
-	Groups: []Group{{2, "operators", []Role{{"ROLE_INVENTORY_READ", "ROLE_INVENTORY_READ"}, {"ROLE_DEVICE_CONTROL_ADMIN", "ROLE_DEVICE_CONTROL_ADMIN"}}}},
+func ann(base string) User {
+	u := User{
+		Name: "ann@example.org", FirstName: "Ann", LastName: "Lee", Email: "ann@example.org", Phone: "+1234567890", Enabled: true,
+		PasswordChanged: Stamp(at), Custom: json.RawMessage(`{"language":"en"}`),
+	}
+	u.Link("t1", base, []Group{NewGroup("t1", base, 2, "operators", []string{"ROLE_INVENTORY_READ", "ROLE_DEVICE_CONTROL_ADMIN"})})
+	return u
+}
+
+// checkBothDirections checks that v is written as form, and that form is read as v.
+func checkBothDirections[T any](t *testing.T, v T, form string) {
+	t.Helper()
+	if got := string(Encode(v)); got != form {
+		t.Errorf("got  %s\nwant %s", got, form)
+	}
+	var read T
+	err := json.Unmarshal([]byte(form), &read)
+	if err != nil || !reflect.DeepEqual(read, v) {
+		t.Errorf("read %+v, %v", read, err)
+	}
 }
 
 const person = `"userName":"ann@example.org","firstName":"Ann","lastName":"Lee","displayName":"Ann Lee","email":"ann@example.org","phone":"+1234567890","enabled":true,` +
 	`"shouldResetPassword":false,"lastPasswordChange":"2026-01-31T12:00:00.007Z","customProperties":{"language":"en"},"deviceGroups":null,`
 
 func TestUser(t *testing.T) {
-	form := string(AppendUser(nil, &ann, ""))
+	form := string(Encode(ann("")))
 	want := `{"id":"ann@example.org","self":"/user/t1/users/ann@example.org",` + person +
-		`"roles":{"self":"/user/t1/users/ann@example.org/roles","references":[{"role":{"id":"ROLE_INVENTORY_READ","name":"ROLE_INVENTORY_READ","self":"/user/roles/ROLE_INVENTORY_READ"},` +
-		`"self":"/user/t1/users/ann@example.org/roles/ROLE_INVENTORY_READ"}]},` +
+		`"roles":{"self":"/user/t1/users/ann@example.org/roles","references":[]},` +
 		`"groups":{"self":"/user/t1/users/ann@example.org/groups","references":[{"group":{"id":2,"name":"operators","self":"/user/t1/groups/2","roles":{"self":"/user/t1/groups/2/roles","references":[` +
 		`{"role":{"id":"ROLE_INVENTORY_READ","name":"ROLE_INVENTORY_READ","self":"/user/roles/ROLE_INVENTORY_READ"},"self":"/user/t1/groups/2/roles/ROLE_INVENTORY_READ"},` +
 		`{"role":{"id":"ROLE_DEVICE_CONTROL_ADMIN","name":"ROLE_DEVICE_CONTROL_ADMIN","self":"/user/roles/ROLE_DEVICE_CONTROL_ADMIN"},"self":"/user/t1/groups/2/roles/ROLE_DEVICE_CONTROL_ADMIN"}]}},` +
@@ -183,22 +198,24 @@ func TestUser(t *testing.T) {
 	if form != want {
 		t.Errorf("got  %s\nwant %s", form, want)
 	}
-	form = string(AppendCurrentUser(nil, &ann, base))
+	form = string(Encode(ann(base).AsCurrent(base)))
 	want = `{"id":"ann@example.org","self":"http://127.0.0.1:8080/user/currentUser",` + person +
 		`"effectiveRoles":[{"id":"ROLE_INVENTORY_READ","name":"ROLE_INVENTORY_READ","self":"http://127.0.0.1:8080/user/roles/ROLE_INVENTORY_READ"},` +
 		`{"id":"ROLE_DEVICE_CONTROL_ADMIN","name":"ROLE_DEVICE_CONTROL_ADMIN","self":"http://127.0.0.1:8080/user/roles/ROLE_DEVICE_CONTROL_ADMIN"}],"devicePermissions":{}}`
 	if form != want {
 		t.Errorf("got  %s\nwant %s", form, want)
 	}
-	if form := string(AppendUser(nil, &User{Tenant: "t", Name: "b"}, "")); !strings.HasPrefix(form, `{"id":"b","self":"/user/t/users/b","userName":"b","enabled":false,"shouldResetPassword":false,"deviceGroups":null,"roles":{`) {
+	bare := User{Name: "b"}
+	bare.Link("t", "", nil)
+	if form := string(Encode(bare)); !strings.HasPrefix(form, `{"id":"b","self":"/user/t/users/b","userName":"b","enabled":false,"shouldResetPassword":false,"deviceGroups":null,"roles":{`) {
 		t.Error(form)
 	}
 }
 
 func TestUserChange(t *testing.T) {
-	body := AppendUser(nil, &ann, base) // which a client writes back
+	body := []byte(Encode(ann(base))) // which a client writes back
 	c, err := ParseUserChange(body)
-	if err != nil || *c.Name != ann.Name || *c.FirstName != "Ann" || !*c.Enabled || c.Password != nil || string(c.Custom) != `{"language":"en"}` {
+	if err != nil || *c.Name != ann("").Name || *c.FirstName != "Ann" || !*c.Enabled || c.Password != nil || string(c.Custom) != `{"language":"en"}` {
 		t.Errorf("%+v, %v", c, err)
 	}
 	c, err = ParseNewUser([]byte(`{"userName":"bob","password":"planted-secret","enabled":null,"email":""}`))
@@ -227,7 +244,7 @@ func TestUserChange(t *testing.T) {
 
 var tenant = Tenant{
 	ID: "t1", Domain: "t1.example.org", Company: "Lee & Co", Status: TenantActive, AdminName: "ann", AdminEmail: "ann@example.org",
-	ContactName: "Ann", ContactPhone: "+1", Parent: "management", Created: at, Custom: json.RawMessage(`{"a":1}`),
+	ContactName: "Ann", ContactPhone: "+1", Parent: "management", Created: Stamp(at), Custom: json.RawMessage(`{"a":1}`),
 }
 
 const tenantForm = `{"id":"t1","self":"http://127.0.0.1:8080/tenant/tenants/t1","domain":"t1.example.org","company":"Lee & Co","status":"ACTIVE","adminName":"ann","adminEmail":"ann@example.org",` +
@@ -235,17 +252,13 @@ const tenantForm = `{"id":"t1","self":"http://127.0.0.1:8080/tenant/tenants/t1",
 	`"applications":{"self":"http://127.0.0.1:8080/tenant/tenants/t1/applications","references":[]},"customProperties":{"a":1}}`
 
 func TestTenantBothDirections(t *testing.T) {
-	if got := string(AppendTenant(nil, &tenant, base)); got != tenantForm {
-		t.Errorf("got  %s\nwant %s", got, tenantForm)
-	}
-	if got, err := ParseTenant([]byte(tenantForm)); err != nil || !reflect.DeepEqual(got, tenant) {
-		t.Errorf("parsed %+v, %v", got, err)
-	}
+	tenant := tenant
+	tenant.Link(base)
+	checkBothDirections(t, tenant, tenantForm)
+	tenant.Link("")
 	want := `{"name":"t1","domainName":"t1.example.org","allowCreateTenants":false,"parent":"management","self":"/tenant/currentTenant",` +
 		`"applications":{"self":"/tenant/tenants/t1/applications","references":[]},"customProperties":{"a":1}}`
-	if got := string(AppendCurrentTenant(nil, &tenant, "")); got != want {
-		t.Errorf("got  %s\nwant %s", got, want)
-	}
+	checkBothDirections(t, tenant.AsCurrent(""), want)
 }
 
 func TestTenantChange(t *testing.T) {
@@ -274,26 +287,16 @@ const auditForm = `{"id":"123","self":"http://127.0.0.1:8080/audit/auditRecords/
 	`{"attribute":"email","changeType":"ADDED","newValue":"a@b"},{"attribute":"phone","changeType":"REMOVED","previousValue":{"n":1}}]}`
 
 func TestAuditRecordBothDirections(t *testing.T) {
-	a := AuditRecord{
-		ID: "123", Type: "User", Activity: "User updated", Text: "ann was changed", Severity: Information, User: "bob", App: "devicemanagement",
-		Time: at, Created: at.Add(time.Second), Source: "24",
-		Changes: []AuditChange{{"enabled", "Boolean", json.RawMessage("true"), json.RawMessage("false")}, {"email", "", nil, json.RawMessage(`"a@b"`)}, {"phone", "", json.RawMessage(`{"n":1}`), nil}},
-	}
-	if got := string(AppendAuditRecord(nil, &a, base)); got != auditForm {
-		t.Errorf("got  %s\nwant %s", got, auditForm)
-	}
-	if got, err := ParseAuditRecord([]byte(auditForm)); err != nil || !reflect.DeepEqual(got, a) {
-		t.Errorf("parsed %+v, %v", got, err)
-	}
-	bare := AuditRecord{ID: "1", Type: "Inventory", Activity: "x", Text: "y"}
-	if got := string(AppendAuditRecord(nil, &bare, "")); got != `{"id":"1","self":"/audit/auditRecords/1","type":"Inventory","activity":"x","text":"y","changes":[]}` {
-		t.Error(got)
-	}
-	for _, wrong := range []string{`{"source":5}`, `{"source":{"id":[]}}`, `{"changes":{}}`, `{"time":"noon"}`, `{"user":1}`} {
-		if _, err := ParseAuditRecord([]byte(wrong)); !errors.Is(err, ErrShape) {
-			t.Errorf("%s: %v", wrong, err)
-		}
-	}
+	checkBothDirections(t, AuditRecord{
+		ID: "123", Self: base + AuditPath + "/123", Type: "User", Activity: "User updated", Text: "ann was changed", Severity: Information,
+		User: "bob", App: "devicemanagement", Time: Stamp(at), Created: Stamp(at.Add(time.Second)), Source: sourceOf("24", base),
+		Changes: []AuditChange{
+			{"enabled", "REPLACED", "Boolean", json.RawMessage("true"), json.RawMessage("false")},
+			{"email", "ADDED", "", nil, json.RawMessage(`"a@b"`)}, {"phone", "REMOVED", "", json.RawMessage(`{"n":1}`), nil},
+		},
+	}, auditForm)
+	bare := AuditRecord{ID: "1", Self: AuditPath + "/1", Type: "Inventory", Activity: "x", Text: "y", Changes: []AuditChange{}}
+	checkBothDirections(t, bare, `{"id":"1","self":"/audit/auditRecords/1","type":"Inventory","activity":"x","text":"y","changes":[]}`)
 }
 
 // The root document leads somewhere: every link begins with its part's address.
@@ -346,10 +349,8 @@ func TestMediaNames(t *testing.T) {
 func TestDirectoryCutAtEveryByte(t *testing.T) {
 	cut(t, externalForm, ParseExternalID)
 	cut(t, externalForm, func(b []byte) (ExternalID, error) { return ParseNewExternalID(b, 24) })
-	cut(t, tenantForm, ParseTenant)
 	cut(t, tenantForm, ParseTenantChange)
-	cut(t, auditForm, ParseAuditRecord)
-	cut(t, string(AppendUser(nil, &ann, base)), ParseUserChange)
+	cut(t, string([]byte(Encode(ann(base)))), ParseUserChange)
 	cut(t, `{"references":[{"managedObject":{"id":"5"}}]}`, func(b []byte) ([]ids.Object, error) {
 		list, _, err := ParseReferences(b)
 		return list, err
@@ -369,16 +370,14 @@ func FuzzDirectory(f *testing.F) {
 	for _, form := range []string{externalForm, tenantForm, auditForm, `{"managedObject":{"id":"5"}}`, `{"references":[{"managedObject":{"id":"5"}}]}`, `{"userName":"b","password":"p"}`} {
 		f.Add([]byte(form))
 	}
-	f.Add(AppendUser(nil, &ann, base))
+	f.Add([]byte(Encode(ann(base))))
 	f.Fuzz(func(t *testing.T, body []byte) {
 		checkAgain(t, body, ParseExternalID, func(e ExternalID) []byte { return AppendExternalID(nil, &e, base) })
-		checkAgain(t, body, ParseTenant, func(v Tenant) []byte { return AppendTenant(nil, &v, base) })
-		checkAgain(t, body, ParseAuditRecord, func(a AuditRecord) []byte { return AppendAuditRecord(nil, &a, base) })
 		ParseTenantChange(body)
 		ParseReferences(body)
 		if c, err := ParseNewUser(body); err == nil {
-			u := User{Tenant: "t", Name: *c.Name, Custom: c.Custom}
-			if form := AppendUser(nil, &u, base); !json.Valid(form) {
+			u := User{Name: *c.Name, Custom: c.Custom}
+			if form := Encode(u); !json.Valid(form) {
 				t.Fatalf("%s", form)
 			}
 		}

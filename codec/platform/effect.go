@@ -1,7 +1,6 @@
 package platform
 
 import (
-	"encoding/json"
 	"slices"
 	"strings"
 )
@@ -31,9 +30,6 @@ func ConfirmationOf(effects []Effect) string {
 
 // ParseUnconfirmed returns the effects that the body of an error response lists. It returns nil for any other body.
 func ParseUnconfirmed(body []byte) []Effect {
-	var fault struct{ Unconfirmed []Effect }
-	if json.Unmarshal(body, &fault) != nil {
-		return nil
-	}
+	fault, _ := ParseFault(body) // any other body has no effects
 	return fault.Unconfirmed
 }

@@ -20,13 +20,7 @@ func (f *EventFile) Fragment() []byte {
 // AppendEventFile appends the JSON response to an event's file upload to dst. base is the URL prefix
 // for the "self" link.
 func AppendEventFile(dst []byte, f *EventFile, base string) []byte {
-	o := newObject(dst)
-	o.text("self", base+EventFileAddress(f.Event))
-	o.text("source", f.Event)
-	o.text("name", f.Name)
-	o.text("type", f.Type)
-	o.integer("length", f.Length)
-	return o.close()
+	return append(dst, Encode(EventFileJSON{base + EventFileAddress(f.Event), f.Event, f.Name, f.Type, f.Length})...)
 }
 
 // EventFileAddress returns the API path of the file attached to the event with the given ID.

@@ -1,27 +1,38 @@
 package platform
 
+import (
+	"encoding/json"
+	"fmt"
+)
+
 // Fault is the body of an error answer.
 type Fault struct {
-	Error   string // area and kind, such as inventory/Not Found
-	Message string // a sentence for whoever reads it
-	Info    string // a link that explains the kind
+	Error   string `json:"error"`   // the area and the kind, such as inventory/Not Found
+	Message string `json:"message"` // a sentence for whoever reads it
+	Info    string `json:"info"`    // a link that explains the kind
+
+	FieldErrors []FieldError `json:"fieldErrors,omitempty"`
+	Unconfirmed []Effect     `json:"unconfirmed,omitempty"` // the effects that the client must confirm
+	Faults      []Remark     `json:"faults,omitempty"`      // what is wrong in a mapping or in a file of object definitions
+}
+
+// A Remark is about one field of a mapping, or about one place in a file of object definitions.
+type Remark struct {
+	Member   string `json:"member,omitempty"`
+	Line     int    `json:"line,omitempty"`
+	Object   string `json:"object,omitempty"`
+	Resource string `json:"resource,omitempty"`
+	Text     string `json:"text"`
 }
 
 // AppendFault appends the body.
-func AppendFault(dst []byte, f Fault) []byte {
-	o := newObject(dst)
-	o.text("error", f.Error)
-	o.text("message", f.Message)
-	o.text("info", f.Info)
-	return o.close()
-}
+func AppendFault(dst []byte, f Fault) []byte { return append(dst, Encode(f)...) }
 
 // ParseFault reads a body, as a client does.
-func ParseFault(body []byte) (Fault, error) {
-	r := newReader(body)
-	f := Fault{r.text("error"), r.text("message"), r.text("info")}
-	if r.err != nil {
-		return Fault{}, r.err
+func ParseFault(body []byte) (f Fault, err error) {
+	err = json.Unmarshal(body, &f)
+	if err != nil {
+		return Fault{}, fmt.Errorf("%w: %w", ErrShape, err)
 	}
 	return f, nil
 }

@@ -2,31 +2,72 @@ package platform
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 )
 
 // GroupsList is the name of the list in a page of groups.
 const GroupsList = "groups"
 
-// AppendGroup appends a group of a tenant with its roles.
-func AppendGroup(dst []byte, g *Group, tenant, base string) []byte {
-	address := fmt.Sprintf("%s/user/%s/groups/%d", base, segment(tenant), g.ID)
-	o := newObject(dst)
-	o.integer("id", g.ID)
-	o.text("name", g.Name)
-	o.text("self", address)
-	o.name("roles")
-	o.buf = appendRoleReferences(o.buf, address+"/roles", g.Roles, base)
-	return o.close()
+// A Group is a user group of Cumulocity. Each stands for one of the server's access roles.
+type Group struct {
+	ID    int64          `json:"id"`
+	Name  string         `json:"name"`
+	Self  string         `json:"self"`
+	Roles RoleReferences `json:"roles"`
 }
 
-// AppendUserReference appends a user as a member of a group is shown.
-func AppendUserReference(dst []byte, u *User, base string) []byte {
-	o := newObject(dst)
-	o.text("self", base+UserAddress(u.Tenant, u.Name))
-	o.raw("user", AppendUser(nil, u, base))
-	return o.close()
+// A Role is a permission of Cumulocity, such as ROLE_INVENTORY_READ.
+type Role struct {
+	ID   string `json:"id"`
+	Name string `json:"name"`
+	Self string `json:"self"`
+}
+
+// RoleReferences lists the roles of a user or a group.
+type RoleReferences struct {
+	Self       string          `json:"self"`
+	References []RoleReference `json:"references"`
+}
+
+// A RoleReference is an entry of RoleReferences.
+type RoleReference struct {
+	Role Role   `json:"role"`
+	Self string `json:"self"`
+}
+
+// GroupReferences lists the groups of a user.
+type GroupReferences struct {
+	Self       string           `json:"self"`
+	References []GroupReference `json:"references"`
+}
+
+// A GroupReference is an entry of GroupReferences.
+type GroupReference struct {
+	Group Group  `json:"group"`
+	Self  string `json:"self"`
+}
+
+// A GroupMember is the response to adding a user to a group.
+type GroupMember struct {
+	Self string `json:"self"`
+	User User   `json:"user"`
+}
+
+// NewGroup returns a tenant's group with the given roles, and with all its links.
+func NewGroup(tenant, base string, id int64, name string, roles []string) Group {
+	g := Group{ID: id, Name: name, Self: fmt.Sprintf("%s/user/%s/groups/%d", base, segment(tenant), id)}
+	g.Roles = RoleReferences{g.Self + "/roles", []RoleReference{}}
+	for _, role := range roles {
+		shown := Role{role, role, base + "/user/roles/" + segment(role)}
+		g.Roles.References = append(g.Roles.References, RoleReference{shown, g.Roles.Self + "/" + segment(role)})
+	}
+	return g
+}
+
+// PasswordChange is the request that sets a password. Users who change their own must also send the current one.
+type PasswordChange struct {
+	Current string `json:"currentUserPassword,omitempty"`
+	New     string `json:"newPassword"`
 }
 
 // ParseUserReference reads {"user":{"self":…}}, by which a user is put into a group, and
@@ -54,17 +95,8 @@ func ParsePasswordChange(body []byte) (old, fresh string, err error) {
 }
 
 // ParseNames reads a member of a body that is a list of texts; nil where there is none.
-func ParseNames(body []byte, member string) (names []string, err error) {
-	f, err := ParseFragments(body)
-	if err != nil {
-		return nil, err
-	}
-	raw := f.Get(member)
-	if raw == nil || isNull(raw) {
-		return nil, nil
-	}
-	if err := json.Unmarshal(raw, &names); err != nil || len(names) > MaxMembers {
-		return nil, fmt.Errorf("%w: %s must be a list of names", ErrShape, member)
-	}
-	return names, nil
+func ParseNames(body []byte, member string) ([]string, error) {
+	r := newReader(body)
+	names := r.names(member)
+	return names, r.err
 }

@@ -55,25 +55,35 @@ func segment(text string) string {
 
 // AppendExternalID appends {"self","externalId","type","managedObject":{"id","self"}}.
 func AppendExternalID(dst []byte, e *ExternalID, base string) []byte {
-	o := newObject(dst)
-	o.text("self", base+ExternalIDAddress(e.Type, e.ID))
-	o.text("externalId", e.ID)
-	o.text("type", e.Type)
-	o.name("managedObject")
-	m := newObject(o.buf)
-	m.text("id", e.Object.String())
-	m.text("self", base+ObjectsPath+"/"+e.Object.String())
-	o.buf = m.close()
-	return o.close()
+	return append(dst, Encode(e.shown(base))...)
+}
+
+func (e *ExternalID) shown(base string) ExternalIDJSON {
+	return ExternalIDJSON{base + ExternalIDAddress(e.Type, e.ID), e.ID, e.Type, sourceOf(e.Object.String(), base)}
+}
+
+// ExternalIDJSON is an external ID as the API shows it. The request that creates one needs only ID and Type.
+type ExternalIDJSON struct {
+	Self   string `json:"self,omitempty"`
+	ID     string `json:"externalId"`
+	Type   string `json:"type"`
+	Object Source `json:"managedObject,omitzero"`
+}
+
+// ExternalIDList holds the external IDs of one managed object.
+type ExternalIDList struct {
+	Self string           `json:"self"`
+	IDs  []ExternalIDJSON `json:"externalIds"`
 }
 
 // AppendExternalIDs appends those of an object. They are few, and come without
 // pages and statistics.
 func AppendExternalIDs(dst []byte, object ids.Object, list []ExternalID, base string) []byte {
-	o := newObject(dst)
-	o.text("self", base+ExternalIDsAddress(object))
-	o.array("externalIds", len(list), func(i int) { o.buf = AppendExternalID(o.buf, &list[i], base) })
-	return o.close()
+	shown := ExternalIDList{base + ExternalIDsAddress(object), []ExternalIDJSON{}}
+	for _, e := range list {
+		shown.IDs = append(shown.IDs, e.shown(base))
+	}
+	return append(dst, Encode(shown)...)
 }
 
 // ParseExternalID reads what AppendExternalID wrote, as a client does.

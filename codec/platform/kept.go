@@ -142,10 +142,10 @@ func CheckUserBody(body []byte, u *User) error {
 	if name := r.text("userName"); r.err == nil && name != "" && !strings.EqualFold(name, u.Name) {
 		return fmt.Errorf("%w: userName cannot be changed", ErrShape)
 	}
-	shown, err := ParseFragments(AppendUser(nil, u, ""))
+	shown, err := ParseFragments(Encode(u))
 	if err == nil {
 		var more Fragments
-		more, err = ParseFragments(AppendCurrentUser(nil, u, ""))
+		more, err = ParseFragments(Encode(u.AsCurrent("")))
 		shown = more.Merge(shown)
 	}
 	changeErr := f.checkUnchangedExcept(acceptedUserFields, shown)
@@ -159,7 +159,7 @@ func CheckTenantBody(body []byte, t *Tenant) error {
 	if err != nil {
 		return err
 	}
-	shown, err := ParseFragments(AppendTenant(nil, t, ""))
+	shown, err := ParseFragments(Encode(t))
 	if err != nil {
 		return err
 	}

@@ -98,3 +98,16 @@ func (r *reader) time(name string) time.Time {
 	r.fault(err)
 	return t
 }
+
+// names returns the strings of an array, or nil if the field is absent or null.
+func (r *reader) names(name string) (names []string) {
+	raw := r.fragments.Get(name)
+	if raw == nil {
+		return nil
+	}
+	err := json.Unmarshal(raw, &names)
+	if err != nil || len(names) > MaxMembers {
+		r.fault(fmt.Errorf("%w: %s must be a list of names", ErrShape, name))
+	}
+	return names
+}

@@ -101,15 +101,21 @@ func (r *RetentionRule) Check() error {
 // AppendRetentionRule appends the rule to dst in Cumulocity IoT's JSON format. base is the URL prefix
 // for the "self" link.
 func AppendRetentionRule(dst []byte, r *RetentionRule, base string) []byte {
-	o := newObject(dst)
-	o.text("id", r.ID)
-	o.text("self", base+RetentionPath+"/"+segment(r.ID))
-	o.text("dataType", r.DataType)
-	o.text("fragmentType", r.Fragment)
-	o.text("type", r.Type)
-	o.text("source", r.Source)
-	o.integer("maximumAge", r.MaximumAge)
-	o.optional("warning", r.Warning)
-	o.bool("editable", true)
-	return o.close()
+	return append(dst, Encode(RetentionRuleJSON{
+		ID: r.ID, Self: base + RetentionPath + "/" + segment(r.ID), DataType: r.DataType, Fragment: r.Fragment, Type: r.Type,
+		Source: r.Source, MaximumAge: r.MaximumAge, Warning: r.Warning, Editable: true,
+	})...)
+}
+
+// RetentionRuleJSON is a retention rule as the API shows it. In a request, omitted fields keep their values.
+type RetentionRuleJSON struct {
+	ID         string `json:"id,omitempty"`
+	Self       string `json:"self,omitempty"`
+	DataType   string `json:"dataType,omitempty"`
+	Fragment   string `json:"fragmentType,omitempty"`
+	Type       string `json:"type,omitempty"`
+	Source     string `json:"source,omitempty"`
+	MaximumAge int64  `json:"maximumAge"` // in days
+	Warning    string `json:"warning,omitempty"`
+	Editable   bool   `json:"editable,omitempty"`
 }

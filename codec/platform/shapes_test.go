@@ -190,12 +190,12 @@ func TestCollectionBothDirections(t *testing.T) {
 }
 
 func TestFaultBothDirections(t *testing.T) {
-	f := Fault{"inventory/Not Found", `no "such" thing`, "https://example.org/errors"}
+	f := Fault{Error: "inventory/Not Found", Message: `no "such" thing`, Info: "https://example.org/errors"}
 	form := string(AppendFault(nil, f))
 	if form != `{"error":"inventory/Not Found","message":"no \"such\" thing","info":"https://example.org/errors"}` {
 		t.Errorf("appended as %s", form)
 	}
-	if got, err := ParseFault([]byte(form)); err != nil || got != f {
+	if got, err := ParseFault([]byte(form)); err != nil || !reflect.DeepEqual(got, f) {
 		t.Errorf("parsed %+v, %v", got, err)
 	}
 	if _, err := ParseFault([]byte(`{"error":5}`)); !errors.Is(err, ErrShape) {
@@ -276,7 +276,7 @@ func TestPaths(t *testing.T) {
 func FuzzShapes(f *testing.F) {
 	f.Add([]byte(objectForm))
 	f.Add([]byte(operationForm))
-	f.Add(AppendFault(nil, Fault{"a/b", "c", "d"}))
+	f.Add(AppendFault(nil, Fault{Error: "a/b", Message: "c", Info: "d"}))
 	for _, c := range valueForms {
 		f.Add(AppendLastValue(nil, &LastValue{Path: lwm2m.NewPath(3, 0, 1), Value: c.value, Time: at}))
 	}

@@ -145,7 +145,7 @@ func (i SoftwareItem) check() error {
 }
 
 // JSON encodes the update as the value of SoftwareFragment.
-func (u *SoftwareUpdate) JSON() json.RawMessage { return plainJSON(u) }
+func (u *SoftwareUpdate) JSON() json.RawMessage { return Encode(u) }
 
 // Command returns the "swupdate" device command that requests this update.
 func (u *SoftwareUpdate) Command() string {
@@ -153,7 +153,7 @@ func (u *SoftwareUpdate) Command() string {
 	if u.Only {
 		verb += "-only "
 	}
-	return verb + string(plainJSON(append([]SoftwareItem{}, u.Items...)))
+	return verb + string(Encode(append([]SoftwareItem{}, u.Items...)))
 }
 
 // String returns a readable summary of the items, such as "modem 2.0, tee 1.1, without agent".

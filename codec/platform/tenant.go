@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
-	"time"
 )
 
 // TenantStatus is whether a tenant is served.
@@ -16,20 +15,50 @@ const (
 	TenantSuspended TenantStatus = "SUSPENDED"
 )
 
-// Tenant is one of those who share a cluster and see nothing of one another.
+// Tenant is a tenant as the API shows it.
 type Tenant struct {
-	ID           string
-	Domain       string // name under which the tenant is reached
-	Company      string
-	Status       TenantStatus
-	AdminName    string // userName of the first user
-	AdminEmail   string
-	ContactName  string
-	ContactPhone string
-	Parent       string // ID of the tenant that made this one
-	Created      time.Time
-	MakesTenants bool            // allowCreateTenants
-	Custom       json.RawMessage // customProperties, an object; nil for none
+	ID           string          `json:"id"`
+	Self         string          `json:"self"`
+	Domain       string          `json:"domain,omitempty"` // the name under which the tenant is reached
+	Company      string          `json:"company,omitempty"`
+	Status       TenantStatus    `json:"status,omitempty"`
+	AdminName    string          `json:"adminName,omitempty"` // the name of the first user
+	AdminEmail   string          `json:"adminEmail,omitempty"`
+	ContactName  string          `json:"contactName,omitempty"`
+	ContactPhone string          `json:"contactPhone,omitempty"`
+	Parent       string          `json:"parent,omitempty"` // the ID of the tenant that created this one
+	Created      Timestamp       `json:"creationTime,omitzero"`
+	MakesTenants bool            `json:"allowCreateTenants"`
+	Applications Applications    `json:"applications"`
+	Custom       json.RawMessage `json:"customProperties,omitempty"`
+}
+
+// CurrentTenant is the caller's own tenant as the API shows it.
+type CurrentTenant struct {
+	Name         string          `json:"name"` // the tenant's ID
+	Domain       string          `json:"domainName"`
+	MakesTenants bool            `json:"allowCreateTenants"`
+	Parent       string          `json:"parent,omitempty"`
+	Self         string          `json:"self"`
+	Applications Applications    `json:"applications"`
+	Custom       json.RawMessage `json:"customProperties,omitempty"`
+}
+
+// Applications lists a tenant's applications for Cumulocity's clients. The server has none.
+type Applications struct {
+	Self       string      `json:"self"`
+	References [0]struct{} `json:"references"`
+}
+
+// Link sets the links of t.
+func (t *Tenant) Link(base string) {
+	t.Self = base + TenantAddress(t.ID)
+	t.Applications.Self = t.Self + "/applications"
+}
+
+// AsCurrent returns t in the form of the caller's own tenant.
+func (t *Tenant) AsCurrent(base string) CurrentTenant {
+	return CurrentTenant{t.ID, t.Domain, t.MakesTenants, t.Parent, base + CurrentTenantPath, t.Applications, t.Custom}
 }
 
 // Bounds of a tenant, in bytes.
@@ -51,79 +80,20 @@ const TenantsList = "tenants"
 // TenantAddress is where one tenant is.
 func TenantAddress(id string) string { return TenantsPath + "/" + segment(id) }
 
-// AppendTenant appends the tenant as those see it who manage tenants.
-func AppendTenant(dst []byte, t *Tenant, base string) []byte {
-	self := base + TenantAddress(t.ID)
-	o := newObject(dst)
-	o.text("id", t.ID)
-	o.text("self", self)
-	o.optional("domain", t.Domain)
-	o.optional("company", t.Company)
-	o.optional("status", string(t.Status))
-	o.optional("adminName", t.AdminName)
-	o.optional("adminEmail", t.AdminEmail)
-	o.optional("contactName", t.ContactName)
-	o.optional("contactPhone", t.ContactPhone)
-	o.optional("parent", t.Parent)
-	o.time("creationTime", t.Created)
-	o.bool("allowCreateTenants", t.MakesTenants)
-	appendApplications(o, self)
-	if t.Custom != nil {
-		o.raw("customProperties", t.Custom)
-	}
-	return o.close()
-}
-
-// AppendCurrentTenant appends the tenant as its own users see it. Clients take
-// "name" for the ID, and put it into the addresses of users.
-func AppendCurrentTenant(dst []byte, t *Tenant, base string) []byte {
-	o := newObject(dst)
-	o.text("name", t.ID)
-	o.text("domainName", t.Domain)
-	o.bool("allowCreateTenants", t.MakesTenants)
-	o.optional("parent", t.Parent)
-	o.text("self", base+CurrentTenantPath)
-	appendApplications(o, base+TenantAddress(t.ID))
-	if t.Custom != nil {
-		o.raw("customProperties", t.Custom)
-	}
-	return o.close()
-}
-
-// appendApplications shows that there are none.
-func appendApplications(o *object, tenant string) {
-	o.name("applications")
-	a := newObject(o.buf)
-	a.text("self", tenant+"/applications")
-	a.raw("references", json.RawMessage("[]"))
-	o.buf = a.close()
-}
-
-// ParseTenant reads what AppendTenant wrote, as a client does.
-func ParseTenant(body []byte) (t Tenant, err error) {
-	r := newReader(body)
-	t = Tenant{
-		ID: r.text("id"), Domain: r.text("domain"), Company: r.text("company"), Status: TenantStatus(r.text("status")),
-		AdminName: r.text("adminName"), AdminEmail: r.text("adminEmail"), ContactName: r.text("contactName"), ContactPhone: r.text("contactPhone"),
-		Parent: r.text("parent"), Created: r.time("creationTime"), MakesTenants: r.bool("allowCreateTenants"), Custom: r.object("customProperties"),
-	}
-	if r.err != nil {
-		return Tenant{}, r.err
-	}
-	return t, nil
-}
-
 // TenantChange is what a client wants of a tenant: of a new one or, with nil for
 // what stays, of one that there is. Its texts are not to be logged.
 type TenantChange struct {
-	ID                        *string // of a new one; nil for one that the server makes up
-	Domain, Company           *string
-	Status                    *TenantStatus
-	AdminName, AdminPassword  *string
-	AdminEmail                *string
-	ContactName, ContactPhone *string
-	MakesTenants              *bool
-	Custom                    json.RawMessage // nil for what stays
+	ID            *string         `json:"id,omitempty"` // of a new tenant; nil lets the server choose
+	Domain        *string         `json:"domain,omitempty"`
+	Company       *string         `json:"company,omitempty"`
+	Status        *TenantStatus   `json:"status,omitempty"`
+	AdminName     *string         `json:"adminName,omitempty"`
+	AdminPassword *string         `json:"adminPass,omitempty"`
+	AdminEmail    *string         `json:"adminEmail,omitempty"`
+	ContactName   *string         `json:"contactName,omitempty"`
+	ContactPhone  *string         `json:"contactPhone,omitempty"`
+	MakesTenants  *bool           `json:"-"` // the server does not let it change
+	Custom        json.RawMessage `json:"customProperties,omitempty"`
 }
 
 // ParseTenantChange reads the body of a POST or PUT. Members that are the

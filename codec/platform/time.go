@@ -168,3 +168,14 @@ func (c *clock) offset() time.Duration {
 	}
 	return ahead * d
 }
+
+// Timestamp is a time.Time that is encoded to JSON in Cumulocity IoT's time format.
+type Timestamp struct{ time.Time }
+
+// Stamp returns t as a Timestamp.
+func Stamp(t time.Time) Timestamp { return Timestamp{t} }
+
+// MarshalJSON implements json.Marshaler.
+func (t Timestamp) MarshalJSON() ([]byte, error) {
+	return append(AppendTime([]byte{'"'}, t.Time), '"'), nil
+}

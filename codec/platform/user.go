@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/mail"
+	"slices"
 	"strings"
-	"time"
 )
 
 // Bounds of a user, in bytes.
@@ -16,34 +16,63 @@ const (
 	maxPerson   = 254 // of each other text
 )
 
-// User is whoever may log in. A password never comes out again.
+// User is a user as the API shows it. It never has the password.
 type User struct {
-	Tenant          string // in links alone
-	Name            string // also the ID; unique in the tenant
-	FirstName       string
-	LastName        string
-	Email, Phone    string
-	Enabled         bool
-	ResetPassword   bool // the next log-in must set another
-	PasswordChanged time.Time
-	Roles           []Role // given to the user
-	Groups          []Group
-	Custom          json.RawMessage // customProperties, an object; nil for none
-	// Issuer and Subject name the person at the provider of single sign-on. They are "" for a local user.
-	Issuer, Subject string
-	// DeviceGroups are the IDs of the device groups to which the user is limited. It is nil for a user who
-	// sees the whole tenant, and empty for a user who sees no device.
-	DeviceGroups []string
+	ID              string          `json:"id"` // the same as Name
+	Self            string          `json:"self"`
+	Name            string          `json:"userName"` // unique within the tenant
+	FirstName       string          `json:"firstName,omitempty"`
+	LastName        string          `json:"lastName,omitempty"`
+	DisplayName     string          `json:"displayName,omitempty"`
+	Email           string          `json:"email,omitempty"`
+	Phone           string          `json:"phone,omitempty"`
+	Enabled         bool            `json:"enabled"`
+	ResetPassword   bool            `json:"shouldResetPassword"`
+	PasswordChanged Timestamp       `json:"lastPasswordChange,omitzero"`
+	Custom          json.RawMessage `json:"customProperties,omitempty"`
+	DeviceGroups    []string        `json:"deviceGroups"`           // the IDs of the groups to which the user is limited; nil for no limit
+	SingleSignOn    *SingleSignOn   `json:"singleSignOn,omitempty"` // nil for a user who has a password
+
+	// The media type MediaCurrentUser has EffectiveRoles instead of Roles and Groups.
+	Roles          RoleReferences  `json:"roles,omitzero"`
+	Groups         GroupReferences `json:"groups,omitzero"`
+	EffectiveRoles []Role          `json:"effectiveRoles,omitzero"`
+
+	DevicePermissions struct{} `json:"devicePermissions"`
 }
 
-// Role is something that one may do, such as ROLE_INVENTORY_READ.
-type Role struct{ ID, Name string }
+// SingleSignOn identifies a user at an identity provider.
+type SingleSignOn struct {
+	Issuer  string `json:"issuer"`
+	Subject string `json:"subject"`
+}
 
-// Group has users that share roles. The platform numbers groups.
-type Group struct {
-	ID    int64
-	Name  string
-	Roles []Role
+// Link makes u a member of the groups, and sets its links and the fields that follow from its names.
+func (u *User) Link(tenant, base string, groups []Group) {
+	u.ID = u.Name
+	u.Self = base + UserAddress(tenant, u.Name)
+	u.DisplayName = strings.TrimSpace(u.FirstName + " " + u.LastName)
+	u.Roles = RoleReferences{u.Self + "/roles", []RoleReference{}}
+	u.Groups = GroupReferences{u.Self + "/groups", []GroupReference{}}
+	for _, g := range groups {
+		u.Groups.References = append(u.Groups.References, GroupReference{g, fmt.Sprintf("%s/%d", u.Groups.Self, g.ID)})
+	}
+}
+
+// AsCurrent returns u in the media type MediaCurrentUser, which lists each role of the user's groups once.
+func (u User) AsCurrent(base string) User {
+	u.EffectiveRoles = []Role{}
+	for _, g := range u.Groups.References {
+		for _, r := range g.Group.Roles.References {
+			if !slices.Contains(u.EffectiveRoles, r.Role) {
+				u.EffectiveRoles = append(u.EffectiveRoles, r.Role)
+			}
+		}
+	}
+	u.Self = base + CurrentUserPath
+	u.Roles = RoleReferences{}
+	u.Groups = GroupReferences{}
+	return u
 }
 
 // CurrentUserPath is where users find themselves.
@@ -58,118 +87,25 @@ func UsersAddress(tenant string) string { return "/user/" + segment(tenant) + "/
 // UserAddress is where one user is.
 func UserAddress(tenant, name string) string { return UsersAddress(tenant) + "/" + segment(name) }
 
-// AppendUser appends the user as user+json: with roles and groups.
-func AppendUser(dst []byte, u *User, base string) []byte {
-	self := base + UserAddress(u.Tenant, u.Name)
-	o := newObject(dst)
-	appendPerson(o, u, self)
-	o.name("roles")
-	o.buf = appendRoleReferences(o.buf, self+"/roles", u.Roles, base)
-	o.name("groups")
-	o.buf = appendGroupReferences(o.buf, self+"/groups", u, base)
-	o.raw("devicePermissions", json.RawMessage("{}"))
-	return o.close()
-}
-
-// AppendCurrentUser appends the user as currentUser+json: with all roles, from
-// wherever they come, each once.
-func AppendCurrentUser(dst []byte, u *User, base string) []byte {
-	o := newObject(dst)
-	appendPerson(o, u, base+CurrentUserPath)
-	roles := u.EffectiveRoles()
-	o.array("effectiveRoles", len(roles), func(i int) { o.buf = appendRole(o.buf, roles[i], base) })
-	o.raw("devicePermissions", json.RawMessage("{}"))
-	return o.close()
-}
-
-func appendPerson(o *object, u *User, self string) {
-	o.text("id", u.Name)
-	o.text("self", self)
-	o.text("userName", u.Name)
-	o.optional("firstName", u.FirstName)
-	o.optional("lastName", u.LastName)
-	o.optional("displayName", strings.TrimSpace(u.FirstName+" "+u.LastName))
-	o.optional("email", u.Email)
-	o.optional("phone", u.Phone)
-	o.bool("enabled", u.Enabled)
-	o.bool("shouldResetPassword", u.ResetPassword)
-	o.time("lastPasswordChange", u.PasswordChanged)
-	if u.Custom != nil {
-		o.raw("customProperties", u.Custom)
-	}
-	groups, _ := json.Marshal(u.DeviceGroups) // strings can always be encoded
-	o.raw("deviceGroups", groups)
-	if u.Issuer != "" {
-		identity := newObject(nil)
-		identity.text("issuer", u.Issuer)
-		identity.text("subject", u.Subject)
-		o.raw("singleSignOn", identity.close())
-	}
-}
-
-// EffectiveRoles are the user's own and those of the groups, each once.
-func (u *User) EffectiveRoles() (all []Role) {
-	seen := map[string]bool{}
-	add := func(roles []Role) {
-		for _, role := range roles {
-			if !seen[role.ID] {
-				seen[role.ID] = true
-				all = append(all, role)
-			}
-		}
-	}
-	add(u.Roles)
-	for _, g := range u.Groups {
-		add(g.Roles)
-	}
-	return all
-}
-
-func appendRole(dst []byte, role Role, base string) []byte {
-	o := newObject(dst)
-	o.text("id", role.ID)
-	o.text("name", role.Name)
-	o.text("self", base+"/user/roles/"+segment(role.ID))
-	return o.close()
-}
-
-// appendRoleReferences appends {"self","references":[{"role":{"id","name","self"},"self"},…]}.
-func appendRoleReferences(dst []byte, self string, roles []Role, base string) []byte {
-	o := newObject(dst)
-	o.text("self", self)
-	o.array("references", len(roles), func(i int) {
-		ref := newObject(o.buf)
-		ref.raw("role", appendRole(nil, roles[i], base))
-		ref.text("self", self+"/"+segment(roles[i].ID))
-		o.buf = ref.close()
-	})
-	return o.close()
-}
-
-func appendGroupReferences(dst []byte, self string, u *User, base string) []byte {
-	o := newObject(dst)
-	o.text("self", self)
-	o.array("references", len(u.Groups), func(i int) {
-		ref := newObject(o.buf)
-		ref.raw("group", AppendGroup(nil, &u.Groups[i], u.Tenant, base))
-		ref.text("self", fmt.Sprintf("%s/%d", self, u.Groups[i].ID))
-		o.buf = ref.close()
-	})
-	return o.close()
-}
-
 // UserChange is what a client wants of a user: of a new one or, with nil for
 // what stays, of one that there is. Its texts are not to be logged.
 type UserChange struct {
-	Name            *string // of a new one
-	Password        *string
-	FirstName       *string
-	LastName        *string
-	Email, Phone    *string
-	Enabled         *bool
-	ResetPassword   *bool
-	SendPasswordURL bool            // sendPasswordResetEmail: instead of a password
-	Custom          json.RawMessage // customProperties, {} for none; nil for what stays
+	Name        *string         `json:"userName,omitempty"` // of a new user
+	Password    *string         `json:"password,omitempty"`
+	FirstName   *string         `json:"firstName,omitempty"`
+	LastName    *string         `json:"lastName,omitempty"`
+	Email       *string         `json:"email,omitempty"`
+	Phone       *string         `json:"phone,omitempty"`
+	Enabled     *bool           `json:"enabled,omitempty"`
+	Custom      json.RawMessage `json:"customProperties,omitempty"` // {} removes them
+	AccessRoles []string        `json:"accessRoles,omitzero"`
+
+	// DeviceGroups points to nil to end the user's limit to device groups. ParseUserChange does not set it.
+	DeviceGroups *[]string `json:"deviceGroups,omitempty"`
+
+	// The server reads these fields of Cumulocity only to reject what it does not support.
+	ResetPassword   *bool `json:"-"`
+	SendPasswordURL bool  `json:"-"`
 }
 
 // ParseNewUser reads the body of a POST to the users of a tenant.
@@ -196,6 +132,7 @@ func ParseUserChange(body []byte) (c UserChange, err error) {
 		Email: r.pointer("email"), Phone: r.pointer("phone"), Enabled: r.flag("enabled"), ResetPassword: r.flag("shouldResetPassword"),
 		SendPasswordURL: r.bool("sendPasswordResetEmail"), Custom: r.own("customProperties"),
 	}
+	c.AccessRoles = r.names("accessRoles")
 	if err := cmp.Or(r.err, c.check()); err != nil {
 		return UserChange{}, err
 	}

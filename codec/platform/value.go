@@ -30,28 +30,18 @@ func ValuesPath(device string) string { return "/service/lwm2m-agent/devices/" +
 // AppendLastValue appends {"path","type","value","time","deviceTime"}. Bytes of unknown
 // type are an Opaque with "bytes" and what they may be, a "number" and a "text".
 func AppendLastValue(dst []byte, v *LastValue) []byte {
-	o := newObject(dst)
-	o.text("path", v.Path.String())
-	o.text("type", v.Value.Kind().String())
-	o.name("value")
-	o.buf = AppendValue(o.buf, v.Value)
+	shown := LastValueJSON{
+		Path: v.Path.String(), Type: v.Value.Kind().String(), Value: AppendValue(nil, v.Value),
+		Time: Timestamp{v.Time}, DeviceTime: Timestamp{v.Device}, Outdated: v.Outdated,
+	}
 	if v.Untyped && v.Value.Kind() == lwm2m.KindOpaque {
-		o.text("bytes", v.Value.String())
 		number, text := v.Value.Likely()
+		shown.Bytes, shown.Text = new(v.Value.String()), text
 		if number.Kind() != lwm2m.KindNone {
-			o.name("number")
-			o.buf = AppendValue(o.buf, number)
-		}
-		if text != "" {
-			o.text("text", text)
+			shown.Number = AppendValue(nil, number)
 		}
 	}
-	o.time("time", v.Time)
-	o.time("deviceTime", v.Device)
-	if v.Outdated {
-		o.raw("outdated", json.RawMessage("true"))
-	}
-	return o.close()
+	return append(dst, Encode(shown)...)
 }
 
 // AppendValue appends a value as JSON: numbers with all their digits, Boolean

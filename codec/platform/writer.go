@@ -1,7 +1,6 @@
 package platform
 
 import (
-	"bytes"
 	"encoding/json"
 	"strconv"
 	"time"
@@ -86,16 +85,7 @@ func appendText(dst []byte, s string) []byte {
 	if isPlain(s) {
 		return append(append(append(dst, '"'), s...), '"')
 	}
-	return append(dst, plainJSON(s)...)
-}
-
-// plainJSON leaves the & of a URL as it is.
-func plainJSON(v any) []byte {
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	_ = e.Encode(v) // texts and truth values
-	return bytes.TrimSpace(b.Bytes())
+	return append(dst, Encode(s)...)
 }
 
 // isPlain reports printable ASCII that needs no escape.

@@ -72,14 +72,9 @@ func (s *site) refuse(w http.ResponseWriter, r *http.Request, area string, err e
 		w.Header().Set("Retry-After", v.Retry)
 	}
 	fault := platform.Fault{Error: area + "/" + http.StatusText(v.Status), Message: sentence, Info: v.Info()}
-	body := platform.AppendFault(nil, fault)
-	if fields := api.RejectedFields(err); len(fields) > 0 {
-		body = appendField(body, "fieldErrors", fields)
-	}
-	if effects := api.UnconfirmedEffects(err); len(effects) > 0 {
-		body = appendField(body, "unconfirmed", effects)
-	}
-	answer{status: v.Status, media: "error", body: body}.write(w, r)
+	fault.FieldErrors = api.RejectedFields(err)
+	fault.Unconfirmed = api.UnconfirmedEffects(err)
+	answer{status: v.Status, media: "error", body: platform.Encode(fault)}.write(w, r)
 }
 
 // baseOf is the scheme and authority that the client used, a proxy with TLS before the

@@ -2,7 +2,6 @@ package admin
 
 import (
 	"cmp"
-	"encoding/json"
 	"net/url"
 	"slices"
 	"strings"
@@ -24,18 +23,6 @@ var auditRecordSchema = &schema{name: "AuditRecord", parts: []*schema{
 		"tokenId":  "The ID of the token that authenticated the request.",
 	}),
 }}
-
-// appendAuditEntry appends an audit entry as the API shows it.
-func appendAuditEntry(dst []byte, e *access.Entry, base string) []byte {
-	shown := shownEntry(e)
-	return appendField(platform.AppendAuditRecord(dst, &shown, base), platform.AuditDetailsFragment, auditDetailsOf(e))
-}
-
-// appendField adds a field to the non-empty JSON object with which body ends. The value must be encodable.
-func appendField(body []byte, name string, value any) []byte {
-	encoded, _ := json.Marshal(value)
-	return append(body[:len(body)-1], `,"`+name+`":`+string(encoded)+"}"...)
-}
 
 // auditDetailsOf returns the values from which shownEntry builds the text of an entry. The stored field What is
 // either "KIND/NAME", or the path of a request with an optional query string.

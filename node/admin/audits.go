@@ -92,23 +92,29 @@ func (s *site) getAudit(_ http.ResponseWriter, r *http.Request) (answer, error) 
 	return answer{}, api.Refuse(api.ErrNotFound, "There is no audit record %q.", r.PathValue("id"))
 }
 
-// shownEntry is an entry in the platform's words: user.changed of user/ann is of type User.
-func shownEntry(e *access.Entry) platform.AuditRecord {
-	text := e.What
+// appendAuditEntry is an entry in the platform's words: user.changed of user/ann is of type User.
+func appendAuditEntry(dst []byte, e *access.Entry, base string) []byte {
+	at := platform.Stamp(e.ID.Time())
+	shown := platform.AuditRecord{
+		ID: e.ID.String(), Self: base + platform.AuditPath + "/" + e.ID.String(), Type: auditType(e.Activity), Activity: e.Activity,
+		Text: e.What, Severity: platform.Information, User: e.Actor, Time: at, Created: at,
+		Changes: changesOf(e.Before, e.After), Details: auditDetailsOf(e),
+	}
 	if e.Source != "" {
-		text += " from " + e.Source
+		shown.Text += " from " + e.Source
 	}
 	if e.Token != 0 {
-		text += " by token " + e.Token.String()
+		shown.Text += " by token " + e.Token.String()
 	}
-	return platform.AuditRecord{
-		ID: e.ID.String(), Type: auditType(e.Activity), Activity: e.Activity, Text: text,
-		Severity: platform.Information, User: e.Actor, Time: e.ID.Time(), Created: e.ID.Time(), Changes: changesOf(e.Before, e.After), Source: auditedObject(e.What),
+	if id := auditedObject(e.What); id != "" {
+		shown.Source = platform.Source{ID: id, Self: base + platform.ObjectsPath + "/" + id}
 	}
+	return appendPlain(dst, &shown, base)
 }
 
 // changesOf are the members in which two JSON objects differ.
-func changesOf(before, after json.RawMessage) (list []platform.AuditChange) {
+func changesOf(before, after json.RawMessage) []platform.AuditChange {
+	list := []platform.AuditChange{}
 	was, is := map[string]json.RawMessage{}, map[string]json.RawMessage{}
 	for raw, to := range map[*json.RawMessage]*map[string]json.RawMessage{&before: &was, &after: &is} {
 		if len(*raw) > 0 && json.Unmarshal(*raw, to) != nil {
@@ -118,9 +124,16 @@ func changesOf(before, after json.RawMessage) (list []platform.AuditChange) {
 	names := maps.Clone(was)
 	maps.Copy(names, is)
 	for _, name := range slices.Sorted(maps.Keys(names)) {
-		if !bytes.Equal(was[name], is[name]) {
-			list = append(list, platform.AuditChange{Attribute: name, Type: kindOf(is[name], was[name]), Before: was[name], After: is[name]})
+		change := platform.AuditChange{Attribute: name, ChangeType: "REPLACED", Type: kindOf(is[name], was[name]), Before: was[name], After: is[name]}
+		switch {
+		case bytes.Equal(change.Before, change.After):
+			continue
+		case change.Before == nil:
+			change.ChangeType = "ADDED"
+		case change.After == nil:
+			change.ChangeType = "REMOVED"
 		}
+		list = append(list, change)
 	}
 	return list
 }

@@ -4,10 +4,8 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
-	"strconv"
 
 	"dormouse/actors/command"
-	"dormouse/codec/jsontext"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/devicetype"
 	"dormouse/node/api"
@@ -31,7 +29,7 @@ func (s *site) browseRoutes() []route {
 	})
 }
 
-var checkedCommandsSchema = schemaOf[commandCheck]("CheckedCommands", notes{
+var checkedCommandsSchema = schemaOf[api.CommandCheck]("CheckedCommands", notes{
 	"lines": "The parsed commands. Empty if the text contains an error.",
 	"fault": "The first error in the command text.",
 })
@@ -54,44 +52,21 @@ func (s *site) listDeviceObjects(_ http.ResponseWriter, r *http.Request) (answer
 	if err != nil {
 		return answer{}, err
 	}
-	body := append(jsontext.AppendMember([]byte("{"), "objects"), '[')
-	for i := range found.Objects {
-		if i > 0 {
-			body = append(body, ',')
-		}
-		body = devicetype.AppendListed(body, &found.Objects[i], expandAll || int64(found.Objects[i].Object) == expandedID)
+	shown := api.DeviceObjectsJSON{
+		Objects: []devicetype.ListedJSON{}, Attributes: map[string]string{}, Marked: found.Marked,
+		AutoObserved: append([]api.AutoObserved{}, found.AutoObserved...), // encodes as [] rather than null
 	}
-	body = append(jsontext.AppendMember(append(body, ']'), "attributes"), '{')
+	for _, object := range found.Objects {
+		shown.Objects = append(shown.Objects, object.JSON(expandAll || int64(object.Object) == expandedID))
+	}
 	for _, a := range found.Attributes {
-		body = jsontext.AppendString(jsontext.AppendMember(body, a.Path.String()), a.Text)
+		shown.Attributes[a.Path.String()] = a.Text
 	}
-	observed, err := json.Marshal(append([]api.AutoObserved{}, found.AutoObserved...)) // encodes as [] rather than null
-	body = append(jsontext.AppendMember(append(body, '}'), "autoObserved"), observed...)
-	body = strconv.AppendInt(jsontext.AppendMember(body, "markedResources"), int64(found.Marked), 10)
-	return answer{status: http.StatusOK, media: mediaDeviceObjects, body: append(body, '}')}, err
+	return answer{status: http.StatusOK, media: mediaDeviceObjects, body: platform.Encode(shown)}, nil
 }
 
 func (s *site) listCommands(http.ResponseWriter, *http.Request) (answer, error) {
 	return jsonAnswer("", map[string][]command.Usage{"commands": command.Usages()}, nil)
-}
-
-// commandCheck is the response of checkCommands. It holds either the parsed lines or the position of
-// the first syntax error.
-type commandCheck struct {
-	Lines []checkedLine `json:"lines"`
-	Fault *syntaxFault  `json:"fault,omitempty"`
-}
-
-type checkedLine struct {
-	Line    int    `json:"line"`
-	Command string `json:"command"`
-	Text    string `json:"text"`
-}
-
-type syntaxFault struct {
-	Line   int    `json:"line"`
-	Column int    `json:"column"`
-	Reason string `json:"reason"`
 }
 
 // checkCommands parses a command text in the same way as createOperation, but sends nothing to a
@@ -101,13 +76,11 @@ func (s *site) checkCommands(w http.ResponseWriter, r *http.Request) (answer, er
 	if err != nil {
 		return answer{}, err
 	}
-	var asked struct {
-		Text *string `json:"text"`
-	}
+	var asked api.CommandText
 	if err := json.Unmarshal(body, &asked); err != nil || asked.Text == nil {
 		return answer{}, api.Refuse(api.ErrUnprocessable, `The request body must have the form {"text":"COMMANDS"}, with one command per line.`)
 	}
-	check := commandCheck{Lines: []checkedLine{}}
+	check := api.CommandCheck{Lines: []api.CheckedLine{}}
 	registry := s.definitionsOf(callerOf(r))
 	lines, err := command.Parse(*asked.Text)
 	if blankedErr := command.CheckNotBlanked(*asked.Text, registry); blankedErr != nil {
@@ -115,10 +88,10 @@ func (s *site) checkCommands(w http.ResponseWriter, r *http.Request) (answer, er
 		err = blankedErr
 	}
 	for _, l := range lines {
-		check.Lines = append(check.Lines, checkedLine{l.Number, l.Verb.String(), command.Blank(l.Text, registry)})
+		check.Lines = append(check.Lines, api.CheckedLine{Line: l.Number, Command: l.Verb.String(), Text: command.Blank(l.Text, registry)})
 	}
 	if syntax, is := errors.AsType[*command.SyntaxError](err); is {
-		check.Fault = &syntaxFault{syntax.Line, syntax.Column, command.BlankReason(syntax.Reason, *asked.Text, registry)}
+		check.Fault = &api.SyntaxFault{Line: syntax.Line, Column: syntax.Column, Reason: command.BlankReason(syntax.Reason, *asked.Text, registry)}
 	} else if err != nil {
 		return answer{}, err
 	}

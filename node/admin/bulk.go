@@ -46,7 +46,7 @@ func (s *site) bulkRoutes() []route {
 				"dryRun, the response has status 200 and lists the errors in the first 20 lines",
 			query: "dryRun update encoding", parameters: formatParameter("The format of the file. The default, csv, also recognizes an .xlsx workbook.", "csv", "leshan", "wakaama", "xlsx"),
 			form: file, status: http.StatusAccepted, answer: operationSchema,
-			otherAnswers: answers{http.StatusOK: schemaOf[fileCheck]("FileCheck", nil)}, audit: "devices.imported", anyAccept: true, limit: noTimeout},
+			otherAnswers: answers{http.StatusOK: schemaOf[api.FileCheck]("FileCheck", nil)}, audit: "devices.imported", anyAccept: true, limit: noTimeout},
 		{id: "deleteDevices", method: "DELETE", path: api.BulkPath, serve: need(access.DeviceAdmin, s.uploadDevices), scope: denied,
 			summary: "Delete the devices whose endpoint names are listed in a file", query: "encoding", form: file, status: http.StatusAccepted, answer: operationSchema,
 			audit: "devices.removed", anyAccept: true, limit: noTimeout},

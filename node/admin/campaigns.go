@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"unicode/utf8"
 
+	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/campaigns/rollout"
@@ -308,17 +309,6 @@ func withoutReason(do func(rollout.Service, context.Context, *access.Principal, 
 	}
 }
 
-// actionRequest is the body of a request to start, pause or stop a campaign.
-type actionRequest struct {
-	Reason string `json:"reason,omitempty"`
-}
-
-// resumeRequest is the body of a request to resume a campaign.
-type resumeRequest struct {
-	Reason string `json:"reason,omitempty"`
-	Rerun  bool   `json:"rerunOperations,omitempty"`
-}
-
 func checkCampaignReason(reason string) error {
 	if utf8.RuneCountInString(reason) > maxCampaignReason {
 		return api.RefuseField(api.ErrUnprocessable, "reason", "must not be longer than %d characters.", maxCampaignReason)
@@ -340,7 +330,7 @@ type auditedAction struct {
 // handler records the change in the audit log under the given activity name.
 func (h campaignHandlers) actionHandler(activity string, do campaignAction) handler {
 	return withInput(campaignID, func(w http.ResponseWriter, r *http.Request, id int64) (answer, error) {
-		var body actionRequest
+		var body platform.CampaignAction
 		if err := readOptionalJSON(w, r, reasonExample, &body); err != nil {
 			return answer{}, err
 		}
@@ -383,7 +373,7 @@ func (h campaignHandlers) start(w http.ResponseWriter, r *http.Request) (answer,
 // resume continues a paused campaign. After a restore from a backup, the request must say explicitly that
 // devices may run an operation with a side effect again.
 func (h campaignHandlers) resume(w http.ResponseWriter, r *http.Request, id int64) (answer, error) {
-	var body resumeRequest
+	var body platform.CampaignResume
 	if err := readOptionalJSON(w, r, reasonExample, &body); err != nil {
 		return answer{}, err
 	}
@@ -401,14 +391,8 @@ func (h campaignHandlers) resume(w http.ResponseWriter, r *http.Request, id int6
 	return h.audited(r, &c, access.Record{Activity: "campaign.resumed", After: auditedAction{Name: c.Name, Reason: body.Reason, Rerun: body.Rerun}}), nil
 }
 
-// nextWaveRequest is the body of a request to open a campaign's next wave. It names the wave, so that a
-// repeated or delayed request cannot open an additional wave.
-type nextWaveRequest struct {
-	Wave *int `json:"wave"`
-}
-
 func (h campaignHandlers) openWave(w http.ResponseWriter, r *http.Request, id int64) (answer, error) {
-	var body nextWaveRequest
+	var body platform.CampaignWaveRequest
 	if err := readOptionalJSON(w, r, nextWaveExample, &body); err != nil {
 		return answer{}, err
 	}

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"dormouse/actors/campaign"
+	"dormouse/codec/platform"
 	"dormouse/node/service/campaigns/rollout"
 )
 
@@ -73,10 +74,10 @@ var (
 		"hw":       "The device's hardware model. This field and hwrev, fw, type and cell show the values from when the device was selected.",
 	}).enum("state", strings.Join(campaign.StateNames[:], " "))
 
-	campaignActionSchema = schemaOf[actionRequest]("CampaignAction", notes{"": "The request body is optional.", "reason": "The reason for the action, which is recorded in the audit log. A paused campaign also shows the reason."})
-	campaignResumeSchema = schemaOf[resumeRequest]("CampaignResumeRequest", notes{"": "The request body is optional.", "reason": "The reason for the action, which is recorded in the audit log.",
+	campaignActionSchema = schemaOf[platform.CampaignAction]("CampaignAction", notes{"": "The request body is optional.", "reason": "The reason for the action, which is recorded in the audit log. A paused campaign also shows the reason."})
+	campaignResumeSchema = schemaOf[platform.CampaignResume]("CampaignResumeRequest", notes{"": "The request body is optional.", "reason": "The reason for the action, which is recorded in the audit log.",
 		"rerunOperations": "Resume even if devices may run the operation a second time, because the server was restored from a backup. Without this field, such a request is rejected with 409."})
-	nextWaveSchema  = schemaOf[nextWaveRequest]("CampaignWaveRequest", nil)
+	nextWaveSchema  = schemaOf[platform.CampaignWaveRequest]("CampaignWaveRequest", nil)
 	exclusionSchema = schemaFromJSON("CampaignExclusion", `{"type": "object", "description": "Specify either filter or deviceIds.", "properties": {
 		"filter": {"type": "string", "description": "A search filter that selects the devices to exclude."},
 		"deviceIds": {"type": "array", "items": {"type": "string"}}}}`)

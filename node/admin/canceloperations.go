@@ -29,10 +29,7 @@ const (
 // cancelOperations cancels the PENDING operations of the devices that match a search filter. It stops
 // after cancelTime, and the response indicates whether operations may remain.
 func (s *site) cancelOperations(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var wanted struct {
-		Q      string    `json:"q"`
-		Before time.Time `json:"before,omitzero"`
-	}
+	var wanted api.CancelRequest
 	if err := readStrictJSON(w, r, cancelExample, &wanted); err != nil {
 		return answer{}, err
 	}
@@ -53,13 +50,7 @@ func (s *site) cancelOperations(w http.ResponseWriter, r *http.Request) (answer,
 	search.Current = true
 	c := &canceller{fleet: s.in(r), before: wanted.Before, deadline: time.Now().Add(cancelTime)}
 	more, err := c.run(r.Context(), search.Unsorted())
-	return jsonAnswer("", cancelResponse{api.Cancelled{Count: c.count.Load(), More: more}, warnings}, err)
-}
-
-// cancelResponse adds warnings to api.Cancelled, which must remain a comparable type.
-type cancelResponse struct {
-	api.Cancelled
-	Warnings []string `json:"warnings,omitempty"`
+	return jsonAnswer("", api.Cancelled{Count: c.count.Load(), More: more, Warnings: warnings}, err)
 }
 
 // canceller holds the state of one request that cancels the pending operations of many devices.

@@ -141,9 +141,7 @@ const confirmLoss = "data may be lost"
 
 // requireAcceptedLoss is api.RequireConfirmation for a request whose body can also confirm its one effect.
 func requireAcceptedLoss(ctx context.Context, body []byte, effect platform.Effect) error {
-	var said struct {
-		Confirm string `json:"confirm"`
-	}
+	var said api.LossConfirmation
 	err := json.Unmarshal(body, &said)
 	if err == nil && said.Confirm == confirmLoss {
 		return nil

@@ -135,17 +135,9 @@ func (s *site) getProfile(_ http.ResponseWriter, r *http.Request) (answer, error
 	return jsonAnswer("", p, err)
 }
 
-// newProfile is the body of a request to save a profile. It has a name, and either the values or the
-// device from which to take them.
-type newProfile struct {
-	profile.Profile
-	Device  string `json:"device"`
-	Replace bool   `json:"replace"`
-}
-
 // readProfile parses and validates the body of a request to save a profile. If the body names a device,
 // the profile is filled with that device's known settings.
-func (s *site) readProfile(w http.ResponseWriter, r *http.Request) (n newProfile, err error) {
+func (s *site) readProfile(w http.ResponseWriter, r *http.Request) (n api.NewProfile, err error) {
 	body, err := readBody(w, r)
 	if err != nil {
 		return n, err

@@ -42,7 +42,7 @@ func (s *site) decoderRoutes() []route {
 			summary: "List the payloads that a decoder could not decode (dead letters)", query: pagingParams, answer: pageSchema("dead", deadValueSchema)},
 		{id: "retryDeadValues", method: "POST", path: api.DecodersPath + "/{decoder}/dead", serve: need(access.ProtocolWrite, s.retryDeadValues), scope: denied,
 			summary: "Retry one or all of the payloads that a decoder could not decode", body: shared("Retry"), example: `{}`,
-			answer: schemaOf[retryResponse]("Retried", nil), audit: "decoder.retried", quotaFree: true},
+			answer: schemaOf[api.Retried]("Retried", nil), audit: "decoder.retried", quotaFree: true},
 		{id: "tryDecoder", method: "POST", path: api.DecodersPath + "/{decoder}/try", serve: need(access.ProtocolWrite, s.tryDecoder), scope: denied,
 			summary: "Test a decoder on a payload without storing the result", body: tryValueSchema, example: `{"value":"0a0b","resourcePath":"/33456/0/123"}`,
 			answer: decoderTriedSchema, quotaFree: true, limit: noTimeout},
@@ -58,7 +58,7 @@ func (s *site) decoderRoutes() []route {
 }
 
 var (
-	decoderSchema = schemaOf[mappedDecoder]("Decoder", notes{
+	decoderSchema = schemaOf[api.MappedDecoder]("Decoder", notes{
 		"mappings":         "The resources whose values are sent to this decoder. Included only when you get a single decoder.",
 		"timeout":          "The timeout of a decoder call, in seconds.",
 		"signed":           "True if requests to the decoder service are signed with a secret. The secret is not shown.",
@@ -79,25 +79,6 @@ var (
 		"warnings": "Warnings from the decoder. They do not prevent the data from being stored.",
 	})
 )
-
-// mappedDecoder is the API representation of a decoder, together with the resources whose mappings
-// refer to it.
-type mappedDecoder struct {
-	api.Decoder
-	Mappings []mappedResource `json:"mappings,omitempty"`
-}
-
-type mappedResource struct {
-	Object   uint16 `json:"objectId"`
-	Version  string `json:"version"`
-	Resource uint16 `json:"resourceId"`
-}
-
-// retryResponse is the response to a request to retry a decoder's failed payloads. It holds the number of payloads
-// that were sent to the decoder again.
-type retryResponse struct {
-	Count int `json:"retried"`
-}
 
 // listDecoders responds with one page of the tenant's decoders, sorted by name.
 func (s *site) listDecoders(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
@@ -163,12 +144,12 @@ func (s *site) getDecoder(_ http.ResponseWriter, r *http.Request) (answer, error
 		return answer{}, err
 	}
 	mappings, err := s.findDecoderMappings(r, d.Name)
-	return jsonAnswer(mediaDecoder, mappedDecoder{d, mappings}, err)
+	return jsonAnswer(mediaDecoder, api.MappedDecoder{Decoder: d, Mappings: mappings}, err)
 }
 
 // findDecoderMappings returns the resources whose mappings in the caller's tenant send their values to
 // the named decoder.
-func (s *site) findDecoderMappings(r *http.Request, name string) (list []mappedResource, err error) {
+func (s *site) findDecoderMappings(r *http.Request, name string) (list []api.MappedResource, err error) {
 	if s.protocols == nil || name == "" {
 		return nil, nil
 	}
@@ -177,7 +158,7 @@ func (s *site) findDecoderMappings(r *http.Request, name string) (list []mappedR
 		for i := range p.Object.Resources {
 			resource := p.Resource(p.Object.Resources[i].ID)
 			if resource.Mapping != nil && resource.Mapping.Decoder(name) != nil {
-				list = append(list, mappedResource{p.Object.ID, p.Object.Version.String(), resource.ID})
+				list = append(list, api.MappedResource{Object: p.Object.ID, Version: p.Object.Version.String(), Resource: resource.ID})
 			}
 		}
 	}
@@ -220,10 +201,10 @@ func (s *site) listDeadValues(_ http.ResponseWriter, r *http.Request, g paging) 
 // retryDeadValues sends a payload that failed to decode to the decoder again. The request body gives
 // the payload's ID; without an ID, all failed payloads are retried.
 func (s *site) retryDeadValues(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var which struct{ ID string }
+	var which api.Retry
 	if err := readStrictJSON(w, r, `{"id":"…"}`, &which); err != nil {
 		return answer{}, err
 	}
 	n, err := s.decoders.RetryDecoder(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"), which.ID)
-	return jsonAnswer("", retryResponse{n}, err)
+	return jsonAnswer("", api.Retried{Count: n}, err)
 }

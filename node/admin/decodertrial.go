@@ -16,14 +16,6 @@ import (
 	"dormouse/node/api/access"
 )
 
-// decoderTrial is the response to a test run of a decoder. If the test used a device's last known
-// value, Path and Time identify that value.
-type decoderTrial struct {
-	api.Tried
-	Path string    `json:"resourcePath,omitempty"`
-	Time time.Time `json:"time,omitzero"`
-}
-
 var (
 	tryValueSchema = schemaOf[api.TryValue]("TryValue", notes{
 		"value":  "The payload in hexadecimal. If omitted, the device's last known value is used, which requires the permission data:read.",
@@ -36,7 +28,7 @@ var (
 		"output": "The output definition to use instead of the decoder's stored definition. {} selects the default output.",
 		"name":   "The name of a decoder that is not saved yet. The name is the default type of the decoder's measurements.",
 	}).require()
-	decoderTriedSchema = schemaOf[decoderTrial]("DecoderTried", notes{
+	decoderTriedSchema = schemaOf[api.DecoderTrial]("DecoderTried", notes{
 		"duration":     "The duration of the test, in milliseconds.",
 		"failure":      "The reason why the decoder's result would not be stored.",
 		"value":        "The payload that was decoded, in hexadecimal.",
@@ -70,7 +62,7 @@ func (s *site) tryDecoder(w http.ResponseWriter, r *http.Request) (answer, error
 			return answer{}, err
 		}
 	}
-	var t decoderTrial
+	var t api.DecoderTrial
 	switch value := members.Get("value"); {
 	case name == "" && v.Script == nil:
 		return answer{}, api.RefuseField(api.ErrUnprocessable, "script", "a script is required to test a decoder that is not saved.")
@@ -158,7 +150,7 @@ func (s *site) choosePayloads(r *http.Request, decoder string, values []platform
 	}
 	var opaque []platform.LastValue
 	for _, v := range values {
-		if slices.ContainsFunc(mappings, func(m mappedResource) bool { return m.Object == v.Path.Object() && m.Resource == v.Path.Resource() }) {
+		if slices.ContainsFunc(mappings, func(m api.MappedResource) bool { return m.Object == v.Path.Object() && m.Resource == v.Path.Resource() }) {
 			mapped = append(mapped, v)
 		} else if v.Value.Kind() == lwm2m.KindOpaque && v.Value.Text() != "" {
 			opaque = append(opaque, v)

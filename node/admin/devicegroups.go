@@ -36,12 +36,6 @@ func DeviceGroupRoutes(of func(tenant string) groups.TableStore) RouteSet {
 	}}
 }
 
-// newDeviceGroup is the body of a request that creates a device group.
-type newDeviceGroup struct {
-	Path   string `json:"path"`
-	Parent string `json:"parent,omitempty"`
-}
-
 const newDeviceGroupExample = `{"path":"North/Harbour"}`
 
 var (
@@ -77,7 +71,7 @@ var (
 		"membersDigest": "A value that changes whenever a member joins or leaves the parent or any group below it. " +
 			"Without a parent, it covers all groups that the caller may see.",
 	})
-	newDeviceGroupSchema = schemaOf[newDeviceGroup]("NewDeviceGroup", notes{
+	newDeviceGroupSchema = schemaOf[api.NewDeviceGroup]("NewDeviceGroup", notes{
 		"path":   "Up to 16 names, separated by slashes.",
 		"parent": "The ID of the group below which the path begins. By default, it begins at the top level.",
 	})
@@ -167,7 +161,7 @@ func (p *parameters) groupDepth() int {
 }
 
 func (of groupStore) create(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var wanted newDeviceGroup
+	var wanted api.NewDeviceGroup
 	if err := readStrictJSON(w, r, newDeviceGroupExample, &wanted); err != nil {
 		return answer{}, err
 	}

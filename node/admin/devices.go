@@ -39,7 +39,7 @@ func (s *site) suspendDevice(w http.ResponseWriter, r *http.Request, id ids.Obje
 	if err := s.in(r).Suspend(r.Context(), id, wanted.Suspended); err != nil {
 		return answer{}, err
 	}
-	return answer{status: http.StatusOK, media: mediaSuspension, body: wanted.Append(nil)}, nil
+	return answer{status: http.StatusOK, media: mediaSuspension, body: platform.Encode(wanted)}, nil
 }
 
 // getRhythm says when the device was heard, and when it will be.
@@ -48,7 +48,7 @@ func (s *site) getRhythm(_ http.ResponseWriter, r *http.Request, id ids.Object) 
 	if err != nil {
 		return answer{}, err
 	}
-	return answer{status: http.StatusOK, media: mediaRhythm, body: platform.AppendRhythm(nil, &found)}, nil
+	return answer{status: http.StatusOK, media: mediaRhythm, body: platform.Encode(found)}, nil
 }
 
 // invalidateRegistration is about the registration that the device made.
@@ -86,5 +86,5 @@ func (s *site) moveDevice(w http.ResponseWriter, r *http.Request, id ids.Object)
 	if err != nil {
 		return answer{}, err
 	}
-	return answer{status: http.StatusOK, media: mediaMove, body: platform.AppendMove(nil, to)}, nil
+	return answer{status: http.StatusOK, media: mediaMove, body: platform.Encode(platform.Move{Tenant: to})}, nil
 }

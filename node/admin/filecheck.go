@@ -18,23 +18,6 @@ import (
 // maxCheckedLines is the number of lines that a dry run of a device import reads from the file.
 const maxCheckedLines = 20
 
-// fileCheck is the response to a dry run of a device import: the file's columns, and the errors in its
-// first lines.
-type fileCheck struct {
-	Columns  []string    `json:"columns,omitempty"`
-	Unknown  []string    `json:"unknownColumns,omitempty"`
-	Warnings []string    `json:"warnings,omitempty"`
-	Lines    int         `json:"lines"`
-	Faults   []lineFault `json:"faults"`
-}
-
-type lineFault struct {
-	Line     int    `json:"line"`
-	Endpoint string `json:"endpointId,omitempty"`
-	Column   string `json:"column,omitempty"`
-	Reason   string `json:"reason"`
-}
-
 // checkFile performs a dry run of a device import. It lists the errors in the first maxCheckedLines
 // lines of the file, and adds no devices. It does not check whether names are already in use.
 func (s *site) checkFile(r *http.Request, u api.BulkFile, file []byte) (answer, error) {
@@ -53,7 +36,7 @@ func (s *site) checkFile(r *http.Request, u api.BulkFile, file []byte) (answer, 
 	default:
 		lines, err = provision.Wakaama(file, rules)
 	}
-	c := fileCheck{Faults: []lineFault{}}
+	c := api.FileCheck{Faults: []api.FileFault{}}
 	for err == nil && c.Lines < maxCheckedLines {
 		var line provision.Line
 		if line, err = lines.Next(); err != nil {
@@ -62,7 +45,7 @@ func (s *site) checkFile(r *http.Request, u api.BulkFile, file []byte) (answer, 
 		c.Lines++
 		for _, f := range line.Faults {
 			column := cmp.Or(f.Column, f.Name)
-			c.Faults = append(c.Faults, lineFault{line.Number, line.Device.Endpoint, column, f.Reason})
+			c.Faults = append(c.Faults, api.FileFault{Line: line.Number, Endpoint: line.Device.Endpoint, Column: column, Reason: f.Reason})
 		}
 	}
 	if err != nil && err != io.EOF {

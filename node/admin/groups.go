@@ -43,24 +43,27 @@ func (s *site) groupRoutes() []route {
 	})
 }
 
-func groupsOf(roles access.Roles) (list []platform.Group) {
+func groupsOf(roles access.Roles, tenant, base string) (list []platform.Group) {
 	for ; roles != 0; roles &= roles - 1 {
 		one := roles & -roles
-		g := platform.Group{ID: int64(bits.TrailingZeros16(uint16(one))) + 1, Name: one.String()}
+		var granted []string
 		for _, r := range platformRoles {
 			if access.Allows(one, r.needs) {
-				g.Roles = append(g.Roles, platform.Role{ID: r.id, Name: r.id})
+				granted = append(granted, r.id)
 			}
 		}
-		list = append(list, g)
+		list = append(list, platform.NewGroup(tenant, base, int64(bits.TrailingZeros16(uint16(one)))+1, one.String(), granted))
 	}
 	return list
 }
 
+// groupCount is the number of user groups, whose IDs begin at 1.
+var groupCount = uint64(bits.OnesCount16(uint16(access.AllRoles)))
+
 // groupOf is the role that the group of an address is.
 func groupOf(r *http.Request) (access.Roles, error) {
 	n, err := strconv.ParseUint(r.PathValue("group"), 10, 8)
-	if err != nil || n < 1 || n > uint64(len(groupsOf(access.AllRoles))) {
+	if err != nil || n < 1 || n > groupCount {
 		return 0, api.Refuse(api.ErrNotFound, "There is no group %q.", r.PathValue("group"))
 	}
 	return 1 << (n - 1), nil
@@ -72,11 +75,8 @@ func (s *site) listGroups(_ http.ResponseWriter, r *http.Request, by *access.Pri
 	if err != nil {
 		return answer{}, err
 	}
-	list, err := cutSorted(g.page(), groupsOf(access.AllRoles), func(g *platform.Group) string { return strconv.FormatInt(g.ID, 10) })
-	item := func(dst []byte, g *platform.Group, base string) []byte {
-		return platform.AppendGroup(dst, g, by.Tenant, base)
-	}
-	return pageOf(r, platform.GroupsList, platform.MediaGroups, g, list, item, err)
+	list, err := cutSorted(g.page(), groupsOf(access.AllRoles, by.Tenant, baseOf(r)), func(g *platform.Group) string { return strconv.FormatInt(g.ID, 10) })
+	return pageOf(r, platform.GroupsList, platform.MediaGroups, g, list, appendPlain, err)
 }
 
 // joinGroup gives a role to the user whose address is in the body.
@@ -89,7 +89,7 @@ func (s *site) joinGroup(w http.ResponseWriter, r *http.Request) (answer, error)
 	if err != nil {
 		return answer{}, err
 	}
-	return answer{status: http.StatusCreated, media: platform.MediaUserReference, body: platform.AppendUserReference(nil, &u, baseOf(r)), location: a}, nil
+	return answer{status: http.StatusCreated, media: platform.MediaUserReference, body: platform.Encode(platform.GroupMember{Self: u.Self, User: u}), location: a}, nil
 }
 
 func (s *site) leaveGroup(_ http.ResponseWriter, r *http.Request) (answer, error) {

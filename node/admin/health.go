@@ -46,25 +46,18 @@ func (s *site) operatorRoutes(o Options) []route {
 
 var (
 	versionSchema = schemaOf[release.Build]("Version", nil)
-	healthSchema  = schemaOf[status]("Health", nil)
+	healthSchema  = schemaOf[api.Health]("Health", nil)
 )
 
-// status is the body of /livez, /readyz and /servez.
-type status struct {
-	Status     string          `json:"status"`
-	NotReady   []string        `json:"notReady,omitempty"`
-	Conditions []api.Condition `json:"conditions,omitempty"`
-}
-
-func (s status) answer(code int) (answer, error) {
-	body, err := json.Marshal(s)
+func healthAnswer(code int, h api.Health) (answer, error) {
+	body, err := json.Marshal(h)
 	return answer{status: code, media: mediaStatus, body: body}, err
 }
 
 // live answers that the process runs: an orchestrator that sees no answer
 // starts it anew, which would not mend a full disk. So it asks nothing else.
 func (s *site) live(http.ResponseWriter, *http.Request) (answer, error) {
-	return status{Status: "alive"}.answer(http.StatusOK)
+	return healthAnswer(http.StatusOK, api.Health{Status: "alive"})
 }
 
 // readiness answers 503 and names what is not ready; ?verbose has no effect,
@@ -85,17 +78,17 @@ func servingCheck(conditions func() []api.Condition) handler {
 
 // answerConditions responds with 200 and the given state if all conditions are met, and with 503 otherwise.
 func answerConditions(state string, conditions []api.Condition) (answer, error) {
-	body := status{Status: state, Conditions: conditions}
+	body := api.Health{Status: state, Conditions: conditions}
 	for _, c := range body.Conditions {
 		if !c.Ready {
 			body.NotReady = append(body.NotReady, c.Name)
 		}
 	}
 	if len(body.NotReady) == 0 {
-		return body.answer(http.StatusOK)
+		return healthAnswer(http.StatusOK, body)
 	}
 	body.Status = "not " + state
-	return body.answer(http.StatusServiceUnavailable)
+	return healthAnswer(http.StatusServiceUnavailable, body)
 }
 
 // versionOf answers what the binary says of itself.

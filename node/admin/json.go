@@ -82,3 +82,6 @@ func unmarshalStrict(text []byte, into any) error {
 	decoder.DisallowUnknownFields()
 	return decoder.Decode(into)
 }
+
+// appendPlain is like appendJSON, but does not escape the characters <, > and &.
+func appendPlain[T any](dst []byte, v *T, _ string) []byte { return append(dst, platform.Encode(v)...) }

@@ -166,9 +166,5 @@ func (s *site) credentialsAnswer(r *http.Request, endpoint string) (answer, erro
 }
 
 func appendDescribed(dst []byte, c *api.DescribedCredentials, _ string) []byte {
-	dst = platform.AppendCredentials(dst, &c.Credentials)
-	if c.Rotation == nil {
-		return dst
-	}
-	return appendField(dst, "rotation", c.Rotation)
+	return appendPlain(dst, &api.ShownCredentials{CredentialsJSON: c.JSON(), Rotation: c.Rotation}, "")
 }

@@ -19,7 +19,7 @@ func (p *parameters) userFilter() func(*access.User) bool {
 	groups := p.list("groups")
 	for _, s := range groups {
 		n, err := strconv.ParseUint(s, 10, 8)
-		if err != nil || n < 1 || n > uint64(len(groupsOf(access.AllRoles))) {
+		if err != nil || n < 1 || n > groupCount {
 			p.fault("groups=%.40s is not a valid group ID", s)
 			return nil
 		}

@@ -7,11 +7,6 @@ import (
 	"dormouse/node/service/devicetypes"
 )
 
-// mappingChanges is the body of a request that changes many mappings.
-type mappingChanges struct {
-	Mappings []devicetypes.MappingChange `json:"mappings"`
-}
-
 const mappingChangesExample = `{"mappings":[{"objectId":3,"version":"1.1","resourceId":9,` +
 	`"mapping":{"measurement":{"type":"battery","series":"battery.level"}}}]}`
 
@@ -19,7 +14,7 @@ const mappingChangesExample = `{"mappings":[{"objectId":3,"version":"1.1","resou
 // writes the audit entries.
 func MappingRoutes(service *devicetypes.Service) RouteSet {
 	change := func(w http.ResponseWriter, r *http.Request) (answer, error) {
-		var body mappingChanges
+		var body devicetypes.MappingChanges
 		if err := readStrictJSON(w, r, mappingChangesExample, &body); err != nil {
 			return answer{}, err
 		}
@@ -34,6 +29,6 @@ func MappingRoutes(service *devicetypes.Service) RouteSet {
 	}}
 }
 
-var mappingChangesSchema = schemaOf[mappingChanges]("MappingChanges", notes{
+var mappingChangesSchema = schemaOf[devicetypes.MappingChanges]("MappingChanges", notes{
 	"mappings.mapping": "The resource's new mapping, or null to delete the tenant's own mapping.",
 })

@@ -13,7 +13,6 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
-	"dormouse/codec/series"
 	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/rule"
 	"dormouse/node/api"
@@ -23,25 +22,6 @@ import (
 // maxTrialDevices is the maximum number of devices in one test of a mapping. It is low because the test
 // reads all last known values of each device.
 const maxTrialDevices = 10
-
-// trialRequest is the body of a request to test a resource mapping on a given value or on the values of
-// devices.
-type trialRequest struct {
-	Mapping json.RawMessage `json:"mapping"` // if absent, the resource's current mapping is used
-	Value   *string         `json:"value"`   // in the notation of the write command
-	Devices []string        `json:"devices"` // IDs of devices whose last known values are also tested
-}
-
-// trialResult is one result of a dry run of a resource mapping: an input value, and the measurements, events,
-// alarms and other records that the mapping would produce from it.
-type trialResult struct {
-	Source  string            `json:"source,omitempty"`
-	Path    string            `json:"path,omitempty"`
-	Value   json.RawMessage   `json:"value"`
-	Time    *time.Time        `json:"time,omitempty"`
-	Refused string            `json:"refused,omitempty"` // why writing this value would be rejected
-	Becomes []json.RawMessage `json:"becomes"`
-}
 
 // tryMapping responds with the records that a resource mapping would produce from a given value and
 // from the last known values of devices. It stores nothing.
@@ -58,7 +38,7 @@ func (s *site) tryMapping(w http.ResponseWriter, r *http.Request) (answer, error
 	if err != nil {
 		return answer{}, err
 	}
-	var asked trialRequest
+	var asked api.MappingTrial
 	if err := json.Unmarshal(body, &asked); err != nil || len(asked.Devices) > maxTrialDevices {
 		return answer{}, api.Refuse(api.ErrUnprocessable, `The request body must have the form {"mapping":{…},"value":"21.5","devices":["ID"]}, with at most %d devices.`, maxTrialDevices)
 	}
@@ -76,7 +56,7 @@ func (s *site) tryMapping(w http.ResponseWriter, r *http.Request) (answer, error
 	if t.reach, err = s.countDecoderDevices(r, &t, asked.Devices); err != nil {
 		return answer{}, err
 	}
-	values := []trialResult{}
+	values := []api.TriedValue{}
 	if asked.Value != nil {
 		values = append(values, t.tryText(*asked.Value))
 	}
@@ -90,10 +70,7 @@ func (s *site) tryMapping(w http.ResponseWriter, r *http.Request) (answer, error
 		}
 		values = append(values, some...)
 	}
-	return jsonAnswer("", struct {
-		Values   []trialResult      `json:"values"`
-		Decoders []api.DecoderReach `json:"decoders,omitempty"`
-	}{values, t.reach}, nil)
+	return jsonAnswer("", api.MappingTried{Values: values, Decoders: t.reach}, nil)
 }
 
 // countDecoderDevices counts, for each decoder that the mapping under test uses, the devices whose payloads would be
@@ -131,34 +108,24 @@ func refuseMapping(err error) (answer, error) {
 	if !is {
 		return answer{}, err
 	}
-	type fault struct {
-		Member string `json:"member,omitempty"`
-		Text   string `json:"text"`
-	}
-	list := make([]fault, len(faults))
+	list := make([]platform.Remark, len(faults))
 	for i, f := range faults {
-		list[i] = fault(f)
+		list[i] = platform.Remark{Member: f.Member, Text: f.Text}
 	}
 	return refuseWithFaults(api.Refuse(api.ErrUnprocessable, "%s", strings.TrimPrefix(faults.Error(), "protocol: ")), list)
 }
 
 // refuseWithFaults returns the API's error response for err, with faults added as the JSON field
 // "faults".
-func refuseWithFaults(err error, faults any) (answer, error) {
-	list, encodeErr := json.Marshal(faults)
-	if encodeErr != nil {
-		return answer{}, err
-	}
+func refuseWithFaults(err error, faults []platform.Remark) (answer, error) {
 	verdict, sentence := api.Judge(err)
-	body := platform.AppendFault(nil, platform.Fault{Error: "lwm2m/" + http.StatusText(verdict.Status), Message: sentence, Info: verdict.Info()})
-	body = body[:len(body)-1] // remove the closing brace
-	body = append(body, `,"faults":`+string(list)+"}"...)
-	return answer{status: verdict.Status, media: "error", body: body}, nil
+	fault := platform.Fault{Error: "lwm2m/" + http.StatusText(verdict.Status), Message: sentence, Info: verdict.Info(), Faults: faults}
+	return answer{status: verdict.Status, media: "error", body: platform.Encode(fault)}, nil
 }
 
 // tryLastValues applies the tested mapping to a device's last known values of the resource, in all
 // object instances.
-func (s *site) tryLastValues(r *http.Request, t *mappingTrial, device string) (out []trialResult, err error) {
+func (s *site) tryLastValues(r *http.Request, t *mappingTrial, device string) (out []api.TriedValue, err error) {
 	id, err := ids.ParseObject(device)
 	if err != nil {
 		return nil, api.Refuse(api.ErrNotFound, "There is no device with ID %.40q.", device)
@@ -208,11 +175,11 @@ type mappingTrial struct {
 
 // tryText applies the mapping under test to a value given as text, in the syntax of the device command
 // "write". If that command would reject the text, the result's Refused field gives the reason.
-func (t *mappingTrial) tryText(text string) trialResult {
+func (t *mappingTrial) tryText(text string) api.TriedValue {
 	v, err := command.ParseValue(t.resource.Type, text)
 	if err != nil {
 		quoted, _ := json.Marshal(text) // encoding a string cannot fail
-		return trialResult{Value: quoted, Refused: strings.TrimPrefix(err.Error(), "command: "), Becomes: []json.RawMessage{}}
+		return api.TriedValue{Value: quoted, Refused: strings.TrimPrefix(err.Error(), "command: "), Becomes: []api.MappingEffect{}}
 	}
 	p := lwm2m.NewPath(t.object.ID, 0, t.resource.ID)
 	one := t.tryValue(lwm2m.Node{Path: p, Value: v}, p, nil, "")
@@ -225,7 +192,7 @@ func (t *mappingTrial) tryText(text string) trialResult {
 // tryValue applies the mapping under test to one resource value, and returns the records that would result.
 // The argument device is the ID of the device that reported the value; decoders whose device filter excludes
 // that device are left out. If device is empty, these filters are ignored.
-func (t *mappingTrial) tryValue(n lwm2m.Node, first lwm2m.Path, last rule.Last, device string) trialResult {
+func (t *mappingTrial) tryValue(n lwm2m.Node, first lwm2m.Path, last rule.Last, device string) api.TriedValue {
 	result := devicetype.TryBeside(t.now, t.object, t.mapping, n, first, last)
 	for _, reach := range t.reach {
 		isSelected := device == "" || reach.Filter == "" || slices.Contains(reach.Selected, device)
@@ -233,56 +200,31 @@ func (t *mappingTrial) tryValue(n lwm2m.Node, first lwm2m.Path, last rule.Last, 
 			return j.Decoder == reach.Decoder && (!isSelected || len(j.Bytes) == 0 && !t.mapping.Decoder(j.Decoder).DecodeEmpty)
 		})
 	}
-	return trialResult{Value: platform.AppendValue(nil, n.Value), Becomes: describeResult(result)}
+	return api.TriedValue{Value: platform.AppendValue(nil, n.Value), Becomes: describeResult(result)}
 }
 
 // describeResult returns the measurements, alarms, events, fragment changes and decoder jobs of a
 // mapping result as JSON objects, each with a field "kind".
-func describeResult(r *devicetype.MappingResult) []json.RawMessage {
-	list := []json.RawMessage{}
-	add := func(kind string, members any) { // puts "kind" before the struct's fields
-		b, err := json.Marshal(members)
-		if err == nil { // always true for strings and numbers
-			list = append(list, append([]byte(`{"kind":"`+kind+`",`), b[1:]...))
-		}
-	}
-	for i := range r.Measurements {
-		m := &r.Measurements[i]
-		for j, s := range m.Shape.Series {
-			add("MEASUREMENT", struct {
-				Type   string        `json:"type"`
-				Series string        `json:"series"`
-				Value  series.Number `json:"value"`
-				Unit   string        `json:"unit,omitempty"`
-			}{m.Shape.Type, s.Fragment + "." + s.Name, m.Values[j], s.Unit})
+func describeResult(r *devicetype.MappingResult) []api.MappingEffect {
+	list := []api.MappingEffect{}
+	for _, m := range r.Measurements {
+		for i, s := range m.Shape.Series {
+			list = append(list, api.MappingEffect{
+				Kind: "MEASUREMENT", Type: m.Shape.Type, Series: s.Fragment + "." + s.Name, Value: m.Values[i].AppendText(nil), Unit: s.Unit,
+			})
 		}
 	}
 	for _, a := range r.Alarms {
-		add("ALARM", struct {
-			Type     string `json:"type"`
-			Severity string `json:"severity,omitempty"`
-			Status   string `json:"status"`
-			Text     string `json:"text,omitempty"`
-		}{a.Type, a.Severity, a.Status, a.Text})
+		list = append(list, api.MappingEffect{Kind: "ALARM", Type: a.Type, Severity: a.Severity, Status: a.Status, Text: other(&a.Text, "")})
 	}
 	for _, e := range r.Events {
-		add("EVENT", struct {
-			Type string `json:"type"`
-			Text string `json:"text"`
-		}{e.Type, e.Text})
+		list = append(list, api.MappingEffect{Kind: "EVENT", Type: e.Type, Text: &e.Text})
 	}
 	for _, c := range r.Changes {
-		add("FRAGMENT", struct {
-			Fragment string          `json:"fragment"`
-			Member   string          `json:"member,omitempty"`
-			Value    json.RawMessage `json:"value"`
-		}{c.Fragment, c.Member, c.Raw})
+		list = append(list, api.MappingEffect{Kind: "FRAGMENT", Fragment: c.Fragment, Member: c.Member, Value: platform.Encode(json.RawMessage(c.Raw))})
 	}
 	for _, j := range r.Jobs {
-		add("DECODER", struct {
-			Decoder string `json:"decoder"`
-			Bytes   []byte `json:"bytes"`
-		}{j.Decoder, j.Bytes})
+		list = append(list, api.MappingEffect{Kind: "DECODER", Decoder: j.Decoder, Bytes: j.Bytes})
 	}
 	return list
 }

@@ -29,12 +29,12 @@ func (s *site) messageRoutes() []route {
 }
 
 var (
-	messagesSchema = schemaOf[messagePage]("Messages", notes{
+	messagesSchema = schemaOf[api.MessagePage]("Messages", notes{
 		"waits": "True if the recording will start when the device sends its first message.",
 		"since": "The time since which all of the device's messages have been kept.",
 		"next":  "The link to older messages.",
 	}).member("messages", exchangeSchema)
-	recordingSchema = schemaOf[recording]("Recording", notes{"waits": "True if the recording will start when the device sends its first message."})
+	recordingSchema = schemaOf[api.Recording]("Recording", notes{"waits": "True if the recording will start when the device sends its first message."})
 	exchangeSchema  = schemaOf[trace.Explained]("Exchange", notes{
 		"":               "A message exchange: a request with its retransmissions and response, a notification, or a DTLS handshake.",
 		"from":           "The side that began the exchange.",
@@ -55,22 +55,6 @@ var (
 
 // defaultMessagePageSize is the number of exchanges in a page if the request has no pageSize.
 const defaultMessagePageSize = 50
-
-// recording is the JSON representation of whether, and until when, a device's messages are being
-// recorded.
-type recording struct {
-	On    bool   `json:"recording"`
-	Waits bool   `json:"waits,omitempty"` // the recording starts with the device's first message
-	Until string `json:"until,omitempty"`
-}
-
-// messagePage is one page of a device's recorded message exchanges, newest first.
-type messagePage struct {
-	recording
-	Since    string            `json:"since,omitempty"` // all messages since this time are kept
-	Next     string            `json:"next,omitempty"`
-	Messages []trace.Explained `json:"messages"`
-}
 
 func formatTime(t time.Time) string {
 	if t.IsZero() {
@@ -98,8 +82,8 @@ func (s *site) listMessages(_ http.ResponseWriter, r *http.Request, id ids.Objec
 	if err != nil {
 		return answer{}, err
 	}
-	state := recording{On: !m.Until.IsZero() || m.Waits, Waits: m.Waits, Until: formatTime(m.Until)}
-	page := messagePage{recording: state, Since: formatTime(m.Since), Messages: []trace.Explained{}}
+	state := api.Recording{On: !m.Until.IsZero() || m.Waits, Waits: m.Waits, Until: formatTime(m.Until)}
+	page := api.MessagePage{Recording: state, Since: formatTime(m.Since), Messages: []trace.Explained{}}
 	for i := range m.Exchanges {
 		explained := trace.Explain(&m.Exchanges[i], m.Registry)
 		if !seesURLCredentials(callerOf(r)) {
@@ -120,7 +104,7 @@ func (s *site) recordMessages(w http.ResponseWriter, r *http.Request, id ids.Obj
 		return answer{}, err
 	}
 	until, err := s.in(r).Record(r.Context(), id, on)
-	return jsonAnswer(mediaRecording, recording{On: on, Until: formatTime(until)}, err)
+	return jsonAnswer(mediaRecording, api.Recording{On: on, Until: formatTime(until)}, err)
 }
 
 // exportMessages responds with a device's recorded messages as a pcapng capture file. It writes the

@@ -63,7 +63,7 @@ var (
 		"unlisted":      "The alarms that are in none of the groups because there are too many types, by severity.",
 	})
 	sweepSchema     = schemaOf[api.Sweep]("Sweep", notes{"starvedAfter": "The number of seconds after which an unchanged EXECUTING operation counts as stuck. 0 means never."}).require("enabled")
-	cancelledSchema = schemaOf[cancelResponse]("Cancelled", notes{"warnings": warningsNote})
+	cancelledSchema = schemaOf[api.Cancelled]("Cancelled", notes{"warnings": warningsNote})
 	problemSchema   = schemaOf[api.Problem]("Problem", notes{
 		"kind":   "The kind of problem. unlisted means that the devices were rejected and have never been registered.",
 		"cause":  "The cause of the rejection, if the devices were rejected.",
@@ -122,11 +122,7 @@ func (o overview) getAlarmGroups(_ http.ResponseWriter, r *http.Request) (answer
 // dismissProblem handles a request to dismiss a problem shown in the fleet overview, either permanently or until a
 // given time. The request can also undo a dismissal.
 func (o overview) dismissProblem(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var wanted struct {
-		ID    string
-		Aside *bool
-		Until time.Time
-	}
+	var wanted api.AsideChange
 	var aside *api.Aside
 	switch err := readStrictJSON(w, r, asideExample, &wanted); {
 	case err != nil:

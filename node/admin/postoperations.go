@@ -22,19 +22,14 @@ func (s *site) postOperationsRoutes() []route {
 	})
 }
 
-var postOperationsSchema = schemaOf[postOperationsBody]("PostOperations", notes{"faults": "The errors in the commands. Included only in the response to a dry run."})
-
-type postOperationsBody struct {
-	Text   *string         `json:"text"`
-	Faults []api.LineFault `json:"faults,omitempty"` // set only in the response to a dry run
-}
+var postOperationsSchema = schemaOf[api.CommandText]("PostOperations", notes{"faults": "The errors in the commands. Included only in the response to a dry run."})
 
 func (s *site) getPostOperations(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	if s.postOperations == nil {
 		return answer{}, api.ErrNotFound
 	}
 	text, err := s.postOperations.PostOperations(callerOf(r))
-	return jsonAnswer("", postOperationsBody{Text: &text}, err)
+	return jsonAnswer("", api.CommandText{Text: &text}, err)
 }
 
 // putPostOperations stores the tenant's post-registration commands. In a dry run, it only responds with
@@ -52,7 +47,7 @@ func (s *site) putPostOperations(w http.ResponseWriter, r *http.Request) (answer
 	if err != nil {
 		return answer{}, err
 	}
-	var wanted postOperationsBody
+	var wanted api.CommandText
 	if err := json.Unmarshal(body, &wanted); err != nil || wanted.Text == nil {
 		return answer{}, api.Refuse(api.ErrUnprocessable, `The request body must have the form {"text":"COMMANDS"}, with one command per line. An empty text removes all commands.`)
 	}

@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"encoding/json"
 	"errors"
 	"io"
 	"mime"
@@ -180,30 +179,17 @@ func (s *site) uploadProtocols(w http.ResponseWriter, r *http.Request) (answer, 
 // appendUploaded appends the result of a definition upload to dst, as JSON of the form
 // {"deviceProtocols":[…],"remarks":[{"line","object","resource","text"}]}.
 func appendUploaded(dst []byte, u *api.UploadedProtocols) []byte {
-	dst = append(dst, `{"`+protocolsList+`":[`...)
+	shown := api.UploadedProtocolsJSON{Protocols: []devicetype.UploadJSON{}, Remarks: definitionNotes(u.Remarks)}
 	for i := range u.Objects {
-		if i > 0 {
-			dst = append(dst, ',')
-		}
-		dst = devicetype.AppendUpload(dst, &u.Objects[i])
+		shown.Protocols = append(shown.Protocols, u.Objects[i].JSON())
 	}
-	list, _ := json.Marshal(definitionNotes(u.Remarks)) // encoding strings and numbers cannot fail
-	return append(dst, `],"remarks":`+string(list)+"}"...)
+	return appendPlain(dst, &shown, "")
 }
 
-// definitionNote is an error or a remark about an object definition file, with the position in the file
-// that it refers to.
-type definitionNote struct {
-	Line     int    `json:"line,omitempty"`
-	Object   string `json:"object,omitempty"`
-	Resource string `json:"resource,omitempty"`
-	Text     string `json:"text"`
-}
-
-func definitionNotes(notes []model.Note) []definitionNote {
-	shown := make([]definitionNote, len(notes))
+func definitionNotes(notes []model.Note) []platform.Remark {
+	shown := make([]platform.Remark, len(notes))
 	for i, n := range notes {
-		shown[i] = definitionNote(n)
+		shown[i] = platform.Remark{Line: n.Line, Object: n.Object, Resource: n.Resource, Text: n.Text}
 	}
 	return shown
 }

@@ -25,7 +25,7 @@ func (s *site) registrationRoutes() []route {
 		{id: "registerDevice", method: "POST", path: platform.RegistrationsPath, serve: need(access.DeviceAdmin, s.registerDevice), scope: denied,
 			summary: "Add a device by creating its configuration. With dryRun, the response has status 200 and lists all errors", query: "dryRun", body: newRegistration,
 			example: `{"endpointId":"urn:imei:2","securityMode":"NO_SEC"}`, status: http.StatusCreated, answer: registration,
-			otherAnswers: answers{http.StatusOK: schemaOf[registrationCheck]("RegistrationCheck", nil)}, audit: "device.created"},
+			otherAnswers: answers{http.StatusOK: schemaOf[api.RegistrationCheck]("RegistrationCheck", nil)}, audit: "device.created"},
 		{id: "getRegistrationSchema", method: "GET", path: platform.RegistrationsPath + "/metadata", serve: need(access.InventoryRead, s.registrationSchema), scope: denied,
 			summary: "Show the fields of a device configuration as a JSON Schema", answer: shared("JSONSchema")},
 		{id: "getRegistrationTemplate", method: "GET", path: platform.RegistrationsPath + "/template", serve: need(access.InventoryRead, s.registrationTemplate), scope: denied,

@@ -119,18 +119,17 @@ func renew(ctx context.Context, b api.Backend, m *platform.ManagedObject, by str
 
 // appendRotated appends {"id","name","rotated","reason"}.
 func (s *site) appendRotated(dst []byte, d *rotated, _ string) []byte {
-	dst = jsontext.AppendString(jsontext.AppendMember(append(dst, '{'), "id"), d.object.ID.String())
-	dst = jsontext.AppendString(jsontext.AppendMember(dst, "name"), d.object.Name)
+	shown := api.RotatedDevice{ID: d.object.ID.String(), Name: d.object.Name, Rotated: d.err == nil}
 	if d.err == nil {
-		dst = append(jsontext.AppendMember(dst, "rotated"), "true"...)
 		const note = "The old key stays valid until the device uses the new one. If the device has a bootstrap key, that key is replaced too: " +
 			"the delivery then waits for a successful backup, and the old bootstrap key stays valid until you retire it."
-		return append(jsontext.AppendString(jsontext.AppendMember(dst, "note"), note), '}')
+		shown.Note = note
+		return appendPlain(dst, &shown, "")
 	}
 	v, sentence := api.Judge(d.err)
 	if v.Kind == nil {
 		s.logger.Error("could not rotate the key of a device", "device", d.object.ID.String(), "err", d.err)
 	}
-	dst = append(jsontext.AppendMember(dst, "rotated"), "false"...)
-	return append(jsontext.AppendString(jsontext.AppendMember(dst, "reason"), sentence), '}')
+	shown.Reason = sentence
+	return appendPlain(dst, &shown, "")
 }

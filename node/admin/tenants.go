@@ -36,15 +36,10 @@ func (s *site) tenantRoutes() []route {
 	})
 }
 
-// custom are the customProperties of a tenant: what the platform has no member for.
-type custom struct {
-	Quotas *access.Quotas `json:"quotas,omitempty"`
-}
-
-func shownTenant(t *access.Tenant) platform.Tenant {
-	quotas, _ := json.Marshal(custom{&t.Quotas}) // numbers alone
+func shownTenant(t *access.Tenant, base string) platform.Tenant {
+	quotas, _ := json.Marshal(api.TenantProperties{Quotas: &t.Quotas}) // numbers alone
 	shown := platform.Tenant{
-		ID: t.ID, Domain: t.ID, Company: t.Name, Status: platform.TenantActive, Created: t.Created, MakesTenants: t.ID == access.Management, Custom: quotas,
+		ID: t.ID, Domain: t.ID, Company: t.Name, Status: platform.TenantActive, Created: platform.Stamp(t.Created), MakesTenants: t.ID == access.Management, Custom: quotas,
 	}
 	if t.Status == access.Suspended {
 		shown.Status = platform.TenantSuspended
@@ -52,6 +47,7 @@ func shownTenant(t *access.Tenant) platform.Tenant {
 	if t.ID != access.Management {
 		shown.Parent = access.Management
 	}
+	shown.Link(base)
 	detailsOf(t).addTo(&shown)
 	return shown
 }
@@ -60,8 +56,8 @@ func tenantAnswer(r *http.Request, status int, t *access.Tenant, err error) (ans
 	if err != nil {
 		return answer{}, err
 	}
-	shown := shownTenant(t)
-	a := answer{status: status, media: platform.MediaTenant, body: platform.AppendTenant(nil, &shown, baseOf(r))}
+	shown := shownTenant(t, baseOf(r))
+	a := answer{status: status, media: platform.MediaTenant, body: platform.Encode(shown)}
 	if status == http.StatusCreated {
 		a.location = baseOf(r) + platform.TenantAddress(t.ID)
 	}
@@ -79,8 +75,8 @@ func (s *site) currentTenant(_ http.ResponseWriter, r *http.Request) (answer, er
 	if err != nil {
 		return answer{}, err
 	}
-	shown := shownTenant(&t)
-	return answer{status: http.StatusOK, media: platform.MediaCurrentTenant, body: platform.AppendCurrentTenant(nil, &shown, baseOf(r))}, nil
+	shown := shownTenant(&t, baseOf(r))
+	return answer{status: http.StatusOK, media: platform.MediaCurrentTenant, body: platform.Encode(shown.AsCurrent(baseOf(r)))}, nil
 }
 
 func (s *site) listTenants(_ http.ResponseWriter, r *http.Request) (answer, error) {
@@ -96,14 +92,13 @@ func (s *site) listTenants(_ http.ResponseWriter, r *http.Request) (answer, erro
 		}
 		list, err := s.access.Tenants(callerOf(r), after, limit)
 		return slices.DeleteFunc(list, func(t access.Tenant) bool {
-			shown := shownTenant(&t)
+			shown := shownTenant(&t, baseOf(r))
 			return wanted != nil && !wanted(&shown)
 		}), err
 	}
 	list, err := cut(g.page(), read, func(t *access.Tenant) string { return t.ID })
 	item := func(dst []byte, t *access.Tenant, base string) []byte {
-		shown := shownTenant(t)
-		return platform.AppendTenant(dst, &shown, base)
+		return append(dst, platform.Encode(shownTenant(t, base))...)
 	}
 	return pageOf(r, platform.TenantsList, platform.MediaTenants, g, list, item, err)
 }
@@ -114,13 +109,13 @@ func (s *site) getTenant(_ http.ResponseWriter, r *http.Request) (answer, error)
 }
 
 // wantedTenant reads the body of a POST, or of a PUT of a tenant as it is.
-func wantedTenant(w http.ResponseWriter, r *http.Request, is *access.Tenant) (c platform.TenantChange, own custom, err error) {
+func wantedTenant(w http.ResponseWriter, r *http.Request, is *access.Tenant) (c platform.TenantChange, own api.TenantProperties, err error) {
 	body, err := readBody(w, r)
 	if err == nil {
 		c, err = platform.ParseTenantChange(body)
 	}
 	if err == nil {
-		shown := shownTenant(is)
+		shown := shownTenant(is, baseOf(r))
 		err = platform.CheckTenantBody(body, &shown)
 	}
 	if err == nil && c.Custom != nil && json.Unmarshal(c.Custom, &own) != nil {

@@ -92,11 +92,8 @@ func (s *site) createToken(w http.ResponseWriter, r *http.Request) (answer, erro
 	if err != nil {
 		return answer{}, err
 	}
-	shown := map[string]any{}
-	if b, err := json.Marshal(t); err != nil || json.Unmarshal(b, &shown) != nil {
-		return answer{}, err
-	}
-	shown["token"] = string(text)
+	shown := t.JSON()
+	shown.Token = string(text)
 	body, err = json.Marshal(shown)
 	return answer{status: http.StatusCreated, media: mediaToken, body: body, location: baseOf(r) + tokensPath + "/" + t.ID.String()}, err
 }

@@ -24,7 +24,7 @@ func StartUnavailable(o Options, unmet func() api.Condition) (*Server, error) {
 func answerUnavailable(path string, unmet api.Condition) (answer, error) {
 	switch path {
 	case "/livez":
-		return status{Status: "alive"}.answer(http.StatusOK)
+		return healthAnswer(http.StatusOK, api.Health{Status: "alive"})
 	case "/readyz":
 		return answerConditions("ready", []api.Condition{unmet})
 	case "/servez":

@@ -66,12 +66,16 @@ func (s *site) actingFor(r *http.Request) (*access.Principal, error) {
 }
 
 // shownUser is a user as the platform shows one.
-func shownUser(u *access.User) platform.User {
-	return platform.User{
-		Tenant: u.Tenant, Name: u.Name, FirstName: u.FirstName, LastName: u.LastName, Email: u.Email, Phone: u.Phone,
-		Enabled: u.Enabled, PasswordChanged: u.PasswordChanged, Groups: groupsOf(u.Roles), Custom: ownOf(u.Custom),
-		Issuer: u.Identity.Issuer, Subject: u.Identity.Subject, DeviceGroups: u.Scope.IDs(),
+func shownUser(u *access.User, base string) platform.User {
+	shown := platform.User{
+		Name: u.Name, FirstName: u.FirstName, LastName: u.LastName, Email: u.Email, Phone: u.Phone, Enabled: u.Enabled,
+		PasswordChanged: platform.Stamp(u.PasswordChanged), Custom: ownOf(u.Custom), DeviceGroups: u.Scope.IDs(),
 	}
+	if u.Identity.Issuer != "" {
+		shown.SingleSignOn = &platform.SingleSignOn{Issuer: u.Identity.Issuer, Subject: u.Identity.Subject}
+	}
+	shown.Link(u.Tenant, base, groupsOf(u.Roles, u.Tenant, base))
+	return shown
 }
 
 // ownOf is what clients keep with a record, nil for nothing.
@@ -99,7 +103,7 @@ func (s *site) userAnswer(r *http.Request, status int, u *access.User, err error
 		return answer{}, err
 	}
 	shown := s.showUser(r, u)
-	a := answer{status: status, media: platform.MediaUser, body: platform.AppendUser(nil, &shown, baseOf(r))}
+	a := answer{status: status, media: platform.MediaUser, body: platform.Encode(shown)}
 	if status == http.StatusCreated {
 		a.location = baseOf(r) + platform.UserAddress(u.Tenant, u.Name)
 	}
@@ -113,7 +117,7 @@ func (s *site) currentUser(_ http.ResponseWriter, r *http.Request) (answer, erro
 		return s.userAnswer(r, http.StatusOK, &u, err)
 	}
 	shown := s.showUser(r, &u)
-	return answer{status: http.StatusOK, media: platform.MediaCurrentUser, body: platform.AppendCurrentUser(nil, &shown, baseOf(r))}, nil
+	return answer{status: http.StatusOK, media: platform.MediaCurrentUser, body: platform.Encode(shown.AsCurrent(baseOf(r)))}, nil
 }
 
 // accepts says that a client asks for a media type of the platform by name.
@@ -144,8 +148,7 @@ func (s *site) listUsers(_ http.ResponseWriter, r *http.Request, by *access.Prin
 	list, err := cut(g.page(), read, func(u *access.User) string { return u.Name })
 	inventory := s.preloadGroupsOf(r, by.Tenant, list.Items...)
 	item := func(dst []byte, u *access.User, base string) []byte {
-		shown := showUserWith(r.Context(), inventory, u)
-		return platform.AppendUser(dst, &shown, base)
+		return append(dst, platform.Encode(showUserWith(r.Context(), inventory, u, base))...)
 	}
 	return pageOf(r, platform.UsersList, platform.MediaUsers, g, list, item, err)
 }
@@ -169,7 +172,7 @@ func (s *site) createUser(w http.ResponseWriter, r *http.Request, by *access.Pri
 	if c.Password == nil {
 		return answer{}, api.Refuse(api.ErrUnprocessable, "The field \"password\" is required, because this server does not send emails for setting a password.")
 	}
-	roles, err := rolesIn(body)
+	roles, err := rolesIn(c.AccessRoles)
 	if err != nil {
 		return answer{}, err
 	}
@@ -177,7 +180,8 @@ func (s *site) createUser(w http.ResponseWriter, r *http.Request, by *access.Pri
 		Name: *c.Name, FirstName: deref(c.FirstName), LastName: deref(c.LastName), Email: deref(c.Email), Phone: deref(c.Phone),
 		Password: access.Secret(*c.Password), Disabled: c.Enabled != nil && !*c.Enabled, Roles: deref(roles), Custom: deref(ownIn(c.Custom)),
 	}
-	if err := platform.CheckUserBody(body, &platform.User{Tenant: by.Tenant, Name: n.Name, FirstName: n.FirstName, LastName: n.LastName}); err != nil {
+	blank := shownUser(&access.User{Tenant: by.Tenant, Name: n.Name, FirstName: n.FirstName, LastName: n.LastName}, "")
+	if err := platform.CheckUserBody(body, &blank); err != nil {
 		return answer{}, err
 	}
 	limit, err := s.scopeChange(r, by, body, &platform.User{})
@@ -190,10 +194,9 @@ func (s *site) createUser(w http.ResponseWriter, r *http.Request, by *access.Pri
 }
 
 // rolesIn are those that a body lists, nil for no list.
-func rolesIn(body []byte) (*access.Roles, error) {
-	names, err := platform.ParseNames(body, "accessRoles")
-	if err != nil || names == nil {
-		return nil, err
+func rolesIn(names []string) (*access.Roles, error) {
+	if names == nil {
+		return nil, nil
 	}
 	roles, err := access.ParseRoles(names...)
 	return &roles, unprocessable(err)
@@ -243,7 +246,7 @@ func (s *site) changeUser(w http.ResponseWriter, r *http.Request, by *access.Pri
 	if err != nil {
 		return answer{}, err
 	}
-	roles, err := rolesIn(body)
+	roles, err := rolesIn(c.AccessRoles)
 	if err != nil {
 		return answer{}, err
 	}

@@ -18,7 +18,7 @@ import (
 // since they were assigned. Otherwise a client that sends the user back would assign a newer group that has
 // the same ID.
 func (s *site) showUser(r *http.Request, u *access.User) platform.User {
-	return showUserWith(r.Context(), s.preloadGroupsOf(r, u.Tenant, *u), u)
+	return showUserWith(r.Context(), s.preloadGroupsOf(r, u.Tenant, *u), u, baseOf(r))
 }
 
 // preloadGroupsOf returns a tenant's inventory, after reading the groups to which the users are limited.
@@ -32,8 +32,8 @@ func (s *site) preloadGroupsOf(r *http.Request, tenant string, users ...access.U
 	return preloadObjects(r.Context(), s.backend(tenant), groups)
 }
 
-func showUserWith(ctx context.Context, inventory api.Inventory, u *access.User) platform.User {
-	shown := shownUser(u)
+func showUserWith(ctx context.Context, inventory api.Inventory, u *access.User, base string) platform.User {
+	shown := shownUser(u, base)
 	for _, assigned := range u.Scope.Groups() {
 		current, err := scope.LookUpGroup(ctx, inventory, assigned.ID)
 		if errors.Is(err, api.ErrNotFound) || err == nil && current != assigned {

@@ -106,12 +106,13 @@ type Decoder struct {
 // DecoderChange is the body of a request that creates or updates a decoder. Absent fields keep their
 // current values.
 type DecoderChange struct {
-	URL     *string         `json:"url"`
-	Secret  *string         `json:"secret"`  // "" removes the secret
-	Timeout json.RawMessage `json:"timeout"` // a number of seconds, or a string such as "500ms"
+	Name    string          `json:"name,omitempty"` // of a new decoder
+	URL     *string         `json:"url,omitempty"`
+	Secret  *string         `json:"secret,omitempty"`  // "" removes the secret
+	Timeout json.RawMessage `json:"timeout,omitempty"` // a number of seconds, or a string such as "500ms"
 	// Authorization is the value of the Authorization header in requests to the service. The empty
 	// string removes the header.
-	Authorization *string `json:"authorization"`
+	Authorization *string `json:"authorization,omitempty"`
 
 	// URL, Script and Builtin are alternatives. Setting one of them replaces the other two, together
 	// with their settings.

@@ -102,6 +102,8 @@ const WorstAlarm = "worstAlarm"
 type Cancelled struct {
 	Count int64 `json:"cancelled"`
 	More  bool  `json:"more"` // matching operations may remain; repeat the request to continue
+
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // Sweep holds a tenant's settings for the daily job that marks stuck operations as failed. An operation

@@ -7,6 +7,8 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+
+	"dormouse/codec/platform"
 )
 
 const campaignsPath = "/service/lwm2m-agent/campaigns"
@@ -89,12 +91,6 @@ func (c *Client) OpenCampaignWave(ctx context.Context, id int64, wave int) (*Cam
 	return call[Campaign](ctx, c, http.MethodPost, campaignPath(id, "/next"), "", map[string]int{"wave": wave})
 }
 
-// CampaignExclusion selects the devices to exclude from a campaign. Set exactly one field.
-type CampaignExclusion struct {
-	Filter    string   `json:"filter,omitempty"` // a search filter such as "hw:C"
-	DeviceIDs []string `json:"deviceIds,omitempty"`
-}
-
 // ExcludeFromCampaign removes the selected devices from a campaign, and returns the updated campaign.
 func (c *Client) ExcludeFromCampaign(ctx context.Context, id int64, e CampaignExclusion) (*Campaign, error) {
 	return call[Campaign](ctx, c, http.MethodPost, campaignPath(id, "/exclude"), "", e)
@@ -127,3 +123,6 @@ func (f CampaignDeviceFilter) Query() url.Values {
 func (c *Client) CampaignDevices(ctx context.Context, id int64, f CampaignDeviceFilter) iter.Seq2[*CampaignDevice, error] {
 	return List[*CampaignDevice](ctx, c, campaignPath(id, "/devices"), "devices", f.Query())
 }
+
+// CampaignExclusion selects the devices to exclude from a campaign.
+type CampaignExclusion = platform.CampaignExclusion

@@ -3,6 +3,8 @@ package client
 import (
 	"encoding/json"
 	"time"
+
+	"dormouse/codec/platform"
 )
 
 // A Campaign rolls out a change, such as a firmware update, to many devices in successive batches (waves),
@@ -49,7 +51,9 @@ type Campaign struct {
 
 // UnmarshalJSON decodes a campaign into the struct's fields, and also stores every raw JSON field in
 // Members.
-func (c *Campaign) UnmarshalJSON(text []byte) error { return decodeObject(text, c, &c.Members) }
+func (c *Campaign) UnmarshalJSON(text []byte) error {
+	return platform.DecodeObject(text, c, &c.Members)
+}
 
 // CampaignCounts holds the number of a campaign's devices in each state. Every device is counted in exactly
 // one of the fields from Planned to Removed. The fields Already (no change was needed) and Watched (still

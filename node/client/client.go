@@ -10,7 +10,6 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
-	"reflect"
 	"strconv"
 	"strings"
 
@@ -157,22 +156,4 @@ func call[T any](ctx context.Context, c *Client, method, path, idempotencyKey st
 // because a server would resolve "." and ".." to a different path.
 func itemPath(collection, id string) string {
 	return collection + "/" + strings.ReplaceAll(url.PathEscape(id), ".", "%2E")
-}
-
-// decodeObject decodes a JSON object twice: all raw fields go into *members, and the known fields go into the
-// struct that the argument object points to. It is meant for objects in which API users can store any JSON
-// under any name. A field of an unexpected type is therefore not an error. Names must match exactly, whereas
-// encoding/json would mistake a user's field "Status" for "status".
-func decodeObject(text []byte, object any, members *map[string]json.RawMessage) error {
-	fields := reflect.ValueOf(object).Elem()
-	fields.SetZero()
-	if err := json.Unmarshal(text, members); err != nil {
-		return err
-	}
-	for field, value := range fields.Fields() {
-		if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name != "-" && (*members)[name] != nil {
-			_ = json.Unmarshal((*members)[name], value.Addr().Interface()) // a value of the wrong type leaves the field empty
-		}
-	}
-	return nil
 }

@@ -3,83 +3,12 @@ package client
 import (
 	"context"
 	"encoding/hex"
-	"encoding/json"
 	"iter"
 	"maps"
 	"net/http"
-	"time"
 
 	"dormouse/codec/platform"
 )
-
-// A Device is the managed object (inventory entry) of a device. API users can overwrite its JSON fields with
-// values of any type. If a JSON field has an unexpected type, the corresponding struct field is empty, and
-// the raw JSON is available in Members.
-type Device struct {
-	ID           string           `json:"id"`
-	Name         string           `json:"name"`
-	Type         string           `json:"type"`
-	Endpoint     string           `json:"lwm2mEndpoint"` // the endpoint name; "" if the object is no LwM2M device
-	Created      time.Time        `json:"creationTime"`
-	Registration Registration     `json:"c8y_LwM2MRegistration"`
-	Hardware     Hardware         `json:"c8y_Hardware"`
-	Firmware     Firmware         `json:"c8y_Firmware"`           // empty if the server does not know the firmware
-	Alarms       map[string]int64 `json:"c8y_ActiveAlarmsStatus"` // the number of active alarms by severity
-	EndDevice    *EndDevice       `json:"dormouse_EndDevice"`     // nil unless the device is behind a gateway
-
-	// Members holds all fields of the JSON object, including those that have no struct field above.
-	Members map[string]json.RawMessage `json:"-"`
-}
-
-// UnmarshalJSON implements json.Unmarshaler.
-func (d *Device) UnmarshalJSON(text []byte) error {
-	return decodeObject(text, d, &d.Members)
-}
-
-// Hardware holds the manufacturer, model and version information that a device reports in the LwM2M
-// Device object (3).
-type Hardware struct {
-	Manufacturer string `json:"manufacturer"`
-	Model        string `json:"model"`
-	SerialNumber string `json:"serialNumber"`
-	Revision     string `json:"revision"` // the firmware version, /3/0/3
-}
-
-// Firmware names the firmware that a device runs.
-type Firmware struct {
-	Name    string `json:"name"`
-	Version string `json:"version"`
-}
-
-// Registration is the state of a device's LwM2M registration.
-type Registration struct {
-	Registered   bool          `json:"registered"`
-	Suspended    bool          `json:"suspended"`
-	Version      string        `json:"lwm2mVersion"`
-	Lifetime     int64         `json:"lifetime"` // in seconds
-	QueueMode    bool          `json:"queueMode"`
-	Address      string        `json:"address"`      // IP address and port
-	SecurityMode string        `json:"securityMode"` // such as NO_SEC or PSK
-	LastUpdate   time.Time     `json:"lastUpdate,omitzero"`
-	NextContact  time.Time     `json:"nextContactExpected,omitzero"`
-	Objects      []string      `json:"objects"` // such as /3/0
-	Observations []Observation `json:"observations"`
-
-	InServiceSince time.Time `json:"inServiceSince,omitzero"` // zero unless the device replaces another one
-	ReplacedAt     time.Time `json:"replacedAt,omitzero"`     // zero unless the device has been replaced
-}
-
-// An Observation is a subscription of the server to values of a device.
-type Observation struct {
-	Paths     []string  `json:"paths"`
-	Composite bool      `json:"composite"`
-	Since     time.Time `json:"since,omitzero"`
-	Pending   bool      `json:"pending"` // the device has not confirmed the observation yet, or Quiet is set
-	// Quiet is true if the device may have lost the observation, because no notification has arrived
-	// since a DTLS handshake, or for twice the observation's pmax. The server renews such an
-	// observation.
-	Quiet bool `json:"quiet"`
-}
 
 // NewDevice describes a device to add.
 type NewDevice struct {
@@ -144,3 +73,13 @@ func (c *Client) Devices(ctx context.Context, f DeviceFilter) iter.Seq2[*Device,
 func (c *Client) DeleteDevice(ctx context.Context, id string) error {
 	return c.Do(ctx, http.MethodDelete, itemPath(platform.ObjectsPath, id), nil, nil)
 }
+
+// The types of a device. A Device is the managed object (inventory entry) of a device.
+type (
+	Device       = platform.ManagedObjectJSON
+	Hardware     = platform.Hardware
+	Firmware     = platform.Firmware
+	Registration = platform.Registration
+	Observation  = platform.Observation
+	EndDevice    = platform.EndDevice
+)

@@ -9,14 +9,6 @@ import (
 	"dormouse/codec/platform"
 )
 
-// EndDevice identifies a device behind a gateway (LwM2M object 25). The endpoint name of such a device
-// consists of the gateway's endpoint name, a slash and the Device ID.
-type EndDevice struct {
-	Gateway  string `json:"gateway"`  // the ID of the gateway
-	DeviceID string `json:"deviceId"` // /25/x/0, which is unique only within the gateway
-	Prefix   string `json:"prefix"`   // /25/x/1; "" if the end device has left
-}
-
 // EndDevices lists the end devices behind the gateway with the given ID, sorted by Device ID. The list
 // includes end devices that have left the gateway. It is empty for a device that is not a gateway.
 func (c *Client) EndDevices(ctx context.Context, gateway string) iter.Seq2[*Device, error] {

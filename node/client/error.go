@@ -37,11 +37,8 @@ func (e *Error) Error() string { return fmt.Sprintf("client: status %d: %s", e.S
 
 // FieldErrors returns the rejected fields that the response names, or nil if it names none.
 func (e *Error) FieldErrors() []platform.FieldError {
-	var body struct{ FieldErrors []platform.FieldError }
-	if json.Unmarshal([]byte(e.Body), &body) != nil {
-		return nil
-	}
-	return body.FieldErrors
+	fault, _ := platform.ParseFault([]byte(e.Body)) // any other body names no fields
+	return fault.FieldErrors
 }
 
 // Unconfirmed returns the harmful effects for which the node has rejected the request, or nil if the request failed for

@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"iter"
 	"maps"
@@ -22,68 +21,6 @@ const (
 	Successful = "SUCCESSFUL"
 	Failed     = "FAILED"
 )
-
-// An Operation is a request to a device, with its status and results. API users can overwrite its JSON fields
-// with values of any type. If a JSON field has an unexpected type, the corresponding struct field is empty,
-// and the raw JSON is available in Members.
-type Operation struct {
-	ID            string    `json:"id"`
-	DeviceID      string    `json:"deviceId"`
-	DeviceName    string    `json:"deviceName"`
-	Description   string    `json:"description"`
-	Status        string    `json:"status"` // Pending, Executing, Successful or Failed
-	FailureReason string    `json:"failureReason"`
-	Creator       string    `json:"creator"` // "tenant/name"
-	Created       time.Time `json:"creationTime"`
-	Updated       time.Time `json:"lastUpdated"`
-
-	FailureCode string `json:"dormouse_FailureCode,omitempty"` // ANSWER_UNKNOWN, DEVICE_SILENT, EXPIRED or empty
-	Hidden      bool   `json:"dormouse_Hidden,omitempty"`      // the command is hidden from a limited user
-
-	Command Command           `json:"c8y_Command"`
-	Results []LineResult      `json:"dormouse_Results"` // one for each line of Command.Text that has run
-	Waiting *platform.Waiting `json:"dormouse_Waiting"` // why the operation is pending, or nil
-
-	Firmware       platform.FirmwareUpdate  `json:"c8y_Firmware"`      // the firmware that a firmware update installs
-	FirmwareStatus *platform.FirmwareStatus `json:"dormouse_Firmware"` // the progress of that update, or nil
-
-	// TextDetails holds the values in the operation's texts, if the request had platform.TextDetailsParameter.
-	TextDetails platform.TextDetails `json:"dormouse_TextDetails,omitzero"`
-
-	// Members holds all fields of the JSON object, including those that have no struct field above.
-	Members map[string]json.RawMessage `json:"-"`
-}
-
-// UnmarshalJSON implements json.Unmarshaler.
-func (o *Operation) UnmarshalJSON(text []byte) error {
-	return decodeObject(text, o, &o.Members)
-}
-
-// ExpiresAt returns the time after which the server sends nothing of the operation, or the zero time.
-func (o *Operation) ExpiresAt() time.Time {
-	at, _ := platform.Fragments{{Name: platform.ExpiresAtFragment, Raw: o.Members[platform.ExpiresAtFragment]}}.ExpiresAt()
-	return at
-}
-
-// Ended reports whether the operation has succeeded or failed.
-func (o *Operation) Ended() bool { return o.Status == Successful || o.Status == Failed }
-
-// Command holds the command text of an operation, such as "read /3/0/0", and the combined text of its
-// results.
-type Command struct {
-	Text   string `json:"text"`
-	Result string `json:"result"`
-}
-
-// A LineResult is the outcome of one line of a command text.
-type LineResult struct {
-	Line   string          `json:"line"`   // such as "read /3/0/0"
-	Code   string          `json:"code"`   // the device's CoAP code, such as "2.05"
-	Error  string          `json:"error"`  // why the line failed, or ""
-	Values json.RawMessage `json:"values"` // by path, such as {"/3/0/0":"Acme"}
-
-	ErrorCode string `json:"errorCode,omitempty"` // the code of Error, as in Operation.FailureCode
-}
 
 // A Request describes an operation to create for a device. Set Command or Firmware, or put a fragment
 // such as c8y_Restart into Fragments.
@@ -181,3 +118,10 @@ func (c *Client) Operations(ctx context.Context, f OperationFilter) iter.Seq2[*O
 		"dateFrom": formatTime(f.From), "dateTo": formatTime(f.To), "revert": strconv.FormatBool(f.NewestFirst),
 	}))
 }
+
+// The types of an operation, which is a request to a device with its status and results.
+type (
+	Operation  = platform.OperationJSON
+	Command    = platform.Command
+	LineResult = platform.LineResult
+)

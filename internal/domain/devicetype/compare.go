@@ -11,9 +11,10 @@ import (
 
 // Change is one difference between two definitions of an LwM2M object.
 type Change struct {
-	Resource string // such as `5700 "Sensor Value"`; empty for a change to the object itself
-	Member   string // the changed field, such as "type"; empty if the resource was added or removed
-	Old, New string
+	Resource string `json:"resource,omitempty"` // such as `5700 "Sensor Value"`; empty for a change to the object itself
+	Member   string `json:"member,omitempty"`   // the changed field, such as "type"; empty if the resource was added or removed
+	Old      string `json:"old,omitempty"`
+	New      string `json:"new,omitempty"`
 }
 
 // Compare returns the differences between an old and a new definition of an LwM2M object. Changes to the

@@ -2,9 +2,7 @@ package devicetype
 
 import (
 	"slices"
-	"strconv"
 
-	"dormouse/codec/jsontext"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 )
@@ -41,23 +39,32 @@ func Listing(r *model.Registry, object uint16, v lwm2m.Version) Listed {
 	return l
 }
 
-// AppendListed appends l to dst in the API's JSON format:
-//
-//	{"objectId","version","instances":[0],"name","description","urn","multipleInstances","resources":[…]}
-//
-// The fields after "instances" are omitted if the object has no definition. "resources" is included
-// only if resources is true.
-func AppendListed(dst []byte, l *Listed, resources bool) []byte {
-	dst = strconv.AppendUint(jsontext.AppendMember(append(dst, '{'), "objectId"), uint64(l.Object), 10)
-	dst = appendTexts(dst, "version", l.Version.String())
-	dst = appendList(jsontext.AppendMember(dst, "instances"), l.Instances, func(dst []byte, id uint16) []byte { return strconv.AppendUint(dst, uint64(id), 10) })
-	if l.Definition == nil {
-		return append(dst, '}')
+// ListedJSON is a device's object as the API shows it. The fields after Instances are omitted if the object has no
+// definition.
+type ListedJSON struct {
+	Object      uint16         `json:"objectId"`
+	Version     string         `json:"version"`
+	Instances   []uint16       `json:"instances"`
+	Name        string         `json:"name,omitempty"`
+	Description string         `json:"description,omitempty"`
+	URN         string         `json:"urn,omitempty"`
+	Multiple    *bool          `json:"multipleInstances,omitempty"`
+	Resources   []ResourceJSON `json:"resources,omitzero"`
+}
+
+// JSON returns l as the API shows it.
+func (l *Listed) JSON(withResources bool) ListedJSON {
+	shown := ListedJSON{Object: l.Object, Version: l.Version.String(), Instances: append([]uint16{}, l.Instances...)}
+	d := l.Definition
+	if d == nil {
+		return shown
 	}
-	dst = appendOptional(dst, "name", l.Definition.Name, "description", l.Definition.Description, "urn", l.Definition.URN)
-	dst = strconv.AppendBool(jsontext.AppendMember(dst, "multipleInstances"), l.Definition.Multiple)
-	if resources {
-		dst = appendList(jsontext.AppendMember(dst, "resources"), l.Resources, func(dst []byte, r model.Resource) []byte { return appendResource(dst, Resource{Resource: &r}) })
+	shown.Name, shown.Description, shown.URN, shown.Multiple = d.Name, d.Description, d.URN, new(d.Multiple)
+	if withResources {
+		shown.Resources = []ResourceJSON{}
+		for i := range l.Resources {
+			shown.Resources = append(shown.Resources, Resource{Resource: &l.Resources[i]}.shown())
+		}
 	}
-	return append(dst, '}')
+	return shown
 }

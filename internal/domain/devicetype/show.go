@@ -1,102 +1,119 @@
 package devicetype
 
 import (
-	"strconv"
+	"encoding/json"
 	"time"
 
-	"dormouse/codec/jsontext"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
 )
 
-// AppendProtocol appends the protocol p to dst in the API's JSON format:
-//
-//	{"objectId","version","name","description","urn","lwm2mVersion","multipleInstances","mandatory",
-//	 "origin":"BUILT_IN|MANAGEMENT|OWN","creationTime","lastUpdated",
-//	 "resources":[{"id","name","operations","multipleInstances","mandatory","type","range","units","description",
-//	              "mapping","mappingOrigin":"MANAGEMENT|OWN","mappingVersion"}]}
-//
-// Empty strings, unknown types, zero times and absent mappings are omitted.
-func AppendProtocol(dst []byte, p *Protocol, created, updated time.Time) []byte {
-	dst = jsontext.AppendMember(appendProtocol(dst, p, created, updated), "resources")
-	return append(appendList(dst, p.list, appendResource), '}')
+// DefinitionJSON holds the fields with which the API describes an object definition itself.
+type DefinitionJSON struct {
+	Object       uint16 `json:"objectId"`
+	Version      string `json:"version"`
+	Name         string `json:"name"`
+	Description  string `json:"description,omitempty"`
+	URN          string `json:"urn,omitempty"`
+	LwM2MVersion string `json:"lwm2mVersion"`
+	Multiple     bool   `json:"multipleInstances"`
+	Mandatory    bool   `json:"mandatory"`
 }
 
-// AppendSummary appends the short JSON form of a protocol that is used in lists. It is like
-// AppendProtocol, but has "resourceCount" and "mappedCount" instead of "resources".
+func definitionOf(o *model.Object) DefinitionJSON {
+	return DefinitionJSON{o.ID, o.Version.String(), o.Name, o.Description, o.URN, o.LwM2MVersion.String(), o.Multiple, o.Mandatory}
+}
+
+// StoredJSON holds the fields that ProtocolJSON and SummaryJSON share.
+type StoredJSON struct {
+	DefinitionJSON
+	Origin  string             `json:"origin"` // BUILT_IN, MANAGEMENT or OWN
+	Created platform.Timestamp `json:"creationTime,omitzero"`
+	Updated platform.Timestamp `json:"lastUpdated,omitzero"`
+}
+
+func (p *Protocol) stored(created, updated time.Time) StoredJSON {
+	return StoredJSON{definitionOf(p.Object), p.Origin.String(), platform.Stamp(created), platform.Stamp(updated)}
+}
+
+// ProtocolJSON is a device type as the API shows it.
+type ProtocolJSON struct {
+	StoredJSON
+	Resources []ResourceJSON `json:"resources"`
+}
+
+// AppendProtocol appends p to dst as a ProtocolJSON.
+func AppendProtocol(dst []byte, p *Protocol, created, updated time.Time) []byte {
+	shown := ProtocolJSON{p.stored(created, updated), []ResourceJSON{}}
+	for _, r := range p.list {
+		shown.Resources = append(shown.Resources, r.shown())
+	}
+	return append(dst, platform.Encode(shown)...)
+}
+
+// SummaryJSON is the short form of a device type that is used in lists.
+type SummaryJSON struct {
+	StoredJSON
+	ResourceCount int `json:"resourceCount"`
+	MappedCount   int `json:"mappedCount"`
+}
+
+// AppendSummary appends p to dst as a SummaryJSON.
 func AppendSummary(dst []byte, p *Protocol, created, updated time.Time) []byte {
-	mapped := 0
+	shown := SummaryJSON{StoredJSON: p.stored(created, updated), ResourceCount: len(p.list)}
 	for i := range p.list {
 		if m := p.list[i].Mapping; m != nil && m.Maps() {
-			mapped++
+			shown.MappedCount++
 		}
 	}
-	dst = strconv.AppendInt(jsontext.AppendMember(appendProtocol(dst, p, created, updated), "resourceCount"), int64(len(p.list)), 10)
-	return append(strconv.AppendInt(jsontext.AppendMember(dst, "mappedCount"), int64(mapped), 10), '}')
+	return append(dst, platform.Encode(shown)...)
 }
 
-func appendProtocol(dst []byte, p *Protocol, created, updated time.Time) []byte {
-	dst = appendHead(append(dst, '{'), p.Object)
-	dst = appendTexts(dst, "origin", p.Origin.String())
-	return appendTime(appendTime(dst, "creationTime", created), "lastUpdated", updated)
+// ResourceJSON is the definition of a resource as the API shows it, with its mapping if it has one.
+type ResourceJSON struct {
+	ID          uint16 `json:"id"`
+	Name        string `json:"name"`
+	Operations  string `json:"operations"`
+	Multiple    bool   `json:"multipleInstances"`
+	Mandatory   bool   `json:"mandatory"`
+	Type        string `json:"type,omitempty"`
+	Range       string `json:"range,omitempty"`
+	Units       string `json:"units,omitempty"`
+	Description string `json:"description,omitempty"`
+
+	Mapping        json.RawMessage `json:"mapping,omitempty"`       // see AppendMapping
+	MappingOrigin  string          `json:"mappingOrigin,omitempty"` // MANAGEMENT or OWN
+	MappingVersion string          `json:"mappingVersion,omitempty"`
 }
 
-// appendHead appends the JSON fields that describe the object definition itself, such as its ID,
-// version and name.
-func appendHead(dst []byte, o *model.Object) []byte {
-	dst = strconv.AppendUint(jsontext.AppendMember(dst, "objectId"), uint64(o.ID), 10)
-	dst = appendTexts(dst, "version", o.Version.String(), "name", o.Name)
-	dst = appendOptional(dst, "description", o.Description, "urn", o.URN)
-	dst = appendTexts(dst, "lwm2mVersion", o.LwM2MVersion.String())
-	return appendBools(dst, o.Multiple, o.Mandatory)
-}
-
-// appendResource appends a resource's definition, and its mapping if it has one, to dst as a JSON
-// object.
-func appendResource(dst []byte, r Resource) []byte {
-	dst = strconv.AppendUint(jsontext.AppendMember(append(dst, '{'), "id"), uint64(r.ID), 10)
-	dst = appendTexts(dst, "name", r.Name, "operations", r.Operations.String())
-	dst = appendBools(dst, r.Multiple, r.Mandatory)
+func (r Resource) shown() ResourceJSON {
+	shown := ResourceJSON{
+		ID: r.ID, Name: r.Name, Operations: r.Operations.String(), Multiple: r.Multiple, Mandatory: r.Mandatory,
+		Range: r.Range, Units: r.Units, Description: r.Description,
+	}
 	if r.Type != lwm2m.KindNone {
-		dst = appendTexts(dst, "type", r.Type.String())
+		shown.Type = r.Type.String()
 	}
-	dst = appendOptional(dst, "range", r.Range, "units", r.Units, "description", r.Description)
 	if r.Mapping != nil {
-		dst = AppendMapping(jsontext.AppendMember(dst, "mapping"), r.Mapping)
-		dst = appendTexts(dst, "mappingOrigin", r.From.Origin.String(), "mappingVersion", r.From.Version.String())
+		shown.Mapping = AppendMapping(nil, r.Mapping)
+		shown.MappingOrigin = r.From.Origin.String()
+		shown.MappingVersion = r.From.Version.String()
 	}
-	return append(dst, '}')
+	return shown
 }
 
-func appendBools(dst []byte, multiple, mandatory bool) []byte {
-	dst = strconv.AppendBool(jsontext.AppendMember(dst, "multipleInstances"), multiple)
-	return strconv.AppendBool(jsontext.AppendMember(dst, "mandatory"), mandatory)
+// UploadJSON is the effect of uploading one object definition as the API shows it.
+type UploadJSON struct {
+	DefinitionJSON
+	Result  string   `json:"result"` // CREATED, CHANGED or UNCHANGED
+	Other   string   `json:"otherObject,omitempty"`
+	Changes []Change `json:"changes,omitempty"`
+	Unused  []uint16 `json:"unusedMappings,omitempty"`
 }
 
-// appendOptional appends string fields to the JSON object in dst, skipping empty values. pairs
-// alternates between field names and values.
-func appendOptional(dst []byte, pairs ...string) []byte {
-	for i := 0; i < len(pairs); i += 2 {
-		if pairs[i+1] != "" {
-			dst = appendTexts(dst, pairs[i], pairs[i+1])
-		}
-	}
-	return dst
-}
-
-func appendTime(dst []byte, name string, at time.Time) []byte {
-	if at.IsZero() {
-		return dst
-	}
-	return append(platform.AppendTime(append(jsontext.AppendMember(dst, name), '"'), at), '"')
-}
-
-// AppendUpload appends the effect of uploading one object definition to dst in the API's JSON format:
-//
-//	{"objectId","version","name",… as AppendProtocol,"result":"CREATED|CHANGED|UNCHANGED",
-//	 "otherObject":"Pump","changes":[{"resource","member","old","new"}],"unusedMappings":[5700]}
-func AppendUpload(dst []byte, u *Upload) []byte {
+// JSON returns u as the API shows it.
+func (u *Upload) JSON() UploadJSON {
 	result := "CREATED"
 	switch {
 	case u.Stored != nil && len(u.Changes) == 0:
@@ -104,15 +121,5 @@ func AppendUpload(dst []byte, u *Upload) []byte {
 	case u.Stored != nil:
 		result = "CHANGED"
 	}
-	dst = appendTexts(appendHead(append(dst, '{'), u.Object), "result", result)
-	dst = appendOptional(dst, "otherObject", u.Other)
-	if len(u.Changes) > 0 {
-		dst = appendList(jsontext.AppendMember(dst, "changes"), u.Changes, func(dst []byte, c Change) []byte {
-			return append(appendOptional(append(dst, '{'), "resource", c.Resource, "member", c.Member, "old", c.Old, "new", c.New), '}')
-		})
-	}
-	if len(u.Unused) > 0 {
-		dst = appendList(jsontext.AppendMember(dst, "unusedMappings"), u.Unused, func(dst []byte, id uint16) []byte { return strconv.AppendUint(dst, uint64(id), 10) })
-	}
-	return append(dst, '}')
+	return UploadJSON{definitionOf(u.Object), result, u.Other, u.Changes, u.Unused}
 }

@@ -7,6 +7,7 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
+	"dormouse/codec/platform"
 )
 
 // sameJSON compares texts whose members stand in the same order.
@@ -41,6 +42,6 @@ func TestAppendProtocol(t *testing.T) {
 			`{"objectId":3303,"version":"1.0","name":"Valve","lwm2mVersion":"1.0","multipleInstances":true,"mandatory":false,"result":"CREATED","otherObject":"Temperature"}`},
 	} {
 		plan := s.Plan([]*model.Object{c.o})
-		sameJSON(t, name, AppendUpload(nil, &plan[0]), c.want)
+		sameJSON(t, name, platform.Encode(plan[0].JSON()), c.want)
 	}
 }

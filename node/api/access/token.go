@@ -44,31 +44,43 @@ var tokenEncoding = base64.RawURLEncoding.Strict()
 // stored as its SHA-256: nobody guesses 256 random bits, so that a slow hash would
 // cost each request and gain nothing.
 type Token struct {
-	ID      TokenID     `json:"-"`
-	Tenant  string      `json:"tenant"`
-	User    string      `json:"userName"`
-	Label   string      `json:"label,omitempty"`
-	Sum     [32]byte    `json:"-"`
-	Last    string      `json:"last"`              // the last four characters, to know it by
-	Scope   Permissions `json:"-"`                 // it has what is both here and its user's
-	Session bool        `json:"session,omitempty"` // of a browser: it may do what a password may
-	Created time.Time   `json:"created"`
-	Expires time.Time   `json:"expires"`
+	ID      TokenID
+	Tenant  string
+	User    string
+	Label   string
+	Sum     [32]byte
+	Last    string      // the last four characters, to know it by
+	Scope   Permissions // it has what is both here and its user's
+	Session bool        // of a browser: it may do what a password may
+	Created time.Time
+	Expires time.Time
 
 	// LatestExpiry is the time up to which using a session can postpone Expires. It is zero unless a login policy has
 	// shortened the session.
-	LatestExpiry time.Time `json:"-"`
+	LatestExpiry time.Time
 }
 
-// MarshalJSON is the token as lists and audit entries show it.
-func (t Token) MarshalJSON() ([]byte, error) {
-	type plain Token
-	return json.Marshal(struct {
-		ID string `json:"id"`
-		plain
-		Scope []string `json:"permissions"`
-	}{t.ID.String(), plain(t), t.Scope.Names()})
+// TokenJSON is a token as the API and the audit log show it.
+type TokenJSON struct {
+	ID          string    `json:"id"`
+	Tenant      string    `json:"tenant"`
+	User        string    `json:"userName"`
+	Label       string    `json:"label,omitempty"`
+	Last        string    `json:"last"`
+	Session     bool      `json:"session,omitempty"`
+	Created     time.Time `json:"created"`
+	Expires     time.Time `json:"expires"`
+	Permissions []string  `json:"permissions"`
+	Token       string    `json:"token,omitempty"` // the secret, which only the response to the token's creation has
 }
+
+// JSON returns the token as the API shows it.
+func (t Token) JSON() TokenJSON {
+	return TokenJSON{t.ID.String(), t.Tenant, t.User, t.Label, t.Last, t.Session, t.Created, t.Expires, t.Scope.Names(), ""}
+}
+
+// MarshalJSON implements json.Marshaler.
+func (t Token) MarshalJSON() ([]byte, error) { return json.Marshal(t.JSON()) }
 
 // SessionScope is stored in the scope of a session. The first release drops it, and takes
 // the session for any other token.

@@ -155,7 +155,7 @@ func (b *Backend) Suspend(ctx context.Context, id ids.Object, suspended bool) er
 func (b *Backend) Rhythm(ctx context.Context, id ids.Object) (r platform.Rhythm, err error) {
 	m, err := b.Object(ctx, id)
 	r.State = string(checkin.NeverSeen)
-	r.Since = m.Created
+	r.Since.Time = m.Created
 	return r, err
 }
 

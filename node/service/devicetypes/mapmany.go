@@ -61,3 +61,8 @@ func (s *Service) MapMany(ctx context.Context, by *access.Principal, changes []M
 	}
 	return s.define(ctx, by, edits...)
 }
+
+// MappingChanges is the body of a request that changes many mappings.
+type MappingChanges struct {
+	Mappings []MappingChange `json:"mappings"`
+}

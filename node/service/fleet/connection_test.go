@@ -70,7 +70,7 @@ func TestRhythmSaysHowADeviceConnects(t *testing.T) {
 			rhythm, err := n.Rhythm(t.Context(), id.Object())
 			var shown struct{ Connection json.RawMessage }
 			if err == nil {
-				err = json.Unmarshal(platform.AppendRhythm(nil, &rhythm), &shown)
+				err = json.Unmarshal(platform.Encode(rhythm), &shown)
 			}
 			if want != "" {
 				want = strings.TrimSuffix(want, "}") + "," + noTraffic + "}"

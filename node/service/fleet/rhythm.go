@@ -21,15 +21,18 @@ func (f *Fleet) Rhythm(_ context.Context, id ids.Object) (shown platform.Rhythm,
 	facts := v.rhythmFacts(&r, now)
 	seen := checkin.At(&facts, now)
 	shown = platform.Rhythm{
-		State: string(seen.State), Since: seen.Since, AwakeUntil: seen.AwakeUntil, Next: seen.Next, LostAt: seen.LostAt,
-		Usual: seen.Usual, Regular: seen.Regular, Irregular: seen.Irregular,
-		LastContact: facts.Last, Waiting: int(r.Contact.Active),
+		State: string(seen.State), Since: platform.Stamp(seen.Since), AwakeUntil: platform.Stamp(seen.AwakeUntil),
+		Next: platform.Stamp(seen.Next), LostAt: platform.Stamp(seen.LostAt), Usual: int64(max(seen.Usual, 0) / time.Second),
+		LastContact: platform.Stamp(facts.Last), Waiting: int(r.Contact.Active),
+	}
+	if seen.Regular || seen.Irregular {
+		shown.Regular = &seen.Regular
 	}
 	for _, hour := range facts.Hours(now) {
-		shown.Hours = append(shown.Hours, platform.CheckInHour(hour))
+		shown.Hours = append(shown.Hours, platform.CheckInHour{From: platform.Stamp(hour.From), Heard: hour.Heard})
 	}
 	if seen.State == checkin.NeverSeen {
-		shown.Since = r.Record.Created
+		shown.Since = platform.Stamp(r.Record.Created)
 	}
 	shown.Connection, err = v.describeConnection(&r)
 	return shown, err

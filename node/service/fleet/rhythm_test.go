@@ -37,7 +37,7 @@ func TestRhythm(t *testing.T) {
 		}
 		got, err := n.Rhythm(ctx, sleeper)
 		const want = `{"state":"asleep","since":"2026-11-01T11:31:33.000Z","lastContact":"2026-11-01T11:30:00.000Z","next":"2026-11-01T15:30:00.000Z","regular":true,"usual":14400,"lostAt":"2026-11-02T11:32:00.000Z","hours":`
-		if text := string(platform.AppendRhythm(nil, &got)); err != nil || !strings.HasPrefix(text, want) || !strings.HasSuffix(text, `],"waiting":2,"connection":{"transport":"UDP",`+noTraffic+`}}`) {
+		if text := string(platform.Encode(got)); err != nil || !strings.HasPrefix(text, want) || !strings.HasSuffix(text, `],"waiting":2,"connection":{"transport":"UDP",`+noTraffic+`}}`) {
 			t.Errorf("%s, %v", text, err)
 		}
 		if len(got.Hours) != 24 || !got.Hours[22].Heard || got.Hours[23].Heard {
@@ -45,7 +45,7 @@ func TestRhythm(t *testing.T) {
 		}
 		list, err := n.Operations(ctx, api.OperationFilter{Device: sleeper, HasDevice: true}, api.Page{Size: 10})
 		for i, op := range list.Items {
-			if w := op.Waiting; w.Position != i+1 || !w.Until.Equal(got.Next) {
+			if w := op.Waiting; w.Position != i+1 || !w.Until.Equal(got.Next.Time) {
 				t.Errorf("operation %d: %+v", i, w)
 			}
 		}

@@ -44,6 +44,11 @@ type Change struct {
 	AutoRegistration *bool   `json:"autoRegistrationEnabled,omitempty"`
 }
 
+// NewCertificates is the request that adds several trusted certificates at once.
+type NewCertificates struct {
+	Certificates []Change `json:"certificates"`
+}
+
 // Certificate is the API representation of a CA certificate that a tenant trusts.
 type Certificate struct {
 	Self             string             `json:"self"`
