@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
+	"dormouse/node/core/claims"
 	"dormouse/node/core/system"
 	"dormouse/node/ops/backup"
 	"dormouse/node/service/devicetypes"
@@ -25,6 +26,7 @@ import (
 func (a *App) openAccess(given Options) error {
 	group := system.New(system.Options{Store: systemStore{a}, Door: a.door})
 	a.lastBackup = backup.NewTracker(group)
+	a.claims = claims.New(group)
 	a.preferences = settings.NewPreferences(group, a.formats.Level)
 	a.protocols = devicetypes.New(group, a.formats.Level, a.logger)
 	if err := a.newDecoders(group); err != nil {

@@ -21,6 +21,7 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/api/access"
 	"dormouse/node/config"
+	"dormouse/node/core/claims"
 	"dormouse/node/core/owner"
 	"dormouse/node/ops/backup"
 	"dormouse/node/ops/certs"
@@ -166,6 +167,7 @@ type App struct {
 	coverage      *coverage.Service
 	registered    *searchindex.RegisteredCounter
 	preferences   *settings.Preferences
+	claims        *claims.Service
 	revisions     *profiles.Revisions
 	downloads     downloads
 	web           *certs.Web                     // nil: HTTP is without TLS

@@ -16,7 +16,7 @@ import (
 func (a *App) pages(ctx context.Context) func(http.Handler, func(*http.Request) netip.Addr) http.Handler {
 	return func(api http.Handler, source func(*http.Request) netip.Addr) http.Handler {
 		return ui.New(ctx, ui.Options{
-			API: api, Access: a.access, Node: a.name(), Source: source, Devices: a.addressesFor, Logger: a.logger,
+			API: api, Access: a.access, Node: a.name(), Source: source, Devices: a.addressesFor, Logger: a.logger, Claims: a.claims,
 			MapTiles: a.config.MapTiles, MapAttribution: a.config.MapAttribution,
 			Preferences: a.preferences.Get, SingleSignOn: a.newSingleSignOn(), PublicURL: a.config.PublicURL, AwaitSession: a.access.AwaitSession,
 			Definitions: a.modelOf, NodeSettings: a.nodeSettings, AcceptsUnknown: func() bool { return a.env.Settings().AcceptUnknown },

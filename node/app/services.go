@@ -91,6 +91,7 @@ func (a *App) listServices() serviceList {
 			},
 		},
 		{Name: "sweep of routing entries", Methods: sweeper, Run: sweeper.Run},
+		{Name: "claims of requests", Methods: a.claims},
 		{Name: "shares of tenants", Run: a.tenantReader.Run, Caches: caches{"tenants of endpoints": ofHint}},
 		{Name: "handshakes", Run: func(ctx context.Context) { a.hellos.Run(ctx, a.front) }},
 		{Name: "traffic of handshakes", Run: func(ctx context.Context) { a.lateTraffic.Run(ctx, a.fleet) }},

@@ -13,6 +13,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/api/preferences"
+	"dormouse/node/core/claims"
 	"dormouse/node/service/login"
 	"dormouse/node/ui/web"
 )
@@ -54,8 +55,10 @@ type Options struct {
 	// AwaitSession waits briefly until a newly created session has been replicated to this node. It may be
 	// nil.
 	AwaitSession func(context.Context, access.Secret)
-	Now          func() time.Time
-	Logger       *slog.Logger
+	// Claims recognizes repeated submissions of forms. If it is nil, they are recognized only on this node.
+	Claims *claims.Service
+	Now    func() time.Time
+	Logger *slog.Logger
 }
 
 // Addresses holds the URIs at which devices reach the node. A field is "" if the node does not
@@ -79,6 +82,7 @@ func New(ctx context.Context, o Options) http.Handler {
 		SingleSignOn:   o.SingleSignOn,
 		PublicURL:      o.PublicURL,
 		AwaitSession:   o.AwaitSession,
+		Claims:         o.Claims,
 		Now:            o.Now,
 		Logger:         o.Logger,
 	}, allPages())
@@ -86,3 +90,14 @@ func New(ctx context.Context, o Options) http.Handler {
 
 // Patterns returns the patterns of all pages below Root, in the syntax of http.ServeMux.
 func Patterns() []string { return slices.Sorted(maps.Keys(allPages().Pages)) }
+
+// Forms returns the actions of the pages that accept forms, by the patterns of these pages.
+func Forms() map[string][]string {
+	forms := map[string][]string{}
+	for pattern, page := range allPages().Pages {
+		if len(page.Actions) > 0 {
+			forms[pattern] = slices.Sorted(maps.Keys(page.Actions))
+		}
+	}
+	return forms
+}

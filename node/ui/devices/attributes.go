@@ -32,8 +32,7 @@ var attributeActions = map[string]web.FormAction{
 func showAttributes(v *web.Visit, top *deviceview.Header) (web.View, error) {
 	p := attributesPage{Top: top, IsReported: top.Device.HasObject("6"), Saved: v.JustSaved()}
 	if v.CanInScope(access.InventoryWrite) {
-		inputs := web.TrackEdits(positionInputs(top.Device))
-		p.Position = web.NewChangeForm(v, "position", "Save the position", "main", inputs...)
+		p.Position = web.NewEditForm(v, "position", "Save the position", "main", positionInputs(top.Device)...)
 		usual, err := fleetview.AttributeNames(v)
 		if err != nil {
 			return web.View{}, err
@@ -64,10 +63,10 @@ func newAttributesForm(v *web.Visit, values map[string]string, usual []string) *
 	for _, name := range names {
 		inputs = append(inputs, attributeInput(name, values[name]))
 	}
-	inputs = append(web.TrackEdits(inputs),
+	inputs = append(inputs,
 		web.Input{Name: "newName", Label: "Name of a new attribute", Hint: "Letters and digits, such as address."},
 		web.Input{Name: "newValue", Label: "Value of the new attribute"})
-	return web.NewChangeForm(v, "attributes", "Save the attributes", "main", inputs...)
+	return web.NewEditForm(v, "attributes", "Save the attributes", "main", inputs...)
 }
 
 // attributeField precedes an attribute's name in the name of its form field.
@@ -90,9 +89,6 @@ func changeAttributes(v *web.Visit) (c web.APIChange, err error) {
 		name, isAttribute := strings.CutPrefix(field, attributeField)
 		if !isAttribute || !attributes.IsName(name) || !web.IsEdited(v, field) {
 			continue
-		}
-		if err := web.CheckConflict(v, attributeInput(name, values[name])); err != nil {
-			return c, err
 		}
 		values[name] = attributes.Normalize(v.PostForm.Get(field))
 	}
@@ -129,8 +125,8 @@ var nameSeparators = strings.NewReplacer(" ", "", "_", "", "-", "")
 // positionInputs returns the fields for the device's position. They are plain text fields, because the numeric
 // keyboard of a phone may lack the minus sign.
 func positionInputs(d *deviceview.Device) []web.Input {
-	latitude := web.Input{Name: "latitude", Label: "Latitude", Hint: "Degrees north, such as 53.5438. South is negative."}
-	longitude := web.Input{Name: "longitude", Label: "Longitude", Hint: "Degrees east, such as 9.9661. West is negative."}
+	latitude := web.Input{Name: "latitude", Label: "Latitude", Together: "position", Hint: "Degrees north, such as 53.5438. South is negative."}
+	longitude := web.Input{Name: "longitude", Label: "Longitude", Together: "position", Hint: "Degrees east, such as 9.9661. West is negative."}
 	if d.Position.Known() {
 		lat, lng := d.Position.Point.Degrees()
 		latitude.Value = attributes.FormatDegrees(lat)
@@ -148,9 +144,6 @@ func changePosition(v *web.Visit) (c web.APIChange, err error) {
 	}
 	if !web.IsEdited(v, "latitude") && !web.IsEdited(v, "longitude") {
 		return web.APIChange{Method: http.MethodPut, Path: platform.ObjectsPath + "/" + d.ID, Body: map[string]any{}}, nil
-	}
-	if err := web.CheckConflict(v, positionInputs(d)...); err != nil {
-		return c, err
 	}
 	if v.FormText("latitude") == "" && v.FormText("longitude") == "" {
 		return changeFragment(d.ID, attributes.PositionFragment, nil), nil

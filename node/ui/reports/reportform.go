@@ -20,7 +20,7 @@ import (
 var queryInputs = map[string][]web.Input{
 	mail.TypeConsumption: {
 		{Name: "q", Label: "Devices", Hint: "A search filter, such as group:North. Leave it empty for all devices."},
-		{Name: "series", Label: "Series", Required: true, Hint: "The fragment and the series, such as W.use."},
+		{Name: "series", Label: "Series", Type: "series", Within: "q", Required: true, Hint: "The fragment and the series, such as W.use."},
 		{Name: "unit", Label: "Unit", Required: true, Hint: "Readings in another unit are skipped and flagged."},
 		{Name: "kind", Label: "Each reading is", Type: "select", Options: []web.InputOption{
 			{Value: "total", Label: "A running total"}, {Value: "interval", Label: "The consumption of one interval"},
@@ -34,7 +34,7 @@ var queryInputs = map[string][]web.Input{
 		}, Hint: "Only for running totals."},
 	},
 	mail.TypeAlarms: {
-		{Name: "group", Label: "Group", Type: "select", Hint: "Subgroups are included."},
+		{Name: "group", Label: "Group", Type: "group", Hint: "Subgroups are included. Leave it empty for all devices."},
 		{Name: "severity", Label: "Severities", Hint: "For example, CRITICAL,MAJOR. Leave it empty for all severities."},
 	},
 }
@@ -54,6 +54,7 @@ func splitQuery(reportType, query string) []web.Input {
 	inputs := slices.Clone(queryInputs[reportType])
 	for i := range inputs {
 		inputs[i].Value = strings.Join(values[inputs[i].Name], ",")
+		inputs[i].Together = "query" // the parameters depend on each other
 		values.Del(inputs[i].Name)
 	}
 	var more []string
@@ -63,7 +64,8 @@ func splitQuery(reportType, query string) []web.Input {
 		}
 	}
 	return append(inputs, web.Input{
-		Name: "more", Label: "Further parameters", Value: strings.Join(more, "&"), Hint: moreHints[reportType],
+		Name: "more", Label: "Further parameters", Field: "query", Together: "query",
+		Value: strings.Join(more, "&"), Hint: moreHints[reportType],
 	})
 }
 
@@ -81,8 +83,10 @@ func joinQuery(reportType string, posted func(name string) string) string {
 // definitionInputs returns the fields of the form that edits d.
 func definitionInputs(v *web.Visit, d *mail.ReportDefinition) (inputs []web.Input, err error) {
 	inputs = splitQuery(d.Type, d.Query)
-	if i := slices.IndexFunc(inputs, func(in web.Input) bool { return in.Name == "group" }); i >= 0 {
-		inputs[i].Options, err = groupOptions(v, inputs[i].Value)
+	if i := slices.IndexFunc(inputs, func(in web.Input) bool { return in.Name == "group" }); i >= 0 && inputs[i].Value != "" {
+		var tree groupedit.Tree
+		tree, err = web.LoadGroups(v, "")
+		inputs[i].Value = web.GroupText(tree, inputs[i].Value)
 	}
 	return append(inputs, web.HiddenInput("type", d.Type),
 		web.Input{Name: "every", Label: "One email for", Type: "select", Value: d.Every, Options: []web.InputOption{
@@ -98,20 +102,6 @@ func definitionInputs(v *web.Visit, d *mail.ReportDefinition) (inputs []web.Inpu
 		web.Input{Name: "to", Label: "Recipients", Value: strings.Join(d.To, ", "), Required: true,
 			Hint: "Up to 20 email addresses, separated by commas."},
 	), err
-}
-
-// groupOptions lists the groups to choose from. The chosen group is always among them, so that saving the form never
-// widens a report whose group has been removed.
-func groupOptions(v *web.Visit, chosen string) ([]web.InputOption, error) {
-	tree, err := groupedit.Load(v.Context(), v.API())
-	options := []web.InputOption{{Label: "All devices"}}
-	for _, group := range tree {
-		options = append(options, web.InputOption{Value: group.ID, Label: group.Path})
-	}
-	if !slices.ContainsFunc(options, func(o web.InputOption) bool { return o.Value == chosen }) {
-		options = append(options, web.InputOption{Value: chosen, Label: "The group with the ID " + chosen})
-	}
-	return options, err
 }
 
 type newReportPage struct {
@@ -143,7 +133,17 @@ func showNewReport(v *web.Visit) (web.View, error) {
 }
 
 // postedDefinition returns the body of an API request with the fields of definitionInputs.
-func postedDefinition(posted func(name string) string) map[string]any {
+func postedDefinition(v *web.Visit) (map[string]any, error) {
+	groups, err := web.ChosenGroups(v, "", "group")
+	if err != nil {
+		return nil, err
+	}
+	posted := func(name string) string {
+		if name == "group" {
+			return strings.Join(groups, ",")
+		}
+		return v.FormText(name)
+	}
 	isSeparator := func(r rune) bool { return r == ',' || r == ';' || unicode.IsSpace(r) }
 	body := map[string]any{
 		"query": joinQuery(posted("type"), posted),
@@ -152,54 +152,19 @@ func postedDefinition(posted func(name string) string) map[string]any {
 	for _, name := range []string{"type", "every", "after", "timeZone", "format"} {
 		body[name] = posted(name)
 	}
-	return body
+	return body, web.CheckSeries(v, "series", v.FormText("q"))
 }
 
 func addReport(v *web.Visit) (web.APIChange, error) {
-	body := postedDefinition(v.FormText)
+	body, err := postedDefinition(v)
+	if err != nil {
+		return web.APIChange{}, err
+	}
 	body["name"] = v.FormText("name")
 	return web.APIChange{Method: http.MethodPost, Path: mail.ReportsPath, Body: body, Next: pageOf(v.FormText("name"))}, nil
 }
 
-// changeReport applies the edited fields to the report's current definition.
 func changeReport(v *web.Visit) (web.APIChange, error) {
-	var r mail.Report
-	if err := v.Get(apiPath(v), nil, &r); err != nil {
-		return web.APIChange{}, err
-	}
-	current, err := definitionInputs(v, &r.ReportDefinition)
-	if err == nil {
-		err = checkConflicts(v, &r.ReportDefinition, current)
-	}
-	if err != nil {
-		return web.APIChange{}, err
-	}
-	body := postedDefinition(func(name string) string {
-		i := slices.IndexFunc(current, func(in web.Input) bool { return in.Name == name })
-		if i < 0 || web.IsEdited(v, name) {
-			return v.FormText(name)
-		}
-		return current[i].Value
-	})
-	return web.APIChange{Method: http.MethodPut, Path: apiPath(v), Body: body}, nil
-}
-
-// checkConflicts returns an error if the user's edits cannot be merged with the report's current definition d, whose
-// fields are in current. The parameters of the query depend on each other, so they count as one field.
-func checkConflicts(v *web.Visit, d *mail.ReportDefinition, current []web.Input) error {
-	if v.FormText("type") != d.Type {
-		return web.Conflict(v, "The report's type has been changed")
-	}
-	query := current[:len(splitQuery(d.Type, d.Query))]
-	err := web.CheckConflict(v, query...)
-	if err != nil {
-		return err
-	}
-	for i := range current {
-		err = web.CheckConflict(v, current[i])
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	body, err := postedDefinition(v)
+	return web.APIChange{Method: http.MethodPut, Path: apiPath(v), Body: body}, err
 }

@@ -86,7 +86,7 @@ func showReport(v *web.Visit) (web.View, error) {
 	inputs, err := definitionInputs(v, &r.ReportDefinition)
 	p := reportPage{
 		reportView: newReportView(&r, v.Clock), Saved: v.JustSaved(), Period: v.PostForm.Get("period"),
-		Save:   web.NewChangeForm(v, "save", "Save", "main", web.TrackEdits(inputs)...),
+		Save:   web.NewEditForm(v, "save", "Save", "main", inputs...),
 		Remove: web.NewChangeForm(v, "remove", "Remove the report", "red"),
 	}
 	p.JustSent, _ = v.FormResult.(*mail.ReportSent)

@@ -109,7 +109,7 @@ func showPeople(v *web.Visit) (_ web.View, err error) {
 	}
 	if v.Can(access.UserAdmin) {
 		inputs := []web.Input{
-			{Name: "name", Label: "User name", Required: true},
+			{Name: "name", Label: "User name", Field: "userName", Required: true},
 			{
 				Name: "password", Label: "First password", Type: "password", Required: true,
 				Hint: "Give this password to the user yourself. The server does not email it.",
@@ -183,16 +183,15 @@ func (p *userPage) addForms(v *web.Visit, roles []web.InputOption, self bool) {
 		signIn.Value = "yes"
 	}
 	if p.SingleSignOn != nil { // the identity provider manages the user's other properties
-		p.Save = web.NewChangeForm(v, "enable", "Save", "main", signIn)
+		p.Save = web.NewEditForm(v, "enable", "Save", "main", signIn)
 		if !self {
 			p.Delete = web.NewChangeForm(v, "delete", "Delete "+p.UserName, "red")
 		}
 		return
 	}
-	p.Save = web.NewChangeForm(v, "save", "Save", "main", slices.Concat(
+	p.Save = web.NewEditForm(v, "save", "Save", "main", slices.Concat(
 		[]web.Input{
 			{Name: "role", Label: "Role", Type: "radio", Value: p.Role().Value, Options: roles},
-			web.HiddenInput("was", p.Role().Value),
 		},
 		scopeInputs(v, &p.user),
 		[]web.Input{
@@ -205,7 +204,7 @@ func (p *userPage) addForms(v *web.Visit, roles []web.InputOption, self bool) {
 		return
 	}
 	p.Password = web.NewChangeForm(v, "password", "Set the password", "",
-		web.Input{Name: "password", Label: "New password", Type: "password", Required: true})
+		web.Input{Name: "password", Label: "New password", Field: "newPassword", Type: "password", Required: true})
 	if p.Factor.Enrolled {
 		p.ResetFactor = web.NewChangeForm(v, "reset", "Reset the second factor", "")
 	}
@@ -218,8 +217,8 @@ func saveUser(v *web.Visit) (web.APIChange, error) {
 		"firstName": v.FormText("firstName"), "lastName": v.FormText("lastName"), "email": v.FormText("email"),
 		"enabled": v.FormText("enabled") == "yes",
 	}
-	if role := v.FormText("role"); role != v.FormText("was") {
-		body["accessRoles"] = []string{role}
+	if web.IsEdited(v, "role") { // the form shows only the highest of the user's roles
+		body["accessRoles"] = []string{v.FormText("role")}
 	}
 	return web.APIChange{Method: http.MethodPut, Path: userPath(v), Body: body}, addScope(v, body)
 }

@@ -110,7 +110,14 @@ func (t inProcessTransport) RoundTrip(sent *http.Request) (*http.Response, error
 	r.RemoteAddr = t.browser.RemoteAddr
 	r.TLS = t.browser.TLS
 	w := &responseBuffer{header: http.Header{}, status: http.StatusOK}
+	tags := entityTagsOf(r)
+	if tags != nil {
+		tags.addCondition(r)
+	}
 	t.api.ServeHTTP(w, r)
+	if tags != nil {
+		tags.note(r, w)
+	}
 	if r.Method != http.MethodDelete { // the page that confirms a deletion has described its effects
 		collectWarnings(r.Context(), w.header)
 	}

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"crypto/rand"
 	"fmt"
 	"io"
@@ -22,14 +23,32 @@ type ChangeForm struct {
 	Button string
 	Style  string // style of the button: main, danger, mini
 	Inputs []Input
+	Edit   string // tells the form from the others on its page if it edits something; see NewEditForm
 }
 
 // Input is a field of a ChangeForm.
 type Input struct {
 	Name, Label, Value, Hint string
-	Type                     string // an HTML input type, or textarea, select or radio; "" means text
+	Type                     string // an HTML input type, or textarea, select, radio, group, groups or series; "" means text
 	Required                 bool
 	Options                  []InputOption
+
+	Field    string // the JSON fields of the API whose errors belong to this field, if they differ from Name
+	Together string // fields of an edit with the same value here are merged as one
+	// Within narrows the suggestions. For groups it is their tenant, and for series the name of the form's field with
+	// the search filter.
+	Within string
+}
+
+// Choices returns the address of the field's suggestions, or "" if it has none.
+func (in Input) Choices() string {
+	switch in.Type {
+	case "group", "groups":
+		return groupChoicesPath + "?" + url.Values{"tenant": {in.Within}}.Encode()
+	case "series":
+		return seriesChoicesPath
+	}
+	return ""
 }
 
 // InputOption is one option of a select list or of a group of radio buttons.
@@ -43,20 +62,33 @@ func HiddenInput(name, value string) Input { return Input{Name: name, Type: "hid
 func IdempotencyInput() Input { return HiddenInput("once", rand.Text()) }
 
 // NewChangeForm builds a form whose action has the name do. If the current request has posted this form, the fields
-// keep the user's input, except for passwords. Hidden fields get their new values, except for the idempotency key
-// and the field of TrackEdits, which keep their posted values.
+// keep the user's input, except for passwords. Hidden fields get their new values, except for the idempotency key.
 func NewChangeForm(v *Visit, do, button, style string, inputs ...Input) *ChangeForm {
 	for i, in := range inputs {
-		restorable := in.Type != "password" && (in.Type != "hidden" || in.Name == "once" || in.Name == shownField)
-		isNewField := v.PostForm.Has(shownField) && !v.PostForm.Has(in.Name) // it must not look as if it had been cleared
-		if v.PostForm.Get("do") == do && restorable && !isNewField {
+		restorable := in.Type != "password" && (in.Type != "hidden" || in.Name == "once")
+		if v.PostForm.Get("do") == do && restorable {
 			inputs[i].Value = v.PostForm.Get(in.Name)
-			if in.Name == shownField && v.PostForm.Has(shownField) {
-				inputs[i].Value = withNewFields(inputs[i].Value, in.Value)
-			}
 		}
 	}
-	return &ChangeForm{do, button, style, inputs}
+	return &ChangeForm{Do: do, Button: button, Style: style, Inputs: inputs}
+}
+
+// NewEditForm is like NewChangeForm for a form whose inputs show stored values. Its action changes only what the user
+// has changed; see edit.go. Hidden inputs must identify what is edited, because they become part of the form's name.
+func NewEditForm(v *Visit, do, button, style string, inputs ...Input) *ChangeForm {
+	name := do
+	for _, in := range inputs {
+		if in.Type == "hidden" && in.Together == "" {
+			name += " " + in.Value
+		}
+	}
+	form := &ChangeForm{Do: do, Button: button, Style: style, Inputs: inputs}
+	// Another row of the same table must keep its stored values.
+	if !v.PostForm.Has(versionField) || decodeVersion(v.PostForm.Get(versionField)).form == name {
+		form = NewChangeForm(v, do, button, style, inputs...)
+	}
+	form.Edit = name
+	return form
 }
 
 // APIChange is the API request that a ChangeForm sends.
@@ -84,7 +116,7 @@ func ChangeAction(build func(*Visit) (APIChange, error)) FormAction {
 			v.Command = c.Curl(v)
 			return "", ErrShowFormAgain
 		}
-		answer, err := c.Send(v, v.PostFormValue("once"))
+		answer, err := c.Send(v, cmp.Or(v.PostFormValue("once"), v.SubmissionKey()))
 		v.Warnings = api.WarningsIn(answer)
 		switch {
 		case err != nil:

@@ -31,8 +31,8 @@ var (
 
 // ReplaceFieldNames prepares an error message for a form, by replacing the names of JSON fields with the labels that the user
 // sees. A name that is also an ordinary word, such as "name", is replaced only if it is the subject at the start of the
-// message. Quoted text is the user's own input, and is never changed. The map extraLabels holds further labels by field
-// name, and may be nil.
+// message. Quoted text is the user's own input, and is never changed. The map extraLabels holds labels by field
+// name that take precedence, and may be nil.
 //
 // This function is an exception to the rule that a page does not edit the API's sentences. The API reports which field
 // it has rejected (see FirstFieldError), but a reason can mention any other field, as in "1m is less than
@@ -42,7 +42,7 @@ func ReplaceFieldNames(message string, extraLabels map[string]string) string {
 	done := 0
 	for _, at := range quotedTextOrName.FindAllStringIndex(message, -1) {
 		word := message[at[0]:at[1]]
-		label := cmp.Or(commonLabels[word], RegistrationLabels[word], extraLabels[word])
+		label := cmp.Or(extraLabels[word], commonLabels[word], RegistrationLabels[word])
 		isOrdinaryWord := word == strings.ToLower(word) && !strings.Contains(word, ".")
 		if label != "" && (!isOrdinaryWord || at[0] == 0 && textAfterSubject.MatchString(message[at[1]:])) {
 			b.WriteString(message[done:at[0]] + "“" + label + "”")

@@ -105,7 +105,7 @@ func (p *Stream) isCheckDue() bool {
 // no longer has live parts.
 func (p *Stream) checkFixedContent(ctx context.Context, r *http.Request, address string) string {
 	begun := time.Now()
-	header, _ := p.requestPage(ctx, r, address) // refresh has reported an invalid address; the header is then nil
+	header, _ := p.site.requestPage(ctx, r, p.user, address) // refresh has reported an invalid address; the header is then nil
 	fingerprint := header.Get(fingerprintHeader)
 	pause := max(minCheckPause, restFactor*time.Since(begun))
 	if fingerprint == "" {

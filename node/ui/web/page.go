@@ -77,6 +77,8 @@ type Visit struct {
 
 	// Warnings are about a change that has been made. They are shown before the user goes on to the next page.
 	Warnings []string
+
+	edited map[string]bool // see IsEdited
 }
 
 // Can reports whether the user has the permissions. Pages hide buttons that the API would reject.
@@ -145,7 +147,7 @@ func (s *Site) pageHandler(p Page) http.Handler {
 
 // authenticate checks the session cookie, and returns the visit of its user.
 func (s *Site) authenticate(r *http.Request) (*Visit, error) {
-	if user, isForStream := r.Context().Value(streamUserKey{}).(*access.Principal); isForStream {
+	if user, isInternal := r.Context().Value(backgroundUserKey{}).(*access.Principal); isInternal {
 		return s.NewVisit(r, user), nil
 	}
 	session := login.SessionOf(r)
@@ -203,23 +205,21 @@ func (s *Site) handleForm(w http.ResponseWriter, v *Visit, p Page) bool {
 		}
 	case err != nil:
 		v.FormError = &Error{Status: http.StatusBadRequest, Message: "The form cannot be read: " + err.Error() + "."}
-	case !hasValidXSRFToken(v) && v.PostForm.Has(authorField):
-		s.keepForm(w, v, v.PostForm)
-		return true
 	case !hasValidXSRFToken(v):
 		v.FormError = &Error{
 			Status:  http.StatusForbidden,
 			Message: "The form was opened in an earlier session and has expired. Try again.",
 		}
-	case v.PostForm.Has(lostFileField):
-		v.FormError = errLostFile()
 	case do == nil:
 		v.FormError = &Error{Status: http.StatusBadRequest, Message: "This page does not support the submitted action."}
 	}
 	if v.FormError != nil {
 		return false
 	}
-	to, err := runAction(v, do)
+	if answersRepetition(v.Request, v.User.Actor()) {
+		return true
+	}
+	to, err := runMerged(v, do)
 	if errors.Is(err, ErrShowFormAgain) {
 		return false
 	}
@@ -248,10 +248,13 @@ func hasValidXSRFToken(v *Visit) bool {
 }
 
 // handleLoginError responds to a request whose authentication failed. A user without a valid session is
-// redirected to the sign-in page, which returns to the requested page afterwards. There are two exceptions: a
-// posted form is preserved by keepForm, and an htmx request gets the status 401, so that session.js can open
-// its sign-in dialog. For any other error, handleLoginError shows an error page.
+// redirected to the sign-in page, which returns to the requested page afterwards. An htmx request gets the
+// status 401 instead, so that session.js can open its sign-in dialog. For any other error, handleLoginError shows an
+// error page.
 func (s *Site) handleLoginError(w http.ResponseWriter, r *http.Request, err error) {
+	if s.answersRepetitionWithoutSession(w, r) {
+		return
+	}
 	if errors.Is(err, login.ErrMustEnrol) {
 		http.Redirect(w, r, Root+SecondFactorPage, http.StatusSeeOther)
 		return
@@ -265,14 +268,13 @@ func (s *Site) handleLoginError(w http.ResponseWriter, r *http.Request, err erro
 		w.WriteHeader(http.StatusUnauthorized)
 		return
 	}
-	if r.Method == http.MethodPost && r.URL.Path != Root+"signout" {
-		s.keepForm(w, s.NewVisit(r, nil), readFormToKeep(w, r))
-		return
-	}
 	forgetInvalidSession(w, r)
-	to := Root + "signin"
-	if r.URL.Path != Root && r.URL.Path != Root+"signout" {
+	to := signInPath
+	if r.URL.Path != Root && r.URL.Path != signOutPath {
 		to += "?to=" + url.QueryEscape(r.URL.RequestURI())
+		if r.Method == http.MethodPost {
+			to += "&" + unsentParameter
+		}
 	}
 	http.Redirect(w, r, to, http.StatusSeeOther)
 }

@@ -6,6 +6,7 @@ import (
 	"embed"
 	"html/template"
 	"io/fs"
+	"maps"
 	"net/http"
 	"strconv"
 	"strings"
@@ -58,6 +59,8 @@ type Frame struct {
 	Fault   *Error
 	Command string // the curl command of a ChangeForm, if the user asked for it
 	Page    any    // the page's own data
+
+	Submission string // tells the submissions of its forms from those of other loads; see submission.go
 
 	visit     *Visit
 	templates *template.Template
@@ -138,13 +141,15 @@ func (s *Site) Render(w http.ResponseWriter, v *Visit, shown View) {
 	f.Keys = !v.Preferences.NoShortcuts
 	f.Proof = v.proof
 	f.Posted = v.Method == http.MethodPost
-	f.Fault = labelledFormError(v)
+	f.Submission = v.nextSubmission()
+	f.Fault = labelledFormError(v, s.Catalog.fieldLabels)
 	f.Command = v.Command
 	if v.User != nil {
 		f.Help = v.helpAddress()
 		f.Tenant, f.Person, f.Actor, f.Menu = v.User.Tenant, v.User.User, v.User.Actor(), menuLinks(v, shown.Section)
 	}
-	if err := f.templates.ExecuteTemplate(&f.output, shown.Template, f); err != nil {
+	page, err := f.render(shown.Template)
+	if err != nil {
 		s.Logger.Error("cannot render a page", "page", v.URL.Path, "err", err)
 		http.Error(w, "The page cannot be rendered. See the log of node "+s.Node+" for the reason.",
 			http.StatusInternalServerError)
@@ -154,6 +159,13 @@ func (s *Site) Render(w http.ResponseWriter, v *Visit, shown View) {
 		live.record(shown, v.FormError, f.parts)
 		return
 	}
+	if load, isForMerge := v.Context().Value(pageLoadKey{}).(*pageLoad); isForMerge {
+		load.forms, load.failure = readForms(page), failureOf(shown, v.FormError)
+		return
+	}
+	if _, err := v.Cookie(browserCookie); err != nil && !f.Posted {
+		identifyBrowser(w, v.Request)
+	}
 	status := shown.Status
 	if v.FormError != nil && status == 0 {
 		status = v.FormError.Status
@@ -161,7 +173,7 @@ func (s *Site) Render(w http.ResponseWriter, v *Visit, shown View) {
 	status = cmp.Or(status, http.StatusOK)
 	h := w.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
-	h.Set("Content-Length", strconv.Itoa(f.output.Len()))
+	h.Set("Content-Length", strconv.Itoa(len(page)))
 	if f.fingerprint != "" {
 		h.Set(fingerprintHeader, f.fingerprint)
 	}
@@ -175,8 +187,41 @@ func (s *Site) Render(w http.ResponseWriter, v *Visit, shown View) {
 	}
 	w.WriteHeader(status)
 	if v.Method != http.MethodHead {
-		w.Write(f.output.Bytes()) // an error means that the browser has disconnected
+		w.Write(page) // an error means that the browser has disconnected
 	}
+}
+
+// render executes the template of a page, and completes its forms: edits get their versions, and a rejected form gets
+// the user's input and the reasons.
+func (f *Frame) render(name string) ([]byte, error) {
+	v := f.visit
+	execute := func() ([]byte, error) {
+		f.output.Reset()
+		err := f.templates.ExecuteTemplate(&f.output, name, f)
+		return f.output.Bytes(), err
+	}
+	page, err := execute()
+	isRejected := f.Posted && v.FormError != nil && v.User != nil
+	if err != nil || IsBackgroundLoad(v.Request) || !isRejected && !bytes.Contains(page, []byte(editAttribute+"=")) {
+		return page, err
+	}
+	forms := readForms(page)
+	rejected := postedForm(forms, v.PostForm)
+	if !isRejected || rejected == nil {
+		return applyPatches(page, v.versionPatches(forms)), nil
+	}
+	// The message at the top of the page uses the form's labels, which are known only now.
+	labels := map[string]string{}
+	maps.Copy(labels, v.Site.Catalog.fieldLabels)
+	maps.Copy(labels, rejected.labels())
+	f.Fault = labelledFormError(v, labels)
+	page, err = execute()
+	if err != nil {
+		return nil, err
+	}
+	forms = readForms(page)
+	patches := rejectionPatches(postedForm(forms, v.PostForm), v.PostForm, v.FormError, labels)
+	return applyPatches(page, append(patches, v.versionPatches(forms)...)), nil
 }
 
 // allowBack lets a browser without scripts cache the response to a posted form. Otherwise its Back button
@@ -212,13 +257,16 @@ func errorView(f *Error) View {
 }
 
 // labelledFormError returns the error of the posted form, with the API's field names replaced by the form's labels.
-// It returns nil if there is no error. If the form uploaded a file, the error is returned unchanged, because
-// the field names then refer to the contents of the file.
-func labelledFormError(v *Visit) *Error {
-	if v.FormError == nil || v.MultipartForm != nil && len(v.MultipartForm.File) > 0 {
+// It returns nil if there is no error. If the form uploaded a file, an error that names no field of the
+// form is returned unchanged, because its names then refer to the contents of the file.
+func labelledFormError(v *Visit, labels map[string]string) *Error {
+	if v.FormError == nil || v.FormError.Kind == editConflict {
+		return v.FormError
+	}
+	if _, isLabelled := labels[FirstFieldError(v.FormError).Field]; !isLabelled && v.MultipartForm != nil && len(v.MultipartForm.File) > 0 {
 		return v.FormError
 	}
 	shown := *v.FormError
-	shown.Message = ReplaceFieldNames(shown.Message, v.Site.Catalog.fieldLabels)
+	shown.Message = ReplaceFieldNames(shown.Message, labels)
 	return &shown
 }

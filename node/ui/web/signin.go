@@ -14,6 +14,13 @@ import (
 	"dormouse/node/ui/web/words"
 )
 
+const (
+	signInPath  = Root + "signin"
+	signOutPath = Root + "signout"
+	// unsentParameter tells the sign-in page that a form was not carried out, because its session had ended.
+	unsentParameter = "unsent"
+)
+
 // signInPage is the data of the sign-in page.
 type signInPage struct {
 	To       string // URL to open after signing in
@@ -27,9 +34,8 @@ type signInPage struct {
 
 // mountSignIn registers the handlers for signing in and out, which can be reached without a session.
 func (s *Site) mountSignIn() {
-	s.mux.HandleFunc(Root+"signin", s.signIn)
-	s.mux.HandleFunc("POST "+Root+"signout", s.signOut)
-	s.mux.HandleFunc(keptFormPath, s.serveKeptForm)
+	s.mux.HandleFunc(signInPath, s.signIn)
+	s.mux.HandleFunc("POST "+signOutPath, s.signOut)
 	s.mux.HandleFunc(Root+"signin/dialog", s.serveSignInDialog)
 	if s.SingleSignOn != nil {
 		s.mux.HandleFunc("GET "+singleSignOnPath, s.beginSingleSignOn)
@@ -46,8 +52,15 @@ func (s *Site) signIn(w http.ResponseWriter, r *http.Request) {
 	status := http.StatusOK
 	switch r.Method {
 	case http.MethodGet, http.MethodHead:
+		if r.URL.Query().Has(unsentParameter) {
+			p.Refusal = "Your session had ended, so the form was not carried out. Sign in and fill it in again."
+		}
 	case http.MethodPost:
 		r.Body = http.MaxBytesReader(w, r.Body, MaxFormBytes)
+		_ = r.ParseForm() // a form that cannot be read has no valid password
+		if answersRepetition(r, "") {
+			return
+		}
 		var session access.Secret
 		session, status = s.signInWithPassword(w, r, &p)
 		if session != "" {
@@ -66,7 +79,7 @@ func (s *Site) signIn(w http.ResponseWriter, r *http.Request) {
 func (s *Site) signInWithPassword(
 	w http.ResponseWriter, r *http.Request, p *signInPage,
 ) (session access.Secret, status int) {
-	p.Name = r.PostFormValue("name")
+	p.Name = strings.TrimSpace(r.PostFormValue("name"))
 	session, err := login.BeginSession(r.Context(), s.Access, login.Person{
 		Name: p.Name, Password: access.Secret(r.PostFormValue("password")), Source: s.Source(r), Browser: r.UserAgent(),
 		Code: access.Secret(r.PostFormValue("code")),
@@ -75,6 +88,9 @@ func (s *Site) signInWithPassword(
 	if err != nil {
 		p.Wrong, status = signInFailure(err)
 		return "", status
+	}
+	if claim := replyOf(r).claim; claim != nil {
+		claim.Account = strings.ToLower(p.Name) // visitors can no longer push the response out
 	}
 	s.setSessionCookies(w, r, session, isEncrypted(r))
 	if cameBySingleSignOn(r) {
@@ -154,7 +170,8 @@ func (s *Site) signOut(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	login.KeepSession(w, "", isEncrypted(r))
-	http.Redirect(w, r, Root+"signin", http.StatusSeeOther)
+	identifyBrowser(w, r)
+	http.Redirect(w, r, signInPath, http.StatusSeeOther)
 }
 
 // SecondFactorPage is the only page for a user who has yet to set up a required second factor.
@@ -163,7 +180,7 @@ const SecondFactorPage = "me/second-factor"
 // purposeOf tells the login what a request for a page is for.
 func purposeOf(r *http.Request) access.Purpose {
 	switch {
-	case r.URL.Path == Root+SecondFactorPage, r.URL.Path == Root+"signout":
+	case r.URL.Path == Root+SecondFactorPage, r.URL.Path == signOutPath:
 		return access.ForEnrolment
 	case r.Header.Get("X-Refresh") != "":
 		return access.ForRefresh

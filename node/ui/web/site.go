@@ -12,6 +12,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/api/preferences"
+	"dormouse/node/core/claims"
 	"dormouse/node/service/login"
 	"dormouse/node/ui/web/manual"
 )
@@ -53,8 +54,10 @@ type Options struct {
 	// AwaitSession waits briefly until a newly created session has been replicated to this node. It may be
 	// nil.
 	AwaitSession func(context.Context, access.Secret)
-	Now          func() time.Time
-	Logger       *slog.Logger
+	// Claims recognizes repeated submissions of forms. If it is nil, they are recognized only on this node.
+	Claims *claims.Service
+	Now    func() time.Time
+	Logger *slog.Logger
 }
 
 // Addresses holds the URIs at which devices reach the node. A field is "" if the node does not
@@ -104,6 +107,9 @@ func NewHandler(ctx context.Context, o Options, c *Catalog) http.Handler {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
+	if o.Claims == nil {
+		o.Claims = claims.New(nil)
+	}
 	s := &Site{
 		Options: o, Catalog: c, mux: pageRouter{http.NewServeMux(), http.NewServeMux()},
 		streams: make(chan struct{}, maxStreams), lifetime: ctx,
@@ -119,8 +125,10 @@ func NewHandler(ctx context.Context, o Options, c *Catalog) http.Handler {
 	s.mux.HandleFunc(AssetRoot, ServeAsset)
 	s.mux.HandleFunc(manual.ImageRoot, manual.ServeImage)
 	s.mux.HandleFunc("GET "+Root+"events", s.serveStream)
+	s.mux.Handle("GET "+groupChoicesPath, s.pageHandler(Page{Send: sendGroupChoices, InScope: true}))
+	s.mux.Handle("GET "+seriesChoicesPath, s.pageHandler(Page{Send: sendSeriesChoices, InScope: true}))
 	s.mountSignIn()
-	return withSecurityHeaders(s.mux)
+	return withSecurityHeaders(s.recordingPosts(s.mux))
 }
 
 // contentSecurityPolicy lets the browser load only the node's own files. It forbids inline scripts

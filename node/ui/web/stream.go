@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"dormouse/internal/util/timing"
@@ -68,8 +69,8 @@ type Stream struct {
 
 // The keys of the context values in a stream's requests for its page.
 type (
-	streamKey     struct{} // the *Stream, if it wants only the live parts
-	streamUserKey struct{} // the *access.Principal, whose session the stream has checked
+	streamKey         struct{} // the *Stream, if it wants only the live parts
+	backgroundUserKey struct{} // the *access.Principal, whose session has been checked already
 )
 
 // StreamOf returns the event stream that asks for the live parts of a page, or nil if the whole page is requested.
@@ -78,9 +79,9 @@ func StreamOf(r *http.Request) *Stream {
 	return p
 }
 
-// IsBackgroundLoad reports whether an event stream requests a page, either for its live parts or for its fingerprint.
+// IsBackgroundLoad reports whether the node itself requests a page, for an event stream or to merge an edit.
 // No browser receives the forms of such a page, so the page need not compute their hidden fields.
-func IsBackgroundLoad(r *http.Request) bool { return r.Context().Value(streamUserKey{}) != nil }
+func IsBackgroundLoad(r *http.Request) bool { return r.Context().Value(backgroundUserKey{}) != nil }
 
 // ValueAtLoad returns the value that a number, such as a device count, had when the browser loaded the page.
 // On that first load, it stores the current value under the given name in the URL of the page's event stream.
@@ -280,27 +281,29 @@ func (p *Stream) refresh(ctx context.Context, r *http.Request, address string) e
 		return err
 	}
 	p.user = &principal
-	_, err = p.requestPage(context.WithValue(ctx, streamKey{}, p), r, address)
+	_, err = p.site.requestPage(context.WithValue(ctx, streamKey{}, p), r, p.user, address)
 	return err
 }
 
-// requestPage requests a page as the stream's user, and returns the header of the response.
-func (p *Stream) requestPage(ctx context.Context, r *http.Request, address string) (http.Header, error) {
-	ctx, cancel := context.WithTimeout(api.As(context.WithValue(ctx, streamUserKey{}, p.user), p.user), PageTimeout)
+// requestPage requests a page on behalf of the user who has sent r, and returns the header of the response.
+func (s *Site) requestPage(ctx context.Context, r *http.Request, user *access.Principal, address string) (http.Header, error) {
+	ctx, cancel := context.WithTimeout(api.As(context.WithValue(ctx, backgroundUserKey{}, user), user), PageTimeout)
 	defer cancel()
 	pageRequest, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
-		return nil, fmt.Errorf("ui: cannot create the page request for live updates: %w", err)
+		return nil, fmt.Errorf("ui: cannot create the request for a page: %w", err)
 	}
 	pageRequest.Host = r.Host
 	pageRequest.RemoteAddr = r.RemoteAddr
-	pageRequest.Header = r.Header
+	pageRequest.TLS = r.TLS
+	pageRequest.Header = r.Header.Clone()
+	maps.DeleteFunc(pageRequest.Header, func(name string, _ []string) bool { return strings.HasPrefix(name, "Hx-") })
 	pageRequest.URL, err = url.ParseRequestURI(address)
 	if err != nil {
-		return nil, fmt.Errorf("ui: cannot parse the page address for live updates: %w", err)
+		return nil, fmt.Errorf("ui: cannot parse the address of a page: %w", err)
 	}
 	response := &responseBuffer{header: http.Header{}}
-	p.site.mux.ServeHTTP(response, pageRequest)
+	s.mux.ServeHTTP(response, pageRequest)
 	return response.header, nil
 }
 

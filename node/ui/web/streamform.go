@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/node/core/claims"
 )
 
 const (
@@ -24,10 +25,13 @@ const (
 
 // StreamForm reads a form whose last field is a file of any size. It fills v.PostForm, checks the
 // XSRF token, and calls handleFile while the file arrives. The file is nil if the user chose none.
+// If the request repeats a submission, StreamForm sends the response itself, and the caller's output is discarded.
 func (v *Visit) StreamForm(w http.ResponseWriter, handleFile func(file *multipart.Part) error) error {
 	body := &deadlineExtender{v.Body, http.NewResponseController(w)}
 	v.Body = body
 	v.PostForm = url.Values{}
+	reply := replyOf(v.Request)
+	var earlier claims.Earlier
 	file, err := v.readFields()
 	switch {
 	case err != nil:
@@ -37,13 +41,23 @@ func (v *Visit) StreamForm(w http.ResponseWriter, handleFile func(file *multipar
 			Status:  http.StatusForbidden,
 			Message: "The form was opened in an earlier session and has expired. Try again.",
 		}
-	case v.PostForm.Has(lostFileField):
-		err = errLostFile()
 	default:
-		err = handleFile(file)
+		reply.isStreamed = true
+		earlier = reply.begin(v.Request, v.User.Actor(), fileNameOf(file))
+		if !earlier.Found {
+			err = handleFile(file)
+		}
 	}
 	_, _ = io.CopyN(io.Discard, body, maxDrainedBytes) // an error here does not change the response
+	reply.repeat(v.Request, earlier)
 	return err
+}
+
+func fileNameOf(file *multipart.Part) string {
+	if file == nil {
+		return ""
+	}
+	return file.FileName()
 }
 
 // readFields reads the text fields of a multipart form into v.PostForm. It stops at the first file

@@ -91,6 +91,7 @@
       setTimeout(() => at.classList.remove("fresh"), 2000);
       const htmx = /** @type {any} */ (window).htmx;
       if (htmx) htmx.process(at);
+      document.dispatchEvent(new Event("parts:updated"));
     }
     updateTimes();
   }
@@ -113,7 +114,7 @@
    */
   function visibleAttributes(of) {
     const names = ["aria-pressed", "value", "href", "d", "width", "data-kind"];
-    return JSON.stringify([...of.querySelectorAll("*")].map((e) => names.map((name) => e.getAttribute(name))));
+    return JSON.stringify([...of.querySelectorAll(":not([name=submission])")].map((e) => names.map((name) => e.getAttribute(name))));
   }
 
   /**

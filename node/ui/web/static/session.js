@@ -1,5 +1,5 @@
 // Asks for a new sign-in in a dialog when the session of an open page ends, so that the page keeps
-// what was typed. Without this script the server keeps a posted form; see keptform.go.
+// what was typed. See signindialog.go.
 "use strict";
 
 (() => {

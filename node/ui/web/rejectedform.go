@@ -1,0 +1,151 @@
+package web
+
+import (
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+
+	"golang.org/x/net/html"
+
+	"dormouse/codec/platform"
+	"dormouse/node/ui/web/words"
+)
+
+// fieldAttribute lists the JSON fields of the API that a control fills, if they differ from the control's name.
+const fieldAttribute = "data-field"
+
+var (
+	// secretFields matches the names of fields that may hold a secret. Only their page may show them again.
+	secretFields = regexp.MustCompile(`(?i)password|secret|token|authorization|headers|private|psk|key$|^code$`)
+	// subjectOfMessage matches the name of a field, or its label, at the start of an error message.
+	subjectOfMessage = regexp.MustCompile(`^(?:The field "([^"]+)"|“([^”]+)”|([^:.]{1,60}|[\w.]+):|([\w.]+) (?:is|has|must) )`)
+)
+
+// labels returns the labels of the form's fields, by their names in the form and in the API.
+func (f *htmlForm) labels() map[string]string {
+	labels := map[string]string{}
+	for _, c := range f.controls {
+		for _, name := range c.names() {
+			if c.takesInput() && c.caption() != c.name {
+				labels[name] = c.caption()
+			}
+		}
+	}
+	return labels
+}
+
+func (c *control) names() []string { return append(strings.Fields(c.get(fieldAttribute)), c.name) }
+
+func (c *control) takesInput() bool { return c.isVisible() || c.kind == "password" || c.kind == "file" }
+
+// controlFor returns the control with a name or a label, or nil.
+func (f *htmlForm) controlFor(field string) *control {
+	for _, c := range f.controls {
+		if c.takesInput() && (slices.Contains(c.names(), field) || c.caption() == field) {
+			return c
+		}
+	}
+	return nil
+}
+
+// rejectedFields returns the fields that an error is about. If the error lists none, its message may begin with one.
+func rejectedFields(e *Error) []platform.FieldError {
+	fields := e.FieldErrors()
+	subject := subjectOfMessage.FindStringSubmatch(e.Message)
+	if len(fields) > 0 || subject == nil {
+		return fields
+	}
+	reason := e.Message
+	if strings.HasSuffix(subject[0], ":") {
+		reason = strings.TrimSpace(e.Message[len(subject[0]):])
+	}
+	return []platform.FieldError{{Field: strings.Join(subject[1:], ""), Reason: reason}}
+}
+
+// rejectionPatches puts the user's input back into a form that has been rejected, and the reasons beside its fields.
+// A form that has marked a field as invalid shows its reasons itself.
+func rejectionPatches(f *htmlForm, posted url.Values, e *Error, labels map[string]string) (patches []patch) {
+	changed := map[*control]bool{}
+	if posted.Has(submissionField) { // a script may have left out fields that it does not care about
+		patches = restoreInput(f, posted, changed)
+	}
+	showsReasons := slices.ContainsFunc(f.controls, func(c *control) bool { return c.has("aria-invalid") })
+	for _, field := range rejectedFields(e) {
+		c := f.controlFor(field.Field)
+		if c == nil || c.has("aria-invalid") || showsReasons && e.Kind != editConflict {
+			continue
+		}
+		reason := field.Reason
+		if e.Kind != editConflict {
+			reason = ReplaceFieldNames(reason, labels)
+		}
+		id := "wrong-" + strings.Join(strings.Fields(c.name), "-")
+		c.set("aria-invalid", "true")
+		c.set("aria-describedby", strings.TrimSpace(id+" "+c.get("aria-describedby")))
+		changed[c] = true
+		patches = append(patches, patch{c.after, c.after, `<span class="say wrong" id="` + html.EscapeString(id) + `">` +
+			string(icon("s-failed")) + `<span class="wrap">` + html.EscapeString(words.FailureSentence(reason)) + `</span></span>`})
+	}
+	for c := range changed {
+		patches = append(patches, c.rewritten())
+	}
+	return patches
+}
+
+// restoreInput gives the controls their posted values. It adds the controls whose tag it has altered to changed, and
+// returns the patches for everything else.
+func restoreInput(f *htmlForm, posted url.Values, changed map[*control]bool) (patches []patch) {
+	seen := map[string]int{} // controls with the same name get its values in turn
+	for _, c := range f.controls {
+		values := posted[c.name]
+		position := seen[c.name]
+		if !c.has("disabled") {
+			seen[c.name]++
+		}
+		switch {
+		case !c.isVisible():
+		case c.isCheckable():
+			if (c.kind == "checkbox" || len(values) > 0) && setFlag(&c.tag, "checked", slices.Contains(values, c.checkedValue())) {
+				changed[c] = true
+			}
+		case c.kind == "select" && c.has("multiple"):
+			patches = append(patches, selectOptions(c, values)...)
+		case position >= len(values):
+		case c.kind == "select":
+			patches = append(patches, selectOptions(c, values[position:position+1])...)
+		case secretFields.MatchString(c.name):
+		case c.kind == "textarea" && NormalizeText(c.text) != NormalizeText(values[position]):
+			patches = append(patches, patch{c.end, c.contentEnd, "\n" + html.EscapeString(values[position])})
+		case c.kind != "textarea" && NormalizeText(c.get("value")) != NormalizeText(values[position]):
+			c.set("value", values[position])
+			changed[c] = true
+		}
+	}
+	return patches
+}
+
+func selectOptions(c *control, values []string) (patches []patch) {
+	shown, _ := c.submitted()
+	if slices.Equal(shown, values) {
+		return nil
+	}
+	for _, o := range c.options {
+		if setFlag(&o.tag, "selected", slices.Contains(values, o.value())) {
+			patches = append(patches, o.rewritten())
+		}
+	}
+	return patches
+}
+
+// setFlag adds or removes a Boolean attribute, and reports whether that has changed the tag.
+func setFlag(t *tag, name string, isSet bool) bool {
+	if t.has(name) == isSet {
+		return false
+	}
+	t.remove(name)
+	if isSet {
+		t.set(name, "")
+	}
+	return true
+}
