@@ -33,7 +33,7 @@ func TestEachClassIsLoggedOrNot(t *testing.T) {
 		// The system group.
 		wire.ClassTenant: no, wire.ClassUser: no, wire.ClassToken: no, wire.ClassLock: no, wire.ClassAudit: no, wire.ClassDefinition: no,
 		// Data out itself.
-		wire.ClassChange: no, wire.ClassReader: no, wire.ClassDeadLetter: no, wire.ClassRealtime: no,
+		wire.ClassChange: no, wire.ClassReader: no, wire.ClassDeadLetter: no, wire.ClassRealtime: no, wire.ClassDeletion: no,
 	}
 	var all Kinds
 	for _, class := range wire.StateClasses {

@@ -106,7 +106,7 @@ func (e *Endpoint) announced(now time.Time, ev *Announce, fx *Effects) (before [
 	if err != nil {
 		return nil, err
 	}
-	old, secured, err := e.credentialsOrEndedKeys()
+	old, secured, err := e.credentials()
 	if err != nil {
 		return nil, err
 	}

@@ -47,8 +47,9 @@ type Endpoint struct {
 	recording *history.Recorder // nil: nothing was reported since it is in memory
 	backlog   *backlog          // the oldest one that is being stored, nil for none
 
-	proof *Credentials // as changed, or read by a handshake, since it is in memory; nil: what is stored counts
-	said  *Provision   // likewise what its operator says of it; nothingSaid: it was deleted
+	proof   *Credentials    // as changed, or read by a handshake, since it is in memory; nil: what is stored counts
+	deleted *storedDeletion // the record that the last deletion has written, which may not be committed yet
+	said    *Provision      // likewise what its operator says of it; nothingSaid: it was deleted
 
 	// The memory for at.Data of the usual size, which nearly every message replaces.
 	dataBuffer [16]byte

@@ -13,109 +13,134 @@ import (
 const (
 	leakedKey = "the leaked key.."
 	lastKey   = "the last key...."
+	freshKey  = "a fresh key....."
 )
 
-// keylessDevice is a known device whose credentials were deleted after lastKey had replaced leakedKey.
-type keylessDevice struct {
+// rekeyedDevice is a known device for which lastKey has replaced leakedKey.
+type rekeyedDevice struct {
 	*sessionModel
 	test *testing.T
 }
 
-func newKeylessDevice(t *testing.T, level format.Level) keylessDevice {
-	d := keylessDevice{newSessionModel(t, 1), t}
+func newRekeyedDevice(t *testing.T, level format.Level) rekeyedDevice {
+	d := rekeyedDevice{newSessionModel(t, 1), t}
 	d.env.Level = func() format.Level { return level }
 	d.succeeds(nil, d.add(leakedKey))
 	d.succeeds(nil, d.add(lastKey))
-	d.handle(&DropCredentials{Reply: d.succeeds})
 	return d
 }
 
-func (d keylessDevice) succeeds(_ []string, err error) {
+func (d rekeyedDevice) succeeds(_ []string, err error) {
 	if err != nil {
 		d.test.Fatal(err)
 	}
 }
 
-func (d keylessDevice) add(key string) (result error) {
+func (d rekeyedDevice) add(key string) (result error) {
 	reply := func(_ []string, err error) { result = err }
 	d.handle(&SetCredentials{Endpoint: testName, Identity: "psk-1", Key: []byte(key), Replace: true, Reply: reply})
 	return result
 }
 
-func (d keylessDevice) importKey(key string) (result error) {
+func (d rekeyedDevice) importKey(key string) (result error) {
 	device := provision.Device{Endpoint: testName, Mode: provision.PSK, PSKID: "psk-1", PSKKey: provision.NewKey([]byte(key))}
 	d.handle(&Announce{Device: device, Serial: 1, Reply: func(_ []string, err error) { result = err }})
 	return result
 }
 
-func (d keylessDevice) record() []byte {
-	record, _, err := d.store.Get(d.shard.ID, wire.ClassCredentials, wire.EndpointKey(d.e.id), nil)
+func (d rekeyedDevice) record() []byte {
+	record, _, err := d.store.Get(d.shard.ID, wire.ClassDeletion, wire.DeletionKey("", d.e.id), nil)
 	d.succeeds(nil, err)
 	return record
 }
 
-func TestEndedKeysSurviveTheDeletionOfCredentials(t *testing.T) {
-	for _, set := range []func(keylessDevice, string) error{keylessDevice.add, keylessDevice.importKey} {
-		d := newKeylessDevice(t, format.Eighth)
-		d.e.proof = nil // as after loading the device
-		err := set(d, leakedKey)
-		if !errors.Is(err, ErrSupersededKey) {
-			t.Errorf("setting the replaced key gives %v", err)
-		}
-		d.succeeds(nil, set(d, lastKey))
+func (d rekeyedDevice) rejects(err error) {
+	d.test.Helper()
+	if !errors.Is(err, ErrSupersededKey) {
+		d.test.Errorf("setting a replaced key gives %v", err)
+	}
+}
 
-		d = newKeylessDevice(t, format.Eighth)
-		d.succeeds(nil, set(d, "a fresh key....."))
-		for _, key := range []string{leakedKey, lastKey} {
-			err = d.add(key)
-			if !errors.Is(err, ErrSupersededKey) {
-				t.Errorf("after a fresh key, %q gives %v", key, err)
+// delete handles a deletion, and then makes the endpoint depend on the stored record.
+func (d rekeyedDevice) delete(event Event) {
+	d.handle(event)
+	d.e.deleted = nil
+}
+
+func TestEndedKeysSurviveEveryDeletion(t *testing.T) {
+	deletions := map[string]func(rekeyedDevice){
+		"credentials": func(d rekeyedDevice) { d.delete(&DropCredentials{Reply: d.succeeds}) },
+		"device":      func(d rekeyedDevice) { d.delete(&Remove{Reply: d.succeeds}) },
+		"name":        func(d rekeyedDevice) { d.delete(&Release{Reply: d.succeeds}) },
+		"name and then device": func(d rekeyedDevice) {
+			d.delete(&Release{Reply: d.succeeds})
+			d.delete(&Remove{Reply: d.succeeds})
+		},
+	}
+	for name, deletion := range deletions {
+		t.Run(name, func(t *testing.T) {
+			for _, set := range []func(rekeyedDevice, string) error{rekeyedDevice.add, rekeyedDevice.importKey} {
+				d := newRekeyedDevice(t, format.Eighth)
+				deletion(d)
+				d.rejects(set(d, leakedKey))
+				d.succeeds(nil, set(d, lastKey))
+				d.rejects(d.add(leakedKey))
+
+				d = newRekeyedDevice(t, format.Eighth)
+				deletion(d)
+				d.succeeds(nil, set(d, freshKey))
+				d.rejects(d.add(lastKey))
+				d.delete(&Release{Reply: d.succeeds})
+				d.rejects(set(d, leakedKey))
+				d.rejects(set(d, lastKey))
+				d.succeeds(nil, set(d, freshKey))
 			}
-		}
+		})
 	}
 }
 
-func TestEndedKeysAreNoCredentials(t *testing.T) {
-	d := newKeylessDevice(t, format.Eighth)
-	c, err := ParseCredentials(d.record())
-	if err != nil || c.Exist() || c.Has("") || c.KeyState() != keyring.StateNone || d.e.at.Secured {
-		t.Errorf("the record is %+v, %v", c, err)
-	}
-	var mended wire.Batch
-	err = MendRecords(d.store, d.shard.ID, d.e.id, "", format.Eighth, &mended)
-	if err != nil || mended.Len() != 0 {
-		t.Errorf("a salvage makes %d changes, %v", mended.Len(), err)
-	}
-}
-
-func TestEndedKeysOfDeletedCredentialsGetTheNewSealKey(t *testing.T) {
-	d := newKeylessDevice(t, format.Eighth)
-	d.env.Seal.(*plainSeal).generation++
-	d.handle(&Reseal{Reply: func(err error) { d.succeeds(nil, err) }})
-	parts, err := Sealed(wire.ClassCredentials, d.record())
-	d.succeeds(nil, err)
-	for i, part := range parts {
-		if !d.env.Seal.Current(part) {
-			t.Errorf("part %d has the old seal key", i)
-		}
+func TestANameThatNeverRegisteredRemembersItsKeys(t *testing.T) {
+	d := newRekeyedDevice(t, format.Eighth)
+	d.delete(&Remove{Reply: d.succeeds})
+	d.succeeds(nil, d.add(freshKey))
+	d.succeeds(nil, d.add("the fourth key.."))
+	d.delete(&DropCredentials{Reply: d.succeeds})
+	d.rejects(d.add(freshKey))
+	d.handle(&SetCredentials{Endpoint: testName, Identity: "psk-1", Key: []byte(freshKey), Consent: keyring.Consent{Reinstate: true}, Reply: d.succeeds})
+	c, _, err := d.e.credentials()
+	if err != nil || !c.Ring().Server.IsReinstated {
+		t.Errorf("the confirmed key is not marked as reinstated: %+v, %v", c.Ring(), err)
 	}
 }
 
-func TestEndedKeysOfDeletedCredentialsLeaveNoRecord(t *testing.T) {
-	if newKeylessDevice(t, format.Seventh).record() != nil {
+func TestAReplacedBootstrapKeySurvivesTheDeletion(t *testing.T) {
+	d := newRekeyedDevice(t, format.Eighth)
+	announce := func(key string, before uint64) (result error) {
+		device := provision.Device{Endpoint: testName, Mode: provision.PSK, PSKID: "psk-1", PSKKey: provision.NewKey([]byte(lastKey)),
+			BootstrapMode: provision.PSK, BootstrapPSKID: "boot-1", BootstrapPSKKey: provision.NewKey([]byte(key))}
+		d.handle(&Announce{Device: device, Serial: before + 1, Before: before, Reply: func(_ []string, err error) { result = err }})
+		return result
+	}
+	d.succeeds(nil, announce("first bootstrap.", 0))
+	d.succeeds(nil, announce("second bootstrap", 1))
+	d.delete(&Remove{Reply: d.succeeds})
+	d.rejects(announce("first bootstrap.", 0))
+	d.succeeds(nil, announce("second bootstrap", 0))
+}
+
+func TestADeletionIsRecordedForItsTenantFromLevel8On(t *testing.T) {
+	d := newRekeyedDevice(t, format.Seventh)
+	d.delete(&Remove{Reply: d.succeeds})
+	if d.record() != nil {
 		t.Error("the record exists at format level 7")
 	}
-	for name, event := range map[string]func(keylessDevice) Event{
-		"the removal of the device": func(d keylessDevice) Event { return &Remove{Reply: d.succeeds} },
-		"the release of its name":   func(d keylessDevice) Event { return &Release{Reply: d.succeeds} },
-		"a configuration, which takes the keys over": func(d keylessDevice) Event {
-			return &Announce{Device: provision.Device{Endpoint: testName, Mode: provision.NoSec}, Serial: 1, Reply: d.succeeds}
-		},
-	} {
-		d := newKeylessDevice(t, format.Eighth)
-		d.handle(event(d))
-		if d.record() != nil {
-			t.Errorf("the record exists after %s", name)
-		}
+	d = newRekeyedDevice(t, format.Eighth)
+	c, _, _ := d.e.credentials()
+	d.e.at.Suspended = true
+	d.delete(&Remove{Reply: d.succeeds})
+	got, err := keyring.ParseDeletion(d.record())
+	if err != nil || !got.WasSuspended || got.KeyChanged.UnixMilli() != c.Changed.UnixMilli() || len(got.Ended) != 1 {
+		t.Errorf("the record is %+v, %v", got, err)
 	}
+	d.handle(&SetCredentials{Endpoint: testName, Tenant: "other", Identity: "psk-1", Key: []byte(leakedKey), Reply: d.succeeds})
 }

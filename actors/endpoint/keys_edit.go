@@ -57,12 +57,10 @@ func (e *Endpoint) planRingForEdit(c *Credentials, old *Provision, ev *Announce)
 	serverKey := edited.PSKKey.Bytes()
 	bootstrapKey := edited.BootstrapPSKKey.Bytes()
 	keepsServerKey := c.HasKey(e.shard.Env.Seal, wire.EndpointKey(e.id), serverKey)
-	revivesServerKey := e.revives(*c, serverKey)
-	revivesBootstrapKey := !isSameKey && e.isSuperseded(*c, bootstrapKey)
-	restoresServerKey := e.restoresServerKey(c, serverKey)
-	hasOpenBootstrap := previous.BootstrapMode == "" || previous.BootstrapMode == provision.NoSec
-	restoresBootstrapKey := hasOpenBootstrap && previous.BootstrapIdentity() == "" && e.hasEndedLast(c, c.ring.Bootstrap, bootstrapKey)
-	if !ev.Consent.Reinstate && (revivesServerKey && !restoresServerKey || revivesBootstrapKey && !restoresBootstrapKey) {
+	revivesBootstrapKey := !isSameKey &&
+		(e.isSuperseded(*c, bootstrapKey) || e.revivesDeletedBootstrapKey(ev.Tenant, c, &previous, bootstrapKey))
+	restoresBootstrapKey := hasOpenBootstrap(&previous) && e.hasEndedLast(c, c.ring.Bootstrap, bootstrapKey)
+	if !ev.Consent.Reinstate && (e.needsReinstating(ev.Tenant, c, serverKey) || revivesBootstrapKey && !restoresBootstrapKey) {
 		return nil, ErrSupersededKey
 	}
 	if !ev.Consent.KeepBootstrapKey && e.keepsKeyForBootstrap(c, edited) {
@@ -94,6 +92,11 @@ func (e *Endpoint) keepsKeyForBootstrap(c *Credentials, next *provision.Device) 
 	}
 	bootstrapKey := next.BootstrapPSKKey.Bytes()
 	return !bytes.Equal(bootstrapKey, next.PSKKey.Bytes()) && c.HasKey(e.shard.Env.Seal, wire.EndpointKey(e.id), bootstrapKey)
+}
+
+// needsReinstating reports whether a device with the credentials c may get key for the LwM2M server only by confirmation.
+func (e *Endpoint) needsReinstating(tenant string, c *Credentials, key []byte) bool {
+	return e.revives(*c, key) && !e.restoresServerKey(c, key) || e.revivesDeletedServerKey(tenant, c, key)
 }
 
 // restoresServerKey reports whether a device without credentials gets back the key that it had last. That needs no
@@ -133,7 +136,6 @@ func (c *Credentials) HasSuperseded(s Sealer, place, key []byte) bool {
 // keepRingInConfiguration stores the ring of a device that an edit has left without credentials. The parameter old holds
 // the ring before the edit, and change is the result of planRingForEdit.
 func (e *Endpoint) keepRingInConfiguration(old *Credentials, change func(*keyring.Ring), fx *Effects) {
-	e.forgetEndedKeys(fx)
 	level := e.shard.Env.FormatLevel()
 	r := old.ringWithoutKey(level)
 	change(&r)

@@ -17,11 +17,6 @@ func (e *Endpoint) credentials() (c Credentials, found bool, err error) {
 	if !e.at.Secured {
 		return Credentials{}, false, nil
 	}
-	return e.credentialsRecord()
-}
-
-// credentialsRecord returns the endpoint's record of wire.ClassCredentials, including a change that is being committed.
-func (e *Endpoint) credentialsRecord() (c Credentials, found bool, err error) {
 	if e.proof != nil {
 		return *e.proof, true, nil
 	}
@@ -52,7 +47,7 @@ func (e *Endpoint) boundName() (string, error) {
 // says of the device follows.
 func (e *Endpoint) setCredentials(now time.Time, ev *SetCredentials, fx *Effects) {
 	err := e.mayBe(now, ev.Endpoint, ev.Tenant, ev.Until)
-	old, found, unread := e.credentialsOrEndedKeys()
+	old, found, unread := e.credentials()
 	said, unsaid := e.provisioned()
 	before, _ := e.identities()
 	configuration, unopened := e.configurationWith(said, ev)
@@ -71,7 +66,7 @@ func (e *Endpoint) setCredentials(now time.Time, ev *SetCredentials, fx *Effects
 		err = fmt.Errorf("%w: the endpoint already has different credentials", ErrCredentials)
 	case said != nil && said.Device.Mode == provision.NoSec:
 		err = fmt.Errorf("%w with NO_SEC", ErrAnnounced)
-	case !ev.Consent.Reinstate && e.revives(old, ev.Key) && !e.restoresServerKey(&old, ev.Key):
+	case !ev.Consent.Reinstate && e.needsReinstating(ev.Tenant, &old, ev.Key):
 		err = ErrSupersededKey
 	case !ev.Consent.KeepBootstrapKey && e.keepsKeyForBootstrap(&old, &configuration):
 		err = ErrKeptBootstrapKey
@@ -124,12 +119,13 @@ func (e *Endpoint) prove(now time.Time, ev *SetCredentials, old *Credentials, ri
 		Key:    e.shard.Env.Seal.Seal(nil, ev.Key, SealPlace(wire.ClassCredentials, key)),
 		Serial: nextSerial(now, old.Serial),
 	}
-	if !ring.IsZero() {
+	isFromDeletion := e.revivesDeletedServerKey(ev.Tenant, old, ev.Key)
+	if !ring.IsZero() || isFromDeletion {
 		configuration, _ := e.provisioned() // the caller has read it
 		describeBootstrap(&ring, configuration)
 		if ring.Server.Progress != keyring.Waiting { // the server has not generated the key
 			hasOnlyNewIdentity := old.HasKey(e.shard.Env.Seal, key, ev.Key)
-			ring.Server.NoteSupplied(hasOnlyNewIdentity || e.isSuperseded(*old, ev.Key))
+			ring.Server.NoteSupplied(hasOnlyNewIdentity || isFromDeletion || e.isSuperseded(*old, ev.Key))
 		}
 		c.ring = old.ring
 		c.setRing(ring, e.shard.Env.FormatLevel())
@@ -154,8 +150,9 @@ func (e *Endpoint) dropCredentials(now time.Time, ev *DropCredentials, fx *Effec
 	case said != nil: // it would be served without any
 		err = fmt.Errorf("%w with %s", ErrAnnounced, said.Device.Mode)
 	default:
+		deletion := e.planDeletion()
 		e.withdraw(now, &c, fx)
-		e.keepEndedKeys(&c, fx)
+		e.storeDeletion(deletion, fx)
 	}
 	replyIdentities(ev.Reply, before, err, fx)
 }

@@ -41,14 +41,14 @@ func (e *Endpoint) release(now time.Time, ev *Release, fx *Effects) {
 		replyIdentities(ev.Reply, nil, err, fx)
 		return
 	}
+	deletion := e.planDeletion()
 	key := wire.EndpointKey(e.id)
 	fx.Batch.Delete(wire.ClassProvision, key)
 	fx.Batch.Delete(wire.ClassBootstrap, key)
 	if secured {
 		e.withdraw(now, &c, fx)
-	} else {
-		e.forgetEndedKeys(fx)
 	}
+	e.storeDeletion(deletion, fx)
 	if e.known {
 		if e.at.Registered {
 			e.unregister(now, changelog.Deregistered, "the endpoint name was released", fx)

@@ -56,8 +56,10 @@ func (e *Endpoint) remove(now time.Time, ev *Remove, fx *Effects) {
 	}
 	if err == nil {
 		name := e.reg().Name
+		deletion := e.planDeletion()
 		err = e.wipe(now, dropped.Deleted, &also, fx)
 		if err == nil {
+			e.storeDeletion(deletion, fx)
 			fx.AddNotice(Removed, name, "")
 		}
 	}

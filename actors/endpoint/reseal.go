@@ -62,8 +62,8 @@ func Sealed(class wire.Class, value []byte) (parts [][]byte, err error) {
 }
 
 func (e *Endpoint) resealCredentials(fx *Effects) error {
-	c, found, err := e.credentialsOrEndedKeys()
-	if err != nil || !found && c.ring.IsZero() {
+	c, found, err := e.credentials()
+	if err != nil || !found {
 		return err
 	}
 	ring := c.Ring()

@@ -11,7 +11,7 @@ const (
 
 // shorten returns at most limit keys of a list of ended keys. The device's first key always stays, because it is in the
 // factory's lists.
-func shorten(ended []Key, limit int) []Key {
+func shorten[K any](ended []K, limit int) []K {
 	if len(ended) <= limit {
 		return ended
 	}

@@ -71,6 +71,9 @@ const (
 	// ClassJournal notes what has changed since the last backup.
 	ClassJournal Class = 0x7f // kind(1) epoch(8) … -> an epoch, a changed range of keys, or the chunks of a backup
 
+	// ClassDeletion outlives a device, so that its replaced keys are recognized.
+	ClassDeletion Class = 0x80 // tenant 0 endpoint(8) -> fingerprints of the keys of a deleted device
+
 	// In ids.System alone: who may do what (node/api/access).
 	ClassTenant Class = 'T' // tenant -> tenant
 	ClassUser   Class = 'U' // tenant 0 name -> user
@@ -92,7 +95,7 @@ const (
 // changes, and a snapshot carries.
 var StateClasses = []Class{
 	ClassSecure, ClassBulk, ClassCID, ClassDefinition, ClassExternal, ClassBinary, ClassFirmware, ClassFile, ClassImage, ClassAudit, ClassToken, ClassLock, ClassMeasurement, ClassName, ClassChange, ClassReader, ClassDecoding, ClassRelation, ClassShape, ClassTenant, ClassUser, ClassReport, ClassChunk, ClassDeadLetter, ClassSideSessions, ClassAlarm, ClassTimeline, ClassOperationIndex, ClassHandshakes, ClassGateway, ClassSecret, ClassResumption, ClassAddress, ClassBootstrap, ClassRegistration, ClassByDevice, ClassEvent, ClassBytes, ClassContact, ClassClaim, ClassJob, ClassCredentials,
-	ClassObject, ClassOperation, ClassProvision, ClassActive, ClassMeta, ClassTimer, ClassPiece, ClassValue, ClassOwned, ClassOnce, ClassRealtime, ClassDesired, ClassFields, ClassPayload, ClassRuleState, ClassCampaigns, ClassJournal,
+	ClassObject, ClassOperation, ClassProvision, ClassActive, ClassMeta, ClassTimer, ClassPiece, ClassValue, ClassOwned, ClassOnce, ClassRealtime, ClassDesired, ClassFields, ClassPayload, ClassRuleState, ClassCampaigns, ClassJournal, ClassDeletion,
 }
 
 // Kind of one write.

@@ -106,6 +106,7 @@ func (a *App) listServices() serviceList {
 				wire.ClassClaim:       {Moved: follows, Removed: deleted, CleanedUp: deleted, TenantRemoved: deleted},
 			},
 		},
+		{Name: "keys of deleted devices", RemoveTenant: a.fleet.ForgetDeletions, Records: records{wire.ClassDeletion: ofPast}},
 		{Name: "tables for the search of devices", Run: func(ctx context.Context) { a.roster.Keep(ctx, a.config.Data, a.logger) }},
 		{
 			Name: "inventory and operations", Methods: a.fleet, Run: a.fleet.Sweep,

@@ -50,6 +50,7 @@ var Bounds = map[wire.Class]Bound{
 	wire.ClassTimer:       {ByAge, "deleted in ranges after the timers have fired"},
 	wire.ClassToken:       {ByAge, "swept after expiry, and limited per user"},
 	wire.ClassLock:        {ByAge, "swept after expiry, and limited to 65 536 locks"},
+	wire.ClassDeletion:    {ByUser, "one record of at most 128 ended keys per endpoint name that a tenant has deleted"},
 	wire.ClassRealtime:    {ByAge, "swept after expiry, and limited to 256 sessions per user"},
 
 	wire.ClassByDevice:       {AsIndex, "one entry per operation"},

@@ -102,7 +102,7 @@ func (s *Store) recordOf(state endpoint.State, e ids.Endpoint) (c endpoint.Crede
 	if err != nil {
 		return endpoint.Credentials{}, false, fmt.Errorf("credentials: cannot read the credentials of endpoint %016x: %w", uint64(e), err)
 	}
-	return c, c.Exist(), nil
+	return c, found, nil
 }
 
 // provisionOf is what is committed of an endpoint's registration by its operator.

@@ -161,7 +161,7 @@ func (v view) credentialsOf(e ids.Endpoint) (c endpoint.Credentials, found bool,
 		return c, false, err
 	}
 	c, err = endpoint.ParseCredentials(value)
-	return c, c.Exist() && v.whose.has(c.Tenant), err
+	return c, v.whose.has(c.Tenant), err
 }
 
 // migrateOther writes the record of an object that is no device.

@@ -1,0 +1,116 @@
+package keyring
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"slices"
+	"time"
+
+	"dormouse/codec/wire"
+)
+
+const (
+	deletionVersion = 1
+	// maxFingerprints limits the ended keys in a Deletion. It exceeds the number of keys in a full Ring.
+	maxFingerprints = 128
+)
+
+// ErrDeletionRecord is returned for bytes that are no encoded Deletion.
+var ErrDeletionRecord = errors.New("keyring: malformed record of a deleted device")
+
+// Fingerprint recognizes a key that is not stored. The zero value stands for no key.
+type Fingerprint uint64
+
+// FingerprintOf returns the fingerprint of a key. The salt makes it differ between devices that have the same key.
+func FingerprintOf(key, salt []byte) Fingerprint {
+	if len(key) == 0 {
+		return 0
+	}
+	mac := hmac.New(sha256.New, salt)
+	mac.Write(key)
+	return Fingerprint(binary.BigEndian.Uint64(mac.Sum(nil)))
+}
+
+// Deletion is what remains of a device, or of its credentials, after they have been deleted. It keeps an old device
+// list from making a leaked key valid again.
+type Deletion struct {
+	WasSuspended      bool
+	KeyChanged        time.Time
+	Server, Bootstrap Fingerprint   // the keys that were current; nothing had replaced them
+	Ended             []Fingerprint // the keys that had been replaced, beginning with the newest
+}
+
+// End adds keys to the ended ones. The oldest key always stays, because it is in the factory's lists.
+func (d *Deletion) End(keys ...Fingerprint) {
+	isKnown := func(key Fingerprint) bool { return key == 0 || slices.Contains(d.Ended, key) }
+	for _, key := range slices.Backward(keys) {
+		if !isKnown(key) {
+			d.Ended = slices.Concat([]Fingerprint{key}, d.Ended)
+		}
+	}
+	d.Ended = shorten(d.Ended, maxFingerprints)
+}
+
+// ReplaceServerKey makes key the current key for the LwM2M server, and ends the previous one.
+func (d *Deletion) ReplaceServerKey(key Fingerprint) { d.replace(&d.Server, key) }
+
+// ReplaceBootstrapKey makes key the current key for the bootstrap server, and ends the previous one.
+func (d *Deletion) ReplaceBootstrapKey(key Fingerprint) { d.replace(&d.Bootstrap, key) }
+
+func (d *Deletion) replace(current *Fingerprint, key Fingerprint) {
+	if *current != key {
+		d.End(*current)
+		*current = key
+	}
+}
+
+// HasEndedServerKey reports whether key has been replaced as a key for the LwM2M server. The parameter hasSuccessor
+// says whether the account has received other credentials since the deletion.
+func (d *Deletion) HasEndedServerKey(key Fingerprint, hasSuccessor bool) bool {
+	return d.hasEnded(d.Server, key, hasSuccessor)
+}
+
+// HasEndedBootstrapKey is like HasEndedServerKey, for the bootstrap server.
+func (d *Deletion) HasEndedBootstrapKey(key Fingerprint, hasSuccessor bool) bool {
+	return d.hasEnded(d.Bootstrap, key, hasSuccessor)
+}
+
+func (d *Deletion) hasEnded(current, key Fingerprint, hasSuccessor bool) bool {
+	if key != 0 && key == current {
+		return hasSuccessor
+	}
+	return slices.Contains(d.Ended, key)
+}
+
+// Append appends the encoding of d, a record of wire.ClassDeletion, to dst.
+func (d *Deletion) Append(dst []byte) []byte {
+	var flags byte
+	if d.WasSuspended {
+		flags = 1
+	}
+	dst = wire.AppendTime(append(dst, deletionVersion, flags), d.KeyChanged)
+	for _, key := range slices.Concat([]Fingerprint{d.Server, d.Bootstrap}, d.Ended) {
+		dst = binary.BigEndian.AppendUint64(dst, uint64(key))
+	}
+	return dst
+}
+
+// ParseDeletion decodes what [Deletion.Append] has written.
+func ParseDeletion(record []byte) (d Deletion, err error) {
+	f := wire.NewFields(record)
+	version := f.Byte()
+	flags := f.Byte()
+	d.WasSuspended = flags == 1
+	d.KeyChanged = f.Time()
+	d.Server = Fingerprint(f.Uint64())
+	d.Bootstrap = Fingerprint(f.Uint64())
+	for f.Len() >= 8 {
+		d.Ended = append(d.Ended, Fingerprint(f.Uint64()))
+	}
+	if f.Err() != nil || f.Len() > 0 || version != deletionVersion || flags > 1 {
+		return Deletion{}, ErrDeletionRecord
+	}
+	return d, nil
+}

@@ -1,0 +1,47 @@
+package fleet
+
+import (
+	"context"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/node/core/owner"
+)
+
+type dropDeletionsArgs struct {
+	In ids.Shard `json:"shard"`
+}
+
+// Shard returns the shard whose leader must run the call. It implements owner.Args.
+func (a dropDeletionsArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
+
+var dropDeletions = owner.NewVoid("dropDeletions", owner.Again, (*Fleet).dropDeletions)
+
+// ForgetDeletions deletes what a tenant remembers of the keys of its deleted devices. The tenant name is in its stored
+// form (see access.Stored).
+func (f *Fleet) ForgetDeletions(ctx context.Context, tenant string) error {
+	if f.env.FormatLevel() < format.Eighth {
+		return nil
+	}
+	_, err := owner.AskShards(f.env.Shards, func(shard ids.Shard) (owner.Nothing, error) {
+		return dropDeletions.Call(ctx, f.In(tenant), dropDeletionsArgs{shard})
+	})
+	return err
+}
+
+func (f *Fleet) dropDeletions(ctx context.Context, at owner.Here, _ *dropDeletionsArgs) error {
+	from := wire.DeletionPrefix(f.whose.tenant)
+	to := wire.PrefixEnd(from)
+	var b wire.Batch
+	// A deleted range slows down later reads, so delete only one that has records.
+	err := f.env.State.Scan(at.Shard(), wire.ClassDeletion, from, to, false, func(_, _ []byte) bool {
+		b.DeleteRange(wire.ClassDeletion, from, to)
+		return false
+	})
+	if err != nil {
+		return err
+	}
+	return at.Commit(ctx, &b)
+}
