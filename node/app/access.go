@@ -36,6 +36,7 @@ func (a *App) openAccess(given Options) error {
 	o := login.Options{Group: group, Log: a.logger, ClearTenantName: a.clearTenantName, Cost: given.PasswordCost}
 	o.Sealer = func() endpoint.Sealer { return a.env.Seal }
 	o.SignOn = a.signOnSettings()
+	o.SettingsForTenant = a.settingsForTenant
 	o.PublicHost = a.config.PublicHost
 	public, err := url.Parse(a.config.PublicURL)
 	if err == nil && public.Host != "" {

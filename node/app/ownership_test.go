@@ -448,9 +448,9 @@ func TestRemovedTenant(t *testing.T) {
 		}
 	}
 	for class, n := range s.mentions([]byte(seller)) {
-		// The audit of management, the number of the name and the last revision of its
-		// definitions say that there was such a tenant.
-		remembers := class == wire.ClassAudit || class == wire.ClassMeta || class == wire.ClassDefinition && n == 1
+		// The audit of management, the number of the name, the last revision of its
+		// definitions and the record of its removal say that there was such a tenant.
+		remembers := class == wire.ClassAudit || class == wire.ClassMeta || class == wire.ClassDefinition && n == 2
 		if fates[class].TenantRemoved != services.Expires && !remembers {
 			t.Errorf("%d records of class %c are left", n, class)
 		}

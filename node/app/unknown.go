@@ -34,3 +34,10 @@ func (a *App) followUnknown() {
 		}
 	}
 }
+
+// settingsForTenant returns the flags in force that admit people or devices to a tenant.
+func (a *App) settingsForTenant(id string) []string {
+	a.again.mu.Lock()
+	defer a.again.mu.Unlock()
+	return a.again.inForce.SettingsForTenant(id)
+}

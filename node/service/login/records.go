@@ -17,6 +17,10 @@ func factorKey(tenant, user string) []byte { return []byte(tenant + "\x00second 
 func policyKey(tenant string) []byte       { return []byte(tenant + "\x00login policy\x00all") }
 func grantsKey(tenant, user string) []byte { return []byte(tenant + "\x00sign-on grants\x00" + user) }
 
+func removalKey(tenant string) []byte {
+	return []byte(access.Management + "\x00removed tenant\x00" + tenant)
+}
+
 var bindingsKey = []byte(access.Management + "\x00sign-on bindings\x00all")
 
 // recordHeader holds the version and the revision of a definition.

@@ -26,6 +26,8 @@ type Options struct {
 	AuditFor time.Duration
 	// Bearer verifies bearer tokens of others; nil: there are none.
 	Bearer Verifier
+	// SettingsForTenant returns the node's flags that admit people or devices to a tenant. It may be nil.
+	SettingsForTenant func(id string) []string
 	// ClearTenantName deletes what a removed tenant has left under an ID. It is called at the
 	// leader of the system group before a tenant gets that ID; it may be nil.
 	ClearTenantName func(ctx context.Context, id string) error

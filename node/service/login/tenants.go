@@ -47,6 +47,10 @@ func (s *Service) Tenant(by *access.Principal, id string) (access.Tenant, error)
 
 // CreateTenant makes a tenant without users.
 func (s *Service) CreateTenant(ctx context.Context, by *access.Principal, n access.NewTenant) (access.Tenant, error) {
+	err := s.confirmReuse(ctx, by, n.ID)
+	if err != nil {
+		return access.Tenant{}, err
+	}
 	got, err := createTenant.Call(ctx, s, by, n)
 	return got.tenant(err)
 }
@@ -71,7 +75,7 @@ func (s *Service) createTenant(ctx context.Context, at owner.Here, by *access.Pr
 		if _, found, err := c.tenant(id); err != nil {
 			return err
 		} else if found {
-			return api.Refuse(api.ErrConflict, "The tenant %q already exists.", id)
+			return tenantExists(id)
 		}
 		if n, err := c.Count(wire.ClassTenant, nil); err != nil {
 			return err
@@ -79,6 +83,7 @@ func (s *Service) createTenant(ctx context.Context, at owner.Here, by *access.Pr
 			return api.Refuse(api.ErrLimit, "The server has reached its limit of %d tenants.", n)
 		}
 		t := access.Tenant{ID: id, Name: n.Name, Status: access.Active, Quotas: n.Quotas, Created: c.Now, Details: n.Details}
+		c.forgetRemoval(id)
 		err := c.putTenant(&t, "tenant.created", nil)
 		made = shapeOfTenant(&t)
 		return err
@@ -199,6 +204,7 @@ func (s *Service) removeTenant(ctx context.Context, at owner.Here, by *access.Pr
 		if err := errors.Join(c.dropTokens(id, ""), c.DropDefinitions(id)); err != nil {
 			return err
 		}
+		c.noteRemoval(id)
 		return c.Note(access.Management, "tenant.removed", "tenant/"+id, t, nil)
 	})
 	if err == nil {
