@@ -2,6 +2,7 @@ package endpoint
 
 import (
 	"errors"
+	"slices"
 	"testing"
 
 	"dormouse/actors/keyring"
@@ -139,7 +140,7 @@ func TestADeletionIsRecordedForItsTenantFromLevel8On(t *testing.T) {
 	d.e.at.Suspended = true
 	d.delete(&Remove{Reply: d.succeeds})
 	got, err := keyring.ParseDeletion(d.record())
-	if err != nil || !got.WasSuspended || got.KeyChanged.UnixMilli() != c.Changed.UnixMilli() || len(got.Ended) != 1 {
+	if err != nil || !got.WasSuspended || got.KeyChanged.UnixMilli() != c.Changed.UnixMilli() || !slices.Contains(got.Ended, d.e.fingerprint([]byte(leakedKey))) {
 		t.Errorf("the record is %+v, %v", got, err)
 	}
 	d.handle(&SetCredentials{Endpoint: testName, Tenant: "other", Identity: "psk-1", Key: []byte(leakedKey), Reply: d.succeeds})

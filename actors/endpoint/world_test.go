@@ -153,7 +153,11 @@ func (w *world) commit(fx *Effects) {
 			}
 		}
 		sign := map[wire.WriteKind]string{wire.Put: "+", wire.Delete: "-", wire.DeleteRange: "--"}[wr.Kind]
-		written = append(written, sign+string(rune(wr.Class)))
+		class := string(rune(wr.Class))
+		if wr.Class == wire.ClassDeletion { // its byte is not printable
+			class = "deletion"
+		}
+		written = append(written, sign+class)
 		return nil
 	})
 	for _, s := range fx.Signposts {
