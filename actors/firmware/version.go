@@ -38,9 +38,11 @@ func (j *Job) isOtherPackage(d *Device) bool {
 
 // mustShowVersion reports whether the update succeeds only if the device reports the package's version. That is the
 // rule, unless /3/0/3 says nothing about the package: either the operator has declared so, or the resource continues to
-// show the version of another package.
+// show the version of another package. That version must not be older than the package's, because a device that has failed
+// to install a renamed package would report the same.
 func (m machine) mustShowVersion() bool {
-	isUnrelated := m.device.fixedVersion || m.isOtherPackage(m.device) && !m.ChangedVersion()
+	showsOtherPackage := m.isOtherPackage(m.device) && !m.ChangedVersion() && !search.IsOlderVersion(m.versionNow, m.Package.Version)
+	isUnrelated := m.device.fixedVersion || showsOtherPackage
 	return m.Package.Version != "" && (m.VersionPath() != pathVersion || !isUnrelated)
 }
 

@@ -56,6 +56,16 @@ func (w *world) updateModem(version, resource string) {
 	}})
 }
 
+// The device has not installed the package, although it says so. Only the package's name differs from the last update.
+func TestRenamedPackageMustShowItsVersion(t *testing.T) {
+	w := with(t, fota.Options{})
+	w.update("2.0", 600)
+	w.ends(installed)
+	w.updateModem("3.0", "")
+	w.ends("FAILED: The device reports success, but still runs 2.0.")
+	w.shows(runsMeter)
+}
+
 func TestModemAfterApplication(t *testing.T) {
 	for dialect, want := range map[fota.Dialect]string{
 		"":          "SUCCESSFUL: Installed, according to the device. Version 1.3.5 could not be verified, because /3/0/3 contains 2.0, the version of meter.",
