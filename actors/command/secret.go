@@ -62,6 +62,10 @@ func CheckNotBlanked(text string, registry *model.Registry) error {
 	if !strings.Contains(text, model.Blanked) {
 		return nil
 	}
+	at := redactedURLPattern.FindStringIndex(text)
+	if at != nil {
+		return errorAt(text, at[0], 1, foundBlanks)
+	}
 	lines, _ := ParseBlanked(text) // syntax errors are reported when the caller parses the text
 	types := cmp.Or(registry, model.Core()).Types(nil)
 	for _, l := range lines {
@@ -95,6 +99,9 @@ func SecretsToRemember(text string, registry *model.Registry) model.Secrets {
 // either literal or hex-encoded. The pattern also finds such a value inside a JSON object of resource
 // instances or inside a raw payload.
 var redactedValuePattern = regexp.MustCompile(`^"?(\*{3,}|(2[aA]){3,})"?$|"\*{3,}"|(2[aA]){8}`)
+
+// redactedURLPattern matches a URL whose user information or one of whose parameters is redacted.
+var redactedURLPattern = regexp.MustCompile(`://(\*{8}@|[^\s"]*=\*{8})`)
 
 func (s *scanner) isBlanked(word string) bool { return s.blanked && word == model.Blanked }
 

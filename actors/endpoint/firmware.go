@@ -41,10 +41,6 @@ func (h firmwareHost) SetHasJob(has bool) {
 	h.e.saveContact = true
 }
 
-func (h firmwareHost) LoadJob() (*firmware.Job, error) {
-	return firmware.Load(h.e.shard.state(), h.e.shard.Env.Shards, h.e.id)
-}
-
 func (h firmwareHost) Facts() firmwarework.Facts {
 	r := h.e.reg()
 	env := h.e.shard.Env

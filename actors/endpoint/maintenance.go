@@ -34,7 +34,7 @@ func (e *Endpoint) followMaintenance(r *history.Recorder, x *devicetype.MappedAl
 		return err
 	}
 	held := *x
-	held.Latest.Value = e.shard.Env.ModelOf(e.common().Tenant).Blank(held.Latest.Path, held.Latest.Value)
+	held.Latest.Value = e.blankValue(held.Latest.Path, held.Latest.Value)
 	if e.reg().learn().heldAlarms.Add(&held) {
 		e.saveRegistration = true
 	}

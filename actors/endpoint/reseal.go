@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/keyring"
+	"dormouse/codec/sealedrecord"
 	"dormouse/codec/wire"
 )
 
@@ -25,6 +26,7 @@ func (e *Endpoint) reseal(ev *Reseal, fx *Effects) {
 		err = e.resealProvision(fx)
 	}
 	if err == nil {
+		e.firmware().Save(fx)
 		err = e.resealCommands(fx)
 	}
 	replyError(ev.Reply, err, fx)
@@ -32,7 +34,7 @@ func (e *Endpoint) reseal(ev *Reseal, fx *Effects) {
 
 // SealedClasses have records with secrets.
 var SealedClasses = []wire.Class{
-	wire.ClassContact, wire.ClassCredentials, wire.ClassProvision, wire.ClassSecret, wire.ClassResumption,
+	wire.ClassContact, wire.ClassCredentials, wire.ClassProvision, wire.ClassSecret, wire.ClassResumption, wire.ClassFirmware,
 }
 
 // Sealed are the parts of a stored record of one of SealedClasses that are sealed, none
@@ -44,6 +46,11 @@ func Sealed(class wire.Class, value []byte) (parts [][]byte, err error) {
 		parts, err = sealedPartsOfContact(value)
 	case wire.ClassSecret, wire.ClassResumption:
 		parts = [][]byte{value}
+	case wire.ClassFirmware:
+		sealed, _ := sealedrecord.Cut(value)
+		if sealed != nil {
+			parts = [][]byte{sealed}
+		}
 	case wire.ClassProvision:
 		var p Provision
 		p, err = ParseProvision(value)

@@ -295,7 +295,7 @@ func (e *Endpoint) answerLine(now time.Time, t *lineTask, result command.Result,
 		e.profile().followUnansweredLine(now, t, fx)
 	}
 	op.AddResult(&result)
-	if op.Encrypted != "" && command.Blank(result.Line, e.shard.Env.ModelOf(e.reg().Tenant)) != result.Line {
+	if op.Encrypted != "" && hasSecret(result.Line, e.shard.Env.ModelOf(e.reg().Tenant)) {
 		e.redact(op)
 	}
 	if !result.OK && observework.IsObserve(&t.line) && len(t.line.Attributes) > 0 {

@@ -3,14 +3,16 @@ package endpoint
 import (
 	"fmt"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/command"
 	"dormouse/actors/operations"
 	"dormouse/codec/format"
+	"dormouse/codec/model"
 	"dormouse/codec/wire"
 )
 
-// An operation that writes a secret is stored with a redacted text, and with its real command in encrypted form. Only
-// the functions of this file see the real command.
+// An operation that writes a secret, or has a URL with credentials, is stored with a redacted text, and with its real
+// command in encrypted form. Only the functions of this file see the real command.
 
 // unreadableCommand is the failure of an operation whose command cannot be decrypted.
 const unreadableCommand = "the command contains a secret that cannot be decrypted, because its seal key is missing; send the command again"
@@ -30,10 +32,15 @@ func (e *Endpoint) setCommand(op *operations.Operation, text string) {
 		return
 	}
 	registry := env.ModelOf(e.reg().Tenant)
-	if command.Blank(text, registry) != text {
+	if hasSecret(text, registry) {
 		op.Encrypted = string(env.Seal.Seal(nil, []byte(text), commandPlace(op)))
 		blankOperation(op, registry)
+		op.BlankURLs()
 	}
+}
+
+func hasSecret(text string, registry *model.Registry) bool {
+	return changelog.BlankURLs(command.Blank(text, registry)) != text
 }
 
 // commandOf returns the real command of an operation, or "" if that cannot be decrypted.
@@ -56,6 +63,7 @@ func (e *Endpoint) redact(op *operations.Operation) {
 	op.Text = e.commandOf(op) // a failure may quote the real command
 	blankOperation(op, registry)
 	op.Text = redacted
+	op.BlankURLs()
 }
 
 // resealCommands encrypts the commands of the device's unfinished operations with the current seal key.

@@ -4,9 +4,12 @@ import (
 	"encoding/json"
 	"errors"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/command"
+	"dormouse/actors/firmware"
 	"dormouse/actors/operations"
 	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -64,4 +67,12 @@ func (e *Endpoint) blankStored(all []ids.Operation, registry *model.Registry, b 
 		}
 	}
 	return nil
+}
+
+// blankValue returns a resource's value as it is stored: without a secret, and without the credentials in a Package URI.
+func (e *Endpoint) blankValue(p lwm2m.Path, v lwm2m.Value) lwm2m.Value {
+	if v.Kind() == lwm2m.KindString && p.Len() == 3 && (p.Object() == firmware.FirmwareObject || p.Object() == firmware.ComponentObject) {
+		v = lwm2m.String(changelog.BlankURLs(v.Text()))
+	}
+	return e.shard.Env.ModelOf(e.common().Tenant).Blank(p, v)
 }

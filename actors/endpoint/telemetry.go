@@ -217,7 +217,7 @@ func (e *Endpoint) alarm(arrival time.Time, r *history.Recorder, x *devicetype.M
 	}
 	severity, _ := series.ParseSeverity(x.Severity)
 	latest := x.Latest
-	latest.Value = e.shard.Env.ModelOf(e.common().Tenant).Blank(latest.Path, latest.Value)
+	latest.Value = e.blankValue(latest.Path, latest.Value)
 	other := []byte(x.Fragments)
 	if len(other) == 0 {
 		other = e.extraFields(x.Time, x.Path, nil)

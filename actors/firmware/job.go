@@ -44,6 +44,8 @@ type Job struct {
 	Package Package
 	Force   bool // install even if the device already runs this version
 	Token   Token
+	// Sealed is the encrypted form of the job's URLs, if the job has them only with redacted credentials.
+	Sealed []byte
 	// VersionResource is the resource in which the device reports the package's version. The zero path
 	// means /3/0/3.
 	VersionResource lwm2m.Path

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/sealedrecord"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/msgcode"
 )
@@ -30,6 +31,7 @@ func (j *Job) Append(dst []byte) []byte {
 		j = &stored
 	}
 	hasCode := j.lastFailure.code != ""
+	dst = sealedrecord.AppendHead(dst, j.Sealed)
 	c := coder{out: append(dst, recordVersion)}
 	if j.list != nil {
 		c.out[len(dst)] = listVersion
@@ -56,9 +58,10 @@ func (j *Job) Append(dst []byte) []byte {
 // Parse decodes a job that Append encoded. The result shares no memory with b. It returns ErrRecord if
 // b is malformed.
 func Parse(b []byte) (*Job, error) {
-	in := wire.NewFields(b)
+	sealed, record := sealedrecord.Cut(b)
+	in := wire.NewFields(record)
 	version := in.Byte()
-	j := new(Job)
+	j := &Job{Sealed: sealed}
 	if version == listVersion {
 		j.list = new(list)
 		version = recordVersion

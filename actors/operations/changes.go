@@ -28,14 +28,19 @@ func Log(b *wire.Batch, s *changelog.Subject, before Status, op *Operation) {
 	if len(p.Fragments) > 0 {
 		shown.Extra = string(p.Fragments.Append(nil))
 	}
-	for _, text := range []*string{&shown.Text, &shown.Extra, &shown.Results, &shown.Output, &shown.Failure} {
-		*text = changelog.BlankURLs(*text)
-	}
+	shown.BlankURLs()
 	action := changelog.Updated
 	if before == 0 {
 		action = changelog.Created
 	}
 	s.Append(b, changelog.Operations, action, shown.Append(wire.AppendText(nil, s.Name())))
+}
+
+// BlankURLs redacts the credentials in all URLs that the operation has in the clear.
+func (o *Operation) BlankURLs() {
+	for _, text := range []*string{&o.Text, &o.Extra, &o.Results, &o.Output, &o.Failure} {
+		*text = changelog.BlankURLs(*text)
+	}
 }
 
 // LogDeletion records in the change log that an API client has deleted an operation.

@@ -40,6 +40,7 @@ func (a *App) resealAll(ctx context.Context) (count int, first error) {
 			return count, ctx.Err()
 		}
 		add(devices.Reseal(ctx, shard))
+		add(a.fleet.Reseal(ctx, shard))
 		add(a.jobs.Reseal(ctx, shard))
 		add(a.connector.Reseal(shard))
 	}

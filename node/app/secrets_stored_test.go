@@ -162,7 +162,8 @@ func TestReaderSeesNoCredentialsInURLs(t *testing.T) {
 		if shown := reader.do(http.MethodGet, path, ""); bytes.Contains(shown, []byte("hunter")) || !bytes.Contains(shown, []byte("meter.bin")) {
 			t.Errorf("%s shows a reader %s", path, shown)
 		}
-		if shown := rest.do(http.MethodGet, path, ""); !bytes.Contains(shown, []byte("meter.bin?token=hunter2")) {
+		isRedactedForAll := path == platform.OperationsPath // like every secret in a command
+		if shown := rest.do(http.MethodGet, path, ""); bytes.Contains(shown, []byte("meter.bin?token=hunter2")) == isRedactedForAll {
 			t.Errorf("%s shows an administrator %s", path, shown)
 		}
 	}

@@ -118,6 +118,21 @@ func (w Work) Commit(now time.Time, fx *agenda.Effects) {
 	*scratch = record[:0]
 	if !bytes.Equal(record, run.stored) {
 		run.stored = append(run.stored[:0], record...)
-		fx.Batch.Put(wire.ClassFirmware, wire.EndpointKey(w.host.ID()), run.stored)
+		w.Save(fx)
+	}
+}
+
+// Save writes the job even if it has not changed, which encrypts its URLs with the current seal key.
+func (w Work) Save(fx *agenda.Effects) {
+	j := w.Job()
+	if j == nil {
+		return
+	}
+	record := w.host.SealJob(j)
+	if record == nil {
+		record = w.state.run.stored
+	}
+	if record != nil { // otherwise the job is new, and Commit writes it
+		fx.Batch.Put(wire.ClassFirmware, wire.EndpointKey(w.host.ID()), record)
 	}
 }

@@ -39,6 +39,8 @@ type Storage interface {
 	SetHasJob(bool)
 	// LoadJob reads the stored job. It returns nil if there is none.
 	LoadJob() (*firmware.Job, error)
+	// SealJob returns the record to store for a job whose URLs have credentials, or nil if the job is stored as it is.
+	SealJob(*firmware.Job) []byte
 	// Scratch returns a buffer for encoding a record. Its contents last until the next call of the host.
 	Scratch() *[]byte
 	// SetTimer makes sure that the endpoint's stored timer fires no later than at.

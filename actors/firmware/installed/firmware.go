@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/firmware"
 	"dormouse/codec/jsontext"
 	"dormouse/codec/lwm2m"
@@ -29,7 +30,7 @@ func FirmwareVersion(fragments string) string {
 // NoteFirmwareUpdate sets c8y_Firmware after a job has installed firmware that reports the given version.
 func (t Tracker) NoteFirmwareUpdate(now time.Time, j *firmware.Job, version string) {
 	url, _, _ := platform.CutPin(j.Package.URL)
-	runs := platform.FirmwareUpdate{Name: j.Package.Name, Version: version, URL: url}
+	runs := platform.FirmwareUpdate{Name: j.Package.Name, Version: version, URL: changelog.BlankURLs(url)}
 	t.host.ChangeFragments([]devicetype.MappedChange{{Fragment: platform.FirmwareFragment, Raw: runs.JSON()}})
 	t.host.MarkChanged(now)
 }

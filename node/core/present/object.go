@@ -7,6 +7,7 @@ import (
 	"dormouse/actors/operations"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/codec/sealedrecord"
 	"dormouse/codec/wire"
 )
 
@@ -19,7 +20,8 @@ const (
 // Object decodes the stored record of a managed object that is not an LwM2M device. It returns the
 // managed object and its tenant.
 func Object(id ids.Object, value []byte) (m platform.ManagedObject, tenant string, err error) {
-	f := wire.NewFields(value)
+	_, record := sealedrecord.Cut(value)
+	f := wire.NewFields(record)
 	version := f.Byte()
 	if version == ObjectVersion2 {
 		tenant = f.Text()

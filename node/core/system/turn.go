@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
@@ -137,6 +138,8 @@ func (c *Change) NoteIn(log access.AuditLog, tenant, activity, what string, befo
 		c.tails = map[string]access.Entry{}
 	}
 	c.tails[name] = e
+	e.Before = []byte(changelog.BlankURLs(string(e.Before)))
+	e.After = []byte(changelog.BlankURLs(string(e.After)))
 	c.Batch.Put(wire.ClassAudit, access.AuditKey(name, e.ID), e.Append(nil))
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/command"
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
@@ -16,8 +17,8 @@ import (
 	"dormouse/node/api"
 )
 
-// A job whose command writes a secret is stored in redacted form, together with the encrypted originals. The Store
-// converts between the two forms, so that all other code works with the real command.
+// A job whose command writes a secret, or has a URL with credentials, is stored in redacted form, together with the
+// encrypted originals. The Store converts between the two forms, so that all other code works with the real command.
 
 // originals are the fields of a job that can contain the secrets of its command.
 type originals struct {
@@ -26,12 +27,16 @@ type originals struct {
 	PlanPrototype json.RawMessage `json:"planPrototype,omitempty"`
 	PlanName      string          `json:"planName,omitempty"`
 	PlanNote      string          `json:"planNote,omitempty"`
+	PlanURL       string          `json:"planUrl,omitempty"`
 }
 
 func originalsOf(j *Job) originals {
 	o := originals{Prototype: j.Prototype, Note: j.Note}
 	if c := j.Campaign; c != nil {
 		o.PlanPrototype, o.PlanName, o.PlanNote = c.Plan.Prototype, c.Plan.Name, c.Plan.Note
+		if c.Plan.Firmware != nil {
+			o.PlanURL = c.Plan.Firmware.URL
+		}
 	}
 	return o
 }
@@ -40,27 +45,38 @@ func (o originals) putInto(j *Job) {
 	j.Prototype, j.Note = o.Prototype, o.Note
 	if c := j.Campaign; c != nil {
 		c.Plan.Prototype, c.Plan.Name, c.Plan.Note = o.PlanPrototype, o.PlanName, o.PlanNote
+		if o.PlanURL != "" && c.Plan.Firmware != nil {
+			c.Plan.Firmware = new(*c.Plan.Firmware) // a copy of the job shares it
+			c.Plan.Firmware.URL = o.PlanURL
+		}
 	}
 }
 
 func (o originals) redacted(text string, registry *model.Registry) originals {
-	o.Prototype = command.BlankJSON(o.Prototype, registry)
+	o.Prototype = redactPrototype(o.Prototype, registry)
 	if o.PlanPrototype != nil {
-		o.PlanPrototype = command.BlankJSON(o.PlanPrototype, registry)
+		o.PlanPrototype = redactPrototype(o.PlanPrototype, registry)
 	}
 	for _, note := range []*string{&o.Note, &o.PlanName, &o.PlanNote} {
-		*note = command.BlankNote(*note, text, registry)
+		*note = changelog.BlankURLs(command.BlankNote(*note, text, registry))
 	}
+	o.PlanURL = changelog.BlankURLs(o.PlanURL)
 	return o
 }
 
-func (s *Store) sealPlace(id int64) []byte { return endpoint.SealPlace(wire.ClassBulk, s.key(id)) }
+func redactPrototype(prototype json.RawMessage, registry *model.Registry) json.RawMessage {
+	return json.RawMessage(changelog.BlankURLs(string(command.BlankJSON(prototype, registry))))
+}
+
+func sealPlace(tenant string, id int64) []byte {
+	return endpoint.SealPlace(wire.ClassBulk, wire.BulkKey(wire.BulkJob, tenant, id))
+}
 
 // recordOf returns the record to store for a job.
 func (s *Store) recordOf(j *Job) ([]byte, error) {
 	text := j.CommandText()
 	registry := s.ModelOf(j)
-	hasSecret := command.Blank(text, registry) != text
+	hasSecret := command.Blank(text, registry) != text || changelog.BlankURLs(string(j.Prototype)) != string(j.Prototype)
 	if hasSecret || j.Prototype == nil {
 		j.Sealed = nil // it belongs to an earlier command that could not be decrypted
 	}
@@ -77,18 +93,20 @@ func (s *Store) recordOf(j *Job) ([]byte, error) {
 		stored.Campaign = new(*j.Campaign)
 	}
 	originalsOf(j).redacted(text, registry).putInto(&stored)
-	stored.Sealed = s.Env.Seal.Seal(nil, plain, s.sealPlace(j.ID))
+	stored.Sealed = s.Env.Seal.Seal(nil, plain, sealPlace(s.Tenant, j.ID))
 	return stored.Record()
 }
 
 // unseal gives a stored job its real command. If that cannot be decrypted, the job stays redacted, so that it can still
 // be listed and cancelled.
-func (s *Store) unseal(j *Job) {
+func (s *Store) unseal(j *Job) { unsealJob(s.Env, s.Tenant, j) }
+
+func unsealJob(env *endpoint.Env, tenant string, j *Job) {
 	if j.Sealed == nil {
 		return
 	}
 	var o originals
-	plain, err := s.Env.Seal.Open(nil, j.Sealed, s.sealPlace(j.ID))
+	plain, err := env.Seal.Open(nil, j.Sealed, sealPlace(tenant, j.ID))
 	if err == nil && json.Unmarshal(plain, &o) == nil {
 		o.putInto(j)
 		j.Sealed = nil

@@ -75,11 +75,12 @@ var allTenants = []byte{byte(wire.BulkJob)}
 
 // EachRollout calls visit for each firmware or software package that is still needed by a bulk operation
 // stored in the shard.
-func EachRollout(from endpoint.State, shard ids.Shard, now time.Time, visit func(Rollout)) error {
+func EachRollout(env *endpoint.Env, from endpoint.State, shard ids.Shard, now time.Time, visit func(Rollout)) error {
 	return EachJob(from, shard, allTenants, mentionsUpdate, func(tenant string, j *Job) {
 		if !needsImages(j, now) {
 			return
 		}
+		unsealJob(env, tenant, j)
 		r := Rollout{Tenant: tenant, Job: j.ID, IsActive: j.Step() != Finished && j.Stop != Cancelled}
 		if c := j.Campaign; c != nil {
 			r.IsActive = c.State != rollout.Draft && !c.IsOver()

@@ -69,7 +69,7 @@ func (f *Fleet) logObject(b *wire.Batch, s *changelog.Subject, m platform.Manage
 	v := f.localView()
 	action := changelog.Created
 	if stored, found, err := v.get(f.env.Shards.OfObject(m.ID), wire.ClassObject, wire.ObjectKey(m.ID)); found || err != nil {
-		if old, tenant, err := parseObject(m.ID, stored); err == nil && bytes.Equal(appendObject(nil, &old, tenant), record) {
+		if old, tenant, err := parseObject(m.ID, v.openObject(m.ID, stored)); err == nil && bytes.Equal(appendObject(nil, &old, tenant), record) {
 			return
 		}
 		action = changelog.Updated

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/firmware"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
@@ -216,7 +217,7 @@ func canonicalURL(address string) string {
 	if o, isFile := platform.BinaryOfURL(address); isFile {
 		return platform.BinaryAddress(o)
 	}
-	return address
+	return changelog.BlankURLs(address) // a stored firmware job has the URL only in this form
 }
 
 // countUpdates counts how many of the tenant's firmware updates use each of the given package versions. It
@@ -240,7 +241,7 @@ func (v view) countUpdates(ctx context.Context, versions []api.FirmwareVersion) 
 			}
 			return ctx.Err() == nil
 		})
-		rolloutsErr := campaigns.EachRollout(v.state, shard, time.Now(), func(r campaigns.Rollout) {
+		rolloutsErr := campaigns.EachRollout(v.env, v.state, shard, time.Now(), func(r campaigns.Rollout) {
 			source := canonicalURL(r.Package.URL)
 			if _, wanted := counts[source]; wanted && v.whose.has(r.Tenant) {
 				counts[source] += r.Planned

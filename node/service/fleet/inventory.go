@@ -49,7 +49,7 @@ func (v view) other(id ids.Object) (m platform.ManagedObject, found bool, err er
 	if err != nil || !found {
 		return m, false, err
 	}
-	m, tenant, err := parseObject(id, value)
+	m, tenant, err := parseObject(id, v.openObject(id, value))
 	if !v.whose.has(tenant) {
 		return platform.ManagedObject{}, false, err
 	}
@@ -150,8 +150,12 @@ func onceOf(key api.IdempotencyKey, now time.Time, id ids.Object) func(*endpoint
 // writeObject stores an object and waits for the commit. also may add to the batch, and may be nil.
 func (f *Fleet) writeObject(ctx context.Context, at owner.Here, m *platform.ManagedObject, also func(*endpoint.Effects)) error {
 	value, shown := appendObject(nil, m, f.whose.tenant), *m // the shard must not read m, which the caller may change
+	stored, err := f.sealObject(shown, value)
+	if err != nil {
+		return err
+	}
 	return at.Write(ctx, func(now time.Time, shard *endpoint.Shard, fx *endpoint.Effects) error {
-		fx.Batch.Put(wire.ClassObject, wire.ObjectKey(shown.ID), value)
+		fx.Batch.Put(wire.ClassObject, wire.ObjectKey(shown.ID), stored)
 		f.logObject(&fx.Batch, shard.SubjectOf(f.whose.tenant, shown.ID, shown.Name, now), shown, value)
 		if tenant := f.whose.tenant; tenant != "" {
 			fx.Batch.Put(wire.ClassOwned, shown.ID.Append(wire.OwnedPrefix(tenant, wire.ClassObject)), nil)

@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
+	"dormouse/codec/sealedrecord"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
@@ -126,6 +127,7 @@ func isOutdated(level format.Level, class wire.Class, value []byte) (bool, error
 	if class != wire.ClassObject {
 		return endpoint.Outdated(level, class, value)
 	}
+	_, value = sealedrecord.Cut(value)
 	m, tenant, err := parseObject(0, value)
 	return err == nil && !bytes.Equal(appendObject(nil, &m, tenant), value), err
 }
@@ -178,6 +180,7 @@ func (f *Fleet) migrateOther(ctx context.Context, at owner.Here, o MigratedObjec
 	if err != nil {
 		return o, err
 	}
+	value = f.openObject(o.ID, value)
 	m, tenant, err := parseObject(o.ID, value)
 	if !found || err == nil && !f.whose.has(tenant) {
 		return o, noObject(o.ID)

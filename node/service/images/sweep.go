@@ -67,7 +67,7 @@ func (s *Service) sweep(ctx context.Context, at owner.Here, now time.Time) error
 // every image that a bulk operation still needs.
 func (s *Service) keepBulkOperationImages(unused map[string]binaries.Image, now time.Time) (err error) {
 	for shard := ids.Shard(0); shard < ids.Shard(s.env.Shards) && len(unused) > 0; shard++ {
-		err = campaigns.EachRollout(s.o.State, shard, now, func(r campaigns.Rollout) {
+		err = campaigns.EachRollout(s.env, s.o.State, shard, now, func(r campaigns.Rollout) {
 			copyID := s.copyID(r.Tenant, r.Package.Name, r.Package.Version, r.Package.URL)
 			maps.DeleteFunc(unused, isPinnedBy(r.Package.URL))
 			maps.DeleteFunc(unused, func(_ string, i binaries.Image) bool { return i.Object == copyID })

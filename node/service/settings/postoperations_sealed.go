@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/command"
 	"dormouse/actors/endpoint"
 	"dormouse/codec/model"
@@ -22,7 +23,7 @@ func postOperationsPlace(tenant string) []byte {
 // a redacted text and the encrypted original.
 func (p PostOperations) recordOf(tenant, text string, registry *model.Registry) postOperationsRecord {
 	r := postOperationsRecord{Text: text, Secrets: command.SecretsToRemember(text, registry)}
-	redacted := command.Blank(text, registry)
+	redacted := changelog.BlankURLs(command.Blank(text, registry))
 	if redacted != text && p.Env.SealsCommands() {
 		r.Text = redacted
 		r.Sealed = p.Env.Seal.Seal(nil, []byte(text), postOperationsPlace(tenant))
