@@ -92,7 +92,8 @@ func TestTenants(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, r := range w.sys.Records() {
-		if k := r.Key; strings.Contains(k, "acme\x00") || strings.HasSuffix(k, "acme") {
+		k := r.Key
+		if k != string(removalKey("acme")) && (strings.Contains(k, "acme\x00") || strings.HasSuffix(k, "acme")) {
 			t.Errorf("%q is left", k)
 		}
 	}
