@@ -26,8 +26,8 @@ func (s *site) alarmTable(
 	if form == mediaCSV {
 		t = table.Download(&body)
 		form = mediaCSV + "; charset=utf-8"
-	} else if t, err = table.Excel(&body, view.AlarmSheet); err != nil {
-		return answer{}, err
+	} else {
+		t = table.Excel(&body, view.AlarmSheet)
 	}
 	t = tableFor(callerOf(r), t)
 	next := ""

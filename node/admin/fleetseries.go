@@ -142,10 +142,8 @@ func (p *parameters) chartQuery() fleetseries.Query {
 // the file's media type.
 func chartTable(r *http.Request, form string, c *fleetseries.Chart, zone *time.Location) (answer, error) {
 	var body bytes.Buffer
-	t, err := newTableWriter(r, form, &body)
-	if err != nil {
-		return answer{}, err
-	}
+	var err error
+	t := newTableWriter(r, form, &body)
 	for _, row := range chartRows(c, zone) {
 		writeErr := t.Row(row...)
 		err = cmp.Or(err, writeErr)

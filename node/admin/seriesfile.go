@@ -19,10 +19,7 @@ func seriesFile(r *http.Request, form string, q *api.SeriesQuery, found *platfor
 		return answer{}, api.Refuse(api.ErrUnprocessable, "The time range has too many values for one file. Choose a shorter range or a longer aggregationInterval.")
 	}
 	var body bytes.Buffer
-	t, err := newTableWriter(r, form, &body)
-	if err != nil {
-		return answer{}, err
-	}
+	t := newTableWriter(r, form, &body)
 	if err := errors.Join(writeSeriesRows(t, q, found), t.Close()); err != nil {
 		return answer{}, err
 	}

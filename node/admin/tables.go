@@ -95,10 +95,7 @@ func (s *site) measurementTable(r *http.Request, form string, f api.MeasurementF
 		g.size = platform.MaxPageSize
 	}
 	var body bytes.Buffer
-	t, err := newTableWriter(r, form, &body)
-	if err != nil {
-		return answer{}, err
-	}
+	t := newTableWriter(r, form, &body)
 	next, err := s.fillTable(r, t, f, g, zone, most)
 	if err = errors.Join(err, t.Close()); err != nil {
 		return answer{}, err
@@ -119,15 +116,14 @@ func (s *site) measurementTable(r *http.Request, form string, f api.MeasurementF
 
 // newTableWriter returns a table writer that writes to body, in Excel format if form is mediaExcel and
 // otherwise as CSV.
-func newTableWriter(r *http.Request, form string, body *bytes.Buffer) (table.Writer, error) {
+func newTableWriter(r *http.Request, form string, body *bytes.Buffer) table.Writer {
 	switch {
 	case form == mediaExcel:
-		t, err := table.Excel(body, "measurements")
-		return tableFor(callerOf(r), t), err
+		return tableFor(callerOf(r), table.Excel(body, "measurements"))
 	case r.URL.Query().Get("format") != "": // a person has followed a download link
-		return table.Download(body), nil
+		return table.Download(body)
 	}
-	return table.CSV(body), nil
+	return table.CSV(body)
 }
 
 // fillTable writes a header and the matching measurements to the table t. The argument most limits the number

@@ -11,14 +11,14 @@ import (
 )
 
 // WriteAlarmReport writes the file of an alarm report.
-func WriteAlarmReport(ctx context.Context, w io.Writer, s mail.AlarmSource, f api.AlarmFilter, e mail.ReportExport) (err error) {
+func WriteAlarmReport(ctx context.Context, w io.Writer, s mail.AlarmSource, f api.AlarmFilter, e mail.ReportExport) error {
 	var t table.Writer
 	if e.Format == mail.CSV {
 		t = table.Download(w)
-	} else if t, err = table.Excel(w, AlarmSheet); err != nil {
-		return err
+	} else {
+		t = table.Excel(w, AlarmSheet)
 	}
-	err = WriteAlarms(ctx, t, s, f, e.Zone)
+	err := WriteAlarms(ctx, t, s, f, e.Zone)
 	closeErr := t.Close()
 	return cmp.Or(err, closeErr)
 }

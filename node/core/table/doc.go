@@ -13,6 +13,6 @@
 // A cell whose value the spreadsheet may have damaged, such as a number of 20 digits, becomes a provision.CellFault, so
 // that its row is rejected with the cause.
 //
-// The package reads the XML itself, because it needs the type, the stored value and the number format of each cell
-// while it streams the rows. The conversion writes no temporary file, because a workbook may contain keys.
+// Workbooks are read and written with archive/zip and encoding/xml; docs/decisions/workbooks.md says why. The package
+// writes no temporary file, because a workbook may contain keys.
 package table

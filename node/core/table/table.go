@@ -3,12 +3,9 @@ package table
 import (
 	"bufio"
 	"encoding/csv"
-	"fmt"
 	"io"
 	"strconv"
 	"strings"
-
-	"github.com/xuri/excelize/v2"
 
 	"dormouse/internal/domain/provision"
 )
@@ -106,63 +103,6 @@ func escapeFormula(text string) string {
 		return "'" + text
 	}
 	return text
-}
-
-// MaxRows is the maximum number of rows in a sheet of an Excel workbook, including the header.
-const MaxRows = excelize.TotalRows
-
-// Excel returns a Writer for an Excel workbook that has one sheet with the given name. The workbook is
-// written to w only by Close. Until then it is kept in memory, and data beyond 16 MiB is kept in a
-// temporary file.
-func Excel(w io.Writer, sheet string) (Writer, error) {
-	f := excelize.NewFile()
-	if err := f.SetSheetName("Sheet1", sheet); err != nil {
-		return nil, fmt.Errorf("table: cannot name the sheet %q: %w", sheet, err)
-	}
-	s, err := f.NewStreamWriter(sheet)
-	if err != nil {
-		return nil, fmt.Errorf("table: cannot start writing the Excel sheet: %w", err)
-	}
-	return &workbook{w: w, file: f, sheet: s}, nil
-}
-
-type workbook struct {
-	w     io.Writer
-	file  *excelize.File
-	sheet *excelize.StreamWriter
-	row   int
-	cells []any
-}
-
-func (b *workbook) Row(cells ...Cell) error {
-	b.row++
-	if b.row > MaxRows {
-		return fmt.Errorf("table: an Excel workbook can hold at most %d rows", MaxRows)
-	}
-	b.cells = b.cells[:0]
-	for _, c := range cells {
-		if c.number {
-			b.cells = append(b.cells, number(c.text))
-		} else {
-			b.cells = append(b.cells, c.text)
-		}
-	}
-	at, err := excelize.CoordinatesToCellName(1, b.row)
-	if err != nil {
-		return fmt.Errorf("table: cannot write row %d of the Excel sheet: %w", b.row, err)
-	}
-	return b.sheet.SetRow(at, b.cells)
-}
-
-func (b *workbook) Close() error {
-	defer func() { _ = b.file.Close() }() // deletes the workbook's temporary files
-	if err := b.sheet.Flush(); err != nil {
-		return fmt.Errorf("table: cannot finish writing the Excel sheet: %w", err)
-	}
-	if err := b.file.Write(b.w); err != nil {
-		return fmt.Errorf("table: cannot write the workbook: %w", err)
-	}
-	return nil
 }
 
 // maxExactDigits is the number of significant digits that a spreadsheet stores for a number.

@@ -27,10 +27,7 @@ func TestCSV(t *testing.T) {
 
 func TestExcel(t *testing.T) {
 	var out bytes.Buffer
-	w, err := Excel(&out, "measurements")
-	if err != nil {
-		t.Fatal(err)
-	}
+	w := Excel(&out, "measurements")
 	for range 3 {
 		if err := w.Row(cells...); err != nil {
 			t.Fatal(err)

@@ -3,6 +3,7 @@ package table
 import (
 	"bytes"
 	"context"
+	"encoding/xml"
 	"errors"
 	"regexp"
 	"strconv"
@@ -68,8 +69,9 @@ func openBook(ctx context.Context, file []byte) (*book, error) {
 		err = b.readStyles(part)
 	}
 	if part := root.byType["extended-properties"]; part != "" && err == nil {
-		_ = b.walk(part, maxIndex, func(t token) error { // the values can be read without this part
-			b.inheritsStyles = b.inheritsStyles || t.kind == characters && strings.EqualFold(string(t.text), "gnumeric")
+		_ = b.walk(part, maxIndex, func(t xml.Token) error { // the values can be read without this part
+			text, _ := t.(xml.CharData)
+			b.inheritsStyles = b.inheritsStyles || strings.EqualFold(string(text), "gnumeric")
 			return nil
 		})
 	}
@@ -77,15 +79,15 @@ func openBook(ctx context.Context, file []byte) (*book, error) {
 }
 
 func (b *book) readSheetList(part string, related relationships) error {
-	return b.walkElements(part, maxIndex, func(e token) error {
-		switch e.name {
+	return b.walkElements(part, maxIndex, func(e xml.StartElement) error {
+		switch e.Name.Local {
 		case "workbookPr": // an extension of Excel has a second element with this name
-			b.from1904 = b.from1904 || isTrue(e.attribute("date1904"))
+			b.from1904 = b.from1904 || isTrue(attribute(e, "date1904"))
 		case "calcPr":
-			b.isUncalculated = isTrue(e.attribute("fullCalcOnLoad"))
+			b.isUncalculated = isTrue(attribute(e, "fullCalcOnLoad"))
 		case "sheet":
-			if state := e.attribute("state"); state == "" || state == "visible" {
-				b.sheets = append(b.sheets, sheet{e.attribute("name"), related.byID[e.attribute("id")]})
+			if state := attribute(e, "state"); state == "" || state == "visible" {
+				b.sheets = append(b.sheets, sheet{attribute(e, "name"), related.byID[attribute(e, "id")]})
 			}
 		}
 		if len(b.sheets) > maxSheets {
@@ -98,8 +100,8 @@ func (b *book) readSheetList(part string, related relationships) error {
 func (b *book) readStrings(part string) error {
 	var all strings.Builder
 	var text textCollector
-	return b.walk(part, maxUnpacked, func(t token) error {
-		if t.kind == endTag && t.name == "si" {
+	return b.walk(part, maxUnpacked, func(t xml.Token) error {
+		if end, _ := t.(xml.EndElement); end.Name.Local == "si" {
 			all.WriteString(text.flush())
 			b.strings = all.String()
 			b.stringEnds = append(b.stringEnds, uint32(all.Len()))
@@ -128,13 +130,13 @@ func (b *book) sharedString(index string) (string, error) {
 func (b *book) readStyles(part string) error {
 	byID := map[int]*numberFormat{}
 	list := ""
-	return b.walkElements(part, maxStrings, func(e token) error {
-		id, _ := strconv.Atoi(e.attribute("numFmtId")) // the default, 0, is the format General
-		switch name := e.name; {
+	return b.walkElements(part, maxStrings, func(e xml.StartElement) error {
+		id, _ := strconv.Atoi(attribute(e, "numFmtId")) // the default, 0, is the format General
+		switch name := e.Name.Local; {
 		case name == "numFmts" || name == "cellXfs" || name == "cellStyleXfs" || name == "dxfs":
 			list = name
 		case name == "numFmt" && list == "numFmts":
-			byID[id] = parseFormat(e.attribute("formatCode"))
+			byID[id] = parseFormat(attribute(e, "formatCode"))
 		case name == "xf" && list == "cellXfs":
 			if byID[id] == nil {
 				byID[id] = parseFormat(builtInFormat(id))
@@ -155,17 +157,17 @@ type textCollector struct {
 	inText, inPhonetic bool
 }
 
-func (c *textCollector) add(t token) error {
-	switch t.kind {
-	case startTag:
-		c.inText = t.name == "t" || t.name == "v"
-		c.inPhonetic = c.inPhonetic || t.name == "rPh"
-	case endTag:
+func (c *textCollector) add(t xml.Token) error {
+	switch t := t.(type) {
+	case xml.StartElement:
+		c.inText = t.Name.Local == "t" || t.Name.Local == "v"
+		c.inPhonetic = c.inPhonetic || t.Name.Local == "rPh"
+	case xml.EndElement:
 		c.inText = false
-		c.inPhonetic = c.inPhonetic && t.name != "rPh"
-	case characters:
+		c.inPhonetic = c.inPhonetic && t.Name.Local != "rPh"
+	case xml.CharData:
 		if c.inText && !c.inPhonetic {
-			c.text = append(c.text, t.text...)
+			c.text = append(c.text, t...)
 		}
 	}
 	if len(c.text) > maxText {

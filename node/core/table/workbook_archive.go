@@ -5,11 +5,14 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/xml"
 	"errors"
 	"fmt"
 	"io"
 	"path"
 	"strings"
+
+	"golang.org/x/net/html/charset"
 )
 
 // Limits on the unpacked contents of a workbook.
@@ -20,6 +23,11 @@ const (
 	maxText     = 1_000_000   // bytes of an XML token, and of the texts of a row
 	maxSheets   = 1000
 	maxStyles   = 100_000
+
+	// A small file may unpack to less than maxUnpacked, so that it cannot occupy the node for long. Workbooks from
+	// spreadsheet programs expand far less than this.
+	maxExpansion  = 100
+	smallUnpacked = 25_000_000 // bytes that are allowed whatever the size of the file
 )
 
 // ErrWorkbookTooLarge is wrapped by the errors for a workbook that exceeds a limit.
@@ -36,6 +44,7 @@ type archive struct {
 	ctx      context.Context
 	parts    map[string]*zip.File // by partKey
 	unpacked int
+	limit    int // of unpacked
 }
 
 func openArchive(ctx context.Context, file []byte) (*archive, error) {
@@ -44,6 +53,7 @@ func openArchive(ctx context.Context, file []byte) (*archive, error) {
 		return nil, errDamaged
 	}
 	a := &archive{ctx: ctx, parts: map[string]*zip.File{}}
+	a.limit = min(maxUnpacked, max(smallUnpacked, maxExpansion*len(file)))
 	for _, f := range r.File {
 		a.parts[partKey(f.Name)] = f
 	}
@@ -54,21 +64,22 @@ func partKey(name string) string {
 	return path.Clean("/" + strings.ToLower(strings.ReplaceAll(name, `\`, "/")))
 }
 
-// charge counts bytes towards maxUnpacked.
+// charge counts bytes towards the limit of the archive.
 func (a *archive) charge(bytes int) error {
 	a.unpacked += bytes
-	if a.unpacked > maxUnpacked {
-		return tooLarge("unpacked bytes", maxUnpacked)
+	if a.unpacked > a.limit {
+		return tooLarge("unpacked bytes", a.limit)
 	}
 	return nil
 }
 
 // walk calls visit for each XML token of a part that has at most limit bytes, until visit returns an error.
-func (a *archive) walk(name string, limit int, visit func(token) error) error {
+func (a *archive) walk(name string, limit int, visit func(xml.Token) error) error {
 	f := a.parts[partKey(name)]
 	if f == nil {
 		return errDamaged
 	}
+	limit = min(limit, a.limit)
 	if f.UncompressedSize64 > uint64(limit) { // package zip fails if a file is longer than it claims
 		return tooLarge("unpacked bytes", limit)
 	}
@@ -77,19 +88,24 @@ func (a *archive) walk(name string, limit int, visit func(token) error) error {
 		return errDamaged
 	}
 	defer content.Close()
-	tokens := scanner{r: partReader{a, content}, buffer: make([]byte, 64<<10)}
+	source := &partReader{archive: a, content: content}
+	tokens := xml.NewDecoder(source)
+	tokens.CharsetReader = charset.NewReaderLabel
 	for depth := 0; ; {
-		t, err := tokens.next()
+		source.inToken = 0
+		t, err := tokens.RawToken() // unlike Token, it keeps no stack, which deep nesting would inflate
 		switch {
+		case source.stopped != nil:
+			return source.stopped
 		case err == io.EOF && depth == 0:
 			return nil
-		case err == io.EOF:
-			return errDamaged
 		case err != nil:
-			return err
-		case t.kind == startTag:
+			return errDamaged
+		}
+		switch t.(type) {
+		case xml.StartElement:
 			depth++
-		case t.kind == endTag:
+		case xml.EndElement:
 			depth--
 		}
 		if err := visit(t); err != nil {
@@ -99,31 +115,41 @@ func (a *archive) walk(name string, limit int, visit func(token) error) error {
 }
 
 // walkElements is like walk, but visits only the start tags.
-func (a *archive) walkElements(name string, limit int, visit func(token) error) error {
-	return a.walk(name, limit, func(t token) error {
-		if t.kind == startTag {
-			return visit(t)
+func (a *archive) walkElements(name string, limit int, visit func(xml.StartElement) error) error {
+	return a.walk(name, limit, func(t xml.Token) error {
+		if e, isStart := t.(xml.StartElement); isStart {
+			return visit(e)
 		}
 		return nil
 	})
+}
+
+// attribute returns the value of an element's attribute in any namespace, or "".
+func attribute(e xml.StartElement, name string) string {
+	for _, a := range e.Attr {
+		if a.Name.Local == name && a.Name.Space != "xmlns" {
+			return a.Value
+		}
+	}
+	return ""
 }
 
 // partReader reads a part within the limits.
 type partReader struct {
 	*archive
 	content io.Reader
+	inToken int   // bytes that were read for the current XML token
+	stopped error // the limit that was exceeded, or the end of the context
 }
 
-func (r partReader) Read(b []byte) (int, error) {
+func (r *partReader) Read(b []byte) (int, error) {
 	n, err := r.content.Read(b)
-	if err != nil && err != io.EOF {
-		return 0, errDamaged
+	r.inToken += n
+	r.stopped = cmp.Or(r.charge(n), r.ctx.Err())
+	if r.inToken > maxText {
+		r.stopped = tooLarge("unpacked bytes in one element", maxText)
 	}
-	limitErr := r.charge(n)
-	if stopped := cmp.Or(limitErr, r.ctx.Err()); stopped != nil {
-		return 0, stopped
-	}
-	return n, err
+	return n, cmp.Or(r.stopped, err)
 }
 
 // relationships holds the names of the parts that a part refers to.
@@ -136,13 +162,13 @@ type relationships struct {
 func (a *archive) relationshipsOf(name string) (relationships, error) {
 	r := relationships{map[string]string{}, map[string]string{}}
 	folder, file := path.Split(name)
-	return r, a.walkElements(folder+"_rels/"+file+".rels", maxIndex, func(e token) error {
-		target := e.attribute("Target")
+	return r, a.walkElements(folder+"_rels/"+file+".rels", maxIndex, func(e xml.StartElement) error {
+		target := attribute(e, "Target")
 		if !path.IsAbs(target) {
 			target = folder + target
 		}
 		if f := a.parts[partKey(target)]; f != nil {
-			r.byID[e.attribute("Id")], r.byType[path.Base(e.attribute("Type"))] = f.Name, f.Name
+			r.byID[attribute(e, "Id")], r.byType[path.Base(attribute(e, "Type"))] = f.Name, f.Name
 		}
 		return a.charge(len(target))
 	})

@@ -165,6 +165,7 @@ func TestCells(t *testing.T) {
 		{"attr.a", "", workbookNumber("NaN"), "cannot be read"},
 		{"attr.a", "", texts("_x001F_L"), "cannot be read"},
 		{"NAME", "", texts(` a,"b"_x000D_` + "\n_x005F_x0041_\n"), `"a,\"b\"\n_x0041_"`},
+		{"NAME", "", texts("a_x000D_\r\nb"), `"a\nb"`},
 		{"NAME", "", `<c t="inlineStr"><is><r><t>a </t></r> <r><t>b</t></r><rPh><t>c</t></rPh></is></c>`, `"a b"`},
 		{"registration\nLifetime", `#,##0" s"`, workbookNumber("86400"), `"registrationLifetime":86400`},
 		{"registrationLifetime", "[h]:mm", workbookNumber("1"), "saved as a date or a time"},
@@ -215,17 +216,34 @@ func TestLimits(t *testing.T) {
 	long := "<si><t>" + strings.Repeat("x", 30_000) + "</t></si>"
 	manyRows := []string{data(texts("ID"), strings.Repeat(use+"</row><row>", 9000))}
 	for want, b := range map[string]testBook{
-		"bytes as CSV":       {strings: long, sheets: manyRows},
-		"250000000 unpacked": {strings: strings.ReplaceAll(long, "x", " "), sheets: manyRows},
-		"in one row":         {strings: long, sheets: []string{data(strings.Repeat(use, 40))}},
-		"in one element":     {sheets: []string{strings.Repeat(" ", 2*maxText)}},
-		"bytes of text":      {strings: strings.Repeat(long, 1400)},
-		"1000 sheets":        {sheets: make([]string, maxSheets+1)},
+		"bytes as CSV":          {strings: long, sheets: manyRows},
+		"unpacked bytes. Split": {strings: strings.ReplaceAll(long, "x", " "), sheets: manyRows},
+		"in one row":            {strings: long, sheets: []string{data(strings.Repeat(use, 40))}},
+		"in one element":        {sheets: []string{strings.Repeat(" ", 2*maxText)}},
+		"bytes of text":         {strings: strings.Repeat(long, 1400)},
+		"1000 sheets":           {sheets: make([]string, maxSheets+1)},
 	} {
 		_, err := ConvertWorkbook(t.Context(), b.pack(t), WorkbookOptions{MaxSize: provision.MaxFile})
 		if !errors.Is(err, ErrWorkbookTooLarge) || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want the limit %q", err, want)
 		}
+	}
+}
+
+func TestASmallFileThatExpandsEnormouslyIsNotRead(t *testing.T) {
+	var file bytes.Buffer
+	packed := zip.NewWriter(&file)
+	_, err := packed.CreateRaw(&zip.FileHeader{Name: "sheet.xml", Method: zip.Deflate, UncompressedSize64: smallUnpacked + 1})
+	err = errors.Join(err, packed.Close())
+	if err != nil {
+		t.Fatal(err)
+	}
+	a, err := openArchive(t.Context(), file.Bytes())
+	if err == nil {
+		err = a.walk("sheet.xml", maxUnpacked, nil)
+	}
+	if !errors.Is(err, ErrWorkbookTooLarge) {
+		t.Error(err)
 	}
 }
 

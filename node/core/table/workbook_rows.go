@@ -1,6 +1,7 @@
 package table
 
 import (
+	"encoding/xml"
 	"strconv"
 	"strings"
 )
@@ -44,12 +45,12 @@ type rowReader struct {
 	text   textCollector
 }
 
-func (r *rowReader) add(t token) (err error) {
-	switch t.kind {
-	case startTag:
+func (r *rowReader) add(t xml.Token) (err error) {
+	switch t := t.(type) {
+	case xml.StartElement:
 		err = r.startElement(t)
-	case endTag:
-		err = r.endElement(t.name)
+	case xml.EndElement:
+		err = r.endElement(t.Name.Local)
 	}
 	if err != nil || !r.inData {
 		return err
@@ -57,12 +58,12 @@ func (r *rowReader) add(t token) (err error) {
 	return r.text.add(t)
 }
 
-func (r *rowReader) startElement(e token) error {
-	switch name := e.name; {
+func (r *rowReader) startElement(e xml.StartElement) error {
+	switch name := e.Name.Local; {
 	case name == "sheetData":
 		r.inData = true
 	case name == "mergeCell":
-		from, to, _ := strings.Cut(e.attribute("ref"), ":")
+		from, to, _ := strings.Cut(attribute(e, "ref"), ":")
 		column, firstRow := parseReference(from)
 		_, lastRow := parseReference(to)
 		r.visitMerged(column, firstRow, lastRow)
@@ -82,8 +83,8 @@ func (r *rowReader) startElement(e token) error {
 }
 
 // addColumnStyle records the style of a range of columns. The ranges are in ascending order.
-func (r *rowReader) addColumnStyle(e token) {
-	number := func(name string) int { n, _ := strconv.Atoi(e.attribute(name)); return n } // an invalid range is empty
+func (r *rowReader) addColumnStyle(e xml.StartElement) {
+	number := func(name string) int { n, _ := strconv.Atoi(attribute(e, name)); return n } // an invalid range is empty
 	first := number("min")
 	last := min(number("max"), maxColumns)
 	style := number("style")
@@ -95,30 +96,30 @@ func (r *rowReader) addColumnStyle(e token) {
 	}
 }
 
-func (r *rowReader) startRow(e token) error {
+func (r *rowReader) startRow(e xml.StartElement) error {
 	number := r.row.number + 1
-	if reference := e.attribute("r"); reference != "" {
+	if reference := attribute(e, "r"); reference != "" {
 		_, number = parseReference(reference)
 	}
 	if number <= r.row.number || number > maxRows {
 		return errDamaged
 	}
 	clear(r.row.cells)
-	r.row = row{number: number, isHidden: isTrue(e.attribute("hidden")), cells: r.row.cells[:0]}
+	r.row = row{number: number, isHidden: isTrue(attribute(e, "hidden")), cells: r.row.cells[:0]}
 	r.cell = cell{}
 	return nil
 }
 
-func (r *rowReader) startCell(e token) error {
+func (r *rowReader) startCell(e xml.StartElement) error {
 	column := r.cell.column + 1
-	if reference := e.attribute("r"); reference != "" {
+	if reference := attribute(e, "r"); reference != "" {
 		column, _ = parseReference(reference)
 	}
 	if column <= r.cell.column || column > maxColumns {
 		return errDamaged
 	}
-	r.cell = cell{column: column, kind: strings.Clone(e.attribute("t"))}
-	if style := e.attribute("s"); style != "" {
+	r.cell = cell{column: column, kind: attribute(e, "t")}
+	if style := attribute(e, "s"); style != "" {
 		r.cell.style, _ = strconv.Atoi(style) // an invalid style is the default style
 	} else if column < len(r.columnStyles) {
 		r.cell.style = r.columnStyles[column]

@@ -170,7 +170,7 @@ func (f *exportFile) begin() error {
 		return nil
 	}
 	if f.format == Excel {
-		f.table = table.ExcelStream(f.out, "consumption")
+		f.table = table.Excel(f.out, "consumption")
 	} else {
 		f.table = table.Download(f.out)
 	}

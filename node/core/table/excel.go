@@ -10,13 +10,20 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"unicode/utf16"
 )
 
-// ExcelStream returns a Writer for an Excel workbook that has one sheet with the given name. Unlike [Excel], it
+// MaxRows is the maximum number of rows in a sheet of an Excel workbook, including the header.
+const MaxRows = maxRows
+
+// maxCellLength is the number of UTF-16 code units that a cell can hold. Excel reports a longer text as damage.
+const maxCellLength = 32767
+
+// Excel returns a Writer for an Excel workbook that has one sheet with the given name. It
 // writes each row to w as it comes, so it needs neither memory nor a temporary file for a large table. The output is
 // not a valid workbook until Close has succeeded. The header row stays visible when the user scrolls, and empty text
 // leaves its cell empty.
-func ExcelStream(w io.Writer, sheet string) Writer {
+func Excel(w io.Writer, sheet string) Writer {
 	s := &workbookStream{archive: zip.NewWriter(w)}
 	s.archive.RegisterCompressor(zip.Deflate, func(w io.Writer) (io.WriteCloser, error) {
 		return flate.NewWriter(w, flate.BestSpeed)
@@ -110,6 +117,10 @@ func (s *workbookStream) writeCell(column, row string, c Cell) {
 	}
 	s.write(`<c r="`, column, row, `" t="inlineStr"><is><t xml:space="preserve">`)
 	text := c.text
+	if len(text) > maxCellLength {
+		units := utf16.Encode([]rune(text))
+		text = string(utf16.Decode(units[:min(len(units), maxCellLength)]))
+	}
 	if strings.Contains(text, "_x") {
 		text = characterEscape.ReplaceAllString(text, "_x005F$0")
 	}

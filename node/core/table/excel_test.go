@@ -3,14 +3,15 @@ package table
 import (
 	"bytes"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/xuri/excelize/v2"
 )
 
-func TestExcelStream(t *testing.T) {
+func TestExcelCells(t *testing.T) {
 	var file bytes.Buffer
-	w := ExcelStream(&file, "R&D")
+	w := Excel(&file, "R&D")
 	cells := map[string]Cell{
 		"A1": Text("004711"), "B1": Text("=1+1"), "C1": Text(" <a> & \"ü\"\n"), "D1": Number("-0.25"),
 		"E1": Number("12345678901234567890"), "G1": Text("_x0041_"), "AB1": Number("7"),
@@ -22,6 +23,9 @@ func TestExcelStream(t *testing.T) {
 	if err := w.Row(row...); err != nil {
 		t.Fatal(err)
 	}
+	if err := w.Row(Text(strings.Repeat("ü", maxCellLength+1))); err != nil {
+		t.Fatal(err)
+	}
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -30,6 +34,9 @@ func TestExcelStream(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer book.Close()
+	if long, _ := book.GetCellValue("R&D", "A2"); long != strings.Repeat("ü", maxCellLength) {
+		t.Errorf("the long text has %d bytes", len(long))
+	}
 	for name, cell := range cells {
 		value, _ := book.GetCellValue("R&D", name)
 		kind, err := book.GetCellType("R&D", name)
