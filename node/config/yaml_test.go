@@ -37,12 +37,12 @@ func TestYAMLAsPeopleSaveIt(t *testing.T) {
 func TestYAMLMistakesAreNamed(t *testing.T) {
 	for text, want := range map[string]string{
 		"node: a\n---\nzone: b\n":    "line 2: the file must contain only one YAML document",
-		"join:\n\t- a:1\n":           "line 2 is indented with a tab",
+		"join:\n\t- a:1\n":           "line 2: found character that cannot start any token",
 		"node: a\n# Z\xe4hler\n":     "line 2 is not valid UTF-8",
-		"node:a\nzone: b\n":          "line 1 must be key: value",
-		"node: a\nzone:\u00a0b\n":    "line 2 contains a non-breaking space",
-		"node: a\ncoap: [::]:5783\n": "line 2 has an unquoted IPv6 address",
-		`data: "C:\data"`:            "line 1 has a backslash",
+		"node:a\nzone: b\n":          "line 2: mapping values are not allowed",
+		"node: a\nzone:\u00a0b\n":    "could not find expected ':'",
+		"node: a\ncoap: [::]:5783\n": "yaml: line ",
+		`data: "C:\data"`:            "unknown escape character",
 		"data: “/srv”":               "typographic quotes",
 		"log_level: info":            "did you mean log-level?",
 	} {

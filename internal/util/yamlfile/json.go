@@ -5,44 +5,36 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
-
-	"dormouse/internal/util/usertext"
 )
 
-// ReadObject parses a file that contains one object. The file is read as JSON if it begins with a
-// brace, and otherwise as YAML. The resulting values are maps, slices, strings, booleans, json.Numbers
+// ReadObject parses a file that contains one object. The file is read as JSON if it is valid
+// JSON, some of whose escapes the YAML library rejects, and otherwise as YAML. The resulting values are maps, slices, strings, booleans, json.Numbers
 // and nil. In YAML, the value of a key in textKeys is a string even if it looks like a number. A
 // duplicate key is an error.
 func ReadObject(data []byte, textKeys ...string) (map[string]any, error) {
-	if len(data) > MaxSize {
-		return nil, ErrTooLarge
-	}
-	data, err := io.ReadAll(usertext.Decode(bytes.NewReader(data)))
+	data, err := decode(data)
 	if err != nil {
 		return nil, err
 	}
-	data = bytes.TrimPrefix(data, []byte("\ufeff"))
 	var value any
-	if bytes.HasPrefix(bytes.TrimSpace(data), []byte("{")) {
+	if json.Valid(data) {
 		value, err = readJSON(data)
 	} else {
 		value, err = readYAML(data, textKeys)
 	}
 	object, isObject := value.(map[string]any)
 	if err == nil && !isObject {
-		err = errors.Join(errors.New("the file must contain an object, either as {…} or as lines of key: value"), likelyCause(data))
+		err = errors.New("the file must contain an object, either as {…} or as lines of key: value")
 	}
 	return object, err
 }
 
 func readYAML(data []byte, textKeys []string) (any, error) {
-	root, err := Parse(data)
+	root, err := parseText(data)
 	if err != nil || root == nil {
 		return nil, err
 	}
@@ -97,21 +89,13 @@ func convertScalar(n *yaml.Node, isText bool) (any, error) {
 	return n.Value, nil
 }
 
-// readJSON parses a JSON document. Errors for invalid syntax and duplicate keys include the line
-// number.
+// readJSON parses a valid JSON document. The error for a duplicate key includes the line number.
 func readJSON(data []byte) (any, error) {
-	lineAt := func(offset int64) int { return 1 + bytes.Count(data[:offset], []byte("\n")) }
-	if fault, found := errors.AsType[*json.SyntaxError](json.Unmarshal(data, new(json.RawMessage))); found {
-		return nil, ErrorAt(lineAt(fault.Offset), ": %w", fault)
-	}
-	if !utf8.Valid(data) { // encoding/json would silently replace the invalid bytes
-		return nil, errors.New("the file is not valid UTF-8; save it as UTF-8")
-	}
 	decoder := json.NewDecoder(bytes.NewReader(data))
 	decoder.UseNumber()
 	value, err := decodeValue(decoder)
 	if err != nil {
-		return nil, ErrorAt(lineAt(decoder.InputOffset()), ": %w", err)
+		return nil, ErrorAt(1+bytes.Count(data[:decoder.InputOffset()], []byte("\n")), ": %w", err)
 	}
 	return value, nil
 }
