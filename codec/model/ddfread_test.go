@@ -147,24 +147,20 @@ func TestDDFEncodings(t *testing.T) {
 	says := func(charset string) string { return strings.Replace(text, "UTF-8", charset, 1) }
 	cyrillic := strings.NewReplacer("ä", "д", "°", "°", "ü", "ь")
 	const type_ = "the type Double is unknown, so the resource has no data type"
-	for name, c := range map[string]struct{ file, said string }{
-		"UTF-8":                           {text, ""},
-		"UTF-8 with mark":                 {"\xef\xbb\xbf" + text, ""},
-		"UTF-16, little end first":        {inUTF16("\ufeff"+says("UTF-16"), 0, 1), ""},
-		"UTF-16, big end first":           {inUTF16("\ufeff"+says("UTF-16"), 1, 0), ""},
-		"UTF-16 without mark":             {inUTF16(says("UTF-16"), 0, 1), ""},
-		"UTF-16 that says UTF-8":          {inUTF16("\ufeff"+text, 0, 1), ""},
-		"UTF-8 that says UTF-16":          {says("utf-16"), ""},
-		"windows-1252":                    {latin.Replace(says("windows-1252")), ""},
-		"Latin 1":                         {latin.Replace(says("ISO-8859-1")), ""},
-		"windows-1252 that says UTF-8":    {latin.Replace(text), "line 4: this text is not valid UTF-8, so it was read as windows-1252: check the special characters"},
-		"one character of windows-1252":   {strings.Replace(text, "ä", "\xe4", 1), "line 4: this text is not valid UTF-8, so it was read as windows-1252: check the special characters"},
-		"UTF-8 that says windows-1252":    {says("windows-1252"), "line 4: the file declares the encoding windows-1252, but its content is UTF-8, so it was read as UTF-8"},
-		"line ends of Windows":            {strings.ReplaceAll(text, "\n", "\r\n"), ""},
-		"line ends of old Macs":           {strings.ReplaceAll(text, "\n", "\r"), ""},
-		"white space above the beginning": {"\n" + text, ""},
+	for name, file := range map[string]string{
+		"UTF-8":                           text,
+		"UTF-8 with mark":                 "\xef\xbb\xbf" + text,
+		"UTF-16, little end first":        inUTF16("\ufeff"+says("UTF-16"), 0, 1),
+		"UTF-16, big end first":           inUTF16("\ufeff"+says("UTF-16"), 1, 0),
+		"UTF-16 that says UTF-8":          inUTF16("\ufeff"+text, 0, 1),
+		"UTF-8 that says UTF-16":          says("utf-16"),
+		"windows-1252":                    latin.Replace(says("windows-1252")),
+		"Latin 1":                         latin.Replace(says("ISO-8859-1")),
+		"line ends of Windows":            strings.ReplaceAll(text, "\n", "\r\n"),
+		"line ends of old Macs":           strings.ReplaceAll(text, "\n", "\r"),
+		"white space above the beginning": "\n" + text,
 	} {
-		got, err := ReadDDF([]byte(c.file))
+		got, err := ReadDDF([]byte(file))
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
@@ -173,12 +169,23 @@ func TestDDFEncodings(t *testing.T) {
 		if o.Name != "Wärme" || o.Resources[0].Units != "°C" || o.Resources[0].Description != "über" {
 			t.Errorf("%s: %+v", name, *o)
 		}
-		line := 17 + strings.Count(c.file[:1], "\n")
+		line := 17 + strings.Count(file[:1], "\n")
 		if last := got.Remarks[len(got.Remarks)-1]; last.Text != type_ || last.Line != line {
 			t.Errorf("%s: %v, want line %d", name, last, line)
 		}
-		if said := got.Remarks[:len(got.Remarks)-1]; len(said) > 0 != (c.said != "") || len(said) > 0 && said[0].String() != c.said {
-			t.Errorf("%s: said %v, want %q", name, said, c.said)
+		if len(got.Remarks) != 1 {
+			t.Errorf("%s: remarks %v", name, got.Remarks)
+		}
+	}
+	for file, want := range map[string]string{
+		inUTF16(says("UTF-16"), 0, 1):  "line 1: the text is not valid UTF-8",
+		latin.Replace(text):            "line 4: the text is not valid UTF-8: save the file as UTF-8",
+		says("windows-1252"):           "but its content is UTF-8: declare UTF-8",
+		latin.Replace(says("klingon")): `the encoding "klingon" is unknown`,
+	} {
+		_, err := ReadDDF([]byte(file))
+		if !errors.Is(err, ErrDDF) || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
 		}
 	}
 	east := cyrillic.Replace(strings.Replace(text, "UTF-8", "windows-1251", 1))
@@ -198,7 +205,7 @@ func TestDDFOtherFiles(t *testing.T) {
 		"\x1f\x8b\x08xx":   "compressed",
 		"%PDF-1.7 xx":      "PDF",
 		"{\"a\":1}":        "JSON",
-		"<\x80\x00\x01>":   "a binary file",
+		"<\x80\x00\x01>":   "not valid UTF-8",
 		"404: Not Found":   "contains no XML element",
 		" \r\n":            "empty",
 		"<DDFList><Item/>": "index of the OMA registry",

@@ -43,8 +43,8 @@ func Decode(file []byte) ([]byte, error) { return DecodeAs(file, "") }
 // lines. The result may share memory with file.
 //
 // A byte order mark decides the encoding. Without one, the file has the named encoding, which is a label of the WHATWG
-// Encoding Standard such as windows-1250, or UTF-8 if name is empty. A file with invalid bytes or with NUL characters,
-// which is what UTF-16 looks like without its mark, is rejected with an [*Error].
+// Encoding Standard such as windows-1250, or UTF-8 if name is empty. A file with invalid bytes is rejected with an
+// [*Error]. So is a file with NUL in its first line, which is what UTF-16 looks like without its mark.
 func DecodeAs(file []byte, name string) ([]byte, error) {
 	from, name, err := encodingOf(file, strings.TrimSpace(name))
 	if err != nil {
@@ -62,12 +62,16 @@ func DecodeAs(file []byte, name string) ([]byte, error) {
 	for line := range bytes.Lines(text) {
 		number++
 		isReplaced := isConverted && bytes.ContainsRune(line, utf8.RuneError) // this is how decoders report invalid bytes
-		if isReplaced || !utf8.Valid(line) || bytes.IndexByte(line, 0) >= 0 {
+		if isReplaced || !utf8.Valid(line) || number == 1 && bytes.IndexByte(line, 0) >= 0 {
 			return nil, &Error{Line: number, Encoding: name}
 		}
 	}
 	return text, nil
 }
+
+// TrimMark removes the byte order mark from a text that another program has decoded, such as the content of a file
+// that a client has put into a JSON string.
+func TrimMark(text string) string { return strings.TrimPrefix(text, "\ufeff") }
 
 // encodingOf returns the encoding of a file, and its name for messages.
 func encodingOf(file []byte, name string) (encoding.Encoding, string, error) {

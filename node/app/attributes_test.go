@@ -80,12 +80,12 @@ func TestAttributesAreImportedFoundAndExported(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	n := start(t, settings(t.TempDir()), app.Options{})
-	dry := must[apptest.Reply](t)(n.api.Expect(200, "POST", bulkPath+"?dryRun=true", metersWithAttributes))
-	if want := `"attr.address","attr.customer","latitude","longitude"],"warnings"`; !strings.Contains(string(dry.Body), want) {
+	dry := must[apptest.Reply](t)(n.api.Expect(200, "POST", bulkPath+"?dryRun=true&encoding=windows-1252", metersWithAttributes))
+	if want := `"attr.address","attr.customer","latitude","longitude"],"lines":3`; !strings.Contains(string(dry.Body), want) {
 		t.Errorf("the dry run gives %s", dry.Body)
 	}
-	op := n.upload(t, "POST", "", metersWithAttributes)
-	if !strings.HasPrefix(op.Result, "3 created; warning") || !strings.Contains(op.Result, "Windows-1252") {
+	op := n.upload(t, "POST", "?encoding=windows-1252", metersWithAttributes)
+	if !strings.HasPrefix(op.Result, "3 created") {
 		t.Fatal(op.Result, n.outcomes(t, op))
 	}
 	for typed, want := range map[string]string{

@@ -233,11 +233,11 @@ func parts(text []byte, most int) (list []part) {
 	if err != nil {
 		return []part{{bytes.ToValidUTF8(text[:most], nil), 0}} // the node says what is wrong with the header
 	}
-	header, text := text[:r.HeaderEnd()], text[r.HeaderEnd():]
+	header, text := text[:r.Offset()], text[r.Offset():]
 	var body []byte
 	lines, before := 0, 0
 	for len(text) > 0 {
-		n := row(text)
+		n := provision.RecordLength(text)
 		line := text[:n]
 		text = text[n:]
 		if len(header)+len(body)+n > most && len(body) > 0 {
@@ -248,18 +248,4 @@ func parts(text []byte, most int) (list []part) {
 		lines += bytes.Count(line, []byte{'\n'})
 	}
 	return append(list, part{append(header[:len(header):len(header)], body...), before})
-}
-
-// row is the length of the first line with its break, which does not stand in quotes.
-func row(text []byte) int {
-	quoted := false
-	for i, c := range text {
-		switch {
-		case c == '"':
-			quoted = !quoted
-		case c == '\n' && !quoted:
-			return i + 1
-		}
-	}
-	return len(text)
 }

@@ -37,7 +37,11 @@ func TestParts(t *testing.T) {
 func TestPartsOfAFileInUTF16WithATitle(t *testing.T) {
 	const header = "Meters\nID\n"
 	file := "\xff\xfe" + strings.Join(strings.Split(header+"a\nb\n", ""), "\x00") + "\x00"
-	list := parts([]byte(file), len(header)+2)
+	text, err := decodeDeviceFile([]byte(file), "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	list := parts(text, len(header)+2)
 	if len(list) != 2 || string(list[1].text) != header+"b\n" || list[1].before != 1 {
 		t.Errorf("%+v", list)
 	}

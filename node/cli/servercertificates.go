@@ -2,6 +2,7 @@ package cli
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -112,7 +113,11 @@ func (inv *invocation) readPEMFile(file string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return pemfile.Text(data), nil
+	text, err := pemfile.Text(data)
+	if err != nil {
+		return "", fmt.Errorf("cannot read %s: %w", shown(file), err)
+	}
+	return text, nil
 }
 
 func (s *serverCertificatesCommand) add() (err error) {

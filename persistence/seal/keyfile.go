@@ -1,13 +1,14 @@
 package seal
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"syscall"
+
+	"dormouse/codec/textfile"
 )
 
 // ErrExposed is wrapped by the error that ReadKeyFile returns when a key file's permissions give other users
@@ -28,7 +29,14 @@ func ReadKeyFile(path string) ([]byte, error) {
 		return nil, fmt.Errorf("%s %w (mode %04o); change its mode to 0600", path, ErrExposed, mode)
 	}
 	text, err := os.ReadFile(path)
-	return bytes.TrimPrefix(text, []byte("\ufeff")), err
+	if err != nil {
+		return nil, err
+	}
+	text, err = textfile.Decode(text)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read %s: %w", path, err)
+	}
+	return text, nil
 }
 
 // exposed reports whether a key file's permissions are too open. Normally only the owner may have

@@ -1,14 +1,12 @@
 package devicetype
 
 import (
-	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"strings"
-	"unicode/utf16"
 
 	"dormouse/codec/platform"
+	"dormouse/codec/textfile"
 )
 
 // Fault is a validation error in one JSON field of a mapping.
@@ -55,7 +53,11 @@ type body struct {
 // open parses raw as a JSON object and returns a reader for its fields. The argument at is the object's path
 // in error messages. If raw is not a JSON object, open adds an error to faults and returns false.
 func open(raw []byte, at string, faults *Faults) (b *body, ok bool) {
-	raw = stripBOM(raw)
+	raw, err := textfile.Decode(raw)
+	if err != nil {
+		*faults = append(*faults, Fault{at, err.Error()})
+		return nil, false
+	}
 	members, err := platform.ParseFragments(raw)
 	if err != nil {
 		text := strings.TrimPrefix(err.Error(), "platform: ")
@@ -69,23 +71,6 @@ func open(raw []byte, at string, faults *Faults) (b *body, ok bool) {
 		at += "."
 	}
 	return &body{members: members, at: at, faults: faults}, true
-}
-
-// stripBOM returns b without its byte-order mark, converting UTF-16 to UTF-8 if the mark indicates it.
-// Windows editors often write such files.
-func stripBOM(b []byte) []byte {
-	var order binary.ByteOrder = binary.LittleEndian
-	switch {
-	case bytes.HasPrefix(b, []byte("\xfe\xff")):
-		order = binary.BigEndian
-	case !bytes.HasPrefix(b, []byte("\xff\xfe")):
-		return bytes.TrimPrefix(b, []byte("\xef\xbb\xbf"))
-	}
-	units := make([]uint16, len(b)/2-1)
-	for i := range units {
-		units[i] = order.Uint16(b[2*i+2:])
-	}
-	return []byte(string(utf16.Decode(units)))
 }
 
 func (b *body) fault(member, format string, args ...any) {

@@ -1,38 +1,14 @@
 package provision
 
 import (
+	"bufio"
 	"bytes"
-	"unicode/utf8"
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
 )
-
-// cells are those of one line of a CSV file. Their text lies in one buffer that
-// the next line overwrites.
-type cells struct {
-	text []byte
-	ends []int
-	bad  int // the first cell that is not UTF-8, -1 if all are
-}
-
-func (c *cells) len() int { return len(c.ends) }
-
-// of cuts a cell out of what is a copy of the text, or the text.
-func (c *cells) of(text string, i int) string {
-	start := 0
-	if i > 0 {
-		start = c.ends[i-1]
-	}
-	return text[start:c.ends[i]]
-}
-
-func (c *cells) reset() { c.text, c.ends, c.bad = c.text[:0], c.ends[:0], -1 }
-
-// close ends a cell that began at start of text and has what stands in raw.
-func (c *cells) close(raw []byte) {
-	if c.bad < 0 && !utf8.Valid(raw) {
-		c.bad = len(c.ends)
-	}
-	c.ends = append(c.ends, len(c.text))
-}
 
 // Reasons of a line that is no CSV (RFC 4180).
 const (
@@ -41,71 +17,104 @@ const (
 	openQuote  = "has a quote that is never closed"
 )
 
-// read takes the cells of the line at the front of b, which may hold line breaks
-// in quotes. n is where it ends, behind its line break. Blanks around a cell are
-// not part of it, unless they stand in its quotes. open says that b ends within
-// quotes: more of it may close them.
-func (c *cells) read(b []byte, delimiter byte) (n int, reason string, open bool) {
-	c.reset()
-	for {
-		from := n
-		n = skipBlanks(b, n, delimiter)
-		if n < len(b) && b[n] == '"' {
-			if n, reason, open = c.quoted(b, n+1); reason != "" {
-				return n, reason, open
-			}
-			n = skipBlanks(b, n, delimiter)
-			if !atEnd(b, n, delimiter) {
-				return n, afterQuote, false
-			}
+// cellReader splits the records of a CSV file into cells. It gives each record to a csv.Reader of its own, so that
+// a stray quote costs only the line that it is in.
+type cellReader struct {
+	source bytes.Reader
+	buffer bufio.Reader // spares each csv.Reader the allocation of one
+}
+
+// read returns the cells of the record at the front of text, and the length of the record with its line break.
+// Blanks around a cell are not part of it, unless they stand in its quotes. The reason is "" for a valid record.
+func (c *cellReader) read(text []byte, delimiter byte) (cells []string, n int, reason string) {
+	n = firstLine(text)
+	if len(bytes.Trim(text[:n], "\r\n")) == 0 { // package csv would go on to the next line
+		return []string{""}, n, ""
+	}
+	cells, n, err := c.parse(text, delimiter)
+	if err == nil {
+		return cells, n, ""
+	}
+	n = RecordLength(text)
+	record := paddedCell[delimiter].ReplaceAll(text[:n], []byte("$1$2$3"))
+	cells, _, err = c.parse(record, delimiter)
+	fault, isFault := errors.AsType[*csv.ParseError](err)
+	switch {
+	case !isFault:
+		return cells, n, ""
+	case errors.Is(err, csv.ErrBareQuote):
+		return nil, n, bareQuote
+	case isQuoteAt(bytes.SplitAfter(record, []byte("\n")), fault.Line, fault.Column):
+		return nil, n, afterQuote
+	}
+	return nil, n, openQuote
+}
+
+// paddedCell has, for each delimiter, a pattern that matches one cell with its end. Its groups leave out the blanks
+// around a quoted cell, which people type and package csv rejects.
+var paddedCell = func() map[byte]*regexp.Regexp {
+	patterns := map[byte]*regexp.Regexp{}
+	for _, delimiter := range delimiters {
+		blanks := "[" + strings.ReplaceAll(" \t", string(delimiter), "") + "]*"
+		patterns[delimiter] = regexp.MustCompile(fmt.Sprintf(`%s("(?:[^"]|"")*")%[1]s([%c]|\r?\n|\r?$)|([^%[2]c]*[%[2]c]?)`, blanks, delimiter))
+	}
+	return patterns
+}()
+
+func (c *cellReader) parse(text []byte, delimiter byte) (cells []string, n int, err error) {
+	c.source.Reset(text)
+	c.buffer.Reset(&c.source)
+	r := csv.NewReader(&c.buffer)
+	r.Comma = rune(delimiter)
+	cells, err = r.Read()
+	if err != nil {
+		return nil, 0, err
+	}
+	n = int(r.InputOffset())
+	lines := bytes.SplitAfter(text[:n], []byte("\n"))
+	for i, cell := range cells {
+		line, column := r.FieldPos(i)
+		if isQuoteAt(lines, line, column) {
+			cells[i] = withReturns(cell, lines[line-1:])
 		} else {
-			start := n
-			for n < len(b) && b[n] != delimiter && b[n] != '\n' {
-				if b[n] == '"' {
-					return n, bareQuote, false
-				}
-				n++
-			}
-			c.text = append(c.text, trimBlanks(b[start:n])...)
-		}
-		c.close(b[from:n])
-		if n = skipReturn(b, n); n == len(b) {
-			return n, "", false
-		}
-		n++
-		if b[n-1] == '\n' {
-			return n, "", false
+			cells[i] = strings.TrimFunc(strings.TrimRight(cell, "\r"), padding)
 		}
 	}
+	return cells, n, nil
 }
 
-// quoted takes a cell from behind its first quote to behind its last.
-func (c *cells) quoted(b []byte, n int) (next int, reason string, open bool) {
-	for {
-		i := bytes.IndexByte(b[n:], '"')
-		if i < 0 {
-			return len(b), openQuote, true
-		}
-		c.text = append(c.text, b[n:n+i]...)
-		n += i + 1
-		if n == len(b) || b[n] != '"' {
-			return n, "", false
-		}
-		c.text = append(c.text, '"')
-		n++
+// isQuoteAt reports whether there is a quote at a position that package csv has reported.
+func isQuoteAt(lines [][]byte, line, column int) bool {
+	return line <= len(lines) && column <= len(lines[line-1]) && lines[line-1][column-1] == '"'
+}
+
+// withReturns restores the line breaks CR LF in a quoted cell that begins in the first of lines. Package csv changes them
+// to LF, so that an exported value would differ when it is imported again.
+func withReturns(cell string, lines [][]byte) string {
+	if !strings.Contains(cell, "\n") {
+		return cell
 	}
+	parts := strings.Split(cell, "\n")
+	for i := range len(parts) - 1 {
+		if bytes.HasSuffix(lines[i], []byte("\r\n")) {
+			parts[i] += "\r"
+		}
+	}
+	return strings.Join(parts, "\n")
 }
 
-func blank(c, delimiter byte) bool { return c == ' ' || c == '\t' && delimiter != '\t' }
-
-func skipBlanks(b []byte, n int, delimiter byte) int {
-	for n < len(b) && blank(b[n], delimiter) {
-		n++
+// RecordLength returns the length of the first record of a CSV text, up to the first line break that is not in quotes.
+func RecordLength(text []byte) (n int) {
+	quotes := 0
+	for line := range bytes.Lines(text) {
+		n += len(line)
+		quotes += bytes.Count(line, []byte(`"`))
+		if quotes%2 == 0 {
+			break
+		}
 	}
 	return n
 }
-
-func trimBlanks(b []byte) []byte { return bytes.TrimFunc(bytes.TrimRight(b, "\r"), padding) }
 
 // padding are blanks, and what comes unseen with text that was copied from a page or a mail:
 // no-break space, zero-width space, marks of direction and of byte order.
@@ -115,17 +124,4 @@ func padding(r rune) bool {
 		return true
 	}
 	return false
-}
-
-// skipReturn passes over the CR of a line break, or of the end of the file.
-func skipReturn(b []byte, n int) int {
-	if n < len(b) && b[n] == '\r' && (n+1 == len(b) || b[n+1] == '\n') {
-		n++
-	}
-	return n
-}
-
-func atEnd(b []byte, n int, delimiter byte) bool {
-	n = skipReturn(b, n)
-	return n == len(b) || b[n] == delimiter || b[n] == '\n'
 }

@@ -1,22 +1,12 @@
 package provision
 
 import (
-	"encoding/csv"
-	"errors"
-	"io"
 	"slices"
-	"strings"
 	"testing"
 )
 
-// readCells reads one line, with its cells copied.
-func readCells(b string, delimiter byte) (list []string, n int, reason string) {
-	var c cells
-	n, reason, _ = c.read([]byte(b), delimiter)
-	for i := range c.len() {
-		list = append(list, c.of(string(c.text), i))
-	}
-	return list, n, reason
+func readCells(text string, delimiter byte) (list []string, n int, reason string) {
+	return new(cellReader).read([]byte(text), delimiter)
 }
 
 func TestCells(t *testing.T) {
@@ -34,6 +24,8 @@ func TestCells(t *testing.T) {
 		{" a b ;\tc\t; ", []string{"a b", "c", ""}, ""},
 		{`"a;b";"c""d";""`, []string{"a;b", `c"d`, ""}, ""},
 		{"\"a\r\nb\" ; \" c \"\r\nd", []string{"a\r\nb", " c "}, "d"},
+		{"\"a\nb\r\nc\";\"\r\n\"\nd", []string{"a\nb\r\nc", "\r\n"}, "d"},
+		{`"a ; ""b"" ; c" ;d`, []string{`a ; "b" ; c`, "d"}, ""},
 		{`""""`, []string{`"`}, ""},
 		{"a\rb;c", []string{"a\rb", "c"}, ""},
 		{"a,b\tc;d", []string{"a,b\tc", "d"}, ""},
@@ -43,7 +35,7 @@ func TestCells(t *testing.T) {
 			t.Errorf("%q is %q, %q, %s", tc.line, got, tc.line[n:], reason)
 		}
 	}
-	for line, want := range map[string]string{`a"b`: bareQuote, `"a"b`: afterQuote, `"a" "`: afterQuote, `"a`: openQuote, "\"a\nb\n": openQuote, `"a""`: openQuote, `a;"`: openQuote} {
+	for line, want := range map[string]string{`a"b`: bareQuote, `"a"b`: afterQuote, `"a" "`: afterQuote, `"a" "b"`: afterQuote, `"a`: openQuote, "\"a\nb\n": openQuote, `"a""`: openQuote, `a;"`: openQuote} {
 		if _, _, reason := readCells(line, ';'); reason != want {
 			t.Errorf("%q: %q, want %s", line, reason, want)
 		}
@@ -53,40 +45,17 @@ func TestCells(t *testing.T) {
 	}
 }
 
-// FuzzCells: what encoding/csv reads is what we read, but for blanks around
-// cells, and CRLF in quotes.
+// FuzzCells: a cell that AppendCell has written is read back unchanged, also beside one that has blanks around its quotes.
 func FuzzCells(f *testing.F) {
-	for _, s := range []string{"a;b\nc;d", "\"a\n;b\";c\r\n;", `a"b`, `"a"b`, "\"a\"\"b\"\n\n", " \"a\"", "\xff;\"\xff\""} {
+	for _, s := range []string{"a;b\nc;d", "\"a\n;b\";c\r\n;", `a"b`, " \"a\" ;", "\r\r\n", "\u00a0a"} {
 		f.Add(s)
 	}
-	f.Fuzz(func(t *testing.T, text string) {
-		r := csv.NewReader(strings.NewReader(text))
-		r.Comma, r.FieldsPerRecord = ';', -1
-		for rest := text; ; {
-			want, err := r.Read()
-			if err == io.EOF {
-				return
-			}
-			for rest != "" && (rest[0] == '\n' || strings.HasPrefix(rest, "\r\n") || rest == "\r") { // which csv passes over
-				_, n, _ := readCells(rest, ';')
-				rest = rest[n:]
-			}
-			got, n, reason := readCells(rest, ';')
-			if n > len(rest) || reason == "" && n == 0 {
-				t.Fatalf("%q: %d", rest, n)
-			}
-			rest = rest[n:]
-			var fault *csv.ParseError
-			if errors.As(err, &fault) {
-				return // blanks around quotes are allowed here alone
-			}
-			if reason != "" {
-				t.Fatalf("%q: %s, and csv reads %q", text, reason, want)
-			}
-			for i := range want {
-				if i >= len(got) || strings.Trim(strings.ReplaceAll(got[i], "\r\n", "\n"), " \t\r") != strings.Trim(want[i], " \t\r") {
-					t.Fatalf("%q: %q, and csv reads %q", text, got, want)
-				}
+	f.Fuzz(func(t *testing.T, cell string) {
+		for _, before := range []string{"x;", ` "x" ;`} {
+			line := string(AppendCell([]byte(before), cell)) + "\r\n"
+			got, n, reason := readCells(line+"next", ';')
+			if !slices.Equal(got, []string{"x", cell}) || n != len(line) {
+				t.Fatalf("%q is read as %q, up to byte %d: %s", line, got, n, reason)
 			}
 		}
 	})

@@ -39,7 +39,6 @@ func TestDetailsAsSpreadsheetsSaveThem(t *testing.T) {
 		"semicolons and decimal commas": german,
 		"byte order mark":               "\ufeff" + german,
 		"UTF-16 with tabs":              string(wide),
-		"Windows-1252":                  strings.NewReplacer("ü", "\xfc", "ß", "\xdf", "Kiel", "Kiel\xa0").Replace(german),
 		"commas and quotes": "ID,PATH,attr.address,attr.customer,latitude,longitude\n" +
 			`m1,Süd,"Große Straße 1, Kiel","004711 ","54,3233",-10.1228`,
 		"line break in a cell": strings.Replace(german, "Große Straße 1, Kiel", "\"Große Straße 1,\r\nKiel\"", 1),
@@ -50,7 +49,7 @@ func TestDetailsAsSpreadsheetsSaveThem(t *testing.T) {
 		if len(lines) != 1 || !reflect.DeepEqual(lines[0].Details, want) || lines[0].Device.Path != "Süd" {
 			t.Errorf("%s: %+v", name, lines)
 		}
-		if warned := len(r.Warnings()) > 0; len(r.Unknown()) > 0 || warned != (name == "Windows-1252") {
+		if len(r.Unknown()) > 0 || len(r.Warnings()) > 0 {
 			t.Errorf("%s: unknown columns %q, warnings %q", name, r.Unknown(), r.Warnings())
 		}
 	}
@@ -64,11 +63,7 @@ func TestInvalidDetails(t *testing.T) {
 		"m;;;54;10.122.800;": "longitude must be a number of degrees from -180 to 180",
 		"m;4,71123E+11;;;;":  "attr.a looks like a number that a spreadsheet has rounded",
 		"m;x;;;;y":           "attr.a appears again in column 6",
-		"m\xfc;x;;;;":        "endpoint id is not UTF-8",
-		"m;S\xfcd;Süd;;;":    "attr.a is not UTF-8",
-		"m;S\x81d;;;;":       "attr.a is not UTF-8",
 
-		"m;;\xcc\xee\xf1\xea\xe2\xe0;;;":        "attr.b is not UTF-8",
 		"m;" + strings.Repeat("ü", 65) + ";;;;": "attr.a has 130 bytes, but the limit is 128",
 	} {
 		lines, _ := readWithDetails(t, header+cells+"\nm;x;;0;0;x\n")

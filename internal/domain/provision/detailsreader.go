@@ -49,10 +49,9 @@ func (r *Reader) readDetails() (d Details, faults Faults) {
 	if len(r.header.details) == 0 {
 		return d, nil
 	}
-	text := string(r.cells.text)
 	values := map[string]string{} // the nonempty cells, by column name
 	for _, c := range r.header.details {
-		value := attributes.Normalize(r.cell(text, c.index))
+		value := attributes.Normalize(r.cell(c.index))
 		reason := ""
 		name, isAttribute := attributes.CutPrefix(c.name)
 		switch earlier := values[c.name]; {
@@ -62,7 +61,7 @@ func (r *Reader) readDetails() (d Details, faults Faults) {
 			reason = fmt.Sprintf("appears again in column %d with a different value", c.index+1)
 		case isAttribute && len(value) > attributes.MaxValue:
 			reason = fmt.Sprintf("has %d bytes, but the limit is %d", len(value), attributes.MaxValue)
-		case isAttribute && scientificNotation.MatchString(r.cells.of(text, c.index)):
+		case isAttribute && scientificNotation.MatchString(r.cells[c.index]):
 			reason = "looks like a number that a spreadsheet has rounded: format the column as text, " +
 				"and enter the values again"
 		case isAttribute && d.Attributes == nil:

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"unicode"
-	"unicode/utf8"
 )
 
 // ErrHeader is wrapped where the first line of a file does not name columns: no
@@ -66,9 +65,6 @@ const maxPreamble = 20
 // findHeader reads the first line that is a header. n is where it ends. If there is none,
 // the error is about the line that names the most columns.
 func findHeader(b []byte, o Options) (h header, n int, err error) {
-	if what := notText(b); what != "" {
-		return h, 0, fmt.Errorf("%w cannot be read, because the file is %s", ErrHeader, what)
-	}
 	most := -1
 	for range maxPreamble + 1 {
 		candidate, length, fault := parseHeader(b[n:], o)
@@ -86,21 +82,16 @@ func findHeader(b []byte, o Options) (h header, n int, err error) {
 // parseHeader reads the first line; the delimiter is the one that makes the most
 // names of columns out of it. n is where the line ends.
 func parseHeader(b []byte, o Options) (h header, n int, err error) {
-	if bytes.IndexByte(b[:firstLine(b)], 0) >= 0 {
-		return h, 0, fmt.Errorf("%w is not UTF-8: save the file as UTF-8", ErrHeader)
-	}
-	mark := len(b) - len(bytes.TrimPrefix(b, []byte("\xef\xbb\xbf")))
-	b = b[mark:]
-	var c cells
+	var csv cellReader
 	best, reason := 0, ""
 	for _, delimiter := range delimiters {
-		end, fault, _ := c.read(b, delimiter)
+		cells, end, fault := csv.read(b, delimiter)
 		if fault != "" {
 			reason = fault
 			continue
 		}
-		if candidate, known := c.header(delimiter); known > best {
-			h, n, best = candidate, mark+end, known
+		if candidate, known := headerOf(cells, delimiter); known > best {
+			h, n, best = candidate, end, known
 			h.known = known
 		}
 	}
@@ -121,12 +112,10 @@ func parseHeader(b []byte, o Options) (h header, n int, err error) {
 		"semicolons or tabs. %s", ErrHeader, usualHeader)
 }
 
-// header looks the cells up; known counts those that are columns.
-func (c *cells) header(delimiter byte) (h header, known int) {
+// headerOf looks the cells up; known counts those that are columns.
+func headerOf(cells []string, delimiter byte) (h header, known int) {
 	h.delimiter = delimiter
-	text := string(c.text)
-	for i := range c.len() {
-		name := recodeColumnName(c.of(text, i))
+	for i, name := range cells {
 		field, found := columnNames[plainName(name)]
 		switch {
 		case found:
@@ -139,7 +128,7 @@ func (c *cells) header(delimiter byte) (h header, known int) {
 			field, h.remark = -1, i+1
 		default:
 			field = -1
-			h.unknown = append(h.unknown, strings.ToValidUTF8(name, string(utf8.RuneError)))
+			h.unknown = append(h.unknown, name)
 		}
 		h.fields = append(h.fields, field)
 	}

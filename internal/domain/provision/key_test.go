@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"unicode/utf8"
 )
 
 const (
@@ -93,11 +94,11 @@ func TestFaultsQuoteNothing(t *testing.T) {
 		for _, value := range []string{secret, secret + "0", strings.Repeat(secret, 100), "coap://" + secret + "@h", "coap://h:" + secret, "\xff" + secret, "a\"" + secret} {
 			file := header + "\n" + strings.Repeat(value+",", strings.Count(header, ",")) + value + "\n"
 			r, err := NewReader(strings.NewReader(file), Options{})
-			if err != nil {
-				t.Fatal(err)
+			var line Line
+			if err == nil {
+				line, err = r.Next()
 			}
-			line, err := r.Next()
-			if err != nil || shows(line.Faults.Error()) {
+			if (err == nil) != utf8.ValidString(value) || shows(fmt.Sprint(line.Faults.Error(), err)) {
 				t.Errorf("%v, %v", line.Faults, err)
 			}
 			body, _ := json.Marshal(map[string]any{f.Name: value, "servers": []any{map[string]any{"uri": value, "security": map[string]any{"lwm2mPskKey": value, "securityMode": value}}}})

@@ -26,7 +26,7 @@ var badLines = []struct {
 	{func(int) string { return "first;NO_SEC;;;;;;" }, "endpoint id is already used in line 2"},
 	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;;;;UX;;", i) }, "bindingMode must be U, UQ or T"},
 	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;;;1h;;;", i) }, "registrationLifetime must be a whole number of seconds from 0 to 4294967295"},
-	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;;;;;\xcc\xee\xf1\xea\xe2\xe0;", i) }, "NAME is not UTF-8: save the file as UTF-8"},
+	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;;;;;a\"b;", i) }, bareQuote},
 	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;;;;;;;", i) }, "has too many columns: it has 9, but the header has 8"},
 	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;;;;;\"a\"b;", i) }, afterQuote},
 }
@@ -90,50 +90,6 @@ func TestLargeFile(t *testing.T) {
 	if number != most {
 		t.Errorf("%d lines", number)
 	}
-}
-
-// TestBoundedMemory: a file without names takes what the input takes.
-func TestBoundedMemory(t *testing.T) {
-	suite.Integration(t)
-	line := []byte(strings.Repeat("x", 100) + ";NO_SEC;y\n") // three columns: at fault
-	source := io.MultiReader(strings.NewReader("endpoint id;securityMode\n"), &repeated{line: line, left: 500_000})
-	r, err := NewReader(source, Options{MaxFile: 1 << 40})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for count := 0; ; count++ {
-		line, err := r.Next()
-		if err == io.EOF {
-			if count != 500_000 {
-				t.Errorf("%d lines", count)
-			}
-			break
-		}
-		if err != nil || len(line.Faults) != 1 {
-			t.Fatal(line.Faults, err)
-		}
-	}
-	if len(r.in.buf) > 4*MaxLine || cap(r.cells.text) > 2*MaxLine || len(r.earlier.endpoints) > 0 {
-		t.Errorf("%d and %d bytes, %d names", len(r.in.buf), cap(r.cells.text), len(r.earlier.endpoints))
-	}
-}
-
-// repeated is a line many times.
-type repeated struct {
-	line []byte
-	at   int
-	left int
-}
-
-func (r *repeated) Read(b []byte) (int, error) {
-	if r.left == 0 {
-		return 0, io.EOF
-	}
-	n := copy(b, r.line[r.at:])
-	if r.at += n; r.at == len(r.line) {
-		r.at, r.left = 0, r.left-1
-	}
-	return n, nil
 }
 
 func BenchmarkReader(b *testing.B) {

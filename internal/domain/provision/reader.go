@@ -2,12 +2,12 @@ package provision
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
-
-	"dormouse/internal/util/usertext"
 )
 
 // Bounds of a file, in bytes.
@@ -49,51 +49,54 @@ type Line struct {
 // that is wrong it goes on with the next line of text. A device that has the
 // endpoint or a PSK identity of an earlier good line is at fault.
 //
-// It holds 256 KiB of the file, and some 40 bytes for every name.
+// It holds the text of the file, and some 40 bytes for every name.
 type Reader struct {
-	in        input
-	header    header
-	rules     Rules
-	names     bool
-	partial   bool
-	isSheet   bool // the file is a converted worksheet
-	headerEnd int
-	number    int // of the next line of text
-	cells     cells
-	builder   builder
-	earlier   earlier
-	warnings  []string
+	text     []byte
+	offset   int // of the next line of text
+	header   header
+	rules    Rules
+	names    bool
+	partial  bool
+	isSheet  bool // the file is a converted worksheet
+	number   int  // of the next line of text
+	csv      cellReader
+	cells    []string // of the current line
+	builder  builder
+	earlier  earlier
+	warnings []string
 }
 
-// NewReader reads the header. ErrHeader says in a sentence what is wrong with
-// it; other errors are of r, or ErrTooLarge.
+// NewReader reads the file and its header. ErrHeader and ErrNotText say in a sentence what is wrong with
+// the file; other errors are of r, or ErrTooLarge.
 func NewReader(r io.Reader, o Options) (*Reader, error) {
-	if o.MaxFile == 0 {
-		o.MaxFile = MaxFile
-	}
-	reader := &Reader{in: newInput(usertext.Decode(r), o.MaxFile), rules: o.Rules, names: o.Names, partial: o.Partial, number: 1, earlier: newEarlier()}
-	window, err := reader.in.peek()
-	if !ended(window) {
-		switch err {
-		case nil:
-			return nil, fmt.Errorf("%w is longer than %d bytes", ErrHeader, MaxLine)
-		case io.EOF:
-		default:
-			return nil, err
-		}
-	}
-	mark := reader.readSheetMark(window)
-	header, n, err := findHeader(window[mark:], o)
+	limit := cmp.Or(o.MaxFile, MaxFile)
+	file, err := io.ReadAll(io.LimitReader(r, limit+1))
 	if err != nil {
 		return nil, err
 	}
-	reader.header, reader.headerEnd = header, mark+n
-	reader.take(window[:mark+n])
+	if int64(len(file)) > limit {
+		return nil, fmt.Errorf("%w: the limit is %d bytes", ErrTooLarge, limit)
+	}
+	text, err := decodeText(file, "")
+	if err != nil {
+		return nil, err
+	}
+	if firstLine(text) > MaxLine {
+		return nil, fmt.Errorf("%w is longer than %d bytes", ErrHeader, MaxLine)
+	}
+	reader := &Reader{text: text, rules: o.Rules, names: o.Names, partial: o.Partial, number: 1, earlier: newEarlier()}
+	reader.take(reader.readSheetMark(text))
+	header, n, err := findHeader(reader.window(), o)
+	if err != nil {
+		return nil, err
+	}
+	reader.header = header
+	reader.take(n)
 	return reader, nil
 }
 
-// HeaderEnd is where the first line after the header begins, in the bytes that Decode returns.
-func (r *Reader) HeaderEnd() int { return r.headerEnd }
+// Offset is where the next line begins, in the text that Decode returns for the file.
+func (r *Reader) Offset() int { return r.offset }
 
 // Unknown are the columns that are no fields, in order. They are passed over, and whoever
 // sent the file should be told. A column without a name is one of them once a line with text in it was read;
@@ -102,6 +105,13 @@ func (r *Reader) Unknown() []string { return r.header.unknown }
 
 // Warnings say what was passed over in the cells of the lines that were read, each once.
 func (r *Reader) Warnings() []string { return r.warnings }
+
+// warn adds a text to the file's warnings, unless they already include it.
+func (r *Reader) warn(text string) {
+	if !slices.Contains(r.warnings, text) {
+		r.warnings = append(r.warnings, text)
+	}
+}
 
 // Columns are those that are fields or details, by their names in the table, in order.
 func (r *Reader) Columns() (names []string) {
@@ -115,72 +125,45 @@ func (r *Reader) Columns() (names []string) {
 	return names
 }
 
-// Next is the next line that is not blank; io.EOF behind the last. Any other
-// error ends the file, and the lines before it hold.
+// Next is the next line that is not blank; io.EOF behind the last.
 func (r *Reader) Next() (Line, error) {
-	for {
-		window, err := r.in.peek()
-		if len(window) == 0 && err != nil {
-			return Line{}, err
-		}
+	for r.offset < len(r.text) {
 		line := Line{Number: r.number}
-		n, reason, open := r.cells.read(window, r.header.delimiter)
-		if reason == "" && (n < len(window) || window[n-1] == '\n' || err == io.EOF) {
-			r.take(window[:n])
-			if r.read(&line) {
-				return line, nil
-			}
-			continue
+		n, reason := r.readRecord()
+		if reason != "" {
+			r.take(firstLine(r.text[r.offset:]))
+			line.Faults = Faults{{Reason: reason}}
+			return line, nil
 		}
-		if reason, err = r.pass(window, reason, open, err); err != nil {
-			return Line{}, err
+		r.take(n)
+		if r.read(&line) {
+			return line, nil
 		}
-		line.Faults = Faults{{Reason: reason}}
-		return line, nil
 	}
+	return Line{}, io.EOF
 }
 
-// pass goes on behind the first line of text, with which the cells cannot be
-// read, and says why. end is what keeps the window from being full.
-func (r *Reader) pass(window []byte, reason string, open bool, end error) (string, error) {
-	incomplete := reason == "" || open || !ended(window)
+// readRecord sets the cells to those of the next record, and returns its length, or the reason why it is invalid.
+func (r *Reader) readRecord() (n int, reason string) {
+	window := r.window()
+	r.cells, n, reason = r.csv.read(window, r.header.delimiter)
+	isCut := len(window) > MaxLine
 	switch {
-	case incomplete && end != nil && end != io.EOF: // the rest is not to be had
-		return "", end
-	case end == nil && !ended(window):
-		return fmt.Sprintf("is longer than the limit of %d bytes", MaxLine), r.skip()
-	case end == nil && open:
-		reason = fmt.Sprintf("has a quote that is not closed within %d bytes", MaxLine)
-	case end == nil && reason == "":
-		reason = fmt.Sprintf("is longer than the limit of %d bytes", MaxLine)
+	case firstLine(window) > MaxLine, reason == "" && n > MaxLine:
+		return n, fmt.Sprintf("is longer than the limit of %d bytes", MaxLine)
+	case reason == openQuote && isCut:
+		return n, fmt.Sprintf("has a quote that is not closed within %d bytes", MaxLine)
 	}
-	r.take(window[:firstLine(window)])
-	return reason, nil
+	return n, reason
 }
 
-// take is done with lines of text at the front of the window.
-func (r *Reader) take(lines []byte) {
-	r.number += bytes.Count(lines, []byte{'\n'})
-	r.in.discard(len(lines))
-}
+// window returns enough of the unread text to hold a record, or to show that it exceeds MaxLine.
+func (r *Reader) window() []byte { return r.text[r.offset:min(r.offset+MaxLine+1, len(r.text))] }
 
-// skip passes over a line of text of any length.
-func (r *Reader) skip() error {
-	for {
-		window, err := r.in.peek()
-		switch n := firstLine(window); {
-		case n > 0 && window[n-1] == '\n':
-			r.take(window[:n])
-			return nil
-		case err != nil:
-			r.take(window)
-			if err == io.EOF {
-				return nil
-			}
-			return err
-		}
-		r.take(window)
-	}
+// take is done with the next n bytes of the text.
+func (r *Reader) take(n int) {
+	r.number += bytes.Count(r.text[r.offset:r.offset+n], []byte{'\n'})
+	r.offset += n
 }
 
 // firstLine is the length of the first line of text with its break, or of all.
@@ -191,36 +174,21 @@ func firstLine(b []byte) int {
 	return len(b)
 }
 
-// ended says that the first line of text is there with its break.
-func ended(b []byte) bool { return bytes.IndexByte(b, '\n') >= 0 }
-
 // read makes a device, or faults, out of the cells; false for a blank line.
 func (r *Reader) read(line *Line) bool {
-	c := &r.cells
-	if len(c.text) == 0 {
+	if !slices.ContainsFunc(r.cells, func(cell string) bool { return cell != "" }) {
 		return false
 	}
 	if r.isSheet {
 		r.restoreRow()
 	}
-	if c.bad >= 0 {
-		r.recodeWindows1252()
-	}
 	switch columns := len(r.header.fields); {
-	case c.bad >= 0:
-		f := Fault{Column: r.header.detailAt(c.bad), Reason: "is not UTF-8: save the file as UTF-8"}
-		if i := c.bad; i < columns && r.header.fields[i] >= 0 {
-			field := &devices.columns[r.header.fields[i]]
-			f.Column, f.Name = field.Column, field.Name
-		}
-		line.Faults = Faults{f}
-		return true
-	case c.len() != columns:
+	case len(r.cells) != columns:
 		what := "few"
-		if c.len() > columns {
+		if len(r.cells) > columns {
 			what = "many"
 		}
-		line.Faults = Faults{{Reason: fmt.Sprintf("has too %s columns: it has %d, but the header has %d", what, c.len(), columns)}}
+		line.Faults = Faults{{Reason: fmt.Sprintf("has too %s columns: it has %d, but the header has %d", what, len(r.cells), columns)}}
 		return true
 	case r.isSheet && r.rejectFaultyCells(line):
 		return true
@@ -248,7 +216,7 @@ func (r *Reader) read(line *Line) bool {
 		return true
 	}
 	line.Device, line.Details = b.device, details
-	line.Suspended = r.header.remark > 0 && marksSuspension(c.of(string(c.text), r.header.remark-1))
+	line.Suspended = r.header.remark > 0 && marksSuspension(r.cells[r.header.remark-1])
 	r.earlier.add(&b.device, line.Number)
 	return true
 }
@@ -256,10 +224,9 @@ func (r *Reader) read(line *Line) bool {
 // fill sets the fields that have text. A field may have two columns: they must
 // agree, or one be empty.
 func (r *Reader) fill(b *builder) {
-	text := string(r.cells.text)
 	var given uint64
 	for i, field := range r.header.fields {
-		s := r.cell(text, i)
+		s := r.cell(i)
 		if field == unnamed && s != "" {
 			r.header.fields[i] = -1
 			r.header.unknown = append(r.header.unknown, fmt.Sprintf("column %d, which has no name", i+1))
@@ -284,24 +251,24 @@ func (r *Reader) fill(b *builder) {
 			set(b, c, &b.device, "", s)
 			continue
 		}
-		if first := r.first(text, field); first != s {
+		if first := r.first(field); first != s {
 			b.about(c.Name, r.twice(field, i))
 		}
 	}
 }
 
 // cell is the text of a cell, without what Guard added if the line's remark says that it did.
-func (r *Reader) cell(text string, i int) string {
-	if n := r.header.remark; n > 0 && strings.HasPrefix(r.cells.of(text, n-1), guardedRemark) {
-		return Unguard(r.cells.of(text, i))
+func (r *Reader) cell(i int) string {
+	if n := r.header.remark; n > 0 && strings.HasPrefix(r.cells[n-1], guardedRemark) {
+		return Unguard(r.cells[i])
 	}
-	return r.cells.of(text, i)
+	return r.cells[i]
 }
 
 // first is the text of the first column of a field that has any.
-func (r *Reader) first(text string, field int) string {
+func (r *Reader) first(field int) string {
 	for i, f := range r.header.fields {
-		if s := r.cell(text, i); f == field && s != "" {
+		if s := r.cell(i); f == field && s != "" {
 			return s
 		}
 	}

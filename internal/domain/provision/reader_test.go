@@ -86,9 +86,7 @@ func TestHeaders(t *testing.T) {
 		{"endpoint id\ne\n", "has no column securityMode"},
 		{"name;type\n", "has no column endpoint id and no column securityMode"},
 		{"\"endpoint id;securityMode\ne;NO_SEC", "never closed"},
-		{"en\x00d", "not UTF-8"},
 		{"\xff\xfee\x00n\x00", "contains no known column"},
-		{"PK\x03\x04\x14\x00", "workbook"},
 		{"title\nendpoint id;securityMode;name\re;NO_SEC;x\r", "not with CR alone"},
 		{long + ";endpoint id\n", "longer than"},
 		{"endpoint id;securityMode" + strings.Repeat(";x", MaxColumns) + "\n", "has 258 columns, but the limit is 256"},
@@ -101,8 +99,8 @@ func TestHeaders(t *testing.T) {
 	if r, err := NewReader(strings.NewReader(suggested), Options{}); err != nil || len(r.Unknown()) > 0 {
 		t.Errorf("the header that errors suggest: %v", err)
 	}
-	r, err := NewReader(strings.NewReader("ID;a\x81b;;ID;securityMode"), Options{})
-	if err != nil || !slices.Equal(r.Unknown(), []string{"a\uFFFDb"}) {
+	r, err := NewReader(strings.NewReader("ID;aßb;;ID;securityMode"), Options{})
+	if err != nil || !slices.Equal(r.Unknown(), []string{"aßb"}) {
 		t.Error(err)
 	}
 	if _, err := r.Next(); err != io.EOF {
@@ -139,9 +137,6 @@ func TestBadLines(t *testing.T) {
 		{"e;PSK;i;0g;x\n", "lwm2m psk_key must contain only hex digits; disableTimeout must be a whole number of seconds from 0 to 4294967295"},
 		{"e;NO_SEC;;\n", "has too few columns: it has 4, but the header has 5"},
 		{"e;NO_SEC;;;;\n", "has too many columns: it has 6, but the header has 5"},
-		{"e\xff;NO_SEC;;;\n", "endpoint id is not UTF-8: save the file as UTF-8"},
-		{"e;NO_SEC;;;;\xff\n", "is not UTF-8: save the file as UTF-8"},
-		{"\xc3;\xa9;;;\n", "endpoint id is not UTF-8: save the file as UTF-8"},
 		{"a\"b;NO_SEC;;;\n", bareQuote},
 		{"\"a\"b;NO_SEC;;;\n", afterQuote},
 		{"\"a;NO_SEC;;;\n", openQuote},
@@ -207,39 +202,38 @@ func TestFaultyLine(t *testing.T) {
 	}
 }
 
-// TestCutFiles: a line that is cut by an error is no line.
+// TestCutFiles: no line is read from a file that is incomplete or too large.
 func TestCutFiles(t *testing.T) {
 	const file = "endpoint id;securityMode\ne1;NO_SEC\n\"e2\";NO_SEC\ne3;NO_SEC\n"
-	for cut := len("endpoint id;securityMode\n"); cut <= len(file); cut++ {
-		var want []string
-		for i, line := range strings.SplitAfter(file[:cut], "\n") {
-			if i > 0 && strings.HasSuffix(line, "\n") {
-				want = append(want, fmt.Sprintf("%d e%d", i+1, i))
-			}
-		}
+	for cut := 1; cut < len(file); cut++ {
 		got, err := readAll(t, io.MultiReader(strings.NewReader(file[:cut]), iotest.ErrReader(errBroken)), Options{})
-		if !errors.Is(err, errBroken) || !slices.Equal(got, want) {
+		if !errors.Is(err, errBroken) || got != nil {
 			t.Errorf("cut at %d: %q, %v", cut, got, err)
 		}
-		if cut == len(file) {
-			continue
-		}
-		if got, err = readAll(t, strings.NewReader(file), Options{MaxFile: int64(cut)}); !errors.Is(err, ErrTooLarge) || !slices.Equal(got, want) {
+		got, err = readAll(t, strings.NewReader(file), Options{MaxFile: int64(cut)})
+		if !errors.Is(err, ErrTooLarge) || got != nil {
 			t.Errorf("at most %d: %q, %v", cut, got, err)
 		}
 	}
 	if got, err := readAll(t, strings.NewReader(file), Options{MaxFile: int64(len(file))}); err != io.EOF || len(got) != 3 {
 		t.Error(got, err)
 	}
-	if _, err := readAll(t, idle{}, Options{}); !errors.Is(err, io.ErrNoProgress) {
-		t.Error(err)
-	}
 }
 
-// idle reads nothing, for ever.
-type idle struct{}
-
-func (idle) Read([]byte) (int, error) { return 0, nil }
+func TestFilesThatAreNotText(t *testing.T) {
+	for file, want := range map[string]string{
+		"ID;securityMode\na;NO_SEC\nKr\xeata;NO_SEC\n": "line 3 is not valid UTF-8: save the file as UTF-8, or name its encoding",
+		"ID;securityMode;Stra\xdfe\n":                  "line 1 is not valid UTF-8",
+		"I\x00D\x00":                                   "line 1 is not valid UTF-8",
+		"PK\x03\x04\x14\x00":                           "workbook",
+		"\x1f\x8b\x08":                                 "gzip",
+	} {
+		_, err := NewReader(strings.NewReader(file), Options{})
+		if !errors.Is(err, ErrNotText) || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want %q", file, err, want)
+		}
+	}
+}
 
 func TestTemplates(t *testing.T) {
 	for kind, want := range map[string]Device{
@@ -285,16 +279,16 @@ func FuzzReader(f *testing.F) {
 		text, _ := Template(kind)
 		f.Add(text)
 	}
-	f.Add([]byte("ID,securityMode\na,NO_SEC\n\"b\n,NO_SEC\nc,\"NO_SEC\"x\n\xff,\n"))
+	f.Add([]byte("ID,securityMode\na,NO_SEC\n\"b\n,NO_SEC\nc,\"NO_SEC\"x\n,\n"))
 	f.Fuzz(func(t *testing.T, file []byte) {
 		r, err := NewReader(strings.NewReader(string(file)), Options{})
 		if err != nil {
-			if !errors.Is(err, ErrHeader) {
+			if !errors.Is(err, ErrHeader) && !errors.Is(err, ErrNotText) {
 				t.Error(err)
 			}
 			return
 		}
-		breaks := strings.Count(string(file), "\n")
+		breaks := strings.Count(string(r.text), "\n")
 		for last := 1; ; {
 			line, err := r.Next()
 			if err == io.EOF {

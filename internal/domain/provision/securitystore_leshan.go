@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"strings"
-	"unicode/utf8"
 )
 
 // Leshan reads a security store of Eclipse Leshan: the JSON that GET
@@ -20,7 +19,11 @@ func Leshan(file []byte, rules Rules) (*SecurityStore, error) {
 		s.entry = f.next
 		return s, err
 	}
-	f, err := openJSON(file)
+	text, err := decodeText(file, "")
+	if err != nil {
+		return nil, err
+	}
+	f, err := openJSON(text)
 	s.entry = f.next
 	return s, err
 }
@@ -33,13 +36,11 @@ type leshanJSON struct {
 }
 
 func openJSON(file []byte) (*leshanJSON, error) {
-	file = bytes.TrimLeft(bytes.TrimPrefix(file, []byte("\xef\xbb\xbf")), " \t\r\n")
+	file = bytes.TrimLeft(file, " \t\r\n")
 	f := &leshanJSON{decoder: json.NewDecoder(bytes.NewReader(file))}
 	switch {
 	case len(file) == 0:
 		return f, malformed("is empty")
-	case !utf8.Valid(file): // whose characters would be replaced, those of identities too
-		return f, malformed("is not UTF-8: save it as UTF-8")
 	case file[0] == '[':
 		f.array = true
 		_, _ = f.decoder.Token() // which it is

@@ -61,8 +61,9 @@ func TestLeshan(t *testing.T) {
 		`[{"endpoint":"a"}`:                     "1 a NO_SEC \"\" \nsecuritystore: the file ends in the middle of a list\n",
 		`[{"endpoint":"a"},{"endpoint":"secret`: "1 a NO_SEC \"\" \nsecuritystore: the file contains invalid JSON after byte 18, in device 2\n",
 		"":                                      "securitystore: the file is empty\n",
-		`[{"endpoint":"caf` + "\xe9" + `"}]`:    "securitystore: the file is not UTF-8: save it as UTF-8\n",
-		"a;b\n":                                 "securitystore: the file is not a Leshan security store: it is neither JSON nor a Java serialization stream\n",
+		`[{"endpoint":"caf` + "\xe9" + `"}]`: "provision: the file cannot be read, because line 1 is not valid UTF-8: save the file as UTF-8, " +
+			"or name its encoding, such as windows-1252 (Western Europe) or windows-1250 (Central Europe)\n",
+		"a;b\n": "securitystore: the file is not a Leshan security store: it is neither JSON nor a Java serialization stream\n",
 	} {
 		if got := read(Leshan([]byte(file), Rules{})); got != want {
 			t.Errorf("%s\n got %s\nwant %s", file, got, want)
@@ -83,7 +84,7 @@ func TestJavaStream(t *testing.T) {
 		t.Errorf("got %s\nwant %s", got, want)
 	}
 	for n := range file { // an end in the middle is told, whatever was read before
-		if got := read(Leshan(file[:n], Rules{})); !strings.Contains(got, "securitystore: the file ") {
+		if got := read(Leshan(file[:n], Rules{})); !strings.Contains(got, ": the file ") {
 			t.Fatalf("%d bytes: %s", n, got)
 		}
 	}

@@ -14,10 +14,11 @@ import (
 // An account of a bootstrap server says how the device connects to it, so it becomes the
 // bootstrap account of the device; the addresses of other servers stay as they are.
 func Wakaama(file []byte, rules Rules) (*SecurityStore, error) {
-	if bytes.IndexByte(file, 0) >= 0 {
-		return nil, malformed("is not UTF-8: save it as UTF-8")
+	text, err := decodeText(file, "")
+	if err != nil {
+		return nil, err
 	}
-	w, err := parseINI(bytes.TrimPrefix(file, []byte("\xef\xbb\xbf")))
+	w, err := parseINI(text)
 	s := &SecurityStore{judge: NewJudge(rules), entry: w.next}
 	return s, err
 }

@@ -2,6 +2,7 @@ package provision
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 	"unicode"
 )
@@ -90,20 +91,17 @@ func (r *Reader) readSheetMark(head []byte) int {
 // restoreRow restores the line breaks in the current line of a sheet file. It also gives the line and the header the
 // same number of cells, because a sheet file omits the empty cells at the end of a row.
 func (r *Reader) restoreRow() {
-	c := &r.cells
-	for i, b := range c.text {
-		if b == SheetLineBreak {
-			c.text[i] = '\n'
-		}
+	for i, cell := range r.cells {
+		r.cells[i] = strings.ReplaceAll(cell, string(SheetLineBreak), "\n")
 	}
-	for c.len() < len(r.header.fields) {
-		c.close(nil)
+	for len(r.cells) < len(r.header.fields) {
+		r.cells = append(r.cells, "")
 	}
 	further := unnamed
 	if r.names {
 		further = -1
 	}
-	for len(r.header.fields) < min(c.len(), MaxColumns) {
+	for len(r.header.fields) < min(len(r.cells), MaxColumns) {
 		r.header.fields = append(r.header.fields, further)
 	}
 }
@@ -111,13 +109,12 @@ func (r *Reader) restoreRow() {
 // rejectFaultyCells gives the line a fault for each CellFault in a column that is imported, and reports whether there
 // is any.
 func (r *Reader) rejectFaultyCells(line *Line) bool {
-	if bytes.IndexByte(r.cells.text, SheetFaultMark) < 0 {
+	if !slices.ContainsFunc(r.cells, func(cell string) bool { return strings.ContainsRune(cell, SheetFaultMark) }) {
 		return false
 	}
-	text := string(r.cells.text)
 	valid := builder{rules: r.rules}
 	for i, field := range r.header.fields {
-		cell := r.cell(text, i)
+		cell := r.cell(i)
 		fault := Fault{Column: r.header.detailAt(i)}
 		if field >= 0 {
 			fault.Column = devices.columns[field].Column

@@ -13,12 +13,16 @@ import (
 // ErrNotText is wrapped by the errors of Decode.
 var ErrNotText = errors.New("provision: the file cannot be read")
 
-// Decode returns the text of a file of devices in UTF-8 (see textfile.DecodeAs). The argument encoding may be empty.
-// Leshan's binary security store is returned unchanged.
+// Decode returns an uploaded file of devices as UTF-8 text (see textfile.DecodeAs), except for Leshan's binary
+// security store, which it returns unchanged. The argument encoding may be empty.
 func Decode(file []byte, encoding string) ([]byte, error) {
 	if bytes.HasPrefix(file, javaMagic) {
 		return file, nil
 	}
+	return decodeText(file, encoding)
+}
+
+func decodeText(file []byte, encoding string) ([]byte, error) {
 	if what := notText(file); what != "" {
 		return nil, fmt.Errorf("%w, because it is %s", ErrNotText, what)
 	}

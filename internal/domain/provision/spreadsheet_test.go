@@ -21,7 +21,6 @@ func TestSpreadsheets(t *testing.T) {
 		"plain": file, "mark": "\ufeff" + file, "little": wide(unicode.LittleEndian), "big": wide(unicode.BigEndian),
 		"separator": "sep=;\r\n" + file, "both": "\ufeffsep=;\r\n" + file,
 		"title":       "Name;Meters of \"South\";;\r\n;;;\r\n\r\n" + file,
-		"no mark":     wide(unicode.LittleEndian)[2:],
 		"Macintosh":   strings.ReplaceAll(file, "\n", ""),
 		"two returns": strings.ReplaceAll(file, "\r", "\r\r"),
 		"bars":        strings.ReplaceAll(file, ";", "|"),
@@ -94,15 +93,5 @@ func TestNewBootstrapKeyKeepsAGeneratedKey(t *testing.T) {
 	got, _, err := stored.Change(change, Rules{})
 	if err != nil || len(columns) != 1 || !got.PSKKey.Equal(stored.PSKKey) || !got.BootstrapPSKKey.Equal(line.BootstrapPSKKey) {
 		t.Errorf("columns %q, %v", columns, err)
-	}
-}
-
-func TestHeaderInWindows1252(t *testing.T) {
-	r, err := NewReader(strings.NewReader("endpoint id;securityMode\xa0;Stra\xdfe\n"), Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := strings.Join(r.Unknown(), ","); got != "Straße" {
-		t.Errorf("the unknown columns are %q", got)
 	}
 }

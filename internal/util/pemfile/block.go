@@ -5,15 +5,14 @@
 package pemfile
 
 import (
-	"bytes"
 	"encoding/base64"
-	"encoding/binary"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"regexp"
 	"strings"
-	"unicode/utf16"
+
+	"dormouse/codec/textfile"
 )
 
 // MaxSize is the maximum size of an input, in bytes.
@@ -42,7 +41,11 @@ func readBlocks(data []byte) ([]block, error) {
 	if isDER(data) {
 		return []block{{der: data}}, nil
 	}
-	text := escapedEnds.Replace(decodeText(data))
+	text, err := Text(data)
+	if err != nil {
+		return nil, err
+	}
+	text = escapedEnds.Replace(text)
 	lines := boundary.FindAllStringSubmatchIndex(text, -1)
 	if len(lines) == 0 {
 		return readBare(text)
@@ -79,11 +82,15 @@ func isDER(data []byte) bool {
 
 // Text converts the contents of a file to a string that can be embedded in JSON, and that this package
 // parses like the original. Binary DER is encoded as base64.
-func Text(data []byte) string {
+func Text(data []byte) (string, error) {
 	if isDER(data) {
-		return base64.StdEncoding.EncodeToString(data)
+		return base64.StdEncoding.EncodeToString(data), nil
 	}
-	return decodeText(data)
+	text, err := textfile.Decode(data)
+	if err != nil {
+		return "", fmt.Errorf("the input is neither PEM nor DER, because %w", err)
+	}
+	return string(text), nil
 }
 
 // readBare decodes text without PEM boundary lines as DER in hex or base64.
@@ -110,22 +117,3 @@ func decodeBase64(text string) ([]byte, error) {
 }
 
 func withoutSpace(text string) string { return strings.Join(strings.Fields(text), "") }
-
-// decodeText returns data as a UTF-8 string without a byte order mark. It converts UTF-16, because
-// Windows PowerShell saves redirected output in that encoding.
-func decodeText(data []byte) string {
-	var order binary.ByteOrder
-	switch {
-	case bytes.HasPrefix(data, []byte{0xff, 0xfe}):
-		order = binary.LittleEndian
-	case bytes.HasPrefix(data, []byte{0xfe, 0xff}):
-		order = binary.BigEndian
-	default:
-		return strings.TrimPrefix(string(data), "\ufeff")
-	}
-	units := make([]uint16, len(data)/2-1)
-	for i := range units {
-		units[i] = order.Uint16(data[2+2*i:])
-	}
-	return string(utf16.Decode(units))
-}

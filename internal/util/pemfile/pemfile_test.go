@@ -65,7 +65,7 @@ func TestSavedForms(t *testing.T) {
 		if got, err := Chain([]byte(data)); err != nil || len(got) != 1 || !got[0].Equal(p.Certificate) {
 			t.Errorf("certificate, %s: %v", form, err)
 		}
-		if _, err := Chain([]byte(strings.ToValidUTF8(Text([]byte(data)), "?"))); err != nil {
+		if _, err := Chain([]byte(strings.ToValidUTF8(must(Text([]byte(data))), "?"))); err != nil {
 			t.Errorf("certificate as text, %s: %v", form, err)
 		}
 	}

@@ -3,6 +3,7 @@ package s3
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io/fs"
 	"maps"
 	"os"
@@ -10,8 +11,7 @@ import (
 	"regexp"
 	"strings"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"dormouse/codec/textfile"
 )
 
 // profile holds the settings of one profile in the shared AWS files. The client's own reader is not used, because it
@@ -31,7 +31,10 @@ func loadProfile(getenv func(string) string) profile {
 		}
 		text, err := os.ReadFile(file)
 		if err == nil {
-			text, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), text)
+			text, err = textfile.Decode(text)
+			if err != nil {
+				err = fmt.Errorf("%s: %w", file, err)
+			}
 		}
 		if !errors.Is(err, fs.ErrNotExist) {
 			p.unreadable = errors.Join(p.unreadable, err)

@@ -62,7 +62,7 @@ func (w *worker) bulk(ctx context.Context) error {
 		return w.end("")
 	case ctx.Err() != nil:
 		return ctx.Err()
-	case errors.Is(err, provision.ErrHeader), errors.Is(err, provision.ErrTooLarge), isFile(err), errors.Is(err, errSealed):
+	case errors.Is(err, provision.ErrHeader), errors.Is(err, provision.ErrNotText), errors.Is(err, provision.ErrTooLarge), isFile(err), errors.Is(err, errSealed):
 		return w.end(sentence(err))
 	default:
 		return err
@@ -73,7 +73,8 @@ func (w *worker) bulk(ctx context.Context) error {
 func (w *worker) begin(ctx context.Context, j *connector.Job, under chan<- slot, lines *sync.WaitGroup) error {
 	f := &file{state: w.o.Env.State, seal: w.o.Env.Seal, id: w.id, pieces: j.Pieces}
 	from, err := open(j, f, w.devices.Rules())
-	if csv, is := from.(*provision.Reader); is && err == nil {
+	csv, isCSV := from.(*provision.Reader)
+	if isCSV && err == nil {
 		w.unknown = few(csv.Unknown())
 		defer func() { w.all, w.warned = few(csv.Unknown()), csv.Warnings() }()
 	}
@@ -83,6 +84,9 @@ func (w *worker) begin(ctx context.Context, j *connector.Job, under chan<- slot,
 			continue
 		}
 		s := slot{make(chan connector.Outcome, 1), f.read}
+		if isCSV {
+			s.read = uint64(csv.Offset())
+		}
 		select {
 		case under <- s: // there is room: at most so many are under way
 		case <-ctx.Done():

@@ -1,7 +1,6 @@
 package pki
 
 import (
-	"bytes"
 	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -9,15 +8,14 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/asn1"
-	"io"
 	"math/big"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"dormouse/codec/textfile"
 	"dormouse/internal/util/pemfile"
-	"dormouse/internal/util/usertext"
 	"dormouse/node/api/access"
 )
 
@@ -56,7 +54,7 @@ func (s *Service) RevokeAndCount(ctx context.Context, by *access.Principal, file
 func (t *tenantTrust) entriesOfFile(file []byte) ([]entry, error) {
 	lists, notLists := pemfile.RevocationLists(file)
 	certificates, notCertificates := pemfile.PresentedCertificates(file)
-	text := pemfile.Text(file)
+	text, _ := pemfile.Text(file) // if the file is not text, the reader of its format says so below
 	isDER := len(file) > 1 && file[0] == 0x30 && file[1] > 0x80
 	switch isNeither := notLists != nil && notCertificates != nil; {
 	case isNeither && !isDER && !strings.Contains(text, "-----"):
@@ -208,8 +206,11 @@ func splitSerialLine(line string) (serial, date string) {
 // parseSerialFile parses a CSV file in which each line has a serial number and an optional date. The
 // file may begin with a header line. saysHex reports whether the header declares the numbers to be hex.
 func parseSerialFile(file []byte) (list []Revocation, saysHex bool, err error) {
-	text, _ := io.ReadAll(usertext.Decode(bytes.NewReader(file))) // cannot fail: it reads from memory
-	for i, line := range strings.Split(strings.TrimPrefix(string(text), "\ufeff"), "\n") {
+	text, err := textfile.Decode(file)
+	if err != nil {
+		return nil, false, unprocessable("The file cannot be read, because %v.", err)
+	}
+	for i, line := range strings.Split(string(text), "\n") {
 		serial, date := splitSerialLine(line)
 		if len(list) == 0 && serialHeader.MatchString(serial+","+date) || serial == "" && date == "" {
 			saysHex = saysHex || strings.HasSuffix(strings.ToLower(serial), "hex")

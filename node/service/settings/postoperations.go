@@ -11,6 +11,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
+	"dormouse/codec/textfile"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
@@ -169,7 +170,7 @@ func restoreSecrets(text, stored string, registry *model.Registry) string {
 // plainLines normalizes a text for storage. It removes a byte order mark and trailing white space, and
 // converts CRLF line endings to LF.
 func plainLines(text string) string {
-	return strings.TrimRight(strings.ReplaceAll(strings.TrimPrefix(text, "\ufeff"), "\r\n", "\n"), " \t\n")
+	return strings.TrimRight(strings.ReplaceAll(textfile.TrimMark(text), "\r\n", "\n"), " \t\n")
 }
 
 // CheckPostOperations returns the faults in a text of post-registration commands, line by line, without

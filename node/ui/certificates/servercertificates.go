@@ -59,20 +59,33 @@ func showServerCertificates(v *web.Visit) (web.View, error) {
 }
 
 func addServerCertificate(v *web.Visit) (string, error) {
-	chain, err := formFileBytes(v, "certificate")
+	chain, err := formPEMFile(v, "certificate")
 	if err != nil {
 		return "", err
 	}
-	key, err := formFileBytes(v, "key")
+	key, err := formPEMFile(v, "key")
 	if err != nil {
 		return "", err
 	}
 	wanted := pki.NewServerCertificate{
 		Name: v.FormText("name"), Server: pki.Server(v.FormText("server")),
 		Hosts:       strings.Fields(strings.ReplaceAll(v.FormText("hosts"), ",", " ")),
-		Certificate: pemfile.Text(chain), PrivateKey: pemfile.Text(key),
+		Certificate: chain, PrivateKey: key,
 	}
 	return serverCertificatesAddress + "?saved", v.Do(http.MethodPost, pki.ServerCertificatesPath, wanted, nil)
+}
+
+// formPEMFile returns an uploaded certificate or key as text that can be sent in JSON.
+func formPEMFile(v *web.Visit, field string) (string, error) {
+	file, err := formFileBytes(v, field)
+	if err != nil {
+		return "", err
+	}
+	text, err := pemfile.Text(file)
+	if err != nil {
+		return "", web.InvalidInput("The file of the " + field + " cannot be used: " + err.Error() + ".")
+	}
+	return text, nil
 }
 
 // serverCertificateStep returns a page that asks for confirmation and then sends an API request about one server

@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 
 	"modernc.org/quickjs"
+
+	"dormouse/codec/textfile"
 )
 
 const (
@@ -68,7 +70,7 @@ func compile(source string) ([]byte, error) {
 		return nil, err
 	}
 	defer vm.Close()
-	source = lineEnds.Replace(strings.TrimPrefix(source, "\ufeff"))
+	source = lineEnds.Replace(textfile.TrimMark(source))
 	code, err := vm.Compile(source, quickjs.EvalGlobal)
 	return code, explainSyntaxError(err, source)
 }
