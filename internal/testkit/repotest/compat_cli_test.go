@@ -112,8 +112,7 @@ func listBenchCommands(t *testing.T, b build) surface {
 	run, found := runnerOf(t, b, "dormouse-bench"), surface{}
 	for _, command := range findNames(commandInHelp, run("help")) {
 		found.add("command dormouse-bench", command)
-		_, flags, _ := strings.Cut(run(command, "--help"), "\nflags:\n")
-		for _, flag := range findNames(definedFlag, flags) {
+		for _, flag := range findNames(definedFlag, run(command, "--help")) {
 			found.add("flag dormouse-bench", command, "--"+flag)
 		}
 	}
