@@ -20,6 +20,6 @@
 // NAT makes it, sends from address after address.
 //
 // The devices understand nothing but the start of an observation: package
-// device has those that do. They are not the devices of scenario/virtual, which
-// need 10 to 30 % more CPU for an exchange and keep no audit of nonces.
+// device has those that do. docs/decisions/load-generators.md explains
+// why they are separate from the devices of scenario/virtual.
 package load

@@ -36,7 +36,7 @@ func (r *runner) million(ctx context.Context) error {
 			return err
 		}
 		r.fact("register %d devices: rate", registered.Rate, 0, "/s", row.population)
-		r.fact("register %d devices: CPU each", microseconds(registered.ServerCPU), 0, "µs", row.population)
+		r.fact("register %d devices: CPU each", micros(registered.ServerCPU), 0, "µs", row.population)
 		if err := r.asleep(ctx, p, row.population, empty); err != nil {
 			return err
 		}

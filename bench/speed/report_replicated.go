@@ -60,7 +60,7 @@ func (r *runner) replicated(ctx context.Context) (err error) {
 	}
 	defer func() { err = errors.Join(err, g.Close()) }()
 	register := r.replicatedRow("Register", "any node", load.Traffic{Kind: load.Register, InFlight: inFlight}, 0)
-	if err := r.measured(ctx, n, g, []row{register}); err != nil {
+	if err := r.measureCluster(ctx, n, g, []row{register}); err != nil {
 		return err
 	}
 	for _, t := range replicatedLoads {
@@ -74,7 +74,7 @@ func (r *runner) replicated(ctx context.Context) (err error) {
 			}
 			list = append(list, r.replicatedRow("Update, awake", w.name, t, goal))
 		}
-		if err := r.measured(ctx, n, g, list); err != nil {
+		if err := r.measureCluster(ctx, n, g, list); err != nil {
 			return err
 		}
 		r.astray()
@@ -89,64 +89,15 @@ func (r *runner) replicatedRow(what, way string, t load.Traffic, goal float64) r
 	}
 }
 
-// between are the bytes that nodes sent one another so far.
-type between struct{ datagrams, streams float64 }
-
-func bytesBetween(ctx context.Context, n *server.Nodes) (b between, err error) {
-	if b.datagrams, err = n.Counter(ctx, "dormouse_link_sent_bytes_total"); err != nil {
-		return b, err
-	}
-	b.streams, err = n.Counter(ctx, "dormouse_mesh_sent_bytes_total")
-	return b, err
-}
-
-// measured runs the rounds of rows that take turns, with echoes around each.
-func (r *runner) measured(ctx context.Context, n *server.Nodes, g *load.Generator, list []row) error {
-	var echoes []time.Duration
-	results, sent := make([][]load.Result, len(list)), make([]between, len(list))
-	for i := range list {
-		list[i].traffic.Duration = r.options.Duration
-	}
-	for round := range r.options.Rounds {
-		before, err := r.options.Echo(ctx, list[0].traffic)
-		if err != nil {
-			return err
-		}
-		echoes = append(echoes, before)
-		for i, row := range list {
-			from, err := bytesBetween(ctx, n)
-			if err != nil {
-				return err
-			}
-			result, err := r.round(ctx, row, round, g)
-			if err != nil {
-				return err
-			}
-			to, err := bytesBetween(ctx, n)
-			if err != nil {
-				return err
-			}
-			results[i] = append(results[i], result)
-			sent[i].datagrams += to.datagrams - from.datagrams
-			sent[i].streams += to.streams - from.streams
-		}
-	}
-	last, err := r.options.Echo(ctx, list[0].traffic)
-	if err != nil {
-		return err
-	}
-	for i, row := range list {
-		line := newRow(row, append(echoes, last), results[i])
-		r.report.Rows = append(r.report.Rows, line)
-		fmt.Fprintf(r.options.Progress, "  %s\n", line.String())
-		total := max(1, float64(allOf(results[i])))
-		r.fact("%s, %s: bytes of datagrams between nodes per exchange", sent[i].datagrams/total, 0, "B", line.Name, line.Load)
-		r.fact("%s, %s: bytes of streams between nodes per exchange", sent[i].streams/total, 0, "B", line.Name, line.Load)
-		if err := line.fault(); err != nil {
-			return err
-		}
-	}
-	return nil
+// measureCluster adds rows to the report, together with the bytes that the nodes sent to each other.
+func (r *runner) measureCluster(ctx context.Context, n *server.Nodes, g *load.Generator, list []row) error {
+	datagrams := func() (float64, error) { return n.Counter(ctx, "dormouse_link_sent_bytes_total") }
+	streams := func() (float64, error) { return n.Counter(ctx, "dormouse_mesh_sent_bytes_total") }
+	return r.takeTurns(ctx, list, g, []counter{datagrams, streams}, func(line *ReportRow, sent []float64) {
+		total := max(1, allOf(line.Rounds))
+		r.fact("%s, %s: bytes of datagrams between nodes per exchange", sent[0]/total, 0, "B", line.Name, line.Load)
+		r.fact("%s, %s: bytes of streams between nodes per exchange", sent[1]/total, 0, "B", line.Name, line.Load)
+	})
 }
 
 // allOf are the exchanges of rounds with those of their warm-ups, as near as
@@ -173,5 +124,5 @@ func (r *runner) astray() {
 	for i := range right.Rounds {
 		ratios[i] = 100 * (float64(wrong.Rounds[i].ServerCPU)/max(1, float64(right.Rounds[i].ServerCPU)) - 1)
 	}
-	r.fact("%s: what a wrong node adds, at %.0f/s", reportMedian(ratios), most, "%", wrong.Load, wrong.Rate)
+	r.fact("%s: what a wrong node adds, at %.0f/s", median(ratios), most, "%", wrong.Load, wrong.Rate)
 }

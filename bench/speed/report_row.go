@@ -31,22 +31,19 @@ type ReportRow struct {
 func newRow(r row, echoes []time.Duration, rounds []load.Result) ReportRow {
 	line := ReportRow{
 		Name: r.name, Population: r.population, Cache: r.cache, Load: r.load(), Goal: r.goal,
-		Echo: reportMedian(echoes), Echoes: echoes, Rounds: rounds, RSS: rounds[len(rounds)-1].ServerRSS,
+		Echo: median(echoes), Echoes: echoes, Rounds: rounds, RSS: rounds[len(rounds)-1].ServerRSS,
 	}
 	multiples := make([]float64, len(rounds))
 	for i, round := range rounds {
 		multiples[i] = float64(round.ServerCPU) / max(float64(echoes[i]+echoes[i+1])/2, 1)
 	}
-	line.Multiple = reportMedian(multiples)
+	line.Multiple = median(multiples)
 	line.ServerCPU = medianOf(rounds, func(r load.Result) time.Duration { return r.ServerCPU })
 	line.Rate = medianOf(rounds, func(r load.Result) float64 { return r.Rate })
 	line.P50 = medianOf(rounds, func(r load.Result) time.Duration { return r.Latency.Median })
 	line.P99 = medianOf(rounds, func(r load.Result) time.Duration { return r.Latency.P99 })
 	return line
 }
-
-// reportMostFailed is the share of exchanges that may fail in a row that counts.
-const reportMostFailed = 0.001
 
 // fault is why the row means nothing: cheap refusals are no work, and broken
 // ciphers none that counts.
@@ -55,14 +52,14 @@ func (r *ReportRow) fault() error {
 		if s := round.Sessions; s != nil && s.ReusedNonces > 0 {
 			return fmt.Errorf("the server reused DTLS nonces: %v", s)
 		}
-		if round.Failed() > reportMostFailed {
+		if round.Failed() > mostFailed {
 			return fmt.Errorf("%.1f %% of the exchanges failed: %s", 100*round.Failed(), round.String())
 		}
 	}
 	return nil
 }
 
-func reportMedian[T time.Duration | float64](list []T) T {
+func median[T time.Duration | float64](list []T) T {
 	sorted := slices.Sorted(slices.Values(list))
 	n := len(sorted)
 	if n%2 == 1 {
@@ -76,16 +73,14 @@ func medianOf[T time.Duration | float64](rounds []load.Result, f func(load.Resul
 	for i, r := range rounds {
 		list[i] = f(r)
 	}
-	return reportMedian(list)
+	return median(list)
 }
 
 func (r *ReportRow) String() string {
 	text := fmt.Sprintf("%s, %d devices, %s: %.2f µs, %.1f × the echo's %.2f µs", r.Name, r.Population, r.Load,
-		microseconds(r.ServerCPU), r.Multiple, microseconds(r.Echo))
+		micros(r.ServerCPU), r.Multiple, micros(r.Echo))
 	if r.Goal > 0 {
 		text += fmt.Sprintf(" (at most %g)", r.Goal)
 	}
 	return text
 }
-
-func microseconds(d time.Duration) float64 { return float64(d.Nanoseconds()) / 1000 }

@@ -120,47 +120,80 @@ func (r *runner) row(ctx context.Context, row row) error {
 	})
 }
 
-// measure runs the rounds of a row between echoes.
-func (r *runner) measure(ctx context.Context, row row, p *server.Process, g *load.Generator) error {
-	row.traffic.Duration = r.options.Duration
-	echoes := make([]time.Duration, 0, r.options.Rounds+1)
-	results := make([]load.Result, 0, r.options.Rounds)
-	loaded, err := wakings(ctx, p)
-	if err != nil {
-		return err
+// measure adds a row for a single server to the report.
+func (r *runner) measure(ctx context.Context, only row, p *server.Process, g *load.Generator) error {
+	wakings := func() (float64, error) { return server.Counter(ctx, p.API(), "dormouse_shell_loaded_total") }
+	return r.takeTurns(ctx, []row{only}, g, []counter{wakings}, func(line *ReportRow, grown []float64) {
+		line.Woken = grown[0] / max(1, float64(exchangesOf(line.Rounds)))
+		r.beyond(only, line)
+	})
+}
+
+// counter reads a metric of the nodes that only grows.
+type counter func() (float64, error)
+
+// takeTurns measures rows in turns, with an echo before and after each round, and adds them to the report. The function
+// complete receives each new line, and the amounts by which the counters grew during that line's measurements.
+func (r *runner) takeTurns(ctx context.Context, list []row, g *load.Generator, counters []counter, complete func(*ReportRow, []float64)) error {
+	results := make([][]load.Result, len(list))
+	grown := make([][]float64, len(list))
+	for i := range list {
+		list[i].traffic.Duration = r.options.Duration
+		grown[i] = make([]float64, len(counters))
 	}
-	for round := range r.options.Rounds {
-		before, err := r.options.Echo(ctx, row.traffic)
+	var echoes []time.Duration
+	for round := 0; ; round++ {
+		cost, err := r.options.Echo(ctx, list[0].traffic)
 		if err != nil {
 			return err
 		}
-		result, err := r.round(ctx, row, round, g)
+		echoes = append(echoes, cost)
+		if round == r.options.Rounds {
+			break
+		}
+		for i, row := range list {
+			if err := addCounters(grown[i], -1, counters); err != nil {
+				return err
+			}
+			result, err := r.round(ctx, row, round, g)
+			if err != nil {
+				return err
+			}
+			results[i] = append(results[i], result)
+			if err := addCounters(grown[i], +1, counters); err != nil {
+				return err
+			}
+		}
+	}
+	for i, row := range list {
+		line := newRow(row, echoes, results[i])
+		complete(&line, grown[i])
+		r.report.Rows = append(r.report.Rows, line)
+		fmt.Fprintf(r.options.Progress, "  %s\n", line.String())
+		if err := line.fault(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addCounters adds the current value of each counter to its sum, or subtracts it if sign is -1.
+func addCounters(sums []float64, sign float64, counters []counter) error {
+	for i, read := range counters {
+		value, err := read()
 		if err != nil {
 			return err
 		}
-		echoes, results = append(echoes, before), append(results, result)
+		sums[i] += sign * value
 	}
-	last, err := r.options.Echo(ctx, row.traffic)
-	if err != nil {
-		return err
-	}
-	now, err := wakings(ctx, p)
-	if err != nil {
-		return err
-	}
-	line := newRow(row, append(echoes, last), results)
-	line.Woken = (now - loaded) / max(1, float64(exchangesOf(results)))
-	r.report.Rows = append(r.report.Rows, line)
-	fmt.Fprintf(r.options.Progress, "  %s\n", line.String())
-	r.beyond(row, &line)
-	return line.fault()
+	return nil
 }
 
 // beyond tells what DTLS adds to the row of the same name.
 func (r *runner) beyond(row row, line *ReportRow) {
 	for _, plain := range r.report.Rows {
 		if row.dtls && plain.Name+overDTLS == line.Name && plain.Population == line.Population && plain.Load == line.Load {
-			r.fact("%s: beyond %s", microseconds(line.ServerCPU-plain.ServerCPU), row.beyond, "µs", line.Name, plain.Name)
+			r.fact("%s: beyond %s", micros(line.ServerCPU-plain.ServerCPU), row.beyond, "µs", line.Name, plain.Name)
 		}
 	}
 }
@@ -176,11 +209,6 @@ func (r *runner) round(ctx context.Context, row row, round int, g *load.Generato
 		return g.Handshake(ctx, round*share, (round+1)*share, row.traffic.InFlight)
 	}
 	return g.Run(ctx, row.traffic)
-}
-
-// wakings is how many endpoints the server has loaded so far.
-func wakings(ctx context.Context, p *server.Process) (float64, error) {
-	return server.Counter(ctx, p.API(), "dormouse_shell_loaded_total")
 }
 
 func exchangesOf(results []load.Result) (n uint64) {

@@ -25,7 +25,7 @@ func (r *runner) sleepers(ctx context.Context) error {
 			return err
 		}
 		r.fact("%d handshakes: rate", result.Rate, 0, "/s", n)
-		r.fact("%d handshakes: CPU each", microseconds(result.ServerCPU), 0, "µs", n)
+		r.fact("%d handshakes: CPU each", micros(result.ServerCPU), 0, "µs", n)
 		r.fact("%d credentials: RSS", mebibytes(rss), 0, "MiB", n)
 		if rss, disk, err = r.slept(ctx, p, "sleeping sessions", rss, disk); err != nil {
 			return err

@@ -61,7 +61,7 @@ func (r *Report) WriteText(w io.Writer) error {
 			goal, verdict = fmt.Sprintf("%g", row.Goal), met(row.Multiple <= row.Goal)
 		}
 		fmt.Fprintf(t, "%s\t%d\t%s\t%s\t%.0f %%\t%.2f\t%.2f\t%.1f\t%s\t%s\t%.0f\t%s\t%s\t%.0f\n",
-			row.Name, row.Population, row.Cache, row.Load, 100*row.Woken, microseconds(row.Echo), microseconds(row.ServerCPU),
+			row.Name, row.Population, row.Cache, row.Load, 100*row.Woken, micros(row.Echo), micros(row.ServerCPU),
 			row.Multiple, goal, verdict, row.Rate, short(row.P50), short(row.P99), mebibytes(row.RSS))
 	}
 	if err := t.Flush(); err != nil {

@@ -131,11 +131,6 @@ func (t Table) WriteJSON(w io.Writer) error {
 	return e.Encode(t)
 }
 
-func median(list []float64) float64 {
-	slices.Sort(list)
-	return (list[(len(list)-1)/2] + list[len(list)/2]) / 2
-}
-
 func micros(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) }
 
 func rounded(x float64, digits int) float64 {
