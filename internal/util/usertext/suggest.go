@@ -5,6 +5,11 @@ import "strings"
 // Suggest returns the end of a sentence about an unknown command, flag or key: "; did you mean x?", or "" if no
 // known name is similar. Unlike Nearest, it also recognizes abbreviations.
 func Suggest(name string, known []string) string {
+	return SuggestAs(name, known, func(s string) string { return s })
+}
+
+// SuggestAs is like Suggest, but passes the suggested name through show.
+func SuggestAs(name string, known []string, show func(string) string) string {
 	best, least := "", 1+max(2, len(name)/3)
 	for _, k := range known {
 		d := Distance(name, k)
@@ -18,5 +23,5 @@ func Suggest(name string, known []string) string {
 	if best == "" || name == "" {
 		return ""
 	}
-	return "; did you mean " + best + "?"
+	return "; did you mean " + show(best) + "?"
 }
