@@ -6,19 +6,25 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"dormouse/codec/platform"
 	"dormouse/node/admin"
-	"dormouse/node/api/apitest"
+	"dormouse/node/api"
+	"dormouse/node/api/access/accesstest"
+	"dormouse/node/service/fleet/fleettest"
 	"dormouse/node/service/login"
 )
 
-// world is a server on loopback over a backend in memory.
+// world is a server on loopback over an in-memory node.
 type world struct {
 	*testing.T
-	backend *apitest.Backend
+	node    *fleettest.Node
+	started time.Time
 	url     string
 	login   string // Authorization, "" for none
 
@@ -27,8 +33,13 @@ type world struct {
 
 func newWorld(t *testing.T, change ...func(*admin.Options)) *world {
 	t.Helper()
-	w := &world{T: t, backend: apitest.New()}
-	o := admin.Options{Access: apitest.Everybody{}, Backend: apitest.For(w.backend)}
+	return newWorldOn(t, fleettest.New(t), change...)
+}
+
+func newWorldOn(t *testing.T, node *fleettest.Node, change ...func(*admin.Options)) *world {
+	t.Helper()
+	w := &world{T: t, node: node, started: time.Now()}
+	o := admin.Options{Access: accesstest.Everybody{}, Backend: w.node.Backend}
 	for _, f := range change {
 		f(&o)
 	}
@@ -96,11 +107,41 @@ func (w *world) want(status int, method, path, body string, headers ...string) r
 	return r
 }
 
-// device makes a managed object and returns its ID.
+// decorate wraps the backend of every tenant.
+func decorate(o *admin.Options, wrap func(api.Backend) api.Backend) {
+	inner := o.Backend
+	o.Backend = func(tenant string) api.Backend { return wrap(inner(tenant)) }
+}
+
+// device adds a device that has not connected yet, and returns its ID.
 func (w *world) device(name string) string {
 	w.Helper()
-	r := w.want(201, "POST", platform.ObjectsPath, `{"name":"`+name+`","type":"c8y_lwm2m","lwm2mEndpoint":"`+name+`","c8y_IsDevice":{}}`)
+	r := w.want(201, "POST", platform.RegistrationsPath, `{"endpointId":"`+name+`","securityMode":"NO_SEC"}`)
 	return member(w.T, r.body, "id")
+}
+
+// object creates a managed object that is not an LwM2M device, and returns its ID.
+func (w *world) object(name string) string {
+	w.Helper()
+	return member(w.T, w.want(201, "POST", platform.ObjectsPath, `{"name":"`+name+`"}`).body, "id")
+}
+
+var timestamp = regexp.MustCompile(`"\d{4}-\d\d-\d\dT[\d:.]+Z"`)
+
+// maskTimes replaces each time in a response with "TIME", provided that it lies between the start of the test and now.
+func (w *world) maskTimes(body string) string {
+	return timestamp.ReplaceAllStringFunc(body, func(quoted string) string {
+		at, err := time.Parse(time.RFC3339, strings.Trim(quoted, `"`))
+		if err != nil || at.Before(w.started.Truncate(time.Second)) || at.After(time.Now()) {
+			return quoted
+		}
+		return `"TIME"`
+	})
+}
+
+// sorted sorts the words of a list whose order the API does not define.
+func sorted(list string) string {
+	return strings.Join(slices.Sorted(strings.FieldsSeq(list)), " ")
 }
 
 // operation queues a command and returns the operation's ID.

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"dormouse/codec/platform"
+	"dormouse/node/service/fleet/fleettest"
 )
 
 // form is a body of two parts, in the order of the platform's client unless it is turned.
@@ -99,12 +100,11 @@ func TestBinaryLife(t *testing.T) {
 
 func TestBinariesRefused(t *testing.T) {
 	w := newWorld(t)
-	w.backend.MaxFile = 10
 	post := func(status int, body, header string) {
 		t.Helper()
 		w.want(status, "POST", platform.BinariesPath, body, header)
 	}
-	body, header := form(t, "{}", "f", "text/plain", "12345678901", false)
+	body, header := form(t, "{}", "f", "text/plain", strings.Repeat("x", fleettest.MaxFile+1), false)
 	post(413, body, header)
 	body, header = form(t, "{", "f", "text/plain", "1", false)
 	post(400, body, header)

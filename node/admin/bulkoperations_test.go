@@ -7,7 +7,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/admin"
 	"dormouse/node/api/access"
-	"dormouse/node/api/apitest"
+	"dormouse/node/api/access/accesstest"
 	"dormouse/node/core/system"
 	"dormouse/node/service/campaigns/campaignstest"
 )
@@ -31,7 +31,7 @@ func TestUserWhoMayNotSearchMustConfirmTurningADoubtfulReadIntoAChange(t *testin
 	routes := admin.BulkOperationRoutes(campaignstest.New(t).Serve())
 	userWith := func(may access.Permissions) *world {
 		return newWorld(t, func(o *admin.Options) {
-			o.Access = apitest.Someone{Of: "acme", May: may}
+			o.Access = accesstest.Someone{Of: "acme", May: may}
 			o.Routes = []admin.RouteSet{routes}
 		})
 	}

@@ -11,7 +11,7 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/apitest"
+	"dormouse/node/api/access/accesstest"
 	"dormouse/node/core/system"
 	"dormouse/node/service/campaigns/rollout"
 )
@@ -139,7 +139,7 @@ func (s *campaignStub) Devices(_ context.Context, id int64, f rollout.DeviceFilt
 func campaignWorld(t *testing.T, may access.Permissions) (*world, *campaignStub) {
 	s := newCampaignStub()
 	return newWorld(t, func(o *admin.Options) {
-		o.Access, o.Routes = apitest.Someone{Of: "acme", May: may}, []admin.RouteSet{s.routes()}
+		o.Access, o.Routes = accesstest.Someone{Of: "acme", May: may}, []admin.RouteSet{s.routes()}
 	}), s
 }
 

@@ -20,27 +20,27 @@ func fakeCredentials(endpoint, identity, key string) string {
 
 func TestCredentialsLife(t *testing.T) {
 	w := newWorld(t)
-	const shown = `{"endpointId":"urn:imei:1","lwm2mPskId":"id","lastUpdated":"2026-01-31T12:00:00.000Z"}`
+	const shown = `{"endpointId":"urn:imei:1","lwm2mPskId":"id","lastUpdated":"TIME"}`
 	r := w.want(201, "POST", credentialsPath, fakeCredentials("urn:imei:1", "id", "00A1ff"))
-	if at := r.header.Get("Location"); r.body != shown || at != w.url+credentialsPath+"/urn:imei:1" {
+	if at := r.header.Get("Location"); w.maskTimes(r.body) != shown || at != w.url+credentialsPath+"/urn:imei:1" {
 		t.Errorf("%s at %s", r.body, at)
 	}
-	if key := w.backend.Key("urn:imei:1"); string(key) != "\x00\xa1\xff" {
+	if key := w.node.Key("urn:imei:1"); string(key) != "\x00\xa1\xff" {
 		t.Errorf("the key is %x", key)
 	}
-	if r := w.want(200, "POST", credentialsPath, fakeCredentials("urn:imei:1", "id", "00a1FF")); r.body != shown || r.header.Get("Location") != "" {
+	if r := w.want(200, "POST", credentialsPath, fakeCredentials("urn:imei:1", "id", "00a1FF")); w.maskTimes(r.body) != shown || r.header.Get("Location") != "" {
 		t.Errorf("the same again: %s", r.body)
 	}
 	const address = credentialsPath + "/urn:imei:1"
-	if r := w.want(200, "GET", address, ""); r.body != shown {
+	if r := w.want(200, "GET", address, ""); w.maskTimes(r.body) != shown {
 		t.Error(r.body)
 	}
 	w.want(200, "PUT", address, `{"lwm2mPskId":"other","lwm2mPskKey":"0badcafe"}`)
-	if key := w.backend.Key("urn:imei:1"); string(key) != "\x0b\xad\xca\xfe" {
+	if key := w.node.Key("urn:imei:1"); string(key) != "\x0b\xad\xca\xfe" {
 		t.Errorf("the key is %x", key)
 	}
 	w.want(201, "PUT", credentialsPath+"/new", fakeCredentials("new", "id", "00"))
-	if got := w.listed(credentialsPath, "credentials", "lwm2mPskId"); got != "other id" {
+	if got := w.listed(credentialsPath, "credentials", "lwm2mPskId"); sorted(got) != "id other" {
 		t.Errorf("listed %q", got)
 	}
 	w.want(204, "DELETE", address, "")
@@ -82,7 +82,7 @@ func TestCredentialsConflicts(t *testing.T) {
 		}
 	}
 	w.want(415, "POST", credentialsPath, fakeCredentials("c", "k", key), "Content-Type: text/plain")
-	if got := w.listed(credentialsPath, "credentials", "endpointId"); got != "a b" {
+	if got := w.listed(credentialsPath, "credentials", "endpointId"); sorted(got) != "a b" {
 		t.Errorf("listed %q", got)
 	}
 }
@@ -114,14 +114,18 @@ func TestCredentialsPaging(t *testing.T) {
 	for _, name := range strings.Fields("a b c d e f g") {
 		w.want(201, "POST", credentialsPath, fakeCredentials(name, "of "+name, "00"))
 	}
+	all := strings.Fields(w.listed(credentialsPath+"?pageSize=100", "credentials", "endpointId"))
+	if got := sorted(strings.Join(all, " ")); got != "a b c d e f g" {
+		t.Fatalf("listed %q", got)
+	}
 	first := w.page(credentialsPath+"?withTotalElements=true", "credentials")
 	if len(first.Items) != platform.DefaultPageSize || first.TotalElements != 7 {
 		t.Errorf("%+v", first)
 	}
-	if got := w.listed(strings.TrimPrefix(first.Next, w.url), "credentials", "endpointId"); got != "f g" {
+	if got := w.listed(strings.TrimPrefix(first.Next, w.url), "credentials", "endpointId"); got != strings.Join(all[5:], " ") {
 		t.Errorf("the next page lists %q", got)
 	}
-	if got := w.listed(credentialsPath+"?pageSize=3&currentPage=2", "credentials", "endpointId"); got != "d e f" {
+	if got := w.listed(credentialsPath+"?pageSize=3&currentPage=2", "credentials", "endpointId"); got != strings.Join(all[3:6], " ") {
 		t.Errorf("by number: %q", got)
 	}
 	for _, query := range []string{"pageSize=0", "pageSize=x", "cursor=x", "endpointId=a", "lwm2mPskId=i"} {
@@ -136,7 +140,7 @@ func TestCredentialsAreNotLogged(t *testing.T) {
 		o.Logger = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	})
 	const key = "5ec2e7c0ffee"
-	w.backend.Fail(bytes.ErrTooLarge)
+	w.node.Store.FailReads(bytes.ErrTooLarge)
 	r := w.want(500, "POST", credentialsPath, fakeCredentials("a", "i", key))
 	if strings.Contains(log.String(), key) || strings.Contains(r.body, key) || log.Len() == 0 {
 		t.Errorf("logged %s, answered %s", log.String(), r.body)

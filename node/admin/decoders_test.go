@@ -7,13 +7,17 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/platform"
 	"dormouse/node/api"
+	"dormouse/node/service/decoders/decoderstest"
 )
 
 func init() { signed["POST "+api.DecodersPath+"/try"] = "it changes nothing" }
+
+// echoScript is a decoder that returns the length and the time of its payload.
+const echoScript = `function decodeUplink(input) { return {data: {length: input.bytes.length, at: input.recvTime.toISOString()}} }`
 
 // decoderRequest is a request below DecodersPath, with a part of its answer.
 type decoderRequest struct {
@@ -32,7 +36,7 @@ func (w *world) sendToDecoders(t *testing.T, requests []decoderRequest) {
 
 func TestDecoderRequests(t *testing.T) {
 	w, fill := inhabited(t, "")
-	largest, _ := json.Marshal(strings.Repeat("a<<b&&c\n", 32<<10))
+	largest, _ := json.Marshal(echoScript + strings.Repeat("//<<&&c\n", (256<<10-len(echoScript))/8))
 	w.sendToDecoders(t, []decoderRequest{
 		{201, "POST", "", `{"name":"tank","script":` + string(largest) + `,"fPort":7,"output":{"type":"t"}}`, `"kind":"script"`},
 		{422, "POST", "", `{"name":"a","script":"x","keep_days":1}`, "keep_days"},
@@ -41,11 +45,11 @@ func TestDecoderRequests(t *testing.T) {
 		{422, "PUT", "/tank", `{"port":1}`, "fPort"},
 		{200, "PUT", "/valve", `{"comment":"a service takes any member"}`, ""},
 
-		{201, "POST", "", `{"name":"try","url":"https://example.com"}`, ""},
+		{201, "POST", "", `{"name":"try","url":"` + decoderstest.Serve(t) + `"}`, ""},
 		{200, "GET", "/try", "", `"name":"try"`},
 		{200, "PUT", "/try", `{"timeout":1}`, `"name":"try"`},
 		{200, "POST", "/try/try", `{"comment":""}`, `"status":200`},
-		{200, "POST", "/try", `{"script":"x","value":""}`, `"fields"`},
+		{200, "POST", "/try", `{"script":"` + echoScript + `","value":""}`, `"fields"`},
 		{204, "DELETE", "/try", "", ""},
 		{422, "POST", "/try", `{"value":"00"}`, "script:"},
 		{422, "POST", "/tank/try", `{"value":null}`, "value:"},
@@ -66,24 +70,25 @@ func TestDecoderRequests(t *testing.T) {
 
 func TestDecoderTrialTakesTheLastValue(t *testing.T) {
 	w, fill := inhabited(t, "")
-	device := `{"script":"x","device":"` + fill["id"] + `"`
+	device := `{"script":"` + echoScript + `","device":"` + fill["id"] + `"`
 	w.sendToDecoders(t, []decoderRequest{{422, "POST", "/try", device + `}`, "not yet reported an opaque value"}})
 
 	id, _ := ids.ParseObject(fill["id"])
 	at := func(hour int) time.Time { return time.Date(2026, 1, 1, hour, 0, 0, 0, time.UTC) }
-	for _, v := range []platform.LastValue{
-		{Path: lwm2m.NewPath(0, 0, 5), Value: lwm2m.Opaque([]byte("key")), Time: at(9)},
-		{Path: lwm2m.NewPath(3, 0, 0), Value: lwm2m.String("A"), Time: at(8), Device: time.Unix(60, 0)},
-		{Path: lwm2m.NewPath(19, 0, 0, 0), Value: lwm2m.Opaque(make([]byte, 5000)), Time: at(7), Device: at(6)},
-		{Path: lwm2m.NewPath(19, 0, 0, 1), Value: lwm2m.Opaque([]byte{1}), Time: at(7), Device: at(5)},
-		{Path: lwm2m.NewPath(40000, 0, 1), Value: lwm2m.String("B"), Time: at(1)},
+	for path, v := range map[lwm2m.Path]endpoint.LastValue{
+		lwm2m.NewPath(0, 0, 5):     {Value: lwm2m.Opaque([]byte("key")), Received: at(9)},
+		lwm2m.NewPath(3, 0, 0):     {Value: lwm2m.String("A"), Received: at(8), Stamped: true, At: time.Unix(60, 0)},
+		lwm2m.NewPath(19, 0, 0, 0): {Value: lwm2m.Opaque(make([]byte, 5000)), Received: at(7), Stamped: true, At: at(6)},
+		lwm2m.NewPath(19, 0, 0, 1): {Value: lwm2m.Opaque([]byte{1}), Received: at(7), Stamped: true, At: at(5)},
+		lwm2m.NewPath(40000, 0, 1): {Value: lwm2m.String("B"), Received: at(1)},
 	} {
-		w.backend.Say(id, v)
+		w.node.PutValue(id, path, v)
 	}
 	w.want(200, "PUT", api.ProtocolsPath+"/40000/resources/1", `{"customActions":[{"decoder":"valve"}]}`)
 	w.sendToDecoders(t, []decoderRequest{
-		{200, "POST", "/try", device + `}`, `"` + strings.Repeat("00", 5000) + `","resourcePath":"/19/0/0/0"`},
-		{200, "POST", "/try", device + `,"resourcePath":"/19/0/0"}`, `"time":"2026-01-01T06:00:00Z","script"`},
+		{200, "POST", "/try", device + `}`, `"value":"` + strings.Repeat("00", 5000) + `"`},
+		{200, "POST", "/try", device + `}`, `"resourcePath":"/19/0/0/0"`},
+		{200, "POST", "/try", device + `,"resourcePath":"/19/0/0"}`, `"at":"2026-01-01T06:00:00.000Z"`},
 		{200, "POST", "/try", device + `,"resourcePath":"/3/0/0"}`, `"time":"2026-01-01T08:00:00Z"`},
 		{200, "POST", "/try", device + `,"value":"07"}`, `"value":"07"`},
 		{200, "GET", "/valve", "", `"mappings":[{"objectId":40000,`},

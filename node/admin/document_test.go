@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -16,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/endpoint"
+	"dormouse/actors/lifecycle"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
@@ -23,12 +24,12 @@ import (
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/admin"
 	"dormouse/node/api"
-	"dormouse/node/api/apitest"
 	"dormouse/node/ops/doctor"
+	"dormouse/node/service/decoders/decoderstest"
 	"dormouse/node/service/devicetypes/devicetypestest"
+	"dormouse/node/service/fleet/fleettest"
 	"dormouse/node/service/profiles"
 	"dormouse/node/service/settings"
-	"dormouse/node/service/telemetry/telemetrytest"
 )
 
 // calm is a cluster of one node.
@@ -58,24 +59,14 @@ func (calm) Backup(_ context.Context, request io.Reader, to io.Writer) error {
 	return err
 }
 
-// reports are what the devices of a world reported.
-func reports(w **world) func(tenant string) api.Telemetry {
-	lives := func(string) api.Events { return (*w).backend }
-	all := telemetrytest.New(inventory{w}, lives)
-	return func(string) api.Telemetry { return all }
-}
+// oneHandshake is a tracer that has recorded one handshake of every device.
+type oneHandshake struct{ endpoint.Tracer }
 
-// inventory tells whose the data of a world is.
-type inventory struct{ w **world }
-
-func (inventory) Maintained(string, ids.Object) (bool, error) { return false, nil }
-
-func (i inventory) Source(_ string, id ids.Object) (name string, device, found bool, err error) {
-	m, err := (*i.w).backend.Object(context.Background(), id)
-	if errors.Is(err, api.ErrNotFound) {
-		return "", false, false, nil
-	}
-	return m.Name, false, err == nil, err
+func (oneHandshake) Fresh(time.Time) bool { return true }
+func (oneHandshake) Forget(ids.Endpoint)  {}
+func (oneHandshake) Of(ids.Endpoint, uint32, uint64, int) (time.Time, []trace.Exchange, bool) {
+	now := time.Now()
+	return now, []trace.Exchange{{Number: 1, At: now, Event: "handshake"}}, false
 }
 
 // listening is a backend whose devices have registered by themselves.
@@ -89,16 +80,17 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 	all := newPeople(t)
 	room := new(storage)
 	defer func() { room.full = page == whenFull }()
-	w = newWorld(t, func(o *admin.Options) {
+	node := fleettest.New(t)
+	node.Env.Tracer = oneHandshake{}
+	w = newWorldOn(t, node, func(o *admin.Options) {
 		o.Access, o.Cluster, o.Metrics, o.Retention = all, calm{}, http.NotFoundHandler(), newRetention(all.System())
 		o.Defaults = settings.Defaults{Group: all.System()}
 		for _, f := range features {
 			o.Routes = append(o.Routes, f.serve(t, all.System()))
 		}
-		o.Bulk = func(string) api.Bulk { return w.backend.Bulk("") }
+		o.Bulk = node.Bulk
 		types := devicetypestest.New()
-		types.Decode(func(string) ([]string, error) { return []string{"valve"}, nil })
-		o.Telemetry, o.Protocols, o.Decoders = reports(&w), types, new(apitest.Decoders)
+		o.Telemetry, o.Protocols, o.Decoders = node.Telemetry, types, decoderstest.Start(t, node, all.System(), types)
 		o.Profiles = profiles.New(all.System())
 		o.Refusals = func(context.Context, string) (api.Refusals, error) {
 			return api.Refusals{
@@ -109,34 +101,37 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 		o.PostOperations, o.Storage = new(commands), room
 		o.Upkeep, o.Processes, o.Doctor = untouched{}, calm{}, calm{}
 		o.TenantOptions = settings.NewOptions(all.System())
-		ours, theirs := o.Backend, apitest.For(apitest.New())
-		o.Backend = func(tenant string) api.Backend {
-			if tenant == "acme" {
-				return theirs(tenant)
-			}
-			return listening{ours(tenant)}
+		decorate(o, func(b api.Backend) api.Backend { return listening{b} })
+		if strings.HasSuffix(page, "/cancelFirmwareUpdate") {
+			decorate(o, func(b api.Backend) api.Backend {
+				return updatingFirmware{b, []byte(`{"phase":"prepare","state":"PLANNED"}`)}
+			})
 		}
 	})
 	w.people = all
 	w.login = "Basic " + base64.StdEncoding.EncodeToString([]byte("management/admin:"+adminWord))
-	w.backend.Talk = []trace.Exchange{{Number: 1, At: w.backend.Now(), Event: "handshake"}}
-	device := w.device("urn:imei:1")
+	name := "urn:imei:1"
+	if page == whenFull || strings.Contains(page, platform.CredentialsPath) {
+		// The examples of these routes use urn:imei:1, and the routes reject a device that has a configuration.
+		name = "urn:imei:2"
+		if page != "POST "+platform.CredentialsPath {
+			w.want(201, "POST", platform.CredentialsPath, fakeCredentials("urn:imei:1", "one", "00010203"))
+		}
+	}
+	device := w.device(name)
 	object, err := ids.ParseObject(device)
 	if err != nil {
 		t.Fatal(err)
 	}
-	child := w.device("child")
+	child := w.object("child")
 	w.want(201, "POST", platform.ObjectsPath+"/"+device+"/childAssets", `{"managedObject":{"id":"`+child+`"}}`)
 	w.want(201, "POST", platform.ObjectsPath+"/"+device+"/childDevices", `{"managedObject":{"id":"`+child+`"}}`)
 	w.want(201, "POST", platform.ObjectsPath+"/"+device+"/childAdditions", `{"managedObject":{"id":"`+child+`"}}`)
 	body, header := form(t, `{}`, "f", "text/plain", "content", false)
 	binary := member(t, w.want(201, "POST", platform.BinariesPath, body, header).body, "id")
 	w.want(201, "POST", platform.ExternalIDsAddress(object), `{"type":"k","externalId":"x"}`)
-	w.backend.Say(object, platform.LastValue{Path: lwm2m.Path{}, Time: w.backend.Now()})
-	w.backend.Happen(platform.Event{ID: "1", Source: object, Type: "t", Text: "text", Time: w.backend.Now()})
-	if page != "POST /service/lwm2m-agent/credentials" {
-		w.want(201, "POST", platform.CredentialsPath, fakeCredentials("urn:imei:1", "one", "00010203"))
-	}
+	node.PutValue(object, lwm2m.NewPath(3, 0, 9), endpoint.LastValue{Value: lwm2m.Integer(80), Received: time.Now()})
+	node.PutEvent(object, lifecycle.Event{Type: lifecycle.Registration, Text: "text", At: time.Now()})
 	registered := member(t, w.want(201, "POST", platform.RegistrationsPath, `{"endpointId":"urn:imei:3","securityMode":"NO_SEC"}`).body, "id")
 	if strings.Contains(page, "/tenant/options") {
 		w.want(200, "PUT", "/tenant/options/system/version", `{"value":"1"}`)
@@ -155,15 +150,14 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 		w.want(201, "POST", api.ProtocolsPath, devicetypestest.Pump)
 		w.want(200, "PUT", api.ProtocolsPath+"/40000/resources/1", `{"event":{"type":"t","text":"x"}}`)
 	}
-	if page != "POST "+api.DecodersPath {
-		w.want(201, "POST", api.DecodersPath, `{"name":"valve","url":"https://decoder.example.com"}`)
+	if strings.HasSuffix(page, "/redecode") {
+		w.want(201, "POST", api.DecodersPath, `{"name":"valve","builtin":"oma-meter"}`)
+	} else if page != "POST "+api.DecodersPath {
+		w.want(201, "POST", api.DecodersPath, `{"name":"valve","url":"`+decoderstest.Serve(t)+`"}`)
 	}
 	w.want(201, "POST", api.ProfilesPath, `{"name":"meter","values":[{"path":"/3/0/14","type":"String","value":"Z"}]}`)
 	if page != "POST /event/events/{id}/binaries" {
 		w.want(201, "POST", platform.EventFileAddress(event), "bytes", "Content-Type: text/plain")
-	}
-	if strings.HasSuffix(page, "/cancelFirmwareUpdate") {
-		w.want(201, "POST", platform.OperationsPath, `{"deviceId":"`+device+`","c8y_Firmware":{"name":"a","version":"1"}}`)
 	}
 	rule := member(t, w.want(201, "POST", platform.RetentionPath, `{"maximumAge":30}`).body, "id")
 	token := member(t, w.want(201, "POST", "/service/lwm2m-agent/tokens", `{}`).body, "id")
@@ -176,11 +170,29 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 		"/service/lwm2m-agent/tokens/{id}": token, "/audit/auditRecords/{id}": entry, "/event/events/{id}": event, "/retention/retentions/{id}": rule, "/event/events/{id}/binaries": event, "/measurement/measurements/{id}": measurement, "/alarm/alarms/{id}": alarm, "/cluster/shards/{id}/unsafe-recover": "system",
 		"/user/{tenant}/users/{id}": "ann", "/user/{tenant}/userByName/{id}": "ann", "/user/{tenant}/users/{id}/password": "ann", "/user/{tenant}/users/{id}/lock": "ann", "/user/{tenant}/groups/{group}/users/{id}": "ann",
 	}
+	for kind, objectType := range map[string]string{"firmware": "c8y_Firmware", "software": "c8y_Software"} {
+		if pattern := "/service/lwm2m-agent/" + kind + "/{id}"; strings.HasSuffix(page, pattern) {
+			fill[pattern] = member(t, w.want(201, "POST", platform.ObjectsPath, `{"name":"a","type":"`+objectType+`"}`).body, "id")
+		}
+	}
+	if strings.HasSuffix(page, "/bulk/{operation}/results") {
+		id, err := node.Bulk("management").Upload(t.Context(), api.BulkFile{File: "f"}, strings.NewReader(deviceFile))
+		if err != nil {
+			t.Fatal(err)
+		}
+		fill["operation"] = id.String()
+	}
 	for _, f := range features {
 		maps.Copy(fill, f.populate(w, page))
 	}
 	return w, fill
 }
+
+// exampleDevice is the device ID in the document's examples, and deviceFile is a valid file of devices.
+const (
+	exampleDevice = "1099511627777"
+	deviceFile    = "endpoint id;securityMode\nurn:imei:3;NO_SEC\n"
+)
 
 // address fills the wildcards of a pattern.
 func address(pattern string, fill map[string]string) string {
@@ -278,11 +290,15 @@ func (d *documented) ask(query string) reply {
 	fill := d.fill
 	body, isForm := d.example()
 	body = cmp.Or(fill["body of "+d.name], body) // a feature names a body that no example can show, such as a signature
+	body = strings.ReplaceAll(body, exampleDevice, fill["id"])
 	var headers []string
 	if isForm {
 		file := "content"
-		if d.pattern == api.ProtocolsPath {
+		switch d.pattern {
+		case api.ProtocolsPath:
 			file = devicetypestest.Pump
+		case platform.RegistrationsPath + "/bulk":
+			file = deviceFile
 		}
 		content, header := form(d.T, `{"name":"n"}`, "f", "text/plain", file, false)
 		body, headers = content, []string{header}

@@ -9,7 +9,6 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/apitest"
 	"dormouse/node/core/system"
 	"dormouse/node/service/coverage"
 )
@@ -51,7 +50,7 @@ func (losingData) Confirm(ctx context.Context, _ *access.Principal, _ api.Config
 
 func TestAFailedReadDoesNotSkipTheConfirmationOfADeletion(t *testing.T) {
 	w := newWorld(t, func(o *admin.Options) {
-		o.Backend = apitest.For(unreadableObjects{o.Backend("")})
+		decorate(o, func(b api.Backend) api.Backend { return unreadableObjects{b} })
 		o.Coverage = losingData{}
 	})
 	w.want(409, "DELETE", platform.ObjectsPath+"/7", "")

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/lifecycle"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 )
@@ -16,9 +17,11 @@ func TestEvents(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i, kind := range []string{"c8y_LWM2MDeviceBootstrapStart", "c8y_LWM2MDeviceBootstrapEnd", "c8y_LWM2MDeviceRegistration"} {
-		at := time.Date(2026, 1, 31, 12, i, 0, 0, time.UTC)
-		w.backend.Happen(platform.Event{ID: string(rune('a' + i)), Type: kind, Text: "x", Source: id, Time: at, Created: at})
+	for i, e := range []lifecycle.Event{
+		{Type: lifecycle.BootstrapStart, Text: "a"}, {Type: lifecycle.BootstrapEnd, Number: 1, Text: "b"}, {Type: lifecycle.Registration, Text: "c"},
+	} {
+		e.At = time.Date(2026, 1, 31, 12, i, 0, 0, time.UTC)
+		w.node.PutEvent(id, e)
 	}
 	for query, want := range map[string]string{
 		"":                                   "c b a",
@@ -28,16 +31,17 @@ func TestEvents(t *testing.T) {
 		"&dateTo=2026-01-31T12:01:00.000Z":   "a",
 		"&pageSize=1&currentPage=2":          "b",
 	} {
-		if got := w.listed("/event/events?source="+device+query, "events", "id"); got != want {
+		if got := w.listed("/event/events?source="+device+query, "events", "text"); got != want {
 			t.Errorf("%s: %q, want %q", query, got, want)
 		}
 	}
-	if got := w.want(200, "GET", "/event/events/b", "").body; !strings.Contains(got, `"source":{"id":"`+device+`"`) {
+	second := w.listed("/event/events?type=c8y_LWM2MDeviceBootstrapEnd&source="+device, "events", "id")
+	if got := w.want(200, "GET", "/event/events/"+second, "").body; !strings.Contains(got, `"source":{"id":"`+device+`"`) {
 		t.Error(got)
 	}
 	w.want(404, "GET", "/event/events/x", "")
 	w.want(404, "GET", "/event/events?source=7", "")
-	if got := w.listed("/event/events?createdFrom=2026-01-31T12:01:00&pageSize=5000", "events", "id"); got != "c b" {
+	if got := w.listed("/event/events?createdFrom=2026-01-31T12:01:00&pageSize=5000", "events", "text"); got != "c b" {
 		t.Errorf("of all devices: %q", got)
 	}
 	for _, bad := range []string{"?source=x", "?source=0", "?lastUpdatedTo=yesterday", "?source=" + device + "&dateFrom=x", "?source=" + device + "&fragmentType=y"} {

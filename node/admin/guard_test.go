@@ -1,7 +1,6 @@
 package admin_test
 
 import (
-	"errors"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
@@ -12,7 +11,8 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/apitest"
+	"dormouse/node/api/access/accesstest"
+	"dormouse/node/service/fleet/fleettest"
 )
 
 var wildcard = regexp.MustCompile(`\{[^}]*\}`)
@@ -21,11 +21,9 @@ var wildcard = regexp.MustCompile(`\{[^}]*\}`)
 // nothing that its permissions do not have.
 func TestEveryMethodIsGuarded(t *testing.T) {
 	suite.Integration(t)
-	reached := errors.New("reached")
+	node := fleettest.New(t)
 	options := func(a api.Access) admin.Options {
-		b := apitest.New()
-		b.Fail(reached)
-		return admin.Options{Access: a, Backend: apitest.For(b), Cluster: struct{ api.Cluster }{}, Metrics: http.NotFoundHandler(), Routes: declaredRoutes()}
+		return admin.Options{Access: a, Backend: node.Backend, Cluster: struct{ api.Cluster }{}, Metrics: http.NotFoundHandler(), Routes: declaredRoutes()}
 	}
 	routes := admin.Routes(options(nil))
 	if len(routes) < 50 {
@@ -52,7 +50,7 @@ func TestEveryMethodIsGuarded(t *testing.T) {
 			if r.Needs&lacks == 0 {
 				continue
 			}
-			if got := ask(options(apitest.Someone{Of: "acme", May: access.AllPermissions &^ lacks})); got != http.StatusForbidden {
+			if got := ask(options(accesstest.Someone{Of: "acme", May: access.AllPermissions &^ lacks})); got != http.StatusForbidden {
 				t.Errorf("%s %s without %s: %d", r.Method, r.Pattern, lacks, got)
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
@@ -29,7 +30,7 @@ func TestManagedObjectLife(t *testing.T) {
 		t.Errorf("after PUT %s, GET answers %s", r.body, got)
 	}
 	// What was read is written back, as the platform's clients do.
-	if again := w.want(200, "PUT", path, r.body); again.body != r.body {
+	if again := w.want(200, "PUT", path, r.body); w.maskTimes(again.body) != w.maskTimes(r.body) {
 		t.Errorf("written back: %s, want %s", again.body, r.body)
 	}
 	if r := w.want(204, "DELETE", path+"?cascade=true&withDeviceUser=false", ""); r.body != "" {
@@ -68,7 +69,11 @@ func TestManagedObjectFilters(t *testing.T) {
 		"query=id eq " + a:                                                  "alpha",
 	} {
 		query = strings.ReplaceAll(query, " ", "%20")
-		if got := w.listed("/inventory/managedObjects?"+query, "managedObjects", "name"); got != want {
+		got := w.listed("/inventory/managedObjects?"+query, "managedObjects", "name")
+		if !strings.Contains(query, "$orderby") {
+			got = sorted(got)
+		}
+		if got != want {
 			t.Errorf("%s lists %q, want %q", query, got, want)
 		}
 		count := strconv.Itoa(len(strings.Fields(want)))
@@ -112,6 +117,10 @@ func TestPaging(t *testing.T) {
 	for _, name := range strings.Fields("a b c d e f g") {
 		w.device(name)
 	}
+	all := strings.Fields(w.listed("/inventory/managedObjects?pageSize=2000", "managedObjects", "name"))
+	if got := sorted(strings.Join(all, " ")); got != "a b c d e f g" {
+		t.Fatalf("listed %q", got)
+	}
 	first := w.page("/inventory/managedObjects", "managedObjects")
 	if len(first.Items) != platform.DefaultPageSize || first.CurrentPage != 1 || first.PageSize != 5 || first.WithPages || first.Prev != "" {
 		t.Errorf("first page: %+v", first)
@@ -123,15 +132,14 @@ func TestPaging(t *testing.T) {
 	if back := w.page(strings.TrimPrefix(second.Prev, w.url), "managedObjects"); len(back.Items) != 5 || back.CurrentPage != 1 {
 		t.Errorf("back by %s: %+v", second.Prev, back)
 	}
-	for query, want := range map[string]string{
-		"pageSize=3":                       "a b c",
-		"pageSize=3&currentPage=2":         "d e f", // the platform's clients count pages
-		"pageSize=3&currentPage=3":         "g",
-		"pageSize=3&currentPage=4":         "",
-		"pageSize=2000":                    "a b c d e f g",
-		"pageSize=2&currentPage=999999999": "",
+	for query, want := range map[string][]string{
+		"pageSize=3":                       all[:3],
+		"pageSize=3&currentPage=2":         all[3:6], // the platform's clients count pages
+		"pageSize=3&currentPage=3":         all[6:],
+		"pageSize=3&currentPage=4":         nil,
+		"pageSize=2&currentPage=999999999": nil,
 	} {
-		if got := w.listed("/inventory/managedObjects?"+query, "managedObjects", "name"); got != want {
+		if got := w.listed("/inventory/managedObjects?"+query, "managedObjects", "name"); got != strings.Join(want, " ") {
 			t.Errorf("%s lists %q, want %q", query, got, want)
 		}
 	}
@@ -153,8 +161,8 @@ func TestLastValues(t *testing.T) {
 		t.Fatal(err)
 	}
 	at := time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC)
-	w.backend.Say(id, platform.LastValue{Path: lwm2m.NewPath(3303, 0, 5700), Value: lwm2m.Float(21.5), Time: at, Device: at.Add(-time.Second)})
-	w.backend.Say(id, platform.LastValue{Path: lwm2m.NewPath(3, 0, 13), Value: lwm2m.Integer(math.MaxInt64), Time: at})
+	w.node.PutValue(id, lwm2m.NewPath(3303, 0, 5700), endpoint.LastValue{Value: lwm2m.Float(21.5), Received: at, Stamped: true, At: at.Add(-time.Second)})
+	w.node.PutValue(id, lwm2m.NewPath(3, 0, 13), endpoint.LastValue{Value: lwm2m.Integer(math.MaxInt64), Received: at})
 	path := "/service/lwm2m-agent/devices/" + text + "/values"
 	body := w.want(200, "GET", path, "").body
 	const items = `"values":[{"path":"/3/0/13","type":"Integer","value":9223372036854775807,"time":"2026-01-31T12:00:00.000Z"},` +

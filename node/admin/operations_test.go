@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 )
 
@@ -45,21 +44,19 @@ func TestOperationLife(t *testing.T) {
 
 func TestOperationFilters(t *testing.T) {
 	w := newWorld(t)
-	clock := time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC)
-	w.backend.Now = func() time.Time { clock = clock.Add(time.Hour); return clock }
+	setClock := func(hour int) {
+		w.node.Now = func() time.Time { return time.Date(2026, 2, 1, hour, 0, 0, 0, time.UTC) }
+	}
+	setClock(0)
 	a, b := w.device("urn:a"), w.device("urn:b")
 	queue := func(device, text string, hour int) string {
-		clock = time.Date(2026, 2, 1, hour, 0, 0, 0, time.UTC).Add(-3 * time.Hour)
+		setClock(hour)
 		return w.operation(device, text)
 	}
 	queue(a, "read /1", 3)
 	second := queue(b, "read /2", 6)
 	queue(a, "read /3", 9)
-	id, err := ids.ParseOperation(second)
-	if err != nil {
-		t.Fatal(err)
-	}
-	w.backend.Move(id, platform.Executing, "")
+	w.want(200, "PUT", "/devicecontrol/operations/"+second, `{"status":"FAILED"}`)
 	list := func(query string) string {
 		var texts []string
 		for _, item := range w.page("/devicecontrol/operations?"+query, "operations").Items {
@@ -77,9 +74,9 @@ func TestOperationFilters(t *testing.T) {
 		"deviceId=" + a:                    "1 3",
 		"agentId=" + b:                     "2",
 		"deviceId=" + a + "&agentId=" + a:  "1 3",
-		"status=EXECUTING":                 "2",
-		"status=executing,FAILED":          "2",
-		"status=EXECUTING&status=PENDING":  "1 2 3",
+		"status=FAILED":                    "2",
+		"status=failed,EXECUTING":          "2",
+		"status=FAILED&status=PENDING":     "1 2 3",
 		"status=&bulkOperationId=":         "1 2 3",
 		"deviceId=" + a + "&status=FAILED": "",
 		"fragmentType=c8y_Command":         "1 2 3",
@@ -112,7 +109,7 @@ func TestOperationsRefused(t *testing.T) {
 		`{"deviceId":"x","c8y_Command":{"text":"read /3"}}`, `{"deviceId":"1","c8y_Command":{"text":"read /3"}}`, `[]`, `{"deviceId":"1","deviceId":"1"}`} {
 		w.want(422, "POST", "/devicecontrol/operations", body)
 	}
-	w.backend.MaxQueued = 1
+	w.node.Env.Config.MaxQueued = 1
 	w.operation(device, "read /3")
 	if r := w.want(429, "POST", "/devicecontrol/operations", `{"deviceId":"`+device+`","c8y_Command":{"text":"read /3"}}`); r.header.Get("Retry-After") == "" {
 		t.Error("no Retry-After")

@@ -9,10 +9,12 @@ import (
 	"sync"
 	"testing"
 
+	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/filter"
 	"dormouse/node/admin"
 	"dormouse/node/api"
-	"dormouse/node/api/apitest"
 )
 
 func TestMethods(t *testing.T) {
@@ -93,8 +95,25 @@ func TestBodies(t *testing.T) {
 	w.want(201, "POST", "/inventory/managedObjects", sized(platform.MaxBody-8))
 }
 
+// failing is a backend whose reads of objects, operations and values return err.
+type failing struct {
+	api.Backend
+	err error
+}
+
+func (f failing) Objects(context.Context, filter.Selection, api.Page) (none api.List[platform.ManagedObject], err error) {
+	return none, f.err
+}
+
+func (f failing) Operation(context.Context, ids.Operation) (platform.Operation, error) {
+	return platform.Operation{}, f.err
+}
+
+func (f failing) Values(context.Context, ids.Object, lwm2m.Path, api.Page) (none api.List[platform.LastValue], err error) {
+	return none, f.err
+}
+
 func TestBackendErrors(t *testing.T) {
-	w := newWorld(t)
 	for _, c := range []struct {
 		err     error
 		status  int
@@ -114,7 +133,9 @@ func TestBackendErrors(t *testing.T) {
 		{errors.Join(errors.New("secret detail"), api.ErrBusy), 503, true, "The node is overloaded or still starting. Try again shortly."},
 		{errors.New("secret detail"), 500, false, "An internal error occurred. See the node's log for details."},
 	} {
-		w.backend.Fail(c.err)
+		w := newWorld(t, func(o *admin.Options) {
+			decorate(o, func(b api.Backend) api.Backend { return failing{b, c.err} })
+		})
 		for _, path := range []string{"/inventory/managedObjects", "/devicecontrol/operations/1", "/service/lwm2m-agent/devices/1/values"} {
 			r := w.want(c.status, "GET", path, "")
 			f, err := platform.ParseFault([]byte(r.body))
@@ -148,7 +169,7 @@ func TestInFlightIsBounded(t *testing.T) {
 	block, entered := make(chan struct{}), make(chan struct{})
 	w := newWorld(t, func(o *admin.Options) {
 		o.InFlight = 2
-		o.Backend = apitest.For(&slow{Backend: o.Backend("management"), entered: entered, block: block})
+		decorate(o, slowDown(entered, block))
 	})
 	var wg sync.WaitGroup
 	for range 2 {
@@ -172,6 +193,10 @@ func TestInFlightIsBounded(t *testing.T) {
 type slow struct {
 	api.Backend
 	entered, block chan struct{}
+}
+
+func slowDown(entered, block chan struct{}) func(api.Backend) api.Backend {
+	return func(b api.Backend) api.Backend { return &slow{b, entered, block} }
 }
 
 func (s *slow) Operations(ctx context.Context, f api.OperationFilter, p api.Page) (api.List[platform.Operation], error) {

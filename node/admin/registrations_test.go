@@ -18,10 +18,10 @@ func TestRegistrationLife(t *testing.T) {
 	nested := `{"endpointId":"490154203237518","serverSecurity":{"securityMode":"PSK","lwm2mPskId":"id","lwm2mPskKey":"` + deviceKey + `"},"awakeTimeRegistrationParameter":5000}`
 	flat := `{"endpointId":"urn:dev/2","securityMode":"NO_SEC","type":"meter"}`
 	r := w.want(201, "POST", registrationsPath, nested)
-	const shown = `"lastUpdated":"2026-01-31T12:00:00.000Z","suspended":false,"endpointId":"490154203237518","serverSecurity":{"securityMode":"PSK","lwm2mPskId":"id"},"awakeTimeRegistrationParameter":5000}`
+	const shown = `"lastUpdated":"TIME","suspended":false,"endpointId":"490154203237518","serverSecurity":{"securityMode":"PSK","lwm2mPskId":"id"},"awakeTimeRegistrationParameter":5000}`
 	at := r.header.Get("Location")
 	id := at[strings.LastIndex(at, "/")+1:]
-	if r.body != `{"id":"`+id+`",`+shown || at != w.url+registrationsPath+"/"+id {
+	if w.maskTimes(r.body) != `{"id":"`+id+`",`+shown || at != w.url+registrationsPath+"/"+id {
 		t.Errorf("%s at %s", r.body, at)
 	}
 	w.want(201, "POST", registrationsPath, flat)
@@ -33,7 +33,7 @@ func TestRegistrationLife(t *testing.T) {
 	for _, name := range []string{"urn:dev/2", "urn:dev%2F2"} {
 		w.want(200, "GET", registrationsPath+"/"+name, "")
 	}
-	if got := w.listed(registrationsPath, "deviceRegistrations", "endpointId"); got != "490154203237518 urn:dev/2" {
+	if got := w.listed(registrationsPath, "deviceRegistrations", "endpointId"); sorted(got) != "490154203237518 urn:dev/2" {
 		t.Errorf("listed %q", got)
 	}
 	if r := w.want(200, "PUT", registrationsPath+"/"+id, `{"type":"lamp","awakeTimeRegistrationParameter":null}`); !strings.Contains(r.body, `"type":"lamp"`) || strings.Contains(r.body, "awake") {
@@ -110,14 +110,16 @@ func TestDeeds(t *testing.T) {
 	w.want(422, "PUT", device+"/suspension", `{"suspended":"yes"}`)
 	w.want(404, "PUT", platform.DevicesPath+"/b/suspension", `{"suspended":true}`)
 	w.want(404, "POST", device+"/invalidate", "")
-	w.want(200, "POST", platform.DevicesPath+"/"+id+"/move", `{"tenant":"Lamps"}`)
-	if got := w.backend.Moved(objectOf(t, id)); got != "lamps" {
-		t.Errorf("moved to %q", got)
-	}
 	w.want(422, "POST", device+"/move", `{"tenant":"a b"}`)
 	w.want(422, "POST", device+"/move", `{}`)
-	w.want(204, "POST", device+"/release", "")
+	w.want(200, "POST", platform.DevicesPath+"/"+id+"/move", `{"tenant":"Lamps"}`)
+	if got, _, err := w.node.Fleet.TenantOf(objectOf(t, id).Endpoint()); got != "lamps" {
+		t.Errorf("moved to %q, %v", got, err)
+	}
 	w.want(404, "GET", registrationsPath+"/a", "")
+	w.device("b")
+	w.want(204, "POST", platform.DevicesPath+"/b/release", "")
+	w.want(404, "GET", registrationsPath+"/b", "")
 }
 
 func objectOf(t *testing.T, text string) ids.Object {
@@ -133,7 +135,7 @@ func TestRotation(t *testing.T) {
 	w := newWorld(t)
 	const rotate = platform.CredentialsPath + "/rotate"
 	w.want(201, "POST", platform.CredentialsPath, fakeCredentials("a", "i", "aa"))
-	if r := w.want(200, "POST", rotate, `{"endpointId":"a","lwm2mPskKey":"bb"}`); !strings.Contains(r.body, `"lwm2mPskId":"i"`) || string(w.backend.Key("a")) != "\xbb" {
+	if r := w.want(200, "POST", rotate, `{"endpointId":"a","lwm2mPskKey":"bb"}`); !strings.Contains(r.body, `"lwm2mPskId":"i"`) || string(w.node.Key("a")) != "\xbb" {
 		t.Errorf("%s", r.body)
 	}
 	w.want(404, "POST", rotate, `{"endpointId":"b","lwm2mPskKey":"bb"}`)
@@ -169,13 +171,13 @@ func TestUnknownMembers(t *testing.T) {
 func TestRegistrationDryRun(t *testing.T) {
 	w := newWorld(t)
 	r := w.want(201, "POST", registrationsPath, `{"endpointId":"a","securityMode":"PSK","lwm2mPskId":"i","lwm2mPskKey":"`+deviceKey+`"}`)
-	holder := `"device":{"id":"` + member(t, r.body, "id") + `","name":"a","creationTime":"2026-01-31T12:00:00Z"}`
+	holder := `"device":{"id":"` + member(t, r.body, "id") + `","name":"a","creationTime":"TIME"}`
 	for body, want := range map[string]string{
 		`{"endpointId":"b","securityMode":"NO_SEC","colour":"red"}`:                    `{"faults":[],"unknownMembers":["colour"]}`,
 		`{"endpointId":"a","securityMode":"PSK","lwm2mPskId":"i","lwm2mPskKey":"000"}`: `{"faults":[{"field":"lwm2mPskKey","reason":"has an odd number of hex digits"},{"field":"endpointId","reason":"belongs to another device",` + holder + `}]}`,
 		`{"endpointId":"c","securityMode":"PSK","lwm2mPskId":"i"}`:                     `{"faults":[{"field":"lwm2mPskKey","reason":"is required for the security mode PSK"},{"field":"lwm2mPskId","reason":"belongs to another device",` + holder + `}]}`,
 	} {
-		if got := w.want(200, "POST", registrationsPath+"?dryRun=true", body); got.body != want {
+		if got := w.want(200, "POST", registrationsPath+"?dryRun=true", body); w.maskTimes(got.body) != want {
 			t.Errorf("%s\n%s, want\n%s", body, got.body, want)
 		}
 	}

@@ -10,9 +10,9 @@ import (
 // TestChildren: three bodies at one address, with the platform's types and without.
 func TestChildren(t *testing.T) {
 	w := newWorld(t)
-	parent := w.device("parent")
+	parent := w.object("parent")
 	for _, kind := range []string{"childAssets", "childDevices", "childAdditions"} {
-		a, b := w.device("a"), w.device("b")
+		a, b := w.object("a"), w.object("b")
 		at := platform.ObjectsPath + "/" + parent + "/" + kind
 		one := w.want(201, "POST", at, `{"managedObject":{"id":"`+a+`"}}`, "Content-Type: application/vnd.com.nsn.cumulocity.managedObjectReference+json")
 		if self := member(t, one.body, "self"); self != w.url+at+"/"+a || !strings.Contains(one.body, `"name":"a"`) {
@@ -60,7 +60,7 @@ func TestChildren(t *testing.T) {
 	}
 	w.want(400, "GET", platform.ObjectsPath+"?withParents=perhaps", "")
 	w.want(400, "GET", platform.ObjectsPath+"/"+parent+"?withParents=perhaps", "")
-	if got := w.listed(platform.ObjectsPath+"?onlyRoots=true&pageSize=100", "managedObjects", "name"); got != "parent a a a" {
+	if got := w.listed(platform.ObjectsPath+"?onlyRoots=true&pageSize=100", "managedObjects", "name"); sorted(got) != "a a a parent" {
 		t.Errorf("roots: %s", got)
 	}
 }

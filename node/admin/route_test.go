@@ -1,6 +1,8 @@
 package admin
 
 import (
+	"dormouse/node/api/access/accesstest"
+	"dormouse/node/service/fleet/fleettest"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -8,8 +10,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"dormouse/node/api/apitest"
 )
 
 type lampPlace struct {
@@ -33,14 +33,14 @@ func lampRoute() route {
 		answer:     schemaOf[lamp]("Lamp", notes{"watts": "By hour."}).enum("room", "hall attic")}
 }
 
-func handlerWith(routes ...route) http.Handler {
+func handlerWith(t *testing.T, routes ...route) http.Handler {
 	set := RouteSet{func(*site) []route { return routes }}
-	return NewHandler(Options{Access: apitest.Everybody{}, Backend: apitest.For(apitest.New()), Routes: []RouteSet{set}})
+	return NewHandler(Options{Access: accesstest.Everybody{}, Backend: fleettest.New(t).Backend, Routes: []RouteSet{set}})
 }
 
 // One declaration gives a feature its route, the checks of its parameters, and its description.
 func TestRouteSetOfANewFeature(t *testing.T) {
-	h := handlerWith(lampRoute())
+	h := handlerWith(t, lampRoute())
 	get := func(path string) *httptest.ResponseRecorder {
 		w := httptest.NewRecorder()
 		h.ServeHTTP(w, httptest.NewRequest("GET", "http://localhost"+path, nil))
@@ -71,9 +71,9 @@ func TestFaultyDeclarationsPanic(t *testing.T) {
 	unguarded, slow := lampRoute(), lampRoute()
 	unguarded.serve, slow.method, slow.limit = guarded{}, "PUT", noTimeout
 	for want, declare := range map[string]func(){
-		"needs an id, a summary, an area and a handler":                  func() { handlerWith(unguarded) },
-		"is declared twice":                                              func() { handlerWith(lampRoute(), lampRoute()) },
-		"the same area and limit as the other routes with the same path": func() { handlerWith(lampRoute(), slow) },
+		"needs an id, a summary, an area and a handler":                  func() { handlerWith(t, unguarded) },
+		"is declared twice":                                              func() { handlerWith(t, lampRoute(), lampRoute()) },
+		"the same area and limit as the other routes with the same path": func() { handlerWith(t, lampRoute(), slow) },
 		"has no field volts":                                             func() { schemaOf[lamp]("Lamp", notes{"volts": "Gone."}) },
 		"has no schema Lamp":                                             func() { components{}.use(shared("Lamp")) },
 		"two schemas are called Lamp":                                    func() { components{"Lamp": tree{}}.use(lampRoute().answer) },

@@ -14,7 +14,8 @@ import (
 
 	"dormouse/node/admin"
 	"dormouse/node/api"
-	"dormouse/node/api/apitest"
+	"dormouse/node/api/access/accesstest"
+	"dormouse/node/service/decoders"
 	"dormouse/node/service/devicetypes/devicetypestest"
 	"dormouse/node/service/profiles"
 	"dormouse/node/service/retention"
@@ -24,8 +25,8 @@ import (
 // allFeatures are options with every route. Their handlers are not to be called.
 func allFeatures() admin.Options {
 	return admin.Options{
-		Access: apitest.Everybody{}, Cluster: calm{}, Processes: calm{}, Doctor: calm{}, Metrics: http.NotFoundHandler(),
-		Protocols: devicetypestest.New(), Decoders: new(apitest.Decoders), Retention: retention.New(nil), Upkeep: untouched{},
+		Access: accesstest.Everybody{}, Cluster: calm{}, Processes: calm{}, Doctor: calm{}, Metrics: http.NotFoundHandler(),
+		Protocols: devicetypestest.New(), Decoders: new(decoders.Service), Retention: retention.New(nil), Upkeep: untouched{},
 		Profiles: profiles.New(nil), Storage: new(storage), Defaults: settings.Defaults{}, TenantOptions: settings.NewOptions(nil),
 		Telemetry: func(string) api.Telemetry { return nil },
 		Refusals:  func(context.Context, string) (api.Refusals, error) { return api.Refusals{}, nil },

@@ -9,7 +9,7 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/apitest"
+	"dormouse/node/api/access/accesstest"
 	"dormouse/node/service/campaigns/campaignstest"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/service/geo"
@@ -18,7 +18,7 @@ import (
 // Showing values needs data:read, and so does an order by them, which would tell of them too.
 func TestValuesNeedDataRead(t *testing.T) {
 	allowing := func(may access.Permissions) *world {
-		return newWorld(t, func(o *admin.Options) { o.Access = apitest.Someone{Of: "management", May: may} })
+		return newWorld(t, func(o *admin.Options) { o.Access = accesstest.Someone{Of: "management", May: may} })
 	}
 	with, without := allowing(access.InventoryRead|access.DataRead), allowing(access.AllPermissions&^access.DataRead)
 	without.want(http.StatusOK, "GET", platform.DevicesPath+"?q=sort:name", "")
@@ -35,7 +35,7 @@ func TestWordsForValuesNeedDataRead(t *testing.T) {
 	const firmware = `{"firmware":{"name":"meter","version":"2"},`
 	for _, may := range []access.Permissions{access.AllPermissions, access.AllPermissions &^ access.DataRead} {
 		w := newWorld(t, func(o *admin.Options) {
-			o.Access = apitest.Someone{Of: "management", May: may}
+			o.Access = accesstest.Someone{Of: "management", May: may}
 			o.Routes = []admin.RouteSet{emptyMapRoutes, newCampaignStub().routes(), admin.BulkOperationRoutes(campaignstest.New(t).Serve())}
 		})
 		for _, c := range [][3]string{

@@ -10,7 +10,8 @@ import (
 	"time"
 
 	"dormouse/node/admin"
-	"dormouse/node/api/apitest"
+	"dormouse/node/api/access/accesstest"
+	"dormouse/node/service/fleet/fleettest"
 )
 
 func get(t *testing.T, url string) (int, string) {
@@ -29,7 +30,9 @@ func get(t *testing.T, url string) (int, string) {
 
 func TestServerDrainsAndStops(t *testing.T) {
 	entered, block := make(chan struct{}), make(chan struct{})
-	s, err := admin.Start(admin.Options{Access: apitest.Everybody{}, Address: "127.0.0.1:0", Backend: apitest.For(&slow{Backend: apitest.New(), entered: entered, block: block})})
+	o := admin.Options{Access: accesstest.Everybody{}, Address: "127.0.0.1:0", Backend: fleettest.New(t).Backend}
+	decorate(&o, slowDown(entered, block))
+	s, err := admin.Start(o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +73,9 @@ func TestServerDrainsAndStops(t *testing.T) {
 
 func TestShutdownIsBounded(t *testing.T) {
 	entered, block := make(chan struct{}), make(chan struct{})
-	s, err := admin.Start(admin.Options{Access: apitest.Everybody{}, Address: "127.0.0.1:0", Backend: apitest.For(&slow{Backend: apitest.New(), entered: entered, block: block})})
+	o := admin.Options{Access: accesstest.Everybody{}, Address: "127.0.0.1:0", Backend: fleettest.New(t).Backend}
+	decorate(&o, slowDown(entered, block))
+	s, err := admin.Start(o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,12 +97,12 @@ func TestShutdownIsBounded(t *testing.T) {
 }
 
 func TestStartRefusesATakenAddress(t *testing.T) {
-	first, err := admin.Start(admin.Options{Access: apitest.Everybody{}, Address: "127.0.0.1:0", Backend: apitest.For(apitest.New())})
+	first, err := admin.Start(admin.Options{Access: accesstest.Everybody{}, Address: "127.0.0.1:0", Backend: fleettest.New(t).Backend})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer first.Shutdown(context.Background())
-	if _, err := admin.Start(admin.Options{Access: apitest.Everybody{}, Address: first.Address().String(), Backend: apitest.For(apitest.New())}); err == nil {
+	if _, err := admin.Start(admin.Options{Access: accesstest.Everybody{}, Address: first.Address().String(), Backend: fleettest.New(t).Backend}); err == nil {
 		t.Error("two servers on one address")
 	}
 }
@@ -114,7 +119,7 @@ func TestShutdownDoesNotWaitForSpareConnections(t *testing.T) {
 }
 
 func shutDownWithSpareConnection(t *testing.T) error {
-	s, err := admin.Start(admin.Options{Access: apitest.Everybody{}, Address: "127.0.0.1:0", Backend: apitest.For(apitest.New())})
+	s, err := admin.Start(admin.Options{Access: accesstest.Everybody{}, Address: "127.0.0.1:0", Backend: fleettest.New(t).Backend})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/admin"
 	"dormouse/node/api"
-	"dormouse/node/api/apitest"
+	"dormouse/node/api/access/accesstest"
 	"dormouse/node/service/campaigns/campaignstest"
 )
 
@@ -21,7 +21,7 @@ func TestBulk(t *testing.T) {
 	}
 	n.Env.Config.MaxQueued = 0 // each operation fails at once
 	server := httptest.NewServer(admin.NewHandler(admin.Options{
-		Access: apitest.Everybody{}, Backend: func(string) api.Backend { return n.Fleet }, BulkOperations: n.Serve(),
+		Access: accesstest.Everybody{}, Backend: func(string) api.Backend { return n.Fleet }, BulkOperations: n.Serve(),
 	}))
 	defer server.Close()
 	for _, c := range []struct {

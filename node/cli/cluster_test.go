@@ -14,8 +14,9 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/node/admin"
 	"dormouse/node/api"
-	"dormouse/node/api/apitest"
+	"dormouse/node/api/access/accesstest"
 	"dormouse/node/ops/health"
+	"dormouse/node/service/fleet/fleettest"
 )
 
 // crew is an api.Cluster in memory. A node that is drained holds one shard less
@@ -141,7 +142,7 @@ func newOffice(t *testing.T) *office {
 	o := &office{T: t, crew: newCrew()}
 	idle := admin.ProgressRoutes(func(context.Context) (health.Progress, error) { return health.Progress{}, nil })
 	server := httptest.NewServer(admin.NewHandler(admin.Options{
-		Access: apitest.Everybody{}, Backend: apitest.For(apitest.New()), Cluster: o.crew, Routes: []admin.RouteSet{idle},
+		Access: accesstest.Everybody{}, Backend: fleettest.New(t).Backend, Cluster: o.crew, Routes: []admin.RouteSet{idle},
 	}))
 	t.Cleanup(server.Close)
 	o.url = server.URL

@@ -6,24 +6,27 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"dormouse/codec/platform"
 	"dormouse/node/admin"
-	"dormouse/node/api/apitest"
+	"dormouse/node/api/access/accesstest"
+	"dormouse/node/service/fleet/fleettest"
 )
 
-// world is an API over a backend in memory.
+// world is an API over an in-memory node.
 type world struct {
 	*testing.T
-	backend *apitest.Backend
-	url     string
+	node *fleettest.Node
+	url  string
 }
 
 func newWorld(t *testing.T) *world {
-	w := &world{T: t, backend: apitest.New()}
-	server := httptest.NewServer(admin.NewHandler(admin.Options{Access: apitest.Everybody{}, Backend: apitest.For(w.backend)}))
+	w := &world{T: t, node: fleettest.New(t)}
+	server := httptest.NewServer(admin.NewHandler(admin.Options{Access: accesstest.Everybody{}, Backend: w.node.Backend}))
 	t.Cleanup(server.Close)
 	w.url = server.URL
 	return w
@@ -47,13 +50,14 @@ func (w *world) run(status int, in string, args ...string) (out, told string) {
 
 func (w *world) has(endpoint, key string) {
 	w.Helper()
-	if got := hex.EncodeToString(w.backend.Key(endpoint)); got != key {
+	if got := hex.EncodeToString(w.node.Key(endpoint)); got != key {
 		w.Errorf("%s has the key %q, want %q", endpoint, got, key)
 	}
 }
 
 func TestAddListRemove(t *testing.T) {
 	w := newWorld(t)
+	w.node.Now = func() time.Time { return time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC) }
 	out, told := w.run(Done, "", "add", "urn:dev:1", "id 1", "00A1ff")
 	if out != "" || told != "urn:dev:1 now has the PSK identity \"id 1\".\n" {
 		t.Errorf("%q, %q", out, told)
@@ -74,13 +78,13 @@ a/b        "id 2"      2026-01-31T12:00:00.000Z
 ..         "id 3"      2026-01-31T12:00:00.000Z
 --replace  --generate  2026-01-31T12:00:00.000Z
 `
-	if out != list {
+	if !slices.Equal(slices.Sorted(strings.Lines(out)), slices.Sorted(strings.Lines(list))) || !strings.HasPrefix(out, "ENDPOINT") {
 		t.Errorf("listed\n%swant\n%s", out, list)
 	}
 	for _, name := range []string{"urn:dev:1", "a/b", ".."} {
 		w.run(Done, "", "remove", name)
 	}
-	if _, told := w.run(Failed, "", "remove", "urn:dev:1"); told != "dormouse credentials: The requested resource was not found.\n" {
+	if _, told := w.run(Failed, "", "remove", "urn:dev:1"); told != "dormouse credentials: endpointId \"urn:dev:1\" has no credentials.\n" {
 		t.Error(told)
 	}
 }
@@ -104,7 +108,7 @@ func TestListOfManyPages(t *testing.T) {
 	w := newWorld(t)
 	for i := range platform.MaxPageSize + 1 {
 		name := fmt.Sprint("e", i)
-		_, _, err := w.backend.Credentials().Add(t.Context(), platform.NewCredentials{Endpoint: name, Identity: name}, false)
+		_, _, err := w.node.Credentials.Add(t.Context(), platform.NewCredentials{Endpoint: name, Identity: name, Key: []byte{1}}, false)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -124,7 +128,7 @@ func TestRefusals(t *testing.T) {
 		want string
 		args []string
 	}{
-		{`endpointId "a" has other credentials.`, []string{"add", "a", "i", key}},
+		{`endpointId "a" already has different credentials.`, []string{"add", "a", "i", key}},
 		{`lwm2mPskId "i" belongs to another endpoint.`, []string{"add", "b", "i", key}},
 		{"lwm2mPskId has 513 bytes", []string{"add", "b", strings.Repeat("i", 513), key}},
 	} {
@@ -132,10 +136,11 @@ func TestRefusals(t *testing.T) {
 			t.Errorf("%.40q: %s", tc.args, told)
 		}
 	}
-	w.backend.Fail(errors.New("the disk is broken"))
+	w.node.Store.FailReads(errors.New("the disk is broken"))
 	if _, told := w.run(Failed, "", "list"); told != "dormouse credentials: An internal error occurred. See the node's log for details.\n" {
 		t.Error(told)
 	}
+	w.node.Store.FailReads(nil)
 	nobody := httptest.NewServer(nil)
 	nobody.Close()
 	if _, told := w.run(Failed, key, "add", "b", "j", "--api", nobody.URL); !strings.Contains(told, "cannot reach the node") || strings.Contains(told, key) {
@@ -143,7 +148,7 @@ func TestRefusals(t *testing.T) {
 	}
 	away := httptest.NewServer(http.RedirectHandler(w.url+platform.CredentialsPath, http.StatusTemporaryRedirect))
 	t.Cleanup(away.Close)
-	if _, told := w.run(Failed, "", "add", "b", "j", key, "--api", away.URL); !strings.Contains(told, "307") || w.backend.Key("b") != nil {
+	if _, told := w.run(Failed, "", "add", "b", "j", key, "--api", away.URL); !strings.Contains(told, "307") || w.node.Key("b") != nil {
 		t.Error(told)
 	}
 	other := httptest.NewServer(nil) // no API of ours

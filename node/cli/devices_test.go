@@ -3,9 +3,6 @@ package cli
 import (
 	"strings"
 	"testing"
-
-	"dormouse/internal/domain/provision"
-	"dormouse/node/api"
 )
 
 // devices runs `dormouse devices`.
@@ -22,21 +19,6 @@ func (w *world) devices(status int, in string, args ...string) (out, told string
 		w.Fatalf("devices %q: status %d, want %d: %s%s", args, got, status, o.String(), e.String())
 	}
 	return o.String(), e.String()
-}
-
-func (w *world) registered(name string) (d provision.Device) {
-	w.Helper()
-	list, err := w.backend.Registrations(w.Context(), api.Page{Size: 100})
-	if err != nil {
-		w.Fatal(err)
-	}
-	for _, g := range list.Items {
-		if g.Device.Endpoint == name {
-			return g.Device
-		}
-	}
-	w.Fatalf("%s is not registered", name)
-	return d
 }
 
 func TestFindDevices(t *testing.T) {
@@ -58,16 +40,21 @@ func TestDevices(t *testing.T) {
 	w := newWorld(t)
 	w.devices(Done, "", "add", "plain", "name=Meter 1")
 	w.devices(Done, " 00FF \n01\n", "add", "a/b", "--psk", "id", "bootstrapPskId=bs", "lwm2mServerUri=coaps://h")
-	if d := w.registered("a/b"); string(d.PSKKey.Bytes()) != "\x00\xff" || string(d.BootstrapPSKKey.Bytes()) != "\x01" || d.PSKID != "id" {
-		t.Errorf("%+v", d)
+	w.has("a/b", "00ff")
+	if c, err := w.node.Credentials.Get(t.Context(), "a/b"); err != nil || c.Identity != "id" {
+		t.Errorf("the identity is %q, %v", c.Identity, err)
+	}
+	if keys, _, err := w.node.Credentials.KnownBootstrapKeys([]byte("bs")); len(keys) != 1 || string(keys[0].Secret) != "\x01" {
+		t.Errorf("the bootstrap keys are %v, %v", keys, err)
 	}
 	if _, told := w.devices(Usage, "", "add", "keyless", "--psk", "keyless"); !strings.Contains(told, "standard input does not contain a key for ") {
 		t.Error(told)
 	}
 	out, _ := w.devices(Done, "", "add", "made", "--psk", "made", "--generate")
-	if d := w.registered("made"); len(out) != 33 || d.PSKKey.Len() != 16 {
-		t.Errorf("%q, %+v", out, d)
+	if len(out) != 33 {
+		t.Errorf("the generated key is %q", out)
 	}
+	w.has("made", strings.TrimSpace(out))
 	w.devices(Done, "", "add", "by-bootstrap", "securityMode=PSK_GENERATED", "lwm2mServerUri=coaps://h")
 	_, told := w.devices(Done, "", "suspend", "plain")
 	if !strings.Contains(told, "plain is suspended, and can no longer connect") {

@@ -8,8 +8,9 @@ import (
 
 	"dormouse/node/admin"
 	"dormouse/node/api"
-	"dormouse/node/api/apitest"
+	"dormouse/node/api/access/accesstest"
 	"dormouse/node/ops/health"
+	"dormouse/node/service/fleet/fleettest"
 )
 
 func TestCommandsShowProgressAndRepair(t *testing.T) {
@@ -18,7 +19,7 @@ func TestCommandsShowProgressAndRepair(t *testing.T) {
 		return health.Progress{ReplicasLeft: 2, BytesDone: 10e6, BytesTotal: 30e6, SecondsLeft: 4, Receivers: []string{"mouse-1"}}, nil
 	})
 	server := httptest.NewServer(admin.NewHandler(admin.Options{
-		Access: apitest.Everybody{}, Backend: apitest.For(apitest.New()), Cluster: o.crew, Routes: []admin.RouteSet{routes},
+		Access: accesstest.Everybody{}, Backend: fleettest.New(t).Backend, Cluster: o.crew, Routes: []admin.RouteSet{routes},
 	}))
 	defer server.Close()
 	o.url, o.crew.nodes[2].Repair = server.URL, api.Repair{State: api.RepairRunning, Remaining: 2}

@@ -9,9 +9,10 @@ import (
 
 	"dormouse/internal/util/cmdtree"
 	"dormouse/node/admin"
-	"dormouse/node/api/apitest"
+	"dormouse/node/api/access/accesstest"
 	"dormouse/node/service/dataout/feed"
 	"dormouse/node/service/dataout/subscriptions/subscriptionstest"
+	"dormouse/node/service/fleet/fleettest"
 )
 
 func TestSubscriptions(t *testing.T) {
@@ -23,7 +24,7 @@ func TestSubscriptions(t *testing.T) {
 		return len(batch), nil
 	})
 	server := httptest.NewServer(admin.NewHandler(admin.Options{
-		Access: apitest.Everybody{}, Backend: apitest.For(apitest.New()), Routes: []admin.RouteSet{admin.SubscriptionRoutes(node.Service)},
+		Access: accesstest.Everybody{}, Backend: fleettest.New(t).Backend, Routes: []admin.RouteSet{admin.SubscriptionRoutes(node.Service)},
 	}))
 	defer server.Close()
 	variables := map[string]string{APIVariable: server.URL, "LOGIN": "Bearer word"}

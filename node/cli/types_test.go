@@ -10,15 +10,16 @@ import (
 	"testing"
 
 	"dormouse/node/admin"
-	"dormouse/node/api/apitest"
+	"dormouse/node/api/access/accesstest"
 	"dormouse/node/service/devicetypes/devicetypestest"
+	"dormouse/node/service/fleet/fleettest"
 )
 
 // TestTypes: files, the standard input and JSON that is typed do what the API does, and tell
 // what became of it.
 func TestTypes(t *testing.T) {
 	server := httptest.NewServer(admin.NewHandler(admin.Options{
-		Access: apitest.Everybody{}, Backend: apitest.For(apitest.New()), Protocols: devicetypestest.New(),
+		Access: accesstest.Everybody{}, Backend: fleettest.New(t).Backend, Protocols: devicetypestest.New(),
 	}))
 	defer server.Close()
 	types := func(status int, in string, args ...string) (out, told string) {

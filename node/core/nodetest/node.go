@@ -22,6 +22,8 @@ type Node struct {
 	// Env is the environment of the node's endpoints. It initially has four shards and the newest format level.
 	// A test may change it before the node's first use.
 	Env *endpoint.Env
+	// Now returns the time of a turn. It is initially time.Now. A test may replace it while no turn is running.
+	Now func() time.Time
 
 	commit func(ids.Shard, *wire.Batch) error
 	turns  sync.Mutex // held during a turn and its commit, because a shard is not safe for concurrent use
@@ -35,7 +37,7 @@ type Node struct {
 // by calling commit.
 func New(state endpoint.State, commit func(ids.Shard, *wire.Batch) error) *Node {
 	var next atomic.Uint32
-	return &Node{commit: commit, shards: map[ids.Shard]*endpoint.Shard{}, Env: &endpoint.Env{
+	return &Node{commit: commit, Now: time.Now, shards: map[ids.Shard]*endpoint.Shard{}, Env: &endpoint.Env{
 		State: state, Shards: 4, Model: model.Core(), Random: func() uint32 { return next.Add(0x9e3779b9) },
 		Full: func() bool { return false }, Level: func() format.Level { return format.Program().Newest },
 	}}
@@ -114,7 +116,7 @@ func (n *Node) Do(id ids.Shard, turn func(time.Time, *endpoint.Shard, *endpoint.
 func (n *Node) runTurn(s *endpoint.Shard, turn func(time.Time, *endpoint.Shard, *endpoint.Effects), fx *endpoint.Effects) error {
 	n.turns.Lock()
 	defer n.turns.Unlock()
-	now := time.Now()
+	now := n.Now()
 	turn(now, s, fx)
 	s.FinishBatch(&fx.Batch, now)
 	err := n.commit(s.ID, &fx.Batch)

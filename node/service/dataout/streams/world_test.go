@@ -27,11 +27,11 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/api/apitest"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/system"
 	"dormouse/node/core/system/systemtest"
 	"dormouse/node/service/dataout/streams/streamstest"
+	"dormouse/node/service/fleet/fleettest"
 	"dormouse/node/service/groups"
 	"dormouse/node/service/login"
 )
@@ -110,7 +110,7 @@ func (b anyObject) Object(ctx context.Context, id ids.Object) (m platform.Manage
 // start starts the node, or another one on the same records.
 func (w *world) start() {
 	w.Node = streamstest.Start(w.T, w.store, w.people.System(), func(*wire.Batch) { w.commits.Add(1) })
-	inventory := apitest.For(apitest.New())
+	inventory := fleettest.New(w.T).Backend
 	w.handler.Store(new(admin.NewHandler(admin.Options{
 		Access: w.people, Backend: func(tenant string) api.Backend { return anyObject{inventory(tenant)} },
 		Routes: []admin.RouteSet{admin.StreamRoutes(w.Hub), admin.RealtimeRoutes(w.Realtime), admin.NotificationRoutes(w.Notifications)},

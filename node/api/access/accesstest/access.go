@@ -1,4 +1,5 @@
-package apitest
+// Package accesstest provides fixed callers, for tests of what lies behind the login.
+package accesstest
 
 import (
 	"context"
