@@ -13,6 +13,7 @@ import (
 	"dormouse/bench/chaos"
 	"dormouse/bench/chaos/lab"
 	"dormouse/internal/util/cmdtree"
+	"dormouse/internal/util/human"
 )
 
 var chaosCommand = command{
@@ -83,14 +84,16 @@ func defineChaos(flags *cmdtree.FlagSet) func(context.Context, io.Writer) error 
 	flags.IntVar(&o.Orders, "operations", 0, "operations to submit per second; 0 means one twentieth of --rate")
 	flags.IntVar(&o.Observe, "observe", 0, "number of observed devices that send notifications; "+
 		"0 means a tenth of the devices, up to 1000; a negative number means none")
-	flags.DurationVar(&o.For, "for", 10*time.Minute, "how long to inject faults")
-	flags.DurationVar(&o.Every, "every", 20*time.Second, "time between two faults")
+	flags.Var(human.DurationFlag(&o.For, 10*time.Minute), "for", "how long to inject faults")
+	flags.Var(human.DurationFlag(&o.Every, 20*time.Second), "every", "time between two faults")
 	flags.StringVar(&f.faults, "faults", "kill,stop", "comma-separated types of faults to inject: "+strings.Join(chaos.FaultNames(), ", "))
 	flags.BoolVar(&o.DataOut, "data-out", false, "subscribe a webhook to all values, and check what the webhook receives")
-	flags.DurationVar(&o.Settle, "settle", 3*time.Minute, "how long to wait for operations and deliveries to finish after the last fault")
-	flags.DurationVar(&o.AckTimeout, "ack-timeout", 2*time.Second, "minimum time that a device waits for an acknowledgement "+
+	flags.Var(human.DurationFlag(&o.Settle, 3*time.Minute), "settle",
+		"how long to wait for operations and deliveries to finish after the last fault")
+	flags.Var(human.DurationFlag(&o.AckTimeout, 2*time.Second), "ack-timeout", "minimum time that a device waits for an acknowledgement "+
 		"before its first retransmission")
-	flags.DurationVar(&o.Recovery, "recovery", 5*time.Second, "maximum time allowed from a fault until exchanges succeed again")
+	flags.Var(human.DurationFlag(&o.Recovery, 5*time.Second), "recovery",
+		"maximum time allowed from a fault until exchanges succeed again")
 	flags.Uint64Var(&o.Seed, "seed", 0, "random seed; reuse a seed to repeat the same sequence of faults (default: a new seed for each run)")
 	flags.StringVar(&f.report, "report", "", "also write the report to this `FILE`, as JSON")
 	flags.StringVar(&f.events, "history", "", "write every event to this `FILE`, as one JSON object per line")

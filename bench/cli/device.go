@@ -13,6 +13,7 @@ import (
 
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/util/human"
 
 	"dormouse/bench/device"
 	"dormouse/internal/util/cmdtree"
@@ -88,7 +89,7 @@ func defineDevice(flags *cmdtree.FlagSet) func(context.Context, io.Writer) error
 	flags.StringVar(&f.version, "version", "", "LwM2M version, from 1.0 to 1.2 (default 1.1, or the version of the --like client)")
 	flags.Int64Var(&f.lifetime, "lifetime", device.DefaultLifetime, "registration lifetime in seconds; 0 means unlimited")
 	flags.BoolVar(&o.Queue, "queue", false, "use queue mode, in which the devices sleep between their Updates")
-	flags.DurationVar(&o.Awake, "awake", device.DefaultAwake, "how long a device in queue mode stays awake after a message")
+	flags.Var(human.DurationFlag(&o.Awake, device.DefaultAwake), "awake", "how long a device in queue mode stays awake after a message")
 	flags.StringVar(&o.Root, "root", "", `alternate path under which the devices expose their objects, such as "/lwm2m"`)
 	flags.StringVar(&f.formats, "formats", "", "content formats that the devices support and announce, "+
 		"in order of preference, such as 112,11542 "+
@@ -97,10 +98,10 @@ func defineDevice(flags *cmdtree.FlagSet) func(context.Context, io.Writer) error
 		"over TCP and TLS, U is replaced with T")
 	flags.StringVar(&f.objects, "objects", "", "objects that the devices have in addition to objects 1 and 3, "+
 		"such as 4,3303 (default: all simulated objects)")
-	flags.DurationVar(&o.Every, "notify-every", device.DefaultEvery, "time between two sensor readings of a device")
+	flags.Var(human.DurationFlag(&o.Every, device.DefaultEvery), "notify-every", "time between two sensor readings of a device")
 	flags.BoolVar(&o.Confirmable, "con", false, "send notifications as Confirmable messages")
 	flags.StringVar(&f.send, "send", "", "paths that the devices report periodically with the Send operation, such as /3/0/9,/3303/0/5700")
-	flags.DurationVar(&o.Send.Every, "send-every", time.Minute, "time between two Send messages of a device")
+	flags.Var(human.DurationFlag(&o.Send.Every, time.Minute), "send-every", "time between two Send messages of a device")
 	flags.IntVar(&o.Send.History, "send-samples", 1, "number of timestamped samples in each Send message")
 	flags.StringVar((*string)(&o.Fault), "fault", "", fmt.Sprintf("violate the LwM2M specification in one way that dormouse "+
 		"test-device should detect; one of %v", device.Faults))
@@ -111,7 +112,7 @@ func defineDevice(flags *cmdtree.FlagSet) func(context.Context, io.Writer) error
 	defineMeter(flags, &o.Meter)
 	defineFirmware(flags, &o.Firmware)
 	defineSoftware(flags, &o.Software)
-	flags.DurationVar(&o.Ramp, "ramp", 0, "period over which the starts of the devices are spread (default: 2ms per device)")
+	flags.Var(human.DurationFlag(&o.Ramp, 0), "ramp", "period over which the starts of the devices are spread (default: 2ms per device)")
 	flags.Uint64Var(&o.Seed, "seed", 0, "random seed; reuse a seed to repeat the same random choices (default: a new seed for each run)")
 	return func(ctx context.Context, stdout io.Writer) error {
 		if err := f.apply(&o); err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"dormouse/bench/echo"
 	"dormouse/internal/util/cmdtree"
+	"dormouse/internal/util/human"
 )
 
 var echoCommand = command{
@@ -24,7 +25,8 @@ and kernels affect the results.`,
 
 func defineEcho(flags *cmdtree.FlagSet) func(context.Context, io.Writer) error {
 	var o echo.Options
-	flags.DurationVar(&o.Duration, "duration", 5*time.Second, "how long to measure, after a warm-up of one tenth of this time")
+	flags.Var(human.DurationFlag(&o.Duration, 5*time.Second), "duration",
+		"how long to measure, after a warm-up of one tenth of this time")
 	flags.IntVar(&o.InFlight, "in-flight", 256, "number of datagrams to keep in flight")
 	flags.IntVar(&o.Rate, "rate", 0, "send this many datagrams per second without waiting for responses; 0 uses --in-flight instead")
 	flags.IntVar(&o.PayloadBytes, "payload", 40, fmt.Sprintf("size of each datagram in bytes, from %d to %d", echo.MinPayload, echo.MaxPayload))

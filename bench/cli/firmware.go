@@ -8,6 +8,7 @@ import (
 	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
 	"dormouse/internal/util/cmdtree"
+	"dormouse/internal/util/human"
 )
 
 // defineFirmware adds the flags that say how simulated devices take an update.
@@ -33,15 +34,16 @@ func defineFirmware(flags *cmdtree.FlagSet, o *fota.Options) {
 		o.Models = splitNames(s)
 		return nil
 	})
-	flags.DurationVar(&o.FaultAfter, "firmware-fail-after", 0, "how long the new firmware runs before the fault rolls-back, "+
+	flags.Var(human.DurationFlag(&o.FaultAfter, 0), "firmware-fail-after", "how long the new firmware runs before the fault rolls-back, "+
 		"boot-loop or mute-later occurs (default 20s)")
-	flags.DurationVar(&o.MuteFor, "firmware-mute-for", 0, "how long a device stays silent after the fault mute or mute-later "+
-		"before it registers again (default: forever)")
+	flags.Var(human.DurationFlag(&o.MuteFor, 0), "firmware-mute-for",
+		"how long a device stays silent after the fault mute or mute-later "+
+			"before it registers again (default: forever)")
 	flags.StringVar((*string)(&o.Dialect), "firmware-like", "", fmt.Sprintf("imitate the firmware update behaviour of a real "+
 		"client, one of %v (default: the --like client, or else the LwM2M specification)", fota.Dialects))
-	flags.DurationVar(&o.EraseTime, "firmware-erase", 0, "how long a device takes to respond to the first block of a pushed "+
+	flags.Var(human.DurationFlag(&o.EraseTime, 0), "firmware-erase", "how long a device takes to respond to the first block of a pushed "+
 		"image, to simulate erasing its flash")
-	flags.DurationVar(&o.InstallTime, "firmware-install", 0, "how long a device is silent while it installs firmware")
+	flags.Var(human.DurationFlag(&o.InstallTime, 0), "firmware-install", "how long a device is silent while it installs firmware")
 }
 
 // defineSoftware adds the flags that give simulated devices components and packages.

@@ -16,6 +16,7 @@ import (
 	"dormouse/bench/load"
 	"dormouse/bench/server"
 	"dormouse/internal/util/cmdtree"
+	"dormouse/internal/util/human"
 )
 
 var loadCommand = command{
@@ -82,12 +83,13 @@ func defineLoad(flags *cmdtree.FlagSet) func(context.Context, io.Writer) error {
 		"0 means all devices")
 	flags.IntVar(&f.traffic.InFlight, "in-flight", 0, "number of exchanges to keep in flight; 0 means 256, or as many as --rate requires")
 	flags.IntVar(&f.traffic.Rate, "rate", 0, "start this many exchanges per second; 0 uses --in-flight instead")
-	flags.DurationVar(&f.traffic.Duration, "duration", 10*time.Second, "how long to measure, after a warm-up of one tenth of this time")
+	flags.Var(human.DurationFlag(&f.traffic.Duration, 10*time.Second), "duration",
+		"how long to measure, after a warm-up of one tenth of this time")
 	flags.IntVar(&f.registering, "register-in-flight", 256, "number of registrations to keep in flight")
 	flags.IntVar(&f.options.DevicesPerAddress, "devices-per-address", 1, "number of devices that share one IP address, "+
 		"as behind a NAT (only for --kind register and update); start a dormouse node with --exclusive-addresses tenants for this")
 	flags.StringVar(&f.options.Prefix, "prefix", "urn:dev:load-", "prefix of the endpoint names")
-	flags.DurationVar(&f.options.Lifetime, "lifetime", 24*time.Hour, "registration lifetime")
+	flags.Var(human.DurationFlag(&f.options.Lifetime, 24*time.Hour), "lifetime", "registration lifetime")
 	flags.BoolVar(&f.options.Awake, "always-awake", false, "register without queue mode")
 	f.dtls.define(flags)
 	flags.BoolVar(&f.provision, "provision", false, "upload the devices' keys through --api before the devices start")
@@ -102,7 +104,7 @@ func defineLoad(flags *cmdtree.FlagSet) func(context.Context, io.Writer) error {
 	flags.IntVar(&f.pid, "pid", 0, "process ID of the server whose CPU and memory usage is measured, if --spawn is not used")
 	flags.StringVar(&f.data, "data", "", "the server's data `DIRECTORY` (default with --spawn: a temporary directory)")
 	flags.StringVar(&f.spawn, "spawn", "", "start the server with this command: the program and its flags, separated by spaces")
-	flags.DurationVar(&f.options.Every, "every", time.Second, "time between two progress lines")
+	flags.Var(human.DurationFlag(&f.options.Every, time.Second), "every", "time between two progress lines")
 	flags.BoolVar(&f.quiet, "quiet", false, "do not print progress")
 	flags.BoolVar(&f.json, "json", false, "print the results as JSON")
 	return f.run

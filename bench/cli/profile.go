@@ -9,6 +9,7 @@ import (
 	"dormouse/bench/scenario"
 	"dormouse/bench/scenario/runner"
 	"dormouse/internal/util/cmdtree"
+	"dormouse/internal/util/human"
 )
 
 // profileFlags ask for a CPU profile of one phase of a scenario.
@@ -21,7 +22,7 @@ func (f *profileFlags) define(flags *cmdtree.FlagSet) {
 	flags.StringVar(&f.file, "profile", "", "write a CPU profile of the node that --spawn starts to this `FILE`; requires --profile-phase")
 	flags.StringVar(&f.phase, "profile-phase", "", "`NAME` of the phase with which the CPU profile begins; "+
 		"if the phase restarts the node, the profile begins when the node listens again")
-	flags.DurationVar(&f.length, "profile-for", 20*time.Second, "length of the CPU profile, in whole seconds")
+	flags.Var(human.DurationFlag(&f.length, 20*time.Second), "profile-for", "length of the CPU profile, in whole seconds")
 }
 
 // read checks the flags against the scenario.

@@ -11,6 +11,7 @@ import (
 
 	"dormouse/bench/speed"
 	"dormouse/internal/util/cmdtree"
+	"dormouse/internal/util/human"
 )
 
 var reportCommand = command{
@@ -46,7 +47,7 @@ every 30 s.`,
 func defineReport(flags *cmdtree.FlagSet) func(context.Context, io.Writer) error {
 	var o speed.ReportOptions
 	spawn := flags.String("spawn", "bin/dormouse", "command that starts the server: the program and its flags, separated by spaces")
-	flags.DurationVar(&o.Duration, "duration", 5*time.Second, "duration of each measurement")
+	flags.Var(human.DurationFlag(&o.Duration, 5*time.Second), "duration", "duration of each measurement")
 	flags.IntVar(&o.Rounds, "rounds", 3, "number of measurements for each row of the table")
 	flags.StringVar(&o.Dir, "dir", "", "`DIRECTORY` in which the data directories are created; "+
 		"it must be on a disk that really syncs writes (default: the temporary directory)")
@@ -62,7 +63,7 @@ func defineReport(flags *cmdtree.FlagSet) func(context.Context, io.Writer) error
 	flags.BoolVar(&o.Long, "long", false, "also measure a steady rate of Updates over several minutes")
 	flags.IntVar(&o.LongDevices, "long-devices", 100_000, "number of devices for --long")
 	flags.IntVar(&o.LongRate, "long-rate", 12_000, "Updates per second for --long")
-	flags.DurationVar(&o.LongDuration, "long-duration", 10*time.Minute, "duration of the --long measurement")
+	flags.Var(human.DurationFlag(&o.LongDuration, 10*time.Minute), "long-duration", "duration of the --long measurement")
 	quiet := flags.Bool("quiet", false, "do not print progress to standard error")
 	file := flags.String("json", "", "also write all results to this `FILE`, as JSON")
 	return func(ctx context.Context, stdout io.Writer) error {

@@ -16,6 +16,7 @@ import (
 	"dormouse/bench/server"
 	"dormouse/bench/speed"
 	"dormouse/internal/util/cmdtree"
+	"dormouse/internal/util/human"
 )
 
 var speedCommand = command{
@@ -42,12 +43,14 @@ func defineSpeed(flags *cmdtree.FlagSet) func(context.Context, io.Writer) error 
 	against := flags.String("against", "", "another build of the server to compare with, in the same format as --spawn")
 	only := flags.String("only", "", "measure only the rows whose names begin with this prefix; separate several prefixes with |")
 	flags.IntVar(&o.Rounds, "rounds", 5, "number of measurements for each row of the table")
-	flags.DurationVar(&o.Duration, "duration", 3*time.Second, "duration of each measurement in the rows in which devices stay awake")
+	flags.Var(human.DurationFlag(&o.Duration, 3*time.Second), "duration",
+		"duration of each measurement in the rows in which devices stay awake")
 	flags.IntVar(&o.Sleepers, "sleepers", 60_000, "number of devices in the rows that measure sleeping devices")
 	flags.IntVar(&o.AgainstSleepers, "against-sleepers", 0, "use a different number of sleeping devices for --against; "+
 		"the goal for the CPU time ratio of the two builds is then 1.5")
-	flags.DurationVar(&o.Sleep, "sleep", 14*time.Second, "minimum time for which the sleeping devices are silent before each "+
-		"round; with 0, they stay loaded in the server's memory")
+	flags.Var(human.DurationFlag(&o.Sleep, 14*time.Second), "sleep",
+		"minimum time for which the sleeping devices are silent before each "+
+			"round; with 0, they stay loaded in the server's memory")
 	flags.BoolVar(&o.Fresh, "fresh", false, "use new nodes and new sleeping devices for each round, "+
 		"so that every message is a device's first")
 	flags.StringVar(&o.Profiles, "profiles", "", "save the nodes' CPU profiles in this `DIRECTORY`, "+

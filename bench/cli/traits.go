@@ -3,12 +3,12 @@ package cli
 import (
 	"errors"
 	"strings"
-	"time"
 
 	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
 	"dormouse/bench/scenario"
 	"dormouse/internal/util/cmdtree"
+	"dormouse/internal/util/human"
 )
 
 // defineTraits adds the flags that say how simulated devices differ, and when they drift.
@@ -32,7 +32,7 @@ func defineTraits(flags *cmdtree.FlagSet, o *device.Options) {
 		if s == "register" {
 			o.Drift.AtRegister = true
 		} else {
-			o.Drift.After, err = time.ParseDuration(s)
+			o.Drift.After, err = human.ParseDuration(s)
 			if err != nil || o.Drift.After <= 0 {
 				return errors.New("must be a positive duration such as 10m, or the word register")
 			}

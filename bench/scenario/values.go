@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"dormouse/internal/util/human"
 )
 
 var (
@@ -54,7 +56,8 @@ func (u Unit) Parse(s string) (float64, error) {
 			return number * factor, nil
 		}
 	}
-	if d, err := time.ParseDuration(s); u == Seconds && err == nil && d >= 0 { // 1h30m
+	d, err := human.ParseDuration(s)
+	if u == Seconds && err == nil {
 		return d.Seconds(), nil
 	}
 	return 0, fmt.Errorf("%q is not %s", s, units[u].example)

@@ -7,7 +7,8 @@ import (
 	"maps"
 	"sync"
 	"sync/atomic"
-	"time"
+
+	"golang.org/x/time/rate"
 
 	"dormouse/codec/ids"
 )
@@ -27,7 +28,7 @@ type Mesh struct {
 
 	peers   atomic.Pointer[map[ids.Node]*peer] // as of the last SetPeers
 	mu      sync.Mutex                         // one SetPeers at a time
-	refusal limiter
+	refusal *rate.Limiter                      // of the calls of Options.Refused
 }
 
 // peer is a node that this one dials.
@@ -43,7 +44,7 @@ func New(o Options) (*Mesh, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &Mesh{o: o, terms: o.terms()}
+	m := &Mesh{o: o, terms: o.terms(), refusal: rate.NewLimiter(refusalBurst, refusalBurst)}
 	m.guests = guests{o: &m.o, here: map[ids.Node]*guest{}}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	m.peers.Store(&map[ids.Node]*peer{})
@@ -196,26 +197,10 @@ func (m *Mesh) Close() error {
 // refused tells of a refusal, unless there were too many in this second: all are
 // counted.
 func (m *Mesh) refused(remote string, err error) {
-	if m.refusal.allow(time.Now()) {
+	if m.refusal.Allow() {
 		m.o.Refused(remote, err)
 	}
 }
 
-// refusalBurst bounds what Options.Refused is told in a second.
+// refusalBurst bounds the calls of Options.Refused: this many at once, and then this many per second.
 const refusalBurst = 20
-
-type limiter struct {
-	mu     sync.Mutex
-	second int64
-	told   int // in it
-}
-
-func (l *limiter) allow(now time.Time) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if now.Unix() != l.second {
-		l.second, l.told = now.Unix(), 0
-	}
-	l.told++
-	return l.told <= refusalBurst
-}

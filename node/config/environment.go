@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"dormouse/internal/util/usertext"
 )
 
 // prefix of the variables that are ours.
@@ -33,7 +35,7 @@ func parseEnvironment(environ []string) (list []given, warnings []string) {
 		case s != nil || name == fileName:
 			list = append(list, given{s, text})
 		default:
-			warnings = append(warnings, fmt.Sprintf("the environment variable %s is not a known setting%s", key, suggestion(name, append(names(), fileName), variable)))
+			warnings = append(warnings, fmt.Sprintf("the environment variable %s is not a known setting%s", key, usertext.SuggestAs(name, append(names(), fileName), variable)))
 		}
 	}
 	return list, warnings

@@ -8,6 +8,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"dormouse/internal/util/localpath"
+	"dormouse/internal/util/usertext"
 	"dormouse/internal/util/yamlfile"
 )
 
@@ -71,8 +72,7 @@ func (l *Loaded) parseKey(key, value *yaml.Node) error {
 	}
 	s := find(key.Value)
 	if s == nil {
-		bare := func(s string) string { return s }
-		return fmt.Errorf("line %d: unknown key %s%s", key.Line, key.Value, suggestion(key.Value, append(names(), profilesKey), bare))
+		return fmt.Errorf("line %d: unknown key %s%s", key.Line, key.Value, usertext.Suggest(key.Value, append(names(), profilesKey)))
 	}
 	items, err := scalars(value)
 	if err != nil || (s.reset == nil && len(items) != 1) {

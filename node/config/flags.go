@@ -3,6 +3,8 @@ package config
 import (
 	"fmt"
 	"strings"
+
+	"dormouse/internal/util/usertext"
 )
 
 // arguments are the flags, read but not applied.
@@ -30,7 +32,7 @@ func parseFlags(args []string) (a arguments, err error) {
 		s := find(name)
 		if s == nil && name != fileName {
 			dashed := func(s string) string { return "--" + s }
-			return a, fmt.Errorf("unknown flag --%s%s", name, suggestion(name, append(names(), fileName), dashed))
+			return a, fmt.Errorf("unknown flag --%s%s", name, usertext.SuggestAs(name, append(names(), fileName), dashed))
 		}
 		switch {
 		case assigned:

@@ -322,3 +322,12 @@ func secrets(name, help string, field func(*Config) *Secret) setting {
 	return setting{name: name, form: "SECRET", help: help, set: set, secret: field,
 		show: func(c *Config) string { return field(c).String() }}
 }
+
+// names are those of all settings.
+func names() []string {
+	list := make([]string, len(settings))
+	for i, s := range settings {
+		list[i] = s.name
+	}
+	return list
+}

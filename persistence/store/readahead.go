@@ -2,7 +2,6 @@ package store
 
 import (
 	"bufio"
-	"container/list"
 	"errors"
 	"io"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/hashicorp/golang-lru/v2/simplelru"
 )
 
 // Pebble reads a table in blocks of a few kilobytes. A network disk takes almost as long for one block as for a hundred,
@@ -40,8 +40,7 @@ type readAhead struct {
 
 	mu       sync.Mutex
 	lastSlow time.Time
-	extents  map[extentKey]*list.Element
-	byUse    list.List // of *extent, the most recently used first
+	extents  *simplelru.LRU[extentKey, *extent] // nil while no extent is worth reading
 }
 
 type extentKey struct {
@@ -80,27 +79,24 @@ func (r *readAhead) noteRead(took time.Duration, next extentKey) {
 // add makes an extent worth reading. The caller holds r.mu.
 func (r *readAhead) add(key extentKey) {
 	if r.extents == nil {
-		r.extents = map[extentKey]*list.Element{}
+		r.extents, _ = simplelru.NewLRU[extentKey, *extent](maxExtents, nil) // the size is valid
 	}
-	if r.extents[key] == nil {
-		r.extents[key] = r.byUse.PushFront(&extent{extentKey: key})
-	}
-	if r.byUse.Len() > maxExtents {
-		oldest := r.byUse.Remove(r.byUse.Back()).(*extent)
-		delete(r.extents, oldest.extentKey)
+	if !r.extents.Contains(key) {
+		r.extents.Add(key, &extent{extentKey: key})
 	}
 }
 
 // find returns the data of an extent, and reads it first if necessary. It returns nil if the extent is not worth reading.
 func (r *readAhead) find(key extentKey) []byte {
 	r.mu.Lock()
-	element := r.extents[key]
-	if element == nil {
+	var e *extent
+	if r.extents != nil {
+		e, _ = r.extents.Get(key)
+	}
+	if e == nil {
 		r.mu.Unlock()
 		return nil
 	}
-	r.byUse.MoveToFront(element)
-	e := element.Value.(*extent)
 	isFirst := e.isRead == nil
 	if isFirst {
 		e.isRead = make(chan struct{})
@@ -131,7 +127,6 @@ func (r *readAhead) expire(now time.Time) {
 	if now.Sub(r.lastSlow) >= forgetSlowReads {
 		r.score.Store(0)
 		r.extents = nil
-		r.byUse.Init()
 	}
 }
 

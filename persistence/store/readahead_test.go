@@ -61,7 +61,7 @@ func TestReadAhead(t *testing.T) {
 				t.Errorf("%s: %d reads of %d bytes, and %d failed blocks", name, c.file.reads, c.file.bytes, failed)
 			}
 			table.ahead.expire(time.Now().Add(forgetSlowReads))
-			if table.ahead.isSlow() || table.ahead.byUse.Len() > 0 {
+			if table.ahead.isSlow() || table.ahead.extents != nil {
 				t.Errorf("%s: the extents are kept for ever", name)
 			}
 		})

@@ -22,7 +22,7 @@ func Nearest(said string, list []string) (best string) {
 		if min(len(said), len(name)) < 3 { // a word as short as "fw" would be close to too many names
 			continue
 		}
-		if d := Distance(said, strings.ToLower(name)); d <= allowed && d < least {
+		if d := distance(said, strings.ToLower(name)); d <= allowed && d < least {
 			best = name
 			least = d
 		}
@@ -30,8 +30,8 @@ func Nearest(said string, list []string) (best string) {
 	return best
 }
 
-// Distance returns the edit distance between a and b, counting a transposition as one edit.
-func Distance(a, b string) int {
+// distance returns the edit distance between a and b, counting a transposition as one edit.
+func distance(a, b string) int {
 	before, last, this := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
 	for j := range last {
 		last[j] = j

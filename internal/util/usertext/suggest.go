@@ -12,7 +12,7 @@ func Suggest(name string, known []string) string {
 func SuggestAs(name string, known []string, show func(string) string) string {
 	best, least := "", 1+max(2, len(name)/3)
 	for _, k := range known {
-		d := Distance(name, k)
+		d := distance(name, k)
 		if strings.HasPrefix(k, name) || strings.HasPrefix(name, k) {
 			d = min(d, 2)
 		}

@@ -1,10 +1,11 @@
 package access
 
 import (
-	"container/list"
 	"crypto/sha256"
 	"net/netip"
 	"time"
+
+	"github.com/hashicorp/golang-lru/v2/simplelru"
 )
 
 // Subject is what failures are counted by: a user's name, whether or not he exists,
@@ -95,7 +96,7 @@ func (l *Limiter) Fail(s Subject, shared Count, now time.Time) (c Count, locked 
 	t := l.table(&s)
 	before := t.get(s).plausibleAt(now).Merge(shared.plausibleAt(now))
 	c = s.policy().Fail(before, now)
-	t.set(s, c)
+	t.Add(s, c)
 	return c, c.Until.After(before.Until)
 }
 
@@ -104,62 +105,35 @@ func (l *Limiter) Undo(s Subject) {
 	t := l.table(&s)
 	c := t.get(s)
 	if c.Failures <= 1 {
-		t.forget(s)
+		t.Remove(s)
 		return
 	}
 	if c.Failures--; c.Failures <= s.policy().Free {
 		c.Until = time.Time{}
 	}
-	t.set(s, c)
+	t.Add(s, c)
 }
 
 // Count is what this node knows of a subject.
 func (l *Limiter) Count(s Subject) Count { return l.table(&s).get(s) }
 
 // Forget ends the count of a subject: it succeeded.
-func (l *Limiter) Forget(s Subject) { l.table(&s).forget(s) }
+func (l *Limiter) Forget(s Subject) { l.table(&s).Remove(s) }
 
 // Len is how many subjects are remembered.
-func (l *Limiter) Len() int { return len(l.users.at) + len(l.sources.at) }
+func (l *Limiter) Len() int { return l.users.Len() + l.sources.Len() }
 
-// table is counts in the order of their last failure.
-type table struct {
-	most  int
-	order *list.List // of *counted, newest first
-	at    map[Subject]*list.Element
+// table holds counts in the order of their last failure. Reading a count does not change that order.
+type table struct{ *simplelru.LRU[Subject, Count] }
+
+func newTable(most int) table {
+	counts, _ := simplelru.NewLRU[Subject, Count](max(most, 1), nil) // the size is valid
+	return table{counts}
 }
-
-type counted struct {
-	subject Subject
-	count   Count
-}
-
-func newTable(most int) table { return table{most, list.New(), map[Subject]*list.Element{}} }
 
 func (t *table) get(s Subject) Count {
-	if e := t.at[s]; e != nil {
-		return e.Value.(*counted).count
-	}
-	return Count{}
-}
-
-func (t *table) set(s Subject, c Count) {
-	if e := t.at[s]; e != nil {
-		e.Value.(*counted).count = c
-		t.order.MoveToFront(e)
-		return
-	}
-	if len(t.at) >= t.most {
-		t.forget(t.order.Back().Value.(*counted).subject)
-	}
-	t.at[s] = t.order.PushFront(&counted{s, c})
-}
-
-func (t *table) forget(s Subject) {
-	if e := t.at[s]; e != nil {
-		t.order.Remove(e)
-		delete(t.at, s)
-	}
+	c, _ := t.Peek(s)
+	return c
 }
 
 // plausibleAt drops a lock that lasts longer than any policy allows, because a clock that was ahead has set it.

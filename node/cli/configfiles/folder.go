@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"dormouse/internal/util/usertext"
 	"dormouse/internal/util/yamlfile"
-	"dormouse/node/config"
 )
 
 // listFiles returns the paths of all files below a folder, except for hidden ones. It follows symbolic links.
@@ -105,7 +105,7 @@ func explainPlace(file string) string {
 	}
 	top, _, _ := strings.Cut(file, "/")
 	return fmt.Sprintf("%q is not a part of a configuration folder, which has %s%s", top, strings.Join(places, ", "),
-		config.Suggest(top, places))
+		usertext.Suggest(top, places))
 }
 
 // readItem reads an item's file and its attachment. It returns nil after recording a problem.

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"dormouse/codec/model"
-	"dormouse/node/config"
+	"dormouse/internal/util/usertext"
 )
 
 // object is a JSON object whose numbers are json.Numbers.
@@ -64,7 +64,7 @@ func (it *item) identify() (err error) {
 func checkKeys(o object, path string, known []string) error {
 	for _, key := range sortedKeys(o) {
 		if !slices.Contains(known, key) {
-			hint := cmp.Or(config.Suggest(key, known), "; the fields are "+strings.Join(known, ", "))
+			hint := cmp.Or(usertext.Suggest(key, known), "; the fields are "+strings.Join(known, ", "))
 			return invalid(path+key, "is not a known field%s", hint)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"io"
 	"strconv"
 
+	lru "github.com/hashicorp/golang-lru/v2"
 	"golang.org/x/sync/singleflight"
 
 	"dormouse/actors/firmware"
@@ -23,11 +24,18 @@ const (
 	maxLoads = 32
 )
 
+// piece is the key of the firmware image caches. It identifies one section of an image: a page in the memory
+// cache, or a larger chunk (a part) in the disk cache.
+type piece struct {
+	ref    string
+	number int64
+}
+
 // Cache reads firmware images from memory if possible, then from the disk cache, and otherwise from the
 // image's shard. Images never change, so cached data never becomes stale. A Cache is safe for
 // concurrent use.
 type Cache struct {
-	pages   *lru[[]byte]
+	pages   *lru.Cache[piece, []byte]
 	disk    *disk
 	source  func(image firmware.Image, part int64) ([]byte, error)
 	loads   chan struct{}      // one slot for each running Load
@@ -35,14 +43,15 @@ type Cache struct {
 }
 
 func newCache(d *disk, source func(firmware.Image, int64) ([]byte, error)) *Cache {
-	return &Cache{pages: newLRU[[]byte](maxPages), disk: d, source: source, loads: make(chan struct{}, maxLoads)}
+	pages, _ := lru.New[piece, []byte](maxPages) // the size is valid
+	return &Cache{pages: pages, disk: d, source: source, loads: make(chan struct{}, maxLoads)}
 }
 
 // Peek returns the bytes of a firmware image from offset to the end of that page, or nil if the page is
 // not in memory. offset must lie within the image. Peek does not block, and the caller must not modify
 // the result.
 func (c *Cache) Peek(image firmware.Image, offset int64) []byte {
-	page, found := c.pages.get(piece{image.Ref, offset / pageSize})
+	page, found := c.pages.Get(piece{image.Ref, offset / pageSize})
 	if !found {
 		return nil
 	}
@@ -71,7 +80,7 @@ func (c *Cache) Load(ctx context.Context, image firmware.Image, offset int64) ([
 	if err != nil {
 		return nil, err
 	}
-	c.pages.put(piece{image.Ref, offset / pageSize}, page)
+	c.pages.Add(piece{image.Ref, offset / pageSize}, page)
 	return page[offset%pageSize:], nil
 }
 

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"sync"
 
+	lru "github.com/hashicorp/golang-lru/v2"
+
 	"dormouse/node/service/binaries"
 )
 
@@ -18,14 +20,18 @@ type disk struct {
 	dir    string
 	full   func() bool
 	logger *slog.Logger
-	parts  *lru[[pagesPerPart]uint32]
+	parts  *lru.Cache[piece, [pagesPerPart]uint32] // nil if the cache has no room for a part
 	warn   sync.Once
 }
 
 // newDisk returns an empty disk cache that holds up to size bytes in dir. It deletes the cache files
 // that an earlier run has left there.
 func newDisk(dir string, size int64, full func() bool, logger *slog.Logger) *disk {
-	d := &disk{dir: dir, full: full, logger: logger, parts: newLRU[[pagesPerPart]uint32](int(size / binaries.PartSize))}
+	d := &disk{dir: dir, full: full, logger: logger}
+	if size >= binaries.PartSize {
+		remove := func(part piece, _ [pagesPerPart]uint32) { d.logOnce(os.Remove(d.path(part))) }
+		d.parts, _ = lru.NewWithEvict(int(size/binaries.PartSize), remove) // the size is valid
+	}
 	left, _ := os.ReadDir(dir) // the directory does not exist until the first part is written
 	for _, file := range left {
 		if filepath.Ext(file.Name()) == ".part" {
@@ -42,7 +48,10 @@ func (d *disk) path(part piece) string {
 // read fills p with one page of a cached part. It reports whether the page was found and had the
 // correct checksum.
 func (d *disk) read(part piece, page int64, p []byte) bool {
-	sums, found := d.parts.get(part)
+	if d.parts == nil {
+		return false
+	}
+	sums, found := d.parts.Get(part)
 	if !found {
 		return false
 	}
@@ -58,7 +67,7 @@ func (d *disk) read(part piece, page int64, p []byte) bool {
 // write stores a part of an image in the disk cache, and evicts the least recently used part if
 // necessary. It does nothing if the cache size is zero or the disk is full.
 func (d *disk) write(part piece, bytes []byte) {
-	if d.parts.most == 0 || d.full() {
+	if d.parts == nil || d.full() {
 		return
 	}
 	err := os.MkdirAll(d.dir, 0o700)
@@ -70,9 +79,7 @@ func (d *disk) write(part piece, bytes []byte) {
 	for at := 0; at < len(bytes); at += pageSize {
 		sums[at/pageSize] = crc32.ChecksumIEEE(bytes[at:min(at+pageSize, len(bytes))])
 	}
-	if evicted, full := d.parts.put(part, sums); full {
-		d.logOnce(os.Remove(d.path(evicted)))
-	}
+	d.parts.Add(part, sums)
 }
 
 // logOnce logs the first error of the disk cache, and ignores all later errors. It also ignores nil and

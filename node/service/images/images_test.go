@@ -87,7 +87,7 @@ func (r *rig) job(e ids.Endpoint, job *firmware.Job) {
 // has reads an image from its shard.
 func (r *rig) has(image firmware.Image, want []byte) {
 	r.t.Helper()
-	r.pages = newLRU[[]byte](maxPages)
+	r.pages.Purge()
 	got := make([]byte, image.Size)
 	r.check(r.ReadAt(r.t.Context(), "", image, got, 0))
 	if !bytes.Equal(got, want) || image.SHA256 != sha256.Sum256(want) {
@@ -214,7 +214,7 @@ func TestDiskCache(t *testing.T) {
 		reads++
 		return content[part*binaries.PartSize : min(image.Size, (part+1)*binaries.PartSize)], nil
 	})
-	c.pages = newLRU[[]byte](1)
+	c.pages.Resize(1)
 	read := func(what string, from int64, wantReads int) {
 		got := make([]byte, image.Size-from)
 		reads = 0

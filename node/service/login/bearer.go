@@ -5,41 +5,24 @@ import (
 	"fmt"
 	"net/netip"
 	"strings"
-	"sync"
 	"time"
+
+	"golang.org/x/time/rate"
 
 	"dormouse/node/api/access"
 )
 
-// maxRefusalsLogged is the maximum number of log lines per minute about rejected bearer tokens. The
-// limit is needed because anybody can send an invalid token.
-const maxRefusalsLogged = 30
-
-// refusalLog limits the rate of log lines about rejected bearer tokens by counting the lines of the
-// current minute.
-type refusalLog struct {
-	mu    sync.Mutex
-	since time.Time
-	lines int
-}
-
-// allow counts one log line, and reports whether the line is within the limit of maxRefusalsLogged per
-// minute.
-func (l *refusalLog) allow(now time.Time) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if now.Sub(l.since).Abs() >= time.Minute {
-		l.since = now
-		l.lines = 0
-	}
-	l.lines++
-	return l.lines <= maxRefusalsLogged
+// newRefusalLimiter returns a limiter for the log lines about rejected tokens or sign-ins, which allows 30 lines at once
+// and then 30 per minute. The limit is needed because anybody can cause a rejection without authenticating.
+func newRefusalLimiter() *rate.Limiter {
+	const perMinute = 30
+	return rate.NewLimiter(rate.Every(time.Minute/perMinute), perMinute)
 }
 
 // logRefusedToken logs why a bearer token was rejected, subject to a rate limit. The reason is for the
 // operator only and is not sent to the client.
 func (s *Service) logRefusedToken(from netip.Addr, reason string) {
-	if s.refusals.allow(s.o.Now()) {
+	if s.refusals.AllowN(s.o.Now(), 1) {
 		reason = strings.TrimPrefix(reason, access.ErrUnauthorized.Error()+": ")
 		s.o.Log.Warn("rejected an OpenID Connect token", "reason", fmt.Sprintf("%.500s", reason), "source", from.String())
 	}

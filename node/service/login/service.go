@@ -8,6 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"dormouse/actors/endpoint"
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
@@ -72,7 +74,7 @@ type Service struct {
 
 	started time.Time
 
-	refusals refusalLog
+	refusals *rate.Limiter
 
 	deeds chan access.Deed // of Record, for Keep
 
@@ -111,7 +113,7 @@ func New(o Options) *Service {
 		o.Now = time.Now
 	}
 	return &Service{
-		o: o, group: o.Group, hasher: newHasher(o.Hashing), deeds: make(chan access.Deed, maxDeeds),
+		o: o, group: o.Group, hasher: newHasher(o.Hashing), deeds: make(chan access.Deed, maxDeeds), refusals: newRefusalLimiter(),
 		verified: access.NewVerified(random[[32]byte](), access.VerifiedFor, access.MaxVerified),
 		known:    access.NewVerified(random[[32]byte](), access.KnownFor, access.MaxVerified), limiter: access.NewLimiter(access.MaxSubjects),
 		flights: map[access.Proof]*flight{}, buckets: map[string]*access.Bucket{},

@@ -16,6 +16,7 @@ import (
 
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
+	"golang.org/x/time/rate"
 
 	"dormouse/codec/ids"
 	"dormouse/node/api"
@@ -67,7 +68,7 @@ type SSO struct {
 	client    *http.Client
 	keyClient *http.Client // reads the provider's configuration and keys
 	inFlight  chan struct{}
-	log       ssoRefusalLog
+	log       *rate.Limiter
 
 	mu         sync.Mutex // guards the fields below, and is held during discovery
 	provider   *oidc.Provider
@@ -82,7 +83,7 @@ func NewSSO(o SSOOptions) *SSO {
 	}
 	bounded := boundedTransport{o.Transport}
 	return &SSO{
-		o: o, inFlight: make(chan struct{}, maxInFlight),
+		o: o, log: newRefusalLimiter(), inFlight: make(chan struct{}, maxInFlight),
 		client:    &http.Client{Timeout: requestTimeout, Transport: bounded},
 		keyClient: &http.Client{Timeout: requestTimeout, Transport: keySetFilter{bounded}},
 	}

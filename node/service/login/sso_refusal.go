@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"sync"
-	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
@@ -13,33 +11,10 @@ import (
 	"dormouse/node/api"
 )
 
-// maxLogLines is the maximum number of rejected sign-ins that are logged per minute. The limit is
-// needed because anyone can cause a rejection without authenticating.
-const maxLogLines = 30
-
-// ssoRefusalLog limits the rate at which rejected sign-ins are logged, by counting the log lines of the
-// current minute.
-type ssoRefusalLog struct {
-	mu    sync.Mutex
-	since time.Time
-	lines int
-}
-
-func (l *ssoRefusalLog) allow() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if time.Since(l.since) >= time.Minute {
-		l.since = time.Now()
-		l.lines = 0
-	}
-	l.lines++
-	return l.lines <= maxLogLines
-}
-
 // refuse logs a rejected sign-in, and returns an error of the given kind. The argument sentence is the
 // error's message for the user, and detail appears only in the log.
 func (s *SSO) refuse(kind error, sentence, detail string) error {
-	if s.log.allow() {
+	if s.log.Allow() {
 		s.o.Logger.Warn("rejected a single sign-on attempt", "reason", sentence, "detail", fmt.Sprintf("%.500s", detail))
 	}
 	return api.Refuse(kind, "%s", sentence)
