@@ -33,7 +33,7 @@ func TestBulk(t *testing.T) {
 		{"run --filter a --group hall read /3", Usage, "one of --filter"},
 		{"run --filter a --filter b read /3", Usage, "only once"},
 		{"run --filter batery:<5 read /3", Failed, "battery"},
-		{"run --group hall --every 5 read /3", Usage, "missing unit"},
+		{"run --group hall --every 5 read /3", Usage, "needs a unit"},
 		{"run --group hall --wait 1m write /1/0/1 -5", Failed, "1 in all: 0 successful, 1 failed"},
 		{"devices 1 failed", Done, "relay  FAILED"},
 		{"devices 1 broken", Failed, "is not valid: it must be"},

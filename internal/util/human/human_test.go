@@ -56,6 +56,7 @@ func TestParseDurationNamesTheCause(t *testing.T) {
 		"vary in length":      {"1 month", "2y", "3 Years"},
 		"minutes or months":   {"1M"},
 		"is unknown":          {"3 fortnights"},
+		"must come before":    {"1h30d"},
 		"not be negative":     {"-1s"},
 		"too long":            {"99999999999w", "200000d", "100000d 100000d"},
 	} {

@@ -10,12 +10,13 @@ import (
 	"time"
 )
 
-// typedUnits lists the names that ParseDuration accepts for each unit. A unit is a multiple of a base
-// unit that time.ParseDuration knows.
-var typedUnits = []struct {
+// typedUnit is a unit that ParseDuration accepts. It is a multiple of a base unit that time.ParseDuration knows.
+type typedUnit struct {
 	names, base string
 	multiple    time.Duration
-}{
+}
+
+var typedUnits = []typedUnit{
 	{"ns nanosecond nanoseconds", "ns", 1},
 	{"us µs μs microsecond microseconds", "us", 1},
 	{"ms msec millisecond milliseconds", "ms", 1},
@@ -32,8 +33,6 @@ var (
 	// calendarUnit matches the units that have no fixed length.
 	calendarUnit = regexp.MustCompile(`^(?i:mo|mon|months?|y|yrs?|years?)$`)
 	wholeDays    = regexp.MustCompile(`^\d+d$`)
-
-	errTooLong = errors.New("it is too long")
 )
 
 // ParseDuration parses a duration that is not negative, such as "30m", "30 min", "1.5 hours", "1h 30m",
@@ -55,6 +54,7 @@ func sumTerms(text string) (sum time.Duration, err error) {
 	if rest == "0" {
 		return 0, nil
 	}
+	var previous typedUnit
 	for more := true; more; more = rest != "" {
 		term := durationTerm.FindStringSubmatch(rest)
 		if term == nil {
@@ -64,14 +64,19 @@ func sumTerms(text string) (sum time.Duration, err error) {
 		if term[2] == "" && strings.HasPrefix(rest, ",") {
 			return 0, errors.New("a comma is ambiguous, so write fractions with a point, as in 1.5h, and thousands without a separator")
 		}
-		d, err := parseTerm(term[1], term[2])
+		unit, err := findUnit(term[1], term[2])
 		if err != nil {
 			return 0, err
 		}
-		if d > math.MaxInt64-sum {
-			return 0, errTooLong
+		if unit.multiple > 1 && previous.multiple == 1 { // 1h30d is probably a mistyped 1h30m
+			return 0, errors.New("weeks and days must come before the smaller units")
 		}
-		sum += d
+		d, err := time.ParseDuration(term[1] + unit.base)
+		if err != nil || d > (math.MaxInt64-sum)/unit.multiple {
+			return 0, errors.New("it is too long")
+		}
+		sum += d * unit.multiple
+		previous = unit
 	}
 	if negative && sum > 0 {
 		return 0, errors.New("it must not be negative")
@@ -79,26 +84,22 @@ func sumTerms(text string) (sum time.Duration, err error) {
 	return sum, nil
 }
 
-func parseTerm(number, unit string) (time.Duration, error) {
+// findUnit returns the unit with the given name. The number that precedes it is only used in an error.
+func findUnit(number, unit string) (typedUnit, error) {
 	switch {
 	case unit == "":
-		return 0, fmt.Errorf("the number %.20s needs a unit, such as s, min, h or d", number)
+		return typedUnit{}, fmt.Errorf("the number %.20s needs a unit, such as s, min, h or d", number)
 	case unit == "M":
-		return 0, errors.New("M could mean minutes or months, so write min for minutes, or a number of days")
+		return typedUnit{}, errors.New("M could mean minutes or months, so write min for minutes, or a number of days")
 	case calendarUnit.MatchString(unit):
-		return 0, errors.New("months and years vary in length, so write a number of days, such as 30d")
+		return typedUnit{}, errors.New("months and years vary in length, so write a number of days, such as 30d")
 	}
 	for _, u := range typedUnits {
-		if !slices.Contains(strings.Fields(u.names), strings.ToLower(unit)) {
-			continue
+		if slices.Contains(strings.Fields(u.names), strings.ToLower(unit)) {
+			return u, nil
 		}
-		d, err := time.ParseDuration(number + u.base)
-		if err != nil || d > math.MaxInt64/u.multiple {
-			return 0, errTooLong
-		}
-		return d * u.multiple, nil
 	}
-	return 0, fmt.Errorf("the unit %.20q is unknown, so use ms, s, min, h, d or w", unit)
+	return typedUnit{}, fmt.Errorf("the unit %.20q is unknown, so use ms, s, min, h, d or w", unit)
 }
 
 // NormalizeDuration prepares a typed duration for being stored as text. It returns the form of

@@ -33,7 +33,7 @@ func (d Duration) MarshalJSON() ([]byte, error) { return json.Marshal(d.String()
 // UnmarshalJSON implements json.Unmarshaler.
 func (d *Duration) UnmarshalJSON(raw []byte) (err error) {
 	text := string(raw)
-	if text != "0" && json.Unmarshal(raw, &text) != nil {
+	if text == "null" || text != "0" && json.Unmarshal(raw, &text) != nil {
 		return fmt.Errorf(`expected a duration with its unit, such as "90s", "1h30m" or "7d", found %.40s`, text)
 	}
 	*d, err = ParseDuration(text)
