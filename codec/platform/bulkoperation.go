@@ -85,7 +85,7 @@ func ParseBulkRequest(body []byte) (b BulkRequest, err error) {
 	f = f.Without(nulls(f)...)
 	for _, member := range f {
 		if !slices.Contains(bulkMembers, member.Name) {
-			return b, fmt.Errorf("%w: %.40q is not a field of a bulk operation", ErrShape, member.Name)
+			return b, &UnknownField{member.Name, bulkMembers}
 		}
 	}
 	r := reader{fragments: f}

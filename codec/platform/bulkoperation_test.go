@@ -19,7 +19,7 @@ var bulkRequests = map[string]string{
 	`{"groupId":1.5e19}`:                                                           "is not a valid ID",
 	`{"groupId":4}`:                                                                "operationPrototype is missing",
 	`{"groupId":4,"operationPrototype":{"description":"x"}}`:                       "text is missing",
-	`{"groupId":4,"startdate":"2030-01-01"}`:                                       `"startdate" is not a field`,
+	`{"groupId":4,"startdate":"2030-01-01"}`:                                       `unknown field "startdate"`,
 	`{"groupId":4,"startDate":"tomorrow"}`:                                         "is not a valid time",
 	`{"creationRamp":-1}`:                                                          "from 0 to 86400",
 	`{"creationRamp":"NaN"}`:                                                       "from 0 to 86400",

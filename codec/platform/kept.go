@@ -18,7 +18,7 @@ import (
 func (f Fragments) Only(names ...string) error {
 	for _, g := range f {
 		if !slices.Contains(names, g.Name) && !g.same(nil) {
-			return fmt.Errorf("%w: unknown field %.60q; the valid fields are %s", ErrShape, g.Name, strings.Join(names, ", "))
+			return &UnknownField{g.Name, names}
 		}
 	}
 	return nil

@@ -73,9 +73,10 @@ func ParseRetentionRule(body []byte, old *RetentionRule) (rule RetentionRule, er
 	if r.err != nil {
 		return RetentionRule{}, r.err
 	}
+	known := []string{"id", "self", "dataType", "fragmentType", "type", "source", "maximumAge", "editable", "warning"}
 	for _, g := range f {
-		if !slices.Contains([]string{"id", "self", "dataType", "fragmentType", "type", "source", "maximumAge", "editable", "warning"}, g.Name) {
-			return RetentionRule{}, fmt.Errorf("%w: %.40q is not a field of a retention rule", ErrShape, g.Name)
+		if !slices.Contains(known, g.Name) {
+			return RetentionRule{}, &UnknownField{g.Name, known}
 		}
 	}
 	rule.DataType = strings.ToUpper(rule.DataType)

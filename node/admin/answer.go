@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/jsonobject"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 )
@@ -55,6 +56,9 @@ func (a answer) write(w http.ResponseWriter, r *http.Request) {
 
 // refuse sends an error; area is the part of the API that it comes from.
 func (s *site) refuse(w http.ResponseWriter, r *http.Request, area string, err error) {
+	if unknown, ok := errors.AsType[*platform.UnknownField](err); ok {
+		err = refuseJSON(jsonobject.Unknown("", unknown.Name, unknown.Known))
+	}
 	v, sentence := api.Judge(err)
 	if v.Status == http.StatusServiceUnavailable {
 		sentence = s.explainOutage(v, sentence)

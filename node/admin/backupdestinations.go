@@ -16,7 +16,7 @@ func BackupDestinationRoutes(service backup.Destinations) RouteSet {
 	}
 	note := func(w http.ResponseWriter, r *http.Request) (answer, error) {
 		var saved backup.Saved
-		err := readStrictJSON(w, r, example, &saved)
+		err := readStrictJSON(w, r, &saved)
 		if err != nil {
 			return answer{}, err
 		}

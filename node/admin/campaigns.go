@@ -163,7 +163,7 @@ func readPlan(w http.ResponseWriter, r *http.Request) (p rollout.Plan, body []by
 
 // readOptionalJSON decodes the JSON request body into its last argument and rejects unknown fields, like
 // readStrictJSON. However, a missing or empty body is accepted, and leaves that argument unchanged.
-func readOptionalJSON(w http.ResponseWriter, r *http.Request, example string, into any) error {
+func readOptionalJSON(w http.ResponseWriter, r *http.Request, into any) error {
 	if r.Body == nil {
 		return nil
 	}
@@ -172,7 +172,7 @@ func readOptionalJSON(w http.ResponseWriter, r *http.Request, example string, in
 		return nil
 	}
 	r.Body = io.NopCloser(body)
-	return readStrictJSON(w, r, example, into)
+	return readStrictJSON(w, r, into)
 }
 
 // preview responds with what the campaign plan in the request body would do, without storing the plan. If the
@@ -216,7 +216,7 @@ func (h campaignHandlers) create(w http.ResponseWriter, r *http.Request) (answer
 
 // retry creates a new draft campaign for the devices that failed in the campaign named in the request path.
 func (h campaignHandlers) retry(w http.ResponseWriter, r *http.Request) (answer, error) {
-	if err := readOptionalJSON(w, r, "{}", new(struct{})); err != nil {
+	if err := readOptionalJSON(w, r, new(struct{})); err != nil {
 		return answer{}, err
 	}
 	failed, err := h.current(r)
@@ -331,7 +331,7 @@ type auditedAction struct {
 func (h campaignHandlers) actionHandler(activity string, do campaignAction) handler {
 	return withInput(campaignID, func(w http.ResponseWriter, r *http.Request, id int64) (answer, error) {
 		var body platform.CampaignAction
-		if err := readOptionalJSON(w, r, reasonExample, &body); err != nil {
+		if err := readOptionalJSON(w, r, &body); err != nil {
 			return answer{}, err
 		}
 		if err := checkCampaignReason(body.Reason); err != nil {
@@ -374,7 +374,7 @@ func (h campaignHandlers) start(w http.ResponseWriter, r *http.Request) (answer,
 // devices may run an operation with a side effect again.
 func (h campaignHandlers) resume(w http.ResponseWriter, r *http.Request, id int64) (answer, error) {
 	var body platform.CampaignResume
-	if err := readOptionalJSON(w, r, reasonExample, &body); err != nil {
+	if err := readOptionalJSON(w, r, &body); err != nil {
 		return answer{}, err
 	}
 	if err := checkCampaignReason(body.Reason); err != nil {
@@ -393,7 +393,7 @@ func (h campaignHandlers) resume(w http.ResponseWriter, r *http.Request, id int6
 
 func (h campaignHandlers) openWave(w http.ResponseWriter, r *http.Request, id int64) (answer, error) {
 	var body platform.CampaignWaveRequest
-	if err := readOptionalJSON(w, r, nextWaveExample, &body); err != nil {
+	if err := readOptionalJSON(w, r, &body); err != nil {
 		return answer{}, err
 	}
 	if body.Wave == nil {

@@ -151,7 +151,7 @@ func TestCampaignRequestsReachTheServiceOrAreRefused(t *testing.T) {
 		want          string // the call of the service, or a part of the refusal
 	}{
 		{"POST /1/start", "", 200, "start"},
-		{"POST /1/start", `{"start":"2100-01-01"}`, 422, `unknown field \"start\"`},
+		{"POST /1/start", `{"start":"2100-01-01"}`, 422, `Unknown field \"start\"`},
 		{"POST /1/pause", "", 200, "pause"},
 		{"POST /1/pause", `{"reason":"too slow"}`, 200, "pause too slow"},
 		{"POST /1/pause", `{"reason":"` + strings.Repeat("ä", 201) + `"}`, 422, "not be longer than 200"},
@@ -161,7 +161,7 @@ func TestCampaignRequestsReachTheServiceOrAreRefused(t *testing.T) {
 		{"POST /1/stop?dryRun=true", "", 400, "dryRun"},
 		{"POST /1/next", `{"wave":2}`, 200, "next 2"},
 		{"POST /1/next?wave=2", "", 422, "specify the number of the wave"},
-		{"POST /1/next", `{"wave":"2"}`, 422, "wave contains a string"},
+		{"POST /1/next", `{"wave":"2"}`, 422, "wave: expected a whole number, found a string"},
 		{"POST /1/exclude", `{"deviceIds":["7",8]}`, 200, "exclude  [7 8]"},
 		{"POST /1/exclude", `{}`, 422, "exactly one"},
 		{"POST /1/retry", "", 201, "retry"},

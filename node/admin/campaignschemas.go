@@ -78,9 +78,8 @@ var (
 	campaignResumeSchema = schemaOf[platform.CampaignResume]("CampaignResumeRequest", notes{"": "The request body is optional.", "reason": "The reason for the action, which is recorded in the audit log.",
 		"rerunOperations": "Resume even if devices may run the operation a second time, because the server was restored from a backup. Without this field, such a request is rejected with 409."})
 	nextWaveSchema  = schemaOf[platform.CampaignWaveRequest]("CampaignWaveRequest", nil)
-	exclusionSchema = schemaFromJSON("CampaignExclusion", `{"type": "object", "description": "Specify either filter or deviceIds.", "properties": {
-		"filter": {"type": "string", "description": "A search filter that selects the devices to exclude."},
-		"deviceIds": {"type": "array", "items": {"type": "string"}}}}`)
+	exclusionSchema = schemaOf[platform.CampaignExclusion]("CampaignExclusion", notes{
+		"": "Specify either filter or deviceIds.", "filter": "A search filter that selects the devices to exclude."})
 )
 
 // describePlan adds to s the enum values of a campaign plan, and the schemas of the plan's fields that

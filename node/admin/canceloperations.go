@@ -30,7 +30,7 @@ const (
 // after cancelTime, and the response indicates whether operations may remain.
 func (s *site) cancelOperations(w http.ResponseWriter, r *http.Request) (answer, error) {
 	var wanted api.CancelRequest
-	if err := readStrictJSON(w, r, cancelExample, &wanted); err != nil {
+	if err := readStrictJSON(w, r, &wanted); err != nil {
 		return answer{}, err
 	}
 	if err := checkFilterPermission(r, wanted.Q); err != nil {

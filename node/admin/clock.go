@@ -14,7 +14,7 @@ func ClockRoutes(service clock.API) RouteSet {
 	show := func(http.ResponseWriter, *http.Request) (answer, error) { return jsonAnswer("", service.Status(), nil) }
 	confirm := func(w http.ResponseWriter, r *http.Request) (answer, error) {
 		var c clock.Confirmation
-		if err := readStrictJSON(w, r, confirmationExample, &c); err != nil {
+		if err := readStrictJSON(w, r, &c); err != nil {
 			return answer{}, err
 		}
 		if err := service.Confirm(r.Context(), c); err != nil {

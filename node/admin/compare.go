@@ -145,8 +145,8 @@ func (s *site) readProfile(w http.ResponseWriter, r *http.Request) (n api.NewPro
 	if _, err := platform.ParseFragments(body); err != nil {
 		return n, err
 	}
-	if err := unmarshalStrict(body, &n); err != nil {
-		return n, api.Refuse(api.ErrUnprocessable, "The profile in the request body is not valid: %s.", explainJSONError(err))
+	if err := decodeStrictJSON(body, &n); err != nil {
+		return n, err
 	}
 	if (n.Device == "") == (n.Values == nil) {
 		return n, api.Refuse(api.ErrUnprocessable, "To save a profile, specify either the field \"device\" (to copy a device's settings) or the field \"values\", but not both.")

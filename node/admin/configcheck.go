@@ -3,11 +3,9 @@ package admin
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"net/http"
 
-	"dormouse/codec/platform"
-	"dormouse/internal/util/msgcode"
+	"dormouse/internal/util/jsonobject"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/dataout/subscriptions"
@@ -20,7 +18,7 @@ const configurationCheckExample = `{"kind":"rules","added":3}`
 func ConfigurationCheckRoutes(checker api.ConfigChecker) RouteSet {
 	check := func(w http.ResponseWriter, r *http.Request) (answer, error) {
 		var request api.ConfigRequest
-		if err := readStrictJSON(w, r, configurationCheckExample, &request); err != nil {
+		if err := readStrictJSON(w, r, &request); err != nil {
 			return answer{}, err
 		}
 		result, err := checker.Check(r.Context(), callerOf(r), request)
@@ -58,8 +56,8 @@ func CheckItemAs[T any](check func(context.Context, *access.Principal, string, T
 ) func(context.Context, *access.Principal, string, json.RawMessage) (api.ConfigResult, error) {
 	return func(ctx context.Context, by *access.Principal, name string, text json.RawMessage) (none api.ConfigResult, err error) {
 		var item T
-		if err := unmarshalStrict(text, &item); err != nil {
-			return none, rejectItem(err)
+		if err := jsonobject.Decode(text, &item); err != nil {
+			return none, refuseJSON(err)
 		}
 		if change, ok := any(&item).(*subscriptions.Change); ok {
 			if err := change.ReadNulls(text); err != nil {
@@ -68,14 +66,4 @@ func CheckItemAs[T any](check func(context.Context, *access.Principal, string, T
 		}
 		return check(ctx, by, name, item)
 	}
-}
-
-// rejectItem explains why an item cannot be decoded, and names the field that has the wrong type, if any.
-func rejectItem(err error) error {
-	var details msgcode.Details
-	reason := explainJSONError(err)
-	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && wrong.Field != "" {
-		details.Fields = []platform.FieldError{{Field: memberPath(wrong.Field), Reason: reason}}
-	}
-	return api.WithDetails(api.Refuse(api.ErrUnprocessable, "%s.", reason), details)
 }

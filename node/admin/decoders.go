@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/jsonobject"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 )
@@ -97,17 +98,17 @@ func (s *site) runsInNode(r *http.Request, name string) bool {
 	return slices.ContainsFunc(all, func(d api.Decoder) bool { return d.Name == name && d.URL == "" })
 }
 
-// readDecoderChange parses the body of a request that creates or updates a decoder, and also returns
-// the body's raw fields. Unknown fields are rejected unless the decoder is an HTTP service, for which
+// readDecoderChange parses the body of a request that creates or updates a decoder.
+// Unknown fields are rejected unless the decoder is an HTTP service, for which
 // clients may send any field.
-func (s *site) readDecoderChange(w http.ResponseWriter, r *http.Request) (c api.DecoderChange, members platform.Fragments, err error) {
-	members, err = readJSON(w, r, &c)
+func (s *site) readDecoderChange(w http.ResponseWriter, r *http.Request) (c api.DecoderChange, err error) {
+	members, err := readJSON(w, r, &c)
 	name := r.PathValue("decoder")
 	if err == nil && (c.Script != nil || c.Builtin != nil || c.URL == nil && (name == "" || s.runsInNode(r, name))) {
 		err = refuseUnknownMembers(members, "name script builtin fPort output keepDays url secret authorization timeout",
 			"kind signed hasAuthorization inherited waiting dead redecoding lastRedecode mappings") // a client may send back what it has read
 	}
-	return c, members, err
+	return c, err
 }
 
 // refuseUnknownMembers returns an error if a JSON object has an unexpected field. The arguments known and
@@ -116,22 +117,18 @@ func (s *site) readDecoderChange(w http.ResponseWriter, r *http.Request) (c api.
 func refuseUnknownMembers(members platform.Fragments, known, ignored string) error {
 	for _, m := range members {
 		if !slices.ContainsFunc(strings.Fields(known+" "+ignored), func(name string) bool { return strings.EqualFold(name, m.Name) }) {
-			return api.Refuse(api.ErrUnprocessable, "The request body has the unknown field %.40q. The supported fields are %s.", m.Name, strings.ReplaceAll(known, " ", ", "))
+			return refuseJSON(jsonobject.Unknown("", m.Name, strings.Fields(known)))
 		}
 	}
 	return nil
 }
 
 func (s *site) createDecoder(w http.ResponseWriter, r *http.Request) (answer, error) {
-	c, members, err := s.readDecoderChange(w, r)
+	c, err := s.readDecoderChange(w, r)
 	if err != nil {
 		return answer{}, err
 	}
-	name, err := members.Text("name")
-	if err != nil {
-		return answer{}, err
-	}
-	d, err := s.decoders.PutDecoder(r.Context(), callerOf(r), name, c, true)
+	d, err := s.decoders.PutDecoder(r.Context(), callerOf(r), c.Name, c, true)
 	a, err := jsonAnswer(mediaDecoder, d, err)
 	a.status = http.StatusCreated
 	a.location = baseOf(r) + api.DecodersPath + "/" + url.PathEscape(d.Name)
@@ -166,12 +163,12 @@ func (s *site) findDecoderMappings(r *http.Request, name string) (list []api.Map
 }
 
 func (s *site) updateDecoder(w http.ResponseWriter, r *http.Request) (answer, error) {
-	c, members, err := s.readDecoderChange(w, r)
+	c, err := s.readDecoderChange(w, r)
 	if err != nil {
 		return answer{}, err
 	}
 	name := r.PathValue("decoder")
-	if given, err := members.Text("name"); err != nil || given != "" && given != name {
+	if c.Name != "" && c.Name != name {
 		return answer{}, api.RefuseField(api.ErrUnprocessable, "name", "the decoder %s cannot be renamed. Add a new decoder instead.", name)
 	}
 	d, err := s.decoders.PutDecoder(r.Context(), callerOf(r), name, c, false)
@@ -202,7 +199,7 @@ func (s *site) listDeadValues(_ http.ResponseWriter, r *http.Request, g paging) 
 // the payload's ID; without an ID, all failed payloads are retried.
 func (s *site) retryDeadValues(w http.ResponseWriter, r *http.Request) (answer, error) {
 	var which api.Retry
-	if err := readStrictJSON(w, r, `{"id":"…"}`, &which); err != nil {
+	if err := readStrictJSON(w, r, &which); err != nil {
 		return answer{}, err
 	}
 	n, err := s.decoders.RetryDecoder(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"), which.ID)

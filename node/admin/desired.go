@@ -11,6 +11,7 @@ import (
 	"dormouse/actors/desired"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/util/jsonobject"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 )
@@ -60,8 +61,7 @@ func (d desiredStates) routes() []route {
 var (
 	keepSchema = schemaFromJSON("", `{"enum": [true, "report"],
 		"description": "With true, settings that differ from the profile are repaired. With report, they are only shown."}`)
-	keepRequestSchema = schemaFromJSON("KeepRequest", `{"type": "object", "required": ["profile"], "properties": {
-		"profile": {"type": "string"}, "keep": {}}}`).member("keep", keepSchema)
+	keepRequestSchema  = schemaOf[platform.KeepRequest]("KeepRequest", nil).require("profile").member("keep", keepSchema)
 	desiredStateSchema = schemaOf[platform.DesiredState]("DesiredState", notes{
 		"nextRepair":  "The earliest time of the next required repair. If this time has passed, the repair is waiting for the device.",
 		"operationId": "The ID of the repair operation that is in progress.",
@@ -136,19 +136,19 @@ func readKeepRequest(w http.ResponseWriter, r *http.Request) (profile string, ke
 		named
 		Profile json.RawMessage
 	}
-	if err := readStrictJSON(w, r, keepExample, &body); err != nil {
+	if err := readStrictJSON(w, r, &body); err != nil {
 		return "", keep, err
 	}
 	var inner named
 	if bytes.HasPrefix(body.Profile, []byte("{")) {
-		err = unmarshalStrict(body.Profile, &inner)
+		err = jsonobject.Decode(body.Profile, &inner)
 	} else if body.Profile != nil {
-		err = json.Unmarshal(body.Profile, &inner.Name)
+		err = jsonobject.Decode(body.Profile, &inner.Name)
 	}
 	profile = strings.TrimSpace(inner.Name + body.Name)
 	switch {
 	case err != nil:
-		return "", keep, api.Refuse(api.ErrUnprocessable, "The request body must specify a profile, as in %s: %s.", keepExample, explainJSONError(err))
+		return "", keep, api.Refuse(api.ErrUnprocessable, "The request body must specify a profile, as in %s. %v", keepExample, err)
 	case profile == "" || inner.Name != "" && body.Name != "" || inner.Keep != nil && body.Keep != nil:
 		return "", keep, api.Refuse(api.ErrUnprocessable, "The request body must specify exactly one profile as the device's desired state, as in %s.", keepExample)
 	}

@@ -162,7 +162,7 @@ func (p *parameters) groupDepth() int {
 
 func (of groupStore) create(w http.ResponseWriter, r *http.Request) (answer, error) {
 	var wanted api.NewDeviceGroup
-	if err := readStrictJSON(w, r, newDeviceGroupExample, &wanted); err != nil {
+	if err := readStrictJSON(w, r, &wanted); err != nil {
 		return answer{}, err
 	}
 	parent, _ := ids.ParseObject(wanted.Parent)

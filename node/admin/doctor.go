@@ -20,7 +20,7 @@ func (s *site) doctorRoutes() []route {
 	const example = `{"sealKeyCopies":["73221374"]}`
 	saved := func(w http.ResponseWriter, r *http.Request) (answer, error) {
 		var receipt api.BackupReceipt
-		err := readOptionalJSON(w, r, example, &receipt)
+		err := readOptionalJSON(w, r, &receipt)
 		if err != nil {
 			return answer{}, err
 		}

@@ -30,8 +30,8 @@ func (s *site) documentRoutes() []route {
 }
 
 // openapi is the embedded base of the OpenAPI document, to which the paths are added at run time. It defines
-// the parameters that many routes share. It also defines the schemas of the JSON formats that the codec
-// packages encode and parse by hand, without encoding/json.
+// the parameters that many routes share. It also has the annotations of sharedTypes, and the schemas of the
+// JSON that no single struct describes.
 //
 //go:embed openapi.json
 var openapi []byte
@@ -40,6 +40,7 @@ var openapi []byte
 func document(table map[string]resource) []byte {
 	all := parseTree(openapi)
 	schemas := components(all["components"].(tree)["schemas"].(tree))
+	deriveShared(schemas)
 	parameters := all["components"].(tree)["parameters"].(tree)
 	paths := tree{}
 	for pattern, res := range table {

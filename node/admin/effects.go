@@ -27,7 +27,7 @@ func EffectRoutes(service coverage.API) RouteSet {
 			return answer{}, err
 		}
 		var plan api.ConfigPlan
-		err = decodeStrictJSON(body, example, &plan)
+		err = decodeStrictJSON(body, &plan)
 		if err != nil {
 			return answer{}, err
 		}

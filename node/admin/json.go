@@ -3,10 +3,10 @@ package admin
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"net/http"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/jsonobject"
 	"dormouse/node/api"
 )
 
@@ -46,42 +46,34 @@ func readJSON(w http.ResponseWriter, r *http.Request, to any) (platform.Fragment
 	if err != nil {
 		return nil, err
 	}
-	if err := json.Unmarshal(members.Append(nil), to); err != nil {
-		if _, ok := err.(*json.UnmarshalTypeError); ok {
-			return nil, api.Refuse(api.ErrUnprocessable, "%s.", explainJSONError(err))
-		}
-		return nil, fmt.Errorf("%w: %s", platform.ErrShape, explainJSONError(err))
-	}
-	return members, nil
+	return members, refuseJSON(jsonobject.DecodeKnown(members.Append(nil), to))
 }
 
-// readStrictJSON decodes the JSON request body into a struct, and rejects unknown fields. The error
-// message includes the given example of a valid body.
-func readStrictJSON(w http.ResponseWriter, r *http.Request, example string, into any) error {
+// readStrictJSON decodes the JSON request body into a struct, and rejects unknown fields.
+func readStrictJSON(w http.ResponseWriter, r *http.Request, into any) error {
 	body, err := readBody(w, r)
 	if err != nil {
 		return err
 	}
-	return decodeStrictJSON(body, example, into)
+	return decodeStrictJSON(body, into)
 }
 
 // decodeStrictJSON is readStrictJSON for a body that has been read.
-func decodeStrictJSON(body []byte, example string, into any) (err error) {
-	if err := unmarshalStrict(body, into); err != nil {
-		return api.Refuse(api.ErrUnprocessable, "The request body must be JSON in the form %s: %s.", example, explainJSONError(err))
-	}
-	if len(body) <= platform.MaxBody && bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) {
+func decodeStrictJSON(body []byte, into any) error {
+	err := refuseJSON(jsonobject.Decode(body, into))
+	if err == nil && len(body) <= platform.MaxBody && bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) {
 		_, err = platform.ParseFragments(body) // rejects a repeated field, trailing text and deep nesting
 	}
 	return err
 }
 
-// unmarshalStrict decodes the first JSON value in text, and returns an error for unknown fields.
-func unmarshalStrict(text []byte, into any) error {
-	decoder := json.NewDecoder(bytes.NewReader(text))
-	decoder.DisallowUnknownFields()
-	return decoder.Decode(into)
-}
-
 // appendPlain is like appendJSON, but does not escape the characters <, > and &.
 func appendPlain[T any](dst []byte, v *T, _ string) []byte { return append(dst, platform.Encode(v)...) }
+
+// refuseJSON turns a fault of package jsonobject into a response with status 422. It returns nil for nil.
+func refuseJSON(fault error) error {
+	if fault == nil {
+		return nil
+	}
+	return api.Refuse(api.ErrUnprocessable, "%v", fault)
+}

@@ -148,7 +148,7 @@ func (s *site) submitOperation(r *http.Request, wanted platform.NewOperation, ke
 
 // readChange decodes a request, and checks the page that is part of it.
 func (h keyHandlers) readChange(w http.ResponseWriter, r *http.Request, request any, page *credentials.RotationPage) error {
-	err := readStrictJSON(w, r, keySelectionExample, request)
+	err := readStrictJSON(w, r, request)
 	if err == nil {
 		err = checkKeySelection(r, page.RotationSelection)
 	}

@@ -43,19 +43,22 @@ func LoginRoutes(service login.Factors) RouteSet {
 	}}
 }
 
-const policyProperties = `"requireSecondFactor": {"type": "boolean"}, "minPasswordLength": {"type": "integer"},
-	"sessionIdleTime": {"type": "string"}, "sessionMaxAge": {"type": "string"}`
+// policyChange is the request that changes a login policy.
+type policyChange struct {
+	login.PolicyChange
+	RejectCommonPasswords bool `json:"rejectCommonPasswords"` // has no effect, because they are always rejected
+}
 
 var (
 	factorSchema        = schemaOf[login.FactorStatus]("SecondFactor", notes{"required": "Whether the tenant's login policy requires it."})
 	enrolmentSchema     = schemaOf[login.Enrolment]("SecondFactorSecret", notes{"uri": "The content of the QR code for an authenticator app."})
 	factorProofSchema   = schemaOf[login.FactorConfirmation]("SecondFactorConfirmation", nil)
 	recoveryCodesSchema = schemaOf[login.RecoveryCodes]("RecoveryCodes", notes{"recoveryCodes": "Each works once. They are not shown again."})
-	policySchema        = schemaFromJSON("LoginPolicy", `{"type": "object", "description": "0 and 0s stand for the defaults.",
-		"properties": {`+policyProperties+`}}`)
-	policyChangeSchema = schemaFromJSON("LoginPolicyChange", `{"type": "object", "properties": {`+policyProperties+`,
-		"confirm": {"type": "boolean", "description": "Confirms the effect require-second-factor."},
-		"rejectCommonPasswords": {"type": "boolean", "description": "Has no effect, because common passwords are always rejected."}}}`)
+	policySchema        = schemaOf[login.Policy]("LoginPolicy", notes{"": "0 and 0s stand for the defaults."}).require()
+	policyChangeSchema  = schemaOf[policyChange]("LoginPolicyChange", notes{
+		"confirm":               "Confirms the effect require-second-factor.",
+		"rejectCommonPasswords": "Has no effect, because common passwords are always rejected.",
+	}).require()
 )
 
 type loginHandlers struct{ service login.Factors }
@@ -76,7 +79,7 @@ func (h loginHandlers) enrol(_ http.ResponseWriter, r *http.Request) (answer, er
 
 func (h loginHandlers) confirm(w http.ResponseWriter, r *http.Request) (answer, error) {
 	var c login.FactorConfirmation
-	err := readStrictJSON(w, r, factorProofExample, &c)
+	err := readStrictJSON(w, r, &c)
 	if err != nil {
 		return answer{}, err
 	}
@@ -86,7 +89,7 @@ func (h loginHandlers) confirm(w http.ResponseWriter, r *http.Request) (answer, 
 
 func (h loginHandlers) remove(w http.ResponseWriter, r *http.Request) (answer, error) {
 	var c login.FactorConfirmation
-	err := readStrictJSON(w, r, removalExample, &c)
+	err := readStrictJSON(w, r, &c)
 	if err != nil {
 		return answer{}, err
 	}
@@ -107,12 +110,9 @@ func (h loginHandlers) changePolicy(w http.ResponseWriter, r *http.Request, by *
 	if err != nil {
 		return answer{}, err
 	}
-	var change struct {
-		login.PolicyChange
-		RejectCommonPasswords bool `json:"rejectCommonPasswords"` // has no effect, because they are always rejected
-	}
+	var change policyChange
 	change.Policy = policy
-	err = readStrictJSON(w, r, policyExample, &change)
+	err = readStrictJSON(w, r, &change)
 	if err == nil {
 		err = h.service.SetLoginPolicy(r.Context(), by, change.PolicyChange)
 	}

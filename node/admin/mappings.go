@@ -15,7 +15,7 @@ const mappingChangesExample = `{"mappings":[{"objectId":3,"version":"1.1","resou
 func MappingRoutes(service *devicetypes.Service) RouteSet {
 	change := func(w http.ResponseWriter, r *http.Request) (answer, error) {
 		var body devicetypes.MappingChanges
-		if err := readStrictJSON(w, r, mappingChangesExample, &body); err != nil {
+		if err := readStrictJSON(w, r, &body); err != nil {
 			return answer{}, err
 		}
 		return answer{}, service.MapMany(r.Context(), callerOf(r), body.Mappings)

@@ -135,7 +135,7 @@ func (n notifications) list(_ http.ResponseWriter, r *http.Request) (answer, err
 
 func (n notifications) create(w http.ResponseWriter, r *http.Request) (answer, error) {
 	var sub streams.NotificationSubscription
-	if err := readStrictJSON(w, r, notificationExample, &sub); err != nil {
+	if err := readStrictJSON(w, r, &sub); err != nil {
 		return answer{}, err
 	}
 	if err := streams.CheckNotificationSubscription(&sub); err != nil {
@@ -188,7 +188,7 @@ func (n notifications) removeSelected(_ http.ResponseWriter, r *http.Request) (a
 // audit entry, because a route's automatic audit entry would contain the token.
 func (n notifications) makeToken(w http.ResponseWriter, r *http.Request) (answer, error) {
 	var want streams.TokenRequest
-	if err := readStrictJSON(w, r, notificationTokenExample, &want); err != nil {
+	if err := readStrictJSON(w, r, &want); err != nil {
 		return answer{}, err
 	}
 	g, err := grantOf(n.service.Hub(), r)

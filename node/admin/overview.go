@@ -124,7 +124,7 @@ func (o overview) getAlarmGroups(_ http.ResponseWriter, r *http.Request) (answer
 func (o overview) dismissProblem(w http.ResponseWriter, r *http.Request) (answer, error) {
 	var wanted api.AsideChange
 	var aside *api.Aside
-	switch err := readStrictJSON(w, r, asideExample, &wanted); {
+	switch err := readStrictJSON(w, r, &wanted); {
 	case err != nil:
 		return answer{}, err
 	case wanted.ID == "" || wanted.Aside == nil:
@@ -150,7 +150,7 @@ func (o overview) putSweep(w http.ResponseWriter, r *http.Request) (answer, erro
 		return answer{}, err
 	}
 	wanted := present
-	if err := readStrictJSON(w, r, sweepExample, &wanted); err != nil {
+	if err := readStrictJSON(w, r, &wanted); err != nil {
 		return answer{}, err
 	}
 	if wanted.StarvedAfter != present.StarvedAfter {

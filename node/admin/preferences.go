@@ -63,7 +63,7 @@ func (p ownPreferences) get(_ http.ResponseWriter, r *http.Request) (answer, err
 
 func (p ownPreferences) update(w http.ResponseWriter, r *http.Request) (answer, error) {
 	var change preferences.Change
-	if err := readStrictJSON(w, r, preferencesExample, &change); err != nil {
+	if err := readStrictJSON(w, r, &change); err != nil {
 		return answer{}, err
 	}
 	all, err := p.store.Change(r.Context(), callerOf(r), change)
@@ -72,7 +72,7 @@ func (p ownPreferences) update(w http.ResponseWriter, r *http.Request) (answer, 
 
 func (p ownPreferences) saveView(w http.ResponseWriter, r *http.Request) (answer, error) {
 	var n preferences.NewView
-	if err := readStrictJSON(w, r, viewExample, &n); err != nil {
+	if err := readStrictJSON(w, r, &n); err != nil {
 		return answer{}, err
 	}
 	saved, err := p.store.SaveView(r.Context(), callerOf(r), n)
@@ -81,7 +81,7 @@ func (p ownPreferences) saveView(w http.ResponseWriter, r *http.Request) (answer
 
 func (p ownPreferences) pinView(w http.ResponseWriter, r *http.Request, id uint64) (answer, error) {
 	var pin preferences.Pin
-	if err := readStrictJSON(w, r, pinExample, &pin); err != nil {
+	if err := readStrictJSON(w, r, &pin); err != nil {
 		return answer{}, err
 	}
 	if pin.Pinned == nil {

@@ -63,8 +63,5 @@ func readRedecode(w http.ResponseWriter, r *http.Request) (which api.Redecode, e
 			o.Fail("dateTo", "it must be later than dateFrom")
 		}
 	})
-	if err != nil {
-		return which, api.Refuse(api.ErrUnprocessable, "%v", err)
-	}
-	return which, nil
+	return which, refuseJSON(err)
 }

@@ -80,7 +80,7 @@ func (x replacementRoutes) get(_ http.ResponseWriter, r *http.Request, id ids.Ob
 
 func (x replacementRoutes) replace(w http.ResponseWriter, r *http.Request) (answer, error) {
 	var wanted replacement.Request
-	if err := readStrictJSON(w, r, replaceExample, &wanted); err != nil {
+	if err := readStrictJSON(w, r, &wanted); err != nil {
 		return answer{}, err
 	}
 	if wanted.Device == "" {

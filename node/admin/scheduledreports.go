@@ -95,7 +95,7 @@ func (h scheduledReportHandlers) list(_ http.ResponseWriter, r *http.Request, g 
 
 func (h scheduledReportHandlers) create(w http.ResponseWriter, r *http.Request) (answer, error) {
 	var c mail.ReportChange
-	if err := readStrictJSON(w, r, scheduledReportExample, &c); err != nil {
+	if err := readStrictJSON(w, r, &c); err != nil {
 		return answer{}, err
 	}
 	warnings := h.site.reviewSelector(r, api.ConfigReports, c.Name, c.Query)
@@ -116,7 +116,7 @@ func (h scheduledReportHandlers) get(_ http.ResponseWriter, r *http.Request) (an
 
 func (h scheduledReportHandlers) update(w http.ResponseWriter, r *http.Request) (answer, error) {
 	var c mail.ReportChange
-	if err := readStrictJSON(w, r, scheduledReportExample, &c); err != nil {
+	if err := readStrictJSON(w, r, &c); err != nil {
 		return answer{}, err
 	}
 	warnings := h.site.reviewSelector(r, api.ConfigReports, r.PathValue("report"), c.Query)
@@ -134,7 +134,7 @@ func (h scheduledReportHandlers) remove(_ http.ResponseWriter, r *http.Request) 
 func (h scheduledReportHandlers) send(w http.ResponseWriter, r *http.Request) (answer, error) {
 	var body mail.SendRequest
 	if r.ContentLength != 0 {
-		if err := readStrictJSON(w, r, sendReportExample, &body); err != nil {
+		if err := readStrictJSON(w, r, &body); err != nil {
 			return answer{}, err
 		}
 	}

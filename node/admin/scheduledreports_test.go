@@ -68,7 +68,7 @@ func TestReportRequests(t *testing.T) {
 	}{
 		{409, "POST", mail.ReportsPath, alarmReport, "already exists"},
 		{422, "PUT", one, `{"evry":"day"}`, "evry"},
-		{422, "PUT", one, `{"to":"ops@example.com"}`, "to contains a string"},
+		{422, "PUT", one, `{"to":"ops@example.com"}`, "to: expected a list, found a string"},
 		{422, "PUT", one, `{"query":"severity=GRAVE"}`, "is not one of"},
 		{422, "PUT", one, `{"query":"status=OPEN"}`, "is not one of"},
 		{422, "PUT", one, `{"query":"group=North"}`, "numeric ID"},

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/jsonobject"
 )
 
 // Schemas are built only from constants in the program. The functions in this file therefore panic on
@@ -41,7 +42,7 @@ func (s *schema) reference() tree {
 	return refer("schemas", s.name)
 }
 
-// shared returns a reference to the named schema that is defined in openapi.json.
+// shared returns a reference to the named schema of sharedTypes or of openapi.json.
 func shared(name string) *schema { return &schema{name: name} }
 
 // schemaFromJSON returns a schema parsed from hand-written JSON text. It is used for JSON that no Go
@@ -58,7 +59,7 @@ type notes map[string]string
 // schemaOf derives an OpenAPI schema from the encoding/json representation of T, so that the schema
 // always matches the responses. A field is required unless it is tagged omitempty or omitzero.
 func schemaOf[T any](name string, descriptions notes) *schema {
-	s := &schema{name: name, tree: describeType(reflect.TypeFor[T]())}
+	s := &schema{name: name, tree: describer(nil).describe(reflect.TypeFor[T]())}
 	for path, text := range descriptions {
 		s.at(path)["description"] = text
 	}
@@ -144,16 +145,38 @@ func linksSchema(name string, document []byte) *schema {
 	return &schema{name: name, tree: describe(parseTree(document))}
 }
 
-// describeType returns the JSON Schema of the Go type t, following the rules of encoding/json. A type
+// A describer derives schemas from Go types. It holds the names of the types that have a schema of their own.
+type describer map[reflect.Type]string
+
+// refer returns a reference to the schema of t if that has a name, and otherwise the schema itself.
+func (d describer) refer(t reflect.Type) tree {
+	if name := d[t]; name != "" {
+		return refer("schemas", name)
+	}
+	return d.describe(t)
+}
+
+func hasMembers(t reflect.Type) bool {
+	if t.Kind() != reflect.Struct {
+		return false
+	}
+	field, found := t.FieldByName("Members")
+	return found && field.Type == reflect.TypeFor[platform.Members]()
+}
+
+// describe returns the JSON Schema of the Go type t, following the rules of encoding/json. A type
 // with its own MarshalJSON method gets an unrestricted schema, which schema.member can replace. The
 // type must not be recursive.
-func describeType(t reflect.Type) tree {
+func (d describer) describe(t reflect.Type) tree {
 	pointer := reflect.PointerTo(t)
 	switch kind := t.Kind(); {
 	case kind == reflect.Pointer:
-		return describeType(t.Elem())
+		return d.refer(t.Elem())
 	case t == reflect.TypeFor[time.Time]() || t == reflect.TypeFor[platform.Timestamp]():
 		return tree{"type": "string", "format": "date-time"}
+	case t == reflect.TypeFor[jsonobject.Duration]():
+		return tree{"type": "string"}
+	case hasMembers(t): // its MarshalJSON method only adds the fragments
 	case kind == reflect.Interface || pointer.Implements(reflect.TypeFor[json.Marshaler]()):
 		return tree{}
 	case kind == reflect.String || pointer.Implements(reflect.TypeFor[encoding.TextMarshaler]()):
@@ -169,32 +192,35 @@ func describeType(t reflect.Type) tree {
 	case kind == reflect.Slice && t.Elem().Kind() == reflect.Uint8:
 		return tree{"type": "string", "contentEncoding": "base64"}
 	case kind == reflect.Slice || kind == reflect.Array:
-		return tree{"type": "array", "items": describeType(t.Elem())}
+		return tree{"type": "array", "items": d.refer(t.Elem())}
 	case kind == reflect.Map:
-		return tree{"type": "object", "additionalProperties": describeType(t.Elem())}
+		return tree{"type": "object", "additionalProperties": d.refer(t.Elem())}
 	}
 	members := tree{}
-	return tree{"type": "object", "required": describeFields(t, members), "properties": members}
+	return tree{"type": "object", "required": d.describeFields(t, members), "properties": members}
 }
 
 // describeFields adds the schemas of the JSON fields of the struct type t to members, and returns the
 // names of the required fields.
-func describeFields(t reflect.Type, members tree) []string {
+func (d describer) describeFields(t reflect.Type, members tree) []string {
 	required := []string{}
 	for f := range t.Fields() {
 		name, options, _ := strings.Cut(f.Tag.Get("json"), ",")
 		switch embedded := f.Anonymous && name == ""; {
 		case embedded && f.Type.Kind() == reflect.Pointer: // the fields are absent if the pointer is nil
-			describeFields(f.Type.Elem(), members)
+			d.describeFields(f.Type.Elem(), members)
 			continue
 		case embedded:
-			required = append(required, describeFields(f.Type, members)...)
+			required = append(required, d.describeFields(f.Type, members)...)
 			continue
 		case !f.IsExported() || name == "-":
 			continue
 		}
 		name = cmp.Or(name, f.Name)
-		members[name] = describeType(f.Type)
+		members[name] = d.refer(f.Type)
+		if name == "self" && d != nil {
+			members[name].(tree)["format"] = "uri-reference"
+		}
 		if strings.Contains(options, "string") {
 			members[name] = tree{"type": "string"}
 		}

@@ -98,7 +98,7 @@ func (h serverCertificateHandlers) get(_ http.ResponseWriter, r *http.Request) (
 
 func (h serverCertificateHandlers) create(w http.ResponseWriter, r *http.Request) (answer, error) {
 	var n pki.NewServerCertificate
-	if err := readStrictJSON(w, r, serverCertificateExample, &n); err != nil {
+	if err := readStrictJSON(w, r, &n); err != nil {
 		return answer{}, err
 	}
 	if err := h.service.Add(r.Context(), callerOf(r), n); err != nil {

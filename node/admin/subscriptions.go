@@ -116,8 +116,8 @@ func readSubscriptionJSON(w http.ResponseWriter, r *http.Request, into any) erro
 	if _, err := platform.ParseFragments(body); err != nil {
 		return err
 	}
-	if err := unmarshalStrict(body, into); err != nil {
-		return api.Refuse(api.ErrUnprocessable, "The request body is not valid: %s.", explainJSONError(err))
+	if err := decodeStrictJSON(body, into); err != nil {
+		return err
 	}
 	if change, ok := into.(*subscriptions.Change); ok {
 		return change.ReadNulls(body)

@@ -178,11 +178,9 @@ type trustedChange struct {
 // field that exists in both pki.Certificate and pki.Change is decoded into pki.Change.
 type readOnlyMembers struct{ pki.Certificate }
 
-const trustedExample = `{"certInPemFormat":"…","status":"ENABLED","name":"…","autoRegistrationEnabled":false}`
-
 func (h trustHandlers) add(w http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
 	var wanted trustedChange
-	if err := readStrictJSON(w, r, trustedExample, &wanted); err != nil {
+	if err := readStrictJSON(w, r, &wanted); err != nil {
 		return answer{}, err
 	}
 	added, err := h.service.Add(r.Context(), by, wanted.Change)
@@ -197,7 +195,7 @@ func (h trustHandlers) add(w http.ResponseWriter, r *http.Request, by *access.Pr
 
 func (h trustHandlers) addSeveral(w http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
 	var body struct{ Certificates []trustedChange }
-	if err := readStrictJSON(w, r, `{"certificates":[`+trustedExample+`]}`, &body); err != nil {
+	if err := readStrictJSON(w, r, &body); err != nil {
 		return answer{}, err
 	}
 	wanted := make([]pki.Change, len(body.Certificates))
@@ -220,7 +218,7 @@ func (h trustHandlers) get(_ http.ResponseWriter, r *http.Request, by *access.Pr
 
 func (h trustHandlers) update(w http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
 	var wanted trustedChange
-	if err := readStrictJSON(w, r, trustedExample, &wanted); err != nil {
+	if err := readStrictJSON(w, r, &wanted); err != nil {
 		return answer{}, err
 	}
 	c, err := h.service.Update(r.Context(), by, r.PathValue("fingerprint"), wanted.Change)
@@ -233,7 +231,7 @@ func (h trustHandlers) remove(_ http.ResponseWriter, r *http.Request, by *access
 
 func (h trustHandlers) prove(w http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
 	var signed pki.SignedCode
-	if err := readStrictJSON(w, r, `{"proofOfPossessionSignedVerificationCode":"…"}`, &signed); err != nil {
+	if err := readStrictJSON(w, r, &signed); err != nil {
 		return answer{}, err
 	}
 	c, err := h.service.Prove(r.Context(), by, r.PathValue("fingerprint"), signed.Signature)
@@ -274,7 +272,7 @@ func (h trustHandlers) revoke(w http.ResponseWriter, r *http.Request) (answer, e
 	kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	if kind == "application/json" || isVendor(kind) {
 		var wanted pki.Revocations
-		if err := readStrictJSON(w, r, `{"crls":[{"serialNumberInHex":"1000","revocationDate":"2026-01-11T16:12:36.288Z"}]}`, &wanted); err != nil {
+		if err := readStrictJSON(w, r, &wanted); err != nil {
 			return answer{}, err
 		}
 		return answer{}, h.service.Revoke(r.Context(), callerOf(r), wanted.List)

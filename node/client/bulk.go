@@ -2,6 +2,8 @@ package client
 
 import (
 	"context"
+	"encoding/json"
+	"fmt"
 	"iter"
 	"net/http"
 	"strconv"
@@ -28,16 +30,20 @@ type BulkOptions struct {
 // background. To retry the devices that failed in an earlier bulk operation, set o.FailedIn; an empty r then
 // repeats that bulk operation's request.
 func (c *Client) CreateBulkOperation(ctx context.Context, o BulkOptions, r Request) (*platform.BulkOperation, error) {
-	body := struct {
-		Filter    string         `json:"filter,omitempty"`
-		GroupID   string         `json:"groupId,omitempty"`
-		DeviceIDs []string       `json:"deviceIds,omitempty"`
-		FailedIn  int64          `json:"failedParentId,omitempty"`
-		Start     string         `json:"startDate,omitempty"`
-		Pause     float64        `json:"creationRamp,omitempty"`
-		Note      string         `json:"note,omitempty"`
-		Prototype map[string]any `json:"operationPrototype,omitempty"`
-	}{o.Filter, o.GroupID, o.DeviceIDs, o.FailedIn, formatTime(o.Start), o.Pause.Seconds(), o.Note, r.members()}
+	body := platform.BulkRequestJSON{Filter: o.Filter, GroupID: o.GroupID, DeviceIDs: o.DeviceIDs, FailedParent: o.FailedIn, Start: o.Start.UTC()}
+	if o.Pause != 0 {
+		body.Ramp = new(o.Pause.Seconds())
+	}
+	if o.Note != "" {
+		body.Note = &o.Note
+	}
+	if members := r.members(); len(members) > 0 {
+		prototype, err := json.Marshal(members)
+		if err != nil {
+			return nil, fmt.Errorf("client: cannot encode the operation: %w", err)
+		}
+		body.Prototype = prototype
+	}
 	return call[platform.BulkOperation](ctx, c, http.MethodPost, platform.BulkOperationsPath, r.IdempotencyKey, body)
 }
 

@@ -63,7 +63,7 @@ func (c *Client) StartCampaign(ctx context.Context, id int64) (*Campaign, error)
 // PauseCampaign pauses a campaign. The pause takes full effect within 10 seconds, after which no more devices
 // are told to install the update. The reason may be empty.
 func (c *Client) PauseCampaign(ctx context.Context, id int64, reason string) (*Campaign, error) {
-	return call[Campaign](ctx, c, http.MethodPost, campaignPath(id, "/pause"), "", map[string]string{"reason": reason})
+	return call[Campaign](ctx, c, http.MethodPost, campaignPath(id, "/pause"), "", platform.CampaignAction{Reason: reason})
 }
 
 // ResumeCampaign continues a paused campaign. The devices that have failed or fallen silent so far no longer
@@ -76,7 +76,7 @@ func (c *Client) ResumeCampaign(ctx context.Context, id int64) (*Campaign, error
 // campaign's operation a second time because the server was restored from a backup. ResumeCampaign fails with
 // status 409 in that case.
 func (c *Client) ResumeRestoredCampaign(ctx context.Context, id int64) (*Campaign, error) {
-	return call[Campaign](ctx, c, http.MethodPost, campaignPath(id, "/resume"), "", map[string]bool{"rerunOperations": true})
+	return call[Campaign](ctx, c, http.MethodPost, campaignPath(id, "/resume"), "", platform.CampaignResume{Rerun: true})
 }
 
 // StopCampaign stops a campaign and cancels the change for all devices that have not yet been told to
@@ -88,7 +88,7 @@ func (c *Client) StopCampaign(ctx context.Context, id int64) (*Campaign, error) 
 // OpenCampaignWave starts a campaign's next wave (batch of devices) immediately, without waiting for the
 // conditions that normally start it. It fails with status 409 unless wave equals the campaign's NextWave.
 func (c *Client) OpenCampaignWave(ctx context.Context, id int64, wave int) (*Campaign, error) {
-	return call[Campaign](ctx, c, http.MethodPost, campaignPath(id, "/next"), "", map[string]int{"wave": wave})
+	return call[Campaign](ctx, c, http.MethodPost, campaignPath(id, "/next"), "", platform.CampaignWaveRequest{Wave: &wave})
 }
 
 // ExcludeFromCampaign removes the selected devices from a campaign, and returns the updated campaign.

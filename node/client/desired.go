@@ -18,7 +18,7 @@ func (c *Client) DesiredState(ctx context.Context, device string) (*platform.Des
 // server maintains on a device. It also resets the device's count of failed attempts to repair a setting, and
 // clears any exemptions from the profile.
 func (c *Client) KeepProfile(ctx context.Context, device, profile string, keep platform.Keep) (*platform.DesiredState, error) {
-	body := map[string]any{"profile": profile, "keep": keep}
+	body := platform.KeepRequest{Profile: profile, Keep: keep}
 	return call[platform.DesiredState](ctx, c, http.MethodPut, platform.DeviceAddress(device, "desired"), "", body)
 }
 

@@ -36,7 +36,7 @@ func (c *Client) AddDevice(ctx context.Context, d NewDevice) (id string, err err
 		body["name"] = d.Name
 	}
 	maps.Copy(body, d.Fields)
-	added, err := call[struct{ ID string }](ctx, c, http.MethodPost, platform.RegistrationsPath, d.IdempotencyKey, body)
+	added, err := call[platform.Source](ctx, c, http.MethodPost, platform.RegistrationsPath, d.IdempotencyKey, body)
 	if err != nil {
 		return "", err
 	}
@@ -46,9 +46,9 @@ func (c *Client) AddDevice(ctx context.Context, d NewDevice) (id string, err err
 // DeviceID returns the ID of the device with the given endpoint name. It fails with status 404 if there
 // is no such device.
 func (c *Client) DeviceID(ctx context.Context, endpoint string) (string, error) {
-	var found struct{ ManagedObject struct{ ID string } }
+	var found platform.ExternalIDJSON
 	err := c.Get(ctx, platform.ExternalIDAddress(platform.Serial, endpoint), nil, &found)
-	return found.ManagedObject.ID, err
+	return found.Object.ID, err
 }
 
 // Device reads a device by its ID.

@@ -12,11 +12,10 @@ import (
 // EndDevices lists the end devices behind the gateway with the given ID, sorted by Device ID. The list
 // includes end devices that have left the gateway. It is empty for a device that is not a gateway.
 func (c *Client) EndDevices(ctx context.Context, gateway string) iter.Seq2[*Device, error] {
-	type reference struct{ ManagedObject *Device }
 	path, query := EndDevicesRequest(gateway)
 	return func(yield func(*Device, error) bool) {
-		for r, err := range List[reference](ctx, c, path, platform.ReferencesList, query) {
-			if !yield(r.ManagedObject, err) {
+		for r, err := range List[platform.ReferenceTo[*Device]](ctx, c, path, platform.ReferencesList, query) {
+			if !yield(r.Object, err) {
 				return
 			}
 		}

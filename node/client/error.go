@@ -92,8 +92,8 @@ func readError(response *http.Response) *Error {
 	e.MaxPageSize, _ = strconv.Atoi(response.Header.Get("X-Max-Page-Size"))
 	text, _ := io.ReadAll(io.LimitReader(response.Body, platform.MaxCollection)) // the status is enough if this fails
 	e.Body = string(text)
-	var fault struct{ Error, Message string }
-	if json.Unmarshal(text, &fault) == nil && fault.Message != "" {
+	fault, _ := platform.ParseFault(text) // a proxy may have sent any other body
+	if fault.Message != "" {
 		e.Kind = fault.Error
 		e.Message = fault.Message
 	} else {

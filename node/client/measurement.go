@@ -33,15 +33,15 @@ func (m *Measurement) UnmarshalJSON(text []byte) error {
 	if err != nil {
 		return err
 	}
-	var members map[string]json.RawMessage // a struct would also match a fragment named "ID"
-	if err := json.Unmarshal(text, &members); err != nil {
+	var shown platform.MeasurementJSON
+	if err := json.Unmarshal(text, &shown); err != nil {
 		return err
 	}
-	*m = Measurement{DeviceID: parsed.Source.String(), Type: parsed.Type, Time: parsed.Time}
+	*m = Measurement{ID: shown.ID, DeviceID: parsed.Source.String(), Type: parsed.Type, Time: parsed.Time}
 	for i, s := range parsed.Series {
 		m.Values = append(m.Values, Value{s.Fragment, s.Name, json.Number(parsed.Values[i].AppendText(nil)), s.Unit})
 	}
-	return json.Unmarshal(members["id"], &m.ID)
+	return nil
 }
 
 // MeasurementFilter selects measurements for Client.Measurements. An empty field does not restrict the

@@ -41,7 +41,7 @@ type Request struct {
 func (r *Request) members() map[string]any {
 	members := map[string]any{}
 	if r.Command != "" {
-		members["c8y_Command"] = map[string]string{"text": r.Command}
+		members["c8y_Command"] = Command{Text: r.Command}
 	}
 	if r.Firmware != nil {
 		members[platform.FirmwareFragment] = r.Firmware
@@ -98,7 +98,7 @@ func endOfWait(ctx context.Context, last error) error {
 // CancelOperation cancels an operation by setting its status to Failed. The node rejects the request if
 // it is too late, for example if the device is already installing a firmware update.
 func (c *Client) CancelOperation(ctx context.Context, id string) error {
-	return c.Do(ctx, http.MethodPut, itemPath(platform.OperationsPath, id), map[string]string{"status": Failed}, nil)
+	return c.Do(ctx, http.MethodPut, itemPath(platform.OperationsPath, id), platform.OperationChangeJSON{Status: platform.Failed}, nil)
 }
 
 // OperationFilter selects operations for Client.Operations. An empty field does not restrict the

@@ -2,10 +2,11 @@ package client
 
 import (
 	"context"
-	"encoding/json"
 	"iter"
 	"net/http"
 	"time"
+
+	"dormouse/codec/platform"
 )
 
 const subscriptionsPath = "/service/lwm2m-agent/subscriptions"
@@ -28,34 +29,6 @@ type Subscription struct {
 	Warnings []string `json:"warnings,omitempty"`
 }
 
-// SubscriptionStatus describes the delivery state of a subscription, aggregated over the whole cluster.
-type SubscriptionStatus struct {
-	State       string             `json:"state"` // active, failing, paused, or suspended with its tenant
-	PauseReason string             `json:"pauseReason,omitempty"`
-	PauseCode   string             `json:"pauseCode,omitempty"` // PAUSED_BY_USER or empty
-	Lag         float64            `json:"lag"`                 // the age of the oldest undelivered change, in seconds
-	Trend       string             `json:"trend"`               // the trend of Lag: steady, rising or falling
-	LastError   *SubscriptionError `json:"lastError,omitempty"`
-	Delivered   uint64             `json:"delivered"`
-	DeadLetters int                `json:"deadLetters"`
-	Gaps        uint64             `json:"gaps"`
-	// HoursLeft estimates how much longer the change log will keep the oldest undelivered change if
-	// nothing is delivered. It is 0 only if the log has already dropped that change.
-	HoursLeft float64 `json:"hoursLeft"`
-	// Warning is set if an MQTT broker has lost the session for commands, or does not keep the session
-	// long enough.
-	Warning string `json:"warning,omitempty"`
-	// UnreachableShards is the number of shards that did not respond and are missing from the figures.
-	UnreachableShards int `json:"unreachableShards,omitempty"`
-}
-
-// SubscriptionError records a failed delivery to a subscription's target, or a rejection by that
-// target.
-type SubscriptionError struct {
-	Time    time.Time `json:"time"`
-	Message string    `json:"message"`
-}
-
 // SubscriptionChange holds the settings with which a subscription is created or updated. In an update,
 // nil fields keep their current values.
 type SubscriptionChange struct {
@@ -66,27 +39,6 @@ type SubscriptionChange struct {
 	Target    map[string]any `json:"target,omitempty"`
 	RateLimit *int           `json:"rateLimit,omitempty"` // 0 means no limit
 	Paused    *bool          `json:"paused,omitempty"`
-}
-
-// A SentMessage is a message that a subscription's target has acknowledged, or a dead letter, which is
-// a message that the target has rejected.
-type SentMessage struct {
-	ID       string          `json:"id"`
-	Time     time.Time       `json:"time"` // the time of the target's response
-	Kind     string          `json:"kind"`
-	DeviceID string          `json:"deviceId,omitempty"`
-	Endpoint string          `json:"endpoint,omitempty"`
-	Reason   string          `json:"reason,omitempty"`  // why a dead letter was rejected
-	Message  json.RawMessage `json:"message,omitempty"` // nil if it was too large to keep
-}
-
-// SubscriptionTest is the outcome of sending a test message to a subscription's target.
-type SubscriptionTest struct {
-	URL       string          `json:"url,omitempty"` // the target's URL
-	Delivered bool            `json:"delivered"`
-	Error     string          `json:"error,omitempty"`
-	Duration  int64           `json:"duration"` // milliseconds
-	Message   json.RawMessage `json:"message"`
 }
 
 func subscriptionPath(name, below string) string { return itemPath(subscriptionsPath, name) + below }
@@ -160,3 +112,11 @@ func (c *Client) DeadLetters(ctx context.Context, name string) iter.Seq2[*SentMe
 func (c *Client) DeleteDeadLetters(ctx context.Context, name string) error {
 	return c.Do(ctx, http.MethodDelete, subscriptionPath(name, "/deadLetters"), nil, nil)
 }
+
+// The status of a subscription, its messages and the result of a test.
+type (
+	SubscriptionStatus = platform.SubscriptionStatus
+	SubscriptionError  = platform.SubscriptionError
+	SentMessage        = platform.SentMessage
+	SubscriptionTest   = platform.SubscriptionTest
+)

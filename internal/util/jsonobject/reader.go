@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -15,7 +14,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/util/errortext"
 	"dormouse/internal/util/msgcode"
-	"dormouse/internal/util/usertext"
 )
 
 // Reader extracts typed fields from one JSON object, and remembers the first error.
@@ -58,11 +56,7 @@ func (r *Reader) finish() error {
 	if r.err != nil || len(unknown) == 0 {
 		return r.err
 	}
-	name := r.path + unknown[0].Name
-	if meant := usertext.Nearest(unknown[0].Name, r.known); meant != "" {
-		return msgcode.RejectUnknownField(name, fmt.Sprintf("; did you mean %q?", r.path+meant))
-	}
-	return msgcode.RejectUnknownField(name, ". The valid fields are "+strings.Join(r.known, ", ")+".")
+	return Unknown(r.path, unknown[0].Name, r.known)
 }
 
 // Fail records an error for the named field, unless an earlier error has been recorded.
@@ -113,7 +107,7 @@ func Value[T any](r *Reader, name string, into *T, byDefault T) {
 	var value T
 	err := json.Unmarshal(normalizeInformal(name, raw, value), &value)
 	if wrong, isType := errors.AsType[*json.UnmarshalTypeError](err); isType {
-		r.Fail(name, "expected %s, found %.40s", cmp.Or(kindNames[wrong.Type.Kind()], "a whole number"), raw)
+		r.Fail(name, "expected %s, found %.40s", expected(wrong.Type), raw)
 	} else if err != nil {
 		r.Fail(name, "%v", err)
 	}
@@ -138,8 +132,6 @@ func normalizeInformal(name string, raw []byte, zero any) []byte {
 }
 
 var booleanWords = map[string]string{"yes": "true", "on": "true", "no": "false", "off": "false"}
-
-var kindNames = map[reflect.Kind]string{reflect.String: "a string", reflect.Bool: "true or false", reflect.Float64: "a number", reflect.Slice: "a list"}
 
 // Text reads the named field as a string, and trims the surrounding white space.
 func (r *Reader) Text(name string, into *string) {

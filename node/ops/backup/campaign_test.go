@@ -28,7 +28,7 @@ func TestRestoredCampaignIsGuardedAgainstARepeat(t *testing.T) {
 	if err := c.CheckResume(); !errors.Is(err, api.ErrConflict) {
 		t.Fatalf("the campaign is %s, and resuming it gives %v", c.State, err)
 	}
-	if c.Pause.Code != msgcode.MayRepeat || !strings.HasSuffix(c.Pause.Reason, msgcode.MayRepeat.Text()) {
+	if c.Pause.Code != string(msgcode.MayRepeat) || !strings.HasSuffix(c.Pause.Reason, msgcode.MayRepeat.Text()) {
 		t.Errorf("the pause is stored as %+v", c.Pause)
 	}
 	changed := c.PauseForRestore(c.Pause.Time, false)

@@ -47,7 +47,7 @@ func subscriptionFacts(tenant string, subscription *subscriptions.Subscription) 
 	facts := Subscription{
 		Tenant: tenant, Name: subscription.Name, State: s.State, Reason: s.PauseReason, Warning: s.Warning, Partial: s.UnreachableShards > 0,
 		Lag: time.Duration(s.Lag * float64(time.Second)), Left: time.Duration(s.HoursLeft * float64(time.Hour)),
-		PausedByServer: s.State == subscriptions.Paused && !s.IsPausedByPerson(),
+		PausedByServer: s.State == subscriptions.Paused && !subscriptions.IsPausedByPerson(s),
 		Unencrypted:    subscription.Target.IsUnencryptedByDefault(),
 	}
 	if s.State == subscriptions.Failing && s.LastError != nil {

@@ -86,7 +86,7 @@ func (a *courseChange) apply(now time.Time, j *Job) error {
 		return c.Start(now)
 	case pauseCampaign:
 		return c.SetPaused(rollout.Pause{
-			Kind: rollout.ByPerson, By: a.By, Time: now, Wave: max(len(c.Opened)-1, 0), Reason: a.Text, Code: msgcode.PausedByUser,
+			Kind: rollout.ByPerson, By: a.By, Time: now, Wave: max(len(c.Opened)-1, 0), Reason: a.Text, Code: string(msgcode.PausedByUser),
 		})
 	case resumeCampaign:
 		if c.NeedsDeviceChecks() {

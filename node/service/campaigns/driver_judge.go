@@ -242,7 +242,7 @@ func (w *judge) updatePauseAlarm(ctx context.Context, j *Job) error {
 	if err == nil && !paused.IsZero() && !raised {
 		a := platform.Alarm{Source: source, Type: kind, Severity: series.Major, Status: series.Active, Time: paused}
 		name := command.BlankNote(j.Campaign.Plan.Name, j.CommandText(), w.ModelOf(j))
-		a.Text = fmt.Sprintf("Campaign %d, %s: %s", j.ID, name, j.Campaign.Pause.Sentence())
+		a.Text = fmt.Sprintf("Campaign %d, %s: %s", j.ID, name, rollout.DescribePause(j.Campaign.Pause))
 		if j.Campaign.Pause.Kind == rollout.ByPerson {
 			a.Severity = series.Warning
 		}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"dormouse/actors/campaign"
 	"dormouse/node/client"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/campaignview"
@@ -65,7 +66,7 @@ func campaignDeviceRows(c *rollout.Campaign, devices []rollout.Device, clock wor
 		} else if d.State == "planned" && d.Wave < len(c.Progress) && c.Progress[d.Wave].State != rollout.WaveClosed {
 			row.State.Means = "The device is waiting for its turn or for a retry."
 		}
-		cause, _ := d.Cause.Text()
+		cause, _ := campaign.Cause(d.Cause).Text()
 		row.State.Word = cmp.Or(row.State.Word, campaignview.SuccessWord(c.Kind))
 		row.Says = cmp.Or(d.Waiting, d.Reason,
 			cause, row.State.Means)

@@ -5,7 +5,7 @@ import (
 
 	"dormouse/actors/campaign"
 	"dormouse/codec/ids"
-	"dormouse/internal/util/msgcode"
+	"dormouse/codec/platform"
 )
 
 // The API path of campaigns, and the name of the JSON field that holds a list of campaigns.
@@ -81,27 +81,22 @@ type Campaign struct {
 // skipped. It returns 0 if no wave can be started.
 func (c *Campaign) WaveToOpen() int { return max(c.NextWave, c.OpensWave) }
 
-// Counts holds the number of a campaign's devices in each of the nine device states. Each device is
-// counted in exactly one state. Already (devices that needed no change) and Watched (devices still in
-// their monitoring period) are subsets of Succeeded.
-type Counts struct {
-	Total     int64 `json:"total"`
-	Planned   int64 `json:"planned"`
-	Asleep    int64 `json:"asleep"`
-	Running   int64 `json:"running"`
-	Silent    int64 `json:"silent"`
-	Succeeded int64 `json:"succeeded"`
-	Failed    int64 `json:"failed"`
-	Skipped   int64 `json:"skipped"`
-	Cancelled int64 `json:"cancelled"`
-	Removed   int64 `json:"removed"`
-	Already   int64 `json:"already"`
-	Watched   int64 `json:"watched"`
-}
+// The parts of a campaign that the Go client also uses.
+type (
+	Counts        = platform.CampaignCounts
+	WaveProgress  = platform.CampaignWave
+	CauseCount    = platform.CampaignCause
+	Shared        = platform.SharedTrait
+	Pause         = platform.CampaignPause
+	Forecast      = platform.CampaignForecast
+	Setting       = platform.CampaignSetting
+	Device        = platform.CampaignDevice
+	ForecastPoint = platform.ForecastPoint
+)
 
 // WaveState is the state of one wave (batch of devices) of a campaign. A wave is closed until it starts, and
 // then open. It has passed once the next wave may start or has started.
-type WaveState string
+type WaveState = string
 
 // The states of a wave.
 const (
@@ -110,48 +105,8 @@ const (
 	WavePassed WaveState = "PASSED" // its gate has been passed or the next wave is open; devices may still be in progress
 )
 
-// WaveProgress describes the state and the device counts of one wave of a campaign.
-type WaveProgress struct {
-	Wave   int       `json:"wave"`
-	Name   string    `json:"name"` // "Canary", "Wave 1"
-	State  WaveState `json:"state"`
-	Opened time.Time `json:"opened,omitzero"`
-	Counts Counts    `json:"counts"`
-	// Bad is the number of failed or silent devices that the stop rule counts, and Judged is the number
-	// of devices that it has evaluated. PausesAt is the value of Bad at which the campaign pauses, or 0
-	// if that value cannot be reached.
-	Bad      int64  `json:"bad"`
-	Judged   int64  `json:"judged"`
-	PausesAt int64  `json:"pausesAt"`
-	Waits    string `json:"waits,omitempty"` // a sentence that says what the wave's gate is waiting for
-	// SoakUntil is the end of the wave's soak time. It is set only while the gate is waiting for that time.
-	SoakUntil time.Time `json:"soakUntil,omitzero"`
-}
-
-// CauseCount reports how many devices of a campaign have failed, or were taken out of the campaign, for
-// the same cause.
-type CauseCount struct {
-	Cause  campaign.Cause `json:"cause"`
-	Count  int64          `json:"count"`
-	Bad    bool           `json:"bad"` // true if the devices are silent, failed or retrying; false if they were taken out
-	Text   string         `json:"text"`
-	Advice string         `json:"advice,omitempty"`
-	Shared *Shared        `json:"shared,omitempty"`
-}
-
-// Shared describes a trait, such as a hardware version, that most of the devices with one failure cause
-// have and that most other devices do not have.
-type Shared struct {
-	Word   string `json:"word"` // the trait's search keyword: hw, hwrev, fw, type or cell
-	Value  string `json:"value"`
-	Filter string `json:"filter"` // a search filter for the trait, to pass to POST …/exclude
-	// Of is the number of devices that were examined, and Count is how many of them have the trait.
-	Count int64 `json:"count"`
-	Of    int64 `json:"of"`
-}
-
 // PauseKind identifies what caused a campaign to pause.
-type PauseKind string
+type PauseKind = string
 
 // The reasons for which a campaign can pause.
 const (
@@ -163,18 +118,6 @@ const (
 	ByGroup    PauseKind = "group" // a device group that the campaign depends on was deleted
 )
 
-// Pause records when, why and by whom a campaign was paused.
-type Pause struct {
-	Kind   PauseKind `json:"kind"`
-	By     string    `json:"by,omitempty"` // the user who paused the campaign
-	Time   time.Time `json:"time"`
-	Wave   int       `json:"wave"`
-	Reason string    `json:"reason"`
-	Shared *Shared   `json:"shared,omitempty"` // the failing hardware, if that caused the pause
-	// Code says what resuming requires after a restore from a backup. Releases before 0.5.0 stored only the reason.
-	Code msgcode.Code `json:"code,omitempty"`
-}
-
 // Outcome identifies the way in which a campaign ends.
 type Outcome string
 
@@ -185,26 +128,6 @@ const (
 	OutOfTime Outcome = "outOfTime"
 	Broken    Outcome = "failed" // the campaign's devices could not be looked up
 )
-
-// Device is the API representation of one device's progress in a campaign.
-type Device struct {
-	ID        string         `json:"id"`
-	Name      string         `json:"name,omitempty"` // empty if the device was deleted or moved
-	Wave      int            `json:"wave"`
-	State     string         `json:"state"` // one of the nine states in Counts
-	Already   bool           `json:"already,omitempty"`
-	Watched   bool           `json:"watched,omitempty"`
-	Unheard   bool           `json:"unheard,omitempty"`
-	SetAside  bool           `json:"setAside,omitempty"` // the stop rule ignores this device
-	Since     time.Time      `json:"since,omitzero"`
-	Attempt   int            `json:"attempt,omitempty"`
-	Operation string         `json:"operationId,omitempty"`
-	Cause     campaign.Cause `json:"cause,omitempty"`
-	Reason    string         `json:"reason,omitempty"`
-	Phase     string         `json:"phase,omitempty"`   // a sentence that describes the phase of an unfinished firmware update
-	Waiting   string         `json:"waiting,omitempty"` // why the device's unfinished operation is waiting
-	Traits                   // as they were when the device was selected
-}
 
 // DeviceFilter selects devices from a campaign's device list. A device must match every field that is
 // set.
@@ -253,21 +176,4 @@ type Preview struct {
 type UnfitCount struct {
 	Reason string `json:"reason"`
 	Count  int64  `json:"count"`
-}
-
-// Forecast estimates when a campaign's devices will have received the change. It is based on the devices'
-// check-in times, the campaign's limits, and the conditions for starting each wave. It assumes that no device
-// fails, and that an operator immediately approves each wave that needs approval.
-type Forecast struct {
-	Text      string          `json:"text"`          // "95 % by 21 December, limited by …"
-	Most      time.Time       `json:"most,omitzero"` // when 95 % have the change; zero if not before the campaign ends
-	Points    []ForecastPoint `json:"points"`
-	LimitedBy string          `json:"limitedBy,omitempty"` // the bottleneck that Text names; "" if 95 % are already done
-}
-
-// ForecastPoint is the number of devices that are expected to have the campaign's change at a given
-// time.
-type ForecastPoint struct {
-	Time    time.Time `json:"time"`
-	Devices int64     `json:"devices"`
 }

@@ -138,11 +138,11 @@ func (c *Course) PauseForGroup(now time.Time, reason string) {
 	}
 	var code msgcode.Code
 	if c.Pause != nil { // a guard against repeating the campaign must survive
-		code = c.Pause.Code
-		reason += " Earlier pause: " + c.Pause.Sentence()
+		code = msgcode.Code(c.Pause.Code)
+		reason += " Earlier pause: " + DescribePause(c.Pause)
 	}
 	c.State = Paused
-	c.Pause = &Pause{Kind: ByGroup, Time: now, Wave: max(len(c.Opened)-1, 0), Reason: reason, Code: code}
+	c.Pause = &Pause{Kind: ByGroup, Time: now, Wave: max(len(c.Opened)-1, 0), Reason: reason, Code: string(code)}
 }
 
 type pinning struct {

@@ -12,20 +12,20 @@ import (
 // running after the backup and may have opened any wave, so every device that the backup shows as unchanged
 // may already have run the campaign's operation.
 
-// code returns the code of a pause, which may be nil. A pause that a release before 0.5.0 stored
+// pauseCode returns the code of a pause, which may be nil. A pause that a release before 0.5.0 stored
 // has only a reason.
-func (p *Pause) code() msgcode.Code {
+func pauseCode(p *Pause) msgcode.Code {
 	if p == nil {
 		return ""
 	}
-	return msgcode.OfCampaignPause(p.Code, p.Reason)
+	return msgcode.OfCampaignPause(msgcode.Code(p.Code), p.Reason)
 }
 
-func (p *Pause) needsRerun() bool { return p.code() == msgcode.MayRepeat }
+func needsRerun(p *Pause) bool { return pauseCode(p) == msgcode.MayRepeat }
 
 // MayRepeat reports whether continuing the campaign could run its operation a second time on some devices,
 // because a backup was restored. Such a campaign continues only through [Service.Rerun].
-func (c *Campaign) MayRepeat() bool { return c.State == Paused && c.Pause.needsRerun() }
+func (c *Campaign) MayRepeat() bool { return c.State == Paused && needsRerun(c.Pause) }
 
 // PauseForRestore pauses a scheduled or running campaign that was restored from a backup, and reports whether
 // it has changed the campaign. The argument repeatable says whether the campaign's operation is safe to run
@@ -48,9 +48,9 @@ func (c *Course) PauseForRestore(now time.Time, repeatable bool) (changed bool) 
 	if c.State != Paused || repeatable || c.Plan.Profile != nil || isNotDue {
 		return changed
 	}
-	if c.Pause.code() == code { // an earlier restore has paused it, perhaps without storing the code
-		changed = c.Pause.Code != code
-		c.Pause.Code = code
+	if pauseCode(c.Pause) == code { // an earlier restore has paused it, perhaps without storing the code
+		changed = c.Pause.Code != string(code)
+		c.Pause.Code = string(code)
 		return changed
 	}
 	if c.Pause.Kind != ByRestore {
@@ -60,20 +60,20 @@ func (c *Course) PauseForRestore(now time.Time, repeatable bool) (changed bool) 
 		c.Pause.Reason += reason
 	}
 	c.Pause.Reason += " " + code.Text()
-	c.Pause.Code = code
+	c.Pause.Code = string(code)
 	return true
 }
 
 // NeedsDeviceChecks reports whether the campaign is a firmware campaign that is paused after a restore. Before
 // it resumes, [Course.ChecksDevices] should be set.
 func (c *Course) NeedsDeviceChecks() bool {
-	return c.Pause.code() == msgcode.ChecksDevices
+	return pauseCode(c.Pause) == msgcode.ChecksDevices
 }
 
 // CheckResume returns a conflict error if resuming the campaign could repeat a side effect, because a backup
 // was restored.
 func (c *Course) CheckResume() error {
-	if !c.Pause.needsRerun() {
+	if !needsRerun(c.Pause) {
 		return nil
 	}
 	return api.Refuse(api.ErrConflict, "The campaign was not resumed, because the server was restored from a backup. %s "+

@@ -1,21 +1,10 @@
 package rollout
 
 import (
-	"encoding/json"
-
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/internal/domain/profile"
 )
-
-// Setting describes one resource of a profile and the value that the profile assigns to it. The value
-// of a multiple-instance resource is a JSON object keyed by instance ID.
-type Setting struct {
-	Path  string          `json:"path"`
-	Name  string          `json:"name,omitempty"`
-	Unit  string          `json:"unit,omitempty"`
-	Value json.RawMessage `json:"value"`
-}
 
 // DescribeSettings returns the values of a settings profile with the names and units of their resources,
 // sorted by path. It omits resources that must not be copied between devices, such as secrets. A profile can

@@ -80,7 +80,7 @@ func (c *Course) showWave(wave int, now time.Time) WaveProgress {
 func (c *Course) causes(counts map[campaign.Cause]int64, bad bool) []CauseCount {
 	list := []CauseCount{}
 	for _, cause := range slices.Sorted(maps.Keys(counts)) {
-		entry := CauseCount{Cause: cause, Count: counts[cause], Bad: bad}
+		entry := CauseCount{Cause: string(cause), Count: counts[cause], Bad: bad}
 		entry.Text, entry.Advice = cause.Text()
 		if bad {
 			entry.Shared = c.Shared[cause]
@@ -123,7 +123,7 @@ func (c *Course) describe(v *Campaign) string {
 	case Scheduled:
 		return "The campaign starts at " + operations.FormatTime(c.Plan.Start) + "."
 	case Paused:
-		return c.Pause.Sentence()
+		return DescribePause(c.Pause)
 	case Stopping:
 		return "The campaign is stopping. Devices that were already told to install continue until they have a result."
 	case Ended:
@@ -151,8 +151,8 @@ func (c *Course) describe(v *Campaign) string {
 	return strings.Join(strings.Fields(text), " ")
 }
 
-// Sentence returns a text for users that says who or what paused the campaign, and why.
-func (p *Pause) Sentence() string {
+// DescribePause returns a text for users that says who or what paused the campaign, and why.
+func DescribePause(p *Pause) string {
 	switch p.Kind {
 	case ByPerson:
 		return strings.TrimSpace(fmt.Sprintf("Paused by %s. %s", cmp.Or(p.By, "a user"), p.Reason))

@@ -109,7 +109,8 @@ func (t *Target) Show() Device {
 	d := Device{
 		ID: t.Device.String(), Wave: t.Wave, State: t.State.String(), Since: t.Since.UTC(), Attempt: int(t.Attempt),
 		Already: t.Has(campaign.Already), Watched: t.Has(campaign.Watched), Unheard: t.Has(campaign.Unheard),
-		SetAside: t.IsBad() && t.isAside(), Cause: t.Cause, Reason: t.Reason, Traits: t.Traits,
+		SetAside: t.IsBad() && t.isAside(), Cause: string(t.Cause), Reason: t.Reason,
+		Hardware: t.Traits.Hardware, Revision: t.Traits.Revision, Firmware: t.Traits.Firmware, Type: t.Traits.Type, Cell: t.Traits.Cell,
 	}
 	if t.Operation != 0 {
 		d.Operation = t.Operation.String()

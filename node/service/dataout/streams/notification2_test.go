@@ -210,7 +210,7 @@ func TestNotificationRefusals(t *testing.T) {
 			`"context":"tenant","source":{"id":"1"}`:                               "source must be omitted",
 			`"context":"device"`:                                                   `\"mo\" or \"tenant\"`,
 			`"context":"tenant","nonPersistent":true`:                              "not supported",
-			`"context":"tenant","filter":{}`:                                       "unknown field",
+			`"context":"tenant","filter":{}`:                                       "Unknown field",
 			`"context":"tenant","subscriptionFilter":{"apis":["measurements"]}`:    "context supports only",
 			`"context":"tenant","subscriptionFilter":{"typeFilter":"'a' and 'b'"}`: "typeFilter",
 		} {

@@ -232,6 +232,6 @@ func (s *Service) RemoveTenant(ctx context.Context, tenant string) error {
 }
 
 // IsPausedByPerson reports whether a user, rather than the server, has paused the subscription.
-func (s *Status) IsPausedByPerson() bool {
-	return msgcode.OfSubscriptionPause(s.PauseCode, s.PauseReason) == msgcode.PausedByUser
+func IsPausedByPerson(s *Status) bool {
+	return msgcode.OfSubscriptionPause(msgcode.Code(s.PauseCode), s.PauseReason) == msgcode.PausedByUser
 }

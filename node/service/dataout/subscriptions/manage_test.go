@@ -26,7 +26,7 @@ func TestPauseAndSuspensionKeepTheChanges(t *testing.T) {
 		w.update("a", change{Paused: new(true)})
 		w.alarms(0, "two")
 		w.want(time.Minute, "a", "")
-		if s := w.status("a"); s.State != subscriptions.Paused || !s.IsPausedByPerson() || !strings.HasPrefix(s.PauseReason, "acme/ann ") || s.Lag != 60 || s.Delivered != 1 {
+		if s := w.status("a"); s.State != subscriptions.Paused || !subscriptions.IsPausedByPerson(&s) || !strings.HasPrefix(s.PauseReason, "acme/ann ") || s.Lag != 60 || s.Delivered != 1 {
 			t.Errorf("%+v", s)
 		}
 		w.Suspended.Store(true)
@@ -252,7 +252,7 @@ func TestRestoredSubscriptionIsPaused(t *testing.T) {
 
 func TestIsPausedByPerson(t *testing.T) {
 	for reason, want := range map[string]bool{"acme/ann has paused it": true, "410 Gone: ann has paused it": false, "restored": false, "": false} {
-		if s := (subscriptions.Status{PauseReason: reason}); s.IsPausedByPerson() != want {
+		if s := (subscriptions.Status{PauseReason: reason}); subscriptions.IsPausedByPerson(&s) != want {
 			t.Errorf("%q: want %t", reason, want)
 		}
 	}

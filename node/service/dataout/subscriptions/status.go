@@ -228,7 +228,7 @@ func estimateHoursLeft(sum *shardStatus, reach time.Duration) float64 {
 // how long the change log keeps an unread change.
 func newStatus(r *record, sum *shardStatus, suspended bool, reach time.Duration) *Status {
 	status := &Status{
-		State: Active, PauseReason: r.PauseReason, PauseCode: r.PauseCode, Lag: sum.Lag, Trend: Steady, LastError: sum.LastError,
+		State: Active, PauseReason: r.PauseReason, PauseCode: string(r.PauseCode), Lag: sum.Lag, Trend: Steady, LastError: sum.LastError,
 		Delivered: sum.Delivered, DeadLetters: sum.DeadLetters, Gaps: sum.Gaps,
 		HoursLeft: estimateHoursLeft(sum, reach), Warning: sum.Warning,
 	}
