@@ -75,7 +75,7 @@ func addGroup(v *web.Visit) (web.APIChange, error) { return creation(v.FormText(
 func addSubgroup(v *web.Visit) (web.APIChange, error) {
 	parent, err := groupID(v)
 	c := creation(v.FormText("name"))
-	c.Body["parent"] = parent
+	c.Body.(map[string]any)["parent"] = parent
 	return c, err
 }
 

@@ -251,6 +251,6 @@ func retryBulk(v *web.Visit) (web.APIChange, error) {
 		return c, err
 	}
 	fields, err := platform.ParseFragments(earlier.Prototype)
-	c.Body["operationPrototype"] = json.RawMessage(fields.WithExpiry(expiresAt).Append(nil))
+	c.Body.(map[string]any)["operationPrototype"] = json.RawMessage(fields.WithExpiry(expiresAt).Append(nil))
 	return c, err
 }

@@ -131,15 +131,15 @@ func startBulk(v *web.Visit) (c web.APIChange, err error) {
 		OnAnswer: createdBulkAddress,
 	}
 	if ticked := v.URL.Query()["device"]; len(ticked) > 0 {
-		c.Body["deviceIds"] = ticked
+		c.Body.(map[string]any)["deviceIds"] = ticked
 	} else {
-		c.Body["filter"], err = deviceview.ParseFilter(v)
+		c.Body.(map[string]any)["filter"], err = deviceview.ParseFilter(v)
 		if err != nil {
 			return c, err
 		}
 	}
 	if note := v.FormText("note"); note != "" {
-		c.Body["note"] = note
+		c.Body.(map[string]any)["note"] = note
 	}
 	if typed := v.FormText("ramp"); typed != "" {
 		seconds, err := strconv.ParseFloat(typed, 64)
@@ -148,7 +148,7 @@ func startBulk(v *web.Visit) (c web.APIChange, err error) {
 				"“%s” is not valid: the delay must be a number of seconds from 0 to %d. "+
 					"For half a second, enter 0.5.", typed, platform.MaxCreationRamp)
 		}
-		c.Body["creationRamp"] = seconds
+		c.Body.(map[string]any)["creationRamp"] = seconds
 	}
 	start := v.Clock.Now
 	if typed := v.FormText("start"); typed != "" {
@@ -157,7 +157,7 @@ func startBulk(v *web.Visit) (c web.APIChange, err error) {
 			return c, web.InvalidInput(
 				"The start time “%s” is not a valid time in the future. Leave it empty to start now.", typed)
 		}
-		c.Body["startDate"] = start.Format(time.RFC3339)
+		c.Body.(map[string]any)["startDate"] = start.Format(time.RFC3339)
 	}
 	expiresAt, err := operationview.TypedExpiry(v, start)
 	if err != nil {

@@ -130,7 +130,7 @@ func saveRetention(v *web.Visit) (web.APIChange, error) {
 	days, err := web.ParseNumber(v, "days", "Days to keep")
 	c := web.APIChange{Method: http.MethodPost, Path: platform.RetentionPath, Body: map[string]any{"maximumAge": days}}
 	for _, name := range []string{"dataType", "type", "fragmentType", "source"} {
-		c.Body[name] = cmp.Or(v.FormText(name), "*")
+		c.Body.(map[string]any)[name] = cmp.Or(v.FormText(name), "*")
 	}
 	if id := v.FormText("rule"); id != "" {
 		c.Method = http.MethodPut

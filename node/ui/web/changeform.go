@@ -3,9 +3,9 @@ package web
 import (
 	"cmp"
 	"crypto/rand"
+	"encoding/json"
 	"fmt"
 	"io"
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -94,7 +94,9 @@ func NewEditForm(v *Visit, do, button, style string, inputs ...Input) *ChangeFor
 // APIChange is the API request that a ChangeForm sends.
 type APIChange struct {
 	Method, Path string
-	Body         map[string]any
+	Body         any // the API's struct for the request, or nil
+	// Secrets names the JSON fields of Body that the curl command hides.
+	Secrets []string
 	// Next is the URL to redirect to. The default is the same page, with a note that it was saved.
 	Next string
 	// OnAnswer, if set, receives the API's response body and returns the URL to redirect to. Next is then ignored.
@@ -160,10 +162,12 @@ func (c *APIChange) Curl(v *Visit) string {
 	if c.Body == nil {
 		return line
 	}
-	body := maps.Clone(c.Body)
-	for name, value := range body {
-		if _, secret := value.(Password); secret {
-			body[name] = "..." // too short for a password, so the API rejects the command until it is edited
+	var body map[string]json.RawMessage
+	_ = json.Unmarshal([]byte(words.EncodeJSON(c.Body)), &body) // every request is a JSON object
+	untyped, _ := c.Body.(map[string]any)
+	for name := range body {
+		if _, secret := untyped[name].(Password); secret || slices.Contains(c.Secrets, name) {
+			body[name] = json.RawMessage(`"..."`) // too short for a password, so the API rejects the command until it is edited
 		}
 	}
 	return line + " \\\n  -H 'Content-Type: application/json' -d " + SingleQuoted(words.EncodeJSON(body))
