@@ -69,6 +69,7 @@ type LineResult struct {
 	Values json.RawMessage `json:"values"` // by path, such as {"/3/0/0":"Acme"}
 
 	ErrorCode string `json:"errorCode,omitempty"` // the code of Error, as in OperationJSON.FailureCode
+	Format    string `json:"format,omitempty"`    // the content format of the response, such as "LINK"
 }
 
 // NewOperationJSON is the request that creates an operation. Without DeviceID, it is the prototype of a bulk operation.

@@ -9,12 +9,13 @@ import (
 	"slices"
 	"strings"
 
+	"dormouse/codec/platform"
 	"dormouse/internal/domain/attributes"
 	"dormouse/node/client"
 )
 
 // printWithAttributes prints a table of alarms with a further column for the attributes of their devices.
-func (a *alarmsCommand) printWithAttributes(table dataList[listedReport], query url.Values) error {
+func (a *alarmsCommand) printWithAttributes(table dataList[platform.AlarmJSON], query url.Values) error {
 	if a.json {
 		return wrong("--with-attributes cannot be combined with --json")
 	}
@@ -23,7 +24,7 @@ func (a *alarmsCommand) printWithAttributes(table dataList[listedReport], query 
 	rowsOf := table.rows
 	known := map[string]string{}
 	table.header = slices.Insert(table.header, column, "ATTRIBUTES")
-	table.rows = func(r *listedReport) [][]string {
+	table.rows = func(r *platform.AlarmJSON) [][]string {
 		if known[r.Source.ID] == "" && failure == nil {
 			known[r.Source.ID], failure = a.describeAttributes(r.Source.ID)
 		}

@@ -131,12 +131,12 @@ func (a *alarmsCommand) list() error {
 	if a.status == "" {
 		empty = "No open alarms match the filter. To list cleared alarms, use --status cleared."
 	}
-	table := dataList[listedReport]{
+	table := dataList[platform.AlarmJSON]{
 		path: platform.AlarmsPath, member: platform.AlarmsList, empty: empty,
 		header: []string{"ID", "TIME", "SEVERITY", "STATUS", "COUNT", "DEVICE", "TYPE", "TEXT"},
-		rows: func(r *listedReport) [][]string {
+		rows: func(r *platform.AlarmJSON) [][]string {
 			return [][]string{{r.ID, a.formatTime(r.Time), strings.ToLower(r.Severity), strings.ToLower(r.Status),
-				strconv.FormatInt(r.Count, 10), r.device(), shown(r.Type), orNone(r.Text)}}
+				strconv.FormatInt(r.Count, 10), sourceName(r.Source), shown(r.Type), orNone(r.Text)}}
 		},
 	}
 	if a.attributes {
@@ -186,7 +186,7 @@ func (a *alarmsCommand) changeByID(to series.Status) (failed error) {
 	var changed int64
 	for _, id := range a.arguments {
 		path := platform.AlarmsPath + "/" + url.PathEscape(id)
-		var alarm listedReport
+		var alarm platform.AlarmJSON
 		err := a.ask(http.MethodGet, path, nil, &alarm)
 		switch {
 		case err != nil:
@@ -195,7 +195,7 @@ func (a *alarmsCommand) changeByID(to series.Status) (failed error) {
 		case alarm.Status == series.Cleared.String():
 			err = fmt.Errorf("alarm %s is already cleared, so its status was not changed", id)
 		default:
-			err = a.ask(http.MethodPut, path, map[string]string{"status": to.String()}, nil)
+			err = a.ask(http.MethodPut, path, platform.AlarmChangeJSON{Status: to.String()}, nil)
 			if err == nil {
 				changed++
 			}

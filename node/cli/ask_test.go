@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/node/client"
 )
 
 func TestCommandText(t *testing.T) {
@@ -50,11 +51,11 @@ func TestAbsence(t *testing.T) {
 		"is not registered; its last message arrived at 11:00":                   `{"c8y_Connection":{"status":"DISCONNECTED"},"c8y_Availability":{"lastMessage":"` + at(-time.Hour) + `"}}`,
 		"is suspended, and cannot connect until you run dormouse devices resume": `{"c8y_Connection":{"status":"CONNECTED"},"c8y_LwM2MRegistration":{"suspended":true}}`,
 	} {
-		var d managedObject
+		var d client.Device
 		if err := json.Unmarshal([]byte(text), &d); err != nil {
 			t.Fatal(err)
 		}
-		if got := d.describeAbsence(now); got != want {
+		if got := describeAbsence(&d, now); got != want {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}

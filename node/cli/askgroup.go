@@ -121,18 +121,24 @@ func (a *askCommand) printMemberOutcome(q *deviceOperation) error {
 
 const groupFilter = "(has(c8y_IsDeviceGroup) or has(c8y_IsDynamicGroup))"
 
+const dynamicGroupFragment = "c8y_IsDynamicGroup"
+
+func isGroup(object *platform.ManagedObjectJSON) bool {
+	return object.Members["c8y_IsDeviceGroup"] != nil || object.Members[dynamicGroupFragment] != nil
+}
+
 // findGroup finds a group by its name, by a path of names such as "north/meters", or by its ID.
-func (inv *invocation) findGroup(text string) (managedObject, error) {
+func (inv *invocation) findGroup(text string) (platform.ManagedObjectJSON, error) {
 	found, err := inv.groupsNamed(text, "")
 	if err == nil && len(found) == 0 && strings.Contains(text, "/") {
 		found, err = inv.groupsAtPath(strings.Split(strings.Trim(text, "/"), "/"))
 	}
 	if err != nil {
-		return managedObject{}, err
+		return platform.ManagedObjectJSON{}, err
 	}
 	if id, parseErr := ids.ParseObject(text); parseErr == nil && len(found) == 0 {
 		d, err := inv.fetchObject(id)
-		if err == nil && d.Group == nil && d.Dynamic == nil {
+		if err == nil && !isGroup(&d) {
 			err = fmt.Errorf("%s is not a group", text)
 		}
 		return d, err
@@ -142,11 +148,11 @@ func (inv *invocation) findGroup(text string) (managedObject, error) {
 		if _, group, err := inv.loadGroup(text); err == nil { // the text differs in its spaces or its letter case
 			id, err := ids.ParseObject(group.ID)
 			if err != nil {
-				return managedObject{}, fmt.Errorf("the server returned an invalid ID for the group: %w", err)
+				return platform.ManagedObjectJSON{}, fmt.Errorf("the server returned an invalid ID for the group: %w", err)
 			}
 			return inv.fetchObject(id)
 		}
-		return managedObject{}, fmt.Errorf("the group %s does not exist", shown(text))
+		return platform.ManagedObjectJSON{}, fmt.Errorf("the group %s does not exist", shown(text))
 	case 1:
 		return found[0], nil
 	}
@@ -154,13 +160,13 @@ func (inv *invocation) findGroup(text string) (managedObject, error) {
 	for _, g := range found {
 		list = append(list, g.ID)
 	}
-	return managedObject{}, fmt.Errorf("%d groups are named %s: specify the group by its path or by one of "+
+	return platform.ManagedObjectJSON{}, fmt.Errorf("%d groups are named %s: specify the group by its path or by one of "+
 		"these IDs: %s", len(found), shown(text), strings.Join(list, ", "))
 }
 
 // groupsNamed returns the device groups with the given name. If parentID is not empty, it searches only
 // the children of that group.
-func (inv *invocation) groupsNamed(name, parentID string) (found []managedObject, err error) {
+func (inv *invocation) groupsNamed(name, parentID string) (found []platform.ManagedObjectJSON, err error) {
 	spellings := []string{"name eq " + queryLiteral(name)}
 	for _, other := range provision.GroupSpellings(name) {
 		if other != name {
@@ -182,8 +188,8 @@ func (inv *invocation) groupsNamed(name, parentID string) (found []managedObject
 
 // groupsAtPath returns the device groups at the end of a path of group names, which is ordered from
 // parent to child.
-func (inv *invocation) groupsAtPath(path []string) (found []managedObject, err error) {
-	found = []managedObject{{ID: ""}} // the first group in the path may have any parent
+func (inv *invocation) groupsAtPath(path []string) (found []platform.ManagedObjectJSON, err error) {
+	found = []platform.ManagedObjectJSON{{ID: ""}} // the first group in the path may have any parent
 	for _, name := range path {
 		parents := found
 		found = nil
@@ -199,27 +205,27 @@ func (inv *invocation) groupsAtPath(path []string) (found []managedObject, err e
 }
 
 // queryObjects iterates over the managed objects that match an inventory filter.
-func (inv *invocation) queryObjects(filter string) func(func(managedObject, error) bool) {
+func (inv *invocation) queryObjects(filter string) func(func(platform.ManagedObjectJSON, error) bool) {
 	query := url.Values{"query": {"$filter=(" + filter + ")"}, "withChildren": {"false"}}
-	return listed[managedObject](inv.api, platform.ObjectsPath, query, platform.ManagedObjects, all)
+	return listed[platform.ManagedObjectJSON](inv.api, platform.ObjectsPath, query, platform.ManagedObjects, all)
 }
 
 // groupMembers returns the devices of a group and its subgroups, each once, sorted by endpoint name. It leaves out
 // replaced devices, unless withReplaced is true.
-func (inv *invocation) groupMembers(group managedObject, withReplaced bool) (list []target, err error) {
+func (inv *invocation) groupMembers(group platform.ManagedObjectJSON, withReplaced bool) (list []target, err error) {
 	seen := map[string]bool{group.ID: true}
-	for queue := []managedObject{group}; len(queue) > 0; {
+	for queue := []platform.ManagedObjectJSON{group}; len(queue) > 0; {
 		g := queue[0]
 		queue = queue[1:]
 		filter := "bygroupid(" + g.ID + ")"
-		if g.Dynamic != nil {
-			filter = filterOfQuery(g.Query)
+		if g.Members[dynamicGroupFragment] != nil {
+			filter = filterOfQuery(g.GroupQuery)
 		}
 		for member, err := range inv.queryObjects(filter) {
 			switch {
 			case err != nil:
 				return nil, err
-			case seen[member.ID], member.Registration.ReplacedAt != "" && !withReplaced:
+			case seen[member.ID], !member.Registration.ReplacedAt.IsZero() && !withReplaced:
 				continue
 			case member.Endpoint != "":
 				id, err := ids.ParseObject(member.ID)
@@ -227,7 +233,7 @@ func (inv *invocation) groupMembers(group managedObject, withReplaced bool) (lis
 					return nil, fmt.Errorf("the server returned an invalid ID for a device in the group: %w", err)
 				}
 				list = append(list, target{id, member.Endpoint})
-			case member.Group != nil || member.Dynamic != nil:
+			case isGroup(&member):
 				queue = append(queue, member)
 			}
 			seen[member.ID] = true

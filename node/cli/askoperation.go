@@ -9,6 +9,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/util/timing"
+	"dormouse/node/client"
 )
 
 const (
@@ -108,28 +109,28 @@ func (a *askCommand) fetchAbsence(t target) string {
 	if err != nil {
 		return ""
 	}
-	return d.describeAbsence(time.Now())
+	return describeAbsence(&d, time.Now())
 }
 
 // describeAbsence returns why the device cannot be reached now, such as "is asleep", or "" if it is
 // connected.
-func (d *managedObject) describeAbsence(now time.Time) string {
-	next, nextErr := platform.ParseTime(d.Registration.NextContactExpected)
+func describeAbsence(d *client.Device, now time.Time) string {
+	next := d.Registration.NextContact
 	last := d.Availability.LastMessage
 	switch {
 	case d.Registration.Suspended:
 		return "is suspended, and cannot connect until you run dormouse devices resume"
 	case d.EndDevice != nil && d.EndDevice.Prefix == "":
-		return "is no longer listed by its gateway; its last message arrived at " + formatAPITime(last, now)
+		return "is no longer listed by its gateway; its last message arrived at " + formatLocalTime(last, now)
 	case d.Connection.Status != "DISCONNECTED":
 		return ""
-	case last == "":
+	case last.IsZero():
 		return "has never connected"
 	case !d.Registration.Registered:
-		return "is not registered; its last message arrived at " + formatAPITime(last, now)
+		return "is not registered; its last message arrived at " + formatLocalTime(last, now)
 	case disconnectionPhrases[d.Registration.Disconnected] != "":
 		return disconnectionPhrases[d.Registration.Disconnected]
-	case nextErr != nil:
+	case next.IsZero():
 		return "is asleep"
 	case next.Before(now):
 		return "is late: it was expected to check in at about " + formatLocalTime(next, now)
@@ -145,16 +146,6 @@ func formatLocalTime(t, now time.Time) string {
 		return t.Format("15:04")
 	}
 	return t.Format("2006-01-02 15:04")
-}
-
-// formatAPITime parses a timestamp from the API and formats it like formatLocalTime. It returns text
-// unchanged if it cannot be parsed.
-func formatAPITime(text string, now time.Time) string {
-	t, err := platform.ParseTime(text)
-	if err != nil {
-		return text
-	}
-	return formatLocalTime(t, now)
 }
 
 // printOutcome prints the results of an operation, or explains why there are no results yet. The

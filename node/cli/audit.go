@@ -65,12 +65,6 @@ func (a *auditCommand) export() error {
 	return wrong("--format must be csv or jsonl")
 }
 
-type auditRow struct {
-	ID, Time, User, Activity string
-	Details                  platform.AuditDetails `json:"dormouse_Details"`
-	Changes                  json.RawMessage
-}
-
 func (a *auditCommand) exportTable(query url.Values) error {
 	file := table.CSVLines(a.tableOutput())
 	write := func(texts ...string) error {
@@ -84,9 +78,10 @@ func (a *auditCommand) exportTable(query url.Values) error {
 	if err != nil {
 		return err
 	}
-	err = eachAuditEntry(a.api, query, func(r auditRow) error {
+	err = eachAuditEntry(a.api, query, func(r platform.AuditRecord) error {
 		d := r.Details
-		return write(r.Time, r.User, r.Activity, d.Subject, d.Query, d.Address, d.TokenID, string(r.Changes), r.ID)
+		at := string(platform.AppendTime(nil, r.Time.Time))
+		return write(at, r.User, r.Activity, d.Subject, d.Query, d.Address, d.TokenID, string(platform.Encode(r.Changes)), r.ID)
 	})
 	if err != nil {
 		return err

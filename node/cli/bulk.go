@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -21,7 +22,7 @@ import (
 // bulkCommand holds the flags of `dormouse bulk`.
 type bulkCommand struct {
 	*invocation
-	body    map[string]any // the request body, which the flags fill in
+	body    platform.BulkRequestJSON // the request body, which the flags fill in
 	group   string
 	devices []string
 	wait    time.Duration
@@ -32,7 +33,7 @@ type bulkCommand struct {
 func init() { register(declareBulk) }
 
 func declareBulk(inv *invocation) command {
-	b := &bulkCommand{invocation: inv, body: map[string]any{}}
+	b := &bulkCommand{invocation: inv}
 	withID := func(do func(id int64) error) func() error {
 		return func() error {
 			id, err := strconv.ParseInt(inv.arguments[0], 10, 64)
@@ -73,20 +74,29 @@ It runs in the cluster, so it continues after this command has exited.
 }
 
 func (b *bulkCommand) startFlags(f *flagSet) {
-	f.Func("filter", "select the devices that match this search `FILTER`, such as 'state:late'; '*' selects all devices", b.setOnce("filter"))
+	f.Func("filter", "select the devices that match this search `FILTER`, such as 'state:late'; '*' selects all devices", setOnce(func(text string) error {
+		b.body.Filter = text
+		return nil
+	}))
 	f.StringVar(&b.group, "group", "", "select the devices"+groupFlagHelp)
 	f.StringArrayVar(&b.devices, "device", nil, "select this `DEVICE`, by endpoint name or ID; may be repeated")
 	b.scheduleFlags(f)
 }
 
 func (b *bulkCommand) scheduleFlags(f *flagSet) {
-	f.Func("start", "do not start before this `TIME`, such as 2027-03-01T02:00+01:00", b.setOnce("startDate"))
+	f.Func("start", "do not start before this `TIME`, such as 2027-03-01T02:00+01:00", setOnce(func(text string) (err error) {
+		b.body.Start, err = platform.ParseTime(text)
+		return err
+	}))
 	f.Func("every", "wait for this `DURATION` between one device and the next, such as 500ms (default 1ms)", func(text string) error {
 		d, err := human.ParseDuration(text)
-		b.body["creationRamp"] = d.Seconds()
+		b.body.Ramp = new(d.Seconds())
 		return err
 	})
-	f.Func("note", "a `TEXT` that describes the purpose of the bulk operation", b.setOnce("note"))
+	f.Func("note", "a `TEXT` that describes the purpose of the bulk operation", setOnce(func(text string) error {
+		b.body.Note = &text
+		return nil
+	}))
 	b.resultFlags(f)
 }
 
@@ -97,15 +107,15 @@ func (b *bulkCommand) resultFlags(f *flagSet) {
 	f.BoolVar(&b.json, "json", false, "print the progress as JSON")
 }
 
-// setOnce returns a flag setter that stores the flag's value in the named field of the request body.
-// The setter returns an error if the flag is given twice.
-func (b *bulkCommand) setOnce(member string) func(string) error {
+// setOnce returns a flag setter that calls set, or returns an error if the flag is given twice.
+func setOnce(set func(text string) error) func(string) error {
+	isSet := false
 	return func(text string) error {
-		if b.body[member] != nil {
+		if isSet {
 			return errors.New("the flag may be specified only once")
 		}
-		b.body[member] = text
-		return nil
+		isSet = true
+		return set(text)
 	}
 }
 
@@ -115,16 +125,16 @@ func (b *bulkCommand) runCommand() error {
 		return err
 	}
 	b.warnOfHazards(text, true)
-	return b.start("c8y_Command", map[string]string{"text": text})
+	return b.start(platform.NewOperationJSON{Command: platform.Command{Text: text}})
 }
 
 func (b *bulkCommand) updateFirmware() error {
-	return b.start("c8y_Firmware", map[string]string{"name": b.arguments[0], "version": b.arguments[1]})
+	return b.start(platform.NewOperationJSON{Firmware: &platform.FirmwareUpdate{Name: b.arguments[0], Version: b.arguments[1]}})
 }
 
 // countDeviceFlags returns how many of --filter, --group and --device were given.
 func (b *bulkCommand) countDeviceFlags() (n int) {
-	for _, given := range []bool{b.body["filter"] != nil, b.group != "", b.devices != nil} {
+	for _, given := range []bool{b.flags.Changed("filter"), b.group != "", b.devices != nil} {
 		if given {
 			n++
 		}
@@ -132,10 +142,8 @@ func (b *bulkCommand) countDeviceFlags() (n int) {
 	return n
 }
 
-// start creates a bulk operation for the devices that the flags select. The arguments define the operation
-// that each device gets: fragment is the name of its top-level JSON field, and members holds that field's
-// content.
-func (b *bulkCommand) start(fragment string, members map[string]string) error {
+// start creates a bulk operation for the devices that the flags select. Each device gets the given operation.
+func (b *bulkCommand) start(prototype platform.NewOperationJSON) error {
 	if b.countDeviceFlags() != 1 {
 		return wrong("select the devices with exactly one of --filter, --group and --device")
 	}
@@ -144,42 +152,40 @@ func (b *bulkCommand) start(fragment string, members map[string]string) error {
 		if err != nil {
 			return err
 		}
-		b.body["groupId"] = group.ID
+		b.body.GroupID = group.ID
 	}
 	devices, err := b.findDeviceIDs(b.devices)
 	if err != nil {
 		return err
 	}
-	b.body["deviceIds"] = devices
-	return b.createWith(map[string]any{fragment: members})
+	b.body.DeviceIDs = devices
+	return b.createWith(platform.Encode(prototype))
 }
 
 // createWith creates the bulk operation with the given prototype, to which it adds the expiry.
-func (b *bulkCommand) createWith(prototype map[string]any) error {
-	typed, _ := b.body["startDate"].(string)
-	start, _ := platform.ParseTime(typed) // the server rejects an invalid start
-	fields, err := b.expires.fragments(b.invocation, cmp.Or(start, time.Now()))
+func (b *bulkCommand) createWith(prototype json.RawMessage) error {
+	fields, err := platform.ParseFragments(prototype)
 	if err != nil {
 		return err
 	}
-	for _, field := range fields {
-		prototype[field.Name] = field.Raw
+	expiry, err := b.expires.fragments(b.invocation, cmp.Or(b.body.Start, time.Now()))
+	if err != nil {
+		return err
 	}
-	b.body["operationPrototype"] = prototype
+	b.body.Prototype = fields.Merge(expiry).Append(nil)
 	return b.create()
 }
 
 func (b *bulkCommand) retry(id int64) error {
-	b.body["failedParentId"] = id
+	b.body.FailedParent = id
 	if b.expires.text == nil {
 		return b.create()
 	}
-	earlier := struct{ OperationPrototype map[string]any }{map[string]any{}}
-	err := b.ask(http.MethodGet, platform.BulkOperationAddress(id), nil, &earlier)
+	earlier, err := b.api.client().BulkOperation(context.Background(), id)
 	if err != nil {
-		return err
+		return b.api.explain(err)
 	}
-	return b.createWith(earlier.OperationPrototype)
+	return b.createWith(earlier.Prototype)
 }
 
 // create sends the request that creates the bulk operation, and prints the new ID. With --wait, it also

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/internal/util/cmdtree"
 	"dormouse/node/client"
 	"dormouse/node/service/campaigns/rollout"
@@ -217,7 +218,7 @@ func (c *campaignsCommand) startDraft() error {
 }
 
 func (c *campaignsCommand) act(verb string) error {
-	return c.report(c.call(http.MethodPost, c.path("/"+verb), map[string]string{"reason": c.reason}))
+	return c.report(c.call(http.MethodPost, c.path("/"+verb), platform.CampaignAction{Reason: c.reason}))
 }
 
 func (c *campaignsCommand) resumeFlags(f *flagSet) {
@@ -226,7 +227,7 @@ func (c *campaignsCommand) resumeFlags(f *flagSet) {
 }
 
 func (c *campaignsCommand) resume() error {
-	return c.report(c.call(http.MethodPost, c.path("/resume"), map[string]any{"reason": c.reason, "rerunOperations": c.rerun}))
+	return c.report(c.call(http.MethodPost, c.path("/resume"), platform.CampaignResume{Reason: c.reason, Rerun: c.rerun}))
 }
 
 // set updates a campaign's plan with the fields given in a file or by flags.
@@ -240,11 +241,13 @@ func (c *campaignsCommand) set() error {
 	}
 	// The API replaces a window as a whole, so --window alone would lose its zone.
 	if window, byFlags := c.plan.members["window"].(map[string]any); byFlags && len(c.arguments) == 1 {
-		var present struct{ Window map[string]any }
+		var present rollout.Campaign
 		if err := c.ask(http.MethodGet, c.path(""), nil, &present); err != nil {
 			return err
 		}
-		change["window"] = mergeMembers(present.Window, window)
+		var kept map[string]any
+		_ = json.Unmarshal(platform.Encode(present.Window), &kept) // it is an object or null
+		change["window"] = mergeMembers(kept, window)
 	}
 	return c.report(c.call(http.MethodPut, c.path(""), change))
 }
@@ -263,7 +266,7 @@ func (c *campaignsCommand) openWave() error {
 	if err != nil {
 		return err
 	}
-	return c.report(c.call(http.MethodPost, c.path("/next"), map[string]int{"wave": wave}))
+	return c.report(c.call(http.MethodPost, c.path("/next"), platform.CampaignWaveRequest{Wave: &wave}))
 }
 
 // waitingWave returns the number of the campaign's wave that is waiting to be opened manually, or an

@@ -33,7 +33,7 @@ func runCampaigns(t *testing.T, answer, in, words string) (status int, said, sen
 
 func TestCampaignFlagsAndFilesBecomeRequests(t *testing.T) {
 	t.Parallel()
-	const answer = `{"id":1,"state":"RUNNING","nextWave":2,"waitsForPerson":true,"window":{"from":"01:00","to":"04:00","zone":"Asia/Tokyo"}}`
+	const answer = `{"id":1,"state":"RUNNING","nextWave":2,"waitsForPerson":true,"window":{"from":"01:00","to":"04:00","zone":"Asia/Tokyo","covers":"all"}}`
 	for _, c := range []struct{ in, words, sent string }{
 		{"", "create|--firmware|meter|--version|4.10|--filter|*|--canary|010|--waves|10%, 100|--dynamic|--window|23:00–04:00|--zone|+02:00",
 			`POST  {"canary":{"devices":10},"firmware":{"name":"meter","version":"4.10"},"targets":{"dynamic":true,"filter":"*"},` +
@@ -44,11 +44,11 @@ func TestCampaignFlagsAndFilesBecomeRequests(t *testing.T) {
 		{"\ufefffirmware:\r\n  version: 4.10\r\nlimits: {running: 1, perCell: 2}\r\n", "create|-|--running|3",
 			`POST  {"firmware":{"version":"4.10"},"limits":{"perCell":2,"running":3}}`},
 		{`{"targets":{"groupId":18446744073709551615}}`, "create|-", `POST  {"targets":{"groupId":18446744073709551615}}`},
-		{"name: a", "create|-|--start", `POST /1/start {"reason":""}`},
-		{"", "set|1|--window|02:00-03:00", `PUT /1 {"window":{"from":"02:00","to":"03:00","zone":"Asia/Tokyo"}}`},
+		{"name: a", "create|-|--start", `POST /1/start {}`},
+		{"", "set|1|--window|02:00-03:00", `PUT /1 {"window":{"covers":"all","from":"02:00","to":"03:00","zone":"Asia/Tokyo"}}`},
 		{"", "set|1|--window|off|--stop-percent|2.5", `PUT /1 {"stop":{"percent":2.5},"window":null}`},
-		{"", "resume|1", `POST /1/resume {"reason":"","rerunOperations":false}`},
-		{"", "resume|1|--rerun-operations", `POST /1/resume {"reason":"","rerunOperations":true}`},
+		{"", "resume|1", `POST /1/resume {}`},
+		{"", "resume|1|--rerun-operations", `POST /1/resume {"rerunOperations":true}`},
 		{"", "pause|1|--reason|too slow", `POST /1/pause {"reason":"too slow"}`},
 		{"", "next|1", `POST /1/next {"wave":2}`},
 		{"", "next|1|3", `POST /1/next {"wave":3}`},

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"dormouse/codec/platform"
 	"dormouse/internal/util/yamlfile"
 )
 
@@ -198,7 +199,7 @@ func (p *planFlags) merged(inv *invocation, files []string) (map[string]any, err
 		return nil, err
 	}
 	if p.commands != nil {
-		p.members["operationPrototype"] = map[string]any{"c8y_Command": map[string]any{"text": strings.Join(p.commands, "\n")}}
+		p.members["operationPrototype"] = map[string]any{"c8y_Command": platform.Command{Text: strings.Join(p.commands, "\n")}}
 	}
 	return mergeMembers(inFile, p.members), nil
 }

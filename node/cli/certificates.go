@@ -92,7 +92,7 @@ func (c *certificatesCommand) path() (string, error) {
 	if c.tenant != "" {
 		return pki.Path(c.tenant), nil
 	}
-	var current struct{ Name string }
+	var current platform.CurrentTenant
 	err := c.ask(http.MethodGet, platform.CurrentTenantPath, nil, &current)
 	return pki.Path(current.Name), err
 }
@@ -276,7 +276,7 @@ func (c *certificatesCommand) addMissing(certificates []*x509.Certificate, chang
 		}
 	}
 	if len(wanted) > 0 {
-		err = c.ask(http.MethodPost, path+"/bulk", map[string]any{"certificates": wanted}, nil)
+		err = c.ask(http.MethodPost, path+"/bulk", pki.NewCertificates{Certificates: wanted}, nil)
 	}
 	return path, known, err
 }

@@ -214,13 +214,13 @@ const (
 )
 
 func (c *clusterCommand) nodes() (list []api.Node, body []byte, err error) {
-	var answer struct{ Nodes []api.Node }
+	var answer api.Layout
 	body, err = c.get(nodesPath, &answer)
 	return answer.Nodes, body, err
 }
 
 func (c *clusterCommand) groups() (list []api.ShardGroup, body []byte, err error) {
-	var answer struct{ Shards []api.ShardGroup }
+	var answer api.Layout
 	body, err = c.get(shardsPath, &answer)
 	return answer.Shards, body, err
 }

@@ -137,7 +137,7 @@ func (inv *invocation) readBothSides(device string, r *profile.Result) error {
 
 // queueOperation creates an operation and returns its ID, without waiting for the device.
 func (inv *invocation) queueOperation(device, text string) (string, error) {
-	var made struct{ ID string }
-	err := inv.ask(http.MethodPost, platform.OperationsPath, map[string]any{"deviceId": device, "c8y_Command": map[string]string{"text": text}}, &made)
+	var made platform.OperationJSON
+	err := inv.ask(http.MethodPost, platform.OperationsPath, platform.NewOperationJSON{DeviceID: device, Command: platform.Command{Text: text}}, &made)
 	return made.ID, err
 }

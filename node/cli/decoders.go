@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"reflect"
 	"strconv"
 	"strings"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/internal/util/cmdtree"
 	"dormouse/internal/util/human"
 	"dormouse/node/api"
@@ -140,7 +142,7 @@ func (d *decodersCommand) decoderPath(suffix string) string {
 
 // readChange builds the request body of `dormouse decoders add` from the arguments and flags, except
 // for the secrets.
-func (d *decodersCommand) readChange() (map[string]any, error) {
+func (d *decodersCommand) readChange() (*api.DecoderChange, error) {
 	address := strings.Join(d.arguments[1:], "")
 	switch {
 	case address+d.scriptFile+d.builtin == "" && !d.replace:
@@ -155,13 +157,13 @@ func (d *decodersCommand) readChange() (map[string]any, error) {
 		return nil, err
 	}
 	if address != "" {
-		change["url"] = address
+		change.URL = &address
 	}
 	if d.builtin != "" {
-		change["builtin"] = d.builtin
+		change.Builtin = &d.builtin
 	}
 	if d.timeout != 0 {
-		change["timeout"] = d.timeout.String()
+		change.Timeout = platform.Encode(d.timeout.String())
 	}
 	return change, nil
 }
@@ -183,7 +185,7 @@ func (d *decodersCommand) add() error {
 		key := make([]byte, 24)
 		rand.Read(key) // never fails (crypto/rand)
 		newSecret = "whsec_" + base64.StdEncoding.EncodeToString(key)
-		change["secret"] = newSecret
+		change.Secret = &newSecret
 	case d.secretFile != "":
 		text, err := d.readSecretFile(d.secretFile, "Secret")
 		if err != nil {
@@ -193,19 +195,19 @@ func (d *decodersCommand) add() error {
 		if secret == "" {
 			return wrong("the secret file %s is empty", shown(d.secretFile))
 		}
-		change["secret"] = secret
+		change.Secret = &secret
 	}
 	if d.authorizationFile != "" {
 		text, err := d.readSecretFile(d.authorizationFile, "Authorization")
 		if err != nil {
 			return err
 		}
-		change["authorization"] = strings.TrimSpace(string(text))
+		change.Authorization = new(strings.TrimSpace(string(text)))
 	}
-	if len(change) == 0 {
+	if reflect.ValueOf(*change).IsZero() {
 		return wrong("--replace requires a new URL, or at least one flag for a setting to change")
 	}
-	change["name"] = d.arguments[0]
+	change.Name = d.arguments[0]
 	method := http.MethodPost
 	path := api.DecodersPath
 	if d.replace {
@@ -213,7 +215,7 @@ func (d *decodersCommand) add() error {
 		path = d.decoderPath("")
 	}
 	if err := d.ask(method, path, change, nil); err != nil {
-		if statusOf(err) == http.StatusConflict && change["url"] == nil && !d.replace && d.ask(http.MethodGet, d.decoderPath(""), nil, nil) == nil {
+		if statusOf(err) == http.StatusConflict && change.URL == nil && !d.replace && d.ask(http.MethodGet, d.decoderPath(""), nil, nil) == nil {
 			return fmt.Errorf("%w (use --replace to change the existing decoder)", err)
 		}
 		return err
@@ -233,7 +235,7 @@ func (d *decodersCommand) show() error {
 	if err := d.ask(http.MethodGet, d.decoderPath(""), nil, &one); err != nil {
 		return err
 	}
-	var last struct{ Calls []api.DecoderCall }
+	var last platform.Page[api.DecoderCall]
 	if err := d.ask(http.MethodGet, d.decoderPath("/calls"), nil, &last); err != nil {
 		return err
 	}
@@ -246,7 +248,7 @@ func (d *decodersCommand) show() error {
 		fmt.Fprintf(d.Out, "redecode of %s: %s\n", one.LastRedecode.Started.UTC().Format(time.DateTime), describeRedecode(&one))
 	}
 	rows := [][]string{{"TIME", "DEVICE", "PATH", "BYTES", "TRY", "STATUS", "MS", "ANSWER"}}
-	for _, c := range last.Calls {
+	for _, c := range last.Items {
 		status := "-"
 		if c.Status != 0 {
 			status = strconv.Itoa(c.Status)
@@ -280,11 +282,11 @@ func (d *decodersCommand) retry() error {
 	}
 	count := 0
 	for _, id := range which {
-		var sent struct{ Retried int }
-		if err := d.ask(http.MethodPost, d.decoderPath("/dead"), map[string]string{"id": id}, &sent); err != nil {
+		var sent api.Retried
+		if err := d.ask(http.MethodPost, d.decoderPath("/dead"), api.Retry{ID: id}, &sent); err != nil {
 			return err
 		}
-		count += sent.Retried
+		count += sent.Count
 	}
 	return d.say("%s sent to the decoder again.", human.Count(int64(count), "value"))
 }

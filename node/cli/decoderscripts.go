@@ -25,26 +25,32 @@ func (d *decodersCommand) scriptFlags(f *flagSet) {
 
 // readScriptFlags returns the request fields for the flags --script, --output, --port and --keep-days,
 // reading the files that they name.
-func (d *decodersCommand) readScriptFlags() (members map[string]any, err error) {
+func (d *decodersCommand) readScriptFlags() (change *api.DecoderChange, err error) {
 	if d.scriptFile == "-" && d.outputFile == "-" {
 		return nil, wrong("--script and --output cannot both read from standard input")
 	}
-	members = map[string]any{}
-	for _, n := range []struct{ flag, member, text string }{{"port", "fPort", d.port}, {"keep-days", "keepDays", d.keepDays}} {
+	change = &api.DecoderChange{}
+	for _, n := range []struct {
+		flag, text string
+		field      **int
+	}{{"port", d.port, &change.FPort}, {"keep-days", d.keepDays, &change.KeepDays}} {
 		if !d.flags.Changed(n.flag) {
 			continue
 		}
-		if members[n.member], err = strconv.Atoi(n.text); err != nil {
+		number, err := strconv.Atoi(n.text)
+		if err != nil {
 			return nil, wrong("--%s %q is not a whole number", n.flag, n.text)
 		}
+		*n.field = &number
 	}
 	if d.scriptFile != "" {
-		members["script"], err = readDecoderFile(d.invocation, d.scriptFile, decoders.ReadScript)
+		change.Script = new("")
+		*change.Script, err = readDecoderFile(d.invocation, d.scriptFile, decoders.ReadScript)
 	}
 	if d.outputFile != "" && err == nil {
-		members["output"], err = readDecoderFile(d.invocation, d.outputFile, decoders.ReadOutput)
+		change.Output, err = readDecoderFile(d.invocation, d.outputFile, decoders.ReadOutput)
 	}
-	return members, err
+	return change, err
 }
 
 func readDecoderFile[T any](inv *invocation, name string, parse func([]byte) (T, error)) (parsed T, err error) {
@@ -78,13 +84,6 @@ func (d *decodersCommand) printScript() error {
 	return err
 }
 
-// decoderTrial is the API's response to a test run of a decoder.
-type decoderTrial struct {
-	api.Tried
-	ResourcePath string
-	Time         time.Time
-}
-
 // try decodes one test payload and prints the result. With --script, the decoder does not have to exist
 // on the node.
 func (d *decodersCommand) try() error {
@@ -92,10 +91,10 @@ func (d *decodersCommand) try() error {
 	if err != nil {
 		return err
 	}
-	var answer withJSON[decoderTrial]
+	var answer withJSON[api.DecoderTrial]
 	err = d.ask(http.MethodPost, d.decoderPath("/try"), request, &answer)
 	if statusOf(err) == http.StatusNotFound && d.scriptFile != "" {
-		request["name"] = d.arguments[0]
+		request.Name = d.arguments[0]
 		err = d.ask(http.MethodPost, api.DecodersPath+"/try", request, &answer)
 	}
 	t := &answer.value
@@ -123,18 +122,20 @@ var hexSeparators = strings.NewReplacer("0x", "", "0X", "", ":", "", ",", "")
 
 // trialRequest builds the request body of `dormouse decoders try`, which has either a payload in hex or
 // the device whose last payload is used.
-func (d *decodersCommand) trialRequest() (map[string]any, error) {
-	request, err := d.readScriptFlags()
+func (d *decodersCommand) trialRequest() (*api.TryValue, error) {
+	flags, err := d.readScriptFlags()
 	if err != nil {
 		return nil, err
 	}
-	request["resourcePath"] = d.path
+	request := &api.TryValue{Path: d.path, Device: d.device, Script: flags.Script, FPort: flags.FPort}
+	if flags.Output != nil {
+		request.Output = &flags.Output
+	}
 	if value := strings.Join(d.arguments[1:], " "); value != "" {
 		if _, err := hex.DecodeString(strings.Join(strings.Fields(hexSeparators.Replace(value)), "")); err != nil {
 			return nil, wrong("the payload must be in hexadecimal, with two digits for each byte")
 		}
-		request["value"] = value
-		request["device"] = d.device
+		request.Value = value
 		return request, nil
 	}
 	if d.device == "" {
@@ -142,15 +143,15 @@ func (d *decodersCommand) trialRequest() (map[string]any, error) {
 			"device's last payload")
 	}
 	device, err := d.findDevice(d.device)
-	request["device"] = device.id.String()
+	request.Device = device.id.String()
 	return request, err
 }
 
 // printTrial prints the decoded fields of a decoder test as a table. The script's console output and
 // the warnings go to standard error.
-func (d *decodersCommand) printTrial(t *decoderTrial) error {
-	if t.ResourcePath != "" {
-		_ = d.say("The value of %s at %s is %s.", t.ResourcePath, t.Time.Format(time.RFC3339), orNone(t.Value))
+func (d *decodersCommand) printTrial(t *api.DecoderTrial) error {
+	if t.Path != "" {
+		_ = d.say("The value of %s at %s is %s.", t.Path, t.Time.Format(time.RFC3339), orNone(t.Value))
 	}
 	for line := range strings.Lines(t.Log) {
 		_ = d.say("console: %s", printable(strings.TrimSuffix(line, "\n")))

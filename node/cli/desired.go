@@ -41,7 +41,7 @@ func (inv *invocation) askDesired(method string, body, answer any) error {
 
 func (inv *invocation) keepProfile(keep platform.Keep) error {
 	var s platform.DesiredState
-	if err := inv.askDesired(http.MethodPut, map[string]any{"profile": inv.arguments[1], "keep": keep}, &s); err != nil {
+	if err := inv.askDesired(http.MethodPut, platform.KeepRequest{Profile: inv.arguments[1], Keep: keep}, &s); err != nil {
 		return err
 	}
 	return inv.say("The desired state of %s is now revision %d of the profile %s.", shown(inv.arguments[0]), s.Revision, shown(s.Profile))

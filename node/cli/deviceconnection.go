@@ -24,7 +24,7 @@ const fullHandshakeAdvice = "Full handshakes drain batteries. A DTLS device avoi
 
 // showConnection prints how a device connects. It prints nothing for a device that has never connected.
 func (inv *invocation) showConnection(id ids.Object) error {
-	var rhythm struct{ Connection *platform.Connection }
+	var rhythm platform.Rhythm
 	err := inv.ask(http.MethodGet, platform.DeviceAddress(id.String(), "rhythm"), nil, &rhythm)
 	if err != nil && statusOf(err) != http.StatusNotFound {
 		return err

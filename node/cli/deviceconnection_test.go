@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/node/client"
 )
 
 func TestPrintConnection(t *testing.T) {
@@ -31,10 +32,10 @@ handshakes: "9 full and 2 resumed in the last 12 wake-ups. ` + fullHandshakeAdvi
 }
 
 func TestDisconnectedDeviceIsNotCalledAsleep(t *testing.T) {
-	var d managedObject
+	var d client.Device
 	err := json.Unmarshal([]byte(`{"c8y_Connection":{"status":"DISCONNECTED"},"c8y_Availability":{"lastMessage":"2026-01-31T12:00:00Z"},
 		"c8y_LwM2MRegistration":{"registered":true,"disconnected":"addressTaken"}}`), &d)
-	if got := d.describeAbsence(time.Now()); err != nil || got != "is disconnected: another device has taken its address" {
+	if got := describeAbsence(&d, time.Now()); err != nil || got != "is disconnected: another device has taken its address" {
 		t.Errorf("%q, %v", got, err)
 	}
 }

@@ -12,6 +12,8 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/attributes"
 	"dormouse/internal/domain/provision"
+	"dormouse/node/api"
+	"dormouse/node/client"
 )
 
 // deviceList holds the flags of `dormouse devices list`.
@@ -83,22 +85,23 @@ func (l *deviceList) list(inv *invocation) error {
 	if !l.json {
 		err = out.row("ENDPOINT", "ID", "SECURITY", "STATE", "NAME", "LAST CONTACT")
 	}
-	for d, listErr := range listed[managedObject](inv.api, platform.ObjectsPath, query, platform.ManagedObjects, all) {
+	for item, listErr := range listed[withJSON[client.Device]](inv.api, platform.ObjectsPath, query, platform.ManagedObjects, all) {
 		if err = errors.Join(err, listErr); err != nil {
 			break
 		}
+		d := item.value
 		if id, parseErr := ids.ParseObject(d.ID); memberIDs != nil && (parseErr != nil || !memberIDs[id]) {
 			continue
 		}
 		if l.json {
-			_, err = fmt.Fprintf(inv.Out, "%s\n", d.raw)
+			_, err = fmt.Fprintf(inv.Out, "%s\n", item.raw)
 			continue
 		}
 		name := d.Name
 		if name == d.Endpoint { // the device has no display name
 			name = ""
 		}
-		err = out.row(shown(d.Endpoint), d.ID, orNone(modes.lookUp(&d)), d.state(), orNone(shown(name)), d.lastContact())
+		err = out.row(shown(d.Endpoint), d.ID, orNone(modes.lookUp(&d)), deviceState(&d), orNone(shown(name)), lastContact(&d))
 	}
 	return out.end(err)
 }
@@ -117,9 +120,9 @@ func (inv *invocation) groupMemberIDs(name string) (map[ids.Object]bool, error) 
 	return set, err
 }
 
-func (d *managedObject) state() string {
+func deviceState(d *client.Device) string {
 	switch {
-	case d.Registration.ReplacedAt != "":
+	case !d.Registration.ReplacedAt.IsZero():
 		return "replaced"
 	case d.Registration.Suspended:
 		return "suspended"
@@ -127,9 +130,9 @@ func (d *managedObject) state() string {
 	return "active"
 }
 
-func (d *managedObject) lastContact() string {
-	t, err := platform.ParseTime(d.Availability.LastMessage)
-	if err != nil {
+func lastContact(d *client.Device) string {
+	t := d.Availability.LastMessage
+	if t.IsZero() {
 		return "never"
 	}
 	return t.UTC().Format(time.RFC3339)
@@ -149,26 +152,26 @@ const maxSingleLookups = 20
 
 // lookUp returns the security mode from a device's configuration. If an API request fails, it falls back to
 // the mode in the device's inventory entry.
-func (m *securityModes) lookUp(d *managedObject) string {
+func (m *securityModes) lookUp(d *client.Device) string {
 	mode := d.Registration.SecurityMode
 	if mode != string(provision.PSK) {
 		return mode
 	}
 	m.lookups++
 	if m.lookups <= maxSingleLookups {
-		var r listedRegistration
+		var r api.RegistrationJSON
 		if m.ask(http.MethodGet, platform.RegistrationAddress(d.ID), nil, &r) == nil {
-			return r.ServerSecurity.SecurityMode
+			return r.ServerSecurity.Mode
 		}
 		return mode // no operator has configured the device
 	}
 	if m.generated == nil {
 		m.generated = map[string]bool{}
-		for r, err := range listed[listedRegistration](m.api, platform.RegistrationsPath, nil, platform.Registrations, all) {
+		for r, err := range listed[api.RegistrationJSON](m.api, platform.RegistrationsPath, nil, platform.Registrations, all) {
 			if err != nil {
 				break // "PSK" is less precise, but not wrong
 			}
-			if r.ServerSecurity.SecurityMode == string(provision.PSKGenerated) {
+			if r.ServerSecurity.Mode == string(provision.PSKGenerated) {
 				m.generated[r.ID] = true
 			}
 		}
@@ -177,11 +180,6 @@ func (m *securityModes) lookUp(d *managedObject) string {
 		mode = string(provision.PSKGenerated)
 	}
 	return mode
-}
-
-type listedRegistration struct {
-	ID             string
-	ServerSecurity struct{ SecurityMode string }
 }
 
 // isAbsentOrForbidden reports whether a part of a device's description does not exist, or may not be read by the user.
@@ -201,11 +199,7 @@ func (inv *invocation) showDevice() error {
 	if err != nil {
 		return err
 	}
-	fragments, err := platform.ParseFragments(d.raw)
-	if err != nil {
-		return fmt.Errorf("cannot read the server's response: %w", err)
-	}
-	fields := platform.Fragments{{Name: "id", Raw: fragments.Get("id")}, {Name: "endpointId", Raw: fragments.Get("lwm2mEndpoint")}, {Name: "name", Raw: fragments.Get("name")}}
+	fields := platform.Fragments{{Name: "id", Raw: d.Members["id"]}, {Name: "endpointId", Raw: d.Members["lwm2mEndpoint"]}, {Name: "name", Raw: d.Members["name"]}}
 	switch body, err := inv.api.do(http.MethodGet, platform.RegistrationAddress(t.id.String()), nil); {
 	case err == nil:
 		if fields, err = platform.ParseFragments(body); err != nil {
@@ -215,7 +209,7 @@ func (inv *invocation) showDevice() error {
 		return err
 	}
 	for _, name := range []string{attributes.Fragment, attributes.PositionFragment, "c8y_Availability", "c8y_Connection", "c8y_LwM2MRegistration"} {
-		if raw := fragments.Get(name); raw != nil {
+		if raw := d.Members[name]; raw != nil {
 			fields = fields.With(name, raw)
 		}
 	}
@@ -237,7 +231,7 @@ func (inv *invocation) showDevice() error {
 	if err := inv.showConnection(t.id); err != nil {
 		return err
 	}
-	var objects struct{ AutoObserved []struct{ Path, Text string } }
+	var objects api.DeviceObjectsJSON
 	if err := inv.ask(http.MethodGet, platform.DeviceAddress(t.id.String(), "objects"), nil, &objects); err != nil && !isAbsentOrForbidden(err) {
 		return err
 	}

@@ -115,7 +115,7 @@ func (c *clusterCommand) readiness() ([]api.Condition, error) {
 		return nil, c.api.unreachable(err)
 	}
 	defer response.Body.Close()
-	var answer struct{ Conditions []api.Condition }
+	var answer api.Health
 	_ = json.NewDecoder(response.Body).Decode(&answer) // if this is not a node, the next request reports that
 	return answer.Conditions, nil
 }

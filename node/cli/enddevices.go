@@ -23,7 +23,7 @@ func (inv *invocation) findEndDevice(deviceID string) (t target, err error) {
 	const most = 5
 	var endpoints []string
 	query := url.Values{"query": {"$filter=(dormouse_EndDevice.deviceId eq " + queryLiteral(deviceID) + ") $orderby=lwm2mEndpoint asc"}, "withChildren": {"false"}}
-	for d, err := range listed[managedObject](inv.api, platform.ObjectsPath, query, platform.ManagedObjects, all) {
+	for d, err := range listed[client.Device](inv.api, platform.ObjectsPath, query, platform.ManagedObjects, all) {
 		if err != nil {
 			return target{}, err
 		}
@@ -76,15 +76,15 @@ func (inv *invocation) showEndDevices(gateway ids.Object) error {
 	path, query := client.EndDevicesRequest(gateway.String())
 	out := columns{out: inv.Out}
 	first := true
-	for r, err := range listed[struct{ ManagedObject managedObject }](inv.api, path, query, platform.ReferencesList, all) {
-		d := &r.ManagedObject
+	for r, err := range listed[platform.ReferenceTo[client.Device]](inv.api, path, query, platform.ReferencesList, all) {
+		d := &r.Object
 		if err == nil && first {
 			fmt.Fprintln(inv.Out)
 			first = false
 			err = out.row("END DEVICE", "ID", "PREFIX", "STATUS", "LAST CONTACT")
 		}
 		if err == nil && d.EndDevice != nil {
-			err = out.row(shown(d.EndDevice.DeviceID), d.ID, cmp.Or(d.EndDevice.Prefix, "(left)"), strings.ToLower(d.Availability.Status), d.lastContact())
+			err = out.row(shown(d.EndDevice.DeviceID), d.ID, cmp.Or(d.EndDevice.Prefix, "(left)"), strings.ToLower(d.Availability.Status), lastContact(d))
 		}
 		if err != nil {
 			return out.end(err)
@@ -98,7 +98,7 @@ func (inv *invocation) showEndDevices(gateway ids.Object) error {
 // or if the API request fails.
 func (inv *invocation) describeEndDevices(gateway ids.Object) string {
 	path, query := client.EndDevicesRequest(gateway.String())
-	var page struct{ Statistics struct{ TotalElements int } }
+	var page platform.Page[platform.ReferenceTo[platform.Source]]
 	_ = inv.ask(http.MethodGet, path+"?pageSize=1&withTotalElements=true&"+query.Encode(), nil, &page)
 	switch n := page.Statistics.TotalElements; n {
 	case 0:

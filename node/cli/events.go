@@ -31,11 +31,11 @@ func (d *dataFilter) listEvents() error {
 	if err != nil {
 		return err
 	}
-	return dataList[listedReport]{
+	return dataList[platform.EventJSON]{
 		path: platform.EventsPath, member: platform.EventsList, empty: "No events match the filter.",
 		header: []string{"ID", "TIME", "DEVICE", "TYPE", "TEXT"},
-		rows: func(e *listedReport) [][]string {
-			return [][]string{{e.ID, d.formatTime(e.Time), e.device(), shown(e.Type), orNone(e.Text)}}
+		rows: func(e *platform.EventJSON) [][]string {
+			return [][]string{{e.ID, d.formatTime(e.Time), sourceName(e.Source), shown(e.Type), orNone(e.Text)}}
 		},
 	}.print(d, query)
 }

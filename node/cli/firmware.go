@@ -98,7 +98,7 @@ func (f *firmwareCommand) update(t target) error {
 // operation's ID or, with --wait or --json, the update's status.
 func (f *firmwareCommand) startUpdate(t target, fragment string, value any) error {
 	var op listedOperation
-	body := map[string]any{"deviceId": t.id.String(), fragment: value}
+	body := platform.NewOperationJSON{DeviceID: t.id.String(), Members: platform.Members{fragment: platform.Encode(value)}}
 	if err := f.ask(http.MethodPost, platform.OperationsPath, body, &op); err != nil {
 		return err
 	}
@@ -260,8 +260,8 @@ func (f *firmwareCommand) history(t target) error {
 }
 
 func (f *firmwareCommand) cancel(t target) error {
-	var tenant struct{ Name string }
-	if err := f.ask(http.MethodGet, "/tenant/currentTenant", nil, &tenant); err != nil {
+	var tenant platform.CurrentTenant
+	if err := f.ask(http.MethodGet, platform.CurrentTenantPath, nil, &tenant); err != nil {
 		return err
 	}
 	var op listedOperation

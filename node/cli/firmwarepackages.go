@@ -184,14 +184,11 @@ func (f *firmwareCommand) add() error {
 	return err
 }
 
-// createdObject holds the ID and URL from the API's response for a newly created managed object.
-type createdObject struct{ ID, Self string }
-
 // addVersion creates the managed objects for a new package version: the file (unless u has a URL), the
 // package (if packageID is empty), and the version itself. It returns the IDs of the created objects
 // even after an error, so that the caller can delete them.
 func (f *firmwareCommand) addVersion(packageID string, u platform.FirmwareUpdate) (made []string, err error) {
-	var file createdObject
+	var file platform.Source
 	if u.URL == "" {
 		if file, err = f.upload(f.arguments[2]); err != nil {
 			return nil, err
@@ -200,9 +197,9 @@ func (f *firmwareCommand) addVersion(packageID string, u platform.FirmwareUpdate
 		made = append(made, file.ID)
 	}
 	// create posts an object and returns its ID. It sets err, and posts nothing once err is set.
-	create := func(path string, object map[string]any) string {
-		var m createdObject
-		object["c8y_Global"] = struct{}{}
+	create := func(path string, object platform.ObjectChangeJSON) string {
+		var m platform.Source
+		object.Members["c8y_Global"] = json.RawMessage("{}")
 		if err == nil {
 			err = f.ask(http.MethodPost, path, object, &m)
 		}
@@ -212,9 +209,9 @@ func (f *firmwareCommand) addVersion(packageID string, u platform.FirmwareUpdate
 		return m.ID
 	}
 	if packageID == "" {
-		object := map[string]any{"type": f.repository.packageType, "name": u.Name}
+		object := platform.ObjectChangeJSON{Type: &f.repository.packageType, Name: &u.Name, Members: platform.Members{}}
 		if f.deviceType != "" {
-			object["c8y_Filter"] = map[string]string{"type": f.deviceType}
+			object.Members["c8y_Filter"] = platform.Encode(map[string]string{"type": f.deviceType})
 		}
 		packageID = create(platform.ObjectsPath, object)
 	}
@@ -222,9 +219,11 @@ func (f *firmwareCommand) addVersion(packageID string, u platform.FirmwareUpdate
 	if u.VersionResource != "" {
 		members["versionResource"] = u.VersionResource
 	}
-	version := create(childAdditionsPath(packageID), map[string]any{"type": f.repository.versionType, f.repository.packageType: members})
+	version := create(childAdditionsPath(packageID), platform.ObjectChangeJSON{
+		Type: &f.repository.versionType, Members: platform.Members{f.repository.packageType: platform.Encode(members)},
+	})
 	if err == nil && file.ID != "" {
-		err = f.ask(http.MethodPost, childAdditionsPath(version), map[string]any{"managedObject": map[string]string{"id": file.ID}}, nil)
+		err = f.ask(http.MethodPost, childAdditionsPath(version), platform.ReferenceTo[platform.Source]{Object: platform.Source{ID: file.ID}}, nil)
 	}
 	return made, err
 }
@@ -233,7 +232,7 @@ func childAdditionsPath(id string) string { return platform.ObjectsPath + "/" + 
 
 // upload streams the named local file to the node as a new binary in the inventory, and returns the
 // created managed object.
-func (inv *invocation) upload(name string) (made createdObject, err error) {
+func (inv *invocation) upload(name string) (made platform.Source, err error) {
 	file, err := os.Open(name)
 	if err != nil {
 		return made, err
@@ -259,7 +258,7 @@ func (inv *invocation) upload(name string) (made createdObject, err error) {
 func multipartBody(name string, file io.Reader) (body io.Reader, media string) {
 	var frame bytes.Buffer
 	form := multipart.NewWriter(&frame)
-	object, _ := json.Marshal(map[string]string{"name": name, "type": "application/octet-stream"})
+	object := platform.Encode(platform.ObjectChangeJSON{Name: &name, Type: new("application/octet-stream")})
 	_ = form.WriteField("object", string(object))
 	_, _ = form.CreateFormFile("file", name)
 	beforeFile := io.LimitReader(&frame, int64(frame.Len()))

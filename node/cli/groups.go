@@ -15,6 +15,7 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/internal/util/cmdtree"
 	"dormouse/internal/util/human"
+	"dormouse/node/api"
 	"dormouse/node/service/groups"
 	"dormouse/node/view/groupedit"
 )
@@ -156,7 +157,7 @@ func listCounts(counts map[string]int64, order []string) string {
 
 func (inv *invocation) addGroup() error {
 	var made groups.Location
-	if err := inv.ask(http.MethodPost, groups.TablePath, map[string]string{"path": inv.arguments[0]}, &made); err != nil {
+	if err := inv.ask(http.MethodPost, groups.TablePath, api.NewDeviceGroup{Path: inv.arguments[0]}, &made); err != nil {
 		return err
 	}
 	_, err := fmt.Fprintln(inv.Out, made.ID)

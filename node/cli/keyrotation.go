@@ -16,6 +16,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
 	"dormouse/internal/util/human"
+	"dormouse/node/client"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/service/credentials"
 )
@@ -107,9 +108,9 @@ func (k *keysCommand) endpointOf(argument string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	var object struct{ Lwm2mEndpoint string }
+	var object client.Device
 	err = k.ask(http.MethodGet, platform.ObjectsPath+"/"+d.id.String(), nil, &object)
-	return cmp.Or(object.Lwm2mEndpoint, argument), err
+	return cmp.Or(object.Endpoint, argument), err
 }
 
 func (k *keysCommand) count() (credentials.RotationClient, credentials.RotationStatus, error) {
@@ -186,7 +187,7 @@ func (k *keysCommand) printCampaigns() {
 // checkedPlan rejects invalid flags before any key has changed.
 func (k *keysCommand) checkedPlan() (map[string]any, error) {
 	plan := mergeMembers(credentials.PlanRotation(), k.plan.members)
-	plan["targets"] = map[string]any{"filter": platform.AllDevices} // the real targets are known after the rotation
+	plan["targets"] = rollout.Targets{Filter: platform.AllDevices} // the real targets are known after the rotation
 	body, err := json.Marshal(plan)
 	if err == nil {
 		_, err = rollout.ParsePlan(body)

@@ -2,14 +2,12 @@ package cli
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"iter"
 	"maps"
 	"net/http"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -22,32 +20,6 @@ import (
 type target struct {
 	id       ids.Object
 	endpoint string
-}
-
-// managedObject holds the inventory fields of a device or group that the commands use.
-type managedObject struct {
-	ID, Name     string
-	Endpoint     string                               `json:"lwm2mEndpoint"`
-	Availability struct{ Status, LastMessage string } `json:"c8y_Availability"`
-	Connection   struct{ Status string }              `json:"c8y_Connection"`
-	Registration struct {
-		Registered, Suspended             bool
-		SecurityMode, NextContactExpected string
-		InServiceSince, ReplacedAt        string
-		Disconnected                      platform.Disconnection
-	} `json:"c8y_LwM2MRegistration"`
-	Group     json.RawMessage   `json:"c8y_IsDeviceGroup"`
-	Dynamic   json.RawMessage   `json:"c8y_IsDynamicGroup"`
-	Query     string            `json:"c8y_DeviceQueryString"` // the query that defines a dynamic group
-	EndDevice *client.EndDevice `json:"dormouse_EndDevice"`
-	raw       json.RawMessage
-}
-
-// UnmarshalJSON parses the fields, and keeps a copy of the JSON.
-func (d *managedObject) UnmarshalJSON(text []byte) error {
-	type plain managedObject
-	d.raw = slices.Clone(text)
-	return json.Unmarshal(text, (*plain)(d))
 }
 
 // findDevice returns the device that a command-line argument names. It tries text as an endpoint name and
@@ -83,7 +55,7 @@ func (inv *invocation) noDeviceError(text string) error {
 	const most = 5
 	var endpoints []string
 	query := url.Values{"query": {"$filter=(has(lwm2mEndpoint) and name eq " + queryLiteral(text) + ") $orderby=lwm2mEndpoint asc"}, "withChildren": {"false"}}
-	for d, err := range listed[managedObject](inv.api, platform.ObjectsPath, query, platform.ManagedObjects, most+1) {
+	for d, err := range listed[platform.ManagedObjectJSON](inv.api, platform.ObjectsPath, query, platform.ManagedObjects, most+1) {
 		if err != nil {
 			break // the suggestions are optional
 		}
@@ -99,7 +71,7 @@ func (inv *invocation) noDeviceError(text string) error {
 	return fmt.Errorf("no device has the endpoint name or ID %s; to see all devices, run: dormouse devices list", shown(text))
 }
 
-func (inv *invocation) fetchObject(id ids.Object) (d managedObject, err error) {
+func (inv *invocation) fetchObject(id ids.Object) (d platform.ManagedObjectJSON, err error) {
 	err = inv.ask(http.MethodGet, platform.ObjectsPath+"/"+id.String()+"?withChildren=false", nil, &d)
 	return d, err
 }

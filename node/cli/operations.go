@@ -196,7 +196,7 @@ func (o *operationsCommand) show() error {
 	if d, err := o.fetchObject(op.Device); err == nil {
 		device = shown(cmp.Or(d.Endpoint, d.Name))
 		if op.Status == platform.Pending {
-			if away := d.describeAbsence(time.Now()); away != "" {
+			if away := describeAbsence(&d, time.Now()); away != "" {
 				device += ", which " + away
 			}
 		}

@@ -6,6 +6,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/util/cmdtree"
+	"dormouse/node/api"
 )
 
 func init() { register(declarePostOperations) }
@@ -34,24 +35,20 @@ func declarePostOperations(inv *invocation) command {
 	}
 }
 
-type postOperations struct {
-	Text string `json:"text"`
-}
-
 func (inv *invocation) showPostOperations() error {
-	var stored postOperations
+	stored := api.CommandText{Text: new("")}
 	if err := inv.ask(http.MethodGet, platform.PostOperationsPath, nil, &stored); err != nil {
 		return err
 	}
-	if stored.Text == "" {
+	if *stored.Text == "" {
 		return inv.say("No commands are configured to run after a registration.")
 	}
-	_, err := inv.Out.Write([]byte(strings.TrimRight(stored.Text, "\r\n") + "\n"))
+	_, err := inv.Out.Write([]byte(strings.TrimRight(*stored.Text, "\r\n") + "\n"))
 	return err
 }
 
 func (inv *invocation) setPostOperations(text string) error {
-	if err := inv.ask(http.MethodPut, platform.PostOperationsPath, postOperations{text}, nil); err != nil {
+	if err := inv.ask(http.MethodPut, platform.PostOperationsPath, api.CommandText{Text: &text}, nil); err != nil {
 		return err
 	}
 	if text == "" {

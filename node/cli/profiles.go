@@ -41,7 +41,7 @@ func (inv *invocation) saveProfile(replace bool) error {
 		return err
 	}
 	var saved profile.Profile
-	body := map[string]any{"name": inv.arguments[0], "device": device, "replace": replace}
+	body := api.NewProfile{Profile: profile.Profile{Name: inv.arguments[0]}, Device: device, Replace: replace}
 	if err := inv.ask(http.MethodPost, api.ProfilesPath, body, &saved); err != nil {
 		return err
 	}

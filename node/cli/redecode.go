@@ -20,12 +20,15 @@ func (d *decodersCommand) redecodeFlags(f *flagSet) {
 // redecode asks the server to run a decoder again on the raw device payloads that are stored for it. It waits
 // for the result unless --no-wait is given.
 func (d *decodersCommand) redecode() (err error) {
-	which := map[string]any{}
-	for _, end := range []struct{ flag, member, text string }{{"from", "dateFrom", d.from}, {"to", "dateTo", d.to}} {
+	var which api.Redecode
+	for _, end := range []struct {
+		flag, text string
+		at         *time.Time
+	}{{"from", d.from, &which.From}, {"to", d.to, &which.To}} {
 		if !d.flags.Changed(end.flag) {
 			continue
 		}
-		if which[end.member], err = parseTimeOrAge(end.text, time.Now(), time.UTC); err != nil {
+		if *end.at, err = parseTimeOrAge(end.text, time.Now(), time.UTC); err != nil {
 			return err
 		}
 	}
@@ -34,7 +37,7 @@ func (d *decodersCommand) redecode() (err error) {
 		if err != nil {
 			return err
 		}
-		which["device"] = device.id.String()
+		which.Device = device.id.String()
 	}
 	if err := d.ask(http.MethodPost, d.decoderPath("/redecode"), which, nil); err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/jsontext"
 	"dormouse/codec/platform"
 	"dormouse/node/api"
+	"dormouse/node/client"
 )
 
 // replaceCommand holds the flags of the commands that replace a device.
@@ -133,8 +134,8 @@ func (c *replaceCommand) undo() error {
 }
 
 // showReplacement prints the lines of `dormouse devices show` for a device that takes part in a replacement.
-func (inv *invocation) showReplacement(id ids.Object, d *managedObject) error {
-	if d.Registration.InServiceSince+d.Registration.ReplacedAt == "" {
+func (inv *invocation) showReplacement(id ids.Object, d *client.Device) error {
+	if d.Registration.InServiceSince.IsZero() && d.Registration.ReplacedAt.IsZero() {
 		return nil
 	}
 	body, err := inv.api.do(http.MethodGet, replacementAddress(id), nil)

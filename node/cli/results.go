@@ -28,18 +28,12 @@ type resultPrinter struct {
 	units map[string]string // the Sensor Units that the device reports, by path of the instance
 }
 
-// commandResult is the API's result for one command of an operation.
-type commandResult struct {
-	Line, Code, Format, Error string
-	Values                    json.RawMessage
-}
-
 // print writes the values to standard output, and the failures to standard error.
 func (a resultPrinter) print(op *platform.Operation) {
 	a.names = parseResourceNames(op.Result)
 	a.units = map[string]string{}
-	var list []commandResult
-	namesCommand := func(r commandResult) bool { return r.Line != "" }
+	var list []platform.LineResult
+	namesCommand := func(r platform.LineResult) bool { return r.Line != "" }
 	if len(op.Results) == 0 || json.Unmarshal(op.Results, &list) != nil || !slices.ContainsFunc(list, namesCommand) {
 		a.printText(op) // an operation of the connector device, or no response
 		return
@@ -73,7 +67,7 @@ func (a *resultPrinter) printLine(format string, args ...any) {
 }
 
 // printResult prints the values that a command returned, or "done" if there are none.
-func (a *resultPrinter) printResult(r *commandResult, several bool) {
+func (a *resultPrinter) printResult(r *platform.LineResult, several bool) {
 	values, err := platform.ParseFragments(r.Values)
 	if err != nil || len(values) == 0 {
 		done := "done"
@@ -108,14 +102,12 @@ func (a *resultPrinter) printValue(path string, raw json.RawMessage) {
 		}
 		return
 	}
-	var stamped struct {
-		Value json.RawMessage
-		Time  string
-	}
+	stamped, _ := platform.ParseFragments(raw) // empty unless the value is an object
+	at, _ := stamped.Text("time")
 	text := formatJSONValue(raw)
 	timeSuffix := ""
-	if raw[0] == '{' && json.Unmarshal(raw, &stamped) == nil && stamped.Value != nil && stamped.Time != "" {
-		raw, text, timeSuffix = stamped.Value, formatJSONValue(stamped.Value), " at "+stamped.Time
+	if value := stamped.Get("value"); value != nil && at != "" {
+		raw, text, timeSuffix = value, formatJSONValue(value), " at "+at
 	}
 	switch string(raw) {
 	case "null":
@@ -207,15 +199,12 @@ func (a *resultPrinter) sensorUnitOf(instance lwm2m.Path) string {
 	}
 	a.units[at] = ""
 	query := url.Values{"path": {instance.Child(sensorUnitsID).String()}}
-	body, err := a.api.do(http.MethodGet, platform.DeviceAddress(a.device.String(), "values")+"?"+query.Encode(), nil)
-	if err != nil {
+	var page platform.Page[platform.LastValueJSON]
+	err := a.ask(http.MethodGet, platform.DeviceAddress(a.device.String(), "values")+"?"+query.Encode(), nil, &page)
+	if err != nil || len(page.Items) != 1 {
 		return "" // the value is printed without a unit
 	}
-	page, err := platform.ParseCollection(body, platform.Values)
-	var last struct{ Value json.RawMessage }
-	if err != nil || len(page.Items) != 1 || json.Unmarshal(page.Items[0], &last) != nil {
-		return ""
-	}
+	last := page.Items[0]
 	if isText := len(last.Value) > 0 && last.Value[0] == '"'; isText {
 		a.units[at] = unitSymbol(formatJSONValue(last.Value))
 	}

@@ -57,7 +57,9 @@ func (inv *invocation) addRetentionRule(only *platform.RetentionRule) error {
 		return fmt.Errorf("DAYS must be a whole number, but is %q", inv.arguments[1])
 	}
 	var added platform.RetentionRule
-	body := map[string]any{"dataType": inv.arguments[0], "maximumAge": days, "type": only.Type, "fragmentType": only.Fragment, "source": only.Source}
+	body := *only // empty fields are sent too, so that the server rejects them
+	body.DataType = inv.arguments[0]
+	body.MaximumAge = days
 	if err := inv.ask(http.MethodPost, platform.RetentionPath, body, &added); err != nil {
 		return err
 	}

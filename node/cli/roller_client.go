@@ -69,18 +69,17 @@ func (c *kubernetesClient) readWorkload(ctx context.Context, name string) (set s
 // evictPod evicts a pod, which succeeds only if the pod disruption budget allows it. A UID precondition
 // ensures that a newer pod with the same name is never evicted.
 func (c *kubernetesClient) evictPod(ctx context.Context, p pod) error {
-	return c.call(ctx, http.MethodPost, c.podPath(p)+"/eviction", map[string]any{
-		"apiVersion": "policy/v1", "kind": "Eviction", "metadata": map[string]string{"name": p.Metadata.Name},
-		"deleteOptions": map[string]any{"preconditions": map[string]string{"uid": p.Metadata.UID}},
+	return c.call(ctx, http.MethodPost, c.podPath(p)+"/eviction", eviction{
+		APIVersion: "policy/v1", Kind: "Eviction", Metadata: podIdentity{Name: p.Metadata.Name},
+		Options: deleteOptions{podIdentity{UID: p.Metadata.UID}},
 	}, nil)
 }
 
 // deletePod deletes a pod regardless of the pod disruption budget. It fails if the pod has changed
 // since it was read.
 func (c *kubernetesClient) deletePod(ctx context.Context, p pod) error {
-	return c.call(ctx, http.MethodDelete, c.podPath(p), map[string]any{
-		"preconditions": map[string]string{"uid": p.Metadata.UID, "resourceVersion": p.Metadata.ResourceVersion},
-	}, nil)
+	unchanged := podIdentity{UID: p.Metadata.UID, ResourceVersion: p.Metadata.ResourceVersion}
+	return c.call(ctx, http.MethodDelete, c.podPath(p), deleteOptions{unchanged}, nil)
 }
 
 func (c *kubernetesClient) podPath(p pod) string {
@@ -89,14 +88,14 @@ func (c *kubernetesClient) podPath(p pod) string {
 
 // call sends a request with the JSON body to the Kubernetes API server, and decodes the response into
 // result. body and result may be nil. It returns errNotFound for HTTP status 404.
-func (c *kubernetesClient) call(ctx context.Context, method, path string, body map[string]any, result any) error {
+func (c *kubernetesClient) call(ctx context.Context, method, path string, body, result any) error {
 	token, err := os.ReadFile(c.tokenFile) // read it for every call, because the kubelet rotates the token
 	if err != nil {
 		return err
 	}
 	var payload []byte
 	if body != nil {
-		payload, _ = json.Marshal(body) // cannot fail: body contains only maps and strings
+		payload, _ = json.Marshal(body) // cannot fail: body contains only strings
 	}
 	request, err := http.NewRequestWithContext(ctx, method, c.server+path, bytes.NewReader(payload))
 	if err != nil {
@@ -116,7 +115,7 @@ func (c *kubernetesClient) call(ctx context.Context, method, path string, body m
 	case response.StatusCode == http.StatusNotFound:
 		return errNotFound
 	case response.StatusCode >= http.StatusMultipleChoices:
-		var status struct{ Message string }
+		var status failureStatus
 		_ = json.Unmarshal(answer, &status) // a response from a proxy has no such message
 		return fmt.Errorf("%s: %s", response.Status, status.Message)
 	case result == nil:

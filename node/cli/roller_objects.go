@@ -64,6 +64,27 @@ type container struct {
 	}
 }
 
+// eviction and deleteOptions are the bodies of the requests that end a pod.
+type eviction struct {
+	APIVersion string        `json:"apiVersion"`
+	Kind       string        `json:"kind"`
+	Metadata   podIdentity   `json:"metadata"`
+	Options    deleteOptions `json:"deleteOptions"`
+}
+
+type deleteOptions struct {
+	Preconditions podIdentity `json:"preconditions"`
+}
+
+type podIdentity struct {
+	Name            string `json:"name,omitempty"`
+	UID             string `json:"uid,omitempty"`
+	ResourceVersion string `json:"resourceVersion,omitempty"`
+}
+
+// failureStatus is the response to a request that failed.
+type failureStatus struct{ Message string }
+
 // exists reports whether the pod exists and is not terminating.
 func (p pod) exists() bool { return p.Metadata.UID != "" && p.Metadata.DeletionTimestamp == "" }
 

@@ -12,8 +12,10 @@ import (
 
 	"dormouse/actors/alarmrule"
 	"dormouse/codec/jsontext"
+	"dormouse/codec/platform"
 	"dormouse/internal/util/cmdtree"
 	"dormouse/internal/util/human"
+	"dormouse/internal/util/jsonobject"
 	"dormouse/internal/util/yamlfile"
 	"dormouse/node/service/alarmrules"
 )
@@ -220,16 +222,21 @@ func (c *rulesCommand) remove() error {
 // shelve suppresses the alarms of a rule for the given duration, for all devices or for the device in
 // the optional third argument.
 func (c *rulesCommand) shelve() error {
-	wanted := map[string]string{"for": c.arguments[1]}
+	period, err := jsonobject.ParseDuration(c.arguments[1])
+	if err != nil {
+		return wrong("%v", err)
+	}
+	wanted := alarmrules.Shelving{For: period}
 	if len(c.arguments) > 2 {
-		device, err := c.resolveEndDeviceName(c.arguments[2])
+		wanted.Device, err = c.resolveEndDeviceName(c.arguments[2])
 		if err != nil {
 			return err
 		}
-		wanted["deviceId"] = device
+		if wanted.Device == "" { // the request would shelve the rule for all devices
+			return wrong("DEVICE must not be empty")
+		}
 	}
-	body, _ := json.Marshal(wanted) // encoding strings cannot fail
-	answer, err := c.api.do(http.MethodPost, alarmrules.PathOf(c.arguments[0])+"/shelve", body)
+	answer, err := c.api.do(http.MethodPost, alarmrules.PathOf(c.arguments[0])+"/shelve", platform.Encode(wanted))
 	var r alarmrules.Rule
 	switch {
 	case err != nil:

@@ -93,10 +93,10 @@ func (inv *invocation) listFactors() error {
 		return err
 	}
 	rows := [][]string{{"USER", "SECOND FACTOR"}}
-	for u, err := range listed[listedUser](inv.api, path, url.Values{}, platform.UsersList, all) {
+	for u, err := range listed[platform.User](inv.api, path, url.Values{}, platform.UsersList, all) {
 		var status login.FactorStatus
 		if err == nil {
-			err = inv.ask(http.MethodGet, path+"/"+url.PathEscape(u.UserName)+"/secondFactor", nil, &status)
+			err = inv.ask(http.MethodGet, path+"/"+url.PathEscape(u.Name)+"/secondFactor", nil, &status)
 		}
 		if err != nil {
 			return err
@@ -108,7 +108,7 @@ func (inv *invocation) listFactors() error {
 		if status.Enrolled {
 			since = "since " + status.Since.UTC().Format(time.DateOnly)
 		}
-		rows = append(rows, []string{shown(u.UserName), since})
+		rows = append(rows, []string{shown(u.Name), since})
 	}
 	return inv.printRows(rows)
 }

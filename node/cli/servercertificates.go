@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/internal/util/cmdtree"
 	"dormouse/internal/util/pemfile"
 	"dormouse/node/service/pki"
@@ -61,12 +62,12 @@ func (s *serverCertificatesCommand) path() string {
 }
 
 func (s *serverCertificatesCommand) list() error {
-	var answer struct{ Certificates []pki.ServerView }
+	var answer platform.Page[pki.ServerView]
 	if err := s.ask(http.MethodGet, pki.ServerCertificatesPath, nil, &answer); err != nil {
 		return err
 	}
 	rows := [][]string{{"NAME", "SERVER", "DEFAULT", "ENDS", "HOSTS", "WARNINGS"}}
-	for _, v := range answer.Certificates {
+	for _, v := range answer.Items {
 		isDefault := map[bool]string{true: "yes", false: "no"}[v.Default]
 		rows = append(rows, []string{v.Name, string(v.Server), isDefault, v.NotAfter.Format(time.DateOnly), shown(strings.Join(v.Hosts, ",")), strings.Join(v.Warnings, " ")})
 	}

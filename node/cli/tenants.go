@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/util/cmdtree"
 	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 func init() {
@@ -42,23 +44,26 @@ func declareTenants(p *people) command {
 	}
 }
 
-// listedTenant has its quotas where the platform has no member for them.
-type listedTenant struct {
-	ID, Company, Status string
-	CustomProperties    struct{ Quotas map[string]int64 }
-}
-
 var quotaNames = []string{"devices", "operations", "storedBytes", "requestsPerSecond"}
 
+// quotasOf returns the quotas of a tenant, which the API shows among its custom properties, and their fields by name.
+func quotasOf(t platform.Tenant) (*access.Quotas, map[string]*int64) {
+	var properties api.TenantProperties
+	_ = json.Unmarshal(t.Custom, &properties) // a tenant without these properties has no quotas
+	q := cmp.Or(properties.Quotas, &access.Quotas{})
+	return q, map[string]*int64{"devices": &q.Devices, "operations": &q.Operations, "storedBytes": &q.Stored, "requestsPerSecond": &q.Rate}
+}
+
 func (p *people) listTenants() error {
-	return printTable(p, platform.TenantsPath, platform.TenantsList, "TENANT\tSTATUS\tCOMPANY\tQUOTAS", all, func(t listedTenant) []string {
+	return printTable(p, platform.TenantsPath, platform.TenantsList, "TENANT\tSTATUS\tCOMPANY\tQUOTAS", all, func(t platform.Tenant) []string {
 		var quotas []string
+		_, byName := quotasOf(t)
 		for _, name := range quotaNames {
-			if n := t.CustomProperties.Quotas[name]; n != 0 {
+			if n := *byName[name]; n != 0 {
 				quotas = append(quotas, name+"="+strconv.FormatInt(n, 10)+p.used(t.ID, name))
 			}
 		}
-		return []string{shown(t.ID), strings.ToLower(t.Status), orNone(shown(t.Company)), orNone(strings.Join(quotas, " "))}
+		return []string{shown(t.ID), strings.ToLower(string(t.Status)), orNone(shown(t.Company)), orNone(strings.Join(quotas, " "))}
 	})
 }
 
@@ -108,16 +113,17 @@ func (p *people) showUsage() error {
 }
 
 func (p *people) addTenant(admin string) (err error) {
-	body := map[string]any{"id": p.arguments[0]}
+	body := platform.TenantChange{ID: &p.arguments[0]}
 	if len(p.arguments) == 2 {
-		body["company"] = p.arguments[1]
+		body.Company = &p.arguments[1]
 	}
 	password := ""
 	if admin != "" {
 		if password, err = p.password(); err != nil {
 			return err
 		}
-		body["adminName"], body["adminPass"] = admin, password
+		body.AdminName = &admin
+		body.AdminPassword = &password
 	} else {
 		p.warnUnused("without --admin", "generate")
 	}
@@ -130,8 +136,8 @@ func (p *people) addTenant(admin string) (err error) {
 	return p.say("The tenant %s was created.", shown(p.arguments[0]))
 }
 
-func (p *people) changeTenant(members map[string]any, done string) error {
-	if err := p.ask(http.MethodPut, platform.TenantAddress(p.arguments[0]), members, nil); err != nil {
+func (p *people) changeTenant(c platform.TenantChange, done string) error {
+	if err := p.ask(http.MethodPut, platform.TenantAddress(p.arguments[0]), c, nil); err != nil {
 		return err
 	}
 	return p.say(done, shown(p.arguments[0]))
@@ -142,38 +148,30 @@ func (p *people) setStatus(s platform.TenantStatus) error {
 	if s == platform.TenantSuspended {
 		done = "The tenant %s is suspended, and its users can no longer log in. Its data is kept."
 	}
-	return p.changeTenant(map[string]any{"status": s}, done)
+	return p.changeTenant(platform.TenantChange{Status: &s}, done)
 }
 
 // setQuotas leaves those alone that are not named.
 func (p *people) setQuotas() error {
-	var t listedTenant
+	var t platform.Tenant
 	if err := p.ask(http.MethodGet, platform.TenantAddress(p.arguments[0]), nil, &t); err != nil {
 		return err
 	}
-	quotas := t.CustomProperties.Quotas
+	quotas, byName := quotasOf(t)
 	for _, text := range p.arguments[1:] {
 		name, value, _ := strings.Cut(text, "=")
 		n, err := strconv.ParseInt(value, 10, 64)
-		if _, known := quotas[name]; !known || err != nil || n < 0 {
+		if byName[name] == nil || err != nil || n < 0 {
 			return wrong("%q is not a valid quota: specify NAME=NUMBER, such as devices=1000, where NAME "+
 				"is one of %s", text, strings.Join(quotaNames, ", "))
 		}
-		quotas[name] = n
+		*byName[name] = n
 	}
-	return p.changeTenant(map[string]any{"customProperties": map[string]any{"quotas": quotas}}, "The quotas of the tenant %s were updated.")
+	return p.changeTenant(platform.TenantChange{Custom: platform.Encode(api.TenantProperties{Quotas: quotas})}, "The quotas of the tenant %s were updated.")
 }
 
 func (p *people) removeTenant() error {
 	return p.deleteAndSay(platform.TenantAddress(p.arguments[0]), "The tenant %s was removed.", shown(p.arguments[0]))
-}
-
-type listedRecord struct {
-	Time, User, Activity, Text string
-	Changes                    []struct {
-		Attribute               string
-		PreviousValue, NewValue json.RawMessage
-	}
 }
 
 func declareAudit(p *people) command {
@@ -194,11 +192,11 @@ func (p *people) audit() error {
 		}
 		most = n
 	}
-	return printTable(p, platform.AuditPath, platform.AuditRecordsList, "TIME\tWHO\tDID\tTO\tCHANGED", most, func(r listedRecord) []string {
+	return printTable(p, platform.AuditPath, platform.AuditRecordsList, "TIME\tWHO\tDID\tTO\tCHANGED", most, func(r platform.AuditRecord) []string {
 		var names []string
 		for _, c := range r.Changes {
 			names = append(names, c.Attribute)
 		}
-		return []string{r.Time, shown(r.User), r.Activity, shown(r.Text), orNone(strings.Join(names, " "))}
+		return []string{string(platform.AppendTime(nil, r.Time.Time)), shown(r.User), r.Activity, shown(r.Text), orNone(strings.Join(names, " "))}
 	})
 }

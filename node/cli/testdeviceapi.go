@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/trace"
 	"dormouse/internal/util/timing"
+	"dormouse/node/api"
 	"dormouse/node/cli/devicecheck"
 )
 
@@ -29,12 +30,12 @@ func (d *testedDevice) messagesPath() string {
 // startRecording starts recording the device's messages. The returned function end stops the recording,
 // unless it was already running before.
 func (d *testedDevice) startRecording() (end func() error, err error) {
-	var before struct{ Recording bool }
-	if err := d.ask(http.MethodGet, d.messagesPath()+"?pageSize=1", nil, &before); err != nil || before.Recording {
+	var before api.MessagePage
+	if err := d.ask(http.MethodGet, d.messagesPath()+"?pageSize=1", nil, &before); err != nil || before.On {
 		return func() error { return nil }, err
 	}
 	set := func(on bool) error {
-		return d.ask(http.MethodPut, d.messagesPath(), map[string]bool{"recording": on}, nil)
+		return d.ask(http.MethodPut, d.messagesPath(), platform.RecordingChange{On: on}, nil)
 	}
 	return func() error { return set(false) }, set(true)
 }
@@ -49,21 +50,18 @@ func (d *testedDevice) removeFile(id string) {
 
 // Messages returns up to n of the device's most recently recorded message exchanges.
 func (d *testedDevice) Messages(n int) ([]trace.Explained, error) {
-	var page struct{ Messages []trace.Explained }
+	var page api.MessagePage
 	err := d.ask(http.MethodGet, fmt.Sprintf("%s?pageSize=%d", d.messagesPath(), n), nil, &page)
 	return page.Messages, err
 }
 
 // Registration reads the registration from the device's managed object.
-func (d *testedDevice) Registration() (devicecheck.Registration, error) {
-	var fragments struct {
-		Registration devicecheck.Registration `json:"c8y_LwM2MRegistration"`
+func (d *testedDevice) Registration() (platform.Registration, error) {
+	device, err := d.api.client().Device(context.Background(), d.id.String())
+	if err != nil {
+		return platform.Registration{}, d.api.explain(err)
 	}
-	object, err := d.fetchObject(d.id)
-	if err == nil {
-		err = json.Unmarshal(object.raw, &fragments)
-	}
-	return fragments.Registration, err
+	return device.Registration, nil
 }
 
 // Run creates an operation with the given command for the device, and waits for its result. It starts
@@ -80,18 +78,20 @@ func (d *testedDevice) Run(ctx context.Context, command string) (devicecheck.Ans
 		q.err = d.requestOperation(ctx, &q, func() ([]byte, error) { return d.api.do(http.MethodGet, address, nil) })
 	}
 	// The operation has one command. Its result, if there is one, is decoded over this default.
-	lines := [1]devicecheck.Answer{{Error: q.op.Failure}}
+	lines := [1]platform.LineResult{{Error: q.op.Failure}}
 	if q.err == nil && len(q.op.Results) > len("[]") {
 		q.err = json.Unmarshal(q.op.Results, &lines)
 	}
-	lines[0].Operation = q.op.ID.String()
-	lines[0].Ended = true
-	return lines[0], q.err
+	answer := devicecheck.Answer{Operation: q.op.ID.String(), Ended: true, Code: lines[0].Code, Error: lines[0].Error}
+	if q.err == nil && lines[0].Values != nil {
+		q.err = json.Unmarshal(lines[0].Values, &answer.Values)
+	}
+	return answer, q.err
 }
 
 // cancelOperation cancels an operation, so that it cannot reach the device after the test.
 func (d *testedDevice) cancelOperation(address string) error {
-	err := d.ask(http.MethodPut, address, map[string]string{"status": "FAILED"}, nil)
+	err := d.ask(http.MethodPut, address, platform.OperationChangeJSON{Status: platform.Failed}, nil)
 	if status := statusOf(err); status == http.StatusConflict || status == http.StatusUnprocessableEntity {
 		return nil // the operation has ended in the meantime
 	}

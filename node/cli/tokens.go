@@ -8,14 +8,11 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/util/cmdtree"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 const tokensPath = "/service/lwm2m-agent/tokens"
-
-type listedToken struct {
-	ID, Label, Last, Expires, Token string
-	Permissions                     []string
-}
 
 func init() { register(declareTokens) }
 
@@ -37,8 +34,8 @@ func declareTokens(p *people) command {
 }
 
 func (p *people) listTokens() error {
-	return printTable(p, tokensPath, "tokens", "TOKEN\tLABEL\tENDS WITH\tEXPIRES\tPERMISSIONS", all, func(t listedToken) []string {
-		return []string{t.ID, orNone(shown(t.Label)), t.Last, t.Expires, strings.Join(t.Permissions, " ")}
+	return printTable(p, tokensPath, "tokens", "TOKEN\tLABEL\tENDS WITH\tEXPIRES\tPERMISSIONS", all, func(t access.TokenJSON) []string {
+		return []string{t.ID, orNone(shown(t.Label)), t.Last, t.Expires.Format(time.RFC3339Nano), strings.Join(t.Permissions, " ")}
 	})
 }
 
@@ -46,18 +43,18 @@ func (p *people) addToken(days int) error {
 	if days < 1 {
 		return wrong("--days must be at least 1")
 	}
-	body := map[string]any{"label": p.arguments[0], "expires": string(platform.AppendTime(nil, time.Now().Add(time.Duration(days)*24*time.Hour)))}
+	body := api.NewToken{Label: p.arguments[0], Expires: string(platform.AppendTime(nil, time.Now().Add(time.Duration(days)*24*time.Hour)))}
 	if len(p.arguments) > 1 {
-		body["permissions"] = p.arguments[1:]
+		body.Permissions = p.arguments[1:]
 	}
-	var made listedToken
+	var made access.TokenJSON
 	if err := p.ask(http.MethodPost, tokensPath, body, &made); err != nil {
 		return err
 	}
 	if _, err := p.Out.Write([]byte(made.Token + "\n")); err != nil {
 		return err
 	}
-	return p.say("Token %s is valid until %s. Save it now, because it will not be shown again.", made.ID, made.Expires)
+	return p.say("Token %s is valid until %s. Save it now, because it will not be shown again.", made.ID, made.Expires.Format(time.RFC3339Nano))
 }
 
 func (p *people) removeToken() error {

@@ -11,6 +11,7 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/util/cmdtree"
 	"dormouse/node/api"
 	"dormouse/node/service/devicetypes"
@@ -75,17 +76,6 @@ series name, as in "T{instance}". To take the unit from the device's resource 57
 	}
 }
 
-type listedType struct {
-	ObjectID                   int
-	Version, Name, Origin      string
-	ResourceCount, MappedCount int
-	Resources                  []struct {
-		ID                            int
-		Name, Operations, Type, Units string
-		Mapping                       json.RawMessage
-	}
-}
-
 // describeOrigin converts the API's code for where an object definition comes from, such as BUILT_IN, into
 // display text.
 func describeOrigin(origin string) string {
@@ -99,8 +89,8 @@ func describeOrigin(origin string) string {
 }
 
 func (t *typesCommand) list() error {
-	return printTable(t.invocation, api.ProtocolsPath, "deviceProtocols", "OBJECT\tVERSION\tNAME\tFROM\tRESOURCES\tMAPPED", all, func(o listedType) []string {
-		return []string{strconv.Itoa(o.ObjectID), o.Version, shown(o.Name), describeOrigin(o.Origin), strconv.Itoa(o.ResourceCount), strconv.Itoa(o.MappedCount)}
+	return printTable(t.invocation, api.ProtocolsPath, "deviceProtocols", "OBJECT\tVERSION\tNAME\tFROM\tRESOURCES\tMAPPED", all, func(o devicetype.SummaryJSON) []string {
+		return []string{fmt.Sprint(o.Object), o.Version, shown(o.Name), describeOrigin(o.Origin), strconv.Itoa(o.ResourceCount), strconv.Itoa(o.MappedCount)}
 	})
 }
 
@@ -131,14 +121,14 @@ func (t *typesCommand) show() error {
 	if err != nil || t.json {
 		return t.printJSON(body, err)
 	}
-	var o listedType
+	var o devicetype.ProtocolJSON
 	if err := json.Unmarshal(body, &o); err != nil {
 		return fmt.Errorf("cannot read the server's response: %w", err)
 	}
-	fmt.Fprintf(t.Out, "%d %s %s, %s\n\n", o.ObjectID, shown(o.Name), o.Version, describeOrigin(o.Origin))
+	fmt.Fprintf(t.Out, "%d %s %s, %s\n\n", o.Object, shown(o.Name), o.Version, describeOrigin(o.Origin))
 	rows := [][]string{{"RESOURCE", "NAME", "ALLOWS", "TYPE", "UNIT", "BECOMES"}}
 	for _, r := range o.Resources {
-		rows = append(rows, []string{strconv.Itoa(r.ID), shown(r.Name), orNone(r.Operations), orNone(r.Type), orNone(shown(r.Units)), orNone(string(r.Mapping))})
+		rows = append(rows, []string{fmt.Sprint(r.ID), shown(r.Name), orNone(r.Operations), orNone(r.Type), orNone(shown(r.Units)), orNone(string(r.Mapping))})
 	}
 	return t.printRows(rows)
 }
@@ -151,25 +141,6 @@ func (inv *invocation) printJSON(body []byte, err error) error {
 	}
 	return err
 }
-
-// uploadedTypes is the API's response to the upload of an object definition file.
-type uploadedTypes struct {
-	DeviceProtocols []uploadedType
-	Remarks         []struct {
-		Line                   int
-		Object, Resource, Text string
-	}
-}
-
-// uploadedType describes the effect that uploading a definition file has on one LwM2M object.
-type uploadedType struct {
-	ObjectID                           int
-	Version, Name, Result, OtherObject string
-	Changes                            []definitionChange
-	UnusedMappings                     []int
-}
-
-type definitionChange struct{ Resource, Member, Old, New string }
 
 // isObjectID reports whether an argument of `dormouse types add` is an object ID, that is, a number
 // that is not also the name of an existing file.
@@ -224,7 +195,7 @@ func (t *typesCommand) addFile(name string, text []byte) error {
 	if err != nil {
 		return suggestFlagsInError(err)
 	}
-	var u uploadedTypes
+	var u api.UploadedProtocolsJSON
 	if err := json.Unmarshal(body, &u); err != nil {
 		return fmt.Errorf("cannot read the server's response: %w", err)
 	}
@@ -241,24 +212,24 @@ func (t *typesCommand) addFile(name string, text []byte) error {
 }
 
 // printUploadResult prints what happened to each object of a file. Remarks go to standard error.
-func (t *typesCommand) printUploadResult(file string, u *uploadedTypes) {
-	for _, o := range u.DeviceProtocols {
+func (t *typesCommand) printUploadResult(file string, u *api.UploadedProtocolsJSON) {
+	for _, o := range u.Protocols {
 		result := strings.ToLower(o.Result)
 		if t.dryRun && result != "unchanged" {
 			result = "would be " + result
 		}
-		fmt.Fprintf(t.Out, "%d %s %s: %s\n", o.ObjectID, shown(o.Name), o.Version, result)
+		fmt.Fprintf(t.Out, "%d %s %s: %s\n", o.Object, shown(o.Name), o.Version, result)
 		for _, c := range o.Changes {
 			fmt.Fprintf(t.Out, "  %s\n", describeChange(c.Resource, c.Member, c.Old, c.New))
 		}
 		if result == "created" {
-			_ = t.say("A definition alone turns no value into a measurement. To record the values of this object, run: dormouse types add %d --version %s", o.ObjectID, o.Version)
+			_ = t.say("A definition alone turns no value into a measurement. To record the values of this object, run: dormouse types add %d --version %s", o.Object, o.Version)
 		}
-		if o.OtherObject != "" {
-			_ = t.say("%s: the object ID %d is also used by a different object, named %s.", shown(file), o.ObjectID, strconv.Quote(o.OtherObject))
+		if o.Other != "" {
+			_ = t.say("%s: the object ID %d is also used by a different object, named %s.", shown(file), o.Object, strconv.Quote(o.Other))
 		}
-		for _, id := range o.UnusedMappings {
-			_ = t.say("%s: object %d no longer defines resource %d, but the mapping of that resource is kept.", shown(file), o.ObjectID, id)
+		for _, id := range o.Unused {
+			_ = t.say("%s: object %d no longer defines resource %d, but the mapping of that resource is kept.", shown(file), o.Object, id)
 		}
 	}
 	for _, r := range u.Remarks {

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/codec/model"
 	"dormouse/internal/domain/devicetype"
+	"dormouse/node/api"
 )
 
 // suggestFlagsInError rewrites the message of a 409 error about device types, so that it suggests this command's
@@ -24,23 +25,23 @@ func suggestFlagsInError(err error) error {
 // predictUpload corrects the server's dry-run response (the argument answer) for one object definition file.
 // In a real run, the command's earlier files would already be stored, but the server's dry run has not seen
 // them, so predictUpload adds their effect. It returns an error if a real run would reject the file.
-func (t *typesCommand) predictUpload(file []byte, answer *uploadedTypes) error {
+func (t *typesCommand) predictUpload(file []byte, answer *api.UploadedProtocolsJSON) error {
 	read, err := model.ReadDDF(file)
 	if err != nil {
 		return err
 	}
 	afterEarlierFiles := devicetype.NewSet(&devicetype.Uploads{Objects: t.planned}, nil).Plan(read.Objects)
 	var conflicts []string
-	for i := range answer.DeviceProtocols {
-		o := &answer.DeviceProtocols[i]
+	for i := range answer.Protocols {
+		o := &answer.Protocols[i]
 		for _, u := range afterEarlierFiles {
-			if int(u.Object.ID) == o.ObjectID && u.Object.Version.String() == o.Version {
-				o.applyEarlierFiles(&u)
+			if u.Object.ID == o.Object && u.Object.Version.String() == o.Version {
+				applyEarlierFiles(o, &u)
 			}
 		}
-		renamed := slices.ContainsFunc(o.Changes, func(c definitionChange) bool { return c.Resource == "" && c.Member == "name" })
-		if o.OtherObject != "" && (o.Result == "CREATED" || renamed) {
-			conflicts = append(conflicts, fmt.Sprintf("object %d is already defined as %q", o.ObjectID, o.OtherObject))
+		renamed := slices.ContainsFunc(o.Changes, func(c devicetype.Change) bool { return c.Resource == "" && c.Member == "name" })
+		if o.Other != "" && (o.Result == "CREATED" || renamed) {
+			conflicts = append(conflicts, fmt.Sprintf("object %d is already defined as %q", o.Object, o.Other))
 		}
 	}
 	if len(conflicts) > 0 && !t.replace {
@@ -54,15 +55,14 @@ func (t *typesCommand) predictUpload(file []byte, answer *uploadedTypes) error {
 // applyEarlierFiles corrects the server's dry-run result for one LwM2M object. The argument u is the locally computed
 // comparison of the object with the definitions in the command's earlier files, which the server has not
 // seen.
-func (o *uploadedType) applyEarlierFiles(u *devicetype.Upload) {
-	o.OtherObject = cmp.Or(o.OtherObject, u.Other)
+func applyEarlierFiles(o *devicetype.UploadJSON, u *devicetype.Upload) {
+	o.Other = cmp.Or(o.Other, u.Other)
 	if u.Stored == nil || u.Stored.Origin == devicetype.BuiltIn {
 		return
 	}
 	o.Result = "UNCHANGED"
-	o.Changes = nil
-	for _, c := range u.Changes {
+	o.Changes = u.Changes
+	if len(u.Changes) > 0 {
 		o.Result = "CHANGED"
-		o.Changes = append(o.Changes, definitionChange(c))
 	}
 }

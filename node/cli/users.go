@@ -1,9 +1,7 @@
 package cli
 
 import (
-	"encoding/json"
 	"net/http"
-	"slices"
 	"strings"
 
 	"dormouse/codec/platform"
@@ -46,7 +44,7 @@ Commands that set a password read it from standard input.`,
 // users is their address.
 func (p *people) users() (string, error) {
 	if p.tenant == "" {
-		var current struct{ Name string }
+		var current platform.CurrentTenant
 		if err := p.ask(http.MethodGet, platform.CurrentTenantPath, nil, &current); err != nil {
 			return "", err
 		}
@@ -63,23 +61,13 @@ func (p *people) user() (string, error) {
 	return platform.UserAddress(p.tenant, p.arguments[0]), nil
 }
 
-type listedUser struct {
-	UserName, Email string
-	Enabled         bool
-	SingleSignOn    *struct{} // nil for a user with a password
-	DeviceGroups    []string  // nil if the user is not limited to device groups
-	Groups          struct {
-		References []struct{ Group struct{ Name string } }
-	}
-}
-
 func (p *people) listUsers() error {
 	path, err := p.users()
 	if err != nil {
 		return err
 	}
 	describeGroups := p.newGroupDescriber()
-	return printTable(p, path, platform.UsersList, "USER\tROLES\tSTATE\tEMAIL", all, func(u listedUser) []string {
+	return printTable(p, path, platform.UsersList, "USER\tROLES\tSTATE\tEMAIL", all, func(u platform.User) []string {
 		var roles []string
 		for _, r := range u.Groups.References {
 			roles = append(roles, r.Group.Name)
@@ -92,7 +80,7 @@ func (p *people) listUsers() error {
 		if u.DeviceGroups != nil {
 			rights += ", limited to " + describeGroups(u.DeviceGroups)
 		}
-		return []string{shown(u.UserName), rights, state, orNone(shown(u.Email))}
+		return []string{shown(u.Name), rights, state, orNone(shown(u.Email))}
 	})
 }
 
@@ -101,19 +89,19 @@ func (p *people) addUser(groups []string) error {
 	if err != nil {
 		return err
 	}
-	body := map[string]any{"userName": p.arguments[0], "accessRoles": p.arguments[1:]}
-	var wanted []string
+	body := platform.UserChange{Name: &p.arguments[0], AccessRoles: p.arguments[1:]}
 	if len(groups) > 0 {
-		if wanted, err = p.findGroupIDs(groups); err != nil {
+		wanted, err := p.findGroupIDs(groups)
+		if err != nil {
 			return err
 		}
-		body["deviceGroups"] = wanted
+		body.DeviceGroups = &wanted
 	}
 	password, err := p.password()
 	if err != nil {
 		return err
 	}
-	body["password"] = password
+	body.Password = &password
 	if err := p.ask(http.MethodPost, path, body, nil); err != nil {
 		return err
 	}
@@ -121,21 +109,20 @@ func (p *people) addUser(groups []string) error {
 	return p.say("The user %s/%s was created, and can now log in.", shown(p.tenant), shown(p.arguments[0]))
 }
 
-// change sends some members of a user.
-func (p *people) change(members map[string]any, done string) error {
+// change updates the user that the first argument names, and prints the message done.
+func (p *people) change(c platform.UserChange, done string) error {
 	path, err := p.user()
 	if err != nil {
 		return err
 	}
-	if err := p.ask(http.MethodPut, path, members, &json.RawMessage{}); err != nil {
+	if err := p.ask(http.MethodPut, path, c, nil); err != nil {
 		return err
 	}
 	return p.say(done, shown(p.arguments[0]))
 }
 
 func (p *people) setRoles() error {
-	roles := slices.Clone(p.arguments[1:])
-	return p.change(map[string]any{"accessRoles": append([]string{}, roles...)}, "The roles of the user %s were replaced.")
+	return p.change(platform.UserChange{AccessRoles: p.arguments[1:]}, "The roles of the user %s were replaced.")
 }
 
 func (p *people) enable(on bool) error {
@@ -143,7 +130,7 @@ func (p *people) enable(on bool) error {
 	if !on {
 		done = "The user %s is disabled, and can no longer log in."
 	}
-	return p.change(map[string]any{"enabled": on}, done)
+	return p.change(platform.UserChange{Enabled: &on}, done)
 }
 
 func (p *people) setPassword() error {
@@ -151,7 +138,7 @@ func (p *people) setPassword() error {
 	if err != nil {
 		return err
 	}
-	if err := p.change(map[string]any{"password": password}, "The password of the user %s was changed."); err != nil {
+	if err := p.change(platform.UserChange{Password: &password}, "The password of the user %s was changed."); err != nil {
 		return err
 	}
 	p.told(password)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"dormouse/codec/platform"
 	"dormouse/node/client"
 	"dormouse/node/view/groupedit"
 )
@@ -34,7 +35,7 @@ func (p *people) scopeUser(groups []string, all, none bool) error {
 	if err != nil {
 		return err
 	}
-	var user listedUser
+	var user platform.User
 	if all || none || len(groups) > 0 {
 		var wanted []string // nil removes the limit
 		if !all {
@@ -42,7 +43,7 @@ func (p *people) scopeUser(groups []string, all, none bool) error {
 				return err
 			}
 		}
-		err = p.ask(http.MethodPut, path, map[string]any{"deviceGroups": wanted}, &user)
+		err = p.ask(http.MethodPut, path, platform.UserChange{DeviceGroups: &wanted}, &user)
 	} else {
 		err = p.ask(http.MethodGet, path, nil, &user)
 	}
@@ -50,9 +51,9 @@ func (p *people) scopeUser(groups []string, all, none bool) error {
 		return err
 	}
 	if user.DeviceGroups == nil {
-		return p.say("The user %s sees all devices of the tenant.", shown(user.UserName))
+		return p.say("The user %s sees all devices of the tenant.", shown(user.Name))
 	}
-	return p.say("The user %s is limited to %s.", shown(user.UserName), p.newGroupDescriber()(user.DeviceGroups))
+	return p.say("The user %s is limited to %s.", shown(user.Name), p.newGroupDescriber()(user.DeviceGroups))
 }
 
 // inTenant is a transport that makes its requests in the given tenant.

@@ -1,7 +1,6 @@
 package configfiles
 
 import (
-	"cmp"
 	"maps"
 	"net/http"
 	"net/url"
@@ -43,11 +42,11 @@ func checkGroupRemoval(s *session, stored *item) (reason string, err error) {
 	if reason := x.uses[id.String()]; reason != "" {
 		return reason, nil
 	}
-	type child struct{ ManagedObject struct{ ID string } }
+
 	for _, relation := range []string{"childAssets", "childDevices", "childAdditions"} {
 		query := url.Values{"withChildren": {"false"}, "withParents": {"false"}}
-		for c, err := range client.List[child](s.ctx, s.Client, objectPath(id)+"/"+relation, platform.ReferencesList, query) {
-			member, _ := ids.ParseObject(c.ManagedObject.ID)
+		for c, err := range client.List[platform.ReferenceTo[platform.Source]](s.ctx, s.Client, objectPath(id)+"/"+relation, platform.ReferencesList, query) {
+			member, _ := ids.ParseObject(c.Object.ID)
 			switch below := (place{id, x.tree[member].Name}); {
 			case err != nil:
 				return "", s.explain(err)
@@ -70,13 +69,16 @@ var (
 // findGroupUses returns, by group ID, what will still refer to a group after the plan has been applied.
 func (s *session) findGroupUses() (map[string]string, error) {
 	result, checkErr := s.check(api.ConfigRequest{Kind: "groups", Remove: true})
-	dynamic, err := s.list(platform.ObjectsPath, platform.ManagedObjects, url.Values{"fragmentType": {"c8y_DeviceQueryString"}})
+	query := url.Values{"fragmentType": {"c8y_DeviceQueryString"}}
 	uses := map[string]string{}
 	maps.Copy(uses, result.InUse)
-	for _, g := range dynamic {
-		calls := groupFunction.FindAllString(textOf(g["c8y_DeviceQueryString"]), -1)
+	for g, err := range client.List[client.Device](s.ctx, s.Client, platform.ObjectsPath, platform.ManagedObjects, query) {
+		if err != nil {
+			return uses, s.explain(err)
+		}
+		calls := groupFunction.FindAllString(g.GroupQuery, -1)
 		for _, id := range number.FindAllString(strings.Join(calls, ""), -1) {
-			uses[id] = "the dynamic group " + textOf(g["name"]) + " names it"
+			uses[id] = "the dynamic group " + g.Name + " names it"
 		}
 	}
 	for _, name := range sortedKeys(s.remaining) {
@@ -90,5 +92,5 @@ func (s *session) findGroupUses() (map[string]string, error) {
 			}
 		}
 	}
-	return uses, cmp.Or(checkErr, err)
+	return uses, checkErr
 }

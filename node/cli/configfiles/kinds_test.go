@@ -39,13 +39,13 @@ func TestTheTableKnowsEveryField(t *testing.T) {
 
 func TestEveryStandardDefinitionSurvives(t *testing.T) {
 	for _, o := range model.Core().Objects() {
-		var shown shownType
+		var shown devicetype.ProtocolJSON
 		p := devicetype.NewSet(&devicetype.Uploads{Objects: []*model.Object{o}}, nil).Protocol(o.ID, o.Version)
 		if err := json.Unmarshal(devicetype.AppendProtocol(nil, p, time.Time{}, time.Time{}), &shown); err != nil {
 			t.Fatal(err)
 		}
 		key := devicetype.KeyOf(o)
-		if got, err := selectDefinition(formatDefinitions(shown.definition(key)), key); err != nil || !reflect.DeepEqual(got, o) {
+		if got, err := selectDefinition(formatDefinitions(parseDefinition(&shown, key)), key); err != nil || !reflect.DeepEqual(got, o) {
 			t.Errorf("%s has changed: %v", key, err)
 		}
 	}

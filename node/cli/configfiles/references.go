@@ -63,7 +63,7 @@ func (t *translator) convert(field, text string) string {
 		t.groups = append(t.groups, group)
 		return group.String()
 	}
-	var found struct{ ManagedObject struct{ ID string } }
+	var found platform.ExternalIDJSON
 	err := t.s.get(platform.ExternalIDAddress(platform.Serial, text), &found)
 	if statusOf(err) == http.StatusNotFound {
 		err = invalid(field, "the server has no device with the endpoint name %q; add the device first", text)
@@ -72,7 +72,7 @@ func (t *translator) convert(field, text string) string {
 		}
 	}
 	t.err = cmp.Or(t.err, err)
-	return found.ManagedObject.ID
+	return found.Object.ID
 }
 
 func (t *translator) findName(field, text string) string {

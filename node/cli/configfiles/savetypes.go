@@ -50,7 +50,7 @@ func saveTypes(s *session, changes []*change) error {
 
 func (s *session) changeMappings(changes []devicetypes.MappingChange) error {
 	for batch := range batches(changes) {
-		if err := s.send(http.MethodPost, devicetypes.MappingsPath, object{"mappings": batch}); err != nil {
+		if err := s.send(http.MethodPost, devicetypes.MappingsPath, devicetypes.MappingChanges{Mappings: batch}); err != nil {
 			return err
 		}
 	}

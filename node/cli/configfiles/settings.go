@@ -8,6 +8,8 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/codec/model"
+	"dormouse/codec/platform"
+	"dormouse/node/api"
 	"dormouse/node/service/settings"
 )
 
@@ -42,10 +44,10 @@ func prepareDefaults(_ *session, wanted, _ *item) error {
 }
 
 func saveDefaults(s *session, wanted, stored *item) error {
-	changed := object{}
+	changed := platform.Members{}
 	for _, name := range strings.Fields(wanted.kind.fields) {
 		if !equal(wanted.get(name), stored.get(name)) {
-			changed[name] = wanted.get(name)
+			changed[name] = encode(wanted.get(name))
 		}
 	}
 	return s.send(http.MethodPut, wanted.kind.path, changed)
@@ -56,11 +58,11 @@ func newCommandsBody(text string) object {
 }
 
 func loadCommands(s *session, k *kind) ([]object, error) {
-	var shown struct{ Text string }
-	if err := s.get(k.path, &shown); err != nil || shown.Text == "" {
+	shown := api.CommandText{Text: new("")}
+	if err := s.get(k.path, &shown); err != nil || *shown.Text == "" {
 		return nil, err
 	}
-	return []object{newCommandsBody(shown.Text)}, nil
+	return []object{newCommandsBody(*shown.Text)}, nil
 }
 
 // hideInCommands names each variable after the visible text of its command. If variables were numbered by their
@@ -177,5 +179,5 @@ func (s *session) checkUnambiguous(wanted, stored *item, redacted []string) erro
 }
 
 func saveCommands(s *session, wanted, _ *item) error {
-	return s.send(http.MethodPut, wanted.kind.path, object{"text": textOf(wanted.request["text"])})
+	return s.send(http.MethodPut, wanted.kind.path, api.CommandText{Text: new(textOf(wanted.request["text"]))})
 }

@@ -20,31 +20,18 @@ import (
 // fromRegistry is the value of the field "definition" that selects an object of the built-in OMA registry.
 const fromRegistry = "registry"
 
-// shownType is a device type as the API shows it.
-type shownType struct {
-	Name, Description, URN, LwM2MVersion, Origin string
-	MultipleInstances, Mandatory                 bool
-	Resources                                    []struct {
-		ID                                                uint16
-		Name, Operations, Type, Range, Units, Description string
-		MultipleInstances, Mandatory                      bool
-		Mapping                                           json.RawMessage
-		MappingOrigin, MappingVersion                     string
-	}
-}
-
-// definition converts the type back to its definition. The server shows only valid values.
-func (t *shownType) definition(key devicetype.Key) *model.Object {
+// parseDefinition converts a device type back to its definition. The server shows only valid values.
+func parseDefinition(t *devicetype.ProtocolJSON, key devicetype.Key) *model.Object {
 	o := &model.Object{
 		ID: key.Object, Version: key.Version, Name: t.Name, URN: t.URN, Description: t.Description,
-		Multiple: t.MultipleInstances, Mandatory: t.Mandatory,
+		Multiple: t.Multiple, Mandatory: t.Mandatory,
 	}
 	o.LwM2MVersion, _ = lwm2m.ParseVersion(t.LwM2MVersion)
 	for _, r := range t.Resources {
 		operations, _ := model.ParseOperations(r.Operations)
 		dataType, _ := lwm2m.ParseKind(r.Type)
 		o.Resources = append(o.Resources, model.Resource{
-			ID: r.ID, Name: r.Name, Operations: operations, Multiple: r.MultipleInstances, Mandatory: r.Mandatory,
+			ID: r.ID, Name: r.Name, Operations: operations, Multiple: r.Multiple, Mandatory: r.Mandatory,
 			Type: dataType, Range: r.Range, Units: r.Units, Description: r.Description,
 		})
 	}
@@ -96,18 +83,18 @@ func newTypeBody(key devicetype.Key, own *model.Object, mappings object) object 
 // loadTypes returns the types for which the tenant has a definition or mappings of its own.
 func loadTypes(s *session, k *kind) (bodies []object, err error) {
 	summaries, err := s.list(k.path, k.list, nil)
-	shown := map[devicetype.Key]*shownType{}
+	shown := map[devicetype.Key]*devicetype.ProtocolJSON{}
 	for _, summary := range summaries {
 		key, _ := keyOf(summary) // the server shows only valid values
-		t := new(shownType)
+		t := new(devicetype.ProtocolJSON)
 		if err := s.get(typePath(summary), t); err != nil {
 			return nil, err
 		}
 		shown[key] = t
 		if t.Origin == devicetype.BuiltIn.String() {
-			s.builtIn[key] = t.definition(key)
+			s.builtIn[key] = parseDefinition(t, key)
 		} else {
-			s.definitions[key] = t.definition(key)
+			s.definitions[key] = parseDefinition(t, key)
 		}
 	}
 	for key, t := range shown {

@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/content"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
+	"dormouse/codec/platform"
 )
 
 // device holds the facts about the device under test that are collected before the first case runs. The OMA
@@ -17,7 +18,7 @@ import (
 type device struct {
 	server       Server
 	options      Options
-	registration Registration
+	registration platform.Registration
 	version      lwm2m.Version
 
 	account  string       // the device's instance of the Server object, such as "/1/0"

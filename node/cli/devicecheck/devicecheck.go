@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/platform"
 	"dormouse/codec/trace"
 )
 
 // Server gives the test cases access to the device through the LwM2M server. The server must be
 // recording the device's messages.
 type Server interface {
-	Registration() (Registration, error)
+	Registration() (platform.Registration, error)
 	// Run executes one command on the device. If ctx is done first, Run cancels the command and returns
 	// an Answer whose Ended field is false.
 	Run(ctx context.Context, command string) (Answer, error)
@@ -22,29 +23,20 @@ type Server interface {
 	Messages(n int) ([]trace.Explained, error)
 }
 
-// Registration contains the fields of the fragment c8y_LwM2MRegistration that the test cases need.
-type Registration struct {
-	Registered   bool
-	Version      string `json:"lwm2mVersion"`
-	SecurityMode string
-	QueueMode    bool
-	RootPath     string
-	Formats      []lwm2m.Format `json:"contentFormats"`
-	Objects      []string
-	Observations []struct{ Paths []string }
-}
-
 // Answer is the result of one command, taken from the command's entry in the operation's
 // dormouse_Results fragment.
 type Answer struct {
-	Operation string `json:"-"`
-	Ended     bool   `json:"-"`
+	Operation string
+	Ended     bool
 	Code      string // the CoAP response code; "" if there was no response, in which case Error explains why
 	Error     string
-	Values    struct { // set for a raw CoAP request
-		ContentFormat *lwm2m.Format
-		PayloadHex    string
-	}
+	Values    RawResponse
+}
+
+// RawResponse holds the values in the result of a raw CoAP request.
+type RawResponse struct {
+	ContentFormat *lwm2m.Format
+	PayloadHex    string
 }
 
 // Options selects the test cases to run, and sets their timeouts.

@@ -13,6 +13,7 @@ import (
 
 	simulated "dormouse/bench/device"
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
 )
 
@@ -142,7 +143,7 @@ func TestEffects(t *testing.T) {
 		}
 	})
 	withDevice(t, "the user's observation stays", simulated.Options{}, func(t *testing.T, s *memoryServer) {
-		s.registration.Observations = []struct{ Paths []string }{{[]string{"/3/0/0"}}}
+		s.registration.Observations = []platform.Observation{{Paths: []string{"/3/0/0"}}}
 		s.run(everything(303))
 		if all := strings.Join(s.commands, "\n"); strings.Contains(all, "/3/0/0") {
 			t.Error(all)

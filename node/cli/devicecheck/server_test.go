@@ -19,6 +19,7 @@ import (
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
+	"dormouse/codec/platform"
 	attribute "dormouse/codec/query"
 	"dormouse/codec/trace"
 	"dormouse/internal/testkit/seedtest"
@@ -29,7 +30,7 @@ import (
 type memoryServer struct {
 	t            *testing.T
 	device       *simulated.Client
-	registration Registration
+	registration platform.Registration
 	book         *trace.Book
 	client       *exchange.Client
 	mids         exchange.MIDs
@@ -91,7 +92,7 @@ func (s *memoryServer) must(err error) {
 	}
 }
 
-func (s *memoryServer) Registration() (Registration, error) { return s.registration, nil }
+func (s *memoryServer) Registration() (platform.Registration, error) { return s.registration, nil }
 
 func (s *memoryServer) Messages(n int) (log []trace.Explained, err error) {
 	s.catchUp()
@@ -225,7 +226,7 @@ func (s *memoryServer) serve(m *coap.Message) {
 	if m.Path() == "rd" {
 		list, err := link.ParseObjects(m.Payload)
 		s.must(err)
-		s.registration = Registration{Registered: true, Version: s.device.Version().String(), RootPath: list.Root, Formats: list.Formats}
+		s.registration = platform.Registration{Registered: true, Version: s.device.Version().String(), RootPath: list.Root, Formats: list.Formats}
 		if s.registration.QueueMode = slices.Contains(m.Queries(), "Q"); s.secure {
 			s.registration.SecurityMode = "PSK"
 		}
