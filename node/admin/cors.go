@@ -36,7 +36,7 @@ func (s *site) allowOrigin(w http.ResponseWriter, origin string) {
 		h.Set("Access-Control-Allow-Origin", origin)
 		h.Add("Vary", "Origin")
 	}
-	h.Set("Access-Control-Expose-Headers", "Location, Retry-After, "+ignoredHeader+", "+api.MaxPageSizeHeader)
+	h.Set("Access-Control-Expose-Headers", "ETag, Location, Retry-After, "+ignoredHeader+", "+api.MaxPageSizeHeader)
 }
 
 // answerPreflight responds to a CORS preflight request and returns true. If r is not a preflight

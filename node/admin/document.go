@@ -94,6 +94,7 @@ func (r *route) operation(c components, sharedParameters tree) tree {
 	if parameters := r.describeParameters(sharedParameters); len(parameters) > 0 {
 		o["parameters"] = parameters
 	}
+	r.describeVersioning(o)
 	content := tree{}
 	for media, form := range r.form {
 		content[media] = tree{"schema": form}

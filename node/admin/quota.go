@@ -80,11 +80,8 @@ func (s *site) doWithinQuota(res resource, m *route, w http.ResponseWriter, r *h
 	case m.form != nil:
 		return s.uploadWithinQuota(m, w, r)
 	}
-	body, err := readBody(w, r)
-	if err == nil { // the handler reads the body again, already decompressed
-		r.Body = io.NopCloser(bytes.NewReader(body))
-		r.Header.Del("Content-Encoding")
-	} else if !errors.Is(err, api.ErrMediaType) { // for ErrMediaType nothing was read, and the handler may not need a body
+	body, err := bufferBody(w, r)
+	if err != nil {
 		return answer{}, err
 	}
 	room, err := s.storage.Reserve(r.Context(), callerOf(r).Tenant, int64(len(body))+recordOverhead)
@@ -95,6 +92,19 @@ func (s *site) doWithinQuota(res resource, m *route, w http.ResponseWriter, r *h
 		return answer{}, err
 	}
 	return s.do(m, w, r)
+}
+
+// bufferBody reads the body of a request, and leaves it in memory for the handler, already decompressed.
+func bufferBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
+	body, err := readBody(w, r)
+	if errors.Is(err, api.ErrMediaType) { // nothing was read, and the handler may not need a body
+		return nil, nil
+	}
+	if err == nil {
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		r.Header.Del("Content-Encoding")
+	}
+	return body, err
 }
 
 // allowedWhenFull reports whether a request is allowed even though the tenant's storage quota is used up. The

@@ -156,7 +156,7 @@ func (s *site) serve(res resource, w http.ResponseWriter, r *http.Request) {
 		s.refuse(w, r, res.area, api.ErrNotAcceptable)
 		return
 	}
-	a, err := s.doWithinQuota(res, m, w, r)
+	a, err := s.doConditionally(res, m, w, r)
 	if err = cmp.Or(err, a.refusal); err != nil {
 		s.refuse(w, r, res.area, err)
 		return

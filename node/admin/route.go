@@ -51,6 +51,8 @@ type route struct {
 
 	purpose access.Purpose // of the login
 
+	version *versioning // set for the routes of editableResources
+
 	// onlyItsMethod is for a POST whose path could also name an item. Other methods reach that item.
 	onlyItsMethod bool
 
@@ -97,6 +99,7 @@ func (s *site) mount(mux *http.ServeMux, sets []RouteSet) {
 			s.add(&r)
 		}
 	}
+	s.markEditable()
 	for path, res := range s.table {
 		if path == "/" {
 			mux.Handle(path, s.orNothing(res))

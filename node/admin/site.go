@@ -11,6 +11,7 @@ import (
 
 	"dormouse/codec/model"
 	"dormouse/node/api"
+	"dormouse/node/core/claims"
 	"dormouse/node/service/coverage"
 	"dormouse/node/service/groups"
 )
@@ -70,6 +71,8 @@ type Options struct {
 	Retention api.Retention
 	// Storage holds tenants to their quota of stored bytes; nil: nothing is counted.
 	Storage api.Storage
+	// Claims locks editable resources while they are changed. If it is nil, they are locked only on this node.
+	Claims *claims.Service
 	// Routes are the routes of further features, such as BulkOperationRoutes.
 	Routes []RouteSet
 	// Ready lists what must be well for the node to serve; nil: nothing. It
@@ -115,6 +118,9 @@ func (o Options) withDefaults() Options {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
+	if o.Claims == nil {
+		o.Claims = claims.New(nil)
+	}
 	if o.Bulk == nil {
 		o.Bulk = func(string) api.Bulk { return noBulk{} }
 	}
@@ -148,6 +154,7 @@ type site struct {
 	decoders       api.Decoders
 	retention      api.Retention
 	storage        api.Storage
+	claims         *claims.Service
 	pages          bool // there is a web interface
 	anyHost        bool
 	proxied        bool
@@ -173,7 +180,7 @@ func newSite(o Options) (*site, *http.ServeMux) {
 		backend: o.Backend, access: o.Access, cluster: o.Cluster, bulk: o.Bulk, reported: o.Telemetry, retention: o.Retention, postOperations: o.PostOperations, protocols: o.Protocols, decoders: o.Decoders, anyHost: o.AnyHost, proxied: o.Proxied,
 		logger: o.Logger, timeout: o.Timeout, ready: o.Ready, partlyReady: o.PartlyReady, inFlight: make(chan struct{}, o.InFlight),
 		model: o.Model, files: make(chan struct{}, maxFiles), table: map[string]resource{}, storage: o.Storage, profiles: o.Profiles, doctor: o.Doctor,
-		coverage: o.Coverage, cancelJob: o.CancelJob, groups: o.Groups,
+		coverage: o.Coverage, cancelJob: o.CancelJob, groups: o.Groups, claims: o.Claims,
 	}
 	mux := http.NewServeMux()
 	if o.BulkOperations != nil {

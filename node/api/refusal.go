@@ -41,6 +41,7 @@ var (
 	ErrMethod        = errors.New("backend: method not allowed")
 	ErrNotAcceptable = errors.New("backend: not acceptable")
 	ErrMediaType     = errors.New("backend: unsupported media type")
+	ErrPrecondition  = errors.New("backend: the resource does not match If-Match")
 	ErrMisdirected   = errors.New("backend: this node does not accept requests for that host name")
 )
 
@@ -102,6 +103,7 @@ var verdicts = []Verdict{
 	{"forbidden", ErrForbidden, http.StatusForbidden, "The request is forbidden.", ""},
 	{"method", ErrMethod, http.StatusMethodNotAllowed, "The HTTP method is not allowed for this URL.", ""},
 	{"not acceptable", ErrNotAcceptable, http.StatusNotAcceptable, "The response is available only as application/json, which the Accept header must allow.", ""},
+	{"precondition", ErrPrecondition, http.StatusPreconditionFailed, "Nothing was changed, because the resource has been edited since you read it. Read it again, and repeat your change with the new ETag.", ""},
 	{"too large", ErrTooLarge, http.StatusRequestEntityTooLarge, "The request body is too large.", ""},
 	{"media type", ErrMediaType, http.StatusUnsupportedMediaType, "The request body must have the Content-Type application/json.", ""},
 	{"misdirected", ErrMisdirected, http.StatusMisdirectedRequest, "This node does not accept requests for the requested host name.", ""},

@@ -3,8 +3,8 @@
 // compared and changed.
 //
 // Claims are never stored. Each node keeps its own claims in memory, and registers them in the memory of the system
-// group's leader, where the other nodes find them. A node relies on its own memory alone while that leader is
-// unreachable, and below format level 8, where the leader may not know these calls.
+// group's leader, where the other nodes find them. A node relies on its own memory alone below format level 8, where
+// the leader may not know these calls. It does the same while the leader is unreachable, except for a required lock.
 package claims
 
 import (
@@ -28,6 +28,9 @@ type Service struct {
 
 	own    *submissionTable // the submissions that this node has received
 	shared *submissionTable // those of all nodes, while this node leads the system group
+
+	turns  owner.KeyLocks[string] // the locks of this node's requests
+	leases leaseTable             // those of all nodes, while this node leads the system group
 }
 
 // New returns the service of a node. If group is nil, the service knows no other nodes.

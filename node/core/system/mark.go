@@ -41,7 +41,7 @@ const (
 // own changes on this node. After one second it gives up without an error, because the change is
 // committed in any case.
 func (g *Group) Await(ctx context.Context, m Mark) {
-	AwaitLocal(ctx, func() bool { return g.hasReached(m) })
+	AwaitLocal(ctx, func() bool { return g.HasReached(m) })
 }
 
 // AwaitLocal waits for up to one second until a change has been replicated to this node. It polls the
@@ -54,8 +54,8 @@ func AwaitLocal(ctx context.Context, arrived func() bool) {
 	}
 }
 
-// hasReached reports whether this node's replica contains all audit entries that m identifies.
-func (g *Group) hasReached(m Mark) bool {
+// HasReached reports whether this node's replica contains all audit entries that m identifies.
+func (g *Group) HasReached(m Mark) bool {
 	for tenant, id := range m {
 		if last, _, err := g.Edge(tenant, true); err != nil || last.ID < id {
 			return false

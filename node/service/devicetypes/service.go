@@ -75,6 +75,7 @@ func (s *Service) InForce(tenant string) ([]api.DeviceProtocol, error) {
 // Protocol returns the tenant's device type for the given object and version, or api.ErrNotFound.
 // It implements api.Protocols.
 func (s *Service) Protocol(tenant string, object uint16, v lwm2m.Version) (api.DeviceProtocol, error) {
+	s.invalidateCache() // an edit starts from this result, so it must include what another node has just stored
 	p, err := find(s.Set(access.Stored(tenant)), object, v)
 	if err != nil {
 		return api.DeviceProtocol{}, err

@@ -2,6 +2,7 @@ package web
 
 import (
 	"net/http"
+	"strings"
 	"sync"
 )
 
@@ -26,11 +27,21 @@ func isChange(r *http.Request) bool {
 	return r.Method == http.MethodPut || r.Method == http.MethodDelete
 }
 
-// addCondition sets If-Match on a request that changes a resource which the page has read.
+// resourceAt returns the key of a path in byPath. The versions of a device type share their path.
+func resourceAt(path string, r *http.Request) string {
+	return path + "?" + r.URL.Query().Get("version")
+}
+
+// addCondition sets If-Match on a request that changes a resource which the page has read, or a mapping of a device
+// type that it has read.
 func (t *entityTags) addCondition(r *http.Request) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if tag := t.byPath[r.URL.Path]; tag != "" && isChange(r) {
+	tag := t.byPath[resourceAt(r.URL.Path, r)]
+	if deviceType, _, isMapping := strings.Cut(r.URL.Path, "/resources/"); isMapping {
+		tag = t.byPath[resourceAt(deviceType, r)]
+	}
+	if tag != "" && isChange(r) {
 		r.Header.Set("If-Match", tag)
 	}
 }
@@ -44,11 +55,11 @@ func (t *entityTags) note(r *http.Request, response *responseBuffer) {
 	case isChange(r):
 		t.written = true
 		t.byPath = nil // the change may have altered the other resources too
-	case r.Method == http.MethodGet && !t.isFrozen && t.byPath[r.URL.Path] == "":
+	case r.Method == http.MethodGet && !t.isFrozen && t.byPath[resourceAt(r.URL.Path, r)] == "":
 		if t.byPath == nil {
 			t.byPath = map[string]string{}
 		}
-		t.byPath[r.URL.Path] = response.header.Get("ETag")
+		t.byPath[resourceAt(r.URL.Path, r)] = response.header.Get("ETag")
 	}
 }
 
