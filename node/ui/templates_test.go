@@ -73,6 +73,9 @@ func TestTemplates(t *testing.T) {
 		}
 	}
 	for file, text := range readFiles(t, ".go") {
+		if strings.HasSuffix(file, "_test.go") { // a test may define templates of its own
+			continue
+		}
 		for _, m := range shown.FindAllStringSubmatch(text, -1) {
 			checkUse(file, m[1])
 		}

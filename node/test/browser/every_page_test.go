@@ -2,7 +2,6 @@ package browser
 
 import (
 	"fmt"
-	"html"
 	"io"
 	"net/http"
 	"net/http/cookiejar"
@@ -64,9 +63,6 @@ func TestEveryPage(t *testing.T) {
 		pages = append(pages, page)
 	}
 	pages = slices.DeleteFunc(pages, func(page string) bool { return !only.MatchString(page) })
-	for _, page := range pages {
-		plain.checkFingerprint(t, page)
-	}
 	const windows = 2 // a test has as many processors
 	for i := range windows {
 		t.Run(fmt.Sprintf("window %d", i+1), func(t *testing.T) {
@@ -163,29 +159,6 @@ func (r *plainReader) whole(t *testing.T, page string) bool {
 		t.Errorf("%s has no h1 without scripts", page)
 	}
 	return true
-}
-
-var (
-	pageFingerprint = regexp.MustCompile(`data-fingerprint="(\w+)"`)
-	streamAddress   = regexp.MustCompile(`data-address="([^"]+)"`)
-)
-
-// checkFingerprint checks that a page has the same fingerprint when its event stream loads it again. Otherwise the page
-// would always offer a reload. The check is repeated, because the devices of the town really do change.
-func (r *plainReader) checkFingerprint(t *testing.T, page string) {
-	t.Helper()
-	waitFor(t, patience, func() error {
-		body := r.text(t, page)
-		first := pageFingerprint.FindString(body)
-		if first == "" { // the page has no live parts
-			return nil
-		}
-		again := r.text(t, html.UnescapeString(streamAddress.FindStringSubmatch(body)[1]))
-		if second := pageFingerprint.FindString(again); second != first {
-			return fmt.Errorf("%s has %s, and then %s", page, first, second)
-		}
-		return nil
-	})
 }
 
 // look opens a page and judges it. Its errors name the page.

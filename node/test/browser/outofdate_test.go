@@ -103,28 +103,6 @@ func TestOpenDevicePagesFollowTheirDevices(t *testing.T) {
 	w.picture("device-header-phone")
 }
 
-const reloadOffer = "Parts of this page may be out of date."
-
-// TestOpenPageOffersAReload changes fixed content of a page: the list of cleared alarms, which no stream refreshes.
-func TestOpenPageOffersAReload(t *testing.T) {
-	t.Parallel()
-	n := start(t)
-	alarm := fields{"source": fields{"id": n.absentDevice(t, "pump")}, "type": "dry", "text": "dry", "severity": "MINOR", "time": time.Now()}
-	dry := platform.AlarmsPath + "/" + n.store(t, http.MethodPost, platform.AlarmsPath, alarm)
-	w := open(t, n, desktop)
-	w.signIn("admin", apptest.AdminPassword)
-	w.visit("/ui/alarms?status=CLEARED")
-	n.store(t, http.MethodPut, dry, fields{"status": "CLEARED"})
-	// A return to the tab starts a new stream, whose first check does not depend on the speed of the machine.
-	ask[bool](w, `document.dispatchEvent(new Event("visibilitychange"))`)
-	w.see(reloadOffer)
-	w.see("Partly live, node")
-	w.inspectInPlace("reload-offer")
-	w.press("Reload")
-	w.see("pump: dry")
-	w.lacks(reloadOffer)
-}
-
 func TestOpenPagesFollowTheNamesAndStatesOfDevices(t *testing.T) {
 	t.Parallel()
 	n := start(t)

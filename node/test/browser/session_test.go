@@ -34,13 +34,6 @@ func (n *node) endSessions(t *testing.T, user string) {
 	}
 }
 
-func (n *node) checkSignedIn(t *testing.T, user string) error {
-	if len(n.sessions(t, user)) == 0 {
-		return errors.New(user + " has no session")
-	}
-	return nil
-}
-
 // withoutScripts switches off the scripts of all pages that the window opens from now on.
 func (w *window) withoutScripts() *window {
 	w.do(chromedp.Func(func(ctx context.Context, at *chromedp.Target) error {
@@ -68,7 +61,7 @@ func (w *window) inspectInPlace(name string) {
 	w.checkOpenPage()
 }
 
-// signInAgain fills in the dialog, or the page of a kept form.
+// signInAgain fills in the dialog, or the sign-in page.
 func (w *window) signInAgain(name, password string) {
 	w.t.Helper()
 	w.until("the question", `document.getElementById("signin-name")?.checkVisibility()`)
@@ -114,52 +107,31 @@ func TestEndedSessionAsksInPlace(t *testing.T) {
 	waitFor(t, patience, func() error { _, err := n.Expect(200, "GET", "/tenant/tenants/kept", ""); return err })
 }
 
-func TestEndedSessionKeepsTheFormWithoutScripts(t *testing.T) {
+func TestEndedSessionWithoutScripts(t *testing.T) {
 	t.Parallel()
-	n := startWithBob(t)
+	n := start(t)
 	w := open(t, n, desktop).withoutScripts()
 	w.signIn("admin", apptest.AdminPassword)
 	w.visit("/ui/me")
 	w.fill("Time zone", "Asia/Tokyo")
 	n.endSessions(t, "admin")
 	w.press("Save")
-	w.see("What you typed is kept")
-	w.expected("401")
-	w.signInAgain("bob", bobPassword)
-	w.see("The form was filled in by management/admin")
-	w.see("Send the form as management/bob")
+	w.see("the form was not carried out")
 	w.signInAgain("admin", apptest.AdminPassword)
-	w.press("Send the form")
-	w.until("the zone", `location.pathname === "/ui/me" && document.getElementById("zone").value === "Asia/Tokyo"`)
-
-	w.visit("/ui/firmware/new?name=meter&version=2")
-	file := filepath.Join(t.TempDir(), "image.bin")
-	if err := os.WriteFile(file, make([]byte, 3<<20), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	w.do(chromedp.SetUploadFiles(chromedp.CSS("input[type=file]"), []string{file}))
-	n.endSessions(t, "admin")
-	ask[bool](w, `document.querySelector("form.firmware button").click(), true`)
-	w.see("you have to choose the file again")
-	w.expected("401")
-	w.signInAgain("admin", apptest.AdminPassword)
-	w.press("Back to the form")
-	w.see("Choose the file again")
-	w.expected("422")
-	w.until("the version", `document.querySelector("[name=version]").value === "2"`)
+	w.until("the unchanged zone", `location.pathname === "/ui/me" && document.getElementById("zone").value !== "Asia/Tokyo"`)
 }
 
-// A form that arrives before the page has noticed anything is kept too.
 func TestFormOfAnEarlierSession(t *testing.T) {
 	t.Parallel()
 	w := open(t, start(t), desktop)
 	w.signIn("admin", apptest.AdminPassword)
 	w.visit("/ui/me")
-	ask[bool](w, `document.getElementById("zone").form.proof.value = "old", document.getElementById("zone").form.elements["signed-in-as"].value = "acme/ann", true`)
+	w.fill("Time zone", "Asia/Tokyo")
+	ask[bool](w, `document.getElementById("zone").form.proof.value = "old", true`)
 	w.press("Save")
-	w.see("The form was filled in by acme/ann")
+	w.see("The form was opened in an earlier session")
 	w.expected("403")
-	w.inspectInPlace("kept-form")
+	w.until("the typed zone", `document.getElementById("zone").value === "Asia/Tokyo"`)
 }
 
 // Back leads to a page that answered a posted form.

@@ -2,7 +2,6 @@ package browser
 
 import (
 	"bufio"
-	"context"
 	"encoding/json"
 	"net/http"
 	"os"
@@ -10,10 +9,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-
-	"github.com/chromedp/cdproto/cdp"
-	"github.com/chromedp/cdproto/page"
-	"github.com/chromedp/chromedp"
 
 	"dormouse/node/api/access"
 	"dormouse/node/app/apptest"
@@ -211,37 +206,4 @@ func TestSingleSignOnKeepsTheForm(t *testing.T) {
 	w.inspectInPlace("session-dialog-sso")
 	w.press("Use single sign-on")
 	w.until("the page to go on", `!document.querySelector("dialog") && document.querySelector("[name=company]").value === "Kept Ltd"`)
-
-	plain := open(t, n, desktop).withoutScripts()
-	plain.singleSignOn()
-	plain.enterAccount("u-1")
-	plain.see("Time zone")
-	plain.fill("Time zone", "Asia/Tokyo")
-	n.endSessions(t, "bo@example.com")
-	plain.press("Save")
-	plain.see("Your session has ended")
-	plain.expected("401")
-	plain.lacks("Password")
-	plain.press("Use single sign-on")
-	waitFor(t, patience, func() error { return n.checkSignedIn(t, "bo@example.com") })
-	plain.continueUntil("You are signed in again")
-	plain.press("Send the form")
-	plain.until("the zone", `location.pathname === "/ui/me" && document.getElementById("zone").value === "Asia/Tokyo"`)
-}
-
-// continueUntil presses Continue until the other tab's cookie has arrived.
-func (w *window) continueUntil(text string) {
-	w.t.Helper()
-	w.do(chromedp.Func(func(ctx context.Context, at *chromedp.Target) error {
-		_, err := cdp.Call(ctx, at, page.BringToFront, cdp.Empty{})
-		return err
-	}))
-	for range 10 {
-		ask[bool](w, `document.body.dataset.old = "", true`)
-		w.press("Continue")
-		if w.until("the next page", `!("old" in document.body.dataset)`); strings.Contains(w.text(), text) {
-			return
-		}
-	}
-	w.see(text)
 }

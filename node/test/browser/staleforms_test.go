@@ -4,6 +4,7 @@ import (
 	"html"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -12,21 +13,28 @@ import (
 	"dormouse/node/service/dataout/mail"
 )
 
+var (
+	inputField    = regexp.MustCompile(`<input [^>]*name="([^"]+)" value="([^"]*)"`)
+	selectField   = regexp.MustCompile(`<select [^>]*name="([^"]+)"(.*?)</select>`)
+	optionOfField = regexp.MustCompile(`<option value="([^"]*)"( selected)?`)
+)
+
 // openTrackedForm returns the fields of a page's form as a browser would post them if nothing were edited.
 func (r *plainReader) openTrackedForm(t *testing.T, page, do string) url.Values {
 	t.Helper()
-	form := r.openForm(t, page)
-	_, rest, _ := strings.Cut(r.text(t, page), `name="do" value="`+do+`"`)
-	_, rest, _ = strings.Cut(rest, `name="shown" value="`)
-	value, _, _ := strings.Cut(rest, `"`)
-	form.Set("do", do)
-	form.Set("shown", html.UnescapeString(value))
-	shown, err := url.ParseQuery(form.Get("shown"))
-	if err != nil || len(shown) == 0 {
-		t.Fatalf("the form of %s has the values %v: %v", page, shown, err)
+	_, rest, found := strings.Cut(r.text(t, page), `data-edit="`+do)
+	if !found {
+		t.Fatalf("%s has no form that edits with the action %s", page, do)
 	}
-	for name := range shown {
-		form.Set(name, shown.Get(name))
+	rest, _, _ = strings.Cut(rest, "</form>")
+	form := url.Values{}
+	for _, m := range inputField.FindAllStringSubmatch(rest, -1) {
+		form.Set(m[1], html.UnescapeString(m[2]))
+	}
+	for _, m := range selectField.FindAllStringSubmatch(rest, -1) {
+		options := optionOfField.FindAllStringSubmatch(m[2], -1)
+		selected := slices.IndexFunc(options, func(option []string) bool { return option[2] != "" })
+		form.Set(m[1], options[max(selected, 0)][1])
 	}
 	return form
 }
@@ -51,15 +59,15 @@ func TestSavingAReportKeepsAChangeMadeMeanwhile(t *testing.T) {
 
 	form = r.openTrackedForm(t, page, "save")
 	n.store(t, http.MethodPut, mail.ReportsPath+"/monthly", fields{"query": query + "&rollover=1000"})
-	r.submit(t, page, form, http.StatusUnprocessableEntity, "“Devices” has been emptied", "unit", "m3")
+	r.submit(t, page, form, http.StatusConflict, "cleared “Devices”", "unit", "m3")
 
 	form = r.openTrackedForm(t, page, "save")
 	n.store(t, http.MethodPut, mail.ReportsPath+"/monthly", fields{"to": []string{"third@example.com"}})
-	r.submit(t, page, form, http.StatusUnprocessableEntity, "changed to “third@example.com”", "to", "mine@example.com")
+	r.submit(t, page, form, http.StatusConflict, "changed this to “third@example.com”", "to", "mine@example.com")
 
 	form = r.openTrackedForm(t, page, "save")
 	n.store(t, http.MethodPut, mail.ReportsPath+"/monthly", fields{"type": "alarms", "query": "severity=MAJOR"})
-	r.submit(t, page, form, http.StatusUnprocessableEntity, "type has been changed")
+	r.submit(t, page, form, http.StatusConflict, "removed or replaced")
 	if n.readJSON(t, mail.ReportsPath+"/monthly", &stored); stored.Query != "severity=MAJOR" {
 		t.Errorf("the form for another type has stored %+v", stored)
 	}
@@ -78,10 +86,7 @@ func TestSavingAttributesKeepsAChangeMadeMeanwhile(t *testing.T) {
 		"dormouse_Attributes": fields{"address": "Road 1", "customer": "009999", "floor": "third"},
 		"c8y_Position":        fields{"lat": 53.5, "lng": 9.9},
 	})
-	rejected := r.submit(t, page, form, http.StatusUnprocessableEntity, `name="attr-floor" value="third"`, "newName", "#")
-	if !strings.Contains(rejected, "attr-customer=004711&attr-floor=third") {
-		t.Errorf("the form does not remember the values with which its fields were first shown: %s", rejected)
-	}
+	r.submit(t, page, form, http.StatusUnprocessableEntity, `name="attr-floor" value="third"`, "newName", "#")
 	r.submit(t, page, form, http.StatusOK, "Saved", "newName", "", "attr-address", "Road 1a")
 	r.submit(t, page, position, http.StatusOK, "Saved")
 	stored := n.expect(t, http.StatusOK, http.MethodGet, object, "")
@@ -89,12 +94,12 @@ func TestSavingAttributesKeepsAChangeMadeMeanwhile(t *testing.T) {
 		t.Errorf("the form has stored %s", stored)
 	}
 
-	r.submit(t, page, form, http.StatusUnprocessableEntity, "changed to “009999”", "attr-customer", "000001")
+	r.submit(t, page, form, http.StatusConflict, "changed this to “009999”", "attr-customer", "000001")
 	position = r.openTrackedForm(t, page, "position")
 	n.store(t, http.MethodPut, object, fields{"c8y_Position": fields{"lat": 53.5, "lng": 10.1}})
-	again := r.submit(t, page, position, http.StatusUnprocessableEntity, "“Longitude” has been changed to “10.1”", "latitude", "53.6")
-	if !strings.Contains(again, `value="latitude=53.5&longitude=10.1"`) || strings.Contains(again, "53.6") {
-		t.Errorf("after a conflict, the form does not show the stored position: %s", again)
+	again := r.submit(t, page, position, http.StatusConflict, "changed “Longitude” to “10.1”", "latitude", "53.6")
+	if !strings.Contains(again, `value="53.6"`) {
+		t.Errorf("after a conflict, the form has lost the input: %s", again)
 	}
 	r.submit(t, page, position, http.StatusOK, "Saved", "longitude", "10.1")
 }

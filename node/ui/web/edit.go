@@ -219,7 +219,7 @@ func editForm(forms []*htmlForm, name string) *htmlForm {
 // loadForms returns the forms that the page at an address has now.
 func (v *Visit) loadForms(address string) ([]*htmlForm, error) {
 	load := new(pageLoad)
-	_, err := v.Site.requestPage(context.WithValue(v.Context(), pageLoadKey{}, load), v.Request, v.User, cmp.Or(address, Root))
+	err := v.Site.requestPage(context.WithValue(v.Context(), pageLoadKey{}, load), v.Request, v.User, cmp.Or(address, Root))
 	if err == nil && load.failure != nil {
 		err = load.failure
 	}

@@ -247,6 +247,9 @@ func oneLine(text string) string { return strings.Join(strings.Fields(text), " "
 // postedForm returns the form that most likely has posted the given fields, or nil. The rows of a table often have
 // forms with the same action, which differ only in their hidden fields.
 func postedForm(forms []*htmlForm, posted url.Values) (best *htmlForm) {
+	if posted.Has(versionField) {
+		return editForm(forms, decodeVersion(posted.Get(versionField)).form)
+	}
 	bestScore := 0
 	for _, f := range forms {
 		score := 0

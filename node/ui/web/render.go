@@ -68,9 +68,6 @@ type Frame struct {
 	// forStream is true if the page is rendered for an event stream. Relative times are then left empty, so
 	// that the passing of time does not count as a change. The browser fills them in.
 	forStream bool
-
-	output      bytes.Buffer // the page as far as it has been rendered
-	fingerprint string       // the result of Fingerprint
 }
 
 // NewFrame returns the frame for a page's data, without a user or a menu. Its live parts are rendered
@@ -174,9 +171,6 @@ func (s *Site) Render(w http.ResponseWriter, v *Visit, shown View) {
 	h := w.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	h.Set("Content-Length", strconv.Itoa(len(page)))
-	if f.fingerprint != "" {
-		h.Set(fingerprintHeader, f.fingerprint)
-	}
 	h.Set("Vary", "HX-Request")
 	if shown.HasMap {
 		s.allowMapImages(h)
@@ -196,9 +190,9 @@ func (s *Site) Render(w http.ResponseWriter, v *Visit, shown View) {
 func (f *Frame) render(name string) ([]byte, error) {
 	v := f.visit
 	execute := func() ([]byte, error) {
-		f.output.Reset()
-		err := f.templates.ExecuteTemplate(&f.output, name, f)
-		return f.output.Bytes(), err
+		var page bytes.Buffer
+		err := f.templates.ExecuteTemplate(&page, name, f)
+		return page.Bytes(), err
 	}
 	page, err := execute()
 	isRejected := f.Posted && v.FormError != nil && v.User != nil

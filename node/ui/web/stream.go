@@ -62,8 +62,6 @@ type Stream struct {
 	pausedUntil time.Time // an expensive page renders no live part before this time; see IsDue
 	isPaused    bool      // IsDue has kept the page from being loaded
 
-	nextCheck time.Time // when checkFixedContent is due
-
 	Initial map[string]string // the live parts when the stream began, which are those that the browser has
 }
 
@@ -185,7 +183,7 @@ func (p *Stream) takePresent() (ids []string, isChanged bool) {
 }
 
 // serveStream handles GET /ui/events?for=ADDRESS. It renders that page repeatedly, and sends the live parts
-// that changed as server-sent events. If the browser passes the page's "fingerprint", it also checks the fixed content.
+// that changed as server-sent events.
 func (s *Site) serveStream(w http.ResponseWriter, r *http.Request) {
 	address := LocalAddress(r.URL.Query().Get("for"))
 	if address == "" {
@@ -207,10 +205,6 @@ func (s *Site) serveStream(w http.ResponseWriter, r *http.Request) {
 	out := http.NewResponseController(w)
 	w.Header().Set("Content-Type", "text/event-stream")
 	p := &Stream{site: s, sent: map[string]string{}}
-	wantsFingerprints := r.URL.Query().Has("fingerprint")
-	if r.URL.Query().Get("fingerprint") != "" { // otherwise the browser needs its first one at once
-		p.nextCheck = time.Now().Add(firstCheckDelay)
-	}
 	s.awaitNewSession(r)
 	var lastEvent, nextRefresh time.Time
 	sentUnavailable := false
@@ -256,12 +250,6 @@ func (s *Site) serveStream(w http.ResponseWriter, r *http.Request) {
 				return
 			}
 		}
-		if wantsFingerprints && p.isCheckDue() {
-			fingerprint := p.checkFixedContent(ctx, r, address)
-			if ctx.Err() != nil || sendEvent(w, out, "fingerprint", fingerprint) != nil {
-				return
-			}
-		}
 		if !timing.Sleep(ctx, min(time.Until(nextRefresh), heartbeatInterval)) {
 			return
 		}
@@ -281,17 +269,17 @@ func (p *Stream) refresh(ctx context.Context, r *http.Request, address string) e
 		return err
 	}
 	p.user = &principal
-	_, err = p.site.requestPage(context.WithValue(ctx, streamKey{}, p), r, p.user, address)
-	return err
+	return p.site.requestPage(context.WithValue(ctx, streamKey{}, p), r, p.user, address)
 }
 
-// requestPage requests a page on behalf of the user who has sent r, and returns the header of the response.
-func (s *Site) requestPage(ctx context.Context, r *http.Request, user *access.Principal, address string) (http.Header, error) {
+// requestPage requests a page on behalf of the user who has sent r, and discards the response. Render
+// hands the result to the stream or the pageLoad in ctx.
+func (s *Site) requestPage(ctx context.Context, r *http.Request, user *access.Principal, address string) error {
 	ctx, cancel := context.WithTimeout(api.As(context.WithValue(ctx, backgroundUserKey{}, user), user), PageTimeout)
 	defer cancel()
 	pageRequest, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
-		return nil, fmt.Errorf("ui: cannot create the request for a page: %w", err)
+		return fmt.Errorf("ui: cannot create the request for a page: %w", err)
 	}
 	pageRequest.Host = r.Host
 	pageRequest.RemoteAddr = r.RemoteAddr
@@ -300,11 +288,10 @@ func (s *Site) requestPage(ctx context.Context, r *http.Request, user *access.Pr
 	maps.DeleteFunc(pageRequest.Header, func(name string, _ []string) bool { return strings.HasPrefix(name, "Hx-") })
 	pageRequest.URL, err = url.ParseRequestURI(address)
 	if err != nil {
-		return nil, fmt.Errorf("ui: cannot parse the address of a page: %w", err)
+		return fmt.Errorf("ui: cannot parse the address of a page: %w", err)
 	}
-	response := &responseBuffer{header: http.Header{}}
-	s.mux.ServeHTTP(response, pageRequest)
-	return response.header, nil
+	s.mux.ServeHTTP(&responseBuffer{header: http.Header{}}, pageRequest)
+	return nil
 }
 
 // sendEvent writes one server-sent event. The browser has 30 s to accept it.

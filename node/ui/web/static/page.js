@@ -132,8 +132,7 @@
     const main = byID("main");
     const address = main && main.dataset.address;
     if (!main || !address || document.hidden || streamEnded) return;
-    const offer = byID("changed-page");
-    const to = "/ui/events?for=" + encodeURIComponent(address) + (offer ? "&fingerprint=" + offer.dataset.fingerprint : "");
+    const to = "/ui/events?for=" + encodeURIComponent(address);
     if (stream && stream.url.endsWith(to) && stream.readyState !== EventSource.CLOSED) return;
     closeStream();
     stream = new EventSource(to);
@@ -145,7 +144,6 @@
       noteEvent("");
     });
     stream.addEventListener("present", (e) => markDepartedRows(new Set(JSON.parse(e.data))));
-    stream.addEventListener("fingerprint", (e) => compareFingerprint(JSON.parse(e.data)));
     stream.addEventListener("failing", (e) => noteEvent(JSON.parse(e.data)));
     stream.addEventListener("open", () => showUnavailable(false));
     stream.addEventListener("unavailable", (e) => showUnavailable(JSON.parse(e.data)));
@@ -174,24 +172,6 @@
         note.textContent = "This row has left the list, and may be out of date.";
       }
     }
-  }
-
-  /**
-   * compareFingerprint offers a reload if the content outside the live parts has changed; see fingerprint.go.
-   * The offer floats above the page, so that nothing moves under the pointer.
-   * @param {string} current the fingerprint that the page would have now, or "" if the node cannot load all of it
-   */
-  function compareFingerprint(current) {
-    const offer = byID("changed-page");
-    if (!offer) return;
-    offer.dataset.expected ||= offer.dataset.fingerprint || current;
-    if (current && current === offer.dataset.expected) {
-      offer.replaceChildren();
-    } else if (!offer.hasChildNodes()) {
-      const reload = Object.assign(document.createElement("a"), { href: "", textContent: "Reload" });
-      offer.append("Parts of this page may be out of date. ", reload);
-    }
-    showStreamStatus();
   }
 
   /**
@@ -266,11 +246,9 @@
     if (!at || !lastEventTime) return;
     const late = streamEnded || document.querySelector("#failing, #unavailable") !== null || Date.now() - lastEventTime > 5000;
     const hasLiveParts = document.querySelector("main [data-live]") !== null;
-    const hasChanged = byID("changed-page")?.hasChildNodes() ?? false;
-    const live = hasChanged ? "Partly live, " : "Live, ";
-    const text = late ? "Not live since " + timeOfDay(lastEventTime) : (hasLiveParts ? live : "") + at.dataset.node;
+    const text = late ? "Not live since " + timeOfDay(lastEventTime) : (hasLiveParts ? "Live, " : "") + at.dataset.node;
     const said = at.firstElementChild;
-    at.classList.toggle("off", late || hasChanged);
+    at.classList.toggle("off", late);
     if (said && said.textContent !== text) said.textContent = text;
   }
 
