@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/util/human"
 	"dormouse/node/api"
+	"dormouse/node/view"
 )
 
 // disconnectionPhrases continue a sentence whose subject is a device that the server has no way to reach.
@@ -36,13 +37,7 @@ func (inv *invocation) showConnection(id ids.Object) error {
 }
 
 func printConnection(out io.Writer, c *platform.Connection) {
-	transport := string(c.Transport)
-	if c.ConnectionID != nil && *c.ConnectionID {
-		transport += " with Connection ID"
-	} else if c.ConnectionID != nil {
-		transport += " without Connection ID"
-	}
-	fmt.Fprintf(out, "transport: %q\n", transport)
+	fmt.Fprintf(out, "transport: %q\n", view.DescribeTransport(c))
 	if phrase := disconnectionPhrases[c.Disconnected]; phrase != "" {
 		fmt.Fprintf(out, "connection: %q\n", "The device "+phrase+".")
 	}

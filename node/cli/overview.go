@@ -15,6 +15,7 @@ import (
 	"dormouse/internal/util/cmdtree"
 	"dormouse/internal/util/human"
 	"dormouse/node/api"
+	"dormouse/node/view"
 )
 
 func init() { register(declareOverview) }
@@ -38,12 +39,6 @@ var stateWords = map[string]string{"alwaysOn": "always on", "neverSeen": "never 
 // traitWords maps search keywords, such as "fw", to display text, such as "firmware". The overview uses it to
 // show what the devices with the same problem have in common.
 var traitWords = map[string]string{"cell": "radio cell", "fw": "firmware", "hw": "hardware"}
-
-// causeWords maps the API's cause codes for rejected devices to display text.
-var causeWords = map[string]string{
-	"ended_key": "ended key", "wrong_key": "wrong key", "no_key": "the key was removed", "plain_coap": "connected without DTLS",
-	"bootstrap_plain": "bootstrap without DTLS", "bootstrap_secure": "bootstrap with DTLS", "bootstrap_closed": "bootstrap is closed",
-}
 
 // overview prints the counts of devices, operations and alarms, and tables of problems and alarms.
 func (inv *invocation) overview(asJSON bool) error {
@@ -140,7 +135,7 @@ func (inv *invocation) printProblems(problems []api.Problem) error {
 	rows := [][]string{{"DEVICES", "PROBLEM", "IN COMMON", "PUT ASIDE BY", "FILTER"}}
 	for _, g := range problems {
 		kind := string(g.Kind)
-		common := cmp.Or(causeWords[g.Cause], g.Cause)
+		common := cmp.Or(view.RejectionCauses[g.Cause].Title, g.Cause)
 		asideBy := ""
 		if g.Kind == triage.Unlisted {
 			kind = "rejected, never connected"

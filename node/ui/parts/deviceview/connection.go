@@ -5,6 +5,7 @@ import (
 	"dormouse/internal/util/human"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
+	"dormouse/node/view"
 )
 
 // connectionView says how a device connects.
@@ -20,18 +21,13 @@ func newConnectionView(c *platform.Connection) *connectionView {
 	if c == nil {
 		return nil
 	}
-	view := &connectionView{Transport: string(c.Transport), IsTLS: c.Transport == platform.TransportTLS}
-	if c.ConnectionID != nil && *c.ConnectionID {
-		view.Transport += " with Connection ID"
-	} else if c.ConnectionID != nil {
-		view.Transport += " without Connection ID"
-	}
+	shown := &connectionView{Transport: view.DescribeTransport(c), IsTLS: c.Transport == platform.TransportTLS}
 	if h := c.Handshakes; h != nil {
-		view.IsMostlyFull = h.MostlyFull
-		view.Handshakes = words.Number(int64(h.Full)) + " full and " + words.Count(int64(h.Resumed), "resumed handshake") +
+		shown.IsMostlyFull = h.MostlyFull
+		shown.Handshakes = words.Number(int64(h.Full)) + " full and " + words.Count(int64(h.Resumed), "resumed handshake") +
 			" in the last " + human.OneOrMany(int64(h.WakeUps), "wake-up", words.Count(int64(h.WakeUps), "wake-up"))
 	}
-	return view
+	return shown
 }
 
 var disconnectionHeadlines = map[platform.Disconnection]string{

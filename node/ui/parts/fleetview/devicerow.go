@@ -8,6 +8,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
+	"dormouse/node/view"
 )
 
 // DeviceRow is a device as a list shows it.
@@ -98,11 +99,11 @@ func NewStateCell(d *api.FoundDevice, c words.Clock) StateCell {
 		}
 	}
 	if d.Refused != "" {
-		r.Says = []web.Phrase{{Before: "rejected: " + RejectionCauses[d.Refused].Title}}
+		r.Says = []web.Phrase{{Before: "rejected: " + view.RejectionCauses[d.Refused].Title}}
 	}
 	if d.Refused != "" && d.State == "asleep" || d.Refused == "revoked" && web.IsInTime(d.State) {
 		r.State = web.RefusedLook
-		r.Says = []web.Phrase{{Before: RejectionCauses[d.Refused].Title}}
+		r.Says = []web.Phrase{{Before: view.RejectionCauses[d.Refused].Title}}
 	}
 	return r
 }

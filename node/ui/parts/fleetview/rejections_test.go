@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"dormouse/internal/domain/search"
+	"dormouse/node/view"
 )
 
 func TestNearMiss(t *testing.T) {
@@ -23,7 +24,7 @@ func TestNearMiss(t *testing.T) {
 
 func TestEveryCauseHasWords(t *testing.T) {
 	for _, cause := range search.AllCauses {
-		if RejectionCauses[cause].Text == "" {
+		if view.RejectionCauses[cause].Text == "" {
 			t.Errorf("the overview has no words for the refusal %s", cause)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
+	"dormouse/node/view"
 )
 
 // DeviceProblemRow describes devices that are late or lost, or that were rejected for one reason, and links to
@@ -21,7 +22,7 @@ func DeviceProblemRow(p *api.Problem) ProblemRow {
 	}
 	switch {
 	case p.Cause != "":
-		says := RejectionCauses[p.Cause]
+		says := view.RejectionCauses[p.Cause]
 		r.State = web.OperationLooks["FAILED"]
 		r.Title = "rejected: " + cmp.Or(says.Title, p.Cause)
 		r.Text = says.Text
