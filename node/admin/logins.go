@@ -50,7 +50,10 @@ type policyChange struct {
 }
 
 var (
-	factorSchema        = schemaOf[login.FactorStatus]("SecondFactor", notes{"required": "Whether the tenant's login policy requires it."})
+	factorSchema = schemaOf[login.FactorStatus]("SecondFactor", notes{
+		"required":    "Whether the tenant's login policy requires it.",
+		"lockedUntil": "Present while wrong passwords or codes block the user, at least from one address.",
+	})
 	enrolmentSchema     = schemaOf[login.Enrolment]("SecondFactorSecret", notes{"uri": "The content of the QR code for an authenticator app."})
 	factorProofSchema   = schemaOf[login.FactorConfirmation]("SecondFactorConfirmation", nil)
 	recoveryCodesSchema = schemaOf[login.RecoveryCodes]("RecoveryCodes", notes{"recoveryCodes": "Each works once. They are not shown again."})

@@ -44,8 +44,15 @@ func (s *Service) Factor(by *access.Principal, name string) (FactorStatus, error
 	if err != nil {
 		return FactorStatus{}, err
 	}
+	until, err := s.lockedUntil(tenant, name)
+	if err != nil {
+		return FactorStatus{}, err
+	}
 	policy, err := s.LoginPolicy(tenant)
-	return FactorStatus{Enrolled: f.IsEnrolled(), Since: f.Enrolled, RecoveryCodes: len(f.Recovery), Required: policy.RequireSecondFactor}, err
+	return FactorStatus{
+		Enrolled: f.IsEnrolled(), Since: f.Enrolled, RecoveryCodes: len(f.Recovery), Required: policy.RequireSecondFactor,
+		LockedUntil: until,
+	}, err
 }
 
 // mayChangeOwnFactor returns an error unless the caller is a person who has logged in with a password.

@@ -45,6 +45,8 @@ type FactorStatus struct {
 	Since         time.Time `json:"since,omitzero"`
 	RecoveryCodes int       `json:"recoveryCodesLeft"`
 	Required      bool      `json:"required"`
+	// LockedUntil is set while failed logins block the user, at least from one address.
+	LockedUntil time.Time `json:"lockedUntil,omitzero"`
 }
 
 // Enrolment is what an authenticator app needs.

@@ -25,6 +25,7 @@ func (s *Service) proveUser(ctx context.Context, l *access.Login, from netip.Add
 	// Before what is remembered is looked at: else that could be guessed for nothing.
 	if a.subject = access.Name(l.Home, l.User); s.remembers(s.known, s.known.From(l.Home, l.User, from)) {
 		a.subject = access.Pair(l.Home, l.User, from)
+		a.isFamiliar = true
 	}
 	if err := a.admit(); err != nil {
 		return access.User{}, err
@@ -52,6 +53,8 @@ type attempt struct {
 	proof    access.Proof
 	subject  access.Subject // that it counts for
 	shared   access.Count   // what the cluster knew of it before
+
+	isFamiliar bool // the subject is the user at an address from which they have logged in
 }
 
 // begin counts the attempt as failed before it is looked at: many at once are no more
@@ -103,6 +106,9 @@ func (a *attempt) end(ctx context.Context, ok bool, err error) {
 	case !ok && count.Until.After(a.shared.Until):
 		a.countFailure(a.user.Tenant, a.user.Name, func(f *failures) { f.Locks++ })
 		a.share(ctx, a.subject, count, a.o.Now())
+		if a.isFamiliar {
+			a.share(ctx, addressMark(a.user.Tenant, a.user.Name), count, a.o.Now())
+		}
 	}
 }
 

@@ -1,6 +1,9 @@
 package login
 
 import (
+	"errors"
+	"time"
+
 	"dormouse/codec/wire"
 	"dormouse/node/api/access"
 )
@@ -42,4 +45,24 @@ func (a *attempt) admit() error {
 		a.limiter.Forget(a.subject)
 	}
 	return a.checkLock(a.subject, a.shared, now)
+}
+
+// addressMark is the subject of the lock record that repeats a user's latest lock at a familiar address, whose own key
+// cannot be found without that address. It locks nobody.
+func addressMark(tenant, user string) access.Subject { return access.Name(tenant, user+"/address") }
+
+// lockedUntil returns when the last of a user's locks ends, or the zero time if failed logins do not block the user.
+func (s *Service) lockedUntil(tenant, user string) (until time.Time, err error) {
+	for _, subject := range []access.Subject{access.Name(tenant, user), codeSubject(tenant, user), addressMark(tenant, user)} {
+		a := attempt{Service: s, user: &access.User{Tenant: tenant, Name: user}, subject: subject}
+		err = a.admit()
+		lock, isLocked := errors.AsType[*access.Throttled](err)
+		if !isLocked && err != nil {
+			return time.Time{}, err
+		}
+		if isLocked && s.o.Now().Add(lock.After).After(until) {
+			until = s.o.Now().Add(lock.After)
+		}
+	}
+	return until, nil
 }

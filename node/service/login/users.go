@@ -218,27 +218,40 @@ func (c *change) replaceUser(before, u *access.User, activity string) error {
 	return c.saveUser(u, activity, before)
 }
 
-// keepAdmin refuses to take away the last platform-admin who can log in with a password;
-// after is nil where he is removed.
+// keepAdmin refuses to take away the last platform-admin who can log in with a password, and keeps the users of
+// another tenant from taking away its last administrator. The argument after is nil if the user is removed.
 func (c *change) keepAdmin(before, after *access.User) error {
-	if !admits(before) || after != nil && admits(after) {
+	qualifies := admits
+	reason := "the last platform-admin who can log in with a password"
+	if before.Tenant != access.Management {
+		if c.By.Home != before.Tenant { // a platform-admin can appoint another one
+			return nil
+		}
+		qualifies = managesUsers
+		reason = "the tenant's only administrator. Give another user the role tenant-admin first"
+	}
+	if !qualifies(before) || after != nil && qualifies(after) {
 		return nil
 	}
 	another := false
-	err := c.Scan(wire.ClassUser, access.UsersOf(access.Management), nil, false, func(key, value []byte) (bool, error) {
-		name := access.UserOfKey(access.Management, key)
-		u, err := access.ParseUser(access.Management, name, value)
-		another = err == nil && name != before.Name && admits(&u)
+	err := c.Scan(wire.ClassUser, access.UsersOf(before.Tenant), nil, false, func(key, value []byte) (bool, error) {
+		name := access.UserOfKey(before.Tenant, key)
+		u, err := access.ParseUser(before.Tenant, name, value)
+		another = err == nil && name != before.Name && qualifies(&u)
 		return !another, err
 	})
 	if err == nil && !another {
-		err = api.Refuse(api.ErrConflict, "This change is not allowed because %s is the last platform-admin who can log in with a password.", before.Name)
+		err = api.Refuse(api.ErrConflict, "This change is not allowed because %s is %s.", before.Name, reason)
 	}
 	return err
 }
 
 func admits(u *access.User) bool {
 	return u.Tenant == access.Management && u.Enabled && u.Hash != "" && u.Roles&access.RolePlatformAdmin != 0
+}
+
+func managesUsers(u *access.User) bool {
+	return u.Enabled && access.Allows(u.Roles, access.UserAdmin) && u.Scope == access.DeviceScope{}
 }
 
 // RemoveUser removes a user and his tokens.
