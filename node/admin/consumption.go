@@ -76,6 +76,8 @@ var consumptionParameters = []parameter{
 		description: "For by=group: the ID of the group whose subgroups get rows. By default, the topmost groups get rows."},
 	{name: "sumPeriods", schema: tree{"type": "boolean"},
 		description: "Give each device or group one row for the whole range, instead of one row for each period."},
+	{name: "withTotals", schema: tree{"type": "boolean", "default": true},
+		description: "For an export with by=group: end the file with the rows that belong to no group, such as (total)."},
 	{name: "withReadings", schema: tree{"type": "boolean"},
 		description: "For kind=total and by=device: add each meter's first and last reading. sumPeriods then defaults to " +
 			"true, and period to day unless the range consists of whole months."},

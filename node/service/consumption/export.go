@@ -67,7 +67,7 @@ func (s *Service) export(ctx context.Context, w io.Writer, q Query, format strin
 	if q.ByGroup {
 		f.header = groupColumns
 		err = c.groupRows(ctx, f.addGroupRow)
-		if err == nil {
+		if err == nil && !q.OmitsTotals {
 			err = c.summaryRows(f.addGroupRow)
 		}
 	} else {

@@ -35,6 +35,7 @@ type Query struct {
 	SumPeriods bool       // one row for the whole range instead of each period
 
 	WithReadings bool // add the first and the last reading of a total to each row
+	OmitsTotals  bool // an export by group has only the rows of the groups
 	RedactsURLs  bool // an export hides the credentials in URLs, which attributes may contain
 
 	mayWait bool // fail with ErrAwaited if a meter has yet to upload readings of the range
@@ -114,6 +115,7 @@ func (p *parser) withoutRange() Query {
 		Parent:     p.id("parent", "group"),
 		SumPeriods: p.either("sumPeriods", "true", "false") == "true",
 	}
+	q.OmitsTotals = p.either("withTotals", "true", "false") == "false"
 	q.WithReadings = p.either("withReadings", "true", "false") == "true"
 	if q.WithReadings {
 		q.SumPeriods = p.text("sumPeriods") != "false"

@@ -125,6 +125,7 @@ func TestGroupsCountEachDeviceOnce(t *testing.T) {
 		}
 	}
 	wantEnd("", ",South,2026-10-25,480,l,0,1,0,1,0\r\n"+total)
+	wantEnd("&withTotals=false", ",South,2026-10-25,480,l,0,1,0,1,0\r\n")
 	wantEnd("&parent=1", "\r\n,(directly in North),2026-10-25,500,l,0,2,1,0,1\r\n"+total)
 	delete(memberOf, g)
 	wantEnd("&sumPeriods=true", "\r\n,(in no group),2026-10-25,,l,0,1,0,0,1\r\n"+total)

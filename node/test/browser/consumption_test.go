@@ -68,7 +68,7 @@ func TestConsumptionOnAPhone(t *testing.T) {
 	w.press("Harbour")
 	w.see("Water use of 3 devices in Harbour")
 	file := reader(t, n).text(t, ask[string](w, `document.querySelector("a[href*='.csv']").getAttribute("href")`))
-	if lines := strings.Count(file, "\r\n"); lines != 1+3*30 {
+	if lines := strings.Count(file, "\r\n"); lines != 1+3 {
 		t.Errorf("the download has %d lines: %.300s", lines, file)
 	}
 

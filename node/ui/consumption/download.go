@@ -19,7 +19,7 @@ func sendExport(format string) func(*web.Visit, http.ResponseWriter) error {
 		if err != nil {
 			return err
 		}
-		query := s.apiQuery()
+		query := s.tableQuery()
 		query.Set("format", format)
 		r := v.Clone(v.Context())
 		r.URL.Path = consumption.ExportPath

@@ -136,7 +136,7 @@ func (p *page) addDownloads(v *web.Visit) {
 
 // subject returns the end of the headline, which names the selected device or group, or else counts the devices.
 func subject(v *web.Visit, s settings, devices int64) string {
-	var object struct{ Name string }
+	var object platform.Source
 	if id := cmp.Or(s.Source, s.selectedGroup()); id != "" {
 		_ = v.Get(platform.ObjectsPath+"/"+id, url.Values{"withChildren": {"false"}}, &object) // the name is optional
 	}

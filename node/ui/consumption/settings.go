@@ -3,6 +3,7 @@ package consumption
 import (
 	"cmp"
 	"net/url"
+	"strconv"
 	"strings"
 	"time"
 
@@ -181,6 +182,17 @@ func (s settings) apiQuery() url.Values {
 	q.Set("dateFrom", metering.ByDay.Name(s.From))
 	q.Set("dateTo", metering.ByDay.Name(s.To))
 	q.Set("timeZone", s.Zone())
+	return q
+}
+
+// tableQuery returns the parameters of an export that has the rows of the page's table: the periods of a single device,
+// or else one row for each device or group.
+func (s settings) tableQuery() url.Values {
+	q := s.apiQuery()
+	q.Set("sumPeriods", strconv.FormatBool(s.Source == ""))
+	if s.ByGroup {
+		q.Set("withTotals", "false")
+	}
 	return q
 }
 
