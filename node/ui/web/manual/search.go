@@ -102,6 +102,9 @@ func (s *section) rate(terms []term) (score int) {
 		}
 		score += n
 	}
+	if score > 0 && s.heading.consistsOf(terms) { // the section is about nothing else
+		score += 30
+	}
 	return score
 }
 

@@ -28,6 +28,19 @@ func TestSearch(t *testing.T) {
 	}
 }
 
+func TestSearchUnderstandsEverydayWords(t *testing.T) {
+	for query, want := range map[string]string{
+		"restore a backup": "/backup#restoring",
+		"2fa":              "/logins#second-factor",
+		"forgot password":  "/logins#a-lost-password",
+	} {
+		hits := Search(query, false)
+		if at := slices.IndexFunc(hits, func(h Hit) bool { return h.Address == Root+want }); at < 0 || at >= 5 {
+			t.Errorf("%q finds %s at position %d of %+v", query, want, at, hits)
+		}
+	}
+}
+
 func TestDevelopmentIsSearchedOnlyOnRequest(t *testing.T) {
 	for query, prefix := range map[string]string{"golden bytes": "/formats/", "pebble": "/decisions/", "make bench": "/figures"} {
 		for _, asked := range []bool{false, true} {

@@ -32,10 +32,13 @@ var synonyms = [][]string{
 	{"retention", "ttl"},
 	{"limit", "maximum"},
 	{"suspend", "disable", "deactivate"},
-	{"lost", "offline"},
+	{"lost", "offline", "forgot", "forgotten"},
 	{"configuration", "config"},
 	{"workbook", "excel", "xlsx", "spreadsheet"},
 }
+
+// fillers are words that say nothing about a topic.
+var fillers = []string{"a", "an", "the", "my", "i", "how", "do", "to"}
 
 // A term is one word of a query. It matches wherever the word occurs as it was typed, also inside a longer word, and
 // wherever another form of the word or of a synonym occurs.
@@ -44,9 +47,13 @@ type term struct {
 	stems []string // of the word and of its synonyms
 }
 
-// parseTerms returns the first maxWords words of a query.
+// parseTerms returns the first maxWords words of a query. It leaves out fillers, unless the query has nothing else.
 func parseTerms(query string) (terms []term) {
 	words := strings.Fields(strings.ToLower(query))
+	topical := slices.DeleteFunc(slices.Clone(words), func(word string) bool { return slices.Contains(fillers, word) })
+	if len(topical) > 0 {
+		words = topical
+	}
 	for _, word := range words[:min(len(words), maxWords)] {
 		word = cmp.Or(strings.Trim(word, `"'?,.`), word)
 		terms = append(terms, term{word, withSynonyms(stem(word))})
@@ -111,4 +118,15 @@ func (s searchable) countTerms(terms []term) (n int) {
 		n += min(s.weigh(t, 1), 1)
 	}
 	return n
+}
+
+// consistsOf reports whether each word of the text is a filler, or a form or synonym of one of the terms.
+func (s searchable) consistsOf(terms []term) bool {
+	for wordStem := range s.stems {
+		isTerm := slices.ContainsFunc(terms, func(t term) bool { return slices.Contains(t.stems, wordStem) })
+		if !isTerm && !slices.Contains(fillers, wordStem) {
+			return false
+		}
+	}
+	return true
 }
