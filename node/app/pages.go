@@ -17,7 +17,7 @@ func (a *App) pages(ctx context.Context) func(http.Handler, func(*http.Request) 
 	return func(api http.Handler, source func(*http.Request) netip.Addr) http.Handler {
 		return ui.New(ctx, ui.Options{
 			API: api, Access: a.access, Node: a.name(), Source: source, Devices: a.addressesFor, Logger: a.logger, Claims: a.claims,
-			MapTiles: a.config.MapTiles, MapAttribution: a.config.MapAttribution,
+			MapTiles: a.config.MapTiles, MapAttribution: a.config.MapAttribution, LacksMail: a.config.Mail.Server == "",
 			Preferences: a.preferences.Get, SingleSignOn: a.newSingleSignOn(), PublicURL: a.config.PublicURL, AwaitSession: a.access.AwaitSession,
 			Definitions: a.modelOf, NodeSettings: a.nodeSettings, AcceptsUnknown: func() bool { return a.env.Settings().AcceptUnknown },
 		})

@@ -75,6 +75,7 @@ var helpTopics = map[string]string{
 	"out/{name}/dead":           "data-out#when-delivery-fails",
 	"parts":                     "cellular#states",
 	"people":                    "logins#roles",
+	"people/audit.csv":          "logins#audit",
 	"people/audit":              "logins#audit",
 	"people/tokens":             "logins#logging-in",
 	"profiles":                  "desired-state#profiles",

@@ -55,6 +55,8 @@ type Options struct {
 	// AwaitSession waits briefly until a newly created session has been replicated to this node. It may be
 	// nil.
 	AwaitSession func(context.Context, access.Secret)
+	// LacksMail is true if the node has no mail server.
+	LacksMail bool
 	// Claims recognizes repeated submissions of forms. If it is nil, they are recognized only on this node.
 	Claims *claims.Service
 	Now    func() time.Time
@@ -82,6 +84,7 @@ func New(ctx context.Context, o Options) http.Handler {
 		SingleSignOn:   o.SingleSignOn,
 		PublicURL:      o.PublicURL,
 		AwaitSession:   o.AwaitSession,
+		LacksMail:      o.LacksMail,
 		Claims:         o.Claims,
 		Now:            o.Now,
 		Logger:         o.Logger,

@@ -206,7 +206,7 @@ func (r *plainReader) openForm(t *testing.T, page string) url.Values {
 	t.Helper()
 	form := url.Values{}
 	for _, m := range hiddenField.FindAllStringSubmatch(r.text(t, page), -1) {
-		form.Set(m[1], m[2])
+		form.Set(m[1], html.UnescapeString(m[2]))
 	}
 	return form
 }
@@ -247,8 +247,8 @@ func TestChangeSubscription(t *testing.T) {
 	r.submit(t, page, form, 422, `name="filter" aria-describedby="say-filter" aria-invalid`, "kinds", "events", "filter", "endpoint eq")
 	r.submit(t, page, form, 422, "Must be entered again because the server has changed", "filter", "", "url", hook.url+"/other")
 	n.store(t, http.MethodPut, subscriptionsPath+"/new", fields{"rateLimit": 6})
-	r.submit(t, page, form, 409, "someone has changed new", "url", hook.url)
-	r.submit(t, page, form, 200, "Saved.", "seen", r.openForm(t, page).Get("seen"))
+	r.submit(t, page, form, 409, "someone else has changed", "url", hook.url, "rateLimit", "4")
+	r.submit(t, page, form, 200, "Saved.", "edit-version", r.openForm(t, page).Get("edit-version"))
 	var stored struct {
 		Kinds, Secrets []string
 		Target         struct {
@@ -258,14 +258,14 @@ func TestChangeSubscription(t *testing.T) {
 		RateLimit int
 	}
 	n.readJSON(t, subscriptionsPath+"/new", &stored)
-	const want = `{"Kinds":["events"],"Secrets":["secret","headers"],"Target":{"Format":"cloudevent","Batch":7},"RateLimit":5}`
+	const want = `{"Kinds":["events"],"Secrets":["secret","headers"],"Target":{"Format":"cloudevent","Batch":7},"RateLimit":4}`
 	if got, _ := json.Marshal(stored); string(got) != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 	if r.submit(t, page, form, 200, "The target accepted", "do", "try"); hook.lastHeader("X-Key") != "sesame" {
 		t.Error("the test lacks the stored header")
 	}
-	r.submit(t, page, form, 200, "Saved.", "do", "save", "seen", r.openForm(t, page).Get("seen"), "remove-headers", "yes")
+	r.submit(t, page, form, 200, "Saved.", "do", "save", "edit-version", r.openForm(t, page).Get("edit-version"), "remove-headers", "yes")
 	if r.submit(t, "/ui/out/new", form, 200, "The target accepted", "do", "test"); hook.lastHeader("X-Key") != "" {
 		t.Error("the header was not removed")
 	}

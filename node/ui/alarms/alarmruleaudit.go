@@ -41,8 +41,8 @@ func rewordShelf(r *auditlog.Record, verb string, line *auditlog.Line) {
 	for _, c := range r.Changes {
 		if c.Attribute == "shelves" {
 			// Either may be absent.
-			_ = json.Unmarshal(c.PreviousValue, &before)
-			_ = json.Unmarshal(c.NewValue, &after)
+			_ = json.Unmarshal(c.Before, &before)
+			_ = json.Unmarshal(c.After, &after)
 		}
 	}
 	line.Detail = ""
@@ -53,8 +53,8 @@ func rewordShelf(r *auditlog.Record, verb string, line *auditlog.Line) {
 		}
 		if !slices.Contains(before, s) {
 			line.Did = "shelved the alarm rule"
-			line.Detail = human.Duration(s.Until.Sub(r.Time).Round(time.Second)) + " " + whom
-		} else if !slices.Contains(after, s) && s.Until.After(r.Time) {
+			line.Detail = human.Duration(s.Until.Sub(r.Time.Time).Round(time.Second)) + " " + whom
+		} else if !slices.Contains(after, s) && s.Until.After(r.Time.Time) {
 			line.Did = "ended a shelving period of the alarm rule"
 			line.Detail = whom
 		}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"dormouse/codec/platform"
 	"dormouse/internal/util/errortext"
 	"dormouse/internal/util/pemfile"
 	"dormouse/node/api/access"
@@ -121,9 +122,9 @@ type endingDeviceRow struct {
 }
 
 func listTrustedCAs(v *web.Visit, tenant string) ([]pki.Certificate, error) {
-	var list struct{ Certificates []pki.Certificate }
+	var list platform.Page[pki.Certificate]
 	err := v.Get(pki.Path(tenant), url.Values{"pageSize": {"2000"}}, &list)
-	return list.Certificates, err
+	return list.Items, err
 }
 
 func showCertificates(v *web.Visit) (web.View, error) {
@@ -230,13 +231,9 @@ func addTrustedCAs(v *web.Visit) (string, error) {
 	if len(all) == 0 {
 		return "", web.InvalidInput("Nothing was added, because all of these certificates have already been added.")
 	}
-	var wanted struct {
-		Certificates []map[string]any `json:"certificates"`
-	}
+	var wanted pki.NewCertificates
 	for _, c := range all {
-		wanted.Certificates = append(wanted.Certificates, map[string]any{
-			"certInPemFormat": pemfile.Encode(c), "status": pki.Enabled,
-		})
+		wanted.Certificates = append(wanted.Certificates, pki.Change{PEM: new(pemfile.Encode(c)), Status: new(pki.Enabled)})
 	}
 	if err := v.Do(http.MethodPost, pki.Path(trustTenant(v))+"/bulk", wanted, nil); err != nil {
 		return "", err

@@ -15,7 +15,6 @@ import (
 	"dormouse/node/service/pki/pkitest"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/words"
 )
 
 func postCertificateForm(api http.HandlerFunc, form url.Values) *web.Visit {
@@ -23,21 +22,6 @@ func postCertificateForm(api http.HandlerFunc, form url.Values) *web.Visit {
 	r.PostForm = form
 	s := &web.Site{Options: web.Options{Now: time.Now, API: api}}
 	return s.NewVisit(r, &access.Principal{Tenant: "acme", Permissions: access.AllPermissions})
-}
-
-func TestAnOldPageOfACASavesOnlyWhatWasChanged(t *testing.T) {
-	c, posted := pki.Certificate{Name: "Meters", Status: pki.Enabled}, url.Values{}
-	for range 2 { // the second form is the one after an error
-		for _, in := range trustedCAForm(postCertificateForm(nil, posted), &c).Inputs {
-			posted.Set(in.Name, in.Value)
-		}
-		posted.Set("do", "save")
-		posted.Set("name", "Meters 2")
-		c.Status, c.AutoRegistration = pki.Disabled, true
-		if change, err := saveTrustedCA(postCertificateForm(nil, posted)); err != nil || words.EncodeJSON(change.Body) != `{"name":"Meters 2"}` {
-			t.Errorf("it sends %v, %v", change.Body, err)
-		}
-	}
 }
 
 func TestThePageAddsOnlyTheNewCAsOfABundle(t *testing.T) {

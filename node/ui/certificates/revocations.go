@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"strconv"
 
+	"dormouse/codec/platform"
 	"dormouse/node/api/access"
 	"dormouse/node/service/pki"
 	"dormouse/node/ui/web"
@@ -28,10 +29,7 @@ type revocationRow struct {
 }
 
 func showRevocations(v *web.Visit) (web.View, error) {
-	var list struct {
-		Crls       []pki.Revocation
-		Statistics struct{ TotalElements int64 }
-	}
+	var list platform.Page[pki.Revocation]
 	query := url.Values{
 		"pageSize": {strconv.Itoa(revocationsPerPage)}, "withTotalElements": {"true"},
 		"currentPage": {cmp.Or(v.URL.Query().Get("page"), "1")},
@@ -46,7 +44,7 @@ func showRevocations(v *web.Visit) (web.View, error) {
 	if total > 0 {
 		p.Sentence = words.Count(total, "revoked certificate")
 	}
-	for _, r := range list.Crls {
+	for _, r := range list.Items {
 		p.Rows = append(p.Rows, revocationRow{r.Serial, r.Issuer, v.Clock.Moment(r.Date.Time)})
 	}
 	number, _ := strconv.ParseInt(query.Get("currentPage"), 10, 64) // the API has already validated the number

@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"strings"
 
+	"dormouse/codec/platform"
 	"dormouse/internal/util/pemfile"
 	"dormouse/node/api/access"
 	"dormouse/node/service/pki"
@@ -36,11 +37,11 @@ func showServerCertificates(v *web.Visit) (web.View, error) {
 		certificatesHeader: newCertificatesHeader(v, "The servers' certificates"),
 		CanChange:          v.Can(access.PlatformAdmin),
 	}
-	var list struct{ Certificates []pki.ServerView }
+	var list platform.Page[pki.ServerView]
 	if err := v.Get(pki.ServerCertificatesPath, nil, &list); err != nil {
 		return web.View{}, err
 	}
-	for _, c := range list.Certificates {
+	for _, c := range list.Items {
 		name := "/" + url.PathEscape(c.Name)
 		p.Rows = append(p.Rows, serverCertificateRow{
 			ServerView: c, Address: serverCertificatesAddress + name, Files: pki.ServerCertificatesPath + name + "/files/",

@@ -59,7 +59,8 @@ func showTrustedCA(v *web.Visit) (web.View, error) {
 		if c.Code != "" && v.Clock.Now.Before(c.CodeUntil.Time) {
 			p.SignCommand = signCommand(&c)
 			p.Prove = web.NewChangeForm(v, "prove", "Prove", "main", web.Input{
-				Name: "signature", Label: "What the command prints", Type: "textarea", Required: true,
+				Name: "signature", Field: "proofOfPossessionSignedVerificationCode",
+				Label: "What the command prints", Type: "textarea", Required: true,
 			})
 		} else {
 			p.NewCode = web.NewChangeForm(v, "code", "Make a code to sign", "main")
@@ -83,7 +84,7 @@ func signCommand(c *pki.Certificate) string {
 }
 
 func trustedCAForm(v *web.Visit, c *pki.Certificate) *web.ChangeForm {
-	form := web.NewChangeForm(v, "save", "Save", "main",
+	return web.NewEditForm(v, "save", "Save", "main",
 		web.Input{Name: "name", Label: "Name", Value: c.Name, Required: true},
 		web.Input{Name: "status", Label: "Status", Type: "radio", Value: c.Status, Options: []web.InputOption{
 			{Value: pki.Enabled, Label: "Enabled", Hint: "Devices with a certificate from this CA can connect."},
@@ -92,7 +93,7 @@ func trustedCAForm(v *web.Visit, c *pki.Certificate) *web.ChangeForm {
 				Hint: "Devices with a certificate from this CA are rejected, and their sessions end.",
 			},
 		}},
-		web.Input{Name: "registers", Label: "Auto-registration", Type: "radio",
+		web.Input{Name: "registers", Field: "autoRegistrationEnabled", Label: "Auto-registration", Type: "radio",
 			Value: strconv.FormatBool(c.AutoRegistration), Options: []web.InputOption{
 				{Value: "false", Label: "Off", Hint: "Only devices that you have added can connect."},
 				{
@@ -100,33 +101,11 @@ func trustedCAForm(v *web.Visit, c *pki.Certificate) *web.ChangeForm {
 					Hint: "Unknown devices are added automatically, once ownership of the CA is proven.",
 				},
 			}})
-	// Hidden fields hold the values that the form showed initially. They are preserved when the form is shown again
-	// after an error.
-	for _, in := range []web.Input{
-		web.HiddenInput("shown-name", c.Name), web.HiddenInput("shown-status", c.Status),
-		web.HiddenInput("shown-registers", strconv.FormatBool(c.AutoRegistration)),
-	} {
-		if v.PostForm.Get("do") == form.Do {
-			in.Value = v.PostForm.Get(in.Name)
-		}
-		form.Inputs = append(form.Inputs, in)
-	}
-	return form
 }
 
-// saveTrustedCA sends only the fields that the user has changed, so that saving an outdated page does not revert
-// another user's change.
 func saveTrustedCA(v *web.Visit) (web.APIChange, error) {
-	body := map[string]any{
-		"name": v.FormText("name"), "status": v.FormText("status"),
-		"autoRegistrationEnabled": v.FormText("registers") == "true",
-	}
-	for field, member := range map[string]string{
-		"name": "name", "status": "status", "registers": "autoRegistrationEnabled",
-	} {
-		if v.FormText(field) == v.FormText("shown-"+field) {
-			delete(body, member)
-		}
+	body := pki.Change{
+		Name: new(v.FormText("name")), Status: new(v.FormText("status")), AutoRegistration: new(v.FormText("registers") == "true"),
 	}
 	return web.APIChange{
 		Method: http.MethodPut, Path: trustedCAPath(v), Body: body, Next: trustedCAAddress(v, "saved"),
@@ -143,7 +122,7 @@ func proofStep(step string) func(*web.Visit) (web.APIChange, error) {
 			Next:   trustedCAAddress(v, "saved"),
 		}
 		if step == "pop" {
-			c.Body = map[string]any{"proofOfPossessionSignedVerificationCode": v.FormText("signature")}
+			c.Body = pki.SignedCode{Signature: v.FormText("signature")}
 		}
 		return c, nil
 	}

@@ -10,6 +10,7 @@ import (
 	"dormouse/internal/util/human"
 	"dormouse/node/api/access"
 	"dormouse/node/client"
+	"dormouse/node/service/dataout/subscriptions"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -175,7 +176,7 @@ func rewindSubscription(v *web.Visit) (web.APIChange, error) {
 	name := v.PathValue("name")
 	exact := to.UTC().Format(time.RFC3339)
 	return web.APIChange{
-		Method: http.MethodPost, Path: subscriptionPath(name) + "/rewind", Body: map[string]any{"time": exact},
+		Method: http.MethodPost, Path: subscriptionPath(name) + "/rewind", Body: subscriptions.Rewind{Time: exact},
 		Next: subscriptionAddress(name) + "?rewound=" + url.QueryEscape(exact),
 	}, nil
 }

@@ -45,10 +45,10 @@ func rewordSubscription(r *auditlog.Record, verb string, line *auditlog.Line) {
 		var code msgcode.Code
 		for _, c := range r.Changes {
 			if c.Attribute == "pauseCode" {
-				code = msgcode.Code(words.FormatJSON(c.NewValue))
+				code = msgcode.Code(words.FormatJSON(c.After))
 			} else if !slices.Contains(auditlog.NoisyFields, c.Attribute) {
 				members = append(members, c.Attribute)
-				now = words.FormatJSON(c.NewValue)
+				now = words.FormatJSON(c.After)
 			}
 		}
 		switch {

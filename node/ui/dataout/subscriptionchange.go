@@ -2,9 +2,6 @@ package dataout
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"encoding/hex"
-	"encoding/json"
 	"maps"
 	"net/http"
 	"net/url"
@@ -22,7 +19,7 @@ func (d *subscriptionDraft) storedFields() url.Values {
 	if s == nil {
 		return url.Values{"kinds": {"measurements", "alarms"}}
 	}
-	fields := url.Values{"kinds": s.Kinds, "filter": {s.Filter}, "seen": {fingerprintSubscription(s)}}
+	fields := url.Values{"kinds": s.Kinds, "filter": {s.Filter}}
 	if s.RateLimit > 0 {
 		fields.Set("rateLimit", strconv.Itoa(s.RateLimit))
 	}
@@ -30,15 +27,6 @@ func (d *subscriptionDraft) storedFields() url.Values {
 		fields.Set(name, web.FieldText(s.Target[name]))
 	}
 	return fields
-}
-
-// fingerprintSubscription returns a hash of all settings that the form would overwrite. It is used to detect
-// that someone else has changed the subscription since the form was opened.
-func fingerprintSubscription(s *client.Subscription) string {
-	// Marshal cannot fail, because the values were decoded from JSON.
-	text, _ := json.Marshal([]any{s.ID, s.Kinds, s.Filter, s.Target, s.RateLimit})
-	sum := sha256.Sum256(text)
-	return hex.EncodeToString(sum[:8])
 }
 
 // fieldError returns an error about a form field, in the format that the API uses for such errors.
@@ -168,18 +156,7 @@ func saveSubscription(v *web.Visit) (string, error) {
 		v.Command = web.CurlCommand(v, method, path, body)
 		return "", web.ErrShowFormAgain
 	}
-	if d.stored != nil && d.typed.Get("seen") != fingerprintSubscription(d.stored) {
-		d.typed.Set("seen", fingerprintSubscription(d.stored))
-		return "", &web.Error{
-			Status: http.StatusConflict,
-			Message: "Nothing was saved, because someone has changed " + d.name() +
-				" since you opened this form. Reopen the form to see that change, or save again to overwrite it.",
-		}
-	}
-	var saved struct {
-		Target   map[string]any
-		Warnings []string
-	}
+	var saved client.Subscription
 	if err := v.Do(method, path, body, &saved); err != nil {
 		return "", err
 	}

@@ -51,7 +51,7 @@ type subscriptionFormPage struct {
 	Heading, Button string
 	Back            web.Link
 	Types           []web.Tab // nil when an existing subscription is edited
-	Seen            string    // fingerprint of the subscription when the form was opened
+	LacksMail       bool      // the target needs a mail server, and the node has none
 	Main            []web.FieldView
 	Kinds           *web.FieldView // nil for mail, which is only for alarms
 	Filter          web.FieldView
@@ -90,6 +90,7 @@ func showSubscriptionForm(v *web.Visit) (web.View, error) {
 	}
 	p := d.page(invalidField, problem)
 	p.Test = postedTest(v)
+	p.LacksMail = d.isMail() && v.Site.LacksMail
 	return web.View{Template: "subscription-form", Title: p.Heading, Section: "out", Data: p}, nil
 }
 
@@ -135,7 +136,7 @@ func (d *subscriptionDraft) page(invalidField, problem string) subscriptionFormP
 		}
 		return list
 	}
-	p := subscriptionFormPage{Seen: d.typed.Get("seen"), Main: views("name " + d.form.main), Filter: views("filter")[0]}
+	p := subscriptionFormPage{Main: views("name " + d.form.main), Filter: views("filter")[0]}
 	if kinds := views("kinds"); kinds != nil {
 		p.Kinds = &kinds[0]
 	}

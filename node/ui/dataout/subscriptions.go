@@ -9,12 +9,13 @@ import (
 
 	"dormouse/internal/util/human"
 	"dormouse/node/client"
+	"dormouse/node/service/dataout/subscriptions"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
 
 const (
-	subscriptionsPath = "/service/lwm2m-agent/subscriptions"
+	subscriptionsPath = subscriptions.Path
 	// minLag is the age of an undelivered change at which its subscription counts as behind.
 	minLag = 2 * time.Second
 	// lateLag is the age of an undelivered change at which its subscription needs attention.

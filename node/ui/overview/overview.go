@@ -47,7 +47,8 @@ type overviewPage struct {
 	CanOperateCluster          bool
 	WaitingRoom                *clusterview.WaitingRoomView // nil if the user may not see it
 
-	severeAlarms string // see describeSevereAlarms
+	severeAlarms      string // see describeSevereAlarms
+	failingDeliveries string // see addFailing
 }
 
 // onlyDevice is the single device of a tenant, with its last messages.
@@ -96,7 +97,7 @@ func showOverview(v *web.Visit, vocabulary auditlog.Vocabulary) (web.View, error
 	p.Pinned = newPinnedList(v)
 	p.readSidebars(v, vocabulary, o.Total == 1 && !p.HasGaps)
 	title := "Overview"
-	urgent := cmp.Or(p.severeAlarms, p.Campaigns.DescribeWaiting())
+	urgent := cmp.Or(p.severeAlarms, p.Campaigns.DescribeWaiting(), p.failingDeliveries)
 	if n := countProblemDevices(&o); n > 0 {
 		title = words.Count(n, "device") + human.OneOrMany(n, " needs", " need") + " attention"
 	} else if urgent != "" {
@@ -121,6 +122,8 @@ func (p *overviewPage) readSidebars(v *web.Visit, vocabulary auditlog.Vocabulary
 		{"The list of rejected devices", true, p.readUnknownDevices},
 		{"The campaigns", true, p.readCampaigns},
 		{"The alarms", v.Can(access.DataRead), p.readAlarms},
+		{"The subscriptions", v.Can(access.TenantAdmin), p.readSubscriptions},
+		{"The reports", v.Can(access.TenantAdmin), p.readReports},
 		{"The audit log", p.CanAudit, func(v *web.Visit) error { return p.readAudit(v, vocabulary) }},
 	} {
 		if !side.wanted {
@@ -241,9 +244,9 @@ func (p *overviewPage) readAlarms(v *web.Visit) error {
 
 // setProblemAside dismisses a problem until tomorrow or permanently, or shows a dismissed problem again.
 func setProblemAside(v *web.Visit) (string, error) {
-	change := map[string]any{"id": v.PostFormValue("id"), "aside": v.PostFormValue("do") != "back"}
+	change := api.AsideChange{ID: v.PostFormValue("id"), Aside: new(v.PostFormValue("do") != "back")}
 	if v.PostFormValue("do") == "tomorrow" {
-		change["until"] = midnight(v.Clock, 1)
+		change.Until = midnight(v.Clock, 1)
 	}
 	return web.Root, v.Do(http.MethodPut, api.AsidePath, change, nil)
 }

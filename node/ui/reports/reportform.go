@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode"
 
+	"dormouse/internal/util/human"
 	"dormouse/node/api/access"
 	"dormouse/node/service/dataout/mail"
 	"dormouse/node/ui/web"
@@ -105,8 +106,9 @@ func definitionInputs(v *web.Visit, d *mail.ReportDefinition) (inputs []web.Inpu
 }
 
 type newReportPage struct {
-	Title string
-	Save  *web.ChangeForm
+	Title     string
+	LacksMail bool
+	Save      *web.ChangeForm
 }
 
 // showNewReport shows the form for a new report. The URL's parameters type, query and timeZone fill it in.
@@ -116,7 +118,7 @@ func showNewReport(v *web.Visit) (web.View, error) {
 	}
 	wanted := v.URL.Query()
 	d := mail.ReportDefinition{Type: mail.TypeConsumption, Query: wanted.Get("query"), After: "1h", TimeZone: wanted.Get("timeZone")}
-	p := newReportPage{Title: "Add a consumption report"}
+	p := newReportPage{Title: "Add a consumption report", LacksMail: v.Site.LacksMail}
 	if cmp.Or(v.PostForm.Get("type"), wanted.Get("type")) == mail.TypeAlarms {
 		d.Type = mail.TypeAlarms
 		p.Title = "Add an alarm report"
@@ -132,11 +134,11 @@ func showNewReport(v *web.Visit) (web.View, error) {
 	return web.View{Template: "new-report", Title: p.Title, Section: "reports", Data: p}, err
 }
 
-// postedDefinition returns the body of an API request with the fields of definitionInputs.
-func postedDefinition(v *web.Visit) (map[string]any, error) {
+// postedDefinition returns the API request for the fields of definitionInputs.
+func postedDefinition(v *web.Visit) (mail.ReportChange, error) {
 	groups, err := web.ChosenGroups(v, "", "group")
 	if err != nil {
-		return nil, err
+		return mail.ReportChange{}, err
 	}
 	posted := func(name string) string {
 		if name == "group" {
@@ -145,14 +147,15 @@ func postedDefinition(v *web.Visit) (map[string]any, error) {
 		return v.FormText(name)
 	}
 	isSeparator := func(r rune) bool { return r == ',' || r == ';' || unicode.IsSpace(r) }
-	body := map[string]any{
-		"query": joinQuery(posted("type"), posted),
-		"to":    append([]string{}, strings.FieldsFunc(posted("to"), isSeparator)...),
+	change := mail.ReportChange{
+		Type: new(posted("type")), Query: new(joinQuery(posted("type"), posted)), Every: new(posted("every")),
+		After: new(human.NormalizeDuration(posted("after"))), TimeZone: new(posted("timeZone")), Format: new(posted("format")),
+		To: strings.FieldsFunc(posted("to"), isSeparator),
 	}
-	for _, name := range []string{"type", "every", "after", "timeZone", "format"} {
-		body[name] = posted(name)
+	if len(change.To) == 0 { // an empty list would keep the stored recipients
+		return change, web.InvalidField("to", "Enter at least one email address.")
 	}
-	return body, web.CheckSeries(v, "series", v.FormText("q"))
+	return change, web.CheckSeries(v, "series", v.FormText("q"))
 }
 
 func addReport(v *web.Visit) (web.APIChange, error) {
@@ -160,7 +163,7 @@ func addReport(v *web.Visit) (web.APIChange, error) {
 	if err != nil {
 		return web.APIChange{}, err
 	}
-	body["name"] = v.FormText("name")
+	body.Name = v.FormText("name")
 	return web.APIChange{Method: http.MethodPost, Path: mail.ReportsPath, Body: body, Next: pageOf(v.FormText("name"))}, nil
 }
 

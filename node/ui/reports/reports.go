@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"strings"
 
+	"dormouse/codec/platform"
 	"dormouse/node/service/dataout/mail"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -55,16 +56,17 @@ func apiPath(v *web.Visit) string {
 }
 
 type listPage struct {
-	Sentence string
-	Rows     []reportView
+	Sentence  string
+	Rows      []reportView
+	LacksMail bool
 }
 
 func showReports(v *web.Visit) (web.View, error) {
-	var list struct{ Reports []mail.Report }
+	var list platform.Page[mail.Report]
 	err := v.Get(mail.ReportsPath, url.Values{"pageSize": {"2000"}}, &list)
-	p := listPage{Sentence: "No reports are sent by email"}
-	for i := range list.Reports {
-		p.Rows = append(p.Rows, newReportView(&list.Reports[i], v.Clock))
+	p := listPage{Sentence: "No reports are sent by email", LacksMail: v.Site.LacksMail}
+	for i := range list.Items {
+		p.Rows = append(p.Rows, newReportView(&list.Items[i], v.Clock))
 		p.Sentence = words.Count(int64(len(p.Rows)), "report") + " by email"
 	}
 	return web.View{Template: "reports", Title: "Reports", Section: "reports", Data: p}, err

@@ -70,3 +70,15 @@ func TestDownloadPageLeadsOnlyToExports(t *testing.T) {
 		}
 	}
 }
+
+func TestMissingMailServerIsReportedBeforeTheForm(t *testing.T) {
+	for _, lacksMail := range []bool{true, false} {
+		for template, page := range map[string]any{"reports": listPage{LacksMail: lacksMail}, "new-report": newReportPage{LacksMail: lacksMail}} {
+			var b strings.Builder
+			err := webtest.RenderPage(&b, template, page)
+			if err != nil || strings.Contains(b.String(), "Email is not set up") != lacksMail {
+				t.Errorf("with LacksMail=%t, the page %s is wrong (%v):\n%s", lacksMail, template, err, &b)
+			}
+		}
+	}
+}

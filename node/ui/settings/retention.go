@@ -4,14 +4,17 @@ import (
 	"cmp"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/api/access"
 	"dormouse/node/service/retention"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
+	"dormouse/node/view/groupedit"
 )
 
 var retainedData = []web.InputOption{
@@ -35,25 +38,31 @@ type retentionRow struct{ ID, Data, Only, Age, Warning string }
 // showRetention lists the retention rules. The form edits the rule that the URL names, or adds a new
 // rule if the URL names none.
 func showRetention(v *web.Visit) (web.View, error) {
-	var list struct{ RetentionRules []platform.RetentionRule }
+	var list platform.Page[platform.RetentionRuleJSON]
 	err := v.Get(platform.RetentionPath, url.Values{"pageSize": {"2000"}}, &list)
 	var defaults platform.RetentionDefaults
 	defaultsErr := v.Get(platform.RetentionDefaultsPath, nil, &defaults)
 	err = cmp.Or(err, defaultsErr)
 	p := retentionPage{
-		Operations: operationsSentence(list.RetentionRules, defaults),
-		Sentence:   retentionSentence(list.RetentionRules), Usual: retention.Days,
+		Operations: operationsSentence(list.Items, defaults),
+		Sentence:   retentionSentence(list.Items), Usual: retention.Days,
 		Tabs: v.SectionTabs(v.Site.Catalog.SettingsTabs), Saved: v.JustSaved(),
 	}
-	var chosen platform.RetentionRule
-	for _, r := range list.RetentionRules {
+	var groups groupedit.Tree
+	if err == nil && slices.ContainsFunc(list.Items, func(r platform.RetentionRuleJSON) bool { return r.Source != "*" }) {
+		groups, err = web.LoadGroups(v, "")
+	}
+	var chosen platform.RetentionRuleJSON
+	for _, r := range list.Items {
+		if r.ID == v.URL.Query().Get("rule") && err == nil {
+			err = v.Get(rulePath(r.ID), nil, &chosen) // this gives the form the rule's entity tag
+			chosen.Source = web.GroupText(groups, chosen.Source)
+		}
+		r.Source = web.GroupText(groups, r.Source)
 		p.Rules = append(p.Rules, retentionRow{
 			r.ID, web.OptionLabel(retainedData, r.DataType), retentionScope(&r), words.Count(r.MaximumAge, "day"),
 			r.Warning,
 		})
-		if r.ID == v.URL.Query().Get("rule") {
-			chosen = r
-		}
 	}
 	if v.Can(access.TenantAdmin) {
 		p.Save = retentionForm(v, &chosen)
@@ -64,27 +73,32 @@ func showRetention(v *web.Visit) (web.View, error) {
 	return web.View{Template: "retention", Title: "Retention", Section: "settings", Data: p}, err
 }
 
-func retentionForm(v *web.Visit, r *platform.RetentionRule) *web.ChangeForm {
+func retentionForm(v *web.Visit, r *platform.RetentionRuleJSON) *web.ChangeForm {
 	days := web.Input{
-		Name: "days", Label: "Days to keep", Type: "number", Required: true,
+		Name: "days", Field: "maximumAge", Label: "Days to keep", Type: "number", Required: true,
 		Hint: "If stored data would expire, you are asked to confirm that.",
 	}
+	newForm := web.NewChangeForm
 	if r.ID != "" {
+		newForm = web.NewEditForm
 		days.Value = strconv.FormatInt(r.MaximumAge, 10)
 	}
-	return web.NewChangeForm(v, "save", "Save the rule", "main", web.HiddenInput("rule", r.ID),
+	return newForm(v, "save", "Save the rule", "main", web.HiddenInput("rule", r.ID),
 		web.Input{Name: "dataType", Label: "Data", Type: "select", Value: r.DataType, Options: retainedData}, days,
 		web.Input{
 			Name: "type", Label: "Only of the type", Value: r.Type,
 			Hint: "For example, c8y_Temperature. Leave empty or enter * to match any type.",
 		},
 		web.Input{Name: "fragmentType", Label: "Only with the fragment", Value: r.Fragment},
-		web.Input{Name: "source", Label: "Only of the device or group with the ID", Value: r.Source})
+		web.Input{
+			Name: "source", Label: "Only of the device or group", Type: "group", Value: r.Source,
+			Hint: "Choose a group, or enter the ID of a device.",
+		})
 }
 
 // retentionScope describes the type, fragment and device that a rule is limited to. It returns ""
 // if the rule has no limits.
-func retentionScope(r *platform.RetentionRule) string {
+func retentionScope(r *platform.RetentionRuleJSON) string {
 	var list []string
 	for _, part := range [][2]string{{"type", r.Type}, {"fragment", r.Fragment}, {"device or group", r.Source}} {
 		if part[1] != "*" {
@@ -96,7 +110,7 @@ func retentionScope(r *platform.RetentionRule) string {
 
 // retentionSentence says how long measurements, events and alarms are kept. It ignores rules that are
 // limited to a type, fragment or device.
-func retentionSentence(rules []platform.RetentionRule) string {
+func retentionSentence(rules []platform.RetentionRuleJSON) string {
 	var ages [3]string
 	for i := range ages {
 		ages[i] = words.Count(cmp.Or(generalPeriod(rules, retainedData[i].Value), generalPeriod(rules, "*"), retention.Days), "day")
@@ -108,7 +122,7 @@ func retentionSentence(rules []platform.RetentionRule) string {
 }
 
 // operationsSentence is like retentionSentence for finished operations.
-func operationsSentence(rules []platform.RetentionRule, defaults platform.RetentionDefaults) string {
+func operationsSentence(rules []platform.RetentionRuleJSON, defaults platform.RetentionDefaults) string {
 	if days := cmp.Or(generalPeriod(rules, platform.RetainedOperations), defaults.OperationMaximumAge); days > 0 {
 		return "Finished operations are kept for " + words.Count(days, "day") + " after their end."
 	}
@@ -117,7 +131,7 @@ func operationsSentence(rules []platform.RetentionRule, defaults platform.Retent
 
 // generalPeriod returns the maximum age of the unlimited rule that is in effect for a data type, or 0. An overridden rule has a
 // warning.
-func generalPeriod(rules []platform.RetentionRule, dataType string) int64 {
+func generalPeriod(rules []platform.RetentionRuleJSON, dataType string) int64 {
 	for _, r := range rules {
 		if retentionScope(&r) == "" && r.DataType == dataType && r.Warning == "" {
 			return r.MaximumAge
@@ -126,21 +140,38 @@ func generalPeriod(rules []platform.RetentionRule, dataType string) int64 {
 	return 0
 }
 
-func saveRetention(v *web.Visit) (web.APIChange, error) {
-	days, err := web.ParseNumber(v, "days", "Days to keep")
-	c := web.APIChange{Method: http.MethodPost, Path: platform.RetentionPath, Body: map[string]any{"maximumAge": days}}
-	for _, name := range []string{"dataType", "type", "fragmentType", "source"} {
-		c.Body.(map[string]any)[name] = cmp.Or(v.FormText(name), "*")
+func rulePath(id string) string { return platform.RetentionPath + "/" + url.PathEscape(id) }
+
+// postedSource returns the ID of the group or device that the form names, or * for all of them.
+func postedSource(v *web.Visit) (string, error) {
+	text := cmp.Or(v.FormText("source"), "*")
+	if text == "*" {
+		return text, nil
 	}
+	groups, err := web.ChosenGroups(v, "", "source")
+	if err == nil {
+		return groups[0], nil
+	}
+	if _, notAnID := ids.ParseObject(text); notAnID != nil {
+		return "", err
+	}
+	return text, nil
+}
+
+func saveRetention(v *web.Visit) (web.APIChange, error) {
+	days, daysErr := web.ParseNumber(v, "days", "Days to keep")
+	source, sourceErr := postedSource(v)
+	orAny := func(field string) string { return cmp.Or(v.FormText(field), "*") }
+	c := web.APIChange{Method: http.MethodPost, Path: platform.RetentionPath, Body: platform.RetentionRuleJSON{
+		DataType: orAny("dataType"), Type: orAny("type"), Fragment: orAny("fragmentType"), Source: source, MaximumAge: days,
+	}}
 	if id := v.FormText("rule"); id != "" {
 		c.Method = http.MethodPut
-		c.Path = c.Path + "/" + url.PathEscape(id)
+		c.Path = rulePath(id)
 	}
-	return c, err
+	return c, cmp.Or(daysErr, sourceErr)
 }
 
 func removeRetention(v *web.Visit) (web.APIChange, error) {
-	return web.APIChange{
-		Method: http.MethodDelete, Path: platform.RetentionPath + "/" + url.PathEscape(v.FormText("rule")),
-	}, nil
+	return web.APIChange{Method: http.MethodDelete, Path: rulePath(v.FormText("rule"))}, nil
 }

@@ -41,11 +41,6 @@ func showMe(v *web.Visit) (web.View, error) {
 	}
 	p.SingleSignOn = v.UsesSingleSignOn()
 	p.BrowserZone = web.LoadZone(web.ReadBrowserSettings(v.Request).Zone).String()
-	if v.PostForm.Get("do") == "taste" {
-		p.Zone = v.PostForm.Get("zone")
-		p.Theme = v.PostForm.Get("theme")
-		p.NoShortcuts = v.PostForm.Get("keys") != "on"
-	}
 	for _, token := range list {
 		if token.Session && token.Expires.After(v.Clock.Now.Add(-time.Second)) {
 			p.Sessions = append(p.Sessions, sessionRow{
@@ -60,7 +55,7 @@ func showMe(v *web.Visit) (web.View, error) {
 // even while they work in another.
 func changePassword(v *web.Visit) (string, error) {
 	if v.PostFormValue("new") != v.PostFormValue("again") {
-		return "", web.InvalidInput("The two new passwords do not match.")
+		return "", web.InvalidField("again", "The two new passwords do not match.")
 	}
 	home := *v.User
 	home.Tenant = home.Home

@@ -34,19 +34,31 @@ func grantableRoles(v *web.Visit, tenant string) []web.InputOption {
 	})
 }
 
-// user is a user as the API returns it.
+// user is a user with what the pages show beside the API's fields.
 type user struct {
-	UserName, FirstName, LastName, DisplayName, Email string
-	Enabled                                           bool
-	SingleSignOn                                      *struct{ Issuer, Subject string } // nil for a local user
-	LastPasswordChange                                web.OptionalTime
-	Groups                                            struct {
-		References []struct{ Group struct{ Name string } }
-	}
-	Address string `json:"-"` // link to the user's page
+	platform.User
+	Address    string   // link to the user's page
+	GroupPaths []string // see nameGroups
+	Factor     login.FactorStatus
+}
 
-	DeviceGroups []string // IDs; nil if the user is not limited to device groups
-	GroupPaths   []string `json:"-"` // see nameGroups
+// IsLockedOut reports whether failed logins block the user at the moment.
+func (u user) IsLockedOut() bool { return !u.Factor.LockedUntil.IsZero() }
+
+// describeUsers adds the link, the device groups and the state of the login to each user.
+func describeUsers(v *web.Visit, list ...platform.User) ([]user, error) {
+	_, prefix := usersAddresses(v)
+	users := make([]user, len(list))
+	for i := range list {
+		name := url.PathEscape(list[i].Name)
+		users[i] = user{User: list[i], Address: prefix + name}
+		err := v.Get(usersPath(v)+"/"+name+"/secondFactor", nil, &users[i].Factor)
+		if err != nil {
+			return nil, err
+		}
+	}
+	nameGroups(v, users)
+	return users, nil
 }
 
 // Role returns the user's highest role.
@@ -91,21 +103,20 @@ type peoplePage struct {
 }
 
 // showPeople lists one page of a tenant's users, and offers a form to add one.
-func showPeople(v *web.Visit) (_ web.View, err error) {
+func showPeople(v *web.Visit) (web.View, error) {
 	p := peoplePage{
 		Tabs: v.SectionTabs(v.Site.Catalog.PeopleTabs), Saved: v.JustSaved(), Sentence: "Users of " + usersTenant(v),
 	}
-	p.Users, p.Pager, err = web.LoadPagedList[user](v, usersPath(v), nil, platform.UsersList)
+	list, pager, err := web.LoadPagedList[platform.User](v, usersPath(v), nil, platform.UsersList)
+	if err == nil {
+		p.Users, err = describeUsers(v, list...)
+	}
 	if err != nil {
 		return web.View{}, err
 	}
+	p.Pager = pager
 	if p.Pager == (web.Pager{}) {
 		p.Sentence = words.Count(int64(len(p.Users)), "user") + " in " + usersTenant(v)
-	}
-	nameGroups(v, p.Users)
-	_, prefix := usersAddresses(v)
-	for i := range p.Users {
-		p.Users[i].Address = prefix + url.PathEscape(p.Users[i].UserName)
 	}
 	if v.Can(access.UserAdmin) {
 		inputs := []web.Input{
@@ -114,7 +125,7 @@ func showPeople(v *web.Visit) (_ web.View, err error) {
 				Name: "password", Label: "First password", Type: "password", Required: true,
 				Hint: "Give this password to the user yourself. The server does not email it.",
 			},
-			{Name: "role", Label: "Role", Type: "radio", Value: "reader", Options: grantableRoles(v, usersTenant(v))},
+			{Name: "role", Label: "Role", Field: "accessRoles", Type: "radio", Value: "reader", Options: grantableRoles(v, usersTenant(v))},
 		}
 		p.Add = web.NewChangeForm(v, "add", "Add the user", "main", append(inputs, scopeInputs(v, &user{})...)...)
 	}
@@ -122,11 +133,11 @@ func showPeople(v *web.Visit) (_ web.View, err error) {
 }
 
 func addUser(v *web.Visit) (web.APIChange, error) {
-	body := map[string]any{
-		"userName": v.FormText("name"), "password": web.Password(v.PostFormValue("password")),
-		"accessRoles": []string{v.FormText("role")},
+	change := platform.UserChange{
+		Name: new(v.FormText("name")), Password: new(v.PostFormValue("password")), AccessRoles: []string{v.FormText("role")},
 	}
-	return web.APIChange{Method: http.MethodPost, Path: usersPath(v), Body: body}, addScope(v, body)
+	err := addScope(v, &change)
+	return web.APIChange{Method: http.MethodPost, Path: usersPath(v), Body: change, Secrets: []string{"password"}}, err
 }
 
 type userPage struct {
@@ -136,7 +147,6 @@ type userPage struct {
 	Tokens                         []tokenRow
 	RecentChanges                  []auditlog.Line
 	Save, Password, Unlock, Delete *web.ChangeForm
-	Factor                         login.FactorStatus
 	ResetFactor                    *web.ChangeForm
 	Saved                          bool
 }
@@ -144,30 +154,31 @@ type userPage struct {
 // showUser shows a user. It offers forms only if the signed-in user may grant that user's role.
 func showUser(v *web.Visit, vocabulary auditlog.Vocabulary) (_ web.View, err error) {
 	p := &userPage{Saved: v.JustSaved(), List: web.Link{Name: "Users of " + usersTenant(v)}}
-	if err := v.Get(userPath(v), nil, &p.user); err != nil {
+	var stored platform.User
+	err = v.Get(userPath(v), nil, &stored)
+	if err != nil {
 		return web.View{}, err
 	}
-	if err := v.Get(userPath(v)+"/secondFactor", nil, &p.Factor); err != nil {
+	described, err := describeUsers(v, stored)
+	if err != nil {
 		return web.View{}, err
 	}
-	named := []user{p.user}
-	nameGroups(v, named)
-	p.user = named[0]
+	p.user = described[0]
 	p.List.Address, _ = usersAddresses(v)
-	p.PasswordSet = v.Clock.Moment(p.LastPasswordChange.Time)
+	p.PasswordSet = v.Clock.Moment(p.PasswordChanged.Time)
 	roles := grantableRoles(v, usersTenant(v))
 	ownTenant := usersTenant(v) == v.User.Tenant
 	if v.Can(access.UserAdmin) && (p.Role().Value == "" || slices.Contains(roles, p.Role())) {
-		p.addForms(v, roles, ownTenant && p.UserName == v.User.User)
+		p.addForms(v, roles, ownTenant && p.Name == v.User.User)
 		if ownTenant {
-			p.Tokens, err = tokenRows(v, p.UserName)
+			p.Tokens, err = tokenRows(v, p.Name)
 		}
 	}
 	if err == nil && ownTenant && v.Can(access.AuditRead) {
 		p.RecentChanges, err = auditlog.LoadLines(v, vocabulary,
-			url.Values{"user": {v.User.Tenant + "/" + p.UserName}, "pageSize": {"5"}})
+			url.Values{"user": {v.User.Tenant + "/" + p.Name}, "pageSize": {"5"}})
 	}
-	return web.View{Template: "user", Title: p.UserName, Section: "people", Data: p}, err
+	return web.View{Template: "user", Title: p.Name, Section: "people", Data: p}, err
 }
 
 // addForms adds the forms that change a user. Users who look at their own account (self) cannot set
@@ -185,13 +196,13 @@ func (p *userPage) addForms(v *web.Visit, roles []web.InputOption, self bool) {
 	if p.SingleSignOn != nil { // the identity provider manages the user's other properties
 		p.Save = web.NewEditForm(v, "enable", "Save", "main", signIn)
 		if !self {
-			p.Delete = web.NewChangeForm(v, "delete", "Delete "+p.UserName, "red")
+			p.Delete = web.NewChangeForm(v, "delete", "Delete "+p.Name, "red")
 		}
 		return
 	}
 	p.Save = web.NewEditForm(v, "save", "Save", "main", slices.Concat(
 		[]web.Input{
-			{Name: "role", Label: "Role", Type: "radio", Value: p.Role().Value, Options: roles},
+			{Name: "role", Label: "Role", Field: "accessRoles", Type: "radio", Value: p.Role().Value, Options: roles},
 		},
 		scopeInputs(v, &p.user),
 		[]web.Input{
@@ -209,30 +220,30 @@ func (p *userPage) addForms(v *web.Visit, roles []web.InputOption, self bool) {
 		p.ResetFactor = web.NewChangeForm(v, "reset", "Reset the second factor", "")
 	}
 	p.Unlock = web.NewChangeForm(v, "unlock", "Unlock", "")
-	p.Delete = web.NewChangeForm(v, "delete", "Delete "+p.UserName, "red")
+	p.Delete = web.NewChangeForm(v, "delete", "Delete "+p.Name, "red")
 }
 
 func saveUser(v *web.Visit) (web.APIChange, error) {
-	body := map[string]any{
-		"firstName": v.FormText("firstName"), "lastName": v.FormText("lastName"), "email": v.FormText("email"),
-		"enabled": v.FormText("enabled") == "yes",
+	change := platform.UserChange{
+		FirstName: new(v.FormText("firstName")), LastName: new(v.FormText("lastName")), Email: new(v.FormText("email")),
+		Enabled: new(v.FormText("enabled") == "yes"),
 	}
 	if web.IsEdited(v, "role") { // the form shows only the highest of the user's roles
-		body["accessRoles"] = []string{v.FormText("role")}
+		change.AccessRoles = []string{v.FormText("role")}
 	}
-	return web.APIChange{Method: http.MethodPut, Path: userPath(v), Body: body}, addScope(v, body)
+	err := addScope(v, &change)
+	return web.APIChange{Method: http.MethodPut, Path: userPath(v), Body: change}, err
 }
 
 func enableUser(v *web.Visit) (web.APIChange, error) {
-	return web.APIChange{
-		Method: http.MethodPut, Path: userPath(v), Body: map[string]any{"enabled": v.FormText("enabled") == "yes"},
-	}, nil
+	change := platform.UserChange{Enabled: new(v.FormText("enabled") == "yes")}
+	return web.APIChange{Method: http.MethodPut, Path: userPath(v), Body: change}, nil
 }
 
 func setUserPassword(v *web.Visit) (web.APIChange, error) {
 	return web.APIChange{
 		Method: http.MethodPut, Path: userPath(v) + "/password",
-		Body: map[string]any{"newPassword": web.Password(v.PostFormValue("password"))},
+		Body: platform.PasswordChange{New: v.PostFormValue("password")}, Secrets: []string{"newPassword"},
 	}, nil
 }
 

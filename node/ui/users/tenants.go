@@ -22,26 +22,37 @@ func tenantAddress(id string) string { return web.Root + "tenants/" + url.PathEs
 
 func tenantPath(v *web.Visit) string { return platform.TenantAddress(v.PathValue("tenant")) }
 
-// tenant is a tenant as the API returns it.
-type tenant struct {
-	ID, Company, Status string
-	CustomProperties    struct{ Quotas map[string]int64 }
+// tenant adds the wording of the pages to a tenant.
+type tenant struct{ platform.Tenant }
+
+// quotaField is the field of a form for one quota.
+type quotaField struct {
+	name, label string
+	value       *int64
 }
 
-var quotas = []struct{ name, label string }{
-	{"devices", "Devices"}, {"operations", "Waiting operations"}, {"storedBytes", "Stored bytes"},
-	{"requestsPerSecond", "Requests per second"},
+func quotaFields(q *access.Quotas) []quotaField {
+	return []quotaField{
+		{"devices", "Devices", &q.Devices}, {"operations", "Waiting operations", &q.Operations},
+		{"storedBytes", "Stored bytes", &q.Stored}, {"requestsPerSecond", "Requests per second", &q.Rate},
+	}
+}
+
+func (t tenant) quotas() []quotaField {
+	var properties api.TenantProperties
+	_ = json.Unmarshal(t.Custom, &properties) // a tenant without properties has no quotas
+	return quotaFields(cmp.Or(properties.Quotas, new(access.Quotas)))
 }
 
 // Suspended reports whether the tenant is suspended, so that its users and devices are rejected.
-func (t tenant) Suspended() bool { return t.Status == string(platform.TenantSuspended) }
+func (t tenant) Suspended() bool { return t.Status == platform.TenantSuspended }
 
 // Limits lists the tenant's quotas in one line.
 func (t tenant) Limits() string {
 	var list []string
-	for _, q := range quotas {
-		if n := t.CustomProperties.Quotas[q.name]; n > 0 {
-			list = append(list, words.Number(n)+" "+strings.ToLower(q.label))
+	for _, q := range t.quotas() {
+		if *q.value > 0 {
+			list = append(list, words.Number(*q.value)+" "+strings.ToLower(q.label))
 		}
 	}
 	return strings.Join(list, ", ")
@@ -67,19 +78,19 @@ func showTenants(v *web.Visit) (_ web.View, err error) {
 			Name: "id", Label: "ID", Required: true, Hint: "The ID cannot be changed later. Users sign in as ID/name.",
 		},
 		web.Input{Name: "company", Label: "Company"},
-		web.Input{Name: "admin", Label: "Name of its first admin", Required: true},
-		web.Input{Name: "password", Label: "First password", Type: "password", Required: true})
+		web.Input{Name: "admin", Field: "adminName", Label: "Name of its first admin", Required: true},
+		web.Input{Name: "password", Field: "adminPass", Label: "First password", Type: "password", Required: true})
 	return web.View{Template: "tenants", Title: "Tenants", Section: "people", Data: p}, err
 }
 
 func addTenant(v *web.Visit) (web.APIChange, error) {
 	// Check the name first. Otherwise the API would create the tenant and then fail to create its admin.
 	if _, err := access.ParseUserName(v.FormText("admin")); err != nil {
-		return web.APIChange{}, web.InvalidInput("The admin's user name is not valid: %s", api.SentenceOf(err))
+		return web.APIChange{}, web.InvalidField("admin", "%s", api.SentenceOf(err))
 	}
-	return web.APIChange{Method: http.MethodPost, Path: platform.TenantsPath, Body: map[string]any{
-		"id": v.FormText("id"), "company": v.FormText("company"), "adminName": v.FormText("admin"),
-		"adminPass": web.Password(v.PostFormValue("password")),
+	return web.APIChange{Method: http.MethodPost, Path: platform.TenantsPath, Secrets: []string{"adminPass"}, Body: platform.TenantChange{
+		ID: new(v.FormText("id")), Company: new(v.FormText("company")), AdminName: new(v.FormText("admin")),
+		AdminPassword: new(v.PostFormValue("password")),
 	}}, nil
 }
 
@@ -125,7 +136,7 @@ func newStorageView(use api.StorageUse) *storageView {
 // or deleted.
 func showTenant(v *web.Visit) (web.View, error) {
 	p := tenantPage{Saved: v.JustSaved()}
-	err := v.Get(tenantPath(v), nil, &p.tenant)
+	err := v.Get(tenantPath(v), nil, &p.Tenant)
 	if err == nil {
 		err = v.User.Must(access.PlatformAdmin)
 	}
@@ -134,14 +145,14 @@ func showTenant(v *web.Visit) (web.View, error) {
 		p.Storage = newStorageView(use)
 	}
 	inputs := []web.Input{{Name: "company", Label: "Company", Value: p.Company}}
-	for _, q := range quotas {
+	for _, q := range p.quotas() {
 		in := web.Input{Name: q.name, Label: q.label + ", at most", Type: "number"}
-		if n := p.CustomProperties.Quotas[q.name]; n > 0 {
-			in.Value = strconv.FormatInt(n, 10)
+		if *q.value > 0 {
+			in.Value = strconv.FormatInt(*q.value, 10)
 		}
 		inputs = append(inputs, in)
 	}
-	p.Save = web.NewChangeForm(v, "save", "Save", "main", inputs...)
+	p.Save = web.NewEditForm(v, "save", "Save", "main", inputs...)
 	if p.ID != access.Management {
 		p.Suspend = web.NewChangeForm(v, "status", "Suspend "+p.ID, "red",
 			web.HiddenInput("status", string(platform.TenantSuspended)))
@@ -155,34 +166,28 @@ func showTenant(v *web.Visit) (web.View, error) {
 // saveTenant builds the request that stores the company and the quotas. It keeps the tenant's other
 // custom properties.
 func saveTenant(v *web.Visit) (c web.APIChange, err error) {
-	limits := map[string]int64{}
-	for _, q := range quotas {
+	var limits access.Quotas
+	for _, q := range quotaFields(&limits) {
 		if v.FormText(q.name) == "" {
-			limits[q.name] = 0
 			continue
 		}
-		limits[q.name], err = web.ParseNumber(v, q.name, q.label)
+		*q.value, err = web.ParseNumber(v, q.name, q.label+", at most")
 		if err != nil {
 			return c, err
 		}
 	}
-	var stored struct{ CustomProperties map[string]json.RawMessage }
+	var stored platform.Tenant
 	err = v.Get(tenantPath(v), nil, &stored)
-	custom := map[string]any{} // a PUT replaces all custom properties
-	for name, value := range stored.CustomProperties {
-		custom[name] = value
-	}
-	custom["quotas"] = limits
-	return web.APIChange{
-		Method: http.MethodPut, Path: tenantPath(v),
-		Body: map[string]any{"company": v.FormText("company"), "customProperties": custom},
-	}, err
+	custom := map[string]json.RawMessage{}     // a PUT replaces all custom properties
+	_ = json.Unmarshal(stored.Custom, &custom) // the tenant may have none
+	custom["quotas"] = platform.Encode(limits)
+	change := platform.TenantChange{Company: new(v.FormText("company")), Custom: platform.Encode(custom)}
+	return web.APIChange{Method: http.MethodPut, Path: tenantPath(v), Body: change}, err
 }
 
 func setTenantStatus(v *web.Visit) (web.APIChange, error) {
-	return web.APIChange{
-		Method: http.MethodPut, Path: tenantPath(v), Body: map[string]any{"status": v.FormText("status")},
-	}, nil
+	change := platform.TenantChange{Status: new(platform.TenantStatus(v.FormText("status")))}
+	return web.APIChange{Method: http.MethodPut, Path: tenantPath(v), Body: change}, nil
 }
 
 func deleteTenant(v *web.Visit) (web.APIChange, error) {

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/codec/platform"
+	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -37,21 +39,14 @@ type tokenRow struct {
 // tokenRows reads the API tokens of the named user, or those of the signed-in user if user is "". It
 // leaves out browser sessions.
 func tokenRows(v *web.Visit, user string) (rows []tokenRow, err error) {
-	var list struct {
-		Tokens []struct {
-			ID, Label        string
-			Permissions      []string
-			Created, Expires web.OptionalTime
-			Session          bool
-		}
-	}
+	var list platform.Page[access.TokenJSON]
 	err = v.Get(tokensPath, url.Values{"userName": {user}, "pageSize": {"2000"}}, &list)
-	for _, t := range list.Tokens {
+	for _, t := range list.Items {
 		if !t.Session {
 			rows = append(rows, tokenRow{
 				ID: t.ID, Label: cmp.Or(t.Label, "No purpose specified"),
 				Permissions: describePermissions(t.Permissions),
-				Ends:        v.Clock.Moment(t.Expires.Time), Made: v.Clock.Moment(t.Created.Time),
+				Ends:        v.Clock.Moment(t.Expires), Made: v.Clock.Moment(t.Created),
 				Expired: t.Expires.Before(v.Clock.Now),
 				Revoke: web.NewChangeForm(v, "revoke", "Revoke permanently", "mini red",
 					web.HiddenInput("token", t.ID)),
@@ -86,9 +81,9 @@ func showTokens(v *web.Visit) (web.View, error) {
 				Name: "label", Label: "Purpose", Required: true,
 				Hint: "For example, the name of the program that uses the token.",
 			},
-			web.Input{Name: "days", Label: "Days until it expires", Type: "number", Value: "90", Required: true},
+			web.Input{Name: "days", Field: "expires", Label: "Days until it expires", Type: "number", Value: "90", Required: true},
 			web.Input{
-				Name: "role", Label: "Rights", Type: "radio", Value: "reader", Options: grantableRoles(v, v.User.Tenant),
+				Name: "role", Field: "permissions", Label: "Rights", Type: "radio", Value: "reader", Options: grantableRoles(v, v.User.Tenant),
 			})
 	}
 	return web.View{Template: "tokens", Title: "Tokens", Section: "people", Data: p}, err
@@ -99,20 +94,20 @@ func showTokens(v *web.Visit) (web.View, error) {
 func addToken(v *web.Visit) (c web.APIChange, err error) {
 	days, err := web.ParseNumber(v, "days", "Days")
 	if err != nil || days < 1 || days > maxTokenDays {
-		return c, web.InvalidInput("The token's lifetime must be between 1 and %d days.", maxTokenDays)
+		return c, web.InvalidField("days", "The token's lifetime must be between 1 and %d days.", maxTokenDays)
 	}
 	role, err := access.ParseRoles(v.FormText("role"))
 	if err != nil {
-		return c, web.InvalidInput("Choose the token's permissions.")
+		return c, web.InvalidField("role", "Choose the token's permissions.")
 	}
 	expires := v.Clock.Now.UTC().AddDate(0, 0, int(days)).Truncate(time.Minute)
 	return web.APIChange{
 		Method: http.MethodPost, Path: tokensPath,
-		Body: map[string]any{
-			"label": v.FormText("label"), "permissions": role.Permissions().Names(), "expires": expires,
+		Body: api.NewToken{
+			Label: v.FormText("label"), Permissions: role.Permissions().Names(), Expires: expires.Format(time.RFC3339),
 		},
 		OnAnswer: func(answer []byte) (string, error) { // no redirect: the secret must not get into a URL
-			var made struct{ Token string }
+			var made access.TokenJSON
 			err := json.Unmarshal(answer, &made)
 			v.Secret = made.Token
 			v.PostForm = url.Values{}

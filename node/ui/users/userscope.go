@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"dormouse/codec/platform"
 	"dormouse/node/ui/web"
 )
 
@@ -62,22 +63,23 @@ func scopeInputs(v *web.Visit, u *user) []web.Input {
 	}
 }
 
-// addScope adds the field deviceGroups to the body of a request if the posted form changes the user's limit.
-func addScope(v *web.Visit, body map[string]any) (err error) {
+// addScope sets the device groups of a request if the posted form changes the user's limit.
+func addScope(v *web.Visit, change *platform.UserChange) (err error) {
 	switch {
 	case !v.PostForm.Has("devices") || !web.IsEdited(v, "devices"):
 	case v.FormText("devices") == chosenGroups:
-		body["deviceGroups"], err = web.ChosenGroups(v, usersTenant(v), "deviceGroups")
+		change.DeviceGroups = new([]string)
+		*change.DeviceGroups, err = web.ChosenGroups(v, usersTenant(v), "deviceGroups")
 	case v.FormText("deviceGroups") != "" && !isLimitedUser(v):
 		err = web.InvalidField("deviceGroups", "You have entered device groups, but chosen “All devices”. Choose “Only some groups”, or remove the groups.")
 	case v.PathValue("user") != "":
-		body["deviceGroups"] = nil
+		change.DeviceGroups = new([]string) // a nil list ends the limit
 	}
 	return err
 }
 
 // isLimitedUser reports whether the page is that of a user who is limited to device groups.
 func isLimitedUser(v *web.Visit) bool {
-	var stored user
+	var stored platform.User
 	return v.PathValue("user") != "" && v.Get(userPath(v), nil, &stored) == nil && stored.DeviceGroups != nil
 }

@@ -141,6 +141,9 @@ func signInFailure(err error) (string, int) {
 	if errors.Is(err, access.ErrUnauthorized) || errors.Is(err, access.ErrForbidden) {
 		return "The user name or password is incorrect.", http.StatusUnauthorized
 	}
+	if verdict, sentence := api.Judge(err); verdict.Kind != nil { // the error's own text begins with its kind, not its cause
+		return sentence, http.StatusServiceUnavailable
+	}
 	return words.FailureSentence(errortext.Plain(err.Error())), http.StatusServiceUnavailable
 }
 

@@ -54,6 +54,8 @@ type Options struct {
 	// AwaitSession waits briefly until a newly created session has been replicated to this node. It may be
 	// nil.
 	AwaitSession func(context.Context, access.Secret)
+	// LacksMail is true if the node has no mail server.
+	LacksMail bool
 	// Claims recognizes repeated submissions of forms. If it is nil, they are recognized only on this node.
 	Claims *claims.Service
 	Now    func() time.Time

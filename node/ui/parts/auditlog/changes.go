@@ -14,14 +14,14 @@ import (
 func (r *Record) describeChanges() string {
 	var list []string
 	for _, c := range r.Changes {
-		before := words.ClipForSentence(words.FormatJSON(c.PreviousValue))
-		after := words.ClipForSentence(words.FormatJSON(c.NewValue))
+		before := words.ClipForSentence(words.FormatJSON(c.Before))
+		after := words.ClipForSentence(words.FormatJSON(c.After))
 		switch {
 		case slices.Contains(NoisyFields, c.Attribute):
 		case c.Attribute == "passwordChanged":
 			list = append(list, "a new password")
 		case c.Attribute == "deviceGroups":
-			list = append(list, "access from "+describeScope(c.PreviousValue)+" to "+describeScope(c.NewValue))
+			list = append(list, "access from "+describeScope(c.Before)+" to "+describeScope(c.After))
 		case strings.HasPrefix(before, "{") && strings.HasPrefix(after, "{"):
 			list = append(list, c.Attribute)
 		default:

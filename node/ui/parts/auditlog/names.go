@@ -111,10 +111,10 @@ func (n *nameResolver) knownLabel(id string) string {
 
 // formerLabel searches the newest audit entries about a deleted managed object for its label.
 func (n *nameResolver) formerLabel(id string) (label string) {
-	var list struct{ AuditRecords []Record }
+	var list platform.Page[Record]
 	// If the request fails, the label stays empty and the sentence uses a general description.
 	_ = n.get(platform.AuditPath, url.Values{"source": {id}, "pageSize": {"5"}}, &list)
-	for _, r := range list.AuditRecords {
+	for _, r := range list.Items {
 		o := r.object()
 		if o.Name != "" {
 			return o.Name
@@ -155,7 +155,7 @@ func (n *nameResolver) addNames(r *Record, line *Line) {
 	case kind == "alarm", kind == "event", kind == "eventFile", kind == "measurement":
 		n.nameDeviceData(r, strings.TrimSuffix(path, "/binaries"), line)
 	case kind == "campaign" && r.Value("name") == "":
-		var campaign struct{ Name string }
+		var campaign platform.Source
 		_ = n.get(path, nil, &campaign) // if the campaign has been deleted, the line shows its number
 		line.What = cmp.Or(words.ClipForSentence(campaign.Name), line.What)
 	case kind == "problemAside", kind == "device" && r.Source.ID == "":

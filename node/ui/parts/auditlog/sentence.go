@@ -14,16 +14,7 @@ import (
 )
 
 // Record is an entry of the audit log as the API returns it.
-type Record struct {
-	Time           time.Time
-	Activity, User string
-	Details        platform.AuditDetails `json:"dormouse_Details"`
-	Source         struct{ ID string }
-	Changes        []struct {
-		Attribute               string
-		PreviousValue, NewValue json.RawMessage
-	}
-}
+type Record platform.AuditRecord
 
 // Line is an entry as a sentence of the form "Who Did What: Detail". The template
 // "audit-sentence" renders it.
@@ -36,9 +27,9 @@ type Line struct {
 
 // LoadLines reads the audit entries that match the API query, newest first, as sentences.
 func LoadLines(v *web.Visit, all Vocabulary, query url.Values) ([]Line, error) {
-	var list struct{ AuditRecords []Record }
+	var list platform.Page[Record]
 	err := v.Get(platform.AuditPath, query, &list)
-	return Sentences(v, all, list.AuditRecords), err
+	return Sentences(v, all, list.Items), err
 }
 
 // Sentences turns audit entries into sentences that have names in place of IDs.
@@ -131,7 +122,7 @@ var auditPages = map[string]string{
 func (r *Record) sentence(all Vocabulary, tenant string, o *auditedObject) Line {
 	kind, verb, _ := strings.Cut(r.Activity, ".")
 	line := Line{
-		At: r.Time, Who: strings.TrimPrefix(r.User, tenant+"/"), From: r.origin(), Did: r.phrase(all, kind, verb, o),
+		At: r.Time.Time, Who: strings.TrimPrefix(r.User, tenant+"/"), From: r.origin(), Did: r.phrase(all, kind, verb, o),
 		Detail: cmp.Or(r.Details.Query, r.detail(all, kind, verb)),
 	}
 	if did, complete := strings.CutSuffix(line.Did, "."); complete {
@@ -168,6 +159,9 @@ func (r *Record) sentence(all Vocabulary, tenant string, o *auditedObject) Line 
 
 // origin returns the source address of the entry's request, followed by the token if the request used one.
 func (r *Record) origin() string {
+	if strings.HasPrefix(r.Activity, "login.") { // the entry sums up several requests
+		return r.failureSources()
+	}
 	if r.Details.Address != "" && r.Details.TokenID != "" {
 		return r.Details.Address + " by token " + r.Details.TokenID
 	}
@@ -210,7 +204,7 @@ func splitCamelCase(name string) string {
 func (r *Record) Value(name string) string {
 	for _, c := range r.Changes {
 		if c.Attribute == name {
-			return cmp.Or(words.FormatJSON(c.NewValue), words.FormatJSON(c.PreviousValue))
+			return cmp.Or(words.FormatJSON(c.After), words.FormatJSON(c.Before))
 		}
 	}
 	return ""
@@ -231,6 +225,8 @@ func (r *Record) detail(all Vocabulary, kind, verb string) string {
 	switch {
 	case verb == "changed":
 		return r.describeChanges()
+	case kind == "login":
+		return r.describeFailures()
 	case kind == "bulkOperation":
 		return words.ClipForSentence((&platform.BulkOperation{
 			Prototype: []byte(r.Value("operationPrototype")),

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/ops/health"
@@ -26,10 +27,10 @@ func (c *State) ReadNodes(v *web.Visit) error {
 	if err := v.Get("/cluster/nodes", nil, &c.Layout); err != nil {
 		return err
 	}
-	var answer struct{ Nodes []api.NodeStatus }
+	var answer platform.Page[api.NodeStatus]
 	err := v.Get("/cluster/status", nil, &answer)
 	c.Statuses = map[string]api.NodeStatus{}
-	for _, s := range answer.Nodes {
+	for _, s := range answer.Items {
 		c.Statuses[s.Name] = s
 	}
 	return err

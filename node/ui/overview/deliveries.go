@@ -1,0 +1,56 @@
+package overview
+
+import (
+	"cmp"
+	"net/url"
+
+	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
+	"dormouse/node/client"
+	"dormouse/node/service/dataout/mail"
+	"dormouse/node/service/dataout/subscriptions"
+	"dormouse/node/ui/parts/fleetview"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/words"
+)
+
+func (p *overviewPage) readSubscriptions(v *web.Visit) error {
+	var list platform.Page[client.Subscription]
+	err := v.Get(subscriptions.Path, url.Values{"pageSize": {"2000"}}, &list)
+	var failing []string
+	for _, s := range list.Items {
+		if s.Status != nil && s.Status.State == "failing" {
+			failing = append(failing, s.Name)
+		}
+	}
+	p.addFailing("subscription", "out", failing)
+	return err
+}
+
+func (p *overviewPage) readReports(v *web.Visit) error {
+	var list platform.Page[mail.Report]
+	err := v.Get(mail.ReportsPath, url.Values{"pageSize": {"2000"}}, &list)
+	var failing []string
+	for _, r := range list.Items {
+		if r.State == mail.ReportFailing {
+			failing = append(failing, r.Name)
+		}
+	}
+	p.addFailing("report", "reports", failing)
+	return err
+}
+
+// addFailing adds a problem that names the subscriptions or reports that cannot deliver, and links to their page. The
+// first such problem also provides a headline.
+func (p *overviewPage) addFailing(noun, page string, names []string) {
+	n := int64(len(names))
+	if n == 0 {
+		return
+	}
+	p.failingDeliveries = cmp.Or(p.failingDeliveries, words.Count(n, noun)+human.OneOrMany(n, " is", " are")+" failing")
+	p.Problems = append(p.Problems, fleetview.ProblemRow{
+		State: web.Look{Icon: "s-failed", Kind: "bad"}, Count: words.Number(n),
+		Title: "Failing " + human.OneOrMany(n, noun, noun+"s"), Text: "Delivery fails for " + human.Clip(human.And(names), 200) + ".",
+		Button: "Show", Address: web.Root + page,
+	})
+}
