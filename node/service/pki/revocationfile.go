@@ -1,6 +1,7 @@
 package pki
 
 import (
+	"bytes"
 	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -54,9 +55,11 @@ func (s *Service) RevokeAndCount(ctx context.Context, by *access.Principal, file
 func (t *tenantTrust) entriesOfFile(file []byte) ([]entry, error) {
 	lists, notLists := pemfile.RevocationLists(file)
 	certificates, notCertificates := pemfile.PresentedCertificates(file)
-	text, _ := pemfile.Text(file) // if the file is not text, the reader of its format says so below
+	text, notText := pemfile.Text(file)
 	isDER := len(file) > 1 && file[0] == 0x30 && file[1] > 0x80
 	switch isNeither := notLists != nil && notCertificates != nil; {
+	case notText != nil && bytes.Contains(file, []byte("-----BEGIN")):
+		return nil, unprocessable("The file cannot be used: %v. If it contains both binary data and PEM blocks, send them as separate files.", notText)
 	case isNeither && !isDER && !strings.Contains(text, "-----"):
 		list, _, err := parseSerialFile(file)
 		if err != nil {
