@@ -28,8 +28,8 @@ func TestReportForms(t *testing.T) {
 	n := start(t, mayDefineReports)
 	n.store(t, http.MethodPost, "/service/lwm2m-agent/groups", fields{"path": "North/Harbour"})
 	r := reader(t, n)
-	if text := r.text(t, "/ui/reports/_new?type=alarms"); !strings.Contains(text, ">North/Harbour</option>") {
-		t.Errorf("the form for alarms does not offer the group: %s", text)
+	if text := r.text(t, "/ui/reports/_new?type=alarms"); !strings.Contains(text, `data-choices="/ui/choices/groups`) {
+		t.Errorf("the form for alarms does not offer the groups: %s", text)
 	}
 	const add, page = "/ui/reports/_new?type=consumption", "/ui/reports/north"
 	form := r.openForm(t, add)

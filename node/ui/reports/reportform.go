@@ -9,9 +9,10 @@ import (
 	"strings"
 	"unicode"
 
-	"dormouse/internal/util/human"
+	"dormouse/internal/domain/search"
 	"dormouse/node/api/access"
 	"dormouse/node/service/dataout/mail"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/view/groupedit"
 )
@@ -89,6 +90,9 @@ func definitionInputs(v *web.Visit, d *mail.ReportDefinition) (inputs []web.Inpu
 		tree, err = web.LoadGroups(v, "")
 		inputs[i].Value = web.GroupText(tree, inputs[i].Value)
 	}
+	if i := slices.IndexFunc(inputs, func(in web.Input) bool { return in.Name == "q" }); i >= 0 {
+		inputs[i].Hint = nameSelectedGroup(v, inputs[i].Value) + inputs[i].Hint
+	}
 	return append(inputs, web.HiddenInput("type", d.Type),
 		web.Input{Name: "every", Label: "One email for", Type: "select", Value: d.Every, Options: []web.InputOption{
 			{Value: mail.ReportMonth, Label: "Each month"}, {Value: mail.ReportDay, Label: "Each day"},
@@ -103,6 +107,21 @@ func definitionInputs(v *web.Visit, d *mail.ReportDefinition) (inputs []web.Inpu
 		web.Input{Name: "to", Label: "Recipients", Value: strings.Join(d.To, ", "), Required: true,
 			Hint: "Up to 20 email addresses, separated by commas."},
 	), err
+}
+
+// nameSelectedGroup returns a sentence that names the group which a search filter selects by its ID, or "" if there is
+// no such group.
+func nameSelectedGroup(v *web.Visit, filter string) string {
+	parsed, _ := search.Parse(filter) // a filter that is too long selects no group
+	id := fleetview.SelectedGroupID(parsed)
+	if id == "" {
+		return ""
+	}
+	group, err := fleetview.ReadGroup(v, id)
+	if err != nil {
+		return ""
+	}
+	return "This filter selects the group “" + group.Name + "”. "
 }
 
 type newReportPage struct {
@@ -149,7 +168,7 @@ func postedDefinition(v *web.Visit) (mail.ReportChange, error) {
 	isSeparator := func(r rune) bool { return r == ',' || r == ';' || unicode.IsSpace(r) }
 	change := mail.ReportChange{
 		Type: new(posted("type")), Query: new(joinQuery(posted("type"), posted)), Every: new(posted("every")),
-		After: new(human.NormalizeDuration(posted("after"))), TimeZone: new(posted("timeZone")), Format: new(posted("format")),
+		After: new(posted("after")), TimeZone: new(posted("timeZone")), Format: new(posted("format")),
 		To: strings.FieldsFunc(posted("to"), isSeparator),
 	}
 	if len(change.To) == 0 { // an empty list would keep the stored recipients

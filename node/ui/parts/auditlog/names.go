@@ -218,10 +218,7 @@ func (n *nameResolver) nameChildren(r *Record, line *Line) {
 
 // nameOperation describes an operation by its command and its device.
 func (n *nameResolver) nameOperation(r *Record, path string, line *Line) {
-	var op struct {
-		DeviceID, Description string
-		Command               struct{ Text string } `json:"c8y_Command"`
-	}
+	var op platform.OperationJSON
 	if n.get(path, nil, &op) != nil { // it has been deleted, so use the values in the entry
 		op.DeviceID, op.Description = r.Value("deviceId"), r.Value("description")
 		_ = json.Unmarshal([]byte(r.Value("c8y_Command")), &op.Command) // not every operation has a command
@@ -232,10 +229,7 @@ func (n *nameResolver) nameOperation(r *Record, path string, line *Line) {
 // nameDeviceData describes an alarm, an event or a measurement by its text or type, and by the device that is its
 // source.
 func (n *nameResolver) nameDeviceData(r *Record, path string, line *Line) {
-	var data struct {
-		Text, Type string
-		Source     struct{ ID string }
-	}
+	var data platform.EventJSON         // alarms and measurements have the same names for these fields
 	if n.get(path, nil, &data) != nil { // it has been deleted, so use the values in the entry
 		data.Text, data.Type = r.Value("text"), r.Value("type")
 		_ = json.Unmarshal([]byte(r.Value("source")), &data.Source) // an entry about a change has no source field
