@@ -1,0 +1,2 @@
+cases:
+  - {page: "devices/{id}/measurements", do: record, fields: {object: "3303"}}

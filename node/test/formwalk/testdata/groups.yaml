@@ -1,0 +1,12 @@
+cases:
+  - {page: groups, do: add, fields: {path: North}}
+  - page: groups/{group}
+    before: ['group = POST {agent}/groups {"path":"Harbour"}']
+    do: rename
+    fields: {name: Old Harbour}
+    rival: {name: New Harbour}
+  - {page: "groups/{group}", do: add, fields: {name: Pier}}
+  - {page: "groups/{group}", do: assign, fields: {devices: meter}}
+  - {page: "groups/{group}", do: unassign, fields: {devices: meter}}
+  - {page: "groups/{group}/move", do: move, fields: {parent: "{last}"}}
+  - {page: "groups/{group}/remove", do: confirm}
