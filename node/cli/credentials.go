@@ -73,10 +73,10 @@ func (c *credentialsCommand) add() error {
 		fmt.Fprintln(c.Out, hex.EncodeToString(wanted.Key))
 	}
 	fmt.Fprintf(c.Err, "%s now has the PSK identity %s.\n", shown(wanted.Endpoint), shown(wanted.Identity))
-	var stored listedCredentials
+	var stored api.ShownCredentials
 	_ = json.Unmarshal(response, &stored) // the key has been stored in any case
-	if stored.rotation.BootstrapKey != "" || stored.rotation.OlderKeys > 0 {
-		fmt.Fprintln(c.Err, stored.rotation.Text)
+	if r := stored.Rotation; r != nil && (r.BootstrapKey != "" || r.OlderKeys > 0) {
+		fmt.Fprintln(c.Err, r.Text)
 	}
 	return nil
 }
@@ -118,23 +118,9 @@ func (c *credentialsCommand) remove() error {
 }
 
 func (c *credentialsCommand) list() error {
-	return printTable(c.people, platform.CredentialsPath, platform.CredentialsList, "ENDPOINT\tPSK ID\tCHANGED", all, func(l listedCredentials) []string {
-		return []string{shown(l.Endpoint), shown(l.Identity), string(platform.AppendTime(nil, l.Updated))}
+	return printTable(c.people, platform.CredentialsPath, platform.CredentialsList, "ENDPOINT\tPSK ID\tCHANGED", all, func(l api.ShownCredentials) []string {
+		return []string{shown(l.Endpoint), shown(l.Identity), string(platform.AppendTime(nil, l.Updated.Time))}
 	})
-}
-
-// listedCredentials is an item of the list of credentials.
-type listedCredentials struct {
-	platform.Credentials
-	rotation api.KeyRotation
-}
-
-func (l *listedCredentials) UnmarshalJSON(text []byte) (err error) {
-	l.Credentials, err = platform.ParseCredentials(text)
-	if err != nil {
-		return err
-	}
-	return json.Unmarshal(text, &struct{ Rotation *api.KeyRotation }{&l.rotation})
 }
 
 // shown is a name as a terminal may show it: quoted where it could move the

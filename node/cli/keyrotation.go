@@ -16,6 +16,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
 	"dormouse/internal/util/human"
+	"dormouse/node/api"
 	"dormouse/node/client"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/service/credentials"
@@ -322,9 +323,9 @@ func (s exportSelection) warnOfMissingKeys(inv *invocation) {
 
 // printKeyState adds a line to `dormouse devices show` if a key has changed, and the user may know that.
 func (inv *invocation) printKeyState(endpoint string) {
-	var c listedCredentials
+	var c api.ShownCredentials
 	err := inv.ask(http.MethodGet, platform.CredentialsAddress(endpoint), nil, &c)
-	if err == nil && c.rotation.Text != "" {
-		fmt.Fprintf(inv.Out, "key: %q\n", c.rotation.Text)
+	if err == nil && c.Rotation != nil && c.Rotation.Text != "" {
+		fmt.Fprintf(inv.Out, "key: %q\n", c.Rotation.Text)
 	}
 }
