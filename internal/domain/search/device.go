@@ -21,6 +21,10 @@ var States = func() (names []string) {
 	return names
 }()
 
+// StateValues lists the values that the search key "state:" accepts: States, followed by "replaced". A replaced device
+// also has the state "suspended".
+var StateValues = slices.Concat(States, []string{"replaced"})
+
 // Device holds the attributes of a device that a search filter is matched against. An unknown attribute
 // is empty and matches no value.
 type Device struct {
@@ -41,7 +45,8 @@ type Device struct {
 	Values []lwm2m.Node
 	// Attributes holds the texts that users have entered for the device, such as its address.
 	Attributes attributes.Set
-	KeyState   int // an index into KeyStates
+	Replaced   bool // another device has taken this device's place
+	KeyState   int  // an index into KeyStates
 }
 
 // Groups resolves the group names in a search filter. For a term such as group:Harbour, it maps the name (see
@@ -87,6 +92,9 @@ func (v *Value) Like(text string) bool { return like(text, v) }
 // holds reports whether the device d matches v, which is one of the values listed in the search term w. A
 // negation of the term is ignored.
 func (v *Value) holds(w *Word, d *Device, groups Groups, now time.Time) bool {
+	if d.Replaced && (w.Key == Battery || w.Key == Seen || w.Key == LastValue) {
+		return false // what the device last reported says nothing about the devices in service
+	}
 	switch w.Key {
 	case LastValue:
 		return v.fitsLastValue(w.Path, d)
@@ -97,7 +105,7 @@ func (v *Value) holds(w *Word, d *Device, groups Groups, now time.Time) bool {
 	case Endpoint:
 		return d.Endpoint == v.Text || v.Open && strings.HasPrefix(d.Endpoint, v.Text)
 	case State:
-		return d.State == v.Place
+		return d.State == v.Place || d.Replaced && v.isReplaced()
 	case Group:
 		in := groups[v.Name()]
 		return slices.ContainsFunc(d.Groups, func(g ids.Object) bool { _, found := slices.BinarySearch(in, g); return found })
@@ -136,6 +144,9 @@ func (v *Value) holds(w *Word, d *Device, groups Groups, now time.Time) bool {
 	}
 	return false
 }
+
+// isReplaced reports whether v, a value of the key State, selects the replaced devices.
+func (v *Value) isReplaced() bool { return v.Place == len(States) }
 
 // Name returns the key under which a [Groups] map holds the group IDs for v, which is the value of a search
 // term such as group:Harbour.

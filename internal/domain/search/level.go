@@ -43,7 +43,11 @@ func termLevel(t token) format.Level {
 	var s Search
 	s.addTerm(&t)
 	isBootstrapClosed := func(v Value) bool { return !v.Open && AllCauses[v.Place] == bootstrapClosed }
+	isReplaced := func(v Value) bool { return v.isReplaced() }
 	for _, w := range s.Words {
+		if w.Key == State && slices.ContainsFunc(w.Values, isReplaced) {
+			return format.Eighth
+		}
 		if w.Key == Endpoint || w.Key == Refused && slices.ContainsFunc(w.Values, isBootstrapClosed) {
 			return format.Eighth
 		}

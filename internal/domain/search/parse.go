@@ -193,7 +193,7 @@ func read(key Key, t text) (v Value, suggest, why string) {
 	}
 	switch key {
 	case State:
-		v.Place, suggest, ok = choose(v.Text, States)
+		v.Place, suggest, ok = choose(v.Text, StateValues)
 	case PreSharedKey:
 		v.Place, suggest, ok = choose(v.Text, keyValues)
 	case Alarm:

@@ -72,7 +72,7 @@ type Value struct {
 	Op    Op
 	Count int64         // for the keys Battery and Waiting
 	Age   time.Duration // for the key Seen
-	Place int           // an index into States (State), Severities (Alarm), AllCauses (Refused) or DesiredStates (Desired)
+	Place int           // an index into StateValues (State), Severities (Alarm), AllCauses (Refused) or DesiredStates (Desired)
 
 	number lwm2m.Value // for the key LastValue, if Text is a number or a Boolean
 }

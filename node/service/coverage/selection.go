@@ -92,7 +92,7 @@ func selectionOf(it api.ConfigItem, tree groups.Tree) selection {
 
 func (s *selection) add(w search.Word, tree groups.Tree) {
 	if w.Key == search.State {
-		replaced := search.Device{State: slices.Index(checkin.States, checkin.Suspended)}
+		replaced := search.Device{State: slices.Index(checkin.States, checkin.Suspended), Replaced: true}
 		s.skipsReplaced = s.skipsReplaced || !matches(&replaced, nil, w)
 	}
 	if slices.Contains(statusKeys, w.Key) {

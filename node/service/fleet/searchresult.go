@@ -51,6 +51,7 @@ func (l *searcher) buildResult(r *records) (d api.FoundDevice, fits bool, err er
 
 	// Override the table's values with the current values from the records.
 	l.device.State = slices.Index(checkin.States, status.State)
+	l.device.Replaced = !d.ReplacedAt.IsZero()
 	l.device.Waiting = d.Waiting
 	l.device.Heard = contact.LastContact
 	l.device.Desired = int(contact.Desired)

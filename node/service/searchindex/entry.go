@@ -197,6 +197,7 @@ func (e *Entry) Device(needs search.Needs, d *search.Device) {
 	}
 	s := &e.row.status
 	d.State = int(s.state)
+	d.Replaced = e.row.isReplaced
 	d.Waiting = int64(s.waiting)
 	d.Battery = int64(s.battery)
 	d.Alarms = s.alarms

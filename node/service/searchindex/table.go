@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/replacement"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/service/geo"
@@ -40,6 +41,7 @@ type row struct {
 	position geo.Point
 	cut      bool // some texts were truncated
 
+	isReplaced    bool // another device has taken this device's place
 	hasAttributes bool // the own card ends with the device's attributes
 }
 
@@ -72,6 +74,10 @@ func (m *maker) add(id ids.Endpoint, record []byte) error {
 	}
 	m.facts.read(&g)
 	r := row{id: id, created: seconds(g.Created), own: m.place(), cut: m.facts.cut, position: m.facts.position}
+	if g.Replacement != nil {
+		links, _ := replacement.Parse(g.Replacement) // a malformed section is reported when the device is read
+		r.isReplaced = links.IsReplaced()
+	}
 	r.hasAttributes = len(m.facts.attributes) > 0
 	m.cards = m.facts.appendOwn(m.cards)
 	m.card = m.facts.appendShared(m.card[:0])
