@@ -2,7 +2,6 @@ package endpoint
 
 import (
 	"bytes"
-	"slices"
 	"time"
 
 	"dormouse/actors/agenda"
@@ -164,15 +163,8 @@ func ringAfter(old *Credentials, keepsOld bool) (r keyring.Ring, err error) {
 // describeBootstrap records in r whether the device can fetch a new key by bootstrapping, and whether it keeps its
 // existing bootstrap key. It is called after the key for the LwM2M server has changed. The configuration may be nil.
 func describeBootstrap(r *keyring.Ring, configuration *Provision) {
-	r.LacksBootstrap = configuration == nil || !getsKeyByBootstrap(&configuration.Device)
+	r.LacksBootstrap = configuration == nil || !configuration.Device.GetsKeyByBootstrap()
 	r.PairServerKey(configuration != nil && configuration.Device.BootstrapIdentity() != "")
-}
-
-func getsKeyByBootstrap(d *provision.Device) bool {
-	if len(d.Servers) > 0 {
-		return slices.ContainsFunc(d.Servers, func(s provision.Server) bool { return s.Security.Mode == "" })
-	}
-	return d.HasBootstrap() || d.BootstrapIdentity() != "" || d.BootstrapMode != ""
 }
 
 // bootstrapKeyOf encrypts the bootstrap key in the device configuration d, and returns it with its identity and the

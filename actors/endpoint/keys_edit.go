@@ -67,7 +67,7 @@ func (e *Endpoint) planRingForEdit(c *Credentials, old *Provision, ev *Announce)
 		return nil, ErrKeptBootstrapKey
 	}
 	return func(r *keyring.Ring) {
-		r.LacksBootstrap = !getsKeyByBootstrap(edited)
+		r.LacksBootstrap = !edited.GetsKeyByBootstrap()
 		if !isSameKey {
 			r.Bootstrap.NoteSupplied(revivesBootstrapKey)
 		}

@@ -41,6 +41,7 @@ var (
 		"old":               "The number of devices for which an older key is still valid.",
 		"states":            "The number of devices for each value of the filter key:.",
 		"keyFromEdit":       "The devices whose key was changed by an import or an edit, so that it may be on a leaked list.",
+		"withBootstrap":     "The devices that can fetch a new key by bootstrap.",
 		"plainBootstrap":    "The devices that bootstrap without DTLS.",
 		"awaitingBackup":    "The devices whose new keys are not delivered until a successful backup contains them.",
 		"alwaysOpen":        "The devices among plainBootstrap that have the permission to bootstrap at any time.",

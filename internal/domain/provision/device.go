@@ -1,6 +1,9 @@
 package provision
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Device is one registration (platform.md, section 3). A text, choice, key or
 // list that is empty is absent. What is absent has its default by WithDefaults,
@@ -60,6 +63,14 @@ type Device struct {
 	Moved                 bool // a platform-admin has moved the device to its tenant; no column has this
 
 	later []byte // sections of a record that a later version wrote, kept as they are
+}
+
+// GetsKeyByBootstrap reports whether a bootstrap can deliver a new key for the LwM2M server to the device.
+func (d *Device) GetsKeyByBootstrap() bool {
+	if len(d.Servers) > 0 {
+		return slices.ContainsFunc(d.Servers, func(s Server) bool { return s.Security.Mode == "" })
+	}
+	return d.HasBootstrap() || d.BootstrapIdentity() != "" || d.BootstrapMode != ""
 }
 
 // HasBootstrap says that the device is to get its servers by bootstrap.

@@ -20,6 +20,7 @@ type RotationStatus struct {
 	KeyFromEdit            int64 `json:"keyFromEdit"`
 	AwaitingBackup         int64 `json:"awaitingBackup"`
 
+	WithBootstrap    int64 `json:"withBootstrap,omitempty"` // the devices that can fetch a new key
 	PlainBootstrap   int64 `json:"plainBootstrap"`
 	OnlyBootstrapKey int64 `json:"onlyBootstrapKey"` // not included in Devices
 	KeysInServers    int64 `json:"keysInServers"`
@@ -60,8 +61,11 @@ func (s *RotationStatus) Count(r keyring.Ring) {
 // CountKeyPair adds the state of a device whose only pre-shared key is for bootstrap. It does not count as one of Devices.
 func (s *RotationStatus) CountKeyPair(state keyring.State) { s.addState(search.KeyStates[state], 1) }
 
-// CountBootstrap counts a device if its bootstrap has a weakness that no rotation removes.
+// CountBootstrap counts a device if it can fetch a new key, and if its bootstrap has a weakness that no rotation removes.
 func (s *RotationStatus) CountBootstrap(d *provision.Device, gate keyring.PlainGate) {
+	if d.Identity() != "" && d.GetsKeyByBootstrap() {
+		s.WithBootstrap++
+	}
 	switch {
 	case d.Identity() == "" && d.BootstrapIdentity() != "":
 		s.OnlyBootstrapKey++
@@ -88,6 +92,7 @@ func (s *RotationStatus) Add(other RotationStatus) {
 	s.KeyFromEdit += other.KeyFromEdit
 	s.AwaitingBackup += other.AwaitingBackup
 	s.KeysInServers += other.KeysInServers
+	s.WithBootstrap += other.WithBootstrap
 	s.PlainBootstrap += other.PlainBootstrap
 	s.AlwaysOpen += other.AlwaysOpen
 	s.OnlyBootstrapKey += other.OnlyBootstrapKey

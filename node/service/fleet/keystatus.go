@@ -185,10 +185,12 @@ func (l *searcher) collectKeys(shard ids.Shard) error {
 // countBootstraps adds the configurations of the matched devices to the status. Decoding them is slow, so it skips
 // the devices that are known to have both pre-shared keys.
 func (l *searcher) countBootstraps(shard ids.Shard, withBothKeys []ids.Object) error {
+	matched := len(l.matched)
 	l.matched = slices.DeleteFunc(l.matched, func(id ids.Object) bool {
 		_, isKnown := slices.BinarySearch(withBothKeys, id)
 		return isKnown
 	})
+	l.result.Keys.Status.WithBootstrap += int64(matched - len(l.matched))
 	if len(l.matched) == 0 {
 		return nil
 	}
